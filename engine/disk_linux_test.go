@@ -234,7 +234,7 @@ func TestFullDisk_DoesNotPreventOpen(t *testing.T) {
 						t.Fatal(err)
 					}
 					dispatched(t, s)
-					eventually(t, "the index is complete", func() bool { return len(queryAll(t, s, "t", "key39")) == 1 })
+					eventually(t, "the index is complete", func() bool { n, err := countKey(s, "key39"); return n == 1 && err == nil })
 					checkDerived(t, s)
 				})
 			}

@@ -67,7 +67,8 @@ var ErrInvalidArgument = errors.New("invalid argument")
 
 // ErrDispatchBehind means that the consume queues are missing messages of the commit log. Put
 // returns it, and stores nothing, while the lag exceeds Options.MaxDispatchLag. Close returns it if
-// the queues could not be completed, in which case the next Open adds the missing entries.
+// the queues could not be completed, in which case the next Open adds the missing entries. Query,
+// Get and OffsetByTime return it if a fault of the index or the queue makes their answer incomplete.
 var ErrDispatchBehind = dispatch.ErrBehind
 
 // A LockedError is returned by [Open], as a pointer, if this or another process already has the

@@ -89,7 +89,9 @@ var rocketMQReads = readLimits{filterEntries: 800, cached: transfer{32, 256 << 1
 // Get returns an error:
 //
 //   - After a [*CorruptionError], r.Next is past the corrupt message. Continue there to skip it.
-//   - After [ErrUnreadable], r.Next points to the message, and a retry may succeed.
+//   - After [ErrUnreadable], r.Next points to the message, and a retry may succeed. The error is
+//     also [ErrDispatchBehind] if the queue ends early, because it is quarantined or Open could not
+//     complete it on a full disk.
 //
 // The other errors are [ErrInvalidArgument] for a limit below 1, [ErrNoDispatch] and [ErrClosing].
 // After an error r has no messages.
@@ -104,6 +106,9 @@ func (s *Store) Get(r *GetResult, topic string, queueID int32, offset int64, lim
 	}
 	if s.reader.isClosing() {
 		return fmt.Errorf("get from queue %s/%d: %w", topic, queueID, ErrClosing)
+	}
+	if err := s.dispatch.CheckQueue(topic, queueID, offset); err != nil {
+		return fmt.Errorf("get from queue %s/%d: %w", topic, queueID, err)
 	}
 	q := s.queues.Get(topic, queueID)
 	if q != nil {

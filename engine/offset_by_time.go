@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
+	"math"
 
 	"commitlab/engine/internal/consumequeue"
 )
@@ -37,7 +38,8 @@ const (
 //
 // The error is [ErrUnreadable] if a record or queue entry that could be the answer cannot be read,
 // [ErrNoDispatch] if dispatch is disabled, [ErrInvalidArgument] for an unknown bound, and
-// [ErrClosing] once Close has begun.
+// [ErrClosing] once Close has begun. If the entry is missing because the queue ends early, as
+// described at [Store.Get], ErrUnreadable comes with [ErrDispatchBehind].
 func (s *Store) OffsetByTime(topic string, queueID int32, timeMs int64, bound Bound) (int64, error) {
 	if bound != Lower && bound != Upper {
 		return 0, fmt.Errorf("search queue %s/%d by time: %w: bound %d is neither Lower nor Upper", topic, queueID, ErrInvalidArgument, bound)
@@ -45,11 +47,12 @@ func (s *Store) OffsetByTime(topic string, queueID int32, timeMs int64, bound Bo
 	if s.queues == nil {
 		return 0, fmt.Errorf("search queue %s/%d by time: %w", topic, queueID, ErrNoDispatch)
 	}
+	behind := s.dispatch.CheckQueue(topic, queueID, math.MaxInt64)
 	q := s.queue(topic, queueID)
 	if q == nil {
-		return 0, s.reader.orClosing(nil)
+		return 0, s.reader.orClosing(behind)
 	}
-	q.MinIn(s.log.Min())
+	_, end := queueBounds(q, s.log)
 	times := storeTimes{reader: &s.reader, queue: consumequeue.NamedQueue{Topic: topic, ID: queueID, Queue: q}}
 	offset, err := q.SearchByTime(consumequeue.TimeSearch{Ms: timeMs, Bound: consumequeue.Bound(bound), Runs: s.dispatch.ClockSteps(), StoreTime: times.of})
 	if errors.Is(err, consumequeue.ErrLost) {
@@ -67,7 +70,13 @@ func (s *Store) OffsetByTime(topic string, queueID int32, timeMs int64, bound Bo
 	if bound == Upper {
 		neighbor = offset + 1
 	}
-	if err := cmp.Or(times.corrupt[offset], times.corrupt[neighbor]); err != nil {
+	if max(offset, neighbor) >= end {
+		err = behind
+	}
+	if u, _ := q.Read(neighbor); err == nil && u.IsPrefill() {
+		_, err = s.reader.placeholders(times.queue, neighbor)
+	}
+	if err := cmp.Or(err, times.corrupt[offset], times.corrupt[neighbor]); err != nil {
 		return offset, fmt.Errorf("search queue %s/%d by time: %w", topic, queueID, err)
 	}
 	return offset, nil

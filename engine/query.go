@@ -8,6 +8,7 @@ import (
 	"slices"
 
 	"commitlab/engine/internal/commitlog"
+	"commitlab/engine/internal/dispatch"
 	"commitlab/engine/internal/index"
 	"commitlab/engine/message"
 )
@@ -51,13 +52,21 @@ const queriesAtOnce = 16
 //
 // If a possible match or a part of the index is corrupt, the error is a [*CorruptionError] for the
 // first such place, and r holds all intact matches that were found. Use them to skip the corruption.
+// If the index was rebuilt past a record so corrupt that its keys are unknown, that record counts as
+// a possible match of every query that has no other.
+//
+// If the index may be missing keys of dispatched messages, the error is [ErrDispatchBehind], and r
+// holds the matches that were found. That happens while the index is quarantined, and after Open on
+// a full disk. The store completes the index by itself, so a retry may succeed.
 //
 // The error is [ErrInvalidArgument] for a limit below 1, [ErrUnreadable] if a possible match cannot
 // be read from the disk, [ErrNoDispatch] if the index is disabled, and [ErrClosing] once Close has
 // begun. After these errors r has no messages.
 func (s *Store) Query(r *QueryResult, queries ...Query) (err error) {
 	r.IndexLastUpdateMs, r.IndexLastUpdateOffset = 0, -1
+	var version int64
 	if s.index != nil { // before the search, which must cover at least this much
+		version = s.dispatch.IndexVersion()
 		r.IndexLastUpdateMs, r.IndexLastUpdateOffset = s.index.EndMs(), s.index.EndPhysical()
 	}
 	// A lookup mostly waits for memory. Its first cache miss starts here, so that the bookkeeping
@@ -87,11 +96,33 @@ func (s *Store) Query(r *QueryResult, queries ...Query) (err error) {
 			err = s.queryAtOnce(&r.Result, queries[first:min(first+queriesAtOnce, len(queries))], first, &corrupt)
 		}
 	}
+	if err == nil && version != s.losslessIndex.Load() && answered(r.Messages) < len(queries) {
+		lost := Query{Key: dispatch.LostKey, Limit: 1}
+		cursor = s.search(&lost)
+		if err = s.answer(&r.Result, &cursor, &lost, 0, &corrupt); err == nil && corrupt == nil {
+			s.losslessIndex.Store(version)
+		}
+		cursor.Release()
+	}
+	// This error takes precedence, because the files of such an index may be deleted at any time.
+	if behind := s.dispatch.CheckIndex(version); behind != nil && !errors.Is(err, ErrClosing) {
+		return fmt.Errorf("query by key: %w", behind)
+	}
 	if err != nil {
 		r.reset()
 		return err
 	}
 	return corrupt
+}
+
+// answered returns the number of queries that have found a message.
+func answered(found []StoredMessage) (n int) {
+	for i := range found {
+		if i == 0 || found[i].QueryIndex != found[i-1].QueryIndex {
+			n++
+		}
+	}
+	return n
 }
 
 // queryAtOnce runs several key queries together, so that their CPU cache misses overlap. It
@@ -172,7 +203,9 @@ func (s *Store) answer(r *Result, cursor *index.Cursor, q *Query, queryIndex int
 	return nil
 }
 
-func (q *Query) failed(err error) error { return fmt.Errorf("query %s by key: %w", q.Topic, err) }
+func (q *Query) failed(err error) error {
+	return fmt.Errorf("query %s by key: %w", cmp.Or(q.Topic, "the records of unknown topic"), err)
+}
 
 func (q *Query) matches(m *StoredMessage) bool {
 	inRange := (q.BeginMs == 0 || m.StoreTimestamp >= q.BeginMs) && (q.EndMs == 0 || m.StoreTimestamp <= q.EndMs)

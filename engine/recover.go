@@ -77,6 +77,9 @@ func (s *Store) load() error {
 		return err
 	}
 	o.start, o.full = recovery.FindStart(d), s.cleaner.diskFull()
+	if o.start.Partial && d.IndexEndsBefore(o.start.Dispatch) {
+		s.dispatch.QuarantineIndex(max(d.IndexEnd, s.log.Min()), errors.New("the index ends before the start of recovery"))
+	}
 	if err := o.scan(len(d.Heads)); err != nil {
 		return err
 	}

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"log/slog"
 	"sync"
+	"sync/atomic"
 
 	"commitlab/engine/internal/commitlog"
 	"commitlab/engine/internal/consumequeue"
@@ -53,6 +54,8 @@ type Store struct {
 
 	// indexIncomplete is set if the index is missing keys at Close. The next Open adds them.
 	indexIncomplete bool
+	// losslessIndex is the last version of the index in which Query found no dispatch.LostKey.
+	losslessIndex atomic.Int64
 
 	closing   chan struct{} // closed when Close begins
 	closeOnce sync.Once

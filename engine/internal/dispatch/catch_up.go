@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"commitlab/engine/internal/commitlog"
+	"commitlab/engine/message"
 	"commitlab/engine/mmap"
 )
 
@@ -50,15 +51,16 @@ func (d *Dispatcher) catchUp(now time.Time) (worked int) {
 
 // passCorruption returns the log offset, at most limit, at which a catch-up pass continues after
 // corrupt bytes. Otherwise one corrupt record would keep a queue in quarantine, and stop retention.
-// The entries of such records become placeholders, which readers report as corruption.
-//
-// The index has no such way to report missing keys, so it stays in quarantine if it needs the bytes.
+// The entries of such records become placeholders, which readers report as corruption. The index
+// lists them under LostKey.
 func (d *Dispatcher) passCorruption(c *commitlog.CorruptionError, limit int64) (next int64, err error) {
 	if next, err = d.log.NextValid(c.Offset, limit); err != nil {
 		return c.Offset, err
 	}
-	if s := d.quarantine.all[indexKey]; s != nil && !s.failing && s.missingFrom < next {
-		d.quarantine.change(func() { s.missingFrom, s.reason, s.failing = max(s.missingFrom, c.Offset), c, true })
+	if s := d.quarantine.all[indexKey]; s != nil && !s.failing && s.missingFrom < next && c.Offset > d.index.EndPhysical() {
+		if err := d.index.Put(message.KeyHash("", LostKey), c.Offset, cmp.Or(d.index.EndMs(), d.storeMs.Load())); err != nil {
+			d.quarantine.change(func() { s.missingFrom, s.reason, s.failing = c.Offset, err, true })
+		}
 	}
 	return next, nil
 }
@@ -120,8 +122,8 @@ func (d *Dispatcher) replay(b *batch) (err error) {
 			try(commitlog.QueueKey{Topic: string(place.Topic), ID: place.QueueID}, job, func() error { return d.enqueueLight(job, place) })
 		}
 	}
-	if b.next == b.from {
-		return cmp.Or(b.err, errNoRecord)
+	if b.next == b.from { // a pass ends between two records, so only a corrupt one extends past it
+		return cmp.Or(b.err, d.log.Corruption(b.from, errNoRecord))
 	}
 	return nil
 }

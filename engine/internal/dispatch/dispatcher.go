@@ -49,7 +49,7 @@ const (
 	Nap      = 50 * time.Microsecond
 )
 
-// ErrBehind reports that the consume queues are missing records of the commit log.
+// ErrBehind reports that the consume queues or the index are missing records of the commit log.
 var ErrBehind = errors.New("dispatch lags behind the commit log")
 
 // A Config holds everything that a Dispatcher uses.
@@ -94,7 +94,9 @@ type Dispatcher struct {
 	// entry that disagrees with the log is replaced instead of causing an error. The mode lasts
 	// until dispatch reaches recoveryEnd, which may be after Open has returned.
 	recovering  bool
-	recoveryEnd int64 // log offset
+	recoveryEnd int64 // log offset; constant after Open
+	// queuedAtOpen is the log offset after the last record that any queue had before recovery.
+	queuedAtOpen int64
 	// assigned holds the next offset of each queue according to the commit log. It is set only
 	// during a recovery that may leave queues incomplete; see Plan.Assigned.
 	assigned map[commitlog.QueueKey]commitlog.Span
@@ -139,7 +141,7 @@ func New(c Config) (d *Dispatcher, clockStepsLost bool, err error) {
 		entriesPerFile: c.EntriesPerFile, quarantine: newQuarantine(c.Logger, c.Waker), batch: newBatch(jobsAhead),
 	}
 	steps, loaded := loadClockSteps(c.Dir, c.Logger)
-	d.steps = steps
+	d.steps, d.queuedAtOpen = steps, c.Queues.MaxPhysical()
 	if d.deleted, err = c.Dir.LoadDeletedTopics(); err != nil {
 		return nil, false, err
 	}

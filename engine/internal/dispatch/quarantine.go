@@ -46,24 +46,29 @@ type quarantine struct {
 	at     int64     // log offset that the pass has reached; -1 between passes
 	passAt time.Time // start time of the next pass
 
+	indexRepairs int64 // number of times that the index was released; guarded by mu
+
 	// missed counts the messages that were not dispatched because their queue was quarantined. It
 	// returns to 0 when no queue is quarantined.
 	missed atomic.Int64
 
-	// The next two fields summarize the quarantined set and can be read without a lock. They are
+	// The remaining fields summarize the quarantined set and can be read without a lock. They are
 	// updated by quarantine.change.
 	count    atomic.Int64 // number of members
 	complete atomic.Int64 // lowest log offset that a queue may be missing, or MaxInt64
+	// indexVersion is 0 while the index is a member, and otherwise 1 plus indexRepairs.
+	indexVersion atomic.Int64
 }
 
 func newQuarantine(logger *slog.Logger, waker *service.Waker) *quarantine {
 	qt := &quarantine{logger: logger, waker: waker, all: make(map[commitlog.QueueKey]*member), at: -1}
 	qt.complete.Store(math.MaxInt64)
+	qt.indexVersion.Store(1)
 	return qt
 }
 
 // change calls f, which modifies the quarantined set, with mu held. It then recomputes the summary
-// fields qt.count and qt.complete.
+// fields.
 func (qt *quarantine) change(f func()) {
 	qt.mu.Lock()
 	defer qt.mu.Unlock()
@@ -79,6 +84,12 @@ func (qt *quarantine) change(f func()) {
 	}
 	qt.count.Store(int64(len(qt.all)))
 	qt.complete.Store(lowest)
+	if qt.all[indexKey] != nil {
+		qt.indexVersion.Store(0)
+	} else if qt.indexVersion.Load() == 0 {
+		qt.indexRepairs++
+		qt.indexVersion.Store(1 + qt.indexRepairs)
+	}
 }
 
 // has reports whether a queue or the index is quarantined. The caller holds Dispatcher.mu.

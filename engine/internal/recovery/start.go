@@ -140,6 +140,12 @@ func (d *Directory) indexed() int64 {
 	return d.IndexEnd
 }
 
+// IndexEndsBefore reports whether there is evidence that the index is missing keys below a log
+// offset. With RocketMQ's checkpoint, the only such evidence is an empty index.
+func (d *Directory) IndexEndsBefore(offset int64) bool {
+	return d.Index && (d.Saved.Positions.Known || d.IndexEnd < 0) && max(d.indexed(), d.Heads[0].Base) < offset
+}
+
 // Clamp returns offset, or the nearest offset in [first, end].
 func Clamp(first, offset, end int64) int64 { return min(max(offset, first), end) }
 

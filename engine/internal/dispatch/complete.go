@@ -1,0 +1,68 @@
+package dispatch
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"math"
+
+	"commitlab/engine/internal/commitlog"
+)
+
+// LostKey is the key under which the index lists corrupt records, whose own keys are unknown. Its
+// topic is empty, so no message has it.
+const LostKey = "lost"
+
+var (
+	errRecovering = errors.New("recovery is not finished")
+	errRepaired   = errors.New("it was being rebuilt")
+)
+
+// recoveryErr returns errRecovering until all records that may have been readable before Open are
+// dispatched again. Open leaves some if the disk is full or their confirmation was lost.
+func (d *Dispatcher) recoveryErr() error {
+	if at := d.at.Load(); at < d.recoveryEnd && (at < d.queuedAtOpen || d.confirmed.Load() == math.MaxInt64) {
+		return errRecovering
+	}
+	return nil
+}
+
+// IndexVersion returns 0 while the index may be missing keys of readable messages. Otherwise it
+// returns a number that changes with each repair of the index.
+func (d *Dispatcher) IndexVersion() int64 {
+	if d.recoveryErr() != nil {
+		return 0
+	}
+	return d.quarantine.indexVersion.Load()
+}
+
+// CheckIndex returns an error wrapping ErrBehind unless the index has been complete ever since
+// IndexVersion returned the given version.
+func (d *Dispatcher) CheckIndex(version int64) error {
+	if version != 0 && version == d.quarantine.indexVersion.Load() {
+		return nil
+	}
+	return fmt.Errorf("%w: the index may be missing keys: %v", ErrBehind, cmp.Or(d.IndexErr(), d.recoveryErr(), errRepaired))
+}
+
+// CheckQueue returns an error wrapping ErrBehind and commitlog.ErrUnreadable if a queue does not
+// reach the given offset, and a fault keeps it from getting its next message. Call it before reading
+// the queue, because the fault may end at any time.
+func (d *Dispatcher) CheckQueue(topic string, id int32, offset int64) error {
+	reason := d.recoveryErr()
+	if reason == nil && d.quarantine.complete.Load() == math.MaxInt64 {
+		return nil
+	}
+	var end int64
+	if q := d.queues.Get(topic, id); q != nil {
+		end = q.Max()
+	}
+	if offset < end {
+		return nil
+	}
+	reason = cmp.Or(d.quarantine.reason(commitlog.QueueKey{Topic: topic, ID: id}), reason)
+	if reason == nil || d.log.NextQueueOffset(topic, id) <= max(end, d.waiters.DeletedBefore(topic, id)) {
+		return nil
+	}
+	return fmt.Errorf("%w: %w: the queue is missing its messages from offset %d on: %v", commitlog.ErrUnreadable, ErrBehind, end, reason)
+}
