@@ -4,7 +4,9 @@ import (
 	"errors"
 	"log/slog"
 	"math"
+	"slices"
 	"strconv"
+	"strings"
 
 	"commitlab/engine/internal/commitlog"
 	"commitlab/engine/internal/consumequeue"
@@ -127,7 +129,8 @@ func (d *delayQueues) StoredMs(u schedule.Entry) int64 {
 // so that recovery can tell which messages were delivered.
 //
 // A record that is corrupt or has no destination is skipped with a warning. If the record cannot be
-// read or the put fails, Deliver returns an error, and later messages of the level wait.
+// read or the put fails, Deliver returns an error, and later messages of the level wait. A message
+// is not delivered to a topic or light queue that was deleted after it was put.
 func (d *delayQueues) Deliver(level int, offset int64, u schedule.Entry) error {
 	skip := func(why any) error {
 		d.logger.Warn("skipping a delayed message that cannot be delivered", "level", level, "queueOffset", offset, "reason", why)
@@ -167,14 +170,34 @@ func (d *delayQueues) Deliver(level int, offset int64, u schedule.Entry) error {
 		return skip("the destination is the system topic " + string(topic))
 	}
 	m.Topic, m.QueueID, m.PreparedOffset = string(topic), int32(id), u.PhysicalOffset
-	pos, err := d.putAgain(&m)
-	if errors.Is(err, ErrIllegalMessage) {
-		return skip(err)
+	return d.dispatch.WithDeletions(func(deleted storedir.DeletedTopics) error {
+		isDeleted := func(topic string) bool { return u.PhysicalOffset < deleted[topic].Before }
+		if isDeleted(m.Topic) || u.PhysicalOffset < d.log.Min() { // older deletions are forgotten
+			return nil
+		}
+		if len(deleted) > 0 {
+			dropLightQueues(&m, isDeleted)
+		}
+		pos, err := d.putAgain(&m)
+		if errors.Is(err, ErrIllegalMessage) {
+			return skip(err)
+		}
+		if err == nil {
+			d.last = pos
+		}
+		return err
+	})
+}
+
+// dropLightQueues removes the light queues for which drop returns true from the list in m.
+func dropLightQueues(m *message.Message, drop func(topic string) bool) {
+	all := m.LightQueues()
+	if kept := slices.DeleteFunc(all, drop); len(kept) < len(all) {
+		m.Properties = m.Properties.Delete(message.PropertyLightQueues)
+		if p, err := m.Properties.Set(message.PropertyLightQueues, strings.Join(kept, ",")); err == nil && len(kept) > 0 {
+			m.Properties = p
+		}
 	}
-	if err == nil {
-		d.last = pos
-	}
-	return err
 }
 
 // putAgain delivers a delayed message whose delay has elapsed, by appending it to the log under its

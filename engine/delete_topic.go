@@ -10,6 +10,9 @@ import (
 // and never returns a message that was put before the call. Results that readers still hold remain
 // valid. Deleting an unknown topic is not an error.
 //
+// Delayed messages that wait for the topic are never delivered, not even to their light queues. If
+// the topic is a light queue, they are delivered to their other queues only.
+//
 // The messages stay in the commit log until retention deletes their files, and until then At and
 // Query still find them. The deletion is saved in the store directory, so recovery does not bring
 // the queues back.

@@ -44,7 +44,8 @@ var (
 	// message has lost the queue entry with its delivery time. The commit log does not record the
 	// delay, and the default levels could deliver the message too early.
 	ErrDelayLevels = errors.New("the store's delay levels must be specified")
-	// ErrTopic means that a topic cannot be deleted because it has no queues or is a system topic.
+	// ErrTopic means that a topic cannot be deleted because it is a system topic, or has neither
+	// queues nor waiting delayed messages.
 	ErrTopic = errors.New("cannot delete this topic")
 )
 
@@ -57,7 +58,7 @@ func (f Offline) DeleteTopic(ctx context.Context, topic string) (queues int, err
 	}
 	err = f.run(func(j *offlineJob) error {
 		return j.use(ctx, func(o *opener) error {
-			if queues = o.queuesOf(topic); queues == 0 {
+			if queues = o.queuesOf(topic); queues == 0 && !o.awaitsDelayed(topic) {
 				return fmt.Errorf("%w: topic %s has no queues", ErrTopic, topic)
 			}
 			if f.DryRun {
@@ -249,6 +250,28 @@ func (o *opener) queuesOf(topic string) int {
 		}
 	}
 	return len(ids)
+}
+
+// awaitsDelayed reports whether a delayed message waits for a topic or light queue.
+func (o *opener) awaitsDelayed(topic string) bool {
+	s, x := o.store, o.store.offline
+	waits := func(offset int64) bool {
+		var stored StoredMessage
+		view, err := s.reader.at(&stored, offset, 0)
+		defer view.Release()
+		if err != nil || offset < x.deleted[topic].Before || stored.QueueOffset < o.delays[int(stored.QueueID)+1] {
+			return false
+		}
+		m := stored.Message()
+		destination, _ := m.Properties.Get(message.PropertyRealTopic)
+		return string(destination) == topic || topic != "" && slices.Contains(m.LightQueues(), topic)
+	}
+	for offset := range x.job.deliveryTimes {
+		if waits(offset) {
+			return true
+		}
+	}
+	return slices.ContainsFunc(x.waiting, func(w waitingRecord) bool { return waits(w.offset) })
 }
 
 // expired returns the number and size of the files that DeleteExpired would delete after Open.

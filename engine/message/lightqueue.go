@@ -84,8 +84,8 @@ func UsesLightQueues[T ~string | ~[]byte](topic T) bool {
 	return !strings.HasPrefix(t, RetryTopicPrefix) && !strings.HasPrefix(t, "%DLQ%") && !strings.HasPrefix(t, "rmq_sys_") && t != ScheduleTopic
 }
 
-// LightQueues returns the topics of the light queues that the message lists. Call it only if
-// Plan.Light is true for the message.
+// LightQueues returns the topics of the light queues that the message lists. If it lists none, the
+// result is one empty name.
 func (m *Message) LightQueues() []string {
 	names, _ := m.Properties.Get(PropertyLightQueues)
 	return strings.Split(string(names), lightSeparator)

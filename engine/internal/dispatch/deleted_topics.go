@@ -12,10 +12,13 @@ import (
 // DeleteTopic records on disk that a topic is deleted, and then removes its consume queues.
 // Dispatch is paused during the call.
 func (d *Dispatcher) DeleteTopic(topic string) error {
+	d.deletedMu.Lock()
+	defer d.deletedMu.Unlock()
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	end, next := d.log.QueueOffsets(topic)
-	if len(next) > 0 { // otherwise the topic has no records that recovery could bring back
+	_, delayed := d.log.QueueOffsets(message.ScheduleTopic)
+	if len(next)+len(delayed) > 0 { // otherwise neither recovery nor a delivery can bring the topic back
 		// Flush first. If a power failure shortened the log to before the deletion, new records at
 		// those offsets would be treated as deleted.
 		if err := d.log.Flush(); err != nil {
@@ -39,6 +42,8 @@ func (d *Dispatcher) DeleteTopic(topic string) error {
 // PruneDeletions forgets the deleted topics that have no records left in the log. It also saves any
 // deletions that Open could not save.
 func (d *Dispatcher) PruneDeletions() error {
+	d.deletedMu.Lock()
+	defer d.deletedMu.Unlock()
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	first := d.log.Min()
@@ -76,6 +81,14 @@ func (d *Dispatcher) Deletions() storedir.DeletedTopics {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	return d.deleted
+}
+
+// WithDeletions calls f with the deleted topics, and returns its error. No topic is deleted until f
+// has returned, so a deletion is either in the list or covers the records that f appends.
+func (d *Dispatcher) WithDeletions(f func(storedir.DeletedTopics) error) error {
+	d.deletedMu.Lock()
+	defer d.deletedMu.Unlock()
+	return f(d.deleted)
 }
 
 // SetDeletions replaces the list of deleted topics. If the parameter "saved" is false, the next

@@ -107,10 +107,14 @@ type Dispatcher struct {
 	quarantine     *quarantine
 	steps          *clockSteps
 
+	// deletedMu keeps deleted unchanged without stopping dispatch. After recovery, changing deleted
+	// needs deletedMu and then mu, and reading it needs either.
+	deletedMu sync.Mutex
+
 	// mu is held while records are dispatched and while a topic is deleted, so that no record is
 	// written to a queue that is being deleted.
 	mu      sync.Mutex
-	deleted storedir.DeletedTopics // guarded by mu after recovery
+	deleted storedir.DeletedTopics // see deletedMu
 	unsaved bool                   // guarded by mu; deleted has changes that are not on disk
 	batch   *batch                 // guarded by mu; reused by each Step
 
