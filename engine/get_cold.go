@@ -58,7 +58,8 @@ func (g *coldGet) records(items []blockcache.Item, entries *consumequeue.Entries
 	i := 0
 	for ; i < entries.Len() && len(items) < n; i++ {
 		u := entries.At(i)
-		if !u.Valid() || u.IsPrefill() || g.filter != nil && !matchEntry(g.queue, u.TagsCode, g.filter) {
+		if !u.Valid() || u.IsPrefill() || g.store.log.Skipped().Overlap(u.PhysicalOffset, u.PhysicalOffset+1) ||
+			g.filter != nil && !matchEntry(g.queue, u.TagsCode, g.filter) {
 			continue
 		}
 		if bytes -= int64(u.Size); bytes < 0 && len(items) > 0 || !g.store.log.IsOld(u.PhysicalOffset) {

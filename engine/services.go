@@ -93,12 +93,13 @@ func (s *Store) dispatchPending() bool {
 	return s.dispatch != nil && s.dispatch.Next() < s.log.Appended()
 }
 
-// neededFrom returns the log offset from which the dispatcher still has to read the mapping.
+// neededFrom returns the log offset from which the dispatcher still has to read the mapping. The
+// repair of a quarantined queue does not count, because it loads and drops old data by itself.
 func (s *Store) neededFrom() int64 {
 	if s.dispatch == nil {
 		return math.MaxInt64
 	}
-	return s.dispatch.Offset()
+	return s.dispatch.Next()
 }
 
 // start starts all enabled jobs.

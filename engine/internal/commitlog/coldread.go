@@ -27,11 +27,11 @@ func (l *Log) IsOld(offset int64) bool {
 
 // Gathers reports whether the record at a log offset and those after it should be read with Gather.
 func (l *Log) Gathers(offset int64) bool {
-	return l.readsDirectly.Load() && l.IsOld(offset) && len(l.skipped) == 0
+	return l.readsDirectly.Load() && l.IsOld(offset)
 }
 
 // Gather reads old records of a queue together; see blockcache.Cache.Gather. The copies are not
-// verified.
+// verified, and the caller must leave out the records in skipped ranges.
 func (l *Log) Gather(queue any, consumer blockcache.Consumer, records []blockcache.Item, fromDisk int, copies []byte) (_ []byte, n int) {
 	return l.blocks.Gather(queue, consumer, records, fromDisk, copies)
 }

@@ -152,7 +152,7 @@ func (s *scanner) run() (scan FileScan, err error) {
 	defer view.Release()
 	defer mmap.Recover(&err, mmap.GuardFaults())
 	s.data = view.Bytes()
-	if pos := s.opt.Offset - scan.Base; pos >= leastOmittedBytes && pos < s.file.Size() && len(s.opt.History.Skipped) == 0 {
+	if pos := s.opt.Offset - scan.Base; pos >= leastOmittedBytes && pos < s.file.Size() && !s.opt.History.Skipped.Overlap(s.opt.Offset, s.opt.Offset+1) {
 		if valid, _ := s.valid(pos); valid { // after an error, walk reports the cause
 			scan.Omitted = pos
 		}

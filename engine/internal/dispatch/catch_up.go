@@ -20,7 +20,7 @@ func (d *Dispatcher) catchUp(now time.Time) (worked int) {
 		return 0
 	}
 	if qt.at < 0 {
-		qt.change(func() { qt.at = d.beginPass() })
+		d.beginPass()
 	}
 	queuesFrom := d.queuesFrom
 	d.replaying, d.queuesFrom = true, 0 // a quarantined queue may be missing older entries
@@ -39,6 +39,9 @@ func (d *Dispatcher) catchUp(now time.Time) (worked int) {
 					s.reason, s.failing = err, true
 				}
 			})
+		}
+		if d.log.IsOld(d.batch.next) {
+			d.log.DropBehind(qt.at, min(d.batch.next, d.log.Flushed()))
 		}
 		worked += max(len(d.batch.jobs), 1)
 	}
@@ -66,26 +69,38 @@ func (d *Dispatcher) passCorruption(c *commitlog.CorruptionError, limit int64) (
 }
 
 // beginPass starts an attempt to restore the quarantined queues and index. It repairs their files
-// and returns the log offset from which records must be replayed into them.
-func (d *Dispatcher) beginPass() int64 {
-	first, from := d.log.Min(), d.at.Load()
-	for key, s := range d.quarantine.all {
-		missingFrom, err := s.missingFrom, error(nil)
+// and determines from which log offset each needs the records. A member that has lost nothing since
+// the last attempt resumes where that attempt failed, which may be far past its last record.
+func (d *Dispatcher) beginPass() {
+	qt := d.quarantine
+	begin := func(s *member, from int64, lost bool, err error) {
+		if lost || !s.examined {
+			s.missingFrom = min(s.missingFrom, from)
+		}
+		s.missingFrom, s.reason = max(s.missingFrom, d.log.Min()), cmp.Or(err, s.reason)
+		s.failing, s.examined = err != nil, err == nil
+	}
+	for key, s := range qt.all {
+		from, err := s.missingFrom, error(nil)
 		if key == indexKey {
-			missingFrom = d.index.Repair()
-		} else if queue := d.queues.Get(key.Topic, key.ID); queue != nil {
-			if missingFrom, err = queue.Repair(); err == nil {
+			qt.change(func() {
+				files := len(d.index.Files())
+				from = d.index.Repair()
+				begin(s, from, len(d.index.Files()) != files, nil)
+			})
+			continue
+		}
+		// The queue is scanned without qt.mu, which readers of other queues need.
+		if queue := d.queues.Get(key.Topic, key.ID); queue != nil {
+			if from, err = queue.Repair(); err == nil {
 				s.holes, err = queue.Holes()
 			}
 		}
-		s.missingFrom, s.failing = max(min(s.missingFrom, missingFrom), first), err != nil
-		if s.failing {
-			s.reason = err
-			continue
-		}
-		from = min(from, s.missingFrom)
+		qt.mu.Lock()
+		begin(s, from, err != nil || len(s.holes) > 0, err)
+		qt.mu.Unlock()
 	}
-	return from
+	qt.change(func() { qt.at = 0 })
 }
 
 // replay writes each record of a batch to any quarantined queue or index that is missing it. It

@@ -25,6 +25,7 @@ type member struct {
 	missingFrom int64 // log offset of the first record that may be missing
 	reason      error // the most recent failure
 	failing     bool  // failed in the current pass, which now skips it
+	examined    bool  // missingFrom takes the contents of its files into account
 
 	holes []consumequeue.Hole // lost entries of the queue at the start of the pass
 }

@@ -1,0 +1,90 @@
+package engine
+
+import (
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"syscall"
+	"testing"
+
+	"commitlab/engine/internal/commitlog"
+	"commitlab/engine/internal/segment"
+	"commitlab/engine/mmap"
+	"commitlab/engine/mmap/mmaptest"
+)
+
+func TestGet_ReadsRecordsTogetherDespiteASkippedRange(t *testing.T) {
+	u := newOldStore(t, directOptions(Options{OnCorruption: CorruptionSkip}), 200)
+	u.overwriteLog(t, u.all[2].offset+inBodyAt, []byte{0})
+	counted := new(reading)
+	u.o.mapper = counted
+	if _, got := get(t, u.open(t), "t", 0, 0, 4, nil); !slices.Equal(got, []int64{0, 1, 3}) {
+		t.Errorf("got the messages %v, want all but the skipped one", got)
+	}
+	if gathers, single := counted.gathers.Load(), counted.direct.Load(); gathers == 0 || single > 0 {
+		t.Errorf("%d gathered and %d single reads, want only gathered ones", gathers, single)
+	}
+}
+
+func TestScan_OmitsDurableDataDespiteASkippedRange(t *testing.T) {
+	s := openStore(t, scratch(t), logOnly(Options{CommitLogFileBytes: 10 << 20}))
+	var last PutResult
+	for range 9 {
+		last = put(t, s, newMessage("t", 0, strings.Repeat("x", 1<<20)))
+	}
+	if err := s.Close(); err != nil {
+		t.Fatal(err)
+	}
+	log, err := commitlog.Open(s.dir.CommitLog(), s.opt.commitLog(s.optional, s.reaper))
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer log.Close()
+	scans, err := log.Scan(commitlog.ScanOptions{Offset: last.PhysicalOffset, History: commitlog.History{Skipped: commitlog.Ranges{{To: int64(last.Size)}}}})
+	if err != nil {
+		t.Fatal(err)
+	}
+	if scans[0].Omitted != last.PhysicalOffset {
+		t.Errorf("the scan omitted %d bytes, want %d", scans[0].Omitted, last.PhysicalOffset)
+	}
+}
+
+func TestQuarantine_DoesNotKeepTheLogInThePageCache(t *testing.T) {
+	s := openStore(t, scratch(t), small(Options{}))
+	stopService(s, "dispatch")
+	obstacle := filepath.Join(s.dir.ConsumeQueue(), "sick")
+	if err := os.WriteFile(obstacle, nil, 0o644); err != nil {
+		t.Fatal(err)
+	}
+	put(t, s, newMessage("sick", 0, "x"))
+	last := put(t, s, newMessage("well", 0, "x"))
+	if dispatchByHand(t, s); s.neededFrom() != last.End() {
+		t.Errorf("the log is kept from offset %d, want %d", s.neededFrom(), last.End())
+	}
+	remove(t, obstacle)
+	dispatchByHand(t, s)
+}
+
+func TestQuarantine_DoesNotReadTheLogAgainForEachAttempt(t *testing.T) {
+	for _, failing := range []string{"/sick/", "/index/"} {
+		disk := mmaptest.NewFaults(segment.OSDisk{}, mmap.OS)
+		s := openUnaudited(t, scratch(t), small(Options{disk: disk, mapper: disk}), "its index may be incomplete")
+		stopService(s, "dispatch")
+		disk.SetRule(func(_ mmaptest.Op, path string) error {
+			if strings.Contains(path, failing) {
+				return syscall.EACCES
+			}
+			return nil
+		})
+		for i := range 200 {
+			put(t, s, newMessage("well", 0, body(i)))
+		}
+		put(t, s, keyedMessage("sick", "", "key", "x"))
+		dispatchByHand(t, s)
+		if n := dispatchByHand(t, s); n != 1 {
+			t.Errorf("%s: the second attempt read %d records, want only the missing one", failing, n)
+		}
+		disk.SetRule(nil)
+	}
+}
