@@ -126,6 +126,7 @@ func (s *Store) load() error {
 	if err := o.complete(); err != nil {
 		return err
 	}
+	s.dir.MakeSpares()
 	s.recovery.TotalNs = time.Since(began).Nanoseconds()
 	return s.checkpoint.save(s.checkpoint.now())
 }

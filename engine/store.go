@@ -134,6 +134,7 @@ func (s *Store) close() error {
 	s.advanceModTimes()
 	if err == nil && !s.indexIncomplete {
 		err = s.dir.AbortMarker().Clear()
+		s.dir.MakeSpares()
 	}
 	s.unpinSubdirectories()
 	if s.offline == nil {

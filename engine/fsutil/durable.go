@@ -35,13 +35,13 @@ func Remove(path string) error {
 // its owner and mode.
 //
 // The data is first written to path+".tmp", so calls for the same path must not overlap. A crash
-// may leave that temporary file; the next call overwrites it.
+// may leave that temporary file; the next call overwrites it in place, reusing its blocks.
 func ReplaceFile(path string, data []byte) error {
 	temporary := path + ".tmp"
 	if err := writeSynced(temporary, path, data); err != nil {
 		return errors.Join(fmt.Errorf("fsutil: replace %s: write %d bytes: %w", path, len(data), WithFreeSpace(path, err)), discard(temporary))
 	}
-	if err := rename(temporary, path); err != nil {
+	if err := Rename(temporary, path); err != nil {
 		return errors.Join(fmt.Errorf("fsutil: replace %s: %w", path, err), discard(temporary))
 	}
 	return SyncDir(filepath.Dir(path))
@@ -49,7 +49,7 @@ func ReplaceFile(path string, data []byte) error {
 
 // writeSynced writes and syncs the temporary file that will replace the file at path.
 func writeSynced(temporary, path string, data []byte) error {
-	f, err := OpenFile(temporary, os.O_WRONLY|os.O_CREATE|os.O_TRUNC|syscall.O_NOFOLLOW)
+	f, err := OpenFile(temporary, os.O_WRONLY|os.O_CREATE|syscall.O_NOFOLLOW)
 	if err != nil {
 		return err
 	}
@@ -57,7 +57,7 @@ func writeSynced(temporary, path string, data []byte) error {
 		_, err = f.Write(data)
 	}
 	if err == nil {
-		err = f.Sync()
+		err = errors.Join(f.Truncate(int64(len(data))), f.Sync())
 	}
 	return errors.Join(err, f.Close())
 }

@@ -18,22 +18,22 @@ import (
 // takes three renames, and a crash may leave the second directory at the path a+".old".
 func Exchange(a, b string) error {
 	if _, err := Lstat(b); errors.Is(err, fs.ErrNotExist) {
-		return rename(a, b)
+		return Rename(a, b)
 	}
 	if _, err := Lstat(a); errors.Is(err, fs.ErrNotExist) {
-		return rename(b, a)
+		return Rename(b, a)
 	}
 	err := onPair("exchange", a, b, func(a, b string) error { return asUnsupported(exchange(a, b)) })
 	if !errors.Is(err, errors.ErrUnsupported) {
 		return err
 	}
-	if err := rename(b, a+".old"); err != nil {
+	if err := Rename(b, a+".old"); err != nil {
 		return err
 	}
-	if err := rename(a, b); err != nil {
-		return errors.Join(err, rename(a+".old", b))
+	if err := Rename(a, b); err != nil {
+		return errors.Join(err, Rename(a+".old", b))
 	}
-	return rename(a+".old", a)
+	return Rename(a+".old", a)
 }
 
 // Inode returns the inode number of path, or 0 if path does not exist. The number identifies a file

@@ -56,7 +56,8 @@ func Symlink(target, path string) error {
 	return nil
 }
 
-func rename(from, to string) error { return onPair("rename", from, to, unix.Rename) }
+// Rename is like os.Rename. The change is durable after SyncDir.
+func Rename(from, to string) error { return onPair("rename", from, to, unix.Rename) }
 
 // onPair makes a system call that takes two paths.
 func onPair(op, a, b string, call func(a, b string) error) error {

@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"io/fs"
 	"os"
-	"path/filepath"
 	"strconv"
 
 	"commitlab/engine/fsutil"
@@ -13,14 +12,14 @@ import (
 
 // An AbortMarker is the file named "abort", which exists while the store is open and remains after
 // an unclean shutdown. Only its existence matters. The process id in it is informational.
-type AbortMarker struct{ path string }
+type AbortMarker struct{ dir Layout }
 
 // AbortMarker returns the store's abort marker.
-func (l Layout) AbortMarker() AbortMarker { return AbortMarker{l.Abort()} }
+func (l Layout) AbortMarker() AbortMarker { return AbortMarker{l} }
 
 // Present reports whether the marker exists.
 func (a AbortMarker) Present() (bool, error) {
-	_, err := fsutil.Stat(a.path)
+	_, err := fsutil.Stat(a.dir.Abort())
 	if errors.Is(err, fs.ErrNotExist) {
 		return false, nil
 	}
@@ -31,8 +30,10 @@ func (a AbortMarker) Present() (bool, error) {
 }
 
 // Set durably creates the marker. If the disk is full, it creates an empty marker.
-func (a AbortMarker) Set() error {
-	f, err := fsutil.OpenFile(a.path, os.O_WRONLY|os.O_CREATE|os.O_TRUNC)
+func (a AbortMarker) Set() error { return a.dir.withSpares(a.dir.Abort(), a.create) }
+
+func (a AbortMarker) create() error {
+	f, err := fsutil.OpenFile(a.dir.Abort(), os.O_WRONLY|os.O_CREATE|os.O_TRUNC)
 	if err != nil {
 		return fmt.Errorf("set abort marker: %w", err)
 	}
@@ -40,7 +41,7 @@ func (a AbortMarker) Set() error {
 	if fsutil.IsDiskFull(writeErr) {
 		writeErr = f.Truncate(0)
 	}
-	if err := errors.Join(writeErr, f.Sync(), f.Close(), fsutil.SyncDir(filepath.Dir(a.path))); err != nil {
+	if err := errors.Join(writeErr, f.Sync(), f.Close(), fsutil.SyncDir(string(a.dir))); err != nil {
 		return fmt.Errorf("set abort marker: %w", err)
 	}
 	return nil
@@ -48,7 +49,7 @@ func (a AbortMarker) Set() error {
 
 // Clear durably removes the marker. All other store files must already be durable.
 func (a AbortMarker) Clear() error {
-	if err := fsutil.Remove(a.path); err != nil {
+	if err := fsutil.Remove(a.dir.Abort()); err != nil {
 		return fmt.Errorf("clear abort marker: %w", err)
 	}
 	return nil

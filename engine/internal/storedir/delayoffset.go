@@ -43,7 +43,7 @@ func (l Layout) SaveDelayOffsets(o DelayOffsets, counter, nowMs int64) error {
 	path := l.DelayOffset()
 	old, err := fsutil.ReadFile(path)
 	if _, corrupt := parseOffsetTable[DelayOffsets](path, old); err == nil && corrupt == nil {
-		err = fsutil.ReplaceFile(path+".bak", old)
+		err = l.replace(path+".bak", old)
 	}
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return fmt.Errorf("back up %s: %w", path, err)

@@ -35,7 +35,7 @@ func (l Layout) saveJSON(path string, v any) error {
 		err = l.MakeConfig()
 	}
 	if err == nil {
-		err = fsutil.ReplaceFile(path, b)
+		err = l.replace(path, b)
 	}
 	if err != nil {
 		return fmt.Errorf("save %s: %w", path, err)

@@ -1,0 +1,63 @@
+package storedir
+
+import (
+	"errors"
+	"strconv"
+
+	"commitlab/engine/fsutil"
+)
+
+// Freeing space first takes some: Open creates the abort marker, and a deletion is saved in config/.
+// The store therefore keeps spare files. On a disk without free blocks or inodes, one is renamed and
+// overwritten. Deleting it instead would let another writer take the space.
+const (
+	spareFiles = 8 // for the abort marker, the files in config/ and a temporary file
+	spareBytes = 16 << 10
+)
+
+// spare returns the path of a spare file, and whether that file is complete.
+func (l Layout) spare(i int) (path string, ready bool) {
+	path = l.config(".spare" + strconv.Itoa(i))
+	info, err := fsutil.Lstat(path)
+	return path, err == nil && info.Size() == spareBytes
+}
+
+// MakeSpares creates the missing spare files, as far as possible. The store works without them.
+func (l Layout) MakeSpares() {
+	for i := range spareFiles {
+		if path, ready := l.spare(i); !ready && (l.MakeConfig() != nil || makeSpare(path) != nil) {
+			return
+		}
+	}
+}
+
+func makeSpare(path string) error {
+	_ = fsutil.Unlink(path) // a crash may have left an incomplete file
+	f, err := fsutil.CreateNew(path)
+	if err != nil {
+		return err
+	}
+	if _, err = f.Write(make([]byte, spareBytes)); err == nil {
+		err = f.Publish()
+	}
+	return errors.Join(err, f.Close())
+}
+
+// withSpares calls write, which creates the file at path. As long as that fails because the disk is
+// full, it moves a spare file to path and tries again.
+func (l Layout) withSpares(path string, write func() error) error {
+	err := write()
+	for i := 0; i < spareFiles && fsutil.IsDiskFull(err); i++ {
+		if spare, ready := l.spare(i); ready && fsutil.Rename(spare, path) == nil {
+			err = write()
+		}
+	}
+	return err
+}
+
+// replace is like fsutil.ReplaceFile, but also works on a full disk if the data fits into the spare
+// files. Each failed attempt frees the blocks of one for the next.
+func (l Layout) replace(path string, data []byte) error {
+	defer l.MakeSpares()
+	return l.withSpares(path+".tmp", func() error { return fsutil.ReplaceFile(path, data) })
+}
