@@ -156,7 +156,12 @@ func TestRebuild_QuarantinesAFailingQueue(t *testing.T) {
 			obstacle := filepath.Join(queues, failing)
 			remove(t, queues)
 			if failing == "" {
-				disk.Fail(syscall.ENOSPC, 1<<30, mmaptest.OpAllocate)
+				disk.SetRule(func(op mmaptest.Op, path string) error {
+					if op == mmaptest.OpAllocate && !strings.Contains(path, "commitlog") { // the log has its blocks
+						return syscall.ENOSPC
+					}
+					return nil
+				})
 			} else if err := errors.Join(os.Mkdir(queues, 0o755), os.WriteFile(obstacle, nil, 0o644)); err != nil {
 				t.Fatal(err)
 			}

@@ -13,44 +13,13 @@ import (
 //
 // If the disk is full, the error wraps syscall.ENOSPC; blocks allocated by then are freed when the
 // file is removed. If the file system does not support allocation (EOPNOTSUPP, ENOSYS or EINVAL),
-// the error wraps errors.ErrUnsupported and the caller can fall back to ZeroFill.
+// the error wraps errors.ErrUnsupported and the caller can fall back to writing zeros.
 func Fallocate(f *os.File, size int64) error {
 	if size <= 0 {
 		return fmt.Errorf("fsutil: allocate %s: size %d is not positive", f.Name(), size)
 	}
 	if err := withDescriptor(f, func(fd int) error { return fallocate(fd, size) }); err != nil {
 		return fmt.Errorf("fsutil: allocate %d bytes of %s: %w", size, f.Name(), WithFreeSpace(f.Name(), asUnsupported(err)))
-	}
-	return nil
-}
-
-// zeroBlock is the size in bytes of each write made by ZeroFill.
-const zeroBlock = 1 << 20
-
-// ZeroFill overwrites the first size bytes of f with zeros. Unlike Fallocate, it works on every
-// file system, and later synced writes do not need to update the file's extent metadata.
-//
-// The parameter "chunk" is the number of bytes to write between syncs, which limits dirty memory.
-// If it is 0, the file is synced only at the end. On success the length and contents are durable,
-// but the directory entry still needs SyncDir. If the disk is full, the error wraps syscall.ENOSPC.
-func ZeroFill(f *os.File, size, chunk int64) error {
-	if size <= 0 || chunk < 0 {
-		return fmt.Errorf("fsutil: zero-fill %s: size %d must be positive and chunk size %d must not be negative", f.Name(), size, chunk)
-	}
-	zeros := make([]byte, min(size, zeroBlock))
-	var written, synced int64
-	for written < size {
-		n, err := f.WriteAt(zeros[:min(size-written, zeroBlock)], written)
-		written += int64(n)
-		if err != nil {
-			return fmt.Errorf("fsutil: zero-fill %s failed after %d of %d bytes: %w", f.Name(), written, size, WithFreeSpace(f.Name(), err))
-		}
-		if done := written == size; done || chunk > 0 && written-synced >= chunk {
-			if err := f.Sync(); err != nil {
-				return fmt.Errorf("fsutil: zero-fill %s: sync failed after %d of %d bytes: %w", f.Name(), written, size, err)
-			}
-			synced = written
-		}
 	}
 	return nil
 }

@@ -29,9 +29,6 @@ func TestFallocate_RecognizesUnsupportedFileSystems(t *testing.T) {
 				t.Errorf("%s with %v: got %v, ErrUnsupported should be %v", name, errno, err, want)
 			}
 		}
-		if err := ZeroFill(f, 100, 0); err != nil {
-			t.Errorf("the fallback needs no fallocate: %v", err)
-		}
 	}
 }
 
@@ -96,13 +93,27 @@ func TestAllocation_ReportsAFullDisk(t *testing.T) {
 	if err := Fallocate(second, 700<<10); !errors.Is(err, unix.ENOSPC) || errors.Is(err, errors.ErrUnsupported) {
 		t.Errorf("allocate: got %v, want ENOSPC", err)
 	}
-	if err := ZeroFill(second, 700<<10, 64<<10); !errors.Is(err, unix.ENOSPC) {
-		t.Errorf("zero-fill: got %v, want ENOSPC", err)
-	}
 	if err := Remove(second.Name()); err != nil {
 		t.Fatal(err)
 	}
 	if usage, err := Usage(dir); err != nil || usage.Total != 1<<20 {
 		t.Errorf("usage %+v, %v: want a total of 1 MiB", usage, err)
+	}
+}
+
+// XFS wants free space for the whole range, so a log file could fill only half of a small volume.
+func TestFallocate_NeedsSpaceOnlyForMissingBlocks(t *testing.T) {
+	defer func(call func(int, uint32, int64, int64) error) { fallocateCall = call }(fallocateCall)
+	var end int64
+	fallocateCall = func(_ int, _ uint32, off, n int64) error {
+		if n > 2<<20 || off > end {
+			return unix.ENOSPC
+		}
+		end = off + n
+		return nil
+	}
+	const size = 3<<20 + 5
+	if err := Fallocate(newFile(t, make([]byte, 2<<20)), size); err != nil || end != size {
+		t.Errorf("allocated %d of %d bytes, error %v", end, size, err)
 	}
 }

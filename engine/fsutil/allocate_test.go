@@ -75,22 +75,6 @@ func TestFallocate_NeverShortensAFile(t *testing.T) {
 	}
 }
 
-func TestZeroFill_AllocatesBlocksAndOverwritesData(t *testing.T) {
-	const size = 2*zeroBlock + 12_345
-	for _, chunk := range []int64{0, 1, zeroBlock + 1, 10 * size} {
-		f := newFile(t, bytes.Repeat([]byte{1}, 5000))
-		if err := ZeroFill(f, size, chunk); err != nil {
-			t.Fatal(err)
-		}
-		if got := content(t, f); !bytes.Equal(got, make([]byte, size)) {
-			t.Errorf("chunk %d: file of %d bytes, want %d zeros", chunk, len(got), size)
-		}
-		if got := allocated(t, f); got < size {
-			t.Errorf("chunk %d: %d bytes allocated, want at least %d", chunk, got, size)
-		}
-	}
-}
-
 func TestPunchHole_FreesOnlyTheRange(t *testing.T) {
 	const size = 1 << 20
 	f := newFile(t, bytes.Repeat([]byte{1}, size))
@@ -120,8 +104,6 @@ func TestAllocation_RejectsInvalidSizes(t *testing.T) {
 	for name, err := range map[string]error{
 		"allocate 0":      Fallocate(f, 0),
 		"allocate -1":     Fallocate(f, -1),
-		"zero-fill 0":     ZeroFill(f, 0, 1),
-		"chunk -1":        ZeroFill(f, 1, -1),
 		"hole of nothing": PunchHole(f, 0, 0),
 		"hole at -1":      PunchHole(f, -1, 1),
 	} {

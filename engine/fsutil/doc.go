@@ -4,7 +4,7 @@
 //
 // To create a file that survives a power failure, make these calls in order:
 //
-//	CreateNew, Fallocate, ZeroFill  create an unnamed file and allocate its blocks
+//	CreateNew, Fallocate            create an unnamed file and allocate its blocks
 //	(*os.File).Sync                 makes its length and blocks durable
 //	Publish                         links the complete file into its directory
 //	SyncDir                         makes the name durable

@@ -17,7 +17,23 @@ const setLockCommand, getLockCommand = unix.F_OFD_SETLK, unix.F_OFD_GETLK
 // fallocateCall is a variable so that tests can simulate a file system without fallocate.
 var fallocateCall = unix.Fallocate
 
-func fallocate(fd int, size int64) error { return fallocateCall(fd, 0, 0, size) }
+func fallocate(fd int, size int64) error {
+	err := fallocateCall(fd, 0, 0, size)
+	var file unix.Stat_t
+	var disk unix.Statfs_t
+	if !IsDiskFull(err) || unix.Fstat(fd, &file) != nil || unix.Fstatfs(fd, &disk) != nil ||
+		size-file.Blocks*512 > int64(disk.Bavail)*int64(disk.Bsize) {
+		return err
+	}
+	// The missing blocks fit, but XFS wants free space for the whole range of a call.
+	const step = 1 << 20
+	for off := int64(0); off < size; off += step {
+		if err := fallocateCall(fd, 0, off, min(step, size-off)); err != nil {
+			return err
+		}
+	}
+	return nil
+}
 
 func punchHole(fd int, off, n int64) error {
 	return fallocateCall(fd, unix.FALLOC_FL_PUNCH_HOLE|unix.FALLOC_FL_KEEP_SIZE, off, n)

@@ -37,11 +37,6 @@ func (r *recorder) Map(f *os.File, length int64, p mmap.Prot) (mmap.Region, erro
 // SyncFile implements enginetest.Disk.
 func (r *recorder) SyncFile(f *os.File) error { return r.recordFile(f, r.OSDisk.SyncFile(f)) }
 
-// ZeroFill implements enginetest.Disk.
-func (r *recorder) ZeroFill(f *os.File, size int64) error {
-	return r.recordFile(f, r.OSDisk.ZeroFill(f, size))
-}
-
 // recordFile adds the whole file f to the copy of the store's durable data. The parameter "err" is
 // the result of syncing f; if it is not nil, nothing is copied.
 func (r *recorder) recordFile(f *os.File, err error) error {

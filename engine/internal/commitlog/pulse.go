@@ -79,9 +79,7 @@ func (p *pulse) announceGrowth(at int64, now time.Time) {
 	for _, w := range l.opt.Growth {
 		w.WakeIfIdle()
 	}
-	if at < l.opt.Files.FileBytes { // later files are allocated as a whole
-		p.prealloc.Wake()
-	}
+	p.prealloc.Wake()
 	if p.window != nil {
 		p.window.Wake()
 		if l.window.Low(at) {

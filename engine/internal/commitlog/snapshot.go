@@ -43,3 +43,6 @@ func (l *Log) Snapshot() Snapshot {
 	}
 	return s
 }
+
+// Reserved returns the bytes of disk space that are allocated for future appends.
+func (l *Log) Reserved() int64 { return l.prealloc.Reserved(l.queue.Last()) }

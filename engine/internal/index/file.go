@@ -106,15 +106,15 @@ func (f *File) put(hash int32, physical, storeMs, olderMs int64) (err error) {
 		}
 		return nil
 	}
-	if err := f.seg.AllocateTo(int64(at + ItemBytes)); err != nil {
+	if err := f.seg.Allocate(int64(at), int64(at+ItemBytes)); err != nil {
 		return err
 	}
 	// After a crash, RocketMQ keeps a file that does not end after the last durable one, so such a
 	// file needs its slots at all times. So does a file that this item fills.
 	if storeMs <= olderMs || f.Len()+2 == f.layout.Items {
 		err = f.storeSlots()
-	} else {
-		err = f.loadSlots()
+	} else if err = f.loadSlots(); err == nil && f.seg.ZeroFills() {
+		err = f.slots.Load().allocate(f, f.layout.SlotOf(hash))
 	}
 	if err != nil {
 		return err

@@ -59,12 +59,24 @@ func (t *slotTable) exchange(slot int, n int32) (before int32) {
 	return before
 }
 
+// allocate gives disk blocks to a slot's page of f before its first change, by writing it unchanged.
+// A full disk then cannot make writeTo fail.
+func (t *slotTable) allocate(f *File, slot int) error {
+	page := SlotBytes * slot / tablePageBytes
+	if t.used[page] {
+		return nil
+	}
+	from := page * tablePageBytes
+	return f.seg.Write(t.b[from:min(from+tablePageBytes, len(t.b))], HeaderBytes+int64(from))
+}
+
 // storeTo updates the slots of f to match the table and reports whether any slot changed.
 func (t *slotTable) storeTo(f *File) (changed bool, err error) {
 	stored, err := f.seg.DataExtents(HeaderBytes, HeaderBytes+int64(len(t.b)))
 	if err != nil {
 		return false, err
 	}
+	old := make([]byte, tablePageBytes)
 	for page, used := range t.used {
 		from := page * tablePageBytes
 		to := min(from+tablePageBytes, len(t.b))
@@ -74,7 +86,11 @@ func (t *slotTable) storeTo(f *File) (changed bool, err error) {
 		if !used && (len(stored) == 0 || stored[0].From >= HeaderBytes+int64(to)) {
 			continue
 		}
-		if bytes.Equal(f.b[HeaderBytes+from:HeaderBytes+to], t.b[from:to]) {
+		// On tmpfs, reading a hole through the mapping would need a free block.
+		if _, err := f.seg.ReadAt(old[:to-from], HeaderBytes+int64(from)); err != nil {
+			return changed, err
+		}
+		if bytes.Equal(old[:to-from], t.b[from:to]) {
 			continue
 		}
 		changed = true

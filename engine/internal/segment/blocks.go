@@ -3,7 +3,9 @@ package segment
 import (
 	"errors"
 	"fmt"
+	"math"
 	"os"
+	"path/filepath"
 
 	"commitlab/engine/fsutil"
 )
@@ -26,51 +28,106 @@ const hugePageBytes = 2 << 20
 // leastReserveBytes is how much of its first file a new log allocates in Fallocate mode.
 const leastReserveBytes = 64 << 20
 
-// reserve returns the position up to which blocks are allocated when the file that starts at the log
-// offset base must hold end bytes.
-//
-// In Fallocate mode, a log reserves as much ahead as it has stored. Every file but the first is
-// therefore allocated as a whole, and a small store does not take the space of two large files.
-func (o *Options) reserve(base, end int64) int64 {
-	switch {
-	case o.Allocate == Stepwise:
-		return o.blocks(max(end+min(end, maxAheadBytes), 1))
-	case o.Allocate == Sparse || o.eager():
-		return o.FileBytes
+// A reservation takes at most the available disk space divided by one of these numbers.
+const (
+	logShare  = 40   // the current and the next log file then take 5 % together
+	stepShare = 8192 // hundreds of Stepwise files may grow at the same time
+	gapShare  = 100  // for the holes before the writer, which are the slots of an index file
+)
+
+// diskUsage is a variable so that tests do not depend on the free space of the machine.
+var diskUsage = fsutil.Usage
+
+// available returns the free bytes of the disk that holds dir, or a huge number if that is unknown.
+func available(dir string) int64 {
+	disk, err := diskUsage(dir)
+	if err != nil || disk.Total == 0 {
+		return math.MaxInt64
 	}
-	return o.blocks(max(base+2*end, leastReserveBytes))
+	return int64(min(disk.Available, math.MaxInt64))
 }
 
-// AllocateTo allocates disk blocks for the file up to the position end, so that writes before that
-// position cannot fault on a full disk. Only the appender may call it.
-func (f *File) AllocateTo(end int64) error {
+func (f *File) freeBytes() int64 { return available(filepath.Dir(f.Path())) }
+
+// reserve returns the position up to which blocks are allocated when the file must hold end bytes.
+//
+// In Fallocate mode, a log reserves as much ahead as it has stored. On a large disk, every file but
+// the first is therefore allocated as a whole, and a small store does not take two large files.
+func (f *File) reserve(end int64) int64 {
+	var ahead int64
+	switch o := f.opt; {
+	case o.Allocate == Stepwise:
+		if ahead = min(end, maxAheadBytes); ahead > pageBytes {
+			ahead = min(ahead, f.freeBytes()/stepShare)
+		}
+	case o.eager():
+		return f.size
+	case !f.ZeroFills(): // zeros are written in small steps, because an append waits for them
+		ahead = min(max(f.base+end, leastReserveBytes-end), f.freeBytes()/logShare-(end-f.Wrote()))
+	}
+	return f.opt.blocks(max(end+ahead, end, 1))
+}
+
+// ZeroFills reports whether Allocate writes zeros instead of calling fallocate. It does if the file
+// system does not support that call, or if the holes before the writer are large for the disk.
+func (f *File) ZeroFills() bool { return f.zeroFills.Load() }
+
+// Allocate allocates disk blocks for [pos, end), so that writes there cannot fault on a full disk.
+// Unless ZeroFills is true afterwards, all earlier bytes have blocks too. The file must hold no data
+// from pos on. Only the appender may call it.
+func (f *File) Allocate(pos, end int64) error {
 	if end <= f.allocated.Load() {
 		return nil
 	}
-	return f.reserveBlocks(end)
+	return f.withFile(func(file *os.File) error { return f.allocate(file, pos, end) })
 }
 
-func (f *File) reserveBlocks(end int64) error {
-	// Check first, because fallocate would extend a truncated file and hide the loss.
-	if err := f.CheckLength(); err != nil {
-		return err
-	}
-	to := f.opt.reserve(f.base, end)
-	// If fallocate fails on ext4, the file keeps all the space that was left. The queues need some.
-	if f.opt.Allocate == Fallocate {
-		if disk, err := fsutil.Usage(f.Path()); err == nil && disk.Total > 0 && to-end > int64(disk.Available/2) {
-			to = f.opt.blocks(end)
+func (f *File) allocate(file *os.File, pos, end int64) error {
+	if f.opt.Allocate == Stepwise && pos-f.allocated.Load() > maxAheadBytes {
+		if has, err := fsutil.AllocatedBytes(file); err == nil && pos-has > f.freeBytes()/gapShare {
+			f.zeroFills.Store(true)
 		}
 	}
-	err := f.withFile(func(file *os.File) error {
-		err := f.opt.Disk.Fallocate(file, to)
-		if least := f.opt.blocks(end); err != nil && least < to { // the disk may be almost full
-			to, err = least, f.opt.Disk.Fallocate(file, least)
+	if err := f.fallocate(file, end); err != nil || !f.ZeroFills() {
+		return err
+	}
+	return f.extend(file, end, func(to int64) (err error) {
+		for at := max(pos, f.allocated.Load()); err == nil && at < to; at += int64(len(zeros)) {
+			err = f.opt.Disk.WriteAt(file, zeros[:min(int64(len(zeros)), to-at)], at)
 		}
 		return err
 	})
-	if errors.Is(err, errors.ErrUnsupported) { // the whole file was zero-filled at creation
-		to, err = f.size, nil
+}
+
+// fallocate reserves blocks for at least end bytes without writing them, unless ZeroFills is or
+// becomes true.
+func (f *File) fallocate(file *os.File, end int64) error {
+	if f.ZeroFills() {
+		return nil
+	}
+	o := f.opt
+	err := f.extend(file, end, func(to int64) error { return o.Disk.Fallocate(file, to) })
+	if o.Allocate == Fallocate && end == 0 {
+		o.Optional.checkReserved(file, f.allocated.Load(), err)
+	}
+	if !errors.Is(err, errors.ErrUnsupported) {
+		return err
+	}
+	o.Optional.Record("fallocate", err, "files are filled with zeros as they grow")
+	f.zeroFills.Store(true)
+	return nil
+}
+
+// extend calls allocateTo for end bytes and a reserve, or without the reserve if the disk is full.
+func (f *File) extend(file *os.File, end int64, allocateTo func(int64) error) error {
+	// Check first, because allocating would extend a truncated file and hide the loss.
+	if err := f.checkLength(file); err != nil {
+		return err
+	}
+	to := f.reserve(end)
+	err := allocateTo(to)
+	if least := f.opt.blocks(end); fsutil.IsDiskFull(err) && 0 < least && least < to {
+		to, err = least, allocateTo(least)
 	}
 	if err != nil {
 		return fmt.Errorf("allocate blocks of %s up to byte %d: %w", f.Path(), to, err)
@@ -79,13 +136,25 @@ func (f *File) reserveBlocks(end int64) error {
 	return nil
 }
 
-// allocateAhead allocates more blocks if the writer has used half of them. It reports whether the
-// whole file is allocated. It may run concurrently with an append, except in Stepwise mode.
-func (f *File) allocateAhead() (whole bool, err error) {
-	if allocated, wrote := f.allocated.Load(), f.Wrote(); allocated < f.size && 2*wrote >= allocated {
-		err = f.whileMapped(func() error { return f.reserveBlocks(max(allocated, wrote)) })
+// allocateAhead reserves more blocks for a log file if the writer has used half of its reserve. It
+// reports whether the next file is due. It may run concurrently with an append.
+func (f *File) allocateAhead() (due bool, err error) {
+	allocated, wrote := f.allocated.Load(), f.Wrote()
+	if left := allocated - wrote; allocated < f.size && left <= f.base+wrote && 2*left <= f.freeBytes()/logShare {
+		err = f.whileMapped(func() error {
+			return f.withFile(func(file *os.File) error { return f.fallocate(file, max(allocated, wrote)) })
+		})
 	}
-	return f.allocated.Load() == f.size, err
+	return f.allocated.Load() == f.size || f.ZeroFills() && 2*wrote >= f.size, err
+}
+
+// unusedBytes returns the disk space that a file occupies beyond its data. f may be nil.
+func (f *File) unusedBytes() int64 {
+	if f == nil || f.Full() {
+		return 0
+	}
+	has, _ := fsutil.AllocatedBytes(f.file.Load()) // 0 if the file is closed
+	return max(has-f.Wrote(), 0)
 }
 
 // blocks rounds a file position up to a whole page, or to a huge page if those may be in use. The
@@ -107,7 +176,7 @@ func (f *File) Trim() error {
 		return nil
 	}
 	err := f.withFile(func(file *os.File) error { return f.opt.Disk.PunchHole(file, from, f.size-from) })
-	if err != nil && !errors.Is(err, errors.ErrUnsupported) {
+	if err != nil && !errors.Is(err, errors.ErrUnsupported) && !fsutil.IsDiskFull(err) {
 		return fmt.Errorf("free the blocks of %s after byte %d: %w", f.Path(), from, err)
 	}
 	f.trimmed = from

@@ -13,9 +13,18 @@ import (
 	"commitlab/engine/mmap/mmaptest"
 )
 
+// plentyBytes is the free disk space that the tests of this package see by default.
+const plentyBytes = 1 << 40
+
+func init() { setFreeBytes(plentyBytes) }
+
+func setFreeBytes(n uint64) {
+	diskUsage = func(string) (fsutil.DiskUsage, error) { return fsutil.DiskUsage{Total: n, Free: n, Available: n}, nil }
+}
+
 // Blocks are allocated a bounded distance ahead of the writer. A full disk returns an error and
 // leaves the file unchanged.
-func TestAllocateTo_StaysAheadOfTheWriter(t *testing.T) {
+func TestAllocate_StaysAheadOfTheWriter(t *testing.T) {
 	o, heap := newOptions()
 	o.Allocate, o.FileBytes = Stepwise, 4<<20
 	f := newFileAt(t, o, 0)
@@ -41,14 +50,14 @@ func TestAllocateTo_StaysAheadOfTheWriter(t *testing.T) {
 }
 
 // fallocate extends a file, which would hide that another process has truncated it.
-func TestAllocateTo_DetectsTruncation(t *testing.T) {
+func TestAllocate_DetectsTruncation(t *testing.T) {
 	o, _ := newOptions()
 	o.Allocate, o.FileBytes = Stepwise, 4<<20
 	f := newFileAt(t, o, 0)
 	if err := os.Truncate(f.Path(), 0); err != nil {
 		t.Fatal(err)
 	}
-	if err := f.AllocateTo(1 << 20); !errors.Is(err, ErrTruncated) {
+	if err := f.Allocate(0, 1<<20); !errors.Is(err, ErrTruncated) {
 		t.Errorf("got %v, want %v", err, ErrTruncated)
 	}
 }
@@ -115,21 +124,16 @@ func TestReserve_AllocatesTheFirstFileOfALog(t *testing.T) {
 	}
 }
 
-func TestAllocateTo_ReservesNothingAheadOnANearlyFullDisk(t *testing.T) {
-	usage, err := fsutil.Usage(t.TempDir())
-	if err != nil {
-		t.Fatal(err)
-	}
-	end := min(int64(usage.Available), 1<<41)&^(hugePageBytes-1) + 2*leastReserveBytes
-	if end <= int64(usage.Available) {
-		t.Skip("the disk has more free space than a file can hold")
-	}
+func TestAllocate_ReservesNothingAheadOnANearlyFullDisk(t *testing.T) {
+	const end = 2 * leastReserveBytes
+	defer setFreeBytes(plentyBytes)
+	setFreeBytes(end)
 	o, _ := newOptions()
 	disk := &allocations{}
 	o.FileBytes, o.Mapper, o.Disk = 2*end, mmap.OS, disk
 	f := newFileAt(t, o, 0)
 	disk.sizes = nil
-	if err := f.AllocateTo(end); err != nil || !slices.Equal(disk.sizes, []int64{end}) {
+	if err := f.Allocate(0, end); err != nil || !slices.Equal(disk.sizes, []int64{end}) {
 		t.Errorf("allocated %v, want only %d; error %v", disk.sizes, end, err)
 	}
 }

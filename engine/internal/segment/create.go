@@ -3,7 +3,6 @@ package segment
 import (
 	"errors"
 	"fmt"
-	"os"
 	"path/filepath"
 
 	"commitlab/engine/fsutil"
@@ -31,15 +30,14 @@ func CreateWith(path string, base int64, head []byte, o *Options) (*File, error)
 		}
 		return nil, err
 	}
-	if err := publish(f, base, head, o); err != nil {
+	file := newFile(path, base, o)
+	if err := publish(f, file, head); err != nil {
 		return fail(errors.Join(fmt.Errorf("create log file %s: %w", path, err), f.Close()))
 	}
-	file := newFile(path, base, o)
 	if err := file.attach(f.File); err != nil {
 		return fail(err)
 	}
 	file.name.pending.Store(o.SyncLater)
-	file.allocated.Store(o.reserve(base, 0))
 	file.adviseWriting(o)
 	if err := file.warm(o); err != nil {
 		file.Shutdown()
@@ -50,8 +48,14 @@ func CreateWith(path string, base int64, head []byte, o *Options) (*File, error)
 
 // publish allocates disk space for a new file, writes its initial bytes and links it into its
 // directory. It syncs the file and the directory unless Options.SyncLater is set.
-func publish(f *fsutil.NewFile, base int64, head []byte, o *Options) error {
-	if err := allocate(f.File, base, o); err != nil {
+func publish(f *fsutil.NewFile, file *File, head []byte) error {
+	o := file.opt
+	// The length is set first, so that a crash leaves either an empty file or one of full length.
+	err := f.Truncate(o.FileBytes)
+	if err == nil && o.Allocate != Sparse {
+		err = file.allocate(f.File, 0, 0)
+	}
+	if err != nil {
 		return fmt.Errorf("allocate %d bytes: %w", o.FileBytes, err)
 	}
 	if _, err := f.WriteAt(head, 0); err != nil {
@@ -77,26 +81,6 @@ func Open(path string, base int64, o *Options) (*File, error) {
 		return nil, err
 	}
 	return f, nil
-}
-
-// allocate sets the length of f and allocates its first disk blocks; see Options.reserve. The
-// length is set first, so that a crash leaves either an empty file or one of full length.
-func allocate(f *os.File, base int64, o *Options) error {
-	if err := f.Truncate(o.FileBytes); err != nil {
-		return err
-	}
-	if o.Allocate == Sparse {
-		return nil
-	}
-	err := o.Disk.Fallocate(f, o.reserve(base, 0))
-	if o.Allocate == Fallocate {
-		o.Optional.checkReserved(f, o.reserve(base, 0), err)
-	}
-	if !errors.Is(err, errors.ErrUnsupported) {
-		return err
-	}
-	o.Optional.Record("fallocate", err, "the file is filled with zeros")
-	return o.Disk.ZeroFill(f, o.FileBytes)
 }
 
 // warm touches and locks the pages of a new file, as the options specify.

@@ -12,8 +12,6 @@ type Disk interface {
 	// Fallocate allocates blocks for the first size bytes of f. The error wraps
 	// errors.ErrUnsupported if the file system or kernel does not support that.
 	Fallocate(f *os.File, size int64) error
-	// ZeroFill overwrites the first size bytes of f with zeros and syncs the file.
-	ZeroFill(f *os.File, size int64) error
 	// SyncFile makes the contents and length of f durable.
 	SyncFile(f *os.File) error
 	// SyncDir makes the directory entries of dir durable.
@@ -37,11 +35,7 @@ type Disk interface {
 // OSDisk implements Disk with real system calls.
 type OSDisk struct{}
 
-// zeroFillStep is the number of bytes that ZeroFill writes between syncs, to limit dirty memory.
-const zeroFillStep = 8 << 20
-
 func (OSDisk) Fallocate(f *os.File, size int64) error   { return fsutil.Fallocate(f, size) }
-func (OSDisk) ZeroFill(f *os.File, size int64) error    { return fsutil.ZeroFill(f, size, zeroFillStep) }
 func (OSDisk) SyncFile(f *os.File) error                { return f.Sync() }
 func (OSDisk) SyncDir(dir string) error                 { return fsutil.SyncDir(dir) }
 func (OSDisk) PunchHole(f *os.File, off, n int64) error { return fsutil.PunchHole(f, off, n) }

@@ -29,81 +29,62 @@ func (f *File) Erase(pos int64, all bool, o *Options) error {
 	if err := f.ensureOpen(); err != nil {
 		return err
 	}
-	if zero, err := f.zeroUpTo(pos, limit); err != nil || zero {
+	stale := errors.New("stale data")
+	if err := f.eachNonzero(pos, limit, func(int64, int) error { return stale }); err != stale {
 		return err
 	}
 	f.changed.Store(true)
-	return f.withFile(func(file *os.File) error { return f.erase(file, pos, o) })
-}
-
-// erase zeroes the file from pos to its end and syncs it.
-func (f *File) erase(file *os.File, pos int64, o *Options) error {
 	// Overwrite the partial page, then free the blocks of the whole pages after it.
 	edge := min((pos+pageBytes-1)/pageBytes*pageBytes, f.size)
 	if edge > pos {
-		if _, err := f.region.WriteAt(make([]byte, edge-pos), pos); err != nil {
+		if err := f.Write(zeros[:edge-pos], pos); err != nil {
 			return fmt.Errorf("erase %s from byte %d: %w", f.Path(), pos, err)
 		}
 	}
-	if err := f.eraseWhole(file, edge, o); err != nil {
+	if err := f.eraseWhole(edge, o); err != nil {
 		return fmt.Errorf("erase %s from byte %d: %w", f.Path(), pos, err)
 	}
-	if err := f.region.SyncData(pos, f.size-pos); err != nil {
-		return fmt.Errorf("sync %s after erasing from byte %d: %w", f.Path(), pos, synced(err))
+	if err := f.withFile(func(*os.File) error { return synced(f.region.SyncData(pos, f.size-pos)) }); err != nil {
+		return fmt.Errorf("sync %s after erasing from byte %d: %w", f.Path(), pos, err)
 	}
 	return nil
 }
 
 // eraseWhole zeroes the file from the given page-aligned position to its end, by punching a hole if
-// possible. In Fallocate mode it then allocates the freed blocks again, because appends rely on
-// them.
-func (f *File) eraseWhole(file *os.File, edge int64, o *Options) error {
+// possible. Otherwise it overwrites only the pages that hold data, which needs no new blocks.
+func (f *File) eraseWhole(edge int64, o *Options) error {
 	if edge == f.size {
 		return nil
 	}
-	if o.Allocate == Stepwise || o.reserve(f.base, 0) < f.size {
+	if o.Allocate != Sparse {
 		f.allocated.Store(min(f.allocated.Load(), edge))
 	}
-	err := o.Disk.PunchHole(file, edge, f.size-edge)
-	if err == nil && o.Allocate == Fallocate {
-		if err = o.Disk.Fallocate(file, o.reserve(f.base, edge)); fsutil.IsDiskFull(err) {
-			o.Optional.Record("allocate erased blocks", err, "appends fail until there is space")
-			err = nil
-		}
-	}
-	if !errors.Is(err, errors.ErrUnsupported) {
+	err := f.withFile(func(file *os.File) error { return o.Disk.PunchHole(file, edge, f.size-edge) })
+	if !errors.Is(err, errors.ErrUnsupported) && !fsutil.IsDiskFull(err) {
 		return err
 	}
-	o.Optional.Record("punch hole", err, "the rest of the file is overwritten with zeros")
-	zeros := make([]byte, 1<<20)
-	for off := edge; off < f.size; off += int64(len(zeros)) {
-		if _, err := f.region.WriteAt(zeros[:min(int64(len(zeros)), f.size-off)], off); err != nil {
-			return err
-		}
-	}
-	return nil
+	o.Optional.Record("punch hole", err, "stale data is overwritten with zeros")
+	return f.eachNonzero(edge, f.size, func(at int64, n int) error { return f.Write(zeros[:n], at) })
 }
 
-// zeroUpTo reports whether [pos, limit) contains only zeros. It skips the ranges that the file
-// system reports as never written.
-func (f *File) zeroUpTo(pos, limit int64) (zero bool, err error) {
+// eachNonzero calls do for each page of [pos, limit) that is not all zeros, until do fails.
+func (f *File) eachNonzero(pos, limit int64, do func(at int64, n int) error) (err error) {
 	stored, err := f.DataExtents(pos, limit)
 	if err != nil {
-		return false, err
+		return err
 	}
 	defer mmap.Recover(&err, mmap.GuardFaults())
-	var zeros [pageBytes]byte
 	var ahead ReadAhead
 	for _, e := range stored {
-		for at := e.From; at < e.To; at += pageBytes {
+		for at := e.From; err == nil && at < e.To; at += pageBytes {
 			part := f.data[at:min(at+pageBytes, e.To)]
 			ahead.Load(f, at, int64(len(part)), e.To)
 			if !bytes.Equal(part, zeros[:len(part)]) {
-				return false, nil
+				err = do(at, len(part))
 			}
 		}
 	}
-	return true, nil
+	return err
 }
 
 // An Extent is the range [From, To) of byte positions within a file.

@@ -26,17 +26,18 @@ type File struct {
 	size     int64    // immutable
 	opt      *Options // immutable
 
-	inDir    bool        // immutable; see shareDir
-	prefetch bool        // immutable; prefetch cache lines for the next append
-	short    atomic.Bool // the file on disk is too short; cleared by RestoreLength and on first use
+	inDir    bool // immutable; see shareDir
+	prefetch bool // immutable; prefetch cache lines for the next append
 	// missing is true if the file did not exist when the log was opened. Only recovery, which has
 	// exclusive access, changes it.
 	missing bool
 
+	short       atomic.Bool // the file on disk is too short; cleared by RestoreLength and on first use
 	noReadAhead atomic.Bool // see EndReadAhead
 	writing     atomic.Bool // Options.WriteAdvice is in effect
 	revoked     atomic.Bool
 	changed     atomic.Bool // see AdvanceModTime
+	zeroFills   atomic.Bool // see ZeroFills
 
 	// opened is true once the file is open and mapped. The region and data fields then do not
 	// change while a reference is held; see Unmap.
@@ -72,7 +73,7 @@ type File struct {
 // has been opened.
 func newFile(path string, base int64, o *Options) *File {
 	f := &File{location: path, base: base, size: o.FileBytes, opt: o}
-	if o.Allocate != Stepwise && o.reserve(base, 0) == f.size {
+	if o.Allocate == Sparse {
 		f.allocated.Store(f.size)
 	}
 	f.seenResident = make([]atomic.Bool, f.size/ResidencyBytes+1)
@@ -142,7 +143,7 @@ func (f *File) Reserve(n int64) ([]byte, error) {
 	if err := f.ensureOpen(); err != nil {
 		return nil, err
 	}
-	if err := f.AllocateTo(pos + n); err != nil {
+	if err := f.Allocate(pos, pos+n); err != nil {
 		return nil, err
 	}
 	if f.stage != nil {

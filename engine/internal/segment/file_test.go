@@ -17,7 +17,7 @@ import (
 
 // Create allocates the blocks, then syncs the length and name, and only then maps the file.
 func TestCreate_SyncsBeforeMapping(t *testing.T) {
-	steps := []mmaptest.Op{mmaptest.OpZeroFill, mmaptest.OpAllocate, mmaptest.OpSyncFile, mmaptest.OpSyncDir, mmaptest.OpMap, mmaptest.OpLock}
+	steps := []mmaptest.Op{mmaptest.OpAllocate, mmaptest.OpSyncFile, mmaptest.OpSyncDir, mmaptest.OpMap, mmaptest.OpLock}
 	for allocate, first := range map[Allocation]mmaptest.Op{Fallocate: mmaptest.OpAllocate, Sparse: mmaptest.OpSyncFile} {
 		o, heap := newOptions()
 		o.Allocate, o.MemoryLock = allocate, true
@@ -67,7 +67,7 @@ func TestCreate_WritesZerosWithoutFallocate(t *testing.T) {
 		for i := range 3 {
 			newFileAt(t, o, int64(i)*o.FileBytes)
 		}
-		if n := count(heap, mmaptest.OpZeroFill); n != 3 {
+		if n := count(heap, mmaptest.OpWrite); n != 3 {
 			t.Errorf("%v: %d files filled with zeros, want 3", errno, n)
 		}
 		if got := o.Optional.Outcomes()["fallocate"]; !strings.Contains(got, errno.Error()) {

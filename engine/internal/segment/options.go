@@ -13,7 +13,7 @@ const (
 	// causes a fault on a write through the mapping.
 	Sparse Allocation = "sparse"
 	// Fallocate allocates all blocks without writing them, in several steps for the first file of a
-	// log. If the file system does not support that, the file is zero-filled instead.
+	// log and on a small disk. If the file system does not support that, see File.ZeroFills.
 	Fallocate Allocation = "fallocate"
 	// Stepwise allocates blocks with fallocate in steps, just ahead of the writer. It is used for
 	// consume queue and index files.

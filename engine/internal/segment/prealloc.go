@@ -92,10 +92,10 @@ func (p *Prealloc) allocateAhead() error {
 	if f == nil {
 		return nil
 	}
-	whole, err := f.allocateAhead()
+	due, err := f.allocateAhead()
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	if whole && p.partial == f {
+	if due && p.partial == f {
 		p.partial = nil
 	}
 	return err
@@ -139,6 +139,9 @@ func (p *Prealloc) peek() *File {
 	defer p.mu.Unlock()
 	return p.ready
 }
+
+// Reserved returns the disk space that tail, which may be nil, and the next file hold for appends.
+func (p *Prealloc) Reserved(tail *File) int64 { return tail.unusedBytes() + p.peek().unusedBytes() }
 
 // Take returns the file that starts at the log offset base, and how long the caller waited for it.
 // If the file cannot be created, Take returns the error instead of waiting; a later call tries

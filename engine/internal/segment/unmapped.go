@@ -29,13 +29,13 @@ func createUnmapped(path string, base int64, o *Options) (*File, error) {
 	if err != nil {
 		return nil, fmt.Errorf("create log file: %w", err)
 	}
-	if err := errors.Join(publish(f, base, nil, o), f.Close()); err != nil {
+	file := newFile(path, base, o)
+	if err := errors.Join(publish(f, file, nil), f.Close()); err != nil {
 		if f.Named() {
 			err = errors.Join(err, o.Disk.Remove(path))
 		}
 		return nil, fmt.Errorf("create log file %s: %w", path, err)
 	}
-	file := newFile(path, base, o)
 	file.name.pending.Store(true)
 	return file, nil
 }

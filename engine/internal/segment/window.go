@@ -159,6 +159,7 @@ func (w *Window) follow(writer int64, now time.Time) {
 	w.writer, w.distance = writer, 0
 	if o.Populate == PopulateWindow && w.rate >= leastRate {
 		w.distance = min(int64(w.rate*windowTime.Seconds())+2*WindowStepBytes, o.PopulateWindowBytes)
+		w.distance = min(w.distance, available(w.queue.dir)/logShare) // dirty pages take disk space
 	}
 }
 

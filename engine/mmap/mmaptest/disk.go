@@ -23,20 +23,6 @@ func (m *memory) Fallocate(f *os.File, size int64) error {
 	})
 }
 
-// ZeroFill overwrites the first size bytes of f with zeros and makes the file durable. The file
-// must not be mapped.
-func (m *memory) ZeroFill(f *os.File, size int64) error {
-	return m.onFile(f, func(known *file) error {
-		if known.mappings > 0 {
-			return errors.New("cannot zero-fill a mapped file")
-		}
-		if _, err := f.WriteAt(make([]byte, size), 0); err != nil {
-			return err
-		}
-		return known.sync()
-	})
-}
-
 // SyncFile makes the length of f and its contents in the simulated page cache durable. Data that
 // was only written through a mapping is not included.
 func (m *memory) SyncFile(f *os.File) error { return m.onFile(f, (*file).sync) }

@@ -15,7 +15,6 @@ import (
 // mirrors segment.Disk, which this package cannot import.
 type Disk interface {
 	Fallocate(f *os.File, size int64) error
-	ZeroFill(f *os.File, size int64) error
 	SyncFile(f *os.File) error
 	SyncDir(dir string) error
 	SyncFileSystem(dir *os.File) error
@@ -97,11 +96,6 @@ func (f *Faults) Map(file *os.File, length int64, p mmap.Prot) (mmap.Region, err
 // Fallocate implements Disk.
 func (f *Faults) Fallocate(file *os.File, size int64) error {
 	return f.call(Event{Op: OpAllocate, Path: file.Name(), N: size}, func() error { return f.Disk.Fallocate(file, size) })
-}
-
-// ZeroFill implements Disk.
-func (f *Faults) ZeroFill(file *os.File, size int64) error {
-	return f.call(Event{Op: OpZeroFill, Path: file.Name(), N: size}, func() error { return f.Disk.ZeroFill(file, size) })
 }
 
 // SyncFile implements Disk.

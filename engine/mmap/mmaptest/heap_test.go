@@ -166,17 +166,3 @@ func TestHeap_PunchHoleIsVisibleInMappings(t *testing.T) {
 		t.Error("the mapping does not show the hole, or more than it")
 	}
 }
-
-func TestHeap_ZeroFillRejectsAMappedFile(t *testing.T) {
-	h := mmaptest.NewHeap()
-	r, f := newRegion(t, h)
-	if err := h.ZeroFill(f, fileBytes); err == nil {
-		t.Error("no error")
-	}
-	if err := r.Unmap(); err != nil {
-		t.Fatal(err)
-	}
-	if err := h.ZeroFill(f, fileBytes); err != nil {
-		t.Error(err)
-	}
-}

@@ -12,7 +12,6 @@ type Op string
 // because they change neither the contents of a file nor what is durable.
 const (
 	OpAllocate  Op = "allocate"
-	OpZeroFill  Op = "zerofill"
 	OpSyncFile  Op = "syncfile"
 	OpSyncDir   Op = "syncdir"
 	OpSyncFS    Op = "syncfs"
