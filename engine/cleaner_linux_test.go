@@ -12,10 +12,10 @@ import (
 	"commitlab/engine/internal/service"
 )
 
-// percentUsed returns the usage of the file system that holds dir.
-func percentUsed(t testing.TB, dir string) int {
+// percentUsed returns the usage of the file system that holds dir, without the reservations of s.
+func percentUsed(t testing.TB, s *Store, dir string) int {
 	t.Helper()
-	usage, err := fsutil.Usage(dir)
+	usage, err := s.diskUsage(dir)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -39,7 +39,7 @@ func fillTo(t testing.TB, s *Store, dir string, percent int) (path string) {
 		t.Fatal(err)
 	}
 	defer f.Close()
-	for block := make([]byte, 64<<10); percentUsed(t, dir) < percent; {
+	for block := make([]byte, 64<<10); percentUsed(t, s, dir) < percent; {
 		if _, err := f.Write(block); err != nil {
 			t.Fatal(err)
 		}
@@ -80,18 +80,18 @@ func TestRetention_AppliesThresholdsOnARealDisk(t *testing.T) {
 
 			fillTo(t, s, dir, 83) // above the reclaim threshold, but no file has expired
 			if quiet(); s.log.Min() != 0 {
-				t.Fatalf("at %d %% disk usage, unexpired files were deleted", percentUsed(t, dir))
+				t.Fatalf("at %d %% disk usage, unexpired files were deleted", percentUsed(t, s, dir))
 			}
 			put(t, s, newMessage("t", 0, "accepted"))
 
 			filler := fillTo(t, s, dir, 88)
-			eventually(t, "disk usage falls to the threshold for forced deletion", func() bool { return percentUsed(t, dir) <= 85 })
+			eventually(t, "disk usage falls to the threshold for forced deletion", func() bool { return percentUsed(t, s, dir) <= 85 })
 			quiet()
 			after := s.Snapshot()
 			if got := log.count("deleted by force", "diskCleanForciblyPercent is 85"); after.Retention.ForcedFiles == 0 || int64(got) != after.Retention.ForcedFiles {
 				t.Errorf("%d files were deleted by force, but %d were logged", after.Retention.ForcedFiles, got)
 			}
-			if used := percentUsed(t, dir); used < 80 {
+			if used := percentUsed(t, s, dir); used < 80 {
 				t.Errorf("disk usage fell to %d %%: more files were deleted than necessary", used)
 			}
 			put(t, s, newMessage("t", 0, "accepted"))
@@ -155,12 +155,12 @@ func TestRetention_ReclaimsExpiredFilesOnARealDisk(t *testing.T) {
 		t.Fatal(err)
 	}
 	if runCleaningSteps(t, s); s.log.Min() != 0 {
-		t.Fatalf("at %d %% disk usage, files were deleted outside the deletion hour", percentUsed(t, dir))
+		t.Fatalf("at %d %% disk usage, files were deleted outside the deletion hour", percentUsed(t, s, dir))
 	}
 	fillTo(t, s, dir, 80)
-	eventually(t, "disk usage falls to the reclaim threshold", func() bool { return percentUsed(t, dir) <= 75 })
+	eventually(t, "disk usage falls to the reclaim threshold", func() bool { return percentUsed(t, s, dir) <= 75 })
 	runCleaningSteps(t, s)
-	if used := percentUsed(t, dir); used < 72 || s.Snapshot().Retention.ForcedFiles != 0 {
+	if used := percentUsed(t, s, dir); used < 72 || s.Snapshot().Retention.ForcedFiles != 0 {
 		t.Errorf("disk usage is %d %%, and %d files were deleted by force", used, s.Snapshot().Retention.ForcedFiles)
 	}
 }

@@ -31,14 +31,24 @@ type diskWatch struct {
 }
 
 func newDiskWatch(o Options, paths ...string) *diskWatch {
-	d := &diskWatch{
+	return &diskWatch{
 		paths: paths, usage: o.diskUsage, warning: o.DiskWarningPercent, forcibly: o.DiskCleanForciblyPercent,
 		full: make(map[string]retention.Disk),
 	}
-	if d.usage == nil {
-		d.usage = fsutil.Usage
+}
+
+// diskUsage measures the disk that holds path, and counts the space that the log has reserved there
+// as free. Only the log can use that space, so it at most doubles the available bytes, and a disk
+// without room for the queues is still full.
+func (s *Store) diskUsage(path string) (fsutil.DiskUsage, error) {
+	before := s.log.Reserved() // it may grow or shrink during the measurement
+	u, err := fsutil.Usage(path)
+	device, _, _ := fsutil.DeviceAndSize(path)
+	if logDevice, _, _ := fsutil.DeviceAndSize(s.dir.CommitLog()); device == logDevice {
+		reserved := min(uint64(max(before, s.log.Reserved())), u.Available, u.Total-u.Free)
+		u.Free, u.Available = u.Free+reserved, u.Available+reserved
 	}
-	return d
+	return u, err
 }
 
 // Name implements service.Service.

@@ -85,10 +85,10 @@
 //   - The size of the log is not limited unless MaxLogBytes is set.
 //
 // A new store reserves 64 MiB of disk, and more as it fills, until the current and the next log file
-// each have 1 GiB (CommitLogFileBytes). Each file of the key index is a sparse file of 400 MiB;
-// lower IndexSlots and IndexItems to make it smaller, or set DisableIndex. Most other [Options] can
-// be left at zero. The store logs warnings and errors to slog.Default(), or everything to
-// Options.Logger if that is set.
+// each have 1 GiB (CommitLogFileBytes). On a small disk it reserves less; see [AllocateFallocate].
+// Each file of the key index is a sparse file of 400 MiB; lower IndexSlots and IndexItems to make it
+// smaller, or set DisableIndex. Most other [Options] can be left at zero. The store logs warnings
+// and errors to slog.Default(), or everything to Options.Logger if that is set.
 //
 // # A frozen disk
 //

@@ -174,8 +174,9 @@ type Options struct {
 	// queue, or readers with DestroyBlocking. It must be at least CommitLogFileBytes.
 	// Default: no limit.
 	MaxLogBytes int64
-	// DiskMaxUsedPercent is the disk usage, as df reports it, above which expired files are deleted
-	// at any hour. Default: 75. RocketMQ: diskMaxUsedSpaceRatio.
+	// DiskMaxUsedPercent is the disk usage above which expired files are deleted at any hour. Usage
+	// is what df reports, except that space which the commit log has reserved counts as free, up to
+	// the amount that is really free. Default: 75. RocketMQ: diskMaxUsedSpaceRatio.
 	DiskMaxUsedPercent int
 	// DiskCleanForciblyPercent is the disk usage above which the oldest files are deleted even if
 	// they have not expired. Default: 85. RocketMQ: diskSpaceCleanForciblyRatio.
@@ -281,9 +282,10 @@ const (
 type Allocation string
 
 const (
-	// AllocateFallocate reserves blocks with fallocate(2), or writes zeros if the file system does
-	// not support that call. A new store starts with 64 MiB and doubles that as it fills. From the
-	// second file on, each file is allocated as a whole while the previous one is written.
+	// AllocateFallocate reserves blocks with fallocate(2). A new store starts with 64 MiB and doubles
+	// that as it fills, up to a whole file ahead. No file reserves more than 2.5 % of the free space,
+	// rounded up to 2 MiB, except with WarmUp or MemoryLock. If the file system does not support the
+	// call, puts write zeros in steps of 2 MiB instead.
 	AllocateFallocate Allocation = "fallocate"
 	// AllocateSparse only sets the file's length, as RocketMQ does. A full disk is then detected
 	// only when a record is written.

@@ -32,6 +32,9 @@ func (s *Store) prepareRetention() {
 		Gradual: s.opt.Flush == FlushSync && s.opt.Destroy == DestroyBackground,
 	})
 	s.disk = newDiskWatch(s.opt, s.diskPaths()...)
+	if s.disk.usage == nil {
+		s.disk.usage = s.diskUsage
+	}
 }
 
 // logRetention logs the retention settings.
