@@ -1,8 +1,10 @@
 package engine
 
 import (
-	"fmt"
+	"sync/atomic"
 	"time"
+
+	"commitlab/engine/internal/segment"
 )
 
 // pressurePoll is how often the first waiting put checks whether it may continue.
@@ -12,39 +14,57 @@ const pressurePoll = 200 * time.Microsecond
 // safe for concurrent use.
 type backPressure struct {
 	store *Store
-	first chan struct{} // holds a token for the waiting put that polls; the others queue up here
+	// freeTo is the log offset below which the backlog cannot exceed its bound. It spares most puts
+	// from reading watermarks that other CPUs write.
+	freeTo atomic.Int64
+	first  chan struct{} // holds a token for the waiting put that polls; the others queue up here
 }
 
 func newBackPressure(s *Store) *backPressure {
 	return &backPressure{store: s, first: make(chan struct{}, 1)}
 }
 
-// cause returns the reason why puts must wait, or "". It wakes the service that they wait for.
-func (b *backPressure) cause() string {
-	if s := b.store; s.log.Size() > s.cleaner.allowed.Load() {
+// laggard returns what puts must wait for, or "".
+func (b *backPressure) laggard() string {
+	s := b.store
+	if s.log.Size() > s.cleaner.allowed.Load() {
 		s.wakers.cleaner.Wake()
-		return "the commit log exceeds maxLogBytes until its oldest file is deleted"
+		return "the deletion of a file, to meet maxLogBytes"
 	}
-	return ""
+	end := s.log.Appended()
+	if end < b.freeTo.Load() {
+		return ""
+	}
+	backlog, name := end-s.log.Flushed(), "the flush of earlier messages"
+	if s.dispatch != nil && s.dispatch.Backlog() > backlog {
+		backlog, name = s.dispatch.Backlog(), "the dispatch of earlier messages"
+	}
+	if room := s.log.MaxBacklog() - backlog; room > 0 {
+		b.freeTo.Store(end + room)
+		return ""
+	}
+	return name
 }
 
 // wait returns when a put may continue, or fails with ErrPageCacheBusy or ErrClosing.
-func (b *backPressure) wait() error {
-	cause := b.cause()
-	if cause == "" {
-		return nil
+func (b *backPressure) wait(d *segment.Deadline) error {
+	if laggard := b.laggard(); laggard != "" {
+		return b.waitFor(laggard, d)
 	}
-	timeout := time.After(b.store.opt.PageCacheBusyTimeout)
+	return nil
+}
+
+func (b *backPressure) waitFor(laggard string, d *segment.Deadline) error {
 	var poll <-chan time.Time
-	for ; cause != ""; cause = b.cause() {
+	for ; laggard != "" && b.store.log.Failure() == nil; laggard = b.laggard() { // the append reports a failure
 		select {
 		case b.first <- struct{}{}:
 			defer func() { <-b.first }()
 		case <-poll:
 		case <-b.store.closing:
 			return ErrClosing
-		case <-timeout:
-			return fmt.Errorf("%w: %s", ErrPageCacheBusy, cause)
+		case <-d.Done():
+			return d.Err(laggard)
 		}
 		poll = time.After(pressurePoll)
 	}

@@ -233,7 +233,7 @@ func (d *delayQueues) putWithout(m *message.Message, properties ...string) (PutR
 		return PutResult{}, err
 	}
 	plan.NoWait = true
-	return d.writer.put(m, &plan)
+	return d.writer.put(noContext, m, &plan)
 }
 
 // isRejected reports whether a put failed because of the message itself, so that no retry succeeds.
@@ -246,7 +246,7 @@ func (d *delayQueues) Sync() error {
 	if !d.writer.durable {
 		return nil
 	}
-	return d.writer.awaitDurable(d.last)
+	return d.writer.awaitDurable(noContext, d.last)
 }
 
 // Save implements schedule.Store. It flushes the delivered messages before it saves the progress,

@@ -32,7 +32,8 @@
 //     failed sync or a truncated log is permanent, and appears in Snapshot.Failures and in the log.
 //   - The queue offset of a message that has been flushed is never assigned again, unless its topic
 //     was deleted or DisableDispatch is set.
-//   - After an overload, dispatch catches up at the speed of the disk.
+//   - Under an overload, puts wait, so that acknowledged messages soon become readable and durable.
+//     [Store.PutContext] lets the caller decide for how long.
 //
 // # Writing
 //

@@ -31,12 +31,12 @@ var (
 	// ErrDiskFull means that the disk has no space or is fuller than Options.DiskWarningPercent. A
 	// retry may succeed once space has been freed.
 	ErrDiskFull = errors.New("disk is full")
-	// ErrPageCacheBusy means that another append has been stalled for longer than
-	// Options.PageCacheBusyTimeout. Nothing was stored, and a retry may succeed.
+	// ErrPageCacheBusy means that the store is overloaded or its disk is stalled, and the put has
+	// stopped waiting. Nothing was stored; retry.
 	ErrPageCacheBusy = commitlog.ErrBusy
 
 	// ErrFlushTimeout means that the message was stored, but was not flushed to disk within
-	// Options.SyncFlushTimeout.
+	// Options.SyncFlushTimeout, or before the context ended.
 	ErrFlushTimeout = commitlog.ErrFlushTimeout
 
 	// ErrClosing means that Close has been called. Reads return it too.
@@ -65,10 +65,10 @@ var (
 // ErrInvalidArgument means that an argument is out of range. The store is unchanged.
 var ErrInvalidArgument = errors.New("invalid argument")
 
-// ErrDispatchBehind means that the consume queues are missing messages of the commit log. Put
-// returns it, and stores nothing, while the lag exceeds Options.MaxDispatchLag. Close returns it if
-// the queues could not be completed, in which case the next Open adds the missing entries. Query,
-// Get and OffsetByTime return it if a fault of the index or the queue makes their answer incomplete.
+// ErrDispatchBehind means that the consume queues are missing messages of the commit log. Close
+// returns it if they could not be completed, in which case the next Open adds the missing entries.
+// Query, Get and OffsetByTime return it if a fault of the index or the queue makes their answer
+// incomplete.
 var ErrDispatchBehind = dispatch.ErrBehind
 
 // A LockedError is returned by [Open], as a pointer, if this or another process already has the

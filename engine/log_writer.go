@@ -1,10 +1,12 @@
 package engine
 
 import (
+	"context"
 	"fmt"
 	"time"
 
 	"commitlab/engine/internal/commitlog"
+	"commitlab/engine/internal/segment"
 	"commitlab/engine/message"
 )
 
@@ -12,51 +14,46 @@ import (
 // messages. It is safe for concurrent use.
 type logWriter struct {
 	log      *commitlog.Log
-	limits   message.Limits
-	durable  bool          // puts wait until the message is flushed
-	timeout  time.Duration // how long a put waits for the flush
 	disk     *diskWatch
-	lag      *lagWatch
-	pressure *backPressure
+	pressure *backPressure // nil if the caller waits for it
+	limits   message.Limits
+	durable  bool // puts wait until the message is flushed
+	// These limit the waits of a put without a context, before and after its append.
+	appendTimeout, flushTimeout time.Duration
 }
 
-// check returns the reason why puts are rejected, or nil if they are accepted.
-func (w *logWriter) check() error {
-	if rejection := w.lag.rejection.Load(); rejection != nil {
-		return *rejection
-	}
-	return w.disk.check()
-}
+// noContext stands for the context of a put that has none, and is limited by the timeouts instead.
+var noContext context.Context
 
 // admit returns nil when a put may append, and otherwise the reason why it is rejected.
-func (w *logWriter) admit() error {
-	if err := w.check(); err != nil {
+func (w *logWriter) admit(d *segment.Deadline) error {
+	if err := w.disk.check(); err != nil || w.pressure == nil {
 		return err
 	}
-	return w.pressure.wait()
+	return w.pressure.wait(d)
 }
 
 // put appends a prepared message. With FlushSync it waits until the message is on disk, unless the
 // message has the property WAIT=false.
-func (w *logWriter) put(m *message.Message, plan *message.Plan) (PutResult, error) {
-	if err := w.admit(); err != nil {
+func (w *logWriter) put(ctx context.Context, m *message.Message, plan *message.Plan) (PutResult, error) {
+	d := segment.Deadline{Context: ctx, Timeout: w.appendTimeout}
+	defer d.Stop()
+	if err := w.admit(&d); err != nil {
 		return PutResult{}, fmt.Errorf("put: %w", err)
 	}
-	pos, err := w.log.Append(m, plan)
+	pos, err := w.log.Append(m, plan, &d)
 	if err != nil {
 		return PutResult{}, fmt.Errorf("put: %w", classify(err))
 	}
 	if w.durable && !plan.NoWait {
-		if err := w.awaitDurable(PutResult(pos)); err != nil {
-			return PutResult(pos), err
-		}
+		err = w.awaitDurable(ctx, PutResult(pos))
 	}
-	return PutResult(pos), nil
+	return PutResult(pos), err
 }
 
 // awaitDurable waits until the commit log is on disk up to the end of the given record.
-func (w *logWriter) awaitDurable(last PutResult) error {
-	if err := w.log.WaitDurable(last.End(), w.timeout); err != nil {
+func (w *logWriter) awaitDurable(ctx context.Context, last PutResult) error {
+	if err := w.log.WaitDurable(last.End(), segment.Deadline{Context: ctx, Timeout: w.flushTimeout}); err != nil {
 		return fmt.Errorf("put at offset %d: %w", last.PhysicalOffset, classify(err))
 	}
 	return nil

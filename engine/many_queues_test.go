@@ -11,6 +11,7 @@ import (
 	"testing"
 	"time"
 
+	"commitlab/engine/internal/commitlog"
 	"commitlab/engine/internal/consumequeue"
 	"commitlab/engine/internal/segment"
 	"commitlab/engine/mmap"
@@ -88,7 +89,7 @@ func TestBufferedQueues_KeepTheirOffsetsIfKilledAfterADeletion(t *testing.T) {
 func withUnsyncedQueues(t *testing.T, o Options, synced int) *Store {
 	o.CleanInterval, o.DeleteFileInterval = never, time.Millisecond
 	s := openUnaudited(t, scratch(t), o, "syncs fail")
-	for _, name := range []string{"clean", "queue-flush", "volume-flush"} {
+	for _, name := range []string{"clean", "queue-flush"} {
 		stopService(s, name)
 	}
 	put(t, s, newMessage("busy", 0, body(0)))
@@ -231,13 +232,13 @@ func TestRetention_DoesNotRestoreTheEndOfADeletedQueue(t *testing.T) {
 	}
 }
 
-func TestVolumeFlush_WaitsForMoreDataAfterAFailedSync(t *testing.T) {
+func TestQueueSync_WaitsForMoreDataAfterAFailedSync(t *testing.T) {
 	disk := mmaptest.NewFaults(segment.OSDisk{}, mmap.OS)
 	s := withUnsyncedQueues(t, oneMapped(Options{disk: disk}), 0)
 	disk.SetRule(failQueueWrites(syscall.EMFILE))
 	defer disk.SetRule(nil)
-	v := newVolumeFlusher(s)
-	v.queuesAt -= flushAfterBytes // as if that much had been written since
+	v := newQueueSyncer(s)
+	v.syncedAt -= commitlog.MostFlushBytes // as if that much had been written since
 	for _, want := range []error{syscall.EMFILE, nil} {
 		if _, err := v.Step(time.Now()); !errors.Is(err, want) {
 			t.Errorf("got %v, want %v", err, want)

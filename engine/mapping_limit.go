@@ -10,10 +10,11 @@ import (
 // openStores counts the stores of this process, and the mappings that they expect to need.
 var openStores struct{ count, mappings atomic.Int64 }
 
-// mostUnflushedFiles returns the number of log files that a store may leave unflushed. Each holds a
-// descriptor, and those of all stores together may take a sixteenth.
-func mostUnflushedFiles() int64 {
-	return max(int64(fsutil.DescriptorLimit())/16/max(openStores.count.Load(), 1), 1)
+// unflushedFiles returns the function that gives the number of log files that a store may leave
+// unflushed. Each holds a descriptor, and those of all stores together may take a sixteenth.
+func unflushedFiles() func() int64 {
+	all := int64(fsutil.DescriptorLimit()) / 16
+	return func() int64 { return max(all/max(openStores.count.Load(), 1), 1) }
 }
 
 // mostMappedQueues returns the largest number of mapped queues that the limits of the process allow.

@@ -118,11 +118,11 @@ func openLocked(dir storedir.Layout, o Options, lock *lockedDir, offline *offlin
 // loaded.
 func (s *Store) connect() {
 	o := &s.opt
-	s.lagWatch = &lagWatch{dispatch: s.dispatch, maxLag: o.MaxDispatchLag, logger: o.Logger}
 	s.reader = logReader{log: s.log, closing: s.closing}
 	s.writer = logWriter{
-		log: s.log, disk: s.disk, lag: s.lagWatch,
-		durable: o.Flush == FlushSync, timeout: o.SyncFlushTimeout,
+		log: s.log, disk: s.disk, pressure: newBackPressure(s),
+		durable: o.Flush == FlushSync, flushTimeout: o.SyncFlushTimeout,
+		appendTimeout: max(o.SyncFlushTimeout, o.PageCacheBusyTimeout),
 		limits: message.Limits{
 			MaxBodyBytes:   int(o.MaxBodyBytes),
 			MaxRecordBytes: int(o.CommitLogFileBytes) - message.BlankBytes,
@@ -137,14 +137,15 @@ func (s *Store) connect() {
 	}
 	s.cleaner.passAt = s.cleaner.began
 	s.cleaner.allowed.Store(math.MaxInt64)
-	s.writer.pressure = newBackPressure(s)
 	s.checkpoint.log, s.checkpoint.dispatch, s.checkpoint.index = s.log, s.dispatch, s.index
 }
 
 func (s *Store) newDelayQueues() *delayQueues {
+	writer := s.writer
+	writer.pressure = nil // see beforeDelivery
 	return &delayQueues{
 		dir: s.dir, log: s.log, queues: s.queues, dispatch: s.dispatch,
-		reader: s.reader, writer: s.writer, delays: s.delays, logger: s.opt.Logger,
+		reader: s.reader, writer: writer, delays: s.delays, logger: s.opt.Logger,
 	}
 }
 

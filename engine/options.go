@@ -42,7 +42,8 @@ type Options struct {
 	// SyncPath selects the system calls that write the commit log to disk. Default: SyncMsync, or
 	// SyncPwrite with FlushSync. RocketMQ: transientStorePoolEnable.
 	SyncPath SyncPath
-	// FlushInterval is the time between background flushes of the commit log. Default: 500ms.
+	// FlushInterval is the time between background flushes of the commit log. It is also flushed
+	// after every 32 MiB, or 16 MiB with little memory. Default: 500ms.
 	// RocketMQ: flushIntervalCommitLog.
 	FlushInterval time.Duration
 	// FlushLeastPages is the minimum number of dirty 4 KiB pages for a background flush to run.
@@ -51,7 +52,8 @@ type Options struct {
 	// FlushThoroughInterval is the time between background flushes that ignore FlushLeastPages.
 	// Default: 10s. RocketMQ: flushCommitLogThoroughInterval.
 	FlushThoroughInterval time.Duration
-	// SyncFlushTimeout is how long a put waits for the disk with FlushSync. Default: 5s.
+	// SyncFlushTimeout is how long a put waits for its flush with FlushSync. In either mode, the
+	// longer of this and PageCacheBusyTimeout limits its waits before the append. Default: 5s.
 	// RocketMQ: syncFlushTimeout.
 	SyncFlushTimeout time.Duration
 
@@ -108,9 +110,6 @@ type Options struct {
 	// can be read only by physical offset. A later Open with dispatch builds the missing entries.
 	// Without queues, only the log records the queue offsets, so they can restart after retention.
 	DisableDispatch bool
-	// MaxDispatchLag makes puts fail while any message has waited longer than this for its consume
-	// queue entry, for example because the disk is full. Default: no limit.
-	MaxDispatchLag time.Duration
 	// ConsumeQueueFileBytes is the size of each consume queue file, rounded up to a multiple of the
 	// 20-byte entry. Default: the size of the existing files, or 6,000,000.
 	// RocketMQ: mappedFileSizeConsumeQueue.
@@ -125,7 +124,7 @@ type Options struct {
 	// least 128 KiB of new entries. Default: 1s. RocketMQ: flushIntervalConsumeQueue.
 	FlushIntervalConsumeQueue time.Duration
 	// FlushConsumeQueueThoroughInterval is the longest time between flushes of all consume queue
-	// files. With RecoverDurable, they are also flushed as the commit log grows.
+	// files. They are also flushed as the commit log grows.
 	// Default: 1m. RocketMQ: flushConsumeQueueThoroughInterval.
 	FlushConsumeQueueThoroughInterval time.Duration
 	// MaxMappedQueues is the number of consume queues that may keep their files open and mapped. The
@@ -370,8 +369,7 @@ type RecoveryStart string
 
 const (
 	// RecoverDurable starts at or before the first record that may not have been flushed, in the log,
-	// the queues or the index. To keep that work small, the store also flushes after every 32 MiB of log
-	// (less often for many queues). After a clean shutdown it verifies the last three files.
+	// the queues or the index. After a clean shutdown it verifies the last three files.
 	RecoverDurable RecoveryStart = "durable"
 	// RecoverFirst verifies the whole commit log.
 	RecoverFirst RecoveryStart = "first"

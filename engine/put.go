@@ -1,10 +1,12 @@
 package engine
 
 import (
+	"context"
 	"fmt"
 	"slices"
 
 	"commitlab/engine/internal/commitlog"
+	"commitlab/engine/internal/segment"
 	"commitlab/engine/message"
 )
 
@@ -48,10 +50,26 @@ func (r PutResult) End() int64 { return r.PhysicalOffset + int64(r.Size) }
 // A message with the property DELAY is held in a system topic until it is due, and is then put into
 // its own queue. The result is its position in the system topic.
 //
+// Put waits while too much of the log is unflushed or undispatched (48 to 96 MiB, depending on the
+// memory), and for retention above Options.MaxLogBytes. If it cannot append in time, by default
+// within 5 s, it fails with [ErrPageCacheBusy]; see Options.SyncFlushTimeout.
+//
 // If Put fails and the result's Size is 0, nothing was stored. If Size is not 0, the message was
 // appended but may not be on disk. The error is then [ErrFlushTimeout], [ErrSyncFailed], or
 // [ErrDiskFull] if a transient buffer could not be written to a sparse file.
-func (s *Store) Put(m *message.Message) (PutResult, error) {
+func (s *Store) Put(m *message.Message) (PutResult, error) { return s.put(noContext, m) }
+
+// PutContext is like [Store.Put], but waits until ctx ends instead of the timeouts in the options.
+// The error then wraps the cause of ctx, and the result's Size says whether the message was stored.
+// Only a put that the kernel blocks in its own write to the log, as in a page fault, can be late.
+func (s *Store) PutContext(ctx context.Context, m *message.Message) (PutResult, error) {
+	if ctx.Err() != nil {
+		return PutResult{}, fmt.Errorf("put: %w", context.Cause(ctx))
+	}
+	return s.put(ctx, m)
+}
+
+func (s *Store) put(ctx context.Context, m *message.Message) (PutResult, error) {
 	var plan message.Plan
 	err := plan.Prepare(m, &s.writer.limits)
 	if err == nil && (plan.Delayed || plan.Timed) {
@@ -62,7 +80,7 @@ func (s *Store) Put(m *message.Message) (PutResult, error) {
 	if err = s.reader.orClosing(err); err != nil {
 		return PutResult{}, fmt.Errorf("put: %w", err)
 	}
-	return s.writer.put(m, &plan)
+	return s.writer.put(ctx, m, &plan)
 }
 
 // PutBatch appends messages next to each other in the commit log, either all of them or none, and
@@ -71,6 +89,19 @@ func (s *Store) Put(m *message.Message) (PutResult, error) {
 // The batch must not be empty, and all its messages must have the same topic and queue. It cannot
 // contain delayed messages, transactional messages or messages for light queues.
 func (s *Store) PutBatch(batch []message.Message) ([]PutResult, error) {
+	return s.putBatch(noContext, batch)
+}
+
+// PutBatchContext is like [Store.PutBatch], but waits like [Store.PutContext]. The result is nil if
+// nothing was stored.
+func (s *Store) PutBatchContext(ctx context.Context, batch []message.Message) ([]PutResult, error) {
+	if ctx.Err() != nil {
+		return nil, fmt.Errorf("put batch: %w", context.Cause(ctx))
+	}
+	return s.putBatch(ctx, batch)
+}
+
+func (s *Store) putBatch(ctx context.Context, batch []message.Message) ([]PutResult, error) {
 	if len(batch) == 0 {
 		return nil, fmt.Errorf("put batch: %w: the batch is empty", ErrIllegalMessage)
 	}
@@ -100,12 +131,14 @@ func (s *Store) PutBatch(batch []message.Message) ([]PutResult, error) {
 		}
 		wait = wait || !plan.NoWait
 	}
-	if err := s.reader.orClosing(s.writer.admit()); err != nil {
+	d := segment.Deadline{Context: ctx, Timeout: s.writer.appendTimeout}
+	defer d.Stop()
+	if err := s.reader.orClosing(s.writer.admit(&d)); err != nil {
 		return nil, fmt.Errorf("put batch: %w", err)
 	}
 	positions := make([]commitlog.Position, 0, 64) // on the stack for a batch of usual size
 	positions = slices.Grow(positions, len(batch))[:len(batch)]
-	if err := s.log.AppendBatch(batch, plans, positions); err != nil {
+	if err := s.log.AppendBatch(batch, plans, positions, &d); err != nil {
 		return nil, fmt.Errorf("put batch: %w", classify(err))
 	}
 	results := make([]PutResult, len(batch))
@@ -114,7 +147,7 @@ func (s *Store) PutBatch(batch []message.Message) ([]PutResult, error) {
 	}
 	last := results[len(results)-1]
 	if s.writer.durable && wait {
-		if err := s.writer.awaitDurable(last); err != nil {
+		if err := s.writer.awaitDurable(ctx, last); err != nil {
 			return results, err
 		}
 	}

@@ -185,14 +185,13 @@ func TestQueue_ContinuesAfterItsDirectoryIsRemoved(t *testing.T) {
 }
 
 // In apache/rocketmq#8041 puts succeeded for hours while nothing was dispatched. Here the dispatch
-// lag appears in the snapshot and in a warning. Above MaxDispatchLag, puts are rejected until the
-// dispatcher has caught up.
-func TestPut_IsRejectedAboveMaxDispatchLag(t *testing.T) {
+// lag appears in the snapshot and in a warning.
+func TestDispatch_ReportsThatItIsStuck(t *testing.T) {
 	var log warnings
 	blocked := make(chan struct{})
 	unblock := sync.OnceFunc(func() { close(blocked) })
 	defer unblock()
-	o := small(Options{MaxDispatchLag: time.Minute, Logger: log.logger()})
+	o := small(Options{Logger: log.logger()})
 	o.OnArrived = func(_ message.Topic, _ int32, offset int64) {
 		if offset > 0 {
 			<-blocked
@@ -205,8 +204,9 @@ func TestPut_IsRejectedAboveMaxDispatchLag(t *testing.T) {
 	for range 300 { // more than one log file, so that the lag includes a blank record
 		put(t, s, newMessage("t", 0, "waits"))
 	}
+	watch := &lagWatch{dispatch: s.dispatch, logger: o.Logger}
 	check := func(after time.Duration) {
-		if _, err := s.lagWatch.Step(time.Now().Add(after)); err != nil {
+		if _, err := watch.Step(time.Now().Add(after)); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -217,17 +217,12 @@ func TestPut_IsRejectedAboveMaxDispatchLag(t *testing.T) {
 	put(t, s, newMessage("t", 0, "accepted"))
 	for range 2 {
 		check(2 * time.Minute)
-		if _, err := s.Put(newMessage("t", 0, "too late")); !errors.Is(err, ErrDispatchBehind) {
-			t.Errorf("put: %v, want ErrDispatchBehind", err)
-		}
 	}
 	if n := log.count("far behind", "messages=301"); n != 1 {
 		t.Errorf("%d warnings with the lag, want 1:\n%s", n, log.String())
 	}
 	unblock()
 	eventually(t, "dispatch of the remaining records", func() bool { return s.Snapshot().Lag == Lag{} })
-	check(2 * time.Minute)
-	put(t, s, newMessage("t", 0, "accepted again"))
 }
 
 // A queue entry that is lost together with its record blocks neither readers nor delayed messages,

@@ -206,7 +206,7 @@ func (o *opener) open() (d recovery.Directory, err error) {
 	s.warnMappings()
 	options := s.opt.commitLog(s.optional, s.reaper)
 	options.Checkpoint, options.Skipped = s.checkpoint, o.skipped
-	options.Reader, options.Growth = s.wakers.dispatch, []*service.Waker{s.wakers.pageCache, s.wakers.volume}
+	options.Reader, options.Growth = s.wakers.dispatch, []*service.Waker{s.wakers.pageCache, s.wakers.queues}
 	if s.opt.MaxLogBytes > 0 {
 		options.Rolled = s.wakers.cleaner
 	}

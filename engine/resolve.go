@@ -104,7 +104,6 @@ const fixedMemoryBytes = 96 << 20
 
 func (o *Options) resolveQueuesAndIndex(r *resolver) {
 	const entry = consumequeue.EntryBytes
-	r.duration("maxDispatchLag", &o.MaxDispatchLag, 0)
 	inRange(r, "consumeQueueFileBytes", &o.ConsumeQueueFileBytes, 300_000*entry, entry, 1<<31-entry)
 	o.ConsumeQueueFileBytes = (o.ConsumeQueueFileBytes + entry - 1) / entry * entry
 	inRange(r, "consumeQueueExtFileBytes", &o.ConsumeQueueExtFileBytes, 48<<20, consumequeue.MinExtFileBytes, math.MaxInt32)
@@ -241,7 +240,7 @@ func (o Options) commitLog(optional *segment.OptionalCalls, reaper *segment.Reap
 
 		SyncFlush: o.Flush == FlushSync, SyncPath: segment.SyncPath(o.SyncPath),
 		FlushInterval: o.FlushInterval, FlushLeastPages: o.FlushLeastPages,
-		FlushThoroughInterval: o.FlushThoroughInterval,
+		FlushThoroughInterval: o.FlushThoroughInterval, UnflushedFiles: unflushedFiles(),
 
 		TransientBuffers: o.TransientBuffers, TransientBufferBytes: o.TransientBufferBytes,
 		CommitInterval: o.CommitInterval,

@@ -22,12 +22,12 @@ const (
 
 // wakers holds the handles through which other components wake the background services.
 // The handles are created separately, because those components are constructed before the services.
-type wakers struct{ reaper, index, checkpoint, dispatch, pageCache, volume, cleaner *service.Waker }
+type wakers struct{ reaper, index, checkpoint, dispatch, pageCache, queues, cleaner *service.Waker }
 
 func newWakers() wakers {
 	return wakers{
 		reaper: service.NewWaker(), index: service.NewWaker(), checkpoint: service.NewWaker(), dispatch: service.NewWaker(),
-		pageCache: service.NewWaker(), volume: service.NewWaker(), cleaner: service.NewWaker(),
+		pageCache: service.NewWaker(), queues: service.NewWaker(), cleaner: service.NewWaker(),
 	}
 }
 
@@ -52,20 +52,18 @@ func newServices(s *Store) services {
 		o.OnError = onError
 		return service.New(svc, o)
 	}
-	every := func(interval time.Duration) service.Options { return service.Options{Interval: interval} }
-	dispatching := s.dispatch != nil
+	dispatching, queues := s.dispatch != nil, newQueueSyncer(s)
 	return services{
 		{on: true, loop: loop(s.reaper, service.Options{Interval: time.Hour, Nice: reaperNice, Waker: s.wakers.reaper})},
 		{on: true, loop: loop(s.checkpoint, service.Options{Waker: s.wakers.checkpoint}), finish: s.checkpoint.finish},
 		{on: s.index != nil, loop: loop(s.index, service.Options{Waker: s.wakers.index}), finish: s.finishIndex},
-		{on: dispatching, loop: loop(s.queueFlush, every(s.opt.FlushIntervalConsumeQueue)), finish: s.finishQueues},
+		{on: dispatching, loop: loop(queues, service.Options{Interval: min(growthInterval, s.opt.FlushIntervalConsumeQueue), Idle: queues.idle, Waker: s.wakers.queues}), finish: s.finishQueues},
 		{on: dispatching, loop: loop(s.dispatch, service.Options{Interval: dispatch.Interval, Nap: dispatch.Nap, Idle: s.dispatch.Idle, Waker: s.wakers.dispatch}), finish: s.dispatch.Finish},
-		{on: dispatching, loop: loop(s.lagWatch, service.Options{})},
+		{on: dispatching, loop: loop(&lagWatch{dispatch: s.dispatch, logger: s.opt.Logger}, service.Options{})},
 		{on: true, start: s.log.Start, finish: s.log.Stop},
 		{on: s.opt.ColdRead == ColdDirect, loop: loop(s.log.PageCache(s.neededFrom, mmap.FreeMemory(), s.queueCacheBytes), service.Options{Interval: commitlog.PageCacheInterval, Idle: s.untilGrowth, Waker: s.wakers.pageCache})},
-		{on: dispatching && s.opt.RecoverFrom == RecoverDurable, loop: loop(newVolumeFlusher(s), service.Options{Interval: volumeInterval, Idle: s.untilGrowth, Waker: s.wakers.volume})},
-		{on: dispatching && !s.opt.manual, loop: loop(s.delivery, service.Options{Interval: deliveryInterval, Idle: s.untilDelivery}), finish: s.delivery.Finish},
-		{on: true, loop: loop(s.disk, every(s.opt.CleanInterval))},
+		{on: dispatching && !s.opt.manual, loop: loop(s.delivery, service.Options{Interval: deliveryInterval, Idle: s.untilDelivery, Before: s.beforeDelivery}), finish: s.delivery.Finish},
+		{on: true, loop: loop(s.disk, service.Options{Interval: s.opt.CleanInterval})},
 		{on: true, loop: loop(s.cleaner, service.Options{Interval: s.cleaner.tick(), Idle: s.cleaner.idle, Waker: s.wakers.cleaner}), finish: s.cleaner.end},
 	}
 }
@@ -86,6 +84,10 @@ func (s *Store) untilDelivery() time.Duration {
 	}
 	return min(s.delivery.Idle(), time.Duration(slices.Min(s.delays))*time.Millisecond)
 }
+
+// beforeDelivery applies back-pressure to the delivery of delayed messages. It cannot wait in each
+// put, because it then holds locks that the cleaner needs.
+func (s *Store) beforeDelivery() { _ = s.writer.pressure.wait(nil) } // fails only during Close
 
 // dispatchPending reports whether the dispatcher has yet to reach the end of the log. What a
 // quarantined queue is missing does not count, because that may last indefinitely.

@@ -158,7 +158,7 @@ type RetentionSnapshot struct {
 	HeldFiles     int64 `json:"heldFiles"`     // deleted files that readers held in the last pass
 	ReaperBacklog int   `json:"reaperBacklog"` // deleted files waiting to be unmapped
 	DiskPercent   int   `json:"diskPercent"`   // last usage of the fullest disk; 0 if unknown
-	// PutRejection is the reason why puts are rejected (a full disk or dispatch lag), or empty.
+	// PutRejection is the reason why puts are rejected (a full disk), or empty.
 	PutRejection string `json:"putRejection,omitempty"`
 	// Stalled is the reason why the oldest commit log file is kept although it is due for deletion:
 	// the next offset of a consume queue cannot be saved. It is empty otherwise.
@@ -173,7 +173,7 @@ func (s *Store) retentionSnapshot() RetentionSnapshot {
 	if reason := s.cleaner.stalled.Load(); reason != nil {
 		r.Stalled = *reason
 	}
-	if err := s.writer.check(); err != nil {
+	if err := s.disk.check(); err != nil {
 		r.PutRejection = err.Error()
 	}
 	return r

@@ -45,7 +45,6 @@ type Store struct {
 	dispatch   *dispatch.Dispatcher  // nil if dispatch is disabled
 	queueFlush *consumequeue.Flusher // nil if dispatch is disabled
 	delivery   *schedule.Service     // nil if dispatch is disabled
-	lagWatch   *lagWatch
 	checkpoint *checkpointer
 	wakers     wakers
 	services   services

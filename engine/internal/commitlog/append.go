@@ -38,16 +38,16 @@ type appendCounts struct {
 //
 // Append does not allocate, except for messages sent to RocketMQ light message queues (LMQ) and
 // while a slow writer bypasses the mapping.
-func (l *Log) Append(m *message.Message, plan *message.Plan) (Position, error) {
-	if !l.enter() {
-		return Position{}, ErrBusy
+func (l *Log) Append(m *message.Message, plan *message.Plan, d *segment.Deadline) (Position, error) {
+	if err := l.enter(d); err != nil {
+		return Position{}, err
 	}
 	defer l.lock.Unlock() // deferred because encoding panics if m no longer matches plan
 	pos, err := Position{}, error(nil)
 	if plan.Light {
-		pos, err = l.appendLight(m, *plan)
+		pos, err = l.appendLight(m, *plan, d)
 	} else {
-		pos, err = l.append(m, plan)
+		pos, err = l.append(m, plan, d)
 	}
 	if err != nil {
 		err = l.explainFault(err, int64(plan.Size))
@@ -55,31 +55,33 @@ func (l *Log) Append(m *message.Message, plan *message.Plan) (Position, error) {
 	return pos, err
 }
 
-// enter acquires the append lock. It returns false instead of waiting if another append has held
-// the lock for too long. After a pause in the appends, it wakes the pulse.
-func (l *Log) enter() bool {
+// enter acquires the append lock. Unless the caller has a context, it fails at once if another append
+// has held the lock for too long. After a pause in the appends, it wakes the pulse.
+func (l *Log) enter(d *segment.Deadline) error {
 	if !l.lock.TryLock() {
-		if l.busy.Load() {
-			return false
+		if l.busy.Load() && (d == nil || d.Context == nil) {
+			return fmt.Errorf("%w: another append has been stalled for more than %v", ErrBusy, l.opt.PageCacheBusyTimeout)
 		}
-		l.lock.Lock()
+		if !l.lock.lockBy(d) {
+			return d.Err("another append")
+		}
 	}
 	if !l.pulsing.Load() {
 		l.pulsing.Store(true)
 		l.pulseLoop.Wake()
 	}
-	return true
+	return nil
 }
 
 // append writes one record at the end of the log. The caller holds the append lock.
-func (l *Log) append(m *message.Message, plan *message.Plan) (pos Position, err error) {
+func (l *Log) append(m *message.Message, plan *message.Plan, d *segment.Deadline) (pos Position, err error) {
 	size := int64(plan.Size)
 	defer mmap.Recover(&err, mmap.GuardFaults())
-	tail, err := l.room(size)
+	tail, err := l.room(size, d)
 	if err != nil {
 		return Position{}, err
 	}
-	dst, bypass, err := l.reserve(tail, size)
+	dst, bypass, err := l.reserve(tail, size, d)
 	if err != nil {
 		return Position{}, err
 	}
@@ -105,7 +107,7 @@ func (l *Log) append(m *message.Message, plan *message.Plan) (pos Position, err 
 
 // appendLight appends a message that is also sent to RocketMQ light message queues (LMQ). It
 // assigns the message's offset in each of those queues and stores the offsets in the record.
-func (l *Log) appendLight(m *message.Message, plan message.Plan) (Position, error) {
+func (l *Log) appendLight(m *message.Message, plan message.Plan, d *segment.Deadline) (Position, error) {
 	topics := m.LightQueues()
 	offsets := make([]int64, len(topics))
 	for i, topic := range topics {
@@ -115,7 +117,7 @@ func (l *Log) appendLight(m *message.Message, plan message.Plan) (Position, erro
 	if err != nil {
 		return Position{}, err
 	}
-	pos, err := l.append(m, &plan)
+	pos, err := l.append(m, &plan, d)
 	if err != nil {
 		return Position{}, err
 	}
@@ -128,9 +130,9 @@ func (l *Log) appendLight(m *message.Message, plan message.Plan) (Position, erro
 // AppendBatch writes the messages consecutively into one file, either all of them or none. They
 // must have the same topic and queue, and must not be transactional. The plans and out slices must
 // have one element per message. The position of each record is stored in out.
-func (l *Log) AppendBatch(batch []message.Message, plans []message.Plan, out []Position) error {
-	if !l.enter() {
-		return ErrBusy
+func (l *Log) AppendBatch(batch []message.Message, plans []message.Plan, out []Position, d *segment.Deadline) error {
+	if err := l.enter(d); err != nil {
+		return err
 	}
 	defer l.lock.Unlock()
 	var total int64
@@ -140,19 +142,19 @@ func (l *Log) AppendBatch(batch []message.Message, plans []message.Plan, out []P
 	if l.pool != nil && total > l.opt.TransientBufferBytes {
 		return fmt.Errorf("%w: the batch has %d bytes, but a transient buffer has %d", ErrRecordTooLarge, total, l.opt.TransientBufferBytes)
 	}
-	if err := l.appendBatch(batch, plans, out, total); err != nil {
+	if err := l.appendBatch(batch, plans, out, total, d); err != nil {
 		return l.explainFault(err, total)
 	}
 	return nil
 }
 
-func (l *Log) appendBatch(batch []message.Message, plans []message.Plan, out []Position, total int64) (err error) {
+func (l *Log) appendBatch(batch []message.Message, plans []message.Plan, out []Position, total int64, d *segment.Deadline) (err error) {
 	defer mmap.Recover(&err, mmap.GuardFaults())
-	tail, err := l.room(total)
+	tail, err := l.room(total, d)
 	if err != nil {
 		return err
 	}
-	all, bypass, err := l.reserve(tail, total)
+	all, bypass, err := l.reserve(tail, total, d)
 	if err != nil {
 		return err
 	}
@@ -177,13 +179,35 @@ func (l *Log) appendBatch(batch []message.Message, plans []message.Plan, out []P
 
 // reserve returns the place for the next size bytes of tail. If bypass is true, that is a buffer
 // which the caller must pass to writeRecords; see segment.Window.Bypass.
-func (l *Log) reserve(tail *segment.File, size int64) (dst []byte, bypass bool, err error) {
-	dst, err = tail.Reserve(size)
+func (l *Log) reserve(tail *segment.File, size int64, d *segment.Deadline) (dst []byte, bypass bool, err error) {
+	for !tail.Allocated(size) {
+		if err := l.allocate(tail, size, d); err != nil {
+			return nil, false, err
+		}
+	}
+	dst, err = tail.ReserveBy(size, d)
 	if err != nil || l.window == nil || !l.window.Bypass(tail.Base()+tail.Wrote()) || l.pool != nil {
 		return dst, false, err
 	}
 	l.buffer = slices.Grow(l.buffer[:0], len(dst)+pageBytes)
 	return l.buffer[:size], true, nil
+}
+
+// allocate waits for an allocation of disk blocks, and starts one for the next size bytes of tail if
+// none is in progress. It runs on its own goroutine, because a stalled disk blocks the system call.
+func (l *Log) allocate(tail *segment.File, size int64, d *segment.Deadline) error {
+	if l.allocating == nil {
+		done, pos := make(chan error, 1), tail.Wrote()
+		l.allocating = done
+		go func() { done <- tail.Allocate(pos, pos+size) }()
+	}
+	select {
+	case err := <-l.allocating:
+		l.allocating = nil
+		return err
+	case <-d.Done():
+		return d.Err("disk blocks")
+	}
 }
 
 // writeRecords writes encoded records at the end of tail. As in message.Plan.Encode, the size and
@@ -231,7 +255,7 @@ func (l *Log) appended(records, size, storeMs int64) {
 
 // room returns the file in which to append a record of the given size. It rolls over to the next
 // file if the current one cannot hold both the record and the end-of-file marker.
-func (l *Log) room(size int64) (*segment.File, error) {
+func (l *Log) room(size int64, d *segment.Deadline) (*segment.File, error) {
 	if r := l.rejected.Load(); r != nil {
 		return nil, *r
 	}
@@ -242,7 +266,7 @@ func (l *Log) room(size int64) (*segment.File, error) {
 	if tail != nil && tail.Wrote()+size+message.BlankBytes <= tail.Size() {
 		return tail, nil
 	}
-	return l.roll(tail)
+	return l.roll(tail, d)
 }
 
 // rollWaitFloorNs is the shortest wait for the next file that is counted in RollWaits.
@@ -250,12 +274,17 @@ const rollWaitFloorNs = 10_000
 
 // roll ends the current file with a blank record and switches to the next file. It obtains the next
 // file first, so that on failure the current file is unchanged and can still take smaller records.
-func (l *Log) roll(tail *segment.File) (*segment.File, error) {
+func (l *Log) roll(tail *segment.File, d *segment.Deadline) (*segment.File, error) {
 	var base int64
 	if tail != nil {
 		base = tail.End()
 	}
-	next, waited, err := l.prealloc.Take(base)
+	if tail != nil && !tail.Full() { // so that seal need not wait
+		if _, _, err := l.reserve(tail, message.BlankBytes, d); err != nil {
+			return nil, err
+		}
+	}
+	next, waited, err := l.prealloc.Take(base, d)
 	if err != nil {
 		if errors.Is(err, segment.ErrPreallocStopped) {
 			return nil, ErrClosing

@@ -37,7 +37,7 @@ func TestAppend_LeavesNoStateAfterFailure(t *testing.T) {
 			plan, _ := message.Prepare(m, message.Limits{})
 			m.Body = m.Body[:50]
 			defer func() { err = fmt.Errorf("panic: %v", recover()) }()
-			_, err = l.Append(m, &plan)
+			_, err = l.Append(m, &plan, nil)
 			return err
 		},
 		"batch too large": func() error {
@@ -46,7 +46,7 @@ func TestAppend_LeavesNoStateAfterFailure(t *testing.T) {
 			for i := range batch {
 				plans[i], _ = message.Prepare(&batch[i], message.Limits{})
 			}
-			return l.AppendBatch(batch, plans, make([]Position, len(batch)))
+			return l.AppendBatch(batch, plans, make([]Position, len(batch)), nil)
 		},
 	} {
 		before := l.Snapshot()
@@ -231,7 +231,7 @@ func TestAppend_BypassesHugePagesWhenSlow(t *testing.T) {
 	for i := range batch {
 		plans[i], _ = message.Prepare(&batch[i], message.Limits{})
 	}
-	if err := l.AppendBatch(batch, plans, positions[1:]); err != nil {
+	if err := l.AppendBatch(batch, plans, positions[1:], nil); err != nil {
 		t.Fatal(err)
 	}
 	for i, p := range positions {

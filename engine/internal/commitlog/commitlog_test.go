@@ -36,7 +36,8 @@ func newLog(t *testing.T, change func(o *Options)) (*Log, *mmaptest.Heap) {
 		TransientBuffers: 2, TransientBufferBytes: testFileBytes, CommitInterval: 200 * time.Millisecond,
 		SyncPath: segment.SyncMsync, FlushInterval: 500 * time.Millisecond, FlushLeastPages: 4, FlushThoroughInterval: 10 * time.Second,
 		PageCacheBusyTimeout: time.Second, ColdRead: segment.ColdFault, ColdAfterBytes: 1 << 30,
-		Reader: service.NewWaker(), Logger: slog.New(slog.NewTextHandler(io.Discard, nil)),
+		UnflushedFiles: func() int64 { return 1000 },
+		Reader:         service.NewWaker(), Logger: slog.New(slog.NewTextHandler(io.Discard, nil)),
 	}
 	if change != nil {
 		change(&o)
@@ -70,7 +71,7 @@ func tryAppend(t *testing.T, l *Log, bodyBytes int) (Position, error) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	return l.Append(m, &plan)
+	return l.Append(m, &plan, nil)
 }
 
 func mustAppend(t *testing.T, l *Log, bodyBytes int) Position {

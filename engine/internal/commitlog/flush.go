@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"commitlab/engine/internal/segment"
+	"commitlab/engine/internal/service"
 )
 
 // syncCounts holds the commit and sync counters since the log was opened. The two group commit
@@ -90,68 +91,71 @@ func (l *Log) publishedMs() int64 {
 	return l.storedMs.Load()
 }
 
-// flusher is the background service that syncs the commit log, immediately if appends are waiting
-// for a sync and otherwise periodically.
+// flusher is the one background service that syncs the commit log. It applies the flushPolicy.
 type flusher struct {
 	log      *Log
+	next     time.Time // end of the flush interval
 	thorough time.Time // time of the last flush that ignored FlushLeastPages
-	grouped  time.Time // time of the last group sync
 }
 
 // Name implements service.Service.
 func (f *flusher) Name() string { return "flush" }
+
+// flushState returns the part of the state that does not depend on the time or on waiting appends.
+func (l *Log) flushState() flushState {
+	return flushState{flushed: l.Flushed(), appended: l.Appended(), mostFiles: l.opt.UnflushedFiles()}
+}
 
 // Step flushes the log if a flush is due. If appends were waiting for the flush, it returns their
 // number. Otherwise it returns the number of bytes flushed.
 func (f *flusher) Step(now time.Time) (int, error) {
 	l := f.log
 	starved := l.pool != nil && l.pool.Starved()
-	if l.opt.SyncFlush {
-		if !l.groupReady() && !starved {
-			return 0, nil // the last writer to leave wakes the loop
-		}
-		if members, err := l.group.sync(l.Flush); members > 0 {
-			l.syncs.groups.Add(1)
-			l.syncs.grouped.Add(int64(members))
-			f.grouped = now
-			return members, err
-		}
-		if now.Sub(f.grouped) < l.opt.FlushInterval && !starved {
-			return 0, nil
-		}
+	if !l.groupReady() && !starved {
+		return 0, nil // the last writer to leave wakes the loop
 	}
-	if l.Failure() != nil && !starved {
-		return 0, nil // the failure has already been reported
+	s := l.flushState()
+	s.awaited, s.sinceThorough = l.opt.SyncFlush && (starved || l.group.waiting() > 0), now.Sub(f.thorough)
+	if !now.Before(f.next) {
+		f.next = service.NextMultiple(now, l.opt.FlushInterval)
+		s.periodic = s.appended > s.flushed || l.DurableMs() <= l.storedMs.Load()
 	}
-	if l.Appended() == l.Flushed() && l.DurableMs() > l.storedMs.Load() && !starved {
-		return 0, nil // a later DurableMs would only make an idle store rewrite its checkpoint
+	if !l.policy.due(s) || l.Failure() != nil && !s.awaited { // a failure has already been reported
+		return 0, nil
 	}
-	if now.Sub(f.thorough) >= l.opt.FlushThoroughInterval || starved {
+	if members, err := l.group.sync(l.Flush); members > 0 {
+		l.syncs.groups.Add(1)
+		l.syncs.grouped.Add(int64(members))
+		f.next = now.Add(l.opt.FlushInterval)
+		return members, err
+	}
+	if s.sinceThorough >= l.policy.thorough {
 		f.thorough = now
-	} else if !l.opt.SyncFlush && l.Appended()/pageBytes-l.flushed.Load()/pageBytes < int64(l.opt.FlushLeastPages) {
-		return 0, nil // not with group sync, where readers see only flushed records
 	}
-	before := l.flushed.Load()
 	err := l.Flush()
-	return int(l.flushed.Load() - before), err
+	return int(l.Flushed() - s.flushed), err
 }
 
 // WaitDurable blocks until the log is durable up to the given offset, which must already have been
-// appended. It returns ErrFlushTimeout if the timeout expires, ErrSyncFailed if the sync fails, or
-// an I/O error if buffered data cannot be written. Use it only in synchronous flush mode, because
-// in asynchronous mode waiters are not woken until the log stops.
-func (l *Log) WaitDurable(end int64, timeout time.Duration) error {
+// appended. It returns ErrFlushTimeout if the deadline passes, ErrSyncFailed if the sync fails, or an
+// I/O error if buffered data cannot be written. All callers must use the same timeout. Use it only in
+// synchronous flush mode.
+func (l *Log) WaitDurable(end int64, d segment.Deadline) (err error) {
 	if l.flushed.Load() >= end {
 		return nil
 	}
-	r := l.group.join(timeout)
+	r := l.group.join(d.Timeout)
 	if l.groupReady() {
 		l.flushLoop.Wake()
 	}
 	if l.pool != nil && (streamer{l}).due() {
 		l.commitLoop.Wake()
 	}
-	err := r.wait(timeout)
+	if d.Context != nil {
+		err = r.waitContext(d.Context)
+	} else {
+		err = r.wait(d.Timeout)
+	}
 	if r.leave() && l.pool != nil {
 		l.flushLoop.Wake()
 	}

@@ -43,6 +43,18 @@ func TestAsyncFlush_WaitsForPagesOrTime(t *testing.T) {
 	}
 }
 
+func TestFlushPolicy_FlushesEarlyForMemoryAndDescriptors(t *testing.T) {
+	const mib = 1 << 20
+	for _, c := range []struct{ cached, files, want int64 }{{mib, 100, 16 * mib}, {80 * mib, 100, 20 * mib}, {1 << 40, 100, 32 * mib}, {1 << 40, 3, 3 * mib}} {
+		p := newFlushPolicy(&Options{ColdAfterBytes: c.cached, Files: segment.Options{FileBytes: mib}})
+		if s := (flushState{appended: c.want, mostFiles: c.files}); !p.due(s) {
+			t.Errorf("%+v: no flush is due", c)
+		} else if s.flushed++; p.due(s) {
+			t.Errorf("%+v: a flush is due earlier", c)
+		}
+	}
+}
+
 func TestCommit_WaitsForPagesOrTime(t *testing.T) {
 	l, _ := newLog(t, func(o *Options) { o.SyncPath = segment.SyncPwrite })
 	c := &committer{log: l, thorough: start}
@@ -131,7 +143,7 @@ func TestWaitDurable_NeedsNoPeriodicFlush(t *testing.T) {
 			for range 20 * w { // they finish at different times
 				p, err := tryAppend(t, l, 10)
 				if err == nil {
-					err = l.WaitDurable(p.End(), time.Minute)
+					err = l.WaitDurable(p.End(), segment.Deadline{Timeout: time.Minute})
 				}
 				if err != nil {
 					t.Error(err)
@@ -149,7 +161,7 @@ func TestWaitDurable_NeedsNoPeriodicFlush(t *testing.T) {
 // Records that no append waits for are flushed periodically, as in asynchronous mode.
 func TestGroupSync_FlushesPeriodicallyWithoutWaiters(t *testing.T) {
 	l, _ := newLog(t, func(o *Options) { o.SyncFlush, o.FlushLeastPages = true, 2 })
-	f := &flusher{log: l, thorough: start, grouped: start}
+	f := &flusher{log: l, thorough: start, next: start.Add(l.opt.FlushInterval)}
 	p := mustAppend(t, l, 5*testFileBytes/8)
 	if n, err := f.Step(start.Add(l.opt.FlushInterval - 1)); n != 0 || err != nil {
 		t.Errorf("too early after the last group: %d, %v", n, err)
@@ -222,7 +234,7 @@ func TestWaitDurable_ReturnsAfterStop(t *testing.T) {
 		default:
 			t.Fatal("an append that joins now would wait forever")
 		}
-		if err := l.WaitDurable(p.End(), time.Hour); !errors.Is(err, failure) {
+		if err := l.WaitDurable(p.End(), segment.Deadline{Timeout: time.Hour}); !errors.Is(err, failure) {
 			t.Errorf("wait: got %v, want %v", err, failure)
 		}
 	}

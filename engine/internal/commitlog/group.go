@@ -1,6 +1,7 @@
 package commitlog
 
 import (
+	"context"
 	"fmt"
 	"runtime"
 	"sync"
@@ -89,6 +90,16 @@ func (r *round) wait(timeout time.Duration) error {
 		return r.err
 	case <-timer.C:
 		return fmt.Errorf("%w (%v)", ErrFlushTimeout, timeout)
+	}
+}
+
+// waitContext is like wait, but lasts until ctx ends.
+func (r *round) waitContext(ctx context.Context) error {
+	select {
+	case <-r.done:
+		return r.err
+	case <-ctx.Done():
+		return fmt.Errorf("%w: %w", ErrFlushTimeout, context.Cause(ctx))
 	}
 }
 

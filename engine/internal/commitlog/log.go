@@ -21,8 +21,8 @@ var (
 	ErrClosing = errors.New("commit log is closing")
 	// ErrSyncFailed is returned by all appends and flushes after a sync has failed.
 	ErrSyncFailed = errors.New("a sync of the commit log failed: unsynced messages may be lost, and writes are rejected until the store is reopened")
-	// ErrBusy is returned by an append when another append has held the append lock for too long.
-	ErrBusy = errors.New("page cache is busy: an append is taking too long")
+	// ErrBusy is returned by an append that has stopped waiting.
+	ErrBusy = segment.ErrBusy
 	// ErrRecordTooLarge is returned for a record or batch that does not fit in a file, and for a batch
 	// that does not fit in a transient buffer.
 	ErrRecordTooLarge = message.ErrRecordTooLarge
@@ -39,6 +39,7 @@ var (
 // A Log is an open commit log.
 type Log struct {
 	opt      Options
+	policy   flushPolicy
 	queue    *segment.Queue
 	prealloc *segment.Prealloc
 	window   *segment.Window   // nil unless pages are prepared ahead of the writer
@@ -50,10 +51,11 @@ type Log struct {
 	growing  atomic.Bool
 	pulsing  atomic.Bool // the pulse is awake; written under lock
 
-	lock sync.Mutex // the append lock
-	// The append lock guards the following two fields.
-	offsets QueueMap[int64] // next queue offset of each consume queue
-	buffer  []byte          // see reserve
+	lock appendLock
+	// The append lock guards the following three fields.
+	offsets    QueueMap[int64] // next queue offset of each consume queue
+	buffer     []byte          // see reserve
+	allocating chan error      // see allocate; nil if no allocation is in progress
 
 	counts   appendCounts // written under lock
 	storedMs atomic.Int64 // store time of the last published append; written under lock
@@ -88,17 +90,18 @@ type Log struct {
 // Open loads the commit log files in dir without modifying them. The caller must then set the end
 // of the log with ApplyRecovery, which also creates dir if necessary, and call Start.
 func Open(dir string, o Options) (*Log, error) {
-	l := &Log{opt: o, skipped: o.Skipped}
+	l := &Log{opt: o, skipped: o.Skipped, lock: newAppendLock(), policy: newFlushPolicy(&o)}
 	onError := service.WarnOnce(o.Logger)
 	loop := func(svc service.Service, so service.Options) *service.Loop {
 		so.OnError = onError
 		return service.New(svc, so)
 	}
-	flushing := service.Options{Interval: o.FlushInterval, Timed: !o.SyncFlush}
+	flush := &flusher{log: l, next: time.Now().Add(o.FlushInterval)}
+	flushing := service.Options{Interval: time.Millisecond, Idle: func() time.Duration { return time.Until(flush.next) }}
 	if o.SyncPath != segment.SyncPwrite { // see groupReady
 		flushing.Before = l.group.gather
 	}
-	l.flushLoop = loop(&flusher{log: l}, flushing)
+	l.flushLoop = loop(flush, flushing)
 	l.retired.firstMs = make(map[int64]int64)
 	l.storedMs.Store(time.Now().UnixMilli())
 	l.largest = o.Files.FileBytes - message.BlankBytes
@@ -214,6 +217,10 @@ func (l *Log) Failure() error {
 func (l *Log) Stop() error {
 	l.lock.Lock() // waits for an append in progress
 	l.reject(ErrClosing)
+	if l.allocating != nil {
+		<-l.allocating // its append has given up
+		l.allocating = nil
+	}
 	l.lock.Unlock()
 
 	var errs []error

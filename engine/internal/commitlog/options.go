@@ -39,6 +39,8 @@ type Options struct {
 	ColdAfterBytes        int64
 	ColdCacheBytes        int64 // size of the blockcache.Cache
 
+	// UnflushedFiles returns the number of files that may be unflushed. It must be fast.
+	UnflushedFiles func() int64
 	// Reader is woken, if it is idle, when Flushed advances, or without SyncFlush when Committed does.
 	Reader *service.Waker
 	// Growth lists the services that are woken, if they are idle, while the log is Growing.

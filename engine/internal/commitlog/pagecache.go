@@ -15,8 +15,6 @@ const (
 	// pageCacheStep is the size and alignment of the ranges that are written back and dropped. It
 	// is one huge page, which the kernel can only write or drop as a whole.
 	pageCacheStep = segment.WindowStepBytes
-	// leastUnflushed is the smallest amount of unflushed data that makes a PageCache flush.
-	leastUnflushed = 16 << 20
 	// leastFree is the smallest amount of free memory that a PageCache tries to maintain. It covers
 	// the pages that a new file takes at once.
 	leastFree = 32 << 20
@@ -62,7 +60,6 @@ func (l *Log) PageCache(needed, free, queueBytes func() int64) *PageCache {
 func (c *PageCache) Name() string { return "page-cache" }
 
 // Step starts the writeback of new data, so that a flush finds little to do, and drops old data.
-// Only flushed data is dropped, so it also flushes if a writer is too fast for the flush interval.
 // It returns the number of bytes that it has handled.
 func (c *PageCache) Step(time.Time) (int, error) {
 	l := c.log
@@ -71,11 +68,6 @@ func (c *PageCache) Step(time.Time) (int, error) {
 	}
 	c.writtenBack = max(c.writtenBack, l.Flushed())
 	worked := c.advance(&c.writtenBack, l.Committed(), "start writeback", "the next flush writes the data", (*segment.File).StartWriteback)
-	if l.Committed()-l.Flushed() > max(l.opt.ColdAfterBytes/4, leastUnflushed) {
-		if err := l.Flush(); err != nil {
-			return worked, err
-		}
-	}
 	if !l.readsDirectly.Load() { // old data can only be read through the page cache
 		return worked, nil
 	}

@@ -52,6 +52,9 @@ func (p *pulse) Step(now time.Time) (int, error) {
 		p.since = now
 	}
 	l.busy.Store(!free && now.Sub(p.since) > p.limit)
+	if at != p.last && l.policy.due(l.flushState()) {
+		l.flushLoop.Wake()
+	}
 	p.last = at
 	p.announceGrowth(at, now)
 	return 0, nil

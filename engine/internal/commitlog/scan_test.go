@@ -22,7 +22,7 @@ func TestScan_DoesNotAllocatePerRecord(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		p, err := l.Append(m, &plan)
+		p, err := l.Append(m, &plan, nil)
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -35,8 +35,8 @@ type Dispatched struct {
 	Deletions int64 // number of topic deletions, including failed ones
 }
 
-// A Flusher is the background service that syncs the consume queues. It usually syncs only the
-// files that have enough dirty pages. Less often, it syncs all queues.
+// A Flusher syncs the consume queues in the background. It usually syncs only the files that
+// have enough dirty pages. Less often, it syncs all queues.
 type Flusher struct {
 	table *Table
 	opt   FlusherOptions
@@ -67,9 +67,6 @@ func NewFlusher(t *Table, o FlusherOptions) *Flusher {
 	t.paced.Store(true)
 	return &Flusher{table: t, opt: o, lastFull: time.Now(), lastIdle: time.Now()}
 }
-
-// Name implements service.Service.
-func (f *Flusher) Name() string { return "queue-flush" }
 
 // Step syncs the queue files that have enough dirty pages. It syncs all queues instead in four
 // cases:

@@ -298,6 +298,10 @@ func (d *Dispatcher) Offset() int64 { return min(d.quarantine.complete.Load(), d
 // quarantined.
 func (d *Dispatcher) Next() int64 { return d.at.Load() }
 
+// Backlog returns the number of bytes that only wait for the dispatcher. That excludes unconfirmed
+// records, and those that a quarantined queue or index is missing.
+func (d *Dispatcher) Backlog() int64 { return d.limit() - d.at.Load() }
+
 // Blocked reports whether the records below a log offset cannot all be dispatched until a queue is
 // repaired or replication confirms them.
 func (d *Dispatcher) Blocked(offset int64) bool {

@@ -82,6 +82,9 @@ func (f *File) Allocate(pos, end int64) error {
 	return f.withFile(func(file *os.File) error { return f.allocate(file, pos, end) })
 }
 
+// Allocated reports whether the next n bytes can be appended without a call of Allocate.
+func (f *File) Allocated(n int64) bool { return f.wrote.Load()+n <= f.allocated.Load() }
+
 func (f *File) allocate(file *os.File, pos, end int64) error {
 	if f.opt.Allocate == Stepwise && pos-f.allocated.Load() > maxAheadBytes {
 		if has, err := fsutil.AllocatedBytes(file); err == nil && pos-has > f.freeBytes()/gapShare {

@@ -135,7 +135,10 @@ func (f *File) Available() bool { return f.life.available() }
 // Reserve returns a buffer for the next n bytes of the file. The caller fills the buffer and then
 // calls Publish. Reserve fails if the file has fewer than n bytes left. If appends are staged in
 // write buffers, it blocks until one has room. Only the appending goroutine may call it.
-func (f *File) Reserve(n int64) ([]byte, error) {
+func (f *File) Reserve(n int64) ([]byte, error) { return f.ReserveBy(n, nil) }
+
+// ReserveBy is like Reserve, but stops waiting for a buffer at a deadline.
+func (f *File) ReserveBy(n int64, d *Deadline) ([]byte, error) {
 	pos := f.wrote.Load()
 	if pos+n > f.size {
 		return nil, fmt.Errorf("segment: cannot reserve %d bytes at position %d of %s: the file size is %d bytes", n, pos, f.Path(), f.size)
@@ -147,7 +150,7 @@ func (f *File) Reserve(n int64) ([]byte, error) {
 		return nil, err
 	}
 	if f.stage != nil {
-		return f.stage.reserve(pos, n)
+		return f.stage.reserve(pos, n, d)
 	}
 	return f.data[pos : pos+n : pos+n], nil
 }

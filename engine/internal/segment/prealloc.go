@@ -146,7 +146,7 @@ func (p *Prealloc) Reserved(tail *File) int64 { return tail.unusedBytes() + p.pe
 // Take returns the file that starts at the log offset base, and how long the caller waited for it.
 // If the file cannot be created, Take returns the error instead of waiting; a later call tries
 // again.
-func (p *Prealloc) Take(base int64) (file *File, waited time.Duration, err error) {
+func (p *Prealloc) Take(base int64, d *Deadline) (file *File, waited time.Duration, err error) {
 	start := time.Now()
 	if p.inline {
 		file, err = Create(filepath.Join(p.dir, FileName(base)), base, p.opt)
@@ -178,7 +178,11 @@ func (p *Prealloc) Take(base int64) (file *File, waited time.Duration, err error
 		change := p.change
 		p.mu.Unlock()
 		p.wake()
-		<-change
+		select {
+		case <-change:
+		case <-d.Done():
+			return nil, time.Since(start), d.Err("the disk")
+		}
 		p.mu.Lock()
 	}
 }

@@ -83,7 +83,7 @@ func (p *Pool) Close() error {
 	return errors.Join(errs...)
 }
 
-func (p *Pool) borrow() ([]byte, error) {
+func (p *Pool) borrow(d *Deadline) ([]byte, error) {
 	select {
 	case b := <-p.free:
 		return b, nil
@@ -101,6 +101,8 @@ func (p *Pool) borrow() ([]byte, error) {
 		return b, nil
 	case <-p.done:
 		return nil, ErrBuffersClosed
+	case <-d.Done():
+		return nil, d.Err("a transient buffer")
 	case <-failure:
 		p.mu.Lock()
 		defer p.mu.Unlock()
@@ -139,13 +141,13 @@ func newStage(p *Pool) *stage { return &stage{pool: p} }
 // A record that is larger than the pool's buffers, such as a delayed message that was accepted under
 // a higher size limit, gets memory from the heap. It still borrows a buffer, so that the pool limits
 // the number of uncommitted chunks.
-func (s *stage) reserve(pos, n int64) ([]byte, error) {
+func (s *stage) reserve(pos, n int64, d *Deadline) ([]byte, error) {
 	if c := s.tail; c != nil {
 		if used := c.used.Load(); used+n <= s.pool.bytes {
 			return c.buf[used : used+n : used+n], nil
 		}
 	}
-	buf, err := s.pool.borrow()
+	buf, err := s.pool.borrow(d)
 	if err != nil {
 		return nil, err
 	}

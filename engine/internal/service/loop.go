@@ -47,8 +47,6 @@ type Options struct {
 	// Interval, the loop sleeps that long, but at most a second. Whoever creates work earlier must
 	// then call [Waker.WakeIfIdle]. Idle is called between steps.
 	Idle func() time.Duration
-	// Timed makes the loop ignore wake-ups and call Step once per Interval.
-	Timed bool
 	// Nap, if positive, makes the loop poll while work keeps arriving, so that producers need not
 	// wake it. When the service runs out of work, the loop sleeps for Nap, and doubles the sleep after
 	// each empty Step until it reaches Interval. The sleep blocks the OS thread, because a runtime
@@ -62,7 +60,7 @@ type Options struct {
 	// does not take CPU time from latency-sensitive work. It has no effect on platforms without
 	// thread priorities.
 	Nice int
-	// Before, if not nil, is called before each Step. It is the place to yield to other goroutines.
+	// Before, if not nil, is called before each Step. It is the place to yield or to wait.
 	Before func()
 	// OnError receives each error that Step returns. The loop then pauses and ignores wake-ups, so
 	// that a persistent failure is not retried at full speed. If OnError is nil, an error causes a
@@ -120,10 +118,6 @@ func (l *Loop) run() {
 		runtime.LockOSThread()
 		lowerPriority(l.opt.Nice)
 	}
-	wake := l.waker.C()
-	if l.opt.Timed {
-		wake = nil
-	}
 	ended := time.Now()
 	started := ended.Add(-time.Duration(ended.UnixNano()) % tick) // the same phase for all loops
 	// aligned is true while the timer of a periodic loop is set to a multiple of the interval.
@@ -137,7 +131,7 @@ func (l *Loop) run() {
 			l.drain()
 			return
 		case <-timer.C:
-		case <-wake:
+		case <-l.waker.C():
 			woken = true
 		}
 		l.waker.idle.Store(false)
@@ -175,14 +169,17 @@ func (l *Loop) nextWait(age time.Duration) time.Duration {
 	return l.opt.Interval
 }
 
+// NextMultiple returns the first multiple of an interval after now. Services that keep their own
+// time use it to wake the process together with the others.
+func NextMultiple(now time.Time, interval time.Duration) time.Time {
+	return now.Add(interval - time.Duration(now.UnixNano())%interval) // keeps the monotonic reading
+}
+
 // work calls Step repeatedly until the service has nothing to do. If Options.Nap is set and the loop
 // has waited only briefly, it keeps polling for a short time before it gives up. It returns the
 // result of the last step.
 func (l *Loop) work(now time.Time, waited time.Duration) (worked int) {
 	worked = l.step(now)
-	if l.opt.Timed {
-		return worked
-	}
 	for wait := l.opt.Interval; worked != failed && !l.stopping(); worked = l.step(time.Now()) {
 		switch {
 		case worked > 0:

@@ -73,18 +73,6 @@ func TestStop_DrainsRemainingWork(t *testing.T) {
 	l.Stop() // a second Stop only waits
 }
 
-func TestLoop_TimedIgnoresWakeUps(t *testing.T) {
-	j := &job{ran: make(chan struct{}, 64)}
-	l := start(j, Options{Interval: time.Hour, Timed: true})
-	for range 100 {
-		l.Wake()
-	}
-	l.Stop()
-	if got := j.steps.Load(); got != 1 { // only the step made by Stop
-		t.Fatalf("steps: got %d, want 1", got)
-	}
-}
-
 func TestLoop_ReportsErrorsAndContinues(t *testing.T) {
 	boom := errors.New("boom")
 	j := &job{ran: make(chan struct{}, 64)}

@@ -10,7 +10,7 @@ var optionDocs = map[string]string{
 	"flushInterval":         "Time between background flushes of the commit log. It is also flushed after every 32 MiB.",
 	"flushLeastPages":       "Minimum number of dirty 4 KiB pages for a background flush to run.",
 	"flushThoroughInterval": "Time between background flushes that ignore flushLeastPages.",
-	"syncFlushTimeout":      "How long a put waits for the disk in a synchronous workload.",
+	"syncFlushTimeout":      "How long a put waits for its flush, or for the store to catch up.",
 
 	"transientBuffers":     "Number of buffers that collect records with syncPath=pwrite.",
 	"transientBufferBytes": "Size of each buffer that collects records with syncPath=pwrite.",
@@ -26,7 +26,6 @@ var optionDocs = map[string]string{
 	"coldRead":            "How old records are read: with direct I/O, which keeps them out of the page cache (direct), or by page fault (fault).",
 	"coldAfterBytes":      "Distance from the end of the commit log beyond which records are assumed not to be in the page cache.",
 
-	"maxDispatchLag":                    "Rejects puts while a message has waited longer than this for its queue entry. 0 means no limit.",
 	"consumeQueueFileBytes":             "Size of each consume queue file, rounded up to a multiple of the 20-byte entry.",
 	"consumeQueueExt":                   "Stores each message's store time, tags code and filter bitmap in extension files alongside its queue.",
 	"consumeQueueExtFileBytes":          "Size of each consume queue extension file.",

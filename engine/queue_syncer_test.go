@@ -3,18 +3,20 @@ package engine
 import (
 	"os"
 	"testing"
+
+	"commitlab/engine/internal/commitlog"
 )
 
 // Even if no flush is ever due by time, recovery after a kill verifies and dispatches only the end
 // of the log, and not the whole last file.
 func TestRecovery_AfterAKillIsBoundedByBytes(t *testing.T) {
-	const fileBytes = flushAfterBytes + 4<<20
+	const fileBytes = commitlog.MostFlushBytes + 4<<20
 	o := small(Options{CommitLogFileBytes: fileBytes, disablePreallocate: true, Populate: PopulateNone})
 	o.FlushInterval, o.FlushIntervalConsumeQueue, o.FlushConsumeQueueThoroughInterval = never, never, never
-	o.ColdRead = ColdFault // the page cache service would flush too
+	o.MemoryBytes = 1 << 30
 	s := openUnaudited(t, scratch(t), o, "the log is large")
 	m := newMessage("t", 0, text("large", 1<<20))
-	for s.log.Appended() < flushAfterBytes {
+	for s.log.Appended() < commitlog.MostFlushBytes {
 		put(t, s, m)
 	}
 	durable := s.log.Appended()

@@ -1,0 +1,136 @@
+package engine
+
+import (
+	"context"
+	"errors"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"commitlab/engine/internal/segment"
+	"commitlab/engine/message"
+	"commitlab/engine/mmap"
+	"commitlab/engine/mmap/mmaptest"
+)
+
+// stall blocks the calls on the commit log's files that match, until resume is called.
+func stall(disk *mmaptest.Faults, matches func(mmaptest.Op) bool) (resume func()) {
+	resumed := make(chan struct{})
+	disk.SetRule(func(op mmaptest.Op, path string) error {
+		if matches(op) && strings.Contains(path, "commitlog") {
+			<-resumed
+		}
+		return nil
+	})
+	return sync.OnceFunc(func() { close(resumed) })
+}
+
+// putBriefly is a PutContext whose context ends soon.
+func putBriefly(s *Store, m *message.Message) (PutResult, error) {
+	ctx, cancel := context.WithTimeout(context.Background(), 20*time.Millisecond)
+	defer cancel()
+	return s.PutContext(ctx, m)
+}
+
+// overloadable returns options for a store that can exceed the smallest bound on its backlog.
+func overloadable(o Options) Options {
+	o.CommitLogFileBytes, o.ColdAfterBytes, o.Allocate, o.Populate = 60<<20, 64<<20, AllocateSparse, PopulateNone
+	return small(o)
+}
+
+func TestPut_WaitsWhileTheBacklogIsAtItsBound(t *testing.T) {
+	for _, laggard := range []string{"flush", "dispatch"} {
+		t.Run(laggard, func(t *testing.T) {
+			disk := mmaptest.NewFaults(segment.OSDisk{}, mmap.OS)
+			var dispatch sync.Mutex
+			s := openUnaudited(t, scratch(t), overloadable(Options{mapper: disk, OnArrived: func(message.Topic, int32, int64) {
+				dispatch.Lock()
+				defer dispatch.Unlock()
+			}}), "the log is large")
+			resume := sync.OnceFunc(dispatch.Unlock)
+			if laggard == "flush" {
+				resume = stall(disk, isSync)
+			} else {
+				dispatch.Lock()
+			}
+			defer resume()
+			m := newMessage("t", 0, text("large", 1<<20))
+			for s.log.Appended() < s.log.MaxBacklog() {
+				put(t, s, m)
+			}
+			end, waiting := s.log.Appended(), make(chan error, 1)
+			go func() {
+				_, err := s.PutBatch([]message.Message{*m})
+				waiting <- err
+			}()
+			if r, err := putBriefly(s, m); !errors.Is(err, context.DeadlineExceeded) || r.Size != 0 || s.log.Appended() != end {
+				t.Errorf("got %+v, %v; the log grew by %d bytes", r, err, s.log.Appended()-end)
+			}
+			resume()
+			noErrors(t, <-waiting)
+		})
+	}
+}
+
+func TestPut_DoesNotWaitForMessagesThatCannotBeDispatched(t *testing.T) {
+	for name, o := range map[string]Options{"no dispatch": {DisableDispatch: true}, "unconfirmed": {Replicated: true}, "quarantined index": {}} {
+		t.Run(name, func(t *testing.T) {
+			disk := mmaptest.NewFaults(segment.OSDisk{}, mmap.OS)
+			disk.SetRule(func(op mmaptest.Op, path string) error {
+				if op == mmaptest.OpMap && strings.Contains(path, "/index/") {
+					return errors.New("injected")
+				}
+				return nil
+			})
+			o.mapper = disk
+			s := openUnaudited(t, scratch(t), overloadable(o), "the log is large")
+			for m := keyedMessage("t", "", "key", text("large", 1<<20)); s.log.Appended() < s.log.MaxBacklog()+4<<20; {
+				put(t, s, m)
+			}
+		})
+	}
+}
+
+// In apache/rocketmq#721, puts outlasted their timeout on a stalled disk. Here they wait for the
+// flush, then for a buffer or the next file, and meanwhile for each other.
+func TestPut_StopsWaitingForAStalledDisk(t *testing.T) {
+	for name, buffers := range map[string]int{"buffer": 2, "file": 8} {
+		t.Run(name, func(t *testing.T) {
+			disk := mmaptest.NewFaults(segment.OSDisk{}, mmap.OS)
+			o := Options{Flush: FlushSync, TransientBuffers: buffers, MaxBodyBytes: 32 << 10, TransientBufferBytes: 96 << 10, CommitLogFileBytes: 256 << 10, mapper: disk, disk: disk}
+			s := openStore(t, scratch(t), small(o))
+			m := newMessage("t", 0, text("large", 32<<10))
+			put(t, s, m)
+			s.writer.appendTimeout, s.writer.flushTimeout = time.Millisecond, time.Millisecond
+			resume := stall(disk, func(mmaptest.Op) bool { return true })
+			defer resume()
+			var stored atomic.Int64
+			var writers sync.WaitGroup
+			for range 4 {
+				writers.Go(func() {
+					for r, err := putBriefly(s, m); !errors.Is(err, ErrPageCacheBusy); r, err = putBriefly(s, m) {
+						if !errors.Is(err, context.DeadlineExceeded) || errors.Is(err, ErrFlushTimeout) != (r.Size > 0) {
+							t.Errorf("got %+v, %v", r, err)
+							return
+						}
+						stored.Add(int64(min(r.Size, 1)))
+					}
+				})
+			}
+			writers.Wait()
+			r, err := s.Put(m)
+			for ; errors.Is(err, ErrFlushTimeout); r, err = s.Put(m) {
+				stored.Add(1)
+			}
+			if !errors.Is(err, ErrPageCacheBusy) || r.Size != 0 {
+				t.Errorf("Put: got %+v, %v", r, err)
+			}
+			resume()
+			if r, err := s.PutBatchContext(t.Context(), []message.Message{*m}); err != nil || r[0].QueueOffset != 1+stored.Load() {
+				t.Errorf("afterwards: got %+v, %v; want offset %d", r, err, 1+stored.Load())
+			}
+		})
+	}
+}

@@ -1,0 +1,50 @@
+package commitlog
+
+import "time"
+
+// The log is flushed when a quarter of what it keeps in the page cache is unflushed, because only
+// flushed data can be dropped. These limits apply to that amount.
+const (
+	leastFlushBytes = 16 << 20 // less would waste syncs
+	MostFlushBytes  = 32 << 20 // recovery has to verify what was not flushed
+)
+
+// A flushPolicy decides when the log is flushed. It performs no I/O and reads no clock.
+type flushPolicy struct {
+	bytes      int64 // flush at once when this much is unflushed
+	fileBytes  int64
+	leastPages int64 // the periodic flush needs this many, unless it is a thorough one
+	thorough   time.Duration
+}
+
+func newFlushPolicy(o *Options) flushPolicy {
+	p := flushPolicy{
+		bytes:     min(max(o.ColdAfterBytes/4, leastFlushBytes), MostFlushBytes),
+		fileBytes: o.Files.FileBytes, thorough: o.FlushThoroughInterval,
+	}
+	if !o.SyncFlush { // otherwise readers see only flushed records
+		p.leastPages = int64(o.FlushLeastPages)
+	}
+	return p
+}
+
+// A flushState holds everything on which the decision to flush depends.
+type flushState struct {
+	appended, flushed int64 // log offsets
+	mostFiles         int64 // that may be unflushed, since each holds a descriptor
+	awaited           bool  // an append waits for the flush, or for the buffer that it frees
+	periodic          bool  // the flush interval has ended, and Log.DurableMs is not up to date
+	sinceThorough     time.Duration
+}
+
+// due reports whether the log must be flushed now.
+func (p flushPolicy) due(s flushState) bool {
+	if s.awaited || s.appended-s.flushed >= min(p.bytes, s.mostFiles*p.fileBytes) {
+		return true
+	}
+	return s.periodic && (s.sinceThorough >= p.thorough || s.appended/pageBytes-s.flushed/pageBytes >= p.leastPages)
+}
+
+// MaxBacklog returns the number of unflushed bytes above which puts should wait. It leaves a flush
+// twice as much time as it took to append its data.
+func (l *Log) MaxBacklog() int64 { return 3 * l.policy.bytes }

@@ -1,0 +1,50 @@
+package segment
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"time"
+)
+
+// ErrBusy means that an append has stopped waiting, and has stored nothing.
+var ErrBusy = errors.New("the store is busy, and nothing was stored")
+
+// A Deadline ends the waits of one append. It costs nothing unless the append has to wait. A nil
+// Deadline never ends them. It is not safe for concurrent use.
+type Deadline struct {
+	Context context.Context // the caller's; may be nil
+	Timeout time.Duration   // applies without a Context, from the first wait on
+
+	expired chan struct{}
+	timer   *time.Timer
+}
+
+// Done returns a channel that is closed when the append must stop waiting.
+func (d *Deadline) Done() <-chan struct{} {
+	switch {
+	case d == nil:
+		return nil
+	case d.Context != nil:
+		return d.Context.Done()
+	case d.timer == nil:
+		expired := make(chan struct{})
+		d.expired, d.timer = expired, time.AfterFunc(d.Timeout, func() { close(expired) })
+	}
+	return d.expired
+}
+
+// Err returns the error of an append that was waiting for something when Done was closed.
+func (d *Deadline) Err(waitedFor string) error {
+	if d.Context != nil {
+		return fmt.Errorf("%w: wait for %s: %w", ErrBusy, waitedFor, context.Cause(d.Context))
+	}
+	return fmt.Errorf("%w: still waiting for %s after %v", ErrBusy, waitedFor, d.Timeout)
+}
+
+// Stop releases the timer, if there was a wait.
+func (d *Deadline) Stop() {
+	if d.timer != nil {
+		d.timer.Stop()
+	}
+}
