@@ -340,9 +340,10 @@ func TestOpen_RejectsALockedDirectory(t *testing.T) {
 		openInChild(t, dir)
 		return
 	}
-	o := logOnly(Options{CommitLogFileBytes: fileBytes, disablePreallocate: true}) // the first store must not change the directory either
+	o := logOnly(Options{CommitLogFileBytes: fileBytes, disablePreallocate: true, FlushInterval: never})
 	dir := scratch(t)
 	s := openStore(t, dir, o)
+	stopService(s, "checkpoint") // the first store must not change the directory either
 	for _, m := range fiveFiles() {
 		put(t, s, m)
 	}

@@ -138,6 +138,9 @@ func TestQueue_MatchesModel(t *testing.T) {
 			"put elsewhere": func(rt *rapid.T) {
 				n := rapid.Int64Range(max(0, m.max-8), m.max+8).Draw(rt, "at")
 				u := m.nextEntry(rt)
+				if n < q.Min() {
+					must(q.writeBuffer()) // the pre-fill entries of a new queue exist only in its file
+				}
 				err := q.Put(n, u)
 				var conflict *ConflictError
 				var gap *GapError
