@@ -33,10 +33,9 @@
 //	compare  finds the highest rates, their limits and the verdicts
 //	report   renders them as text, HTML and export formats
 //
-// These give advice about RocketMQ:
+// This gives advice about RocketMQ:
 //
 //	advise/brokerconf  reads, checks and edits a broker.conf
-//	advise/tune        searches for better settings
 //
 // These test correctness rather than speed:
 //
@@ -54,9 +53,8 @@
 //	commandline  provides help and version for both commands
 //
 // Imports run from cmd through advise, study and load to result, and from cmd through report and
-// compare to result. Three places differ from that:
+// compare to result. Two places differ from that:
 //
 //   - host is a leaf and not part of load/machine, because result records its facts.
 //   - study imports advise/brokerconf, because a broker.conf can be a configuration.
-//   - advise/tune imports compare and report, so that it has no verdict rule or table of its own.
 package bench

@@ -15,7 +15,7 @@
 # "go test ./bench/report -run Readme -update" writes the new numbers and charts into the README.
 set -euo pipefail
 
-all_parts="main quick async sync repeat cached drawn techniques techniques-repeat benchmarks tune profiles soak"
+all_parts="main quick async sync repeat cached drawn techniques techniques-repeat benchmarks profiles soak"
 
 # prepare makes the checkout and builds the commands in it. All parts run in that directory, so that
 # the stores are on the disk of the repository.
@@ -63,9 +63,6 @@ measure() {
     benchmarks)
       go test ./bench -run '^$' -bench . -count 6 -timeout 1h -dir "$PWD/results"
       go -C bench/others test -vet=off -run '^$' -bench . -count 6 -timeout 1h -dir "$PWD/results" ;;
-    tune) # a deliberately bad setting, so that the right answer is known
-      echo sendThreadPoolQueueCapacity=150 > results/broker.conf
-      loadgen tune results/broker.conf --budget 13m "${out[@]}" ;;
     profiles) loadgen run --config tuned --rate 50k --duration 20s --profile cpu,wall "${out[@]}" ;;
     soak) loadgen soak --dir results ;;
     *) loadgen study "$1" "${out[@]}" ;;
@@ -130,11 +127,6 @@ save_techniques() {
 save_benchmarks() {
   { echo "commit: $commit"; cat results/benchmarks.txt; } > "$1/benchmarks.txt"
   (cd "$1"; go tool benchstat -col /config -table filesystem benchmarks.txt > benchstat.txt)
-}
-
-save_tune() {
-  summarize "$(latest "$(latest 'results/tune/2*Z-tune')/*-confirm")" "$1"
-  sed "s|$checkout/||g" results/tune.txt > "$1/answer.txt"
 }
 
 save_profiles() {

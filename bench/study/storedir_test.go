@@ -12,7 +12,7 @@ import (
 // directories and symbolic links that point elsewhere.
 func TestRemoveStaleStores_RemovesOnlyStoresOfDeadRuns(t *testing.T) {
 	root, victim := t.TempDir(), t.TempDir()
-	live, dead, inResult := newStore(t, root), newStore(t, root), newStore(t, filepath.Join(root, "20260102T150405Z-tune"))
+	live, dead, inResult := newStore(t, root), newStore(t, root), newStore(t, filepath.Join(root, "20260102T150405Z-run"))
 	for _, d := range []*storeDir{dead, inResult} {
 		if err := d.lock.Release(); err != nil { // as happens when a process exits
 			t.Fatal(err)

@@ -25,7 +25,6 @@ type commandLine struct {
 
 	Study        studyCommand        `cmd:"" help:"Run or resume a study that compares configurations. The default is the built-in study named quick."`
 	Run          runCommand          `cmd:"" help:"Find the highest rate of one configuration, or measure it at given rates."`
-	Tune         tuneCommand         `cmd:"" help:"Search for a change to a broker.conf that raises the highest rate without rejections. Each change is measured on a whole RocketMQ broker."`
 	List         listCommand         `cmd:"" help:"List the built-in studies, workloads, configurations, disks and kinds of pressure."`
 	Doctor       doctorCommand       `cmd:"" help:"Check a broker.conf for settings that RocketMQ ignores, misreads or does not start with, and exit with 1 unless all are harmless. Without a file, check this machine for conditions that distort measurements."`
 	Workload     workloadCommand     `cmd:"" help:"Analyze the messages in a store directory and write a workload file that describes similar traffic. The file contains no topic names, message keys or payloads."`

@@ -45,8 +45,8 @@ func (c *workloadCommand) Run(ctx context.Context, con console) error {
 	if err := os.WriteFile(c.Output, text, 0o666); err != nil {
 		return err
 	}
-	_, err = fmt.Fprintf(con.stdout, "Wrote %s. Check the message rate and the lines marked NOT MEASURED in that file.\nThen search for better settings:\n  %s\n",
-		c.Output, report.Quote(commandOf("tune", "broker.conf", "--workload", c.Output)))
+	_, err = fmt.Fprintf(con.stdout, "Wrote %s. Check the message rate and the lines marked NOT MEASURED in that file.\nThen find the highest rate of your broker:\n  %s\n",
+		c.Output, report.Quote(commandOf("run", "--config", "broker.conf", "--workload", c.Output, "--rate", "max")))
 	return err
 }
 

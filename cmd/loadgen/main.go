@@ -6,7 +6,6 @@
 //	loadgen study RESULT         resume an interrupted study
 //	loadgen run --config NAME    find the highest rate of one configuration
 //	loadgen run --target ADDR    the same for a RocketMQ broker that is already running
-//	loadgen tune broker.conf     find a setting that raises the highest rate without rejections
 //	loadgen list                 list studies, workloads, configurations, disks and pressure
 //	loadgen doctor               check the machine for conditions that distort measurements
 //	loadgen doctor broker.conf   show the lines that do not work as written, and the settings in use

@@ -11,7 +11,7 @@ func TestCommands_NameAFileOfAnotherKind(t *testing.T) {
 	must(t, err)
 	store, out := sampleStore(t), t.TempDir()
 	for _, command := range []string{
-		"study", "doctor", "tune --out " + out, "run --out " + out + " --workload", "run --out " + out + " --config",
+		"study", "doctor", "run --out " + out + " --workload", "run --out " + out + " --config",
 		"workload", "store stat", "store verify", "store dump", "store repair",
 	} {
 		inputs := map[string]string{table: "percentiles", store: "store directory"}

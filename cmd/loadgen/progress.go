@@ -30,7 +30,6 @@ type progress struct {
 	text      string    // current activity; guarded by mu
 	completed int64     // units of total completed; guarded by mu
 	lastStep  string    // name of the current step; guarded by mu
-	deadline  time.Time // when the work ends at the latest, if that is known; guarded by mu
 	lastLine  time.Time // when the last line was written; guarded by mu
 
 	stop chan struct{}
@@ -82,20 +81,9 @@ func (p *progress) startBar(total int64) {
 	)
 }
 
-// endBy sets a deadline for the work. The display then shows the time until the deadline instead of
-// an estimate of the remaining time.
-func (p *progress) endBy(deadline time.Time) {
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	p.deadline = deadline
-}
-
 // left formats the estimated remaining time, or returns "" if there is no estimate yet. The caller
 // must hold p.mu.
 func (p *progress) left() string {
-	if !p.deadline.IsZero() {
-		return fmt.Sprintf(", at most %s left", max(time.Until(p.deadline), 0).Round(time.Second))
-	}
 	if p.completed <= 0 || p.completed >= p.total {
 		return ""
 	}

@@ -63,7 +63,7 @@ func TestReadme_CommandsWork(t *testing.T) {
 // wantedExitCodes returns the exit codes with which a command from the documents may end.
 func wantedExitCodes(args []string) []int {
 	switch {
-	case args[0] == "tune", slices.Contains(args, "rocketmq"):
+	case args[0] == "run" && slices.Contains(args, "broker.conf"), slices.Contains(args, "rocketmq"):
 		return []int{exitUnavailable}
 	case args[0] == "doctor" && len(args) > 1 && strings.HasSuffix(args[1], ".conf"):
 		return []int{exitFailed} // the examples have problems
@@ -127,8 +127,6 @@ func shortened(t *testing.T, args []string, files map[string]string) []string {
 		if i := slices.Index(args, "-o"); i >= 0 {
 			args[i+1] = filepath.Join(t.TempDir(), "mine.yaml")
 		}
-	case "tune":
-		return append(args, "--out", t.TempDir())
 	case "soak": // no delay of the machine makes a step fail or the log too large
 		load := filepath.Join(t.TempDir(), "slow.yaml")
 		if err := os.WriteFile(load, []byte("{rate: 20, groups: [{}], log: 2MiB, file: 1MiB}"), 0o666); err != nil {

@@ -86,7 +86,7 @@ func roughly(d time.Duration) time.Duration {
 // file returns the text of the workload file.
 func (s *shape) file() ([]byte, error) {
 	w := &writer{shape: s}
-	w.section("The shape of a store's traffic, written by loadgen workload. This file holds no names, keys or payloads. Give it to loadgen tune or loadgen run with --workload FILE.")
+	w.section("The shape of a store's traffic, written by loadgen workload. This file holds no names, keys or payloads. Give it to loadgen run with --workload FILE.")
 	w.comment("The commit log holds %s, written in %s. The values are from %d records in %s of it.",
 		host.Size(s.log.end-s.log.first), roughly(s.rates.span), s.sample.records, host.Size(s.sample.covered))
 	if s.cached {
