@@ -11,8 +11,8 @@
 # still 1. The checkout and the complete raw results are kept in results/raw/COMMIT, which Git
 # ignores; delete it when you no longer need them.
 #
-# All parts take about four hours, and need root, JDK 17, Maven, jq and an idle machine. Afterwards,
-# "go test ./bench/report -run Readme -update" writes the new numbers and charts into the README.
+# All parts take many hours, and need root, JDK 17, Maven, jq and an idle machine. Afterwards,
+# "go test ./bench/report -run Readme -update" writes the README's charts.
 set -euo pipefail
 
 all_parts="main quick async sync repeat cached drawn techniques techniques-repeat benchmarks profiles soak"
@@ -49,8 +49,7 @@ variant() {
 measure() {
   local seed out=(--out "results/$1")
   case $1 in
-    main) # long steps, so that the page cache hides little of the load from the disk
-      loadgen study rocketmq --disk gp3 --seed 8 --duration 6s --rate 8k,16k,27k,42k,58k,74k,92k "${out[@]}" ;;
+    main) loadgen study rocketmq --disk gp3 --seed 8 "${out[@]}" ;;
     async) loadgen study rocketmq --disk real --disk gp3 "${out[@]}" ;;
     sync) loadgen study rocketmq --disk real --disk gp3 --workload "$(variant small-sync 'size: 1KiB' 'sync: true' 'producers: 256')" "${out[@]}" ;;
     repeat) loadgen study rocketmq --disk real --disk gp3 --seed 7 --workload "$(variant small-8KiB 'size: 8KiB')" "${out[@]}" ;;
@@ -58,8 +57,7 @@ measure() {
     drawn) # a short check; targets.sh has the whole evaluation
       for seed in {101..108}; do loadgen study drawn --seed "$seed" --disk gp3 --blocks 2 --out "results/drawn/$seed"; done ;;
     techniques-repeat)
-      loadgen study techniques --disk real --seed 7 --workload "$(variant small-8KiB 'size: 8KiB')" \
-        --rate 4k,9k,15k,22k,30k,40k,53k,70k,92k "${out[@]}" ;;
+      loadgen study techniques --disk real --seed 7 --workload "$(variant small-8KiB 'size: 8KiB')" --rate 4k "${out[@]}" ;;
     benchmarks)
       go test ./bench -run '^$' -bench . -count 6 -timeout 1h -dir "$PWD/results"
       go -C bench/others test -vet=off -run '^$' -bench . -count 6 -timeout 1h -dir "$PWD/results" ;;
@@ -75,7 +73,7 @@ save() {
   rm -rf "$new"
   mkdir "$new"
   case $1 in
-    quick | async | sync | repeat | cached | techniques-repeat) summarize "$(latest "results/$1/2*Z-*")" "$new" ;;
+    quick | async | sync | repeat | cached | techniques | techniques-repeat) summarize "$(latest "results/$1/2*Z-*")" "$new" ;;
     *) "save_$1" "$new" ;;
   esac
   if [ "$1" = profiles ]; then
@@ -91,7 +89,7 @@ save() {
 summarize() {
   local file minor='"append.deleting", "append.other", "destroy.service", "lookup.service"'
   for file in "$1"/study.json "$1"/runs/*/*/run.json; do
-    jq -c "del(.steps[]?.latency[$minor])" "$file" |
+    jq -c "del(.steps[]?.latency[$minor], .steps[]?.backlog, .deletions_ns)" "$file" |
       install -D -m 644 /dev/stdin "$2/${file#"$1"/}"
   done
 }
@@ -113,15 +111,6 @@ save_main() {
 save_drawn() {
   local dir
   for dir in results/drawn/*; do summarize "$(latest "$dir/2*Z-*")" "$1/${dir##*/}"; done
-}
-
-# The chart and the table include latencies, which need the interval logs.
-save_techniques() {
-  local raw
-  raw=$(latest 'results/techniques/2*Z-*')
-  summarize "$raw" "$1"
-  report export --format svg "$raw" > "$1/chart.svg"
-  report export --format markdown "$raw" > "$1/table.md"
 }
 
 save_benchmarks() {

@@ -77,16 +77,16 @@ func (t *Table) evaluate(configs []string, runs []*result.Run) {
 	if techniques := slices.ContainsFunc(t.Study.Configs, func(c result.Config) bool { return c.Technique != nil }); !techniques || len(sides) > 1 {
 		t.addLatencies("", sides, t.Study.Latencies...)
 	}
-	t.addEffects()
+	t.addTechniques()
 	t.addNotes(runs)
 }
 
-// addLatencies compares sides in Statistics and in the p99 of further metrics. It returns nil if no
+// addLatencies compares sides in Statistics and in the p99 of further metrics. It does nothing if no
 // side has a valid run.
-func (t *Table) addLatencies(subject string, sides []Side, further ...result.Metric) *Comparison {
+func (t *Table) addLatencies(subject string, sides []Side, further ...result.Metric) {
 	load, ok := commonLoad(sides)
 	if !ok {
-		return nil
+		return
 	}
 	c := compareLatencies(sides, load, true, statisticsWith(further...), Operations)
 	var runs []*result.Run
@@ -95,7 +95,6 @@ func (t *Table) addLatencies(subject string, sides []Side, further ...result.Met
 	}
 	c.Subject, c.Workload, c.Disk, c.MemoryBytes = subject, t.Study.Workload, t.Disk, memoryLimit(runs)
 	t.Latencies = append(t.Latencies, c)
-	return c
 }
 
 // memoryLimit returns the lowest limit of runs, which must not be empty.

@@ -106,8 +106,8 @@ func TestAnalyze_ComparesLatenciesAtASustainedStep(t *testing.T) {
 	r.Runs[1] = newRun("b", 1, good(100), step(200, 1, 10*ms), bad(400))
 	table := analyze(t, r, "")
 	c := table.Latencies[0]
-	if c.Load.Offered != 200 || !c.Sustained() || table.Blocks != 6 || len(table.Notes) > 0 {
-		t.Fatalf("got %v/s, sustained %v, %d blocks, notes %q", c.Load.Offered, c.Sustained(), table.Blocks, table.Notes)
+	if c.Load.Offered != 200 || c.Sides[1].Met != 6 || table.Blocks != 6 || len(table.Notes) > 0 {
+		t.Fatalf("got %v/s, %d runs within the objective, %d blocks, notes %q", c.Load.Offered, c.Sides[1].Met, table.Blocks, table.Notes)
 	}
 	if put := c.Rows[0].Cells[1]; put.Value != 5*ms || put.Count != 6000 || put.Verdict != Better || math.Abs(put.Ratio.Value-0.2) > 1e-9 || math.Abs(put.Ratio.High-0.4) > 1e-9 {
 		t.Errorf("got the put latency %+v with the ratio %+v, want the median of the runs, and 0.2 up to 0.4", put, put.Ratio)
@@ -120,8 +120,8 @@ func TestAnalyze_ComparesLatenciesAtASustainedStep(t *testing.T) {
 	}
 
 	c = analyze(t, repeated(1, []result.Step{good(200), good(100)}, []result.Step{bad(200), bad(100)}), "").Latencies[0]
-	if c.Load.Offered != 100 || c.Sustained() {
-		t.Errorf("got %v/s, sustained %v; want the lowest rate, not sustained", c.Load.Offered, c.Sustained())
+	if c.Load.Offered != 100 || c.Sides[1].Met != 0 {
+		t.Errorf("got %v/s, %d runs within the objective; want the lowest rate, not sustained", c.Load.Offered, c.Sides[1].Met)
 	}
 }
 
@@ -169,8 +169,8 @@ func TestAnalyze_ListsFailedRuns(t *testing.T) {
 	for i := 0; i < len(r.Runs); i += 2 {
 		r.Runs[i].Status = result.Crashed
 	}
-	if table = analyze(t, r, ""); table.Rows[1].Ratio != nil || !table.Latencies[0].Sustained() {
-		t.Errorf("without a baseline, got the ratio %+v and sustained %v", table.Rows[1].Ratio, table.Latencies[0].Sustained())
+	if table = analyze(t, r, ""); table.Rows[1].Ratio != nil || table.Latencies[0].Sides[0].Met == 0 {
+		t.Errorf("without a baseline, got the ratio %+v and %d runs within the objective", table.Rows[1].Ratio, table.Latencies[0].Sides[0].Met)
 	}
 	r.Runs = r.Runs[:2]
 	if _, err := Analyze(r, ""); !errors.Is(err, ErrNothing) {

@@ -152,11 +152,6 @@ func (s Side) sustained(axis Axis, load result.Load) bool {
 	return 2*n > len(s.runs)
 }
 
-// Sustained reports whether most runs of every side met the objective.
-func (c *Comparison) Sustained() bool {
-	return !slices.ContainsFunc(c.Sides, func(s Side) bool { return 2*s.Met <= s.Runs && s.Runs > 0 })
-}
-
 // compareLatencies is the lab's only comparison of latencies. It evaluates statistics under a load,
 // and merges the distributions of the plotted metrics.
 func compareLatencies(sides []Side, load result.Load, paired bool, statistics []Statistic, plotted []result.Metric) *Comparison {

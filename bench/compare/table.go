@@ -30,8 +30,6 @@ type Table struct {
 	// sustained, or else at the lowest. A configuration that declares a technique has a comparison of
 	// its own.
 	Latencies []*Comparison `json:"-"`
-	// Effects has one element for each configuration that declares a technique, if there is a ladder.
-	Effects []Effect `json:"effects,omitempty"`
 
 	// NotInEffect lists what was asked for but was not in effect, each kind once.
 	NotInEffect []result.Shortfall `json:"-"`
@@ -57,7 +55,7 @@ type Row struct {
 	// Highest is the highest rate within the objective: the median of the runs.
 	Highest Rate `json:"highest_rate,omitzero"`
 	// Ratio is the highest rate divided by that of the baseline, and Verdict its meaning. They are
-	// nil and empty for the baseline, for a configuration that has its ratios in Table.Effects, and
+	// nil and empty for the baseline, for a configuration that declares a technique, and
 	// if no block has a valid run of both.
 	Ratio   *Ratio  `json:"ratio,omitempty"`
 	Verdict Verdict `json:"verdict,omitempty"`

@@ -23,9 +23,7 @@ import (
 //	          highest_rate if there are several
 //	csv       a line for each disk, configuration, step and metric
 //	bench     the Go benchmark format, with one sample for each run, for benchstat
-//	svg       the four percentile plots, followed by p99 against offered load if there is a ladder;
-//	          for a ladder that compares techniques, their chart
-//	markdown  the table of such techniques with its conditions; an error if there are none
+//	svg       the four percentile plots, followed by p99 against offered load if there is a ladder
 func Export(w io.Writer, format string, tables []*compare.Table) error {
 	switch format {
 	case "json":
@@ -36,10 +34,8 @@ func Export(w io.Writer, format string, tables []*compare.Table) error {
 		return exportBench(w, tables)
 	case "svg":
 		return exportSVG(w, tables)
-	case "markdown":
-		return exportMarkdown(w, tables)
 	}
-	return fmt.Errorf("export: unknown format %q; use json, csv, bench, svg or markdown", format)
+	return fmt.Errorf("export: unknown format %q; use json, csv, bench or svg", format)
 }
 
 // singleRun is the answer of a study that has one run. If the run is not valid, it has no steps.
@@ -204,10 +200,6 @@ func writeBenchmarks(b *strings.Builder, axis compare.Axis, row compare.Row) {
 
 func exportSVG(w io.Writer, tables []*compare.Table) error {
 	conditions := fmt.Sprintf("Workload %s; %s. ", tables[0].Study.Workload.Name, method(tables))
-	if hasEffects(tables) {
-		_, err := io.WriteString(w, chart.Standalone(effectsTitle, conditions+effectsCaption, effectsFigure(tables)))
-		return err
-	}
 	if tables[0].WithoutLogs {
 		return errNoLogs
 	}
@@ -233,9 +225,7 @@ func exportSVG(w io.Writer, tables []*compare.Table) error {
 
 // loadFigure returns the main chart of a disk, with the highest rates in its legend.
 func loadFigure(t *compare.Table) (f chart.Figure) {
-	for _, plot := range loadPlots(t) {
-		f.Panels = append(f.Panels, plot)
-	}
+	f.Panels = loadPlots(t)
 	for _, row := range t.Rows {
 		answer := "no valid run"
 		if len(row.Runs) > 0 {

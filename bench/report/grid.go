@@ -89,27 +89,6 @@ func (g *grid) lines() []string {
 	return lines
 }
 
-// markdown returns the lines of a Markdown table.
-func (g *grid) markdown() []string {
-	header, rule := "|", "|"
-	for _, c := range g.Columns {
-		header, rule = header+" "+c.Name+" |", rule+"---|"
-	}
-	lines := []string{header, rule}
-	for _, row := range g.Rows {
-		line := "|"
-		for _, c := range row {
-			line += " " + escapeMarkdown(c.Text) + " |"
-		}
-		lines = append(lines, line)
-	}
-	return lines
-}
-
-func escapeMarkdown(text string) string {
-	return strings.NewReplacer("|", `\|`, "*", `\*`, "<", `\<`).Replace(oneLine(text))
-}
-
 // shorten replaces the middle of a text that is wider than width with an ellipsis.
 func shorten(text string, width int) string {
 	r := []rune(text)

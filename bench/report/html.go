@@ -24,7 +24,7 @@ var (
 	pageCSS string
 
 	pageTemplate = template.Must(template.New("page").Funcs(template.FuncMap{
-		"svg": func(p chart.Panel) template.HTML { return template.HTML(p.SVG()) }, // SVG escapes its text
+		"svg": func(p chart.Plot) template.HTML { return template.HTML(p.SVG()) }, // SVG escapes its text
 		"css": func() template.CSS { return template.CSS(chart.CSS + pageCSS) },
 	}).Parse(pageHTML))
 )
@@ -35,7 +35,6 @@ type page struct {
 	Before    []string // the conditions, which precede the first table
 	Warnings  []string // follow the first table
 	Latencies []latencySection
-	Effects   *effectsSection // nil unless the study compares the rates of techniques
 	Disks     []diskSection
 	Facts     []fact
 }
@@ -52,13 +51,6 @@ type latencySection struct {
 type figure struct {
 	chart.Figure
 	Caption string
-}
-
-// An effectsSection summarizes a study of techniques.
-type effectsSection struct {
-	Title, Note string
-	Figure      figure
-	Grid        *grid
 }
 
 // A diskSection holds the part of a page that is repeated for each disk.
@@ -93,9 +85,6 @@ func (p *page) addLatencies(c *compare.Comparison, colors map[string]string) {
 func WriteHTML(path string, tables []*compare.Table) error {
 	first := tables[0]
 	p := page{Name: first.Study.Name, Before: []string{workload(first), method(tables)}, Warnings: append(shortfallLines(tables), warnings(tables)...), Facts: facts(first)}
-	if hasEffects(tables) {
-		p.Effects = &effectsSection{effectsTitle, effectsNote + " " + fewNote, figure{effectsFigure(tables), effectsCaption}, effectsGrid(tables)}
-	}
 	for _, t := range tables {
 		for _, c := range t.Latencies {
 			p.addLatencies(c, configColors(t))

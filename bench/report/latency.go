@@ -67,12 +67,12 @@ func cellRatio(cell compare.Cell, brief bool) string {
 		return ""
 	case cell.Verdict == compare.NoVerdict:
 		return string(cell.Verdict)
-	case cell.Verdict == compare.TooFewValues || cell.Verdict == compare.TooFewRuns: // a note says so
+	case cell.Verdict == compare.TooFewValues || r.N < compare.MinRuns: // a note says so
 		return "×" + factor(r.Value)
 	case brief && (cell.Verdict == compare.Inconclusive || cell.Verdict == compare.Same):
 		return fmt.Sprintf("(%s–%s) %s", factor(r.Low), factor(r.High), cell.Verdict)
 	}
-	return strings.TrimSpace("×" + factorWithInterval(r) + " " + string(cell.Verdict))
+	return strings.TrimSpace(fmt.Sprintf("×%s (%s–%s) %s", factor(r.Value), factor(r.Low), factor(r.High), cell.Verdict))
 }
 
 // latencyGrid has a column for each of the sides with the given indexes.

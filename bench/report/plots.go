@@ -60,7 +60,7 @@ func loadPlot(t *compare.Table, title string, m result.Metric, objective time.Du
 
 // timePlots returns, for each configuration, the latency over time in the median run: by the highest
 // rate if there is one, and else by the append p99.
-func timePlots(t *compare.Table) (panels []chart.Panel) {
+func timePlots(t *compare.Table) (panels []chart.Plot) {
 	var plots []chart.Plot
 	var all []float64
 	for _, row := range t.Rows {

@@ -15,12 +15,8 @@ import (
 const maxColumns = 100
 
 // Text writes the short answer. For each disk, that is the comparison of the latencies, preceded by
-// the highest rates and their limits if there is a ladder. The conditions and the notes follow. For a
-// ladder that compares techniques, it writes their effects instead.
+// the highest rates and their limits if there is a ladder. The conditions and the notes follow.
 func Text(w io.Writer, tables []*compare.Table) error {
-	if hasEffects(tables) {
-		return effectsText(w, tables)
-	}
 	var sections [][]string
 	legend := ""
 	if tables[0].Ladder() {

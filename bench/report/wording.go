@@ -80,6 +80,19 @@ func ratio(r *compare.Ratio) string {
 	return fmt.Sprintf("%s (%s–%s)", text, low, high)
 }
 
+// factor formats a ratio with two decimals, or with fewer or more if it is far from 1.
+func factor(v float64) string {
+	switch {
+	case math.IsInf(v, 1):
+		return "∞"
+	case v < 0.01:
+		return chart.Significant(v, 1)
+	case v >= 10:
+		return chart.Significant(v, 2)
+	}
+	return strconv.FormatFloat(v, 'f', 2, 64)
+}
+
 func duration(d time.Duration) string { return chart.Duration(float64(d)) }
 
 // percentile formats the percentile 50, 99, 99.9 or 100 of l.

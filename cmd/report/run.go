@@ -100,7 +100,7 @@ func (c *showCommand) Run(stdout io.Writer) error {
 
 type exportCommand struct {
 	input
-	Format string `required:"" enum:"csv,json,bench,svg,hgrm,markdown" help:"Output format: csv, json, bench (for benchstat), svg (the percentile plots), hgrm (files for HdrHistogram's plotter, in ms) or markdown (the table of techniques)."`
+	Format string `required:"" enum:"csv,json,bench,svg,hgrm" help:"Output format: csv, json, bench (for benchstat), svg (the percentile plots) or hgrm (files for HdrHistogram's plotter, in ms)."`
 	Out    string `placeholder:"DIR" help:"Directory for the files of the format hgrm. Default: hgrm in the result."`
 }
 

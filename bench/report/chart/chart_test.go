@@ -76,7 +76,7 @@ func charts() map[string]string {
 		{Class: "c1", Points: []Point{{X: 10, Y: 1e6}}, Mark: Mark{X: 5e3, AtLeast: true}},
 	}
 	load := Plot{Title: "<a> & b", Axis: Load, Series: series, Objective: 5e7}
-	figure := Figure{Legend: []Key{{Name: "<name>", Class: Class(0)}}, Panels: []Panel{load, load}}
+	figure := Figure{Legend: []Key{{Name: "<name>", Class: Class(0)}}, Panels: []Plot{load, load}}
 	return map[string]string{
 		"load":       load.SVG(),
 		"one step":   Plot{Axis: Load, Series: series[1:]}.SVG(),
@@ -84,7 +84,6 @@ func charts() map[string]string {
 		"time":       Plot{Axis: Time, Series: series, Periods: []Period{{0, 500, "a&b"}, {500, 1e3, "c"}}}.SVG(),
 		"empty":      Plot{Axis: Load}.SVG(),
 		"standalone": Standalone("<title>", "a & b", figure, figure),
-		"forest":     Forest{Rows: []ForestRow{{"a<b", []Estimate{{}, {Value: 3, High: math.Inf(1), Tip: "a&b"}}}}}.SVG(),
 	}
 }
 

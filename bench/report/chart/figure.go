@@ -5,17 +5,11 @@ import (
 	"slices"
 )
 
-// A Panel is a [Plot] or a [Forest]. All panels have the same width.
-type Panel interface {
-	SVG() string
-	Height() float64
-}
-
-// A Figure is a set of panels of the same height, with their legend.
+// A Figure is a set of plots with their legend.
 type Figure struct {
 	Title  string // for [Standalone]; may be empty
 	Legend []Key
-	Panels []Panel
+	Panels []Plot
 }
 
 // A Key names the series that have a [Class].
@@ -41,7 +35,7 @@ func Standalone(title, caption string, figures ...Figure) string {
 			for i, p := range row {
 				fmt.Fprintf(&body.b, `<g transform="translate(%s %s)">%s</g>`+"\n", px(margin+float64(i)*(width+margin)), px(top), p.SVG())
 			}
-			top, panels = top+row[0].Height()+margin, max(panels, len(row))
+			top, panels = top+height+margin, max(panels, len(row))
 		}
 	}
 	w, h := margin+float64(panels)*(width+margin), top+margin

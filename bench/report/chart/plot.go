@@ -57,9 +57,6 @@ const (
 	letterWidth = 10.5
 )
 
-// Height returns the height of the plot in pixels.
-func (p Plot) Height() float64 { return height }
-
 // SVG returns the plot as an <svg> element.
 func (p Plot) SVG() string {
 	c := newCanvas("chart", p.Title+" against "+p.XLabel, width, height)

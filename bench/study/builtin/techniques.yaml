@@ -2,13 +2,10 @@
 # time. In tuned, those three would have little to act on: its pages are faulted in and dropped by
 # the store itself, and it reads old data without the mapping.
 name: techniques
-doc: what each technique buys, on the real disk and on gp3; needs root and about 35 minutes
-workload: small
+doc: what each technique does to the latencies, on the real disk and on gp3; needs root
+workload: quick
 disks: [real, gp3]
-
-# A pilot would fit a few steps to rates that differ widely, and they would be too far apart to show
-# a small effect. A run ends when its store is overloaded, so the high steps cost nothing.
-rate: 2k,5k,11k,18k,28k,42k,63k,95k,140k,210k,320k,480k,720k
+tryRate: 20k
 
 configs:
   - {name: tuned}
