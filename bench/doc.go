@@ -35,7 +35,7 @@
 //
 // This gives advice about RocketMQ:
 //
-//	advise/brokerconf  reads, checks and edits a broker.conf
+//	advise/brokerconf  reads and checks a broker.conf
 //
 // These test correctness rather than speed:
 //

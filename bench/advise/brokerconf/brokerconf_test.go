@@ -303,7 +303,7 @@ func TestExamine_NeverShowsASecret(t *testing.T) {
 }
 
 func TestBroker_HasChangesButNoText(t *testing.T) {
-	threads, _ := Default(V5, "sendMessageThreadPoolNums") // another machine has another default
+	threads := V5.keys()["sendMessageThreadPoolNums"].standard // another machine has another default
 	got := parse(t, "storePathRootDir=/srv\nhaMasterAddress=a:1\nnamesrvAddr=a:1\nbrokerName=a\nfileReservedTime=072\n"+
 		"flushIntervalCommitLog=+0200\nwarmMapedFileEnable=TRUE\ndeleteWhen=03\nmessageDelayLevel=/srv\nmaxIndexNum=x\n"+
 		"waitTimeMillsInSendQueue=400\nserverWorkerThreads=8\nslaveReadEnable=true \nuserCacheMaxNum=1\n"+
@@ -314,24 +314,6 @@ func TestBroker_HasChangesButNoText(t *testing.T) {
 	}
 	if diff := cmp.Diff(want, got); diff != "" {
 		t.Error(diff)
-	}
-}
-
-func TestWith_PreservesAllOtherBytes(t *testing.T) {
-	for text, want := range map[string]string{
-		"":                             "k=2\n",
-		"a=1":                          "a=1\nk=2\n",
-		"# \xbc\xaf\r\n  k : 1\r\nb\r": "# \xbc\xaf\r\n  k : 2\r\nb\r",
-		"a=1\r\nb=1":                   "a=1\r\nb=1\r\nk=2\r\n",
-		"k=0\nk=1 # x":                 "k=0\nk=2",
-		"k=\\\n  1\nb=1\n":             "k=2\nb=1\n",
-		"a=\\\nk=1\n":                  "a=\\\nk=1\nk=2\n",
-		"a=1\\":                        "a=1\\\n\nk=2\n",
-		"\ufeffk=1\n":                  "\ufeffk=1\nk=2\n",
-	} {
-		if got := string(parse(t, text).With(map[string]string{"k": "2"})); got != want {
-			t.Errorf("%q: got %q, want %q", text, got, want)
-		}
 	}
 }
 

@@ -2,8 +2,8 @@
 //
 // A broker loads the file as Java properties in ISO 8859-1, and calls the setter that belongs to
 // each key. The broker silently ignores unknown keys and unparsable values. This package computes
-// the resulting settings, finds lines that do not have their intended effect, and can change
-// settings in a file. The package never opens a path that appears in the file, and never reports
+// the resulting settings, finds lines that do not have their intended effect, and can override
+// settings. The package never opens a path that appears in the file, and never reports
 // a value that may be a secret.
 //
 // The files keys-v4.txt and keys-v5.txt list the keys, types and defaults. They are the output of
@@ -36,7 +36,6 @@ type File struct {
 	data    []byte
 	entries []entry
 	last    map[string]entry // the last entry for each key, which is the entry that RocketMQ uses
-	open    bool             // the data ends in the middle of a line that a backslash continues
 }
 
 // entry is one key with its value. If a line ends with a backslash, the entry continues on the next
@@ -117,7 +116,8 @@ func Parse(data []byte) (*File, error) {
 		line, next := cutLine(data, offset)
 		end := offset + len(line)
 		line = strings.TrimLeft(line, blanks)
-		offset, f.open = next, false
+		offset = next
+		open := false // a backslash continues the line
 		if join.Len() == 0 {
 			if line == "" || line[0] == '#' || line[0] == '!' {
 				continue
@@ -128,11 +128,11 @@ func Parse(data []byte) (*File, error) {
 		}
 		e.end = end
 		if backslashes := len(line) - len(strings.TrimRight(line, `\`)); backslashes%2 == 1 {
-			line, f.open = line[:len(line)-1], true
+			line, open = line[:len(line)-1], true
 		}
 		join.WriteString(line)
 		text := join.String()
-		if text == "" || f.open && offset < len(data) {
+		if text == "" || open && offset < len(data) {
 			continue
 		}
 		join.Reset()
@@ -222,44 +222,12 @@ func escape(value string) string {
 	return b.String()
 }
 
-// With returns the contents of the file with each key in changes set to its new value. It rewrites
-// the last line that sets the key, because RocketMQ uses that line. If no line sets the key, With
-// appends a line. All other bytes are preserved.
+// With returns the contents of the file, followed by a line for each of the changes. RocketMQ uses the
+// last line that sets a key.
 func (f *File) With(changes map[string]string) []byte {
-	var out []byte
-	copied := 0
-	for _, e := range f.entries {
-		value, ok := changes[e.key]
-		if !ok || f.last[e.key].line != e.line {
-			continue
-		}
-		prefix := e.key + "="
-		if old := string(f.data[e.start:e.end]); !e.continued && e.rawValue != "" && !strings.HasSuffix(old, `\`) {
-			prefix = strings.TrimSuffix(old, e.rawValue)
-		}
-		out = append(append(out, f.data[copied:e.start]...), prefix+escape(value)...)
-		copied = e.end
-	}
-	out = append(out, f.data[copied:]...)
-
-	ending := "\n"
-	if i := bytes.LastIndexAny(f.data, "\r\n"); i >= 0 {
-		if ending = string(f.data[i]); bytes.HasSuffix(f.data[:i+1], []byte("\r\n")) {
-			ending = "\r\n"
-		}
-	}
-	open := f.open
+	out := append(bytes.Clone(f.data), "\n\n"...) // an empty line ends any continuation
 	for _, key := range slices.Sorted(maps.Keys(changes)) {
-		if _, ok := f.last[key]; ok {
-			continue
-		}
-		if len(out) > 0 && !bytes.HasSuffix(out, []byte(ending)) {
-			out = append(out, ending...)
-		}
-		if open { // an empty line ends the continuation
-			out, open = append(out, ending...), false
-		}
-		out = append(out, key+"="+escape(changes[key])+ending...)
+		out = append(out, key+"="+escape(changes[key])+"\n"...)
 	}
 	return out
 }

@@ -97,14 +97,6 @@ func parseTable(text string) table {
 	return t
 }
 
-// Default returns the default value of a setting, and reports whether RocketMQ version v has that
-// setting. In a default path, ~ stands for the home directory of the user who runs the broker. The
-// default size of some thread pools depends on the number of CPUs; it is given for this machine.
-func Default(v Version, key string) (value string, ok bool) {
-	k, ok := v.keys()[key]
-	return k.standard, ok
-}
-
 var javaDouble = regexp.MustCompile(`^[+-]?(NaN|Infinity|((\d+\.?\d*|\.\d+)([eE][+-]?\d+)?|0[xX]([[:xdigit:]]+\.?[[:xdigit:]]*|\.[[:xdigit:]]+)[pP][+-]?\d+)[fFdD]?)$`)
 
 // parse converts text to the key's type in the same way as a broker, and returns the value in
