@@ -18,6 +18,7 @@ const (
 	OpRelease
 	OpDelete
 	OpStatus
+	OpBacklog
 )
 
 // Events that a store sends without a request.
@@ -28,7 +29,7 @@ const (
 
 var opNames = map[Op]string{
 	OpOpen: "open", OpPut: "put", OpGet: "get", OpQuery: "query", OpHold: "hold", OpRelease: "release", OpDelete: "delete", OpStatus: "status",
-	OpArrived: "arrived", OpDestroyed: "destroyed",
+	OpBacklog: "backlog", OpArrived: "arrived", OpDestroyed: "destroyed",
 }
 
 func (o Op) String() string {
@@ -101,7 +102,7 @@ func (f *Frame) Decode(b []byte) (size int, err error) {
 		return HeaderBytes, nil
 	}
 	length, op := be.Uint32(b), Op(b[4])
-	if known := op >= OpOpen && op <= OpStatus || op == OpArrived || op == OpDestroyed; !known || length > MaxPayloadBytes {
+	if known := op >= OpOpen && op <= OpBacklog || op == OpArrived || op == OpDestroyed; !known || length > MaxPayloadBytes {
 		return 0, fmt.Errorf("%w: want a frame, got the bytes %q", ErrProtocol, b[:min(len(b), HeaderBytes)])
 	}
 	if size = HeaderBytes + int(length); size > len(b) {
@@ -190,6 +191,8 @@ type Opened struct {
 	Settings map[string]string `json:"settings,omitempty"`
 	// Status says that the store answers OpStatus.
 	Status bool `json:"status,omitempty"`
+	// Backlog says that the store answers OpBacklog.
+	Backlog bool `json:"backlog,omitempty"`
 	// Address, if not empty, is the HOST:PORT of a RocketMQ broker that takes the puts, gets and queries.
 	Address string `json:"address,omitempty"`
 }

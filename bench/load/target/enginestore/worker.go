@@ -46,6 +46,9 @@ func (w *worker) handle(request, reply *target.Frame) (err error) {
 		err = w.release(request.ID)
 	case target.OpDelete:
 		reply.Position, err = w.engine.DeleteOldest(request.Position)
+	case target.OpBacklog:
+		log := w.engine.Snapshot().CommitLog
+		reply.Position = max(log.AppendedOffset-log.FlushedOffset, 0)
 	case target.OpStatus:
 		reply.Payload, err = w.status()
 	default:

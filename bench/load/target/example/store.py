@@ -2,13 +2,13 @@
 """A naive message log that speaks the lab's protocol; see ../PROTOCOL.md.
 
 Bodies are appended to files. The queues and the index are kept in memory, so the store cannot be
-reopened. One thread does everything, so a read from the disk delays the puts.
+reopened. One thread handles all requests, so a read from the disk delays the puts.
 """
-import collections, json, os, select, struct, time
+import collections, contextlib, json, os, select, struct, threading, time
 
 HEADER = struct.Struct(">IBBHIIqqqq")
 Frame = collections.namedtuple("Frame", "op flags count queue id offset position payload", defaults=[0] * 6 + [b""])
-OPEN, PUT, GET, QUERY, HOLD, RELEASE, DELETE, ARRIVED, DESTROYED = 1, 2, 3, 4, 5, 6, 7, 16, 17
+OPEN, PUT, GET, QUERY, HOLD, RELEASE, DELETE, BACKLOG, ARRIVED, DESTROYED = 1, 2, 3, 4, 5, 6, 7, 9, 16, 17
 FAILED, NO_WAIT, DELAYED = 1, 2, 4
 output = bytearray()
 
@@ -25,15 +25,16 @@ class Store:
         self.files, self.start, self.end = {}, 0, 0  # descriptors by number; positions in the log
         self.queues = collections.defaultdict(list)  # of (tag, position, length)
         self.delayed = collections.deque()  # of (due time, number of the file, message)
-        self.index, self.held = {}, {}
+        self.index, self.held, self.flushed = {}, {}, 0
 
     def open(self, request):
         setup = json.loads(request.payload)
         if setup.get("settings"):
             raise ValueError("this store has no settings")
         self.dir, self.sync, self.file_bytes = setup["dir"], setup["sync"], setup["file_bytes"]
-        durability = "on disk when acknowledged" if self.sync else "in the page cache"
-        return {"payload": json.dumps({"store": "example", "durability": durability + "; cannot be reopened"}).encode()}
+        durability = "on disk when acknowledged" if self.sync else "flushed every 500ms"
+        threading.Thread(target=self.flush, daemon=True).start()
+        return {"payload": json.dumps({"store": "example", "durability": durability + "; cannot be reopened", "backlog": True}).encode()}
 
     def put(self, request):
         data, at = request.payload, 0
@@ -95,6 +96,18 @@ class Store:
             self.start += self.file_bytes
         return {"position": self.start}
 
+    def backlog(self, request):
+        return {"position": self.end - self.flushed}
+
+    def flush(self):
+        while True:
+            time.sleep(0.5)
+            end = self.end
+            for file in list(self.files.values()):
+                with contextlib.suppress(OSError):  # the file may have been deleted
+                    os.fsync(file)
+            self.flushed = end
+
     def deliver(self):
         while self.delayed and self.delayed[0][0] <= time.monotonic():
             self.enqueue(*self.delayed.popleft()[2])
@@ -103,7 +116,7 @@ class Store:
 def main():
     store, received = Store(), b""
     handlers = {OPEN: store.open, PUT: store.put, GET: store.get, QUERY: store.query,
-                HOLD: store.hold, RELEASE: store.release, DELETE: store.delete}
+                HOLD: store.hold, RELEASE: store.release, DELETE: store.delete, BACKLOG: store.backlog}
     while True:
         if select.select([0], [], [], 0.01)[0]:
             chunk = os.read(0, 1 << 16)

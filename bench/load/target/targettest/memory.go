@@ -24,6 +24,7 @@ type memory struct {
 	putMu    sync.Mutex
 	puts     int       // guarded by putMu; not counting the fill
 	firstPut time.Time // guarded by putMu
+	putBytes int       // guarded by putMu; of the body of the last put
 	putPace  pace      // guarded by putMu
 
 	mu         sync.Mutex
@@ -60,19 +61,20 @@ func (s Store) open(setup target.Setup, events *target.Events) (target.Store, ta
 	go func() {
 		var p pace
 		for a := range m.arrivals {
-			p.wait(s.DispatchPerSecond)
+			p.wait(s.DispatchPerSecond, 0)
 			time.Sleep(time.Until(a.due))
 			events.Arrived(a.queue, a.end)
 		}
 	}()
-	return m, target.Opened{Store: "test store", Durability: "none"}, nil
+	return m, target.Opened{Store: "test store", Durability: "none", Backlog: s.Buffer > 0}, nil
 }
 
 // A pace limits the rate of calls.
 type pace struct{ next time.Time }
 
-// wait makes up for late wake-ups, but saves up no more than 10 ms of idle time.
-func (p *pace) wait(perSecond float64) {
+// wait makes up for late wake-ups, but saves up no more than 10 ms of idle time. Calls may be
+// early by the time ahead.
+func (p *pace) wait(perSecond float64, ahead time.Duration) {
 	if perSecond == 0 {
 		return
 	}
@@ -80,7 +82,7 @@ func (p *pace) wait(perSecond float64) {
 		p.next = earliest
 	}
 	p.next = p.next.Add(time.Duration(float64(time.Second) / perSecond))
-	time.Sleep(time.Until(p.next))
+	time.Sleep(time.Until(p.next) - ahead)
 }
 
 func (m *memory) Close() error { return nil }
@@ -89,6 +91,12 @@ func (m *memory) Worker() func(request, reply *target.Frame) error {
 	return func(request, reply *target.Frame) error {
 		if request.Op == target.OpPut {
 			return m.put(request, reply)
+		}
+		if request.Op == target.OpBacklog {
+			m.putMu.Lock()
+			defer m.putMu.Unlock()
+			reply.Position = int64(max(time.Until(m.putPace.next), 0).Seconds()*m.PutsPerSecond) * int64(m.putBytes)
+			return nil
 		}
 		if request.Op == target.OpQuery {
 			time.Sleep(m.LookupDelay)
@@ -112,13 +120,14 @@ func (m *memory) Worker() func(request, reply *target.Frame) error {
 }
 
 // admit delays a put according to the store's capacity and stalls, and returns the fault to inject.
-func (m *memory) admit() (fault string) {
+func (m *memory) admit(bodyBytes int) (fault string) {
 	m.putMu.Lock()
 	defer m.putMu.Unlock()
 	if m.puts++; m.puts == 1 {
 		m.firstPut = time.Now()
 	}
-	m.putPace.wait(m.PutsPerSecond)
+	m.putBytes = bodyBytes
+	m.putPace.wait(m.PutsPerSecond, m.Buffer)
 	if m.StallEvery > 0 {
 		if left := m.StallEvery - time.Since(m.firstPut)%m.StallEvery; left < m.Stall {
 			time.Sleep(left)
@@ -133,7 +142,8 @@ func (m *memory) admit() (fault string) {
 func (m *memory) put(request, reply *target.Frame) (err error) {
 	fault, filling := "", request.Flags&target.NoWait != 0
 	if !filling {
-		fault = m.admit()
+		first, _, _ := target.CutMessage(request.Payload) // the error is returned below
+		fault = m.admit(len(first.Body))
 		time.Sleep(m.PutDelay)
 	}
 	switch fault {

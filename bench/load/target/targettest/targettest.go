@@ -16,6 +16,9 @@ import (
 type Store struct {
 	PutsPerSecond     float64 // capacity; 0 for no limit
 	DispatchPerSecond float64 // capacity of the dispatcher; 0 for no limit
+	// Buffer lets puts run ahead of PutsPerSecond, as a page cache does, until writing them would take
+	// this long. The store reports them as its backlog.
+	Buffer time.Duration
 	// Noise is the standard deviation of the logarithm of a factor that each process draws once, and
 	// applies to PutsPerSecond.
 	Noise float64

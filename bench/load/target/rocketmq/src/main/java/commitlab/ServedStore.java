@@ -104,7 +104,7 @@ class ServedStore {
         settings.put("java", Runtime.version().toString());
         settings.put("jvm", System.getenv().getOrDefault("JAVA_OPTIONS", ""));
         String version = MQVersion.getVersionDesc(MQVersion.CURRENT_VERSION).substring(1).replace('_', '.');
-        return Map.of("store", "RocketMQ " + version, "durability", durability, "settings", settings);
+        return Map.of("store", "RocketMQ " + version, "durability", durability, "settings", settings, "backlog", true);
     }
 
     /** Appends a message or a batch. The result completes, or fails, when the reply is ready. */
@@ -184,6 +184,11 @@ class ServedStore {
             case Frame.HOLD -> held.put(request.id, Objects.requireNonNull(store.selectOneMessageByOffset(request.position), "no record is at that position"));
             case Frame.RELEASE -> Objects.requireNonNull(held.remove(request.id), "no record is held with that ID").release();
             case Frame.DELETE -> reply.position = deleter.deleteOldest(request.position);
+            case Frame.BACKLOG -> {
+                long pooled = store.getMessageStoreConfig().isTransientStorePoolEnable() ? store.getCommitLog().remainHowManyDataToCommit() : 0;
+                reply.position = pooled + store.getCommitLog().remainHowManyDataToFlush();
+                reply.offset = store.dispatchBehindBytes();
+            }
             default -> throw new IllegalArgumentException("unknown operation " + request.op);
         }
     }
