@@ -23,7 +23,8 @@ const (
 	NoFailedPut     Condition = "no failed put"
 	PutRate         Condition = "put rate"
 	CatchUpRate     Condition = "catch-up rate"
-	Completion      Condition = "completion" // the store answered everything, and did not die
+	Completion      Condition = "completion"     // the store answered everything, and did not die
+	SteadyBacklog   Condition = "steady backlog" // applies only to a hold
 )
 
 // RateShare is the part of an offered rate that must be achieved.

@@ -83,7 +83,7 @@ func (s *Study) join(other Study) error {
 		differs = "workload"
 	case s.Pressure != other.Pressure:
 		differs = "pressure"
-	case !reflect.DeepEqual(s.Disks, other.Disks):
+	case !reflect.DeepEqual(s.Disks, other.Disks) || s.Hold != other.Hold:
 		differs = "disks or steps"
 	case s.Objective != other.Objective:
 		differs = "objective"

@@ -27,12 +27,19 @@ type Run struct {
 	Busy bool `json:"busy,omitempty"`
 
 	// Steps holds the steps that were begun, in the order of Disk.Steps. A ladder stops early once
-	// the store is overloaded.
+	// the store is overloaded. The holds follow, if the study has them.
 	Steps []Step `json:"steps"`
+	// Deletions holds the times at which the space of a log file became free, counted from Started.
+	Deletions []time.Duration `json:"deletions_ns,omitempty"`
 
 	Intervals []Interval `json:"-"` // in the order of their start
 	// LogMissing says that the run was read from a directory without latency.hlog.
 	LogMissing bool `json:"-"`
+}
+
+// Valid reports whether the steps of the run are evaluated.
+func (r *Run) Valid() bool {
+	return len(r.Steps) > 0 && (r.Status == OK || r.Status == OutOfMemory || r.Status == Hung)
 }
 
 // Merged returns a new distribution with all values of a metric in one step, given by its index in
@@ -69,6 +76,8 @@ type Store struct {
 	Settings   map[string]string `json:"settings,omitempty"`
 	// Unmeasured lists the metrics that cannot be observed from outside this store.
 	Unmeasured []Metric `json:"unmeasured,omitempty"`
+	// ReportsBacklog says that the store tells how much of its log is not yet on the disk.
+	ReportsBacklog bool `json:"reports_backlog,omitempty"`
 	// Remote marks a broker that the lab did not start. Its use of resources is not known.
 	Remote bool `json:"remote,omitempty"`
 }
@@ -85,6 +94,9 @@ type Load struct {
 // A Step is the outcome of one Load. An operation belongs to the step in which it was due.
 type Step struct {
 	Load
+	// Hold marks a long step from a settled store, whose backlog must not keep growing. It ends early,
+	// with a shorter Duration, once it cannot meet the objective.
+	Hold bool `json:"hold,omitempty"`
 	// Achieved is the rate of messages that were acknowledged during the step, and Dispatched the
 	// rate of those that became readable. Both are per second. A broker shows no dispatch, so there a
 	// message counts as readable once it is acknowledged.
@@ -108,6 +120,7 @@ type Step struct {
 	// Latency summarizes the step's intervals. A metric without values is omitted.
 	Latency map[Metric]Summary `json:"latency"`
 	Usage   Usage              `json:"usage"`
+	Backlog []Backlog          `json:"backlog,omitempty"` // sampled while the load was offered
 }
 
 // A Metric names a distribution of durations.

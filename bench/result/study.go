@@ -36,6 +36,9 @@ type Study struct {
 	// TryRate, if not 0, is the put rate at which the pilot began. The one step of each disk has that
 	// rate, unless a configuration clearly missed the objective there.
 	TryRate float64 `json:"try_rate,omitempty"`
+	// Hold, if not 0, is the least duration of the holds with which each run searches for its highest
+	// rate. Without holds, a study has no highest rate.
+	Hold time.Duration `json:"hold_ns,omitempty"`
 	// Latencies lists metrics whose p99 is compared in addition to the usual five latencies.
 	Latencies []Metric `json:"latencies,omitempty"`
 
@@ -108,6 +111,8 @@ type Workload struct {
 	FileBytes int64 `json:"file_bytes,omitempty"`
 	// LaggingShares holds the share of the messages that each lagging group reads, from 0 to 1.
 	LaggingShares []float64 `json:"lagging_shares,omitempty"`
+	// Peak is the peak rate of the user's traffic in messages per second, or 0.
+	Peak float64 `json:"peak,omitempty"`
 	// Definition is the workload in the form that package workload reads.
 	Definition json.RawMessage `json:"definition"`
 }

@@ -17,5 +17,6 @@
 // A whole RocketMQ broker gets the same requests over the network; broker.go has the differences.
 //
 // After each step, the generator waits for the outstanding answers, so that a step does not inherit
-// the backlog of the one before.
+// the requests of the one before. A short step can still hide an overload in the page cache, so
+// the highest rate comes from long holds (search.go) whose backlog must not grow (backlog.go).
 package driver

@@ -142,6 +142,8 @@ func (s *Session) receive(f *target.Frame, at time.Time) error {
 		return s.lookups.answered(&r, f, now)
 	case target.OpStatus:
 		return s.gotStatus(f)
+	case target.OpBacklog:
+		return s.backlog.answered(f, now)
 	case target.OpDelete:
 		s.retention.answered(f, now)
 	}

@@ -38,6 +38,9 @@ var metrics = [...]result.Metric{
 type recorder struct {
 	intervals []result.Interval
 	current   [len(metrics)]hist.Dist
+	// slow counts the values of the current step that clearly exceed the limit of their metric.
+	slow   [len(metrics)]int64
+	limits [len(metrics)]time.Duration
 
 	step          int
 	firstOfStep   int           // index in intervals
@@ -48,10 +51,15 @@ type recorder struct {
 func (r *recorder) record(m metric, d time.Duration) {
 	if r.length > 0 {
 		r.current[m].Record(int64(d), 1)
+		if d-d/100 > r.limits[m] { // even after the rounding of a histogram
+			r.slow[m]++
+		}
 	}
 }
 
-func (r *recorder) beginStep(step int, now, length time.Duration) {
+func (r *recorder) beginStep(step int, now, length time.Duration, o result.Objective) {
+	clear(r.slow[:])
+	r.limits[appendResponse], r.limits[dispatch], r.limits[endToEnd] = o.Put, o.EndToEnd, o.EndToEnd
 	if r.length == 0 {
 		r.origin = now
 	}

@@ -70,6 +70,7 @@ func (r *retention) destroyed(event *target.Frame, now time.Duration) {
 	if due, ok := r.pending[event.Position]; ok {
 		delete(r.pending, event.Position)
 		r.destroyedAt, r.moved = now, now
+		r.run.Deletions = append(r.run.Deletions, now-r.recorder.origin)
 		r.recorder.record(destroyResponse, now-due)
 		r.recorder.record(destroyService, time.Duration(event.ServiceNs))
 	}

@@ -28,6 +28,9 @@ type Plan struct {
 	Objective   result.Objective
 	// Steps is the load. The warm-up has the rates of the first step.
 	Steps []result.Load
+	// Hold, if not 0, makes Run search for the highest rate after the steps, with holds of at least this
+	// duration.
+	Hold time.Duration
 
 	// Interval is the length of the intervals of the latency log. The default is a sixth of each
 	// step, and at most a second.
@@ -40,9 +43,9 @@ type Plan struct {
 }
 
 // Run executes a plan. Failures and interruptions are reported in the status of the run, which keeps
-// the steps up to that point. If the steps are a ladder of rising load, the run ends when the store
-// is overloaded or has failed two steps in a row. A broker that was already running gets no load after
-// its first failed step.
+// the steps up to that point. If the steps are a ladder of rising load, they end when the store
+// is overloaded or has failed two steps in a row. On a broker that was already running, the steps end
+// at the first that fails.
 func Run(ctx context.Context, plan Plan) *result.Run {
 	s, err := start(ctx, plan)
 	for i := 0; err == nil && i < len(plan.Steps); i++ {
@@ -50,6 +53,9 @@ func Run(ctx context.Context, plan Plan) *result.Run {
 		if _, err = s.Step(ctx, plan.Steps[i]); err == nil && (isLadder(plan.Steps) || s.run.Store.Remote) && s.pastKnee() {
 			break
 		}
+	}
+	if err == nil && plan.Hold > 0 {
+		err = s.search(ctx)
 	}
 	return s.Close(ctx, err)
 }
@@ -153,8 +159,7 @@ func Ladder(estimates []float64) (rates []float64) {
 	low, high := slices.Min(estimates)/ladderBelow, slices.Max(estimates)
 	factor := min(max(math.Pow(high/low, 1.0/(ladderSteps-1)), leastFactor), mostFactor)
 	for rate := low; rate < high*math.Pow(factor, ladderReserve); rate *= factor {
-		unit := math.Pow(10, math.Floor(math.Log10(rate))-1)
-		rates = append(rates, math.Round(rate/unit)*unit)
+		rates = append(rates, roundTo(rate, 2))
 	}
 	return rates
 }

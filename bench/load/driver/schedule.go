@@ -18,6 +18,11 @@ func newSchedule(start, length time.Duration, perSecond float64, grid time.Durat
 	return schedule{start: start, perSecond: perSecond, grid: grid, end: int64(math.Ceil(perSecond * length.Seconds()))}
 }
 
+// endAfter drops the operations that are due later than length after the start.
+func (s *schedule) endAfter(length time.Duration) {
+	s.end = int64(math.Ceil(s.perSecond * length.Seconds()))
+}
+
 func (s *schedule) done() bool { return s.next >= s.end }
 
 // due returns the due time of the next operation, or never.

@@ -47,8 +47,10 @@ type Session struct {
 	groups    []*group
 	lookups   lookups
 	retention retention
+	backlog   backlog
 	fillRate  float64 // messages per second
 
+	searchEnds, watchAt     time.Duration // see search.go
 	findDelayedAt           time.Duration
 	hasStatus, awaitsStatus bool
 }
@@ -165,7 +167,7 @@ func (s *Session) opened(reply *target.Frame) error {
 	if err := json.Unmarshal(reply.Payload, &o); err != nil {
 		return fmt.Errorf("%w: want a JSON object, got %.80q", target.ErrProtocol, reply.Payload)
 	}
-	s.run.Store = result.Store{Name: o.Store, Durability: o.Durability, Settings: o.Settings}
+	s.run.Store = result.Store{Name: o.Store, Durability: o.Durability, Settings: o.Settings, ReportsBacklog: o.Backlog}
 	s.address, s.hasStatus = o.Address, o.Status
 	return nil
 }
@@ -222,7 +224,7 @@ func (s *Session) warmUp(ctx context.Context, load result.Load) (err error) {
 	s.startGroups()
 	load.Duration = min(load.Duration/5, time.Second) + s.plan.Program.WarmUp
 	_, err = s.Step(ctx, load)
-	s.run.Steps, s.recorder = nil, recorder{}
+	s.run.Steps, s.run.Deletions, s.recorder = nil, nil, recorder{}
 	if err != nil {
 		return fmt.Errorf("warm up: %w", err)
 	}

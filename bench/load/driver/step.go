@@ -17,7 +17,12 @@ import (
 // Step offers a load, waits for the outstanding answers, and evaluates the step. If the store dies
 // or hangs, the step is recorded as failed. An interrupted step is not recorded.
 func (s *Session) Step(ctx context.Context, load result.Load) (result.Step, error) {
-	step, err := s.offer(ctx, load)
+	return s.perform(ctx, &result.Step{Load: load})
+}
+
+// perform is like Step, for a step that may be a hold.
+func (s *Session) perform(ctx context.Context, step *result.Step) (result.Step, error) {
+	err := s.offer(ctx, step)
 	if err == nil {
 		err = s.drain(ctx, step)
 	}
@@ -37,7 +42,8 @@ func (s *Session) StepAndKill(ctx context.Context, load result.Load) (result.Ste
 	if err := s.askStatus(ctx); err != nil {
 		return result.Step{}, err
 	}
-	step, err := s.offer(ctx, load)
+	step := &result.Step{Load: load}
+	err := s.offer(ctx, step)
 	if err != nil {
 		return *step, err
 	}
@@ -64,29 +70,34 @@ func (s *Session) StepAndKill(ctx context.Context, load result.Load) (result.Ste
 
 // offer sends the operations that are due during a step, and measures what the store has achieved
 // by its end.
-func (s *Session) offer(ctx context.Context, load result.Load) (*result.Step, error) {
-	step := &result.Step{Load: load}
+func (s *Session) offer(ctx context.Context, step *result.Step) error {
+	load := step.Load
 	if s.cgroup != nil {
 		stop := s.cgroup.WatchUnreclaimable()
 		defer func() { step.Usage.UnreclaimableBytes = stop() }()
 	}
 	before, acknowledged, dispatched, logEnd := s.meter.Read(s.Pid()), s.ledger.acknowledged, s.ledger.visible, s.retention.logEnd
 	start := s.now()
-	end := start + load.Duration
 	if len(s.run.Steps) == 0 {
 		s.run.Started = s.origin.Add(start).UTC()
 	}
-	s.recorder.beginStep(len(s.run.Steps), start, cmp.Or(s.plan.Interval, min(load.Duration/6, time.Second)))
+	s.recorder.beginStep(len(s.run.Steps), start, cmp.Or(s.plan.Interval, min(load.Duration/6, time.Second)), s.plan.Objective)
+	s.backlog = backlog{Session: s}
 	s.producer.begin(step, start)
 	s.lookups.schedule = newSchedule(start, load.Duration, s.plan.Workload.Lookups, 0)
 	for _, g := range s.groups {
 		g.begin(load, start)
 	}
 	err := s.loop(ctx, func(now time.Duration) (time.Duration, bool) {
+		if step.Hold {
+			s.watchHold(step, start, now)
+		}
+		end := start + step.Duration
 		return min(end, s.act(now, true)), now >= end
 	})
 	after := s.meter.Read(s.Pid())
-	seconds := max(s.now()-start, load.Duration).Seconds()
+	seconds := max(s.now()-start, step.Duration).Seconds()
+	step.Backlog = s.backlog.samples
 	if step.Usage = after.Since(before); s.run.Store.Remote { // the other counters are not the broker's
 		step.Usage = result.Usage{Elapsed: step.Usage.Elapsed, GeneratorCPU: step.Usage.GeneratorCPU, Unknown: result.Unknown{CPU: true, Disk: true, Stalls: true}}
 	}
@@ -101,11 +112,11 @@ func (s *Session) offer(ctx context.Context, load result.Load) (*result.Step, er
 	if len(catchUp) > 0 {
 		step.CatchUpAchieved = slices.Min(catchUp)
 	}
-	return step, err
+	return err
 }
 
-// act lets each actor send what is due, and returns the next due time. The lagging groups and the
-// readers that hold records act only while the step runs.
+// act lets each actor send what is due, and returns the next due time. The lagging groups, the
+// readers that hold records and the sampling of the backlog act only while the step runs.
 func (s *Session) act(now time.Duration, running bool) time.Duration {
 	next := min(s.producer.act(now), s.lookups.act(now), s.retention.act(now))
 	for _, g := range s.groups {
@@ -114,7 +125,7 @@ func (s *Session) act(now time.Duration, running bool) time.Duration {
 		}
 	}
 	if running {
-		next = min(next, s.retention.actReaders(now))
+		next = min(next, s.retention.actReaders(now), s.backlog.act(now))
 	}
 	return next
 }
@@ -162,6 +173,9 @@ func (s *Session) abandon(now time.Duration) int64 {
 func (s *Session) evaluate(step *result.Step) result.Step {
 	step.Latency = s.recorder.summarize(s.now())
 	step.Missed = s.plan.Objective.Missed(step)
+	if step.Hold && len(step.Missed) == 0 && keptGrowing(step, int64(s.plan.Workload.File)) {
+		step.Missed = append(step.Missed, result.SteadyBacklog)
+	}
 	step.Met = len(step.Missed) == 0
 	s.run.Steps = append(s.run.Steps, *step)
 	return *step

@@ -45,6 +45,9 @@ type Spec struct {
 	// By default, a pilot run fits a ladder of rates to the machine.
 	Rate     Rates    `yaml:"rate" json:"rate,omitempty"`
 	Duration Duration `yaml:"duration" json:"duration" check:"positive"` // default: 1.5s
+	// Peak is the peak rate of the real traffic in messages per second. It does not change the load;
+	// the answer compares the highest rate with it.
+	Peak float64 `yaml:"peak" json:"peak,omitempty" check:"rate"`
 	// CatchUp is the number of body bytes per second that each lagging group tries to read.
 	// Default: 10MB/s. Only a Step can set it to 0.
 	CatchUp Bytes `yaml:"catchUp" json:"catchUp,omitempty" check:"rate,positive"`

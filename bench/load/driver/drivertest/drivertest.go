@@ -55,6 +55,9 @@ func MustRun(t testing.TB, plan driver.Plan) *result.Run {
 	if step := run.Steps[0]; step.FailedPuts > 0 {
 		t.Fatalf("%d puts failed: %s", step.FailedPuts, step.FirstFailure)
 	}
+	if !run.Store.ReportsBacklog && !run.Store.Remote {
+		t.Fatal("the store does not report its backlog")
+	}
 	metrics := []result.Metric{result.Append, result.Dispatch, result.EndToEnd, result.Lookup}
 	if plan.Workload.Delayed == 0 { // otherwise the files are needed for longer than the step
 		metrics = append(metrics, result.Destroy)

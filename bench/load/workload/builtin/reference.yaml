@@ -24,7 +24,8 @@ file: 256MiB  # size of a log file
 memory: 1GiB  # for the process and its page cache; omit it for no limit
 
 duration: 5s  # of each step
-rate: max     # a ladder that a pilot run fits to the machine; or 5k, 50MB/s or [5k, 10k, 20k]
+rate: max     # search for the highest rate; or 5k, 50MB/s or [5k, 10k, 20k]
+# peak: 30000 would make the answer compare the highest rate with that of your real traffic.
 
 # Steps can also be listed one by one. An omitted field has the value above.
 #

@@ -163,6 +163,7 @@ func (w *writer) writeRate() {
 	}
 	w.comment("To find the highest rate that a store sustains with this traffic, change it to max.")
 	w.field("rate", number(rate))
+	w.field("peak", peak)
 	w.field("duration", stepDuration)
 }
 
