@@ -4,8 +4,8 @@
 #   scripts/targets.sh DIR [PART…]      by default, all parts in the order of $all_parts
 #
 # Each study gets a directory under DIR, whose disk counts as the real one. The same command resumes
-# an interrupted evaluation, with the loadgen that it built at first. All parts take about three and a
-# half hours, and need root, JDK 17, Maven and an idle machine.
+# an interrupted evaluation, with the loadgen that it built at first. All parts take many
+# hours, and need root, JDK 17, Maven and an idle machine.
 set -euo pipefail
 
 all_parts="drawn catch-up deletion writes"

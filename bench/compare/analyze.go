@@ -36,7 +36,7 @@ func Analyze(r *result.Result, baseline string) (tables []*Table, err error) {
 	switch {
 	case len(runs) == 0:
 		return nil, fmt.Errorf("%w: no run has finished", ErrNothing)
-	case !slices.ContainsFunc(runs, valid):
+	case !slices.ContainsFunc(runs, (*result.Run).Valid):
 		return nil, fmt.Errorf("%w: no run is valid; the first, of %s, has the status %s: %s", ErrNothing, runs[0].Config, runs[0].Status, runs[0].Error)
 	}
 	// Distributions that were merged from only some of the runs would be misleading.
@@ -46,9 +46,9 @@ func Analyze(r *result.Result, baseline string) (tables []*Table, err error) {
 		runs[i].Intervals = nil
 	}
 	for _, d := range r.Study.Disks {
-		t := &Table{Dirs: r.Dirs, Study: r.Study, Disk: d, Axis: axisOf(d.Steps), WithoutLogs: withoutLogs}
+		t := &Table{Dirs: r.Dirs, Study: r.Study, Disk: d, WithoutLogs: withoutLogs}
 		t.evaluate(names, slices.DeleteFunc(slices.Clone(runs), func(run *result.Run) bool { return run.Disk != d.Name }))
-		if len(tables) > 0 && t.Ladder() {
+		if len(tables) > 0 && t.Searched() {
 			t.compareDisks(tables[0])
 		}
 		tables = append(tables, t)
@@ -58,7 +58,7 @@ func Analyze(r *result.Result, baseline string) (tables []*Table, err error) {
 
 // evaluate fills in t from the runs on its disk, with one row for each of the configurations.
 func (t *Table) evaluate(configs []string, runs []*result.Run) {
-	t.DiskLimit = diskLimit(t.Disk, t.Study.Workload, t.Axis)
+	t.DiskLimit = diskLimit(t.Disk, t.Study.Workload)
 	t.listRuns(runs)
 	t.addShortfalls(runs)
 	for _, name := range configs {
@@ -70,7 +70,7 @@ func (t *Table) evaluate(configs []string, runs []*result.Run) {
 		if len(row.Runs) > 0 && t.techniqueOf(row.Config) == nil {
 			sides = append(sides, row.side())
 		}
-		if i > 0 && t.Ladder() && t.techniqueOf(row.Config) == nil {
+		if i > 0 && t.Searched() && t.techniqueOf(row.Config) == nil {
 			row.Ratio, row.Verdict = row.compareRates(&t.Rows[0])
 		}
 	}
@@ -115,7 +115,7 @@ func (t *Table) listRuns(runs []*result.Run) {
 	finished := map[int]int{}
 	for _, run := range runs {
 		if run.Status != result.OK {
-			t.Failures = append(t.Failures, Failure{run.Config, run.Block, run.Status, run.Error, valid(run)})
+			t.Failures = append(t.Failures, Failure{run.Config, run.Block, run.Status, run.Error, run.Valid()})
 		}
 		if run.Status != result.Interrupted {
 			if finished[run.Block]++; finished[run.Block] == len(t.Study.Configs) {
@@ -136,21 +136,20 @@ func (t *Table) newRow(config string, all []*result.Run) Row {
 	var rates []Rate
 	var knees []knee
 	for _, run := range all {
-		if run.Config != config {
+		if run.Config != config || !run.Valid() {
 			continue
 		}
-		if k, ok := findKnee(&t.Study, run); ok {
-			if row.Store = run.Store; !t.Ladder() {
-				k.rate = Rate{}
-			}
-			row.Runs = append(row.Runs, RunRate{Block: run.Block, Highest: k.rate, Run: run, met: k.met, failed: k.failed})
-			rates, knees = append(rates, k.rate), append(knees, k)
+		var k knee
+		if row.Store = run.Store; t.Searched() {
+			k = findKnee(t.Disk.Model, run)
 		}
+		row.Runs = append(row.Runs, RunRate{Block: run.Block, Highest: k.rate, Run: run, span: k.span})
+		rates, knees = append(rates, k.rate), append(knees, k)
 	}
 	for i, load := range t.Disk.Steps {
 		row.Steps = append(row.Steps, row.mergeStep(i, load))
 	}
-	if len(row.Runs) > 0 && t.Ladder() {
+	if len(row.Runs) > 0 && t.Searched() {
 		row.Highest, row.Limit = medianRate(rates), majorityLimit(knees)
 	}
 	return row
@@ -162,7 +161,9 @@ func (r *Row) merge(step int) map[result.Metric]Latency {
 	for _, m := range result.Metrics {
 		var runs []*hist.Dist
 		for _, run := range r.Runs {
-			runs = append(runs, run.Run.Merged(step, m))
+			if run.reached(step) {
+				runs = append(runs, run.Run.Merged(step, m))
+			}
 		}
 		if l := newLatency(runs); l.Count > 0 {
 			merged[m] = l
@@ -201,7 +202,7 @@ func (r *Row) mergeStep(index int, load result.Load) Step {
 	var steps []*result.Step
 	var achieved, catchUp []float64
 	for _, run := range r.Runs {
-		if index >= len(run.Run.Steps) {
+		if !run.reached(index) {
 			continue
 		}
 		s := &run.Run.Steps[index]
@@ -223,15 +224,16 @@ func (r *Row) mergeStep(index int, load result.Load) Step {
 	return merged
 }
 
-// A measure returns a value of a run, or false if the run has none.
-type measure func(RunRate) (span, bool)
-
-func highestRateOf(run RunRate) (span, bool) { return run.Highest.span(), true }
-
 // compareRates divides the highest rate of r by that of another row. The results are nil and empty if
 // no block has both.
 func (r *Row) compareRates(other *Row) (*Ratio, Verdict) {
-	switch ratio := r.ratioTo(other, highestRateOf); {
+	var as, bs []span
+	for _, run := range r.Runs {
+		if i := slices.IndexFunc(other.Runs, func(o RunRate) bool { return o.Block == run.Block }); i >= 0 {
+			as, bs = append(as, other.Runs[i].span), append(bs, run.span)
+		}
+	}
+	switch ratio := pairedRatio(as, bs); {
 	case ratio == nil:
 		return nil, ""
 	case r.incomplete || other.incomplete:
@@ -239,22 +241,6 @@ func (r *Row) compareRates(other *Row) (*Ratio, Verdict) {
 	default:
 		return ratio, ratio.verdict(Better, Worse)
 	}
-}
-
-// ratioTo divides a value of r by that of another row. It returns nil if no block has both.
-func (r *Row) ratioTo(other *Row, value measure) *Ratio {
-	var as, bs []span
-	for _, run := range r.Runs {
-		i := slices.IndexFunc(other.Runs, func(o RunRate) bool { return o.Block == run.Block })
-		if i < 0 {
-			continue
-		}
-		a, hasA := value(other.Runs[i])
-		if b, hasB := value(run); hasA && hasB {
-			as, bs = append(as, a), append(bs, b)
-		}
-	}
-	return pairedRatio(as, bs)
 }
 
 // busyNote says if other work disturbed more than a single one of several runs, or returns "".
@@ -277,30 +263,17 @@ func (t *Table) addNotes(runs []*result.Run) {
 	if note := busyNote(runs); note != "" {
 		t.Notes = append(t.Notes, note)
 	}
-	var cached []string
 	for _, row := range t.Rows {
-		if written, ok := row.writtenShare(); ok && written < leastWritten && t.Ladder() {
-			cached = append(cached, fmt.Sprintf("%s %.0f %%", row.Config, 100*written))
+		switch {
+		case !t.Searched() || len(row.Runs) == 0 || row.Store.ReportsBacklog:
+		case row.Store.Remote:
+			t.Notes = append(t.Notes, fmt.Sprintf("The backlog of %s cannot be observed, so it may have grown while the rate was held.", row.Config))
+		default:
+			t.Notes = append(t.Notes, fmt.Sprintf("%s does not report its unflushed bytes, so they may have grown while the rate was held.", row.Config))
 		}
-	}
-	if len(cached) > 0 {
-		t.Notes = append(t.Notes, fmt.Sprintf("At the highest rate, the %s disk wrote only part of the stored bytes (%s), so that rate may not last in longer steps.", t.Disk, strings.Join(cached, ", ")))
 	}
 	if t.WithoutLogs {
 		t.Notes = append(t.Notes, "Distributions are not shown, because latency.hlog is missing in some runs.")
 	}
 	t.noteLateEmulator()
-}
-
-// writtenShare divides the bytes that the disk wrote by those that the store added, in the highest
-// met step of each run. The result is false if that is not known.
-func (r *Row) writtenShare() (float64, bool) {
-	var written, stored int64
-	for _, run := range r.Runs {
-		measured := slices.ContainsFunc(run.Run.Steps, func(s result.Step) bool { return s.Usage.Reads+s.Usage.Writes > 0 })
-		if run.met != nil && measured {
-			written, stored = written+run.met.Usage.WrittenBytes, stored+run.met.Usage.StoredBytes
-		}
-	}
-	return float64(written) / float64(stored), stored > 0
 }

@@ -35,25 +35,22 @@ func analyze(t *testing.T, r *result.Result, baseline string) *Table {
 
 func TestVerdict_HoldsForEveryRateWithinTheBounds(t *testing.T) {
 	type steps = []result.Step
-	reaching := func(share float64, p99 time.Duration) steps { return steps{good(100), step(400, share, p99)} }
 	for name, c := range map[string]struct {
 		blocks        int
 		a, b          steps
 		bound, mirror Bound // mirror is with b as the baseline
 		verdict, back Verdict
 	}{
-		"equal":          {6, reaching(1, 100*ms), reaching(1, 100*ms), Exact, Exact, Same, Same},
-		"3 % apart":      {6, reaching(0.8, 100*ms), reaching(0.83, 100*ms), Exact, Exact, Same, Same},
-		"five blocks":    {5, reaching(0.4, 100*ms), reaching(1, 100*ms), Exact, Exact, TooFewRuns, TooFewRuns},
-		"one bound":      {6, reaching(1, 100*ms), reaching(1, ms), AtLeast, Below, Better, Worse},
-		"a close bound":  {6, reaching(1, 51*ms), reaching(1, ms), AtLeast, Below, Inconclusive, Inconclusive},
-		"two bounds":     {6, reaching(1, ms), reaching(1, 2*ms), Unknown, Unknown, Inconclusive, Inconclusive},
-		"met and missed": {6, steps{step(100, 0.5, time.Second), bad(400)}, steps{good(100)}, AtLeast, Below, Better, Worse},
-		// A store that reached 69 % of the rate was once called better than one that reached 88 %.
-		"69 % at the start":   {6, steps{step(100, 0.88, time.Second), bad(400)}, steps{step(100, 0.69, ms)}, Unknown, Unknown, Inconclusive, Inconclusive},
-		"69 % on a ladder":    {6, reaching(0.88, 180*ms), reaching(0.69, 465*ms), Exact, Exact, Worse, Better},
-		"69 %, short backlog": {6, reaching(0.88, 30*ms), reaching(0.69, 70*ms), Exact, Exact, Worse, Better},
-		"69 %, rejecting":     {6, reaching(0.88, time.Second), steps{good(100), step(400, 0.69, ms, rejecting)}, Exact, Exact, Worse, Better},
+		"equal":          {6, searching(100, 110), searching(100, 110), Exact, Exact, Same, Same},
+		"3 % apart":      {6, searching(100, 110), searching(103, 110), Exact, Exact, Same, Same},
+		"slower":         {6, searching(100, 110), searching(70, 77), Exact, Exact, Worse, Better},
+		"five blocks":    {5, searching(100, 110), searching(200, 220), Exact, Exact, TooFewRuns, TooFewRuns},
+		"one bound":      {6, searching(100, 110), searching(200, 0), AtLeast, Below, Better, Worse},
+		"a close bound":  {6, searching(100, 110), searching(101, 0), AtLeast, Below, Inconclusive, Inconclusive},
+		"two bounds":     {6, searching(100, 0), searching(200, 0), Unknown, Unknown, Inconclusive, Inconclusive},
+		"a wide gap":     {6, searching(100, 150), searching(200, 220), AtLeast, Below, Better, Worse},
+		"met and missed": {6, searching(0, 50), searching(100, 0), AtLeast, Below, Better, Worse},
+		"nothing held":   {6, searching(0, 50), searching(0, 100), Unknown, Unknown, Inconclusive, Inconclusive},
 	} {
 		r := repeated(c.blocks, c.a, c.b)
 		if got := analyze(t, r, "").Rows[1]; got.Ratio.Bound != c.bound || got.Verdict != c.verdict {
@@ -65,21 +62,13 @@ func TestVerdict_HoldsForEveryRateWithinTheBounds(t *testing.T) {
 	}
 }
 
-// Each simulated store is an M/M/1 queue. Its capacity varies by 8 % between runs, and its p99 by
-// 30 % between steps.
+// The capacity of a simulated store varies by 8 % between runs, and the search ends up to 10 % below.
 func TestVerdict_FindsOnlyRealDifferences(t *testing.T) {
 	const studies, blocks = 500, 6
 	random := rand.New(rand.NewPCG(1, 2))
 	simulate := func(capacity float64) span {
 		capacity *= math.Exp(0.08 * random.NormFloat64())
-		run := &result.Run{Status: result.OK}
-		for offered := 250.0; offered < 4000; offered *= 1.4 {
-			seconds := math.Log(100) / max(capacity-offered, 5) * math.Exp(0.3*random.NormFloat64())
-			run.Steps = append(run.Steps, step(offered, min(capacity/offered, 1), time.Duration(seconds*1e9)))
-		}
-		study := studyOf(run.Steps)
-		rate, _ := HighestRate(&study, run)
-		return rate.span()
+		return Rate{capacity / (1 + 0.1*random.Float64()), Exact}.span()
 	}
 	verdicts := func(capacity float64) map[Verdict]int {
 		count := map[Verdict]int{}
@@ -152,7 +141,7 @@ func TestAnalyze_ReportsABusyOrStalledMachine(t *testing.T) {
 }
 
 func TestAnalyze_ListsFailedRuns(t *testing.T) {
-	steps := []result.Step{good(100), bad(400)}
+	steps := searching(100, 110)
 	r := repeated(6, steps, steps)
 	for i := 0; i < len(r.Runs); i += 2 {
 		r.Runs[i].Status = result.OutOfMemory
@@ -178,16 +167,19 @@ func TestAnalyze_ListsFailedRuns(t *testing.T) {
 	}
 }
 
-func TestAnalyze_NotesARateThatTheDiskDidNotWrite(t *testing.T) {
-	for usage, want := range map[result.Usage]int{
-		{StoredBytes: 100, Writes: 1, WrittenBytes: 20}:  1,
-		{StoredBytes: 100, Writes: 1, WrittenBytes: 110}: 0,
-		{StoredBytes: 100}: 0, // the disk has no counters
-	} {
-		steps := []result.Step{good(100), bad(400)}
-		steps[0].Usage = usage
-		if notes := analyze(t, repeated(1, steps, steps), "").Notes; len(notes) != want {
-			t.Errorf("%+v: got the notes %q, want %d", usage, notes, want)
-		}
+func TestAnalyze_NotesABacklogThatWasNotObserved(t *testing.T) {
+	r := repeated(1, searching(100, 110), searching(100, 110))
+	r.Runs[0].Store.ReportsBacklog = true
+	if notes := analyze(t, r, "").Notes; len(notes) != 1 {
+		t.Errorf("got the notes %q, want one for the second store", notes)
+	}
+}
+
+func TestAnalyze_KeepsHoldsApartFromTheLadder(t *testing.T) {
+	r := repeated(1, searching(100, 110), searching(100, 110))
+	r.Study.Disks[0].Steps = append(r.Study.Disks[0].Steps, result.Load{Offered: 2000})
+	table := analyze(t, r, "")
+	if at, last := table.Latencies[0].Load.Offered, table.Rows[0].Steps[2]; at != 10 || last.Reached != 0 {
+		t.Errorf("got latencies at %v/s and the last step %+v; want the step below the failed hold, and no run", at, last)
 	}
 }

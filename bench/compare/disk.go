@@ -1,6 +1,7 @@
 package compare
 
 import (
+	"cmp"
 	"fmt"
 	"math"
 	"slices"
@@ -12,19 +13,19 @@ import (
 // blockBytes is the unit in which a disk is read.
 const blockBytes = 4 << 10
 
-// diskLimit returns the highest rate along an axis that a disk allows; see Table.DiskLimit. The rate
-// along the other axis is the highest of the steps.
+// diskLimit returns the highest put rate that a disk allows; see Table.DiskLimit. The catch-up rate
+// is the highest of the steps.
 //
 // Each message is written once, in the largest requests. The lagging groups read their records, and
 // the gaps between them up to the length that allows the highest rate. The extremes of that are one
 // request for each record, and one pass over the log.
-func diskLimit(d result.Disk, w result.Workload, axis Axis) (limit float64) {
+func diskLimit(d result.Disk, w result.Workload) (limit float64) {
 	if d.Model == nil {
 		return 0
 	}
-	var puts, catchUp float64
+	var catchUp float64
 	for _, s := range d.Steps {
-		puts, catchUp = max(puts, s.Offered), max(catchUp, s.CatchUpOffered)
+		catchUp = max(catchUp, s.CatchUpOffered)
 	}
 	write := sequential(*d.Model, w.MessageBytes)
 	for gap := 0.0; gap < 1e6; gap += 1 + math.Floor(gap/8) {
@@ -32,11 +33,7 @@ func diskLimit(d result.Disk, w result.Workload, axis Axis) (limit float64) {
 		for _, share := range w.LaggingShares {
 			read = read.plus(scattered(*d.Model, w.RecordBytes, share, gap), 1/w.BodyBytes)
 		}
-		if axis == PutAxis {
-			limit = max(limit, write.fitsBeside(read, catchUp))
-		} else {
-			limit = max(limit, read.fitsBeside(write, puts))
-		}
+		limit = max(limit, write.fitsBeside(read, catchUp))
 	}
 	return limit
 }
@@ -93,14 +90,17 @@ func scarcest(m result.DiskModel, u result.DiskUsage) Resource {
 const mostLate = 0.3
 
 // noteLateEmulator names the configurations with runs in which the emulator did not keep up, in
-// the steps on either side of the highest rate.
+// the steps on either side of the highest rate, or else in the last step.
 func (t *Table) noteLateEmulator() {
 	late := func(s *result.Step) bool {
 		return s != nil && float64(s.Usage.Emulated.Late) > mostLate*float64(s.Usage.Emulated.Modelled)
 	}
 	var affected []string
 	for _, row := range t.Rows {
-		onTime := slices.DeleteFunc(slices.Clone(row.Runs), func(r RunRate) bool { return late(r.met) || late(r.failed) })
+		onTime := slices.DeleteFunc(slices.Clone(row.Runs), func(r RunRate) bool {
+			held, failed := result.Bracket(r.Run.Steps)
+			return late(held) || late(cmp.Or(failed, &r.Run.Steps[len(r.Run.Steps)-1]))
+		})
 		if n := len(row.Runs) - len(onTime); n > 0 {
 			affected = append(affected, fmt.Sprintf("%s %d of %d", row.Config, n, len(row.Runs)))
 		}

@@ -17,24 +17,21 @@ var (
 func TestDiskLimit_TakesTheCheapestWayToCatchUp(t *testing.T) {
 	manyRequests := result.DiskModel{IOPS: 1e6, BytesPerSecond: 100e6}
 	for name, c := range map[string]struct {
-		model         result.DiskModel
-		bytes, share  float64
-		puts, catchUp float64
-		axis          Axis
-		want          float64
+		model        result.DiskModel
+		bytes, share float64
+		catchUp      float64
+		want         float64
 	}{
-		"no catch-up":            {volume, 1000, 1, 1, 0, PutAxis, 100e3},
-		"one pass":               {volume, 1000, 1, 1, 10e6, PutAxis, 90e3},
-		"single records":         {manyRequests, 4 * blockBytes, 1e-3, 1, 8e6, PutAxis, 90e6 / (4 * blockBytes)},
-		"nothing fits":           {volume, 1000, 0.05, 1, 20e6, PutAxis, 0},
-		"few requests":           {result.DiskModel{IOPS: 100, BytesPerSecond: 1e9}, 1024, 1, 1, 0, PutAxis, 25_600},
-		"seeks favor the pass":   {spinning, 1000, 0.25, 1, 10e6, PutAxis, 60e3},
-		"catch-up by a pass":     {volume, 1000, 1, 20e3, 1, CatchUpAxis, 80e6},
-		"catch-up by the record": {volume, 1000, 1e-7, 0, 1, CatchUpAxis, 3e6},
+		"no catch-up":          {volume, 1000, 1, 0, 100e3},
+		"one pass":             {volume, 1000, 1, 10e6, 90e3},
+		"single records":       {manyRequests, 4 * blockBytes, 1e-3, 8e6, 90e6 / (4 * blockBytes)},
+		"nothing fits":         {volume, 1000, 0.05, 20e6, 0},
+		"few requests":         {result.DiskModel{IOPS: 100, BytesPerSecond: 1e9}, 1024, 1, 0, 25_600},
+		"seeks favor the pass": {spinning, 1000, 0.25, 10e6, 60e3},
 	} {
-		d := result.Disk{Model: &c.model, Steps: []result.Load{{Offered: c.puts, CatchUpOffered: c.catchUp}}}
+		d := result.Disk{Model: &c.model, Steps: []result.Load{{CatchUpOffered: c.catchUp}}}
 		w := result.Workload{BodyBytes: c.bytes, RecordBytes: c.bytes, MessageBytes: c.bytes, LaggingShares: []float64{c.share}}
-		if got := diskLimit(d, w, c.axis); !(math.Abs(got-c.want) <= 0.03*c.want) {
+		if got := diskLimit(d, w); !(math.Abs(got-c.want) <= 0.03*c.want) {
 			t.Errorf("%s: got %v, want %v", name, got, c.want)
 		}
 	}
@@ -83,11 +80,11 @@ func TestLimit_OfAnEmulatedDiskIsItsScarcestBudget(t *testing.T) {
 }
 
 func TestAnalyze_ComparesDisksAndNamesALateEmulator(t *testing.T) {
-	r := repeated(6, []result.Step{good(100), bad(400)}, []result.Step{good(100), bad(400)})
+	r := repeated(6, searching(100, 110), searching(100, 110))
 	r.Study.Workload.MessageBytes = 1000
-	r.Study.Disks = append(r.Study.Disks, result.Disk{Name: "slow", Model: &volume, Steps: []result.Load{{Offered: 50}, {Offered: 200}}})
+	r.Study.Disks = append(r.Study.Disks, result.Disk{Name: "slow", Model: &volume, Steps: []result.Load{{Offered: 10}, {Offered: 1000}}})
 	for block := 1; block <= 6; block++ {
-		run := newRun("a", block, good(50), bad(200))
+		run := newRun("a", block, searching(50, 55)...)
 		run.Disk = "slow"
 		r.Runs = append(r.Runs, run)
 	}
@@ -98,7 +95,7 @@ func TestAnalyze_ComparesDisksAndNamesALateEmulator(t *testing.T) {
 	if a := tables[1].Rows[0]; math.Abs(a.DiskRatio.Value-0.5) > 0.01 || a.DiskVerdict != Worse || tables[1].Rows[1].DiskRatio != nil {
 		t.Errorf("got %+v and %q, want 0.5 and worse, and no ratio without runs", a.DiskRatio, a.DiskVerdict)
 	}
-	r.Runs[len(r.Runs)-1].Steps[1].Usage.Emulated = result.DiskUsage{Modelled: ms, Late: ms}
+	r.Runs[len(r.Runs)-1].Steps[3].Usage.Emulated = result.DiskUsage{Modelled: ms, Late: ms}
 	if late, _ := Analyze(r, ""); len(late[1].Notes) != len(tables[1].Notes)+1 {
 		t.Errorf("the notes are %q, want one about the emulator", late[1].Notes)
 	}

@@ -1,8 +1,8 @@
 // Package compare draws the conclusions from the runs of a study. [Analyze] returns the one [Table]
 // that every report shows.
 //
-// Latencies are compared under one load, in the fixed rows of [Statistics]. A study with several
-// steps also has the [HighestRate] of each run within the objective. Two configurations are compared
+// Latencies are compared under one load, in the fixed rows of [Statistics]. A study with holds
+// also has the highest [Rate] that each run held within the objective. Two configurations are compared
 // by the ratios of their values within each block, with the median and the interval of the sign test.
 // A rate that is only a bound takes part as the range that it allows, so a conclusion holds for every
 // value in that range.

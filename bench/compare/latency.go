@@ -1,6 +1,7 @@
 package compare
 
 import (
+	"cmp"
 	"math"
 	"slices"
 	"time"
@@ -106,9 +107,10 @@ type Distribution struct {
 }
 
 // stepAt returns the index of the first step of a run that has the rates of a load, or -1.
+// It skips the holds, whose rates differ from run to run.
 func stepAt(run *result.Run, load result.Load) int {
 	return slices.IndexFunc(run.Steps, func(s result.Step) bool {
-		return s.Offered == load.Offered && s.CatchUpOffered == load.CatchUpOffered
+		return !s.Hold && s.Offered == load.Offered && s.CatchUpOffered == load.CatchUpOffered
 	})
 }
 
@@ -124,13 +126,14 @@ func commonLoad(sides []Side) (load result.Load, ok bool) {
 			}
 		}
 	}
-	axis := axisOf(loads)
-	slices.SortStableFunc(loads, axis.compare)
+	slices.SortStableFunc(loads, func(a, b result.Load) int {
+		return cmp.Or(cmp.Compare(a.Offered, b.Offered), cmp.Compare(a.CatchUpOffered, b.CatchUpOffered))
+	})
 	for _, l := range slices.Compact(loads) {
 		reached, sustained := true, true
 		for _, side := range sides {
 			reached = reached && slices.ContainsFunc(side.runs, func(run *result.Run) bool { return stepAt(run, l) >= 0 })
-			sustained = sustained && side.sustained(axis, l)
+			sustained = sustained && side.sustained(l)
 		}
 		if sustained || reached && !ok {
 			load, ok = l, true
@@ -139,13 +142,13 @@ func commonLoad(sides []Side) (load result.Load, ok bool) {
 	return load, ok
 }
 
-// sustained reports whether most runs met the objective under a load that lies below their knee.
-func (s Side) sustained(axis Axis, load result.Load) bool {
+// sustained reports whether most runs met the objective under a load, and failed no hold at or
+// below its rate.
+func (s Side) sustained(load result.Load) bool {
 	n := 0
 	for _, run := range s.runs {
-		levels := levelsOf(axis, run)
-		below := levels[:threshold(levels)]
-		if i := stepAt(run, load); i >= 0 && slices.ContainsFunc(below, func(l *result.Step) bool { return l.Met && axis.Of(l.Load) == axis.Of(load) }) {
+		refutes := func(s result.Step) bool { return s.Hold && !s.Met && s.Offered <= load.Offered }
+		if i := stepAt(run, load); i >= 0 && run.Steps[i].Met && !slices.ContainsFunc(run.Steps, refutes) {
 			n++
 		}
 	}

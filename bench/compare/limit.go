@@ -23,9 +23,6 @@ const (
 	fullDisk = 0.75
 	// With requests of this mean size in bytes, a saturated disk is limited by its throughput.
 	largeRequest = 64 << 10
-
-	// If the disk wrote less than this share of the stored bytes, the rest hid in the page cache.
-	leastWritten = 0.75
 )
 
 // A Resource is what gave way first.
@@ -41,7 +38,7 @@ const (
 	NotReached     Resource = "not reached" // no step failed
 )
 
-// A Limit says what limited a configuration, from the failing steps of each run.
+// A Limit says what limited a configuration, from the lowest rate that failed in each run.
 type Limit struct {
 	// Resource is the one that more than half of the runs agree on, or else CannotTell.
 	Resource Resource `json:"resource"`
@@ -50,14 +47,12 @@ type Limit struct {
 	Evidence string `json:"evidence,omitempty"`
 	// Missed lists the conditions that those runs missed, the most frequent first.
 	Missed []result.Condition `json:"missed,omitempty"`
-	// Rejections counts the failed puts in the first failing steps of those runs.
-	Rejections result.Rejections `json:"rejections,omitempty"`
 }
 
 // limitOf returns what limited a failing step of a run. The model is nil for the real disk.
 func limitOf(model *result.DiskModel, run *result.Run, s *result.Step) Limit {
 	limit := func(r Resource, format string, args ...any) Limit {
-		return Limit{r, fmt.Sprintf(format, args...), s.Missed, s.Rejections}
+		return Limit{r, fmt.Sprintf(format, args...), s.Missed}
 	}
 	u, c := s.Usage, costOf(s)
 	requests, bytes := float64(u.Reads+u.Writes), float64(u.ReadBytes+u.WrittenBytes)
@@ -111,9 +106,7 @@ func majorityLimit(knees []knee) Limit {
 		limit, agreeing = Limit{Resource: CannotTell, Evidence: fmt.Sprintf("the runs disagree: %s, %s", resources[0], resources[1])}, knees
 	}
 	var missed []result.Condition
-	limit.Rejections = nil
 	for _, k := range agreeing {
-		limit.Rejections.Merge(k.limit.Rejections)
 		missed = append(missed, k.limit.Missed...)
 	}
 	limit.Missed = byFrequency(missed)

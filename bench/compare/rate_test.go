@@ -1,7 +1,6 @@
 package compare
 
 import (
-	"math"
 	"testing"
 	"time"
 
@@ -26,11 +25,23 @@ func step(offered, share float64, p99 time.Duration, changes ...func(*result.Ste
 	return s
 }
 
-func rejecting(s *result.Step) { s.FailedPuts = 1 }
+func hold(s *result.Step) { s.Hold = true }
+
+// searching returns a ladder that is followed by one hold that passes and one that fails. A rate of 0
+// leaves its hold out.
+func searching(held, failed float64) []result.Step {
+	steps := []result.Step{good(10), good(1000)}
+	if held > 0 {
+		steps = append(steps, step(held, 1, ms, hold))
+	}
+	if failed > 0 {
+		steps = append(steps, step(failed, 1, time.Second, hold))
+	}
+	return steps
+}
 
 func good(offered float64) result.Step { return step(offered, 1, 25*ms) }
 
-// bad follows good with the limit halfway between them on a logarithmic scale.
 func bad(offered float64) result.Step { return step(offered, 1, 100*ms) }
 
 // newRun returns a run in which each step has 1,000 puts and one deletion that took its put p99.
@@ -51,52 +62,36 @@ func newRun(config string, block int, steps ...result.Step) *result.Run {
 func studyOf(steps []result.Step) result.Study {
 	s := result.Study{Configs: []result.Config{{Name: "a"}, {Name: "b"}}, Disks: []result.Disk{{}}, Objective: result.DefaultObjective}
 	for _, step := range steps {
-		s.Disks[0].Steps = append(s.Disks[0].Steps, step.Load)
+		if step.Hold {
+			s.Hold = time.Second
+		} else {
+			s.Disks[0].Steps = append(s.Disks[0].Steps, step.Load)
+		}
 	}
 	return s
 }
 
-func TestHighestRate(t *testing.T) {
-	type steps = []result.Step
-	endToEnd := func(p99 time.Duration) func(*result.Step) {
-		return func(s *result.Step) { s.Latency[result.EndToEnd] = result.Summary{P99: p99} }
+func TestHighestRate_WasHeldAndIsLimitedByTheLowestFailure(t *testing.T) {
+	failing := func(rate float64, u result.Usage) result.Step {
+		u.Elapsed = time.Second
+		return step(rate, 1, time.Second, hold, func(s *result.Step) { s.Usage = u })
 	}
-	dispatching := func(s *result.Step) { s.Dispatched = 130 }
-	generator := func(s *result.Step) { s.Usage = result.Usage{Elapsed: time.Second, GeneratorCPU: time.Second} }
-	lagging := func(share float64) func(*result.Step) {
-		return func(s *result.Step) { s.CatchUpOffered, s.CatchUpAchieved = 1, share }
-	}
-	catchUp := func(offered, achieved float64) result.Step {
-		return step(5, 1, ms, func(s *result.Step) { s.CatchUpOffered, s.CatchUpAchieved = offered, achieved })
-	}
+	memory, generator := result.Usage{MemoryStall: time.Second}, result.Usage{GeneratorCPU: time.Second}
 	for name, c := range map[string]struct {
-		steps steps
+		steps []result.Step
 		want  Rate
+		limit Resource
 	}{
-		"latency":                {steps{good(100), bad(400)}, Rate{250, Exact}},
-		"saturated":              {steps{good(100), step(400, 0.625, 100*ms)}, Rate{200, Exact}},
-		"collapsed":              {steps{good(100), step(400, 0.1, time.Second)}, Rate{100, Exact}},
-		"slow dispatch":          {steps{good(100), step(400, 1, 100*ms, dispatching)}, Rate{120, Exact}},
-		"put limit first":        {steps{good(100), step(400, 1, 100*ms, endToEnd(400*ms))}, Rate{250, Exact}},
-		"end-to-end limit first": {steps{step(100, 1, 25*ms, endToEnd(160*ms)), step(400, 1, 100*ms, endToEnd(400*ms))}, Rate{100 + 300*math.Log(200.0/160)/math.Log(400.0/160), Exact}},
-		"other condition":        {steps{good(100), step(400, 1, ms, rejecting)}, Rate{200, Exact}},
-		"starved lagging group":  {steps{step(100, 1, ms, lagging(1)), step(400, 1, ms, lagging(0.7))}, Rate{200, Exact}},
-		"lucky step":             {steps{good(100), bad(400), good(500), bad(600)}, Rate{250, Exact}},
-		"unlucky step":           {steps{good(10), bad(20), good(50), good(100), bad(400)}, Rate{250, Exact}},
-		"falling rates":          {steps{bad(400), good(100)}, Rate{250, Exact}},
-		"repeated rate":          {steps{good(100), good(400), bad(400), good(400)}, Rate{250, Exact}},
-		"no failure":             {steps{good(100), step(400, 0.95, ms)}, Rate{380, AtLeast}},
-		"nothing met":            {steps{bad(100), bad(400)}, Rate{100, Below}},
-		"saturated at once":      {steps{step(100, 0.69, time.Second)}, Rate{69, Below}},
-		"generator":              {steps{good(100), step(400, 1, 100*ms, generator)}, Rate{100, AtLeast}},
-		"generator at once":      {steps{step(100, 0.5, time.Second, generator)}, Rate{50, AtLeast}},
-		"catch-up":               {steps{catchUp(100, 100), catchUp(800, 400)}, Rate{400, Exact}},
-		"steady, then catch-up":  {steps{catchUp(0, 0), catchUp(800, 800)}, Rate{800, AtLeast}},
+		"resolved":     {append(searching(100, 120), failing(110, memory)), Rate{100, Exact}, Memory},
+		"out of time":  {searching(100, 200), Rate{100, AtLeast}, CannotTell},
+		"no failure":   {searching(100, 0), Rate{100, AtLeast}, NotReached},
+		"nothing held": {append(searching(0, 100), failing(70, memory)), Rate{70, Below}, Memory},
+		"generator":    {append(searching(100, 0), failing(110, generator)), Rate{100, AtLeast}, Generator},
+		"unlucky step": {append([]result.Step{bad(5)}, searching(100, 110)...), Rate{100, Exact}, CannotTell},
+		"no holds":     {[]result.Step{good(100), bad(110)}, Rate{}, ""},
 	} {
-		study := studyOf(c.steps)
-		got, ok := HighestRate(&study, newRun("a", 1, c.steps...))
-		if !ok || got.Bound != c.want.Bound || !(math.Abs(got.Value-c.want.Value) < 1e-6) {
-			t.Errorf("%s: got %v, want %v", name, got, c.want)
+		if got := analyze(t, repeated(1, c.steps, c.steps), "").Rows[0]; got.Highest != c.want || got.Limit.Resource != c.limit {
+			t.Errorf("%s: got %v, limited by %q; want %v and %q", name, got.Highest, got.Limit.Resource, c.want, c.limit)
 		}
 	}
 }

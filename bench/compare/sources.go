@@ -262,7 +262,7 @@ func (g group) conditions() map[string]string {
 	_ = json.Unmarshal(t.Study.Workload.Definition, &fields) // a result without one has no fields
 	for name, value := range fields {
 		var text bytes.Buffer
-		if !slices.Contains([]string{"name", "notes", "rate", "steps", "duration"}, name) && json.Compact(&text, value) == nil {
+		if !slices.Contains([]string{"name", "notes", "rate", "peak", "steps", "duration"}, name) && json.Compact(&text, value) == nil {
 			all["workload "+name] = strings.ReplaceAll(text.String(), `"`, "")
 		}
 	}

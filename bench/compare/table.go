@@ -16,8 +16,6 @@ type Table struct {
 	// Blocks is the number of blocks in which every configuration has been run.
 	Blocks int `json:"blocks"`
 
-	// Axis says which rate rises from step to step. Every Rate is in its unit.
-	Axis Axis `json:"axis"`
 	// DiskLimit is the highest rate that the model of an emulated disk allows for the workload, if
 	// the lagging groups find nothing in the page cache. It is 0 for the real disk, and if the other
 	// load alone exceeds the disk.
@@ -41,8 +39,11 @@ type Table struct {
 	RunNotes []string `json:"run_notes,omitempty"`
 }
 
-// Ladder reports whether the study has several steps. Otherwise the table has no highest rates.
+// Ladder reports whether the study has several steps.
 func (t *Table) Ladder() bool { return len(t.Disk.Steps) > 1 }
+
+// Searched reports whether the runs held rates. Otherwise the table has no highest rates.
+func (t *Table) Searched() bool { return t.Study.Hold > 0 }
 
 // A Row holds the results of one configuration.
 type Row struct {
@@ -52,7 +53,7 @@ type Row struct {
 	// Steps, and Table.Failures says why.
 	Runs []RunRate `json:"runs"`
 
-	// Highest is the highest rate within the objective: the median of the runs.
+	// Highest is the highest rate that was held: the median of the runs.
 	Highest Rate `json:"highest_rate,omitzero"`
 	// Ratio is the highest rate divided by that of the baseline, and Verdict its meaning. They are
 	// nil and empty for the baseline, for a configuration that declares a technique, and
@@ -86,11 +87,11 @@ type RunRate struct {
 	Highest Rate        `json:"highest_rate,omitzero"`
 	Run     *result.Run `json:"-"` // its Intervals give latency over time
 
-	met, failed *result.Step // the steps on either side of the knee; one may be nil
+	span span // in which the true rate lies
 }
 
-// Failed returns the failing step that bounds the highest rate, or nil if there is none.
-func (r RunRate) Failed() *result.Step { return r.failed }
+// reached reports whether the run began a step of Disk.Steps.
+func (r RunRate) reached(step int) bool { return step < len(r.Run.Steps) && !r.Run.Steps[step].Hold }
 
 // A Step holds the results of all valid runs of one configuration under one load.
 type Step struct {

@@ -33,9 +33,9 @@ func answerGrid(t *compare.Table) *grid {
 			g.addConfig(t, i, "no valid run")
 			continue
 		}
-		texts := []string{highestRate(t.Axis, row.Highest)}
+		texts := []string{highestRate(row.Highest)}
 		if t.DiskLimit > 0 {
-			texts = append(texts, shareOfLimit(t, row.Highest))
+			texts = append(texts, shareOf(row.Highest, t.DiskLimit))
 		}
 		if i > 0 {
 			texts = append(texts, ratio(row.Ratio), string(row.Verdict))
@@ -48,9 +48,16 @@ func answerGrid(t *compare.Table) *grid {
 	return g
 }
 
-// shareOfLimit formats a rate as a percentage of the limit of an emulated disk.
-func shareOfLimit(t *compare.Table, r compare.Rate) string {
-	share := r.Value / t.DiskLimit
+// metGrid says which steps each configuration met.
+func metGrid(t *compare.Table) *grid {
+	return perStep(t, []string{"achieved", "<met", "<missed"}, func(s compare.Step) []string {
+		return []string{rate(s.Achieved), met(s), conditionList(s.Missed[:min(len(s.Missed), 2)])}
+	})
+}
+
+// shareOf formats a rate as a percentage of another.
+func shareOf(r compare.Rate, whole float64) string {
+	share := r.Value / whole
 	switch r.Bound {
 	case compare.AtLeast:
 		return "≥ " + percent(share)
@@ -83,7 +90,7 @@ func diskTitle(t *compare.Table) string {
 	if m.Seek > 0 {
 		seek = "seek " + m.Seek.String()
 	}
-	limit := "; the workload exceeds the disk at any " + string(t.Axis)
+	limit := "; the workload exceeds the disk at any put rate"
 	if t.DiskLimit > 0 {
 		limit = "; the disk's limit is " + diskLimit(t)
 	}
@@ -92,7 +99,7 @@ func diskTitle(t *compare.Table) string {
 }
 
 func diskLimit(t *compare.Table) string {
-	return highestRate(t.Axis, compare.Rate{Value: t.DiskLimit, Bound: compare.Exact})
+	return highestRate(compare.Rate{Value: t.DiskLimit, Bound: compare.Exact})
 }
 
 // diskComparison compares the highest rates with those on the first disk. It is empty for that disk.

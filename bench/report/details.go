@@ -24,7 +24,7 @@ func details(t *compare.Table) []detail {
 		{"Steps", "Rates are medians of the runs that reached the step.",
 			perStep(t, []string{"puts achieved", "catch-up offered", "catch-up achieved", "failed puts", "runs", "<met", "<missed", "<rejections"}, func(s compare.Step) []string {
 				return []string{
-					rate(compare.PutAxis, s.Achieved), rate(compare.CatchUpAxis, s.CatchUpOffered), rate(compare.CatchUpAxis, s.CatchUpAchieved),
+					rate(s.Achieved), byteRate(s.CatchUpOffered), byteRate(s.CatchUpAchieved),
 					chart.Count(s.FailedPuts), fmt.Sprint(s.Reached), met(s), conditionList(s.Missed), rejections(s.Rejections),
 				}
 			})},
@@ -64,7 +64,7 @@ func perStep(t *compare.Table, names []string, texts func(compare.Step) []string
 	for i, row := range t.Rows {
 		for _, s := range row.Steps {
 			if s.Reached > 0 {
-				g.addConfig(t, i, append([]string{rate(t.Axis, t.Axis.Of(s.Load))}, texts(s)...)...)
+				g.addConfig(t, i, append([]string{offered(t, s.Load)}, texts(s)...)...)
 			}
 		}
 	}
@@ -81,7 +81,7 @@ func allLatencies(t *compare.Table) *grid {
 		for _, m := range result.Metrics {
 			for i, row := range t.Rows {
 				if l := row.Steps[step].Latency[m]; l.Count > 0 {
-					g.addConfig(t, i, rate(t.Axis, t.Axis.Of(load)), metricName(m), percentile(l, 50), p99(l), percentile(l, 99.9), percentile(l, 100), chart.Count(l.Count))
+					g.addConfig(t, i, offered(t, load), metricName(m), percentile(l, 50), p99(l), percentile(l, 99.9), percentile(l, 100), chart.Count(l.Count))
 				}
 			}
 		}
@@ -91,9 +91,13 @@ func allLatencies(t *compare.Table) *grid {
 
 // runGrid has the values from which the medians and ratios are computed.
 func runGrid(t *compare.Table) *grid {
-	names := []string{"highest rate"}
-	values := func(r compare.RunRate) []string { return []string{highestRate(t.Axis, r.Highest)} }
-	if !t.Ladder() {
+	names := []string{"highest rate", "<holds"}
+	values := func(r compare.RunRate) []string {
+		return []string{highestRate(r.Highest), strings.Join(holds(r.Run), "; ")}
+	}
+	if t.Ladder() && !t.Searched() {
+		names, values = nil, func(compare.RunRate) []string { return nil }
+	} else if !t.Ladder() {
 		names = nil
 		for _, s := range compare.Statistics {
 			names = append(names, rowName(new(compare.Comparison), s))

@@ -20,7 +20,7 @@ import (
 // Export writes the tables of a study in one of these formats:
 //
 //	json      the latencies, the study and its tables; for a single run also its steps, and its
-//	          highest_rate if there are several
+//	          highest_rate if it searched for one
 //	csv       a line for each disk, configuration, step and metric
 //	bench     the Go benchmark format, with one sample for each run, for benchstat
 //	svg       the four percentile plots, followed by p99 against offered load if there is a ladder
@@ -89,7 +89,7 @@ func exportJSON(w io.Writer, tables []*compare.Table) error {
 	if runs := t.Rows[0].Runs; len(tables) == 1 && len(t.Rows) == 1 && len(runs) <= 1 {
 		single = &singleRun{Steps: []result.Step{}}
 		for _, run := range runs {
-			if single.Steps = run.Run.Steps; t.Ladder() {
+			if single.Steps = run.Run.Steps; t.Searched() {
 				single.HighestRate, single.Bound = &run.Highest.Value, run.Highest.Bound
 			}
 		}
@@ -167,27 +167,27 @@ func exportBench(w io.Writer, tables []*compare.Table) error {
 	for _, t := range tables {
 		fmt.Fprintf(&b, "disk: %s\n", oneLine(t.Disk.String()))
 		for _, row := range t.Rows {
-			writeBenchmarks(&b, t.Axis, row)
+			writeBenchmarks(&b, row)
 		}
 	}
 	_, err := io.WriteString(w, b.String())
 	return err
 }
 
-func writeBenchmarks(b *strings.Builder, axis compare.Axis, row compare.Row) {
-	config, unit := strings.NewReplacer(" ", "_", "/", "_").Replace(oneLine(row.Config)), "msgs/s"
-	if axis == compare.CatchUpAxis {
-		unit = "B/s"
-	}
+func writeBenchmarks(b *strings.Builder, row compare.Row) {
+	config := strings.NewReplacer(" ", "_", "/", "_").Replace(oneLine(row.Config))
 	for _, r := range row.Runs {
 		if bound := r.Highest.Bound; bound != "" {
 			if bound != compare.Exact {
 				fmt.Fprintf(b, "# the next rate is a bound (%s)\n", bound)
 			}
-			fmt.Fprintf(b, "BenchmarkHighestRate/config=%s 1 %s %s\n", config, number(r.Highest.Value), unit)
+			fmt.Fprintf(b, "BenchmarkHighestRate/config=%s 1 %s msgs/s\n", config, number(r.Highest.Value))
 		}
 		for i, s := range r.Run.Steps {
-			fmt.Fprintf(b, "BenchmarkStep/config=%s/step=%d/offered=%s 1 %s msgs/s", config, i+1, number(axis.Of(s.Load)), number(s.Achieved))
+			if s.Hold {
+				break
+			}
+			fmt.Fprintf(b, "BenchmarkStep/config=%s/step=%d/offered=%s 1 %s msgs/s", config, i+1, number(s.Offered), number(s.Achieved))
 			for _, st := range append(slices.Clone(compare.Statistics), compare.Statistic{Metric: result.EndToEnd, Percentile: 99}) {
 				if l := s.Latency[st.Metric]; l.Count > 0 {
 					fmt.Fprintf(b, " %d %s-p%v-ns/op", l.At(st.Percentile), strings.ReplaceAll(metricName(st.Metric), " ", "-"), st.Percentile)
@@ -223,15 +223,17 @@ func exportSVG(w io.Writer, tables []*compare.Table) error {
 	return err
 }
 
-// loadFigure returns the main chart of a disk, with the highest rates in its legend.
+// loadFigure returns the main chart of a disk, with any highest rates in its legend.
 func loadFigure(t *compare.Table) (f chart.Figure) {
 	f.Panels = loadPlots(t)
 	for _, row := range t.Rows {
-		answer := "no valid run"
-		if len(row.Runs) > 0 {
-			answer = highestRate(t.Axis, row.Highest)
+		answer := ""
+		if len(row.Runs) == 0 {
+			answer = ": no valid run"
+		} else if t.Searched() {
+			answer = ": " + highestRate(row.Highest)
 		}
-		f.Legend = append(f.Legend, chart.Key{Name: onDisk(row.Config, t) + ": " + answer, Class: configColors(t)[row.Config]})
+		f.Legend = append(f.Legend, chart.Key{Name: onDisk(row.Config, t) + answer, Class: configColors(t)[row.Config]})
 	}
 	return f
 }

@@ -21,10 +21,10 @@ type model struct {
 
 var threeStores = []model{{"plain", 31_000}, {"locked", 52_000}, {"tuned", 400_000}}
 
-// synthetic returns a study of the models on a ladder of seven steps.
+// synthetic returns a study of the models on a ladder of seven steps, followed by two holds.
 func synthetic(blocks int, models ...model) *result.Result {
 	r := &result.Result{Study: result.Study{
-		Name: "quick", Command: "loadgen", Blocks: blocks, Disks: []result.Disk{{}}, Objective: result.DefaultObjective,
+		Name: "quick", Command: "loadgen", Blocks: blocks, Hold: time.Second, Disks: []result.Disk{{}}, Objective: result.DefaultObjective,
 		Machine:  host.Facts{OS: "linux", Arch: "amd64", CPUs: 2, MemoryBytes: 24 << 30, Dir: host.Volume{FileSystem: "ext4"}},
 		Workload: result.Workload{Name: "broker", Summary: "64 queues, 1 KiB bodies, asynchronous flush, 1 GiB of log in 256 MiB of memory", LogBytes: 1 << 30, FileBytes: 16 << 20},
 	}}
@@ -45,7 +45,7 @@ func synthetic(blocks int, models ...model) *result.Result {
 
 // oneLoad keeps only the first step of a study.
 func oneLoad(r *result.Result) *result.Result {
-	r.Study.Disks[0].Steps = r.Study.Disks[0].Steps[:1]
+	r.Study.Disks[0].Steps, r.Study.Hold = r.Study.Disks[0].Steps[:1], 0
 	for _, run := range r.Runs {
 		run.Steps = run.Steps[:1]
 		run.Intervals = slices.DeleteFunc(run.Intervals, func(i result.Interval) bool { return i.Step > 0 })
@@ -75,6 +75,8 @@ func (m model) run(study *result.Study, block int, random *rand.Rand) *result.Ru
 		step := result.Step{Load: load, Achieved: got, Dispatched: got, Latency: map[result.Metric]result.Summary{}, Usage: result.Usage{
 			Elapsed: d, Messages: int64(got * d.Seconds()), StoreCPU: time.Duration(float64(d) * got / capacity), GeneratorCPU: d / 5, TotalCPU: 2 * d, IdleCPU: d / 10,
 		}}
+		at := time.Duration(i) * d
+		step.Backlog, run.Deletions = []result.Backlog{{At: at}, {At: at + d, Unflushed: int64(1000 * got)}}, append(run.Deletions, at)
 		typical := 6e9 / max(capacity-load.Offered, 100)
 		for j, metric := range result.Metrics {
 			all := new(hist.Dist)
@@ -99,6 +101,10 @@ func (m model) run(study *result.Study, block int, random *rand.Rand) *result.Ru
 			break
 		}
 	}
+	held, failed := run.Steps[0], run.Steps[len(run.Steps)-1]
+	held.Hold, held.Offered, held.Met, held.Missed = true, 0.95*capacity, true, nil
+	failed.Hold, failed.Offered, failed.Met, failed.Missed = true, capacity, false, []result.Condition{result.SteadyBacklog}
+	run.Steps = append(run.Steps, held, failed)
 	return run
 }
 

@@ -62,12 +62,12 @@ type diskSection struct {
 	RunNotes []string
 }
 
-// A ratesSection shows the highest rates on one disk.
+// A ratesSection shows the steps and any highest rates on one disk.
 type ratesSection struct {
 	Question, Disk, Comparison string
 	Answer                     *grid
 	Figure                     figure
-	Evidence                   []string
+	Peak, Evidence             []string
 }
 
 func (p *page) addLatencies(c *compare.Comparison, colors map[string]string) {
@@ -94,7 +94,10 @@ func WriteHTML(path string, tables []*compare.Table) error {
 			s.Time = figure{chart.Figure{Panels: timePlots(t)}, timeCaption}
 		}
 		if t.Ladder() {
-			s.Rates = &ratesSection{keepUnits(question(t)), diskTitle(t), diskComparison(t), answerGrid(t), figure{Caption: ratesCaption}, evidence(t)}
+			s.Rates = &ratesSection{keepUnits(question(t)), diskTitle(t), diskComparison(t), metGrid(t), figure{Caption: ratesCaption}, againstPeak(t), evidence(t)}
+			if t.Searched() {
+				s.Rates.Answer, s.Rates.Figure.Caption = answerGrid(t), ratesCaption+marksCaption
+			}
 			if !t.WithoutLogs && slices.ContainsFunc(t.Rows, func(row compare.Row) bool { return len(row.Runs) > 0 }) {
 				s.Rates.Figure.Figure = loadFigure(t)
 			}
@@ -106,9 +109,11 @@ func WriteHTML(path string, tables []*compare.Table) error {
 
 const (
 	timeCaption = "The longest put (in color) and end-to-end latency (grey) of each interval, in the median run. " +
-		"The stripes are the steps, labeled with their offered rate."
+		"The stripes are the steps, labeled with their offered rate. The shaded area is the backlog on a linear scale: " +
+		"the sum of the bytes not yet acknowledged, flushed, dispatched and deleted. Ticks at the top mark deletions."
 	ratesCaption = "A curve is the p99 of all runs together, so one slow run can lift it, and its band spans the single runs. " +
-		"▼ marks the highest rate (the median of the runs), and ▶ a lower bound for it. Hollow points were not reached by every run, or have too few values."
+		"Hollow points were not reached by every run, or have too few values."
+	marksCaption = " The curves show the short steps. ▼ marks the highest rate (the median of the runs), and ▶ a lower bound for it."
 )
 
 // write refuses to replace a file that is not a page, which may be a log whose name followed --html.

@@ -152,7 +152,7 @@ func latencyNotes(c *compare.Comparison) (notes []string) {
 	for i, s := range c.Sides {
 		if s.Runs > 0 && 2*s.Met <= s.Runs {
 			notes = append(notes, fmt.Sprintf("%s missed the objective in %d of %s (%s), at an achieved rate of %s.",
-				s.Name, s.Runs-s.Met, count(s.Runs, "run"), cmp.Or(conditionList(s.Missed), "no details"), rate(compare.PutAxis, s.Achieved)))
+				s.Name, s.Runs-s.Met, count(s.Runs, "run"), cmp.Or(conditionList(s.Missed), "no details"), rate(s.Achieved)))
 		}
 		if slices.ContainsFunc(c.Rows, func(row compare.LatencyRow) bool { return row.Cells[i].Lateness > 0 }) {
 			stalled = append(stalled, s.Name)

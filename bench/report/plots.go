@@ -33,23 +33,20 @@ var metricTitles = map[result.Metric]string{
 
 func loadPlot(t *compare.Table, title string, m result.Metric, objective time.Duration) chart.Plot {
 	p := chart.Plot{Title: onDisk(title, t), Axis: chart.Load, XLabel: "offered load, messages per second", Objective: float64(objective), DiskLimit: t.DiskLimit}
-	if t.Axis == compare.CatchUpAxis {
-		p.XLabel = "offered catch-up rate, bytes per second"
-	}
 	for _, row := range t.Rows {
 		series := chart.Series{Class: configColors(t)[row.Config]}
 		if row.Highest.Bound != compare.Below {
-			series.Mark = chart.Mark{X: row.Highest.Value, AtLeast: row.Highest.Bound == compare.AtLeast, Tip: row.Config + ": " + highestRate(t.Axis, row.Highest)}
+			series.Mark = chart.Mark{X: row.Highest.Value, AtLeast: row.Highest.Bound == compare.AtLeast, Tip: row.Config + ": " + highestRate(row.Highest)}
 		}
 		for _, s := range row.Steps {
-			l, offered := s.Latency[m], t.Axis.Of(s.Load)
-			if l.Count == 0 || offered == 0 { // a logarithmic axis has no place for 0
+			l := s.Latency[m]
+			if l.Count == 0 {
 				continue
 			}
 			series.Points = append(series.Points, chart.Point{
-				X: offered, Y: float64(l.P99), Low: float64(l.LowestP99), High: float64(l.HighestP99),
+				X: s.Offered, Y: float64(l.P99), Low: float64(l.LowestP99), High: float64(l.HighestP99),
 				Uncertain: s.Reached < len(row.Runs) || l.Few(99),
-				Tip:       fmt.Sprintf("%s at %s: p99 %s (%d of %s)", row.Config, rate(t.Axis, offered), p99(l), s.Reached, count(len(row.Runs), "run")),
+				Tip:       fmt.Sprintf("%s at %s: p99 %s (%d of %s)", row.Config, offered(t, s.Load), p99(l), s.Reached, count(len(row.Runs), "run")),
 			})
 		}
 		slices.SortStableFunc(series.Points, func(a, b chart.Point) int { return cmp.Compare(a.X, b.X) })
@@ -72,8 +69,11 @@ func timePlots(t *compare.Table) (panels []chart.Plot) {
 		})
 		run := runs[(len(runs)-1)/2].Run
 		p := chart.Plot{
-			Title: fmt.Sprintf("%s, block %d", shorten(row.Config, 32), run.Block), Axis: chart.Time, XLabel: "seconds", Periods: stepPeriods(t.Axis, run),
+			Title: fmt.Sprintf("%s, block %d", shorten(row.Config, 32), run.Block), Axis: chart.Time, XLabel: "seconds", Periods: stepPeriods(run),
 			Series: []chart.Series{{Class: "grey thin", Points: maxima(run, result.EndToEnd)}, {Class: configColors(t)[row.Config], Points: maxima(run, result.Append)}},
+		}
+		for _, at := range run.Deletions {
+			p.Events = append(p.Events, at.Seconds())
 		}
 		for _, q := range slices.Concat(p.Series[0].Points, p.Series[1].Points) {
 			all = append(all, q.Y)
@@ -104,12 +104,12 @@ func maxima(run *result.Run, m result.Metric) (points []chart.Point) {
 }
 
 // stepPeriods returns the time that each step of a run took, labeled with its offered rate.
-func stepPeriods(axis compare.Axis, run *result.Run) []chart.Period {
+func stepPeriods(run *result.Run) []chart.Period {
 	byStep := map[int]chart.Period{}
 	for _, in := range run.Intervals {
 		p, seen := byStep[in.Step]
 		if !seen {
-			p = chart.Period{From: in.Start.Seconds(), Label: chart.Short(axis.Of(run.Steps[in.Step].Load))}
+			p = chart.Period{From: in.Start.Seconds(), Label: chart.Short(run.Steps[in.Step].Offered), Backlog: backlogPoints(run.Steps[in.Step])}
 		}
 		p.To = max(p.To, in.End.Seconds())
 		byStep[in.Step] = p
@@ -119,4 +119,17 @@ func stepPeriods(axis compare.Axis, run *result.Run) []chart.Period {
 		periods = append(periods, byStep[step])
 	}
 	return periods
+}
+
+// backlogPoints returns the total backlog during a step. Of many samples, it keeps the maxima.
+func backlogPoints(s result.Step) (points []chart.Point) {
+	const mostPoints = 100
+	for group := range slices.Chunk(s.Backlog, len(s.Backlog)/mostPoints+1) {
+		p := chart.Point{X: group[0].At.Seconds()}
+		for _, b := range group {
+			p.Y = max(p.Y, float64(b.Unanswered+b.Unflushed+b.Undispatched+b.Undeleted))
+		}
+		points = append(points, p)
+	}
+	return points
 }

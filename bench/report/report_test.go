@@ -97,6 +97,25 @@ func TestReport_AnswersOneLoadWithLatenciesAlone(t *testing.T) {
 	}
 }
 
+func TestReport_HasNoHighestRateWithoutHolds(t *testing.T) {
+	r := synthetic(1, threeStores...)
+	r.Study.Hold = 0
+	tables := analyze(t, r)
+	text := render(t, Text, tables)
+	if all := text + html(t, tables) + export(t, "json", tables); regexp.MustCompile(`(?i)highest.(put )?rate`).MatchString(all) || !strings.Contains(text, rate(160e3)) {
+		t.Errorf("want every step and no highest rate, got:\n%s", text)
+	}
+}
+
+func TestReport_ComparesTheHighestRateWithThePeak(t *testing.T) {
+	r := synthetic(1, threeStores[0])
+	r.Study.Workload.Peak = analyze(t, r)[0].Rows[0].Highest.Value / 2.5
+	tables := analyze(t, r)
+	if text := render(t, Text, tables); !strings.Contains(text, percent(2.5)) || !strings.Contains(html(t, tables), percent(2.5)) {
+		t.Errorf("the share is missing from the text or the page:\n%s", text)
+	}
+}
+
 func TestText_SaysWhatWouldProvideEnoughValues(t *testing.T) {
 	if text := render(t, Text, analyze(t, oneLoad(synthetic(1, threeStores[0])))); !strings.Contains(text, "--duration") {
 		t.Errorf("two deletions are too few, but got:\n%s", text)
@@ -134,7 +153,7 @@ func TestPercentileTables_EndAtTheMaximum(t *testing.T) {
 func TestText_PrintsTheAchievedRate(t *testing.T) {
 	for _, models := range [][]model{{{"slow", 4000}}, {{"slow", 4000}, {"fast", 1e5}}} {
 		r := synthetic(1, models...)
-		if text, want := render(t, Text, analyze(t, r)), rate(compare.PutAxis, r.Runs[0].Steps[0].Achieved); !strings.Contains(text, want) {
+		if text, want := render(t, Text, analyze(t, r)), rate(r.Runs[0].Steps[0].Achieved); !strings.Contains(text, want) {
 			t.Errorf("%s is missing:\n%s", want, text)
 		}
 	}
@@ -160,7 +179,7 @@ func TestReport_GivesEachStatisticOneValue(t *testing.T) {
 	}
 	c := tables[0].Latencies[0]
 	for i, row := range tables[0].Rows {
-		l, highest, median := c.Distributions[0].Sides[i], highestRate(tables[0].Axis, row.Highest), duration(c.Rows[0].Cells[i].Value)
+		l, highest, median := c.Distributions[0].Sides[i], highestRate(row.Highest), duration(c.Rows[0].Cells[i].Value)
 		if !strings.Contains(text, highest) || !strings.Contains(page, highest) || !strings.Contains(svg, highest) || !strings.Contains(text, median) || !strings.Contains(page, median) {
 			t.Errorf("%s: %s or %s is missing from the text, the page or the chart", row.Config, highest, median)
 		}
@@ -194,14 +213,14 @@ func TestReport_ShowsEveryDisk(t *testing.T) {
 func TestWording_MarksBounds(t *testing.T) {
 	inf := math.Inf(1)
 	for got, want := range map[string]string{
-		highestRate(compare.PutAxis, compare.Rate{Value: 41_237, Bound: compare.Exact}):  "41,200/s",
-		highestRate(compare.PutAxis, compare.Rate{Value: 5000, Bound: compare.AtLeast}):  "at least 5,000/s",
-		highestRate(compare.CatchUpAxis, compare.Rate{Value: 5e7, Bound: compare.Below}): "below 50.0 MB/s",
-		ratio(&compare.Ratio{Value: 3, Bound: compare.AtLeast, Low: 2.5, High: inf}):     "at least 3.00 (2.50–∞)",
-		ratio(&compare.Ratio{Value: 0.5, Bound: compare.Below, High: 0.6}):               "at most 0.500 (0–0.600)",
-		ratio(&compare.Ratio{Value: 1.5, Bound: compare.Exact, High: inf}):               "1.50",
-		ratio(&compare.Ratio{Value: 1, Bound: compare.Unknown, High: inf}):               "unknown",
-		p99(compare.Latency{Summary: result.Summary{Count: 10, P99: 1000}}):              "1.00 µs*",
+		highestRate(compare.Rate{Value: 41_237, Bound: compare.Exact}):               "41,200/s",
+		highestRate(compare.Rate{Value: 5000, Bound: compare.AtLeast}):               "at least 5,000/s",
+		highestRate(compare.Rate{Value: 500, Bound: compare.Below}):                  "below 500/s",
+		ratio(&compare.Ratio{Value: 3, Bound: compare.AtLeast, Low: 2.5, High: inf}): "at least 3.00 (2.50–∞)",
+		ratio(&compare.Ratio{Value: 0.5, Bound: compare.Below, High: 0.6}):           "at most 0.500 (0–0.600)",
+		ratio(&compare.Ratio{Value: 1.5, Bound: compare.Exact, High: inf}):           "1.50",
+		ratio(&compare.Ratio{Value: 1, Bound: compare.Unknown, High: inf}):           "unknown",
+		p99(compare.Latency{Summary: result.Summary{Count: 10, P99: 1000}}):          "1.00 µs*",
 	} {
 		if got != want {
 			t.Errorf("got %q, want %q", got, want)

@@ -15,7 +15,7 @@ import (
 const maxColumns = 100
 
 // Text writes the short answer. For each disk, that is the comparison of the latencies, preceded by
-// the highest rates and their limits if there is a ladder. The conditions and the notes follow.
+// the highest rates or the outcomes of several steps. The conditions and the notes follow.
 func Text(w io.Writer, tables []*compare.Table) error {
 	var sections [][]string
 	legend := ""
@@ -23,13 +23,17 @@ func Text(w io.Writer, tables []*compare.Table) error {
 		sections = append(sections, []string{question(tables[0])})
 	}
 	for _, t := range tables {
-		if t.Ladder() {
-			sections = append(sections, slices.Concat(wrapAll(diskTitle(t)), answerGrid(t).lines(), wrapAll(diskComparison(t)), wrapAll(evidence(t)...)))
-			if len(t.Rows) == 1 && !t.WithoutLogs {
-				sections = append(sections, stepLines(t.Axis, t.Rows[0]))
-			}
-		} else {
-			sections = append(sections, wrapAll(diskTitle(t)))
+		answer, single := wrapAll(diskTitle(t)), len(t.Rows) == 1 && !t.WithoutLogs
+		if t.Searched() {
+			answer = slices.Concat(answer, answerGrid(t).lines(), wrapAll(diskComparison(t)), wrapAll(againstPeak(t)...), wrapAll(evidence(t)...))
+		} else if t.Ladder() && !single {
+			answer = append(answer, metGrid(t).lines()...)
+		}
+		if sections = append(sections, answer); t.Ladder() && single {
+			sections = append(sections, stepLines(t, t.Rows[0]))
+		}
+		if runs := t.Rows[0].Runs; single && len(runs) == 1 {
+			sections = append(sections, wrapAll(holds(runs[0].Run)...))
 		}
 		for _, c := range t.Latencies {
 			sections, legend = append(sections, latencyLines(c)), cmp.Or(legend, latencyLegend(c))
@@ -44,13 +48,13 @@ func Provisional(w io.Writer, tables []*compare.Table) error {
 	rates := newGrid("<configuration", "highest rate", "<limited by")
 	for _, t := range tables {
 		for _, c := range t.Latencies {
-			if !t.Ladder() {
+			if !t.Searched() {
 				lines = append(lines, latencyTable(c)...)
 			}
 		}
 		for _, row := range t.Rows {
-			if t.Ladder() && len(row.Runs) > 0 {
-				rates.add(onDisk(row.Config, t), highestRate(t.Axis, row.Highest), string(row.Limit.Resource))
+			if t.Searched() && len(row.Runs) > 0 {
+				rates.add(onDisk(row.Config, t), highestRate(row.Highest), string(row.Limit.Resource))
 			}
 		}
 	}
@@ -62,7 +66,7 @@ func Provisional(w io.Writer, tables []*compare.Table) error {
 
 // stepLines has a row for each step that a configuration reached. Of a long list it keeps the end,
 // where a ladder has its limit.
-func stepLines(axis compare.Axis, row compare.Row) []string {
+func stepLines(t *compare.Table, row compare.Row) []string {
 	const mostSteps = 14
 	g := newGrid("offered", "achieved", "append p99", "dispatch p99", "lookup p99", "end-to-end p99", "<met")
 	for _, s := range row.Steps {
@@ -76,7 +80,7 @@ func stepLines(axis compare.Axis, row compare.Row) []string {
 			outcome += ": " + conditionList(s.Missed[:1])
 		}
 		at := func(m result.Metric) string { return p99Of(row, m, s.Latency[m]) }
-		g.add(rate(axis, axis.Of(s.Load)), achieved(axis, s), at(result.Append), at(result.Dispatch), at(result.Lookup), at(result.EndToEnd), outcome)
+		g.add(offered(t, s.Load), rate(s.Achieved), at(result.Append), at(result.Dispatch), at(result.Lookup), at(result.EndToEnd), outcome)
 	}
 	lines := g.lines()
 	if n := len(g.Rows) - mostSteps + 1; n > 1 {

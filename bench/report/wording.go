@@ -21,27 +21,26 @@ const (
 	fewNote = fewMark + " too few values to estimate this percentile"
 )
 
-// question says what the highest rate is.
+// question says what a study with several steps answers.
 func question(t *compare.Table) string {
-	o := t.Study.Objective
-	return fmt.Sprintf("Highest %s with put p99 ≤ %s and end-to-end p99 ≤ %s",
-		t.Axis, chart.RoundDuration(float64(o.Put)), chart.RoundDuration(float64(o.EndToEnd)))
+	o, subject := t.Study.Objective, "Steps"
+	if t.Searched() {
+		subject = "Highest put rate held"
+	}
+	return fmt.Sprintf("%s with put p99 ≤ %s and end-to-end p99 ≤ %s",
+		subject, chart.RoundDuration(float64(o.Put)), chart.RoundDuration(float64(o.EndToEnd)))
 }
 
 func metricName(m result.Metric) string {
 	return strings.NewReplacer("_", "-", ".", " ").Replace(string(m))
 }
 
-// rate formats a rate in the unit of an axis.
-func rate(a compare.Axis, v float64) string {
-	if a == compare.CatchUpAxis {
-		return chart.Significant(v/1e6, 3) + " MB/s"
-	}
-	return chart.PerSecond(v) + "/s"
-}
+func rate(perSecond float64) string { return chart.PerSecond(perSecond) + "/s" }
 
-// highestRate formats an estimated rate with three significant digits and its bound.
-func highestRate(a compare.Axis, r compare.Rate) string {
+func byteRate(perSecond float64) string { return chart.Significant(perSecond/1e6, 3) + " MB/s" }
+
+// highestRate formats a rate with three significant digits and its bound.
+func highestRate(r compare.Rate) string {
 	switch {
 	case r.Value == 0 && r.Bound == compare.AtLeast:
 		return "unknown"
@@ -49,7 +48,7 @@ func highestRate(a compare.Axis, r compare.Rate) string {
 		return "none"
 	}
 	unit := math.Pow(10, math.Floor(math.Log10(r.Value))-2)
-	text := rate(a, math.Round(r.Value/unit)*unit)
+	text := rate(math.Round(r.Value/unit) * unit)
 	if r.Bound == compare.Exact {
 		return text
 	}
@@ -102,15 +101,34 @@ func percentile(l compare.Latency, percent float64) string {
 
 func p99(l compare.Latency) string { return percentile(l, 99) }
 
-// achieved formats the rate that a step reached along an axis.
-func achieved(a compare.Axis, s compare.Step) string {
-	switch {
-	case s.Reached == 0:
-		return chart.NoData
-	case a == compare.CatchUpAxis:
-		return rate(a, s.CatchUpAchieved)
+// offered formats the put rate of a step, and its catch-up rate if the steps differ in that.
+func offered(t *compare.Table, load result.Load) string {
+	if slices.ContainsFunc(t.Disk.Steps, func(l result.Load) bool { return l.CatchUpOffered != load.CatchUpOffered }) {
+		return rate(load.Offered) + ", " + byteRate(load.CatchUpOffered)
 	}
-	return rate(a, s.Achieved)
+	return rate(load.Offered)
+}
+
+// holds lists the holds of a run in their order, each with its outcome.
+func holds(run *result.Run) (all []string) {
+	for _, s := range run.Steps {
+		if length := duration(s.Duration); s.Hold && s.Met {
+			all = append(all, fmt.Sprintf("%s held for %s", rate(s.Offered), length))
+		} else if s.Hold {
+			all = append(all, fmt.Sprintf("%s failed after %s (%s)", rate(s.Offered), length, joinKnown(conditionList(s.Missed), rejections(s.Rejections))))
+		}
+	}
+	return all
+}
+
+// againstPeak says how far each highest rate is from the peak rate of the workload, if it has one.
+func againstPeak(t *compare.Table) (sentences []string) {
+	for _, row := range t.Rows {
+		if peak := t.Study.Workload.Peak; peak > 0 && row.Highest.Value > 0 {
+			sentences = append(sentences, fmt.Sprintf("%s: the highest rate is %s of your peak rate of %s", row.Config, shareOf(row.Highest, peak), rate(peak)))
+		}
+	}
+	return sentences
 }
 
 // met says in how many runs a step met the objective.
@@ -159,7 +177,7 @@ func firstRejections(t *compare.Table) (sentences []string) {
 	for _, row := range t.Rows {
 		if i := slices.IndexFunc(row.Steps, func(s compare.Step) bool { return len(s.Rejections) > 0 }); i >= 0 {
 			s := row.Steps[i]
-			sentences = append(sentences, fmt.Sprintf("%s first rejected puts at %s: %s", onDisk(row.Config, t), rate(t.Axis, t.Axis.Of(s.Load)), rejections(s.Rejections)))
+			sentences = append(sentences, fmt.Sprintf("%s first rejected puts at %s: %s", onDisk(row.Config, t), offered(t, s.Load), rejections(s.Rejections)))
 		}
 	}
 	return sentences
@@ -246,6 +264,9 @@ func method(tables []*compare.Table) string {
 		length = "in steps of " + length
 	} else {
 		length += " long"
+	}
+	if t.Searched() {
+		length += " and holds of at least " + chart.RoundDuration(float64(t.Study.Hold))
 	}
 	text := fmt.Sprintf("%s, %s, on %s", runs, length, joinKnown(count(m.CPUs, "CPU"), memory(m), m.Dir.FileSystem))
 	if t.Study.Pressure != "" {

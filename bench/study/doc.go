@@ -5,8 +5,8 @@
 //
 // A block runs every configuration once on every disk, in balanced random order. Each run has a new
 // process and a new store directory, and all runs on a disk get the same steps. A pilot fits the
-// steps to the disk, unless the workload gives its rates. A run that fails is recorded, and the
-// study continues.
+// steps to the disk, unless the workload gives its rates. After a fitted ladder, each run searches
+// for the highest rate that it can hold. A run that fails is recorded, and the study continues.
 //
 // The file study.json holds the whole plan, and each run is saved when it ends. An interrupted study
 // can therefore be resumed, and its blocks can be divided among machines (see [Shard]).

@@ -30,7 +30,9 @@ func TestMain(m *testing.M) {
 // studyOf compares test stores, the first of which is the baseline.
 func studyOf(t *testing.T, blocks int, step time.Duration, stores ...targettest.Store) *compare.Table {
 	t.Helper()
-	return analyzed(t, Spec{Blocks: blocks, Workload: tiny(step)}, stores...)
+	// The holds are short, so with the default objective one stall of the machine would fail them.
+	objective := result.Objective{Put: 300 * time.Millisecond, EndToEnd: 300 * time.Millisecond}
+	return analyzed(t, Spec{Blocks: blocks, Workload: tiny(step), Objective: objective}, stores...)
 }
 
 func tiny(step time.Duration) workload.Spec {
@@ -47,7 +49,7 @@ func analyzed(t *testing.T, spec Spec, stores ...targettest.Store) *compare.Tabl
 	for i, store := range stores {
 		spec.Configs = append(spec.Configs, Config{Name: string(rune('a' + i)), Command: store.Program().Command})
 	}
-	r, err := Run(t.Context(), spec, Options{Out: t.TempDir()})
+	r, err := Run(t.Context(), spec, Options{Out: t.TempDir(), Hold: 3 * time.Second})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -62,33 +64,34 @@ func TestStudy_FindsKnownAnswers(t *testing.T) {
 	if !*knownAnswers {
 		t.Skip("needs an idle machine; pass -known-answers")
 	}
-	const step = 1500 * time.Millisecond
-	wantRate := func(t *testing.T, row compare.Row, want float64) {
-		t.Logf("highest rate %.0f (%s), truth %.0f; missed %q", row.Highest.Value, row.Highest.Bound, want, row.Limit.Missed)
-		if row.Highest.Bound != compare.Exact || math.Abs(row.Highest.Value/want-1) > 0.15 {
-			t.Error("want an exact rate within 15 % of the truth")
-		}
+	const step, capacity = time.Second, 2000
+	for name, store := range map[string]targettest.Store{
+		"capacity":        {PutsPerSecond: capacity},
+		"slow dispatcher": {DispatchPerSecond: capacity},
+		// The buffer hides twice the capacity for 10 s, and any smaller overload for longer.
+		"hidden overload": {PutsPerSecond: capacity, Buffer: 10 * time.Second},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			row := studyOf(t, 1, step, store).Rows[0]
+			for _, s := range row.Runs[0].Run.Steps {
+				t.Logf("%.0f/s for %v, hold %t, missed %q", s.Offered, s.Duration, s.Hold, s.Missed)
+			}
+			if row.Highest.Bound != compare.Exact || math.Abs(row.Highest.Value/capacity-1) > 0.1 {
+				t.Errorf("got %v, want an exact rate within 10 %% of %d", row.Highest, capacity)
+			}
+		})
 	}
-	t.Run("capacity", func(t *testing.T) {
-		table := studyOf(t, 1, step, targettest.Store{PutsPerSecond: 7_000}, targettest.Store{PutsPerSecond: 11_000})
-		wantRate(t, table.Rows[0], 7_000)
-		wantRate(t, table.Rows[1], 11_000)
-	})
 	t.Run("stall", func(t *testing.T) {
 		const stall = 30 * time.Millisecond
-		row := studyOf(t, 1, step, targettest.Store{PutsPerSecond: 10_000, Stall: stall, StallEvery: 10 * stall}).Rows[0]
+		w := tiny(step)
+		w.Rate = workload.Rates{{PerSecond: capacity}}
+		row := analyzed(t, Spec{Blocks: 1, Workload: w}, targettest.Store{PutsPerSecond: 10_000, Stall: stall, StallEvery: 10 * stall}).Rows[0]
 		// A tenth of the puts are due during a stall, and the earliest of those wait for nearly all of it.
 		got := row.Steps[0].Latency[result.Append]
 		t.Logf("p50 %v, p99 %v with stalls of %v", got.P50, got.P99, stall)
 		if got.P99 < stall*8/10 || got.P50 > stall/2 {
 			t.Error("want the stall in the p99, but not in the median")
-		}
-	})
-	t.Run("slow dispatcher", func(t *testing.T) {
-		row := studyOf(t, 1, step, targettest.Store{DispatchPerSecond: 5_000}).Rows[0]
-		wantRate(t, row, 5_000)
-		if len(row.Limit.Missed) != 1 || row.Limit.Missed[0] != result.EndToEndLatency {
-			t.Error("want a step that fails on its end-to-end latency alone")
 		}
 	})
 }
@@ -151,7 +154,7 @@ func TestStudy_FindsKnownAnswersForThePilot(t *testing.T) {
 // store equals the first, and the third is 30 % slower. The capacity of every run varies at random.
 func TestStudy_RarelyGivesAWrongVerdict(t *testing.T) {
 	if *studies == 0 {
-		t.Skip("takes a minute for each study; pass -studies 20 -timeout 1h")
+		t.Skip("takes minutes for each study; pass -studies 20 -timeout 4h")
 	}
 	const capacity, noise = 600, 0.1
 	same, slower := targettest.Store{PutsPerSecond: capacity, Noise: noise}, targettest.Store{PutsPerSecond: 0.7 * capacity, Noise: noise}

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"commitlab/bench/host"
+	"commitlab/bench/load/driver"
 	"commitlab/bench/load/workload"
 	"commitlab/bench/result"
 )
@@ -27,7 +28,7 @@ func (s Spec) plan(facts host.Facts, o Options) (result.Study, error) {
 		Seed: s.Seed, Blocks: cmp.Or(s.Blocks, ladderBlocks), Shard: o.Shard.String(), Latencies: s.Latencies,
 		Pressure: s.Pressure.String(), Objective: cmp.Or(s.Objective, result.DefaultObjective),
 	}
-	// A running broker gets no load after a failed step, so no pilot can try a lower rate.
+	// The pilot repeats a step that fails, which a running broker is spared.
 	if s.TryRate > 0 && s.Workload.NeedsLadder() && slices.ContainsFunc(s.Configs, func(c Config) bool { return c.Target != "" }) {
 		s.SetRates(workload.Rates{{PerSecond: s.TryRate}})
 	}
@@ -36,14 +37,16 @@ func (s Spec) plan(facts host.Facts, o Options) (result.Study, error) {
 		return p, fmt.Errorf("workload: %w", err)
 	}
 	if w.NeedsLadder() {
-		p.TryRate = s.TryRate
+		if p.TryRate = s.TryRate; p.TryRate == 0 {
+			p.Hold = cmp.Or(o.Hold, driver.LeastHold)
+		}
 	}
 	if p.TryRate > 0 || len(w.Loads(nil)) == 1 {
 		p.Blocks = cmp.Or(s.Blocks, latencyBlocks)
 	}
 	definition, err := json.Marshal(w)
 	p.Workload = result.Workload{
-		Name: w.Name, Summary: w.Summary(), Definition: definition, LogBytes: int64(w.Log), FileBytes: int64(w.File),
+		Name: w.Name, Summary: w.Summary(), Definition: definition, LogBytes: int64(w.Log), FileBytes: int64(w.File), Peak: w.Peak,
 		BodyBytes: w.Size.Mean(), RecordBytes: w.RecordBytes(), MessageBytes: w.MessageBytes(), LaggingShares: w.LaggingShares(),
 	}
 	var disksErr error
@@ -89,7 +92,7 @@ func identity(p result.Study) string {
 	}
 	// Marshal also removes the indentation from the workload's definition. It cannot fail, because
 	// the plan was either decoded or validated.
-	text, _ := json.Marshal([]any{p.Name, p.Seed, p.Blocks, p.Configs, disks, p.Workload.Definition, p.Pressure, p.Objective, p.TryRate})
+	text, _ := json.Marshal([]any{p.Name, p.Seed, p.Blocks, p.Configs, disks, p.Workload.Definition, p.Pressure, p.Objective, p.TryRate, p.Hold})
 	return string(text)
 }
 

@@ -25,6 +25,8 @@ type Options struct {
 	Shard      Shard
 	// Resume continues the latest result in Out that has the same plan and machine, if there is one.
 	Resume bool
+	// Hold, if not 0, replaces driver.LeastHold. It is only for tests.
+	Hold time.Duration
 	// Profiles adds one run of each configuration after the last block, which records these profiles
 	// in the result directory and is not evaluated. It uses the first disk, and needs the engine.
 	Profiles []profile.Kind

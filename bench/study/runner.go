@@ -263,7 +263,7 @@ func (r *runner) measure(ctx context.Context, s store, d result.Disk, block int,
 		return nil, err
 	}
 	return r.execute(ctx, s, d, block, func(p driver.Plan) *result.Run {
-		p.Log = filepath.Join(runDir, logFile)
+		p.Log, p.Hold = filepath.Join(runDir, logFile), r.plan.Hold
 		return driver.Run(ctx, p)
 	})
 }

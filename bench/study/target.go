@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"commitlab/bench/host"
+	"commitlab/bench/load/driver"
 	"commitlab/bench/load/target/remoting"
 	"commitlab/bench/result"
 )
@@ -60,12 +61,16 @@ func (r *runner) describeLoad(address string) string {
 	if len(steps) == 0 {
 		runs, rates = runs+1, []string{"rates that rise until the broker is too slow or rejects messages"} // with the pilot
 	}
+	holds := ""
+	if r.plan.Hold > 0 {
+		holds = fmt.Sprintf("\n  - then holds rates below and above that one for up to %v, some of which will overload the broker,", driver.SearchTime(r.plan.Hold))
+	}
 	return fmt.Sprintf(`This will load the broker at %[1]s, and may make it reject the messages of other clients.
 Workload: %[2]s
 Runs: %[3]d. Each of them
   - creates topics (%[5]d) and consumer groups (%[6]d) with the names %[4]s<random>-<number>,
   - writes %[7]s of messages as fast as the broker takes them,
-  - warms up, offers %[8]s, and stops at the first step that fails,
+  - warms up, offers %[8]s, and stops at the first step that fails,%[9]s
   - removes those topics and groups. Their messages use disk space until the broker's log expires.
-`, address, r.plan.Workload.Summary, runs, remoting.NamePrefix, w.Topics, max(len(w.Groups), 1), host.Size(int64(w.Log)), strings.Join(rates, ", "))
+`, address, r.plan.Workload.Summary, runs, remoting.NamePrefix, w.Topics, max(len(w.Groups), 1), host.Size(int64(w.Log)), strings.Join(rates, ", "), holds)
 }

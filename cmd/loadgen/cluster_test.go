@@ -46,6 +46,11 @@ func TestCluster_TasksProduceOneStudy(t *testing.T) {
 	if len(shards) != 2 || len(r.Runs) != 3 || len(r.Study.Disks[0].Steps) < 2 {
 		t.Errorf("got %d shards, %d runs and the steps %v; want 2, 3 and a ladder", len(shards), len(r.Runs), r.Study.Disks[0].Steps)
 	}
+	for _, run := range r.Runs {
+		if !run.Steps[len(run.Steps)-1].Hold {
+			t.Errorf("block %d has no hold", run.Block)
+		}
+	}
 	for _, path := range shards {
 		shard, err := result.Read(path)
 		if must(t, err); !slices.Equal(shard.Study.Disks[0].Steps, r.Study.Disks[0].Steps) {

@@ -17,6 +17,9 @@ import (
 // firstTableWithin is the time by which a study should have shown a provisional table.
 const firstTableWithin = time.Minute
 
+// shortHold is set only by tests; see study.Options.Hold.
+var shortHold time.Duration
+
 // A measurement is what the commands study and run have in common: it shows the progress of a
 // study, and then its answer.
 type measurement struct {
@@ -28,17 +31,17 @@ type measurement struct {
 // perform calls start, which runs a study with the given options, and prints the result.
 func (m measurement) perform(ctx context.Context, start func(study.Options) (*result.Result, error)) error {
 	const whole = 1000
-	p := newProgress(m.stderr, m.Quiet, whole, 0)
+	p := newProgress(m.stderr, m.Quiet, whole, m.statusEvery)
 	note := func(line string) { p.note("%s", line) }
 	r, err := start(study.Options{
-		Out: m.Out, Dir: m.Dir, Executable: program(), Command: report.Quote(commandOf(m.args...)),
+		Out: m.Out, Dir: m.Dir, Hold: shortHold, Executable: program(), Command: report.Quote(commandOf(m.args...)),
 		Progress: func(at study.Progress) {
 			// The bar starts again for a profiled run, which follows the last block.
 			p.step(int64(whole*at.Done/at.Total%whole), at.Stage, at.Activity)
 		},
 		Confirm: func(description string) error {
 			p.close() // the bar would overwrite the question
-			defer func() { p = newProgress(m.stderr, m.Quiet, whole, 0) }()
+			defer func() { p = newProgress(m.stderr, m.Quiet, whole, m.statusEvery) }()
 			return m.confirm(ctx, description)
 		},
 		Note:  note,
@@ -133,9 +136,9 @@ func (m measurement) answer(r *result.Result) error {
 func failure(r *result.Result) error {
 	var failed, unavailable []*result.Run
 	for _, run := range r.Runs {
-		if _, valid := compare.HighestRate(&r.Study, run); run.Status == result.Unavailable {
+		if run.Status == result.Unavailable {
 			unavailable = append(unavailable, run)
-		} else if !valid || run.Store.Remote && run.Status != result.OK {
+		} else if !run.Valid() || run.Store.Remote && run.Status != result.OK {
 			failed = append(failed, run)
 		}
 	}

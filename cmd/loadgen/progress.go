@@ -15,7 +15,7 @@ import (
 
 // progress reports the progress and remaining time of a command on standard error. On a terminal it
 // draws a bar, in color unless NO_COLOR is set. Otherwise it prints each message on its own line,
-// and either one line per step or a status line after a period of silence. It is safe for
+// one line per step, and a status line after a period of silence. It is safe for
 // concurrent use.
 type progress struct {
 	w     io.Writer // nil with --quiet
@@ -37,7 +37,7 @@ type progress struct {
 }
 
 // newProgress starts a progress display. total is the amount of work, in any unit. every is the
-// period of silence after which a status line is printed, or 0 if the caller reports steps.
+// period of silence after which a status line is printed, or 0 for never.
 func newProgress(w io.Writer, quiet bool, total int64, every time.Duration) *progress {
 	p := &progress{every: every, total: total, began: time.Now(), stop: make(chan struct{})}
 	switch {

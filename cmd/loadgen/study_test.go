@@ -79,7 +79,7 @@ func TestStudy_MeasuresTheOthersIfAStoreIsUnavailable(t *testing.T) {
 	}
 }
 
-func TestRun_PrintsItsStepsAndHighestRateAsJSON(t *testing.T) {
+func TestRun_PrintsItsStepsAsJSON(t *testing.T) {
 	t.Parallel()
 	root := t.TempDir()
 	out, dir := filepath.Join(root, "résultats [1] 結果"), filepath.Join(root, "disk * ü")
@@ -96,8 +96,8 @@ func TestRun_PrintsItsStepsAndHighestRateAsJSON(t *testing.T) {
 	if err := json.Unmarshal([]byte(stdout), &got); err != nil || code != exitOK {
 		t.Fatalf("exit code %d, %v; stdout:\n%s\nstderr:\n%s", code, err, stdout, stderr)
 	}
-	if got.HighestRate == nil || len(got.Steps) == 0 || *got.Steps[0].Offered != 500 || got.Steps[0].Achieved == nil || got.Steps[0].Met == nil {
-		t.Errorf("a field is missing in:\n%s", stdout)
+	if got.HighestRate != nil || len(got.Steps) == 0 || *got.Steps[0].Offered != 500 || got.Steps[0].Achieved == nil || got.Steps[0].Met == nil {
+		t.Errorf("want the steps, and no highest rate without a hold:\n%s", stdout)
 	}
 	r := readResult(t, out)
 	profiles := 0

@@ -45,10 +45,11 @@ slurmd
 cat > "$work/tiny.yaml" <<'STUDY'
 name: tiny
 blocks: 6
+tryRate: 5k
 configs: [{name: tuned}, {name: plain}]
 workload: {log: 4MiB, file: 1MiB, duration: 200ms}
 STUDY
 sbatch --wait --output "$work/task-%a.txt" scripts/cluster/array.sh "$work/tiny.yaml" "$work/results" || { tail -n 5 "$work"/*.log "$work"/task-*.txt; exit 1; }
-report "$work"/results/* # fails unless the shards have the same ladder
+report "$work"/results/* # fails unless the shards have the same rate
 [ "$(ls "$work/results" | wc -l)" = 3 ]
 [ "$(find "$work/results" -name run.json | wc -l)" = 12 ]

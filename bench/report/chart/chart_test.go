@@ -81,7 +81,7 @@ func charts() map[string]string {
 		"load":       load.SVG(),
 		"one step":   Plot{Axis: Load, Series: series[1:]}.SVG(),
 		"percentile": Plot{Axis: Percentile, Series: series}.SVG(),
-		"time":       Plot{Axis: Time, Series: series, Periods: []Period{{0, 500, "a&b"}, {500, 1e3, "c"}}}.SVG(),
+		"time":       Plot{Axis: Time, Series: series, Periods: []Period{{0, 500, "a&b", series[0].Points}, {500, 1e3, "c", nil}}, Events: []float64{5, 2e3}}.SVG(),
 		"empty":      Plot{Axis: Load}.SVG(),
 		"standalone": Standalone("<title>", "a & b", figure, figure),
 	}

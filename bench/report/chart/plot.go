@@ -17,6 +17,8 @@ type Plot struct {
 	// Include lists latencies that the vertical axis must cover, so that plots can share a scale.
 	Include []float64
 	Periods []Period
+	// Events lists ascending positions on the horizontal axis, which are marked with ticks at the top.
+	Events []float64
 }
 
 // A Series is the curve of one configuration.
@@ -46,6 +48,7 @@ type Mark struct {
 type Period struct {
 	From, To float64
 	Label    string
+	Backlog  []Point // whose Y is in bytes
 }
 
 // The size of a plot suits half of a page, or a phone's screen with a larger font.
@@ -75,6 +78,8 @@ func (p Plot) SVG() string {
 	x, labels := p.Axis.layout(xs)
 
 	p.drawPeriods(c, x)
+	p.drawBacklog(c, x)
+	p.drawEvents(c, x)
 	for _, ns := range y.ticks() {
 		c.line("grid", left, y.at(ns), right, y.at(ns))
 		c.text("", left-8, y.at(ns)+4, end, RoundDuration(ns))
@@ -138,6 +143,38 @@ func (p Plot) drawPeriods(c *canvas, x func(float64) float64) {
 			c.rect("period", from, top, to-from, bottom-top)
 		}
 		row.place(c, (from+to)/2, top-4, period.Label)
+	}
+}
+
+// drawBacklog draws an area whose maximum is at half of the height, and labels that maximum.
+func (p Plot) drawBacklog(c *canvas, x func(float64) float64) {
+	bytes := newExtent()
+	for _, period := range p.Periods {
+		for _, q := range period.Backlog {
+			bytes.add(q.Y)
+		}
+	}
+	if bytes.empty() {
+		return
+	}
+	for _, period := range p.Periods {
+		var upper, lower []point
+		for _, q := range period.Backlog {
+			upper, lower = append(upper, point{x(q.X), bottom - (bottom-top)/2*q.Y/bytes.max}), append(lower, point{x(q.X), bottom})
+		}
+		c.area("backlog", upper, lower)
+	}
+	c.text("", right, height-6, end, "backlog ≤ "+Significant(bytes.max/1e6, 2)+" MB")
+}
+
+// drawEvents omits the ticks that would overlap.
+func (p Plot) drawEvents(c *canvas, x func(float64) float64) {
+	last := 0.0
+	for _, event := range p.Events {
+		if at := x(event); at >= last+1 && at <= right {
+			c.line("edge", at, top, at, top+6)
+			last = at
+		}
 	}
 }
 

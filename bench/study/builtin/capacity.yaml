@@ -1,7 +1,6 @@
 name: capacity
-doc: the highest rates of plain, locked and tuned under the workload small; about 4 minutes
+doc: the highest rates of plain and tuned under the workload small; up to 40 minutes
 configs:
   - {name: plain}
-  - {name: locked}
   - {name: tuned}
 workload: small
