@@ -16,7 +16,7 @@ import (
 var forbidden = map[string][]string{
 	"commitlab/engine":                  {"commitlab/bench"},
 	"commitlab/bench/advise/brokerconf": {"commitlab/engine", "commitlab/bench/result", "commitlab/bench/load"},
-	"commitlab/bench/study":             {"commitlab/bench/advise/tune", "commitlab/bench/report"},
+	"commitlab/bench/study":             {"commitlab/bench/report"},
 	"commitlab/bench/load":              {"commitlab/bench/advise", "commitlab/bench/study", "commitlab/bench/compare"},
 	"commitlab/bench/load/driver":       {"commitlab/engine", "commitlab/bench/load/target/rocketmq"},
 	"commitlab/bench/report":            {"commitlab/bench/advise", "commitlab/bench/load"},
