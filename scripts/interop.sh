@@ -147,13 +147,13 @@ recreated_killed() {
 expired_killed() {
   puts=()
   "$interop" steps mapped/1/1 quiet/1/5 busy/1/170 > fill.script
-  "$interop" steps quiet/1/1 busy/1/1 > more.script
+  "$interop" steps mapped/1/1 quiet/1/1 busy/1/1 > more.script
   put go fill.script kill --expire
   [ -e store/config/queueEnds.json ] || fail "the queues were synced before the kill"
   puts=()
   put "$1" more.script close
-  local got want="5 170"
-  [ "$1" = go ] || want="0 170" # a known limit; see "Many queues" in engine/DESIGN.md
+  local got want="1 5 170"
+  [ "$1" = go ] || want="1 0 170" # a known limit; see "Many queues" in engine/DESIGN.md
   got=$(grep -o '"queueOffset":[0-9]*' more.script.results | cut -d : -f 2 | xargs)
   [ "$got" = "$want" ] || fail "$1 continues the queues at $got, want $want"
   same closed
