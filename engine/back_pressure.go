@@ -7,8 +7,9 @@ import (
 	"commitlab/engine/internal/segment"
 )
 
-// pressurePoll is how often the first waiting put checks whether it may continue.
-const pressurePoll = 200 * time.Microsecond
+// The first waiting put checks whether it may continue after each further sixteenth of its wait,
+// within these limits.
+const shortestPoll, longestPoll = 200 * time.Microsecond, 100 * time.Millisecond
 
 // backPressure makes puts wait while the store's background work lags too far behind them. It is
 // safe for concurrent use.
@@ -56,7 +57,7 @@ func (b *backPressure) wait(d *segment.Deadline) error {
 
 func (b *backPressure) waitFor(laggard string, d *segment.Deadline) error {
 	var poll <-chan time.Time
-	for ; laggard != "" && b.store.log.Failure() == nil; laggard = b.laggard() { // the append reports a failure
+	for began := time.Now(); laggard != "" && b.store.log.Failure() == nil; laggard = b.laggard() { // the append reports a failure
 		select {
 		case b.first <- struct{}{}:
 			defer func() { <-b.first }()
@@ -66,7 +67,7 @@ func (b *backPressure) waitFor(laggard string, d *segment.Deadline) error {
 		case <-d.Done():
 			return d.Err(laggard)
 		}
-		poll = time.After(pressurePoll)
+		poll = time.After(min(max(time.Since(began)/16, shortestPoll), longestPoll))
 	}
 	return nil
 }

@@ -136,10 +136,13 @@ func (c *cleaner) Step(now time.Time) (again int, err error) {
 	limit, backlogged := c.limit(), c.backlogged()
 	freed, failed := c.retire(now, retention.NoRequest, limit)
 	err = errors.Join(err, failed)
-	// The reaper and the dispatcher only need time. Any other obstacle may last indefinitely.
+	// Puts wait for the reaper and the dispatcher, but not for any other obstacle.
 	soon := backlogged || limit < firstEnd && c.dispatch != nil && !c.dispatch.Blocked(firstEnd)
-	c.allowGrowth(err != nil || c.blocked || oversize && freed == 0 && !soon)
+	c.allowGrowth(freed, err != nil || c.blocked || oversize && freed == 0 && !soon)
 	c.nextAt = now.Add(c.pause)
+	if oversize && soon && freed == 0 && now.Before(c.passAt) {
+		return 0, err // the pass continues
+	}
 	if c.left--; freed == 0 {
 		c.left = 0
 	} else if c.oversize() {
@@ -155,11 +158,12 @@ func (c *cleaner) Step(now time.Time) (again int, err error) {
 }
 
 // allowGrowth sets the size of the log above which puts wait: one file more than MaxLogBytes, or any
-// size while the oldest file must be kept. A log that is already larger only has to stop growing.
-func (c *cleaner) allowGrowth(kept bool) {
+// size while the oldest file must be kept. While a much larger log shrinks, puts may write half as
+// much as has been freed.
+func (c *cleaner) allowGrowth(freed int64, kept bool) {
 	allowed := int64(math.MaxInt64)
 	if most := c.policy.MaxLogBytes; most > 0 && most < allowed-c.fileBytes && !kept {
-		allowed = min(c.allowed.Load(), max(most, c.log.Size())+c.fileBytes)
+		allowed = max(most+c.fileBytes, min(c.allowed.Load()-freed/2, c.log.Size()+c.fileBytes))
 	}
 	c.allowed.Store(allowed)
 }

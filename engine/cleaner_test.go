@@ -382,7 +382,7 @@ func TestRetention_KeepsOrReportsPendingDelayedMessages(t *testing.T) {
 			o.CleanInterval, o.DeleteFileInterval = never, time.Millisecond
 			s := openStore(t, scratch(t), small(o))
 			stopService(s, "clean")
-			s.cleaner.allowGrowth(true)
+			s.cleaner.allowGrowth(0, true)
 			stopService(s, "schedule")
 			put(t, s, delayedMessage("t", 0, 2, "two hours"))
 			first := put(t, s, delayedMessage("t", 0, 1, "an hour")) // not due yet

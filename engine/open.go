@@ -107,7 +107,7 @@ func openLocked(dir storedir.Layout, o Options, lock *lockedDir, offline *offlin
 	// Measure the disks now, so that a full disk rejects even the first put. The disk watch service
 	// logs any error when it runs.
 	_, _ = s.disk.Step(time.Now())
-	s.cleaner.allowGrowth(false)
+	s.cleaner.allowGrowth(0, opt.manual)
 	s.services = newServices(s)
 	s.services.start()
 	return s, nil

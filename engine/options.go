@@ -168,10 +168,10 @@ type Options struct {
 	DeleteWhen string
 	// MaxLogBytes limits the size of the commit log. Above it, the oldest files are deleted even if
 	// they have not expired, without pauses. Puts wait for that if they are faster, so the directory
-	// exceeds the limit by at most three files, including the preallocated one. The exception is a
-	// file that must be kept: for undelivered delayed messages, unconfirmed messages, a quarantined
-	// queue, or readers with DestroyBlocking. It must be at least CommitLogFileBytes.
-	// Default: no limit.
+	// exceeds the limit by at most three files, including the preallocated one, plus the messages of
+	// the puts in progress. The exception is a file that must be kept: for undelivered delayed
+	// messages, unconfirmed messages, a quarantined queue, or readers with DestroyBlocking. It must be
+	// at least CommitLogFileBytes. Default: no limit.
 	MaxLogBytes int64
 	// DiskMaxUsedPercent is the disk usage above which expired files are deleted at any hour. Usage
 	// is what df reports, except that space which the commit log has reserved counts as free, up to

@@ -16,7 +16,7 @@ const (
 	// deliveryInterval is the shortest time between two checks for delayed messages that are due.
 	deliveryInterval = 20 * time.Millisecond
 	// reaperNice is the nice value of the thread that unmaps deleted files. It can run at low
-	// priority because nothing waits for it.
+	// priority because nothing waits for it until it lags by maxBacklog files.
 	reaperNice = 10
 )
 

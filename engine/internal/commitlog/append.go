@@ -196,14 +196,17 @@ func (l *Log) reserve(tail *segment.File, size int64, d *segment.Deadline) (dst 
 // allocate waits for an allocation of disk blocks, and starts one for the next size bytes of tail if
 // none is in progress. It runs on its own goroutine, because a stalled disk blocks the system call.
 func (l *Log) allocate(tail *segment.File, size int64, d *segment.Deadline) error {
-	if l.allocating == nil {
+	own := l.allocating == nil
+	if own {
 		done, pos := make(chan error, 1), tail.Wrote()
 		l.allocating = done
 		go func() { done <- tail.Allocate(pos, pos+size) }()
 	}
 	select {
 	case err := <-l.allocating:
-		l.allocating = nil
+		if l.allocating = nil; !own {
+			return nil // an old failure may have ended
+		}
 		return err
 	case <-d.Done():
 		return d.Err("disk blocks")
