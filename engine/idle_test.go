@@ -35,6 +35,7 @@ func TestIdleStore_DispatchesAtOnce(t *testing.T) {
 						t.Errorf("message %d: readable after %v; stored at %d, want %d", i, waited, p.StoreTimestamp, now.UnixMilli())
 					}
 				}
+				synctest.Wait() // the dispatcher wakes the reader before it advances its offset
 				checkDerived(t, s)
 			})
 		})
