@@ -36,7 +36,7 @@ var (
 )
 
 func TestImports_FollowTheRules(t *testing.T) {
-	out, err := exec.Command("go", "list", "-f", `{{.ImportPath}};{{join .Imports " "}};{{join .Deps " "}}`, "commitlab/...").Output()
+	out, err := exec.Command("go", "list", "-f", `{{.ImportPath}};{{join .Imports " "}};{{join .Deps " "}}`, "../...").Output()
 	if err != nil {
 		t.Fatal(err)
 	}

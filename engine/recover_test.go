@@ -21,9 +21,10 @@ import (
 // In RocketMQ a second process loads the directory before it tries the lock, and deletes the file
 // that the first process has preallocated.
 func TestOpen_SecondAttemptKeepsThePreallocatedFile(t *testing.T) {
-	o := logOnly(Options{CommitLogFileBytes: fileBytes})
+	o := logOnly(Options{CommitLogFileBytes: fileBytes, FlushInterval: never})
 	dir := scratch(t)
 	s := openStore(t, dir, o)
+	stopService(s, "checkpoint") // the first store must not change the directory either
 	put(t, s, newMessage("t", 0, body(0)))
 	eventually(t, "the next file", func() bool { return len(names(t, s.dir.CommitLog())) == 2 })
 	for range 3 {
