@@ -50,7 +50,7 @@ func (r PutResult) End() int64 { return r.PhysicalOffset + int64(r.Size) }
 // A message with the property DELAY is held in a system topic until it is due, and is then put into
 // its own queue. The result is its position in the system topic.
 //
-// Put waits while too much of the log is unflushed or undispatched (48 to 96 MiB, depending on the
+// Put waits while too much of the log is unflushed or undispatched (32 to 128 MiB, depending on the
 // memory), and for retention above Options.MaxLogBytes. If it cannot append in time, by default
 // within 5 s, it fails with [ErrPageCacheBusy]; see Options.SyncFlushTimeout.
 //

@@ -45,6 +45,9 @@ func (p flushPolicy) due(s flushState) bool {
 	return s.periodic && (s.sinceThorough >= p.thorough || s.appended/pageBytes-s.flushed/pageBytes >= p.leastPages)
 }
 
-// MaxBacklog returns the number of unflushed bytes above which puts should wait. It leaves a flush
-// twice as much time as it took to append its data.
-func (l *Log) MaxBacklog() int64 { return 3 * l.policy.bytes }
+// MaxBacklog returns the number of unflushed bytes above which puts should wait. Such data cannot
+// leave memory, so it is limited to what a PageCache keeps when memory is short, but it allows at
+// least for one flush in progress and for the next.
+func (l *Log) MaxBacklog() int64 {
+	return min(max(l.opt.ColdAfterBytes/2, 2*l.policy.bytes), 4*l.policy.bytes)
+}
