@@ -43,7 +43,7 @@ func (l *Log) Flush() (err error) {
 			err = errors.Join(err, l.opt.Checkpoint.NoteLogDurable(at))
 		}
 	}()
-	for {
+	for end := l.Committed(); l.flushed.Load() < end; { // a fast writer could keep this going forever
 		f := l.queue.Find(l.flushed.Load())
 		if f == nil {
 			break

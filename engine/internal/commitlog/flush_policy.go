@@ -51,3 +51,9 @@ func (p flushPolicy) due(s flushState) bool {
 func (l *Log) MaxBacklog() int64 {
 	return min(max(l.opt.ColdAfterBytes/2, 2*l.policy.bytes), 4*l.policy.bytes)
 }
+
+// putsWaitForDisk reports whether reads of old data should leave the disk to a flush.
+func (l *Log) putsWaitForDisk() bool {
+	unflushed := l.Appended() - l.Flushed()
+	return l.opt.SyncFlush && unflushed > 0 || unflushed >= l.MaxBacklog()
+}

@@ -265,6 +265,24 @@ func TestDurableMs_ExcludesAnAppendInProgress(t *testing.T) {
 	})
 }
 
+// The checkpoint and all other callers wait until a flush ends.
+func TestFlush_DoesNotFollowAFastWriter(t *testing.T) {
+	l, heap := newLog(t, nil)
+	for range 2 {
+		mustAppend(t, l, testFileBytes*3/4)
+	}
+	end := l.End()
+	heap.SetRule(func(op mmaptest.Op, _ string) error {
+		if op == mmaptest.OpSync && l.End() < 10*end {
+			mustAppend(t, l, testFileBytes*3/4)
+		}
+		return nil
+	})
+	if err := l.Flush(); err != nil || l.Flushed() != end {
+		t.Errorf("flushed up to %d, want %d; error %v", l.Flushed(), end, err)
+	}
+}
+
 func TestFlush_CrossesFiles(t *testing.T) {
 	for _, path := range []segment.SyncPath{segment.SyncMsync, segment.SyncPwrite} {
 		l, _ := newLog(t, func(o *Options) { o.SyncPath, o.TransientBuffers = path, 8 })

@@ -125,7 +125,7 @@ func Open(dir string, o Options) (*Log, error) {
 	}
 	l.queue = queue
 	if o.ColdRead == segment.ColdDirect {
-		l.blocks = blockcache.New(o.ColdCacheBytes, queue.Find, func() bool { return o.SyncFlush && l.Appended() > l.Flushed() })
+		l.blocks = blockcache.New(o.ColdCacheBytes, queue.Find, l.putsWaitForDisk)
 	}
 	wanted := service.NewWaker()
 	l.prealloc = segment.NewPrealloc(dir, &l.opt.Files, !o.Preallocate, wanted.Wake)
