@@ -335,7 +335,7 @@ func TestDelay_DeliversInTheFirstStepAfterTheDueTime(t *testing.T) {
 // not scheduled.
 func TestDelay_DeliversOnTime(t *testing.T) {
 	stop := longestPause()
-	var arrived [2][20]atomic.Int64 // store times come from a cached clock, so they may be too early
+	var arrived [2][20]atomic.Int64
 	o := small(Options{DelayLevels: "1s 2s", OnArrived: func(topic message.Topic, level int32, at int64) {
 		if topic.Is("t") && at < 20 {
 			arrived[level][at].CompareAndSwap(0, time.Now().UnixMilli())
