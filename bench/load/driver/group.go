@@ -18,15 +18,17 @@ import (
 type group struct {
 	*Session
 	workload.Group
-	number   int64 // in the workload
-	filter   []byte
-	checking bool // the group reads everything once, and discovers the ends of the queues by itself
+	number    int64 // in the workload
+	filter    []byte
+	meanBytes float64 // of a body
+	checking  bool    // the group reads everything once, and discovers the ends of the queues by itself
 
 	next     []int64 // by queue
 	unread   []int64 // by queue: how close to the end a lagging group gets, in messages
 	claimed  []bool  // the queue is in ready or has a get in flight
 	ready    ring
 	inFlight int
+	expected int   // bytes of the replies to a tailing group's gets in flight
 	received int64 // messages
 
 	// A group that polls must get as far as awaited in each queue, and has not in awaitedQueues.
@@ -43,12 +45,16 @@ const (
 	// getMessages is the batch size of RocketMQ's consumers.
 	getMessages = 32
 	// These bound a group's gets in flight, and so the memory that the store needs for their replies.
+	// That memory counts toward the store's limit, and a runtime keeps it long after an overload.
 	maxTailGets, maxLagGets = 64, 8
+	maxTailBytes            = 2 << 20
+	// getBytes is the size at which a store ends a reply.
+	getBytes = 256 << 10
 )
 
 func newGroup(s *Session, spec workload.Group) *group {
 	queues := spec.Topics * s.plan.Workload.Queues
-	g := &group{Session: s, Group: spec, ready: ring{items: make([]int, queues)}}
+	g := &group{Session: s, Group: spec, meanBytes: s.plan.Workload.Size.Mean(), ready: ring{items: make([]int, queues)}}
 	g.next, g.unread, g.claimed = make([]int64, queues), make([]int64, queues), make([]bool, queues)
 	var tags [][]byte
 	for tag := range spec.Tags {
@@ -161,19 +167,24 @@ func (g *group) fallBehind() {
 
 // fetch sends gets until the given number is in flight, or no queue is ready.
 func (g *group) fetch(limit int) {
-	for ; g.inFlight < limit && g.ready.len() > 0; g.inFlight++ {
-		queue, flags := g.ready.pop(), target.Flags(0)
+	for ; g.inFlight < limit && g.expected < maxTailBytes && g.ready.len() > 0; g.inFlight++ {
+		queue, flags, bytes := g.ready.pop(), target.Flags(0), 0
 		if !g.tailing() {
 			g.next[queue], flags = max(g.next[queue], g.retained(queue).first), target.Old
+		} else if !g.polls() {
+			messages := min(g.ledger.queues[queue].visible-g.next[queue], getMessages)
+			bytes = min(int(float64(messages)*g.meanBytes), getBytes)
 		}
+		g.expected += bytes
 		get := target.Frame{Op: target.OpGet, Flags: flags, Count: getMessages, Offset: g.next[queue], Position: g.number, Payload: g.filter}
-		g.send(&get, request{queue: queue, offset: get.Offset, group: g})
+		g.send(&get, request{queue: queue, offset: get.Offset, group: g, bytes: bytes})
 	}
 }
 
 // answered handles the reply to a get. A get that fails or makes no progress is repeated.
 func (g *group) answered(r *request, reply *target.Frame, now time.Duration) error {
 	g.inFlight--
+	g.expected -= r.bytes
 	q, failed := &g.ledger.queues[r.queue], reply.Flags&target.Failed != 0
 	if failed {
 		g.refusal = string(reply.Payload)

@@ -72,7 +72,7 @@ type request struct {
 	due      time.Duration
 	sequence uint64 // of the first message of a put, or of the message that a query asks for
 	offset   int64  // at which a get starts, or of the message that a query asks for
-	bytes    int    // of a put
+	bytes    int    // of a put, or as expected of the reply to a get
 	delayed  bool
 	indexed  bool   // the message that a query asks for must be in the index
 	group    *group // of a get, except in findDelayed
