@@ -68,6 +68,7 @@ func (c *Cache) Gather(queue any, consumer Consumer, items []Item, fromDisk int,
 	}()
 	c.announce(s, consumer, last, reading)
 
+	copies = slices.Grow(copies, int(reading)) // growing page by page would leave five times as much garbage
 	for i, e := range extents {
 		var ok bool
 		if copies, ok = c.await(copies, e); ok && e.size > 0 {
