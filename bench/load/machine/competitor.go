@@ -31,10 +31,11 @@ const roleVariable = "COMMITLAB_COMPETITOR"
 const (
 	cpuHog     = "CPU hog"
 	pageWriter = "page writer"
+	pageReader = "page reader"
 )
 
 func init() {
-	work := map[string]func(stopped *atomic.Bool) (float64, error){cpuHog: spin, pageWriter: writePages}[os.Getenv(roleVariable)]
+	work := map[string]func(stopped *atomic.Bool) (float64, error){cpuHog: spin, pageWriter: writePages, pageReader: readPages}[os.Getenv(roleVariable)]
 	if work == nil {
 		return
 	}

@@ -15,6 +15,7 @@ import (
 
 	"github.com/prometheus/procfs"
 
+	"commitlab/bench/host"
 	"commitlab/bench/result"
 )
 
@@ -133,8 +134,19 @@ func TestNewCgroup_RemovesOnlyAbandonedOnes(t *testing.T) {
 }
 
 func TestPressure_PageWriterFillsTheCacheOfTheCgroup(t *testing.T) {
+	fillsTheCache(t, Pressure{PageWriter: 50e6, CPUHogs: 1})
+}
+
+func TestPressure_PageReaderFillsTheCacheOfTheCgroup(t *testing.T) {
+	if host.VolumeOf(t.TempDir()).FileSystem == "tmpfs" {
+		t.Skip("files on tmpfs cannot be evicted")
+	}
+	fillsTheCache(t, Pressure{PageReader: 50e6, CPUHogs: 1})
+}
+
+func fillsTheCache(t *testing.T, p Pressure) {
 	c, dir := newCgroup(t, 1<<30), t.TempDir()
-	stop, err := Pressure{PageWriter: 50e6, CPUHogs: 1}.Start(dir, c)
+	stop, err := p.Start(dir, c)
 	must(t, err)
 	eventually(t, "the cgroup has cached pages", func() bool {
 		v1, _ := readKey(c.path("memory.stat"), "cache")
@@ -159,7 +171,7 @@ func TestPressure_ReportsAPageWriterThatDied(t *testing.T) {
 
 func TestPressure_EndsWhenItsOwnerIsKilled(t *testing.T) {
 	if dir := os.Getenv("PRESSURE_OWNER_DIR"); dir != "" {
-		writer, err := startPageWriter(dir, 1e6, nil)
+		writer, err := startNeighbour(pageWriter, dir, 1e6, nil)
 		must(t, err)
 		hog, err := startCompetitor(cpuHog, nil, nil)
 		must(t, err)

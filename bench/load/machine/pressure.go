@@ -13,13 +13,14 @@ import (
 )
 
 // Pressure describes what competes with a store during a run. A zero field adds nothing. Start
-// applies PageWriter and CPUHogs, and whoever starts the store applies the rest.
+// applies PageWriter, PageReader and CPUHogs, and whoever starts the store applies the rest.
 type Pressure struct {
 	MemoryLimit int64 // bytes; replaces the workload's limit
 	// HeldReaders is the number of readers that each hold a record of the oldest file for HoldFor.
 	HeldReaders int
 	HoldFor     time.Duration
 	PageWriter  int64 // bytes per second that are written to another file
+	PageReader  int64 // bytes per second that are read from another file
 	CPUHogs     int   // processes that only use CPU time
 	OpenFiles   int   // limit on the store's file descriptors
 }
@@ -38,6 +39,7 @@ type Kind struct {
 var Kinds = []Kind{
 	{"held-readers", "8/2s", "readers that each hold a record in the oldest file for this long (default 2s)", (*Pressure).parseHeldReaders},
 	{"page-writer", "200MB/s", "write to another file at this rate, within the store's memory limit", (*Pressure).parsePageWriter},
+	{"page-reader", "200MB/s", "read a large file at this rate, within the store's memory limit, as a backup does", (*Pressure).parsePageReader},
 	{"memory-limit", "2GiB", "limit the store's memory and page cache, in place of the workload's limit", (*Pressure).parseMemoryLimit},
 	{"open-files", "4096", "limit the store's open files, like ulimit -n", (*Pressure).parseOpenFiles},
 	{"cpu-hog", "1", "run this many processes that do nothing but use CPU time", (*Pressure).parseCPUHogs},
@@ -81,8 +83,11 @@ func (p *Pressure) parseHeldReaders(argument string) (err error) {
 	return err
 }
 
-func (p *Pressure) parsePageWriter(argument string) (err error) {
-	if p.PageWriter, err = workload.ParseByteRate(argument); err != nil || p.PageWriter < 64<<10 {
+func (p *Pressure) parsePageWriter(argument string) error { return parseRate(&p.PageWriter, argument) }
+func (p *Pressure) parsePageReader(argument string) error { return parseRate(&p.PageReader, argument) }
+
+func parseRate(rate *int64, text string) (err error) {
+	if *rate, err = workload.ParseByteRate(text); err != nil || *rate < 64<<10 {
 		return errors.New("a rate of 64KiB/s or more in bytes (B, not b for bits)")
 	}
 	return nil
@@ -123,23 +128,24 @@ func (p Pressure) String() string {
 	}
 	add(p.HeldReaders > 0, "held-readers=%d/%v", p.HeldReaders, p.HoldFor)
 	add(p.PageWriter > 0, "page-writer=%v/s", workload.Bytes(p.PageWriter))
+	add(p.PageReader > 0, "page-reader=%v/s", workload.Bytes(p.PageReader))
 	add(p.MemoryLimit > 0, "memory-limit=%v", workload.Bytes(p.MemoryLimit))
 	add(p.OpenFiles > 0, "open-files=%d", p.OpenFiles)
 	add(p.CPUHogs > 0, "cpu-hog=%d", p.CPUHogs)
 	return strings.Join(items, ",")
 }
 
-// Start starts the page writer, which writes in dir and joins cgroup unless that is nil, and the
-// CPU hogs. The caller must call stop once, before it removes the cgroup. The notes say what the
-// processes did, and stop's error says which of them ended early.
+// Start starts the page reader and the page writer, which have their files in dir and join cgroup
+// unless that is nil, and the CPU hogs. The caller must call stop once, before it removes the cgroup.
+// The notes say what the processes did, and stop's error says which of them ended early.
 func (p Pressure) Start(dir string, cgroup *Cgroup) (stop func() (notes []string, err error), err error) {
-	var writer *competitor
-	var hogs []*competitor
+	var neighbours, hogs []*competitor
+	rates := map[string]int64{pageReader: p.PageReader, pageWriter: p.PageWriter}
 	stop = func() (notes []string, err error) {
-		if writer != nil {
-			var rate float64
-			if rate, err = writer.stop(); err == nil {
-				notes = append(notes, fmt.Sprintf("the page writer wrote %.1f MB/s of the requested %.1f MB/s", rate/1e6, float64(p.PageWriter)/1e6))
+		for _, n := range neighbours {
+			rate, stopErr := n.stop()
+			if err = errors.Join(err, stopErr); stopErr == nil {
+				notes = append(notes, fmt.Sprintf("the %s reached %.1f MB/s of the requested %.1f MB/s", n.role, rate/1e6, float64(rates[n.role])/1e6))
 			}
 		}
 		cpus := 0.0
@@ -152,10 +158,16 @@ func (p Pressure) Start(dir string, cgroup *Cgroup) (stop func() (notes []string
 		}
 		return notes, err
 	}
-	if p.PageWriter > 0 {
-		if writer, err = startPageWriter(dir, p.PageWriter, cgroup); err != nil {
-			return nil, err
+	for _, role := range []string{pageReader, pageWriter} {
+		if rates[role] == 0 {
+			continue
 		}
+		n, err := startNeighbour(role, dir, rates[role], cgroup)
+		if err != nil {
+			_, stopErr := stop()
+			return nil, errors.Join(err, stopErr)
+		}
+		neighbours = append(neighbours, n)
 	}
 	for range p.CPUHogs {
 		hog, err := startCompetitor(cpuHog, nil, nil)

@@ -66,5 +66,5 @@ func (p Pressure) Disturbed(steps []result.Step) bool {
 		other += u.TotalCPU - u.IdleCPU - u.StolenCPU - u.StoreCPU - u.GeneratorCPU - u.Emulated.CPU
 		total += u.TotalCPU
 	}
-	return total > 0 && other > total/5 && p.CPUHogs == 0 && p.PageWriter == 0
+	return total > 0 && other > total/5 && p.CPUHogs == 0 && p.PageWriter == 0 && p.PageReader == 0
 }
