@@ -15,7 +15,7 @@
 # "go test ./bench/report -run Readme -update" writes the README's charts.
 set -euo pipefail
 
-all_parts="main quick async sync repeat cached drawn techniques techniques-repeat benchmarks profiles soak"
+all_parts="main quick async sync repeat cached drawn techniques conditions benchmarks profiles soak"
 
 # prepare makes the checkout and builds the commands in it. All parts run in that directory, so that
 # the stores are on the disk of the repository.
@@ -56,8 +56,6 @@ measure() {
     cached) loadgen study rocketmq --seed 9 --pressure memory-limit=2GiB "${out[@]}" ;;
     drawn) # a short check; targets.sh has the whole evaluation
       for seed in {101..108}; do loadgen study drawn --seed "$seed" --disk gp3 --blocks 2 --out "results/drawn/$seed"; done ;;
-    techniques-repeat)
-      loadgen study techniques --disk real --seed 7 --workload "$(variant small-8KiB 'size: 8KiB')" --rate 4k "${out[@]}" ;;
     benchmarks)
       go test ./bench -run '^$' -bench . -count 6 -timeout 1h -dir "$PWD/results"
       go -C bench/others test -vet=off -run '^$' -bench . -count 6 -timeout 1h -dir "$PWD/results" ;;
@@ -73,7 +71,7 @@ save() {
   rm -rf "$new"
   mkdir "$new"
   case $1 in
-    quick | async | sync | repeat | cached | techniques | techniques-repeat) summarize "$(latest "results/$1/2*Z-*")" "$new" ;;
+    quick | async | sync | repeat | cached | techniques | conditions) summarize "$(latest "results/$1/2*Z-*")" "$new" ;;
     *) "save_$1" "$new" ;;
   esac
   if [ "$1" = profiles ]; then

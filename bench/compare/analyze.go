@@ -45,9 +45,9 @@ func Analyze(r *result.Result, baseline string) (tables []*Table, err error) {
 		runs[i] = new(*runs[i])
 		runs[i].Intervals = nil
 	}
-	for _, d := range r.Study.Disks {
-		t := &Table{Dirs: r.Dirs, Study: r.Study, Disk: d, WithoutLogs: withoutLogs}
-		t.evaluate(names, slices.DeleteFunc(slices.Clone(runs), func(run *result.Run) bool { return run.Disk != d.Name }))
+	for i, d := range r.Study.Disks {
+		t := &Table{Dirs: r.Dirs, Study: r.Study.On(d), Disk: d, WithoutLogs: withoutLogs}
+		t.evaluate(names, slices.DeleteFunc(slices.Clone(runs), func(run *result.Run) bool { return r.Study.DiskOf(run) != i }))
 		if len(tables) > 0 && t.Searched() {
 			t.compareDisks(tables[0])
 		}
@@ -62,7 +62,9 @@ func (t *Table) evaluate(configs []string, runs []*result.Run) {
 	t.listRuns(runs)
 	t.addShortfalls(runs)
 	for _, name := range configs {
-		t.Rows = append(t.Rows, t.newRow(name, runs))
+		if t.Disk.Has(name) {
+			t.Rows = append(t.Rows, t.newRow(name, runs))
+		}
 	}
 	var sides []Side
 	for i := range t.Rows {
@@ -74,16 +76,25 @@ func (t *Table) evaluate(configs []string, runs []*result.Run) {
 			row.Ratio, row.Verdict = row.compareRates(&t.Rows[0])
 		}
 	}
-	if techniques := slices.ContainsFunc(t.Study.Configs, func(c result.Config) bool { return c.Technique != nil }); !techniques || len(sides) > 1 {
-		t.addLatencies("", sides, t.Study.Latencies...)
+	switch techniques := slices.ContainsFunc(t.Study.Configs, func(c result.Config) bool { return c.Technique != nil }); {
+	case t.Disk.Condition.Name != "" && len(sides) > 1:
+		for _, other := range sides[:len(sides)-1] {
+			t.addLatencies(nil, []Side{other, sides[len(sides)-1]})
+		}
+	case !techniques || len(sides) > 1:
+		t.addLatencies(nil, sides)
 	}
 	t.addTechniques()
 	t.addNotes(runs)
 }
 
-// addLatencies compares sides in Statistics and in the p99 of further metrics. It does nothing if no
-// side has a valid run.
-func (t *Table) addLatencies(subject string, sides []Side, further ...result.Metric) {
+// addLatencies compares sides in the latencies of the study, and in that which a technique should
+// help, unless that is nil. It does nothing if no side has a valid run.
+func (t *Table) addLatencies(technique *result.Technique, sides []Side) {
+	subject, further := "", t.Study.Latencies
+	if technique != nil {
+		subject, further = technique.Name, append([]result.Metric{technique.Helps}, further...)
+	}
 	load, ok := commonLoad(sides)
 	if !ok {
 		return
@@ -93,7 +104,8 @@ func (t *Table) addLatencies(subject string, sides []Side, further ...result.Met
 	for _, s := range sides {
 		runs = append(runs, s.runs...)
 	}
-	c.Subject, c.Workload, c.Disk, c.MemoryBytes = subject, t.Study.Workload, t.Disk, memoryLimit(runs)
+	c.Subject, c.Technique = subject, technique
+	c.Workload, c.Disk, c.MemoryBytes = t.Study.Workload, t.Disk, memoryLimit(runs)
 	t.Latencies = append(t.Latencies, c)
 }
 

@@ -48,6 +48,8 @@ func (s Statistic) Needs() int64 {
 type Comparison struct {
 	// Subject is what the comparison is about, such as a technique, if its sides do not say that.
 	Subject string
+	// Technique, if not nil, is what the second of two sides has and the first has not.
+	Technique *result.Technique
 	// Load is zero for logs that are compared by their tags.
 	Load result.Load
 	// Workload, Disk and MemoryBytes describe the runs of a study. MemoryBytes is their lowest memory
@@ -70,7 +72,7 @@ type Side struct {
 	Name string
 	// Runs counts the valid runs that reached the load, and Met those that met the objective there.
 	Runs, Met int
-	Missed    []result.Condition // by any run, the most frequent first
+	Missed    []result.Criterion // by any run, the most frequent first
 	Achieved  float64            // median of the runs, in messages per second
 
 	runs       []*result.Run // valid ones

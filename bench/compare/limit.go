@@ -46,7 +46,7 @@ type Limit struct {
 	// (store 66 %, generator 20 %)". It is empty for NotReached.
 	Evidence string `json:"evidence,omitempty"`
 	// Missed lists the conditions that those runs missed, the most frequent first.
-	Missed []result.Condition `json:"missed,omitempty"`
+	Missed []result.Criterion `json:"missed,omitempty"`
 }
 
 // limitOf returns what limited a failing step of a run. The model is nil for the real disk.
@@ -105,7 +105,7 @@ func majorityLimit(knees []knee) Limit {
 	if 2*len(agreeing) <= len(knees) {
 		limit, agreeing = Limit{Resource: CannotTell, Evidence: fmt.Sprintf("the runs disagree: %s, %s", resources[0], resources[1])}, knees
 	}
-	var missed []result.Condition
+	var missed []result.Criterion
 	for _, k := range agreeing {
 		missed = append(missed, k.limit.Missed...)
 	}

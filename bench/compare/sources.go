@@ -112,8 +112,8 @@ func (s *Sources) readResult(i int) (map[string]group, error) {
 		}
 		for _, row := range t.Rows {
 			if name := row.Config; len(row.Runs) > 0 {
-				if len(tables) > 1 && t.Disk.Model != nil {
-					name += " on " + t.Disk.Name
+				if len(tables) > 1 {
+					name += t.Disk.Suffix()
 				}
 				found[name] = group{row.side(), t}
 			}

@@ -26,7 +26,7 @@ type Table struct {
 	Rows []Row `json:"rows"`
 	// Latencies compares the configurations that have valid runs, at the highest step that they all
 	// sustained, or else at the lowest. A configuration that declares a technique has a comparison of
-	// its own.
+	// its own. In a condition, the last configuration is compared with each of the others.
 	Latencies []*Comparison `json:"-"`
 
 	// NotInEffect lists what was asked for but was not in effect, each kind once.
@@ -100,8 +100,8 @@ type Step struct {
 	// Reached is 0, the following fields are empty.
 	Reached int `json:"reached"`
 	Met     int `json:"met"`
-	// Missed lists the conditions that any run missed, the most frequent first.
-	Missed []result.Condition `json:"missed,omitempty"`
+	// Missed lists the criteria that any run missed, the most frequent first.
+	Missed []result.Criterion `json:"missed,omitempty"`
 	// These rates are medians of the runs, in the units of result.Step.
 	Achieved        float64           `json:"achieved"`
 	CatchUpAchieved float64           `json:"catch_up_achieved"`

@@ -51,7 +51,7 @@ func answerGrid(t *compare.Table) *grid {
 // metGrid says which steps each configuration met.
 func metGrid(t *compare.Table) *grid {
 	return perStep(t, []string{"achieved", "<met", "<missed"}, func(s compare.Step) []string {
-		return []string{rate(s.Achieved), met(s), conditionList(s.Missed[:min(len(s.Missed), 2)])}
+		return []string{rate(s.Achieved), met(s), criteriaList(s.Missed[:min(len(s.Missed), 2)])}
 	})
 }
 

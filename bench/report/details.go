@@ -25,7 +25,7 @@ func details(t *compare.Table) []detail {
 			perStep(t, []string{"puts achieved", "catch-up offered", "catch-up achieved", "failed puts", "runs", "<met", "<missed", "<rejections"}, func(s compare.Step) []string {
 				return []string{
 					rate(s.Achieved), byteRate(s.CatchUpOffered), byteRate(s.CatchUpAchieved),
-					chart.Count(s.FailedPuts), fmt.Sprint(s.Reached), met(s), conditionList(s.Missed), rejections(s.Rejections),
+					chart.Count(s.FailedPuts), fmt.Sprint(s.Reached), met(s), criteriaList(s.Missed), rejections(s.Rejections),
 				}
 			})},
 		{"Resources", "CPU time and bytes are per message, and requests per 1,000 messages. A stall is the share of the time in which a task waited for the resource. " +

@@ -51,6 +51,7 @@ type jsonLatency struct {
 	Percentile float64         `json:"percentile"`
 	Config     string          `json:"config"`
 	Disk       string          `json:"disk"`
+	Condition  string          `json:"condition,omitempty"`
 	Offered    float64         `json:"offered"`
 	Count      int64           `json:"count"` // in all runs together
 	Value      *time.Duration  `json:"value_ns,omitempty"`
@@ -67,7 +68,7 @@ func jsonLatencies(c *compare.Comparison) (all []jsonLatency) {
 		for i, cell := range row.Cells {
 			l := jsonLatency{
 				Metric: row.Metric, Percentile: row.Percentile, Config: c.Sides[i].Name, Disk: c.Disk.String(), Offered: c.Load.Offered,
-				Count: cell.Count, Lateness: cell.Lateness, Verdict: cell.Verdict,
+				Condition: c.Disk.Condition.Name, Count: cell.Count, Lateness: cell.Lateness, Verdict: cell.Verdict,
 			}
 			if cell.Count > 0 {
 				l.Value = &cell.Value
@@ -116,7 +117,7 @@ func exportJSON(w io.Writer, tables []*compare.Table) error {
 func exportCSV(w io.Writer, tables []*compare.Table) error {
 	records := [][]string{{
 		"config", "disk", "highest_rate", "highest_rate_bound", "step", "offered", "achieved", "catch_up_offered", "catch_up_achieved", "runs", "runs_met",
-		"metric", "count", "p50_ns", "p99_ns", "p999_ns", "max_ns",
+		"metric", "count", "p50_ns", "p99_ns", "p999_ns", "max_ns", "condition",
 	}}
 	for _, t := range tables {
 		for _, row := range t.Rows {
@@ -144,7 +145,7 @@ func csvRecords(d result.Disk, row compare.Row) (records [][]string) {
 			for _, n := range []int64{l.Count, int64(l.P50), int64(l.P99), int64(l.P999), int64(l.Max)} {
 				record = append(record, strconv.FormatInt(n, 10))
 			}
-			records = append(records, record)
+			records = append(records, append(record, d.Condition.Name))
 		}
 	}
 	return records
@@ -166,6 +167,9 @@ func exportBench(w io.Writer, tables []*compare.Table) error {
 	fmt.Fprintf(&b, "goos: %s\ngoarch: %s\ncpu: %s\nworkload: %s\nUnit msgs/s better=higher\n", s.Machine.OS, s.Machine.Arch, s.Machine.CPUModel, oneLine(s.Workload.Name))
 	for _, t := range tables {
 		fmt.Fprintf(&b, "disk: %s\n", oneLine(t.Disk.String()))
+		if c := t.Disk.Condition; c.Name != "" {
+			fmt.Fprintf(&b, "condition: %s\nworkload: %s\n", oneLine(c.Name), oneLine(c.Workload.Name))
+		}
 		for _, row := range t.Rows {
 			writeBenchmarks(&b, row)
 		}

@@ -103,7 +103,7 @@ func (m model) run(study *result.Study, block int, random *rand.Rand) *result.Ru
 	}
 	held, failed := run.Steps[0], run.Steps[len(run.Steps)-1]
 	held.Hold, held.Offered, held.Met, held.Missed = true, 0.95*capacity, true, nil
-	failed.Hold, failed.Offered, failed.Met, failed.Missed = true, capacity, false, []result.Condition{result.SteadyBacklog}
+	failed.Hold, failed.Offered, failed.Met, failed.Missed = true, capacity, false, []result.Criterion{result.SteadyBacklog}
 	run.Steps = append(run.Steps, held, failed)
 	return run
 }

@@ -32,6 +32,7 @@ var (
 // A page holds what page.html shows.
 type page struct {
 	Name      string
+	Overview  *overview
 	Before    []string // the conditions, which precede the first table
 	Warnings  []string // follow the first table
 	Latencies []latencySection
@@ -85,6 +86,7 @@ func (p *page) addLatencies(c *compare.Comparison, colors map[string]string) {
 func WriteHTML(path string, tables []*compare.Table) error {
 	first := tables[0]
 	p := page{Name: first.Study.Name, Before: []string{workload(first), method(tables)}, Warnings: append(shortfallLines(tables), warnings(tables)...), Facts: facts(first)}
+	p.Overview = newOverview(tables)
 	for _, t := range tables {
 		for _, c := range t.Latencies {
 			p.addLatencies(c, configColors(t))

@@ -22,9 +22,7 @@ func latencyTitle(c *compare.Comparison) string {
 	if c.Subject != "" {
 		title = oneLine(c.Subject) + ": latency" + strings.TrimPrefix(title, "Latency")
 	}
-	if c.Disk.Model != nil {
-		title += " on " + c.Disk.Name
-	}
+	title += c.Disk.Suffix()
 	if c.MemoryBytes > 0 && c.MemoryBytes < c.Workload.LogBytes {
 		title += fmt.Sprintf(", with more log (%s) than memory (%s)", host.Size(c.Workload.LogBytes), host.Size(c.MemoryBytes))
 	}
@@ -152,7 +150,7 @@ func latencyNotes(c *compare.Comparison) (notes []string) {
 	for i, s := range c.Sides {
 		if s.Runs > 0 && 2*s.Met <= s.Runs {
 			notes = append(notes, fmt.Sprintf("%s missed the objective in %d of %s (%s), at an achieved rate of %s.",
-				s.Name, s.Runs-s.Met, count(s.Runs, "run"), cmp.Or(conditionList(s.Missed), "no details"), rate(s.Achieved)))
+				s.Name, s.Runs-s.Met, count(s.Runs, "run"), cmp.Or(criteriaList(s.Missed), "no details"), rate(s.Achieved)))
 		}
 		if slices.ContainsFunc(c.Rows, func(row compare.LatencyRow) bool { return row.Cells[i].Lateness > 0 }) {
 			stalled = append(stalled, s.Name)

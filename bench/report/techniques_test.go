@@ -1,6 +1,8 @@
 package report
 
 import (
+	"slices"
+	"strconv"
 	"testing"
 
 	"commitlab/bench/compare"
@@ -23,5 +25,43 @@ func TestTechniques_DivideWithByWithoutIfTheyWereInEffect(t *testing.T) {
 		if removed, added := c[1].Rows[0].Cells[1], c[2].Rows[0].Cells[1]; removed.Verdict != want || removed.Ratio.Value >= 1 || added.Ratio.Value <= 1 {
 			t.Errorf("without %s: got %s, %+v and %+v; want %s, and ratios below and above 1", missing, removed.Verdict, removed.Ratio, added.Ratio, want)
 		}
+	}
+}
+
+// inConditions joins studies of the same configurations, each as one condition.
+func inConditions(parts ...*result.Result) *result.Result {
+	all := &result.Result{Study: parts[0].Study}
+	all.Study.Disks = nil
+	for i, r := range parts {
+		d := r.Study.Disks[0]
+		d.Condition = result.Condition{Name: strconv.Itoa(i), Workload: r.Study.Workload}
+		for _, run := range r.Runs {
+			run.Condition, d.Condition.Configs = d.Condition.Name, append(d.Condition.Configs, run.Config)
+		}
+		all.Study.Disks, all.Runs = append(all.Study.Disks, d), append(all.Runs, r.Runs...)
+	}
+	return all
+}
+
+func TestOverview_ShowsTheGainOfATechniqueNextToItsCost(t *testing.T) {
+	r := inConditions(
+		oneLoad(synthetic(6, model{"plain", 400_000}, model{"added", 20_000})),
+		oneLoad(synthetic(6, model{"plain", 20_000}, model{"added", 400_000})))
+	r.Study.Configs[1].Technique = &result.Technique{Name: "mlock", Helps: result.Append, AddedTo: "plain"}
+	if rows := newOverview(analyze(t, r)).Grid.Rows; len(rows) != 1 || rows[0][2].Text != "1" || rows[0][3].Class != "better" || rows[0][4].Class != "worse" {
+		t.Errorf("got %v, want a gain in the second condition and a cost", rows)
+	}
+}
+
+func TestOverview_ComparesTheLastConfigurationWithEachOther(t *testing.T) {
+	r := inConditions(
+		oneLoad(synthetic(6, model{"plain", 20_000}, model{"other", 20_000}, model{"tuned", 400_000})),
+		oneLoad(synthetic(6, model{"plain", 400_000}, model{"tuned", 20_000})))
+	var got []string
+	for _, row := range newOverview(analyze(t, r)).Grid.Rows {
+		got = append(got, row[1].Class)
+	}
+	if want := []string{"better", "better", "worse"}; !slices.Equal(got, want) {
+		t.Errorf("got %q, want %q", got, want)
 	}
 }

@@ -15,8 +15,13 @@ import (
 const maxColumns = 100
 
 // Text writes the short answer. For each disk, that is the comparison of the latencies, preceded by
-// the highest rates or the outcomes of several steps. The conditions and the notes follow.
+// the highest rates or the outcomes of several steps. The conditions and the notes follow. A study with
+// several conditions has one table for all of them.
 func Text(w io.Writer, tables []*compare.Table) error {
+	if o := newOverview(tables); o != nil {
+		return writeSections(w, slices.Concat(wrapAll(o.Title), o.Grid.lines(), wrapAll(o.Legend)),
+			wrapAll(append(shortfallLines(tables), o.Notes...)...), wrapAll(append(o.Conditions, prefixed("note: ", warnings(tables))...)...))
+	}
 	var sections [][]string
 	legend := ""
 	if tables[0].Ladder() {
@@ -45,6 +50,9 @@ func Text(w io.Writer, tables []*compare.Table) error {
 // Provisional writes the main values of a study that is still running.
 func Provisional(w io.Writer, tables []*compare.Table) error {
 	lines := []string{fmt.Sprintf("Provisional result after %d of %s:", completeBlocks(tables), count(tables[0].Study.Blocks, "block"))}
+	if o := newOverview(tables); o != nil {
+		return writeSections(w, append(lines, o.Grid.lines()...))
+	}
 	rates := newGrid("<configuration", "highest rate", "<limited by")
 	for _, t := range tables {
 		for _, c := range t.Latencies {
@@ -77,7 +85,7 @@ func stepLines(t *compare.Table, row compare.Row) []string {
 		if reasons := s.Rejections.Reasons(); len(reasons) > 0 {
 			outcome += ": " + shorten(oneLine(reasons[0]), 21)
 		} else if len(s.Missed) > 0 {
-			outcome += ": " + conditionList(s.Missed[:1])
+			outcome += ": " + criteriaList(s.Missed[:1])
 		}
 		at := func(m result.Metric) string { return p99Of(row, m, s.Latency[m]) }
 		g.add(offered(t, s.Load), rate(s.Achieved), at(result.Append), at(result.Dispatch), at(result.Lookup), at(result.EndToEnd), outcome)

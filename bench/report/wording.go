@@ -115,7 +115,7 @@ func holds(run *result.Run) (all []string) {
 		if length := duration(s.Duration); s.Hold && s.Met {
 			all = append(all, fmt.Sprintf("%s held for %s", rate(s.Offered), length))
 		} else if s.Hold {
-			all = append(all, fmt.Sprintf("%s failed after %s (%s)", rate(s.Offered), length, joinKnown(conditionList(s.Missed), rejections(s.Rejections))))
+			all = append(all, fmt.Sprintf("%s failed after %s (%s)", rate(s.Offered), length, joinKnown(criteriaList(s.Missed), rejections(s.Rejections))))
 		}
 	}
 	return all
@@ -142,9 +142,9 @@ func met(s compare.Step) string {
 	return fmt.Sprintf("%d of %d", s.Met, s.Reached)
 }
 
-func conditionList(conditions []result.Condition) string {
+func criteriaList(criteria []result.Criterion) string {
 	var names []string
-	for _, c := range conditions {
+	for _, c := range criteria {
 		if c == result.NoFailedPut {
 			c = "success of all puts"
 		}
@@ -157,7 +157,7 @@ func conditionList(conditions []result.Condition) string {
 func evidence(t *compare.Table) (sentences []string) {
 	for _, row := range t.Rows {
 		if l := row.Limit; l.Evidence != "" {
-			sentences = append(sentences, fmt.Sprintf("%s: %s; missed %s", row.Config, l.Evidence, conditionList(l.Missed[:min(len(l.Missed), 2)])))
+			sentences = append(sentences, fmt.Sprintf("%s: %s; missed %s", row.Config, l.Evidence, criteriaList(l.Missed[:min(len(l.Missed), 2)])))
 		}
 	}
 	return sentences
@@ -197,8 +197,8 @@ func p99Of(row compare.Row, m result.Metric, l compare.Latency) string {
 // onDisk adds the disk to the name of a configuration, unless the study has only the real disk.
 func onDisk(config string, t *compare.Table) string {
 	switch {
-	case t.Disk.Model != nil:
-		return config + " on " + t.Disk.Name
+	case t.Disk.Suffix() != "":
+		return config + t.Disk.Suffix()
 	case len(t.Study.Disks) > 1:
 		return config + " on the real disk"
 	}
@@ -210,11 +210,7 @@ func warnings(tables []*compare.Table) (sentences []string) {
 	var notes []string
 	for _, t := range tables {
 		sentences = slices.Concat(sentences, failures(t), firstRejections(t))
-		for _, note := range t.Notes {
-			if !slices.Contains(notes, note) {
-				notes = append(notes, note)
-			}
-		}
+		notes = appendNew(notes, t.Notes...)
 	}
 	return append(sentences, notes...)
 }

@@ -109,7 +109,8 @@ func lock(path string) (*Dir, error) {
 // Path returns the path of the directory.
 func (d *Dir) Path() string { return d.path }
 
-// RunDir returns the directory for the files of one run. It does not create it; Save does.
+// RunDir returns the directory for the files of one run, given the Key of its disk. It does not
+// create it; Save does.
 func (d *Dir) RunDir(config, disk string, block int) string {
 	return filepath.Join(d.path, runsDir, cell(config, disk), strconv.Itoa(block))
 }
@@ -125,7 +126,7 @@ func cell(config, disk string) string {
 // Save stores a run in place of any earlier attempt. If it fails or the process dies, the run is
 // either complete or absent. Other files in the run's directory are kept.
 func (d *Dir) Save(r *Run) error {
-	dir, log := d.RunDir(r.Config, r.Disk, r.Block), encodeLog(r)
+	dir, log := d.RunDir(r.Config, r.diskKey(), r.Block), encodeLog(r)
 	if err := os.MkdirAll(dir, 0o777); err != nil {
 		return fmt.Errorf("save a run: %w", err)
 	}
@@ -159,7 +160,7 @@ func Locate(path string) (root string, holds func(*Run) bool, ok bool) {
 	for below := []string{}; err == nil && len(below) <= 4; root = filepath.Dir(root) {
 		if _, err := os.Stat(filepath.Join(root, StudyFile)); err == nil {
 			holds = func(r *Run) bool {
-				return slices.Equal(below, []string{runsDir, cell(r.Config, r.Disk), strconv.Itoa(r.Block), LogFile}[:len(below)])
+				return slices.Equal(below, []string{runsDir, cell(r.Config, r.diskKey()), strconv.Itoa(r.Block), LogFile}[:len(below)])
 			}
 			return root, holds, len(below) == 0 || below[0] == runsDir && (len(below) < 4 || below[3] == LogFile)
 		}

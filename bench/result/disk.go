@@ -2,20 +2,61 @@ package result
 
 import (
 	"cmp"
+	"slices"
 	"time"
 )
 
 // RealDisk is how a user names the disk under the directory of the stores.
 const RealDisk = "real"
 
-// A Disk is one of the disks of a study. Name and Model are zero for the real disk.
+// A Disk is one of the disks of a study. Name and Model are zero for the real disk. A study with
+// conditions has one for each of them.
 type Disk struct {
-	Name  string     `json:"name,omitempty"` // as the user gave it
-	Model *DiskModel `json:"model,omitempty"`
-	Steps []Load     `json:"steps"` // of every run on this disk
+	Name      string     `json:"name,omitempty"` // as the user gave it
+	Model     *DiskModel `json:"model,omitempty"`
+	Steps     []Load     `json:"steps"` // of every run on this disk
+	Condition Condition  `json:"condition,omitzero"`
 }
 
 func (d Disk) String() string { return cmp.Or(d.Name, RealDisk) }
+
+// Key distinguishes d from the other disks of its study.
+func (d Disk) Key() string { return cmp.Or(d.Condition.Name, d.Name) }
+
+// Suffix returns the words that say where a configuration ran, such as " on gp3". It is empty for
+// the real disk.
+func (d Disk) Suffix() string {
+	switch {
+	case d.Condition.Name != "":
+		return " in condition " + d.Condition.Name
+	case d.Model != nil:
+		return " on " + d.Name
+	}
+	return ""
+}
+
+// A Condition replaces some fields of a study for the runs on one of its disks.
+type Condition struct {
+	Name     string   `json:"name"`
+	Configs  []string `json:"configs"` // those that run in it
+	Workload Workload `json:"workload"`
+	Pressure string   `json:"pressure,omitempty"`
+	TryRate  float64  `json:"try_rate,omitempty"`
+}
+
+// Has reports whether a configuration runs on d.
+func (d Disk) Has(config string) bool {
+	return d.Condition.Name == "" || slices.Contains(d.Condition.Configs, config)
+}
+
+// On returns the study as it applies to one of its disks.
+func (s Study) On(d Disk) Study {
+	if c := d.Condition; c.Name != "" {
+		s.Workload, s.Pressure, s.TryRate = c.Workload, c.Pressure, c.TryRate
+		s.Configs = slices.DeleteFunc(slices.Clone(s.Configs), func(c Config) bool { return !d.Has(c.Name) })
+	}
+	return s
+}
 
 // RequestBytes is the size of the largest request. A larger one counts as several.
 const RequestBytes = 256 << 10
@@ -29,6 +70,8 @@ type DiskModel struct {
 	// previous one ended.
 	Seek       time.Duration `json:"seek_ns,omitempty"`
 	FileSystem string        `json:"file_system"` // ext4 or xfs
+	// SmallFolios means that the page cache has only small pages, as for ext4 before Linux 6.16.
+	SmallFolios bool `json:"small_folios,omitempty"`
 }
 
 // DiskUsage is what the emulator of a disk reports for a period.

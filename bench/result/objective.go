@@ -13,26 +13,26 @@ type Objective struct {
 // DefaultObjective is the objective of a study that sets none.
 var DefaultObjective = Objective{Put: 50 * time.Millisecond, EndToEnd: 200 * time.Millisecond}
 
-// A Condition is one part of meeting an objective.
-type Condition string
+// A Criterion is one part of meeting an objective.
+type Criterion string
 
 const (
-	PutLatency Condition = "put p99"
+	PutLatency Criterion = "put p99"
 	// EndToEndLatency also limits the dispatch latency, for workloads without a tailing group.
-	EndToEndLatency Condition = "end-to-end p99"
-	NoFailedPut     Condition = "no failed put"
-	PutRate         Condition = "put rate"
-	CatchUpRate     Condition = "catch-up rate"
-	Completion      Condition = "completion"     // the store answered everything, and did not die
-	SteadyBacklog   Condition = "steady backlog" // applies only to a hold
+	EndToEndLatency Criterion = "end-to-end p99"
+	NoFailedPut     Criterion = "no failed put"
+	PutRate         Criterion = "put rate"
+	CatchUpRate     Criterion = "catch-up rate"
+	Completion      Criterion = "completion"     // the store answered everything, and did not die
+	SteadyBacklog   Criterion = "steady backlog" // applies only to a hold
 )
 
 // RateShare is the part of an offered rate that must be achieved.
 const RateShare = 0.9
 
-// Missed returns the conditions that a step does not meet.
-func (o Objective) Missed(s *Step) (missed []Condition) {
-	check := func(c Condition, met bool) {
+// Missed returns the criteria that a step does not meet.
+func (o Objective) Missed(s *Step) (missed []Criterion) {
+	check := func(c Criterion, met bool) {
 		if !met {
 			missed = append(missed, c)
 		}

@@ -84,20 +84,30 @@ func (s *Study) join(other Study) error {
 	case s.Pressure != other.Pressure:
 		differs = "pressure"
 	case !reflect.DeepEqual(s.Disks, other.Disks) || s.Hold != other.Hold:
-		differs = "disks or steps"
+		differs = "disks, conditions or steps"
 	case s.Objective != other.Objective:
 		differs = "objective"
 	}
 	if differs != "" {
 		return fmt.Errorf("they differ in their %s, so they are not shards of one study", differs)
 	}
-	s.Shard, s.NotInEffect = "", append(s.NotInEffect, other.NotInEffect...)
-	for _, note := range other.Notes {
-		if !slices.Contains(s.Notes, note) {
-			s.Notes = append(s.Notes, note)
+	s.Shard = ""
+	s.AddNotes(other)
+	return nil
+}
+
+// AddNotes adds the notes and shortfalls of another plan that s does not have yet.
+func (s *Study) AddNotes(other Study) {
+	s.Notes, s.NotInEffect = appendNew(s.Notes, other.Notes), appendNew(s.NotInEffect, other.NotInEffect)
+}
+
+func appendNew[T any](list, more []T) []T {
+	for _, item := range more {
+		if !slices.ContainsFunc(list, func(other T) bool { return reflect.DeepEqual(item, other) }) {
+			list = append(list, item)
 		}
 	}
-	return nil
+	return list
 }
 
 // readRuns returns the finished runs in a result directory, by disk and configuration.
@@ -105,7 +115,7 @@ func readRuns(dir string, s *Study) (runs []*Run, err error) {
 	var cells []string
 	for _, d := range s.Disks {
 		for _, c := range s.Configs {
-			cells = append(cells, cell(c.Name, d.Name))
+			cells = append(cells, cell(c.Name, d.Key()))
 		}
 	}
 	for _, name := range cells {
@@ -144,7 +154,7 @@ func readRun(dir, name string, block int) (*Run, error) {
 	if err := json.Unmarshal(text, &stored); err != nil {
 		return nil, fmt.Errorf("read %s: the file is truncated or corrupt: %w", path, err)
 	}
-	if got := cell(stored.Config, stored.Disk); got != name || stored.Block != block {
+	if got := cell(stored.Config, stored.diskKey()); got != name || stored.Block != block {
 		return nil, fmt.Errorf("read %s: got block %d of %q, want block %d of %q", path, stored.Block, got, block, name)
 	}
 	path = filepath.Join(dir, LogFile)

@@ -9,12 +9,13 @@ import (
 // A Run is the record of one configuration under a list of steps. It is stored as run.json, and its
 // Intervals as latency.hlog.
 type Run struct {
-	Config  string    `json:"config"`
-	Disk    string    `json:"disk,omitempty"` // the Name of a Disk
-	Block   int       `json:"block"`          // from 1
-	Started time.Time `json:"started"`        // of the first step, if there was one; Intervals count from it
-	Status  Status    `json:"status"`
-	Error   string    `json:"error,omitempty"` // the details of any Status but OK
+	Config    string    `json:"config"`
+	Disk      string    `json:"disk,omitempty"` // the Name of a Disk
+	Condition string    `json:"condition,omitempty"`
+	Block     int       `json:"block"`   // from 1
+	Started   time.Time `json:"started"` // of the first step, if there was one; Intervals count from it
+	Status    Status    `json:"status"`
+	Error     string    `json:"error,omitempty"` // the details of any Status but OK
 
 	Store Store `json:"store"`
 	// MemoryLimitBytes is the limit of the store's cgroup, or 0 if its memory was not limited.
@@ -113,9 +114,9 @@ type Step struct {
 	// are in the histograms with the time that they had waited.
 	Unfinished int64 `json:"unfinished"`
 
-	// Met reports whether the step met the objective, and Missed lists the conditions that it did not.
+	// Met reports whether the step met the objective, and Missed lists the criteria that it did not.
 	Met    bool        `json:"met"`
-	Missed []Condition `json:"missed,omitempty"`
+	Missed []Criterion `json:"missed,omitempty"`
 
 	// Latency summarizes the step's intervals. A metric without values is omitted.
 	Latency map[Metric]Summary `json:"latency"`

@@ -1,6 +1,7 @@
 package result
 
 import (
+	"cmp"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -56,8 +57,8 @@ func (s *Study) check() error {
 		return errors.New("a study needs at least one configuration and one disk")
 	}
 	for _, d := range s.Disks {
-		if len(d.Steps) == 0 {
-			return fmt.Errorf("the disk %s has no steps", d)
+		if len(d.Steps) == 0 || len(s.On(d).Configs) == 0 {
+			return fmt.Errorf("the disk %s has no steps or no configurations", d)
 		}
 	}
 	for i, c := range s.Configs {
@@ -73,8 +74,10 @@ func (s *Study) check() error {
 
 // DiskOf returns the index in Disks of the disk of a run, or -1.
 func (s *Study) DiskOf(r *Run) int {
-	return slices.IndexFunc(s.Disks, func(d Disk) bool { return d.Name == r.Disk })
+	return slices.IndexFunc(s.Disks, func(d Disk) bool { return d.Key() == r.diskKey() })
 }
+
+func (r *Run) diskKey() string { return cmp.Or(r.Condition, r.Disk) }
 
 func checkName(kind, name string) error {
 	if name == "." || !filepath.IsLocal(name) || filepath.Base(name) != name {

@@ -10,8 +10,8 @@ import (
 // A Technique is the one difference between the configuration that declares it and another one.
 type Technique struct {
 	Name string `json:"name" yaml:"name"`
-	Call string `json:"call,omitempty" yaml:"call"` // the system calls that implement it
-	// Helps is the latency that the technique is meant to lower.
+	// Helps is the latency that the technique is meant to lower. In a study with conditions, it is
+	// meant for the last one in which its configuration runs.
 	Helps Metric `json:"helps" yaml:"helps"`
 	// Needs is the name under which a store reports that the technique is not in effect, if it can.
 	Needs string `json:"needs,omitempty" yaml:"needs"`
@@ -42,6 +42,8 @@ func (s *Study) CheckTechniques() error {
 			fail("want either addedTo or removedFrom")
 		case t.Other() == c.Name || !slices.ContainsFunc(s.Configs, func(o Config) bool { return o.Name == t.Other() }):
 			fail("it is compared with %q, want another configuration of the study", t.Other())
+		case slices.ContainsFunc(s.Disks, func(d Disk) bool { return d.Has(c.Name) && !d.Has(t.Other()) }):
+			fail("it is compared with %q, which does not run in all of its conditions", t.Other())
 		}
 	}
 	return errors.Join(errs...)

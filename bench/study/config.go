@@ -33,6 +33,8 @@ type Config struct {
 	Target string `yaml:"target"`
 	// Set overrides settings of the store.
 	Set map[string]string `yaml:"set"`
+	// In lists the conditions of the study in which the configuration runs. Default: all.
+	In []string `yaml:"in"`
 	// Technique, if not nil, says how this configuration differs from another one.
 	Technique *result.Technique `yaml:"technique"`
 }

@@ -40,16 +40,16 @@ func isReal(d result.Disk) bool { return d.Model == nil }
 
 // capacity returns the size of an emulated disk in bytes. It leaves room for an overloaded store,
 // whose deletions fall behind.
-func (r *runner) capacity() int64 { return 2*int64(r.workload.DiskBytes()) + 1<<30 }
+func (d setup) capacity() int64 { return 2*int64(d.workload.DiskBytes()) + 1<<30 }
 
 // checkDisks returns an error if a disk of the plan cannot be used on this machine.
 func (r *runner) checkDisks() error {
-	for _, d := range r.plan.Disks {
-		if isReal(d) {
+	for _, d := range r.setups {
+		if isReal(*d.Disk) {
 			if err := CheckRoot(r.Dir); err != nil {
 				return InputError{err}
 			}
-		} else if err := disk.Check(*d.Model, r.capacity()); err != nil {
+		} else if err := disk.Check(*d.Model, d.capacity()); err != nil {
 			return fmt.Errorf("%w %s: %w", ErrNoDisk, d, err)
 		}
 	}
@@ -59,15 +59,15 @@ func (r *runner) checkDisks() error {
 // onDisk calls drive with a plan whose store is in a new directory on d, and removes that directory
 // afterwards. An emulated disk is new too. The run is nil if drive was not called, or if the
 // emulator failed, because the store would be blamed for that.
-func (r *runner) onDisk(ctx context.Context, d result.Disk, p driver.Plan, drive func(driver.Plan) *result.Run) (*result.Run, error) {
+func (r *runner) onDisk(ctx context.Context, d setup, p driver.Plan, drive func(driver.Plan) *result.Run) (*result.Run, error) {
 	volume := r.plan.Machine.Dir
-	if !isReal(d) {
+	if !isReal(*d.Disk) {
 		volume.FileSystem = d.Model.FileSystem
 	}
 	if p.Program.Address == "" {
-		p.MemoryLimit, _ = MemoryLimit(r.workload, r.pressure, volume)
+		p.MemoryLimit, _ = MemoryLimit(d.workload, d.pressure, volume)
 	}
-	if isReal(d) {
+	if isReal(*d.Disk) {
 		dir, err := newStoreDir(r.Dir)
 		if err != nil {
 			return nil, err
@@ -75,7 +75,7 @@ func (r *runner) onDisk(ctx context.Context, d result.Disk, p driver.Plan, drive
 		p.Dir = dir.files()
 		return drive(p), dir.remove()
 	}
-	emulated, err := disk.Mount(ctx, []string{r.Executable, "emulate-disk"}, *d.Model, r.capacity())
+	emulated, err := disk.Mount(ctx, []string{r.Executable, "emulate-disk"}, *d.Model, d.capacity())
 	if err != nil {
 		return nil, errors.Join(ctx.Err(), fmt.Errorf("start the disk %s: %w", d, err))
 	}

@@ -80,15 +80,19 @@ func (s Spec) plan(facts host.Facts, o Options) (result.Study, error) {
 		p.Configs, p.Notes = append(p.Configs, resolved), append(p.Notes, notes...)
 	}
 	checkLocking(&p)
-	return p, errors.Join(append(errs, p.CheckTechniques())...)
+	if err := errors.Join(append(errs, p.CheckTechniques())...); err != nil || len(s.conditions) == 0 {
+		return p, err
+	}
+	err = s.planConditions(&p, o)
+	return p, err
 }
 
 // identity returns the parts of a plan that its shards and a resumed study have in common, and that
 // are known before the pilot.
 func identity(p result.Study) string {
-	var disks []string
+	var disks []any
 	for _, d := range p.Disks {
-		disks = append(disks, d.Name)
+		disks = append(disks, d.Name, d.Condition)
 	}
 	// Marshal also removes the indentation from the workload's definition. It cannot fail, because
 	// the plan was either decoded or validated.

@@ -72,12 +72,12 @@ func Run(ctx context.Context, s Spec, o Options) (*result.Result, error) {
 	if err := CheckRoot(o.Out); err != nil {
 		return nil, InputError{fmt.Errorf("cannot write results to %s: %w", o.Out, err)}
 	}
-	for i, d := range r.plan.Disks {
+	for _, d := range r.setups {
 		ladder, err := r.ladder(ctx, d)
 		if err != nil {
 			return nil, err
 		}
-		r.plan.Disks[i].Steps = r.workload.Loads(ladder)
+		d.Steps = d.workload.Loads(ladder)
 	}
 	dir, err := result.Create(o.Out, r.plan)
 	if err != nil {

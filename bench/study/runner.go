@@ -3,7 +3,6 @@ package study
 import (
 	"cmp"
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"math/rand/v2"
@@ -17,7 +16,6 @@ import (
 	"commitlab/bench/load/machine"
 	"commitlab/bench/load/target"
 	"commitlab/bench/load/target/enginestore"
-	"commitlab/bench/load/workload"
 	"commitlab/bench/result"
 )
 
@@ -27,10 +25,9 @@ const logFile = "store.log"
 // A runner performs the runs of a plan, one after the other.
 type runner struct {
 	Options
-	plan     result.Study
-	workload workload.Spec
-	pressure machine.Pressure
-	stores   []store // in the order of plan.Configs
+	plan   result.Study
+	setups []setup // in the order of plan.Disks
+	stores []store // in the order of plan.Configs
 
 	progress Progress
 }
@@ -45,10 +42,10 @@ type store struct {
 // newRunner validates and builds the stores of a plan, and then checks its disks.
 func newRunner(ctx context.Context, plan result.Study, o Options) (*runner, error) {
 	r := &runner{Options: o, plan: plan}
-	var pressureErr, shardErr error
-	r.pressure, pressureErr = machine.ParsePressure(plan.Pressure)
+	var setupErr, shardErr error
+	r.setups, setupErr = setupsOf(plan)
 	r.Shard, shardErr = ParseShard(plan.Shard)
-	if err := errors.Join(pressureErr, shardErr, CheckBlocks(plan.Blocks), json.Unmarshal(plan.Workload.Definition, &r.workload)); err != nil {
+	if err := errors.Join(setupErr, shardErr, CheckBlocks(plan.Blocks)); err != nil {
 		return nil, InputError{fmt.Errorf("the plan of study %s: %w", plan.Name, err)}
 	}
 	if len(r.slots()) == 0 {
@@ -109,27 +106,27 @@ func (r *runner) prepareStores(ctx context.Context) error {
 }
 
 // ladder returns the put rates for all runs on a disk, or nil if the workload has its own.
-func (r *runner) ladder(ctx context.Context, d result.Disk) ([]float64, error) {
+func (r *runner) ladder(ctx context.Context, d setup) ([]float64, error) {
 	switch {
-	case !r.workload.NeedsLadder():
+	case !d.workload.NeedsLadder():
 		return nil, nil
 	case r.Shard == Shard{}:
 		return r.pilot(ctx, d)
 	}
-	path := ladderPath(r.Out, r.plan, d)
+	path := ladderPath(r.Out, r.plan, *d.Disk)
 	r.note("all shards take their rates from %s; copy it to any shard that has another --out", path)
 	return shareLadder(path, func() ([]float64, error) { return r.pilot(ctx, d) })
 }
 
 // confirmRate returns the plan's TryRate, or a half or a quarter of it if a store needs that. A store
 // that fails for another reason changes nothing, and the runs will record that.
-func (r *runner) confirmRate(ctx context.Context, d result.Disk) ([]float64, error) {
-	rate, lowest := r.plan.TryRate, r.plan.TryRate/4
+func (r *runner) confirmRate(ctx context.Context, d setup) ([]float64, error) {
+	rate, lowest := d.tryRate, d.tryRate/4
 	for _, s := range r.stores {
-		for s.unavailable == nil && rate > lowest {
+		for s.unavailable == nil && d.Has(s.name) && rate > lowest {
 			missed := false
 			_, err := r.execute(ctx, s, d, 0, func(p driver.Plan) (run *result.Run) {
-				p.Steps = r.workload.Loads([]float64{rate})
+				p.Steps = d.workload.Loads([]float64{rate})
 				missed, run = driver.Misses(ctx, p)
 				return run
 			})
@@ -139,7 +136,7 @@ func (r *runner) confirmRate(ctx context.Context, d result.Disk) ([]float64, err
 			if !missed {
 				break
 			}
-			r.note("%s missed the objective at %.0f puts/s, so the load is halved", s.name, rate)
+			r.note("%s missed the objective at %.0f puts/s, so the load is halved", s.name+d.Suffix(), rate)
 			rate /= 2
 		}
 	}
@@ -147,8 +144,8 @@ func (r *runner) confirmRate(ctx context.Context, d result.Disk) ([]float64, err
 }
 
 // pilot fits the rates to the stores. It leaves out a store that fails, which the runs will record.
-func (r *runner) pilot(ctx context.Context, d result.Disk) ([]float64, error) {
-	if r.progress.Stage = "pilot"; r.plan.TryRate > 0 {
+func (r *runner) pilot(ctx context.Context, d setup) ([]float64, error) {
+	if r.progress.Stage = "pilot"; d.tryRate > 0 {
 		return r.confirmRate(ctx, d)
 	}
 	var rates []float64
@@ -159,7 +156,7 @@ func (r *runner) pilot(ctx context.Context, d result.Disk) ([]float64, error) {
 		}
 		var rate float64
 		run, err := r.execute(ctx, s, d, 0, func(p driver.Plan) (run *result.Run) {
-			p.Steps = r.workload.Loads([]float64{1})[:1] // for its catch-up rate
+			p.Steps = d.workload.Loads([]float64{1})[:1] // for its catch-up rate
 			rate, run = driver.Pilot(ctx, p)
 			return run
 		})
@@ -205,7 +202,9 @@ func (r *runner) slots() (slots []slot) {
 		}
 		for _, disk := range disks[i] {
 			for _, config := range configs[i] {
-				slots = append(slots, slot{i + 1, disk, config})
+				if r.setups[disk].Has(r.plan.Configs[config].Name) {
+					slots = append(slots, slot{i + 1, disk, config})
+				}
 			}
 		}
 	}
@@ -218,7 +217,7 @@ func (r *runner) runBlocks(ctx context.Context, dir *result.Dir, finished []*res
 	r.progress.Done = len(finished)
 	r.note("writing results to %s", dir.Path())
 	for _, at := range r.slots() {
-		s, d := r.stores[at.config], r.plan.Disks[at.disk]
+		s, d := r.stores[at.config], r.setups[at.disk]
 		i, done := slices.BinarySearchFunc(res.Runs, at, r.compareSlot)
 		if done {
 			continue
@@ -227,11 +226,11 @@ func (r *runner) runBlocks(ctx context.Context, dir *result.Dir, finished []*res
 			return res, err
 		}
 		r.progress.Stage = fmt.Sprintf("block %d of %d", at.block, r.plan.Blocks)
-		run, err := r.measure(ctx, s, d, at.block, dir.RunDir(s.name, d.Name, at.block))
+		run, err := r.measure(ctx, s, d, at.block, dir.RunDir(s.name, d.Key(), at.block))
 		if run == nil {
 			return res, err
 		}
-		run.Config, run.Disk, run.Block = s.name, d.Name, at.block
+		run.Config, run.Disk, run.Condition, run.Block = s.name, d.Name, d.Condition.Name, at.block
 		if saveErr := dir.Save(run); saveErr != nil {
 			return res, errors.Join(err, saveErr)
 		}
@@ -255,7 +254,7 @@ func (r *runner) compareSlot(run *result.Run, at slot) int {
 }
 
 // measure performs one run, and writes its log to the directory runDir.
-func (r *runner) measure(ctx context.Context, s store, d result.Disk, block int, runDir string) (*result.Run, error) {
+func (r *runner) measure(ctx context.Context, s store, d setup, block int, runDir string) (*result.Run, error) {
 	if s.unavailable != nil {
 		return &result.Run{Started: time.Now().UTC(), Status: result.Unavailable, Error: s.unavailable.Error()}, nil
 	}
@@ -279,7 +278,7 @@ func (r *runner) profile(ctx context.Context, resultDir string) error {
 		if err := errors.Join(err, os.MkdirAll(dir, 0o777)); err != nil {
 			return err
 		}
-		run, err := r.execute(ctx, s, r.plan.Disks[0], 1, func(p driver.Plan) *result.Run {
+		run, err := r.execute(ctx, s, r.setups[0], 1, func(p driver.Plan) *result.Run {
 			p.Log = filepath.Join(dir, logFile)
 			p.Program, p.Ready = enginestore.WithProfiles(p.Program, dir, r.Profiles)
 			return driver.Run(ctx, p)
@@ -301,25 +300,22 @@ func (r *runner) profile(ctx context.Context, resultDir string) error {
 
 // execute waits for a quiet machine, and calls drive with a plan whose store is in a new directory.
 // All runs of a block get the same messages. The run is nil only if there is an error.
-func (r *runner) execute(ctx context.Context, s store, d result.Disk, block int, drive func(driver.Plan) *result.Run) (*result.Run, error) {
+func (r *runner) execute(ctx context.Context, s store, d setup, block int, drive func(driver.Plan) *result.Run) (*result.Run, error) {
 	// A longer run disturbs the machine for longer. A machine that is never quiet makes the study
 	// take about a fifth longer.
 	limit := min(max(r.progress.LastRun/5, 200*time.Millisecond), 20*time.Second)
-	name := s.name
-	if !isReal(d) {
-		name += " on " + d.Name
-	}
+	name := s.name + d.Suffix()
 	r.report(name, "waiting for a quiet machine")
 	quiet := machine.WaitQuiet(ctx, r.Dir, limit)
 
 	began := time.Now()
 	run, err := r.onDisk(ctx, d, driver.Plan{
-		Workload: r.workload, Seed: r.plan.Seed + uint64(block), Program: s.program,
-		Pressure: r.pressure, Objective: r.plan.Objective, Steps: d.Steps,
+		Workload: d.workload, Seed: r.plan.Seed + uint64(block), Program: s.program,
+		Pressure: d.pressure, Objective: r.plan.Objective, Steps: d.Steps,
 		Progress: func(doing string) { r.report(name, doing) },
 	}, drive)
 	if run != nil && ctx.Err() == nil {
-		run.Busy = !quiet || r.pressure.Disturbed(run.Steps)
+		run.Busy = !quiet || d.pressure.Disturbed(run.Steps)
 	}
 	r.progress.LastRun = time.Since(began)
 	return run, err

@@ -48,7 +48,7 @@ func (s Shard) has(block int) bool { return s.Of == 0 || (block-1)%s.Of == s.Num
 // ladderPath returns the file in which the shards of a plan share their ladder for a disk. It is
 // hidden, so that the pattern OUT/* matches only results.
 func ladderPath(out string, plan result.Study, d result.Disk) string {
-	sum := sha256.Sum256([]byte(identity(plan) + d.Name))
+	sum := sha256.Sum256([]byte(identity(plan) + d.Key()))
 	return filepath.Join(out, fmt.Sprintf(".ladder-%s-%x.json", plan.Name, sum[:8]))
 }
 

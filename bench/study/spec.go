@@ -43,23 +43,25 @@ type Spec struct {
 	// Latencies lists metrics whose p99 is compared in addition to the usual five latencies.
 	Latencies []result.Metric
 
-	drawn bool // the workload follows from the seed
+	conditions []condition
+	drawn      bool // the workload follows from the seed
 }
 
 // studyFile is the form of a Spec in YAML.
 type studyFile struct {
-	Name      string          `yaml:"name"`
-	Doc       string          `yaml:"doc"`
-	Seed      uint64          `yaml:"seed"`
-	Blocks    *int            `yaml:"blocks"`
-	Configs   []Config        `yaml:"configs"`
-	Disks     []string        `yaml:"disks"`
-	Workload  workloadField   `yaml:"workload"`
-	Rate      *workload.Rates `yaml:"rate"`
-	TryRate   workload.Rate   `yaml:"tryRate"`
-	Latencies []result.Metric `yaml:"latencies"`
-	Objective string          `yaml:"objective"`
-	Pressure  string          `yaml:"pressure"`
+	Name       string          `yaml:"name"`
+	Doc        string          `yaml:"doc"`
+	Seed       uint64          `yaml:"seed"`
+	Blocks     *int            `yaml:"blocks"`
+	Configs    []Config        `yaml:"configs"`
+	Disks      []string        `yaml:"disks"`
+	Workload   workloadField   `yaml:"workload"`
+	Rate       *workload.Rates `yaml:"rate"`
+	TryRate    workload.Rate   `yaml:"tryRate"`
+	Latencies  []result.Metric `yaml:"latencies"`
+	Objective  string          `yaml:"objective"`
+	Pressure   string          `yaml:"pressure"`
+	Conditions []condition     `yaml:"conditions"`
 }
 
 // workloadField holds either the name or path of a workload, or the workload itself.
@@ -99,7 +101,7 @@ func (w workloadField) load(dir string) (workload.Spec, error) {
 var builtin embed.FS
 
 // Builtin lists the names of the built-in studies, starting with the default.
-var Builtin = []string{"quick", "capacity", "destroy", "rocketmq", "techniques", "drawn"}
+var Builtin = []string{"quick", "capacity", "destroy", "rocketmq", "techniques", "conditions", "drawn"}
 
 // Load returns a built-in study, or reads a study file.
 func Load(nameOrPath string) (Spec, error) {
@@ -163,6 +165,7 @@ func parse(data []byte, dir string) (Spec, error) {
 	check("objective", err)
 	s.Pressure, err = machine.ParsePressure(f.Pressure)
 	check("pressure", err)
+	check("conditions", s.setConditions(f.Conditions, dir))
 	return s, errors.Join(errs...)
 }
 
@@ -191,9 +194,15 @@ func (s *Spec) SetRates(rates workload.Rates) {
 
 // SetDuration sets the duration of every step.
 func (s *Spec) SetDuration(d workload.Duration) {
-	s.Workload.Duration, s.Workload.Steps = d, slices.Clone(s.Workload.Steps)
-	for i := range s.Workload.Steps {
-		s.Workload.Steps[i].Duration = d
+	set := func(w *workload.Spec) {
+		w.Duration, w.Steps = d, slices.Clone(w.Steps)
+		for i := range w.Steps {
+			w.Steps[i].Duration = d
+		}
+	}
+	set(&s.Workload)
+	for i := range s.conditions {
+		set(&s.conditions[i].workload)
 	}
 }
 

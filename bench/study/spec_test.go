@@ -45,7 +45,7 @@ func TestBuiltin_StudiesAreValid(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if p, err := s.plan(host.Facts{}, Options{}); err != nil || p.Name != name || (p.Blocks == latencyBlocks) != (name == "quick" || name == "destroy" || name == "techniques") {
+		if p, err := s.plan(host.Facts{}, Options{}); err != nil || p.Name != name || (p.Blocks == latencyBlocks) != (name == "quick" || name == "destroy" || name == "techniques" || name == "conditions") {
 			t.Errorf("%s: plan %+v, error %v", name, p, err)
 		}
 	}
@@ -92,6 +92,12 @@ func TestRun_RejectsAnInvalidStudyBeforeWriting(t *testing.T) {
 		"configs: [{name: a, command: sh, conf: b}]":           "combined",
 		"configs: [{name: a, base: tuned, conf: b}]":           "want broker",
 		"configs: [{name: tuned, set: {colour: red}}]":         "colour",
+
+		one + "conditions: [{name: a}]":                            "one of each",
+		one + "conditions: [{name: a}, {name: a}]":                 "twice",
+		one + "conditions: [{name: a, pressure: wind}]":            "wind",
+		one + "conditions: [{name: a, tryRate: 1k, disk: floppy}]": "floppy",
+		"configs: [{name: tuned, in: [nowhere]}]":                  "nowhere",
 
 		"configs: [{name: tuned, technique: {helps: append}}]":                          "name is missing",
 		"configs: [{name: tuned, technique: {name: a, helps: put}}]":                    "helps",
@@ -144,5 +150,28 @@ func TestConfig_WithNamesTheSettingsAndKeepsTheBase(t *testing.T) {
 	}
 	if again, conf := s.Configs[2], s.Configs[3]; again.Name != "tuned-2" || again.base() != "tuned" || conf.Name != "broker.conf" || conf.base() != "broker" {
 		t.Errorf("got %+v", s.Configs)
+	}
+}
+
+func TestPlan_ConditionsReplaceOnlyWhatTheySet(t *testing.T) {
+	r := runner{plan: planOf(t, writeFiles(t, map[string]string{"study.yaml": `
+configs: [{name: plain, in: [b]}, {name: tuned}]
+blocks: 1
+rate: 5k
+pressure: cpu-hog=1
+conditions: [{name: a, workload: {topics: 3}}, {name: b, disk: gp3, tryRate: 2k, pressure: cpu-hog=2}]
+`}), "ext4")}
+	var err error
+	if r.setups, err = setupsOf(r.plan); err != nil {
+		t.Fatal(err)
+	}
+	if a := r.setups[0]; a.workload.Topics != 3 || a.workload.Loads(nil)[0].Offered != 5000 || a.pressure.CPUHogs != 1 || a.Model != nil {
+		t.Errorf("the first condition is %#v", a)
+	}
+	if b := r.setups[1]; b.workload.Name != DefaultWorkload || !b.workload.NeedsLadder() || b.tryRate != 2000 || b.pressure.CPUHogs != 2 || b.Model == nil {
+		t.Errorf("the second condition is %#v", b)
+	}
+	if slots := r.slots(); len(slots) != 3 || slices.Contains(slots, slot{block: 1}) {
+		t.Errorf("got the runs %v, want all but that of plain in the first condition", slots)
 	}
 }

@@ -35,8 +35,8 @@ func (r *runner) confirmTargets() error {
 		switch {
 		case c.Target == "":
 			continue
-		case r.plan.Pressure != "" || slices.ContainsFunc(r.plan.Disks, func(d result.Disk) bool { return !isReal(d) }):
-			return InputError{fmt.Errorf("configuration %s: a running broker cannot be given pressure or an emulated disk", c.Name)}
+		case r.plan.Pressure != "" || slices.ContainsFunc(r.plan.Disks, func(d result.Disk) bool { return d.Key() != "" }):
+			return InputError{fmt.Errorf("configuration %s: a running broker cannot be given pressure, conditions or an emulated disk", c.Name)}
 		case r.Confirm == nil:
 			return InputError{fmt.Errorf("configuration %s: this command does not load a running broker", c.Name)}
 		}
@@ -49,7 +49,7 @@ func (r *runner) confirmTargets() error {
 
 // describeLoad says what the study will do to the broker at an address.
 func (r *runner) describeLoad(address string) string {
-	w := &r.workload
+	w := &r.setups[0].workload
 	runs, steps := r.plan.Blocks, r.plan.Disks[0].Steps
 	if len(steps) == 0 {
 		steps = w.Loads(nil)

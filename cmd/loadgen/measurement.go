@@ -98,7 +98,11 @@ func showFirstBlock(note func(string)) func(*result.Result, study.Progress) {
 		if complete || at.Done == at.Total {
 			return
 		}
-		complete = at.Done%(len(r.Study.Configs)*len(r.Study.Disks)) == 0
+		runs := 0 // of a block
+		for _, d := range r.Study.Disks {
+			runs += len(r.Study.On(d).Configs)
+		}
+		complete = at.Done%runs == 0
 		nextEnds := time.Since(began) + at.LastRun*5/4
 		if !complete && (shown || nextEnds < firstTableWithin) {
 			return

@@ -171,7 +171,7 @@ func TestVerdicts_FailOnOneMissedStepAndOnFaults(t *testing.T) {
 	if r.lives[2].steps = []result.Step{{Met: true}, {Met: true}}; r.Failed() {
 		t.Errorf("steps that met the objective failed the run: %v", r.verdicts())
 	}
-	r.lives[2].steps[1] = result.Step{FailedPuts: 1, Missed: []result.Condition{result.NoFailedPut}}
+	r.lives[2].steps[1] = result.Step{FailedPuts: 1, Missed: []result.Criterion{result.NoFailedPut}}
 	r.audit.FaultCount, r.audit.Faults = 1, make([]audit.Fault, 1)
 	if got, want := withOutcome(r, failed), []string{"objective", "audit"}; !slices.Equal(got, want) {
 		t.Errorf("the checks %v failed, want %v", got, want)

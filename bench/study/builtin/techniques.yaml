@@ -1,48 +1,83 @@
-# What each technique buys. Five are taken away from tuned and three are added to plain, one at a
-# time. In tuned, those three would have little to act on: its pages are faulted in and dropped by
-# the store itself, and it reads old data without the mapping.
+# When each technique helps, and what it costs otherwise. The row and the condition in which it should
+# help were chosen before the measurement. Five are taken away from tuned and four are added to plain,
+# one at a time. In tuned, those four would have little to act on: its pages are faulted in and
+# dropped by the store itself, and it reads old data without the mapping.
 name: techniques
-doc: what each technique does to the latencies, on the real disk and on gp3; needs root
-workload: quick
-disks: [real, gp3]
+doc: when mlock, each madvise hint and warm-up help, and when they hurt; about 20 minutes
+workload: &quick  # the built-in one, written out so that conditions can vary it
+  name: quick
+  topics: 16
+  queues: 4
+  size: 1KiB
+  groups: [{name: tailing}, {name: lagging, topics: 4, lag: oldest}]
+  lookups: 1000
+  log: 240MiB
+  file: 16MiB
+  memory: 160MiB
+  duration: 2.5s
 tryRate: 20k
 
+conditions:
+  - name: default
+  - name: ample  # memory, with large files and a fast writer
+    workload: {<<: *quick, name: ample, size: 8KiB, file: 128MiB, log: 256MiB, memory: 4GiB}
+    tryRate: 10k
+  - name: writer
+    pressure: page-writer=100MB/s
+  - name: lookups  # are the only reads of old data
+    workload: {<<: *quick, name: lookups, groups: [{name: tailing}]}
+  - name: sync
+    workload: {<<: *quick, name: sync, sync: true}
+  - name: held
+    pressure: held-readers=8
+
 configs:
-  - {name: tuned}
-  - name: tuned-sparse
-    base: tuned
-    set: {allocate: sparse}
-    technique: {name: reserved blocks, call: fallocate, needs: reserved blocks, helps: append, removedFrom: tuned}
-  # The window grows with the write rate, up to the length of a file of this workload.
+  - {name: plain, in: [default, ample, writer, lookups]}
+  - name: plain-mlock
+    base: plain
+    set: {memoryLock: "on"}
+    in: [default, writer]
+    technique: {name: mlock, helps: append.service, addedTo: plain}
+  - name: plain-warm
+    base: plain
+    set: {warmUp: "on"}
+    in: [default, ample]
+    technique: {name: warm-up, helps: append.service, addedTo: plain}
+  - name: plain-willneed
+    base: plain
+    set: {advise: willneed}
+    in: [default, ample]
+    technique: {name: MADV_WILLNEED, helps: append.service, addedTo: plain}
+  - name: plain-random
+    base: plain
+    set: {advise: random}
+    in: [default, lookups]
+    technique: {name: MADV_RANDOM, helps: lookup, addedTo: plain}
+
+  - {name: tuned, in: [default, ample, sync, held]}
   - name: tuned-no-window
     base: tuned
     set: {populate: none}
-    technique: {name: populated window, call: MADV_POPULATE_WRITE, needs: prefaulting, helps: append, removedFrom: tuned}
+    in: [default, ample]
+    technique: {name: MADV_POPULATE_WRITE, needs: prefaulting, helps: append.service, removedFrom: tuned}
   # advise=hugepage also turns read-ahead off, so advise=normal would change two things.
   - name: tuned-small-pages
     base: tuned
     set: {advise: random}
-    technique: {name: huge pages, call: MADV_HUGEPAGE, needs: huge pages, helps: append, removedFrom: tuned}
+    in: [default, ample]
+    technique: {name: MADV_HUGEPAGE, needs: huge pages, helps: append, removedFrom: tuned}
   - name: tuned-cached
     base: tuned
     set: {coldRead: fault}
-    technique: {name: uncached old data, call: "sync_file_range, FADV_DONTNEED, O_DIRECT", needs: direct I/O, helps: append, removedFrom: tuned}
-  # Either way the space is free only after the same calls. The question is whether puts notice them.
+    in: [default]
+    technique: {name: DONTNEED + O_DIRECT, needs: direct I/O, helps: append, removedFrom: tuned}
+  - name: tuned-sparse
+    base: tuned
+    set: {allocate: sparse}
+    in: [default, sync]
+    technique: {name: fallocate, needs: reserved blocks, helps: append, removedFrom: tuned}
   - name: tuned-blocking
     base: tuned
     set: {destroy: blocking}
-    technique: {name: background destroy, call: "munmap, close", helps: append.deleting, removedFrom: tuned}
-
-  - {name: plain}
-  - name: plain-warm
-    base: plain
-    set: {warmUp: "on"}
-    technique: {name: warm-up, call: none (writes to each page), helps: append, addedTo: plain}
-  - name: plain-mlock
-    base: plain
-    set: {memoryLock: "on"}
-    technique: {name: mlock, call: mlock, helps: append, addedTo: plain}
-  - name: plain-random
-    base: plain
-    set: {advise: random}
-    technique: {name: no read-ahead, call: MADV_RANDOM, helps: lookup, addedTo: plain}
+    in: [default, held]
+    technique: {name: background destroy, helps: destroy, removedFrom: tuned}

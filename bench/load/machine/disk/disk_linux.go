@@ -78,7 +78,7 @@ func (d *Disk) mount(ctx context.Context, command []string, m result.DiskModel, 
 	if err := d.device.configureQueue(m.Seek > 0); err != nil {
 		return err
 	}
-	return d.mountFileSystem(ctx, loop, m.FileSystem)
+	return d.mountFileSystem(ctx, loop, m)
 }
 
 // share sets d.shared, and returns the file that holds it.
@@ -119,10 +119,13 @@ func (d *Disk) start(command []string, connection, memory *os.File) (err error) 
 	return nil
 }
 
-func (d *Disk) mountFileSystem(ctx context.Context, loop *os.File, name string) error {
-	fs := fileSystems[name]
+func (d *Disk) mountFileSystem(ctx context.Context, loop *os.File, m result.DiskModel) error {
+	name, fs := m.FileSystem, fileSystems[m.FileSystem]
 	// If mkfs outlives this process, the device's name could come to mean another disk.
 	mkfs := exec.CommandContext(ctx, "mkfs."+name, fs.mkfsOptions...)
+	if m.SmallFolios { // with this feature ext4 uses no large folios, even if nothing is encrypted
+		mkfs.Args = append(mkfs.Args, "-O", "encrypt")
+	}
 	mkfs.Args = append(mkfs.Args, "/proc/self/fd/3")
 	mkfs.ExtraFiles = []*os.File{loop}
 	if out, err := mkfs.CombinedOutput(); err != nil {

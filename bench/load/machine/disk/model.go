@@ -57,6 +57,9 @@ func Parse(text string) (result.DiskModel, error) {
 		}
 		seen = append(seen, key)
 	}
+	if m.SmallFolios && m.FileSystem != "ext4" {
+		errs = append(errs, fmt.Errorf("disk %s: folios=small needs fs=ext4", text))
+	}
 	if len(errs) == 0 && (m.BytesPerSecond == 0 || m.Latency == 0) {
 		return m, fmt.Errorf("disk %s: want a rate and a latency, as in %s, or a model to start from, as in gp3,%[1]s", text, exampleSettings)
 	}
@@ -95,8 +98,12 @@ func set(m *result.DiskModel, key, value string) (err error) {
 			return errors.New("fs=ext4 or fs=xfs")
 		}
 		m.FileSystem = value
+	case "folios":
+		if m.SmallFolios = value == "small"; !m.SmallFolios {
+			return errors.New("folios=small")
+		}
 	default:
-		return errors.New("one of the settings iops, rate, latency, seek and fs")
+		return errors.New("one of the settings iops, rate, latency, seek, fs and folios")
 	}
 	return nil
 }

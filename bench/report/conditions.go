@@ -1,0 +1,107 @@
+package report
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+
+	"commitlab/bench/compare"
+	"commitlab/bench/report/chart"
+)
+
+// An overview is the answer of a study with conditions: one table for all of them.
+type overview struct {
+	Title, Legend string
+	Grid          *grid
+	Notes         []string // qualify the comparisons
+	Conditions    []string // say what each one is
+}
+
+// newOverview returns nil unless the study has conditions, and compares configurations in them.
+func newOverview(tables []*compare.Table) *overview {
+	if tables[0].Disk.Condition.Name == "" {
+		return nil
+	}
+	o := techniquesOverview(tables)
+	if len(o.Grid.Rows) == 0 {
+		o = matrixOverview(tables)
+	}
+	if len(o.Grid.Rows) == 0 {
+		return nil
+	}
+	var workloads []string
+	for _, t := range tables {
+		name, load := t.Disk.Condition.Name, t.Disk.Steps[0]
+		o.Conditions = append(o.Conditions, fmt.Sprintf("%s: %s puts/s for %s, workload %s", name, chart.PerSecond(load.Offered),
+			chart.RoundDuration(float64(load.Duration)), joinKnown(t.Study.Workload.Name, t.Disk.Name, t.Study.Pressure)))
+		workloads = appendNew(workloads, workload(t))
+		for _, c := range t.Latencies {
+			o.Notes = appendNew(o.Notes, prefixed(name+": ", latencyNotes(c))...)
+		}
+	}
+	m := tables[0].Study.Machine
+	o.Conditions = append(append(o.Conditions, workloads...),
+		fmt.Sprintf("%s of each, on %s", count(completeBlocks(tables), "run"), joinKnown(count(m.CPUs, "CPU"), memory(m), m.Dir.FileSystem)))
+	return o
+}
+
+func techniquesOverview(tables []*compare.Table) *overview {
+	g := newGrid("<technique", "<should help", "<in", "<effect there", "<worst cost in "+tables[0].Disk.Condition.Name)
+	for _, e := range compare.Effects(tables) {
+		cells := g.add(oneLine(e.Intended.Subject), statisticName(e.Gain.Statistic), e.Intended.Disk.Condition.Name, "", string(compare.NoVerdict))
+		if cells[3] = verdictCell(e.Gain.Cells[1]); e.Cost != nil {
+			cells[4] = cell{"×" + factor(e.Cost.Cells[1].Ratio.Value) + " " + statisticName(e.Cost.Statistic), verdictClass(compare.Worse)}
+		} else if e.CostKnown {
+			cells[4].Text = "no row is worse"
+		}
+	}
+	return &overview{Title: "What each technique gains and costs", Grid: g, Legend: "× is the median ratio of the latency with the technique to that without it." + verdictLegend}
+}
+
+func matrixOverview(tables []*compare.Table) *overview {
+	names := []string{"<condition ÷ baseline"}
+	for _, s := range compare.Statistics {
+		names = append(names, "<"+statisticName(s))
+	}
+	g := newGrid(names...)
+	var subjects []string
+	for _, t := range tables {
+		for _, c := range t.Latencies {
+			if len(c.Sides) < 2 || c.Technique != nil {
+				continue
+			}
+			subjects = appendNew(subjects, c.Sides[1].Name)
+			cells := g.add(t.Disk.Condition.Name + " ÷ " + c.Sides[0].Name)
+			for i := range compare.Statistics {
+				cells[i+1] = verdictCell(c.Rows[i].Cells[1])
+			}
+		}
+	}
+	if len(subjects) != 1 { // one title would not describe all rows
+		return &overview{Grid: new(grid)}
+	}
+	return &overview{Title: "Latency of " + subjects[0] + " in each condition", Grid: g, Legend: "× is the median ratio to the baseline." + verdictLegend}
+}
+
+const verdictLegend = " ? marks an inconclusive one, and " + fewMark + " one with too few runs or values."
+
+// verdictCell is like cellRatio, without the interval.
+func verdictCell(c compare.Cell) cell {
+	if c.Ratio == nil || c.Ratio.Bound == compare.Unknown || c.Verdict == compare.NoVerdict {
+		return cell{Text: string(compare.NoVerdict)}
+	}
+	short := map[compare.Verdict]string{compare.Inconclusive: "?", compare.Same: "same", compare.TooFewRuns: fewMark, compare.TooFewValues: fewMark}
+	return cell{"×" + factor(c.Ratio.Value) + " " + cmp.Or(short[c.Verdict], string(c.Verdict)), verdictClass(c.Verdict)}
+}
+
+func statisticName(s compare.Statistic) string { return rowName(new(compare.Comparison), s) }
+
+// appendNew appends those sentences that the list does not have yet.
+func appendNew(list []string, sentences ...string) []string {
+	for _, s := range sentences {
+		if !slices.Contains(list, s) {
+			list = append(list, s)
+		}
+	}
+	return list
+}
