@@ -4,7 +4,6 @@ import (
 	"errors"
 	"fmt"
 
-	"commitlab/engine/internal/blockcache"
 	"commitlab/engine/internal/consumequeue"
 	"commitlab/engine/internal/dispatch"
 	"commitlab/engine/mmap"
@@ -149,7 +148,7 @@ func (s *Store) scan(r *GetResult, q *consumequeue.Queue, topic string, queueID 
 	}
 	defer entries.Release()
 	r.Status = NoMatchedMessage
-	err = s.collect(r, q, &entries, topic, queueID, limit, filter)
+	err = s.readMessages(r, consumequeue.NamedQueue{Topic: topic, ID: queueID, Queue: q}, &entries, limit, filter)
 	if fault, ok := err.(*mmap.FaultError); ok {
 		if r.next().dropBytes(); r.Status != Found {
 			return fmt.Errorf("get from queue %s: read the message at queue offset %d: %w: %w", q.Dir(), r.Next, ErrUnreadable, fault)
@@ -159,85 +158,56 @@ func (s *Store) scan(r *GetResult, q *consumequeue.Queue, topic string, queueID 
 	return err
 }
 
-// collect adds the messages of entries, which start at r.Next, to r. Messages that lie in the same
-// part of the log share one reference to it. After a memory fault, collect returns a bare
-// *mmap.FaultError, and r.Next is the offset of the message that caused it.
-func (s *Store) collect(r *GetResult, q *consumequeue.Queue, entries *consumequeue.Entries, topic string, queueID int32, limit int, filter Filter) (err error) {
+// readMessages adds the messages of entries, which start at r.Next, to r. After a memory fault, it
+// returns a bare *mmap.FaultError, and r.Next is the offset of the message that caused it.
+func (s *Store) readMessages(r *GetResult, q consumequeue.NamedQueue, entries *consumequeue.Entries, limit int, filter Filter) (err error) {
 	defer mmap.Recover(&err, mmap.GuardFaults())
-	var gathered []blockcache.Item
-	var fetched, toFetch int // number of entries whose records have been, and are to be, prefetched
-	var ahead int64          // prefetched bytes of the records that have not been decoded
+	var source recordSource
 	if entries.Len() > 0 && s.log.Gathers(entries.At(0).PhysicalOffset) {
-		gathered, limit = s.gather(r, q, entries, limit, filter)
+		source.copies, limit = s.gather(r, q.Queue, entries, limit, filter)
 	} else if filter == nil { // a filter may reject most records without reading them
-		toFetch = min(limit, s.reads.cached.messages, entries.Len())
+		source.toFetch = min(limit, s.reads.cached.messages, entries.Len())
 	}
-	var held logSpan
+	return s.collect(r, q, entries, &source, limit, filter)
+}
+
+// collect checks and filters one entry after the other, and adds its message to r.
+func (s *Store) collect(r *GetResult, q consumequeue.NamedQueue, entries *consumequeue.Entries, source *recordSource, limit int, filter Filter) (err error) {
 	var passTo int64 // queue offset before which placeholders may be passed over
-	offset, named := r.Next, consumequeue.NamedQueue{Topic: topic, ID: queueID, Queue: q}
+	offset := r.Next
 	for i := range entries.Len() {
 		at := offset + int64(i)
-		r.Next = at
+		r.Next = at // before the entry, which may fault
 		u := entries.At(i)
-		if !s.fits(r, u, limit, len(gathered) > 0 && gathered[0].Bytes != nil) {
+		if !s.fits(r, u, limit, source.hasCopy()) {
 			return nil
 		}
-		for ; fetched < toFetch && ahead < prefetchBytes; fetched++ {
-			next := entries.At(fetched)
-			s.prefetch(next)
-			ahead += prefetched(next)
-		}
-		ahead -= prefetched(u)
-		if isMissing(q, entries, at, u) {
-			err := restore(s.dispatch, topic, queueID, at)
+		source.prefetch(s.log, entries, u)
+		if isMissing(q.Queue, entries, at, u) {
+			err := restore(s.dispatch, q.Topic, q.ID, at)
 			if r.Status == Found {
 				return nil
 			}
 			return fmt.Errorf("get from queue %s: %w", q.Dir(), err)
 		}
 		if u.IsPrefill() && at >= passTo {
-			if passTo, err = s.reader.placeholders(named, at); err != nil {
-				return s.endBefore(r, q, offset, passTo, err)
+			if passTo, err = s.reader.placeholders(q, at); err != nil {
+				return s.endBefore(r, q.Queue, offset, passTo, err)
 			}
 		}
-		if u.IsPrefill() || filter != nil && !matchEntry(q, u.TagsCode, filter) {
+		if u.IsPrefill() || filter != nil && !matchEntry(q.Queue, u.TagsCode, filter) {
 			continue
 		}
-		m, span := r.next(), held
-		if len(gathered) > 0 && gathered[0].Offset == u.PhysicalOffset {
-			if b := gathered[0].Bytes; b != nil {
-				span = s.reader.span(u.PhysicalOffset, b)
-			}
-			gathered = gathered[1:]
-		}
-		if span.read(m, u.PhysicalOffset) && m.isAt(topic, queueID, at) {
-			if filter != nil && !filter.MatchRecord(&m.Record) {
-				m.dropBytes()
-				continue
-			}
-			r.keepShared()
-			r.Bytes += int64(u.Size)
-			r.Status = Found
-			continue
-		}
-		view, err := s.reader.queued(m, named, at, u.PhysicalOffset)
+		switch kept, err := source.add(&s.reader, &r.Result, &q, at, u.PhysicalOffset, filter); {
+		case kept:
+			r.Status, r.Bytes = Found, r.Bytes+int64(u.Size)
+		case err == nil:
 		// An invalid entry that is not missing belongs to a queue file that has just been deleted.
-		if err != nil && (u.Valid() && !errors.Is(err, ErrNotFound) || s.reader.isClosing()) {
-			return s.endBefore(r, q, offset, at+1, err)
+		case u.Valid() && !errors.Is(err, ErrNotFound) || s.reader.isClosing():
+			return s.endBefore(r, q.Queue, offset, at+1, err)
+		case len(r.Messages) == 0:
+			r.Status = MessageWasRemoving
 		}
-		if err != nil {
-			if len(r.Messages) == 0 {
-				r.Status = MessageWasRemoving
-			}
-			continue
-		}
-		if filter != nil && !filter.MatchRecord(&m.Record) {
-			discard(m, view)
-			continue
-		}
-		r.keep(view)
-		r.Bytes += int64(u.Size)
-		r.Status, held = Found, s.reader.span(u.PhysicalOffset, view.Bytes())
 	}
 	r.Next = offset + int64(entries.Len())
 	return nil
@@ -276,36 +246,6 @@ func (s *Store) entries(r *GetResult, q *consumequeue.Queue, offset int64, limit
 		n = min(limit, s.reads.cached.messages)
 	}
 	return q.ColdEntries(offset, n)
-}
-
-// While Get decodes a record, it prefetches about prefetchBytes of the following records into the
-// CPU cache, so that the wait for memory overlaps with decoding. Short message bodies are then also
-// in the CPU cache when the caller reads them.
-const (
-	prefetchBytes = 4 << 10
-	// If a record is longer than prefetchWhole, only its first and last prefetchEnd bytes are
-	// prefetched. Get decodes only the header, at the start, and the topic and properties, at the end.
-	prefetchWhole = 2 << 10
-	prefetchEnd   = 96
-)
-
-// prefetch starts loading a commit log record into the CPU cache. The queue entry u gives the
-// record's offset and size.
-func (s *Store) prefetch(u consumequeue.Entry) {
-	if u.Size <= prefetchWhole {
-		s.log.Prefetch(u.PhysicalOffset, int64(u.Size))
-		return
-	}
-	s.log.Prefetch(u.PhysicalOffset, prefetchEnd)
-	s.log.Prefetch(u.PhysicalOffset+int64(u.Size)-prefetchEnd, prefetchEnd)
-}
-
-// prefetched returns the number of bytes that Store.prefetch loads for the queue entry u.
-func prefetched(u consumequeue.Entry) int64 {
-	if u.Size <= prefetchWhole {
-		return int64(u.Size)
-	}
-	return 2 * prefetchEnd
 }
 
 // isMissing reports whether the queue entry u has been lost and reads as zeros. That happens if its
