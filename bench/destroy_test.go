@@ -51,8 +51,8 @@ func benchmarkDestroy(b *testing.B, options engine.Options, readers int) {
 	options.CleanInterval = time.Hour       // but stays until DeleteExpired is called
 	options.DeleteFileInterval = time.Millisecond
 	destroyed := make(chan time.Duration, 16)
-	options.OnDestroy = func(step engine.DestroyStep) {
-		if step.Name == engine.StepTotal {
+	options.OnDestroy = func(step engine.DestroyPhase) {
+		if step.Name == engine.PhaseTotal {
 			destroyed <- step.Duration
 		}
 	}

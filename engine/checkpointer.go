@@ -107,9 +107,9 @@ func (c *checkpointer) finish() error {
 	}
 	next := c.now()
 	if d := c.dispatch; d != nil {
-		// Open searches for clock steps only after the checkpoint's consume queue offset, so that
-		// offset must not advance until the earlier steps are saved.
-		if err := d.SaveClockSteps(); fsutil.IsDiskFull(err) {
+		// Open searches for clock jumps only after the checkpoint's consume queue offset, so that
+		// offset must not advance until the earlier jumps are saved.
+		if err := d.SaveClockJumps(); fsutil.IsDiskFull(err) {
 			next.ConsumeQueueMs = c.saved.ConsumeQueueMs
 			next.Positions.QueuesDurable, next.Positions.QueuesSum = c.saved.Positions.QueuesDurable, c.saved.Positions.QueuesSum
 		} else if err != nil {

@@ -78,7 +78,7 @@ type cleanerSettings struct {
 	manual    bool          // delete files only in deleteExpired
 	blocking  bool          // wait for readers before a file is retired
 
-	onDestroy func(DestroyStep) // may be nil
+	onDestroy func(DestroyPhase) // may be nil
 }
 
 // Name implements service.Service.
@@ -182,8 +182,8 @@ func (c *cleaner) retire(now time.Time, request retention.Request, limit int64) 
 	if c.closing() {
 		return 0, ErrClosing
 	}
-	settled, stepped := c.clock.At(now, now.Sub(c.began))
-	if stepped {
+	settled, jumped := c.clock.At(now, now.Sub(c.began))
+	if jumped {
 		c.logger.Warn("the system clock jumped forward; for one hour, retention computes file ages as if it had not, in case the jump is a mistake", "now", now, "untilThen", settled)
 	}
 	disks, _ := c.disk.measure() // the disk watch logs measurement errors
@@ -252,7 +252,7 @@ func (c *cleaner) preserveOffsets(r retention.Deletion, present retention.State)
 	}
 	if c.onDestroy != nil {
 		defer func(start time.Time) {
-			c.onDestroy(DestroyStep{Path: r.Path, Name: StepSync, Start: start, Duration: time.Since(start), Bytes: r.End - r.Base})
+			c.onDestroy(DestroyPhase{Path: r.Path, Name: PhaseSync, Start: start, Duration: time.Since(start), Bytes: r.End - r.Base})
 		}(time.Now())
 	}
 	if err = c.ends.preserve(r.End); err == nil {

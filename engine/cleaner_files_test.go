@@ -185,8 +185,8 @@ func TestRetention_BoundsFilesWaitingToBeUnmapped(t *testing.T) {
 	defer release()
 	disk := &fakeDisk{percent: 50}
 	o := thresholds(Options{DisableDispatch: true, CommitLogFileBytes: 4 << 10, FileReserved: time.Millisecond}, disk)
-	o.OnDestroy = func(step DestroyStep) {
-		if step.Name == segment.StepUnmap { // called by the reaper goroutine
+	o.OnDestroy = func(step DestroyPhase) {
+		if step.Name == segment.PhaseUnmap { // called by the reaper goroutine
 			<-goOn
 		}
 	}

@@ -21,7 +21,7 @@ type steps struct {
 	count map[string]int // guarded by mu
 }
 
-func (s *steps) observe(step DestroyStep) {
+func (s *steps) observe(step DestroyPhase) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.count[step.Name]++
@@ -82,17 +82,17 @@ func TestDeletion_IsSafeUnderReadersAndDispatch(t *testing.T) {
 				}
 				s := openUnaudited(t, scratch(t), o, "its cleaner deletes files that the audit reads")
 				w := &churn{t: t, s: s, stop: make(chan struct{})}
-				w.run(stressDuration(), func() bool { return taken.of(segment.StepReplace) > 0 })
+				w.run(stressDuration(), func() bool { return taken.of(segment.PhaseReplace) > 0 })
 				if err := s.Close(); err != nil {
 					t.Fatal(err)
 				}
 				if n := mapped(t, string(s.dir)); n != 0 {
 					t.Errorf("%d mappings of the store are left", n)
 				}
-				if began, ended := taken.of(segment.StepUnlink), taken.of(segment.StepTotal); began != ended || ended == 0 {
+				if began, ended := taken.of(segment.PhaseUnlink), taken.of(segment.PhaseTotal); began != ended || ended == 0 {
 					t.Errorf("%d files were deleted, %d were destroyed: %v", began, ended, taken.count)
 				}
-				if taken.of(segment.StepReplace) == 0 {
+				if taken.of(segment.PhaseReplace) == 0 {
 					t.Error("no file was revoked from a reader, so the test proves too little")
 				}
 				verified(t, s)

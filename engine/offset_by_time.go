@@ -26,10 +26,10 @@ const (
 // at or before that time, or the start of the queue if there is none. For an unknown queue it is 0.
 //
 // The result is exact even if the system clock was set back, also in a log that RocketMQ wrote. For
-// this purpose the store keeps a list of the backward clock steps in config/clockSteps.json.
+// this purpose the store keeps a list of the backward clock jumps in config/clockSteps.json.
 //
 // If that list is incomplete, a consumer that starts at the result may skip messages. This happens
-// if the log has more than 1,000 steps, in which case a warning is logged. It also happens if the
+// if the log has more than 1,000 jumps, in which case a warning is logged. It also happens if the
 // file was deleted, or if a log written by RocketMQ is opened with [RecoverRocketMQ] or
 // [RecoverRocketMQ5], which do not read the whole log.
 //
@@ -54,7 +54,7 @@ func (s *Store) OffsetByTime(topic string, queueID int32, timeMs int64, bound Bo
 	}
 	_, end := queueBounds(q, s.log)
 	times := storeTimes{reader: &s.reader, queue: consumequeue.NamedQueue{Topic: topic, ID: queueID, Queue: q}}
-	offset, err := q.SearchByTime(consumequeue.TimeSearch{Ms: timeMs, Bound: consumequeue.Bound(bound), Runs: s.dispatch.ClockSteps(), StoreTime: times.of})
+	offset, err := q.SearchByTime(consumequeue.TimeSearch{Ms: timeMs, Bound: consumequeue.Bound(bound), Runs: s.dispatch.ClockJumps(), StoreTime: times.of})
 	if errors.Is(err, consumequeue.ErrLost) {
 		s.dispatch.QuarantineQueue(topic, queueID, err)
 	}

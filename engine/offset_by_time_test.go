@@ -130,7 +130,7 @@ func TestOffsetByTime_MatchesALinearScanForUnorderedTimes(t *testing.T) {
 }
 
 // If the clock is set back while the store is closed, its newest records have future store times.
-func TestOffsetByTime_SeesAClockStepBetweenTwoStarts(t *testing.T) {
+func TestOffsetByTime_SeesAClockJumpBetweenTwoStarts(t *testing.T) {
 	const future = 1 << 42
 	s := storeWithTimes(t, 1, []int64{future, future + 1, future + 2})
 	if err := s.Close(); err != nil {

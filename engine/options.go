@@ -159,7 +159,7 @@ type Options struct {
 	// Retention. The commit log file that is being written is never deleted.
 
 	// FileReserved is the retention time: a commit log file expires when its newest record is older
-	// than this. Downtime and forward steps of the system clock add to a record's age only after an
+	// than this. Downtime and forward jumps of the system clock add to a record's age only after an
 	// hour, so a clock that is briefly wrong does not expire every file. Default: 72h.
 	// RocketMQ: fileReservedTime.
 	FileReserved time.Duration
@@ -231,8 +231,8 @@ type Options struct {
 	// dispatcher calls it, never concurrently, and may call it for messages that Open dispatches.
 	// It may report a message again when a queue is repaired. RocketMQ: MessageArrivingListener.
 	OnArrived func(topic message.Topic, queueID int32, offset int64)
-	// OnDestroy reports each step of deleting a file, from the goroutine that ran the step.
-	OnDestroy func(DestroyStep)
+	// OnDestroy reports each phase of deleting a file, from the goroutine that ran it.
+	OnDestroy func(DestroyPhase)
 
 	// manual is set for [Offline] operations. It turns off automatic file deletion and the delivery
 	// of delayed messages. File ages are computed directly from the system clock. The Replicated
@@ -284,7 +284,7 @@ const (
 	// AllocateFallocate reserves blocks with fallocate(2). A new store starts with 64 MiB and doubles
 	// that as it fills, up to a whole file ahead. No file reserves more than 2.5 % of the free space,
 	// rounded up to 2 MiB, except with WarmUp or MemoryLock. If the file system does not support the
-	// call, puts write zeros in steps of 2 MiB instead.
+	// call, puts write zeros in pieces of 2 MiB instead.
 	AllocateFallocate Allocation = "fallocate"
 	// AllocateSparse only sets the file's length, as RocketMQ does. A full disk is then detected
 	// only when a record is written.
@@ -343,7 +343,7 @@ type DestroyMode string
 
 const (
 	// DestroyBackground unmaps and closes the file on a background goroutine. With FlushSync, it
-	// truncates a file larger than 8 MiB in small steps first, so that puts never wait long for the
+	// truncates a file larger than 8 MiB in small pieces first, so that puts never wait long for the
 	// disk. Another process that still has the deleted file open sees it shrink.
 	DestroyBackground DestroyMode = "background"
 	// DestroyBlocking unmaps and closes the file in the retention pass, as RocketMQ does. While

@@ -8,7 +8,7 @@ import (
 	"commitlab/engine/internal/recovery"
 )
 
-// complete is the last step of recovery. It rebuilds the queues and the index, and flushes the
+// complete is the last phase of recovery. It rebuilds the queues and the index, and flushes the
 // commit log at the same time. That is safe because nothing relies on either result until the next
 // checkpoint is saved.
 func (o *opener) complete() error {

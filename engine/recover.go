@@ -231,11 +231,11 @@ func (o *opener) open() (d recovery.Directory, err error) {
 		d.Index = s.index.Unavailable() == nil
 		s.recovery.IndexNs = time.Since(began).Nanoseconds()
 	}
-	clockStepsLost := false
-	if s.dispatch, clockStepsLost, err = dispatch.New(s.dispatchConfig()); err != nil {
+	clockJumpsLost := false
+	if s.dispatch, clockJumpsLost, err = dispatch.New(s.dispatchConfig()); err != nil {
 		return d, err
 	}
-	if clockStepsLost {
+	if clockJumpsLost {
 		d.QueuesComplete = false
 	}
 	if s.index != nil && !d.Index {

@@ -31,7 +31,7 @@ type Repaired struct {
 // new one.
 //
 // Finally Repair opens and closes the store, which truncates a partly written last record as every
-// Open does. An error from this last step states that the files have already been replaced.
+// Open does. An error from this last phase states that the files have already been replaced.
 func (f Offline) Repair(ctx context.Context) (r Repaired, err error) {
 	err = f.run(func(j *offlineJob) error {
 		logOnly := j.Options // the old queues and index may be corrupt or have other file sizes
@@ -170,7 +170,7 @@ func (j *offlineJob) build(ctx context.Context, staging storedir.Layout) (*audit
 }
 
 // keepNextOffsets preserves, across a repair, the next offset of each queue whose messages have all
-// expired. It reads these offsets from the unrepaired store directory. Without this step, a corrupt
+// expired. It reads these offsets from the unrepaired store directory. Without this phase, a corrupt
 // entry in such a queue would make the queue restart at a lower offset.
 func (s *Store) keepNextOffsets(old storedir.Layout) error {
 	entries, err := audits.LastExpired(string(old), s.log.Min())

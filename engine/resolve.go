@@ -84,23 +84,15 @@ func (o *Options) resolveFiles(r *resolver) {
 	oneOf(r, "coldRead", &o.ColdRead, ColdDirect, ColdFault)
 
 	// A writer that was preempted catches up in a burst and can overtake a 16 MiB window, so the
-	// window is wider where possible (see results/DECISIONS.md). It reaches at most into the next
+	// window is wider where possible. It reaches at most into the next
 	// file, so small files get a narrow one.
 	memory, _ := mmap.Memory()
 	inRange(r, "memoryBytes", &o.MemoryBytes, cmp.Or(memory, 4<<30), 1<<20, 1<<50)
 	window := min(o.CommitLogFileBytes, o.MemoryBytes) / 16
-	window = min(max(window&^(segment.WindowStepBytes-1), 16<<20), 64<<20)
-	inRange(r, "populateWindowBytes", &o.PopulateWindowBytes, window, segment.WindowStepBytes, 1<<31)
-	cached := o.MemoryBytes / 100 * 40
-	if o.ColdRead == ColdDirect {
-		cached = max(o.MemoryBytes-fixedMemoryBytes, o.MemoryBytes/4) / 100 * 80
-	}
-	inRange(r, "coldAfterBytes", &o.ColdAfterBytes, cached, 1, 1<<50)
+	window = min(max(window&^(segment.StrideBytes-1), 16<<20), 64<<20)
+	inRange(r, "populateWindowBytes", &o.PopulateWindowBytes, window, segment.StrideBytes, 1<<31)
+	inRange(r, "coldAfterBytes", &o.ColdAfterBytes, defaultColdAfter(o.MemoryBytes, o.ColdRead), 1, 1<<50)
 }
-
-// fixedMemoryBytes is about what a small store needs for its populate window, the slots of its
-// index, the ends of its consume queues and the Go runtime.
-const fixedMemoryBytes = 96 << 20
 
 func (o *Options) resolveQueuesAndIndex(r *resolver) {
 	const entry = consumequeue.EntryBytes
@@ -245,9 +237,8 @@ func (o Options) commitLog(optional *segment.OptionalCalls, reaper *segment.Reap
 		TransientBuffers: o.TransientBuffers, TransientBufferBytes: o.TransientBufferBytes,
 		CommitInterval: o.CommitInterval,
 
-		ColdRead: segment.ColdRead(o.ColdRead), ColdAfterBytes: o.ColdAfterBytes,
-		ColdCacheBytes: min(max(o.ColdAfterBytes/2, 4<<20), 512<<20),
-		Logger:         o.Logger,
+		ColdRead: segment.ColdRead(o.ColdRead), ColdAfterBytes: o.memoryBudget().log, ColdCacheBytes: o.memoryBudget().blocks,
+		Logger: o.Logger,
 	}
 }
 
@@ -256,7 +247,7 @@ func (o Options) commitLog(optional *segment.OptionalCalls, reaper *segment.Reap
 // and little space is wasted. Read-ahead is off while writing, so the writer never waits for it.
 func (o Options) derivedFiles(optional *segment.OptionalCalls, reaper *segment.Reaper) segment.Options {
 	return segment.Options{
-		Allocate: segment.Stepwise, Populate: segment.PopulateNone, Advise: segment.AdviseNormal,
+		Allocate: segment.Incremental, Populate: segment.PopulateNone, Advise: segment.AdviseNormal,
 		WriteAdvice: segment.AdviseRandom, SyncLater: true,
 		Mapper: o.mapper, Disk: o.disk, Optional: optional, Reaper: reaper, ModTimes: o.modTimes,
 	}
@@ -269,12 +260,8 @@ func (o Options) consumeQueue(optional *segment.OptionalCalls, reaper *segment.R
 	if o.MaxMappedQueues == AllQueues {
 		o.MaxMappedQueues = 0
 	}
-	var cached int64
-	if o.ColdRead == ColdDirect {
-		cached = 2 * o.ColdAfterBytes
-	}
 	return consumequeue.Options{
-		CachedLogBytes: cached,
+		CachedLogBytes: o.memoryBudget().queuedLog,
 		Files:          files, Clean: clean, Logger: o.Logger,
 		// The entries of delayed messages hold delivery times, which should survive a kill.
 		MaxMapped: o.MaxMappedQueues, MaxMappedInProcess: mostMappedQueues(), AlwaysMapped: message.ScheduleTopic,
@@ -285,12 +272,8 @@ func (o Options) consumeQueue(optional *segment.OptionalCalls, reaper *segment.R
 func (o Options) index(optional *segment.OptionalCalls, reaper *segment.Reaper, clean bool, durableMs int64, wake func()) index.Options {
 	files := o.derivedFiles(optional, reaper)
 	files.WriteAdvice, files.Unclean = "", !clean
-	var cached int64
-	if o.ColdRead == ColdDirect {
-		cached = max(o.ColdAfterBytes/8, 4<<20)
-	}
 	return index.Options{
-		Slots: o.IndexSlots, Items: o.IndexItems, Files: files, CachedBytes: cached,
+		Slots: o.IndexSlots, Items: o.IndexItems, Files: files, CachedBytes: o.memoryBudget().index,
 		Unclean: !clean, DurableMs: durableMs, Wake: wake, Logger: o.Logger,
 	}
 }

@@ -92,7 +92,7 @@ func (l *logWalk) run(ctx context.Context) error {
 			l.r.CommitLog.End = f.base + at
 			continue
 		}
-		next, fault, err := l.step(f, at)
+		next, fault, err := l.advance(f, at)
 		if err != nil {
 			return err
 		}
@@ -100,7 +100,7 @@ func (l *logWalk) run(ctx context.Context) error {
 			at = next
 			continue
 		}
-		if fault.Step == message.StepUnwritten {
+		if fault.Defect == message.DefectUnwritten {
 			j, p, err := l.nextWritten(i, at)
 			if err != nil || j == len(l.files) {
 				return err // only zeros remain, so the log ends here
@@ -131,10 +131,10 @@ func (l *logWalk) run(ctx context.Context) error {
 	return nil
 }
 
-// step reads the record or end-of-file padding at a position in f, and returns the position after
+// advance reads the record or end-of-file padding at a position in f, and returns the position after
 // it. If the record is invalid, it returns the fault and the position from which to search for the
 // next record.
-func (l *logWalk) step(f numbered, at int64) (next int64, fault *message.CheckError, err error) {
+func (l *logWalk) advance(f numbered, at int64) (next int64, fault *message.CheckError, err error) {
 	left := f.size - at
 	head, err := l.src.view(f, at, message.BlankBytes)
 	if err != nil {
@@ -148,7 +148,7 @@ func (l *logWalk) step(f numbered, at int64) (next int64, fault *message.CheckEr
 	size, magic := message.PeekHeader(head)
 	if magic == message.MagicBlank {
 		if size != left {
-			return at + 1, &message.CheckError{Step: message.StepBlank, Got: size, Want: left}, nil
+			return at + 1, &message.CheckError{Defect: message.DefectBlank, Got: size, Want: left}, nil
 		}
 		l.r.CommitLog.Blanks++
 		l.seal(f, at)
@@ -156,11 +156,11 @@ func (l *logWalk) step(f numbered, at int64) (next int64, fault *message.CheckEr
 	}
 	switch {
 	case size == 0 && magic == 0:
-		return at, &message.CheckError{Step: message.StepUnwritten}, nil
+		return at, &message.CheckError{Defect: message.DefectUnwritten}, nil
 	case magic != message.MagicV1 && magic != message.MagicV2:
-		return at + 1, &message.CheckError{Step: message.StepMagic, Got: int64(magic), Want: int64(message.MagicV1)}, nil
+		return at + 1, &message.CheckError{Defect: message.DefectMagic, Got: int64(magic), Want: int64(message.MagicV1)}, nil
 	case size > left:
-		return at + 1, &message.CheckError{Step: message.StepBounds, Got: size, Want: left}, nil
+		return at + 1, &message.CheckError{Defect: message.DefectBounds, Got: size, Want: left}, nil
 	}
 	b, err := l.src.view(f, at, max(size, headBytes))
 	if err != nil {
@@ -171,7 +171,7 @@ func (l *logWalk) step(f numbered, at int64) (next int64, fault *message.CheckEr
 
 // record validates the record in b, which was read from the given position in f and has a valid
 // magic number. It passes a decodable record to l.visit. The results are the same as those of
-// logWalk.step.
+// logWalk.advance.
 func (l *logWalk) record(f numbered, at int64, b []byte) (next int64, fault *message.CheckError, err error) {
 	o := message.CheckOptions{Position: true, PhysicalOffset: f.base + at}
 	_, _, bad := message.Check(b, o)

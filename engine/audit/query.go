@@ -134,19 +134,19 @@ func (q Query) ByOffset(ctx context.Context, path string, id int32, offset int64
 func (q Query) ByTime(ctx context.Context, path string, id int32, ms int64, line func(fmt.Stringer) error) error {
 	dir, unpin := pin(path)
 	defer unpin()
-	steps, err := storedir.Layout(dir).LoadClockSteps()
+	jumps, err := storedir.Layout(dir).LoadClockJumps()
 	if err != nil {
 		return fmt.Errorf("audit: %w", err)
 	}
-	return q.from(ctx, dir, id, steps, line, func(_ int64, rec *message.Record) bool {
+	return q.from(ctx, dir, id, jumps, line, func(_ int64, rec *message.Record) bool {
 		return rec.Size == 0 || rec.StoreTimestamp >= ms // an unreadable record could be the answer
 	})
 }
 
 // from lists the messages of a queue, starting with the first one that satisfies the reached
-// function. It finds that message by binary search. The parameter "steps" lists the log offsets at
+// function. It finds that message by binary search. The parameter "jumps" lists the log offsets at
 // which the store time decreases. Each part of the log between two of them is searched separately.
-func (q Query) from(ctx context.Context, dir string, id int32, steps []int64, line func(fmt.Stringer) error, reached func(offset int64, rec *message.Record) bool) error {
+func (q Query) from(ctx context.Context, dir string, id int32, jumps []int64, line func(fmt.Stringer) error, reached func(offset int64, rec *message.Record) bool) error {
 	l, err := openLog(dir)
 	if err != nil {
 		return err
@@ -174,10 +174,10 @@ func (q Query) from(ctx context.Context, dir string, id int32, steps []int64, li
 		return rec, missing
 	}
 	begin := first
-	for _, step := range append(steps, noLimit) {
+	for _, jump := range append(jumps, noLimit) {
 		var end int64 // queue offset at which the run ends
 		if err == nil {
-			end, _, err = queue.bounds(step)
+			end, _, err = queue.bounds(jump)
 		}
 		from := begin
 		begin += int64(sort.Search(int(end-from), func(i int) bool {

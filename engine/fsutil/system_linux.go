@@ -26,9 +26,9 @@ func fallocate(fd int, size int64) error {
 		return err
 	}
 	// The missing blocks fit, but XFS wants free space for the whole range of a call.
-	const step = 1 << 20
-	for off := int64(0); off < size; off += step {
-		if err := fallocateCall(fd, 0, off, min(step, size-off)); err != nil {
+	const increment = 1 << 20
+	for off := int64(0); off < size; off += increment {
+		if err := fallocateCall(fd, 0, off, min(increment, size-off)); err != nil {
 			return err
 		}
 	}

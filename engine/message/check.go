@@ -51,63 +51,63 @@ type CheckOptions struct {
 	BlankSize int64
 }
 
-// Step identifies the check that a record failed.
-type Step int
+// Defect identifies the check that a record failed.
+type Defect int
 
 // The checks, in the order in which [Check] performs them.
 const (
-	StepHeader    Step = iota + 1 // too few bytes for the size and magic fields
-	StepBounds                    // the size field exceeds the available bytes
-	StepBlank                     // a blank record does not end at the end of the file
-	StepUnwritten                 // size and magic are zero, as in unwritten space
-	StepMagic                     // unknown magic number
-	StepField                     // a length field is negative or too large
-	StepPosition                  // the stored physical offset is wrong
-	StepBodyCRC
-	StepRecordCRC // the record CRC is missing or does not match
-	StepLength    // the field lengths do not add up to the record size
+	DefectHeader    Defect = iota + 1 // too few bytes for the size and magic fields
+	DefectBounds                      // the size field exceeds the available bytes
+	DefectBlank                       // a blank record does not end at the end of the file
+	DefectUnwritten                   // size and magic are zero, as in unwritten space
+	DefectMagic                       // unknown magic number
+	DefectField                       // a length field is negative or too large
+	DefectPosition                    // the stored physical offset is wrong
+	DefectBodyCRC
+	DefectRecordCRC // the record CRC is missing or does not match
+	DefectLength    // the field lengths do not add up to the record size
 )
 
-var stepNames = [...]string{
-	StepHeader: "header", StepBounds: "bounds", StepBlank: "blank size", StepUnwritten: "unwritten",
-	StepMagic: "magic", StepField: "field", StepPosition: "physical offset", StepBodyCRC: "body crc",
-	StepRecordCRC: "record crc", StepLength: "total size",
+var defectNames = [...]string{
+	DefectHeader: "header", DefectBounds: "bounds", DefectBlank: "blank size", DefectUnwritten: "unwritten",
+	DefectMagic: "magic", DefectField: "field", DefectPosition: "physical offset", DefectBodyCRC: "body crc",
+	DefectRecordCRC: "record crc", DefectLength: "total size",
 }
 
-func (s Step) String() string {
-	if s > 0 && int(s) < len(stepNames) {
-		return stepNames[s]
+func (s Defect) String() string {
+	if s > 0 && int(s) < len(defectNames) {
+		return defectNames[s]
 	}
-	return fmt.Sprintf("step %d", int(s))
+	return fmt.Sprintf("defect %d", int(s))
 }
 
 // A CheckError reports why bytes are not a valid record.
 //
-// The meaning of Got and Want depends on Step: a length in bytes, a magic number, an offset, or a
-// checksum (-1 if the checksum is missing). For StepHeader, StepBounds and StepField, Want is a
+// The meaning of Got and Want depends on Defect: a length in bytes, a magic number, an offset, or a
+// checksum (-1 if the checksum is missing). For DefectHeader, DefectBounds and DefectField, Want is a
 // limit. Want is 0 if no particular value was expected.
 type CheckError struct {
-	Step      Step
-	Field     string // name of the invalid field, for StepField
+	Defect    Defect
+	Field     string // name of the invalid field, for DefectField
 	Got, Want int64
 }
 
 func (e *CheckError) Error() string {
-	where := e.Step.String()
+	where := e.Defect.String()
 	if e.Field != "" {
 		where = e.Field
 	}
-	switch e.Step {
-	case StepMagic:
+	switch e.Defect {
+	case DefectMagic:
 		return fmt.Sprintf("invalid record: unknown %s number %#08x", where, uint32(e.Got))
-	case StepUnwritten:
+	case DefectUnwritten:
 		return "invalid record: unwritten space (size and magic number are zero)"
 	}
 	return fmt.Sprintf("invalid record: wrong %s: got %d, expected %d", where, e.Got, e.Want)
 }
 
-func bad(step Step, got, want int64) *CheckError {
-	return &CheckError{Step: step, Got: got, Want: want}
+func bad(defect Defect, got, want int64) *CheckError {
+	return &CheckError{Defect: defect, Got: got, Want: want}
 }
 
 // Check validates the bytes at a position where a record should start. The slice b begins at that
@@ -116,7 +116,7 @@ func bad(step Step, got, want int64) *CheckError {
 //
 //	KindRecord   size is the size of the record.
 //	KindBlank    size is 0. The rest of the file is padding.
-//	KindInvalid  err is a *CheckError, and size is 0. The exception is StepLength, for which size
+//	KindInvalid  err is a *CheckError, and size is 0. The exception is DefectLength, for which size
 //	             is the record's size field (1 to len(b)), so that a reader can skip the record.
 //
 // Check accepts the same records as RocketMQ, except that its bounds checks cannot overflow and
@@ -143,7 +143,7 @@ func (r *Record) check(b []byte, o CheckOptions) (size int, kind Kind, err error
 	}
 	if magic == MagicBlank {
 		if o.BlankSize > 0 && int64(size) != o.BlankSize {
-			return 0, KindInvalid, bad(StepBlank, int64(size), o.BlankSize)
+			return 0, KindInvalid, bad(DefectBlank, int64(size), o.BlankSize)
 		}
 		return 0, KindBlank, nil
 	}
@@ -155,21 +155,21 @@ func (r *Record) check(b []byte, o CheckOptions) (size int, kind Kind, err error
 	case fault != nil:
 		return 0, KindInvalid, fault
 	case end != size:
-		return size, KindInvalid, bad(StepLength, int64(size), int64(end))
+		return size, KindInvalid, bad(DefectLength, int64(size), int64(end))
 	}
 	return size, KindRecord, nil
 }
 
 // RecordSize returns the size and magic fields of the record or blank record at the start of b. It
 // checks only that b holds both fields and that the size does not exceed len(b). The error is a
-// *CheckError with StepHeader or StepBounds.
+// *CheckError with DefectHeader or DefectBounds.
 func RecordSize(b []byte) (size int, magic uint32, err error) {
 	if len(b) < BlankBytes {
-		return 0, 0, bad(StepHeader, int64(len(b)), BlankBytes)
+		return 0, 0, bad(DefectHeader, int64(len(b)), BlankBytes)
 	}
 	stated, magic := PeekHeader(b)
 	if stated > int64(len(b)) {
-		return 0, 0, bad(StepBounds, stated, int64(len(b)))
+		return 0, 0, bad(DefectBounds, stated, int64(len(b)))
 	}
 	return int(stated), magic, nil
 }
@@ -200,7 +200,7 @@ func SizeLimit(b []byte) int64 {
 // b[end].
 func (r *Record) verify(b []byte, end int, o CheckOptions) *CheckError {
 	if o.Position && r.PhysicalOffset != o.PhysicalOffset {
-		return bad(StepPosition, r.PhysicalOffset, o.PhysicalOffset)
+		return bad(DefectPosition, r.PhysicalOffset, o.PhysicalOffset)
 	}
 	if o.Checksum == ChecksumNone {
 		return nil
@@ -209,14 +209,14 @@ func (r *Record) verify(b []byte, end int, o CheckOptions) *CheckError {
 	switch {
 	case o.Checksum == ChecksumRecord, o.Checksum == ChecksumStrongest && sealed:
 		if !sealed || end != r.Size {
-			return bad(StepRecordCRC, -1, 0)
+			return bad(DefectRecordCRC, -1, 0)
 		}
 		if got := int64(Checksum32(b[:end-crcTailBytes])); got != recorded {
-			return bad(StepRecordCRC, got, recorded)
+			return bad(DefectRecordCRC, got, recorded)
 		}
 	case len(r.Body) > 0:
 		if got := Checksum32(r.Body); got != r.BodyCRC {
-			return bad(StepBodyCRC, int64(got), int64(r.BodyCRC))
+			return bad(DefectBodyCRC, int64(got), int64(r.BodyCRC))
 		}
 	}
 	return nil

@@ -23,46 +23,46 @@ func TestCheck_ReportsTheFailedStep(t *testing.T) {
 		name    string
 		change  func(b []byte) []byte
 		options CheckOptions
-		step    Step // 0 if the record is valid
+		defect  Defect // 0 if the record is valid
 		size    int
 	}{
 		{"intact", func(b []byte) []byte { return b }, CheckOptions{}, 0, 115},
-		{"nothing", func(b []byte) []byte { return nil }, CheckOptions{}, StepHeader, 0},
-		{"4 bytes", func(b []byte) []byte { return b[:4] }, CheckOptions{}, StepHeader, 0},
-		{"size without magic", func(b []byte) []byte { return b[:7] }, CheckOptions{}, StepHeader, 0},
-		{"truncated by one byte", func(b []byte) []byte { return b[:114] }, CheckOptions{}, StepBounds, 0},
-		{"huge size", func(b []byte) []byte { be.PutUint32(b, math.MaxInt32); return b }, CheckOptions{}, StepBounds, 0},
-		{"negative size", func(b []byte) []byte { be.PutUint32(b, 0x80000000); return b }, CheckOptions{}, StepField, 0},
-		{"size 0 with magic", func(b []byte) []byte { be.PutUint32(b, 0); return b }, CheckOptions{}, StepField, 0},
-		{"size 0 with magic and no body", func(b []byte) []byte { be.PutUint32(b, 0); clear(b[vectorBodyLen:]); return b }, CheckOptions{}, StepField, 0},
-		{"zeros", func(b []byte) []byte { clear(b); return b }, CheckOptions{}, StepUnwritten, 0},
-		{"magic", func(b []byte) []byte { b[7]++; return b }, CheckOptions{}, StepMagic, 0},
-		{"header only", func(b []byte) []byte { be.PutUint32(b, 40); return b[:40] }, CheckOptions{}, StepField, 0},
-		{"header too short for its IPv6 flags", func(b []byte) []byte { be.PutUint32(b, 90); b[39] = 0x30; return b[:90] }, CheckOptions{}, StepField, 0},
-		{"body CRC field", func(b []byte) []byte { b[8] ^= 1; return b }, CheckOptions{}, StepBodyCRC, 0},
-		{"body byte", func(b []byte) []byte { b[vectorBody] ^= 1; return b }, CheckOptions{}, StepBodyCRC, 0},
-		{"negative body length", func(b []byte) []byte { be.PutUint32(b[vectorBodyLen:], 0xFFFFFFFF); return b }, CheckOptions{}, StepField, 0},
-		{"body length over the end", func(b []byte) []byte { be.PutUint32(b[vectorBodyLen:], 100); return b }, CheckOptions{}, StepField, 0},
-		{"body length up to the end", func(b []byte) []byte { be.PutUint32(b[vectorBodyLen:], 27); return b }, CheckOptions{}, StepField, 0},
-		{"negative topic length", func(b []byte) []byte { b[vectorTopicLen] = 0x80; return b }, CheckOptions{}, StepField, 0},
-		{"topic length over the end", func(b []byte) []byte { b[vectorTopicLen] = 127; return b }, CheckOptions{}, StepField, 0},
-		{"topic length up to the end", func(b []byte) []byte { b[vectorTopicLen] = 20; return b }, CheckOptions{}, StepField, 0},
-		{"negative properties length", func(b []byte) []byte { b[vectorPropsLen] = 0xFF; return b }, CheckOptions{}, StepField, 0},
-		{"properties length over the end", func(b []byte) []byte { b[vectorPropsLen+1]++; return b }, CheckOptions{}, StepField, 0},
-		{"properties length short", func(b []byte) []byte { b[vectorPropsLen+1]--; return b }, CheckOptions{}, StepLength, 115},
-		{"size larger than the parts", func(b []byte) []byte { be.PutUint32(b, 118); return append(b, 1, 2, 3) }, CheckOptions{}, StepLength, 118},
-		{"size smaller than the parts", func(b []byte) []byte { be.PutUint32(b, 100); return b }, CheckOptions{}, StepLength, 100},
+		{"nothing", func(b []byte) []byte { return nil }, CheckOptions{}, DefectHeader, 0},
+		{"4 bytes", func(b []byte) []byte { return b[:4] }, CheckOptions{}, DefectHeader, 0},
+		{"size without magic", func(b []byte) []byte { return b[:7] }, CheckOptions{}, DefectHeader, 0},
+		{"truncated by one byte", func(b []byte) []byte { return b[:114] }, CheckOptions{}, DefectBounds, 0},
+		{"huge size", func(b []byte) []byte { be.PutUint32(b, math.MaxInt32); return b }, CheckOptions{}, DefectBounds, 0},
+		{"negative size", func(b []byte) []byte { be.PutUint32(b, 0x80000000); return b }, CheckOptions{}, DefectField, 0},
+		{"size 0 with magic", func(b []byte) []byte { be.PutUint32(b, 0); return b }, CheckOptions{}, DefectField, 0},
+		{"size 0 with magic and no body", func(b []byte) []byte { be.PutUint32(b, 0); clear(b[vectorBodyLen:]); return b }, CheckOptions{}, DefectField, 0},
+		{"zeros", func(b []byte) []byte { clear(b); return b }, CheckOptions{}, DefectUnwritten, 0},
+		{"magic", func(b []byte) []byte { b[7]++; return b }, CheckOptions{}, DefectMagic, 0},
+		{"header only", func(b []byte) []byte { be.PutUint32(b, 40); return b[:40] }, CheckOptions{}, DefectField, 0},
+		{"header too short for its IPv6 flags", func(b []byte) []byte { be.PutUint32(b, 90); b[39] = 0x30; return b[:90] }, CheckOptions{}, DefectField, 0},
+		{"body CRC field", func(b []byte) []byte { b[8] ^= 1; return b }, CheckOptions{}, DefectBodyCRC, 0},
+		{"body byte", func(b []byte) []byte { b[vectorBody] ^= 1; return b }, CheckOptions{}, DefectBodyCRC, 0},
+		{"negative body length", func(b []byte) []byte { be.PutUint32(b[vectorBodyLen:], 0xFFFFFFFF); return b }, CheckOptions{}, DefectField, 0},
+		{"body length over the end", func(b []byte) []byte { be.PutUint32(b[vectorBodyLen:], 100); return b }, CheckOptions{}, DefectField, 0},
+		{"body length up to the end", func(b []byte) []byte { be.PutUint32(b[vectorBodyLen:], 27); return b }, CheckOptions{}, DefectField, 0},
+		{"negative topic length", func(b []byte) []byte { b[vectorTopicLen] = 0x80; return b }, CheckOptions{}, DefectField, 0},
+		{"topic length over the end", func(b []byte) []byte { b[vectorTopicLen] = 127; return b }, CheckOptions{}, DefectField, 0},
+		{"topic length up to the end", func(b []byte) []byte { b[vectorTopicLen] = 20; return b }, CheckOptions{}, DefectField, 0},
+		{"negative properties length", func(b []byte) []byte { b[vectorPropsLen] = 0xFF; return b }, CheckOptions{}, DefectField, 0},
+		{"properties length over the end", func(b []byte) []byte { b[vectorPropsLen+1]++; return b }, CheckOptions{}, DefectField, 0},
+		{"properties length short", func(b []byte) []byte { b[vectorPropsLen+1]--; return b }, CheckOptions{}, DefectLength, 115},
+		{"size larger than the parts", func(b []byte) []byte { be.PutUint32(b, 118); return append(b, 1, 2, 3) }, CheckOptions{}, DefectLength, 118},
+		{"size smaller than the parts", func(b []byte) []byte { be.PutUint32(b, 100); return b }, CheckOptions{}, DefectLength, 100},
 		{"trailing bytes", func(b []byte) []byte { return append(b, 1, 2, 3) }, CheckOptions{}, 0, 115},
 		{"position", func(b []byte) []byte { return b }, CheckOptions{Position: true, PhysicalOffset: 0}, 0, 115},
-		{"another position", func(b []byte) []byte { return b }, CheckOptions{Position: true, PhysicalOffset: 1 << 40}, StepPosition, 0},
-		{"no record CRC", func(b []byte) []byte { return b }, CheckOptions{Checksum: ChecksumRecord}, StepRecordCRC, 0},
+		{"another position", func(b []byte) []byte { return b }, CheckOptions{Position: true, PhysicalOffset: 1 << 40}, DefectPosition, 0},
+		{"no record CRC", func(b []byte) []byte { return b }, CheckOptions{Checksum: ChecksumRecord}, DefectRecordCRC, 0},
 	} {
 		b := c.change(fromHex(t, vectorV1))
 		size, kind, err := Check(b, c.options)
-		if size != c.size || stepOf(err) != c.step || (kind == KindRecord) != (c.step == 0) {
-			t.Errorf("%s: Check = %d, %d, %v; want %d, step %v", c.name, size, kind, err, c.size, c.step)
+		if size != c.size || defectOf(err) != c.defect || (kind == KindRecord) != (c.defect == 0) {
+			t.Errorf("%s: Check = %d, %d, %v; want %d, defect %v", c.name, size, kind, err, c.size, c.defect)
 		}
-		if (c.step == 0) != (err == nil) {
+		if (c.defect == 0) != (err == nil) {
 			t.Errorf("%s: error %v", c.name, err)
 		}
 		if err != nil && !strings.HasPrefix(err.Error(), "invalid record: ") {
@@ -82,13 +82,13 @@ func TestCheck_RecognizesBlankRecords(t *testing.T) {
 	if size, magic, err := RecordSize(rest); size != 1000 || magic != MagicBlank || err != nil {
 		t.Errorf("RecordSize = %d, %#x, %v", size, magic, err)
 	}
-	if _, _, err := Check(rest, CheckOptions{BlankSize: 999}); stepOf(err) != StepBlank {
+	if _, _, err := Check(rest, CheckOptions{BlankSize: 999}); defectOf(err) != DefectBlank {
 		t.Errorf("a blank that does not fill the file: %v", err)
 	}
-	if _, _, err := Check(rest[:999], CheckOptions{}); stepOf(err) != StepBounds {
+	if _, _, err := Check(rest[:999], CheckOptions{}); defectOf(err) != DefectBounds {
 		t.Errorf("a blank that reaches over the end: %v", err)
 	}
-	if _, err := Decode(rest); stepOf(err) != StepMagic {
+	if _, err := Decode(rest); defectOf(err) != DefectMagic {
 		t.Errorf("a blank decoded as a record: %v", err)
 	}
 	if _, kind, err := Check(rest[:BlankBytes], CheckOptions{}); kind != KindInvalid || err == nil {
@@ -105,21 +105,21 @@ func TestCheck_StrongestPrefersTheRecordCRC(t *testing.T) {
 	for _, c := range []struct {
 		appendCRC bool
 		corrupt   int // index of the byte to corrupt; -1 for none
-		step      Step
+		defect    Defect
 	}{
 		{false, -1, 0},
-		{false, vectorBody, StepBodyCRC},
+		{false, vectorBody, DefectBodyCRC},
 		{false, vectorProps, 0},
 		{true, -1, 0},
-		{true, vectorBody, StepRecordCRC},
-		{true, vectorProps, StepRecordCRC},
+		{true, vectorBody, DefectRecordCRC},
+		{true, vectorProps, DefectRecordCRC},
 	} {
 		b := mustEncode(t, vectorMessage(), Limits{AppendCRC: c.appendCRC}, 7, 0, vectorStoreMs)
 		if c.corrupt >= 0 {
 			b[c.corrupt] ^= 1
 		}
-		if _, _, err := Check(b, CheckOptions{Checksum: ChecksumStrongest}); stepOf(err) != c.step {
-			t.Errorf("record CRC %v, byte %d corrupt: %v, want step %v", c.appendCRC, c.corrupt, err, c.step)
+		if _, _, err := Check(b, CheckOptions{Checksum: ChecksumStrongest}); defectOf(err) != c.defect {
+			t.Errorf("record CRC %v, byte %d corrupt: %v, want defect %v", c.appendCRC, c.corrupt, err, c.defect)
 		}
 	}
 }
@@ -133,7 +133,7 @@ func TestCheck_ReturnsNoSizeForACorruptBody(t *testing.T) {
 			b := bytes.Clone(intact)
 			b[i] ^= 1 << bit
 			size, kind, err := Check(append(b, intact...), CheckOptions{})
-			if size != 0 || kind != KindInvalid || stepOf(err) != StepBodyCRC {
+			if size != 0 || kind != KindInvalid || defectOf(err) != DefectBodyCRC {
 				t.Errorf("byte %d bit %d: Check = %d, %d, %v", i, bit, size, kind, err)
 			}
 		}
@@ -154,8 +154,8 @@ func TestCheck_RejectsWrongPhysicalOffset(t *testing.T) {
 			t.Errorf("checksum %d, at its own offset: %v", checksum, err)
 		}
 		for _, offset := range []int64{0, home - 1, home + 65536, home + 1<<32, -home} {
-			if err := at(offset); stepOf(err) != StepPosition {
-				t.Errorf("checksum %d, at %d: %v, want %v", checksum, offset, err, StepPosition)
+			if err := at(offset); defectOf(err) != DefectPosition {
+				t.Errorf("checksum %d, at %d: %v, want %v", checksum, offset, err, DefectPosition)
 			}
 		}
 	}

@@ -34,7 +34,7 @@ type Record struct {
 // Decode parses the record at the start of b and ignores any bytes after it. Unlike [Check], it
 // verifies neither the checksums nor the physical offset. It allocates only if it fails.
 //
-// The error is a *CheckError. A blank record fails with StepMagic.
+// The error is a *CheckError. A blank record fails with DefectMagic.
 func Decode(b []byte) (r Record, err error) {
 	err = DecodeInto(&r, b)
 	return r, err
@@ -48,7 +48,7 @@ func DecodeInto(r *Record, b []byte) error {
 	}
 	end, fault := r.parse(b)
 	if fault == nil && end != r.Size {
-		fault = bad(StepLength, int64(r.Size), int64(end))
+		fault = bad(DefectLength, int64(r.Size), int64(end))
 	}
 	if fault != nil {
 		return fault
@@ -99,9 +99,9 @@ func (r *Record) parse(b []byte) (end int, fault *CheckError) {
 	var known bool
 	if r.Version, known = versionOf(magic); !known {
 		if magic == 0 && size == 0 {
-			return 0, bad(StepUnwritten, 0, 0)
+			return 0, bad(DefectUnwritten, 0, 0)
 		}
-		return 0, bad(StepMagic, int64(magic), int64(MagicV1))
+		return 0, bad(DefectMagic, int64(magic), int64(MagicV1))
 	}
 	// As in RocketMQ, every field must lie within b, and no length may exceed the record size.
 	if len(b) < offBornHost {
@@ -159,5 +159,5 @@ func part(b []byte, n, width int, field string) (p []byte, end int, fault *Check
 }
 
 func badField(field string, got, want int) *CheckError {
-	return &CheckError{Step: StepField, Field: field, Got: int64(got), Want: int64(want)}
+	return &CheckError{Defect: DefectField, Field: field, Got: int64(got), Want: int64(want)}
 }

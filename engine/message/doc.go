@@ -60,7 +60,7 @@
 //
 // # Encoding
 //
-// Encoding has two steps, so that little work is done under the commit log's append lock.
+// Encoding has two phases, so that little work is done under the commit log's append lock.
 // [Plan.Prepare] validates a message and computes its lengths and body CRC. [Plan.Encode] writes
 // the record to its final location once the offsets and the store time are known.
 //

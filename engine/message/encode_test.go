@@ -322,8 +322,8 @@ func TestEncode_PanicsIfMessageChangedAfterPrepare(t *testing.T) {
 		if recover() == nil {
 			t.Error("no panic")
 		}
-		if _, _, err := Check(dst, CheckOptions{}); stepOf(err) != StepUnwritten {
-			t.Errorf("an unfinished record checks as %v, want %v", err, StepUnwritten)
+		if _, _, err := Check(dst, CheckOptions{}); defectOf(err) != DefectUnwritten {
+			t.Errorf("an unfinished record checks as %v, want %v", err, DefectUnwritten)
 		}
 	}()
 	p.Encode(dst, m, 0, 0, 0)

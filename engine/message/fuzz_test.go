@@ -48,7 +48,7 @@ func FuzzCheck(f *testing.F) {
 				t.Fatalf("blank: %d, %v", size, err)
 			}
 		default:
-			if step := stepOf(err); step == 0 || (size != 0) != (step == StepLength) || size < 0 || size > len(b) {
+			if defect := defectOf(err); defect == 0 || (size != 0) != (defect == DefectLength) || size < 0 || size > len(b) {
 				t.Fatalf("rejected: size %d, %v", size, err)
 			}
 		}
@@ -60,7 +60,7 @@ func FuzzDecode(f *testing.F) {
 	f.Fuzz(func(t *testing.T, b []byte) {
 		r, err := Decode(b)
 		if err != nil {
-			if stepOf(err) == 0 {
+			if defectOf(err) == 0 {
 				t.Fatalf("error of another kind: %v", err)
 			}
 			return

@@ -181,8 +181,8 @@ func TestGolden_RecordsMatchRocketMQ(t *testing.T) {
 			if want := g.line(t, "meta").MaxPhyOffset; end != want {
 				t.Errorf("log ends at %d (%v), want %d", end, stop, want)
 			}
-			if step := stepOf(stop); step != StepUnwritten {
-				t.Errorf("log ends with %v, want %v", stop, StepUnwritten)
+			if defect := defectOf(stop); defect != DefectUnwritten {
+				t.Errorf("log ends with %v, want %v", stop, DefectUnwritten)
 			}
 		})
 	}
@@ -269,8 +269,8 @@ func TestGolden_CorruptLogsEndAsInRocketMQ(t *testing.T) {
 					records++
 				}
 			})
-			if step := stepOf(err); step != StepBodyCRC {
-				t.Errorf("log ends with %v, want %v", err, StepBodyCRC)
+			if defect := defectOf(err); defect != DefectBodyCRC {
+				t.Errorf("log ends with %v, want %v", err, DefectBodyCRC)
 			}
 			if want := g.line(t, "meta").MaxPhyOffset; end != want {
 				t.Errorf("log ends at %d, want %d", end, want)
@@ -282,11 +282,11 @@ func TestGolden_CorruptLogsEndAsInRocketMQ(t *testing.T) {
 	}
 }
 
-// stepOf returns the Step of a CheckError, or 0 for any other error.
-func stepOf(err error) Step {
+// defectOf returns the Defect of a CheckError, or 0 for any other error.
+func defectOf(err error) Defect {
 	var c *CheckError
 	if errors.As(err, &c) {
-		return c.Step
+		return c.Defect
 	}
 	return 0
 }

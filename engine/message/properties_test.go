@@ -133,7 +133,7 @@ func TestProperties_BehaveLikeAMap(t *testing.T) {
 		var p Properties
 		model := map[string]string{}
 		name := rapid.SampledFrom([]string{"a", "aa", "b", "KEYS", "\u4e2d"})
-		for range rapid.IntRange(1, 20).Draw(t, "steps") {
+		for range rapid.IntRange(1, 20).Draw(t, "defects") {
 			n := name.Draw(t, "name")
 			before := string(p)
 			old := p

@@ -31,7 +31,7 @@ type Cache struct {
 	mu      sync.Mutex // guards the following fields
 	memory  memory
 	streams streams
-	ledger  ledger
+	tally   tally
 	disk    disk
 	queue   []*block // those with needed pages, oldest first
 
@@ -54,7 +54,7 @@ func New(size int64, find func(offset int64) *segment.File, syncing func() bool)
 
 func (c *Cache) reset() {
 	c.memory.reset()
-	c.streams, c.ledger, c.idle = streams{memory: &c.memory, byQueue: make(map[any][]*stream)}, ledger{}, nil
+	c.streams, c.tally, c.idle = streams{memory: &c.memory, byQueue: make(map[any][]*stream)}, tally{}, nil
 }
 
 // enter locks the cache and keeps it from being reset until leave. It fails if the cache is closed.
@@ -136,10 +136,10 @@ func (c *Cache) misses(e extent) bool {
 // loading. It reports whether one of them follows another such block. The caller holds mu.
 func (c *Cache) charge(e extent, miss bool) (sequential bool) {
 	for b, pages := range c.memory.blocksOf(e) {
-		if c.ledger.charge(b.offset(), pages, miss, c.disk.requestBytes(), int64(c.memory.room())*pageBytes) {
+		if c.tally.charge(b.offset(), pages, miss, c.disk.requestBytes(), int64(c.memory.room())*pageBytes) {
 			c.memory.guessed += b.absent(^b.needed).len()
 			c.need(b, pageRange(0, blockPages))
-			sequential = sequential || c.ledger.accounts[b.offset()-BlockBytes].dense
+			sequential = sequential || c.tally.accounts[b.offset()-BlockBytes].dense
 		}
 	}
 	return sequential

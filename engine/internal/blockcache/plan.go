@@ -59,10 +59,10 @@ func portion(cached, fromDisk, reserved, capacity int) int {
 	return max(cached, fromDisk)
 }
 
-// A ledger decides when reads that were not announced justify loading their whole block: when they
+// A tally decides when reads that were not announced justify loading their whole block: when they
 // have cost as much as that would. Neither scattered nor dense reads then cost more than about twice
 // their minimum. The zero value is ready for use.
-type ledger struct {
+type tally struct {
 	accounts map[int64]account // by the log offset of the block
 	missed   int64             // the cost of all reads in accounts that went to the disk
 }
@@ -75,12 +75,12 @@ type account struct {
 // charge adds a read of some pages to a block's account, and reports whether the block is worth
 // loading. A read that the cache has served counts too, so that a scan keeps reading ahead.
 //
-// The ledger starts again whenever the misses have cost as much as filling the given room in the
+// The tally starts again whenever the misses have cost as much as filling the given room in the
 // cache. The blocks that it selects therefore fit in that room, and random reads of a large log
 // never add up.
-func (l *ledger) charge(block int64, pages pageSet, miss bool, requestBytes, roomBytes int64) bool {
+func (l *tally) charge(block int64, pages pageSet, miss bool, requestBytes, roomBytes int64) bool {
 	if l.accounts == nil || l.missed > roomBytes || int64(len(l.accounts)) > roomBytes/pageBytes {
-		*l = ledger{accounts: make(map[int64]account)}
+		*l = tally{accounts: make(map[int64]account)}
 	}
 	cost := requestBytes + int64(pages.len())*pageBytes
 	if miss {

@@ -35,9 +35,9 @@ func TestPlanRequest_ReadsGapsThatCostLessThanARequest(t *testing.T) {
 	}
 }
 
-func TestLedger_LoadsABlockOnceItsReadsHaveCostAsMuch(t *testing.T) {
+func TestTally_LoadsABlockOnceItsReadsHaveCostAsMuch(t *testing.T) {
 	for requestBytes, want := range map[int64]int{16 << 10: 14, 44 << 10: 7, 1 << 20: 2} {
-		var l ledger
+		var l tally
 		reads := 1
 		for !l.charge(0, 1, true, requestBytes, 64<<20) {
 			reads++
@@ -48,8 +48,8 @@ func TestLedger_LoadsABlockOnceItsReadsHaveCostAsMuch(t *testing.T) {
 	}
 }
 
-func TestLedger_IgnoresRandomReadsOfALargeLog(t *testing.T) {
-	var l ledger
+func TestTally_IgnoresRandomReadsOfALargeLog(t *testing.T) {
+	var l tally
 	random := rand.New(rand.NewPCG(1, 2))
 	for read := range 100_000 {
 		if l.charge(random.Int64N(1<<30/BlockBytes)*BlockBytes, 1, true, 44<<10, 32<<20) {

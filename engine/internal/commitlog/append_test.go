@@ -210,7 +210,7 @@ func TestPulse_SleepsBetweenAppends(t *testing.T) {
 // that makes them valid comes last.
 func TestAppend_BypassesHugePagesWhenSlow(t *testing.T) {
 	l, heap := newLog(t, func(o *Options) {
-		o.Files.WriteAdvice, o.Files.PopulateWindowBytes = segment.AdviseHugePage, segment.WindowStepBytes
+		o.Files.WriteAdvice, o.Files.PopulateWindowBytes = segment.AdviseHugePage, segment.StrideBytes
 	})
 	end := mustAppend(t, l, 10).End()
 	if _, err := l.window.Step(start); err != nil { // as after a restart

@@ -12,9 +12,9 @@ import (
 const PageCacheInterval = 10 * time.Millisecond
 
 const (
-	// pageCacheStep is the size and alignment of the ranges that are written back and dropped. It
+	// strideBytes is the size and alignment of the ranges that are written back and dropped. It
 	// is one huge page, which the kernel can only write or drop as a whole.
-	pageCacheStep = segment.WindowStepBytes
+	strideBytes = segment.StrideBytes
 	// leastFree is the smallest amount of free memory that a PageCache tries to maintain. It covers
 	// the pages that a new file takes at once.
 	leastFree = 32 << 20
@@ -89,7 +89,7 @@ func (c *PageCache) keepFrom() int64 {
 	end, most := c.log.Committed(), c.log.opt.ColdAfterBytes
 	from := max(c.dropped, c.droppedAhead, c.log.Min(), end-most)
 	least := max(most/2-c.queueBytes(), min(most/2, neededBytes))
-	if from+pageCacheStep > end-least {
+	if from+strideBytes > end-least {
 		return from
 	}
 	return min(from+c.missing(), end-least)
@@ -107,7 +107,7 @@ func (c *PageCache) drop(f *segment.File, pos, n int64) error {
 	return f.Drop(pos, n)
 }
 
-// advance applies an optional system call to a few whole steps between the log offsets *from and
+// advance applies an optional system call to a few whole strides between the log offsets *from and
 // limit, and moves *from past them. It returns their size in bytes.
 func (c *PageCache) advance(from *int64, limit int64, name, fallback string, call func(f *segment.File, pos, n int64) error) int {
 	*from = max(*from, c.log.Min())
@@ -116,13 +116,13 @@ func (c *PageCache) advance(from *int64, limit int64, name, fallback string, cal
 		return 0
 	}
 	pos, end := *from-f.Base(), min(limit-f.Base(), f.Size())
-	if end = min(end, pos+8*pageCacheStep); end < f.Size() {
-		end &^= pageCacheStep - 1
+	if end = min(end, pos+8*strideBytes); end < f.Size() {
+		end &^= strideBytes - 1
 	}
 	if end <= pos {
 		return 0
 	}
-	first := pos &^ (pageCacheStep - 1)
+	first := pos &^ (strideBytes - 1)
 	if err := call(f, first, end-first); !f.Destroying() {
 		c.log.opt.Files.Optional.Record(name, err, fallback)
 	}
@@ -132,13 +132,13 @@ func (c *PageCache) advance(from *int64, limit int64, name, fallback string, cal
 
 // DropBehind keeps a pass of recovery from filling memory, which would make the kernel evict the
 // consume queues that recovery needs next. The pass has just advanced from one log offset to
-// another. If it has completed any steps by that, they are dropped from the page cache, unless old
+// another. If it has completed any strides by that, they are dropped from the page cache, unless old
 // data can only be read through it. It is safe for concurrent use.
 func (l *Log) DropBehind(from, to int64) {
 	for f := l.queue.Find(from); f != nil && f.Base() < to && l.blocks != nil; f = l.queue.Find(f.End()) {
-		pos, end := max(from-f.Base(), 0)&^(pageCacheStep-1), f.Size()
+		pos, end := max(from-f.Base(), 0)&^(strideBytes-1), f.Size()
 		if to < f.End() {
-			end = (to - f.Base()) &^ (pageCacheStep - 1)
+			end = (to - f.Base()) &^ (strideBytes - 1)
 		}
 		if pos < end && !f.Missing() {
 			_ = f.Drop(pos, end-pos) // a failure only costs memory

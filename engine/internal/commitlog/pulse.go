@@ -10,7 +10,7 @@ import (
 const (
 	// pulseInterval is how often the pulse runs while records are being appended.
 	pulseInterval = time.Millisecond
-	// growingFor is how long the log counts as growing after each segment.WindowStepBytes.
+	// growingFor is how long the log counts as growing after each segment.StrideBytes.
 	growingFor = 100 * time.Millisecond
 )
 
@@ -69,11 +69,11 @@ func (p *pulse) idle() time.Duration {
 }
 
 // announceGrowth wakes other services if the log, which ends at the given offset, has entered a new
-// step of the window or a new file.
+// stride of the window or a new file.
 func (p *pulse) announceGrowth(at int64, now time.Time) {
 	l := p.log
-	step := min(segment.WindowStepBytes, l.opt.Files.FileBytes)
-	if at/step == p.grewTo/step {
+	stride := min(segment.StrideBytes, l.opt.Files.FileBytes)
+	if at/stride == p.grewTo/stride {
 		l.growing.Store(now.Sub(p.grewAt) < growingFor)
 		return
 	}

@@ -131,7 +131,7 @@ func Decode(rec *message.Record, b []byte, offset int64, checksum message.Checks
 		return err
 	}
 	if rec.PhysicalOffset != offset {
-		return &message.CheckError{Step: message.StepPosition, Got: rec.PhysicalOffset, Want: offset}
+		return &message.CheckError{Defect: message.DefectPosition, Got: rec.PhysicalOffset, Want: offset}
 	}
 	segment.Touch(b[:rec.Size])
 	if checksum == message.ChecksumNone {

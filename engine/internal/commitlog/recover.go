@@ -8,8 +8,8 @@ import (
 	"commitlab/engine/mmap"
 )
 
-// Recovery has three steps. Heads and Scan read the files, package recovery decides where the log
-// ends, and ApplyRecovery applies that decision. Only the last step modifies anything.
+// Recovery has three phases. Heads and Scan read the files, package recovery decides where the log
+// ends, and ApplyRecovery applies that decision. Only the last phase modifies anything.
 
 // A Head holds the offset range of a commit log file and the store time of its first record.
 type Head struct {

@@ -29,7 +29,7 @@ type crowd struct {
 func newCrowd(t *testing.T, queues, maxMapped int, perFile int64) *crowd {
 	o, heap := onHeap(perFile)
 	heap.LoseNames = true
-	o.Files.SyncLater, o.Files.Allocate, o.MaxMapped = true, segment.Stepwise, maxMapped
+	o.Files.SyncLater, o.Files.Allocate, o.MaxMapped = true, segment.Incremental, maxMapped
 	table, err := OpenTable(t.TempDir(), o)
 	if err != nil {
 		t.Fatal(err)

@@ -155,7 +155,7 @@ func (r *batchReader) decode(data []byte, offset, loaded int64, capacity []job) 
 			return capacity[:n], err
 		}
 		if got := job.record.PhysicalOffset; got != offset {
-			return capacity[:n], &message.CheckError{Step: message.StepPosition, Got: got, Want: offset}
+			return capacity[:n], &message.CheckError{Defect: message.DefectPosition, Got: got, Want: offset}
 		}
 		size := job.record.Size
 		prefetchRecord(data, fetchAhead*size, size)

@@ -12,7 +12,7 @@
 //	                         └─── error: retry in one second ──┘
 //
 // The dispatcher also keeps two lists in the store directory: the deleted topics, whose records
-// must not return to their queues, and the clock steps, where store times in the log decrease.
+// must not return to their queues, and the clock jumps, where store times in the log decrease.
 //
 // While a store opens, it calls [New], [Dispatcher.RecoverDeletions], [Dispatcher.Rebuild] and
 // [Dispatcher.Resume], in that order and before any other goroutine uses the dispatcher. A service
@@ -54,7 +54,7 @@ var ErrBehind = errors.New("dispatch lags behind the commit log")
 
 // A Config holds everything that a Dispatcher uses.
 type Config struct {
-	Dir     storedir.Layout // where deleted topics and clock steps are saved
+	Dir     storedir.Layout // where deleted topics and clock jumps are saved
 	Log     *commitlog.Log
 	Queues  *consumequeue.Table
 	Index   *index.Set // nil if the store has no index
@@ -105,7 +105,7 @@ type Dispatcher struct {
 	replaying      bool
 	entriesPerFile int64 // capacity of a consume queue file
 	quarantine     *quarantine
-	steps          *clockSteps
+	jumps          *clockJumps
 
 	// deletedMu keeps deleted unchanged without stopping dispatch. After recovery, changing deleted
 	// needs deletedMu and then mu, and reading it needs either.
@@ -131,10 +131,10 @@ type Dispatcher struct {
 	deletions atomic.Int64 // number of topic deletions, including failed ones
 }
 
-// New returns a dispatcher and loads its saved state, without changing any file. The clockStepsLost
+// New returns a dispatcher and loads its saved state, without changing any file. The clockJumpsLost
 // result reports that the saved list of backward jumps in store time was unreadable. The caller
 // must then dispatch the whole log to rebuild that list.
-func New(c Config) (d *Dispatcher, clockStepsLost bool, err error) {
+func New(c Config) (d *Dispatcher, clockJumpsLost bool, err error) {
 	d = &Dispatcher{
 		batchReader: batchReader{
 			log: c.Log, queues: c.Queues, index: c.Index, indexTags: c.IndexTags, extended: c.Extended,
@@ -144,8 +144,8 @@ func New(c Config) (d *Dispatcher, clockStepsLost bool, err error) {
 		durableOnly:    c.DurableOnly,
 		entriesPerFile: c.EntriesPerFile, quarantine: newQuarantine(c.Logger, c.Waker), batch: newBatch(jobsAhead),
 	}
-	steps, loaded := loadClockSteps(c.Dir, c.Logger)
-	d.steps, d.queuedAtOpen = steps, c.Queues.MaxPhysical()
+	jumps, loaded := loadClockJumps(c.Dir, c.Logger)
+	d.jumps, d.queuedAtOpen = jumps, c.Queues.MaxPhysical()
 	if d.deleted, err = c.Dir.LoadDeletedTopics(); err != nil {
 		return nil, false, err
 	}
@@ -259,7 +259,7 @@ func (d *Dispatcher) dispatchAll(jobs []job) (done int, err error) {
 	at, storeMs := d.at.Load(), d.storeMs.Load()
 	for ; done < len(jobs); done++ {
 		if jobs[done].record.StoreTimestamp < storeMs {
-			d.steps.add(at)
+			d.jumps.add(at)
 		}
 		storeMs = jobs[done].record.StoreTimestamp
 		if err = d.dispatch(&jobs[done]); err != nil {

@@ -5,7 +5,7 @@ import (
 	"commitlab/engine/mmap"
 )
 
-// Resume is the last step of recovery. It corrects the first offset of each queue and tells the
+// Resume is the last phase of recovery. It corrects the first offset of each queue and tells the
 // commit log which queue offsets to assign next. If some records are still undispatched, the caller
 // must also advance those offsets past them.
 //

@@ -6,9 +6,9 @@ import (
 	"commitlab/engine/internal/segment"
 )
 
-// cacheStep is the alignment of the ranges that are written back and dropped. It is one huge page,
+// strideBytes is the alignment of the ranges that are written back and dropped. It is one huge page,
 // which the kernel can only write or drop as a whole.
-const cacheStep = segment.WindowStepBytes
+const strideBytes = segment.StrideBytes
 
 // trimCache keeps the index from filling memory, which would make the kernel reclaim pages in the
 // threads that append and dispatch. It starts the writeback of new items, which never change, and
@@ -29,16 +29,16 @@ func (s *Set) trimCache() {
 		// Only clean pages can be dropped. The slots stay dirty until the file is durable.
 		first, clean := int64(0), f.seg.Size()
 		if !f.durable.Load() {
-			first = (items + cacheStep - 1) &^ (cacheStep - 1)
+			first = (items + strideBytes - 1) &^ (strideBytes - 1)
 			clean = max(f.writtenBack, first)
-			if to := end &^ (cacheStep - 1); to > clean {
+			if to := end &^ (strideBytes - 1); to > clean {
 				_ = f.seg.StartWriteback(clean, to-clean)
 				f.writtenBack = to
 			}
 		}
 		to := min(end-keep, clean)
 		if to < f.seg.Size() {
-			to &^= cacheStep - 1
+			to &^= strideBytes - 1
 		}
 		if to > max(f.dropped, first) {
 			f.cold.Store(max(f.cold.Load(), to))

@@ -201,7 +201,7 @@ func TestSearch_UsesHeaderTimeForFirstItem(t *testing.T) {
 
 // Items stored while the clock was wrong must be found by their stored times, anywhere in a file,
 // both before and after reopening.
-func TestSearch_FindsItemsAfterClockStepsBack(t *testing.T) {
+func TestSearch_FindsItemsAfterClockJumpsBack(t *testing.T) {
 	const T, day = 1_700_000_000_000, 86_400_000
 	times := []int64{T, T + day, T + 1000, T - day, T + 2000, T + 2*day, T - 1, T + 3000}
 	for _, items := range []int{3, 5, 60} {

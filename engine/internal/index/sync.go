@@ -66,7 +66,7 @@ func (s *Set) sync(f *File) error {
 	}
 	defer held.Release()
 	// Write the slots in pieces, so that a sync of the log waits for one piece at most.
-	for to := int64(cacheStep); full && err == nil && to < int64(s.layout.itemAt(0)); to += cacheStep {
+	for to := int64(strideBytes); full && err == nil && to < int64(s.layout.itemAt(0)); to += strideBytes {
 		err = f.seg.SyncTo(to)
 	}
 	if err == nil {

@@ -202,7 +202,7 @@ func (e *End) corruption(scans []commitlog.FileScan, runs []positionedRun, h com
 // to another program.
 func isForeign(s commitlog.FileScan) bool {
 	var bad *message.CheckError
-	return len(s.Runs) > 0 && errors.As(s.Runs[0].Reason, &bad) && (bad.Step == message.StepMagic || bad.Step == message.StepBounds)
+	return len(s.Runs) > 0 && errors.As(s.Runs[0].Reason, &bad) && (bad.Defect == message.DefectMagic || bad.Defect == message.DefectBounds)
 }
 
 // A positionedRun is a sequence of consecutive valid records, together with the log offset at which

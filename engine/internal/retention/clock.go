@@ -17,22 +17,22 @@ type Clock struct {
 	wall    time.Time     // wall clock at the last call, without a monotonic reading
 	elapsed time.Duration // monotonic clock at the last call
 	ahead   time.Duration // how much of the wall clock is not trusted yet
-	stepped time.Duration // monotonic clock at the last forward jump
+	jumped  time.Duration // monotonic clock at the last forward jump
 }
 
 const (
 	// settleTime is how long a forward jump of the wall clock must last before it is trusted.
 	settleTime = time.Hour
-	// stepTime is the largest change of the wall clock that does not count as a jump.
-	stepTime = time.Minute
+	// jumpTime is the largest change of the wall clock that does not count as a jump.
+	jumpTime = time.Minute
 )
 
 // Start initializes the clock when a store is opened. The parameter "newest" is the store time of
 // the newest record. Start reports whether that time is so long ago that the gap is treated as a
 // forward jump of the wall clock. The other arguments are as for [Clock.At].
-func (c *Clock) Start(newest, wall time.Time, elapsed time.Duration) (stepped bool) {
-	c.running, c.wall, c.elapsed, c.stepped = true, wall.Round(0), elapsed, elapsed
-	if idle := c.wall.Sub(newest); idle > stepTime {
+func (c *Clock) Start(newest, wall time.Time, elapsed time.Duration) (jumped bool) {
+	c.running, c.wall, c.elapsed, c.jumped = true, wall.Round(0), elapsed, elapsed
+	if idle := c.wall.Sub(newest); idle > jumpTime {
 		c.ahead = idle
 	}
 	return c.ahead > 0
@@ -41,19 +41,19 @@ func (c *Clock) Start(newest, wall time.Time, elapsed time.Duration) (stepped bo
 // At returns the current time to use for computing file ages. It also reports whether the wall
 // clock has jumped forward since the last call. The parameter "wall" is the wall clock time, and
 // the elapsed argument is a reading of a monotonic clock.
-func (c *Clock) At(wall time.Time, elapsed time.Duration) (now time.Time, stepped bool) {
+func (c *Clock) At(wall time.Time, elapsed time.Duration) (now time.Time, jumped bool) {
 	wall = wall.Round(0)
 	if c.running {
-		switch step := wall.Sub(c.wall) - (elapsed - c.elapsed); {
-		case step > stepTime:
-			c.ahead, c.stepped, stepped = c.ahead+step, elapsed, true
-		case step < -stepTime:
-			c.ahead = max(0, c.ahead+step)
+		switch jump := wall.Sub(c.wall) - (elapsed - c.elapsed); {
+		case jump > jumpTime:
+			c.ahead, c.jumped, jumped = c.ahead+jump, elapsed, true
+		case jump < -jumpTime:
+			c.ahead = max(0, c.ahead+jump)
 		}
 	}
 	c.running, c.wall, c.elapsed = true, wall, elapsed
-	if elapsed-c.stepped >= settleTime {
+	if elapsed-c.jumped >= settleTime {
 		c.ahead = 0
 	}
-	return wall.Add(-c.ahead), stepped
+	return wall.Add(-c.ahead), jumped
 }

@@ -44,7 +44,7 @@ func TestWriteAdvice_EndsWhenTheFileIsFull(t *testing.T) {
 // appended to gets the advice for writing.
 func TestWriteAdvice_AppliesOnlyToTheLastFile(t *testing.T) {
 	o, heap := newOptions()
-	o.FileBytes, o.PopulateWindowBytes, o.WriteAdvice = 2*WindowStepBytes, WindowStepBytes, AdviseRandom
+	o.FileBytes, o.PopulateWindowBytes, o.WriteAdvice = 2*StrideBytes, StrideBytes, AdviseRandom
 	f := newFileAt(t, o, 0)
 	path := f.Path()
 	f.Shutdown()
@@ -73,7 +73,7 @@ func TestWriteAdvice_AppliesOnlyToTheLastFile(t *testing.T) {
 // Linux 7.3 fell back to 4 KiB pages after the first 200 MiB of a file, which took 512 faults per
 // step. The test compares the major faults at the start and at the end of a real file.
 func TestPopulate_KeepsUsingHugePages(t *testing.T) {
-	const part = 10 * WindowStepBytes
+	const part = 10 * StrideBytes
 	o, _ := newOptions()
 	o.FileBytes, o.WriteAdvice, o.Mapper, o.Disk = 12*part, AdviseHugePage, mmap.OS, OSDisk{}
 	f := newFileAt(t, o, 0)

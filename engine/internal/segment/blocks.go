@@ -10,7 +10,7 @@ import (
 	"commitlab/engine/fsutil"
 )
 
-// maxAheadBytes limits how far ahead of the writer the disk blocks of a Stepwise file are
+// maxAheadBytes limits how far ahead of the writer the disk blocks of a Incremental file are
 // allocated.
 //
 //	0              wrote           allocated                     size
@@ -30,9 +30,9 @@ const leastReserveBytes = 64 << 20
 
 // A reservation takes at most the available disk space divided by one of these numbers.
 const (
-	logShare  = 40   // the current and the next log file then take 5 % together
-	stepShare = 8192 // hundreds of Stepwise files may grow at the same time
-	gapShare  = 100  // for the holes before the writer, which are the slots of an index file
+	logShare       = 40   // the current and the next log file then take 5 % together
+	incrementShare = 8192 // hundreds of Incremental files may grow at the same time
+	gapShare       = 100  // for the holes before the writer, which are the slots of an index file
 )
 
 // diskUsage is a variable so that tests do not depend on the free space of the machine.
@@ -56,13 +56,13 @@ func (f *File) freeBytes() int64 { return available(filepath.Dir(f.Path())) }
 func (f *File) reserve(end int64) int64 {
 	var ahead int64
 	switch o := f.opt; {
-	case o.Allocate == Stepwise:
+	case o.Allocate == Incremental:
 		if ahead = min(end, maxAheadBytes); ahead > pageBytes {
-			ahead = min(ahead, f.freeBytes()/stepShare)
+			ahead = min(ahead, f.freeBytes()/incrementShare)
 		}
 	case o.eager():
 		return f.size
-	case !f.ZeroFills(): // zeros are written in small steps, because an append waits for them
+	case !f.ZeroFills(): // zeros are written in small increments, because an append waits for them
 		ahead = min(max(f.base+end, leastReserveBytes-end), f.freeBytes()/logShare-(end-f.Wrote()))
 	}
 	return f.opt.blocks(max(end+ahead, end, 1))
@@ -86,7 +86,7 @@ func (f *File) Allocate(pos, end int64) error {
 func (f *File) Allocated(n int64) bool { return f.wrote.Load()+n <= f.allocated.Load() }
 
 func (f *File) allocate(file *os.File, pos, end int64) error {
-	if f.opt.Allocate == Stepwise && pos-f.allocated.Load() > maxAheadBytes {
+	if f.opt.Allocate == Incremental && pos-f.allocated.Load() > maxAheadBytes {
 		if has, err := fsutil.AllocatedBytes(file); err == nil && pos-has > f.freeBytes()/gapShare {
 			f.zeroFills.Store(true)
 		}
@@ -163,19 +163,19 @@ func (f *File) unusedBytes() int64 {
 // blocks rounds a file position up to a whole page, or to a huge page if those may be in use. The
 // result never exceeds the file size.
 func (o *Options) blocks(end int64) int64 {
-	step := int64(pageBytes)
+	increment := int64(pageBytes)
 	if o.Allocate == Fallocate || o.Advise == AdviseHugePage {
-		step = hugePageBytes
+		increment = hugePageBytes
 	}
-	return min((end+step-1)/step*step, o.FileBytes)
+	return min((end+increment-1)/increment*increment, o.FileBytes)
 }
 
 // Trim frees the disk blocks that were allocated ahead of the writer but not used. It applies only
-// to files whose blocks are allocated incrementally (Stepwise), and does nothing if the file system
+// to files whose blocks are allocated incrementally (Incremental), and does nothing if the file system
 // cannot punch holes. It must not run concurrently with an append.
 func (f *File) Trim() error {
 	from := min((f.Wrote()+pageBytes-1)/pageBytes*pageBytes, f.size)
-	if f.opt.Allocate != Stepwise || from == f.size || f.trimmed == from && f.allocated.Load() <= from {
+	if f.opt.Allocate != Incremental || from == f.size || f.trimmed == from && f.allocated.Load() <= from {
 		return nil
 	}
 	err := f.withFile(func(file *os.File) error { return f.opt.Disk.PunchHole(file, from, f.size-from) })

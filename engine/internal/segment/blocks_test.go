@@ -26,7 +26,7 @@ func setFreeBytes(n uint64) {
 // leaves the file unchanged.
 func TestAllocate_StaysAheadOfTheWriter(t *testing.T) {
 	o, heap := newOptions()
-	o.Allocate, o.FileBytes = Stepwise, 4<<20
+	o.Allocate, o.FileBytes = Incremental, 4<<20
 	f := newFileAt(t, o, 0)
 	for _, step := range []struct{ end, allocated int64 }{
 		{1, 4096}, {4096, 4096}, {8192, 16384}, {8193, 16384}, {1 << 20, 2 << 20}, {2<<20 + 1, 3<<20 + 4096}, {4 << 20, 4 << 20},
@@ -52,7 +52,7 @@ func TestAllocate_StaysAheadOfTheWriter(t *testing.T) {
 // fallocate extends a file, which would hide that another process has truncated it.
 func TestAllocate_DetectsTruncation(t *testing.T) {
 	o, _ := newOptions()
-	o.Allocate, o.FileBytes = Stepwise, 4<<20
+	o.Allocate, o.FileBytes = Incremental, 4<<20
 	f := newFileAt(t, o, 0)
 	if err := os.Truncate(f.Path(), 0); err != nil {
 		t.Fatal(err)

@@ -103,20 +103,20 @@ func (f *File) Waiting() bool {
 // returns the number of disk bytes freed.
 func (f *File) perform(due action) (freed int64, err error) {
 	start := time.Now()
-	step := StepClose
+	phase := PhaseClose
 	var paused time.Duration
 	switch due {
 	case removeName:
-		step, err = StepUnlink, f.removeName()
+		phase, err = PhaseUnlink, f.removeName()
 	case replacePages:
-		step = StepReplace
+		phase = PhaseReplace
 		f.revoked.Store(true) // before the pages turn into zeros
 		if err = f.region.ReplaceWithZeros(); err != nil {
 			f.revoked.Store(false)
 			err = fmt.Errorf("replace mapping of %s: %w", f.Path(), err)
 		}
 	case unmap:
-		step = StepUnmap
+		phase = PhaseUnmap
 		if err = f.region.Unmap(); err != nil {
 			err = fmt.Errorf("unmap %s: %w", f.Path(), err)
 		}
@@ -135,7 +135,7 @@ func (f *File) perform(due action) (freed int64, err error) {
 	if due.byCaller() && err != nil {
 		return 0, err
 	}
-	f.observe(step, start, paused)
+	f.observe(phase, start, paused)
 	return freed, err
 }
 
@@ -151,9 +151,9 @@ func (f *File) removeName() error {
 	return nil
 }
 
-// observe reports a completed step of the file's destruction to ReaperOptions.Observe.
-func (f *File) observe(step string, start time.Time, paused time.Duration) {
+// observe reports a completed phase of the file's destruction to ReaperOptions.Observe.
+func (f *File) observe(phase string, start time.Time, paused time.Duration) {
 	if r := f.opt.Reaper; r != nil && r.opt.Observe != nil && f.teardown.destroyed.Load() {
-		r.opt.Observe(DestroyStep{Path: f.Path(), Name: step, Start: start, Duration: time.Since(start), Paused: paused, Bytes: f.size})
+		r.opt.Observe(DestroyPhase{Path: f.Path(), Name: phase, Start: start, Duration: time.Since(start), Paused: paused, Bytes: f.size})
 	}
 }

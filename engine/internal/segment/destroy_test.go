@@ -17,7 +17,7 @@ type destroying struct {
 	woken atomic.Int32
 
 	mu    sync.Mutex
-	steps []DestroyStep
+	steps []DestroyPhase
 }
 
 func newDestroying(t *testing.T, way Destruction) *destroying {
@@ -27,7 +27,7 @@ func newDestroying(t *testing.T, way Destruction) *destroying {
 	d.FileBytes = 1 << 20
 	ro := ReaperOptions{
 		Destroy: way, Wake: func() { d.woken.Add(1) },
-		Observe: func(s DestroyStep) {
+		Observe: func(s DestroyPhase) {
 			d.mu.Lock()
 			defer d.mu.Unlock()
 			d.steps = append(d.steps, s)

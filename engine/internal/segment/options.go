@@ -12,12 +12,12 @@ const (
 	// Sparse only sets the file's length and leaves allocation to the file system. A full disk then
 	// causes a fault on a write through the mapping.
 	Sparse Allocation = "sparse"
-	// Fallocate allocates all blocks without writing them, in several steps for the first file of a
+	// Fallocate allocates all blocks without writing them, in several increments for the first file of a
 	// log and on a small disk. If the file system does not support that, see File.ZeroFills.
 	Fallocate Allocation = "fallocate"
-	// Stepwise allocates blocks with fallocate in steps, just ahead of the writer. It is used for
+	// Incremental allocates blocks with fallocate in increments, just ahead of the writer. It is used for
 	// consume queue and index files.
-	Stepwise Allocation = "stepwise"
+	Incremental Allocation = "incremental"
 )
 
 // Populate selects which pages of a file are faulted in before the writer reaches them.

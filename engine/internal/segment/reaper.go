@@ -11,9 +11,9 @@ type ReaperOptions struct {
 	Destroy Destruction
 	// Gradual makes Reaper.Step free a large file in pieces; see shrink.
 	Gradual bool
-	// Observe, if not nil, is called after each step of a file's deletion, on the goroutine that
-	// performed the step. It must not block.
-	Observe func(DestroyStep)
+	// Observe, if not nil, is called after each phase of a file's deletion, on the goroutine that
+	// performed the phase. It must not block.
+	Observe func(DestroyPhase)
 	// Wake is called when Reaper.Step has work to do.
 	Wake func()
 }

@@ -98,7 +98,7 @@ func TestReaper_ReportsThePausesOfAGradualTruncation(t *testing.T) {
 		}
 		d.run(t)
 		for _, step := range d.steps {
-			if pauses := gradual && step.Name == StepClose; (step.Paused > 0) != pauses || step.Paused > step.Duration {
+			if pauses := gradual && step.Name == PhaseClose; (step.Paused > 0) != pauses || step.Paused > step.Duration {
 				t.Errorf("gradual %v: the step %s paused for %v of %v", gradual, step.Name, step.Paused, step.Duration)
 			}
 		}

@@ -127,7 +127,7 @@ func (f *File) act(asCaller bool) (acted bool, freed int64, err error) {
 	e.state = to
 	e.mu.Unlock()
 	if to == closed && f.teardown.destroyed.Load() {
-		f.observe(StepTotal, e.first.began, 0)
+		f.observe(PhaseTotal, e.first.began, 0)
 	}
 	return true, freed, nil
 }
@@ -166,7 +166,7 @@ func (f *File) lastRelease() {
 		f.stage.drop()
 	}
 	if f.teardown.destroyed.Load() {
-		f.observe(StepWait, f.teardown.first.began, 0)
+		f.observe(PhaseWait, f.teardown.first.began, 0)
 	}
 	f.scheduleTeardown()
 }

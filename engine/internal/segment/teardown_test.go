@@ -142,13 +142,13 @@ func TestTeardown_FollowsTheStateDiagram(t *testing.T) {
 // Neither Release nor the state queries wait for a teardown system call on another goroutine. The
 // test blocks that goroutine in the observer callback until the reader is done.
 func TestRelease_NeverWaitsForASystemCall(t *testing.T) {
-	for _, during := range []string{StepUnlink, StepReplace, StepClose} {
+	for _, during := range []string{PhaseUnlink, PhaseReplace, PhaseClose} {
 		t.Run(during, func(t *testing.T) {
 			d := newDestroying(t, DestroyBackground)
 			reached, goOn := make(chan struct{}), make(chan struct{})
 			var once sync.Once
 			observe := d.Reaper.opt.Observe
-			d.Reaper.opt.Observe = func(s DestroyStep) {
+			d.Reaper.opt.Observe = func(s DestroyPhase) {
 				if observe(s); s.Name == during {
 					once.Do(func() { close(reached); <-goOn })
 				}
@@ -184,7 +184,7 @@ func TestRelease_NeverWaitsForASystemCall(t *testing.T) {
 			if n := count(d.heap, mmaptest.OpUnmap); n != 1 || d.Reaper.FreedBytes() != f.Size() {
 				t.Errorf("unmapped %d times, %d bytes freed, steps %v", n, d.Reaper.FreedBytes(), d.names())
 			}
-			if got := strings.Fields(d.names()); slices.Index(got, StepTotal) != len(got)-1 {
+			if got := strings.Fields(d.names()); slices.Index(got, PhaseTotal) != len(got)-1 {
 				t.Errorf("steps %v", got)
 			}
 		})

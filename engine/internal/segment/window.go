@@ -7,10 +7,10 @@ import (
 	"time"
 )
 
-// WindowStepBytes is the number of bytes prefaulted ahead of the writer by one system call. The
+// StrideBytes is the number of bytes prefaulted ahead of the writer by one system call. The
 // prefaulting service is woken each time that many bytes have been appended. The ranges are aligned
 // to this size within a file, so each covers exactly one huge page.
-const WindowStepBytes = 2 << 20
+const StrideBytes = 2 << 20
 
 const (
 	// windowTime is how long the writer takes to cross the window.
@@ -19,8 +19,8 @@ const (
 	// at most twice its size to be prepared.
 	averageTime = windowTime / 2
 	// leastRate is the lowest write rate, in bytes per second, that gets a window. The smallest window
-	// of two steps then lasts a second.
-	leastRate = 2 * WindowStepBytes
+	// of two strides then lasts a second.
+	leastRate = 2 * StrideBytes
 	// A flush writes all of the huge page that the writer is in, and the next flush writes it again.
 	// Huge pages are used once a flush covers hugePagesOn of them, which makes that a tenth of the
 	// writes, and until it covers less than hugePagesOff.
@@ -37,7 +37,7 @@ const (
 //
 //	        writer           ahead        writer+distance
 //	─────────┼─────────────────┼────────────────┼──────
-//	 written │    populated    │   next steps   │
+//	 written │    populated    │   next strides   │
 type Window struct {
 	queue      *Queue
 	next       func() *File // returns the file after the last one of queue, or nil
@@ -49,7 +49,7 @@ type Window struct {
 	seenAt    time.Time // zero before the first Step
 	rate      float64   // bytes appended per second, as a moving average
 	distance  int64     // how far ahead of the writer to populate
-	ahead     int64     // end of the steps that have been claimed
+	ahead     int64     // end of the strides that have been claimed
 	huge      bool      // new pages are huge
 	advised   int64     // end of the files that have the advice for writing, according to huge
 	hugeTo    int64     // end of the pages that may be huge
@@ -87,7 +87,7 @@ func (w *Window) Low(offset int64) bool { return offset > w.lowAt.Load() }
 // knows which blocks a pwrite has changed. Bypass never blocks.
 func (w *Window) Bypass(offset int64) bool { return offset < w.bypassTo.Load() }
 
-// Step adapts the window to the write rate. It then populates up to WindowStepBytes ahead of the
+// Step adapts the window to the write rate. It then populates up to StrideBytes ahead of the
 // writer and returns the number of bytes populated.
 func (w *Window) Step(now time.Time) (int, error) {
 	f, from, n, huge := w.claim(now)
@@ -114,19 +114,19 @@ func (w *Window) claim(now time.Time) (f *File, from, n int64, huge bool) {
 		return nil, 0, 0, false
 	}
 	wrote := tail.Wrote()
-	step := tail.base + wrote&^(WindowStepBytes-1) // start of the step that contains the writer
+	stride := tail.base + wrote&^(StrideBytes-1) // start of the stride that contains the writer
 	w.follow(tail.base+wrote, now)
-	w.ahead = max(w.ahead, step)
-	w.choosePages(tail, step)
+	w.ahead = max(w.ahead, stride)
+	w.choosePages(tail, stride)
 
 	if f = w.find(w.ahead); f != nil {
 		from = w.ahead - f.base
-		if n = min(WindowStepBytes, f.size-from); w.distance == 0 || w.ahead+n > w.writer+w.distance {
+		if n = min(StrideBytes, f.size-from); w.distance == 0 || w.ahead+n > w.writer+w.distance {
 			n = 0
 		}
 	}
 	// The writer and an earlier request may have brought in small pages already.
-	huge = w.huge && w.ahead > step && w.ahead >= w.requested
+	huge = w.huge && w.ahead > stride && w.ahead >= w.requested
 	w.ahead += n
 	if w.distance > 0 {
 		w.lowAt.Store(w.ahead - w.distance/2)
@@ -134,7 +134,7 @@ func (w *Window) claim(now time.Time) (f *File, from, n int64, huge bool) {
 		w.lowAt.Store(math.MaxInt64)
 	}
 	if w.huge {
-		w.hugeTo = max(w.hugeTo, min(w.ahead, w.writer+w.distance), step+WindowStepBytes)
+		w.hugeTo = max(w.hugeTo, min(w.ahead, w.writer+w.distance), stride+StrideBytes)
 	}
 	return f, from, n, huge
 }
@@ -158,14 +158,14 @@ func (w *Window) follow(writer int64, now time.Time) {
 	}
 	w.writer, w.distance = writer, 0
 	if o.Populate == PopulateWindow && w.rate >= leastRate {
-		w.distance = min(int64(w.rate*windowTime.Seconds())+2*WindowStepBytes, o.PopulateWindowBytes)
+		w.distance = min(int64(w.rate*windowTime.Seconds())+2*StrideBytes, o.PopulateWindowBytes)
 		w.distance = min(w.distance, available(w.queue.dir)/logShare) // dirty pages take disk space
 	}
 }
 
 // choosePages selects huge or small pages for the file being written and the next one, if the
-// options ask for huge pages. step is the log offset of the step that contains the writer.
-func (w *Window) choosePages(tail *File, step int64) {
+// options ask for huge pages. stride is the log offset of the stride that contains the writer.
+func (w *Window) choosePages(tail *File, stride int64) {
 	o := w.queue.opt
 	if o.WriteAdvice != AdviseHugePage || o.eager() {
 		w.each(max(w.advised, tail.base), tail.End(), func(f *File, _, _ int64) {
@@ -193,10 +193,10 @@ func (w *Window) choosePages(tail *File, step int64) {
 		return
 	}
 	// Small pages that are prepared at the start of a burst take the place of huge ones.
-	w.distance = min(w.distance, 3*WindowStepBytes)
+	w.distance = min(w.distance, 3*StrideBytes)
 	// Read-ahead is off, because it would also allocate large pages. An explicit request allocates
 	// small, clean pages, and costs less than one fault per page.
-	to := step + max(w.distance&^(WindowStepBytes-1), 2*WindowStepBytes)
+	to := stride + max(w.distance&^(StrideBytes-1), 2*StrideBytes)
 	w.each(max(w.requested, w.ahead), to, func(f *File, pos, n int64) {
 		f.request(pos, pos+n)
 		w.requested = f.base + pos + n

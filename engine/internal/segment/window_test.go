@@ -9,12 +9,12 @@ import (
 	"commitlab/engine/mmap/mmaptest"
 )
 
-// newWindow returns a window of at most two steps over a file of eight steps. It has seen the writer
+// newWindow returns a window of at most two strides over a file of eight strides. It has seen the writer
 // at the time start, so whatever is appended before a Step at that time is a burst.
 func newWindow(t *testing.T) (*Window, *File, *mmaptest.Heap) {
 	t.Helper()
 	o, heap := newOptions()
-	o.FileBytes, o.Populate, o.PopulateWindowBytes = 8*WindowStepBytes, PopulateWindow, 2*WindowStepBytes
+	o.FileBytes, o.Populate, o.PopulateWindowBytes = 8*StrideBytes, PopulateWindow, 2*StrideBytes
 	w := windowOf(t, o, time.Second)
 	return w, w.queue.Last(), heap
 }
@@ -40,35 +40,35 @@ func (w *Window) drain(t *testing.T, now time.Time) (total int) {
 		if n == 0 {
 			return total
 		}
-		if total += n; n > WindowStepBytes {
-			t.Fatalf("one step populated %d bytes", n)
+		if total += n; n > StrideBytes {
+			t.Fatalf("one stride populated %d bytes", n)
 		}
 	}
 }
 
 func TestWindow_StaysAheadOfTheWriter(t *testing.T) {
 	w, f, _ := newWindow(t)
-	f.Publish(WindowStepBytes / 2)
-	if n := w.drain(t, start); n != 2*WindowStepBytes {
+	f.Publish(StrideBytes / 2)
+	if n := w.drain(t, start); n != 2*StrideBytes {
 		t.Errorf("first window: %d bytes", n)
 	}
-	f.Publish(WindowStepBytes / 4)
+	f.Publish(StrideBytes / 4)
 	if n := w.drain(t, start); n != 0 {
-		t.Errorf("moved within a step: %d bytes", n)
+		t.Errorf("moved within a stride: %d bytes", n)
 	}
-	f.Publish(WindowStepBytes / 4)
-	if n := w.drain(t, start); n != WindowStepBytes {
-		t.Errorf("moved by a step: %d bytes", n)
+	f.Publish(StrideBytes / 4)
+	if n := w.drain(t, start); n != StrideBytes {
+		t.Errorf("moved by a stride: %d bytes", n)
 	}
-	f.Publish(4 * WindowStepBytes) // the writer gets two steps ahead of the window
-	if n := w.drain(t, start); n != 2*WindowStepBytes || w.Overtaken() != 2*WindowStepBytes {
+	f.Publish(4 * StrideBytes) // the writer gets two strides ahead of the window
+	if n := w.drain(t, start); n != 2*StrideBytes || w.Overtaken() != 2*StrideBytes {
 		t.Errorf("overtaken: %d bytes, %d counted", n, w.Overtaken())
 	}
-	f.Publish(WindowStepBytes)
-	if n := w.drain(t, start); n != WindowStepBytes || w.ahead != f.Size() {
+	f.Publish(StrideBytes)
+	if n := w.drain(t, start); n != StrideBytes || w.ahead != f.Size() {
 		t.Errorf("at the end of the file: %d bytes, to %d of %d", n, w.ahead, f.Size())
 	}
-	f.Publish(2 * WindowStepBytes)
+	f.Publish(2 * StrideBytes)
 	if n := w.drain(t, start); n != 0 {
 		t.Errorf("full file: %d bytes", n)
 	}
@@ -78,9 +78,9 @@ func TestWindow_ContinuesIntoTheNextFile(t *testing.T) {
 	w, f, heap := newWindow(t)
 	next := newFileAt(t, w.queue.opt, f.End())
 	w.next = func() *File { return next }
-	f.Publish(7 * WindowStepBytes)
+	f.Publish(7 * StrideBytes)
 	n, trace := w.drain(t, start), heap.Trace()
-	if last := trace[len(trace)-1]; n != 2*WindowStepBytes || last.Path != next.Path() || last.Off != 0 {
+	if last := trace[len(trace)-1]; n != 2*StrideBytes || last.Path != next.Path() || last.Off != 0 {
 		t.Errorf("%d bytes populated, ending with %v", n, last)
 	}
 }
@@ -90,7 +90,7 @@ func TestWindow_FollowsTheWriteRate(t *testing.T) {
 	for _, c := range []struct {
 		rate       int64
 		flushEvery time.Duration
-		ahead      int64 // steps, including the writer's
+		ahead      int64 // strides, including the writer's
 		huge       bool
 	}{
 		{100 << 10, time.Second, 0, false},
@@ -101,16 +101,16 @@ func TestWindow_FollowsTheWriteRate(t *testing.T) {
 		{1 << 30, time.Second / 2, 6, true},
 	} {
 		o, _ := newOptions()
-		o.FileBytes, o.Populate, o.PopulateWindowBytes = 32*WindowStepBytes, PopulateWindow, 6*WindowStepBytes
+		o.FileBytes, o.Populate, o.PopulateWindowBytes = 32*StrideBytes, PopulateWindow, 6*StrideBytes
 		o.WriteAdvice = AdviseHugePage
 		w, now := windowOf(t, o, c.flushEvery), start
 		for range 20 {
-			w.queue.Last().Publish(WindowStepBytes)
-			now = now.Add(time.Second * WindowStepBytes / time.Duration(c.rate))
+			w.queue.Last().Publish(StrideBytes)
+			now = now.Add(time.Second * StrideBytes / time.Duration(c.rate))
 			w.drain(t, now)
 		}
-		if ahead := (w.ahead - w.writer) / WindowStepBytes; ahead != c.ahead || w.huge != c.huge {
-			t.Errorf("%+v: %d steps are populated, huge pages %v", c, ahead, w.huge)
+		if ahead := (w.ahead - w.writer) / StrideBytes; ahead != c.ahead || w.huge != c.huge {
+			t.Errorf("%+v: %d strides are populated, huge pages %v", c, ahead, w.huge)
 		}
 	}
 }
@@ -118,14 +118,14 @@ func TestWindow_FollowsTheWriteRate(t *testing.T) {
 // A writer bypasses the mapping only while it is slow and within the huge pages that a burst has left.
 func TestWindow_IsBypassedByASlowWriterInHugePages(t *testing.T) {
 	o, _ := newOptions()
-	o.FileBytes, o.Populate, o.PopulateWindowBytes = 16*WindowStepBytes, PopulateWindow, 4*WindowStepBytes
+	o.FileBytes, o.Populate, o.PopulateWindowBytes = 16*StrideBytes, PopulateWindow, 4*StrideBytes
 	o.WriteAdvice = AdviseHugePage
 	w := windowOf(t, o, time.Second)
-	w.queue.Last().Publish(4 * WindowStepBytes)
-	if w.drain(t, start); w.Bypass(4 * WindowStepBytes) {
+	w.queue.Last().Publish(4 * StrideBytes)
+	if w.drain(t, start); w.Bypass(4 * StrideBytes) {
 		t.Error("bypassed during a burst")
 	}
-	if w.drain(t, start.Add(time.Second)); !w.Bypass(8*WindowStepBytes-1) || w.Bypass(8*WindowStepBytes) {
+	if w.drain(t, start.Add(time.Second)); !w.Bypass(8*StrideBytes-1) || w.Bypass(8*StrideBytes) {
 		t.Errorf("after the burst: bypassed up to offset %d, want the end of the window", w.bypassTo.Load())
 	}
 }
@@ -135,7 +135,7 @@ func TestWindow_GivesUpIfPopulateFails(t *testing.T) {
 	w, f, heap := newWindow(t)
 	heap.Fail(errInjected, 1000, mmaptest.OpPopulate)
 	for range 5 {
-		f.Publish(WindowStepBytes)
+		f.Publish(StrideBytes)
 		w.drain(t, start)
 	}
 	if n := count(heap, mmaptest.OpPopulate); n != 1 {
@@ -156,27 +156,27 @@ func TestWindow_IsIdleOnAnEmptyQueue(t *testing.T) {
 
 func TestWindow_IsLowWhenHalfUsed(t *testing.T) {
 	w, f, _ := newWindow(t)
-	if w.Low(WindowStepBytes) {
+	if w.Low(StrideBytes) {
 		t.Error("low without a window")
 	}
-	f.Publish(WindowStepBytes)
-	if w.drain(t, start); w.Low(2*WindowStepBytes) || !w.Low(2*WindowStepBytes+1) {
+	f.Publish(StrideBytes)
+	if w.drain(t, start); w.Low(2*StrideBytes) || !w.Low(2*StrideBytes+1) {
 		t.Errorf("low from offset %d on, want half of the window", w.lowAt.Load())
 	}
 }
 
-// Two threads together populate every step after the first exactly once.
+// Two threads together populate every stride after the first exactly once.
 func TestWindow_SharesStepsBetweenThreads(t *testing.T) {
 	w, f, _ := newWindow(t)
 	for range 7 {
-		f.Publish(WindowStepBytes)
+		f.Publish(StrideBytes)
 		var threads sync.WaitGroup
 		for range 2 {
 			threads.Go(func() { w.drain(t, start) })
 		}
 		threads.Wait()
 	}
-	if w.Populated() != f.Size()-WindowStepBytes || w.Overtaken() != 0 {
+	if w.Populated() != f.Size()-StrideBytes || w.Overtaken() != 0 {
 		t.Errorf("%d of %d bytes populated, %d overtaken", w.Populated(), f.Size(), w.Overtaken())
 	}
 }

@@ -252,7 +252,7 @@ func (l Layout) swap(syncDir func(dir string) error) (undone bool, err error) {
 // It copies deletedTopics.json and clockSteps.json first and the checkpoint last. The checkpoint is
 // overwritten in place, which is atomic and needs no free space.
 func (l Layout) adoptStagedFiles() error {
-	for _, path := range []func(Layout) string{Layout.DeletedTopics, Layout.ClockSteps} {
+	for _, path := range []func(Layout) string{Layout.DeletedTopics, Layout.ClockJumps} {
 		staged, stagedErr := readIfThere(path(l.Staging()))
 		live, err := readIfThere(path(l))
 		switch err = errors.Join(stagedErr, err); {

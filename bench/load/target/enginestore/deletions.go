@@ -20,19 +20,19 @@ type deletionTimer struct {
 }
 
 // add implements engine.Options.OnDestroy.
-func (t *deletionTimer) add(step engine.DestroyStep) {
-	position, err := strconv.ParseInt(filepath.Base(step.Path), 10, 64)
-	if err != nil || filepath.Base(filepath.Dir(step.Path)) != "commitlog" {
+func (t *deletionTimer) add(phase engine.DestroyPhase) {
+	position, err := strconv.ParseInt(filepath.Base(phase.Path), 10, 64)
+	if err != nil || filepath.Base(filepath.Dir(phase.Path)) != "commitlog" {
 		return // a file of a queue or of the index
 	}
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	switch step.Name {
-	case engine.StepWait:
-	case engine.StepTotal:
+	switch phase.Name {
+	case engine.PhaseWait:
+	case engine.PhaseTotal:
 		t.done(position, t.work[position])
 		delete(t.work, position)
 	default:
-		t.work[position] += step.Duration - step.Paused
+		t.work[position] += phase.Duration - phase.Paused
 	}
 }

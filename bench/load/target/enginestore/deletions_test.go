@@ -10,13 +10,13 @@ import (
 func TestDeletionTimer_CountsTheSyncButNoPausesOrWaits(t *testing.T) {
 	var got time.Duration
 	timer := &deletionTimer{done: func(_ int64, work time.Duration) { got = work }, work: make(map[int64]time.Duration)}
-	for _, step := range []engine.DestroyStep{
-		{Name: engine.StepSync, Duration: 1},
-		{Name: engine.StepUnlink, Duration: 2},
-		{Name: engine.StepWait, Duration: 100},
-		{Name: engine.StepUnmap, Duration: 4},
-		{Name: engine.StepClose, Duration: 24, Paused: 16},
-		{Name: engine.StepTotal, Duration: 1000},
+	for _, step := range []engine.DestroyPhase{
+		{Name: engine.PhaseSync, Duration: 1},
+		{Name: engine.PhaseUnlink, Duration: 2},
+		{Name: engine.PhaseWait, Duration: 100},
+		{Name: engine.PhaseUnmap, Duration: 4},
+		{Name: engine.PhaseClose, Duration: 24, Paused: 16},
+		{Name: engine.PhaseTotal, Duration: 1000},
 	} {
 		step.Path = "store/commitlog/00000000000000004096"
 		timer.add(step)

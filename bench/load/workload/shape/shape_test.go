@@ -203,7 +203,7 @@ func TestDerive_IdlePeriodsAndPeaksDoNotChangeTheTypicalRate(t *testing.T) {
 	near(t, "peak rate", s.rates.peak/got.RecordBytes(), 2000)
 }
 
-func TestDerive_ClockStepIsNoPeak(t *testing.T) {
+func TestDerive_ClockJumpIsNoPeak(t *testing.T) {
 	store := newStore(t, workload.Spec{Topics: 8}, "1KiB")
 	store.produce(500, 4)
 	store.ms -= 3000

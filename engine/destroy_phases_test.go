@@ -8,8 +8,8 @@ import (
 
 func TestOnDestroy_ReportsTheSyncOfTheQueuesFirst(t *testing.T) {
 	var names []string // DestroyBlocking runs every step on the caller's goroutine
-	s, _ := storeForRetention(t, Options{Destroy: DestroyBlocking, OnDestroy: func(step DestroyStep) {
-		if filepath.Base(filepath.Dir(step.Path)) == "commitlog" && step.Name != StepWait {
+	s, _ := storeForRetention(t, Options{Destroy: DestroyBlocking, OnDestroy: func(step DestroyPhase) {
+		if filepath.Base(filepath.Dir(step.Path)) == "commitlog" && step.Name != PhaseWait {
 			names = append(names, step.Name)
 		}
 	}}, 3)
@@ -17,7 +17,7 @@ func TestOnDestroy_ReportsTheSyncOfTheQueuesFirst(t *testing.T) {
 		t.Fatal(err)
 	}
 	deleteOldest(t, s, 1, 1)
-	if want := []string{StepSync, StepUnlink, StepUnmap, StepClose, StepTotal}; !slices.Equal(names, want) {
+	if want := []string{PhaseSync, PhaseUnlink, PhaseUnmap, PhaseClose, PhaseTotal}; !slices.Equal(names, want) {
 		t.Errorf("got the steps %q, want %q", names, want)
 	}
 }

@@ -27,7 +27,7 @@ func stepped(t testing.TB, now time.Time, by time.Duration) time.Time {
 
 // In apache/rocketmq#6448, a clock correction during a write made the store report itself busy.
 // Here the wall clock jumps 5 s in each direction during a 1 ms append.
-func TestBusy_IgnoresWallClockSteps(t *testing.T) {
+func TestBusy_IgnoresWallClockJumps(t *testing.T) {
 	for _, by := range []time.Duration{5 * time.Second, -5 * time.Second} {
 		l, _ := newLog(t, nil)
 		p := &pulse{log: l, limit: l.opt.PageCacheBusyTimeout}
