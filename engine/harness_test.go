@@ -448,7 +448,7 @@ func forgetDurable(t testing.TB, dir string) {
 func checkpointNow(t testing.TB, s *Store) storedir.Checkpoint {
 	t.Helper()
 	for _, d := range s.services {
-		if d.on && d.loop != nil && d.loop.Name() == "checkpoint" {
+		if d.on && d.loop.Name() == "checkpoint" {
 			d.loop.Wake()
 		}
 	}
@@ -547,7 +547,7 @@ func setBatch(s *Store, files int) {
 // stopService stops one background service of a store. The others keep running.
 func stopService(s *Store, name string) {
 	for _, d := range s.services {
-		if d.on && d.loop != nil && d.loop.Name() == name {
+		if d.on && d.loop.Name() == name {
 			d.loop.Stop()
 			return
 		}

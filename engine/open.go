@@ -108,6 +108,7 @@ func openLocked(dir storedir.Layout, o Options, lock *lockedDir, offline *offlin
 	// logs any error when it runs.
 	_, _ = s.disk.Step(time.Now())
 	s.cleaner.allowGrowth(0, opt.manual)
+	s.log.Start()
 	s.services = newServices(s)
 	s.services.start()
 	return s, nil

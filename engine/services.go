@@ -33,10 +33,10 @@ func newWakers() wakers {
 
 // A job is one background activity of the store.
 type job struct {
-	on     bool          // enabled by the options
-	loop   *service.Loop // nil for the commit log, which runs its own loops
-	start  func()        // used if loop is nil
-	finish func() error  // called after the loop has stopped; may be nil
+	on     bool // enabled by the options
+	loop   *service.Loop
+	halt   func() error // called before the loop stops; may be nil
+	finish func() error // called after the loop has stopped; may be nil
 }
 
 // services lists the store's background jobs. They start in this order and stop in reverse, so each
@@ -45,14 +45,18 @@ type job struct {
 // flushed, and finally the checkpoint is saved.
 type services []job
 
-// newServices returns the background jobs of a store that has finished recovery.
+// newServices returns all background jobs of a store that has finished recovery. DESIGN.md says what
+// triggers each.
 func newServices(s *Store) services {
 	onError := service.WarnOnce(s.opt.Logger)
 	loop := func(svc service.Service, o service.Options) *service.Loop {
 		o.OnError = onError
 		return service.New(svc, o)
 	}
-	dispatching, queues := s.dispatch != nil, newQueueSyncer(s)
+	logLoop := func(b commitlog.Background, interval time.Duration) *service.Loop {
+		return loop(b.Service, service.Options{Interval: interval, Idle: b.Idle, Waker: b.Waker})
+	}
+	dispatching, queues, log := s.dispatch != nil, newQueueSyncer(s), s.log.Services()
 	return services{
 		{on: true, loop: loop(s.reaper, service.Options{Interval: time.Hour, Nice: reaperNice, Waker: s.wakers.reaper})},
 		{on: true, loop: loop(s.checkpoint, service.Options{Waker: s.wakers.checkpoint}), finish: s.checkpoint.finish},
@@ -60,7 +64,11 @@ func newServices(s *Store) services {
 		{on: dispatching, loop: loop(queues, service.Options{Interval: min(growthInterval, s.opt.FlushIntervalConsumeQueue), Idle: queues.idle, Waker: s.wakers.queues}), finish: s.finishQueues},
 		{on: dispatching, loop: loop(s.dispatch, service.Options{Interval: dispatch.Interval, Nap: dispatch.Nap, Idle: s.dispatch.Idle, Waker: s.wakers.dispatch}), finish: s.dispatch.Finish},
 		{on: dispatching, loop: loop(&lagWatch{dispatch: s.dispatch, logger: s.opt.Logger}, service.Options{})},
-		{on: true, start: s.log.Start, finish: s.log.Stop},
+		{on: true, loop: logLoop(log.Prealloc, 0), halt: s.log.StopPrealloc, finish: s.log.Finish},
+		{on: log.Window.Service != nil, loop: logLoop(log.Window, 0)},
+		{on: log.Commit.Service != nil, loop: logLoop(log.Commit, s.opt.CommitInterval)},
+		{on: true, loop: logLoop(log.Flush, time.Millisecond)},
+		{on: true, loop: logLoop(log.Pulse, commitlog.PulseInterval), halt: func() error { s.log.RejectAppends(); return nil }},
 		{on: s.opt.ColdRead == ColdDirect, loop: loop(s.log.PageCache(s.neededFrom, mmap.FreeMemory(), s.queueCacheBytes), service.Options{Interval: commitlog.PageCacheInterval, Idle: s.untilGrowth, Waker: s.wakers.pageCache})},
 		{on: dispatching && !s.opt.manual, loop: loop(s.delivery, service.Options{Interval: deliveryInterval, Idle: s.untilDelivery, Before: s.beforeDelivery}), finish: s.delivery.Finish},
 		{on: true, loop: loop(s.disk, service.Options{Interval: s.opt.CleanInterval})},
@@ -107,26 +115,23 @@ func (s *Store) neededFrom() int64 {
 // start starts all enabled jobs.
 func (v services) start() {
 	for _, d := range v {
-		switch {
-		case !d.on:
-		case d.loop != nil:
+		if d.on {
 			d.loop.Start()
-		default:
-			d.start()
 		}
 	}
 }
 
-// stop stops all jobs in reverse order and returns the errors of their finish functions.
+// stop stops all jobs in reverse order and returns the errors of their halt and finish functions.
 func (v services) stop() error {
 	var errs []error
 	for _, d := range slices.Backward(v) {
 		if !d.on {
 			continue
 		}
-		if d.loop != nil {
-			d.loop.Stop()
+		if d.halt != nil {
+			errs = append(errs, d.halt())
 		}
+		d.loop.Stop()
 		if d.finish != nil {
 			errs = append(errs, d.finish())
 		}

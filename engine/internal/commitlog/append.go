@@ -68,7 +68,7 @@ func (l *Log) enter(d *segment.Deadline) error {
 	}
 	if !l.pulsing.Load() {
 		l.pulsing.Store(true)
-		l.pulseLoop.Wake()
+		l.services.Pulse.Waker.Wake()
 	}
 	return nil
 }

@@ -122,8 +122,7 @@ func TestRoll_DeletesTheNextFileIfSealingFails(t *testing.T) {
 		mustAppend(t, l, record-empty.Size)
 	}
 	heap.Fail(errInjected, 1, mmaptest.OpWrite)
-	l.commitLoop.Start() // commits when the pool is starved
-	defer l.commitLoop.Stop()
+	defer run(l.services.Commit).Stop() // commits when the pool is starved
 	if _, err := tryAppend(t, l, record-empty.Size); !errors.Is(err, errInjected) {
 		t.Fatalf("got %v", err)
 	}

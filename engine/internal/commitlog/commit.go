@@ -62,7 +62,7 @@ const (
 )
 
 // committer is the background service that periodically writes the transient buffers to the page
-// cache. It runs only with asynchronous flush; compare streamer.
+// cache. It runs only with asynchronous flush.
 type committer struct {
 	log      *Log
 	thorough time.Time // time of the last commit that ignored commitLeastPages
@@ -81,41 +81,5 @@ func (c *committer) Step(now time.Time) (int, error) {
 		return 0, nil
 	}
 	moved, err := l.commit()
-	return int(moved), err
-}
-
-// streamBytes is the least that a streamer writes at once, so that its requests are as large as
-// those of a sync.
-const streamBytes = 256 << 10
-
-// streamer is the background service that sends a large group to the disk while it is still growing.
-// The disk would otherwise be idle while the writers run, and while a sync waits for its metadata.
-// It runs only with synchronous flush, and smaller groups never wake it.
-type streamer struct{ log *Log }
-
-// Name implements service.Service.
-func (s streamer) Name() string { return "commit" }
-
-func (s streamer) due() bool { return s.log.Appended()-s.log.committed.Load() >= streamBytes }
-
-// Step commits the transient buffers and starts their writeback, if they hold enough.
-func (s streamer) Step(time.Time) (int, error) {
-	l := s.log
-	if !s.due() || l.Failure() != nil {
-		return 0, nil
-	}
-	from := l.committed.Load()
-	moved, err := l.commit()
-	for to := l.committed.Load() &^ (pageBytes - 1); from < to; { // the last page is still growing
-		f := l.queue.Find(from)
-		if f == nil {
-			break
-		}
-		pos := (from - f.Base()) &^ (pageBytes - 1)
-		from = min(to, f.End())
-		if err := f.StartWriteback(pos, from-f.Base()-pos); !f.Destroying() {
-			l.opt.Files.Optional.Record("start writeback", err, "the next flush writes the data")
-		}
-	}
 	return int(moved), err
 }

@@ -2,7 +2,6 @@ package commitlog
 
 import (
 	"testing"
-	"time"
 
 	"commitlab/engine/internal/segment"
 	"commitlab/engine/mmap/mmaptest"
@@ -49,31 +48,6 @@ func TestCommit_WritesZerosAheadOfSmallGroupsOnce(t *testing.T) {
 				t.Fatalf("%s: the record at %d was overwritten, or %v", name, p.PhysicalOffset, err)
 			}
 			view.Release()
-		}
-	}
-}
-
-func TestStreamer_WritesOnlyLargeGroupsBeforeTheirSync(t *testing.T) {
-	l, heap := newLog(t, func(o *Options) {
-		o.SyncFlush, o.SyncPath = true, segment.SyncPwrite
-		o.Files.FileBytes, o.TransientBufferBytes, o.TransientBuffers = streamBytes, streamBytes, 3
-	})
-	step := func() {
-		if _, err := (streamer{l}).Step(time.Now()); err != nil {
-			t.Fatal(err)
-		}
-	}
-	mustAppend(t, l, streamBytes*2/3)
-	if step(); l.Committed() != 0 {
-		t.Errorf("%d bytes of a small group were written", l.Committed())
-	}
-	end := mustAppend(t, l, streamBytes/2).End() // in the next file
-	if step(); l.Committed() != end || l.Flushed() != 0 {
-		t.Errorf("committed %d and flushed %d, want %d and 0", l.Committed(), l.Flushed(), end)
-	}
-	for _, e := range heap.Trace() {
-		if e.Op == mmaptest.OpWrite && e.N == 64<<10 {
-			t.Errorf("zeros were written ahead of a large group: %v", e)
 		}
 	}
 }

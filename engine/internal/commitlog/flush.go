@@ -110,6 +110,9 @@ func (l *Log) flushState() flushState {
 // number. Otherwise it returns the number of bytes flushed.
 func (f *flusher) Step(now time.Time) (int, error) {
 	l := f.log
+	if l.pool == nil { // otherwise see groupReady
+		l.group.gather()
+	}
 	starved := l.pool != nil && l.pool.Starved()
 	if !l.groupReady() && !starved {
 		return 0, nil // the last writer to leave wakes the loop
@@ -146,10 +149,7 @@ func (l *Log) WaitDurable(end int64, d segment.Deadline) (err error) {
 	}
 	r := l.group.join(d.Timeout)
 	if l.groupReady() {
-		l.flushLoop.Wake()
-	}
-	if l.pool != nil && (streamer{l}).due() {
-		l.commitLoop.Wake()
+		l.services.Flush.Waker.Wake()
 	}
 	if d.Context != nil {
 		err = r.waitContext(d.Context)
@@ -157,7 +157,7 @@ func (l *Log) WaitDurable(end int64, d segment.Deadline) (err error) {
 		err = r.wait(d.Timeout)
 	}
 	if r.leave() && l.pool != nil {
-		l.flushLoop.Wake()
+		l.services.Flush.Waker.Wake()
 	}
 	return err
 }

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"commitlab/engine/internal/segment"
+	"commitlab/engine/internal/service"
 	"commitlab/engine/message"
 	"commitlab/engine/mmap/mmaptest"
 )
@@ -136,7 +137,7 @@ func TestGroupSync_WaitsForTheWritersOfThePreviousSync(t *testing.T) {
 // Without periodic flushes, every sync depends on a wake-up. None may be lost.
 func TestWaitDurable_NeedsNoPeriodicFlush(t *testing.T) {
 	l, _ := newLog(t, func(o *Options) { o.SyncFlush, o.SyncPath, o.FlushInterval = true, segment.SyncPwrite, time.Hour })
-	l.Start()
+	defer run(l.services.Flush).Stop()
 	var writers sync.WaitGroup
 	for w := range 8 {
 		writers.Go(func() {
@@ -153,7 +154,7 @@ func TestWaitDurable_NeedsNoPeriodicFlush(t *testing.T) {
 		})
 	}
 	writers.Wait()
-	if err := l.Stop(); err != nil {
+	if err := l.Finish(); err != nil {
 		t.Error(err)
 	}
 }
@@ -221,12 +222,11 @@ func TestGroup_CloseCompletesAllWaits(t *testing.T) {
 func TestWaitDurable_ReturnsAfterStop(t *testing.T) {
 	for _, failure := range []error{nil, syscall.EIO} {
 		l, heap := newLog(t, func(o *Options) { o.SyncFlush, o.FlushInterval = true, time.Hour })
-		l.Start()
 		p := mustAppend(t, l, 10)
 		if failure != nil {
 			heap.Fail(failure, 1, mmaptest.OpSync, mmaptest.OpSyncData)
 		}
-		if err := l.Stop(); !errors.Is(err, failure) {
+		if err := l.Finish(); !errors.Is(err, failure) {
 			t.Errorf("stop: got %v, want %v", err, failure)
 		}
 		select {
@@ -347,4 +347,11 @@ func TestFlush_ReportsACheckpointFailure(t *testing.T) {
 		t.Errorf("a flush of nothing: %v", err)
 	}
 	mustAppend(t, l, 10)
+}
+
+// run starts a loop for a service, which then works only when it is woken.
+func run(b Background) *service.Loop {
+	loop := service.New(b.Service, service.Options{Interval: time.Hour, Waker: b.Waker, OnError: func(string, error) {}})
+	loop.Start()
+	return loop
 }

@@ -114,8 +114,7 @@ func (r *round) end(err error) {
 
 // gather yields the CPU once before a sync of the mapping, so that the first writer to wake the
 // flusher does not get a sync to itself. As in RocketMQ, that sync does not wait for other writers.
-// Sleeping instead of yielding increased put latency at a fixed request rate; see
-// results/DECISIONS.md.
+// Sleeping instead of yielding increased put latency at a fixed request rate.
 func (g *group) gather() {
 	if g.waiting() > 0 {
 		runtime.Gosched()

@@ -3,7 +3,6 @@ package commitlog
 import (
 	"errors"
 	"fmt"
-	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -81,37 +80,42 @@ type Log struct {
 	syncs     syncCounts
 	group     group
 
-	loops      []*service.Loop // in start order
-	commitLoop *service.Loop   // nil unless transient buffers are used
-	flushLoop  *service.Loop
-	pulseLoop  *service.Loop
+	services Services
 }
+
+// Services are the background work of a log. Its owner runs them after Start, and ends them in this
+// order: RejectAppends, Pulse, Flush, Commit, Window, StopPrealloc, Prealloc, Finish.
+type Services struct{ Prealloc, Window, Commit, Flush, Pulse Background }
+
+// A Background is a service together with the service.Options that the log provides for it.
+type Background struct {
+	Service service.Service // nil if the options do not call for it
+	Waker   *service.Waker
+	Idle    func() time.Duration // may be nil
+}
+
+// Services returns the log's background services.
+func (l *Log) Services() Services { return l.services }
 
 // Open loads the commit log files in dir without modifying them. The caller must then set the end
 // of the log with ApplyRecovery, which also creates dir if necessary, and call Start.
 func Open(dir string, o Options) (*Log, error) {
 	l := &Log{opt: o, skipped: o.Skipped, lock: newAppendLock(), policy: newFlushPolicy(&o)}
-	onError := service.WarnOnce(o.Logger)
-	loop := func(svc service.Service, so service.Options) *service.Loop {
-		so.OnError = onError
-		return service.New(svc, so)
+	flush, beat := &flusher{log: l, next: time.Now().Add(o.FlushInterval)}, &pulse{log: l, limit: o.PageCacheBusyTimeout}
+	l.services = Services{
+		Prealloc: Background{Waker: service.NewWaker()},
+		Window:   Background{Waker: service.NewWaker()},
+		Commit:   Background{Waker: service.NewWaker()},
+		Flush:    Background{flush, service.NewWaker(), func() time.Duration { return time.Until(flush.next) }},
+		Pulse:    Background{beat, service.NewWaker(), beat.idle},
 	}
-	flush := &flusher{log: l, next: time.Now().Add(o.FlushInterval)}
-	flushing := service.Options{Interval: time.Millisecond, Idle: func() time.Duration { return time.Until(flush.next) }}
-	if o.SyncPath != segment.SyncPwrite { // see groupReady
-		flushing.Before = l.group.gather
-	}
-	l.flushLoop = loop(flush, flushing)
 	l.retired.firstMs = make(map[int64]int64)
 	l.storedMs.Store(time.Now().UnixMilli())
 	l.largest = o.Files.FileBytes - message.BlankBytes
 	if o.SyncPath == segment.SyncPwrite {
-		starved := l.flushLoop.Wake
-		if o.SyncFlush {
-			l.commitLoop = loop(streamer{l}, service.Options{Interval: time.Hour})
-		} else {
-			l.commitLoop = loop(&committer{log: l}, service.Options{Interval: o.CommitInterval})
-			starved = l.commitLoop.Wake
+		starved := l.services.Flush.Waker.Wake
+		if !o.SyncFlush {
+			l.services.Commit.Service, starved = &committer{log: l}, l.services.Commit.Waker.Wake
 		}
 		pool, err := segment.NewPool(o.TransientBuffers, o.TransientBufferBytes, &l.opt.Files, starved)
 		if err != nil {
@@ -127,33 +131,21 @@ func Open(dir string, o Options) (*Log, error) {
 	if o.ColdRead == segment.ColdDirect {
 		l.blocks = blockcache.New(o.ColdCacheBytes, queue.Find, l.putsWaitForDisk)
 	}
-	wanted := service.NewWaker()
-	l.prealloc = segment.NewPrealloc(dir, &l.opt.Files, !o.Preallocate, wanted.Wake)
-	l.loops = append(l.loops, loop(l.prealloc, service.Options{Waker: wanted}))
-	beat := &pulse{log: l, limit: o.PageCacheBusyTimeout, prealloc: wanted}
+	l.prealloc = segment.NewPrealloc(dir, &l.opt.Files, !o.Preallocate, l.services.Prealloc.Waker.Wake)
+	l.services.Prealloc.Service = l.prealloc
 	if o.Files.Populate == segment.PopulateWindow || o.Files.WriteAdvice != "" {
 		l.window = segment.NewWindow(queue, l.prealloc, o.FlushInterval)
-		beat.window = loop(l.window, service.Options{})
-		beat.second = loop(secondWindow{l.window}, service.Options{Interval: time.Hour})
-		l.loops = append(l.loops, beat.window, beat.second)
+		l.services.Window.Service = l.window
 	}
-	if l.commitLoop != nil {
-		l.loops = append(l.loops, l.commitLoop)
-	}
-	l.pulseLoop = loop(beat, service.Options{Interval: pulseInterval, Idle: beat.idle})
-	l.loops = append(l.loops, l.flushLoop, l.pulseLoop)
 	return l, nil
 }
 
-// Start starts the log's background services and requests the next file.
+// Start ends recovery and requests the next file. The caller then runs the Services.
 func (l *Log) Start() {
 	l.writtenFrom.Store(l.Committed())
 	l.readsDirectly.Store(l.blocks != nil)
 	if l.window != nil { // it must see the end of the log before the first append
 		_, _ = l.window.Step(time.Now()) // never fails
-	}
-	for _, loop := range l.loops {
-		loop.Start()
 	}
 	l.prealloc.RequestAfter(l.queue.Last())
 }
@@ -211,34 +203,32 @@ func (l *Log) Failure() error {
 	return nil
 }
 
-// Stop rejects further appends, stops the background services, flushes the log and deletes the
-// preallocated next file. The log remains readable until Close. If the flush fails, the error
-// describes the data that is not durable.
-func (l *Log) Stop() error {
-	l.lock.Lock() // waits for an append in progress
+// RejectAppends waits for an append in progress, and makes all later ones fail with ErrClosing.
+func (l *Log) RejectAppends() {
+	l.lock.Lock()
+	defer l.lock.Unlock()
 	l.reject(ErrClosing)
 	if l.allocating != nil {
 		<-l.allocating // its append has given up
 		l.allocating = nil
 	}
-	l.lock.Unlock()
-
-	var errs []error
-	for i, loop := range slices.Backward(l.loops) {
-		if i == 0 { // after the window, which may hold the next file, and before another is created
-			errs = append(errs, l.prealloc.Stop())
-		}
-		loop.Stop()
-	}
-	err := l.Flush()
-	l.group.close(err)
-	if err != nil {
-		errs = append(errs, fmt.Errorf("final flush: %w", err))
-	}
-	return errors.Join(errs...)
 }
 
-// Close unmaps all files of the log, which must be stopped or never have been started. Views that
+// StopPrealloc deletes the preallocated file, which the window must no longer hold, and prevents the
+// creation of another.
+func (l *Log) StopPrealloc() error { return l.prealloc.Stop() }
+
+// Finish flushes the log, and ends all waits for a flush. The log remains readable until Close. If the
+// flush fails, the error describes the data that is not durable.
+func (l *Log) Finish() error {
+	err := l.Flush()
+	if l.group.close(err); err != nil {
+		return fmt.Errorf("final flush: %w", err)
+	}
+	return nil
+}
+
+// Close unmaps all files of the log, which must be finished or never have been started. Views that
 // are still held remain valid until they are released.
 func (l *Log) Close() error {
 	if l.blocks != nil {

@@ -8,8 +8,8 @@ import (
 )
 
 const (
-	// pulseInterval is how often the pulse runs while records are being appended.
-	pulseInterval = time.Millisecond
+	// PulseInterval is how often the pulse runs while records are being appended.
+	PulseInterval = time.Millisecond
 	// growingFor is how long the log counts as growing after each segment.StrideBytes.
 	growingFor = 100 * time.Millisecond
 )
@@ -23,10 +23,6 @@ const (
 type pulse struct {
 	log   *Log
 	limit time.Duration
-
-	prealloc *service.Waker
-	window   *service.Loop // nil unless pages are prepared ahead of the writer
-	second   *service.Loop // second thread for the window; nil if window is nil
 
 	grewTo int64 // appended offset at grewAt
 	grewAt time.Time
@@ -53,7 +49,7 @@ func (p *pulse) Step(now time.Time) (int, error) {
 	}
 	l.busy.Store(!free && now.Sub(p.since) > p.limit)
 	if at != p.last && l.policy.due(l.flushState()) {
-		l.flushLoop.Wake()
+		l.services.Flush.Waker.Wake()
 	}
 	p.last = at
 	p.announceGrowth(at, now)
@@ -82,18 +78,6 @@ func (p *pulse) announceGrowth(at int64, now time.Time) {
 	for _, w := range l.opt.Growth {
 		w.WakeIfIdle()
 	}
-	p.prealloc.Wake()
-	if p.window != nil {
-		p.window.Wake()
-		if l.window.Low(at) {
-			p.second.Wake()
-		}
-	}
+	l.services.Prealloc.Waker.Wake()
+	l.services.Window.Waker.Wake()
 }
-
-// secondWindow is a second thread that prefaults pages ahead of the writer. It is woken only when
-// the first thread falls behind. See results/DECISIONS.md for the measurements.
-type secondWindow struct{ service.Service }
-
-// Name implements service.Service.
-func (secondWindow) Name() string { return "window-2" }

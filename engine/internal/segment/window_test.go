@@ -2,7 +2,6 @@ package segment
 
 import (
 	"strings"
-	"sync"
 	"testing"
 	"time"
 
@@ -109,8 +108,8 @@ func TestWindow_FollowsTheWriteRate(t *testing.T) {
 			now = now.Add(time.Second * StrideBytes / time.Duration(c.rate))
 			w.drain(t, now)
 		}
-		if ahead := (w.ahead - w.writer) / StrideBytes; ahead != c.ahead || w.huge != c.huge {
-			t.Errorf("%+v: %d strides are populated, huge pages %v", c, ahead, w.huge)
+		if ahead := (w.ahead - w.writer.offset) / StrideBytes; ahead != c.ahead || w.pages.huge != c.huge {
+			t.Errorf("%+v: %d strides are populated, huge pages %v", c, ahead, w.pages.huge)
 		}
 	}
 }
@@ -126,7 +125,7 @@ func TestWindow_IsBypassedByASlowWriterInHugePages(t *testing.T) {
 		t.Error("bypassed during a burst")
 	}
 	if w.drain(t, start.Add(time.Second)); !w.Bypass(8*StrideBytes-1) || w.Bypass(8*StrideBytes) {
-		t.Errorf("after the burst: bypassed up to offset %d, want the end of the window", w.bypassTo.Load())
+		t.Errorf("after the burst: bypassed up to offset %d, want the end of the window", w.pages.bypassTo.Load())
 	}
 }
 
@@ -151,32 +150,5 @@ func TestWindow_IsIdleOnAnEmptyQueue(t *testing.T) {
 	w := NewWindow(newQueue(t, o, 0, 0), new(Prealloc), time.Second)
 	if n := w.drain(t, start); n != 0 {
 		t.Errorf("%d bytes of nothing", n)
-	}
-}
-
-func TestWindow_IsLowWhenHalfUsed(t *testing.T) {
-	w, f, _ := newWindow(t)
-	if w.Low(StrideBytes) {
-		t.Error("low without a window")
-	}
-	f.Publish(StrideBytes)
-	if w.drain(t, start); w.Low(2*StrideBytes) || !w.Low(2*StrideBytes+1) {
-		t.Errorf("low from offset %d on, want half of the window", w.lowAt.Load())
-	}
-}
-
-// Two threads together populate every stride after the first exactly once.
-func TestWindow_SharesStepsBetweenThreads(t *testing.T) {
-	w, f, _ := newWindow(t)
-	for range 7 {
-		f.Publish(StrideBytes)
-		var threads sync.WaitGroup
-		for range 2 {
-			threads.Go(func() { w.drain(t, start) })
-		}
-		threads.Wait()
-	}
-	if w.Populated() != f.Size()-StrideBytes || w.Overtaken() != 0 {
-		t.Errorf("%d of %d bytes populated, %d overtaken", w.Populated(), f.Size(), w.Overtaken())
 	}
 }

@@ -1,0 +1,67 @@
+package segment
+
+import (
+	"math"
+	"sync/atomic"
+	"time"
+)
+
+// A flush writes all of the huge page that the writer is in, and the next flush writes it again. Huge
+// pages are used once a flush covers hugePagesOn of them, which makes that a tenth of the writes, and
+// until it covers less than hugePagesOff.
+const hugePagesOn, hugePagesOff = 10, 8
+
+// A pageSize chooses between huge and small pages for the part of a log that is about to be written.
+type pageSize struct {
+	flushEvery time.Duration
+	huge       bool         // new pages are huge
+	hugeTo     int64        // log offset up to which pages may be huge
+	bypassTo   atomic.Int64 // see Window.Bypass
+}
+
+// choose selects the size for a write rate, and reports whether it has changed.
+func (p *pageSize) choose(rate *writeRate) (changed bool) {
+	if rate.slow() {
+		p.bypassTo.Store(p.hugeTo)
+	} else {
+		p.bypassTo.Store(0)
+	}
+	// The kernel writes dirty pages back by itself after some seconds.
+	flushed := rate.perSecond * min(p.flushEvery, 5*time.Second).Seconds() / hugePageBytes
+	was := p.huge
+	p.huge = flushed >= hugePagesOn || was && flushed >= hugePagesOff
+	return p.huge != was
+}
+
+// Bypass reports whether a writer at the given log offset should use pwrite instead of the mapping.
+// That is so if it is slow, but still within the huge pages that were made while it was fast. A
+// store through the mapping would make every flush write a whole huge page, whereas the file system
+// knows which blocks a pwrite has changed. Bypass is safe for concurrent use and never blocks.
+func (w *Window) Bypass(offset int64) bool { return offset < w.pages.bypassTo.Load() }
+
+// advise applies the advice for writing to the file being written and the next one. It reports whether
+// they get small pages because the writer is too slow for huge ones.
+func (w *Window) advise(tail *File) (small bool) {
+	o := w.queue.opt
+	adaptive := o.WriteAdvice == AdviseHugePage && !o.eager()
+	if adaptive && w.pages.choose(&w.writer) {
+		w.advised = 0
+	}
+	w.each(max(w.advised, tail.base), math.MaxInt64, func(f *File, _, _ int64) {
+		if f.adviseWriting(o); adaptive {
+			f.advisePages(w.pages.huge)
+		}
+		w.advised = f.End()
+	})
+	return adaptive && !w.pages.huge
+}
+
+// requestSmall brings small pages into the page cache, up to a log offset. Read-ahead is off, because
+// it would also allocate large pages. An explicit request allocates small, clean ones, and costs less
+// than one fault per page.
+func (w *Window) requestSmall(to int64) {
+	w.each(max(w.requested, w.ahead), to, func(f *File, pos, n int64) {
+		f.request(pos, pos+n)
+		w.requested = f.base + pos + n
+	})
+}

@@ -1,0 +1,35 @@
+package segment
+
+import (
+	"math"
+	"time"
+)
+
+// averageTime is the time constant of the write rate's moving average. A short burst then causes at
+// most twice its size to be prepared.
+const averageTime = windowTime / 2
+
+// leastRate is the lowest write rate, in bytes per second, for which pages are prepared. The smallest
+// window of two strides then lasts a second.
+const leastRate = 2 * StrideBytes
+
+// A writeRate is the moving average of the speed at which a log grows.
+type writeRate struct {
+	offset    int64 // of the writer, as of seenAt
+	seenAt    time.Time
+	perSecond float64 // bytes
+}
+
+// observe updates the average for a writer at the given log offset.
+func (r *writeRate) observe(offset int64, now time.Time) {
+	appended := float64(offset - r.offset)
+	if elapsed := now.Sub(r.seenAt).Seconds(); elapsed > 0 {
+		r.perSecond += math.Expm1(-elapsed/averageTime.Seconds()) * (r.perSecond - appended/elapsed)
+		r.seenAt = now
+	} else {
+		r.perSecond += appended / averageTime.Seconds()
+	}
+	r.offset = offset
+}
+
+func (r *writeRate) slow() bool { return r.perSecond < leastRate }
