@@ -45,8 +45,7 @@ type job struct {
 // flushed, and finally the checkpoint is saved.
 type services []job
 
-// newServices returns all background jobs of a store that has finished recovery. DESIGN.md says what
-// triggers each.
+// newServices returns all background jobs of a store that has finished recovery.
 func newServices(s *Store) services {
 	onError := service.WarnOnce(s.opt.Logger)
 	loop := func(svc service.Service, o service.Options) *service.Loop {
