@@ -57,7 +57,7 @@ func (w *Window) advise(tail *File) (small bool) {
 }
 
 // requestSmall brings small pages into the page cache, up to a log offset. Read-ahead is off, because
-// it would also allocate large pages. An explicit request allocates small, clean ones, and costs less
+// it could allocate huge pages too. An explicit request allocates only small, clean ones, and costs less
 // than one fault per page.
 func (w *Window) requestSmall(to int64) {
 	w.each(max(w.requested, w.ahead), to, func(f *File, pos, n int64) {
