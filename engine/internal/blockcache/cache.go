@@ -32,7 +32,7 @@ type Cache struct {
 	memory  memory
 	streams streams
 	tally   tally
-	disk    disk
+	batches int      // in flight
 	queue   []*block // those with needed pages, oldest first
 
 	users  int         // calls and batches in progress
@@ -136,7 +136,7 @@ func (c *Cache) misses(e extent) bool {
 // loading. It reports whether one of them follows another such block. The caller holds mu.
 func (c *Cache) charge(e extent, miss bool) (sequential bool) {
 	for b, pages := range c.memory.blocksOf(e) {
-		if c.tally.charge(b.offset(), pages, miss, c.disk.requestBytes(), int64(c.memory.room())*pageBytes) {
+		if c.tally.charge(b.offset(), pages, miss, int64(c.memory.room())*pageBytes) {
 			c.memory.guessed += b.absent(^b.needed).len()
 			c.need(b, pageRange(0, blockPages))
 			sequential = sequential || c.tally.accounts[b.offset()-BlockBytes].dense

@@ -17,8 +17,6 @@ func TestGather_ApproachesTheLimitOfTheDisk(t *testing.T) {
 			t.Run(fmt.Sprint(s, l), func(t *testing.T) {
 				m := &model{speed: s}
 				c := newCache(t, m, 16<<20, l.logBytes)
-				learn(&c.disk, s, 2)
-				c.disk.sampled += largeSample + 1 // so short a run would consist mostly of those samples
 				catchUp(t, c, m, l.consumers())
 				if share := l.least(s) / s.seconds(m.done()); share < 0.8 {
 					t.Errorf("reached %.2f of the limit with %+v", share, m.done())

@@ -1,5 +1,5 @@
 // Package blockcache reads old parts of the commit log with direct I/O, so that they take no page
-// cache from recent data, and in as few requests as the disk makes worthwhile.
+// cache from recent data, and in few requests.
 //
 // The records of one queue are scattered over the log, but the queue's entries say where they are.
 // A consumer therefore announces its next records, and the cache marks their pages as wanted:
@@ -13,8 +13,8 @@
 // copied it. All other pages are spare, and are replaced oldest first.
 //
 // Reads that nobody has announced are charged to their block, which is loaded as a whole once they
-// have cost as much as that would. The cost of a request is learned from the disk.
+// have cost as much as that would.
 //
-// The decisions are pure functions in plan.go and disk.go. One mutex guards all state, and readers
+// The decisions are pure functions in plan.go. One mutex guards all state, and readers
 // get copies, so nothing refers to the cache's memory after a call has returned.
 package blockcache

@@ -15,6 +15,15 @@ import (
 	"commitlab/engine/mmap"
 )
 
+// A cost is an amount of work for the disk, and a speed is such an amount per second.
+type (
+	cost  struct{ requests, bytes int64 }
+	speed struct{ requests, bytes float64 }
+)
+
+// backlogTime is how long the reads in flight keep a model busy.
+const backlogTime = 4 * time.Millisecond
+
 // A model is a disk with separate limits on requests and bytes, and its own clock. Each page that it
 // reads holds its position in its first and last 8 bytes.
 type model struct {

@@ -19,7 +19,12 @@ type request struct {
 	fresh pageSet // those that were absent; the others only fill gaps
 }
 
-func (t *batch) cost() cost { return cost{int64(len(t.requests)), int64(len(t.frames)) * pageBytes} }
+// mostBatches is the number of batches in flight, which hides the latency of a slow disk.
+const mostBatches = 4
+
+// admits reports whether another batch may begin. A sync of the log is several requests in a row, and
+// each waits for the reads in flight. While puts wait for one, only one batch is therefore in flight.
+func (c *Cache) admits() bool { return c.batches == 0 || c.batches < mostBatches && !c.syncing() }
 
 // need queues the absent pages of b for reading. The caller holds mu, and calls submit afterwards.
 func (c *Cache) need(b *block, pages pageSet) {
@@ -31,10 +36,10 @@ func (c *Cache) need(b *block, pages pageSet) {
 	b.needed |= pages
 }
 
-// submit starts batches while the disk admits them. Requests are planned only now, when most is
+// submit starts batches while there is room for them. Requests are planned only now, when most is
 // known about the wanted pages. The caller holds mu.
 func (c *Cache) submit() {
-	for len(c.queue) > 0 && c.disk.admits(c.syncing()) {
+	for len(c.queue) > 0 && c.admits() {
 		t := &batch{file: c.queue[0].file}
 		for len(c.queue) > 0 && c.queue[0].file == t.file && len(t.requests) < mmap.ConcurrentReads {
 			b := c.queue[0]
@@ -54,7 +59,7 @@ func (c *Cache) submit() {
 			}
 		}
 		if len(t.requests) > 0 {
-			c.disk.begin(c.now(), t.cost())
+			c.batches++
 			c.users++
 			go c.read(t)
 		}
@@ -64,12 +69,12 @@ func (c *Cache) submit() {
 // plan returns the pages of the next request for b, or none if its readers must do without the
 // cache. While memory is short, it leaves out the pages that are not both needed and wanted.
 func (c *Cache) plan(b *block) pageSet {
-	pages := planRequest(b.needed, b.absent(b.wanted), c.disk.requestBytes())
+	pages := planRequest(b.needed, b.absent(b.wanted))
 	if !c.memory.ample(pages.len()) {
 		if b.needed&b.wanted == 0 {
 			return 0
 		}
-		pages = planRequest(b.needed&b.wanted, 0, c.disk.requestBytes())
+		pages = planRequest(b.needed&b.wanted, 0)
 	}
 	if c.closed || !c.memory.canTake(pages.len()) {
 		return 0
@@ -99,12 +104,12 @@ func (c *Cache) read(t *batch) {
 	}
 	failed := t.file.Gather(reads) != nil
 	if !failed {
-		c.loadedBytes.Add(t.cost().bytes)
+		c.loadedBytes.Add(int64(len(t.frames)) * pageBytes)
 	}
 
 	c.mu.Lock()
 	defer c.leave()
-	c.disk.end(c.now(), t.cost(), failed)
+	c.batches--
 	frames := t.frames
 	for _, r := range t.requests {
 		for page := range r.pages.all {

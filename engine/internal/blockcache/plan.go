@@ -11,6 +11,9 @@ const (
 	blockPages = 64
 	// BlockBytes is the size and alignment, within a file, of the ranges that no request crosses.
 	BlockBytes = blockPages * pageBytes
+	// requestBytes is how many bytes are worth reading to save one request: a disk's rate of bytes,
+	// divided by its rate of requests. That is 16 to 128 KiB for most SSDs and cloud volumes.
+	requestBytes = 64 << 10
 )
 
 // A pageSet has one bit for each page of a block.
@@ -31,9 +34,9 @@ func (s pageSet) all(yield func(int) bool) {
 
 // planRequest returns the consecutive pages to read for the first of the needed pages, of which
 // there must be one. It includes further needed or wanted pages on both sides, up to the first gap
-// that costs more than a request. The cost of a request is given in bytes; see disk.requestBytes.
-func planRequest(needed, wanted pageSet, requestBytes int64) pageSet {
-	gap := int(requestBytes / pageBytes)
+// that costs more than a request.
+func planRequest(needed, wanted pageSet) pageSet {
+	const gap = requestBytes / pageBytes
 	wanted |= needed
 	from, to := needed.first(), needed.first()+1
 	for page := range (wanted &^ pageRange(0, to)).all {
@@ -78,7 +81,7 @@ type account struct {
 // The tally starts again whenever the misses have cost as much as filling the given room in the
 // cache. The blocks that it selects therefore fit in that room, and random reads of a large log
 // never add up.
-func (l *tally) charge(block int64, pages pageSet, miss bool, requestBytes, roomBytes int64) bool {
+func (l *tally) charge(block int64, pages pageSet, miss bool, roomBytes int64) bool {
 	if l.accounts == nil || l.missed > roomBytes || int64(len(l.accounts)) > roomBytes/pageBytes {
 		*l = tally{accounts: make(map[int64]account)}
 	}

@@ -54,16 +54,16 @@ func (c *Cache) chargeSingle(e extent, miss bool) {
 	c.submit()
 }
 
-// scratchBytes is the size of a single read. It covers any record of up to one page, and a longer
-// record may need a second read.
-const scratchBytes = 2 * pageBytes
+// These limit the size of the first read of a record. The least covers any record of up to one page. A
+// longer record than expected needs a second read.
+const leastSingleBytes, mostSingleBytes = 2 * pageBytes, 16 * pageBytes
 
-var scratch = sync.Pool{New: func() any { return new(mmap.Aligned(scratchBytes)) }}
+var scratch = sync.Pool{New: func() any { return new(mmap.Aligned(mostSingleBytes)) }}
 
 // Copy reads the record at byte pos of f, which ends within the given number of readable bytes, past
-// the cache. If no record starts there, it returns the bytes that it has read. The errors are those
-// of segment.File.ReadDirect.
-func (c *Cache) Copy(f *segment.File, pos, readable int64, sizeOf SizeFunc) ([]byte, error) {
+// the cache. likely is its expected size, which may be wrong. If no record starts there, Copy returns
+// the bytes that it has read. The errors are those of segment.File.ReadDirect.
+func (c *Cache) Copy(f *segment.File, pos, likely, readable int64, sizeOf SizeFunc) ([]byte, error) {
 	if c.enter() {
 		c.chargeSingle(extent{f, pos, 1}, true)
 		c.leave()
@@ -78,8 +78,12 @@ func (c *Cache) Copy(f *segment.File, pos, readable int64, sizeOf SizeFunc) ([]b
 		c.singleBytes.Add(int64(n))
 		return buffer[skip:max(skip, min(int64(n), skip+readable))], err
 	}
+	first := int64(leastSingleBytes)
+	if likely <= min(mostSingleBytes-skip, f.Settled()-pos) {
+		first = max(first, (skip+likely+pageBytes-1)&^(pageBytes-1))
+	}
 	// A read that a truncated file cuts short may still hold the whole record.
-	b, err := read(*pooled)
+	b, err := read((*pooled)[:first])
 	size := sizeOf(b)
 	if size > int64(len(b)) && size <= readable && err == nil {
 		if b, err = read(mmap.Aligned(int(skip+size+pageBytes-1) &^ (pageBytes - 1))); int64(len(b)) >= size {

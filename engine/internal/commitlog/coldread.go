@@ -40,9 +40,9 @@ func (l *Log) Gather(queue any, consumer blockcache.Consumer, records []blockcac
 // given number of readable bytes. The record may be missing from the page cache, because it is old
 // or was written before the log was opened. The record and the first inMemory bytes of the view can
 // be read without waiting for the disk.
-func (l *Log) coldView(f *segment.File, pos, readable int64, old bool) (view segment.View, inMemory int64, err error) {
+func (l *Log) coldView(f *segment.File, pos, likely, readable int64, old bool) (view segment.View, inMemory int64, err error) {
 	if old && l.readsDirectly.Load() {
-		view, err = l.direct(f, pos, readable)
+		view, err = l.direct(f, pos, likely, readable)
 		return view, 0, err
 	}
 	if !old && f.ProbablyResident(pos) {
@@ -54,7 +54,7 @@ func (l *Log) coldView(f *segment.File, pos, readable int64, old bool) (view seg
 }
 
 // direct is like coldView, but does not bring the record into the page cache.
-func (l *Log) direct(f *segment.File, pos, readable int64) (segment.View, error) {
+func (l *Log) direct(f *segment.File, pos, likely, readable int64) (segment.View, error) {
 	if record := l.blocks.Cached(f.Base()+pos, recordSize); record != nil {
 		return segment.HeapView(record), nil
 	}
@@ -62,7 +62,7 @@ func (l *Log) direct(f *segment.File, pos, readable int64) (segment.View, error)
 	if resident, _ := f.Resident(pos, min(pageBytes, readable)); resident {
 		return f.View(pos, readable)
 	}
-	record, err := l.blocks.Copy(f, pos, readable, recordSize)
+	record, err := l.blocks.Copy(f, pos, likely, readable, recordSize)
 	switch {
 	case err == nil, errors.Is(err, segment.ErrClosed):
 		return segment.HeapView(record), err

@@ -20,7 +20,7 @@ import (
 // The view starts with the record. It also covers the following records that are just as cheap to
 // read, so that the caller can pass them to Decode without taking another reference.
 //
-// The parameter "likely" is the expected record size in bytes, for prefetching, or 0 if unknown.
+// The parameter "likely" is the expected record size in bytes, or 0 if unknown.
 // Records more than ColdAfterBytes before the end of the log are read as the ColdRead option
 // specifies. A successful call does not allocate, except for such records with ColdDirect.
 func (l *Log) Record(rec *message.Record, offset, likely int64) (segment.View, error) {
@@ -48,7 +48,7 @@ func (l *Log) Record(rec *message.Record, offset, likely int64) (segment.View, e
 	view, err := segment.View{}, error(nil)
 	if old := l.IsOld(offset); l.opt.ColdRead != segment.ColdFault && (old || offset < l.writtenFrom.Load()) {
 		var inMemory int64
-		view, inMemory, err = l.coldView(f, pos, readable, old)
+		view, inMemory, err = l.coldView(f, pos, likely, readable, old)
 		span = min(span, inMemory)
 	} else {
 		view, err = f.View(pos, readable)
