@@ -24,9 +24,9 @@ import (
 // deleted records. It always keeps the last file of the log, of the index and of each queue.
 //
 // The cleaner pauses between files and evaluates the policy again before each one, so it stops as
-// soon as the disk has enough space. A deleted file leaves the log at once, and segment.Reaper
-// unmaps and closes it later. Deletion is suspended while maxBacklog files are waiting to be
-// unmapped.
+// soon as the disk has enough space. A deleted file leaves the log at once. If readers hold it or it
+// is freed gradually, segment.Reaper unmaps and closes it later. Deletion is suspended while maxBacklog
+// files are waiting for that.
 //
 // Above MaxLogBytes it does not pause, and puts wait for it if they are faster; see allowGrowth.
 type cleaner struct {
@@ -265,52 +265,6 @@ func (c *cleaner) preserveOffsets(r retention.Deletion, present retention.State)
 	return false, err
 }
 
-// reportKept counts the files that are kept only because they hold or follow undelivered delayed
-// messages. It logs one warning until that count is zero again. The caller holds mu.
-func (c *cleaner) reportKept(present retention.State) {
-	without := c.policy
-	without.KeepDelayed, without.Batch = false, len(present.Files)
-	kept := without.Plan(present)
-	c.kept.Store(int64(len(kept)))
-	if c.warnedKept = c.warnedKept && len(kept) > 0; c.warnedKept || len(kept) == 0 {
-		return
-	}
-	messages, dueMs := waitingDelayed(c.delivery, kept[0].Base, kept[len(kept)-1].End)
-	if c.warnedKept = messages > 0; !c.warnedKept {
-		return // all are delivered, and the files are deleted once that progress is saved
-	}
-	c.logger.Warn("commit log files are kept past their retention because they hold undelivered delayed messages; keepDelayed=off deletes the files and loses those messages",
-		"firstFile", kept[0].Path, "files", len(kept), "messages", messages, "firstDue", time.UnixMilli(dueMs), "reason", kept[0].Reason)
-}
-
-// reportLostDelayed counts and logs the undelivered delayed messages in a commit log file that is
-// about to be deleted. These messages count as lost from now on, even if the file is removed only
-// later.
-func (c *cleaner) reportLostDelayed(r retention.Deletion) {
-	lost, dueMs := waitingDelayed(c.delivery, r.Base, r.End)
-	if lost == 0 {
-		return
-	}
-	c.lost.Add(lost)
-	c.logger.Warn("deleting a commit log file that holds undelivered delayed messages; the messages are lost", "file", r.Path, "messages", lost, "firstDue", time.UnixMilli(dueMs), "reason", r.Reason)
-}
-
-// warnFilling logs a warning when a pass finds nothing to delete although disk usage is above
-// DiskMaxUsedPercent. It does not warn again until usage has dropped. The caller holds mu.
-func (c *cleaner) warnFilling(disk retention.Disk) {
-	p := &c.policy
-	filling := disk.Percent > p.DiskMaxUsedPercent
-	if filling && c.reaper.Backlog() > 0 {
-		return // deleted files are about to free space
-	}
-	if filling && !c.filling {
-		c.logger.Warn("the disk is filling up, but no commit log file can be deleted because none has expired or only the last one is left; puts are rejected above diskWarningPercent",
-			"disk", disk.Path, "percent", disk.Percent, "diskMaxUsedPercent", p.DiskMaxUsedPercent, "fileReserved", p.FileReserved,
-			"diskWarningPercent", c.disk.warning)
-	}
-	c.filling = filling
-}
-
 // startClock initializes the clock that retention uses to compute the age of files. The clock
 // starts at the newest of the given store times, ignoring any that are in the future.
 func (c *cleaner) startClock(now time.Time, storeMs ...int64) {
@@ -326,21 +280,6 @@ func (c *cleaner) startClock(now time.Time, storeMs ...int64) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.wasIdle = c.clock.Start(time.UnixMilli(newestMs), now, now.Sub(c.began))
-}
-
-// reportIdle logs, once, that a commit log file is kept only because the time for which the store
-// was idle before Open does not count toward its age yet. The caller holds mu.
-func (c *cleaner) reportIdle(present retention.State) {
-	if !c.wasIdle || present.Ahead == 0 {
-		return
-	}
-	trusted := present.Now.Add(-present.Ahead)
-	present.Ahead = 0
-	if kept := c.policy.Plan(present); len(kept) > 0 {
-		c.wasIdle = false
-		c.logger.Info("commit log files that expired while the store was closed or idle are kept for the first hour after it was opened, as a precaution against a wrong system time",
-			"firstFile", kept[0].Path, "now", present.Now, "untilThen", trusted)
-	}
 }
 
 // makeRoom frees disk space during Open, because recovery needs space to write. It deletes expired
@@ -416,89 +355,6 @@ func (c *cleaner) finish(now time.Time) error {
 	}
 	c.held.Store(int64(held))
 	return errors.Join(errs...)
-}
-
-// pendingQueues lists the consume queues that the cleaner has yet to check for obsolete files. A
-// file is obsolete if all its entries point below the log offset in the first field.
-type pendingQueues struct {
-	queues []consumequeue.NamedQueue
-	first  int64
-	failed bool // a deletion failed, so the next pass checks all queues again
-}
-
-// cleanDerived deletes the index files whose records have all been deleted, and starts doing the
-// same for the consume queues. The argument named first is the start offset of the commit
-// log. The caller holds mu.
-func (c *cleaner) cleanDerived(first int64, now time.Time) (err error) {
-	if c.index != nil {
-		_, err = c.index.DeleteBefore(first, now, c.grace)
-	}
-	if len(c.pending.queues) == 0 && first != c.minAt {
-		c.pending = pendingQueues{queues: c.queues.All(), first: first}
-	}
-	return errors.Join(err, c.cleanQueues(now))
-}
-
-// cleanQueuesFor is how long one call of cleanQueues may delay the next deletion of a log file.
-const cleanQueuesFor = 20 * time.Millisecond
-
-// cleanQueues deletes consume queue files whose records have all been deleted. One call deletes
-// files from at most policy.Batch queues, so that cleaning thousands of queues does not monopolize
-// the disk. The caller holds mu.
-func (c *cleaner) cleanQueues(now time.Time) error {
-	b := &c.pending
-	if len(b.queues) == 0 || c.closing() {
-		return nil
-	}
-	var errs []error
-	began := time.Now()
-	for cleaned := 0; len(b.queues) > 0 && cleaned < c.policy.Batch && time.Since(began) < cleanQueuesFor; b.queues = b.queues[1:] {
-		e := b.queues[0]
-		if !e.MayShrink(b.first) || c.queues.Get(e.Topic, e.ID) != e.Queue { // or its topic was deleted
-			continue
-		}
-		deleted, err := e.DeleteBefore(b.first, now)
-		if deleted > 0 {
-			cleaned++
-		}
-		b.failed = b.failed || err != nil
-		errs = append(errs, err)
-	}
-	if len(b.queues) > 0 {
-		c.nextAt = now.Add(c.pause)
-	} else if !b.failed {
-		c.minAt = b.first
-	}
-	return errors.Join(errs...)
-}
-
-// finishDeletions retries failed topic deletions. It also forgets deleted topics that have no
-// records left in the log. DeleteExpired does not call it, so a topic that cannot be removed never
-// makes DeleteExpired fail. The caller holds mu.
-func (c *cleaner) finishDeletions(now time.Time) error {
-	if c.queues == nil || c.closing() {
-		return nil
-	}
-	err := c.ends.prune() // first, or recovery could restore the queues of a forgotten topic
-	if err == nil {
-		err = c.dispatch.PruneDeletions()
-	}
-	return errors.Join(err, c.queues.FinishDeletions(now))
-}
-
-// deleteTopic deletes the queues of a topic. It takes the cleaner's lock so that it never runs
-// during a retention step or after Close.
-func (c *cleaner) deleteTopic(topic string) error {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	if c.closing() {
-		return ErrClosing
-	}
-	if err := c.dispatch.DeleteTopic(topic); err != nil {
-		return err
-	}
-	c.ends.forget(topic)
-	return nil
 }
 
 // end waits for any deletion in progress, during Close. If a log file was about to be deleted but
