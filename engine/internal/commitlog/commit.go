@@ -32,8 +32,9 @@ func (l *Log) commit() (int64, error) {
 			return moved, fmt.Errorf("commit: %w", err)
 		}
 		if f.ReadPosition() < f.Size() {
-			if l.opt.SyncFlush && moved > 0 && l.committed.Load()-l.flushed.Load() <= smallGroupBytes {
-				l.opt.Files.Optional.Record("zero ahead", f.ZeroAhead(zeroAheadBytes), "each sync also updates the file's metadata")
+			if group := l.committed.Load() - l.flushed.Load(); l.opt.SyncFlush && moved > 0 && group <= smallGroupBytes {
+				zeros := min(max(zeroAheadGroups*group, zeroAheadBytes/4), zeroAheadBytes)
+				l.opt.Files.Optional.Record("zero ahead", f.ZeroAhead(zeros), "each sync also updates the file's metadata")
 			}
 			return moved, nil
 		}
@@ -47,6 +48,8 @@ func (l *Log) commit() (int64, error) {
 // throughput and a lower latency, so that size varies much less than either.
 const (
 	smallGroupBytes = 160 << 10
+	// Reads wait for the zeros, so these cover only some groups, and at most zeroAheadBytes.
+	zeroAheadGroups = 24
 	zeroAheadBytes  = 1 << 20
 )
 
