@@ -65,8 +65,8 @@ func (c *cleaner) deleteExpired(closing <-chan struct{}) (Deleted, error) {
 }
 
 // DeleteOldest deletes the oldest commit log file now, whatever its age, if it ends at or before the
-// log offset limit. It is for a program that has its own retention policy, and never pauses. It
-// returns the offset at which the oldest file on disk then starts.
+// log offset limit. It is for a program that has its own retention policy, and never pauses, but
+// freeing 1 GiB can take a second. It returns the offset at which the oldest file on disk then starts.
 //
 // The file is kept, which is not an error, if it is being written, is not yet flushed and dispatched,
 // or holds undelivered delayed messages (see Options.DisableKeepDelayed), and while 32 deleted files

@@ -21,7 +21,7 @@ type DestroyPhase struct {
 const (
 	PhaseSync    = "sync"               // making the next offsets of the queues durable
 	PhaseWait    = segment.PhaseWait    // waiting for the last reader to release the file
-	PhaseUnlink  = segment.PhaseUnlink  // unlinking the file and syncing its directory
+	PhaseUnlink  = segment.PhaseUnlink  // unlinking the file
 	PhaseReplace = segment.PhaseReplace // replacing the pages that readers still hold with zeros
 	PhaseUnmap   = segment.PhaseUnmap   // unmapping the file
 	PhaseClose   = segment.PhaseClose   // closing the file, which frees its disk blocks

@@ -342,9 +342,10 @@ const (
 type DestroyMode string
 
 const (
-	// DestroyBackground unmaps and closes the file on a background goroutine. With FlushSync, it
-	// truncates a file larger than 8 MiB in small pieces first, so that puts never wait long for the
-	// disk. Another process that still has the deleted file open sees it shrink.
+	// DestroyBackground never waits for readers: a file that they hold is unmapped and closed later, on
+	// a background goroutine. With FlushSync, that goroutine also frees every file larger than 32 MiB,
+	// which it truncates in small pieces first, so that puts never wait long for the disk. Another
+	// process that still has the deleted file open sees it shrink.
 	DestroyBackground DestroyMode = "background"
 	// DestroyBlocking unmaps and closes the file in the retention pass, as RocketMQ does. While
 	// readers hold a commit log file, new reads of it are rejected and no later file is deleted.

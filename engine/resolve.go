@@ -220,7 +220,7 @@ func (o Options) commitLog(optional *segment.OptionalCalls, reaper *segment.Reap
 		FileBytes: o.CommitLogFileBytes, Allocate: segment.Allocation(o.Allocate),
 		Populate: segment.Populate(o.Populate), PopulateWindowBytes: o.PopulateWindowBytes,
 		WarmUp: o.WarmUp, MemoryLock: o.MemoryLock, Advise: segment.Advice(o.Advise),
-		Prefetch: true, CloseFullFiles: true,
+		Prefetch: true, CloseFullFiles: true, CallerFrees: true,
 		Mapper: o.mapper, Disk: o.disk, Optional: optional, Reaper: reaper, ModTimes: o.modTimes,
 	}
 	if o.Advise == AdviseHugePage { // only while writing: a cold read should not load 2 MiB

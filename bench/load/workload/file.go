@@ -20,7 +20,7 @@ var builtinFiles embed.FS
 var Builtin = []struct{ Name, Doc string }{
 	{"small", "the reference workload with a smaller log, less memory, a slower catch-up and steps of 1.5 s"},
 	{"quick", "small with 1,000 lookups/s and steps of 2.5 s, which gives enough values for every latency"},
-	{"large-files", "8 KiB messages at 15,000/s in log files of 1 GiB, without a memory limit"},
+	{"large-files", "8 KiB messages at 10,000/s in log files of 1 GiB, without a memory limit"},
 	{"reference", "1 KiB messages on 64 queues, and a group that catches up on a log twice the size of memory"},
 	{"many-queues", "200 queues with skewed topics, mixed sizes, a tag filter and delayed messages, in 192 MiB"},
 	{"durable", "64 producers whose puts wait for the disk, while a group catches up"},

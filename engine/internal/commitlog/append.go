@@ -101,7 +101,7 @@ func (l *Log) append(m *message.Message, plan *message.Plan, d *segment.Deadline
 	if queued {
 		*next++
 	}
-	l.appended(1, size, pos.StoreTimestamp)
+	l.appended(tail, 1, size, pos.StoreTimestamp)
 	return pos, nil
 }
 
@@ -173,7 +173,7 @@ func (l *Log) appendBatch(batch []message.Message, plans []message.Plan, out []P
 	}
 	tail.Publish(total)
 	*next += int64(len(batch))
-	l.appended(int64(len(batch)), total, now)
+	l.appended(tail, int64(len(batch)), total, now)
 	return nil
 }
 
@@ -245,7 +245,10 @@ func (l *Log) explainFault(err error, size int64) error {
 
 // appended updates the counters and the last store time after an append of size bytes in total. It
 // wakes the reader if the records need no commit or flush first.
-func (l *Log) appended(records, size, storeMs int64) {
+func (l *Log) appended(tail *segment.File, records, size, storeMs int64) {
+	if tail.Wrote() == size {
+		l.retired.firstMs.Store(tail.Base(), storeMs)
+	}
 	l.counts.appends.Add(records)
 	l.counts.bytes.Add(size)
 	if l.storedMs.Load() != storeMs {

@@ -109,7 +109,6 @@ func Open(dir string, o Options) (*Log, error) {
 		Flush:    Background{flush, service.NewWaker(), func() time.Duration { return time.Until(flush.next) }},
 		Pulse:    Background{beat, service.NewWaker(), beat.idle},
 	}
-	l.retired.firstMs = make(map[int64]int64)
 	l.storedMs.Store(time.Now().UnixMilli())
 	l.largest = o.Files.FileBytes - message.BlankBytes
 	if o.SyncPath == segment.SyncPwrite {

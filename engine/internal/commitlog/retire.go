@@ -27,9 +27,12 @@ type FileState struct {
 
 // retired holds the commit log's bookkeeping for retention.
 type retired struct {
-	mu      sync.Mutex
-	firstMs map[int64]int64 // guarded by mu; cached FileState.FirstMs by file offset
-	held    []*segment.File // guarded by mu; deleted files that are not yet unmapped and closed
+	mu   sync.Mutex
+	held []*segment.File // guarded by mu; deleted files that are not yet unmapped and closed
+
+	// firstMs holds FileState.FirstMs by file offset. Appends add to it, so that a deletion need not
+	// read the disk.
+	firstMs sync.Map
 
 	files, bytes atomic.Int64 // totals of the files retired so far
 }
@@ -42,14 +45,15 @@ func (l *Log) FileStates() []FileState {
 	files := l.queue.Files()
 	states := make([]FileState, len(files))
 	for i, f := range files {
-		states[i] = FileState{Path: f.Path(), Base: f.Base(), End: f.End(), FirstMs: l.retired.firstMs[f.Base()], DeletePending: f.Destroying()}
+		states[i] = FileState{Path: f.Path(), Base: f.Base(), End: f.End(), DeletePending: f.Destroying()}
 		if info, err := fsutil.Stat(f.Path()); err == nil {
 			states[i].ModifiedMs = info.ModTime().UnixMilli()
 		}
-		if states[i].FirstMs == 0 {
-			if ms, err := firstMs(f); err == nil && ms != 0 {
-				states[i].FirstMs, l.retired.firstMs[f.Base()] = ms, ms
-			}
+		if ms, ok := l.retired.firstMs.Load(f.Base()); ok {
+			states[i].FirstMs = ms.(int64)
+		} else if ms, err := firstMs(f); err == nil && ms != 0 {
+			states[i].FirstMs = ms
+			l.retired.firstMs.Store(f.Base(), ms)
 		}
 	}
 	return states
@@ -88,7 +92,7 @@ func (l *Log) Retire(base int64, now time.Time) (retired bool, err error) {
 		}
 	}
 	l.queue.RemoveFirst(f)
-	delete(l.retired.firstMs, base)
+	l.retired.firstMs.Delete(base)
 	l.retired.files.Add(1)
 	l.retired.bytes.Add(f.Size())
 	if !done {

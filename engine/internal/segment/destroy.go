@@ -19,8 +19,9 @@ const Never = time.Duration(math.MaxInt64)
 // Readers may keep the file for the grace period, which starts at the first call. A call after that
 // period replaces their pages with zeros to free the disk space, and marks their views as revoked.
 //
-// If deleting the file or replacing its pages fails, the next call tries again. The mapping is kept
-// until the deletion succeeds. Destroy is idempotent and safe for concurrent use.
+// The deletion is durable when Destroy returns, so that a crash cannot leave a gap between files. If
+// deleting the file or replacing its pages fails, the next call tries again. The mapping is kept until
+// the file is unlinked. Destroy is idempotent and safe for concurrent use.
 func (f *File) Destroy(now time.Time, grace time.Duration) (done bool, err error) {
 	e := &f.teardown
 	e.mu.Lock()
@@ -33,7 +34,7 @@ func (f *File) Destroy(now time.Time, grace time.Duration) (done bool, err error
 	e.mu.Unlock()
 
 	acted, _, err := f.act(true) // remove the name
-	first := f.life.shutdown()
+	first := f.releaseOwner()
 	if err == nil {
 		var again bool
 		again, _, err = f.act(true) // replace the pages, if overdue
@@ -42,12 +43,35 @@ func (f *File) Destroy(now time.Time, grace time.Duration) (done bool, err error
 	if acted && !first { // otherwise the last Release schedules the teardown
 		f.scheduleTeardown()
 	}
+	if err == nil { // last, because freeing the space need not wait for the disk
+		if err := f.syncRemoval(); err != nil {
+			return false, err
+		}
+	}
 	e.mu.Lock()
 	defer e.mu.Unlock()
 	if e.state == closed {
 		return true, errors.Join(err, e.err)
 	}
 	return false, err
+}
+
+// releaseOwner is lifetime.shutdown, followed by the work that Options.CallerFrees asks for.
+func (f *File) releaseOwner() (first bool) {
+	if !f.opt.CallerFrees || f.opt.Reaper == nil || f.shrinks() || !f.Available() {
+		return f.life.shutdown()
+	}
+	f.teardown.setFreeing(true)
+	first = f.life.shutdown()
+	f.teardown.setFreeing(false)
+	f.opt.Reaper.bytes.Add(f.tearDown())
+	return first
+}
+
+func (e *teardown) setFreeing(freeing bool) {
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	e.freeing = freeing
 }
 
 // Withdraw rejects new readers of the file without deleting it yet. The caller must call Destroy
@@ -139,14 +163,25 @@ func (f *File) perform(due action) (freed int64, err error) {
 	return freed, err
 }
 
-// removeName durably removes the file from the log's directory.
+// removeName removes the file from the log's directory.
 func (f *File) removeName() error {
 	f.openForShrink()
 	if err := f.opt.Disk.Remove(f.Path()); err != nil && !errors.Is(err, os.ErrNotExist) {
 		return fmt.Errorf("remove %s: %w", f.Path(), err)
 	}
-	if err := f.opt.Disk.SyncDir(filepath.Dir(f.Path())); err != nil {
-		return fmt.Errorf("sync directory of %s: %w", f.Path(), err)
+	if f.unsyncedRemoval.Store(true); f.teardown.shrinking != nil {
+		return f.syncRemoval() // a crash must not bring back a truncated file
+	}
+	return nil
+}
+
+// syncRemoval makes the work of removeName durable, unless it is so already.
+func (f *File) syncRemoval() error {
+	if f.unsyncedRemoval.Load() {
+		if err := f.opt.Disk.SyncDir(filepath.Dir(f.Path())); err != nil {
+			return fmt.Errorf("sync directory of %s: %w", f.Path(), err)
+		}
+		f.unsyncedRemoval.Store(false)
 	}
 	return nil
 }

@@ -1,9 +1,11 @@
 package segment
 
 import (
+	"errors"
 	"strings"
 	"sync"
 	"sync/atomic"
+	"syscall"
 	"testing"
 	"time"
 
@@ -102,9 +104,10 @@ func TestDestroy_PerformsTheStepsOfEachMode(t *testing.T) {
 }
 
 // In OpenHFT/Chronicle-Queue#457, unmapping caused latency spikes in the thread that did it.
-// Neither the last reader of a deleted file nor the cleaner unmaps it; both pass it to the reaper.
+// The last reader of a deleted file passes it to the reaper, even if Destroy would have freed it.
 func TestRelease_LeavesUnmappingToTheReaper(t *testing.T) {
 	d := newDestroying(t, DestroyBackground)
+	d.CallerFrees = true
 	f := newFileAt(t, d.Options, 0)
 	appendBytes(t, f, 100, 1)
 	v, err := f.View(0, 100)
@@ -188,5 +191,36 @@ func TestReaper_LeavesWorkToTheLastReaderAfterStop(t *testing.T) {
 	views[1].Release()
 	if n := count(d.heap, mmaptest.OpUnmap); n != 2 || d.Reaper.Backlog() != 0 {
 		t.Errorf("after the late release: unmapped %d times, backlog %d", n, d.Reaper.Backlog())
+	}
+}
+
+// dirSyncHook is a Disk that calls a function instead of syncing a directory.
+type dirSyncHook struct {
+	Disk
+	sync func() error
+}
+
+func (d dirSyncHook) SyncDir(string) error { return d.sync() }
+
+// The space is free before the directory is synced, but the deletion is not done until that succeeds.
+func TestDestroy_FreesFirstAndRetriesTheSyncOfTheDirectory(t *testing.T) {
+	d := newDestroying(t, DestroyBackground)
+	d.CallerFrees = true
+	f := newFileAt(t, d.Options, 0)
+	var result error
+	syncs := 0
+	d.Disk = dirSyncHook{d.Disk, func() error {
+		if syncs++; d.Reaper.FreedBytes() != f.Size() {
+			t.Errorf("%d of %d bytes are free at the sync", d.Reaper.FreedBytes(), f.Size())
+		}
+		return result
+	}}
+	for _, result = range []error{syscall.EMFILE, nil, nil} {
+		if done, err := f.Destroy(start, Never); done != (result == nil) || !errors.Is(err, result) {
+			t.Errorf("the sync returns %v: got done %v and %v", result, done, err)
+		}
+	}
+	if syncs != 2 {
+		t.Errorf("got %d syncs, want one that fails and one that succeeds", syncs)
 	}
 }

@@ -16,7 +16,7 @@ type DestroyPhase struct {
 const (
 	// PhaseWait names the time that a deleted file waits for its readers to release it.
 	PhaseWait = "wait"
-	// PhaseUnlink deletes the file and syncs its directory.
+	// PhaseUnlink deletes the file.
 	PhaseUnlink = "unlink"
 	// PhaseReplace names the phase that replaces a deleted file's pages with zeros, because readers
 	// held the file past the grace period.

@@ -37,7 +37,7 @@
 // The caller of Destroy deletes the file and, if necessary, replaces its pages. If either fails,
 // the state is unchanged and the next Destroy tries again. The [Reaper] unmaps and closes the file;
 // without one, the goroutine that calls the last Release does. Failures of those two calls are
-// reported but not retried.
+// reported but not retried. Options.CallerFrees leaves fewer files to the Reaper.
 //
 // A file is never unmapped while a reader holds a [View] of it. A reader that holds a View past the
 // grace period cannot keep the disk space in use, however: Destroy replaces the pages with zeros

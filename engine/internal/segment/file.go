@@ -39,6 +39,8 @@ type File struct {
 	changed     atomic.Bool // see AdvanceModTime
 	zeroFills   atomic.Bool // see ZeroFills
 
+	unsyncedRemoval atomic.Bool // see syncRemoval
+
 	// opened is true once the file is open and mapped. The region and data fields then do not
 	// change while a reference is held; see Unmap.
 	opened atomic.Bool

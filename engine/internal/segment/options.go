@@ -114,6 +114,9 @@ type Options struct {
 	// Reaper is the background service that unmaps and closes deleted files. If it is nil, the
 	// goroutine that releases a file last does that work.
 	Reaper *Reaper
+	// CallerFrees makes Destroy itself unmap and close a file that no reader holds, unless it is to be
+	// freed gradually. The Reaper's calls would run into the sync of the directory, and wait for it.
+	CallerFrees bool
 	// ModTimes, if not nil, advances the modification times of files that have changed.
 	ModTimes *fsutil.ModTimes
 

@@ -26,7 +26,7 @@ type Prealloc struct {
 
 	mu      sync.Mutex
 	want    int64         // guarded by mu; log offset of the file to create, or -1
-	partial *File         // guarded by mu; the file before want, until all its blocks are allocated
+	partial *File         // guarded by mu; the file before want, until the next one is due
 	ready   *File         // guarded by mu; created and not yet taken
 	failed  error         // guarded by mu; error of the last attempt
 	retryAt time.Time     // guarded by mu; earliest time of the next attempt
@@ -95,10 +95,16 @@ func (p *Prealloc) allocateAhead() error {
 	due, err := f.allocateAhead()
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	if due && p.partial == f {
+	if due && !f.justBegun() && p.partial == f {
 		p.partial = nil
 	}
 	return err
+}
+
+// justBegun reports whether the writer is in the first stride of a file that has many. A log of limited
+// size deletes its oldest file then, which would wait for the syncs that create the next one.
+func (f *File) justBegun() bool {
+	return f.base > 0 && f.size >= 8*StrideBytes && f.Wrote() < StrideBytes
 }
 
 // announce wakes all goroutines waiting in Take. The caller holds mu.
@@ -108,8 +114,8 @@ func (p *Prealloc) announce() {
 }
 
 // RequestAfter starts creating the file after tail in the background, for a later Take. If tail is
-// nil, that is the first file. If tail is only partly allocated, the next file waits until Step has
-// allocated the rest, and Step must be called as tail grows.
+// nil, that is the first file. The next file waits while tail has just been begun or is only partly
+// allocated, so Step must be called as tail grows.
 func (p *Prealloc) RequestAfter(tail *File) {
 	if p.inline {
 		return
@@ -118,7 +124,7 @@ func (p *Prealloc) RequestAfter(tail *File) {
 	p.want, p.partial = 0, nil
 	if tail != nil {
 		p.want = tail.End()
-		if tail.allocated.Load() < tail.size {
+		if tail.allocated.Load() < tail.size || tail.justBegun() {
 			p.partial = tail
 		}
 	}

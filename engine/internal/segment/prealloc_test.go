@@ -179,3 +179,19 @@ func TestPrealloc_InlineCreatesTheFileInTake(t *testing.T) {
 	}
 	f.Shutdown()
 }
+
+func TestPrealloc_WaitsUntilTheWriterIsPastTheFirstStride(t *testing.T) {
+	o, _ := newOptions()
+	o.FileBytes = 8 * StrideBytes
+	tail, p := newFileAt(t, o, o.FileBytes), NewPrealloc(t.TempDir(), o, false, func() {})
+	p.RequestAfter(tail)
+	for _, want := range []int{0, 1} {
+		appendBytes(t, tail, StrideBytes/2, 1)
+		if n, err := p.Step(start); n != want || err != nil {
+			t.Errorf("after %d bytes: created %d files, %v; want %d", tail.Wrote(), n, err, want)
+		}
+	}
+	if err := p.Stop(); err != nil {
+		t.Error(err)
+	}
+}

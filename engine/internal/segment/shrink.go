@@ -13,7 +13,7 @@ import (
 // file is truncated in pieces instead, with pauses that leave most of the disk's time to appends.
 const (
 	// mostFreedAtOnce is the size of the largest file that is simply closed.
-	mostFreedAtOnce = 2 * shrinkBytes
+	mostFreedAtOnce = 8 * shrinkBytes
 	// shrinkBytes is the size of one piece.
 	shrinkBytes = 4 << 20
 	// shrinkPause is the length of a pause, as a multiple of the time that the last piece took.
@@ -23,11 +23,16 @@ const (
 	mostWaiting = 10
 )
 
+// shrinks reports whether f is to be freed gradually.
+func (f *File) shrinks() bool {
+	return f.opt.Reaper != nil && f.opt.Reaper.opt.Gradual && f.size > mostFreedAtOnce
+}
+
 // openForShrink opens a file that is about to be unlinked, if it is to be freed gradually. If that
 // fails, the file is freed at once.
 func (f *File) openForShrink() {
 	e := &f.teardown
-	if f.opt.Reaper != nil && f.opt.Reaper.opt.Gradual && f.size > mostFreedAtOnce && f.Opened() && e.shrinking == nil {
+	if f.shrinks() && f.Opened() && e.shrinking == nil {
 		e.shrinking, _ = fsutil.OpenFile(f.Path(), os.O_RDWR)
 	}
 }

@@ -28,7 +28,7 @@ type action int
 
 const (
 	nothing      action = iota
-	removeName          // unlink the file and sync the directory
+	removeName          // unlink the file
 	replacePages        // replace the pages that readers hold with zeros
 	unmap               // remove the mapping
 	closeFile           // close the descriptor, which frees the blocks
@@ -80,6 +80,7 @@ type teardown struct {
 	state   state        // guarded by mu
 	acting  bool         // guarded by mu; an action is in progress
 	overdue bool         // guarded by mu; the grace period has expired
+	freeing bool         // guarded by mu; Destroy is about to tear the file down
 	first   *destroyCall // set once, under mu and before destroyed
 	err     error        // guarded by mu; errors from unmapping and closing
 }
@@ -150,9 +151,10 @@ func (f *File) tearDown() (freed int64) {
 func (f *File) scheduleTeardown() {
 	f.teardown.mu.Lock()
 	due, _ := f.due()
+	freeing := f.teardown.freeing
 	f.teardown.mu.Unlock()
 	switch {
-	case due == nothing || due.byCaller():
+	case due == nothing || due.byCaller() || freeing:
 	case f.teardown.destroyed.Load():
 		f.opt.Reaper.give(f)
 	default:

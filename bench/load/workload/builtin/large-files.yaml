@@ -5,7 +5,7 @@ name: large-files
 topics: 16
 queues: 4
 size: 8KiB
-rate: 15k
+rate: 10k
 
 groups:
   - name: tailing
@@ -14,4 +14,4 @@ lookups: 1000
 log: 2GiB
 file: 1GiB
 
-duration: 26s  # three deletions
+duration: 27s  # two deletions
