@@ -191,13 +191,20 @@ func TestRetention_BoundsFilesWaitingToBeUnmapped(t *testing.T) {
 		}
 	}
 	s, _ := storeForRetention(t, o, files)
-	setBatch(s, files)
+	setBatch(s, 1)
 	expire(t)
 	disk.set(99, nil)
-	for i, want := range []int64{maxBacklog, 0} {
-		if n := pass(t, s, time.Now()); n != want {
-			t.Errorf("pass %d: %d files were deleted, want %d", i, n, want)
+	var deleted int64
+	for range files {
+		v, err := s.At(s.log.Min()) // a reader leaves the file to the reaper
+		if err != nil {
+			t.Fatal(err)
 		}
+		deleted += pass(t, s, time.Now())
+		v.Release()
+	}
+	if deleted != maxBacklog {
+		t.Errorf("%d files were deleted, want %d", deleted, maxBacklog)
 	}
 	if d, err := s.DeleteExpired(); d.Files != 0 || err != nil {
 		t.Errorf("DeleteExpired: %+v, %v", d, err)

@@ -61,7 +61,7 @@ func TestTeardown_FollowsTheStateDiagram(t *testing.T) {
 	}{
 		{"no reader", "destroy destroy", "closed closed", "", false},
 		{"the name cannot be removed", "fail:remove destroy destroy", "retired closed", "", false},
-		{"the directory cannot be synced", "fail:syncdir destroy destroy", "retired closed", "", false},
+		{"the directory cannot be synced", "fail:syncdir destroy destroy", "closed closed", "", false},
 		{"no name can be removed under a reader", "hold fail:remove destroy release destroy", "retired retired closed", "", false},
 		{"a reader", "hold destroy release", "unnamed closed", "", false},
 		{"a reader is revoked", "hold destroy destroy destroy release", "unnamed emptied emptied closed", "", false},
