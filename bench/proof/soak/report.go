@@ -86,34 +86,20 @@ func (r *Report) verdicts() []verdict {
 	return append(all, verdict{"audit", passedIf(a.Clean()), evidence})
 }
 
-// objectiveVerdict checks that every step met the objective, which includes that no put failed.
+// objectiveVerdict checks that every step met the objective or is excused.
 func (r *Report) objectiveVerdict() verdict {
-	var steps, missed int
-	var first string
-	for i, l := range r.lives {
-		for j, step := range l.steps {
-			steps++
-			if step.Met {
-				continue
-			}
-			if missed++; missed == 1 {
-				first = fmt.Sprintf("; step %d of life %d missed %q", j+1, i+1, step.Missed)
-				if step.FailedPuts > 0 {
-					first += ": " + step.FirstFailure
-				}
-			}
-		}
-	}
-	o := r.options.Plan.Objective
-	return verdict{"objective", passedIf(missed == 0),
-		fmt.Sprintf("%d of %d steps met the objective (put p99 ≤ %v, end-to-end p99 ≤ %v, no failed put)%s", steps-missed, steps, o.Put, o.EndToEnd, first)}
+	missed, o := r.misses(), r.options.Plan.Objective
+	return verdict{"objective", passedIf(len(missed.list) == missed.excused), fmt.Sprintf("%v; the p99 limits are %v and %v", missed, o.Put, o.EndToEnd)}
 }
 
-// Text writes the report to out: a description of the load and the machine, a table of latencies, a
-// table of resource use, and the outcome of each check. Both tables have one row for each life.
+// Text writes the report to out: the number of missed steps, the load and the machine, the missed
+// steps, the latencies and the resource use of each life, and the outcome of each check.
 func (r *Report) Text(out io.Writer) error {
 	w := tabwriter.NewWriter(out, 0, 0, 2, ' ', 0)
+	missed := r.misses()
+	fmt.Fprintf(w, "%v.\n\n", missed)
 	r.writeConditions(w)
+	missed.writeTable(w)
 	fmt.Fprintln(w, "\nlife\tputs\tsteps met\tput p99\tput max\tend-to-end p99\trestart\tread back")
 	for i, l := range r.lives {
 		fmt.Fprintf(w, "%d\t%s\n", i+1, l.latencyRow())

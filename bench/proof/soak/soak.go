@@ -4,7 +4,7 @@
 //
 // A soak run checks that no acknowledged message is lost, that every step of a few seconds meets
 // the objective, and that the use of memory, file descriptors, mappings and disk space does not
-// keep growing. The section "A long run with kills" in bench/README.md gives the rules.
+// keep growing. CONTRIBUTING.md gives the rules.
 package soak
 
 import (

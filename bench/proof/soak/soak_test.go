@@ -190,3 +190,29 @@ VmFlags: rd wr mr mw me ac nh
 		t.Errorf("got %d mappings with %d KiB, and the error %v; want 2 with 60000 KiB", count, bytes>>10, err)
 	}
 }
+
+func TestVerdicts_ExcuseOnlyLatencyThatUnusualStolenTimeCovers(t *testing.T) {
+	const excess = 30 * time.Millisecond
+	for name, c := range map[string]struct {
+		usual, stolen time.Duration
+		failedPuts    int64
+		excused       bool
+	}{
+		"covered":       {stolen: excess, excused: true},
+		"not covered":   {stolen: excess - 1},
+		"only late":     {},
+		"always stolen": {usual: 10 * excess, stolen: 10 * excess},
+		"a failed put":  {stolen: excess, failedPuts: 1},
+	} {
+		r := healthyHour(t, func(*sample, int, int) {})
+		slow := result.Summary{P99: r.options.Plan.Objective.Put + excess}
+		usual := result.Step{Met: true, Usage: result.Usage{StolenCPU: c.usual}}
+		r.lives[0].steps = []result.Step{usual, usual, {
+			FailedPuts: c.failedPuts, Usage: result.Usage{StolenCPU: c.stolen},
+			Latency: map[result.Metric]result.Summary{result.Append: slow, result.Lateness: slow},
+		}}
+		if r.Failed() == c.excused {
+			t.Errorf("%s: got %v, want excused %v", name, r.objectiveVerdict(), c.excused)
+		}
+	}
+}
