@@ -16,9 +16,14 @@ import (
 // integers, so the cost of a single message would be lost to rounding.
 const profileMessages = 1e6
 
+// leastSamples is the size of a profile that can be read. A function with a twentieth of the time then
+// has 25 samples, whose standard error is a fifth of that.
+const leastSamples = 500
+
 // Profile reads a profile and scales it to the cost of one million messages, so that the profiles
 // of runs with different lengths and loads can be subtracted. Its comments, which pprof shows above
-// every view, state the scale and describe the run under the given name, such as "A".
+// every view, state the scale and describe the run under the given name, such as "A". They also warn
+// if the profile has too few samples.
 //
 // The path is the directory of a profiled run, or that of a result with only one such run.
 func Profile(name, path string, kind profile.Kind) (*pprof.Profile, error) {
@@ -46,13 +51,29 @@ func Profile(name, path string, kind profile.Kind) (*pprof.Profile, error) {
 	if messages <= 0 {
 		return nil, fmt.Errorf("profile %s: the run stored no message; go tool pprof shows the raw profile", file)
 	}
+	samples := sampleCount(p, kind)
 	p.Scale(profileMessages / float64(messages))
 	p.DurationNanos = 0 // otherwise pprof prints the samples as a share of the duration
 	p.Comments = []string{
 		"Values are per 1,000,000 messages: 1 s means 1 µs per message",
 		fmt.Sprintf("%s: %s, %d messages in %s", name, run.Config, messages, count(len(run.Steps), "step")),
 	}
+	if samples < leastSamples {
+		p.Comments = append(p.Comments, fmt.Sprintf("warning: %s has only %d of the %d samples that it needs; use a longer --duration", name, samples, leastSamples))
+	}
 	return p, nil
+}
+
+// sampleCount returns how often the profiler has fired. The wall profiler records every goroutine each
+// time, so its values would overstate that.
+func sampleCount(p *pprof.Profile, kind profile.Kind) (n int64) {
+	if kind == profile.Wall && p.Period > 0 {
+		return p.DurationNanos / p.Period
+	}
+	for _, s := range p.Sample {
+		n += s.Value[0]
+	}
+	return n
 }
 
 // findProfile returns the only directory at or below path that has a profile of the given kind.

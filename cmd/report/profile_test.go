@@ -69,3 +69,11 @@ func TestProfile_ShowsOneRunOrDifference(t *testing.T) {
 		t.Errorf("not the one function asked for:\n%s", got)
 	}
 }
+
+func TestProfile_WarnsOfTooFewSamples(t *testing.T) {
+	for length, want := range map[time.Duration]bool{time.Second: true, time.Minute: false} {
+		if got := top(t, profiled(t, "copy", length)); strings.Contains(got, "--duration") != want {
+			t.Errorf("%v: want a warning: %v; got\n%s", length, want, got)
+		}
+	}
+}
