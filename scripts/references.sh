@@ -6,16 +6,16 @@
 #   COMMIT=rev     the commit to measure; default HEAD. Uncommitted changes are never measured.
 #   MEASURE=no     only saves the latest raw result of each part again, even if the part had failed.
 #
-# Each part replaces results/reference-PART, or the files in profiles/. A part that fails replaces
+# Each part replaces its files in results/reference-* or profiles/. A part that fails replaces
 # nothing and does not stop the others. A soak run that fails a check is saved, but the exit code is
 # still 1. The checkout and the complete raw results are kept in results/raw/COMMIT, which Git
 # ignores; delete it when you no longer need them.
 #
-# All parts take many hours, and need root, JDK 17, Maven, jq and an idle machine. Afterwards,
-# "go test ./bench/report -run Readme -update" writes the README's charts.
+# All parts take about four hours, and need root, JDK 17, Maven, jq and an idle machine. Afterwards,
+# "go test ./bench/report -run Readme -update" writes the tables and the chart of the READMEs.
 set -euo pipefail
 
-all_parts="main quick async sync repeat cached drawn techniques conditions benchmarks profiles soak"
+all_parts="quick rocketmq capacity techniques conditions destroy benchmarks profiles soak"
 
 # prepare makes the checkout and builds the commands in it. All parts run in that directory, so that
 # the stores are on the disk of the repository.
@@ -39,27 +39,19 @@ latest() {
   echo "$found"
 }
 
-# variant NAME LINE… writes the workload small with these lines in place of its size, and prints the path.
-variant() {
-  { grep -vE '^(name|size):' bench/load/workload/builtin/small.yaml; printf '%s\n' "name: $1" "${@:2}"; } > "results/$1.yaml"
-  echo "results/$1.yaml"
-}
-
 # measure PART runs the part, and keeps its standard output in results/PART.txt.
 measure() {
-  local seed out=(--out "results/$1")
+  local config out=(--out "results/$1")
   case $1 in
-    main) loadgen study rocketmq --disk gp3 --seed 8 "${out[@]}" ;;
-    async) loadgen study rocketmq --disk real --disk gp3 "${out[@]}" ;;
-    sync) loadgen study rocketmq --disk real --disk gp3 --workload "$(variant small-sync 'size: 1KiB' 'sync: true' 'producers: 256')" "${out[@]}" ;;
-    repeat) loadgen study rocketmq --disk real --disk gp3 --seed 7 --workload "$(variant small-8KiB 'size: 8KiB')" "${out[@]}" ;;
-    cached) loadgen study rocketmq --seed 9 --pressure memory-limit=2GiB "${out[@]}" ;;
-    drawn) # a short check; targets.sh has the whole evaluation
-      for seed in {101..108}; do loadgen study drawn --seed "$seed" --disk gp3 --blocks 2 --out "results/drawn/$seed"; done ;;
+    rocketmq) loadgen study rocketmq --workload quick --rate 20k "${out[@]}" ;;
+    capacity) loadgen study rocketmq --disk gp3 "${out[@]}" ;;
     benchmarks)
       go test ./bench -run '^$' -bench . -count 6 -timeout 1h -dir "$PWD/results"
       go -C bench/others test -vet=off -run '^$' -bench . -count 6 -timeout 1h -dir "$PWD/results" ;;
-    profiles) loadgen run --config tuned --rate 50k --duration 20s --profile cpu,wall "${out[@]}" ;;
+    profiles)
+      for config in plain tuned; do
+        loadgen run --config $config --workload quick --rate 20k --duration 30s --profile cpu,wall --out results/profiles/$config
+      done ;;
     soak) loadgen soak --dir results ;;
     *) loadgen study "$1" "${out[@]}" ;;
   esac | tee "results/$1.txt"
@@ -67,48 +59,29 @@ measure() {
 
 # save PART turns the raw result into a reference, and replaces the old one if that succeeds.
 save() {
-  local new=$checkout/results/new-$1
+  local new=$checkout/results/new-$1 to=$root/results/reference-$1
   rm -rf "$new"
   mkdir "$new"
   case $1 in
-    quick | async | sync | repeat | cached | techniques | conditions) summarize "$(latest "results/$1/2*Z-*")" "$new" ;;
-    *) "save_$1" "$new" ;;
+    techniques | conditions) to=$root/results/reference-techniques/$1 ;;
+    soak) to=$root/results/reference-benchmarks ;;
+    profiles) to=$root/profiles ;;
   esac
-  if [ "$1" = profiles ]; then
-    mv "$new"/* "$root/profiles/"
-  else
-    rm -rf "$root/results/reference-$1"
-    mv "$new" "$root/results/reference-$1"
-  fi
+  case $1 in
+    benchmarks | profiles | soak) "save_$1" "$new" ;;
+    quick) cp -r "$(latest 'results/quick/2*Z-*')"/{study.json,report.html,runs} "$new"; rm -rf "$new"/runs/*/*/store.log "$to" ;;
+    *) summarize "$(latest "results/$1/2*Z-*")" "$new"; rm -rf "$to" ;;
+  esac
+  mkdir -p "$to"
+  mv "$new"/* "$to"
 }
 
-# summarize RESULT DIRECTORY copies what report needs: the plan, and the summary of each step with
-# its main latencies.
+# summarize RESULT DIRECTORY copies what report needs: the plan, and the summary of each step.
 summarize() {
-  local file minor='"append.deleting", "append.other", "destroy.service", "lookup.service"'
+  local file
   for file in "$1"/study.json "$1"/runs/*/*/run.json; do
-    jq -c "del(.steps[]?.latency[$minor], .steps[]?.backlog, .deletions_ns)" "$file" |
-      install -D -m 644 /dev/stdin "$2/${file#"$1"/}"
+    jq -c 'del(.steps[]?.backlog, .deletions_ns)' "$file" | install -D -m 644 /dev/stdin "$2/${file#"$1"/}"
   done
-}
-
-# The main reference also keeps the HTML report, and the interval logs of the five main latencies.
-# run.json holds the length and the CRC-32 of its log, which are also the last two words of gzip's output.
-save_main() {
-  local run crc bytes
-  cd "$(latest 'results/main/2*Z-*')"
-  cp study.json report.html "$1"
-  for run in runs/*/*; do
-    mkdir -p "$1/$run"
-    grep -E '^([#"]|Tag=step[0-9]+\.(append|dispatch|lookup|destroy|end_to_end),)' "$run/latency.hlog" > "$1/$run/latency.hlog"
-    read -r crc bytes < <(gzip -1 < "$1/$run/latency.hlog" | tail -c 8 | od -An -tu4)
-    jq -c ".log_crc32 = $crc | .log_bytes = $bytes" "$run/run.json" > "$1/$run/run.json"
-  done
-}
-
-save_drawn() {
-  local dir
-  for dir in results/drawn/*; do summarize "$(latest "$dir/2*Z-*")" "$1/${dir##*/}"; done
 }
 
 save_benchmarks() {
@@ -117,13 +90,15 @@ save_benchmarks() {
 }
 
 save_profiles() {
-  local kind
-  for kind in cpu wall; do
-    report profile --kind "$kind" "$(latest 'results/profiles/2*Z-*')" -proto -output "$1/tuned.$kind.pprof"
+  local config kind
+  for config in plain tuned; do
+    for kind in cpu wall; do
+      report profile --kind $kind "$(latest "results/profiles/$config/2*Z-*")" -proto -output "$1/$config.$kind.pprof"
+    done
   done
 }
 
-save_soak() { { echo "commit: $commit"; cat results/soak.txt; } > "$1/report.txt"; }
+save_soak() { cp results/soak.txt "$1"; }
 
 # attempt COMMAND… runs a command and sets $code. Bash would ignore "set -e" in a command whose
 # status is tested directly.
