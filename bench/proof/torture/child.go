@@ -51,8 +51,11 @@ func Child(in io.Reader, out io.Writer) error {
 		return fmt.Errorf("torture child: read instructions from the parent process: %w", err)
 	}
 	if s.Command != nil {
-		_, err := s.Command.execute(context.Background())
-		return err
+		if _, err := s.Command.execute(context.Background()); err != nil {
+			return err
+		}
+		newReporter(out).report(event{Kind: closed})
+		return nil
 	}
 	go func() {
 		_, _ = io.Copy(io.Discard, in) // returns when the parent closes the pipe or the read fails
@@ -149,7 +152,8 @@ func (c *child) runSession() {
 		c.violation("cannot open the store: %v", err)
 		return
 	}
-	c.report(event{Kind: opened, Committed: s.Snapshot().Recovery.EndOffset, NoSpace: c.noSpace.Load()})
+	c.report(event{Kind: opened, Committed: s.Snapshot().Recovery.EndOffset})
+	c.note("disk full while opening the store", c.noSpace.Load() > 0)
 	if c.Session.InOpen && c.Session.Ending == endDiskFull {
 		c.fillDisk(c.Session.NoSpaceCalls)
 	}

@@ -1,10 +1,7 @@
 package torture
 
 import (
-	"bytes"
 	"context"
-	"encoding/json"
-	"errors"
 	"fmt"
 	"math/rand/v2"
 	"os"
@@ -77,31 +74,14 @@ func (c commandSpec) execute(ctx context.Context) (int64, error) {
 	return calls.Load(), err
 }
 
-// runCommands runs the variant of the crash test that kills maintenance commands.
-func runCommands(ctx context.Context, o Options) (*Summary, error) {
-	const name = "commands"
-	if entries, _ := os.ReadDir(o.Dir); len(entries) > 1 || len(entries) == 1 && entries[0].Name() != name {
-		return nil, fmt.Errorf("%w: %s must be empty or come from an earlier crash test with --commands", ErrDirectory, o.Dir)
+// startCommands checks that the parent of d holds nothing but d. Rounds that kill commands are
+// independent of each other, so there is nothing to resume. The results are like those of start.
+func (d directory) startCommands(seed uint64, round int) (int, *ledger, error) {
+	parent := filepath.Dir(string(d))
+	if entries, _ := os.ReadDir(parent); len(entries) > 1 || len(entries) == 1 && !exists(string(d)) {
+		return 0, nil, fmt.Errorf("%w: %s must be empty or come from an earlier crash test with --commands", ErrDirectory, parent)
 	}
-	from := max(o.From, 1)
-	s := &Summary{Schema: Schema, Dir: o.Dir, Seed: o.Seed, From: from, Next: from, Kills: make(map[string]int), Violations: []Violation{}}
-	r := &run{Options: o, dir: directory(filepath.Join(o.Dir, name)), summary: s}
-	start := time.Now()
-	defer func() { s.Seconds = time.Since(start).Seconds() }()
-	for ; s.Rounds < o.Rounds && (s.Rounds == 0 || o.Duration == 0 || time.Since(start) < o.Duration); s.Next++ {
-		round := Round{Number: s.Next, Command: commands[s.Next%len(commands)]}
-		if o.Progress != nil {
-			o.Progress(s.Rounds, round)
-		}
-		var v violations
-		if err := r.commandRound(ctx, &v, round); err != nil {
-			return s, fmt.Errorf("round %d: %w", round.Number, err)
-		}
-		if s.Rounds++; len(v) > 0 {
-			return s, r.recordViolation(v, round)
-		}
-	}
-	return s, nil
+	return max(round, 1), newLedger(seed), nil
 }
 
 // commandRound writes a new store, kills a maintenance command running on it, and checks the store.
@@ -136,14 +116,14 @@ func (r *run) commandRound(ctx context.Context, v *violations, round Round) erro
 	} else {
 		c.Call = 1 + rng.Int64N(calls)
 	}
-	before := dirStateOf(layout)
-	killed, err := r.runCommandChild(ctx, v, c)
-	if err != nil || len(*v) > 0 {
+	before := replacedInodes(layout)
+	h := &history{childSpec: childSpec{Command: &c}}
+	if err := runChild(ctx, v, h, r.content, r.Command); err != nil || len(*v) > 0 {
 		return err
 	}
-	phase := "finished before the kill"
+	killed, phase := !h.closed, "finished before the kill"
 	if killed {
-		phase = dirStateOf(layout).phase(c.Name, before, dirStateOf(enginetest.Layout(r.dir.clone())))
+		phase = phaseOf(layout, before)
 	}
 	r.summary.Kills[c.Name+": "+phase]++
 	if r.Fault == faultSwap && layout.StagingCommitted() {
@@ -165,79 +145,26 @@ func (r *run) commandRound(ctx context.Context, v *violations, round Round) erro
 	return err
 }
 
-// runCommandChild runs a maintenance command in a child process and reports whether the process was
-// killed before it finished.
-func (r *run) runCommandChild(ctx context.Context, v *violations, c commandSpec) (killed bool, err error) {
-	limited, cancel := context.WithTimeout(ctx, sessionTimeout)
-	defer cancel()
-	input, err := json.Marshal(childSpec{Command: &c})
-	if err != nil {
-		return false, err
-	}
-	cmd := r.Command(limited)
-	cmd.Stdin = bytes.NewReader(input)
-	output, err := cmd.CombinedOutput()
-	switch {
-	case ctx.Err() != nil:
-		return false, ctx.Err()
-	case cmd.ProcessState == nil:
-		return false, err
-	}
-	killed = limited.Err() == nil && cmd.ProcessState.Sys().(syscall.WaitStatus).Signal() == syscall.SIGKILL
-	if err != nil && !killed {
-		v.add("the child process running %s failed: %v: %s", c.Name, errors.Join(err, limited.Err()), output)
-	}
-	return killed, nil
-}
-
-// A dirState summarizes the entries of a store directory, which show how far a maintenance command
-// has progressed.
-type dirState struct {
-	open, staging, committed bool
-	inodes                   []uint64 // inodes of the directories that a repair replaces
-	files                    int      // number of commit log and consume queue files
-}
-
-func dirStateOf(l enginetest.Layout) dirState {
-	f := dirState{open: exists(l.Abort()), staging: exists(string(l.Staging())), committed: l.StagingCommitted()}
+// replacedInodes returns the inodes of the directories that a repair replaces.
+func replacedInodes(l enginetest.Layout) (inodes []uint64) {
 	for _, dir := range []string{l.ConsumeQueueExt(), l.ConsumeQueue(), l.Index()} {
 		if exists(dir) {
-			f.inodes = append(f.inodes, fsutil.Inode(dir))
+			inodes = append(inodes, fsutil.Inode(dir))
 		}
 	}
-	for _, pattern := range []string{"commitlog/*", "consumequeue/*/*/*"} {
-		files, _ := filepath.Glob(filepath.Join(string(l), pattern))
-		f.files += len(files)
-	}
-	return f
+	return inodes
 }
 
-// phase describes how far a maintenance command had progressed when it was killed. It compares the
-// store directory with its state before the command and its state after an uninterrupted execution.
-func (f dirState) phase(command string, before, complete dirState) string {
-	old := 0
-	for _, inode := range f.inodes {
-		if slices.Contains(before.inodes, inode) {
-			old++
-		}
-	}
+// phaseOf describes when a command was killed, given the result of replacedInodes before it started.
+func phaseOf(l enginetest.Layout, before []uint64) string {
+	now := replacedInodes(l)
+	isOld := func(inode uint64) bool { return slices.Contains(before, inode) }
+	isNew := func(inode uint64) bool { return !isOld(inode) }
 	switch {
-	case f.committed && old == len(f.inodes):
-		return "killed after the commit point, before the directory swap"
-	case f.committed && old > 0:
+	case l.StagingCommitted() && slices.ContainsFunc(now, isOld) && slices.ContainsFunc(now, isNew):
 		return "killed during the directory swap"
-	case f.committed:
-		return "killed right after the directory swap"
-	case old == 0:
-		return "killed during the final cleanup"
-	case f.staging:
-		return "killed while rebuilding the queues and index"
-	case command != repair && f.files == complete.files:
-		return "killed after the last file was deleted"
-	case f.files < before.files:
-		return "killed between file deletions"
-	case f.open:
-		return "killed after opening the store, before deleting files"
+	case exists(l.Abort()) || exists(string(l.Staging())):
+		return "killed while changing the store"
 	}
-	return "killed while inspecting the store"
+	return "killed before or after its changes"
 }

@@ -26,18 +26,10 @@ func (v violations) listed() []string {
 	return v
 }
 
-// A loss measures the acknowledged messages that were lost when a child process crashed. Losing
-// messages that were not yet synced is allowed.
-type loss struct {
-	messages int
-	bytes    int64 // commit log bytes from the first lost message to the end of the last
-	allowed  int64 // commit log bytes that the session was allowed to lose
-}
-
 // compare checks the store's new records, given in log order, against the puts that the crashed
 // child processes reported. It adds any failures to v. It returns, for each process, how many
 // acknowledged messages were lost.
-func compare(v *violations, l *ledger, records []storedRecord, sessions []*history) (losses []loss) {
+func compare(v *violations, l *ledger, records []storedRecord, sessions []*history) (losses []int) {
 	byID := make(map[recordID]storedRecord)
 	next := make(map[engine.QueueName]int64)
 	for _, r := range records {
@@ -92,9 +84,7 @@ func dueMs(waits storedRecord, sessions []*history) int64 {
 // compareAcks checks that the messages acknowledged to one child process are stored at their
 // acknowledged positions. All messages up to the required log offset must be present. Later ones
 // may be lost, but no message may survive after a lost one.
-func compareAcks(v *violations, h *history, required int64, byID map[recordID]storedRecord) (lost loss) {
-	end := h.ackedEnd()
-	lost.allowed = max(0, end-required)
+func compareAcks(v *violations, h *history, required int64, byID map[recordID]storedRecord) (lost int) {
 	slices.SortFunc(h.acks, func(a, b put) int { return cmp.Compare(a.Offset, b.Offset) })
 	var firstLost *put
 	for i := range h.acks {
@@ -113,9 +103,8 @@ func compareAcks(v *violations, h *history, required int64, byID map[recordID]st
 		case !ok:
 			if firstLost == nil {
 				firstLost = a
-				lost.bytes = end - a.Offset
 			}
-			lost.messages++
+			lost++
 			if a.end() <= required {
 				v.add("%v is lost: acknowledged at log offset %d with %d bytes, and everything up to offset %d had to survive", a.ID, a.Offset, a.Size, required)
 			}

@@ -153,8 +153,8 @@ func TestCompare_MeasuresLoss(t *testing.T) {
 	l, records, h := goodRound()
 	h.Session, h.flushed = Session{Ending: endPower}, 120
 	lost := compare(new(violations), l, records[:1], []*history{h})[0]
-	if want := (loss{messages: 2, bytes: 110, allowed: 140}); lost != want {
-		t.Errorf("got %+v, want %+v", lost, want)
+	if lost != 2 {
+		t.Errorf("%d messages are lost, want 2", lost)
 	}
 }
 

@@ -3,14 +3,14 @@ package torture
 import (
 	"bytes"
 	"context"
-	"encoding/binary"
 	"errors"
+	"fmt"
 	"math/rand/v2"
 	"os"
 	"path/filepath"
 
 	"commitlab/engine"
-	"commitlab/engine/fsutil"
+	"commitlab/engine/audit"
 	"commitlab/engine/message"
 )
 
@@ -80,23 +80,15 @@ func (r *run) corrupt(ctx context.Context, v *violations, round Round, o engine.
 // betweenIndexFiles reports whether the log offsets [from, to) overlap the range from the last record
 // of one index file to the first of the next. Open reads those ranges to detect a missing index file,
 // and fails if it finds corruption there.
-func betweenIndexFiles(store string, from, to int64) (bool, error) {
-	paths, err := filepath.Glob(filepath.Join(store, "index", "*"))
-	if err != nil {
-		return false, err
-	}
+func betweenIndexFiles(store string, from, to int64) (between bool, err error) {
 	var last int64
-	for _, path := range paths {
-		var header [32]byte // two times, then the log offsets of the first and the last record
-		if _, err := fsutil.Peek(path, header[:], 0); err != nil {
-			return false, err
-		}
-		if first := int64(binary.BigEndian.Uint64(header[16:])); from < first && to > last {
-			return true, nil
-		}
-		last = int64(binary.BigEndian.Uint64(header[24:]))
-	}
-	return false, nil
+	err = audit.Dump{}.Index(store, func(line fmt.Stringer) error {
+		file := line.(audit.IndexLine)
+		between = between || from < file.BeginPhysical && to > last
+		last = file.EndPhysical
+		return nil
+	})
+	return between, err
 }
 
 // checkNearCorruption reads a record of a corrupt file by queue, by log offset and by key. If the

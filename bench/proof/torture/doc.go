@@ -36,7 +36,7 @@
 //   - delete or truncate an index or consume queue file, or delete a whole queue or the index.
 //
 // Delayed messages become due throughout a run, including at the moment of a crash. The summary
-// reports how often each disturbance took effect.
+// reports how often files were lost, the disk was full and puts were too large.
 //
 // Half of the sessions are short of file descriptors or disk space for a while. Afterwards puts,
 // flush, dispatch and retention must all resume before the session ends as planned.

@@ -32,7 +32,6 @@ type event struct {
 	Puts      []put     `json:"puts,omitempty"`
 	Committed int64     `json:"committed,omitempty"`
 	Flushed   int64     `json:"flushed,omitempty"`
-	NoSpace   int64     `json:"noSpace,omitempty"` // disk calls that failed with ENOSPC during Open
 	Text      string    `json:"text,omitempty"`
 }
 
@@ -50,8 +49,9 @@ func (p put) end() int64 { return p.Offset + p.Size }
 // A reporter sends events to the parent process. Each event is a single write to a pipe, so a crash
 // does not leave a partial event. It is safe for concurrent use.
 type reporter struct {
-	mu  sync.Mutex
-	out *json.Encoder // guarded by mu
+	mu    sync.Mutex
+	out   *json.Encoder // guarded by mu
+	noted sync.Map      // the conditions that note has reported
 }
 
 func newReporter(w io.Writer) *reporter { return &reporter{out: json.NewEncoder(w)} }
@@ -73,4 +73,14 @@ func (r *reporter) reportLast(last func() event) {
 
 func (r *reporter) violation(format string, args ...any) {
 	r.report(event{Kind: violation, Text: fmt.Sprintf(format, args...)})
+}
+
+// note reports a condition for the summary the first time that it occurs.
+func (r *reporter) note(condition string, occurred bool) {
+	if !occurred {
+		return
+	}
+	if _, again := r.noted.LoadOrStore(condition, true); !again {
+		r.report(event{Kind: tested, Text: condition})
+	}
 }

@@ -57,10 +57,10 @@ func (r *run) checkExpiry(ctx context.Context, v *violations, options engine.Opt
 		var got engine.GetResult
 		defer got.Release()
 		for i, h := range sessions {
-			required, lost := h.requiredAfter(later[i+1:]), loss{allowed: max(h.ackedEnd()-h.durable(), 0)}
+			required, lost := h.requiredAfter(later[i+1:]), 0
 			for _, a := range h.acks {
 				if a.end() > required {
-					lost.messages, lost.bytes = lost.messages+1, lost.bytes+a.Size
+					lost++
 					continue
 				}
 				m := r.content.ordinary(a.ID)

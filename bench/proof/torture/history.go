@@ -13,9 +13,7 @@ type history struct {
 	waited             int64    // end offset of the last acknowledged put that waited for a sync
 	committed, flushed int64    // last reported committed and flushed log offsets
 	recovered          int64    // end of the commit log after recovery, or -1 if Open never finished
-	noSpace            int64    // disk calls that failed with ENOSPC during Open
 
-	removed               int  // files deleted or truncated before the session
 	closed, cloned, dying bool // whether these events were reported
 }
 
@@ -34,7 +32,7 @@ func (h *history) add(e event, c *content) {
 			}
 		}
 	case opened:
-		h.recovered, h.committed, h.flushed, h.noSpace = e.Committed, e.Committed, e.Committed, e.NoSpace
+		h.recovered, h.committed, h.flushed = e.Committed, e.Committed, e.Committed
 	case watermark:
 		h.committed, h.flushed = max(h.committed, e.Committed), max(h.flushed, e.Flushed)
 	case tested:

@@ -62,7 +62,6 @@ func planLargeRound(seed uint64, number int) Round {
 
 // discardStore replaces the store with an empty one.
 func (r *run) discardStore() error {
-	r.summary.Delivered += r.ledger.deliveries()
 	r.ledger = newLedger(r.Seed)
 	return errors.Join(os.RemoveAll(r.dir.store()), os.Mkdir(r.dir.store(), 0o755))
 }
@@ -79,9 +78,8 @@ type firstFile struct {
 	enginetest.Disk
 	*reporter
 
-	mu                sync.Mutex
-	allocated         int64 // guarded by mu; bytes from the start of the file
-	extended, starved bool  // guarded by mu; whether these conditions have been reported
+	mu        sync.Mutex
+	allocated int64 // guarded by mu; bytes from the start of the file
 }
 
 func isFirstLogFile(f *os.File) bool {
@@ -97,12 +95,10 @@ func (d *firstFile) Fallocate(f *os.File, size int64) error {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	if err != nil {
-		d.note(firstStarved, &d.starved)
+		d.note(firstStarved, true)
 		return err
 	}
-	if 0 < d.allocated && d.allocated < size {
-		d.note(firstExtended, &d.extended)
-	}
+	d.note(firstExtended, 0 < d.allocated && d.allocated < size)
 	d.allocated = max(d.allocated, size)
 	return nil
 }
@@ -115,14 +111,6 @@ func (d *firstFile) PunchHole(f *os.File, off, n int64) error {
 		d.mu.Unlock()
 	}
 	return d.Disk.PunchHole(f, off, n)
-}
-
-// note reports a condition unless that has been done. The caller holds mu.
-func (d *firstFile) note(condition string, reported *bool) {
-	if !*reported {
-		*reported = true
-		d.report(event{Kind: tested, Text: condition})
-	}
 }
 
 // checkAllocated reports a violation if a record was put where the first log file has no blocks.

@@ -47,16 +47,6 @@ func (l *ledger) firstLive() int {
 	return first
 }
 
-// deliveries returns the number of delayed messages that have been delivered.
-func (l *ledger) deliveries() (n int) {
-	for _, r := range l.Records {
-		if r.Kind == delivered {
-			n++
-		}
-	}
-	return n
-}
-
 // add appends newly verified records to the list of records that the store must keep.
 func (l *ledger) add(records []storedRecord) {
 	for _, r := range records {

@@ -73,7 +73,7 @@ func runChild(ctx context.Context, v *violations, h *history, c *content, comman
 	case !inTime:
 		v.add("the child process did not end within %v: %s", sessionTimeout, text)
 	case !h.endedAsPlanned(cmd.ProcessState.Sys().(syscall.WaitStatus)):
-		v.add("the child process ended unexpectedly (%v); the plan was %q; stderr: %s", ended, h.Session, text)
+		v.add("child process %d of the round ended unexpectedly (%v); stderr: %s", h.Number+1, ended, text)
 	}
 	return nil
 }
@@ -82,6 +82,8 @@ func runChild(ctx context.Context, v *violations, h *history, c *content, comman
 // exit status and the events that it reported.
 func (h *history) endedAsPlanned(s syscall.WaitStatus) bool {
 	switch {
+	case h.Command != nil: // it may finish before the kill
+		return s.Signal() == syscall.SIGKILL || s.ExitStatus() == 0 && h.closed
 	case h.Session.Ending == endClose:
 		return s.Exited() && s.ExitStatus() == 0 && h.closed
 	case h.Session.keepsCache():

@@ -18,10 +18,9 @@ const (
 // It runs only with the option sets that treat most of the log as old.
 type reader struct {
 	*child
-	store    *engine.Store
-	held     engine.View // a record of the oldest file
-	cached   bool        // a block of that file was loaded
-	reported map[string]bool
+	store  *engine.Store
+	held   engine.View // a record of the oldest file
+	cached bool        // a block of that file was loaded
 }
 
 // startReader reads the oldest file once, and then keeps reading until the crash is triggered.
@@ -29,7 +28,7 @@ func (c *child) startReader(s *engine.Store) {
 	if c.options.ColdAfterBytes == 0 || c.Session.InOpen {
 		return
 	}
-	r := &reader{child: c, store: s, reported: make(map[string]bool)}
+	r := &reader{child: c, store: s}
 	r.pass()
 	go func() {
 		defer r.held.Release()
@@ -102,13 +101,5 @@ func (r *reader) scan(offset int64) {
 func (r *reader) verify(m *engine.StoredMessage) {
 	if _, err := r.content.identify(&m.Record); err != nil {
 		r.violation("old record at log offset %d: %v", m.PhysicalOffset, err)
-	}
-}
-
-// note reports a condition to the parent process the first time that it occurs.
-func (r *reader) note(condition string, occurred bool) {
-	if occurred && !r.reported[condition] {
-		r.reported[condition] = true
-		r.report(event{Kind: tested, Text: condition})
 	}
 }

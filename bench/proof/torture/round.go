@@ -7,33 +7,21 @@ import (
 	"strings"
 )
 
-// An Ending is the way in which a child process of the crash test terminates. The values are "kill"
-// (SIGKILL), "power" (power failure), "full" (full disk), "sync" (failed sync) and "close" (clean
-// shutdown).
+// An Ending is the way in which a child process of the crash test terminates.
 type Ending string
 
 const (
 	endKill     Ending = "kill"
-	endPower    Ending = "power"
-	endDiskFull Ending = "full"
-	endSyncFail Ending = "sync"
-	endClose    Ending = "close"
+	endPower    Ending = "power failure"
+	endDiskFull Ending = "full disk"
+	endSyncFail Ending = "failed sync"
+	endClose    Ending = "clean shutdown"
 )
 
 // endings lists the ways in which a child process can terminate. The test cycles through this list
 // and the list of store configurations together. Their lengths are coprime, so every combination
 // occurs.
 var endings = []Ending{endKill, endPower, endDiskFull, endSyncFail, endClose}
-
-// endingNames gives a readable name for each way in which a child process can terminate, for
-// progress output and the summary.
-var endingNames = map[Ending]string{
-	endKill:     "kill",
-	endPower:    "power failure",
-	endDiskFull: "full disk",
-	endSyncFail: "failed sync",
-	endClose:    "clean shutdown",
-}
 
 // A Session is the plan for one child process of the crash test: how it writes to the store and how
 // it terminates.
@@ -183,7 +171,7 @@ func (r Round) String() string {
 
 // String describes how and when the child process is planned to terminate.
 func (s Session) String() string {
-	text := endingNames[s.Ending]
+	text := string(s.Ending)
 	if s.Ending == endSyncFail && !s.KeepCache {
 		text += " and power failure"
 	}

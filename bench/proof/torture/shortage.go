@@ -78,10 +78,8 @@ func (c *child) endureShortage(s *engine.Store) {
 		}
 		time.Sleep(5 * time.Millisecond)
 	}
-	c.report(event{Kind: tested, Text: "shortage of " + string(plan.Of)})
-	if s.Snapshot().CommitLog.MinOffset > first {
-		c.report(event{Kind: tested, Text: deletedAfterShortage})
-	}
+	c.note("shortage of "+string(plan.Of), true)
+	c.note(deletedAfterShortage, s.Snapshot().CommitLog.MinOffset > first)
 }
 
 const (

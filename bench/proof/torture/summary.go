@@ -10,7 +10,7 @@ import (
 )
 
 // Schema identifies the version of the JSON encoding of a Summary.
-const Schema = "commitlab/torture/3"
+const Schema = "commitlab/torture/4"
 
 // A Summary holds the results of the crash test.
 type Summary struct {
@@ -33,29 +33,13 @@ type Summary struct {
 	// Disturbances counts how often each additional adverse condition was tested, such as a deleted
 	// index file or a changed option.
 	Disturbances map[string]int `json:"disturbances"`
-	// Kills counts the killed maintenance commands, by command name and by how far the command had
-	// progressed. It is used only with Options.Commands.
+	// Kills counts the rounds by maintenance command and outcome. It is used only with
+	// Options.Commands.
 	Kills map[string]int `json:"kills,omitempty"`
-	// Losses reports the unsynced messages that crashes lost, which is allowed. They are grouped by
-	// store configuration and by whether the page cache survived.
-	Losses     []LossStats `json:"losses"`
-	Violations []Violation `json:"violations"`
-}
-
-// A LossStats totals the acknowledged but unsynced messages lost in one group of crashes. The
-// crashes in a group have the same store configuration, and either all kept the page cache or all
-// lost it.
-type LossStats struct {
-	Set       string `json:"set"`
-	CacheKept bool   `json:"cacheKept"` // whether the page cache survived
-	Sessions  int    `json:"sessions"`
-	Acked     int    `json:"acked"`
-	Lost      int    `json:"lost"` // acknowledged messages lost in all these sessions
-	// MaxMessages and MaxBytes are the most messages and bytes lost in a single crash. AllowedBytes
-	// is the largest loss that the flush mode would have allowed in a single crash.
-	MaxMessages  int   `json:"maxMessages"`
-	MaxBytes     int64 `json:"maxBytes"`
-	AllowedBytes int64 `json:"allowedBytes"`
+	// Lost counts the unsynced messages that crashes lost, which is allowed. Each key is an option
+	// set, followed by ", power failure" if the page cache was lost.
+	Lost       map[string]int `json:"lost"`
+	Violations []Violation    `json:"violations"`
 }
 
 // A Violation describes a round of the crash test in which the store failed a check.
@@ -65,86 +49,49 @@ type Violation struct {
 	Store string   `json:"store"` // directory where the failed store is kept
 }
 
-// count adds the results of one child process, including the messages that its crash lost, to the
-// summary.
-func (s *Summary) count(h *history, lost loss) {
+// count adds the results of one child process, including the number of messages that its crash
+// lost, to the summary.
+func (s *Summary) count(h *history, lost int) {
 	s.Sessions[h.Session.Ending]++
 	s.Acked += int64(len(h.acks))
 	for _, last := range h.puts {
-		if last == uncertain || last == rejected {
+		switch last {
+		case uncertain, rejected:
 			s.FailedPuts[h.Session.Ending]++
+		case tooLarge:
+			s.Disturbances["put rejected for exceeding maxBodyBytes"]++
 		}
 	}
-	kept := h.Session.keepsCache()
-	i := slices.IndexFunc(s.Losses, func(w LossStats) bool { return w.Set == h.Set && w.CacheKept == kept })
-	if i < 0 {
-		i = len(s.Losses)
-		s.Losses = append(s.Losses, LossStats{Set: h.Set, CacheKept: kept})
+	for _, condition := range h.conditions {
+		s.Disturbances[condition]++
 	}
-	w := &s.Losses[i]
-	w.Sessions++
-	w.Acked += len(h.acks)
-	w.Lost += lost.messages
-	w.MaxMessages = max(w.MaxMessages, lost.messages)
-	w.MaxBytes = max(w.MaxBytes, lost.bytes)
-	w.AllowedBytes = max(w.AllowedBytes, lost.allowed)
-}
-
-// countDisturbances counts the additional adverse conditions that occurred in one test round, such
-// as deleted files or changed options. The parameter "records" lists the records added in the
-// round. Those at or after the given end offset are delayed messages that were delivered after the
-// restart.
-func (s *Summary) countDisturbances(round Round, sessions []*history, records []storedRecord, end int64) {
-	for _, h := range sessions {
-		if h.removed > 0 {
-			s.Disturbances[string(h.Session.FileLoss)]++
-		}
-		for _, condition := range h.conditions {
-			s.Disturbances[condition]++
-		}
-		if h.noSpace > 0 {
-			s.Disturbances["disk full while opening the store"]++
-		}
-		for _, last := range h.puts {
-			if last == tooLarge {
-				s.Disturbances["put rejected for exceeding maxBodyBytes"]++
-			}
-		}
+	group := h.Set
+	if !h.Session.keepsCache() {
+		group += ", power failure"
 	}
-	stoppedMs, waits := int64(0), make(map[int64]storedRecord)
-	for _, r := range records {
-		if r.Kind == waiting {
-			waits[r.Offset] = r
-		}
-		if r.Offset < end {
-			stoppedMs = r.StoreMs
-			continue
-		}
-		w := waits[r.Source]
-		_, number := sessionOf(r.ID.Worker)
-		before, now, level := sessions[number].Session.Overrides, round.Check, int(w.Queue.ID)+1
-		for name, is := range map[string]bool{
-			"it was already due before the process exited": w.StoreMs+before.delayMs(level) <= stoppedMs,
-			"delayLevels had changed":                      before.delayMs(level) != now.delayMs(level),
-			"appendCRC had changed":                        before.InvertCRC != now.InvertCRC,
-			"it exceeds the new maxBodyBytes limit":        w.Size > now.MaxBodyBytes+int64(len(longProperty))+1000, // 1000 bytes cover the record's other fields
-		} {
-			if is {
-				s.Disturbances["delayed message delivered after restart: "+name]++
-			}
-		}
-	}
+	s.Lost[group] += lost
 }
 
 // Text writes the summary in human-readable form.
 func (s *Summary) Text(out io.Writer) error {
 	w := tabwriter.NewWriter(out, 0, 0, 2, ' ', 0)
 	fmt.Fprintf(w, "Ran rounds %d to %d with seed %d in %.0f s.\n\n", s.From, s.From+s.Rounds-1, s.Seed, s.Seconds)
-	if s.Kills != nil {
-		s.writeKills(w)
-	} else {
-		s.writeSessions(w)
+	fmt.Fprintf(w, "Messages acknowledged:\t%d\n", s.Acked)
+	if len(s.Sessions) > 0 {
+		fmt.Fprintf(w, "Delayed messages delivered:\t%d\n", s.Delivered)
+		fmt.Fprintf(w, "Expected put errors:\t%d on a full disk, %d after a failed sync\n",
+			s.FailedPuts[endDiskFull], s.FailedPuts[endSyncFail])
+		fmt.Fprintf(w, "Final commit log:\t%d records, %d bytes\n", s.Stored, s.LogBytes)
+		fmt.Fprintf(w, "Deleted by retention:\t%d records\n", s.Deleted)
+		fmt.Fprintf(w, "Compared byte for byte:\t%d records\n", s.Checks.Records)
 	}
+	fmt.Fprintf(w, "Reads verified:\t%d by queue, %d by tag, %d by key\n",
+		s.Checks.ByQueue, s.Checks.ByTag, s.Checks.ByKey)
+	fmt.Fprintf(w, "Audits of all files:\t%d\n", s.Checks.Audits)
+	writeCounts(w, "Rounds by command and outcome:", s.Kills)
+	writeCounts(w, "Exits of the store process, by cause:", s.Sessions)
+	writeCounts(w, "Other conditions tested (number of times):", s.Disturbances)
+	writeCounts(w, lossHeader, s.Lost)
 	for _, v := range s.Violations {
 		fmt.Fprintf(w, "\nVIOLATION in round %d (%s). The store is kept in %s\n  %s\n", v.Round.Number, v.Round, v.Store, strings.Join(v.Texts, "\n  "))
 	}
@@ -154,56 +101,13 @@ func (s *Summary) Text(out io.Writer) error {
 	return w.Flush()
 }
 
-func (s *Summary) writeKills(w io.Writer) {
-	fmt.Fprintf(w, "Messages acknowledged:\t%d\n", s.Acked)
-	fmt.Fprintf(w, "Reads verified:\t%d by queue, %d by key\n", s.Checks.ByQueue, s.Checks.ByKey)
-	fmt.Fprintf(w, "Audits of all files:\t%d\n", s.Checks.Audits)
-	writeCounts(w, "Rounds by command and outcome:", s.Kills)
-}
-
-func (s *Summary) writeSessions(w io.Writer) {
-	fmt.Fprintf(w, "Messages acknowledged:\t%d\n", s.Acked)
-	fmt.Fprintf(w, "Delayed messages delivered:\t%d\n", s.Delivered)
-	fmt.Fprintf(w, "Expected put errors:\t%d on a full disk, %d after a failed sync\n",
-		s.FailedPuts[endDiskFull], s.FailedPuts[endSyncFail])
-	fmt.Fprintf(w, "Final commit log:\t%d records, %d bytes\n", s.Stored, s.LogBytes)
-	fmt.Fprintf(w, "Deleted by retention:\t%d records\n", s.Deleted)
-	fmt.Fprintf(w, "Compared byte for byte:\t%d records\n", s.Checks.Records)
-	fmt.Fprintf(w, "Reads verified:\t%d by queue, %d by tag, %d by key\n",
-		s.Checks.ByQueue, s.Checks.ByTag, s.Checks.ByKey)
-	fmt.Fprintf(w, "Audits of all files:\t%d\n", s.Checks.Audits)
-
-	exits := make(map[string]int)
-	for ending, n := range s.Sessions {
-		exits[endingNames[ending]] = n
-	}
-	writeCounts(w, "Exits of the store process, by cause:", exits)
-	writeCounts(w, "Other conditions tested (number of times):", s.Disturbances)
-
-	fmt.Fprint(w, lossHeader)
-	for _, l := range s.Losses {
-		cache := "lost"
-		if l.CacheKept {
-			cache = "kept"
-		}
-		fmt.Fprintf(w, "%s\t%s\t%d\t%d\t%d\t%d\t%d\t%d\n",
-			l.Set, cache, l.Sessions, l.Acked, l.Lost, l.MaxMessages, l.MaxBytes, l.AllowedBytes)
-	}
-}
-
-const lossHeader = `
-A crash may lose messages that were acknowledged but not yet synced. This is
+const lossHeader = `A crash may lose messages that were acknowledged but not yet synced. This is
 not a violation. With synchronous flush (the sync-* option sets), it applies
-only to messages put with WAIT=false. The table counts these messages; "max"
-is the largest value for a single exit of the store process.
-
-	page				max	max bytes	max bytes
-option set	cache	exits	acked	lost	lost	lost	at risk
-`
+only to messages put with WAIT=false. Messages lost, by option set:`
 
 // writeCounts writes a titled list of counters, sorted by name. It writes nothing if there are
 // none.
-func writeCounts(w io.Writer, title string, counts map[string]int) {
+func writeCounts[K ~string](w io.Writer, title string, counts map[K]int) {
 	if len(counts) > 0 {
 		fmt.Fprintf(w, "\n%s\n", title)
 	}

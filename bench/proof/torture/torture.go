@@ -63,27 +63,29 @@ const (
 // summary, not as an error. If ctx is canceled, Run returns the context's error and a summary of
 // the completed rounds.
 func Run(ctx context.Context, o Options) (*Summary, error) {
-	if o.Commands {
-		return runCommands(ctx, o)
-	}
 	content := &content{o.Seed, o.Large, o.Expiry}
 	path, err := filepath.Abs(o.Dir) // the store names its files by absolute paths
 	if err != nil {
 		return nil, err
 	}
-	if o.Large {
+	prepare := directory.start
+	switch {
+	case o.Commands:
+		path, prepare = filepath.Join(path, "commands"), directory.startCommands
+	case o.Large:
 		path = filepath.Join(path, "large")
-	} else if o.Expiry {
+	case o.Expiry:
 		path = filepath.Join(path, "expiry")
 	}
 	dir := directory(path)
-	from, ledger, err := dir.start(o.Seed, o.From)
+	from, ledger, err := prepare(dir, o.Seed, o.From)
 	if err != nil {
 		return nil, err
 	}
 	s := &Summary{
 		Schema: Schema, Dir: o.Dir, Seed: o.Seed, From: from, Next: from,
 		Sessions: make(map[Ending]int), FailedPuts: make(map[Ending]int64), Disturbances: make(map[string]int), Violations: []Violation{},
+		Kills: make(map[string]int), Lost: make(map[string]int),
 	}
 	r := &run{Options: o, dir: dir, content: content, ledger: ledger, summary: s}
 	start := time.Now()
@@ -91,7 +93,6 @@ func Run(ctx context.Context, o Options) (*Summary, error) {
 	s.Seconds = time.Since(start).Seconds()
 	s.Deleted += r.ledger.firstLive()
 	s.Stored, s.LogBytes = len(r.ledger.Records)-r.ledger.firstLive(), r.ledger.end()-r.ledger.Min
-	s.Delivered += r.ledger.deliveries()
 	return s, err
 }
 
@@ -109,7 +110,10 @@ type run struct {
 func (r *run) rounds(ctx context.Context, start time.Time) error {
 	var last Round
 	for n := 0; n < r.Rounds && (n == 0 || r.Duration == 0 || time.Since(start) < r.Duration); n++ {
-		if r.Large {
+		play := r.round
+		if r.Commands {
+			last, play = Round{Number: r.summary.Next, Command: commands[r.summary.Next%len(commands)]}, r.commandRound
+		} else if r.Large {
 			last = planLargeRound(r.Seed, r.summary.Next)
 		} else if r.Expiry {
 			last = planExpiryRound(r.Seed, r.summary.Next, r.Acks)
@@ -120,7 +124,7 @@ func (r *run) rounds(ctx context.Context, start time.Time) error {
 			r.Progress(n, last)
 		}
 		var v violations
-		if err := r.round(ctx, &v, last); err != nil {
+		if err := play(ctx, &v, last); err != nil {
 			return fmt.Errorf("round %d: %w", last.Number, err)
 		}
 		r.summary.Rounds++
@@ -129,7 +133,7 @@ func (r *run) rounds(ctx context.Context, start time.Time) error {
 		}
 		r.summary.Next++
 	}
-	if r.Large || r.Expiry { // no store is left
+	if r.Large || r.Expiry || r.Commands { // each round had its own store
 		return nil
 	}
 	var v violations
@@ -166,8 +170,12 @@ func (r *run) round(ctx context.Context, v *violations, round Round) error {
 			async: options.Flush == engine.FlushAsync, buffers: options.SyncPath == engine.SyncPwrite,
 		}
 		if session.FileLoss != "" {
-			if h.removed, err = r.dir.image().loseFiles(session.FileLoss, rand.New(rand.NewPCG(session.Seed, 2))); err != nil {
+			files, err := r.dir.image().loseFiles(session.FileLoss, rand.New(rand.NewPCG(session.Seed, 2)))
+			if err != nil {
 				return err
+			}
+			if files > 0 {
+				h.conditions = append(h.conditions, string(session.FileLoss))
 			}
 		}
 		err := errors.Join(os.RemoveAll(h.Clone), runChild(ctx, v, h, r.content, r.Command))
@@ -217,7 +225,6 @@ func (r *run) check(ctx context.Context, v *violations, round Round, sessions []
 		if err := c.checkLogStart(r.MaxLogBytes); err != nil {
 			return err
 		}
-		end := c.store.Snapshot().Recovery.EndOffset
 		records, err := c.waitForDeliveries(ctx)
 		if err != nil {
 			return err
@@ -228,7 +235,11 @@ func (r *run) check(ctx context.Context, v *violations, round Round, sessions []
 		if len(*v) > 0 {
 			return nil
 		}
-		r.summary.countDisturbances(round, sessions, records, end)
+		for _, record := range records {
+			if record.Kind == delivered {
+				r.summary.Delivered++
+			}
+		}
 		first := len(r.ledger.Records)
 		r.ledger.add(records)
 		if len(sessions) == 0 {

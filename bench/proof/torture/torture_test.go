@@ -8,7 +8,6 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
-	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -94,7 +93,8 @@ func TestRun_FindsNoViolationInTwentyRounds(t *testing.T) {
 		}
 	}
 	for _, s := range optionSets {
-		if !slices.ContainsFunc(r.Losses, func(w LossStats) bool { return w.Set == s.name && w.Sessions > 0 }) {
+		_, kept := r.Lost[s.name]
+		if _, cut := r.Lost[s.name+", power failure"]; !kept && !cut {
 			t.Errorf("option set %s was not used", s.name)
 		}
 	}
@@ -112,9 +112,9 @@ func TestRun_FindsNoViolationInTwentyRounds(t *testing.T) {
 	if len(r.Disturbances) < 7 {
 		t.Errorf("got disturbances %v, want at least 7 kinds", r.Disturbances)
 	}
-	for _, w := range r.Losses {
-		if strings.HasPrefix(w.Set, "async-") && !strings.Contains(w.Set, "transient") && w.CacheKept && w.Lost > 0 {
-			t.Errorf("%s lost %d messages though the page cache survived", w.Set, w.Lost)
+	for _, s := range optionSets {
+		if strings.HasPrefix(s.name, "async-") && !strings.Contains(s.name, "transient") && r.Lost[s.name] > 0 {
+			t.Errorf("%s lost %d messages though the page cache survived", s.name, r.Lost[s.name])
 		}
 	}
 }
