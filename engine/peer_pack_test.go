@@ -119,12 +119,9 @@ func (p *peerPack) check(t *testing.T, s *engine.Store) (got string) {
 	}
 	c, err := interop.CompareDumps(bytes.NewReader(p.answers), strings.NewReader(text.String()), p.release)
 	if err != nil {
-		t.Fatal(err)
+		t.Errorf("compare RocketMQ with this store: %v", err)
 	}
-	if c.First != nil {
-		t.Error(c.First.String("RocketMQ", "here"))
-	}
-	if want := bytes.Count(p.answers, []byte("\n")); c.First == nil && c.Lines != want {
+	if want := bytes.Count(p.answers, []byte("\n")); err == nil && c.Lines != want {
 		t.Errorf("%d lines are the same, want all %d", c.Lines, want)
 	}
 	return text.String()

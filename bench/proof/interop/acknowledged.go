@@ -8,6 +8,9 @@ import (
 	"io"
 	"strconv"
 
+	"github.com/google/go-cmp/cmp"
+	"github.com/google/go-cmp/cmp/cmpopts"
+
 	"commitlab/engine/message"
 )
 
@@ -41,10 +44,9 @@ func CheckAcknowledged(s *Script, results, dump io.Reader) (messages int, err er
 			if !ok {
 				return messages, fmt.Errorf("%w: message %d of operation %d: no record at offset %d", errLost, i, r.Number, at)
 			}
-			have, haveErr := json.Marshal(got)
-			want, wantErr := json.Marshal(expected(&s.Operations[r.Number].Messages[i], got))
-			if fields, err := differingFields(have, want), errors.Join(haveErr, wantErr); len(fields) > 0 || err != nil {
-				return messages, fmt.Errorf("%w: message %d of operation %d, record at offset %d: fields %q differ: got %s, want %s (error: %v)", errLost, i, r.Number, at, fields, have, want, err)
+			want := expected(&s.Operations[r.Number].Messages[i], got)
+			if diff := cmp.Diff(want, got, cmpopts.EquateComparable(Host{})); diff != "" {
+				return messages, fmt.Errorf("%w: message %d of operation %d, record at offset %d (-want +got):\n%s", errLost, i, r.Number, at, diff)
 			}
 			at += int64(got.Size)
 			messages++

@@ -19,11 +19,8 @@ var errDiffers = errors.New("the stores differ")
 type BytesComparison struct {
 	Records, Blanks, Queues, Entries int
 
-	StoreTimestamps     int // records with different store times
 	RewrittenProperties int // records with equal properties that are encoded differently
 	Sizes               int // records whose size differs because of that encoding
-	PhysicalOffsets     int // records and queue entries shifted by an earlier size difference
-	BlankOffsets        int // blank records shifted by an earlier size difference
 	DelayedTagsCodes    int // queue entries with different delivery times
 }
 
@@ -75,8 +72,7 @@ func (c *comparison) blanks() error {
 	for i := range min(len(c.a.blanks), len(c.b.blanks)) {
 		x, y := &c.a.blanks[i], &c.b.blanks[i]
 		switch {
-		case x.offset != y.offset && c.Sizes > 0:
-			c.BlankOffsets++
+		case x.offset != y.offset && c.Sizes > 0: // shifted by an earlier record
 		case x.offset != y.offset:
 			return fmt.Errorf("end-of-file blank record %d: %w: it is at log offset %d in the first store and %d in the second", i, errDiffers, x.offset, y.offset)
 		case !bytes.Equal(x.bytes, y.bytes):
@@ -127,15 +123,12 @@ func (c *comparison) record(x, y *record) error {
 		}
 		return fmt.Errorf("%w starting at byte %d of the record (physical offsets %d and %d): the first store has [% .32x], the second has [% .32x]", errDiffers, at, x.PhysicalOffset, y.PhysicalOffset, a[at:], b[at:])
 	}
-	count := func(n *int, differs bool) {
-		if differs {
-			*n++
-		}
+	if !bytes.Equal(x.Properties, y.Properties) {
+		c.RewrittenProperties++
 	}
-	count(&c.StoreTimestamps, x.StoreTimestamp != y.StoreTimestamp)
-	count(&c.PhysicalOffsets, x.PhysicalOffset != y.PhysicalOffset)
-	count(&c.RewrittenProperties, !bytes.Equal(x.Properties, y.Properties))
-	count(&c.Sizes, x.Size != y.Size)
+	if x.Size != y.Size {
+		c.Sizes++
+	}
 	return nil
 }
 
@@ -172,9 +165,6 @@ func (c *comparison) entry(x, y queueEntry) error {
 	if int(x.Size) != left.Size || int(y.Size) != right.Size {
 		return fmt.Errorf("%w: the two stores' queue entries give record sizes of %d and %d bytes, but the records have %d and %d bytes", errDiffers, x.Size, y.Size, left.Size, right.Size)
 	}
-	if x.PhysicalOffset != y.PhysicalOffset {
-		c.PhysicalOffsets++
-	}
 	if x.TagsCode == y.TagsCode {
 		return nil
 	}
@@ -186,25 +176,8 @@ func (c *comparison) entry(x, y queueEntry) error {
 	return nil
 }
 
-// String returns a summary of the items compared, followed by one line per kind of expected
-// difference.
+// String returns a summary in one line.
 func (r BytesComparison) String() string {
-	s := fmt.Sprintf("%d records, %d blank records and %d entries in %d queues are identical, apart from these expected differences:\n",
-		r.Records, r.Blanks, r.Entries, r.Queues)
-	for _, l := range []struct {
-		count     int
-		what, why string
-	}{
-		{r.StoreTimestamps, "store timestamp", "each store reads its own clock"},
-		{r.RewrittenProperties, "encoding of properties", "the store re-encodes properties, which may reorder them or drop empty values and the last separator"},
-		{r.Sizes, "record size", "the re-encoded properties differ in length"},
-		{r.PhysicalOffsets, "physical offset", "an earlier record differs in size"},
-		{r.BlankOffsets, "offset of a blank record", "an earlier record differs in size"},
-		{r.DelayedTagsCodes, "tags code of delayed messages", "the tags code is the delivery time, which depends on the store's clock"},
-	} {
-		if l.count > 0 {
-			s += fmt.Sprintf("  %6d  %-31s %s\n", l.count, l.what, l.why)
-		}
-	}
-	return s
+	return fmt.Sprintf("%d records, %d blank records and %d entries in %d queues match, apart from store times, %d delivery times and the encoding of %d lists of properties",
+		r.Records, r.Blanks, r.Entries, r.Queues, r.DelayedTagsCodes, r.RewrittenProperties)
 }

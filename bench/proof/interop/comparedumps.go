@@ -3,15 +3,13 @@ package interop
 import (
 	"bufio"
 	"bytes"
-	"cmp"
 	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
-	"maps"
 	"math"
-	"slices"
-	"strings"
+
+	"github.com/google/go-cmp/cmp"
 
 	"commitlab/engine/message"
 )
@@ -20,29 +18,13 @@ import (
 // of properties, is far shorter.
 const maxLineBytes = 4 << 20
 
-// A Difference describes the first line at which two store dumps differ.
-type Difference struct {
-	Line   int      // line number, starting at 1
-	Fields []string // JSON fields that differ, if both lines are of the same kind
-	A, B   string   // the two lines; empty if that dump has ended
-}
-
-// String formats the two differing lines one above the other. The arguments are the labels of the
-// two dumps.
-func (d *Difference) String(a, b string) string {
-	width := max(len(a), len(b))
-	return fmt.Sprintf("line %d differs: %s\n  %-*s  %s\n  %-*s  %s", d.Line, strings.Join(d.Fields, ", "),
-		width, a, cmp.Or(d.A, "(end of file)"), width, b, cmp.Or(d.B, "(end of file)"))
-}
-
 // A DumpComparison is the result of CompareDumps.
 type DumpComparison struct {
-	Lines   int         // number of matching lines
-	Untimed int         // matching lines in which one side has no delivery time (V4 only)
-	First   *Difference // first difference, or nil if the dumps match
+	Lines   int // number of matching lines
+	Untimed int // matching lines in which one side has no delivery time (V4 only)
 }
 
-// CompareDumps compares two store dumps line by line and stops at the first difference. Lines are
+// CompareDumps compares two store dumps line by line and fails at the first difference. Lines are
 // compared as text, because the Go and Java programs write fields in the same order.
 //
 // One difference is accepted for RocketMQ 4, and counted in the result's Untimed field. When that
@@ -63,8 +45,7 @@ func CompareDumps(a, b io.Reader, r Release) (c DumpComparison, err error) {
 			c.Untimed++
 		default:
 			// Text returns "" for a scanner that has reached the end of its input.
-			c.First = &Difference{Line: c.Lines + 1, A: left.Text(), B: right.Text(), Fields: differingFields(left.Bytes(), right.Bytes())}
-			return c, nil
+			return c, fmt.Errorf("%w in line %d (-first +second):\n%s", errDiffers, c.Lines+1, cmp.Diff(left.Text(), right.Text()))
 		}
 		c.Lines++
 	}
@@ -86,22 +67,4 @@ func newScanner(r io.Reader) *bufio.Scanner {
 	s := bufio.NewScanner(r)
 	s.Buffer(nil, maxLineBytes)
 	return s
-}
-
-// differingFields returns the names of the JSON fields that differ between two lines of store
-// dumps. It returns nil if the lines describe different types of object, such as a record and a
-// queue.
-func differingFields(a, b []byte) (fields []string) {
-	var x, y map[string]json.RawMessage
-	if json.Unmarshal(a, &x) != nil || json.Unmarshal(b, &y) != nil || !bytes.Equal(x["kind"], y["kind"]) {
-		return nil
-	}
-	all := maps.Clone(x)
-	maps.Copy(all, y)
-	for _, name := range slices.Sorted(maps.Keys(all)) {
-		if !bytes.Equal(x[name], y[name]) {
-			fields = append(fields, name)
-		}
-	}
-	return fields
 }

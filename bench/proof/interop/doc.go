@@ -40,7 +40,7 @@
 // # Byte comparison
 //
 // Two stores that ran the same script and shut down cleanly must have identical commit logs and
-// consume queues, with these exceptions, which [CompareBytes] counts:
+// consume queues, with these exceptions, which [CompareBytes] accepts:
 //
 //	store timestamps   Each store reads its own clock.
 //	properties         Those of delayed messages and of messages in light queues are re-encoded

@@ -63,7 +63,7 @@ func TestWriteDump_IsCompleteAndRepeatable(t *testing.T) {
 		t.Errorf("found %d messages, error %v; want %d", n, err, want)
 	}
 	c, err := CompareDumps(strings.NewReader(text), strings.NewReader(dump(t, s, V5)), V5)
-	if err != nil || c.First != nil || c.Lines != strings.Count(text, "\n") {
+	if err != nil || c.Lines != strings.Count(text, "\n") {
 		t.Errorf("two dumps of one store: got %+v, error %v; want all %d lines to match", c, err, strings.Count(text, "\n"))
 	}
 	for _, kind := range []string{"log", "record", "queue", "message", "get", "time", "key"} {
@@ -112,23 +112,15 @@ func TestCheckAcknowledged_ReportsLostAndChangedMessages(t *testing.T) {
 func TestCompareDumps_ReportsFirstDifference(t *testing.T) {
 	a := `{"kind":"log","min":0,"end":5}` + "\n" + `{"kind":"queue","topic":"t","max":3}` + "\n"
 	for name, c := range map[string]struct{ b, want string }{
-		"value":     {strings.Replace(a, `"max":3`, `"max":4`, 1), "line 2 differs: max"},
-		"kind":      {strings.Replace(a, `"queue"`, `"key"`, 1), "line 2 differs: \n"},
-		"shorter":   {a[:strings.Index(a, "\n")+1], "line 2 differs: \n  a   {\"kind\":\"queue\",\"topic\":\"t\",\"max\":3}\n  bb  (end of file)"},
-		"longer":    {a + "{}\n", "line 3 differs: \n  a   (end of file)\n  bb  {}"},
+		"value":     {strings.Replace(a, `"max":3`, `"max":4`, 1), "in line 2 "},
+		"kind":      {strings.Replace(a, `"queue"`, `"key"`, 1), "in line 2 "},
+		"shorter":   {a[:strings.Index(a, "\n")+1], "in line 2 "},
+		"longer":    {a + "{}\n", "in line 3 "},
 		"identical": {a, ""},
 	} {
-		outcome, err := CompareDumps(strings.NewReader(a), strings.NewReader(c.b), V4)
-		if err != nil {
-			t.Fatal(err)
-		}
-		d := outcome.First
-		got := ""
-		if d != nil {
-			got = d.String("a", "bb")
-		}
-		if c.want == "" && d != nil || !strings.HasPrefix(got, c.want) {
-			t.Errorf("%s: got %q, want %q", name, got, c.want)
+		_, err := CompareDumps(strings.NewReader(a), strings.NewReader(c.b), V4)
+		if (err == nil) != (c.want == "") || err != nil && !strings.Contains(err.Error(), c.want) {
+			t.Errorf("%s: got %v, want %q", name, err, c.want)
 		}
 	}
 }
@@ -155,7 +147,7 @@ func TestCompareDumps_AcceptsMissingDeliveryTimeOnlyForV4(t *testing.T) {
 		"release 5":     {message.ScheduleTopic, 1, 0, V5, false},
 	} {
 		got, err := CompareDumps(line(c.topic, 1, time), line(c.topic, c.at, c.code), c.release)
-		if err != nil || (got.First == nil) != c.accepted || (got.Untimed == 1) != c.accepted {
+		if (err == nil) != c.accepted || (got.Untimed == 1) != c.accepted {
 			t.Errorf("%s: got %+v, error %v; want accepted = %v", name, got, err, c.accepted)
 		}
 	}

@@ -3,8 +3,6 @@ package interop
 import (
 	"fmt"
 	"net/netip"
-	"strconv"
-	"strings"
 
 	"commitlab/engine/message"
 )
@@ -38,18 +36,14 @@ func (h Host) MarshalText() ([]byte, error) {
 
 // UnmarshalText implements encoding.TextUnmarshaler.
 func (h *Host) UnmarshalText(text []byte) error {
-	address, port, _ := strings.Cut(string(text), ":")
 	var raw []byte
-	_, err := fmt.Sscanf(address, "%x", &raw)
+	var port uint16
+	_, err := fmt.Sscanf(string(text), "%x:%d", &raw, &port)
 	a, ok := netip.AddrFromSlice(raw)
 	if err != nil || !ok {
 		return fmt.Errorf("host %q: want 8 or 32 hexadecimal digits, a colon and a port", text)
 	}
-	p, err := strconv.ParseUint(port, 10, 16)
-	if err != nil {
-		return fmt.Errorf("host %q: %w", text, err)
-	}
-	*h = Host(netip.AddrPortFrom(a, uint16(p)))
+	*h = Host(netip.AddrPortFrom(a, port))
 	return nil
 }
 

@@ -7,8 +7,6 @@ import (
 	"fmt"
 	"io"
 	"slices"
-
-	"commitlab/bench/textfile"
 )
 
 // A Release is a major version of RocketMQ.
@@ -67,10 +65,9 @@ func (s *Script) Write(w io.Writer) error {
 
 var errInvalidScript = errors.New("invalid script")
 
-// Read parses and validates a script in the format of Script.Write. An error identifies the invalid
-// line.
+// Read parses a script that Script.Write has written.
 func Read(r io.Reader) (*Script, error) {
-	d := json.NewDecoder(textfile.NewReader(r))
+	d := json.NewDecoder(r)
 	d.DisallowUnknownFields()
 	s := &Script{}
 	if err := d.Decode(&s.Header); err != nil || s.Header.Kind != "script" {
@@ -82,9 +79,6 @@ func Read(r io.Reader) (*Script, error) {
 		if err == io.EOF {
 			break
 		}
-		if err == nil {
-			err = o.check()
-		}
 		if err != nil {
 			return nil, fmt.Errorf("%w: line %d: %w", errInvalidScript, line, err)
 		}
@@ -94,25 +88,6 @@ func Read(r io.Reader) (*Script, error) {
 		return nil, fmt.Errorf("%w: found %d operations, but the header declares %d", errInvalidScript, len(s.Operations), s.Header.Operations)
 	}
 	return s, nil
-}
-
-func (o *Operation) check() error {
-	switch {
-	case o.Kind != "put" && o.Kind != "batch" && o.Kind != "delete":
-		return fmt.Errorf("unknown operation kind %q, want put, batch or delete", o.Kind)
-	case (o.Kind == "delete") != (o.Topic != ""):
-		return fmt.Errorf("%s operation has topic %q; the topic field is required for delete and not allowed otherwise", o.Kind, o.Topic)
-	case o.Since != V4 && o.Since != V5:
-		return fmt.Errorf("the \"since\" field (minimum RocketMQ release) is %q, want %s or %s", o.Since, V4, V5)
-	case (len(o.Messages) == 0) != (o.Kind == "delete"), o.Kind == "put" && len(o.Messages) > 1:
-		return fmt.Errorf("%s operation has %d messages; want 1 for put, at least 1 for batch and 0 for delete", o.Kind, len(o.Messages))
-	}
-	for _, m := range o.Messages {
-		if m.BodyBytes < 0 {
-			return fmt.Errorf("bodyBytes is %d, must not be negative", m.BodyBytes)
-		}
-	}
-	return nil
 }
 
 // supportedBy returns the operations of the script that RocketMQ release r can run.

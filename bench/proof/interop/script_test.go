@@ -131,20 +131,11 @@ func TestRead_RejectsInvalidScripts(t *testing.T) {
 	for name, text := range map[string]string{
 		"nothing":   "",
 		"no head":   `{"kind":"put"}`,
-		"kind":      good + `{"kind":"get","n":0,"since":"v4","messages":[{}]}`,
-		"release":   good + `{"kind":"put","n":0,"since":"v3","messages":[{}]}`,
 		"host":      good + `{"kind":"put","n":0,"since":"v4","messages":[{"bornHost":"0a:1"}]}`,
-		"empty":     good + `{"kind":"batch","n":0,"since":"v4","messages":[]}`,
 		"truncated": good,
 	} {
 		if _, err := Read(strings.NewReader(text)); !errors.Is(err, errInvalidScript) {
 			t.Errorf("%s: got error %v, want errInvalidScript", name, err)
 		}
-	}
-}
-
-func TestRead_AcceptsAByteOrderMark(t *testing.T) {
-	if _, err := Read(strings.NewReader("\ufeff" + `{"kind":"script"}`)); err != nil {
-		t.Error(err)
 	}
 }

@@ -182,9 +182,7 @@ func (c *compare) Run() error {
 	result, err := interop.CompareDumps(c.A, c.B, c.Release)
 	switch {
 	case err != nil:
-		return err
-	case result.First != nil:
-		return errors.New(result.First.String(c.A.Name(), c.B.Name()))
+		return fmt.Errorf("compare %s and %s: %w", c.A.Name(), c.B.Name(), err)
 	case result.Lines == 0:
 		return fmt.Errorf("compare %s and %s: both dumps are empty", c.A.Name(), c.B.Name())
 	}
@@ -199,8 +197,8 @@ type storeBytes struct {
 	A, B string `arg:"" help:"Directory of a store."`
 }
 
-// Run compares two stores byte by byte. It prints counts of the differences that are expected, such
-// as store timestamps. Any other difference is an error.
+// Run compares two stores byte by byte. Any difference is an error, except for the expected ones,
+// such as store timestamps.
 func (c *storeBytes) Run() error {
 	result, err := interop.CompareBytes(c.A, c.B)
 	if err != nil {
@@ -209,6 +207,6 @@ func (c *storeBytes) Run() error {
 	if result.Records == 0 {
 		return fmt.Errorf("compare %s and %s: both commit logs are empty", c.A, c.B)
 	}
-	fmt.Print(result)
+	fmt.Println(result)
 	return nil
 }
