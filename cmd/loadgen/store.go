@@ -6,7 +6,6 @@ import (
 	"io"
 	"time"
 
-	"commitlab/engine"
 	"commitlab/engine/audit"
 )
 
@@ -30,18 +29,17 @@ func timeOf(ms int64) string {
 	return time.UnixMilli(ms).UTC().Format("2006-01-02T15:04:05.000Z")
 }
 
-// warnUnsupported prints a warning for each unsupported part of a store that a read-only command
-// skips.
-func warnUnsupported(con console, dir string) error {
+// checkReadable returns a usage error if dir is not a store. It prints a warning for each
+// unsupported part of the store that a read-only command skips.
+func checkReadable(con console, dir string) error {
+	if err := audit.CheckStore(dir); err != nil {
+		return usage(err)
+	}
 	unsupported, err := audit.Unsupported(dir)
-	printSkipped(con, unsupported)
-	return err
-}
-
-func printSkipped(con console, unsupported []*engine.UnsupportedError) {
 	for _, u := range unsupported {
 		fmt.Fprintf(con.stderr, "skipped: %v\n", u)
 	}
+	return err
 }
 
 // lines returns a function that writes its argument to out as one line of text or JSON.

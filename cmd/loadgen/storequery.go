@@ -25,10 +25,7 @@ type storeQueryCommand struct {
 
 // Run prints one line for each message and each fault. It fails if there was a fault.
 func (c *storeQueryCommand) Run(ctx context.Context, con console) error {
-	if err := audit.CheckStore(c.Dir); err != nil {
-		return usage(err)
-	}
-	if err := warnUnsupported(con, c.Dir); err != nil {
+	if err := checkReadable(con, c.Dir); err != nil {
 		return err
 	}
 	out := bufio.NewWriter(con.stdout)

@@ -2,9 +2,9 @@ package main
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"io"
+	"slices"
 	"strings"
 	"text/tabwriter"
 
@@ -21,22 +21,15 @@ type storeStatCommand struct {
 
 // Run prints the totals for the commit log and the index, and one line for each consume queue.
 func (c *storeStatCommand) Run(ctx context.Context, con console) error {
-	s, err := audit.ReadStat(ctx, c.Dir)
-	if errors.Is(err, audit.ErrNoStore) {
-		return usage(err)
+	if err := checkReadable(con, c.Dir); err != nil {
+		return err
 	}
+	s, err := audit.ReadStat(ctx, c.Dir)
 	if err != nil {
 		return err
 	}
-	printSkipped(con, s.State.Unsupported)
 	if c.Topic != "" {
-		kept := s.Queues[:0]
-		for _, q := range s.Queues {
-			if q.Topic == c.Topic {
-				kept = append(kept, q)
-			}
-		}
-		s.Queues = kept
+		s.Queues = slices.DeleteFunc(s.Queues, func(q audit.QueueStat) bool { return q.Topic != c.Topic })
 	}
 	if c.Format == "json" {
 		return encode(con.stdout, s)

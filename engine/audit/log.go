@@ -150,7 +150,6 @@ func (l *logWalk) advance(f numbered, at int64) (next int64, fault *message.Chec
 		if size != left {
 			return at + 1, &message.CheckError{Defect: message.DefectBlank, Got: size, Want: left}, nil
 		}
-		l.r.CommitLog.Blanks++
 		l.seal(f, at)
 		return f.size, nil, nil
 	}

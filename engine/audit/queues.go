@@ -299,7 +299,6 @@ func (t *queueTable) compare(rec *message.Record, pos message.QueuePosition) err
 		fault("is %s, but its record requires %s", entryText(got), entryText(want))
 		return nil
 	case extended:
-		sum.Extended++
 		x, ok, err := t.extension(q, got.TagsCode)
 		if err != nil {
 			return err

@@ -98,18 +98,11 @@ func (r *Report) Clean() bool { return r.FaultCount == 0 }
 // from Faults. The names have the form "topic/queue id" and are sorted.
 func (r *Report) FaultyQueues() []string { return slices.Sorted(maps.Keys(r.faultyQueues)) }
 
-// A LogReport summarizes the commit log. Offsets are log offsets, and times are Unix times in
-// milliseconds.
+// A LogReport summarizes a scan of the commit log.
 type LogReport struct {
-	Files        int   `json:"files"`
-	Bytes        int64 `json:"bytes"` // total file size
-	Min          int64 `json:"min"`
-	End          int64 `json:"end"` // offset after the last record
-	Records      int64 `json:"records"`
-	Corrupt      int64 `json:"corruptRecords"` // included in Records
-	Blanks       int64 `json:"blanks"`
-	FirstStoreMs int64 `json:"firstStoreMs"`
-	LastStoreMs  int64 `json:"lastStoreMs"` // latest store time of any record
+	LogStat
+	Records int64 `json:"records"`
+	Corrupt int64 `json:"corruptRecords"` // included in Records
 }
 
 // A QueuesReport summarizes the consume queues.
@@ -120,7 +113,6 @@ type QueuesReport struct {
 	Live        int64 `json:"live"`    // those whose record is in the log
 	Expired     int64 `json:"expired"` // those whose record has expired
 	Prefill     int64 `json:"prefill"`
-	Extended    int64 `json:"extended"`    // live entries that use an extension file
 	Untimed     int64 `json:"untimed"`     // live delayed messages without a delivery time
 	PhysicalEnd int64 `json:"physicalEnd"` // log offset after the last live entry's record
 }

@@ -20,7 +20,8 @@ type Stat struct {
 	State     State       `json:"state"`
 }
 
-// A LogStat summarizes the commit log.
+// A LogStat summarizes the commit log. Offsets are log offsets, and times are Unix times in
+// milliseconds.
 type LogStat struct {
 	Files        int   `json:"files"`
 	Bytes        int64 `json:"bytes"` // total file size
@@ -81,7 +82,7 @@ func ReadStat(ctx context.Context, path string) (*Stat, error) {
 	for _, f := range files {
 		s.Index = IndexStat{s.Index.Files + 1, s.Index.Bytes + f.Bytes, s.Index.Items + int64(f.items()), max(s.Index.End, f.Header.EndPhysical)}
 	}
-	s.CommitLog = LogStat{Files: r.CommitLog.Files, Bytes: r.CommitLog.Bytes, Min: r.CommitLog.Min}
+	s.CommitLog = r.CommitLog.LogStat
 	end := s.CommitLog.Min
 	for _, q := range queues.all {
 		one, last, err := l.statOf(q)
