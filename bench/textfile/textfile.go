@@ -1,6 +1,6 @@
 // Package textfile reads text that was written outside this program, such as a study file. Some
 // editors and shells, especially on Windows, start such text with a byte order mark. The package
-// also recognizes a file that was given in place of another kind.
+// also recognizes a file that was given in place of another kind, and a misspelled name.
 package textfile
 
 import (

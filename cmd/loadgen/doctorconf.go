@@ -20,9 +20,9 @@ func (c *doctorCommand) checkFile(con console) error {
 	if c.Fix {
 		return usage(errors.New("--fix cannot be used with a broker.conf; run the command without --fix, and it prints the corrected lines of the file"))
 	}
-	version, err := rocketMQVersion(c.RocketMQ)
+	version, err := brokerconf.ParseVersion(cmp.Or(c.RocketMQ, string(brokerconf.V5)))
 	if err != nil {
-		return usage(err)
+		return usage(fmt.Errorf("--rocketmq: %w", err))
 	}
 	file, err := brokerconf.Load(c.File)
 	if err != nil {
@@ -42,15 +42,6 @@ func (c *doctorCommand) checkFile(con console) error {
 		return fmt.Errorf("%s has a problem in %s", c.File, lineList(problems))
 	}
 	return err
-}
-
-// rocketMQVersion returns the version that the flag --rocketmq selects.
-func rocketMQVersion(flag string) (brokerconf.Version, error) {
-	version, err := brokerconf.ParseVersion(cmp.Or(flag, string(brokerconf.V5)))
-	if err != nil {
-		return "", fmt.Errorf("--rocketmq: %w", err)
-	}
-	return version, nil
 }
 
 // lineList returns the lines of the findings in ascending order, as in "lines 2, 5".

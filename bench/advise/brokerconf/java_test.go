@@ -26,7 +26,7 @@ func runJava(t *testing.T, v Version, args ...string) []byte {
 	if !*java {
 		t.Skip("needs a JVM, and Maven for the first build; run with -java")
 	}
-	cmd := exec.CommandContext(t.Context(), "../../load/target/rocketmq/run.sh", append([]string{v.Generation()}, args...)...)
+	cmd := exec.CommandContext(t.Context(), "../../load/target/rocketmq/run.sh", append([]string{"v" + string(v[:1])}, args...)...)
 	cmd.Env = append(os.Environ(), fmt.Sprint("JAVA_OPTIONS=-XX:TieredStopAtLevel=1 -XX:+UseSerialGC -XX:ActiveProcessorCount=", runtime.NumCPU()))
 	var stderr bytes.Buffer
 	cmd.Stderr = &stderr

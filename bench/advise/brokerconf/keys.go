@@ -34,23 +34,14 @@ func ParseVersion(text string) (Version, error) {
 	return "", fmt.Errorf("unknown RocketMQ version %q; want 4.9 or 5", text)
 }
 
-// Generation returns "v4" or "v5", the name that selects this version in the Java benchmark program
-// (bench/load/target/rocketmq).
-func (v Version) Generation() string {
-	if v == V4 {
-		return "v4"
-	}
-	return "v5"
-}
-
 var (
 	//go:embed keys-v4.txt
 	keysV4 string
 	//go:embed keys-v5.txt
 	keysV5 string
 
-	tables = sync.OnceValue(func() map[string]table {
-		return map[string]table{"v4": parseTable(keysV4), "v5": parseTable(keysV5)}
+	tables = sync.OnceValue(func() map[Version]table {
+		return map[Version]table{V4: parseTable(keysV4), V5: parseTable(keysV5)}
 	})
 )
 
@@ -66,7 +57,7 @@ type keyInfo struct {
 	secret   bool   // free text that may hold a password, so it is neither checked nor shown
 }
 
-func (v Version) keys() table { return tables()[v.Generation()] }
+func (v Version) keys() table { return tables()[v] }
 
 // cpuDefaults holds the defaults that depend on the number of CPUs, for this machine.
 var cpuDefaults = func(cpus int) map[string]int {

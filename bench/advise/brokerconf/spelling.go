@@ -8,6 +8,8 @@ import (
 	"slices"
 	"strings"
 	"sync"
+
+	"commitlab/bench/textfile"
 )
 
 // byteOrderMark is the UTF-8 byte order mark as RocketMQ reads it: three ISO 8859-1 characters.
@@ -120,7 +122,7 @@ func nearestKey(key string) string {
 		if s.key == key {
 			return key
 		}
-		if d := distance(normal, s.normal, limit); d < limit || d == limit && nearest == "" {
+		if d := textfile.Distance(normal, s.normal, limit); d < limit || d == limit && nearest == "" {
 			nearest, limit = s.key, d
 		}
 	}
@@ -136,26 +138,4 @@ func normalize(text string) string {
 		}
 		return r
 	}, text))
-}
-
-// distance returns the number of insertions, deletions, replacements and swaps of adjacent bytes
-// that turn a into b. If more than limit edits are needed, it returns some number above limit.
-func distance(a, b string, limit int) int {
-	if max(len(a)-len(b), len(b)-len(a)) > limit {
-		return limit + 1
-	}
-	for a != "" && b != "" && a[0] == b[0] {
-		a, b = a[1:], b[1:]
-	}
-	if a == "" || b == "" {
-		return len(a) + len(b)
-	}
-	if limit == 0 {
-		return 1
-	}
-	d := min(distance(a[1:], b, limit-1), distance(a, b[1:], limit-1), distance(a[1:], b[1:], limit-1))
-	if len(a) > 1 && len(b) > 1 && a[0] == b[1] && a[1] == b[0] {
-		d = min(d, distance(a[2:], b[2:], limit-1))
-	}
-	return 1 + d
 }

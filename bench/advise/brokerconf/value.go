@@ -10,6 +10,8 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+
+	"commitlab/bench/textfile"
 )
 
 var trailingComment = regexp.MustCompile(`(?s)(^|\s+)(#|//\s|!).*|\s+//.*`)
@@ -116,9 +118,9 @@ func (c *checker) correct(f *Finding, key string, k keyInfo, e entry) string {
 	switch lower := strings.ToLower(text); k.kind {
 	case "boolean":
 		text = lower
-		if slices.Contains([]string{"1", "y", "yes", "on", "enable", "enabled"}, lower) || distance(lower, "true", 1) <= 1 {
+		if slices.Contains([]string{"1", "y", "yes", "on", "enable", "enabled"}, lower) || textfile.Distance(lower, "true", 1) <= 1 {
 			text = "true"
-		} else if slices.Contains([]string{"0", "n", "no", "off", "disable", "disabled"}, lower) || distance(lower, "false", 1) <= 1 {
+		} else if slices.Contains([]string{"0", "n", "no", "off", "disable", "disabled"}, lower) || textfile.Distance(lower, "false", 1) <= 1 {
 			text = "false"
 		}
 	case "int", "long":
