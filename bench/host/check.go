@@ -41,15 +41,12 @@ func (f *Finding) fixedBy(command string) {
 
 const gib = 1 << 30
 
-// Check looks for conditions that would distort a benchmark in the machine's settings, the store
-// directory and recent activity. It returns them with the most severe first. Properties that could
-// not be read are skipped.
-func Check(f Facts, r Recent) []Finding {
-	f.PSI = r.PSI
+// Check looks for conditions that would distort a benchmark in the machine's settings and the store
+// directory. It returns them with the most severe first. Properties that could not be read are
+// skipped.
+func Check(f Facts) []Finding {
 	c := findings{Facts: f}
-	c.recent(r)
 	c.cpu()
-	c.contention()
 	c.memory()
 	c.limits()
 	c.volume()
@@ -103,29 +100,9 @@ func (c *findings) cpu() {
 	c.when(c.FreePageReporting, Warning, "this virtual machine returns free memory to the hypervisor (free page reporting)",
 		"touching a page that has been free for a few seconds costs up to ten times as much as usual, which slows down writes to new files",
 		"disable free page reporting in the hypervisor, or compare only configurations that ran in the same study")
-}
-
-func (c *findings) contention() {
 	c.when(c.StealFraction > 0.01, Warning, fmt.Sprintf("the hypervisor has stolen %.1f %% of the busy CPU time", 100*c.StealFraction),
 		"the hypervisor pauses this virtual machine at unpredictable times; the load generator's lateness shows for how long",
 		"use a dedicated machine, or repeat the benchmark more often (more blocks)")
-	if p := c.PSI; p == nil {
-		c.when(c.Load1 > 0.5*float64(max(1, c.CPUsOnline)), Warning, fmt.Sprintf("the load average is %.2f on %d CPUs", c.Load1, c.CPUsOnline),
-			"other processes are running on this machine and will affect the results",
-			"find the busy processes with top, and stop them or wait until they finish")
-	} else {
-		for _, r := range []struct {
-			what  string
-			share float64
-			limit float64
-		}{
-			{"a CPU", p.CPUSome, 10}, {"memory", p.MemorySome, 1}, {"I/O", p.IOSome, 5},
-		} {
-			c.when(r.share > r.limit, Warning, fmt.Sprintf("tasks are waiting for %s %.0f %% of the time", r.what, r.share),
-				"other processes are running on this machine and will affect the results",
-				"find the busy processes with top and /proc/pressure, and stop them or wait until they finish")
-		}
-	}
 }
 
 func (c *findings) memory() {

@@ -18,7 +18,7 @@ func quiet() Facts {
 		Governor: "performance", Clocksource: "tsc", ClockReadNs: 25,
 		MemoryBytes: 64 * gib, AvailableBytes: 60 * gib,
 		DirtyRatio: "20", DirtyBytes: "0", Swappiness: "60", MaxMapCount: 65530, THP: "madvise",
-		MemlockBytes: 1<<64 - 1, OpenFiles: 1 << 20, PSI: &Pressure{}, GOMAXPROCS: 8,
+		MemlockBytes: 1<<64 - 1, OpenFiles: 1 << 20, GOMAXPROCS: 8,
 		Dir: Volume{
 			Path: "results", FileSystem: "ext4", MountOptions: "relatime,rw", Journal: "yes", Rotational: "no",
 			TotalBytes: 1000 * gib, AvailableBytes: 500 * gib,
@@ -26,11 +26,8 @@ func quiet() Facts {
 	}
 }
 
-// check calls Check with no recent activity other than the pressure recorded in f.
-func check(f Facts) []Finding { return Check(f, Recent{PSI: f.PSI}) }
-
 func TestCheck_QuietMachineHasNoFindings(t *testing.T) {
-	for _, f := range check(quiet()) {
+	for _, f := range Check(quiet()) {
 		t.Errorf("%s: %s", f.Severity, f.What)
 	}
 }
@@ -52,10 +49,6 @@ func TestCheck_ReportsEachBadCondition(t *testing.T) {
 		{"free page reporting", func(f *Facts) { f.FreePageReporting = true }, Warning, "free page reporting"},
 		{"read-ahead", func(f *Facts) { f.Dir.Device, f.Dir.ReadAheadKiB = "vda", 8192 }, Warning, "vda has a read-ahead of 8192 KiB"},
 		{"steal", func(f *Facts) { f.StealFraction = 0.03 }, Warning, "3.0 %"},
-		{"cpu pressure", func(f *Facts) { f.PSI.CPUSome = 40 }, Warning, "a CPU 40 %"},
-		{"memory pressure", func(f *Facts) { f.PSI.MemorySome = 2 }, Warning, "memory 2 %"},
-		{"io pressure", func(f *Facts) { f.PSI.IOSome = 30 }, Warning, "I/O 30 %"},
-		{"load without psi", func(f *Facts) { f.PSI, f.Load1 = nil, 6 }, Warning, "load average is 6.00"},
 		{"little memory", func(f *Facts) { f.AvailableBytes, f.DirtyBytes = 3*gib, "2147483648" }, Warning, "3 GiB"},
 		{"memory limit", func(f *Facts) { f.Cgroup.MemoryBytes = 512 * mib }, Warning, "512 MiB"},
 		{"swap", func(f *Facts) { f.SwapBytes = gib }, Warning, "swappiness 60"},
@@ -90,7 +83,7 @@ func TestCheck_ReportsEachBadCondition(t *testing.T) {
 	} {
 		f := quiet()
 		c.change(&f)
-		found := check(f)
+		found := Check(f)
 		if len(found) != 1 {
 			t.Errorf("%s: %d findings, want 1: %+v", c.name, len(found), found)
 			continue
@@ -104,9 +97,9 @@ func TestCheck_ReportsEachBadCondition(t *testing.T) {
 func TestCheck_IgnoresUnknownFacts(t *testing.T) {
 	f := quiet()
 	f.Kernel, f.Governor, f.Clocksource, f.DirtyRatio, f.DirtyBytes, f.Swappiness = "", "", "", "", "", ""
-	f.AvailableBytes, f.MaxMapCount, f.PSI = 0, 0, nil
+	f.AvailableBytes, f.MaxMapCount = 0, 0
 	f.Dir = Volume{Path: "results"}
-	for _, g := range check(f) {
+	for _, g := range Check(f) {
 		t.Errorf("%s: %s", g.Severity, g.What)
 	}
 }
@@ -117,13 +110,13 @@ func TestCheck_SortsFindingsBySeverity(t *testing.T) {
 	f.CPUs = 2                 // warning
 	f.Dir.FileSystem = "tmpfs" // problem
 	var order []string
-	for _, g := range check(f) {
+	for _, g := range Check(f) {
 		order = append(order, g.Severity.String())
 	}
 	if want := []string{"problem", "warning", "note"}; !slices.Equal(order, want) {
 		t.Errorf("order is %v, want %v", order, want)
 	}
-	b, err := json.Marshal(check(f)[0])
+	b, err := json.Marshal(Check(f)[0])
 	if err != nil || !strings.HasPrefix(string(b), `{"severity":"problem",`) {
 		t.Errorf("JSON is %s, %v; want the severity as a word", b, err)
 	}
@@ -143,7 +136,7 @@ func TestOlderThan_ComparesKernelReleases(t *testing.T) {
 func TestDiff_IgnoresVolatileFacts(t *testing.T) {
 	a, b := quiet(), quiet()
 	b.Kernel, b.Dir.FileSystem, b.Governor = "6.19.0", "xfs", ""
-	b.AvailableBytes, b.PSI, b.Load1, b.Dir.AvailableBytes, b.ClockReadNs = 1, &Pressure{IOSome: 3}, 9, 1, 99
+	b.AvailableBytes, b.Dir.AvailableBytes, b.ClockReadNs = 1, 1, 99
 	want := []Difference{
 		{"dir.file_system", "ext4", "xfs"},
 		{"governor", "performance", ""},

@@ -22,7 +22,6 @@ func (f *Facts) system(dir string) {
 	s.cpu()
 	s.memory()
 	s.settings()
-	s.pressure()
 	s.limits()
 	s.cgroup()
 	s.volume(dir)
@@ -100,18 +99,12 @@ func (s *source) cpu() {
 		s.CPUsOnline = len(cpus)
 	}
 	s.Governor = s.sys("devices/system/cpu/cpu0/cpufreq/scaling_governor")
-	if khz, err := strconv.ParseFloat(s.sys("devices/system/cpu/cpu0/cpufreq/cpuinfo_max_freq"), 64); err == nil {
-		s.MaxMHz = khz / 1000
-	}
 	s.Clocksource = s.sys("devices/system/clocksource/clocksource0/current_clocksource")
 	if stat, err := s.proc.Stat(); s.try("steal", err) {
 		t := stat.CPUTotal
 		if wanted := t.User + t.Nice + t.System + t.IRQ + t.SoftIRQ + t.Steal; wanted > 0 {
 			s.StealFraction = t.Steal / wanted
 		}
-	}
-	if load, err := s.proc.LoadAvg(); s.try("load", err) {
-		s.Load1 = load.Load1
 	}
 }
 
@@ -157,32 +150,6 @@ func (s *source) settings() {
 	s.DirtyWritebackCs = s.sysctl("vm.dirty_writeback_centisecs")
 	s.Swappiness = s.sysctl("vm.swappiness")
 	s.MaxMapCount, _ = strconv.ParseUint(s.sysctl("vm.max_map_count"), 10, 64)
-}
-
-func (s *source) pressure() {
-	s.PSI = s.psi(func(l *procfs.PSILine) float64 { return l.Avg10 })
-}
-
-// waited returns the cumulative pressure stall times in microseconds, or nil if the kernel does not
-// report them.
-func (s *source) waited() *Pressure {
-	return s.psi(func(l *procfs.PSILine) float64 { return float64(l.Total) })
-}
-
-// psi reads the pressure stall information in /proc/pressure, using the given function to extract a
-// number from each line. It returns nil if the kernel does not support PSI.
-func (s *source) psi(value func(*procfs.PSILine) float64) *Pressure {
-	var some [3]float64
-	for i, name := range []string{"cpu", "memory", "io"} {
-		stats, err := s.proc.PSIStatsForResource(name)
-		if !s.try("pressure", err) {
-			return nil
-		}
-		if stats.Some != nil {
-			some[i] = value(stats.Some)
-		}
-	}
-	return &Pressure{CPUSome: some[0], MemorySome: some[1], IOSome: some[2]}
 }
 
 func (s *source) limits() {

@@ -32,7 +32,7 @@ func TestCollect_ReadsBasicFacts(t *testing.T) {
 }
 
 func TestCheck_ExplainsEveryFinding(t *testing.T) {
-	for _, g := range check(Collect(t.TempDir())) {
+	for _, g := range Check(Collect(t.TempDir())) {
 		if g.What == "" || g.Why == "" {
 			t.Errorf("finding without a reason: %+v", g)
 		}
@@ -49,7 +49,7 @@ func TestCheck_ReportsTmpfs(t *testing.T) {
 	if f.Dir.FileSystem != "tmpfs" {
 		t.Skipf("/dev/shm is %s, not tmpfs", f.Dir.FileSystem)
 	}
-	if found := check(f); found[0].Severity != Problem || !strings.Contains(found[0].What, "tmpfs") {
+	if found := Check(f); found[0].Severity != Problem || !strings.Contains(found[0].What, "tmpfs") {
 		t.Errorf("first finding is %+v, want the tmpfs", found[0])
 	}
 }
@@ -77,13 +77,9 @@ func TestCollect_ParsesProcAndSys(t *testing.T) {
 		"cpuinfo": "processor\t: 0\nvendor_id\t: GenuineIntel\nmodel name\t: Xeon\nflags\t\t: fpu hypervisor\n\n" +
 			"processor\t: 1\nvendor_id\t: GenuineIntel\nmodel name\t: Xeon\nflags\t\t: fpu hypervisor\n\n",
 		"stat":                          "cpu  800 0 100 5000 0 0 0 100 0 0\ncpu0 800 0 100 5000 0 0 0 100 0 0\nintr 0\nctxt 1\nbtime 1\nprocesses 1\nprocs_running 1\nprocs_blocked 0\nsoftirq 0 0 0 0 0 0 0 0 0 0 0\n",
-		"loadavg":                       "1.50 0.00 0.00 1/100 100\n",
 		"meminfo":                       "MemTotal: 1024 kB\nMemAvailable: 512 kB\nSwapTotal: 256 kB\n",
 		"sys/vm/dirty_ratio":            "20\n",
 		"sys/vm/max_map_count":          "65530\n",
-		"pressure/cpu":                  "some avg10=1.50 avg60=0.00 avg300=0.00 total=0\nfull avg10=9.00 avg60=0.00 avg300=0.00 total=0\n",
-		"pressure/memory":               "some avg10=2.50 avg60=0.00 avg300=0.00 total=0\nfull avg10=0.50 avg60=0.00 avg300=0.00 total=0\n",
-		"pressure/io":                   "some avg10=3.50 avg60=0.00 avg300=0.00 total=0\nfull avg10=1.00 avg60=0.00 avg300=0.00 total=0\n",
 		"fs/ext4/nvme0n1p2/options":     "rw\n",
 		"fs/jbd2/nvme0n1p2-8/info":      "\n",
 		"fs/ext4/nvme0n1p3/options":     "rw\n",
@@ -91,7 +87,6 @@ func TestCollect_ParsesProcAndSys(t *testing.T) {
 	})
 	sys := tree(t, map[string]string{
 		"devices/system/cpu/cpu0/cpufreq/scaling_governor":            "powersave\n",
-		"devices/system/cpu/cpu0/cpufreq/cpuinfo_max_freq":            "3500000\n",
 		"devices/system/clocksource/clocksource0/current_clocksource": "tsc\n",
 		"kernel/mm/transparent_hugepage/enabled":                      "[always] madvise never\n",
 		"kernel/mm/transparent_hugepage/shmem_enabled":                "always [never]\n",
@@ -122,16 +117,14 @@ func TestCollect_ParsesProcAndSys(t *testing.T) {
 	s.cpu()
 	s.memory()
 	s.settings()
-	s.pressure()
 	s.device("259:2")
 	f.Dir.FileSystem, f.Dir.Source = "ext4", "/dev/nvme0n1p2"
 	f.Dir.Journal = s.journal()
 
 	want := Facts{
-		CPUModel: "Xeon", CPUsOnline: 2, Governor: "powersave", MaxMHz: 3500, Clocksource: "tsc",
-		StealFraction: 0.1, Load1: 1.5, MemoryBytes: 1 << 20, AvailableBytes: 512 << 10, SwapBytes: 256 << 10,
+		CPUModel: "Xeon", CPUsOnline: 2, Governor: "powersave", Clocksource: "tsc",
+		StealFraction: 0.1, MemoryBytes: 1 << 20, AvailableBytes: 512 << 10, SwapBytes: 256 << 10,
 		THP: "always", THPShmem: "never", FreePageReporting: true, DirtyRatio: "20", MaxMapCount: 65530,
-		PSI: &Pressure{CPUSome: 1.5, MemorySome: 2.5, IOSome: 3.5},
 		Dir: Volume{FileSystem: "ext4", Source: "/dev/nvme0n1p2", Device: "nvme0n1", DeviceModel: "Fast Disk",
 			Rotational: "no", Scheduler: "mq-deadline", WriteCache: "write back", ReadAheadKiB: 4096, Journal: "yes"},
 	}

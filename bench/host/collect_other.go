@@ -4,7 +4,6 @@ package host
 
 import (
 	"errors"
-	"time"
 )
 
 // system records that machine facts are unavailable on systems other than Linux.
@@ -13,9 +12,6 @@ func (f *Facts) system(string) {
 }
 
 func (f *Facts) memory() { f.system("") }
-
-// ReadActivity returns an empty snapshot on systems other than Linux.
-func (f Facts) ReadActivity() Activity { return Activity{at: time.Now()} }
 
 // CPUQuota returns no limit on systems other than Linux.
 func CPUQuota() Quota { return Quota{} }

@@ -19,12 +19,11 @@ type Difference struct {
 // ignored when two machines are compared.
 var volatile = map[string]bool{
 	"available_bytes": true, "dir.available_bytes": true, "dir.path": true,
-	"clock_read_ns": true, "steal_fraction": true, "load_1min": true,
-	"psi.cpu_some": true, "psi.memory_some": true, "psi.io_some": true, "unknown": true,
+	"clock_read_ns": true, "steal_fraction": true, "unknown": true,
 }
 
 // Diff returns the facts that differ between f and g, sorted by name. It ignores facts that change
-// constantly, such as free memory and load.
+// constantly, such as free memory.
 func (f Facts) Diff(g Facts) []Difference {
 	a, b := f.flat(), g.flat()
 	names := maps.Clone(a)

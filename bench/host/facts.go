@@ -12,7 +12,6 @@ type Facts struct {
 	CPUs           int     `json:"cpus"`                  // logical CPUs this process may run on
 	CPUsOnline     int     `json:"cpus_online,omitempty"` // logical CPUs of the machine
 	Governor       string  `json:"governor,omitempty"`    // CPU frequency governor of CPU 0
-	MaxMHz         float64 `json:"max_mhz,omitempty"`
 	Clocksource    string  `json:"clocksource,omitempty"`
 	ClockReadNs    float64 `json:"clock_read_ns,omitempty"` // cost of one call of time.Now
 	MemoryBytes    uint64  `json:"memory_bytes,omitempty"`
@@ -25,7 +24,6 @@ type Facts struct {
 
 	Virtualisation string  `json:"virtualisation,omitempty"` // hypervisor and container, if any
 	StealFraction  float64 `json:"steal_fraction,omitempty"` // of non-idle CPU time since boot
-	Load1          float64 `json:"load_1min,omitempty"`
 
 	// Kernel settings that affect memory-mapped files.
 	THP                  string `json:"thp,omitempty"` // transparent_hugepage/enabled
@@ -46,10 +44,6 @@ type Facts struct {
 	AddressBytes uint64       `json:"address_bytes,omitempty"`
 	Root         bool         `json:"root"`
 	Cgroup       CgroupLimits `json:"cgroup"`
-
-	// PSI is the kernel's pressure stall information at the time of collection, or nil if it is not
-	// supported.
-	PSI *Pressure `json:"psi,omitempty"`
 
 	// Dir describes the volume that holds the store's files.
 	Dir Volume `json:"dir"`
@@ -92,12 +86,4 @@ type CgroupLimits struct {
 	Version     int     `json:"version,omitempty"` // 1 or 2
 	CPUs        float64 `json:"cpus,omitempty"`    // quota divided by period
 	MemoryBytes uint64  `json:"memory_bytes,omitempty"`
-}
-
-// Pressure holds Linux pressure stall information (PSI): the percentage of time in which some
-// tasks were waiting for a resource. In Facts it covers the last ten seconds.
-type Pressure struct {
-	CPUSome    float64 `json:"cpu_some"`
-	MemorySome float64 `json:"memory_some"`
-	IOSome     float64 `json:"io_some"`
 }

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"commitlab/bench/host"
+	"commitlab/bench/load/machine"
 	"commitlab/bench/load/workload"
 	"commitlab/bench/report"
 	"commitlab/bench/study"
@@ -27,8 +28,8 @@ type doctorCommand struct {
 	Fix      bool           `help:"Print only the shell commands that would fix the findings, without running them."`
 }
 
-// observeFor is how long doctor watches the activity of other processes.
-const observeFor = 500 * time.Millisecond
+// quietWithin is how long doctor waits for the machine to become quiet.
+const quietWithin = time.Second
 
 // Run prints the findings, most severe first. It returns an error (exit code 1) if a finding would
 // make benchmark runs fail.
@@ -39,14 +40,16 @@ func (c *doctorCommand) Run(ctx context.Context, con console) error {
 	if c.RocketMQ != "" || c.Memory != 0 {
 		return usage(errors.New("--rocketmq and --memory apply only when a broker.conf is checked; give the file, as in: loadgen doctor broker.conf"))
 	}
-	facts := host.Collect(c.Dir)
-	before := facts.ReadActivity()
-	select {
-	case <-ctx.Done():
-		return ctx.Err()
-	case <-time.After(observeFor):
+	findings := host.Check(host.Collect(c.Dir))
+	if !machine.WaitQuiet(ctx, c.Dir, quietWithin) {
+		findings = append(findings, host.Finding{
+			Severity: host.Warning, What: "the machine is busy with other work", Why: "that work competes with the store for the CPUs or the disk",
+			Advice: "find the busy processes with top and iotop, and stop them or wait until they finish",
+		})
 	}
-	findings := host.Check(facts, facts.ReadActivity().Since(before))
+	if err := ctx.Err(); err != nil {
+		return err
+	}
 	missing, err := study.Shortfalls(c.Dir)
 	if err != nil {
 		findings = append(findings, host.Finding{Severity: host.Warning, What: "a small store could not be written: " + err.Error(), Why: "a run would probably fail too"})
