@@ -28,15 +28,6 @@ type Finding struct {
 	What     string   `json:"what"`   // the condition that was observed
 	Why      string   `json:"why"`    // how it affects results
 	Advice   string   `json:"advice"` // what to do; "" if nothing can be done
-	// Fix is a shell command that corrects the condition, or "" if no command suits every machine.
-	Fix string `json:"fix,omitempty"`
-}
-
-// fixedBy sets the shell command that corrects the reported condition. It does nothing if f is nil.
-func (f *Finding) fixedBy(command string) {
-	if f != nil {
-		f.Fix = command
-	}
 }
 
 const gib = 1 << 30
@@ -66,14 +57,11 @@ func (c *findings) add(s Severity, what, why, advice string) {
 	c.list = append(c.list, Finding{Severity: s, What: what, Why: why, Advice: advice})
 }
 
-// when records a problem with the machine if the given condition is true, and returns the new
-// Finding. Otherwise it returns nil.
-func (c *findings) when(applies bool, s Severity, what, why, advice string) *Finding {
-	if !applies {
-		return nil
+// when adds a finding if it applies.
+func (c *findings) when(applies bool, s Severity, what, why, advice string) {
+	if applies {
+		c.add(s, what, why, advice)
 	}
-	c.add(s, what, why, advice)
-	return &c.list[len(c.list)-1]
 }
 
 func (c *findings) cpu() {
@@ -86,11 +74,11 @@ func (c *findings) cpu() {
 		"remove the CPU quota, or restrict the CPUs with taskset instead")
 	c.when(c.Governor != "" && c.Governor != "performance", Warning, "the CPU frequency governor is "+c.Governor,
 		"the CPU frequency depends on the load, so operations take longer at a low rate than at the maximum rate",
-		"cpupower frequency-set -g performance").fixedBy("cpupower frequency-set -g performance")
+		"cpupower frequency-set -g performance")
 	fastClocks := []string{"", "tsc", "kvm-clock", "arch_sys_counter", "hyperv_clocksource_tsc_page"}
 	c.when(!slices.Contains(fastClocks, c.Clocksource), Warning, "the kernel's clock source is "+c.Clocksource,
 		"reading this clock requires a system call or a device access, and the benchmark reads it twice per operation",
-		"if the kernel offers tsc: echo tsc > /sys/devices/system/clocksource/clocksource0/current_clocksource").fixedBy("echo tsc > /sys/devices/system/clocksource/clocksource0/current_clocksource")
+		"if the kernel offers tsc: echo tsc > /sys/devices/system/clocksource/clocksource0/current_clocksource")
 	c.when(c.ClockReadNs > 150, Warning, fmt.Sprintf("reading the clock takes %.0f ns", c.ClockReadNs),
 		"every service time includes the cost of reading the clock, so differences between very fast operations are hidden",
 		"compare only results from this machine, which all have the same overhead")
@@ -116,14 +104,14 @@ func (c *findings) memory() {
 	swappiness, err := strconv.ParseUint(c.Swappiness, 10, 64)
 	c.when(err == nil && swappiness > 10 && c.SwapBytes > 0, Warning, fmt.Sprintf("swap is enabled with swappiness %d", swappiness),
 		"a full page cache can push the benchmark's own memory into swap, and reading it back causes stalls",
-		"sysctl vm.swappiness=1, or swapoff -a").fixedBy("sysctl vm.swappiness=1")
+		"sysctl vm.swappiness=1, or swapoff -a")
 	dirty, ok := c.dirtyLimit()
 	c.when(ok && dirty < gib, Warning, "the kernel throttles writers at "+Size(dirty)+" of dirty pages",
 		"writers wait for the disk once they reach this limit, so a step at a high rate measures the disk rather than the store",
-		"sysctl vm.dirty_ratio=40 (or vm.dirty_bytes)").fixedBy("sysctl vm.dirty_ratio=40")
+		"sysctl vm.dirty_ratio=40 (or vm.dirty_bytes)")
 	c.when(c.THP == "always", Note, "transparent huge pages are enabled for all memory",
 		"the kernel compacts the benchmark's heap and merges it into huge pages in the background",
-		"echo madvise > /sys/kernel/mm/transparent_hugepage/enabled").fixedBy("echo madvise > /sys/kernel/mm/transparent_hugepage/enabled")
+		"echo madvise > /sys/kernel/mm/transparent_hugepage/enabled")
 }
 
 // dirtyLimit returns the amount of dirty page cache at which the kernel throttles writers.
@@ -142,13 +130,13 @@ func (c *findings) dirtyLimit() (bytes uint64, ok bool) {
 func (c *findings) limits() {
 	c.when(c.AddressBytes > 0 && c.AddressBytes < 8*gib, Warning, "RLIMIT_AS is "+Size(c.AddressBytes),
 		"the store maps every commit log file, including the preallocated next one, and the run fails if the address space runs out",
-		"run ulimit -v unlimited, or use a workload with a smaller log").fixedBy("ulimit -v unlimited")
+		"run ulimit -v unlimited, or use a workload with a smaller log")
 	c.when(c.MaxMapCount > 0 && c.MaxMapCount < 65530, Warning, fmt.Sprintf("vm.max_map_count is %d", c.MaxMapCount),
 		"in RocketMQ, each consume queue file needs its own memory mapping, so a store with many queues fails with ENOMEM",
-		"sysctl vm.max_map_count=262144").fixedBy("sysctl vm.max_map_count=262144")
+		"sysctl vm.max_map_count=262144")
 	c.when(c.OpenFiles < 4096, Warning, fmt.Sprintf("the process is limited to %d open files", c.OpenFiles),
 		"RocketMQ keeps all its files open, so a large store can reach the open file limit",
-		"ulimit -n 65536").fixedBy("ulimit -n 65536")
+		"ulimit -n 65536")
 	c.when(olderThan(c.Kernel, 5, 14), Warning, fmt.Sprintf("kernel %s does not support MADV_POPULATE_WRITE", c.Kernel),
 		"the option populate=window has no effect, so the writer takes a page fault on every new page",
 		"use Linux 5.14 or newer")
@@ -167,7 +155,7 @@ func olderThan(release string, major, minor int) bool {
 func (c *findings) program() {
 	c.when(c.GOMAXPROCS == 1, Warning, "GOMAXPROCS is 1",
 		"with GOMAXPROCS=1, any goroutine of the load generator delays all others, which adds to every response time",
-		"unset GOMAXPROCS").fixedBy("unset GOMAXPROCS")
+		"unset GOMAXPROCS")
 	c.when(c.Modified, Note, "the program was built with uncommitted changes",
 		"the Git revision recorded in the results does not match the code that was measured",
 		"commit your changes before a run whose results you want to keep")

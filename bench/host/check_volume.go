@@ -53,12 +53,10 @@ func (c *findings) volume() {
 	}
 	c.when(v.ReadAheadKiB > maxReadAheadKiB, Warning, fmt.Sprintf("disk %s has a read-ahead of %d KiB", v.Device, v.ReadAheadKiB),
 		"a page fault in a mapped file fills the whole read-ahead range at once, which blocks that CPU for several milliseconds and causes latency spikes unless the store turns read-ahead off",
-		fmt.Sprintf("echo 128 > /sys/block/%s/queue/read_ahead_kb, or compare with --set advise=random", v.Device)).
-		fixedBy(fmt.Sprintf("echo 128 > /sys/block/%s/queue/read_ahead_kb", v.Device))
+		fmt.Sprintf("echo 128 > /sys/block/%s/queue/read_ahead_kb, or compare with --set advise=random", v.Device))
 	c.when(option(v.MountOptions, "discard"), Warning, "the file system is mounted with discard",
 		"deleting a file waits while the disk discards its blocks, which stalls concurrent durable appends",
-		"mount without discard and run fstrim periodically; results for file deletion apply only to the mount options with which they were measured").
-		fixedBy("mount -o remount,nodiscard " + v.MountPoint)
+		"mount without discard and run fstrim periodically; results for file deletion apply only to the mount options with which they were measured")
 	for _, o := range []string{"sync", "dirsync"} {
 		c.when(option(v.MountOptions, o), Warning, "the file system is mounted with "+o, "every write waits for the disk, regardless of the store's flush setting", "mount the file system without "+o)
 	}

@@ -78,9 +78,9 @@ func (d *storeDir) remove() error {
 	return nil
 }
 
-// StaleStores returns the store directories left by killed runs in root and in its immediate
+// staleStores returns the store directories left by killed runs in root and in its immediate
 // subdirectories. It does not follow symbolic links out of root.
-func StaleStores(root string) []string {
+func staleStores(root string) []string {
 	inside, err := os.OpenRoot(root)
 	if err != nil {
 		return nil
@@ -107,9 +107,9 @@ func isStale(path string) bool {
 		fsutil.CheckLock(filepath.Join(path, storeLock)) == nil
 }
 
-// RemoveStaleStores deletes the directories that StaleStores finds and returns their paths.
+// RemoveStaleStores deletes the directories that staleStores finds and returns their paths.
 func RemoveStaleStores(root string) (removed []string, err error) {
-	for _, path := range StaleStores(root) {
+	for _, path := range staleStores(root) {
 		lock, lockErr := fsutil.AcquireLock(filepath.Join(path, storeLock))
 		if errors.As(lockErr, new(*fsutil.LockedError)) || errors.Is(lockErr, fs.ErrNotExist) {
 			continue // another process is removing it

@@ -14,7 +14,7 @@ func TestOutput_Fits80Columns(t *testing.T) {
 	store := sampleStore(t)
 	t.Chdir(t.TempDir()) // so that result paths are relative
 	commands := [][]string{
-		{"list"}, {"list", "--options"}, {"doctor"}, {"doctor", "--fix"},
+		{"list"}, {"list", "--options"}, {"doctor"},
 		{"store", "stat", store},
 	}
 	parser, err := console{}.program().Parser()

@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"path/filepath"
 	"slices"
 	"strings"
 	"time"
@@ -25,7 +24,6 @@ type doctorCommand struct {
 	Memory   workload.Bytes `placeholder:"SIZE" help:"The broker's memory size, such as 16GiB. The command checks that the settings in the broker.conf fit in this much memory (default: the memory of this machine)."`
 	Dir      string         `default:"." help:"A directory on the disk that the benchmarks will use."`
 	Format   string         `default:"text" enum:"text,json" help:"Output format: text or json."`
-	Fix      bool           `help:"Print only the shell commands that would fix the findings, without running them."`
 }
 
 // quietWithin is how long doctor waits for the machine to become quiet.
@@ -58,15 +56,6 @@ func (c *doctorCommand) Run(ctx context.Context, con console) error {
 		findings = append(findings, host.Finding{Severity: host.Warning, What: "no " + m.What, Why: m.Reason, Advice: m.Remedy})
 	}
 	slices.SortStableFunc(findings, func(a, b host.Finding) int { return int(b.Severity - a.Severity) })
-	stale := append(study.StaleStores(c.Dir), study.StaleStores(filepath.Join(c.Dir, "results"))...)
-	slices.Sort(stale)
-	for _, path := range slices.Compact(stale) {
-		findings = append(findings, host.Finding{
-			Severity: host.Note, What: "a killed run left its store in " + path, Why: "the stale store uses disk space",
-			Advice: report.Quote([]string{"rm", "-r", path}) + ", or let the next run in that directory remove it",
-			Fix:    report.Quote([]string{"rm", "-r", path}),
-		})
-	}
 	if err := c.print(con, findings); err != nil {
 		return err
 	}
@@ -84,19 +73,12 @@ func (c *doctorCommand) print(con console, findings []host.Finding) error {
 	}
 	var b strings.Builder
 	for _, f := range findings {
-		switch {
-		case !c.Fix:
-			b.WriteString(report.Wrap(fmt.Sprintf("%s: %s\n  why:  %s\n", f.Severity, f.What, f.Why)))
-			if f.Advice != "" {
-				b.WriteString(report.Wrap(fmt.Sprintf("  fix:  %s\n", f.Advice)))
-			}
-		case f.Fix != "":
-			fmt.Fprintf(&b, "# %s\n%s\n", strings.ReplaceAll(report.Wrap(f.What), "\n", "\n#"), f.Fix)
+		b.WriteString(report.Wrap(fmt.Sprintf("%s: %s\n  why:  %s\n", f.Severity, f.What, f.Why)))
+		if f.Advice != "" {
+			b.WriteString(report.Wrap(fmt.Sprintf("  fix:  %s\n", f.Advice)))
 		}
 	}
-	if b.Len() == 0 && c.Fix {
-		b.WriteString("# nothing can be fixed with a command\n")
-	} else if b.Len() == 0 {
+	if b.Len() == 0 {
 		b.WriteString("No problem was found.\n")
 	}
 	_, err := io.WriteString(con.stdout, b.String())

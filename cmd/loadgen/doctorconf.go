@@ -2,7 +2,6 @@ package main
 
 import (
 	"cmp"
-	"errors"
 	"fmt"
 	"io"
 	"slices"
@@ -17,9 +16,6 @@ import (
 // checkFile examines a broker.conf and prints the findings. It returns an error (exit code 1) if
 // a finding is not harmless.
 func (c *doctorCommand) checkFile(con console) error {
-	if c.Fix {
-		return usage(errors.New("--fix cannot be used with a broker.conf; run the command without --fix, and it prints the corrected lines of the file"))
-	}
 	version, err := brokerconf.ParseVersion(cmp.Or(c.RocketMQ, string(brokerconf.V5)))
 	if err != nil {
 		return usage(fmt.Errorf("--rocketmq: %w", err))
