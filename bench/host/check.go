@@ -79,9 +79,6 @@ func (c *findings) cpu() {
 	c.when(!slices.Contains(fastClocks, c.Clocksource), Warning, "the kernel's clock source is "+c.Clocksource,
 		"reading this clock requires a system call or a device access, and the benchmark reads it twice per operation",
 		"if the kernel offers tsc: echo tsc > /sys/devices/system/clocksource/clocksource0/current_clocksource")
-	c.when(c.ClockReadNs > 150, Warning, fmt.Sprintf("reading the clock takes %.0f ns", c.ClockReadNs),
-		"every service time includes the cost of reading the clock, so differences between very fast operations are hidden",
-		"compare only results from this machine, which all have the same overhead")
 	c.when(c.Virtualisation != "", Note, "virtualised environment: "+c.Virtualisation,
 		"CPUs and memory are shared with the host, so page fault costs and absolute latencies drift from hour to hour, and hardware performance counters are unavailable",
 		"compare only configurations that ran interleaved in the same study")
@@ -94,13 +91,10 @@ func (c *findings) cpu() {
 }
 
 func (c *findings) memory() {
-	available, limit := c.AvailableBytes, c.Cgroup.MemoryBytes
+	available := c.AvailableBytes
 	c.when(available > 0 && available < 4*gib, Warning, "available memory is only "+Size(available),
 		"a workload needs as much memory as its limit, and an emulated disk keeps its data in memory too",
-		"free up memory, or use a workload with a smaller log and less memory")
-	c.when(limit > 0 && limit < 4*gib, Warning, "the cgroup's memory limit is "+Size(limit),
-		"the store's page cache counts against the memory limit, and at the limit each new page must wait until an old one is reclaimed",
-		"raise the memory limit, or use a workload with a smaller log and less memory")
+		"free up memory, raise any memory limit of the cgroup, or use a workload with a smaller log and less memory")
 	swappiness, err := strconv.ParseUint(c.Swappiness, 10, 64)
 	c.when(err == nil && swappiness > 10 && c.SwapBytes > 0, Warning, fmt.Sprintf("swap is enabled with swappiness %d", swappiness),
 		"a full page cache can push the benchmark's own memory into swap, and reading it back causes stalls",

@@ -9,13 +9,11 @@ import (
 	"github.com/google/go-cmp/cmp"
 )
 
-const mib = 1 << 20
-
 // quiet returns the facts of a machine for which Check has no findings.
 func quiet() Facts {
 	return Facts{
 		OS: "linux", Arch: "amd64", Kernel: "6.18.44", CPUs: 8, CPUsOnline: 8,
-		Governor: "performance", Clocksource: "tsc", ClockReadNs: 25,
+		Governor: "performance", Clocksource: "tsc",
 		MemoryBytes: 64 * gib, AvailableBytes: 60 * gib,
 		DirtyRatio: "20", DirtyBytes: "0", Swappiness: "60", MaxMapCount: 65530, THP: "madvise",
 		MemlockBytes: 1<<64 - 1, OpenFiles: 1 << 20, GOMAXPROCS: 8,
@@ -44,13 +42,11 @@ func TestCheck_ReportsEachBadCondition(t *testing.T) {
 		{"cpu quota", func(f *Facts) { f.Cgroup.CPUs = 1.5 }, Warning, "1.5 of 8 CPUs"},
 		{"governor", func(f *Facts) { f.Governor = "powersave" }, Warning, "powersave"},
 		{"clock source", func(f *Facts) { f.Clocksource = "hpet" }, Warning, "hpet"},
-		{"clock cost", func(f *Facts) { f.ClockReadNs = 900 }, Warning, "900 ns"},
 		{"virtual machine", func(f *Facts) { f.Virtualisation = "virtual machine" }, Note, "virtual machine"},
 		{"free page reporting", func(f *Facts) { f.FreePageReporting = true }, Warning, "free page reporting"},
 		{"read-ahead", func(f *Facts) { f.Dir.Device, f.Dir.ReadAheadKiB = "vda", 8192 }, Warning, "vda has a read-ahead of 8192 KiB"},
 		{"steal", func(f *Facts) { f.StealFraction = 0.03 }, Warning, "3.0 %"},
 		{"little memory", func(f *Facts) { f.AvailableBytes, f.DirtyBytes = 3*gib, "2147483648" }, Warning, "3 GiB"},
-		{"memory limit", func(f *Facts) { f.Cgroup.MemoryBytes = 512 * mib }, Warning, "512 MiB"},
 		{"swap", func(f *Facts) { f.SwapBytes = gib }, Warning, "swappiness 60"},
 		{"dirty bytes", func(f *Facts) { f.DirtyBytes = "268435456" }, Warning, "256 MiB of dirty"},
 		{"dirty ratio", func(f *Facts) { f.DirtyRatio = "1" }, Warning, "of dirty pages"},
@@ -136,7 +132,7 @@ func TestOlderThan_ComparesKernelReleases(t *testing.T) {
 func TestDiff_IgnoresVolatileFacts(t *testing.T) {
 	a, b := quiet(), quiet()
 	b.Kernel, b.Dir.FileSystem, b.Governor = "6.19.0", "xfs", ""
-	b.AvailableBytes, b.Dir.AvailableBytes, b.ClockReadNs = 1, 1, 99
+	b.AvailableBytes, b.Dir.AvailableBytes, b.StealFraction = 1, 1, 0.5
 	want := []Difference{
 		{"dir.file_system", "ext4", "xfs"},
 		{"governor", "performance", ""},

@@ -9,7 +9,6 @@ import (
 	"runtime/debug"
 	"slices"
 	"strings"
-	"time"
 )
 
 // Collect gathers facts about the machine and about the file system that holds dir. If dir does not
@@ -28,7 +27,6 @@ func Collect(dir string) Facts {
 		GODEBUG:    os.Getenv("GODEBUG"),
 	}
 	f.Dir.Path = dir
-	f.ClockReadNs = clockReadNs()
 	var err error
 	if f.Hostname, err = os.Hostname(); err != nil {
 		f.unknown("hostname", err)
@@ -76,21 +74,6 @@ func nearest(dir string) string {
 		}
 		abs = up
 	}
-}
-
-// clockReadNs measures the cost of one call of time.Now in nanoseconds. It uses the fastest of
-// several rounds, to exclude interference.
-func clockReadNs() float64 {
-	const rounds, reads = 20, 1000
-	least := time.Duration(1<<63 - 1)
-	for range rounds {
-		start := time.Now()
-		for range reads {
-			_ = time.Now()
-		}
-		least = min(least, time.Since(start))
-	}
-	return float64(least.Nanoseconds()) / reads
 }
 
 // revision records the Git commit that the program was built from. Binaries built by "go run" and

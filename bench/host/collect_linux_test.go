@@ -20,9 +20,6 @@ func TestCollect_ReadsBasicFacts(t *testing.T) {
 	if f.MemoryBytes == 0 || f.AvailableBytes > f.MemoryBytes || f.MaxMapCount == 0 || f.OpenFiles == 0 {
 		t.Errorf("memory %d, available %d, map count %d, open files %d", f.MemoryBytes, f.AvailableBytes, f.MaxMapCount, f.OpenFiles)
 	}
-	if f.ClockReadNs <= 0 {
-		t.Errorf("a clock reading takes %g ns", f.ClockReadNs)
-	}
 	if f.Dir.FileSystem == "" || f.Dir.MountPoint == "" || f.Dir.TotalBytes == 0 || f.Dir.ReadOnly {
 		t.Errorf("volume of the nearest directory is not known: %+v", f.Dir)
 	}

@@ -19,7 +19,7 @@ type Difference struct {
 // ignored when two machines are compared.
 var volatile = map[string]bool{
 	"available_bytes": true, "dir.available_bytes": true, "dir.path": true,
-	"clock_read_ns": true, "steal_fraction": true, "unknown": true,
+	"steal_fraction": true, "unknown": true,
 }
 
 // Diff returns the facts that differ between f and g, sorted by name. It ignores facts that change

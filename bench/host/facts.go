@@ -4,20 +4,19 @@ package host
 // could not be read keeps its zero value and is listed in Unknown.
 type Facts struct {
 	// The machine's hardware and operating system.
-	Hostname       string  `json:"hostname,omitempty"`
-	OS             string  `json:"os"`
-	Arch           string  `json:"arch"`
-	Kernel         string  `json:"kernel,omitempty"`
-	CPUModel       string  `json:"cpu_model,omitempty"`
-	CPUs           int     `json:"cpus"`                  // logical CPUs this process may run on
-	CPUsOnline     int     `json:"cpus_online,omitempty"` // logical CPUs of the machine
-	Governor       string  `json:"governor,omitempty"`    // CPU frequency governor of CPU 0
-	Clocksource    string  `json:"clocksource,omitempty"`
-	ClockReadNs    float64 `json:"clock_read_ns,omitempty"` // cost of one call of time.Now
-	MemoryBytes    uint64  `json:"memory_bytes,omitempty"`
-	AvailableBytes uint64  `json:"available_bytes,omitempty"` // available within the cgroup limit
-	SwapBytes      uint64  `json:"swap_bytes,omitempty"`
-	PageBytes      int     `json:"page_bytes"`
+	Hostname       string `json:"hostname,omitempty"`
+	OS             string `json:"os"`
+	Arch           string `json:"arch"`
+	Kernel         string `json:"kernel,omitempty"`
+	CPUModel       string `json:"cpu_model,omitempty"`
+	CPUs           int    `json:"cpus"`                  // logical CPUs this process may run on
+	CPUsOnline     int    `json:"cpus_online,omitempty"` // logical CPUs of the machine
+	Governor       string `json:"governor,omitempty"`    // CPU frequency governor of CPU 0
+	Clocksource    string `json:"clocksource,omitempty"`
+	MemoryBytes    uint64 `json:"memory_bytes,omitempty"`
+	AvailableBytes uint64 `json:"available_bytes,omitempty"` // available within the cgroup limit
+	SwapBytes      uint64 `json:"swap_bytes,omitempty"`
+	PageBytes      int    `json:"page_bytes"`
 	// FreePageReporting reports whether this virtual machine returns free memory to the hypervisor
 	// after a few seconds.
 	FreePageReporting bool `json:"free_page_reporting,omitempty"`
