@@ -198,12 +198,6 @@ type Usage struct {
 	StolenCPU time.Duration `json:"stolen_cpu_ns"`
 	TotalCPU  time.Duration `json:"total_cpu_ns"`
 
-	// UnreclaimableBytes is the mean of the memory that the kernel could not take from the store
-	// without swapping or waiting for the disk: its anonymous memory, plus the larger of its locked
-	// and its dirty pages. The total would say nothing, since clean pages fill any limit. It is 0
-	// without a memory limit.
-	UnreclaimableBytes int64 `json:"unreclaimable_bytes"`
-
 	Reads        int64         `json:"reads"` // requests to the device under the store
 	Writes       int64         `json:"writes"`
 	ReadBytes    int64         `json:"read_bytes"`

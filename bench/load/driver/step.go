@@ -72,10 +72,6 @@ func (s *Session) StepAndKill(ctx context.Context, load result.Load) (result.Ste
 // by its end.
 func (s *Session) offer(ctx context.Context, step *result.Step) error {
 	load := step.Load
-	if s.cgroup != nil {
-		stop := s.cgroup.WatchUnreclaimable()
-		defer func() { step.Usage.UnreclaimableBytes = stop() }()
-	}
 	before, acknowledged, dispatched, logEnd := s.meter.Read(s.Pid()), s.ledger.acknowledged, s.ledger.visible, s.retention.logEnd
 	start := s.now()
 	if len(s.run.Steps) == 0 {

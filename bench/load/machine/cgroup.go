@@ -27,13 +27,12 @@ type controller struct {
 	limit  string // file with the limit
 	swap   string // file in which 0 forbids swapping
 	events string // file with the key oom_kill
-
-	anon, dirty, writeback string // keys in memory.stat
+	anon   string // key in memory.stat
 }
 
 var (
-	version1 = controller{"memory.limit_in_bytes", "memory.swappiness", "memory.oom_control", "rss", "dirty", "writeback"}
-	version2 = controller{"memory.max", "memory.swap.max", "memory.events", "anon", "file_dirty", "file_writeback"}
+	version1 = controller{"memory.limit_in_bytes", "memory.swappiness", "memory.oom_control", "rss"}
+	version2 = controller{"memory.max", "memory.swap.max", "memory.events", "anon"}
 )
 
 const cgroupPrefix = "commitlab-store-"

@@ -109,20 +109,6 @@ func TestCgroup_KillsOnlyWhatExceedsItsLimit(t *testing.T) {
 	}
 }
 
-func TestCgroup_CountsOnlyUnreclaimableMemory(t *testing.T) {
-	c, path := newCgroup(t, 1<<30), filepath.Join(t.TempDir(), "holes")
-	must(t, startIn(t, c, "truncate -s 64M "+path+" && cat "+path+" >/dev/null").Wait()) // clean pages
-	startIn(t, c, "dd if=/dev/zero bs=16M count=1 | sleep 60")
-	var mean int64
-	eventually(t, "the memory is counted", func() bool {
-		mean = c.WatchUnreclaimable()()
-		return mean >= 15<<20
-	})
-	if mean > 32<<20 {
-		t.Errorf("got %d bytes, want about 16 MiB", mean)
-	}
-}
-
 func TestNewCgroup_RemovesOnlyAbandonedOnes(t *testing.T) {
 	used, abandoned := newCgroup(t, 1<<30), newCgroup(t, 1<<30)
 	orphan := startIn(t, abandoned, "exec sleep 60")
