@@ -17,18 +17,24 @@ func CPUQuota() Quota {
 	return Quota{s.Cgroup.CPUs, s.quotaDir}
 }
 
+// OwnCgroups returns the entries of /proc/self/cgroup and the mount table.
+func OwnCgroups() ([]procfs.Cgroup, []*procfs.MountInfo, error) {
+	self, err := procfs.Self()
+	if err != nil {
+		return nil, nil, err
+	}
+	groups, err := self.Cgroups()
+	if err != nil {
+		return nil, nil, err
+	}
+	mounts, err := procfs.GetMounts()
+	return groups, mounts, err
+}
+
 // cgroup reads the limits of the process's cgroup and all of its ancestors, and keeps the tightest
 // of each.
 func (s *source) cgroup() {
-	self, err := s.proc.Self()
-	if !s.try("cgroup", err) {
-		return
-	}
-	groups, err := self.Cgroups()
-	if !s.try("cgroup", err) {
-		return
-	}
-	mounts, err := procfs.GetMounts()
+	groups, mounts, err := OwnCgroups()
 	if !s.try("cgroup", err) {
 		return
 	}

@@ -9,25 +9,13 @@ import (
 	"strings"
 
 	"github.com/prometheus/procfs"
-)
 
-// ownCgroups returns the entries of /proc/self/cgroup and the mount table.
-func ownCgroups() ([]procfs.Cgroup, []*procfs.MountInfo, error) {
-	self, err := procfs.Self()
-	if err != nil {
-		return nil, nil, err
-	}
-	groups, err := self.Cgroups()
-	if err != nil {
-		return nil, nil, err
-	}
-	mounts, err := procfs.GetMounts()
-	return groups, mounts, err
-}
+	"commitlab/bench/host"
+)
 
 // cgroupParent returns the directory in which this process creates memory cgroups.
 func cgroupParent() (string, controller, error) {
-	groups, mounts, err := ownCgroups()
+	groups, mounts, err := host.OwnCgroups()
 	if err != nil {
 		return "", controller{}, err
 	}
@@ -44,7 +32,7 @@ func hasLimits(dir string) bool {
 
 // unitHasLimits reports whether this process would escape a limit by moving to a new scope of its user.
 func unitHasLimits() bool {
-	groups, mounts, _ := ownCgroups() // without them, no cgroup can be created either
+	groups, mounts, _ := host.OwnCgroups() // without them, no cgroup can be created either
 	users := fmt.Sprintf("/user.slice/user-%d.slice/", os.Getuid())
 	for _, g := range groups {
 		for _, m := range mounts {
