@@ -175,7 +175,8 @@ func readHeader(b []byte) (l layout, counts []byte, err error) {
 // count decodes the first count in b. size is the number of bytes read, or 0 if b is truncated.
 func (l layout) count(b []byte) (n int64, size int) {
 	if l.wordBytes == 0 {
-		return zigzag(b)
+		n, size = binary.Varint(b) // HdrHistogram's varints differ only far above MaxCount
+		return n, max(size, 0)
 	}
 	if len(b) < l.wordBytes {
 		return 0, 0
@@ -184,22 +185,4 @@ func (l layout) count(b []byte) (n int64, size int) {
 		n = n<<8 | int64(c)
 	}
 	return n, l.wordBytes
-}
-
-// zigzag decodes a ZigZag varint in HdrHistogram's variant, which uses 7 bits of each of the first
-// eight bytes and all 8 bits of the ninth. size is the number of bytes read, or 0 if b is
-// truncated.
-func zigzag(b []byte) (n int64, size int) {
-	u := uint64(0)
-	for i, c := range b {
-		if i == 8 {
-			u |= uint64(c) << 56
-		} else {
-			u |= uint64(c&0x7f) << (7 * i)
-		}
-		if c < 0x80 || i == 8 {
-			return int64(u>>1) ^ -int64(u&1), i + 1
-		}
-	}
-	return 0, 0
 }
