@@ -4,7 +4,6 @@ import (
 	"fmt"
 	"io"
 	"os"
-	"strings"
 	"sync"
 	"time"
 
@@ -14,9 +13,8 @@ import (
 )
 
 // progress reports the progress and remaining time of a command on standard error. On a terminal it
-// draws a bar, in color unless NO_COLOR is set. Otherwise it prints each message on its own line,
-// one line per step, and a status line after a period of silence. It is safe for
-// concurrent use.
+// draws a bar. Otherwise it prints each message on its own line, one line per step, and a status
+// line after a period of silence. It is safe for concurrent use.
 type progress struct {
 	w     io.Writer // nil with --quiet
 	every time.Duration
@@ -64,7 +62,7 @@ func isTerminal(w io.Writer) bool {
 
 func (p *progress) startBar(total int64) {
 	p.bars = mpb.New(mpb.WithOutput(p.w), mpb.WithWidth(24))
-	p.bar = p.bars.New(total, mpb.BarStyle().FillerMeta(func(s string) string { return color(green, s) }),
+	p.bar = p.bars.New(total, mpb.BarStyle(),
 		mpb.BarRemoveOnComplete(),
 		mpb.PrependDecorators(decor.Elapsed(decor.ET_STYLE_MMSS), decor.Name(" ")),
 		mpb.AppendDecorators(decor.Percentage(), decor.Any(func(decor.Statistics) string {
@@ -99,19 +97,6 @@ func shorten(text string) string {
 		return text
 	}
 	return string(r[:39]) + "…" + string(r[len(r)-40:])
-}
-
-// These are ANSI terminal color codes.
-const (
-	green  = "32"
-	yellow = "33"
-)
-
-func color(c, text string) string {
-	if os.Getenv("NO_COLOR") != "" {
-		return text
-	}
-	return "\x1b[" + c + "m" + text + "\x1b[0m"
 }
 
 // printStatusLines writes a status line whenever nothing has been written for p.every, until the
@@ -168,11 +153,7 @@ func (p *progress) note(format string, args ...any) {
 	defer p.mu.Unlock()
 	switch text := fmt.Sprintf(format, args...); {
 	case p.bars != nil:
-		text += "\n"
-		if strings.HasPrefix(text, "warning: ") {
-			text = color(yellow, text)
-		}
-		_, _ = fmt.Fprint(p.bars, text)
+		_, _ = fmt.Fprintln(p.bars, text)
 	case p.w != nil:
 		p.line(text)
 	}

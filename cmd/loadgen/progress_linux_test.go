@@ -47,40 +47,34 @@ func terminal(t *testing.T) (program, user *os.File) {
 }
 
 // On a terminal, progress is a bar with the remaining time and a status line. Both fit in 80
-// columns and use color unless NO_COLOR is set.
+// columns.
 func TestProgress_DrawsABarOnATerminal(t *testing.T) {
 	t.Setenv("TERM", "xterm")
-	for _, noColor := range []string{"", "1"} {
-		t.Setenv("NO_COLOR", noColor)
-		program, user := terminal(t)
-		p := newProgress(program, false, 100, time.Hour)
-		p.began = p.began.Add(-time.Minute)
-		p.note("warning: %s", "the disk is slow")
-		p.at(50, "50 of 100: %s, block 3", strings.Repeat("name", 20))
-		var seen []byte
-		defer time.AfterFunc(time.Minute, func() { program.Close() }).Stop() // ends a hopeless read
-		for !bytes.Contains(seen, []byte(", block 3")) || !bytes.Contains(seen, []byte("warning")) || !timeLeft.Match(seen) {
-			b := make([]byte, 4096)
-			n, err := user.Read(b)
-			if err != nil {
-				t.Fatalf("%v after %q", err, seen)
-			}
-			seen = append(seen, b[:n]...)
+	program, user := terminal(t)
+	p := newProgress(program, false, 100, time.Hour)
+	p.began = p.began.Add(-time.Minute)
+	p.note("warning: %s", "the disk is slow")
+	p.at(50, "50 of 100: %s, block 3", strings.Repeat("name", 20))
+	var seen []byte
+	defer time.AfterFunc(time.Minute, func() { program.Close() }).Stop() // ends a hopeless read
+	for !bytes.Contains(seen, []byte(", block 3")) || !bytes.Contains(seen, []byte("warning")) || !timeLeft.Match(seen) {
+		b := make([]byte, 4096)
+		n, err := user.Read(b)
+		if err != nil {
+			t.Fatalf("%v after %q", err, seen)
 		}
-		p.close()
-		plain := escape.ReplaceAllString(string(seen), "")
-		// After half of the work, as much time is left as has passed.
-		left, err := time.ParseDuration(string(timeLeft.FindSubmatch(seen)[1]))
-		if passed := time.Since(p.began).Round(time.Second); err != nil || left < time.Minute || left > passed {
-			t.Errorf("want 1m0s to %v left in %q", passed, plain)
-		}
-		for line := range strings.FieldsFuncSeq(plain, func(r rune) bool { return r == '\n' || r == '\r' }) {
-			if utf8.RuneCountInString(line) > 80 {
-				t.Errorf("more than 80 columns: %q", line)
-			}
-		}
-		if colored := bytes.Contains(seen, []byte("\x1b[33mwarning")) && bytes.Contains(seen, []byte("\x1b[32m")); colored != (noColor == "") {
-			t.Errorf("NO_COLOR=%s: colour is %v in %q", noColor, colored, seen)
+		seen = append(seen, b[:n]...)
+	}
+	p.close()
+	plain := escape.ReplaceAllString(string(seen), "")
+	// After half of the work, as much time is left as has passed.
+	left, err := time.ParseDuration(string(timeLeft.FindSubmatch(seen)[1]))
+	if passed := time.Since(p.began).Round(time.Second); err != nil || left < time.Minute || left > passed {
+		t.Errorf("want 1m0s to %v left in %q", passed, plain)
+	}
+	for line := range strings.FieldsFuncSeq(plain, func(r rune) bool { return r == '\n' || r == '\r' }) {
+		if utf8.RuneCountInString(line) > 80 {
+			t.Errorf("more than 80 columns: %q", line)
 		}
 	}
 }
