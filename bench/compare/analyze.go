@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"slices"
 	"strings"
-	"time"
 
 	"commitlab/bench/hist"
 	"commitlab/bench/result"
@@ -18,7 +17,8 @@ var ErrNothing = errors.New("nothing to compare")
 
 // Analyze evaluates the runs of a study, which need not be finished, and returns a table for each of
 // its disks. baseline names the configuration that the others are compared with; if it is empty,
-// that is the first. If no run is valid, the error wraps ErrNothing and gives the reason.
+// that is the first. If no run is valid, the error wraps ErrNothing and gives the reason. The only
+// other error is an unknown baseline.
 func Analyze(r *result.Result, baseline string) (tables []*Table, err error) {
 	var names []string
 	for _, c := range r.Study.Configs {
@@ -191,7 +191,7 @@ func newLatency(runs []*hist.Dist) (l Latency) {
 		if d.Count() == 0 {
 			continue
 		}
-		p99 := percentile(d, 99)
+		p99 := result.Summarize(d).P99
 		if sum.Count() == 0 {
 			l.LowestP99 = p99
 		}
@@ -201,12 +201,6 @@ func newLatency(runs []*hist.Dist) (l Latency) {
 	l.Values = sum.Clone()
 	l.Summary = result.Summarize(l.Values)
 	return l
-}
-
-// percentile returns 0 if d is empty.
-func percentile(d *hist.Dist, percent float64) time.Duration {
-	ns, _ := d.Percentile(percent)
-	return time.Duration(ns)
 }
 
 func (r *Row) mergeStep(index int, load result.Load) Step {

@@ -57,8 +57,7 @@ func loadPlot(t *compare.Table, title string, m result.Metric, objective time.Du
 
 // timePlots returns, for each configuration, the latency over time in the median run: by the highest
 // rate if there is one, and else by the append p99.
-func timePlots(t *compare.Table) (panels []chart.Plot) {
-	var plots []chart.Plot
+func timePlots(t *compare.Table) (plots []chart.Plot) {
 	var all []float64
 	for _, row := range t.Rows {
 		if len(row.Runs) == 0 {
@@ -80,11 +79,10 @@ func timePlots(t *compare.Table) (panels []chart.Plot) {
 		}
 		plots = append(plots, p)
 	}
-	for _, p := range plots {
-		p.Include = all
-		panels = append(panels, p)
+	for i := range plots {
+		plots[i].Include = all
 	}
-	return panels
+	return plots
 }
 
 // maxima returns the longest latency in each interval of a run. The intervals of a long run are

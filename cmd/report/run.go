@@ -6,8 +6,6 @@ import (
 	"fmt"
 	"io"
 	"path/filepath"
-	"slices"
-	"strings"
 
 	"commitlab/bench/commandline"
 	"commitlab/bench/compare"
@@ -67,14 +65,11 @@ func (in input) tables() ([]*compare.Table, error) {
 	if err != nil {
 		return nil, err
 	}
-	var names []string
-	for _, c := range r.Study.Configs {
-		names = append(names, c.Name)
+	tables, err := compare.Analyze(r, in.Baseline)
+	if err != nil && !errors.Is(err, compare.ErrNothing) {
+		err = usageError{fmt.Errorf("--baseline: %w", err)}
 	}
-	if in.Baseline != "" && !slices.Contains(names, in.Baseline) {
-		return nil, usageError{fmt.Errorf("--baseline: got %q, want one of %s", in.Baseline, strings.Join(names, ", "))}
-	}
-	return compare.Analyze(r, in.Baseline)
+	return tables, err
 }
 
 type showCommand struct {
