@@ -14,7 +14,7 @@ import (
 // every recovery rule. Unconfirmed messages keep their log and queue offsets, and become visible
 // when they are confirmed or the option is turned off.
 func TestConfirm_LimitsWhatReadersSee(t *testing.T) {
-	for _, rule := range []RecoveryStart{RecoverDurable, RecoverFirst, RecoverRocketMQ, RecoverRocketMQ5} {
+	for _, rule := range []RecoveryStart{RecoverDurable, RecoverFirst} {
 		for _, end := range []string{"closed", "killed", "queues lost"} {
 			t.Run(string(rule)+" "+end, func(t *testing.T) {
 				o := small(Options{Replicated: true, RecoverFrom: rule})
@@ -133,7 +133,7 @@ func TestDispatch_HoldsNoFileWhileItWaitsForARecord(t *testing.T) {
 // After a clean shutdown Open verifies only the last log files. Unconfirmed messages in earlier
 // files must still reach their queues once they are confirmed.
 func TestConfirm_DispatchesMessagesOfOlderFiles(t *testing.T) {
-	for _, rule := range []RecoveryStart{RecoverDurable, RecoverRocketMQ, RecoverRocketMQ5} {
+	for _, rule := range []RecoveryStart{RecoverDurable, RecoverFirst} {
 		o := small(Options{Replicated: true, CommitLogFileBytes: fileBytes, RecoverFrom: rule})
 		s := openUnaudited(t, scratch(t), o, "messages wait to be confirmed")
 		var want []string

@@ -366,10 +366,8 @@ func TestOpen_RemovesDeletedMessagesThatRocketMQRestored(t *testing.T) {
 	})
 }
 
-// RecoverRocketMQ advances queues past messages that it does not dispatch. It used to recreate the
-// queues of deleted topics in order to advance them.
 func TestOpen_DoesNotRecreateQueuesOfADeletedTopic(t *testing.T) {
-	for _, rule := range []RecoveryStart{RecoverRocketMQ, RecoverRocketMQ5} {
+	for _, rule := range []RecoveryStart{RecoverDurable, RecoverFirst} {
 		for _, killed := range []bool{false, true} {
 			t.Run(fmt.Sprintf("%s killed=%v", rule, killed), func(t *testing.T) {
 				o := small(Options{RecoverFrom: rule})

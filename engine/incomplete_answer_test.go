@@ -119,19 +119,6 @@ func TestQuery_LosesOnlyTheKeysOfACorruptRecord(t *testing.T) {
 	}
 }
 
-func TestQuery_FindsKeysBeforeTheStartOfAPartialRecovery(t *testing.T) {
-	u := newOldStore(t, Options{RecoverFrom: RecoverRocketMQ}, 20)
-	remove(t, storedir.Layout(u.dir).Index())
-	s := u.open(t)
-	eventually(t, "an answer without an error", func() bool {
-		n, err := countKey(s, "all")
-		if err == nil && n != 20 {
-			t.Errorf("got %d of 20 messages and no error", n)
-		}
-		return err == nil
-	})
-}
-
 func TestRead_ReportsWhatOpenCouldNotRebuild(t *testing.T) {
 	for _, full := range []bool{true, false} {
 		disk := mmaptest.NewFaults(segment.OSDisk{}, mmap.OS)

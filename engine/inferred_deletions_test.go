@@ -187,7 +187,7 @@ func TestPeerDeletedTopics_ContinueWithRocketMQsOffsets(t *testing.T) {
 func TestPeerDeletedTopics_SurviveEveryWayToOpen(t *testing.T) {
 	for name, o := range map[string]engine.Options{
 		"without dispatch": {DisableDispatch: true},
-		"rocketmq":         {RecoverFrom: engine.RecoverRocketMQ},
+		"first":            {RecoverFrom: engine.RecoverFirst},
 	} {
 		t.Run(name, func(t *testing.T) {
 			eachDeletedPack(t, shutDown[:1], func(t *testing.T, p *peerPack) {

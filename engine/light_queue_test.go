@@ -211,10 +211,10 @@ func TestLightQueue_RejectsInvalidNames(t *testing.T) {
 	put(t, s, lightMessage("topic", 0, "names none"))
 }
 
-// RecoverRocketMQ does not restore entries lost from the end of a light queue. The next message
+// After entries were lost from the end of a light queue, the next message
 // must still get the light queue offset recorded in the log, even if it is dispatched together with
 // a message that was unconfirmed at Open.
-func TestLightQueue_KeepsItsOffsetsAfterPartialRecovery(t *testing.T) {
+func TestLightQueue_KeepsItsOffsetsAfterLostEntries(t *testing.T) {
 	o := small(Options{})
 	s := openUnaudited(t, scratch(t), o, "it is opened again")
 	for i := range 5 {
@@ -223,7 +223,7 @@ func TestLightQueue_KeepsItsOffsetsAfterPartialRecovery(t *testing.T) {
 	if err := s.Close(); err != nil {
 		t.Fatal(err)
 	}
-	o.Replicated, o.RecoverFrom = true, RecoverRocketMQ
+	o.Replicated = true
 	s = openUnaudited(t, string(s.dir), o, "a message waits to be confirmed")
 	put(t, s, newMessage("t", 0, "waits"))
 	if err := s.Close(); err != nil {

@@ -30,8 +30,7 @@ const (
 //
 // If that list is incomplete, a consumer that starts at the result may skip messages. This happens
 // if the log has more than 1,000 jumps, in which case a warning is logged. It also happens if the
-// file was deleted, or if a log written by RocketMQ is opened with [RecoverRocketMQ] or
-// [RecoverRocketMQ5], which do not read the whole log.
+// file was deleted.
 //
 // If a corrupt message could be the answer, the error is a [*CorruptionError], and the offset is the
 // answer among the intact messages. Use it to skip the corrupt ones.

@@ -374,9 +374,4 @@ const (
 	RecoverDurable RecoveryStart = "durable"
 	// RecoverFirst verifies the whole commit log.
 	RecoverFirst RecoveryStart = "first"
-	// RecoverRocketMQ chooses the file from the checkpoint's timestamps, as RocketMQ 4 does.
-	// Messages in earlier files may remain missing from the consume queues and the index.
-	RecoverRocketMQ RecoveryStart = "rocketmq"
-	// RecoverRocketMQ5 is like RecoverRocketMQ, with the rules of RocketMQ 5.3.2 and later.
-	RecoverRocketMQ5 RecoveryStart = "rocketmq5"
 )

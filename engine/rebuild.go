@@ -64,9 +64,6 @@ func (o *opener) rebuild() error {
 	if plan.From == o.saved.Positions.QueuesDurable {
 		plan.StoreMs = o.saved.ConsumeQueueMs
 	}
-	if o.start.Partial {
-		plan.Assigned = o.end.Queues
-	}
 	s.recovery.DispatchOffset = plan.From
 	o.meter.Begin("dispatch", 0, end-plan.From)
 	if err := s.dispatch.Rebuild(plan); err != nil {

@@ -658,11 +658,10 @@ func TestDispatch_ResumesAfterADiskError(t *testing.T) {
 	}
 }
 
-// RecoverRocketMQ does not dispatch messages that are missing from the queues, and used to fail on
-// a full disk. Now the queues are completed once there is space, and the next message gets the
-// queue offset that follows from the log.
+// Queues that Open cannot rebuild on a full disk are completed once there is space, and the next
+// message gets the queue offset that follows from the log.
 func TestPartialQueue_IsCompletedAfterAFullDisk(t *testing.T) {
-	for _, rule := range []RecoveryStart{RecoverRocketMQ, RecoverRocketMQ5} {
+	for _, rule := range []RecoveryStart{RecoverDurable, RecoverFirst} {
 		for _, killed := range []bool{false, true} {
 			disk := mmaptest.NewFaults(segment.OSDisk{}, mmap.OS)
 			o := small(Options{disk: disk, mapper: disk, CommitLogFileBytes: fileBytes, RecoverFrom: rule})
@@ -685,57 +684,5 @@ func TestPartialQueue_IsCompletedAfterAFullDisk(t *testing.T) {
 				t.Error(err)
 			}
 		}
-	}
-}
-
-// If the log has no more records for a partial queue, the queue only has to be advanced to its next
-// offset. That must also happen if the disk has space only after the next Open, under any recovery
-// rule.
-func TestPartialQueue_IsAdvancedAfterAFullDisk(t *testing.T) {
-	for _, healed := range []bool{false, true} {
-		disk := mmaptest.NewFaults(segment.OSDisk{}, mmap.OS)
-		o := small(Options{disk: disk, mapper: disk, CommitLogFileBytes: fileBytes, RecoverFrom: RecoverRocketMQ})
-		dir, _, _ := corruptStore(t, o, false)
-		remove(t, filepath.Join(storedir.Layout(dir).ConsumeQueue(), "t", "0")) // the last message is in the other queue
-		disk.Fail(syscall.ENOSPC, 1<<30, mmaptest.OpAllocate)
-		s := openUnaudited(t, dir, o, "a queue is missing messages")
-		if healed {
-			disk.SetRule(nil)
-		}
-		if err := s.Close(); (err == nil) != healed {
-			t.Errorf("space freed %v: close: %v", healed, err)
-		}
-		disk.SetRule(nil)
-		o.RecoverFrom = RecoverDurable
-		s = openUnaudited(t, dir, o, "a queue is missing messages")
-		if p := put(t, s, newMessage("t", 0, "next")); p.QueueOffset != 20 {
-			t.Errorf("space freed %v: the next message has queue offset %d, want 20", healed, p.QueueOffset)
-		}
-	}
-}
-
-// An unconfirmed message can keep a partial queue from being advanced until Close. The next Open
-// must not trust that queue.
-func TestPartialQueue_IsNotTrustedUntilAdvanced(t *testing.T) {
-	o := small(Options{CommitLogFileBytes: fileBytes})
-	dir, all, _ := corruptStore(t, o, false)
-	o.Replicated, o.RecoverFrom = true, RecoverRocketMQ
-	for _, lost := range []bool{false, true} {
-		if lost {
-			remove(t, filepath.Join(storedir.Layout(dir).ConsumeQueue(), "t", "0"))
-		}
-		s := openUnaudited(t, dir, o, "a message waits to be confirmed")
-		if !lost {
-			s.Confirm(all[39].offset + int64(all[39].size))
-			put(t, s, newMessage("t", 1, "waits"))
-		}
-		if err := s.Close(); err != nil {
-			t.Fatal(err)
-		}
-	}
-	o.Replicated, o.RecoverFrom = false, RecoverDurable
-	s := openStore(t, dir, o)
-	if p := put(t, s, newMessage("t", 0, "next")); p.QueueOffset != 20 {
-		t.Errorf("the next message is number %d, want 20", p.QueueOffset)
 	}
 }

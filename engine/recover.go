@@ -77,9 +77,6 @@ func (s *Store) load() error {
 		return err
 	}
 	o.start, o.full = recovery.FindStart(d), s.cleaner.diskFull()
-	if o.start.Partial && d.IndexEndsBefore(o.start.Dispatch) {
-		s.dispatch.QuarantineIndex(max(d.IndexEnd, s.log.Min()), errors.New("the index ends before the start of recovery"))
-	}
 	if err := o.scan(len(d.Heads)); err != nil {
 		return err
 	}
@@ -195,8 +192,8 @@ func (o *opener) open() (d recovery.Directory, err error) {
 			if s.queues, err = o.loadQueues(search); err != nil {
 				return d, err
 			}
-			d.QueuesComplete, d.QueuesEnd = s.queues.Sum(p.QueuesDurable) == p.QueuesSum, s.queues.MaxPhysical()
-			if !search || d.QueuesComplete && d.QueuesEnd <= p.QueuesDurable {
+			d.QueuesComplete = s.queues.Sum(p.QueuesDurable) == p.QueuesSum
+			if !search || d.QueuesComplete && s.queues.MaxPhysical() <= p.QueuesDurable {
 				break
 			}
 			s.queues.Close()
@@ -216,13 +213,12 @@ func (o *opener) open() (d recovery.Directory, err error) {
 	if d.Heads, err = s.log.Heads(); err != nil || !d.Dispatch {
 		return d, err
 	}
-	complete := s.opt.RecoverFrom == RecoverDurable || s.opt.RecoverFrom == RecoverFirst
-	if complete && s.queues.DiscardIncomplete(s.log.Min()) {
+	if s.queues.DiscardIncomplete(s.log.Min()) {
 		d.QueuesComplete = false
 	}
 	if d.Index {
 		began := time.Now()
-		if s.index, err = o.loadIndex(complete); err != nil {
+		if s.index, err = o.loadIndex(true); err != nil {
 			return d, err
 		}
 		if d.IndexEnd, d.IndexComplete, err = s.index.RecoverableEnd(); err != nil {
@@ -318,7 +314,7 @@ func (o *opener) scan(files int) error {
 		From: o.start.File, Offset: o.start.Offset, DropFrom: dropFrom, Workers: s.opt.recoveryWorkers,
 		History: h, Unchecked: s.opt.DisableRecoverCRC, Visit: visit, Read: o.meter.Add,
 		// Light queue offsets are collected only in the cases that use them.
-		Light: s.queues == nil || o.start.Partial || !o.saved.Positions.Known || o.full,
+		Light: s.queues == nil || !o.saved.Positions.Known || o.full,
 	})
 	if err != nil {
 		return err

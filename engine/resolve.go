@@ -33,7 +33,7 @@ func (o Options) Resolve() (Options, error) {
 	o.resolveQueuesAndIndex(r)
 	o.resolveRetention(r)
 	oneOf(r, "onCorruption", &o.OnCorruption, CorruptionReject, CorruptionSkip, CorruptionTruncate)
-	oneOf(r, "recoverFrom", &o.RecoverFrom, RecoverDurable, RecoverFirst, RecoverRocketMQ, RecoverRocketMQ5)
+	oneOf(r, "recoverFrom", &o.RecoverFrom, RecoverDurable, RecoverFirst)
 	o.recoveryWorkers = cmp.Or(o.recoveryWorkers, runtime.GOMAXPROCS(0))
 	o.Logger = cmp.Or(o.Logger, defaultLogger())
 	if o.mapper == nil {

@@ -97,9 +97,6 @@ type Dispatcher struct {
 	recoveryEnd int64 // log offset; constant after Open
 	// queuedAtOpen is the log offset after the last record that any queue had before recovery.
 	queuedAtOpen int64
-	// assigned holds the next offset of each queue according to the commit log. It is set only
-	// during a recovery that may leave queues incomplete; see Plan.Assigned.
-	assigned map[commitlog.QueueKey]commitlog.Span
 	// replaying is true while the log is being replayed into quarantined queues. In this mode, a
 	// queue entry that disagrees with the log is overwritten, and the entries after it are kept.
 	replaying      bool
@@ -190,7 +187,7 @@ func (d *Dispatcher) Step(now time.Time) (worked int, err error) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	defer func() { worked += d.catchUp(now) }()
-	// Until skipEntries has run, a new message could take an old one's position.
+	// New messages must not be dispatched in recovery mode, which replaces conflicting entries.
 	if d.endRecovery(); d.recovering {
 		limit = min(limit, d.recoveryEnd)
 	}
@@ -278,17 +275,10 @@ func (d *Dispatcher) dispatchAll(jobs []job) (done int, err error) {
 
 // Progress returns the log offset below which the consume queues are complete, and a store time no
 // later than that of the last dispatched record.
-//
-// While a recovery that may leave queues incomplete is in progress, it returns the start of the
-// log. If the store stops at that point, the next Open can still add the missing entries.
 func (d *Dispatcher) Progress() consumequeue.Dispatched {
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	has := consumequeue.Dispatched{Offset: d.Offset(), StoreMs: d.storeMs.Load(), Deletions: d.deletions.Load()}
-	if d.assigned != nil {
-		has.Offset = min(has.Offset, d.log.Min())
-	}
-	return has
+	return consumequeue.Dispatched{Offset: d.Offset(), StoreMs: d.storeMs.Load(), Deletions: d.deletions.Load()}
 }
 
 // Offset returns the log offset below which every record is in its consume queue.

@@ -2,12 +2,10 @@ package dispatch
 
 import (
 	"errors"
-	"fmt"
 	"math"
 	"sync"
 
 	"commitlab/engine/fsutil"
-	"commitlab/engine/internal/commitlog"
 )
 
 // A Plan tells Rebuild which part of the log to dispatch. All offsets are log offsets.
@@ -17,10 +15,6 @@ type Plan struct {
 	// StoreMs is the store time of the record just before the offset From, or 0 if unknown. It is
 	// needed to detect a backward jump in store time at the first dispatched record.
 	StoreMs int64
-	// Assigned is set only if the rebuild may leave some queue entries missing. It holds the next
-	// offset of each queue according to the commit log. A queue that ends earlier is advanced to
-	// that offset.
-	Assigned map[commitlog.QueueKey]commitlog.Span
 	// If Replicated is true, only the records that end at or before the log offset Confirmed are
 	// dispatched.
 	Replicated bool
@@ -38,7 +32,7 @@ func (d *Dispatcher) Rebuild(p Plan) error {
 	end := d.log.Committed()
 	d.at.Store(p.From)
 	d.storeMs.Store(p.StoreMs)
-	d.queuesFrom, d.assigned, d.recovering, d.recoveryEnd = p.QueuesFrom, p.Assigned, true, end
+	d.queuesFrom, d.recovering, d.recoveryEnd = p.QueuesFrom, true, end
 	d.confirmed.Store(math.MaxInt64)
 	if p.Replicated {
 		d.confirmed.Store(p.Confirmed)
@@ -172,45 +166,9 @@ func (r *rebuild) store(b *batch) error {
 }
 
 // endRecovery leaves recovery mode if all records that were in the log at Open have been
-// dispatched. It then calls skipEntries for the queues that may be incomplete, and quarantines any
-// for which that fails. Except during Rebuild, the caller must hold mu.
+// dispatched. Except during Rebuild, the caller must hold mu.
 func (d *Dispatcher) endRecovery() {
-	if !d.recovering || d.at.Load() < d.recoveryEnd {
-		return
+	if d.recovering && d.at.Load() >= d.recoveryEnd {
+		d.queuesFrom, d.recovering = 0, false
 	}
-	for key, span := range d.assigned {
-		if err := d.skipEntries(key, span); err != nil {
-			d.quarantine.add(key, d.log.Min(), fmt.Errorf("advance the consume queue past entries that were not recovered: %w", err))
-		}
-	}
-	d.queuesFrom, d.recovering, d.assigned = 0, false, nil
-}
-
-// skipEntries advances a queue that recovery left incomplete to its next offset according to the
-// commit log. This gives new messages the right position. The skipped messages can no longer be
-// read through the queue.
-//
-// It does nothing for a quarantined queue, which is repaired separately. It also does nothing if
-// the topic was deleted and has had no messages since.
-func (d *Dispatcher) skipEntries(key commitlog.QueueKey, span commitlog.Span) error {
-	if d.quarantine.all[key] != nil || span.To <= d.deleted[key.Topic].BeforeIn(key.ID) {
-		return nil
-	}
-	next := span.Next
-	q, err := d.queues.GetOrCreate(key.Topic, key.ID)
-	if err != nil {
-		return err
-	}
-	if q.Max() < next {
-		d.logger.Warn("a consume queue is missing messages because recovery started too late in the commit log; the option recoverFrom=durable or recoverFrom=first prevents this",
-			"topic", key.Topic, "queue", key.ID, "from", q.Max(), "to", next)
-	}
-	for before := q.Max(); q.Max() < next && err == nil; {
-		if q.MaxPhysical() > 0 {
-			err = q.Skip(min(next, q.Max()+d.entriesPerFile))
-		} else if err = q.Reset(next); err != nil {
-			_ = q.Reset(before) // the queue is empty, so a second failure loses nothing
-		}
-	}
-	return err
 }

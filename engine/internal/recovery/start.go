@@ -2,7 +2,6 @@ package recovery
 
 import (
 	"fmt"
-	"math"
 
 	"commitlab/engine/internal/commitlog"
 	"commitlab/engine/internal/storedir"
@@ -10,10 +9,8 @@ import (
 
 // The rules by which [FindStart] can choose where recovery starts.
 const (
-	Durable   = "durable"   // start at the durable offsets saved in the checkpoint
-	First     = "first"     // start at the first log file
-	RocketMQ  = "rocketmq"  // start where RocketMQ 4.9 would
-	RocketMQ5 = "rocketmq5" // start where RocketMQ 5 would
+	Durable = "durable" // start at the durable offsets saved in the checkpoint
+	First   = "first"   // start at the first log file
 )
 
 // A Directory holds the facts about a store that are known before its commit log is scanned.
@@ -25,7 +22,6 @@ type Directory struct {
 	Dispatch bool // the store maintains consume queues
 	// QueuesComplete reports that the queues have all entries below Saved.Positions.QueuesDurable.
 	QueuesComplete bool
-	QueuesEnd      int64 // log offset after the last record in any queue
 	Index          bool  // the store maintains a key index
 	IndexEnd       int64 // log offset of the last record that the index keeps; -1 if none
 	IndexComplete  bool  // after a clean shutdown, the index has all keys of that record
@@ -38,14 +34,11 @@ type Directory struct {
 
 // A Start says where recovery begins to verify and dispatch the commit log.
 type Start struct {
-	File     int   // index of the first log file to verify
-	Offset   int64 // log offset at which verification may start; 0 for the start of the file
-	Dispatch int64 // log offset from which records are dispatched again
-	Queues   int64 // log offset from which records are added to the queues again
-	// Partial reports that the queues may still be missing entries after recovery. This happens
-	// when the starting point is chosen the way RocketMQ chooses it.
-	Partial bool
-	Reason  string // why recovery starts here, as text for the operator
+	File     int    // index of the first log file to verify
+	Offset   int64  // log offset at which verification may start; 0 for the start of the file
+	Dispatch int64  // log offset from which records are dispatched again
+	Queues   int64  // log offset from which records are added to the queues again
+	Reason   string // why recovery starts here, as text for the operator
 }
 
 // NormalFiles is the number of files at the end of the log that are verified after a clean
@@ -81,8 +74,6 @@ func (d *Directory) start() Start {
 	case d.Rule == First:
 		start.Reason = "the recoverFrom option is set to \"first\""
 		return start
-	case d.Rule != Durable:
-		return d.startAsRocketMQ()
 	case !d.Saved.Positions.Known:
 		start.Reason = "the checkpoint does not record up to which offset the log is durable"
 		return start
@@ -140,55 +131,5 @@ func (d *Directory) indexed() int64 {
 	return d.IndexEnd
 }
 
-// IndexEndsBefore reports whether there is evidence that the index is missing keys below a log
-// offset. With RocketMQ's checkpoint, the only such evidence is an empty index.
-func (d *Directory) IndexEndsBefore(offset int64) bool {
-	return d.Index && (d.Saved.Positions.Known || d.IndexEnd < 0) && max(d.indexed(), d.Heads[0].Base) < offset
-}
-
 // Clamp returns offset, or the nearest offset in [first, end].
 func Clamp(first, offset, end int64) int64 { return min(max(offset, first), end) }
-
-// checkpointMarginMs is the safety margin that RocketMQ subtracts from its checkpoint times.
-const checkpointMarginMs = 3000
-
-// startAsRocketMQ chooses the log file at which recovery starts, the way RocketMQ does.
-//
-// After a clean shutdown, RocketMQ 5 starts at the file that holds the last record in any consume
-// queue. RocketMQ 4 does the same, but verifies at least the last three files. Only the records
-// after that last queued one are dispatched.
-//
-// After a crash, both versions start at the last file that was created before the log and the
-// queues were last synced, and dispatch the whole file. The file must also predate the last sync
-// of the index, as with RocketMQ's messageIndexSafe.
-func (d *Directory) startAsRocketMQ() Start {
-	last := len(d.Heads) - 1
-	c := &d.Saved
-	limitMs := max(min(c.CommitLogMs, c.ConsumeQueueMs)-checkpointMarginMs, 0)
-	indexMs := int64(math.MaxInt64)
-	if d.Index {
-		indexMs = min(limitMs, c.IndexMs)
-		if d.Rule == RocketMQ5 {
-			indexMs = c.IndexMs
-		}
-	}
-	file := last
-	matches := func(h commitlog.Head) bool { return h.StoreMs != 0 && h.StoreMs <= limitMs && h.StoreMs <= indexMs }
-	reason := "this is the last log file whose first record is older than the checkpoint's timestamps"
-	switch {
-	case d.Clean && d.Rule == RocketMQ:
-		file, reason = max(last-NormalFiles+1, 0), "RocketMQ 4 verifies at least the last three log files"
-		matches = func(h commitlog.Head) bool { return h.Base <= d.QueuesEnd }
-	case d.Clean:
-		reason = "this log file contains the position up to which the consume queues are complete"
-		matches = func(h commitlog.Head) bool { return h.StoreMs != 0 && h.StoreMs <= indexMs && h.Base <= d.QueuesEnd }
-	}
-	for file > 0 && !matches(d.Heads[file]) {
-		file--
-	}
-	at := d.Heads[file].Base
-	if d.Clean {
-		at = Clamp(at, d.QueuesEnd, d.Heads[last].End)
-	}
-	return Start{File: file, Dispatch: at, Queues: at, Partial: true, Reason: reason}
-}

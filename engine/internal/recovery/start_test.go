@@ -28,7 +28,6 @@ func TestFindStart_CoversEverythingThatMayBeMissing(t *testing.T) {
 			CommitLogMs: 53_000, ConsumeQueueMs: 48_000, IndexMs: 20_000,
 			Positions: storedir.Positions{Known: true, LogDurable: 1450, QueuesDurable: 1480, Indexed: 1490, IndexEnd: 1420, DelaysSaved: 1500},
 		},
-		QueuesEnd: 1480,
 	}
 	for _, c := range []struct {
 		name   string
@@ -64,27 +63,6 @@ func TestFindStart_CoversEverythingThatMayBeMissing(t *testing.T) {
 			d.IndexEnd = 490
 		}, 0, 1000, 1000},
 		{"all files, on demand", func(d *Directory) { d.Rule = First }, 0, 1000, 1000},
-
-		{"RocketMQ 4 after a kill, with an index", func(d *Directory) { d.Rule = RocketMQ }, 1, 1100, 1100},
-		{"RocketMQ 4 after a kill, no index", func(d *Directory) { d.Rule, d.Index = RocketMQ, false }, 3, 1300, 1300},
-		{"RocketMQ 4 after a kill, the log lags the queues", func(d *Directory) {
-			d.Rule, d.Index, d.Saved.CommitLogMs = RocketMQ, false, 33_000
-		}, 2, 1200, 1200},
-		{"RocketMQ 4 within the margin", func(d *Directory) {
-			d.Rule, d.Index, d.Saved.ConsumeQueueMs = RocketMQ, false, 42_999
-		}, 2, 1200, 1200},
-		{"RocketMQ 4, clean shutdown", func(d *Directory) { d.Rule, d.Clean = RocketMQ, true }, 3, 1480, 1480},
-		{"RocketMQ 4, clean shutdown, the queues lag", func(d *Directory) { d.Rule, d.Clean, d.QueuesEnd = RocketMQ, true, 1230 }, 2, 1230, 1230},
-		{"RocketMQ 4, a blank file is no start", func(d *Directory) {
-			d.Rule, d.Index, d.Heads = RocketMQ, false, headsOf(10_000, 20_000, 0, 0, 50_000, 60_000)
-		}, 1, 1100, 1100},
-		{"RocketMQ 5 after a kill, with an index", func(d *Directory) { d.Rule = RocketMQ5 }, 1, 1100, 1100},
-		{"RocketMQ 5, clean shutdown", func(d *Directory) { d.Rule, d.Clean, d.Index = RocketMQ5, true, false }, 4, 1480, 1480},
-		{"RocketMQ 5, clean shutdown, the queues lag", func(d *Directory) {
-			d.Rule, d.Clean, d.Index, d.QueuesEnd = RocketMQ5, true, false, 1230
-		}, 2, 1230, 1230},
-		{"RocketMQ 5, clean shutdown, with an index", func(d *Directory) { d.Rule, d.Clean = RocketMQ5, true }, 1, 1480, 1480},
-		{"RocketMQ 4 with times of 0", func(d *Directory) { d.Rule, d.Saved = RocketMQ, storedir.Checkpoint{} }, 0, 1000, 1000},
 	} {
 		d := sound
 		c.change(&d)

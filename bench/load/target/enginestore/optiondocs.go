@@ -44,7 +44,7 @@ var optionDocs = map[string]string{
 	"destroyForceAfter":  "How long readers may hold a deleted file before its contents are replaced with zeros.",
 
 	"onCorruption": "What recovery does if a flushed part of the commit log is corrupt or missing.",
-	"recoverFrom":  "Rule that selects where in the commit log recovery starts. Only durable flushes the log and the queues as the log grows.",
+	"recoverFrom":  "Rule that selects where in the commit log recovery starts.",
 	"recoverCRC":   "Verifies record checksums during recovery.",
 }
 
