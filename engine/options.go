@@ -223,9 +223,6 @@ type Options struct {
 	// minute, and the number of the others is logged later. Default: warnings and errors go to
 	// slog.Default(), and messages of lower levels are dropped.
 	Logger *slog.Logger
-	// OnProgress reports the progress of recovery during Open. It is called at most a few times per
-	// second and never concurrently.
-	OnProgress func(RecoveryProgress)
 	// OnArrived reports that the message at a queue offset can be read, so that a server can answer
 	// the consumers that wait for that queue. The topic's bytes are valid only during the call. The
 	// dispatcher calls it, never concurrently, and may call it for messages that Open dispatches.

@@ -6,6 +6,7 @@ import (
 
 	"commitlab/engine/internal/dispatch"
 	"commitlab/engine/internal/recovery"
+	"commitlab/engine/internal/service"
 )
 
 // complete is the last phase of recovery. It rebuilds the queues and the index, and flushes the
@@ -59,28 +60,31 @@ func (o *opener) rebuild() error {
 	plan := dispatch.Plan{
 		From: recovery.Clamp(first, o.start.Dispatch, end), QueuesFrom: o.start.Queues,
 		Replicated: s.opt.Replicated, Confirmed: recovery.Clamp(first, o.saved.ConfirmOffset, end),
-		ReadAhead: s.opt.recoveryWorkers > 1, Progress: o.dispatched,
+		ReadAhead: s.opt.recoveryWorkers > 1,
 	}
 	if plan.From == o.saved.Positions.QueuesDurable {
 		plan.StoreMs = o.saved.ConsumeQueueMs
 	}
 	s.recovery.DispatchOffset = plan.From
-	o.meter.Begin("dispatch", 0, end-plan.From)
+	progress := service.Progress(s.opt.Logger, "dispatching the commit log", end-plan.From)
+	plan.Progress = func(bytes int64) error {
+		progress(bytes)
+		return o.dispatched(bytes)
+	}
 	if err := s.dispatch.Rebuild(plan); err != nil {
 		return err
 	}
-	_, took := o.meter.End()
-	s.recovery.RecordsDispatched, s.recovery.DispatchNs = s.dispatch.Records(), took.Nanoseconds()
+	s.recovery.RecordsDispatched = s.dispatch.Records()
 	return nil
 }
 
-// dispatched reports that the rebuild has processed the given number of additional bytes. It
+// dispatched is called when the rebuild has processed the given number of additional bytes. It
 // returns an error if the rebuild belongs to an offline repair that has been canceled.
 func (o *opener) dispatched(bytes int64) error {
 	s := o.store
 	at := s.dispatch.Offset()
 	s.log.DropBehind(at-bytes, min(at, s.log.Flushed(), o.end.Offset-s.opt.ColdAfterBytes))
-	if o.meter.Add(bytes, false); s.isStaged() {
+	if s.isStaged() {
 		return s.offline.ctx.Err()
 	}
 	return nil

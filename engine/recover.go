@@ -37,12 +37,10 @@ type opener struct {
 	full       bool // the disk was full before the scan
 	deliveries *recovery.Deliveries
 	end        recovery.End
-	meter      *recovery.Meter
 }
 
 // load reads and recovers the store directory. If it fails, the caller must call release.
 func (s *Store) load() error {
-	began := time.Now()
 	if err := s.holdSubdirectories(); err != nil {
 		return err
 	}
@@ -62,7 +60,7 @@ func (s *Store) load() error {
 	s.checkpoint = &checkpointer{dir: s.dir, replicated: s.opt.Replicated, saved: saved}
 	o := &opener{
 		store: s, clean: !unclean, saved: saved,
-		deliveries: new(recovery.Deliveries), meter: recovery.NewMeter(s.opt.progressObserver(), s.opt.Logger),
+		deliveries: new(recovery.Deliveries),
 	}
 	s.recovery.Clean = o.clean
 	if o.skipped, err = loadSkipped(s.dir); err != nil {
@@ -124,7 +122,6 @@ func (s *Store) load() error {
 		return err
 	}
 	s.dir.MakeSpares()
-	s.recovery.TotalNs = time.Since(began).Nanoseconds()
 	return s.checkpoint.save(s.checkpoint.now())
 }
 
@@ -186,7 +183,6 @@ func (o *opener) open() (d recovery.Directory, err error) {
 		Dispatch: !s.opt.DisableDispatch, Index: !s.opt.DisableDispatch && !s.opt.DisableIndex, IndexEnd: -1,
 	}
 	if d.Dispatch {
-		began := time.Now()
 		// Search for the ends of the queues only if the checkpoint can confirm the result.
 		for search := o.clean && p.Known && s.opt.MaxMappedQueues != AllQueues; ; search = false {
 			if s.queues, err = o.loadQueues(search); err != nil {
@@ -198,7 +194,7 @@ func (o *opener) open() (d recovery.Directory, err error) {
 			}
 			s.queues.Close()
 		}
-		s.recovery.Queues, s.recovery.QueuesNs = len(s.queues.All()), time.Since(began).Nanoseconds()
+		s.recovery.Queues = len(s.queues.All())
 	}
 	s.warnMappings()
 	options := s.opt.commitLog(s.optional, s.reaper)
@@ -217,7 +213,6 @@ func (o *opener) open() (d recovery.Directory, err error) {
 		d.QueuesComplete = false
 	}
 	if d.Index {
-		began := time.Now()
 		if s.index, err = o.loadIndex(true); err != nil {
 			return d, err
 		}
@@ -225,7 +220,6 @@ func (o *opener) open() (d recovery.Directory, err error) {
 			return d, err
 		}
 		d.Index = s.index.Unavailable() == nil
-		s.recovery.IndexNs = time.Since(began).Nanoseconds()
 	}
 	clockJumpsLost := false
 	if s.dispatch, clockJumpsLost, err = dispatch.New(s.dispatchConfig()); err != nil {
@@ -294,7 +288,6 @@ func (o *opener) scan(files int) error {
 	if o.saved.Positions.Known {
 		h.Durable = o.saved.Positions.LogDurable
 	}
-	o.meter.Begin("scan", files-o.start.File, int64(files-o.start.File)*s.opt.CommitLogFileBytes)
 	var innerBatch atomic.Pointer[UnsupportedError]
 	visit := func(rec *message.Record) {
 		if rec.SysFlag&message.FlagInnerBatch != 0 {
@@ -312,7 +305,8 @@ func (o *opener) scan(files int) error {
 	}
 	scans, err := s.log.Scan(commitlog.ScanOptions{
 		From: o.start.File, Offset: o.start.Offset, DropFrom: dropFrom, Workers: s.opt.recoveryWorkers,
-		History: h, Unchecked: s.opt.DisableRecoverCRC, Visit: visit, Read: o.meter.Add,
+		History: h, Unchecked: s.opt.DisableRecoverCRC, Visit: visit,
+		Read: service.Progress(s.opt.Logger, "verifying the commit log", int64(files-o.start.File)*s.opt.CommitLogFileBytes),
 		// Light queue offsets are collected only in the cases that use them.
 		Light: s.queues == nil || !o.saved.Positions.Known || o.full,
 	})
@@ -322,9 +316,8 @@ func (o *opener) scan(files int) error {
 	if unsupported := innerBatch.Load(); unsupported != nil {
 		return unsupported
 	}
-	done, took := o.meter.End()
 	r := &s.recovery
-	r.Reason, r.Files, r.FilesScanned, r.ScanNs = o.start.Reason, files, done.Files, took.Nanoseconds()
+	r.Reason, r.Files, r.FilesScanned = o.start.Reason, files, len(scans)
 	for _, scan := range scans {
 		for _, run := range scan.Runs {
 			r.BytesScanned += run.To - run.From

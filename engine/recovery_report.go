@@ -1,15 +1,11 @@
 package engine
 
 import (
-	"time"
-
 	"commitlab/engine/internal/commitlog"
-	"commitlab/engine/internal/recovery"
 )
 
 // A Recovery reports what [Open] found in the directory and how it recovered the store. It is part
-// of a [Snapshot]. Offsets are commit log offsets. Fields whose names end in Ns are durations in
-// nanoseconds.
+// of a [Snapshot]. Offsets are commit log offsets.
 type Recovery struct {
 	// Clean reports that the store had been shut down cleanly.
 	Clean bool `json:"clean"`
@@ -38,13 +34,6 @@ type Recovery struct {
 	// of them that this recovery found.
 	Skipped      []LogRange `json:"skipped,omitempty"`
 	NewlySkipped int        `json:"newlySkipped"`
-
-	QueuesNs   int64 `json:"queuesNs"` // loading the consume queues
-	IndexNs    int64 `json:"indexNs"`
-	ScanNs     int64 `json:"scanNs"`
-	SettleNs   int64 `json:"settleNs"` // truncating the log and saving the checkpoint
-	DispatchNs int64 `json:"dispatchNs"`
-	TotalNs    int64 `json:"totalNs"`
 }
 
 // A LogRange is the half-open range [From, To) of commit log offsets.
@@ -58,24 +47,4 @@ func logRanges(ranges commitlog.Ranges) (all []LogRange) {
 		all = append(all, LogRange(r))
 	}
 	return all
-}
-
-// A RecoveryProgress reports how far one phase of [Open] has come; see Options.OnProgress.
-type RecoveryProgress struct {
-	Phase      string // "scan" or "dispatch"
-	Files      int    // commit log files completed in this phase
-	FilesTotal int
-	Bytes      int64 // bytes completed in this phase
-	BytesTotal int64
-	Elapsed    time.Duration // time since the phase began
-	Remaining  time.Duration // estimated time left in this phase; 0 if unknown
-}
-
-// progressObserver adapts OnProgress to the internal type. It returns nil if OnProgress is nil.
-func (o Options) progressObserver() func(recovery.Progress) {
-	report := o.OnProgress
-	if report == nil {
-		return nil
-	}
-	return func(p recovery.Progress) { report(RecoveryProgress(p)) }
 }

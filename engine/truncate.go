@@ -4,7 +4,6 @@ import (
 	"errors"
 	"fmt"
 	"os"
-	"time"
 
 	"commitlab/engine/fsutil"
 	"commitlab/engine/internal/commitlog"
@@ -18,7 +17,6 @@ import (
 // log. It lowers the checkpoint first, so that the next Open does not mistake the truncated data
 // for lost data.
 func (o *opener) settle() error {
-	began := time.Now()
 	s, end := o.store, o.end.Offset
 	skipped := o.skipped
 	for _, gap := range o.end.Skipped {
@@ -61,7 +59,7 @@ func (o *opener) settle() error {
 		return err
 	}
 	r := &s.recovery
-	r.EndOffset, r.Skipped, r.SettleNs = end, logRanges(skipped), time.Since(began).Nanoseconds()
+	r.EndOffset, r.Skipped = end, logRanges(skipped)
 	return nil
 }
 

@@ -94,10 +94,9 @@ type ScanOptions struct {
 	// Visit, if not nil, is called for every valid record, concurrently and in no particular order.
 	// It must not retain the record.
 	Visit func(rec *message.Record)
-	// Read, if not nil, is called to report progress, possibly concurrently. Its first argument is
-	// the number of bytes read since the previous report. Its second is true when a file has been
-	// completed.
-	Read func(bytes int64, file bool)
+	// Read, if not nil, is called with the number of bytes read since its previous call, possibly
+	// concurrently.
+	Read func(bytes int64)
 }
 
 // Scan validates the lengths, checksum and physical offset of every record, starting at the file
@@ -175,9 +174,6 @@ func (s *scanner) run() (scan FileScan, err error) {
 		}
 	}
 	s.progress(s.file.Size())
-	if s.opt.Read != nil {
-		s.opt.Read(0, true)
-	}
 	return scan, nil
 }
 
@@ -190,7 +186,7 @@ const progressBytes = 8 << 20
 
 func (s *scanner) progress(pos int64) {
 	if s.opt.Read != nil {
-		s.opt.Read(pos-s.read, false)
+		s.opt.Read(pos - s.read)
 	}
 	if base := s.file.Base(); s.opt.DropFrom > 0 {
 		s.log.DropBehind(max(base+s.read, s.opt.DropFrom), min(base+pos, s.opt.History.Durable))

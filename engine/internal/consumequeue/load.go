@@ -11,9 +11,9 @@ import (
 	"strconv"
 	"sync"
 	"sync/atomic"
-	"time"
 
 	"commitlab/engine/fsutil"
+	"commitlab/engine/internal/service"
 )
 
 // LoadTable loads the queues in root/<topic>/<queue id>/ in parallel and finds the end of each. A
@@ -32,7 +32,7 @@ func LoadTable(root string, o Options) (*Table, error) {
 	if err != nil {
 		return nil, fmt.Errorf("open consume queues: %w", err)
 	}
-	progress := progress{logger: o.Logger, total: len(found), last: time.Now()}
+	progress := service.Progress(o.Logger, "loading consume queues", int64(len(found)))
 	for i, e := range found {
 		found[i].Queue = t.newQueue(e.Topic, e.ID)
 	}
@@ -40,7 +40,7 @@ func LoadTable(root string, o Options) (*Table, error) {
 		if err = e.load(); err != nil {
 			e.Queue = nil
 		}
-		progress.done(time.Now())
+		progress(1)
 		return err
 	})
 	for _, e := range found {
@@ -139,29 +139,6 @@ func listTopic(root string, topic os.DirEntry, logger *slog.Logger) (found []Nam
 func ParseID(name string) (id int32, ok bool) {
 	n, err := strconv.ParseInt(name, 10, 32)
 	return int32(n), err == nil && n >= 0 && strconv.FormatInt(n, 10) == name
-}
-
-// progressInterval is the time between progress messages while queues are loaded.
-const progressInterval = 5 * time.Second
-
-// progress counts loaded queues and logs the count periodically.
-type progress struct {
-	logger *slog.Logger
-	total  int
-
-	mu    sync.Mutex
-	count int       // guarded by mu
-	last  time.Time // time of the last log message; guarded by mu
-}
-
-func (p *progress) done(now time.Time) {
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	p.count++
-	if now.Sub(p.last) >= progressInterval {
-		p.last = now
-		p.logger.Info("loading consume queues", "loaded", p.count, "of", p.total)
-	}
 }
 
 // minWorkers is the number of goroutines that eachParallel asks for on a small machine.

@@ -155,7 +155,7 @@ func TestLoadTable_IgnoresUnrelatedFiles(t *testing.T) {
 }
 
 // apache/rocketmq#472: with many queues, RocketMQ takes minutes to start and logs no progress.
-func TestLoadTable_LoadsManyQueuesAndLogsProgress(t *testing.T) {
+func TestLoadTable_LoadsManyQueues(t *testing.T) {
 	const topics, ids = 30, 10
 	bothWays(t, func(t *testing.T, clean bool) {
 		o, _ := onHeap(5)
@@ -182,16 +182,6 @@ func TestLoadTable_LoadsManyQueuesAndLogsProgress(t *testing.T) {
 			wantRange(t, e.Queue, 0, int64(topic*ids+int(e.ID))%6)
 		}
 	})
-	var log logBook
-	o := onDisk(5)
-	o.logTo(&log)
-	p := progress{logger: o.Logger, total: 5000, last: noon}
-	for n := range 5000 { // 3 ms each
-		p.done(noon.Add(time.Duration(n) * 3 * time.Millisecond))
-	}
-	if got := log.count("of=5000"); got != 2 {
-		t.Errorf("%d lines in 15 s: %s", got, log.text.String())
-	}
 }
 
 // apache/rocketmq#472: starting with many queues took minutes. Loading the queues, and the calls
