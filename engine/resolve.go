@@ -235,7 +235,6 @@ func (o Options) commitLog(optional *segment.OptionalCalls, reaper *segment.Reap
 		FlushThoroughInterval: o.FlushThoroughInterval, UnflushedFiles: unflushedFiles(),
 
 		TransientBuffers: o.TransientBuffers, TransientBufferBytes: o.TransientBufferBytes,
-		CommitInterval: o.CommitInterval,
 
 		ColdRead: segment.ColdRead(o.ColdRead), ColdAfterBytes: o.memoryBudget().log, ColdCacheBytes: o.memoryBudget().blocks,
 		Logger: o.Logger,

@@ -77,7 +77,7 @@ func (s *Store) failures(keys *IndexSnapshot) map[string]string {
 }
 
 // A CommitLogSnapshot holds the offsets and counters of the commit log. Counters start at zero in
-// Open. Fields whose names end in Ns are durations in nanoseconds.
+// Open.
 type CommitLogSnapshot struct {
 	MinOffset       int64 `json:"minOffset"`       // start of the oldest file
 	AppendedOffset  int64 `json:"appendedOffset"`  // end of the last record
@@ -86,31 +86,20 @@ type CommitLogSnapshot struct {
 	Files           int   `json:"files"`           // files in the log
 	Prepared        bool  `json:"prepared"`        // false while the next file is being created
 
-	Appends       int64 `json:"appends"`       // records appended
-	AppendBytes   int64 `json:"appendBytes"`   // their total size
-	Rolls         int64 `json:"rolls"`         // moves to the next file
-	RollWaits     int64 `json:"rollWaits"`     // rolls that waited 10 µs or more for the file
-	RollWaitNs    int64 `json:"rollWaitNs"`    // total time of those waits
-	RollWaitMaxNs int64 `json:"rollWaitMaxNs"` // longest of those waits
+	Appends     int64 `json:"appends"`     // records appended
+	AppendBytes int64 `json:"appendBytes"` // their total size
+	Rolls       int64 `json:"rolls"`       // moves to the next file
 
-	CommitBytes    int64 `json:"commitBytes"`    // written from the transient buffers
-	BufferWaits    int64 `json:"bufferWaits"`    // appends that waited for a transient buffer
 	Syncs          int64 `json:"syncs"`          // syncs to disk
-	SyncBytes      int64 `json:"syncBytes"`      // bytes that they made durable
-	SyncNs         int64 `json:"syncNs"`         // total time of the syncs
-	SyncMaxNs      int64 `json:"syncMaxNs"`      // longest sync
 	SyncGroups     int64 `json:"syncGroups"`     // syncs that puts waited for, with FlushSync
 	GroupedAppends int64 `json:"groupedAppends"` // puts that waited for those syncs
 
 	RetiredFiles int64 `json:"retiredFiles"` // files deleted by retention
-	RetiredBytes int64 `json:"retiredBytes"` // their total size
 
 	FailedReads      int64 `json:"failedReads"`      // reads that failed with an I/O error
 	DirectBlockBytes int64 `json:"directBlockBytes"` // read with direct I/O into the block cache
 	DirectSmallBytes int64 `json:"directSmallBytes"` // read with direct I/O for single records
 
-	PopulatedBytes int64 `json:"populatedBytes"` // faulted in ahead of the writer
-	OvertakenBytes int64 `json:"overtakenBytes"` // written before they were faulted in
 }
 
 // CheckWatermarks returns an error unless the minimum, flushed, committed and appended offsets are
@@ -135,7 +124,6 @@ type IndexSnapshot struct {
 	EndMs         int64  `json:"endMs"`                 // store time of the last record
 	DurableMs     int64  `json:"durableMs"`             // store time up to which keys are durable
 	Rolls         int64  `json:"rolls"`                 // files created since Open
-	DroppedItems  int64  `json:"droppedItems"`          // items removed by recovery
 	CorruptFiles  int64  `json:"corruptFiles"`          // files known to be corrupt
 	Unavailable   string `json:"unavailable,omitempty"` // why no file can be created, if so
 	SyncFailed    string `json:"syncFailed,omitempty"`  // why a sync has failed, if one has

@@ -25,8 +25,8 @@ func (p Position) End() int64 { return p.PhysicalOffset + int64(p.Size) }
 
 // appendCounts holds the append and file rollover counters since Open.
 type appendCounts struct {
-	appends, bytes                              atomic.Int64
-	rolls, rollWaits, rollWaitNs, rollWaitMaxNs atomic.Int64
+	appends, bytes atomic.Int64
+	rolls          atomic.Int64
 }
 
 // Append writes one message at the end of the log. The plan must have been prepared for that
@@ -275,9 +275,6 @@ func (l *Log) room(size int64, d *segment.Deadline) (*segment.File, error) {
 	return l.roll(tail, d)
 }
 
-// rollWaitFloorNs is the shortest wait for the next file that is counted in RollWaits.
-const rollWaitFloorNs = 10_000
-
 // roll ends the current file with a blank record and switches to the next file. It obtains the next
 // file first, so that on failure the current file is unchanged and can still take smaller records.
 func (l *Log) roll(tail *segment.File, d *segment.Deadline) (*segment.File, error) {
@@ -290,7 +287,7 @@ func (l *Log) roll(tail *segment.File, d *segment.Deadline) (*segment.File, erro
 			return nil, err
 		}
 	}
-	next, waited, err := l.prealloc.Take(base, d)
+	next, err := l.prealloc.Take(base, d)
 	if err != nil {
 		if errors.Is(err, segment.ErrPreallocStopped) {
 			return nil, ErrClosing
@@ -312,12 +309,6 @@ func (l *Log) roll(tail *segment.File, d *segment.Deadline) (*segment.File, erro
 		l.opt.Rolled.Wake()
 	}
 	l.counts.rolls.Add(1)
-	ns := waited.Nanoseconds()
-	if ns >= rollWaitFloorNs {
-		l.counts.rollWaits.Add(1)
-	}
-	l.counts.rollWaitNs.Add(ns)
-	l.counts.rollWaitMaxNs.Store(max(l.counts.rollWaitMaxNs.Load(), ns))
 	return next, nil
 }
 

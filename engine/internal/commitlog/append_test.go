@@ -112,7 +112,7 @@ func TestRoll_KeepsTheCurrentFileOnFailure(t *testing.T) {
 func TestRoll_DeletesTheNextFileIfSealingFails(t *testing.T) {
 	const record = testFileBytes / 4
 	l, heap := newLog(t, func(o *Options) {
-		o.SyncPath, o.TransientBuffers, o.TransientBufferBytes, o.CommitInterval = segment.SyncPwrite, 3, record, time.Hour
+		o.SyncPath, o.TransientBuffers, o.TransientBufferBytes = segment.SyncPwrite, 3, record
 	})
 	empty, err := message.Prepare(newMessage(0), message.Limits{})
 	if err != nil {

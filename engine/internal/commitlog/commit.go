@@ -22,7 +22,6 @@ func (l *Log) commit() (int64, error) {
 		}
 		n, err := f.Commit()
 		moved += n
-		l.syncs.commitBytes.Add(n)
 		l.committed.Store(f.Base() + f.ReadPosition())
 		if !l.opt.SyncFlush {
 			l.opt.Reader.WakeIfIdle()

@@ -33,7 +33,7 @@ func newLog(t *testing.T, change func(o *Options)) (*Log, *mmaptest.Heap) {
 			Allocate:  segment.Fallocate, Populate: segment.PopulateNone, Advise: segment.AdviseNormal,
 			Mapper: heap, Disk: heap, Optional: segment.NewOptionalCalls(nil),
 		},
-		TransientBuffers: 2, TransientBufferBytes: testFileBytes, CommitInterval: 200 * time.Millisecond,
+		TransientBuffers: 2, TransientBufferBytes: testFileBytes,
 		SyncPath: segment.SyncMsync, FlushInterval: 500 * time.Millisecond, FlushLeastPages: 4, FlushThoroughInterval: 10 * time.Second,
 		PageCacheBusyTimeout: time.Second, ColdRead: segment.ColdFault, ColdAfterBytes: 1 << 30,
 		UnflushedFiles: func() int64 { return 1000 },

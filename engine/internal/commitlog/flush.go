@@ -10,16 +10,12 @@ import (
 	"commitlab/engine/internal/service"
 )
 
-// syncCounts holds the commit and sync counters since the log was opened. The two group commit
-// counters are written by the flush service, and the others under Log.syncMu or Log.commitMu.
+// syncCounts holds the sync counters since the log was opened. The two group commit
+// counters are written by the flush service, and the other under Log.syncMu.
 type syncCounts struct {
-	commitBytes atomic.Int64
-	syncs       atomic.Int64
-	syncBytes   atomic.Int64
-	syncNs      atomic.Int64
-	syncMax     atomic.Int64
-	groups      atomic.Int64
-	grouped     atomic.Int64 // appends completed by a group sync
+	syncs   atomic.Int64
+	groups  atomic.Int64
+	grouped atomic.Int64 // appends completed by a group sync
 }
 
 // Flush makes all records appended before the call durable, and records the new durable offset in
@@ -48,7 +44,6 @@ func (l *Log) Flush() (err error) {
 		if f == nil {
 			break
 		}
-		start := time.Now()
 		n, err := f.Sync(l.opt.SyncPath)
 		if segment.WritesLost(err) || errors.Is(err, segment.ErrTruncated) {
 			l.opt.Logger.Error(ErrSyncFailed.Error(), "err", err)
@@ -60,11 +55,7 @@ func (l *Log) Flush() (err error) {
 			return err
 		}
 		if n > 0 {
-			ns := time.Since(start).Nanoseconds()
 			l.syncs.syncs.Add(1)
-			l.syncs.syncBytes.Add(n)
-			l.syncs.syncNs.Add(ns)
-			l.syncs.syncMax.Store(max(l.syncs.syncMax.Load(), ns))
 		}
 		l.commitMu.Lock() // the sync may have covered a commit that has not been published yet
 		l.flushed.Store(f.Base() + f.Flushed())

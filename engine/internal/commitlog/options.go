@@ -34,7 +34,6 @@ type Options struct {
 	FlushThoroughInterval time.Duration
 	TransientBuffers      int
 	TransientBufferBytes  int64
-	CommitInterval        time.Duration
 	ColdRead              segment.ColdRead
 	ColdAfterBytes        int64
 	ColdCacheBytes        int64 // size of the blockcache.Cache

@@ -34,7 +34,7 @@ type retired struct {
 	// read the disk.
 	firstMs sync.Map
 
-	files, bytes atomic.Int64 // totals of the files retired so far
+	files atomic.Int64 // number of files retired so far
 }
 
 // FileStates returns the state of each commit log file, oldest first. The last one is the file
@@ -94,7 +94,6 @@ func (l *Log) Retire(base int64, now time.Time) (retired bool, err error) {
 	l.queue.RemoveFirst(f)
 	l.retired.firstMs.Delete(base)
 	l.retired.files.Add(1)
-	l.retired.bytes.Add(f.Size())
 	if !done {
 		l.retired.held = append(l.retired.held, f)
 	}

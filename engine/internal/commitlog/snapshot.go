@@ -8,13 +8,11 @@ type Snapshot struct {
 	Prepared                                                  bool
 
 	Appends, AppendBytes                            int64
-	Rolls, RollWaits, RollWaitNs, RollWaitMaxNs     int64
-	CommitBytes, BufferWaits                        int64
-	Syncs, SyncBytes, SyncNs, SyncMaxNs             int64
+	Rolls                                           int64
+	Syncs                                           int64
 	SyncGroups, GroupedAppends                      int64
-	RetiredFiles, RetiredBytes                      int64
+	RetiredFiles                                    int64
 	FailedReads, DirectBlockBytes, DirectSmallBytes int64
-	PopulatedBytes, OvertakenBytes                  int64
 }
 
 // Snapshot returns the log's current offsets and counters. It does not wait for an append, and
@@ -23,23 +21,16 @@ func (l *Log) Snapshot() Snapshot {
 	c := &l.counts
 	s := Snapshot{
 		Appends: c.appends.Load(), AppendBytes: c.bytes.Load(),
-		Rolls: c.rolls.Load(), RollWaits: c.rollWaits.Load(), RollWaitNs: c.rollWaitNs.Load(), RollWaitMaxNs: c.rollWaitMaxNs.Load(),
+		Rolls:     c.rolls.Load(),
 		MinOffset: l.Min(), FlushedOffset: l.Flushed(), CommittedOffset: l.Committed(), AppendedOffset: l.Appended(),
 		Files: len(l.queue.Files()), Prepared: l.prealloc.Idle(),
-		CommitBytes: l.syncs.commitBytes.Load(),
-		Syncs:       l.syncs.syncs.Load(), SyncBytes: l.syncs.syncBytes.Load(), SyncNs: l.syncs.syncNs.Load(), SyncMaxNs: l.syncs.syncMax.Load(),
+		Syncs:      l.syncs.syncs.Load(),
 		SyncGroups: l.syncs.groups.Load(), GroupedAppends: l.syncs.grouped.Load(),
-		RetiredFiles: l.retired.files.Load(), RetiredBytes: l.retired.bytes.Load(),
-		FailedReads: l.failedReads.Load(),
-	}
-	if l.pool != nil {
-		s.BufferWaits = l.pool.Waits()
+		RetiredFiles: l.retired.files.Load(),
+		FailedReads:  l.failedReads.Load(),
 	}
 	if l.blocks != nil {
 		s.DirectBlockBytes, s.DirectSmallBytes = l.blocks.ReadBytes()
-	}
-	if l.window != nil {
-		s.PopulatedBytes, s.OvertakenBytes = l.window.Populated(), l.window.Overtaken()
 	}
 	return s
 }

@@ -195,7 +195,6 @@ func (s *Set) repair(f *File, items int) error {
 	}
 	f.adopt(h)
 	f.ordered.Store(h.Count == 1)
-	s.dropped.Add(int64(lost))
 	if changed {
 		s.logger.Info("repaired an index file", "file", f.Path(), "items", f.Len(), "dropped", lost)
 	}
@@ -349,7 +348,6 @@ func (s *Set) deleteFrom(i int) error {
 	var errs []error
 	for _, f := range slices.Backward(files[i:]) {
 		s.logger.Info("removing an index file that cannot be kept; records that are still in the log will be indexed again", "file", f.Path(), "items", f.Len())
-		s.dropped.Add(int64(f.Len()))
 		f.releaseView()
 		_, err := f.seg.Destroy(s.opt.Now(), 0)
 		errs = append(errs, err)

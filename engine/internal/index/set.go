@@ -80,7 +80,6 @@ type Set struct {
 	durableMs    atomic.Int64
 	rolls        atomic.Int64
 	corruptFiles atomic.Int64
-	dropped      atomic.Int64 // number of items removed by recovery
 	syncErr      atomic.Pointer[error]
 	openErr      atomic.Pointer[error] // why files cannot be read or created; nil if they can
 

@@ -3,20 +3,20 @@ package index
 // A Snapshot holds statistics about the key index. It converts to engine.IndexSnapshot, which
 // documents the fields.
 type Snapshot struct {
-	Files                             int
-	Items                             int64
-	UnsyncedFiles, HeldFiles          int
-	BeginPhysical, EndPhysical        int64
-	EndMs, DurableMs                  int64
-	Rolls, DroppedItems, CorruptFiles int64
-	Unavailable, SyncFailed           string
+	Files                      int
+	Items                      int64
+	UnsyncedFiles, HeldFiles   int
+	BeginPhysical, EndPhysical int64
+	EndMs, DurableMs           int64
+	Rolls, CorruptFiles        int64
+	Unavailable, SyncFailed    string
 }
 
 // Snapshot returns the index's current statistics.
 func (s *Set) Snapshot() Snapshot {
 	snap := Snapshot{
 		BeginPhysical: s.BeginPhysical(), EndPhysical: s.EndPhysical(), EndMs: s.EndMs(), DurableMs: s.DurableMs(),
-		Rolls: s.rolls.Load(), DroppedItems: s.dropped.Load(), CorruptFiles: s.corruptFiles.Load(),
+		Rolls: s.rolls.Load(), CorruptFiles: s.corruptFiles.Load(),
 	}
 	for _, f := range s.Files() {
 		snap.Files++

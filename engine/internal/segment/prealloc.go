@@ -149,36 +149,33 @@ func (p *Prealloc) peek() *File {
 // Reserved returns the disk space that tail, which may be nil, and the next file hold for appends.
 func (p *Prealloc) Reserved(tail *File) int64 { return tail.unusedBytes() + p.peek().unusedBytes() }
 
-// Take returns the file that starts at the log offset base, and how long the caller waited for it.
-// If the file cannot be created, Take returns the error instead of waiting; a later call tries
-// again.
-func (p *Prealloc) Take(base int64, d *Deadline) (file *File, waited time.Duration, err error) {
-	start := time.Now()
+// Take returns the file that starts at the log offset base. If the file cannot be created, Take
+// returns the error instead of waiting; a later call tries again.
+func (p *Prealloc) Take(base int64, d *Deadline) (file *File, err error) {
 	if p.inline {
-		file, err = Create(filepath.Join(p.dir, FileName(base)), base, p.opt)
-		return file, time.Since(start), err
+		return Create(filepath.Join(p.dir, FileName(base)), base, p.opt)
 	}
 	p.mu.Lock()
 	for asked := false; ; asked = true {
 		if p.stopped {
 			p.mu.Unlock()
-			return nil, time.Since(start), ErrPreallocStopped
+			return nil, ErrPreallocStopped
 		}
 		if p.ready != nil {
 			if p.ready.Base() != base {
 				p.mu.Unlock()
-				return nil, time.Since(start), fmt.Errorf("segment: the preallocated file starts at log offset %d, expected %d", p.ready.Base(), base)
+				return nil, fmt.Errorf("segment: the preallocated file starts at log offset %d, expected %d", p.ready.Base(), base)
 			}
 			file, p.ready, p.want = p.ready, nil, -1
 			p.mu.Unlock()
-			return file, time.Since(start), nil
+			return file, nil
 		}
 		p.want, p.partial = base, nil
 		// The attempt that this call asked for is its answer, however late the caller wakes up.
 		if p.failed != nil && (asked || time.Now().Before(p.retryAt)) {
 			err := p.failed
 			p.mu.Unlock()
-			return nil, time.Since(start), err
+			return nil, err
 		}
 		p.failed, p.retryAt = nil, time.Time{}
 		change := p.change
@@ -187,7 +184,7 @@ func (p *Prealloc) Take(base int64, d *Deadline) (file *File, waited time.Durati
 		select {
 		case <-change:
 		case <-d.Done():
-			return nil, time.Since(start), d.Err("the disk")
+			return nil, d.Err("the disk")
 		}
 		p.mu.Lock()
 	}

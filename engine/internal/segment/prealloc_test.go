@@ -26,7 +26,7 @@ func TestPrealloc_CreatesTheFileInAdvance(t *testing.T) {
 			t.Fatalf("step: %d, %v, want %d", n, err, want)
 		}
 	}
-	f, _, err := p.Take(0, nil)
+	f, err := p.Take(0, nil)
 	if err != nil || f.Base() != 0 {
 		t.Fatalf("take: %v, %v", f, err)
 	}
@@ -53,11 +53,11 @@ func TestPrealloc_ReportsFailureAndRetries(t *testing.T) {
 		}
 	})
 	heap.Fail(errInjected, 1, mmaptest.OpAllocate)
-	if _, _, err := p.Take(0, nil); !errors.Is(err, errInjected) {
+	if _, err := p.Take(0, nil); !errors.Is(err, errInjected) {
 		t.Errorf("first take: got %v, want the failure", err)
 	}
 	attempts := count(heap, mmaptest.OpAllocate)
-	if _, _, err := p.Take(0, nil); err != nil && !errors.Is(err, errInjected) {
+	if _, err := p.Take(0, nil); err != nil && !errors.Is(err, errInjected) {
 		t.Errorf("second take: %v", err)
 	} else if err != nil && count(heap, mmaptest.OpAllocate) != attempts {
 		t.Error("second take was refused after another attempt")
@@ -65,7 +65,7 @@ func TestPrealloc_ReportsFailureAndRetries(t *testing.T) {
 	var f *File
 	var err error
 	for f == nil { // let the retry delay expire
-		if f, _, err = p.Take(0, nil); err != nil && !errors.Is(err, errInjected) {
+		if f, err = p.Take(0, nil); err != nil && !errors.Is(err, errInjected) {
 			t.Fatal(err)
 		}
 	}
@@ -80,7 +80,7 @@ func TestPrealloc_ReportsAFailureToACallerThatWakesLate(t *testing.T) {
 	p = NewPrealloc(t.TempDir(), o, false, func() { p.Step(time.Now().Add(-time.Hour)) })
 	defer p.Stop()
 	heap.Fail(errInjected, 1, mmaptest.OpAllocate)
-	if _, _, err := p.Take(0, nil); !errors.Is(err, errInjected) {
+	if _, err := p.Take(0, nil); !errors.Is(err, errInjected) {
 		t.Errorf("got %v, want the failure", err)
 	}
 }
@@ -92,7 +92,7 @@ func TestPrealloc_StopEndsWaitsAndDeletesTheFile(t *testing.T) {
 	p := NewPrealloc(dir, o, false, func() { waiting <- struct{}{} })
 	result := make(chan error)
 	go func() {
-		_, _, err := p.Take(0, nil)
+		_, err := p.Take(0, nil)
 		result <- err
 	}()
 	<-waiting
@@ -170,10 +170,10 @@ func TestPrealloc_InlineCreatesTheFileInTake(t *testing.T) {
 		t.Error("a file was created in advance")
 	}
 	heap.Fail(errInjected, 1, mmaptest.OpMap)
-	if _, _, err := p.Take(0, nil); !errors.Is(err, errInjected) || len(entries(t, dir)) != 0 {
+	if _, err := p.Take(0, nil); !errors.Is(err, errInjected) || len(entries(t, dir)) != 0 {
 		t.Errorf("got %v, left %v", err, entries(t, dir))
 	}
-	f, _, err := p.Take(0, nil)
+	f, err := p.Take(0, nil)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -21,7 +21,6 @@ type Pool struct {
 	done  chan struct{}
 	// onEmpty is called when an append has to wait for a buffer, to trigger a commit.
 	onEmpty func()
-	waits   atomic.Int64 // total number of waits for a buffer
 	waiting atomic.Int64 // number of appends waiting now
 
 	mu      sync.Mutex
@@ -53,9 +52,6 @@ func NewPool(count int, size int64, o *Options, onEmpty func()) (*Pool, error) {
 	}
 	return p, nil
 }
-
-// Waits returns the number of times that an append has had to wait for a buffer.
-func (p *Pool) Waits() int64 { return p.waits.Load() }
 
 // Starved reports whether an append is currently waiting for a buffer.
 func (p *Pool) Starved() bool { return p.waiting.Load() > 0 }
@@ -92,7 +88,6 @@ func (p *Pool) borrow(d *Deadline) ([]byte, error) {
 	p.mu.Lock()
 	failure := p.failure
 	p.mu.Unlock()
-	p.waits.Add(1)
 	p.waiting.Add(1)
 	defer p.waiting.Add(-1)
 	p.onEmpty()

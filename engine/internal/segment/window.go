@@ -1,7 +1,6 @@
 package segment
 
 import (
-	"sync/atomic"
 	"time"
 )
 
@@ -33,8 +32,6 @@ type Window struct {
 	advised   int64 // end of the files that have the advice for writing
 	requested int64 // end of the small pages that have been requested
 
-	populated atomic.Int64 // total bytes populated
-	overtaken atomic.Int64 // total bytes written before they were populated
 }
 
 // NewWindow returns a Window for a queue that is flushed at the given interval. It continues into
@@ -45,13 +42,6 @@ func NewWindow(queue *Queue, p *Prealloc, flushEvery time.Duration) *Window {
 
 // Name implements service.Service.
 func (w *Window) Name() string { return "window" }
-
-// Populated returns the total number of bytes that have been prefaulted ahead of the writer.
-func (w *Window) Populated() int64 { return w.populated.Load() }
-
-// Overtaken returns the total number of bytes that the writer appended to pages that should have
-// been prefaulted, but were not yet.
-func (w *Window) Overtaken() int64 { return w.overtaken.Load() }
 
 // Step adapts the window to the write rate. It then populates up to StrideBytes ahead of the
 // writer and returns the number of bytes populated.
@@ -85,9 +75,6 @@ func (w *Window) follow(offset int64, now time.Time) {
 		w.writer = writeRate{offset: offset, seenAt: now}
 		w.pages.hugeTo = min(offset+o.PopulateWindowBytes, w.queue.Last().End())
 	}
-	if w.distance > 0 {
-		w.overtaken.Add(max(offset-max(w.ahead, w.writer.offset), 0))
-	}
 	w.writer.observe(offset, now)
 	if w.distance = 0; o.Populate == PopulateWindow && !w.writer.slow() {
 		w.distance = min(int64(w.writer.perSecond*windowTime.Seconds())+2*StrideBytes, o.PopulateWindowBytes)
@@ -113,7 +100,6 @@ func (w *Window) populate(huge bool) int64 {
 		return 0
 	}
 	w.ahead += n
-	w.populated.Add(n)
 	return n
 }
 
