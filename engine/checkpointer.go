@@ -1,6 +1,7 @@
 package engine
 
 import (
+	"slices"
 	"time"
 
 	"commitlab/engine/fsutil"
@@ -117,4 +118,12 @@ func (c *checkpointer) finish() error {
 		}
 	}
 	return c.save(next)
+}
+
+// saveSkipped writes the skipped commit log ranges to disk if they have changed.
+func saveSkipped(dir storedir.Layout, before, now commitlog.Ranges) error {
+	if slices.Equal(before, now) {
+		return nil
+	}
+	return dir.SaveSkipped(now)
 }

@@ -63,7 +63,7 @@ func (s *Store) load() error {
 		deliveries: new(recovery.Deliveries),
 	}
 	s.recovery.Clean = o.clean
-	if o.skipped, err = loadSkipped(s.dir); err != nil {
+	if o.skipped, err = s.dir.LoadSkipped(); err != nil {
 		return err
 	}
 	d, err := o.open()

@@ -10,6 +10,7 @@ import (
 	"slices"
 
 	"commitlab/engine/fsutil"
+	"commitlab/engine/internal/commitlog"
 	"commitlab/engine/internal/index"
 	"commitlab/engine/internal/recovery"
 	"commitlab/engine/internal/storedir"
@@ -76,7 +77,7 @@ type State struct {
 	DelayOffset storedir.DelayOffsets `json:"delayOffset,omitempty"`
 	// Skipped lists the corrupt ranges of the commit log that the store skips when reading. Verify
 	// does not check them.
-	Skipped []storedir.SkippedRange `json:"skipped,omitempty"`
+	Skipped []commitlog.Range `json:"skipped,omitempty"`
 	// DeletedTopics gives, for each deleted topic, the log offset below which its records belong to
 	// no queue.
 	DeletedTopics storedir.DeletedTopics `json:"deletedTopics,omitempty"`
@@ -269,7 +270,7 @@ func (s *State) positions() storedir.Positions {
 }
 
 // skipped returns the skipped range that contains a log offset, if any.
-func (r *Report) skipped(offset int64) (gap storedir.SkippedRange, ok bool) {
+func (r *Report) skipped(offset int64) (gap commitlog.Range, ok bool) {
 	for _, gap := range r.State.Skipped {
 		if offset >= gap.From && offset < gap.To {
 			return gap, true

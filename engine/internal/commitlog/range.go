@@ -8,8 +8,8 @@ import (
 
 // A Range is the half-open range [From, To) of commit log offsets.
 type Range struct {
-	From int64
-	To   int64
+	From int64 `json:"from"`
+	To   int64 `json:"to"`
 }
 
 // Contains reports whether an offset lies in the range.

@@ -1,40 +1,39 @@
 package storedir
 
-import "fmt"
+import (
+	"fmt"
 
-// A SkippedRange is a corrupt range [From, To) of commit log offsets that readers skip. RocketMQ
-// does not support skipped ranges and ends the log at the first one.
-type SkippedRange struct {
-	From int64 `json:"from"`
-	To   int64 `json:"to"`
-}
+	"commitlab/engine/internal/commitlog"
+)
 
-// skippedFile is the format of config/skippedRanges.json.
+// skippedFile is the format of config/skippedRanges.json, which lists the corrupt ranges that readers
+// skip. RocketMQ does not support skipped ranges and ends the log at the first one.
 type skippedFile struct {
-	Ranges []SkippedRange `json:"ranges"`
+	Ranges commitlog.Ranges `json:"ranges"`
 }
 
 // Skipped returns the path of the file that lists the skipped ranges.
 func (l Layout) Skipped() string { return l.config("skippedRanges.json") }
 
 // LoadSkipped returns the skipped ranges in ascending order. A missing file gives an empty list.
-func (l Layout) LoadSkipped() ([]SkippedRange, error) {
+func (l Layout) LoadSkipped() (commitlog.Ranges, error) {
 	var f skippedFile
 	if err := loadJSON(l.Skipped(), &f); err != nil {
 		return nil, err
 	}
+	var merged commitlog.Ranges
 	end := int64(0)
 	for _, r := range f.Ranges {
 		if r.From < end || r.To <= r.From {
 			return nil, fmt.Errorf("load %s: range [%d, %d) is empty or out of order", l.Skipped(), r.From, r.To)
 		}
-		end = r.To
+		merged, end = merged.Add(r), r.To
 	}
-	return f.Ranges, nil
+	return merged, nil
 }
 
 // SaveSkipped durably replaces the list of skipped ranges. An empty list removes the file.
-func (l Layout) SaveSkipped(ranges []SkippedRange) error {
+func (l Layout) SaveSkipped(ranges commitlog.Ranges) error {
 	if len(ranges) == 0 {
 		return removeIfThere(l.Skipped())
 	}

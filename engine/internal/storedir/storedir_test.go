@@ -8,6 +8,8 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"commitlab/engine/internal/commitlog"
 )
 
 func TestAbortMarker_ExistsBetweenSetAndClear(t *testing.T) {
@@ -168,7 +170,7 @@ func TestSkippedRanges_RoundTrip(t *testing.T) {
 	if got, err := l.LoadSkipped(); err != nil || len(got) > 0 {
 		t.Fatalf("without a file: got %v, %v", got, err)
 	}
-	want := []SkippedRange{{From: 10, To: 20}, {From: 30, To: 1 << 40}}
+	want := commitlog.Ranges{{From: 10, To: 20}, {From: 30, To: 1 << 40}}
 	if err := l.SaveSkipped(want); err != nil {
 		t.Fatal(err)
 	}
