@@ -60,7 +60,6 @@ func (o *opener) rebuild() error {
 	plan := dispatch.Plan{
 		From: recovery.Clamp(first, o.start.Dispatch, end), QueuesFrom: o.start.Queues,
 		Replicated: s.opt.Replicated, Confirmed: recovery.Clamp(first, o.saved.ConfirmOffset, end),
-		ReadAhead: s.opt.recoveryWorkers > 1,
 	}
 	if plan.From == o.saved.Positions.QueuesDurable {
 		plan.StoreMs = o.saved.ConsumeQueueMs

@@ -115,7 +115,7 @@ func TestRebuild_ProducesIdenticalFiles(t *testing.T) {
 				{"consumequeue", "index"}, {"consumequeue"}, {"index"}, {"consumequeue/t/1"}, {},
 			} {
 				for j, dir := range []string{clean, killed} {
-					o.recoveryWorkers = 1 + (i+j)%2 // with and without a goroutine that reads ahead
+					o.recoveryWorkers = 1 + (i+j)%2
 					for _, path := range lost {
 						if err := os.RemoveAll(filepath.Join(dir, path)); err != nil {
 							t.Fatal(err)

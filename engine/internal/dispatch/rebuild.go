@@ -19,8 +19,6 @@ type Plan struct {
 	// dispatched.
 	Replicated bool
 	Confirmed  int64
-	// ReadAhead reads the log in a second goroutine.
-	ReadAhead bool
 	// Progress is called with the size in bytes of each finished batch. An error stops the rebuild.
 	Progress func(bytes int64) error
 }
@@ -42,7 +40,7 @@ func (d *Dispatcher) Rebuild(p Plan) error {
 		d.indexFrom = d.index.EndPhysical()
 	}
 	r := rebuild{dispatch: d, end: min(end, d.confirmed.Load()), progress: p.Progress}
-	err := r.run(p.ReadAhead)
+	err := r.run()
 	if p.Replicated && errors.Is(err, errNoRecord) { // the confirmed offset is inside a record
 		err = nil
 	}
@@ -62,7 +60,7 @@ func (d *Dispatcher) Rebuild(p Plan) error {
 }
 
 // A rebuild dispatches the commit log during recovery, before there are readers or writers. Reading
-// is half of the work, so a second goroutine can read a few batches ahead:
+// is half of the work, so a second goroutine reads a few batches ahead:
 //
 //	log ─► read: decode, hash, find queues ─► full ─► store: queue entries, index items
 //	       ▲                                          │
@@ -84,34 +82,19 @@ const (
 	rebuildRecords = 128 // records per batch
 )
 
-// run dispatches from the current dispatch offset to r.end. If ahead is set, a second goroutine
-// reads the log.
-func (r *rebuild) run(ahead bool) error {
+// run dispatches from the current dispatch offset to r.end, while a second goroutine reads the log.
+func (r *rebuild) run() (err error) {
 	d := r.dispatch
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	if d.at.Load() >= r.end {
 		return nil
 	}
-	if ahead {
-		return r.overlap()
-	}
-	for b := newBatch(rebuildRecords); d.at.Load() < r.end; {
-		r.read(b, d.at.Load())
-		if err := r.store(b); err != nil {
-			return err
-		}
-	}
-	return nil
-}
-
-// overlap dispatches batches while a second goroutine reads the next ones.
-func (r *rebuild) overlap() (err error) {
 	r.full, r.free, r.quit = make(chan *batch, rebuildBatches), make(chan *batch, rebuildBatches), make(chan struct{})
 	for range rebuildBatches {
 		r.free <- newBatch(rebuildRecords)
 	}
-	from := r.dispatch.at.Load()
+	from := d.at.Load()
 	var reader sync.WaitGroup
 	reader.Go(func() { r.readAll(from) })
 	for b := range r.full {
