@@ -75,49 +75,18 @@ func faultOf(cause any) *FaultError {
 		return nil
 	}
 	addr := memory.Addr()
-	r := live.find(addr)
-	if r == nil {
-		return nil
-	}
-	return &FaultError{Addr: addr, File: r.name, Offset: int64(addr - r.start())}
-}
-
-// live is the registry of all current mappings. It is used to distinguish a storage failure inside
-// a mapping from an access through an invalid pointer.
-var live registry
-
-type registry struct {
-	mu      sync.RWMutex
-	regions map[*region]struct{} // guarded by mu
-}
-
-func (g *registry) add(r *region) {
-	g.mu.Lock()
-	defer g.mu.Unlock()
-	if g.regions == nil {
-		g.regions = make(map[*region]struct{})
-	}
-	g.regions[r] = struct{}{}
-}
-
-func (g *registry) remove(r *region) {
-	g.mu.Lock()
-	defer g.mu.Unlock()
-	delete(g.regions, r)
-}
-
-// find returns the mapping that contains addr, or nil. A linear search is enough because faults are
-// rare.
-func (g *registry) find(addr uintptr) *region {
-	g.mu.RLock()
-	defer g.mu.RUnlock()
-	for r := range g.regions {
+	for key := range live.Range { // a linear search is enough, because faults are rare
+		r := key.(*region)
 		end := (uintptr(len(r.mem)) + uintptr(pageSize) - 1) &^ (uintptr(pageSize) - 1)
 		if addr-r.start() < end { // an address below start wraps around to a large number
-			return r
+			return &FaultError{Addr: addr, File: r.name, Offset: int64(addr - r.start())}
 		}
 	}
 	return nil
 }
+
+// live is the registry of all current mappings. It is used to distinguish a storage failure inside
+// a mapping from an access through an invalid pointer.
+var live sync.Map // the keys are *region
 
 func (r *region) start() uintptr { return uintptr(unsafe.Pointer(unsafe.SliceData(r.mem))) }

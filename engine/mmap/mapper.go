@@ -151,7 +151,7 @@ func (osMapper) Map(f *os.File, length int64, p Prot) (Region, error) {
 	if err := errors.Join(err, mapErr); err != nil {
 		return nil, fmt.Errorf("mmap: map %d bytes of %s: %w%s", length, f.Name(), err, mapHint(err))
 	}
-	live.add(r)
+	live.Store(r, nil)
 	return r, nil
 }
 
@@ -169,7 +169,7 @@ func Anonymous(length int64) (Region, error) {
 	if err != nil {
 		return nil, fmt.Errorf("mmap: map %d bytes of anonymous memory: %w%s", length, err, mapHint(err))
 	}
-	live.add(r)
+	live.Store(r, nil)
 	return r, nil
 }
 

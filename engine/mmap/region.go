@@ -95,9 +95,9 @@ func (r *region) Unmap() error {
 		return r.wrapError("unmap", 0, length, r.closed)
 	}
 	// Unregister first, because another mapping can reuse the address as soon as it is unmapped.
-	live.remove(r)
+	live.Delete(r)
 	if err := unix.Munmap(r.mem); err != nil {
-		live.add(r)
+		live.Store(r, nil)
 		return r.wrapError("unmap", 0, length, err)
 	}
 	r.closed = ErrUnmapped

@@ -3,6 +3,7 @@ package commitlog
 import (
 	"errors"
 	"fmt"
+	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -120,19 +121,13 @@ func (l *Log) Reap(now time.Time, grace time.Duration) (held int, err error) {
 	l.retired.mu.Lock()
 	defer l.retired.mu.Unlock()
 	var errs []error
-	kept := l.retired.held[:0]
-	for _, f := range l.retired.held {
+	l.retired.held = slices.DeleteFunc(l.retired.held, func(f *segment.File) bool {
 		done, err := f.Destroy(now, grace)
 		errs = append(errs, err)
-		if done {
-			continue
-		}
-		kept = append(kept, f)
-		if f.Held() {
+		if !done && f.Held() {
 			held++
 		}
-	}
-	clear(l.retired.held[len(kept):])
-	l.retired.held = kept
+		return done
+	})
 	return held, errors.Join(errs...)
 }

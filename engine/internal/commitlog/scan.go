@@ -152,15 +152,12 @@ func (s *scanner) run() (scan FileScan, err error) {
 	defer mmap.Recover(&err, mmap.GuardFaults())
 	s.data = view.Bytes()
 	if pos := s.opt.Offset - scan.Base; pos >= leastOmittedBytes && pos < s.file.Size() && !s.opt.History.Skipped.Overlap(s.opt.Offset, s.opt.Offset+1) {
-		if valid, _ := s.valid(pos); valid { // after an error, walk reports the cause
+		if s.valid(pos) {
 			scan.Omitted = pos
 		}
 	}
 	for pos := scan.Omitted; ; {
-		run, err := s.walk(pos)
-		if err != nil {
-			return FileScan{}, err
-		}
+		run := s.walk(pos)
 		scan.Runs = append(scan.Runs, run)
 		if run.Sealed {
 			break
@@ -196,9 +193,9 @@ func (s *scanner) progress(pos int64) {
 
 // walk reads consecutive valid records, starting at byte pos of the file, and returns a summary of
 // them.
-func (s *scanner) walk(pos int64) (run Run, err error) {
+func (s *scanner) walk(pos int64) Run {
 	base := s.file.Base()
-	run = Run{From: base + pos}
+	run := Run{From: base + pos}
 	for {
 		if pos >= s.read+progressBytes {
 			s.progress(pos)
@@ -225,7 +222,7 @@ func (s *scanner) walk(pos int64) (run Run, err error) {
 			break
 		}
 	}
-	return run, nil
+	return run
 }
 
 // load brings the record at pos into memory, and reads ahead of it.
@@ -242,8 +239,8 @@ func (s *scanner) resume(bad int64) (pos int64, found bool, err error) {
 		if gap.To >= s.file.End() {
 			return 0, false, nil
 		}
-		if valid, err := s.valid(gap.To - base); valid || err != nil {
-			return gap.To - base, valid, err
+		if s.valid(gap.To - base) {
+			return gap.To - base, true, nil
 		}
 		bad = gap.To - base
 	}
@@ -257,8 +254,8 @@ func (s *scanner) resume(bad int64) (pos int64, found bool, err error) {
 		}
 		to := min(from+searchBytes, limit)
 		s.ahead.Load(s.file, from, to-from, limit)
-		if pos, found, err = s.search(from, to); found || err != nil {
-			return pos, found, err
+		if pos, found = s.search(from, to); found {
+			return pos, true, nil
 		}
 		from = to
 	}
@@ -275,7 +272,7 @@ var magicPrefix = binary.BigEndian.AppendUint32(nil, message.MagicV1)[:3]
 
 // search returns the position of the first valid record that starts in [from, to). It finds
 // candidates by their magic number.
-func (s *scanner) search(from, to int64) (pos int64, found bool, err error) {
+func (s *scanner) search(from, to int64) (pos int64, found bool) {
 	const magicAt = 4
 	end := min(to+magicAt+int64(len(magicPrefix))-1, int64(len(s.data)))
 	for pos = from; pos+magicAt < end; pos++ {
@@ -284,21 +281,17 @@ func (s *scanner) search(from, to int64) (pos int64, found bool, err error) {
 			break
 		}
 		pos += int64(i)
-		if found, err = s.valid(pos); found || err != nil {
-			return pos, found, err
+		if s.valid(pos) {
+			return pos, true
 		}
 	}
-	return 0, false, nil
+	return 0, false
 }
 
 // valid reports whether a valid record starts at pos.
-func (s *scanner) valid(pos int64) (bool, error) {
-	_, kind, err := message.Check(s.data[pos:], s.checks(pos))
-	var bad *message.CheckError
-	if kind == message.KindInvalid && !errors.As(err, &bad) {
-		return false, err
-	}
-	return kind == message.KindRecord, nil
+func (s *scanner) valid(pos int64) bool {
+	_, kind, _ := message.Check(s.data[pos:], s.checks(pos))
+	return kind == message.KindRecord
 }
 
 // checks returns the options for validating the record at pos.

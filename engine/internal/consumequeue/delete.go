@@ -3,7 +3,6 @@ package consumequeue
 import (
 	"errors"
 	"fmt"
-	"math"
 	"os"
 	"path/filepath"
 	"slices"
@@ -97,8 +96,7 @@ func (h *heldFiles) drop(list *segment.Queue, f *segment.File, now time.Time) (o
 	if files := list.Files(); len(files) == 0 || files[0] != f {
 		return true, nil
 	}
-	const never = math.MaxInt64 // never revoke a reader's mapping here
-	gone, err := f.Destroy(now, never)
+	gone, err := f.Destroy(now, segment.Never)
 	if err != nil && !gone {
 		return false, err
 	}

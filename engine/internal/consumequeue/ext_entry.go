@@ -87,13 +87,9 @@ func DecodeExt(b []byte, left int64, buf []byte) (e ExtEntry, ok bool) {
 	if !ok {
 		return ExtEntry{}, false
 	}
-	return decodeExt(b[:size], buf), true
-}
-
-func decodeExt(b, buf []byte) ExtEntry {
 	return ExtEntry{
 		TagsCode:       int64(binary.BigEndian.Uint64(b[atExtTagsCode:])),
 		StoreTimestamp: int64(binary.BigEndian.Uint64(b[atExtStoreTime:])),
-		Filter:         append(buf, b[extHeadBytes:]...),
-	}
+		Filter:         append(buf, b[extHeadBytes:size]...),
+	}, true
 }

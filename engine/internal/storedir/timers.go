@@ -9,12 +9,11 @@ import (
 
 	"commitlab/engine/fsutil"
 	"commitlab/engine/internal/consumequeue"
+	"commitlab/engine/message"
 )
 
-// timerTopic is the topic in whose queue 0 RocketMQ 5 first stores a timer message. RocketMQ then
-// adds an entry for the message to the timerlog directory and records its progress in
-// config/timercheck.
-const timerTopic = "rmq_sys_wheel_timer"
+// RocketMQ 5 first stores a timer message in queue 0 of message.TimerTopic. It then adds an entry
+// for the message to the timerlog directory and records its progress in config/timercheck.
 
 // timerProgress holds the first fields of config/timercheck, which are big-endian.
 type timerProgress struct {
@@ -35,7 +34,7 @@ const (
 // path of a file that refers to one, or "" if there is none. This store would never deliver such a
 // message, and would delete it when its log file expires.
 func (l Layout) pendingTimer(string) (string, error) {
-	files, err := listNumbered(filepath.Join(l.ConsumeQueue(), timerTopic, "0"))
+	files, err := listNumbered(filepath.Join(l.ConsumeQueue(), message.TimerTopic, "0"))
 	if err != nil || len(files) == 0 {
 		return "", err
 	}
