@@ -18,7 +18,6 @@ import (
 
 	"commitlab/bench/compare"
 	"commitlab/bench/report/chart"
-	"commitlab/bench/report/pagetest"
 	"commitlab/bench/result"
 )
 
@@ -265,24 +264,6 @@ func TestExport_BenchHasOneSampleForEachRun(t *testing.T) {
 	}
 	if samples != len(r.Runs) {
 		t.Errorf("%d samples of the highest rate, want %d", samples, len(r.Runs))
-	}
-}
-
-// The page must render correctly on wide and narrow screens, in light and dark themes. Package
-// pagetest describes the checks.
-func TestHTML_RendersInBrowser(t *testing.T) {
-	b := pagetest.Start(t)
-	for name, r := range map[string]*result.Result{"quick": oneLoad(synthetic(9, threeStores...)), "study": synthetic(6, threeStores...), "troubled": troubled(), "disks": withDisk(synthetic(2, threeStores...)), "techniques": withDisk(techniques())} {
-		path := filepath.Join(t.TempDir(), PageFile)
-		if err := WriteHTML(path, analyze(t, r)); err != nil {
-			t.Fatal(err)
-		}
-		for width, scheme := range map[int]string{1280: "light", 400: "dark"} {
-			t.Run(fmt.Sprintf("%s-%d-%s", name, width, scheme), func(t *testing.T) {
-				b.Open(t, "file://"+path, width, scheme)
-				b.Check(t)
-			})
-		}
 	}
 }
 

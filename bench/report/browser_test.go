@@ -1,0 +1,64 @@
+//go:build browser
+
+package report
+
+import (
+	"flag"
+	"fmt"
+	"os"
+	"path/filepath"
+	"testing"
+
+	"github.com/chromedp/cdproto/emulation"
+	"github.com/chromedp/cdproto/log"
+	"github.com/chromedp/cdproto/network"
+	"github.com/chromedp/cdproto/runtime"
+	"github.com/chromedp/chromedp"
+
+	"commitlab/bench/result"
+)
+
+var screenshots = flag.String("screenshots", "", "directory in which to save screenshots")
+
+// On wide and narrow screens and in both themes, no text may overlap or be clipped, and the page may
+// neither log an error nor request another resource. The test needs Chromium and -tags browser.
+func TestHTML_RendersInBrowser(t *testing.T) {
+	browser, cancel := chromedp.NewContext(t.Context())
+	defer cancel()
+	must(t, chromedp.Run(browser))
+	for name, r := range map[string]*result.Result{
+		"quick": oneLoad(synthetic(9, threeStores...)), "study": synthetic(6, threeStores...), "troubled": troubled(),
+		"disks": withDisk(synthetic(2, threeStores...)), "techniques": withDisk(techniques()),
+	} {
+		path := filepath.Join(t.TempDir(), PageFile)
+		must(t, WriteHTML(path, analyze(t, r)))
+		for width, scheme := range map[int64]string{1280: "light", 400: "dark"} {
+			t.Run(fmt.Sprintf("%s-%d-%s", name, width, scheme), func(t *testing.T) {
+				tab, cancel := chromedp.NewContext(browser)
+				defer cancel()
+				chromedp.ListenTarget(tab, func(event any) {
+					switch e := event.(type) {
+					case *runtime.EventExceptionThrown, *runtime.EventConsoleAPICalled, *log.EventEntryAdded:
+						t.Errorf("the page caused a %T", e)
+					case *network.EventRequestWillBeSent:
+						if e.Request.URL != "file://"+path {
+							t.Errorf("the page requested %s", e.Request.URL)
+						}
+					}
+				})
+				var found []string
+				must(t, chromedp.Run(tab, chromedp.EmulateViewport(width, 900),
+					emulation.SetEmulatedMedia().WithFeatures([]*emulation.MediaFeature{{Name: "prefers-color-scheme", Value: scheme}}),
+					chromedp.Navigate("file://"+path), chromedp.Evaluate(readFile(t, "testdata/measure.js"), &found)))
+				if len(found) != 1 || found[0] != "measured" {
+					t.Errorf("the layout check returned %q", found)
+				}
+				if *screenshots != "" {
+					var image []byte
+					must(t, chromedp.Run(tab, chromedp.FullScreenshot(&image, 100)))
+					must(t, os.WriteFile(filepath.Join(*screenshots, filepath.Base(t.Name())+".png"), image, 0o666))
+				}
+			})
+		}
+	}
+}
