@@ -230,25 +230,6 @@ func (l *logWalk) checkQueueOffset(rec *message.Record) {
 	*next = rec.QueueOffset + 1
 }
 
-// intactAt is like at, but also verifies the checksum of the body.
-func (l *logWalk) intactAt(offset int64) (rec message.Record, missing string, err error) {
-	if rec, missing, err = l.at(offset); missing != "" && err == nil {
-		l.probe.path = "" // a running store may have written the record since the window was filled
-		rec, missing, err = l.at(offset)
-	}
-	if len(rec.Body) > 0 && missing == "" && message.Checksum32(rec.Body) != rec.BodyCRC {
-		missing = "a record whose body does not match its checksum"
-	}
-	return rec, missing, err
-}
-
-// isGone reports whether the record at a log offset was deleted, lies in a skipped range, or may be
-// in another directory.
-func (l *logWalk) isGone(offset int64) bool {
-	_, skipped := l.r.skipped(offset)
-	return skipped || offset >= 0 && offset < l.r.CommitLog.Min || l.partial && l.files.at(offset) < 0
-}
-
 // at returns the record at a log offset. The record is valid until the next call. If there is none,
 // the string result describes what was found instead.
 func (l *logWalk) at(offset int64) (rec message.Record, missing string, err error) {
