@@ -21,7 +21,7 @@ import (
 // soakCommand runs a workload against the engine for a long time. At regular intervals it kills and
 // restarts the store's process.
 type soakCommand struct {
-	Workload  string        `default:"reference" placeholder:"FILE|NAME" help:"A workload file or a built-in workload. Default: reference."`
+	Workload  string        `default:"soak" placeholder:"FILE|NAME" help:"A workload file or a built-in workload. Default: soak."`
 	Rate      string        `placeholder:"50k" help:"The put rate, in messages per second or in bytes, as in 50MB/s. Default: the workload's rate, or 50k if it has none."`
 	Objective string        `placeholder:"put=50ms,end-to-end=200ms" help:"The limits for the p99 latency in every step."`
 	Config    string        `default:"tuned" placeholder:"NAME" help:"A configuration of the Go engine; see 'loadgen list'. Default: tuned."`

@@ -22,6 +22,7 @@ var Builtin = []struct{ Name, Doc string }{
 	{"quick", "small with 1,000 lookups/s and steps of 2.5 s, which gives enough values for every latency"},
 	{"large-files", "8 KiB messages at 10,000/s in log files of 1 GiB, without a memory limit"},
 	{"reference", "1 KiB messages on 64 queues, and a group that catches up on a log twice the size of memory"},
+	{"soak", "reference at 50,000/s, with a quarter of its catch-up rate"},
 	{"many-queues", "200 queues with skewed topics, mixed sizes, a tag filter and delayed messages, in 192 MiB"},
 	{"durable", "64 producers whose puts wait for the disk, while a group catches up"},
 }
