@@ -61,6 +61,10 @@ func storeForRetention(t testing.TB, o Options, files int64) (s *Store, all []Pu
 	} else if err := s.Flush(); err != nil {
 		t.Fatal(err)
 	}
+	if o.Destroy == DestroyBlocking { // these hold files for a moment, which would end a pass
+		stopService(s, "window")
+		stopService(s, "page-cache")
+	}
 	return s, all
 }
 
