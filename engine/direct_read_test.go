@@ -13,6 +13,9 @@ import (
 	"time"
 
 	"commitlab/engine/internal/blockcache"
+	"commitlab/engine/internal/segment"
+	"commitlab/engine/mmap"
+	"commitlab/engine/mmap/mmaptest"
 )
 
 // directOptions make every record old. The block cache then has its smallest size, 4 MiB.
@@ -178,19 +181,10 @@ func TestDirectRead_KeepsOldDataOutOfThePageCache(t *testing.T) {
 	if err := s.Flush(); err != nil {
 		t.Fatal(err)
 	}
-	cached := func() int64 {
-		stat, err := s.log.CacheStat()
-		if errors.Is(err, errors.ErrUnsupported) {
-			t.Skipf("no cachestat: %v", err)
-		} else if err != nil {
-			t.Fatal(err)
-		}
-		return stat.CachedPages * int64(os.Getpagesize())
-	}
 	const most = 2*fileBytes + 2<<20 // the current file, the next one, and the end of the previous one
-	for deadline := time.Now().Add(time.Minute); !s.Snapshot().CommitLog.Prepared || cached() > most; time.Sleep(time.Millisecond) {
+	for deadline := time.Now().Add(time.Minute); !s.Snapshot().CommitLog.Prepared || cachedLogBytes(t, s) > most; time.Sleep(time.Millisecond) {
 		if time.Now().After(deadline) {
-			t.Fatalf("%d bytes are still cached, want at most %d", cached(), most)
+			t.Fatalf("%d bytes are still cached, want at most %d", cachedLogBytes(t, s), most)
 		}
 	}
 	for _, want := range all {
@@ -198,8 +192,8 @@ func TestDirectRead_KeepsOldDataOutOfThePageCache(t *testing.T) {
 			t.Fatalf("the record at %d differs from what was put", want.offset)
 		}
 	}
-	if s.log.Snapshot().DirectBlockBytes == 0 || cached() > most {
-		t.Errorf("after a scan, %d bytes are cached and the snapshot is %+v; want direct reads", cached(), s.Snapshot())
+	if s.log.Snapshot().DirectBlockBytes == 0 || cachedLogBytes(t, s) > most {
+		t.Errorf("after a scan, %d bytes are cached and the snapshot is %+v; want direct reads", cachedLogBytes(t, s), s.Snapshot())
 	}
 }
 
@@ -250,4 +244,23 @@ func TestDirectRead_ConsumersShareOnePass(t *testing.T) {
 			t.Errorf("read %d bytes of a log of %d, with %d single reads and at most %d messages at once", read, log.AppendedOffset, counted.direct.Load(), largest)
 		}
 	}
+}
+
+// cachedLogBytes returns how much of the commit log is in the page cache.
+func cachedLogBytes(t *testing.T, s *Store) (n int64) {
+	t.Helper()
+	for base, size := s.log.Min(), s.opt.CommitLogFileBytes; base < s.log.End(); base += size {
+		f, err := os.Open(filepath.Join(string(s.dir), "commitlog", segment.FileName(base)))
+		if err != nil {
+			t.Fatal(err)
+		}
+		defer f.Close()
+		region, err := mmap.OS.Map(f, size, mmap.ReadOnly)
+		if err != nil {
+			t.Fatal(err)
+		}
+		defer region.Unmap()
+		n += mmaptest.CachedPages(t, region.Resident, size) * int64(os.Getpagesize())
+	}
+	return n
 }

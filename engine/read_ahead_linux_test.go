@@ -141,16 +141,15 @@ func TestRecovery_DropsOldDataThatItHasRead(t *testing.T) {
 	dir, o := t.TempDir(), scanned(Options{ColdAfterBytes: 2 << 20})
 	s := openStore(t, dir, o)
 	fillAndEvict(t, s, logBytes, 100_000)
-	if stat, err := s.log.CacheStat(); err != nil || stat.CachedPages*int64(os.Getpagesize()) > logBytes/2 {
-		t.Skipf("cannot evict the log or count its pages: %d are cached, %v", stat.CachedPages, err)
+	if cached := cachedLogBytes(t, s); cached > logBytes/2 {
+		t.Skipf("cannot evict the log: %d bytes are cached", cached)
 	}
 	if err := errors.Join(s.Close(), os.RemoveAll(filepath.Join(dir, "consumequeue")), os.WriteFile(filepath.Join(dir, "abort"), nil, 0o644)); err != nil {
 		t.Fatal(err)
 	}
 	s = openStore(t, dir, o)
-	stat, err := s.log.CacheStat()
-	if cached := stat.CachedPages * int64(os.Getpagesize()); err != nil || cached > logBytes*2/3 {
-		t.Errorf("%d of the log's %d bytes are cached: %v", cached, logBytes, err)
+	if cached := cachedLogBytes(t, s); cached > logBytes*2/3 {
+		t.Errorf("%d of the log's %d bytes are cached", cached, logBytes)
 	}
 	checkDerived(t, s)
 }
@@ -189,14 +188,12 @@ func TestQuarantine_ReplayOmitsWhatOnlyAFailingMemberNeeds(t *testing.T) {
 		t.Fatal(err)
 	}
 	fillAndEvict(t, s, logBytes, 100_000)
-	before, err := s.log.CacheStat()
-	if err != nil || before.CachedPages*int64(os.Getpagesize()) > logBytes/2 {
-		t.Skipf("cannot evict the log or count its pages: %d are cached, %v", before.CachedPages, err)
+	if cached := cachedLogBytes(t, s); cached > logBytes/2 {
+		t.Skipf("cannot evict the log: %d bytes are cached", cached)
 	}
 	s.dispatch.QuarantineQueue("t", 0, errors.New("a test"))
 	eventually(t, "the queue is repaired", func() bool { return s.Snapshot().Quarantined["t/0"] == "" })
-	after, err := s.log.CacheStat()
-	if loaded := after.CachedPages * int64(os.Getpagesize()); err != nil || loaded > logBytes*3/4 {
-		t.Errorf("%d of the log's %d bytes were read: %v", loaded, logBytes, err)
+	if loaded := cachedLogBytes(t, s); loaded > logBytes*3/4 {
+		t.Errorf("%d of the log's %d bytes were read", loaded, logBytes)
 	}
 }

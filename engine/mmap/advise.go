@@ -39,14 +39,6 @@ const (
 	PopulateWrite PopulateMode = "populate write"
 )
 
-// CacheStat holds the page cache statistics of a file range, as reported by cachestat(2). All
-// values count pages of os.Getpagesize bytes.
-type CacheStat struct {
-	CachedPages    int64
-	DirtyPages     int64
-	WritebackPages int64 // being written to storage now
-}
-
 func (r *region) Advise(off, n int64, a Advice) error {
 	return r.withRange("advise "+string(a), off, n, func(mem []byte) error {
 		number, known := adviceNumbers[a]
@@ -86,16 +78,6 @@ func populateError(err error) error {
 		return fmt.Errorf("%w: %w (needs Linux 5.14)", err, errors.ErrUnsupported)
 	}
 	return err
-}
-
-func (r *region) CacheStat(off, n int64) (stat CacheStat, err error) {
-	err = r.withFile("cachestat", off, n, func([]byte) error {
-		return r.withDescriptor(func(fd int) (err error) {
-			stat, err = cachestat(fd, off, n)
-			return err
-		})
-	})
-	return stat, err
 }
 
 // wholePages returns the pages that lie entirely within the given range, which must be valid. The

@@ -32,7 +32,7 @@ var (
 type Mapper interface {
 	// Map creates a shared mapping of the first length bytes of f. The file must be at least that
 	// long, because accessing a mapping past the end of its file would fault. The Region uses f for
-	// SyncData, WriteAt, ReadAt and CacheStat, but never closes it. Once f is closed those methods
+	// SyncData, WriteAt and ReadAt, but never closes it. Once f is closed those methods
 	// fail with os.ErrClosed; the mapping itself remains valid.
 	Map(f *os.File, length int64, p Prot) (Region, error)
 }
@@ -103,10 +103,6 @@ type Region interface {
 	// Unlock unlocks pages locked by Lock. Unmap and ReplaceWithZeros also unlock them.
 	Unlock(off, n int64) error
 
-	// CacheStat returns page cache statistics for [off,off+n). It needs cachestat(2), added in
-	// Linux 6.5; without it the error wraps errors.ErrUnsupported.
-	CacheStat(off, n int64) (CacheStat, error)
-
 	// SetFile replaces the descriptor that was passed to Map with f, which must refer to the same
 	// file.
 	SetFile(f *os.File)
@@ -157,7 +153,7 @@ func (osMapper) Map(f *os.File, length int64, p Prot) (Region, error) {
 
 // Anonymous maps length bytes of private, zeroed memory outside the Go heap. It is meant for
 // buffers that are locked in memory or should not count toward garbage collection. On the returned
-// Region, Sync, SyncData, WriteAt, ReadAt and CacheStat return errors.ErrUnsupported, and Advise
+// Region, Sync, SyncData, WriteAt and ReadAt return errors.ErrUnsupported, and Advise
 // with DontNeed resets whole pages to zero.
 func Anonymous(length int64) (Region, error) {
 	if err := checkLength(length); err != nil {

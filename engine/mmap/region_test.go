@@ -56,44 +56,6 @@ func newAnonymous(t testing.TB, size int64) Region {
 	return r
 }
 
-func TestSync_CleansDirtyPages(t *testing.T) {
-	r, _ := newRegion(t, 8*pageSize)
-	for page := range int64(8) {
-		r.Bytes()[page*pageSize] = 1
-	}
-	before, err := r.CacheStat(0, 8*pageSize)
-	if errors.Is(err, errors.ErrUnsupported) {
-		t.Skipf("kernel or file system has no cachestat: %v", err)
-	}
-	if err != nil {
-		t.Fatal(err)
-	}
-	if before.DirtyPages != 8 {
-		t.Skipf("file system does not count dirty pages: %+v", before)
-	}
-	if err := r.Sync(pageSize+100, 1); err != nil {
-		t.Fatal(err)
-	}
-	// A large folio is written back as a whole, so only the requested page is checked.
-	after, err := r.CacheStat(pageSize, 1)
-	if err != nil {
-		t.Fatal(err)
-	}
-	if after.DirtyPages != 0 || after.WritebackPages != 0 {
-		t.Errorf("page is not clean after Sync: %+v", after)
-	}
-	if err := r.SyncData(0, 1); err != nil {
-		t.Fatal(err)
-	}
-	after, err = r.CacheStat(0, 8*pageSize)
-	if err != nil {
-		t.Fatal(err)
-	}
-	if after.DirtyPages != 0 {
-		t.Errorf("SyncData left %d dirty pages in the file", after.DirtyPages)
-	}
-}
-
 func TestReplaceWithZeros_KeepsReadersSafeAndTheFileUnchanged(t *testing.T) {
 	r, f := newRegion(t, 3*pageSize+10)
 	view := r.Bytes()
@@ -207,9 +169,8 @@ func TestAnonymous_RejectsFileOperations(t *testing.T) {
 	copy(r.Bytes()[100:], "bytes")
 	_, writeErr := r.WriteAt([]byte("x"), 0)
 	_, readErr := r.ReadAt(make([]byte, 1), 0)
-	_, statErr := r.CacheStat(0, 1)
 	for name, err := range map[string]error{
-		"Sync": r.Sync(0, 1), "SyncData": r.SyncData(0, 1), "WriteAt": writeErr, "ReadAt": readErr, "CacheStat": statErr,
+		"Sync": r.Sync(0, 1), "SyncData": r.SyncData(0, 1), "WriteAt": writeErr, "ReadAt": readErr,
 	} {
 		if !errors.Is(err, errors.ErrUnsupported) {
 			t.Errorf("%s: got %v, want ErrUnsupported", name, err)

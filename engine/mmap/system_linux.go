@@ -23,19 +23,6 @@ func populate(mem []byte, m PopulateMode) error {
 	return unix.Madvise(mem, unix.MADV_POPULATE_READ)
 }
 
-func cachestat(fd int, off, n int64) (CacheStat, error) {
-	var counts unix.Cachestat_t
-	err := unix.Cachestat(uint(fd), &unix.CachestatRange{Off: uint64(off), Len: uint64(n)}, &counts, 0)
-	if err != nil {
-		return CacheStat{}, err
-	}
-	return CacheStat{
-		CachedPages:    int64(counts.Cache),
-		DirtyPages:     int64(counts.Dirty),
-		WritebackPages: int64(counts.Writeback),
-	}, nil
-}
-
 func openDirect(path string) (int, error) {
 	return fsutil.OpenDescriptor(path, unix.O_RDONLY|unix.O_DIRECT, 0)
 }

@@ -18,8 +18,6 @@ var adviceNumbers = map[Advice]int{
 
 func populate([]byte, PopulateMode) error { return errors.ErrUnsupported }
 
-func cachestat(int, int64, int64) (CacheStat, error) { return CacheStat{}, errors.ErrUnsupported }
-
 func openDirect(string) (int, error) { return -1, errors.ErrUnsupported }
 
 func startWriteback(int, int64, int64) error { return errors.ErrUnsupported }

@@ -1,11 +1,9 @@
 package commitlog
 
 import (
-	"fmt"
 	"time"
 
 	"commitlab/engine/internal/segment"
-	"commitlab/engine/mmap"
 )
 
 // PageCacheInterval is how often a PageCache needs to run while the log is growing.
@@ -147,7 +145,7 @@ func (l *Log) DropBehind(from, to int64) {
 }
 
 // Evict flushes the log and asks the kernel to drop its files from the page cache, so that
-// tests can read from the disk. CacheStat shows how many pages remain cached.
+// tests can read from the disk.
 func (l *Log) Evict() error {
 	if err := l.Flush(); err != nil {
 		return err
@@ -159,18 +157,4 @@ func (l *Log) Evict() error {
 		}
 	}
 	return nil
-}
-
-// CacheStat returns page cache statistics summed over all files of the log.
-func (l *Log) CacheStat() (sum mmap.CacheStat, err error) {
-	for _, f := range l.queue.Files() {
-		s, err := f.CacheStat()
-		if err != nil && !f.Destroying() {
-			return mmap.CacheStat{}, fmt.Errorf("count the cached pages of %s: %w", f.Path(), err)
-		}
-		sum.CachedPages += s.CachedPages
-		sum.DirtyPages += s.DirtyPages
-		sum.WritebackPages += s.WritebackPages
-	}
-	return sum, nil
 }

@@ -36,7 +36,6 @@ func (d *Dispatcher) Rebuild(p Plan) error {
 		d.confirmed.Store(p.Confirmed)
 	}
 	if d.index != nil {
-		d.index.BeginBuild()
 		d.indexFrom = d.index.EndPhysical()
 	}
 	r := rebuild{dispatch: d, end: min(end, d.confirmed.Load()), progress: p.Progress}
@@ -49,11 +48,6 @@ func (d *Dispatcher) Rebuild(p Plan) error {
 		d.logger.Warn("the disk is full; consume queues and the index are missing messages until space is freed", "from", d.at.Load(), "to", end, "err", err)
 	} else if err != nil {
 		return err
-	}
-	if d.index != nil {
-		if err := d.index.EndBuild(); err != nil {
-			d.quarantine.add(indexKey, end, err)
-		}
 	}
 	d.rebuilt = d.records.Load()
 	return nil

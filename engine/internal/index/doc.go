@@ -53,8 +53,6 @@
 // one at EndPhysical. Full files up to the checkpoint's index timestamp (DurableMs) are durable and
 // are not scanned.
 //
-// Between BeginBuild and EndBuild, new files are buffered in memory and must not be searched.
-//
 // # Concurrency
 //
 // Only one goroutine at a time, the writer, may call Add and Put. Any goroutine may call Prepare on

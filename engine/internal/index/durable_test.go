@@ -365,26 +365,10 @@ func TestSet_CreatesDefaultSizeFilesSparsely(t *testing.T) {
 	if got := find(t, s, "k", 0, forever); !slices.Equal(got, []int64{0}) {
 		t.Errorf("candidates %v, want 0", got)
 	}
-	f, err := os.Open(s.Files()[0].Path())
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer f.Close()
-	region, err := mmap.OS.Map(f, s.Layout().FileBytes(), mmap.ReadOnly)
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer region.Unmap()
-	cached, err := region.CacheStat(0, s.Layout().FileBytes())
-	if errors.Is(err, errors.ErrUnsupported) {
-		t.Skip("counting cached pages needs cachestat (Linux 6.5): ", err)
-	}
-	if err != nil {
-		t.Fatal(err)
-	}
+	cached := mmaptest.CachedPages(t, s.Files()[0].seg.Resident, s.Layout().FileBytes())
 	// Readahead loads more than the three pages that were touched.
-	if limit := s.Layout().FileBytes() / int64(os.Getpagesize()) / 10; cached.CachedPages > limit {
-		t.Errorf("%d pages in memory, want less than a tenth of the file, %d", cached.CachedPages, limit)
+	if limit := s.Layout().FileBytes() / int64(os.Getpagesize()) / 10; cached > limit {
+		t.Errorf("%d pages in memory, want less than a tenth of the file, %d", cached, limit)
 	}
 	abandon(s)
 }

@@ -18,7 +18,6 @@ type File struct {
 	seg    *segment.File // immutable
 	own    segment.View  // view of the whole file; held while the file is in the set
 	b      []byte        // own.Bytes(); used only by the writer and recovery
-	buffer *buildBuffer  // the writer's buffer; nil except while the index is built
 
 	slots   atomic.Pointer[slotTable] // nil while the slots in the file are current; see loadSlots
 	slotsMu sync.RWMutex              // held to change slots, and read-locked while a search reads one
@@ -92,20 +91,6 @@ func (f *File) Len() int { return int(f.count.Load()) - 1 }
 // the previous file, or 0.
 func (f *File) put(hash int32, physical, storeMs, olderMs int64) (err error) {
 	at, it := f.layout.itemAt(int(f.count.Load())), Item{Hash: hash, Physical: physical}
-	if f.buffer != nil { // anonymous memory cannot fault on disk errors, so no guard is needed
-		if err := f.loadSlots(); err != nil {
-			return err
-		}
-		item, err := f.room()
-		if err != nil {
-			return err
-		}
-		f.enter(f.buffer.head, item, it, storeMs)
-		if f.full.Load() {
-			return f.finish() // if this fails, EndBuild retries it
-		}
-		return nil
-	}
 	if err := f.seg.Allocate(int64(at), int64(at+ItemBytes)); err != nil {
 		return err
 	}
@@ -120,14 +105,12 @@ func (f *File) put(hash int32, physical, storeMs, olderMs int64) (err error) {
 		return err
 	}
 	defer mmap.Recover(&err, mmap.GuardFaults())
-	f.enter(f.b, f.b[at:], it, storeMs)
+	f.enter(f.b[at:], it, storeMs)
 	return nil
 }
 
-// enter writes a new index item, links it into its hash chain and updates the file header. The
-// parameter "place" receives the item, and the parameter "head" holds the header. Both point into
-// the mapped file, or into a memory buffer while recovery builds the index.
-func (f *File) enter(head, place []byte, it Item, storeMs int64) {
+// enter writes a new index item to its place, links it into its hash chain and updates the header.
+func (f *File) enter(place []byte, it Item, storeMs int64) {
 	n, slot, table := f.count.Load(), f.layout.SlotOf(it.Hash), f.slots.Load()
 	if table != nil {
 		it.Previous = table.get(slot)
@@ -140,8 +123,8 @@ func (f *File) enter(head, place []byte, it Item, storeMs int64) {
 	if n == 1 {
 		f.beginMs.Store(storeMs)
 		f.beginPhysical.Store(it.Physical)
-		binary.BigEndian.PutUint64(head[beginTimeAt:], uint64(storeMs))
-		binary.BigEndian.PutUint64(head[beginPhysicalAt:], uint64(it.Physical))
+		binary.BigEndian.PutUint64(f.b[beginTimeAt:], uint64(storeMs))
+		binary.BigEndian.PutUint64(f.b[beginPhysicalAt:], uint64(it.Physical))
 	} else {
 		// The first item always has 0 seconds here. RocketMQ instead counts them from the end of
 		// the previous file, which makes that item's time too late; see File.times.
@@ -151,7 +134,7 @@ func (f *File) enter(head, place []byte, it Item, storeMs int64) {
 		}
 	}
 	encodeItem(place, it)
-	binary.BigEndian.PutUint32(head[countAt:], uint32(n+1))
+	binary.BigEndian.PutUint32(f.b[countAt:], uint32(n+1))
 	f.count.Store(n + 1) // must precede the slot update, in case the process is killed
 	if table != nil {
 		table.set(slot, n)
@@ -161,15 +144,15 @@ func (f *File) enter(head, place []byte, it Item, storeMs int64) {
 
 	if it.Previous == 0 {
 		f.used++
-		binary.BigEndian.PutUint32(head[usedSlotsAt:], uint32(f.used))
+		binary.BigEndian.PutUint32(f.b[usedSlotsAt:], uint32(f.used))
 	}
 	if f.endPhysical.Load() != it.Physical || n == 1 {
 		f.endPhysical.Store(it.Physical)
-		binary.BigEndian.PutUint64(head[endPhysicalAt:], uint64(it.Physical))
+		binary.BigEndian.PutUint64(f.b[endPhysicalAt:], uint64(it.Physical))
 	}
 	if f.endMs.Load() != storeMs || n == 1 {
 		f.endMs.Store(storeMs)
-		binary.BigEndian.PutUint64(head[endTimeAt:], uint64(storeMs))
+		binary.BigEndian.PutUint64(f.b[endTimeAt:], uint64(storeMs))
 	}
 	if int(n)+1 == f.layout.Items {
 		f.full.Store(true)
@@ -221,9 +204,6 @@ func (f *File) close() {
 // hashesAt returns the key hashes that this file holds for the record at the given log offset,
 // newest first. It looks only at the end of the file, so the record must be the last one indexed.
 func (f *File) hashesAt(physical int64) (hashes []int32, err error) {
-	if err := f.writeItems(); err != nil {
-		return nil, err
-	}
 	held, err := f.seg.View(0, f.layout.FileBytes())
 	if err != nil {
 		return nil, nil // the file was deleted concurrently, so it had only older records

@@ -1,14 +1,14 @@
 package index
 
 // Repair prepares the index for rebuilding after a write to it has failed. It finds the first file
-// that was truncated or not completely written, and deletes it and all later files. It returns the
+// that was truncated, and deletes it and all later files. It returns the
 // log offset from which records must be indexed again, or -1 for the whole log. Only the writing
 // goroutine may call it, but searches may run concurrently.
 func (s *Set) Repair() (from int64) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	for i, f := range s.Files() {
-		if f.buffer != nil || f.seg.CheckLength() != nil {
+		if f.seg.CheckLength() != nil {
 			s.discard(i)
 			break
 		}

@@ -87,11 +87,10 @@ type Set struct {
 	kept []recoverableItems // cached result of recoverable
 
 	// Only the writer uses the following fields.
-	newest   string // greatest file name so far
-	end      int64  // log offset in the last item; -1 if there is none
-	building bool   // between BeginBuild and EndBuild
-	retryAt  time.Time
-	retryIn  time.Duration
+	newest  string // greatest file name so far
+	end     int64  // log offset in the last item; -1 if there is none
+	retryAt time.Time
+	retryIn time.Duration
 }
 
 // Load opens the index files in dir without changing them. The directory need not exist. The caller
@@ -190,11 +189,7 @@ func (s *Set) create(now time.Time) (*File, error) {
 		return nil, err
 	}
 	seg.Seal() // make the whole file readable
-	f, err := newFile(s.layout, seg, h)
-	if err == nil && s.building {
-		f.buffer = &buildBuffer{head: head, items: make([]byte, 0, bufferItemBytes)}
-	}
-	return f, err
+	return newFile(s.layout, seg, h)
 }
 
 // nextHeader returns the header for a new, empty file. As in RocketMQ, its times and offsets are

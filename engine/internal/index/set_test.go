@@ -398,18 +398,15 @@ func TestRoll_PresetsHeaderFromPreviousFile(t *testing.T) {
 	s := b.open(Layout{Slots: 3, Items: 3})
 	add(t, s, 5, 1000, "a")
 	add(t, s, 7, 2000, "b")
-	for _, build := range []bool{false, true} {
-		s.building = build
-		want := Header{BeginMs: 2000, EndMs: 2000, BeginPhysical: 7, EndPhysical: 7, Count: 1}
-		f, err := s.create(b.now)
-		if err != nil {
-			t.Fatal(err)
-		}
-		if got, err := readEntry(f.Path()); err != nil || got.Header != want {
-			t.Errorf("built %v: header %+v, %v, want %+v", build, got.Header, err, want)
-		}
-		f.close()
+	want := Header{BeginMs: 2000, EndMs: 2000, BeginPhysical: 7, EndPhysical: 7, Count: 1}
+	f, err := s.create(b.now)
+	if err != nil {
+		t.Fatal(err)
 	}
+	if got, err := readEntry(f.Path()); err != nil || got.Header != want {
+		t.Errorf("header %+v, %v, want %+v", got.Header, err, want)
+	}
+	f.close()
 }
 
 // A crash during file creation leaves a zero-length file or a file without items.

@@ -1,11 +1,11 @@
 package index
 
 import (
-	"errors"
 	"fmt"
 	"testing"
 
 	"commitlab/engine/internal/segment"
+	"commitlab/engine/mmap/mmaptest"
 )
 
 // Repair clears every slot that has no items, whether or not nearby slots are in use.
@@ -50,20 +50,16 @@ func TestRepair_DoesNotTouchUnusedSlots(t *testing.T) {
 		add(t, s, int64(i), 1000, fmt.Sprint("key", i))
 	}
 	f := s.Files()[0]
-	before, err := f.seg.CacheStat()
-	if errors.Is(err, errors.ErrUnsupported) {
-		t.Skip(err)
-	}
+	before := mmaptest.CachedPages(t, f.seg.Resident, f.seg.Size())
 	abandon(s)
 	o.Unclean = true
-	again, openErr := Open(b.dir, o)
-	if err := errors.Join(err, openErr); err != nil {
+	again, err := Open(b.dir, o)
+	if err != nil {
 		t.Fatal(err)
 	}
 	defer again.Close()
-	after, err := f.seg.CacheStat()
-	if made := after.CachedPages - before.CachedPages; err != nil || made > 500 {
-		t.Errorf("repair made %d pages, %v", made, err)
+	if made := mmaptest.CachedPages(t, f.seg.Resident, f.seg.Size()) - before; made > 500 {
+		t.Errorf("repair made %d pages", made)
 	}
 	f.close()
 	if found := find(t, again, "key7", 0, forever); len(found) != 1 || found[0] != 7 {

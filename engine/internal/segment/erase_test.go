@@ -2,10 +2,10 @@ package segment
 
 import (
 	"bytes"
-	"errors"
 	"testing"
 
 	"commitlab/engine/mmap"
+	"commitlab/engine/mmap/mmaptest"
 )
 
 // This is related to apache/rocketmq#472. After a kill, checking the tail of each queue file loaded
@@ -22,15 +22,9 @@ func TestErase_DoesNotLoadUnwrittenPages(t *testing.T) {
 			o.Allocate = allocate
 			f := newFileAt(t, &o, 0)
 			appendBytes(t, f, end, 'x')
-			before, err := f.CacheStat()
-			if errors.Is(err, errors.ErrUnsupported) {
-				t.Skip(err)
-			}
-			if err := errors.Join(err, f.Erase(end, true, &o)); err != nil {
-				t.Fatal(err)
-			}
-			after, err := f.CacheStat()
-			if made := after.CachedPages - before.CachedPages; err != nil || made > 64 {
+			before := mmaptest.CachedPages(t, f.Resident, f.Size())
+			err := f.Erase(end, true, &o)
+			if made := mmaptest.CachedPages(t, f.Resident, f.Size()) - before; err != nil || made > 64 {
 				t.Errorf("made %d pages of %d, %v", made, o.FileBytes/pageBytes, err)
 			}
 			f.data[stale] = 's'

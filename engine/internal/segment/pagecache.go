@@ -72,7 +72,7 @@ func (f *File) whileMapped(do func() error) error {
 }
 
 // Evict syncs the file, unlocks its pages and drops them from the page cache. Pages in use may
-// remain cached, which CacheStat shows.
+// remain cached.
 func (f *File) Evict() error {
 	return f.whileMapped(func() error {
 		if err := f.SyncAll(); err != nil { // dirty pages cannot be evicted
@@ -86,15 +86,4 @@ func (f *File) Evict() error {
 		}
 		return f.Drop(0, f.size)
 	})
-}
-
-// CacheStat returns page cache statistics for the whole file.
-func (f *File) CacheStat() (stat mmap.CacheStat, err error) {
-	err = f.whileMapped(func() error {
-		return f.withFile(func(*os.File) (err error) {
-			stat, err = f.region.CacheStat(0, f.size)
-			return err
-		})
-	})
-	return stat, err
 }

@@ -122,11 +122,10 @@ func calls(r mmap.Region) map[string]func(off, n int64) error {
 			_, err := r.ReadAt(make([]byte, max(n, 0)), off)
 			return err
 		},
-		"Advise":    func(off, n int64) error { return r.Advise(off, n, mmap.Normal) },
-		"Populate":  func(off, n int64) error { return r.Populate(off, n, mmap.PopulateWrite) },
-		"Lock":      r.Lock,
-		"Unlock":    r.Unlock,
-		"CacheStat": func(off, n int64) error { _, err := r.CacheStat(off, n); return err },
+		"Advise":   func(off, n int64) error { return r.Advise(off, n, mmap.Normal) },
+		"Populate": func(off, n int64) error { return r.Populate(off, n, mmap.PopulateWrite) },
+		"Lock":     r.Lock,
+		"Unlock":   r.Unlock,
 	}
 }
 
@@ -157,7 +156,7 @@ func TestRegion_RejectsRangesOutsideTheMapping(t *testing.T) {
 func TestRegion_AcceptsUnalignedRanges(t *testing.T) {
 	onBoth(t, func(t *testing.T, m mmap.Mapper) {
 		r, _ := newRegion(t, m)
-		optional := map[string]bool{"Populate": true, "Lock": true, "CacheStat": true}
+		optional := map[string]bool{"Populate": true, "Lock": true}
 		for name, call := range calls(r) {
 			for _, good := range [][2]int64{{0, fileBytes}, {1, 1}, {4095, 2}, {fileBytes - 1, 1}, {fileBytes, 0}, {5, 0}} {
 				err := call(good[0], good[1])

@@ -96,10 +96,6 @@ func (r *region) Unlock(off, n int64) error                        { return r.do
 
 func nothing([]byte) error { return nil }
 
-func (r *region) CacheStat(off, n int64) (mmap.CacheStat, error) {
-	return mmap.CacheStat{}, r.do(off, n, func([]byte) error { return errors.ErrUnsupported })
-}
-
 func (r *region) ReplaceWithZeros() error {
 	return r.do(0, 0, func([]byte) error {
 		r.file.exposed = true
