@@ -131,19 +131,6 @@ func (c *findings) limits() {
 	c.when(c.OpenFiles < 4096, Warning, fmt.Sprintf("the process is limited to %d open files", c.OpenFiles),
 		"RocketMQ keeps all its files open, so a large store can reach the open file limit",
 		"ulimit -n 65536")
-	c.when(olderThan(c.Kernel, 5, 14), Warning, fmt.Sprintf("kernel %s does not support MADV_POPULATE_WRITE", c.Kernel),
-		"the option populate=window has no effect, so the writer takes a page fault on every new page",
-		"use Linux 5.14 or newer")
-}
-
-// olderThan reports whether a kernel release, such as "6.18.44-fc", is older than major.minor. It
-// returns false if the release cannot be parsed.
-func olderThan(release string, major, minor int) bool {
-	var a, b int
-	if n, _ := fmt.Sscanf(release, "%d.%d", &a, &b); n != 2 {
-		return false
-	}
-	return a < major || a == major && b < minor
 }
 
 func (c *findings) program() {

@@ -54,7 +54,6 @@ func TestCheck_ReportsEachBadCondition(t *testing.T) {
 		{"address space", func(f *Facts) { f.AddressBytes = 4 * gib }, Warning, "RLIMIT_AS is 4 GiB"},
 		{"map count", func(f *Facts) { f.MaxMapCount = 1000 }, Warning, "max_map_count is 1000"},
 		{"open files", func(f *Facts) { f.OpenFiles = 256 }, Warning, "256 open files"},
-		{"old kernel", func(f *Facts) { f.Kernel = "5.10.0-91-generic" }, Warning, "does not support MADV_POPULATE_WRITE"},
 		{"one CPU", func(f *Facts) { f.GOMAXPROCS = 1 }, Warning, "GOMAXPROCS"},
 		{"uncommitted changes", func(f *Facts) { f.Modified = true }, Note, "uncommitted changes"},
 		{"read-only", func(f *Facts) { f.Dir.ReadOnly = true }, Problem, "is not writable"},
@@ -115,17 +114,6 @@ func TestCheck_SortsFindingsBySeverity(t *testing.T) {
 	b, err := json.Marshal(Check(f)[0])
 	if err != nil || !strings.HasPrefix(string(b), `{"severity":"problem",`) {
 		t.Errorf("JSON is %s, %v; want the severity as a word", b, err)
-	}
-}
-
-func TestOlderThan_ComparesKernelReleases(t *testing.T) {
-	for _, c := range []struct {
-		release string
-		want    bool
-	}{{"6.5.0", false}, {"6.4.16", true}, {"5.19-rc1", true}, {"6.18.44-fc-v782", false}, {"10.0", false}, {"", false}, {"custom", false}} {
-		if got := olderThan(c.release, 6, 5); got != c.want {
-			t.Errorf("%q older than 6.5: %v, want %v", c.release, got, c.want)
-		}
 	}
 }
 

@@ -1,7 +1,6 @@
 package profile
 
 import (
-	"bytes"
 	"fmt"
 	"io"
 	"runtime/pprof"
@@ -39,42 +38,27 @@ func ParseKinds(list string) ([]Kind, error) {
 	return kinds, nil
 }
 
-// start starts the profiler of kind k. The function that it returns stops the profiler.
-func (k Kind) start() (stop func() (*profile.Profile, error), err error) {
-	var raw bytes.Buffer
+// start starts the profiler of kind k. The function that it returns stops the profiler, and completes
+// the profile in w.
+func (k Kind) start(w io.Writer) (stop func() error, err error) {
 	if k == Wall {
-		stop := fgprof.Start(&raw, fgprof.FormatPprof) // samples all goroutines 99 times per second
-		return func() (*profile.Profile, error) {
-			p, err := stopWall(stop, &raw)
-			if err == nil {
-				p.PeriodType, p.DefaultSampleType = &profile.ValueType{Type: "wallclock", Unit: "nanoseconds"}, "time"
-			}
-			return p, err
-		}, nil
+		stop := fgprof.Start(w, fgprof.FormatPprof) // samples all goroutines 99 times per second
+		return func() error { return stopWall(stop, w) }, nil
 	}
-	if err := pprof.StartCPUProfile(&raw); err != nil {
-		return nil, err
-	}
-	return func() (*profile.Profile, error) {
-		pprof.StopCPUProfile()
-		return profile.Parse(&raw)
-	}, nil
+	return func() error { pprof.StopCPUProfile(); return nil }, pprof.StartCPUProfile(w)
 }
 
-// stopWall stops the wall-clock profiler and parses its output. If the profiler is stopped before
-// it has taken a sample, fgprof v0.9.5 panics with a division by zero. In that case stopWall
-// recovers and returns an empty profile, as the CPU profiler does.
-func stopWall(stop func() error, raw io.Reader) (p *profile.Profile, err error) {
+// stopWall stops the wall-clock profiler. If that has not taken a sample yet, fgprof v0.9.5 panics with
+// a division by zero. stopWall then writes an empty profile, as the CPU profiler does.
+func stopWall(stop func() error, w io.Writer) (err error) {
 	defer func() {
 		if recover() != nil {
-			p = &profile.Profile{
+			empty := profile.Profile{
 				SampleType: []*profile.ValueType{{Type: "samples", Unit: "count"}, {Type: "time", Unit: "nanoseconds"}},
 				Comments:   []string{"the recording was too short for a sample"},
 			}
+			err = empty.Write(w)
 		}
 	}()
-	if err := stop(); err != nil {
-		return nil, err
-	}
-	return profile.Parse(raw)
+	return stop()
 }

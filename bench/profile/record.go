@@ -7,9 +7,6 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
-	"time"
-
-	"github.com/google/pprof/profile"
 )
 
 // Path returns the file in dir to which Start writes the profile of kind k.
@@ -24,10 +21,10 @@ func Start(dir string, kinds []Kind) (finish func() error, err error) {
 		if !slices.Contains(kinds, kind) {
 			continue
 		}
-		r := recording{kind: kind, start: time.Now()}
-		if r.stop, err = kind.start(); err != nil {
+		r := recording{kind: kind, data: new(bytes.Buffer)}
+		if r.stop, err = kind.start(r.data); err != nil {
 			for _, r := range running {
-				_, _ = r.stop() // the profile is discarded
+				_ = r.stop() // the profile is discarded
 			}
 			return nil, fmt.Errorf("start %s profile: %w", kind, err)
 		}
@@ -35,7 +32,7 @@ func Start(dir string, kinds []Kind) (finish func() error, err error) {
 	}
 	return func() (all error) {
 		for _, r := range slices.Backward(running) {
-			if err := r.finish(dir); err != nil {
+			if err := errors.Join(r.stop(), os.WriteFile(r.kind.Path(dir), r.data.Bytes(), 0o666)); err != nil {
 				all = errors.Join(all, fmt.Errorf("write %s profile: %w", r.kind, err))
 			}
 		}
@@ -45,22 +42,7 @@ func Start(dir string, kinds []Kind) (finish func() error, err error) {
 
 // recording is a profile that has been started.
 type recording struct {
-	kind  Kind
-	start time.Time
-	stop  func() (*profile.Profile, error)
-}
-
-// finish stops the profile and writes it to dir, together with its time range.
-func (r recording) finish(dir string) error {
-	length := time.Since(r.start)
-	p, err := r.stop()
-	if err != nil {
-		return err
-	}
-	p.TimeNanos, p.DurationNanos = r.start.UnixNano(), length.Nanoseconds()
-	var data bytes.Buffer
-	if err := errors.Join(p.CheckValid(), p.Write(&data)); err != nil {
-		return err
-	}
-	return os.WriteFile(r.kind.Path(dir), data.Bytes(), 0o666)
+	kind Kind
+	data *bytes.Buffer
+	stop func() error
 }
