@@ -29,16 +29,20 @@ func newOverview(tables []*compare.Table) *overview {
 	if len(o.Grid.Rows) == 0 {
 		return nil
 	}
-	var workloads []string
+	var workloads, stalledIn []string
 	for _, t := range tables {
 		name, load := t.Disk.Condition.Name, t.Disk.Steps[0]
 		o.Conditions = append(o.Conditions, fmt.Sprintf("%s: %s puts/s for %s, workload %s", name, chart.PerSecond(load.Offered),
 			chart.RoundDuration(float64(load.Duration)), joinKnown(t.Study.Workload.Name, t.Disk.Name, t.Study.Pressure)))
 		workloads = appendNew(workloads, workload(t))
 		for _, c := range t.Latencies {
-			o.Notes = appendNew(o.Notes, prefixed(name+": ", latencyNotes(c))...)
+			missed, stalled := troubles(c)
+			if o.Notes = appendNew(o.Notes, prefixed(name+": ", missed)...); len(stalled) > 0 {
+				stalledIn = appendNew(stalledIn, name)
+			}
 		}
 	}
+	o.Notes = withStalls(o.Notes, stalledIn)
 	m := tables[0].Study.Machine
 	o.Conditions = append(append(o.Conditions, workloads...),
 		fmt.Sprintf("%s of each, on %s", count(completeBlocks(tables), "run"), joinKnown(count(m.CPUs, "CPU"), memory(m), m.Dir.FileSystem)))

@@ -77,7 +77,7 @@ func (g *grid) lines() []string {
 	for _, row := range rows {
 		var texts []string
 		for i, c := range row {
-			text := shorten(c.Text, widths[i])
+			text := Shorten(c.Text, widths[i])
 			if padding := strings.Repeat(" ", widths[i]-columns(text)); g.Columns[i].Left {
 				texts = append(texts, text+padding)
 			} else {
@@ -89,8 +89,8 @@ func (g *grid) lines() []string {
 	return lines
 }
 
-// shorten replaces the middle of a text that is wider than width with an ellipsis.
-func shorten(text string, width int) string {
+// Shorten replaces the middle of a text that is wider than width with an ellipsis.
+func Shorten(text string, width int) string {
 	r := []rune(text)
 	if len(r) <= width {
 		return text

@@ -77,7 +77,7 @@ func cellRatio(cell compare.Cell, brief bool) string {
 func latencyGrid(c *compare.Comparison, sides []int, brief bool) *grid {
 	names := []string{"<"}
 	for _, i := range sides {
-		names = append(names, "<"+shorten(oneLine(c.Sides[i].Name), 32))
+		names = append(names, "<"+Shorten(oneLine(c.Sides[i].Name), 32))
 	}
 	g := newGrid(names...)
 	for _, row := range c.Rows {
@@ -141,21 +141,32 @@ func latencyLegend(c *compare.Comparison) string {
 
 // latencyNotes returns what qualifies the values of a comparison, one sentence each.
 func latencyNotes(c *compare.Comparison) (notes []string) {
-	var stalled []string
 	for _, row := range c.Rows {
 		if note := fewValues(c, row); note != "" {
 			notes = append(notes, note)
 		}
 	}
+	missed, stalled := troubles(c)
+	return withStalls(append(notes, missed...), stalled)
+}
+
+// troubles returns a sentence for each side that mostly missed the objective, and the names of the
+// sides with which the generator was late.
+func troubles(c *compare.Comparison) (missed, stalled []string) {
 	for i, s := range c.Sides {
 		if s.Runs > 0 && 2*s.Met <= s.Runs {
-			notes = append(notes, fmt.Sprintf("%s missed the objective in %d of %s (%s), at an achieved rate of %s.",
+			missed = append(missed, fmt.Sprintf("%s missed the objective in %d of %s (%s), at an achieved rate of %s.",
 				s.Name, s.Runs-s.Met, count(s.Runs, "run"), cmp.Or(criteriaList(s.Missed), "no details"), rate(s.Achieved)))
 		}
 		if slices.ContainsFunc(c.Rows, func(row compare.LatencyRow) bool { return row.Cells[i].Lateness > 0 }) {
 			stalled = append(stalled, s.Name)
 		}
 	}
+	return missed, stalled
+}
+
+// withStalls adds one note for the sides or conditions in which the generator was late, if any.
+func withStalls(notes, stalled []string) []string {
 	if len(stalled) > 0 {
 		notes = append(notes, strings.Join(stalled, ", ")+": the whole machine stalled; the generator's lateness is over half of a p99.")
 	}
@@ -194,7 +205,7 @@ func latencyFigure(c *compare.Comparison, colors map[string]string) (f chart.Fig
 		f.Legend = append(f.Legend, chart.Key{Name: s.Name, Class: colors[s.Name]})
 	}
 	for _, d := range c.Distributions {
-		p := chart.Plot{Title: cmp.Or(metricTitles[d.Metric], shorten(c.Subject, 40)), Axis: chart.Percentile, XLabel: "percentile"}
+		p := chart.Plot{Title: cmp.Or(metricTitles[d.Metric], Shorten(c.Subject, 40)), Axis: chart.Percentile, XLabel: "percentile"}
 		for i, l := range d.Sides {
 			if l.Count > 0 {
 				p.Series = append(p.Series, chart.Series{Class: f.Legend[i].Class, Points: percentilePoints(c.Sides[i].Name, l)})

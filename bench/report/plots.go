@@ -68,7 +68,7 @@ func timePlots(t *compare.Table) (plots []chart.Plot) {
 		})
 		run := runs[(len(runs)-1)/2].Run
 		p := chart.Plot{
-			Title: fmt.Sprintf("%s, block %d", shorten(row.Config, 32), run.Block), Axis: chart.Time, XLabel: "seconds", Periods: stepPeriods(run),
+			Title: fmt.Sprintf("%s, block %d", Shorten(row.Config, 32), run.Block), Axis: chart.Time, XLabel: "seconds", Periods: stepPeriods(run),
 			Series: []chart.Series{{Class: "grey thin", Points: maxima(run, result.EndToEnd)}, {Class: configColors(t)[row.Config], Points: maxima(run, result.Append)}},
 		}
 		for _, at := range run.Deletions {

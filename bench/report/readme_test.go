@@ -5,6 +5,7 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 
@@ -13,7 +14,7 @@ import (
 	"commitlab/bench/result"
 )
 
-var update = flag.Bool("update", false, "write the README's charts from the references")
+var update = flag.Bool("update", false, "write the tables and the chart of the READMEs from the references")
 
 const references = "../../results/reference-"
 
@@ -23,7 +24,10 @@ func TestReferences_CanBeOpened(t *testing.T) {
 	for _, dir := range dirs {
 		must(t, filepath.WalkDir(dir, func(path string, _ fs.DirEntry, err error) error {
 			if filepath.Base(path) == result.StudyFile {
-				render(t, Text, reference(t, strings.TrimPrefix(filepath.Dir(path), references)))
+				text := render(t, Text, reference(t, strings.TrimPrefix(filepath.Dir(path), references)))
+				if !strings.Contains(text, statisticName(compare.Statistics[0])) {
+					t.Errorf("%s gives no latencies:\n%s", path, text)
+				}
 				opened++
 			}
 			return err
@@ -42,6 +46,46 @@ func TestReadme_ShowsTheChartsOfTheReference(t *testing.T) {
 		panel := chart.Figure{Legend: f.Legend, Panels: f.Panels[i : i+1]}
 		wantFile(t, references+"main/"+name+".svg", chart.Standalone(question(main), "Bands span the runs; hollow points have too few runs or values.", panel))
 	}
+}
+
+func TestReadme_ShowsTheMatrix(t *testing.T) {
+	o := newOverview(reference(t, "techniques/conditions"))
+	wantParts(t, "../../results/README.md", map[string]string{
+		"matrix": markdown(o.Grid) + "\n\n" + o.Legend + "\n\n" + strings.Join(prefixed("- ", o.Notes), "\n"),
+	})
+}
+
+// wantParts is like wantFile for the lines between each <!-- NAME --> and the next <!-- end -->.
+func wantParts(t *testing.T, path string, parts map[string]string) {
+	t.Helper()
+	text := readFile(t, path)
+	for name, part := range parts {
+		begin, end := "<!-- "+name+" -->\n", "<!-- end -->"
+		before, rest, _ := strings.Cut(text, begin)
+		_, after, found := strings.Cut(rest, end)
+		if !found {
+			t.Fatalf("%s has no part %s", path, name)
+		}
+		text = before + begin + part + "\n" + end + after
+	}
+	wantFile(t, path, text)
+}
+
+// markdown returns a table in which the losses are bold.
+func markdown(g *grid) string {
+	rows, _, _ := g.layout()
+	var lines []string
+	for _, row := range rows {
+		line := "|"
+		for _, c := range row {
+			if c.Class == verdictClass(compare.Worse) {
+				c.Text = "**" + c.Text + "**"
+			}
+			line += " " + c.Text + " |"
+		}
+		lines = append(lines, line)
+	}
+	return strings.Join(slices.Insert(lines, 1, strings.Repeat("|---", len(g.Columns))+"|"), "\n")
 }
 
 // reference returns the tables of results/reference-NAME.

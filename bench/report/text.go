@@ -83,7 +83,7 @@ func stepLines(t *compare.Table, row compare.Row) []string {
 		}
 		outcome := met(s)
 		if reasons := s.Rejections.Reasons(); len(reasons) > 0 {
-			outcome += ": " + shorten(oneLine(reasons[0]), 21)
+			outcome += ": " + Shorten(oneLine(reasons[0]), 21)
 		} else if len(s.Missed) > 0 {
 			outcome += ": " + criteriaList(s.Missed[:1])
 		}

@@ -167,7 +167,7 @@ func evidence(t *compare.Table) (sentences []string) {
 func rejections(r result.Rejections) string {
 	var parts []string
 	for _, reason := range r.Reasons() {
-		parts = append(parts, chart.Count(r[reason])+" "+shorten(oneLine(reason), 60))
+		parts = append(parts, chart.Count(r[reason])+" "+Shorten(oneLine(reason), 60))
 	}
 	return strings.Join(parts, ", ")
 }
@@ -227,7 +227,7 @@ func failures(t *compare.Table) (sentences []string) {
 		if f.Valid {
 			excluded = ""
 		}
-		sentences = append(sentences, fmt.Sprintf("%s: %s (%s%s): %s", onDisk(f.Config, t), f.Status, count(runs, "run"), excluded, shorten(oneLine(f.Error), 240)))
+		sentences = append(sentences, fmt.Sprintf("%s: %s (%s%s): %s", onDisk(f.Config, t), f.Status, count(runs, "run"), excluded, Shorten(oneLine(f.Error), 240)))
 	}
 	return sentences
 }

@@ -10,6 +10,8 @@ import (
 	"github.com/vbauerster/mpb/v8"
 	"github.com/vbauerster/mpb/v8/decor"
 	"golang.org/x/term"
+
+	"commitlab/bench/report"
 )
 
 // progress reports the progress and remaining time of a command on standard error. On a terminal it
@@ -19,12 +21,12 @@ type progress struct {
 	w     io.Writer // nil with --quiet
 	every time.Duration
 	total int64
-	began time.Time
 
 	bars *mpb.Progress // nil if w is not a terminal
 	bar  *mpb.Bar
 
 	mu        sync.Mutex
+	began     time.Time // of the work that total counts; guarded by mu
 	text      string    // current activity; guarded by mu
 	completed int64     // units of total completed; guarded by mu
 	lastStep  string    // name of the current step; guarded by mu
@@ -73,7 +75,7 @@ func (p *progress) startBar(total int64) {
 		mpb.BarBtmExtender(mpb.BarFillerFunc(func(w io.Writer, _ decor.Statistics) error {
 			p.mu.Lock()
 			defer p.mu.Unlock()
-			_, err := fmt.Fprintln(w, shorten(p.text))
+			_, err := fmt.Fprintln(w, report.Shorten(p.text, 80))
 			return err
 		})),
 	)
@@ -87,16 +89,6 @@ func (p *progress) left() string {
 	}
 	rest := time.Duration(float64(time.Since(p.began)) * float64(p.total-p.completed) / float64(p.completed))
 	return fmt.Sprintf(", %s left", rest.Round(time.Second))
-}
-
-// shorten fits a status text into 80 columns by removing its middle. The beginning shows the
-// progress and the end shows the latest metrics.
-func shorten(text string) string {
-	r := []rune(text)
-	if len(r) <= 80 {
-		return text
-	}
-	return string(r[:39]) + "…" + string(r[len(r)-40:])
 }
 
 // printStatusLines writes a status line whenever nothing has been written for p.every, until the
@@ -141,6 +133,9 @@ func (p *progress) step(done int64, name, activity string) {
 	p.at(done, "%s: %s", name, activity)
 	p.mu.Lock()
 	defer p.mu.Unlock()
+	if done == 0 && name != p.lastStep { // the estimate leaves out the pilot
+		p.began = time.Now()
+	}
 	if p.bars == nil && p.w != nil && name != p.lastStep {
 		p.line(name + p.left())
 	}

@@ -1,7 +1,7 @@
 # Does tuned lead everywhere? Each condition changes one thing in the default study, and the rate
 # where that is necessary.
 name: conditions
-doc: the latencies of tuned against plain and RocketMQ in ten conditions; needs root, Java and Maven
+doc: the latencies of tuned against plain and RocketMQ in ten conditions; 40 minutes; needs root, Java and Maven
 workload: &quick  # the built-in one, written out so that conditions can vary it
   name: quick
   topics: 16
