@@ -58,10 +58,7 @@ func (s *Store) load() error {
 		s.opt.Replicated = true
 	}
 	s.checkpoint = &checkpointer{dir: s.dir, replicated: s.opt.Replicated, saved: saved}
-	o := &opener{
-		store: s, clean: !unclean, saved: saved,
-		deliveries: new(recovery.Deliveries),
-	}
+	o := &opener{store: s, clean: !unclean, saved: saved, deliveries: new(recovery.Deliveries)}
 	s.recovery.Clean = o.clean
 	if o.skipped, err = s.dir.LoadSkipped(); err != nil {
 		return err

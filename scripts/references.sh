@@ -11,8 +11,8 @@
 # still 1. The checkout and the complete raw results are kept in results/raw/COMMIT, which Git
 # ignores; delete it when you no longer need them.
 #
-# All parts take about four hours, and need root, JDK 17, Maven, jq and an idle machine. Afterwards,
-# "go test ./bench/report -run Readme -update" writes the tables and the chart of the READMEs.
+# All parts take several hours, and need root, JDK 17, Maven, jq and an idle machine. Afterwards,
+# "go test ./bench/report -run Readme -update" writes the README's charts and the matrix.
 set -euo pipefail
 
 all_parts="quick rocketmq capacity techniques conditions destroy benchmarks profiles soak"

@@ -14,7 +14,7 @@ import (
 	"commitlab/bench/result"
 )
 
-var update = flag.Bool("update", false, "write the tables and the chart of the READMEs from the references")
+var update = flag.Bool("update", false, "write the README's charts and the matrix from the references")
 
 const references = "../../results/reference-"
 

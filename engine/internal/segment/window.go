@@ -31,7 +31,6 @@ type Window struct {
 	ahead     int64 // end of the populated strides
 	advised   int64 // end of the files that have the advice for writing
 	requested int64 // end of the small pages that have been requested
-
 }
 
 // NewWindow returns a Window for a queue that is flushed at the given interval. It continues into
