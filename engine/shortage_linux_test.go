@@ -155,6 +155,19 @@ func TestWriteErrorOfAnotherProgram_DoesNotAffectTheStore(t *testing.T) {
 
 // The kernel forgets a write error when it evicts a file that is not open. Only syncfs reports it.
 func TestWriteErrorOfAClosedQueueFile_IsRepaired(t *testing.T) {
+	t.Run("unexpired", func(t *testing.T) { loseClosedQueueFile(t, func(*Store) {}) })
+	t.Run("during retention", func(t *testing.T) { loseClosedQueueFile(t, func(s *Store) { wantRetention(t, s) }) })
+	t.Run("expired", func(t *testing.T) {
+		loseClosedQueueFile(t, func(s *Store) {
+			wantRetention(t, s)
+			eventually(t, "the entry expires", func() bool { return s.queues.Get("t", 7).Min() == 1 })
+		})
+	})
+}
+
+// loseClosedQueueFile lets the first sync lose the only entry of a queue, and checks that the store
+// closes and keeps its offsets.
+func loseClosedQueueFile(t *testing.T, beforeClose func(*Store)) {
 	disk, dir := mmaptest.NewFaults(segment.OSDisk{}, mmap.OS), scratch(t)
 	lose := sync.OnceValue(func() error {
 		o := small(Options{})
@@ -174,7 +187,7 @@ func TestWriteErrorOfAClosedQueueFile_IsRepaired(t *testing.T) {
 	for id := range int32(10) {
 		put(t, s, newMessage("t", id, body(0)))
 	}
-	wantRetention(t, s)
+	beforeClose(s)
 	noErrors(t, s.Close())
 	wantNextOffsets(t, openStore(t, dir, o), "t", 10, 1)
 }

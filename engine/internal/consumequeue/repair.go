@@ -2,6 +2,7 @@ package consumequeue
 
 import (
 	"cmp"
+	"errors"
 	"fmt"
 
 	"commitlab/engine/fsutil"
@@ -108,9 +109,9 @@ func (q *Queue) Holes() (holes []Hole, err error) {
 // written. The caller must first have restored every entry whose record is still in the log. Fill
 // fails if a file has been truncated again.
 func (q *Queue) Fill(h Hole) (filled int, err error) {
-	for offset := max(h.From, q.min.Load()); offset < h.To; offset++ {
+	for offset := h.From; offset < h.To; offset++ {
 		e, err := q.at(offset)
-		if err == nil && e.Valid() {
+		if err == nil && e.Valid() || errors.Is(err, ErrNotFound) && offset < q.min.Load() {
 			continue
 		}
 		if err := cmp.Or(err, q.CheckLength(offset)); err != nil {
@@ -122,4 +123,13 @@ func (q *Queue) Fill(h Hole) (filled int, err error) {
 		filled++
 	}
 	return filled, nil
+}
+
+// FillExpired is like Fill for the entries that expired before they were synced. Nobody reads them,
+// but Sync rejects a file that has lost any, because the queue would seem to end there.
+func (q *Queue) FillExpired() (err error) {
+	if files := unsyncedFiles(q.files); len(files) > 0 {
+		_, err = q.Fill(Hole{(files[0].Base() + files[0].Flushed()) / EntryBytes, q.min.Load()})
+	}
+	return err
 }

@@ -147,7 +147,7 @@ func (d *Dispatcher) replay(b *batch) (err error) {
 // commit log no longer has their records. It skips queues whose rebuild failed.
 func (d *Dispatcher) fillAllHoles() {
 	for key, s := range d.quarantine.all {
-		if s.failing || len(s.holes) == 0 {
+		if s.failing || key == indexKey {
 			continue
 		}
 		if err := d.fillHoles(key, s); err != nil {
@@ -166,6 +166,9 @@ func (d *Dispatcher) fillHoles(key commitlog.QueueKey, s *member) error {
 	queue := d.queues.Get(key.Topic, key.ID)
 	if queue == nil || queue.MaxPhysical() > d.at.Load() { // the records may not be dispatched yet
 		return nil
+	}
+	if err := queue.FillExpired(); err != nil || len(s.holes) == 0 {
+		return err
 	}
 	left, err := queue.Holes()
 	if err != nil || len(left) == 0 {
