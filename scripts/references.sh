@@ -43,7 +43,7 @@ latest() {
 measure() {
   local config out=(--out "results/$1")
   case $1 in
-    rocketmq) loadgen study rocketmq --workload quick --rate 20k "${out[@]}" ;;
+    rocketmq) loadgen study rocketmq --workload quick --rate 10k --duration 8s "${out[@]}" ;;
     capacity) loadgen study rocketmq --disk gp3 "${out[@]}" ;;
     benchmarks)
       go test ./bench -run '^$' -bench . -count 6 -timeout 1h -dir "$PWD/results"
@@ -51,7 +51,9 @@ measure() {
     profiles)
       for config in plain tuned; do
         loadgen run --config $config --workload quick --rate 20k --duration 30s --profile cpu,wall --out results/profiles/$config
-      done ;;
+      done
+      loadgen run --workload quick --rate 20k --duration 15s --pressure page-writer=100MB/s --profile wall --out results/profiles/writer
+      loadgen run --workload large-files --profile cpu --out results/profiles/large-files ;;
     soak) loadgen soak --dir results ;;
     *) loadgen study "$1" "${out[@]}" ;;
   esac | tee "results/$1.txt"
@@ -90,11 +92,9 @@ save_benchmarks() {
 }
 
 save_profiles() {
-  local config kind
-  for config in plain tuned; do
-    for kind in cpu wall; do
-      report profile --kind $kind "$(latest "results/profiles/$config/2*Z-*")" -proto -output "$1/$config.$kind.pprof"
-    done
+  local name
+  for name in {plain,tuned}.{cpu,wall} writer.wall large-files.cpu; do
+    report profile --kind "${name#*.}" "$(latest "results/profiles/${name%.*}/2*Z-*")" -proto -output "$1/$name.pprof"
   done
 }
 
