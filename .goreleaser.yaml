@@ -28,7 +28,6 @@ archives:
       - engine/DESIGN.md
       - profiles/README.md
       - results/*.md
-      - results/reference-*/*.md
       - results/reference-*/*.svg
 before:
   hooks:

@@ -12,7 +12,7 @@
 # ignores; delete it when you no longer need them.
 #
 # All parts take several hours, and need root, JDK 17, Maven, jq and an idle machine. Afterwards,
-# "go test ./bench/report -run Readme -update" writes the README's charts and the matrix.
+# "go test ./bench/report -run Readme -update" writes the chart and the tables of the READMEs.
 set -euo pipefail
 
 all_parts="quick rocketmq capacity techniques conditions destroy benchmarks profiles soak"

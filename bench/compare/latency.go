@@ -89,7 +89,7 @@ type LatencyRow struct {
 // A Cell is the value of a statistic on one side.
 type Cell struct {
 	// Count is the number of values in all runs together. If it is 0, only Unmeasured may be set,
-	// which says that the metric cannot be observed from outside this store, or was not kept.
+	// which says that the metric cannot be observed from outside this store.
 	Count      int64
 	Unmeasured bool
 	Value      time.Duration // median of the runs
@@ -208,7 +208,7 @@ type sample struct {
 // samples returns a sample for each run that has values, and the number of those values.
 func (s Side) samples(load result.Load, statistic Statistic) (samples []sample, count int64) {
 	for _, run := range s.runs {
-		if l := run.Steps[stepAt(run, load)].Latency[statistic.Metric]; l.Count > 0 && l.Has(statistic.Percentile) {
+		if l := run.Steps[stepAt(run, load)].Latency[statistic.Metric]; l.Count > 0 {
 			samples, count = append(samples, sample{run.Block, float64(l.At(statistic.Percentile))}), count+l.Count
 		}
 	}
@@ -236,7 +236,7 @@ func (c *Comparison) newRow(statistic Statistic) LatencyRow {
 	for i, side := range c.Sides {
 		samples, count := side.samples(c.Load, statistic)
 		cell := Cell{Count: count, Value: median(samples), Unmeasured: count == 0 && slices.ContainsFunc(side.runs, func(run *result.Run) bool {
-			return slices.Contains(run.Store.Unmeasured, statistic.Metric) || !run.Steps[stepAt(run, c.Load)].Latency[statistic.Metric].Has(statistic.Percentile)
+			return slices.Contains(run.Store.Unmeasured, statistic.Metric)
 		})}
 		late, _ := side.samples(c.Load, Statistic{result.Lateness, statistic.Percentile})
 		if count > 0 && slices.Contains(responseTimes, statistic.Metric) && 2*median(late) > cell.Value {

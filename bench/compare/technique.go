@@ -36,10 +36,8 @@ type Effect struct {
 	// help there.
 	Intended *Comparison
 	Gain     LatencyRow
-	// Cost is the row with the highest ratio among those that are worse in the study's first condition,
-	// or nil. CostKnown says whether that condition has a verdict at all.
-	Cost      *LatencyRow
-	CostKnown bool
+	// Cost is its worst row in the study's first condition, or nil if no row has a verdict there.
+	Cost *LatencyRow
 }
 
 // Effects returns the effect of each technique that has been measured where it should help, given the
@@ -54,7 +52,7 @@ func Effects(tables []*Table) (effects []Effect) {
 			e := Effect{Intended: c, Gain: c.Rows[slices.IndexFunc(c.Rows, func(r LatencyRow) bool { return r.Metric == c.Technique.Helps })]}
 			for _, first := range tables[0].Latencies {
 				if first.Technique == c.Technique {
-					e.Cost, e.CostKnown = worstRow(first)
+					e.Cost = worstRow(first)
 				}
 			}
 			effects = append(effects, e)
@@ -63,15 +61,17 @@ func Effects(tables []*Table) (effects []Effect) {
 	return effects
 }
 
-// worstRow returns the row in which the second side is worse by the most, or nil, and reports whether
-// any row has a verdict.
-func worstRow(c *Comparison) (worst *LatencyRow, known bool) {
+// worstRow returns the row with the highest ratio among those in which the second side is worse, or
+// else among all that have a verdict. An inconclusive row may still hide a large cost.
+func worstRow(c *Comparison) (worst *LatencyRow) {
+	verdicts := []Verdict{Better, Same, Inconclusive}
+	if slices.ContainsFunc(c.Rows, func(r LatencyRow) bool { return r.Cells[1].Verdict == Worse }) {
+		verdicts = []Verdict{Worse}
+	}
 	for _, row := range c.Rows {
-		cell := row.Cells[1]
-		known = known || slices.Contains([]Verdict{Better, Worse, Same, Inconclusive}, cell.Verdict)
-		if cell.Verdict == Worse && (worst == nil || cell.Ratio.Value > worst.Cells[1].Ratio.Value) {
+		if cell := row.Cells[1]; slices.Contains(verdicts, cell.Verdict) && (worst == nil || cell.Ratio.Value > worst.Cells[1].Ratio.Value) {
 			worst = &row
 		}
 	}
-	return worst, known
+	return worst
 }

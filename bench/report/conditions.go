@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
+	"strings"
 
 	"commitlab/bench/compare"
 	"commitlab/bench/report/chart"
@@ -50,13 +51,12 @@ func newOverview(tables []*compare.Table) *overview {
 }
 
 func techniquesOverview(tables []*compare.Table) *overview {
-	g := newGrid("<technique", "<should help", "<in", "<effect there", "<worst cost in "+tables[0].Disk.Condition.Name)
+	g := newGrid("<technique", "<should help", "<in", "<effect there", "<worst row in "+tables[0].Disk.Condition.Name)
 	for _, e := range compare.Effects(tables) {
-		cells := g.add(oneLine(e.Intended.Subject), statisticName(e.Gain.Statistic), e.Intended.Disk.Condition.Name, "", string(compare.NoVerdict))
+		cells := g.add(oneLine(e.Intended.Subject), shortName(e.Gain.Statistic), e.Intended.Disk.Condition.Name, "", string(compare.NoVerdict))
 		if cells[3] = verdictCell(e.Gain.Cells[1]); e.Cost != nil {
-			cells[4] = cell{"×" + factor(e.Cost.Cells[1].Ratio.Value) + " " + statisticName(e.Cost.Statistic), verdictClass(compare.Worse)}
-		} else if e.CostKnown {
-			cells[4].Text = "no row is worse"
+			cells[4] = verdictCell(e.Cost.Cells[1])
+			cells[4].Text += " (" + shortName(e.Cost.Statistic) + ")"
 		}
 	}
 	return &overview{Title: "What each technique gains and costs", Grid: g, Legend: "× is the median ratio of the latency with the technique to that without it." + verdictLegend}
@@ -65,7 +65,7 @@ func techniquesOverview(tables []*compare.Table) *overview {
 func matrixOverview(tables []*compare.Table) *overview {
 	names := []string{"<condition ÷ baseline"}
 	for _, s := range compare.Statistics {
-		names = append(names, "<"+statisticName(s))
+		names = append(names, "<"+shortName(s))
 	}
 	g := newGrid(names...)
 	var subjects []string
@@ -87,7 +87,7 @@ func matrixOverview(tables []*compare.Table) *overview {
 	return &overview{Title: "Latency of " + subjects[0] + " in each condition", Grid: g, Legend: "× is the median ratio to the baseline." + verdictLegend}
 }
 
-const verdictLegend = " ? marks an inconclusive one, and " + fewMark + " one with too few runs or values."
+const verdictLegend = " ? marks an inconclusive one, and " + fewMark + " one with too few runs or values. The p99.9 is the time in the store."
 
 // verdictCell is like cellRatio, without the interval.
 func verdictCell(c compare.Cell) cell {
@@ -98,7 +98,10 @@ func verdictCell(c compare.Cell) cell {
 	return cell{"×" + factor(c.Ratio.Value) + " " + cmp.Or(short[c.Verdict], string(c.Verdict)), verdictClass(c.Verdict)}
 }
 
-func statisticName(s compare.Statistic) string { return rowName(new(compare.Comparison), s) }
+// shortName is like rowName, for a table with many columns.
+func shortName(s compare.Statistic) string {
+	return strings.TrimSuffix(rowName(new(compare.Comparison), s), ", in store")
+}
 
 // appendNew appends those sentences that the list does not have yet.
 func appendNew(list []string, sentences ...string) []string {

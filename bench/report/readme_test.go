@@ -1,7 +1,9 @@
 package report
 
 import (
+	"cmp"
 	"flag"
+	"fmt"
 	"io/fs"
 	"os"
 	"path/filepath"
@@ -10,11 +12,10 @@ import (
 	"testing"
 
 	"commitlab/bench/compare"
-	"commitlab/bench/report/chart"
 	"commitlab/bench/result"
 )
 
-var update = flag.Bool("update", false, "write the README's charts and the matrix from the references")
+var update = flag.Bool("update", false, "write the tables and the chart of the READMEs from the references")
 
 const references = "../../results/reference-"
 
@@ -24,8 +25,8 @@ func TestReferences_CanBeOpened(t *testing.T) {
 	for _, dir := range dirs {
 		must(t, filepath.WalkDir(dir, func(path string, _ fs.DirEntry, err error) error {
 			if filepath.Base(path) == result.StudyFile {
-				text := render(t, Text, reference(t, strings.TrimPrefix(filepath.Dir(path), references)))
-				if !strings.Contains(text, statisticName(compare.Statistics[0])) {
+				text := render(t, Text, reference(t, strings.TrimPrefix(filepath.Dir(path), references), ""))
+				if !strings.Contains(text, shortName(compare.Statistics[0])) {
 					t.Errorf("%s gives no latencies:\n%s", path, text)
 				}
 				opened++
@@ -38,18 +39,15 @@ func TestReferences_CanBeOpened(t *testing.T) {
 	}
 }
 
-func TestReadme_ShowsTheChartsOfTheReference(t *testing.T) {
-	main := reference(t, "main")[0]
-	// Each panel is a file of its own, so that a narrow window can show one below the other.
-	f := loadFigure(main)
-	for i, name := range []string{"put", "end-to-end"} {
-		panel := chart.Figure{Legend: f.Legend, Panels: f.Panels[i : i+1]}
-		wantFile(t, references+"main/"+name+".svg", chart.Standalone(question(main), "Bands span the runs; hollow points have too few runs or values.", panel))
-	}
-}
-
-func TestReadme_ShowsTheMatrix(t *testing.T) {
-	o := newOverview(reference(t, "techniques/conditions"))
+func TestReadme_ShowsTheReferences(t *testing.T) {
+	quick, matrix := reference(t, "quick", ""), reference(t, "techniques/conditions", "")
+	wantFile(t, references+"quick/latency.svg", export(t, "svg", quick))
+	wantParts(t, "../../README.md", map[string]string{
+		"quick":      "```\n" + strings.Join(latencyLines(quick[0].Latencies[0]), "\n") + "\n```",
+		"techniques": markdown(newOverview(reference(t, "techniques/techniques", "")).Grid),
+		"comparison": markdown(comparisonGrid(t, matrix)) + "\n\n" + gainsAndLosses(matrix),
+	})
+	o := newOverview(matrix)
 	wantParts(t, "../../results/README.md", map[string]string{
 		"matrix": markdown(o.Grid) + "\n\n" + o.Legend + "\n\n" + strings.Join(prefixed("- ", o.Notes), "\n"),
 	})
@@ -88,12 +86,65 @@ func markdown(g *grid) string {
 	return strings.Join(slices.Insert(lines, 1, strings.Repeat("|---", len(g.Columns))+"|"), "\n")
 }
 
-// reference returns the tables of results/reference-NAME.
-func reference(t *testing.T, name string) []*compare.Table {
+// comparisonGrid compares tuned with both baselines on gp3, in the five rows and the highest rate.
+func comparisonGrid(t *testing.T, matrix []*compare.Table) *grid {
+	gp3 := matrix[slices.IndexFunc(matrix, func(t *compare.Table) bool { return t.Disk.Condition.Name == "gp3" })]
+	a, b := gp3.Latencies[0].Sides[0].Name, gp3.Latencies[1].Sides[0].Name
+	g := newGrid("latencies at "+rate(gp3.Latencies[0].Load.Offered), a, b, "tuned", "÷ "+a, "÷ "+b)
+	for i, s := range compare.Statistics {
+		cells := g.add(rowName(gp3.Latencies[0], s))
+		for j, c := range gp3.Latencies {
+			baseline, tuned := c.Rows[i].Cells[0], c.Rows[i].Cells[1]
+			cells[1+j].Text, cells[3].Text = cellValue(s, baseline), cellValue(s, tuned)
+			cells[4+j] = cell{cellRatio(tuned, false), verdictClass(tuned.Verdict)}
+		}
+	}
+	cells, best := g.add("highest rate that lasts"), g.add("the same, in the best run")
+	for j, name := range []string{a, b} {
+		rows := reference(t, "capacity", name)[0].Rows
+		baseline, tuned := rows[0], rows[len(rows)-1]
+		cells[1+j].Text, cells[3].Text = highestRate(baseline.Highest), highestRate(tuned.Highest)
+		best[1+j].Text, best[3].Text = bestRate(baseline), bestRate(tuned)
+		cells[4+j] = cell{ratio(tuned.Ratio) + " " + string(tuned.Verdict), verdictClass(tuned.Verdict)}
+	}
+	return g
+}
+
+func bestRate(row compare.Row) string {
+	return highestRate(slices.MaxFunc(row.Runs, func(a, b compare.RunRate) int { return cmp.Compare(a.Highest.Value, b.Highest.Value) }).Highest)
+}
+
+// gainsAndLosses names the rows in which tuned is better than plain also at another load, another
+// size and on gp3, and every row of the matrix in which it is worse or has a median 10 % higher.
+func gainsAndLosses(matrix []*compare.Table) string {
+	needed := []string{"default", "faster", "8KiB", "gp3"}
+	var gains, losses []string
+	for i, s := range compare.Statistics {
+		var better []float64
+		for _, t := range matrix {
+			for j, c := range t.Latencies {
+				switch cell, in := c.Rows[i].Cells[1], t.Disk.Condition.Name; {
+				case cell.Verdict == compare.Worse || cell.Ratio.Value > 1.1:
+					losses = append(losses, fmt.Sprintf("%s in `%s` (×%s of `%s`, %s)", shortName(s), in, factor(cell.Ratio.Value), c.Sides[0].Name, cell.Verdict))
+				case cell.Verdict == compare.Better && j == 0 && slices.Contains(needed, in):
+					better = append(better, cell.Ratio.Value)
+				}
+			}
+		}
+		if len(better) == len(needed) {
+			gains = append(gains, fmt.Sprintf("%s (×%s–%s)", shortName(s), factor(slices.Min(better)), factor(slices.Max(better))))
+		}
+	}
+	return fmt.Sprintf("Gains over `plain` that survive another load, another message size and `gp3`: %s.\nPossible losses in [all conditions](results/README.md#tuned-in-each-condition): %s.",
+		cmp.Or(strings.Join(gains, "; "), "none"), cmp.Or(strings.Join(losses, "; "), "none"))
+}
+
+// reference returns the tables of results/reference-NAME. baseline may be empty.
+func reference(t *testing.T, name, baseline string) []*compare.Table {
 	t.Helper()
 	r, err := result.Read(references + name)
 	must(t, err)
-	tables, err := compare.Analyze(r, "")
+	tables, err := compare.Analyze(r, baseline)
 	must(t, err)
 	return tables
 }

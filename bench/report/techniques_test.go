@@ -53,6 +53,23 @@ func TestOverview_ShowsTheGainOfATechniqueNextToItsCost(t *testing.T) {
 	}
 }
 
+func TestOverview_ShowsACostThatIsInconclusive(t *testing.T) {
+	r := inConditions(oneLoad(synthetic(6, model{"plain", 400_000}, model{"added", 400_000})))
+	r.Study.Configs[1].Technique = &result.Technique{Name: "mlock", Helps: result.Append, AddedTo: "plain"}
+	tables := analyze(t, r)
+	rows := compare.Effects(tables)[0].Intended.Rows
+	for i := range rows {
+		rows[i].Cells[1].Verdict, rows[i].Cells[1].Ratio = compare.Inconclusive, &compare.Ratio{Value: float64(1 + i%3)}
+	}
+	if cost := compare.Effects(tables)[0].Cost; cost == nil || cost.Statistic != rows[2].Statistic {
+		t.Errorf("got %+v, want the row with the highest ratio", cost)
+	}
+	rows[1].Cells[1].Verdict = compare.Worse
+	if cost := compare.Effects(tables)[0].Cost; cost.Statistic != rows[1].Statistic {
+		t.Errorf("got %+v, want the row that is worse", cost)
+	}
+}
+
 func TestOverview_ComparesTheLastConfigurationWithEachOther(t *testing.T) {
 	r := inConditions(
 		oneLoad(synthetic(6, model{"plain", 20_000}, model{"other", 20_000}, model{"tuned", 400_000})),

@@ -162,10 +162,6 @@ func (s Summary) At(percentile float64) time.Duration {
 	return map[float64]time.Duration{50: s.P50, 99: s.P99, 99.9: s.P999, 100: s.Max}[percentile]
 }
 
-// Has reports whether a percentile is known. A result that was shortened for publication may have
-// only the p99.
-func (s Summary) Has(percentile float64) bool { return s.At(percentile) > 0 || s.Max >= s.P99 }
-
 // Summarize returns the statistics of d, which are all zero if d is empty.
 func Summarize(d *hist.Dist) Summary {
 	at := func(percent float64) time.Duration {

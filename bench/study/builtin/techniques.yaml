@@ -3,7 +3,7 @@
 # one at a time. In tuned, those four would have little to act on: its pages are faulted in and
 # dropped by the store itself, and it reads old data without the mapping.
 name: techniques
-doc: when mlock, each madvise hint and warm-up help, and when they hurt
+doc: when mlock, each madvise hint and warm-up help, and when they hurt; 25 minutes
 workload: &quick  # the built-in one, written out so that conditions can vary it
   name: quick
   topics: 16
