@@ -15,22 +15,18 @@ var reserved = []string{"plain", "locked", "tuned", "rocketmq"}
 // same in every report. Only if two names in a report get the same color does the later one in the
 // alphabet move to a free one.
 func colorsOf(names []string) map[string]string {
-	byColor := map[int]string{}
+	classes, taken := map[string]string{}, map[int]bool{}
 	for _, name := range slices.Sorted(slices.Values(names)) {
 		color := slices.Index(reserved, name)
 		if color < 0 {
 			shared, start := chart.Colors-len(reserved), int(crc32.ChecksumIEEE([]byte(name))>>1)
-			for try := 0; color < 0 || byColor[color] != ""; try++ {
+			for try := 0; color < 0 || taken[color]; try++ {
 				if color = len(reserved) + (start%shared+try)%shared; try >= shared {
 					color = len(reserved) + try
 				}
 			}
 		}
-		byColor[color] = name
-	}
-	classes := map[string]string{}
-	for color, name := range byColor {
-		classes[name] = chart.Class(color)
+		classes[name], taken[color] = chart.Class(color), true
 	}
 	return classes
 }

@@ -134,9 +134,9 @@ func runGrid(t *compare.Table) *grid {
 // A fact is one of the conditions of a study.
 type fact struct{ Name, Value string }
 
-// studyFacts says when, where and with which build a study ran.
-func studyFacts(s result.Study) []fact {
-	m := s.Machine
+// facts says when, where, with which build and with which settings a study ran.
+func facts(t *compare.Table) []fact {
+	s, m := t.Study, t.Study.Machine
 	revision := m.Revision
 	if m.Modified {
 		revision += " (modified)"
@@ -150,14 +150,6 @@ func studyFacts(s result.Study) []fact {
 		{"Real disk", joinKnown(m.Dir.Device, m.Dir.DeviceModel, m.Dir.FileSystem, m.Dir.MountOptions)},
 		{"Build", joinKnown(m.GoVersion, revision)},
 	}
-	return slices.DeleteFunc(all, fact.unknown)
-}
-
-func (f fact) unknown() bool { return f.Value == "" }
-
-// facts adds the settings of each store to studyFacts.
-func facts(t *compare.Table) []fact {
-	all := studyFacts(t.Study)
 	for _, row := range t.Rows {
 		var settings []string
 		for _, key := range slices.Sorted(maps.Keys(row.Store.Settings)) {
@@ -165,5 +157,5 @@ func facts(t *compare.Table) []fact {
 		}
 		all = append(all, fact{row.Config, joinKnown(row.Store.Name, row.Store.Durability, strings.Join(settings, " "))})
 	}
-	return slices.DeleteFunc(all, fact.unknown)
+	return slices.DeleteFunc(all, func(f fact) bool { return f.Value == "" })
 }

@@ -83,22 +83,13 @@ func (c *canvas) area(class string, upper, lower []point) {
 	fmt.Fprintf(&c.b, `<path class="%s" d="%sz"/>`+"\n", class, path(outline))
 }
 
+// path returns the SVG path through at least two points.
 func path(ps []point) string {
-	var b strings.Builder
-	for i, p := range ps {
-		switch i {
-		case 0:
-			b.WriteByte('M')
-		case 1:
-			b.WriteByte('L')
-		default:
-			b.WriteByte(' ')
-		}
-		b.WriteString(px(p.x))
-		b.WriteByte(' ')
-		b.WriteString(px(p.y))
+	var pairs []string
+	for _, p := range ps {
+		pairs = append(pairs, px(p.x)+" "+px(p.y))
 	}
-	return b.String()
+	return "M" + pairs[0] + "L" + strings.Join(pairs[1:], " ")
 }
 
 func px(v float64) string {
