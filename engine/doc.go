@@ -97,6 +97,7 @@
 // for that thread. A disk that stops answering, or a frozen file system, can therefore stop every
 // goroutine of the program. Options{SyncPath: [SyncPwrite]}, the default with FlushSync, avoids that
 // for the commit log. The queues and the index are still mapped, so a small risk remains.
+// With FlushAsync, it loses the buffered records if the process crashes.
 //
 // # Backup
 //
