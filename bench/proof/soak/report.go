@@ -119,8 +119,8 @@ func (r *Report) Text(out io.Writer) error {
 		}
 	}
 	fmt.Fprint(w, "\n\nThe latencies are those of the life's worst step. The restart is the time to open the store after\n",
-		"the life's kill. Memory (anonymous, less the cache), descriptors and mappings are the minima of the\n",
-		"second and the last quarter of the life. The disk space is the maximum.\n\n")
+		"the life's kill. Memory (anonymous, less the cache), descriptors and shared mappings are the minima\n",
+		"of the second and the last quarter of the life. The disk space is the maximum.\n\n")
 	for _, v := range r.verdicts() {
 		fmt.Fprintf(w, "%s\t%s\t%s\n", v.check, v.outcome, v.evidence)
 	}

@@ -36,10 +36,9 @@ type sample [resourceCount]int64
 // slack holds the tolerances of the leak check. A leak is reported if a process's minimum use of
 // memory, file descriptors or mappings grows by more than these amounts.
 //
-// Some growth is normal, because a process never releases the threads and asynchronous I/O contexts
-// that it creates, and these hold descriptors and mappings. The tolerances are still small enough
-// that a run with the default options detects a leak of one descriptor or mapping per log file or
-// queue file.
+// Some growth is normal, because a process never releases the asynchronous I/O contexts that it
+// creates, and these hold descriptors and mappings. The tolerances are still small enough that a run
+// with the default options detects a leak of one descriptor or mapping per log file or queue file.
 var slack = sample{memory: 16 << 20, descriptors: 32, mappings: 48}
 
 func (r resource) format(n int64) string {
@@ -64,9 +63,12 @@ func sampleResources(pid int, dir string) (s sample, err error) {
 	return s, errors.Join(errs...)
 }
 
-// readMappings returns the number of mappings in the text of /proc/PID/smaps, and their resident
-// anonymous memory. That excludes the engine's cache of old records, which has a fixed size but may
-// take any time to fill. Unlike Go's heap, the cache is marked with MADV_NOHUGEPAGE.
+// readMappings returns the number of shared mappings in the text of /proc/PID/smaps, and the resident
+// anonymous memory. A store maps all its files as shared. Private mappings are not counted, because
+// Go keeps the stack of every thread that it ever needed, so their number follows the worst stall.
+//
+// The memory excludes the engine's cache of old records, which has a fixed size but may take any time
+// to fill. Unlike Go's heap, the cache is marked with MADV_NOHUGEPAGE.
 func readMappings(smaps string) (count, anonymousBytes int64, err error) {
 	var kib int64
 	for line := range strings.Lines(smaps) {
@@ -76,7 +78,9 @@ func readMappings(smaps string) (count, anonymousBytes int64, err error) {
 				return 0, 0, fmt.Errorf("read the line %q of smaps: %w", line, err)
 			}
 		case "VmFlags": // the last line of a mapping
-			if count++; !slices.Contains(strings.Fields(value), "nh") {
+			if flags := strings.Fields(value); slices.Contains(flags, "ms") {
+				count++
+			} else if !slices.Contains(flags, "nh") {
 				anonymousBytes += kib << 10
 			}
 		}

@@ -178,13 +178,22 @@ func TestVerdicts_FailOnOneMissedStepAndOnFaults(t *testing.T) {
 	}
 }
 
-func TestReadMappings_CountsTheHeapButNotTheCache(t *testing.T) {
+func TestReadMappings_CountsMappedFilesAndTheHeapButNotTheCache(t *testing.T) {
 	count, bytes, err := readMappings(`c000000000-c004000000 rw-p 00000000 00:00 0
 Anonymous:         60000 kB
 VmFlags: rd wr mr mw me ac
 7f0000000000-7f0016c00000 rw-p 00000000 00:00 0
 Anonymous:        300000 kB
 VmFlags: rd wr mr mw me ac nh
+7f1000000000-7f1010000000 rw-s 00000000 fe:00 71 /store/commitlog/00000000000000000000 (deleted)
+Anonymous:             0 kB
+VmFlags: rd wr sh mr mw me ms hg
+7f2000000000-7f20005b9000 r--s 00000000 fe:00 72 /store/consumequeue/t/0/00000000000000000000
+Anonymous:             0 kB
+VmFlags: rd mr me ms
+7f3000000000-7f3000001000 ---p 00000000 00:00 0
+Anonymous:             0 kB
+VmFlags: mr mw me
 `)
 	if count != 2 || bytes != 60000<<10 || err != nil {
 		t.Errorf("got %d mappings with %d KiB, and the error %v; want 2 with 60000 KiB", count, bytes>>10, err)
