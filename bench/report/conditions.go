@@ -3,11 +3,11 @@ package report
 import (
 	"cmp"
 	"fmt"
-	"slices"
 	"strings"
 
 	"commitlab/bench/compare"
 	"commitlab/bench/report/chart"
+	"commitlab/bench/result"
 )
 
 // An overview is the answer of a study with conditions: one table for all of them.
@@ -35,11 +35,11 @@ func newOverview(tables []*compare.Table) *overview {
 		name, load := t.Disk.Condition.Name, t.Disk.Steps[0]
 		o.Conditions = append(o.Conditions, fmt.Sprintf("%s: %s puts/s for %s, workload %s", name, chart.PerSecond(load.Offered),
 			chart.RoundDuration(float64(load.Duration)), joinKnown(t.Study.Workload.Name, t.Disk.Name, t.Study.Pressure)))
-		workloads = appendNew(workloads, workload(t))
+		workloads = result.AppendNew(workloads, workload(t))
 		for _, c := range t.Latencies {
 			missed, stalled := troubles(c)
-			if o.Notes = appendNew(o.Notes, prefixed(name+": ", missed)...); len(stalled) > 0 {
-				stalledIn = appendNew(stalledIn, name)
+			if o.Notes = result.AppendNew(o.Notes, prefixed(name+": ", missed)...); len(stalled) > 0 {
+				stalledIn = result.AppendNew(stalledIn, name)
 			}
 		}
 	}
@@ -74,7 +74,7 @@ func matrixOverview(tables []*compare.Table) *overview {
 			if len(c.Sides) < 2 || c.Technique != nil {
 				continue
 			}
-			subjects = appendNew(subjects, c.Sides[1].Name)
+			subjects = result.AppendNew(subjects, c.Sides[1].Name)
 			cells := g.add(t.Disk.Condition.Name + " ÷ " + c.Sides[0].Name)
 			for i := range compare.Statistics {
 				cells[i+1] = verdictCell(c.Rows[i].Cells[1])
@@ -101,14 +101,4 @@ func verdictCell(c compare.Cell) cell {
 // shortName is like rowName, for a table with many columns.
 func shortName(s compare.Statistic) string {
 	return strings.TrimSuffix(rowName(new(compare.Comparison), s), ", in store")
-}
-
-// appendNew appends those sentences that the list does not have yet.
-func appendNew(list []string, sentences ...string) []string {
-	for _, s := range sentences {
-		if !slices.Contains(list, s) {
-			list = append(list, s)
-		}
-	}
-	return list
 }

@@ -19,7 +19,7 @@ func writeFile(path string, data []byte) error {
 	}
 	if err == nil {
 		if info, statErr := os.Stat(target); statErr == nil && !info.Mode().IsRegular() {
-			err = writeInPlace(target, data)
+			err = os.WriteFile(target, data, 0o666) // write-only, so that it ends with the reader of a pipe
 		} else {
 			err = fsutil.ReplaceFile(target, data)
 		}
@@ -28,15 +28,4 @@ func writeFile(path string, data []byte) error {
 		return fmt.Errorf("write %s: %w", path, err)
 	}
 	return nil
-}
-
-// writeInPlace writes to an existing pipe or device. It opens the path write-only, because a
-// process that also holds the read end of a pipe would block forever once the real reader exits.
-func writeInPlace(path string, data []byte) error {
-	f, err := os.OpenFile(path, os.O_WRONLY, 0)
-	if err != nil {
-		return err
-	}
-	_, err = f.Write(data)
-	return errors.Join(err, f.Close())
 }

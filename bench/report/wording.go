@@ -210,7 +210,7 @@ func warnings(tables []*compare.Table) (sentences []string) {
 	var notes []string
 	for _, t := range tables {
 		sentences = slices.Concat(sentences, failures(t), firstRejections(t))
-		notes = appendNew(notes, t.Notes...)
+		notes = result.AppendNew(notes, t.Notes...)
 	}
 	return append(sentences, notes...)
 }

@@ -98,10 +98,11 @@ func (s *Study) join(other Study) error {
 
 // AddNotes adds the notes and shortfalls of another plan that s does not have yet.
 func (s *Study) AddNotes(other Study) {
-	s.Notes, s.NotInEffect = appendNew(s.Notes, other.Notes), appendNew(s.NotInEffect, other.NotInEffect)
+	s.Notes, s.NotInEffect = AppendNew(s.Notes, other.Notes...), AppendNew(s.NotInEffect, other.NotInEffect...)
 }
 
-func appendNew[T any](list, more []T) []T {
+// AppendNew appends those items, such as notes, that the list does not have yet.
+func AppendNew[T any](list []T, more ...T) []T {
 	for _, item := range more {
 		if !slices.ContainsFunc(list, func(other T) bool { return reflect.DeepEqual(item, other) }) {
 			list = append(list, item)
