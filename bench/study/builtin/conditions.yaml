@@ -1,7 +1,7 @@
 # Does tuned lead everywhere? Each condition changes one thing in the default study, and the rate
 # where that is necessary.
 name: conditions
-doc: the latencies of tuned against plain and RocketMQ in ten conditions; 40 minutes; needs root, Java and Maven
+doc: the latencies of tuned against plain and RocketMQ in eleven conditions; 40 minutes; needs root, Java and Maven
 workload: &quick  # the built-in one, written out so that conditions can vary it
   name: quick
   topics: 16
@@ -20,6 +20,7 @@ conditions:
   - {name: default}
   - {name: faster, tryRate: 45k}
   - {name: 8KiB, workload: {<<: *quick, name: 8KiB, size: 8KiB}, tryRate: 6k}
+  - {name: ample, pressure: memory-limit=4GiB}  # what a user without cgroups measures
   - {name: writer, pressure: page-writer=100MB/s}
   - {name: reader, pressure: page-reader=200MB/s}
   - {name: held, pressure: held-readers=8}

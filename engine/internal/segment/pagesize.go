@@ -61,7 +61,9 @@ func (w *Window) advise(tail *File) (small bool) {
 // than one fault per page.
 func (w *Window) requestSmall(to int64) {
 	w.each(max(w.requested, w.ahead), to, func(f *File, pos, n int64) {
-		f.request(pos, pos+n)
+		for at, piece := range w.pieces(f, pos, n) {
+			f.request(at, at+piece)
+		}
 		w.requested = f.base + pos + n
 	})
 }

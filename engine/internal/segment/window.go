@@ -1,10 +1,11 @@
 package segment
 
 import (
+	"iter"
 	"time"
 )
 
-// StrideBytes is the number of bytes prefaulted ahead of the writer by one system call. The
+// StrideBytes is the number of bytes prefaulted ahead of the writer in one step. The
 // prefaulting service is woken each time that many bytes have been appended. The ranges are aligned
 // to this size within a file, so each covers exactly one huge page.
 const StrideBytes = 2 << 20
@@ -94,12 +95,34 @@ func (w *Window) populate(huge bool) int64 {
 		return 0
 	}
 	defer f.life.release()
-	if !o.Optional.checkHugePages(huge, n, func() bool { return f.populate(from, n, o) }) {
-		w.ahead = f.End()
-		return 0
+	for pos, piece := range w.pieces(f, from, n) {
+		if !o.Optional.checkHugePages(huge, piece, func() bool { return f.populate(pos, piece, o) }) {
+			w.ahead = f.End()
+			return 0
+		}
 	}
 	w.ahead += n
 	return n
+}
+
+// pieces yields n bytes of f, from pos, as positions and lengths. A stride of small pages takes the
+// kernel milliseconds, during which a thread that is woken on the same CPU may have to wait. The
+// pieces are therefore short and have pauses between them, unless the writer is near, or so slow that
+// strides are rare.
+func (w *Window) pieces(f *File, pos, n int64) iter.Seq2[int64, int64] {
+	const pieceBytes, pause = 128 << 10, 50 * time.Microsecond
+	return func(yield func(pos, n int64) bool) {
+		for ; n > pieceBytes && !w.pages.huge && !w.writer.slow(); pos, n = pos+pieceBytes, n-pieceBytes {
+			if tail := w.queue.Last(); tail == nil || f.base+pos < tail.base+tail.Wrote()+max(StrideBytes, w.distance/3) {
+				break
+			}
+			if !yield(pos, pieceBytes) {
+				return
+			}
+			time.Sleep(pause)
+		}
+		yield(pos, n)
+	}
 }
 
 // find returns the file that contains a log offset, even if the writer has not reached it, or nil.

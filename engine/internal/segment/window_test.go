@@ -79,8 +79,26 @@ func TestWindow_ContinuesIntoTheNextFile(t *testing.T) {
 	w.next = func() *File { return next }
 	f.Publish(7 * StrideBytes)
 	n, trace := w.drain(t, start), heap.Trace()
-	if last := trace[len(trace)-1]; n != 2*StrideBytes || last.Path != next.Path() || last.Off != 0 {
+	if last := trace[len(trace)-1]; n != 2*StrideBytes || last.Path != next.Path() || last.Off+last.N != StrideBytes {
 		t.Errorf("%d bytes populated, ending with %v", n, last)
+	}
+}
+
+func TestWindow_WorksInPiecesUntilTheWriterIsNear(t *testing.T) {
+	w, f, _ := newWindow(t)
+	f.Publish(StrideBytes)
+	w.drain(t, start)
+	count, end := 0, int64(3*StrideBytes)
+	for pos, n := range w.pieces(f, end, StrideBytes) {
+		if pos != end {
+			t.Errorf("piece %d starts at %d, want %d", count, pos, end)
+		}
+		if count, end = count+1, pos+n; count == 3 {
+			f.Publish(2 * StrideBytes)
+		}
+	}
+	if count != 4 || end != 4*StrideBytes {
+		t.Errorf("got %d pieces up to %d, want three and then the rest of the stride", count, end)
 	}
 }
 
