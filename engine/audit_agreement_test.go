@@ -54,7 +54,6 @@ func checkAgreement(t testing.TB, dir string, o Options, intact func(s *Store) b
 }
 
 func TestVerify_AgreesWithOpenOnGoldenStores(t *testing.T) {
-	t.Parallel()
 	for _, name := range goldenNames {
 		t.Run(name, func(t *testing.T) {
 			g := unpackGolden(t, name)
@@ -70,7 +69,6 @@ func TestVerify_AgreesWithOpenOnGoldenStores(t *testing.T) {
 }
 
 func TestVerify_AgreesWithOpenOnBrokerStores(t *testing.T) {
-	t.Parallel()
 	packs, err := filepath.Glob(filepath.Join("testdata", "rocketmq-broker", "*.tar.gz"))
 	if err != nil || len(packs) == 0 {
 		t.Fatalf("packs %v, %v", packs, err)
@@ -94,7 +92,6 @@ func TestVerify_AgreesWithOpenOnBrokerStores(t *testing.T) {
 // A torn record after the durable offset is normal after a crash and needs no operator. The same
 // bytes before the durable offset are corruption.
 func TestVerify_AgreesWithOpenOnATornTail(t *testing.T) {
-	t.Parallel()
 	for durable, want := range map[bool]auditor.Severity{false: auditor.Recoverable, true: auditor.Fatal} {
 		o := small(Options{})
 		dir, records := written(t, o, true, keyedMessage("t", "", "a", body(0)), keyedMessage("t", "", "b", text("torn", 900)))
@@ -114,7 +111,6 @@ func TestVerify_AgreesWithOpenOnATornTail(t *testing.T) {
 // A stray file is empty, short, zeroed or a copy of a real file. Its name may be misaligned, far
 // from the other files, at the end of the range of numbers, or another spelling of a real name.
 func TestVerify_AgreesWithOpenOnStrayFiles(t *testing.T) {
-	t.Parallel()
 	w := newFuzzStore(t)
 	const far, last = 100 * fileBytes << 30, math.MaxInt64 / 100 * 100
 	queue, log := "consumequeue/t/0/"+segment.FileName(0), "commitlog/"+segment.FileName(0)

@@ -141,7 +141,6 @@ func (u *oldStore) checkGet(t *testing.T, s *Store, from int64, corrupt []int64)
 // A zeroed block used to be taken for deleted messages, and a changed body was delivered. Compare
 // nats-io/nats-server#8632.
 func TestRead_ReportsCorruptRecords(t *testing.T) {
-	t.Parallel()
 	for name, o := range map[string]Options{
 		"recent, mapped": {ColdRead: ColdFault},
 		"recent, direct": {ColdRead: ColdDirect},
@@ -194,7 +193,6 @@ func TestRead_ReportsCorruptRecords(t *testing.T) {
 
 // Data that this Open has written is verified too, once it has left the page cache.
 func TestGet_ReportsABodyThatChangedOnDiskWhileOpen(t *testing.T) {
-	t.Parallel()
 	for _, how := range coldReads {
 		t.Run(string(how), func(t *testing.T) {
 			u := &oldStore{dir: t.TempDir(), o: small(Options{ColdRead: how, ColdAfterBytes: 1})}
@@ -214,7 +212,6 @@ func TestGet_ReportsABodyThatChangedOnDiskWhileOpen(t *testing.T) {
 }
 
 func TestOffsetByTime_ReportsCorruptionOnlyAtTheAnswer(t *testing.T) {
-	t.Parallel()
 	u := newOldStore(t, Options{}, 500)
 	u.overwriteLog(t, u.all[0].offset, make([]byte, 8))
 	u.overwriteLog(t, u.all[250].offset, make([]byte, 8)) // the first probe of every search
@@ -229,7 +226,6 @@ func TestOffsetByTime_ReportsCorruptionOnlyAtTheAnswer(t *testing.T) {
 }
 
 func TestGet_ReportsCorruptQueueEntries(t *testing.T) {
-	t.Parallel()
 	for name, physical := range map[string]func(u *oldStore) int64{
 		"another message": func(u *oldStore) int64 { return u.all[300].offset },
 		"inside a record": func(u *oldStore) int64 { return u.all[300].offset + 1 },
@@ -248,7 +244,6 @@ func TestGet_ReportsCorruptQueueEntries(t *testing.T) {
 
 // The rebuild of lost entries used to stop for good at a corrupt record, and with it retention.
 func TestGet_RebuildsLostEntriesPastACorruptRecord(t *testing.T) {
-	t.Parallel()
 	u := newOldStore(t, Options{}, 500)
 	u.overwriteEntries(t, 110, make([]byte, 20*consumequeue.EntryBytes))
 	corrupt := u.overwriteLog(t, u.all[120].offset, make([]byte, 8))
@@ -259,7 +254,6 @@ func TestGet_RebuildsLostEntriesPastACorruptRecord(t *testing.T) {
 }
 
 func TestQuery_ReportsCorruptIndexItems(t *testing.T) {
-	t.Parallel()
 	const item = 2*7 + 2 // the second key of message 7
 	for name, change := range map[string]struct {
 		at    int64
@@ -285,7 +279,6 @@ func TestQuery_ReportsCorruptIndexItems(t *testing.T) {
 
 // Delivery used to give a changed body a new, valid checksum.
 func TestDelay_DoesNotDeliverAChangedBody(t *testing.T) {
-	t.Parallel()
 	w := &warnings{}
 	u := &oldStore{dir: scratch(t), o: small(Options{DelayLevels: "1s", Logger: w.logger()})}
 	s := u.open(t)
@@ -312,7 +305,6 @@ func TestDelay_DoesNotDeliverAChangedBody(t *testing.T) {
 // The queue offsets in the log are 0, 1, 1, 3. Recovery used to replace the first message 1 by the
 // second, and readers passed over offset 2.
 func TestOpen_KeepsAllMessagesIfAQueueOffsetOccursTwice(t *testing.T) {
-	t.Parallel()
 	for _, queues := range []string{"kept", "verified", "rebuilt"} {
 		t.Run(queues, func(t *testing.T) {
 			u := newOldStore(t, Options{}, 4)
@@ -348,7 +340,6 @@ func TestOpen_KeepsAllMessagesIfAQueueOffsetOccursTwice(t *testing.T) {
 
 // The dispatcher used to copy a corrupt log offset into the queue.
 func TestDispatch_StopsAtACorruptRecord(t *testing.T) {
-	t.Parallel()
 	w := &warnings{}
 	u := &oldStore{dir: scratch(t), o: small(Options{Replicated: true, Logger: w.logger()})}
 	s := u.open(t)
@@ -369,7 +360,6 @@ func TestDispatch_StopsAtACorruptRecord(t *testing.T) {
 
 // A placeholder is passed over only if a skipped range explains it.
 func TestGet_ReportsAMessageThatTheLogDoesNotHave(t *testing.T) {
-	t.Parallel()
 	u := newOldStore(t, Options{OnCorruption: CorruptionSkip, RecoverFrom: RecoverFirst}, 10)
 	u.overwriteLog(t, u.all[1].offset+inBodyAt, []byte{0})
 	u.overwriteLog(t, u.all[5].offset+queueIDAt, []byte{0, 0, 0, 1})
@@ -387,7 +377,6 @@ func TestGet_ReportsAMessageThatTheLogDoesNotHave(t *testing.T) {
 }
 
 func TestGet_ReportsAQueueFileThatCannotBeOpened(t *testing.T) {
-	t.Parallel()
 	for _, mapped := range []int{1, AllQueues} {
 		u := newOldStore(t, Options{MaxMappedQueues: mapped}, 500)
 		s := u.open(t)
@@ -405,7 +394,6 @@ func TestGet_ReportsAQueueFileThatCannotBeOpened(t *testing.T) {
 }
 
 func TestDump_ReportsACorruptEntryAndContinues(t *testing.T) {
-	t.Parallel()
 	u := newOldStore(t, Options{}, 500)
 	u.overwriteEntries(t, 250, make([]byte, consumequeue.EntryBytes))
 	var lines, faults int

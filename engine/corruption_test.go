@@ -44,7 +44,6 @@ func allFiles(t testing.TB, dir string) map[string]string {
 // every message except the corrupt one. Every policy truncates a corrupt tail of a RocketMQ store,
 // because nothing shows that it was durable.
 func TestOnCorruption_AppliesToGoldenStores(t *testing.T) {
-	t.Parallel()
 	for _, c := range []struct{ corruptStore, whole string }{
 		{"killed-damaged-middle", "killed"}, {"v4.9.4-killed-damaged-middle", "v4.9.4-killed"},
 		{"clean-damaged-tail", ""}, {"v4.9.4-clean-damaged-tail", ""},
@@ -137,7 +136,6 @@ func corruptStore(t *testing.T, o Options, killed bool, lost ...int) (dir string
 // gap, new messages get new offsets, and the next Open knows the range under any policy. Each case
 // runs both with the existing queues and index and with rebuilt ones.
 func TestOnCorruption_SkipKeepsAllValidRecords(t *testing.T) {
-	t.Parallel()
 	o := small(Options{CommitLogFileBytes: fileBytes, RecoverFrom: RecoverFirst, IndexSlots: 10, IndexItems: 30})
 	for name, lost := range map[string][]int{
 		"within a file": {8}, "last of a file": {5}, "first of a file": {6}, "two in a row": {8, 9}, "the last of all": {39}, "the first of all": {0},
@@ -241,7 +239,6 @@ func checkSkipped(t testing.TB, s *Store, all []stored, lost []int) {
 // A log file that is missing between others counts as corruption. By default Open fails and reports
 // the file, CorruptionSkip skips it, and CorruptionTruncate ends the log there.
 func TestOnCorruption_AppliesToAMissingLogFile(t *testing.T) {
-	t.Parallel()
 	o := small(Options{CommitLogFileBytes: fileBytes, IndexSlots: 10, IndexItems: 30})
 	for name, files := range map[string][]int64{"the second": {1}, "two in a row": {2, 3}, "the last but one": {5}} {
 		for _, killed := range []bool{false, true} {
@@ -296,7 +293,6 @@ func TestOnCorruption_AppliesToAMissingLogFile(t *testing.T) {
 // Corruption in a file that Open does not verify is detected when the record is read. Later records
 // stay readable.
 func TestCorruption_InATrustedFileIsDetectedOnRead(t *testing.T) {
-	t.Parallel()
 	o := small(Options{CommitLogFileBytes: fileBytes})
 	dir, all, _ := corruptStore(t, o, false, 2)
 	s := openUnaudited(t, dir, o, "its log is corrupt")
@@ -313,7 +309,6 @@ func TestCorruption_InATrustedFileIsDetectedOnRead(t *testing.T) {
 // The store records its durable offset at each sync. After a kill, corruption before that offset
 // makes Open fail even without a newer checkpoint, and corruption after it is truncated.
 func TestOpen_NeverTruncatesDurableRecordsSilently(t *testing.T) {
-	t.Parallel()
 	o := logOnly(Options{Flush: FlushSync, CommitLogFileBytes: fileBytes, FlushInterval: never, FlushThoroughInterval: never})
 	s := openStore(t, scratch(t), o)
 	var all []stored
@@ -345,7 +340,6 @@ func TestOpen_NeverTruncatesDurableRecordsSilently(t *testing.T) {
 // although they are not. A torn record among them used to be mistaken for corruption, and the store
 // did not open.
 func TestOpen_TruncatesATornTailAfterTheClockWasSetBack(t *testing.T) {
-	t.Parallel()
 	o := logOnly(Options{CommitLogFileBytes: fileBytes, FlushInterval: never, FlushThoroughInterval: never})
 	for _, known := range []bool{true, false} {
 		s := openStore(t, scratch(t), o)
@@ -396,7 +390,6 @@ func TestOpen_TruncatesATornTailAfterTheClockWasSetBack(t *testing.T) {
 // not corruption, and neither are the stale bytes in the padding of a file that RocketMQ 4.3.2
 // closed.
 func TestOpen_IgnoresStaleRecordsLeftByRocketMQ(t *testing.T) {
-	t.Parallel()
 	o := small(Options{CommitLogFileBytes: fileBytes})
 	dir, all := written(t, o, false, fiveFiles()[:14]...)
 	// The original tail has two records of 1000 bytes in the last file.
@@ -455,7 +448,6 @@ func checkContinuesWithQueues(t *testing.T, dir string, o Options, want []stored
 // Open detects and rebuilds a lost queue directory, lost queue entries and lost index files, even
 // if it does not need to verify the log files that they point to.
 func TestRebuild_ReadsTrustedFilesWhenNeeded(t *testing.T) {
-	t.Parallel()
 	o := small(Options{CommitLogFileBytes: fileBytes, ConsumeQueueFileBytes: 4 * consumequeue.EntryBytes, IndexSlots: 10, IndexItems: 12})
 	for name, lose := range map[string]func(t *testing.T, dir storedir.Layout){
 		"nothing": func(*testing.T, storedir.Layout) {},

@@ -63,7 +63,6 @@ func (entriesOnly) MatchRecord(*message.Record) bool { return true }
 // and readers still get the real tags code. No address may point to another message, even if the
 // extension was toggled, lost, or lost together with its queue.
 func TestExtension_SurvivesOptionChangesAndLoss(t *testing.T) {
-	t.Parallel()
 	lose := func(names ...string) func(dir string) error {
 		return func(dir string) (err error) {
 			for _, name := range names {
@@ -117,7 +116,6 @@ func (bitFilter) MatchRecord(rec *message.Record) bool { return true }
 // A RocketMQ broker writes a bit map of the subscriptions that each message matches. A filter can
 // use these bit maps.
 func TestExtension_FiltersByBitMap(t *testing.T) {
-	t.Parallel()
 	dir := t.TempDir()
 	s := openStore(t, dir, extended(true))
 	tagged(t, s, 0, 40)
@@ -158,7 +156,6 @@ func TestExtension_FiltersByBitMap(t *testing.T) {
 // Extension files are deleted with the queue files that point to them, and the whole extension is
 // deleted with its topic.
 func TestExtension_IsDeletedWithItsQueue(t *testing.T) {
-	t.Parallel()
 	dir, o := t.TempDir(), extended(true)
 	o.MaxLogBytes = 2 * o.CommitLogFileBytes
 	s := openStore(t, dir, o)
@@ -181,7 +178,6 @@ func TestExtension_IsDeletedWithItsQueue(t *testing.T) {
 // After a power cut, a filter misses no message, whatever remains of the extension. Lost values are
 // read from the record, and no address points to the extension entry of another message.
 func TestPowerCut_HidesNoMessageFromAnExtensionFilter(t *testing.T) {
-	t.Parallel()
 	for seed := range uint64(20) {
 		rng := rand.New(rand.NewPCG(seed, 15))
 		m := newSeam()
@@ -217,7 +213,6 @@ func TestPowerCut_HidesNoMessageFromAnExtensionFilter(t *testing.T) {
 
 // Readers open and read an extension while the dispatcher writes it.
 func TestExtension_IsReadableWhileWritten(t *testing.T) {
-	t.Parallel()
 	s := openStore(t, scratch(t), newSeam().options(extended(true)))
 	var reading sync.WaitGroup
 	for range 2 {
@@ -247,7 +242,6 @@ func TestExtension_IsReadableWhileWritten(t *testing.T) {
 // the first extension entry. Open must drop that address even while the extension is disabled and
 // cannot be compared.
 func TestExtension_DropsATornAddressWhileDisabled(t *testing.T) {
-	t.Parallel()
 	dir, o := t.TempDir(), extended(true)
 	o.RecoverFrom = RecoverFirst
 	s := openStore(t, dir, o)

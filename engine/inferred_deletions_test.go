@@ -95,7 +95,6 @@ var shutDown = []string{"deleted", "deleted-expired"}
 // apache/rocketmq#4774, #1852: RocketMQ leaves the records of a deleted topic in the log and
 // assigns its queue offsets again.
 func TestPeerDeletedTopics_StayDeleted(t *testing.T) {
-	t.Parallel()
 	eachDeletedPack(t, shutDown, func(t *testing.T, p *peerPack) {
 		p.verify(t, "")
 		s := p.open(t)
@@ -113,7 +112,6 @@ func TestPeerDeletedTopics_StayDeleted(t *testing.T) {
 // RocketMQ 5 can store messages and stop without changing the times in the checkpoint, which then
 // still looks as this engine left it.
 func TestPeerDeletedTopics_StayDeletedUnderAnUnchangedCheckpoint(t *testing.T) {
-	t.Parallel()
 	p := unpackPeer(t, "v5.5.1-deleted")
 	file, c, err := storedir.Layout(p.dir).OpenCheckpoint()
 	if err != nil {
@@ -128,7 +126,6 @@ func TestPeerDeletedTopics_StayDeletedUnderAnUnchangedCheckpoint(t *testing.T) {
 
 // apache/rocketmq#4774: a repair left the live messages of a recreated topic in no queue.
 func TestPeerDeletedTopics_StayDeletedInARepair(t *testing.T) {
-	t.Parallel()
 	eachDeletedPack(t, shutDown, func(t *testing.T, p *peerPack) {
 		store := engine.Offline{Dir: p.dir, Options: engine.Options{Logger: discard}}
 		dirtest.Unchanged(t, p.dir, func() {
@@ -153,7 +150,6 @@ func (p *peerPack) repair(t *testing.T) {
 
 // No record is lost if a lost queue is mistaken for a deleted topic.
 func TestPeerDeletedTopics_CanBeRestored(t *testing.T) {
-	t.Parallel()
 	p := unpackPeer(t, "v5.5.1-deleted")
 	p.repair(t)
 	deleted, err := storedir.Layout(p.dir).LoadDeletedTopics()
@@ -169,7 +165,6 @@ func TestPeerDeletedTopics_CanBeRestored(t *testing.T) {
 }
 
 func TestPeerDeletedTopics_ContinueWithRocketMQsOffsets(t *testing.T) {
-	t.Parallel()
 	eachDeletedPack(t, shutDown, func(t *testing.T, p *peerPack) {
 		s := p.open(t)
 		more, err := interop.Steps("recreated/1/1", "deleted/1/1", "fewer/2/2")
@@ -190,7 +185,6 @@ func TestPeerDeletedTopics_ContinueWithRocketMQsOffsets(t *testing.T) {
 }
 
 func TestPeerDeletedTopics_SurviveEveryWayToOpen(t *testing.T) {
-	t.Parallel()
 	for name, o := range map[string]engine.Options{
 		"without dispatch": {DisableDispatch: true},
 		"first":            {RecoverFrom: engine.RecoverFirst},
@@ -214,7 +208,6 @@ func TestPeerDeletedTopics_SurviveEveryWayToOpen(t *testing.T) {
 // After a kill, or if all queues are lost, a missing queue does not prove that its topic was
 // deleted.
 func TestPeerDeletedTopics_WithoutCleanQueuesNeedTheTopicTable(t *testing.T) {
-	t.Parallel()
 	for _, listed := range []bool{false, true} {
 		t.Run(fmt.Sprint("listed=", listed), func(t *testing.T) {
 			test := func(t *testing.T, p *peerPack) {
@@ -236,7 +229,6 @@ func TestPeerDeletedTopics_WithoutCleanQueuesNeedTheTopicTable(t *testing.T) {
 }
 
 func TestPeerLostQueues_AreRebuilt(t *testing.T) {
-	t.Parallel()
 	t.Run("of a listed topic", func(t *testing.T) {
 		p := unpackPeer(t, "v5.5.1-deleted")
 		p.list(t, "recreated", "fewer", "twice", "kept")
@@ -253,7 +245,6 @@ func TestPeerLostQueues_AreRebuilt(t *testing.T) {
 // RocketMQ up to 5.3.0 ends a light queue record with 20 bytes that it never writes
 // (apache/rocketmq#8350). They must not be mistaken for a sector lost in a power cut.
 func TestPeerPaddedRecords_AreNotTorn(t *testing.T) {
-	t.Parallel()
 	p := unpackPeer(t, "v5.3.0-padded-killed")
 	p.verify(t, audit.Recoverable)
 	s := p.open(t)

@@ -35,7 +35,6 @@ var indexFailures = map[string]struct{ begin, heal func(dir string) error }{
 // only key queries and is logged once, and Close and Open still work. The index has all keys again
 // once the failure is over, or after the next Open.
 func TestQuarantine_IndexFailureAffectsOnlyKeyQueries(t *testing.T) {
-	t.Parallel()
 	const messages = 900
 	for name, failure := range indexFailures {
 		for _, reopened := range []bool{false, true} {
@@ -90,7 +89,6 @@ func TestQuarantine_IndexFailureAffectsOnlyKeyQueries(t *testing.T) {
 // externally, or its directory is replaced by a file. All other queues continue, and the failed
 // queue has all its messages once the failure is over.
 func TestQuarantine_FailedQueueDoesNotBlockOthers(t *testing.T) {
-	t.Parallel()
 	for _, failing := range []string{"sick", "%LMQ%sick"} {
 		t.Run(failing, func(t *testing.T) { testFailedQueue(t, failing) })
 	}
@@ -168,7 +166,6 @@ func testFailedQueue(t *testing.T, failing string) {
 
 // A queue whose directory was removed continues with its next file.
 func TestQueue_ContinuesAfterItsDirectoryIsRemoved(t *testing.T) {
-	t.Parallel()
 	s := openUnaudited(t, t.TempDir(), small(Options{}), "the first files of a queue are lost")
 	fill := func(end int64) {
 		t.Helper()
@@ -190,7 +187,6 @@ func TestQueue_ContinuesAfterItsDirectoryIsRemoved(t *testing.T) {
 // In apache/rocketmq#8041 puts succeeded for hours while nothing was dispatched. Here the dispatch
 // lag appears in the snapshot and in a warning.
 func TestDispatch_ReportsThatItIsStuck(t *testing.T) {
-	t.Parallel()
 	var log warnings
 	blocked := make(chan struct{})
 	unblock := sync.OnceFunc(func() { close(blocked) })
@@ -234,7 +230,6 @@ func TestDispatch_ReportsThatItIsStuck(t *testing.T) {
 // records of the first, a middle and the last one. The zeros are found either by the Open that
 // skips the records or later by a reader.
 func TestGet_SkipsAnEntryLostWithItsRecord(t *testing.T) {
-	t.Parallel()
 	for topic, create := range map[string]func(body string) *message.Message{
 		"t":                   func(body string) *message.Message { return newMessage("t", 0, body) },
 		"%LMQ%t":              func(body string) *message.Message { return lightMessage("t", 0, body, "%LMQ%t") },

@@ -75,7 +75,6 @@ func sameFiles(t testing.TB, live, rebuilt map[string][]byte) {
 // Rebuilt queues and index must be identical to the originals, whichever part was lost, after a
 // clean shutdown and after a kill.
 func TestRebuild_ProducesIdenticalFiles(t *testing.T) {
-	t.Parallel()
 	for name, c := range map[string]struct {
 		o     Options
 		n     int
@@ -143,7 +142,6 @@ func TestRebuild_ProducesIdenticalFiles(t *testing.T) {
 // affects all queues, so it stops the rebuild. In both cases the rebuild resumes once the cause is
 // removed, with or without a read-ahead goroutine.
 func TestRebuild_QuarantinesAFailingQueue(t *testing.T) {
-	t.Parallel()
 	disk := mmaptest.NewFaults(segment.OSDisk{}, mmap.OS)
 	o := small(Options{disk: disk, mapper: disk, RecoverFrom: RecoverFirst, IndexSlots: 100, IndexItems: 5000})
 	var messages []*message.Message
@@ -195,7 +193,6 @@ func TestRebuild_QuarantinesAFailingQueue(t *testing.T) {
 // The keys of the first log record span two index files. When the first file was lost, the index
 // used to look complete, because the second file also starts at that record.
 func TestRebuild_RestoresALostFirstIndexFile(t *testing.T) {
-	t.Parallel()
 	for _, path := range []SyncPath{SyncMsync, SyncPwrite} {
 		t.Run(string(path), func(t *testing.T) {
 			o := small(Options{IndexSlots: 10, IndexItems: 5}) // 4 keys per index file
@@ -219,7 +216,6 @@ func TestRebuild_RestoresALostFirstIndexFile(t *testing.T) {
 // The keys of the last keyed record span two index files, and the second has no other keys. When
 // that file was lost after a clean shutdown, the index used to look complete.
 func TestRebuild_RestoresALostLastIndexFile(t *testing.T) {
-	t.Parallel()
 	for name, lose := range map[string]func(path string) error{
 		"removed":     os.Remove,
 		"cut":         func(path string) error { return os.Truncate(path, 50) },
@@ -252,7 +248,6 @@ func TestRebuild_RestoresALostLastIndexFile(t *testing.T) {
 // the truncation point spans two sectors. It used to be dropped too, although it belongs to the
 // previous record, which was not dispatched again.
 func TestOpen_KeepsTheKeysBeforeALostRecord(t *testing.T) {
-	t.Parallel()
 	o := small(Options{IndexSlots: 10, IndexItems: 100})
 	s := openStore(t, scratch(t), o)
 	put(t, s, keyedMessage("t", "1", strings.Repeat("key ", 20), "body")) // the last item begins at byte 500
@@ -278,7 +273,6 @@ func TestOpen_KeepsTheKeysBeforeALostRecord(t *testing.T) {
 // used to stop at the corruption. It also found unindexed keys in skipped records, so every Open
 // rebuilt the index.
 func TestRebuild_RestoresAnIndexFileAfterASkippedRange(t *testing.T) {
-	t.Parallel()
 	o := small(Options{IndexSlots: 10, IndexItems: 5}) // 4 keys per index file
 	o.OnCorruption = CorruptionSkip
 	for name, change := range map[string]func(b []byte){
@@ -313,7 +307,6 @@ func TestRebuild_RestoresAnIndexFileAfterASkippedRange(t *testing.T) {
 // and shut down cleanly. Open must still truncate them. Otherwise new records reuse the offsets,
 // and the store can no longer be opened with an index.
 func TestPowerCut_TruncatesDisabledQueuesAndIndex(t *testing.T) {
-	t.Parallel()
 	o := small(Options{IndexSlots: 10, IndexItems: 100})
 	s := openStore(t, scratch(t), o)
 	for i := range 15 {
@@ -365,7 +358,6 @@ func TestPowerCut_TruncatesDisabledQueuesAndIndex(t *testing.T) {
 // When the index is lost while the store runs, the rebuilt files have the same end times as the old
 // ones. If the checkpoint kept the old time, Open would wrongly trust them after a power cut.
 func TestCheckpoint_ResetsTheTimeOfALostIndex(t *testing.T) {
-	t.Parallel()
 	s := openStore(t, scratch(t), small(Options{IndexSlots: 10, IndexItems: 5}))
 	for i := range 10 {
 		put(t, s, keyedMessage("t", fmt.Sprint(i), "a b", "body"))
@@ -383,7 +375,6 @@ func TestCheckpoint_ResetsTheTimeOfALostIndex(t *testing.T) {
 }
 
 func TestRebuild_RunsWhenDispatchIsEnabledLater(t *testing.T) {
-	t.Parallel()
 	o := small(Options{IndexSlots: 10, IndexItems: 20})
 	s := openStore(t, scratch(t), o)
 	part := func(dispatch, index bool) {
@@ -409,7 +400,6 @@ func TestRebuild_RunsWhenDispatchIsEnabledLater(t *testing.T) {
 // In apache/rocketmq#3868 the newest index file was discarded after a kill, but only the last part
 // of the log was indexed again.
 func TestKill_LeavesEveryKeyIndexedOnce(t *testing.T) {
-	t.Parallel()
 	s := openStore(t, scratch(t), small(Options{IndexSlots: 100, IndexItems: 400, CommitLogFileBytes: 16 << 10}))
 	for i := range 300 {
 		put(t, s, keyedMessage("t", "", fmt.Sprint("key", i), text(body(i), 120)))
@@ -432,7 +422,6 @@ func TestKill_LeavesEveryKeyIndexedOnce(t *testing.T) {
 
 // In apache/rocketmq#10108 an empty last queue file led to a negative position.
 func TestOpen_AcceptsAnEmptyLastQueueFile(t *testing.T) {
-	t.Parallel()
 	s := openStore(t, scratch(t), small(Options{ConsumeQueueFileBytes: 10 * consumequeue.EntryBytes}))
 	var tail PutResult
 	for i := range 12 {
@@ -465,7 +454,6 @@ func TestOpen_AcceptsAnEmptyLastQueueFile(t *testing.T) {
 // up to file 3 and the queue up to the middle of file 2. The index is disabled, so that it cannot
 // cause an earlier start.
 func TestOpen_DispatchesMessagesOfEarlierFiles(t *testing.T) {
-	t.Parallel()
 	const size = 16 << 10
 	s := openStore(t, scratch(t), small(Options{
 		DisableIndex:              true,
@@ -513,7 +501,6 @@ func TestOpen_DispatchesMessagesOfEarlierFiles(t *testing.T) {
 
 // In apache/rocketmq#495 queue entries pointed to the wrong records after two crashes.
 func TestOpen_KeepsQueuesConsistentAfterTwoTruncations(t *testing.T) {
-	t.Parallel()
 	o := small(Options{CommitLogFileBytes: 8 << 10, ConsumeQueueFileBytes: 7 * consumequeue.EntryBytes, IndexSlots: 10, IndexItems: 30})
 	dir := scratch(t)
 	for round := range 2 {
@@ -552,7 +539,6 @@ func TestOpen_KeepsQueuesConsistentAfterTwoTruncations(t *testing.T) {
 // In apache/rocketmq#678 the checkpoint held the time of unsynced queue entries, so recovery after
 // a power cut did not restore the entries that were lost.
 func TestOpen_RebuildsQueuesThatWereNeverSynced(t *testing.T) {
-	t.Parallel()
 	m := newSeam()
 	s := openUnaudited(t, scratch(t), m.options(Options{ConsumeQueueFileBytes: 300 * consumequeue.EntryBytes}), "its queues are never synced")
 	m.SetRule(func(op mmaptest.Op, path string) error {
@@ -585,7 +571,6 @@ func TestOpen_RebuildsQueuesThatWereNeverSynced(t *testing.T) {
 // After a power cut at any moment, the recovered queues and index agree with the log. Each power
 // cut keeps a random subset of the unsynced sectors and file names.
 func TestPowerCut_LeavesQueuesAndIndexConsistent(t *testing.T) {
-	t.Parallel()
 	for seed := range uint64(30) {
 		rng := rand.New(rand.NewPCG(seed, 3))
 		m := newSeam()
@@ -626,7 +611,6 @@ func TestPowerCut_LeavesQueuesAndIndexConsistent(t *testing.T) {
 // If a queue or the index cannot be written, dispatch is delayed and nothing is lost. Close reports
 // the lag, and the next Open dispatches the remaining records.
 func TestDispatch_ResumesAfterADiskError(t *testing.T) {
-	t.Parallel()
 	full := errors.New("injected lack of space")
 	for _, part := range []string{"consumequeue", "index"} {
 		t.Run(part, func(t *testing.T) {
@@ -677,7 +661,6 @@ func TestDispatch_ResumesAfterADiskError(t *testing.T) {
 // Queues that Open cannot rebuild on a full disk are completed once there is space, and the next
 // message gets the queue offset that follows from the log.
 func TestPartialQueue_IsCompletedAfterAFullDisk(t *testing.T) {
-	t.Parallel()
 	for _, rule := range []RecoveryStart{RecoverDurable, RecoverFirst} {
 		for _, killed := range []bool{false, true} {
 			disk := mmaptest.NewFaults(segment.OSDisk{}, mmap.OS)
