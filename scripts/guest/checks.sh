@@ -47,7 +47,8 @@ agrees "root" "" root
 agrees "a login whose soft lock limit is 8 MiB" "" user prlimit --memlock=8388608:33554432
 agrees "a service that may lock 8 MiB, which is one file" "memory limit, mlock" service -p LimitMEMLOCK=8M
 agrees "read-only cgroups" "memory limit" start -p User=root -p ProtectControlGroups=yes
-agrees "a unit with limits, which the store must not leave" "memory limit" start -p User=root -p CPUQuota=190% -p MemoryMax=2G
+# No CPUQuota: switching one on or off occasionally hangs this kernel under QEMU 7.2, even without loadgen.
+agrees "a unit with limits, which the store must not leave" "memory limit" start -p User=root -p MemoryMax=2G
 
 check "root: gp3" root "${run[@]}" --disk gp3
 says "on gp3, with more log"
