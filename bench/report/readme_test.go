@@ -99,19 +99,31 @@ func comparisonGrid(t *testing.T, matrix []*compare.Table) *grid {
 			cells[4+j] = cell{cellRatio(tuned, false), verdictClass(tuned.Verdict)}
 		}
 	}
-	cells, best := g.add("highest rate that lasts"), g.add("the same, in the best run")
+	cells, best := g.add("highest rate that lasts"), g.add("best hold, ignoring the end-to-end limit")
 	for j, name := range []string{a, b} {
 		rows := reference(t, "capacity", name)[0].Rows
 		baseline, tuned := rows[0], rows[len(rows)-1]
 		cells[1+j].Text, cells[3].Text = highestRate(baseline.Highest), highestRate(tuned.Highest)
-		best[1+j].Text, best[3].Text = bestRate(baseline), bestRate(tuned)
-		cells[4+j] = cell{ratio(tuned.Ratio) + " " + string(tuned.Verdict), verdictClass(tuned.Verdict)}
+		best[1+j].Text, best[3].Text = bestHold(baseline), bestHold(tuned)
+		// If the baseline held no rate, the ratio only tells how far the search had descended.
+		if baseline.Highest.Bound != compare.Below {
+			cells[4+j] = cell{ratio(tuned.Ratio) + " " + string(tuned.Verdict), verdictClass(tuned.Verdict)}
+		}
 	}
 	return g
 }
 
-func bestRate(row compare.Row) string {
-	return highestRate(slices.MaxFunc(row.Runs, func(a, b compare.RunRate) int { return cmp.Compare(a.Highest.Value, b.Highest.Value) }).Highest)
+// bestHold returns the highest rate of any hold that missed nothing, or only the end-to-end limit.
+func bestHold(row compare.Row) string {
+	var best float64
+	for _, r := range row.Runs {
+		for _, s := range r.Run.Steps {
+			if s.Hold && (s.Met || len(s.Missed) == 1 && s.Missed[0] == result.EndToEndLatency) {
+				best = max(best, s.Offered)
+			}
+		}
+	}
+	return rate(best)
 }
 
 // gainsAndLosses names the rows in which tuned is better than plain also at another load, another
