@@ -44,6 +44,7 @@ type GetResult struct {
 	// Next is the queue offset to pass to the next call of Get.
 	Next int64
 	// Min is the offset of the oldest message in the queue, and Max is the offset after the newest.
+	// After a deletion, Min may be too low unless Status is OffsetTooSmall. [Store.QueueBounds] is exact.
 	Min, Max int64
 	// Bytes is the total size of the returned records.
 	Bytes int64
@@ -111,23 +112,32 @@ func (s *Store) Get(r *GetResult, topic string, queueID int32, offset int64, lim
 	}
 	q := s.queues.Get(topic, queueID)
 	if q != nil {
-		r.Min, r.Max = q.MinIn(s.log.Min()), q.Max()
+		r.Min, r.Max = q.Min(), q.Max()
 	}
 	switch {
 	case r.Max == 0:
 		r.Status, r.Next = NoMessageInQueue, 0
-		return nil
 	case offset < r.Min:
-		r.Status, r.Next = OffsetTooSmall, r.Min
-		return nil
+		s.skipDeleted(r, q)
 	case offset == r.Max:
 		r.Status = OffsetOverflowOne
-		return nil
 	case offset > r.Max:
 		r.Status, r.Next = OffsetOverflowBadly, r.Max
-		return nil
+	default:
+		return s.scan(r, q, topic, queueID, offset, limit, filter)
 	}
-	return s.scan(r, q, topic, queueID, offset, limit, filter)
+	return nil
+}
+
+// skipDeleted makes r.Min exact. If r.Next is below it, it moves r.Next there and returns true.
+//
+// After a deletion, this searches the oldest entries of the queue on a disk that is busy freeing
+// the file. A reader of recent messages must not wait for that.
+func (s *Store) skipDeleted(r *GetResult, q *consumequeue.Queue) bool {
+	if r.Min, r.Max = q.MinIn(s.log.Min()), q.Max(); r.Next < r.Min {
+		r.Status, r.Next = OffsetTooSmall, r.Min
+	}
+	return r.Status == OffsetTooSmall
 }
 
 func limitError(limit int) error {
@@ -162,8 +172,15 @@ func (s *Store) scan(r *GetResult, q *consumequeue.Queue, topic string, queueID 
 // returns a bare *mmap.FaultError, and r.Next is the offset of the message that caused it.
 func (s *Store) readMessages(r *GetResult, q consumequeue.NamedQueue, entries *consumequeue.Entries, limit int, filter Filter) (err error) {
 	defer mmap.Recover(&err, mmap.GuardFaults())
+	if entries.Len() == 0 {
+		return nil
+	}
+	first := entries.At(0).PhysicalOffset
+	if (first < s.log.Min() || s.log.IsOld(first)) && s.skipDeleted(r, q.Queue) {
+		return nil
+	}
 	var source recordSource
-	if entries.Len() > 0 && s.log.Gathers(entries.At(0).PhysicalOffset) {
+	if s.log.Gathers(first) {
 		source.copies, limit = s.gather(r, q.Queue, entries, limit, filter)
 	} else if filter == nil { // a filter may reject most records without reading them
 		source.toFetch = min(limit, s.reads.cached.messages, entries.Len())

@@ -214,3 +214,23 @@ func TestQueueBounds_NeverPointAtADeletedMessage(t *testing.T) {
 		t.Errorf("get of a deleted message: %v, %v; want %v", r.Status, err, OffsetTooSmall)
 	}
 }
+
+func TestGet_OfRecentMessagesDoesNotSearchForTheOldest(t *testing.T) {
+	s, _ := storeForRetention(t, Options{}, 4)
+	s.cleaner.passAt = time.Time{}
+	if _, err := s.cleaner.Step(at(4, 4)); err != nil || s.log.Min() == 0 {
+		t.Fatalf("no file was deleted: %v", err)
+	}
+	q := s.queues.Get("t", 0)
+	for _, offset := range []int64{q.Max() - 1, q.Max()} {
+		if r, _ := get(t, s, "t", 0, offset, 1, nil); r.Next != q.Max() || q.Min() != 0 {
+			t.Errorf("get at %d: next %d, and the queue starts at %d; want %d and, without a search, 0", offset, r.Next, q.Min(), q.Max())
+		}
+	}
+	for id, offset := range []int64{0, -1} {
+		r, _ := get(t, s, "t", int32(id), offset, 1, Tags("none"))
+		if first, _ := s.QueueBounds("t", int32(id)); r.Status != OffsetTooSmall || r.Next != first || r.Min != first {
+			t.Errorf("get at %d: %v, next %d, minimum %d; want %v and %d", offset, r.Status, r.Next, r.Min, OffsetTooSmall, first)
+		}
+	}
+}
