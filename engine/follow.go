@@ -62,7 +62,7 @@ func (s *Store) checkAssigned(topic string, queueID int32, offset int64) error {
 	if s.queues == nil || s.reader.isClosing() {
 		return nil // Wait reports these states
 	}
-	if _, dispatched := s.QueueBounds(topic, queueID); offset <= dispatched {
+	if q := s.queue(topic, queueID); offset <= 0 || q != nil && offset <= q.Max() {
 		return nil // without taking the append lock
 	}
 	if next := s.log.NextQueueOffset(topic, queueID); offset > next {
