@@ -66,13 +66,13 @@ func (c *cgroupReader) group(g procfs.Cgroup) {
 		switch {
 		case v2 && m.FSType == "cgroup2":
 			c.walk(m, g.Path, func(dir string) {
-				c.cpus(dir, readWords(dir, "cpu.max"))
-				c.memory(readWords(dir, "memory.max"), readWords(dir, "memory.current"), readWords(dir, "memory.stat"), "")
+				c.cpus(dir, ReadWords(dir, "cpu.max"))
+				c.memory(ReadWords(dir, "memory.max"), ReadWords(dir, "memory.current"), ReadWords(dir, "memory.stat"), "")
 			})
 		case !v2 && m.FSType == "cgroup" && has(m.SuperOptions, g.Controllers[0]):
 			c.walk(m, g.Path, func(dir string) {
-				c.cpus(dir, append(readWords(dir, "cpu.cfs_quota_us"), readWords(dir, "cpu.cfs_period_us")...))
-				c.memory(readWords(dir, "memory.limit_in_bytes"), readWords(dir, "memory.usage_in_bytes"), readWords(dir, "memory.stat"), "total_")
+				c.cpus(dir, append(ReadWords(dir, "cpu.cfs_quota_us"), ReadWords(dir, "cpu.cfs_period_us")...))
+				c.memory(ReadWords(dir, "memory.limit_in_bytes"), ReadWords(dir, "memory.usage_in_bytes"), ReadWords(dir, "memory.stat"), "total_")
 			})
 		}
 	}

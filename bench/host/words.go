@@ -8,13 +8,10 @@ import (
 	"strings"
 )
 
-// readWords returns the words of a file, or nil if it cannot be read.
-func readWords(dir, file string) []string {
-	b, err := os.ReadFile(filepath.Join(dir, file))
-	if err != nil {
-		return nil
-	}
-	return strings.Fields(string(b))
+// ReadWords returns the words of the file at the joined path, or none if it cannot be read.
+func ReadWords(path ...string) []string {
+	text, _ := os.ReadFile(filepath.Join(path...))
+	return strings.Fields(string(text))
 }
 
 // number parses the contents of a file that holds a single number. It returns 0 for any other

@@ -12,6 +12,7 @@ import (
 	"syscall"
 	"time"
 
+	"commitlab/bench/host"
 	"commitlab/bench/result"
 )
 
@@ -212,7 +213,7 @@ func (c *Cgroup) Remove() error {
 		if err != syscall.EBUSY || time.Since(start) > patience {
 			return fmt.Errorf("remove the cgroup %s: %w", c.dir.Name(), err)
 		}
-		for _, word := range readWords(c.ProcsFile()) {
+		for _, word := range host.ReadWords(c.ProcsFile()) {
 			// A process of another PID namespace is listed as 0.
 			if pid, _ := strconv.Atoi(word); pid > 0 {
 				_ = syscall.Kill(pid, syscall.SIGKILL) // it may have exited
@@ -231,12 +232,6 @@ func (c *Cgroup) write(file string, n int64) error {
 	}
 	_, err = f.WriteString(strconv.FormatInt(n, 10))
 	return errors.Join(err, f.Close())
-}
-
-// readWords returns the words of a file, or nil if it cannot be read.
-func readWords(path string) []string {
-	text, _ := os.ReadFile(path)
-	return strings.Fields(string(text))
 }
 
 // readKey returns a value from a file whose lines each hold a key and a number.

@@ -25,7 +25,7 @@ func cgroupParent() (string, controller, error) {
 // hasLimits reports whether a cgroup of version 2 limits CPUs, memory or I/O.
 func hasLimits(dir string) bool {
 	return slices.ContainsFunc([]string{"cpu.max", "cpuset.cpus", "memory.max", "memory.high", "io.max"}, func(file string) bool {
-		words := readWords(filepath.Join(dir, file))
+		words := host.ReadWords(dir, file)
 		return len(words) > 0 && words[0] != "max"
 	})
 }
@@ -66,7 +66,7 @@ func cgroupParentOf(groups []procfs.Cgroup, mounts []*procfs.MountInfo) (string,
 			case m.FSType == "cgroup2" && len(g.Controllers) == 0:
 				parent := filepath.Join(m.MountPoint, filepath.Dir(below))
 				switch {
-				case !slices.Contains(readWords(filepath.Join(parent, "cgroup.subtree_control")), "memory"):
+				case !slices.Contains(host.ReadWords(parent, "cgroup.subtree_control"), "memory"):
 					failure = fmt.Errorf("the memory controller is not enabled below %s", parent)
 				case below != "." && hasLimits(filepath.Join(m.MountPoint, below)):
 					failure = noLimit("the store would escape the limits of this unit", "put those on a slice instead")

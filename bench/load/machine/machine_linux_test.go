@@ -140,7 +140,7 @@ func fillsTheCache(t *testing.T, p Pressure) {
 		return v1+v2 >= 4<<20
 	})
 	notes, err := stop()
-	if left, _ := os.ReadDir(dir); err != nil || len(notes) != 2 || len(left) > 0 || len(readWords(c.ProcsFile())) > 0 {
+	if left, _ := os.ReadDir(dir); err != nil || len(notes) != 2 || len(left) > 0 || len(host.ReadWords(c.ProcsFile())) > 0 {
 		t.Errorf("got %q, %v and the files %v; want two notes and nothing left", notes, err, left)
 	}
 }
@@ -178,7 +178,7 @@ func TestPressure_EndsWhenItsOwnerIsKilled(t *testing.T) {
 		_, err := strconv.Atoi(word)
 		must(t, err)
 		eventually(t, "process "+word+" has ended", func() bool {
-			stat := readWords("/proc/" + word + "/stat")
+			stat := host.ReadWords("/proc/" + word + "/stat")
 			return len(stat) == 0 || stat[2] == "Z"
 		})
 	}
@@ -208,7 +208,7 @@ func TestMeter_CountsTheStoreAndTheDevice(t *testing.T) {
 	store := exec.Command("dd", "if=/dev/zero", "of="+filepath.Join(dir, "file"), "bs=1M", "count=4", "conv=fsync")
 	before := meter.Read(0)
 	must(t, store.Start())
-	eventually(t, "the store has exited", func() bool { return readWords(fmt.Sprint("/proc/", store.Process.Pid, "/stat"))[2] == "Z" })
+	eventually(t, "the store has exited", func() bool { return host.ReadWords(fmt.Sprint("/proc/", store.Process.Pid, "/stat"))[2] == "Z" })
 	after := meter.Read(store.Process.Pid)
 	must(t, store.Wait())
 	u, want := after.Since(before), store.ProcessState.UserTime()+store.ProcessState.SystemTime()

@@ -7,6 +7,8 @@ import (
 	"time"
 
 	"golang.org/x/sys/unix"
+
+	"commitlab/bench/host"
 )
 
 func (m *Meter) read(c *Counters, storePid int) {
@@ -24,7 +26,7 @@ func (m *Meter) read(c *Counters, storePid int) {
 	}
 	// The kernel's Documentation/block/stat.rst describes the fields.
 	const sector = 512
-	stat := readWords("/sys/block/" + m.device + "/stat")
+	stat := host.ReadWords("/sys/block/" + m.device + "/stat")
 	if u.Unknown.Disk = m.device == "" || len(stat) < 10; !u.Unknown.Disk {
 		u.Reads, u.ReadBytes = field(stat, 0), field(stat, 2)*sector
 		u.Writes, u.WrittenBytes = field(stat, 4), field(stat, 6)*sector
@@ -76,7 +78,7 @@ func unusedCPU() (idle, stolen time.Duration) {
 
 // stall returns the total time in which some task has waited for a resource.
 func stall(resource string) (total time.Duration, known bool) {
-	for _, word := range readWords("/proc/pressure/" + resource) {
+	for _, word := range host.ReadWords("/proc/pressure/" + resource) {
 		if total, ok := strings.CutPrefix(word, "total="); ok { // the line "some" comes first
 			microseconds, err := strconv.ParseInt(total, 10, 64)
 			return time.Duration(microseconds) * time.Microsecond, err == nil
