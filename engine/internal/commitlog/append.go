@@ -186,7 +186,7 @@ func (l *Log) reserve(tail *segment.File, size int64, d *segment.Deadline) (dst 
 		}
 	}
 	dst, err = tail.ReserveBy(size, d)
-	if err != nil || l.window == nil || !l.window.Bypass(tail.Base()+tail.Wrote()) || l.pool != nil {
+	if err != nil || l.window == nil || !l.window.Bypass(tail.Base()+tail.Wrote(), size) || l.pool != nil {
 		return dst, false, err
 	}
 	l.buffer = slices.Grow(l.buffer[:0], len(dst)+pageBytes)

@@ -33,11 +33,20 @@ func (p *pageSize) choose(rate *writeRate) (changed bool) {
 	return p.huge != was
 }
 
-// Bypass reports whether a writer at the given log offset should use pwrite instead of the mapping.
-// That is so if it is slow, but still within the huge pages that were made while it was fast. A
-// store through the mapping would make every flush write a whole huge page, whereas the file system
-// knows which blocks a pwrite has changed. Bypass is safe for concurrent use and never blocks.
-func (w *Window) Bypass(offset int64) bool { return offset < w.pages.bypassTo.Load() }
+// Bypass reports whether size bytes at the given log offset should be written with pwrite instead of
+// through the mapping. That is so if the writer is slow, but still within the huge pages that were made
+// while it was fast. A store through the mapping would make every flush write a whole huge page, whereas
+// the file system knows which blocks a pwrite has changed.
+//
+// A pwrite into a huge page is too slow for a burst, which Step notices only after a stride or two, so
+// Bypass measures the rate itself. It never blocks. Only the writer may call it, once per write.
+func (w *Window) Bypass(offset, size int64) bool {
+	if offset >= w.pages.bypassTo.Load() {
+		return false
+	}
+	w.bypassed.observe(w.bypassed.offset+size, time.Now())
+	return w.bypassed.slow()
+}
 
 // advise applies the advice for writing to the file being written and the next one. It reports whether
 // they get small pages because the writer is too slow for huge ones.

@@ -27,6 +27,8 @@ type Window struct {
 	writer writeRate
 	pages  pageSize
 
+	bypassed writeRate // belongs to the writer; see Bypass
+
 	distance int64 // how far ahead of the writer to populate
 	// These are log offsets.
 	ahead     int64 // end of the populated strides

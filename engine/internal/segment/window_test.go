@@ -3,6 +3,7 @@ package segment
 import (
 	"strings"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"commitlab/engine/mmap/mmaptest"
@@ -139,12 +140,29 @@ func TestWindow_IsBypassedByASlowWriterInHugePages(t *testing.T) {
 	o.WriteAdvice = AdviseHugePage
 	w := windowOf(t, o, time.Second)
 	w.queue.Last().Publish(4 * StrideBytes)
-	if w.drain(t, start); w.Bypass(4 * StrideBytes) {
+	if w.drain(t, start); w.Bypass(4*StrideBytes, 1) {
 		t.Error("bypassed during a burst")
 	}
-	if w.drain(t, start.Add(time.Second)); !w.Bypass(8*StrideBytes-1) || w.Bypass(8*StrideBytes) {
+	if w.drain(t, start.Add(time.Second)); !w.Bypass(8*StrideBytes-1, 1) || w.Bypass(8*StrideBytes, 1) {
 		t.Errorf("after the burst: bypassed up to offset %d, want the end of the window", w.pages.bypassTo.Load())
 	}
+}
+
+func TestWindow_EndsTheBypassBeforeAStepNoticesABurst(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var w Window
+		w.pages.bypassTo.Store(1)
+		bypassed := func(bytesPerSecond time.Duration) (n int) {
+			for ; n < StrideBytes && w.Bypass(0, 1024); n += 1024 {
+				time.Sleep(1024 * time.Second / bytesPerSecond)
+			}
+			time.Sleep(time.Second)
+			return n
+		}
+		if fast, slow := bypassed(10*leastRate), bypassed(leastRate/2); fast > StrideBytes/3 || slow < StrideBytes {
+			t.Errorf("of a stride, a burst bypassed %d bytes and a slow writer %d; want at most a third, and all", fast, slow)
+		}
+	})
 }
 
 // If populating fails, the window records that and does not retry within the same file.
