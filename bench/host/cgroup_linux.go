@@ -128,7 +128,7 @@ func (c *cgroupReader) memory(limit, used, stat []string, prefix string) {
 	if n == 0 {
 		return
 	}
-	cache := valueOf(stat, prefix+"inactive_file") + valueOf(stat, prefix+"active_file")
+	cache := ValueOf(stat, prefix+"inactive_file") + ValueOf(stat, prefix+"active_file")
 	taken := number(used) - min(cache, number(used))
 	if room := n - min(taken, n); c.MemoryBytes == 0 || room < c.room {
 		c.room = room

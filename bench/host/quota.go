@@ -13,7 +13,7 @@ func (q Quota) Used() time.Duration {
 	if q.CPUs == 0 {
 		return 0
 	}
-	if microseconds := valueOf(ReadWords(q.dir, "cpu.stat"), "usage_usec"); microseconds > 0 {
+	if microseconds := ValueOf(ReadWords(q.dir, "cpu.stat"), "usage_usec"); microseconds > 0 {
 		return time.Duration(microseconds) * time.Microsecond
 	}
 	return time.Duration(number(ReadWords(q.dir, "cpuacct.usage"))) // cgroup version 1

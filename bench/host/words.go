@@ -27,9 +27,9 @@ func number(words []string) uint64 {
 	return n
 }
 
-// valueOf looks up a key in a list of alternating keys and numbers, such as the fields of
+// ValueOf looks up a key in a list of alternating keys and numbers, such as the fields of
 // memory.stat. It returns 0 if the key is missing.
-func valueOf(words []string, name string) uint64 {
+func ValueOf(words []string, name string) uint64 {
 	if i := slices.Index(words, name); i >= 0 && i+1 < len(words) {
 		return number(words[i+1 : i+2])
 	}

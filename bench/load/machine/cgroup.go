@@ -192,13 +192,15 @@ func (c *Cgroup) SetLimit(bytes int64) error {
 }
 
 // AnonBytes returns the anonymous memory of the cgroup's processes, such as heaps and stacks.
-func (c *Cgroup) AnonBytes() (int64, error) { return readKey(c.path("memory.stat"), c.anon) }
+func (c *Cgroup) AnonBytes() (int64, error) {
+	text, err := os.ReadFile(c.path("memory.stat"))
+	return int64(host.ValueOf(strings.Fields(string(text)), c.anon)), err
+}
 
 // Killed reports whether the kernel has killed a process of the cgroup for lack of memory. Call it
 // before Remove.
 func (c *Cgroup) Killed() bool {
-	kills, _ := readKey(c.path(c.events), "oom_kill")
-	return kills > 0
+	return host.ValueOf(host.ReadWords(c.path(c.events)), "oom_kill") > 0
 }
 
 // Remove kills the processes that are still in the cgroup, waits for them and removes the cgroup.
@@ -232,18 +234,4 @@ func (c *Cgroup) write(file string, n int64) error {
 	}
 	_, err = f.WriteString(strconv.FormatInt(n, 10))
 	return errors.Join(err, f.Close())
-}
-
-// readKey returns a value from a file whose lines each hold a key and a number.
-func readKey(path, key string) (int64, error) {
-	text, err := os.ReadFile(path)
-	if err != nil {
-		return 0, err
-	}
-	for line := range strings.Lines(string(text)) {
-		if value, ok := strings.CutPrefix(line, key+" "); ok {
-			return strconv.ParseInt(strings.TrimSpace(value), 10, 64)
-		}
-	}
-	return 0, fmt.Errorf("%s has no key %s", path, key)
 }

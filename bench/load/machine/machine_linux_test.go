@@ -135,8 +135,8 @@ func fillsTheCache(t *testing.T, p Pressure) {
 	stop, err := p.Start(dir, c)
 	must(t, err)
 	eventually(t, "the cgroup has cached pages", func() bool {
-		v1, _ := readKey(c.path("memory.stat"), "cache")
-		v2, _ := readKey(c.path("memory.stat"), "file")
+		stat := host.ReadWords(c.path("memory.stat"))
+		v1, v2 := host.ValueOf(stat, "cache"), host.ValueOf(stat, "file")
 		return v1+v2 >= 4<<20
 	})
 	notes, err := stop()
