@@ -163,19 +163,40 @@ func TestFirstUse_DetectsChangedFiles(t *testing.T) {
 	}
 }
 
-// A truncated entry is invalid even if its offset and size fields are intact.
+// A truncated entry is invalid even if its offset and size fields are intact. It stays so after the
+// file has been extended with zeros, although no put overwrites it.
 func TestOpen_DropsATruncatedEntry(t *testing.T) {
 	bothWays(t, func(t *testing.T, clean bool) {
 		for _, file := range []int64{0, 2} {
-			dir := writeFiles(t, 4, 0, 3, entriesOf(0, 12))
-			if err := os.Truncate(filepath.Join(dir, segment.FileName(file*4*EntryBytes)), 2*EntryBytes+13); err != nil {
-				t.Fatal(err)
+			for left := range int64(EntryBytes) {
+				dir := writeFiles(t, 4, 0, 3, entriesOf(0, 12))
+				if err := os.Truncate(filepath.Join(dir, segment.FileName(file*4*EntryBytes)), 2*EntryBytes+left); err != nil {
+					t.Fatal(err)
+				}
+				o, _ := onHeap(4)
+				o.Clean = clean
+				q := openQueue(t, dir, o)
+				wantRange(t, q, 0, file*4+2)
+				wantRange(t, reopen(t, q, o), 0, file*4+2)
 			}
-			o, _ := onHeap(4)
-			o.Clean = clean
-			wantRange(t, openQueue(t, dir, o), 0, file*4+2)
 		}
 	})
+}
+
+func TestRepair_RebuildsATruncatedEntry(t *testing.T) {
+	for left := range int64(EntryBytes) {
+		q := create(t, openTable(t, t.TempDir(), onDisk(4)), "A", 0)
+		put(t, q, 0, 3)
+		if err := os.Truncate(q.files.Last().Path(), 2*EntryBytes+left); err != nil {
+			t.Fatal(err)
+		}
+		if from, err := q.Repair(); err != nil || from != entryAt(1).End() {
+			t.Errorf("%d bytes of the entry are left: rebuilding from log offset %d (%v), want %d", left, from, err, entryAt(1).End())
+		}
+		if err := q.Replace(2, entryAt(2)); err != nil {
+			t.Fatal(err)
+		}
+	}
 }
 
 // The first and last entries are cached, so reading them opens no file.

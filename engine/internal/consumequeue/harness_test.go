@@ -212,7 +212,7 @@ func OpenTable(root string, o Options) (*Table, error) {
 // Open loads and settles the queue in dir, creating the directory if necessary. If o limits the
 // number of mapped queues, the queue is buffered.
 func Open(dir string, o Options) (*Queue, error) {
-	o.Files.Lazy = true
+	o.Files.Lazy, o.Files.EntryBytes = true, EntryBytes
 	if err := o.check(); err != nil {
 		return nil, err
 	}

@@ -26,7 +26,7 @@ func LoadTable(root string, o Options) (*Table, error) {
 	if err := o.check(); err != nil {
 		return nil, err
 	}
-	o.Files.Lazy, o.usage = true, new(usage)
+	o.Files.Lazy, o.Files.EntryBytes, o.usage = true, EntryBytes, new(usage)
 	t := &Table{root: root, opt: &o, queues: make(map[string]map[int32]*Queue), failed: make(map[string]map[int32]*Queue)}
 	found, err := list(root, o.Logger)
 	if err != nil {

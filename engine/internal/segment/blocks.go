@@ -190,18 +190,28 @@ func (f *File) Trim() error {
 // RestoreLength extends a file that another process has truncated or deleted to its full length.
 // The lost bytes read as zeros, and existing views remain valid. A deleted file is not recreated
 // while its descriptor is still open. Only the appender may call it.
-func (f *File) RestoreLength() error {
-	return f.withFileAs(os.O_RDWR|os.O_CREATE, func(file *os.File) error {
-		info, err := file.Stat()
-		if err != nil || info.Size() >= f.size {
-			return err
-		}
-		f.name.pending.Store(true)
-		f.allocated.Store(0)
-		if err := file.Truncate(f.size); err != nil {
-			return err
-		}
-		f.short.Store(false) // only now, because a reader may be opening the file
-		return nil
-	})
+func (f *File) RestoreLength() error { return f.withFileAs(os.O_RDWR|os.O_CREATE, f.lengthen) }
+
+// lengthen gives a truncated file its full length. It first cuts off a partial entry, which could look
+// valid once it is padded with zeros. In a file that was loaded short, nothing may ever overwrite that
+// entry, so the cut is synced.
+func (f *File) lengthen(file *os.File) error {
+	info, err := file.Stat()
+	if err != nil || info.Size() >= f.size {
+		return err
+	}
+	f.name.pending.Store(true)
+	f.allocated.Store(0)
+	err = file.Truncate(info.Size() - info.Size()%max(f.opt.EntryBytes, 1))
+	if err == nil && f.short.Load() {
+		err = synced(f.opt.Disk.SyncFile(file))
+	}
+	if err != nil {
+		return err
+	}
+	if err := file.Truncate(f.size); err != nil {
+		return err
+	}
+	f.short.Store(false) // only now, because a reader may be opening the file
+	return nil
 }

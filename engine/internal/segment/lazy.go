@@ -77,10 +77,9 @@ func (f *File) open() error {
 		return fmt.Errorf("open log file: %w", err)
 	}
 	if f.short.Load() {
-		if err := file.Truncate(f.size); err != nil {
+		if err := f.lengthen(file); err != nil {
 			return errors.Join(fmt.Errorf("extend a log file to its full length: %w", err), file.Close())
 		}
-		f.short.Store(false)
 	}
 	if err := f.attach(file); err != nil {
 		return err
