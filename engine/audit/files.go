@@ -37,10 +37,7 @@ func (c chain) at(offset int64) int {
 // file creation leaves such a file, and it holds no data.
 func listChain(r *Report, part Part, root, dir string) (chain, error) {
 	entries, err := fsutil.ReadDir(filepath.Join(root, dir))
-	if errors.Is(err, fs.ErrNotExist) {
-		return nil, nil
-	}
-	if err != nil {
+	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return nil, fmt.Errorf("audit: list %s: %w", dir, err)
 	}
 	var files chain

@@ -177,10 +177,7 @@ func (t *queueTable) load(root, topic, dir string) error {
 // reports other directory entries as notes.
 func subdirectories(r *Report, root, dir string) (names []string, err error) {
 	entries, err := fsutil.ReadDir(filepath.Join(root, dir))
-	if errors.Is(err, fs.ErrNotExist) {
-		return nil, nil
-	}
-	if err != nil {
+	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return nil, fmt.Errorf("audit: list %s: %w", dir, err)
 	}
 	for _, e := range entries {
