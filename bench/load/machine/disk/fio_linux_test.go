@@ -3,6 +3,7 @@ package disk
 import (
 	"encoding/json"
 	"flag"
+	"fmt"
 	"math"
 	"os/exec"
 	"path/filepath"
@@ -50,6 +51,18 @@ func fio(t *testing.T, d *Disk, job string) measurement {
 
 func (m measurement) median() time.Duration { return m.Completion.Percentile["50.000000"] }
 
+// wantRate checks the requests per second of a job that keeps depth requests in flight.
+//
+// A disk saves up no capacity, so one stall of the machine lowers the mean rate, which therefore has
+// only an upper bound. The usual rate follows from the median latency by Little's law.
+func wantRate(t *testing.T, d *Disk, job string, depth int, want float64) {
+	t.Helper()
+	m := fio(t, d, fmt.Sprintf("%s --iodepth=%d", job, depth))
+	if usual := float64(depth) / m.median().Seconds(); math.Abs(usual/want-1) > 0.05 || m.IOPS > 1.05*want {
+		t.Errorf("%s: got usually %.0f IOPS and a mean of %.0f, want %.0f within 5 %%", job, usual, m.IOPS, want)
+	}
+}
+
 func TestFioMeasuresTheModel(t *testing.T) {
 	if !*withFio {
 		t.Skip("needs -fio")
@@ -62,21 +75,14 @@ func TestFioMeasuresTheModel(t *testing.T) {
 			}
 			d := mount(t, text)
 			defer closeDisk(t, d)
-			within5Percent := func(what string, got, want float64) {
-				if math.Abs(got/want-1) > 0.05 {
-					t.Errorf("%s: got %.0f, want %.0f within 5 %%", what, got, want)
-				}
-			}
 			iops, latency := m.IOPS, m.Latency
 			if m.Seek > 0 {
 				latency = m.Seek + seconds(4096/m.BytesPerSecond)
 				iops = 1 / latency.Seconds()
 			}
 			for _, direction := range []string{"write", "read"} { // the first job fills the file
-				sequential := fio(t, d, "--bs=1m --iodepth=8 --rw="+direction)
-				within5Percent("bytes per second, "+direction, sequential.BytesPerSecond, m.BytesPerSecond)
-				random := fio(t, d, "--runtime=1 --bs=4k --iodepth=32 --rw=rand"+direction)
-				within5Percent("IOPS, "+direction, random.IOPS, iops)
+				wantRate(t, d, "--bs=1m --rw="+direction, 8, m.BytesPerSecond/(1<<20))
+				wantRate(t, d, "--runtime=1 --bs=4k --rw=rand"+direction, 32, iops)
 			}
 			if got := fio(t, d, "--runtime=1 --bs=4k --iodepth=1 --rw=randread").median(); (got - latency).Abs() > 500*time.Microsecond {
 				t.Errorf("latency at depth 1: got %v, want %v within 0.5 ms", got, latency)
