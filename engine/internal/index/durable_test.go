@@ -129,6 +129,30 @@ func TestSync_FailsAfterAFailedNameSync(t *testing.T) {
 	abandon(s)
 }
 
+// The dispatcher rolls the index, so a sync at that moment would delay every message.
+func TestRoll_WaitsForNoSyncIfStepKeepsUp(t *testing.T) {
+	b := newFixture(t)
+	o := b.options(Layout{Slots: 3, Items: 8})
+	o.Files.SyncLater = true
+	s := b.openWith(o)
+	for i := range int64(7) { // a full file
+		if _, err := s.Step(b.now); err != nil {
+			t.Fatal(err)
+		}
+		add(t, s, i, 1000+i, "k")
+	}
+	before := len(b.heap.Trace())
+	add(t, s, 7, 1007, "k")
+	if len(s.Files()) != 2 {
+		t.Fatal("the index did not roll")
+	}
+	for _, e := range b.heap.Trace()[before:] {
+		if e.Op == mmaptest.OpSyncFile || e.Op == mmaptest.OpSyncDir {
+			t.Errorf("the roll called %s on %s", e.Op, e.Path)
+		}
+	}
+}
+
 // Step syncs full files oldest first, and DurableMs advances only after each sync.
 func TestStep_SyncsFullFilesInOrder(t *testing.T) {
 	b := newFixture(t)

@@ -12,8 +12,9 @@ import (
 func (s *Set) Name() string { return "index-sync" }
 
 // Step syncs the oldest full index file that is not yet durable. It returns 1, or 0 if there is no
-// such file. The file still being filled is not synced, because its items can be rebuilt from the
-// log after a crash.
+// such file. The items of the file still being filled need no sync, because they can be rebuilt from
+// the log after a crash. Its name is synced once it is half full. Otherwise the writer would have to
+// do that before it creates the next file, and would wait until all slots are on disk.
 //
 // Once a sync system call has failed, Step always fails, because a later sync would not restore the
 // lost pages. The next recovery repairs the file.
@@ -21,7 +22,11 @@ func (s *Set) Name() string { return "index-sync" }
 // Step also drops old parts of the index from the page cache; see Options.CachedBytes.
 func (s *Set) Step(time.Time) (int, error) {
 	s.trimCache()
-	return s.syncFiles(1, true)
+	n, err := s.syncFiles(1, true)
+	if f := s.lastUsed(); err == nil && f != nil && f.Len() > s.layout.Items/2 {
+		err = f.seg.SyncName()
+	}
+	return n, err
 }
 
 // Sync makes all index files durable, including the one still being filled. It must not run
