@@ -20,3 +20,11 @@ func Size[T int | int64 | uint64](n T) string {
 	}
 	return strconv.FormatFloat(math.Round(size*10)/10, 'f', -1, 64) + " " + unit
 }
+
+// Count formats a number with a noun whose plural is regular, such as "1 CPU" or "64 queues".
+func Count(n int, noun string) string {
+	if n != 1 {
+		noun += "s"
+	}
+	return strconv.Itoa(n) + " " + noun
+}

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"commitlab/bench/compare"
+	"commitlab/bench/host"
 	"commitlab/bench/report/chart"
 	"commitlab/bench/result"
 )
@@ -46,7 +47,7 @@ func newOverview(tables []*compare.Table) *overview {
 	o.Notes = withStalls(o.Notes, stalledIn)
 	m := tables[0].Study.Machine
 	o.Conditions = append(append(o.Conditions, workloads...),
-		fmt.Sprintf("%s of each, on %s", count(completeBlocks(tables), "run"), joinKnown(count(m.CPUs, "CPU"), memory(m), m.Dir.FileSystem)))
+		fmt.Sprintf("%s of each, on %s", host.Count(completeBlocks(tables), "run"), joinKnown(host.Count(m.CPUs, "CPU"), memory(m), m.Dir.FileSystem)))
 	return o
 }
 

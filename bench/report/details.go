@@ -145,7 +145,7 @@ func facts(t *compare.Table) []fact {
 		{"Command", s.Command},
 		{"Started", s.Started.UTC().Format(time.DateTime) + " UTC"},
 		{"Seed", fmt.Sprint(s.Seed)},
-		{"Machine", joinKnown(count(m.CPUs, "CPU"), m.CPUModel, memory(m), m.Virtualisation)},
+		{"Machine", joinKnown(host.Count(m.CPUs, "CPU"), m.CPUModel, memory(m), m.Virtualisation)},
 		{"System", joinKnown(m.OS, m.Arch, m.Kernel)},
 		{"Real disk", joinKnown(m.Dir.Device, m.Dir.DeviceModel, m.Dir.FileSystem, m.Dir.MountOptions)},
 		{"Build", joinKnown(m.GoVersion, revision)},

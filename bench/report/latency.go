@@ -94,7 +94,7 @@ func latencyGrid(c *compare.Comparison, sides []int, brief bool) *grid {
 	if c.Load == (result.Load{}) { // no study says how much was measured
 		cells := g.add("count")
 		for j, i := range sides {
-			cells[j+1].Text = chart.Count(c.Rows[0].Cells[i].Count) + " in " + count(c.Sides[i].Runs, "log")
+			cells[j+1].Text = chart.Count(c.Rows[0].Cells[i].Count) + " in " + host.Count(c.Sides[i].Runs, "log")
 		}
 	}
 	return g
@@ -156,7 +156,7 @@ func troubles(c *compare.Comparison) (missed, stalled []string) {
 	for i, s := range c.Sides {
 		if s.Runs > 0 && 2*s.Met <= s.Runs {
 			missed = append(missed, fmt.Sprintf("%s missed the objective in %d of %s (%s), at an achieved rate of %s.",
-				s.Name, s.Runs-s.Met, count(s.Runs, "run"), cmp.Or(criteriaList(s.Missed), "no details"), rate(s.Achieved)))
+				s.Name, s.Runs-s.Met, host.Count(s.Runs, "run"), cmp.Or(criteriaList(s.Missed), "no details"), rate(s.Achieved)))
 		}
 		if slices.ContainsFunc(c.Rows, func(row compare.LatencyRow) bool { return row.Cells[i].Lateness > 0 }) {
 			stalled = append(stalled, s.Name)

@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"commitlab/bench/compare"
+	"commitlab/bench/host"
 	"commitlab/bench/result"
 )
 
@@ -49,7 +50,7 @@ func Text(w io.Writer, tables []*compare.Table) error {
 
 // Provisional writes the main values of a study that is still running.
 func Provisional(w io.Writer, tables []*compare.Table) error {
-	lines := []string{fmt.Sprintf("Provisional result after %d of %s:", completeBlocks(tables), count(tables[0].Study.Blocks, "block"))}
+	lines := []string{fmt.Sprintf("Provisional result after %d of %s:", completeBlocks(tables), host.Count(tables[0].Study.Blocks, "block"))}
 	if o := newOverview(tables); o != nil {
 		return writeSections(w, append(lines, o.Grid.lines()...))
 	}

@@ -227,7 +227,7 @@ func failures(t *compare.Table) (sentences []string) {
 		if f.Valid {
 			excluded = ""
 		}
-		sentences = append(sentences, fmt.Sprintf("%s: %s (%s%s): %s", onDisk(f.Config, t), f.Status, count(runs, "run"), excluded, Shorten(oneLine(f.Error), 240)))
+		sentences = append(sentences, fmt.Sprintf("%s: %s (%s%s): %s", onDisk(f.Config, t), f.Status, host.Count(runs, "run"), excluded, Shorten(oneLine(f.Error), 240)))
 	}
 	return sentences
 }
@@ -248,7 +248,7 @@ func method(tables []*compare.Table) string {
 	if longest := slices.Max(lengths); longest != slices.Min(lengths) {
 		length += " to " + chart.RoundDuration(float64(longest))
 	}
-	runs := count(completeBlocks(tables), "run")
+	runs := host.Count(completeBlocks(tables), "run")
 	if len(t.Rows) > 1 {
 		runs += " of each"
 	}
@@ -264,7 +264,7 @@ func method(tables []*compare.Table) string {
 	if t.Searched() {
 		length += " and holds of at least " + chart.RoundDuration(float64(t.Study.Hold))
 	}
-	text := fmt.Sprintf("%s, %s, on %s", runs, length, joinKnown(count(m.CPUs, "CPU"), memory(m), m.Dir.FileSystem))
+	text := fmt.Sprintf("%s, %s, on %s", runs, length, joinKnown(host.Count(m.CPUs, "CPU"), memory(m), m.Dir.FileSystem))
 	if t.Study.Pressure != "" {
 		text += "; pressure: " + t.Study.Pressure
 	}
@@ -285,13 +285,6 @@ func memory(m host.Facts) string {
 // joinKnown joins the parts that are not empty with commas.
 func joinKnown(parts ...string) string {
 	return strings.Join(slices.DeleteFunc(parts, func(s string) bool { return s == "" }), ", ")
-}
-
-func count(n int, noun string) string {
-	if n != 1 {
-		noun += "s"
-	}
-	return strconv.Itoa(n) + " " + noun
 }
 
 // oneLine replaces line breaks and other control characters, which a store may have written.

@@ -161,7 +161,7 @@ func (s Spec) lags() bool {
 
 // Summary describes s in one line, without its name and its steps. s must have been resolved.
 func (s Spec) Summary() string {
-	parts := []string{host.Size(int64(s.Size.Mean())) + " messages", count(s.Topics*s.Queues, "queue")}
+	parts := []string{host.Size(int64(s.Size.Mean())) + " messages", host.Count(s.Topics*s.Queues, "queue")}
 	if s.Size.Min() < s.Size.Max() {
 		parts[0] += " on average"
 	}
@@ -171,25 +171,18 @@ func (s Spec) Summary() string {
 		}
 	}
 	tailing := len(slices.DeleteFunc(slices.Clone(s.Groups), func(g Group) bool { return !g.Lag.IsZero() }))
-	lagging := count(len(s.Groups)-tailing, "lagging group")
+	lagging := host.Count(len(s.Groups)-tailing, "lagging group")
 	if len(s.Steps) == 0 {
 		lagging += " at " + s.CatchUp.String() + "/s"
 	}
 	add(s.Batch > 1, "batches of "+strconv.Itoa(s.Batch))
 	add(s.Sync, "synchronous flush")
-	add(tailing > 0, count(tailing, "tailing group"))
+	add(tailing > 0, host.Count(tailing, "tailing group"))
 	add(s.lags(), lagging)
 	add(s.Lookups > 0, plain(s.Lookups)+" lookups/s")
 	add(true, host.Size(int64(s.Log))+" of log")
 	add(s.Memory > 0, host.Size(int64(s.Memory))+" of memory")
 	return strings.Join(parts, ", ")
-}
-
-func count(n int, noun string) string {
-	if n != 1 {
-		noun += "s"
-	}
-	return strconv.Itoa(n) + " " + noun
 }
 
 // recordOverhead is the approximate number of bytes that a commit log record adds to a body: the

@@ -36,7 +36,7 @@ func unpackSources() (string, error) {
 		return "", err
 	}
 	dir := filepath.Join(cache, "commitlab", fmt.Sprintf("rocketmq-%x", sum.Sum(nil)[:8]))
-	if isDir(dir) {
+	if info, err := os.Stat(dir); err == nil && info.IsDir() {
 		return dir, nil
 	}
 	if err := os.MkdirAll(filepath.Dir(dir), 0o777); err != nil {
@@ -53,13 +53,8 @@ func unpackSources() (string, error) {
 	if err := os.Chmod(filepath.Join(partial, "run.sh"), 0o755); err != nil {
 		return "", err
 	}
-	if err := os.Rename(partial, dir); err != nil && !isDir(dir) { // another process may be faster
+	if err := os.Rename(partial, dir); err != nil && !os.IsExist(err) { // another process may be faster
 		return "", err
 	}
 	return dir, nil
-}
-
-func isDir(path string) bool {
-	info, err := os.Stat(path)
-	return err == nil && info.IsDir()
 }
