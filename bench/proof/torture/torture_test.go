@@ -135,10 +135,10 @@ func TestRun_DetectsInjectedFaults(t *testing.T) {
 				t.Fatalf("want the run to stop with a violation in its first round, got: %s", text(t, found))
 			}
 			v := found.Violations[0]
-			// Open may detect the loss itself, because the checkpoint records how much of the log
-			// was durable.
+			// Open may detect the loss itself: the checkpoint records how much of the log was durable,
+			// and a record in the next file reveals the gap.
 			text := strings.Join(v.Texts, "\n")
-			if lost, detected := "is lost: acknowledged at log offset", "but the log was durable up to"; !strings.Contains(text, lost) && !strings.Contains(text, detected) {
+			if lost, detected := "is lost: acknowledged at log offset", "commit log is corrupt"; !strings.Contains(text, lost) && !strings.Contains(text, detected) {
 				t.Errorf("got violations %q, want one with %q or %q", v.Texts, lost, detected)
 			}
 			if _, err := os.Stat(filepath.Join(v.Store, "commitlog")); err != nil {
