@@ -231,7 +231,8 @@ func (r *Row) mergeStep(index int, load result.Load) Step {
 }
 
 // compareRates divides the highest rate of r by that of another row. The results are nil and empty if
-// no block has both.
+// no block has both. If either held no rate there is only a verdict, because the ratio would just tell
+// how far that search had descended.
 func (r *Row) compareRates(other *Row) (*Ratio, Verdict) {
 	var as, bs []span
 	for _, run := range r.Runs {
@@ -239,14 +240,18 @@ func (r *Row) compareRates(other *Row) (*Ratio, Verdict) {
 			as, bs = append(as, other.Runs[i].span), append(bs, run.span)
 		}
 	}
-	switch ratio := pairedRatio(as, bs); {
-	case ratio == nil:
+	ratio := pairedRatio(as, bs)
+	if ratio == nil {
 		return nil, ""
-	case r.incomplete || other.incomplete:
-		return ratio, NoVerdict
-	default:
-		return ratio, ratio.verdict(Better, Worse)
 	}
+	verdict := ratio.verdict(Better, Worse)
+	if r.incomplete || other.incomplete {
+		verdict = NoVerdict
+	}
+	if r.Highest.Bound == Below || other.Highest.Bound == Below {
+		return nil, verdict
+	}
+	return ratio, verdict
 }
 
 // busyNote says if other work disturbed more than a single one of several runs, or returns "".

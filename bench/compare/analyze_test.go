@@ -49,8 +49,6 @@ func TestVerdict_HoldsForEveryRateWithinTheBounds(t *testing.T) {
 		"a close bound":  {6, searching(100, 110), searching(101, 0), AtLeast, Below, Inconclusive, Inconclusive},
 		"two bounds":     {6, searching(100, 0), searching(200, 0), Unknown, Unknown, Inconclusive, Inconclusive},
 		"a wide gap":     {6, searching(100, 150), searching(200, 220), AtLeast, Below, Better, Worse},
-		"met and missed": {6, searching(0, 50), searching(100, 0), AtLeast, Below, Better, Worse},
-		"nothing held":   {6, searching(0, 50), searching(0, 100), Unknown, Unknown, Inconclusive, Inconclusive},
 	} {
 		r := repeated(c.blocks, c.a, c.b)
 		if got := analyze(t, r, "").Rows[1]; got.Ratio.Bound != c.bound || got.Verdict != c.verdict {
@@ -58,6 +56,22 @@ func TestVerdict_HoldsForEveryRateWithinTheBounds(t *testing.T) {
 		}
 		if got := analyze(t, r, "b").Rows[1]; got.Ratio.Bound != c.mirror || got.Verdict != c.back {
 			t.Errorf("%s, reversed: got %+v, %s; want %s, %s", name, got.Ratio, got.Verdict, c.mirror, c.back)
+		}
+	}
+}
+
+func TestAnalyze_GivesOnlyAVerdictIfAStoreHeldNoRate(t *testing.T) {
+	for name, c := range map[string]struct {
+		b        []result.Step
+		baseline string
+		want     Verdict
+	}{
+		"the baseline": {searching(100, 0), "a", Better},
+		"the other":    {searching(100, 0), "b", Worse},
+		"both":         {searching(0, 100), "a", Inconclusive},
+	} {
+		if got := analyze(t, repeated(6, searching(0, 50), c.b), c.baseline).Rows[1]; got.Ratio != nil || got.Verdict != c.want {
+			t.Errorf("%s: got %+v, %s; want no ratio, %s", name, got.Ratio, got.Verdict, c.want)
 		}
 	}
 }

@@ -57,7 +57,7 @@ type Row struct {
 	Highest Rate `json:"highest_rate,omitzero"`
 	// Ratio is the highest rate divided by that of the baseline, and Verdict its meaning. They are
 	// nil and empty for the baseline, for a configuration that declares a technique, and
-	// if no block has a valid run of both.
+	// if no block has a valid run of both. Ratio is also nil if either held no rate.
 	Ratio   *Ratio  `json:"ratio,omitempty"`
 	Verdict Verdict `json:"verdict,omitempty"`
 	Limit   Limit   `json:"limit,omitzero"`

@@ -92,21 +92,17 @@ func diskTitle(t *compare.Table) string {
 	}
 	limit := "; the workload exceeds the disk at any put rate"
 	if t.DiskLimit > 0 {
-		limit = "; the disk's limit is " + diskLimit(t)
+		limit = "; the disk's limit is " + highestRate(compare.Rate{Value: t.DiskLimit, Bound: compare.Exact})
 	}
 	throughput := strconv.FormatFloat(m.BytesPerSecond/(1<<20), 'g', 4, 64) + " MiB/s"
 	return fmt.Sprintf("On emulated %s (%s)%s", t.Disk, joinKnown(iops, throughput, m.Latency.String(), seek, m.FileSystem), limit)
-}
-
-func diskLimit(t *compare.Table) string {
-	return highestRate(compare.Rate{Value: t.DiskLimit, Bound: compare.Exact})
 }
 
 // diskComparison compares the highest rates with those on the first disk. It is empty for that disk.
 func diskComparison(t *compare.Table) string {
 	var parts []string
 	for _, row := range t.Rows {
-		if row.DiskRatio != nil {
+		if row.DiskVerdict != "" {
 			parts = append(parts, fmt.Sprintf("%s %s, %s", row.Config, ratio(row.DiskRatio), row.DiskVerdict))
 		}
 	}

@@ -105,8 +105,7 @@ func comparisonGrid(t *testing.T, matrix []*compare.Table) *grid {
 		baseline, tuned := rows[0], rows[len(rows)-1]
 		cells[1+j].Text, cells[3].Text = highestRate(baseline.Highest), highestRate(tuned.Highest)
 		best[1+j].Text, best[3].Text = bestHold(baseline), bestHold(tuned)
-		// If the baseline held no rate, the ratio only tells how far the search had descended.
-		if baseline.Highest.Bound != compare.Below {
+		if tuned.Ratio != nil {
 			cells[4+j] = cell{ratio(tuned.Ratio) + " " + string(tuned.Verdict), verdictClass(tuned.Verdict)}
 		}
 	}

@@ -197,7 +197,7 @@ func TestReport_ShowsEveryDisk(t *testing.T) {
 	tables := analyze(t, withDisk(synthetic(1, threeStores...)))
 	text, page := render(t, Text, tables), html(t, tables)
 	share := percent(tables[1].Rows[0].Highest.Value / tables[1].DiskLimit)
-	for _, want := range []string{diskLimit(tables[1]), share, diskComparison(tables[1])[:20]} {
+	for _, want := range []string{highestRate(compare.Rate{Value: tables[1].DiskLimit, Bound: compare.Exact}), share, diskComparison(tables[1])[:20]} {
 		if !strings.Contains(text, want) || !strings.Contains(page, want) {
 			t.Errorf("%q is missing from the text or the page:\n%s", want, text)
 		}
