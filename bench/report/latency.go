@@ -168,7 +168,7 @@ func troubles(c *compare.Comparison) (missed, stalled []string) {
 // withStalls adds one note for the sides or conditions in which the generator was late, if any.
 func withStalls(notes, stalled []string) []string {
 	if len(stalled) > 0 {
-		notes = append(notes, strings.Join(stalled, ", ")+": the whole machine stalled; the generator's lateness is over half of a p99.")
+		notes = append(notes, strings.Join(stalled, ", ")+": stalls of the whole machine delayed the load generator by over half of a p99.")
 	}
 	return notes
 }
