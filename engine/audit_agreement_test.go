@@ -54,6 +54,7 @@ func checkAgreement(t testing.TB, dir string, o Options, intact func(s *Store) b
 }
 
 func TestVerify_AgreesWithOpenOnGoldenStores(t *testing.T) {
+	t.Parallel()
 	for _, name := range goldenNames {
 		t.Run(name, func(t *testing.T) {
 			g := unpackGolden(t, name)
@@ -111,6 +112,7 @@ func TestVerify_AgreesWithOpenOnATornTail(t *testing.T) {
 // A stray file is empty, short, zeroed or a copy of a real file. Its name may be misaligned, far
 // from the other files, at the end of the range of numbers, or another spelling of a real name.
 func TestVerify_AgreesWithOpenOnStrayFiles(t *testing.T) {
+	t.Parallel()
 	w := newFuzzStore(t)
 	const far, last = 100 * fileBytes << 30, math.MaxInt64 / 100 * 100
 	queue, log := "consumequeue/t/0/"+segment.FileName(0), "commitlog/"+segment.FileName(0)

@@ -136,6 +136,7 @@ func corruptStore(t *testing.T, o Options, killed bool, lost ...int) (dir string
 // gap, new messages get new offsets, and the next Open knows the range under any policy. Each case
 // runs both with the existing queues and index and with rebuilt ones.
 func TestOnCorruption_SkipKeepsAllValidRecords(t *testing.T) {
+	t.Parallel()
 	o := small(Options{CommitLogFileBytes: fileBytes, RecoverFrom: RecoverFirst, IndexSlots: 10, IndexItems: 30})
 	for name, lost := range map[string][]int{
 		"within a file": {8}, "last of a file": {5}, "first of a file": {6}, "two in a row": {8, 9}, "the last of all": {39}, "the first of all": {0},
@@ -448,6 +449,7 @@ func checkContinuesWithQueues(t *testing.T, dir string, o Options, want []stored
 // Open detects and rebuilds a lost queue directory, lost queue entries and lost index files, even
 // if it does not need to verify the log files that they point to.
 func TestRebuild_ReadsTrustedFilesWhenNeeded(t *testing.T) {
+	t.Parallel()
 	o := small(Options{CommitLogFileBytes: fileBytes, ConsumeQueueFileBytes: 4 * consumequeue.EntryBytes, IndexSlots: 10, IndexItems: 12})
 	for name, lose := range map[string]func(t *testing.T, dir storedir.Layout){
 		"nothing": func(*testing.T, storedir.Layout) {},

@@ -220,6 +220,7 @@ func TestPowerCut_LosesOnlyUnsyncedMessages(t *testing.T) {
 // message and leaves a directory that opens. The test repeats one script and cuts the power at the
 // first, second, third and every later disk call. It then interrupts the recovery in the same way.
 func TestPowerCut_IsSafeAtEveryDiskCall(t *testing.T) {
+	t.Parallel()
 	for _, path := range syncPaths {
 		t.Run(string(path), func(t *testing.T) {
 			cut := 1

@@ -414,6 +414,7 @@ func TestDelay_SkipsAMessageWithoutADestination(t *testing.T) {
 // because of its size. Here size limits apply only at Put. An accepted message is delivered even if
 // it had the maximum size or the limits have changed since.
 func TestDelay_DeliversRegardlessOfSizeLimits(t *testing.T) {
+	t.Parallel()
 	const longest = 120 // topic length in bytes
 	for name, c := range map[string]struct {
 		file       int64
@@ -653,6 +654,7 @@ func TestDelay_KeepsDueTimesInARepairedQueue(t *testing.T) {
 // No put or sync touches a full queue file, so its truncation is detected by the next read, whether
 // by a consumer or by delayed delivery. That read triggers the repair.
 func TestGet_TriggersRepairOfATruncatedQueue(t *testing.T) {
+	t.Parallel()
 	for _, perFile := range []int64{100, 1000} { // less than a page, and several pages
 		s := openByHand(t, scratch(t), Options{DelayLevels: "1h", ConsumeQueueFileBytes: perFile * consumequeue.EntryBytes})
 		n := int(perFile) * 3 / 2

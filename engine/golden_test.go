@@ -70,6 +70,7 @@ var goldenNames = []string{
 }
 
 func TestGoldenStores_MatchRocketMQ(t *testing.T) {
+	t.Parallel()
 	for _, name := range goldenNames {
 		t.Run(name, func(t *testing.T) {
 			g := unpackGolden(t, name)

@@ -6,6 +6,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"strconv"
 	"strings"
 	"testing"
 )
@@ -25,7 +26,7 @@ func main() {
 %s}
 `
 
-// The test follows the README: it creates a module next to a clone, adds the README's lines to
+// The test follows the README: it creates a module outside the tree, adds the README's lines to
 // go.mod, runs go mod tidy, and runs the README's code as the body of a main function.
 func TestReadme_ProgramRunsInAModuleOutsideTheTree(t *testing.T) {
 	root, err := filepath.Abs("..")
@@ -48,13 +49,11 @@ func TestReadme_ProgramRunsInAModuleOutsideTheTree(t *testing.T) {
 		code, _, _ := strings.Cut(rest, "```")
 		return code
 	}
-	parent := t.TempDir()
-	module := filepath.Join(parent, "consumer")
+	// The clone keeps its real path, because Go would compile it again under any other.
+	module, requirements := t.TempDir(), strings.Replace(block("gomod"), "../commitlab", strconv.Quote(root), 1)
 	if err := errors.Join(
-		os.Symlink(root, filepath.Join(parent, "commitlab")),
-		os.Mkdir(module, 0o755),
 		// Without a go line, go mod tidy would download the whole graph of modules.
-		os.WriteFile(filepath.Join(module, "go.mod"), []byte("module consumer\n\ngo 1.26\n\n"+block("gomod")), 0o644),
+		os.WriteFile(filepath.Join(module, "go.mod"), []byte("module consumer\n\ngo 1.26\n\n"+requirements), 0o644),
 		os.WriteFile(filepath.Join(module, "go.sum"), sums, 0o644),
 		os.WriteFile(filepath.Join(module, "main.go"), fmt.Appendf(nil, readmeProgram, block("go")), 0o644),
 	); err != nil {

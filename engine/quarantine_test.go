@@ -35,6 +35,7 @@ var indexFailures = map[string]struct{ begin, heal func(dir string) error }{
 // only key queries and is logged once, and Close and Open still work. The index has all keys again
 // once the failure is over, or after the next Open.
 func TestQuarantine_IndexFailureAffectsOnlyKeyQueries(t *testing.T) {
+	t.Parallel()
 	const messages = 900
 	for name, failure := range indexFailures {
 		for _, reopened := range []bool{false, true} {
@@ -89,6 +90,7 @@ func TestQuarantine_IndexFailureAffectsOnlyKeyQueries(t *testing.T) {
 // externally, or its directory is replaced by a file. All other queues continue, and the failed
 // queue has all its messages once the failure is over.
 func TestQuarantine_FailedQueueDoesNotBlockOthers(t *testing.T) {
+	t.Parallel()
 	for _, failing := range []string{"sick", "%LMQ%sick"} {
 		t.Run(failing, func(t *testing.T) { testFailedQueue(t, failing) })
 	}

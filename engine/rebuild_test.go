@@ -75,6 +75,7 @@ func sameFiles(t testing.TB, live, rebuilt map[string][]byte) {
 // Rebuilt queues and index must be identical to the originals, whichever part was lost, after a
 // clean shutdown and after a kill.
 func TestRebuild_ProducesIdenticalFiles(t *testing.T) {
+	t.Parallel()
 	for name, c := range map[string]struct {
 		o     Options
 		n     int
