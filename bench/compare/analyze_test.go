@@ -41,14 +41,14 @@ func TestVerdict_HoldsForEveryRateWithinTheBounds(t *testing.T) {
 		bound, mirror Bound // mirror is with b as the baseline
 		verdict, back Verdict
 	}{
-		"equal":          {6, searching(100, 110), searching(100, 110), Exact, Exact, Same, Same},
-		"3 % apart":      {6, searching(100, 110), searching(103, 110), Exact, Exact, Same, Same},
-		"slower":         {6, searching(100, 110), searching(70, 77), Exact, Exact, Worse, Better},
-		"five blocks":    {5, searching(100, 110), searching(200, 220), Exact, Exact, TooFewRuns, TooFewRuns},
-		"one bound":      {6, searching(100, 110), searching(200, 0), AtLeast, Below, Better, Worse},
-		"a close bound":  {6, searching(100, 110), searching(101, 0), AtLeast, Below, Inconclusive, Inconclusive},
-		"two bounds":     {6, searching(100, 0), searching(200, 0), Unknown, Unknown, Inconclusive, Inconclusive},
-		"a wide gap":     {6, searching(100, 150), searching(200, 220), AtLeast, Below, Better, Worse},
+		"equal":         {6, searching(100, 110), searching(100, 110), Exact, Exact, Same, Same},
+		"3 % apart":     {6, searching(100, 110), searching(103, 110), Exact, Exact, Same, Same},
+		"slower":        {6, searching(100, 110), searching(70, 77), Exact, Exact, Worse, Better},
+		"five blocks":   {5, searching(100, 110), searching(200, 220), Exact, Exact, TooFewRuns, TooFewRuns},
+		"one bound":     {6, searching(100, 110), searching(200, 0), AtLeast, Below, Better, Worse},
+		"a close bound": {6, searching(100, 110), searching(101, 0), AtLeast, Below, Inconclusive, Inconclusive},
+		"two bounds":    {6, searching(100, 0), searching(200, 0), Unknown, Unknown, Inconclusive, Inconclusive},
+		"a wide gap":    {6, searching(100, 150), searching(200, 220), AtLeast, Below, Better, Worse},
 	} {
 		r := repeated(c.blocks, c.a, c.b)
 		if got := analyze(t, r, "").Rows[1]; got.Ratio.Bound != c.bound || got.Verdict != c.verdict {
