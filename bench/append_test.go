@@ -110,7 +110,7 @@ func BenchmarkDispatchBacklog(b *testing.B) {
 }
 
 // BenchmarkFollow measures the time from the start of a put until Follow yields the message in
-// another goroutine. At 100 puts/s, the store falls asleep between the puts.
+// another goroutine. At 100 appends/s, the store falls asleep between the puts.
 func BenchmarkFollow(b *testing.B) {
 	eachConfig(b, func(b *testing.B, options engine.Options) {
 		store := newStore(b, options)

@@ -9,7 +9,7 @@ import (
 
 // RunWriters runs the benchmark's loop on several goroutines, each of which calls put again as soon
 // as it has returned. The argument of put numbers the calls from 0. RunWriters reports the latency
-// of the calls as [Timer.Report] does, and their total rate as puts/s.
+// of the calls as [Timer.Report] does, and their total rate as appends/s.
 func RunWriters(b *testing.B, writers int, put func(n int) error) {
 	var (
 		mu      sync.Mutex // guards b and the following variables
@@ -48,6 +48,6 @@ func RunWriters(b *testing.B, writers int, put func(n int) error) {
 	}
 	group.Wait()
 	Check(b, failure)
-	b.ReportMetric(float64(started)/time.Since(start).Seconds(), "puts/s")
+	b.ReportMetric(float64(started)/time.Since(start).Seconds(), "appends/s")
 	timer.Report()
 }

@@ -10,6 +10,7 @@ import (
 	"github.com/alecthomas/kong"
 
 	"commitlab/bench/host"
+	"commitlab/bench/report"
 )
 
 // Flags holds the flags that every command accepts.
@@ -74,4 +75,16 @@ func (version) BeforeApply(app *kong.Kong) error {
 	_, err := fmt.Fprintf(app.Stdout, "%s %s\ncommit %s\n%s %s/%s\n", app.Model.Name, Release, commit, facts.GoVersion, facts.OS, facts.Arch)
 	app.Exit(0)
 	return err
+}
+
+// AnswerFlags holds the flags of the commands that print a short answer.
+type AnswerFlags struct {
+	Intervals bool `help:"Show the 95 % confidence interval of each comparison."`
+}
+
+// Terminal returns the layout of an answer that is written to w.
+func (f AnswerFlags) Terminal(w io.Writer) report.Terminal {
+	out := report.TerminalOf(w)
+	out.Intervals = f.Intervals
+	return out
 }

@@ -144,7 +144,7 @@ func (t *Table) listRuns(runs []*result.Run) {
 
 // newRow evaluates the valid runs of one configuration, without comparing them with others.
 func (t *Table) newRow(config string, all []*result.Run) Row {
-	row := Row{Config: config, incomplete: t.ranWithout(config)}
+	row := Row{Config: config, objective: t.Study.Objective, incomplete: t.ranWithout(config)}
 	var rates []Rate
 	var knees []knee
 	for _, run := range all {
@@ -269,7 +269,9 @@ func (t *Table) addNotes(runs []*result.Run) {
 		t.Notes = append(t.Notes, fmt.Sprintf("Only %d of the study's %d blocks are complete.", t.Blocks, t.Study.Blocks))
 	}
 	if tried, used := t.Study.TryRate, t.Disk.Steps[0].Offered; used < tried {
-		t.Notes = append(t.Notes, fmt.Sprintf("A configuration missed the objective at %.0f puts/s in the pilot, so the load is %.0f puts/s.", tried, used))
+		t.Notes = append(t.Notes, fmt.Sprintf("The load was lowered to %.0f appends/s. In a trial at %.0f, a configuration "+
+			"fell behind or missed the objective (append p99 of %v, end-to-end p99 of %v).",
+			used, tried, t.Study.Objective.Put, t.Study.Objective.EndToEnd))
 	}
 	if note := busyNote(runs); note != "" {
 		t.Notes = append(t.Notes, note)

@@ -13,7 +13,7 @@ import (
 // blockBytes is the unit in which a disk is read.
 const blockBytes = 4 << 10
 
-// diskLimit returns the highest put rate that a disk allows; see Table.DiskLimit. The catch-up rate
+// diskLimit returns the highest append rate that a disk allows; see Table.DiskLimit. The catch-up rate
 // is the highest of the steps.
 //
 // Each message is written once, in the largest requests. The lagging groups read their records, and

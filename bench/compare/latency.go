@@ -74,6 +74,11 @@ type Side struct {
 	Runs, Met int
 	Missed    []result.Criterion // by any run, the most frequent first
 	Achieved  float64            // median of the runs, in messages per second
+	Objective result.Objective   // zero for logs
+
+	LongestAppend time.Duration // of all runs
+	Stalls        []Stall       // those that the percentiles hide, at most one for each operation
+	Counters      Counters
 
 	runs       []*result.Run // valid ones
 	resolution hist.Resolution
@@ -174,6 +179,9 @@ func compareLatencies(sides []Side, load result.Load, paired bool, statistics []
 		if s.Runs = len(s.runs); s.Runs > 0 {
 			s.Missed, s.Achieved = byFrequency(s.Missed), stat.Median(achieved)
 		}
+		s.LongestAppend = s.longest(load, result.Append).Length
+		s.Stalls = s.hiddenStalls(load)
+		s.Counters = s.counters(load)
 		c.Sides = append(c.Sides, s)
 	}
 	for _, statistic := range statistics {

@@ -44,7 +44,7 @@ func good(offered float64) result.Step { return step(offered, 1, 25*ms) }
 
 func bad(offered float64) result.Step { return step(offered, 1, 100*ms) }
 
-// newRun returns a run in which each step has 1,000 puts and one deletion that took its put p99.
+// newRun returns a run in which each step has 1,000 puts and one deletion that took its append p99.
 func newRun(config string, block int, steps ...result.Step) *result.Run {
 	run := &result.Run{Config: config, Block: block, Status: result.OK, Steps: steps}
 	d := new(hist.Dist)

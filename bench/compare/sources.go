@@ -228,7 +228,7 @@ func (s Side) describeLoads() string {
 			puts, catchUps = append(puts, fmt.Sprintf("%.0f", step.Offered)), append(catchUps, fmt.Sprint(step.CatchUpOffered/1e6))
 		}
 	}
-	return fmt.Sprintf("%s puts/s with a catch-up of %s MB/s", strings.Join(byFrequency(puts), ", "), strings.Join(byFrequency(catchUps), ", "))
+	return fmt.Sprintf("%s appends/s with a catch-up of %s MB/s", strings.Join(byFrequency(puts), ", "), strings.Join(byFrequency(catchUps), ", "))
 }
 
 // differences adds the conditions in which b, of the i-th source, differs from a, of the first.

@@ -69,12 +69,13 @@ type Row struct {
 	// Steps has one element for each of Disk.Steps, even if no run reached it.
 	Steps []Step `json:"steps"`
 
+	objective  result.Objective
 	incomplete bool // see Table.ranWithout
 }
 
 // side returns the valid runs of r, for comparing latencies.
 func (r *Row) side() Side {
-	s := Side{Name: r.Config, incomplete: r.incomplete}
+	s := Side{Name: r.Config, Objective: r.objective, incomplete: r.incomplete}
 	for _, run := range r.Runs {
 		s.runs = append(s.runs, run.Run)
 	}

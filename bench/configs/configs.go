@@ -12,9 +12,9 @@ type Config struct {
 
 // All lists the configurations, starting with the baseline.
 var All = []Config{
-	{"plain", "an ordinary memory mapping with no tuning", plain()},
-	{"locked", "plain with warmed and mlocked files", locked()},
-	{"tuned", "the engine's defaults", engine.Options{}},
+	{"plain", "ordinary mmap with no tuning", plain()},
+	{"locked", "plain, with each new log file prefaulted and locked in memory", locked()},
+	{"tuned", "prefaulting, huge pages, and direct I/O for old messages", engine.Options{}},
 }
 
 // plain leaves the mapped files to the kernel. Everything else is as in tuned, so a difference

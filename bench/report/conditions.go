@@ -3,6 +3,7 @@ package report
 import (
 	"cmp"
 	"fmt"
+	"slices"
 	"strings"
 
 	"commitlab/bench/compare"
@@ -13,62 +14,88 @@ import (
 
 // An overview is the answer of a study with conditions: one table for all of them.
 type overview struct {
-	Title, Legend string
-	Grid          *grid
-	Notes         []string // qualify the comparisons
-	Conditions    []string // say what each one is
+	Title      string
+	Grid       *grid
+	Notes      []string // qualify the comparisons
+	Conditions []string // say what each one is
 }
 
 // newOverview returns nil unless the study has conditions, and compares configurations in them.
-func newOverview(tables []*compare.Table) *overview {
+func newOverview(tables []*compare.Table, withIntervals bool) *overview {
 	if tables[0].Disk.Condition.Name == "" {
 		return nil
 	}
-	o := techniquesOverview(tables)
+	o := techniquesOverview(tables, withIntervals)
 	if len(o.Grid.Rows) == 0 {
-		o = matrixOverview(tables)
+		o = matrixOverview(tables, withIntervals)
 	}
 	if len(o.Grid.Rows) == 0 {
 		return nil
 	}
-	var workloads, stalledIn []string
+	var workloads, stolenIn, lateIn []string
 	for _, t := range tables {
 		name, load := t.Disk.Condition.Name, t.Disk.Steps[0]
-		o.Conditions = append(o.Conditions, fmt.Sprintf("%s: %s puts/s for %s, workload %s", name, chart.PerSecond(load.Offered),
+		o.Conditions = append(o.Conditions, fmt.Sprintf("%s: %s appends/s for %s, workload %s", name, chart.PerSecond(load.Offered),
 			chart.RoundDuration(float64(load.Duration)), joinKnown(t.Study.Workload.Name, t.Disk.Name, t.Study.Pressure)))
 		workloads = result.AppendNew(workloads, workload(t))
 		for _, c := range t.Latencies {
-			missed, stalled := troubles(c)
-			if o.Notes = result.AppendNew(o.Notes, prefixed(name+": ", missed)...); len(stalled) > 0 {
-				stalledIn = result.AppendNew(stalledIn, name)
+			o.Notes = result.AppendNew(o.Notes, prefixed("In "+name+", ", troubles(c))...)
+			if len(disturbed(c, compare.StolenTime)) > 0 {
+				stolenIn = result.AppendNew(stolenIn, name)
+			}
+			if len(disturbed(c, compare.LateGenerator)) > 0 {
+				lateIn = result.AppendNew(lateIn, name)
 			}
 		}
 	}
-	o.Notes = withStalls(o.Notes, stalledIn)
+	if len(stolenIn) > 0 {
+		o.Notes = append(o.Notes, "In "+strings.Join(stolenIn, ", ")+": "+stolenNote)
+	}
+	if len(lateIn) > 0 {
+		o.Notes = append(o.Notes, "In "+strings.Join(lateIn, ", ")+": "+lateNote)
+	}
 	m := tables[0].Study.Machine
 	o.Conditions = append(append(o.Conditions, workloads...),
-		fmt.Sprintf("%s of each, on %s", host.Count(completeBlocks(tables), "run"), joinKnown(host.Count(m.CPUs, "CPU"), memory(m), m.Dir.FileSystem)))
+		fmt.Sprintf("%s of each; machine: %s", host.Count(completeBlocks(tables), "run"), joinKnown(host.Count(m.CPUs, "CPU"), memory(m), m.Dir.FileSystem)))
 	return o
 }
 
-func techniquesOverview(tables []*compare.Table) *overview {
-	g := newGrid("<technique", "<should help", "<in", "<effect there", "<worst row in "+tables[0].Disk.Condition.Name)
+func techniquesOverview(tables []*compare.Table, withIntervals bool) *overview {
+	g := newGrid("<technique", "<condition", "<should help", "<effect",
+		"<worst effect in "+tables[0].Disk.Condition.Name, "<", "<longest append")
 	for _, e := range compare.Effects(tables) {
-		cells := g.add(oneLine(e.Intended.Subject), shortName(e.Gain.Statistic), e.Intended.Disk.Condition.Name, "", string(compare.NoVerdict))
-		if cells[3] = verdictCell(e.Gain.Cells[1]); e.Cost != nil {
-			cells[4] = verdictCell(e.Cost.Cells[1])
-			cells[4].Text += " (" + shortName(e.Cost.Statistic) + ")"
+		costName, cost := cell{Text: string(compare.NoVerdict)}, cell{}
+		if e.Cost != nil {
+			costName, cost = nameCell(new(compare.Comparison), e.Cost.Statistic), secondVerdict(*e.Cost, withIntervals)
 		}
+		g.Rows = append(g.Rows, []cell{
+			{Text: oneLine(e.Intended.Subject)},
+			{Text: e.Intended.Disk.Condition.Name},
+			nameCell(new(compare.Comparison), e.Gain.Statistic),
+			secondVerdict(e.Gain, withIntervals),
+			costName,
+			cost,
+			longestAppends(e.Intended),
+		})
 	}
-	return &overview{Title: "What each technique gains and costs", Grid: g, Legend: "× is the median ratio of the latency with the technique to that without it." + verdictLegend}
+	return &overview{Title: "Latency with each technique vs without it", Grid: g}
 }
 
-func matrixOverview(tables []*compare.Table) *overview {
-	names := []string{"<condition ÷ baseline"}
-	for _, s := range compare.Statistics {
-		names = append(names, "<"+shortName(s))
+func matrixOverview(tables []*compare.Table, withIntervals bool) *overview {
+	var main, further []int // indexes in compare.Statistics
+	for i, s := range compare.Statistics {
+		if isMain(s) {
+			main = append(main, i)
+		} else {
+			further = append(further, i)
+		}
 	}
-	g := newGrid(names...)
+	order := slices.Concat(main, further)
+	names := []string{"<condition"}
+	for _, i := range order {
+		names = append(names, "<"+shortName(compare.Statistics[i]))
+	}
+	g := newGrid(append(names, "<longest append")...)
 	var subjects []string
 	for _, t := range tables {
 		for _, c := range t.Latencies {
@@ -76,30 +103,26 @@ func matrixOverview(tables []*compare.Table) *overview {
 				continue
 			}
 			subjects = result.AppendNew(subjects, c.Sides[1].Name)
-			cells := g.add(t.Disk.Condition.Name + " ÷ " + c.Sides[0].Name)
-			for i := range compare.Statistics {
-				cells[i+1] = verdictCell(c.Rows[i].Cells[1])
+			cells := []cell{{Text: t.Disk.Condition.Name + ", vs " + c.Sides[0].Name, Legend: []fact{serviceLegend}}}
+			for _, i := range order {
+				cells = append(cells, secondVerdict(c.Rows[i], withIntervals))
 			}
+			g.Rows = append(g.Rows, append(cells, longestAppends(c)))
 		}
 	}
 	if len(subjects) != 1 { // one title would not describe all rows
 		return &overview{Grid: new(grid)}
 	}
-	return &overview{Title: "Latency of " + subjects[0] + " in each condition", Grid: g, Legend: "× is the median ratio to the baseline." + verdictLegend}
+	return &overview{Title: "Latency of " + subjects[0] + " in each condition", Grid: g}
 }
 
-const verdictLegend = " ? marks an inconclusive one, and " + fewMark + " one with too few runs or values. The p99.9 is the time in the store."
-
-// verdictCell is like cellRatio, without the interval.
-func verdictCell(c compare.Cell) cell {
-	if c.Ratio == nil || c.Ratio.Bound == compare.Unknown || c.Verdict == compare.NoVerdict {
-		return cell{Text: string(compare.NoVerdict)}
-	}
-	short := map[compare.Verdict]string{compare.Inconclusive: "?", compare.Same: "same", compare.TooFewRuns: fewMark, compare.TooFewValues: fewMark}
-	return cell{"×" + factor(c.Ratio.Value) + " " + cmp.Or(short[c.Verdict], string(c.Verdict)), verdictClass(c.Verdict)}
+// secondVerdict compares the second side of a row with the first.
+func secondVerdict(row compare.LatencyRow, withInterval bool) cell {
+	second := row.Cells[1]
+	return latencyScale.verdict(second.Ratio, cmp.Or(second.Verdict, compare.NoVerdict), withInterval)
 }
 
-// shortName is like rowName, for a table with many columns.
-func shortName(s compare.Statistic) string {
-	return strings.TrimSuffix(rowName(new(compare.Comparison), s), ", in store")
+// longestAppends shows the longest append of the second side next to that of the first.
+func longestAppends(c *compare.Comparison) cell {
+	return cell{Text: longestAppend(c.Sides[1]) + " vs " + longestAppend(c.Sides[0])}
 }

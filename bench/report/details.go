@@ -2,7 +2,6 @@ package report
 
 import (
 	"fmt"
-	"maps"
 	"slices"
 	"strings"
 	"time"
@@ -22,7 +21,7 @@ type detail struct {
 func details(t *compare.Table) []detail {
 	return []detail{
 		{"Steps", "Rates are medians of the runs that reached the step.",
-			perStep(t, []string{"puts achieved", "catch-up offered", "catch-up achieved", "failed puts", "runs", "<met", "<missed", "<rejections"}, func(s compare.Step) []string {
+			perStep(t, []string{"appends achieved", "catch-up offered", "catch-up achieved", "failed appends", "runs", "<met", "<missed", "<rejections"}, func(s compare.Step) []string {
 				return []string{
 					rate(s.Achieved), byteRate(s.CatchUpOffered), byteRate(s.CatchUpAchieved),
 					chart.Count(s.FailedPuts), fmt.Sprint(s.Reached), met(s), criteriaList(s.Missed), rejections(s.Rejections),
@@ -43,7 +42,7 @@ func details(t *compare.Table) []detail {
 					unless(c.Unknown.CPU, percent(c.CPUBusy)), unless(c.Unknown.Stalls, percent(c.CPUStall), percent(c.MemoryStall), percent(c.IOStall)))
 			})},
 		{"All latencies", "All runs of a step together, so one slow run can lift a value. " + fewNote, allLatencies(t)},
-		{"The lab", "Lateness is the time from when a put was due until the generator noticed it. It is part of every response time. CPU times are per message.",
+		{"The lab", "Lateness is the time from when an append was due until the generator noticed it. It is part of every response time. CPU times are per message.",
 			perStep(t, []string{"lateness p50", "lateness p99", "lateness max", "append p99", "generator CPU", "emulator CPU"}, func(s compare.Step) []string {
 				l := s.Latency[result.Lateness]
 				emulator := chart.NoData
@@ -100,7 +99,7 @@ func runGrid(t *compare.Table) *grid {
 	} else if !t.Ladder() {
 		names = nil
 		for _, s := range compare.Statistics {
-			names = append(names, rowName(new(compare.Comparison), s))
+			names = append(names, shortName(s))
 		}
 		values = func(r compare.RunRate) (texts []string) {
 			for _, s := range compare.Statistics {
@@ -131,7 +130,7 @@ func runGrid(t *compare.Table) *grid {
 	return g
 }
 
-// A fact is one of the conditions of a study.
+// A fact is a name with its value or meaning.
 type fact struct{ Name, Value string }
 
 // facts says when, where, with which build and with which settings a study ran.
@@ -151,11 +150,7 @@ func facts(t *compare.Table) []fact {
 		{"Build", joinKnown(m.GoVersion, revision)},
 	}
 	for _, row := range t.Rows {
-		var settings []string
-		for _, key := range slices.Sorted(maps.Keys(row.Store.Settings)) {
-			settings = append(settings, key+"="+row.Store.Settings[key])
-		}
-		all = append(all, fact{row.Config, joinKnown(row.Store.Name, row.Store.Durability, strings.Join(settings, " "))})
+		all = append(all, fact{row.Config, joinKnown(row.Store.Name, row.Store.Durability, settings(row.Store.Settings))})
 	}
 	return slices.DeleteFunc(all, func(f fact) bool { return f.Value == "" })
 }

@@ -1,4 +1,4 @@
-// Package report presents a [compare.Table]: as a short answer for the terminal ([Text]), as one
+// Package report presents a [compare.Table]: as a short answer for the terminal ([Terminal.Text]), as one
 // self-contained page ([WriteHTML]), and in the formats of other tools ([Export]).
 //
 // It only formats. Every statistic comes from the table, so it has the same value wherever it

@@ -2,28 +2,34 @@ package report
 
 import (
 	"io"
+	"slices"
 	"strings"
+
+	"commitlab/bench/result"
 )
 
 // A grid is a table of formatted cells, for the terminal or for the page.
 type grid struct {
 	Columns []column
-	Rows    [][]cell
+	Rows    [][]cell // a row without text separates two groups of rows
+
+	repeated int // the number of leading columns that every part of a split grid has
 }
 
 type column struct {
-	Name string
-	Left bool // text is aligned to the left, and numbers to the right
+	Name string // a column without a name belongs to the previous one
+	Left bool   // text is aligned to the left, and numbers to the right
 }
 
 type cell struct {
-	Text  string
-	Class string // for the page's style sheet
+	Text   string
+	Class  string // selects the color
+	Legend []fact // explains the marks and terms in Text
 }
 
 // newGrid returns a grid with the named columns. The prefix "<" aligns a column to the left.
 func newGrid(names ...string) *grid {
-	g := new(grid)
+	g := &grid{repeated: 1}
 	for _, name := range names {
 		name, left := strings.CutPrefix(name, "<")
 		g.Columns = append(g.Columns, column{name, left})
@@ -44,49 +50,81 @@ func (g *grid) add(texts ...string) []cell {
 // gap is the number of spaces between two columns.
 const gap = 2
 
-// layout returns the header followed by the rows, the width of each column, and the total width.
-func (g *grid) layout() (rows [][]cell, widths []int, total int) {
+// Legend explains the marks and terms that appear in the cells.
+func (g *grid) Legend() (terms []fact) {
+	for _, c := range slices.Concat(g.Rows...) {
+		terms = result.AppendNew(terms, c.Legend...)
+	}
+	return terms
+}
+
+// withHeader returns the names of the columns, followed by the rows.
+func (g *grid) withHeader() [][]cell {
 	header := make([]cell, len(g.Columns))
 	for i, c := range g.Columns {
 		header[i].Text = c.Name
 	}
-	rows, widths = append([][]cell{header}, g.Rows...), make([]int, len(g.Columns))
-	for i := range widths {
-		for _, row := range rows {
-			widths[i] = max(widths[i], columns(row[i].Text))
-		}
-		total += gap + widths[i]
-	}
-	return rows, widths, total - gap
+	return append([][]cell{header}, g.Rows...)
 }
 
-// fits reports whether the terminal has room for every column.
-func (g *grid) fits() bool {
-	_, _, total := g.layout()
-	return total <= maxColumns
-}
-
-// lines returns the header and the rows as aligned text. The first column is shortened if that
-// makes them fit the terminal.
-func (g *grid) lines() []string {
-	const narrowest = 16
-	rows, widths, total := g.layout()
-	widths[0] = min(widths[0], max(widths[0]+maxColumns-total, narrowest))
-
-	var lines []string
-	for _, row := range rows {
-		var texts []string
+// widths returns the width of each column on a terminal.
+func (g *grid) widths() []int {
+	widths := make([]int, len(g.Columns))
+	for _, row := range g.withHeader() {
 		for i, c := range row {
-			text := Shorten(c.Text, widths[i])
-			if padding := strings.Repeat(" ", widths[i]-columns(text)); g.Columns[i].Left {
-				texts = append(texts, text+padding)
-			} else {
-				texts = append(texts, padding+text)
-			}
+			widths[i] = max(widths[i], columns(c.Text))
 		}
-		lines = append(lines, strings.TrimRight(strings.Join(texts, strings.Repeat(" ", gap)), " "))
 	}
-	return lines
+	return widths
+}
+
+// width returns the width of the whole grid on a terminal.
+func (g *grid) width() int {
+	total := gap * (len(g.Columns) - 1)
+	for _, w := range g.widths() {
+		total += w
+	}
+	return total
+}
+
+// groups returns the indexes of the columns that belong together.
+func (g *grid) groups() (groups [][]int) {
+	for i, c := range g.Columns {
+		if i == 0 || c.Name != "" {
+			groups = append(groups, nil)
+		}
+		last := len(groups) - 1
+		groups[last] = append(groups[last], i)
+	}
+	return groups
+}
+
+// split distributes the columns over as few grids as fit a width. A part is wider only if it has a
+// single group of columns after the repeated ones.
+func (g *grid) split(width int) (parts []*grid) {
+	groups := g.groups()
+	repeated := slices.Concat(groups[:g.repeated]...)
+	current := repeated
+	for _, group := range groups[g.repeated:] {
+		if len(current) > len(repeated) && g.only(slices.Concat(current, group)).width() > width {
+			parts = append(parts, g.only(current))
+			current = repeated
+		}
+		current = slices.Concat(current, group)
+	}
+	return append(parts, g.only(current))
+}
+
+// only returns a grid with the columns that have the given indexes.
+func (g *grid) only(indexes []int) *grid {
+	part := &grid{Rows: make([][]cell, len(g.Rows))}
+	for _, i := range indexes {
+		part.Columns = append(part.Columns, g.Columns[i])
+		for j, row := range g.Rows {
+			part.Rows[j] = append(part.Rows[j], row[i])
+		}
+	}
+	return part
 }
 
 // Shorten replaces the middle of a text that is wider than width with an ellipsis.
@@ -105,5 +143,5 @@ func Tabulate(w io.Writer, title string, header []string, rows [][]string) error
 	for _, row := range rows {
 		g.add(row...)
 	}
-	return writeSections(w, append([]string{title}, g.lines()...))
+	return writeSections(w, append([]string{title}, Terminal{}.aligned(g)...))
 }

@@ -35,6 +35,7 @@ type page struct {
 	Overview  *overview
 	Before    []string // the conditions, which precede the first table
 	Warnings  []string // follow the first table
+	Configs   []fact   // follow the first table
 	Latencies []latencySection
 	Disks     []diskSection
 	Facts     []fact
@@ -42,7 +43,7 @@ type page struct {
 
 // A latencySection shows one comparison of latencies.
 type latencySection struct {
-	Title, Legend string
+	Title, Method string
 	Grid          *grid
 	Notes         []string
 	Figure        figure
@@ -65,19 +66,19 @@ type diskSection struct {
 
 // A ratesSection shows the steps and any highest rates on one disk.
 type ratesSection struct {
-	Question, Disk, Comparison string
-	Answer                     *grid
-	Figure                     figure
-	Peak, Evidence             []string
+	Question, Disk string
+	Answer         *grid
+	Figure         figure
+	Peak, Evidence []string
 }
 
 func (p *page) addLatencies(c *compare.Comparison, colors map[string]string) {
-	var sides []int
-	for i := range c.Sides {
-		sides = append(sides, i)
-	}
 	p.Latencies = append(p.Latencies, latencySection{
-		keepUnits(latencyTitle(c)), latencyLegend(c), latencyGrid(c, sides, false), latencyNotes(c), figure{latencyFigure(c, colors), latencyCaption},
+		Title:  keepUnits(latencyTitle(c)),
+		Method: howCompared(c),
+		Grid:   latencyGrid(c, true),
+		Notes:  latencyNotes(c),
+		Figure: figure{latencyFigure(c, colors), latencyCaption},
 	})
 }
 
@@ -86,7 +87,8 @@ func (p *page) addLatencies(c *compare.Comparison, colors map[string]string) {
 func WriteHTML(path string, tables []*compare.Table) error {
 	first := tables[0]
 	p := page{Name: first.Study.Name, Before: []string{workload(first), method(tables)}, Warnings: append(shortfallLines(tables), warnings(tables)...), Facts: facts(first)}
-	p.Overview = newOverview(tables)
+	p.Overview = newOverview(tables, false) // the intervals are in the sections below it
+	p.Configs = configurations(tables)
 	for _, t := range tables {
 		for _, c := range t.Latencies {
 			p.addLatencies(c, configColors(t))
@@ -96,9 +98,9 @@ func WriteHTML(path string, tables []*compare.Table) error {
 			s.Time = figure{chart.Figure{Panels: timePlots(t)}, timeCaption}
 		}
 		if t.Ladder() {
-			s.Rates = &ratesSection{keepUnits(question(t)), diskTitle(t), diskComparison(t), metGrid(t), figure{Caption: ratesCaption}, againstPeak(t), evidence(t)}
+			s.Rates = &ratesSection{keepUnits(question(t)), diskTitle(t), metGrid(t), figure{Caption: ratesCaption}, againstPeak(t), evidence(t)}
 			if t.Searched() {
-				s.Rates.Answer, s.Rates.Figure.Caption = answerGrid(t), ratesCaption+marksCaption
+				s.Rates.Answer, s.Rates.Figure.Caption = answerGrid(t, true), ratesCaption+marksCaption
 			}
 			if !t.WithoutLogs && slices.ContainsFunc(t.Rows, func(row compare.Row) bool { return len(row.Runs) > 0 }) {
 				s.Rates.Figure.Figure = loadFigure(t)
@@ -110,7 +112,7 @@ func WriteHTML(path string, tables []*compare.Table) error {
 }
 
 const (
-	timeCaption = "The longest put (in color) and end-to-end latency (grey) of each interval, in the median run. " +
+	timeCaption = "The longest append (in color) and end-to-end latency (grey) of each interval, in the median run. " +
 		"The stripes are the steps, labeled with their offered rate. The shaded area is the backlog on a linear scale: " +
 		"the sum of the bytes not yet acknowledged, flushed, dispatched and deleted. Ticks at the top mark deletions."
 	ratesCaption = "A curve is the p99 of all runs together, so one slow run can lift it, and its band spans the single runs. " +

@@ -18,29 +18,36 @@ func latencyTitle(c *compare.Comparison) string {
 	if c.Load == (result.Load{}) {
 		return "Latency of " + oneLine(c.Subject)
 	}
-	title := "Latency at " + chart.PerSecond(c.Load.Offered) + " puts/s"
+	title := "Latency at " + chart.PerSecond(c.Load.Offered) + " appends/s"
 	if c.Subject != "" {
 		title = oneLine(c.Subject) + ": latency" + strings.TrimPrefix(title, "Latency")
 	}
 	title += c.Disk.Suffix()
 	if c.MemoryBytes > 0 && c.MemoryBytes < c.Workload.LogBytes {
-		title += fmt.Sprintf(", with more log (%s) than memory (%s)", host.Size(c.Workload.LogBytes), host.Size(c.MemoryBytes))
+		title += fmt.Sprintf(", with %s of log and %s of memory", host.Size(c.Workload.LogBytes), host.Size(c.MemoryBytes))
 	}
 	return title
 }
 
-// rowName returns a name such as "append p99.9, in store".
+// rowName returns a name such as "append p99".
 func rowName(c *compare.Comparison, s compare.Statistic) string {
-	operation, part, _ := strings.Cut(string(s.Metric), ".")
-	name := fmt.Sprintf("%s p%v", metricName(result.Metric(operation)), s.Percentile)
-	if s.Percentile == 100 {
-		name = "max"
-	}
-	part = map[string]string{"service": "in store", "deleting": "in deletions", "other": "other puts"}[part]
 	if s.Metric == result.Destroy && c.Workload.FileBytes > 0 {
-		part = host.Size(c.Workload.FileBytes)
+		return shortName(s) + " (" + host.Size(c.Workload.FileBytes) + ")"
 	}
-	return joinKnown(strings.TrimSpace(name), part)
+	return shortName(s)
+}
+
+// shortName is like rowName, without the size of a deleted file.
+func shortName(s compare.Statistic) string {
+	switch {
+	case s.Percentile == 100:
+		return "max"
+	case s.Metric == result.AppendDeleting:
+		return fmt.Sprintf("append p%v during destroy", s.Percentile)
+	case s.Metric == result.AppendOther:
+		return fmt.Sprintf("append p%v at other times", s.Percentile)
+	}
+	return strings.TrimSpace(fmt.Sprintf("%s p%v", metricName(s.Metric), s.Percentile))
 }
 
 // cellValue formats the median of the runs.
@@ -56,147 +63,124 @@ func cellValue(s compare.Statistic, cell compare.Cell) string {
 	return duration(cell.Value)
 }
 
-// cellRatio formats the ratio of a cell and its verdict. The brief form has the estimate only if
-// that shows a difference, or if there is no interval.
-func cellRatio(cell compare.Cell, brief bool) string {
-	r := cell.Ratio
-	switch {
-	case r == nil || r.Bound == compare.Unknown:
-		return ""
-	case cell.Verdict == compare.NoVerdict:
-		return string(cell.Verdict)
-	case cell.Verdict == compare.TooFewValues || r.N < compare.MinRuns: // a note says so
-		return "×" + factor(r.Value)
-	case brief && (cell.Verdict == compare.Inconclusive || cell.Verdict == compare.Same):
-		return fmt.Sprintf("(%s–%s) %s", factor(r.Low), factor(r.High), cell.Verdict)
+// serviceLegend explains why a service time can be far below the other latencies.
+var serviceLegend = fact{"service", "the call into the store alone, without the wait before it"}
+
+// nameCell returns a cell with the name of a statistic.
+func nameCell(c *compare.Comparison, s compare.Statistic) cell {
+	name := cell{Text: rowName(c, s)}
+	if strings.HasSuffix(string(s.Metric), ".service") {
+		name.Legend = []fact{serviceLegend}
 	}
-	return strings.TrimSpace(fmt.Sprintf("×%s (%s–%s) %s", factor(r.Value), factor(r.Low), factor(r.High), cell.Verdict))
+	return name
 }
 
-// latencyGrid has a column for each of the sides with the given indexes.
-func latencyGrid(c *compare.Comparison, sides []int, brief bool) *grid {
-	names := []string{"<"}
-	for _, i := range sides {
-		names = append(names, "<"+Shorten(oneLine(c.Sides[i].Name), 32))
+func sideName(s compare.Side) string { return Shorten(oneLine(s.Name), 32) }
+
+// isMain reports whether a statistic belongs to the first group of rows.
+func isMain(s compare.Statistic) bool {
+	return s.Metric == "" || slices.Contains(compare.Operations, s.Metric)
+}
+
+// latencyGrid has three groups of rows: the four operations, further latencies, and counters. Each
+// side has a column of values, and each but the baseline also has one of verdicts.
+func latencyGrid(c *compare.Comparison, withIntervals bool) *grid {
+	names := []string{"<", sideName(c.Sides[0])}
+	for _, s := range c.Sides[1:] {
+		names = append(names, sideName(s), "<")
 	}
 	g := newGrid(names...)
+	g.repeated = 2
 	for _, row := range c.Rows {
-		cells := g.add(rowName(c, row.Statistic))
-		for j, i := range sides {
-			width := 0
-			for _, other := range c.Rows {
-				width = max(width, columns(cellValue(other.Statistic, other.Cells[i])))
-			}
-			text := fmt.Sprintf("%*s %s", width, cellValue(row.Statistic, row.Cells[i]), cellRatio(row.Cells[i], brief))
-			cells[j+1] = cell{strings.TrimRight(text, " "), verdictClass(row.Cells[i].Verdict)}
+		if isMain(row.Statistic) {
+			g.addLatency(c, row, withIntervals)
 		}
 	}
 	if c.Load == (result.Load{}) { // no study says how much was measured
-		cells := g.add("count")
-		for j, i := range sides {
-			cells[j+1].Text = chart.Count(c.Rows[0].Cells[i].Count) + " in " + host.Count(c.Sides[i].Runs, "log")
+		g.addValues(c, "count", func(i int) string { return chart.Count(c.Rows[0].Cells[i].Count) })
+		g.addValues(c, "logs", func(i int) string { return fmt.Sprint(c.Sides[i].Runs) })
+		return g
+	}
+	g.add()
+	g.addValues(c, "longest append", func(i int) string { return longestAppend(c.Sides[i]) })
+	for _, row := range c.Rows {
+		if !isMain(row.Statistic) {
+			g.addLatency(c, row, withIntervals)
 		}
 	}
+	g.addCounters(c)
 	return g
 }
 
-// latencyLines returns a comparison with its notes, for the terminal.
-func latencyLines(c *compare.Comparison) []string {
-	return append(latencyTable(c), wrapAll(latencyNotes(c)...)...)
-}
-
-// latencyTable returns the title and the rows. Sides for which there is no room continue in further
-// tables, each with the baseline.
-func latencyTable(c *compare.Comparison) []string {
-	lines := wrapAll(latencyTitle(c))
-	for next := 1; next == 1 || next < len(c.Sides); {
-		g := latencyGrid(c, []int{0, next}[:min(len(c.Sides), 2)], false)
-		if next++; next < len(c.Sides) {
-			if both := latencyGrid(c, []int{0, next - 1, next}, true); both.fits() {
-				g, next = both, next+1
-			}
-		}
-		lines = append(lines, g.lines()...)
+func longestAppend(s compare.Side) string {
+	if s.LongestAppend == 0 {
+		return chart.NoData
 	}
-	return lines
+	return duration(s.LongestAppend)
 }
 
-// latencyLegend explains the cells of comparisons that are all paired, or all not. It is empty if
-// they have one run and no ratio.
-func latencyLegend(c *compare.Comparison) string {
+// addLatency appends a row with verdicts to a latencyGrid.
+func (g *grid) addLatency(c *compare.Comparison, row compare.LatencyRow, withIntervals bool) {
+	cells := []cell{nameCell(c, row.Statistic)}
+	for i, value := range row.Cells {
+		cells = append(cells, cell{Text: cellValue(row.Statistic, value)})
+		if i > 0 {
+			cells = append(cells, latencyScale.verdict(value.Ratio, value.Verdict, withIntervals))
+		}
+	}
+	g.Rows = append(g.Rows, cells)
+}
+
+// addValues appends a row without verdicts to a latencyGrid.
+func (g *grid) addValues(c *compare.Comparison, name string, value func(side int) string) {
+	texts := []string{name, value(0)}
+	for i := 1; i < len(c.Sides); i++ {
+		texts = append(texts, value(i), "")
+	}
+	g.add(texts...)
+}
+
+// addCounters appends the counters that any side has to a latencyGrid.
+func (g *grid) addCounters(c *compare.Comparison) {
+	first := len(g.Rows)
+	add := func(name string, format func(float64) string, counter func(compare.Counters) *float64) {
+		if !slices.ContainsFunc(c.Sides, func(s compare.Side) bool { return counter(s.Counters) != nil }) {
+			return
+		}
+		if len(g.Rows) == first {
+			g.add()
+		}
+		g.addValues(c, name, func(i int) string {
+			if value := counter(c.Sides[i].Counters); value != nil {
+				return format(*value)
+			}
+			return chart.NoData
+		})
+	}
+	megabytes := func(bytes float64) string { return fmt.Sprintf("%.0f MB/s", bytes/1e6) }
+	events := func(n float64) string { return chart.Count(int64(math.Round(n))) + "/s" }
+	add("disk reads", megabytes, func(c compare.Counters) *float64 { return c.DiskReads })
+	add("major page faults", events, func(c compare.Counters) *float64 { return c.MajorFaults })
+	if len(disturbed(c, compare.StolenTime)) > 0 {
+		add("CPU stolen by host", percent, func(c compare.Counters) *float64 { return c.StolenCPU })
+	}
+}
+
+// howCompared says how the values and factors of a comparison come about. It is empty for a single
+// run.
+func howCompared(c *compare.Comparison) string {
+	const medians = "Each percentile is the median of the runs."
 	switch {
-	case len(c.Sides) == 1 && c.Sides[0].Runs == 1:
+	case !slices.ContainsFunc(c.Sides, func(s compare.Side) bool { return s.Runs > 1 }):
 		return ""
 	case len(c.Sides) == 1:
-		return "Values are medians of the runs."
+		return medians
+	case c.Paired:
+		return medians + " A factor (×) compares with the first column. " +
+			"It is the median ratio of paired runs, not the ratio of the values shown."
 	}
-	text := "Values are medians of the runs; × is their median ratio to the first column (95 % interval)."
-	if slices.ContainsFunc(c.Sides, func(s compare.Side) bool { return s.Runs < compare.MinRuns }) {
-		return fmt.Sprintf("%s A verdict needs %d runs of each.", text, compare.MinRuns)
-	} else if !c.Paired {
-		text += " The runs are not paired, so a verdict includes the machine's drift between them."
-	}
-	return text
-}
-
-// latencyNotes returns what qualifies the values of a comparison, one sentence each.
-func latencyNotes(c *compare.Comparison) (notes []string) {
-	for _, row := range c.Rows {
-		if note := fewValues(c, row); note != "" {
-			notes = append(notes, note)
-		}
-	}
-	missed, stalled := troubles(c)
-	return withStalls(append(notes, missed...), stalled)
-}
-
-// troubles returns a sentence for each side that mostly missed the objective, and the names of the
-// sides with which the generator was late.
-func troubles(c *compare.Comparison) (missed, stalled []string) {
-	for i, s := range c.Sides {
-		if s.Runs > 0 && 2*s.Met <= s.Runs {
-			missed = append(missed, fmt.Sprintf("%s missed the objective in %d of %s (%s), at an achieved rate of %s.",
-				s.Name, s.Runs-s.Met, host.Count(s.Runs, "run"), cmp.Or(criteriaList(s.Missed), "no details"), rate(s.Achieved)))
-		}
-		if slices.ContainsFunc(c.Rows, func(row compare.LatencyRow) bool { return row.Cells[i].Lateness > 0 }) {
-			stalled = append(stalled, s.Name)
-		}
-	}
-	return missed, stalled
-}
-
-// withStalls adds one note for the sides or conditions in which the generator was late, if any.
-func withStalls(notes, stalled []string) []string {
-	if len(stalled) > 0 {
-		notes = append(notes, strings.Join(stalled, ", ")+": stalls of the whole machine delayed the load generator by over half of a p99.")
-	}
-	return notes
-}
-
-// fewValues says what would give a row enough values, or returns "" if it has them.
-func fewValues(c *compare.Comparison, row compare.LatencyRow) string {
-	fewest := row.Needs()
-	for i, cell := range row.Cells {
-		if !cell.Unmeasured && c.Sides[i].Runs > 0 {
-			fewest = min(fewest, cell.Count)
-		}
-	}
-	if fewest == row.Needs() {
-		return ""
-	}
-	remedy := "longer or more runs would provide them"
-	switch seconds := c.Load.Duration.Seconds(); {
-	case seconds == 0:
-	case fewest > 0:
-		remedy = fmt.Sprintf("use --duration %.0fs", math.Ceil(1.1*seconds*float64(row.Needs())/float64(fewest)))
-	case row.Metric == result.Lookup || row.Metric == result.LookupService:
-		remedy = "set lookups in the workload"
-	case row.Metric == result.EndToEnd:
-		remedy = "add a group without lag to the workload"
-	case c.Workload.FileBytes > 0 && c.Workload.RecordBytes > 0:
-		remedy = fmt.Sprintf("a file is deleted every %.1f s, so raise --duration or --rate", float64(c.Workload.FileBytes)/c.Workload.RecordBytes/c.Load.Offered)
-	}
-	return fmt.Sprintf("%s %s has %s of the %s values that it needs; %s.", fewMark, rowName(c, row.Statistic), chart.Count(fewest), chart.Count(row.Needs()), remedy)
+	return medians + " A factor (×) compares with the first column. " +
+		"It includes any drift of the machine between the measurements."
 }
 
 // latencyFigure returns a percentile plot for each distribution. colors has a class for each side.

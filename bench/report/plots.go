@@ -23,13 +23,13 @@ func loadPlots(t *compare.Table) []chart.Plot {
 		}
 	}
 	return []chart.Plot{
-		loadPlot(t, "Put (append) p99", result.Append, t.Study.Objective.Put),
+		loadPlot(t, "Append p99", result.Append, t.Study.Objective.Put),
 		loadPlot(t, metricTitles[second]+" p99", second, t.Study.Objective.EndToEnd),
 	}
 }
 
 var metricTitles = map[result.Metric]string{
-	result.Append: "Append", result.Dispatch: "Dispatch", result.Lookup: "Index lookup", result.Destroy: "Destroy", result.EndToEnd: "End-to-end",
+	result.Append: "Append", result.Dispatch: "Dispatch", result.Lookup: "Lookup", result.Destroy: "Destroy", result.EndToEnd: "End-to-end",
 }
 
 func loadPlot(t *compare.Table, title string, m result.Metric, objective time.Duration) chart.Plot {

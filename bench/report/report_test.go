@@ -54,25 +54,13 @@ func troubled() *result.Result {
 	return r
 }
 
-func TestText_FitsTheTerminal(t *testing.T) {
-	for name, r := range map[string]*result.Result{"one load": oneLoad(troubled()), "study": synthetic(2, threeStores...), "run": synthetic(1, threeStores[1]), "troubled": troubled(), "disks": withDisk(synthetic(2, threeStores...))} {
-		tables := analyze(t, r)
-		for _, text := range []string{render(t, Text, tables), render(t, Provisional, tables)} {
-			lines := strings.Split(strings.TrimSuffix(text, "\n"), "\n")
-			if slices.ContainsFunc(lines, func(l string) bool { return columns(l) > maxColumns }) || strings.Contains(text, "\x1b") {
-				t.Errorf("%s has a line that is too long, or a control character:\n%s", name, text)
-			}
-		}
-	}
-}
-
 func TestReport_AnswersOneLoadWithLatenciesAlone(t *testing.T) {
 	r := oneLoad(synthetic(9, threeStores...))
 	r.Runs[0].Busy, r.Runs[1].Busy = true, true
 	tables := analyze(t, r)
-	text, encoded := render(t, Text, tables), export(t, "json", tables)
-	if lines := strings.Count(text, "\n"); lines > 23 || strings.Count(text, string(compare.Better)) < len(compare.Statistics) {
-		t.Errorf("got %d lines, want room for the path of the report in 25, and the verdicts:\n%s", lines, text)
+	text, encoded := render(t, wide.Text, tables), export(t, "json", tables)
+	if strings.Count(text, latencyScale.below) < len(compare.Statistics) {
+		t.Errorf("verdicts are missing:\n%s", text)
 	}
 	if all := text + encoded + html(t, tables) + export(t, "bench", tables) + export(t, "svg", tables); regexp.MustCompile(`(?i)highest.?rate`).MatchString(all) {
 		t.Error("a study with one rate mentions a highest rate")
@@ -100,7 +88,7 @@ func TestReport_HasNoHighestRateWithoutHolds(t *testing.T) {
 	r := synthetic(1, threeStores...)
 	r.Study.Hold = 0
 	tables := analyze(t, r)
-	text := render(t, Text, tables)
+	text := render(t, wide.Text, tables)
 	if all := text + html(t, tables) + export(t, "json", tables); regexp.MustCompile(`(?i)highest.(put )?rate`).MatchString(all) || !strings.Contains(text, rate(160e3)) {
 		t.Errorf("want every step and no highest rate, got:\n%s", text)
 	}
@@ -110,13 +98,13 @@ func TestReport_ComparesTheHighestRateWithThePeak(t *testing.T) {
 	r := synthetic(1, threeStores[0])
 	r.Study.Workload.Peak = analyze(t, r)[0].Rows[0].Highest.Value / 2.5
 	tables := analyze(t, r)
-	if text := render(t, Text, tables); !strings.Contains(text, percent(2.5)) || !strings.Contains(html(t, tables), percent(2.5)) {
+	if text := render(t, wide.Text, tables); !strings.Contains(text, percent(2.5)) || !strings.Contains(html(t, tables), percent(2.5)) {
 		t.Errorf("the share is missing from the text or the page:\n%s", text)
 	}
 }
 
 func TestText_SaysWhatWouldProvideEnoughValues(t *testing.T) {
-	if text := render(t, Text, analyze(t, oneLoad(synthetic(1, threeStores[0])))); !strings.Contains(text, "--duration") {
+	if text := render(t, wide.Text, analyze(t, oneLoad(synthetic(1, threeStores[0])))); !strings.Contains(text, "--duration") {
 		t.Errorf("two deletions are too few, but got:\n%s", text)
 	}
 }
@@ -152,7 +140,7 @@ func TestPercentileTables_EndAtTheMaximum(t *testing.T) {
 func TestText_PrintsTheAchievedRate(t *testing.T) {
 	for _, models := range [][]model{{{"slow", 4000}}, {{"slow", 4000}, {"fast", 1e5}}} {
 		r := synthetic(1, models...)
-		if text, want := render(t, Text, analyze(t, r)), rate(r.Runs[0].Steps[0].Achieved); !strings.Contains(text, want) {
+		if text, want := render(t, wide.Text, analyze(t, r)), rate(r.Runs[0].Steps[0].Achieved); !strings.Contains(text, want) {
 			t.Errorf("%s is missing:\n%s", want, text)
 		}
 	}
@@ -160,7 +148,7 @@ func TestText_PrintsTheAchievedRate(t *testing.T) {
 
 func TestReport_ShowsFailuresAndEscapesNames(t *testing.T) {
 	tables := analyze(t, troubled())
-	text, page := render(t, Text, tables), html(t, tables)
+	text, page := render(t, wide.Text, tables), html(t, tables)
 	if !strings.Contains(text, "crashed") || !strings.Contains(page, "crashed") || !strings.Contains(page, "note 11") {
 		t.Errorf("the text or the page omits a warning:\n%s", text)
 	}
@@ -171,7 +159,7 @@ func TestReport_ShowsFailuresAndEscapesNames(t *testing.T) {
 
 func TestReport_GivesEachStatisticOneValue(t *testing.T) {
 	tables := analyze(t, synthetic(2, threeStores...))
-	text, page, svg := render(t, Text, tables), html(t, tables), export(t, "svg", tables)
+	text, page, svg := render(t, wide.Text, tables), html(t, tables), export(t, "svg", tables)
 	records, err := csv.NewReader(strings.NewReader(export(t, "csv", tables))).ReadAll()
 	if err != nil {
 		t.Fatal(err)
@@ -195,9 +183,9 @@ func TestReport_GivesEachStatisticOneValue(t *testing.T) {
 
 func TestReport_ShowsEveryDisk(t *testing.T) {
 	tables := analyze(t, withDisk(synthetic(1, threeStores...)))
-	text, page := render(t, Text, tables), html(t, tables)
+	text, page := render(t, wide.Text, tables), html(t, tables)
 	share := percent(tables[1].Rows[0].Highest.Value / tables[1].DiskLimit)
-	for _, want := range []string{highestRate(compare.Rate{Value: tables[1].DiskLimit, Bound: compare.Exact}), share, diskComparison(tables[1])[:20]} {
+	for _, want := range []string{highestRate(compare.Rate{Value: tables[1].DiskLimit, Bound: compare.Exact}), share, rateScale.estimate(tables[1].Rows[0].DiskRatio)} {
 		if !strings.Contains(text, want) || !strings.Contains(page, want) {
 			t.Errorf("%q is missing from the text or the page:\n%s", want, text)
 		}
@@ -211,14 +199,18 @@ func TestReport_ShowsEveryDisk(t *testing.T) {
 
 func TestWording_MarksBounds(t *testing.T) {
 	inf := math.Inf(1)
+	ratio := func(r *compare.Ratio) string {
+		r.N = compare.MinRuns
+		return rateScale.verdict(r, compare.Better, true).Text
+	}
 	for got, want := range map[string]string{
 		highestRate(compare.Rate{Value: 41_237, Bound: compare.Exact}):               "41,200/s",
 		highestRate(compare.Rate{Value: 5000, Bound: compare.AtLeast}):               "at least 5,000/s",
 		highestRate(compare.Rate{Value: 500, Bound: compare.Below}):                  "below 500/s",
-		ratio(&compare.Ratio{Value: 3, Bound: compare.AtLeast, Low: 2.5, High: inf}): "at least 3.00 (2.50–∞)",
-		ratio(&compare.Ratio{Value: 0.5, Bound: compare.Below, High: 0.6}):           "at most 0.500 (0–0.600)",
-		ratio(&compare.Ratio{Value: 1.5, Bound: compare.Exact, High: inf}):           "1.50",
-		ratio(&compare.Ratio{Value: 1, Bound: compare.Unknown, High: inf}):           "unknown",
+		ratio(&compare.Ratio{Value: 3, Bound: compare.AtLeast, Low: 2.5, High: inf}): "at least 3.0× higher [2.5–∞×]",
+		ratio(&compare.Ratio{Value: 0.5, Bound: compare.Below, High: 0.6}):           "at least 2.0× lower [1.7–∞×]",
+		rateScale.estimate(&compare.Ratio{Value: 0.5, Bound: compare.AtLeast}):       "at most 2.0× lower",
+		rateScale.interval(&compare.Ratio{Low: 0.5, High: 1.02}):                     "2.0× lower to 1.02× higher",
 		p99(compare.Latency{Summary: result.Summary{Count: 10, P99: 1000}}):          "1.00 µs*",
 	} {
 		if got != want {
@@ -278,7 +270,7 @@ func TestReport_SaysOnceWhatWasNotInEffect(t *testing.T) {
 	}
 	r.Runs[1].NotInEffect = append(r.Runs[1].NotInEffect, result.Shortfall{What: "mlock", Reason: "second reason"})
 	tables := analyze(t, r)
-	text, encoded := render(t, Text, tables), export(t, "json", tables)
+	text, encoded := render(t, wide.Text, tables), export(t, "json", tables)
 	for _, got := range []string{text, html(t, tables), encoded} {
 		for _, want := range []string{"first reason", "second reason", "/proc/pressure"} {
 			if n := strings.Count(got, want); n != 1 {

@@ -10,12 +10,18 @@ import (
 
 // SourcesText writes a comparison of results or logs: the sources, their differences, and a table for
 // each configuration or tag.
-func SourcesText(w io.Writer, s *compare.Sources) error {
-	sections := [][]string{sourceList(s), wrapAll(prefixed("differs: ", s.Differences)...)}
+func (out Terminal) SourcesText(w io.Writer, s *compare.Sources) error {
+	a := &answer{Terminal: out}
+	a.addProse(sourceList(s)...)
+	a.addProse(prefixed("differs: ", s.Differences)...)
 	for _, c := range s.Comparisons {
-		sections = append(sections, latencyLines(c))
+		a.addLatencies(c)
+		a.addProse(latencyNotes(c)...)
 	}
-	return writeSections(w, append(sections, wrapAll(slices.Concat([]string{latencyLegend(s.Comparisons[0])}, prefixed("note: ", s.Notes))...))...)
+	a.addProse(prefixed("note: ", s.Notes)...)
+	a.addDefinitions(a.legend)
+	a.addProse(howCompared(s.Comparisons[0]))
+	return writeSections(w, a.sections...)
 }
 
 // WriteSourcesHTML writes the same as a page, with the distributions. If that fails, an existing file

@@ -48,7 +48,7 @@ func TestOverview_ShowsTheGainOfATechniqueNextToItsCost(t *testing.T) {
 		oneLoad(synthetic(6, model{"plain", 400_000}, model{"added", 20_000})),
 		oneLoad(synthetic(6, model{"plain", 20_000}, model{"added", 400_000})))
 	r.Study.Configs[1].Technique = &result.Technique{Name: "mlock", Helps: result.Append, AddedTo: "plain"}
-	if rows := newOverview(analyze(t, r)).Grid.Rows; len(rows) != 1 || rows[0][2].Text != "1" || rows[0][3].Class != "better" || rows[0][4].Class != "worse" {
+	if rows := newOverview(analyze(t, r), false).Grid.Rows; len(rows) != 1 || rows[0][1].Text != "1" || rows[0][3].Class != "better" || rows[0][5].Class != "worse" {
 		t.Errorf("got %v, want a gain in the second condition and a cost", rows)
 	}
 }
@@ -75,7 +75,7 @@ func TestOverview_ComparesTheLastConfigurationWithEachOther(t *testing.T) {
 		oneLoad(synthetic(6, model{"plain", 20_000}, model{"other", 20_000}, model{"tuned", 400_000})),
 		oneLoad(synthetic(6, model{"plain", 400_000}, model{"tuned", 20_000})))
 	var got []string
-	for _, row := range newOverview(analyze(t, r)).Grid.Rows {
+	for _, row := range newOverview(analyze(t, r), false).Grid.Rows {
 		got = append(got, row[1].Class)
 	}
 	if want := []string{"better", "better", "worse"}; !slices.Equal(got, want) {

@@ -1,10 +1,11 @@
 package report
 
 import (
+	"cmp"
 	"fmt"
+	"maps"
 	"math"
 	"slices"
-	"strconv"
 	"strings"
 	"time"
 	"unicode"
@@ -25,9 +26,9 @@ const (
 func question(t *compare.Table) string {
 	o, subject := t.Study.Objective, "Steps"
 	if t.Searched() {
-		subject = "Highest put rate held"
+		subject = "Highest append rate held"
 	}
-	return fmt.Sprintf("%s with put p99 ≤ %s and end-to-end p99 ≤ %s",
+	return fmt.Sprintf("%s with append p99 ≤ %s and end-to-end p99 ≤ %s",
 		subject, chart.RoundDuration(float64(o.Put)), chart.RoundDuration(float64(o.EndToEnd)))
 }
 
@@ -55,43 +56,6 @@ func highestRate(r compare.Rate) string {
 	return string(r.Bound) + " " + text
 }
 
-// ratio formats a ratio with its bound and its confidence interval, if it has one.
-func ratio(r *compare.Ratio) string {
-	if r == nil {
-		return chart.NoData
-	}
-	text := chart.Significant(r.Value, 3)
-	switch r.Bound {
-	case compare.Unknown:
-		return "unknown"
-	case compare.AtLeast:
-		text = "at least " + text
-	case compare.Below:
-		text = "at most " + text
-	}
-	low, high := chart.Significant(r.Low, 3), chart.Significant(r.High, 3)
-	if math.IsInf(r.High, 1) {
-		if r.Low == 0 {
-			return text
-		}
-		high = "∞"
-	}
-	return fmt.Sprintf("%s (%s–%s)", text, low, high)
-}
-
-// factor formats a ratio with two decimals, or with fewer or more if it is far from 1.
-func factor(v float64) string {
-	switch {
-	case math.IsInf(v, 1):
-		return "∞"
-	case v < 0.01:
-		return chart.Significant(v, 1)
-	case v >= 10:
-		return chart.Significant(v, 2)
-	}
-	return strconv.FormatFloat(v, 'f', 2, 64)
-}
-
 func duration(d time.Duration) string { return chart.Duration(float64(d)) }
 
 // percentile formats the percentile 50, 99, 99.9 or 100 of l.
@@ -101,7 +65,7 @@ func percentile(l compare.Latency, percent float64) string {
 
 func p99(l compare.Latency) string { return percentile(l, 99) }
 
-// offered formats the put rate of a step, and its catch-up rate if the steps differ in that.
+// offered formats the append rate of a step, and its catch-up rate if the steps differ in that.
 func offered(t *compare.Table, load result.Load) string {
 	if slices.ContainsFunc(t.Disk.Steps, func(l result.Load) bool { return l.CatchUpOffered != load.CatchUpOffered }) {
 		return rate(load.Offered) + ", " + byteRate(load.CatchUpOffered)
@@ -145,10 +109,7 @@ func met(s compare.Step) string {
 func criteriaList(criteria []result.Criterion) string {
 	var names []string
 	for _, c := range criteria {
-		if c == result.NoFailedPut {
-			c = "success of all puts"
-		}
-		names = append(names, string(c))
+		names = append(names, c.String())
 	}
 	return strings.Join(names, ", ")
 }
@@ -157,13 +118,14 @@ func criteriaList(criteria []result.Criterion) string {
 func evidence(t *compare.Table) (sentences []string) {
 	for _, row := range t.Rows {
 		if l := row.Limit; l.Evidence != "" {
-			sentences = append(sentences, fmt.Sprintf("%s: %s; missed %s", row.Config, l.Evidence, criteriaList(l.Missed[:min(len(l.Missed), 2)])))
+			missed := missedLimits(t.Study.Objective, l.Missed[:min(len(l.Missed), 2)])
+			sentences = append(sentences, fmt.Sprintf("%s missed the objective%s: %s", row.Config, missed, l.Evidence))
 		}
 	}
 	return sentences
 }
 
-// rejections lists the reasons of failed puts with their numbers.
+// rejections lists the reasons of failed appends with their numbers.
 func rejections(r result.Rejections) string {
 	var parts []string
 	for _, reason := range r.Reasons() {
@@ -172,12 +134,12 @@ func rejections(r result.Rejections) string {
 	return strings.Join(parts, ", ")
 }
 
-// firstRejections says, for each configuration that rejected puts, at which step it began and why.
+// firstRejections says, for each configuration that rejected appends, at which step it began and why.
 func firstRejections(t *compare.Table) (sentences []string) {
 	for _, row := range t.Rows {
 		if i := slices.IndexFunc(row.Steps, func(s compare.Step) bool { return len(s.Rejections) > 0 }); i >= 0 {
 			s := row.Steps[i]
-			sentences = append(sentences, fmt.Sprintf("%s first rejected puts at %s: %s", onDisk(row.Config, t), offered(t, s.Load), rejections(s.Rejections)))
+			sentences = append(sentences, fmt.Sprintf("%s first rejected appends at %s: %s", onDisk(row.Config, t), offered(t, s.Load), rejections(s.Rejections)))
 		}
 	}
 	return sentences
@@ -264,11 +226,50 @@ func method(tables []*compare.Table) string {
 	if t.Searched() {
 		length += " and holds of at least " + chart.RoundDuration(float64(t.Study.Hold))
 	}
-	text := fmt.Sprintf("%s, %s, on %s", runs, length, joinKnown(host.Count(m.CPUs, "CPU"), memory(m), m.Dir.FileSystem))
+	text := fmt.Sprintf("%s, %s; machine: %s", runs, length, joinKnown(host.Count(m.CPUs, "CPU"), memory(m), m.Dir.FileSystem))
 	if t.Study.Pressure != "" {
 		text += "; pressure: " + t.Study.Pressure
 	}
 	return text
+}
+
+// configurations says in a few words what each configuration is. It omits those that only add or
+// remove a technique, which their comparison names.
+func configurations(tables []*compare.Table) (all []fact) {
+	for _, t := range tables {
+		for _, c := range t.Study.Configs {
+			if text := describe(c); text != "" && text != c.Name && c.Technique == nil {
+				all = result.AppendNew(all, fact{c.Name, text})
+			}
+		}
+	}
+	return all
+}
+
+func describe(c result.Config) string {
+	const mostSettings = 3
+	text := cmp.Or(c.Doc, c.Base)
+	if c.Target != "" {
+		text = "the running broker at " + c.Target
+	} else if len(c.Command) > 0 {
+		text = "the program " + Shorten(oneLine(Quote(c.Command)), 56)
+	}
+	switch {
+	case len(c.Set) > mostSettings:
+		text += "; " + host.Count(len(c.Set), "setting") + " changed"
+	case len(c.Set) > 0:
+		text += "; changed: " + settings(c.Set)
+	}
+	return text
+}
+
+// settings formats a map as KEY=VALUE words, in the order of the keys.
+func settings(set map[string]string) string {
+	var words []string
+	for _, key := range slices.Sorted(maps.Keys(set)) {
+		words = append(words, key+"="+set[key])
+	}
+	return strings.Join(words, " ")
 }
 
 func workload(t *compare.Table) string {

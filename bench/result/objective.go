@@ -27,6 +27,24 @@ const (
 	SteadyBacklog   Criterion = "steady backlog" // applies only to a hold
 )
 
+// String returns the words with which a report lists c as missed. The value of c is its name in
+// result files.
+func (c Criterion) String() string {
+	switch c {
+	case PutLatency:
+		return "append p99"
+	case PutRate:
+		return "append rate"
+	case NoFailedPut:
+		return "failed appends"
+	case Completion:
+		return "missing replies"
+	case SteadyBacklog:
+		return "growing backlog"
+	}
+	return string(c)
+}
+
 // RateShare is the part of an offered rate that must be achieved.
 const RateShare = 0.9
 

@@ -194,6 +194,10 @@ type Usage struct {
 	StolenCPU time.Duration `json:"stolen_cpu_ns"`
 	TotalCPU  time.Duration `json:"total_cpu_ns"`
 
+	// MajorFaults counts the page faults of the store's process that read from the disk. It is nil if
+	// that is not known.
+	MajorFaults *int64 `json:"major_faults"`
+
 	Reads        int64         `json:"reads"` // requests to the device under the store
 	Writes       int64         `json:"writes"`
 	ReadBytes    int64         `json:"read_bytes"`

@@ -34,7 +34,7 @@ type Study struct {
 	Workload  Workload  `json:"workload"`
 	Pressure  string    `json:"pressure,omitempty"` // in the syntax of the flag --pressure
 	Objective Objective `json:"objective"`
-	// TryRate, if not 0, is the put rate at which the pilot began. The one step of each disk has that
+	// TryRate, if not 0, is the append rate at which the pilot began. The one step of each disk has that
 	// rate, unless a configuration clearly missed the objective there.
 	TryRate float64 `json:"try_rate,omitempty"`
 	// Hold, if not 0, is the least duration of the holds with which each run searches for its highest
@@ -89,6 +89,7 @@ func checkName(kind, name string) error {
 // A Config is a store together with its settings.
 type Config struct {
 	Name string `json:"name"`
+	Doc  string `json:"doc,omitempty"` // describes Base in a few words
 	// One of these is set: Base names a built-in configuration, Command is a program that speaks the
 	// protocol, and Target is the HOST:PORT of a running broker.
 	Base    string            `json:"base,omitempty"`

@@ -176,6 +176,9 @@ func (c Config) resolve(w workload.Spec) (resolved result.Config, notes []string
 	if c.Conf != "" {
 		resolved.Set, notes, err = confSettings(c, w)
 	}
+	if base, err := findBase(resolved.Base); err == nil { // Program reports an unknown one
+		resolved.Doc = base.Doc
+	}
 	resolved.Needs = needs(resolved)
 	return resolved, notes, err
 }

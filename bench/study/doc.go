@@ -27,7 +27,7 @@
 //	workload: small                          # a name, a path, or the fields of a workload file
 //	rate: 5k,10k,20k                         # or tryRate: 20k, which a pilot may halve
 //	latencies: [end_to_end]                  # compared in addition to the usual five
-//	objective: put=20ms,end-to-end=100ms
+//	objective: append=20ms,end-to-end=100ms
 //	pressure: page-writer=200MB/s
 //	conditions:                              # variations, each with one disk and one rate
 //	  - {name: default}

@@ -54,7 +54,7 @@ func (s Spec) plan(facts host.Facts, o Options) (result.Study, error) {
 		facts.Dir = host.Volume{} // no store will be there
 	}
 	if p.Notes = slices.Clone(w.Notes); w.Sync && inMemory(facts.Dir) {
-		p.Notes = append(p.Notes, fmt.Sprintf("synchronous puts are not durable on %s; choose a directory on a disk with --dir", facts.Dir.FileSystem))
+		p.Notes = append(p.Notes, fmt.Sprintf("synchronous appends are not durable on %s; choose a directory on a disk with --dir", facts.Dir.FileSystem))
 	}
 	limit, missing := MemoryLimit(w, s.Pressure, facts.Dir)
 	if slices.ContainsFunc(s.Configs, func(c Config) bool { return c.Target == "" }) {

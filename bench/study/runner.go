@@ -105,7 +105,7 @@ func (r *runner) prepareStores(ctx context.Context) error {
 	return nil
 }
 
-// ladder returns the put rates for all runs on a disk, or nil if the workload has its own.
+// ladder returns the append rates for all runs on a disk, or nil if the workload has its own.
 func (r *runner) ladder(ctx context.Context, d setup) ([]float64, error) {
 	switch {
 	case !d.workload.NeedsLadder():
@@ -136,7 +136,7 @@ func (r *runner) confirmRate(ctx context.Context, d setup) ([]float64, error) {
 			if !missed {
 				break
 			}
-			r.note("%s missed the objective at %.0f puts/s, so the load is halved", s.name+d.Suffix(), rate)
+			r.note("%s missed the objective at %.0f appends/s, so the load is halved", s.name+d.Suffix(), rate)
 			rate /= 2
 		}
 	}

@@ -37,7 +37,7 @@ type Spec struct {
 	Workload  workload.Spec
 	Objective result.Objective
 	Pressure  machine.Pressure
-	// TryRate, if not 0, is the put rate for a workload without rates, in place of a ladder. A pilot
+	// TryRate, if not 0, is the append rate for a workload without rates, in place of a ladder. A pilot
 	// halves it, at most twice, if a configuration clearly misses the objective.
 	TryRate float64
 	// Latencies lists metrics whose p99 is compared in addition to the usual five latencies.
@@ -206,19 +206,23 @@ func (s *Spec) SetDuration(d workload.Duration) {
 	}
 }
 
-// ParseObjective parses text such as "put=20ms,end-to-end=100ms". A limit that the text omits keeps
+// ParseObjective parses text such as "append=20ms,end-to-end=100ms". A limit that the text omits keeps
 // its value in o.
 func ParseObjective(text string, o result.Objective) (result.Objective, error) {
 	if text == "" {
 		return o, nil
 	}
-	limits := map[string]*time.Duration{"put": &o.Put, "end-to-end": &o.EndToEnd}
+	limits := map[string]*time.Duration{
+		"append":     &o.Put,
+		"put":        &o.Put, // its name in the study files of version 0.2
+		"end-to-end": &o.EndToEnd,
+	}
 	for part := range strings.SplitSeq(text, ",") {
 		name, value, _ := strings.Cut(part, "=")
 		limit := limits[strings.TrimSpace(name)]
 		d, err := time.ParseDuration(strings.TrimSpace(value))
 		if limit == nil || err != nil || d <= 0 {
-			return o, fmt.Errorf("got %q, want positive limits for the p99, such as put=20ms,end-to-end=100ms", part)
+			return o, fmt.Errorf("got %q, want positive limits for the p99, such as append=20ms,end-to-end=100ms", part)
 		}
 		*limit = d
 	}

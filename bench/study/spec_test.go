@@ -54,7 +54,7 @@ func TestBuiltin_StudiesAreValid(t *testing.T) {
 func TestLoad_FindsPathsNextToTheFileAndMergesKeys(t *testing.T) {
 	dir := writeFiles(t, map[string]string{"mine.yaml": "topics: 3", "study.yaml": `
 workload: mine.yaml
-objective: put=20ms
+objective: append=20ms
 configs:
   - &first {name: a, command: python3 ./store.py fast, set: {n: 1, on: true}}
   - {<<: *first, name: b}

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 
+	"commitlab/bench/commandline"
 	"commitlab/bench/load/machine"
 	"commitlab/bench/load/workload"
 	"commitlab/bench/study"
@@ -16,9 +17,9 @@ type planFlags struct {
 	Target    string             `placeholder:"HOST:PORT" help:"Load a RocketMQ broker that is already running, in place of --config. Describes the load and asks for confirmation first."`
 	Set       []string           `sep:"none" placeholder:"KEY=VALUE" help:"Change a setting of the last configuration. May be repeated. To see what a setting does: --config tuned,tuned --set populate=none."`
 	Disk      []string           `sep:"none" placeholder:"DISK" help:"Run on an emulated disk, which needs root: gp3, hdd or iops=6000,rate=250MiB/s,latency=1ms; see loadgen list. May be repeated, to compare disks. Default: the study's, or real, the disk under --dir."`
-	Rate      string             `placeholder:"RATES" help:"The put rates of the steps, such as 5k, 5k,10k,20k or 50MB/s. One rate compares latencies. Only max searches for the highest rate. Default: the workload's, or the study's."`
+	Rate      string             `placeholder:"RATES" help:"The append rates of the steps, such as 5k, 5k,10k,20k or 50MB/s. One rate compares latencies. Only max searches for the highest rate. Default: the workload's, or the study's."`
 	Duration  *workload.Duration `placeholder:"TIME" help:"The duration of each step, except the holds of a search. Default: the workload's, or 1.5s."`
-	Objective string             `placeholder:"LIMITS" help:"The p99 latencies that a step must meet. Default: the study's, or put=50ms,end-to-end=200ms."`
+	Objective string             `placeholder:"LIMITS" help:"The p99 latencies that a step must meet. Default: the study's, or append=50ms,end-to-end=200ms."`
 	Pressure  string             `placeholder:"KINDS" help:"Interference during the runs, such as held-readers=8,page-writer=200MB/s; see loadgen list."`
 	Seed      *uint64            `placeholder:"N" help:"Seed for the messages, the order of the runs, and the workload of the study drawn."`
 }
@@ -78,6 +79,7 @@ func (f *planFlags) apply(s *study.Spec) error {
 
 // outputFlags say where the commands study and run write, and what they print.
 type outputFlags struct {
+	commandline.AnswerFlags
 	Dir    string `placeholder:"DIR" help:"Directory for the temporary stores, on the disk to be measured. Default: --out."`
 	Out    string `default:"results" placeholder:"DIR" help:"Parent of the result directory, which is named <utc>-<name>. Default: results."`
 	Format string `default:"text" enum:"text,json" help:"Output format: text or json."`

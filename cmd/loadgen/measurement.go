@@ -45,7 +45,7 @@ func (m measurement) perform(ctx context.Context, start func(study.Options) (*re
 			return m.confirm(ctx, description)
 		},
 		Note:  note,
-		Saved: showFirstBlock(note),
+		Saved: showFirstBlock(m.Terminal(m.stderr), note),
 	})
 	p.close()
 	if errors.Is(err, context.Canceled) {
@@ -58,7 +58,7 @@ func (m measurement) perform(ctx context.Context, start func(study.Options) (*re
 		return errors.Join(failure(r), m.answer(r))
 	}
 	if tables, analyzeErr := compare.Analyze(r, ""); analyzeErr == nil {
-		err = errors.Join(err, report.Provisional(m.stderr, tables))
+		err = errors.Join(err, m.Terminal(m.stderr).Provisional(m.stderr, tables))
 	}
 	resume := commandOf("study", r.Dirs[0])
 	if m.Dir != "" {
@@ -92,7 +92,7 @@ func (m measurement) confirm(ctx context.Context, description string) error {
 
 // showFirstBlock returns a function for study.Options.Saved that prints a provisional table after
 // the first block. If that block is slow, it also prints the last table that fits in the first minute.
-func showFirstBlock(note func(string)) func(*result.Result, study.Progress) {
+func showFirstBlock(out report.Terminal, note func(string)) func(*result.Result, study.Progress) {
 	began, shown, complete := time.Now(), false, false
 	return func(r *result.Result, at study.Progress) {
 		if complete || at.Done == at.Total {
@@ -109,7 +109,7 @@ func showFirstBlock(note func(string)) func(*result.Result, study.Progress) {
 		}
 		var text strings.Builder
 		// Without a valid run there is no table, and each failure has been reported.
-		if tables, err := compare.Analyze(r, ""); err == nil && report.Provisional(&text, tables) == nil {
+		if tables, err := compare.Analyze(r, ""); err == nil && out.Provisional(&text, tables) == nil {
 			note(strings.TrimRight(text.String(), "\n"))
 			shown = true
 		}
@@ -127,7 +127,7 @@ func (m measurement) answer(r *result.Result) error {
 	if m.Format == "json" {
 		return errors.Join(pageErr, report.Export(m.stdout, "json", tables))
 	}
-	if err := errors.Join(pageErr, report.Text(m.stdout, tables)); err != nil {
+	if err := errors.Join(pageErr, m.Terminal(m.stdout).Text(m.stdout, tables)); err != nil {
 		return err
 	}
 	_, err = fmt.Fprintf(m.stdout, "\nreport: %s\n", page)

@@ -75,7 +75,7 @@ func (p *progress) startBar(total int64) {
 		mpb.BarBtmExtender(mpb.BarFillerFunc(func(w io.Writer, _ decor.Statistics) error {
 			p.mu.Lock()
 			defer p.mu.Unlock()
-			_, err := fmt.Fprintln(w, report.Shorten(p.text, 80))
+			_, err := fmt.Fprintln(w, report.Shorten(p.text, min(report.TerminalOf(p.w).Columns, 80)))
 			return err
 		})),
 	)

@@ -22,8 +22,8 @@ import (
 // restarts the store's process.
 type soakCommand struct {
 	Workload  string        `default:"soak" placeholder:"FILE|NAME" help:"A workload file or a built-in workload. Default: soak."`
-	Rate      string        `placeholder:"50k" help:"The put rate, in messages per second or in bytes, as in 50MB/s. Default: the workload's rate, or 50k if it has none."`
-	Objective string        `placeholder:"put=50ms,end-to-end=200ms" help:"The limits for the p99 latency in every step."`
+	Rate      string        `placeholder:"50k" help:"The append rate, in messages per second or in bytes, as in 50MB/s. Default: the workload's rate, or 50k if it has none."`
+	Objective string        `placeholder:"append=50ms,end-to-end=200ms" help:"The limits for the p99 latency in every step."`
 	Config    string        `default:"tuned" placeholder:"NAME" help:"A configuration of the Go engine; see 'loadgen list'. Default: tuned."`
 	Set       []string      `sep:"none" placeholder:"KEY=VALUE" help:"Override an option of the configuration. May be repeated."`
 	Duration  time.Duration `default:"1h" help:"Total time under load, not counting the time that restarts take. The value is rounded up to a multiple of --kill-every."`
@@ -32,7 +32,7 @@ type soakCommand struct {
 	Quiet     bool          `short:"q" help:"Do not show progress."`
 }
 
-// soakRate is the put rate for a workload that has none, in messages per second.
+// soakRate is the append rate for a workload that has none, in messages per second.
 const soakRate = 50_000
 
 // Run performs the soak run and prints its summary. It keeps the store if a check fails.
@@ -58,7 +58,7 @@ func (c *soakCommand) Run(ctx context.Context, con console) error {
 		if !step.Met {
 			p.note("after %v, in life %d, a step missed %q", done, life, step.Missed)
 		}
-		p.at(done.Milliseconds(), "life %d of %d: %.0f puts/s, p99 %v", life, o.Lives(), step.Achieved, step.Latency[result.Append].P99.Round(time.Microsecond))
+		p.at(done.Milliseconds(), "life %d of %d: %.0f appends/s, p99 %v", life, o.Lives(), step.Achieved, step.Latency[result.Append].P99.Round(time.Microsecond))
 	}
 	r, err := soak.Run(ctx, o)
 	p.close()

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"commitlab/bench/load/target/targettest"
+	"commitlab/bench/report/chart"
 	"commitlab/bench/result"
 )
 
@@ -53,9 +54,9 @@ func TestStudy_ContinuesAfterAStoreCrashes(t *testing.T) {
 func TestStudy_FlagsOverrideTheFile(t *testing.T) {
 	t.Parallel()
 	out := t.TempDir()
-	file := writeStudy(t, "seed: 3\nrate: 7k\nobjective: put=1s,end-to-end=2s", targettest.Store{Fault: targettest.Crash, FaultAt: 1}, targettest.Store{})
+	file := writeStudy(t, "seed: 3\nrate: 7k\nobjective: append=1s,end-to-end=2s", targettest.Store{Fault: targettest.Crash, FaultAt: 1}, targettest.Store{})
 	stdout, stderr, code := call(t, time.Hour, "study", file, "--out", out, "--quiet", "--format", "json", "--config", "b,b",
-		"--blocks", "1", "--seed", "9", "--rate", "500,1k", "--duration", "60ms", "--objective", "put=30s", "--pressure", "held-readers=1/10ms")
+		"--blocks", "1", "--seed", "9", "--rate", "500,1k", "--duration", "60ms", "--objective", "append=30s", "--pressure", "held-readers=1/10ms")
 	if code != exitOK || stderr != "" || !json.Valid([]byte(stdout)) {
 		t.Errorf("exit code %d; stdout:\n%s\nstderr:\n%s", code, stdout, stderr)
 	}
@@ -107,5 +108,17 @@ func TestRun_PrintsItsStepsAsJSON(t *testing.T) {
 	}))
 	if left, _ := os.ReadDir(dir); len(r.Runs) != 1 || profiles != 2 || len(left) > 0 {
 		t.Errorf("got %d runs, %d profiles and the stores %v; want 1, 2 and none", len(r.Runs), profiles, left)
+	}
+}
+
+// The test store freezes once, for half a second. The percentiles alone once hid that.
+func TestStudy_ShowsAFreezeOfTheStore(t *testing.T) {
+	t.Parallel()
+	out := t.TempDir()
+	file := writeStudy(t, "blocks: 1", targettest.Store{Fault: targettest.Pause, FaultAt: 600})
+	stdout, _, _ := call(t, time.Hour, "study", file, "--out", out, "--rate", "500", "--duration", "1.5s")
+	longest := readResult(t, out).Runs[0].Steps[0].Latency[result.Append].Max
+	if longest < 500*time.Millisecond || !strings.Contains(stdout, chart.Duration(float64(longest))) {
+		t.Errorf("the longest append took %v, want the whole freeze, and in the answer:\n%s", longest, stdout)
 	}
 }

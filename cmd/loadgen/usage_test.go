@@ -28,7 +28,7 @@ func TestUsage_RejectsInvalidFlagsBeforeWriting(t *testing.T) {
 		{"run --rate fast", "--rate: "},
 		{"run --duration 0s", "--duration"},
 		{"run --objective get=1s", "--objective: "},
-		{"run --objective put=0s", "--objective: "},
+		{"run --objective append=0s", "--objective: "},
 		{"run --pressure noise=1", "--pressure: "},
 		{"run --profile cpu,gpu", "gpu"},
 		{"run --profile cpu --config rocketmq", "can be profiled"},

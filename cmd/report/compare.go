@@ -7,11 +7,13 @@ import (
 	"slices"
 	"time"
 
+	"commitlab/bench/commandline"
 	"commitlab/bench/compare"
 	"commitlab/bench/report"
 )
 
 type compareCommand struct {
+	commandline.AnswerFlags
 	Paths []string      `arg:"" name:"path" help:"What to compare, baseline first: results, directories of configurations within results, HdrHistogram logs, or directories with one log for each run."`
 	HTML  string        `name:"html" placeholder:"FILE" help:"Also plot the distributions in this file."`
 	Unit  []string      `placeholder:"UNIT" help:"Unit of the values in the logs of other tools, or one for each path: ns, us, ms or s. Without it, the report warns that it assumes ns."`
@@ -44,7 +46,7 @@ func (c *compareCommand) Run(stdout io.Writer) error {
 	if err != nil {
 		return err
 	}
-	if err := report.SourcesText(stdout, s); err != nil || c.HTML == "" {
+	if err := c.Terminal(stdout).SourcesText(stdout, s); err != nil || c.HTML == "" {
 		return err
 	}
 	if err := report.WriteSourcesHTML(c.HTML, s); err != nil {

@@ -74,6 +74,7 @@ func (in input) tables() ([]*compare.Table, error) {
 
 type showCommand struct {
 	input
+	commandline.AnswerFlags
 	HTML string `name:"html" placeholder:"FILE" help:"Also write the HTML report to this file."`
 }
 
@@ -83,7 +84,7 @@ func (c *showCommand) Run(stdout io.Writer) error {
 	if err != nil {
 		return err
 	}
-	if err := report.Text(stdout, tables); err != nil || c.HTML == "" {
+	if err := c.Terminal(stdout).Text(stdout, tables); err != nil || c.HTML == "" {
 		return err
 	}
 	if err := report.WriteHTML(c.HTML, tables); err != nil {

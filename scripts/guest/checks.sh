@@ -29,7 +29,7 @@ done
 cat > /opt/tiny.yaml << 'YAML'
 {queues: 2, size: 32KiB, rate: 100, duration: 1s, lookups: 20, groups: [{}], log: 80MiB, file: 8MiB, memory: 72MiB}
 YAML
-run=(/opt/bin/loadgen run --quiet --set indexSlots=1000 --set pageCacheBusyTimeout=1m --workload /opt/tiny.yaml --objective put=1m,end-to-end=1m)
+run=(/opt/bin/loadgen run --quiet --set indexSlots=1000 --set pageCacheBusyTimeout=1m --workload /opt/tiny.yaml --objective append=1m,end-to-end=1m)
 
 # agrees NAME WANTED COMMAND…: under the command, doctor and a run of locked both find exactly the
 # wanted ones of "memory limit" and "mlock" to be missing.
@@ -41,7 +41,7 @@ agrees() {
       if [[ $2 = *$missing* ]]; then says "no $missing"; else omits "no $missing"; fi
     done
   done
-  if [[ $2 = *memory* ]]; then omits "than memory"; else says "than memory"; fi
+  if [[ $2 = *memory* ]]; then omits "^Latency.* of memory"; else says "^Latency.* of memory"; fi
 }
 agrees "root" "" root
 agrees "a login whose soft lock limit is 8 MiB" "" user prlimit --memlock=8388608:33554432
@@ -51,7 +51,7 @@ agrees "read-only cgroups" "memory limit" start -p User=root -p ProtectControlGr
 agrees "a unit with limits, which the store must not leave" "memory limit" start -p User=root -p MemoryMax=2G
 
 check "root: gp3" root "${run[@]}" --disk gp3
-says "on gp3, with more log"
+says "on gp3, with 80 MiB of log"
 check "ext4 has no huge pages before Linux 6.16" root /opt/bin/loadgen doctor
 says "no huge pages"
 check "without pressure stall information" start -p User=root -p InaccessiblePaths=/proc/pressure "${run[@]}"

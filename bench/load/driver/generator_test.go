@@ -28,7 +28,7 @@ func BenchmarkGenerator(b *testing.B) {
 			}
 			b.ReportMetric(float64(step.Usage.GeneratorCPU)/float64(step.Usage.Messages), "ns/op")
 			b.ReportMetric(float64(step.Usage.StoreCPU)/float64(step.Usage.Messages), "store-ns/op")
-			b.ReportMetric(step.Achieved, "puts/s")
+			b.ReportMetric(step.Achieved, "appends/s")
 			b.ReportMetric(float64(step.Latency[result.Append].P99), "put-p99-ns")
 			b.ReportMetric(float64(step.Latency[result.EndToEnd].P99), "end-to-end-p99-ns")
 			b.ReportMetric(float64(step.Latency[result.Lateness].P99), "lateness-p99-ns")

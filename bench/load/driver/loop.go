@@ -57,7 +57,7 @@ func (s *Session) idle() bool {
 }
 
 func (s *Session) hung() error {
-	err := fmt.Errorf("%w: no progress for %v, with %d requests unanswered and %d puts not dispatched",
+	err := fmt.Errorf("%w: no progress for %v, with %d requests unanswered and %d appends not dispatched",
 		errHung, s.plan.Timeout, s.requests.inFlight, s.ledger.undispatched)
 	if s.refusal != "" {
 		err = fmt.Errorf("%w; its last error was: %s", err, s.refusal)

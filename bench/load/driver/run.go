@@ -49,7 +49,7 @@ type Plan struct {
 func Run(ctx context.Context, plan Plan) *result.Run {
 	s, err := start(ctx, plan)
 	for i := 0; err == nil && i < len(plan.Steps); i++ {
-		s.progress(fmt.Sprintf("%.0f puts/s", plan.Steps[i].Offered))
+		s.progress(fmt.Sprintf("%.0f appends/s", plan.Steps[i].Offered))
 		if _, err = s.Step(ctx, plan.Steps[i]); err == nil && (isLadder(plan.Steps) || s.run.Store.Remote) && s.pastKnee() {
 			break
 		}
@@ -107,7 +107,7 @@ const (
 	pilotStart = 1.0 / 8
 )
 
-// Pilot estimates the highest put rate of a store within the objective, from short steps that double
+// Pilot estimates the highest append rate of a store within the objective, from short steps that double
 // the rate. The plan must have one step, of which only the catch-up rate is used. The estimate is 0
 // if the store failed before any step ended.
 func Pilot(ctx context.Context, plan Plan) (rate float64, run *result.Run) {
@@ -149,7 +149,7 @@ const (
 	ladderReserve = 4
 )
 
-// Ladder returns rising put rates that cover the estimates of Pilot for several stores, rounded to
+// Ladder returns rising append rates that cover the estimates of Pilot for several stores, rounded to
 // two digits. It returns nil if no estimate is positive.
 func Ladder(estimates []float64) (rates []float64) {
 	estimates = slices.DeleteFunc(slices.Clone(estimates), func(r float64) bool { return r <= 0 })

@@ -57,7 +57,7 @@ func (s *Session) watchHold(step *result.Step, start, now time.Duration) {
 		return
 	}
 	s.watchAt = now + time.Second
-	s.progress(fmt.Sprintf("holding %.0f puts/s, up to %v more", step.Offered, (s.searchEnds - now).Round(time.Second)))
+	s.progress(fmt.Sprintf("holding %.0f appends/s, up to %v more", step.Offered, (s.searchEnds - now).Round(time.Second)))
 	puts, slow := s.producer.schedule.end, &s.recorder.slow
 	mostReads := puts * int64(s.plan.Workload.Batch*len(s.groups))
 	refuted := step.FailedPuts > 0 || 100*max(slow[appendResponse], slow[dispatch]) > puts || 100*slow[endToEnd] > mostReads

@@ -208,9 +208,9 @@ func (s *Session) fill(ctx context.Context) error {
 func (s *Session) checkFill() error {
 	switch p := &s.producer; {
 	case p.failure != "":
-		return fmt.Errorf("a put failed: %s", p.failure)
+		return fmt.Errorf("an append failed: %s", p.failure)
 	case p.busyAt-p.acceptedAt > s.plan.Timeout:
-		return fmt.Errorf("every put was rejected for %v: %s", s.plan.Timeout, p.step.FirstFailure)
+		return fmt.Errorf("every append was rejected for %v: %s", s.plan.Timeout, p.step.FirstFailure)
 	}
 	if w := &s.plan.Workload; float64(s.ledger.acknowledged-int64(w.Batch))*float64(w.Size.Min()) > 2*float64(s.retention.logEnd+maxPutBytes) {
 		return fmt.Errorf("%w: %d messages are acknowledged, but their positions reach only %d", target.ErrProtocol, s.ledger.acknowledged, s.retention.logEnd)

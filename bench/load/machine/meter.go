@@ -69,6 +69,9 @@ func (c Counters) Since(before Counters) result.Usage {
 			Late:     max(a.Emulated.Late-b.Emulated.Late, 0),
 		},
 	}
+	if a.MajorFaults != nil && b.MajorFaults != nil {
+		u.MajorFaults = new(*a.MajorFaults - *b.MajorFaults)
+	}
 	if u.Unknown.CPU { // without the idle time, a total would suggest busy CPUs
 		return u
 	}

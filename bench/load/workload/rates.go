@@ -8,7 +8,7 @@ import (
 	"strings"
 )
 
-// A Rate is a put rate, either in messages or in body bytes per second. Its text form is a number
+// A Rate is an append rate, either in messages or in body bytes per second. Its text form is a number
 // such as 500, 5k or 1.5M, or a size per second such as 50MB/s.
 type Rate struct {
 	PerSecond float64
@@ -61,7 +61,7 @@ func parseCount(text string) (float64, error) {
 // plain formats a number without an exponent.
 func plain(f float64) string { return strconv.FormatFloat(f, 'f', -1, 64) }
 
-// Rates is a ladder of put rates. If it is empty, a pilot run fits one to the machine.
+// Rates is a ladder of append rates. If it is empty, a pilot run fits one to the machine.
 type Rates []Rate
 
 // ParseRates parses rates that are separated by commas, such as "5k,10k" or "50MB/s". The text

@@ -41,7 +41,7 @@ type Spec struct {
 	// no end-to-end latency, but their delivery is verified. Batches cannot be delayed.
 	Delayed float64 `yaml:"delayed" json:"delayed,omitempty"`
 
-	// Rate lists the put rates of the steps, each of which lasts for Duration and has the rate CatchUp.
+	// Rate lists the append rates of the steps, each of which lasts for Duration and has the rate CatchUp.
 	// By default, a pilot run fits a ladder of rates to the machine.
 	Rate     Rates    `yaml:"rate" json:"rate,omitempty"`
 	Duration Duration `yaml:"duration" json:"duration" check:"positive"` // default: 1.5s
@@ -171,13 +171,13 @@ func (s Spec) Summary() string {
 		}
 	}
 	tailing := len(slices.DeleteFunc(slices.Clone(s.Groups), func(g Group) bool { return !g.Lag.IsZero() }))
-	lagging := host.Count(len(s.Groups)-tailing, "lagging group")
+	lagging := host.Count(len(s.Groups)-tailing, "consumer group") + " catching up"
 	if len(s.Steps) == 0 {
 		lagging += " at " + s.CatchUp.String() + "/s"
 	}
 	add(s.Batch > 1, "batches of "+strconv.Itoa(s.Batch))
 	add(s.Sync, "synchronous flush")
-	add(tailing > 0, host.Count(tailing, "tailing group"))
+	add(tailing > 0, host.Count(tailing, "consumer group")+" reading new messages")
 	add(s.lags(), lagging)
 	add(s.Lookups > 0, plain(s.Lookups)+" lookups/s")
 	add(true, host.Size(int64(s.Log))+" of log")

@@ -14,7 +14,7 @@ type Step struct {
 	CatchUp  *Bytes   `yaml:"catchUp" json:"catchUp,omitempty" check:"rate"` // may be 0
 }
 
-// NeedsLadder reports whether s leaves its put rates to a pilot run.
+// NeedsLadder reports whether s leaves its append rates to a pilot run.
 func (s Spec) NeedsLadder() bool { return len(s.Rate) == 0 && len(s.Steps) == 0 }
 
 // Loads returns the steps of s, which must have been resolved. The ladder is in messages per second

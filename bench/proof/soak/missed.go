@@ -60,7 +60,7 @@ func (all misses) writeTable(w io.Writer) {
 	if len(all.list) == 0 {
 		return
 	}
-	fmt.Fprintf(w, "\nlife\tstep\tput p99\tend-to-end p99\tlateness p99\tstolen (median %v)\tmissed\n", all.usualStolen)
+	fmt.Fprintf(w, "\nlife\tstep\tappend p99\tend-to-end p99\tlateness p99\tstolen (median %v)\tmissed\n", all.usualStolen)
 	for _, m := range all.list {
 		stolen, remark := m.Usage.StolenCPU.String(), m.FirstFailure
 		if m.Usage.Unknown.CPU {

@@ -100,7 +100,7 @@ func (r *Report) Text(out io.Writer) error {
 	fmt.Fprintf(w, "%v.\n\n", missed)
 	r.writeConditions(w)
 	missed.writeTable(w)
-	fmt.Fprintln(w, "\nlife\tputs\tsteps met\tput p99\tput max\tend-to-end p99\trestart\tread back")
+	fmt.Fprintln(w, "\nlife\tappends\tsteps met\tappend p99\tappend max\tend-to-end p99\trestart\tread back")
 	for i, l := range r.lives {
 		fmt.Fprintf(w, "%d\t%s\n", i+1, l.latencyRow())
 	}

@@ -16,4 +16,4 @@ log: 240MiB
 file: 16MiB  # so that two locked files leave most of the memory to the page cache
 memory: 160MiB
 
-duration: 2.5s  # three or four deletions at 20,000 puts/s
+duration: 2.5s  # three or four deletions at 20,000 appends/s

@@ -2,8 +2,8 @@ package report
 
 import (
 	"fmt"
+	"slices"
 	"strconv"
-	"strings"
 
 	"commitlab/bench/compare"
 	"commitlab/bench/report/chart"
@@ -16,16 +16,20 @@ func (g *grid) addConfig(t *compare.Table, i int, texts ...string) []cell {
 	return row
 }
 
-// answerGrid has the highest rate and the limit of each configuration. If there are several, it
-// also compares them with the baseline.
-func answerGrid(t *compare.Table) *grid {
+// answerGrid has the highest rate and the limit of each configuration. It compares the rate with
+// that of the baseline, and with that on the study's first disk.
+func answerGrid(t *compare.Table, withIntervals bool) *grid {
 	compared := len(t.Rows) > 1
+	laterDisk := slices.ContainsFunc(t.Rows, func(row compare.Row) bool { return row.DiskVerdict != "" })
 	names := []string{"<configuration", "highest rate"}
+	if compared {
+		names = append(names, "<")
+	}
 	if t.DiskLimit > 0 {
 		names = append(names, "of limit")
 	}
-	if compared {
-		names = append(names, "<ratio (95 % CI)", "<verdict")
+	if laterDisk {
+		names = append(names, "<vs disk "+t.Study.Disks[0].String())
 	}
 	g := newGrid(append(names, "<limited by")...)
 	for i, row := range t.Rows {
@@ -33,17 +37,19 @@ func answerGrid(t *compare.Table) *grid {
 			g.addConfig(t, i, "no valid run")
 			continue
 		}
-		texts := []string{highestRate(row.Highest)}
+		cells := []cell{{Text: highestRate(row.Highest)}}
+		if compared {
+			cells = append(cells, rateScale.verdict(row.Ratio, row.Verdict, withIntervals))
+		}
 		if t.DiskLimit > 0 {
-			texts = append(texts, shareOf(row.Highest, t.DiskLimit))
+			cells = append(cells, cell{Text: shareOf(row.Highest, t.DiskLimit)})
 		}
-		if i > 0 {
-			texts = append(texts, ratio(row.Ratio), string(row.Verdict))
-		} else if compared {
-			texts = append(texts, "baseline", "")
+		if laterDisk {
+			cells = append(cells, rateScale.verdict(row.DiskRatio, row.DiskVerdict, withIntervals))
 		}
-		cells := g.addConfig(t, i, append(texts, string(row.Limit.Resource))...)
-		cells[len(texts)].Class = verdictClass(row.Verdict)
+		cells = append(cells, cell{Text: string(row.Limit.Resource)})
+		added := g.addConfig(t, i)
+		copy(added[1:], cells)
 	}
 	return g
 }
@@ -67,14 +73,6 @@ func shareOf(r compare.Rate, whole float64) string {
 	return percent(share)
 }
 
-// verdictClass returns the class that highlights a difference, or "".
-func verdictClass(v compare.Verdict) string {
-	if v == compare.Better || v == compare.Worse {
-		return string(v)
-	}
-	return ""
-}
-
 // diskTitle describes the disk of a table. It is empty if the study has only the real disk.
 func diskTitle(t *compare.Table) string {
 	m := t.Disk.Model
@@ -90,24 +88,10 @@ func diskTitle(t *compare.Table) string {
 	if m.Seek > 0 {
 		seek = "seek " + m.Seek.String()
 	}
-	limit := "; the workload exceeds the disk at any put rate"
+	limit := "; the workload exceeds the disk at any append rate"
 	if t.DiskLimit > 0 {
 		limit = "; the disk's limit is " + highestRate(compare.Rate{Value: t.DiskLimit, Bound: compare.Exact})
 	}
 	throughput := strconv.FormatFloat(m.BytesPerSecond/(1<<20), 'g', 4, 64) + " MiB/s"
 	return fmt.Sprintf("On emulated %s (%s)%s", t.Disk, joinKnown(iops, throughput, m.Latency.String(), seek, m.FileSystem), limit)
-}
-
-// diskComparison compares the highest rates with those on the first disk. It is empty for that disk.
-func diskComparison(t *compare.Table) string {
-	var parts []string
-	for _, row := range t.Rows {
-		if row.DiskVerdict != "" {
-			parts = append(parts, fmt.Sprintf("%s %s, %s", row.Config, ratio(row.DiskRatio), row.DiskVerdict))
-		}
-	}
-	if len(parts) == 0 {
-		return ""
-	}
-	return fmt.Sprintf("Ratio to the disk %s: %s", t.Study.Disks[0], strings.Join(parts, "; "))
 }

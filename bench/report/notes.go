@@ -1,0 +1,112 @@
+package report
+
+import (
+	"fmt"
+	"math"
+	"strings"
+
+	"commitlab/bench/compare"
+	"commitlab/bench/host"
+	"commitlab/bench/report/chart"
+	"commitlab/bench/result"
+)
+
+// latencyNotes returns what qualifies the values of a comparison, one sentence each.
+func latencyNotes(c *compare.Comparison) (notes []string) {
+	for _, row := range c.Rows {
+		if note := fewValues(c, row); note != "" {
+			notes = append(notes, note)
+		}
+	}
+	notes = append(notes, troubles(c)...)
+	if len(disturbed(c, compare.StolenTime)) > 0 {
+		notes = append(notes, stolenNote)
+	}
+	if late := disturbed(c, compare.LateGenerator); len(late) > 0 {
+		notes = append(notes, strings.Join(late, ", ")+": "+lateNote)
+	}
+	return notes
+}
+
+const (
+	stolenNote = "The host took CPU time from this virtual machine. The results are valid here, " +
+		"but the latencies and their differences may be smaller on dedicated hardware."
+	lateNote = "The load generator's own delay is over half of a p99, so the store may be faster than shown."
+)
+
+// disturbed returns the names of the sides that suffered a disturbance.
+func disturbed(c *compare.Comparison, d compare.Disturbance) (names []string) {
+	for i, s := range c.Sides {
+		if c.Disturbance(i) == d {
+			names = append(names, sideName(s))
+		}
+	}
+	return names
+}
+
+// troubles returns a sentence for each stall, and for each side that missed the objective in at
+// least half of its runs.
+func troubles(c *compare.Comparison) (notes []string) {
+	for _, s := range c.Sides {
+		for _, stall := range s.Stalls {
+			when := "in"
+			if stall.At > 0 {
+				when = "about " + chart.Significant(stall.At.Seconds(), 2) + " s into"
+			}
+			notes = append(notes, fmt.Sprintf("%s: one %s took %s, %s run %d.",
+				sideName(s), metricName(stall.Metric), duration(stall.Length), when, stall.Run))
+		}
+		if s.Runs > 0 && 2*s.Met <= s.Runs {
+			notes = append(notes, fmt.Sprintf("%s achieved %s, and missed the objective in %d of %s%s.",
+				sideName(s), rate(s.Achieved), s.Runs-s.Met, host.Count(s.Runs, "run"), missedLimits(s.Objective, s.Missed)))
+		}
+	}
+	return notes
+}
+
+// missedLimits returns text such as " (append p99 above 50 ms)", or "" if no criterion is known.
+func missedLimits(o result.Objective, missed []result.Criterion) string {
+	if len(missed) == 0 {
+		return ""
+	}
+	var limits []string
+	for _, c := range missed {
+		limit := c.String()
+		switch c {
+		case result.PutLatency:
+			limit += " above " + chart.RoundDuration(float64(o.Put))
+		case result.EndToEndLatency:
+			limit += " above " + chart.RoundDuration(float64(o.EndToEnd))
+		case result.PutRate, result.CatchUpRate:
+			limit += " below " + percent(result.RateShare) + " of that offered"
+		}
+		limits = append(limits, limit)
+	}
+	return " (" + strings.Join(limits, ", ") + ")"
+}
+
+// fewValues says what would give a row enough values, or returns "" if it has them.
+func fewValues(c *compare.Comparison, row compare.LatencyRow) string {
+	fewest := row.Needs()
+	for i, cell := range row.Cells {
+		if !cell.Unmeasured && c.Sides[i].Runs > 0 {
+			fewest = min(fewest, cell.Count)
+		}
+	}
+	if fewest == row.Needs() {
+		return ""
+	}
+	remedy := "longer or more runs would provide them"
+	switch seconds := c.Load.Duration.Seconds(); {
+	case seconds == 0:
+	case fewest > 0:
+		remedy = fmt.Sprintf("use --duration %.0fs", math.Ceil(1.1*seconds*float64(row.Needs())/float64(fewest)))
+	case row.Metric == result.Lookup || row.Metric == result.LookupService:
+		remedy = "set lookups in the workload"
+	case row.Metric == result.EndToEnd:
+		remedy = "add a group without lag to the workload"
+	case c.Workload.FileBytes > 0 && c.Workload.RecordBytes > 0:
+		remedy = fmt.Sprintf("a file is deleted every %.1f s, so raise --duration or --rate", float64(c.Workload.FileBytes)/c.Workload.RecordBytes/c.Load.Offered)
+	}
+	return fmt.Sprintf("%s %s has %s of the %s values that it needs; %s.", fewMark, rowName(c, row.Statistic), chart.Count(fewest), chart.Count(row.Needs()), remedy)
+}

@@ -1,0 +1,157 @@
+package report
+
+import (
+	"io"
+	"os"
+	"strconv"
+	"strings"
+
+	"golang.org/x/term"
+)
+
+// A Terminal says how the short answer is laid out.
+type Terminal struct {
+	Columns   int  // must be positive; only a single word, such as a path, can exceed it
+	Color     bool // highlight the verdicts with ANSI escape sequences
+	Intervals bool // show the confidence intervals
+}
+
+// TerminalOf returns the layout that suits w. A file or pipe gets no color, and the width in
+// $COLUMNS or else 80 columns. $NO_COLOR turns color off on a terminal too.
+func TerminalOf(w io.Writer) Terminal {
+	out := Terminal{Columns: lineWidth}
+	if width, err := strconv.Atoi(os.Getenv("COLUMNS")); err == nil && width > 0 {
+		out.Columns = width
+	}
+	f, ok := w.(*os.File)
+	if !ok || !term.IsTerminal(int(f.Fd())) {
+		return out
+	}
+	if width, _, err := term.GetSize(int(f.Fd())); err == nil && width > 0 {
+		out.Columns = width
+	}
+	out.Color = os.Getenv("NO_COLOR") == "" && os.Getenv("TERM") != "dumb"
+	return out
+}
+
+// prose returns the lines of several sentences, each of which starts a new line.
+func (out Terminal) prose(sentences ...string) (lines []string) {
+	for _, s := range sentences {
+		if s != "" {
+			lines = append(lines, strings.Split(wrap(oneLine(s), out.Columns), "\n")...)
+		}
+	}
+	return lines
+}
+
+// definitions returns a list of terms, with their meanings aligned.
+func (out Terminal) definitions(terms []fact) (lines []string) {
+	width := 0
+	for _, f := range terms {
+		width = max(width, columns(f.Name))
+	}
+	for _, f := range terms {
+		if width+gap > out.Columns/3 {
+			lines = append(lines, out.prose(Shorten(f.Name, out.Columns-1)+": "+f.Value)...)
+			continue
+		}
+		line := pad(f.Name, width+gap, true) + oneLine(f.Value)
+		lines = append(lines, strings.Split(wrap(line, out.Columns), "\n")...)
+	}
+	return lines
+}
+
+// table returns the lines of a grid. Columns for which there is no room continue in further tables.
+// If even those would be too wide, each row becomes a list.
+func (out Terminal) table(g *grid) []string {
+	var sections [][]string
+	for _, part := range g.split(out.Columns) {
+		if part.width() > out.Columns {
+			return out.lists(g)
+		}
+		sections = append(sections, out.aligned(part))
+	}
+	return joinSections(sections...)
+}
+
+// aligned returns the header and the rows of a grid, however wide they are.
+func (out Terminal) aligned(g *grid) (lines []string) {
+	widths := g.widths()
+	for _, row := range g.withHeader() {
+		var texts []string
+		for i, c := range row {
+			texts = append(texts, out.highlight(pad(c.Text, widths[i], g.Columns[i].Left), c))
+		}
+		lines = append(lines, strings.TrimRight(strings.Join(texts, strings.Repeat(" ", gap)), " "))
+	}
+	return lines
+}
+
+// lists returns each row of a grid as a heading, followed by one line for each named column.
+func (out Terminal) lists(g *grid) (lines []string) {
+	nameWidth, widths := 0, g.widths()
+	for _, c := range g.Columns[1:] {
+		nameWidth = min(max(nameWidth, columns(c.Name)), out.Columns/2)
+	}
+	valueWidth := 0
+	for i, c := range g.Columns {
+		if i > 0 && !c.Left {
+			valueWidth = max(valueWidth, widths[i])
+		}
+	}
+	for _, row := range g.Rows {
+		lines = append(lines, Shorten(row[0].Text, out.Columns))
+		for _, group := range g.groups()[1:] {
+			first, last := group[0], group[len(group)-1]
+			if row[first].Text == "" {
+				continue
+			}
+			name := pad(Shorten(g.Columns[first].Name, max(nameWidth, 1)), nameWidth, true)
+			line := "  " + name + "  " + pad(row[first].Text, valueWidth, g.Columns[first].Left)
+			if last != first {
+				line += "  " + row[last].Text
+			}
+			line = wrap(strings.TrimRight(line, " "), out.Columns)
+			lines = append(lines, strings.Split(out.highlight(line, row[last]), "\n")...)
+		}
+	}
+	return lines
+}
+
+// ansiColors holds the escape sequence for each class of cells that has a color.
+var ansiColors = map[string]string{"better": "\x1b[32m", "worse": "\x1b[31m"}
+
+// highlight colors the text of a cell within a line.
+func (out Terminal) highlight(line string, c cell) string {
+	const reset = "\x1b[0m"
+	color := ansiColors[c.Class]
+	if !out.Color || color == "" {
+		return line
+	}
+	return strings.Replace(line, c.Text, color+c.Text+reset, 1)
+}
+
+// pad fills text with spaces up to a width, so that it is aligned to the left or to the right.
+func pad(text string, width int, left bool) string {
+	padding := strings.Repeat(" ", max(width-columns(text), 0))
+	if left {
+		return text + padding
+	}
+	return padding + text
+}
+
+// joinSections puts a blank line between the sections that are not empty.
+func joinSections(sections ...[]string) (lines []string) {
+	for _, section := range sections {
+		if len(lines) > 0 && len(section) > 0 {
+			lines = append(lines, "")
+		}
+		lines = append(lines, section...)
+	}
+	return lines
+}
+
+func writeSections(w io.Writer, sections ...[]string) error {
+	_, err := io.WriteString(w, strings.Join(joinSections(sections...), "\n")+"\n")
+	return err
+}
