@@ -64,7 +64,7 @@ func cellValue(s compare.Statistic, cell compare.Cell) string {
 }
 
 // serviceLegend explains why a service time can be far below the other latencies.
-var serviceLegend = fact{"service", "the call into the store alone, without the wait before it"}
+var serviceLegend = fact{"service", "time inside the store's call, without the time spent queueing"}
 
 // nameCell returns a cell with the name of a statistic.
 func nameCell(c *compare.Comparison, s compare.Statistic) cell {
@@ -169,18 +169,18 @@ func (g *grid) addCounters(c *compare.Comparison) {
 // howCompared says how the values and factors of a comparison come about. It is empty for a single
 // run.
 func howCompared(c *compare.Comparison) string {
-	const medians = "Each percentile is the median of the runs."
+	const medians = "Each run has its own percentiles; the table shows their median."
 	switch {
 	case !slices.ContainsFunc(c.Sides, func(s compare.Side) bool { return s.Runs > 1 }):
 		return ""
 	case len(c.Sides) == 1:
 		return medians
-	case c.Paired:
-		return medians + " A factor (×) compares with the first column. " +
-			"It is the median ratio of paired runs, not the ratio of the values shown."
 	}
-	return medians + " A factor (×) compares with the first column. " +
-		"It includes any drift of the machine between the measurements."
+	text := medians + " Factors (×) compare with the first column."
+	if !c.Paired {
+		text += " The columns were measured separately, so a factor includes any drift of the machine."
+	}
+	return text
 }
 
 // latencyFigure returns a percentile plot for each distribution. colors has a class for each side.
