@@ -47,7 +47,7 @@ func (b *backPressure) laggard() string {
 	return name
 }
 
-// wait returns when a put may continue, or fails with ErrPageCacheBusy or ErrClosing.
+// wait returns when a put may continue, or fails with ErrOverloaded or ErrClosing.
 func (b *backPressure) wait(d *segment.Deadline) error {
 	if laggard := b.laggard(); laggard != "" {
 		return b.waitFor(laggard, d)

@@ -110,7 +110,7 @@ func TestPut_StopsWaitingForAStalledDisk(t *testing.T) {
 			var writers sync.WaitGroup
 			for range 4 {
 				writers.Go(func() {
-					for r, err := putBriefly(s, m); !errors.Is(err, ErrPageCacheBusy); r, err = putBriefly(s, m) {
+					for r, err := putBriefly(s, m); !errors.Is(err, ErrOverloaded); r, err = putBriefly(s, m) {
 						if !errors.Is(err, context.DeadlineExceeded) || errors.Is(err, ErrFlushTimeout) != (r.Size > 0) {
 							t.Errorf("got %+v, %v", r, err)
 							return
@@ -124,7 +124,7 @@ func TestPut_StopsWaitingForAStalledDisk(t *testing.T) {
 			for ; errors.Is(err, ErrFlushTimeout); r, err = s.Put(m) {
 				stored.Add(1)
 			}
-			if !errors.Is(err, ErrPageCacheBusy) || r.Size != 0 {
+			if !errors.Is(err, ErrOverloaded) || r.Size != 0 {
 				t.Errorf("Put: got %+v, %v", r, err)
 			}
 			resume()

@@ -251,7 +251,7 @@ func TestFailedSync_IsNotRetriedByClose(t *testing.T) {
 // because the flush checked only one file.
 func TestPut_AcknowledgesTheFirstMessageOfAFile(t *testing.T) {
 	for _, path := range syncPaths {
-		s := openStore(t, scratch(t), newSeam().options(Options{DisableDispatch: true, Flush: FlushSync, SyncPath: path, CommitLogFileBytes: 4096, SyncFlushTimeout: time.Minute}))
+		s := openStore(t, scratch(t), newSeam().options(Options{DisableDispatch: true, Flush: FlushSync, SyncPath: path, CommitLogFileBytes: 4096, PutTimeout: time.Minute}))
 		for i := range 150 {
 			put(t, s, newMessage("t", 0, text(body(i), 2500))) // one message per file
 			if s.log.Flushed() < s.log.Appended() {

@@ -31,12 +31,12 @@ var (
 	// ErrDiskFull means that the disk has no space or is fuller than Options.DiskWarningPercent. A
 	// retry may succeed once space has been freed.
 	ErrDiskFull = errors.New("disk is full")
-	// ErrPageCacheBusy means that the store is overloaded or its disk is stalled, and the put has
+	// ErrOverloaded means that the store is overloaded or its disk is stalled, and the put has
 	// stopped waiting. Nothing was stored; retry.
-	ErrPageCacheBusy = commitlog.ErrBusy
+	ErrOverloaded = commitlog.ErrOverloaded
 
 	// ErrFlushTimeout means that the message was stored, but was not flushed to disk within
-	// Options.SyncFlushTimeout, or before the context ended.
+	// Options.PutTimeout, or before the context ended.
 	ErrFlushTimeout = commitlog.ErrFlushTimeout
 
 	// ErrClosing means that Close has been called. Reads return it too.

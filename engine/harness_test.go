@@ -63,8 +63,8 @@ func small(o Options) Options {
 	if o.FlushInterval == 0 {
 		o.FlushInterval = 20 * time.Millisecond
 	}
-	if o.PageCacheBusyTimeout == 0 { // a slow machine must not fail a put
-		o.PageCacheBusyTimeout = time.Minute
+	if o.AppendStallTimeout == 0 { // a slow machine must not fail a put
+		o.AppendStallTimeout = time.Minute
 	}
 	if o.CommitInterval == 0 {
 		o.CommitInterval = 5 * time.Millisecond

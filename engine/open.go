@@ -122,8 +122,8 @@ func (s *Store) connect() {
 	s.reader = logReader{log: s.log, closing: s.closing}
 	s.writer = logWriter{
 		log: s.log, disk: s.disk, pressure: newBackPressure(s),
-		durable: o.Flush == FlushSync, flushTimeout: o.SyncFlushTimeout,
-		appendTimeout: max(o.SyncFlushTimeout, o.PageCacheBusyTimeout),
+		durable: o.Flush == FlushSync, flushTimeout: o.PutTimeout,
+		appendTimeout: max(o.PutTimeout, o.AppendStallTimeout),
 		limits: message.Limits{
 			MaxBodyBytes:   int(o.MaxBodyBytes),
 			MaxRecordBytes: int(o.CommitLogFileBytes) - message.BlankBytes,

@@ -30,9 +30,9 @@ type Options struct {
 	// AppendCRC ends each record with a checksum of the whole record, not only of its body.
 	// RocketMQ: enabledAppendPropCRC.
 	AppendCRC bool
-	// PageCacheBusyTimeout is how long one append may hold the append lock before other puts are
+	// AppendStallTimeout is how long one append may hold the append lock before other puts are
 	// rejected. Default: 1s. RocketMQ: osPageCacheBusyTimeOutMills.
-	PageCacheBusyTimeout time.Duration
+	AppendStallTimeout time.Duration
 
 	// Durability
 
@@ -52,10 +52,10 @@ type Options struct {
 	// FlushThoroughInterval is the time between background flushes that ignore FlushLeastPages.
 	// Default: 10s. RocketMQ: flushCommitLogThoroughInterval.
 	FlushThoroughInterval time.Duration
-	// SyncFlushTimeout is how long a put waits for its flush with FlushSync. In either mode, the
-	// longer of this and PageCacheBusyTimeout limits its waits before the append. Default: 5s.
+	// PutTimeout is how long a put waits for its flush with FlushSync. In either mode, the
+	// longer of this and AppendStallTimeout limits its waits before the append. Default: 5s.
 	// RocketMQ: syncFlushTimeout.
-	SyncFlushTimeout time.Duration
+	PutTimeout time.Duration
 
 	// Transient buffers, which hold appended records until SyncPwrite writes them to the file
 

@@ -24,9 +24,9 @@ func TestResolve_FillsInTheDocumentedDefaults(t *testing.T) {
 		t.Fatal(err)
 	}
 	want := Options{
-		CommitLogFileBytes: 1 << 30, MaxBodyBytes: 4 << 20, PageCacheBusyTimeout: time.Second,
+		CommitLogFileBytes: 1 << 30, MaxBodyBytes: 4 << 20, AppendStallTimeout: time.Second,
 		Flush: FlushAsync, SyncPath: SyncMsync, FlushInterval: 500 * time.Millisecond, FlushLeastPages: 4,
-		FlushThoroughInterval: 10 * time.Second, SyncFlushTimeout: 5 * time.Second,
+		FlushThoroughInterval: 10 * time.Second, PutTimeout: 5 * time.Second,
 		TransientBuffers: 4, TransientBufferBytes: 8 << 20, CommitInterval: 200 * time.Millisecond,
 		Allocate: AllocateFallocate, Populate: PopulateWindow, PopulateWindowBytes: 64 << 20, Advise: AdviseHugePage, ColdRead: ColdDirect,
 		ConsumeQueueFileBytes: 6_000_000, ConsumeQueueExtFileBytes: 48 << 20, DelayLevels: message.DefaultDelayLevels,

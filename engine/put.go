@@ -52,7 +52,7 @@ func (r PutResult) End() int64 { return r.PhysicalOffset + int64(r.Size) }
 //
 // Put waits while too much of the log is unflushed or undispatched (32 to 128 MiB, depending on the
 // memory), and for retention above Options.MaxLogBytes. If it cannot append in time, by default
-// within 5 s, it fails with [ErrPageCacheBusy]; see Options.SyncFlushTimeout.
+// within 5 s, it fails with [ErrOverloaded]; see Options.PutTimeout.
 //
 // If Put fails and the result's Size is 0, nothing was stored. If Size is not 0, the message was
 // appended but may not be on disk. The error is then [ErrFlushTimeout], [ErrSyncFailed], or

@@ -172,7 +172,7 @@ func TestPut_StoresIPv4AndIPv6Hosts(t *testing.T) {
 // the message is stored.
 func TestPut_KeepsTheMessageAfterAFlushTimeout(t *testing.T) {
 	m := newSeam()
-	s := openStore(t, scratch(t), m.options(Options{DisableDispatch: true, Flush: FlushSync, SyncPath: "msync", SyncFlushTimeout: 20 * time.Millisecond}))
+	s := openStore(t, scratch(t), m.options(Options{DisableDispatch: true, Flush: FlushSync, SyncPath: "msync", PutTimeout: 20 * time.Millisecond}))
 	release := make(chan struct{})
 	m.SetRule(func(op mmaptest.Op, _ string) error {
 		if isSync(op) {

@@ -51,7 +51,7 @@ const recordOverheadBytes = 64 << 10
 func (o *Options) resolveLog(r *resolver) {
 	inRange(r, "commitLogFileBytes", &o.CommitLogFileBytes, 1<<30, 4096, math.MaxInt32)
 	inRange(r, "maxBodyBytes", &o.MaxBodyBytes, message.DefaultMaxBodyBytes, 1, 1<<30)
-	r.duration("pageCacheBusyTimeout", &o.PageCacheBusyTimeout, time.Second)
+	r.duration("appendStallTimeout", &o.AppendStallTimeout, time.Second)
 
 	oneOf(r, "flush", &o.Flush, FlushAsync, FlushSync)
 	if o.Flush == FlushSync {
@@ -61,7 +61,7 @@ func (o *Options) resolveLog(r *resolver) {
 	r.duration("flushInterval", &o.FlushInterval, 500*time.Millisecond)
 	inRange(r, "flushLeastPages", &o.FlushLeastPages, 4, 1, 1<<20)
 	r.duration("flushThoroughInterval", &o.FlushThoroughInterval, 10*time.Second)
-	r.duration("syncFlushTimeout", &o.SyncFlushTimeout, 5*time.Second)
+	r.duration("putTimeout", &o.PutTimeout, 5*time.Second)
 
 	record := min(o.MaxBodyBytes+recordOverheadBytes, o.CommitLogFileBytes)
 	inRange(r, "transientBuffers", &o.TransientBuffers, 4, 2, 1<<10)
@@ -228,7 +228,7 @@ func (o Options) commitLog(optional *segment.OptionalCalls, reaper *segment.Reap
 	}
 	return commitlog.Options{
 		Files: files, Preallocate: !o.disablePreallocate, AppendCRC: o.AppendCRC,
-		PageCacheBusyTimeout: o.PageCacheBusyTimeout,
+		AppendStallTimeout: o.AppendStallTimeout,
 
 		SyncFlush: o.Flush == FlushSync, SyncPath: segment.SyncPath(o.SyncPath),
 		FlushInterval: o.FlushInterval, FlushLeastPages: o.FlushLeastPages,

@@ -29,7 +29,7 @@ done
 cat > /opt/tiny.yaml << 'YAML'
 {queues: 2, size: 32KiB, rate: 100, duration: 1s, lookups: 20, groups: [{}], log: 80MiB, file: 8MiB, memory: 72MiB}
 YAML
-run=(/opt/bin/loadgen run --quiet --set indexSlots=1000 --set pageCacheBusyTimeout=1m --workload /opt/tiny.yaml --objective append=1m,end-to-end=1m)
+run=(/opt/bin/loadgen run --quiet --set indexSlots=1000 --set appendStallTimeout=1m --workload /opt/tiny.yaml --objective append=1m,end-to-end=1m)
 
 # agrees NAME WANTED COMMAND…: under the command, doctor and a run of locked both find exactly the
 # wanted ones of "memory limit" and "mlock" to be missing.

@@ -76,7 +76,7 @@ func optionsOf(name string, seed uint64, maxLogBytes int64, l Overrides) (engine
 		}
 		o.MaxMappedQueues = 3 // of 12; sets with extension files map all queues
 		// Use long timeouts, so that a process stalled on a busy machine does not fail the run.
-		o.PageCacheBusyTimeout, o.SyncFlushTimeout = time.Minute, time.Minute
+		o.AppendStallTimeout, o.PutTimeout = time.Minute, time.Minute
 		o.MaxLogBytes = maxLogBytes
 		o.CleanInterval, o.DeleteFileInterval = 20*time.Millisecond, time.Millisecond
 		// Never delete files because of disk usage.

@@ -60,7 +60,7 @@ func (l *Log) Append(m *message.Message, plan *message.Plan, d *segment.Deadline
 func (l *Log) enter(d *segment.Deadline) error {
 	if !l.lock.TryLock() {
 		if l.busy.Load() && (d == nil || d.Context == nil) {
-			return fmt.Errorf("%w: another append has been stalled for more than %v", ErrBusy, l.opt.PageCacheBusyTimeout)
+			return fmt.Errorf("%w: another append has been stalled for more than %v", ErrOverloaded, l.opt.AppendStallTimeout)
 		}
 		if !l.lock.lockBy(d) {
 			return d.Err("another append")

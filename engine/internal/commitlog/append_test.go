@@ -17,7 +17,7 @@ import (
 // rejected as busy.
 func TestAppend_LeavesNoStateAfterFailure(t *testing.T) {
 	l, heap := newLog(t, nil)
-	p := &pulse{log: l, limit: l.opt.PageCacheBusyTimeout}
+	p := &pulse{log: l, limit: l.opt.AppendStallTimeout}
 	for name, fail := range map[string]func() error{
 		"too large": func() error {
 			_, err := tryAppend(t, l, testFileBytes)
@@ -140,7 +140,7 @@ func TestRoll_DeletesTheNextFileIfSealingFails(t *testing.T) {
 func TestBusy_LastsAsLongAsASlowAppend(t *testing.T) {
 	l, _ := newLog(t, nil)
 	mustAppend(t, l, 10)
-	p := &pulse{log: l, limit: l.opt.PageCacheBusyTimeout}
+	p := &pulse{log: l, limit: l.opt.AppendStallTimeout}
 	l.lock.Lock() // simulate a slow append
 	for _, beat := range []struct {
 		after time.Duration
@@ -151,8 +151,8 @@ func TestBusy_LastsAsLongAsASlowAppend(t *testing.T) {
 			t.Errorf("%v after it was seen first: busy %v, want %v", beat.after, got, beat.busy)
 		}
 	}
-	if _, err := tryAppend(t, l, 10); !errors.Is(err, ErrBusy) {
-		t.Errorf("concurrent append: got %v, want ErrBusy", err)
+	if _, err := tryAppend(t, l, 10); !errors.Is(err, ErrOverloaded) {
+		t.Errorf("concurrent append: got %v, want ErrOverloaded", err)
 	}
 	l.lock.Unlock()
 	mustAppend(t, l, 10) // succeeds immediately, even before the next pulse
@@ -165,7 +165,7 @@ func TestBusy_LastsAsLongAsASlowAppend(t *testing.T) {
 // Many consecutive appends are not mistaken for one slow append.
 func TestBusy_IgnoresManyFastAppends(t *testing.T) {
 	l, _ := newLog(t, nil)
-	p := &pulse{log: l, limit: l.opt.PageCacheBusyTimeout}
+	p := &pulse{log: l, limit: l.opt.AppendStallTimeout}
 	for i := range 20 {
 		mustAppend(t, l, 10)
 		l.lock.Lock()

@@ -30,7 +30,7 @@ func stepped(t testing.TB, now time.Time, by time.Duration) time.Time {
 func TestBusy_IgnoresWallClockJumps(t *testing.T) {
 	for _, by := range []time.Duration{5 * time.Second, -5 * time.Second} {
 		l, _ := newLog(t, nil)
-		p := &pulse{log: l, limit: l.opt.PageCacheBusyTimeout}
+		p := &pulse{log: l, limit: l.opt.AppendStallTimeout}
 		mustAppend(t, l, 10)
 		began := time.Now() // has a monotonic reading, unlike start
 		l.lock.Lock()
@@ -45,8 +45,8 @@ func TestBusy_IgnoresWallClockJumps(t *testing.T) {
 				t.Errorf("clock set by %v: %v after it was seen first: busy %v, want %v", by, beat.after, got, beat.busy)
 			}
 		}
-		if _, err := tryAppend(t, l, 10); !errors.Is(err, ErrBusy) {
-			t.Errorf("clock set by %v: concurrent append: got %v, want ErrBusy", by, err)
+		if _, err := tryAppend(t, l, 10); !errors.Is(err, ErrOverloaded) {
+			t.Errorf("clock set by %v: concurrent append: got %v, want ErrOverloaded", by, err)
 		}
 		l.lock.Unlock()
 		mustAppend(t, l, 10)

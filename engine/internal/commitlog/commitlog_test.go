@@ -35,7 +35,7 @@ func newLog(t *testing.T, change func(o *Options)) (*Log, *mmaptest.Heap) {
 		},
 		TransientBuffers: 2, TransientBufferBytes: testFileBytes,
 		SyncPath: segment.SyncMsync, FlushInterval: 500 * time.Millisecond, FlushLeastPages: 4, FlushThoroughInterval: 10 * time.Second,
-		PageCacheBusyTimeout: time.Second, ColdRead: segment.ColdFault, ColdAfterBytes: 1 << 30,
+		AppendStallTimeout: time.Second, ColdRead: segment.ColdFault, ColdAfterBytes: 1 << 30,
 		UnflushedFiles: func() int64 { return 1000 },
 		Reader:         service.NewWaker(), Logger: slog.New(slog.NewTextHandler(io.Discard, nil)),
 	}

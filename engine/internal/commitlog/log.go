@@ -13,15 +13,15 @@ import (
 	"commitlab/engine/message"
 )
 
-// These errors are returned by Log. An append that fails with ErrClosing, ErrSyncFailed or ErrBusy
-// has stored nothing.
+// These errors are returned by Log. An append that fails with ErrClosing, ErrSyncFailed or
+// ErrOverloaded has stored nothing.
 var (
 	// ErrClosing is returned by appends after the log has started to close.
 	ErrClosing = errors.New("commit log is closing")
 	// ErrSyncFailed is returned by all appends and flushes after a sync has failed.
 	ErrSyncFailed = errors.New("a sync of the commit log failed: unsynced messages may be lost, and writes are rejected until the store is reopened")
-	// ErrBusy is returned by an append that has stopped waiting.
-	ErrBusy = segment.ErrBusy
+	// ErrOverloaded is returned by an append that has stopped waiting.
+	ErrOverloaded = segment.ErrOverloaded
 	// ErrRecordTooLarge is returned for a record or batch that does not fit in a file, and for a batch
 	// that does not fit in a transient buffer.
 	ErrRecordTooLarge = message.ErrRecordTooLarge
@@ -101,7 +101,7 @@ func (l *Log) Services() Services { return l.services }
 // of the log with ApplyRecovery, which also creates dir if necessary, and call Start.
 func Open(dir string, o Options) (*Log, error) {
 	l := &Log{opt: o, skipped: o.Skipped, lock: newAppendLock(), policy: newFlushPolicy(&o)}
-	flush, beat := &flusher{log: l, next: time.Now().Add(o.FlushInterval)}, &pulse{log: l, limit: o.PageCacheBusyTimeout}
+	flush, beat := &flusher{log: l, next: time.Now().Add(o.FlushInterval)}, &pulse{log: l, limit: o.AppendStallTimeout}
 	l.services = Services{
 		Prealloc: Background{Waker: service.NewWaker()},
 		Window:   Background{Waker: service.NewWaker()},

@@ -27,7 +27,7 @@ type Options struct {
 
 	// The following flush, buffering and read settings are documented under the same names in
 	// engine.Options.
-	PageCacheBusyTimeout  time.Duration
+	AppendStallTimeout    time.Duration
 	SyncPath              segment.SyncPath
 	FlushInterval         time.Duration
 	FlushLeastPages       int

@@ -17,7 +17,7 @@ const (
 // pulse is the background service that does periodic housekeeping, to keep it off the append path.
 // It wakes the services whose work depends on the growth of the log, which costs tens of
 // microseconds on a virtual machine. It also detects an append that has held the append lock for too
-// long, so that other appends fail with ErrBusy.
+// long, so that other appends fail with ErrOverloaded.
 //
 // After an interval without an append, the pulse sleeps until the next append wakes it.
 type pulse struct {

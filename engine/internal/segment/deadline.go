@@ -7,8 +7,8 @@ import (
 	"time"
 )
 
-// ErrBusy means that an append has stopped waiting, and has stored nothing.
-var ErrBusy = errors.New("the store is busy, and nothing was stored")
+// ErrOverloaded means that an append has stopped waiting, and has stored nothing.
+var ErrOverloaded = errors.New("the store is overloaded, and nothing was stored")
 
 // A Deadline ends the waits of one append. It costs nothing unless the append has to wait. A nil
 // Deadline never ends them. It is not safe for concurrent use.
@@ -37,9 +37,9 @@ func (d *Deadline) Done() <-chan struct{} {
 // Err returns the error of an append that was waiting for something when Done was closed.
 func (d *Deadline) Err(waitedFor string) error {
 	if d.Context != nil {
-		return fmt.Errorf("%w: wait for %s: %w", ErrBusy, waitedFor, context.Cause(d.Context))
+		return fmt.Errorf("%w: wait for %s: %w", ErrOverloaded, waitedFor, context.Cause(d.Context))
 	}
-	return fmt.Errorf("%w: still waiting for %s after %v", ErrBusy, waitedFor, d.Timeout)
+	return fmt.Errorf("%w: still waiting for %s after %v", ErrOverloaded, waitedFor, d.Timeout)
 }
 
 // Stop releases the timer, if there was a wait.

@@ -2,15 +2,15 @@ package enginestore
 
 // optionDocs has the help text of each option that can be set by name.
 var optionDocs = map[string]string{
-	"maxBodyBytes":         "Size of the largest message body that a put accepts.",
-	"appendCRC":            "Ends each record with a checksum of the whole record, not only of its body.",
-	"pageCacheBusyTimeout": "How long one append may hold the append lock before other puts are rejected.",
+	"maxBodyBytes":       "Size of the largest message body that a put accepts.",
+	"appendCRC":          "Ends each record with a checksum of the whole record, not only of its body.",
+	"appendStallTimeout": "How long one append may hold the append lock before other puts are rejected.",
 
 	"syncPath":              "How records reach the disk: through the mapping (msync) or through transient buffers (pwrite).",
 	"flushInterval":         "Time between background flushes of the commit log. It is also flushed after every 32 MiB.",
 	"flushLeastPages":       "Minimum number of dirty 4 KiB pages for a background flush to run.",
 	"flushThoroughInterval": "Time between background flushes that ignore flushLeastPages.",
-	"syncFlushTimeout":      "How long a put waits for its flush, or for the store to catch up.",
+	"putTimeout":            "How long a put waits for its flush, or for the store to catch up.",
 
 	"transientBuffers":     "Number of buffers that collect records with syncPath=pwrite.",
 	"transientBufferBytes": "Size of each buffer that collects records with syncPath=pwrite.",

@@ -35,7 +35,7 @@ func tinyPlan(t *testing.T, config, workload string) driver.Plan {
 		t.Fatal(err)
 	}
 	// A slow machine must not make a put fail.
-	program.Settings["pageCacheBusyTimeout"], program.Settings["syncFlushTimeout"] = "1m", "1m"
+	program.Settings["appendStallTimeout"], program.Settings["putTimeout"] = "1m", "1m"
 	return drivertest.Plan(t, program, drivertest.Workloads()[workload])
 }
 
