@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"commitlab/engine/internal/segment"
+	"commitlab/engine/internal/waits"
 )
 
 // The first waiting put checks whether it may continue after each further sixteenth of its wait,
@@ -18,56 +19,85 @@ type backPressure struct {
 	// freeTo is the log offset below which the backlog cannot exceed its bound. It spares most puts
 	// from reading watermarks that other CPUs write.
 	freeTo atomic.Int64
-	first  chan struct{} // holds a token for the waiting put that polls; the others queue up here
+	line   *waits.Line  // the waiting puts, of which the first one polls
+	cause  atomic.Int64 // the waits.Cause that has last held up a put
 }
 
 func newBackPressure(s *Store) *backPressure {
-	return &backPressure{store: s, first: make(chan struct{}, 1)}
+	return &backPressure{store: s, line: waits.NewLine()}
 }
 
-// laggard returns what puts must wait for, or "".
-func (b *backPressure) laggard() string {
+// laggard returns what puts must wait for, or waits.None.
+func (b *backPressure) laggard() waits.Cause {
 	s := b.store
 	if s.log.Size() > s.cleaner.allowed.Load() {
 		s.wakers.cleaner.Wake()
-		return "the deletion of a file, to meet maxLogBytes"
+		return waits.Retention
 	}
 	end := s.log.Appended()
 	if end < b.freeTo.Load() {
-		return ""
+		return waits.None
 	}
-	backlog, name := end-s.log.Flushed(), "the flush of earlier messages"
+	backlog, cause := end-s.log.Flushed(), waits.FlushBacklog
 	if s.dispatch != nil && s.dispatch.Backlog() > backlog {
-		backlog, name = s.dispatch.Backlog(), "the dispatch of earlier messages"
+		backlog, cause = s.dispatch.Backlog(), waits.DispatchBacklog
 	}
 	if room := s.log.MaxBacklog() - backlog; room > 0 {
 		b.freeTo.Store(end + room)
-		return ""
+		return waits.None
 	}
-	return name
+	return cause
 }
+
+// mustWait reports whether there is a laggard, and records it for lastCause.
+func (b *backPressure) mustWait() bool {
+	cause := b.laggard()
+	if cause == waits.None || b.store.log.Failure() != nil { // the append reports a failure
+		return false
+	}
+	b.cause.Store(int64(cause))
+	return true
+}
+
+func (b *backPressure) lastCause() waits.Cause { return waits.Cause(b.cause.Load()) }
 
 // wait returns when a put may continue, or fails with ErrOverloaded or ErrClosing.
 func (b *backPressure) wait(d *segment.Deadline) error {
-	if laggard := b.laggard(); laggard != "" {
-		return b.waitFor(laggard, d)
+	if !b.line.Reserved() && !b.mustWait() {
+		return nil
+	}
+	began := time.Now()
+	err := b.waitInLine(d)
+	d.Waited(b.lastCause(), began)
+	return err
+}
+
+// waitInLine waits for the earlier puts, and then polls until there is no laggard.
+func (b *backPressure) waitInLine(d *segment.Deadline) error {
+	if !b.line.Join(d.Done()) {
+		return d.Err(b.lastCause())
+	}
+	defer b.line.Leave()
+	firstSince := time.Now()
+	for b.mustWait() {
+		interval := min(max(time.Since(firstSince)/16, shortestPoll), longestPoll)
+		if err := b.pause(interval, d); err != nil {
+			return err
+		}
 	}
 	return nil
 }
 
-func (b *backPressure) waitFor(laggard string, d *segment.Deadline) error {
-	var poll <-chan time.Time
-	for began := time.Now(); laggard != "" && b.store.log.Failure() == nil; laggard = b.laggard() { // the append reports a failure
-		select {
-		case b.first <- struct{}{}:
-			defer func() { <-b.first }()
-		case <-poll:
-		case <-b.store.closing:
-			return ErrClosing
-		case <-d.Done():
-			return d.Err(laggard)
-		}
-		poll = time.After(min(max(time.Since(began)/16, shortestPoll), longestPoll))
+// pause sleeps until the next poll. Any room that appears meanwhile is kept for the waiting puts.
+func (b *backPressure) pause(interval time.Duration, d *segment.Deadline) error {
+	b.line.Reserve()
+	defer b.line.Reserve() // also for those that join during the pause
+	select {
+	case <-time.After(interval):
+		return nil
+	case <-b.store.closing:
+		return ErrClosing
+	case <-d.Done():
+		return d.Err(b.lastCause())
 	}
-	return nil
 }

@@ -7,6 +7,7 @@ import (
 	"sync"
 	"sync/atomic"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"commitlab/engine/internal/segment"
@@ -68,6 +69,12 @@ func TestPut_WaitsWhileTheBacklogIsAtItsBound(t *testing.T) {
 			if r, err := putBriefly(s, m); !errors.Is(err, context.DeadlineExceeded) || r.Size != 0 || s.log.Appended() != end {
 				t.Errorf("got %+v, %v; the log grew by %d bytes", r, err, s.log.Appended()-end)
 			}
+			putUntilCounted(t, s, m, func(w PutWaits) Timing {
+				if laggard == "flush" {
+					return w.FlushBacklog
+				}
+				return w.DispatchBacklog
+			})
 			resume()
 			noErrors(t, <-waiting)
 		})
@@ -133,4 +140,39 @@ func TestPut_StopsWaitingForAStalledDisk(t *testing.T) {
 			}
 		})
 	}
+}
+
+// In virtual time, the backlog shrinks between two polls of a waiting put. Later puts with short
+// deadlines used to take all the room before that put woke up.
+func TestPut_KeepsItsTurnWhileItWaitsForTheBacklog(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		disk := mmaptest.NewFaults(segment.OSDisk{}, mmap.OS)
+		s := openUnaudited(t, scratch(t), overloadable(Options{DisableDispatch: true, mapper: disk}), "the log is large")
+		resume := stall(disk, isSync)
+		defer resume()
+		m := newMessage("t", 0, text("large", 1<<20))
+		for s.log.Appended() < s.log.MaxBacklog() {
+			put(t, s, m)
+		}
+		earlier := make(chan error, 1)
+		go func() {
+			_, err := s.Put(m)
+			earlier <- err
+		}()
+		synctest.Wait()
+		resume()
+		noErrors(t, s.Flush())
+
+		putAtOnce := func() error {
+			ctx, cancel := context.WithTimeout(t.Context(), time.Nanosecond)
+			defer cancel()
+			_, err := s.PutContext(ctx, m)
+			return err
+		}
+		if err := putAtOnce(); !errors.Is(err, ErrOverloaded) {
+			t.Errorf("a later put did not wait for its turn: got %v", err)
+		}
+		noErrors(t, <-earlier)
+		noErrors(t, putAtOnce())
+	})
 }

@@ -7,6 +7,7 @@ import (
 
 	"commitlab/engine/internal/commitlog"
 	"commitlab/engine/internal/segment"
+	"commitlab/engine/internal/waits"
 	"commitlab/engine/message"
 )
 
@@ -16,6 +17,7 @@ type logWriter struct {
 	log      *commitlog.Log
 	disk     *diskWatch
 	pressure *backPressure // nil if the caller waits for it
+	waits    *waits.Counters
 	limits   message.Limits
 	durable  bool // puts wait until the message is flushed
 	// These limit the waits of a put without a context, before and after its append.
@@ -36,7 +38,7 @@ func (w *logWriter) admit(d *segment.Deadline) error {
 // put appends a prepared message. With FlushSync it waits until the message is on disk, unless the
 // message has the property WAIT=false.
 func (w *logWriter) put(ctx context.Context, m *message.Message, plan *message.Plan) (PutResult, error) {
-	d := segment.Deadline{Context: ctx, Timeout: w.appendTimeout}
+	d := segment.Deadline{Context: ctx, Timeout: w.appendTimeout, Counters: w.waits}
 	defer d.Stop()
 	if err := w.admit(&d); err != nil {
 		return PutResult{}, fmt.Errorf("put: %w", err)
@@ -53,7 +55,8 @@ func (w *logWriter) put(ctx context.Context, m *message.Message, plan *message.P
 
 // awaitDurable waits until the commit log is on disk up to the end of the given record.
 func (w *logWriter) awaitDurable(ctx context.Context, last PutResult) error {
-	if err := w.log.WaitDurable(last.End(), segment.Deadline{Context: ctx, Timeout: w.flushTimeout}); err != nil {
+	d := segment.Deadline{Context: ctx, Timeout: w.flushTimeout, Counters: w.waits}
+	if err := w.log.WaitDurable(last.End(), d); err != nil {
 		return fmt.Errorf("put at offset %d: %w", last.PhysicalOffset, classify(err))
 	}
 	return nil

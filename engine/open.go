@@ -11,6 +11,7 @@ import (
 	"commitlab/engine/internal/dispatch"
 	"commitlab/engine/internal/segment"
 	"commitlab/engine/internal/storedir"
+	"commitlab/engine/internal/waits"
 	"commitlab/engine/message"
 	"commitlab/engine/mmap"
 )
@@ -85,10 +86,12 @@ func openLocked(dir storedir.Layout, o Options, lock *lockedDir, offline *offlin
 		closing:  make(chan struct{}),
 	}
 	openStores.count.Add(1)
+	began := time.Now()
 	if err := s.load(); err != nil {
 		defer s.unpinSubdirectories()
 		return nil, errors.Join(fmt.Errorf("open store %s: %w", dir, err), s.release())
 	}
+	s.recovery.Duration = time.Since(began)
 	s.logRetention()
 	memory, limit := mmap.Memory()
 	opt.Logger.Info("messages more than coldAfterBytes before the end of the commit log are assumed not to be in the page cache", "store", string(dir), "memoryBytes", memory, "limitedBy", limit, "coldAfterBytes", opt.ColdAfterBytes)
@@ -121,7 +124,7 @@ func (s *Store) connect() {
 	o := &s.opt
 	s.reader = logReader{log: s.log, closing: s.closing}
 	s.writer = logWriter{
-		log: s.log, disk: s.disk, pressure: newBackPressure(s),
+		log: s.log, disk: s.disk, pressure: newBackPressure(s), waits: new(waits.Counters),
 		durable: o.Flush == FlushSync, flushTimeout: o.PutTimeout,
 		appendTimeout: max(o.PutTimeout, o.AppendStallTimeout),
 		limits: message.Limits{

@@ -52,7 +52,8 @@ func (r PutResult) End() int64 { return r.PhysicalOffset + int64(r.Size) }
 //
 // Put waits while too much of the log is unflushed or undispatched (32 to 128 MiB, depending on the
 // memory), and for retention above Options.MaxLogBytes. If it cannot append in time, by default
-// within 5 s, it fails with [ErrOverloaded]; see Options.PutTimeout.
+// within 5 s, it fails with [ErrOverloaded]; see Options.PutTimeout. Waiting puts are served about
+// in turn. Snapshot.PutWaits says what they have waited for.
 //
 // If Put fails and the result's Size is 0, nothing was stored. If Size is not 0, the message was
 // appended but may not be on disk. The error is then [ErrFlushTimeout], [ErrSyncFailed], or
@@ -131,7 +132,7 @@ func (s *Store) putBatch(ctx context.Context, batch []message.Message) ([]PutRes
 		}
 		wait = wait || !plan.NoWait
 	}
-	d := segment.Deadline{Context: ctx, Timeout: s.writer.appendTimeout}
+	d := segment.Deadline{Context: ctx, Timeout: s.writer.appendTimeout, Counters: s.writer.waits}
 	defer d.Stop()
 	if err := s.reader.orClosing(s.writer.admit(&d)); err != nil {
 		return nil, fmt.Errorf("put batch: %w", err)

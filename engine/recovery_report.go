@@ -1,6 +1,8 @@
 package engine
 
 import (
+	"time"
+
 	"commitlab/engine/internal/commitlog"
 )
 
@@ -11,6 +13,8 @@ type Recovery struct {
 	Clean bool `json:"clean"`
 	// Reason explains why verification started at StartOffset.
 	Reason string `json:"reason"`
+	// Duration is how long it took to load and verify the files, and to dispatch records again.
+	Duration time.Duration `json:"durationNs"`
 
 	// StartOffset is the log offset at which the verification started. EndOffset is the end of the
 	// log.

@@ -23,6 +23,13 @@ type Snapshot struct {
 	// Failures lists the parts of the store whose sync to disk has failed, as "commitlog",
 	// "consumequeue" and "index", each with the reason. Only reopening the store ends this state.
 	Failures map[string]string `json:"failures,omitempty"`
+	// PutWaits says how often and how long puts have waited, by cause.
+	PutWaits PutWaits `json:"putWaits"`
+	// LogSyncs times the successful syncs of the commit log.
+	LogSyncs Timing `json:"logSyncs"`
+	// DirectReads times the reads of old messages with direct I/O, including read-ahead. Reads that
+	// are submitted together count as one.
+	DirectReads Timing `json:"directReads"`
 	// Recovery reports what Open did. It never changes.
 	Recovery Recovery `json:"recovery"`
 	// SystemCalls gives the outcome of each optional system call, such as madvise or mlock: "ok",
@@ -55,6 +62,9 @@ func (s *Store) Snapshot() Snapshot {
 	snap.Retention = s.retentionSnapshot()
 	snap.CommitLog = CommitLogSnapshot(s.log.Snapshot())
 	snap.Failures = s.failures(snap.Index)
+	snap.PutWaits = putWaits(s.writer.waits)
+	snap.LogSyncs = Timing(s.log.Syncs())
+	snap.DirectReads = Timing(s.log.DirectReads())
 	return snap
 }
 

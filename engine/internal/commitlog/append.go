@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"commitlab/engine/internal/segment"
+	"commitlab/engine/internal/waits"
 	"commitlab/engine/message"
 	"commitlab/engine/mmap"
 )
@@ -63,7 +64,7 @@ func (l *Log) enter(d *segment.Deadline) error {
 			return fmt.Errorf("%w: another append has been stalled for more than %v", ErrOverloaded, l.opt.AppendStallTimeout)
 		}
 		if !l.lock.lockBy(d) {
-			return d.Err("another append")
+			return d.Err(waits.Lock)
 		}
 	}
 	if !l.pulsing.Load() {
@@ -196,6 +197,7 @@ func (l *Log) reserve(tail *segment.File, size int64, d *segment.Deadline) (dst 
 // allocate waits for an allocation of disk blocks, and starts one for the next size bytes of tail if
 // none is in progress. It runs on its own goroutine, because a stalled disk blocks the system call.
 func (l *Log) allocate(tail *segment.File, size int64, d *segment.Deadline) error {
+	defer d.Waited(waits.DiskBlocks, time.Now())
 	own := l.allocating == nil
 	if own {
 		done, pos := make(chan error, 1), tail.Wrote()
@@ -209,7 +211,7 @@ func (l *Log) allocate(tail *segment.File, size int64, d *segment.Deadline) erro
 		}
 		return err
 	case <-d.Done():
-		return d.Err("disk blocks")
+		return d.Err(waits.DiskBlocks)
 	}
 }
 

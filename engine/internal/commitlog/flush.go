@@ -8,12 +8,13 @@ import (
 
 	"commitlab/engine/internal/segment"
 	"commitlab/engine/internal/service"
+	"commitlab/engine/internal/waits"
 )
 
 // syncCounts holds the sync counters since the log was opened. The two group commit
 // counters are written by the flush service, and the other under Log.syncMu.
 type syncCounts struct {
-	syncs   atomic.Int64
+	syncs   waits.Counter
 	groups  atomic.Int64
 	grouped atomic.Int64 // appends completed by a group sync
 }
@@ -44,6 +45,7 @@ func (l *Log) Flush() (err error) {
 		if f == nil {
 			break
 		}
+		began := time.Now()
 		n, err := f.Sync(l.opt.SyncPath)
 		if segment.WritesLost(err) || errors.Is(err, segment.ErrTruncated) {
 			l.opt.Logger.Error(ErrSyncFailed.Error(), "err", err)
@@ -55,7 +57,7 @@ func (l *Log) Flush() (err error) {
 			return err
 		}
 		if n > 0 {
-			l.syncs.syncs.Add(1)
+			l.syncs.syncs.AddSince(began)
 		}
 		l.commitMu.Lock() // the sync may have covered a commit that has not been published yet
 		l.flushed.Store(f.Base() + f.Flushed())
@@ -138,6 +140,7 @@ func (l *Log) WaitDurable(end int64, d segment.Deadline) (err error) {
 	if l.flushed.Load() >= end {
 		return nil
 	}
+	defer d.Waited(waits.Flush, time.Now())
 	r := l.group.join(d.Timeout)
 	if l.groupReady() {
 		l.services.Flush.Waker.Wake()

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"commitlab/engine/internal/segment"
+	"commitlab/engine/internal/waits"
 )
 
 const (
@@ -16,62 +17,78 @@ const (
 
 // An appendLock is a mutex for which one can stop waiting. A plain channel would hand the lock to a
 // sleeping goroutine, and so cost every contended append a wake-up. As with sync.Mutex, a running
-// goroutine may instead overtake the waiting ones for a while.
+// goroutine may instead overtake the waiting ones for a while. After a stall, such as a wait for the
+// next file or for a buffer, all those that have waited through it are served first.
 type appendLock struct {
 	held    atomic.Bool
-	starved atomic.Bool   // the first waiter may no longer be overtaken
-	asleep  atomic.Bool   // the first waiter needs a wake-up
-	first   chan struct{} // holds the token of the first waiter; the others queue up here
+	starved atomic.Bool // the first waiter may no longer be overtaken
+	asleep  atomic.Bool // the first waiter needs a wake-up
+	line    *waits.Line
 	wake    chan struct{}
 }
 
 func newAppendLock() appendLock {
-	return appendLock{first: make(chan struct{}, 1), wake: make(chan struct{}, 1)}
+	return appendLock{line: waits.NewLine(), wake: make(chan struct{}, 1)}
 }
 
 func (m *appendLock) take() bool { return !m.held.Load() && !m.held.Swap(true) }
 
 // TryLock acquires the lock if that needs no wait.
-func (m *appendLock) TryLock() bool { return !m.starved.Load() && m.take() }
+func (m *appendLock) TryLock() bool { return !m.starved.Load() && !m.line.Reserved() && m.take() }
 
 // Lock acquires the lock, however long that takes.
 func (m *appendLock) Lock() { m.lockBy(nil) }
 
 // lockBy reports whether it has acquired the lock before a deadline.
 func (m *appendLock) lockBy(d *segment.Deadline) bool {
-	for range lockSpins {
+	for i := 0; i < lockSpins && !m.line.Reserved(); i++ {
 		if m.TryLock() {
 			return true
 		}
 	}
 	began := time.Now()
-	select {
-	case m.first <- struct{}{}:
-	case <-d.Done():
+	defer d.Waited(waits.Lock, began)
+	if !m.line.Join(d.Done()) {
 		return false
 	}
-	defer func() {
-		m.starved.Store(false)
-		m.asleep.Store(false)
-		<-m.first
-	}()
-	for m.asleep.Store(true); !m.take(); m.asleep.Store(true) {
+	defer m.line.Leave()
+	return m.lockAsFirst(began, d)
+}
+
+// lockAsFirst is lockBy for the first in the line, whose wait began at the given time.
+func (m *appendLock) lockAsFirst(began time.Time, d *segment.Deadline) bool {
+	defer m.starved.Store(false)
+	defer m.asleep.Store(false)
+	firstSince := time.Now()
+	for expired := false; !expired; {
+		m.asleep.Store(true)
+		if m.take() {
+			return true
+		}
 		m.starved.Store(time.Since(began) > starvedAfter)
 		select {
 		case <-m.wake:
 		case <-d.Done():
-			return false
+			expired = true
+		}
+		stalled := time.Since(firstSince) > starvedAfter
+		if stalled {
+			m.line.Reserve()
 		}
 	}
-	return true
+	return false
 }
 
 // Unlock releases the lock.
 func (m *appendLock) Unlock() {
-	if m.held.Store(false); m.asleep.Load() && m.asleep.Swap(false) {
+	m.held.Store(false)
+	if m.takeSleeper() {
 		select {
 		case m.wake <- struct{}{}:
 		default:
 		}
 	}
 }
+
+// takeSleeper reports whether the caller must wake the first waiter.
+func (m *appendLock) takeSleeper() bool { return m.asleep.Load() && m.asleep.Swap(false) }

@@ -10,6 +10,7 @@ import (
 	"commitlab/engine/internal/blockcache"
 	"commitlab/engine/internal/segment"
 	"commitlab/engine/internal/service"
+	"commitlab/engine/internal/waits"
 	"commitlab/engine/message"
 )
 
@@ -109,6 +110,7 @@ func Open(dir string, o Options) (*Log, error) {
 		Flush:    Background{flush, service.NewWaker(), func() time.Duration { return time.Until(flush.next) }},
 		Pulse:    Background{beat, service.NewWaker(), beat.idle},
 	}
+	l.opt.Files.DirectReads = new(waits.Counter)
 	l.storedMs.Store(time.Now().UnixMilli())
 	l.largest = o.Files.FileBytes - message.BlankBytes
 	if o.SyncPath == segment.SyncPwrite {

@@ -1,5 +1,7 @@
 package commitlog
 
+import "commitlab/engine/internal/waits"
+
 // A Snapshot holds the offsets and counters of a commit log at one moment. It converts to
 // engine.CommitLogSnapshot, which documents the fields.
 type Snapshot struct {
@@ -24,7 +26,7 @@ func (l *Log) Snapshot() Snapshot {
 		Rolls:     c.rolls.Load(),
 		MinOffset: l.Min(), FlushedOffset: l.Flushed(), CommittedOffset: l.Committed(), AppendedOffset: l.Appended(),
 		Files: len(l.queue.Files()), Prepared: l.prealloc.Idle(),
-		Syncs:      l.syncs.syncs.Load(),
+		Syncs:      l.Syncs().Count,
 		SyncGroups: l.syncs.groups.Load(), GroupedAppends: l.syncs.grouped.Load(),
 		RetiredFiles: l.retired.files.Load(),
 		FailedReads:  l.failedReads.Load(),
@@ -34,6 +36,12 @@ func (l *Log) Snapshot() Snapshot {
 	}
 	return s
 }
+
+// Syncs returns the timing of the successful syncs that had data to write.
+func (l *Log) Syncs() waits.Timing { return l.syncs.syncs.Timing() }
+
+// DirectReads returns the timing of the reads with direct I/O.
+func (l *Log) DirectReads() waits.Timing { return l.opt.Files.DirectReads.Timing() }
 
 // Reserved returns the bytes of disk space that are allocated for future appends.
 func (l *Log) Reserved() int64 { return l.prealloc.Reserved(l.queue.Last()) }

@@ -5,16 +5,19 @@ import (
 	"errors"
 	"fmt"
 	"time"
+
+	"commitlab/engine/internal/waits"
 )
 
 // ErrOverloaded means that an append has stopped waiting, and has stored nothing.
 var ErrOverloaded = errors.New("the store is overloaded, and nothing was stored")
 
-// A Deadline ends the waits of one append. It costs nothing unless the append has to wait. A nil
-// Deadline never ends them. It is not safe for concurrent use.
+// A Deadline ends and counts the waits of one append. It costs nothing unless the append has to
+// wait. A nil Deadline does neither. It is not safe for concurrent use.
 type Deadline struct {
-	Context context.Context // the caller's; may be nil
-	Timeout time.Duration   // applies without a Context, from the first wait on
+	Context  context.Context // the caller's; may be nil
+	Timeout  time.Duration   // applies without a Context, from the first wait on
+	Counters *waits.Counters // may be nil
 
 	expired chan struct{}
 	timer   *time.Timer
@@ -35,11 +38,18 @@ func (d *Deadline) Done() <-chan struct{} {
 }
 
 // Err returns the error of an append that was waiting for something when Done was closed.
-func (d *Deadline) Err(waitedFor string) error {
+func (d *Deadline) Err(waitedFor waits.Cause) error {
 	if d.Context != nil {
 		return fmt.Errorf("%w: wait for %s: %w", ErrOverloaded, waitedFor, context.Cause(d.Context))
 	}
 	return fmt.Errorf("%w: still waiting for %s after %v", ErrOverloaded, waitedFor, d.Timeout)
+}
+
+// Waited counts a wait that began at the given time and ends now.
+func (d *Deadline) Waited(cause waits.Cause, began time.Time) {
+	if d != nil && d.Counters != nil {
+		d.Counters[cause].AddSince(began)
+	}
 }
 
 // Stop releases the timer, if there was a wait.

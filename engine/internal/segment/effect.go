@@ -5,6 +5,7 @@ import (
 	"errors"
 	"maps"
 	"os"
+	"time"
 
 	"commitlab/engine/fsutil"
 	"commitlab/engine/mmap"
@@ -82,8 +83,8 @@ func (o *OptionalCalls) checkReserved(f *os.File, n int64, err error) {
 	}
 }
 
-// checkDirect calls read, which reads the page at pos with direct I/O. Some file systems serve that
-// through the page cache, so the first few uncached pages are checked for having stayed so.
+// checkDirect calls and times read, which reads the page at pos with direct I/O. Some file systems
+// serve that through the page cache, so it checks that the first few uncached pages stay uncached.
 func (f *File) checkDirect(pos int64, read func() error) error {
 	const checks = 8
 	o, uncached := f.opt.Optional, false
@@ -91,10 +92,12 @@ func (f *File) checkDirect(pos int64, read func() error) error {
 		resident, err := f.region.Resident(pos, 1)
 		uncached = err == nil && !resident
 	}
+	began := time.Now()
 	err := read()
 	if errors.Is(err, errors.ErrUnsupported) {
 		return o.observe(DirectIO, err)
 	}
+	f.opt.DirectReads.AddSince(began)
 	if err == nil && uncached {
 		o.directChecks.Add(1)
 		resident, _ := f.region.Resident(pos, 1) // it has just worked

@@ -2,6 +2,7 @@ package segment
 
 import (
 	"commitlab/engine/fsutil"
+	"commitlab/engine/internal/waits"
 	"commitlab/engine/mmap"
 )
 
@@ -126,6 +127,8 @@ type Options struct {
 	Disk   Disk
 	// Optional records the outcomes of system calls whose failure is not fatal.
 	Optional *OptionalCalls
+	// DirectReads, if not nil, times the reads with direct I/O.
+	DirectReads *waits.Counter
 }
 
 // eager reports whether all pages of a file are prepared when it is created, whatever the write rate.

@@ -6,6 +6,8 @@ import (
 	"path/filepath"
 	"sync"
 	"time"
+
+	"commitlab/engine/internal/waits"
 )
 
 // ErrPreallocStopped is returned to an appender that needs a new file while the store is closing.
@@ -153,6 +155,7 @@ func (p *Prealloc) Reserved(tail *File) int64 { return tail.unusedBytes() + p.pe
 // returns the error instead of waiting; a later call tries again.
 func (p *Prealloc) Take(base int64, d *Deadline) (file *File, err error) {
 	if p.inline {
+		defer d.Waited(waits.NextFile, time.Now())
 		return Create(filepath.Join(p.dir, FileName(base)), base, p.opt)
 	}
 	p.mu.Lock()
@@ -180,11 +183,14 @@ func (p *Prealloc) Take(base int64, d *Deadline) (file *File, err error) {
 		p.failed, p.retryAt = nil, time.Time{}
 		change := p.change
 		p.mu.Unlock()
+		began := time.Now()
 		p.wake()
 		select {
 		case <-change:
+			d.Waited(waits.NextFile, began)
 		case <-d.Done():
-			return nil, d.Err("the disk")
+			d.Waited(waits.NextFile, began)
+			return nil, d.Err(waits.NextFile)
 		}
 		p.mu.Lock()
 	}

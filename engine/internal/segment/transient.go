@@ -5,7 +5,9 @@ import (
 	"fmt"
 	"sync"
 	"sync/atomic"
+	"time"
 
+	"commitlab/engine/internal/waits"
 	"commitlab/engine/mmap"
 )
 
@@ -85,6 +87,7 @@ func (p *Pool) borrow(d *Deadline) ([]byte, error) {
 		return b, nil
 	default:
 	}
+	defer d.Waited(waits.Buffer, time.Now())
 	p.mu.Lock()
 	failure := p.failure
 	p.mu.Unlock()
@@ -97,7 +100,7 @@ func (p *Pool) borrow(d *Deadline) ([]byte, error) {
 	case <-p.done:
 		return nil, ErrBuffersClosed
 	case <-d.Done():
-		return nil, d.Err("a transient buffer")
+		return nil, d.Err(waits.Buffer)
 	case <-failure:
 		p.mu.Lock()
 		defer p.mu.Unlock()

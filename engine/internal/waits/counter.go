@@ -1,0 +1,41 @@
+package waits
+
+import (
+	"sync"
+	"time"
+)
+
+// A Timing is the value of a Counter. It converts to engine.Timing.
+type Timing struct {
+	Count          int64
+	Total, Longest time.Duration
+}
+
+// A Counter adds up the durations of one kind of event. The zero value is ready to use.
+type Counter struct {
+	mu     sync.Mutex
+	timing Timing // guarded by mu
+}
+
+// Counters has one Counter for each Cause.
+type Counters [causeCount]Counter
+
+// AddSince counts an event that began at the given time and ends now. A nil Counter ignores it.
+func (c *Counter) AddSince(began time.Time) {
+	if c == nil {
+		return
+	}
+	took := time.Since(began)
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.timing.Count++
+	c.timing.Total += took
+	c.timing.Longest = max(c.timing.Longest, took)
+}
+
+// Timing returns the sums of the events that have ended.
+func (c *Counter) Timing() Timing {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	return c.timing
+}
