@@ -393,18 +393,55 @@ func TestGet_ReportsAQueueFileThatCannotBeOpened(t *testing.T) {
 	}
 }
 
-func TestDump_ReportsACorruptEntryAndContinues(t *testing.T) {
+// The offline queries print a fault for each corrupt message, and continue.
+func TestAuditQuery_ReportsCorruptMessages(t *testing.T) {
 	u := newOldStore(t, Options{}, 500)
-	u.overwriteEntries(t, 250, make([]byte, consumequeue.EntryBytes))
-	var lines, faults int
-	err := auditor.Dump{}.Entries(t.Context(), u.dir, func(line fmt.Stringer) error {
-		if _, ok := line.(auditor.FaultLine); ok {
-			faults++
+	u.overwriteLog(t, u.all[5].offset+inBodyAt, []byte{0})
+	u.overwriteLog(t, u.all[7].offset, make([]byte, 8))
+	u.overwriteEntries(t, 9, bigEndian(u.all[10].offset))
+	u.overwriteEntries(t, 250, make([]byte, consumequeue.EntryBytes)) // the first probe of every search
+	type lineFunc = func(fmt.Stringer) error
+	ctx, q := t.Context(), auditor.Query{Topic: "t"}
+	for name, c := range map[string]struct {
+		list   func(lineFunc) error
+		faults int
+	}{
+		"key":     {func(f lineFunc) error { return q.ByKey(ctx, u.dir, "all", f) }, 2},
+		"offset":  {func(f lineFunc) error { return q.ByOffset(ctx, u.dir, 0, 0, f) }, 4},
+		"time":    {func(f lineFunc) error { return q.ByTime(ctx, u.dir, 0, 1, f) }, 4},
+		"entries": {func(f lineFunc) error { return auditor.Dump{}.Entries(ctx, u.dir, f) }, 1},
+	} {
+		var lines, faults int
+		err := c.list(func(line fmt.Stringer) error {
+			if _, ok := line.(auditor.FaultLine); ok {
+				faults++
+			}
+			lines++
+			return nil
+		})
+		if err != nil || faults != c.faults || lines != len(u.all) {
+			t.Errorf("%s: %d lines with %d faults and error %v, want %d lines with %d faults", name, lines, faults, err, len(u.all), c.faults)
 		}
-		lines++
-		return nil
-	})
-	if err != nil || faults != 1 || lines != len(u.all) {
-		t.Errorf("%d lines with %d faults and error %v, want %d lines with 1 fault", lines, faults, err, len(u.all))
+	}
+}
+
+// The hash slots of an open or killed store are not in its index file.
+func TestAuditQuery_FindsKeysInAnOpenStore(t *testing.T) {
+	s := openStore(t, scratch(t), small(Options{}))
+	for i := range 5 {
+		put(t, s, keyedMessage("t", "", fmt.Sprint("all key", i), body(i)))
+	}
+	dispatched(t, s)
+	for _, dir := range []string{string(s.dir), kill(t, s)} {
+		found := 0
+		err := auditor.Query{Topic: "t"}.ByKey(t.Context(), dir, "all", func(line fmt.Stringer) error {
+			if _, ok := line.(auditor.RecordLine); ok {
+				found++
+			}
+			return nil
+		})
+		if err != nil || found != 5 {
+			t.Errorf("%s: found %d messages, want 5; error %v", dir, found, err)
+		}
 	}
 }

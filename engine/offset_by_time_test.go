@@ -10,6 +10,7 @@ import (
 
 	"pgregory.net/rapid"
 
+	audits "commitlab/engine/audit"
 	"commitlab/engine/internal/consumequeue"
 	"commitlab/engine/internal/segment"
 )
@@ -84,6 +85,12 @@ func TestOffsetByTime_SkipsNothingAfterTheClockWasSetBack(t *testing.T) {
 		}
 		if err := s.Close(); err != nil {
 			t.Fatal(err)
+		}
+		err := audits.Query{Topic: "t", Limit: 1}.ByTime(t.Context(), string(s.dir), 0, times[51], func(line fmt.Stringer) error {
+			return fmt.Errorf("%d", line.(audits.RecordLine).QueueOffset)
+		})
+		if fmt.Sprint(err) != "51" {
+			t.Errorf("%s: package audit starts at %v, want 51", state, err)
 		}
 		if state == "reopened" {
 			if err := os.WriteFile(filepath.Join(string(s.dir), "config", "clockSteps.json"), make([]byte, 20), 0o644); err != nil {

@@ -28,7 +28,7 @@ type commandLine struct {
 	List         listCommand         `cmd:"" help:"List the built-in studies, workloads, configurations, disks and kinds of pressure."`
 	Doctor       doctorCommand       `cmd:"" help:"Check a broker.conf for settings that RocketMQ ignores, misreads or does not start with, and exit with 1 unless all are harmless. Without a file, check this machine for conditions that distort measurements."`
 	Workload     workloadCommand     `cmd:"" help:"Analyze the messages in a store directory and write a workload file that describes similar traffic. The file contains no topic names, message keys or payloads."`
-	Store        storeCommand        `cmd:"" help:"Inspect or maintain a store directory: stat, verify, dump, delete-expired, delete-topic, repair."`
+	Store        storeCommand        `cmd:"" help:"Inspect or maintain a store directory: stat, query, verify, dump, delete-expired, delete-topic, repair."`
 	Torture      tortureCommand      `cmd:"" help:"Crash a store repeatedly (kill signal, simulated power failure, full disk, failed sync) and check every acknowledged message. Exits with 1 if data was lost or corrupted."`
 	Soak         soakCommand         `cmd:"" help:"Run a workload at a fixed rate for a long time, periodically killing the store with kill -9 and restarting it. Exits with 1 if an acknowledged message is lost, a step misses the objective, or resource usage keeps growing."`
 	Serve        serveCommand        `cmd:"" hidden:"" help:"Run the engine as the store of a run. Used internally."`

@@ -11,7 +11,7 @@
 //	loadgen doctor broker.conf   show the lines that do not work as written, and the settings in use
 //	loadgen workload DIR         write a workload file with the shape of a store's traffic
 //	loadgen store stat DIR       inspect a store directory; the other store commands are
-//	                             verify, dump, delete-expired, delete-topic and repair
+//	                             query, verify, dump, delete-expired, delete-topic and repair
 //	loadgen torture DIR          crash a store repeatedly and check its data
 //	loadgen soak                 load the engine for an hour, with a kill every 10 minutes
 //

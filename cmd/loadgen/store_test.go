@@ -94,7 +94,7 @@ func statOf(t *testing.T, dir string) (s audit.Stat) {
 	return s
 }
 
-func TestStoreStat_IsReadOnly(t *testing.T) {
+func TestStoreStatAndQuery_AreReadOnly(t *testing.T) {
 	dir := sampleStore(t)
 	before := sumOf(t, dir)
 	s := statOf(t, dir)
@@ -119,6 +119,31 @@ func TestStoreStat_IsReadOnly(t *testing.T) {
 	if out := runStore(t, exitOK, "stat", dir, "--topic", "orders"); strings.Count(out, "orders/") != 2 || strings.Contains(out, "audits") {
 		t.Errorf("stat of a topic shows\n%s", out)
 	}
+
+	for _, c := range []struct {
+		args  []string
+		lines int
+		first string
+	}{
+		{[]string{"--key", "key42"}, 1, "topic=orders queue=2 queueOffset=10 "},
+		{[]string{"--key", "key43"}, 0, ""}, // belongs to the other topic
+		{[]string{"--offset", "70", "--queue", "2"}, 5, "topic=orders queue=2 queueOffset=70 "},
+		{[]string{"--offset", "0", "--limit", "3"}, 3, "topic=orders queue=0 queueOffset=0 "},
+		{[]string{"--time", fmt.Sprint(s.CommitLog.FirstStoreMs)}, 32, "topic=orders queue=0 queueOffset=0 "},
+		{[]string{"--time", "2199-01-31T12:00:00Z"}, 0, ""},
+	} {
+		out := runStore(t, exitOK, append([]string{"query", dir, "--topic", "orders"}, c.args...)...)
+		out = strings.ReplaceAll(out, "\n  ", " ") // join wrapped lines
+		if strings.Count(out, "\n") != c.lines || !strings.Contains(strings.SplitN(out, "\n", 2)[0], c.first) {
+			t.Errorf("query %v: want %d lines, first with %q:\n%s", c.args, c.lines, c.first, out)
+		}
+	}
+	runStore(t, exitFailed, "query", dir, "--topic", "orders", "--queue", "9", "--offset", "0")
+	if _, stderr, _ := call(t, time.Hour, "store", "query", dir, "--topic", "orders", "--key", "nobody's"); stderr == "" {
+		t.Errorf("a key without message: stderr %q", stderr)
+	}
+	runStore(t, exitUsage, "query", dir, "--topic", "orders")
+	runStore(t, exitUsage, "query", dir, "--topic", "orders", "--time", "yesterday")
 	if sumOf(t, dir) != before {
 		t.Error("reading changed the store")
 	}

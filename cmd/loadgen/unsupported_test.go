@@ -30,7 +30,7 @@ func TestStore_OnlyReadsAnUnsupportedDirectory(t *testing.T) {
 			feature := unsupported[0].Feature
 			dirtest.Unchanged(t, filepath.Dir(dir), func() {
 				for command, want := range map[string]int{
-					"stat": 0, "dump": 0,
+					"stat": 0, "dump": 0, "query --topic T --key key1": 0,
 					"verify": 1, "delete-expired": 1, "delete-topic T": 1, "repair": 1,
 				} {
 					words := strings.Fields(command)

@@ -1,8 +1,8 @@
 // Package audit inspects a store directory without modifying it. It takes no lock, opens files
 // read-only and maps nothing into memory.
 //
-// [Verify] checks a closed store for corruption. [ReadStat] summarizes a store, and [Dump] lists its
-// contents.
+// [Verify] checks a closed store for corruption. [ReadStat] summarizes a store, [Dump] lists its
+// contents, and [Query] finds messages by key, offset or time.
 //
 // # What Verify checks
 //

@@ -96,7 +96,7 @@ func (l CheckpointLine) String() string {
 	return fmt.Sprintf("checkpoint commitLogFlushed=%s consumeQueuesFlushed=%s indexFlushed=%s", timeText(l.CommitLogMs), timeText(l.ConsumeQueueMs), timeText(l.IndexMs))
 }
 
-// A FaultLine describes corruption that a [Dump] has met. The listing continues after
+// A FaultLine describes corruption that a [Dump] or a [Query] has met. The listing continues after
 // it, unless the line function returns an error.
 type FaultLine struct {
 	Kind string `json:"kind"` // always "fault"

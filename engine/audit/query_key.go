@@ -1,0 +1,145 @@
+package audit
+
+import (
+	"context"
+	"fmt"
+	"slices"
+
+	"commitlab/engine/fsutil"
+	"commitlab/engine/internal/index"
+	"commitlab/engine/internal/storedir"
+	"commitlab/engine/message"
+)
+
+// ByKey finds the messages that have the given key, newest first, and passes a [RecordLine] for
+// each to the line function.
+func (q Query) ByKey(ctx context.Context, path, key string, line func(fmt.Stringer) error) error {
+	dir, unpin := pin(path)
+	defer unpin()
+	l, err := openLog(dir)
+	if err != nil {
+		return err
+	}
+	report := newReport(dir)
+	files, err := listIndex(report, dir)
+	if err != nil {
+		return err
+	}
+	for _, f := range report.Faults { // files that are too short to be searched
+		if err := line(faultLine(Index, f.File, f.Position, "%s", f.What)); err != nil {
+			return err
+		}
+	}
+	unclean, err := storedir.Layout(dir).AbortMarker().Present()
+	if err != nil {
+		return err
+	}
+	search := keySearch{
+		topic:      q.Topic,
+		key:        key,
+		hash:       message.KeyHash(q.Topic, key),
+		log:        l,
+		unclean:    unclean,
+		seen:       make(map[int64]bool),
+		showRecord: Dump{Limit: q.Limit}.upTo(line),
+		showFault:  line,
+	}
+	for _, f := range slices.Backward(files) {
+		if f.Empty() {
+			continue
+		}
+		if err := search.searchFile(ctx, f); err != nil {
+			return ignoreLimit(err)
+		}
+	}
+	return nil
+}
+
+// A keySearch is the state of one call of ByKey.
+type keySearch struct {
+	topic, key string
+	hash       int32
+	log        *logWalk
+	unclean    bool           // the store is open or has crashed
+	layout     index.Layout   // of the latest file, and probably of the next
+	seen       map[int64]bool // log offsets of the records that have been read
+
+	showRecord, showFault func(fmt.Stringer) error
+}
+
+// searchFile shows the matches in one index file.
+func (s *keySearch) searchFile(ctx context.Context, f indexFile) error {
+	layout, ok, err := f.Layout(s.layout)
+	if err != nil {
+		return fmt.Errorf("audit: %w", err)
+	}
+	if !ok {
+		return s.showFault(faultLine(Index, f.name, 0, "cannot determine the number of slots and items"))
+	}
+	s.layout = layout
+	file, err := fsutil.Open(f.Path)
+	if err != nil {
+		return fmt.Errorf("audit: %w", err)
+	}
+	defer file.Close()
+
+	reader := index.Reader{File: file, Layout: layout}
+	var newest int
+	slotsUnwritten := s.unclean && f.items() < layout.Items-1
+	if slotsUnwritten {
+		newest, err = reader.FindSlot(layout.SlotOf(s.hash), f.items())
+	} else {
+		newest, err = reader.Slot(layout.SlotOf(s.hash))
+	}
+	if err != nil {
+		return fmt.Errorf("audit: read %s: %w", f.name, err)
+	}
+	return s.followChain(ctx, f.name, reader, newest)
+}
+
+// followChain shows the matches in the hash chain that begins with item n.
+func (s *keySearch) followChain(ctx context.Context, name string, reader index.Reader, n int) error {
+	for limit := s.layout.Items; n != 0 && ctx.Err() == nil; {
+		if n < 0 || n >= limit { // item numbers must decrease along a chain
+			return s.showFault(faultLine(Index, name, 0, "a hash chain has a corrupt link to item %d", n))
+		}
+		item, err := reader.Item(n)
+		if err != nil {
+			return fmt.Errorf("audit: read %s: %w", name, err)
+		}
+		fault, err := s.showMatch(item)
+		if fault != "" {
+			err = s.showFault(faultLine(Index, name, reader.Position(n), "item %d %s", n, fault))
+		}
+		if err != nil {
+			return err
+		}
+		limit, n = n, int(item.Previous)
+	}
+	return ctx.Err()
+}
+
+// showMatch shows the record of an item if it has the key. If the item or the record is corrupt, it
+// returns a description of the fault instead.
+func (s *keySearch) showMatch(item index.Item) (fault string, err error) {
+	slot := s.layout.SlotOf(s.hash)
+	if s.layout.SlotOf(item.Hash) != slot {
+		return fmt.Sprintf("has hash %d, which does not belong in the chain of slot %d", item.Hash, slot), nil
+	}
+	if item.Hash != s.hash || s.seen[item.Physical] || s.log.isOmitted(item.Physical) {
+		return "", nil
+	}
+	s.seen[item.Physical] = true
+	rec, missing, err := s.log.intactAt(item.Physical)
+	switch {
+	case err != nil:
+		return "", err
+	case missing != "":
+		return fmt.Sprintf("points to log offset %d, which holds %s", item.Physical, missing), nil
+	case !index.HasHash(&rec, item.Hash):
+		return fmt.Sprintf("points to log offset %d, whose record has no such key", item.Physical), nil
+	case rec.Topic.Is(s.topic) && rec.Properties.HasKey(s.key):
+		return "", s.showRecord(recordLine(&rec))
+	}
+	return "", nil // another key has the same hash
+}

@@ -1,0 +1,147 @@
+package audit
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"sort"
+
+	"commitlab/engine/internal/consumequeue"
+	"commitlab/engine/internal/storedir"
+	"commitlab/engine/message"
+)
+
+// ByOffset lists the messages of one queue, starting at a queue offset, and passes a [RecordLine]
+// for each to the line function.
+func (q Query) ByOffset(ctx context.Context, path string, id int32, offset int64, line func(fmt.Stringer) error) error {
+	dir, unpin := pin(path)
+	defer unpin()
+	reached := func(at int64, _ *message.Record) bool { return at >= offset }
+	return q.list(ctx, dir, id, queueStart{reached: reached}, line)
+}
+
+// ByTime is like [Query.ByOffset] but starts at the first message stored at or after ms, a Unix
+// time in milliseconds.
+//
+// It may start too late if the system clock was set back while RocketMQ wrote the log. Opening the
+// store once with engine.Open fixes that, because it records where store times decrease.
+func (q Query) ByTime(ctx context.Context, path string, id int32, ms int64, line func(fmt.Stringer) error) error {
+	dir, unpin := pin(path)
+	defer unpin()
+	jumps, err := storedir.Layout(dir).LoadClockJumps()
+	if err != nil {
+		return fmt.Errorf("audit: %w", err)
+	}
+	reached := func(_ int64, rec *message.Record) bool {
+		return rec.Size == 0 || rec.StoreTimestamp >= ms // an unreadable record could be the answer
+	}
+	return q.list(ctx, dir, id, queueStart{reached: reached, jumps: jumps}, line)
+}
+
+// A queueStart describes the message at which the listing of a queue begins.
+type queueStart struct {
+	// reached reports whether a message is at or after the start. An unreadable record is zero.
+	reached func(queueOffset int64, rec *message.Record) bool
+	// jumps lists the log offsets at which reached can become false again.
+	jumps []int64
+}
+
+// search returns the queue offset of the start, by a binary search between each two jumps. Lost
+// entries and corrupt records can make the result too low, but not too high.
+func (s queueStart) search(l *logWalk, q *queue) (int64, error) {
+	begin, _, err := q.bounds(l.r.CommitLog.Min)
+	if err != nil {
+		return 0, err
+	}
+	for _, jump := range append(s.jumps, noLimit) {
+		end, _, err := q.bounds(jump)
+		if err != nil {
+			return 0, err
+		}
+		begin += int64(sort.Search(int(end-begin), func(i int) bool {
+			offset := begin + int64(i)
+			entry, _, _, _, entryErr := q.read(offset)
+			rec, _, recordErr := l.at(entry.PhysicalOffset)
+			err = errors.Join(err, entryErr, recordErr)
+			return err != nil || s.reached(offset, &rec)
+		}))
+		if err != nil || begin < end {
+			return begin, err
+		}
+	}
+	return begin, nil
+}
+
+// list passes the messages of a queue to the line function, from the given start on.
+func (q Query) list(ctx context.Context, dir string, id int32, start queueStart, line func(fmt.Stringer) error) error {
+	l, err := openLog(dir)
+	if err != nil {
+		return err
+	}
+	queues, err := loadQueues(l.r, dir)
+	if err != nil {
+		return err
+	}
+	queue := queues.byName[q.Topic][id]
+	if queue == nil {
+		return fmt.Errorf("audit: %s has no consume queue %s/%d", dir, q.Topic, id)
+	}
+	begin, err := start.search(l, queue)
+	if err != nil {
+		return err
+	}
+	show := Dump{Limit: q.Limit}.upTo(line)
+	started := false
+	return ignoreLimit(queue.eachEntry(begin, line, func(offset int64, e consumequeue.Entry) error {
+		if err := ctx.Err(); err != nil {
+			return err
+		}
+		rec, fault, err := l.queued(queue, offset, e, started)
+		switch {
+		case err != nil:
+			return err
+		case !started && !start.reached(offset, &rec):
+			return nil
+		case fault != "":
+			return line(queue.faultAt(offset, "the entry at queue offset %d %s", offset, fault))
+		case rec.Size == 0:
+			return nil
+		}
+		started = true
+		return show(recordLine(&rec))
+	}))
+}
+
+// queued returns the record of the entry e at an offset of q, or a zero record if it was deleted.
+// If the entry or the record is corrupt, the string result describes the fault. The parameter
+// "live" states that an earlier message of the queue is still in the log, so that this one cannot
+// have expired.
+func (l *logWalk) queued(q *queue, offset int64, e consumequeue.Entry, live bool) (message.Record, string, error) {
+	if e.IsPrefill() {
+		var fault string
+		if live && len(l.r.State.Skipped) == 0 {
+			fault = "is a placeholder for a message that was not found in the log"
+		}
+		return message.Record{}, fault, nil
+	}
+	pointsBackward := live && e.PhysicalOffset < l.r.CommitLog.Min
+	if l.isOmitted(e.PhysicalOffset) && !pointsBackward {
+		return message.Record{}, "", nil
+	}
+	rec, missing, err := l.intactAt(e.PhysicalOffset)
+	if err != nil {
+		return message.Record{}, "", err
+	}
+	if missing == "" {
+		if rec.QueueOffset == offset && rec.QueueID == q.id && rec.Topic.Is(q.topic) {
+			return rec, "", nil
+		}
+		for place := range rec.LightPositions() {
+			if place.QueueID == q.id && place.Topic.Is(q.topic) {
+				return rec, "", nil
+			}
+		}
+		missing = fmt.Sprintf("message %d of queue %s/%d", rec.QueueOffset, rec.Topic, rec.QueueID)
+	}
+	return message.Record{}, fmt.Sprintf("points to log offset %d, which holds %s", e.PhysicalOffset, missing), nil
+}
