@@ -10,6 +10,9 @@ import (
 // and never returns a message that was put before the call. Results that readers still hold remain
 // valid. Deleting an unknown topic is not an error.
 //
+// Removing thousands of queues takes seconds, during which other topics continue. Messages that are
+// put to the topic meanwhile become readable afterwards.
+//
 // Delayed messages that wait for the topic are never delivered, not even to their light queues. If
 // the topic is a light queue, they are delivered to their other queues only.
 //
@@ -33,6 +36,9 @@ func (s *Store) DeleteTopic(topic string) error {
 		return fmt.Errorf("delete topic %s: %w: a system topic cannot be deleted", topic, ErrIllegalMessage)
 	}
 	if err := s.cleaner.deleteTopic(topic); err != nil {
+		return fmt.Errorf("delete topic %s: %w", topic, err)
+	}
+	if err := s.dispatch.RemoveQueues(topic); err != nil {
 		return fmt.Errorf("delete topic %s: %w", topic, err)
 	}
 	return nil

@@ -190,8 +190,16 @@ func TestRepair_RebuildsATruncatedEntry(t *testing.T) {
 		if err := os.Truncate(q.files.Last().Path(), 2*EntryBytes+left); err != nil {
 			t.Fatal(err)
 		}
-		if from, err := q.Repair(); err != nil || from != entryAt(1).End() {
-			t.Errorf("%d bytes of the entry are left: rebuilding from log offset %d (%v), want %d", left, from, err, entryAt(1).End())
+		inspection := q.Inspect()
+		for done := false; !done; {
+			var err error
+			done, err = inspection.Step()
+			if err != nil {
+				t.Fatal(err)
+			}
+		}
+		if from := inspection.ReplayFrom(); from != entryAt(1).End() {
+			t.Errorf("%d bytes of the entry are left: rebuilding from log offset %d, want %d", left, from, entryAt(1).End())
 		}
 		if err := q.Replace(2, entryAt(2)); err != nil {
 			t.Fatal(err)

@@ -27,7 +27,7 @@ func LoadTable(root string, o Options) (*Table, error) {
 		return nil, err
 	}
 	o.Files.Lazy, o.Files.EntryBytes, o.usage = true, EntryBytes, new(usage)
-	t := &Table{root: root, opt: &o, queues: make(map[string]map[int32]*Queue), failed: make(map[string]map[int32]*Queue)}
+	t := &Table{root: root, opt: &o, queues: make(map[string]map[int32]*Queue), removals: make(map[string]*removal)}
 	found, err := list(root, o.Logger)
 	if err != nil {
 		return nil, fmt.Errorf("open consume queues: %w", err)

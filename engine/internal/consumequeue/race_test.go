@@ -121,7 +121,7 @@ func TestTable_ConcurrentDeleteCreateAndPut(t *testing.T) {
 					if err == nil {
 						break
 					}
-					if !errors.Is(err, ErrClosed) {
+					if !errors.Is(err, ErrClosed) && !errors.Is(err, ErrDeleting) {
 						t.Errorf("put %d: %v", n, err)
 						return
 					}

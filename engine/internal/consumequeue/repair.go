@@ -4,54 +4,7 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
-
-	"commitlab/engine/fsutil"
 )
-
-// Repair prepares a queue for rebuilding after another process has truncated or removed its files.
-// It recreates the directory and restores the files to full length, so that the lost entries read
-// as zeros. The queue's end offset does not change.
-//
-// It returns the log offset from which the caller must dispatch records to the queue again. When
-// Put returns a [ConflictError], the caller overwrites that entry with Replace.
-func (q *Queue) Repair() (from int64, err error) {
-	q.lockFiles()
-	defer q.unlockFiles()
-	if q.closed {
-		return 0, ErrClosed
-	}
-	q.rewrites++
-	q.buffer.forget()
-	if err := fsutil.MkdirAll(q.dir); err != nil {
-		return 0, fmt.Errorf("repair consume queue: %w", err)
-	}
-	for _, f := range q.files.Files() {
-		if f.Full() { // it has no descriptor, and the mapping may be that of a removed file
-			err = f.Unmap()
-		}
-		if err := cmp.Or(err, f.RestoreLength()); err != nil {
-			return 0, fmt.Errorf("repair consume queue %s: %w", q.dir, err)
-		}
-	}
-	for at, end := q.min.Load(), q.max.Load(); at < end; {
-		entries, err := q.span(at, end)
-		if err != nil {
-			return from, fmt.Errorf("repair consume queue %s: %w", q.dir, err)
-		}
-		for _, e := range entries.All() {
-			if !e.Valid() {
-				entries.Release()
-				return from, nil
-			}
-			if !e.IsPrefill() {
-				from = e.End()
-			}
-		}
-		at += int64(entries.Len())
-		entries.Release()
-	}
-	return max(from, q.maxPhysical.Load()), nil
-}
 
 // Replace overwrites the entry at an offset below Max after a [ConflictError]. It may run
 // concurrently with readers only while the queue is being repaired.
@@ -83,9 +36,9 @@ func (q *Queue) Replace(offset int64, e Entry) error {
 // A Hole is a range [From, To) of queue offsets whose entries are lost or corrupt.
 type Hole struct{ From, To int64 }
 
-// Holes reads all unexpired entries and returns the ranges of invalid ones, in order.
-func (q *Queue) Holes() (holes []Hole, err error) {
-	for at, end := q.min.Load(), q.max.Load(); at < end; {
+// Holes reads the unexpired entries within a range and returns the ranges of invalid ones, in order.
+func (q *Queue) Holes(within Hole) (holes []Hole, err error) {
+	for at, end := max(within.From, q.Min()), min(within.To, q.Max()); at < end; {
 		entries, err := q.span(at, end)
 		if err != nil {
 			return nil, fmt.Errorf("scan consume queue %s for lost entries: %w", q.dir, err)

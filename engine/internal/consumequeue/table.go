@@ -23,8 +23,8 @@ type Table struct {
 	changeMu sync.Mutex // serializes the creation and deletion of queues
 	closed   bool       // guarded by changeMu
 	deleted  []*Queue   // deleted queues that readers still use; guarded by changeMu
-	// failed holds the topics whose deletion failed; guarded by changeMu.
-	failed map[string]map[int32]*Queue
+	// removals holds the topics between Detach and Remove; guarded by changeMu.
+	removals map[string]*removal
 
 	mu     sync.RWMutex
 	queues map[string]map[int32]*Queue // by topic and queue id; written under changeMu and mu
@@ -80,8 +80,8 @@ func (t *Table) Get(topic string, id int32) *Queue {
 
 // GetOrCreate returns a queue, creating it if it does not exist. A new buffered queue exists only in
 // memory until its buffer is written. Only the dispatcher may call it. The topic must be a valid
-// directory name. It returns ErrClosed if the table is closed or a failed Delete of the topic has
-// not been completed.
+// directory name. It returns ErrClosed if the table is closed or the removal of the topic has
+// failed, and ErrDeleting while that removal is in progress.
 func (t *Table) GetOrCreate(topic string, id int32) (*Queue, error) {
 	if q := t.Get(topic, id); q != nil {
 		return q, nil
@@ -91,8 +91,11 @@ func (t *Table) GetOrCreate(topic string, id int32) (*Queue, error) {
 	if q := t.Get(topic, id); q != nil {
 		return q, nil
 	}
-	if t.closed || t.failed[topic] != nil {
+	if t.closed {
 		return nil, ErrClosed
+	}
+	if r := t.removals[topic]; r != nil {
+		return nil, r.rejection()
 	}
 	if !filepath.IsLocal(topic) || filepath.Base(topic) != topic || topic == "." || id < 0 {
 		return nil, fmt.Errorf("%w: cannot create a queue for topic %q and queue id %d", errInvalid, topic, id)
@@ -173,62 +176,6 @@ func (t *Table) TruncateTo(physical int64) error {
 	return eachParallel(t.All(), func(e *NamedQueue) error { return e.TruncateTo(physical) })
 }
 
-// Delete deletes all queues of a topic. It does nothing if the topic does not exist. If a file
-// cannot be removed, Delete may be retried, and the topic cannot be created again until a retry
-// succeeds.
-func (t *Table) Delete(topic string, now time.Time) error {
-	t.changeMu.Lock()
-	defer t.changeMu.Unlock()
-	ofTopic := func(e NamedQueue) bool { return e.Topic == topic }
-	t.sortMu.Lock()
-	t.mu.Lock()
-	queues := t.queues[topic]
-	delete(t.queues, topic)
-	t.added = slices.DeleteFunc(t.added, ofTopic)
-	t.mu.Unlock()
-	t.sorted = slices.DeleteFunc(slices.Clone(t.sorted), ofTopic)
-	t.sortMu.Unlock()
-	if queues == nil {
-		queues = t.failed[topic]
-	}
-	if queues == nil {
-		return nil
-	}
-	return t.destroy(topic, queues, now)
-}
-
-// destroy deletes a topic's queues, which must already have been removed from the table. On failure
-// it records them in t.failed. The caller must hold changeMu.
-func (t *Table) destroy(topic string, queues map[int32]*Queue, now time.Time) error {
-	var errs []error
-	for _, q := range queues {
-		errs = append(errs, q.Destroy(now))
-	}
-	if err := errors.Join(errs...); err != nil {
-		t.failed[topic] = queues
-		return err
-	}
-	delete(t.failed, topic)
-	for _, q := range queues {
-		if q.held.count() > 0 {
-			t.deleted = append(t.deleted, q)
-		}
-	}
-	return removeEmpty(filepath.Join(t.root, topic), t.opt.Files.Disk)
-}
-
-// FinishDeletions retries the topic deletions that failed. It may run concurrently with Delete and
-// GetOrCreate, and never affects a queue created after the deletion.
-func (t *Table) FinishDeletions(now time.Time) error {
-	t.changeMu.Lock()
-	defer t.changeMu.Unlock()
-	var errs []error
-	for topic, queues := range t.failed {
-		errs = append(errs, t.destroy(topic, queues, now))
-	}
-	return errors.Join(errs...)
-}
-
 // Reap calls [Queue.Reap] on all queues, including those of deleted topics.
 func (t *Table) Reap(now time.Time, force time.Duration) (held int, err error) {
 	var errs []error
@@ -251,6 +198,9 @@ func (t *Table) Reap(now time.Time, force time.Duration) (held int, err error) {
 
 // Close closes all queues without syncing them, including those that Delete failed to remove.
 func (t *Table) Close() {
+	for _, r := range t.pendingRemovals() {
+		r.close()
+	}
 	t.changeMu.Lock()
 	defer t.changeMu.Unlock()
 	t.closed = true
@@ -259,10 +209,5 @@ func (t *Table) Close() {
 	}
 	for _, e := range t.All() {
 		e.Close()
-	}
-	for _, queues := range t.failed {
-		for _, q := range queues {
-			q.Close()
-		}
 	}
 }

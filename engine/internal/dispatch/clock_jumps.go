@@ -19,6 +19,8 @@ type clockJumps struct {
 	dir    storedir.Layout
 	logger *slog.Logger
 
+	saveMu sync.Mutex // serializes save; acquired before mu
+
 	mu       sync.Mutex
 	offsets  []int64 // guarded by mu; ascending log offsets; replaced, never modified
 	unsaved  bool    // guarded by mu
@@ -60,18 +62,26 @@ func (c *clockJumps) add(offset int64) {
 }
 
 // save writes the list to disk if it has changed. It first drops the offsets at or before logMin,
-// the start of the commit log.
+// the start of the commit log. It writes without mu, which the dispatcher needs.
 func (c *clockJumps) save(logMin int64) error {
+	c.saveMu.Lock()
+	defer c.saveMu.Unlock()
+
 	c.mu.Lock()
-	defer c.mu.Unlock()
-	if i, _ := slices.BinarySearch(c.offsets, logMin+1); i > 0 {
-		c.offsets, c.unsaved = c.offsets[i:], true
-	}
-	if !c.unsaved {
+	expired, _ := slices.BinarySearch(c.offsets, logMin+1)
+	offsets, changed := c.offsets[expired:], c.unsaved || expired > 0
+	c.offsets, c.unsaved = offsets, false
+	c.mu.Unlock()
+	if !changed {
 		return nil
 	}
-	err := c.dir.SaveClockJumps(c.offsets)
-	c.unsaved = err != nil
+
+	err := c.dir.SaveClockJumps(offsets)
+	if err != nil {
+		c.mu.Lock()
+		c.unsaved = true
+		c.mu.Unlock()
+	}
 	return err
 }
 

@@ -7,6 +7,7 @@ import (
 	"math"
 
 	"commitlab/engine/internal/commitlog"
+	"commitlab/engine/internal/consumequeue"
 )
 
 // LostKey is the key under which the index lists corrupt records, whose own keys are unknown. Its
@@ -60,7 +61,10 @@ func (d *Dispatcher) CheckQueue(topic string, id int32, offset int64) error {
 	if offset < end {
 		return nil
 	}
-	reason = cmp.Or(d.quarantine.reason(commitlog.QueueKey{Topic: topic, ID: id}), reason)
+	quarantined := d.quarantine.reason(commitlog.QueueKey{Topic: topic, ID: id})
+	if !errors.Is(quarantined, consumequeue.ErrDeleting) { // that is a delay, not a fault
+		reason = cmp.Or(quarantined, reason)
+	}
 	if reason == nil || d.log.NextQueueOffset(topic, id) <= max(end, d.waiters.DeletedBefore(topic, id)) {
 		return nil
 	}

@@ -3,52 +3,90 @@ package dispatch
 import (
 	"errors"
 	"maps"
+	"slices"
 	"time"
 
 	"commitlab/engine/internal/storedir"
 	"commitlab/engine/message"
 )
 
-// DeleteTopic records on disk that a topic is deleted, and then removes its consume queues.
-// Dispatch is paused during the call.
+// A fence keeps the new records of a topic out of its old queues, while its deletion is being saved.
+type fence struct {
+	topic string
+	from  int64 // log offset of the deletion
+}
+
+// stops reports whether a record must wait for the deletion. A nil fence stops nothing.
+func (f *fence) stops(rec *message.Record) bool {
+	return f != nil && rec.PhysicalOffset >= f.from && rec.Topic.Is(f.topic)
+}
+
+// DeleteTopic records on disk that a topic is deleted, and hides its consume queues. If it succeeds,
+// the caller must call RemoveQueues. Dispatch continues during both calls. The queues of the topic
+// that get new records meanwhile wait in quarantine.
 func (d *Dispatcher) DeleteTopic(topic string) error {
 	d.deletedMu.Lock()
 	defer d.deletedMu.Unlock()
+
+	d.mu.Lock()
+	end, next := d.log.QueueOffsets(topic)
+	d.fence = &fence{topic: topic, from: end}
+	d.mu.Unlock()
+
+	err := d.recordDeletion(topic, storedir.DeletedTopic{Before: end, Next: next})
+
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	end, next := d.log.QueueOffsets(topic)
-	_, delayed := d.log.QueueOffsets(message.ScheduleTopic)
-	if len(next)+len(delayed) > 0 { // otherwise neither recovery nor a delivery can bring the topic back
-		// Flush first. If a power failure shortened the log to before the deletion, new records at
-		// those offsets would be treated as deleted.
-		if err := d.log.Flush(); err != nil {
-			return err
-		}
-		deleted := d.deleted.Clone()
-		deleted[topic] = storedir.DeletedTopic{Before: end, Next: next}
-		if err := d.saveDeletions(deleted); err != nil {
-			return err
-		}
+	d.fence = nil
+	if err != nil {
+		return err
 	}
+	d.known.DropTopic(topic)
+	d.quarantine.forget(topic, end, d.at.Load())
+	d.queues.Detach(topic)
 	for id, offset := range next {
 		d.waiters.markDeleted(topic, id, offset)
 	}
-	d.known.DropTopic(topic)
-	d.quarantine.forget(topic)
-	defer d.deletions.Add(1)
-	return d.queues.Delete(topic, time.Now())
+	return nil
 }
 
-// PruneDeletions forgets the deleted topics that have no records left in the log. It also saves any
-// deletions that Open could not save.
+// recordDeletion durably adds a topic to the list of deleted topics. The caller holds deletedMu.
+func (d *Dispatcher) recordDeletion(topic string, deletion storedir.DeletedTopic) error {
+	_, delayed := d.log.QueueOffsets(message.ScheduleTopic)
+	if len(deletion.Next)+len(delayed) == 0 {
+		return nil // neither recovery nor a delivery can bring the topic back
+	}
+	// Flush first. If a power failure shortened the log to before the deletion, new records at
+	// those offsets would be treated as deleted.
+	if err := d.log.Flush(); err != nil {
+		return err
+	}
+	deleted := d.deleted.Clone()
+	deleted[topic] = deletion
+	return d.saveDeletions(deleted)
+}
+
+// RemoveQueues removes the files of a topic after DeleteTopic. That takes seconds for thousands of
+// queues, so the caller should hold no lock. It may run during or after Finish.
+func (d *Dispatcher) RemoveQueues(topic string) error {
+	err := d.queues.Remove(topic, time.Now())
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	d.deletions.Add(1)
+	d.quarantine.hurry()
+	return err
+}
+
+// PruneDeletions forgets the deleted topics that have neither records in the log nor queue files. It
+// also saves any deletions that Open could not save.
 func (d *Dispatcher) PruneDeletions() error {
 	d.deletedMu.Lock()
 	defer d.deletedMu.Unlock()
-	d.mu.Lock()
-	defer d.mu.Unlock()
-	first := d.log.Min()
+	first, detached := d.log.Min(), d.queues.Detached()
 	left := maps.Clone(d.deleted)
-	maps.DeleteFunc(left, func(_ string, t storedir.DeletedTopic) bool { return t.Last() <= first })
+	maps.DeleteFunc(left, func(topic string, t storedir.DeletedTopic) bool {
+		return t.Last() <= first && !slices.Contains(detached, topic)
+	})
 	if len(left) == len(d.deleted) && !d.unsaved {
 		return nil
 	}
@@ -100,12 +138,12 @@ func (d *Dispatcher) SetDeletions(deleted storedir.DeletedTopics, saved bool) {
 }
 
 // saveDeletions writes a new list of deleted topics to disk and then makes it the current list. The
-// caller holds mu.
+// caller holds deletedMu, but not mu.
 func (d *Dispatcher) saveDeletions(deleted storedir.DeletedTopics) error {
 	if err := d.dir.SaveDeletedTopics(deleted); err != nil {
 		return err
 	}
-	d.deleted, d.unsaved = deleted, false
+	d.SetDeletions(deleted, true)
 	return nil
 }
 

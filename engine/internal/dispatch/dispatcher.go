@@ -11,6 +11,8 @@
 //	                         ▲                                 │
 //	                         └─── error: retry in one second ──┘
 //
+// Each Step does only a bounded part of a pass, so a long queue does not hold up the others.
+//
 // The dispatcher also keeps two lists in the store directory: the deleted topics, whose records
 // must not return to their queues, and the clock jumps, where store times in the log decrease.
 //
@@ -108,11 +110,12 @@ type Dispatcher struct {
 	// needs deletedMu and then mu, and reading it needs either.
 	deletedMu sync.Mutex
 
-	// mu is held while records are dispatched and while a topic is deleted, so that no record is
-	// written to a queue that is being deleted.
+	// mu is held while records are dispatched and while a topic's queues are detached, so that no
+	// record is written to a deleted queue. Other goroutines never hold it during I/O.
 	mu      sync.Mutex
 	deleted storedir.DeletedTopics // see deletedMu
-	unsaved bool                   // guarded by mu; deleted has changes that are not on disk
+	unsaved bool                   // guarded like deleted, which has changes that are not on disk
+	fence   *fence                 // guarded by mu; nil unless a deletion is being saved
 	batch   *batch                 // guarded by mu; reused by each Step
 
 	// rebuilt is the number of records dispatched while the store was opening. backlog is the
@@ -213,7 +216,7 @@ func (d *Dispatcher) Idle() time.Duration {
 	case d.at.Load() < d.limit() || d.recovering:
 		return 0
 	case len(qt.all) > 0:
-		return time.Until(qt.passAt)
+		return qt.untilPass(time.Now())
 	}
 	return service.Forever
 }
@@ -314,10 +317,13 @@ func (d *Dispatcher) Indexed() (below, last int64) {
 // It returns an error wrapping ErrBehind if a record that should be readable is still not in its
 // queue. An incomplete index is not an error, because the next Open adds the missing keys.
 func (d *Dispatcher) Finish() error {
+	for _, topic := range d.queues.Detached() { // their new records are waiting
+		_ = d.RemoveQueues(topic) // the next Open removes what is left
+	}
 	_, _ = d.queues.Sync(0, d.QuarantineAfterSync) // detects truncated files
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	d.quarantine.passAt = time.Time{}
+	d.quarantine.hurry()
 	for d.catchUp(time.Now()) > 0 {
 	}
 	at, end := d.Offset(), min(d.log.Committed(), d.confirmed.Load())

@@ -103,6 +103,9 @@ func (d *Dispatcher) enqueueLight(job *job, place message.QueuePosition) (err er
 // enqueue writes the queue entry of a record, and creates the queue if necessary.
 func (d *Dispatcher) enqueue(job *job) (err error) {
 	rec := &job.record
+	if d.fence.stops(rec) {
+		return consumequeue.ErrDeleting
+	}
 	for {
 		if job.queue == nil {
 			if job.queue, err = d.queues.GetOrCreate(string(rec.Topic), rec.QueueID); err != nil {

@@ -4,7 +4,6 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
-	"maps"
 	"math"
 	"sync"
 	"sync/atomic"
@@ -22,12 +21,13 @@ const retryInterval = time.Second
 // A member holds the state of one consume queue, or of the index, while it is quarantined because
 // of a write error or corruption.
 type member struct {
+	key         commitlog.QueueKey
 	missingFrom int64 // log offset of the first record that may be missing
 	reason      error // the most recent failure
-	failing     bool  // failed in the current pass, which now skips it
 	examined    bool  // missingFrom takes the contents of its files into account
+	filled      bool  // placeholders have been written to the queue
 
-	holes []consumequeue.Hole // lost entries of the queue at the start of the pass
+	inspection *consumequeue.Inspection // nil until a pass has found the queue
 }
 
 // indexKey represents the index in the map of quarantined queues.
@@ -42,10 +42,10 @@ type quarantine struct {
 	mu  sync.Mutex
 	all map[commitlog.QueueKey]*member // writing needs mu and Dispatcher.mu, reading either
 
-	// The next two fields schedule and track the replay of the log into the quarantined queues.
-	// They are guarded by Dispatcher.mu.
-	at     int64     // log offset that the pass has reached; -1 between passes
-	passAt time.Time // start time of the next pass
+	// These fields are guarded by Dispatcher.mu.
+	pass    *pass     // nil between passes
+	passAt  time.Time // start time of the next pass
+	hurried bool      // the next pass does not wait for passAt
 
 	indexRepairs int64 // number of times that the index was released; guarded by mu
 
@@ -54,7 +54,7 @@ type quarantine struct {
 	missed atomic.Int64
 
 	// The remaining fields summarize the quarantined set and can be read without a lock. They are
-	// updated by quarantine.change.
+	// updated by summarize.
 	count    atomic.Int64 // number of members
 	complete atomic.Int64 // lowest log offset that a queue may be missing, or MaxInt64
 	// indexVersion is 0 while the index is a member, and otherwise 1 plus indexRepairs.
@@ -62,7 +62,7 @@ type quarantine struct {
 }
 
 func newQuarantine(logger *slog.Logger, waker *service.Waker) *quarantine {
-	qt := &quarantine{logger: logger, waker: waker, all: make(map[commitlog.QueueKey]*member), at: -1}
+	qt := &quarantine{logger: logger, waker: waker, all: make(map[commitlog.QueueKey]*member)}
 	qt.complete.Store(math.MaxInt64)
 	qt.indexVersion.Store(1)
 	return qt
@@ -80,6 +80,11 @@ func (qt *quarantine) change(f func()) {
 			lowest = min(lowest, s.missingFrom)
 		}
 	}
+	qt.summarize(lowest)
+}
+
+// summarize updates the summary fields, given the new value of complete. The caller holds mu.
+func (qt *quarantine) summarize(lowest int64) {
 	if lowest == math.MaxInt64 {
 		qt.missed.Store(0)
 	}
@@ -91,6 +96,20 @@ func (qt *quarantine) change(f func()) {
 		qt.indexRepairs++
 		qt.indexVersion.Store(1 + qt.indexRepairs)
 	}
+}
+
+// set adds or updates one member. Unlike change, it does not visit the others, of which a full disk
+// can make thousands. It therefore never raises complete; the end of the pass does that.
+func (qt *quarantine) set(s *member, missingFrom int64, reason error) {
+	qt.mu.Lock()
+	defer qt.mu.Unlock()
+	s.missingFrom, s.reason = missingFrom, reason
+	qt.all[s.key] = s
+	lowest := qt.complete.Load()
+	if s.key != indexKey {
+		lowest = min(lowest, missingFrom)
+	}
+	qt.summarize(lowest)
 }
 
 // has reports whether a queue or the index is quarantined. The caller holds Dispatcher.mu.
@@ -110,19 +129,36 @@ func (qt *quarantine) add(key commitlog.QueueKey, missingFrom int64, reason erro
 		what = "consume queue"
 	}
 	// Log only the first queue, because a full disk can fail thousands of them.
-	if key == indexKey || qt.complete.Load() == math.MaxInt64 {
+	first := key == indexKey || qt.complete.Load() == math.MaxInt64
+	if first && !errors.Is(reason, consumequeue.ErrDeleting) {
 		qt.logger.Warn("the "+what+" cannot be written and is quarantined; other queues are not affected, and the write is retried every second",
 			"topic", key.Topic, "queue", key.ID, "offset", missingFrom, "err", reason)
 	}
-	qt.change(func() { qt.all[key] = &member{missingFrom: missingFrom, reason: reason} })
+	qt.set(&member{key: key}, missingFrom, reason)
 	qt.waker.WakeIfIdle()
 }
 
-// forget removes the queues of a deleted topic from quarantine.
-func (qt *quarantine) forget(topic string) {
+// forget drops what is known about the queues of a topic that was deleted at a log offset. They stay
+// in quarantine only if dispatch has passed that offset, because they may have missed new records.
+func (qt *quarantine) forget(topic string, deletedAt, dispatched int64) {
 	qt.change(func() {
-		maps.DeleteFunc(qt.all, func(key commitlog.QueueKey, _ *member) bool { return key != indexKey && key.Topic == topic })
+		for key, s := range qt.all {
+			if key == indexKey || key.Topic != topic {
+				continue
+			}
+			if qt.pass != nil {
+				qt.pass.drop(key)
+			}
+			if dispatched > deletedAt {
+				*s = member{key: key, missingFrom: max(s.missingFrom, deletedAt), reason: consumequeue.ErrDeleting}
+			} else {
+				delete(qt.all, key)
+			}
+		}
 	})
+	if len(qt.all) == 0 {
+		qt.pass = nil
+	}
 }
 
 // reason returns the error for which a queue or the index is quarantined, or nil if it is not.
@@ -175,35 +211,34 @@ func (d *Dispatcher) QuarantineIfTruncated(q *consumequeue.Queue, topic string, 
 	}
 }
 
-// anyActive reports whether the current repair attempt still has work to do, that is, whether some
-// quarantined queue or index has not failed during it.
-func (qt *quarantine) anyActive() bool {
-	for _, s := range qt.all {
-		if !s.failing {
-			return true
-		}
-	}
-	return false
+// hurry makes the next pass start without a pause. The caller holds Dispatcher.mu.
+func (qt *quarantine) hurry() {
+	qt.hurried = true
+	qt.waker.WakeIfIdle()
 }
 
-// neededFrom returns the lowest log offset that the current repair attempt still has to replay, or
-// math.MaxInt64. A member that has failed during the attempt needs nothing until the next one.
-func (qt *quarantine) neededFrom() int64 {
-	from := int64(math.MaxInt64)
-	for _, s := range qt.all {
-		if !s.failing {
-			from = min(from, s.missingFrom)
-		}
+// untilPass returns the time until there is work for a pass. The caller holds Dispatcher.mu.
+func (qt *quarantine) untilPass(now time.Time) time.Duration {
+	if qt.pass != nil || qt.hurried {
+		return 0
 	}
-	return from
+	return qt.passAt.Sub(now)
+}
+
+// fail takes a member out of the current pass. The next pass resumes at the log offset missingFrom.
+func (qt *quarantine) fail(s *member, missingFrom int64, reason error) {
+	qt.set(s, missingFrom, reason)
+	qt.pass.drop(s.key)
 }
 
 // endPass ends a repair attempt and schedules the next one. Each queue or index that did not fail
 // during the attempt is now complete and is released from quarantine.
 func (qt *quarantine) endPass(now time.Time) {
 	qt.change(func() {
-		qt.at, qt.passAt = -1, now.Add(retryInterval)
-		maps.DeleteFunc(qt.all, func(_ commitlog.QueueKey, s *member) bool { return !s.failing })
+		for key := range qt.pass.active {
+			delete(qt.all, key)
+		}
+		qt.pass, qt.passAt = nil, now.Add(retryInterval)
 		if len(qt.all) == 0 {
 			qt.logger.Info("all consume queues and the index are complete again; nothing is quarantined")
 		}

@@ -1,0 +1,149 @@
+package consumequeue
+
+import (
+	"fmt"
+	"slices"
+	"sort"
+
+	"commitlab/engine/fsutil"
+	"commitlab/engine/internal/segment"
+)
+
+// These limit the entries that one call of Inspection.Step and of Inspection.FillStep handles.
+const (
+	scanStepEntries = 8192
+	fillStepEntries = 512
+)
+
+// An Inspection prepares a queue for rebuilding after a write has failed, or another process has
+// truncated or removed its files. It restores the files to full length, so that lost entries read as
+// zeros, and then finds those entries. The queue's end offset does not change.
+//
+// It works in short steps, because a queue may have billions of entries. Only the goroutine that
+// writes to the queue may use it.
+type Inspection struct {
+	queue    *Queue
+	restored int64  // byte position in the queue below which the files have their full length
+	unread   []Hole // the ranges that have yet to be searched for lost entries, in order
+	holes    []Hole // the lost entries found so far, in order; they precede unread
+}
+
+// Inspect returns an inspection of all unexpired entries. It does no I/O.
+func (q *Queue) Inspect() *Inspection {
+	return &Inspection{queue: q, unread: []Hole{{0, q.Max()}}}
+}
+
+// Restart prepares another attempt. Entries that were found intact are not read again, unless a file
+// has been truncated or removed since.
+func (in *Inspection) Restart() {
+	in.restored = 0
+	in.unread = slices.Concat(in.holes, in.unread)
+	in.holes = nil
+}
+
+// Step restores one file or reads a few thousand entries. It reports whether the inspection is done.
+func (in *Inspection) Step() (done bool, err error) {
+	files := in.queue.files.Files()
+	next := sort.Search(len(files), func(i int) bool { return files[i].End() > in.restored })
+	switch {
+	case next < len(files):
+		err = in.restore(files[next])
+	case len(in.unread) > 0:
+		err = in.scan()
+	default:
+		done, err = true, fsutil.MkdirAll(in.queue.dir) // a queue without files needs it too
+	}
+	if err != nil {
+		return false, fmt.Errorf("repair consume queue %s: %w", in.queue.dir, err)
+	}
+	return done, nil
+}
+
+// restore gives a file its full length, and creates it if it is missing.
+func (in *Inspection) restore(f *segment.File) error {
+	q := in.queue
+	q.lockFiles()
+	defer q.unlockFiles()
+	if q.closed {
+		return ErrClosed
+	}
+	q.rewrites++
+	q.buffer.forget()
+	if err := fsutil.MkdirAll(q.dir); err != nil {
+		return err
+	}
+	if f.Full() { // it has no descriptor, and the mapping may be that of a removed file
+		if err := f.Unmap(); err != nil {
+			return err
+		}
+	}
+	if f.CheckLength() != nil {
+		in.holes = nil
+		in.unread = []Hole{{0, q.Max()}}
+	}
+	if err := f.RestoreLength(); err != nil {
+		return err
+	}
+	in.restored = f.End()
+	return nil
+}
+
+// scan searches the start of the unread ranges for lost entries.
+func (in *Inspection) scan() error {
+	piece := in.firstPiece(in.unread, scanStepEntries)
+	holes, err := in.queue.Holes(piece)
+	if err != nil {
+		return err
+	}
+	in.holes = append(in.holes, holes...)
+	in.unread = dropBefore(in.unread, piece.To)
+	return nil
+}
+
+// firstPiece returns the first unexpired entries of ranges[0] that lie in one file, up to a limit.
+func (in *Inspection) firstPiece(ranges []Hole, limit int64) Hole {
+	perFile := in.queue.opt.Files.FileBytes / EntryBytes
+	from := max(ranges[0].From, in.queue.Min())
+	fileEnd := from - from%perFile + perFile
+	return Hole{from, min(ranges[0].To, from+limit, fileEnd)}
+}
+
+// dropBefore removes the entries below a queue offset from the first of the ranges.
+func dropBefore(ranges []Hole, offset int64) []Hole {
+	if offset >= ranges[0].To {
+		return ranges[1:]
+	}
+	ranges[0].From = offset
+	return ranges
+}
+
+// HasHoles reports whether the inspection has found lost entries that FillStep has not passed yet.
+func (in *Inspection) HasHoles() bool { return len(in.holes) > 0 }
+
+// ReplayFrom returns the log offset from which the caller must dispatch records to the queue again,
+// once the inspection is done. When Put returns a [ConflictError], the caller overwrites that entry
+// with Replace.
+func (in *Inspection) ReplayFrom() int64 {
+	if !in.HasHoles() {
+		return in.queue.MaxPhysical()
+	}
+	_, last, _ := in.queue.lastMessage(in.holes[0].From)
+	return last.End()
+}
+
+// FillStep checks a few hundred of the lost entries after the replay, and calls fill for each range
+// that is still invalid. HasHoles must be true.
+func (in *Inspection) FillStep(fill func(Hole) error) error {
+	piece := in.firstPiece(in.holes, fillStepEntries)
+	left, err := in.queue.Holes(piece)
+	if err != nil {
+		return err
+	}
+	for _, hole := range left {
+		if err := fill(hole); err != nil {
+			return err
+		}
+	}
+	in.holes = dropBefore(in.holes, piece.To)
+	return nil
+}

@@ -1,0 +1,121 @@
+package consumequeue
+
+import (
+	"errors"
+	"fmt"
+	"maps"
+	"path/filepath"
+	"slices"
+	"sync"
+	"sync/atomic"
+	"time"
+)
+
+// ErrDeleting means that a queue cannot be written until the deletion of its topic has finished.
+var ErrDeleting = errors.New("the topic is being deleted")
+
+// A removal holds the queues of a topic that has left the table, until their files are removed.
+type removal struct {
+	failed atomic.Bool // an attempt to remove the files has failed
+
+	mu     sync.Mutex       // held while files are removed; acquired before Table.changeMu
+	queues map[int32]*Queue // guarded by mu; nil once they are removed or closed
+}
+
+// rejection returns the reason why the topic cannot have new queues yet.
+func (r *removal) rejection() error {
+	if r.failed.Load() {
+		return fmt.Errorf("%w: the files of its deleted topic cannot be removed", ErrClosed)
+	}
+	return ErrDeleting
+}
+
+// close waits for an attempt in progress, and closes the queues that remain.
+func (r *removal) close() {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	for _, q := range r.queues {
+		q.Close()
+	}
+	r.queues = nil
+}
+
+// Delete calls Detach and then Remove.
+func (t *Table) Delete(topic string, now time.Time) error {
+	t.Detach(topic)
+	return t.Remove(topic, now)
+}
+
+// Detach takes the queues of a topic out of the table, without any I/O. If it had any, the topic
+// cannot be created again until Remove has succeeded.
+func (t *Table) Detach(topic string) {
+	t.changeMu.Lock()
+	defer t.changeMu.Unlock()
+	t.sortMu.Lock()
+	defer t.sortMu.Unlock()
+	ofTopic := func(e NamedQueue) bool { return e.Topic == topic }
+	t.mu.Lock()
+	queues := t.queues[topic]
+	delete(t.queues, topic)
+	t.added = slices.DeleteFunc(t.added, ofTopic)
+	t.mu.Unlock()
+	t.sorted = slices.DeleteFunc(slices.Clone(t.sorted), ofTopic)
+	if queues != nil {
+		t.removals[topic] = &removal{queues: queues}
+	}
+}
+
+// Detached returns the topics that have been detached and not removed yet.
+func (t *Table) Detached() []string { return slices.Collect(maps.Keys(t.pendingRemovals())) }
+
+func (t *Table) pendingRemovals() map[string]*removal {
+	t.changeMu.Lock()
+	defer t.changeMu.Unlock()
+	return maps.Clone(t.removals)
+}
+
+// Remove deletes the files of a detached topic, and does nothing for any other topic. It holds no
+// lock that other topics need meanwhile. If a file cannot be removed, the call may be retried.
+func (t *Table) Remove(topic string, now time.Time) error {
+	r := t.pendingRemovals()[topic]
+	if r == nil {
+		return nil
+	}
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	if r.queues == nil {
+		return nil
+	}
+	var errs []error
+	for _, q := range r.queues {
+		errs = append(errs, q.Destroy(now))
+	}
+	if err := errors.Join(errs...); err != nil {
+		r.failed.Store(true)
+		return err
+	}
+	err := removeEmpty(filepath.Join(t.root, topic), t.opt.Files.Disk)
+
+	t.changeMu.Lock()
+	defer t.changeMu.Unlock()
+	for _, q := range r.queues {
+		if q.held.count() > 0 {
+			t.deleted = append(t.deleted, q)
+		}
+	}
+	r.queues = nil
+	delete(t.removals, topic)
+	return err
+}
+
+// FinishDeletions retries the removals that failed. It never affects a queue that was created after
+// the deletion.
+func (t *Table) FinishDeletions(now time.Time) error {
+	var errs []error
+	for topic, r := range t.pendingRemovals() {
+		if r.failed.Load() {
+			errs = append(errs, t.Remove(topic, now))
+		}
+	}
+	return errors.Join(errs...)
+}
