@@ -16,7 +16,8 @@ type PutResult struct {
 	// [Store.At].
 	PhysicalOffset int64
 	// QueueOffset is the position of the message in its queue, counted in messages from 0. Pass it
-	// to [Store.Get] or [Store.Wait].
+	// to [Store.Get] or [Store.Wait]. That does not apply to a delayed message (see [Store.Put]), or
+	// to a prepared or rolled-back one, which is in no queue.
 	QueueOffset int64
 	// StoreTimestamp is the time at which the message was stored, in Unix milliseconds.
 	StoreTimestamp int64
@@ -48,7 +49,8 @@ func (r PutResult) End() int64 { return r.PhysicalOffset + int64(r.Size) }
 // With FlushSync, a message is dispatched only after it has been flushed.
 //
 // A message with the property DELAY is held in a system topic until it is due, and is then put into
-// its own queue. The result is its position in the system topic.
+// its own queue. The result is its position in the system topic. As in RocketMQ, the delivered
+// message still has the property. Delete it before you forward the message, or it is delayed again.
 //
 // Put waits while too much of the log is unflushed or undispatched (32 to 128 MiB, depending on the
 // memory), and for retention above Options.MaxLogBytes. If it cannot append in time, by default
@@ -85,10 +87,16 @@ func (s *Store) put(ctx context.Context, m *message.Message) (PutResult, error) 
 }
 
 // PutBatch appends messages next to each other in the commit log, either all of them or none, and
-// returns one result for each. The guarantees and errors are those of [Store.Put].
+// returns one result for each. The guarantees and errors are those of [Store.Put]. With FlushSync it
+// waits for the flush unless every message has WAIT=false.
+//
+// A batch is also all or none after the process was killed. A power failure before its flush has
+// finished can leave its first messages without the rest, because the file format does not mark
+// batches. Readers may see the first messages before the others have been dispatched.
 //
 // The batch must not be empty, and all its messages must have the same topic and queue. It cannot
-// contain delayed messages, transactional messages or messages for light queues.
+// contain messages with the property DELAY, transactional messages or messages for light queues. It
+// must fit in one log file, and with SyncPwrite in one buffer, or the error is [ErrRecordTooLarge].
 func (s *Store) PutBatch(batch []message.Message) ([]PutResult, error) {
 	return s.putBatch(noContext, batch)
 }

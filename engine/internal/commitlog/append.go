@@ -128,9 +128,9 @@ func (l *Log) appendLight(m *message.Message, plan message.Plan, d *segment.Dead
 	return pos, nil
 }
 
-// AppendBatch writes the messages consecutively into one file, either all of them or none. They
-// must have the same topic and queue, and must not be transactional. The plans and out slices must
-// have one element per message. The position of each record is stored in out.
+// AppendBatch writes the messages consecutively into one file, either all of them or none, even if
+// the process is killed. They must have the same topic and queue, and must not be transactional. The
+// plans and out slices must have one element per message. Each record's position is stored in out.
 func (l *Log) AppendBatch(batch []message.Message, plans []message.Plan, out []Position, d *segment.Deadline) error {
 	if err := l.enter(d); err != nil {
 		return err
@@ -159,22 +159,43 @@ func (l *Log) appendBatch(batch []message.Message, plans []message.Plan, out []P
 	if err != nil {
 		return err
 	}
-	dst, offset, now := all, tail.Base()+tail.Wrote(), time.Now().UnixMilli()
-	next := l.offsets.Of(batch[0].Topic, batch[0].QueueID)
-	for i := range batch {
-		size := plans[i].Size
-		out[i] = Position{PhysicalOffset: offset, QueueOffset: *next + int64(i), StoreTimestamp: now, Size: int32(size)}
-		plans[i].Encode(dst[:size], &batch[i], out[i].QueueOffset, offset, now)
-		dst, offset = dst[size:], offset+int64(size)
+	if l.pool == nil { // otherwise the file gets only published bytes
+		l.unfinished = total
 	}
+	start, now := tail.Base()+tail.Wrote(), time.Now().UnixMilli()
+	next := l.offsets.Of(batch[0].Topic, batch[0].QueueID)
+	offset := start
+	for i := range batch {
+		size := int32(plans[i].Size)
+		out[i] = Position{PhysicalOffset: offset, QueueOffset: *next + int64(i), StoreTimestamp: now, Size: size}
+		offset = out[i].End()
+	}
+	encode := func(i int) {
+		plans[i].Encode(all[out[i].PhysicalOffset-start:], &batch[i], out[i].QueueOffset, out[i].PhysicalOffset, now)
+	}
+	for i := 1; i < len(batch); i++ {
+		encode(i)
+	}
+	encode(0) // until this is complete, recovery ends the log before the batch
 	if bypass {
 		if err := writeRecords(tail, all); err != nil {
 			return err
 		}
 	}
-	tail.Publish(total)
+	tail.PublishBatch(total)
+	l.unfinished = 0
 	*next += int64(len(batch))
 	l.appended(tail, int64(len(batch)), total, now)
+	return nil
+}
+
+// eraseUnfinished erases what a failed batch has left after the end of the log. Recovery would accept
+// those records if a later append ended where one of them begins. The caller holds the append lock.
+func (l *Log) eraseUnfinished() error {
+	if err := l.queue.Last().EraseUnpublished(l.unfinished); err != nil {
+		return fmt.Errorf("erase the records of a failed batch: %w", err)
+	}
+	l.unfinished = 0
 	return nil
 }
 
@@ -269,6 +290,11 @@ func (l *Log) room(size int64, d *segment.Deadline) (*segment.File, error) {
 	}
 	if size > l.largest {
 		return nil, fmt.Errorf("%w: %d bytes; the file size allows at most %d", ErrRecordTooLarge, size, l.largest)
+	}
+	if l.unfinished > 0 {
+		if err := l.eraseUnfinished(); err != nil {
+			return nil, err
+		}
 	}
 	tail := l.queue.Last()
 	if tail != nil && tail.Wrote()+size+message.BlankBytes <= tail.Size() {

@@ -52,10 +52,11 @@ type Log struct {
 	pulsing  atomic.Bool // the pulse is awake; written under lock
 
 	lock appendLock
-	// The append lock guards the following three fields.
+	// The append lock guards the following four fields.
 	offsets    QueueMap[int64] // next queue offset of each consume queue
 	buffer     []byte          // see reserve
 	allocating chan error      // see allocate; nil if no allocation is in progress
+	unfinished int64           // size of a batch that was begun but not published; see eraseUnfinished
 
 	counts   appendCounts // written under lock
 	storedMs atomic.Int64 // store time of the last published append; written under lock
@@ -225,6 +226,11 @@ func (l *Log) Finish() error {
 	err := l.Flush()
 	if l.group.close(err); err != nil {
 		return fmt.Errorf("final flush: %w", err)
+	}
+	l.lock.Lock()
+	defer l.lock.Unlock()
+	if l.unfinished > 0 { // recovery after a clean shutdown might not find those records
+		return l.eraseUnfinished()
 	}
 	return nil
 }

@@ -50,6 +50,19 @@ func (f *File) Erase(pos int64, all bool, o *Options) error {
 	return nil
 }
 
+// EraseUnpublished zeroes the next n bytes of the file, which a failed append may have written. It
+// writes only to pages that hold data, which needs no new blocks. The file must have no transient
+// buffers. Only the appending goroutine may call it.
+func (f *File) EraseUnpublished(n int64) error {
+	pos := f.wrote.Load()
+	edge := min((pos/pageBytes+1)*pageBytes, pos+n)
+	zero := func(at int64, n int) error { return f.Write(zeros[:n], at) }
+	if err := f.eachNonzero(pos, edge, zero); err != nil {
+		return err
+	}
+	return f.eachNonzero(edge, pos+n, zero)
+}
+
 // eraseWhole zeroes the file from the given page-aligned position to its end, by punching a hole if
 // possible. Otherwise it overwrites only the pages that hold data, which needs no new blocks.
 func (f *File) eraseWhole(edge int64, o *Options) error {

@@ -171,6 +171,15 @@ func (f *File) Publish(n int64) {
 	}
 }
 
+// PublishBatch is like Publish for several records that must reach the file together. The Commit
+// that writes them leaves either all or none of them in the log if the process is killed.
+func (f *File) PublishBatch(n int64) {
+	if f.stage != nil { // before a commit can see the bytes
+		f.stage.batchEnd.Store(f.wrote.Load() + n)
+	}
+	f.Publish(n)
+}
+
 // Seal marks the file as full by moving the write position to its end. The skipped bytes are not
 // modified. Only the appending goroutine may call it.
 func (f *File) Seal() {

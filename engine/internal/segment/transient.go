@@ -119,6 +119,8 @@ type stage struct {
 	sealed atomic.Bool
 	zeroed int64 // owned by the committer; file position up to which ZeroAhead has written
 
+	batchEnd atomic.Int64 // written by the appender; file position at which the last batch ends
+
 	mu     sync.Mutex
 	chunks []*chunk // guarded by mu; oldest first, the last one is tail
 }
@@ -183,7 +185,7 @@ func (s *stage) commit(f *File) error {
 			if err := f.CheckLength(); err != nil {
 				return err
 			}
-			if _, err := f.region.WriteAt(c.buf[pos-c.base:used], pos); err != nil {
+			if err := s.write(f, c.buf[pos-c.base:used], pos); err != nil {
 				return fmt.Errorf("write %d bytes at position %d of %s: %w", c.base+used-pos, pos, f.Path(), err)
 			}
 			f.committed.Store(c.base + used)
@@ -196,6 +198,29 @@ func (s *stage) commit(f *File) error {
 		s.mu.Unlock()
 		s.pool.giveBack(c.borrowed)
 	}
+}
+
+// headBytes is the length of a record's size and magic number. The log ends where they are zero.
+const headBytes = 8
+
+// write writes published records at the file position pos.
+//
+// A kill can end a write call at any page. If the records may include a batch, their head is
+// therefore written last. The first call writes zeros in its place, because an earlier commit that
+// failed may have left it in the file.
+func (s *stage) write(f *File, records []byte, pos int64) error {
+	if s.batchEnd.Load() > pos {
+		head := [headBytes]byte(records)
+		clear(records[:headBytes])
+		_, err := f.region.WriteAt(records, pos)
+		copy(records, head[:])
+		if err != nil {
+			return err
+		}
+		records = records[:headBytes]
+	}
+	_, err := f.region.WriteAt(records, pos)
+	return err
 }
 
 // drop returns all buffers to the pool without committing them. It is called when the file is
