@@ -58,6 +58,9 @@ func DecodeInto(r *Record, b []byte) error {
 
 // Message returns the message from which the record was created. The topic is copied, but Body and
 // Properties share their bytes with the record.
+//
+// A message that was delayed still has [PropertyDelay]. To forward it without another delay, remove
+// that with [Properties.Delete].
 func (r *Record) Message() Message {
 	return Message{
 		Topic:          r.Topic.String(),

@@ -72,7 +72,7 @@ func (p Properties) WithoutPadding() Properties {
 	if _, light := p[:n].Get(PropertyLightOffsets); !light {
 		return p
 	}
-	return p[:n]
+	return p[:n:n]
 }
 
 // UsesLightQueues reports whether messages of a topic are dispatched to the light message queues

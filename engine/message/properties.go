@@ -48,8 +48,8 @@ var ErrProperty = errors.New("invalid message property")
 // Properties holds the name-value pairs of a message, such as its tag and keys. The zero value is
 // empty and ready to use. Add pairs with [Properties.Set] and read them with [Properties.Get].
 //
-// As with the built-in append, use the result of each method that returns Properties. These methods
-// never modify the receiver's bytes, but may write to its spare capacity.
+// Use the result of each method that returns Properties. No method writes to the receiver's bytes or
+// to its spare capacity, so copies of a [Message] do not change each other.
 //
 // The bytes are in RocketMQ's encoding:
 //
@@ -159,13 +159,16 @@ func (p Properties) Append(name, value string) (Properties, error) {
 	if err := checkProperty(name, value); err != nil {
 		return p, err
 	}
+	const mostSeparators = 3
+	p = append(make(Properties, 0, len(p)+len(name)+len(value)+mostSeparators), p...)
 	if p.openEnded() {
 		p = append(p, propertySeparator)
 	}
 	p = append(p, name...)
 	p = append(p, nameSeparator)
 	p = append(p, value...)
-	return append(p, propertySeparator), nil
+	p = append(p, propertySeparator)
+	return slices.Clip(p), nil
 }
 
 // Set adds a property, replacing any existing property with that name. It fails with [ErrProperty]
@@ -185,7 +188,7 @@ func (p Properties) Delete(name string) Properties {
 	}
 	kept := make(Properties, len(p))
 	if n := p.copyWithout(kept, name); n < len(p) {
-		return kept[:n]
+		return kept[:n:n]
 	}
 	return p
 }
@@ -221,7 +224,9 @@ func (p Properties) special() (found struct{ innerNum, light, recordCRC, delay, 
 		case PropertyWait[0]:
 			if named(rest, PropertyWait) {
 				piece, _ := cutPiece(rest[len(PropertyWait)+1:])
-				found.noWait = string(piece) == "false"
+				if len(piece) > 0 {
+					found.noWait = string(piece) == "false"
+				}
 			}
 		}
 		i := bytes.IndexByte(rest, propertySeparator)
@@ -248,7 +253,7 @@ func cutPiece(b []byte) (piece, rest []byte) {
 	if i := bytes.IndexByte(b, propertySeparator); i >= 0 {
 		return b[:i:i], b[i+1:]
 	}
-	return b, nil
+	return slices.Clip(b), nil
 }
 
 func named(piece []byte, name string) bool {

@@ -160,3 +160,43 @@ func TestProperties_BehaveLikeAMap(t *testing.T) {
 		}
 	})
 }
+
+func TestProperties_CopiesDoNotChangeEachOther(t *testing.T) {
+	for name, add := range map[string]func(Properties, string, string) (Properties, error){
+		"Set":    Properties.Set,
+		"Append": Properties.Append,
+	} {
+		shared := append(make(Properties, 0, 100), "a\x01b\x02"...)
+		first, _ := add(shared, PropertyKeys, "1")
+		second, _ := add(shared, PropertyKeys, "2")
+		if !first.HasKey("1") || !second.HasKey("2") {
+			t.Errorf("%s: got %q and %q", name, first, second)
+		}
+	}
+}
+
+// With spare capacity, the built-in append would write to bytes that others use.
+func TestProperties_ResultsHaveNoSpareCapacity(t *testing.T) {
+	p := append(make(Properties, 0, 100), "a\x01b\x02TAGS\x01c"...)
+	padded := append(Properties(PropertyLightOffsets+"\x010\x02"), make([]byte, crcTailBytes)...)
+	set, _ := p.Set("d", "e")
+	value, _ := p.Get(PropertyTags)
+	for name, result := range map[string][]byte{
+		"Set":            set,
+		"Get":            value,
+		"Delete":         p.Delete("a"),
+		"DispatchValues": p.DispatchValues().Tags,
+		"WithoutPadding": padded.WithoutPadding(),
+	} {
+		if cap(result) != len(result) {
+			t.Errorf("%s: length %d, capacity %d", name, len(result), cap(result))
+		}
+	}
+}
+
+func TestPrepare_IgnoresAnEmptyWaitProperty(t *testing.T) {
+	plan, err := Prepare(&Message{Topic: "t", Properties: Properties("WAIT\x01false\x02WAIT\x01\x02")}, Limits{})
+	if err != nil || !plan.NoWait {
+		t.Errorf("got %+v, %v, want WAIT=false to apply", plan, err)
+	}
+}
