@@ -50,7 +50,8 @@
 //
 // A background dispatcher adds each message to its queue and to the key index, usually within a
 // millisecond. [Store.Follow] waits for that. Before any other read of a message that was just put,
-// call [Store.Wait]. Messages that were stored before Open are readable when Open returns.
+// call [Store.Wait]. Messages that were stored before Open are readable when Open returns, unless
+// they are delayed or unconfirmed, or the read fails with [ErrDispatchBehind].
 //
 //   - [Store.Follow] iterates over a queue and waits for new messages. It returns copies.
 //   - [Store.Get] reads a batch from a queue, optionally filtered by tag.

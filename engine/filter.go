@@ -46,9 +46,10 @@ type TagFilter struct {
 	codes []int64
 }
 
-// Tags returns a [Filter] that accepts the messages whose TAGS property equals one of tags.
+// Tags returns a [Filter] that accepts the messages whose TAGS property equals one of tags. It keeps
+// no reference to the slice.
 func Tags(tags ...string) TagFilter {
-	f := TagFilter{tags: tags}
+	f := TagFilter{tags: slices.Clone(tags)}
 	for _, t := range tags {
 		f.codes = append(f.codes, int64(message.StringHash(t)))
 	}

@@ -26,11 +26,11 @@ import (
 // QueueOffset is set. Continue the loop to skip that message.
 //
 // The iteration ends when the caller leaves the loop, or after it has yielded any other error: the
-// cause of ctx being done, ErrClosing when the store is closed, or an error of Get. Any number of
-// goroutines may follow the same queue.
+// cause of ctx being done, ErrClosing when the store is closed, or an error of Get. The first two are
+// checked before each message. Any number of goroutines may follow the same queue.
 func (s *Store) Follow(ctx context.Context, topic string, queueID int32, from int64) iter.Seq2[StoredMessage, error] {
 	return func(yield func(StoredMessage, error) bool) {
-		if err := s.checkAssigned(topic, queueID, from); err != nil {
+		if err := s.checkAssigned(ctx, topic, queueID, from); err != nil {
 			yield(StoredMessage{}, err)
 			return
 		}
@@ -48,6 +48,9 @@ func (s *Store) Follow(ctx context.Context, topic string, queueID int32, from in
 				return
 			}
 			for _, m := range messages {
+				if ctx.Err() != nil || s.reader.isClosing() {
+					break // awaitBatch returns the error
+				}
 				if !yield(m, nil) {
 					return
 				}
@@ -58,14 +61,18 @@ func (s *Store) Follow(ctx context.Context, topic string, queueID int32, from in
 }
 
 // checkAssigned returns an error if Put has not assigned a queue offset and will not assign it next.
-func (s *Store) checkAssigned(topic string, queueID int32, offset int64) error {
+func (s *Store) checkAssigned(ctx context.Context, topic string, queueID int32, offset int64) error {
 	if s.queues == nil || s.reader.isClosing() {
 		return nil // Wait reports these states
 	}
 	if q := s.queue(topic, queueID); offset <= 0 || q != nil && offset <= q.Max() {
 		return nil // without taking the append lock
 	}
-	if next := s.log.NextQueueOffset(topic, queueID); offset > next {
+	next, err := s.log.NextQueueOffsetContext(ctx, topic, queueID)
+	if err != nil {
+		return err
+	}
+	if offset > next {
 		return fmt.Errorf("follow queue %s/%d: %w: offset %d is past the end of the queue, whose next message will have offset %d",
 			topic, queueID, ErrInvalidArgument, offset, next)
 	}

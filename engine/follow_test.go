@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"syscall"
 	"testing"
 	"time"
 )
@@ -151,5 +152,51 @@ func TestFollow_ContinuesAfterADeletedTopic(t *testing.T) {
 		if err := within(t, done); err != nil {
 			t.Errorf("follower %d: %v", i, err)
 		}
+	}
+}
+
+func TestFollow_StopsAtOnceDuringABacklog(t *testing.T) {
+	s := openStore(t, scratch(t), small(Options{}))
+	for i := range 10 {
+		put(t, s, newMessage("t", 0, body(i)))
+	}
+	dispatched(t, s)
+	check := func(ctx context.Context, stop func(), want error) {
+		var got []error
+		for _, err := range s.Follow(ctx, "t", 0, 0) {
+			got = append(got, err)
+			stop()
+		}
+		if len(got) != 2 || !errors.Is(got[1], want) {
+			t.Errorf("got %v, want one message and then %v", got, want)
+		}
+	}
+	ctx, cancel := context.WithCancel(t.Context())
+	check(ctx, cancel, context.Canceled)
+	check(t.Context(), func() { s.Close() }, ErrClosing)
+}
+
+// To validate an offset beyond the dispatched messages, Follow needs the append lock.
+func TestFollow_EndsWithItsContextWhileAnAppendIsStalled(t *testing.T) {
+	c := newBatchScene(t, Options{})
+	c.log.protect(t, syscall.PROT_READ)
+	c.log.beforePage.Store(new(func() error { // runs within the append
+		c.log.beforePage.Store(nil)
+		ctx, cancel := context.WithTimeout(t.Context(), time.Millisecond)
+		defer cancel()
+		ended := make(chan error, 1)
+		go func() {
+			for _, err := range c.store.Follow(ctx, "t", 0, 5) {
+				ended <- err
+			}
+		}()
+		eventually(t, "Follow ends", func() bool { return len(ended) > 0 })
+		if err := <-ended; !errors.Is(err, context.DeadlineExceeded) {
+			t.Errorf("got %v, want the error of the context", err)
+		}
+		return nil
+	}))
+	if _, err := c.store.PutBatch(c.batch); err == nil {
+		t.Fatal("the append did not fault")
 	}
 }

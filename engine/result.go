@@ -66,8 +66,8 @@ func (r *Result) Release() {
 // copies belong to the caller and need no release.
 //
 // It returns either all messages or none. The error is [ErrRevoked] if a file was reclaimed (see
-// [Result.Revoked]), [ErrUnreadable] if the disk failed, and [ErrInvalidArgument] if r was already
-// released.
+// [Result.Revoked]), [ErrUnreadable] if the disk failed, and [ErrInvalidArgument] if the messages of
+// r were already released.
 func (r *Result) CopyAndRelease() ([]StoredMessage, error) {
 	if r.lease.holder == nil {
 		return nil, nil

@@ -41,6 +41,8 @@ type Snapshot struct {
 
 // Dispatched returns the commit log offset below which all messages can be read by queue and by
 // key, or 0 if dispatch is disabled. It takes no lock and is cheap enough to poll.
+//
+// It also advances while the index is quarantined. [Store.Query] then returns [ErrDispatchBehind].
 func (s *Store) Dispatched() int64 {
 	if s.dispatch == nil {
 		return 0
@@ -48,7 +50,7 @@ func (s *Store) Dispatched() int64 {
 	return s.dispatch.Offset()
 }
 
-// Snapshot returns the current counters and state of the store.
+// Snapshot returns the current counters and state of the store. The caller owns the result.
 func (s *Store) Snapshot() Snapshot {
 	snap := Snapshot{Recovery: s.recovery, SystemCalls: s.optional.Outcomes(), SystemCallFailures: s.optional.Failures()}
 	if s.dispatch != nil { // read first, so that the dispatch offset is never past the log's
@@ -61,6 +63,7 @@ func (s *Store) Snapshot() Snapshot {
 	}
 	snap.Retention = s.retentionSnapshot()
 	snap.CommitLog = CommitLogSnapshot(s.log.Snapshot())
+	snap.Recovery.Skipped = slices.Clone(snap.Recovery.Skipped)
 	snap.Failures = s.failures(snap.Index)
 	snap.PutWaits = putWaits(s.writer.waits)
 	snap.LogSyncs = Timing(s.log.Syncs())

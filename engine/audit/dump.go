@@ -21,7 +21,7 @@ type Dump struct {
 	// From is a commit log offset. Records that start before it are omitted, as are queue entries
 	// and index files that refer only to such records.
 	From int64
-	// Limit is the maximum number of lines. Zero or less means no limit.
+	// Limit is the maximum number of lines, not counting any [FaultLine]. Zero or less means no limit.
 	Limit int
 }
 
@@ -213,6 +213,9 @@ func (d Dump) Entries(ctx context.Context, path string, line func(fmt.Stringer) 
 			return err
 		}
 		err := q.eachEntry(q.first, line, func(offset int64, e consumequeue.Entry) error {
+			if err := ctx.Err(); err != nil {
+				return err
+			}
 			if e.PhysicalOffset < d.From {
 				return nil
 			}

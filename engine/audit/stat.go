@@ -85,6 +85,9 @@ func ReadStat(ctx context.Context, path string) (*Stat, error) {
 	s.CommitLog = r.CommitLog.LogStat
 	end := s.CommitLog.Min
 	for _, q := range queues.all {
+		if err := ctx.Err(); err != nil {
+			return nil, err
+		}
 		one, last, err := l.statOf(q)
 		if err != nil {
 			return nil, err

@@ -1,5 +1,11 @@
 package commitlog
 
+import (
+	"context"
+
+	"commitlab/engine/internal/segment"
+)
+
 // QueueOffsets returns the end offset of the commit log and, by queue ID, the next offset of each
 // queue of a topic. Queues that have never received a message are omitted. It blocks appends while
 // it runs, so the results are consistent.
@@ -21,6 +27,16 @@ func (l *Log) NextQueueOffset(topic string, id int32) int64 {
 	l.lock.Lock()
 	defer l.lock.Unlock()
 	return l.offsets.Get(topic, id)
+}
+
+// NextQueueOffsetContext is like NextQueueOffset, but waits for a stalled append only until ctx ends.
+// The error is then the cause of ctx.
+func (l *Log) NextQueueOffsetContext(ctx context.Context, topic string, id int32) (int64, error) {
+	if !l.lock.lockBy(&segment.Deadline{Context: ctx}) {
+		return 0, context.Cause(ctx)
+	}
+	defer l.lock.Unlock()
+	return l.offsets.Get(topic, id), nil
 }
 
 // RaiseQueueOffset makes sure that the next message in a queue gets at least the given queue

@@ -37,6 +37,10 @@ type UnsupportedError struct {
 }
 
 func (e *UnsupportedError) Error() string {
+	if e.Feature == Unknown {
+		const remedy = "keep your own files outside the store, or give them a name that begins with a dot"
+		return fmt.Sprintf("not supported: %s; see %s (%s)", e.Feature, e.Path, remedy)
+	}
 	return fmt.Sprintf("not supported: %s; see %s", e.Feature, e.Path)
 }
 
