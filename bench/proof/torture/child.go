@@ -88,6 +88,7 @@ type child struct {
 	heap    *mmaptest.Heap   // simulated disk; nil if the page cache survives the session
 	noSpace atomic.Int64     // disk calls that failed with ENOSPC
 	first   *firstFile       // follows the allocation of the first log file; nil unless the round is large
+	cutter  *batchCutter
 
 	starved   atomic.Bool // a put has failed for lack of a resource
 	acks      atomic.Int64
@@ -125,7 +126,13 @@ func (c *child) setUpDisk() error {
 		c.first = &firstFile{Disk: disk, reporter: c.reporter}
 		disk = c.first
 	}
-	c.options = enginetest.WithSystem(c.options, c.faults, disk)
+	c.cutter = &batchCutter{
+		Mapper:  c.faults,
+		buffers: c.options.SyncPath == engine.SyncPwrite,
+		kill:    c.killInBatch,
+		files:   make(map[int64]*cuttableFile),
+	}
+	c.options = enginetest.WithSystem(c.options, c.cutter, disk)
 	return nil
 }
 
@@ -199,6 +206,10 @@ func (c *child) triggerCrash() {
 		return
 	case endKill:
 		within, next = time.Duration(c.Session.DelayUs)*time.Microsecond, c.kill
+		if c.Session.killsInBatch() {
+			c.cutter.armed.Store(true)
+			happened, within = c.moreAcked, batchTimeout
+		}
 	case endDiskFull:
 		calls := c.Session.NoSpaceCalls
 		if c.Session.InOpen {
@@ -246,6 +257,13 @@ func (c *child) writesNeedSpace() bool {
 func (c *child) kill() {
 	c.report(event{Kind: dying})
 	_ = syscall.Kill(os.Getpid(), syscall.SIGKILL)
+}
+
+// killInBatch is like kill, but counts for the summary and never returns.
+func (c *child) killInBatch() {
+	c.note("kill aimed at a batch", true)
+	c.kill()
+	select {}
 }
 
 // settleTime is how long to wait after a simulated power failure before copying the surviving

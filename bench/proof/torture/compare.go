@@ -65,6 +65,7 @@ func compare(v *violations, l *ledger, records []storedRecord, sessions []*histo
 	}
 	for i, h := range sessions {
 		losses = append(losses, compareAcks(v, h, h.requiredAfter(sessions[i+1:]), byID))
+		compareBatches(v, h.batches, h.losesCache(sessions[i+1:]), byID)
 	}
 	return losses
 }

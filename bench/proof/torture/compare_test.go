@@ -213,3 +213,25 @@ func (w *countingWriter) Write(p []byte) (int, error) {
 	w.n++
 	return w.Buffer.Write(p)
 }
+
+func TestCompare_AcceptsAPartOfABatchOnlyAfterAPowerFailure(t *testing.T) {
+	stored, missing := put{ID: messageID{worker, 3}}, put{ID: messageID{worker, 5}}
+	for name, c := range map[string]struct {
+		batch  []put
+		ending Ending
+		valid  bool
+	}{
+		"beginning after a kill":          {[]put{stored, missing}, endKill, false},
+		"beginning after a power failure": {[]put{stored, missing}, endPower, true},
+		"end after a power failure":       {[]put{missing, stored}, endPower, false},
+	} {
+		l, records, h := goodRound()
+		h.Session.Ending = c.ending
+		h.add(event{Kind: sending, Puts: c.batch}, nil)
+		var v violations
+		compare(&v, l, records, []*history{h})
+		if (len(v) == 0) != c.valid {
+			t.Errorf("%s: violations %q", name, v)
+		}
+	}
+}

@@ -62,6 +62,9 @@
 // survive that session's crash. A put that failed without storing anything must not appear in the
 // store, and a lost message must not reappear.
 //
+// A batch must survive whole or not at all. Only a power failure may leave just its first messages.
+// Half of the kills during puts are aimed at the middle of a batch.
+//
 // If the size of the commit log is limited, the store deletes its oldest files during
 // the sessions. Only the messages in those files may disappear.
 //

@@ -9,6 +9,7 @@ type history struct {
 
 	puts               map[messageID]eventKind // latest event for each message
 	acks               []put
+	batches            [][]put  // every batch that was sent
 	conditions         []string // conditions that the child process has tested
 	waited             int64    // end offset of the last acknowledged put that waited for a sync
 	committed, flushed int64    // last reported committed and flushed log offsets
@@ -19,6 +20,9 @@ type history struct {
 
 // add updates the history with one event from the child process.
 func (h *history) add(e event, c *content) {
+	if e.Kind == sending && len(e.Puts) > 1 {
+		h.batches = append(h.batches, e.Puts)
+	}
 	switch e.Kind {
 	case sending, acked, uncertain, rejected, tooLarge:
 		for _, p := range e.Puts {
@@ -89,4 +93,18 @@ func (h *history) requiredAfter(later []*history) int64 {
 		}
 	}
 	return required
+}
+
+// losesCache reports whether power failed during this child process, or afterwards but before one
+// of the later processes had recovered the store.
+func (h *history) losesCache(later []*history) bool {
+	for _, next := range later {
+		if next.recovered >= 0 {
+			break
+		}
+		if !next.Session.keepsCache() {
+			return true
+		}
+	}
+	return !h.Session.keepsCache()
 }

@@ -69,6 +69,12 @@ func (s Session) keepsCache() bool {
 	return s.Ending != endPower && (s.Ending != endSyncFail || s.KeepCache)
 }
 
+// killsInBatch reports whether the kill waits for a batch instead of DelayUs; see batchCutter. Half
+// of the kills during puts do.
+func (s Session) killsInBatch() bool {
+	return s.Ending == endKill && !s.InOpen && !s.InClose && s.Seed%2 == 1
+}
+
 // A Round is the plan for the child processes that run between two checks of the store.
 type Round struct {
 	Number   int       `json:"round"`

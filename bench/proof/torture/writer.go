@@ -87,6 +87,12 @@ func (w *writer) putBatch(first messageID) {
 		}
 	}
 	w.report(event{Kind: sending, Puts: puts})
+	if w.cutter.armed.Load() {
+		offset := w.store.Snapshot().CommitLog.AppendedOffset
+		if err := w.cutter.aim(batch, offset, w.options.CommitLogFileBytes); err != nil {
+			w.violation("cannot prepare a kill in the batch of %v: %v", first, err)
+		}
+	}
 	results, err := w.store.PutBatch(batch)
 	w.finished(puts, results, err)
 }
