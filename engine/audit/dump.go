@@ -141,9 +141,11 @@ func (d Dump) Records(ctx context.Context, path string, line func(fmt.Stringer) 
 	if err != nil {
 		return err
 	}
-	// Read the file that contains From from its start, the only position known to begin a record.
 	for len(l.files) > 0 && l.files[0].end() <= d.From {
 		l.files = l.files[1:]
+	}
+	if err := l.startNear(d.From); err != nil {
+		return err
 	}
 	show := d.upTo(line)
 	showFaults := func() error {
@@ -167,6 +169,23 @@ func (d Dump) Records(ctx context.Context, path string, line func(fmt.Stringer) 
 		return err
 	}
 	return showFaults()
+}
+
+// leadBytes is how far before a log offset the search for a record starts.
+const leadBytes = 8 << 20
+
+// startNear makes the scan start at a record shortly before a log offset in its first file. If it
+// finds none, the scan starts at the beginning of that file.
+func (l *logWalk) startNear(offset int64) error {
+	if len(l.files) == 0 || offset-l.files[0].base <= leadBytes {
+		return nil
+	}
+	f := l.files[0]
+	start, err := l.search(f, offset-f.base-leadBytes)
+	if err == nil && f.base+start <= offset {
+		l.start = start
+	}
+	return err
 }
 
 // openLog prepares to read the commit log of a store, with the ranges that the store skips.

@@ -137,15 +137,20 @@ func (w *window) fill(f numbered, at, n int64) error {
 // written searches f, from the given byte position on, for a non-zero byte. It returns the position
 // of that byte, or the file size if there is none.
 func (w *window) written(f numbered, at int64) (int64, error) {
-	for at < f.size {
-		b, err := w.view(f, at, w.chunk)
-		if err != nil {
-			return 0, err
-		}
-		if i := slices.IndexFunc(b, func(c byte) bool { return c != 0 }); i >= 0 {
-			return at + int64(i), nil
-		}
-		at += int64(len(b))
+	extents, err := dataExtents(f.path, at, f.size)
+	if err != nil {
+		return 0, err
 	}
-	return at, nil
+	for _, e := range extents {
+		for at := e.From; at < e.To; at += w.chunk {
+			b, err := w.view(f, at, min(w.chunk, e.To-at))
+			if err != nil {
+				return 0, err
+			}
+			if i := slices.IndexFunc(b, func(c byte) bool { return c != 0 }); i >= 0 {
+				return at + int64(i), nil
+			}
+		}
+	}
+	return f.size, nil
 }

@@ -8,7 +8,6 @@ import (
 	"path/filepath"
 	"slices"
 
-	"commitlab/engine/fsutil"
 	"commitlab/engine/internal/index"
 	"commitlab/engine/message"
 )
@@ -98,9 +97,9 @@ func (w *indexWalk) unsynced() bool {
 // reported as a fault and skipped.
 func (w *indexWalk) load() error {
 	f := &w.files[0]
-	b, err := fsutil.ReadFile(f.Path)
+	b, err := readSparse(f.Path, f.Bytes)
 	if err != nil {
-		return fmt.Errorf("audit: %w", err)
+		return err
 	}
 	if !w.given {
 		if l, ok, err := f.Layout(w.layout); err != nil {

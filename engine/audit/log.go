@@ -275,7 +275,17 @@ func (l *logWalk) resume(f numbered, at int64) (int64, error) {
 	if isBoundary, err := l.boundary(f, at); err != nil || isBoundary {
 		return at, err
 	}
-	for from := at; from < f.size; {
+	return l.search(f, at)
+}
+
+// search is like resume, but does not stop if there are zeros at the given position.
+func (l *logWalk) search(f numbered, at int64) (int64, error) {
+	extents, err := dataExtents(f.path, at, f.size)
+	if err != nil || len(extents) == 0 {
+		return f.size, err
+	}
+	dataEnd := extents[len(extents)-1].To
+	for from := at; from < dataEnd; {
 		b, err := l.src.view(f, from, logChunk)
 		if err != nil {
 			return 0, err

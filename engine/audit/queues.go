@@ -15,6 +15,7 @@ import (
 	"commitlab/engine/fsutil"
 	"commitlab/engine/internal/commitlog"
 	"commitlab/engine/internal/consumequeue"
+	"commitlab/engine/internal/segment"
 	"commitlab/engine/message"
 )
 
@@ -42,15 +43,25 @@ type queue struct {
 	extMissing bool // a missing extension entry has been reported
 }
 
-// offsets iterates over the queue offsets that the files cover, in ascending order. It skips the
-// gaps between files, which a stray file can make arbitrarily large.
+// offsets iterates over the queue offsets that the files cover, in ascending order. Of the empty
+// entries in a hole of a file, it yields only the first. It skips the gaps between files, which a
+// stray file can make arbitrarily large.
 func (q *queue) offsets() iter.Seq[int64] {
+	const size = consumequeue.EntryBytes
 	return func(yield func(int64) bool) {
-		var at int64
+		var next int64
 		for _, f := range q.files {
-			for at = max(at, f.base); at < f.end(); at += consumequeue.EntryBytes {
-				if !yield(at / consumequeue.EntryBytes) {
-					return
+			extents, err := dataExtents(f.path, 0, f.size)
+			if err != nil { // reading the entries reports the error
+				extents = []segment.Extent{{To: f.size}}
+			}
+			extents = slices.Insert(extents, 0, segment.Extent{}) // the file may start with a hole
+			for _, e := range extents {
+				end := f.base + min(e.To+size, f.size)
+				for next = max(next, (f.base+e.From)/size); next*size < end; next++ {
+					if !yield(next) {
+						return
+					}
 				}
 			}
 		}
