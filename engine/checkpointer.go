@@ -34,6 +34,9 @@ type checkpointer struct {
 	// unsaved holds the corrupt log ranges that Open skipped but could not save because the disk
 	// was full. Until they are saved, the next Open detects the corruption again.
 	unsaved commitlog.Ranges
+	// indexSynced is a log offset below which the index items are known to be durable. It is just
+	// past the start of a record with keys, or 0.
+	indexSynced int64
 }
 
 // Name implements service.Service.
@@ -72,6 +75,7 @@ func (c *checkpointer) now() storedir.Checkpoint {
 		// Save the time even if it is 0, because rebuilt index files have the times of lost ones.
 		next.IndexMs = c.index.DurableMs()
 		p.Indexed, p.IndexEnd = c.dispatch.Indexed()
+		p.IndexSlotsSum = c.index.SlotsSum()
 	}
 	if c.delivery != nil {
 		if d := c.delivery.Covered(); d != nil {
@@ -117,7 +121,24 @@ func (c *checkpointer) finish() error {
 			return err
 		}
 	}
+	c.syncIndex(next.Positions)
 	return c.save(next)
+}
+
+// indexSyncBytes is how much of the log recovery may have to read for lost index items.
+const indexSyncBytes = 128 << 20
+
+// syncIndex syncs the index items if losing them would be costly. Recovery would then read the log
+// from the last surviving key on, however old that is.
+func (c *checkpointer) syncIndex(p storedir.Positions) {
+	hasNewItems := c.index != nil && p.IndexEnd >= c.indexSynced
+	if !hasNewItems || p.Indexed-c.indexSynced < indexSyncBytes {
+		return
+	}
+	// The checkpoint is valid without this sync, and the index reports lost writes itself.
+	if err := c.index.SyncItems(); err == nil {
+		c.indexSynced = p.IndexEnd + 1
+	}
 }
 
 // saveSkipped writes the skipped commit log ranges to disk if they have changed.

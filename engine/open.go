@@ -102,7 +102,7 @@ func openLocked(dir storedir.Layout, o Options, lock *lockedDir, offline *offlin
 		s.queueFlush = consumequeue.NewFlusher(s.queues, consumequeue.FlusherOptions{
 			Interval: opt.FlushConsumeQueueThoroughInterval, LogFileBytes: opt.CommitLogFileBytes,
 			Appended: s.log.Appended, Dispatched: s.dispatch.Progress,
-			Synced:    s.wakers.checkpoint.Wake,
+			Synced:    s.wakers.queuesSynced,
 			Truncated: s.dispatch.QuarantineAfterSync,
 		})
 		s.checkpoint.queueFlush, s.cleaner.ends.flusher = s.queueFlush, s.queueFlush

@@ -1,6 +1,7 @@
 package engine
 
 import (
+	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -11,6 +12,7 @@ import (
 	"commitlab/engine/internal/consumequeue"
 	"commitlab/engine/internal/recovery"
 	"commitlab/engine/internal/storedir"
+	"commitlab/engine/message"
 )
 
 // These tests cover the cost of Open: how much of the log it reads and what each queue adds.
@@ -128,4 +130,126 @@ func TestOpen_CostsLittlePerQueue(t *testing.T) {
 		}
 	}
 	t.Logf("%d queues: %v, %d queues: %v (closed, killed)", few, took[few], many, took[many])
+}
+
+// checkpointAll waits until the checkpoint on disk shows that recovery has nothing to repeat.
+func checkpointAll(t *testing.T, s *Store) {
+	t.Helper()
+	dispatched(t, s)
+	if err := errors.Join(s.log.Flush(), s.queueFlush.SyncAll()); err != nil {
+		t.Fatal(err)
+	}
+	eventually(t, "a checkpoint that covers the whole log", func() bool {
+		p := checkpointNow(t, s).Positions
+		return min(p.LogDurable, p.QueuesDurable, p.Indexed, p.DelaysSaved) == s.log.Appended()
+	})
+}
+
+// The keys are followed by an idle queue, a waiting delayed message and many other records.
+func TestOpen_AfterAKillOmitsTheRecordsAfterOldKeys(t *testing.T) {
+	for name, keys := range map[string]int{
+		"one key":                         1,
+		"the last item spans two sectors": 3,
+		"the index file is full":          9,
+	} {
+		t.Run(name, func(t *testing.T) {
+			o := small(Options{CommitLogFileBytes: fileBytes, IndexSlots: 100, IndexItems: 10})
+			s := openStore(t, scratch(t), o)
+			for i := range keys {
+				put(t, s, keyedMessage("idle", "", fmt.Sprint("key-", i), "old"))
+			}
+			late := newMessage("t", 0, "late")
+			late.Properties, _ = late.Properties.Set(message.PropertyDelay, "18")
+			put(t, s, late)
+			for s.log.Appended() < 10*fileBytes {
+				put(t, s, unwaited("t", 0, text("x", 700)))
+			}
+			checkpointAll(t, s)
+			s = openStore(t, kill(t, s), o)
+			if r := s.Snapshot().Recovery; r.BytesScanned > fileBytes {
+				t.Errorf("%d of %d bytes were verified (%s)", r.BytesScanned, r.EndOffset, r.Reason)
+			}
+			checkDerived(t, s)
+		})
+	}
+}
+
+// largeFile returns a closed store with 30 MiB in one log file, and its first and last record.
+func largeFile(t *testing.T) (dir string, o Options, first, last PutResult) {
+	t.Helper()
+	dir, o = scratch(t), small(Options{CommitLogFileBytes: 32 << 20, Populate: PopulateNone})
+	s := openUnaudited(t, dir, o, "the caller may corrupt it")
+	m := unwaited("t", 0, text("x", 100_000))
+	first = put(t, s, m)
+	for s.log.Appended() < 30<<20 {
+		last = put(t, s, m)
+	}
+	if err := s.Close(); err != nil {
+		t.Fatal(err)
+	}
+	return dir, o, first, last
+}
+
+// Corruption at the end of a large file is found by Open, and elsewhere by the read that meets it.
+func TestOpen_VerifiesOnlyTheEndOfALargeFile(t *testing.T) {
+	dir, o, old, last := largeFile(t)
+	flip := func(b []byte) { b[1000] ^= 1 }
+	patch(t, dir, o.CommitLogFileBytes, old.PhysicalOffset, flip)
+	var corrupt *CorruptionError
+	for _, killed := range []bool{false, true} {
+		if killed {
+			if err := storedir.Layout(dir).AbortMarker().Set(); err != nil {
+				t.Fatal(err)
+			}
+		}
+		s := openUnaudited(t, dir, o, "its log is corrupt")
+		if _, err := s.At(old.PhysicalOffset); !errors.As(err, &corrupt) {
+			t.Errorf("killed %v: reading the corrupt record returned %v", killed, err)
+		}
+		if err := s.Close(); err != nil {
+			t.Fatal(err)
+		}
+	}
+	patch(t, dir, o.CommitLogFileBytes, last.PhysicalOffset, flip)
+	if _, err := Open(dir, o); !errors.As(err, &corrupt) {
+		t.Errorf("with a corrupt last record, Open returned %v", err)
+	}
+}
+
+func TestOpen_AfterAKillCompletesTheKeysOfAnOldRecord(t *testing.T) {
+	o := small(Options{CommitLogFileBytes: fileBytes, IndexSlots: 100, IndexItems: 3})
+	s := openStore(t, scratch(t), o)
+	put(t, s, keyedMessage("t", "", "a b c", "its keys take two files"))
+	for s.log.Appended() < 3*fileBytes {
+		put(t, s, unwaited("t", 0, text("x", 700)))
+	}
+	checkpointAll(t, s)
+	dir := storedir.Layout(kill(t, s))
+	if err := os.Remove(filepath.Join(dir.Index(), names(t, dir.Index())[1])); err != nil {
+		t.Fatal(err)
+	}
+	checkDerived(t, openStore(t, string(dir), o))
+}
+
+func TestOpen_AfterAPowerCutOmitsTheRecordsAfterAnOldKey(t *testing.T) {
+	if !*long {
+		t.Skip("needs -long")
+	}
+	disk, dir, o := newSeam(), scratch(t), Options{CommitLogFileBytes: 4 << 20}
+	s := openUnaudited(t, dir, disk.options(o), "only its copy matters")
+	put(t, s, keyedMessage("t", "", "key", "old"))
+	m := unwaited("t", 0, text("x", 100_000))
+	for s.log.Appended() < 130<<20 {
+		put(t, s, m)
+	}
+	checkpointAll(t, s)
+	after := filepath.Join(scratch(t), "after")
+	if err := disk.CrashClone(dir, after, nil); err != nil {
+		t.Fatal(err)
+	}
+	s = openStore(t, after, small(o))
+	if r := s.Snapshot().Recovery; r.BytesScanned > o.CommitLogFileBytes {
+		t.Errorf("%d of %d bytes were verified (%s)", r.BytesScanned, r.EndOffset, r.Reason)
+	}
+	checkDerived(t, s)
 }

@@ -367,7 +367,7 @@ type RecoveryStart string
 
 const (
 	// RecoverDurable starts at or before the first record that may not have been flushed, in the log,
-	// the queues or the index. After a clean shutdown it verifies the last three files.
+	// the queues or the index. After a clean shutdown it verifies about the last 16 MiB.
 	RecoverDurable RecoveryStart = "durable"
 	// RecoverFirst verifies the whole commit log.
 	RecoverFirst RecoveryStart = "first"

@@ -181,12 +181,13 @@ func (o *opener) open() (d recovery.Directory, err error) {
 	}
 	if d.Dispatch {
 		// Search for the ends of the queues only if the checkpoint can confirm the result.
-		for search := o.clean && p.Known && s.opt.MaxMappedQueues != AllQueues; ; search = false {
+		for search := p.Known && s.opt.MaxMappedQueues != AllQueues; ; search = false {
 			if s.queues, err = o.loadQueues(search); err != nil {
 				return d, err
 			}
 			d.QueuesComplete = s.queues.Sum(p.QueuesDurable) == p.QueuesSum
-			if !search || d.QueuesComplete && s.queues.MaxPhysical() <= p.QueuesDurable {
+			grewAfterClose := o.clean && s.queues.MaxPhysical() > p.QueuesDurable
+			if !search || d.QueuesComplete && !grewAfterClose {
 				break
 			}
 			s.queues.Close()
@@ -215,6 +216,9 @@ func (o *opener) open() (d recovery.Directory, err error) {
 		}
 		if d.IndexEnd, d.IndexComplete, err = s.index.RecoverableEnd(); err != nil {
 			return d, err
+		}
+		if !o.clean || !d.IndexComplete {
+			d.IndexComplete = dispatch.KeepsAllKeys(s.log, s.index, s.opt.IndexTags, d.IndexEnd)
 		}
 		d.Index = s.index.Unavailable() == nil
 	}
@@ -267,6 +271,7 @@ func (o *opener) loadQueues(searchEnd bool) (*consumequeue.Table, error) {
 func (o *opener) loadIndex(complete bool) (set *index.Set, err error) {
 	s := o.store
 	options := s.opt.index(s.optional, s.reaper, o.clean, o.saved.IndexMs, s.wakers.index.Wake)
+	options.SlotsSum = o.saved.Positions.IndexSlotsSum
 	if complete {
 		log, tags := s.log, s.opt.IndexTags
 		options.HasKeysBetween = func(from, to int64, first int32) bool {

@@ -22,13 +22,20 @@ const (
 
 // wakers holds the handles through which other components wake the background services.
 // The handles are created separately, because those components are constructed before the services.
-type wakers struct{ reaper, index, checkpoint, dispatch, pageCache, queues, cleaner *service.Waker }
+type wakers struct{ reaper, index, checkpoint, dispatch, delivery, pageCache, queues, cleaner *service.Waker }
 
 func newWakers() wakers {
 	return wakers{
 		reaper: service.NewWaker(), index: service.NewWaker(), checkpoint: service.NewWaker(), dispatch: service.NewWaker(),
+		delivery:  service.NewWaker(),
 		pageCache: service.NewWaker(), queues: service.NewWaker(), cleaner: service.NewWaker(),
 	}
+}
+
+// queuesSynced wakes the other jobs whose progress decides where recovery starts.
+func (w wakers) queuesSynced() {
+	w.delivery.Wake()
+	w.checkpoint.Wake()
 }
 
 // A job is one background activity of the store.
@@ -69,7 +76,7 @@ func newServices(s *Store) services {
 		{on: true, loop: logLoop(log.Flush, time.Millisecond)},
 		{on: true, loop: logLoop(log.Pulse, commitlog.PulseInterval), halt: func() error { s.log.RejectAppends(); return nil }},
 		{on: s.opt.ColdRead == ColdDirect, loop: loop(s.log.PageCache(s.neededFrom, mmap.FreeMemory(), s.queueCacheBytes), service.Options{Interval: commitlog.PageCacheInterval, Idle: s.untilGrowth, Waker: s.wakers.pageCache})},
-		{on: dispatching && !s.opt.manual, loop: loop(s.delivery, service.Options{Interval: deliveryInterval, Idle: s.untilDelivery, Before: s.beforeDelivery}), finish: s.delivery.Finish},
+		{on: dispatching && !s.opt.manual, loop: loop(s.delivery, service.Options{Interval: deliveryInterval, Idle: s.untilDelivery, Before: s.beforeDelivery, Waker: s.wakers.delivery}), finish: s.delivery.Finish},
 		{on: true, loop: loop(s.disk, service.Options{Interval: s.opt.CleanInterval})},
 		{on: true, loop: loop(s.cleaner, service.Options{Interval: s.cleaner.tick(), Idle: s.cleaner.idle, Waker: s.wakers.cleaner}), finish: s.cleaner.end},
 	}

@@ -46,6 +46,9 @@ func firstMs(f *segment.File) (ms int64, err error) {
 	}
 	defer view.Release()
 	defer mmap.Recover(&err, mmap.GuardFaults())
+	// A page fault would read ahead, by up to several MiB in each file of the log.
+	f.Request(0, message.BlankBytes)
+	f.Request(0, min(recordSize(view.Bytes()), f.Size()))
 	rec, bad := message.Decode(view.Bytes())
 	if bad != nil || rec.PhysicalOffset != f.Base() {
 		return 0, nil

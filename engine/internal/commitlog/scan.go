@@ -79,8 +79,9 @@ type RecordInfo struct {
 type ScanOptions struct {
 	From    int // index of the first file to scan
 	Workers int // number of files to scan concurrently
-	// Offset is a log offset before which nothing needs to be verified. The scan starts there if
-	// that saves much work and a valid record is there, and otherwise at the beginning of the file.
+	// Offset is a log offset before which nothing needs to be verified. The scan starts at a
+	// record near it if that saves much work, and otherwise at the beginning of the file. After a
+	// crash, Offset should be the start or end of a record.
 	Offset int64
 	// DropFrom, if positive, is the log offset from which durable data leaves the page cache once it
 	// is verified.
@@ -151,11 +152,7 @@ func (s *scanner) run() (scan FileScan, err error) {
 	defer view.Release()
 	defer mmap.Recover(&err, mmap.GuardFaults())
 	s.data = view.Bytes()
-	if pos := s.opt.Offset - scan.Base; pos >= leastOmittedBytes && pos < s.file.Size() && !s.opt.History.Skipped.Overlap(s.opt.Offset, s.opt.Offset+1) {
-		if s.valid(pos) {
-			scan.Omitted = pos
-		}
-	}
+	scan.Omitted = s.firstToVerify(s.opt.Offset - scan.Base)
 	for pos := scan.Omitted; ; {
 		run := s.walk(pos)
 		scan.Runs = append(scan.Runs, run)
@@ -172,6 +169,46 @@ func (s *scanner) run() (scan FileScan, err error) {
 	}
 	s.progress(s.file.Size())
 	return scan, nil
+}
+
+// firstToVerify returns the position of a valid record at or shortly before pos. It returns 0 if
+// the whole file is to be scanned, which includes the case of invalid data just before pos.
+func (s *scanner) firstToVerify(pos int64) int64 {
+	h := &s.opt.History
+	if pos < leastOmittedBytes || pos > s.file.Size() || h.Skipped.Overlap(s.opt.Offset, s.opt.Offset+1) {
+		return 0
+	}
+	if !h.Clean && s.valid(pos) {
+		return pos
+	}
+	// A body may contain bytes that look like a record. The search therefore starts well before
+	// pos, and counts only if consecutive records lead from there to pos.
+	for to := pos; to > 0; to -= leastOmittedBytes {
+		from := max(to-leastOmittedBytes, 0)
+		s.ahead.Load(s.file, from, to-from, to)
+		first, found := s.search(from, to)
+		if found {
+			return s.lastBefore(first, pos)
+		}
+	}
+	return 0
+}
+
+// lastBefore follows the records from the position first, and returns the position of the last one
+// that starts before limit. It returns 0 if it meets invalid data.
+func (s *scanner) lastBefore(first, limit int64) (last int64) {
+	for pos := first; pos < limit; pos += int64(s.rec.Size) {
+		s.load(pos)
+		kind, _ := message.CheckRecord(&s.rec, s.data[pos:], s.checks(pos))
+		if kind == message.KindBlank {
+			break
+		}
+		if kind != message.KindRecord {
+			return 0
+		}
+		last = pos
+	}
+	return last
 }
 
 // leastOmittedBytes is the shortest beginning of a file that a scan omits. Verifying less takes

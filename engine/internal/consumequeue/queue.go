@@ -18,8 +18,9 @@ type Options struct {
 	Files segment.Options
 	// Clean reports that the store was shut down cleanly, so all entries in the files are durable.
 	Clean bool
-	// SearchEnd lets loading find the end of a clean queue with a binary search. The caller must check
-	// the result: a search can pass the end if stale entries follow it, as RocketMQ may leave them.
+	// SearchEnd lets loading pass over the durable entries with a binary search. The caller must
+	// check the result: a search can pass the end if stale entries follow it, as RocketMQ may leave
+	// them.
 	SearchEnd bool
 	// Durable is the log offset below which all queue entries are known to be durable after an
 	// unclean shutdown. Loading trusts those entries and validates the later ones.

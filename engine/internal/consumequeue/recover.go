@@ -41,7 +41,11 @@ func (q *Queue) recover() error {
 	if slices.ContainsFunc(files, func(f *segment.File) bool { return f.Short() || f.Missing() }) {
 		from = 0 // scan everything, because opening the files below would extend or create them
 	}
-	s, err := scan(files, from, q.opt.Clean && q.opt.SearchEnd && q.opt.limited(), q.opt.Logger)
+	var skipBelow int64
+	if q.opt.SearchEnd && q.opt.limited() {
+		skipBelow = durable
+	}
+	s, err := scan(files, from, skipBelow, q.opt.Logger)
 	if err != nil {
 		return err
 	}

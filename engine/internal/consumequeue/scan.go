@@ -46,11 +46,11 @@ func lastTrusted(files []*segment.File, durable int64) (int, error) {
 	return 0, nil
 }
 
-// scan reads the entries of files[from:] up to the first invalid one. If the files are known to be
-// complete, it skips the middle of each.
-func scan(files []*segment.File, from int, complete bool, logger *slog.Logger) (s scanned, err error) {
+// scan reads the entries of files[from:] up to the first invalid one. It skips most entries of
+// the records below the log offset skipBelow, which must be durable.
+func scan(files []*segment.File, from int, skipBelow int64, logger *slog.Logger) (s scanned, err error) {
 	for i, f := range files[from:] {
-		if err := s.walk(f, complete); err != nil {
+		if err := s.walk(f, skipBelow); err != nil {
 			return s, err
 		}
 		if s.end == f.End() {
@@ -80,12 +80,13 @@ var pieces = sync.Pool{New: func() any { return new([pieceBytes]byte) }}
 
 // walk continues the scan in f, the next file of the queue. It stops at the first entry that is
 // invalid or not in log order.
-func (s *scanned) walk(f *segment.File, complete bool) error {
+func (s *scanned) walk(f *segment.File, skipBelow int64) error {
 	room := pieces.Get().(*[pieceBytes]byte)
 	defer pieces.Put(room)
 	s.end, s.zeros = f.Base(), true
 	size := int64(firstPieceBytes)
-	if complete {
+	search := s.logEnd < skipBelow
+	if search {
 		size = searchPieceBytes
 	}
 	for ; s.end < f.End(); size = min(2*size, pieceBytes) {
@@ -98,27 +99,34 @@ func (s *scanned) walk(f *segment.File, complete bool) error {
 			s.zeros = s.end+int64(len(rest)) == f.End() && bytes.Count(rest, []byte{0}) == len(rest)
 			return nil
 		}
-		if complete && s.first.ok() {
-			if err := s.skip(f); err != nil {
+		if search && s.first.ok() {
+			if err := s.skip(f, skipBelow); err != nil {
 				return err
 			}
-			complete, size = false, searchPieceBytes/2
+			search, size = false, searchPieceBytes/2
 		}
 	}
 	return nil
 }
 
-// skip advances the scan to less than a page before the last message of f, with a binary search.
-// Corrupt entries that it passes are found and rebuilt when they are read, as in earlier files.
-func (s *scanned) skip(f *segment.File) error {
+// skip advances the scan to about a page before the last message of f below a log offset, with a
+// binary search. Corrupt entries that it passes are found and rebuilt when they are read, as in
+// earlier files.
+func (s *scanned) skip(f *segment.File, below int64) error {
 	for end := f.End(); end-s.end > searchPieceBytes; {
-		var b [EntryBytes]byte
+		// An entry that spans two sectors can look older than it is after a power failure. Its
+		// neighbour lies within one sector.
+		var b [2 * EntryBytes]byte
 		mid := s.end + (end-s.end)/EntryBytes/2*EntryBytes
 		if err := peek(f, b[:], mid-f.Base()); err != nil {
 			return err
 		}
-		if m := (message{mid / EntryBytes, DecodeEntry(b[:])}); m.ok() && m.entry.PhysicalOffset >= s.logEnd {
-			s.end, s.logEnd, s.last = mid+EntryBytes, m.entry.End(), m
+		probe := *s
+		probe.end = mid
+		rest := probe.accept(b[:])
+		endsWithMessage := probe.last.offset == mid/EntryBytes+1
+		if len(rest) == 0 && endsWithMessage && probe.logEnd <= below {
+			*s = probe
 		} else {
 			end = mid
 		}

@@ -9,16 +9,22 @@ import (
 	"commitlab/engine/internal/segment"
 )
 
+// keySearchBytes limits how much of the log HasKeysBetween reads.
+const keySearchBytes = 16 << 20
+
 // HasKeysBetween detects a missing index file. It reports whether the commit log has keys that fall
 // between two neighboring index files and are in neither. The parameter "from" is the log offset of
 // the earlier file's last record. The to and first arguments are the log offset and key hash of the
 // later file's first item.
 //
-// It examines at most a few thousand records. If none of them has a key, a file is unlikely to be
-// missing. If it meets newly corrupt data, it assumes that the data held keys.
+// It examines at most a few thousand records, within keySearchBytes. If none of them has a key, a
+// file is unlikely to be missing. If it meets newly corrupt data, it assumes that the data held
+// keys.
 func HasKeysBetween(log *commitlog.Log, set *index.Set, indexTags bool, from, to int64, first int32) bool {
 	r := batchReader{log: log, index: set, indexTags: indexTags, queuesFrom: math.MaxInt64, ahead: new(segment.ReadAhead)}
-	for at, left := max(from, log.Min()), 256; at < to && left > 0; left-- {
+	start := max(from, log.Min())
+	end := min(to, start+keySearchBytes)
+	for at, left := start, 256; at < end && left > 0; left-- {
 		b := newBatch(jobsAhead)
 		r.read(b, at, to)
 		found := slices.ContainsFunc(b.jobs, func(j job) bool { return j.record.PhysicalOffset != from && j.keys.HasKeys() })
@@ -36,4 +42,17 @@ func HasKeysBetween(log *commitlog.Log, set *index.Set, indexTags bool, from, to
 	r.read(b, to, log.Appended()) // nothing is committed until recovery has truncated the log
 	defer b.view.Release()
 	return len(b.jobs) > 0 && !b.jobs[0].keys.BeginsWith(first)
+}
+
+// KeepsAllKeys reports whether the recovered index will have all keys of its last record, whose log
+// offset is given. A deleted or skipped record needs none. An unreadable record gives false.
+func KeepsAllKeys(log *commitlog.Log, set *index.Set, indexTags bool, last int64) bool {
+	if last < log.Min() || log.Skipped().Overlap(last, last+1) {
+		return true
+	}
+	r := batchReader{log: log, index: set, indexTags: indexTags, queuesFrom: math.MaxInt64}
+	b := newBatch(1)
+	r.read(b, last, log.Appended())
+	defer b.view.Release()
+	return len(b.jobs) > 0 && set.KeepsAllKeys(&b.jobs[0].keys)
 }

@@ -19,8 +19,10 @@ type File struct {
 	own    segment.View  // view of the whole file; held while the file is in the set
 	b      []byte        // own.Bytes(); used only by the writer and recovery
 
-	slots   atomic.Pointer[slotTable] // nil while the slots in the file are current; see loadSlots
-	slotsMu sync.RWMutex              // held to change slots, and read-locked while a search reads one
+	slots    atomic.Pointer[slotTable] // nil while the slots in the file are current; see loadSlots
+	slotsMu  sync.RWMutex              // held to change slots, and read-locked while a search reads one
+	storeMu  sync.Mutex                // held to write slots from memory to the file; taken before slotsMu
+	slotsSum atomic.Uint32             // see Set.SlotsSum
 
 	// Only the writer and recovery modify the following fields.
 	count         atomic.Int32 // number of the next item, at least 1; updated before the slot
@@ -41,6 +43,7 @@ type File struct {
 	cold atomic.Int64
 	// Only Step uses the following fields once the file is in the set.
 	writtenBack, dropped int64 // positions in the file
+	slotsSavedAt         int   // number of items at the last attempt to save the slots
 	inherited            bool  // the file existed before Load, and its residency has not been checked
 
 	durable atomic.Bool // the file is full and synced, or recovery found it durable

@@ -39,7 +39,7 @@ func (s *Set) Recover() error {
 		if i < trusted {
 			s.logger.Warn("the header or a slot of an index file contradicts its items; repairing the file", "file", f.Path())
 		}
-		if err := s.repair(f, k.items); err != nil {
+		if err := s.repair(f, k.saved, k.items); err != nil {
 			return err
 		}
 		f.durable.Store(f.full.Load())
@@ -66,9 +66,29 @@ func (s *Set) RecoverableEnd() (end int64, whole bool, err error) {
 	return end, whole, err
 }
 
+// KeepsAllKeys reports whether Recover will keep an item for each key of r, which must be the
+// prepared record at the offset that RecoverableEnd has returned. A failed read gives false.
+func (s *Set) KeepsAllKeys(r *Record) bool {
+	missing := len(r.hashes)
+	err := mmap.Guard(func() error {
+		for i, k := range slices.Backward(s.kept) {
+			f := s.Files()[i]
+			for n := k.items; n > 0; n-- {
+				if f.layout.Item(f.b, n).Physical != r.Physical {
+					return nil
+				}
+				missing--
+			}
+		}
+		return nil
+	})
+	return err == nil && missing <= 0
+}
+
 // recoverableItems describes the leading items of a file that recovery can keep.
 type recoverableItems struct {
 	items  int
+	saved  int   // how many of them are durable and covered by the slots in the file
 	first  int32 // hash in the first item
 	end    int64 // log offset in the last item to keep
 	agrees bool  // the header is consistent, so the items were not scanned
@@ -94,7 +114,7 @@ func (s *Set) recoverable() (kept []recoverableItems, err error) {
 	trusted := s.trusted(files)
 	end := int64(-1)
 	for i, f := range files {
-		k, err := f.recoverable(i < trusted)
+		k, err := f.recoverable(i < trusted, s.opt.SlotsSum)
 		if err != nil {
 			return nil, fmt.Errorf("index: read %s: %w", f.Path(), err)
 		}
@@ -141,7 +161,7 @@ func durableFiles(files []*File, durableMs int64) int {
 // trusted to be durable, the items are scanned only if the header disagrees with the first or last
 // one. Nothing is kept if the header's times are inconsistent, because item times are stored
 // relative to them.
-func (f *File) recoverable(trusted bool) (k recoverableItems, err error) {
+func (f *File) recoverable(trusted bool, slotsSum uint32) (k recoverableItems, err error) {
 	defer mmap.Recover(&err, mmap.GuardFaults())
 	h := DecodeHeader(f.b)
 	if n := int(h.Count) - 1; trusted && n > 0 && n < f.layout.Items {
@@ -152,10 +172,17 @@ func (f *File) recoverable(trusted bool) (k recoverableItems, err error) {
 		// The slots are stale if the writer was killed and the abort marker was then removed.
 		stale := !f.full.Load() && uint32(f.layout.Slot(f.b, f.layout.SlotOf(last.Hash))) < uint32(n)
 		if first.Physical == h.BeginPhysical && last.Physical == h.EndPhysical && first.Hash >= 0 && last.Hash >= 0 && !stale {
-			return recoverableItems{n, first.Hash, h.EndPhysical, true}, nil
+			return recoverableItems{items: n, first: first.Hash, end: h.EndPhysical, agrees: true}, nil
 		}
 	}
-	if k.items = f.itemsBelow(math.MaxInt64); k.items > 0 {
+	if !trusted {
+		k.saved = f.savedItems(slotsSum)
+	}
+	k.items = f.itemsBelow(k.saved, math.MaxInt64)
+	if k.items < k.saved { // the file is corrupt
+		k.saved = 0
+	}
+	if k.items > 0 {
 		k.first, k.end = f.layout.Item(f.b, 1).Hash, f.layout.Item(f.b, k.items).Physical
 	}
 	return k, nil
@@ -171,17 +198,23 @@ func (h *Header) timed(last Item) bool {
 	return last.Seconds == secondsBetween(h.BeginMs, h.EndMs)
 }
 
+// confirms reports whether item n is the last one, and has the log offset and time that the header
+// gives for it.
+func (h *Header) confirms(n int, it Item) bool {
+	return n == int(h.Count)-1 && it.Physical == h.EndPhysical && h.timed(it)
+}
+
 // repair shortens an index file to the given number of items, rebuilds its hash chains and syncs
 // it. It must not run concurrently with other methods.
 //
 // The sync is skipped for a partly filled file that needed no change. Such files are not synced in
 // normal operation either.
-func (s *Set) repair(f *File, items int) error {
+func (s *Set) repair(f *File, saved, items int) error {
 	if err := f.dropSlots(); err != nil {
 		return err
 	}
 	before := f.Len()
-	h, changed, err := f.rebuild(items + 1)
+	h, changed, err := f.rebuild(saved, items+1)
 	if err == nil {
 		err = f.seg.Erase(int64(f.layout.itemAt(int(h.Count))), true, &s.opt.Files)
 	}
@@ -205,9 +238,10 @@ func (s *Set) repair(f *File, items int) error {
 // file are rebuilt.
 const slotsAhead = 16
 
-// rebuild recomputes the hash chains and the header of an index file from items 1 to count-1. It
-// returns the new header and reports whether anything changed.
-func (f *File) rebuild(count int) (h Header, changed bool, err error) {
+// rebuild recomputes the hash chains and the header of an index file from items saved+1 to count-1.
+// Unless saved is 0, the slots in the file must cover exactly the earlier items. It returns the new
+// header and reports whether anything changed.
+func (f *File) rebuild(saved, count int) (h Header, changed bool, err error) {
 	defer mmap.Recover(&err, mmap.GuardFaults())
 	old := DecodeHeader(f.b)
 
@@ -218,8 +252,14 @@ func (f *File) rebuild(count int) (h Header, changed bool, err error) {
 	}
 	defer func() { err = errors.Join(err, slots.release()) }()
 	h = Header{Count: int32(count)}
+	if saved > 0 {
+		if _, err := f.seg.ReadAt(slots.b, HeaderBytes); err != nil {
+			return h, false, err
+		}
+		h.UsedSlots, _ = countSlots(slots.b)
+	}
 	var next [slotsAhead]int // ring buffer of the slots of the next items
-	for n := 1 - slotsAhead; n < count; n++ {
+	for n := saved + 1 - slotsAhead; n < count; n++ {
 		place := &next[(n+slotsAhead)%slotsAhead]
 		// Take the slot of item n from the ring before its position is reused.
 		slot := *place
@@ -228,7 +268,7 @@ func (f *File) rebuild(count int) (h Header, changed bool, err error) {
 			*place = f.layout.SlotOf(f.layout.Item(f.b, ahead).Hash)
 			slots.prefetch(*place)
 		}
-		if n < 1 {
+		if n <= saved {
 			continue
 		}
 		b := f.b[f.layout.itemAt(n):]
@@ -269,16 +309,21 @@ func (f *File) rebuild(count int) (h Header, changed bool, err error) {
 // A disk sector lost in a power failure shows as zeros, because items are written once and in
 // order. An item that spans two sectors can lose either half. A lost first half leaves a zero hash,
 // but a lost second half cannot be seen in the item itself. The last surviving item is therefore
-// not counted if it spans two sectors. That is harmless, because the caller indexes its record
-// again.
-func (f *File) itemsBelow(limit int64) int {
+// not counted if it spans two sectors, unless the header confirms it. The caller then indexes its
+// record again.
+//
+// The items up to the number "saved" are taken to be intact.
+func (f *File) itemsBelow(saved int, limit int64) int {
 	h := DecodeHeader(f.b)
 	if h.BeginMs <= 0 {
 		return 0
 	}
 	count := min(int(h.Count), f.layout.Items)
 	before := h.BeginPhysical
-	n := 1
+	if saved > 0 {
+		before = f.layout.Item(f.b, saved).Physical
+	}
+	n := saved + 1
 	for ; n < count; n++ {
 		it := f.layout.Item(f.b, n)
 		if it.Hash < 0 || it.Seconds < 0 || it.Physical < before ||
@@ -290,7 +335,7 @@ func (f *File) itemsBelow(limit int64) int {
 		}
 		before = it.Physical
 	}
-	if n > 1 && f.straddles(n-1) {
+	if n-1 > saved && f.straddles(n-1) && !h.confirms(n-1, f.layout.Item(f.b, n-1)) {
 		n--
 	} else if n > 1 && n == int(h.Count) && !h.timed(f.layout.Item(f.b, n-1)) {
 		return 0
@@ -315,11 +360,11 @@ func (s *Set) Truncate(limit int64) error {
 			return err
 		}
 		var items int
-		err := mmap.Guard(func() error { items = f.itemsBelow(limit); return nil })
+		err := mmap.Guard(func() error { items = f.itemsBelow(0, limit); return nil })
 		if err != nil {
 			return fmt.Errorf("index: read %s: %w", f.Path(), err)
 		}
-		if err := s.repair(f, items); err != nil {
+		if err := s.repair(f, 0, items); err != nil {
 			return err
 		}
 		f.durable.Store(false)

@@ -48,6 +48,8 @@ type Options struct {
 	// DurableMs is the checkpoint's index timestamp, which is the end time of the newest durable
 	// file in Unix milliseconds.
 	DurableMs int64
+	// SlotsSum is the result of [Set.SlotsSum] before the crash, or 0 if that is unknown.
+	SlotsSum uint32
 	// HasKeysBetween reports whether any commit log record between the offsets "from" and "to" has
 	// a key. Recovery calls it for a part of the log that no index file covers: a key there means
 	// that an index file is missing. If HasKeysBetween is nil, recovery skips this check.
@@ -77,6 +79,8 @@ type Set struct {
 	mu      sync.Mutex
 	deleted []*File // deleted files that cursors still hold; guarded by mu
 
+	syncMu sync.Mutex // held during a sync, so that no other misses its error; taken before mu
+
 	durableMs    atomic.Int64
 	rolls        atomic.Int64
 	corruptFiles atomic.Int64
@@ -94,7 +98,7 @@ type Set struct {
 }
 
 // Load opens the index files in dir without changing them. The directory need not exist. The caller
-// must call Recover before any other method except RecoverableEnd.
+// must call Recover before any other method except RecoverableEnd and KeepsAllKeys.
 //
 // Load fails with errSize if a file is larger than the configured size. A file that is too short is
 // treated as lost, along with all later files. Other directory entries are ignored with a warning.

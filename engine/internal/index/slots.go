@@ -8,10 +8,10 @@ import (
 	"commitlab/engine/mmap"
 )
 
-// The slots of the file that is being filled are kept in a slotTable, and written to the file once.
+// The slots of the file that is being filled are kept in a slotTable, and are rarely written.
 // Keys hash to random slots, so in the file's mapping a few thousand keys would make all 20 MB
 // dirty, and the kernel would write them again and again, each time ahead of the log's next sync.
-// Those writes would gain nothing, because recovery recomputes the slots of such a file anyway.
+// Recovery recomputes the slots of such a file from its items.
 
 // loadSlots moves the file's slots into memory, unless they are there already. Only the writer may
 // call it.
@@ -37,6 +37,8 @@ func (f *File) loadSlots() error {
 // storeSlots moves the slots from memory to the file, unless they are there already. After an error
 // they are still in memory. Only the writer may call it.
 func (f *File) storeSlots() error {
+	f.storeMu.Lock()
+	defer f.storeMu.Unlock()
 	if t := f.slots.Load(); t != nil {
 		if err := t.writeTo(f); err != nil {
 			return fmt.Errorf("index: write slots: %w", err)

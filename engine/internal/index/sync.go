@@ -19,12 +19,21 @@ func (s *Set) Name() string { return "index-sync" }
 // Once a sync system call has failed, Step always fails, because a later sync would not restore the
 // lost pages. The next recovery repairs the file.
 //
-// Step also drops old parts of the index from the page cache; see Options.CachedBytes.
+// Step also drops old parts of the index from the page cache; see Options.CachedBytes. It saves
+// the slots after every saveSlotsItems items.
 func (s *Set) Step(time.Time) (int, error) {
 	s.trimCache()
 	n, err := s.syncFiles(1, true)
-	if f := s.lastUsed(); err == nil && f != nil && f.Len() > s.layout.Items/2 {
+	f := s.lastUsed()
+	if err != nil || f == nil {
+		return n, err
+	}
+	if f.Len() > s.layout.Items/2 {
 		err = f.seg.SyncName()
+	}
+	if err == nil && !f.full.Load() && f.Len()-f.slotsSavedAt >= saveSlotsItems {
+		f.slotsSavedAt = f.Len()
+		err = s.saveSlots(f)
 	}
 	return n, err
 }
@@ -37,6 +46,12 @@ func (s *Set) Sync() error {
 			return err
 		}
 	}
+	return s.SyncItems()
+}
+
+// SyncItems makes the items that have been added so far durable. It may run concurrently with the
+// writer and Step.
+func (s *Set) SyncItems() error {
 	_, err := s.syncFiles(math.MaxInt, false)
 	return err
 }
@@ -64,6 +79,11 @@ func (s *Set) syncFiles(most int, onlyFull bool) (n int, err error) {
 
 // sync makes one file durable. It does nothing if the file has been deleted.
 func (s *Set) sync(f *File) error {
+	s.syncMu.Lock()
+	defer s.syncMu.Unlock()
+	if err := s.syncErr.Load(); err != nil {
+		return *err
+	}
 	full := f.full.Load()
 	held, err := f.seg.View(0, 0)
 	if err != nil {

@@ -1,8 +1,6 @@
 package recovery
 
 import (
-	"fmt"
-
 	"commitlab/engine/internal/commitlog"
 	"commitlab/engine/internal/storedir"
 )
@@ -24,7 +22,7 @@ type Directory struct {
 	QueuesComplete bool
 	Index          bool  // the store maintains a key index
 	IndexEnd       int64 // log offset of the last record that the index keeps; -1 if none
-	IndexComplete  bool  // after a clean shutdown, the index has all keys of that record
+	IndexComplete  bool  // the index has all keys of that record
 	// DelaysComplete reports that the saved delivery progress of delayed messages is at least as
 	// recent as Saved.Positions.DelaysSaved.
 	DelaysComplete bool
@@ -35,15 +33,18 @@ type Directory struct {
 // A Start says where recovery begins to verify and dispatch the commit log.
 type Start struct {
 	File     int    // index of the first log file to verify
-	Offset   int64  // log offset at which verification may start; 0 for the start of the file
+	Offset   int64  // log offset before which nothing needs to be verified
 	Dispatch int64  // log offset from which records are dispatched again
 	Queues   int64  // log offset from which records are added to the queues again
 	Reason   string // why recovery starts here, as text for the operator
 }
 
-// NormalFiles is the number of files at the end of the log that are verified after a clean
-// shutdown.
-const NormalFiles = 3
+// After a clean shutdown, the last normalBytes of the log are verified, but at most NormalFiles
+// files. That finds a log that has lost its end. Reads verify the other records.
+const (
+	NormalFiles = 3
+	normalBytes = 16 << 20
+)
 
 // FindStart decides where in the commit log recovery starts, according to d.Rule. If an earlier log
 // file is missing, recovery starts there instead, so that the loss is reported as corruption.
@@ -84,7 +85,9 @@ func (d *Directory) start() Start {
 	p := d.Saved.Positions
 	need, reason := p.LogDurable, "the log is known to be durable up to here"
 	if d.Clean {
-		need, reason = d.Heads[max(len(d.Heads)-NormalFiles, 0)].Base, fmt.Sprintf("after a clean shutdown, the last %d log files are verified", NormalFiles)
+		oldest := d.Heads[max(len(d.Heads)-NormalFiles, 0)]
+		need = max(oldest.Base, p.LogDurable-normalBytes)
+		reason = "after a clean shutdown, the end of the log is verified"
 	}
 	require := func(offset int64, why string) {
 		if offset < need {
@@ -111,21 +114,19 @@ func (d *Directory) start() Start {
 	for start.File < len(d.Heads)-1 && d.Heads[start.File].End <= need {
 		start.File++
 	}
-	if !d.Clean {
-		start.Offset = need
-	}
+	start.Offset = need
 	start.Reason = reason
 	return start
 }
 
-// indexed returns the log offset below which the index has all keys. The last indexed record may be
-// incomplete unless the shutdown was clean and no index file was lost.
+// indexed returns the log offset below which the index has all keys. If the index still ends where
+// the checkpoint saw it end, the records from there to Positions.Indexed have no keys.
 func (d *Directory) indexed() int64 {
 	p := d.Saved.Positions
 	if !p.Known || d.IndexEnd != p.IndexEnd {
 		return d.IndexEnd // -1 means that the whole log must be indexed
 	}
-	if d.Clean && d.IndexComplete || d.IndexEnd < 0 {
+	if d.IndexComplete || d.IndexEnd < 0 {
 		return p.Indexed
 	}
 	return d.IndexEnd

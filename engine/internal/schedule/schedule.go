@@ -49,12 +49,17 @@ type Store interface {
 	Sync() error
 	// Save durably stores the queue offset of each delay level's first undelivered message.
 	Save(offsets map[int]int64, nowMs int64) error
-	// LogEnd returns a commit log offset that is past all messages delivered so far.
+	// LogEnd returns a commit log offset that is past all messages delivered so far. It must be
+	// safe for concurrent use.
 	LogEnd() int64
 }
 
-// saveInterval is how often the delivery offsets are saved if they have changed.
-const saveInterval = 10 * time.Second
+// Changed delivery offsets are saved every saveInterval, and whenever the log has grown by
+// saveBytes. That limits how much of the log recovery must search for deliveries.
+const (
+	saveInterval = 10 * time.Second
+	saveBytes    = 64 << 20
+)
 
 // stepDeliveries is the maximum number of messages per level that one Step delivers. All deliveries
 // of a Step share one sync.
@@ -67,9 +72,18 @@ type Service struct {
 	levels  []*level
 	offsets map[int]int64 // queue offset of each level's first undelivered message
 	saved   map[int]int64 // offsets as last saved
-	savedAt time.Time
 
-	covered atomic.Pointer[Covered]
+	savedAt     time.Time
+	savedLogEnd int64 // end of the log at savedAt
+
+	covered atomic.Pointer[coverage]
+}
+
+// A coverage is the state from which [Service.Covered] computes its result.
+type coverage struct {
+	Covered
+	// current means that nothing has been delivered since, so LogOffset follows the end of the log.
+	current bool
 }
 
 // Covered tells recovery where to start searching the commit log for deliveries of delayed
@@ -105,6 +119,10 @@ func (s *Service) Name() string { return "schedule" }
 // Step delivers the messages that are due at now and returns their number. If a delivery fails,
 // that message and those after it wait for the next Step; other levels are not affected.
 func (s *Service) Step(now time.Time) (worked int, err error) {
+	covered := s.Covered()
+	if covered != nil { // must not follow the log past the next delivery
+		s.covered.Store(&coverage{Covered: *covered})
+	}
 	defer s.cover()
 	for _, l := range s.levels {
 		n, failed := l.deliver(now.UnixMilli())
@@ -117,8 +135,9 @@ func (s *Service) Step(now time.Time) (worked int, err error) {
 	if worked > 0 {
 		err = errors.Join(err, s.store.Sync())
 	}
-	if now.Sub(s.savedAt) >= saveInterval {
-		s.savedAt = now
+	logEnd := s.store.LogEnd()
+	if now.Sub(s.savedAt) >= saveInterval || logEnd-s.savedLogEnd >= saveBytes {
+		s.savedAt, s.savedLogEnd = now, logEnd
 		err = errors.Join(err, s.save(now.UnixMilli()))
 	}
 	return worked, err
@@ -142,9 +161,18 @@ func (s *Service) Finish() error {
 }
 
 // Covered returns the commit log offset before which all deliveries are reflected in the saved
-// progress file, or nil if that is unknown. The result is updated by each Step. Covered is safe for
-// concurrent use.
-func (s *Service) Covered() *Covered { return s.covered.Load() }
+// progress file, or nil if that is unknown. Covered is safe for concurrent use.
+func (s *Service) Covered() *Covered {
+	logEnd := s.store.LogEnd() // read first, because a Step may begin at any time
+	c := s.covered.Load()
+	if c == nil {
+		return nil
+	}
+	if c.current {
+		return &Covered{LogOffset: logEnd, Sum: c.Sum}
+	}
+	return &c.Covered
+}
 
 // Oldest returns the offset from which the commit log, which starts at minPhysical, must be kept for
 // undelivered messages. ok is false if there are none. While the queue of a level cannot be read,
@@ -190,7 +218,7 @@ func (s *Service) cover() {
 			return
 		}
 	}
-	c := Covered{LogOffset: s.store.LogEnd()}
+	c := coverage{current: true}
 	for _, offset := range s.saved {
 		c.Sum += offset
 	}

@@ -17,6 +17,7 @@ type fakeStore struct {
 	saves     []map[int]int64
 	fail      error
 	syncs     int
+	appended  int64 // bytes of other messages in the log
 }
 
 func (s *fakeStore) Bounds(level int) (first, next int64) {
@@ -35,7 +36,7 @@ func (s *fakeStore) Deliver(level int, _ int64, e Entry) error {
 }
 func (s *fakeStore) StoredMs(Entry) int64 { return s.storedMs }
 func (s *fakeStore) Sync() error          { s.syncs++; return nil }
-func (s *fakeStore) LogEnd() int64        { return int64(100 + len(s.delivered)) }
+func (s *fakeStore) LogEnd() int64        { return s.appended + int64(100+len(s.delivered)) }
 func (s *fakeStore) Save(offsets map[int]int64, _ int64) error {
 	s.saves = append(s.saves, maps.Clone(offsets))
 	return nil
@@ -211,4 +212,24 @@ func TestWaiting_SkipsLostMessages(t *testing.T) {
 			t.Errorf("%s: %+v are waiting after the last message", name, w)
 		}
 	}
+}
+
+func TestCovered_FollowsTheLogButNotPastAnUnsavedDelivery(t *testing.T) {
+	store := &fakeStore{entries: map[int][]Entry{1: {{10, 2000}}}}
+	s := New(store, levels, nil, nil)
+	expect := func(when string, want int64) {
+		t.Helper()
+		if got := s.Covered().LogOffset; got != want {
+			t.Errorf("%s: the log is covered up to %d, want %d", when, got, want)
+		}
+	}
+	step(t, s, at(1000), 0)
+	store.appended += 1000
+	beforeDelivery := store.LogEnd()
+	expect("between steps", beforeDelivery)
+	step(t, s, at(2000), 1)
+	store.appended += 1 << 30
+	expect("after a delivery", beforeDelivery)
+	step(t, s, at(2001), 0)
+	expect("after the log has grown", store.LogEnd())
 }

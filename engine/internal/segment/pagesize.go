@@ -71,7 +71,7 @@ func (w *Window) advise(tail *File) (small bool) {
 func (w *Window) requestSmall(to int64) {
 	w.each(max(w.requested, w.ahead), to, func(f *File, pos, n int64) {
 		for at, piece := range w.pieces(f, pos, n) {
-			f.request(at, at+piece)
+			f.Request(at, at+piece)
 		}
 		w.requested = f.base + pos + n
 	})

@@ -42,15 +42,16 @@ func (a *ReadAhead) Load(f *File, pos, n, end int64) (loaded int64) {
 		if at >= a.from && at < a.requested {
 			next = min(a.requested-f.base, ahead)
 		}
-		f.request(next, ahead)
+		f.Request(next, ahead)
 		_ = f.LoadPages(pos, to-pos)
 		a.from, a.to, a.requested = at, f.base+to, f.base+ahead
 	}
 	return a.to - f.base
 }
 
-// request starts to read [pos, end) into the page cache, unless all of it is there.
-func (f *File) request(pos, end int64) {
+// Request starts to read [pos, end) into the page cache, unless all of it is there. The caller
+// must hold a View of f.
+func (f *File) Request(pos, end int64) {
 	if resident, _ := f.region.Resident(pos, end-pos); resident {
 		return
 	}

@@ -31,6 +31,7 @@ import (
 //	336   8  CRC-32 of [256, 336)
 //	344   8  LogDurable                352  8  LogDurable with all bits inverted
 //	360   1  1 if the confirm offset applies
+//	361   4  IndexSlotsSum
 //
 // All fields lie in one disk sector. RocketMQ neither reads nor writes the bytes from 256 on, which
 // hold the [Positions]. It updates only the first copy of the times, so a mismatch with the second
@@ -49,11 +50,12 @@ type page struct {
 	Sum                           int64
 	LogDurable, LogDurableInverse int64
 	Replicated                    bool
+	IndexSlotsSum                 uint32
 }
 
 const (
 	checkpointBytes = 4096
-	pageBytes       = 361
+	pageBytes       = 365
 
 	leastBytes   = 40 // size of the fields that RocketMQ 4 writes
 	positionsAt  = 256
@@ -75,6 +77,7 @@ func encodePage(c Checkpoint) []byte {
 		v.Magic, v.TimesAgain = positionsMagic, v.Times
 		v.QueuesDurable, v.QueuesSum = p.QueuesDurable, p.QueuesSum
 		v.Indexed, v.IndexEnd = p.Indexed, p.IndexEnd
+		v.IndexSlotsSum = p.IndexSlotsSum
 		v.DelaysSaved, v.DelaysSum = p.DelaysSaved, p.DelaysSum
 		v.LogDurable, v.LogDurableInverse = p.LogDurable, ^p.LogDurable
 	}
@@ -116,6 +119,7 @@ func decodePage(path string, b []byte) (Checkpoint, error) {
 		c.Positions = Positions{
 			Known: true, LogDurable: v.LogDurable, QueuesDurable: v.QueuesDurable, QueuesSum: v.QueuesSum,
 			Indexed: v.Indexed, IndexEnd: v.IndexEnd, DelaysSaved: v.DelaysSaved, DelaysSum: v.DelaysSum,
+			IndexSlotsSum: v.IndexSlotsSum,
 		}
 	}
 	return c, nil

@@ -19,6 +19,9 @@ type Positions struct {
 	// IndexEnd.
 	Indexed  int64
 	IndexEnd int64
+	// IndexSlotsSum is the checksum of the slots saved in the unfinished index file, or 0. A wrong
+	// value only makes recovery read all items of that file.
+	IndexSlotsSum uint32
 	// DelaysSaved is the log offset below which all deliveries of delayed messages are reflected in
 	// config/delayOffset.json. DelaysSum is the sum of the queue offsets in that file. If the file
 	// on disk has a smaller sum, it is an older version and DelaysSaved does not apply.
