@@ -37,9 +37,10 @@ func TestRecovery_AfterAKillIsBoundedByBytes(t *testing.T) {
 	if r := reopen(dir); r.StartOffset != durable || r.RecordsScanned != 1 || r.EndOffset != last.End() {
 		t.Errorf("verified %d records in [%d, %d), want 1 in [%d, %d)", r.RecordsScanned, r.StartOffset, r.EndOffset, durable, last.End())
 	}
-	// Without a record at the checkpointed offset, nothing shows that the file reaches that far.
+	// Without a record at the checkpointed offset, the previous one shows that the file reaches it.
 	patch(t, torn, fileBytes, durable, func(b []byte) { clear(b[:last.Size]) })
-	if r := reopen(torn); r.StartOffset != 0 || r.EndOffset != durable {
-		t.Errorf("without the last record: verified [%d, %d), want [0, %d)", r.StartOffset, r.EndOffset, durable)
+	if r := reopen(torn); r.RecordsScanned != 1 || r.EndOffset != durable {
+		t.Errorf("without the last record: verified [%d, %d), want one record up to %d",
+			r.StartOffset, r.EndOffset, durable)
 	}
 }
