@@ -1,6 +1,7 @@
 package engine
 
 import (
+	"cmp"
 	"sync/atomic"
 	"time"
 
@@ -55,21 +56,25 @@ func (b *backPressure) mustWait() bool {
 	if cause == waits.None || b.store.log.Failure() != nil { // the append reports a failure
 		return false
 	}
+	if b.store.dispatch.Failure() != nil { // wait reports it
+		return false
+	}
 	b.cause.Store(int64(cause))
 	return true
 }
 
 func (b *backPressure) lastCause() waits.Cause { return waits.Cause(b.cause.Load()) }
 
-// wait returns when a put may continue, or fails with ErrOverloaded or ErrClosing.
+// wait returns when a put may continue, or fails with ErrOverloaded, ErrDispatchStopped or
+// ErrClosing.
 func (b *backPressure) wait(d *segment.Deadline) error {
 	if !b.line.Reserved() && !b.mustWait() {
-		return nil
+		return b.store.dispatch.Failure()
 	}
 	began := time.Now()
 	err := b.waitInLine(d)
 	d.Waited(b.lastCause(), began)
-	return err
+	return cmp.Or(b.store.dispatch.Failure(), err)
 }
 
 // waitInLine waits for the earlier puts, and then polls until there is no laggard.

@@ -170,6 +170,9 @@ func (d *delayQueues) Deliver(level int, offset int64, u schedule.Entry) error {
 		return skip("the destination is the system topic " + string(topic))
 	}
 	m.Topic, m.QueueID, m.PreparedOffset = string(topic), int32(id), u.PhysicalOffset
+	if err := d.dispatch.Failure(); err != nil {
+		return err // back-pressure no longer limits the deliveries
+	}
 	return d.dispatch.WithDeletions(func(deleted storedir.DeletedTopics) error {
 		isDeleted := func(topic string) bool { return u.PhysicalOffset < deleted[topic].Before }
 		if isDeleted(m.Topic) || u.PhysicalOffset < d.log.Min() { // older deletions are forgotten

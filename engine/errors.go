@@ -71,6 +71,15 @@ var ErrInvalidArgument = errors.New("invalid argument")
 // incomplete.
 var ErrDispatchBehind = dispatch.ErrBehind
 
+// ErrDispatchStopped means that a record is corrupt or unreadable before it was dispatched, so no
+// later message can reach its queue or the index. Puts then fail and store nothing. Wait, Follow,
+// Flush and Close return it too, and so do Get, Query and OffsetByTime if their answer may be
+// incomplete. Earlier messages remain readable. The error also matches [ErrDispatchBehind].
+//
+// The state ends by itself only if the record becomes readable. Otherwise close the store and open it
+// with [CorruptionSkip].
+var ErrDispatchStopped = dispatch.ErrStopped
+
 // A LockedError is returned by [Open], as a pointer, if this or another process already has the
 // directory open. It has these fields:
 //

@@ -93,8 +93,8 @@ var rocketMQReads = readLimits{filterEntries: 800, cached: transfer{32, 256 << 1
 //     also [ErrDispatchBehind] if the queue ends early, because it is quarantined or Open could not
 //     complete it on a full disk.
 //
-// The other errors are [ErrInvalidArgument] for a limit below 1, [ErrNoDispatch] and [ErrClosing].
-// After an error r has no messages.
+// The other errors are [ErrInvalidArgument] for a limit below 1, [ErrDispatchStopped],
+// [ErrNoDispatch] and [ErrClosing]. After an error r has no messages.
 func (s *Store) Get(r *GetResult, topic string, queueID int32, offset int64, limit int, filter Filter) error {
 	r.reset()
 	*r = GetResult{Result: r.Result, Next: offset}

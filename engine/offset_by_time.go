@@ -38,7 +38,8 @@ const (
 // The error is [ErrUnreadable] if a record or queue entry that could be the answer cannot be read,
 // [ErrNoDispatch] if dispatch is disabled, [ErrInvalidArgument] for an unknown bound, and
 // [ErrClosing] once Close has begun. If the entry is missing because the queue ends early, as
-// described at [Store.Get], ErrUnreadable comes with [ErrDispatchBehind].
+// described at [Store.Get], ErrUnreadable comes with [ErrDispatchBehind]. If dispatch cannot
+// continue at all, that error is [ErrDispatchStopped] instead.
 func (s *Store) OffsetByTime(topic string, queueID int32, timeMs int64, bound Bound) (int64, error) {
 	if bound != Lower && bound != Upper {
 		return 0, fmt.Errorf("search queue %s/%d by time: %w: bound %d is neither Lower nor Upper", topic, queueID, ErrInvalidArgument, bound)

@@ -57,7 +57,8 @@ const queriesAtOnce = 16
 //
 // If the index may be missing keys of dispatched messages, the error is [ErrDispatchBehind], and r
 // holds the matches that were found. That happens while the index is quarantined, and after Open on
-// a full disk. The store completes the index by itself, so a retry may succeed.
+// a full disk. The store completes the index by itself, so a retry may succeed, unless the error
+// is also [ErrDispatchStopped].
 //
 // The error is [ErrInvalidArgument] for a limit below 1, [ErrUnreadable] if a possible match cannot
 // be read from the disk, [ErrNoDispatch] if the index is disabled, and [ErrClosing] once Close has

@@ -22,6 +22,7 @@ type Snapshot struct {
 	Retention   RetentionSnapshot `json:"retention"`
 	// Failures lists the parts of the store whose sync to disk has failed, as "commitlog",
 	// "consumequeue" and "index", each with the reason. Only reopening the store ends this state.
+	// It also lists "dispatch" while calls fail with [ErrDispatchStopped].
 	Failures map[string]string `json:"failures,omitempty"`
 	// PutWaits says how often and how long puts have waited, by cause.
 	PutWaits PutWaits `json:"putWaits"`
@@ -76,6 +77,9 @@ func (s *Store) failures(keys *IndexSnapshot) map[string]string {
 	failures := make(map[string]string)
 	if err := s.log.Failure(); err != nil {
 		failures["commitlog"] = err.Error()
+	}
+	if err := s.dispatch.Failure(); err != nil {
+		failures["dispatch"] = err.Error()
 	}
 	if s.queues != nil && s.queues.Failure() != nil {
 		failures["consumequeue"] = s.queues.Failure().Error()

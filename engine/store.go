@@ -102,12 +102,18 @@ func (s *Store) Options() Options {
 
 // Flush blocks until every message that was put before the call is on disk. It fails with
 // [ErrSyncFailed] or [ErrDiskFull] if the messages cannot be written, and with [ErrClosing] once
-// Close has begun.
+// Close has begun. After [ErrDispatchStopped] the log is on disk, but has an unreadable record.
 func (s *Store) Flush() error {
 	if s.reader.isClosing() {
 		return fmt.Errorf("flush: %w", ErrClosing)
 	}
-	return classify(s.log.Flush())
+	if err := s.log.Flush(); err != nil {
+		return classify(err)
+	}
+	if err := s.dispatch.Failure(); err != nil {
+		return fmt.Errorf("flush: %w", err)
+	}
+	return nil
 }
 
 // Close stops accepting puts, flushes all data to disk and unlocks the directory. Waiting readers

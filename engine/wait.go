@@ -15,18 +15,24 @@ import (
 // The queue need not exist yet, and the offset may be any distance past its end. Wait therefore does
 // not validate a consumer's saved offset; Get and [Store.Follow] do.
 //
-// The error wraps the cause of ctx being done, [ErrClosing] if the store is closed, or
-// [ErrNoDispatch] if dispatch is disabled.
+// The error wraps the cause of ctx being done, [ErrClosing] if the store is closed,
+// [ErrDispatchStopped] if the message cannot arrive, or [ErrNoDispatch] if dispatch is disabled.
 func (s *Store) Wait(ctx context.Context, topic string, queueID int32, offset int64) error {
 	if s.queues == nil {
 		return fmt.Errorf("wait for queue %s/%d to reach offset %d: %w", topic, queueID, offset, ErrNoDispatch)
 	}
-	arrived := s.waiters.Wait(ctx, s.closing, commitlog.QueueKey{Topic: topic, ID: queueID}, func() bool {
+	var failure error
+	ended := s.waiters.Wait(ctx, s.closing, commitlog.QueueKey{Topic: topic, ID: queueID}, func() bool {
+		stopped := s.dispatch.Failure() // first, because the message may arrive just before a failure
 		q := s.queues.Get(topic, queueID)
-		return q != nil && q.Max() > offset || s.waiters.DeletedBefore(topic, queueID) > offset
+		if q != nil && q.Max() > offset || s.waiters.DeletedBefore(topic, queueID) > offset {
+			return true
+		}
+		failure = stopped
+		return failure != nil
 	})
-	err := s.reader.orClosing(nil)
-	if !arrived && ctx.Err() != nil {
+	err := s.reader.orClosing(failure)
+	if !ended && ctx.Err() != nil {
 		err = context.Cause(ctx)
 	}
 	if err != nil {

@@ -113,10 +113,13 @@ func (r *batchReader) fill(b *batch, limit int64) (err error) {
 		b.next = fileEnd
 		return nil
 	}
-	if size, _ := message.PeekHeader(view.Bytes()); limit < r.log.Committed() && b.from+max(size, message.BlankBytes) > limit {
-		return nil // the confirmed offset may be inside a record
+	size, _ := message.PeekHeader(view.Bytes())
+	end, committed := b.from+max(size, message.BlankBytes), r.log.Committed()
+	// The confirmed offset may be inside a record. Only a corrupt one ends past the log or its file.
+	if limit < end && end <= min(committed, fileEnd) {
+		return nil
 	}
-	if isBlank(view.Bytes()) {
+	if isBlank(view.Bytes()) && end == fileEnd {
 		if fileEnd <= limit { // otherwise the writer is still finishing the file
 			b.next = fileEnd
 		}

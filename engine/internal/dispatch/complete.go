@@ -31,7 +31,7 @@ func (d *Dispatcher) recoveryErr() error {
 // IndexVersion returns 0 while the index may be missing keys of readable messages. Otherwise it
 // returns a number that changes with each repair of the index.
 func (d *Dispatcher) IndexVersion() int64 {
-	if d.recoveryErr() != nil {
+	if d.recoveryErr() != nil || d.Failure() != nil {
 		return 0
 	}
 	return d.quarantine.indexVersion.Load()
@@ -43,14 +43,19 @@ func (d *Dispatcher) CheckIndex(version int64) error {
 	if version != 0 && version == d.quarantine.indexVersion.Load() {
 		return nil
 	}
+	if err := d.Failure(); err != nil {
+		return err
+	}
 	return fmt.Errorf("%w: the index may be missing keys: %v", ErrBehind, cmp.Or(d.IndexErr(), d.recoveryErr(), errRepaired))
 }
 
 // CheckQueue returns an error wrapping ErrBehind and commitlog.ErrUnreadable if a queue does not
 // reach the given offset, and a fault keeps it from getting its next message. Call it before reading
-// the queue, because the fault may end at any time.
+// the queue, because the fault may end at any time. If dispatch has stopped, the error is that of
+// Failure instead.
 func (d *Dispatcher) CheckQueue(topic string, id int32, offset int64) error {
-	reason := d.recoveryErr()
+	failure := d.Failure()
+	reason := cmp.Or(failure, d.recoveryErr())
 	if reason == nil && d.quarantine.complete.Load() == math.MaxInt64 {
 		return nil
 	}
@@ -67,6 +72,9 @@ func (d *Dispatcher) CheckQueue(topic string, id int32, offset int64) error {
 	}
 	if reason == nil || d.log.NextQueueOffset(topic, id) <= max(end, d.waiters.DeletedBefore(topic, id)) {
 		return nil
+	}
+	if failure != nil {
+		return failure
 	}
 	return fmt.Errorf("%w: %w: the queue is missing its messages from offset %d on: %v", commitlog.ErrUnreadable, ErrBehind, end, reason)
 }

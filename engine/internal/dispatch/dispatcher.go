@@ -92,6 +92,8 @@ type Dispatcher struct {
 	logger      *slog.Logger
 	onArrived   func(topic message.Topic, id int32, offset int64) // may be nil
 	durableOnly bool                                              // dispatch only flushed records
+	// failure is the result of Failure. Every put reads it, so it lies among fields that rarely change.
+	failure atomic.Pointer[error]
 	// recovering is true while the queues are being rebuilt after a restart. In this mode, a queue
 	// entry that disagrees with the log is replaced instead of causing an error. The mode lasts
 	// until dispatch reaches recoveryEnd, which may be after Open has returned.
@@ -197,9 +199,11 @@ func (d *Dispatcher) Step(now time.Time) (worked int, err error) {
 	for at := from; at < min(limit, from+stepBytes); at = d.at.Load() {
 		d.read(d.batch, at, limit)
 		if d.batch.err == nil && d.batch.next == at {
+			d.noteOutcome(nil)
 			break
 		}
 		done, err := d.store(d.batch)
+		d.noteOutcome(err)
 		worked += done
 		if err != nil {
 			return worked, err
@@ -325,6 +329,9 @@ func (d *Dispatcher) Finish() error {
 	defer d.mu.Unlock()
 	d.quarantine.hurry()
 	for d.catchUp(time.Now()) > 0 {
+	}
+	if err := d.Failure(); err != nil {
+		return err
 	}
 	at, end := d.Offset(), min(d.log.Committed(), d.confirmed.Load())
 	if at >= end {

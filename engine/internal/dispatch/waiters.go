@@ -40,6 +40,16 @@ func (w *Waiters) notify(topic []byte, id int32) {
 	}
 }
 
+// notifyAll wakes all waiting readers.
+func (w *Waiters) notifyAll() {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	for _, on := range w.queues {
+		close(on.ready)
+	}
+	clear(w.queues)
+}
+
 // markDeleted records that the messages of a queue below the offset next were deleted with their
 // topic, and wakes the queue's readers.
 func (w *Waiters) markDeleted(topic string, id int32, next int64) {
@@ -85,8 +95,8 @@ func (w *Waiters) leave(key commitlog.QueueKey, on *waiting) {
 }
 
 // Wait blocks until the arrived function returns true. It calls that function once at the start,
-// and again whenever a message is dispatched to the queue or its topic is deleted. It returns false
-// if ctx is done or the stop channel is closed first.
+// and again whenever a message is dispatched to the queue, its topic is deleted or dispatch stops.
+// It returns false if ctx is done or the stop channel is closed first.
 func (w *Waiters) Wait(ctx context.Context, stop <-chan struct{}, key commitlog.QueueKey, arrived func() bool) bool {
 	w.count.Add(1)
 	defer w.count.Add(-1)

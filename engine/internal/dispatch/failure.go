@@ -1,0 +1,43 @@
+package dispatch
+
+import (
+	"errors"
+	"fmt"
+
+	"commitlab/engine/fsutil"
+	"commitlab/engine/internal/commitlog"
+)
+
+// ErrStopped reports that the dispatcher cannot get past a record. It wraps ErrBehind.
+var ErrStopped = fmt.Errorf("%w and has stopped", ErrBehind)
+
+// Failure returns an error wrapping ErrStopped while the next record is corrupt or unreadable. It
+// takes no lock. A nil Dispatcher has no failure.
+func (d *Dispatcher) Failure() error {
+	if d == nil {
+		return nil
+	}
+	if err := d.failure.Load(); err != nil {
+		return *err
+	}
+	return nil
+}
+
+// noteOutcome sets or clears the failure after an attempt to dispatch. A full disk is no failure,
+// because retention ends it. The caller holds mu.
+func (d *Dispatcher) noteOutcome(err error) {
+	if err == nil || fsutil.IsDiskFull(err) {
+		if d.failure.Load() != nil { // every put reads this field, so it is not written needlessly
+			d.failure.Store(nil)
+		}
+		return
+	}
+	remedy := "close the store and open it with the option onCorruption set to skip, which gives up the corrupt records"
+	if _, corrupt := errors.AsType[*commitlog.CorruptionError](err); !corrupt {
+		remedy = "the store retries; if the error lasts, check the disk, " + remedy
+	}
+	// The cause is not wrapped, because a CorruptionError tells a reader that it can skip a message.
+	failure := fmt.Errorf("%w: %v; %s", ErrStopped, err, remedy)
+	d.failure.Store(&failure)
+	d.waiters.notifyAll()
+}
