@@ -26,8 +26,8 @@ import (
 // QueueOffset is set. Continue the loop to skip that message.
 //
 // The iteration ends when the caller leaves the loop, or after it has yielded any other error: the
-// cause of ctx being done, ErrClosing when the store is closed, or an error of Wait or Get. The first two are
-// checked before each message. Any number of goroutines may follow the same queue.
+// cause of ctx being done, ErrClosing when the store is closed, or an error of Wait or Get. The
+// first two are checked before each message. Any number of goroutines may follow the same queue.
 func (s *Store) Follow(ctx context.Context, topic string, queueID int32, from int64) iter.Seq2[StoredMessage, error] {
 	return func(yield func(StoredMessage, error) bool) {
 		if err := s.checkAssigned(ctx, topic, queueID, from); err != nil {

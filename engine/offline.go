@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"io/fs"
 	"slices"
 	"sync"
 	"time"
@@ -139,11 +138,12 @@ func (f Offline) run(do func(*offlineJob) error) (err error) {
 	if topics, _ := fsutil.List(j.dir.ConsumeQueueExt()); len(topics) > 0 {
 		o.ConsumeQueueExt = true
 	}
-	if _, err := j.dir.ReadCheckpoint(); err != nil && !errors.Is(err, fs.ErrNotExist) {
-		return fmt.Errorf("%w; if it is corrupt, remove it and try again", err)
+	// A repair would otherwise find this fault only in its copy of the file, and a dry run not at all.
+	if _, err := j.dir.LoadDeletedTopics(); err != nil {
+		return err
 	}
 	if j.delivered, err = j.dir.LoadDelayOffsets(); err != nil {
-		return fmt.Errorf("%w; restore %s, or remove it and its backup, in which case delayed messages may be delivered twice", err, j.dir.DelayOffset())
+		return err
 	}
 	if j.deliveryTimes, err = audits.DeliveryTimes(string(j.dir)); err != nil {
 		return err

@@ -227,6 +227,12 @@ func readState(r *Report, dir string, evenLocked bool) (s State, err error) {
 	if s.DeletedTopics, err = layout.LoadDeletedTopics(); err != nil {
 		r.fault(Fatal, Root, "config/deletedTopics.json", 0, "%v", err)
 	}
+	if _, err := layout.LoadQueueEnds(); err != nil {
+		r.fault(Fatal, Root, "config/queueEnds.json", 0, "%v", err)
+	}
+	if _, err := layout.LoadClockJumps(); err != nil {
+		r.fault(Recoverable, Root, "config/clockSteps.json", 0, "%v; opening the store rebuilds the file", err)
+	}
 	return s, nil
 }
 

@@ -78,12 +78,13 @@ func LoadQueue(dir string, o *Options, logger *slog.Logger) (*Queue, error) {
 	files := make([]*File, 0, len(found))
 	for _, e := range found {
 		if e.size > o.FileBytes || e.size < o.FileBytes && !o.Lazy {
-			return nil, fmt.Errorf("log file %s: size %d bytes, expected %d (the configured file size); nothing was changed", e.path, e.size, o.FileBytes)
+			return nil, wrongSize(e.path, e.size, o.FileBytes)
 		}
 		if n := len(files); n > 0 {
 			want := files[n-1].End()
 			if gap := e.base - want; gap%o.FileBytes != 0 || gap < 0 || gap > MaxMissing*o.FileBytes {
-				return nil, fmt.Errorf("log directory %s: next file is %s, expected %s: names are not spaced by the configured file size of %d bytes; nothing was changed",
+				return nil, fmt.Errorf("log directory %s: next file is %s, expected %s: names are not spaced by the configured file size of %d bytes; nothing was changed; "+
+					"move the file away if it does not belong to the store",
 					dir, FileName(e.base), FileName(want), o.FileBytes)
 			}
 			for ; want < e.base; want += o.FileBytes {
@@ -322,4 +323,14 @@ func (q *Queue) Close() {
 	for _, f := range q.Files() {
 		f.Shutdown()
 	}
+}
+
+// wrongSize returns the error for a file that does not have the size of the others.
+func wrongSize(path string, size, want int64) error {
+	remedy := "truncate it to that size"
+	if size < want {
+		remedy = "extend it with zeros to that size and set the option onCorruption to skip"
+	}
+	return fmt.Errorf("log file %s: size %d bytes, expected %d (the configured file size); nothing was changed; "+
+		"restore the file, or %s", path, size, want, remedy)
 }

@@ -188,10 +188,13 @@ func (l Layout) ReadCheckpoint() (Checkpoint, error) {
 		return Checkpoint{}, nil
 	}
 	c, err := decodePage(l.Checkpoint(), b)
+	if err != nil {
+		return Checkpoint{}, withRemedy(err, "the next Open cannot tell whether the end of the log was lost")
+	}
 	if c.Positions.Known && l.appendedAfterClose(c.Positions.LogDurable) {
 		c.Positions, c.Replicated = Positions{}, false
 	}
-	return c, err
+	return c, nil
 }
 
 // appendedAfterClose reports whether the store is closed, and yet has a record at the offset at

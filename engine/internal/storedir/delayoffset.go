@@ -31,7 +31,8 @@ func (l Layout) DelayOffset() string { return l.config("delayOffset.json") }
 func (l Layout) LoadDelayOffsets() (DelayOffsets, error) {
 	offsets, err := loadOffsetTable[DelayOffsets](l.DelayOffset())
 	if err != nil {
-		return nil, fmt.Errorf("load the delivery progress of delayed messages: %w", err)
+		return nil, fmt.Errorf("load the delivery progress of delayed messages: %w; if the file is corrupt, "+
+			"restore it or remove it and its backup, in which case delayed messages may be delivered twice", err)
 	}
 	return offsets, nil
 }

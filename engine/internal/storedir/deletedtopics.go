@@ -65,7 +65,7 @@ func (l Layout) DeletedTopics() string { return l.config("deletedTopics.json") }
 func (l Layout) LoadDeletedTopics() (DeletedTopics, error) {
 	var f deletedTopicsFile
 	if err := loadJSON(l.DeletedTopics(), &f); err != nil {
-		return nil, err
+		return nil, withRemedy(err, "the messages of deleted topics may reappear")
 	}
 	return f.Topics, nil
 }

@@ -28,6 +28,12 @@ func loadJSON(path string, v any) error {
 	return nil
 }
 
+// withRemedy adds the way out to the error of a file that the store cannot do without. consequence
+// says what happens if the file is removed.
+func withRemedy(err error, consequence string) error {
+	return fmt.Errorf("%w; if the file is corrupt, restore it or remove it, in which case %s", err, consequence)
+}
+
 // saveJSON durably replaces the file at path with the JSON encoding of v.
 func (l Layout) saveJSON(path string, v any) error {
 	b, err := json.MarshalIndent(v, "", "\t")

@@ -17,12 +17,14 @@ func (l Layout) QueueEnds() string { return l.config("queueEnds.json") }
 
 // LoadQueueEnds returns the saved ends of queues. A missing file gives an empty list.
 func (l Layout) LoadQueueEnds() (ends []QueueEnd, err error) {
+	const consequence = "a queue whose messages have all expired may reuse offsets"
 	if err := loadJSON(l.QueueEnds(), &ends); err != nil {
-		return nil, err
+		return nil, withRemedy(err, consequence)
 	}
 	for _, e := range ends {
 		if e.Topic == "" || e.ID < 0 || e.Next <= 0 || e.LogEnd <= 0 {
-			return nil, fmt.Errorf("load %s: got %+v, expected a topic, a queue ID and positive offsets", l.QueueEnds(), e)
+			err := fmt.Errorf("load %s: got %+v, expected a topic, a queue ID and positive offsets", l.QueueEnds(), e)
+			return nil, withRemedy(err, consequence)
 		}
 	}
 	return ends, nil

@@ -17,15 +17,17 @@ func (l Layout) Skipped() string { return l.config("skippedRanges.json") }
 
 // LoadSkipped returns the skipped ranges in ascending order. A missing file gives an empty list.
 func (l Layout) LoadSkipped() (commitlog.Ranges, error) {
+	const consequence = "the store must be opened once with onCorruption set to skip and recoverFrom set to first"
 	var f skippedFile
 	if err := loadJSON(l.Skipped(), &f); err != nil {
-		return nil, err
+		return nil, withRemedy(err, consequence)
 	}
 	var merged commitlog.Ranges
 	end := int64(0)
 	for _, r := range f.Ranges {
 		if r.From < end || r.To <= r.From {
-			return nil, fmt.Errorf("load %s: range [%d, %d) is empty or out of order", l.Skipped(), r.From, r.To)
+			err := fmt.Errorf("load %s: range [%d, %d) is empty or out of order", l.Skipped(), r.From, r.To)
+			return nil, withRemedy(err, consequence)
 		}
 		merged, end = merged.Add(r), r.To
 	}
