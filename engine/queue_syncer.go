@@ -21,7 +21,11 @@ type queueSyncer struct {
 }
 
 func newQueueSyncer(s *Store) *queueSyncer {
-	return &queueSyncer{store: s, next: time.Now().Add(s.opt.FlushIntervalConsumeQueue), syncedAt: s.log.Committed()}
+	return &queueSyncer{
+		store:    s,
+		next:     time.Now().Add(s.opt.FlushIntervalConsumeQueue),
+		syncedAt: s.checkpoint.saved.Positions.QueuesDurable, // recovery does not sync what it rebuilds
+	}
 }
 
 // Name implements service.Service.

@@ -44,3 +44,19 @@ func TestRecovery_AfterAKillIsBoundedByBytes(t *testing.T) {
 			r.StartOffset, r.EndOffset, durable)
 	}
 }
+
+// Otherwise a store that keeps crashing would have more to recover each time.
+func TestRecovery_RebuiltEntriesCountTowardTheNextSync(t *testing.T) {
+	o := small(Options{CommitLogFileBytes: 4 << 20, Populate: PopulateNone})
+	o.FlushIntervalConsumeQueue, o.FlushConsumeQueueThoroughInterval = never, never
+	m := unwaited("t", 0, text("large", 100_000))
+	s := openUnaudited(t, scratch(t), o, "the log is large")
+	for s.log.Appended() < commitlog.MostFlushBytes/4 {
+		put(t, s, m)
+	}
+	s = openUnaudited(t, kill(t, s), o, "the log is large")
+	for s.log.Appended() < commitlog.MostFlushBytes {
+		put(t, s, m)
+	}
+	eventually(t, "a sync of all queues", func() bool { return s.queueFlush.Durable() != nil })
+}
