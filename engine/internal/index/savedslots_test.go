@@ -5,6 +5,8 @@ import (
 	"math/rand/v2"
 	"slices"
 	"testing"
+
+	"commitlab/engine/mmap/mmaptest"
 )
 
 // The slots are saved while the writer adds items. Whatever a power cut leaves, recovery starts from
@@ -22,12 +24,18 @@ func TestRecover_ContinuesFromSavedSlots(t *testing.T) {
 		}
 		addRange(0, early)
 		f := s.Files()[0]
-		saved := make(chan error)
-		go func() { saved <- s.saveSlots(f) }()
-		addRange(early, all/2)
-		if err := <-saved; err != nil {
+		// The simulated disk cannot sync memory that is being written, so the two take turns.
+		b.heap.SetRule(func(op mmaptest.Op, _ string) error {
+			if op == mmaptest.OpSyncData && f.Len() == early {
+				addRange(early, all/2)
+			}
+			return nil
+		})
+		err := s.saveSlots(f)
+		if err != nil {
 			t.Fatal(err)
 		}
+		b.heap.SetRule(nil)
 		addRange(all/2, all)
 		o := b.options(l)
 		o.Unclean, o.SlotsSum = true, s.SlotsSum()
@@ -38,7 +46,7 @@ func TestRecover_ContinuesFromSavedSlots(t *testing.T) {
 			b.patch(f.Name(), l.slotAt(7), word(all))
 		}
 
-		s, err := Load(b.dir, o)
+		s, err = Load(b.dir, o)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -46,7 +54,7 @@ func TestRecover_ContinuesFromSavedSlots(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if omitted := kept[0].saved >= early; omitted == changed {
+		if omitted := kept[0].saved == early; omitted == changed {
 			t.Errorf("seed %d: recovery omits %d items; slots changed: %v", seed, kept[0].saved, changed)
 		}
 		if err := s.Recover(); err != nil {
