@@ -31,8 +31,7 @@ func newBackPressure(s *Store) *backPressure {
 // laggard returns what puts must wait for, or waits.None.
 func (b *backPressure) laggard() waits.Cause {
 	s := b.store
-	if s.log.Size() > s.cleaner.allowed.Load() {
-		s.wakers.cleaner.Wake()
+	if s.cleaner.MustWait() {
 		return waits.Retention
 	}
 	end := s.log.Appended()

@@ -9,6 +9,7 @@ import (
 	"testing"
 	"time"
 
+	"commitlab/engine/internal/retention"
 	"commitlab/engine/internal/segment"
 	"commitlab/engine/internal/storedir"
 	"commitlab/engine/message"
@@ -179,7 +180,7 @@ func TestOpen_SucceedsIfAnExpiredFileCannotBeDeleted(t *testing.T) {
 // a mapping and a descriptor. Here deletion pauses at a limit, however full the disk is, and
 // resumes once the files are unmapped.
 func TestRetention_BoundsFilesWaitingToBeUnmapped(t *testing.T) {
-	const files = maxBacklog + 10
+	const files = retention.MaxBacklog + 10
 	goOn := make(chan struct{})
 	release := sync.OnceFunc(func() { close(goOn) })
 	defer release()
@@ -203,14 +204,14 @@ func TestRetention_BoundsFilesWaitingToBeUnmapped(t *testing.T) {
 		deleted += pass(t, s, time.Now())
 		v.Release()
 	}
-	if deleted != maxBacklog {
-		t.Errorf("%d files were deleted, want %d", deleted, maxBacklog)
+	if deleted != retention.MaxBacklog {
+		t.Errorf("%d files were deleted, want %d", deleted, retention.MaxBacklog)
 	}
 	if d, err := s.DeleteExpired(); d.Files != 0 || err != nil {
 		t.Errorf("DeleteExpired: %+v, %v", d, err)
 	}
-	if n := s.Snapshot().Retention.ReaperBacklog; n != maxBacklog {
-		t.Errorf("%d files wait to be unmapped, want %d", n, maxBacklog)
+	if n := s.Snapshot().Retention.ReaperBacklog; n != retention.MaxBacklog {
+		t.Errorf("%d files wait to be unmapped, want %d", n, retention.MaxBacklog)
 	}
 	release()
 	eventually(t, "all files but the last are deleted", func() bool {
@@ -222,7 +223,7 @@ func TestRetention_BoundsFilesWaitingToBeUnmapped(t *testing.T) {
 func TestAt_FindsNothingBelowTheMinimumWhileAFileIsUnlinked(t *testing.T) {
 	disk := mmaptest.NewFaults(segment.OSDisk{}, mmap.OS)
 	s := withUnsyncedQueues(t, small(Options{FileReserved: time.Millisecond, disk: disk}), 0)
-	first, unlinked := s.log.FileStates()[0], false
+	first, unlinked := s.log.FileStates(1)[0], false
 	disk.SetRule(func(op mmaptest.Op, path string) error {
 		if op == mmaptest.OpRemove && path == first.Path {
 			unlinked = true

@@ -31,8 +31,8 @@ func percentUsed(t testing.TB, s *Store, dir string) int {
 // out of files to delete.
 func fillTo(t testing.TB, s *Store, dir string, percent int) (path string) {
 	t.Helper()
-	s.cleaner.mu.Lock()
-	defer s.cleaner.mu.Unlock()
+	s.cleaner.Lock()
+	defer s.cleaner.Unlock()
 	path = filepath.Join(dir, "filler")
 	f, err := os.OpenFile(path, os.O_CREATE|os.O_WRONLY|os.O_APPEND, 0o644)
 	if err != nil {
@@ -209,7 +209,7 @@ func TestForcedDeletion_FreesSpaceImmediately(t *testing.T) {
 		const size = 8 << 20
 		s := openStore(t, filepath.Join(dir, "store"), logOnly(Options{
 			CommitLogFileBytes: size, disablePreallocate: true,
-			MaxLogBytes: size, Destroy: way, DestroyForceAfter: 30 * time.Millisecond, CleanInterval: 5 * time.Millisecond, DeleteFileInterval: time.Millisecond,
+			FileReserved: time.Millisecond, DiskMaxUsedPercent: 1, Destroy: way, DestroyForceAfter: 30 * time.Millisecond, CleanInterval: 5 * time.Millisecond, DeleteFileInterval: time.Millisecond,
 		}))
 		view, err := s.At(put(t, s, newMessage("t", 0, "held")).PhysicalOffset)
 		if err != nil {

@@ -11,6 +11,7 @@ import (
 	"testing"
 	"time"
 
+	"commitlab/engine/internal/retention"
 	"commitlab/engine/internal/segment"
 	"commitlab/engine/message"
 	"commitlab/engine/mmap"
@@ -32,7 +33,7 @@ func TestRetention_EnforcesMaxLogBytes(t *testing.T) {
 				for i := range 300 {
 					all = append(all, put(t, s, newMessage("t", int32(i%3), text(body(i), 500))))
 				}
-				eventually(t, "the log has four files", func() bool { return s.log.End()-s.log.Min() <= 4*size })
+				eventually(t, "the log meets its limit", func() bool { return s.log.Appended()-s.log.Min() <= 4*size })
 				left := scan(t, s)
 				for i, kept := range all[len(all)-len(left):] {
 					if left[i].offset != kept.PhysicalOffset {
@@ -80,16 +81,16 @@ func pass(t testing.TB, s *Store, now time.Time) (files int64) {
 	t.Helper()
 	c := s.cleaner
 	before := s.log.Snapshot().RetiredFiles
-	c.mu.Lock()
-	c.passAt, c.nextAt, c.left = now, now, 0
-	c.mu.Unlock()
-	for more := true; more; now = now.Add(c.pause) {
+	c.Lock()
+	c.Schedule = retention.Schedule{}
+	c.Unlock()
+	for more := true; more; now = now.Add(c.Pause) {
 		if _, err := c.Step(now); err != nil {
 			t.Fatal(err)
 		}
-		c.mu.Lock()
-		more = c.left > 0
-		c.mu.Unlock()
+		c.Lock()
+		more = c.Schedule.Left > 0
+		c.Unlock()
 	}
 	return s.log.Snapshot().RetiredFiles - before
 }
@@ -205,20 +206,18 @@ func TestRetention_ContinuesAfterAFailedTopicDeletion(t *testing.T) {
 	}
 	c := s.cleaner
 	step := func() error {
-		c.mu.Lock()
-		c.passAt, c.nextAt, c.left = time.Time{}, time.Time{}, 0
-		c.mu.Unlock()
+		c.Lock()
+		c.Schedule = retention.Schedule{}
+		c.Unlock()
 		_, err := c.Step(time.Now())
 		return err
 	}
 	if err := step(); !errors.Is(err, os.ErrPermission) {
 		t.Errorf("the pass returned %v, want the error that prevented the topic's removal", err)
 	}
-	c.mu.Lock()
-	if c.minAt != s.log.Min() || c.minAt == 0 {
-		t.Errorf("queues were cleaned to %d, want to %d, where the log begins", c.minAt, s.log.Min())
+	if s.queues.Get("t", 0).MayShrink(s.log.Min()) || c.Idle() == 0 {
+		t.Errorf("the queues were not cleaned up to %d, where the log begins", s.log.Min())
 	}
-	c.mu.Unlock()
 	disk.SetRule(nil)
 	if err := step(); err != nil {
 		t.Errorf("the pass returned %v", err)
@@ -285,9 +284,9 @@ func TestForcedDeletion_IsBoundedAndLogged(t *testing.T) {
 	o.Logger = log.logger()
 	s, _ := storeForRetention(t, o, 16)
 	now := time.Now()
-	s.cleaner.mu.Lock()
-	s.cleaner.passAt, s.cleaner.nextAt = now, now // the cleaner's own first pass may have just finished
-	s.cleaner.mu.Unlock()
+	s.cleaner.Lock()
+	s.cleaner.Schedule.PassAt, s.cleaner.Schedule.ResumeAt = now, now // the cleaner's own first pass may have just finished
+	s.cleaner.Unlock()
 	for i := range 3 {
 		if _, err := s.cleaner.Step(now); err != nil {
 			t.Fatal(err)
@@ -372,8 +371,8 @@ func TestRetention_KeepsOrReportsPendingDelayedMessages(t *testing.T) {
 		lost      int64
 	}{
 		"by age":              {Options{FileReserved: time.Millisecond}, 80, 0},
-		"by size":             {Options{MaxLogBytes: 16 << 10}, 80, 0},
-		"by size, disk full":  {Options{MaxLogBytes: 16 << 10}, 86, 2},
+		"by size":             {Options{MaxLogBytes: 1}, 80, 0},
+		"by size, disk full":  {Options{MaxLogBytes: 1}, 86, 2},
 		"by age, not kept":    {Options{FileReserved: time.Millisecond, DisableKeepDelayed: true}, 80, 2},
 		"by force, disk full": {Options{}, 86, 2},
 	} {
@@ -381,12 +380,13 @@ func TestRetention_KeepsOrReportsPendingDelayedMessages(t *testing.T) {
 			var w warnings
 			disk := &fakeDisk{percent: 50}
 			o := c.retention
+			o.MaxLogBytes = 0
 			o.DelayLevels, o.diskUsage, o.Logger = "1h 2h", disk.usage, w.logger()
 			o.DiskMaxUsedPercent, o.DiskCleanForciblyPercent, o.DiskWarningPercent, o.Destroy = 75, 85, 90, DestroyBlocking
 			o.CleanInterval, o.DeleteFileInterval = never, time.Millisecond
 			s := openStore(t, scratch(t), small(o))
 			stopService(s, "clean")
-			s.cleaner.allowGrowth(0, true)
+			s.cleaner.Policy.MaxLogBytes = c.retention.MaxLogBytes // only now, or puts would wait for the cleaner
 			stopService(s, "schedule")
 			put(t, s, delayedMessage("t", 0, 2, "two hours"))
 			first := put(t, s, delayedMessage("t", 0, 1, "an hour")) // not due yet
@@ -477,13 +477,13 @@ func TestRetention_DeletesQueueFilesInBatches(t *testing.T) {
 		}
 	}
 	expire(t)
-	if _, err := s.DeleteExpired(); err != nil || len(s.cleaner.pending.queues) > 0 {
-		t.Errorf("DeleteExpired: %v, %d queues are left", err, len(s.cleaner.pending.queues))
+	if _, err := s.DeleteExpired(); err != nil || s.cleaner.Idle() == 0 {
+		t.Errorf("DeleteExpired: %v, and the cleaner is idle for %v", err, s.cleaner.Idle())
 	}
 }
 
 // In apache/rocketmq#1400 one task both checked disk usage and slowly deleted files, so a full disk
-// was noticed too late. Here puts are rejected even while the removal of a file hangs.
+// was noticed too late. Here puts are stopped even while the removal of a file hangs.
 func TestDiskWatch_IsNotDelayedBySlowDeletion(t *testing.T) {
 	disk := &fakeDisk{percent: 80}
 	seam := newSeam()
@@ -513,10 +513,7 @@ func TestDiskWatch_IsNotDelayedBySlowDeletion(t *testing.T) {
 	}
 	<-removing
 	disk.set(92, nil)
-	eventually(t, "puts are rejected", func() bool {
-		_, err := s.Put(newMessage("t", 0, "x"))
-		return errors.Is(err, ErrDiskFull)
-	})
+	eventually(t, "puts must wait", s.cleaner.MustWait)
 	disk.set(50, nil)
 	eventually(t, "puts are accepted", func() bool {
 		_, err := s.Put(newMessage("t", 0, "x"))
@@ -530,11 +527,11 @@ func TestDiskWatch_IsNotDelayedBySlowDeletion(t *testing.T) {
 func TestRetention_PausesBetweenFiles(t *testing.T) {
 	s, _ := storeForRetention(t, Options{DisableDispatch: true}, 30)
 	c := s.cleaner
-	c.mu.Lock()
-	c.interval, c.pause = 10*time.Second, 100*time.Millisecond
+	c.Lock()
+	c.Interval, c.Pause = 10*time.Second, 100*time.Millisecond
 	begin := at(4, 4)
-	c.passAt, c.nextAt, c.left = begin, begin, 0
-	c.mu.Unlock()
+	c.Schedule = retention.Schedule{}
+	c.Unlock()
 	var went []time.Duration
 	for passed := time.Duration(0); passed < 21*time.Second; passed += 10 * time.Millisecond {
 		before := s.log.Min()
@@ -579,9 +576,9 @@ func TestRetention_RetriesAFailedDeletion(t *testing.T) {
 		return nil
 	})
 	now := at(4, 4)
-	s.cleaner.mu.Lock()
-	s.cleaner.passAt = now
-	s.cleaner.mu.Unlock()
+	s.cleaner.Lock()
+	s.cleaner.Schedule.PassAt = now
+	s.cleaner.Unlock()
 	if _, err := s.cleaner.Step(now); !errors.Is(err, os.ErrPermission) {
 		t.Fatalf("with a file that cannot be removed: %v", err)
 	}
@@ -797,7 +794,7 @@ func TestRetention_WaitsForDispatchAndFlush(t *testing.T) {
 	seam := newSeam()
 	s := openStore(t, scratch(t), seam.options(Options{
 		CommitLogFileBytes: size, FlushInterval: never,
-		MaxLogBytes: size, DeleteFileInterval: time.Millisecond, CleanInterval: time.Millisecond,
+		MaxLogBytes: 2 * size, DeleteFileInterval: time.Millisecond, CleanInterval: time.Millisecond,
 	}))
 	for i := range 150 {
 		put(t, s, newMessage("t", 0, text(body(i), 500)))
@@ -805,7 +802,7 @@ func TestRetention_WaitsForDispatchAndFlush(t *testing.T) {
 			t.Fatalf("the log begins at %d, but is durable up to %d and dispatched up to %d", first, s.log.Flushed(), s.Dispatched())
 		}
 	}
-	eventually(t, "one file is left", func() bool { return s.log.End()-s.log.Min() == size })
+	eventually(t, "the log meets its limit", func() bool { return s.log.Appended()-s.log.Min() <= 5*size/2 })
 	if err := s.Close(); err != nil {
 		t.Fatal(err)
 	}

@@ -126,7 +126,7 @@ func TestDispatch_HoldsNoFileWhileItWaitsForARecord(t *testing.T) {
 		if _, err := s.DeleteExpired(); err != nil {
 			t.Fatal(err)
 		}
-		return s.log.Min() == fileBytes && s.cleaner.held.Load() == 0
+		return s.log.Min() == fileBytes && s.cleaner.Stats().HeldFiles == 0
 	})
 }
 

@@ -6,7 +6,6 @@ import (
 	"strconv"
 	"time"
 
-	"commitlab/engine/internal/schedule"
 	"commitlab/engine/message"
 )
 
@@ -57,32 +56,6 @@ func (s *Store) delayed(m *message.Message, timed bool) (*message.Message, error
 	}
 	d.Topic, d.QueueID = message.ScheduleTopic, int32(level-1)
 	return &d, nil
-}
-
-// oldestDelayed returns the value of retention.State.Delayed for a log that starts at minPhysical.
-// The parameter "delivery" may be nil.
-func oldestDelayed(delivery *schedule.Service, minPhysical int64) int64 {
-	if delivery != nil {
-		if physical, ok := delivery.Oldest(minPhysical); ok {
-			return physical + 1
-		}
-	}
-	return 0
-}
-
-// waitingDelayed returns the number of undelivered delayed messages in the log range [from, to),
-// and the earliest time at which one is due. The parameter "delivery" may be nil.
-func waitingDelayed(delivery *schedule.Service, from, to int64) (n, dueMs int64) {
-	if delivery == nil {
-		return 0, 0
-	}
-	for i, w := range delivery.Waiting(from, to) {
-		n += w.Messages
-		if i == 0 || w.DueMs < dueMs {
-			dueMs = w.DueMs
-		}
-	}
-	return n, dueMs
 }
 
 // warnDelayed logs a warning for each delay level whose waiting messages were put with a different

@@ -2,9 +2,6 @@ package engine
 
 import (
 	"fmt"
-	"time"
-
-	"commitlab/engine/internal/retention"
 )
 
 // Deleted reports how much of the commit log DeleteExpired removed.
@@ -22,51 +19,16 @@ type Deleted struct {
 // continue. When it returns, the deleted messages can no longer be read. Options.Destroy determines
 // when their disk space is freed.
 func (s *Store) DeleteExpired() (Deleted, error) {
-	return s.cleaner.deleteExpired(s.closing)
-}
-
-// manualBatches is the maximum number of batches of files that one DeleteExpired call deletes.
-const manualBatches = 20
-
-// deleteExpired implements Store.DeleteExpired. Once the store begins to close, it no longer pauses
-// between commit log files.
-func (c *cleaner) deleteExpired(closing <-chan struct{}) (Deleted, error) {
-	var d Deleted
-	for range manualBatches * c.policy.Batch {
-		c.mu.Lock()
-		size, err := c.retire(time.Now(), retention.Expired, c.limit())
-		c.mu.Unlock()
-		if err != nil {
-			return d, fmt.Errorf("delete expired files: %w", err)
-		}
-		if size == 0 {
-			break
-		}
-		d.Files++
-		d.Bytes += size
-		select {
-		case <-time.After(c.pause):
-		case <-closing:
-		}
+	files, err := s.cleaner.DeleteExpired()
+	if err != nil {
+		err = fmt.Errorf("delete expired files: %w", err)
 	}
-	for more := true; more; {
-		c.mu.Lock()
-		err := c.finish(time.Now())
-		more = len(c.pending.queues) > 0
-		c.mu.Unlock()
-		if err != nil {
-			return d, fmt.Errorf("delete expired files: %w", err)
-		}
-		if more {
-			time.Sleep(c.pause)
-		}
-	}
-	return d, nil
+	return Deleted{Files: files, Bytes: int64(files) * s.opt.CommitLogFileBytes}, err
 }
 
 // DeleteOldest deletes the oldest commit log file now, whatever its age, if it ends at or before the
-// log offset limit. It is for a program that has its own retention policy, and never pauses, but
-// freeing 1 GiB can take a second. It returns the offset at which the oldest file on disk then starts.
+// log offset limit. It is for a program that has its own retention policy. It returns the offset at
+// which the oldest file on disk then starts. Options.Destroy determines when the space is freed.
 //
 // The file is kept, which is not an error, if it is being written, is not yet flushed and dispatched,
 // or holds undelivered delayed messages (see Options.DisableKeepDelayed), and while 32 deleted files
@@ -76,19 +38,9 @@ func (c *cleaner) deleteExpired(closing <-chan struct{}) (Deleted, error) {
 // The index and consume queue files that point only to deleted records are deleted too: those of up
 // to 10 queues during the call, and the others in the background.
 func (s *Store) DeleteOldest(limit int64) (start int64, err error) {
-	c := s.cleaner
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	now := time.Now()
-	size, err := c.retire(now, retention.Oldest, min(limit, c.limit()))
-	if size > 0 {
-		err = c.finish(now)
-	}
+	start, err = s.cleaner.DeleteOldest(limit)
 	if err != nil {
 		return 0, fmt.Errorf("delete the oldest file: %w", err)
 	}
-	if c.blocked {
-		return c.log.FileStates()[0].Base, nil
-	}
-	return c.log.Min(), nil
+	return start, nil
 }

@@ -35,7 +35,7 @@ func (s *Store) DeleteTopic(topic string) error {
 	if isSystemTopic(topic) {
 		return fmt.Errorf("delete topic %s: %w: a system topic cannot be deleted", topic, ErrIllegalMessage)
 	}
-	if err := s.cleaner.deleteTopic(topic); err != nil {
+	if err := s.cleaner.DeleteTopic(topic); err != nil {
 		return fmt.Errorf("delete topic %s: %w", topic, err)
 	}
 	if err := s.dispatch.RemoveQueues(topic); err != nil {

@@ -3,6 +3,7 @@ package engine
 import (
 	"time"
 
+	"commitlab/engine/internal/retention"
 	"commitlab/engine/internal/segment"
 )
 
@@ -19,7 +20,7 @@ type DestroyPhase struct {
 // These are the values of DestroyPhase.Name. PhaseSync occurs only for commit log files, only if
 // dispatch is enabled, and again if the deletion has to be retried.
 const (
-	PhaseSync    = "sync"               // making the next offsets of the queues durable
+	PhaseSync    = retention.PhaseSync  // making the next offsets of the queues durable
 	PhaseWait    = segment.PhaseWait    // waiting for the last reader to release the file
 	PhaseUnlink  = segment.PhaseUnlink  // unlinking the file
 	PhaseReplace = segment.PhaseReplace // replacing the pages that readers still hold with zeros

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"commitlab/engine/fsutil"
+	"commitlab/engine/internal/retention"
 	"commitlab/engine/message"
 )
 
@@ -29,8 +30,8 @@ func (d *fakeDisk) usage(string) (fsutil.DiskUsage, error) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	d.checks++
-	free := uint64(1000 - 10*d.percent)
-	return fsutil.DiskUsage{Total: 1000, Free: free, Available: free}, d.err
+	free := uint64(100-d.percent) << 30
+	return fsutil.DiskUsage{Total: 100 << 30, Free: free, Available: free}, d.err
 }
 
 // waitForChecks waits until disk usage has been checked n more times.
@@ -50,7 +51,7 @@ var errNoDisk = errors.New("no such disk")
 // Puts are rejected above the upper threshold and accepted again at the lower one.
 func TestDiskWatch_RejectsAndAcceptsWithHysteresis(t *testing.T) {
 	disk := &fakeDisk{}
-	d := newDiskWatch(Options{diskUsage: disk.usage, DiskWarningPercent: 90, DiskCleanForciblyPercent: 85}, "/log")
+	d := retention.NewDiskWatch(retention.Policy{DiskWarningPercent: 90, DiskCleanForciblyPercent: 85}, disk.usage, "/log")
 	for i, c := range []struct {
 		percent int
 		err     error
@@ -67,7 +68,7 @@ func TestDiskWatch_RejectsAndAcceptsWithHysteresis(t *testing.T) {
 		if !errors.Is(err, c.err) {
 			t.Errorf("%d: step returned %v, want %v", i, err, c.err)
 		}
-		refusal := d.check()
+		refusal := d.Check()
 		if (refusal != nil) != c.refuses || refusal != nil && !errors.Is(refusal, ErrDiskFull) {
 			t.Errorf("%d: at %d %%: %v, want rejection %v", i, c.percent, refusal, c.refuses)
 		}
@@ -79,16 +80,14 @@ func TestDiskWatch_RejectsAndAcceptsWithHysteresis(t *testing.T) {
 // disk that blocks puts.
 func TestDiskWatch_ReportsTheFullestDisk(t *testing.T) {
 	percents := make(map[string]int) // usage by path; -1 if it cannot be measured
-	d := newDiskWatch(Options{
-		DiskWarningPercent: 90, DiskCleanForciblyPercent: 85,
-		diskUsage: func(path string) (fsutil.DiskUsage, error) {
+	d := retention.NewDiskWatch(retention.Policy{DiskWarningPercent: 90, DiskCleanForciblyPercent: 85},
+		func(path string) (fsutil.DiskUsage, error) {
 			if percents[path] < 0 {
 				return fsutil.DiskUsage{}, errNoDisk
 			}
 			free := uint64(1000 - 10*percents[path])
 			return fsutil.DiskUsage{Total: 1000, Free: free, Available: free}, nil
-		},
-	}, "/log", "/queue")
+		}, "/log", "/queue")
 	for i, c := range []struct {
 		log, queue int
 		named      string // text expected in the error; empty if puts are accepted
@@ -100,7 +99,7 @@ func TestDiskWatch_ReportsTheFullestDisk(t *testing.T) {
 		if _, err := d.Step(time.Time{}); err != nil && !errors.Is(err, errNoDisk) {
 			t.Fatal(err)
 		}
-		if err := d.check(); (err != nil) != (c.named != "") || err != nil && !strings.Contains(err.Error(), c.named) {
+		if err := d.Check(); (err != nil) != (c.named != "") || err != nil && !strings.Contains(err.Error(), c.named) {
 			t.Errorf("%d: with %d and %d %%: %v, want %q", i, c.log, c.queue, err, c.named)
 		}
 	}

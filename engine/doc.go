@@ -83,11 +83,13 @@
 //     [Store.DeleteOldest] deletes a file whatever its age.
 //   - If the disk is more than 85% full, unexpired files are deleted too, even if other programs
 //     have filled it. Set DisableCleanFileForcibly to keep them.
-//   - If the disk is more than 90% full (DiskWarningPercent), Put fails with [ErrDiskFull].
+//   - If the disk is more than 90% full (DiskWarningPercent), Put waits for a deletion. It fails
+//     with [ErrDiskFull] if no file may be deleted.
 //   - The size of the log is not limited unless MaxLogBytes is set.
 //
 // A new store reserves 64 MiB of disk, and more as it fills, until the current and the next log file
-// each have 1 GiB (CommitLogFileBytes). On a small disk it reserves less; see [AllocateFallocate].
+// each have 1 GiB (CommitLogFileBytes). With a small disk or a small MaxLogBytes, all files are
+// smaller and less is reserved; see [AllocateFallocate].
 // Each file of the key index is a sparse file of 400 MiB; lower IndexSlots and IndexItems to make it
 // smaller, or set DisableIndex. Most other [Options] can be left at zero. The store logs warnings
 // and errors to slog.Default(), or everything to Options.Logger if that is set.

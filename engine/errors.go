@@ -7,6 +7,7 @@ import (
 	"commitlab/engine/fsutil"
 	"commitlab/engine/internal/commitlog"
 	"commitlab/engine/internal/dispatch"
+	"commitlab/engine/internal/retention"
 	"commitlab/engine/internal/segment"
 	"commitlab/engine/internal/storedir"
 	"commitlab/engine/message"
@@ -28,9 +29,9 @@ var (
 	// TIMER_DELIVER_MS, TIMER_DELAY_SEC or TIMER_DELAY_MS. Only delay levels are supported.
 	ErrNoTimer = errors.New("exact delivery times (TIMER_* properties) are not supported; use a delay level (the DELAY property)")
 
-	// ErrDiskFull means that the disk has no space or is fuller than Options.DiskWarningPercent. A
-	// retry may succeed once space has been freed.
-	ErrDiskFull = errors.New("disk is full")
+	// ErrDiskFull means that the disk has no space or is fuller than Options.DiskWarningPercent, and
+	// that no file may be deleted. A retry may succeed once space has been freed.
+	ErrDiskFull = retention.ErrDiskFull
 	// ErrOverloaded means that the store is overloaded or its disk is stalled, and the put has
 	// stopped waiting. Nothing was stored; retry.
 	ErrOverloaded = commitlog.ErrOverloaded

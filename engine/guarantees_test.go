@@ -196,7 +196,7 @@ func TestPut_RollsAFileThatHasNoRoomForABlankRecord(t *testing.T) {
 // The cleaner visits the queues only after a batch of files, and in batches of its own.
 func TestQueueBounds_NeverPointAtADeletedMessage(t *testing.T) {
 	s, all := storeForRetention(t, Options{}, 4)
-	s.cleaner.passAt = time.Time{}
+	s.cleaner.Schedule.PassAt = time.Time{}
 	if _, err := s.cleaner.Step(at(4, 4)); err != nil || s.log.Min() == 0 {
 		t.Fatalf("no file was deleted: %v", err)
 	}
@@ -217,7 +217,7 @@ func TestQueueBounds_NeverPointAtADeletedMessage(t *testing.T) {
 
 func TestGet_OfRecentMessagesDoesNotSearchForTheOldest(t *testing.T) {
 	s, _ := storeForRetention(t, Options{}, 4)
-	s.cleaner.passAt = time.Time{}
+	s.cleaner.Schedule.PassAt = time.Time{}
 	if _, err := s.cleaner.Step(at(4, 4)); err != nil || s.log.Min() == 0 {
 		t.Fatalf("no file was deleted: %v", err)
 	}

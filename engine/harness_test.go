@@ -539,9 +539,9 @@ func verified(t testing.TB, s *Store) {
 
 // setBatch sets how many files one pass deletes.
 func setBatch(s *Store, files int) {
-	s.cleaner.mu.Lock()
-	defer s.cleaner.mu.Unlock()
-	s.cleaner.policy.Batch = files
+	s.cleaner.Lock()
+	defer s.cleaner.Unlock()
+	s.cleaner.Policy.Batch = files
 }
 
 // stopService stops one background service of a store. The others keep running.

@@ -54,7 +54,7 @@ func TestIdleStore_SleepsUntilADelayedMessageIsDue(t *testing.T) {
 		time.Sleep(2 * time.Second)
 		synctest.Wait()
 		for name, idle := range map[string]func() time.Duration{
-			"dispatch": s.dispatch.Idle, "page cache": s.untilGrowth, "delivery": s.untilDelivery, "cleaner": s.cleaner.idle,
+			"dispatch": s.dispatch.Idle, "page cache": s.untilGrowth, "delivery": s.untilDelivery, "cleaner": s.cleaner.Idle,
 		} {
 			if got := idle(); got < time.Second {
 				t.Errorf("%s sleeps for %v", name, got)

@@ -34,7 +34,7 @@ func TestMaxLogBytes_HoldsAtAnyPutRate(t *testing.T) {
 				t.Fatalf("%s: the log has %d bytes, and the limit is %d", flush, got, files*fileBytes)
 			}
 		}
-		eventually(t, "the last deletion", func() bool { return !s.cleaner.oversize() })
+		eventually(t, "the last deletion", func() bool { return s.log.Appended()-s.log.Min() <= files*fileBytes })
 	}
 }
 
@@ -61,8 +61,8 @@ func TestClose_RejectsEveryCallOnceOneWasRejected(t *testing.T) {
 	first := put(t, s, m)
 	var closing sync.WaitGroup
 	defer closing.Wait()
-	s.cleaner.mu.Lock() // holds Close at its first service
-	defer s.cleaner.mu.Unlock()
+	s.cleaner.Lock() // holds Close at its first service
+	defer s.cleaner.Unlock()
 	closing.Go(func() { _ = s.Close() }) // the audit checks the result
 	<-s.closing
 	_, putErr := s.Put(m)

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"commitlab/engine/internal/commitlog"
+	"commitlab/engine/internal/retention"
 	"commitlab/engine/internal/segment"
 	"commitlab/engine/internal/waits"
 	"commitlab/engine/message"
@@ -15,7 +16,7 @@ import (
 // messages. It is safe for concurrent use.
 type logWriter struct {
 	log      *commitlog.Log
-	disk     *diskWatch
+	cleaner  *retention.Cleaner
 	pressure *backPressure // nil if the caller waits for it
 	waits    *waits.Counters
 	limits   message.Limits
@@ -29,10 +30,13 @@ var noContext context.Context
 
 // admit returns nil when a put may append, and otherwise the reason why it is rejected.
 func (w *logWriter) admit(d *segment.Deadline) error {
-	if err := w.disk.check(); err != nil || w.pressure == nil {
+	if err := w.cleaner.Rejection(); err != nil || w.pressure == nil {
 		return err
 	}
-	return w.pressure.wait(d)
+	if err := w.pressure.wait(d); err != nil {
+		return err
+	}
+	return w.cleaner.Rejection() // retention may have found nothing to delete during the wait
 }
 
 // put appends a prepared message. With FlushSync it waits until the message is on disk, unless the

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"math"
 	"slices"
 	"sync"
 	"time"
@@ -280,18 +281,18 @@ func (o *opener) awaitsDelayed(topic string) bool {
 // expired returns the number and size of the files that DeleteExpired would delete after Open.
 func (o *opener) expired() (d Deleted) {
 	s := o.store
-	now := retention.State{Now: time.Now(), Request: retention.Expired, Limit: o.end.Offset}
-	now.Files = slices.DeleteFunc(s.log.FileStates(), func(f commitlog.FileState) bool { return f.Base > o.end.Offset })
+	now := retention.State{Now: time.Now(), Request: retention.Expired, Limit: o.end.Offset, Appended: o.end.Offset}
+	now.Files = slices.DeleteFunc(s.log.FileStates(math.MaxInt), func(f commitlog.FileState) bool { return f.Base > o.end.Offset })
 	if s.opt.Replicated {
 		now.Limit = min(now.Limit, o.saved.ConfirmOffset)
 	}
-	now.Delayed = oldestDelayed(s.delivery, s.log.Min())
+	now.Delayed = retention.OldestDelayed(s.delivery, s.log.Min())
 	for _, w := range s.offline.waiting { // some of these messages may not be in their queues yet
 		if now.Delayed == 0 || w.offset < now.Delayed {
 			now.Delayed = w.offset + 1
 		}
 	}
-	policy := s.cleaner.policy
+	policy := s.cleaner.Policy
 	policy.Batch = len(now.Files)
 	for _, f := range policy.Plan(now) {
 		d.Files, d.Bytes = d.Files+1, d.Bytes+f.End-f.Base

@@ -4,7 +4,6 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
-	"math"
 	"time"
 
 	"commitlab/engine/internal/consumequeue"
@@ -33,7 +32,7 @@ import (
 //	*LockedError       this or another process already has the directory open
 //	*UnsupportedError  the directory uses a RocketMQ feature that this package does not support
 //	*CorruptionError   the commit log is corrupt or incomplete
-//	ErrOption          an option is invalid or contradicts the size of the existing files
+//	ErrOption          an option is invalid, or does not suit the existing files or the volume
 //	any other error    the checkpoint, a consume queue or a file in config/ cannot be read
 //
 // The errors are wrapped, so test them with [errors.As] or [errors.Is].
@@ -56,7 +55,7 @@ func Open(dir string, o Options) (*Store, error) {
 // created first.
 func makeAndLock(path string, o Options) (*lockedDir, error) {
 	if storedir.Layout(path).Missing() {
-		if _, err := o.Resolve(); err != nil {
+		if _, err := o.resolveNew(volumeOf(storedir.Layout(path))); err != nil {
 			return nil, err
 		}
 		if err := storedir.Layout(path).Make(); err != nil {
@@ -105,15 +104,12 @@ func openLocked(dir storedir.Layout, o Options, lock *lockedDir, offline *offlin
 			Synced:    s.wakers.queuesSynced,
 			Truncated: s.dispatch.QuarantineAfterSync,
 		})
-		s.checkpoint.queueFlush, s.cleaner.ends.flusher = s.queueFlush, s.queueFlush
-		if !opt.manual && s.cleaner.diskFull() { // recovery had to keep the records whose entries can now be preserved
-			s.cleaner.makeRoom(time.Now(), s.cleaner.limit())
+		s.checkpoint.queueFlush, s.cleaner.Ends.Flusher = s.queueFlush, s.queueFlush
+		if !opt.manual && s.cleaner.DiskFull() { // recovery had to keep the records whose entries can now be preserved
+			s.cleaner.MakeRoom(time.Now(), s.cleaner.Limit())
 		}
 	}
-	// Measure the disks now, so that a full disk rejects even the first put. The disk watch service
-	// logs any error when it runs.
-	_, _ = s.disk.Step(time.Now())
-	s.cleaner.allowGrowth(0, opt.manual)
+	s.cleaner.Start(time.Now())
 	s.log.Start()
 	s.services = newServices(s)
 	s.services.start()
@@ -126,8 +122,9 @@ func openLocked(dir storedir.Layout, o Options, lock *lockedDir, offline *offlin
 func (s *Store) connect() {
 	o := &s.opt
 	s.reader = logReader{log: s.log, closing: s.closing}
+	s.cleaner = s.newCleaner()
 	s.writer = logWriter{
-		log: s.log, disk: s.disk, pressure: newBackPressure(s), waits: new(waits.Counters),
+		log: s.log, cleaner: s.cleaner, pressure: newBackPressure(s), waits: new(waits.Counters),
 		durable: o.Flush == FlushSync, flushTimeout: o.PutTimeout,
 		appendTimeout: max(o.PutTimeout, o.AppendStallTimeout),
 		limits: message.Limits{
@@ -136,14 +133,6 @@ func (s *Store) connect() {
 			AppendCRC:      o.AppendCRC,
 		},
 	}
-	s.cleaner = &cleaner{
-		log: s.log, disk: s.disk, reaper: s.reaper,
-		queues: s.queues, dispatch: s.dispatch, index: s.index, logger: o.Logger, closing: s.reader.isClosing,
-		ends:            &queueEnds{dir: s.dir, log: s.log, queues: s.queues},
-		cleanerSettings: o.cleanerSettings(), began: time.Now(), warned: make(map[int64]bool),
-	}
-	s.cleaner.passAt = s.cleaner.began
-	s.cleaner.allowed.Store(math.MaxInt64)
 	s.checkpoint.log, s.checkpoint.dispatch, s.checkpoint.index = s.log, s.dispatch, s.index
 }
 
@@ -162,5 +151,5 @@ func (s *Store) newDelayQueues() *delayQueues {
 func (o *opener) prepareDelivery() {
 	s := o.store
 	s.delivery = newDelivery(s.newDelayQueues(), o.delays, o.deliveries.Sources(o.end))
-	s.cleaner.delivery, s.checkpoint.delivery = s.delivery, s.delivery
+	s.cleaner.Delivery, s.checkpoint.delivery = s.delivery, s.delivery
 }

@@ -21,7 +21,16 @@ type Options struct {
 	// Commit log
 
 	// CommitLogFileBytes is the size of each commit log file. It cannot change once the directory
-	// has files. Default: the size of the existing files, or 1 GiB.
+	// has files. A message or batch must fit in one file, and retention deletes only whole files.
+	//
+	// Default: the size of the existing files, or 1 GiB. If MaxLogBytes or the volume's room below
+	// DiskWarningPercent is less than 8 GiB, the default is an eighth of that, rounded down to a
+	// power of two. It is up to a quarter if MaxBodyBytes needs it. The default files of the queues
+	// and the index then shrink too. [Store.Options] returns the sizes, which a RocketMQ broker needs
+	// to open the directory.
+	//
+	// Open rejects a size of which MaxLogBytes or the volume cannot hold two files. If such files
+	// already exist, it logs a warning instead.
 	// RocketMQ: mappedFileSizeCommitLog.
 	CommitLogFileBytes int64
 	// MaxBodyBytes is the size of the largest message body that a put accepts. Default: 4 MiB.
@@ -111,14 +120,16 @@ type Options struct {
 	// Without queues, only the log records the queue offsets, so they can restart after retention.
 	DisableDispatch bool
 	// ConsumeQueueFileBytes is the size of each consume queue file, rounded up to a multiple of the
-	// 20-byte entry. Default: the size of the existing files, or 6,000,000.
+	// 20-byte entry. Default: the size of the existing files, or 6,000,000, or less for a small
+	// store; see CommitLogFileBytes.
 	// RocketMQ: mappedFileSizeConsumeQueue.
 	ConsumeQueueFileBytes int64
 	// ConsumeQueueExt stores each message's store time, tags code and filter bitmap in extension
 	// files alongside its consume queue. RocketMQ: enableConsumeQueueExt.
 	ConsumeQueueExt bool
 	// ConsumeQueueExtFileBytes is the size of each extension file. Default: the size of the
-	// existing files, or 48 MiB. RocketMQ: mappedFileSizeConsumeQueueExt.
+	// existing files, or 48 MiB, or less for a small store.
+	// RocketMQ: mappedFileSizeConsumeQueueExt.
 	ConsumeQueueExtFileBytes int64
 	// FlushIntervalConsumeQueue is the time between flushes of the consume queue files that have at
 	// least 128 KiB of new entries. Default: 1s. RocketMQ: flushIntervalConsumeQueue.
@@ -147,10 +158,10 @@ type Options struct {
 	// DisableIndex stops the store from indexing messages by key. RocketMQ: messageIndexEnable.
 	DisableIndex bool
 	// IndexSlots is the number of hash slots in each index file. Default: the number in the
-	// existing files, or 5,000,000. RocketMQ: maxHashSlotNum.
+	// existing files, or 5,000,000, or fewer for a small store. RocketMQ: maxHashSlotNum.
 	IndexSlots int
 	// IndexItems is the number of entries in each index file. Default: the number in the existing
-	// files, or 20,000,000. RocketMQ: maxIndexNum.
+	// files, or 20,000,000, or fewer for a small store. RocketMQ: maxIndexNum.
 	IndexItems int
 	// IndexTags indexes each message by its tags as well as its keys, as RocketMQ does since 5.4.
 	// RocketMQ's consoles search these entries; this package does not read them.
@@ -166,12 +177,17 @@ type Options struct {
 	// DeleteWhen lists the hours of the day, in local time, during which expired files are deleted,
 	// in the form "02;14". Default: "04". RocketMQ: deleteWhen.
 	DeleteWhen string
-	// MaxLogBytes limits the size of the commit log. Above it, the oldest files are deleted even if
-	// they have not expired, without pauses. Puts wait for that if they are faster, so the directory
-	// exceeds the limit by at most three files, including the preallocated one, plus the messages of
-	// the puts in progress. The exception is a file that must be kept: for undelivered delayed
-	// messages, unconfirmed messages, a quarantined queue, or readers with DestroyBlocking. It must be
-	// at least CommitLogFileBytes. Default: no limit.
+	// MaxLogBytes limits the size of the records in the commit log. Above it, the oldest file is
+	// deleted even if it has not expired, but only if three quarters of the limit remain. Leave
+	// CommitLogFileBytes at zero, or choose at most a quarter of the limit.
+	//
+	// Puts wait if they are faster than deletion. With such sizes, the log's files therefore exceed
+	// the limit by at most three files, including the preallocated one, plus the puts in progress.
+	// The exception is a file that must be kept: for undelivered delayed messages, unconfirmed
+	// messages, a quarantined queue, or readers with DestroyBlocking.
+	//
+	// The consume queues and the index are not counted. They take 20 bytes per message and 21 per
+	// key, plus up to two files for each queue and two for the index. Default: no limit.
 	MaxLogBytes int64
 	// DiskMaxUsedPercent is the disk usage above which expired files are deleted at any hour. Usage
 	// is what df reports, except that space which the commit log has reserved counts as free, up to
@@ -180,8 +196,9 @@ type Options struct {
 	// DiskCleanForciblyPercent is the disk usage above which the oldest files are deleted even if
 	// they have not expired. Default: 85. RocketMQ: diskSpaceCleanForciblyRatio.
 	DiskCleanForciblyPercent int
-	// DiskWarningPercent is the disk usage above which puts are rejected, until usage falls to
-	// DiskCleanForciblyPercent. Default: 90. RocketMQ: diskSpaceWarningLevelRatio.
+	// DiskWarningPercent is the disk usage above which puts wait for the deletion of a file. If no
+	// file may be deleted, they are rejected until usage falls to DiskCleanForciblyPercent.
+	// Default: 90. RocketMQ: diskSpaceWarningLevelRatio.
 	DiskWarningPercent int
 	// DisableCleanFileForcibly keeps unexpired files even above DiskCleanForciblyPercent.
 	// RocketMQ: cleanFileForciblyEnable.
@@ -191,7 +208,9 @@ type Options struct {
 	// and MaxLogBytes, until disk usage exceeds DiskCleanForciblyPercent.
 	DisableKeepDelayed bool
 	// CleanInterval is the time between retention passes and between checks of disk usage. A pass
-	// deletes at most 10 commit log files. Default: 10s. RocketMQ: cleanResourceInterval.
+	// deletes at most 10 commit log files. The store also checks as the log grows. Above MaxLogBytes
+	// or DiskCleanForciblyPercent, it deletes without waiting for a pass or a pause.
+	// Default: 10s. RocketMQ: cleanResourceInterval.
 	CleanInterval time.Duration
 	// DeleteFileInterval is the pause between two deletions within a retention pass.
 	// Default: 100ms. RocketMQ: deleteCommitLogFilesInterval.
@@ -340,9 +359,10 @@ type DestroyMode string
 
 const (
 	// DestroyBackground never waits for readers: a file that they hold is unmapped and closed later, on
-	// a background goroutine. With FlushSync, that goroutine also frees every file larger than 32 MiB,
-	// which it truncates in small pieces first, so that puts never wait long for the disk. Another
-	// process that still has the deleted file open sees it shrink.
+	// a background goroutine. That goroutine also frees every file larger than 32 MiB. It truncates
+	// the file in pieces, so that reads and syncs never wait long for the disk. Each pause lasts up to
+	// twice as long as the last piece took, and less as space runs short or the log grows faster.
+	// Another process that still has the deleted file open sees it shrink.
 	DestroyBackground DestroyMode = "background"
 	// DestroyBlocking unmaps and closes the file in the retention pass, as RocketMQ does. While
 	// readers hold a commit log file, new reads of it are rejected and no later file is deleted.

@@ -107,8 +107,8 @@ func TestResolve_ReportsEveryInvalidOption(t *testing.T) {
 	}
 }
 
-func TestResolve_MaxLogBytesMustHoldOneFile(t *testing.T) {
-	for most, ok := range map[int64]bool{0: true, 1<<20 - 1: false, 1 << 20: true} {
+func TestResolve_MaxLogBytesMustHoldTwoFiles(t *testing.T) {
+	for most, ok := range map[int64]bool{0: true, 2<<20 - 1: false, 2 << 20: true} {
 		_, err := Options{CommitLogFileBytes: 1 << 20, MaxLogBytes: most}.Resolve()
 		if complained := errors.Is(err, ErrOption) && strings.Contains(err.Error(), " maxLogBytes"); complained == ok || ok && err != nil {
 			t.Errorf("maxLogBytes %d with files of 1 MiB: %v", most, err)

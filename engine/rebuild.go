@@ -29,7 +29,7 @@ func (o *opener) derive() error {
 	if err := d.RecoverDeletions(o.end.Offset); err != nil {
 		return err
 	}
-	o.restoreQueueEnds()
+	s.cleaner.Ends.Restore(s.checkpoint.saved.Positions.QueuesDurable, s.dispatch, s.opt.Logger)
 	if err := o.rebuild(); err != nil {
 		return fmt.Errorf("rebuild consume queues and index from commit log offset %d: %w", s.recovery.DispatchOffset, err)
 	}

@@ -22,7 +22,7 @@ import (
 // An opener recovers a store directory. Package recovery makes the decisions, and the opener
 // applies them:
 //
-//	open ─► FindStart ─► scan ─► FindEnd ─► FindDeletions ─► makeRoom ─► settle ─► rebuild, flush
+//	open ─► FindStart ─► scan ─► FindEnd ─► FindDeletions ─► MakeRoom ─► settle ─► rebuild, flush
 //
 // The opener changes nothing until the end of the log is known, so a rejected directory is left as
 // it was. It then creates missing directories, deletes expired files if the disk is full and sets
@@ -68,10 +68,10 @@ func (s *Store) load() error {
 		return err
 	}
 	s.connect()
-	if s.cleaner.ends.saved, err = s.dir.LoadQueueEnds(); err != nil {
+	if s.cleaner.Ends.Saved, err = s.dir.LoadQueueEnds(); err != nil {
 		return err
 	}
-	o.start, o.full = recovery.FindStart(d), s.cleaner.diskFull()
+	o.start, o.full = recovery.FindStart(d), s.cleaner.DiskFull()
 	if err := o.scan(len(d.Heads)); err != nil {
 		return err
 	}
@@ -98,12 +98,12 @@ func (s *Store) load() error {
 		return err
 	}
 	if !s.opt.manual {
-		s.cleaner.startClock(time.Now(), storeMs...)
+		s.cleaner.StartClock(time.Now(), storeMs...)
 		limit, err := o.deletable()
 		if err != nil {
 			return err
 		}
-		s.cleaner.makeRoom(time.Now(), limit)
+		s.cleaner.MakeRoom(time.Now(), limit)
 	}
 	if err := o.recordDeletions(deleted); err != nil {
 		return err
@@ -198,9 +198,6 @@ func (o *opener) open() (d recovery.Directory, err error) {
 	options := s.opt.commitLog(s.optional, s.reaper)
 	options.Checkpoint, options.Skipped = s.checkpoint, o.skipped
 	options.Reader, options.Growth = s.wakers.dispatch, []*service.Waker{s.wakers.pageCache, s.wakers.queues}
-	if s.opt.MaxLogBytes > 0 {
-		options.Rolled = s.wakers.cleaner
-	}
 	if s.log, err = commitlog.Open(s.dir.CommitLog(), options); err != nil {
 		return d, err
 	}

@@ -10,6 +10,7 @@ import (
 
 	audits "commitlab/engine/audit"
 	"commitlab/engine/fsutil"
+	"commitlab/engine/internal/retention"
 	"commitlab/engine/internal/storedir"
 )
 
@@ -48,7 +49,7 @@ func (f Offline) Repair(ctx context.Context) (r Repaired, err error) {
 		if !errors.Is(err, errExamined) {
 			return err
 		}
-		if _, err := j.Options.Resolve(); err != nil {
+		if _, err := j.Options.resolve(retention.Disk{}); err != nil {
 			return err
 		}
 		if err := j.dir.CheckReplaceable(); err != nil || f.DryRun {

@@ -25,13 +25,24 @@ import (
 var ErrOption = errors.New("bad option")
 
 // Resolve returns o with all defaults filled in. If any values are invalid, the error lists all of
-// them and the returned options must not be used. Open resolves its options itself.
-func (o Options) Resolve() (Options, error) {
+// them and the returned options must not be used. Open resolves its options itself, and then also
+// adapts the default file sizes to the volume.
+func (o Options) Resolve() (Options, error) { return o.resolveNew(retention.Disk{}) }
+
+// resolveNew is Resolve for a new store on a volume, which is zero if it is unknown.
+func (o Options) resolveNew(volume retention.Disk) (Options, error) {
+	o, err := o.resolve(volume)
+	return o, errors.Join(err, o.checkFileSize(volume))
+}
+
+// resolve is like resolveNew, but accepts log files that are too large for retention.
+func (o Options) resolve(volume retention.Disk) (Options, error) {
 	r := &resolver{}
+	o.resolveRetention(r)
+	o.fitFileSizes(volume)
 	o.resolveLog(r)
 	o.resolveFiles(r)
 	o.resolveQueuesAndIndex(r)
-	o.resolveRetention(r)
 	oneOf(r, "onCorruption", &o.OnCorruption, CorruptionReject, CorruptionSkip, CorruptionTruncate)
 	oneOf(r, "recoverFrom", &o.RecoverFrom, RecoverDurable, RecoverFirst)
 	o.recoveryWorkers = cmp.Or(o.recoveryWorkers, runtime.GOMAXPROCS(0))
@@ -49,7 +60,7 @@ func (o Options) Resolve() (Options, error) {
 const recordOverheadBytes = 64 << 10
 
 func (o *Options) resolveLog(r *resolver) {
-	inRange(r, "commitLogFileBytes", &o.CommitLogFileBytes, 1<<30, 4096, math.MaxInt32)
+	inRange(r, "commitLogFileBytes", &o.CommitLogFileBytes, retention.StandardFileBytes, 4096, math.MaxInt32)
 	inRange(r, "maxBodyBytes", &o.MaxBodyBytes, message.DefaultMaxBodyBytes, 1, 1<<30)
 	r.duration("appendStallTimeout", &o.AppendStallTimeout, time.Second)
 
@@ -96,9 +107,9 @@ func (o *Options) resolveFiles(r *resolver) {
 
 func (o *Options) resolveQueuesAndIndex(r *resolver) {
 	const entry = consumequeue.EntryBytes
-	inRange(r, "consumeQueueFileBytes", &o.ConsumeQueueFileBytes, 300_000*entry, entry, 1<<31-entry)
+	inRange(r, "consumeQueueFileBytes", &o.ConsumeQueueFileBytes, standardQueueEntries*entry, entry, 1<<31-entry)
 	o.ConsumeQueueFileBytes = (o.ConsumeQueueFileBytes + entry - 1) / entry * entry
-	inRange(r, "consumeQueueExtFileBytes", &o.ConsumeQueueExtFileBytes, 48<<20, consumequeue.MinExtFileBytes, math.MaxInt32)
+	inRange(r, "consumeQueueExtFileBytes", &o.ConsumeQueueExtFileBytes, standardExtFileBytes, consumequeue.MinExtFileBytes, math.MaxInt32)
 	r.duration("flushIntervalConsumeQueue", &o.FlushIntervalConsumeQueue, time.Second)
 	r.duration("flushConsumeQueueThoroughInterval", &o.FlushConsumeQueueThoroughInterval, time.Minute)
 	inRange(r, "maxMappedQueues", &o.MaxMappedQueues, 256, 1, AllQueues)
@@ -118,9 +129,7 @@ func (o *Options) resolveRetention(r *resolver) {
 	if _, err := retention.ParseHours(o.DeleteWhen); err != nil {
 		r.reject("deleteWhen", o.DeleteWhen, err.Error())
 	}
-	if o.MaxLogBytes != 0 && o.MaxLogBytes < o.CommitLogFileBytes { // the last file is never deleted
-		r.reject("maxLogBytes", o.MaxLogBytes, fmt.Sprintf("0, or at least commitLogFileBytes (%d)", o.CommitLogFileBytes))
-	}
+	inRange(r, "maxLogBytes", &o.MaxLogBytes, 0, 0, math.MaxInt64)
 	inRange(r, "diskMaxUsedPercent", &o.DiskMaxUsedPercent, 75, 1, 100)
 	inRange(r, "diskCleanForciblyPercent", &o.DiskCleanForciblyPercent, 85, 1, 100)
 	inRange(r, "diskWarningPercent", &o.DiskWarningPercent, 90, 1, 100)
@@ -158,7 +167,12 @@ func (o Options) resolveFor(dir storedir.Layout) (Options, error) {
 	o.ConsumeQueueExtFileBytes = cmp.Or(o.ConsumeQueueExtFileBytes, found.ConsumeQueueExt.Value)
 	o.IndexSlots = cmp.Or(o.IndexSlots, int(found.IndexSlots.Value))
 	o.IndexItems = cmp.Or(o.IndexItems, int(found.IndexItems.Value))
-	if o, err = o.Resolve(); err != nil {
+	if found.CommitLog.Value == 0 {
+		o, err = o.resolveNew(volumeOf(dir))
+	} else {
+		o, err = o.resolve(volumeOf(dir))
+	}
+	if err != nil {
 		return o, err
 	}
 	r := &resolver{}

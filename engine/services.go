@@ -16,7 +16,7 @@ const (
 	// deliveryInterval is the shortest time between two checks for delayed messages that are due.
 	deliveryInterval = 20 * time.Millisecond
 	// reaperNice is the nice value of the thread that unmaps deleted files. It can run at low
-	// priority because nothing waits for it until it lags by maxBacklog files.
+	// priority because nothing waits for it until space runs short.
 	reaperNice = 10
 )
 
@@ -78,7 +78,7 @@ func newServices(s *Store) services {
 		{on: s.opt.ColdRead == ColdDirect, loop: loop(s.log.PageCache(s.neededFrom, mmap.FreeMemory(), s.queueCacheBytes), service.Options{Interval: commitlog.PageCacheInterval, Idle: s.untilGrowth, Waker: s.wakers.pageCache})},
 		{on: dispatching && !s.opt.manual, loop: loop(s.delivery, service.Options{Interval: deliveryInterval, Idle: s.untilDelivery, Before: s.beforeDelivery, Waker: s.wakers.delivery}), finish: s.delivery.Finish},
 		{on: true, loop: loop(s.disk, service.Options{Interval: s.opt.CleanInterval})},
-		{on: true, loop: loop(s.cleaner, service.Options{Interval: s.cleaner.tick(), Idle: s.cleaner.idle, Waker: s.wakers.cleaner}), finish: s.cleaner.end},
+		{on: true, loop: loop(s.cleaner, service.Options{Interval: s.cleaner.Tick(), Idle: s.cleaner.Idle, Waker: s.wakers.cleaner}), finish: s.cleaner.End},
 	}
 }
 

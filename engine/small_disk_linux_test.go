@@ -82,9 +82,9 @@ func TestReservations_DoNotFillTheDisk(t *testing.T) {
 				dispatched(t, s)
 				eventually(t, "only the data counts as used", func() bool {
 					_, err := s.disk.Step(time.Now())
-					return err == nil && s.disk.percent.Load() <= percent+3
+					return err == nil && int64(s.disk.Percent()) <= percent+3
 				})
-				noErrors(t, s.disk.check(), s.Close())
+				noErrors(t, s.disk.Check(), s.Close())
 			}
 		})
 	}

@@ -170,14 +170,18 @@ type RetentionSnapshot struct {
 }
 
 func (s *Store) retentionSnapshot() RetentionSnapshot {
+	stats := s.cleaner.Stats()
 	r := RetentionSnapshot{
-		ForcedFiles: s.cleaner.forced.Load(), LostDelayed: s.cleaner.lost.Load(), KeptFiles: s.cleaner.kept.Load(), HeldFiles: s.cleaner.held.Load(), DiskPercent: int(s.disk.percent.Load()),
-		FreedBytes: s.reaper.FreedBytes(), ReaperBacklog: s.reaper.Backlog(),
+		ForcedFiles:   stats.ForcedFiles,
+		LostDelayed:   stats.LostDelayed,
+		KeptFiles:     stats.KeptFiles,
+		HeldFiles:     stats.HeldFiles,
+		Stalled:       stats.Stalled,
+		DiskPercent:   s.disk.Percent(),
+		FreedBytes:    s.reaper.FreedBytes(),
+		ReaperBacklog: s.reaper.Backlog(),
 	}
-	if reason := s.cleaner.stalled.Load(); reason != nil {
-		r.Stalled = *reason
-	}
-	if err := s.disk.check(); err != nil {
+	if err := s.cleaner.Rejection(); err != nil {
 		r.PutRejection = err.Error()
 	}
 	return r

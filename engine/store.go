@@ -11,6 +11,7 @@ import (
 	"commitlab/engine/internal/consumequeue"
 	"commitlab/engine/internal/dispatch"
 	"commitlab/engine/internal/index"
+	"commitlab/engine/internal/retention"
 	"commitlab/engine/internal/schedule"
 	"commitlab/engine/internal/segment"
 	"commitlab/engine/internal/storedir"
@@ -33,8 +34,8 @@ type Store struct {
 	unpins  []func()     // see holdSubdirectories
 	offline *offlineOpen // nil unless an Offline operation opened the store
 	reaper  *segment.Reaper
-	disk    *diskWatch
-	cleaner *cleaner
+	disk    *retention.DiskWatch
+	cleaner *retention.Cleaner
 	log     *commitlog.Log
 	queues  *consumequeue.Table // nil if dispatch is disabled
 	index   *index.Set          // nil if dispatch or the index is disabled
@@ -149,6 +150,14 @@ func (s *Store) close() error {
 		return fmt.Errorf("close store %s: %w", s.dir, err)
 	}
 	return nil
+}
+
+// finishQueues syncs the consume queues during Close.
+func (s *Store) finishQueues() error {
+	if err := s.queueFlush.SyncAll(); err != nil {
+		return err
+	}
+	return s.cleaner.Ends.Prune()
 }
 
 // finishIndex flushes the index during Close. A failure is only logged, because the next Open can

@@ -45,8 +45,8 @@ func (c *tortureCommand) Run(ctx context.Context, con console) error {
 		if maxLogBytes, err = workload.ParseBytes(c.MaxLog); err != nil {
 			return usage(fmt.Errorf("--max-log: %w", err))
 		}
-		if maxLogBytes > 0 && maxLogBytes < torture.LargestFileBytes {
-			return usage(fmt.Errorf("--max-log: got %s, want at least the size of one commit log file, %d bytes", c.MaxLog, torture.LargestFileBytes))
+		if maxLogBytes > 0 && maxLogBytes < torture.LeastMaxLogBytes {
+			return usage(fmt.Errorf("--max-log: got %s, want at least the size of four commit log files, %d bytes", c.MaxLog, torture.LeastMaxLogBytes))
 		}
 	}
 	p := newProgress(con.stderr, c.Quiet, int64(c.Rounds), con.statusEvery)

@@ -68,7 +68,7 @@ func optionsOf(name string, seed uint64, maxLogBytes int64, l Overrides) (engine
 		if o.CommitLogFileBytes == largeFileBytes {
 			o.IndexSlots = 500_000 // many pages, of which the keys leave some unused
 		} else {
-			o.CommitLogFileBytes = LargestFileBytes / 4 << (seed % 3)
+			o.CommitLogFileBytes = largestFileBytes / 4 << (seed % 3)
 			o.TransientBuffers, o.TransientBufferBytes = 6, o.CommitLogFileBytes
 			o.FlushInterval, o.FlushLeastPages, o.FlushThoroughInterval = 5*time.Millisecond, 2, 50*time.Millisecond
 			o.CommitInterval = 5 * time.Millisecond
@@ -89,6 +89,9 @@ func optionsOf(name string, seed uint64, maxLogBytes int64, l Overrides) (engine
 	return engine.Options{}, fmt.Errorf("torture: unknown option set %q", name)
 }
 
-// LargestFileBytes is the largest commit log file size that the crash test uses, for any seed,
+// largestFileBytes is the largest commit log file size that the crash test uses, for any seed,
 // unless Options.Large is set.
-const LargestFileBytes = 256 << 10
+const largestFileBytes = 256 << 10
+
+// LeastMaxLogBytes is the smallest Options.MaxLogBytes that the store meets exactly, for any seed.
+const LeastMaxLogBytes = 4 * largestFileBytes

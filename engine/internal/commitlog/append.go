@@ -333,9 +333,6 @@ func (l *Log) roll(tail *segment.File, d *segment.Deadline) (*segment.File, erro
 		l.prealloc.Rolled(tail)
 	}
 	l.prealloc.RequestAfter(next)
-	if l.opt.Rolled != nil {
-		l.opt.Rolled.Wake()
-	}
 	l.counts.rolls.Add(1)
 	return next, nil
 }

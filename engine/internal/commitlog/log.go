@@ -163,9 +163,6 @@ func (l *Log) End() int64 {
 	return 0
 }
 
-// Size returns the total size in bytes of the log's files, without the preallocated one.
-func (l *Log) Size() int64 { return int64(len(l.queue.Files())) * l.opt.Files.FileBytes }
-
 // Appended returns the log offset just past the last appended record.
 func (l *Log) Appended() int64 {
 	if tail := l.queue.Last(); tail != nil {

@@ -17,7 +17,7 @@ type Checkpoint interface {
 	NoteLogDurable(offset int64) error
 }
 
-// Options configure a Log. They have no defaults; only Checkpoint, Growth, Rolled and Skipped may be
+// Options configure a Log. They have no defaults; only Checkpoint, Growth and Skipped may be
 // nil.
 type Options struct {
 	Files       segment.Options
@@ -44,8 +44,6 @@ type Options struct {
 	Reader *service.Waker
 	// Growth lists the services that are woken, if they are idle, while the log is Growing.
 	Growth []*service.Waker
-	// Rolled is woken when the log continues in a new file.
-	Rolled *service.Waker
 	// Checkpoint, if not nil, is updated with the durable offset after each sync.
 	Checkpoint Checkpoint
 	// Skipped lists the corrupt ranges that an earlier recovery skipped. ApplyRecovery replaces it.

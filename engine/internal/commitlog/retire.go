@@ -38,12 +38,13 @@ type retired struct {
 	files atomic.Int64 // number of files retired so far
 }
 
-// FileStates returns the state of each commit log file, oldest first. The last one is the file
-// being written.
-func (l *Log) FileStates() []FileState {
+// FileStates returns the state of the oldest commit log files, in order, and at most limit of them.
+// Each file costs a system call.
+func (l *Log) FileStates(limit int) []FileState {
 	l.retired.mu.Lock()
 	defer l.retired.mu.Unlock()
 	files := l.queue.Files()
+	files = files[:min(len(files), limit)]
 	states := make([]FileState, len(files))
 	for i, f := range files {
 		states[i] = FileState{Path: f.Path(), Base: f.Base(), End: f.End(), DeletePending: f.Destroying()}

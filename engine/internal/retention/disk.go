@@ -1,12 +1,37 @@
 package retention
 
-import "fmt"
+import (
+	"fmt"
+	"math"
+
+	"commitlab/engine/fsutil"
+)
 
 // A Disk describes how full the file system that contains Path is.
 type Disk struct {
 	Path    string
 	Percent int // used space, rounded up as df does
+
+	Used, Capacity int64 // bytes, without the free blocks that are reserved for root
 }
+
+// NewDisk converts a measurement of the file system that contains path. It fails if the measurement
+// is inconsistent.
+func NewDisk(path string, usage fsutil.DiskUsage) (Disk, error) {
+	ratio, err := usage.Ratio()
+	if err != nil {
+		return Disk{}, err
+	}
+	used := int64(min(usage.Total-usage.Free, unlimited))
+	available := int64(min(usage.Available, unlimited))
+	return Disk{Path: path, Percent: int(math.Round(ratio * 100)), Used: used, Capacity: used + available}, nil
+}
+
+// BytesAt returns the bytes in use at a usage of percent.
+func (u Disk) BytesAt(percent int) int64 { return u.Capacity / 100 * int64(percent) }
+
+// RoomBelow returns the bytes that can be written until the usage reaches percent, or 0.
+func (u Disk) RoomBelow(percent int) int64 { return max(u.BytesAt(percent)-u.Used, 0) }
 
 func (u Disk) String() string {
 	return fmt.Sprintf("the disk of %s is %d %% full", u.Path, u.Percent)

@@ -1,5 +1,10 @@
-// Package retention decides which commit log files to delete. It performs no I/O and reads no
-// clock: [Policy.Plan] is a function of plain values, and the engine's cleaner applies the result.
+// Package retention deletes old files, and keeps puts from outrunning that.
+//
+//	log, DiskWatch ─► State ─► Policy.Decide ─► Decision ─► Cleaner ┬─► deletes the oldest file
+//	                                                                ├─► sets the reaper's pace
+//	                                                                └─► admits, delays or rejects puts
+//
+// [Policy.Decide] is a function of plain values: it performs no I/O and reads no clock.
 package retention
 
 import (
@@ -9,17 +14,19 @@ import (
 	"commitlab/engine/internal/commitlog"
 )
 
-// A Policy holds the rules for deleting commit log files. The fields other than Hours and Batch are
-// the engine options of the same names.
+// A Policy holds the rules for deleting commit log files. The fields without a comment are the
+// engine options of the same names.
 type Policy struct {
 	FileReserved             time.Duration
 	Hours                    Hours // when expired files are deleted
+	FileBytes                int64 // size of a commit log file
 	MaxLogBytes              int64
 	DiskMaxUsedPercent       int
 	DiskCleanForciblyPercent int
+	DiskWarningPercent       int
 	CleanFileForcibly        bool
 	KeepDelayed              bool
-	Batch                    int // maximum number of files in one plan
+	Batch                    int // maximum number of files in one plan or pass
 }
 
 // A State describes the commit log and its disks at the moment when a Policy is applied.
@@ -27,7 +34,17 @@ type State struct {
 	Now   time.Time             // wall clock time
 	Ahead time.Duration         // how much of Now is not trusted yet; see Clock
 	Disks []Disk                // the disks that could be measured
-	Files []commitlog.FileState // commit log files, oldest first
+	Files []commitlog.FileState // the oldest commit log files, in order; the last one is kept
+	Full  bool                  // a disk is too full for puts; see DiskWatch
+
+	Appended int64   // log offset after the last record
+	FreedAt  int64   // value of Appended when a file was last freed, or else at Open
+	Growth   float64 // recent growth of the log, in bytes per second
+	Backlog  int     // deleted commit log files that wait to be freed
+
+	// Obstructed means that the oldest file cannot be deleted soon. The last attempt failed or met
+	// readers, or its dispatch waits for a repair or for replication.
+	Obstructed bool
 	// Limit is the log offset below which records are flushed and dispatched. A file that ends past
 	// Limit is kept.
 	Limit int64
@@ -64,41 +81,40 @@ func (p Policy) Plan(s State) []Deletion {
 	if len(s.Files) == 0 {
 		return nil
 	}
-	size := s.Files[len(s.Files)-1].End - s.Files[0].Base
 	var due []Deletion
 	for i, f := range s.Files[:len(s.Files)-1] {
 		if len(due) == p.Batch || f.End > s.Limit {
 			break
 		}
-		r := Deletion{FileState: f}
-		if !p.decide(&r, s, i, size) {
+		r, ok := p.due(s, i)
+		if !ok {
 			break
 		}
 		due = append(due, r)
-		size -= f.End - f.Base
 	}
 	return due
 }
 
-// decide reports whether the log file s.Files[i] should be deleted now, and stores the reason in r.
-// The parameter "size" is the size in bytes that the commit log has once the older files are
-// deleted.
-func (p Policy) decide(r *Deletion, s State, i int, size int64) (due bool) {
+// due reports whether s.Files[i] should be deleted once the older files are, and why.
+func (p Policy) due(s State, i int) (Deletion, bool) {
+	r := Deletion{FileState: s.Files[i]}
 	if r.DeletePending {
 		r.Reason = "an earlier attempt to delete the file failed or was blocked by readers"
-		return true
+		return r, true
 	}
 	fullest := Fullest(s.Disks)
-	if p.KeepDelayed && s.Delayed > 0 && r.End >= s.Delayed && (fullest.Percent <= p.DiskCleanForciblyPercent || s.Freeing) {
-		return false
+	force := fullest.Percent > p.DiskCleanForciblyPercent && !s.Freeing
+	holdsDelayed := s.Delayed > 0 && r.End >= s.Delayed
+	if p.KeepDelayed && holdsDelayed && !force {
+		return r, false
 	}
 	if s.Request == Oldest && i == 0 {
 		r.Reason = "the application asked for it"
-		return true
+		return r, true
 	}
-	if p.MaxLogBytes > 0 && size > p.MaxLogBytes {
+	if size := s.Appended - r.Base; size > p.largestLog() {
 		r.Reason = fmt.Sprintf("the commit log has %d bytes, which exceeds maxLogBytes (%d)", size, p.MaxLogBytes)
-		return true
+		return r, true
 	}
 	var newest time.Time
 	trusted := s.Now.Add(-s.Ahead)
@@ -106,20 +122,19 @@ func (p Policy) decide(r *Deletion, s State, i int, size int64) (due bool) {
 	if age := trusted.Sub(newest); age >= p.FileReserved {
 		r.Reason = fmt.Sprintf("expired: the newest record is %v old, fileReserved is %v", age.Truncate(time.Millisecond), p.FileReserved)
 		if s.Request == Expired || p.Hours.Contains(s.Now) {
-			return true
+			return r, true
 		}
 		if fullest.Percent > p.DiskMaxUsedPercent {
 			r.Reason += fmt.Sprintf("; %s, diskMaxUsedPercent is %d", fullest, p.DiskMaxUsedPercent)
-			return true
+			return r, true
 		}
-		return false
 	}
-	if p.CleanFileForcibly && fullest.Percent > p.DiskCleanForciblyPercent && !s.Freeing {
+	if p.CleanFileForcibly && force {
 		r.Forced = true
-		r.Reason = fmt.Sprintf("not expired, but deleted by force: %s, diskCleanForciblyPercent is %d", fullest, p.DiskCleanForciblyPercent)
-		return true
+		r.Reason = fmt.Sprintf("deleted by force: %s, diskCleanForciblyPercent is %d", fullest, p.DiskCleanForciblyPercent)
+		return r, true
 	}
-	return false
+	return r, false
 }
 
 // implausible is how far in the future a store time must be for retention to ignore it.

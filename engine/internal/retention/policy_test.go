@@ -37,7 +37,7 @@ const hour = time.Hour
 // defaults is the policy of a store with default options.
 var defaults = Policy{
 	FileReserved: 72 * hour, Hours: Hours{4: true}, DiskMaxUsedPercent: 75, DiskCleanForciblyPercent: 85,
-	CleanFileForcibly: true, KeepDelayed: true, Batch: 10,
+	CleanFileForcibly: true, KeepDelayed: true, Batch: 10, DiskWarningPercent: 90, FileBytes: planFile,
 }
 
 func TestPlan_SelectsFilesByAgeSizeAndDiskUsage(t *testing.T) {
@@ -47,7 +47,9 @@ func TestPlan_SelectsFilesByAgeSizeAndDiskUsage(t *testing.T) {
 		change(&p)
 		return p
 	}
-	at := func(percent int) []Disk { return []Disk{{"/log", percent}, {"/queue", percent / 2}} }
+	at := func(percent int) []Disk {
+		return []Disk{{Path: "/log", Percent: percent}, {Path: "/queue", Percent: percent / 2}}
+	}
 	for name, c := range map[string]struct {
 		policy  Policy
 		s       State
@@ -66,7 +68,7 @@ func TestPlan_SelectsFilesByAgeSizeAndDiskUsage(t *testing.T) {
 		"young, manual deletion":                {defaults, State{Now: noon, Files: same(noon, 4, 71*hour), Request: Expired}, 0, "", false},
 		"expired, disk at its limit":            {defaults, State{Now: noon, Files: same(noon, 4, 73*hour), Disks: at(75)}, 0, "", false},
 		"expired, disk above":                   {defaults, State{Now: noon, Files: same(noon, 4, 73*hour), Disks: at(76)}, 3, "76 % full, diskMaxUsedPercent is 75", false},
-		"expired, the other disk above":         {defaults, State{Now: noon, Files: same(noon, 4, 73*hour), Disks: []Disk{{"/log", 10}, {"/queue", 80}}}, 3, "/queue", false},
+		"expired, the other disk above":         {defaults, State{Now: noon, Files: same(noon, 4, 73*hour), Disks: []Disk{{Path: "/log", Percent: 10}, {Path: "/queue", Percent: 80}}}, 3, "/queue", false},
 		"at most one batch":                     {defaults, State{Now: four, Files: same(four, 55, 73*hour)}, 10, "expired", false},
 		"in order, none from the middle":        {defaults, State{Now: four, Files: ages(four, 90*hour, 80*hour, 10*hour, 90*hour, 9*hour, 1*hour)}, 1, "expired", false},
 		"age is that of the newest record":      {defaults, State{Now: four, Files: ages(four, 100*hour, 71*hour, 1*hour)}, 0, "", false},
@@ -96,6 +98,7 @@ func TestPlan_SelectsFilesByAgeSizeAndDiskUsage(t *testing.T) {
 			if c.s.Limit == 0 {
 				c.s.Limit = 1 << 40
 			}
+			c.s.Appended = int64(len(c.s.Files)) * planFile
 			due := c.policy.Plan(c.s)
 			if len(due) != c.deleted {
 				t.Fatalf("%d files are deleted, want %d: %+v", len(due), c.deleted, due)

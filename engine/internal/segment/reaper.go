@@ -23,10 +23,11 @@ type ReaperOptions struct {
 type Reaper struct {
 	opt ReaperOptions
 
-	mu      sync.Mutex
-	queue   []*File // guarded by mu; the first file is in progress
-	stopped bool    // guarded by mu
-	hurried bool    // guarded by mu
+	mu        sync.Mutex
+	queue     []*File // guarded by mu; the first file is in progress
+	stopped   bool    // guarded by mu
+	leastRate float64 // guarded by mu; see SetLeastRate
+	hurried   bool    // guarded by mu
 
 	bytes atomic.Int64 // disk bytes freed so far
 }

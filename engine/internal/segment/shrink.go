@@ -1,6 +1,7 @@
 package segment
 
 import (
+	"math"
 	"os"
 	"syscall"
 	"time"
@@ -8,20 +9,30 @@ import (
 	"commitlab/engine/fsutil"
 )
 
-// A disk that discards freed blocks serves little else meanwhile. Freeing 1 GiB at once can
-// therefore stall durable appends for tens of milliseconds. With ReaperOptions.Gradual, a large
-// file is truncated in pieces instead, with pauses that leave most of the disk's time to appends.
+// A disk that discards freed blocks serves little else meanwhile, so freeing 1 GiB at once stalls
+// reads and syncs. With ReaperOptions.Gradual, a large file is truncated in pieces instead. The
+// pauses between them follow what a piece has cost, and shorten as Reaper.SetLeastRate demands.
 const (
 	// mostFreedAtOnce is the size of the largest file that is simply closed.
 	mostFreedAtOnce = 8 * shrinkBytes
-	// shrinkBytes is the size of one piece.
+	// shrinkBytes is the size of the smallest piece.
 	shrinkBytes = 4 << 20
-	// shrinkPause is the length of a pause, as a multiple of the time that the last piece took.
+	// piecesPerSecond is the frequency above which a higher rate makes the pieces larger.
+	piecesPerSecond = 100
+	// shrinkPause is the longest pause, as a multiple of the time that the last piece took.
 	shrinkPause = 2
-	// mostWaiting is the number of large files in the backlog above which they are freed at once.
-	// It is the number that one retention pass deletes.
-	mostWaiting = 10
 )
+
+// pieceBytes returns how much of size to free in one call, given the least bytes per second.
+func pieceBytes(size int64, leastRate float64) int64 {
+	return int64(min(max(shrinkBytes, leastRate/piecesPerSecond), float64(size)))
+}
+
+// pauseAfter returns the pause after a piece whose freeing took the time cost.
+func pauseAfter(piece int64, cost time.Duration, leastRate float64) time.Duration {
+	spare := float64(piece)/leastRate*float64(time.Second) - float64(cost)
+	return time.Duration(min(max(spare, 0), float64(shrinkPause*cost)))
+}
 
 // shrinks reports whether f is to be freed gradually.
 func (f *File) shrinks() bool {
@@ -48,32 +59,53 @@ func (f *File) shrink() (paused time.Duration, err error) {
 	}
 	e.shrinking = nil
 	if info, err := file.Stat(); err == nil && info.Sys().(*syscall.Stat_t).Nlink == 0 {
-		for size := f.size; size > 0 && f.opt.Reaper.hasTimeFor(f); {
-			size = max(size-shrinkBytes, 0)
-			start := time.Now()
-			if file.Truncate(size) != nil {
-				break // closing frees the rest
-			}
-			end := time.Now()
-			time.Sleep(shrinkPause * end.Sub(start))
-			paused += time.Since(end)
-		}
+		paused = f.truncateGradually(file)
 	}
 	return paused, file.Close()
 }
 
-// hasTimeFor reports whether f may be freed in pieces. That is the case while Step is working on it,
-// unless too many large files are waiting or Hurry has been called.
-func (r *Reaper) hasTimeFor(f *File) bool {
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	large := 0
-	for _, waiting := range r.queue {
-		if waiting.size > mostFreedAtOnce {
-			large++
+// truncateGradually truncates file piece by piece, and returns the time spent in pauses. It stops
+// early if there is no time or a call fails. Closing the file then frees the rest.
+func (f *File) truncateGradually(file *os.File) (paused time.Duration) {
+	var owed time.Duration // the sum of all pauses, so that a late timer shortens the next ones
+	for size := f.size; size > 0; {
+		rate := f.opt.Reaper.rateFor(f)
+		if math.IsInf(rate, 1) {
+			break
+		}
+		piece := pieceBytes(size, rate)
+		size -= piece
+		start := time.Now()
+		if err := file.Truncate(size); err != nil {
+			break
+		}
+		end := time.Now()
+		owed += pauseAfter(piece, end.Sub(start), rate)
+		if owed > paused {
+			time.Sleep(owed - paused)
+			paused += time.Since(end)
 		}
 	}
-	return !r.hurried && large <= mostWaiting && len(r.queue) > 0 && r.queue[0] == f
+	return paused
+}
+
+// rateFor returns the least bytes per second at which f must be freed. That is infinite after
+// Hurry, and unless Step is working on f.
+func (r *Reaper) rateFor(f *File) float64 {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	if r.hurried || len(r.queue) == 0 || r.queue[0] != f {
+		return math.Inf(1)
+	}
+	return r.leastRate
+}
+
+// SetLeastRate sets the speed, in bytes per second, below which pauses must not slow the freeing of
+// files. It may be infinite, and applies from the next piece on.
+func (r *Reaper) SetLeastRate(rate float64) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	r.leastRate = rate
 }
 
 // Hurry makes the Reaper free all files at once from now on, so that closing the store does not

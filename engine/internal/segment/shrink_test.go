@@ -4,6 +4,7 @@ import (
 	"os"
 	"path/filepath"
 	"testing"
+	"time"
 
 	"commitlab/engine/mmap"
 )
@@ -101,6 +102,24 @@ func TestReaper_ReportsThePausesOfAGradualTruncation(t *testing.T) {
 			if pauses := gradual && step.Name == PhaseClose; (step.Paused > 0) != pauses || step.Paused > step.Duration {
 				t.Errorf("gradual %v: the step %s paused for %v of %v", gradual, step.Name, step.Paused, step.Duration)
 			}
+		}
+	}
+}
+
+func TestPacing_FollowsTheCostAndTheLeastRate(t *testing.T) {
+	for _, cost := range []time.Duration{0, time.Microsecond, time.Millisecond, time.Second} {
+		last := pauseAfter(shrinkBytes, cost, 0)
+		if last != shrinkPause*cost {
+			t.Errorf("cost %v: the pause is %v without urgency", cost, last)
+		}
+		for rate := 1e3; rate < 1e13; rate *= 1.1 {
+			piece := pieceBytes(1<<30, rate)
+			pause := pauseAfter(piece, cost, rate)
+			tooSlow := pause > 0 && float64(piece)/(cost+pause).Seconds() < 0.999*rate
+			if pause > last+time.Microsecond || tooSlow {
+				t.Fatalf("cost %v, rate %g: the pause after %d bytes is %v, and was %v", cost, rate, piece, pause, last)
+			}
+			last = pause
 		}
 	}
 }

@@ -55,6 +55,9 @@ func open(setup target.Setup, events *target.Events) (target.Store, target.Opene
 	}
 	err := apply(&o, setup.Settings)
 	if err == nil {
+		o, err = o.Resolve() // so that the sizes of queue and index files do not depend on the volume
+	}
+	if err == nil {
 		s.engine, err = engine.Open(setup.Dir, o)
 	}
 	if err != nil {

@@ -1,9 +1,10 @@
-package engine
+package retention
 
 import (
 	"errors"
 	"time"
 
+	"commitlab/engine/internal/commitlog"
 	"commitlab/engine/internal/consumequeue"
 )
 
@@ -17,13 +18,13 @@ type pendingQueues struct {
 
 // cleanDerived deletes the index files whose records have all been deleted, and starts doing the
 // same for the consume queues. The argument named first is the start offset of the commit
-// log. The caller holds mu.
-func (c *cleaner) cleanDerived(first int64, now time.Time) (err error) {
-	if c.index != nil {
-		_, err = c.index.DeleteBefore(first, now, c.grace)
+// log. The caller holds the lock.
+func (c *Cleaner) cleanDerived(first int64, now time.Time) (err error) {
+	if c.Index != nil {
+		_, err = c.Index.DeleteBefore(first, now, c.Grace)
 	}
 	if len(c.pending.queues) == 0 && first != c.minAt {
-		c.pending = pendingQueues{queues: c.queues.All(), first: first}
+		c.pending = pendingQueues{queues: c.Queues.All(), first: first}
 	}
 	return errors.Join(err, c.cleanQueues(now))
 }
@@ -33,17 +34,17 @@ const cleanQueuesFor = 20 * time.Millisecond
 
 // cleanQueues deletes consume queue files whose records have all been deleted. One call deletes
 // files from at most policy.Batch queues, so that cleaning thousands of queues does not monopolize
-// the disk. The caller holds mu.
-func (c *cleaner) cleanQueues(now time.Time) error {
+// the disk. The caller holds the lock.
+func (c *Cleaner) cleanQueues(now time.Time) error {
 	b := &c.pending
 	if len(b.queues) == 0 || c.closing() {
 		return nil
 	}
 	var errs []error
 	began := time.Now()
-	for cleaned := 0; len(b.queues) > 0 && cleaned < c.policy.Batch && time.Since(began) < cleanQueuesFor; b.queues = b.queues[1:] {
+	for cleaned := 0; len(b.queues) > 0 && cleaned < c.Policy.Batch && time.Since(began) < cleanQueuesFor; b.queues = b.queues[1:] {
 		e := b.queues[0]
-		if !e.MayShrink(b.first) || c.queues.Get(e.Topic, e.ID) != e.Queue { // or its topic was deleted
+		if !e.MayShrink(b.first) || c.Queues.Get(e.Topic, e.ID) != e.Queue { // or its topic was deleted
 			continue
 		}
 		deleted, err := e.DeleteBefore(b.first, now)
@@ -54,7 +55,7 @@ func (c *cleaner) cleanQueues(now time.Time) error {
 		errs = append(errs, err)
 	}
 	if len(b.queues) > 0 {
-		c.nextAt = now.Add(c.pause)
+		c.Schedule.ResumeAt = now.Add(c.Pause)
 	} else if !b.failed {
 		c.minAt = b.first
 	}
@@ -63,29 +64,29 @@ func (c *cleaner) cleanQueues(now time.Time) error {
 
 // finishDeletions retries failed topic deletions. It also forgets deleted topics that have no
 // records left in the log. DeleteExpired does not call it, so a topic that cannot be removed never
-// makes DeleteExpired fail. The caller holds mu.
-func (c *cleaner) finishDeletions(now time.Time) error {
-	if c.queues == nil || c.closing() {
+// makes DeleteExpired fail. The caller holds the lock.
+func (c *Cleaner) finishDeletions(now time.Time) error {
+	if c.Queues == nil || c.closing() {
 		return nil
 	}
-	err := c.ends.prune() // first, or recovery could restore the queues of a forgotten topic
+	err := c.Ends.Prune() // first, or recovery could restore the queues of a forgotten topic
 	if err == nil {
-		err = c.dispatch.PruneDeletions()
+		err = c.Dispatch.PruneDeletions()
 	}
-	return errors.Join(err, c.queues.FinishDeletions(now))
+	return errors.Join(err, c.Queues.FinishDeletions(now))
 }
 
-// deleteTopic deletes the queues of a topic. It takes the cleaner's lock so that it never runs
+// DeleteTopic deletes the queues of a topic. It takes the cleaner's lock so that it never runs
 // during a retention step or after Close.
-func (c *cleaner) deleteTopic(topic string) error {
-	c.mu.Lock()
-	defer c.mu.Unlock()
+func (c *Cleaner) DeleteTopic(topic string) error {
+	c.Lock()
+	defer c.Unlock()
 	if c.closing() {
-		return ErrClosing
+		return commitlog.ErrClosing
 	}
-	if err := c.dispatch.DeleteTopic(topic); err != nil {
+	if err := c.Dispatch.DeleteTopic(topic); err != nil {
 		return err
 	}
-	c.ends.forget(topic)
+	c.Ends.forget(topic)
 	return nil
 }

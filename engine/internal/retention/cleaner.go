@@ -1,0 +1,298 @@
+package retention
+
+import (
+	"errors"
+	"log/slog"
+	"math"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"commitlab/engine/internal/commitlog"
+	"commitlab/engine/internal/consumequeue"
+	"commitlab/engine/internal/dispatch"
+	"commitlab/engine/internal/index"
+	"commitlab/engine/internal/schedule"
+	"commitlab/engine/internal/segment"
+	"commitlab/engine/internal/service"
+)
+
+// Config holds the parts of a store that a Cleaner uses, and its settings.
+type Config struct {
+	Log       *commitlog.Log
+	Disk      *DiskWatch
+	Reaper    *segment.Reaper
+	Ends      *QueueEnds
+	Queues    *consumequeue.Table  // nil if dispatch is disabled
+	Dispatch  *dispatch.Dispatcher // nil if dispatch is disabled
+	Delivery  *schedule.Service    // nil if dispatch is disabled
+	Index     *index.Set           // nil if the index is disabled
+	Logger    *slog.Logger
+	Waker     *service.Waker             // wakes the loop that calls Step
+	Closing   <-chan struct{}            // closed when the store begins to close, which ends all deletion
+	OnDestroy func(segment.DestroyPhase) // may be nil
+
+	Policy   Policy
+	Interval time.Duration // time between passes
+	Pause    time.Duration // time between two files of a pass
+	Grace    time.Duration // how long readers may hold a deleted file
+	Manual   bool          // delete files only on request
+	Blocking bool          // wait for readers before a file is deleted
+}
+
+// A Schedule spreads the deletions that are not urgent over time.
+type Schedule struct {
+	PassAt   time.Time // start of the next pass
+	ResumeAt time.Time // end of the current pause
+	Left     int       // files that this pass may still delete; 0 between passes
+}
+
+// A Cleaner is the service that applies a Policy. It works in passes. A pass deletes commit log
+// files, with a new decision before each one. It ends by deleting the index and consume queue files
+// that point only to deleted records. The last file of each kind is always kept.
+//
+// A deleted file leaves the log at once. If it is large or readers hold it, segment.Reaper frees it
+// later. After Start, a Cleaner is safe for concurrent use.
+type Cleaner struct {
+	Config
+	began time.Time // includes a monotonic clock reading
+
+	// The lock is held during every deletion. It guards the fields of this group.
+	sync.Mutex
+	Schedule   Schedule
+	clock      Clock
+	growth     growth
+	freedAt    int64     // see State.FreedAt
+	freedTo    int64     // log offset below which the files had been freed at the last decision
+	unsettled  bool      // the last decision may change even without a put
+	obstructed bool      // the last attempt to delete a file did not succeed
+	blocked    bool      // DestroyBlocking waits for readers of the first file
+	failedAt   time.Time // time of the last failed deletion
+	syncAt     time.Time // when a failure of preserveOffsets may be retried
+	minAt      int64     // start of the log when the queues were last cleaned
+	pending    pendingQueues
+	warnedKept bool   // see reportKept
+	wasIdle    bool   // see reportIdle
+	filling    bool   // see warnFilling
+	warnedAge  string // path of the last file with a logged AgeWarning
+
+	decision atomic.Pointer[Decision] // the last one, which puts obey
+
+	forced, held, lost, kept atomic.Int64           // see Stats
+	stalled                  atomic.Pointer[string] // see Stats
+}
+
+// NewCleaner returns a Cleaner whose first pass is due.
+func NewCleaner(config Config) *Cleaner {
+	c := &Cleaner{Config: config, began: time.Now()}
+	// Until Start, and with Manual, puts have nothing to wait for.
+	c.decision.Store(&Decision{ReviewAt: math.MaxInt64, WaitAt: math.MaxInt64, Reject: true})
+	return c
+}
+
+// Start makes the first decision, after recovery, so that it applies even to the first put.
+func (c *Cleaner) Start(now time.Time) {
+	c.Lock()
+	defer c.Unlock()
+	c.freedAt = c.Log.Appended()
+	c.growth = growth{offset: c.freedAt, seenAt: now}
+	c.decide(now)
+}
+
+// Name implements service.Service.
+func (c *Cleaner) Name() string { return "clean" }
+
+// Tick returns how often Step must be called unless the Cleaner is idle.
+func (c *Cleaner) Tick() time.Duration { return min(c.Interval, c.Pause) }
+
+// Idle implements service.Options.Idle.
+func (c *Cleaner) Idle() time.Duration {
+	c.Lock()
+	defer c.Unlock()
+	if c.busy() {
+		return 0
+	}
+	return time.Until(c.Schedule.PassAt)
+}
+
+// busy reports whether there is work before the next pass. The caller holds the lock.
+func (c *Cleaner) busy() bool {
+	return c.Schedule.Left > 0 || len(c.pending.queues) > 0 || c.unsettled || c.needsReview()
+}
+
+// Step makes a decision, and deletes at most one commit log file. It reports work only if it should
+// be called again without a pause.
+func (c *Cleaner) Step(now time.Time) (again int, err error) {
+	c.Lock()
+	defer c.Unlock()
+	c.growth.observe(c.Log.Appended(), now)
+	passDue := !now.Before(c.Schedule.PassAt)
+	if c.Manual || c.closing() || !passDue && !c.busy() {
+		return 0, nil
+	}
+	state, decision := c.decide(now)
+	if decision.Urgent && c.Log.Flushed() < state.Files[0].End {
+		err = c.Log.Flush()
+		c.obstructed = err != nil
+		state, decision = c.decide(now)
+	}
+	hurry := decision.Urgent && decision.Delete != nil
+	if !hurry && now.Before(c.Schedule.ResumeAt) {
+		return 0, err
+	}
+	if c.Schedule.Left == 0 {
+		if !hurry && !passDue {
+			return 0, errors.Join(err, c.cleanQueues(now))
+		}
+		c.Schedule = Schedule{PassAt: now.Add(c.Interval), Left: c.Policy.Batch}
+	}
+	deleted, passErr := c.continuePass(state, decision.Delete)
+	if deleted && hurry {
+		again = 1
+	}
+	return again, errors.Join(err, passErr)
+}
+
+// continuePass deletes a file, unless it is nil. It ends the pass if that was the last file. The
+// caller holds the lock.
+func (c *Cleaner) continuePass(state State, file *Deletion) (deleted bool, err error) {
+	deleted, err = c.apply(state, file)
+	c.Schedule.ResumeAt = state.Now.Add(c.Pause)
+	c.Schedule.Left--
+	if !deleted || c.Schedule.Left == 0 {
+		c.Schedule.Left = 0
+		err = errors.Join(err, c.finish(state.Now), c.finishDeletions(state.Now))
+	}
+	if errors.Is(err, commitlog.ErrClosing) {
+		return false, nil
+	}
+	return deleted, err
+}
+
+// decide makes a decision, and passes it to the puts and the reaper. The caller holds the lock.
+func (c *Cleaner) decide(now time.Time) (State, Decision) {
+	state := c.observe(now)
+	decision := c.Policy.Decide(state)
+	c.Reaper.SetLeastRate(decision.FreeRate)
+	if !c.Manual {
+		c.decision.Store(&decision)
+		c.unsettled = decision.Urgent || state.Full || state.Freeing
+	}
+	return state, decision
+}
+
+// observedFiles is the number of files that a decision inspects, however long the log is. The later
+// ones only help to date the first.
+const observedFiles = 8
+
+// observe collects the facts for a decision. The caller holds the lock.
+func (c *Cleaner) observe(now time.Time) State {
+	trusted, jumped := c.clock.At(now, now.Sub(c.began))
+	if jumped {
+		c.Logger.Warn("the system clock jumped forward; for one hour, retention computes file ages as if it had not, "+
+			"in case the jump is a mistake", "now", now, "untilThen", trusted)
+	}
+	s := State{
+		Now:        now,
+		Ahead:      now.Sub(trusted),
+		Appended:   c.Log.Appended(),
+		Growth:     c.growth.perSecond,
+		Backlog:    c.Log.Waiting(),
+		Obstructed: c.obstructed,
+		Limit:      c.Limit(),
+		Delayed:    OldestDelayed(c.Delivery, c.Log.Min()),
+	}
+	freedTo := c.Log.Min() - int64(s.Backlog)*c.Policy.FileBytes
+	if freedTo > c.freedTo {
+		c.freedAt = s.Appended
+	}
+	c.freedTo, s.FreedAt = freedTo, c.freedAt
+
+	// The disks are measured after the backlog, so that freed space appears in at least one of them.
+	s.Freeing = s.Backlog > 0 || c.Reaper.Backlog() > 0
+	s.Disks, _ = c.Disk.measure() // the disk watch logs measurement errors
+	s.Full = c.Disk.Check() != nil
+	s.Files = c.Log.FileStates(observedFiles)
+	if len(s.Files) > 0 && c.Dispatch != nil && c.Dispatch.Blocked(s.Files[0].End) {
+		s.Obstructed = true
+	}
+	return s
+}
+
+// Limit returns the log offset below which all records are flushed and dispatched. Only files below
+// it may be deleted.
+func (c *Cleaner) Limit() int64 {
+	limit := c.Log.Flushed()
+	if d := c.Dispatch; d != nil {
+		limit = min(limit, d.Offset())
+	}
+	return limit
+}
+
+// needsReview reports whether the log or the disk usage has outgrown the last decision.
+func (c *Cleaner) needsReview() bool {
+	return c.Log.Appended() >= c.decision.Load().ReviewAt || c.aboveWarning()
+}
+
+func (c *Cleaner) aboveWarning() bool { return c.Disk.Percent() > c.Disk.warning }
+
+// MustWait reports whether a put must wait for retention. Every put must call it, because it also
+// wakes the Cleaner when the next decision is due. It never blocks.
+func (c *Cleaner) MustWait() bool {
+	if !c.needsReview() || c.Rejection() != nil {
+		return false
+	}
+	c.Waker.Wake()
+	return c.Log.Appended() >= c.decision.Load().WaitAt || c.aboveWarning()
+}
+
+// Rejection returns an error that wraps ErrDiskFull while puts must fail. It never blocks.
+func (c *Cleaner) Rejection() error {
+	if c.decision.Load().Reject {
+		return c.Disk.Check()
+	}
+	return nil
+}
+
+// Stats are the counters of a Cleaner.
+type Stats struct {
+	ForcedFiles int64  // unexpired files deleted because the disk was full
+	HeldFiles   int64  // deleted files that readers still hold
+	KeptFiles   int64  // files that the last pass kept only for delayed messages
+	LostDelayed int64  // delayed messages deleted before delivery
+	Stalled     string // why the next offset of a queue keeps the oldest file; usually empty
+}
+
+// Stats returns the current counters. It never blocks.
+func (c *Cleaner) Stats() Stats {
+	s := Stats{
+		ForcedFiles: c.forced.Load(),
+		HeldFiles:   c.held.Load(),
+		KeptFiles:   c.kept.Load(),
+		LostDelayed: c.lost.Load(),
+	}
+	if reason := c.stalled.Load(); reason != nil {
+		s.Stalled = *reason
+	}
+	return s
+}
+
+func (c *Cleaner) closing() bool {
+	select {
+	case <-c.Closing:
+		return true
+	default:
+		return false
+	}
+}
+
+// End waits for any deletion in progress, during Close. If a log file was about to be deleted but
+// readers still held it, End deletes it now, because the queues and the index no longer point to it.
+func (c *Cleaner) End() (err error) {
+	c.Lock()
+	defer c.Unlock()
+	if c.blocked {
+		_, err = c.Log.Retire(c.Log.FileStates(1)[0].Base, time.Now())
+	}
+	return err
+}

@@ -1,0 +1,70 @@
+package retention
+
+import (
+	"time"
+)
+
+// StartClock initializes the clock that retention uses to compute the age of files. The clock
+// starts at the newest of the given store times, ignoring any that are in the future.
+func (c *Cleaner) StartClock(now time.Time, storeMs ...int64) {
+	var newestMs int64
+	for _, ms := range storeMs {
+		if ms <= now.UnixMilli() {
+			newestMs = max(newestMs, ms)
+		}
+	}
+	if newestMs == 0 {
+		return
+	}
+	c.Lock()
+	defer c.Unlock()
+	c.wasIdle = c.clock.Start(time.UnixMilli(newestMs), now, now.Sub(c.began))
+}
+
+// MakeRoom frees disk space during Open, because recovery needs space to write. It deletes expired
+// files below the log offset limit while disk usage is above DiskMaxUsedPercent. A failed deletion
+// is only logged.
+//
+// Retention normally waits an hour before it counts downtime toward the age of a file. On a full
+// disk MakeRoom does not, since the store might not open otherwise.
+func (c *Cleaner) MakeRoom(now time.Time, limit int64) {
+	c.Lock()
+	defer c.Unlock()
+	policy := c.Policy
+	policy.CleanFileForcibly = false
+	for {
+		state := c.observe(now)
+		// Recovery may not have set the end of the log yet, but it is not before the limit.
+		state.Limit, state.Appended = limit, limit
+		used := Fullest(state.Disks).Percent
+		if c.full(used) {
+			state.Ahead = 0
+		}
+		file := policy.Decide(state).Delete
+		if used <= policy.DiskMaxUsedPercent || file == nil {
+			return
+		}
+		retired, err := c.retire(state, *file)
+		if err != nil {
+			c.Logger.Warn("disk usage is above diskMaxUsedPercent, and an expired commit log file cannot be deleted; "+
+				"the store opens anyway", "percent", used, "err", err)
+		}
+		if !retired {
+			return
+		}
+		c.reportDeleted(*file)
+		c.Reaper.Drain()
+	}
+}
+
+// full reports whether a disk usage is so high that deleting files takes precedence. Usage may never
+// exceed a DiskCleanForciblyPercent of 100, or one above the level at which puts are rejected.
+func (c *Cleaner) full(percent int) bool {
+	return percent > min(c.Policy.DiskCleanForciblyPercent, c.Disk.warning, 99)
+}
+
+// DiskFull measures the disks and reports whether one of them is full.
+func (c *Cleaner) DiskFull() bool {
+	disks, _ := c.Disk.measure() // the disk watch logs measurement errors
+	return c.full(Fullest(disks).Percent)
+}

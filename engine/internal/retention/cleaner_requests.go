@@ -1,0 +1,72 @@
+package retention
+
+import (
+	"math"
+	"time"
+
+	"commitlab/engine/internal/commitlog"
+)
+
+// manualBatches is the maximum number of batches of files that one DeleteExpired call deletes.
+const manualBatches = 20
+
+// DeleteExpired deletes expired commit log files at any hour, with their queue and index files. It
+// returns the number of commit log files.
+func (c *Cleaner) DeleteExpired() (files int, err error) {
+	for files < manualBatches*c.Policy.Batch {
+		c.Lock()
+		deleted, err := c.request(Expired, math.MaxInt64)
+		c.Unlock()
+		if err != nil {
+			return files, err
+		}
+		if !deleted {
+			break
+		}
+		files++
+		c.sleep()
+	}
+	for {
+		c.Lock()
+		err := c.finish(time.Now())
+		done := len(c.pending.queues) == 0
+		c.Unlock()
+		if err != nil || done {
+			return files, err
+		}
+		c.sleep()
+	}
+}
+
+// sleep waits for one pause, or until the store begins to close.
+func (c *Cleaner) sleep() {
+	select {
+	case <-time.After(c.Pause):
+	case <-c.Closing:
+	}
+}
+
+// DeleteOldest deletes the oldest commit log file, whatever its age, if it ends at or before the
+// log offset limit. It returns the offset at which the oldest file on disk then starts.
+func (c *Cleaner) DeleteOldest(limit int64) (start int64, err error) {
+	c.Lock()
+	defer c.Unlock()
+	deleted, err := c.request(Oldest, limit)
+	if deleted {
+		err = c.finish(time.Now())
+	}
+	if c.blocked {
+		return c.Log.FileStates(1)[0].Base, err
+	}
+	return c.Log.Min(), err
+}
+
+// request deletes at most one file below the log offset limit. The caller holds the lock.
+func (c *Cleaner) request(request Request, limit int64) (deleted bool, err error) {
+	if c.closing() {
+		return false, commitlog.ErrClosing
+	}
+	state := c.observe(time.Now())
+	state.Request, state.Limit = request, min(state.Limit, limit)
+	return c.apply(state, c.Policy.Decide(state).Delete)
+}

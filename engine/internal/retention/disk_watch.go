@@ -1,0 +1,106 @@
+package retention
+
+import (
+	"errors"
+	"fmt"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"commitlab/engine/fsutil"
+)
+
+// ErrDiskFull is wrapped by the error for a put on a disk that is too full.
+var ErrDiskFull = errors.New("disk is full")
+
+// A DiskWatch is the service that measures disk usage. It is separate from the Cleaner, so that it
+// stops puts even while a deletion hangs. It is safe for concurrent use.
+//
+// A disk is too full from the moment when its usage exceeds DiskWarningPercent, until the usage has
+// fallen to DiskCleanForciblyPercent. A disk that cannot be measured keeps its previous state.
+type DiskWatch struct {
+	paths             []string
+	usage             func(path string) (fsutil.DiskUsage, error)
+	warning, forcibly int
+
+	mu   sync.Mutex
+	full map[string]Disk // guarded by mu; the disks that are too full, by path
+
+	percent   atomic.Int64          // last measured usage of the fullest disk
+	rejection atomic.Pointer[error] // the error for puts; nil unless a disk is too full
+}
+
+// NewDiskWatch returns a DiskWatch that measures the given paths with the function usage.
+func NewDiskWatch(p Policy, usage func(path string) (fsutil.DiskUsage, error), paths ...string) *DiskWatch {
+	return &DiskWatch{
+		paths: paths, usage: usage, warning: p.DiskWarningPercent, forcibly: p.DiskCleanForciblyPercent,
+		full: make(map[string]Disk),
+	}
+}
+
+// Name implements service.Service.
+func (d *DiskWatch) Name() string { return "disk-watch" }
+
+// Step measures the disks once.
+func (d *DiskWatch) Step(time.Time) (int, error) {
+	_, err := d.measure()
+	return 0, err
+}
+
+// measure returns the usage of every disk that can be measured, and an error for the others.
+func (d *DiskWatch) measure() (disks []Disk, err error) {
+	d.mu.Lock() // also while measuring, so that an older result never replaces a newer one
+	defer d.mu.Unlock()
+	var errs []error
+	for _, path := range d.paths {
+		var disk Disk
+		usage, err := d.usage(path)
+		if err == nil {
+			disk, err = NewDisk(path, usage)
+		}
+		if err != nil {
+			errs = append(errs, fmt.Errorf("measure disk usage of %s: %w", path, err))
+			continue
+		}
+		disks = append(disks, disk)
+	}
+	d.evaluate(disks)
+	if len(disks) > 0 {
+		d.percent.Store(int64(Fullest(disks).Percent))
+	}
+	return disks, errors.Join(errs...)
+}
+
+// Percent returns the last measured usage of the fullest disk.
+func (d *DiskWatch) Percent() int { return int(d.percent.Load()) }
+
+// evaluate updates the set of disks that are too full, and with it the error for puts. The caller
+// holds mu.
+func (d *DiskWatch) evaluate(disks []Disk) {
+	for _, u := range disks {
+		if _, full := d.full[u.Path]; u.Percent > d.warning || full && u.Percent > d.forcibly {
+			d.full[u.Path] = u
+		} else {
+			delete(d.full, u.Path)
+		}
+	}
+	if len(d.full) == 0 {
+		d.rejection.Store(nil)
+		return
+	}
+	var full []Disk
+	for _, path := range d.paths {
+		full = append(full, d.full[path])
+	}
+	err := fmt.Errorf("%w: %s; puts are rejected above diskWarningPercent (%d) until usage falls to diskCleanForciblyPercent (%d)",
+		ErrDiskFull, Fullest(full), d.warning, d.forcibly)
+	d.rejection.Store(&err)
+}
+
+// Check returns an error that wraps ErrDiskFull while a disk is too full, and nil otherwise.
+func (d *DiskWatch) Check() error {
+	if rejection := d.rejection.Load(); rejection != nil {
+		return *rejection
+	}
+	return nil
+}

@@ -1,0 +1,27 @@
+package retention
+
+import (
+	"math"
+	"time"
+)
+
+// growthTime is the time constant of the average in growth.
+const growthTime = 2 * time.Second
+
+// growth is the moving average of the speed at which the log grows.
+type growth struct {
+	offset    int64 // end of the log at seenAt
+	seenAt    time.Time
+	perSecond float64 // bytes
+}
+
+func (g *growth) observe(offset int64, now time.Time) {
+	seconds := now.Sub(g.seenAt).Seconds()
+	if seconds <= 0 {
+		return
+	}
+	latest := float64(offset-g.offset) / seconds
+	weight := 1 - math.Exp(-seconds/growthTime.Seconds())
+	g.perSecond += weight * (latest - g.perSecond)
+	g.offset, g.seenAt = offset, now
+}

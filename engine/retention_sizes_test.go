@@ -1,0 +1,92 @@
+package engine
+
+import (
+	"errors"
+	"math"
+	"path/filepath"
+	"testing"
+	"time"
+
+	"commitlab/engine/internal/segment"
+)
+
+func TestMaxLogBytes_LeavesMostOfTheLimit(t *testing.T) {
+	const file = 16 << 10
+	for _, limit := range []int64{2 * file, 3*file - 1, 5 * file} {
+		s := openStore(t, scratch(t), small(Options{CommitLogFileBytes: file, MaxLogBytes: limit}))
+		for s.log.Min() < 10*file {
+			put(t, s, newMessage("t", 0, text("filler", 2000)))
+			dispatched(t, s)
+			if start := s.log.Min(); start > 0 && s.log.Appended()-start < limit/4*3 {
+				t.Fatalf("limit %d: the log covers only [%d, %d)", limit, start, s.log.Appended())
+			}
+		}
+	}
+}
+
+func TestResolve_FitsTheDefaultFilesToMaxLogBytes(t *testing.T) {
+	for _, limit := range []int64{4 << 20, 24 << 20, 64 << 20, 1536 << 20, 1 << 40, math.MaxInt64} {
+		o, err := Options{MaxLogBytes: limit}.Resolve()
+		indexBytes := int64(4*o.IndexSlots + 20*o.IndexItems)
+		if err != nil || max(o.CommitLogFileBytes, indexBytes, o.ConsumeQueueFileBytes) > limit/4 {
+			t.Errorf("limit %d: log files of %d bytes, index files of %d, queue files of %d, error %v",
+				limit, o.CommitLogFileBytes, indexBytes, o.ConsumeQueueFileBytes, err)
+		}
+	}
+}
+
+func TestOpen_RejectsATooSmallLimitOnlyForANewStore(t *testing.T) {
+	old, _ := storeForRetention(t, Options{}, 1)
+	noErrors(t, old.Close())
+	var log warnings
+	o := small(Options{MaxLogBytes: old.opt.CommitLogFileBytes / 2, Logger: log.logger()})
+	if _, err := Open(t.TempDir(), o); !errors.Is(err, ErrOption) {
+		t.Errorf("a new store: got %v, want ErrOption", err)
+	}
+	s := openStore(t, string(old.dir), o)
+	if len(scan(t, s)) == 0 || log.count("maxLogBytes") == 0 {
+		t.Errorf("an existing store has %d records, and logged:\n%s", len(scan(t, s)), log.String())
+	}
+}
+
+// Inspecting a file allocates, so allocations measure the work without a clock.
+func TestDeleteOldest_CostsNoMoreInALongLog(t *testing.T) {
+	cost := func(files int64) float64 {
+		s, _ := storeForRetention(t, Options{DisableDispatch: true, CommitLogFileBytes: 4 << 10}, files)
+		return testing.AllocsPerRun(10, func() {
+			_, err := s.DeleteOldest(math.MaxInt64)
+			noErrors(t, err)
+		})
+	}
+	if short, long := cost(25), cost(250); long > 3*short {
+		t.Errorf("a deletion makes %.0f allocations in a long log, and %.0f in a short one", long, short)
+	}
+}
+
+func TestDeleteOldest_FreesALargeFileGraduallyUnlessBlocking(t *testing.T) {
+	for _, mode := range []DestroyMode{DestroyBackground, DestroyBlocking} {
+		const file = 33 << 20
+		paused := make(chan time.Duration, 1)
+		o := logOnly(Options{CommitLogFileBytes: file, Destroy: mode, Allocate: AllocateSparse, Populate: PopulateNone})
+		o.OnDestroy = func(phase DestroyPhase) {
+			if phase.Name == PhaseClose && filepath.Base(phase.Path) == segment.FileName(0) {
+				paused <- phase.Paused
+			}
+		}
+		dir := scratch(t)
+		s := openUnaudited(t, dir, o, "its files are large")
+		m := newMessage("t", 0, text("filler", 1<<20))
+		for s.log.End() <= file {
+			put(t, s, m)
+		}
+		noErrors(t, s.Close())
+		s = openUnaudited(t, dir, o, "its files are large") // its log does not grow, so there is no hurry
+		eventually(t, "the deletion", func() bool {
+			start, err := s.DeleteOldest(file)
+			return start > 0 && err == nil
+		})
+		if got := <-paused; (got > 0) != (mode == DestroyBackground) {
+			t.Errorf("%s: paused for %v", mode, got)
+		}
+	}
+}

@@ -1,0 +1,69 @@
+package engine
+
+import (
+	"errors"
+	"flag"
+	"fmt"
+	"log/slog"
+	"path/filepath"
+	"testing"
+	"time"
+
+	"commitlab/engine/fsutil"
+)
+
+var givenVolume = flag.String("volume", "", "an empty file system that a test may fill")
+
+// overwriteVolume puts five times the size of the volume at dir, as fast as it can. Every put must
+// succeed, and the log must still have a good part of the volume in the end.
+func overwriteVolume(t *testing.T, dir string, o Options, bodyBytes int) {
+	t.Helper()
+	usage, err := fsutil.Usage(dir)
+	noErrors(t, err)
+	o.Logger = slog.New(slog.DiscardHandler)
+	s := openUnaudited(t, filepath.Join(dir, "store"), o, largeFiles)
+	m := keyedMessage("t", "", "key", text("body", bodyBytes))
+	for s.log.Appended() < 5*int64(usage.Total) {
+		m.QueueID = (m.QueueID + 1) % 4
+		if _, err := s.Put(m); err != nil {
+			t.Fatalf("after %d MiB: %v", s.log.Appended()>>20, err)
+		}
+	}
+	if kept := s.log.Appended() - s.log.Min(); kept < int64(usage.Total)/4 {
+		t.Errorf("the log has only %d of the volume's %d bytes", kept, usage.Total)
+	}
+	noErrors(t, s.Close())
+}
+
+func TestRetention_KeepsUpOnASmallVolume(t *testing.T) {
+	if !inNamespace(t) {
+		return
+	}
+	for _, fileBytes := range []int64{0, 256 << 10} {
+		t.Run(fmt.Sprint(fileBytes), func(t *testing.T) {
+			o := Options{CommitLogFileBytes: fileBytes, AppendStallTimeout: time.Minute}
+			overwriteVolume(t, mountMemory(t, "16m"), o, 4000)
+		})
+	}
+}
+
+func TestRetention_KeepsUpOnTheGivenVolume(t *testing.T) {
+	if *givenVolume == "" {
+		t.Skip("needs -volume")
+	}
+	overwriteVolume(t, *givenVolume, Options{}, 1000)
+}
+
+func TestOpen_RejectsFilesThatAreTooLargeForTheVolume(t *testing.T) {
+	if !inNamespace(t) {
+		return
+	}
+	dir := mountMemory(t, "16m")
+	s, err := Open(filepath.Join(dir, "store"), Options{CommitLogFileBytes: 12 << 20})
+	if err == nil {
+		defer s.Close()
+	}
+	if !errors.Is(err, ErrOption) || len(names(t, dir)) > 0 {
+		t.Errorf("got %v and the files %v, want ErrOption and no change", err, names(t, dir))
+	}
+}
