@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"time"
 
+	"commitlab/engine/fsutil"
 	"commitlab/engine/internal/commitlog"
 	"commitlab/engine/internal/retention"
 	"commitlab/engine/internal/segment"
@@ -39,17 +40,43 @@ func (w *logWriter) admit(d *segment.Deadline) error {
 	return w.cleaner.Rejection() // retention may have found nothing to delete during the wait
 }
 
+// write admits a put and calls its append function. Another program can fill the disk at any time.
+// If the append finds no space, write therefore tries again for as long as retention frees some.
+func (w *logWriter) write(d *segment.Deadline, appendRecords func() error) error {
+	if err := w.admit(d); err != nil {
+		return err
+	}
+	for {
+		freed := w.cleaner.Reaper.FreedFiles()
+		err := appendRecords()
+		if err == nil {
+			return nil
+		}
+		if !fsutil.IsDiskFull(err) || w.pressure == nil {
+			return classify(err)
+		}
+		w.cleaner.ReportNoSpace()
+		if err := w.pressure.wait(d); err != nil {
+			return err
+		}
+		if w.cleaner.Reaper.FreedFiles() == freed {
+			return classify(err)
+		}
+	}
+}
+
 // put appends a prepared message. With FlushSync it waits until the message is on disk, unless the
 // message has the property WAIT=false.
 func (w *logWriter) put(ctx context.Context, m *message.Message, plan *message.Plan) (PutResult, error) {
 	d := segment.Deadline{Context: ctx, Timeout: w.appendTimeout, Counters: w.waits}
 	defer d.Stop()
-	if err := w.admit(&d); err != nil {
-		return PutResult{}, fmt.Errorf("put: %w", err)
-	}
-	pos, err := w.log.Append(m, plan, &d)
+	var pos commitlog.Position
+	err := w.write(&d, func() (err error) {
+		pos, err = w.log.Append(m, plan, &d)
+		return err
+	})
 	if err != nil {
-		return PutResult{}, fmt.Errorf("put: %w", classify(err))
+		return PutResult{}, fmt.Errorf("put: %w", err)
 	}
 	if w.durable && !plan.NoWait {
 		err = w.awaitDurable(ctx, PutResult(pos))

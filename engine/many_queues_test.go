@@ -168,7 +168,7 @@ func TestRetention_KeepsTheLastRecordOfAQueueThatCannotBeSynced(t *testing.T) {
 	}{{syscall.EMFILE, 80}, {syscall.EMFILE, 88}, {syscall.ENOSPC, 80}, {syscall.ENOSPC, 100}} {
 		disk, usage := mmaptest.NewFaults(segment.OSDisk{}, mmap.OS), &fakeDisk{}
 		o := thresholds(oneMapped(Options{FileReserved: time.Millisecond}), usage)
-		o.disk = disk
+		o.disk, o.DiskWarningPercent = disk, 100 // the test puts a message on the full disk
 		s := withUnsyncedQueues(t, o, 0)
 		disk.SetRule(failQueueWrites(c.err))
 		noErrors(t, os.MkdirAll(filepath.Join(s.dir.QueueEnds()+".tmp", "obstacle"), 0o755))

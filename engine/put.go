@@ -142,13 +142,14 @@ func (s *Store) putBatch(ctx context.Context, batch []message.Message) ([]PutRes
 	}
 	d := segment.Deadline{Context: ctx, Timeout: s.writer.appendTimeout, Counters: s.writer.waits}
 	defer d.Stop()
-	if err := s.reader.orClosing(s.writer.admit(&d)); err != nil {
-		return nil, fmt.Errorf("put batch: %w", err)
+	if s.reader.isClosing() {
+		return nil, fmt.Errorf("put batch: %w", ErrClosing)
 	}
 	positions := make([]commitlog.Position, 0, 64) // on the stack for a batch of usual size
 	positions = slices.Grow(positions, len(batch))[:len(batch)]
-	if err := s.log.AppendBatch(batch, plans, positions, &d); err != nil {
-		return nil, fmt.Errorf("put batch: %w", classify(err))
+	appendBatch := func() error { return s.log.AppendBatch(batch, plans, positions, &d) }
+	if err := s.writer.write(&d, appendBatch); err != nil {
+		return nil, fmt.Errorf("put batch: %w", err)
 	}
 	results := make([]PutResult, len(batch))
 	for i, pos := range positions {

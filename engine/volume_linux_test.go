@@ -67,3 +67,23 @@ func TestOpen_RejectsFilesThatAreTooLargeForTheVolume(t *testing.T) {
 		t.Errorf("got %v and the files %v, want ErrOption and no change", err, names(t, dir))
 	}
 }
+
+func TestPut_WaitsForRetentionIfAnotherProgramFillsTheVolume(t *testing.T) {
+	if !inNamespace(t) {
+		return
+	}
+	const file = 64 << 10
+	dir := mountMemory(t, "8m")
+	o := logOnly(Options{CommitLogFileBytes: file, CleanInterval: never, DiskMaxUsedPercent: 75})
+	s := openStore(t, filepath.Join(dir, "store"), o)
+	m := newMessage("t", 0, text("body", 30_000))
+	for s.log.Appended() < 4<<20 {
+		put(t, s, m)
+	}
+	s.cleaner.Lock() // so that an append is the first to notice
+	fill(t, dir, 0)
+	time.AfterFunc(20*time.Millisecond, s.cleaner.Unlock)
+	for range 20 {
+		put(t, s, m)
+	}
+}

@@ -77,6 +77,7 @@ type Cleaner struct {
 	warnedAge  string // path of the last file with a logged AgeWarning
 
 	decision atomic.Pointer[Decision] // the last one, which puts obey
+	noSpace  atomic.Bool              // see ReportNoSpace
 
 	forced, held, lost, kept atomic.Int64           // see Stats
 	stalled                  atomic.Pointer[string] // see Stats
@@ -127,7 +128,8 @@ func (c *Cleaner) Step(now time.Time) (again int, err error) {
 	defer c.Unlock()
 	c.growth.observe(c.Log.Appended(), now)
 	passDue := !now.Before(c.Schedule.PassAt)
-	if c.Manual || c.closing() || !passDue && !c.busy() {
+	idle := !passDue && !c.busy()
+	if idle || c.Manual || c.closing() {
 		return 0, nil
 	}
 	state, decision := c.decide(now)
@@ -171,12 +173,16 @@ func (c *Cleaner) continuePass(state State, file *Deletion) (deleted bool, err e
 
 // decide makes a decision, and passes it to the puts and the reaper. The caller holds the lock.
 func (c *Cleaner) decide(now time.Time) (State, Decision) {
+	noSpace := c.noSpace.Load() // first, so that the decision is newer than the report
 	state := c.observe(now)
 	decision := c.Policy.Decide(state)
 	c.Reaper.SetLeastRate(decision.FreeRate)
 	if !c.Manual {
 		c.decision.Store(&decision)
 		c.unsettled = decision.Urgent || state.Full || state.Freeing
+	}
+	if noSpace && !decision.Relief {
+		c.noSpace.Store(false)
 	}
 	return state, decision
 }
@@ -227,31 +233,6 @@ func (c *Cleaner) Limit() int64 {
 		limit = min(limit, d.Offset())
 	}
 	return limit
-}
-
-// needsReview reports whether the log or the disk usage has outgrown the last decision.
-func (c *Cleaner) needsReview() bool {
-	return c.Log.Appended() >= c.decision.Load().ReviewAt || c.aboveWarning()
-}
-
-func (c *Cleaner) aboveWarning() bool { return c.Disk.Percent() > c.Disk.warning }
-
-// MustWait reports whether a put must wait for retention. Every put must call it, because it also
-// wakes the Cleaner when the next decision is due. It never blocks.
-func (c *Cleaner) MustWait() bool {
-	if !c.needsReview() || c.Rejection() != nil {
-		return false
-	}
-	c.Waker.Wake()
-	return c.Log.Appended() >= c.decision.Load().WaitAt || c.aboveWarning()
-}
-
-// Rejection returns an error that wraps ErrDiskFull while puts must fail. It never blocks.
-func (c *Cleaner) Rejection() error {
-	if c.decision.Load().Reject {
-		return c.Disk.Check()
-	}
-	return nil
 }
 
 // Stats are the counters of a Cleaner.

@@ -11,6 +11,8 @@ type Decision struct {
 	Delete *Deletion
 	// Urgent means that a file is due and space is short. Its deletion waits for no pass or pause.
 	Urgent bool
+	// Relief means that space is about to be freed, by an urgent deletion or by an earlier one.
+	Relief bool
 	// FreeRate is the least speed, in bytes per second, at which deleted files must be freed. It is
 	// infinite while puts wait.
 	FreeRate float64
@@ -52,9 +54,9 @@ func (p Policy) Decide(s State) Decision {
 	untilOversize := p.untilOversize(s)
 	d.Urgent = due && (untilOversize <= 0 || Fullest(s.Disks).Percent > p.urgentPercent())
 
-	deletable := due && !s.Obstructed
-	relief := s.Freeing || deletable
-	d.Reject = s.Full && !relief
+	deletable := d.Urgent && !s.Obstructed
+	d.Relief = s.Freeing || deletable
+	d.Reject = s.Full && !d.Relief
 
 	freeing := int64(s.Backlog) * p.FileBytes
 	logRoom := int64(unlimited)
@@ -63,7 +65,7 @@ func (p Policy) Decide(s State) Decision {
 		earned := s.FreedAt + p.FileBytes/2 - s.Appended
 		logRoom = max(untilOversize+p.FileBytes-freeing, earned, 0)
 	}
-	diskRoom, diskStep := p.diskRoom(s.Disks, relief)
+	diskRoom, diskStep := p.diskRoom(s.Disks, d.Relief)
 	step := min(logRoom, diskStep)
 	d.WaitAt = s.Appended + step
 	d.ReviewAt = s.Appended + min(step/2, p.FileBytes)

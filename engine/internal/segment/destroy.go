@@ -152,6 +152,7 @@ func (f *File) perform(due action) (freed int64, err error) {
 		}
 		var shrinkErr error
 		paused, shrinkErr = f.shrink()
+		f.opt.Reaper.countFreed(f)
 		freed, err = f.size, errors.Join(err, shrinkErr)
 	case forget:
 		return f.size, nil

@@ -7,6 +7,7 @@ import (
 	"sync"
 	"time"
 
+	"commitlab/engine/fsutil"
 	"commitlab/engine/internal/waits"
 )
 
@@ -31,6 +32,7 @@ type Prealloc struct {
 	partial *File         // guarded by mu; the file before want, until the next one is due
 	ready   *File         // guarded by mu; created and not yet taken
 	failed  error         // guarded by mu; error of the last attempt
+	freed   int64         // guarded by mu; Reaper.FreedFiles before the last attempt
 	retryAt time.Time     // guarded by mu; earliest time of the next attempt
 	rolled  []*File       // guarded by mu; full files still to be unlocked
 	change  chan struct{} // guarded by mu; closed and replaced when ready or failed changes
@@ -65,6 +67,7 @@ func (p *Prealloc) Step(now time.Time) (int, error) {
 	if idle {
 		return len(rolled), nil
 	}
+	freed := p.opt.Reaper.FreedFiles()
 	file, err := Create(filepath.Join(p.dir, FileName(base)), base, p.opt)
 
 	p.mu.Lock()
@@ -75,7 +78,7 @@ func (p *Prealloc) Step(now time.Time) (int, error) {
 		}
 		return len(rolled), err
 	}
-	p.ready, p.failed = file, err
+	p.ready, p.failed, p.freed = file, err, freed
 	if err != nil {
 		p.retryAt = now.Add(retryAfter)
 	}
@@ -175,7 +178,9 @@ func (p *Prealloc) Take(base int64, d *Deadline) (file *File, err error) {
 		}
 		p.want, p.partial = base, nil
 		// The attempt that this call asked for is its answer, however late the caller wakes up.
-		if p.failed != nil && (asked || time.Now().Before(p.retryAt)) {
+		recent := asked || time.Now().Before(p.retryAt)
+		outdated := fsutil.IsDiskFull(p.failed) && p.opt.Reaper.FreedFiles() > p.freed
+		if p.failed != nil && recent && !outdated {
 			err := p.failed
 			p.mu.Unlock()
 			return nil, err

@@ -30,6 +30,7 @@ type Reaper struct {
 	hurried   bool    // guarded by mu
 
 	bytes atomic.Int64 // disk bytes freed so far
+	files atomic.Int64 // see FreedFiles
 }
 
 // NewReaper returns a Reaper with an empty backlog.
@@ -48,6 +49,22 @@ func (r *Reaper) Backlog() int {
 
 // FreedBytes returns the total disk space that the Reaper has freed, in bytes.
 func (r *Reaper) FreedBytes() int64 { return r.bytes.Load() }
+
+// FreedFiles returns the number of deleted files with data whose space has been freed. An empty
+// file does not count, because it only returns what a failed roll has taken. r may be nil.
+func (r *Reaper) FreedFiles() int64 {
+	if r == nil {
+		return 0
+	}
+	return r.files.Load()
+}
+
+// countFreed records that the descriptors of f have been closed. r may be nil.
+func (r *Reaper) countFreed(f *File) {
+	if r != nil && f.Destroying() && f.Wrote() > 0 {
+		r.files.Add(1)
+	}
+}
 
 // give hands a deleted file to the Reaper, to be unmapped and closed in the background. The calling
 // goroutine does that work itself if the Reaper is nil or stopped, or if the mode is
