@@ -187,7 +187,8 @@ type Options struct {
 	// messages, a quarantined queue, or readers with DestroyBlocking.
 	//
 	// The consume queues and the index are not counted. They take 20 bytes per message and 21 per
-	// key, plus up to two files for each queue and two for the index. Default: no limit.
+	// key, plus up to two files for each queue and two for the index. Their files are deleted
+	// shortly after those of the log. Default: no limit.
 	MaxLogBytes int64
 	// DiskMaxUsedPercent is the disk usage above which expired files are deleted at any hour. Usage
 	// is what df reports, except that space which the commit log has reserved counts as free, up to

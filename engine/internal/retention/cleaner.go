@@ -150,7 +150,7 @@ func (c *Cleaner) Step(now time.Time) (again int, err error) {
 	}
 	deleted, passErr := c.continuePass(state, decision.Delete)
 	if deleted && hurry {
-		again = 1
+		c.Schedule.ResumeAt, again = now, 1 // the files of the queues and the index are urgent too
 	}
 	return again, errors.Join(err, passErr)
 }
