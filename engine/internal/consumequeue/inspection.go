@@ -100,12 +100,17 @@ func (in *Inspection) scan() error {
 	return nil
 }
 
-// firstPiece returns the first unexpired entries of ranges[0] that lie in one file, up to a limit.
+// firstPiece returns the first unexpired entries of ranges[0] that lie in one file. It takes
+// limit entries, or up to twice as many rather than leave a remainder too short for read-ahead.
 func (in *Inspection) firstPiece(ranges []Hole, limit int64) Hole {
 	perFile := in.queue.opt.Files.FileBytes / EntryBytes
 	from := max(ranges[0].From, in.queue.Min())
 	fileEnd := from - from%perFile + perFile
-	return Hole{from, min(ranges[0].To, from+limit, fileEnd)}
+	to := min(ranges[0].To, fileEnd)
+	if to-from >= 2*limit {
+		to = from + limit
+	}
+	return Hole{from, to}
 }
 
 // dropBefore removes the entries below a queue offset from the first of the ranges.
