@@ -20,7 +20,17 @@ import (
 type steppedLog struct {
 	mmap.Region
 	beforePage atomic.Pointer[func() error] // an error fails the write
+	onSync     atomic.Pointer[func(off, n int64)]
 }
+
+func (l *steppedLog) Sync(off, n int64) error {
+	if observe := l.onSync.Load(); observe != nil {
+		(*observe)(off, n)
+	}
+	return l.Region.Sync(off, n)
+}
+
+func (l *steppedLog) SyncData(int64, int64) error { return l.Sync(0, int64(len(l.Bytes()))) }
 
 func (l *steppedLog) Map(f *os.File, length int64, p mmap.Prot) (mmap.Region, error) {
 	region, err := mmap.OS.Map(f, length, p)
@@ -169,5 +179,30 @@ func TestClose_ErasesAFailedBatch(t *testing.T) {
 	report, err := audits.Verify(t.Context(), string(c.store.dir), audits.Options{})
 	if err != nil || !report.Clean() || report.CommitLog.Records != 1 {
 		t.Errorf("verify: %v, %+v, want a clean store with one record", err, report)
+	}
+}
+
+// The kernel writes a failed batch to disk. A power cut after the next call must not bring it back.
+func TestPutBatch_IsErasedDurablyAfterAFailure(t *testing.T) {
+	for _, next := range []string{"put", "close"} {
+		t.Run(next, func(t *testing.T) {
+			c := newBatchScene(t, Options{})
+			c.log.protect(t, unix.PROT_READ)
+			if _, err := c.store.PutBatch(c.batch); err == nil {
+				t.Fatal("the append did not fault")
+			}
+			c.log.protect(t, unix.PROT_READ|unix.PROT_WRITE)
+			disk := slices.Clone(c.log.Bytes())
+			c.log.onSync.Store(new(func(off, n int64) { copy(disk[off:off+n], c.log.Bytes()[off:]) }))
+			end := c.store.log.Appended()
+			if next == "put" {
+				end = put(t, c.store, &c.batch[0]).End()
+			} else {
+				noErrors(t, c.store.Close())
+			}
+			if slices.Max(disk[end:]) != 0 {
+				t.Error("the disk still holds records of the batch")
+			}
+		})
 	}
 }

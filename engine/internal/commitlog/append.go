@@ -189,11 +189,18 @@ func (l *Log) appendBatch(batch []message.Message, plans []message.Plan, out []P
 	return nil
 }
 
-// eraseUnfinished erases what a failed batch has left after the end of the log. Recovery would accept
-// those records if a later append ended where one of them begins. The caller holds the append lock.
+// eraseUnfinished durably erases what a failed batch has left after the end of the log. Recovery
+// would accept those records if a later append ended where one of them begins. The caller holds the
+// append lock.
 func (l *Log) eraseUnfinished() error {
-	if err := l.queue.Last().EraseUnpublished(l.unfinished); err != nil {
+	tail := l.queue.Last()
+	if err := tail.EraseUnpublished(l.unfinished); err != nil {
 		return fmt.Errorf("erase the records of a failed batch: %w", err)
+	}
+	l.syncMu.Lock() // the kernel reports a lost write only once, and no flush may miss it
+	defer l.syncMu.Unlock()
+	if err := tail.SyncTo(tail.Wrote() + l.unfinished); err != nil {
+		return l.syncFailed(err)
 	}
 	l.unfinished = 0
 	return nil

@@ -47,14 +47,8 @@ func (l *Log) Flush() (err error) {
 		}
 		began := time.Now()
 		n, err := f.Sync(l.opt.SyncPath)
-		if segment.WritesLost(err) || errors.Is(err, segment.ErrTruncated) {
-			l.opt.Logger.Error(ErrSyncFailed.Error(), "err", err)
-			failure := fmt.Errorf("%w: %w", ErrSyncFailed, err)
-			l.rejected.Store(&failure) // overrides ErrClosing, so that the final flush fails too
-			return failure
-		}
 		if err != nil {
-			return err
+			return l.syncFailed(err)
 		}
 		if n > 0 {
 			l.syncs.syncs.AddSince(began)
@@ -71,6 +65,18 @@ func (l *Log) Flush() (err error) {
 	}
 	l.durableMs.Store(now)
 	return nil
+}
+
+// syncFailed returns the error to report for a failed sync. If data may be lost, it makes all later
+// appends and flushes fail. The caller holds syncMu.
+func (l *Log) syncFailed(err error) error {
+	if !segment.WritesLost(err) && !errors.Is(err, segment.ErrTruncated) {
+		return err
+	}
+	l.opt.Logger.Error(ErrSyncFailed.Error(), "err", err)
+	failure := fmt.Errorf("%w: %w", ErrSyncFailed, err)
+	l.rejected.Store(&failure) // overrides ErrClosing, so that the final flush fails too
+	return failure
 }
 
 // publishedMs returns a Unix time in milliseconds such that all records stored before that time are

@@ -74,7 +74,7 @@ type Log struct {
 
 	rejected atomic.Pointer[error] // why appends are rejected; nil while they are accepted
 
-	syncMu    sync.Mutex   // serializes syncs
+	syncMu    sync.Mutex   // serializes syncs; its holder never waits for the append lock
 	commitMu  sync.Mutex   // serializes commits, which continue during a sync; acquired after syncMu
 	committed atomic.Int64 // written under commitMu
 	flushed   atomic.Int64 // written under syncMu
