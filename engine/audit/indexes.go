@@ -83,7 +83,7 @@ func loadIndex(r *Report, root string, layout index.Layout, l *logWalk) (*indexW
 }
 
 // unsynced reports whether the index file being checked was not yet durable when the store crashed.
-// If so, engine.Open checks and repairs every item in it.
+// If so, engine.Open checks and repairs every item in it that the saved slots do not cover.
 func (w *indexWalk) unsynced() bool {
 	s := &w.r.State
 	if !s.Abort || len(w.files) == 0 {
@@ -115,7 +115,13 @@ func (w *indexWalk) load() error {
 	}
 	w.r.Index.FileSlots, w.r.Index.FileItems = w.layout.Slots, w.layout.Items
 	w.content, w.next = b, 1
-	w.layout.Audit(b, w.unsynced() && f.items() < w.layout.Items-1, func(what string) { w.r.fault(derivedSeverity(w.unsynced()), Index, f.name, 0, "%s", what) })
+	slots := b[index.HeaderBytes:][:w.layout.Slots*index.SlotBytes]
+	saved := index.SavedItems(f.Path, slots, f.items(), w.r.State.positions().IndexSlotsSum)
+	unfinished := w.unsynced() && f.items() < w.layout.Items-1
+	w.layout.Audit(b, unfinished, func(item int, what string) {
+		readByOpen := item == 0 || item > saved
+		w.r.fault(derivedSeverity(w.unsynced() && readByOpen), Index, f.name, 0, "%s", what)
+	})
 	if f.Header.EndMs < 0 { // engine.Open would copy this time to the checkpoint
 		w.r.fault(Rebuildable, Index, f.name, 0, "the index header has a negative end time, %d", f.Header.EndMs)
 	}

@@ -7,8 +7,13 @@ import "fmt"
 // allocates four bytes per slot. The header may count either used slots or items, because RocketMQ
 // releases differ in this. If unfinished is set, the file's writer is running or has crashed, so
 // the slots need not be current and are not checked.
-func (l Layout) Audit(b []byte, unfinished bool, fault func(what string)) {
-	faultf := func(format string, args ...any) { fault(fmt.Sprintf(format, args...)) }
+//
+// The fault function also gets the number of the faulty item, or 0 for the header or a slot.
+func (l Layout) Audit(b []byte, unfinished bool, fault func(item int, what string)) {
+	faultf := func(format string, args ...any) { fault(0, fmt.Sprintf(format, args...)) }
+	itemFault := func(n int, format string, args ...any) {
+		fault(n, fmt.Sprintf("index item %d ", n)+fmt.Sprintf(format, args...))
+	}
 	h := DecodeHeader(b)
 	switch {
 	case int64(len(b)) != l.FileBytes():
@@ -23,16 +28,16 @@ func (l Layout) Audit(b []byte, unfinished bool, fault func(what string)) {
 	for n := 1; n < int(h.Count); n++ {
 		it := l.Item(b, n)
 		if it.Hash < 0 || it.Seconds < 0 {
-			faultf("index item %d has a negative field: hash %d, seconds %d", n, it.Hash, it.Seconds)
+			itemFault(n, "has a negative field: hash %d, seconds %d", it.Hash, it.Seconds)
 			continue
 		}
 		if it.Physical < before {
-			faultf("index item %d has log offset %d, which is less than the previous offset, %d", n, it.Physical, before)
+			itemFault(n, "has log offset %d, which is less than the previous offset, %d", it.Physical, before)
 		}
 		before = it.Physical
 		slot := l.SlotOf(it.Hash)
 		if it.Previous != newest[slot] {
-			faultf("index item %d links to previous item %d, expected %d", n, it.Previous, newest[slot])
+			itemFault(n, "links to previous item %d, expected %d", it.Previous, newest[slot])
 		}
 		if newest[slot] == 0 {
 			used++

@@ -56,7 +56,7 @@ func (e Listed) Layout(guess Layout) (l Layout, ok bool, err error) {
 			unfinished := n == agreeAll-1 && e.unfinishedIn(other, content)
 			consistent := n == agreeAll || unfinished
 			if consistent && guess.FileBytes() == e.Bytes { // do not mistake corruption for another layout
-				other.Audit(b, unfinished, func(string) { consistent = false })
+				other.Audit(b, unfinished, func(int, string) { consistent = false })
 			}
 			if consistent && !unfinished {
 				return other, true, nil

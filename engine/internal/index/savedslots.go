@@ -46,7 +46,7 @@ func (s *Set) saveSlots(f *File) (err error) {
 		return err
 	}
 	// Write in pieces, so that a sync of the log waits for one piece at most.
-	sum, room := f.nameSum(), make([]byte, strideBytes)
+	sum, room := nameSum(f.Path()), make([]byte, strideBytes)
 	for first := 0; first < f.layout.Slots; first += len(room) / SlotBytes {
 		piece := room[:min(len(room), (f.layout.Slots-first)*SlotBytes)]
 		state.read(piece, first)
@@ -63,7 +63,7 @@ func (s *Set) saveSlots(f *File) (err error) {
 }
 
 // nameSum is the start of the checksum of the slots, so that it does not apply to a rebuilt file.
-func (f *File) nameSum() uint32 { return crc32.ChecksumIEEE([]byte(filepath.Base(f.Path()))) }
+func nameSum(path string) uint32 { return crc32.ChecksumIEEE([]byte(filepath.Base(path))) }
 
 // A slotsState stands for the slots of a file as they were when it had a certain number of items.
 type slotsState struct {
@@ -110,11 +110,20 @@ func (f *File) savedItems(sum uint32) int {
 	}
 	slots := make([]byte, f.layout.Slots*SlotBytes)
 	_, err := f.seg.ReadAt(slots, HeaderBytes)
-	if err != nil || crc32.Update(f.nameSum(), crc32.IEEETable, slots) != sum {
+	if err != nil {
+		return 0
+	}
+	return SavedItems(f.Path(), slots, min(f.Len(), f.layout.Items-1), sum)
+}
+
+// SavedItems returns how many items recovery keeps without reading them. It takes the path, the
+// slots and the number of items of an index file, and the checksum from the checkpoint.
+func SavedItems(path string, slots []byte, items int, sum uint32) int {
+	if sum == 0 || crc32.Update(nameSum(path), crc32.IEEETable, slots) != sum {
 		return 0
 	}
 	_, newest := countSlots(slots)
-	if newest > min(f.Len(), f.layout.Items-1) {
+	if newest > items {
 		return 0
 	}
 	return newest
