@@ -139,9 +139,10 @@ func (r *batchReader) fill(b *batch, limit int64) (err error) {
 var errNoRecord = errors.New("the commit log has no valid record at this offset")
 
 // isBlank reports whether data starts with a blank record, the padding at the end of a log file.
+// Only the header must be readable, because the writer publishes it before the padding.
 func isBlank(data []byte) bool {
-	_, magic, err := message.RecordSize(data)
-	return err == nil && magic == message.MagicBlank
+	_, magic := message.PeekHeader(data)
+	return magic == message.MagicBlank
 }
 
 // decode decodes consecutive records from data, which starts at the given log offset. It uses the
