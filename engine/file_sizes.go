@@ -25,6 +25,10 @@ const (
 	maxQueueDivisor, maxIndexDivisor = 32, 1024
 	// A new store expects to get at least this fraction of its volume, however full that is today.
 	leastVolumeShare = 64
+	// The current and the next log file each reserve 2 MiB at a time. On a volume below
+	// tinyVolumeBytes, that could take the last blocks from the queues. Such a volume is therefore
+	// divided into at least tinyVolumeFiles files.
+	tinyVolumeBytes, tinyVolumeFiles = 64 << 20, 32
 )
 
 // volumeOf measures the volume that holds the commit log of dir, or that will hold it. The result
@@ -50,6 +54,11 @@ func (o *Options) fitFileSizes(volume retention.Disk) {
 	}
 	recordBytes := cmp.Or(o.MaxBodyBytes, message.DefaultMaxBodyBytes) + recordOverheadBytes
 	fitting := retention.DefaultFileBytes(room, recordBytes)
+	if volume.Capacity > 0 && volume.Capacity < tinyVolumeBytes {
+		for fitting > max(volume.Capacity/tinyVolumeFiles, storedir.LeastLogBytes) {
+			fitting /= 2
+		}
+	}
 	o.CommitLogFileBytes = cmp.Or(o.CommitLogFileBytes, fitting)
 
 	divisor := max(retention.StandardFileBytes/max(fitting, o.CommitLogFileBytes), 1)

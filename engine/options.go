@@ -25,9 +25,9 @@ type Options struct {
 	//
 	// Default: the size of the existing files, or 1 GiB. If MaxLogBytes or the volume's room below
 	// DiskWarningPercent is less than 8 GiB, the default is an eighth of that, rounded down to a
-	// power of two. It is up to a quarter if MaxBodyBytes needs it. The default files of the queues
-	// and the index then shrink too. [Store.Options] returns the sizes, which a RocketMQ broker needs
-	// to open the directory.
+	// power of two. It is up to a quarter if MaxBodyBytes needs it, but at most 1/32 of a volume
+	// below 64 MiB. The default files of the queues and the index then shrink too. [Store.Options]
+	// returns the sizes, which a RocketMQ broker needs to open the directory.
 	//
 	// Open rejects a size of which MaxLogBytes or the volume cannot hold two files. If such files
 	// already exist, it logs a warning instead.
