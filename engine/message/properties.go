@@ -156,19 +156,28 @@ func (p Properties) HasKey(key string) bool {
 // Append adds a property without checking whether the name already exists. It fails with
 // [ErrProperty] if the name or the value is empty or contains the separator byte 0x01 or 0x02.
 func (p Properties) Append(name, value string) (Properties, error) {
-	if err := checkProperty(name, value); err != nil {
+	const mostSeparators = 3
+	buffer := make([]byte, 0, len(p)+len(name)+len(value)+mostSeparators)
+	buffer, err := AppendProperty(append(buffer, p...), name, value)
+	if err != nil {
 		return p, err
 	}
-	const mostSeparators = 3
-	p = append(make(Properties, 0, len(p)+len(name)+len(value)+mostSeparators), p...)
-	if p.openEnded() {
-		p = append(p, propertySeparator)
+	return slices.Clip(buffer), nil
+}
+
+// AppendProperty is like [Properties.Append], for a caller that reuses a buffer to avoid
+// allocations. Like the built-in append, it writes to the spare capacity of the buffer.
+func AppendProperty(buffer []byte, name, value string) ([]byte, error) {
+	if err := checkProperty(name, value); err != nil {
+		return buffer, err
 	}
-	p = append(p, name...)
-	p = append(p, nameSeparator)
-	p = append(p, value...)
-	p = append(p, propertySeparator)
-	return slices.Clip(p), nil
+	if Properties(buffer).openEnded() {
+		buffer = append(buffer, propertySeparator)
+	}
+	buffer = append(buffer, name...)
+	buffer = append(buffer, nameSeparator)
+	buffer = append(buffer, value...)
+	return append(buffer, propertySeparator), nil
 }
 
 // Set adds a property, replacing any existing property with that name. It fails with [ErrProperty]

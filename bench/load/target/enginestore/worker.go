@@ -87,7 +87,7 @@ func (w *worker) put(topic string, queueID int32, request, reply *target.Frame) 
 func appendProperties(p message.Properties, m target.Message, flags target.Flags) (_ message.Properties, err error) {
 	add := func(wanted bool, name, value string) {
 		if wanted && err == nil {
-			p, err = p.Append(name, value)
+			p, err = message.AppendProperty(p, name, value)
 		}
 	}
 	add(len(m.Key) > 0, message.PropertyUniqueKey, borrow(m.Key))
