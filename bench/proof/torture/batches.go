@@ -8,8 +8,6 @@ import (
 	"sync/atomic"
 	"time"
 
-	"golang.org/x/sys/unix"
-
 	"commitlab/engine/message"
 	"commitlab/engine/mmap"
 )
@@ -96,7 +94,7 @@ func (c *batchCutter) aim(batch []message.Message, offset, fileBytes int64) erro
 		return nil
 	}
 	file.cut.Store(cut)
-	return unix.Mprotect(file.Bytes()[cut:], unix.PROT_READ)
+	return mmap.WriteProtect(file.Bytes()[cut:])
 }
 
 // A cuttableFile is the mapping of a commit log file in which a batchCutter can place its cut.
