@@ -83,7 +83,7 @@ func hideJava(t *testing.T) {
 	t.Setenv("PATH", dir+string(os.PathListSeparator)+os.Getenv("PATH"))
 }
 
-// exampleFiles returns a real path for each one that the documents use as an example.
+// exampleFiles returns a real path or name for each one that the documents use as an example.
 func exampleFiles(t *testing.T) map[string]string {
 	dir := dirtest.Unpack(t, "../../engine/testdata/rocketmq-broker/default.tar.gz")
 	return map[string]string{
@@ -91,6 +91,8 @@ func exampleFiles(t *testing.T) map[string]string {
 		"~/store":           filepath.Join(dir, "default", "store"),
 		"/path/on/the/disk": filepath.Join(dir, "disk"),
 		"/tmp/torture":      filepath.Join(dir, "torture"),
+		"orders":            "T", // a topic and a key of that store
+		"order-42":          "key42",
 	}
 }
 
