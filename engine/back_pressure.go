@@ -2,6 +2,7 @@ package engine
 
 import (
 	"cmp"
+	"math"
 	"sync/atomic"
 	"time"
 
@@ -13,10 +14,16 @@ import (
 // within these limits.
 const shortestPoll, longestPoll = 200 * time.Microsecond, 100 * time.Millisecond
 
+// The dispatch backlog is at most the volume divided by this number. Its queue entries and index
+// items have no blocks yet, and must fit in the margin above DiskWarningPercent.
+const undispatchedShare = 128
+
 // backPressure makes puts wait while the store's background work lags too far behind them. It is
 // safe for concurrent use.
 type backPressure struct {
 	store *Store
+	// maxUndispatched is the bound that the volume sets for the dispatch backlog, in bytes.
+	maxUndispatched int64
 	// freeTo is the log offset below which the backlog cannot exceed its bound. It spares most puts
 	// from reading watermarks that other CPUs write.
 	freeTo atomic.Int64
@@ -25,7 +32,8 @@ type backPressure struct {
 }
 
 func newBackPressure(s *Store) *backPressure {
-	return &backPressure{store: s, line: waits.NewLine()}
+	bound := cmp.Or(volumeOf(s.dir).Capacity/undispatchedShare, math.MaxInt64)
+	return &backPressure{store: s, maxUndispatched: bound, line: waits.NewLine()}
 }
 
 // laggard returns what puts must wait for, or waits.None.
@@ -38,11 +46,15 @@ func (b *backPressure) laggard() waits.Cause {
 	if end < b.freeTo.Load() {
 		return waits.None
 	}
-	backlog, cause := end-s.log.Flushed(), waits.FlushBacklog
-	if s.dispatch != nil && s.dispatch.Backlog() > backlog {
-		backlog, cause = s.dispatch.Backlog(), waits.DispatchBacklog
+	bound := s.log.MaxBacklog()
+	room, cause := bound-(end-s.log.Flushed()), waits.FlushBacklog
+	if s.dispatch != nil {
+		dispatchRoom := min(bound, b.maxUndispatched) - s.dispatch.Backlog()
+		if dispatchRoom < room {
+			room, cause = dispatchRoom, waits.DispatchBacklog
+		}
 	}
-	if room := s.log.MaxBacklog() - backlog; room > 0 {
+	if room > 0 {
 		b.freeTo.Store(end + room)
 		return waits.None
 	}

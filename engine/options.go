@@ -30,7 +30,8 @@ type Options struct {
 	// returns the sizes, which a RocketMQ broker needs to open the directory.
 	//
 	// Open rejects a size of which MaxLogBytes or the volume cannot hold two files. If such files
-	// already exist, it logs a warning instead.
+	// already exist, it logs a warning instead. On a volume below 64 MiB, files of 2 MiB or more can
+	// take the last blocks from the queues, and puts then fail until the queues have caught up.
 	// RocketMQ: mappedFileSizeCommitLog.
 	CommitLogFileBytes int64
 	// MaxBodyBytes is the size of the largest message body that a put accepts. Default: 4 MiB.

@@ -44,6 +44,10 @@ func (s *Store) prepareRetention() {
 
 // newCleaner connects a cleaner to the log, the queues and the index, which must be loaded.
 func (s *Store) newCleaner() *retention.Cleaner {
+	var wholeFilesIn string
+	if s.opt.WarmUp || s.opt.MemoryLock {
+		wholeFilesIn = s.dir.CommitLog()
+	}
 	return retention.NewCleaner(retention.Config{
 		Log:       s.log,
 		Disk:      s.disk,
@@ -62,6 +66,8 @@ func (s *Store) newCleaner() *retention.Cleaner {
 		Grace:     s.opt.DestroyForceAfter,
 		Manual:    s.opt.manual,
 		Blocking:  s.opt.Destroy == DestroyBlocking,
+
+		WholeFilesIn: wholeFilesIn,
 	})
 }
 

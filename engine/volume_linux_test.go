@@ -47,6 +47,30 @@ func TestRetention_KeepsUpOnASmallVolume(t *testing.T) {
 	}
 }
 
+func TestRetention_MakesRoomForAWarmedFile(t *testing.T) {
+	if !inNamespace(t) {
+		return
+	}
+	// Three files stay below every threshold, and the fourth does not fit.
+	o := Options{CommitLogFileBytes: 4 << 20, WarmUp: true, AppendStallTimeout: time.Minute}
+	overwriteVolume(t, mountMemory(t, "16m"), o, 16_000)
+}
+
+func TestPut_LeavesRoomForTheIndexOfUndispatchedMessages(t *testing.T) {
+	if !inNamespace(t) {
+		return
+	}
+	o := Options{AppendStallTimeout: time.Minute, Logger: slog.New(slog.DiscardHandler)}
+	s := openUnaudited(t, filepath.Join(mountMemory(t, "16m"), "store"), o, largeFiles)
+	m := keyedMessage("t", "", "a b c d e f g h i j k l m n o p q r s t u v w x y z", text("body", 4))
+	for s.log.Appended() < 20<<20 {
+		if _, err := s.Put(m); err != nil {
+			t.Fatalf("after %d MiB: %v", s.log.Appended()>>20, err)
+		}
+	}
+	noErrors(t, s.Close())
+}
+
 func TestRetention_KeepsUpOnTheGivenVolume(t *testing.T) {
 	if *givenVolume == "" {
 		t.Skip("needs -volume")

@@ -38,6 +38,9 @@ type Config struct {
 	Grace    time.Duration // how long readers may hold a deleted file
 	Manual   bool          // delete files only on request
 	Blocking bool          // wait for readers before a file is deleted
+
+	// WholeFilesIn is the log directory if a new file takes all its blocks at once, or else empty.
+	WholeFilesIn string
 }
 
 // A Schedule spreads the deletions that are not urgent over time.
@@ -175,6 +178,9 @@ func (c *Cleaner) continuePass(state State, file *Deletion) (deleted bool, err e
 func (c *Cleaner) decide(now time.Time) (State, Decision) {
 	noSpace := c.noSpace.Load() // first, so that the decision is newer than the report
 	state := c.observe(now)
+	if noSpace {
+		c.markExhausted(state.Disks)
+	}
 	decision := c.Policy.Decide(state)
 	c.Reaper.SetLeastRate(decision.FreeRate)
 	if !c.Manual {

@@ -6,6 +6,7 @@ import (
 	"math"
 	"os"
 	"path/filepath"
+	"syscall"
 
 	"commitlab/engine/fsutil"
 )
@@ -48,6 +49,23 @@ func available(dir string) int64 {
 }
 
 func (f *File) freeBytes() int64 { return available(filepath.Dir(f.Path())) }
+
+// RoomForWholeFile returns the free bytes that a new file of the given size needs with WarmUp or
+// MemoryLock. They include a margin for the queues and the index.
+func RoomForWholeFile(size int64) int64 { return size + size/8 }
+
+// checkRoom fails if a new file in dir would take all its blocks at once, and the disk has too few.
+// Even an allocation that fails holds the last blocks for a moment, which quarantines the queues.
+func (o *Options) checkRoom(dir string) error {
+	if !o.eager() {
+		return nil
+	}
+	needed, free := RoomForWholeFile(o.FileBytes), available(dir)
+	if free < needed {
+		return fmt.Errorf("%w: %d bytes are free, %d are needed", syscall.ENOSPC, free, needed)
+	}
+	return nil
+}
 
 // reserve returns the position up to which blocks are allocated when the file must hold end bytes.
 //

@@ -20,6 +20,9 @@ func Create(path string, base int64, o *Options) (*File, error) {
 // CreateWith is like Create, but writes the bytes in head at the start of the file before the file
 // becomes visible to other processes.
 func CreateWith(path string, base int64, head []byte, o *Options) (*File, error) {
+	if err := o.checkRoom(filepath.Dir(path)); err != nil {
+		return nil, fmt.Errorf("create log file %s: %w", path, err)
+	}
 	f, err := fsutil.CreateNew(path)
 	if err != nil {
 		return nil, fmt.Errorf("create log file: %w", err)
