@@ -32,6 +32,10 @@ type Run struct {
 	Steps []Step `json:"steps"`
 	// Deletions holds the times at which the space of a log file became free, counted from Started.
 	Deletions []time.Duration `json:"deletions_ns,omitempty"`
+	// Rolls holds the times at which the log moved on to a new file, counted from Started.
+	Rolls []time.Duration `json:"-"`
+	// Samples holds the machine's counters for each interval, in the order of their start.
+	Samples []Sample `json:"-"`
 
 	Intervals []Interval `json:"-"` // in the order of their start
 	// LogMissing says that the run was read from a directory without latency.hlog.
@@ -177,6 +181,14 @@ type Interval struct {
 	Metric     Metric
 	Start, End time.Duration // from the start of the first step
 	Values     *hist.Dist
+}
+
+// A Sample holds what the machine did in the period of an Interval. The counters are those of Usage,
+// and are 0 if the Usage of the step lists them as unknown.
+type Sample struct {
+	Start, End              time.Duration // from the start of the first step
+	ReadBytes, WrittenBytes int64
+	StolenCPU, TotalCPU     time.Duration
 }
 
 // Usage holds the resources that were used during a step, without the wait for its last answers.
