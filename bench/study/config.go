@@ -25,7 +25,8 @@ type Config struct {
 	Name string `yaml:"name"`
 	// Base is a built-in configuration. Default: Name, or broker if Conf is set.
 	Base string `yaml:"base"`
-	// Command is a program that speaks the protocol of package target, in place of Base.
+	// Command is a program that speaks the protocol of package target. It receives the settings
+	// of Base, which is optional here and must be a configuration of the engine.
 	Command Command `yaml:"command"`
 	// Conf is the path of a broker.conf, with which a whole broker is started.
 	Conf string `yaml:"conf"`
@@ -86,6 +87,11 @@ func findBase(name string) (Base, error) {
 	return Base{}, fmt.Errorf("unknown configuration %q%s", name, workload.Suggestion(name, names))
 }
 
+func isBase(name string) bool {
+	_, err := findBase(name)
+	return err == nil
+}
+
 // SelectConfigs replaces the configurations of s. Each word is the name of one of them, the name of
 // a built-in configuration, or the path of a broker.conf. A repeated name gets a number.
 func (s *Spec) SelectConfigs(words []string) {
@@ -133,7 +139,7 @@ func (c Config) renamed(name string) Config {
 // base returns the name of the built-in configuration, or "" if c has only a command or a target.
 func (c Config) base() string {
 	switch {
-	case len(c.Command) > 0 || c.Target != "":
+	case c.Target != "", len(c.Command) > 0 && !isBase(c.Name):
 		return c.Base
 	case c.Conf != "":
 		return cmp.Or(c.Base, rocketmq.Broker)
@@ -164,8 +170,13 @@ func (c Config) resolve(w workload.Spec) (resolved result.Config, notes []string
 	if err := checkName(c.Name); err != nil {
 		return resolved, nil, err
 	}
-	if len(c.Command) > 0 && (c.Base != "" || c.Conf != "") {
-		return resolved, nil, errors.New("command cannot be combined with base or conf")
+	if len(c.Command) > 0 && c.Conf != "" {
+		return resolved, nil, errors.New("command cannot be combined with conf")
+	}
+	hasOwnSettings := resolved.Base != c.Name || len(c.Set) > 0 || c.Conf != ""
+	if isBase(c.Name) && hasOwnSettings {
+		return resolved, nil, errors.New("this name is built in and stands for other settings; " +
+			"choose another name, and use base to start from a built-in configuration")
 	}
 	if resolved.Base == "rocketmq" && w.Delayed > 0 {
 		return resolved, nil, errors.New("the workload has delayed messages, which the store of RocketMQ 5 does not deliver; use broker or rocketmq-4")
@@ -191,8 +202,7 @@ func Program(ctx context.Context, executable string, c result.Config) (target.Pr
 		return target.Program{Address: c.Target, WarmUp: rocketmq.WarmUp}, nil
 	}
 	if len(c.Command) > 0 {
-		_, err := exec.LookPath(c.Command[0])
-		return target.Program{Command: c.Command, Settings: c.Set}, err
+		return commandProgram(c)
 	}
 	base, err := findBase(c.Base)
 	switch {
@@ -202,6 +212,22 @@ func Program(ctx context.Context, executable string, c result.Config) (target.Pr
 		return enginestore.Program(executable, c.Base, c.Set)
 	}
 	return rocketmq.Program(ctx, c.Base, c.Set)
+}
+
+// commandProgram returns the program of a configuration that has a command.
+func commandProgram(c result.Config) (target.Program, error) {
+	if _, err := exec.LookPath(c.Command[0]); err != nil {
+		return target.Program{}, err
+	}
+	if c.Base == "" {
+		return target.Program{Command: c.Command, Settings: c.Set}, nil
+	}
+	program, err := enginestore.Program(c.Command[0], c.Base, c.Set)
+	if err != nil {
+		return target.Program{}, fmt.Errorf("command with the settings of %s: %w", c.Base, err)
+	}
+	program.Command = c.Command
+	return program, nil
 }
 
 // The names of studies and configurations become names of directories.

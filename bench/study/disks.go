@@ -65,7 +65,7 @@ func (r *runner) onDisk(ctx context.Context, d setup, p driver.Plan, drive func(
 		volume.FileSystem = d.Model.FileSystem
 	}
 	if p.Program.Address == "" {
-		p.MemoryLimit, _ = MemoryLimit(d.workload, d.pressure, volume)
+		p.MemoryLimit, _ = MemoryLimit(d.workload, volume)
 	}
 	if isReal(*d.Disk) {
 		dir, err := newStoreDir(r.Dir)

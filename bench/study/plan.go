@@ -56,7 +56,7 @@ func (s Spec) plan(facts host.Facts, o Options) (result.Study, error) {
 	if p.Notes = slices.Clone(w.Notes); w.Sync && inMemory(facts.Dir) {
 		p.Notes = append(p.Notes, fmt.Sprintf("synchronous appends are not durable on %s; choose a directory on a disk with --dir", facts.Dir.FileSystem))
 	}
-	limit, missing := MemoryLimit(w, s.Pressure, facts.Dir)
+	limit, missing := MemoryLimit(w, facts.Dir)
 	if slices.ContainsFunc(s.Configs, func(c Config) bool { return c.Target == "" }) {
 		p.NotInEffect = missing
 	}

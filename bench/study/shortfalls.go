@@ -1,7 +1,6 @@
 package study
 
 import (
-	"cmp"
 	"errors"
 	"slices"
 
@@ -22,8 +21,9 @@ func shortfalls(err error) []result.Shortfall {
 
 // MemoryLimit returns the limit in bytes for a store on the given volume, or 0 for none. If a limit
 // is wanted but cannot be applied, missing says why.
-func MemoryLimit(w workload.Spec, pressure machine.Pressure, v host.Volume) (limit int64, missing []result.Shortfall) {
-	switch limit = cmp.Or(pressure.MemoryLimit, int64(w.Memory)); {
+func MemoryLimit(w workload.Spec, v host.Volume) (limit int64, missing []result.Shortfall) {
+	limit = int64(w.Memory)
+	switch {
 	case limit == 0:
 		return 0, nil
 	case inMemory(v):
@@ -71,7 +71,7 @@ func Shortfalls(root string) ([]result.Shortfall, error) {
 		return nil, err
 	}
 	volume := host.VolumeOf(root)
-	_, all := MemoryLimit(w, machine.Pressure{}, volume)
+	_, all := MemoryLimit(w, volume)
 	all = slices.Concat(all, shortfalls(machine.CanLock(int64(w.File))), machine.NewMeter(root, nil).Read(0).Unknown().Shortfalls())
 	if volume.ReadOnly || !isDir(root) {
 		return all, nil

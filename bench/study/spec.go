@@ -67,7 +67,7 @@ type studyFile struct {
 // workloadField holds either the name or path of a workload, or the workload itself.
 type workloadField struct {
 	source string
-	inline *workload.Spec
+	inline *workload.Definition
 }
 
 // UnmarshalYAML decodes a string or a mapping.
@@ -80,15 +80,16 @@ func (w *workloadField) UnmarshalYAML(decode func(any) error) error {
 		w.source = source
 		return nil
 	}
-	w.inline = new(workload.Spec)
+	w.inline = new(workload.Definition)
 	return decode(w.inline)
 }
 
 // load returns the resolved workload. A relative path starts at dir.
 func (w workloadField) load(dir string) (workload.Spec, error) {
 	if w.inline != nil {
-		w.inline.Name = cmp.Or(w.inline.Name, "inline")
-		return w.inline.Resolve()
+		s, err := w.inline.Resolve(dir)
+		s.Name = cmp.Or(s.Name, "inline")
+		return s, err
 	}
 	source := cmp.Or(w.source, DefaultWorkload)
 	if isPath(source) || isFile(relativeTo(dir, source)) {
@@ -204,6 +205,15 @@ func (s *Spec) SetDuration(d workload.Duration) {
 	for i := range s.conditions {
 		set(&s.conditions[i].workload)
 	}
+}
+
+// ChangeWorkload changes the workload of the study and those of its conditions. A condition keeps
+// the fields in which it differs from the study.
+func (s *Spec) ChangeWorkload(change workload.Change) {
+	for i, c := range s.conditions {
+		s.conditions[i].workload = change.Apply(c.workload, s.Workload)
+	}
+	s.Workload = change.Apply(s.Workload, s.Workload)
 }
 
 // ParseObjective parses text such as "append=20ms,end-to-end=100ms". A limit that the text omits keeps

@@ -15,13 +15,19 @@ type planFlags struct {
 	Workload  string             `placeholder:"FILE|NAME" help:"A workload file, an OpenMessaging Benchmark file, or a built-in workload; see loadgen list. Default: the study's, or small."`
 	Config    []string           `placeholder:"NAME|FILE" help:"The configurations, baseline first: names from loadgen list or the study file, or the path of a broker.conf, with which a whole RocketMQ 5.5.1 broker is started."`
 	Target    string             `placeholder:"HOST:PORT" help:"Load a RocketMQ broker that is already running, in place of --config. Describes the load and asks for confirmation first."`
-	Set       []string           `sep:"none" placeholder:"KEY=VALUE" help:"Change a setting of the last configuration. May be repeated. To see what a setting does: --config tuned,tuned --set populate=none."`
+	Set       []string           `sep:"none" placeholder:"KEY=VALUE" help:"Change a setting of the last configuration. May be repeated. In a study, KEY=a,b,c compares those values."`
 	Disk      []string           `sep:"none" placeholder:"DISK" help:"Run on an emulated disk, which needs root: gp3, hdd or iops=6000,rate=250MiB/s,latency=1ms; see loadgen list. May be repeated, to compare disks. Default: the study's, or real, the disk under --dir."`
 	Rate      string             `placeholder:"RATES" help:"The append rates of the steps, such as 5k, 5k,10k,20k or 50MB/s. One rate compares latencies. Only max searches for the highest rate. Default: the workload's, or the study's."`
 	Duration  *workload.Duration `placeholder:"TIME" help:"The duration of each step, except the holds of a search. Default: the workload's, or 1.5s."`
 	Objective string             `placeholder:"LIMITS" help:"The p99 latencies that a step must meet. Default: the study's, or append=50ms,end-to-end=200ms."`
 	Pressure  string             `placeholder:"KINDS" help:"Interference during the runs, such as held-readers=8,page-writer=200MB/s; see loadgen list."`
 	Seed      *uint64            `placeholder:"N" help:"Seed for the messages, the order of the runs, and the workload of the study drawn."`
+
+	Memory      *workload.Bytes     `placeholder:"SIZE" help:"Limit the store's memory and page cache, such as 4GiB; 0 for no limit. Default: the workload's."`
+	LogSize     *workload.Bytes     `placeholder:"SIZE" help:"The size of the commit log, at least two files. Default: the workload's."`
+	FileSize    *workload.Bytes     `placeholder:"SIZE" help:"The size of a commit log file. Default: the workload's."`
+	MessageSize *workload.Sizes     `placeholder:"SIZE" help:"The size of a message body, such as 4KiB. Default: the workload's."`
+	Lookups     *workload.Frequency `placeholder:"RATE" help:"Lookups per second, such as 0 or 2k. Default: the workload's."`
 }
 
 // apply changes the fields of s for which a flag is given. The error names every invalid flag.
@@ -41,6 +47,11 @@ func (f *planFlags) apply(s *study.Spec) error {
 			s.Workload = w
 		}
 	}
+	valid("--log-size", checkNotZero(f.LogSize))
+	valid("--file-size", checkNotZero(f.FileSize))
+	s.ChangeWorkload(workload.Change{
+		Memory: f.Memory, Log: f.LogSize, File: f.FileSize, Size: f.MessageSize, Lookups: f.Lookups,
+	})
 	if len(f.Config) > 0 {
 		s.SelectConfigs(f.Config)
 	}
@@ -52,11 +63,7 @@ func (f *planFlags) apply(s *study.Spec) error {
 	if len(f.Disk) > 0 {
 		s.Disks = f.Disk
 	}
-	var err error
-	if last := len(s.Configs) - 1; last >= 0 && len(f.Set) > 0 {
-		s.Configs[last], err = s.Configs[last].With(f.Set)
-		valid("--set", err)
-	}
+	valid("--set", s.Vary(f.Set))
 	if f.Rate != "" {
 		if rates, err := workload.ParseRates(f.Rate); valid("--rate", err) {
 			s.SetRates(rates)
@@ -68,6 +75,7 @@ func (f *planFlags) apply(s *study.Spec) error {
 		}
 		s.SetDuration(*f.Duration)
 	}
+	var err error
 	s.Objective, err = study.ParseObjective(f.Objective, s.Objective)
 	valid("--objective", err)
 	if f.Pressure != "" {
@@ -75,6 +83,14 @@ func (f *planFlags) apply(s *study.Spec) error {
 		valid("--pressure", err)
 	}
 	return errors.Join(errs...)
+}
+
+// checkNotZero rejects a size of 0, which a workload would take for its default. Nil is valid.
+func checkNotZero(size *workload.Bytes) error {
+	if size != nil && *size == 0 {
+		return errors.New("got 0, want a size such as 1GiB")
+	}
+	return nil
 }
 
 // outputFlags say where the commands study and run write, and what they print.

@@ -37,6 +37,9 @@ func (c *runCommand) Run(ctx context.Context, con console, parsed *kong.Context)
 	if err := errors.Join(c.apply(&spec), err); err != nil {
 		return usage(err)
 	}
+	if len(spec.Configs) > 1 {
+		return usage(errors.New(`--set: run takes one value; use loadgen study to compare several, or \, for a comma`))
+	}
 	m := measurement{console: con, outputFlags: c.outputFlags, args: parsed.Args}
 	return m.perform(ctx, func(o study.Options) (*result.Result, error) {
 		o.Profiles = profiles

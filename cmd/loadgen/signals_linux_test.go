@@ -38,7 +38,7 @@ echo $$ >> "$0.pids"
 [ "$(wc -l < "$0.pids")" != 2 ] || { : > "$0.stuck"; while read -r _; do :; done; exit; }
 exec '` + strings.Join(targettest.Store{}.Program().Command, "' '") + "'\n"
 	s := &stuckStudy{file: filepath.Join(dir, "tiny.yaml"), out: filepath.Join(dir, "results")}
-	text := fmt.Sprintf("{blocks: 2, workload: %q, pressure: memory-limit=256MiB, configs: [{name: a, command: sh ./store.sh}]}", tinyFile)
+	text := fmt.Sprintf("{blocks: 2, workload: {base: %q, memory: 256MiB}, configs: [{name: a, command: sh ./store.sh}]}", tinyFile)
 	must(t, os.WriteFile(filepath.Join(dir, "store.sh"), []byte(script), 0o666), os.WriteFile(s.file, []byte(text), 0o666))
 	s.Cmd = process(t, "study", s.file, "--out", s.out)
 	s.Stderr = &s.stderr

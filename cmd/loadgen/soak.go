@@ -10,7 +10,6 @@ import (
 
 	"commitlab/bench/host"
 	"commitlab/bench/load/driver"
-	"commitlab/bench/load/machine"
 	"commitlab/bench/load/target/enginestore"
 	"commitlab/bench/load/workload"
 	"commitlab/bench/proof/soak"
@@ -49,7 +48,7 @@ func (c *soakCommand) Run(ctx context.Context, con console) error {
 	}
 	p := newProgress(con.stderr, c.Quiet, (time.Duration(o.Lives()) * o.KillEvery).Milliseconds(), con.statusEvery)
 	var missing []result.Shortfall
-	o.Plan.MemoryLimit, missing = study.MemoryLimit(o.Plan.Workload, machine.Pressure{}, host.VolumeOf(c.Dir))
+	o.Plan.MemoryLimit, missing = study.MemoryLimit(o.Plan.Workload, host.VolumeOf(c.Dir))
 	for _, m := range missing {
 		p.note("%s", m.Line())
 	}

@@ -15,7 +15,6 @@ import (
 // Pressure describes what competes with a store during a run. A zero field adds nothing. Start
 // applies PageWriter, PageReader and CPUHogs, and whoever starts the store applies the rest.
 type Pressure struct {
-	MemoryLimit int64 // bytes; replaces the workload's limit
 	// HeldReaders is the number of readers that each hold a record of the oldest file for HoldFor.
 	HeldReaders int
 	HoldFor     time.Duration
@@ -40,7 +39,6 @@ var Kinds = []Kind{
 	{"held-readers", "8/2s", "readers that each hold a record in the oldest file for this long (default 2s)", (*Pressure).parseHeldReaders},
 	{"page-writer", "200MB/s", "write to another file at this rate, within the store's memory limit", (*Pressure).parsePageWriter},
 	{"page-reader", "200MB/s", "read a large file at this rate, within the store's memory limit, as a backup does", (*Pressure).parsePageReader},
-	{"memory-limit", "2GiB", "limit the store's memory and page cache, in place of the workload's limit", (*Pressure).parseMemoryLimit},
 	{"open-files", "4096", "limit the store's open files, like ulimit -n", (*Pressure).parseOpenFiles},
 	{"cpu-hog", "1", "run this many processes that do nothing but use CPU time", (*Pressure).parseCPUHogs},
 }
@@ -60,6 +58,8 @@ func ParsePressure(text string) (Pressure, error) {
 	for item := range strings.SplitSeq(text, ",") {
 		name, argument, _ := strings.Cut(strings.TrimSpace(item), "=")
 		switch i := slices.Index(names, name); {
+		case name == "memory-limit": // a kind in version 0.2
+			errs = append(errs, errors.New("memory-limit is no longer a pressure; use --memory, or memory in the workload"))
 		case i < 0:
 			errs = append(errs, fmt.Errorf("unknown kind of pressure %q; use one of %s", name, strings.Join(names, ", ")))
 		case slices.Contains(seen, name):
@@ -93,13 +93,6 @@ func parseRate(rate *int64, text string) (err error) {
 	return nil
 }
 
-func (p *Pressure) parseMemoryLimit(argument string) (err error) {
-	if p.MemoryLimit, err = workload.ParseBytes(argument); err != nil || p.MemoryLimit < workload.MinMemoryBytes {
-		return fmt.Errorf("a size of %v or more in bytes (B, not b for bits)", workload.Bytes(workload.MinMemoryBytes))
-	}
-	return nil
-}
-
 func (p *Pressure) parseOpenFiles(argument string) (err error) {
 	p.OpenFiles, err = parseCount(argument, 64, 1<<30)
 	return err
@@ -129,7 +122,6 @@ func (p Pressure) String() string {
 	add(p.HeldReaders > 0, "held-readers=%d/%v", p.HeldReaders, p.HoldFor)
 	add(p.PageWriter > 0, "page-writer=%v/s", workload.Bytes(p.PageWriter))
 	add(p.PageReader > 0, "page-reader=%v/s", workload.Bytes(p.PageReader))
-	add(p.MemoryLimit > 0, "memory-limit=%v", workload.Bytes(p.MemoryLimit))
 	add(p.OpenFiles > 0, "open-files=%d", p.OpenFiles)
 	add(p.CPUHogs > 0, "cpu-hog=%d", p.CPUHogs)
 	return strings.Join(items, ",")

@@ -30,6 +30,20 @@ var Builtin = []struct{ Name, Doc string }{
 // Load returns the resolved workload with a built-in name, or the one in a file. The file may have
 // this project's format or that of the OpenMessaging Benchmark.
 func Load(nameOrPath string) (Spec, error) {
+	s, err := loadFields(nameOrPath, ".", nil)
+	if err != nil {
+		return Spec{}, err
+	}
+	s, err = s.Resolve()
+	if err != nil {
+		return Spec{}, fmt.Errorf("workload file %s: %w", nameOrPath, err)
+	}
+	return s, nil
+}
+
+// loadFields is like Load, but fills in no defaults. A relative path starts at dir. The parameter
+// "reading" lists the files that have this workload as their direct or indirect base.
+func loadFields(nameOrPath, dir string, reading []string) (Spec, error) {
 	var names []string
 	for _, b := range Builtin {
 		names = append(names, b.Name)
@@ -37,6 +51,11 @@ func Load(nameOrPath string) (Spec, error) {
 	read, path := ReadFile, nameOrPath
 	if slices.Contains(names, nameOrPath) {
 		read, path = builtinFiles.ReadFile, "builtin/"+nameOrPath+".yaml"
+	} else if dir != "." && !filepath.IsAbs(path) {
+		path = filepath.Join(dir, path)
+	}
+	if slices.Contains(reading, path) {
+		return Spec{}, fmt.Errorf("%s is its own base", path)
 	}
 	text, err := read(path)
 	if errors.Is(err, fs.ErrNotExist) {
@@ -44,7 +63,7 @@ func Load(nameOrPath string) (Spec, error) {
 	}
 	var s Spec
 	if err == nil {
-		s, err = parse(text)
+		s, err = parseFields(text, filepath.Dir(path), append(reading, path))
 	}
 	if err != nil {
 		return Spec{}, cmp.Or(textfile.Mistaken(path, textfile.Workload), fmt.Errorf("workload file %s: %w", path, err))
@@ -53,14 +72,18 @@ func Load(nameOrPath string) (Spec, error) {
 	return s, nil
 }
 
-// parse returns the resolved workload in a file of either format.
-func parse(text []byte) (s Spec, err error) {
+// parseFields returns the workload in a file of either format; see loadFields.
+func parseFields(text []byte, dir string, reading []string) (Spec, error) {
 	if isOpenMessaging(text) {
-		if s, err = parseOpenMessaging(text); err != nil {
+		s, err := parseOpenMessaging(text)
+		if err != nil {
 			return s, fmt.Errorf("read as an OpenMessaging Benchmark workload: %w", err)
 		}
-	} else if err := DecodeYAML(text, &s); err != nil {
-		return s, err
+		return s, nil
 	}
-	return s.Resolve()
+	var d Definition
+	if err := DecodeYAML(text, &d); err != nil {
+		return Spec{}, err
+	}
+	return d.inherit(dir, reading)
 }

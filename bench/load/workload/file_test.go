@@ -205,3 +205,12 @@ func TestOpenMessaging_SizeDistributionBecomesAMix(t *testing.T) {
 		t.Errorf("got the sizes %v, %v; want %s", s.Size, err, want)
 	}
 }
+
+// parse returns the resolved workload in the text of a file.
+func parse(text []byte) (Spec, error) {
+	s, err := parseFields(text, ".", nil)
+	if err != nil {
+		return s, err
+	}
+	return s.Resolve()
+}

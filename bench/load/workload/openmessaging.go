@@ -31,6 +31,10 @@ type openMessaging struct {
 	DrainRatio    float64           `yaml:"backlogDrainRatio"`
 	Minutes       float64           `yaml:"testDurationMinutes"`
 	WarmupMinutes float64           `yaml:"warmupDurationMinutes"`
+
+	// In forks of the benchmark, these set how often statistics are printed.
+	SampleMillis float64 `yaml:"sampleRateMillis"`
+	LogMillis    float64 `yaml:"logIntervalMillis"`
 }
 
 // isOpenMessaging reports whether a workload file has a field that only that format has.
@@ -103,6 +107,8 @@ func parseOpenMessaging(text []byte) (Spec, error) {
 	ignore("consumerBacklogSizeGB", o.BacklogGiB > 0 && o.Subscriptions == 0)
 	ignore("backlogDrainRatio", o.DrainRatio != 0)
 	ignore("warmupDurationMinutes", o.WarmupMinutes != 0)
+	ignore("sampleRateMillis", o.SampleMillis != 0)
+	ignore("logIntervalMillis", o.LogMillis != 0)
 	if len(ignored) > 0 {
 		change("ignored: %s", strings.Join(ignored, ", "))
 	}

@@ -2,31 +2,21 @@
 # where that is necessary.
 name: conditions
 doc: the latencies of tuned against plain and RocketMQ in eleven conditions; 40 minutes; needs root, Java and Maven
-workload: &quick  # the built-in one, written out so that conditions can vary it
-  name: quick
-  topics: 16
-  queues: 4
-  size: 1KiB
-  groups: [{name: tailing}, {name: lagging, topics: 4, lag: oldest}]
-  lookups: 1000
-  log: 240MiB
-  file: 16MiB
-  memory: 160MiB
-  duration: 2.5s
+workload: quick
 tryRate: 20k
 latencies: [append.deleting, append.other]
 
 conditions:
   - {name: default}
   - {name: faster, tryRate: 45k}
-  - {name: 8KiB, workload: {<<: *quick, name: 8KiB, size: 8KiB}, tryRate: 6k}
-  - {name: ample, pressure: memory-limit=4GiB}  # what a user without cgroups measures
+  - {name: 8KiB, workload: {base: quick, name: 8KiB, size: 8KiB}, tryRate: 6k}
+  - {name: ample, workload: {base: quick, name: ample, memory: 4GiB}}  # what a user without cgroups measures
   - {name: writer, pressure: page-writer=100MB/s}
   - {name: reader, pressure: page-reader=200MB/s}
   - {name: held, pressure: held-readers=8}
   # With read-ahead, 1,000 lookups/s alone would exceed this disk.
-  - {name: gp3, disk: gp3, workload: {<<: *quick, name: few-lookups, lookups: 100, duration: 4s}, tryRate: 10k}
-  - {name: gp3-sync, disk: gp3, workload: {<<: *quick, name: sync, lookups: 100, duration: 4s, sync: true}, tryRate: 5k}
+  - {name: gp3, disk: gp3, workload: {base: quick, name: few-lookups, lookups: 100, duration: 4s}, tryRate: 10k}
+  - {name: gp3-sync, disk: gp3, workload: {base: quick, name: sync, lookups: 100, duration: 4s, sync: true}, tryRate: 5k}
   - {name: 1GiB-files, workload: large-files}
   - {name: small-folios, disk: "gp3,iops=16000,rate=1000MiB/s,folios=small"}
 

@@ -75,12 +75,20 @@ func (f field) set(o *engine.Options, value string) error {
 	return nil
 }
 
+// renamed maps the names that options had in version 0.2 to their current ones.
+var renamed = map[string]string{
+	"syncFlushTimeout":     "putTimeout",
+	"pageCacheBusyTimeout": "appendStallTimeout",
+}
+
 // apply changes the options that settings names. The error lists every invalid setting.
 func apply(o *engine.Options, settings map[string]string) error {
 	var errs []error
 	for _, name := range slices.Sorted(maps.Keys(settings)) {
 		if i := slices.IndexFunc(fields, func(f field) bool { return f.name == name }); i >= 0 {
 			errs = append(errs, fields[i].set(o, settings[name]))
+		} else if current, ok := renamed[name]; ok {
+			errs = append(errs, fmt.Errorf("option %s is now called %s", name, current))
 		} else if reason, ok := reserved[name]; ok {
 			errs = append(errs, fmt.Errorf("option %s cannot be set: %s", name, reason))
 		} else {

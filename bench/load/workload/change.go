@@ -1,0 +1,49 @@
+package workload
+
+import (
+	"fmt"
+	"slices"
+)
+
+// A Change replaces the fields of a [Spec] that have the same names. A nil field changes nothing.
+type Change struct {
+	Memory, Log, File *Bytes
+	Size              *Sizes
+	Lookups           *Frequency
+}
+
+// Apply returns s with the change. s is either original or a variation of it. A field in which the
+// two differ keeps its value, because it defines the variation. The result is not validated.
+func (c Change) Apply(s, original Spec) Spec {
+	if c.Memory != nil && s.Memory == original.Memory {
+		s.Memory = *c.Memory
+	}
+	if c.Log != nil && s.Log == original.Log {
+		s.Log = *c.Log
+	}
+	if c.File != nil && s.File == original.File {
+		s.File = *c.File
+		// Summary shows the other fields, but not this one.
+		s.Notes = append(slices.Clone(s.Notes), fmt.Sprintf("the log files have %v each", s.File))
+	}
+	if c.Size != nil && s.Size.String() == original.Size.String() {
+		s.Size = *c.Size
+	}
+	if c.Lookups != nil && s.Lookups == original.Lookups {
+		s.Lookups = float64(*c.Lookups)
+	}
+	return s
+}
+
+// A Frequency is a number of operations per second. Unlike a [Rate], it may be 0.
+type Frequency float64
+
+// UnmarshalText parses a number such as 0, 500, 5k or 5k/s.
+func (f *Frequency) UnmarshalText(text []byte) error {
+	n, err := parseCount(perSecond.ReplaceAllString(string(text), ""))
+	if err != nil || n < 0 {
+		return fmt.Errorf("got %q, want a number per second such as 0, 500 or 5k", text)
+	}
+	*f = Frequency(n)
+	return nil
+}

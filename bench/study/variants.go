@@ -1,0 +1,58 @@
+package study
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+)
+
+// Vary applies settings of the form KEY=VALUE or KEY=a,b,c to the last configuration. It replaces
+// that configuration with one for each combination of values. After an error, s is unchanged.
+func (s *Spec) Vary(settings []string) error {
+	if len(s.Configs) == 0 {
+		return nil // the plan reports this
+	}
+	last := len(s.Configs) - 1
+	variants := s.Configs[last:]
+	for _, setting := range settings {
+		choices, err := alternatives(setting)
+		if err != nil {
+			return err
+		}
+		var combined []Config
+		for _, variant := range variants {
+			for _, choice := range choices {
+				changed, err := variant.With([]string{choice})
+				if err != nil {
+					return err
+				}
+				combined = append(combined, changed)
+			}
+		}
+		variants = combined
+	}
+	s.Configs = slices.Concat(s.Configs[:last], variants)
+	return nil
+}
+
+// alternatives splits KEY=a,b into KEY=a and KEY=b. A comma after a backslash belongs to the value.
+// So does every comma in the JVM's flags, as in -Xlog:gc,safepoint.
+func alternatives(setting string) ([]string, error) {
+	const literalComma = "\x00" // cannot occur in an argument of a program
+	key, list, found := strings.Cut(setting, "=")
+	if !found {
+		return []string{setting}, nil // With reports this
+	}
+	list = strings.ReplaceAll(list, `\,`, literalComma)
+	if key == "jvm" {
+		list = strings.ReplaceAll(list, ",", literalComma)
+	}
+	var choices []string
+	for value := range strings.SplitSeq(list, ",") {
+		if value == "" && list != "" {
+			return nil, fmt.Errorf("got %q, want a value on both sides of each comma", setting)
+		}
+		choices = append(choices, key+"="+strings.ReplaceAll(value, literalComma, ","))
+	}
+	return choices, nil
+}

@@ -1,0 +1,103 @@
+package study
+
+import (
+	"maps"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+
+	"commitlab/bench/load/target"
+	"commitlab/bench/load/workload"
+)
+
+func TestChangeWorkload_KeepsWhatAConditionVaries(t *testing.T) {
+	s, err := parse([]byte("{workload: quick, conditions: [{name: a, workload: {base: quick, memory: 4GiB}}]}"), ".")
+	if err != nil {
+		t.Fatal(err)
+	}
+	size := workload.Bytes(1 << 30)
+	s.ChangeWorkload(workload.Change{Memory: &size, Log: &size, Lookups: new(workload.Frequency)})
+	if w := s.Workload; w.Memory != size || w.Log != size || w.Lookups != 0 {
+		t.Errorf("the study has %s", w.Summary())
+	}
+	if w := s.in(s.conditions[0]).Workload; w.Memory != 4<<30 || w.Log != size || w.Lookups != 0 {
+		t.Errorf("the condition has %s", w.Summary())
+	}
+}
+
+func TestWorkloadBase_SuppliesOmittedFields(t *testing.T) {
+	dir := t.TempDir()
+	for name, text := range map[string]string{
+		"own.yaml":  "{base: quick, lookups: 0}",
+		"loop.yaml": "{base: loop.yaml}",
+		"fork.yaml": "{topics: 16, partitionsPerTopic: 1, messageSize: 64, producersPerTopic: 1, " +
+			"testDurationMinutes: 1, sampleRateMillis: 5, logIntervalMillis: 5}",
+	} {
+		if err := os.WriteFile(filepath.Join(dir, name), []byte(text), 0o600); err != nil {
+			t.Fatal(err)
+		}
+	}
+	for base, producers := range map[string]int{"own.yaml": workload.SyncProducers, "fork.yaml": 16} {
+		s, err := parse([]byte("workload: {sync: true, groups: [], base: "+base+"}"), dir)
+		w := s.Workload
+		if err != nil || w.Topics != 16 || w.Lookups != 0 || w.Producers != producers {
+			t.Errorf("%s: got %+v, %v", base, w, err)
+		}
+	}
+	if _, err := parse([]byte("workload: loop.yaml"), dir); err == nil {
+		t.Error("a workload can be its own base")
+	}
+}
+
+func TestVary_CombinesListsAndKeepsCommasOfValues(t *testing.T) {
+	s := Spec{Configs: []Config{{Name: "plain"}, {Name: "rocketmq"}}}
+	err := s.Vary([]string{"a=1,2", `b=x\,y,z`, "jvm=-p,q"})
+	var got []string
+	for _, c := range s.Configs {
+		got = append(got, c.Set["a"]+c.Set["b"]+c.Set["jvm"])
+	}
+	want := []string{"", "1x,y-p,q", "1z-p,q", "2x,y-p,q", "2z-p,q"}
+	if err != nil || !slices.Equal(got, want) {
+		t.Errorf("got %q, %v, want %q", got, err, want)
+	}
+}
+
+func resolvedProgram(t *testing.T, c Config) (target.Program, error) {
+	resolved, _, err := c.resolve(workload.Spec{})
+	if err != nil {
+		return target.Program{}, err
+	}
+	return Program(t.Context(), "loadgen", resolved)
+}
+
+func TestBuiltinName_AlwaysMeansItsSettings(t *testing.T) {
+	plain, err := resolvedProgram(t, Config{Name: "plain"})
+	if err != nil {
+		t.Fatal(err)
+	}
+	sh := Command{"sh"}
+	for _, c := range []Config{{Name: "plain", Command: sh}, {Name: "pinned", Base: "plain", Command: sh}} {
+		got, err := resolvedProgram(t, c)
+		if err != nil || !maps.Equal(got.Settings, plain.Settings) || !slices.Equal(got.Command, sh) {
+			t.Errorf("%s: got %+v, %v", c.Name, got, err)
+		}
+	}
+	for _, c := range []Config{
+		{Name: "plain", Base: "tuned"},
+		{Name: "tuned", Set: map[string]string{"populate": "none"}},
+		{Name: "rocketmq", Command: sh},
+	} {
+		if _, err := resolvedProgram(t, c); err == nil {
+			t.Errorf("%+v was accepted", c)
+		}
+	}
+}
+
+func TestRenamedOption_ErrorGivesTheNewName(t *testing.T) {
+	_, err := resolvedProgram(t, Config{Name: "a", Base: "tuned", Set: map[string]string{"syncFlushTimeout": "1s"}})
+	if err == nil || !strings.Contains(err.Error(), "putTimeout") {
+		t.Errorf("got %v", err)
+	}
+}
