@@ -15,6 +15,9 @@ const (
 	stallFactor = 4
 )
 
+// stallLimit returns the length above which an operation has stalled, given its usual values.
+func stallLimit(usual []sample) time.Duration { return max(minStall, stallFactor*median(usual)) }
+
 // A Stall is the longest operation of one kind in all runs of a side.
 type Stall struct {
 	Metric result.Metric
@@ -59,7 +62,7 @@ func (s Side) hiddenStalls(load result.Load) (stalls []Stall) {
 		}
 		samples, _ := s.samples(load, statistic)
 		longest := s.longest(load, statistic.Metric)
-		if longest.Length > max(minStall, stallFactor*median(samples)) {
+		if longest.Length > stallLimit(samples) {
 			stalls = append(stalls, longest)
 		}
 	}

@@ -24,7 +24,8 @@ var (
 	pageCSS string
 
 	pageTemplate = template.Must(template.New("page").Funcs(template.FuncMap{
-		"svg": func(p chart.Plot) template.HTML { return template.HTML(p.SVG()) }, // SVG escapes its text
+		// SVG escapes its text.
+		"svg": func(c interface{ SVG() string }) template.HTML { return template.HTML(c.SVG()) },
 		"css": func() template.CSS { return template.CSS(chart.CSS + pageCSS) },
 	}).Parse(pageHTML))
 )
@@ -59,7 +60,7 @@ type figure struct {
 type diskSection struct {
 	On       string // names the disk after a heading
 	Rates    *ratesSection
-	Time     figure
+	Time     [][]*chart.Timeline
 	Details  []detail
 	RunNotes []string
 }
@@ -95,7 +96,7 @@ func WriteHTML(path string, tables []*compare.Table) error {
 		}
 		s := diskSection{On: onDisk("", t), Details: details(t), RunNotes: t.RunNotes}
 		if !t.WithoutLogs {
-			s.Time = figure{chart.Figure{Panels: timePlots(t)}, timeCaption}
+			s.Time = timelines(t)
 		}
 		if t.Ladder() {
 			s.Rates = &ratesSection{keepUnits(question(t)), diskTitle(t), metGrid(t), figure{Caption: ratesCaption}, againstPeak(t), evidence(t)}
@@ -112,9 +113,6 @@ func WriteHTML(path string, tables []*compare.Table) error {
 }
 
 const (
-	timeCaption = "The longest append (in color) and end-to-end latency (grey) of each interval, in the median run. " +
-		"The stripes are the steps, labeled with their offered rate. The shaded area is the backlog on a linear scale: " +
-		"the sum of the bytes not yet acknowledged, flushed, dispatched and deleted. Ticks at the top mark deletions."
 	ratesCaption = "A curve is the p99 of all runs together, so one slow run can lift it, and its band spans the single runs. " +
 		"Hollow points were not reached by every run, or have too few values."
 	marksCaption = " The curves show the short steps. ▼ marks the highest rate (the median of the runs), and ▶ a lower bound for it."

@@ -197,6 +197,7 @@ func latencyFigure(c *compare.Comparison, colors map[string]string) (f chart.Fig
 		}
 		f.Panels = append(f.Panels, p)
 	}
+	chart.AlignPlots(f.Panels...)
 	return f
 }
 

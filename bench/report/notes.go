@@ -51,7 +51,7 @@ func troubles(c *compare.Comparison) (notes []string) {
 		for _, stall := range s.Stalls {
 			when := "in"
 			if stall.At > 0 {
-				when = "about " + chart.Significant(stall.At.Seconds(), 2) + " s into"
+				when = "about " + chart.Elapsed(stall.At) + " into"
 			}
 			notes = append(notes, fmt.Sprintf("%s: one %s took %s, %s run %d.",
 				sideName(s), metricName(stall.Metric), duration(stall.Length), when, stall.Run))

@@ -3,7 +3,6 @@ package report
 import (
 	"cmp"
 	"fmt"
-	"maps"
 	"slices"
 	"time"
 
@@ -22,10 +21,10 @@ func loadPlots(t *compare.Table) []chart.Plot {
 			second = result.EndToEnd
 		}
 	}
-	return []chart.Plot{
+	return chart.AlignPlots(
 		loadPlot(t, "Append p99", result.Append, t.Study.Objective.Put),
 		loadPlot(t, metricTitles[second]+" p99", second, t.Study.Objective.EndToEnd),
-	}
+	)
 }
 
 var metricTitles = map[result.Metric]string{
@@ -54,81 +53,4 @@ func loadPlot(t *compare.Table, title string, m result.Metric, objective time.Du
 		p.Series = append(p.Series, series)
 	}
 	return p
-}
-
-// timePlots returns, for each configuration, the latency over time in the median run: by the highest
-// rate if there is one, and else by the append p99.
-func timePlots(t *compare.Table) (plots []chart.Plot) {
-	var all []float64
-	for _, row := range t.Rows {
-		if len(row.Runs) == 0 {
-			continue
-		}
-		runs := slices.SortedStableFunc(slices.Values(row.Runs), func(a, b compare.RunRate) int {
-			return cmp.Or(cmp.Compare(a.Highest.Value, b.Highest.Value), cmp.Compare(a.Run.Steps[0].Latency[result.Append].P99, b.Run.Steps[0].Latency[result.Append].P99))
-		})
-		run := runs[(len(runs)-1)/2].Run
-		p := chart.Plot{
-			Title: fmt.Sprintf("%s, block %d", Shorten(row.Config, 32), run.Block), Axis: chart.Time, XLabel: "seconds", Periods: stepPeriods(run),
-			Series: []chart.Series{{Class: "grey thin", Points: maxima(run, result.EndToEnd)}, {Class: configColors(t)[row.Config], Points: maxima(run, result.Append)}},
-		}
-		for _, at := range run.Deletions {
-			p.Events = append(p.Events, at.Seconds())
-		}
-		for _, q := range slices.Concat(p.Series[0].Points, p.Series[1].Points) {
-			all = append(all, q.Y)
-		}
-		plots = append(plots, p)
-	}
-	for i := range plots {
-		plots[i].Include = all
-	}
-	return plots
-}
-
-// maxima returns the longest latency in each interval of a run. The intervals of a long run are
-// combined, so that the size of the page is bounded.
-func maxima(run *result.Run, m result.Metric) (points []chart.Point) {
-	const mostPoints = 400
-	intervals := slices.DeleteFunc(slices.Clone(run.Intervals), func(in result.Interval) bool { return in.Metric != m || in.Values.Count() == 0 })
-	for group := range slices.Chunk(intervals, len(intervals)/mostPoints+1) {
-		p := chart.Point{X: (group[0].Start + group[len(group)-1].End).Seconds() / 2}
-		for _, in := range group {
-			ns, _ := in.Values.Percentile(100)
-			p.Y = max(p.Y, float64(ns))
-		}
-		points = append(points, p)
-	}
-	return points
-}
-
-// stepPeriods returns the time that each step of a run took, labeled with its offered rate.
-func stepPeriods(run *result.Run) []chart.Period {
-	byStep := map[int]chart.Period{}
-	for _, in := range run.Intervals {
-		p, seen := byStep[in.Step]
-		if !seen {
-			p = chart.Period{From: in.Start.Seconds(), Label: chart.Short(run.Steps[in.Step].Offered), Backlog: backlogPoints(run.Steps[in.Step])}
-		}
-		p.To = max(p.To, in.End.Seconds())
-		byStep[in.Step] = p
-	}
-	var periods []chart.Period
-	for _, step := range slices.Sorted(maps.Keys(byStep)) {
-		periods = append(periods, byStep[step])
-	}
-	return periods
-}
-
-// backlogPoints returns the total backlog during a step. Of many samples, it keeps the maxima.
-func backlogPoints(s result.Step) (points []chart.Point) {
-	const mostPoints = 100
-	for group := range slices.Chunk(s.Backlog, len(s.Backlog)/mostPoints+1) {
-		p := chart.Point{X: group[0].At.Seconds()}
-		for _, b := range group {
-			p.Y = max(p.Y, float64(b.Unanswered+b.Unflushed+b.Undispatched+b.Undeleted))
-		}
-		points = append(points, p)
-	}
-	return points
 }

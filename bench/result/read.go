@@ -34,7 +34,7 @@ func Read(paths ...string) (*Result, error) {
 		} else if err := r.Study.join(s); err != nil {
 			return nil, fmt.Errorf("cannot combine %s with %s: %w", path, paths[0], err)
 		}
-		runs, err := readRuns(path, &s)
+		runs, err := readRuns(path, &s, func(*Run) bool { return true })
 		if err != nil {
 			return nil, err
 		}
@@ -112,14 +112,16 @@ func AppendNew[T any](list []T, more ...T) []T {
 }
 
 // readRuns returns the finished runs in a result directory, by disk and configuration.
-func readRuns(dir string, s *Study) (runs []*Run, err error) {
-	var cells []string
+// wanted selects them by their configuration, disk and block.
+func readRuns(dir string, s *Study, wanted func(*Run) bool) (runs []*Run, err error) {
+	var cells []Run
 	for _, d := range s.Disks {
 		for _, c := range s.Configs {
-			cells = append(cells, cell(c.Name, d.Key()))
+			cells = append(cells, Run{Config: c.Name, Disk: d.Key()})
 		}
 	}
-	for _, name := range cells {
+	for _, place := range cells {
+		name := cell(place.Config, place.Disk)
 		parent := filepath.Join(dir, runsDir, name)
 		entries, err := os.ReadDir(parent)
 		if err != nil && !errors.Is(err, fs.ErrNotExist) {
@@ -129,6 +131,10 @@ func readRuns(dir string, s *Study) (runs []*Run, err error) {
 			block, err := strconv.Atoi(e.Name())
 			if err != nil {
 				continue // not a run, such as a file of a file manager
+			}
+			place.Block = block
+			if !wanted(&place) {
+				continue
 			}
 			run, err := readRun(filepath.Join(parent, e.Name()), name, block)
 			if err != nil {

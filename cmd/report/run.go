@@ -56,12 +56,19 @@ func run(args []string, stdout, stderr io.Writer) error {
 
 // input selects the results to display.
 type input struct {
-	Results  []string `arg:"" name:"result" help:"The directory of a study, or those of its shards."`
+	Results  []string `arg:"" name:"result" help:"The directory of a study or of one of its runs, or those of its shards."`
 	Baseline string   `placeholder:"NAME" help:"Compare the other configurations with this one. The default is the first."`
 }
 
+func (in input) read() (*result.Result, error) {
+	if len(in.Results) == 1 {
+		return result.ReadPart(in.Results[0])
+	}
+	return result.Read(in.Results...)
+}
+
 func (in input) tables() ([]*compare.Table, error) {
-	r, err := result.Read(in.Results...)
+	r, err := in.read()
 	if err != nil {
 		return nil, err
 	}

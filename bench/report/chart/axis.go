@@ -14,8 +14,6 @@ const (
 	// Percentile is the n for which one in n operations took longer, so that 1000 stands for p99.9.
 	// As in HdrHistogram's plots, the scale is logarithmic, which expands the tail.
 	Percentile
-	// Time is in seconds, on a linear scale from zero.
-	Time
 )
 
 // A label is the text for a value of an axis.
@@ -26,8 +24,7 @@ type label struct {
 
 // layout returns the function that maps the values in e to pixels, and the labels of the axis.
 func (a Axis) layout(e extent) (at func(float64) float64, labels []label) {
-	switch a {
-	case Percentile:
+	if a == Percentile {
 		s := logScale{1, max(e.max, 10) * 1.5, left, right}
 		labels = []label{{2, "50"}}
 		for nines := 1; math.Pow10(nines) <= s.max; nines++ {
@@ -35,12 +32,6 @@ func (a Axis) layout(e extent) (at func(float64) float64, labels []label) {
 			labels = append(labels, label{tail, strconv.FormatFloat(100-100/tail, 'f', max(nines-2, 0), 64)})
 		}
 		return s.at, labels
-	case Time:
-		gap := roundUp(e.max / 8)
-		for i := 0.0; i*gap <= e.max; i++ {
-			labels = append(labels, label{i * gap, Short(i * gap)})
-		}
-		return func(v float64) float64 { return left + v/e.max*(right-left) }, labels
 	}
 	s := logScale{e.min / 1.15, e.max * 1.15, left, right}
 	multiples := []float64{1, 2, 5}

@@ -32,6 +32,7 @@ func TestFormat_RatesAndCounts(t *testing.T) {
 		Count(0): "0", Count(999): "999", Count(1000): "1,000", Count(-1234567): "-1,234,567",
 		PerSecond(199998.4): "199,998", PerSecond(1): "1.00", PerSecond(math.NaN()): NoData,
 		Short(50_000): "50k", Short(1_250_000): "1.25M", Short(999.7): "1k", RoundDuration(1.5e9): "1.5 s",
+		Elapsed(2.44e9): "2.4 s", Elapsed(425e9): "7m05s", Elapsed(47262.5e9): "13h07m42s",
 		Significant(0.9996, 3): "1.00",
 	} {
 		if got != want {
@@ -77,11 +78,18 @@ func charts() map[string]string {
 	}
 	load := Plot{Title: "<a> & b", Axis: Load, Series: series, Objective: 5e7}
 	figure := Figure{Legend: []Key{{Name: "<name>", Class: Class(0)}}, Panels: []Plot{load, load}}
+	spans := []Span{{-5, 0, 0}, {0, 1e9, 1}, {2e9, 2e9, 5e9}}
+	timeline := &Timeline{Title: "a&b", Steps: spans, Rolls: spans, Lanes: []Lane{
+		{Name: "<", Layers: [][]Span{spans}, Peak: 5e9, PeakAt: 2e9},
+		{Name: "linear", Unit: "%", Layers: [][]Span{spans}},
+		{Name: "empty", Layers: [][]Span{nil}},
+	}}
+	AlignTimelines(timeline)
 	return map[string]string{
 		"load":       load.SVG(),
 		"one step":   Plot{Axis: Load, Series: series[1:]}.SVG(),
 		"percentile": Plot{Axis: Percentile, Series: series}.SVG(),
-		"time":       Plot{Axis: Time, Series: series, Periods: []Period{{0, 500, "a&b", series[0].Points}, {500, 1e3, "c", nil}}, Events: []float64{5, 2e3}}.SVG(),
+		"time":       timeline.SVG(),
 		"empty":      Plot{Axis: Load}.SVG(),
 		"standalone": Standalone("<title>", "a & b", figure, figure),
 	}
@@ -122,6 +130,23 @@ func TestCSS_DefinesLightAndDarkColors(t *testing.T) {
 		name := "--c" + strconv.Itoa(i) + ":"
 		if n := strings.Count(CSS, name); n != 2 {
 			t.Errorf("%s is defined %d times, want once for light and once for dark", name, n)
+		}
+	}
+}
+
+func TestAlign_GivesPanelsTheSameAxes(t *testing.T) {
+	var plots []Plot
+	var timelines []*Timeline
+	for _, s := range []Span{{0, 1e9, 1e3}, {0, 9e9, 1e8}} {
+		plots = append(plots, Plot{Series: []Series{{Points: []Point{{X: s.To.Seconds(), Y: s.Value}}}}})
+		timelines = append(timelines, &Timeline{Lanes: []Lane{{Layers: [][]Span{{s}}}}})
+	}
+	AlignPlots(plots...)
+	AlignTimelines(timelines...)
+	labels := func(svg string) []string { return regexp.MustCompile("<text.*").FindAllString(svg, -1) }
+	for _, pair := range [][2]string{{plots[0].SVG(), plots[1].SVG()}, {timelines[0].SVG(), timelines[1].SVG()}} {
+		if !slices.Equal(labels(pair[0]), labels(pair[1])) {
+			t.Errorf("the labels differ:\n%s\n%s", pair[0], pair[1])
 		}
 	}
 }

@@ -14,11 +14,16 @@ type Plot struct {
 	Objective float64
 	// DiskLimit is a position on the horizontal axis, which is drawn as a line unless it is 0.
 	DiskLimit float64
-	// Include lists latencies that the vertical axis must cover, so that plots can share a scale.
-	Include []float64
-	Periods []Period
-	// Events lists ascending positions on the horizontal axis, which are marked with ticks at the top.
-	Events []float64
+
+	peers []Plot // whose values the axes also cover
+}
+
+// AlignPlots gives plots the same scales, and returns them.
+func AlignPlots(plots ...Plot) []Plot {
+	for i := range plots {
+		plots[i].peers = plots
+	}
+	return plots
 }
 
 // A Series is the curve of one configuration.
@@ -44,13 +49,6 @@ type Mark struct {
 	Tip     string
 }
 
-// A Period is a labeled range of the horizontal axis.
-type Period struct {
-	From, To float64
-	Label    string
-	Backlog  []Point // whose Y is in bytes
-}
-
 // The size of a plot suits half of a page, or a phone's screen with a larger font.
 const (
 	width, height = 560.0, 340.0
@@ -64,22 +62,21 @@ const (
 func (p Plot) SVG() string {
 	c := newCanvas("chart", p.Title+" against "+p.XLabel, width, height)
 	c.text("heading", 0, 17, start, p.Title)
-	xs, ys := p.extents()
+	xs, ys := newExtent(), newExtent()
+	p.extend(&xs, &ys)
 	if ys.empty() {
 		c.text("", width/2, height/2, middle, "not measured")
 		return c.close()
 	}
-	for _, ns := range p.Include {
-		ys.add(ns)
+	for _, peer := range p.peers {
+		peer.extend(&xs, &ys)
+		ys.add(peer.Objective * 1.5)
 	}
 	ys.add(p.Objective * 1.5) // leaves room for the label
 	low, high := ys.rounded()
 	y := logScale{low, high, bottom, top}
 	x, labels := p.Axis.layout(xs)
 
-	p.drawPeriods(c, x)
-	p.drawBacklog(c, x)
-	p.drawEvents(c, x)
 	for _, ns := range y.ticks() {
 		c.line("grid", left, y.at(ns), right, y.at(ns))
 		c.text("", left-8, y.at(ns)+4, end, RoundDuration(ns))
@@ -116,9 +113,8 @@ func (p Plot) SVG() string {
 	return c.close()
 }
 
-// extents returns the ranges of the positions and of the latencies.
-func (p Plot) extents() (xs, ys extent) {
-	xs, ys = newExtent(), newExtent()
+// extend adds the positions to xs and the latencies to ys.
+func (p Plot) extend(xs, ys *extent) {
 	xs.add(p.DiskLimit)
 	for _, s := range p.Series {
 		xs.add(s.Mark.X)
@@ -127,53 +123,6 @@ func (p Plot) extents() (xs, ys extent) {
 			ys.add(q.Y)
 			ys.add(q.Low)
 			ys.add(q.High)
-		}
-	}
-	for _, period := range p.Periods {
-		xs.add(period.To)
-	}
-	return xs, ys
-}
-
-func (p Plot) drawPeriods(c *canvas, x func(float64) float64) {
-	var row labelRow
-	for i, period := range p.Periods {
-		from, to := x(period.From), x(period.To)
-		if i%2 == 1 {
-			c.rect("period", from, top, to-from, bottom-top)
-		}
-		row.place(c, (from+to)/2, top-4, period.Label)
-	}
-}
-
-// drawBacklog draws an area whose maximum is at half of the height, and labels that maximum.
-func (p Plot) drawBacklog(c *canvas, x func(float64) float64) {
-	bytes := newExtent()
-	for _, period := range p.Periods {
-		for _, q := range period.Backlog {
-			bytes.add(q.Y)
-		}
-	}
-	if bytes.empty() {
-		return
-	}
-	for _, period := range p.Periods {
-		var upper, lower []point
-		for _, q := range period.Backlog {
-			upper, lower = append(upper, point{x(q.X), bottom - (bottom-top)/2*q.Y/bytes.max}), append(lower, point{x(q.X), bottom})
-		}
-		c.area("backlog", upper, lower)
-	}
-	c.text("", right, height-6, end, "backlog ≤ "+Significant(bytes.max/1e6, 2)+" MB")
-}
-
-// drawEvents omits the ticks that would overlap.
-func (p Plot) drawEvents(c *canvas, x func(float64) float64) {
-	last := 0.0
-	for _, event := range p.Events {
-		if at := x(event); at >= last+1 && at <= right {
-			c.line("edge", at, top, at, top+6)
-			last = at
 		}
 	}
 }

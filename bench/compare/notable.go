@@ -1,0 +1,57 @@
+package compare
+
+import (
+	"cmp"
+	"slices"
+	"time"
+
+	"commitlab/bench/result"
+)
+
+// MedianRun returns the median run by the highest rate if there is one, and else by the append p99.
+// The row must have runs.
+func (r *Row) MedianRun() *result.Run {
+	p99 := func(run RunRate) time.Duration { return run.Run.Steps[0].Latency[result.Append].P99 }
+	runs := slices.SortedStableFunc(slices.Values(r.Runs), func(a, b RunRate) int {
+		return cmp.Or(cmp.Compare(a.Highest.Value, b.Highest.Value), cmp.Compare(p99(a), p99(b)))
+	})
+	return runs[(len(runs)-1)/2].Run
+}
+
+// WorstRun returns the run with the longest append, dispatch or lookup. Deletions may be slow on
+// purpose, so one counts only if it has stalled. The row must have runs.
+func (r *Row) WorstRun() *result.Run {
+	var destroys []sample
+	for _, run := range r.Runs {
+		for _, step := range run.Run.Steps {
+			if l := step.Latency[result.Destroy]; l.Count > 0 {
+				destroys = append(destroys, sample{run.Block, float64(l.P50)})
+			}
+		}
+	}
+	destroyLimit := stallLimit(destroys)
+	longest := func(run RunRate) (length time.Duration) {
+		for _, step := range run.Run.Steps {
+			for _, m := range Operations {
+				if m != result.Destroy || step.Latency[m].Max > destroyLimit {
+					length = max(length, step.Latency[m].Max)
+				}
+			}
+		}
+		return length
+	}
+	return slices.MaxFunc(r.Runs, func(a, b RunRate) int { return cmp.Compare(longest(a), longest(b)) }).Run
+}
+
+// Stalled reports whether a comparison of the table names a stall in a run.
+func (t *Table) Stalled(run *result.Run) bool {
+	inRun := func(s Stall) bool { return s.Run == run.Block }
+	for _, c := range t.Latencies {
+		for _, side := range c.Sides {
+			if slices.Contains(side.runs, run) && slices.ContainsFunc(side.Stalls, inRun) {
+				return true
+			}
+		}
+	}
+	return false
+}

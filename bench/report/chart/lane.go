@@ -1,0 +1,89 @@
+package chart
+
+import (
+	"fmt"
+	"math"
+	"time"
+)
+
+// A Lane is one quantity of a [Timeline], with its own vertical axis.
+type Lane struct {
+	Name string
+	// Unit is that of a linear scale from zero. Without it, the values are latencies in nanoseconds,
+	// on a logarithmic scale.
+	Unit string
+	// Layers holds up to three series, from the highest values to the lowest. Each is drawn darker
+	// than the one before.
+	Layers [][]Span
+	// Peak is the highest value, which is marked and named with its time.
+	Peak   float64
+	PeakAt time.Duration
+
+	scale *extent // set by AlignTimelines
+}
+
+const laneHeading = 28.0
+
+func (l Lane) height() float64 {
+	switch {
+	case l.scale.empty():
+		return laneHeading
+	case l.Unit != "":
+		return laneHeading + 26
+	}
+	return laneHeading + 60
+}
+
+// draw draws the lane downwards from the pixel position from.
+func (l Lane) draw(c *canvas, axis timeAxis, from float64) {
+	ceiling, base := from+laneHeading, from+l.height()
+	c.text("name", timeLeft, ceiling-7, start, l.Name)
+	c.text("", right, ceiling-7, end, l.summary())
+	c.line("edge", timeLeft, base, right, base)
+	if l.scale.empty() {
+		return
+	}
+	y, labels := l.layout(ceiling, base)
+	for _, tick := range labels {
+		c.line("grid", timeLeft, y(tick.value), right, y(tick.value))
+		c.text("", timeLeft-8, y(tick.value)+4, end, tick.text)
+	}
+	if l.Unit != "" {
+		axis.drawSkyline(c, "amount", l.Layers[0], base, y)
+		return
+	}
+	for i, layer := range l.Layers {
+		axis.drawSkyline(c, fmt.Sprint("layer", i), layer, base, y)
+	}
+	if l.Peak > 0 {
+		c.dot("marker", axis.at(l.PeakAt), y(l.Peak), 2.5, l.Name+": "+l.summary())
+	}
+}
+
+func (l Lane) summary() string {
+	switch {
+	case len(l.Layers[0]) == 0:
+		return "no values"
+	case l.Peak == 0:
+		return "always 0"
+	case l.Unit != "":
+		return fmt.Sprintf("max %s %s at %s", Significant(l.Peak, 2), l.Unit, Elapsed(l.PeakAt))
+	}
+	return fmt.Sprintf("max %s at %s", Duration(l.Peak), Elapsed(l.PeakAt))
+}
+
+// layout returns the function that maps values to pixels, and the labels of the vertical axis.
+func (l Lane) layout(ceiling, base float64) (y func(float64) float64, labels []label) {
+	if l.Unit != "" {
+		high := roundUp(max(l.scale.max, 1))
+		y = func(v float64) float64 { return base - v/high*(base-ceiling) }
+		return y, []label{{high, Short(high) + " " + l.Unit}}
+	}
+	// The scale starts below the lowest value, which would otherwise have no height.
+	low, high := math.Log10(l.scale.min/3), math.Ceil(math.Log10(l.scale.max))
+	for power := high; power >= max(low, 0); power -= math.Ceil((high - low) / 3) {
+		ns := math.Pow(10, power)
+		labels = append(labels, label{ns, RoundDuration(ns)})
+	}
+	return logScale{math.Pow(10, low), math.Pow(10, high), base, ceiling}.at, labels
+}

@@ -1,0 +1,167 @@
+package chart
+
+import (
+	"fmt"
+	"math"
+	"time"
+)
+
+// A Timeline shows several quantities of one run, in lanes above one axis of time.
+type Timeline struct {
+	Title     string
+	Class     string // see [Class]
+	Steps     []Span // whose Value is the offered rate
+	Rolls     []Span // their Value is not used
+	Deletions []Span // their Value is not used
+	Lanes     []Lane
+
+	length time.Duration // of the axis; set by AlignTimelines
+}
+
+// A Span is a value during a period, which may be an instant.
+type Span struct {
+	From, To time.Duration
+	Value    float64
+}
+
+// AlignTimelines gives timelines the same axis of time, and their lanes of the same name the same
+// scale. It must be called before they are drawn.
+func AlignTimelines(timelines ...*Timeline) {
+	length := time.Millisecond
+	scales := map[string]*extent{}
+	for _, t := range timelines {
+		for _, step := range t.Steps {
+			length = max(length, step.To)
+		}
+		for i := range t.Lanes {
+			lane := &t.Lanes[i]
+			if scales[lane.Name] == nil {
+				scales[lane.Name] = new(newExtent())
+			}
+			lane.scale = scales[lane.Name]
+			for _, layer := range lane.Layers {
+				for _, span := range layer {
+					lane.scale.add(span.Value)
+					length = max(length, span.To)
+				}
+			}
+		}
+	}
+	for _, t := range timelines {
+		t.length = length
+	}
+}
+
+// SVG returns the timeline as an <svg> element. Its size does not depend on the length of the run.
+func (t *Timeline) SVG() string {
+	const stepsY, rollsY, deletionsY, lanesY = 42.0, 61.0, 80.0, 84.0
+	axis, axisY := timeAxis{t.length}, lanesY
+	for _, lane := range t.Lanes {
+		axisY += lane.height()
+	}
+	c := newCanvas("chart timeline "+t.Class, t.Title+" over time", width, axisY+28)
+	c.text("heading", 0, 17, start, t.Title)
+
+	c.text("", timeLeft-8, stepsY, end, "load")
+	var row labelRow
+	for i, step := range t.Steps {
+		from, to := axis.at(step.From), axis.at(step.To)
+		if i%2 == 1 {
+			c.rect("period", from, stepsY-14, to-from, axisY-stepsY+14)
+		}
+		text := Short(step.Value) + "/s"
+		if to-from >= float64(len(text)-2)*letterWidth {
+			row.place(c, (from+to)/2, stepsY, text)
+		}
+	}
+	axis.drawEvents(c, "rolls", t.Rolls, rollsY, axisY)
+	axis.drawEvents(c, "deletions", t.Deletions, deletionsY, axisY)
+	y := lanesY
+	for _, lane := range t.Lanes {
+		lane.draw(c, axis, y)
+		y += lane.height()
+	}
+	axis.drawLabels(c, axisY)
+	return c.close()
+}
+
+// The axis of time is divided into columns, each of which shows the highest value in its period.
+const (
+	timeLeft    = 90.0
+	columnWidth = 1.5
+	columns     = int((right - timeLeft) / columnWidth)
+)
+
+// A timeAxis is linear, from zero to its length.
+type timeAxis struct{ length time.Duration }
+
+// at returns the pixel position of a time, within the axis.
+func (a timeAxis) at(t time.Duration) float64 {
+	share := min(max(float64(t)/float64(a.length), 0), 1)
+	return timeLeft + share*(right-timeLeft)
+}
+
+// drawSkyline fills the columns from base up to the highest of their spans. y returns the pixel
+// position of a value. Every span gets at least one column, however short it is.
+func (a timeAxis) drawSkyline(c *canvas, class string, spans []Span, base float64, y func(float64) float64) {
+	column := func(t time.Duration) int { return int(math.Round((a.at(t) - timeLeft) / columnWidth)) }
+	var heights [columns + 1]float64 // the last stays 0 and closes the outline
+	for _, span := range spans {
+		if span.To < 0 || span.From > a.length {
+			continue
+		}
+		first := min(column(span.From), columns-1)
+		for i := first; i < max(column(span.To), first+1); i++ {
+			heights[i] = max(heights[i], base-y(span.Value))
+		}
+	}
+	fmt.Fprintf(&c.b, `<path class="%s" d="M%s %s`, class, px(timeLeft), px(base))
+	previous := 0.0
+	for i, h := range heights {
+		if h != previous {
+			fmt.Fprintf(&c.b, "H%sV%s", px(timeLeft+float64(i)*columnWidth), px(base-h))
+		}
+		previous = h
+	}
+	c.b.WriteString("z\"/>\n")
+}
+
+// drawEvents draws a row of events at y. They continue behind the lanes down to axisY, unless they
+// are too many to tell apart.
+func (a timeAxis) drawEvents(c *canvas, name string, events []Span, y, axisY float64) {
+	c.text("", timeLeft-8, y, end, name)
+	if len(events) == 0 {
+		c.text("", timeLeft, y, start, "none recorded")
+		return
+	}
+	a.drawSkyline(c, name, events, y, func(float64) float64 { return y - 10 })
+	if len(events) <= columns/8 {
+		a.drawSkyline(c, name+" behind", events, axisY, func(float64) float64 { return y })
+	}
+}
+
+// ticks returns the times to label, in the largest unit that suits the axis.
+func (a timeAxis) ticks() (labels []label) {
+	u := unit{float64(time.Second), "s"}
+	switch {
+	case a.length >= 3*time.Hour:
+		u = unit{float64(time.Hour), "h"}
+	case a.length >= 3*time.Minute:
+		u = unit{float64(time.Minute), "min"}
+	}
+	length := float64(a.length) / u.nanos
+	gap := roundUp(length / 6.5)
+	for i := 0.0; i*gap <= length; i++ {
+		labels = append(labels, label{i * gap * u.nanos, Short(i*gap) + " " + u.name})
+	}
+	return labels
+}
+
+func (a timeAxis) drawLabels(c *canvas, y float64) {
+	var row labelRow
+	for _, l := range a.ticks() {
+		x := a.at(time.Duration(l.value))
+		c.line("edge", x, y, x, y+5)
+		row.place(c, x, y+22, l.text)
+	}
+}

@@ -1,0 +1,159 @@
+package report
+
+import (
+	"fmt"
+	"slices"
+	"time"
+
+	"commitlab/bench/compare"
+	"commitlab/bench/report/chart"
+	"commitlab/bench/result"
+)
+
+// timelines returns the notable runs of a table over time, on the same scales. Each configuration
+// is a group, unless all have only one such run.
+func timelines(t *compare.Table) (groups [][]*chart.Timeline) {
+	for _, row := range t.Rows {
+		if len(row.Runs) > 0 {
+			groups = append(groups, notableTimelines(t, &row))
+		}
+	}
+	all := slices.Concat(groups...)
+	chart.AlignTimelines(all...)
+	if len(all) > 1 && len(all) == len(groups) {
+		return [][]*chart.Timeline{all}
+	}
+	return groups
+}
+
+// notableTimelines returns the median run, the worst, and any other whose stall the answer names.
+func notableTimelines(t *compare.Table, row *compare.Row) (group []*chart.Timeline) {
+	add := func(run *result.Run, role string) {
+		timeline := newTimeline(run)
+		timeline.Title = fmt.Sprintf("%s, run %d%s", Shorten(row.Config, 24), run.Block, role)
+		timeline.Class = configColors(t)[row.Config]
+		group = append(group, timeline)
+	}
+	median, worst := row.MedianRun(), row.WorstRun()
+	switch {
+	case len(row.Runs) == 1:
+		add(median, "")
+	case median == worst:
+		add(median, ": median and worst")
+	default:
+		add(median, ": median")
+		add(worst, ": worst")
+	}
+	for _, r := range row.Runs {
+		if r.Run != median && r.Run != worst && t.Stalled(r.Run) {
+			add(r.Run, ": another stall")
+		}
+	}
+	return group
+}
+
+func newTimeline(run *result.Run) *chart.Timeline {
+	t := &chart.Timeline{Steps: stepSpans(run), Deletions: deletionSpans(run)}
+	for _, at := range run.Rolls {
+		t.Rolls = append(t.Rolls, chart.Span{From: at, To: at})
+	}
+	for _, m := range compare.Operations {
+		t.Lanes = append(t.Lanes, latencyLane(run, m))
+	}
+	t.Lanes = append(t.Lanes, latencyLane(run, result.EndToEnd))
+	t.Lanes = append(t.Lanes, machineLanes(run)...)
+	t.Lanes = append(t.Lanes, backlogLane(run))
+	return t
+}
+
+// stepSpans returns the time that each step of a run took, with its offered rate.
+func stepSpans(run *result.Run) []chart.Span {
+	spans := make([]chart.Span, len(run.Steps))
+	for _, in := range run.Intervals {
+		span := &spans[in.Step]
+		if span.To == 0 {
+			span.From, span.Value = in.Start, run.Steps[in.Step].Offered
+		}
+		span.To = max(span.To, in.End)
+	}
+	return slices.DeleteFunc(spans, func(s chart.Span) bool { return s.To == 0 })
+}
+
+// deletionSpans returns the period of each deletion. A run records only the end, so the length is
+// that of the longest deletion that ended in the same interval.
+func deletionSpans(run *result.Run) (spans []chart.Span) {
+	longest := latencyLane(run, result.Destroy).Layers[0]
+	for _, at := range run.Deletions {
+		for len(longest) > 0 && longest[0].To < at {
+			longest = longest[1:]
+		}
+		span := chart.Span{From: at, To: at}
+		if len(longest) > 0 && longest[0].From <= at {
+			span.From -= time.Duration(longest[0].Value)
+		}
+		spans = append(spans, span)
+	}
+	return spans
+}
+
+// latencyLane returns the maximum, the p99 and the median of each interval.
+func latencyLane(run *result.Run, m result.Metric) chart.Lane {
+	lane := chart.Lane{Name: metricTitles[m], Layers: make([][]chart.Span, 3)}
+	for _, in := range run.Intervals {
+		if in.Metric != m || in.Values.Count() == 0 {
+			continue
+		}
+		s := result.Summarize(in.Values)
+		for i, value := range []time.Duration{s.Max, s.P99, s.P50} {
+			lane.Layers[i] = append(lane.Layers[i], chart.Span{From: in.Start, To: in.End, Value: float64(value)})
+		}
+		if float64(s.Max) > lane.Peak {
+			lane.Peak, lane.PeakAt = float64(s.Max), (in.Start+in.End)/2
+		}
+	}
+	return lane
+}
+
+// machineLanes returns the disk traffic and the stolen time. Unknown counters get no values.
+func machineLanes(run *result.Run) []chart.Lane {
+	diskUnknown := slices.ContainsFunc(run.Steps, func(s result.Step) bool { return s.Usage.Unknown.Disk })
+	diskKnown := !diskUnknown && !run.Store.Remote
+	var reads, writes, stolen []chart.Span
+	for _, s := range run.Samples {
+		span := func(value float64) chart.Span { return chart.Span{From: s.Start, To: s.End, Value: value} }
+		seconds := (s.End - s.Start).Seconds()
+		if diskKnown && seconds > 0 {
+			reads = append(reads, span(float64(s.ReadBytes)/1e6/seconds))
+			writes = append(writes, span(float64(s.WrittenBytes)/1e6/seconds))
+		}
+		if s.TotalCPU > 0 {
+			stolen = append(stolen, span(100*float64(s.StolenCPU)/float64(s.TotalCPU)))
+		}
+	}
+	return []chart.Lane{
+		linearLane("Disk reads", "MB/s", reads),
+		linearLane("Disk writes", "MB/s", writes),
+		linearLane("Stolen CPU", "%", stolen),
+	}
+}
+
+func backlogLane(run *result.Run) chart.Lane {
+	var spans []chart.Span
+	for _, step := range run.Steps {
+		for i, b := range step.Backlog {
+			bytes := b.Unanswered + b.Unflushed + b.Undispatched + b.Undeleted
+			spans = append(spans, chart.Span{From: step.Backlog[max(i-1, 0)].At, To: b.At, Value: float64(bytes) / 1e6})
+		}
+	}
+	return linearLane("Backlog", "MB", spans)
+}
+
+func linearLane(name, unit string, spans []chart.Span) chart.Lane {
+	lane := chart.Lane{Name: name, Unit: unit, Layers: [][]chart.Span{spans}}
+	for _, s := range spans {
+		if s.Value > lane.Peak {
+			lane.Peak, lane.PeakAt = s.Value, (s.From+s.To)/2
+		}
+	}
+	return lane
+}

@@ -1,0 +1,54 @@
+package report
+
+import (
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"commitlab/bench/compare"
+	"commitlab/bench/result"
+)
+
+// addOperations adds n operations of one length to the first interval of a run.
+func addOperations(run *result.Run, m result.Metric, length time.Duration, n int64) {
+	first := slices.IndexFunc(run.Intervals, func(in result.Interval) bool { return in.Metric == m })
+	run.Intervals[first].Values.Record(int64(length), n)
+	run.Steps[0].Latency[m] = result.Summarize(run.Merged(0, m))
+}
+
+// drawnOverTime returns the page in a file from its first timeline to its last.
+func drawnOverTime(t *testing.T, path string) string {
+	page := readFile(t, path)
+	_, drawn, _ := strings.Cut(page[:strings.LastIndex(page, "</svg>")], `class="chart timeline`)
+	return drawn
+}
+
+func TestHTML_DrawsTheStallOfEachOperationInAnyRun(t *testing.T) {
+	r := oneLoad(synthetic(7, threeStores[2]))
+	length := func(i int) time.Duration { return time.Duration(511+i) * time.Millisecond }
+	for i, m := range compare.Operations {
+		addOperations(r.Runs[i], m, length(i), 1)
+	}
+	path := filepath.Join(t.TempDir(), PageFile)
+	must(t, WriteHTML(path, analyze(t, r)))
+	for i, m := range compare.Operations {
+		if !strings.Contains(drawnOverTime(t, path), duration(length(i))) {
+			t.Errorf("the stall of %s is not drawn", m)
+		}
+	}
+}
+
+func TestWorstRun_IsNotDecidedByDeletionsThatAreAlwaysSlow(t *testing.T) {
+	for m, length := range map[result.Metric]time.Duration{result.Lookup: time.Second, result.Destroy: time.Minute} {
+		r := oneLoad(synthetic(3, threeStores[2]))
+		for i, run := range r.Runs {
+			addOperations(run, result.Destroy, time.Duration(5+2*i)*time.Second, 5)
+		}
+		addOperations(r.Runs[1], m, length, 1)
+		if got := analyze(t, r)[0].Rows[0].WorstRun().Block; got != 2 {
+			t.Errorf("run %d is the worst, want run 2 with its stalled %s", got, m)
+		}
+	}
+}
