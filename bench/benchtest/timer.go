@@ -11,6 +11,8 @@ import (
 	"time"
 
 	"github.com/HdrHistogram/hdrhistogram-go"
+
+	"commitlab/bench/result"
 )
 
 // A Timer collects the duration of every operation of a benchmark in a histogram. It is not safe
@@ -80,7 +82,7 @@ func (t *Timer) writeLog() error {
 		err = errors.Join(
 			os.MkdirAll(filepath.Dir(path), 0o777),
 			w.OutputLogFormatVersion(),
-			w.OutputComment("Values are in nanoseconds."),
+			w.OutputComment(result.UnitComment),
 			w.OutputStartTime(t.created.UnixMilli()),
 			w.OutputLegend(),
 		)

@@ -44,6 +44,10 @@ func (s Statistic) Needs() int64 {
 	return int64(math.Ceil(439.99 / (100 - s.Percentile)))
 }
 
+// getsVerdict is false for all but the p99 of a tag in a log. One verdict for each tag keeps the
+// false ones rare.
+func (s Statistic) getsVerdict() bool { return s.Metric != "" || s.Percentile == 99 }
+
 // A Comparison holds the latencies of one or more sides under one load. It is read-only.
 type Comparison struct {
 	// Subject is what the comparison is about, such as a technique, if its sides do not say that.
@@ -85,6 +89,11 @@ type Side struct {
 	incomplete bool // see Table.ranWithout
 }
 
+// Lacks reports whether the store has declared that it does not have the operation of a metric.
+func (s Side) Lacks(m result.Metric) bool {
+	return slices.ContainsFunc(s.runs, func(run *result.Run) bool { return run.Store.Lacks(m) })
+}
+
 // A LatencyRow has one cell for each side.
 type LatencyRow struct {
 	Statistic
@@ -93,11 +102,11 @@ type LatencyRow struct {
 
 // A Cell is the value of a statistic on one side.
 type Cell struct {
-	// Count is the number of values in all runs together. If it is 0, only Unmeasured may be set,
-	// which says that the metric cannot be observed from outside this store.
-	Count      int64
-	Unmeasured bool
-	Value      time.Duration // median of the runs
+	// Count is the number of values in all runs together. If it is 0, only the two reasons may be set.
+	Count       int64
+	Unmeasured  bool          // the metric cannot be observed from outside this store
+	Unsupported bool          // the store does not have the operation
+	Value       time.Duration // median of the runs
 	// Lateness is the same percentile of the generator's own delay, if that is more than half of a
 	// response time, and otherwise 0.
 	Lateness time.Duration
@@ -246,6 +255,7 @@ func (c *Comparison) newRow(statistic Statistic) LatencyRow {
 		cell := Cell{Count: count, Value: median(samples), Unmeasured: count == 0 && slices.ContainsFunc(side.runs, func(run *result.Run) bool {
 			return slices.Contains(run.Store.Unmeasured, statistic.Metric)
 		})}
+		cell.Unsupported = count == 0 && side.Lacks(statistic.Metric)
 		late, _ := side.samples(c.Load, Statistic{result.Lateness, statistic.Percentile})
 		if count > 0 && slices.Contains(responseTimes, statistic.Metric) && 2*median(late) > cell.Value {
 			cell.Lateness = median(late)

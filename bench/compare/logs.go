@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
+	"io/fs"
 	"maps"
 	"os"
 	"path/filepath"
@@ -24,6 +25,7 @@ const Untagged = "untagged"
 type log struct {
 	result.LogHeader
 	path       string
+	prefix     string                // of its tags, such as "tuned/" in the directory of that configuration
 	tags       map[string]*hist.Dist // none is empty
 	resolution hist.Resolution
 	incomplete bool // see Table.ranWithout; set in the first log of a source
@@ -48,7 +50,7 @@ func (s *Sources) compareLogs(sources []Source) error {
 			}
 		}
 		sides = append(sides, logs)
-		bySteps = bySteps && source.Tag == "" && !slices.ContainsFunc(logs, func(l log) bool { return !l.Own })
+		bySteps = bySteps && source.Tag == "" && !slices.ContainsFunc(logs, func(l log) bool { return !l.Own || l.prefix != "" })
 	}
 	if bySteps {
 		return s.compareSteps(sides)
@@ -65,7 +67,7 @@ func (s *Sources) compareLogs(sources []Source) error {
 		c := compareLatencies(sidesOf(matched), result.Load{}, false, []Statistic{{"", 50}, {"", 99}, {"", 99.9}, {"", 100}}, []result.Metric{""})
 		for _, row := range c.Rows {
 			for i := range row.Cells {
-				if row.Percentile != 99 { // one verdict for each tag keeps the false ones rare
+				if !row.getsVerdict() {
 					row.Cells[i].Verdict = ""
 				}
 			}
@@ -115,8 +117,11 @@ func addValues(run *result.Run, step int, m result.Metric, values *hist.Dist) {
 // a name.
 func (s *Sources) groupByTag(source Source, logs []log) (map[string]group, error) {
 	groups := map[string]group{}
+	prefixOf := map[string]string{} // by tag
+	logCount := map[string]int{}    // by prefix
 	for _, l := range logs {
-		if source.Unit == 0 && !l.Own {
+		logCount[l.prefix]++
+		if source.Unit == 0 && !l.Nanoseconds {
 			s.note("Logs do not record their unit, so nanoseconds are assumed; --unit sets it.")
 		} else if l.Own {
 			s.note("The loads of the steps are not checked when tags are compared.")
@@ -124,6 +129,8 @@ func (s *Sources) groupByTag(source Source, logs []log) (map[string]group, error
 		for tag, values := range l.tags {
 			run := &result.Run{Steps: []result.Step{{Met: true}}}
 			addValues(run, 0, "", values)
+			tag = l.prefix + tag
+			prefixOf[tag] = l.prefix
 			g := groups[tag]
 			g.runs, g.resolution = append(g.runs, run), g.resolution.Coarser(l.resolution)
 			g.incomplete = logs[0].incomplete
@@ -137,8 +144,8 @@ func (s *Sources) groupByTag(source Source, logs []log) (map[string]group, error
 	}
 	for _, tag := range slices.Sorted(maps.Keys(groups)) {
 		runs := groups[tag].runs
-		if len(runs) < len(logs) {
-			s.note("Only %d of the %d logs in %s have values for %s.", len(runs), len(logs), source.Path, tag)
+		if all := logCount[prefixOf[tag]]; len(runs) < all {
+			s.note("Only %d of the %d logs in %s have values for %s.", len(runs), all, source.Path, tag)
 		}
 		if slices.ContainsFunc(runs, func(run *result.Run) bool { return run.Steps[0].Latency[""].Max > hist.HighestNs }) {
 			s.note("%s has values above %v for %s; check the unit. A percentile above that limit is shown as the maximum.",
@@ -154,8 +161,18 @@ func (s *Sources) readLogs(source Source) (logs []log, err error) {
 	if err != nil {
 		return nil, err
 	}
+	nested := len(files) == 0
+	if nested {
+		files, err = benchmarkLogs(source.Path)
+		if err != nil {
+			return nil, err
+		}
+	}
 	for _, path := range files {
 		l, err := s.readLog(path, source)
+		if nested {
+			l.prefix = filepath.Base(filepath.Dir(path)) + "/"
+		}
 		switch {
 		case err != nil:
 			return nil, err
@@ -163,6 +180,7 @@ func (s *Sources) readLogs(source Source) (logs []log, err error) {
 			logs = append(logs, l)
 		default:
 			s.note("%s has no values to compare.", path)
+			s.gaps = append(s.gaps, path+": no values")
 		}
 	}
 	if len(logs) > 0 {
@@ -187,7 +205,7 @@ func logFiles(path string) (files []string, err error) {
 	entries, err := os.ReadDir(path)
 	for _, e := range entries {
 		file := filepath.Join(path, e.Name())
-		if strings.HasSuffix(strings.TrimSuffix(file, ".gz"), ".hlog") {
+		if isLogName(file) {
 			files = append(files, file)
 		} else if _, err := os.Stat(filepath.Join(file, result.LogFile)); err == nil {
 			files = append(files, filepath.Join(file, result.LogFile))
@@ -196,13 +214,27 @@ func logFiles(path string) (files []string, err error) {
 	return files, err
 }
 
+// benchmarkLogs returns the logs of go test -bench -hlog, which has a directory for each
+// configuration.
+func benchmarkLogs(dir string) (files []string, err error) {
+	names, err := fs.Glob(os.DirFS(dir), "*/*")
+	for _, name := range names {
+		if isLogName(name) {
+			files = append(files, filepath.Join(dir, name))
+		}
+	}
+	return files, err
+}
+
+func isLogName(name string) bool { return strings.HasSuffix(strings.TrimSuffix(name, ".gz"), ".hlog") }
+
 func (s *Sources) readLog(path string, source Source) (log, error) {
 	text, err := textfile.ReadFile(path)
 	if err != nil {
 		return log{}, err
 	}
 	l := log{LogHeader: result.ReadLogHeader(text), path: path, tags: map[string]*hist.Dist{}}
-	if l.Own { // a unit is meant for the logs of other tools
+	if l.Nanoseconds { // a unit is meant for the logs of other tools
 		source.Unit = time.Nanosecond
 	}
 	var origin *time.Duration

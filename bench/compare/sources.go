@@ -39,6 +39,8 @@ type Sources struct {
 	Comparisons []*Comparison
 	// Notes say what else a reader must know, such as what was not compared, one sentence each.
 	Notes []string
+
+	gaps []string // failed runs and missing measurements, with which no Gate passes
 }
 
 func (s *Sources) note(format string, args ...any) {
@@ -107,6 +109,9 @@ func (s *Sources) readResult(i int) (map[string]group, error) {
 	}
 	found := map[string]group{}
 	for _, t := range tables {
+		for _, line := range t.failedRuns() {
+			s.gaps = append(s.gaps, s.Names[i]+", "+line)
+		}
 		for _, missing := range t.NotInEffect {
 			s.note("%s: %s", s.Names[i], missing.Line())
 		}
@@ -174,6 +179,7 @@ func (s *Sources) match(groups []map[string]group, kind, choice string, add func
 			}
 		}
 		if len(matched) < len(groups) {
+			s.gaps = append(s.gaps, name+": the baseline has it, but another side does not")
 			continue
 		}
 		subject := strings.Join(byFrequency(subjects), " and ")

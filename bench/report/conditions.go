@@ -39,6 +39,7 @@ func newOverview(tables []*compare.Table, withIntervals bool) *overview {
 			chart.RoundDuration(float64(load.Duration)), joinKnown(t.Study.Workload.Name, t.Disk.Name, t.Study.Pressure)))
 		workloads = result.AppendNew(workloads, workload(t))
 		for _, c := range t.Latencies {
+			o.Notes = result.AppendNew(o.Notes, unequalWork(c)...)
 			o.Notes = result.AppendNew(o.Notes, prefixed("In "+name+", ", troubles(c))...)
 			if len(disturbed(c, compare.StolenTime)) > 0 {
 				stolenIn = result.AppendNew(stolenIn, name)

@@ -47,10 +47,11 @@ type singleRun struct {
 
 // jsonLatency is one cell of a comparison. A number that is not known is omitted.
 type jsonLatency struct {
-	Metric     result.Metric   `json:"metric"`
+	Subject    string          `json:"subject,omitempty"`
+	Metric     result.Metric   `json:"metric,omitempty"`
 	Percentile float64         `json:"percentile"`
 	Config     string          `json:"config"`
-	Disk       string          `json:"disk"`
+	Disk       string          `json:"disk,omitempty"`
 	Condition  string          `json:"condition,omitempty"`
 	Offered    float64         `json:"offered"`
 	Count      int64           `json:"count"` // in all runs together
@@ -61,6 +62,8 @@ type jsonLatency struct {
 	Low        float64         `json:"low,omitempty"`
 	High       float64         `json:"high,omitempty"`
 	Verdict    compare.Verdict `json:"verdict,omitempty"`
+
+	Unsupported bool `json:"unsupported,omitempty"`
 }
 
 func jsonLatencies(c *compare.Comparison) (all []jsonLatency) {
@@ -69,6 +72,7 @@ func jsonLatencies(c *compare.Comparison) (all []jsonLatency) {
 			l := jsonLatency{
 				Metric: row.Metric, Percentile: row.Percentile, Config: c.Sides[i].Name, Disk: c.Disk.String(), Offered: c.Load.Offered,
 				Condition: c.Disk.Condition.Name, Count: cell.Count, Lateness: cell.Lateness, Verdict: cell.Verdict,
+				Subject: c.Subject, Unsupported: cell.Unsupported,
 			}
 			if cell.Count > 0 {
 				l.Value = &cell.Value

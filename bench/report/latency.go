@@ -53,6 +53,8 @@ func shortName(s compare.Statistic) string {
 // cellValue formats the median of the runs.
 func cellValue(s compare.Statistic, cell compare.Cell) string {
 	switch {
+	case cell.Unsupported:
+		return notSupported
 	case cell.Unmeasured:
 		return notMeasured
 	case cell.Count == 0:
@@ -119,11 +121,18 @@ func longestAppend(s compare.Side) string {
 	return duration(s.LongestAppend)
 }
 
+// atOnceText stands for a dispatch latency of 0.
+const atOnceText = "at once"
+
 // addLatency appends a row with verdicts to a latencyGrid.
 func (g *grid) addLatency(c *compare.Comparison, row compare.LatencyRow, withIntervals bool) {
 	cells := []cell{nameCell(c, row.Statistic)}
 	for i, value := range row.Cells {
-		cells = append(cells, cell{Text: cellValue(row.Statistic, value)})
+		shown := cell{Text: cellValue(row.Statistic, value)}
+		if row.Metric == result.Dispatch && value.Count > 0 && value.Value == 0 {
+			shown = cell{Text: atOnceText, Legend: []fact{{atOnceText, "readable before the append returned"}}}
+		}
+		cells = append(cells, shown)
 		if i > 0 {
 			cells = append(cells, latencyScale.verdict(value.Ratio, value.Verdict, withIntervals))
 		}

@@ -3,6 +3,7 @@ package report
 import (
 	"fmt"
 	"math"
+	"slices"
 	"strings"
 
 	"commitlab/bench/compare"
@@ -18,6 +19,7 @@ func latencyNotes(c *compare.Comparison) (notes []string) {
 			notes = append(notes, note)
 		}
 	}
+	notes = append(notes, unequalWork(c)...)
 	notes = append(notes, troubles(c)...)
 	if len(disturbed(c, compare.StolenTime)) > 0 {
 		notes = append(notes, stolenNote)
@@ -33,6 +35,24 @@ const (
 		"but the latencies and their differences may be smaller on dedicated hardware."
 	lateNote = "The load generator's own delay is over half of a p99, so the store may be faster than shown."
 )
+
+// unequalWork returns a sentence for each side that was spared an operation which another has.
+func unequalWork(c *compare.Comparison) (notes []string) {
+	for _, side := range c.Sides {
+		var spared []string
+		for _, m := range result.OptionalOperations {
+			has := func(other compare.Side) bool { return other.Runs > 0 && !other.Lacks(m) }
+			if side.Lacks(m) && slices.ContainsFunc(c.Sides, has) {
+				spared = append(spared, metricName(m))
+			}
+		}
+		if len(spared) > 0 {
+			notes = append(notes, fmt.Sprintf("The stores did unequal work: %s has no %s.",
+				sideName(side), strings.Join(spared, " and no ")))
+		}
+	}
+	return notes
+}
 
 // disturbed returns the names of the sides that suffered a disturbance.
 func disturbed(c *compare.Comparison, d compare.Disturbance) (names []string) {
@@ -89,7 +109,7 @@ func missedLimits(o result.Objective, missed []result.Criterion) string {
 func fewValues(c *compare.Comparison, row compare.LatencyRow) string {
 	fewest := row.Needs()
 	for i, cell := range row.Cells {
-		if !cell.Unmeasured && c.Sides[i].Runs > 0 {
+		if !cell.Unmeasured && !cell.Unsupported && c.Sides[i].Runs > 0 {
 			fewest = min(fewest, cell.Count)
 		}
 	}

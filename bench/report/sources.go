@@ -1,6 +1,7 @@
 package report
 
 import (
+	"encoding/json"
 	"fmt"
 	"io"
 	"slices"
@@ -22,6 +23,28 @@ func (out Terminal) SourcesText(w io.Writer, s *compare.Sources) error {
 	a.addDefinitions(a.legend)
 	a.addProse(howCompared(s.Comparisons[0]))
 	return writeSections(w, a.sections...)
+}
+
+// SourcesJSON writes the same as JSON. Its list of latencies has the form of that in Export.
+func SourcesJSON(w io.Writer, s *compare.Sources) error {
+	var latencies []jsonLatency
+	notes := []string{}
+	for _, c := range s.Comparisons {
+		for _, l := range jsonLatencies(c) {
+			l.Disk = "" // the sources may differ in it
+			latencies = append(latencies, l)
+		}
+		notes = append(notes, latencyNotes(c)...)
+	}
+	e := json.NewEncoder(w)
+	e.SetIndent("", "  ")
+	return e.Encode(map[string]any{
+		"names":       s.Names,
+		"paths":       s.Paths,
+		"differences": append([]string{}, s.Differences...),
+		"latencies":   latencies,
+		"notes":       append(notes, s.Notes...),
+	})
 }
 
 // WriteSourcesHTML writes the same as a page, with the distributions. If that fails, an existing file

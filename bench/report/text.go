@@ -105,6 +105,12 @@ func (out Terminal) Provisional(w io.Writer, tables []*compare.Table) error {
 	return writeSections(w, a.sections...)
 }
 
+// Passed writes that a gate found no regression, and what that does not cover.
+func (out Terminal) Passed(w io.Writer, g compare.Gate, f *compare.Findings) error {
+	summary := fmt.Sprintf("No regression of over %g %% was found in %s.", g.Percent, host.Count(f.Passed, "value"))
+	return writeSections(w, out.prose(append([]string{summary}, f.Caveats...)...))
+}
+
 func provisionalRates(tables []*compare.Table) *grid {
 	g := newGrid("<configuration", "highest rate", "<limited by")
 	for _, t := range tables {

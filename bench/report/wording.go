@@ -148,8 +148,14 @@ func firstRejections(t *compare.Table) (sentences []string) {
 // notMeasured stands for a metric that cannot be observed from outside a store.
 const notMeasured = "not measured"
 
+// notSupported stands for a metric of an operation that a store does not have.
+const notSupported = "not supported"
+
 // p99Of is like p99 for the latency l of a metric in a row.
 func p99Of(row compare.Row, m result.Metric, l compare.Latency) string {
+	if row.Store.Lacks(m) {
+		return notSupported
+	}
 	if slices.Contains(row.Store.Unmeasured, m) {
 		return notMeasured
 	}

@@ -84,9 +84,14 @@ const (
 	stepComment = "#[Step %d: offered %f puts/s and a catch-up of %f B/s, achieved %f puts/s, objective met: %t ]\n"
 )
 
+// UnitComment is the comment with which the logs of the Go benchmarks give their unit.
+const UnitComment = "Values are in nanoseconds."
+
 // A LogHeader holds what the comments of an interval log say about its run.
 type LogHeader struct {
 	Own bool // the lab wrote the log, so it is in nanoseconds, and ParseTag accepts its tags
+	// Nanoseconds says that the log gives that unit, as those of runs and of the Go benchmarks do.
+	Nanoseconds bool
 	// Steps has only the offered rates, Achieved and Met. Logs of earlier versions have no steps.
 	Steps []Step
 }
@@ -100,6 +105,9 @@ func ReadLogHeader(text []byte) (h LogHeader) {
 			break
 		} else if line == ownComment {
 			h.Own = true
+			h.Nanoseconds = true
+		} else if strings.Trim(line, "# \n") == UnitComment {
+			h.Nanoseconds = true
 		} else if _, err := fmt.Sscanf(line, stepComment, &number, &s.Offered, &s.CatchUpOffered, &s.Achieved, &s.Met); err == nil && number == len(h.Steps)+1 {
 			h.Steps = append(h.Steps, s)
 		}

@@ -1,6 +1,8 @@
 package result
 
 import (
+	"slices"
+	"strings"
 	"time"
 
 	"commitlab/bench/hist"
@@ -81,10 +83,24 @@ type Store struct {
 	Settings   map[string]string `json:"settings,omitempty"`
 	// Unmeasured lists the metrics that cannot be observed from outside this store.
 	Unmeasured []Metric `json:"unmeasured,omitempty"`
+	// Unsupported lists those of OptionalOperations that the store does not have.
+	Unsupported []Metric `json:"unsupported,omitempty"`
 	// ReportsBacklog says that the store tells how much of its log is not yet on the disk.
 	ReportsBacklog bool `json:"reports_backlog,omitempty"`
 	// Remote marks a broker that the lab did not start. Its use of resources is not known.
 	Remote bool `json:"remote,omitempty"`
+}
+
+// OptionalOperations lists the operations that a store may declare as unsupported.
+var OptionalOperations = []Metric{Dispatch, Lookup, Destroy}
+
+// Lacks reports whether a metric needs an operation that the store does not have.
+func (s *Store) Lacks(m Metric) bool {
+	operation, variant, _ := strings.Cut(string(m), ".")
+	if variant == "deleting" && slices.Contains(s.Unsupported, Destroy) {
+		return true
+	}
+	return slices.Contains(s.Unsupported, Metric(operation))
 }
 
 // A Load is the plan for one step.

@@ -93,7 +93,8 @@ func isBase(name string) bool {
 }
 
 // SelectConfigs replaces the configurations of s. Each word is the name of one of them, the name of
-// a built-in configuration, or the path of a broker.conf. A repeated name gets a number.
+// a built-in configuration, or the path of a program or a broker.conf. A repeated name gets a
+// number.
 func (s *Spec) SelectConfigs(words []string) {
 	var selected []Config
 	count := map[string]int{}
@@ -102,7 +103,7 @@ func (s *Spec) SelectConfigs(words []string) {
 		if i := slices.IndexFunc(s.Configs, func(c Config) bool { return c.Name == word }); i >= 0 {
 			c = s.Configs[i]
 		} else if _, err := findBase(word); err != nil && (isPath(word) || isFile(word)) {
-			c = Config{Name: safeName(filepath.Base(word)), Conf: word}
+			c = configOfFile(word)
 		}
 		if count[c.Name]++; count[c.Name] > 1 {
 			c = c.renamed(fmt.Sprintf("%s-%d", c.Name, count[c.Name]))

@@ -1,6 +1,7 @@
 package study
 
 import (
+	"errors"
 	"flag"
 	"math"
 	"os"
@@ -121,6 +122,32 @@ func TestStudy_FindsKnownAnswersForEachLatency(t *testing.T) {
 				t.Errorf("%v with a slow %s: got %+v, %s; want a ratio within 25 %% of %v", row.Statistic, slow, cell.Ratio, cell.Verdict, want)
 			}
 		}
+	}
+}
+
+// The delays are long, so that the machine would have to add 30 ms to the same store in most blocks
+// to fail the equal one.
+func TestStudy_FindsKnownAnswersForTheGate(t *testing.T) {
+	if !*knownAnswers {
+		t.Skip("needs an idle machine; pass -known-answers")
+	}
+	store := func(delay time.Duration) targettest.Store {
+		return targettest.Store{PutDelay: delay, DispatchDelay: delay, LookupDelay: delay, DestroyDelay: delay}
+	}
+	const delay = 60 * time.Millisecond
+	w := tiny(600 * time.Millisecond)
+	w.Rate = workload.Rates{{PerSecond: 1000}}
+	w.Producers, w.Lookups = 256, 100
+	w.Log, w.File = 1<<20, 256<<10
+	for other, want := range map[time.Duration]error{delay: nil, 3 * delay: compare.ErrWorse} {
+		t.Run(other.String(), func(t *testing.T) {
+			t.Parallel()
+			table := analyzed(t, Spec{Workload: w}, store(delay), store(other))
+			err := compare.Gate{Percent: 50}.Study([]*compare.Table{table}).Err()
+			if !errors.Is(err, want) {
+				t.Errorf("got %v, want %v", err, want)
+			}
+		})
 	}
 }
 

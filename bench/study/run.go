@@ -31,6 +31,8 @@ type Options struct {
 	// in the result directory and is not evaluated. It uses the first disk, and needs the engine.
 	Profiles []profile.Kind
 
+	// CheckPlan can refuse a new or resumed study before its first run.
+	CheckPlan func(result.Study) error
 	// Confirm is told what the study will do to a running broker, before it connects. An error ends
 	// the study. Without the function, no such broker is loaded.
 	Confirm  func(description string) error

@@ -51,6 +51,11 @@ func newRunner(ctx context.Context, plan result.Study, o Options) (*runner, erro
 	if len(r.slots()) == 0 {
 		return nil, InputError{fmt.Errorf("the plan of study %s has no runs", plan.Name)}
 	}
+	if o.CheckPlan != nil {
+		if err := o.CheckPlan(plan); err != nil {
+			return nil, InputError{err}
+		}
+	}
 	if err := r.confirmTargets(); err != nil {
 		return nil, err
 	}

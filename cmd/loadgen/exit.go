@@ -4,6 +4,8 @@ import (
 	"context"
 	"errors"
 
+	"commitlab/bench/commandline"
+	"commitlab/bench/compare"
 	"commitlab/bench/load/target"
 	"commitlab/bench/study"
 )
@@ -37,6 +39,8 @@ func exitCode(err error) int {
 		return coded.code
 	case errors.Is(err, context.Canceled), errors.Is(err, errNoReader):
 		return exitInterrupted
+	case errors.Is(err, compare.ErrWorse):
+		return commandline.ExitWorse
 	case errors.As(err, new(study.InputError)):
 		return exitUsage
 	case errors.Is(err, target.ErrUnavailable), errors.Is(err, study.ErrNoDisk):

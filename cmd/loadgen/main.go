@@ -27,6 +27,7 @@
 //	     except with --target
 //	2    the command line, the study file or the workload is invalid, or the workload
 //	     does not fit this machine
+//	3    --fail-if-worse found a regression
 //	5    software that a configuration needs (Java, Maven) is not installed, a disk
 //	     cannot be emulated, a running broker cannot be reached, or the system is not Linux
 //	130  interrupted by a signal, a closed terminal or a closed pipe; the measurements

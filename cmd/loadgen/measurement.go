@@ -8,6 +8,7 @@ import (
 	"strings"
 	"time"
 
+	"commitlab/bench/commandline"
 	"commitlab/bench/compare"
 	"commitlab/bench/report"
 	"commitlab/bench/result"
@@ -25,7 +26,8 @@ var shortHold time.Duration
 type measurement struct {
 	console
 	outputFlags
-	args []string // the command line
+	args []string          // the command line
+	gate *commandline.Gate // nil without --fail-if-worse
 }
 
 // perform calls start, which runs a study with the given options, and prints the result.
@@ -39,6 +41,7 @@ func (m measurement) perform(ctx context.Context, start func(study.Options) (*re
 			// The bar starts again for a profiled run, which follows the last block.
 			p.step(int64(whole*at.Done/at.Total%whole), at.Stage, at.Activity)
 		},
+		CheckPlan: m.checkPlan,
 		Confirm: func(description string) error {
 			p.close() // the bar would overwrite the question
 			defer func() { p = newProgress(m.stderr, m.Quiet, whole, m.statusEvery) }()
@@ -55,16 +58,39 @@ func (m measurement) perform(ctx context.Context, start func(study.Options) (*re
 	case r == nil:
 		return err
 	case err == nil:
-		return errors.Join(failure(r), m.answer(r))
+		return errors.Join(failure(r), m.answer(r), m.checkGate(r))
 	}
 	if tables, analyzeErr := compare.Analyze(r, ""); analyzeErr == nil {
 		err = errors.Join(err, m.Terminal(m.stderr).Provisional(m.stderr, tables))
 	}
 	resume := commandOf("study", r.Dirs[0])
+	if m.gate != nil {
+		resume = append(resume, "--fail-if-worse", fmt.Sprint(m.gate.Percent))
+	}
 	if m.Dir != "" {
 		resume = append(resume, "--dir", m.Dir)
 	}
 	return fmt.Errorf("%w; resume with: %s", err, report.Quote(resume))
+}
+
+// checkPlan refuses a study that could never pass the gate.
+func (m measurement) checkPlan(plan result.Study) error {
+	if m.gate == nil {
+		return nil
+	}
+	return m.gate.CheckPlan(plan)
+}
+
+// checkGate returns an error if there is a gate, and the result does not pass it.
+func (m measurement) checkGate(r *result.Result) error {
+	if m.gate == nil {
+		return nil
+	}
+	tables, err := compare.Analyze(r, "")
+	if err != nil {
+		return compare.ErrUndecided // answer gives the reason
+	}
+	return m.gate.Conclude(m.stderr, m.gate.Study(tables))
 }
 
 // confirm shows what will be done to a running broker, and returns an error unless the user agrees.

@@ -12,6 +12,7 @@ import (
 
 	"github.com/alecthomas/kong"
 
+	"commitlab/bench/commandline"
 	"commitlab/bench/result"
 	"commitlab/bench/study"
 )
@@ -23,12 +24,13 @@ type studyCommand struct {
 	Blocks *int   `placeholder:"N" help:"How often each configuration runs. A verdict needs at least 6. Default: 9 for one rate, and 6 for several."`
 	Shard  string `placeholder:"I/N" help:"Run only part I of N: every Nth block, starting with block I. All parts need the same --out, and the report command combines them. With auto/N, I is the task of a Slurm job array."`
 	Resume bool   `help:"Continue the latest result in --out that has the same plan and machine, if there is one."`
+	commandline.GateFlags
 	outputFlags
 }
 
 // Run executes the study and prints its answer.
 func (c *studyCommand) Run(ctx context.Context, con console, parsed *kong.Context) error {
-	m := measurement{console: con, outputFlags: c.outputFlags, args: parsed.Args}
+	m := measurement{console: con, outputFlags: c.outputFlags, args: parsed.Args, gate: c.FailIfWorse}
 	if _, err := os.Stat(filepath.Join(c.Study, result.StudyFile)); err == nil {
 		if c.Blocks != nil || c.Shard != "" || !reflect.ValueOf(c.planFlags).IsZero() {
 			return usage(fmt.Errorf("cannot change the plan of %s when resuming it; give only --dir, --format, --quiet and --yes, or start a new study", c.Study))

@@ -7,6 +7,8 @@ import (
 	"slices"
 	"time"
 
+	"github.com/alecthomas/kong"
+
 	"commitlab/bench/commandline"
 	"commitlab/bench/compare"
 	"commitlab/bench/report"
@@ -14,6 +16,9 @@ import (
 
 type compareCommand struct {
 	commandline.AnswerFlags
+	commandline.GateFlags
+	Format string `default:"text" enum:"text,json" help:"Output format: text or json."`
+
 	Paths []string      `arg:"" name:"path" help:"What to compare, baseline first: results, directories of configurations within results, HdrHistogram logs, or directories with one log for each run."`
 	HTML  string        `name:"html" placeholder:"FILE" help:"Also plot the distributions in this file."`
 	Unit  []string      `placeholder:"UNIT" help:"Unit of the values in the logs of other tools, or one for each path: ns, us, ms or s. Without it, the report warns that it assumes ns."`
@@ -25,7 +30,7 @@ type compareCommand struct {
 var logUnits = map[string]time.Duration{"ns": time.Nanosecond, "us": time.Microsecond, "µs": time.Microsecond, "ms": time.Millisecond, "s": time.Second}
 
 // Run prints the comparison.
-func (c *compareCommand) Run(stdout io.Writer) error {
+func (c *compareCommand) Run(stdout io.Writer, parsed *kong.Context) error {
 	units, unitErr := c.perPath("--unit", c.Unit)
 	tags, tagErr := c.perPath("--tag", c.Tag)
 	if err := errors.Join(unitErr, tagErr); err != nil {
@@ -46,10 +51,25 @@ func (c *compareCommand) Run(stdout io.Writer) error {
 	if err != nil {
 		return err
 	}
-	if err := c.Terminal(stdout).SourcesText(stdout, s); err != nil || c.HTML == "" {
+	err = c.answer(stdout, s)
+	if err != nil || c.FailIfWorse == nil {
 		return err
 	}
-	if err := report.WriteSourcesHTML(c.HTML, s); err != nil {
+	return c.FailIfWorse.Conclude(parsed.Stderr, c.FailIfWorse.Sources(s))
+}
+
+// answer prints the comparison, and writes the page if one is wanted.
+func (c *compareCommand) answer(stdout io.Writer, s *compare.Sources) error {
+	write := c.Terminal(stdout).SourcesText
+	if c.Format == "json" {
+		write = report.SourcesJSON
+	}
+	err := write(stdout, s)
+	if err != nil || c.HTML == "" {
+		return err
+	}
+	err = report.WriteSourcesHTML(c.HTML, s)
+	if err != nil || c.Format == "json" {
 		return err
 	}
 	_, err = fmt.Fprintf(stdout, "\nreport: %s\n", c.HTML)

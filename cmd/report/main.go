@@ -8,7 +8,8 @@
 // A RESULT is the directory of a study. Several of them must be shards of the same study.
 //
 // The exit code is 0 on success and 2 for an invalid command line. It is 1 if an input cannot be
-// read, or if there is nothing to compare.
+// read, or if there is nothing to compare. With --fail-if-worse, it is 3 for a regression, and 1 if
+// a verdict is missing.
 package main
 
 import (

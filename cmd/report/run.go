@@ -33,6 +33,8 @@ func exitCode(err error) int {
 	switch {
 	case err == nil:
 		return 0
+	case errors.Is(err, compare.ErrWorse):
+		return commandline.ExitWorse
 	case errors.As(err, new(usageError)):
 		return 2
 	}

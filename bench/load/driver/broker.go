@@ -44,15 +44,15 @@ func (s *Session) connect(ctx context.Context, address string) error {
 			store.Durability = "on disk when acknowledged"
 		}
 	}
-	if !broker.Indexed && w.Lookups > 0 {
-		w.Lookups, store.Unmeasured = 0, append(store.Unmeasured, result.Lookup)
+	if !broker.Indexed {
+		s.leaveOut(result.Lookup)
 		s.note("There were no lookups, because the broker has messageIndexEnable=false.")
 	}
 	return nil
 }
 
-// sawInBroker notes that a queue of a broker reaches at least to the offset end.
-func (s *Session) sawInBroker(queue int, end int64, now time.Duration) error {
+// sawReadable notes that a queue reaches at least to the offset end, where no event says so.
+func (s *Session) sawReadable(queue int, end int64, now time.Duration) error {
 	return s.arrived(&target.Frame{Queue: uint32(queue), Offset: end}, now)
 }
 

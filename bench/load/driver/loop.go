@@ -133,7 +133,7 @@ func (s *Session) receive(f *target.Frame, at time.Time) error {
 		return s.producer.answered(&r, f, now)
 	case target.OpGet:
 		if s.isBroker {
-			if err := s.sawInBroker(r.queue, f.Offset, now); err != nil || r.group == nil {
+			if err := s.sawReadable(r.queue, f.Offset, now); err != nil || r.group == nil {
 				return err
 			}
 		}

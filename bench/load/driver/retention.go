@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"commitlab/bench/load/target"
+	"commitlab/bench/result"
 )
 
 // retention keeps the log at the workload's size by asking the store to delete its oldest file. It
@@ -35,7 +36,7 @@ func newRetention(s *Session) retention {
 // act notes the files that have become due, and asks for the deletion of the oldest. A file is due
 // when the log outgrows its size, even if the store is still deleting an earlier one.
 func (r *retention) act(now time.Duration) (next time.Duration) {
-	if r.run.Store.Remote { // its own retention applies
+	if r.run.Store.Remote || r.run.Store.Lacks(result.Destroy) { // its own retention applies
 		return never
 	}
 	w := &r.plan.Workload

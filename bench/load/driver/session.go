@@ -169,7 +169,22 @@ func (s *Session) opened(reply *target.Frame) error {
 	}
 	s.run.Store = result.Store{Name: o.Store, Durability: o.Durability, Settings: o.Settings, ReportsBacklog: o.Backlog}
 	s.address, s.hasStatus = o.Address, o.Status
+	for _, name := range o.Unsupported {
+		if !slices.Contains(result.OptionalOperations, result.Metric(name)) {
+			return fmt.Errorf("%w: got %q as unsupported, want one of %v",
+				target.ErrProtocol, name, result.OptionalOperations)
+		}
+		s.leaveOut(result.Metric(name))
+	}
 	return nil
+}
+
+// leaveOut records that the store does not have an operation, so that it is never asked for it.
+func (s *Session) leaveOut(operation result.Metric) {
+	s.run.Store.Unsupported = result.AppendNew(s.run.Store.Unsupported, operation)
+	if operation == result.Lookup {
+		s.plan.Workload.Lookups = 0
+	}
 }
 
 // askStatus asks the store what is not in effect, if it can say that, and waits for the answer.
@@ -293,7 +308,8 @@ func (s *Session) Close(ctx context.Context, err error) *result.Run {
 	s.run.Status, s.run.Intervals = status(err), s.recorder.intervals
 	if killed && s.run.Status == result.Crashed {
 		s.run.Status = result.OutOfMemory
-		err = fmt.Errorf("the kernel killed the store at its memory limit of %d MiB", s.run.MemoryLimitBytes>>20)
+		err = fmt.Errorf("the kernel killed the store at its memory limit of %d MiB; raise it with --memory",
+			s.run.MemoryLimitBytes>>20)
 	}
 	if err != nil {
 		s.run.Error = err.Error()

@@ -189,6 +189,9 @@ type Opened struct {
 	Durability string `json:"durability"`
 	// Settings are the values that the store uses, for the record of the run.
 	Settings map[string]string `json:"settings,omitempty"`
+	// Unsupported lists the operations that the store does not have: "dispatch", "lookup" or
+	// "destroy". PROTOCOL.md says what each changes.
+	Unsupported []string `json:"unsupported,omitempty"`
 	// Status says that the store answers OpStatus.
 	Status bool `json:"status,omitempty"`
 	// Backlog says that the store answers OpBacklog.

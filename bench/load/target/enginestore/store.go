@@ -67,7 +67,13 @@ func open(setup target.Setup, events *target.Events) (target.Store, target.Opene
 		return nil, target.Opened{}, errors.Join(err, s.engine.Close())
 	}
 	o = s.engine.Options()
-	return s, target.Opened{Store: "commitlab engine", Durability: durability(o), Settings: settingsOf(o), Status: true, Backlog: true}, nil
+	opened := target.Opened{
+		Store: "commitlab engine", Durability: durability(o), Settings: settingsOf(o), Status: true, Backlog: true,
+	}
+	if o.DisableIndex {
+		opened.Unsupported = []string{string(result.Lookup)}
+	}
+	return s, opened, nil
 }
 
 func durability(o engine.Options) string {

@@ -107,3 +107,11 @@ func TestPut_DoesNotAllocate(t *testing.T) {
 		t.Fatal(err)
 	}
 }
+
+func TestServe_GetsNoLookupsWithoutAnIndex(t *testing.T) {
+	plan := tinyPlan(t, "tuned", "async")
+	plan.Program.Settings["index"] = "off"
+	if run := drivertest.MustRun(t, plan); !run.Store.Lacks("lookup") {
+		t.Errorf("got %v as unsupported, want lookups", run.Store.Unsupported)
+	}
+}

@@ -104,7 +104,9 @@ class ServedStore {
         settings.put("java", Runtime.version().toString());
         settings.put("jvm", System.getenv().getOrDefault("JAVA_OPTIONS", ""));
         String version = MQVersion.getVersionDesc(MQVersion.CURRENT_VERSION).substring(1).replace('_', '.');
-        return Map.of("store", "RocketMQ " + version, "durability", durability, "settings", settings, "backlog", true);
+        List<String> unsupported = config.isMessageIndexEnable() ? List.of() : List.of("lookup");
+        return Map.of("store", "RocketMQ " + version, "durability", durability, "settings", settings, "backlog", true,
+            "unsupported", unsupported);
     }
 
     /** Appends a message or a batch. The result completes, or fails, when the reply is ready. */

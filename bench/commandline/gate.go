@@ -1,0 +1,41 @@
+package commandline
+
+import (
+	"fmt"
+	"io"
+	"math"
+	"strconv"
+	"strings"
+
+	"commitlab/bench/compare"
+	"commitlab/bench/report"
+)
+
+// ExitWorse is the exit code of both commands for compare.ErrWorse.
+const ExitWorse = 3
+
+// GateFlags holds the flag of the commands that can fail on a regression.
+type GateFlags struct {
+	FailIfWorse *Gate `placeholder:"PERCENT" help:"Exit with 3 if a verdict is worse by more than this; 50 allows a factor of 1.5. A missing verdict is an error."`
+}
+
+// Gate is a compare.Gate as the value of a flag.
+type Gate struct{ compare.Gate }
+
+// UnmarshalText parses a percentage such as 50 or 50%.
+func (g *Gate) UnmarshalText(text []byte) error {
+	percent, err := strconv.ParseFloat(strings.TrimSuffix(string(text), "%"), 64)
+	if err != nil || percent < 0 || math.IsNaN(percent) || math.IsInf(percent, 0) {
+		return fmt.Errorf("got %q, want a percentage of 0 or more, such as 50", text)
+	}
+	g.Percent = percent
+	return nil
+}
+
+// Conclude returns the error of the findings. If there is none, it tells w what the pass covers.
+func (g *Gate) Conclude(w io.Writer, f *compare.Findings) error {
+	if err := f.Err(); err != nil {
+		return err
+	}
+	return report.TerminalOf(w).Passed(w, g.Gate, f)
+}

@@ -1,0 +1,49 @@
+package compare
+
+import (
+	"errors"
+	"testing"
+	"time"
+
+	"commitlab/bench/result"
+)
+
+func TestGate_PassesOnlyWithVerdicts(t *testing.T) {
+	steps := func(p99 time.Duration, count int64) []result.Step {
+		latency := map[result.Metric]result.Summary{result.Append: {Count: count, P99: p99}}
+		return []result.Step{{Load: result.Load{Offered: 100}, Met: true, Latency: latency}}
+	}
+	fixed := func(blocks int, a, b []result.Step) *result.Result {
+		r := repeated(blocks, a, b)
+		r.Study.Hold = 0
+		return r
+	}
+	base := steps(100, 1000)
+	crashed := fixed(9, base, base)
+	crashed.Runs[1].Status = result.Crashed
+	rejecting := steps(100, 1000)
+	rejecting[0].FailedPuts = 1
+	ladder := append(steps(100, 1000), result.Step{Load: result.Load{Offered: 300}, Met: true})
+	for name, c := range map[string]struct {
+		result *result.Result
+		want   error
+	}{
+		"equal":             {fixed(6, base, base), nil},
+		"within the limit":  {fixed(6, base, steps(140, 1000)), nil},
+		"slower":            {fixed(6, base, steps(300, 1000)), ErrWorse},
+		"few runs":          {fixed(5, base, base), ErrUndecided},
+		"few values":        {fixed(6, base, steps(100, 1)), ErrUndecided},
+		"one side empty":    {fixed(6, base, steps(0, 0)), ErrUndecided},
+		"both sides empty":  {fixed(6, steps(0, 0), steps(0, 0)), ErrUndecided},
+		"baseline of zero":  {fixed(6, steps(0, 1000), base), ErrUndecided},
+		"a crash":           {crashed, ErrUndecided},
+		"failed appends":    {fixed(6, base, rejecting), ErrUndecided},
+		"gives way earlier": {fixed(6, ladder, base), ErrUndecided},
+		"lower rate":        {repeated(6, searching(100, 110), searching(50, 55)), ErrWorse},
+	} {
+		err := Gate{50}.Study([]*Table{analyze(t, c.result, "")}).Err()
+		if !errors.Is(err, c.want) {
+			t.Errorf("%s: got %v, want %v", name, err, c.want)
+		}
+	}
+}
