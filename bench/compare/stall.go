@@ -34,14 +34,14 @@ func (s Side) longest(load result.Load, m result.Metric) (longest Stall) {
 		step := stepAt(run, load)
 		length := run.Steps[step].Latency[m].Max
 		if length > longest.Length {
-			longest = Stall{Metric: m, Length: length, Run: cmp.Or(run.Block, i+1), At: timeOfMax(run, step, m)}
+			longest = Stall{Metric: m, Length: length, Run: cmp.Or(run.Block, i+1), At: TimeOfMax(run, step, m)}
 		}
 	}
 	return longest
 }
 
-// timeOfMax returns the middle of the interval that holds a step's longest operation, or 0.
-func timeOfMax(run *result.Run, step int, m result.Metric) (at time.Duration) {
+// TimeOfMax returns the middle of the interval that holds a step's longest operation, or 0.
+func TimeOfMax(run *result.Run, step int, m result.Metric) (at time.Duration) {
 	var longest int64
 	for _, in := range run.Intervals {
 		if in.Step != step || in.Metric != m {

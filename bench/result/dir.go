@@ -4,7 +4,6 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
-	"hash/crc32"
 	"io/fs"
 	"os"
 	"path/filepath"
@@ -110,7 +109,7 @@ func lock(path string) (*Dir, error) {
 func (d *Dir) Path() string { return d.path }
 
 // RunDir returns the directory for the files of one run, given the Key of its disk. It does not
-// create it; Save does.
+// create it; Record does.
 func (d *Dir) RunDir(config, disk string, block int) string {
 	return filepath.Join(d.path, runsDir, cell(config, disk), strconv.Itoa(block))
 }
@@ -123,20 +122,13 @@ func cell(config, disk string) string {
 	return config + "@" + strings.ReplaceAll(disk, "/", "_")
 }
 
-// Save stores a run in place of any earlier attempt. If it fails or the process dies, the run is
-// either complete or absent. Other files in the run's directory are kept.
+// Save stores a whole run at once; see Record.
 func (d *Dir) Save(r *Run) error {
-	dir, log := d.RunDir(r.Config, r.diskKey(), r.Block), encodeLog(r)
-	if err := os.MkdirAll(dir, 0o777); err != nil {
-		return fmt.Errorf("save a run: %w", err)
+	w, err := d.Record(r.Config, r.diskKey(), r.Block)
+	if err != nil {
+		return err
 	}
-	if err := os.Remove(filepath.Join(dir, runFile)); err != nil && !errors.Is(err, fs.ErrNotExist) {
-		return fmt.Errorf("save a run: %w", err)
-	}
-	if err := fsutil.ReplaceFile(filepath.Join(dir, LogFile), log); err != nil {
-		return fmt.Errorf("save a run: %w", err)
-	}
-	return writeJSON(filepath.Join(dir, runFile), storedRun{*r, len(log), crc32.ChecksumIEEE(log)})
+	return errors.Join(w.Finish(r), w.Close())
 }
 
 // Close releases the lock.

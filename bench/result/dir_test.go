@@ -41,6 +41,10 @@ func testRun(config string, block int) *Run {
 	return r
 }
 
+func encodeLog(r *Run) []byte {
+	return append(encodeHeader(r), encodeIntervals(new(hist.Encoder), r.Intervals)...)
+}
+
 func create(t *testing.T, s Study, runs ...*Run) *Dir {
 	t.Helper()
 	d, err := Create(t.TempDir(), s)

@@ -8,8 +8,9 @@
 //
 // latency.hlog holds the run's Intervals as a standard HdrHistogram interval log, in nanoseconds.
 // The tag step3.append is the Metric "append" of the third step, and a comment gives the load of
-// each step. run.json is written last and holds the checksum of the log, so a run is either
-// complete or absent, and a corrupt log is detected.
+// each step. Further comments hold the rest of each Period. The log grows while the run goes on.
+// run.json is written last and holds the checksum of the log, so a corrupt log is detected. A log
+// without run.json is read as a partial run.
 //
 // The package draws no conclusion from several runs; package compare does.
 package result

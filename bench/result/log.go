@@ -96,14 +96,15 @@ type LogHeader struct {
 	Steps []Step
 }
 
-// ReadLogHeader reads the comments at the start of an interval log of any tool.
+// ReadLogHeader reads the comments of an interval log of any tool.
 func ReadLogHeader(text []byte) (h LogHeader) {
 	for raw := range bytes.Lines(text) {
+		if !bytes.HasPrefix(raw, []byte("#[")) {
+			continue
+		}
 		var s Step
 		var number int
-		if line := strings.TrimSpace(string(raw)) + "\n"; line[0] != '#' {
-			break
-		} else if line == ownComment {
+		if line := strings.TrimSpace(string(raw)) + "\n"; line == ownComment {
 			h.Own = true
 			h.Nanoseconds = true
 		} else if strings.Trim(line, "# \n") == UnitComment {
@@ -124,18 +125,28 @@ func ParseTag(tag string) (step int, m Metric, err error) {
 	return step - 1, Metric(metric), nil
 }
 
-// encodeLog returns the intervals of a run as an interval log. The column of the maximum is in
-// milliseconds, as is usual, but has enough digits to be exact.
-func encodeLog(r *Run) []byte {
+// encodeHeader returns the start of a run's interval log.
+func encodeHeader(r *Run) []byte {
 	text := []byte("#[Histogram log format version 1.3]\n" + ownComment)
-	for i, s := range r.Steps {
-		text = fmt.Appendf(text, strings.ReplaceAll(stepComment, "%f", "%.1f"), i+1, s.Offered, s.CatchUpOffered, s.Achieved, s.Met)
-	}
-	text = fmt.Appendf(text, `#[StartTime: %.3f (seconds since epoch), %s]
+	text = append(text, encodeSteps(r.Steps, 0)...)
+	return fmt.Appendf(text, `#[StartTime: %.3f (seconds since epoch), %s]
 "StartTimestamp","Interval_Length","Interval_Max","Interval_Compressed_Histogram"
 `, float64(r.Started.UnixMilli())/1e3, r.Started.UTC().Format(time.UnixDate))
-	var encoder hist.Encoder
-	for _, i := range r.Intervals {
+}
+
+// encodeSteps returns the comments for the steps from an index on.
+func encodeSteps(steps []Step, from int) (text []byte) {
+	format := strings.ReplaceAll(stepComment, "%f", "%.1f")
+	for i, s := range steps[from:] {
+		text = fmt.Appendf(text, format, from+i+1, s.Offered, s.CatchUpOffered, s.Achieved, s.Met)
+	}
+	return text
+}
+
+// encodeIntervals returns lines of an interval log. The column of the maximum is in milliseconds, as
+// is usual, but has enough digits to be exact.
+func encodeIntervals(encoder *hist.Encoder, intervals []Interval) (text []byte) {
+	for _, i := range intervals {
 		if maxNs, ok := i.Values.Percentile(100); ok {
 			text = fmt.Appendf(text, "Tag=step%d.%s,%.9f,%.9f,%.6f,%s\n",
 				i.Step+1, i.Metric, i.Start.Seconds(), (i.End - i.Start).Seconds(), float64(maxNs)/1e6, encoder.Encode(i.Values))
@@ -144,7 +155,7 @@ func encodeLog(r *Run) []byte {
 	return text
 }
 
-// decodeLog is the inverse of encodeLog.
+// decodeLog is the inverse of encodeIntervals.
 func decodeLog(text []byte) (intervals []Interval, err error) {
 	err = ScanLog(text, time.Nanosecond, func(l LogLine) error {
 		step, metric, err := ParseTag(l.Tag)

@@ -111,7 +111,7 @@ func AppendNew[T any](list []T, more ...T) []T {
 	return list
 }
 
-// readRuns returns the finished runs in a result directory, by disk and configuration.
+// readRuns returns the runs in a result directory, by disk and configuration.
 // wanted selects them by their configuration, disk and block.
 func readRuns(dir string, s *Study, wanted func(*Run) bool) (runs []*Run, err error) {
 	var cells []Run
@@ -148,12 +148,12 @@ func readRuns(dir string, s *Study, wanted func(*Run) bool) (runs []*Run, err er
 	return runs, nil
 }
 
-// readRun returns nil if the run in dir has not finished.
+// readRun returns nil if the run in dir has neither finished nor measured anything.
 func readRun(dir, name string, block int) (*Run, error) {
 	path := filepath.Join(dir, runFile)
 	text, err := os.ReadFile(path)
 	if errors.Is(err, fs.ErrNotExist) {
-		return nil, nil
+		return readUnfinished(filepath.Join(dir, LogFile), name, block)
 	} else if err != nil {
 		return nil, err
 	}
@@ -175,8 +175,33 @@ func readRun(dir, name string, block int) (*Run, error) {
 		return nil, fmt.Errorf("read %s: the file is truncated or corrupt: got %d bytes with the checksum %d, want %d bytes with %d",
 			path, len(text), crc, stored.LogBytes, stored.LogCRC)
 	}
-	if stored.Intervals, err = decodeLog(text); err != nil {
+	if err := stored.addLog(text); err != nil {
 		return nil, fmt.Errorf("read %s: %w", path, err)
 	}
 	return &stored.Run, nil
+}
+
+// readUnfinished reads a run of which there is only the log. It returns nil if that has no interval.
+func readUnfinished(path, name string, block int) (run *Run, err error) {
+	text, err := os.ReadFile(path)
+	if err != nil && !errors.Is(err, fs.ErrNotExist) {
+		return nil, err
+	}
+	// A power failure can leave zeros, and a kill can leave a part of a line.
+	text, _, _ = bytes.Cut(text, []byte{0})
+	text = text[:bytes.LastIndexByte(text, '\n')+1]
+	err = scanComments(text, runComment, func(r Run) { run = &r })
+	if err == nil && run != nil {
+		run.Status, run.Error = Interrupted, "it was killed or is still running"
+		err = run.addLog(text)
+	}
+	switch {
+	case err != nil:
+		return nil, fmt.Errorf("read %s: %w", path, err)
+	case run == nil || !run.Partial():
+		return nil, nil
+	case cell(run.Config, run.diskKey()) != name || run.Block != block:
+		return nil, fmt.Errorf("read %s: the log is not that of block %d of %q", path, block, name)
+	}
+	return run, nil
 }

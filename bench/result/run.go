@@ -40,7 +40,8 @@ type Run struct {
 	Samples []Sample `json:"-"`
 
 	Intervals []Interval `json:"-"` // in the order of their start
-	// LogMissing says that the run was read from a directory without latency.hlog.
+	// LogMissing says that the run was read from a directory without latency.hlog, or that
+	// DropLog was called.
 	LogMissing bool `json:"-"`
 }
 
@@ -73,7 +74,7 @@ const (
 	Crashed     Status = "crashed"       // the store's process ended, or the store did not open
 	Invalid     Status = "invalid"       // the store broke the protocol, or lost or changed a message
 	Unavailable Status = "unavailable"   // the store cannot run here, or the broker cannot be reached
-	Interrupted Status = "interrupted"   // by a signal
+	Interrupted Status = "interrupted"   // by a signal, or still running
 )
 
 // Store is what a store says about itself when it opens.
@@ -202,9 +203,12 @@ type Interval struct {
 // A Sample holds what the machine did in the period of an Interval. The counters are those of Usage,
 // and are 0 if the Usage of the step lists them as unknown.
 type Sample struct {
-	Start, End              time.Duration // from the start of the first step
-	ReadBytes, WrittenBytes int64
-	StolenCPU, TotalCPU     time.Duration
+	Start        time.Duration `json:"start_ns"` // from the start of the first step
+	End          time.Duration `json:"end_ns"`
+	ReadBytes    int64         `json:"read_bytes"`
+	WrittenBytes int64         `json:"written_bytes"`
+	StolenCPU    time.Duration `json:"stolen_cpu_ns"`
+	TotalCPU     time.Duration `json:"total_cpu_ns"`
 }
 
 // Usage holds the resources that were used during a step, without the wait for its last answers.

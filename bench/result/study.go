@@ -121,9 +121,14 @@ type Workload struct {
 	Definition json.RawMessage `json:"definition"`
 }
 
-// A Result is a study together with its finished runs, ordered by block, disk and configuration.
+// A Result is a study together with its runs, ordered by block, disk and configuration.
 type Result struct {
 	Dirs  []string // one, or one for each shard
 	Study Study
 	Runs  []*Run
+}
+
+// PartialRuns returns the runs that are Partial.
+func (r *Result) PartialRuns() []*Run {
+	return slices.DeleteFunc(slices.Clone(r.Runs), func(run *Run) bool { return !run.Partial() })
 }

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"commitlab/bench/host"
+	"commitlab/bench/load/driver"
 	"commitlab/bench/load/machine"
 	"commitlab/bench/load/machine/disk"
 	"commitlab/bench/profile"
@@ -36,9 +37,10 @@ type Options struct {
 	// Confirm is told what the study will do to a running broker, before it connects. An error ends
 	// the study. Without the function, no such broker is loaded.
 	Confirm  func(description string) error
-	Progress func(Progress)
+	Progress func(Progress)    // must not block, except when the Stage changes
 	Note     func(line string) // something that the user should know
 	// Saved is called after each run with the result so far, which is valid during the call.
+	// Its runs have no intervals.
 	Saved func(*result.Result, Progress)
 }
 
@@ -48,6 +50,10 @@ type Progress struct {
 	Stage       string        // such as "pilot" or "block 2 of 6"
 	Activity    string        // such as "tuned: filling the log"
 	LastRun     time.Duration // how long the previous run took, or 0
+
+	Share float64         // of the runs' time that has passed, from 0 to 1
+	Left  time.Duration   // estimated; 0 if not known
+	Run   driver.Snapshot // of the current activity; zero at its start
 }
 
 // Run performs a study and returns what it measured. A failed run is part of the result, not an

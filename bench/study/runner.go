@@ -30,6 +30,8 @@ type runner struct {
 	stores []store // in the order of plan.Configs
 
 	progress Progress
+	forecast forecast
+	runEnds  time.Time // as the current run last estimated; zero if it has not
 }
 
 // A store is a configuration that is ready to run.
@@ -216,10 +218,30 @@ func (r *runner) slots() (slots []slot) {
 	return slots
 }
 
-// runBlocks performs and saves the runs that are not among the finished ones.
+// runBlocks performs and saves the runs that are not among the finished ones. Their intervals
+// are only on the disk until the measuring is over.
 func (r *runner) runBlocks(ctx context.Context, dir *result.Dir, finished []*result.Run) (*result.Result, error) {
 	res := &result.Result{Dirs: []string{dir.Path()}, Study: r.plan, Runs: finished}
-	r.progress.Done = len(finished)
+	for _, run := range finished {
+		run.DropLog()
+	}
+	err := r.runMissing(ctx, dir, res)
+	stored, readErr := result.Read(dir.Path())
+	if readErr != nil {
+		return res, errors.Join(err, readErr)
+	}
+	res.Runs = stored.Runs
+	return res, err
+}
+
+// runMissing adds the runs that res lacks.
+func (r *runner) runMissing(ctx context.Context, dir *result.Dir, res *result.Result) error {
+	r.progress.Done = len(res.Runs)
+	total := r.progress.Total
+	if len(r.Profiles) > 0 {
+		total += len(r.stores)
+	}
+	r.forecast = forecast{total: total, pending: total - len(res.Runs), began: time.Now()}
 	r.note("writing results to %s", dir.Path())
 	for _, at := range r.slots() {
 		s, d := r.stores[at.config], r.setups[at.disk]
@@ -228,28 +250,26 @@ func (r *runner) runBlocks(ctx context.Context, dir *result.Dir, finished []*res
 			continue
 		}
 		if err := ctx.Err(); err != nil {
-			return res, err
+			return err
 		}
 		r.progress.Stage = fmt.Sprintf("block %d of %d", at.block, r.plan.Blocks)
-		run, err := r.measure(ctx, s, d, at.block, dir.RunDir(s.name, d.Key(), at.block))
+		run, err := r.measure(ctx, s, d, at.block, dir)
 		if run == nil {
-			return res, err
+			return err
 		}
-		run.Config, run.Disk, run.Condition, run.Block = s.name, d.Name, d.Condition.Name, at.block
-		if saveErr := dir.Save(run); saveErr != nil {
-			return res, errors.Join(err, saveErr)
-		}
+		run.DropLog()
+		r.forecast.endRun(time.Now(), run.Status == result.OK)
 		r.noteFailure(run, res.Runs)
 		res.Runs = slices.Insert(res.Runs, i, run)
 		if err := errors.Join(err, ctx.Err()); err != nil {
-			return res, err
+			return err
 		}
 		r.progress.Done++
 		if r.Saved != nil {
 			r.Saved(res, r.progress)
 		}
 	}
-	return res, r.profile(ctx, dir.Path())
+	return r.profile(ctx, dir.Path())
 }
 
 // compareSlot orders runs as a Result does, by block, disk and configuration.
@@ -258,18 +278,38 @@ func (r *runner) compareSlot(run *result.Run, at slot) int {
 	return cmp.Or(run.Block-at.block, r.plan.DiskOf(run)-at.disk, config-at.config)
 }
 
-// measure performs one run, and writes its log to the directory runDir.
-func (r *runner) measure(ctx context.Context, s store, d setup, block int, runDir string) (*result.Run, error) {
-	if s.unavailable != nil {
-		return &result.Run{Started: time.Now().UTC(), Status: result.Unavailable, Error: s.unavailable.Error()}, nil
+// measure performs one run and saves it in dir. The run is nil only if there is an error.
+func (r *runner) measure(ctx context.Context, s store, d setup, block int, dir *result.Dir) (*result.Run, error) {
+	identify := func(run *result.Run) {
+		run.Config, run.Disk, run.Condition, run.Block = s.name, d.Name, d.Condition.Name, block
 	}
-	if err := os.MkdirAll(runDir, 0o777); err != nil {
+	if s.unavailable != nil {
+		run := &result.Run{Started: time.Now().UTC(), Status: result.Unavailable, Error: s.unavailable.Error()}
+		identify(run)
+		return run, dir.Save(run)
+	}
+	recording, err := dir.Record(s.name, d.Key(), block)
+	if err != nil {
 		return nil, err
 	}
-	return r.execute(ctx, s, d, block, func(p driver.Plan) *result.Run {
-		p.Log, p.Hold = filepath.Join(runDir, logFile), r.plan.Hold
+	defer recording.Close()
+	ctx, stop := context.WithCancel(ctx)
+	defer stop()
+	run, err := r.execute(ctx, s, d, block, func(p driver.Plan) *result.Run {
+		p.Log, p.Hold = filepath.Join(dir.RunDir(s.name, d.Key(), block), logFile), r.plan.Hold
+		p.Record = func(soFar *result.Run, period result.Period) {
+			identify(soFar)
+			if err := recording.Add(soFar, period); err != nil {
+				stop() // Finish returns the error
+			}
+		}
 		return driver.Run(ctx, p)
 	})
+	if run == nil {
+		return nil, err
+	}
+	identify(run)
+	return run, errors.Join(err, recording.Finish(run))
 }
 
 // profile runs each store once more, if profiles are wanted, and writes them under resultDir.
@@ -285,6 +325,7 @@ func (r *runner) profile(ctx context.Context, resultDir string) error {
 		}
 		run, err := r.execute(ctx, s, r.setups[0], 1, func(p driver.Plan) *result.Run {
 			p.Log = filepath.Join(dir, logFile)
+			p.Record = func(*result.Run, result.Period) {} // its intervals are not evaluated
 			p.Program, p.Ready = enginestore.WithProfiles(p.Program, dir, r.Profiles)
 			return driver.Run(ctx, p)
 		})
@@ -294,6 +335,7 @@ func (r *runner) profile(ctx context.Context, resultDir string) error {
 		if run.Status != result.OK {
 			return fmt.Errorf("the profiled run of %s failed: %s", s.name, Outcome(run))
 		}
+		r.forecast.endRun(time.Now(), true)
 		run.Config = s.name
 		if err := result.SaveProfiled(dir, run); err != nil {
 			return err
@@ -310,6 +352,7 @@ func (r *runner) execute(ctx context.Context, s store, d setup, block int, drive
 	// take about a fifth longer.
 	limit := min(max(r.progress.LastRun/5, 200*time.Millisecond), 20*time.Second)
 	name := s.name + d.Suffix()
+	r.runEnds = time.Time{}
 	r.report(name, "waiting for a quiet machine")
 	quiet := machine.WaitQuiet(ctx, r.Dir, limit)
 
@@ -318,6 +361,7 @@ func (r *runner) execute(ctx context.Context, s store, d setup, block int, drive
 		Workload: d.workload, Seed: r.plan.Seed + uint64(block), Program: s.program,
 		Pressure: d.pressure, Objective: r.plan.Objective, Steps: d.Steps,
 		Progress: func(doing string) { r.report(name, doing) },
+		Watch:    r.watch,
 	}, drive)
 	if run != nil && ctx.Err() == nil {
 		run.Busy = !quiet || d.pressure.Disturbed(run.Steps)
@@ -345,8 +389,19 @@ func Outcome(run *result.Run) string {
 }
 
 func (r *runner) report(config, doing string) {
+	r.progress.Activity = config + ": " + doing
+	r.watch(driver.Snapshot{})
+}
+
+// watch reports the progress of the study, given that of the current run.
+func (r *runner) watch(run driver.Snapshot) {
+	now := time.Now()
+	if run.Left > 0 {
+		r.runEnds = now.Add(run.Left)
+	}
+	r.progress.Run = run
+	r.progress.Share, r.progress.Left = r.forecast.at(now, r.runEnds)
 	if r.Progress != nil {
-		r.progress.Activity = config + ": " + doing
 		r.Progress(r.progress)
 	}
 }

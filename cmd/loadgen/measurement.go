@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"path/filepath"
 	"strings"
+	"sync"
 	"time"
 
 	"commitlab/bench/commandline"
@@ -32,14 +33,18 @@ type measurement struct {
 
 // perform calls start, which runs a study with the given options, and prints the result.
 func (m measurement) perform(ctx context.Context, start func(study.Options) (*result.Result, error)) error {
-	const whole = 1000
+	var live report.Live
+	stage := ""
 	p := newProgress(m.stderr, m.Quiet, whole, m.statusEvery)
 	note := func(line string) { p.note("%s", line) }
 	r, err := start(study.Options{
 		Out: m.Out, Dir: m.Dir, Hold: shortHold, Executable: program(), Command: report.Quote(commandOf(m.args...)),
 		Progress: func(at study.Progress) {
-			// The bar starts again for a profiled run, which follows the last block.
-			p.step(int64(whole*at.Done/at.Total%whole), at.Stage, at.Activity)
+			p.show(positionOf(at, &live))
+			if at.Stage != stage {
+				stage = at.Stage
+				p.step(stage)
+			}
 		},
 		CheckPlan: m.checkPlan,
 		Confirm: func(description string) error {
@@ -63,6 +68,7 @@ func (m measurement) perform(ctx context.Context, start func(study.Options) (*re
 	if tables, analyzeErr := compare.Analyze(r, ""); analyzeErr == nil {
 		err = errors.Join(err, m.Terminal(m.stderr).Provisional(m.stderr, tables))
 	}
+	err = errors.Join(err, m.Terminal(m.stderr).Partial(m.stderr, r.PartialRuns()))
 	resume := commandOf("study", r.Dirs[0])
 	if m.gate != nil {
 		resume = append(resume, "--fail-if-worse", fmt.Sprint(m.gate.Percent))
@@ -91,6 +97,23 @@ func (m measurement) checkGate(r *result.Result) error {
 		return compare.ErrUndecided // answer gives the reason
 	}
 	return m.gate.Conclude(m.stderr, m.gate.Study(tables))
+}
+
+// whole is the total of a study's progress bar.
+const whole = 1000
+
+// positionOf describes the progress of a study. It leaves the percentiles to the display, because
+// the generator is waiting.
+func positionOf(at study.Progress, live *report.Live) position {
+	p := position{done: int64(whole * at.Share), left: at.Left, text: at.Stage + ": " + at.Activity}
+	run := at.Run
+	if run.Filled > 0 {
+		p.text += fmt.Sprintf(" (%.0f %% of the log)", 100*run.Filled)
+	}
+	if run.Measuring {
+		p.details = sync.OnceValue(func() []string { return live.Lines(run.Achieved, run.Recent, run.Waiting) })
+	}
+	return p
 }
 
 // confirm shows what will be done to a running broker, and returns an error unless the user agrees.

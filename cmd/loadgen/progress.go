@@ -4,7 +4,9 @@ import (
 	"fmt"
 	"io"
 	"os"
+	"strings"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/vbauerster/mpb/v8"
@@ -25,32 +27,49 @@ type progress struct {
 	bars *mpb.Progress // nil if w is not a terminal
 	bar  *mpb.Bar
 
-	mu        sync.Mutex
-	began     time.Time // of the work that total counts; guarded by mu
-	text      string    // current activity; guarded by mu
-	completed int64     // units of total completed; guarded by mu
-	lastStep  string    // name of the current step; guarded by mu
-	lastLine  time.Time // when the last line was written; guarded by mu
+	began    time.Time
+	position atomic.Pointer[position] // never nil
+
+	mu       sync.Mutex
+	lastLine time.Time // when the last line was written; guarded by mu
 
 	stop chan struct{}
 	done sync.WaitGroup
+}
+
+// A position says how far the work is.
+type position struct {
+	done int64         // in units of the total
+	left time.Duration // 0 if not known
+	text string        // the current activity
+	// details, if not nil, returns further lines. Only the goroutine that displays them calls it.
+	details func() []string
+}
+
+func (at *position) lines() []string {
+	if at.details == nil {
+		return []string{at.text}
+	}
+	return append([]string{at.text}, at.details()...)
 }
 
 // newProgress starts a progress display. total is the amount of work, in any unit. every is the
 // period of silence after which a status line is printed, or 0 for never.
 func newProgress(w io.Writer, quiet bool, total int64, every time.Duration) *progress {
 	p := &progress{every: every, total: total, began: time.Now(), stop: make(chan struct{})}
+	p.position.Store(new(position))
 	switch {
 	case quiet:
 		return p
 	case isTerminal(w):
 		p.w = w
 		p.startBar(total)
+		p.repeat(200*time.Millisecond, p.moveBar)
 	default:
 		p.w = w
 		p.lastLine = time.Now()
 		if every > 0 {
-			p.done.Go(p.printStatusLines)
+			p.repeat(max(every/10, time.Millisecond), p.printStatusLine)
 		}
 	}
 	return p
@@ -67,47 +86,69 @@ func (p *progress) startBar(total int64) {
 	p.bar = p.bars.New(total, mpb.BarStyle(),
 		mpb.BarRemoveOnComplete(),
 		mpb.PrependDecorators(decor.Elapsed(decor.ET_STYLE_MMSS), decor.Name(" ")),
-		mpb.AppendDecorators(decor.Percentage(), decor.Any(func(decor.Statistics) string {
-			p.mu.Lock()
-			defer p.mu.Unlock()
-			return p.left()
-		})),
+		mpb.AppendDecorators(decor.Any(func(decor.Statistics) string { return p.estimate(p.position.Load()) })),
 		mpb.BarBtmExtender(mpb.BarFillerFunc(func(w io.Writer, _ decor.Statistics) error {
-			p.mu.Lock()
-			defer p.mu.Unlock()
-			_, err := fmt.Fprintln(w, report.Shorten(p.text, min(report.TerminalOf(p.w).Columns, 80)))
-			return err
+			width := min(report.TerminalOf(p.w).Columns, 80)
+			for _, line := range p.position.Load().lines() {
+				if _, err := fmt.Fprintln(w, report.Shorten(line, width)); err != nil {
+					return err
+				}
+			}
+			return nil
 		})),
 	)
 }
 
-// left formats the estimated remaining time, or returns "" if there is no estimate yet. The caller
-// must hold p.mu.
-func (p *progress) left() string {
-	if p.completed <= 0 || p.completed >= p.total {
-		return ""
+// moveBar stops short of the total, at which the bar would vanish.
+func (p *progress) moveBar() { p.bar.SetCurrent(min(p.position.Load().done, p.total-1)) }
+
+// estimate formats the share that is done, and the time left if that is known.
+func (p *progress) estimate(at *position) string {
+	text := fmt.Sprintf("%d %%", 100*at.done/max(p.total, 1))
+	if at.left > 0 {
+		text += fmt.Sprintf(", %s left", at.left.Round(time.Second))
 	}
-	rest := time.Duration(float64(time.Since(p.began)) * float64(p.total-p.completed) / float64(p.completed))
-	return fmt.Sprintf(", %s left", rest.Round(time.Second))
+	return text
 }
 
-// printStatusLines writes a status line whenever nothing has been written for p.every, until the
-// progress display is closed.
-func (p *progress) printStatusLines() {
-	tick := time.NewTicker(max(p.every/10, time.Millisecond))
-	defer tick.Stop()
-	for {
-		select {
-		case <-p.stop:
-			return
-		case <-tick.C:
-			p.mu.Lock()
-			if time.Since(p.lastLine) >= p.every {
-				p.line(p.text + p.left())
-			}
-			p.mu.Unlock()
-		}
+// withEstimate adds the estimate to a text, unless there is nothing to say yet.
+func (p *progress) withEstimate(text string, at *position) string {
+	if at.done == 0 && at.left == 0 {
+		return text
 	}
+	return text + ", " + p.estimate(at)
+}
+
+// repeat calls f periodically on a new goroutine, until the display is closed.
+func (p *progress) repeat(period time.Duration, f func()) {
+	p.done.Go(func() {
+		tick := time.NewTicker(period)
+		defer tick.Stop()
+		for {
+			select {
+			case <-p.stop:
+				return
+			case <-tick.C:
+				f()
+			}
+		}
+	})
+}
+
+// printStatusLine writes the position in one line, if nothing has been written for p.every.
+func (p *progress) printStatusLine() {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if time.Since(p.lastLine) < p.every {
+		return
+	}
+	at := p.position.Load()
+	parts := at.lines()
+	parts[0] = p.withEstimate(parts[0], at)
+	for i, part := range parts {
+		parts[i] = strings.Join(strings.Fields(part), " ")
+	}
+	p.line(strings.Join(parts, "; "))
 }
 
 // line writes one line of text. The caller must hold p.mu. Write errors are ignored, because there
@@ -117,29 +158,23 @@ func (p *progress) line(text string) {
 	_, _ = fmt.Fprintln(p.w, text)
 }
 
-// at updates the amount of work done and the description of the current activity.
+// show sets the position. It never waits, even if the terminal does not take any output.
+func (p *progress) show(at position) { p.position.Store(&at) }
+
+// at is like show, for work that goes on at a constant pace.
 func (p *progress) at(done int64, format string, args ...any) {
-	p.mu.Lock()
-	p.text, p.completed = fmt.Sprintf(format, args...), done
-	p.mu.Unlock()
-	if p.bar != nil {
-		p.bar.SetCurrent(done)
+	at := position{done: done, text: fmt.Sprintf(format, args...)}
+	if done > 0 {
+		at.left = time.Duration(float64(time.Since(p.began)) * float64(p.total-done) / float64(done))
 	}
+	p.show(at)
 }
 
-// step updates the amount of work done and the current activity, which is part of the named step.
-// If there is no progress bar, it prints one line when the step changes.
-func (p *progress) step(done int64, name, activity string) {
-	p.at(done, "%s: %s", name, activity)
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	if done == 0 && name != p.lastStep { // the estimate leaves out the pilot
-		p.began = time.Now()
+// step prints the name of a step that begins, unless there is a bar.
+func (p *progress) step(name string) {
+	if p.bars == nil {
+		p.note("%s", p.withEstimate(name, p.position.Load()))
 	}
-	if p.bars == nil && p.w != nil && name != p.lastStep {
-		p.line(name + p.left())
-	}
-	p.lastStep = name
 }
 
 // note prints a message that the progress bar does not overwrite.

@@ -14,11 +14,16 @@ import (
 type backlog struct {
 	*Session
 	due     time.Duration // of the next sample
-	asking  bool          // a request is in flight
+	every   time.Duration
+	asking  bool // a request is in flight
 	samples []result.Backlog
 }
 
-const sampleEvery = 100 * time.Millisecond
+// A step that would have more than mostSamples is sampled less often.
+const (
+	sampleEvery = 100 * time.Millisecond
+	mostSamples = 600
+)
 
 // act takes a sample if one is due, or asks the store for its part of it.
 func (b *backlog) act(now time.Duration) (next time.Duration) {
@@ -26,7 +31,7 @@ func (b *backlog) act(now time.Duration) (next time.Duration) {
 		return never
 	}
 	if now >= b.due {
-		b.due, b.asking = now+sampleEvery, b.run.Store.ReportsBacklog
+		b.due, b.asking = now+b.every, b.run.Store.ReportsBacklog
 		if b.asking {
 			b.send(&target.Frame{Op: target.OpBacklog}, request{})
 		} else {
@@ -61,7 +66,7 @@ func (b *backlog) sample(unflushed, undispatched int64, now time.Duration) {
 func (b *backlog) awaitEmpty(ctx context.Context) error {
 	const negligible = 64 << 10 // RocketMQ is in no hurry to flush its last few pages
 	patience := b.now() + b.plan.Timeout
-	b.samples, b.due = nil, 0
+	b.samples, b.due, b.every = nil, 0, sampleEvery
 	return b.loop(ctx, func(now time.Duration) (time.Duration, bool) {
 		if n := len(b.samples); n > 0 && !b.asking && (b.samples[n-1].Unflushed+b.samples[n-1].Undispatched <= negligible || now > patience) {
 			return never, true

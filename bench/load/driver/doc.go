@@ -14,6 +14,8 @@
 // store's answers or the next due time. The ledger (ledger.go) remembers which message was
 // acknowledged at which offset, and every read is checked against it.
 //
+// Finished intervals leave the loop through stream.go, and watch.go tells how the run is doing.
+//
 // A whole RocketMQ broker gets the same requests over the network; broker.go has the differences.
 //
 // After each step, the generator waits for the outstanding answers, so that a step does not inherit

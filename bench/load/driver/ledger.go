@@ -41,8 +41,9 @@ type entry struct {
 }
 
 type waitingPut struct {
-	end        int64 // offset after its last message
-	returnedNs int64 // on the store's clock
+	end        int64         // offset after its last message
+	returnedNs int64         // on the store's clock
+	answered   time.Duration // on the session's clock
 }
 
 // at returns the entry of an offset, which is zero if nothing is known about it.

@@ -24,6 +24,7 @@ func (s *Session) loop(ctx context.Context, act func(now time.Duration) (next ti
 	for s.moved = s.now(); ctx.Err() == nil; {
 		now := s.now()
 		s.recorder.advance(now)
+		s.takeSnapshot(now)
 		next, done := act(now)
 		if done {
 			return nil

@@ -121,6 +121,11 @@ func (p *producer) answered(r *request, reply *target.Frame, now time.Duration) 
 	}
 	q.acknowledged += count
 	p.ledger.acknowledged += count
+	p.recorder.period.Messages += count
+	fileBytes := int64(p.plan.Workload.File) // not known of a running broker
+	if !p.run.Store.Remote && reply.Position/fileBytes > p.retention.logEnd/fileBytes {
+		p.recorder.rolled(now)
+	}
 	p.retention.logEnd = max(p.retention.logEnd, reply.Position)
 	if r.delayed {
 		return nil
@@ -139,7 +144,7 @@ func (p *producer) answered(r *request, reply *target.Frame, now time.Duration) 
 	if end := reply.Offset + count; end <= q.visible { // the event has overtaken the reply
 		p.recorder.record(dispatch, time.Duration(q.arrivedNs-reply.TimeNs))
 	} else {
-		q.wait(waitingPut{end, reply.TimeNs})
+		q.wait(waitingPut{end, reply.TimeNs, now})
 		p.ledger.undispatched++
 	}
 	return nil

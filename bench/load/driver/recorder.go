@@ -1,7 +1,6 @@
 package driver
 
 import (
-	"slices"
 	"time"
 
 	"commitlab/bench/hist"
@@ -36,14 +35,15 @@ var metrics = [...]result.Metric{
 
 // The recorder collects durations in intervals. It discards them until the first step begins.
 type recorder struct {
-	intervals []result.Interval
-	current   [len(metrics)]hist.Dist
+	publish func(result.Period)     // takes each interval that has ended; nil during the warm-up
+	period  result.Period           // the events of the current interval
+	whole   [len(metrics)]hist.Dist // the values of the current step
+	current [len(metrics)]hist.Dist
 	// slow counts the values of the current step that clearly exceed the limit of their metric.
 	slow   [len(metrics)]int64
 	limits [len(metrics)]time.Duration
 
 	step          int
-	firstOfStep   int           // index in intervals
 	origin        time.Duration // start of the first step
 	start, length time.Duration // of the current interval; the length is 0 before the first step
 }
@@ -51,9 +51,24 @@ type recorder struct {
 func (r *recorder) record(m metric, d time.Duration) {
 	if r.length > 0 {
 		r.current[m].Record(int64(d), 1)
+		r.whole[m].Record(int64(d), 1)
 		if d-d/100 > r.limits[m] { // even after the rounding of a histogram
 			r.slow[m]++
 		}
+	}
+}
+
+// rolled notes that the log has moved on to a new file.
+func (r *recorder) rolled(now time.Duration) {
+	if r.length > 0 {
+		r.period.Rolls = append(r.period.Rolls, now-r.origin)
+	}
+}
+
+// deleted notes that the space of a file has become free.
+func (r *recorder) deleted(now time.Duration) {
+	if r.length > 0 {
+		r.period.Deletions = append(r.period.Deletions, now-r.origin)
 	}
 }
 
@@ -63,7 +78,11 @@ func (r *recorder) beginStep(step int, now, length time.Duration, o result.Objec
 	if r.length == 0 {
 		r.origin = now
 	}
-	r.step, r.firstOfStep, r.start, r.length = step, len(r.intervals), now, length
+	r.step, r.start, r.length = step, now, length
+	for m := range r.whole {
+		r.whole[m].Reset()
+		r.whole[m].Add(&r.current[m])
+	}
 }
 
 // advance ends the current interval if its time is over.
@@ -74,30 +93,29 @@ func (r *recorder) advance(now time.Duration) {
 }
 
 func (r *recorder) endInterval(now time.Duration) {
+	p := r.period
+	p.Step, p.Start, p.End = r.step, r.start-r.origin, now-r.origin
 	for m := range r.current {
 		if d := &r.current[m]; d.Count() > 0 {
-			r.intervals = append(r.intervals, result.Interval{Step: r.step, Metric: metrics[m], Start: r.start - r.origin, End: now - r.origin, Values: d.Clone()})
+			in := result.Interval{Step: p.Step, Metric: metrics[m], Start: p.Start, End: p.End, Values: d.Clone()}
+			p.Intervals = append(p.Intervals, in)
 			d.Reset()
 		}
 	}
-	r.start = now
+	r.start, r.period = now, result.Period{}
+	if r.publish != nil {
+		r.publish(p)
+	}
 }
 
 // summarize ends the current interval, and returns the statistics of the current step.
 func (r *recorder) summarize(now time.Duration) map[result.Metric]result.Summary {
 	r.endInterval(now)
-	for _, interval := range r.intervals[r.firstOfStep:] {
-		r.current[slices.Index(metrics[:], interval.Metric)].Add(interval.Values)
-	}
 	summaries := make(map[result.Metric]result.Summary)
-	for m := range r.current {
-		if d := &r.current[m]; d.Count() > 0 {
+	for m := range r.whole {
+		if d := &r.whole[m]; d.Count() > 0 {
 			summaries[metrics[m]] = result.Summarize(d)
-			d.Reset()
 		}
 	}
 	return summaries
 }
-
-// discardStep removes the intervals of the current step.
-func (r *recorder) discardStep() { r.intervals = r.intervals[:r.firstOfStep] }

@@ -37,6 +37,8 @@ func newRetention(s *Session) retention {
 // when the log outgrows its size, even if the store is still deleting an earlier one.
 func (r *retention) act(now time.Duration) (next time.Duration) {
 	if r.run.Store.Remote || r.run.Store.Lacks(result.Destroy) { // its own retention applies
+		// Only the size of the log is remembered, so that the ledger does not grow for ever.
+		r.deletable = max(r.logEnd-int64(r.plan.Workload.Log), 0)
 		return never
 	}
 	w := &r.plan.Workload
@@ -71,7 +73,7 @@ func (r *retention) destroyed(event *target.Frame, now time.Duration) {
 	if due, ok := r.pending[event.Position]; ok {
 		delete(r.pending, event.Position)
 		r.destroyedAt, r.moved = now, now
-		r.run.Deletions = append(r.run.Deletions, now-r.recorder.origin)
+		r.recorder.deleted(now)
 		r.recorder.record(destroyResponse, now-due)
 		r.recorder.record(destroyService, time.Duration(event.ServiceNs))
 	}

@@ -40,6 +40,11 @@ type Plan struct {
 
 	Ready    func(pid int)      // if not nil, is called after the warm-up
 	Progress func(doing string) // if not nil, is told what the run does next
+	// Watch, if not nil, gets two snapshots a second. The generator waits for it, as for Progress.
+	Watch func(Snapshot)
+	// Record, if not nil, gets each period after the warm-up, with a shallow copy of the run so far.
+	// The run then does not keep its periods. Record is called on another goroutine, and may be slow.
+	Record func(soFar *result.Run, p result.Period)
 }
 
 // Run executes a plan. Failures and interruptions are reported in the status of the run, which keeps

@@ -44,20 +44,20 @@ func (s *Session) search(ctx context.Context) error {
 		if load.Duration = s.plan.holdTime(load.Offered); now+load.Duration > s.searchEnds {
 			return nil
 		}
+		s.progress(fmt.Sprintf("holding %.0f appends/s", load.Offered))
 		if _, err := s.perform(ctx, &result.Step{Load: load, Hold: true}); err != nil {
 			return err
 		}
 	}
 }
 
-// watchHold shows the progress of a hold, and ends it once it cannot meet the objective, which saves
-// time and spares the store a long overload. It leaves the counters time to show the cause.
+// watchHold ends a hold once it cannot meet the objective, which saves time and spares the store a
+// long overload. It leaves the counters time to show the cause.
 func (s *Session) watchHold(step *result.Step, start, now time.Duration) {
 	if now < s.watchAt {
 		return
 	}
 	s.watchAt = now + time.Second
-	s.progress(fmt.Sprintf("holding %.0f appends/s, up to %v more", step.Offered, (s.searchEnds - now).Round(time.Second)))
 	puts, slow := s.producer.schedule.end, &s.recorder.slow
 	mostReads := puts * int64(s.plan.Workload.Batch*len(s.groups))
 	refuted := step.FailedPuts > 0 || 100*max(slow[appendResponse], slow[dispatch]) > puts || 100*slow[endToEnd] > mostReads

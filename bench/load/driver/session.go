@@ -50,6 +50,10 @@ type Session struct {
 	backlog   backlog
 	fillRate  float64 // messages per second
 
+	watch  watch
+	stream *stream    // nil until the warm-up is over
+	kept   result.Run // the periods if the plan has no Record; owned by stream until that is closed
+
 	searchEnds, watchAt     time.Duration // see search.go
 	findDelayedAt           time.Duration
 	hasStatus, awaitsStatus bool
@@ -114,6 +118,7 @@ func open(ctx context.Context, plan Plan) (s *Session, err error) {
 		return s, err
 	}
 	s.progress("filling")
+	s.watch.fillBegan = s.now()
 	if err := s.fill(ctx); err != nil {
 		return s, fmt.Errorf("fill the log: %w", err)
 	}
@@ -237,9 +242,9 @@ func (s *Session) grantOwnMemory() error {
 func (s *Session) warmUp(ctx context.Context, load result.Load) (err error) {
 	s.progress("warming up")
 	s.startGroups()
-	load.Duration = min(load.Duration/5, time.Second) + s.plan.Program.WarmUp
+	load.Duration = s.plan.warmUpTime(load)
 	_, err = s.Step(ctx, load)
-	s.run.Steps, s.run.Deletions, s.recorder = nil, nil, recorder{}
+	s.run.Steps, s.recorder = nil, recorder{}
 	if err != nil {
 		return fmt.Errorf("warm up: %w", err)
 	}
@@ -253,6 +258,7 @@ func (s *Session) warmUp(ctx context.Context, load result.Load) (err error) {
 	if s.plan.Ready != nil {
 		s.plan.Ready(s.Pid())
 	}
+	s.startStream()
 	return nil
 }
 
@@ -305,7 +311,12 @@ func (s *Session) Close(ctx context.Context, err error) *result.Run {
 	if f, ok := s.log.(*os.File); ok {
 		err = cmp.Or(err, f.Close())
 	}
-	s.run.Status, s.run.Intervals = status(err), s.recorder.intervals
+	if s.stream != nil {
+		s.stream.close()
+	}
+	s.run.Intervals, s.run.Samples = s.kept.Intervals, s.kept.Samples
+	s.run.Rolls, s.run.Deletions = s.kept.Rolls, s.kept.Deletions
+	s.run.Status = status(err)
 	if killed && s.run.Status == result.Crashed {
 		s.run.Status = result.OutOfMemory
 		err = fmt.Errorf("the kernel killed the store at its memory limit of %d MiB; raise it with --memory",
@@ -314,7 +325,7 @@ func (s *Session) Close(ctx context.Context, err error) *result.Run {
 	if err != nil {
 		s.run.Error = err.Error()
 	}
-	return &s.run
+	return new(s.run) // a pointer into s would keep the ledger alive
 }
 
 var (

@@ -15,7 +15,7 @@ import (
 )
 
 // Step offers a load, waits for the outstanding answers, and evaluates the step. If the store dies
-// or hangs, the step is recorded as failed. An interrupted step is not recorded.
+// or hangs, the step is recorded as failed. An interrupted step leaves only its intervals.
 func (s *Session) Step(ctx context.Context, load result.Load) (result.Step, error) {
 	return s.perform(ctx, &result.Step{Load: load})
 }
@@ -27,7 +27,7 @@ func (s *Session) perform(ctx context.Context, step *result.Step) (result.Step, 
 		err = s.drain(ctx, step)
 	}
 	if status(err) == result.Interrupted {
-		s.recorder.discardStep()
+		s.recorder.endInterval(s.now())
 		return *step, err
 	}
 	if err != nil {
@@ -78,7 +78,8 @@ func (s *Session) offer(ctx context.Context, step *result.Step) error {
 		s.run.Started = s.origin.Add(start).UTC()
 	}
 	s.recorder.beginStep(len(s.run.Steps), start, cmp.Or(s.plan.Interval, min(load.Duration/6, time.Second)), s.plan.Objective)
-	s.backlog = backlog{Session: s}
+	s.backlog = backlog{Session: s, every: max(sampleEvery, load.Duration/mostSamples)}
+	s.watch.stepEnds = start + load.Duration
 	s.producer.begin(step, start)
 	s.lookups.schedule = newSchedule(start, load.Duration, s.plan.Workload.Lookups, 0)
 	for _, g := range s.groups {

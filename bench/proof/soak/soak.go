@@ -78,6 +78,7 @@ func Run(ctx context.Context, o Options) (r *Report, err error) {
 	r = &Report{options: o, host: host.Collect(o.Plan.Dir), began: time.Now()}
 	load, _ := o.step()
 	o.Plan.Steps, o.Plan.Interval = []result.Load{load}, load.Duration
+	o.Plan.Record = func(*result.Run, result.Period) {} // only the summaries are used
 	session, err := driver.Start(ctx, o.Plan)
 	if err != nil {
 		return r, err

@@ -1,0 +1,41 @@
+package report
+
+import (
+	"fmt"
+	"time"
+
+	"commitlab/bench/compare"
+	"commitlab/bench/hist"
+	"commitlab/bench/result"
+)
+
+// Live describes a run that is going on. The zero value is ready. It is not safe for concurrent use.
+type Live struct {
+	sum hist.Dist // reused, so that the display causes little garbage collection in the generator
+}
+
+// Lines returns a line for the achieved rate, and one for each operation that has recent intervals
+// or has long been waiting for an answer.
+func (l *Live) Lines(achieved float64, recent []result.Interval, waiting map[result.Metric]time.Duration) []string {
+	const noticeable = 200 * time.Millisecond
+	lines := []string{"achieved " + rate(achieved)}
+	for _, m := range compare.Operations {
+		l.sum.Reset()
+		for _, in := range recent {
+			if in.Metric == m {
+				l.sum.Add(in.Values)
+			}
+		}
+		text := ""
+		if s := result.Summarize(&l.sum); s.Count > 0 {
+			text = fmt.Sprintf(" p99 %8s   max %8s  ", duration(s.P99), duration(s.Max))
+		}
+		if waiting[m] >= noticeable {
+			text += " waiting for " + duration(waiting[m])
+		}
+		if text != "" {
+			lines = append(lines, fmt.Sprintf("%-8s%s", metricName(m), text))
+		}
+	}
+	return lines
+}

@@ -1,0 +1,56 @@
+package report
+
+import (
+	"fmt"
+	"io"
+	"time"
+
+	"commitlab/bench/compare"
+	"commitlab/bench/report/chart"
+	"commitlab/bench/result"
+)
+
+// Partial writes what each of the partial runs measured in its last step, without any verdict.
+func (out Terminal) Partial(w io.Writer, runs []*result.Run) error {
+	if len(runs) == 0 {
+		return nil
+	}
+	a := &answer{Terminal: out}
+	for _, run := range runs {
+		a.addProse(partialTitle(run), partialNote(run))
+		a.addTable(partialGrid(run))
+	}
+	a.addDefinitions(a.legend)
+	return writeSections(w, a.sections...)
+}
+
+func partialTitle(run *result.Run) string {
+	measured := run.Intervals[len(run.Intervals)-1].End.Round(time.Second / 10)
+	return fmt.Sprintf("Partial run: %s, block %d, the first %v",
+		joinKnown(run.Config, run.Disk, run.Condition), run.Block, measured)
+}
+
+func partialNote(run *result.Run) string {
+	last := run.Steps[len(run.Steps)-1]
+	return fmt.Sprintf("It has not finished, so it enters no verdict. In step %d, it achieved %s of %s.",
+		len(run.Steps), rate(last.Achieved), rate(last.Offered))
+}
+
+func partialGrid(run *result.Run) *grid {
+	const leastForP99 = 100
+	g := newGrid("<operation", "count", "p50", "p99", "max", "max at")
+	last := len(run.Steps) - 1
+	for _, m := range compare.Operations {
+		s := run.Steps[last].Latency[m]
+		if s.Count == 0 {
+			continue
+		}
+		tail := ""
+		if s.Count >= leastForP99 {
+			tail = duration(s.P99)
+		}
+		at := compare.TimeOfMax(run, last, m).Round(time.Second)
+		g.add(metricName(m), chart.Count(s.Count), duration(s.P50), tail, duration(s.Max), at.String())
+	}
+	return g
+}
