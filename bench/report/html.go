@@ -12,6 +12,7 @@ import (
 
 	"commitlab/bench/compare"
 	"commitlab/bench/report/chart"
+	"commitlab/bench/result"
 )
 
 // PageFile is the name of the HTML report in the directory of a result.
@@ -39,6 +40,7 @@ type page struct {
 	Configs   []fact   // follow the first table
 	Latencies []latencySection
 	Disks     []diskSection
+	Partial   []partialSection
 	Facts     []fact
 }
 
@@ -84,12 +86,16 @@ func (p *page) addLatencies(c *compare.Comparison, colors map[string]string) {
 }
 
 // WriteHTML writes the report as one page that needs no other file. If that fails, an existing file
-// is unchanged.
-func WriteHTML(path string, tables []*compare.Table) error {
+// is unchanged. There may be no tables if there are partial runs.
+func WriteHTML(path string, tables []*compare.Table, partial ...*result.Run) error {
+	if len(tables) == 0 {
+		return page{Name: "partial result", Partial: partialSections(partial)}.write(path)
+	}
 	first := tables[0]
 	p := page{Name: first.Study.Name, Before: []string{workload(first), method(tables)}, Warnings: append(shortfallLines(tables), warnings(tables)...), Facts: facts(first)}
 	p.Overview = newOverview(tables, false) // the intervals are in the sections below it
 	p.Configs = configurations(tables)
+	p.Partial = partialSections(partial)
 	for _, t := range tables {
 		for _, c := range t.Latencies {
 			p.addLatencies(c, configColors(t))

@@ -1,8 +1,10 @@
 package report
 
 import (
+	"cmp"
 	"fmt"
 	"io"
+	"slices"
 	"time"
 
 	"commitlab/bench/compare"
@@ -24,8 +26,27 @@ func (out Terminal) Partial(w io.Writer, runs []*result.Run) error {
 	return writeSections(w, a.sections...)
 }
 
+// A partialSection shows a partial run on a page.
+type partialSection struct {
+	Title, Note string
+	Grid        *grid
+	Time        *chart.Timeline
+}
+
+func partialSections(runs []*result.Run) (sections []partialSection) {
+	for _, run := range runs {
+		timeline := newTimeline(run)
+		timeline.Title = fmt.Sprintf("%s, run %d: partial", Shorten(run.Config, 24), run.Block)
+		timeline.Class = colorsOf([]string{run.Config})[run.Config]
+		chart.AlignTimelines(timeline)
+		sections = append(sections, partialSection{partialTitle(run), partialNote(run), partialGrid(run), timeline})
+	}
+	return sections
+}
+
 func partialTitle(run *result.Run) string {
-	measured := run.Intervals[len(run.Intervals)-1].End.Round(time.Second / 10)
+	last := slices.MaxFunc(run.Intervals, func(a, b result.Interval) int { return cmp.Compare(a.End, b.End) })
+	measured := last.End.Round(time.Second / 10)
 	return fmt.Sprintf("Partial run: %s, block %d, the first %v",
 		joinKnown(run.Config, run.Disk, run.Condition), run.Block, measured)
 }

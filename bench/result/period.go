@@ -21,6 +21,7 @@ type Period struct {
 	Waiting map[Metric]time.Duration `json:"waiting_ns,omitempty"`
 
 	Samples   []Sample        `json:"samples,omitempty"`
+	Unknown   Unknown         `json:"unknown,omitzero"` // of the counters in Samples
 	Rolls     []time.Duration `json:"rolls_ns,omitempty"`
 	Deletions []time.Duration `json:"deletions_ns,omitempty"`
 	Intervals []Interval      `json:"-"`
@@ -87,6 +88,7 @@ func (r *Run) addLog(log []byte) (err error) {
 		step.Offered = p.Offered
 		step.Duration += p.End - p.Start
 		step.Usage.Messages += p.Messages
+		step.Usage.Unknown = step.Usage.Unknown.Or(p.Unknown)
 		steps[p.Step] = step
 		last = p
 	})
@@ -115,7 +117,8 @@ func (r *Run) addWaiting(last Period) {
 		if waited := last.Waiting[m]; waited > 0 {
 			var d hist.Dist
 			d.Record(int64(waited), 1)
-			r.Intervals = append(r.Intervals, Interval{last.Step, m, last.Start, last.End, d.Clone()})
+			in := Interval{Step: last.Step, Metric: m, Start: last.Start, End: last.End, Values: d.Clone()}
+			r.Intervals = append(r.Intervals, in)
 		}
 	}
 }

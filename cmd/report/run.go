@@ -74,6 +74,10 @@ func (in input) tables() ([]*compare.Table, error) {
 	if err != nil {
 		return nil, err
 	}
+	return in.analyze(r)
+}
+
+func (in input) analyze(r *result.Result) ([]*compare.Table, error) {
 	tables, err := compare.Analyze(r, in.Baseline)
 	if err != nil && !errors.Is(err, compare.ErrNothing) {
 		err = usageError{fmt.Errorf("--baseline: %w", err)}
@@ -87,16 +91,28 @@ type showCommand struct {
 	HTML string `name:"html" placeholder:"FILE" help:"Also write the HTML report to this file."`
 }
 
-// Run prints the short answer.
+// Run prints the short answer, followed by the partial runs.
 func (c *showCommand) Run(stdout io.Writer) error {
-	tables, err := c.tables()
+	r, err := c.read()
 	if err != nil {
 		return err
 	}
-	if err := c.Terminal(stdout).Text(stdout, tables); err != nil || c.HTML == "" {
+	out, partial := c.Terminal(stdout), r.PartialRuns()
+	tables, err := c.analyze(r)
+	if err == nil {
+		err = out.Text(stdout, tables)
+	}
+	onlyPartial := errors.Is(err, compare.ErrNothing) && len(partial) > 0
+	if err != nil && !onlyPartial {
 		return err
 	}
-	if err := report.WriteHTML(c.HTML, tables); err != nil {
+	if len(tables) > 0 && len(partial) > 0 {
+		fmt.Fprintln(stdout)
+	}
+	if err := out.Partial(stdout, partial); err != nil || c.HTML == "" {
+		return err
+	}
+	if err := report.WriteHTML(c.HTML, tables, partial...); err != nil {
 		return err
 	}
 	_, err = fmt.Fprintf(stdout, "\nreport: %s\n", c.HTML)

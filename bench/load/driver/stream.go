@@ -34,7 +34,9 @@ func newStream(meter *machine.Meter, record func(*result.Run, result.Period)) *s
 		for e := range s.ended {
 			after := meter.Read(0)
 			if !e.soFar.Store.Remote { // the counters are not the broker's
-				e.period.Samples = []result.Sample{newSample(start, e.period.End, after.Since(before))}
+				used := after.Since(before)
+				e.period.Unknown = used.Unknown
+				e.period.Samples = []result.Sample{newSample(start, e.period.End, used)}
 			}
 			before, start = after, e.period.End
 			sampled <- e
