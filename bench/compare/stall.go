@@ -48,7 +48,7 @@ func TimeOfMax(run *result.Run, step int, m result.Metric) (at time.Duration) {
 			continue
 		}
 		if ns, _ := in.Values.Percentile(100); ns > longest {
-			longest, at = ns, (in.Start+in.End)/2
+			longest, at = ns, in.MaxAt()
 		}
 	}
 	return at

@@ -22,6 +22,9 @@ func (d *Dist) Count() int64 {
 	return d.count
 }
 
+// Max returns the highest value in nanoseconds. d must not be empty.
+func (d *Dist) Max() int64 { return d.max }
+
 // Record adds n occurrences of a duration, given in nanoseconds. A negative duration is recorded as
 // zero.
 func (d *Dist) Record(ns, n int64) {

@@ -8,6 +8,7 @@ import (
 	"os"
 	"path/filepath"
 	"testing"
+	"time"
 
 	"github.com/chromedp/cdproto/emulation"
 	"github.com/chromedp/cdproto/log"
@@ -26,9 +27,12 @@ func TestHTML_RendersInBrowser(t *testing.T) {
 	browser, cancel := chromedp.NewContext(t.Context())
 	defer cancel()
 	must(t, chromedp.Run(browser))
+	dir, _ := saveLongRun(t, 30*time.Minute, 17*time.Minute)
+	long, err := result.Read(dir)
+	must(t, err)
 	for name, r := range map[string]*result.Result{
 		"quick": oneLoad(synthetic(9, threeStores...)), "study": synthetic(6, threeStores...), "troubled": troubled(),
-		"disks": withDisk(synthetic(2, threeStores...)), "techniques": withDisk(techniques()),
+		"disks": withDisk(synthetic(2, threeStores...)), "techniques": withDisk(techniques()), "long": long,
 	} {
 		path := filepath.Join(t.TempDir(), PageFile)
 		must(t, WriteHTML(path, analyze(t, r)))

@@ -108,7 +108,7 @@ func latencyLane(run *result.Run, m result.Metric) chart.Lane {
 			lane.Layers[i] = append(lane.Layers[i], chart.Span{From: in.Start, To: in.End, Value: float64(value)})
 		}
 		if float64(s.Max) > lane.Peak {
-			lane.Peak, lane.PeakAt = float64(s.Max), (in.Start+in.End)/2
+			lane.Peak, lane.PeakAt = float64(s.Max), in.MaxAt()
 		}
 	}
 	return lane

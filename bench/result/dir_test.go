@@ -36,13 +36,13 @@ func testRun(config string, block int) *Run {
 			d.Record(random.Int64N(2<<i), 1)
 		}
 		start := time.Duration(i) * 100_000_007
-		r.Intervals = append(r.Intervals, Interval{i / 20, Metrics[i%len(Metrics)], start, start + 99_999_999, d.Clone()})
+		r.Intervals = append(r.Intervals, Interval{i / 20, Metrics[i%len(Metrics)], start, start + 99_999_999, d.Clone(), 0})
 	}
 	return r
 }
 
 func encodeLog(r *Run) []byte {
-	return append(encodeHeader(r), encodeIntervals(new(hist.Encoder), r.Intervals)...)
+	return append(encodeHeader(r), new(intervalEncoder).encode(r.Intervals)...)
 }
 
 func create(t *testing.T, s Study, runs ...*Run) *Dir {

@@ -12,5 +12,7 @@
 // run.json is written last and holds the checksum of the log, so a corrupt log is detected. A log
 // without run.json is read as a partial run.
 //
+// After ten minutes, comments also hold sums of successive intervals. Read decodes only those.
+//
 // The package draws no conclusion from several runs; package compare does.
 package result

@@ -35,7 +35,7 @@ func ScanLog(text []byte, unit time.Duration, visit func(LogLine) error) error {
 	for raw := range bytes.Lines(text) {
 		number++
 		line := bytes.TrimSpace(raw)
-		if len(line) == 0 || line[0] == '#' || bytes.HasPrefix(line, []byte(`"StartTimestamp"`)) {
+		if !isInterval(line) {
 			continue
 		}
 		l, err := parseLogLine(&decoder, line, unit)
@@ -49,6 +49,11 @@ func ScanLog(text []byte, unit time.Duration, visit func(LogLine) error) error {
 		}
 	}
 	return nil
+}
+
+// isInterval reports whether a trimmed line is neither empty, a comment nor the names of the columns.
+func isInterval(line []byte) bool {
+	return len(line) > 0 && line[0] != '#' && !bytes.HasPrefix(line, []byte(`"StartTimestamp"`))
 }
 
 func parseLogLine(decoder *hist.Decoder, line []byte, unit time.Duration) (l LogLine, err error) {
@@ -143,30 +148,42 @@ func encodeSteps(steps []Step, from int) (text []byte) {
 	return text
 }
 
-// encodeIntervals returns lines of an interval log. The column of the maximum is in milliseconds, as
-// is usual, but has enough digits to be exact.
-func encodeIntervals(encoder *hist.Encoder, intervals []Interval) (text []byte) {
-	for _, i := range intervals {
-		if maxNs, ok := i.Values.Percentile(100); ok {
-			text = fmt.Appendf(text, "Tag=step%d.%s,%.9f,%.9f,%.6f,%s\n",
-				i.Step+1, i.Metric, i.Start.Seconds(), (i.End - i.Start).Seconds(), float64(maxNs)/1e6, encoder.Encode(i.Values))
-		}
-	}
-	return text
+// appendInterval appends the line of an interval that has values. The column of the maximum is in
+// milliseconds, as is usual, but has enough digits to be exact.
+func appendInterval(text []byte, encoder *hist.Encoder, i Interval) []byte {
+	return fmt.Appendf(text, "Tag=step%d.%s,%.9f,%.9f,%.6f,%s\n", i.Step+1, i.Metric,
+		i.Start.Seconds(), (i.End - i.Start).Seconds(), float64(i.Values.Max())/1e6, encoder.Encode(i.Values))
 }
 
-// decodeLog is the inverse of encodeIntervals.
+// decodeLog returns the intervals and sums in the text that readCondensed returns.
 func decodeLog(text []byte) (intervals []Interval, err error) {
-	err = ScanLog(text, time.Nanosecond, func(l LogLine) error {
-		step, metric, err := ParseTag(l.Tag)
+	var decoder hist.Decoder
+	number := 0
+	for raw := range bytes.Lines(text) {
+		number++
+		_, peak, line := cutCombined(bytes.TrimSpace(raw))
+		if !isInterval(line) {
+			continue
+		}
+		in, err := decodeInterval(&decoder, line)
 		if err != nil {
-			return err
+			return nil, fmt.Errorf("line %d: %w", number, err)
 		}
-		if !l.Values.SetMax(int64(scaled(l.max, time.Millisecond))) {
-			return fmt.Errorf("the maximum of %g ms does not match the histogram", l.max)
-		}
-		intervals = append(intervals, Interval{step, metric, l.Start, l.End, l.Values})
-		return nil
-	})
-	return intervals, err
+		in.Peak = peak
+		intervals = append(intervals, in)
+	}
+	return intervals, nil
+}
+
+// decodeInterval is the inverse of appendInterval.
+func decodeInterval(decoder *hist.Decoder, line []byte) (Interval, error) {
+	l, err := parseLogLine(decoder, line, time.Nanosecond)
+	if err != nil {
+		return Interval{}, err
+	}
+	if !l.Values.SetMax(int64(scaled(l.max, time.Millisecond))) {
+		return Interval{}, fmt.Errorf("the maximum of %g ms does not match the histogram", l.max)
+	}
+	step, metric, err := ParseTag(l.Tag)
+	return Interval{Step: step, Metric: metric, Start: l.Start, End: l.End, Values: l.Values}, err
 }

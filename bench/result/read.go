@@ -6,7 +6,6 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
-	"hash/crc32"
 	"io/fs"
 	"os"
 	"path/filepath"
@@ -165,15 +164,16 @@ func readRun(dir, name string, block int) (*Run, error) {
 		return nil, fmt.Errorf("read %s: got block %d of %q, want block %d of %q", path, stored.Block, got, block, name)
 	}
 	path = filepath.Join(dir, LogFile)
-	if text, err = os.ReadFile(path); errors.Is(err, fs.ErrNotExist) {
+	text, size, crc, err := readCondensed(path)
+	if errors.Is(err, fs.ErrNotExist) {
 		stored.LogMissing = true
 		return &stored.Run, nil // the logs are large, and may be left out when a result is published
 	} else if err != nil {
 		return nil, err
 	}
-	if crc := crc32.ChecksumIEEE(text); len(text) != stored.LogBytes || crc != stored.LogCRC {
+	if size != stored.LogBytes || crc != stored.LogCRC {
 		return nil, fmt.Errorf("read %s: the file is truncated or corrupt: got %d bytes with the checksum %d, want %d bytes with %d",
-			path, len(text), crc, stored.LogBytes, stored.LogCRC)
+			path, size, crc, stored.LogBytes, stored.LogCRC)
 	}
 	if err := stored.addLog(text); err != nil {
 		return nil, fmt.Errorf("read %s: %w", path, err)
@@ -183,7 +183,7 @@ func readRun(dir, name string, block int) (*Run, error) {
 
 // readUnfinished reads a run of which there is only the log. It returns nil if that has no interval.
 func readUnfinished(path, name string, block int) (run *Run, err error) {
-	text, err := os.ReadFile(path)
+	text, _, _, err := readCondensed(path)
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return nil, err
 	}

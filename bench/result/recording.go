@@ -8,8 +8,6 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
-
-	"commitlab/bench/hist"
 )
 
 // A Recording writes the log of a run while the run goes on. Until Finish has succeeded, the run is
@@ -17,7 +15,7 @@ import (
 type Recording struct {
 	dir     string
 	log     *os.File
-	encoder hist.Encoder
+	encoder intervalEncoder
 
 	steps int // whose outcome is in the log
 	bytes int
@@ -55,7 +53,7 @@ func (w *Recording) Add(soFar *Run, p Period) error {
 		w.comment(runComment, soFar)
 	}
 	w.comment(periodComment, p)
-	w.write(encodeIntervals(&w.encoder, p.Intervals))
+	w.write(w.encoder.encode(p.Intervals))
 	return w.err
 }
 
@@ -65,7 +63,7 @@ func (w *Recording) Finish(r *Run) error {
 	if len(r.Samples) > 0 || len(r.Rolls) > 0 {
 		w.comment(periodComment, Period{Samples: r.Samples, Rolls: r.Rolls})
 	}
-	w.write(encodeIntervals(&w.encoder, r.Intervals))
+	w.write(w.encoder.encode(r.Intervals))
 	if err := cmp.Or(w.err, w.log.Sync()); err != nil {
 		return fmt.Errorf("save a run: %w", err)
 	}

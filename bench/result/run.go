@@ -198,6 +198,17 @@ type Interval struct {
 	Metric     Metric
 	Start, End time.Duration // from the start of the first step
 	Values     *hist.Dist
+	// Peak is the value of MaxAt if several intervals were combined, and otherwise 0.
+	Peak time.Duration
+}
+
+// MaxAt returns the middle of the recorded interval in which the longest operation ended. Read
+// combines the intervals of a long run, which loses neither a value nor this time.
+func (i Interval) MaxAt() time.Duration {
+	if i.Peak != 0 {
+		return i.Peak
+	}
+	return (i.Start + i.End) / 2
 }
 
 // A Sample holds what the machine did in the period of an Interval. The counters are those of Usage,

@@ -31,7 +31,7 @@ func (l Lane) height() float64 {
 	case l.Unit != "":
 		return laneHeading + 26
 	}
-	return laneHeading + 60
+	return laneHeading + 72
 }
 
 // draw draws the lane downwards from the pixel position from.
@@ -80,8 +80,9 @@ func (l Lane) layout(ceiling, base float64) (y func(float64) float64, labels []l
 		return y, []label{{high, Short(high) + " " + l.Unit}}
 	}
 	// The scale starts below the lowest value, which would otherwise have no height.
-	low, high := math.Log10(l.scale.min/3), math.Ceil(math.Log10(l.scale.max))
-	for power := high; power >= max(low, 0); power -= math.Ceil((high - low) / 3) {
+	high := math.Ceil(math.Log10(l.scale.max))
+	low := min(math.Log10(l.scale.min/2), high-1)
+	for power := high; power >= max(low, 0); power -= math.Ceil((high - low) / 3.6) {
 		ns := math.Pow(10, power)
 		labels = append(labels, label{ns, RoundDuration(ns)})
 	}

@@ -24,7 +24,7 @@ type Span struct {
 	Value    float64
 }
 
-// AlignTimelines gives timelines the same axis of time, and their lanes of the same name the same
+// AlignTimelines gives timelines the same axis of time, and their lanes of the same unit the same
 // scale. It must be called before they are drawn.
 func AlignTimelines(timelines ...*Timeline) {
 	length := time.Millisecond
@@ -35,10 +35,10 @@ func AlignTimelines(timelines ...*Timeline) {
 		}
 		for i := range t.Lanes {
 			lane := &t.Lanes[i]
-			if scales[lane.Name] == nil {
-				scales[lane.Name] = new(newExtent())
+			if scales[lane.Unit] == nil {
+				scales[lane.Unit] = new(newExtent())
 			}
-			lane.scale = scales[lane.Name]
+			lane.scale = scales[lane.Unit]
 			for _, layer := range lane.Layers {
 				for _, span := range layer {
 					lane.scale.add(span.Value)
