@@ -15,7 +15,7 @@
 # "go test ./bench/report -run Readme -update" writes the chart and the tables of the READMEs.
 set -euo pipefail
 
-all_parts="quick rocketmq capacity techniques conditions destroy benchmarks profiles soak"
+all_parts="quick rocketmq capacity techniques conditions production benchmarks profiles soak"
 
 # prepare makes the checkout and builds the commands in it. All parts run in that directory, so that
 # the stores are on the disk of the repository.
@@ -52,8 +52,7 @@ measure() {
       for config in plain tuned; do
         loadgen run --config $config --workload quick --rate 20k --duration 30s --profile cpu,wall --out results/profiles/$config
       done
-      loadgen run --workload quick --rate 20k --duration 15s --pressure page-writer=100MB/s --profile wall --out results/profiles/writer
-      loadgen run --workload large-files --profile cpu --out results/profiles/large-files ;;
+      loadgen run --workload quick --rate 20k --duration 15s --pressure page-writer=100MB/s --profile wall --out results/profiles/writer ;;
     soak) loadgen soak --dir results ;;
     *) loadgen study "$1" "${out[@]}" ;;
   esac | tee "results/$1.txt"
@@ -93,7 +92,7 @@ save_benchmarks() {
 
 save_profiles() {
   local name
-  for name in {plain,tuned}.{cpu,wall} writer.wall large-files.cpu; do
+  for name in {plain,tuned}.{cpu,wall} writer.wall; do
     report profile --kind "${name#*.}" "$(latest "results/profiles/${name%.*}/2*Z-*")" -proto -output "$1/$name.pprof"
   done
 }

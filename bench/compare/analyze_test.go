@@ -115,8 +115,8 @@ func TestAnalyze_ComparesLatenciesAtASustainedStep(t *testing.T) {
 	if put := c.Rows[0].Cells[1]; put.Value != 5*ms || put.Count != 6000 || put.Verdict != Better || math.Abs(put.Ratio.Value-0.2) > 1e-9 || math.Abs(put.Ratio.High-0.4) > 1e-9 {
 		t.Errorf("got the put latency %+v with the ratio %+v, want the median of the runs, and 0.2 up to 0.4", put, put.Ratio)
 	}
-	if destroy := c.Rows[4].Cells[1]; destroy.Count != 6 || destroy.Value != 5*ms || destroy.Verdict != TooFewValues {
-		t.Errorf("got the destroy latency %+v, want that of this step alone, and no verdict", destroy)
+	if destroy := c.Rows[4].Cells[1]; destroy.Count != 6 || destroy.Value != 5*ms || destroy.Verdict != Better {
+		t.Errorf("got the destroy latency %+v, want that of this step alone, and a verdict", destroy)
 	}
 	if s := table.Rows[1].Steps; s[2].Reached != 6 || s[2].Met != 0 || s[3].Reached != 0 {
 		t.Errorf("got the last steps %+v, want one that failed and one that was not reached", s[2:])

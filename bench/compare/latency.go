@@ -36,8 +36,12 @@ func statisticsWith(metrics ...result.Metric) []Statistic {
 }
 
 // Needs returns how many values an estimate needs. That is enough for about four above the
-// percentile: 9 for p50, 440 for p99 and 4,400 for p99.9.
+// percentile: 440 for p99 and 4,400 for p99.9. A median needs six, the fewest that give it a 95 %
+// interval, so one deletion in each of six blocks is enough.
 func (s Statistic) Needs() int64 {
+	if s.Percentile == 50 {
+		return 6
+	}
 	if s.Percentile >= 100 {
 		return 1
 	}
@@ -245,7 +249,9 @@ func median(samples []sample) time.Duration {
 }
 
 // responseTimes lists the metrics that start at a due time, and so include the generator's lateness.
-var responseTimes = []result.Metric{result.Append, result.AppendDeleting, result.AppendOther, result.EndToEnd, result.Lookup}
+var responseTimes = []result.Metric{
+	result.Append, result.AppendDeleting, result.AppendOther, result.EndToEnd, result.Lookup, result.LookupDeleting,
+}
 
 func (c *Comparison) newRow(statistic Statistic) LatencyRow {
 	row := LatencyRow{Statistic: statistic}

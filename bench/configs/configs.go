@@ -13,6 +13,7 @@ type Config struct {
 // All lists the configurations, starting with the baseline.
 var All = []Config{
 	{"plain", "ordinary mmap with no tuning", plain()},
+	{"random", "plain, with read-ahead turned off by MADV_RANDOM", random()},
 	{"locked", "plain, with each new log file prefaulted and locked in memory", locked()},
 	{"tuned", "prefaulting, huge pages, and direct I/O for old messages", engine.Options{}},
 }
@@ -28,6 +29,12 @@ func plain() engine.Options {
 		SyncPath: engine.SyncMsync,
 		Destroy:  engine.DestroyBlocking,
 	}
+}
+
+func random() engine.Options {
+	o := plain()
+	o.Advise = engine.AdviseRandom
+	return o
 }
 
 func locked() engine.Options {

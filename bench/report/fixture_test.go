@@ -81,7 +81,7 @@ func (m model) run(study *result.Study, block int, random *rand.Rand) *result.Ru
 		for j, metric := range result.Metrics {
 			all := new(hist.Dist)
 			for k := range intervals {
-				values, scale := new(hist.Dist), []float64{1, 0.1, 2, 1, 0.7, 2.5, 1.5, 0.3, 30, 20, 0.05}[j]
+				values, scale := new(hist.Dist), []float64{1, 0.1, 2, 1, 0.7, 2.5, 1.5, 0.3, 3, 30, 20, 0.05}[j]
 				samples, weight := 40, int64(got/160)
 				if metric == result.Destroy || metric == result.DestroyService {
 					samples, weight = 1, 1

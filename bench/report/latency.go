@@ -44,6 +44,8 @@ func shortName(s compare.Statistic) string {
 		return "max"
 	case s.Metric == result.AppendDeleting:
 		return fmt.Sprintf("append p%v during destroy", s.Percentile)
+	case s.Metric == result.LookupDeleting:
+		return fmt.Sprintf("lookup p%v during destroy", s.Percentile)
 	case s.Metric == result.AppendOther:
 		return fmt.Sprintf("append p%v at other times", s.Percentile)
 	}

@@ -123,6 +123,8 @@ func fewValues(c *compare.Comparison, row compare.LatencyRow) string {
 		remedy = fmt.Sprintf("use --duration %.0fs", math.Ceil(1.1*seconds*float64(row.Needs())/float64(fewest)))
 	case row.Metric == result.Lookup || row.Metric == result.LookupService:
 		remedy = "use --lookups"
+	case row.Metric == result.LookupDeleting:
+		remedy = "raise --lookups or --duration"
 	case row.Metric == result.EndToEnd:
 		remedy = "add a group without lag to the workload"
 	case c.Workload.FileBytes > 0 && c.Workload.RecordBytes > 0:

@@ -159,6 +159,7 @@ const (
 	EndToEnd       Metric = "end_to_end"      // from the due time of a put until a tailing group has the message
 	Lookup         Metric = "lookup"          // response time of a query by key
 	LookupService  Metric = "lookup.service"  // service time of a query by key
+	LookupDeleting Metric = "lookup.deleting" // response time of the lookups that overlapped a deletion
 	Destroy        Metric = "destroy"         // from the request to delete a file until its space is free
 	DestroyService Metric = "destroy.service" // the work of a deletion, without pauses or waits for readers
 	// Lateness is the generator's own delay: from the due time of a put until the generator notices
@@ -167,7 +168,10 @@ const (
 )
 
 // Metrics lists all metrics.
-var Metrics = []Metric{Append, AppendService, AppendDeleting, AppendOther, Dispatch, EndToEnd, Lookup, LookupService, Destroy, DestroyService, Lateness}
+var Metrics = []Metric{
+	Append, AppendService, AppendDeleting, AppendOther, Dispatch, EndToEnd,
+	Lookup, LookupService, LookupDeleting, Destroy, DestroyService, Lateness,
+}
 
 // A Summary holds the usual statistics of a distribution of durations.
 type Summary struct {

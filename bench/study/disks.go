@@ -39,8 +39,11 @@ func parseDisks(names []string) (disks []result.Disk, err error) {
 func isReal(d result.Disk) bool { return d.Model == nil }
 
 // capacity returns the size of an emulated disk in bytes. It leaves room for an overloaded store,
-// whose deletions fall behind.
-func (d setup) capacity() int64 { return 2*int64(d.workload.DiskBytes()) + 1<<30 }
+// whose deletions fall behind. That room is bounded, because the emulator keeps its data in memory.
+func (d setup) capacity() int64 {
+	needed := int64(d.workload.DiskBytes())
+	return needed + min(needed+1<<30, 4<<30)
+}
 
 // checkDisks returns an error if a disk of the plan cannot be used on this machine.
 func (r *runner) checkDisks() error {
@@ -49,7 +52,7 @@ func (r *runner) checkDisks() error {
 			if err := CheckRoot(r.Dir); err != nil {
 				return InputError{err}
 			}
-		} else if err := disk.Check(*d.Model, d.capacity()); err != nil {
+		} else if err := disk.Check(*d.Model, d.capacity()+int64(d.workload.Memory)); err != nil {
 			return fmt.Errorf("%w %s: %w", ErrNoDisk, d, err)
 		}
 	}

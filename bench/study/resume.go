@@ -40,6 +40,7 @@ func resume(ctx context.Context, path string, facts host.Facts, o Options) (*res
 	}
 	// A store that was unavailable may have been installed since.
 	finished := slices.DeleteFunc(past.Runs, func(run *result.Run) bool { return run.Status == result.Unavailable })
+	r.announceCost(finished)
 	return r.runBlocks(ctx, dir, finished)
 }
 

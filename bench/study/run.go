@@ -80,6 +80,7 @@ func Run(ctx context.Context, s Spec, o Options) (*result.Result, error) {
 	if err := CheckRoot(o.Out); err != nil {
 		return nil, InputError{fmt.Errorf("cannot write results to %s: %w", o.Out, err)}
 	}
+	r.announceCost(nil)
 	for _, d := range r.setups {
 		ladder, err := r.ladder(ctx, d)
 		if err != nil {

@@ -44,7 +44,8 @@ type Spec struct {
 	Latencies []result.Metric
 
 	conditions []condition
-	drawn      bool // the workload follows from the seed
+	drawn      bool           // the workload follows from the seed
+	unfitted   *workload.Spec // the workload of a study file that has fitDisks, or nil
 }
 
 // studyFile is the form of a Spec in YAML.
@@ -55,6 +56,7 @@ type studyFile struct {
 	Blocks     *int            `yaml:"blocks"`
 	Configs    []Config        `yaml:"configs"`
 	Disks      []string        `yaml:"disks"`
+	FitDisks   bool            `yaml:"fitDisks"`
 	Workload   workloadField   `yaml:"workload"`
 	Rate       *workload.Rates `yaml:"rate"`
 	TryRate    workload.Rate   `yaml:"tryRate"`
@@ -102,7 +104,7 @@ func (w workloadField) load(dir string) (workload.Spec, error) {
 var builtin embed.FS
 
 // Builtin lists the names of the built-in studies, starting with the default.
-var Builtin = []string{"quick", "capacity", "destroy", "rocketmq", "techniques", "conditions", "drawn"}
+var Builtin = []string{"quick", "production", "capacity", "rocketmq", "techniques", "conditions", "drawn"}
 
 // Load returns a built-in study, or reads a study file.
 func Load(nameOrPath string) (Spec, error) {
@@ -161,6 +163,9 @@ func parse(data []byte, dir string) (Spec, error) {
 	check("workload", err)
 	if f.Rate != nil {
 		s.SetRates(*f.Rate)
+	}
+	if f.FitDisks && err == nil {
+		check("fitDisks", s.enableFitting())
 	}
 	s.Objective, err = ParseObjective(f.Objective, result.DefaultObjective)
 	check("objective", err)

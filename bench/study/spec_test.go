@@ -45,7 +45,7 @@ func TestBuiltin_StudiesAreValid(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if p, err := s.plan(host.Facts{}, Options{}); err != nil || p.Name != name || (p.Blocks == latencyBlocks) != (name == "quick" || name == "destroy" || name == "techniques" || name == "conditions") {
+		if p, err := s.plan(host.Facts{}, Options{}); err != nil || p.Name != name || (p.Blocks == latencyBlocks) != (name == "quick" || name == "production" || name == "techniques" || name == "conditions") {
 			t.Errorf("%s: plan %+v, error %v", name, p, err)
 		}
 	}

@@ -39,6 +39,9 @@ func (f *planFlags) apply(s *study.Spec) error {
 		}
 		return err == nil
 	}
+	if len(f.Disk) > 0 {
+		s.SetDisks(f.Disk) // first, so that a load given by a flag is not lowered
+	}
 	if f.Seed != nil {
 		valid("--seed", s.SetSeed(*f.Seed))
 	}
@@ -59,9 +62,6 @@ func (f *planFlags) apply(s *study.Spec) error {
 		valid("--target", errors.New("cannot be combined with --config"))
 	} else if f.Target != "" {
 		s.SelectTarget(f.Target)
-	}
-	if len(f.Disk) > 0 {
-		s.Disks = f.Disk
 	}
 	valid("--set", s.Vary(f.Set))
 	if f.Rate != "" {

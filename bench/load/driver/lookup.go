@@ -59,6 +59,9 @@ func (l *lookups) answered(r *request, reply *target.Frame, now time.Duration) e
 	l.inFlight--
 	l.moved = now
 	l.recorder.record(lookupResponse, now-r.due)
+	if l.retention.deletedSince(r.due) {
+		l.recorder.record(lookupDeleting, now-r.due)
+	}
 	if !l.isBroker {
 		l.recorder.record(lookupService, time.Duration(reply.ServiceNs))
 	}

@@ -19,6 +19,7 @@ const (
 	endToEnd
 	lookupResponse
 	lookupService
+	lookupDeleting
 	destroyResponse
 	destroyService
 	lateness
@@ -28,7 +29,7 @@ var metrics = [...]result.Metric{
 	appendResponse: result.Append, appendService: result.AppendService,
 	appendDeleting: result.AppendDeleting, appendOther: result.AppendOther,
 	dispatch: result.Dispatch, endToEnd: result.EndToEnd,
-	lookupResponse: result.Lookup, lookupService: result.LookupService,
+	lookupResponse: result.Lookup, lookupService: result.LookupService, lookupDeleting: result.LookupDeleting,
 	destroyResponse: result.Destroy, destroyService: result.DestroyService,
 	lateness: result.Lateness,
 }

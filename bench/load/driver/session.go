@@ -244,6 +244,9 @@ func (s *Session) warmUp(ctx context.Context, load result.Load) (err error) {
 	s.startGroups()
 	load.Duration = s.plan.warmUpTime(load)
 	_, err = s.Step(ctx, load)
+	if err == nil {
+		err = s.finishDeletions(ctx)
+	}
 	s.run.Steps, s.recorder = nil, recorder{}
 	if err != nil {
 		return fmt.Errorf("warm up: %w", err)

@@ -219,6 +219,14 @@ func (s *Session) checkFill() error {
 	return nil
 }
 
+// finishDeletions waits for the deletions that are due, so that they do not reach into the next step.
+func (s *Session) finishDeletions(ctx context.Context) error {
+	return s.loop(ctx, func(now time.Duration) (time.Duration, bool) {
+		next := s.act(now, false)
+		return next, s.idle() && !s.retention.deleting()
+	})
+}
+
 // settle waits for the deletions and the delayed messages that are outstanding, and checks that
 // every queue has as many messages as were acknowledged. The deletions count toward the last step.
 func (s *Session) settle(ctx context.Context) error {

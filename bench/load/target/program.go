@@ -11,6 +11,9 @@ var (
 	ErrUnavailable = errors.New("the store is not available")
 	// ErrProtocol means that the other side has broken the protocol.
 	ErrProtocol = errors.New("protocol error")
+	// ErrBusy means that a put has failed, but may succeed later. If the error of a Store's worker
+	// wraps it, the reply has the flag Busy.
+	ErrBusy = errors.New("busy")
 )
 
 // A Program says how to start a store, or where one is running.

@@ -173,6 +173,9 @@ func (e *Events) answer(request, reply *Frame, handle func(request, reply *Frame
 	if err != nil {
 		reply.Flags, reply.Payload = Failed, append(reply.Payload[:0], err.Error()...)
 	}
+	if errors.Is(err, ErrBusy) {
+		reply.Flags |= Busy
+	}
 	e.send(reply)
 }
 

@@ -18,11 +18,10 @@ var builtinFiles embed.FS
 
 // Builtin lists the built-in workloads, starting with the default.
 var Builtin = []struct{ Name, Doc string }{
-	{"small", "the reference workload with a smaller log, less memory, a slower catch-up and steps of 1.5 s"},
+	{"small", "1 KiB messages on 64 queues, and a group that catches up on 240 MiB of log in 160 MiB of memory"},
 	{"quick", "small with 1,000 lookups/s and steps of 2.5 s, which gives enough values for every latency"},
-	{"large-files", "8 KiB messages at 10,000/s in log files of 1 GiB, without a memory limit"},
-	{"reference", "1 KiB messages on 64 queues, and a group that catches up on a log twice the size of memory"},
-	{"soak", "reference at 50,000/s, with a quarter of its catch-up rate"},
+	{"production", "4 KiB messages at 10,000/s, with files of 1 GiB, 6 GiB of log and 4 GiB of memory"},
+	{"soak", "small at 50,000/s, with a faster catch-up, 2 GiB of log and 1 GiB of memory"},
 	{"many-queues", "200 queues with skewed topics, mixed sizes, a tag filter and delayed messages, in 192 MiB"},
 	{"durable", "64 producers whose puts wait for the disk, while a group catches up"},
 }

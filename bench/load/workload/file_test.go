@@ -21,7 +21,7 @@ func parsed(t *testing.T, text string) Spec {
 	return s
 }
 
-var ordinary = host.Facts{AvailableBytes: 8 << 30, OpenFiles: 4096, MaxMapCount: 65_530, Dir: host.Volume{AvailableBytes: 20 << 30}}
+var ordinary = host.Facts{AvailableBytes: 8 << 30, OpenFiles: 4096, MaxMapCount: 65_530, Dir: host.Volume{AvailableBytes: 24 << 30}}
 
 func TestBuiltin_ExceedTheirMemoryAndFitAnOrdinaryMachine(t *testing.T) {
 	if files, err := builtinFiles.ReadDir("builtin"); err != nil || len(files) != len(Builtin) {

@@ -17,7 +17,9 @@ conditions:
   # With read-ahead, 1,000 lookups/s alone would exceed this disk.
   - {name: gp3, disk: gp3, workload: {base: quick, name: few-lookups, lookups: 100, duration: 4s}, tryRate: 10k}
   - {name: gp3-sync, disk: gp3, workload: {base: quick, name: sync, lookups: 100, duration: 4s, sync: true}, tryRate: 5k}
-  - {name: 1GiB-files, workload: large-files}
+  - name: 1GiB-files  # which are still cached when they are deleted
+    workload: {name: 1GiB-files, topics: 16, queues: 4, size: 8KiB, rate: 10k, groups: [{name: tailing}],
+               lookups: 1000, log: 2GiB, file: 1GiB, duration: 27s}
   - {name: small-folios, disk: "gp3,iops=16000,rate=1000MiB/s,folios=small"}
 
 configs:

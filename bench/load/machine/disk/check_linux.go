@@ -12,9 +12,9 @@ import (
 	"commitlab/bench/result"
 )
 
-// Check returns an error that lists the missing prerequisites of Mount with the same arguments. It
-// creates nothing.
-func Check(m result.DiskModel, capacityBytes int64) error {
+// Check returns an error that lists the missing prerequisites of Mount. memoryBytes is the capacity
+// of the disk plus the memory of the store on it. Check creates nothing.
+func Check(m result.DiskModel, memoryBytes int64) error {
 	if os.Geteuid() != 0 {
 		return errors.New("an emulated disk needs root, to create a loop device and mount it")
 	}
@@ -42,10 +42,10 @@ func Check(m result.DiskModel, capacityBytes int64) error {
 	need("the package "+fileSystems[m.FileSystem].tools, err)
 
 	_, available, err := host.Memory()
-	if err == nil && available < capacityBytes {
+	if err == nil && available < memoryBytes {
 		err = fmt.Errorf("only %s are available", host.Size(available))
 	}
-	need(host.Size(capacityBytes)+" of memory for its data", err)
+	need(host.Size(memoryBytes)+" of memory for its data and the store", err)
 	return errors.Join(errs...)
 }
 

@@ -1,6 +1,7 @@
 package enginestore
 
 import (
+	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -81,6 +82,9 @@ func (w *worker) put(topic string, queueID int32, request, reply *target.Frame) 
 		}
 	}
 	reply.Offset, reply.Position = first.QueueOffset, first.PhysicalOffset
+	if errors.Is(err, engine.ErrOverloaded) || errors.Is(err, engine.ErrFlushTimeout) {
+		return fmt.Errorf("%w: %w", err, target.ErrBusy)
+	}
 	return err
 }
 

@@ -118,7 +118,7 @@ func (c call) translate(r *response, reply *target.Frame) (err error) {
 		err = addRecords(reply, r.body, c.key)
 	default:
 		reply.Flags, reply.Payload = target.Failed, append(reply.Payload, r.failure()...)
-		if code == codeSystemBusy {
+		if r.busy() {
 			reply.Flags |= target.Busy
 		}
 	}

@@ -38,6 +38,7 @@ const (
 const (
 	codeSuccess       = 0
 	codeSystemBusy    = 2
+	codeFlushTimeout  = 10
 	codePullNotFound  = 19
 	codePullRetry     = 20
 	codePullMoved     = 21
@@ -46,7 +47,8 @@ const (
 
 // codeNames has RocketMQ's names of the failures that a send can have.
 var codeNames = map[int]string{
-	1: "SYSTEM_ERROR", codeSystemBusy: "SYSTEM_BUSY", 10: "FLUSH_DISK_TIMEOUT", 11: "SLAVE_NOT_AVAILABLE", 12: "FLUSH_SLAVE_TIMEOUT",
+	1: "SYSTEM_ERROR", codeSystemBusy: "SYSTEM_BUSY", codeFlushTimeout: "FLUSH_DISK_TIMEOUT",
+	11: "SLAVE_NOT_AVAILABLE", 12: "FLUSH_SLAVE_TIMEOUT",
 	13: "MESSAGE_ILLEGAL", 14: "SERVICE_NOT_AVAILABLE", 16: "NO_PERMISSION", 17: "TOPIC_NOT_EXIST",
 }
 
@@ -150,6 +152,12 @@ func (r *response) failure() string {
 		reason = "code " + strconv.Itoa(r.Code)
 	}
 	return strings.TrimSuffix(reason+": "+r.Remark, ": ")
+}
+
+// busy reports whether a failed send may succeed later. If the next log file is late, only the
+// remark says so.
+func (r *response) busy() bool {
+	return r.Code == codeSystemBusy || r.Code == codeFlushTimeout || strings.Contains(r.Remark, "busy")
 }
 
 // position returns where the first message of a send is in the log. Its ID ends with that number.

@@ -9,6 +9,7 @@ import (
 	"runtime"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"commitlab/bench/load/target"
@@ -20,6 +21,7 @@ type memory struct {
 	setup    target.Setup
 	events   *target.Events
 	arrivals chan arrival
+	fillPuts atomic.Int64
 
 	putMu    sync.Mutex
 	puts     int       // guarded by putMu; not counting the fill
@@ -141,7 +143,12 @@ func (m *memory) admit(bodyBytes int) (fault string) {
 
 func (m *memory) put(request, reply *target.Frame) (err error) {
 	fault, filling := "", request.Flags&target.NoWait != 0
-	if !filling {
+	if filling {
+		number := m.fillPuts.Add(1)
+		if number <= m.BusyPuts {
+			return target.ErrBusy
+		}
+	} else {
 		first, _, _ := target.CutMessage(request.Payload) // the error is returned below
 		fault = m.admit(len(first.Body))
 		time.Sleep(m.PutDelay)

@@ -26,6 +26,8 @@ type Store struct {
 	Stall, StallEvery time.Duration
 	// Each of these lengthens every operation of one kind, and does not hold up the next.
 	PutDelay, DispatchDelay, LookupDelay, DestroyDelay time.Duration
+	// BusyPuts is the number of puts at the start of the fill that find the store busy.
+	BusyPuts int64
 	// Fault, if not empty, is one of the constants below. It occurs at the put number FaultAt.
 	Fault   string
 	FaultAt int

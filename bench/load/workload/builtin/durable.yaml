@@ -1,5 +1,5 @@
 # Each put waits until its messages are on disk, so the reads of a lagging group delay the producers
-# directly. reference.yaml explains the basic fields.
+# directly. production.yaml explains the basic fields.
 name: durable
 
 topics: 16

@@ -1,4 +1,4 @@
-# Many queues of very different sizes compete with the log for little memory. reference.yaml
+# Many queues of very different sizes compete with the log for little memory. production.yaml
 # explains the basic fields.
 name: many-queues
 

@@ -1,5 +1,5 @@
 # The workload of the default study: small, with enough lookups and deletions in one step to compare
-# their latencies. reference.yaml explains the fields.
+# their latencies. production.yaml explains the fields.
 name: quick
 
 topics: 16

@@ -1,4 +1,4 @@
-# The workload of the study capacity. It is a smaller version of reference.yaml, which explains the
+# The workload of the study capacity. It is a smaller version of production.yaml, which explains the
 # fields. Its log is also larger than its memory, but its steps are much shorter.
 name: small
 

@@ -17,7 +17,7 @@ import (
 
 // These constants limit the workload that is generated from a store's traffic, so that the workload
 // can run on an ordinary machine. maxLog is the commit log size of the built-in workload
-// "reference".
+// "soak".
 const (
 	minLog, maxLog = 320 << 20, 2 << 30
 	minFile        = 8 << 20 // holds the largest message

@@ -119,7 +119,7 @@ final class Serve {
     private void finish(Frame reply, long start, Throwable failure) {
         reply.serviceNs = System.nanoTime() - start;
         if (failure != null) {
-            reply.flags = Frame.FAILED;
+            reply.flags |= Frame.FAILED;
             reply.payload = UTF_8.encode(Objects.toString(failure.getMessage(), failure.toString()));
         }
         send(reply);

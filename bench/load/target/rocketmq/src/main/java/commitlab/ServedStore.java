@@ -36,6 +36,14 @@ class ServedStore {
     private static final int QUEUE_OFFSET_AT = 20, BODY_LENGTH_AT = 84;
     /** The size of a message in a batch, without its body and properties. */
     private static final int BATCHED_BYTES = 22;
+    /**
+     * The failures of a put that may pass, in the spellings of RocketMQ 5 and 4. The creation of a
+     * log file also fails if it is only late.
+     */
+    private static final Set<String> BUSY = Set.of(
+        "OS_PAGE_CACHE_BUSY", "OS_PAGECACHE_BUSY",
+        "CREATE_MAPPED_FILE_FAILED", "CREATE_MAPEDFILE_FAILED",
+        "FLUSH_DISK_TIMEOUT");
 
     private final Serve.Setup setup;
     private final String[] topics;
@@ -126,6 +134,9 @@ class ServedStore {
         }
         return (message instanceof MessageExtBatch batch ? store.asyncPutMessages(batch) : Generation.put(store, message)).thenAccept(r -> {
             if (r.getPutMessageStatus() != PutMessageStatus.PUT_OK) {
+                if (BUSY.contains(r.getPutMessageStatus().name())) {
+                    reply.flags = Frame.BUSY;
+                }
                 throw new IllegalStateException(r.getPutMessageStatus().toString());
             }
             reply.offset = r.getAppendMessageResult().getLogicsOffset();
