@@ -170,7 +170,7 @@ func TestStudy_FindsKnownAnswersForThePilot(t *testing.T) {
 			spec.SetRates(workload.Rates{{PerSecond: 2000}})
 		}
 		table := analyzed(t, spec, c.store)
-		said := slices.ContainsFunc(table.Notes, func(note string) bool { return strings.Contains(note, "pilot") })
+		said := slices.ContainsFunc(table.Notes, func(note string) bool { return strings.Contains(note, "2000") })
 		if got := table.Latencies[0].Load.Offered; got != c.want || said != (got < 2000) {
 			t.Errorf("%s: got %v/s and the notes %q, want %v/s", name, got, table.Notes, c.want)
 		}
