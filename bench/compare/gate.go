@@ -68,14 +68,22 @@ func (g Gate) Sources(s *Sources) *Findings {
 	for _, c := range s.Comparisons {
 		f.checkLatencies(c)
 		f.checkHigherLoads(c)
+		if slices.ContainsFunc(c.Sides[0].runs, hasHolds) {
+			f.Caveats = result.AppendNew(f.Caveats, "highest rate: compared only within one study")
+		}
 	}
 	return f
+}
+
+func hasHolds(run *result.Run) bool {
+	return slices.ContainsFunc(run.Steps, func(s result.Step) bool { return s.Hold })
 }
 
 // failedRuns describes the runs that ended early, except those that a search overloaded on purpose.
 func (t *Table) failedRuns() (lines []string) {
 	for _, run := range t.Failures {
-		if !run.Valid || !t.Searched() {
+		overloaded := run.Valid && (run.Status == result.OutOfMemory || run.Status == result.Hung)
+		if !overloaded || !t.Searched() {
 			lines = result.AppendNew(lines, fmt.Sprintf("%s: a run has the status %s", run.Config, run.Status))
 		}
 	}

@@ -255,6 +255,7 @@ func (s *Sources) readLog(path string, source Source) (log, error) {
 	})
 	if errors.Is(err, result.ErrTornLog) && origin != nil {
 		s.note("The last line of %s is incomplete, so that interval is missing.", path)
+		s.gaps = append(s.gaps, path+": incomplete")
 	} else if err != nil {
 		return l, cmp.Or(textfile.Mistaken(path, textfile.IntervalLog), fmt.Errorf("read %s as an HdrHistogram interval log: %w", path, err))
 	}

@@ -104,7 +104,7 @@ type LogHeader struct {
 // ReadLogHeader reads the comments of an interval log of any tool.
 func ReadLogHeader(text []byte) (h LogHeader) {
 	for raw := range bytes.Lines(text) {
-		if !bytes.HasPrefix(raw, []byte("#[")) {
+		if !bytes.HasPrefix(raw, []byte("#")) {
 			continue
 		}
 		var s Step
