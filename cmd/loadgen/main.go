@@ -16,8 +16,7 @@
 //	loadgen soak                 load the engine for an hour, with a kill every 10 minutes
 //
 // Results go to standard output and progress to standard error. Progress is a bar on a terminal,
-// and otherwise one line per block of a study or stage of a search. torture and soak print a line
-// at least every ten seconds. The --quiet flag turns it off.
+// and otherwise a line at least every ten seconds. The --quiet flag turns it off.
 //
 // The exit codes are:
 //

@@ -8,10 +8,10 @@ import (
 	"commitlab/bench/result"
 )
 
-// RecentTime is how far Snapshot.Recent reaches back.
-const RecentTime = 10 * time.Second
-
-const snapshotEvery = 500 * time.Millisecond
+const (
+	snapshotEvery = 500 * time.Millisecond
+	recentTime    = 10 * time.Second
+)
 
 // A Snapshot says how a run is doing. It may be kept and read by any goroutine, but not modified.
 type Snapshot struct {
@@ -22,8 +22,8 @@ type Snapshot struct {
 
 	// Measuring says that the warm-up is over, and that the fields below are set.
 	Measuring bool
-	Achieved  float64 // messages per second since the previous snapshot
-	Recent    []result.Interval
+	Achieved  float64           // messages per second since the previous snapshot
+	Recent    []result.Interval // of the last ten seconds
 	// Waiting holds how long the oldest unanswered operation of each kind has waited.
 	Waiting map[result.Metric]time.Duration
 }
@@ -134,7 +134,7 @@ func (s *Session) startStream() {
 func (s *Session) publish(p result.Period) {
 	p.Offered = s.producer.step.Offered
 	p.Waiting = s.waiting(s.recorder.origin + p.End)
-	isOld := func(in result.Interval) bool { return in.End <= p.End-RecentTime }
+	isOld := func(in result.Interval) bool { return in.End <= p.End-recentTime }
 	s.watch.recent = append(slices.DeleteFunc(s.watch.recent, isOld), p.Intervals...)
 	soFar := s.run
 	soFar.Steps = slices.Clone(soFar.Steps) // settle changes the last one
