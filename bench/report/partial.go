@@ -70,8 +70,8 @@ func partialGrid(run *result.Run) *grid {
 		if s.Count >= leastForP99 {
 			tail = duration(s.P99)
 		}
-		at := compare.TimeOfMax(run, last, m).Round(time.Second)
-		g.add(metricName(m), chart.Count(s.Count), duration(s.P50), tail, duration(s.Max), at.String())
+		at := compare.TimeOfMax(run, last, m)
+		g.add(metricName(m), chart.Count(s.Count), duration(s.P50), tail, duration(s.Max), chart.Elapsed(at))
 	}
 	return g
 }

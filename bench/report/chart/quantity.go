@@ -101,6 +101,12 @@ func Short(v float64) string {
 // RoundDuration is like [Duration] but omits trailing zeros, for a value that was chosen and not
 // measured, such as "50 ms".
 func RoundDuration(ns float64) string {
+	switch d := time.Duration(ns); {
+	case d >= time.Hour && d%time.Hour == 0:
+		return fmt.Sprintf("%d h", d/time.Hour)
+	case d > time.Minute && d%time.Minute == 0:
+		return fmt.Sprintf("%d min", d/time.Minute)
+	}
 	u := unitFor(ns)
 	return trimZeros(durationDigits(ns, u)) + " " + u.name
 }

@@ -135,7 +135,7 @@ func (a timeAxis) drawEvents(c *canvas, name string, events []Span, y, axisY flo
 		return
 	}
 	a.drawSkyline(c, name, events, y, func(float64) float64 { return y - 10 })
-	if len(events) <= columns/8 {
+	if len(events) <= columns/20 {
 		a.drawSkyline(c, name+" behind", events, axisY, func(float64) float64 { return y })
 	}
 }
