@@ -155,7 +155,8 @@ func (s *Sources) groupByTag(source Source, logs []log) (map[string]group, error
 	return groups, nil
 }
 
-// readLogs returns the logs of a source that have values in the selected time, at least one.
+// readLogs returns the logs of a source that have values in the selected time, at least one. It
+// leaves out those of partial runs.
 func (s *Sources) readLogs(source Source) (logs []log, err error) {
 	files, err := logFiles(source.Path)
 	if err != nil {
@@ -176,6 +177,11 @@ func (s *Sources) readLogs(source Source) (logs []log, err error) {
 		switch {
 		case err != nil:
 			return nil, err
+		case l.Partial && len(files) == 1:
+			return nil, fmt.Errorf("%w: the run of %s has not finished", ErrNothing, path)
+		case l.Partial:
+			s.note("%s is left out, because its run has not finished.", path)
+			s.gaps = append(s.gaps, path+": partial")
 		case len(l.tags) > 0:
 			logs = append(logs, l)
 		default:

@@ -99,6 +99,8 @@ type LogHeader struct {
 	Nanoseconds bool
 	// Steps has only the offered rates, Achieved and Met. Logs of earlier versions have no steps.
 	Steps []Step
+	// Partial says that the log ends within a step, because its run was stopped or is still going on.
+	Partial bool
 }
 
 // ReadLogHeader reads the comments of an interval log of any tool.
@@ -117,6 +119,10 @@ func ReadLogHeader(text []byte) (h LogHeader) {
 		} else if _, err := fmt.Sscanf(line, stepComment, &number, &s.Offered, &s.CatchUpOffered, &s.Achieved, &s.Met); err == nil && number == len(h.Steps)+1 {
 			h.Steps = append(h.Steps, s)
 		}
+	}
+	if h.Own {
+		// A torn comment only ends the scan.
+		_ = scanComments(text, periodComment, func(p Period) { h.Partial = p.Step >= len(h.Steps) })
 	}
 	return h
 }
