@@ -99,6 +99,12 @@ func deletionSpans(run *result.Run) (spans []chart.Span) {
 // latencyLane returns the maximum, the p99 and the median of each interval.
 func latencyLane(run *result.Run, m result.Metric) chart.Lane {
 	lane := chart.Lane{Name: metricTitles[m], Layers: make([][]chart.Span, 3)}
+	switch {
+	case run.Store.Lacks(m):
+		lane.WhyEmpty = notSupported
+	case slices.Contains(run.Store.Unmeasured, m):
+		lane.WhyEmpty = notMeasured
+	}
 	for _, in := range run.Intervals {
 		if in.Metric != m || in.Values.Count() == 0 {
 			continue
@@ -119,7 +125,7 @@ func machineLanes(run *result.Run) []chart.Lane {
 	diskUnknown := slices.ContainsFunc(run.Steps, func(s result.Step) bool { return s.Usage.Unknown.Disk })
 	diskKnown := !diskUnknown && !run.Store.Remote
 	var reads, writes, stolen []chart.Span
-	for _, s := range run.Samples {
+	for _, s := range joinShort(run.Samples) {
 		span := func(value float64) chart.Span { return chart.Span{From: s.Start, To: s.End, Value: value} }
 		seconds := (s.End - s.Start).Seconds()
 		if diskKnown && seconds > 0 {
@@ -135,6 +141,25 @@ func machineLanes(run *result.Run) []chart.Lane {
 		linearLane("Disk writes", "MB/s", writes),
 		linearLane("Stolen CPU", "%", stolen),
 	}
+}
+
+// joinShort adds each very short sample, as at the end of a step, to the one before it. The kernel
+// counts whole requests and ticks, so one of them would give such a sample an absurd rate.
+func joinShort(samples []result.Sample) (joined []result.Sample) {
+	const shortest = 50 * time.Millisecond
+	for _, s := range samples {
+		if len(joined) == 0 || s.End-s.Start >= shortest {
+			joined = append(joined, s)
+			continue
+		}
+		last := &joined[len(joined)-1]
+		last.End = s.End
+		last.ReadBytes += s.ReadBytes
+		last.WrittenBytes += s.WrittenBytes
+		last.StolenCPU += s.StolenCPU
+		last.TotalCPU += s.TotalCPU
+	}
+	return joined
 }
 
 func backlogLane(run *result.Run) chart.Lane {

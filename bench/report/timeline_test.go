@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"commitlab/bench/compare"
+	"commitlab/bench/report/chart"
 	"commitlab/bench/result"
 )
 
@@ -49,6 +50,35 @@ func TestWorstRun_IsNotDecidedByDeletionsThatAreAlwaysSlow(t *testing.T) {
 		addOperations(r.Runs[1], m, length, 1)
 		if got := analyze(t, r)[0].Rows[0].WorstRun().Block; got != 2 {
 			t.Errorf("run %d is the worst, want run 2 with its stalled %s", got, m)
+		}
+	}
+}
+
+func TestTimeline_TakesNoRateFromTheInstantAfterAStep(t *testing.T) {
+	const instant = 2 * time.Millisecond
+	run := &result.Run{Samples: []result.Sample{
+		{End: time.Second, ReadBytes: 40e6, WrittenBytes: 40e6, TotalCPU: time.Second},
+		{
+			Start: time.Second, End: time.Second + instant,
+			ReadBytes: 1e6, WrittenBytes: 1e6, StolenCPU: instant, TotalCPU: instant,
+		},
+	}}
+	for _, lane := range machineLanes(run) {
+		if lane.Peak > 41 {
+			t.Errorf("%s has a peak of %.0f %s", lane.Name, lane.Peak, lane.Unit)
+		}
+	}
+}
+
+func TestTimeline_SaysWhyAnOperationHasNoValues(t *testing.T) {
+	timeline := newTimeline(&result.Run{Store: result.Store{
+		Unsupported: []result.Metric{result.Lookup},
+		Unmeasured:  []result.Metric{result.Dispatch},
+	}})
+	chart.AlignTimelines(timeline)
+	for _, reason := range []string{notSupported, notMeasured} {
+		if !strings.Contains(timeline.SVG(), reason) {
+			t.Errorf("no lane says %q", reason)
 		}
 	}
 }

@@ -1,6 +1,7 @@
 package chart
 
 import (
+	"cmp"
 	"fmt"
 	"math"
 	"time"
@@ -18,6 +19,8 @@ type Lane struct {
 	// Peak is the highest value, which is marked and named with its time.
 	Peak   float64
 	PeakAt time.Duration
+	// WhyEmpty, if set, is shown for a lane without values.
+	WhyEmpty string
 
 	scale *extent // set by AlignTimelines
 }
@@ -63,7 +66,7 @@ func (l Lane) draw(c *canvas, axis timeAxis, from float64) {
 func (l Lane) summary() string {
 	switch {
 	case len(l.Layers[0]) == 0:
-		return "no values"
+		return cmp.Or(l.WhyEmpty, "no values")
 	case l.Peak == 0:
 		return "always 0"
 	case l.Unit != "":
