@@ -13,6 +13,7 @@ import (
 	"commitlab/bench/load/driver/drivertest"
 	"commitlab/bench/load/target"
 	"commitlab/bench/profile"
+	"commitlab/engine"
 	"commitlab/engine/audit"
 )
 
@@ -113,5 +114,19 @@ func TestServe_GetsNoLookupsWithoutAnIndex(t *testing.T) {
 	plan.Program.Settings["index"] = "off"
 	if run := drivertest.MustRun(t, plan); !run.Store.Lacks("lookup") {
 		t.Errorf("got %v as unsupported, want lookups", run.Store.Unsupported)
+	}
+}
+
+func TestMarkBusy_MarksOnlyPutsThatRanOutOfTime(t *testing.T) {
+	for cause, busy := range map[error]bool{
+		engine.ErrOverloaded:      true,
+		engine.ErrFlushTimeout:    true,
+		engine.ErrDiskFull:        false,
+		engine.ErrDispatchStopped: false,
+	} {
+		err := markBusy(fmt.Errorf("put: %w", cause))
+		if errors.Is(err, target.ErrBusy) != busy || !errors.Is(err, cause) {
+			t.Errorf("got %q for %q, want busy to be %t", err, cause, busy)
+		}
 	}
 }

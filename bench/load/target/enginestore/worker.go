@@ -82,6 +82,11 @@ func (w *worker) put(topic string, queueID int32, request, reply *target.Frame) 
 		}
 	}
 	reply.Offset, reply.Position = first.QueueOffset, first.PhysicalOffset
+	return markBusy(err)
+}
+
+// markBusy adds target.ErrBusy to the error of a put that only ran out of time.
+func markBusy(err error) error {
 	if errors.Is(err, engine.ErrOverloaded) || errors.Is(err, engine.ErrFlushTimeout) {
 		return fmt.Errorf("%w: %w", err, target.ErrBusy)
 	}
