@@ -29,7 +29,8 @@
 //   - Until Close, the store uses only the directory that it locked, whatever happens to its path or
 //     to the working directory. No other store can open that directory.
 //   - When a shortage of descriptors or disk space ends, the store resumes all its work. Only a
-//     failed sync or a truncated log is permanent, and appears in Snapshot.Failures and in the log.
+//     failed sync, a truncated log or [ErrDispatchStopped] is permanent. Each appears in
+//     Snapshot.Failures and in the log.
 //   - The queue offset of a message that has been flushed is never assigned again, unless its topic
 //     was deleted or DisableDispatch is set.
 //   - Under an overload, puts wait, so that acknowledged messages soon become readable and durable.
@@ -90,8 +91,8 @@
 // A new store reserves 64 MiB of disk, and more as it fills, until the current and the next log file
 // each have 1 GiB (CommitLogFileBytes). With a small disk or a small MaxLogBytes, all files are
 // smaller and less is reserved; see [AllocateFallocate].
-// Each file of the key index is a sparse file of 400 MiB; lower IndexSlots and IndexItems to make it
-// smaller, or set DisableIndex. Most other [Options] can be left at zero. The store logs warnings
+// Each file of the key index is a sparse file of up to 400 MiB; lower IndexSlots and IndexItems to
+// make it smaller, or set DisableIndex. Most other [Options] can be left at zero. The store logs warnings
 // and errors to slog.Default(), or everything to Options.Logger if that is set.
 //
 // # A frozen disk

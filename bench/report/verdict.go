@@ -46,11 +46,8 @@ func (s scale) verdict(r *compare.Ratio, v compare.Verdict, withInterval bool) c
 }
 
 func whyNoVerdict(v compare.Verdict) string {
-	switch v {
-	case compare.TooFewRuns:
-		return fmt.Sprintf("a verdict needs %d runs of each", compare.MinRuns)
-	case compare.TooFewValues:
-		return "there are too few values for a verdict"
+	if v == compare.TooFewRuns || v == compare.TooFewValues {
+		return fmt.Sprintf("a verdict needs %d runs of each, with enough values", compare.MinRuns)
 	}
 	return "logs get a verdict for the p99 alone"
 }
