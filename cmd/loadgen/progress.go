@@ -87,16 +87,28 @@ func (p *progress) startBar(total int64) {
 		mpb.BarRemoveOnComplete(),
 		mpb.PrependDecorators(decor.Elapsed(decor.ET_STYLE_MMSS), decor.Name(" ")),
 		mpb.AppendDecorators(decor.Any(func(decor.Statistics) string { return p.estimate(p.position.Load()) })),
-		mpb.BarBtmExtender(mpb.BarFillerFunc(func(w io.Writer, _ decor.Statistics) error {
-			width := min(report.TerminalOf(p.w).Columns, 80)
-			for _, line := range p.position.Load().lines() {
-				if _, err := fmt.Fprintln(w, report.Shorten(line, width)); err != nil {
-					return err
-				}
-			}
-			return nil
-		})),
+		mpb.BarBtmExtender(p.statusRows()...),
 	)
+}
+
+// statusRows returns a filler for each line below the bar, because mpb erases one line per filler.
+func (p *progress) statusRows() (rows []mpb.BarFiller) {
+	const mostRows = 8 // enough for the activity, the rate and each operation
+	var lines []string // of the current frame, whose rows mpb fills in order
+	for i := range mostRows {
+		rows = append(rows, mpb.BarFillerFunc(func(w io.Writer, _ decor.Statistics) error {
+			if i == 0 {
+				lines = p.position.Load().lines()
+			}
+			if i >= len(lines) {
+				return nil
+			}
+			width := min(report.TerminalOf(p.w).Columns, 80)
+			_, err := fmt.Fprintln(w, report.Shorten(lines[i], width))
+			return err
+		}))
+	}
+	return rows
 }
 
 // moveBar stops short of the total, at which the bar would vanish.

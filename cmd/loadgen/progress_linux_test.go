@@ -78,3 +78,27 @@ func TestProgress_DrawsABarOnATerminal(t *testing.T) {
 		}
 	}
 }
+
+// A status of several lines once scrolled the terminal with every frame.
+func TestProgress_ErasesEveryLineOfAFrame(t *testing.T) {
+	t.Setenv("TERM", "xterm")
+	program, user := terminal(t)
+	p := newProgress(program, false, 100, time.Hour)
+	defer p.close()
+	details := func() []string { return []string{"append", "dispatch", "lookup"} }
+	p.position.Store(&position{text: "running", details: details})
+	defer time.AfterFunc(time.Minute, func() { program.Close() }).Stop() // ends a hopeless read
+
+	frameAndCursorUp := regexp.MustCompile(`([^\x1b]*running[^\x1b]*lookup[^\x1b]*)\x1b\[(\d+)A`)
+	var seen []byte
+	for !frameAndCursorUp.Match(seen) {
+		b := make([]byte, 4096)
+		n, err := user.Read(b)
+		must(t, err)
+		seen = append(seen, b[:n]...)
+	}
+	match := frameAndCursorUp.FindStringSubmatch(string(seen))
+	if drawn := strings.Count(match[1], "\n"); fmt.Sprint(drawn) != match[2] {
+		t.Errorf("drew %d lines, but erased %s", drawn, match[2])
+	}
+}
