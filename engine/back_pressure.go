@@ -53,6 +53,15 @@ func (b *backPressure) laggard() waits.Cause {
 		if dispatchRoom < room {
 			room, cause = dispatchRoom, waits.DispatchBacklog
 		}
+		// No checkpoint can cover records that wait for a repair or for replication.
+		dispatchable := s.dispatch.Offset() + s.dispatch.Backlog()
+		checkpointRoom := s.checkpoint.lag.limit(bound) - dispatchable
+		if checkpointRoom < room {
+			room, cause = checkpointRoom, waits.Checkpoint
+		}
+		if checkpointRoom <= 0 {
+			s.wakers.queues.Wake() // it sleeps while the log does not grow
+		}
 	}
 	if room > 0 {
 		b.freeTo.Store(end + room)

@@ -37,6 +37,8 @@ type checkpointer struct {
 	// indexSynced is a log offset below which the index items are known to be durable. It is just
 	// past the start of a record with keys, or 0.
 	indexSynced int64
+
+	lag checkpointLag
 }
 
 // Name implements service.Service.
@@ -46,7 +48,12 @@ func (c *checkpointer) Name() string { return "checkpoint" }
 func (c *checkpointer) NoteLogDurable(offset int64) error { return c.file.NoteLogDurable(offset) }
 
 // Step saves the checkpoint if it has changed.
-func (c *checkpointer) Step(time.Time) (int, error) { return 0, c.finish() }
+func (c *checkpointer) Step(time.Time) (int, error) {
+	synced := c.lag.synced.Load()
+	err := c.finish()
+	c.lag.saved.Store(synced)
+	return 0, err
+}
 
 // now returns a checkpoint that describes the data currently on disk.
 func (c *checkpointer) now() storedir.Checkpoint {

@@ -111,6 +111,7 @@ func openLocked(dir storedir.Layout, o Options, lock *lockedDir, offline *offlin
 	}
 	s.cleaner.Start(time.Now())
 	s.log.Start()
+	s.checkpoint.lag.start(s.log.Appended())
 	s.services = newServices(s)
 	s.services.start()
 	return s, nil

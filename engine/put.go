@@ -53,7 +53,8 @@ func (r PutResult) End() int64 { return r.PhysicalOffset + int64(r.Size) }
 // message still has the property. Delete it before you forward the message, or it is delayed again.
 //
 // Put waits while too much of the log is unflushed or undispatched (32 to 128 MiB, depending on the
-// memory), and for retention when space is short. If it cannot append in time, by default
+// memory), for a checkpoint that lags far behind, and for retention when space is short.
+// If it cannot append in time, by default
 // within 5 s, it fails with [ErrOverloaded]; see Options.PutTimeout. Waiting puts are served about
 // in turn. Snapshot.PutWaits says what they have waited for.
 //

@@ -37,13 +37,16 @@ func (q *queueSyncer) idle() time.Duration { return min(q.store.untilGrowth(), t
 // Step syncs what is due.
 func (q *queueSyncer) Step(now time.Time) (int, error) {
 	s := q.store
+	defer q.publish()
 	if d := s.queueFlush.Durable(); d != nil {
 		q.syncedAt = max(q.syncedAt, d.Offset)
 	}
 	dispatched := s.dispatch.Offset()
 	q.syncedAt = min(q.syncedAt, dispatched)
 	if grown := dispatched - q.syncedAt; grown >= q.distance {
-		if q.distance = max(commitlog.MostFlushBytes, s.queues.SyncDistance()); grown >= q.distance {
+		q.distance = max(commitlog.MostFlushBytes, s.queues.SyncDistance())
+		s.checkpoint.lag.distance.Store(q.distance)
+		if grown >= q.distance {
 			q.syncedAt = dispatched
 			if err := s.queueFlush.SyncAll(); err != nil {
 				return 0, err
@@ -55,4 +58,13 @@ func (q *queueSyncer) Step(now time.Time) (int, error) {
 	}
 	q.next = service.NextMultiple(now, s.opt.FlushIntervalConsumeQueue)
 	return s.queueFlush.Step(now)
+}
+
+// publish tells the checkpointer how far the syncs have come.
+func (q *queueSyncer) publish() {
+	synced := &q.store.checkpoint.lag.synced
+	if q.syncedAt > synced.Load() {
+		synced.Store(q.syncedAt)
+		q.store.wakers.checkpoint.Wake()
+	}
 }

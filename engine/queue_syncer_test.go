@@ -1,10 +1,19 @@
 package engine
 
 import (
+	"context"
+	"errors"
+	"log/slog"
 	"os"
+	"strings"
+	"sync"
+	"syscall"
 	"testing"
 
 	"commitlab/engine/internal/commitlog"
+	"commitlab/engine/internal/segment"
+	"commitlab/engine/mmap"
+	"commitlab/engine/mmap/mmaptest"
 )
 
 // Even if no flush is ever due by time, recovery after a kill verifies and dispatches only the end
@@ -59,4 +68,38 @@ func TestRecovery_RebuiltEntriesCountTowardTheNextSync(t *testing.T) {
 		put(t, s, m)
 	}
 	eventually(t, "a sync of all queues", func() bool { return s.queueFlush.Durable() != nil })
+}
+
+// A fast writer once outran a slow sync of the queues, and recovery had to read all that it wrote.
+func TestPut_WaitsForASlowSyncOfTheQueues(t *testing.T) {
+	for name, outcome := range map[string]error{"succeeds": nil, "fails": syscall.EIO} {
+		t.Run(name, func(t *testing.T) {
+			disk := mmaptest.NewFaults(segment.OSDisk{}, mmap.OS)
+			s, err := Open(t.TempDir(), overloadable(Options{mapper: disk, Logger: slog.New(slog.DiscardHandler)}))
+			noErrors(t, err)
+			defer s.Close()
+			resumed := make(chan struct{})
+			resume := sync.OnceFunc(func() { close(resumed) })
+			defer resume()
+			disk.SetRule(func(op mmaptest.Op, path string) error {
+				if !isSync(op) || !strings.Contains(path, "consumequeue") {
+					return nil
+				}
+				<-resumed
+				return outcome
+			})
+
+			m := newMessage("t", 0, text("large", 1<<20))
+			for s.Snapshot().PutWaits.Checkpoint.Count == 0 {
+				if end := s.log.Appended(); end > (maxLagDistances+1)*commitlog.MostFlushBytes {
+					t.Fatalf("the log has grown to %d bytes without a sync of the queues", end)
+				}
+				if _, err := putBriefly(s, m); err != nil && !errors.Is(err, context.DeadlineExceeded) {
+					t.Fatal(err)
+				}
+			}
+			resume()
+			put(t, s, m)
+		})
+	}
 }
