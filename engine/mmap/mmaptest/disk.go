@@ -125,6 +125,7 @@ func (m *memory) SyncDir(dir string) error {
 		}
 		if known := m.find(info); known != nil {
 			durable[entry.Name()] = known
+			known.awaitsName = false
 		}
 	}
 	m.names[absolute] = durable

@@ -41,6 +41,10 @@ type memory struct {
 // name. The fields are guarded by memory.mu. The mapped bytes themselves are not, because callers
 // access them directly.
 type file struct {
+	// awaitsName marks a file that was created without a name, until its directory is synced. It has
+	// no link at first, but is not deleted.
+	awaitsName bool
+
 	disk     *os.File    // private descriptor, which also prevents reuse of the inode
 	info     os.FileInfo // for os.SameFile
 	live     []byte      // mapped contents; nil while no Region is mapped
@@ -97,6 +101,7 @@ func (m *memory) track(f *os.File) (known *file, isNew bool, err error) {
 		return nil, false, err
 	}
 	known = &file{disk: os.NewFile(uintptr(fd), f.Name()), info: info}
+	known.awaitsName = info.Sys().(*syscall.Stat_t).Nlink == 0
 	m.files = append(m.files, known)
 	return known, true, nil
 }
@@ -122,7 +127,8 @@ func (m *memory) forget() {
 	}
 	m.files = slices.DeleteFunc(m.files, func(known *file) bool {
 		info, err := known.disk.Stat()
-		if err != nil || known.mappings > 0 || returning[known] || info.Sys().(*syscall.Stat_t).Nlink > 0 {
+		needed := known.mappings > 0 || returning[known] || known.awaitsName
+		if err != nil || needed || info.Sys().(*syscall.Stat_t).Nlink > 0 {
 			return false
 		}
 		known.disk.Close()
