@@ -12,7 +12,7 @@ import (
 var (
 	// ErrWorse reports that a gate found a regression.
 	ErrWorse = errors.New("worse than allowed")
-	// ErrUndecided reports that a gate lacks the measurements to pass or fail.
+	// ErrUndecided reports that a gate has too few measurements to pass or fail.
 	ErrUndecided = errors.New("cannot check for a regression")
 )
 
