@@ -21,9 +21,9 @@ archives:
       - "*.md"
       - LICENSE
       - bench/*.md
-      - bench/load/target/PROTOCOL.md
-      - bench/load/target/example/*.py
-      - bench/load/workload/builtin/*.yaml
+      - bench/target/PROTOCOL.md
+      - bench/target/example/*.py
+      - bench/workload/builtin/*.yaml
       - bench/study/builtin/*.yaml
       - engine/DESIGN.md
       - profiles/README.md

@@ -4,7 +4,7 @@ import (
 	"testing"
 	"time"
 
-	"commitlab/bench/benchtest"
+	"commitlab/bench/internal/benchtest"
 	"commitlab/engine"
 	"commitlab/engine/message"
 )

@@ -9,7 +9,7 @@ import (
 	"syscall"
 	"testing"
 
-	"commitlab/bench/benchtest"
+	"commitlab/bench/internal/benchtest"
 	"commitlab/engine"
 	"commitlab/engine/fsutil"
 )

@@ -7,8 +7,8 @@ import (
 	"testing"
 	"time"
 
-	"commitlab/bench/benchtest"
-	"commitlab/bench/load/workload"
+	"commitlab/bench/internal/benchtest"
+	"commitlab/bench/workload"
 	"commitlab/engine"
 )
 

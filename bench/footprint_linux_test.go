@@ -8,7 +8,7 @@ import (
 	"testing"
 	"time"
 
-	"commitlab/bench/benchtest"
+	"commitlab/bench/internal/benchtest"
 	"commitlab/engine"
 	"commitlab/engine/fsutil"
 )

@@ -7,8 +7,8 @@ import (
 	"syscall"
 	"testing"
 
-	"commitlab/bench/benchtest"
-	"commitlab/bench/configs"
+	"commitlab/bench/internal/benchtest"
+	"commitlab/bench/target/configs"
 	"commitlab/engine"
 	"commitlab/engine/message"
 )

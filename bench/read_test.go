@@ -4,7 +4,7 @@ import (
 	"math/rand/v2"
 	"testing"
 
-	"commitlab/bench/benchtest"
+	"commitlab/bench/internal/benchtest"
 	"commitlab/engine"
 )
 

@@ -5,7 +5,7 @@ import (
 	"path/filepath"
 	"testing"
 
-	"commitlab/bench/benchtest"
+	"commitlab/bench/internal/benchtest"
 	"commitlab/engine"
 )
 

@@ -10,7 +10,7 @@ import (
 
 	"github.com/HdrHistogram/hdrhistogram-go"
 
-	"commitlab/bench/configs"
+	"commitlab/bench/target/configs"
 )
 
 func TestBenchmarks_ReportPercentilesWriteLogsAndCleanUp(t *testing.T) {

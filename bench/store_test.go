@@ -5,7 +5,7 @@ import (
 	"os"
 	"testing"
 
-	"commitlab/bench/benchtest"
+	"commitlab/bench/internal/benchtest"
 	"commitlab/engine"
 )
 

@@ -11,17 +11,18 @@ import (
 )
 
 // forbidden lists, for a package and those below it, what they must not import, directly or not.
-// The arrows are cmd → advise → study → load → result, and cmd → report → compare → result. Package
-// brokerconf is only a file format, so study may use it.
+// The arrows are cmd → study → generator → result, and cmd → report → compare → result.
 var forbidden = map[string][]string{
-	"commitlab/engine":                  {"commitlab/bench"},
-	"commitlab/bench/advise/brokerconf": {"commitlab/engine", "commitlab/bench/result", "commitlab/bench/load"},
-	"commitlab/bench/study":             {"commitlab/bench/report"},
-	"commitlab/bench/load":              {"commitlab/bench/advise", "commitlab/bench/study", "commitlab/bench/compare"},
-	"commitlab/bench/load/driver":       {"commitlab/engine", "commitlab/bench/load/target/rocketmq"},
-	"commitlab/bench/report":            {"commitlab/bench/advise", "commitlab/bench/load"},
-	"commitlab/bench/compare":           {"commitlab/bench/report", "commitlab/bench/load"},
-	"commitlab/bench/result":            {"commitlab/bench/compare", "commitlab/bench/load"},
+	"engine":                  {"bench"},
+	"bench/workload":          {"bench/generator", "bench/study", "bench/compare"},
+	"bench/generator":         {"engine", "bench/target/rocketmq", "bench/study", "bench/compare"},
+	"bench/target":            {"bench/study", "bench/compare"},
+	"bench/target/brokerconf": {"engine", "bench/result", "bench/generator", "bench/workload"},
+	"bench/machine":           {"bench/study", "bench/compare"},
+	"bench/study":             {"bench/report"},
+	"bench/result":            {"bench/compare", "bench/generator", "bench/target", "bench/workload"},
+	"bench/compare":           {"bench/report", "bench/generator", "bench/target", "bench/workload"},
+	"bench/report":            {"bench/generator", "bench/target", "bench/workload"},
 }
 
 // Only these packages may import unsafe, or make system calls through x/sys. Package enginestore
@@ -30,12 +31,12 @@ var forbidden = map[string][]string{
 // reads the kernel's buffers of perf events.
 var (
 	mayUseUnsafe = []string{
-		"commitlab/engine/mmap", "commitlab/bench/load/target/enginestore", "commitlab/bench/load/machine/disk",
+		"commitlab/engine/mmap", "commitlab/bench/target/enginestore", "commitlab/bench/machine/disk",
 		"commitlab/bench/explain",
 	}
 	mayUseSys = []string{
-		"commitlab/engine/mmap", "commitlab/engine/fsutil", "commitlab/bench/host", "commitlab/bench/result",
-		"commitlab/bench/load/machine", "commitlab/bench/load/machine/disk", "commitlab/bench/load/target",
+		"commitlab/engine/mmap", "commitlab/engine/fsutil", "commitlab/bench/machine/host", "commitlab/bench/result",
+		"commitlab/bench/machine", "commitlab/bench/machine/disk", "commitlab/bench/target",
 		"commitlab/bench/explain", "commitlab/bench/explain/calltrace",
 	}
 )
@@ -65,12 +66,12 @@ func TestImports_FollowTheRules(t *testing.T) {
 				t.Errorf("%s depends on %s; the engine may depend on x/sys only", pkg, dep)
 			}
 			for root, banned := range forbidden {
-				if !within(pkg, root) {
+				if !within(pkg, "commitlab/"+root) {
 					continue
 				}
 				delete(unused, root)
 				// Package fsutil is only system calls, so the lab may use it.
-				if dep != "commitlab/engine/fsutil" && slices.ContainsFunc(banned, func(b string) bool { return within(dep, b) }) {
+				if dep != "commitlab/engine/fsutil" && slices.ContainsFunc(banned, func(b string) bool { return within(dep, "commitlab/"+b) }) {
 					t.Errorf("%s must not depend on %s", pkg, dep)
 				}
 			}

@@ -8,7 +8,7 @@ import (
 	"strings"
 	"testing"
 
-	"commitlab/bench/proof/interop"
+	"commitlab/bench/check/interop"
 	"commitlab/engine"
 	"commitlab/engine/audit"
 	"commitlab/engine/fsutil/dirtest"
@@ -16,7 +16,7 @@ import (
 )
 
 // These are the queue bounds of the archives with deleted topics when RocketMQ stopped; see
-// bench/load/target/rocketmq/pack.sh.
+// bench/target/rocketmq/pack.sh.
 const (
 	liveQueues = "fewer/0:[0,2) kept/0:[0,4) recreated/0:[0,3) twice/0:[0,1)"
 	// These bounds include the deleted topic, for cases in which it cannot be distinguished from a

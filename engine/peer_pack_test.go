@@ -10,7 +10,7 @@ import (
 	"strings"
 	"testing"
 
-	"commitlab/bench/proof/interop"
+	"commitlab/bench/check/interop"
 	"commitlab/engine"
 	"commitlab/engine/audit"
 	"commitlab/engine/fsutil/dirtest"

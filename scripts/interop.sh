@@ -25,11 +25,11 @@ trap cleanup EXIT
 # Each JVM runs for only a few seconds, so disable the optimizing compiler and parallel GC.
 export JAVA_OPTIONS="-XX:TieredStopAtLevel=1 -XX:+UseSerialGC -Xmx512m ${JAVA_OPTIONS:-}"
 loadgen=$work/loadgen interop=$work/interop
-rocketmq=$PWD/bench/load/target/rocketmq/run.sh
+rocketmq=$PWD/bench/target/rocketmq/run.sh
 
 generations=("$@")
 [ $# -gt 0 ] || generations=(v4 v5)
-go build -o "$work/" ./cmd/loadgen ./bench/proof/interop/cmd/interop
+go build -o "$work/" ./cmd/loadgen ./bench/check/interop/cmd/interop
 for g in "${generations[@]}"; do
   "$rocketmq" "$g" build > /dev/null
   "$rocketmq" "$g" info | sed "s/^/$g  /"

@@ -7,9 +7,9 @@ import (
 	"slices"
 	"strings"
 
-	"commitlab/bench/hist"
+	"commitlab/bench/compare/stat"
 	"commitlab/bench/result"
-	"commitlab/bench/stat"
+	"commitlab/bench/result/hist"
 )
 
 // ErrNothing reports that the input holds no valid measurement.

@@ -3,8 +3,8 @@ package compare
 import (
 	"slices"
 
+	"commitlab/bench/compare/stat"
 	"commitlab/bench/result"
-	"commitlab/bench/stat"
 )
 
 // Counters give a first hint of the cause of a side's latencies. Each is the median of the runs, or

@@ -6,9 +6,9 @@ import (
 	"slices"
 	"time"
 
-	"commitlab/bench/hist"
+	"commitlab/bench/compare/stat"
 	"commitlab/bench/result"
-	"commitlab/bench/stat"
+	"commitlab/bench/result/hist"
 )
 
 // A Statistic is a percentile of a metric: 50, 99, 99.9, or 100 for the maximum.

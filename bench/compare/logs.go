@@ -12,8 +12,8 @@ import (
 	"strings"
 	"time"
 
-	"commitlab/bench/hist"
 	"commitlab/bench/result"
+	"commitlab/bench/result/hist"
 	"commitlab/bench/textfile"
 )
 

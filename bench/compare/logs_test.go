@@ -10,7 +10,7 @@ import (
 	"testing"
 	"time"
 
-	"commitlab/bench/hist"
+	"commitlab/bench/result/hist"
 )
 
 func loadLogs(t *testing.T, a, b Source) *Sources {

@@ -8,8 +8,8 @@ import (
 	"testing"
 	"time"
 
-	"commitlab/bench/hist"
 	"commitlab/bench/result"
+	"commitlab/bench/result/hist"
 )
 
 // copiedLogs returns a directory with the logs of some finished runs, and of one that was killed.

@@ -3,8 +3,8 @@ package compare
 import (
 	"math"
 
+	"commitlab/bench/compare/stat"
 	"commitlab/bench/result"
-	"commitlab/bench/stat"
 )
 
 // A Bound says how a true value relates to the number that is given for it.

@@ -4,8 +4,8 @@ import (
 	"testing"
 	"time"
 
-	"commitlab/bench/hist"
 	"commitlab/bench/result"
+	"commitlab/bench/result/hist"
 )
 
 const ms = time.Millisecond

@@ -4,7 +4,7 @@ import (
 	"encoding/json"
 	"math"
 
-	"commitlab/bench/stat"
+	"commitlab/bench/compare/stat"
 )
 
 // Confidence is the level of every interval.

@@ -3,8 +3,8 @@ package compare
 import (
 	"time"
 
-	"commitlab/bench/hist"
 	"commitlab/bench/result"
+	"commitlab/bench/result/hist"
 )
 
 // A Table holds everything that the terminal, the HTML report and the exports show about the runs

@@ -21,8 +21,8 @@ import (
 	"golang.org/x/sys/unix"
 
 	"commitlab/bench/explain"
-	"commitlab/bench/load/machine"
-	"commitlab/bench/load/machine/disk"
+	"commitlab/bench/machine"
+	"commitlab/bench/machine/disk"
 )
 
 var runKnownCauses = flag.Bool("known-causes", false, "trace programs that suffer known causes; needs root")

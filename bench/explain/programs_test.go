@@ -14,7 +14,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"commitlab/bench/explain"
-	"commitlab/bench/load/machine/disk"
+	"commitlab/bench/machine/disk"
 )
 
 const (

@@ -10,7 +10,7 @@ import (
 	"unicode"
 
 	"commitlab/bench/explain"
-	"commitlab/bench/host"
+	"commitlab/bench/machine/host"
 	"commitlab/bench/report/chart"
 )
 

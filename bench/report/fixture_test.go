@@ -8,9 +8,9 @@ import (
 	"time"
 
 	"commitlab/bench/compare"
-	"commitlab/bench/hist"
-	"commitlab/bench/host"
+	"commitlab/bench/machine/host"
 	"commitlab/bench/result"
+	"commitlab/bench/result/hist"
 )
 
 // A model describes a store whose latency rises as the load nears its capacity.

@@ -13,7 +13,7 @@ import (
 	"github.com/HdrHistogram/hdrhistogram-go"
 
 	"commitlab/bench/compare"
-	"commitlab/bench/hist"
+	"commitlab/bench/result/hist"
 )
 
 // WritePercentileTables writes a file CONFIG.OPERATION.hgrm to dir for each distribution that the

@@ -8,7 +8,7 @@ import (
 	"strings"
 
 	"commitlab/bench/compare"
-	"commitlab/bench/host"
+	"commitlab/bench/machine/host"
 	"commitlab/bench/report/chart"
 	"commitlab/bench/result"
 )

@@ -5,8 +5,8 @@ import (
 	"time"
 
 	"commitlab/bench/compare"
-	"commitlab/bench/hist"
 	"commitlab/bench/result"
+	"commitlab/bench/result/hist"
 )
 
 // Live describes a run that is going on. The zero value is ready. It is not safe for concurrent use.

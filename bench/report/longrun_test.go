@@ -10,9 +10,9 @@ import (
 	"testing"
 	"time"
 
-	"commitlab/bench/hist"
 	"commitlab/bench/report/chart"
 	"commitlab/bench/result"
+	"commitlab/bench/result/hist"
 )
 
 var (

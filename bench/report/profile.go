@@ -8,8 +8,8 @@ import (
 
 	pprof "github.com/google/pprof/profile"
 
-	"commitlab/bench/host"
-	"commitlab/bench/profile"
+	"commitlab/bench/explain/profile"
+	"commitlab/bench/machine/host"
 	"commitlab/bench/result"
 )
 

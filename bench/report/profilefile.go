@@ -9,7 +9,7 @@ import (
 
 	pprof "github.com/google/pprof/profile"
 
-	"commitlab/bench/profile"
+	"commitlab/bench/explain/profile"
 	"commitlab/bench/textfile"
 )
 

@@ -7,7 +7,7 @@ import (
 	"strings"
 
 	"commitlab/bench/compare"
-	"commitlab/bench/host"
+	"commitlab/bench/machine/host"
 	"commitlab/bench/result"
 )
 

@@ -11,7 +11,7 @@ import (
 	"unicode"
 
 	"commitlab/bench/compare"
-	"commitlab/bench/host"
+	"commitlab/bench/machine/host"
 	"commitlab/bench/report/chart"
 	"commitlab/bench/result"
 )

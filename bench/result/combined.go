@@ -10,7 +10,7 @@ import (
 	"strconv"
 	"time"
 
-	"commitlab/bench/hist"
+	"commitlab/bench/result/hist"
 )
 
 // A day's log has gigabytes of histograms, which take a minute to decode. A long log therefore also

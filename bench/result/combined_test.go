@@ -4,7 +4,7 @@ import (
 	"testing"
 	"time"
 
-	"commitlab/bench/hist"
+	"commitlab/bench/result/hist"
 )
 
 func TestRead_CountsEachValueOnceWhereverALongLogEnds(t *testing.T) {

@@ -12,7 +12,7 @@ import (
 	"github.com/HdrHistogram/hdrhistogram-go"
 	"github.com/google/go-cmp/cmp"
 
-	"commitlab/bench/hist"
+	"commitlab/bench/result/hist"
 )
 
 func must(t testing.TB, err error) {

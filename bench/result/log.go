@@ -10,7 +10,7 @@ import (
 	"strings"
 	"time"
 
-	"commitlab/bench/hist"
+	"commitlab/bench/result/hist"
 )
 
 // A LogLine is one line of an HdrHistogram interval log.

@@ -6,7 +6,7 @@ import (
 	"fmt"
 	"time"
 
-	"commitlab/bench/hist"
+	"commitlab/bench/result/hist"
 )
 
 // A Period is all that a run measured during one interval. Its times count from the start of the

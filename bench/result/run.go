@@ -5,7 +5,7 @@ import (
 	"strings"
 	"time"
 
-	"commitlab/bench/hist"
+	"commitlab/bench/result/hist"
 )
 
 // A Run is the record of one configuration under a list of steps. It is stored as run.json, and its

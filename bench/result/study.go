@@ -9,7 +9,7 @@ import (
 	"slices"
 	"time"
 
-	"commitlab/bench/host"
+	"commitlab/bench/machine/host"
 )
 
 // Schema identifies the version of the result files.

@@ -7,9 +7,9 @@ import (
 	"fmt"
 	"slices"
 
-	"commitlab/bench/load/machine"
-	"commitlab/bench/load/workload"
+	"commitlab/bench/machine"
 	"commitlab/bench/result"
+	"commitlab/bench/workload"
 )
 
 // A condition is a variation of a study. Each field that is set replaces that of the study.

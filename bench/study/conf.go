@@ -7,9 +7,9 @@ import (
 	"slices"
 	"strings"
 
-	"commitlab/bench/advise/brokerconf"
-	"commitlab/bench/load/target/rocketmq"
-	"commitlab/bench/load/workload"
+	"commitlab/bench/target/brokerconf"
+	"commitlab/bench/target/rocketmq"
+	"commitlab/bench/workload"
 )
 
 // confSettings returns the settings of the broker.conf of c, overridden by c.Set. It never returns

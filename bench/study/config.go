@@ -12,12 +12,12 @@ import (
 	"slices"
 	"strings"
 
-	"commitlab/bench/configs"
-	"commitlab/bench/load/target"
-	"commitlab/bench/load/target/enginestore"
-	"commitlab/bench/load/target/rocketmq"
-	"commitlab/bench/load/workload"
 	"commitlab/bench/result"
+	"commitlab/bench/target"
+	"commitlab/bench/target/configs"
+	"commitlab/bench/target/enginestore"
+	"commitlab/bench/target/rocketmq"
+	"commitlab/bench/workload"
 )
 
 // A Config is a store together with its settings, as a study file gives it.

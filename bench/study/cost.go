@@ -4,10 +4,10 @@ import (
 	"slices"
 	"time"
 
-	"commitlab/bench/host"
-	"commitlab/bench/load/driver"
-	"commitlab/bench/load/workload"
+	"commitlab/bench/generator"
+	"commitlab/bench/machine/host"
 	"commitlab/bench/result"
+	"commitlab/bench/workload"
 )
 
 // longStudy is the duration from which a study announces its cost.
@@ -68,7 +68,7 @@ func (r *runner) runCost(s store, d setup) cost {
 	fill := time.Duration(float64(w.Log) / fillRate * float64(time.Second))
 	c.duration = assumedOverhead + fill + s.program.WarmUp
 	if r.plan.Hold > 0 {
-		c.duration += assumedLadderSteps*time.Duration(w.Duration) + driver.SearchTime(r.plan.Hold)
+		c.duration += assumedLadderSteps*time.Duration(w.Duration) + generator.SearchTime(r.plan.Hold)
 		return c
 	}
 	steps := d.Steps

@@ -6,8 +6,8 @@ import (
 	"fmt"
 	"slices"
 
-	"commitlab/bench/load/driver"
-	"commitlab/bench/load/machine/disk"
+	"commitlab/bench/generator"
+	"commitlab/bench/machine/disk"
 	"commitlab/bench/result"
 )
 
@@ -62,7 +62,7 @@ func (r *runner) checkDisks() error {
 // onDisk calls drive with a plan whose store is in a new directory on d, and removes that directory
 // afterwards. An emulated disk is new too. The run is nil if drive was not called, or if the
 // emulator failed, because the store would be blamed for that.
-func (r *runner) onDisk(ctx context.Context, d setup, p driver.Plan, drive func(driver.Plan) *result.Run) (*result.Run, error) {
+func (r *runner) onDisk(ctx context.Context, d setup, p generator.Plan, drive func(generator.Plan) *result.Run) (*result.Run, error) {
 	volume := r.plan.Machine.Dir
 	if !isReal(*d.Disk) {
 		volume.FileSystem = d.Model.FileSystem

@@ -3,8 +3,8 @@ package study
 import (
 	"errors"
 
-	"commitlab/bench/load/workload"
 	"commitlab/bench/result"
+	"commitlab/bench/workload"
 )
 
 // These are the shares of an emulated disk that a fitted load may use. The rest is for syncs and

@@ -11,9 +11,9 @@ import (
 	"time"
 
 	"commitlab/bench/compare"
-	"commitlab/bench/load/target/targettest"
-	"commitlab/bench/load/workload"
 	"commitlab/bench/result"
+	"commitlab/bench/target/targettest"
+	"commitlab/bench/workload"
 )
 
 // These tests run whole studies, from the pilot to the verdict, on stores whose behaviour is known.

@@ -8,10 +8,10 @@ import (
 	"slices"
 	"time"
 
-	"commitlab/bench/host"
-	"commitlab/bench/load/driver"
-	"commitlab/bench/load/workload"
+	"commitlab/bench/generator"
+	"commitlab/bench/machine/host"
 	"commitlab/bench/result"
+	"commitlab/bench/workload"
 )
 
 // An InputError means that a study or its options are invalid, or do not fit this machine. No
@@ -38,7 +38,7 @@ func (s Spec) plan(facts host.Facts, o Options) (result.Study, error) {
 	}
 	if w.NeedsLadder() {
 		if p.TryRate = s.TryRate; p.TryRate == 0 {
-			p.Hold = cmp.Or(o.Hold, driver.LeastHold)
+			p.Hold = cmp.Or(o.Hold, generator.LeastHold)
 		}
 	}
 	if p.TryRate > 0 || len(w.Loads(nil)) == 1 {

@@ -3,7 +3,7 @@ package study
 import (
 	"testing"
 
-	"commitlab/bench/host"
+	"commitlab/bench/machine/host"
 	"commitlab/bench/result"
 )
 

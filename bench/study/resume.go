@@ -11,7 +11,7 @@ import (
 	"slices"
 	"strings"
 
-	"commitlab/bench/host"
+	"commitlab/bench/machine/host"
 	"commitlab/bench/result"
 )
 

@@ -9,11 +9,11 @@ import (
 	"os"
 	"time"
 
-	"commitlab/bench/host"
-	"commitlab/bench/load/driver"
-	"commitlab/bench/load/machine"
-	"commitlab/bench/load/machine/disk"
-	"commitlab/bench/profile"
+	"commitlab/bench/explain/profile"
+	"commitlab/bench/generator"
+	"commitlab/bench/machine"
+	"commitlab/bench/machine/disk"
+	"commitlab/bench/machine/host"
 	"commitlab/bench/result"
 )
 
@@ -26,7 +26,7 @@ type Options struct {
 	Shard      Shard
 	// Resume continues the latest result in Out that has the same plan and machine, if there is one.
 	Resume bool
-	// Hold, if not 0, replaces driver.LeastHold. It is only for tests.
+	// Hold, if not 0, replaces generator.LeastHold. It is only for tests.
 	Hold time.Duration
 	// Profiles adds one run of each configuration after the last block, which records these profiles
 	// in the result directory and is not evaluated. It uses the first disk, and needs the engine.
@@ -51,9 +51,9 @@ type Progress struct {
 	Activity    string        // such as "tuned: filling the log"
 	LastRun     time.Duration // how long the previous run took, or 0
 
-	Share float64         // of the runs' time that has passed, from 0 to 1
-	Left  time.Duration   // estimated; 0 if not known
-	Run   driver.Snapshot // of the current activity; zero at its start
+	Share float64            // of the runs' time that has passed, from 0 to 1
+	Left  time.Duration      // estimated; 0 if not known
+	Run   generator.Snapshot // of the current activity; zero at its start
 }
 
 // Run performs a study and returns what it measured. A failed run is part of the result, not an

@@ -12,11 +12,11 @@ import (
 	"strings"
 	"time"
 
-	"commitlab/bench/load/driver"
-	"commitlab/bench/load/machine"
-	"commitlab/bench/load/target"
-	"commitlab/bench/load/target/enginestore"
+	"commitlab/bench/generator"
+	"commitlab/bench/machine"
 	"commitlab/bench/result"
+	"commitlab/bench/target"
+	"commitlab/bench/target/enginestore"
 )
 
 // logFile is the file in a run's directory that holds the standard error of its store.
@@ -152,9 +152,9 @@ func (r *runner) confirmRate(ctx context.Context, d setup) ([]float64, error) {
 	for _, s := range r.stores {
 		for s.unavailable == nil && d.Has(s.name) && rate > lowest {
 			missed := false
-			_, err := r.execute(ctx, s, d, 0, func(p driver.Plan) (run *result.Run) {
+			_, err := r.execute(ctx, s, d, 0, func(p generator.Plan) (run *result.Run) {
 				p.Steps = d.workload.Loads([]float64{rate})
-				missed, run = driver.Misses(ctx, p)
+				missed, run = generator.Misses(ctx, p)
 				return run
 			})
 			if err := errors.Join(err, ctx.Err()); err != nil {
@@ -182,9 +182,9 @@ func (r *runner) pilot(ctx context.Context, d setup) ([]float64, error) {
 			continue
 		}
 		var rate float64
-		run, err := r.execute(ctx, s, d, 0, func(p driver.Plan) (run *result.Run) {
+		run, err := r.execute(ctx, s, d, 0, func(p generator.Plan) (run *result.Run) {
 			p.Steps = d.workload.Loads([]float64{1})[:1] // for its catch-up rate
-			rate, run = driver.Pilot(ctx, p)
+			rate, run = generator.Pilot(ctx, p)
 			return run
 		})
 		if err := errors.Join(err, ctx.Err()); err != nil {
@@ -207,7 +207,7 @@ func (r *runner) pilot(ctx context.Context, d setup) ([]float64, error) {
 	for _, err := range failures {
 		r.note("%v", err)
 	}
-	return driver.Ladder(rates), nil
+	return generator.Ladder(rates), nil
 }
 
 // An unavailableError is the error of a run whose status is result.Unavailable.
@@ -312,7 +312,7 @@ func (r *runner) measure(ctx context.Context, s store, d setup, block int, dir *
 	defer recording.Close()
 	ctx, stop := context.WithCancel(ctx)
 	defer stop()
-	run, err := r.execute(ctx, s, d, block, func(p driver.Plan) *result.Run {
+	run, err := r.execute(ctx, s, d, block, func(p generator.Plan) *result.Run {
 		p.Log, p.Hold = filepath.Join(dir.RunDir(s.name, d.Key(), block), logFile), r.plan.Hold
 		p.Record = func(soFar *result.Run, period result.Period) {
 			d.identify(soFar, s, block)
@@ -320,7 +320,7 @@ func (r *runner) measure(ctx context.Context, s store, d setup, block int, dir *
 				stop() // Finish returns the error
 			}
 		}
-		return driver.Run(ctx, p)
+		return generator.Run(ctx, p)
 	})
 	if run == nil {
 		return nil, err
@@ -340,11 +340,11 @@ func (r *runner) profile(ctx context.Context, resultDir string) error {
 		if err := errors.Join(err, os.MkdirAll(dir, 0o777)); err != nil {
 			return err
 		}
-		run, err := r.execute(ctx, s, r.setups[0], 1, func(p driver.Plan) *result.Run {
+		run, err := r.execute(ctx, s, r.setups[0], 1, func(p generator.Plan) *result.Run {
 			p.Log = filepath.Join(dir, logFile)
 			p.Record = func(*result.Run, result.Period) {} // its intervals are not evaluated
 			p.Program, p.Ready = enginestore.WithProfiles(p.Program, dir, r.Profiles)
-			return driver.Run(ctx, p)
+			return generator.Run(ctx, p)
 		})
 		if err := errors.Join(err, ctx.Err()); err != nil {
 			return err
@@ -364,7 +364,7 @@ func (r *runner) profile(ctx context.Context, resultDir string) error {
 
 // execute waits for a quiet machine, and calls drive with a plan whose store is in a new directory.
 // All runs of a block get the same messages. The run is nil only if there is an error.
-func (r *runner) execute(ctx context.Context, s store, d setup, block int, drive func(driver.Plan) *result.Run) (*result.Run, error) {
+func (r *runner) execute(ctx context.Context, s store, d setup, block int, drive func(generator.Plan) *result.Run) (*result.Run, error) {
 	// A longer run disturbs the machine for longer. A machine that is never quiet makes the study
 	// take about a fifth longer.
 	limit := min(max(r.progress.LastRun/5, 200*time.Millisecond), 20*time.Second)
@@ -374,7 +374,7 @@ func (r *runner) execute(ctx context.Context, s store, d setup, block int, drive
 	quiet := machine.WaitQuiet(ctx, r.Dir, limit)
 
 	began := time.Now()
-	run, err := r.onDisk(ctx, d, driver.Plan{
+	run, err := r.onDisk(ctx, d, generator.Plan{
 		Workload: d.workload, Seed: r.plan.Seed + uint64(block), Program: s.program,
 		Pressure: d.pressure, Objective: r.plan.Objective, Steps: d.Steps,
 		Progress: func(doing string) { r.report(name, doing) },
@@ -407,11 +407,11 @@ func Outcome(run *result.Run) string {
 
 func (r *runner) report(config, doing string) {
 	r.progress.Activity = config + ": " + doing
-	r.watch(driver.Snapshot{})
+	r.watch(generator.Snapshot{})
 }
 
 // watch reports the progress of the study, given that of the current run.
-func (r *runner) watch(run driver.Snapshot) {
+func (r *runner) watch(run generator.Snapshot) {
 	now := time.Now()
 	if run.Left > 0 {
 		r.runEnds = now.Add(run.Left)

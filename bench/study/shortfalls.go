@@ -4,11 +4,11 @@ import (
 	"errors"
 	"slices"
 
-	"commitlab/bench/host"
-	"commitlab/bench/load/machine"
-	"commitlab/bench/load/target/enginestore"
-	"commitlab/bench/load/workload"
+	"commitlab/bench/machine"
+	"commitlab/bench/machine/host"
 	"commitlab/bench/result"
+	"commitlab/bench/target/enginestore"
+	"commitlab/bench/workload"
 )
 
 // shortfalls returns the shortfall in err, if there is one.

@@ -12,10 +12,10 @@ import (
 	"strings"
 	"time"
 
-	"commitlab/bench/load/machine"
-	"commitlab/bench/load/workload"
+	"commitlab/bench/machine"
 	"commitlab/bench/result"
 	"commitlab/bench/textfile"
+	"commitlab/bench/workload"
 )
 
 // DefaultWorkload is the workload of a study file that names none.

@@ -7,10 +7,10 @@ import (
 	"slices"
 	"strings"
 
-	"commitlab/bench/host"
-	"commitlab/bench/load/driver"
-	"commitlab/bench/load/target/remoting"
+	"commitlab/bench/generator"
+	"commitlab/bench/machine/host"
 	"commitlab/bench/result"
+	"commitlab/bench/target/remoting"
 )
 
 // SelectTarget replaces the configurations of s with the broker that is running at an address.
@@ -63,7 +63,7 @@ func (r *runner) describeLoad(address string) string {
 	}
 	holds := ""
 	if r.plan.Hold > 0 {
-		holds = fmt.Sprintf("\n  - then holds rates below and above that one for up to %v, some of which will overload the broker,", driver.SearchTime(r.plan.Hold))
+		holds = fmt.Sprintf("\n  - then holds rates below and above that one for up to %v, some of which will overload the broker,", generator.SearchTime(r.plan.Hold))
 	}
 	return fmt.Sprintf(`This will load the broker at %[1]s, and may make it reject the messages of other clients.
 Workload: %[2]s

@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"commitlab/bench/explain"
-	"commitlab/bench/load/driver"
+	"commitlab/bench/generator"
 	"commitlab/bench/result"
 )
 
@@ -161,14 +161,14 @@ func (r *runner) trace(ctx context.Context, s store, d setup) (TracedRun, error)
 	}
 	defer session.Close()
 	started := false
-	run, err := r.execute(ctx, s, d, 1, func(p driver.Plan) *result.Run {
+	run, err := r.execute(ctx, s, d, 1, func(p generator.Plan) *result.Run {
 		p.Program.Env = append(slices.Clip(p.Program.Env), session.Env())
 		p.Ready = func(pid int) {
 			started = true
 			session.Start(pid)
 		}
 		p.Finished = session.Stop
-		return driver.Run(ctx, p)
+		return generator.Run(ctx, p)
 	})
 	traced := TracedRun{Run: run}
 	if run == nil || !started {

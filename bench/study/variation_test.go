@@ -8,8 +8,8 @@ import (
 	"strings"
 	"testing"
 
-	"commitlab/bench/load/target"
-	"commitlab/bench/load/workload"
+	"commitlab/bench/target"
+	"commitlab/bench/workload"
 )
 
 func TestChangeWorkload_KeepsWhatAConditionVaries(t *testing.T) {

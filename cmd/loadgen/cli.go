@@ -13,9 +13,9 @@ import (
 	"strings"
 	"time"
 
-	"commitlab/bench/commandline"
 	"commitlab/bench/report"
 	"commitlab/bench/textfile"
+	"commitlab/cmd/internal/commandline"
 	"commitlab/engine/audit"
 )
 

@@ -8,8 +8,8 @@ import (
 	"slices"
 	"testing"
 
-	"commitlab/bench/load/target/targettest"
 	"commitlab/bench/result"
+	"commitlab/bench/target/targettest"
 )
 
 // The tasks of scripts/cluster/array.sh run at once, and must together produce one study with one

@@ -9,9 +9,9 @@ import (
 	"os"
 	"path/filepath"
 
-	"commitlab/bench/load/workload/shape"
 	"commitlab/bench/report"
 	"commitlab/bench/textfile"
+	"commitlab/bench/workload/shape"
 	"commitlab/engine/audit"
 )
 

@@ -9,11 +9,11 @@ import (
 	"strings"
 	"time"
 
-	"commitlab/bench/host"
-	"commitlab/bench/load/machine"
-	"commitlab/bench/load/workload"
+	"commitlab/bench/machine"
+	"commitlab/bench/machine/host"
 	"commitlab/bench/report"
 	"commitlab/bench/study"
+	"commitlab/bench/workload"
 )
 
 // doctorCommand checks a broker.conf or, without one, whether the machine is suitable for

@@ -8,9 +8,9 @@ import (
 	"strconv"
 	"strings"
 
-	"commitlab/bench/advise/brokerconf"
-	"commitlab/bench/host"
+	"commitlab/bench/machine/host"
 	"commitlab/bench/report"
+	"commitlab/bench/target/brokerconf"
 )
 
 // checkFile examines a broker.conf and prints the findings. It returns an error (exit code 1) if

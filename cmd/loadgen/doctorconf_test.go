@@ -8,7 +8,7 @@ import (
 	"testing"
 	"time"
 
-	"commitlab/bench/advise/brokerconf"
+	"commitlab/bench/target/brokerconf"
 )
 
 func TestDoctor_ExitCodeSaysWhetherThereIsAProblem(t *testing.T) {

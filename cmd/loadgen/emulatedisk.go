@@ -1,6 +1,6 @@
 package main
 
-import "commitlab/bench/load/machine/disk"
+import "commitlab/bench/machine/disk"
 
 // emulateDiskCommand is the hidden command that serves the emulated disk of a run.
 type emulateDiskCommand struct{}

@@ -4,11 +4,11 @@ import (
 	"context"
 	"errors"
 
-	"commitlab/bench/commandline"
 	"commitlab/bench/compare"
 	"commitlab/bench/explain"
-	"commitlab/bench/load/target"
 	"commitlab/bench/study"
+	"commitlab/bench/target"
+	"commitlab/cmd/internal/commandline"
 )
 
 // These are the exit codes of loadgen. The package comment explains them.

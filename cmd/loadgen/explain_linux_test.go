@@ -15,10 +15,10 @@ import (
 	"time"
 
 	"commitlab/bench/explain"
-	"commitlab/bench/load/target/targettest"
 	"commitlab/bench/report"
 	"commitlab/bench/result"
 	"commitlab/bench/study"
+	"commitlab/bench/target/targettest"
 )
 
 func needTracer(t *testing.T) {

@@ -5,10 +5,10 @@ import (
 	"fmt"
 	"time"
 
-	"commitlab/bench/commandline"
-	"commitlab/bench/load/machine"
-	"commitlab/bench/load/workload"
+	"commitlab/bench/machine"
 	"commitlab/bench/study"
+	"commitlab/bench/workload"
+	"commitlab/cmd/internal/commandline"
 )
 
 // planFlags override what a study measures. The commands study, run and explain share them.

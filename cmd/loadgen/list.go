@@ -5,12 +5,12 @@ import (
 	"io"
 	"text/tabwriter"
 
-	"commitlab/bench/load/machine"
-	"commitlab/bench/load/machine/disk"
-	"commitlab/bench/load/target/enginestore"
-	"commitlab/bench/load/workload"
+	"commitlab/bench/machine"
+	"commitlab/bench/machine/disk"
 	"commitlab/bench/result"
 	"commitlab/bench/study"
+	"commitlab/bench/target/enginestore"
+	"commitlab/bench/workload"
 )
 
 // listCommand lists the names that the other commands accept.

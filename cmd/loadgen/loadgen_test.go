@@ -16,8 +16,8 @@ import (
 
 	"github.com/rogpeppe/go-internal/testscript"
 
-	"commitlab/bench/load/target/targettest"
 	"commitlab/bench/result"
+	"commitlab/bench/target/targettest"
 )
 
 // asProgram is the environment variable that makes the test binary act as loadgen, for tests that

@@ -8,11 +8,11 @@ import (
 	"strings"
 	"time"
 
-	"commitlab/bench/commandline"
 	"commitlab/bench/compare"
 	"commitlab/bench/report"
 	"commitlab/bench/result"
 	"commitlab/bench/study"
+	"commitlab/cmd/internal/commandline"
 )
 
 // firstTableWithin is the time by which a study should have shown a provisional table.

@@ -10,8 +10,8 @@ import (
 	"strings"
 	"testing"
 
-	"commitlab/bench/load/workload"
 	"commitlab/bench/study"
+	"commitlab/bench/workload"
 	"commitlab/engine/fsutil/dirtest"
 )
 
@@ -87,7 +87,7 @@ func hideJava(t *testing.T) {
 func exampleFiles(t *testing.T) map[string]string {
 	dir := dirtest.Unpack(t, "../../engine/testdata/rocketmq-broker/default.tar.gz")
 	return map[string]string{
-		"broker.conf":       "../../bench/advise/brokerconf/testdata/tutorial.conf",
+		"broker.conf":       "../../bench/target/brokerconf/testdata/tutorial.conf",
 		"~/store":           filepath.Join(dir, "default", "store"),
 		"/path/on/the/disk": filepath.Join(dir, "disk"),
 		"/tmp/torture":      filepath.Join(dir, "torture"),

@@ -7,10 +7,10 @@ import (
 
 	"github.com/alecthomas/kong"
 
-	"commitlab/bench/load/workload"
-	"commitlab/bench/profile"
+	"commitlab/bench/explain/profile"
 	"commitlab/bench/result"
 	"commitlab/bench/study"
+	"commitlab/bench/workload"
 )
 
 // runCommand performs a study with one configuration and one block.

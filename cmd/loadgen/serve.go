@@ -1,6 +1,6 @@
 package main
 
-import "commitlab/bench/load/target/enginestore"
+import "commitlab/bench/target/enginestore"
 
 // serveCommand is the hidden command that runs the engine as the store of a run.
 type serveCommand struct{}

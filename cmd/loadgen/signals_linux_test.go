@@ -13,9 +13,9 @@ import (
 	"testing"
 	"time"
 
-	"commitlab/bench/load/machine"
-	"commitlab/bench/load/target/targettest"
+	"commitlab/bench/machine"
 	"commitlab/bench/result"
+	"commitlab/bench/target/targettest"
 )
 
 // A stuckStudy is a loadgen process whose first run has finished, and whose second run cannot.

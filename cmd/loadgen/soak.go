@@ -8,13 +8,13 @@ import (
 	"strings"
 	"time"
 
-	"commitlab/bench/host"
-	"commitlab/bench/load/driver"
-	"commitlab/bench/load/target/enginestore"
-	"commitlab/bench/load/workload"
-	"commitlab/bench/proof/soak"
+	"commitlab/bench/check/soak"
+	"commitlab/bench/generator"
+	"commitlab/bench/machine/host"
 	"commitlab/bench/result"
 	"commitlab/bench/study"
+	"commitlab/bench/target/enginestore"
+	"commitlab/bench/workload"
 )
 
 // soakCommand runs a workload against the engine for a long time. At regular intervals it kills and
@@ -92,7 +92,7 @@ func (c *soakCommand) options() (o soak.Options, err error) {
 			return o, errors.Join(fmt.Errorf("--rate: got %q, want one fixed rate, such as 50k", c.Rate), err)
 		}
 	}
-	o.Plan = driver.Plan{Workload: load, Seed: 1, Steps: load.Loads([]float64{soakRate})}
+	o.Plan = generator.Plan{Workload: load, Seed: 1, Steps: load.Loads([]float64{soakRate})}
 	if o.Plan.Objective, err = study.ParseObjective(c.Objective, result.DefaultObjective); err != nil {
 		return o, fmt.Errorf("--objective: %w", err)
 	}

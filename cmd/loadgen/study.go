@@ -12,9 +12,9 @@ import (
 
 	"github.com/alecthomas/kong"
 
-	"commitlab/bench/commandline"
 	"commitlab/bench/result"
 	"commitlab/bench/study"
+	"commitlab/cmd/internal/commandline"
 )
 
 // studyCommand runs a new study or resumes an existing one.

@@ -9,9 +9,9 @@ import (
 	"testing"
 	"time"
 
-	"commitlab/bench/load/target/targettest"
 	"commitlab/bench/report/chart"
 	"commitlab/bench/result"
+	"commitlab/bench/target/targettest"
 )
 
 func TestStudy_ContinuesAfterAStoreCrashes(t *testing.T) {

@@ -7,8 +7,8 @@ import (
 	"testing"
 	"time"
 
-	"commitlab/bench/load/target/remoting"
 	"commitlab/bench/result"
+	"commitlab/bench/target/remoting"
 )
 
 // The server at the address closes each connection, so a confirmed run ends at once.

@@ -8,9 +8,9 @@ import (
 	"strconv"
 	"time"
 
-	"commitlab/bench/load/workload"
-	"commitlab/bench/proof/torture"
+	"commitlab/bench/check/torture"
 	"commitlab/bench/report"
+	"commitlab/bench/workload"
 )
 
 // tortureCommand crashes a store repeatedly and checks its data after each crash.

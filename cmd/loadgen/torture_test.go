@@ -7,7 +7,7 @@ import (
 	"testing"
 	"time"
 
-	"commitlab/bench/proof/torture"
+	"commitlab/bench/check/torture"
 )
 
 // A torture run without violations reports that in both output formats, and a second run resumes

@@ -8,8 +8,8 @@ import (
 	"testing"
 	"time"
 
-	"commitlab/bench/load/target/targettest"
 	"commitlab/bench/study"
+	"commitlab/bench/target/targettest"
 )
 
 func TestUsage_RejectsInvalidFlagsBeforeWriting(t *testing.T) {

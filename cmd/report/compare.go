@@ -9,9 +9,9 @@ import (
 
 	"github.com/alecthomas/kong"
 
-	"commitlab/bench/commandline"
 	"commitlab/bench/compare"
 	"commitlab/bench/report"
+	"commitlab/cmd/internal/commandline"
 )
 
 type compareCommand struct {

@@ -9,8 +9,8 @@ import (
 	"path/filepath"
 	"testing"
 
-	"commitlab/bench/commandline"
-	"commitlab/bench/hist"
+	"commitlab/bench/result/hist"
+	"commitlab/cmd/internal/commandline"
 )
 
 // benchmarkLogs returns a directory like that of go test -bench -hlog.

@@ -11,7 +11,7 @@ import (
 	"github.com/google/pprof/driver"
 	pprof "github.com/google/pprof/profile"
 
-	"commitlab/bench/profile"
+	"commitlab/bench/explain/profile"
 	"commitlab/bench/report"
 )
 

@@ -13,7 +13,7 @@ import (
 	pprof "github.com/google/pprof/profile"
 
 	"commitlab/bench/explain"
-	"commitlab/bench/profile"
+	"commitlab/bench/explain/profile"
 	"commitlab/bench/report"
 	"commitlab/bench/result"
 )

@@ -7,10 +7,10 @@ import (
 	"io"
 	"path/filepath"
 
-	"commitlab/bench/commandline"
 	"commitlab/bench/compare"
 	"commitlab/bench/report"
 	"commitlab/bench/result"
+	"commitlab/cmd/internal/commandline"
 )
 
 // commandLine declares the commands and flags for kong.

@@ -9,8 +9,8 @@ import (
 	"testing"
 	"time"
 
-	"commitlab/bench/hist"
 	"commitlab/bench/result"
+	"commitlab/bench/result/hist"
 )
 
 // study writes one block of the configurations one and two, and returns the directory.

@@ -20,7 +20,7 @@ omits() { ! grep -q -e "$1" /tmp/out || { cat /tmp/out; echo "FAILED: do not wan
 
 linux_tests=$(sed -n 's/^func \(Test[^(]*\).*/\1/p' /opt/engine/{disk,techniques}_linux_test.go | paste -sd '|')
 for who in root user; do
-  for package in engine engine/{mmap,fsutil} bench/host bench/load/{machine,machine/disk,target/enginestore}; do
+  for package in engine engine/{mmap,fsutil} bench/machine/host bench/{machine,machine/disk,target/enginestore}; do
     [ $package = engine ] && selected="^($linux_tests)\$" || selected=.
     check "$who: the tests of $package" $who -p WorkingDirectory=/opt/$package "/opt/bin/${package##*/}.test" -test.run="${selected//\$/\$\$}"
   done

@@ -1,0 +1,161 @@
+package soak
+
+import (
+	"errors"
+	"fmt"
+	"math"
+	"os"
+	"path/filepath"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"commitlab/bench/machine/host"
+	"commitlab/engine/fsutil"
+)
+
+// A resource identifies a quantity that a soak run monitors, such as memory or disk space.
+type resource int
+
+const (
+	memory resource = iota // in bytes; see readMappings
+	descriptors
+	mappings
+	logDisk
+	queueDisk
+	indexDisk
+	resourceCount
+)
+
+var resourceNames = [resourceCount]string{"memory", "descriptors", "mappings", "commit log", "queues", "index"}
+
+// A sample holds an amount of each resource.
+type sample [resourceCount]int64
+
+// slack holds the tolerances of the leak check. A leak is reported if a process's minimum use of
+// memory, file descriptors or mappings grows by more than these amounts.
+//
+// Some growth is normal, because a process never releases the asynchronous I/O contexts that it
+// creates, and these hold descriptors and mappings. The tolerances are still small enough that a run
+// with the default options detects a leak of one descriptor or mapping per log file or queue file.
+var slack = sample{memory: 16 << 20, descriptors: 32, mappings: 48}
+
+func (r resource) format(n int64) string {
+	if r == descriptors || r == mappings {
+		return strconv.FormatInt(n, 10)
+	}
+	return host.Size(n)
+}
+
+// sampleResources returns the current resource use of a process and its store.
+func sampleResources(pid int, dir string) (s sample, err error) {
+	proc := filepath.Join("/proc", strconv.Itoa(pid))
+	smaps, smapsErr := os.ReadFile(filepath.Join(proc, "smaps"))
+	open, openErr := os.ReadDir(filepath.Join(proc, "fd"))
+	s[descriptors] = int64(len(open))
+	s[mappings], s[memory], err = readMappings(string(smaps))
+	errs := []error{smapsErr, openErr, err}
+	for r, name := range map[resource]string{logDisk: "commitlog", queueDisk: "consumequeue", indexDisk: "index"} {
+		s[r], err = fsutil.Allocated(filepath.Join(dir, name))
+		errs = append(errs, err)
+	}
+	return s, errors.Join(errs...)
+}
+
+// readMappings returns the number of shared mappings in the text of /proc/PID/smaps, and the resident
+// anonymous memory. A store maps all its files as shared. Private mappings are not counted, because
+// Go keeps the stack of every thread that it ever needed, so their number follows the worst stall.
+//
+// The memory excludes the engine's cache of old records, which has a fixed size but may take any time
+// to fill. Unlike Go's heap, the cache is marked with MADV_NOHUGEPAGE.
+func readMappings(smaps string) (count, anonymousBytes int64, err error) {
+	var kib int64
+	for line := range strings.Lines(smaps) {
+		switch key, value, _ := strings.Cut(line, ":"); key {
+		case "Anonymous":
+			if _, err := fmt.Sscan(value, &kib); err != nil {
+				return 0, 0, fmt.Errorf("read the line %q of smaps: %w", line, err)
+			}
+		case "VmFlags": // the last line of a mapping
+			if flags := strings.Fields(value); slices.Contains(flags, "ms") {
+				count++
+			} else if !slices.Contains(flags, "nh") {
+				anonymousBytes += kib << 10
+			}
+		}
+	}
+	return count, anonymousBytes, nil
+}
+
+// floor returns the minimum use of resource r during the given quarter (1 to 4) of a process's time
+// under load. It returns 0 if that quarter has no samples, which can happen if the process ended
+// early.
+func (l life) floor(r resource, quarter int) (least int64) {
+	n := len(l.samples)
+	for i, s := range l.samples[n*(quarter-1)/4 : n*quarter/4] {
+		if i == 0 || s[r] < least {
+			least = s[r]
+		}
+	}
+	return least
+}
+
+// peak returns the maximum use of resource r over all samples of the given processes.
+func peak(r resource, lives ...life) (most int64) {
+	for _, l := range lives {
+		for _, s := range l.samples {
+			most = max(most, s[r])
+		}
+	}
+	return most
+}
+
+// rise measures how much the use of resource r grew, in order to detect leaks. It divides the time
+// that each process spent under load into quarters, and compares the minimum use in two
+// quarters. Quarter 1 is ignored, because caches and buffers are still filling.
+//
+// It returns two values:
+//   - within: the largest growth from quarter 2 to quarter 4 of the same process.
+//   - across: the largest growth from quarter 4 of the first process to quarter 4 of a later one.
+func rise(r resource, lives []life) (within, across int64) {
+	for _, l := range lives {
+		within = max(within, l.floor(r, 4)-l.floor(r, 2))
+		across = max(across, l.floor(r, 4)-lives[0].floor(r, 4))
+	}
+	return within, across
+}
+
+// shortestLife returns how long a process must run under load before a leak of resource r can
+// be distinguished from a temporary increase in its use.
+//
+// The leak check divides the running time into quarters and compares their minimum use, so a
+// quarter must be longer than any temporary increase. There are two such increases:
+//   - When a queue file or index file is full, the store opens the next file. The full file also
+//     remains mapped until retention has deleted all its messages.
+//   - Go's heap may grow until the first garbage collection, which the runtime forces after two
+//     minutes.
+func (o Options) shortestLife(r resource) time.Duration {
+	load, store := o.Plan.Workload, o.Store
+	seconds := float64(load.Log+load.File)/(o.Plan.Steps[0].Offered*load.RecordBytes()) + store.CleanInterval.Seconds()
+	if r == memory {
+		seconds = max(seconds, (2 * time.Minute).Seconds())
+	}
+	return 4 * time.Duration(math.Ceil(seconds)) * time.Second
+}
+
+// diskBounds returns upper limits on the disk space of the commit log, the queues and the index.
+// If retention works, the limits hold however long the store runs.
+//
+// The commit log may exceed its retention size by three files: the current file, the preallocated
+// next file, and a file that awaits deletion. The index and each queue may have two extra files: a
+// partly expired file and a partly filled file.
+func (o Options) diskBounds() (bounds sample) {
+	const queueEntryBytes, indexSlotBytes, indexItemBytes = 20, 4, 20
+	load, store := o.Plan.Workload, o.Store
+	bounds[logDisk] = int64(load.Log + 3*load.File)
+	messages := float64(bounds[logDisk]) / load.RecordBytes()
+	bounds[queueDisk] = int64(messages)*queueEntryBytes + 2*int64(load.Topics*load.Queues)*store.ConsumeQueueFileBytes
+	bounds[indexDisk] = int64((messages/float64(store.IndexItems) + 2) * float64(store.IndexSlots*indexSlotBytes+store.IndexItems*indexItemBytes))
+	return bounds
+}

@@ -1,0 +1,133 @@
+// Package soak runs a workload at a fixed rate for a long time on one directory of the engine. The
+// store's process is killed under load and replaced at regular intervals. The time that one process
+// spends under load is called a "life".
+//
+// A soak run checks that no acknowledged message is lost, that every step of a few seconds meets
+// the objective, and that the use of memory, file descriptors, mappings and disk space does not
+// keep growing. CONTRIBUTING.md gives the rules.
+package soak
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"time"
+
+	"commitlab/bench/generator"
+	"commitlab/bench/machine/host"
+	"commitlab/bench/result"
+	"commitlab/engine"
+	"commitlab/engine/audit"
+)
+
+// Options describes a soak run.
+type Options struct {
+	// Plan must run the engine. Its Steps hold one Load, whose Duration is ignored.
+	Plan   generator.Plan
+	Config string         // name of the configuration
+	Store  engine.Options // resolved; gives the sizes of the queue and index files
+	// Duration is the time under load. It is rounded up to a multiple of KillEvery.
+	Duration, KillEvery time.Duration
+	// Progress is called after each step, with the time under load so far and the life, from 1.
+	Progress func(done time.Duration, life int, step result.Step)
+}
+
+// Lives returns the number of processes that will run the load and be killed.
+func (o Options) Lives() int { return int((o.Duration + o.KillEvery - 1) / o.KillEvery) }
+
+// usualStep is the duration of a step, unless a life is too short for one step in each quarter.
+const usualStep = 5 * time.Second
+
+// step returns the load of each step, and the number of steps in a life.
+func (o Options) step() (load result.Load, count int) {
+	load, count = o.Plan.Steps[0], max(int(o.KillEvery/usualStep), 4)
+	load.Duration = o.KillEvery / time.Duration(count)
+	return load, count
+}
+
+// Check returns an error if the workload has more than one step or uses delayed messages, or if the
+// file system that contains dir has too little free space for the store.
+func (o Options) Check(dir string) error {
+	load, bounds := o.Plan.Workload, o.diskBounds()
+	need, free := bounds[logDisk]+bounds[queueDisk]+bounds[indexDisk], int64(host.VolumeOf(dir).AvailableBytes)
+	switch {
+	case len(o.Plan.Steps) != 1:
+		return fmt.Errorf("workload %s: got %d steps, but a soak run needs one fixed rate; give it with --rate", load.Name, len(o.Plan.Steps))
+	case load.Delayed > 0:
+		return fmt.Errorf("workload %s: delayed is %v, but a soak run does not support delayed messages, because they may be delivered twice after a restart; set delayed to 0", load.Name, load.Delayed)
+	case need > free:
+		return fmt.Errorf("%s: the store may grow to %s, but only %s is free", dir, host.Size(need), host.Size(free))
+	}
+	return nil
+}
+
+// A life holds the measurements of one process, from the start of its load until it is killed.
+type life struct {
+	steps   []result.Step
+	samples []sample // one from the start of each step
+
+	// These describe the next process, and are zero if it failed.
+	opening  time.Duration
+	readBack int64 // messages
+}
+
+// Run performs the soak run and does not delete the store afterwards. A failed check is recorded in
+// the report and is not an error. Run returns an error if the store cannot be started or audited,
+// or if ctx is cancelled. In that case the report holds the measurements taken so far.
+func Run(ctx context.Context, o Options) (r *Report, err error) {
+	r = &Report{options: o, host: host.Collect(o.Plan.Dir), began: time.Now()}
+	load, _ := o.step()
+	o.Plan.Steps, o.Plan.Interval = []result.Load{load}, load.Duration
+	o.Plan.Record = func(*result.Run, result.Period) {} // only the summaries are used
+	session, err := generator.Start(ctx, o.Plan)
+	if err != nil {
+		return r, err
+	}
+	for err == nil && len(r.lives) < o.Lives() {
+		err = r.live(ctx, session)
+	}
+	run := session.Close(ctx, err)
+	r.NotInEffect = run.NotInEffect
+	switch {
+	case ctx.Err() != nil:
+		return r, ctx.Err()
+	case run.Status != result.OK:
+		r.failure = fmt.Errorf("life %d: %s: %s", len(r.lives), run.Status, run.Error)
+		return r, nil
+	}
+	r.audit, err = audit.Verify(ctx, o.Plan.Dir, audit.Options{})
+	return r, err
+}
+
+// live adds one life to the report. It runs the steps, kills the store during the last one, opens
+// the store again and reads all its messages.
+func (r *Report) live(ctx context.Context, session *generator.Session) error {
+	o := r.options
+	r.lives = append(r.lives, life{})
+	l := &r.lives[len(r.lives)-1]
+	load, count := o.step()
+	for n := 1; n <= count; n++ {
+		used, sampleErr := sampleResources(session.Pid(), o.Plan.Dir)
+		run := session.Step
+		if n == count {
+			run = session.StepAndKill
+		}
+		// If the sample failed because the process has ended, the step gives the reason.
+		step, err := run(ctx, load)
+		if err := errors.Join(err, sampleErr); err != nil {
+			return err
+		}
+		l.steps, l.samples = append(l.steps, step), append(l.samples, used)
+		o.Progress(time.Duration(len(r.lives)-1)*o.KillEvery+time.Duration(n)*load.Duration, len(r.lives), step)
+	}
+	opening, err := session.Reopen(ctx)
+	if err != nil {
+		return fmt.Errorf("open the store after the kill: %w", err)
+	}
+	messages, err := session.ReadAll(ctx)
+	if err != nil {
+		return fmt.Errorf("read the store after the kill: %w", err)
+	}
+	l.opening, l.readBack = opening, messages
+	return nil
+}

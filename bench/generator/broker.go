@@ -1,0 +1,71 @@
+package generator
+
+import (
+	"context"
+	"time"
+
+	"commitlab/bench/result"
+	"commitlab/bench/target"
+	"commitlab/bench/target/remoting"
+)
+
+// A whole broker differs from a store in what it lets the generator see. It sends no event when a
+// message has been dispatched, so a message counts as visible once it is acknowledged or read, and a
+// tailing group keeps a pull waiting on each queue, as RocketMQ's consumers do.
+
+const (
+	// A broker rejects a send that has waited too long, which none would if the generator held them
+	// back. So these bounds on the puts in flight are high; the number is that of the Java client.
+	maxBrokerPuts, maxBrokerPutBytes = 65535, 64 << 20
+	// maxBrokerFillBytes is low, so that the fill causes few rejections.
+	maxBrokerFillBytes = 256 << 10
+	// brokerPause is the pause before the generator repeats a request that came too early.
+	brokerPause = 20 * time.Millisecond
+)
+
+// connect makes the broker at an address the store of the session.
+func (s *Session) connect(ctx context.Context, address string) error {
+	w := &s.plan.Workload
+	broker, err := remoting.Connect(ctx, remoting.Options{
+		Address: address, Topics: w.Topics, Queues: w.Queues, Groups: len(w.Groups), Process: s.process, Timeout: min(s.plan.Timeout, 10*time.Second),
+	})
+	if s.store, s.isBroker = broker, true; err != nil {
+		return err
+	}
+	putBytes := w.Batch * int(w.RecordBytes())
+	s.producer.maxBytes = max(min(maxBrokerPuts*putBytes, maxBrokerPutBytes), 2*putBytes)
+
+	store := &s.run.Store
+	store.Unmeasured = []result.Metric{result.Dispatch, result.AppendService, result.LookupService}
+	if s.process == nil {
+		store.Name, store.Remote = "RocketMQ broker at "+address, true
+		store.Unmeasured = append(store.Unmeasured, result.Destroy, result.DestroyService)
+		if store.Durability = "flushed asynchronously"; broker.Sync {
+			store.Durability = "on disk when acknowledged"
+		}
+	}
+	if !broker.Indexed {
+		s.leaveOut(result.Lookup)
+		s.note("There were no lookups, because the broker has messageIndexEnable=false.")
+	}
+	return nil
+}
+
+// sawReadable notes that a queue reaches at least to the offset end, where no event says so.
+func (s *Session) sawReadable(queue int, end int64, now time.Duration) error {
+	return s.arrived(&target.Frame{Queue: uint32(queue), Offset: end}, now)
+}
+
+// findDelayed reads the end of each queue of a broker in which delayed messages are missing, because
+// no group may be waiting for them.
+func (s *Session) findDelayed(now time.Duration) {
+	if !s.isBroker || now < s.findDelayedAt || !s.idle() {
+		return
+	}
+	s.findDelayedAt = now + brokerPause
+	for i := range s.ledger.queues {
+		if q := &s.ledger.queues[i]; q.visible < q.acknowledged {
+			s.send(&target.Frame{Op: target.OpGet, Flags: target.Old, Count: 1024, Offset: q.visible}, request{queue: i})
+		}
+	}
+}

@@ -1,0 +1,36 @@
+package generator
+
+import (
+	"testing"
+	"time"
+
+	"commitlab/bench/result"
+	"commitlab/bench/target/targettest"
+	"commitlab/bench/workload"
+)
+
+func TestFill_WaitsForABusyStore(t *testing.T) {
+	t.Parallel()
+	mustRun(t, tinyPlan(t, targettest.Store{BusyPuts: 20}, nil, 100))
+}
+
+// The first file becomes due in the warm-up, and the step writes too little for a second one.
+func TestRun_DoesNotCountADeletionOfTheWarmUp(t *testing.T) {
+	t.Parallel()
+	largerFiles := func(w *workload.Spec) { w.File, w.Log = 1<<20, 2<<20 }
+	run := mustRun(t, tinyPlan(t, targettest.Store{DestroyDelay: 300 * time.Millisecond}, largerFiles, 100))
+	for _, m := range []result.Metric{result.Destroy, result.AppendDeleting, result.LookupDeleting} {
+		if n := run.Steps[0].Latency[m].Count; n > 0 {
+			t.Errorf("%s has %d values, want none", m, n)
+		}
+	}
+}
+
+func TestRun_RecordsTheLookupsDuringDeletions(t *testing.T) {
+	t.Parallel()
+	store := targettest.Store{DestroyDelay: 100 * time.Millisecond, LookupDelay: 100 * time.Millisecond}
+	run := mustRun(t, tinyPlan(t, store, nil, 1000))
+	if run.Steps[0].Latency[result.LookupDeleting].Count == 0 {
+		t.Error("no lookup overlapped a deletion")
+	}
+}

@@ -1,0 +1,122 @@
+package generator
+
+import (
+	"time"
+
+	"commitlab/bench/result"
+	"commitlab/bench/result/hist"
+)
+
+// A metric is the index of a result.Metric in metrics.
+type metric int
+
+const (
+	appendResponse metric = iota
+	appendService
+	appendDeleting
+	appendOther
+	dispatch
+	endToEnd
+	lookupResponse
+	lookupService
+	lookupDeleting
+	destroyResponse
+	destroyService
+	lateness
+)
+
+var metrics = [...]result.Metric{
+	appendResponse: result.Append, appendService: result.AppendService,
+	appendDeleting: result.AppendDeleting, appendOther: result.AppendOther,
+	dispatch: result.Dispatch, endToEnd: result.EndToEnd,
+	lookupResponse: result.Lookup, lookupService: result.LookupService, lookupDeleting: result.LookupDeleting,
+	destroyResponse: result.Destroy, destroyService: result.DestroyService,
+	lateness: result.Lateness,
+}
+
+// The recorder collects durations in intervals. It discards them until the first step begins.
+type recorder struct {
+	publish func(result.Period)     // takes each interval that has ended; nil during the warm-up
+	period  result.Period           // the events of the current interval
+	whole   [len(metrics)]hist.Dist // the values of the current step
+	current [len(metrics)]hist.Dist
+	// slow counts the values of the current step that clearly exceed the limit of their metric.
+	slow   [len(metrics)]int64
+	limits [len(metrics)]time.Duration
+
+	step          int
+	origin        time.Duration // start of the first step
+	start, length time.Duration // of the current interval; the length is 0 before the first step
+}
+
+func (r *recorder) record(m metric, d time.Duration) {
+	if r.length > 0 {
+		r.current[m].Record(int64(d), 1)
+		r.whole[m].Record(int64(d), 1)
+		if d-d/100 > r.limits[m] { // even after the rounding of a histogram
+			r.slow[m]++
+		}
+	}
+}
+
+// rolled notes that the log has moved on to a new file.
+func (r *recorder) rolled(now time.Duration) {
+	if r.length > 0 {
+		r.period.Rolls = append(r.period.Rolls, now-r.origin)
+	}
+}
+
+// deleted notes that the space of a file has become free.
+func (r *recorder) deleted(now time.Duration) {
+	if r.length > 0 {
+		r.period.Deletions = append(r.period.Deletions, now-r.origin)
+	}
+}
+
+func (r *recorder) beginStep(step int, now, length time.Duration, o result.Objective) {
+	clear(r.slow[:])
+	r.limits[appendResponse], r.limits[dispatch], r.limits[endToEnd] = o.Put, o.EndToEnd, o.EndToEnd
+	if r.length == 0 {
+		r.origin = now
+	}
+	r.step, r.start, r.length = step, now, length
+	for m := range r.whole {
+		r.whole[m].Reset()
+		r.whole[m].Add(&r.current[m])
+	}
+}
+
+// advance ends the current interval if its time is over.
+func (r *recorder) advance(now time.Duration) {
+	if r.length > 0 && now-r.start >= r.length {
+		r.endInterval(now)
+	}
+}
+
+func (r *recorder) endInterval(now time.Duration) {
+	p := r.period
+	p.Step, p.Start, p.End = r.step, r.start-r.origin, now-r.origin
+	for m := range r.current {
+		if d := &r.current[m]; d.Count() > 0 {
+			in := result.Interval{Step: p.Step, Metric: metrics[m], Start: p.Start, End: p.End, Values: d.Clone()}
+			p.Intervals = append(p.Intervals, in)
+			d.Reset()
+		}
+	}
+	r.start, r.period = now, result.Period{}
+	if r.publish != nil {
+		r.publish(p)
+	}
+}
+
+// summarize ends the current interval, and returns the statistics of the current step.
+func (r *recorder) summarize(now time.Duration) map[result.Metric]result.Summary {
+	r.endInterval(now)
+	summaries := make(map[result.Metric]result.Summary)
+	for m := range r.whole {
+		if d := &r.whole[m]; d.Count() > 0 {
+			summaries[metrics[m]] = result.Summarize(d)
+		}
+	}
+	return summaries
+}

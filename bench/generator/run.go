@@ -1,0 +1,177 @@
+package generator
+
+import (
+	"context"
+	"fmt"
+	"math"
+	"slices"
+	"time"
+
+	"commitlab/bench/machine"
+	"commitlab/bench/result"
+	"commitlab/bench/target"
+	"commitlab/bench/workload"
+)
+
+// A Plan describes one run.
+type Plan struct {
+	Workload workload.Spec // resolved
+	Seed     uint64
+	Program  target.Program
+	Dir      string // for the store; it must be empty, and the caller removes it
+	Log      string // file for the store's standard error, or "" to discard it
+	// Emulated returns the usage of the emulated disk that holds Dir. It is nil for a real disk.
+	Emulated func() result.DiskUsage
+
+	MemoryLimit int64 // for the store and its page cache, in bytes; 0 for none
+	Pressure    machine.Pressure
+	Objective   result.Objective
+	// Steps is the load. The warm-up has the rates of the first step.
+	Steps []result.Load
+	// Hold, if not 0, makes Run search for the highest rate after the steps, with holds of at least this
+	// duration.
+	Hold time.Duration
+
+	// Interval is the length of the intervals of the latency log. The default is a sixth of each
+	// step, and at most a second.
+	Interval time.Duration
+	// Timeout is how long the store may make no progress before it counts as hung. Default: 30s.
+	Timeout time.Duration
+
+	Ready    func(pid int)      // if not nil, is called after the warm-up
+	Finished func()             // if not nil, is called by Run after the steps that follow Ready, even if one fails
+	Progress func(doing string) // if not nil, is told what the run does next
+	// Watch, if not nil, gets two snapshots a second. The generator waits for it, as for Progress.
+	Watch func(Snapshot)
+	// Record, if not nil, gets each period after the warm-up, with a shallow copy of the run so far.
+	// The run then does not keep its periods. Record is called on another goroutine, and may be slow.
+	Record func(soFar *result.Run, p result.Period)
+}
+
+// Run executes a plan. Failures and interruptions are reported in the status of the run, which keeps
+// the steps up to that point. If the steps are a ladder of rising load, they end when the store
+// is overloaded or has failed two steps in a row. On a broker that was already running, the steps end
+// at the first that fails.
+func Run(ctx context.Context, plan Plan) *result.Run {
+	s, err := start(ctx, plan)
+	if err != nil {
+		return s.Close(ctx, err)
+	}
+	for i := 0; err == nil && i < len(plan.Steps); i++ {
+		s.progress(fmt.Sprintf("%.0f appends/s", plan.Steps[i].Offered))
+		if _, err = s.Step(ctx, plan.Steps[i]); err == nil && (isLadder(plan.Steps) || s.run.Store.Remote) && s.pastKnee() {
+			break
+		}
+	}
+	if err == nil && plan.Hold > 0 {
+		err = s.search(ctx)
+	}
+	if plan.Finished != nil {
+		plan.Finished()
+	}
+	return s.Close(ctx, err)
+}
+
+// isLadder reports whether each step offers more load than the one before.
+func isLadder(steps []result.Load) bool {
+	for i := 1; i < len(steps); i++ {
+		a, b := steps[i-1], steps[i]
+		if b.Offered < a.Offered || b.CatchUpOffered < a.CatchUpOffered || b.Offered+b.CatchUpOffered == a.Offered+a.CatchUpOffered {
+			return false
+		}
+	}
+	return true
+}
+
+// pastKnee reports whether a higher load is certain enough to fail. One failed step may be bad luck,
+// unless most of its operations were too slow: a short stall does not move the median.
+func (s *Session) pastKnee() bool {
+	steps, limit := s.run.Steps, s.plan.Objective
+	last := &steps[len(steps)-1]
+	if s.run.Store.Remote {
+		return !last.Met
+	}
+	overloaded := last.Latency[result.Append].P50 > limit.Put && last.Achieved < result.RateShare*last.Offered ||
+		last.Latency[result.Dispatch].P50 > limit.EndToEnd
+	return overloaded || !last.Met && len(steps) > 1 && !steps[len(steps)-2].Met
+}
+
+// Misses reports whether a store clearly misses the objective under the load of the plan's first
+// step: it fails three short steps in a row, or is killed for memory or hangs in one. A single stall
+// is not enough, because each step starts without the backlog of the one before.
+func Misses(ctx context.Context, plan Plan) (missed bool, run *result.Run) {
+	const tries = 3
+	load := plan.Steps[0]
+	load.Duration = min(load.Duration, time.Second)
+	plan.Steps = []result.Load{load}
+	s, err := start(ctx, plan)
+	var step result.Step
+	for err == nil && !step.Met && len(s.run.Steps) < tries {
+		step, err = s.Step(ctx, load)
+	}
+	run = s.Close(ctx, err)
+	return run.Status == result.OK && !step.Met || run.Status == result.OutOfMemory || run.Status == result.Hung, run
+}
+
+const (
+	pilotStep = 400 * time.Millisecond
+	// The pilot starts at this share of the rate at which the log was filled.
+	pilotStart = 1.0 / 8
+)
+
+// Pilot estimates the highest append rate of a store within the objective, from short steps that double
+// the rate. The plan must have one step, of which only the catch-up rate is used. The estimate is 0
+// if the store failed before any step ended.
+func Pilot(ctx context.Context, plan Plan) (rate float64, run *result.Run) {
+	load := result.Load{Duration: min(pilotStep, time.Duration(plan.Workload.Duration)), CatchUpOffered: plan.Steps[0].CatchUpOffered}
+	s, err := open(ctx, plan)
+	if err == nil {
+		load.Offered = pilotStart * s.fillRate
+		err = s.warmUp(ctx, load)
+	}
+	for ; err == nil; load.Offered *= 2 {
+		var step result.Step
+		if step, err = s.Step(ctx, load); err != nil {
+			break
+		}
+		if sustained := min(step.Achieved, step.Dispatched); step.Met || len(s.run.Steps) == 1 {
+			rate = sustained
+		} else if s.run.Steps[len(s.run.Steps)-2].Met {
+			rate = max(rate, math.Sqrt(rate*sustained))
+		} else if len(s.run.Steps) == 2 { // one stall can take most of the first step
+			rate = max(rate, sustained/2)
+		}
+		if s.pastKnee() {
+			break
+		}
+	}
+	return rate, s.Close(ctx, err)
+}
+
+const (
+	// These bound the ratio of the rates of two consecutive steps. Far past its knee a store may
+	// collapse, so a wider gap would say little about where the knee is.
+	leastFactor, mostFactor = 1.5, 2.0
+	// A ladder starts this far below the lowest estimate, to show the latency before the knee. The
+	// short steps of the pilot can overestimate the rate by a factor of two.
+	ladderBelow = 4.0
+	// If the estimates differ widely, the factor grows so that about this many steps reach the highest.
+	ladderSteps = 5
+	// Steps above the highest estimate cost nothing unless a store gets there.
+	ladderReserve = 4
+)
+
+// Ladder returns rising append rates that cover the estimates of Pilot for several stores, rounded to
+// two digits. It returns nil if no estimate is positive.
+func Ladder(estimates []float64) (rates []float64) {
+	estimates = slices.DeleteFunc(slices.Clone(estimates), func(r float64) bool { return r <= 0 })
+	if len(estimates) == 0 {
+		return nil
+	}
+	low, high := slices.Min(estimates)/ladderBelow, slices.Max(estimates)
+	factor := min(max(math.Pow(high/low, 1.0/(ladderSteps-1)), leastFactor), mostFactor)
+	for rate := low; rate < high*math.Pow(factor, ladderReserve); rate *= factor {
+		rates = append(rates, roundTo(rate, 2))
+	}
+	return rates
+}

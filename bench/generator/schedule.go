@@ -1,0 +1,35 @@
+package generator
+
+import (
+	"math"
+	"time"
+)
+
+// A schedule gives the due times of the operations of one actor in one step. The zero value has no
+// operations.
+type schedule struct {
+	start     time.Duration
+	perSecond float64
+	grid      time.Duration // if not 0, due times are rounded down to a multiple of it after start
+	next, end int64         // number of the next operation, and of all operations
+}
+
+func newSchedule(start, length time.Duration, perSecond float64, grid time.Duration) schedule {
+	return schedule{start: start, perSecond: perSecond, grid: grid, end: int64(math.Ceil(perSecond * length.Seconds()))}
+}
+
+// endAfter drops the operations that are due later than length after the start.
+func (s *schedule) endAfter(length time.Duration) {
+	s.end = int64(math.Ceil(s.perSecond * length.Seconds()))
+}
+
+func (s *schedule) done() bool { return s.next >= s.end }
+
+// due returns the due time of the next operation, or never.
+func (s *schedule) due() time.Duration {
+	if s.done() {
+		return never
+	}
+	after := time.Duration(float64(s.next) * float64(time.Second) / s.perSecond)
+	return s.start + after.Truncate(s.grid)
+}

@@ -1,0 +1,353 @@
+package generator
+
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"math/rand/v2"
+	"os"
+	"runtime"
+	"slices"
+	"strconv"
+	"time"
+
+	"commitlab/bench/machine"
+	"commitlab/bench/result"
+	"commitlab/bench/target"
+	"commitlab/bench/workload"
+)
+
+// A Session is a store under the control of the generator. It is not safe for concurrent use. After
+// any method has returned an error, only Close may be called.
+type Session struct {
+	plan     Plan
+	messages *workload.Messages
+	origin   time.Time // all times of a session are durations since then
+	run      result.Run
+
+	store        store           // nil while none runs
+	process      *target.Process // of the store; nil for a broker that was already running
+	isBroker     bool            // see broker.go
+	address      string          // at which the process is a broker, or ""
+	log          io.Writer
+	cgroup       *machine.Cgroup // nil without a memory limit
+	meter        *machine.Meter
+	stopPressure func() ([]string, error)
+
+	requests requests
+	moved    time.Duration // when the store last made progress, or had nothing to do
+	refusal  string        // the last reason why the store refused a read or a deletion
+
+	ledger    ledger
+	recorder  recorder
+	producer  producer
+	groups    []*group
+	lookups   lookups
+	retention retention
+	backlog   backlog
+	fillRate  float64 // messages per second
+
+	watch  watch
+	stream *stream    // nil until the warm-up is over
+	kept   result.Run // the periods if the plan has no Record; owned by stream until that is closed
+
+	searchEnds, watchAt     time.Duration // see search.go
+	findDelayedAt           time.Duration
+	hasStatus, awaitsStatus bool
+}
+
+// A store answers frames. It is a target.Process or a remoting.Broker.
+type store interface {
+	Send(*target.Frame)
+	Exchange(wait time.Duration, receive func(*target.Frame, time.Time) error) error
+	Stop(patience time.Duration) error
+}
+
+// Every store gets these numbers of workers for reading.
+const (
+	tailWorkers = 4
+	oldWorkers  = 16
+)
+
+// Start starts a store, fills its log and warms it up. The caller must call Close, unless Start
+// returns an error.
+func Start(ctx context.Context, plan Plan) (*Session, error) {
+	s, err := start(ctx, plan)
+	if err != nil {
+		if run := s.Close(ctx, err); run.Status != result.Interrupted {
+			err = errors.New(run.Error)
+		}
+		return nil, err
+	}
+	return s, nil
+}
+
+// start is like Start, but always returns a session that must be closed.
+func start(ctx context.Context, plan Plan) (*Session, error) {
+	s, err := open(ctx, plan)
+	if err == nil {
+		err = s.warmUp(ctx, plan.Steps[0])
+	}
+	return s, err
+}
+
+// open starts a store and fills its log. It always returns a session that must be closed.
+func open(ctx context.Context, plan Plan) (s *Session, err error) {
+	plan.Timeout = cmp.Or(plan.Timeout, 30*time.Second)
+	w := &plan.Workload
+	s = &Session{plan: plan, messages: w.Messages(plan.Seed), origin: time.Now(), log: io.Discard, meter: machine.NewMeter(plan.Dir, plan.Emulated)}
+	s.run.Started, s.run.MemoryLimitBytes = s.origin.UTC(), plan.MemoryLimit
+	s.ledger.queues = make([]queue, w.Topics*w.Queues)
+	s.producer, s.lookups, s.retention = newProducer(s), lookups{Session: s, rng: rand.New(rand.NewPCG(plan.Seed, 0))}, newRetention(s)
+	if plan.Log != "" {
+		if s.log, err = os.Create(plan.Log); err != nil {
+			s.log = io.Discard
+			return s, err
+		}
+	}
+	if plan.MemoryLimit > 0 {
+		if s.cgroup, err = machine.NewCgroup(plan.MemoryLimit); err != nil {
+			return s, err
+		}
+	}
+	s.progress("opening")
+	if err := s.launch(ctx); err != nil {
+		return s, err
+	}
+	s.progress("filling")
+	s.watch.fillBegan = s.now()
+	if err := s.fill(ctx); err != nil {
+		return s, fmt.Errorf("fill the log: %w", err)
+	}
+	return s, s.grantOwnMemory()
+}
+
+// launch starts the store's process and waits until the store is open.
+func (s *Session) launch(ctx context.Context) (err error) {
+	if address := s.plan.Program.Address; address != "" {
+		return s.connect(ctx, address)
+	}
+	w, program, limits := &s.plan.Workload, s.plan.Program, target.Limits{OpenFiles: s.plan.Pressure.OpenFiles}
+	// A goroutine that waits for a page fault keeps its P. With one P for each worker that may do so,
+	// and some for the background work, a Go store stalls no more than a store with threads.
+	program.Env = append([]string{"GOMAXPROCS=" + strconv.Itoa(max(runtime.NumCPU(), tailWorkers+oldWorkers+8))}, program.Env...)
+	if s.cgroup != nil {
+		limits.Cgroup = s.cgroup.ProcsFile()
+		if err := s.cgroup.SetLimit(s.plan.MemoryLimit + program.StartupBytes); err != nil {
+			return err
+		}
+	}
+	setup, err := json.Marshal(target.Setup{
+		Dir: s.plan.Dir, Topics: w.Topics, Queues: w.Queues, Sync: w.Sync, FileBytes: int64(w.File), MemoryBytes: s.plan.MemoryLimit,
+		PutWorkers: w.Producers, TailWorkers: tailWorkers, OldWorkers: oldWorkers, Settings: program.Settings,
+	})
+	if err != nil {
+		return err
+	}
+	if s.process, err = target.Start(program, limits, s.log); err != nil {
+		return err
+	}
+	s.store = s.process
+	s.send(&target.Frame{Op: target.OpOpen, Payload: setup}, request{})
+	if err := s.loop(ctx, func(time.Duration) (time.Duration, bool) { return never, s.requests.inFlight == 0 }); err != nil {
+		return fmt.Errorf("open the store: %w", err)
+	}
+	if s.address != "" {
+		if err := s.connect(ctx, s.address); err != nil {
+			return err
+		}
+	}
+	return s.grantOwnMemory()
+}
+
+// opened handles the reply to the request to open the store.
+func (s *Session) opened(reply *target.Frame) error {
+	if reply.Flags&target.Failed != 0 {
+		return errors.New(string(reply.Payload))
+	}
+	var o target.Opened
+	if err := json.Unmarshal(reply.Payload, &o); err != nil {
+		return fmt.Errorf("%w: want a JSON object, got %.80q", target.ErrProtocol, reply.Payload)
+	}
+	s.run.Store = result.Store{Name: o.Store, Durability: o.Durability, Settings: o.Settings, ReportsBacklog: o.Backlog}
+	s.address, s.hasStatus = o.Address, o.Status
+	for _, name := range o.Unsupported {
+		if !slices.Contains(result.OptionalOperations, result.Metric(name)) {
+			return fmt.Errorf("%w: got %q as unsupported, want one of %v",
+				target.ErrProtocol, name, result.OptionalOperations)
+		}
+		s.leaveOut(result.Metric(name))
+	}
+	return nil
+}
+
+// leaveOut records that the store does not have an operation, so that it is never asked for it.
+func (s *Session) leaveOut(operation result.Metric) {
+	s.run.Store.Unsupported = result.AppendNew(s.run.Store.Unsupported, operation)
+	if operation == result.Lookup {
+		s.plan.Workload.Lookups = 0
+	}
+}
+
+// askStatus asks the store what is not in effect, if it can say that, and waits for the answer.
+func (s *Session) askStatus(ctx context.Context) error {
+	if !s.hasStatus {
+		return nil
+	}
+	s.awaitsStatus = true
+	s.send(&target.Frame{Op: target.OpStatus}, request{})
+	return s.loop(ctx, func(time.Duration) (time.Duration, bool) { return never, !s.awaitsStatus })
+}
+
+// gotStatus handles the reply to askStatus.
+func (s *Session) gotStatus(reply *target.Frame) error {
+	var missing []result.Shortfall
+	if s.awaitsStatus = false; reply.Flags&target.Failed != 0 || json.Unmarshal(reply.Payload, &missing) != nil {
+		return fmt.Errorf("%w: want a JSON list as the status, got %.80q", target.ErrProtocol, reply.Payload)
+	}
+	for _, m := range missing {
+		if !s.run.RanWithout(m.What) {
+			s.run.NotInEffect = append(s.run.NotInEffect, m)
+		}
+	}
+	return nil
+}
+
+func (s *Session) note(notes ...string) {
+	for _, note := range notes {
+		if !slices.Contains(s.run.Notes, note) {
+			s.run.Notes = append(s.run.Notes, note)
+		}
+	}
+}
+
+// grantOwnMemory raises the memory limit by what the process itself uses now, if its program asks
+// for that.
+func (s *Session) grantOwnMemory() error {
+	if s.cgroup == nil || s.plan.Program.StartupBytes == 0 {
+		return nil
+	}
+	own, err := s.cgroup.AnonBytes()
+	if err != nil {
+		return err
+	}
+	s.run.MemoryLimitBytes = s.plan.MemoryLimit + own
+	return s.cgroup.SetLimit(s.run.MemoryLimitBytes)
+}
+
+// warmUp starts the consumers and the pressure, and runs a short step whose results are discarded.
+func (s *Session) warmUp(ctx context.Context, load result.Load) (err error) {
+	s.progress("warming up")
+	s.startGroups()
+	load.Duration = s.plan.warmUpTime(load)
+	_, err = s.Step(ctx, load)
+	if err == nil {
+		err = s.finishDeletions(ctx)
+	}
+	s.run.Steps, s.recorder = nil, recorder{}
+	if err != nil {
+		return fmt.Errorf("warm up: %w", err)
+	}
+	if err := cmp.Or(s.grantOwnMemory(), s.askStatus(ctx)); err != nil {
+		return err
+	}
+	if s.stopPressure, err = s.plan.Pressure.Start(s.plan.Dir, s.cgroup); err != nil {
+		return err
+	}
+	s.retention.startReaders()
+	if s.plan.Ready != nil {
+		s.plan.Ready(s.Pid())
+	}
+	s.startStream()
+	return nil
+}
+
+func (s *Session) progress(doing string) {
+	if s.plan.Progress != nil {
+		s.plan.Progress(doing)
+	}
+}
+
+// Pid returns the ID of the store's process, or 0 if the session has not started it.
+func (s *Session) Pid() int {
+	if s.process == nil {
+		return 0
+	}
+	return s.process.Pid()
+}
+
+// Reopen starts a new process on the store's directory after StepAndKill, and returns how long it
+// took to open. The consumer groups resume only after ReadAll.
+func (s *Session) Reopen(ctx context.Context) (opening time.Duration, err error) {
+	began := time.Now()
+	err = s.launch(ctx)
+	return time.Since(began), err
+}
+
+// Close stops the store and returns the record of the run. The argument err is the error that ended
+// the session, if any. Without one, Close first checks that the store has every message once.
+func (s *Session) Close(ctx context.Context, err error) *result.Run {
+	if err == nil && s.store != nil {
+		if err = s.settle(ctx); err == nil {
+			err = s.askStatus(ctx)
+		}
+	}
+	if s.stopPressure != nil {
+		notes, stopErr := s.stopPressure()
+		s.note(append(notes, s.retention.describeReaders()...)...)
+		err = cmp.Or(err, stopErr)
+	}
+	if s.store != nil && err != nil {
+		if stopErr := s.store.Stop(0); stopErr != nil {
+			err = fmt.Errorf("%w; %v", err, stopErr)
+		}
+	} else if s.store != nil {
+		err = s.store.Stop(s.plan.Timeout)
+	}
+	killed := s.cgroup != nil && s.cgroup.Killed()
+	if s.cgroup != nil {
+		err = cmp.Or(err, s.cgroup.Remove())
+	}
+	if f, ok := s.log.(*os.File); ok {
+		err = cmp.Or(err, f.Close())
+	}
+	if s.stream != nil {
+		s.stream.close()
+	}
+	s.run.Intervals, s.run.Samples = s.kept.Intervals, s.kept.Samples
+	s.run.Rolls, s.run.Deletions = s.kept.Rolls, s.kept.Deletions
+	s.run.Status = status(err)
+	if killed && s.run.Status == result.Crashed {
+		s.run.Status = result.OutOfMemory
+		err = fmt.Errorf("the kernel killed the store at its memory limit of %d MiB; raise it with --memory",
+			s.run.MemoryLimitBytes>>20)
+	}
+	if err != nil {
+		s.run.Error = err.Error()
+	}
+	return new(s.run) // a pointer into s would keep the ledger alive
+}
+
+var (
+	errHung  = errors.New("the store hangs")
+	errWrong = errors.New("wrong result")
+)
+
+func status(err error) result.Status {
+	switch {
+	case err == nil:
+		return result.OK
+	case errors.Is(err, context.Canceled), errors.Is(err, context.DeadlineExceeded):
+		return result.Interrupted
+	case errors.Is(err, errHung):
+		return result.Hung
+	case errors.Is(err, errWrong), errors.Is(err, target.ErrProtocol):
+		return result.Invalid
+	case errors.Is(err, target.ErrUnavailable):
+		return result.Unavailable
+	}
+	return result.Crashed
+}

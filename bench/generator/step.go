@@ -1,0 +1,276 @@
+package generator
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"sync"
+	"time"
+
+	"commitlab/bench/machine"
+	"commitlab/bench/result"
+	"commitlab/bench/target"
+)
+
+// Step offers a load, waits for the outstanding answers, and evaluates the step. If the store dies
+// or hangs, the step is recorded as failed. An interrupted step leaves only its intervals.
+func (s *Session) Step(ctx context.Context, load result.Load) (result.Step, error) {
+	return s.perform(ctx, &result.Step{Load: load})
+}
+
+// perform is like Step, for a step that may be a hold.
+func (s *Session) perform(ctx context.Context, step *result.Step) (result.Step, error) {
+	err := s.offer(ctx, step)
+	if err == nil {
+		err = s.drain(ctx, step)
+	}
+	if status(err) == result.Interrupted {
+		s.recorder.endInterval(s.now())
+		return *step, err
+	}
+	if err != nil {
+		step.Unfinished += max(s.abandon(s.now()), 1)
+	}
+	return s.evaluate(step), err
+}
+
+// StepAndKill is like Step, but kills the store with SIGKILL at the end of the step, under load. The
+// operations in flight at that moment are not recorded. Call Reopen next.
+func (s *Session) StepAndKill(ctx context.Context, load result.Load) (result.Step, error) {
+	if err := s.askStatus(ctx); err != nil {
+		return result.Step{}, err
+	}
+	step := &result.Step{Load: load}
+	err := s.offer(ctx, step)
+	if err != nil {
+		return *step, err
+	}
+	// Puts that the store acknowledged just before the kill must survive too, so read to the end.
+	s.process.Kill()
+	for err == nil {
+		err = s.store.Exchange(maxWait, s.receive)
+	}
+	if !errors.Is(err, target.ErrExited) {
+		return *step, err
+	}
+	_ = s.store.Stop(0) // cannot fail
+	for _, r := range s.requests.byID {
+		if r.op == target.OpPut {
+			s.ledger.queues[r.queue].uncertain += int64(s.plan.Workload.Batch)
+		}
+	}
+	s.ledger.forgetUndispatched()
+	s.store, s.process, s.requests, s.groups = nil, nil, requests{}, nil
+	s.producer.inFlightBytes, s.lookups.inFlight = 0, 0
+	s.retention.forget()
+	return s.evaluate(step), nil
+}
+
+// offer sends the operations that are due during a step, and measures what the store has achieved
+// by its end.
+func (s *Session) offer(ctx context.Context, step *result.Step) error {
+	load := step.Load
+	before, acknowledged, dispatched, logEnd := s.meter.Read(s.Pid()), s.ledger.acknowledged, s.ledger.visible, s.retention.logEnd
+	start := s.now()
+	if len(s.run.Steps) == 0 {
+		s.run.Started = s.origin.Add(start).UTC()
+	}
+	s.recorder.beginStep(len(s.run.Steps), start, cmp.Or(s.plan.Interval, min(load.Duration/6, time.Second)), s.plan.Objective)
+	s.backlog = backlog{Session: s, every: max(sampleEvery, load.Duration/mostSamples)}
+	s.watch.stepEnds = start + load.Duration
+	s.producer.begin(step, start)
+	s.lookups.schedule = newSchedule(start, load.Duration, s.plan.Workload.Lookups, 0)
+	for _, g := range s.groups {
+		g.begin(load, start)
+	}
+	err := s.loop(ctx, func(now time.Duration) (time.Duration, bool) {
+		if step.Hold {
+			s.watchHold(step, start, now)
+		}
+		end := start + step.Duration
+		return min(end, s.act(now, true)), now >= end
+	})
+	after := s.meter.Read(s.Pid())
+	seconds := max(s.now()-start, step.Duration).Seconds()
+	step.Backlog = s.backlog.samples
+	if step.Usage = after.Since(before); s.run.Store.Remote { // the other counters are not the broker's
+		step.Usage = result.Usage{Elapsed: step.Usage.Elapsed, GeneratorCPU: step.Usage.GeneratorCPU, Unknown: result.Unknown{CPU: true, Disk: true, Stalls: true}}
+	}
+	step.Usage.Messages, step.Usage.StoredBytes = s.ledger.acknowledged-acknowledged, s.retention.logEnd-logEnd
+	step.Achieved, step.Dispatched = float64(step.Usage.Messages)/seconds, float64(s.ledger.visible-dispatched)/seconds
+	var catchUp []float64
+	for _, g := range s.groups {
+		if !g.tailing() {
+			catchUp = append(catchUp, float64(g.bytes)/seconds)
+		}
+	}
+	if len(catchUp) > 0 {
+		step.CatchUpAchieved = slices.Min(catchUp)
+	}
+	return err
+}
+
+// act lets each actor send what is due, and returns the next due time. The lagging groups, the
+// readers that hold records and the sampling of the backlog act only while the step runs.
+func (s *Session) act(now time.Duration, running bool) time.Duration {
+	next := min(s.producer.act(now), s.lookups.act(now), s.retention.act(now))
+	for _, g := range s.groups {
+		if running || g.tailing() {
+			next = min(next, g.act(now))
+		}
+	}
+	if running {
+		next = min(next, s.retention.actReaders(now), s.backlog.act(now))
+	}
+	return next
+}
+
+// drain completes the operations of a step that has ended. If the store is so overloaded that some
+// have not even been sent after as long again, those are recorded as unfinished.
+func (s *Session) drain(ctx context.Context, step *result.Step) error {
+	giveUp := s.now() + max(step.Duration, time.Second)
+	return s.loop(ctx, func(now time.Duration) (time.Duration, bool) {
+		if now > giveUp {
+			step.Unfinished += s.abandonUnsent(now)
+		}
+		return s.act(now, false), s.producer.schedule.done() && s.lookups.schedule.done() && s.idle()
+	})
+}
+
+// abandonUnsent records the operations that are due but have not been sent, with the time that they
+// have waited, and returns their number.
+func (s *Session) abandonUnsent(now time.Duration) (n int64) {
+	for metric, schedule := range map[metric]*schedule{appendResponse: &s.producer.schedule, lookupResponse: &s.lookups.schedule} {
+		for ; schedule.due() <= now; schedule.next++ {
+			s.recorder.record(metric, now-schedule.due())
+			n++
+		}
+	}
+	return n
+}
+
+// abandon is like abandonUnsent, and includes the operations in flight.
+func (s *Session) abandon(now time.Duration) int64 {
+	n := s.abandonUnsent(now)
+	for _, r := range s.requests.byID {
+		if metric, ok := map[target.Op]metric{target.OpPut: appendResponse, target.OpQuery: lookupResponse}[r.op]; ok {
+			s.recorder.record(metric, now-r.due)
+			n++
+		}
+	}
+	for _, due := range s.retention.pending {
+		s.recorder.record(destroyResponse, now-due)
+	}
+	return n
+}
+
+// evaluate completes a step and adds it to the run.
+func (s *Session) evaluate(step *result.Step) result.Step {
+	step.Latency = s.recorder.summarize(s.now())
+	step.Missed = s.plan.Objective.Missed(step)
+	if step.Hold && len(step.Missed) == 0 && keptGrowing(step, int64(s.plan.Workload.File)) {
+		step.Missed = append(step.Missed, result.SteadyBacklog)
+	}
+	step.Met = len(step.Missed) == 0
+	s.run.Steps = append(s.run.Steps, *step)
+	return *step
+}
+
+// fill writes the workload's log as fast as the dispatcher and the disk follow. The store does that
+// under its memory limit, so the page cache ends up as in a store that has been running for long.
+func (s *Session) fill(ctx context.Context) error {
+	began, size := s.now(), int64(s.plan.Workload.Log)
+	s.producer.begin(new(result.Step), began)
+	s.producer.acceptedAt = began
+	// Dirty pages cannot be reclaimed, so the fill writes one part while the disk takes the previous
+	// one. Smaller parts would be slower, because each sync rewrites the whole hash table of an index.
+	part := cmp.Or(s.plan.MemoryLimit/3, size)
+	var syncing sync.WaitGroup
+	defer syncing.Wait()
+	for s.retention.logEnd < size {
+		goal := min(s.retention.logEnd+part, size)
+		err := s.loop(ctx, func(now time.Duration) (time.Duration, bool) {
+			next := s.producer.fill(now, goal)
+			return next, next == never && s.idle() || s.checkFill() != nil
+		})
+		if err = cmp.Or(err, s.checkFill()); err != nil {
+			return err
+		}
+		syncing.Wait()
+		syncing.Go(func() { machine.SyncFileSystem(s.plan.Dir) })
+	}
+	s.fillRate = float64(s.ledger.acknowledged) / (s.now() - began).Seconds()
+	return nil
+}
+
+// checkFill returns an error if the fill would never end.
+func (s *Session) checkFill() error {
+	switch p := &s.producer; {
+	case p.failure != "":
+		return fmt.Errorf("an append failed: %s", p.failure)
+	case p.busyAt-p.acceptedAt > s.plan.Timeout:
+		return fmt.Errorf("every append was rejected for %v: %s", s.plan.Timeout, p.step.FirstFailure)
+	}
+	if w := &s.plan.Workload; float64(s.ledger.acknowledged-int64(w.Batch))*float64(w.Size.Min()) > 2*float64(s.retention.logEnd+maxPutBytes) {
+		return fmt.Errorf("%w: %d messages are acknowledged, but their positions reach only %d", target.ErrProtocol, s.ledger.acknowledged, s.retention.logEnd)
+	}
+	return nil
+}
+
+// finishDeletions waits for the deletions that are due, so that they do not reach into the next step.
+func (s *Session) finishDeletions(ctx context.Context) error {
+	return s.loop(ctx, func(now time.Duration) (time.Duration, bool) {
+		next := s.act(now, false)
+		return next, s.idle() && !s.retention.deleting()
+	})
+}
+
+// settle waits for the deletions and the delayed messages that are outstanding, and checks that
+// every queue has as many messages as were acknowledged. The deletions count toward the last step.
+func (s *Session) settle(ctx context.Context) error {
+	patience := s.now() + s.plan.Timeout
+	err := s.loop(ctx, func(now time.Duration) (time.Duration, bool) {
+		s.retention.releaseReaders()
+		s.findDelayed(now)
+		return s.act(now, false), s.idle() && !s.retention.deleting() && (s.ledger.visible >= s.ledger.acknowledged || now > patience)
+	})
+	if last := len(s.run.Steps) - 1; last >= 0 {
+		s.run.Steps[last].Latency = s.recorder.summarize(s.now())
+	}
+	if err != nil {
+		return err
+	}
+	return s.checkCounts()
+}
+
+func (s *Session) checkCounts() error {
+	for i := range s.ledger.queues {
+		if q := &s.ledger.queues[i]; q.visible < q.acknowledged || q.visible > q.acknowledged+q.uncertain {
+			return fmt.Errorf("%w: queue %s has %d messages, but %d were acknowledged", errWrong, s.queueName(i), q.visible, q.acknowledged)
+		}
+	}
+	return nil
+}
+
+// ReadAll reads and checks every message that retention has not deleted, and returns their number.
+// The tailing groups then continue at the end of their queues.
+func (s *Session) ReadAll(ctx context.Context) (messages int64, err error) {
+	g := newCheckingGroup(s)
+	s.groups = []*group{g}
+	err = s.loop(ctx, func(now time.Duration) (time.Duration, bool) {
+		g.fetch(oldWorkers)
+		return never, s.requests.inFlight == 0
+	})
+	if err == nil {
+		err = s.checkCounts()
+	}
+	for i := range s.ledger.queues { // the uncertain messages that were found must survive from now on
+		q := &s.ledger.queues[i]
+		q.acknowledged, q.uncertain = q.visible, 0
+	}
+	s.ledger.acknowledged = s.ledger.visible
+	s.startGroups()
+	return g.received, err
+}

@@ -1,0 +1,142 @@
+package generator
+
+import (
+	"slices"
+	"time"
+
+	"commitlab/bench/result"
+	"commitlab/bench/target"
+)
+
+const (
+	snapshotEvery = 500 * time.Millisecond
+	recentTime    = 10 * time.Second
+)
+
+// A Snapshot says how a run is doing. It may be kept and read by any goroutine, but not modified.
+type Snapshot struct {
+	// Left is the time until the run ends if it performs all steps and holds, or 0 if that is not known.
+	Left time.Duration
+	// Filled is the share of the log that is written, up to 1. It is 0 outside the fill.
+	Filled float64
+
+	// Measuring says that the warm-up is over, and that the fields below are set.
+	Measuring bool
+	Achieved  float64           // messages per second since the previous snapshot
+	Recent    []result.Interval // of the last ten seconds
+	// Waiting holds how long the oldest unanswered operation of each kind has waited.
+	Waiting map[result.Metric]time.Duration
+}
+
+// watch holds what a session needs for its snapshots.
+type watch struct {
+	at           time.Duration // of the previous snapshot
+	acknowledged int64         // at that time
+	fillBegan    time.Duration // 0 before the fill
+	stepEnds     time.Duration // of the latest step or the warm-up; 0 before that
+	recent       []result.Interval
+}
+
+// takeSnapshot calls the plan's Watch if that is due.
+func (s *Session) takeSnapshot(now time.Duration) {
+	w := &s.watch
+	if s.plan.Watch == nil || w.fillBegan == 0 || now-w.at < snapshotEvery {
+		return
+	}
+	var snapshot Snapshot
+	switch stepLeft := max(w.stepEnds-now, 0); {
+	case w.stepEnds == 0:
+		snapshot = s.fillSnapshot(now - w.fillBegan)
+	case s.stream == nil: // the warm-up
+		snapshot.Left = stepLeft + s.plan.timeFrom(0)
+	default:
+		snapshot = Snapshot{
+			Left:      stepLeft + s.plan.timeFrom(s.recorder.step+1),
+			Measuring: true,
+			Achieved:  float64(s.ledger.acknowledged-w.acknowledged) / (now - w.at).Seconds(),
+			Recent:    slices.Clone(w.recent),
+			Waiting:   s.waiting(now),
+		}
+	}
+	if s.searchEnds > 0 {
+		snapshot.Left = min(max(s.searchEnds-now, 0), SearchTime(s.plan.Hold))
+	}
+	w.at, w.acknowledged = now, s.ledger.acknowledged
+	s.plan.Watch(snapshot)
+}
+
+func (s *Session) fillSnapshot(elapsed time.Duration) Snapshot {
+	const leastForEstimate = 0.1
+	filled := min(float64(s.retention.logEnd)/float64(s.plan.Workload.Log), 1)
+	if filled < leastForEstimate {
+		return Snapshot{Filled: filled}
+	}
+	fillLeft := time.Duration(float64(elapsed) * (1 - filled) / filled)
+	return Snapshot{Filled: filled, Left: fillLeft + s.plan.warmUpTime(s.plan.Steps[0]) + s.plan.timeFrom(0)}
+}
+
+// timeFrom returns the time for the steps from an index on, and for the holds.
+func (p *Plan) timeFrom(step int) time.Duration {
+	sum := SearchTime(p.Hold)
+	for _, load := range p.Steps[min(step, len(p.Steps)):] {
+		sum += load.Duration
+	}
+	return sum
+}
+
+func (p *Plan) warmUpTime(load result.Load) time.Duration {
+	return min(load.Duration/5, time.Second) + p.Program.WarmUp
+}
+
+// waiting returns how long the oldest unanswered operation of each kind has waited. A frozen store
+// shows only here, because a latency is recorded when the answer comes.
+func (s *Session) waiting(now time.Duration) map[result.Metric]time.Duration {
+	var longest [len(metrics)]time.Duration
+	note := func(m metric, since time.Duration) { longest[m] = max(longest[m], now-since) }
+	for i := range s.requests.byID {
+		switch r := &s.requests.byID[i]; r.op {
+		case target.OpPut:
+			note(appendResponse, r.due)
+		case target.OpQuery:
+			note(lookupResponse, r.due)
+		}
+	}
+	for i := range s.ledger.queues {
+		if puts := s.ledger.queues[i].waiting; len(puts) > 0 {
+			note(dispatch, puts[0].answered)
+		}
+	}
+	for _, due := range s.retention.pending {
+		if due >= s.recorder.origin { // not in the warm-up
+			note(destroyResponse, due)
+		}
+	}
+	waiting := map[result.Metric]time.Duration{}
+	for m, waited := range longest {
+		if waited > 0 && !slices.Contains(s.run.Store.Unmeasured, metrics[m]) {
+			waiting[metrics[m]] = waited
+		}
+	}
+	return waiting
+}
+
+// startStream sends all further periods to the plan's Record, or else to s.kept.
+func (s *Session) startStream() {
+	record := s.plan.Record
+	if record == nil {
+		record = func(_ *result.Run, p result.Period) { s.kept.Add(p) }
+	}
+	s.stream = newStream(s.meter, record)
+	s.recorder.publish = s.publish
+}
+
+// publish completes a period that has just ended, and passes it on.
+func (s *Session) publish(p result.Period) {
+	p.Offered = s.producer.step.Offered
+	p.Waiting = s.waiting(s.recorder.origin + p.End)
+	isOld := func(in result.Interval) bool { return in.End <= p.End-recentTime }
+	s.watch.recent = append(slices.DeleteFunc(s.watch.recent, isOld), p.Intervals...)
+	soFar := s.run
+	soFar.Steps = slices.Clone(soFar.Steps) // settle changes the last one
+	s.stream.ended <- endedPeriod{&soFar, &p}
+}

@@ -1,0 +1,84 @@
+// Package benchtest holds what the Go benchmarks in bench and bench/others share: their flags, the
+// size of their data, and a timer that reports percentiles.
+package benchtest
+
+import (
+	"flag"
+	"fmt"
+	"log"
+	"math/rand/v2"
+	"os"
+	"testing"
+
+	"commitlab/bench/machine/host"
+)
+
+const (
+	// BodyBytes is the size of every message's body.
+	BodyBytes = 1024
+	// BatchMessages is the number of messages that one operation of the Get benchmark reads.
+	BatchMessages = 32
+	// MaxMessages limits disk use. A single writer replaces a log that has this many messages.
+	MaxMessages = 500_000
+	// FileBytes is the size of a log's files. It is small, so that preparing them takes less time
+	// than the measurement.
+	FileBytes = 64 << 20
+)
+
+var (
+	dir      = flag.String("dir", os.TempDir(), "`directory` for the logs, which selects the disk")
+	hlogDir  = flag.String("hlog", "", "also write the histograms to `directory`/CONFIG/*.hlog")
+	messages = flag.Int("messages", 50_000, "`number` of messages for the benchmarks that read")
+)
+
+// Setup parses the flags, and reports whether they select any benchmarks. If so, it prints the file
+// system as a line that benchstat shows above its tables. Call it from TestMain.
+func Setup() (benchmarking bool) {
+	// Half the usual time keeps six runs of every benchmark within a few minutes.
+	if err := flag.Set("test.benchtime", "500ms"); err != nil {
+		log.Fatal(err)
+	}
+	flag.Parse()
+	if flag.Lookup("test.bench").Value.String() == "" {
+		return false
+	}
+	if *messages < BatchMessages {
+		log.Fatalf("-messages is %d, want at least %d", *messages, BatchMessages)
+	}
+	if _, err := os.ReadDir(*dir); err != nil {
+		log.Fatalf("-dir must be an existing directory: %v", err)
+	}
+	fileSystem := host.VolumeOf(*dir).FileSystem
+	if fileSystem == "tmpfs" {
+		fileSystem += " (memory, so syncs cost nothing; select a disk with -dir)"
+	}
+	fmt.Println("filesystem:", fileSystem)
+	return true
+}
+
+// Messages returns the number of messages that a benchmark stores before it measures reads.
+func Messages() int { return *messages }
+
+// Dir returns a new directory below -dir, which is removed when the benchmark ends.
+func Dir(b *testing.B) string {
+	b.Helper()
+	path, err := os.MkdirTemp(*dir, "bench-")
+	Check(b, err)
+	b.Cleanup(func() { Check(b, os.RemoveAll(path)) })
+	return path
+}
+
+// Body returns a message body of random bytes, which is the same in every call.
+func Body() []byte {
+	body := make([]byte, BodyBytes)
+	_, _ = rand.NewChaCha8([32]byte{}).Read(body) // never fails
+	return body
+}
+
+// Check ends the benchmark if err is not nil.
+func Check(b *testing.B, err error) {
+	if err != nil {
+		b.Helper()
+		b.Fatal(err)
+	}
+}

@@ -1,0 +1,237 @@
+package machine
+
+import (
+	"errors"
+	"fmt"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"strconv"
+	"strings"
+	"sync"
+	"syscall"
+	"time"
+
+	"commitlab/bench/machine/host"
+	"commitlab/bench/result"
+)
+
+// A Cgroup limits the memory of the processes that join it, including the page cache that they
+// fill. They cannot swap. Its methods are safe for concurrent use, except for Remove.
+type Cgroup struct {
+	controller
+	dir *os.File // locked for as long as the cgroup is in use
+}
+
+// A controller holds the names that differ between the versions of the memory controller.
+type controller struct {
+	limit  string // file with the limit
+	swap   string // file in which 0 forbids swapping
+	events string // file with the key oom_kill
+	anon   string // key in memory.stat
+}
+
+var (
+	version1 = controller{"memory.limit_in_bytes", "memory.swappiness", "memory.oom_control", "rss"}
+	version2 = controller{"memory.max", "memory.swap.max", "memory.events", "anon"}
+)
+
+const cgroupPrefix = "commitlab-store-"
+
+// CanLimitMemory returns nil if NewCgroup works, and otherwise a result.Shortfall. If this process
+// may not create cgroups where it is, it tries to move to a scope of the user's systemd instance,
+// where it stays. Neither this process nor the new cgroups ever leave a unit that has limits. Only
+// the first call does any work.
+func CanLimitMemory() error {
+	err := canLimitMemory()
+	if _, explained := err.(result.Shortfall); err == nil || explained {
+		return err
+	}
+	return noLimit(err.Error(), "run as root, outside any container")
+}
+
+func noLimit(reason, remedy string) error {
+	return result.Shortfall{What: "memory limit", Reason: reason, Remedy: remedy}
+}
+
+var canLimitMemory = sync.OnceValue(func() error {
+	err := tryCgroup()
+	if err == nil || unitHasLimits() || enterUserScope() != nil {
+		return err
+	}
+	for range 50 { // systemd moves the process asynchronously
+		if err = tryCgroup(); err == nil {
+			break
+		}
+		time.Sleep(20 * time.Millisecond)
+	}
+	return err
+})
+
+// tryCgroup creates a cgroup and lets a process join it, which needs a permission of its own.
+func tryCgroup() error {
+	c, err := createCgroup(1 << 30)
+	if err != nil {
+		return err
+	}
+	out, err := exec.Command("/bin/sh", "-c", `echo $$ >"$0"`, c.ProcsFile()).CombinedOutput()
+	if err != nil {
+		err = fmt.Errorf("join the cgroup %s: %w: %s", c.dir.Name(), err, strings.TrimSpace(string(out)))
+	}
+	return errors.Join(err, c.Remove())
+}
+
+// enterUserScope asks the user's systemd instance to move this process into a delegated scope. It
+// makes the same request as "systemd-run --user --scope", which can only start a new process.
+func enterUserScope() error {
+	pid := strconv.Itoa(os.Getpid())
+	return exec.Command("busctl", "--user", "--timeout=2", "call",
+		"org.freedesktop.systemd1", "/org/freedesktop/systemd1", "org.freedesktop.systemd1.Manager",
+		"StartTransientUnit", "ssa(sv)a(sa(sv))", "loadgen-"+pid+".scope", "fail",
+		"2", "PIDs", "au", "1", pid, "Delegate", "b", "true", "0").Run()
+}
+
+// NewCgroup creates an empty cgroup, which the caller must Remove. It first removes the cgroups of
+// processes that died without doing so.
+func NewCgroup(limitBytes int64) (*Cgroup, error) {
+	if err := CanLimitMemory(); err != nil {
+		return nil, err
+	}
+	return createCgroup(limitBytes)
+}
+
+func createCgroup(limitBytes int64) (*Cgroup, error) {
+	parent, names, err := cgroupParent()
+	if err != nil {
+		return nil, err
+	}
+	removeAbandoned(parent)
+	dir, err := newLockedDir(parent)
+	switch {
+	case errors.Is(err, syscall.EROFS):
+		return nil, noLimit("the cgroups are mounted read-only", "run outside this container or sandbox")
+	case errors.Is(err, os.ErrPermission) && names == version2:
+		return nil, noLimit("no cgroup is delegated to this user", "run from a login session, or as root")
+	case errors.Is(err, os.ErrPermission):
+		return nil, noLimit("this user may not create cgroups of version 1", "run as root")
+	case err != nil:
+		return nil, fmt.Errorf("create a cgroup: %w", err)
+	}
+	c := &Cgroup{names, dir}
+	err = c.write(c.swap, 0)
+	if errors.Is(err, os.ErrNotExist) { // the kernel does not account for swap
+		err = nil
+	}
+	if err = errors.Join(err, c.SetLimit(limitBytes)); err != nil {
+		return nil, errors.Join(err, c.Remove())
+	}
+	return c, nil
+}
+
+// newLockedDir creates and locks a cgroup's directory. The lock tells other processes that the
+// cgroup is in use. Unlike a process ID, it means the same in every PID namespace.
+func newLockedDir(parent string) (*os.File, error) {
+	// Keep removeAbandoned away from the directory until it is locked.
+	guard, err := Lock(parent, syscall.LOCK_SH)
+	if err != nil {
+		return nil, err
+	}
+	defer guard.Close()
+	path, err := os.MkdirTemp(parent, cgroupPrefix)
+	if err != nil {
+		return nil, err
+	}
+	return Lock(path, syscall.LOCK_EX)
+}
+
+// removeAbandoned removes the cgroups that nobody has locked. After a failure, the next call tries
+// again.
+func removeAbandoned(parent string) {
+	guard, err := Lock(parent, syscall.LOCK_EX)
+	if err != nil {
+		return
+	}
+	defer guard.Close()
+	entries, _ := guard.Readdirnames(0)
+	for _, name := range entries {
+		if !strings.HasPrefix(name, cgroupPrefix) {
+			continue
+		}
+		if dir, err := Lock(filepath.Join(parent, name), syscall.LOCK_EX|syscall.LOCK_NB); err == nil {
+			_ = (&Cgroup{dir: dir}).Remove()
+		}
+	}
+}
+
+// Lock opens a directory and applies flock to it. Closing the file releases the lock.
+func Lock(path string, how int) (*os.File, error) {
+	dir, err := os.Open(path)
+	if err != nil {
+		return nil, err
+	}
+	if err := syscall.Flock(int(dir.Fd()), how); err != nil {
+		dir.Close()
+		return nil, fmt.Errorf("lock %s: %w", path, err)
+	}
+	return dir, nil
+}
+
+// ProcsFile returns the path of the file to which a process writes its ID to join the cgroup.
+// Memory that it has used before stays charged to its old cgroup.
+func (c *Cgroup) ProcsFile() string { return c.path(procsFile) }
+
+const procsFile = "cgroup.procs"
+
+// SetLimit changes the limit. If the cgroup cannot shrink that far, version 1 of the controller
+// returns an error, and version 2 kills a process.
+func (c *Cgroup) SetLimit(bytes int64) error {
+	if err := c.write(c.limit, bytes); err != nil {
+		return fmt.Errorf("limit memory to %d bytes: %w", bytes, err)
+	}
+	return nil
+}
+
+// AnonBytes returns the anonymous memory of the cgroup's processes, such as heaps and stacks.
+func (c *Cgroup) AnonBytes() (int64, error) {
+	text, err := os.ReadFile(c.path("memory.stat"))
+	return int64(host.ValueOf(strings.Fields(string(text)), c.anon)), err
+}
+
+// Killed reports whether the kernel has killed a process of the cgroup for lack of memory. Call it
+// before Remove.
+func (c *Cgroup) Killed() bool {
+	return host.ValueOf(host.ReadWords(c.path(c.events)), "oom_kill") > 0
+}
+
+// Remove kills the processes that are still in the cgroup, waits for them and removes the cgroup.
+func (c *Cgroup) Remove() error {
+	defer c.dir.Close()
+	const patience = 30 * time.Second // a dying process may have to wait for the disk
+	for start := time.Now(); ; time.Sleep(5 * time.Millisecond) {
+		err := syscall.Rmdir(c.dir.Name())
+		if err == nil || err == syscall.ENOENT {
+			return nil
+		}
+		if err != syscall.EBUSY || time.Since(start) > patience {
+			return fmt.Errorf("remove the cgroup %s: %w", c.dir.Name(), err)
+		}
+		for _, word := range host.ReadWords(c.ProcsFile()) {
+			// A process of another PID namespace is listed as 0.
+			if pid, _ := strconv.Atoi(word); pid > 0 {
+				_ = syscall.Kill(pid, syscall.SIGKILL) // it may have exited
+			}
+		}
+	}
+}
+
+func (c *Cgroup) path(file string) string { return filepath.Join(c.dir.Name(), file) }
+
+// write writes a number to one of the cgroup's control files.
+func (c *Cgroup) write(file string, n int64) error {
+	f, err := os.OpenFile(c.path(file), os.O_WRONLY, 0)
+	if err != nil {
+		return err
+	}
+	_, err = f.WriteString(strconv.FormatInt(n, 10))
+	return errors.Join(err, f.Close())
+}

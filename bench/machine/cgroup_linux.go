@@ -1,0 +1,80 @@
+package machine
+
+import (
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"github.com/prometheus/procfs"
+
+	"commitlab/bench/machine/host"
+)
+
+// cgroupParent returns the directory in which this process creates memory cgroups.
+func cgroupParent() (string, controller, error) {
+	groups, mounts, err := host.OwnCgroups()
+	if err != nil {
+		return "", controller{}, err
+	}
+	return cgroupParentOf(groups, mounts)
+}
+
+// hasLimits reports whether a cgroup of version 2 limits CPUs, memory or I/O.
+func hasLimits(dir string) bool {
+	return slices.ContainsFunc([]string{"cpu.max", "cpuset.cpus", "memory.max", "memory.high", "io.max"}, func(file string) bool {
+		words := host.ReadWords(dir, file)
+		return len(words) > 0 && words[0] != "max"
+	})
+}
+
+// unitHasLimits reports whether this process would escape a limit by moving to a new scope of its user.
+func unitHasLimits() bool {
+	groups, mounts, _ := host.OwnCgroups() // without them, no cgroup can be created either
+	users := fmt.Sprintf("/user.slice/user-%d.slice/", os.Getuid())
+	for _, g := range groups {
+		for _, m := range mounts {
+			for path := g.Path; m.FSType == "cgroup2" && len(g.Controllers) == 0 && !strings.HasPrefix(users, strings.TrimSuffix(path, "/")+"/"); path = filepath.Dir(path) {
+				if below, err := filepath.Rel(m.Root, path); err == nil && hasLimits(filepath.Join(m.MountPoint, below)) {
+					return true
+				}
+			}
+		}
+	}
+	return false
+}
+
+// cgroupParentOf chooses the directory from the entries of /proc/self/cgroup and the mount table.
+// In version 1, a new cgroup is a child of the current one. In version 2 it is a sibling, because
+// only the root cgroup may have both processes and children with the memory controller. A sibling
+// would escape the limits of the current cgroup, so that must have none.
+func cgroupParentOf(groups []procfs.Cgroup, mounts []*procfs.MountInfo) (string, controller, error) {
+	failure := errors.New("no cgroup memory controller is mounted")
+	for _, g := range groups {
+		for _, m := range mounts {
+			// A container's mount may show only its own part of the hierarchy.
+			below, err := filepath.Rel(m.Root, g.Path)
+			if err != nil || !filepath.IsLocal(below) {
+				continue
+			}
+			_, hasMemory := m.SuperOptions["memory"]
+			switch {
+			case m.FSType == "cgroup" && hasMemory && slices.Contains(g.Controllers, "memory"):
+				return filepath.Join(m.MountPoint, below), version1, nil
+			case m.FSType == "cgroup2" && len(g.Controllers) == 0:
+				parent := filepath.Join(m.MountPoint, filepath.Dir(below))
+				switch {
+				case !slices.Contains(host.ReadWords(parent, "cgroup.subtree_control"), "memory"):
+					failure = fmt.Errorf("the memory controller is not enabled below %s", parent)
+				case below != "." && hasLimits(filepath.Join(m.MountPoint, below)):
+					failure = noLimit("the store would escape the limits of this unit", "put those on a slice instead")
+				default:
+					return parent, version2, nil
+				}
+			}
+		}
+	}
+	return "", controller{}, failure
+}

@@ -1,0 +1,198 @@
+package disk
+
+import (
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"strconv"
+	"strings"
+	"time"
+
+	"golang.org/x/sys/unix"
+
+	"commitlab/bench/machine"
+	"commitlab/bench/result"
+)
+
+// A device is the number of a loop device that this package has created. A directory with the same
+// number exists for as long as the device does. It holds the mount point, and is locked while the
+// device is in use.
+//
+// Note: a free loop device of the system would keep the settings of its queue for the next user.
+type device int
+
+const (
+	firstDevice device = 1000 // far from the numbers that other programs get
+
+	runDir      = "/run"
+	dirPrefix   = "commitlab-disk-"
+	loopControl = "/dev/loop-control"
+)
+
+func (d device) name() string       { return "loop" + strconv.Itoa(int(d)) }
+func (d device) node() string       { return "/dev/" + d.name() }
+func (d device) sysDir() string     { return "/sys/block/" + d.name() }
+func (d device) dir() string        { return filepath.Join(runDir, dirPrefix+strconv.Itoa(int(d))) }
+func (d device) mountPoint() string { return filepath.Join(d.dir(), "mount") }
+
+// newDevice creates a device. The caller must remove it, and then close the lock.
+func newDevice() (d device, lock *os.File, err error) {
+	// Keep RemoveAbandoned away from the directory until it is locked.
+	guard, err := machine.Lock(runDir, unix.LOCK_SH)
+	if err != nil {
+		return 0, nil, err
+	}
+	defer guard.Close()
+	for d = firstDevice; ; d++ {
+		if lock, err = d.create(); !errors.Is(err, os.ErrExist) {
+			return d, lock, err
+		}
+	}
+}
+
+// create returns os.ErrExist if the number is taken.
+func (d device) create() (lock *os.File, err error) {
+	if err := os.Mkdir(d.dir(), 0o755); err != nil {
+		return nil, err
+	}
+	if lock, err = machine.Lock(d.dir(), unix.LOCK_EX); err == nil {
+		if err = d.control(unix.LOOP_CTL_ADD); err == nil {
+			return lock, nil
+		}
+		lock.Close()
+	}
+	return nil, errors.Join(fmt.Errorf("create %s: %w", d.node(), err), os.Remove(d.dir()))
+}
+
+func (d device) control(request uint) error {
+	f, err := os.OpenFile(loopControl, os.O_RDWR, 0)
+	if err != nil {
+		return err
+	}
+	defer f.Close()
+	return unix.IoctlSetInt(int(f.Fd()), request, int(d))
+}
+
+// open opens the device. It creates the node if the kernel has not, as in a container.
+func (d device) open() (*os.File, error) {
+	numbers, err := os.ReadFile(filepath.Join(d.sysDir(), "dev"))
+	if err != nil {
+		return nil, err
+	}
+	var major, minor uint32
+	if _, err = fmt.Sscanf(string(numbers), "%d:%d", &major, &minor); err == nil {
+		err = unix.Mknod(d.node(), unix.S_IFBLK|0o600, int(unix.Mkdev(major, minor)))
+	}
+	if err != nil && err != unix.EEXIST {
+		return nil, fmt.Errorf("create the node %s: %w", d.node(), err)
+	}
+	return os.OpenFile(d.node(), os.O_RDWR, 0)
+}
+
+// attach makes a file the content of the device, until the returned file is closed and the device
+// is not mounted.
+func (d device) attach(backingFD int) (*os.File, error) {
+	// Older kernels take the size from their cache, where a FUSE file has 0 until someone asks.
+	if err := unix.Fstat(backingFD, new(unix.Stat_t)); err != nil {
+		return nil, fmt.Errorf("read the size of the emulator's file: %w", err)
+	}
+	loop, err := d.open()
+	if err != nil {
+		return nil, err
+	}
+	config := unix.LoopConfig{Fd: uint32(backingFD), Size: 512}
+	config.Info.Flags = unix.LO_FLAGS_AUTOCLEAR | unix.LO_FLAGS_DIRECT_IO
+	if err := unix.IoctlLoopConfigure(int(loop.Fd()), &config); err != nil {
+		loop.Close()
+		return nil, fmt.Errorf("configure %s, which needs Linux 5.8 or later: %w", d.node(), err)
+	}
+	return loop, nil
+}
+
+// configureQueue replaces the settings that differ between distributions, or from a real disk's.
+func (d device) configureQueue(rotational bool) error {
+	rotates := "0"
+	if rotational {
+		rotates = "1"
+	}
+	settings := [][2]string{
+		// The emulator accepts every request at once, so a scheduler would have none to reorder.
+		{"scheduler", "none"},
+		{"rotational", rotates},
+		{"write_cache", "write through"},
+		{"max_sectors_kb", strconv.Itoa(result.RequestBytes >> 10)},
+		{"read_ahead_kb", "128"},
+	}
+	queue := filepath.Join(d.sysDir(), "queue")
+	if _, err := os.ReadFile(filepath.Join(queue, "wbt_lat_usec")); err == nil {
+		// The kernel throttles write-back. Let it choose the target for this kind of disk.
+		settings = append(settings, [2]string{"wbt_lat_usec", "-1"})
+	}
+	for _, s := range settings {
+		if err := os.WriteFile(filepath.Join(queue, s[0]), []byte(s[1]), 0); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// unmount unmounts the file system, if there is one. If it is in use, the kernel finishes the job
+// when the last user has gone.
+func (d device) unmount() error {
+	err := unix.Unmount(d.mountPoint(), unix.MNT_DETACH|unix.UMOUNT_NOFOLLOW)
+	if err != nil && err != unix.EINVAL && err != unix.ENOENT {
+		return fmt.Errorf("unmount %s: %w", d.mountPoint(), err)
+	}
+	return nil
+}
+
+// remove removes whatever exists of the mount, the device and the directory. The caller must hold
+// the lock. After a failure the directory remains, so that RemoveAbandoned tries again.
+func (d device) remove() error {
+	if err := d.unmount(); err != nil {
+		return err
+	}
+	const patience = 5 * time.Second // for udev, or for a store that is dying
+	for start := time.Now(); ; time.Sleep(5 * time.Millisecond) {
+		err := d.control(unix.LOOP_CTL_REMOVE)
+		if err == nil || err == unix.ENODEV {
+			break
+		}
+		if err != unix.EBUSY || time.Since(start) > patience {
+			return fmt.Errorf("remove the emulated disk %s: %w", d.node(), err)
+		}
+	}
+	for _, path := range []string{d.node(), d.mountPoint(), d.dir()} {
+		if err := os.Remove(path); err != nil && !errors.Is(err, os.ErrNotExist) {
+			return err
+		}
+	}
+	return nil
+}
+
+// RemoveAbandoned removes the disks of processes that were killed together with their emulators. It
+// leaves disks that are in use alone, and does nothing without root.
+func RemoveAbandoned() error {
+	dirs, _ := filepath.Glob(filepath.Join(runDir, dirPrefix+"*")) // the pattern is valid
+	if len(dirs) == 0 || os.Geteuid() != 0 {
+		return nil
+	}
+	guard, err := machine.Lock(runDir, unix.LOCK_EX)
+	if err != nil {
+		return err
+	}
+	defer guard.Close()
+	var errs []error
+	for _, dir := range dirs {
+		number, err := strconv.Atoi(strings.TrimPrefix(filepath.Base(dir), dirPrefix))
+		if err != nil {
+			continue
+		}
+		if lock, err := machine.Lock(dir, unix.LOCK_EX|unix.LOCK_NB); err == nil {
+			errs = append(errs, device(number).remove())
+			lock.Close()
+		}
+	}
+	return errors.Join(errs...)
+}

@@ -1,0 +1,124 @@
+package disk
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"commitlab/bench/result"
+	"commitlab/bench/workload"
+)
+
+// A NamedModel is a model that Parse knows by name.
+type NamedModel struct {
+	Name  string
+	Doc   string // one line
+	Model result.DiskModel
+}
+
+// Models lists the named models.
+var Models = []NamedModel{
+	{"gp3", "an AWS gp3 volume at its baseline: 3,000 IOPS, 125 MiB/s, 1 ms",
+		result.DiskModel{IOPS: 3000, BytesPerSecond: 125 << 20, Latency: time.Millisecond, FileSystem: "ext4"}},
+	// The seek is half a turn (4.2 ms) and a short move of the head.
+	{"hdd", "a 7,200 rpm hard disk: 150 MiB/s, 0.5 ms, and 8 ms for each seek",
+		result.DiskModel{BytesPerSecond: 150 << 20, Latency: 500 * time.Microsecond, Seek: 8 * time.Millisecond, FileSystem: "ext4"}},
+}
+
+// Parse parses the name of a model, a list of settings such as
+// "iops=6000,rate=250MiB/s,latency=1ms", or a name followed by settings that replace the model's,
+// such as "gp3,fs=xfs". Without a name, rate and latency are required. The error lists all invalid
+// items.
+func Parse(text string) (result.DiskModel, error) {
+	m := result.DiskModel{FileSystem: "ext4"}
+	items := strings.Split(text, ",")
+	if name := strings.TrimSpace(items[0]); !strings.Contains(name, "=") {
+		var names []string
+		for _, named := range Models {
+			names = append(names, named.Name)
+		}
+		i := slices.Index(names, name)
+		if i < 0 {
+			return m, fmt.Errorf("unknown disk %q; use %s, or settings such as %s", name, strings.Join(names, ", "), exampleSettings)
+		}
+		m, items = Models[i].Model, items[1:]
+	}
+	var seen []string
+	var errs []error
+	for _, item := range items {
+		key, value, _ := strings.Cut(strings.TrimSpace(item), "=")
+		if slices.Contains(seen, key) {
+			errs = append(errs, fmt.Errorf("disk %s: %s is listed twice", text, key))
+		} else if err := set(&m, key, value); err != nil {
+			errs = append(errs, fmt.Errorf("disk %s: got %q, want %w", text, item, err))
+		}
+		seen = append(seen, key)
+	}
+	if m.SmallFolios && m.FileSystem != "ext4" {
+		errs = append(errs, fmt.Errorf("disk %s: folios=small needs fs=ext4", text))
+	}
+	if len(errs) == 0 && (m.BytesPerSecond == 0 || m.Latency == 0) {
+		return m, fmt.Errorf("disk %s: want a rate and a latency, as in %s, or a model to start from, as in gp3,%[1]s", text, exampleSettings)
+	}
+	return m, errors.Join(errs...)
+}
+
+const exampleSettings = "iops=6000,rate=250MiB/s,latency=1ms"
+
+// set applies one setting, or returns an error that names the valid ones. The bounds keep the time
+// of one request within a second.
+func set(m *result.DiskModel, key, value string) (err error) {
+	switch key {
+	case "iops":
+		n, err := strconv.Atoi(value)
+		if err != nil || n < 10 {
+			return errors.New("a whole number of 10 or more, as in iops=6000")
+		}
+		m.IOPS = float64(n)
+	case "rate":
+		n, err := workload.ParseByteRate(value)
+		if err != nil || n < 1e6 {
+			return errors.New("a rate of 1MB/s or more in bytes (B, not b for bits), as in rate=250MiB/s")
+		}
+		m.BytesPerSecond = float64(n)
+	case "latency":
+		// The emulator itself needs about as long as the lower bound.
+		if m.Latency, err = time.ParseDuration(value); err != nil || m.Latency < 100*time.Microsecond || m.Latency > time.Second {
+			return errors.New("a time from 100us to 1s, as in latency=1ms")
+		}
+	case "seek":
+		if m.Seek, err = time.ParseDuration(value); err != nil || m.Seek < 0 || m.Seek > 100*time.Millisecond {
+			return errors.New("a time from 0 to 100ms, as in seek=8ms")
+		}
+	case "fs":
+		if _, ok := fileSystems[value]; !ok {
+			return errors.New("fs=ext4 or fs=xfs")
+		}
+		m.FileSystem = value
+	case "folios":
+		if m.SmallFolios = value == "small"; !m.SmallFolios {
+			return errors.New("folios=small")
+		}
+	default:
+		return errors.New("one of the settings iops, rate, latency, seek, fs and folios")
+	}
+	return nil
+}
+
+// A fileSystem says how to make and mount a file system quickly, and so that it writes nothing in
+// the background.
+type fileSystem struct {
+	tools        string // the package that has its mkfs
+	mkfsOptions  []string
+	mountOptions string
+}
+
+var fileSystems = map[string]fileSystem{
+	// A new disk reads as zeros, so the inode tables and the journal need no initialization. The
+	// sizes of blocks and inodes are those of a large volume.
+	"ext4": {"e2fsprogs", strings.Fields("-q -b 4096 -I 256 -N 131072 -m 0 -E nodiscard,lazy_itable_init=1,lazy_journal_init=1"), "noinit_itable"},
+	"xfs":  {"xfsprogs", strings.Fields("-q -K"), ""},
+}

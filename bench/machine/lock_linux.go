@@ -1,0 +1,39 @@
+package machine
+
+import (
+	"fmt"
+	"os"
+
+	"golang.org/x/sys/unix"
+
+	"commitlab/bench/machine/host"
+	"commitlab/bench/result"
+)
+
+// CanLock returns a result.Shortfall unless a child process may lock two log files of the given size.
+// It first raises this process's soft limit to the hard one, which children inherit.
+func CanLock(fileBytes int64) error {
+	var limit unix.Rlimit
+	if unix.Getrlimit(unix.RLIMIT_MEMLOCK, &limit) == nil {
+		limit.Cur = limit.Max
+		_ = unix.Setrlimit(unix.RLIMIT_MEMLOCK, &limit) // the probe shows the result
+	}
+	// The limit does not apply to a process with CAP_IPC_LOCK, so only trying tells. Pages that cannot
+	// be accessed take no memory.
+	probe, err := unix.Mmap(-1, 0, int(2*fileBytes), unix.PROT_NONE, unix.MAP_PRIVATE|unix.MAP_ANON|unix.MAP_LOCKED)
+	if err == nil {
+		return unix.Munmap(probe)
+	} else if err != unix.EAGAIN && err != unix.EPERM {
+		return nil // the store will report what it finds
+	}
+	remedy := "run as root"
+	if os.Getenv("INVOCATION_ID") != "" && os.Getenv("XDG_RUNTIME_DIR") == "" { // a system service
+		remedy = "raise LimitMEMLOCK"
+	} else if os.Geteuid() == 0 {
+		remedy = "grant CAP_IPC_LOCK"
+	}
+	if smaller := limit.Max / 2 &^ (1<<20 - 1); smaller > 0 {
+		remedy += ", or use " + host.Size(smaller) + " log files"
+	}
+	return result.Shortfall{What: "mlock", Reason: fmt.Sprintf("needs %s, but ulimit -Hl is %s", host.Size(2*fileBytes), host.Size(limit.Max)), Remedy: remedy}
+}

@@ -1,0 +1,94 @@
+package machine
+
+import (
+	"crypto/rand"
+	"errors"
+	"fmt"
+	"os"
+	"strings"
+	"sync/atomic"
+	"time"
+
+	"commitlab/bench/machine/host"
+	"commitlab/engine/fsutil"
+)
+
+// A neighbour is a competitor that writes or reads a file through the page cache.
+const (
+	neighbourBlock   = 256 << 10
+	maxNeighbourFile = 512 << 20
+)
+
+// startNeighbour starts a page writer or a page reader with a fixed rate. Its file takes at most a
+// quarter of the free disk space, and is unlinked, so that the space is freed when it exits.
+func startNeighbour(role, dir string, bytesPerSecond int64, cgroup *Cgroup) (*competitor, error) {
+	usage, err := fsutil.Usage(dir)
+	if err != nil {
+		return nil, fmt.Errorf("start a %s: %w", role, err)
+	}
+	fileBytes := int64(min(maxNeighbourFile, usage.Available/4)) &^ (neighbourBlock - 1)
+	if fileBytes == 0 {
+		return nil, fmt.Errorf("start a %s: %s has %s free, want at least %s", role, dir, host.Size(usage.Available), host.Size(4*neighbourBlock))
+	}
+	file, err := os.CreateTemp(dir, "neighbour-")
+	if err == nil {
+		defer file.Close()
+		err = os.Remove(file.Name())
+	}
+	if err == nil && role == pageReader {
+		err = fillUncached(file, fileBytes)
+	}
+	if err != nil {
+		return nil, fmt.Errorf("start a %s: %w", role, err)
+	}
+	return startCompetitor(role, cgroup, file, fmt.Sprint(bytesPerSecond), fmt.Sprint(fileBytes))
+}
+
+func randomBlock() []byte {
+	block := make([]byte, neighbourBlock)
+	rand.Read(block)
+	return block
+}
+
+// fillUncached gives a file contents that are only on the disk.
+func fillUncached(file *os.File, size int64) error {
+	for block, at := randomBlock(), int64(0); at < size; at += neighbourBlock {
+		if _, err := file.WriteAt(block, at); err != nil {
+			return err
+		}
+	}
+	return errors.Join(file.Sync(), fsutil.Evict(file, 0, size))
+}
+
+// writePages is the work of the page writer. It truncates the file whenever that is full.
+func writePages(stopped *atomic.Bool) (float64, error) {
+	return passOverFile(stopped, (*os.File).WriteAt, func(file *os.File, _ int64) error { return file.Truncate(0) })
+}
+
+// readPages is the work of the page reader. Every pass reads the disk, as if the file were endless.
+func readPages(stopped *atomic.Bool) (float64, error) {
+	return passOverFile(stopped, (*os.File).ReadAt, func(file *os.File, size int64) error { return fsutil.Evict(file, 0, size) })
+}
+
+// passOverFile transfers one block of a neighbour's file after the other, at its rate, and calls
+// rewind between two passes. It returns the number of bytes transferred.
+func passOverFile(stopped *atomic.Bool, transfer func(*os.File, []byte, int64) (int, error), rewind func(file *os.File, size int64) error) (bytes float64, err error) {
+	var bytesPerSecond float64
+	var fileBytes int64
+	if _, err := fmt.Sscan(strings.Join(os.Args[1:], " "), &bytesPerSecond, &fileBytes); err != nil {
+		return 0, err
+	}
+	file, block := os.NewFile(3, "its file"), randomBlock()
+	for start, at := time.Now(), int64(0); !stopped.Load() && err == nil; {
+		switch {
+		case bytes > time.Since(start).Seconds()*bytesPerSecond:
+			time.Sleep(5 * time.Millisecond)
+		case at == fileBytes:
+			at, err = 0, rewind(file, fileBytes)
+		default:
+			_, err = transfer(file, block, at)
+			at, bytes = at+neighbourBlock, bytes+neighbourBlock
+		}
+	}
+	return bytes, err
+}

@@ -1,0 +1,173 @@
+package machine
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"commitlab/bench/workload"
+)
+
+// Pressure describes what competes with a store during a run. A zero field adds nothing. Start
+// applies PageWriter, PageReader and CPUHogs, and whoever starts the store applies the rest.
+type Pressure struct {
+	// HeldReaders is the number of readers that each hold a record of the oldest file for HoldFor.
+	HeldReaders int
+	HoldFor     time.Duration
+	PageWriter  int64 // bytes per second that are written to another file
+	PageReader  int64 // bytes per second that are read from another file
+	CPUHogs     int   // processes that only use CPU time
+	OpenFiles   int   // limit on the store's file descriptors
+}
+
+// A Kind is one type of pressure in the text form of a Pressure.
+type Kind struct {
+	Name    string
+	Example string // a valid argument
+	Doc     string // one line
+
+	// parse returns an error that names the valid arguments.
+	parse func(p *Pressure, argument string) error
+}
+
+// Kinds lists all types of pressure.
+var Kinds = []Kind{
+	{"held-readers", "8/2s", "readers that each hold a record in the oldest file for this long (default 2s)", (*Pressure).parseHeldReaders},
+	{"page-writer", "200MB/s", "write to another file at this rate, within the store's memory limit", (*Pressure).parsePageWriter},
+	{"page-reader", "200MB/s", "read a large file at this rate, within the store's memory limit, as a backup does", (*Pressure).parsePageReader},
+	{"open-files", "4096", "limit the store's open files, like ulimit -n", (*Pressure).parseOpenFiles},
+	{"cpu-hog", "1", "run this many processes that do nothing but use CPU time", (*Pressure).parseCPUHogs},
+}
+
+// ParsePressure parses a list such as "held-readers=8,page-writer=200MB/s", which may be empty. The
+// error lists all invalid items.
+func ParsePressure(text string) (Pressure, error) {
+	var p Pressure
+	if strings.TrimSpace(text) == "" {
+		return p, nil
+	}
+	var names, seen []string
+	for _, k := range Kinds {
+		names = append(names, k.Name)
+	}
+	var errs []error
+	for item := range strings.SplitSeq(text, ",") {
+		name, argument, _ := strings.Cut(strings.TrimSpace(item), "=")
+		switch i := slices.Index(names, name); {
+		case name == "memory-limit": // a kind in version 0.2
+			errs = append(errs, errors.New("memory-limit is no longer a pressure; use --memory, or memory in the workload"))
+		case i < 0:
+			errs = append(errs, fmt.Errorf("unknown kind of pressure %q; use one of %s", name, strings.Join(names, ", ")))
+		case slices.Contains(seen, name):
+			errs = append(errs, fmt.Errorf("pressure %s is listed twice", name))
+		default:
+			if err := Kinds[i].parse(&p, argument); err != nil {
+				errs = append(errs, fmt.Errorf("pressure %s: got %q, want %w, as in %s=%s", name, argument, err, name, Kinds[i].Example))
+			}
+		}
+		seen = append(seen, name)
+	}
+	return p, errors.Join(errs...)
+}
+
+func (p *Pressure) parseHeldReaders(argument string) (err error) {
+	count, hold, _ := strings.Cut(argument, "/")
+	if p.HoldFor, err = time.ParseDuration(cmp.Or(hold, "2s")); err != nil || p.HoldFor <= 0 {
+		return errors.New("a number of readers and a positive time")
+	}
+	p.HeldReaders, err = parseCount(count, 1, 10_000)
+	return err
+}
+
+func (p *Pressure) parsePageWriter(argument string) error { return parseRate(&p.PageWriter, argument) }
+func (p *Pressure) parsePageReader(argument string) error { return parseRate(&p.PageReader, argument) }
+
+func parseRate(rate *int64, text string) (err error) {
+	if *rate, err = workload.ParseByteRate(text); err != nil || *rate < 64<<10 {
+		return errors.New("a rate of 64KiB/s or more in bytes (B, not b for bits)")
+	}
+	return nil
+}
+
+func (p *Pressure) parseOpenFiles(argument string) (err error) {
+	p.OpenFiles, err = parseCount(argument, 64, 1<<30)
+	return err
+}
+
+func (p *Pressure) parseCPUHogs(argument string) (err error) {
+	p.CPUHogs, err = parseCount(argument, 1, 1024)
+	return err
+}
+
+func parseCount(text string, least, most int) (int, error) {
+	n, err := strconv.Atoi(text)
+	if err != nil || n < least || n > most {
+		return 0, fmt.Errorf("a number from %d to %d", least, most)
+	}
+	return n, nil
+}
+
+// String returns p in the form that ParsePressure accepts.
+func (p Pressure) String() string {
+	var items []string
+	add := func(set bool, format string, arguments ...any) {
+		if set {
+			items = append(items, fmt.Sprintf(format, arguments...))
+		}
+	}
+	add(p.HeldReaders > 0, "held-readers=%d/%v", p.HeldReaders, p.HoldFor)
+	add(p.PageWriter > 0, "page-writer=%v/s", workload.Bytes(p.PageWriter))
+	add(p.PageReader > 0, "page-reader=%v/s", workload.Bytes(p.PageReader))
+	add(p.OpenFiles > 0, "open-files=%d", p.OpenFiles)
+	add(p.CPUHogs > 0, "cpu-hog=%d", p.CPUHogs)
+	return strings.Join(items, ",")
+}
+
+// Start starts the page reader and the page writer, which have their files in dir and join cgroup
+// unless that is nil, and the CPU hogs. The caller must call stop once, before it removes the cgroup.
+// The notes say what the processes did, and stop's error says which of them ended early.
+func (p Pressure) Start(dir string, cgroup *Cgroup) (stop func() (notes []string, err error), err error) {
+	var neighbours, hogs []*competitor
+	rates := map[string]int64{pageReader: p.PageReader, pageWriter: p.PageWriter}
+	stop = func() (notes []string, err error) {
+		for _, n := range neighbours {
+			rate, stopErr := n.stop()
+			if err = errors.Join(err, stopErr); stopErr == nil {
+				notes = append(notes, fmt.Sprintf("the %s reached %.1f MB/s of the requested %.1f MB/s", n.role, rate/1e6, float64(rates[n.role])/1e6))
+			}
+		}
+		cpus := 0.0
+		for _, hog := range hogs {
+			share, hogErr := hog.stop()
+			cpus, err = cpus+share, errors.Join(err, hogErr)
+		}
+		if len(hogs) > 0 && err == nil {
+			notes = append(notes, fmt.Sprintf("the CPU hogs used %.2f CPUs of the requested %d", cpus, len(hogs)))
+		}
+		return notes, err
+	}
+	for _, role := range []string{pageReader, pageWriter} {
+		if rates[role] == 0 {
+			continue
+		}
+		n, err := startNeighbour(role, dir, rates[role], cgroup)
+		if err != nil {
+			_, stopErr := stop()
+			return nil, errors.Join(err, stopErr)
+		}
+		neighbours = append(neighbours, n)
+	}
+	for range p.CPUHogs {
+		hog, err := startCompetitor(cpuHog, nil, nil)
+		if err != nil {
+			_, stopErr := stop()
+			return nil, errors.Join(err, stopErr)
+		}
+		hogs = append(hogs, hog)
+	}
+	return stop, nil
+}

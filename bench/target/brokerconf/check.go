@@ -1,0 +1,339 @@
+package brokerconf
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"regexp"
+	"runtime"
+	"slices"
+	"strconv"
+	"strings"
+
+	"commitlab/bench/machine/host"
+)
+
+// Setting is a setting with the value that a broker uses after reading the file.
+type Setting struct {
+	Key     string `json:"key"`
+	Value   string `json:"value"`
+	Default string `json:"default"`
+	Line    int    `json:"line,omitempty"` // line that sets the key; 0 if absent or ignored
+}
+
+// Report is the result of checking a broker.conf with File.Examine.
+type Report struct {
+	RocketMQ    Version   `json:"rocketmq"`
+	MemoryBytes int64     `json:"memory_bytes"`
+	LockedBytes int64     `json:"locked_bytes"` // minimum that the pool and warmed files lock
+	Findings    []Finding `json:"findings"`     // the worst consequence first, then by line
+	Settings    []Setting `json:"settings"`     // all settings, sorted by key
+}
+
+// Problems returns the findings that are not harmless. They are the start of r.Findings.
+func (r Report) Problems() []Finding {
+	if i := slices.IndexFunc(r.Findings, func(f Finding) bool { return f.Consequence == Harmless }); i >= 0 {
+		return r.Findings[:i]
+	}
+	return r.Findings
+}
+
+// Examine checks the file for a broker of version v. The report lists the mistakes in the file and
+// the settings that the broker would use. If memoryBytes is positive, Examine also checks that the
+// store locks less memory than that.
+func (f *File) Examine(v Version, memoryBytes int64) Report {
+	c := checker{File: f, v: v, used: f.resolve(v)}
+	c.Report = Report{RocketMQ: v, MemoryBytes: memoryBytes, Findings: []Finding{}}
+	c.applyBrokerRules()
+	for _, e := range f.entries {
+		if k, ok := v.keys()[e.key]; ok {
+			c.checkSetting(e, k)
+		} else {
+			c.checkKey(e)
+		}
+		c.checkContinuation(e)
+	}
+	c.checkStart()
+	c.checkThresholds()
+	c.checkMemory()
+	slices.SortStableFunc(c.Findings, func(a, b Finding) int {
+		return cmp.Or(slices.Index(consequences, a.Consequence)-slices.Index(consequences, b.Consequence), a.Line-b.Line)
+	})
+	for _, key := range slices.Sorted(maps.Keys(c.used)) {
+		s := Setting{Key: key, Value: c.show(key), Default: v.keys()[key].standard}
+		if f.sets(v, key) {
+			s.Line = f.last[key].line
+		}
+		c.Settings = append(c.Settings, s)
+	}
+	return c.Report
+}
+
+type checker struct {
+	*File
+	Report
+	v    Version
+	used values
+}
+
+// dledger is the key that turns on DLedger, RocketMQ's Raft-based replacement for the commit log.
+// DLedger creates and flushes its own files.
+const dledger = "enableDLegerCommitLog"
+
+// applyBrokerRules adjusts the effective settings (c.used) as a running broker does. After reading
+// broker.conf, a broker overrides or limits some values, either at start-up or in the store's
+// background services.
+func (c *checker) applyBrokerRules() {
+	set := func(key string, n int64) { c.used[key] = strconv.FormatInt(n, 10) }
+	if c.used.on("writeWithoutMmap") || c.used.on(dledger) {
+		c.used["warmMapedFileEnable"] = "false"
+	}
+	if c.used.on(dledger) {
+		c.used["flushDiskType"] = "ASYNC_FLUSH"
+	}
+	if c.used.on(dledger) {
+		set("brokerId", -1) // until a leader is elected
+	} else if c.used["brokerRole"] != "SLAVE" && !c.used.on("enableControllerMode") {
+		set("brokerId", 0)
+	}
+	if c.v == V4 || !c.sets(c.v, "haListenPort") || c.used.number("haListenPort") <= 0 {
+		set("haListenPort", c.used.number("listenPort")+1)
+	}
+	if c.v != V4 {
+		set("diskSpaceWarningLevelRatio", min(max(c.used.number("diskSpaceWarningLevelRatio"), 35), 90))
+		set("diskSpaceCleanForciblyRatio", min(max(c.used.number("diskSpaceCleanForciblyRatio"), 30), 85))
+	}
+}
+
+// adjustments holds, by key, the message that is shown when RocketMQ limits or rounds the value of
+// a setting. The functions clamp and applyBrokerRules compute the adjusted values.
+var adjustments = map[string]string{
+	"diskMaxUsedSpaceRatio":       "the value is limited to between 10 and 95",
+	"diskSpaceWarningLevelRatio":  "the value is limited to between 35 and 90",
+	"diskSpaceCleanForciblyRatio": "the value is limited to between 30 and 85",
+	"mappedFileSizeConsumeQueue":  "the size is rounded up to a multiple of 20 bytes",
+	"timerPrecisionMs":            "the value is rounded to 100, 200, 500 or 1000",
+}
+
+// needs lists the settings that matter only if another setting has a certain value.
+var needs = []struct {
+	key, value string
+	dependents []string
+}{
+	{"transientStorePoolEnable", "true", []string{"transientStorePoolSize", "fastFailIfNoBufferInStorePool", "commitIntervalCommitLog", "commitCommitLogLeastPages", "commitCommitLogThoroughInterval"}},
+	{dledger, "true", []string{"dLegerGroup", "dLegerPeers", "dLegerSelfId", "storePathDLedgerCommitLog"}},
+	{"flushDiskType", "ASYNC_FLUSH", []string{"flushCommitLogLeastPages", "flushCommitLogThoroughInterval", "flushCommitLogTimed", "flushIntervalCommitLog"}},
+	{"warmMapedFileEnable", "true", []string{"flushLeastPagesWhenWarmMapedFile"}},
+	{"flushDiskType", "SYNC_FLUSH", []string{"flushLeastPagesWhenWarmMapedFile"}},
+	{"enableConsumeQueueExt", "true", []string{"mappedFileSizeConsumeQueueExt", "bitMapLengthConsumeQueueExt"}},
+	{"brokerFastFailureEnable", "true", []string{"waitTimeMillsInSendQueue", "waitTimeMillsInPullQueue"}},
+	{"useABSLock", "false", []string{"useReentrantLockWhenPutMessage"}},
+}
+
+func (c *checker) add(e entry, f Finding) {
+	f.Line, f.Key = e.line, cmp.Or(f.Key, e.key)
+	c.Findings = append(c.Findings, f)
+}
+
+// firstSet returns the entry of the first of the keys that the file has a line for.
+func (c *checker) firstSet(keys ...string) entry {
+	for _, key := range keys {
+		if e, ok := c.last[key]; ok {
+			return e
+		}
+	}
+	return entry{}
+}
+
+var oneWord = regexp.MustCompile(`^[!-~]{0,200}$`)
+
+// show returns the value that RocketMQ uses for key, in a form that is safe to print. A string
+// value can accidentally include other text, such as a password on the next line. If the value may
+// contain such text or be a secret itself, show returns "(see line N)" instead.
+func (c *checker) show(key string) string {
+	value, e := c.used[key], c.last[key]
+	if e.line == 0 && strings.HasPrefix(key, "storePath") && value != "" {
+		e = c.last["storePathRootDir"] // the path is derived from it
+	}
+	if k, format := c.v.keys()[key], textFormats[key]; k.kind != "string" || value == k.standard ||
+		!k.secret && (format != nil && format.MatchString(value) || !e.continued && oneWord.MatchString(value)) {
+		return value
+	}
+	return fmt.Sprintf("(see line %d)", e.line)
+}
+
+// uses returns a sentence of the form "RocketMQ uses key=value". For some keys, the sentence also
+// states the consequence of that value.
+func (c *checker) uses(key string) string {
+	text := fmt.Sprintf("RocketMQ uses %s=%s", key, c.show(key))
+	if c.used[key] == c.v.keys()[key].standard {
+		switch {
+		case c.used[key] == "":
+			return "RocketMQ uses the default of " + key
+		case cpuDefaults[key] > 0:
+			return fmt.Sprintf("%s, the default for %d CPUs", text, runtime.NumCPU())
+		}
+		text += ", the default"
+	}
+	switch {
+	case key == "flushDiskType" && c.used[key] == "ASYNC_FLUSH" && !c.used.on(dledger):
+		text += ", so a power failure can lose acknowledged messages"
+	case key == "fileReservedTime":
+		text += ", so messages expire after " + c.used[key] + " hours"
+	}
+	return text
+}
+
+// checkSetting checks a line that sets a known key, and adds a finding if there is a problem.
+func (c *checker) checkSetting(e entry, k keyInfo) {
+	value, ok := k.parse(c.v, e.value)
+	if last := c.last[e.key]; last.line != e.line {
+		f := Finding{Consequence: Harmless, Effect: c.uses(e.key), Advice: "delete one of the two lines"}
+		f.Problem = fmt.Sprintf("line %d sets the key again, and only the last line counts", last.line)
+		if last.value != e.value {
+			f.Consequence = c.consequence(e.key, c.correct(new(Finding), e.key, k, e))
+		}
+		c.add(e, f)
+		return
+	}
+	if problem := c.misread(e, k, value, ok); problem != "" {
+		f := Finding{Problem: problem, Effect: c.uses(e.key)}
+		f.Consequence = c.consequence(e.key, c.correct(&f, e.key, k, e))
+		switch {
+		case !ok:
+			f.Effect = "the line is ignored; " + f.Effect
+		case e.key == "deleteWhen":
+			f.Effect = "expired files are not deleted on schedule, so the disk can fill up"
+		case k.kind == "string":
+			f.Effect = "RocketMQ uses a different value than intended"
+		}
+		c.add(e, f)
+		return
+	}
+	used := c.used[e.key]
+	switch {
+	case e.key == "transientStorePoolEnable" && value != used:
+		by := c.used.poolDisabledBy(c.v)
+		c.add(e, Finding{
+			Consequence: Performance, Problem: fmt.Sprintf("%s=%s in line %d disables the transient store pool", by, c.used[by], c.last[by].line),
+			Effect: c.uses(e.key), Fix: e.key + "=false",
+		})
+	case e.key == "transientStorePoolEnable" && used == "true" && c.used.on(dledger):
+		c.add(e, Finding{
+			Consequence: Performance, Problem: fmt.Sprintf("line %d enables DLedger, and DLedger does not use the transient store pool", c.last[dledger].line),
+			Effect: "the pool takes its memory, but no message passes through it", Fix: e.key + "=false",
+		})
+	case e.key == "flushDiskType" && value != used:
+		c.add(e, Finding{
+			Consequence: DataLoss, Problem: fmt.Sprintf("line %d enables DLedger, and DLedger always flushes asynchronously", c.last[dledger].line),
+			Effect: "an acknowledged message has reached most of the replicas, but perhaps none of their disks",
+			Advice: "delete the line; synchronous flush needs a broker without DLedger",
+		})
+	case e.key == "warmMapedFileEnable" && value != used:
+		by := "writeWithoutMmap"
+		if c.used.on(dledger) {
+			by = dledger
+		}
+		c.add(e, Finding{
+			Consequence: Performance, Problem: fmt.Sprintf("%s=true in line %d disables the warm-up of new commit log files", by, c.last[by].line),
+			Effect: c.uses(e.key), Fix: e.key + "=false",
+		})
+	case e.key == "haListenPort" && c.v == V4 && value != used:
+		c.add(e, Finding{Consequence: Other, Problem: "RocketMQ 4.9 always uses listenPort + 1", Effect: c.uses(e.key), Advice: "delete the line"})
+	case e.key == "brokerId" && value != used && !c.used.on(dledger):
+		c.add(e, Finding{
+			Consequence: Other, Problem: "the broker is a master, and a master always has the ID 0",
+			Effect: c.uses(e.key), Advice: "for a slave, set brokerRole=SLAVE; otherwise delete the line",
+		})
+	case e.key == "aclEnable" && c.v != V4 && used == "true":
+		c.add(e, Finding{
+			Consequence: Other, Problem: "RocketMQ 5.5 still has this key, but no longer the access control that it enabled",
+			Effect: "the line keeps no client out", Advice: "delete the line, and use authenticationEnabled and authorizationEnabled",
+		})
+	case strings.HasPrefix(e.key, "mappedFileSize") && c.used.number(e.key) <= 0:
+		c.add(e, Finding{Consequence: Other, Problem: "the size in use is not positive", Effect: "the store cannot create these files", Fix: e.key + "=" + k.standard})
+	case adjustments[e.key] != "" && value != used:
+		f := Finding{Consequence: Harmless, Problem: adjustments[e.key], Effect: c.uses(e.key), Fix: e.key + "=" + used}
+		if strings.HasPrefix(e.key, "diskSpace") {
+			f.Consequence = c.consequence(e.key, value)
+		}
+		c.add(e, f)
+	case value != k.standard:
+		for _, n := range needs {
+			if other, ok := c.used[n.key]; ok && other != n.value && slices.Contains(n.dependents, e.key) {
+				f := Finding{
+					Consequence: Harmless, Problem: fmt.Sprintf("this setting takes effect only if %s=%s", n.key, n.value),
+					Effect: fmt.Sprintf("the line changes nothing, because RocketMQ uses %s=%s", n.key, other),
+					Advice: "delete the line, or check " + n.key,
+				}
+				if n.key == dledger { // the author seems to expect replicas
+					f.Consequence = Other
+				}
+				c.add(e, f)
+				break
+			}
+		}
+	}
+}
+
+// checkContinuation reports settings that are lost because the previous line ends with a
+// backslash. RocketMQ reads such a setting as a continuation of the value of entry e.
+func (c *checker) checkContinuation(e entry) {
+	_, offset := cutLine(c.data, e.start)
+	for number := e.line + 1; offset < e.end; number++ {
+		var line string
+		line, offset = cutLine(c.data, offset)
+		key, value, _ := strings.Cut(line, "=")
+		key = strings.TrimSpace(key)
+		if _, ok := c.used[key]; ok {
+			c.add(entry{key: key, line: number}, Finding{
+				Consequence: c.consequence(key, strings.TrimSpace(value)),
+				Problem:     fmt.Sprintf("line %d ends with a backslash, so RocketMQ reads this line as part of the previous setting's value", number-1),
+				Effect:      c.uses(key), Advice: fmt.Sprintf("remove the backslash at the end of line %d", number-1),
+			})
+		}
+	}
+}
+
+// checkMemory computes how much memory the store locks for the transient pool and for warmed files.
+// It adds a finding if that amount does not fit in the broker's memory.
+func (c *checker) checkMemory() {
+	var buffers, files int64
+	var parts []string
+	size := max(c.used.number("mappedFileSizeCommitLog"), 0)
+	key := "warmMapedFileEnable"
+	if c.used.on("transientStorePoolEnable") {
+		buffers, key = max(c.used.number("transientStorePoolSize"), 0), "transientStorePoolEnable"
+		parts = append(parts, fmt.Sprintf("%d pool buffers", buffers))
+	}
+	if c.used.on("warmMapedFileEnable") {
+		files = 2 // the current file and the next one
+		parts = append(parts, "at least 2 warmed files")
+	}
+	if c.LockedBytes = (buffers + files) * size; c.MemoryBytes <= 0 || c.LockedBytes < c.MemoryBytes {
+		return
+	}
+	f := Finding{
+		Consequence: Performance,
+		Problem: fmt.Sprintf("%s (%s each) need %s of locked memory, but the broker has only %s of memory",
+			strings.Join(parts, " and "), host.Size(size), host.Size(c.LockedBytes), host.Size(c.MemoryBytes)),
+		Effect: "the broker may be killed; its heap and the page cache need memory too",
+		Advice: "set " + key + "=false or, for a new store, reduce mappedFileSizeCommitLog",
+	}
+	if buffers*size >= c.MemoryBytes {
+		f.Consequence, f.Effect = NoStart, "the broker does not start, because it fills the pool's buffers first"
+	}
+	// Suggest a pool that fits in half of the memory. It needs three buffers when a file fills up:
+	// for that file until it is committed, for the new one, and for the one allocated in advance.
+	switch half := c.MemoryBytes / 2 / size; {
+	case buffers > 0 && half-files >= 3:
+		f.Fix, f.Advice = fmt.Sprint("transientStorePoolSize=", half-files), "this leaves half of the memory for the heap and the page cache"
+	case buffers > 0 && half >= 3:
+		f.Fix = fmt.Sprint("transientStorePoolSize=", min(half, buffers))
+		f.Advice = "also set warmMapedFileEnable=false, to leave half of the memory for the heap and the page cache"
+	}
+	if _, ok := c.last["transientStorePoolSize"]; ok && buffers > 0 {
+		key = "transientStorePoolSize"
+	}
+	c.add(c.last[key], f)
+}

@@ -1,0 +1,233 @@
+// Package brokerconf reads RocketMQ's broker.conf as a broker does, without Java.
+//
+// A broker loads the file as Java properties in ISO 8859-1, and calls the setter that belongs to
+// each key. The broker silently ignores unknown keys and unparsable values. This package computes
+// the resulting settings, finds lines that do not have their intended effect, and can override
+// settings. The package never opens a path that appears in the file, and never reports
+// a value that may be a secret.
+//
+// The files keys-v4.txt and keys-v5.txt list the keys, types and defaults. They are the output of
+// "bench/target/rocketmq/run.sh v4|v5 keys". The command "go test -java" checks that this package
+// gives the same results as RocketMQ's own Java code.
+package brokerconf
+
+import (
+	"bytes"
+	"cmp"
+	"errors"
+	"fmt"
+	"io"
+	"maps"
+	"os"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+	"unicode/utf16"
+
+	"commitlab/bench/textfile"
+)
+
+// maxBytes is the largest file size that Parse accepts. A file that sets every key is about 20 KiB.
+const maxBytes = 1 << 20
+
+// File is a parsed broker.conf. It is immutable.
+type File struct {
+	data    []byte
+	entries []entry
+	last    map[string]entry // the last entry for each key, which is the entry that RocketMQ uses
+}
+
+// entry is one key with its value. If a line ends with a backslash, the entry continues on the next
+// line.
+type entry struct {
+	key, value string // decoded
+	rawValue   string // before decoding, with continuation lines joined
+	line       int    // number of the entry's first line, starting at 1
+	start, end int    // offsets in the file, without indentation and the final line ending
+	continued  bool
+}
+
+// Load reads and parses the file at path. In addition to the errors of Parse, it refuses a file
+// that is evidently not a broker.conf, and says what the file seems to be.
+func Load(path string) (*File, error) {
+	in, err := os.Open(path)
+	if err != nil {
+		return nil, err
+	}
+	defer in.Close()
+	data, err := io.ReadAll(io.LimitReader(in, maxBytes+1))
+	if err != nil {
+		return nil, cmp.Or(textfile.Mistaken(path, textfile.BrokerConf), err)
+	}
+	// Java accepts almost any text as properties, so a successful Parse proves nothing.
+	ours, others := countKeys(data)
+	if ours < others {
+		if err := textfile.Mistaken(path, textfile.BrokerConf); err != nil {
+			return nil, err
+		}
+	}
+	if ours == 0 && others > 3 && bytes.IndexByte(data, 0) < 0 {
+		return nil, fmt.Errorf("%s has no key of RocketMQ; want a broker.conf with lines such as brokerName=broker-a", path)
+	}
+	f, err := Parse(data)
+	if err != nil {
+		return nil, fmt.Errorf("%s: %w", path, err)
+	}
+	return f, nil
+}
+
+var leadingKey = regexp.MustCompile(`^\x{feff}?([\w.-]+)`)
+
+// countKeys counts the lines in the first 64 KiB of data that start with a key of RocketMQ, even a
+// misspelled one, and the other lines that are not comments.
+func countKeys(data []byte) (ours, others int) {
+	for offset := 0; offset < min(len(data), 64<<10); {
+		var line string
+		line, offset = cutLine(data, offset)
+		line = strings.TrimSpace(line)
+		if m := leadingKey.FindStringSubmatch(line); m != nil && !strings.Contains(m[1], ".") && nearestKey(m[1]) != "" {
+			ours++
+		} else if line != "" && line[0] != '#' && line[0] != '!' {
+			others++
+		}
+	}
+	return ours, others
+}
+
+// Parse parses the contents of a broker.conf. It keeps no reference to the data slice. It returns
+// an error if the file is UTF-16, binary or larger than 1 MiB. A malformed \u escape sequence is
+// also an error, because it would prevent a broker from starting.
+func Parse(data []byte) (*File, error) {
+	switch nul := bytes.IndexByte(data, 0); {
+	case len(data) > maxBytes:
+		return nil, errors.New("the file is larger than 1 MiB; want a broker.conf with key=value lines")
+	case bytes.HasPrefix(data, []byte("\xff\xfe")), bytes.HasPrefix(data, []byte("\xfe\xff")):
+		return nil, errors.New("the file is encoded in UTF-16, so RocketMQ ignores every line; save it as UTF-8 without a byte order mark")
+	case nul >= 0:
+		return nil, fmt.Errorf("the file is binary or UTF-16 (byte %d is zero); want a broker.conf with key=value lines", nul)
+	}
+	f := &File{data: bytes.Clone(data), last: make(map[string]entry)}
+	var (
+		e    entry
+		join strings.Builder // the lines of e so far
+	)
+	for number, offset := 1, 0; offset < len(data); number++ {
+		line, next := cutLine(data, offset)
+		end := offset + len(line)
+		line = strings.TrimLeft(line, blanks)
+		offset = next
+		open := false // a backslash continues the line
+		if join.Len() == 0 {
+			if line == "" || line[0] == '#' || line[0] == '!' {
+				continue
+			}
+			e = entry{line: number, start: end - len(line)}
+		} else {
+			e.continued = true
+		}
+		e.end = end
+		if backslashes := len(line) - len(strings.TrimRight(line, `\`)); backslashes%2 == 1 {
+			line, open = line[:len(line)-1], true
+		}
+		join.WriteString(line)
+		text := join.String()
+		if text == "" || open && offset < len(data) {
+			continue
+		}
+		join.Reset()
+		if !e.decode(text) {
+			return nil, fmt.Errorf(`line %d: \u is not followed by four hexadecimal digits, so the broker does not start; in a path, write / instead of \`, e.line)
+		}
+		f.entries = append(f.entries, e)
+		f.last[e.key] = e
+	}
+	return f, nil
+}
+
+// blanks are the characters that Java properties treat as white space within a line.
+const blanks = " \t\f"
+
+// cutLine returns the line that starts at offset in data, and the offset of the next line. The line
+// ending (LF, CR or CRLF) is removed.
+func cutLine(data []byte, offset int) (line string, next int) {
+	rest := data[offset:]
+	n := bytes.IndexAny(rest, "\r\n")
+	switch {
+	case n < 0:
+		return string(rest), len(data)
+	case bytes.HasPrefix(rest[n:], []byte("\r\n")):
+		return string(rest[:n]), offset + n + 2
+	}
+	return string(rest[:n]), offset + n + 1
+}
+
+// decode splits a line of broker.conf into a key and a value, and stores them in e. It reports
+// whether all backslash escape sequences in the line are valid.
+func (e *entry) decode(text string) bool {
+	n := 0
+	for ; n < len(text) && strings.IndexByte("=:"+blanks, text[n]) < 0; n++ {
+		if text[n] == '\\' {
+			n++
+		}
+	}
+	rest := strings.TrimLeft(text[n:], blanks)
+	if rest != "" && (rest[0] == '=' || rest[0] == ':') {
+		rest = strings.TrimLeft(rest[1:], blanks)
+	}
+	key, keyOK := unescape(text[:n])
+	value, valueOK := unescape(rest)
+	e.key, e.value, e.rawValue = key, value, rest
+	return keyOK && valueOK
+}
+
+// unescape converts text from ISO 8859-1 to UTF-8 and decodes Java escape sequences such as \t and
+// \uXXXX. It returns false if a \u sequence is malformed. The text must not end with an unpaired
+// backslash.
+func unescape(text string) (string, bool) {
+	units := make([]uint16, 0, len(text))
+	for i := 0; i < len(text); i++ {
+		c := uint16(text[i])
+		if c == '\\' {
+			i++
+			c = uint16(text[i])
+			if control := strings.IndexByte("tnrf", text[i]); control >= 0 {
+				c = uint16("\t\n\r\f"[control])
+			} else if c == 'u' {
+				n, err := strconv.ParseUint(text[i+1:min(i+5, len(text))], 16, 16)
+				if i += 4; err != nil || i >= len(text) {
+					return "", false
+				}
+				c = uint16(n)
+			}
+		}
+		units = append(units, c)
+	}
+	return string(utf16.Decode(units)), true
+}
+
+// escape encodes a value for a Java properties file. It is the inverse of unescape.
+func escape(value string) string {
+	var b strings.Builder
+	for i, c := range utf16.Encode([]rune(value)) {
+		switch {
+		case c < ' ' || c > '~':
+			fmt.Fprintf(&b, `\u%04x`, c)
+		case c == '\\' || i == 0 && strings.ContainsRune(" =:", rune(c)):
+			b.WriteString(`\` + string(rune(c)))
+		default:
+			b.WriteByte(byte(c))
+		}
+	}
+	return b.String()
+}
+
+// With returns the contents of the file, followed by a line for each of the changes. RocketMQ uses the
+// last line that sets a key.
+func (f *File) With(changes map[string]string) []byte {
+	out := append(bytes.Clone(f.data), "\n\n"...) // an empty line ends any continuation
+	for _, key := range slices.Sorted(maps.Keys(changes)) {
+		out = append(out, key+"="+escape(changes[key])+"\n"...)
+	}
+	return out
+}

@@ -1,0 +1,151 @@
+package enginestore
+
+import (
+	"errors"
+	"fmt"
+	"maps"
+	"math"
+	"reflect"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"commitlab/bench/workload"
+	"commitlab/engine"
+)
+
+// A field is a field of engine.Options that can be set by name. The name is that of the field, with a
+// lower-case first letter. A field DisableX is the on/off option x.
+type field struct {
+	name     string
+	index    int
+	inverted bool // the field is true when the option is off
+}
+
+// fields lists the options that have an entry in optionDocs, in declaration order.
+var fields = func() (all []field) {
+	t := reflect.TypeFor[engine.Options]()
+	for i := range t.NumField() {
+		name, inverted := strings.CutPrefix(t.Field(i).Name, "Disable")
+		name = strings.ToLower(name[:1]) + name[1:]
+		if _, ok := optionDocs[name]; ok {
+			all = append(all, field{name, i, inverted})
+		}
+	}
+	return all
+}()
+
+func (f field) in(o *engine.Options) reflect.Value { return reflect.ValueOf(o).Elem().Field(f.index) }
+
+var durationType = reflect.TypeFor[time.Duration]()
+
+// set parses a value. It leaves ranges and enumerated values to engine.Options.Resolve.
+func (f field) set(o *engine.Options, value string) error {
+	var n int64
+	var err error
+	var want string
+	v := f.in(o)
+	switch {
+	case v.Kind() == reflect.String:
+		v.SetString(value)
+		return nil
+	case v.Kind() == reflect.Bool:
+		on := value == "on" || value == "true"
+		if !on && value != "off" && value != "false" {
+			return fmt.Errorf("option %s: got %q, want on or off", f.name, value)
+		}
+		v.SetBool(on != f.inverted)
+		return nil
+	case v.Type() == durationType:
+		var d time.Duration
+		d, err = time.ParseDuration(value)
+		n, want = int64(d), "a duration with a unit, such as 500ms or 10s"
+	case strings.HasSuffix(f.name, "Bytes"):
+		n, err = workload.ParseBytes(value)
+		want = "bytes (B, not b for bits) such as 1048576, 64KiB or 1GiB"
+	default:
+		n, err = strconv.ParseInt(value, 10, 64)
+		want = "a whole number"
+	}
+	if err != nil {
+		return fmt.Errorf("option %s: got %q, want %s", f.name, value, want)
+	}
+	v.SetInt(n)
+	return nil
+}
+
+// renamed maps the names that options had in version 0.2 to their current ones.
+var renamed = map[string]string{
+	"syncFlushTimeout":     "putTimeout",
+	"pageCacheBusyTimeout": "appendStallTimeout",
+}
+
+// apply changes the options that settings names. The error lists every invalid setting.
+func apply(o *engine.Options, settings map[string]string) error {
+	var errs []error
+	for _, name := range slices.Sorted(maps.Keys(settings)) {
+		if i := slices.IndexFunc(fields, func(f field) bool { return f.name == name }); i >= 0 {
+			errs = append(errs, fields[i].set(o, settings[name]))
+		} else if current, ok := renamed[name]; ok {
+			errs = append(errs, fmt.Errorf("option %s is now called %s", name, current))
+		} else if reason, ok := reserved[name]; ok {
+			errs = append(errs, fmt.Errorf("option %s cannot be set: %s", name, reason))
+		} else {
+			errs = append(errs, fmt.Errorf("option %q does not exist; loadgen list --options shows those that do", name))
+		}
+	}
+	return errors.Join(errs...)
+}
+
+// settingsOf returns the options that are not zero, in the form that apply accepts.
+func settingsOf(o engine.Options) map[string]string {
+	settings := make(map[string]string)
+	for _, f := range fields {
+		switch v := f.in(&o); {
+		case v.IsZero():
+		case v.Kind() != reflect.Bool:
+			settings[f.name] = fmt.Sprint(v.Interface())
+		case f.inverted:
+			settings[f.name] = "off"
+		default:
+			settings[f.name] = "on"
+		}
+	}
+	return settings
+}
+
+// An Option describes a setting that Program accepts.
+type Option struct {
+	Name  string
+	Doc   string
+	Takes string // accepted values
+}
+
+// Options describes all settings, in the order of the fields of engine.Options.
+func Options() (all []Option) {
+	for _, f := range fields {
+		all = append(all, Option{Name: f.name, Doc: optionDocs[f.name], Takes: f.accepted()})
+	}
+	return all
+}
+
+// accepted describes the values that an option accepts. It sets an invalid value and quotes the
+// engine's error, so that the ranges are defined in only one place.
+func (f field) accepted() string {
+	var o engine.Options
+	switch v := f.in(&o); {
+	case v.Kind() == reflect.Bool:
+		return "on, off"
+	case v.CanInt():
+		v.SetInt(math.MinInt32)
+	default:
+		v.SetString("?")
+	}
+	_, err := o.Resolve()
+	_, rest, _ := strings.Cut(fmt.Sprint(err), " "+f.name+": got ")
+	line, _, _ := strings.Cut(rest, "\n")
+	_, expected, _ := strings.Cut(line, ", expected ")
+	expected, _, _ = strings.Cut(expected, ";")
+	return expected
+}

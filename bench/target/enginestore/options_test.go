@@ -1,0 +1,56 @@
+package enginestore
+
+import (
+	"reflect"
+	"strings"
+	"testing"
+	"time"
+
+	"commitlab/bench/target/configs"
+	"commitlab/engine"
+)
+
+func TestProgram_PassesOptionsToTheStore(t *testing.T) {
+	for _, c := range configs.All {
+		program, err := Program("loadgen", c.Name, map[string]string{
+			"advise": "random", "maxBodyBytes": "64KiB", "flushInterval": "1.5s", "flushLeastPages": "7", "index": "off", "warmUp": "false",
+		})
+		if err != nil {
+			t.Fatal(err)
+		}
+		want := c.Options
+		want.Advise, want.MaxBodyBytes, want.FlushInterval = engine.AdviseRandom, 64<<10, 1500*time.Millisecond
+		want.FlushLeastPages, want.DisableIndex, want.WarmUp = 7, true, false
+		var got engine.Options
+		if err := apply(&got, program.Settings); err != nil || !reflect.DeepEqual(got, want) {
+			t.Errorf("%s:\ngot  %+v, %v\nwant %+v", c.Name, got, err, want)
+		}
+	}
+}
+
+func TestProgram_NamesAnInvalidSetting(t *testing.T) {
+	for name, value := range map[string]string{
+		"maxBodyBytes": "64Mbit", "flushInterval": "500", "flushLeastPages": "few", "index": "maybe", "advise": "well", "logger": "x", "maxLogBytes": "1GiB",
+	} {
+		if _, err := Program("loadgen", "tuned", map[string]string{name: value}); err == nil || !strings.Contains(err.Error(), name) {
+			t.Errorf("%s=%s: got %v", name, value, err)
+		}
+	}
+}
+
+func TestOptions_CoverEveryField(t *testing.T) {
+	settable := 0
+	for _, f := range reflect.VisibleFields(reflect.TypeFor[engine.Options]()) {
+		if needsAProgram := f.Type.Kind() == reflect.Func || f.Name == "Logger" || f.Name == "Replicated"; f.IsExported() && !needsAProgram {
+			settable++
+		}
+	}
+	if len(fields) != len(optionDocs) || len(fields)+len(reserved) != settable {
+		t.Errorf("the engine has %d options; %d are reserved and %d documented, of which %d exist", settable, len(reserved), len(optionDocs), len(fields))
+	}
+	for _, o := range Options() {
+		if o.Takes == "" || o.Name == "syncPath" && o.Takes != "msync, pwrite" {
+			t.Errorf("%s takes %q", o.Name, o.Takes)
+		}
+	}
+}

@@ -1,0 +1,61 @@
+package enginestore
+
+import (
+	"os"
+	"os/signal"
+	"slices"
+	"strings"
+	"syscall"
+
+	"commitlab/bench/explain/profile"
+	"commitlab/bench/target"
+)
+
+// These environment variables ask the store's process for profiles, and the signal starts them.
+const (
+	profileDirVariable   = "COMMITLAB_PROFILE_DIR"
+	profileKindsVariable = "COMMITLAB_PROFILE_KINDS"
+	profileSignal        = syscall.SIGUSR1
+)
+
+// WithProfiles returns a program that records profiles from the call of ready until its input ends.
+// It then writes them to dir, which must exist; see profile.Kind.Path. p must come from Program.
+func WithProfiles(p target.Program, dir string, kinds []profile.Kind) (_ target.Program, ready func(pid int)) {
+	var names []string
+	for _, k := range kinds {
+		names = append(names, string(k))
+	}
+	p.Env = append(slices.Clip(p.Env), profileDirVariable+"="+dir, profileKindsVariable+"="+strings.Join(names, ","))
+	return p, func(pid int) {
+		_ = syscall.Kill(pid, profileSignal) // the generator notices if the store has exited
+	}
+}
+
+// awaitProfiles prepares the profiles that the environment asks for. The function that it returns
+// writes them, if the signal has started them.
+func awaitProfiles() (finish func() error, err error) {
+	kinds, err := profile.ParseKinds(os.Getenv(profileKindsVariable))
+	if err != nil {
+		return nil, err
+	}
+	start, closing, done := make(chan os.Signal, 1), make(chan struct{}), make(chan error)
+	signal.Notify(start, profileSignal)
+	go func() {
+		var err error
+		select {
+		case <-closing:
+		case <-start:
+			var write func() error
+			if write, err = profile.Start(os.Getenv(profileDirVariable), kinds); err == nil {
+				<-closing
+				err = write()
+			}
+		}
+		done <- err
+	}()
+	return func() error {
+		signal.Stop(start)
+		close(closing)
+		return <-done
+	}, nil
+}

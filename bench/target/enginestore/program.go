@@ -1,0 +1,42 @@
+// Package enginestore runs this module's engine as a store of the lab. [Program] tells the generator
+// how to start it, and [Serve] runs in the child process.
+package enginestore
+
+import (
+	"fmt"
+	"strings"
+
+	"commitlab/bench/target"
+	"commitlab/bench/target/configs"
+	"commitlab/engine"
+)
+
+// Program returns the program for one of configs.All, with the options in set changed; see Options.
+// The executable must call Serve if its argument is "serve". The error lists every invalid setting.
+func Program(executable, config string, set map[string]string) (target.Program, error) {
+	var names []string
+	for _, c := range configs.All {
+		if c.Name != config {
+			names = append(names, c.Name)
+			continue
+		}
+		if err := apply(&c.Options, set); err != nil {
+			return target.Program{}, err
+		}
+		if _, err := c.Options.Resolve(); err != nil {
+			return target.Program{}, err
+		}
+		return target.Program{Command: []string{executable, "serve"}, Settings: settingsOf(c.Options)}, nil
+	}
+	return target.Program{}, fmt.Errorf("the engine has no configuration %q; want one of %s", config, strings.Join(names, ", "))
+}
+
+// OptionsOf returns the resolved options of a program that Program returned, before the workload
+// sets the size of the log files, the flush mode and the memory.
+func OptionsOf(p target.Program) (engine.Options, error) {
+	var o engine.Options
+	if err := apply(&o, p.Settings); err != nil {
+		return o, err
+	}
+	return o.Resolve()
+}

@@ -1,0 +1,206 @@
+package remoting
+
+import (
+	"bytes"
+	"encoding/binary"
+	"encoding/json"
+	"fmt"
+	"strconv"
+	"strings"
+
+	"commitlab/bench/target"
+)
+
+// Requests and responses have the same form. The length counts the bytes after it, and the format is
+// 0 for a JSON header:
+//
+//	0        4        5               8
+//	│ length │ format │ header length │ header … │ body …
+const prefixBytes = 8
+
+var be = binary.BigEndian
+
+// These are the codes of requests.
+const (
+	codePull        = 11
+	codeQuery       = 12
+	codeCreateTopic = 17
+	codeGetConfig   = 26
+	codeMaxOffset   = 30
+	codeCreateGroup = 200
+	codeDeleteGroup = 207
+	codeDeleteTopic = 215
+	codeSend        = 310
+	codeSendBatch   = 320
+)
+
+// These are the codes of responses that the client acts on.
+const (
+	codeSuccess       = 0
+	codeSystemBusy    = 2
+	codeFlushTimeout  = 10
+	codePullNotFound  = 19
+	codePullRetry     = 20
+	codePullMoved     = 21
+	codeQueryNotFound = 22
+)
+
+// codeNames has RocketMQ's names of the failures that a send can have.
+var codeNames = map[int]string{
+	1: "SYSTEM_ERROR", codeSystemBusy: "SYSTEM_BUSY", codeFlushTimeout: "FLUSH_DISK_TIMEOUT",
+	11: "SLAVE_NOT_AVAILABLE", 12: "FLUSH_SLAVE_TIMEOUT",
+	13: "MESSAGE_ILLEGAL", 14: "SERVICE_NOT_AVAILABLE", 16: "NO_PERMISSION", 17: "TOPIC_NOT_EXIST",
+}
+
+// These are the bits of a header's flag.
+const (
+	flagResponse = 1 << iota
+	flagOneWay
+)
+
+// A request is appended to a buffer piece by piece: begin, the fields, and end.
+type request struct {
+	b     []byte
+	start int // of the request in b
+}
+
+func begin(b []byte, code int, id uint32, flag int) request {
+	const clientVersion = "413" // 5.0.0
+	r := request{append(b, make([]byte, prefixBytes)...), len(b)}
+	r.b = strconv.AppendInt(append(r.b, `{"language":"GO","version":`+clientVersion+`,"code":`...), int64(code), 10)
+	r.b = strconv.AppendInt(append(r.b, `,"opaque":`...), int64(id), 10)
+	r.b = strconv.AppendInt(append(r.b, `,"flag":`...), int64(flag), 10)
+	r.b = append(r.b, `,"extFields":{`...)
+	return r
+}
+
+// text adds a field. The value must be ASCII without quotes or backslashes.
+func (r *request) text(name, value string) {
+	r.b = append(append(append(r.b, '"'), name...), `":"`...)
+	for i := range len(value) {
+		if c := value[i]; c < ' ' {
+			r.b = append(r.b, '\\', 'u', '0', '0', '0'+c>>4, "0123456789abcdef"[c&15])
+		} else {
+			r.b = append(r.b, c)
+		}
+	}
+	r.b = append(r.b, `",`...)
+}
+
+func (r *request) number(name string, value int64) {
+	r.b = append(append(append(r.b, '"'), name...), `":"`...)
+	r.b = append(strconv.AppendInt(r.b, value, 10), `",`...)
+}
+
+// end completes the request and returns the buffer.
+func (r *request) end(body []byte) []byte {
+	b := append(bytes.TrimSuffix(r.b, []byte(",")), "}}"...)
+	header := len(b) - r.start - prefixBytes
+	be.PutUint32(b[r.start:], uint32(4+header+len(body)))
+	be.PutUint32(b[r.start+4:], uint32(header))
+	return append(b, body...)
+}
+
+// A response holds the parts of a response that the client uses.
+type response struct {
+	Code   int    `json:"code"`
+	ID     uint32 `json:"opaque"`
+	Flag   int    `json:"flag"`
+	Remark string `json:"remark"`
+	Fields struct {
+		MessageIDs  string `json:"msgId"`
+		QueueOffset int64  `json:"queueOffset,string"`
+		NextOffset  int64  `json:"nextBeginOffset,string"`
+	} `json:"extFields"`
+	body []byte
+}
+
+// decode sets r to the response at the start of b, and returns its size. If that exceeds len(b), the
+// response is incomplete and r is not valid. The body points into b. The error wraps
+// target.ErrProtocol.
+func (r *response) decode(b []byte) (size int, err error) {
+	if len(b) < prefixBytes {
+		return prefixBytes, nil
+	}
+	length, format, header := be.Uint32(b), b[4], be.Uint32(b[4:])&(1<<24-1)
+	switch {
+	case length > target.MaxPayloadBytes || 4+header > length || format > 1:
+		return 0, fmt.Errorf("%w: want a response of a RocketMQ broker, got the bytes %q", target.ErrProtocol, b[:min(len(b), 32)])
+	case format == 1:
+		return 0, fmt.Errorf("%w: the broker runs with rocketmq.serialize.type=ROCKETMQ, but only the default, JSON, is supported", target.ErrProtocol)
+	}
+	if size = 4 + int(length); size > len(b) {
+		return size, nil
+	}
+	*r = response{body: b[prefixBytes+header : size]}
+	if err := json.Unmarshal(b[prefixBytes:prefixBytes+header], r); err != nil {
+		return 0, fmt.Errorf("%w: the header of a response: %w", target.ErrProtocol, err)
+	}
+	return size, nil
+}
+
+// failure describes a failed request as "REASON: remark". The reason is the word in brackets at the
+// start of the remark, such as TIMEOUT_CLEAN_QUEUE, or else the name of the code.
+func (r *response) failure() string {
+	if rest, ok := strings.CutPrefix(r.Remark, "["); ok {
+		if reason, remark, ok := strings.Cut(rest, "]"); ok {
+			return reason + ": " + remark
+		}
+	}
+	reason, ok := codeNames[r.Code]
+	if !ok {
+		reason = "code " + strconv.Itoa(r.Code)
+	}
+	return strings.TrimSuffix(reason+": "+r.Remark, ": ")
+}
+
+// busy reports whether a failed send may succeed later. If the next log file is late, only the
+// remark says so.
+func (r *response) busy() bool {
+	return r.Code == codeSystemBusy || r.Code == codeFlushTimeout || strings.Contains(r.Remark, "busy")
+}
+
+// position returns where the first message of a send is in the log. Its ID ends with that number.
+func (r *response) position() (int64, error) {
+	const digits = 16
+	id, _, _ := strings.Cut(r.Fields.MessageIDs, ",")
+	position, err := strconv.ParseUint(id[max(len(id)-digits, 0):], 16, 63)
+	if err != nil {
+		return 0, fmt.Errorf("%w: a send returned the message ID %.80q, want hexadecimal digits", target.ErrProtocol, id)
+	}
+	return int64(position), nil
+}
+
+// appendProperty appends one of a message's properties to the others.
+func appendProperty(b []byte, name string, value []byte) []byte {
+	return append(append(append(append(b, name...), 1), value...), 2)
+}
+
+// appendBatched appends a message to the body of a batch.
+func appendBatched(b, body, properties []byte) []byte {
+	const unused = 12 // magic number, checksum and flag
+	b = be.AppendUint32(b, uint32(4+unused+4+len(body)+2+len(properties)))
+	b = append(be.AppendUint32(append(b, make([]byte, unused)...), uint32(len(body))), body...)
+	return append(be.AppendUint16(b, uint16(len(properties))), properties...)
+}
+
+// cutRecord decodes the first commit log record in the body of a response. The trailer holds the
+// record's topic and properties. The results point into b.
+func cutRecord(b []byte) (r target.Record, trailer, rest []byte, err error) {
+	const (
+		queueOffsetAt, sysFlagAt = 20, 36
+		// The body follows two hosts, each of which is longer if a bit of the flag marks it as IPv6.
+		bodyAtWithIPv4, ipv6Extra = 88, 12
+		bornIPv6, storeIPv6       = 4, 5
+	)
+	if len(b) >= bodyAtWithIPv4 {
+		size, flag := int(be.Uint32(b)), int(be.Uint32(b[sysFlagAt:]))
+		bodyAt := bodyAtWithIPv4 + ipv6Extra*(flag>>bornIPv6&1+flag>>storeIPv6&1)
+		if bodyAt <= size && size <= len(b) {
+			if end := bodyAt + int(be.Uint32(b[bodyAt-4:])); end <= size {
+				return target.Record{Offset: int64(be.Uint64(b[queueOffsetAt:])), Body: b[bodyAt:end]}, b[end:size], b[size:], nil
+			}
+		}
+	}
+	return r, nil, nil, fmt.Errorf("%w: the last %d bytes of a response are not a whole record", target.ErrProtocol, len(b))
+}

@@ -1,0 +1,143 @@
+// Package rocketmq runs the published Apache RocketMQ in the lab: its store alone, or a whole broker.
+// The Java program in this directory, which run.sh builds and starts, also serves the compatibility
+// tests.
+//
+// The store alone gets the calls that a broker makes, without the network. In both forms, the decision
+// when to delete a file is not RocketMQ's; the generator makes it for every store.
+package rocketmq
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+	"fmt"
+	"maps"
+	"os/exec"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"commitlab/bench/target"
+	"commitlab/bench/workload"
+)
+
+// A Config is a version of RocketMQ's store or broker with its default settings.
+type Config struct {
+	Name                string
+	Doc                 string // one line for help texts
+	generation, command string // the arguments of run.sh
+}
+
+// Broker is the name of the configuration that is a whole broker.
+const Broker = "broker"
+
+// Configs lists the configurations.
+var Configs = []Config{
+	{"rocketmq", "the Java store of Apache RocketMQ 5.5.1, with its defaults", "v5", "serve"},
+	{"rocketmq-4", "the Java store of Apache RocketMQ 4.9.8, with its defaults", "v4", "serve"},
+	{Broker, "a whole broker of Apache RocketMQ 5.5.1 with its defaults, over the network", "v5", "broker"},
+}
+
+// WarmUp is the time under load in which a JVM compiles most of its code.
+const WarmUp = 8 * time.Second
+
+// defaultJVM holds the JVM's flags. As in RocketMQ's start script, the heap has a fixed size and is
+// pre-touched. It is smaller than in that script, because the lab has at most 64 MiB of puts in flight.
+// MaxDirectMemorySize allocates nothing; it only allows a large transient pool.
+const defaultJVM = "-Xms512m -Xmx512m -XX:+UseG1GC -XX:+AlwaysPreTouch -XX:MaxDirectMemorySize=64g"
+
+// Program returns the program for one of Configs. It first builds it with Maven if necessary, which
+// may take minutes. If that is not possible, the error wraps target.ErrUnavailable.
+//
+// The setting "jvm" replaces the JVM's flags. The others are keys of broker.conf, which for the store
+// alone must be the store's. It refuses to open if one is unknown or would have no effect. Those that
+// start with mappedFileSize may have a unit, as in 64MiB.
+func Program(ctx context.Context, config string, set map[string]string) (target.Program, error) {
+	i := slices.IndexFunc(Configs, func(c Config) bool { return c.Name == config })
+	if i < 0 {
+		return target.Program{}, fmt.Errorf("RocketMQ has no configuration %q; see loadgen list", config)
+	}
+	jvm, settings := cmp.Or(set["jvm"], defaultJVM), maps.Clone(set)
+	delete(settings, "jvm")
+	for name, value := range settings {
+		if config == Broker && Replaced(name) {
+			return target.Program{}, fmt.Errorf("setting %s cannot be set: the lab chooses a broker's %s", name, ReplacedKinds)
+		}
+		if strings.HasPrefix(name, "mappedFileSize") {
+			n, err := workload.ParseBytes(value)
+			if err != nil {
+				return target.Program{}, fmt.Errorf("setting %s: %w", name, err)
+			}
+			settings[name] = strconv.FormatInt(n, 10)
+		}
+	}
+	startup, err := startupBytes(jvm, settings)
+	if err != nil {
+		return target.Program{}, err
+	}
+	script, err := build(ctx, Configs[i].generation)
+	if err != nil {
+		return target.Program{}, err
+	}
+	return target.Program{
+		Command: []string{script, Configs[i].generation, Configs[i].command}, Env: []string{"JAVA_OPTIONS=" + jvm},
+		Settings: settings, StartupBytes: startup, WarmUp: WarmUp,
+	}, nil
+}
+
+// ReplacedKinds says in words what Replaced matches.
+const ReplacedKinds = "paths, addresses, replication, authentication, retention, log file size and delay levels"
+
+var replaced = regexp.MustCompile(`(?i:path|addr|ip[12]$|rocketmqHome|plugin|^metrics|^acl|^authenti|^authori|usetls|` +
+	`dleger|controller|replica|slaveActing|duplicationEnable|allAckInSync)|Port$|` +
+	`^(brokerRole|brokerId|fileReservedTime|deleteWhen|cleanFileForciblyEnable|mappedFileSizeCommitLog|messageDelayLevel)$`)
+
+// Replaced reports whether the lab's broker has its own value for a key of broker.conf. That keeps
+// the broker in its directory and away from other machines, and leaves deletions to the generator.
+func Replaced(key string) bool { return replaced.MatchString(key) }
+
+// build builds the Java program unless that has been done, and returns the path of its run.sh.
+func build(ctx context.Context, generation string) (script string, err error) {
+	dir, err := unpackSources()
+	if err != nil {
+		return "", fmt.Errorf("%w: copy the Java sources to the user's cache directory: %w", target.ErrUnavailable, err)
+	}
+	script = filepath.Join(dir, "run.sh")
+	cmd := exec.CommandContext(ctx, script, generation, "build")
+	cmd.WaitDelay = time.Second
+	output, err := cmd.CombinedOutput()
+	if ctx.Err() != nil {
+		return "", context.Cause(ctx)
+	}
+	if err != nil {
+		output = bytes.TrimSpace(output)
+		reason := string(output[bytes.LastIndexByte(output, '\n')+1:])
+		return "", fmt.Errorf("%w: %s", target.ErrUnavailable, cmp.Or(reason, err.Error()))
+	}
+	return script, nil
+}
+
+// maxHeap matches the last flag -Xmx, which is the one that applies.
+var maxHeap = regexp.MustCompile(`.*-Xmx(\d+)([kKmMgG]?)(?:\s|$)`)
+
+// startupBytes returns an upper bound on the anonymous memory of the JVM.
+func startupBytes(jvm string, settings map[string]string) (int64, error) {
+	const (
+		outsideHeap = 512 << 20 // code, threads and small direct buffers
+		largestFile = 2 << 30   // each buffer of the transient pool has the size of a log file
+	)
+	flag := maxHeap.FindStringSubmatch(jvm)
+	if flag == nil {
+		return 0, fmt.Errorf("setting jvm: got %q, want flags that include the size of the heap, such as -Xmx1g", jvm)
+	}
+	heap, _ := strconv.ParseInt(flag[1], 10, 64) // the JVM rejects a number that is out of range
+	total := heap<<map[string]int{"k": 10, "m": 20, "g": 30}[strings.ToLower(flag[2])] + outsideHeap
+	if settings["transientStorePoolEnable"] == "true" {
+		buffers, _ := strconv.ParseInt(settings["transientStorePoolSize"], 10, 32) // the store rejects a bad value
+		total += cmp.Or(max(buffers, 0), 5) * largestFile
+	}
+	return total, nil
+}

@@ -1,0 +1,241 @@
+package targettest
+
+import (
+	"bytes"
+	"errors"
+	"fmt"
+	"math"
+	"math/rand/v2"
+	"runtime"
+	"slices"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"commitlab/bench/target"
+)
+
+// A memory is a running test store.
+type memory struct {
+	Store
+	setup    target.Setup
+	events   *target.Events
+	arrivals chan arrival
+	fillPuts atomic.Int64
+
+	putMu    sync.Mutex
+	puts     int       // guarded by putMu; not counting the fill
+	firstPut time.Time // guarded by putMu
+	putBytes int       // guarded by putMu; of the body of the last put
+	putPace  pace      // guarded by putMu
+
+	mu         sync.Mutex
+	queues     []queue // guarded by mu
+	unindexed  bool    // guarded by mu
+	start, end int64   // guarded by mu; of the log
+}
+
+type queue struct {
+	first   int64 // offset of records[0]
+	records []record
+}
+
+type record struct {
+	target.Message
+	position int64
+}
+
+type arrival struct {
+	queue uint32
+	end   int64
+	due   time.Time
+}
+
+func (s Store) open(setup target.Setup, events *target.Events) (target.Store, target.Opened, error) {
+	for name := range setup.Settings {
+		return nil, target.Opened{}, fmt.Errorf("unknown setting %q", name)
+	}
+	s.PutsPerSecond *= math.Exp(s.Noise * rand.NormFloat64())
+	m := &memory{
+		Store: s, setup: setup, events: events, arrivals: make(chan arrival, 1<<18),
+		queues: make([]queue, setup.Topics*setup.Queues),
+	}
+	go func() {
+		var p pace
+		for a := range m.arrivals {
+			p.wait(s.DispatchPerSecond, 0)
+			time.Sleep(time.Until(a.due))
+			events.Arrived(a.queue, a.end)
+		}
+	}()
+	return m, target.Opened{Store: "test store", Durability: "none", Backlog: s.Buffer > 0}, nil
+}
+
+// A pace limits the rate of calls.
+type pace struct{ next time.Time }
+
+// wait makes up for late wake-ups, but saves up no more than 10 ms of idle time. Calls may be
+// early by the time ahead.
+func (p *pace) wait(perSecond float64, ahead time.Duration) {
+	if perSecond == 0 {
+		return
+	}
+	if earliest := time.Now().Add(-10 * time.Millisecond); p.next.Before(earliest) {
+		p.next = earliest
+	}
+	p.next = p.next.Add(time.Duration(float64(time.Second) / perSecond))
+	time.Sleep(time.Until(p.next) - ahead)
+}
+
+func (m *memory) Close() error { return nil }
+
+func (m *memory) Worker() func(request, reply *target.Frame) error {
+	return func(request, reply *target.Frame) error {
+		if request.Op == target.OpPut {
+			return m.put(request, reply)
+		}
+		if request.Op == target.OpBacklog {
+			m.putMu.Lock()
+			defer m.putMu.Unlock()
+			reply.Position = int64(max(time.Until(m.putPace.next), 0).Seconds()*m.PutsPerSecond) * int64(m.putBytes)
+			return nil
+		}
+		if request.Op == target.OpQuery {
+			time.Sleep(m.LookupDelay)
+		}
+		m.mu.Lock()
+		defer m.mu.Unlock()
+		switch request.Op {
+		case target.OpGet:
+			m.get(request, reply)
+		case target.OpQuery:
+			records := m.queues[request.Queue].records // the generator names the message's own queue
+			if i := slices.IndexFunc(records, func(r record) bool { return bytes.Equal(r.Key, request.Payload) }); i >= 0 && !m.unindexed {
+				reply.Count, reply.Payload = 1, target.Record{Body: records[i].Body}.Append(reply.Payload)
+			}
+		case target.OpDelete:
+			m.deleteOldest()
+			reply.Position = m.start
+		}
+		return nil
+	}
+}
+
+// admit delays a put according to the store's capacity and stalls, and returns the fault to inject.
+func (m *memory) admit(bodyBytes int) (fault string) {
+	m.putMu.Lock()
+	defer m.putMu.Unlock()
+	if m.puts++; m.puts == 1 {
+		m.firstPut = time.Now()
+	}
+	m.putBytes = bodyBytes
+	m.putPace.wait(m.PutsPerSecond, m.Buffer)
+	if m.StallEvery > 0 {
+		if left := m.StallEvery - time.Since(m.firstPut)%m.StallEvery; left < m.Stall {
+			time.Sleep(left)
+		}
+	}
+	if m.puts == m.FaultAt {
+		return m.Fault
+	}
+	return ""
+}
+
+func (m *memory) put(request, reply *target.Frame) (err error) {
+	fault, filling := "", request.Flags&target.NoWait != 0
+	if filling {
+		number := m.fillPuts.Add(1)
+		if number <= m.BusyPuts {
+			return target.ErrBusy
+		}
+	} else {
+		first, _, _ := target.CutMessage(request.Payload) // the error is returned below
+		fault = m.admit(len(first.Body))
+		time.Sleep(m.PutDelay)
+	}
+	switch fault {
+	case Crash:
+		panic("planned crash")
+	case Hang:
+		time.Sleep(time.Hour)
+	case Pause:
+		time.Sleep(500 * time.Millisecond)
+	case Nonsense:
+		fmt.Println("a log line on standard output")
+	case Balloon:
+		var held [][]byte // in parts, because a small machine refuses one large allocation
+		for range 256 {
+			held = append(held, bytes.Repeat([]byte{1}, 4<<20))
+		}
+		runtime.KeepAlive(held)
+	case Reject:
+		return errors.New("planned rejection")
+	}
+	var batch []target.Message
+	for rest := bytes.Clone(request.Payload); len(rest) > 0; {
+		var message target.Message
+		if message, rest, err = target.CutMessage(rest); err != nil {
+			return err
+		}
+		batch = append(batch, message)
+	}
+	if queue := request.Queue; request.Flags&target.Delayed != 0 {
+		time.AfterFunc(50*time.Millisecond, func() { m.append(queue, batch, "", false) })
+	} else {
+		reply.Offset, reply.Position = m.append(queue, batch, fault, filling)
+	}
+	return nil
+}
+
+// append stores a batch, and returns the offset and position of its first message.
+func (m *memory) append(number uint32, batch []target.Message, fault string, filling bool) (offset, position int64) {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	q := &m.queues[number]
+	offset, position = q.first+int64(len(q.records)), m.end
+	switch fault {
+	case Lose:
+		batch[0].Body = nil
+	case Change:
+		batch[0].Body[len(batch[0].Body)-1]++
+	case Swap:
+		batch[0] = q.records[len(q.records)-1].Message
+	case Repeat:
+		batch = append(batch, batch[0])
+	case Overshoot:
+		m.events.Arrived(number, 1<<62)
+	case Unindex:
+		m.unindexed = true
+	}
+	for _, message := range batch {
+		q.records = append(q.records, record{message, position})
+		m.end += int64(len(message.Body))
+	}
+	if end := q.first + int64(len(q.records)); filling || m.DispatchPerSecond == 0 && m.DispatchDelay == 0 {
+		m.events.Arrived(number, end)
+	} else {
+		m.arrivals <- arrival{number, end, time.Now().Add(m.DispatchDelay)}
+	}
+	return offset, position
+}
+
+func (m *memory) get(request, reply *target.Frame) {
+	q, tags := &m.queues[request.Queue], bytes.Split(request.Payload, []byte("||"))
+	for reply.Offset = max(request.Offset, q.first); reply.Offset < q.first+int64(len(q.records)) && reply.Count < request.Count; reply.Offset++ {
+		r := q.records[reply.Offset-q.first]
+		if r.Body != nil && (len(request.Payload) == 0 || slices.ContainsFunc(tags, func(tag []byte) bool { return bytes.Equal(tag, r.Tag) })) {
+			reply.Count, reply.Payload = reply.Count+1, target.Record{Offset: reply.Offset, Body: r.Body}.Append(reply.Payload)
+		}
+	}
+}
+
+func (m *memory) deleteOldest() {
+	m.start += m.setup.FileBytes
+	for i := range m.queues {
+		for q := &m.queues[i]; len(q.records) > 0 && q.records[0].position < m.start; q.first++ {
+			q.records[0], q.records = record{}, q.records[1:]
+		}
+	}
+	position := m.start - m.setup.FileBytes
+	time.AfterFunc(m.DestroyDelay, func() { m.events.Destroyed(position, m.DestroyDelay) })
+}

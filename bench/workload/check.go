@@ -1,0 +1,143 @@
+package workload
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"commitlab/bench/machine/host"
+)
+
+// Limits of a workload.
+const (
+	maxQueues    = 1 << 20 // of all topics together
+	maxTags      = 10_000
+	maxBatch     = 1024
+	maxProducers = 4096
+	maxGroups    = 64
+	maxRate      = 1e8
+)
+
+// problems collects the invalid fields of a workload.
+type problems []error
+
+func (p *problems) add(format string, args ...any) { *p = append(*p, fmt.Errorf(format, args...)) }
+
+func (p *problems) within(name string, got, least, most float64) {
+	if !(got >= least && got <= most) {
+		p.add("%s: got %s, want %s to %s", name, plain(got), plain(least), plain(most))
+	}
+}
+
+// check returns an error for every invalid field of a workload whose defaults are filled in.
+func (s Spec) check() error {
+	var p problems
+	p.within("topics", float64(s.Topics), 1, maxQueues)
+	p.within("queues", float64(s.Queues), 1, float64(maxQueues/min(max(s.Topics, 1), maxQueues)))
+	p.within("skew", s.Skew, 0, 10)
+	p.within("size of the smallest body", float64(s.Size.Min()), MinBodyBytes, maxBodyBytes)
+	p.within("tags", float64(s.Tags), 0, maxTags)
+	p.within("batch", float64(s.Batch), 1, maxBatch)
+	p.within("delayed", s.Delayed, 0, 1)
+	p.within("producers", float64(s.Producers), 1, maxProducers)
+	p.within("lookups", s.Lookups, 0, maxRate)
+	if put := int64(s.Batch) * int64(s.Size.Max()+recordOverhead); put > maxBodyBytes {
+		p.add("batch: a put can have %v, want at most %v; lower batch or size", Bytes(put), Bytes(maxBodyBytes))
+	}
+	if s.Delayed > 0 && s.Batch > 1 {
+		p.add("delayed: a batch cannot contain delayed messages; set batch to 1")
+	}
+	if s.Log/2 < s.File {
+		p.add("log: got %v, want at least two files of %v; raise log, or set a smaller file", s.Log, s.File)
+	}
+	if s.Memory > 0 && s.Memory < MinMemoryBytes {
+		p.add("memory: got %v, want at least %v", s.Memory, Bytes(MinMemoryBytes))
+	}
+	s.checkSteps(&p)
+	s.checkGroups(&p)
+	return errors.Join(p...)
+}
+
+func (s Spec) checkSteps(p *problems) {
+	if len(s.Steps) > 0 && len(s.Rate) > 1 {
+		p.add("rate: got the ladder %v and a list of steps, want only one of them", s.Rate)
+	}
+	if !s.lags() && (s.CatchUp > 0 || slices.ContainsFunc(s.Steps, func(step Step) bool { return step.CatchUp != nil && *step.CatchUp > 0 })) {
+		p.add("catchUp: no group has a lag, so there is nothing to catch up on")
+	}
+	loads := s.Loads(nil)
+	for i, load := range loads {
+		switch {
+		case load.Offered == 0:
+			p.add("steps[%d]: neither the step nor the workload has a rate", i)
+		case len(s.Steps) == 0 && i > 0 && load.Offered <= loads[i-1].Offered:
+			p.add("rate: got %v after %v, want rising rates; use steps for any other order", s.Rate[i], s.Rate[i-1])
+		default:
+			p.within("rate in messages per second", load.Offered, 0, maxRate)
+		}
+	}
+}
+
+func (s Spec) checkGroups(p *problems) {
+	p.within("number of groups", float64(len(s.Groups)), 0, maxGroups)
+	for i, g := range s.Groups {
+		at := fmt.Sprintf("groups[%d]: ", i)
+		p.within(at+"topics", float64(g.Topics), 1, float64(s.Topics))
+		p.within(at+"tags", float64(g.Tags), 0, float64(s.Tags))
+		lag := float64(g.Lag.Bytes)
+		if loads := s.Loads(nil); len(loads) > 0 {
+			lag += time.Duration(g.Lag.Time).Seconds() * loads[0].Offered * s.RecordBytes()
+		}
+		if lag > float64(s.Log) {
+			p.add("%slag: it is %s of log, but only %v are retained; raise log or use oldest", at, size(lag), s.Log)
+		}
+	}
+}
+
+func size(bytes float64) string { return host.Size(int64(min(bytes, 1<<62))) }
+
+// These estimates of what a store needs hold for RocketMQ's default file sizes.
+const (
+	entryBytes       = 40      // of one message in its queue and in the index
+	entriesPerFile   = 300_000 // of a consume queue
+	indexFileBytes   = 420 << 20
+	queueDiskBytes   = 16 << 10 // directories and first block of a queue
+	queueMemoryBytes = 16 << 10 // open file, mapping and last page of a queue
+	programFiles     = 512      // descriptors or mappings of everything but the queues and the log
+	// openQueues is the number of queues that a store is assumed to keep open at most. A store that
+	// opens them all reports its own error if it cannot.
+	openQueues = 256
+)
+
+// DiskBytes estimates the disk space that a store needs for s, which must have been resolved.
+func (s Spec) DiskBytes() float64 {
+	// Besides the retained log, there are files that are allocated ahead or are being deleted.
+	return float64(s.Log)*s.MessageBytes()/s.RecordBytes() + 4*float64(s.File) + indexFileBytes + float64(s.Topics*s.Queues)*queueDiskBytes
+}
+
+// Fits returns an error that says what s needs, if the machine and the directory that facts
+// describe have too little disk space, memory or files. It ignores limits that are unknown. s must
+// have been resolved.
+func (s Spec) Fits(facts host.Facts) error {
+	var needs []string
+	need := func(amount float64, limit uint64, format string, args ...any) {
+		if limit > 0 && amount > float64(limit) {
+			needs = append(needs, fmt.Sprintf(format, args...))
+		}
+	}
+	queues, messages := float64(s.Topics*s.Queues), float64(s.Log)/s.RecordBytes()
+	disk := s.DiskBytes()
+	need(2*disk, facts.Dir.AvailableBytes, "%s of disk space, but may use only half of the %s that are free", size(disk), host.Size(facts.Dir.AvailableBytes))
+	memory := max(float64(s.Memory), MinMemoryBytes+queues*queueMemoryBytes)
+	need(memory, facts.AvailableBytes, "%s of memory, but only %s are available", size(memory), host.Size(facts.AvailableBytes))
+	open := min(queues, openQueues) + programFiles // a full file needs no descriptor
+	need(open, facts.OpenFiles, "%.0f open files, but the limit is %d (ulimit -n)", open, facts.OpenFiles)
+	mapped := open + float64(s.Log)/float64(s.File) + messages/entriesPerFile
+	need(mapped, facts.MaxMapCount, "%.0f memory mappings, but the limit is %d (vm.max_map_count)", mapped, facts.MaxMapCount)
+	if len(needs) > 0 {
+		return fmt.Errorf("the workload %q does not fit this machine: it needs %s", s.Name, strings.Join(needs, "; and "))
+	}
+	return nil
+}

@@ -1,0 +1,245 @@
+package shape
+
+import (
+	"bytes"
+	"maps"
+	"math"
+	"math/bits"
+	"net/netip"
+	"path/filepath"
+	"slices"
+	"sort"
+	"strings"
+
+	"commitlab/bench/workload"
+	"commitlab/engine/message"
+)
+
+// A sample holds statistics about the records in the sampled ranges of the commit log. Each range
+// is called a window.
+type sample struct {
+	windows int
+	covered int64 // bytes of log in the windows
+	points  timeline
+
+	records, bytes int64 // all records
+	// messages excludes the copies that the broker writes when it delivers a delayed message. The
+	// counts below are of these messages.
+	messages, delayed, system int64
+	tagged, unique, keys      int64
+	sizes                     [32]struct{ count, bytes int64 } // of bodies, by power of two
+	tags                      map[int32]bool                   // by hash
+	topics                    map[string]*topic                // of applications
+	batches                   map[int]int64                    // messages by the size of their put
+
+	// These describe the current window.
+	put     put
+	putSize int
+	latest  point
+}
+
+// A topic counts the sampled messages of one topic.
+type topic struct {
+	messages            int64
+	queues              map[int32]int64 // without delayed messages
+	windows, lastWindow int             // number of windows that hold it, and the last of them
+}
+
+// A put holds the fields that are equal in all records of a batch. Adjacent records with the same
+// values are assumed to have been sent as one batch.
+type put struct {
+	topic            string
+	queue            int32
+	bornMs, storedMs int64
+	producer         netip.AddrPort
+}
+
+func newSample() *sample {
+	return &sample{tags: map[int32]bool{}, topics: map[string]*topic{}, batches: map[int]int64{}}
+}
+
+// isSystem reports whether the broker, not an application, owns a topic.
+func isSystem(topic string) bool {
+	return slices.ContainsFunc([]string{message.RetryTopicPrefix, "%DLQ%", message.LightTopicPrefix, message.ScheduleTopic, "RMQ_SYS_", "rmq_sys_", "TRANS_CHECK_MAX_TIME_TOPIC"},
+		func(prefix string) bool { return strings.HasPrefix(topic, prefix) })
+}
+
+func (s *sample) add(rec *message.Record) {
+	if s.latest == (point{}) {
+		s.points = append(s.points, pointOf(rec))
+	}
+	s.latest = pointOf(rec)
+	s.records++
+	s.bytes += int64(rec.Size)
+
+	name := string(rec.Topic)
+	destination, redirected := rec.Properties.Get(message.PropertyRealTopic)
+	_, timed := rec.Properties.Get("TIMER_DEQUEUE_MS")
+	if timed || bytes.Equal(destination, rec.Topic) && message.TransactionOf(rec.SysFlag) == message.TransactionNone {
+		return // the delivery of a delayed message
+	}
+	s.messages++
+	p := put{name, rec.QueueID, rec.BornTimestamp, rec.StoreTimestamp, rec.BornHost}
+	delayed := name == message.ScheduleTopic || name == message.TimerTopic
+	if p != s.put || delayed {
+		s.endPut()
+	}
+	s.put = p
+	s.putSize++
+	if delayed {
+		s.delayed++
+	}
+
+	size := min(max(len(rec.Body), workload.MinBodyBytes), message.DefaultMaxBodyBytes)
+	class := &s.sizes[bits.Len(uint(size))]
+	class.count++
+	class.bytes += int64(size)
+	values := rec.Properties.DispatchValues()
+	if values.Tags != nil {
+		s.tagged++
+		s.tags[message.StringHash(values.Tags)] = true
+	}
+	if values.UniqueKey != nil {
+		s.unique++
+	}
+	for range rec.Properties.Keys() {
+		s.keys++
+	}
+
+	if redirected && (delayed || name == message.HalfTopic) {
+		name = string(destination)
+	}
+	if isSystem(name) {
+		s.system++
+		return
+	}
+	t := s.topics[name]
+	if t == nil {
+		t = &topic{queues: map[int32]int64{}, lastWindow: -1}
+		s.topics[name] = t
+	}
+	t.messages++
+	if name == p.topic {
+		t.queues[rec.QueueID]++
+	}
+	if t.lastWindow != s.windows {
+		t.windows, t.lastWindow = t.windows+1, s.windows
+	}
+}
+
+func (s *sample) endPut() {
+	s.batches[s.putSize] += int64(s.putSize)
+	s.put, s.putSize = put{}, 0
+}
+
+func (s *sample) endWindow(covered int64) {
+	s.endPut()
+	if s.latest != (point{}) {
+		s.points = append(s.points, s.latest)
+	}
+	s.windows, s.covered, s.latest = s.windows+1, s.covered+covered, point{}
+}
+
+// share returns n divided by the number of sampled messages, excluding messages in system topics.
+func (s *sample) share(n int64) float64 { return float64(n) / float64(s.messages-s.system) }
+
+// batch estimates how many messages the producers send in one batch. The log does not mark batches,
+// so adjacent records with the same queue, producer and timestamps are counted as one batch. The
+// estimate is the median batch size over all sampled messages.
+//
+// If a few queues get most of the traffic, single messages often look like a batch by chance. In
+// that case, batch does not trust an estimate above 1, and returns size 1 with known set to false.
+func (s *sample) batch() (size int, known bool) {
+	var sum int64
+	for _, size = range slices.Sorted(maps.Keys(s.batches)) {
+		if sum += s.batches[size]; 2*sum >= s.messages {
+			break
+		}
+	}
+	var chance float64
+	for _, t := range s.topics {
+		for _, n := range t.queues {
+			chance += s.share(n) * s.share(n)
+		}
+	}
+	// Of single messages, the share (1-chance)² has no neighbour in its queue.
+	if size > 1 && (1-chance)*(1-chance) <= 0.5 {
+		return 1, false
+	}
+	return size, true
+}
+
+// skew estimates how unevenly the messages are spread over the topics, as the exponent of a Zipf
+// distribution. It computes the probability that two sampled messages have the same topic, and
+// returns the exponent for which a Zipf distribution has that probability. Fitting a curve to the
+// message counts of the busiest topics would be less accurate, because a sample tends to
+// overestimate those counts.
+func (s *sample) skew(topics, batch int) float64 {
+	var same float64
+	for _, t := range s.topics {
+		same += s.share(t.messages) * s.share(max(t.messages-int64(batch), 0))
+	}
+	const step, steps = 0.05, 200
+	i := sort.Search(steps, func(i int) bool {
+		var expected float64
+		for _, share := range zipf(topics, (float64(i)+0.5)*step) {
+			expected += share * share
+		}
+		return expected >= same
+	})
+	return float64(i) * step
+}
+
+// zipf returns the fraction of all messages that each topic receives under a Zipf distribution with
+// the exponent skew. The busiest topic comes first.
+func zipf(topics int, skew float64) []float64 {
+	shares, sum := make([]float64, topics), 0.0
+	for i := range shares {
+		shares[i] = math.Pow(float64(i+1), -skew)
+		sum += shares[i]
+	}
+	for i := range shares {
+		shares[i] /= sum
+	}
+	return shares
+}
+
+// maxListedTopics is the maximum number of topic directories that countQueues lists. If there are
+// more topics, the total number of queues is extrapolated.
+const maxListedTopics = 500
+
+// countQueues estimates how many application topics the store has, and how many consume queues
+// those topics have in total.
+func (s *shape) countQueues(r *reader) error {
+	names, rare := slices.Sorted(maps.Keys(s.sample.topics)), 0
+	for _, t := range s.sample.topics {
+		if t.windows == 1 {
+			rare++
+		}
+	}
+	// If many topics were seen only once, the sample has missed others.
+	if s.sample.covered < s.log.end-s.log.first && rare > len(names)/20 {
+		all, err := r.names(s.queueDir)
+		if err != nil {
+			return err
+		}
+		if all = slices.DeleteFunc(all, isSystem); len(all) > len(names) && !slices.Contains(all, "CURRENT") { // not RocksDB
+			names = slices.Sorted(slices.Values(all))
+		}
+	}
+	listed, queues := 0, 0
+	for n := min(len(names), maxListedTopics); listed < n && (listed == 0 || r.within(queueDeadline)); listed++ {
+		name := names[listed*len(names)/n]
+		ids, err := r.numbers(filepath.Join(s.queueDir, filepath.Base(name)))
+		if err != nil {
+			return err
+		}
+		seen := 1
+		if t := s.sample.topics[name]; t != nil {
+			seen = max(seen, len(t.queues))
+		}
+		queues += max(len(ids), seen)
+	}
+	s.topics, s.queues = len(names), queues*len(names)/listed
+	return nil
+}

@@ -1,0 +1,217 @@
+package workload
+
+import (
+	"cmp"
+	"fmt"
+	"math"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"commitlab/bench/machine/host"
+)
+
+// SyncProducers is the default number of producers for a workload with synchronous flush, in which
+// each put waits until its messages are on disk.
+const SyncProducers = 64
+
+// A Spec describes the load on a store: what producers send, who reads it, and how much log
+// and memory there is. It is the content of a workload file. A zero field selects its default.
+type Spec struct {
+	Name string `yaml:"name" json:"name"`
+	// Notes says how this workload differs from the one that was requested, for example because it
+	// was translated from another format. A file cannot set it.
+	Notes []string `yaml:"-" json:"notes,omitempty"`
+
+	// Topics is the number of topics, and Queues the number of queues per topic. Default: 1 each.
+	Topics int `yaml:"topics" json:"topics" check:"positive"`
+	Queues int `yaml:"queues" json:"queues" check:"positive"`
+	// Skew is the exponent of a Zipf distribution over the topics: topic i, counted from 1, gets a
+	// share proportional to i^-Skew. The queues of a topic get equal shares. Default: no skew.
+	Skew float64 `yaml:"skew" json:"skew,omitempty"`
+	// Size is the distribution of body sizes, each at least MinBodyBytes. Default: 1 KiB.
+	Size         Sizes `yaml:"size" json:"size"`
+	Compressible Ratio `yaml:"compressible" json:"compressible,omitempty"`
+	// Tags is the number of distinct tags, which are equally frequent. Default: no tags.
+	Tags int `yaml:"tags" json:"tags,omitempty"`
+	// Batch is the number of messages per put. They go to the same queue. Default: 1.
+	Batch int `yaml:"batch" json:"batch" check:"positive"`
+	// Delayed is the fraction of messages that are sent with the first delay level (1 s). They have
+	// no end-to-end latency, but their delivery is verified. Batches cannot be delayed.
+	Delayed float64 `yaml:"delayed" json:"delayed,omitempty"`
+
+	// Rate lists the append rates of the steps, each of which lasts for Duration and has the rate CatchUp.
+	// By default, a pilot run fits a ladder of rates to the machine.
+	Rate     Rates    `yaml:"rate" json:"rate,omitempty"`
+	Duration Duration `yaml:"duration" json:"duration" check:"positive"` // default: 1.5s
+	// Peak is the peak rate of the real traffic in messages per second. It does not change the load;
+	// the answer compares the highest rate with it.
+	Peak float64 `yaml:"peak" json:"peak,omitempty" check:"rate"`
+	// CatchUp is the number of body bytes per second that each lagging group tries to read.
+	// Default: 10MB/s. Only a Step can set it to 0.
+	CatchUp Bytes `yaml:"catchUp" json:"catchUp,omitempty" check:"rate,positive"`
+	// Steps lists the steps one by one. Rate then has at most one entry.
+	Steps []Step `yaml:"steps" json:"steps,omitempty"`
+	// Arrivals is the interval at which puts reach the broker: all puts that are due within one
+	// interval arrive together at its start. Default: 1ms.
+	Arrivals Duration `yaml:"arrivals" json:"arrivals" check:"positive"`
+	// Producers is the number of threads that put messages. Default: 1, or 64 if Sync is set. A
+	// whole broker uses its own send threads instead.
+	Producers int `yaml:"producers" json:"producers" check:"positive"`
+	// Sync makes each put wait until its messages are on disk.
+	Sync bool `yaml:"sync" json:"sync,omitempty"`
+
+	Groups []Group `yaml:"groups" json:"groups"`
+	// Lookups is the offered number of lookups per second. Each asks for the unique key of a
+	// message that is chosen uniformly from the retained log. Every message has a unique key.
+	Lookups float64 `yaml:"lookups" json:"lookups,omitempty" check:"rate"`
+
+	// Log is the size of the commit log. It is written before the run, and retention then keeps the
+	// log at this size. Default: four files.
+	Log Bytes `yaml:"log" json:"log" check:"positive"`
+	// File is the size of a commit log file. Default: 256 MiB.
+	File Bytes `yaml:"file" json:"file" check:"positive"`
+	// Memory limits the store's process and its page cache. A JVM's own memory is granted in
+	// addition. Default: no limit.
+	Memory Bytes `yaml:"memory" json:"memory,omitempty"`
+}
+
+// A Group is a consumer group. It reads each of its messages once and verifies the body.
+type Group struct {
+	Name string `yaml:"name" json:"name"` // default: group-1, group-2 and so on
+	// Topics is the number of topics that the group subscribes to, starting with the first one.
+	// Default: all.
+	Topics int `yaml:"topics" json:"topics" check:"positive"`
+	// Tags is the number of tags that the group's filter accepts, starting with the first one.
+	// Default: no filter.
+	Tags int `yaml:"tags" json:"tags,omitempty"`
+	// Lag is the group's backlog. A group without one reads each message as soon as it is visible.
+	// A group with one reads at the step's catch-up rate, and starts again when a third of its lag
+	// is left, so that it keeps reading old messages.
+	Lag Lag `yaml:"lag" json:"lag,omitzero"`
+}
+
+// Lag is the distance from the end of the commit log at which a consumer group starts. Its text
+// form is "oldest", a size of log such as 256MiB, or the time in which that much log is written,
+// such as 30s. At most one field is set.
+type Lag struct {
+	Oldest bool
+	Bytes  Bytes
+	Time   Duration
+}
+
+// IsZero reports whether there is no lag.
+func (l Lag) IsZero() bool { return l == Lag{} }
+
+// MarshalText formats the lag in the form that UnmarshalText accepts.
+func (l Lag) MarshalText() ([]byte, error) {
+	switch {
+	case l.Oldest:
+		return []byte("oldest"), nil
+	case l.Time > 0:
+		return l.Time.MarshalText()
+	}
+	return l.Bytes.MarshalText()
+}
+
+// UnmarshalText parses "oldest", a size or a duration.
+func (l *Lag) UnmarshalText(text []byte) error {
+	*l = Lag{Oldest: string(text) == "oldest"}
+	if l.Oldest || l.Time.UnmarshalText(text) == nil || l.Bytes.UnmarshalText(text) == nil {
+		return nil
+	}
+	return fmt.Errorf("got %q, want oldest, a size such as 256MiB or a time such as 30s", text)
+}
+
+// MinBodyBytes is the size of the smallest body, which holds the data for verification.
+const MinBodyBytes = 32
+
+// MinMemoryBytes is the smallest memory limit under which a store can run.
+const MinMemoryBytes = 64 << 20
+
+const defaultCatchUp = 10_000_000
+
+// Resolve returns s with its defaults filled in. The error lists every invalid field.
+func (s Spec) Resolve() (Spec, error) {
+	s.Topics, s.Queues, s.Batch = cmp.Or(s.Topics, 1), cmp.Or(s.Queues, 1), cmp.Or(s.Batch, 1)
+	if s.Sync {
+		s.Producers = cmp.Or(s.Producers, SyncProducers)
+	}
+	s.Producers = cmp.Or(s.Producers, 1)
+	s.Arrivals = cmp.Or(s.Arrivals, Duration(time.Millisecond))
+	s.Duration = cmp.Or(s.Duration, Duration(1500*time.Millisecond))
+	s.File = cmp.Or(s.File, 256<<20)
+	s.Log = cmp.Or(s.Log, 4*s.File)
+	s.Groups = slices.Clone(s.Groups)
+	for i := range s.Groups {
+		g := &s.Groups[i]
+		g.Name, g.Topics = cmp.Or(g.Name, "group-"+strconv.Itoa(i+1)), cmp.Or(g.Topics, s.Topics)
+	}
+	if s.lags() {
+		s.CatchUp = cmp.Or(s.CatchUp, defaultCatchUp)
+	}
+	return s, s.check()
+}
+
+// lags reports whether any group has a lag.
+func (s Spec) lags() bool {
+	return slices.ContainsFunc(s.Groups, func(g Group) bool { return !g.Lag.IsZero() })
+}
+
+// Summary describes s in one line, without its name and its steps. s must have been resolved.
+func (s Spec) Summary() string {
+	parts := []string{host.Size(int64(s.Size.Mean())) + " messages", host.Count(s.Topics*s.Queues, "queue")}
+	if s.Size.Min() < s.Size.Max() {
+		parts[0] += " on average"
+	}
+	add := func(applies bool, part string) {
+		if applies {
+			parts = append(parts, part)
+		}
+	}
+	tailing := len(slices.DeleteFunc(slices.Clone(s.Groups), func(g Group) bool { return !g.Lag.IsZero() }))
+	lagging := host.Count(len(s.Groups)-tailing, "consumer group") + " catching up"
+	if len(s.Steps) == 0 {
+		lagging += " at " + s.CatchUp.String() + "/s"
+	}
+	add(s.Batch > 1, "batches of "+strconv.Itoa(s.Batch))
+	add(s.Sync, "synchronous flush")
+	add(tailing > 0, host.Count(tailing, "consumer group")+" reading new messages")
+	add(s.lags(), lagging)
+	add(s.Lookups > 0, plain(s.Lookups)+" lookups/s")
+	add(true, host.Size(int64(s.Log))+" of log")
+	add(s.Memory > 0, host.Size(int64(s.Memory))+" of memory")
+	return strings.Join(parts, ", ")
+}
+
+// recordOverhead is the approximate number of bytes that a commit log record adds to a body: the
+// fixed fields, the topic and the unique key.
+const recordOverhead = 91 + 8 + 42
+
+// RecordBytes returns the approximate mean size of a commit log record.
+func (s Spec) RecordBytes() float64 { return s.Size.Mean() + recordOverhead }
+
+// MessageBytes returns the approximate mean size of a record with its queue entry and index item.
+func (s Spec) MessageBytes() float64 { return s.RecordBytes() + entryBytes }
+
+// LaggingShares returns the share of all messages that each lagging group reads, from 0 to 1.
+func (s Spec) LaggingShares() (shares []float64) {
+	weight := func(topics int) (sum float64) {
+		for i := range topics {
+			sum += math.Pow(float64(i+1), -s.Skew)
+		}
+		return sum
+	}
+	for _, g := range s.Groups {
+		if g.Lag.IsZero() {
+			continue
+		}
+		share := weight(g.Topics) / weight(s.Topics)
+		if g.Tags > 0 {
+			share *= float64(g.Tags) / float64(s.Tags)
+		}
+		shares = append(shares, share)
+	}
+	return shares
+}
