@@ -12,9 +12,9 @@ import (
 	"strings"
 	"time"
 
+	"commitlab/bench/internal/textfile"
 	"commitlab/bench/result"
 	"commitlab/bench/result/hist"
-	"commitlab/bench/textfile"
 )
 
 // Untagged is the name given to log lines that have no tag.

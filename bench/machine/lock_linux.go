@@ -6,7 +6,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"commitlab/bench/machine/host"
+	"commitlab/bench/internal/human"
 	"commitlab/bench/result"
 )
 
@@ -33,7 +33,7 @@ func CanLock(fileBytes int64) error {
 		remedy = "grant CAP_IPC_LOCK"
 	}
 	if smaller := limit.Max / 2 &^ (1<<20 - 1); smaller > 0 {
-		remedy += ", or use " + host.Size(smaller) + " log files"
+		remedy += ", or use " + human.Size(smaller) + " log files"
 	}
-	return result.Shortfall{What: "mlock", Reason: fmt.Sprintf("needs %s, but ulimit -Hl is %s", host.Size(2*fileBytes), host.Size(limit.Max)), Remedy: remedy}
+	return result.Shortfall{What: "mlock", Reason: fmt.Sprintf("needs %s, but ulimit -Hl is %s", human.Size(2*fileBytes), human.Size(limit.Max)), Remedy: remedy}
 }

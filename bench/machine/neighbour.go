@@ -9,7 +9,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"commitlab/bench/machine/host"
+	"commitlab/bench/internal/human"
 	"commitlab/engine/fsutil"
 )
 
@@ -28,7 +28,7 @@ func startNeighbour(role, dir string, bytesPerSecond int64, cgroup *Cgroup) (*co
 	}
 	fileBytes := int64(min(maxNeighbourFile, usage.Available/4)) &^ (neighbourBlock - 1)
 	if fileBytes == 0 {
-		return nil, fmt.Errorf("start a %s: %s has %s free, want at least %s", role, dir, host.Size(usage.Available), host.Size(4*neighbourBlock))
+		return nil, fmt.Errorf("start a %s: %s has %s free, want at least %s", role, dir, human.Size(usage.Available), human.Size(4*neighbourBlock))
 	}
 	file, err := os.CreateTemp(dir, "neighbour-")
 	if err == nil {

@@ -10,7 +10,7 @@ import (
 	"unicode"
 
 	"commitlab/bench/explain"
-	"commitlab/bench/machine/host"
+	"commitlab/bench/internal/human"
 	"commitlab/bench/report/chart"
 )
 
@@ -98,7 +98,7 @@ func causeGroups(traced []Traced) (groups []causeGroup) {
 	if len(rest) > 0 {
 		sortRows(rest) // a sum of floats depends on their order
 		sum := sumRows("all causes", rest)
-		groups = append(groups, causeGroup{host.Count(len(rest), "more thread"), []causeRow{sum}})
+		groups = append(groups, causeGroup{human.Count(len(rest), "more thread"), []causeRow{sum}})
 	}
 	add(explain.Machine)
 	return groups

@@ -7,7 +7,7 @@ import (
 	"strings"
 
 	"commitlab/bench/compare"
-	"commitlab/bench/machine/host"
+	"commitlab/bench/internal/human"
 	"commitlab/bench/report/chart"
 	"commitlab/bench/result"
 )
@@ -57,7 +57,7 @@ func newOverview(tables []*compare.Table, withIntervals bool) *overview {
 	}
 	m := tables[0].Study.Machine
 	o.Conditions = append(append(o.Conditions, workloads...),
-		fmt.Sprintf("%s of each; machine: %s", host.Count(completeBlocks(tables), "run"), joinKnown(host.Count(m.CPUs, "CPU"), memory(m), m.Dir.FileSystem)))
+		fmt.Sprintf("%s of each; machine: %s", human.Count(completeBlocks(tables), "run"), joinKnown(human.Count(m.CPUs, "CPU"), memory(m), m.Dir.FileSystem)))
 	return o
 }
 

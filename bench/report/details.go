@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"commitlab/bench/compare"
-	"commitlab/bench/machine/host"
+	"commitlab/bench/internal/human"
 	"commitlab/bench/report/chart"
 	"commitlab/bench/result"
 )
@@ -38,7 +38,7 @@ func details(t *compare.Table) []detail {
 					return texts
 				}
 				return slices.Concat([]string{duration(c.StoreCPU)},
-					unless(c.Unknown.Disk, host.Size(int64(c.ReadBytes)), host.Size(int64(c.WrittenBytes)), chart.Significant(1000*c.Reads, 3), chart.Significant(1000*c.Writes, 3), percent(c.DeviceBusy)),
+					unless(c.Unknown.Disk, human.Size(int64(c.ReadBytes)), human.Size(int64(c.WrittenBytes)), chart.Significant(1000*c.Reads, 3), chart.Significant(1000*c.Writes, 3), percent(c.DeviceBusy)),
 					unless(c.Unknown.CPU, percent(c.CPUBusy)), unless(c.Unknown.Stalls, percent(c.CPUStall), percent(c.MemoryStall), percent(c.IOStall)))
 			})},
 		{"All latencies", "All runs of a step together, so one slow run can lift a value. " + fewNote, allLatencies(t)},
@@ -114,7 +114,7 @@ func runGrid(t *compare.Table) *grid {
 		for _, r := range row.Runs {
 			limit, status := "none", joinKnown(string(r.Run.Status), r.Run.Error)
 			if r.Run.MemoryLimitBytes > 0 {
-				limit = host.Size(r.Run.MemoryLimitBytes)
+				limit = human.Size(r.Run.MemoryLimitBytes)
 			}
 			if r.Run.Busy {
 				status += ", busy machine"
@@ -144,7 +144,7 @@ func facts(t *compare.Table) []fact {
 		{"Command", s.Command},
 		{"Started", s.Started.UTC().Format(time.DateTime) + " UTC"},
 		{"Seed", fmt.Sprint(s.Seed)},
-		{"Machine", joinKnown(host.Count(m.CPUs, "CPU"), m.CPUModel, memory(m), m.Virtualisation)},
+		{"Machine", joinKnown(human.Count(m.CPUs, "CPU"), m.CPUModel, memory(m), m.Virtualisation)},
 		{"System", joinKnown(m.OS, m.Arch, m.Kernel)},
 		{"Real disk", joinKnown(m.Dir.Device, m.Dir.DeviceModel, m.Dir.FileSystem, m.Dir.MountOptions)},
 		{"Build", joinKnown(m.GoVersion, revision)},

@@ -8,7 +8,7 @@ import (
 	"strings"
 
 	"commitlab/bench/compare"
-	"commitlab/bench/machine/host"
+	"commitlab/bench/internal/human"
 	"commitlab/bench/report/chart"
 	"commitlab/bench/result"
 )
@@ -24,7 +24,7 @@ func latencyTitle(c *compare.Comparison) string {
 	}
 	title += c.Disk.Suffix()
 	if c.MemoryBytes > 0 && c.MemoryBytes < c.Workload.LogBytes {
-		title += fmt.Sprintf(", with %s of log and %s of memory", host.Size(c.Workload.LogBytes), host.Size(c.MemoryBytes))
+		title += fmt.Sprintf(", with %s of log and %s of memory", human.Size(c.Workload.LogBytes), human.Size(c.MemoryBytes))
 	}
 	return title
 }
@@ -32,7 +32,7 @@ func latencyTitle(c *compare.Comparison) string {
 // rowName returns a name such as "append p99".
 func rowName(c *compare.Comparison, s compare.Statistic) string {
 	if s.Metric == result.Destroy && c.Workload.FileBytes > 0 {
-		return shortName(s) + " (" + host.Size(c.Workload.FileBytes) + ")"
+		return shortName(s) + " (" + human.Size(c.Workload.FileBytes) + ")"
 	}
 	return shortName(s)
 }

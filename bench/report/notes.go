@@ -7,7 +7,7 @@ import (
 	"strings"
 
 	"commitlab/bench/compare"
-	"commitlab/bench/machine/host"
+	"commitlab/bench/internal/human"
 	"commitlab/bench/report/chart"
 	"commitlab/bench/result"
 )
@@ -78,7 +78,7 @@ func troubles(c *compare.Comparison) (notes []string) {
 		}
 		if s.Runs > 0 && 2*s.Met <= s.Runs {
 			notes = append(notes, fmt.Sprintf("%s achieved %s, and missed the objective in %d of %s%s.",
-				sideName(s), rate(s.Achieved), s.Runs-s.Met, host.Count(s.Runs, "run"), missedLimits(s.Objective, s.Missed)))
+				sideName(s), rate(s.Achieved), s.Runs-s.Met, human.Count(s.Runs, "run"), missedLimits(s.Objective, s.Missed)))
 		}
 	}
 	return notes

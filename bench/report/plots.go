@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"commitlab/bench/compare"
-	"commitlab/bench/machine/host"
+	"commitlab/bench/internal/human"
 	"commitlab/bench/report/chart"
 	"commitlab/bench/result"
 )
@@ -46,7 +46,7 @@ func loadPlot(t *compare.Table, title string, m result.Metric, objective time.Du
 			series.Points = append(series.Points, chart.Point{
 				X: s.Offered, Y: float64(l.P99), Low: float64(l.LowestP99), High: float64(l.HighestP99),
 				Uncertain: s.Reached < len(row.Runs) || l.Few(99),
-				Tip:       fmt.Sprintf("%s at %s: p99 %s (%d of %s)", row.Config, offered(t, s.Load), p99(l), s.Reached, host.Count(len(row.Runs), "run")),
+				Tip:       fmt.Sprintf("%s at %s: p99 %s (%d of %s)", row.Config, offered(t, s.Load), p99(l), s.Reached, human.Count(len(row.Runs), "run")),
 			})
 		}
 		slices.SortStableFunc(series.Points, func(a, b chart.Point) int { return cmp.Compare(a.X, b.X) })

@@ -9,7 +9,7 @@ import (
 	pprof "github.com/google/pprof/profile"
 
 	"commitlab/bench/explain/profile"
-	"commitlab/bench/machine/host"
+	"commitlab/bench/internal/human"
 	"commitlab/bench/result"
 )
 
@@ -53,7 +53,7 @@ func runProfile(name, path string, kind profile.Kind) (*pprof.Profile, error) {
 	p.DurationNanos = 0 // otherwise pprof prints the samples as a share of the duration
 	p.Comments = []string{
 		"Values are per 1,000,000 messages: 1 s means 1 µs per message",
-		fmt.Sprintf("%s: %s, %d messages in %s", name, run.Config, messages, host.Count(len(run.Steps), "step")),
+		fmt.Sprintf("%s: %s, %d messages in %s", name, run.Config, messages, human.Count(len(run.Steps), "step")),
 	}
 	if samples < leastSamples {
 		p.Comments = append(p.Comments, fmt.Sprintf("warning: %s has only %d of the %d samples that it needs; use a longer --duration", name, samples, leastSamples))

@@ -10,7 +10,7 @@ import (
 	pprof "github.com/google/pprof/profile"
 
 	"commitlab/bench/explain/profile"
-	"commitlab/bench/textfile"
+	"commitlab/bench/internal/textfile"
 )
 
 // Profile reads a pprof file, the stalls in a directory of [SaveStalls], or a profiled run. Only the

@@ -11,8 +11,8 @@ import (
 	"time"
 
 	"commitlab/bench/explain"
+	"commitlab/bench/internal/textfile"
 	"commitlab/bench/result"
-	"commitlab/bench/textfile"
 )
 
 // stallsProfileSuffix follows the configuration in the name of its profile.

@@ -7,7 +7,7 @@ import (
 	"strings"
 
 	"commitlab/bench/compare"
-	"commitlab/bench/machine/host"
+	"commitlab/bench/internal/human"
 	"commitlab/bench/result"
 )
 
@@ -88,7 +88,7 @@ func (a *answer) addRates(t *compare.Table) {
 // Provisional writes the main values of a study that is still running.
 func (out Terminal) Provisional(w io.Writer, tables []*compare.Table) error {
 	a := &answer{Terminal: out}
-	blocks := host.Count(tables[0].Study.Blocks, "block")
+	blocks := human.Count(tables[0].Study.Blocks, "block")
 	a.addProse(fmt.Sprintf("Provisional result after %d of %s:", completeBlocks(tables), blocks))
 	if o := newOverview(tables, false); o != nil {
 		a.addTable(o.Grid)
@@ -107,7 +107,7 @@ func (out Terminal) Provisional(w io.Writer, tables []*compare.Table) error {
 
 // Passed writes that a gate found no regression, and what that does not cover.
 func (out Terminal) Passed(w io.Writer, g compare.Gate, f *compare.Findings) error {
-	summary := fmt.Sprintf("No regression of over %g %% was found in %s.", g.Percent, host.Count(f.Passed, "value"))
+	summary := fmt.Sprintf("No regression of over %g %% was found in %s.", g.Percent, human.Count(f.Passed, "value"))
 	return writeSections(w, out.prose(append([]string{summary}, f.Caveats...)...))
 }
 

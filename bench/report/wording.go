@@ -11,6 +11,7 @@ import (
 	"unicode"
 
 	"commitlab/bench/compare"
+	"commitlab/bench/internal/human"
 	"commitlab/bench/machine/host"
 	"commitlab/bench/report/chart"
 	"commitlab/bench/result"
@@ -195,7 +196,7 @@ func failures(t *compare.Table) (sentences []string) {
 		if f.Valid {
 			excluded = ""
 		}
-		sentences = append(sentences, fmt.Sprintf("%s: %s (%s%s): %s", onDisk(f.Config, t), f.Status, host.Count(runs, "run"), excluded, Shorten(oneLine(f.Error), 240)))
+		sentences = append(sentences, fmt.Sprintf("%s: %s (%s%s): %s", onDisk(f.Config, t), f.Status, human.Count(runs, "run"), excluded, Shorten(oneLine(f.Error), 240)))
 	}
 	return sentences
 }
@@ -216,7 +217,7 @@ func method(tables []*compare.Table) string {
 	if longest := slices.Max(lengths); longest != slices.Min(lengths) {
 		length += " to " + chart.RoundDuration(float64(longest))
 	}
-	runs := host.Count(completeBlocks(tables), "run")
+	runs := human.Count(completeBlocks(tables), "run")
 	if len(t.Rows) > 1 {
 		runs += " of each"
 	}
@@ -232,7 +233,7 @@ func method(tables []*compare.Table) string {
 	if t.Searched() {
 		length += " and holds of at least " + chart.RoundDuration(float64(t.Study.Hold))
 	}
-	text := fmt.Sprintf("%s, %s; machine: %s", runs, length, joinKnown(host.Count(m.CPUs, "CPU"), memory(m), m.Dir.FileSystem))
+	text := fmt.Sprintf("%s, %s; machine: %s", runs, length, joinKnown(human.Count(m.CPUs, "CPU"), memory(m), m.Dir.FileSystem))
 	if t.Study.Pressure != "" {
 		text += "; pressure: " + t.Study.Pressure
 	}
@@ -262,7 +263,7 @@ func describe(c result.Config) string {
 	}
 	switch {
 	case len(c.Set) > mostSettings:
-		text += "; " + host.Count(len(c.Set), "setting") + " changed"
+		text += "; " + human.Count(len(c.Set), "setting") + " changed"
 	case len(c.Set) > 0:
 		text += "; changed: " + settings(c.Set)
 	}
@@ -286,7 +287,7 @@ func memory(m host.Facts) string {
 	if m.MemoryBytes == 0 {
 		return ""
 	}
-	return host.Size(m.MemoryBytes)
+	return human.Size(m.MemoryBytes)
 }
 
 // joinKnown joins the parts that are not empty with commas.

@@ -13,7 +13,7 @@ import (
 	"slices"
 	"strconv"
 
-	"commitlab/bench/textfile"
+	"commitlab/bench/internal/textfile"
 )
 
 // Read reads a result directory, or the directories of several shards of one study. It may be

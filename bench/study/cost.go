@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"commitlab/bench/generator"
-	"commitlab/bench/machine/host"
+	"commitlab/bench/internal/human"
 	"commitlab/bench/result"
 	"commitlab/bench/workload"
 )
@@ -34,10 +34,10 @@ func (r *runner) announceCost(finished []*result.Run) {
 	}
 	space := "almost no"
 	if c.diskBytes > 0 {
-		space = host.Size(c.diskBytes) + " of"
+		space = human.Size(c.diskBytes) + " of"
 	}
 	r.note("needs about %.0f minutes, %s disk space and %s of memory",
-		c.duration.Minutes(), space, host.Size(c.memoryBytes))
+		c.duration.Minutes(), space, human.Size(c.memoryBytes))
 }
 
 func (r *runner) remainingCost(finished []*result.Run) (total cost) {

@@ -12,9 +12,9 @@ import (
 	"strings"
 	"time"
 
+	"commitlab/bench/internal/textfile"
 	"commitlab/bench/machine"
 	"commitlab/bench/result"
-	"commitlab/bench/textfile"
 	"commitlab/bench/workload"
 )
 

@@ -8,7 +8,7 @@ import (
 	"strings"
 
 	"commitlab/bench/generator"
-	"commitlab/bench/machine/host"
+	"commitlab/bench/internal/human"
 	"commitlab/bench/result"
 	"commitlab/bench/target/remoting"
 )
@@ -72,5 +72,5 @@ Runs: %[3]d. Each of them
   - writes %[7]s of messages as fast as the broker takes them,
   - warms up, offers %[8]s, and stops at the first step that fails,%[9]s
   - removes those topics and groups. Their messages use disk space until the broker's log expires.
-`, address, r.plan.Workload.Summary, runs, remoting.NamePrefix, w.Topics, max(len(w.Groups), 1), host.Size(int64(w.Log)), strings.Join(rates, ", "), holds)
+`, address, r.plan.Workload.Summary, runs, remoting.NamePrefix, w.Topics, max(len(w.Groups), 1), human.Size(int64(w.Log)), strings.Join(rates, ", "), holds)
 }

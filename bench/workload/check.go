@@ -7,6 +7,7 @@ import (
 	"strings"
 	"time"
 
+	"commitlab/bench/internal/human"
 	"commitlab/bench/machine/host"
 )
 
@@ -96,7 +97,7 @@ func (s Spec) checkGroups(p *problems) {
 	}
 }
 
-func size(bytes float64) string { return host.Size(int64(min(bytes, 1<<62))) }
+func size(bytes float64) string { return human.Size(int64(min(bytes, 1<<62))) }
 
 // These estimates of what a store needs hold for RocketMQ's default file sizes.
 const (
@@ -129,9 +130,9 @@ func (s Spec) Fits(facts host.Facts) error {
 	}
 	queues, messages := float64(s.Topics*s.Queues), float64(s.Log)/s.RecordBytes()
 	disk := s.DiskBytes()
-	need(2*disk, facts.Dir.AvailableBytes, "%s of disk space, but may use only half of the %s that are free", size(disk), host.Size(facts.Dir.AvailableBytes))
+	need(2*disk, facts.Dir.AvailableBytes, "%s of disk space, but may use only half of the %s that are free", size(disk), human.Size(facts.Dir.AvailableBytes))
 	memory := max(float64(s.Memory), MinMemoryBytes+queues*queueMemoryBytes)
-	need(memory, facts.AvailableBytes, "%s of memory, but only %s are available", size(memory), host.Size(facts.AvailableBytes))
+	need(memory, facts.AvailableBytes, "%s of memory, but only %s are available", size(memory), human.Size(facts.AvailableBytes))
 	open := min(queues, openQueues) + programFiles // a full file needs no descriptor
 	need(open, facts.OpenFiles, "%.0f open files, but the limit is %d (ulimit -n)", open, facts.OpenFiles)
 	mapped := open + float64(s.Log)/float64(s.File) + messages/entriesPerFile

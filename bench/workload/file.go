@@ -10,7 +10,7 @@ import (
 	"slices"
 	"strings"
 
-	"commitlab/bench/textfile"
+	"commitlab/bench/internal/textfile"
 )
 
 //go:embed builtin/*.yaml

@@ -9,7 +9,7 @@ import (
 	"strings"
 	"time"
 
-	"commitlab/bench/machine/host"
+	"commitlab/bench/internal/human"
 )
 
 // SyncProducers is the default number of producers for a workload with synchronous flush, in which
@@ -161,7 +161,7 @@ func (s Spec) lags() bool {
 
 // Summary describes s in one line, without its name and its steps. s must have been resolved.
 func (s Spec) Summary() string {
-	parts := []string{host.Size(int64(s.Size.Mean())) + " messages", host.Count(s.Topics*s.Queues, "queue")}
+	parts := []string{human.Size(int64(s.Size.Mean())) + " messages", human.Count(s.Topics*s.Queues, "queue")}
 	if s.Size.Min() < s.Size.Max() {
 		parts[0] += " on average"
 	}
@@ -171,17 +171,17 @@ func (s Spec) Summary() string {
 		}
 	}
 	tailing := len(slices.DeleteFunc(slices.Clone(s.Groups), func(g Group) bool { return !g.Lag.IsZero() }))
-	lagging := host.Count(len(s.Groups)-tailing, "consumer group") + " catching up"
+	lagging := human.Count(len(s.Groups)-tailing, "consumer group") + " catching up"
 	if len(s.Steps) == 0 {
 		lagging += " at " + s.CatchUp.String() + "/s"
 	}
 	add(s.Batch > 1, "batches of "+strconv.Itoa(s.Batch))
 	add(s.Sync, "synchronous flush")
-	add(tailing > 0, host.Count(tailing, "consumer group")+" reading new messages")
+	add(tailing > 0, human.Count(tailing, "consumer group")+" reading new messages")
 	add(s.lags(), lagging)
 	add(s.Lookups > 0, plain(s.Lookups)+" lookups/s")
-	add(true, host.Size(int64(s.Log))+" of log")
-	add(s.Memory > 0, host.Size(int64(s.Memory))+" of memory")
+	add(true, human.Size(int64(s.Log))+" of log")
+	add(s.Memory > 0, human.Size(int64(s.Memory))+" of memory")
 	return strings.Join(parts, ", ")
 }
 

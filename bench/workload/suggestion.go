@@ -5,7 +5,7 @@ import (
 	"slices"
 	"strings"
 
-	"commitlab/bench/textfile"
+	"commitlab/bench/internal/textfile"
 )
 
 // Suggestion ends an error about an unknown name with the nearest known one, or else with all.

@@ -15,7 +15,7 @@ import (
 	"github.com/goccy/go-yaml/ast"
 	"github.com/goccy/go-yaml/parser"
 
-	"commitlab/bench/textfile"
+	"commitlab/bench/internal/textfile"
 )
 
 // maxFileBytes limits the size of a study or workload file, so that reading the wrong file or an

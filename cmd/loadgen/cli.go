@@ -14,7 +14,7 @@ import (
 	"time"
 
 	"commitlab/bench/report"
-	"commitlab/bench/textfile"
+	"commitlab/bench/target/enginestore"
 	"commitlab/cmd/internal/commandline"
 	"commitlab/engine/audit"
 )
@@ -76,7 +76,7 @@ func (c console) run(ctx context.Context, args []string) error {
 	err = parsed.Run(c)
 	if errors.Is(err, audit.ErrNoStore) && strings.HasPrefix(parsed.Command(), "store ") {
 		dir := parsed.Selected().Positional[0].Target.String() // the first argument of every store command
-		return usage(cmp.Or(textfile.Mistaken(dir, textfile.StoreDir), err))
+		return usage(cmp.Or(enginestore.MistakenForStore(dir), err))
 	}
 	return err
 }

@@ -10,7 +10,7 @@ import (
 	"path/filepath"
 
 	"commitlab/bench/report"
-	"commitlab/bench/textfile"
+	"commitlab/bench/target/enginestore"
 	"commitlab/bench/workload/shape"
 	"commitlab/engine/audit"
 )
@@ -57,7 +57,7 @@ func (c *workloadCommand) check(logDir string) error {
 		return fmt.Errorf("%w; run this command as the broker's user", err)
 	}
 	if err := audit.CheckStore(c.Dir); err != nil {
-		return cmp.Or(textfile.Mistaken(c.Dir, textfile.StoreDir),
+		return cmp.Or(enginestore.MistakenForStore(c.Dir),
 			fmt.Errorf("%s is not a store directory; give the broker's storePathRootDir, by default ~/store", c.Dir))
 	}
 	if c.Output == "" {

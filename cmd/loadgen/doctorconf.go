@@ -129,12 +129,13 @@ func (c *doctorCommand) describe(r brokerconf.Report) string {
 			fmt.Fprintf(&b, "  %-44s default\n", s.Key+"="+s.Value)
 		}
 	}
-	if locked := host.Size(r.LockedBytes); r.LockedBytes > 0 {
+	if r.LockedBytes > 0 {
+		locked, total := r.FormatMemory()
 		switch {
 		case c.Memory > 0:
-			say("\nThe store locks at least %s of memory, and the broker has %s.", locked, host.Size(r.MemoryBytes))
+			say("\nThe store locks at least %s of memory, and the broker has %s.", locked, total)
 		case r.MemoryBytes > 0:
-			say("\nThe store locks at least %s of memory, and this machine has %s. If the broker runs on another machine, give that machine's memory size with --memory.", locked, host.Size(r.MemoryBytes))
+			say("\nThe store locks at least %s of memory, and this machine has %s. If the broker runs on another machine, give that machine's memory size with --memory.", locked, total)
 		default:
 			say("\nThe store locks at least %s of memory. To check that the broker has enough memory, give its memory size with --memory.", locked)
 		}

@@ -7,7 +7,7 @@ import (
 )
 
 func TestCommands_NameAFileOfAnotherKind(t *testing.T) {
-	table, err := filepath.Abs("../../bench/textfile/testdata/percentile-table.hgrm")
+	table, err := filepath.Abs("../../bench/internal/textfile/testdata/percentile-table.hgrm")
 	must(t, err)
 	store, out := sampleStore(t), t.TempDir()
 	for _, command := range []string{

@@ -8,6 +8,7 @@ import (
 	"text/tabwriter"
 	"time"
 
+	"commitlab/bench/internal/human"
 	"commitlab/bench/machine/host"
 	"commitlab/bench/report/chart"
 	"commitlab/bench/result"
@@ -150,10 +151,10 @@ func (r *Report) writeConditions(w io.Writer) {
 		commit += " with uncommitted changes"
 	}
 	if o.Plan.MemoryLimit > 0 {
-		limit = "memory limit " + host.Size(o.Plan.MemoryLimit)
+		limit = "memory limit " + human.Size(o.Plan.MemoryLimit)
 	}
 	fmt.Fprintf(w, "soak\t%s on %s, %d lives of %v that each end with SIGKILL\n", load.Name, o.Config, o.Lives(), o.KillEvery)
-	fmt.Fprintf(w, "load\t%s messages/s on %d queues, log %s, %s\n", chart.Count(int64(o.Plan.Steps[0].Offered)), load.Topics*load.Queues, host.Size(int64(load.Log)), limit)
+	fmt.Fprintf(w, "load\t%s messages/s on %d queues, log %s, %s\n", chart.Count(int64(o.Plan.Steps[0].Offered)), load.Topics*load.Queues, human.Size(int64(load.Log)), limit)
 	fmt.Fprintf(w, "machine\t%d CPUs (%s), %s %s, %s, %s\n", h.CPUs, h.CPUModel, h.OS, h.Kernel, h.Dir.FileSystem, h.GoVersion)
 	fmt.Fprintf(w, "commit\t%s\nstarted\t%s\n", commit, r.began.UTC().Format(time.RFC3339))
 }

@@ -11,7 +11,7 @@ import (
 	"strings"
 	"time"
 
-	"commitlab/bench/machine/host"
+	"commitlab/bench/internal/human"
 	"commitlab/engine/fsutil"
 )
 
@@ -45,7 +45,7 @@ func (r resource) format(n int64) string {
 	if r == descriptors || r == mappings {
 		return strconv.FormatInt(n, 10)
 	}
-	return host.Size(n)
+	return human.Size(n)
 }
 
 // sampleResources returns the current resource use of a process and its store.

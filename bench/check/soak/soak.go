@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"commitlab/bench/generator"
+	"commitlab/bench/internal/human"
 	"commitlab/bench/machine/host"
 	"commitlab/bench/result"
 	"commitlab/engine"
@@ -56,7 +57,7 @@ func (o Options) Check(dir string) error {
 	case load.Delayed > 0:
 		return fmt.Errorf("workload %s: delayed is %v, but a soak run does not support delayed messages, because they may be delivered twice after a restart; set delayed to 0", load.Name, load.Delayed)
 	case need > free:
-		return fmt.Errorf("%s: the store may grow to %s, but only %s is free", dir, host.Size(need), host.Size(free))
+		return fmt.Errorf("%s: the store may grow to %s, but only %s is free", dir, human.Size(need), human.Size(free))
 	}
 	return nil
 }

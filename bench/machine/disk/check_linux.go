@@ -8,6 +8,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"commitlab/bench/internal/human"
 	"commitlab/bench/machine/host"
 	"commitlab/bench/result"
 )
@@ -43,9 +44,9 @@ func Check(m result.DiskModel, memoryBytes int64) error {
 
 	_, available, err := host.Memory()
 	if err == nil && available < memoryBytes {
-		err = fmt.Errorf("only %s are available", host.Size(available))
+		err = fmt.Errorf("only %s are available", human.Size(available))
 	}
-	need(host.Size(memoryBytes)+" of memory for its data and the store", err)
+	need(human.Size(memoryBytes)+" of memory for its data and the store", err)
 	return errors.Join(errs...)
 }
 

@@ -5,6 +5,8 @@ import (
 	"fmt"
 	"slices"
 	"strconv"
+
+	"commitlab/bench/internal/human"
 )
 
 // Severity says how seriously a finding affects benchmark results.
@@ -92,7 +94,7 @@ func (c *findings) cpu() {
 
 func (c *findings) memory() {
 	available := c.AvailableBytes
-	c.when(available > 0 && available < 4*gib, Warning, "available memory is only "+Size(available),
+	c.when(available > 0 && available < 4*gib, Warning, "available memory is only "+human.Size(available),
 		"a workload needs as much memory as its limit, and an emulated disk keeps its data in memory too",
 		"free up memory, raise any memory limit of the cgroup, or use a workload with a smaller log and less memory")
 	swappiness, err := strconv.ParseUint(c.Swappiness, 10, 64)
@@ -100,7 +102,7 @@ func (c *findings) memory() {
 		"a full page cache can push the benchmark's own memory into swap, and reading it back causes stalls",
 		"sysctl vm.swappiness=1, or swapoff -a")
 	dirty, ok := c.dirtyLimit()
-	c.when(ok && dirty < gib, Warning, "the kernel throttles writers at "+Size(dirty)+" of dirty pages",
+	c.when(ok && dirty < gib, Warning, "the kernel throttles writers at "+human.Size(dirty)+" of dirty pages",
 		"writers wait for the disk once they reach this limit, so a step at a high rate measures the disk rather than the store",
 		"sysctl vm.dirty_ratio=40 (or vm.dirty_bytes)")
 	c.when(c.THP == "always", Note, "transparent huge pages are enabled for all memory",
@@ -122,7 +124,7 @@ func (c *findings) dirtyLimit() (bytes uint64, ok bool) {
 }
 
 func (c *findings) limits() {
-	c.when(c.AddressBytes > 0 && c.AddressBytes < 8*gib, Warning, "RLIMIT_AS is "+Size(c.AddressBytes),
+	c.when(c.AddressBytes > 0 && c.AddressBytes < 8*gib, Warning, "RLIMIT_AS is "+human.Size(c.AddressBytes),
 		"the store maps every commit log file, including the preallocated next one, and the run fails if the address space runs out",
 		"run ulimit -v unlimited, or use a workload with a smaller log")
 	c.when(c.MaxMapCount > 0 && c.MaxMapCount < 65530, Warning, fmt.Sprintf("vm.max_map_count is %d", c.MaxMapCount),

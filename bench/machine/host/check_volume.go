@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+
+	"commitlab/bench/internal/human"
 )
 
 // remoteFileSystems lists the network and user-space file system types. A type may have a suffix
@@ -42,7 +44,7 @@ func (c *findings) volume() {
 		share := float64(v.AvailableBytes) / float64(v.TotalBytes)
 		switch {
 		case v.AvailableBytes < 4*gib:
-			c.add(Problem, "only "+Size(v.AvailableBytes)+" of disk space is available",
+			c.add(Problem, "only "+human.Size(v.AvailableBytes)+" of disk space is available",
 				"a run may use only half of the free space, so only the smaller workloads fit",
 				"free up disk space, choose another directory with --dir, or use a workload with a smaller log")
 		case share < 0.10:

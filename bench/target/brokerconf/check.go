@@ -10,7 +10,7 @@ import (
 	"strconv"
 	"strings"
 
-	"commitlab/bench/machine/host"
+	"commitlab/bench/internal/human"
 )
 
 // Setting is a setting with the value that a broker uses after reading the file.
@@ -28,6 +28,11 @@ type Report struct {
 	LockedBytes int64     `json:"locked_bytes"` // minimum that the pool and warmed files lock
 	Findings    []Finding `json:"findings"`     // the worst consequence first, then by line
 	Settings    []Setting `json:"settings"`     // all settings, sorted by key
+}
+
+// FormatMemory returns LockedBytes and MemoryBytes in the form that the findings use.
+func (r Report) FormatMemory() (locked, total string) {
+	return human.Size(r.LockedBytes), human.Size(r.MemoryBytes)
 }
 
 // Problems returns the findings that are not harmless. They are the start of r.Findings.
@@ -316,7 +321,7 @@ func (c *checker) checkMemory() {
 	f := Finding{
 		Consequence: Performance,
 		Problem: fmt.Sprintf("%s (%s each) need %s of locked memory, but the broker has only %s of memory",
-			strings.Join(parts, " and "), host.Size(size), host.Size(c.LockedBytes), host.Size(c.MemoryBytes)),
+			strings.Join(parts, " and "), human.Size(size), human.Size(c.LockedBytes), human.Size(c.MemoryBytes)),
 		Effect: "the broker may be killed; its heap and the page cache need memory too",
 		Advice: "set " + key + "=false or, for a new store, reduce mappedFileSizeCommitLog",
 	}

@@ -25,7 +25,7 @@ import (
 	"strings"
 	"unicode/utf16"
 
-	"commitlab/bench/textfile"
+	"commitlab/bench/internal/textfile"
 )
 
 // maxBytes is the largest file size that Parse accepts. A file that sets every key is about 20 KiB.

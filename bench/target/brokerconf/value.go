@@ -11,7 +11,7 @@ import (
 	"strconv"
 	"strings"
 
-	"commitlab/bench/textfile"
+	"commitlab/bench/internal/textfile"
 )
 
 var trailingComment = regexp.MustCompile(`(?s)(^|\s+)(#|//\s|!).*|\s+//.*`)

@@ -11,7 +11,7 @@ import (
 
 	"github.com/mitchellh/go-wordwrap"
 
-	"commitlab/bench/machine/host"
+	"commitlab/bench/internal/human"
 	"commitlab/bench/workload"
 )
 
@@ -88,7 +88,7 @@ func (s *shape) file() ([]byte, error) {
 	w := &writer{shape: s}
 	w.section("The shape of a store's traffic, written by loadgen workload. This file holds no names, keys or payloads. Give it to loadgen run with --workload FILE.")
 	w.comment("The commit log holds %s, written in %s. The values are from %d records in %s of it.",
-		host.Size(s.log.end-s.log.first), roughly(s.rates.span), s.sample.records, host.Size(s.sample.covered))
+		human.Size(s.log.end-s.log.first), roughly(s.rates.span), s.sample.records, human.Size(s.sample.covered))
 	if s.cached {
 		w.comment("Direct I/O was not available, so the samples were read through the page cache.")
 	}
@@ -194,7 +194,7 @@ func (w *writer) writeLog() {
 	b.File = min(max(workload.Bytes(w.log.fileBytes), minFile), b.Log/8) >> 20 << 20
 	b.Memory = max(b.Log/2, workload.Bytes(64<<20+b.Topics*b.Queues*(16<<10)))
 	w.section("The store has %s of log in files of %s. Each run must first write its own log, so the size is SCALED by a factor of %s. Rates and messages are not scaled, but a lag that exceeds this log becomes oldest. If the workload does not fit your machine, reduce these sizes.",
-		host.Size(stored), host.Size(w.log.fileBytes), number(float64(b.Log)/float64(stored)))
+		human.Size(stored), human.Size(w.log.fileBytes), number(float64(b.Log)/float64(stored)))
 	w.field("log", size(b.Log))
 	w.field("file", size(b.File))
 	w.comment("NOT MEASURED: the broker's memory. This limit assumes that the older half of the log is not in the page cache, unless the queues need more. If your groups lag by less than your page cache holds, remove it.")
@@ -283,7 +283,7 @@ func (w *writer) writeGroups() {
 				run.Lag, lag = workload.Lag{Oldest: true}, "oldest"
 			}
 			fields = ", lag: " + lag
-			state = fmt.Sprintf("lags by %s, which producers write in %s at their typical rate", host.Size(int64(g.lag)), roughly(time.Duration(g.lag/w.rates.typical*1e9)))
+			state = fmt.Sprintf("lags by %s, which producers write in %s at their typical rate", human.Size(int64(g.lag)), roughly(time.Duration(g.lag/w.rates.typical*1e9)))
 			if g.expired {
 				state = "its next messages have expired, so it may be abandoned"
 			}

@@ -1,4 +1,5 @@
-package host
+// Package human formats sizes and counts for people to read.
+package human
 
 import (
 	"math"
