@@ -47,16 +47,17 @@ func (v *View) Revoked() bool { return v.lease.revoked() }
 // [ErrUnreadable] if the record cannot be read from the disk, and [ErrClosing] if the store is
 // closed.
 func (s *Store) At(offset int64) (v View, err error) {
-	if s.reader.isClosing() {
+	if s.reader.IsClosing() {
 		return View{}, fmt.Errorf("read commit log: %w", ErrClosing)
 	}
-	view, err := s.reader.at(&v.StoredMessage, offset, 0)
+	view, err := s.reader.At(&v.Record, offset, 0)
 	if err != nil {
 		if isCorruption(err) && s.log.IsInterior(offset) {
 			err = fmt.Errorf("read commit log: %w: offset %d is inside a record or the padding of a file", ErrNotFound, offset)
 		}
 		return View{}, err
 	}
+	v.setBytes(&view)
 	v.lease = newLease()
 	v.lease.holder.views = append(v.lease.holder.views, view)
 	return v, nil

@@ -12,7 +12,7 @@ import "fmt"
 func (s *Store) Confirm(offset int64) error {
 	end := s.log.Appended()
 	switch {
-	case s.reader.isClosing():
+	case s.reader.IsClosing():
 		return fmt.Errorf("confirm offset %d: %w", offset, ErrClosing)
 	case offset > end:
 		return fmt.Errorf("confirm offset %d: %w: the commit log ends at offset %d", offset, ErrInvalidArgument, end)

@@ -5,9 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"math"
-	"path/filepath"
 
-	"commitlab/engine/fsutil"
 	"commitlab/engine/internal/consumequeue"
 	"commitlab/engine/internal/index"
 	"commitlab/engine/internal/retention"
@@ -30,18 +28,6 @@ const (
 	// divided into at least tinyVolumeFiles files.
 	tinyVolumeBytes, tinyVolumeFiles = 64 << 20, 32
 )
-
-// volumeOf measures the volume that holds the commit log of dir, or that will hold it. The result
-// is zero if the volume cannot be measured.
-func volumeOf(dir storedir.Layout) retention.Disk {
-	for path := dir.CommitLog(); ; path = filepath.Dir(path) {
-		usage, err := fsutil.Usage(path)
-		if err == nil || path == filepath.Dir(path) {
-			volume, _ := retention.NewDisk(path, usage)
-			return volume
-		}
-	}
-}
 
 // fitFileSizes sets the file sizes that are zero to suit MaxLogBytes and the volume. The files of
 // the queues and the index shrink with those of the log, because they too are deleted only as a

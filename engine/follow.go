@@ -48,7 +48,7 @@ func (s *Store) Follow(ctx context.Context, topic string, queueID int32, from in
 				return
 			}
 			for _, m := range messages {
-				if ctx.Err() != nil || s.reader.isClosing() {
+				if ctx.Err() != nil || s.reader.IsClosing() {
 					break // awaitBatch returns the error
 				}
 				if !yield(m, nil) {
@@ -62,7 +62,7 @@ func (s *Store) Follow(ctx context.Context, topic string, queueID int32, from in
 
 // checkAssigned returns an error if Put has not assigned a queue offset and will not assign it next.
 func (s *Store) checkAssigned(ctx context.Context, topic string, queueID int32, offset int64) error {
-	if s.queues == nil || s.reader.isClosing() {
+	if s.queues == nil || s.reader.IsClosing() {
 		return nil // Wait reports these states
 	}
 	if q := s.queue(topic, queueID); offset <= 0 || q != nil && offset <= q.Max() {

@@ -5,7 +5,7 @@ import (
 	"fmt"
 
 	"commitlab/engine/internal/consumequeue"
-	"commitlab/engine/internal/dispatch"
+	"commitlab/engine/internal/logio"
 	"commitlab/engine/mmap"
 )
 
@@ -104,7 +104,7 @@ func (s *Store) Get(r *GetResult, topic string, queueID int32, offset int64, lim
 	if s.queues == nil {
 		return fmt.Errorf("get from queue %s/%d: %w", topic, queueID, ErrNoDispatch)
 	}
-	if s.reader.isClosing() {
+	if s.reader.IsClosing() {
 		return fmt.Errorf("get from queue %s/%d: %w", topic, queueID, ErrClosing)
 	}
 	if err := s.dispatch.CheckQueue(topic, queueID, offset); err != nil {
@@ -148,13 +148,13 @@ func limitError(limit int) error {
 func (s *Store) scan(r *GetResult, q *consumequeue.Queue, topic string, queueID int32, offset int64, limit int, filter Filter) error {
 	entries, err := s.entries(r, q, offset, limit, filter)
 	// The entries may have been deleted after Get read the queue's bounds.
-	if errors.Is(err, consumequeue.ErrNotFound) && !s.reader.isClosing() {
+	if errors.Is(err, consumequeue.ErrNotFound) && !s.reader.IsClosing() {
 		r.Status, r.Next = OffsetFoundNull, max(q.Min(), offset)
 		return nil
 	}
 	if err != nil {
 		s.dispatch.QuarantineIfTruncated(q, topic, queueID, offset)
-		return fmt.Errorf("get from queue %s: %w", q.Dir(), s.reader.orClosing(fmt.Errorf("%w: %w", ErrUnreadable, err)))
+		return fmt.Errorf("get from queue %s: %w", q.Dir(), s.reader.OrClosing(fmt.Errorf("%w: %w", ErrUnreadable, err)))
 	}
 	defer entries.Release()
 	r.Status = NoMatchedMessage
@@ -183,7 +183,7 @@ func (s *Store) readMessages(r *GetResult, q consumequeue.NamedQueue, entries *c
 	if s.log.Gathers(first) {
 		source.copies, limit = s.gather(r, q.Queue, entries, limit, filter)
 	} else if filter == nil { // a filter may reject most records without reading them
-		source.toFetch = min(limit, s.reads.cached.messages, entries.Len())
+		source.prefetcher.Limit = min(limit, s.reads.cached.messages, entries.Len())
 	}
 	return s.collect(r, q, entries, &source, limit, filter)
 }
@@ -199,16 +199,16 @@ func (s *Store) collect(r *GetResult, q consumequeue.NamedQueue, entries *consum
 		if !s.fits(r, u, limit, source.hasCopy()) {
 			return nil
 		}
-		source.prefetch(s.log, entries, u)
-		if isMissing(q.Queue, entries, at, u) {
-			err := restore(s.dispatch, q.Topic, q.ID, at)
+		source.prefetcher.Advance(s.log, entries, u)
+		if logio.IsMissing(q.Queue, entries, at, u) {
+			err := logio.Restore(s.dispatch, q.Topic, q.ID, at)
 			if r.Status == Found {
 				return nil
 			}
 			return fmt.Errorf("get from queue %s: %w", q.Dir(), err)
 		}
 		if u.IsPrefill() && at >= passTo {
-			if passTo, err = s.reader.placeholders(q, at); err != nil {
+			if passTo, err = s.reader.Placeholders(q, at); err != nil {
 				return s.endBefore(r, q.Queue, offset, passTo, err)
 			}
 		}
@@ -220,7 +220,7 @@ func (s *Store) collect(r *GetResult, q consumequeue.NamedQueue, entries *consum
 			r.Status, r.Bytes = Found, r.Bytes+int64(u.Size)
 		case err == nil:
 		// An invalid entry that is not missing belongs to a queue file that has just been deleted.
-		case u.Valid() && !errors.Is(err, ErrNotFound) || s.reader.isClosing():
+		case u.Valid() && !errors.Is(err, ErrNotFound) || s.reader.IsClosing():
 			return s.endBefore(r, q.Queue, offset, at+1, err)
 		case len(r.Messages) == 0:
 			r.Status = MessageWasRemoving
@@ -234,7 +234,7 @@ func (s *Store) collect(r *GetResult, q consumequeue.NamedQueue, entries *consum
 // failed with err. It returns the error of Get. If it reports corruption, the reader continues at
 // the queue offset next.
 func (s *Store) endBefore(r *GetResult, q *consumequeue.Queue, from, next int64, err error) error {
-	if s.reader.isClosing() { // a read that fails because of Close must not skip the message
+	if s.reader.IsClosing() { // a read that fails because of Close must not skip the message
 		r.reset()
 		r.Next, r.Bytes = from, 0
 		return fmt.Errorf("get from queue %s: %w", q.Dir(), ErrClosing)
@@ -263,21 +263,6 @@ func (s *Store) entries(r *GetResult, q *consumequeue.Queue, offset int64, limit
 		n = min(limit, s.reads.cached.messages)
 	}
 	return q.ColdEntries(offset, n)
-}
-
-// isMissing reports whether the queue entry u has been lost and reads as zeros. That happens if its
-// file was truncated, or if a process was killed while restoring it.
-func isMissing(q *consumequeue.Queue, entries *consumequeue.Entries, offset int64, u consumequeue.Entry) bool {
-	return !u.Valid() && !entries.Revoked() && offset >= q.Min()
-}
-
-// restore asks the dispatcher to rebuild a queue whose entry at offset is missing, and returns the
-// error to report in the meantime. If the record is missing from the log too, the entry becomes a
-// placeholder; see logReader.placeholders.
-func restore(d *dispatch.Dispatcher, topic string, queueID int32, offset int64) error {
-	err := fmt.Errorf("%w: queue entry %d is missing and is being rebuilt from the commit log", ErrUnreadable, offset)
-	d.QuarantineQueue(topic, queueID, err)
-	return err
 }
 
 // fits reports whether the message of entry u can be added to r within the read limits. The first

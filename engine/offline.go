@@ -1,20 +1,17 @@
 package engine
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
-	"math"
-	"slices"
-	"sync"
 	"time"
 
-	audits "commitlab/engine/audit"
+	"commitlab/engine/audit"
 	"commitlab/engine/fsutil"
-	"commitlab/engine/internal/commitlog"
-	"commitlab/engine/internal/retention"
+	"commitlab/engine/internal/offline"
+	"commitlab/engine/internal/recovery"
 	"commitlab/engine/internal/storedir"
-	"commitlab/engine/message"
 )
 
 // Offline performs maintenance on a store directory that no process has open. Each operation locks
@@ -46,7 +43,7 @@ var (
 	// ErrDelayLevels means that Options.DelayLevels must be set, because an undelivered delayed
 	// message has lost the queue entry with its delivery time. The commit log does not record the
 	// delay, and the default levels could deliver the message too early.
-	ErrDelayLevels = errors.New("the store's delay levels must be specified")
+	ErrDelayLevels = offline.ErrDelayLevels
 	// ErrTopic means that a topic cannot be deleted because it is a system topic, or has neither
 	// queues nor waiting delayed messages.
 	ErrTopic = errors.New("cannot delete this topic")
@@ -59,20 +56,21 @@ func (f Offline) DeleteTopic(ctx context.Context, topic string) (queues int, err
 	if isSystemTopic(topic) {
 		return 0, fmt.Errorf("%w: %s is a system topic", ErrTopic, topic)
 	}
-	err = f.run(func(j *offlineJob) error {
-		return j.use(ctx, func(o *opener) error {
-			if queues = o.queuesOf(topic); queues == 0 && !o.awaitsDelayed(topic) {
-				return fmt.Errorf("%w: topic %s has no queues", ErrTopic, topic)
-			}
-			if f.DryRun {
-				o.store.warnDeletedTopic(topic)
-			}
-			return nil
-		}, func(s *Store) error {
-			s.warnDeletedTopic(topic)
-			return s.DeleteTopic(topic)
-		})
-	})
+	check := func(s *Store, found *offline.Inspection) error {
+		queues = found.QueuesOf(topic)
+		if queues == 0 && !found.AwaitsDelayed(topic) {
+			return fmt.Errorf("%w: topic %s has no queues", ErrTopic, topic)
+		}
+		if f.DryRun {
+			s.loadBroker().WarnDeletedTopic(topic)
+		}
+		return nil
+	}
+	change := func(s *Store) error {
+		s.loadBroker().WarnDeletedTopic(topic)
+		return s.DeleteTopic(topic)
+	}
+	err = f.run(func(j *offlineJob) error { return j.apply(ctx, check, change) })
 	return queues, err
 }
 
@@ -80,222 +78,165 @@ func (f Offline) DeleteTopic(ctx context.Context, topic string) (queues int, err
 // first, so an interruption leaves a valid store that has lost only expired files. If there is an
 // error, the result counts the files that were deleted before it.
 func (f Offline) DeleteExpired(ctx context.Context) (all Deleted, err error) {
-	f.Options.DisableCleanFileForcibly, f.Options.DeleteFileInterval = true, time.Millisecond
-	err = f.run(func(j *offlineJob) error {
-		return j.use(ctx, func(o *opener) error {
-			if f.DryRun {
-				all = o.expired()
-				o.store.warnUnreadBefore(o.store.backlogs(), o.store.log.Min()+all.Bytes)
+	f.Options.DisableCleanFileForcibly = true
+	f.Options.DeleteFileInterval = time.Millisecond
+	check := func(s *Store, found *offline.Inspection) error {
+		if f.DryRun {
+			all.Files, all.Bytes = found.Expired(s.cleaner.Policy, s.delivery)
+			s.loadBroker().WarnUnreadBefore(s.log.Min() + all.Bytes)
+		}
+		return nil
+	}
+	change := func(s *Store) error {
+		broker := s.loadBroker()
+		defer func() { broker.WarnUnreadBefore(s.log.Min()) }()
+		for ctx.Err() == nil {
+			deleted, err := s.DeleteExpired()
+			all.Files += deleted.Files
+			all.Bytes += deleted.Bytes
+			if deleted.Files == 0 || err != nil {
+				return err
 			}
-			return nil
-		}, func(s *Store) error {
-			backlogs := s.backlogs()
-			defer func() { s.warnUnreadBefore(backlogs, s.log.Min()) }()
-			for ctx.Err() == nil {
-				d, err := s.DeleteExpired()
-				all.Files, all.Bytes = all.Files+d.Files, all.Bytes+d.Bytes
-				if d.Files == 0 || err != nil {
-					return err
-				}
-			}
-			return ctx.Err()
-		})
-	})
+		}
+		return ctx.Err()
+	}
+	err = f.run(func(j *offlineJob) error { return j.apply(ctx, check, change) })
 	return all, err
+}
+
+func (s *Store) loadBroker() *offline.Broker {
+	return offline.LoadBroker(s.dir, s.queues, s.log.Min(), s.opt.Logger)
 }
 
 // An offlineJob is an Offline operation in progress. It holds the directory lock.
 type offlineJob struct {
 	Offline
-	dir           storedir.Layout
-	lock          *lockedDir
-	delivered     storedir.DelayOffsets
-	deliveryTimes map[int64]int64 // read from the consume queues; keyed by log offset
+	lock   *storedir.Locked
+	delays offline.Delays
 }
 
 // run locks the store directory without writing to it, and calls the given function while it holds
 // the lock.
 func (f Offline) run(do func(*offlineJob) error) (err error) {
-	if err := audits.CheckStore(f.Dir); err != nil {
+	if err := audit.CheckStore(f.Dir); err != nil {
 		return err
 	}
-	j := &offlineJob{Offline: f}
-	if j.lock, err = lockDir(f.Dir); err != nil {
+	lock, err := storedir.Lock(f.Dir)
+	if err != nil {
 		return err
 	}
-	defer func() { err = errors.Join(err, j.lock.Release()) }()
-	j.dir = j.lock.dir
-	if err := j.dir.CheckWritable(); err != nil {
-		return err
-	}
-	if !f.DryRun {
-		if err := finishRepair(j.dir); err != nil {
-			return err
-		}
-	}
-	o := &j.Options
-	o.manual, o.DisableDispatch, o.disablePreallocate, o.Populate, o.Destroy = true, false, true, PopulateNone, DestroyBlocking
-	// Opening the queues reports any error.
-	if topics, _ := fsutil.List(j.dir.ConsumeQueueExt()); len(topics) > 0 {
-		o.ConsumeQueueExt = true
-	}
-	// A repair would otherwise find this fault only in its copy of the file, and a dry run not at all.
-	if _, err := j.dir.LoadDeletedTopics(); err != nil {
-		return err
-	}
-	if j.delivered, err = j.dir.LoadDelayOffsets(); err != nil {
-		return err
-	}
-	if j.deliveryTimes, err = audits.DeliveryTimes(string(j.dir)); err != nil {
+	defer func() { err = errors.Join(err, lock.Release()) }()
+
+	j := &offlineJob{Offline: f, lock: lock}
+	if err := j.prepare(); err != nil {
 		return err
 	}
 	err = do(j)
-	if corrupt := (*CorruptionError)(nil); errors.As(err, &corrupt) && corrupt.NextValid < 0 {
-		return fmt.Errorf("%w; if the directory is a copy of a running store, or the loss of the last messages is acceptable, remove %s and try again", err, j.dir.Checkpoint())
+	if corrupt, ok := errors.AsType[*CorruptionError](err); ok && corrupt.NextValid < 0 {
+		return fmt.Errorf("%w; if the directory is a copy of a running store, or the loss of the last messages is acceptable, remove %s and try again",
+			err, lock.Dir.Checkpoint())
 	}
 	return err
 }
 
-// use opens the store, passes it to the change function and closes it. Before anything is written,
-// it calls the check function. If that returns an error, or if this is a dry run, the store is left
-// unchanged.
-func (j *offlineJob) use(ctx context.Context, check func(*opener) error, change func(*Store) error) error {
-	s, err := j.open(ctx, j.dir, j.Options, func(o *opener) error {
-		if err := check(o); err != nil || !j.DryRun {
-			return err
-		}
-		return errExamined
-	})
-	if errors.Is(err, errExamined) {
-		return nil
-	} else if err != nil {
+// prepare checks the directory, and reads what every operation needs to know about it.
+func (j *offlineJob) prepare() (err error) {
+	dir := j.lock.Dir
+	if err := dir.CheckWritable(); err != nil {
 		return err
 	}
-	return errors.Join(change(s), s.Close())
+	if !j.DryRun {
+		if err := j.lock.FinishRepair(); err != nil {
+			return err
+		}
+	}
+	j.Options = j.Options.forOffline(dir)
+	// A repair would otherwise find this fault only in its copy of the file, and a dry run never.
+	if _, err := dir.LoadDeletedTopics(); err != nil {
+		return err
+	}
+	j.delays.LevelsGiven = j.Options.DelayLevels != ""
+	j.delays.Offsets, err = dir.LoadDelayOffsets()
+	if err != nil {
+		return err
+	}
+	j.delays.DeliveryTimes, err = audit.DeliveryTimes(string(dir))
+	return err
+}
+
+// forOffline returns the options with which an offline operation opens the store in dir.
+func (o Options) forOffline(dir storedir.Layout) Options {
+	o.manual = true
+	o.disablePreallocate = true
+	o.DisableDispatch = false
+	o.Populate = PopulateNone
+	o.Destroy = DestroyBlocking
+	extendedTopics, _ := fsutil.List(dir.ConsumeQueueExt()) // opening the queues reports any error
+	if len(extendedTopics) > 0 {
+		o.ConsumeQueueExt = true
+	}
+	return o
+}
+
+// An offlineCheck examines a store that is loaded but not yet recovered. If it returns an error,
+// the store is not opened and nothing is written.
+type offlineCheck func(s *Store, found *offline.Inspection) error
+
+// apply checks the store. Unless this is a dry run, it then opens, changes and closes it.
+func (j *offlineJob) apply(ctx context.Context, check offlineCheck, change func(*Store) error) error {
+	if j.DryRun {
+		return j.examine(ctx, j.Options, check)
+	}
+	s, err := j.open(ctx, j.lock.Dir, j.Options, check)
+	if err != nil {
+		return err
+	}
+	err = change(s)
+	return errors.Join(err, s.Close())
 }
 
 // errExamined stops an Open that was meant only to inspect the store, before its first write.
 var errExamined = errors.New("the store was inspected but not opened")
 
-// open opens the store in dir, which may be a repair's staging directory, using the lock that the
-// job already holds. It calls the check function before the first write and stops if that returns
-// an error.
-func (j *offlineJob) open(ctx context.Context, dir storedir.Layout, o Options, check func(*opener) error) (*Store, error) {
-	return openLocked(dir, o, j.lock, &offlineOpen{job: j, ctx: ctx, staged: dir != j.dir, check: check})
+// examine checks the store without writing anything.
+func (j *offlineJob) examine(ctx context.Context, o Options, check offlineCheck) error {
+	_, err := j.open(ctx, j.lock.Dir, o, func(s *Store, found *offline.Inspection) error {
+		return cmp.Or(check(s, found), errExamined)
+	})
+	if errors.Is(err, errExamined) {
+		return nil
+	}
+	return err
+}
+
+// open opens the store in dir, which may be a repair's staging directory. check may be nil.
+func (j *offlineJob) open(ctx context.Context, dir storedir.Layout, o Options, check offlineCheck) (*Store, error) {
+	return openLocked(dir, o, j.lock, &offlineOpen{
+		ctx:        ctx,
+		delays:     j.delays,
+		inspection: offline.NewInspection(j.delays),
+		check:      check,
+	})
 }
 
 // An offlineOpen holds the additional state that Open needs for an offline operation.
 type offlineOpen struct {
-	job    *offlineJob
-	ctx    context.Context
-	staged bool // dir is a staging directory, whose commit log must not be written
-	check  func(*opener) error
-
-	deleted storedir.DeletedTopics // set by approve
-
-	mu      sync.Mutex
-	waiting []waitingRecord // guarded by mu while the log is scanned
+	ctx        context.Context
+	delays     offline.Delays
+	inspection *offline.Inspection
+	check      offlineCheck // may be nil
 }
 
-// isStaged reports whether the store is the staging directory of a repair.
-func (s *Store) isStaged() bool { return s.offline != nil && s.offline.staged }
-
-// A waitingRecord is a delayed message that the saved delivery progress shows as undelivered.
-type waitingRecord struct {
-	offset int64 // commit log offset
-	level  int
-	timed  bool // a queue entry holds the delivery time
-}
-
-// visit remembers a scanned record if it is a delayed message that may be undelivered. It is safe
-// for concurrent use.
-func (x *offlineOpen) visit(rec *message.Record) {
-	level := int(rec.QueueID) + 1
-	if string(rec.Topic) != message.ScheduleTopic || rec.QueueOffset < x.job.delivered[level] || !message.TransactionOf(rec.SysFlag).Queued() {
-		return
-	}
-	x.mu.Lock()
-	defer x.mu.Unlock()
-	x.waiting = append(x.waiting, waitingRecord{rec.PhysicalOffset, level, rec.IsTagsCode(x.job.deliveryTimes[rec.PhysicalOffset])})
-}
-
-// approve decides whether Open may continue during an offline operation. It is called after the log
-// scan and before the first write. The parameter "inferred" lists the deleted topics if Open has
-// just detected a deletion by RocketMQ, and is nil otherwise.
-func (x *offlineOpen) approve(o *opener, inferred storedir.DeletedTopics) error {
-	if x.deleted = inferred; inferred == nil && o.store.dispatch != nil {
-		x.deleted = o.store.dispatch.Deletions()
-	}
-	delivered := o.deliveries.Sources(o.end)
-	x.waiting = slices.DeleteFunc(x.waiting, func(w waitingRecord) bool {
-		_, done := slices.BinarySearch(delivered[w.level], w.offset)
-		return done || w.offset >= o.end.Offset
-	})
-	if i := slices.IndexFunc(x.waiting, func(w waitingRecord) bool { return !w.timed }); i >= 0 && x.job.Options.DelayLevels == "" {
-		return fmt.Errorf("%w: the delivery time of the delayed message at log offset %d is unknown, because its queue entry is lost", ErrDelayLevels, x.waiting[i].offset)
-	}
-	if err := x.ctx.Err(); err != nil || x.check == nil {
+// approveOffline returns an error if an offline operation must end before its first write.
+func (s *Store) approveOffline(opener *recovery.Opener) error {
+	if err := s.offline.inspection.Conclude(opener); err != nil {
 		return err
 	}
-	return x.check(o)
-}
-
-// queuesOf counts the queues of a topic, including those that Open is going to rebuild.
-func (o *opener) queuesOf(topic string) int {
-	ids := make(map[int32]bool)
-	for _, q := range o.store.Queues() {
-		if q.Topic == topic {
-			ids[q.ID] = true
-		}
+	if err := s.offline.ctx.Err(); err != nil {
+		return err
 	}
-	for key, span := range o.end.Queues {
-		if key.Topic == topic && span.To > o.store.offline.deleted[topic].BeforeIn(key.ID) {
-			ids[key.ID] = true
-		}
+	if s.offline.check == nil {
+		return nil
 	}
-	return len(ids)
-}
-
-// awaitsDelayed reports whether a delayed message waits for a topic or light queue.
-func (o *opener) awaitsDelayed(topic string) bool {
-	s, x := o.store, o.store.offline
-	waits := func(offset int64) bool {
-		var stored StoredMessage
-		view, err := s.reader.at(&stored, offset, 0)
-		defer view.Release()
-		if err != nil || offset < x.deleted[topic].Before || stored.QueueOffset < o.delays[int(stored.QueueID)+1] {
-			return false
-		}
-		m := stored.Message()
-		destination, _ := m.Properties.Get(message.PropertyRealTopic)
-		return string(destination) == topic || topic != "" && slices.Contains(m.LightQueues(), topic)
-	}
-	for offset := range x.job.deliveryTimes {
-		if waits(offset) {
-			return true
-		}
-	}
-	return slices.ContainsFunc(x.waiting, func(w waitingRecord) bool { return waits(w.offset) })
-}
-
-// expired returns the number and size of the files that DeleteExpired would delete after Open.
-func (o *opener) expired() (d Deleted) {
-	s := o.store
-	now := retention.State{Now: time.Now(), Request: retention.Expired, Limit: o.end.Offset, Appended: o.end.Offset}
-	now.Files = slices.DeleteFunc(s.log.FileStates(math.MaxInt), func(f commitlog.FileState) bool { return f.Base > o.end.Offset })
-	if s.opt.Replicated {
-		now.Limit = min(now.Limit, o.saved.ConfirmOffset)
-	}
-	now.Delayed = retention.OldestDelayed(s.delivery, s.log.Min())
-	for _, w := range s.offline.waiting { // some of these messages may not be in their queues yet
-		if now.Delayed == 0 || w.offset < now.Delayed {
-			now.Delayed = w.offset + 1
-		}
-	}
-	policy := s.cleaner.Policy
-	policy.Batch = len(now.Files)
-	for _, f := range policy.Plan(now) {
-		d.Files, d.Bytes = d.Files+1, d.Bytes+f.End-f.Base
-	}
-	return d
+	return s.offline.check(s, s.offline.inspection)
 }

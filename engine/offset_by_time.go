@@ -7,6 +7,8 @@ import (
 	"math"
 
 	"commitlab/engine/internal/consumequeue"
+	"commitlab/engine/internal/logio"
+	"commitlab/engine/message"
 )
 
 // A Bound selects which message [Store.OffsetByTime] returns.
@@ -50,15 +52,15 @@ func (s *Store) OffsetByTime(topic string, queueID int32, timeMs int64, bound Bo
 	behind := s.dispatch.CheckQueue(topic, queueID, math.MaxInt64)
 	q := s.queue(topic, queueID)
 	if q == nil {
-		return 0, s.reader.orClosing(behind)
+		return 0, s.reader.OrClosing(behind)
 	}
-	_, end := queueBounds(q, s.log)
+	_, end := s.reader.Bounds(q)
 	times := storeTimes{reader: &s.reader, queue: consumequeue.NamedQueue{Topic: topic, ID: queueID, Queue: q}}
 	offset, err := q.SearchByTime(consumequeue.TimeSearch{Ms: timeMs, Bound: consumequeue.Bound(bound), Runs: s.dispatch.ClockJumps(), StoreTime: times.of})
 	if errors.Is(err, consumequeue.ErrLost) {
 		s.dispatch.QuarantineQueue(topic, queueID, err)
 	}
-	if s.reader.isClosing() { // the search may have skipped records whose files were being closed
+	if s.reader.IsClosing() { // the search may have skipped records whose files were being closed
 		err = ErrClosing
 	} else if err != nil && !errors.Is(err, ErrUnreadable) {
 		err = fmt.Errorf("%w: %w", ErrUnreadable, err)
@@ -74,7 +76,7 @@ func (s *Store) OffsetByTime(topic string, queueID int32, timeMs int64, bound Bo
 		err = behind
 	}
 	if u, _ := q.Read(neighbor); err == nil && u.IsPrefill() {
-		_, err = s.reader.placeholders(times.queue, neighbor)
+		_, err = s.reader.Placeholders(times.queue, neighbor)
 	}
 	if err := cmp.Or(err, times.corrupt[offset], times.corrupt[neighbor]); err != nil {
 		return offset, fmt.Errorf("search queue %s/%d by time: %w", topic, queueID, err)
@@ -84,7 +86,7 @@ func (s *Store) OffsetByTime(topic string, queueID int32, timeMs int64, bound Bo
 
 // storeTimes reads the store times of a queue's messages for one search.
 type storeTimes struct {
-	reader  *logReader
+	reader  *logio.Reader
 	queue   consumequeue.NamedQueue
 	corrupt map[int64]error // the corrupt messages that the search has met, by queue offset
 }
@@ -92,8 +94,8 @@ type storeTimes struct {
 // of returns the store time of the message with the given queue offset and entry. It makes the
 // search pass over a message that is deleted or corrupt.
 func (t *storeTimes) of(offset int64, u consumequeue.Entry) (ms int64, err error) {
-	var m StoredMessage
-	view, err := t.reader.queued(&m, t.queue, offset, u.PhysicalOffset)
+	var m message.Record
+	view, err := t.reader.Queued(&m, t.queue, offset, u.PhysicalOffset)
 	switch {
 	case isCorruption(err):
 		if t.corrupt == nil {

@@ -6,11 +6,16 @@ import (
 	"log/slog"
 	"time"
 
+	"commitlab/engine/fsutil"
+	"commitlab/engine/internal/budget"
 	"commitlab/engine/internal/consumequeue"
 	"commitlab/engine/internal/dispatch"
+	"commitlab/engine/internal/logging"
+	"commitlab/engine/internal/logio"
+	"commitlab/engine/internal/recovery"
+	"commitlab/engine/internal/retention"
 	"commitlab/engine/internal/segment"
 	"commitlab/engine/internal/storedir"
-	"commitlab/engine/internal/waits"
 	"commitlab/engine/message"
 	"commitlab/engine/mmap"
 )
@@ -41,10 +46,10 @@ func Open(dir string, o Options) (*Store, error) {
 	if err != nil {
 		return nil, fmt.Errorf("open store %s: %w", dir, err)
 	}
-	if err := finishRepair(lock.dir); err != nil {
+	if err := lock.FinishRepair(); err != nil {
 		return nil, errors.Join(fmt.Errorf("open store %s: %w", dir, err), lock.Release())
 	}
-	s, err := openLocked(lock.dir, o, lock, nil)
+	s, err := openLocked(lock.Dir, o, lock, nil)
 	if err != nil {
 		return nil, errors.Join(err, lock.Release())
 	}
@@ -53,104 +58,190 @@ func Open(dir string, o Options) (*Store, error) {
 
 // makeAndLock locks the directory at path. If it does not exist and the options are valid, it is
 // created first.
-func makeAndLock(path string, o Options) (*lockedDir, error) {
-	if storedir.Layout(path).Missing() {
-		if _, err := o.resolveNew(volumeOf(storedir.Layout(path))); err != nil {
+func makeAndLock(path string, o Options) (*storedir.Locked, error) {
+	dir := storedir.Layout(path)
+	if dir.Missing() {
+		if _, err := o.resolveNew(retention.VolumeOf(dir)); err != nil {
 			return nil, err
 		}
-		if err := storedir.Layout(path).Make(); err != nil {
+		if err := dir.Make(); err != nil {
 			return nil, err
 		}
 	}
-	return lockDir(path)
+	return storedir.Lock(path)
 }
 
 // openLocked opens a store like Open, for a caller that already holds the directory lock.
 // Store.Close releases the lock, except in an offline operation.
-func openLocked(dir storedir.Layout, o Options, lock *lockedDir, offline *offlineOpen) (*Store, error) {
+func openLocked(dir storedir.Layout, o Options, lock *storedir.Locked, offline *offlineOpen) (*Store, error) {
 	opt, err := o.resolveFor(dir)
 	if err != nil {
 		return nil, fmt.Errorf("open store %s: %w", dir, err)
 	}
+	s := newStore(dir, opt, lock, offline)
+	if err := s.loadAndRecover(); err != nil {
+		releaseErr := s.release()
+		lock.UnpinSubdirectories()
+		return nil, errors.Join(fmt.Errorf("open store %s: %w", dir, err), releaseErr)
+	}
+	s.logSettings()
+	s.start()
+	return s, nil
+}
+
+// newStore returns a store that has not opened any file yet. The options must be resolved.
+func newStore(dir storedir.Layout, opt Options, lock *storedir.Locked, offline *offlineOpen) *Store {
 	delays, err := message.ParseDelayLevels(opt.DelayLevels)
 	if err != nil {
 		panic("engine: resolved options have invalid delayLevels: " + opt.DelayLevels)
 	}
-	logger, warnings := opt.Logger, newWarningLimiter(opt.Logger.Handler())
-	opt.Logger, opt.modTimes = slog.New(warnings), lock.modTimes
 	s := &Store{
-		logger: logger, warnings: warnings,
-		dir: dir, opt: opt, delays: delays, lock: lock, offline: offline,
+		dir:      dir,
+		opt:      opt,
+		delays:   delays,
 		reads:    rocketMQReads,
-		optional: segment.NewOptionalCalls(opt.Logger),
+		logger:   opt.Logger,
+		warnings: logging.NewWarningLimiter(opt.Logger.Handler()),
+		lock:     lock,
+		share:    budget.NewShare(),
+		offline:  offline,
 		waiters:  new(dispatch.Waiters),
 		wakers:   newWakers(),
 		closing:  make(chan struct{}),
 	}
-	openStores.count.Add(1)
+	s.opt.Logger = slog.New(s.warnings)
+	s.opt.modTimes = lock.ModTimes
+	s.optional = segment.NewOptionalCalls(s.opt.Logger)
+	s.reaper = s.newReaper()
+	return s
+}
+
+// loadAndRecover runs the steps of a recovery.Opener, and connects the store's parts between them.
+// If it fails, the caller must call release.
+func (s *Store) loadAndRecover() error {
 	began := time.Now()
-	if err := s.load(); err != nil {
-		defer s.unpinSubdirectories()
-		return nil, errors.Join(fmt.Errorf("open store %s: %w", dir, err), s.release())
+	opener := recovery.NewOpener(s.recoveryConfig())
+	if err := s.load(opener); err != nil {
+		return err
 	}
-	s.recovery.Duration = time.Since(began)
-	s.logRetention()
-	memory, limit := mmap.Memory()
-	opt.Logger.Info("messages more than coldAfterBytes before the end of the commit log are assumed not to be in the page cache", "store", string(dir), "memoryBytes", memory, "limitedBy", limit, "coldAfterBytes", opt.ColdAfterBytes)
+	if err := opener.Inspect(s.cleaner); err != nil {
+		return err
+	}
+	s.connectDelivery(opener) // the cleaner must know which delayed messages are undelivered
+	if s.offline != nil {
+		if err := s.approveOffline(opener); err != nil {
+			return err
+		}
+	}
+
+	if err := opener.Recover(); err != nil {
+		return err
+	}
+	s.connectDelivery(opener) // again, because it knows only the queues that existed before
+	s.warnDelayed()
+	if err := opener.Finish(); err != nil {
+		return err
+	}
+	s.recovery = newRecovery(opener, time.Since(began))
+	return nil
+}
+
+// load opens the store's files, and creates the parts that work on them.
+func (s *Store) load(opener *recovery.Opener) error {
+	err := opener.Load()
+	// Take the parts even after an error, so that release closes them.
+	s.log = opener.Log
+	s.queues = opener.Queues
+	s.index = opener.Index
+	s.dispatch = opener.Dispatch
+	s.checkpoint = opener.Checkpoint
+	if err != nil {
+		return err
+	}
+	s.opt.Replicated = opener.Replicated()
+	s.disk = s.newDiskWatch()
+	s.cleaner = s.newCleaner()
+	s.reader = logio.NewReader(s.log, s.closing)
+	s.writer = s.newWriter()
+	return nil
+}
+
+// start begins the background work of a recovered store.
+func (s *Store) start() {
 	if s.queues != nil {
-		s.queueFlush = consumequeue.NewFlusher(s.queues, consumequeue.FlusherOptions{
-			Interval: opt.FlushConsumeQueueThoroughInterval, LogFileBytes: opt.CommitLogFileBytes,
-			Appended: s.log.Appended, Dispatched: s.dispatch.Progress,
-			Synced:    s.wakers.queuesSynced,
-			Truncated: s.dispatch.QuarantineAfterSync,
-		})
-		s.checkpoint.queueFlush, s.cleaner.Ends.Flusher = s.queueFlush, s.queueFlush
-		if !opt.manual && s.cleaner.DiskFull() { // recovery had to keep the records whose entries can now be preserved
+		s.connectQueueFlusher()
+		// Recovery had to keep the records of unsynced queue entries, which can now be synced.
+		if !s.opt.manual && s.cleaner.DiskFull() {
 			s.cleaner.MakeRoom(time.Now(), s.cleaner.Limit())
 		}
 	}
 	s.cleaner.Start(time.Now())
 	s.log.Start()
-	s.checkpoint.lag.start(s.log.Appended())
-	s.services = newServices(s)
+	s.checkpoint.Lag.Start(s.log.Appended())
+	s.services = newServices(s.jobs(), s.opt.Logger)
 	s.services.start()
-	return s, nil
 }
 
-// connect creates the store's log reader, log writer and background jobs, and wires them to the
-// components that they use. The log, the queues, the index and the dispatcher must already be
-// loaded.
-func (s *Store) connect() {
+// warnMappings logs a warning if the store's files need nearly as many memory mappings as the
+// system allows. It does nothing if the limit is unknown.
+func (s *Store) warnMappings(queues *consumequeue.Table) {
+	readLimit := s.opt.mapCountLimit
+	if readLimit == nil {
+		readLimit = fsutil.MapCountLimit
+	}
+	limit, err := readLimit()
+	if err != nil || limit <= 0 {
+		return
+	}
+	need := s.mappingNeed(queues)
+	s.share.ExpectMappings(need)
+	need.WarnIfNear(limit, s.dir, s.opt.Logger)
+}
+
+func (s *Store) mappingNeed(queues *consumequeue.Table) budget.MappingNeed {
+	return budget.EstimateMappings(budget.StoreFiles{
+		Dir:          s.dir,
+		LogFileBytes: s.opt.CommitLogFileBytes,
+		MaxLogBytes:  s.opt.MaxLogBytes,
+		Queues:       queues,
+		Indexed:      !s.opt.DisableIndex,
+	})
+}
+
+// warnDelayed logs warnings about delayed messages that will not arrive when the user may expect.
+func (s *Store) warnDelayed() {
+	if s.dispatch == nil {
+		return
+	}
+	queues := s.newDelayQueues()
+	if s.offline == nil || s.offline.delays.LevelsGiven {
+		queues.WarnChangedLevels(s.delivery, s.opt.DelayLevels)
+	}
+	if !s.isStaged() { // a repair opens the store itself afterwards
+		queues.WarnTimers()
+	}
+}
+
+// logSettings logs the settings for retention and memory, and warns if the existing files are too
+// large for them.
+func (s *Store) logSettings() {
 	o := &s.opt
-	s.reader = logReader{log: s.log, closing: s.closing}
-	s.cleaner = s.newCleaner()
-	s.writer = logWriter{
-		log: s.log, cleaner: s.cleaner, pressure: newBackPressure(s), waits: new(waits.Counters),
-		durable: o.Flush == FlushSync, flushTimeout: o.PutTimeout,
-		appendTimeout: max(o.PutTimeout, o.AppendStallTimeout),
-		limits: message.Limits{
-			MaxBodyBytes:   int(o.MaxBodyBytes),
-			MaxRecordBytes: int(o.CommitLogFileBytes) - message.BlankBytes,
-			AppendCRC:      o.AppendCRC,
-		},
+	if err := o.checkFileSize(retention.VolumeOf(s.dir)); err != nil && s.offline == nil {
+		o.Logger.Warn("the existing commit log files are too large; the log may exceed its limit or fill the disk",
+			"store", string(s.dir), "reason", err)
 	}
-	s.checkpoint.log, s.checkpoint.dispatch, s.checkpoint.index = s.log, s.dispatch, s.index
-}
-
-func (s *Store) newDelayQueues() *delayQueues {
-	writer := s.writer
-	writer.pressure = nil // see beforeDelivery
-	return &delayQueues{
-		dir: s.dir, log: s.log, queues: s.queues, dispatch: s.dispatch,
-		reader: s.reader, writer: writer, delays: s.delays, logger: s.opt.Logger,
-	}
-}
-
-// prepareDelivery creates the service that delivers delayed messages. Recovery calls it again after
-// rebuilding the queues, because the service only knows the queues that existed when it was
-// created.
-func (o *opener) prepareDelivery() {
-	s := o.store
-	s.delivery = newDelivery(s.newDelayQueues(), o.delays, o.deliveries.Sources(o.end))
-	s.cleaner.Delivery, s.checkpoint.delivery = s.delivery, s.delivery
+	o.Logger.Info("commit log retention settings",
+		"store", string(s.dir),
+		"fileReserved", o.FileReserved,
+		"deleteWhen", o.DeleteWhen,
+		"maxLogBytes", o.MaxLogBytes,
+		"diskMaxUsedPercent", o.DiskMaxUsedPercent,
+		"diskCleanForciblyPercent", o.DiskCleanForciblyPercent,
+		"diskWarningPercent", o.DiskWarningPercent,
+		"cleanFileForcibly", !o.DisableCleanFileForcibly,
+		"keepDelayed", !o.DisableKeepDelayed,
+		"destroy", string(o.Destroy))
+	memory, limitedBy := mmap.Memory()
+	o.Logger.Info("messages more than coldAfterBytes before the end of the commit log are assumed not to be in the page cache",
+		"store", string(s.dir), "memoryBytes", memory, "limitedBy", limitedBy, "coldAfterBytes", o.ColdAfterBytes)
 }

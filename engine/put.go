@@ -6,7 +6,8 @@ import (
 	"slices"
 
 	"commitlab/engine/internal/commitlog"
-	"commitlab/engine/internal/segment"
+	"commitlab/engine/internal/delayqueue"
+	"commitlab/engine/internal/logio"
 	"commitlab/engine/message"
 )
 
@@ -61,7 +62,7 @@ func (r PutResult) End() int64 { return r.PhysicalOffset + int64(r.Size) }
 // If Put fails and the result's Size is 0, nothing was stored. If Size is not 0, the message was
 // appended but may not be on disk. The error is then [ErrFlushTimeout], [ErrSyncFailed], or
 // [ErrDiskFull] if a transient buffer could not be written to a sparse file.
-func (s *Store) Put(m *message.Message) (PutResult, error) { return s.put(noContext, m) }
+func (s *Store) Put(m *message.Message) (PutResult, error) { return s.put(logio.NoContext, m) }
 
 // PutContext is like [Store.Put], but waits until ctx ends instead of the timeouts in the options.
 // The error then wraps the cause of ctx, and the result's Size says whether the message was stored.
@@ -75,16 +76,17 @@ func (s *Store) PutContext(ctx context.Context, m *message.Message) (PutResult, 
 
 func (s *Store) put(ctx context.Context, m *message.Message) (PutResult, error) {
 	var plan message.Plan
-	err := plan.Prepare(m, &s.writer.limits)
+	err := plan.Prepare(m, &s.writer.Limits)
 	if err == nil && (plan.Delayed || plan.Timed) {
-		if m, err = s.delayed(m, plan.Timed); err == nil {
-			err = plan.Prepare(m, &s.writer.limits)
+		if m, err = delayqueue.Redirect(m, s.delays, plan.Timed); err == nil {
+			err = plan.Prepare(m, &s.writer.Limits)
 		}
 	}
-	if err = s.reader.orClosing(err); err != nil {
+	if err = s.reader.OrClosing(err); err != nil {
 		return PutResult{}, fmt.Errorf("put: %w", err)
 	}
-	return s.writer.put(ctx, m, &plan)
+	pos, err := s.writer.Put(ctx, m, &plan)
+	return PutResult(pos), err
 }
 
 // PutBatch appends messages next to each other in the commit log, either all of them or none, and
@@ -99,7 +101,7 @@ func (s *Store) put(ctx context.Context, m *message.Message) (PutResult, error) 
 // contain messages with the property DELAY, transactional messages or messages for light queues. It
 // must fit in one log file, and with SyncPwrite in one buffer, or the error is [ErrRecordTooLarge].
 func (s *Store) PutBatch(batch []message.Message) ([]PutResult, error) {
-	return s.putBatch(noContext, batch)
+	return s.putBatch(logio.NoContext, batch)
 }
 
 // PutBatchContext is like [Store.PutBatch], but waits like [Store.PutContext]. The result is nil if
@@ -127,7 +129,7 @@ func (s *Store) putBatch(ctx context.Context, batch []message.Message) ([]PutRes
 			return nil, fmt.Errorf("put batch: %w: message %d is part of a transaction, which a batch does not support", ErrIllegalMessage, i)
 		}
 		plan := &plans[i]
-		if err := plan.Prepare(m, &s.writer.limits); err != nil {
+		if err := plan.Prepare(m, &s.writer.Limits); err != nil {
 			return nil, fmt.Errorf("put batch: message %d: %w", i, err)
 		}
 		if plan.Timed {
@@ -141,24 +143,21 @@ func (s *Store) putBatch(ctx context.Context, batch []message.Message) ([]PutRes
 		}
 		wait = wait || !plan.NoWait
 	}
-	d := segment.Deadline{Context: ctx, Timeout: s.writer.appendTimeout, Counters: s.writer.waits}
-	defer d.Stop()
-	if s.reader.isClosing() {
+	if s.reader.IsClosing() {
 		return nil, fmt.Errorf("put batch: %w", ErrClosing)
 	}
 	positions := make([]commitlog.Position, 0, 64) // on the stack for a batch of usual size
 	positions = slices.Grow(positions, len(batch))[:len(batch)]
-	appendBatch := func() error { return s.log.AppendBatch(batch, plans, positions, &d) }
-	if err := s.writer.write(&d, appendBatch); err != nil {
+	if err := s.writer.AppendBatch(ctx, batch, plans, positions); err != nil {
 		return nil, fmt.Errorf("put batch: %w", err)
 	}
 	results := make([]PutResult, len(batch))
 	for i, pos := range positions {
 		results[i] = PutResult(pos)
 	}
-	last := results[len(results)-1]
-	if s.writer.durable && wait {
-		if err := s.writer.awaitDurable(ctx, last); err != nil {
+	last := positions[len(positions)-1]
+	if s.writer.Durable && wait {
+		if err := s.writer.AwaitDurable(ctx, last); err != nil {
 			return results, err
 		}
 	}

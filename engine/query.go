@@ -164,7 +164,7 @@ func (s *Store) answer(r *Result, cursor *index.Cursor, q *Query, queryIndex int
 	first, oldest := len(r.Messages), int64(math.MaxInt64)
 	for len(r.Messages)-first < q.Limit && cursor.Next() {
 		m := r.next()
-		view, err := s.reader.at(m, cursor.Physical(), cursor.Reach())
+		view, err := s.reader.At(&m.Record, cursor.Physical(), cursor.Reach())
 		if err != nil {
 			switch at := cursor.Physical(); {
 			case errors.Is(err, ErrUnreadable):
@@ -189,10 +189,11 @@ func (s *Store) answer(r *Result, cursor *index.Cursor, q *Query, queryIndex int
 			continue
 		}
 		m.QueryIndex, oldest = queryIndex, min(oldest, at)
+		m.setBytes(&view)
 		r.keep(view)
 	}
 	// During Close, a record may have been skipped although it is still in the log.
-	if s.reader.isClosing() {
+	if s.reader.IsClosing() {
 		return q.failed(ErrClosing)
 	}
 	if err := cursor.Err(); err != nil {

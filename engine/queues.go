@@ -1,9 +1,6 @@
 package engine
 
-import (
-	"commitlab/engine/internal/commitlog"
-	"commitlab/engine/internal/consumequeue"
-)
+import "commitlab/engine/internal/consumequeue"
 
 // A QueueName identifies a queue.
 type QueueName struct {
@@ -29,15 +26,7 @@ func (s *Store) Queues() []QueueName {
 // oldest message that has not been deleted, and next is the offset after the newest dispatched
 // message. They are equal if the queue is empty, and both are 0 if it does not exist.
 func (s *Store) QueueBounds(topic string, queueID int32) (first, next int64) {
-	return queueBounds(s.queue(topic, queueID), s.log)
-}
-
-// queueBounds is QueueBounds for q, which may be nil.
-func queueBounds(q *consumequeue.Queue, log *commitlog.Log) (first, next int64) {
-	if q == nil {
-		return 0, 0
-	}
-	return q.MinIn(log.Min()), q.Max()
+	return s.reader.Bounds(s.queue(topic, queueID))
 }
 
 // queue returns a consume queue, or nil if it does not exist or dispatch is disabled.

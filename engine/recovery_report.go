@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"commitlab/engine/internal/commitlog"
+	"commitlab/engine/internal/recovery"
 )
 
 // A Recovery reports what [Open] found in the directory and how it recovered the store. It is part
@@ -44,6 +45,26 @@ type Recovery struct {
 type LogRange struct {
 	From int64 `json:"from"`
 	To   int64 `json:"to"`
+}
+
+func newRecovery(opener *recovery.Opener, duration time.Duration) Recovery {
+	r := opener.Report
+	return Recovery{
+		Clean:             r.Clean,
+		Reason:            r.Reason,
+		Duration:          duration,
+		StartOffset:       r.StartOffset,
+		EndOffset:         opener.End.Offset,
+		Files:             r.Files,
+		FilesScanned:      r.FilesScanned,
+		BytesScanned:      r.BytesScanned,
+		RecordsScanned:    r.RecordsScanned,
+		DispatchOffset:    r.DispatchOffset,
+		RecordsDispatched: r.RecordsDispatched,
+		Queues:            r.Queues,
+		Skipped:           logRanges(r.Skipped),
+		NewlySkipped:      r.NewlySkipped,
+	}
 }
 
 func logRanges(ranges commitlog.Ranges) (all []LogRange) {

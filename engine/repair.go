@@ -5,11 +5,10 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"log/slog"
-	"path/filepath"
 
-	audits "commitlab/engine/audit"
+	"commitlab/engine/audit"
 	"commitlab/engine/fsutil"
+	"commitlab/engine/internal/offline"
 	"commitlab/engine/internal/retention"
 	"commitlab/engine/internal/storedir"
 )
@@ -34,25 +33,9 @@ type Repaired struct {
 // Finally Repair opens and closes the store, which truncates a partly written last record as every
 // Open does. An error from this last phase states that the files have already been replaced.
 func (f Offline) Repair(ctx context.Context) (r Repaired, err error) {
-	err = f.run(func(j *offlineJob) error {
-		logOnly := j.Options // the old queues and index may be corrupt or have other file sizes
-		logOnly.DisableDispatch, logOnly.IndexSlots, logOnly.IndexItems = true, 0, 0
-		_, err := j.open(ctx, j.dir, logOnly, func(o *opener) error {
-			found, next := &o.store.opt, &j.Options // keep the file sizes of the old queues
-			next.ConsumeQueueFileBytes, next.ConsumeQueueExtFileBytes = found.ConsumeQueueFileBytes, found.ConsumeQueueExtFileBytes
-			next.IndexSlots, next.IndexItems = cmp.Or(next.IndexSlots, found.IndexSlots), cmp.Or(next.IndexItems, found.IndexItems)
-			next.DisableIndex, next.disk = false, found.disk
-			next.IndexTags = next.IndexTags || j.indexHasTags(ctx, found.Logger)
-			r = Repaired{Records: o.store.recovery.RecordsScanned, IndexTags: next.IndexTags}
-			return cmp.Or(ctx.Err(), errExamined)
-		})
-		if !errors.Is(err, errExamined) {
-			return err
-		}
-		if _, err := j.Options.resolve(retention.Disk{}); err != nil {
-			return err
-		}
-		if err := j.dir.CheckReplaceable(); err != nil || f.DryRun {
+	err = f.run(func(j *offlineJob) (err error) {
+		r, err = j.planRepair(ctx)
+		if err != nil || f.DryRun {
 			return err
 		}
 		return j.repair(ctx)
@@ -63,39 +46,46 @@ func (f Offline) Repair(ctx context.Context) (r Repaired, err error) {
 	return r, nil
 }
 
-// indexHasTags reports whether the old index has items for tags. An unreadable index is a reason for
-// a repair, so it must not make the repair fail.
-func (j *offlineJob) indexHasTags(ctx context.Context, logger *slog.Logger) bool {
-	found, err := audits.IndexHasTags(ctx, string(j.dir))
-	if err != nil && ctx.Err() == nil {
-		logger.Warn("cannot read the old index, so the new one has no items for tags", "err", err)
+// planRepair verifies the log, sets j.Options for the new files, and returns what a repair will
+// produce. It writes nothing.
+func (j *offlineJob) planRepair(ctx context.Context) (r Repaired, err error) {
+	logOnly := j.Options // the old queues and index may be corrupt or have other file sizes
+	logOnly.DisableDispatch = true
+	logOnly.IndexSlots, logOnly.IndexItems = 0, 0
+	err = j.examine(ctx, logOnly, func(s *Store, found *offline.Inspection) error {
+		j.inheritOptions(ctx, s.opt)
+		r = Repaired{Records: found.Records(), IndexTags: j.Options.IndexTags}
+		return ctx.Err()
+	})
+	if err != nil {
+		return r, err
 	}
-	return found
+	if _, err := j.Options.resolve(retention.Disk{}); err != nil {
+		return r, err
+	}
+	return r, j.lock.Dir.CheckReplaceable()
 }
 
-// finishRepair completes an offline repair that was interrupted after its new files were complete
-// but before they were all in place. The caller holds the directory lock.
-func finishRepair(dir storedir.Layout) error {
-	if !dir.StagingCommitted() {
-		return nil
-	}
-	return dir.FinishStaging(fsutil.SyncDir)
+// inheritOptions makes the new queues and index like the old ones, except for index options that
+// the user has set.
+func (j *offlineJob) inheritOptions(ctx context.Context, old Options) {
+	o := &j.Options
+	o.ConsumeQueueFileBytes = old.ConsumeQueueFileBytes
+	o.ConsumeQueueExtFileBytes = old.ConsumeQueueExtFileBytes
+	o.DisableIndex = false
+	o.IndexSlots = cmp.Or(o.IndexSlots, old.IndexSlots)
+	o.IndexItems = cmp.Or(o.IndexItems, old.IndexItems)
+	o.IndexTags = o.IndexTags || offline.IndexHasTags(ctx, j.lock.Dir, old.Logger)
+	o.disk = old.disk
 }
 
+// repair replaces the queues and the index, and then opens and closes the store.
 func (j *offlineJob) repair(ctx context.Context) error {
-	hadLockFile := mayExist(j.dir.Lock())
-	if !hadLockFile {
-		if err := j.lock.Claim(); err != nil {
-			return err
-		}
-	}
-	if err := j.replace(ctx); err != nil {
-		if !hadLockFile && !j.dir.StagingCommitted() {
-			err = errors.Join(err, fsutil.Unlink(j.dir.Lock()))
-		}
+	repair := offline.Repair{Lock: j.lock, SyncDir: j.Options.disk.SyncDir, Build: j.build}
+	if err := repair.Run(ctx); err != nil {
 		return err
 	}
-	s, err := j.open(context.WithoutCancel(ctx), j.dir, j.Options, nil)
+	s, err := j.open(context.WithoutCancel(ctx), j.lock.Dir, j.Options, nil)
 	if err == nil {
 		err = s.Close()
 	}
@@ -105,59 +95,18 @@ func (j *offlineJob) repair(ctx context.Context) error {
 	return nil
 }
 
-// replace builds new consume queues and a new index in the staging directory and swaps them in.
-func (j *offlineJob) replace(ctx context.Context) error {
-	finish := func() error { return j.dir.FinishStaging(j.Options.disk.SyncDir) }
-	if err := finish(); err != nil { // removes the files of an interrupted repair
-		return err
-	}
-	err := j.dir.Stage()
-	if err == nil {
-		err = j.buildVerified(ctx)
-	}
-	if err == nil {
-		err = j.dir.CommitStaging()
-	}
-	return errors.Join(err, finish())
-}
-
-// buildVerified builds and verifies the staged queues and index. It starts from copies of the old
-// queues, which recovery corrects, to preserve as much of them as possible. A queue that is still
-// corrupt after that is rebuilt from scratch.
-func (j *offlineJob) buildVerified(ctx context.Context) error {
-	staging := j.dir.Staging()
-	report, err := j.build(ctx, staging)
-	if err == nil && len(report.FaultyQueues()) > 0 {
-		for _, queue := range report.FaultyQueues() {
-			err = errors.Join(err, fsutil.RemoveAll(filepath.Join(staging.ConsumeQueue(), queue)), fsutil.RemoveAll(filepath.Join(staging.ConsumeQueueExt(), queue)))
-		}
-		if err == nil {
-			report, err = j.build(ctx, staging)
-		}
-	}
-	if err != nil {
-		return err
-	}
-	for _, fault := range report.Faults {
-		// Open tolerates faults in the root directory, and a repair causes none.
-		if fault.Part != audits.Root {
-			return fmt.Errorf("the rebuilt store does not pass verification: %v", fault)
-		}
-	}
-	return ctx.Err()
-}
-
 // build rebuilds the queues and the index in the repair's staging directory, by opening it as a
 // store and recovering from the first log file. It then closes that store and returns an audit
 // report for it.
-func (j *offlineJob) build(ctx context.Context, staging storedir.Layout) (*audits.Report, error) {
+func (j *offlineJob) build(ctx context.Context, staging storedir.Layout) (*audit.Report, error) {
 	o := j.Options
 	o.RecoverFrom = RecoverFirst
 	s, err := j.open(ctx, staging, o, nil)
 	if err != nil {
 		return nil, err
 	}
-	if err := errors.Join(s.keepNextOffsets(j.dir), s.dispatch.IndexErr(), s.Close()); err != nil {
+	err = offline.KeepNextOffsets(j.lock.Dir, s.log.Min(), s.dispatch)
+	if err := errors.Join(err, s.dispatch.IndexErr(), s.Close()); err != nil {
 		return nil, err
 	}
 	if s.indexIncomplete {
@@ -167,21 +116,9 @@ func (j *offlineJob) build(ctx context.Context, staging storedir.Layout) (*audit
 	if err != nil {
 		return nil, err
 	}
-	return audits.Verify(ctx, path, audits.Options{IndexSlots: s.opt.IndexSlots, IndexItems: s.opt.IndexItems, LogEnd: &s.recovery.EndOffset})
-}
-
-// keepNextOffsets preserves, across a repair, the next offset of each queue whose messages have all
-// expired. It reads these offsets from the unrepaired store directory. Without this phase, a corrupt
-// entry in such a queue would make the queue restart at a lower offset.
-func (s *Store) keepNextOffsets(old storedir.Layout) error {
-	entries, err := audits.LastExpired(string(old), s.log.Min())
-	if err != nil {
-		return err
-	}
-	for _, e := range entries {
-		if err := s.dispatch.RestoreExpired(e.Topic, e.QueueID, e.QueueOffset, e.Entry); err != nil {
-			return err
-		}
-	}
-	return nil
+	return audit.Verify(ctx, path, audit.Options{
+		IndexSlots: s.opt.IndexSlots,
+		IndexItems: s.opt.IndexItems,
+		LogEnd:     &s.recovery.EndOffset,
+	})
 }

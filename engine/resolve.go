@@ -10,13 +10,13 @@ import (
 	"strings"
 	"time"
 
-	"commitlab/engine/internal/commitlog"
+	"commitlab/engine/internal/budget"
 	"commitlab/engine/internal/consumequeue"
 	"commitlab/engine/internal/index"
+	"commitlab/engine/internal/logging"
 	"commitlab/engine/internal/retention"
 	"commitlab/engine/internal/segment"
 	"commitlab/engine/internal/storedir"
-	"commitlab/engine/internal/testhook"
 	"commitlab/engine/message"
 	"commitlab/engine/mmap"
 )
@@ -46,7 +46,7 @@ func (o Options) resolve(volume retention.Disk) (Options, error) {
 	oneOf(r, "onCorruption", &o.OnCorruption, CorruptionReject, CorruptionSkip, CorruptionTruncate)
 	oneOf(r, "recoverFrom", &o.RecoverFrom, RecoverDurable, RecoverFirst)
 	o.recoveryWorkers = cmp.Or(o.recoveryWorkers, runtime.GOMAXPROCS(0))
-	o.Logger = cmp.Or(o.Logger, defaultLogger())
+	o.Logger = cmp.Or(o.Logger, logging.Default())
 	if o.mapper == nil {
 		o.mapper = mmap.OS
 	}
@@ -102,7 +102,8 @@ func (o *Options) resolveFiles(r *resolver) {
 	window := min(o.CommitLogFileBytes, o.MemoryBytes) / 16
 	window = min(max(window&^(segment.StrideBytes-1), 16<<20), 64<<20)
 	inRange(r, "populateWindowBytes", &o.PopulateWindowBytes, window, segment.StrideBytes, 1<<31)
-	inRange(r, "coldAfterBytes", &o.ColdAfterBytes, defaultColdAfter(o.MemoryBytes, o.ColdRead), 1, 1<<50)
+	cached := budget.CachedLogBytes(o.MemoryBytes, o.readsDirectly())
+	inRange(r, "coldAfterBytes", &o.ColdAfterBytes, cached, 1, 1<<50)
 }
 
 func (o *Options) resolveQueuesAndIndex(r *resolver) {
@@ -168,9 +169,9 @@ func (o Options) resolveFor(dir storedir.Layout) (Options, error) {
 	o.IndexSlots = cmp.Or(o.IndexSlots, int(found.IndexSlots.Value))
 	o.IndexItems = cmp.Or(o.IndexItems, int(found.IndexItems.Value))
 	if found.CommitLog.Value == 0 {
-		o, err = o.resolveNew(volumeOf(dir))
+		o, err = o.resolveNew(retention.VolumeOf(dir))
 	} else {
-		o, err = o.resolve(volumeOf(dir))
+		o, err = o.resolve(retention.VolumeOf(dir))
 	}
 	if err != nil {
 		return o, err
@@ -225,76 +226,5 @@ func oneOf[T ~string](r *resolver, name string, v *T, allowed ...T) {
 			names[i] = string(a)
 		}
 		r.reject(name, *v, strings.Join(names, ", "))
-	}
-}
-
-// commitLog builds the configuration of the commit log from o, whose defaults must be filled in.
-func (o Options) commitLog(optional *segment.OptionalCalls, reaper *segment.Reaper) commitlog.Options {
-	files := segment.Options{
-		FileBytes: o.CommitLogFileBytes, Allocate: segment.Allocation(o.Allocate),
-		Populate: segment.Populate(o.Populate), PopulateWindowBytes: o.PopulateWindowBytes,
-		WarmUp: o.WarmUp, MemoryLock: o.MemoryLock, Advise: segment.Advice(o.Advise),
-		Prefetch: true, CloseFullFiles: true, CallerFrees: true,
-		Mapper: o.mapper, Disk: o.disk, Optional: optional, Reaper: reaper, ModTimes: o.modTimes,
-	}
-	if o.Advise == AdviseHugePage { // only while writing: a cold read should not load 2 MiB
-		files.Advise, files.WriteAdvice = segment.AdviseNormal, segment.AdviseHugePage
-	}
-	return commitlog.Options{
-		Files: files, Preallocate: !o.disablePreallocate, AppendCRC: o.AppendCRC,
-		AppendStallTimeout: o.AppendStallTimeout,
-
-		SyncFlush: o.Flush == FlushSync, SyncPath: segment.SyncPath(o.SyncPath),
-		FlushInterval: o.FlushInterval, FlushLeastPages: o.FlushLeastPages,
-		FlushThoroughInterval: o.FlushThoroughInterval, UnflushedFiles: unflushedFiles(),
-
-		TransientBuffers: o.TransientBuffers, TransientBufferBytes: o.TransientBufferBytes,
-
-		ColdRead: segment.ColdRead(o.ColdRead), ColdAfterBytes: o.memoryBudget().log, ColdCacheBytes: o.memoryBudget().blocks,
-		Logger: o.Logger,
-	}
-}
-
-// derivedFiles returns the file options shared by the consume queues and the index. Disk blocks are
-// reserved shortly before they are written, so that a full disk causes an error instead of SIGBUS
-// and little space is wasted. Read-ahead is off while writing, so the writer never waits for it.
-func (o Options) derivedFiles(optional *segment.OptionalCalls, reaper *segment.Reaper) segment.Options {
-	return segment.Options{
-		Allocate: segment.Incremental, Populate: segment.PopulateNone, Advise: segment.AdviseNormal,
-		WriteAdvice: segment.AdviseRandom, SyncLater: true,
-		Mapper: o.mapper, Disk: o.disk, Optional: optional, Reaper: reaper, ModTimes: o.modTimes,
-	}
-}
-
-// consumeQueue translates resolved options for the consume queues.
-func (o Options) consumeQueue(optional *segment.OptionalCalls, reaper *segment.Reaper, clean bool) consumequeue.Options {
-	files := o.derivedFiles(optional, reaper)
-	files.FileBytes, files.Unclean, files.CloseFullFiles = o.ConsumeQueueFileBytes, !clean, true
-	if o.MaxMappedQueues == AllQueues {
-		o.MaxMappedQueues = 0
-	}
-	return consumequeue.Options{
-		CachedLogBytes: o.memoryBudget().queuedLog,
-		Files:          files, Clean: clean, Logger: o.Logger,
-		// The entries of delayed messages hold delivery times, which should survive a kill.
-		MaxMapped: o.MaxMappedQueues, MaxMappedInProcess: mostMappedQueues(), AlwaysMapped: message.ScheduleTopic,
-	}
-}
-
-// index translates resolved options for the key index.
-func (o Options) index(optional *segment.OptionalCalls, reaper *segment.Reaper, clean bool, durableMs int64, wake func()) index.Options {
-	files := o.derivedFiles(optional, reaper)
-	files.WriteAdvice, files.Unclean = "", !clean
-	return index.Options{
-		Slots: o.IndexSlots, Items: o.IndexItems, Files: files,
-		CachedBytes: o.memoryBudget().index, MaxBorrowedBytes: o.memoryBudget().indexLoan,
-		Unclean: !clean, DurableMs: durableMs, Wake: wake, Logger: o.Logger,
-	}
-}
-
-func init() {
-	testhook.Hidden = func(options any) testhook.Fields {
-		o := options.(*Options)
-		return testhook.Fields{Mapper: &o.mapper, Disk: &o.disk, Manual: &o.manual, DisablePreallocate: &o.disablePreallocate}
 	}
 }

@@ -30,6 +30,9 @@ type StoredMessage struct {
 // Bytes returns the message's whole record, as it is encoded in the commit log.
 func (m *StoredMessage) Bytes() []byte { return m.bytes }
 
+// setBytes takes the bytes of m from the view out of which its record was read.
+func (m *StoredMessage) setBytes(view *segment.View) { m.bytes = view.Bytes()[:m.Size:m.Size] }
+
 // dropBytes clears every slice of m that points into the commit log.
 func (m *StoredMessage) dropBytes() { m.Topic, m.Body, m.Properties, m.bytes = nil, nil, nil, nil }
 

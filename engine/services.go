@@ -2,10 +2,12 @@ package engine
 
 import (
 	"errors"
+	"log/slog"
 	"math"
 	"slices"
 	"time"
 
+	"commitlab/engine/internal/checkpoint"
 	"commitlab/engine/internal/commitlog"
 	"commitlab/engine/internal/dispatch"
 	"commitlab/engine/internal/service"
@@ -20,15 +22,195 @@ const (
 	reaperNice = 10
 )
 
+// A job is one background activity of the store: a service, and the loop that runs it.
+type job struct {
+	service  service.Service
+	disabled bool // by the options
+
+	// These say when and how the loop runs; see service.Options.
+	interval time.Duration
+	nap      time.Duration
+	idle     func() time.Duration
+	waker    *service.Waker
+	nice     int
+	before   func()
+
+	halt   func() error // called before the loop stops; may be nil
+	finish func() error // called after the loop has stopped; may be nil
+
+	loop *service.Loop // set by newServices
+}
+
+// jobs returns the table of the store's background jobs. They start in this order and stop in
+// reverse, so each job stops before the jobs that it depends on. Delivery of delayed messages stops
+// before the commit log does. The dispatcher then processes the rest of the log, the queues and the
+// index are flushed, and finally the checkpoint is saved.
+func (s *Store) jobs() []job {
+	noDispatch := s.dispatch == nil
+	queueSyncer := s.newQueueSyncer()
+	log := s.log.Services()
+	return []job{
+		{ // frees deleted files
+			service:  s.reaper,
+			interval: time.Hour,
+			waker:    s.wakers.reaper,
+			nice:     reaperNice,
+		},
+		{ // saves the checkpoint
+			service: s.checkpoint,
+			waker:   s.wakers.checkpoint,
+			finish:  s.checkpoint.Update,
+		},
+		{ // maintains and syncs the index files
+			service:  s.index,
+			disabled: s.index == nil,
+			waker:    s.wakers.index,
+			finish:   s.finishIndex,
+		},
+		{ // syncs the consume queues
+			service:  queueSyncer,
+			disabled: noDispatch,
+			interval: min(checkpoint.GrowthInterval, s.opt.FlushIntervalConsumeQueue),
+			idle:     queueSyncer.Idle,
+			waker:    s.wakers.queues,
+			finish:   s.finishQueues,
+		},
+		{ // adds new records to the queues and the index
+			service:  s.dispatch,
+			disabled: noDispatch,
+			interval: dispatch.Interval,
+			nap:      dispatchNap(s.opt.Flush),
+			idle:     s.dispatch.Idle,
+			waker:    s.wakers.dispatch,
+			finish:   s.dispatch.Finish,
+		},
+		{ // warns if dispatch lags
+			service:  dispatch.NewLagWatch(s.dispatch, s.opt.Logger),
+			disabled: noDispatch,
+		},
+		{ // creates the next log file
+			service: log.Prealloc.Service,
+			waker:   log.Prealloc.Waker,
+			halt:    s.log.StopPrealloc,
+			finish:  s.log.Finish,
+		},
+		{ // faults pages in ahead of the writer
+			service:  log.Window.Service,
+			disabled: log.Window.Service == nil,
+			waker:    log.Window.Waker,
+		},
+		{ // writes the transient buffers to the log file
+			service:  log.Commit.Service,
+			disabled: log.Commit.Service == nil,
+			interval: s.opt.CommitInterval,
+			idle:     log.Commit.Idle,
+			waker:    log.Commit.Waker,
+		},
+		{ // syncs the log
+			service:  log.Flush.Service,
+			interval: time.Millisecond,
+			idle:     log.Flush.Idle,
+			waker:    log.Flush.Waker,
+		},
+		{ // detects a stalled append
+			service:  log.Pulse.Service,
+			interval: commitlog.PulseInterval,
+			idle:     log.Pulse.Idle,
+			waker:    log.Pulse.Waker,
+			halt:     s.rejectAppends,
+		},
+		{ // writes new data back, and drops old data from the page cache
+			service:  s.log.PageCache(s.neededFrom, mmap.FreeMemory(), s.lentCacheBytes),
+			disabled: !s.opt.readsDirectly(),
+			interval: commitlog.PageCacheInterval,
+			idle:     s.untilGrowth,
+			waker:    s.wakers.pageCache,
+		},
+		{ // delivers delayed messages
+			service:  s.delivery,
+			disabled: noDispatch || s.opt.manual,
+			interval: deliveryInterval,
+			idle:     s.untilDelivery,
+			waker:    s.wakers.delivery,
+			before:   s.beforeDelivery,
+			finish:   s.delivery.Finish,
+		},
+		{ // measures disk usage
+			service:  s.disk,
+			interval: s.opt.CleanInterval,
+		},
+		{ // deletes old files
+			service:  s.cleaner,
+			interval: s.cleaner.Tick(),
+			idle:     s.cleaner.Idle,
+			waker:    s.wakers.cleaner,
+			finish:   s.cleaner.End,
+		},
+	}
+}
+
+// services lists the enabled jobs of a store.
+type services []job
+
+// newServices gives each enabled job a loop, which logs its errors to logger.
+func newServices(jobs []job, logger *slog.Logger) (enabled services) {
+	onError := service.WarnOnce(logger)
+	for _, j := range jobs {
+		if j.disabled {
+			continue
+		}
+		j.loop = service.New(j.service, service.Options{
+			Interval: j.interval,
+			Nap:      j.nap,
+			Idle:     j.idle,
+			Waker:    j.waker,
+			Nice:     j.nice,
+			Before:   j.before,
+			OnError:  onError,
+		})
+		enabled = append(enabled, j)
+	}
+	return enabled
+}
+
+// start starts all enabled jobs.
+func (jobs services) start() {
+	for _, j := range jobs {
+		j.loop.Start()
+	}
+}
+
+// stop stops all jobs in reverse order and returns the errors of their halt and finish functions.
+func (jobs services) stop() error {
+	var errs []error
+	for _, j := range slices.Backward(jobs) {
+		if j.halt != nil {
+			errs = append(errs, j.halt())
+		}
+		j.loop.Stop()
+		if j.finish != nil {
+			errs = append(errs, j.finish())
+		}
+	}
+	return errors.Join(errs...)
+}
+
 // wakers holds the handles through which other components wake the background services.
 // The handles are created separately, because those components are constructed before the services.
-type wakers struct{ reaper, index, checkpoint, dispatch, delivery, pageCache, queues, cleaner *service.Waker }
+type wakers struct {
+	reaper, index, checkpoint, dispatch, delivery, pageCache, queues, cleaner *service.Waker
+}
 
 func newWakers() wakers {
 	return wakers{
-		reaper: service.NewWaker(), index: service.NewWaker(), checkpoint: service.NewWaker(), dispatch: service.NewWaker(),
-		delivery:  service.NewWaker(),
-		pageCache: service.NewWaker(), queues: service.NewWaker(), cleaner: service.NewWaker(),
+		reaper:     service.NewWaker(),
+		index:      service.NewWaker(),
+		checkpoint: service.NewWaker(),
+		dispatch:   service.NewWaker(),
+		delivery:   service.NewWaker(),
+		pageCache:  service.NewWaker(),
+		queues:     service.NewWaker(),
+		cleaner:    service.NewWaker(),
 	}
 }
 
@@ -36,50 +218,6 @@ func newWakers() wakers {
 func (w wakers) queuesSynced() {
 	w.delivery.Wake()
 	w.checkpoint.Wake()
-}
-
-// A job is one background activity of the store.
-type job struct {
-	on     bool // enabled by the options
-	loop   *service.Loop
-	halt   func() error // called before the loop stops; may be nil
-	finish func() error // called after the loop has stopped; may be nil
-}
-
-// services lists the store's background jobs. They start in this order and stop in reverse, so each
-// job stops before the jobs that it depends on. Delivery of delayed messages stops before the
-// commit log does. The dispatcher then processes the rest of the log, the queues and the index are
-// flushed, and finally the checkpoint is saved.
-type services []job
-
-// newServices returns all background jobs of a store that has finished recovery.
-func newServices(s *Store) services {
-	onError := service.WarnOnce(s.opt.Logger)
-	loop := func(svc service.Service, o service.Options) *service.Loop {
-		o.OnError = onError
-		return service.New(svc, o)
-	}
-	logLoop := func(b commitlog.Background, interval time.Duration) *service.Loop {
-		return loop(b.Service, service.Options{Interval: interval, Idle: b.Idle, Waker: b.Waker})
-	}
-	dispatching, queues, log := s.dispatch != nil, newQueueSyncer(s), s.log.Services()
-	return services{
-		{on: true, loop: loop(s.reaper, service.Options{Interval: time.Hour, Nice: reaperNice, Waker: s.wakers.reaper})},
-		{on: true, loop: loop(s.checkpoint, service.Options{Waker: s.wakers.checkpoint}), finish: s.checkpoint.finish},
-		{on: s.index != nil, loop: loop(s.index, service.Options{Waker: s.wakers.index}), finish: s.finishIndex},
-		{on: dispatching, loop: loop(queues, service.Options{Interval: min(growthInterval, s.opt.FlushIntervalConsumeQueue), Idle: queues.idle, Waker: s.wakers.queues}), finish: s.finishQueues},
-		{on: dispatching, loop: loop(s.dispatch, service.Options{Interval: dispatch.Interval, Nap: dispatchNap(s.opt.Flush), Idle: s.dispatch.Idle, Waker: s.wakers.dispatch}), finish: s.dispatch.Finish},
-		{on: dispatching, loop: loop(&lagWatch{dispatch: s.dispatch, logger: s.opt.Logger}, service.Options{})},
-		{on: true, loop: logLoop(log.Prealloc, 0), halt: s.log.StopPrealloc, finish: s.log.Finish},
-		{on: log.Window.Service != nil, loop: logLoop(log.Window, 0)},
-		{on: log.Commit.Service != nil, loop: logLoop(log.Commit, s.opt.CommitInterval)},
-		{on: true, loop: logLoop(log.Flush, time.Millisecond)},
-		{on: true, loop: logLoop(log.Pulse, commitlog.PulseInterval), halt: func() error { s.log.RejectAppends(); return nil }},
-		{on: s.opt.ColdRead == ColdDirect, loop: loop(s.log.PageCache(s.neededFrom, mmap.FreeMemory(), s.lentCacheBytes), service.Options{Interval: commitlog.PageCacheInterval, Idle: s.untilGrowth, Waker: s.wakers.pageCache})},
-		{on: dispatching && !s.opt.manual, loop: loop(s.delivery, service.Options{Interval: deliveryInterval, Idle: s.untilDelivery, Before: s.beforeDelivery, Waker: s.wakers.delivery}), finish: s.delivery.Finish},
-		{on: true, loop: loop(s.disk, service.Options{Interval: s.opt.CleanInterval})},
-		{on: true, loop: loop(s.cleaner, service.Options{Interval: s.cleaner.Tick(), Idle: s.cleaner.Idle, Waker: s.wakers.cleaner}), finish: s.cleaner.End},
-	}
 }
 
 // dispatchNap returns the service.Options.Nap of the dispatcher. With synchronous flush it does not
@@ -105,12 +243,13 @@ func (s *Store) untilDelivery() time.Duration {
 	if s.dispatchPending() {
 		return 0
 	}
-	return min(s.delivery.Idle(), time.Duration(slices.Min(s.delays))*time.Millisecond)
+	shortestDelay := time.Duration(slices.Min(s.delays)) * time.Millisecond
+	return min(s.delivery.Idle(), shortestDelay)
 }
 
 // beforeDelivery applies back-pressure to the delivery of delayed messages. It cannot wait in each
 // put, because it then holds locks that the cleaner needs.
-func (s *Store) beforeDelivery() { _ = s.writer.pressure.wait(nil) } // fails only during Close
+func (s *Store) beforeDelivery() { _ = s.writer.Gate.Wait(nil) } // fails only during Close
 
 // dispatchPending reports whether the dispatcher has yet to reach the end of the log. What a
 // quarantined queue is missing does not count, because that may last indefinitely.
@@ -127,33 +266,6 @@ func (s *Store) neededFrom() int64 {
 	return s.dispatch.Next()
 }
 
-// start starts all enabled jobs.
-func (v services) start() {
-	for _, d := range v {
-		if d.on {
-			d.loop.Start()
-		}
-	}
-}
-
-// stop stops all jobs in reverse order and returns the errors of their halt and finish functions.
-func (v services) stop() error {
-	var errs []error
-	for _, d := range slices.Backward(v) {
-		if !d.on {
-			continue
-		}
-		if d.halt != nil {
-			errs = append(errs, d.halt())
-		}
-		d.loop.Stop()
-		if d.finish != nil {
-			errs = append(errs, d.finish())
-		}
-	}
-	return errors.Join(errs...)
-}
-
 // lentCacheBytes returns the page cache that the buffered consume queues and a large index take
 // from the share of the log.
 func (s *Store) lentCacheBytes() (n int64) {
@@ -164,4 +276,10 @@ func (s *Store) lentCacheBytes() (n int64) {
 		n += s.index.BorrowedBytes()
 	}
 	return n
+}
+
+// rejectAppends makes all further puts fail, during Close.
+func (s *Store) rejectAppends() error {
+	s.log.RejectAppends()
+	return nil
 }

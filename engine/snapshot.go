@@ -66,7 +66,7 @@ func (s *Store) Snapshot() Snapshot {
 	snap.CommitLog = CommitLogSnapshot(s.log.Snapshot())
 	snap.Recovery.Skipped = slices.Clone(snap.Recovery.Skipped)
 	snap.Failures = s.failures(snap.Index)
-	snap.PutWaits = putWaits(s.writer.waits)
+	snap.PutWaits = putWaits(s.writer.Waits)
 	snap.LogSyncs = Timing(s.log.Syncs())
 	snap.DirectReads = Timing(s.log.DirectReads())
 	return snap

@@ -7,10 +7,14 @@ import (
 	"sync"
 	"sync/atomic"
 
+	"commitlab/engine/internal/budget"
+	"commitlab/engine/internal/checkpoint"
 	"commitlab/engine/internal/commitlog"
 	"commitlab/engine/internal/consumequeue"
 	"commitlab/engine/internal/dispatch"
 	"commitlab/engine/internal/index"
+	"commitlab/engine/internal/logging"
+	"commitlab/engine/internal/logio"
 	"commitlab/engine/internal/retention"
 	"commitlab/engine/internal/schedule"
 	"commitlab/engine/internal/segment"
@@ -25,13 +29,13 @@ type Store struct {
 	dir      storedir.Layout
 	opt      Options // with defaults filled in
 	delays   message.DelayLevels
-	reads    readLimits      // not modified once the store is in use
-	logger   *slog.Logger    // as it was passed to Open
-	warnings *warningLimiter // the handler of opt.Logger
+	reads    readLimits              // not modified once the store is in use
+	logger   *slog.Logger            // as it was passed to Open
+	warnings *logging.WarningLimiter // the handler of opt.Logger
 	optional *segment.OptionalCalls
 
-	lock    *lockedDir
-	unpins  []func()     // see holdSubdirectories
+	lock    *storedir.Locked
+	share   *budget.Share
 	offline *offlineOpen // nil unless an Offline operation opened the store
 	reaper  *segment.Reaper
 	disk    *retention.DiskWatch
@@ -40,16 +44,15 @@ type Store struct {
 	queues  *consumequeue.Table // nil if dispatch is disabled
 	index   *index.Set          // nil if dispatch or the index is disabled
 	waiters *dispatch.Waiters
-	reader  logReader
-	writer  logWriter
+	reader  logio.Reader
+	writer  logio.Writer
 
 	dispatch   *dispatch.Dispatcher  // nil if dispatch is disabled
 	queueFlush *consumequeue.Flusher // nil if dispatch is disabled
 	delivery   *schedule.Service     // nil if dispatch is disabled
-	checkpoint *checkpointer
+	checkpoint *checkpoint.Writer
 	wakers     wakers
 	services   services
-	mappings   int64    // the store's part of openStores.mappings
 	recovery   Recovery // not modified after Open
 
 	// indexIncomplete is set if the index is missing keys at Close. The next Open adds them.
@@ -60,38 +63,6 @@ type Store struct {
 	closing   chan struct{} // closed when Close begins
 	closeOnce sync.Once
 	closeErr  error
-}
-
-// release closes all files and components of the store that are open, without flushing them.
-func (s *Store) release() error {
-	defer s.warnings.flush()
-	openStores.count.Add(-1)
-	openStores.mappings.Add(-s.mappings)
-	var errs []error
-	if s.index != nil {
-		s.warnIndexIncomplete(s.index.Close())
-	}
-	if s.queues != nil {
-		s.queues.Close()
-	}
-	if s.log != nil {
-		errs = append(errs, s.log.Close())
-	}
-	if s.reaper != nil {
-		s.reaper.Stop()
-	}
-	if s.checkpoint != nil && s.checkpoint.file != nil {
-		errs = append(errs, s.checkpoint.file.Close())
-	}
-	return errors.Join(errs...)
-}
-
-// diskPaths returns the directories whose disk usage the store monitors.
-func (s *Store) diskPaths() []string {
-	if s.opt.DisableDispatch {
-		return []string{s.dir.CommitLog()}
-	}
-	return []string{s.dir.CommitLog(), s.dir.ConsumeQueue()}
 }
 
 // Options returns the store's options, with all defaults filled in.
@@ -105,11 +76,11 @@ func (s *Store) Options() Options {
 // [ErrSyncFailed] or [ErrDiskFull] if the messages cannot be written, and with [ErrClosing] once
 // Close has begun. After [ErrDispatchStopped] the log is on disk, but has an unreadable record.
 func (s *Store) Flush() error {
-	if s.reader.isClosing() {
+	if s.reader.IsClosing() {
 		return fmt.Errorf("flush: %w", ErrClosing)
 	}
 	if err := s.log.Flush(); err != nil {
-		return classify(err)
+		return logio.Classify(err)
 	}
 	if err := s.dispatch.Failure(); err != nil {
 		return fmt.Errorf("flush: %w", err)
@@ -142,7 +113,7 @@ func (s *Store) close() error {
 		err = s.dir.AbortMarker().Clear()
 		s.dir.MakeSpares()
 	}
-	s.unpinSubdirectories()
+	s.lock.UnpinSubdirectories()
 	if s.offline == nil {
 		err = errors.Join(err, s.lock.Release())
 	}
@@ -176,3 +147,43 @@ func (s *Store) warnIndexIncomplete(err error) {
 	s.indexIncomplete = true
 	s.opt.Logger.Warn("the index is missing keys at shutdown; the next Open adds them", "err", err)
 }
+
+// release closes all files and components of the store that are open, without flushing them.
+func (s *Store) release() error {
+	defer s.warnings.Flush()
+	s.share.Release()
+	var errs []error
+	if s.index != nil {
+		s.warnIndexIncomplete(s.index.Close())
+	}
+	if s.queues != nil {
+		s.queues.Close()
+	}
+	if s.log != nil {
+		errs = append(errs, s.log.Close())
+	}
+	s.reaper.Stop()
+	if s.checkpoint != nil {
+		errs = append(errs, s.checkpoint.Close())
+	}
+	return errors.Join(errs...)
+}
+
+// advanceModTimes makes the last changes visible to backup programs, during Close. The files of the
+// log, the queues and the index have advanced their own times. After a crash, however, it is not
+// known which of them the previous process changed.
+func (s *Store) advanceModTimes() {
+	dirs := []string{s.dir.Config()}
+	if !s.recovery.Clean && !s.isStaged() {
+		dirs = s.dir.Subdirectories()
+	}
+	for _, dir := range dirs {
+		s.optional.RecordModTime(s.opt.modTimes.AdvanceAll(dir))
+	}
+	if !s.isStaged() { // the marker is the checkpoint of the real store
+		s.optional.RecordModTime(s.opt.modTimes.AdvanceMarker())
+	}
+}
+
+// isStaged reports whether the store is the staging directory of a repair.
+func (s *Store) isStaged() bool { return s.lock.IsStaging(s.dir) }

@@ -31,7 +31,7 @@ func (s *Store) Wait(ctx context.Context, topic string, queueID int32, offset in
 		failure = stopped
 		return failure != nil
 	})
-	err := s.reader.orClosing(failure)
+	err := s.reader.OrClosing(failure)
 	if !ended && ctx.Err() != nil {
 		err = context.Cause(ctx)
 	}

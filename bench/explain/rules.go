@@ -76,7 +76,7 @@ var runningRules = []rule{
 var parkedRules = []rule{
 	{cause: GC, in: "runtime.gcAssistAlloc* runtime.gcStart runtime.gcMarkDone"},
 	{cause: StoreLock, in: "sync.*Mutex).*Lock *appendLock).*"},
-	{cause: StoreBacklog, in: "*backPressure).*"},
+	{cause: StoreBacklog, in: "backpressure.*Gate).*"},
 	{cause: StoreSpace, in: "*Prealloc).Take segment.*Pool).borrow commitlog.*Log).allocate"},
 	{cause: Sync, in: "commitlog.*round).wait*"},
 	{cause: Read, in: "*aioContext).await blockcache.*Cache).await"},

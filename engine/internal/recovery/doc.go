@@ -1,11 +1,20 @@
-// Package recovery makes the decisions that are needed when a store is opened:
+// Package recovery opens a store directory and makes its files consistent again.
+//
+// The decisions are pure functions:
 //
 //   - [FindStart] decides where to start verifying and dispatching the commit log.
 //   - [FindEnd] decides where the log ends and how to handle corruption.
 //   - [FindDeletions] infers the topics that RocketMQ has deleted.
 //   - [Deliveries] finds the delayed messages that have already been delivered.
 //
-// The package does no file I/O. Package engine gathers the inputs and applies the decisions.
+// An [Opener] gathers their inputs and applies them, in four steps:
+//
+//	Load     opens the queues, the log and the index
+//	Inspect  FindStart ─► scan the log ─► FindEnd ─► FindDeletions
+//	Recover  make room ─► set the abort marker ─► truncate ─► rebuild the queues and the index
+//	Finish   saves the first checkpoint
+//
+// Load and Inspect write nothing, so a rejected directory is left as it was.
 //
 // The durable offset is the log offset below which the commit log is known to be synced. A torn
 // tail is invalid data after the last valid record that was never durable. It is a normal result of

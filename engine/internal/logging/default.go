@@ -1,12 +1,13 @@
-package engine
+// Package logging has the slog handlers that keep a store's log messages few.
+package logging
 
 import (
 	"context"
 	"log/slog"
 )
 
-// defaultLogger returns the logger of a store whose options name none.
-func defaultLogger() *slog.Logger { return slog.New(warningsOnly{slog.Default().Handler()}) }
+// Default returns the logger of a store whose options name none.
+func Default() *slog.Logger { return slog.New(warningsOnly{slog.Default().Handler()}) }
 
 // warningsOnly is a slog.Handler that drops the messages below the level of a warning.
 type warningsOnly struct{ slog.Handler }

@@ -1,0 +1,49 @@
+package budget
+
+// fixedMemoryBytes is about what a small store needs for its populate window, the slots of its
+// index, the ends of its consume queues and the Go runtime.
+const fixedMemoryBytes = 96 << 20
+
+// The limits of the shares in a Memory.
+const (
+	leastCacheBytes     = 4 << 20
+	mostBlockCacheBytes = 512 << 20
+)
+
+// CachedLogBytes returns how much of the log fits in the page cache, given the bytes of memory and
+// whether old records are read with direct I/O.
+func CachedLogBytes(memory int64, directReads bool) int64 {
+	if !directReads {
+		return memory / 100 * 40 // as in RocketMQ
+	}
+	available := max(memory-fixedMemoryBytes, memory/4)
+	return available / 100 * 80
+}
+
+// A Memory divides the memory among the caches of a store, in bytes. A share of 0 is left to the
+// kernel.
+//
+// The block cache is empty unless old records are being read, so the log's share includes it. The
+// log gives up to half of its share back while free memory is short; see commitlog.PageCache.
+type Memory struct {
+	Log       int64 // the newest records, in the page cache
+	Blocks    int64 // old records, in the block cache
+	Index     int64 // the newest items, in the page cache
+	IndexLoan int64 // the part of the log's share that a larger index may take
+	QueuedLog int64 // the length of log whose queue entries stay in the page cache
+}
+
+// DivideMemory derives all shares from that of the log. Without direct reads, the kernel decides
+// what stays cached.
+func DivideMemory(logBytes int64, directReads bool) Memory {
+	if !directReads {
+		return Memory{Log: logBytes}
+	}
+	return Memory{
+		Log:       logBytes,
+		Blocks:    min(max(logBytes/2, leastCacheBytes), mostBlockCacheBytes),
+		Index:     max(logBytes/8, leastCacheBytes),
+		IndexLoan: logBytes / 8 * 3,
+		QueuedLog: 2 * logBytes,
+	}
+}

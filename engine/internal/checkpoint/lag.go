@@ -1,0 +1,28 @@
+package checkpoint
+
+import "sync/atomic"
+
+// MaxLagDistances bounds the log after the checkpoint, in distances between two syncs of all queues.
+// Two are normal, because a sync may last until the next one is due.
+const MaxLagDistances = 3
+
+// A Lag tracks how much of the log a recovery would have to repeat, so that puts can wait
+// for a slow sync of the queues or of the checkpoint. A sync that fails advances the offsets too,
+// because waiting would not help. It is safe for concurrent use.
+type Lag struct {
+	distance atomic.Int64 // bytes of log between two syncs of all queues; written by the QueueSyncer
+	synced   atomic.Int64 // log offset of the last such sync that has ended; likewise
+	saved    atomic.Int64 // value of synced before the last checkpoint; written by the Writer
+}
+
+// Start sets the end of the log after recovery.
+func (l *Lag) Start(end int64) {
+	l.synced.Store(end)
+	l.saved.Store(end)
+}
+
+// Limit returns the log offset from which puts must wait. The checkpoint also lags by the dispatch
+// backlog, so a distance below the bound of that backlog counts as that bound.
+func (l *Lag) Limit(maxBacklog int64) int64 {
+	return l.saved.Load() + MaxLagDistances*max(l.distance.Load(), maxBacklog)
+}

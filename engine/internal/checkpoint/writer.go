@@ -1,0 +1,186 @@
+package checkpoint
+
+import (
+	"time"
+
+	"commitlab/engine/fsutil"
+	"commitlab/engine/internal/commitlog"
+	"commitlab/engine/internal/consumequeue"
+	"commitlab/engine/internal/dispatch"
+	"commitlab/engine/internal/index"
+	"commitlab/engine/internal/schedule"
+	"commitlab/engine/internal/storedir"
+)
+
+// A Writer is the service that writes the checkpoint file, which records how much of the commit
+// log, the consume queues and the index is on disk. It records this as store times, for RocketMQ,
+// and as log offsets. It runs every second and after each flush of the consume queues.
+//
+// Only Lag and NoteLogDurable are safe for concurrent use.
+type Writer struct {
+	// These are the parts of the store whose progress the checkpoint records. Each is set when the
+	// part has been created, and stays nil if the options disable it.
+	Log        *commitlog.Log
+	Dispatch   *dispatch.Dispatcher
+	QueueFlush *consumequeue.Flusher
+	Index      *index.Set
+	Delivery   *schedule.Service
+
+	Lag Lag
+
+	dir        storedir.Layout
+	replicated bool                     // also save the confirmed offset
+	file       *storedir.CheckpointFile // nil until Open
+	saved      storedir.Checkpoint      // the file's contents, apart from NoteLogDurable
+	// unsavedSkipped holds the corrupt log ranges that recovery skipped but could not save because
+	// the disk was full. Until they are saved, the next recovery detects the corruption again.
+	unsavedSkipped commitlog.Ranges
+	// indexSynced is a log offset below which the index items are known to be durable. It is just
+	// past the start of a record with keys, or 0.
+	indexSynced int64
+}
+
+// NewWriter returns a Writer that continues from the saved checkpoint. It touches no file yet.
+func NewWriter(dir storedir.Layout, saved storedir.Checkpoint, replicated bool) *Writer {
+	return &Writer{dir: dir, saved: saved, replicated: replicated}
+}
+
+// Open opens the checkpoint file, and creates it if necessary.
+func (w *Writer) Open() (err error) {
+	w.file, _, err = w.dir.OpenCheckpoint()
+	return err
+}
+
+// Name implements service.Service.
+func (w *Writer) Name() string { return "checkpoint" }
+
+// NoteLogDurable records the flushed offset. The commit log calls it after each flush.
+func (w *Writer) NoteLogDurable(offset int64) error { return w.file.NoteLogDurable(offset) }
+
+// Step saves the checkpoint if it has changed.
+func (w *Writer) Step(time.Time) (int, error) {
+	synced := w.Lag.synced.Load()
+	err := w.Update()
+	w.Lag.saved.Store(synced)
+	return 0, err
+}
+
+// Update saves the current checkpoint. Before that it saves two lists that recovery also needs: the
+// corrupt log ranges to skip, and the log offsets at which the store time decreases.
+func (w *Writer) Update() error {
+	if len(w.unsavedSkipped) > 0 {
+		if err := w.SaveSkipped(w.unsavedSkipped); err != nil {
+			return err
+		}
+	}
+	next := w.Current()
+	if w.Dispatch != nil {
+		err := w.Dispatch.SaveClockJumps()
+		if fsutil.IsDiskFull(err) {
+			// Recovery searches for clock jumps only after the checkpoint's consume queue offset,
+			// so that offset must not advance until the earlier jumps are saved.
+			next.ConsumeQueueMs = w.saved.ConsumeQueueMs
+			next.Positions.QueuesDurable = w.saved.Positions.QueuesDurable
+			next.Positions.QueuesSum = w.saved.Positions.QueuesSum
+		} else if err != nil {
+			return err
+		}
+	}
+	w.syncIndex(next.Positions)
+	return w.Save(next)
+}
+
+// Current returns a checkpoint that describes the data currently on disk.
+func (w *Writer) Current() storedir.Checkpoint {
+	next := w.saved
+	if ms := w.Log.DurableMs(); ms > 0 {
+		next.CommitLogMs = ms
+	}
+	p := &next.Positions
+	p.Known = true
+	p.LogDurable = w.Log.Flushed()
+	if w.Dispatch != nil {
+		next.Replicated = w.replicated
+		if w.replicated {
+			next.ConfirmOffset = w.Dispatch.Confirmed()
+		}
+	}
+	if w.QueueFlush != nil {
+		if durable := w.QueueFlush.Durable(); durable != nil {
+			p.QueuesDurable, p.QueuesSum = durable.Offset, durable.Sum
+			if durable.StoreMs > 0 {
+				next.ConsumeQueueMs = durable.StoreMs
+			}
+		}
+	}
+	if w.Index != nil {
+		// Save the time even if it is 0, because rebuilt index files have the times of lost ones.
+		next.IndexMs = w.Index.DurableMs()
+		p.Indexed, p.IndexEnd = w.Dispatch.Indexed()
+		p.IndexSlotsSum = w.Index.SlotsSum()
+	}
+	if w.Delivery != nil {
+		if covered := w.Delivery.Covered(); covered != nil {
+			p.DelaysSaved, p.DelaysSum = covered.LogOffset, covered.Sum
+		}
+	}
+	return next
+}
+
+// Saved returns the checkpoint that was saved last.
+func (w *Writer) Saved() storedir.Checkpoint { return w.saved }
+
+// Save writes a checkpoint to disk if it differs from the last one. It ignores a disk-full error if
+// no checkpoint has ever been saved, because recovery is safe without one.
+func (w *Writer) Save(next storedir.Checkpoint) error {
+	if next == w.saved {
+		return nil
+	}
+	if err := w.file.Save(next); err != nil {
+		neverSaved := w.saved == storedir.Checkpoint{}
+		if neverSaved && fsutil.IsDiskFull(err) {
+			return nil
+		}
+		return err
+	}
+	w.saved = next
+	return nil
+}
+
+// SaveSkipped saves the corrupt log ranges that recovery has skipped. If the disk is full, it
+// leaves that to a later Update.
+func (w *Writer) SaveSkipped(skipped commitlog.Ranges) error {
+	err := w.dir.SaveSkipped(skipped)
+	if fsutil.IsDiskFull(err) {
+		w.unsavedSkipped = skipped
+		return nil
+	}
+	if err == nil {
+		w.unsavedSkipped = nil
+	}
+	return err
+}
+
+// indexSyncBytes is how much of the log recovery may have to read for lost index items.
+const indexSyncBytes = 128 << 20
+
+// syncIndex syncs the index items if losing them would be costly. Recovery would then read the log
+// from the last surviving key on, however old that is.
+func (w *Writer) syncIndex(p storedir.Positions) {
+	hasNewItems := w.Index != nil && p.IndexEnd >= w.indexSynced
+	if !hasNewItems || p.Indexed-w.indexSynced < indexSyncBytes {
+		return
+	}
+	// The checkpoint is valid without this sync, and the index reports lost writes itself.
+	if err := w.Index.SyncItems(); err == nil {
+		w.indexSynced = p.IndexEnd + 1
+	}
+}
+
+// Close closes the checkpoint file if it is open. It saves nothing.
+func (w *Writer) Close() error {
+	if w.file == nil {
+		return nil
+	}
+	return w.file.Close()
+}

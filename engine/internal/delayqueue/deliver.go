@@ -1,0 +1,144 @@
+package delayqueue
+
+import (
+	"errors"
+	"math"
+	"slices"
+	"strings"
+
+	"commitlab/engine/internal/commitlog"
+	"commitlab/engine/internal/consumequeue"
+	"commitlab/engine/internal/logio"
+	"commitlab/engine/internal/schedule"
+	"commitlab/engine/internal/storedir"
+	"commitlab/engine/message"
+)
+
+// Deliver implements schedule.Store by putting the message into its real topic and queue. It stores
+// the log offset of the original record in PreparedOffset, which otherwise only transactions use,
+// so that recovery can tell which messages were delivered.
+//
+// A record that is corrupt or has no destination is skipped with a warning. If the record cannot be
+// read or the put fails, Deliver returns an error, and later messages of the level wait. A message
+// is not delivered to a topic or light queue that was deleted after it was put.
+func (d *Queues) Deliver(level int, offset int64, entry schedule.Entry) error {
+	skip := func(reason error) error {
+		d.Logger.Warn("skipping a delayed message that cannot be delivered",
+			"level", level, "queueOffset", offset, "reason", reason)
+		return nil
+	}
+	q := consumequeue.NamedQueue{Topic: message.ScheduleTopic, ID: queueID(level), Queue: d.queue(level)}
+	if entry == lostEntry || q.Queue == nil {
+		return nil // the loss has already been logged
+	}
+
+	var rec message.Record
+	view, err := d.Reader.Queued(&rec, q, offset, entry.PhysicalOffset)
+	if err != nil {
+		if errors.Is(err, commitlog.ErrNotFound) && entry.PhysicalOffset < d.Log.Min() {
+			return nil // the deletion has already been logged
+		}
+		if errors.Is(err, commitlog.ErrUnreadable) || d.Reader.IsClosing() {
+			return err // the schedule service retries the delivery
+		}
+		return skip(err)
+	}
+	defer view.Release()
+	// Verify even a recent record, because the copy gets a new checksum.
+	if _, _, err := message.Check(view.Bytes()[:rec.Size], message.CheckOptions{}); err != nil {
+		return skip(d.Log.Corruption(entry.PhysicalOffset, err))
+	}
+
+	m := rec.Message()
+	m.PreparedOffset = entry.PhysicalOffset
+	if err := restoreDestination(&m); err != nil {
+		return skip(err)
+	}
+	if err := d.Dispatch.Failure(); err != nil {
+		return err // back-pressure no longer limits the deliveries
+	}
+	err = d.putUnlessDeleted(&m, entry.PhysicalOffset)
+	if errors.Is(err, message.ErrIllegal) {
+		return skip(err)
+	}
+	return err
+}
+
+// putUnlessDeleted delivers m, whose original is at the log offset source, to those of its
+// destinations that have not been deleted since.
+func (d *Queues) putUnlessDeleted(m *message.Message, source int64) error {
+	return d.Dispatch.WithDeletions(func(deleted storedir.DeletedTopics) error {
+		isDeleted := func(topic string) bool { return source < deleted[topic].Before }
+		// Deletions before the start of the log are forgotten, so an older message may be affected.
+		if isDeleted(m.Topic) || source < d.Log.Min() {
+			return nil
+		}
+		if len(deleted) > 0 {
+			dropLightQueues(m, isDeleted)
+		}
+		pos, err := d.putAgain(m)
+		if err != nil {
+			return err
+		}
+		d.last = pos
+		return nil
+	})
+}
+
+// dropLightQueues removes the light queues for which drop returns true from the list in m.
+func dropLightQueues(m *message.Message, drop func(topic string) bool) {
+	all := m.LightQueues()
+	kept := slices.DeleteFunc(all, drop)
+	if len(kept) == len(all) {
+		return
+	}
+	deleteProperties(m, message.PropertyLightQueues)
+	if len(kept) > 0 {
+		_ = setProperty(m, message.PropertyLightQueues, strings.Join(kept, ",")) // an invalid list is dropped
+	}
+}
+
+// putAgain delivers a delayed message whose delay has elapsed, by appending it to the log under its
+// destination topic. It does not wait for a flush. It ignores the body size limit, because the
+// message has already been accepted once.
+//
+// The new record can exceed the record size limit, for example because the destination topic has a
+// longer name. To make it fit, putAgain first drops the properties that held the destination
+// (REAL_TOPIC and REAL_QID), and then the property that lists its light message queues (LMQ). It
+// also drops that list if it is invalid, which RocketMQ 4.9 does not check.
+func (d *Queues) putAgain(m *message.Message) (commitlog.Position, error) {
+	pos, err := d.putWithout(m)
+	if isRejected(err) {
+		pos, err = d.putWithout(m, message.PropertyRealTopic, message.PropertyRealQueue)
+	}
+	if !isRejected(err) {
+		return pos, err
+	}
+	reason := err
+	pos, err = d.putWithout(m, message.PropertyLightQueues)
+	if err == nil {
+		d.Logger.Warn("a delayed message was delivered to its main queue but not to its light message queues (LMQ)",
+			"topic", m.Topic, "queue", m.QueueID, "reason", reason)
+	}
+	return pos, err
+}
+
+// putWithout deletes the given properties from m and appends it.
+func (d *Queues) putWithout(m *message.Message, properties ...string) (commitlog.Position, error) {
+	deleteProperties(m, properties...)
+	limits := d.Writer.Limits
+	limits.MaxBodyBytes = math.MaxInt32
+	plan, err := message.Prepare(m, limits)
+	if err != nil {
+		return commitlog.Position{}, err
+	}
+	plan.NoWait = true
+	return d.Writer.Put(logio.NoContext, m, &plan)
+}
+
+// isRejected reports whether a put failed because of the message itself, so that no retry succeeds.
+func isRejected(err error) bool {
+	return errors.Is(err, message.ErrIllegal) ||
+		errors.Is(err, message.ErrRecordTooLarge) ||
+		errors.Is(err, message.ErrPropertiesTooLong)
+}

@@ -1,0 +1,151 @@
+package delayqueue
+
+import (
+	"log/slog"
+	"math"
+
+	"commitlab/engine/internal/commitlog"
+	"commitlab/engine/internal/consumequeue"
+	"commitlab/engine/internal/dispatch"
+	"commitlab/engine/internal/logio"
+	"commitlab/engine/internal/schedule"
+	"commitlab/engine/internal/storedir"
+	"commitlab/engine/message"
+)
+
+// Queues implements [schedule.Store]: it reads the queues of delayed messages and puts due
+// messages into their real queues. Only one goroutine at a time may deliver, sync or save.
+type Queues struct {
+	Dir      storedir.Layout
+	Log      *commitlog.Log
+	Table    *consumequeue.Table
+	Dispatch *dispatch.Dispatcher
+	Reader   logio.Reader
+	Writer   logio.Writer
+	Delays   message.DelayLevels
+	Logger   *slog.Logger
+
+	saves int64              // number of calls to Save
+	last  commitlog.Position // the most recently delivered message
+}
+
+// queueID returns the queue of the schedule topic in which the messages of a delay level wait.
+func queueID(level int) int32 { return int32(level - 1) }
+
+// LevelOf returns the delay level of a queue of the schedule topic.
+func LevelOf(queueID int32) int { return int(queueID) + 1 }
+
+// queue returns the queue of a delay level, or nil if it does not exist.
+func (d *Queues) queue(level int) *consumequeue.Queue {
+	return d.Table.Get(message.ScheduleTopic, queueID(level))
+}
+
+// Levels returns all configured delay levels, and any higher level that has a queue.
+func (d *Queues) Levels() []int {
+	var levels []int
+	for i := range d.Delays {
+		levels = append(levels, i+1)
+	}
+	for _, q := range d.Table.All() {
+		if q.Topic == message.ScheduleTopic && LevelOf(q.ID) > len(d.Delays) {
+			levels = append(levels, LevelOf(q.ID))
+		}
+	}
+	return levels
+}
+
+// Bounds implements schedule.Store.
+func (d *Queues) Bounds(level int) (first, next int64) {
+	return d.Reader.Bounds(d.queue(level))
+}
+
+// End implements schedule.Store. It also consults the commit log, because the queue may be
+// incomplete after a start on a full disk.
+func (d *Queues) End(level int) int64 {
+	_, next := d.Bounds(level)
+	return max(next, d.Log.NextQueueOffset(message.ScheduleTopic, queueID(level)))
+}
+
+// Entry implements schedule.Store.
+func (d *Queues) Entry(level int, offset int64) (schedule.Entry, bool) {
+	q := d.queue(level)
+	if q == nil {
+		return schedule.Entry{}, false
+	}
+	entry, ok := q.Read(offset)
+	if !ok {
+		return lostEntry, d.isLost(q, level, offset)
+	}
+	if ext, extended := q.Extended(entry.TagsCode); extended {
+		entry.TagsCode = ext.TagsCode
+	}
+	if entry.TagsCode <= math.MaxInt32 { // a tag hash, not a time
+		entry.TagsCode = d.dueMs(entry)
+	}
+	return schedule.Entry{PhysicalOffset: entry.PhysicalOffset, DeliverAtMs: entry.TagsCode}, true
+}
+
+// lostEntry represents a delayed message that recovery did not find in the log. It is due
+// immediately, and Deliver skips it like a message that retention has deleted.
+var lostEntry = schedule.Entry{PhysicalOffset: -1}
+
+// isLost reports whether a delayed message is permanently lost, which is so if its queue entry is a
+// placeholder. If the entry is merely missing, isLost asks the dispatcher to rebuild it from the
+// log and returns false.
+func (d *Queues) isLost(q *consumequeue.Queue, level int, offset int64) bool {
+	entries, err := q.Entries(offset, 1)
+	if err != nil {
+		d.Dispatch.QuarantineIfTruncated(q, message.ScheduleTopic, queueID(level), offset)
+		return false
+	}
+	defer entries.Release()
+	if logio.IsMissing(q, &entries, offset, entries.At(0)) {
+		_ = logio.Restore(d.Dispatch, message.ScheduleTopic, queueID(level), offset)
+	}
+	return entries.At(0).IsPrefill()
+}
+
+// dueMs computes the delivery time from the record, for a queue entry that holds a tag hash instead
+// of a time. RocketMQ 4.9 writes such entries during recovery, before it has loaded its delay
+// levels, and then delivers the messages immediately.
+func (d *Queues) dueMs(entry consumequeue.Entry) int64 {
+	var rec message.Record
+	view, err := d.Reader.At(&rec, entry.PhysicalOffset, 0)
+	if err != nil {
+		return entry.TagsCode
+	}
+	defer view.Release()
+	return rec.TagsCode(d.Delays)
+}
+
+// StoredMs implements schedule.Store.
+func (d *Queues) StoredMs(entry schedule.Entry) int64 {
+	var rec message.Record
+	view, err := d.Reader.At(&rec, entry.PhysicalOffset, 0)
+	if err != nil {
+		return 0
+	}
+	defer view.Release()
+	return rec.StoreTimestamp
+}
+
+// Sync implements schedule.Store.
+func (d *Queues) Sync() error {
+	if !d.Writer.Durable {
+		return nil
+	}
+	return d.Writer.AwaitDurable(logio.NoContext, d.last)
+}
+
+// Save implements schedule.Store. It flushes the delivered messages before it saves the progress,
+// so a power failure can lose progress but never a message.
+func (d *Queues) Save(offsets map[int]int64, nowMs int64) error {
+	if err := d.Log.Flush(); err != nil { // unlike Store.Flush, this works during Close
+		return logio.Classify(err)
+	}
+	d.saves++
+	return d.Dir.SaveDelayOffsets(storedir.DelayOffsets(offsets), d.saves, nowMs)
+}
+
+// LogEnd implements schedule.Store.
+func (d *Queues) LogEnd() int64 { return d.Log.Appended() }

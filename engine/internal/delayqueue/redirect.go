@@ -1,0 +1,103 @@
+package delayqueue
+
+import (
+	"errors"
+	"fmt"
+	"strconv"
+
+	"commitlab/engine/message"
+)
+
+// ErrNoTimer means that a message asks for an exact delivery time.
+var ErrNoTimer = errors.New("exact delivery times (TIMER_* properties) are not supported; use a delay level (the DELAY property)")
+
+// Redirect addresses a delayed message to the schedule topic. It returns a copy of m whose
+// properties name the real topic and queue. A delay level that is too high is lowered to the
+// highest one. A message without a delay level, or in an uncommitted transaction, is returned
+// unchanged.
+//
+// If timed is true, m also asks for an exact delivery time, which is not supported. As in RocketMQ,
+// a delay level takes precedence over that time. Without a level, such a message is rejected.
+func Redirect(m *message.Message, levels message.DelayLevels, timed bool) (*message.Message, error) {
+	requested, err := requestedLevel(m)
+	if err != nil {
+		return nil, err
+	}
+	if !message.TransactionOf(m.SysFlag).Queued() || m.Topic == message.ScheduleTopic {
+		return m, nil
+	}
+	level := levels.Cap(requested)
+	if level <= 0 {
+		if timed && m.Topic != message.TimerTopic {
+			return nil, ErrNoTimer
+		}
+		return m, nil
+	}
+	if m.Topic == message.HalfTopic {
+		return nil, fmt.Errorf("%w: a message for the system topic %s cannot be delayed", message.ErrIllegal, m.Topic)
+	}
+
+	delayed := *m
+	if timed {
+		deleteProperties(&delayed, message.PropertyDeliverMs, message.PropertyDelaySec, message.PropertyDelayMs)
+	}
+	if level != requested {
+		if err := setProperty(&delayed, message.PropertyDelay, strconv.Itoa(level)); err != nil {
+			return nil, err
+		}
+	}
+	if err := setProperty(&delayed, message.PropertyRealTopic, m.Topic); err != nil {
+		return nil, err
+	}
+	if err := setProperty(&delayed, message.PropertyRealQueue, strconv.Itoa(int(m.QueueID))); err != nil {
+		return nil, err
+	}
+	delayed.Topic, delayed.QueueID = message.ScheduleTopic, queueID(level)
+	return &delayed, nil
+}
+
+// requestedLevel returns the delay level that m asks for, or 0 if it has none.
+func requestedLevel(m *message.Message) (int, error) {
+	value, ok := m.Properties.Get(message.PropertyDelay)
+	if !ok {
+		return 0, nil
+	}
+	level, err := strconv.Atoi(string(value))
+	if err != nil {
+		return 0, fmt.Errorf("%w: delay level %q is not a number", message.ErrIllegal, value)
+	}
+	return level, nil
+}
+
+// restoreDestination undoes Redirect: it addresses m to its real topic and queue.
+func restoreDestination(m *message.Message) error {
+	topic, ok := m.Properties.Get(message.PropertyRealTopic)
+	if !ok {
+		return errors.New("no " + message.PropertyRealTopic)
+	}
+	queue, _ := m.Properties.Get(message.PropertyRealQueue)
+	id, err := strconv.ParseInt(string(queue), 10, 32)
+	if err != nil {
+		return err
+	}
+	if string(topic) == message.HalfTopic || string(topic) == message.ScheduleTopic {
+		return errors.New("the destination is the system topic " + string(topic))
+	}
+	m.Topic, m.QueueID = string(topic), int32(id)
+	return nil
+}
+
+func setProperty(m *message.Message, name, value string) error {
+	properties, err := m.Properties.Set(name, value)
+	if err != nil {
+		return fmt.Errorf("%w: %w", message.ErrIllegal, err)
+	}
+	m.Properties = properties
+	return nil
+}
+
+func deleteProperties(m *message.Message, names ...string) {
+	for _, name := range names {
+		m.Properties = m.Properties.Delete(name)
+	}
+}

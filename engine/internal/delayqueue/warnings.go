@@ -1,0 +1,46 @@
+package delayqueue
+
+import (
+	"math"
+	"time"
+
+	"commitlab/engine/internal/schedule"
+	"commitlab/engine/message"
+)
+
+// WarnChangedLevels logs a warning for each delay level whose waiting messages were put with a
+// different delay than is now configured. The warning quotes option, the text of the levels.
+func (d *Queues) WarnChangedLevels(delivery *schedule.Service, option string) {
+	for _, waiting := range delivery.Waiting(0, math.MaxInt64) {
+		var rec message.Record
+		view, err := d.Reader.At(&rec, waiting.First.PhysicalOffset, 0)
+		if err != nil {
+			continue // delivery reports the error when the message is due
+		}
+		delayMs := waiting.First.DeliverAtMs - rec.StoreTimestamp
+		view.Release()
+		if waiting.Level <= len(d.Delays) && delayMs == d.Delays[waiting.Level-1] {
+			continue
+		}
+		d.Logger.Warn("delayed messages were put with different delayLevels than are configured now; they keep their original delivery time",
+			"level", waiting.Level, "messages", waiting.Messages,
+			"delay", time.Duration(delayMs)*time.Millisecond, "delayLevels", option)
+	}
+}
+
+// WarnTimers logs a warning if the store has RocketMQ timer messages that may not have been
+// delivered. This store does not deliver them.
+func (d *Queues) WarnTimers() {
+	first, next := d.Reader.Bounds(d.Table.Get(message.TimerTopic, 0))
+	if first == next {
+		return
+	}
+	delivered, err := d.Dir.DeliveredTimers()
+	if err != nil {
+		d.Logger.Warn("cannot read which timer messages RocketMQ has delivered", "err", err)
+	}
+	if pending := next - max(first, delivered); pending > 0 {
+		d.Logger.Warn("the store contains timer messages (with an exact delivery time); this engine has no timer, so only RocketMQ 5 can deliver those that are still pending",
+			"topic", message.TimerTopic, "messages", pending)
+	}
+}

@@ -1,0 +1,42 @@
+package dispatch
+
+import (
+	"log/slog"
+	"time"
+)
+
+// LagWarning is the age of the oldest undispatched message at which a LagWatch warns.
+const LagWarning = 10 * time.Second
+
+// A LagWatch is the service that measures dispatch lag every second. It logs a warning once the lag
+// reaches LagWarning. It is separate from the dispatcher, which could not report its own stall.
+type LagWatch struct {
+	dispatcher *Dispatcher
+	logger     *slog.Logger
+
+	warned bool
+}
+
+// NewLagWatch returns a LagWatch for d.
+func NewLagWatch(d *Dispatcher, logger *slog.Logger) *LagWatch {
+	return &LagWatch{dispatcher: d, logger: logger}
+}
+
+// Name implements service.Service.
+func (w *LagWatch) Name() string { return "lag-watch" }
+
+// Step measures the lag once.
+func (w *LagWatch) Step(now time.Time) (int, error) {
+	lag := w.dispatcher.Lag(now)
+	long := lag.Ms >= LagWarning.Milliseconds()
+	switch {
+	case long && !w.warned:
+		w.logger.Warn("consume queues lag far behind the commit log; new messages are stored but cannot be read from their queues yet",
+			"messages", lag.Messages, "bytes", lag.Bytes, "oldestMs", lag.Ms,
+			"quarantined", w.dispatcher.Quarantined(1))
+	case !long && w.warned:
+		w.logger.Info("consume queues have caught up with the commit log", "bytes", lag.Bytes, "oldestMs", lag.Ms)
+	}
+	w.warned = long
+	return 0, nil
+}

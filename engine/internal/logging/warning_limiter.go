@@ -1,0 +1,87 @@
+package logging
+
+import (
+	"context"
+	"log/slog"
+	"sync"
+	"time"
+)
+
+// One cause, such as a full disk, can produce the same warning for each of thousands of queues. The
+// store logs a warning WarningBurst times per warningPeriod. It counts the further ones and logs
+// their number in one line, with the next such warning after the period or when the store closes.
+const (
+	WarningBurst  = 10
+	warningPeriod = time.Minute
+)
+
+// A WarningLimiter is a slog.Handler that limits the warnings with the same message.
+type WarningLimiter struct {
+	slog.Handler
+
+	mu   sync.Mutex
+	seen map[string]*repeats // by message; guarded by mu
+}
+
+// repeats counts the occurrences of one warning in the current period.
+type repeats struct {
+	since time.Time
+	count int
+	last  slog.Record // the last one that was not logged
+}
+
+// NewWarningLimiter returns a WarningLimiter that passes messages on to h.
+func NewWarningLimiter(h slog.Handler) *WarningLimiter {
+	return &WarningLimiter{Handler: h, seen: make(map[string]*repeats)}
+}
+
+// Handle implements slog.Handler.
+func (l *WarningLimiter) Handle(ctx context.Context, r slog.Record) error {
+	if r.Level != slog.LevelWarn {
+		return l.Handler.Handle(ctx, r)
+	}
+	omit, ended := l.count(r)
+	l.summarize(ended)
+	if omit {
+		return nil
+	}
+	return l.Handler.Handle(ctx, r)
+}
+
+// count counts a warning and reports whether it exceeds the limit. If the warning begins a new
+// period, count also returns the period that has ended.
+func (l *WarningLimiter) count(r slog.Record) (omit bool, ended *repeats) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	current := l.seen[r.Message]
+	if current == nil || r.Time.Sub(current.since) >= warningPeriod {
+		ended = current
+		current = &repeats{since: r.Time}
+		l.seen[r.Message] = current
+	}
+	current.count++
+	omit = current.count > WarningBurst
+	if omit {
+		current.last = r.Clone()
+	}
+	return omit, ended
+}
+
+// summarize logs the last omitted warning of a period, if any, with the number of omitted ones.
+func (l *WarningLimiter) summarize(ended *repeats) {
+	if ended != nil && ended.count > WarningBurst {
+		ended.last.AddAttrs(slog.Int("repeated", ended.count-WarningBurst))
+		_ = l.Handler.Handle(context.Background(), ended.last) // slog.Logger ignores it too
+	}
+}
+
+// Flush ends the period of all warnings.
+func (l *WarningLimiter) Flush() {
+	l.mu.Lock()
+	all := l.seen
+	l.seen = make(map[string]*repeats)
+	l.mu.Unlock()
+	for _, ended := range all {
+		l.summarize(ended)
+	}
+}

@@ -1,0 +1,50 @@
+package logio
+
+import (
+	"commitlab/engine/internal/commitlog"
+	"commitlab/engine/internal/consumequeue"
+)
+
+// While Get decodes a record, it prefetches about prefetchBytes of the following records into the
+// CPU cache, so that the wait for memory overlaps with decoding. Short message bodies are then also
+// in the CPU cache when the caller reads them.
+const (
+	prefetchBytes = 4 << 10
+	// If a record is longer than prefetchWhole, only its first and last prefetchEnd bytes are
+	// prefetched. Get decodes only the header, at the start, and the topic and properties, at the end.
+	prefetchWhole = 2 << 10
+	prefetchEnd   = 96
+)
+
+// A Prefetcher loads the records of consecutive queue entries into the CPU cache, shortly before
+// they are decoded. The zero value prefetches nothing.
+type Prefetcher struct {
+	Limit int // number of entries whose records are to be prefetched
+
+	next       int   // index of the first entry that has not been prefetched
+	aheadBytes int64 // prefetched, but not decoded yet
+}
+
+// Advance starts loading the next records. It must be called for each of the entries in turn.
+func (p *Prefetcher) Advance(log *commitlog.Log, entries *consumequeue.Entries, current consumequeue.Entry) {
+	for p.next < p.Limit && p.aheadBytes < prefetchBytes {
+		e := entries.At(p.next)
+		if e.Size <= prefetchWhole {
+			log.Prefetch(e.PhysicalOffset, int64(e.Size))
+		} else {
+			log.Prefetch(e.PhysicalOffset, prefetchEnd)
+			log.Prefetch(e.PhysicalOffset+int64(e.Size)-prefetchEnd, prefetchEnd)
+		}
+		p.aheadBytes += prefetched(e)
+		p.next++
+	}
+	p.aheadBytes -= prefetched(current)
+}
+
+// prefetched returns the number of bytes that Advance loads for the queue entry e.
+func prefetched(e consumequeue.Entry) int64 {
+	if e.Size <= prefetchWhole {
+		return int64(e.Size)
+	}
+	return 2 * prefetchEnd
+}

@@ -1,0 +1,60 @@
+package logio
+
+import (
+	"errors"
+	"fmt"
+
+	"commitlab/engine/internal/commitlog"
+	"commitlab/engine/internal/segment"
+	"commitlab/engine/message"
+)
+
+// A Reader reads single records from the commit log. It is safe for concurrent use.
+type Reader struct {
+	log     *commitlog.Log
+	closing <-chan struct{} // closed when Store.Close begins
+}
+
+// NewReader returns a Reader for log.
+func NewReader(log *commitlog.Log, closing <-chan struct{}) Reader {
+	return Reader{log: log, closing: closing}
+}
+
+// IsClosing reports whether Close has begun. From then on, a read can fail even though the message
+// is still in the store.
+func (r *Reader) IsClosing() bool {
+	select {
+	case <-r.closing:
+		return true
+	default:
+		return false
+	}
+}
+
+// OrClosing returns ErrClosing if Close has begun, and err otherwise.
+func (r *Reader) OrClosing(err error) error {
+	if r.IsClosing() {
+		return commitlog.ErrClosing
+	}
+	return err
+}
+
+// At reads the record at a log offset into rec. It returns a view that starts with the record's
+// bytes, which the caller must release. likelyBytes is the expected size, or 0 if it is unknown.
+func (r *Reader) At(rec *message.Record, offset, likelyBytes int64) (segment.View, error) {
+	view, err := r.log.Record(rec, offset, likelyBytes)
+	if err == nil {
+		return view, nil
+	}
+	dropBytes(rec)
+	if errors.Is(err, segment.ErrClosed) && !r.IsClosing() { // retention has just deleted the file
+		return segment.View{}, fmt.Errorf("read commit log: %w: %w", commitlog.ErrNotFound, err)
+	}
+	return segment.View{}, fmt.Errorf("read commit log: %w", Classify(err))
+}
+
+// dropBytes clears every slice of rec that points into the commit log.
+func dropBytes(rec *message.Record) { rec.Topic, rec.Body, rec.Properties = nil, nil, nil }
+
+// IsSkipped reports whether a log offset lies in a corrupt range that recovery has skipped.
+func (r *Reader) IsSkipped(offset int64) bool { return r.log.Skipped().Overlap(offset, offset+1) }

@@ -1,0 +1,107 @@
+package logio
+
+import (
+	"context"
+	"fmt"
+	"time"
+
+	"commitlab/engine/fsutil"
+	"commitlab/engine/internal/backpressure"
+	"commitlab/engine/internal/commitlog"
+	"commitlab/engine/internal/retention"
+	"commitlab/engine/internal/segment"
+	"commitlab/engine/internal/waits"
+	"commitlab/engine/message"
+)
+
+// A Writer appends prepared messages to the commit log, for Put and for the delivery of delayed
+// messages. It is safe for concurrent use.
+type Writer struct {
+	Log     *commitlog.Log
+	Cleaner *retention.Cleaner
+	Gate    *backpressure.Gate // nil if the caller waits for it
+	Waits   *waits.Counters
+	Limits  message.Limits
+	Durable bool // puts wait until the message is flushed
+	// These limit the waits of a put without a context, before and after its append.
+	AppendTimeout, FlushTimeout time.Duration
+}
+
+// NoContext stands for the context of a put that has none, and is limited by the timeouts instead.
+var NoContext context.Context
+
+// Put appends a prepared message. With FlushSync it waits until the message is on disk, unless the
+// message has the property WAIT=false.
+func (w *Writer) Put(ctx context.Context, m *message.Message, plan *message.Plan) (commitlog.Position, error) {
+	d := segment.Deadline{Context: ctx, Timeout: w.AppendTimeout, Counters: w.Waits}
+	defer d.Stop()
+	var pos commitlog.Position
+	err := w.write(&d, func() (err error) {
+		pos, err = w.Log.Append(m, plan, &d)
+		return err
+	})
+	if err != nil {
+		return commitlog.Position{}, fmt.Errorf("put: %w", err)
+	}
+	if w.Durable && !plan.NoWait {
+		err = w.AwaitDurable(ctx, pos)
+	}
+	return pos, err
+}
+
+// AppendBatch appends prepared messages and fills in their positions. It does not wait for a flush.
+func (w *Writer) AppendBatch(
+	ctx context.Context, batch []message.Message, plans []message.Plan, positions []commitlog.Position,
+) error {
+	d := segment.Deadline{Context: ctx, Timeout: w.AppendTimeout, Counters: w.Waits}
+	defer d.Stop()
+	return w.write(&d, func() error { return w.Log.AppendBatch(batch, plans, positions, &d) })
+}
+
+// write admits a put and calls its append function. Another program can fill the disk at any time.
+// If the append finds no space, write therefore tries again for as long as retention frees some.
+func (w *Writer) write(d *segment.Deadline, appendRecords func() error) error {
+	if err := w.admit(d); err != nil {
+		return err
+	}
+	for {
+		freedBefore := w.Cleaner.Reaper.FreedFiles()
+		err := appendRecords()
+		if err == nil {
+			return nil
+		}
+		if !fsutil.IsDiskFull(err) || w.Gate == nil {
+			return Classify(err)
+		}
+		w.Cleaner.ReportNoSpace()
+		if err := w.Gate.Wait(d); err != nil {
+			return err
+		}
+		if w.Cleaner.Reaper.FreedFiles() == freedBefore {
+			return Classify(err)
+		}
+	}
+}
+
+// admit returns nil when a put may append, and otherwise the reason why it is rejected.
+func (w *Writer) admit(d *segment.Deadline) error {
+	if err := w.Cleaner.Rejection(); err != nil {
+		return err
+	}
+	if w.Gate == nil {
+		return nil
+	}
+	if err := w.Gate.Wait(d); err != nil {
+		return err
+	}
+	return w.Cleaner.Rejection() // retention may have found nothing to delete during the wait
+}
+
+// AwaitDurable waits until the commit log is on disk up to the end of the given record.
+func (w *Writer) AwaitDurable(ctx context.Context, last commitlog.Position) error {
+	d := segment.Deadline{Context: ctx, Timeout: w.FlushTimeout, Counters: w.Waits}
+	if err := w.Log.WaitDurable(last.End(), d); err != nil {
+		return fmt.Errorf("put at offset %d: %w", last.PhysicalOffset, Classify(err))
+	}
+	return nil
+}

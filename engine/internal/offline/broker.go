@@ -1,0 +1,82 @@
+package offline
+
+import (
+	"log/slog"
+	"strings"
+
+	"commitlab/engine/internal/consumequeue"
+	"commitlab/engine/internal/storedir"
+)
+
+// A Broker is what a RocketMQ broker has saved in the store directory about its topics and consumer
+// groups. It has nothing to warn about if no broker has used the store.
+type Broker struct {
+	dir      storedir.Layout
+	logger   *slog.Logger
+	backlogs []backlog
+}
+
+// A backlog is the range of a queue that a consumer group of a RocketMQ broker has not read.
+type backlog struct {
+	reader string // "topic@group"
+	topic  string
+	queue  *consumequeue.Queue
+	from   int64 // queue offset of the first unread message that is still stored
+}
+
+// LoadBroker finds the messages that the broker's consumer groups have not read, in a log that
+// starts at logMin. Call it before the deletion.
+func LoadBroker(dir storedir.Layout, queues *consumequeue.Table, logMin int64, logger *slog.Logger) *Broker {
+	offsets, err := dir.LoadConsumerOffsets()
+	if err != nil {
+		logger.Warn("cannot check whether the broker's consumer groups have read the messages that are deleted",
+			"err", err)
+	}
+	br := &Broker{dir: dir, logger: logger}
+	for reader, byID := range offsets {
+		topic, _, _ := strings.Cut(reader, "@")
+		for id, offset := range byID {
+			if q := queues.Get(topic, id); q != nil {
+				from := max(offset, q.MinIn(logMin))
+				br.backlogs = append(br.backlogs, backlog{reader: reader, topic: topic, queue: q, from: from})
+			}
+		}
+	}
+	return br
+}
+
+// WarnUnreadBefore logs how many unread messages lie before a log offset. It advances
+// the start of the queues to that offset, so call it only after the deletion or in a dry run.
+func (br *Broker) WarnUnreadBefore(logMin int64) {
+	br.warnUnread(func(b backlog) int64 { return b.queue.MinIn(logMin) })
+}
+
+// WarnDeletedTopic logs what the deletion of a topic means for the RocketMQ broker, if any, that
+// uses the store directory. Call it before the deletion.
+func (br *Broker) WarnDeletedTopic(topic string) {
+	br.warnUnread(func(b backlog) int64 {
+		if b.topic != topic {
+			return 0
+		}
+		return b.queue.Max()
+	})
+	if br.dir.ListedTopics()[topic] {
+		br.logger.Warn("the topic stays in config/topics.json, so the broker will still offer it and accept messages for it; remove it there with mqadmin deleteTopic",
+			"topic", topic)
+	}
+}
+
+// warnUnread logs how many messages of the backlogs a deletion removes. The function deletedTo
+// returns the queue offset below which a backlog's messages are deleted.
+func (br *Broker) warnUnread(deletedTo func(backlog) int64) {
+	unread := make(map[string]int64)
+	for _, b := range br.backlogs {
+		if n := deletedTo(b) - b.from; n > 0 {
+			unread[b.reader] += n
+		}
+	}
+	if len(unread) > 0 {
+		br.logger.Warn("the deletion includes messages that consumer groups have not read, according to config/consumerOffset.json",
+			"messagesByTopicAndGroup", unread)
+	}
+}

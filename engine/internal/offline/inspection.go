@@ -1,0 +1,166 @@
+package offline
+
+import (
+	"errors"
+	"fmt"
+	"math"
+	"slices"
+	"sync"
+	"time"
+
+	"commitlab/engine/internal/commitlog"
+	"commitlab/engine/internal/delayqueue"
+	"commitlab/engine/internal/recovery"
+	"commitlab/engine/internal/retention"
+	"commitlab/engine/internal/schedule"
+	"commitlab/engine/internal/storedir"
+	"commitlab/engine/message"
+)
+
+// ErrDelayLevels means that the delivery time of a delayed message is lost, and that no delay
+// levels were given from which to compute it.
+var ErrDelayLevels = errors.New("the store's delay levels must be specified")
+
+// Delays is what is known about a store's delayed messages before an operation begins.
+type Delays struct {
+	Offsets       storedir.DelayOffsets // the saved delivery progress
+	DeliveryTimes map[int64]int64       // read from the consume queues; keyed by log offset
+	LevelsGiven   bool                  // the user has specified the delay levels
+}
+
+// An Inspection follows one recovery up to its first write, and predicts the state after it. Pass
+// it the scanned records with Visit, and call Conclude before the other methods.
+type Inspection struct {
+	delays  Delays
+	opener  *recovery.Opener       // set by Conclude
+	deleted storedir.DeletedTopics // set by Conclude
+
+	mu      sync.Mutex
+	waiting []waitingRecord // guarded by mu while the log is scanned
+}
+
+// A waitingRecord is a delayed message that the saved delivery progress shows as undelivered.
+type waitingRecord struct {
+	offset int64 // commit log offset
+	level  int
+	timed  bool // a queue entry holds the delivery time
+}
+
+// NewInspection returns an Inspection that has seen no record yet.
+func NewInspection(delays Delays) *Inspection { return &Inspection{delays: delays} }
+
+// Visit remembers a scanned record if it is a delayed message that may be undelivered. It is safe
+// for concurrent use.
+func (in *Inspection) Visit(rec *message.Record) {
+	isDelayed := string(rec.Topic) == message.ScheduleTopic && message.TransactionOf(rec.SysFlag).Queued()
+	level := delayqueue.LevelOf(rec.QueueID)
+	if !isDelayed || rec.QueueOffset < in.delays.Offsets[level] {
+		return
+	}
+	in.mu.Lock()
+	defer in.mu.Unlock()
+	in.waiting = append(in.waiting, waitingRecord{
+		offset: rec.PhysicalOffset,
+		level:  level,
+		timed:  rec.IsTagsCode(in.delays.DeliveryTimes[rec.PhysicalOffset]),
+	})
+}
+
+// Conclude takes over the results of opener.Inspect. It returns ErrDelayLevels if recovery would
+// have to guess a delivery time.
+func (in *Inspection) Conclude(opener *recovery.Opener) error {
+	in.opener = opener
+	in.deleted = opener.DeletedTopics()
+	delivered := opener.Delivered()
+	in.waiting = slices.DeleteFunc(in.waiting, func(w waitingRecord) bool {
+		_, isDelivered := slices.BinarySearch(delivered[w.level], w.offset)
+		return isDelivered || w.offset >= opener.End.Offset
+	})
+	for _, w := range in.waiting {
+		if !w.timed && !in.delays.LevelsGiven {
+			return fmt.Errorf("%w: the delivery time of the delayed message at log offset %d is unknown, because its queue entry is lost",
+				ErrDelayLevels, w.offset)
+		}
+	}
+	return nil
+}
+
+// Records returns the number of records that were scanned.
+func (in *Inspection) Records() int64 { return in.opener.Report.RecordsScanned }
+
+// QueuesOf counts the queues of a topic, including those that recovery is going to rebuild.
+func (in *Inspection) QueuesOf(topic string) int {
+	ids := make(map[int32]bool)
+	for _, q := range in.opener.Queues.All() {
+		if q.Topic == topic {
+			ids[q.ID] = true
+		}
+	}
+	for key, span := range in.opener.End.Queues {
+		if key.Topic == topic && span.To > in.deleted[topic].BeforeIn(key.ID) {
+			ids[key.ID] = true
+		}
+	}
+	return len(ids)
+}
+
+// AwaitsDelayed reports whether a delayed message waits for a topic or light queue.
+func (in *Inspection) AwaitsDelayed(topic string) bool {
+	for offset := range in.delays.DeliveryTimes {
+		if in.waitsFor(topic, offset) {
+			return true
+		}
+	}
+	return slices.ContainsFunc(in.waiting, func(w waitingRecord) bool { return in.waitsFor(topic, w.offset) })
+}
+
+// waitsFor reports whether the delayed message at a log offset has yet to be delivered to topic.
+func (in *Inspection) waitsFor(topic string, offset int64) bool {
+	var rec message.Record
+	view, err := in.opener.Log.Record(&rec, offset, 0)
+	if err != nil {
+		return false
+	}
+	defer view.Release()
+	delivered := rec.QueueOffset < in.opener.DelayOffsets[delayqueue.LevelOf(rec.QueueID)]
+	if delivered || offset < in.deleted[topic].Before {
+		return false
+	}
+	m := rec.Message()
+	destination, _ := m.Properties.Get(message.PropertyRealTopic)
+	if string(destination) == topic {
+		return true
+	}
+	return topic != "" && slices.Contains(m.LightQueues(), topic)
+}
+
+// Expired returns the number and total size of the log files that the policy would delete as
+// expired after recovery.
+func (in *Inspection) Expired(policy retention.Policy, delivery *schedule.Service) (files int, bytes int64) {
+	log := in.opener.Log
+	end := in.opener.End.Offset
+	isPastEnd := func(f commitlog.FileState) bool { return f.Base > end }
+	state := retention.State{
+		Now:      time.Now(),
+		Request:  retention.Expired,
+		Limit:    end,
+		Appended: end,
+		Files:    slices.DeleteFunc(log.FileStates(math.MaxInt), isPastEnd),
+		Delayed:  retention.OldestDelayed(delivery, log.Min()),
+	}
+	if in.opener.Replicated() {
+		state.Limit = min(end, in.opener.Saved.ConfirmOffset)
+	}
+	for _, w := range in.waiting { // some of these messages may not be in their queues yet
+		if state.Delayed == 0 || w.offset < state.Delayed {
+			state.Delayed = w.offset + 1
+		}
+	}
+
+	policy.Batch = len(state.Files)
+	for _, f := range policy.Plan(state) {
+		files++
+		bytes += f.End - f.Base
+	}
+	return files, bytes
+}

@@ -1,0 +1,190 @@
+package recovery
+
+import (
+	"log/slog"
+
+	"commitlab/engine/internal/checkpoint"
+	"commitlab/engine/internal/commitlog"
+	"commitlab/engine/internal/consumequeue"
+	"commitlab/engine/internal/dispatch"
+	"commitlab/engine/internal/index"
+	"commitlab/engine/internal/retention"
+	"commitlab/engine/internal/storedir"
+	"commitlab/engine/message"
+)
+
+// Config tells an Opener what to open and how to recover it.
+type Config struct {
+	Dir    storedir.Layout // the directory of Lock, or its staging directory
+	Lock   *storedir.Locked
+	Logger *slog.Logger
+
+	// These configure the parts of the store. The Opener adds what it learns from the directory.
+	Log      commitlog.Options
+	Queues   consumequeue.Options
+	Index    index.Options
+	Dispatch dispatch.Config
+
+	DisableDispatch bool
+	DisableIndex    bool
+	Replicated      bool
+	SearchQueueEnds bool // allows consumequeue.Options.SearchEnd
+
+	Rule         string // see FindStart
+	OnCorruption string // see FindEnd
+	DisableCRC   bool   // verify only the lengths and offsets of records
+	Workers      int    // number of log files that are verified in parallel
+
+	// Manual keeps expired files, and takes Replicated over from the checkpoint.
+	Manual bool
+	// LogOnly means that only the log is inspected, so the other files may be unreadable.
+	LogOnly bool
+
+	// BeforeMapping is called before the first file is mapped. Without dispatch, queues is nil.
+	BeforeMapping func(queues *consumequeue.Table)
+	// Visit, if not nil, is called concurrently for the records that are verified.
+	Visit func(*message.Record)
+	// Canceled, if not nil, is polled during the rebuild, which ends if it returns an error.
+	Canceled func() error
+}
+
+// An Opener recovers one store directory. Call Load, Inspect, Recover and Finish in this order.
+type Opener struct {
+	// Load sets these parts, unless they are disabled. The caller must close those that are not
+	// nil, even after an error.
+	Log        *commitlog.Log
+	Queues     *consumequeue.Table
+	Index      *index.Set
+	Dispatch   *dispatch.Dispatcher
+	Checkpoint *checkpoint.Writer
+
+	Saved        storedir.Checkpoint   // as Load found it
+	DelayOffsets storedir.DelayOffsets // as Load found them
+	End          End                   // set by Inspect
+	Report       Report
+
+	cfg        Config
+	found      Directory
+	skipped    commitlog.Ranges // corrupt ranges that an earlier recovery skipped
+	cleaner    *retention.Cleaner
+	diskFull   bool // before the scan
+	start      Start
+	deliveries Deliveries
+	inferred   storedir.DeletedTopics // all deleted topics if Inspect has detected a new one, or nil
+}
+
+// A Report says what an Opener has found and done. See engine.Recovery for the fields.
+type Report struct {
+	Clean             bool
+	Reason            string
+	StartOffset       int64
+	Files             int
+	FilesScanned      int
+	BytesScanned      int64
+	RecordsScanned    int64
+	DispatchOffset    int64
+	RecordsDispatched int64
+	Queues            int
+	Skipped           commitlog.Ranges
+	NewlySkipped      int
+}
+
+// NewOpener returns an Opener that has not touched the directory yet.
+func NewOpener(cfg Config) *Opener { return &Opener{cfg: cfg} }
+
+// Load opens the consume queues, the commit log and the index without changing them.
+func (o *Opener) Load() error {
+	if err := o.cfg.Lock.HoldSubdirectories(o.cfg.Dir); err != nil {
+		return err
+	}
+	if err := o.loadLastState(); err != nil {
+		return err
+	}
+	if o.found.Dispatch {
+		if err := o.loadQueues(); err != nil {
+			return err
+		}
+	}
+	o.cfg.BeforeMapping(o.Queues)
+	if err := o.loadLog(); err != nil {
+		return err
+	}
+	if !o.found.Dispatch {
+		return nil
+	}
+
+	if o.Queues.DiscardIncomplete(o.Log.Min()) {
+		o.found.QueuesComplete = false
+	}
+	if !o.cfg.DisableIndex {
+		if err := o.loadIndex(); err != nil {
+			return err
+		}
+	}
+	if err := o.loadDispatcher(); err != nil {
+		return err
+	}
+	return o.loadDelayOffsets()
+}
+
+// Inspect verifies the log and decides what Recover will do. It changes no file. The cleaner must
+// be connected to the parts that Load has opened.
+func (o *Opener) Inspect(cleaner *retention.Cleaner) (err error) {
+	o.cleaner = cleaner
+	cleaner.Ends.Saved, err = o.cfg.Dir.LoadQueueEnds()
+	if err != nil {
+		return err
+	}
+	o.start = FindStart(o.found)
+	o.diskFull = cleaner.DiskFull()
+	if err := o.findEnd(); err != nil {
+		return err
+	}
+	if err := o.checkDisabled(); err != nil {
+		return err
+	}
+	return o.findDeletions()
+}
+
+// Recover truncates all files to the end of the log, and completes the queues and the index. The
+// cleaner must already know which delayed messages are undelivered.
+func (o *Opener) Recover() error {
+	if err := o.claim(); err != nil {
+		return err
+	}
+	if !o.cfg.Manual {
+		if err := o.makeRoom(); err != nil {
+			return err
+		}
+	}
+	if err := o.recordDeletions(); err != nil {
+		return err
+	}
+	// From here on, a crash can leave the queues and the index incomplete.
+	if err := o.cfg.Dir.AbortMarker().Set(); err != nil {
+		return err
+	}
+	if err := o.truncate(); err != nil {
+		return err
+	}
+	return o.rebuildAndFlush()
+}
+
+// Finish saves the first checkpoint of the recovered store.
+func (o *Opener) Finish() error {
+	o.cfg.Dir.MakeSpares()
+	return o.Checkpoint.Save(o.Checkpoint.Current())
+}
+
+// Replicated reports whether messages must be confirmed. It is valid after Load.
+func (o *Opener) Replicated() bool {
+	inherited := o.cfg.Manual && o.Saved.Replicated
+	return o.cfg.Replicated || inherited
+}
+
+// Delivered returns the delayed messages whose delivery Inspect has found; see Deliveries.Sources.
+func (o *Opener) Delivered() map[int][]int64 { return o.deliveries.Sources(o.End) }
+
+// isStaged reports whether the directory is the staging directory of a repair, which shares the
+// lock and the commit log of the real store.
+func (o *Opener) isStaged() bool { return o.cfg.Lock.IsStaging(o.cfg.Dir) }

@@ -1,0 +1,73 @@
+package recovery
+
+import (
+	"time"
+
+	"commitlab/engine/fsutil"
+)
+
+// claim makes the first changes to a store directory, after Inspect has found it acceptable. It
+// creates any missing subdirectories, the lock file and the checkpoint file. Their directory
+// entries are synced later, when the abort marker is created.
+func (o *Opener) claim() error {
+	dir := o.cfg.Dir
+	if !o.isStaged() {
+		if err := o.cfg.Lock.Claim(); err != nil {
+			return err
+		}
+	}
+	if err := dir.FinishStaging(o.cfg.Log.Files.Disk.SyncDir); err != nil {
+		o.cfg.Logger.Warn("cannot remove the files of an interrupted repair", "dir", dir.Staging(), "err", err)
+	}
+	if err := fsutil.MkdirAll(dir.CommitLog()); err != nil {
+		return err
+	}
+	if o.Queues != nil {
+		if err := fsutil.MkdirAll(dir.ConsumeQueue()); err != nil {
+			return err
+		}
+	}
+	if err := o.cfg.Lock.HoldSubdirectories(dir); err != nil { // the commit log directory may be new
+		return err
+	}
+	if o.Index != nil {
+		_ = fsutil.MkdirAll(dir.Index()) // not fatal; the index retries later
+	}
+	return o.Checkpoint.Open()
+}
+
+// makeRoom starts the clock of retention, and deletes expired files if the disk is full.
+func (o *Opener) makeRoom() error {
+	storeMs := []int64{o.End.LatestMs}
+	for _, head := range o.found.Heads {
+		storeMs = append(storeMs, head.StoreMs)
+	}
+	o.cleaner.StartClock(time.Now(), storeMs...)
+	limit, err := o.deletable()
+	if err != nil {
+		return err
+	}
+	o.cleaner.MakeRoom(time.Now(), limit)
+	return nil
+}
+
+// deletable returns the log offset below which recovery may delete expired files. It normally keeps the
+// records that the queues must be rebuilt from. On a full disk it keeps only the last record of each
+// such queue, from which the queue's next offset can be recovered.
+func (o *Opener) deletable() (int64, error) {
+	limit := o.End.Offset
+	if o.Queues == nil {
+		return limit, nil
+	}
+	rebuildFrom := min(limit, o.start.Queues)
+	if !o.diskFull {
+		return rebuildFrom, nil
+	}
+	for _, span := range o.End.Queues {
+		if span.To > rebuildFrom {
+			limit = min(limit, span.To-1)
+		}
+	}
+	// The records that are kept must be durable before the others are deleted.
+	return limit, o.Log.SyncRange(rebuildFrom, o.End.Offset)
+}

@@ -1,0 +1,103 @@
+package recovery
+
+import (
+	"commitlab/engine/fsutil"
+	"commitlab/engine/internal/commitlog"
+	"commitlab/engine/internal/consumequeue"
+	"commitlab/engine/internal/storedir"
+)
+
+// findDeletions infers which topics RocketMQ has deleted, and sets o.inferred if any of them was
+// not known. It changes no file.
+func (o *Opener) findDeletions() (err error) {
+	queues := o.Queues
+	if queues == nil { // check even without dispatch, because the next checkpoint destroys the evidence
+		if o.Saved.Positions.Known || !fsutil.MayExist(o.cfg.Dir.ConsumeQueue()) {
+			return nil
+		}
+		queues, err = o.openDisabledQueues()
+		if err != nil { // the commit log is still usable
+			o.cfg.Logger.Warn("cannot read the consume queues, so topics that RocketMQ has deleted are not detected",
+				"err", err)
+			return nil
+		}
+		defer queues.Close()
+	}
+
+	evidence, err := o.evidence(queues)
+	if err != nil {
+		return err
+	}
+	found, all := FindDeletions(evidence)
+	for _, d := range found {
+		o.cfg.Logger.Warn("detected a topic that RocketMQ has deleted; its old messages are not added to the consume queue",
+			"topic", d.Topic, "queue", d.ID, "beforeOffset", d.Before,
+			"evidence", d.Reason, "recordedIn", o.cfg.Dir.DeletedTopics())
+	}
+	if len(found) > 0 {
+		o.inferred = all
+	}
+	o.discardDeleted(queues, all)
+	return nil
+}
+
+// evidence gathers the input of FindDeletions.
+func (o *Opener) evidence(queues *consumequeue.Table) (Evidence, error) {
+	known, err := o.cfg.Dir.LoadDeletedTopics()
+	if err != nil {
+		return Evidence{}, err
+	}
+	ranges := make(map[commitlog.QueueKey]commitlog.Range)
+	for _, q := range queues.All() {
+		key := commitlog.QueueKey{Topic: q.Topic, ID: q.ID}
+		ranges[key] = commitlog.Range{From: q.FirstPhysical(), To: q.MaxPhysical()}
+	}
+	return Evidence{
+		Clean:  o.found.Clean,
+		Saved:  o.Saved,
+		Log:    o.End.Queues,
+		Queues: ranges,
+		Listed: o.cfg.Dir.ListedTopics(),
+		Known:  known,
+	}, nil
+}
+
+// discardDeleted marks the queues that still have entries for deleted records to be rebuilt.
+func (o *Opener) discardDeleted(queues *consumequeue.Table, deleted storedir.DeletedTopics) {
+	for _, q := range queues.All() {
+		deletedBefore := deleted[q.Topic].BeforeIn(q.ID)
+		if q.MaxPhysical() > 0 && q.FirstPhysical() < deletedBefore {
+			q.Discard()
+			rebuildFrom := Clamp(o.Log.Min(), deletedBefore, o.End.Offset)
+			o.start.Queues = min(o.start.Queues, rebuildFrom)
+			o.start.Dispatch = min(o.start.Dispatch, rebuildFrom)
+		}
+	}
+}
+
+// DeletedTopics returns the deleted topics, including those that Inspect has detected.
+func (o *Opener) DeletedTopics() storedir.DeletedTopics {
+	if o.inferred == nil && o.Dispatch != nil {
+		return o.Dispatch.Deletions()
+	}
+	return o.inferred
+}
+
+// recordDeletions saves the list of topics that RocketMQ is inferred to have deleted. It must run
+// before Recover writes the abort marker and the checkpoint, because the inference depends on their
+// previous state. If the disk is full, the list is saved later by the cleaner.
+func (o *Opener) recordDeletions() error {
+	if o.inferred == nil {
+		return nil
+	}
+	err := o.cfg.Dir.SaveDeletedTopics(o.inferred)
+	if o.Dispatch == nil {
+		return err
+	}
+	saved := err == nil
+	if !saved && !fsutil.IsDiskFull(err) {
+		return err
+	}
+	o.Dispatch.SetDeletions(o.inferred, saved)
+	return nil
+}

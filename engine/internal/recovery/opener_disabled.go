@@ -1,0 +1,113 @@
+package recovery
+
+import (
+	"errors"
+
+	"commitlab/engine/fsutil"
+	"commitlab/engine/internal/consumequeue"
+	"commitlab/engine/internal/dispatch"
+	"commitlab/engine/internal/index"
+	"commitlab/engine/internal/storedir"
+)
+
+// mustTruncateDisabled reports whether recovery must truncate index or queue files that the options
+// currently disable. This is necessary if the index is disabled and the log may be truncated, after
+// a crash or because of corruption.
+func (o *Opener) mustTruncateDisabled() bool {
+	logMayShrink := !o.found.Clean || len(o.End.Corruptions) > 0
+	return o.Index == nil && logMayShrink
+}
+
+// checkDisabled verifies that the disabled index and queue files can be loaded, if recovery will
+// have to truncate them. An error is thus reported before the directory is changed.
+func (o *Opener) checkDisabled() error {
+	if !o.mustTruncateDisabled() || o.cfg.LogOnly {
+		return nil
+	}
+	keys, err := o.openDisabledIndex()
+	if err != nil {
+		return err
+	}
+	if err := errors.Join(keys.Unavailable(), keys.Close()); err != nil {
+		return err
+	}
+	if o.Queues != nil {
+		return nil
+	}
+	queues, err := o.openDisabledQueues()
+	if err != nil {
+		return err
+	}
+	queues.Close()
+	_, err = o.cfg.Dir.LoadDeletedTopics()
+	return err
+}
+
+// truncateDisabled truncates the index and the consume queues to the end of the log even though the
+// options disable them. It adjusts the list of deleted topics in the same way.
+//
+// A later Open may enable them again. It would trust their stale entries, which by then could point
+// at new records.
+func (o *Opener) truncateDisabled(next *storedir.Checkpoint) error {
+	if !o.mustTruncateDisabled() {
+		return nil
+	}
+	if err := o.truncateDisabledIndex(next); err != nil {
+		return err
+	}
+	if o.Queues != nil {
+		return nil
+	}
+	deleted, err := o.cfg.Dir.LoadDeletedTopics()
+	if err != nil {
+		return err
+	}
+	if _, err := dispatch.TruncateDeletions(o.cfg.Dir, deleted, o.End.Offset); err != nil {
+		return err
+	}
+	return o.truncateDisabledQueues()
+}
+
+// truncateDisabledIndex truncates the index, if there is one, and adjusts the next checkpoint.
+func (o *Opener) truncateDisabledIndex(next *storedir.Checkpoint) error {
+	if !fsutil.MayExist(o.cfg.Dir.Index()) {
+		return nil
+	}
+	keys, err := o.openDisabledIndex()
+	if err != nil {
+		return err
+	}
+	if err := truncateIndex(keys, o.End.Offset); err != nil {
+		o.cfg.Logger.Warn("the index could not be truncated and was removed; the next Open with the index enabled rebuilds it from the commit log",
+			"err", err)
+	}
+	next.IndexMs = keys.DurableMs()
+	// The last record may be only partly indexed.
+	next.Positions.Indexed, next.Positions.IndexEnd = 0, -1
+	return errors.Join(keys.Unavailable(), keys.Close())
+}
+
+// truncateDisabledQueues truncates and syncs the consume queues, if there are any.
+func (o *Opener) truncateDisabledQueues() error {
+	if !fsutil.MayExist(o.cfg.Dir.ConsumeQueue()) {
+		return nil
+	}
+	queues, err := o.openDisabledQueues()
+	if err != nil {
+		return err
+	}
+	defer queues.Close()
+	if err := truncateQueues(queues, o.End.Offset); err != nil {
+		return err
+	}
+	_, err = queues.Sync(0, func(consumequeue.NamedQueue, error) {})
+	return err
+}
+
+func (o *Opener) openDisabledQueues() (*consumequeue.Table, error) {
+	return consumequeue.LoadTable(o.cfg.Dir.ConsumeQueue(), o.queueOptions())
+}
+
+func (o *Opener) openDisabledIndex() (*index.Set, error) {
+	return index.Load(o.cfg.Dir.Index(), o.indexOptions())
+}

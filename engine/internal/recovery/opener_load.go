@@ -1,0 +1,161 @@
+package recovery
+
+import (
+	"errors"
+	"os"
+
+	"commitlab/engine/internal/checkpoint"
+	"commitlab/engine/internal/commitlog"
+	"commitlab/engine/internal/consumequeue"
+	"commitlab/engine/internal/dispatch"
+	"commitlab/engine/internal/index"
+)
+
+// loadLastState reads what the last process left: the abort marker, the checkpoint and the list of
+// skipped ranges.
+func (o *Opener) loadLastState() error {
+	dir := o.cfg.Dir
+	aborted, err := dir.AbortMarker().Present()
+	if err != nil {
+		return err
+	}
+	o.Saved, err = dir.ReadCheckpoint()
+	if err != nil && !errors.Is(err, os.ErrNotExist) {
+		return err
+	}
+	o.Checkpoint = checkpoint.NewWriter(dir, o.Saved, o.Replicated())
+	o.Report.Clean = !aborted
+	o.found = Directory{
+		Clean:    !aborted,
+		Saved:    o.Saved,
+		Rule:     o.cfg.Rule,
+		Dispatch: !o.cfg.DisableDispatch,
+		IndexEnd: -1,
+	}
+	o.skipped, err = dir.LoadSkipped()
+	return err
+}
+
+// loadQueues loads the consume queues. Searching for their ends is faster than reading up to them,
+// but the result is used only if the checkpoint confirms it.
+func (o *Opener) loadQueues() error {
+	options := o.queueOptions()
+	options.SearchEnd = o.cfg.SearchQueueEnds && o.Saved.Positions.Known
+	if err := o.loadQueuesWith(options); err != nil {
+		return err
+	}
+	grewAfterClose := o.found.Clean && o.Queues.MaxPhysical() > o.Saved.Positions.QueuesDurable
+	confirmed := o.found.QueuesComplete && !grewAfterClose
+	if !options.SearchEnd || confirmed {
+		return nil
+	}
+	o.Queues.Close()
+	options.SearchEnd = false
+	return o.loadQueuesWith(options)
+}
+
+// loadQueuesWith loads the consume queues, and compares them with the checkpoint.
+func (o *Opener) loadQueuesWith(options consumequeue.Options) (err error) {
+	o.Queues, err = consumequeue.LoadTable(o.cfg.Dir.ConsumeQueue(), options)
+	if err != nil {
+		return err
+	}
+	saved := o.Saved.Positions
+	o.found.QueuesComplete = o.Queues.Sum(saved.QueuesDurable) == saved.QueuesSum
+	o.Report.Queues = len(o.Queues.All())
+	return nil
+}
+
+func (o *Opener) queueOptions() consumequeue.Options {
+	options := o.cfg.Queues
+	options.Clean = o.found.Clean
+	options.Files.Unclean = !o.found.Clean
+	options.Durable = o.Saved.Positions.QueuesDurable
+	return options
+}
+
+func (o *Opener) loadLog() (err error) {
+	options := o.cfg.Log
+	options.Checkpoint = o.Checkpoint
+	options.Skipped = o.skipped
+	o.Log, err = commitlog.Open(o.cfg.Dir.CommitLog(), options)
+	if err != nil {
+		return err
+	}
+	o.Checkpoint.Log = o.Log
+	o.found.Heads, err = o.Log.Heads()
+	return err
+}
+
+// loadIndex loads the key index, and finds out up to which record it has all keys.
+func (o *Opener) loadIndex() (err error) {
+	// The index keeps the function below, which therefore must not refer to the Opener.
+	var keys *index.Set
+	log := o.Log
+	withTags := o.cfg.Dispatch.IndexTags
+	options := o.indexOptions()
+	options.HasKeysBetween = func(from, to int64, first int32) bool { // detects a missing file
+		return dispatch.HasKeysBetween(log, keys, withTags, from, to, first)
+	}
+	keys, err = index.Load(o.cfg.Dir.Index(), options)
+	o.Index = keys
+	if err != nil {
+		return err
+	}
+	o.Checkpoint.Index = keys
+
+	found := &o.found
+	found.IndexEnd, found.IndexComplete, err = keys.RecoverableEnd()
+	if err != nil {
+		return err
+	}
+	if !found.Clean || !found.IndexComplete {
+		found.IndexComplete = dispatch.KeepsAllKeys(log, keys, withTags, found.IndexEnd)
+	}
+	found.Index = keys.Unavailable() == nil
+	return nil
+}
+
+func (o *Opener) indexOptions() index.Options {
+	options := o.cfg.Index
+	options.Unclean = !o.found.Clean
+	options.Files.Unclean = !o.found.Clean
+	options.DurableMs = o.Saved.IndexMs
+	options.SlotsSum = o.Saved.Positions.IndexSlotsSum
+	return options
+}
+
+func (o *Opener) loadDispatcher() error {
+	cfg := o.cfg.Dispatch
+	cfg.Log = o.Log
+	cfg.Queues = o.Queues
+	cfg.Index = o.Index
+	dispatcher, clockJumpsLost, err := dispatch.New(cfg)
+	if err != nil {
+		return err
+	}
+	o.Dispatch = dispatcher
+	o.Checkpoint.Dispatch = dispatcher
+	if clockJumpsLost { // dispatching the whole log finds them again
+		o.found.QueuesComplete = false
+	}
+	if o.Index != nil && !o.found.Index {
+		dispatcher.QuarantineIndex(o.Log.Min(), o.Index.Unavailable())
+	}
+	return nil
+}
+
+// loadDelayOffsets loads the delivery progress of delayed messages, and checks that it is not older
+// than the checkpoint.
+func (o *Opener) loadDelayOffsets() (err error) {
+	o.DelayOffsets, err = o.cfg.Dir.LoadDelayOffsets()
+	if err != nil {
+		return err
+	}
+	var sum int64
+	for _, offset := range o.DelayOffsets {
+		sum += offset
+	}
+	o.found.DelaysComplete = sum >= o.Saved.Positions.DelaysSum
+	return nil
+}

@@ -1,0 +1,86 @@
+package recovery
+
+import (
+	"errors"
+	"fmt"
+
+	"commitlab/engine/internal/dispatch"
+	"commitlab/engine/internal/service"
+)
+
+// rebuildAndFlush rebuilds the queues and the index, and flushes the
+// commit log at the same time. That is safe because nothing relies on either result until the next
+// checkpoint is saved.
+func (o *Opener) rebuildAndFlush() error {
+	synced := make(chan error, 1)
+	go func() { synced <- o.Log.SyncRecovered() }()
+	err := o.rebuild()
+	return errors.Join(err, <-synced)
+}
+
+// rebuild completes the consume queues and the index from the recovered commit log.
+func (o *Opener) rebuild() error {
+	if o.Dispatch == nil {
+		return nil
+	}
+	if err := o.Dispatch.RecoverDeletions(o.End.Offset); err != nil {
+		return err
+	}
+	o.cleaner.Ends.Restore(o.Checkpoint.Saved().Positions.QueuesDurable, o.Dispatch, o.cfg.Logger)
+	if err := o.redispatch(); err != nil {
+		return err
+	}
+	fromStartOfLog := o.start.Queues <= o.Log.Min()
+	if err := o.Dispatch.Resume(fromStartOfLog); err != nil {
+		return err
+	}
+	if o.Dispatch.Offset() < o.Log.Committed() { // incomplete queues cannot supply the next offsets
+		o.raiseQueueOffsets()
+	}
+	return nil
+}
+
+// raiseQueueOffsets advances the next offset of each queue past the records that recovery found in
+// the log, so that no queue offset is assigned twice.
+func (o *Opener) raiseQueueOffsets() {
+	for key, span := range o.End.Queues {
+		o.Log.RaiseQueueOffset(key.Topic, key.ID, span.Next)
+	}
+}
+
+// redispatch dispatches the part of the log that the queues and the index may be missing.
+func (o *Opener) redispatch() error {
+	first, end := o.Log.Min(), o.Log.Committed()
+	plan := dispatch.Plan{
+		From:       Clamp(first, o.start.Dispatch, end),
+		QueuesFrom: o.start.Queues,
+		Replicated: o.Replicated(),
+		Confirmed:  Clamp(first, o.Saved.ConfirmOffset, end),
+	}
+	if plan.From == o.Saved.Positions.QueuesDurable {
+		plan.StoreMs = o.Saved.ConsumeQueueMs
+	}
+	logProgress := service.Progress(o.cfg.Logger, "dispatching the commit log", end-plan.From)
+	plan.Progress = func(bytes int64) error {
+		logProgress(bytes)
+		o.dropDispatched(bytes)
+		if o.cfg.Canceled != nil {
+			return o.cfg.Canceled()
+		}
+		return nil
+	}
+	if err := o.Dispatch.Rebuild(plan); err != nil {
+		return fmt.Errorf("rebuild consume queues and index from commit log offset %d: %w", plan.From, err)
+	}
+	o.Report.DispatchOffset = plan.From
+	o.Report.RecordsDispatched = o.Dispatch.Records()
+	return nil
+}
+
+// dropDispatched drops the bytes that were just dispatched from the page cache, as far as they are
+// flushed and cold.
+func (o *Opener) dropDispatched(bytes int64) {
+	dispatched := o.Dispatch.Offset()
+	coldBefore := o.End.Offset - o.cfg.Log.ColdAfterBytes
+	o.Log.DropBehind(dispatched-bytes, min(dispatched, o.Log.Flushed(), coldBefore))
+}

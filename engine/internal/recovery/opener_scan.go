@@ -1,0 +1,113 @@
+package recovery
+
+import (
+	"path/filepath"
+	"sync/atomic"
+
+	"commitlab/engine/internal/commitlog"
+	"commitlab/engine/internal/segment"
+	"commitlab/engine/internal/service"
+	"commitlab/engine/internal/storedir"
+	"commitlab/engine/message"
+)
+
+// findEnd verifies the commit log from the chosen start, and sets o.End.
+func (o *Opener) findEnd() error {
+	scans, err := o.scan()
+	if err != nil {
+		return err
+	}
+	o.reportScans(scans)
+	o.End, err = FindEnd(scans, o.history(), o.cfg.OnCorruption)
+	if err != nil {
+		return err
+	}
+	for _, c := range o.End.Corruptions {
+		o.cfg.Logger.Warn("the commit log is corrupt", "file", c.File, "position", c.Position, "offset", c.Offset,
+			"reason", c.Reason, "nextRecord", c.NextValid, "onCorruption", o.cfg.OnCorruption, "logEnd", o.End.Offset)
+	}
+	if o.cfg.OnCorruption == Skip {
+		o.Report.NewlySkipped = len(o.End.Corruptions)
+	}
+	return nil
+}
+
+// history returns what is known about the log without reading it.
+func (o *Opener) history() commitlog.History {
+	h := commitlog.History{
+		Dir:       o.cfg.Dir.CommitLog(),
+		Clean:     o.found.Clean,
+		Durable:   -1,
+		DurableMs: o.Saved.CommitLogMs,
+		Skipped:   o.skipped,
+	}
+	if o.Saved.Positions.Known {
+		h.Durable = o.Saved.Positions.LogDurable
+	}
+	return h
+}
+
+// scan reads the log from the chosen start. It fails if a record uses an unsupported feature.
+func (o *Opener) scan() ([]commitlog.FileScan, error) {
+	var unsupported atomic.Pointer[storedir.UnsupportedError]
+	options := o.scanOptions()
+	options.Visit = func(rec *message.Record) {
+		if rec.SysFlag&message.FlagInnerBatch != 0 {
+			path := o.logFileAt(rec.PhysicalOffset)
+			unsupported.Store(&storedir.UnsupportedError{Feature: storedir.InnerBatches, Path: path})
+		}
+		o.deliveries.Visit(rec)
+		if o.cfg.Visit != nil {
+			o.cfg.Visit(rec)
+		}
+	}
+	scans, err := o.Log.Scan(options)
+	if err != nil {
+		return nil, err
+	}
+	if err := unsupported.Load(); err != nil {
+		return nil, err
+	}
+	return scans, nil
+}
+
+func (o *Opener) scanOptions() commitlog.ScanOptions {
+	files := int64(len(o.found.Heads) - o.start.File)
+	options := commitlog.ScanOptions{
+		From:      o.start.File,
+		Offset:    o.start.Offset,
+		Workers:   o.cfg.Workers,
+		History:   o.history(),
+		Unchecked: o.cfg.DisableCRC,
+		Read:      service.Progress(o.cfg.Logger, "verifying the commit log", files*o.cfg.Log.Files.FileBytes),
+		// Light queue offsets are collected only in the cases that use them.
+		Light: o.Queues == nil || !o.Saved.Positions.Known || o.diskFull,
+	}
+	if !o.found.Clean && o.Dispatch != nil { // what the rebuild reads first stays in the page cache
+		options.DropFrom = o.start.Dispatch + o.cfg.Log.ColdAfterBytes/2
+	}
+	return options
+}
+
+// logFileAt returns the path of the file that holds a log offset.
+func (o *Opener) logFileAt(offset int64) string {
+	position := (offset - o.Log.Min()) % o.cfg.Log.Files.FileBytes
+	return filepath.Join(o.cfg.Dir.CommitLog(), segment.FileName(offset-position))
+}
+
+// reportScans records in o.Report how much of the log was verified, and why.
+func (o *Opener) reportScans(scans []commitlog.FileScan) {
+	r := &o.Report
+	r.Reason = o.start.Reason
+	r.Files = len(o.found.Heads)
+	r.FilesScanned = len(scans)
+	if len(scans) > 0 {
+		r.StartOffset = scans[0].Base + scans[0].Omitted
+	}
+	for _, scan := range scans {
+		for _, run := range scan.Runs {
+			r.BytesScanned += run.To - run.From
+			r.RecordsScanned += run.Records
+		}
+	}
+}

@@ -1,0 +1,99 @@
+package recovery
+
+import (
+	"fmt"
+	"slices"
+
+	"commitlab/engine/internal/commitlog"
+	"commitlab/engine/internal/consumequeue"
+	"commitlab/engine/internal/index"
+)
+
+// truncate truncates the commit log, the consume queues and the index to the recovered end of the
+// log. It lowers the checkpoint first, so that the next recovery does not mistake the truncated
+// data for lost data.
+func (o *Opener) truncate() error {
+	if err := o.recordSkipped(); err != nil {
+		return err
+	}
+	next := o.Checkpoint.Saved()
+	next.Positions = o.End.Positions(next.Positions, o.start.Queues)
+	if err := o.Checkpoint.Save(next); err != nil {
+		return err
+	}
+
+	if err := o.truncateLog(next.Positions.LogDurable); err != nil {
+		return err
+	}
+	if o.Queues == nil { // with dispatch, the rebuilt queues supply the next offsets
+		o.raiseQueueOffsets()
+	} else if err := truncateQueues(o.Queues, o.End.Offset); err != nil {
+		return err
+	}
+	if o.Index != nil {
+		if err := truncateIndex(o.Index, o.End.Offset); err != nil {
+			o.Dispatch.QuarantineIndex(o.Log.Min(), err)
+		}
+		next.IndexMs = o.Index.DurableMs()
+	}
+	if err := o.truncateDisabled(&next); err != nil {
+		return err
+	}
+	return o.Checkpoint.Save(next)
+}
+
+// recordSkipped sets o.Report.Skipped to the old and new corrupt ranges that are still in the log,
+// and saves them if they have changed.
+func (o *Opener) recordSkipped() error {
+	skipped := o.skipped
+	for _, gap := range o.End.Skipped {
+		skipped = skipped.Add(gap)
+	}
+	skipped = skipped.Within(o.Log.Min(), o.End.Offset)
+	o.Report.Skipped = skipped
+	if slices.Equal(o.skipped, skipped) {
+		return nil
+	}
+	return o.Checkpoint.SaveSkipped(skipped)
+}
+
+// truncateLog sets the end of the log. After a crash, it also erases what follows, and only the
+// part below checkpointed counts as durable.
+func (o *Opener) truncateLog(checkpointed int64) error {
+	plan := commitlog.RecoveryPlan{
+		End:      o.End.Offset,
+		Durable:  o.End.Offset,
+		Skipped:  o.Report.Skipped,
+		ReadOnly: o.isStaged(),
+	}
+	if !o.found.Clean {
+		plan.Erase = true
+		plan.Durable = checkpointed
+	}
+	return o.Log.ApplyRecovery(plan)
+}
+
+// truncateQueues removes the queue entries that point past end, the end of the commit log.
+func truncateQueues(queues *consumequeue.Table, end int64) error {
+	if err := queues.Settle(); err != nil {
+		return err
+	}
+	if err := queues.TruncateTo(end); err != nil {
+		return fmt.Errorf("truncate consume queues to commit log offset %d: %w", end, err)
+	}
+	return nil
+}
+
+// truncateIndex removes the index items that point past end, the end of the commit log. If that
+// fails, it empties the index.
+func truncateIndex(keys *index.Set, end int64) error {
+	err := keys.Recover()
+	if err == nil {
+		err = keys.Truncate(end)
+	}
+	if err != nil {
+		keys.Clear()
+		return fmt.Errorf("truncate the index to commit log offset %d: %w", end, err)
+	}
+	return nil
+}

@@ -1,0 +1,38 @@
+package retention
+
+import (
+	"path/filepath"
+
+	"commitlab/engine/fsutil"
+	"commitlab/engine/internal/commitlog"
+	"commitlab/engine/internal/storedir"
+)
+
+// VolumeOf measures the volume that holds the commit log of dir, or that will hold it. The result
+// is zero if the volume cannot be measured.
+func VolumeOf(dir storedir.Layout) Disk {
+	for path := dir.CommitLog(); ; path = filepath.Dir(path) {
+		usage, err := fsutil.Usage(path)
+		if err == nil || path == filepath.Dir(path) {
+			volume, _ := NewDisk(path, usage)
+			return volume
+		}
+	}
+}
+
+// UsageWithoutReserve measures the disk that holds path, and counts the space that the log has
+// reserved there as free. Only the log can use that space, so it at most doubles the available
+// bytes, and a disk without room for the queues is still full.
+func UsageWithoutReserve(log *commitlog.Log, dir storedir.Layout, path string) (fsutil.DiskUsage, error) {
+	reservedBefore := log.Reserved() // it may grow or shrink during the measurement
+	usage, err := fsutil.Usage(path)
+	device, _, _ := fsutil.DeviceAndSize(path)
+	logDevice, _, _ := fsutil.DeviceAndSize(dir.CommitLog())
+	if device == logDevice {
+		reserved := uint64(max(reservedBefore, log.Reserved()))
+		reserved = min(reserved, usage.Available, usage.Total-usage.Free)
+		usage.Free += reserved
+		usage.Available += reserved
+	}
+	return usage, err
+}

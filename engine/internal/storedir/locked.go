@@ -1,0 +1,78 @@
+package storedir
+
+import (
+	"errors"
+	"io/fs"
+
+	"commitlab/engine/fsutil"
+)
+
+// Locked is a store directory that is pinned and locked, for an open store or an offline operation.
+// The staging directory of a repair uses the lock of the real store.
+type Locked struct {
+	*fsutil.DirLock
+	Dir      Layout
+	ModTimes *fsutil.ModTimes
+
+	unpin        func()
+	unpinSubdirs []func()
+}
+
+// Lock pins and locks the directory at path without writing to it; see fsutil.ReserveLock.
+func Lock(path string) (*Locked, error) {
+	dir, unpin := Pin(path)
+	lock, err := fsutil.ReserveLock(dir.Lock())
+	if err != nil {
+		unpin()
+		return nil, err
+	}
+	return &Locked{DirLock: lock, Dir: dir, ModTimes: fsutil.NewModTimes(dir.Checkpoint()), unpin: unpin}, nil
+}
+
+// FinishRepair completes an offline repair that was interrupted after its new files were complete
+// but before they were all in place.
+func (l *Locked) FinishRepair() error {
+	if !l.Dir.StagingCommitted() {
+		return nil
+	}
+	return l.Dir.FinishStaging(fsutil.SyncDir)
+}
+
+// IsStaging reports whether dir is the staging directory, and not the locked directory itself.
+func (l *Locked) IsStaging(dir Layout) bool { return dir != l.Dir }
+
+// HoldSubdirectories pins and locks those existing subdirectories of dir that another store could
+// share or take the place of.
+func (l *Locked) HoldSubdirectories(dir Layout) error {
+	for _, subdir := range dir.Separable() {
+		unpin, err := fsutil.PinBelow(subdir)
+		if errors.Is(err, fs.ErrNotExist) {
+			continue // recovery creates it, or reports the broken link
+		}
+		if err != nil {
+			return err
+		}
+		l.unpinSubdirs = append(l.unpinSubdirs, unpin)
+		if !l.IsStaging(dir) {
+			if err := l.Include(subdir); err != nil {
+				return err
+			}
+		}
+	}
+	return nil
+}
+
+// UnpinSubdirectories must be called when the store closes, so that a repair can replace the
+// subdirectories. They stay locked.
+func (l *Locked) UnpinSubdirectories() {
+	for _, unpin := range l.unpinSubdirs {
+		unpin()
+	}
+	l.unpinSubdirs = nil
+}
+
+// Release unlocks and unpins the directory.
+func (l *Locked) Release() error {
+	defer l.unpin()
+	return l.DirLock.Release()
+}

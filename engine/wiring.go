@@ -1,0 +1,337 @@
+package engine
+
+import (
+	"commitlab/engine/fsutil"
+	"commitlab/engine/internal/backpressure"
+	"commitlab/engine/internal/budget"
+	"commitlab/engine/internal/checkpoint"
+	"commitlab/engine/internal/commitlog"
+	"commitlab/engine/internal/consumequeue"
+	"commitlab/engine/internal/delayqueue"
+	"commitlab/engine/internal/dispatch"
+	"commitlab/engine/internal/index"
+	"commitlab/engine/internal/logio"
+	"commitlab/engine/internal/recovery"
+	"commitlab/engine/internal/retention"
+	"commitlab/engine/internal/schedule"
+	"commitlab/engine/internal/segment"
+	"commitlab/engine/internal/service"
+	"commitlab/engine/internal/storedir"
+	"commitlab/engine/internal/waits"
+	"commitlab/engine/message"
+)
+
+// recoveryConfig translates the options for recovery, and for the parts that it opens.
+func (s *Store) recoveryConfig() recovery.Config {
+	cfg := recovery.Config{
+		Dir:             s.dir,
+		Lock:            s.lock,
+		Logger:          s.opt.Logger,
+		Log:             s.opt.commitLog(s.optional, s.reaper),
+		Queues:          s.queueOptions(),
+		Index:           s.indexOptions(),
+		Dispatch:        s.dispatchConfig(),
+		DisableDispatch: s.opt.DisableDispatch,
+		DisableIndex:    s.opt.DisableIndex,
+		Replicated:      s.opt.Replicated,
+		SearchQueueEnds: s.opt.MaxMappedQueues != AllQueues,
+		Rule:            string(s.opt.RecoverFrom),
+		OnCorruption:    string(s.opt.OnCorruption),
+		DisableCRC:      s.opt.DisableRecoverCRC,
+		Workers:         s.opt.recoveryWorkers,
+		Manual:          s.opt.manual,
+		BeforeMapping:   s.warnMappings,
+	}
+	cfg.Log.Reader = s.wakers.dispatch
+	cfg.Log.Growth = []*service.Waker{s.wakers.pageCache, s.wakers.queues}
+	if s.offline != nil {
+		cfg.LogOnly = s.opt.DisableDispatch
+		cfg.Visit = s.offline.inspection.Visit
+		cfg.Dispatch.DeliveryTimes = s.offline.delays.DeliveryTimes
+	}
+	if s.isStaged() {
+		cfg.Canceled = s.offline.ctx.Err
+	}
+	return cfg
+}
+
+func (o Options) memoryBudget() budget.Memory {
+	return budget.DivideMemory(o.ColdAfterBytes, o.readsDirectly())
+}
+
+// readsDirectly reports whether old records bypass the page cache.
+func (o Options) readsDirectly() bool { return o.ColdRead != ColdFault }
+
+// commitLog builds the configuration of the commit log from o, whose defaults must be filled in.
+func (o Options) commitLog(optional *segment.OptionalCalls, reaper *segment.Reaper) commitlog.Options {
+	files := segment.Options{
+		FileBytes:           o.CommitLogFileBytes,
+		Allocate:            segment.Allocation(o.Allocate),
+		Populate:            segment.Populate(o.Populate),
+		PopulateWindowBytes: o.PopulateWindowBytes,
+		WarmUp:              o.WarmUp,
+		MemoryLock:          o.MemoryLock,
+		Advise:              segment.Advice(o.Advise),
+		Prefetch:            true,
+		CloseFullFiles:      true,
+		CallerFrees:         true,
+		Mapper:              o.mapper,
+		Disk:                o.disk,
+		Optional:            optional,
+		Reaper:              reaper,
+		ModTimes:            o.modTimes,
+	}
+	if o.Advise == AdviseHugePage { // only while writing: a cold read should not load 2 MiB
+		files.Advise, files.WriteAdvice = segment.AdviseNormal, segment.AdviseHugePage
+	}
+	return commitlog.Options{
+		Files:              files,
+		Preallocate:        !o.disablePreallocate,
+		AppendCRC:          o.AppendCRC,
+		AppendStallTimeout: o.AppendStallTimeout,
+
+		SyncFlush:             o.Flush == FlushSync,
+		SyncPath:              segment.SyncPath(o.SyncPath),
+		FlushInterval:         o.FlushInterval,
+		FlushLeastPages:       o.FlushLeastPages,
+		FlushThoroughInterval: o.FlushThoroughInterval,
+		UnflushedFiles:        budget.UnflushedFiles(),
+
+		TransientBuffers:     o.TransientBuffers,
+		TransientBufferBytes: o.TransientBufferBytes,
+
+		ColdRead:       segment.ColdRead(o.ColdRead),
+		ColdAfterBytes: o.memoryBudget().Log,
+		ColdCacheBytes: o.memoryBudget().Blocks,
+		Logger:         o.Logger,
+	}
+}
+
+// derivedFiles returns the file options shared by the consume queues and the index. Disk blocks are
+// reserved shortly before they are written, so that a full disk causes an error instead of SIGBUS
+// and little space is wasted. Read-ahead is off while writing, so the writer never waits for it.
+func (o Options) derivedFiles(optional *segment.OptionalCalls, reaper *segment.Reaper) segment.Options {
+	return segment.Options{
+		Allocate:    segment.Incremental,
+		Populate:    segment.PopulateNone,
+		Advise:      segment.AdviseNormal,
+		WriteAdvice: segment.AdviseRandom,
+		SyncLater:   true,
+		Mapper:      o.mapper,
+		Disk:        o.disk,
+		Optional:    optional,
+		Reaper:      reaper,
+		ModTimes:    o.modTimes,
+	}
+}
+
+func (s *Store) queueOptions() consumequeue.Options {
+	options := consumequeue.Options{
+		Files:              s.opt.derivedFiles(s.optional, s.reaper),
+		Logger:             s.opt.Logger,
+		CachedLogBytes:     s.opt.memoryBudget().QueuedLog,
+		MaxMappedInProcess: budget.MostMappedQueues(),
+		// The entries of delayed messages hold delivery times, which should survive a kill.
+		AlwaysMapped: message.ScheduleTopic,
+	}
+	options.Files.FileBytes = s.opt.ConsumeQueueFileBytes
+	options.Files.CloseFullFiles = true
+	if s.opt.MaxMappedQueues != AllQueues {
+		options.MaxMapped = s.opt.MaxMappedQueues
+	}
+	if s.opt.ConsumeQueueExt {
+		options.ExtRoot = s.dir.ConsumeQueueExt()
+		options.ExtFileBytes = s.opt.ConsumeQueueExtFileBytes
+	}
+	return options
+}
+
+func (s *Store) indexOptions() index.Options {
+	files := s.opt.derivedFiles(s.optional, s.reaper)
+	files.WriteAdvice = ""
+	memory := s.opt.memoryBudget()
+	return index.Options{
+		Slots:            s.opt.IndexSlots,
+		Items:            s.opt.IndexItems,
+		Files:            files,
+		CachedBytes:      memory.Index,
+		MaxBorrowedBytes: memory.IndexLoan,
+		Wake:             s.wakers.index.Wake,
+		Logger:           s.opt.Logger,
+	}
+}
+
+func (s *Store) dispatchConfig() dispatch.Config {
+	return dispatch.Config{
+		Dir:            s.dir,
+		Waiters:        s.waiters,
+		Waker:          s.wakers.dispatch,
+		Logger:         s.opt.Logger,
+		IndexTags:      s.opt.IndexTags,
+		Extended:       s.opt.ConsumeQueueExt,
+		EntriesPerFile: s.opt.ConsumeQueueFileBytes / consumequeue.EntryBytes,
+		DurableOnly:    s.opt.Flush == FlushSync,
+		Delays:         s.delays,
+		OnArrived:      s.opt.OnArrived,
+	}
+}
+
+// deleteFileBatch is the maximum number of commit log files that one retention pass deletes.
+const deleteFileBatch = 10
+
+// retentionPolicy extracts the rules of retention from resolved options.
+func (o Options) retentionPolicy() retention.Policy {
+	hours, err := retention.ParseHours(o.DeleteWhen)
+	if err != nil {
+		panic("engine: resolved options have an invalid deleteWhen: " + o.DeleteWhen)
+	}
+	return retention.Policy{
+		FileReserved:             o.FileReserved,
+		Hours:                    hours,
+		FileBytes:                o.CommitLogFileBytes,
+		MaxLogBytes:              o.MaxLogBytes,
+		DiskMaxUsedPercent:       o.DiskMaxUsedPercent,
+		DiskCleanForciblyPercent: o.DiskCleanForciblyPercent,
+		DiskWarningPercent:       o.DiskWarningPercent,
+		CleanFileForcibly:        !o.DisableCleanFileForcibly,
+		KeepDelayed:              !o.DisableKeepDelayed,
+		Batch:                    deleteFileBatch,
+	}
+}
+
+func (s *Store) newReaper() *segment.Reaper {
+	return segment.NewReaper(segment.ReaperOptions{
+		Destroy: segment.Destruction(s.opt.Destroy),
+		Observe: s.opt.destroyObserver(),
+		Wake:    s.wakers.reaper.Wake,
+		Gradual: s.opt.Destroy == DestroyBackground && s.offline == nil,
+	})
+}
+
+// newDiskWatch returns the service that measures the disks of the log and the consume queues.
+func (s *Store) newDiskWatch() *retention.DiskWatch {
+	usage := s.opt.diskUsage
+	if usage == nil {
+		usage = func(path string) (fsutil.DiskUsage, error) {
+			return retention.UsageWithoutReserve(s.log, s.dir, path)
+		}
+	}
+	paths := []string{s.dir.CommitLog()}
+	if !s.opt.DisableDispatch {
+		paths = append(paths, s.dir.ConsumeQueue())
+	}
+	return retention.NewDiskWatch(s.opt.retentionPolicy(), usage, paths...)
+}
+
+// newCleaner connects a cleaner to the log, the queues and the index, which must be loaded.
+func (s *Store) newCleaner() *retention.Cleaner {
+	var wholeFilesIn string
+	if s.opt.WarmUp || s.opt.MemoryLock {
+		wholeFilesIn = s.dir.CommitLog()
+	}
+	return retention.NewCleaner(retention.Config{
+		Log:       s.log,
+		Disk:      s.disk,
+		Reaper:    s.reaper,
+		Ends:      retention.NewQueueEnds(s.dir, s.log, s.queues),
+		Queues:    s.queues,
+		Dispatch:  s.dispatch,
+		Index:     s.index,
+		Logger:    s.opt.Logger,
+		Waker:     s.wakers.cleaner,
+		Closing:   s.closing,
+		OnDestroy: s.opt.destroyObserver(),
+		Policy:    s.opt.retentionPolicy(),
+		Interval:  s.opt.CleanInterval,
+		Pause:     s.opt.DeleteFileInterval,
+		Grace:     s.opt.DestroyForceAfter,
+		Manual:    s.opt.manual,
+		Blocking:  s.opt.Destroy == DestroyBlocking,
+
+		WholeFilesIn: wholeFilesIn,
+	})
+}
+
+// newWriter returns the writer for puts, with its back-pressure.
+func (s *Store) newWriter() logio.Writer {
+	gate := backpressure.NewGate(backpressure.Config{
+		Log:           s.log,
+		Cleaner:       s.cleaner,
+		Dispatch:      s.dispatch,
+		CheckpointLag: &s.checkpoint.Lag,
+		QueueSyncer:   s.wakers.queues,
+		VolumeBytes:   retention.VolumeOf(s.dir).Capacity,
+		Closing:       s.closing,
+	})
+	return logio.Writer{
+		Log:           s.log,
+		Cleaner:       s.cleaner,
+		Gate:          gate,
+		Waits:         new(waits.Counters),
+		Durable:       s.opt.Flush == FlushSync,
+		FlushTimeout:  s.opt.PutTimeout,
+		AppendTimeout: max(s.opt.PutTimeout, s.opt.AppendStallTimeout),
+		Limits: message.Limits{
+			MaxBodyBytes:   int(s.opt.MaxBodyBytes),
+			MaxRecordBytes: int(s.opt.CommitLogFileBytes) - message.BlankBytes,
+			AppendCRC:      s.opt.AppendCRC,
+		},
+	}
+}
+
+// connectDelivery creates the service that delivers delayed messages, unless dispatch is disabled.
+func (s *Store) connectDelivery(opener *recovery.Opener) {
+	if s.dispatch == nil {
+		return
+	}
+	s.delivery = s.newDelivery(opener.DelayOffsets, opener.Delivered())
+	s.cleaner.Delivery = s.delivery
+	s.checkpoint.Delivery = s.delivery
+}
+
+// newDelivery returns a service that resumes delivery at the saved offsets; see schedule.New.
+func (s *Store) newDelivery(saved storedir.DelayOffsets, delivered map[int][]int64) *schedule.Service {
+	queues := s.newDelayQueues()
+	return schedule.New(queues, queues.Levels(), saved, delivered)
+}
+
+func (s *Store) newDelayQueues() *delayqueue.Queues {
+	writer := s.writer
+	writer.Gate = nil // see beforeDelivery
+	return &delayqueue.Queues{
+		Dir:      s.dir,
+		Log:      s.log,
+		Table:    s.queues,
+		Dispatch: s.dispatch,
+		Reader:   s.reader,
+		Writer:   writer,
+		Delays:   s.delays,
+		Logger:   s.opt.Logger,
+	}
+}
+
+// connectQueueFlusher creates the flusher of the consume queues.
+func (s *Store) connectQueueFlusher() {
+	s.queueFlush = consumequeue.NewFlusher(s.queues, consumequeue.FlusherOptions{
+		Interval:     s.opt.FlushConsumeQueueThoroughInterval,
+		LogFileBytes: s.opt.CommitLogFileBytes,
+		Appended:     s.log.Appended,
+		Dispatched:   s.dispatch.Progress,
+		Synced:       s.wakers.queuesSynced,
+		Truncated:    s.dispatch.QuarantineAfterSync,
+	})
+	s.checkpoint.QueueFlush = s.queueFlush
+	s.cleaner.Ends.Flusher = s.queueFlush
+}
+
+func (s *Store) newQueueSyncer() *checkpoint.QueueSyncer {
+	return checkpoint.NewQueueSyncer(checkpoint.SyncerConfig{
+		Queues:      s.queues,
+		Flusher:     s.queueFlush,
+		Dispatch:    s.dispatch,
+		Writer:      s.checkpoint,
+		WriterWaker: s.wakers.checkpoint,
+		Interval:    s.opt.FlushIntervalConsumeQueue,
+		UntilGrowth: s.untilGrowth,
+	})
+}
