@@ -42,8 +42,8 @@ func (v *View) Revoked() bool { return v.lease.revoked() }
 // the PhysicalOffset of a [PutResult]. It does not need the message to be dispatched. The caller
 // must release the view.
 //
-// The error is [ErrNotFound] if no record starts at the offset, or it was deleted or lies in a range
-// that Open has skipped. It is a [*CorruptionError] if the log is corrupt at the offset,
+// The error is [ErrNotFound] if no record starts at the offset, or it was deleted or lies in a
+// range that Open has skipped. It is a [*CorruptionError] if the log is corrupt at the offset,
 // [ErrUnreadable] if the record cannot be read from the disk, and [ErrClosing] if the store is
 // closed.
 func (s *Store) At(offset int64) (v View, err error) {
@@ -53,7 +53,8 @@ func (s *Store) At(offset int64) (v View, err error) {
 	view, err := s.reader.At(&v.Record, offset, 0)
 	if err != nil {
 		if isCorruption(err) && s.log.IsInterior(offset) {
-			err = fmt.Errorf("read commit log: %w: offset %d is inside a record or the padding of a file", ErrNotFound, offset)
+			err = fmt.Errorf("read commit log: %w: offset %d is inside a record or the padding of a file",
+				ErrNotFound, offset)
 		}
 		return View{}, err
 	}

@@ -26,14 +26,15 @@ func (s *Store) DeleteExpired() (Deleted, error) {
 	return Deleted{Files: files, Bytes: int64(files) * s.opt.CommitLogFileBytes}, err
 }
 
-// DeleteOldest deletes the oldest commit log file now, whatever its age, if it ends at or before the
-// log offset limit. It is for a program that has its own retention policy. It returns the offset at
-// which the oldest file on disk then starts. Options.Destroy determines when the space is freed.
+// DeleteOldest deletes the oldest commit log file now, whatever its age, if it ends at or before
+// the log offset limit. It is for a program that has its own retention policy. It returns the
+// offset at which the oldest file on disk then starts. Options.Destroy determines when the space is
+// freed.
 //
-// The file is kept, which is not an error, if it is being written, is not yet flushed and dispatched,
-// or holds undelivered delayed messages (see Options.DisableKeepDelayed), and while 32 deleted files
-// are waiting to be unmapped. With DestroyBlocking, a file that readers hold only becomes unreadable,
-// and a later call or retention pass deletes it.
+// The file is kept, which is not an error, if it is being written, is not yet flushed and
+// dispatched, or holds undelivered delayed messages (see Options.DisableKeepDelayed), and while 32
+// deleted files are waiting to be unmapped. With DestroyBlocking, a file that readers hold only
+// becomes unreadable, and a later call or retention pass deletes it.
 //
 // The index and consume queue files that point only to deleted records are deleted too: those of up
 // to 10 queues during the call, and the others in the background.

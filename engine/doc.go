@@ -71,13 +71,13 @@
 //	// found.Messages now holds the matches, newest first
 //
 // The store does not track the offsets of consumers. After it has processed a message m, a consumer
-// saves m.QueueOffset+1, and passes that offset to Follow after a restart. Call [Store.Flush] before
-// saving an offset, so that a power cut cannot leave the offset beyond the end of the queue.
+// saves m.QueueOffset+1, and passes that offset to Follow after a restart. Call [Store.Flush]
+// before saving an offset, so that a power cut cannot leave the offset beyond the end of the queue.
 //
 // # Retention and disk space
 //
-// The store deletes whole log files, oldest first, whether or not their messages have been read. The
-// defaults are those of a RocketMQ broker that has a disk to itself:
+// The store deletes whole log files, oldest first, whether or not their messages have been read.
+// The defaults are those of a RocketMQ broker that has a disk to itself:
 //
 //   - Files older than 72 hours (FileReserved) are deleted between 04:00 and 05:00 (DeleteWhen), or
 //     at any time if the disk is more than 75% full. [Store.DeleteExpired] deletes them at once.
@@ -88,20 +88,20 @@
 //     with [ErrDiskFull] if no file may be deleted.
 //   - The size of the log is not limited unless MaxLogBytes is set.
 //
-// A new store reserves 64 MiB of disk, and more as it fills, until the current and the next log file
-// each have 1 GiB (CommitLogFileBytes). With a small disk or a small MaxLogBytes, all files are
-// smaller and less is reserved; see [AllocateFallocate].
-// Each file of the key index is a sparse file of up to 400 MiB; lower IndexSlots and IndexItems to
-// make it smaller, or set DisableIndex. Most other [Options] can be left at zero. The store logs warnings
-// and errors to slog.Default(), or everything to Options.Logger if that is set.
+// A new store reserves 64 MiB of disk, and more as it fills, until the current and the next log
+// file each have 1 GiB (CommitLogFileBytes). With a small disk or a small MaxLogBytes, all files
+// are smaller and less is reserved; see [AllocateFallocate]. Each file of the key index is a sparse
+// file of up to 400 MiB; lower IndexSlots and IndexItems to make it smaller, or set DisableIndex.
+// Most other [Options] can be left at zero. The store logs warnings and errors to slog.Default(),
+// or everything to Options.Logger if that is set.
 //
 // # A frozen disk
 //
 // A write through a mapping can wait for the disk in a page fault, and Go's garbage collector waits
 // for that thread. A disk that stops answering, or a frozen file system, can therefore stop every
-// goroutine of the program. Options{SyncPath: [SyncPwrite]}, the default with FlushSync, avoids that
-// for the commit log. The queues and the index are still mapped, so a small risk remains.
-// With FlushAsync, it loses the buffered records if the process crashes.
+// goroutine of the program. Options{SyncPath: [SyncPwrite]}, the default with FlushSync, avoids
+// that for the commit log. The queues and the index are still mapped, so a small risk remains. With
+// FlushAsync, it loses the buffered records if the process crashes.
 //
 // # Backup
 //

@@ -28,8 +28,8 @@ var (
 	// TIMER_DELIVER_MS, TIMER_DELAY_SEC or TIMER_DELAY_MS. Only delay levels are supported.
 	ErrNoTimer = delayqueue.ErrNoTimer
 
-	// ErrDiskFull means that the disk has no space or is fuller than Options.DiskWarningPercent, and
-	// that no file may be deleted. A retry may succeed once space has been freed.
+	// ErrDiskFull means that the disk has no space or is fuller than Options.DiskWarningPercent,
+	// and that no file may be deleted. A retry may succeed once space has been freed.
 	ErrDiskFull = retention.ErrDiskFull
 	// ErrOverloaded means that the store is overloaded or its disk is stalled, and the put has
 	// stopped waiting. Nothing was stored; retry.
@@ -76,8 +76,8 @@ var ErrDispatchBehind = dispatch.ErrBehind
 // Flush and Close return it too, and so do Get, Query and OffsetByTime if their answer may be
 // incomplete. Earlier messages remain readable. The error also matches [ErrDispatchBehind].
 //
-// The state ends by itself only if the record becomes readable. Otherwise close the store and open it
-// with [CorruptionSkip].
+// The state ends by itself only if the record becomes readable. Otherwise close the store and open
+// it with [CorruptionSkip].
 var ErrDispatchStopped = dispatch.ErrStopped
 
 // A LockedError is returned by [Open], as a pointer, if this or another process already has the
@@ -95,11 +95,11 @@ type LockedError = fsutil.LockedError
 //	Path    // a string: the file that shows that the feature is in use
 type UnsupportedError = storedir.UnsupportedError
 
-// A CorruptionError reports, as a pointer, that a file of the store is corrupt. [Open] returns it if
-// a part of the commit log that had been flushed is corrupt or missing, unless Options.OnCorruption
-// says otherwise. Open verifies only the end of the log, so reads return it too. Each read method
-// describes how to skip the corrupt message. The error never matches [ErrNotFound], and has these
-// fields:
+// A CorruptionError reports, as a pointer, that a file of the store is corrupt. [Open] returns it
+// if a part of the commit log that had been flushed is corrupt or missing, unless
+// Options.OnCorruption says otherwise. Open verifies only the end of the log, so reads return it
+// too. Each read method describes how to skip the corrupt message. The error never matches
+// [ErrNotFound], and has these fields:
 //
 //	File      string // the corrupt file of the commit log, a consume queue or the index
 //	Offset    int64  // log offset of the invalid bytes, or -1 if File is not a log file

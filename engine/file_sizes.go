@@ -20,41 +20,54 @@ const (
 	standardExtFileBytes = 48 << 20
 	// The default files of the queues and the index are at most this many times smaller than
 	// RocketMQ's. Smaller ones would roll too often.
-	maxQueueDivisor, maxIndexDivisor = 32, 1024
+	maxQueueDivisor = 32
+	maxIndexDivisor = 1024
 	// A new store expects to get at least this fraction of its volume, however full that is today.
 	leastVolumeShare = 64
 	// The current and the next log file each reserve 2 MiB at a time. On a volume below
 	// tinyVolumeBytes, that could take the last blocks from the queues. Such a volume is therefore
 	// divided into at least tinyVolumeFiles files.
-	tinyVolumeBytes, tinyVolumeFiles = 64 << 20, 32
+	tinyVolumeBytes = 64 << 20
+	tinyVolumeFiles = 32
 )
 
 // fitFileSizes sets the file sizes that are zero to suit MaxLogBytes and the volume. The files of
 // the queues and the index shrink with those of the log, because they too are deleted only as a
 // whole. The retention options must be resolved.
 func (o *Options) fitFileSizes(volume retention.Disk) {
+	fitting := o.fittingLogFileBytes(volume)
+	o.CommitLogFileBytes = cmp.Or(o.CommitLogFileBytes, fitting)
+	timesSmaller := max(retention.StandardFileBytes/max(fitting, o.CommitLogFileBytes), 1)
+
+	queueDivisor := min(timesSmaller, maxQueueDivisor)
+	entries := standardQueueEntries / queueDivisor
+	o.ConsumeQueueFileBytes = cmp.Or(o.ConsumeQueueFileBytes, entries*consumequeue.EntryBytes)
+	o.ConsumeQueueExtFileBytes = cmp.Or(o.ConsumeQueueExtFileBytes, standardExtFileBytes/queueDivisor)
+
+	// The ratio of items to slots stays exact, so that the size of a file reveals its layout.
+	const itemsPerSlot = index.DefaultItems / index.DefaultSlots
+	slots := index.DefaultSlots / int(min(timesSmaller, maxIndexDivisor))
+	o.IndexSlots = cmp.Or(o.IndexSlots, slots)
+	o.IndexItems = cmp.Or(o.IndexItems, slots*itemsPerSlot)
+}
+
+// fittingLogFileBytes returns the default size of a commit log file on a volume.
+func (o *Options) fittingLogFileBytes(volume retention.Disk) int64 {
 	room := cmp.Or(o.MaxLogBytes, math.MaxInt64)
 	if volume.Capacity > 0 {
-		share := volume.BytesAt(o.DiskWarningPercent) / leastVolumeShare
-		room = min(room, max(volume.RoomBelow(o.DiskWarningPercent), share))
+		leastRoom := volume.BytesAt(o.DiskWarningPercent) / leastVolumeShare
+		volumeRoom := max(volume.RoomBelow(o.DiskWarningPercent), leastRoom)
+		room = min(room, volumeRoom)
 	}
 	recordBytes := cmp.Or(o.MaxBodyBytes, message.DefaultMaxBodyBytes) + recordOverheadBytes
-	fitting := retention.DefaultFileBytes(room, recordBytes)
+	fileBytes := retention.DefaultFileBytes(room, recordBytes)
 	if volume.Capacity > 0 && volume.Capacity < tinyVolumeBytes {
-		for fitting > max(volume.Capacity/tinyVolumeFiles, storedir.LeastLogBytes) {
-			fitting /= 2
+		largest := max(volume.Capacity/tinyVolumeFiles, storedir.LeastLogBytes)
+		for fileBytes > largest {
+			fileBytes /= 2
 		}
 	}
-	o.CommitLogFileBytes = cmp.Or(o.CommitLogFileBytes, fitting)
-
-	divisor := max(retention.StandardFileBytes/max(fitting, o.CommitLogFileBytes), 1)
-	queueDivisor, indexDivisor := min(divisor, maxQueueDivisor), int(min(divisor, maxIndexDivisor))
-	o.ConsumeQueueFileBytes = cmp.Or(o.ConsumeQueueFileBytes, standardQueueEntries/queueDivisor*consumequeue.EntryBytes)
-	o.ConsumeQueueExtFileBytes = cmp.Or(o.ConsumeQueueExtFileBytes, standardExtFileBytes/queueDivisor)
-	// The ratio of items to slots stays exact, so that the size of a file reveals its layout.
-	slots := index.DefaultSlots / indexDivisor
-	o.IndexSlots = cmp.Or(o.IndexSlots, slots)
-	o.IndexItems = cmp.Or(o.IndexItems, slots*(index.DefaultItems/index.DefaultSlots))
+	return fileBytes
 }
 
 // checkFileSize returns an ErrOption if the commit log files are too large for MaxLogBytes or for
@@ -74,5 +87,43 @@ func (o Options) checkFileSize(volume retention.Disk) error {
 			"0, or at most %d, so that two files fit below diskWarningPercent (%d) on the volume of %d bytes",
 			usable/retention.LeastFiles, o.DiskWarningPercent, volume.Capacity))
 	}
+	return errors.Join(r.errs...)
+}
+
+// adoptFileSizes sets the file sizes that are zero to those of the existing files, which it
+// returns.
+func (o *Options) adoptFileSizes(dir storedir.Layout) (storedir.Sizes, error) {
+	found, err := dir.Sizes(index.Layout{
+		Slots: cmp.Or(o.IndexSlots, index.DefaultSlots),
+		Items: cmp.Or(o.IndexItems, index.DefaultItems),
+	})
+	if err != nil {
+		return found, err
+	}
+	if !o.ConsumeQueueExt { // extension files will not be opened, so their size does not matter
+		found.ConsumeQueueExt = storedir.Size{}
+	}
+	o.CommitLogFileBytes = cmp.Or(o.CommitLogFileBytes, found.CommitLog.Value)
+	o.ConsumeQueueFileBytes = cmp.Or(o.ConsumeQueueFileBytes, found.ConsumeQueue.Value)
+	o.ConsumeQueueExtFileBytes = cmp.Or(o.ConsumeQueueExtFileBytes, found.ConsumeQueueExt.Value)
+	o.IndexSlots = cmp.Or(o.IndexSlots, int(found.IndexSlots.Value))
+	o.IndexItems = cmp.Or(o.IndexItems, int(found.IndexItems.Value))
+	return found, nil
+}
+
+// matchFileSizes returns an ErrOption for each size that contradicts the existing files.
+func (o Options) matchFileSizes(found storedir.Sizes) error {
+	r := &resolver{}
+	match := func(name string, set int64, existing storedir.Size) {
+		if existing.Value != 0 && existing.Value != set {
+			const expected = "%d (to match the existing file %s), or 0 to detect the value from the existing files"
+			r.reject(name, set, fmt.Sprintf(expected, existing.Value, existing.Path))
+		}
+	}
+	match("commitLogFileBytes", o.CommitLogFileBytes, found.CommitLog)
+	match("consumeQueueFileBytes", o.ConsumeQueueFileBytes, found.ConsumeQueue)
+	match("consumeQueueExtFileBytes", o.ConsumeQueueExtFileBytes, found.ConsumeQueueExt)
+	match("indexSlots", int64(o.IndexSlots), found.IndexSlots)
+	match("indexItems", int64(o.IndexItems), found.IndexItems)
 	return errors.Join(r.errs...)
 }

@@ -27,11 +27,17 @@ type BitMapFilter interface {
 	MatchBitMap(bits []byte) bool
 }
 
+// rejects reports whether filter, which may be nil, rejects a message by its queue entry.
+func rejects(filter Filter, q *consumequeue.Queue, tagsCode int64) bool {
+	return filter != nil && !matchEntry(q, tagsCode, filter)
+}
+
 // matchEntry reports whether filter accepts a queue entry. If the tags code is the address of an
 // extension entry, the filter is applied to the bitmap and tags code stored there.
 func matchEntry(q *consumequeue.Queue, tagsCode int64, filter Filter) bool {
 	if ext, ok := q.Extended(tagsCode); ok {
-		if f, looks := filter.(BitMapFilter); looks && len(ext.Filter) > 0 && !f.MatchBitMap(ext.Filter) {
+		bitMapFilter, checksBitMaps := filter.(BitMapFilter)
+		if checksBitMaps && len(ext.Filter) > 0 && !bitMapFilter.MatchBitMap(ext.Filter) {
 			return false
 		}
 		tagsCode = ext.TagsCode
@@ -46,8 +52,8 @@ type TagFilter struct {
 	codes []int64
 }
 
-// Tags returns a [Filter] that accepts the messages whose TAGS property equals one of tags. It keeps
-// no reference to the slice.
+// Tags returns a [Filter] that accepts the messages whose TAGS property equals one of tags. It
+// keeps no reference to the slice.
 func Tags(tags ...string) TagFilter {
 	f := TagFilter{tags: slices.Clone(tags)}
 	for _, t := range tags {

@@ -18,9 +18,9 @@ import (
 // The offset then belongs to another store or to messages that were lost, and waiting for it would
 // skip new messages. [Store.QueueBounds] returns the offsets at which the consumer can start again.
 //
-// With FlushAsync, a crash can lose messages that a consumer has already read, and new messages then
-// reuse their offsets. Call [Store.Flush] before saving an offset, so that it never lies past the
-// end of the recovered queue.
+// With FlushAsync, a crash can lose messages that a consumer has already read, and new messages
+// then reuse their offsets. Call [Store.Flush] before saving an offset, so that it never lies past
+// the end of the recovered queue.
 //
 // In place of a corrupt message, Follow yields a [*CorruptionError] and a message in which only
 // QueueOffset is set. Continue the loop to skip that message.
@@ -35,7 +35,8 @@ func (s *Store) Follow(ctx context.Context, topic string, queueID int32, from in
 			return
 		}
 		var r GetResult
-		for offset := from; ; {
+		offset := from
+		for {
 			messages, next, err := s.awaitBatch(ctx, &r, topic, queueID, offset)
 			if isCorruption(err) {
 				var corrupt StoredMessage
@@ -60,12 +61,16 @@ func (s *Store) Follow(ctx context.Context, topic string, queueID int32, from in
 	}
 }
 
-// checkAssigned returns an error if Put has not assigned a queue offset and will not assign it next.
+// checkAssigned returns an error if Put has not assigned a queue offset and will not assign it
+// next.
 func (s *Store) checkAssigned(ctx context.Context, topic string, queueID int32, offset int64) error {
 	if s.queues == nil || s.reader.IsClosing() {
 		return nil // Wait reports these states
 	}
-	if q := s.queue(topic, queueID); offset <= 0 || q != nil && offset <= q.Max() {
+	if offset <= 0 {
+		return nil
+	}
+	if q := s.queue(topic, queueID); q != nil && offset <= q.Max() {
 		return nil // without taking the append lock
 	}
 	next, err := s.log.NextQueueOffsetContext(ctx, topic, queueID)
@@ -81,7 +86,9 @@ func (s *Store) checkAssigned(ctx context.Context, topic string, queueID int32, 
 
 // awaitBatch waits until the queue has reached offset, and returns copies of the messages there and
 // the offset at which to continue. The batch is empty if those messages have been deleted.
-func (s *Store) awaitBatch(ctx context.Context, r *GetResult, topic string, queueID int32, offset int64) (messages []StoredMessage, next int64, err error) {
+func (s *Store) awaitBatch(
+	ctx context.Context, r *GetResult, topic string, queueID int32, offset int64,
+) (messages []StoredMessage, next int64, err error) {
 	if ctx.Err() != nil { // Wait does not check the context while there is a backlog
 		return nil, 0, context.Cause(ctx)
 	}
@@ -92,7 +99,8 @@ func (s *Store) awaitBatch(ctx context.Context, r *GetResult, topic string, queu
 	if err := s.Get(r, topic, queueID, offset, s.reads.cached.messages, nil); err != nil {
 		return nil, r.Next, err
 	}
-	if messages, err = r.CopyAndRelease(); errors.Is(err, ErrRevoked) {
+	messages, err = r.CopyAndRelease()
+	if errors.Is(err, ErrRevoked) {
 		return nil, offset, nil // the file was deleted, and the next Get skips it
 	}
 	return messages, max(offset, r.Next), err // Get goes back to 0 if the topic was just deleted

@@ -44,7 +44,8 @@ type GetResult struct {
 	// Next is the queue offset to pass to the next call of Get.
 	Next int64
 	// Min is the offset of the oldest message in the queue, and Max is the offset after the newest.
-	// After a deletion, Min may be too low unless Status is OffsetTooSmall. [Store.QueueBounds] is exact.
+	// After a deletion, Min may be too low unless Status is OffsetTooSmall. [Store.QueueBounds] is
+	// exact.
 	Min, Max int64
 	// Bytes is the total size of the returned records.
 	Bytes int64
@@ -68,7 +69,11 @@ func (t transfer) allows(messages int, bytes int64) bool {
 }
 
 // rocketMQReads holds RocketMQ's default read limits.
-var rocketMQReads = readLimits{filterEntries: 800, cached: transfer{32, 256 << 10}, cold: transfer{8, 64 << 10}}
+var rocketMQReads = readLimits{
+	filterEntries: 800,
+	cached:        transfer{messages: 32, bytes: 256 << 10},
+	cold:          transfer{messages: 8, bytes: 64 << 10},
+}
 
 // Get reads up to limit messages from a queue, starting at a queue offset, and stores them in r. It
 // does not wait for new messages; use [Store.Wait] for that, or [Store.Follow] for both. A nil
@@ -79,11 +84,10 @@ var rocketMQReads = readLimits{filterEntries: 800, cached: transfer{32, 256 << 1
 // [Result] for how long the messages' bytes are valid.
 //
 // Whatever the limit, one call returns at most 32 messages and 256 KiB, or 8 messages and 64 KiB if
-// they are probably not in memory. It may return fewer old messages, to keep consumers that catch up
-// together in the log. The first message is returned even if it is larger.
-// Continue at r.Next, which is past all messages that were returned, filtered out, deleted or in a
-// range that Open has skipped. A reader that does so always makes progress and misses no other
-// message.
+// they are probably not in memory. It may return fewer old messages, to keep consumers that catch
+// up together in the log. The first message is returned even if it is larger. Continue at r.Next,
+// which is past all messages that were returned, filtered out, deleted or in a range that Open has
+// skipped. A reader that does so always makes progress and misses no other message.
 //
 // If a message is corrupt or cannot be read, the result ends before it. If it is the first message,
 // Get returns an error:
@@ -124,7 +128,8 @@ func (s *Store) Get(r *GetResult, topic string, queueID int32, offset int64, lim
 	case offset > r.Max:
 		r.Status, r.Next = OffsetOverflowBadly, r.Max
 	default:
-		return s.scan(r, q, topic, queueID, offset, limit, filter)
+		queue := consumequeue.NamedQueue{Topic: topic, ID: queueID, Queue: q}
+		return s.scan(r, &getRequest{queue: queue, from: offset, limit: limit, filter: filter})
 	}
 	return nil
 }
@@ -134,7 +139,8 @@ func (s *Store) Get(r *GetResult, topic string, queueID int32, offset int64, lim
 // After a deletion, this searches the oldest entries of the queue on a disk that is busy freeing
 // the file. A reader of recent messages must not wait for that.
 func (s *Store) skipDeleted(r *GetResult, q *consumequeue.Queue) bool {
-	if r.Min, r.Max = q.MinIn(s.log.Min()), q.Max(); r.Next < r.Min {
+	r.Min, r.Max = q.MinIn(s.log.Min()), q.Max()
+	if r.Next < r.Min {
 		r.Status, r.Next = OffsetTooSmall, r.Min
 	}
 	return r.Status == OffsetTooSmall
@@ -144,105 +150,139 @@ func limitError(limit int) error {
 	return fmt.Errorf("%w: the limit must be at least 1, got %d", ErrInvalidArgument, limit)
 }
 
-// scan reads messages for Get, starting at offset and staying within one consume queue file.
-func (s *Store) scan(r *GetResult, q *consumequeue.Queue, topic string, queueID int32, offset int64, limit int, filter Filter) error {
-	entries, err := s.entries(r, q, offset, limit, filter)
+// A getRequest holds the arguments of a Get whose offset lies within the queue.
+type getRequest struct {
+	queue  consumequeue.NamedQueue
+	from   int64 // queue offset
+	limit  int
+	filter Filter // may be nil
+}
+
+// scan reads the requested messages into r, but stays within one consume queue file.
+func (s *Store) scan(r *GetResult, req *getRequest) error {
+	q := &req.queue
+	entries, err := s.entries(r, req)
 	// The entries may have been deleted after Get read the queue's bounds.
 	if errors.Is(err, consumequeue.ErrNotFound) && !s.reader.IsClosing() {
-		r.Status, r.Next = OffsetFoundNull, max(q.Min(), offset)
+		r.Status, r.Next = OffsetFoundNull, max(q.Min(), req.from)
 		return nil
 	}
 	if err != nil {
-		s.dispatch.QuarantineIfTruncated(q, topic, queueID, offset)
-		return fmt.Errorf("get from queue %s: %w", q.Dir(), s.reader.OrClosing(fmt.Errorf("%w: %w", ErrUnreadable, err)))
+		s.dispatch.QuarantineIfTruncated(q.Queue, q.Topic, q.ID, req.from)
+		return fmt.Errorf("get from queue %s: %w", q.Dir(), s.reader.OrClosing(logio.Unreadable(err)))
 	}
 	defer entries.Release()
+
 	r.Status = NoMatchedMessage
-	err = s.readMessages(r, consumequeue.NamedQueue{Topic: topic, ID: queueID, Queue: q}, &entries, limit, filter)
-	if fault, ok := err.(*mmap.FaultError); ok {
-		if r.next().dropBytes(); r.Status != Found {
-			return fmt.Errorf("get from queue %s: read the message at queue offset %d: %w: %w", q.Dir(), r.Next, ErrUnreadable, fault)
-		}
+	err = s.readMessages(r, req, &entries)
+	if _, faulted := err.(*mmap.FaultError); !faulted {
+		return err
+	}
+	r.next().dropBytes()   // the message that was being read
+	if r.Status == Found { // the next call reports the fault
 		return nil
 	}
-	return err
+	return readError(q.Queue, r.Next, logio.Unreadable(err))
+}
+
+func readError(q *consumequeue.Queue, offset int64, err error) error {
+	return fmt.Errorf("get from queue %s: read the message at queue offset %d: %w", q.Dir(), offset, err)
 }
 
 // readMessages adds the messages of entries, which start at r.Next, to r. After a memory fault, it
 // returns a bare *mmap.FaultError, and r.Next is the offset of the message that caused it.
-func (s *Store) readMessages(r *GetResult, q consumequeue.NamedQueue, entries *consumequeue.Entries, limit int, filter Filter) (err error) {
+func (s *Store) readMessages(r *GetResult, req *getRequest, entries *consumequeue.Entries) (err error) {
 	defer mmap.Recover(&err, mmap.GuardFaults())
 	if entries.Len() == 0 {
 		return nil
 	}
 	first := entries.At(0).PhysicalOffset
-	if (first < s.log.Min() || s.log.IsOld(first)) && s.skipDeleted(r, q.Queue) {
-		return nil
+	if first < s.log.Min() || s.log.IsOld(first) {
+		if skipped := s.skipDeleted(r, req.queue.Queue); skipped {
+			return nil
+		}
 	}
 	var source recordSource
 	if s.log.Gathers(first) {
-		source.copies, limit = s.gather(r, q.Queue, entries, limit, filter)
-	} else if filter == nil { // a filter may reject most records without reading them
-		source.prefetcher.Limit = min(limit, s.reads.cached.messages, entries.Len())
+		source.copies = s.gather(r, req, entries)
+	} else if req.filter == nil { // a filter may reject most records without reading them
+		source.prefetcher.Limit = min(req.limit, s.reads.cached.messages, entries.Len())
 	}
-	return s.collect(r, q, entries, &source, limit, filter)
+	return s.collect(r, req, entries, &source)
 }
 
 // collect checks and filters one entry after the other, and adds its message to r.
-func (s *Store) collect(r *GetResult, q consumequeue.NamedQueue, entries *consumequeue.Entries, source *recordSource, limit int, filter Filter) (err error) {
-	var passTo int64 // queue offset before which placeholders may be passed over
-	offset := r.Next
+func (s *Store) collect(r *GetResult, req *getRequest, entries *consumequeue.Entries, source *recordSource) error {
+	q := req.queue.Queue
+	var placeholdersEnd int64 // queue offset before which placeholders have been checked
 	for i := range entries.Len() {
-		at := offset + int64(i)
-		r.Next = at // before the entry, which may fault
-		u := entries.At(i)
-		if !s.fits(r, u, limit, source.hasCopy()) {
+		offset := req.from + int64(i)
+		r.Next = offset // before the entry is read, which may fault
+		entry := entries.At(i)
+		if !s.fits(r, entry, req.limit, source.hasCopy()) {
 			return nil
 		}
-		source.prefetcher.Advance(s.log, entries, u)
-		if logio.IsMissing(q.Queue, entries, at, u) {
-			err := logio.Restore(s.dispatch, q.Topic, q.ID, at)
-			if r.Status == Found {
-				return nil
-			}
-			return fmt.Errorf("get from queue %s: %w", q.Dir(), err)
+		source.prefetcher.Advance(s.log, entries, entry)
+		if logio.IsMissing(q, entries, offset, entry) {
+			return s.endAtMissingEntry(r, req.queue)
 		}
-		if u.IsPrefill() && at >= passTo {
-			if passTo, err = s.reader.Placeholders(q, at); err != nil {
-				return s.endBefore(r, q.Queue, offset, passTo, err)
+		if entry.IsPrefill() && offset >= placeholdersEnd {
+			end, err := s.reader.Placeholders(req.queue, offset)
+			if err != nil {
+				return s.endBefore(r, req, end, err)
 			}
+			placeholdersEnd = end
 		}
-		if u.IsPrefill() || filter != nil && !matchEntry(q.Queue, u.TagsCode, filter) {
+		if entry.IsPrefill() || rejects(req.filter, q, entry.TagsCode) {
 			continue
 		}
-		switch kept, err := source.add(&s.reader, &r.Result, &q, at, u.PhysicalOffset, filter); {
+
+		kept, err := source.add(&s.reader, &r.Result, req, offset, entry.PhysicalOffset)
+		switch {
 		case kept:
-			r.Status, r.Bytes = Found, r.Bytes+int64(u.Size)
-		case err == nil:
-		// An invalid entry that is not missing belongs to a queue file that has just been deleted.
-		case u.Valid() && !errors.Is(err, ErrNotFound) || s.reader.IsClosing():
-			return s.endBefore(r, q.Queue, offset, at+1, err)
+			r.Status = Found
+			r.Bytes += int64(entry.Size)
+		case err == nil: // the filter has rejected the record
+		case !wasDeleted(entry, err) || s.reader.IsClosing():
+			return s.endBefore(r, req, offset+1, err)
 		case len(r.Messages) == 0:
 			r.Status = MessageWasRemoving
 		}
 	}
-	r.Next = offset + int64(entries.Len())
+	r.Next = req.from + int64(entries.Len())
 	return nil
 }
 
-// endBefore ends a Get that began at the queue offset from, because reading the message at r.Next
+// wasDeleted reports whether reading the message of an entry failed with err because it is deleted.
+// An invalid entry that is not missing belongs to a queue file that has just been deleted.
+func wasDeleted(entry consumequeue.Entry, err error) bool {
+	return !entry.Valid() || errors.Is(err, ErrNotFound)
+}
+
+// endAtMissingEntry ends a Get because the queue entry at r.Next is lost, and has it rebuilt.
+func (s *Store) endAtMissingEntry(r *GetResult, q consumequeue.NamedQueue) error {
+	err := logio.Restore(s.dispatch, q.Topic, q.ID, r.Next)
+	if r.Status == Found { // the next call reports the error
+		return nil
+	}
+	return fmt.Errorf("get from queue %s: %w", q.Dir(), err)
+}
+
+// endBefore ends a Get because reading the message at r.Next
 // failed with err. It returns the error of Get. If it reports corruption, the reader continues at
 // the queue offset next.
-func (s *Store) endBefore(r *GetResult, q *consumequeue.Queue, from, next int64, err error) error {
+func (s *Store) endBefore(r *GetResult, req *getRequest, next int64, err error) error {
+	q := req.queue
 	if s.reader.IsClosing() { // a read that fails because of Close must not skip the message
 		r.reset()
-		r.Next, r.Bytes = from, 0
+		r.Next = req.from
+		r.Bytes = 0
 		return fmt.Errorf("get from queue %s: %w", q.Dir(), ErrClosing)
 	}
 	if r.Status == Found { // the next call reports the error
 		return nil
 	}
-	err = fmt.Errorf("get from queue %s: read the message at queue offset %d: %w", q.Dir(), r.Next, err)
+	err = readError(q.Queue, r.Next, err)
 	if isCorruption(err) {
 		r.Next = next
 	}
@@ -250,31 +290,36 @@ func (s *Store) endBefore(r *GetResult, q *consumequeue.Queue, from, next int64,
 }
 
 // entries returns the queue entries that one Get examines. r has the bounds of the queue.
-//
-// Whether the entries are old must be estimated without reading them. The estimate assumes that the
-// queue's messages are spread evenly over the log.
-func (s *Store) entries(r *GetResult, q *consumequeue.Queue, offset int64, limit int, filter Filter) (consumequeue.Entries, error) {
-	end, share := s.log.Committed(), float64(r.Max-offset)/float64(r.Max-r.Min)
-	n := max(s.reads.filterEntries, limit)
-	if s.opt.ColdRead == ColdFault || !s.log.IsOld(end-int64(share*float64(end-s.log.Min()))) {
-		return q.Entries(offset, n)
+func (s *Store) entries(r *GetResult, req *getRequest) (consumequeue.Entries, error) {
+	n := max(s.reads.filterEntries, req.limit)
+	if s.opt.ColdRead == ColdFault || !s.isProbablyOld(req.from, r.Min, r.Max) {
+		return req.queue.Entries(req.from, n)
 	}
-	if filter == nil {
-		n = min(limit, s.reads.cached.messages)
+	if req.filter == nil {
+		n = min(req.limit, s.reads.cached.messages)
 	}
-	return q.ColdEntries(offset, n)
+	return req.queue.ColdEntries(req.from, n)
 }
 
-// fits reports whether the message of entry u can be added to r within the read limits. The first
+// isProbablyOld estimates, without reading it, whether the message at an offset of a queue is old.
+// It assumes that the queue's messages, [first, next), are spread evenly over the log.
+func (s *Store) isProbablyOld(offset, first, next int64) bool {
+	logEnd := s.log.Committed()
+	newerShare := float64(next-offset) / float64(next-first)
+	newerBytes := int64(newerShare * float64(logEnd-s.log.Min()))
+	return s.log.IsOld(logEnd - newerBytes)
+}
+
+// fits reports whether the message of entry e can be added to r within the read limits. The first
 // message always fits. Lower limits apply to messages that are probably not in memory.
-func (s *Store) fits(r *GetResult, u consumequeue.Entry, limit int, gathered bool) bool {
+func (s *Store) fits(r *GetResult, e consumequeue.Entry, limit int, gathered bool) bool {
 	n := len(r.Messages)
 	if n == 0 {
 		return true
 	}
 	most := s.reads.cached
-	if !gathered && s.log.IsOld(u.PhysicalOffset) {
+	if !gathered && s.log.IsOld(e.PhysicalOffset) {
 		most = s.reads.cold
 	}
-	return n < limit && most.allows(n+1, r.Bytes+int64(u.Size))
+	return n < limit && most.allows(n+1, r.Bytes+int64(e.Size))
 }

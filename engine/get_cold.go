@@ -2,70 +2,98 @@ package engine
 
 import (
 	"commitlab/engine/internal/blockcache"
+	"commitlab/engine/internal/commitlog"
 	"commitlab/engine/internal/consumequeue"
 )
 
 // A coldGet is the state of a Get that reads old records. It implements blockcache.Consumer.
 type coldGet struct {
-	store  *Store
-	queue  *consumequeue.Queue
-	filter Filter
-	from   int64 // queue offset at which the Get starts
+	log       *commitlog.Log
+	request   getRequest
+	lookAhead int // number of queue entries that one call of Upcoming examines
 
+	// These buffers are reused by later calls of Get.
 	gathered, upcoming []blockcache.Item
 	copies             []byte // of the gathered records
 }
 
 // gather reads the first old records among entries that the filter accepts, so that their waits for
-// the disk overlap. The entries start at r.Next, and the copies belong to r. It also returns the
-// limit on the number of messages, which the block cache may lower.
-func (s *Store) gather(r *GetResult, q *consumequeue.Queue, entries *consumequeue.Entries, limit int, filter Filter) ([]blockcache.Item, int) {
+// the disk overlap. The copies belong to r. If the block cache supplies fewer records, gather
+// lowers req.limit to their number.
+func (s *Store) gather(r *GetResult, req *getRequest, entries *consumequeue.Entries) []blockcache.Item {
 	r.acquire()
 	g := &r.lease.holder.cold
-	g.store, g.queue, g.filter, g.from = s, q, filter, r.Next
-	g.gathered, _ = g.records(g.gathered[:0], entries, g.from, min(limit, s.reads.cached.messages), s.reads.cached.bytes)
-	fromDisk, bytes := 0, int64(0)
-	for _, it := range g.gathered {
-		if bytes += it.Size; fromDisk > 0 && !s.reads.cold.allows(fromDisk+1, bytes) {
-			break
+	g.log = s.log
+	g.request = *req
+	g.lookAhead = s.reads.filterEntries
+
+	most := s.reads.cached
+	most.messages = min(most.messages, req.limit)
+	g.gathered, _ = g.appendOld(g.gathered[:0], entries, req.from, most)
+	fromDisk := countWithin(g.gathered, s.reads.cold)
+	var supplied int
+	g.copies, supplied = s.log.Gather(req.queue.Queue, g, g.gathered, fromDisk, g.copies[:0])
+	if supplied < len(g.gathered) {
+		req.limit = supplied
+	}
+
+	// The holder is pooled, and must not keep the store alive.
+	g.log = nil
+	g.request = getRequest{}
+	return g.gathered[:supplied]
+}
+
+// countWithin returns how many of the first records fit in a transfer. The first one always fits.
+func countWithin(records []blockcache.Item, most transfer) int {
+	var bytes int64
+	for i, record := range records {
+		bytes += record.Size
+		if i > 0 && !most.allows(i+1, bytes) {
+			return i
 		}
-		fromDisk++
 	}
-	var n int
-	if g.copies, n = s.log.Gather(q, g, g.gathered, fromDisk, g.copies[:0]); n < len(g.gathered) {
-		limit = n
-	}
-	g.store, g.queue, g.filter = nil, nil, nil // the holder is pooled
-	return g.gathered[:n], limit
+	return len(records)
 }
 
 // Upcoming implements blockcache.Consumer.
 func (g *coldGet) Upcoming(from, bytes int64) (records []blockcache.Item, next int64) {
-	from = max(from, g.from)
-	entries, err := g.queue.ColdEntries(from, g.store.reads.filterEntries)
+	from = max(from, g.request.from)
+	entries, err := g.request.queue.ColdEntries(from, g.lookAhead)
 	if err != nil { // the queue ends here, or the Get that reaches these entries reports the error
 		return nil, from
 	}
 	defer entries.Release()
-	g.upcoming, next = g.records(g.upcoming[:0], &entries, from, entries.Len(), bytes)
+	g.upcoming, next = g.appendOld(g.upcoming[:0], &entries, from, transfer{messages: entries.Len(), bytes: bytes})
 	return g.upcoming, next
 }
 
-// records appends to items the old records that the filter accepts among entries, which start at
-// the queue offset from. It stops at n records, or before a further one exceeds the given number of
-// bytes, and also returns the queue offset at which it has stopped.
-func (g *coldGet) records(items []blockcache.Item, entries *consumequeue.Entries, from int64, n int, bytes int64) (_ []blockcache.Item, next int64) {
+// appendOld appends to items the wanted records among entries, which start at the queue offset
+// from. It stops at the first recent record or when the transfer is full, and returns that queue
+// offset.
+func (g *coldGet) appendOld(
+	items []blockcache.Item, entries *consumequeue.Entries, from int64, most transfer,
+) (_ []blockcache.Item, next int64) {
+	var bytes int64
 	i := 0
-	for ; i < entries.Len() && len(items) < n; i++ {
-		u := entries.At(i)
-		if !u.Valid() || u.IsPrefill() || g.store.log.Skipped().Overlap(u.PhysicalOffset, u.PhysicalOffset+1) ||
-			g.filter != nil && !matchEntry(g.queue, u.TagsCode, g.filter) {
+	for ; i < entries.Len() && len(items) < most.messages; i++ {
+		entry := entries.At(i)
+		if !g.wants(entry) {
 			continue
 		}
-		if bytes -= int64(u.Size); bytes < 0 && len(items) > 0 || !g.store.log.IsOld(u.PhysicalOffset) {
+		bytes += int64(entry.Size)
+		full := bytes > most.bytes && len(items) > 0
+		if full || !g.log.IsOld(entry.PhysicalOffset) {
 			break
 		}
-		items = append(items, blockcache.Item{Offset: u.PhysicalOffset, Size: int64(u.Size)})
+		items = append(items, blockcache.Item{Offset: entry.PhysicalOffset, Size: int64(entry.Size)})
 	}
 	return items, from + int64(i)
+}
+
+// wants reports whether an entry points to a record that the filter may accept.
+func (g *coldGet) wants(e consumequeue.Entry) bool {
+	if !e.Valid() || e.IsPrefill() || g.log.Skipped().Overlap(e.PhysicalOffset, e.PhysicalOffset+1) {
+		return false
+	}
+	return !rejects(g.request.filter, g.request.queue.Queue, e.TagsCode)
 }

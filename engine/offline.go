@@ -25,8 +25,8 @@ import (
 // Each operation may return the errors of [Open], [ErrDelayLevels], audit.ErrNoStore, or the error
 // of its context.
 //
-// The context is checked between the steps of an operation. It does not interrupt a step, such as the
-// recovery of the log.
+// The context is checked between the steps of an operation. It does not interrupt a step, such as
+// the recovery of the log.
 type Offline struct {
 	Dir string
 	// Options are the store's options. DelayLevels has no default here, and is needed only for

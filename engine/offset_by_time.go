@@ -34,8 +34,8 @@ const (
 // if the log has more than 1,000 jumps, in which case a warning is logged. It also happens if the
 // file was deleted.
 //
-// If a corrupt message could be the answer, the error is a [*CorruptionError], and the offset is the
-// answer among the intact messages. Use it to skip the corrupt ones.
+// If a corrupt message could be the answer, the error is a [*CorruptionError], and the offset is
+// the answer among the intact messages. Use it to skip the corrupt ones.
 //
 // The error is [ErrUnreadable] if a record or queue entry that could be the answer cannot be read,
 // [ErrNoDispatch] if dispatch is disabled, [ErrInvalidArgument] for an unknown bound, and
@@ -43,45 +43,58 @@ const (
 // described at [Store.Get], ErrUnreadable comes with [ErrDispatchBehind]. If dispatch cannot
 // continue at all, that error is [ErrDispatchStopped] instead.
 func (s *Store) OffsetByTime(topic string, queueID int32, timeMs int64, bound Bound) (int64, error) {
+	failed := func(err error) error { return fmt.Errorf("search queue %s/%d by time: %w", topic, queueID, err) }
 	if bound != Lower && bound != Upper {
-		return 0, fmt.Errorf("search queue %s/%d by time: %w: bound %d is neither Lower nor Upper", topic, queueID, ErrInvalidArgument, bound)
+		return 0, failed(fmt.Errorf("%w: bound %d is neither Lower nor Upper", ErrInvalidArgument, bound))
 	}
 	if s.queues == nil {
-		return 0, fmt.Errorf("search queue %s/%d by time: %w", topic, queueID, ErrNoDispatch)
+		return 0, failed(ErrNoDispatch)
 	}
-	behind := s.dispatch.CheckQueue(topic, queueID, math.MaxInt64)
+	incomplete := s.dispatch.CheckQueue(topic, queueID, math.MaxInt64)
 	q := s.queue(topic, queueID)
 	if q == nil {
-		return 0, s.reader.OrClosing(behind)
+		return 0, s.reader.OrClosing(incomplete)
 	}
 	_, end := s.reader.Bounds(q)
 	times := storeTimes{reader: &s.reader, queue: consumequeue.NamedQueue{Topic: topic, ID: queueID, Queue: q}}
-	offset, err := q.SearchByTime(consumequeue.TimeSearch{Ms: timeMs, Bound: consumequeue.Bound(bound), Runs: s.dispatch.ClockJumps(), StoreTime: times.of})
-	if errors.Is(err, consumequeue.ErrLost) {
-		s.dispatch.QuarantineQueue(topic, queueID, err)
-	}
-	if s.reader.IsClosing() { // the search may have skipped records whose files were being closed
-		err = ErrClosing
-	} else if err != nil && !errors.Is(err, ErrUnreadable) {
-		err = fmt.Errorf("%w: %w", ErrUnreadable, err)
-	}
+	offset, err := s.searchByTime(&times, timeMs, bound)
 	if err != nil {
-		return 0, fmt.Errorf("search queue %s/%d by time: %w", topic, queueID, err)
+		return 0, failed(err)
 	}
+
+	// The answer is certain only if the message on the other side of the time is known too.
 	neighbor := offset - 1
 	if bound == Upper {
 		neighbor = offset + 1
 	}
-	if max(offset, neighbor) >= end {
-		err = behind
+	if incomplete != nil && max(offset, neighbor) >= end {
+		return offset, failed(incomplete)
 	}
-	if u, _ := q.Read(neighbor); err == nil && u.IsPrefill() {
-		_, err = s.reader.Placeholders(times.queue, neighbor)
-	}
-	if err := cmp.Or(err, times.corrupt[offset], times.corrupt[neighbor]); err != nil {
-		return offset, fmt.Errorf("search queue %s/%d by time: %w", topic, queueID, err)
+	if err := times.checkIntact(offset, neighbor); err != nil {
+		return offset, failed(err)
 	}
 	return offset, nil
+}
+
+// searchByTime searches the intact messages of a queue. The error is ErrClosing or ErrUnreadable.
+func (s *Store) searchByTime(times *storeTimes, timeMs int64, bound Bound) (int64, error) {
+	q := times.queue
+	offset, err := q.SearchByTime(consumequeue.TimeSearch{
+		Ms:        timeMs,
+		Bound:     consumequeue.Bound(bound),
+		Runs:      s.dispatch.ClockJumps(),
+		StoreTime: times.of,
+	})
+	if errors.Is(err, consumequeue.ErrLost) {
+		s.dispatch.QuarantineQueue(q.Topic, q.ID, err)
+	}
+	if s.reader.IsClosing() { // the search may have skipped records whose files were being closed
+		return 0, ErrClosing
+	}
+	if err != nil && !errors.Is(err, ErrUnreadable) {
+		return 0, logio.Unreadable(err)
+	}
+	return offset, err
 }
 
 // storeTimes reads the store times of a queue's messages for one search.
@@ -93,9 +106,9 @@ type storeTimes struct {
 
 // of returns the store time of the message with the given queue offset and entry. It makes the
 // search pass over a message that is deleted or corrupt.
-func (t *storeTimes) of(offset int64, u consumequeue.Entry) (ms int64, err error) {
-	var m message.Record
-	view, err := t.reader.Queued(&m, t.queue, offset, u.PhysicalOffset)
+func (t *storeTimes) of(offset int64, entry consumequeue.Entry) (ms int64, err error) {
+	var rec message.Record
+	view, err := t.reader.Queued(&rec, t.queue, offset, entry.PhysicalOffset)
 	switch {
 	case isCorruption(err):
 		if t.corrupt == nil {
@@ -109,5 +122,15 @@ func (t *storeTimes) of(offset int64, u consumequeue.Entry) (ms int64, err error
 		return 0, err
 	}
 	defer view.Release()
-	return m.StoreTimestamp, nil
+	return rec.StoreTimestamp, nil
+}
+
+// checkIntact returns an error if the message that a search has found, or its neighbor, is corrupt.
+func (t *storeTimes) checkIntact(found, neighbor int64) error {
+	if entry, _ := t.queue.Read(neighbor); entry.IsPrefill() {
+		if _, err := t.reader.Placeholders(t.queue, neighbor); err != nil {
+			return err
+		}
+	}
+	return cmp.Or(t.corrupt[found], t.corrupt[neighbor])
 }

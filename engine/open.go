@@ -29,8 +29,8 @@ import (
 // working directory, or the directory is renamed, or a symbolic link to it or from it to a
 // subdirectory is changed. The program may read any file of the store, including the lock file.
 //
-// An unknown file in dir may belong to an unsupported feature, so Open rejects it. Keep the program's
-// own files elsewhere, or under a name that begins with a dot, such as dir/.myapp/.
+// An unknown file in dir may belong to an unsupported feature, so Open rejects it. Keep the
+// program's own files elsewhere, or under a name that begins with a dot, such as dir/.myapp/.
 //
 // In the following cases Open fails and leaves the directory unchanged:
 //

@@ -30,8 +30,8 @@ type Options struct {
 	// returns the sizes, which a RocketMQ broker needs to open the directory.
 	//
 	// Open rejects a size of which MaxLogBytes or the volume cannot hold two files. If such files
-	// already exist, it logs a warning instead. On a volume below 64 MiB, files of 2 MiB or more can
-	// take the last blocks from the queues, and puts then fail until the queues have caught up.
+	// already exist, it logs a warning instead. On a volume below 64 MiB, files of 2 MiB or more
+	// can take the last blocks from the queues, and puts then fail until the queues have caught up.
 	// RocketMQ: mappedFileSizeCommitLog.
 	CommitLogFileBytes int64
 	// MaxBodyBytes is the size of the largest message body that a put accepts. Default: 4 MiB.
@@ -91,9 +91,9 @@ type Options struct {
 	// Populate selects which pages are faulted in before the writer reaches them.
 	// Default: PopulateWindow, or PopulateNone with SyncPwrite.
 	Populate PopulateMode
-	// PopulateWindowBytes limits how far ahead of the writer pages are faulted in with PopulateWindow.
-	// The default is 1/16 of the smaller of the file size and MemoryBytes, but at least 16 MiB
-	// and at most 64 MiB.
+	// PopulateWindowBytes limits how far ahead of the writer pages are faulted in with
+	// PopulateWindow. The default is 1/16 of the smaller of the file size and MemoryBytes, but at
+	// least 16 MiB and at most 64 MiB.
 	PopulateWindowBytes int64
 	// WarmUp writes one byte to every page of a new file. RocketMQ: warmMapedFileEnable, which
 	// also implies MemoryLock and AdviseWillNeed.
@@ -140,8 +140,8 @@ type Options struct {
 	// files. They are also flushed as the commit log grows.
 	// Default: 1m. RocketMQ: flushConsumeQueueThoroughInterval.
 	FlushConsumeQueueThoroughInterval time.Duration
-	// MaxMappedQueues is the number of consume queues that may keep their files open and mapped. The
-	// others collect new entries in memory and write them in batches. A queue that is idle for
+	// MaxMappedQueues is the number of consume queues that may keep their files open and mapped.
+	// The others collect new entries in memory and write them in batches. A queue that is idle for
 	// FlushConsumeQueueThoroughInterval gives up its place. With [AllQueues] or ConsumeQueueExt,
 	// every queue that has been used stays mapped, as in RocketMQ, whatever the limits of the
 	// process. Otherwise all stores of the process together map at most as many queues as a quarter
@@ -211,8 +211,8 @@ type Options struct {
 	// and MaxLogBytes, until disk usage exceeds DiskCleanForciblyPercent.
 	DisableKeepDelayed bool
 	// CleanInterval is the time between retention passes and between checks of disk usage. A pass
-	// deletes at most 10 commit log files. The store also checks as the log grows. Above MaxLogBytes
-	// or DiskCleanForciblyPercent, it deletes without waiting for a pass or a pause.
+	// deletes at most 10 commit log files. The store also checks as the log grows. Above
+	// MaxLogBytes or DiskCleanForciblyPercent, it deletes without waiting for a pass or a pause.
 	// Default: 10s. RocketMQ: cleanResourceInterval.
 	CleanInterval time.Duration
 	// DeleteFileInterval is the pause between two deletions within a retention pass.
@@ -241,8 +241,8 @@ type Options struct {
 
 	// Logging and callbacks. A callback may be nil. It must not block or call the store.
 
-	// Logger receives the store's log messages. Warnings with the same message are limited to 10 per
-	// minute, and the number of the others is logged later. Default: warnings and errors go to
+	// Logger receives the store's log messages. Warnings with the same message are limited to 10
+	// per minute, and the number of the others is logged later. Default: warnings and errors go to
 	// slog.Default(), and messages of lower levels are dropped.
 	Logger *slog.Logger
 	// OnArrived reports that the message at a queue offset can be read, so that a server can answer
@@ -300,10 +300,10 @@ const (
 type Allocation string
 
 const (
-	// AllocateFallocate reserves blocks with fallocate(2). A new store starts with 64 MiB and doubles
-	// that as it fills, up to a whole file ahead. No file reserves more than 2.5 % of the free space,
-	// rounded up to 2 MiB, except with WarmUp or MemoryLock. If the file system does not support the
-	// call, puts write zeros in pieces of 2 MiB instead.
+	// AllocateFallocate reserves blocks with fallocate(2). A new store starts with 64 MiB and
+	// doubles that as it fills, up to a whole file ahead. No file reserves more than 2.5 % of the
+	// free space, rounded up to 2 MiB, except with WarmUp or MemoryLock. If the file system does
+	// not support the call, puts write zeros in pieces of 2 MiB instead.
 	AllocateFallocate Allocation = "fallocate"
 	// AllocateSparse only sets the file's length, as RocketMQ does. A full disk is then detected
 	// only when a record is written.
@@ -314,8 +314,8 @@ const (
 type PopulateMode string
 
 const (
-	// PopulateWindow faults in the pages that the writer will reach within a quarter of a second, up
-	// to Options.PopulateWindowBytes. A writer below 4 MiB/s faults its pages in itself.
+	// PopulateWindow faults in the pages that the writer will reach within a quarter of a second,
+	// up to Options.PopulateWindowBytes. A writer below 4 MiB/s faults its pages in itself.
 	PopulateWindow PopulateMode = "window"
 	// PopulateNone leaves every page fault to the writer, as RocketMQ does.
 	PopulateNone PopulateMode = "none"
@@ -328,8 +328,8 @@ const (
 	// AdviseHugePage requests 2 MiB pages while a file is being written (MADV_HUGEPAGE). They are
 	// cheaper to fault in and to flush, but each sync writes whole 2 MiB pages. Without WarmUp or
 	// MemoryLock, they are therefore used only while the log grows by 20 MiB or more per
-	// FlushInterval, and a slow writer appends with pwrite(2) where such pages may be left. The file
-	// system must support them, as XFS does and ext4 since Linux 6.16.
+	// FlushInterval, and a slow writer appends with pwrite(2) where such pages may be left. The
+	// file system must support them, as XFS does and ext4 since Linux 6.16.
 	AdviseHugePage Advice = "hugepage"
 	// AdviseNormal keeps the kernel's default read-ahead.
 	AdviseNormal Advice = "normal"
@@ -361,11 +361,11 @@ const (
 type DestroyMode string
 
 const (
-	// DestroyBackground never waits for readers: a file that they hold is unmapped and closed later, on
-	// a background goroutine. That goroutine also frees every file larger than 32 MiB. It truncates
-	// the file in pieces, so that reads and syncs never wait long for the disk. Each pause lasts up to
-	// twice as long as the last piece took, and less as space runs short or the log grows faster.
-	// Another process that still has the deleted file open sees it shrink.
+	// DestroyBackground never waits for readers: a file that they hold is unmapped and closed
+	// later, on a background goroutine. That goroutine also frees every file larger than 32 MiB. It
+	// truncates the file in pieces, so that reads and syncs never wait long for the disk. Each
+	// pause lasts up to twice as long as the last piece took, and less as space runs short or the
+	// log grows faster. Another process that still has the deleted file open sees it shrink.
 	DestroyBackground DestroyMode = "background"
 	// DestroyBlocking unmaps and closes the file in the retention pass, as RocketMQ does. While
 	// readers hold a commit log file, new reads of it are rejected and no later file is deleted.
@@ -389,8 +389,8 @@ const (
 type RecoveryStart string
 
 const (
-	// RecoverDurable starts at or before the first record that may not have been flushed, in the log,
-	// the queues or the index. After a clean shutdown it verifies about the last 16 MiB.
+	// RecoverDurable starts at or before the first record that may not have been flushed, in the
+	// log, the queues or the index. After a clean shutdown it verifies about the last 16 MiB.
 	RecoverDurable RecoveryStart = "durable"
 	// RecoverFirst verifies the whole commit log.
 	RecoverFirst RecoveryStart = "first"

@@ -17,8 +17,8 @@ type PutResult struct {
 	// [Store.At].
 	PhysicalOffset int64
 	// QueueOffset is the position of the message in its queue, counted in messages from 0. Pass it
-	// to [Store.Get] or [Store.Wait]. That does not apply to a delayed message (see [Store.Put]), or
-	// to a prepared or rolled-back one, which is in no queue.
+	// to [Store.Get] or [Store.Wait]. That does not apply to a delayed message (see [Store.Put]),
+	// or to a prepared or rolled-back one, which is in no queue.
 	QueueOffset int64
 	// StoreTimestamp is the time at which the message was stored, in Unix milliseconds.
 	StoreTimestamp int64
@@ -76,22 +76,33 @@ func (s *Store) PutContext(ctx context.Context, m *message.Message) (PutResult, 
 
 func (s *Store) put(ctx context.Context, m *message.Message) (PutResult, error) {
 	var plan message.Plan
-	err := plan.Prepare(m, &s.writer.Limits)
-	if err == nil && (plan.Delayed || plan.Timed) {
-		if m, err = delayqueue.Redirect(m, s.delays, plan.Timed); err == nil {
-			err = plan.Prepare(m, &s.writer.Limits)
-		}
-	}
-	if err = s.reader.OrClosing(err); err != nil {
+	m, err := s.prepare(m, &plan)
+	if err := s.reader.OrClosing(err); err != nil {
 		return PutResult{}, fmt.Errorf("put: %w", err)
 	}
 	pos, err := s.writer.Put(ctx, m, &plan)
 	return PutResult(pos), err
 }
 
+// prepare validates m and plans its record. It returns the message to append: m itself, or for a
+// delayed message a copy that is addressed to the queue in which it will wait.
+func (s *Store) prepare(m *message.Message, plan *message.Plan) (*message.Message, error) {
+	if err := plan.Prepare(m, &s.writer.Limits); err != nil {
+		return nil, err
+	}
+	if !plan.Delayed && !plan.Timed {
+		return m, nil
+	}
+	delayed, err := delayqueue.Redirect(m, s.delays, plan.Timed)
+	if err != nil {
+		return nil, err
+	}
+	return delayed, plan.Prepare(delayed, &s.writer.Limits)
+}
+
 // PutBatch appends messages next to each other in the commit log, either all of them or none, and
-// returns one result for each. The guarantees and errors are those of [Store.Put]. With FlushSync it
-// waits for the flush unless every message has WAIT=false.
+// returns one result for each. The guarantees and errors are those of [Store.Put]. With FlushSync
+// it waits for the flush unless every message has WAIT=false.
 //
 // A batch is also all or none after the process was killed. A power failure before its flush has
 // finished can leave its first messages without the rest, because the file format does not mark
@@ -120,33 +131,16 @@ func (s *Store) putBatch(ctx context.Context, batch []message.Message) ([]PutRes
 	plans := make([]message.Plan, len(batch))
 	wait := false
 	for i := range batch {
-		m := &batch[i]
-		if m.Topic != batch[0].Topic || m.QueueID != batch[0].QueueID {
-			return nil, fmt.Errorf("put batch: %w: message %d is for queue %s/%d, but message 0 is for %s/%d",
-				ErrIllegalMessage, i, m.Topic, m.QueueID, batch[0].Topic, batch[0].QueueID)
+		if err := s.prepareInBatch(batch, i, &plans[i]); err != nil {
+			return nil, fmt.Errorf("put batch: %w", err)
 		}
-		if message.TransactionOf(m.SysFlag) != message.TransactionNone {
-			return nil, fmt.Errorf("put batch: %w: message %d is part of a transaction, which a batch does not support", ErrIllegalMessage, i)
-		}
-		plan := &plans[i]
-		if err := plan.Prepare(m, &s.writer.Limits); err != nil {
-			return nil, fmt.Errorf("put batch: message %d: %w", i, err)
-		}
-		if plan.Timed {
-			return nil, fmt.Errorf("put batch: message %d: %w", i, ErrNoTimer)
-		}
-		if plan.Delayed {
-			return nil, fmt.Errorf("put batch: %w: message %d is delayed, which a batch does not support", ErrIllegalMessage, i)
-		}
-		if plan.Light { // RocketMQ accepts such a message but never adds it to its light queues
-			return nil, fmt.Errorf("put batch: %w: message %d lists light queues, which a batch does not support", ErrIllegalMessage, i)
-		}
-		wait = wait || !plan.NoWait
+		wait = wait || !plans[i].NoWait
 	}
 	if s.reader.IsClosing() {
 		return nil, fmt.Errorf("put batch: %w", ErrClosing)
 	}
-	positions := make([]commitlog.Position, 0, 64) // on the stack for a batch of usual size
+	const usualBatch = 64 // the positions of a batch up to this size stay on the stack
+	positions := make([]commitlog.Position, 0, usualBatch)
 	positions = slices.Grow(positions, len(batch))[:len(batch)]
 	if err := s.writer.AppendBatch(ctx, batch, plans, positions); err != nil {
 		return nil, fmt.Errorf("put batch: %w", err)
@@ -155,11 +149,35 @@ func (s *Store) putBatch(ctx context.Context, batch []message.Message) ([]PutRes
 	for i, pos := range positions {
 		results[i] = PutResult(pos)
 	}
-	last := positions[len(positions)-1]
 	if s.writer.Durable && wait {
-		if err := s.writer.AwaitDurable(ctx, last); err != nil {
-			return results, err
-		}
+		return results, s.writer.AwaitDurable(ctx, positions[len(positions)-1])
 	}
 	return results, nil
+}
+
+// prepareInBatch validates message i of a batch and plans its record.
+func (s *Store) prepareInBatch(batch []message.Message, i int, plan *message.Plan) error {
+	unsupported := func(what string) error {
+		return fmt.Errorf("%w: message %d %s, which a batch does not support", ErrIllegalMessage, i, what)
+	}
+	m, first := &batch[i], &batch[0]
+	if m.Topic != first.Topic || m.QueueID != first.QueueID {
+		return fmt.Errorf("%w: message %d is for queue %s/%d, but message 0 is for %s/%d",
+			ErrIllegalMessage, i, m.Topic, m.QueueID, first.Topic, first.QueueID)
+	}
+	if message.TransactionOf(m.SysFlag) != message.TransactionNone {
+		return unsupported("is part of a transaction")
+	}
+	if err := plan.Prepare(m, &s.writer.Limits); err != nil {
+		return fmt.Errorf("message %d: %w", i, err)
+	}
+	switch {
+	case plan.Timed:
+		return fmt.Errorf("message %d: %w", i, ErrNoTimer)
+	case plan.Delayed:
+		return unsupported("is delayed")
+	case plan.Light: // RocketMQ accepts such a message but never adds it to its light queues
+		return unsupported("lists light queues")
+	}
+	return nil
 }

@@ -10,6 +10,7 @@ import (
 	"commitlab/engine/internal/commitlog"
 	"commitlab/engine/internal/dispatch"
 	"commitlab/engine/internal/index"
+	"commitlab/engine/internal/logio"
 	"commitlab/engine/message"
 )
 
@@ -51,9 +52,9 @@ const queriesAtOnce = 16
 // a wrong message. Deleted messages are skipped.
 //
 // If a possible match or a part of the index is corrupt, the error is a [*CorruptionError] for the
-// first such place, and r holds all intact matches that were found. Use them to skip the corruption.
-// If the index was rebuilt past a record so corrupt that its keys are unknown, that record counts as
-// a possible match of every query that has no other.
+// first such place, and r holds all intact matches that were found. Use them to skip the
+// corruption. If the index was rebuilt past a record so corrupt that its keys are unknown, that
+// record counts as a possible match of every query that has no other.
 //
 // If the index may be missing keys of dispatched messages, the error is [ErrDispatchBehind], and r
 // holds the matches that were found. That happens while the index is quarantined, and after Open on
@@ -86,25 +87,20 @@ func (s *Store) Query(r *QueryResult, queries ...Query) (err error) {
 	if s.index == nil {
 		return fmt.Errorf("query by key: %w", ErrNoDispatch)
 	}
-	var corrupt error
+
+	var corrupt error      // the first corruption, which does not end the search
 	if len(queries) == 1 { // a single query gains nothing from interleaving
 		r.acquire()
 		cursor.PrefetchItem()
 		err = s.answer(&r.Result, &cursor, &queries[0], 0, &corrupt)
 		cursor.Release()
 	} else {
-		for first := 0; first < len(queries) && err == nil; first += queriesAtOnce {
-			err = s.queryAtOnce(&r.Result, queries[first:min(first+queriesAtOnce, len(queries))], first, &corrupt)
-		}
+		err = s.queryInGroups(&r.Result, queries, &corrupt)
 	}
 	if err == nil && version != s.losslessIndex.Load() && answered(r.Messages) < len(queries) {
-		lost := Query{Key: dispatch.LostKey, Limit: 1}
-		cursor = s.search(&lost)
-		if err = s.answer(&r.Result, &cursor, &lost, 0, &corrupt); err == nil && corrupt == nil {
-			s.losslessIndex.Store(version)
-		}
-		cursor.Release()
+		err = s.findLostKeys(&r.Result, version, &corrupt)
 	}
+
 	// This error takes precedence, because the files of such an index may be deleted at any time.
 	if behind := s.dispatch.CheckIndex(version); behind != nil && !errors.Is(err, ErrClosing) {
 		return fmt.Errorf("query by key: %w", behind)
@@ -116,6 +112,19 @@ func (s *Store) Query(r *QueryResult, queries ...Query) (err error) {
 	return corrupt
 }
 
+// findLostKeys sets *corrupt if the index lists a corrupt record whose keys are unknown. If there
+// is none, it remembers that for this version of the index.
+func (s *Store) findLostKeys(r *Result, version int64, corrupt *error) error {
+	lost := Query{Key: dispatch.LostKey, Limit: 1}
+	cursor := s.search(&lost)
+	err := s.answer(r, &cursor, &lost, 0, corrupt)
+	cursor.Release()
+	if err == nil && *corrupt == nil {
+		s.losslessIndex.Store(version)
+	}
+	return err
+}
+
 // answered returns the number of queries that have found a message.
 func answered(found []StoredMessage) (n int) {
 	for i := range found {
@@ -124,6 +133,17 @@ func answered(found []StoredMessage) (n int) {
 		}
 	}
 	return n
+}
+
+// queryInGroups runs any number of queries, queriesAtOnce at a time.
+func (s *Store) queryInGroups(r *Result, queries []Query, corrupt *error) error {
+	for first := 0; first < len(queries); first += queriesAtOnce {
+		end := min(first+queriesAtOnce, len(queries))
+		if err := s.queryAtOnce(r, queries[first:end], first, corrupt); err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 // queryAtOnce runs several key queries together, so that their CPU cache misses overlap. It
@@ -161,48 +181,66 @@ func (s *Store) search(q *Query) index.Cursor {
 // answer reads the records that the cursor points to, and adds those that match q to r. It
 // continues after corruption, and stores the error in *corrupt unless that already holds one.
 func (s *Store) answer(r *Result, cursor *index.Cursor, q *Query, queryIndex int, corrupt *error) error {
-	first, oldest := len(r.Messages), int64(math.MaxInt64)
+	first := len(r.Messages)
+	oldest := int64(math.MaxInt64) // lowest log offset among the matches
 	for len(r.Messages)-first < q.Limit && cursor.Next() {
 		m := r.next()
 		view, err := s.reader.At(&m.Record, cursor.Physical(), cursor.Reach())
 		if err != nil {
-			switch at := cursor.Physical(); {
+			switch {
 			case errors.Is(err, ErrUnreadable):
 				return q.failed(err)
 			case isCorruption(err):
 				*corrupt = cmp.Or(*corrupt, q.failed(err))
-			case at >= s.log.Min() && !s.log.Skipped().Overlap(at, at+1) && errors.Is(err, ErrNotFound):
+			case errors.Is(err, ErrNotFound) && !s.isDeletedOrSkipped(cursor.Physical()):
 				cursor.Reject("where no record starts")
 			}
 			continue
 		}
-		matches := q.matches(m)
-		if !matches && !index.HasHash(&m.Record, message.KeyHash(q.Topic, q.Key)) && !view.Revoked() {
-			cursor.Reject("but that record has no such key")
-		}
-		// An intact index yields decreasing offsets, so the search for duplicates runs only if the
-		// index is corrupt.
-		at := m.PhysicalOffset
-		if !matches ||
-			at >= oldest && slices.ContainsFunc(r.Messages[first:], func(m StoredMessage) bool { return m.PhysicalOffset == at }) {
+		if !q.matches(m) {
+			hasHash := index.HasHash(&m.Record, message.KeyHash(q.Topic, q.Key))
+			if !hasHash && !view.Revoked() {
+				cursor.Reject("but that record has no such key")
+			}
 			discard(m, view)
 			continue
 		}
-		m.QueryIndex, oldest = queryIndex, min(oldest, at)
+		// An intact index yields decreasing offsets, so the search for duplicates runs only if the
+		// index is corrupt.
+		if m.PhysicalOffset >= oldest && containsRecord(r.Messages[first:], m.PhysicalOffset) {
+			discard(m, view)
+			continue
+		}
+		oldest = min(oldest, m.PhysicalOffset)
+		m.QueryIndex = queryIndex
 		m.setBytes(&view)
 		r.keep(view)
 	}
+	return s.checkSearch(cursor, q, corrupt)
+}
+
+// checkSearch reports, like answer, whether a search that has ended may have missed a match.
+func (s *Store) checkSearch(cursor *index.Cursor, q *Query, corrupt *error) error {
 	// During Close, a record may have been skipped although it is still in the log.
 	if s.reader.IsClosing() {
 		return q.failed(ErrClosing)
 	}
 	if err := cursor.Err(); err != nil {
-		return q.failed(fmt.Errorf("%w: %w", ErrUnreadable, err))
+		return q.failed(logio.Unreadable(err))
 	}
-	if f := cursor.Fault(); f != nil {
-		*corrupt = cmp.Or(*corrupt, q.failed(commitlog.Corruption(f.Path, f.Position, f.Reason)))
+	if fault := cursor.Fault(); fault != nil {
+		err := commitlog.Corruption(fault.Path, fault.Position, fault.Reason)
+		*corrupt = cmp.Or(*corrupt, q.failed(err))
 	}
 	return nil
+}
+
+func (s *Store) isDeletedOrSkipped(physical int64) bool {
+	return physical < s.log.Min() || s.reader.IsSkipped(physical)
+}
+
+func containsRecord(messages []StoredMessage, physical int64) bool {
+	return slices.ContainsFunc(messages, func(m StoredMessage) bool { return m.PhysicalOffset == physical })
 }
 
 func (q *Query) failed(err error) error {
@@ -210,6 +248,10 @@ func (q *Query) failed(err error) error {
 }
 
 func (q *Query) matches(m *StoredMessage) bool {
-	inRange := (q.BeginMs == 0 || m.StoreTimestamp >= q.BeginMs) && (q.EndMs == 0 || m.StoreTimestamp <= q.EndMs)
-	return inRange && m.Topic.Is(q.Topic) && m.Properties.HasKey(q.Key)
+	tooEarly := q.BeginMs != 0 && m.StoreTimestamp < q.BeginMs
+	tooLate := q.EndMs != 0 && m.StoreTimestamp > q.EndMs
+	if tooEarly || tooLate {
+		return false
+	}
+	return m.Topic.Is(q.Topic) && m.Properties.HasKey(q.Key)
 }

@@ -82,11 +82,10 @@ func (o *Options) resolveLog(r *resolver) {
 
 // resolveFiles must run after resolveLog, because its defaults depend on Flush and SyncPath.
 func (o *Options) resolveFiles(r *resolver) {
-	sync, pwrite := o.Flush == FlushSync, o.SyncPath == SyncPwrite
-	if sync || pwrite {
+	if o.Flush == FlushSync || o.SyncPath == SyncPwrite {
 		o.Advise = cmp.Or(o.Advise, AdviseNormal)
 	}
-	if pwrite {
+	if o.SyncPath == SyncPwrite {
 		o.Populate = cmp.Or(o.Populate, PopulateNone)
 	}
 	oneOf(r, "allocate", &o.Allocate, AllocateFallocate, AllocateSparse)
@@ -94,34 +93,46 @@ func (o *Options) resolveFiles(r *resolver) {
 	oneOf(r, "advise", &o.Advise, AdviseHugePage, AdviseNormal, AdviseRandom, AdviseWillNeed)
 	oneOf(r, "coldRead", &o.ColdRead, ColdDirect, ColdFault)
 
-	// A writer that was preempted catches up in a burst and can overtake a 16 MiB window, so the
-	// window is wider where possible. It reaches at most into the next
-	// file, so small files get a narrow one.
+	const assumedMemoryBytes = 4 << 30 // if the system does not report its memory
 	memory, _ := mmap.Memory()
-	inRange(r, "memoryBytes", &o.MemoryBytes, cmp.Or(memory, 4<<30), 1<<20, 1<<50)
-	window := min(o.CommitLogFileBytes, o.MemoryBytes) / 16
-	window = min(max(window&^(segment.StrideBytes-1), 16<<20), 64<<20)
+	inRange(r, "memoryBytes", &o.MemoryBytes, cmp.Or(memory, assumedMemoryBytes), 1<<20, 1<<50)
+	window := defaultPopulateWindow(o.CommitLogFileBytes, o.MemoryBytes)
 	inRange(r, "populateWindowBytes", &o.PopulateWindowBytes, window, segment.StrideBytes, 1<<31)
 	cached := budget.CachedLogBytes(o.MemoryBytes, o.readsDirectly())
 	inRange(r, "coldAfterBytes", &o.ColdAfterBytes, cached, 1, 1<<50)
 }
 
+// defaultPopulateWindow returns the default of PopulateWindowBytes. A writer that was preempted
+// catches up in a burst and can overtake the narrowest window, so it is wider where possible. It
+// reaches at most into the next file, so small files get a narrow one.
+func defaultPopulateWindow(fileBytes, memoryBytes int64) int64 {
+	const narrowest, widest = 16 << 20, 64 << 20
+	window := min(fileBytes, memoryBytes) / 16
+	window -= window % segment.StrideBytes
+	return min(max(window, narrowest), widest)
+}
+
 func (o *Options) resolveQueuesAndIndex(r *resolver) {
 	const entry = consumequeue.EntryBytes
 	inRange(r, "consumeQueueFileBytes", &o.ConsumeQueueFileBytes, standardQueueEntries*entry, entry, 1<<31-entry)
-	o.ConsumeQueueFileBytes = (o.ConsumeQueueFileBytes + entry - 1) / entry * entry
-	inRange(r, "consumeQueueExtFileBytes", &o.ConsumeQueueExtFileBytes, standardExtFileBytes, consumequeue.MinExtFileBytes, math.MaxInt32)
+	o.ConsumeQueueFileBytes = (o.ConsumeQueueFileBytes + entry - 1) / entry * entry // round up
+	inRange(r, "consumeQueueExtFileBytes", &o.ConsumeQueueExtFileBytes, standardExtFileBytes,
+		consumequeue.MinExtFileBytes, math.MaxInt32)
 	r.duration("flushIntervalConsumeQueue", &o.FlushIntervalConsumeQueue, time.Second)
 	r.duration("flushConsumeQueueThoroughInterval", &o.FlushConsumeQueueThoroughInterval, time.Minute)
 	inRange(r, "maxMappedQueues", &o.MaxMappedQueues, 256, 1, AllQueues)
 	o.DelayLevels = cmp.Or(o.DelayLevels, message.DefaultDelayLevels)
 	if _, err := message.ParseDelayLevels(o.DelayLevels); err != nil {
-		r.reject("delayLevels", o.DelayLevels, "delays separated by single spaces, such as 1s 5m 2h 3d; "+err.Error())
+		const expected = "delays separated by single spaces, such as 1s 5m 2h 3d; "
+		r.reject("delayLevels", o.DelayLevels, expected+err.Error())
 	}
 
 	const room = math.MaxInt32 - index.HeaderBytes // an index file must be smaller than 2 GiB
-	inRange(r, "indexSlots", &o.IndexSlots, index.DefaultSlots, 1, (room-2*index.ItemBytes)/index.SlotBytes)
-	inRange(r, "indexItems", &o.IndexItems, index.DefaultItems, 2, (room-index.SlotBytes*o.IndexSlots)/index.ItemBytes)
+	const leastItems = 2
+	const mostSlots = (room - leastItems*index.ItemBytes) / index.SlotBytes
+	inRange(r, "indexSlots", &o.IndexSlots, index.DefaultSlots, 1, mostSlots)
+	mostItems := (room - o.IndexSlots*index.SlotBytes) / index.ItemBytes
+	inRange(r, "indexItems", &o.IndexItems, index.DefaultItems, leastItems, mostItems)
 }
 
 func (o *Options) resolveRetention(r *resolver) {
@@ -144,30 +155,13 @@ func (o *Options) resolveRetention(r *resolver) {
 // that are zero in o are taken from the existing files, and a size that contradicts them is an
 // error. If the directory uses an unsupported RocketMQ feature, the error is an *UnsupportedError.
 func (o Options) resolveFor(dir storedir.Layout) (Options, error) {
-	unsupported, err := dir.Unsupported()
+	if err := o.checkSupported(dir); err != nil {
+		return o, err
+	}
+	found, err := o.adoptFileSizes(dir)
 	if err != nil {
 		return o, err
 	}
-	for _, u := range unsupported {
-		if u.Feature != storedir.LogElsewhere {
-			return o, u
-		}
-		if o.OnCorruption != CorruptionSkip && o.OnCorruption != CorruptionTruncate {
-			return o, fmt.Errorf("%w (if the files are lost, set option onCorruption to skip or truncate)", u)
-		}
-	}
-	found, err := dir.Sizes(index.Layout{Slots: cmp.Or(o.IndexSlots, index.DefaultSlots), Items: cmp.Or(o.IndexItems, index.DefaultItems)})
-	if err != nil {
-		return o, err
-	}
-	o.CommitLogFileBytes = cmp.Or(o.CommitLogFileBytes, found.CommitLog.Value)
-	o.ConsumeQueueFileBytes = cmp.Or(o.ConsumeQueueFileBytes, found.ConsumeQueue.Value)
-	if !o.ConsumeQueueExt { // extension files will not be opened, so their size does not matter
-		found.ConsumeQueueExt = storedir.Size{}
-	}
-	o.ConsumeQueueExtFileBytes = cmp.Or(o.ConsumeQueueExtFileBytes, found.ConsumeQueueExt.Value)
-	o.IndexSlots = cmp.Or(o.IndexSlots, int(found.IndexSlots.Value))
-	o.IndexItems = cmp.Or(o.IndexItems, int(found.IndexItems.Value))
 	if found.CommitLog.Value == 0 {
 		o, err = o.resolveNew(retention.VolumeOf(dir))
 	} else {
@@ -176,18 +170,26 @@ func (o Options) resolveFor(dir storedir.Layout) (Options, error) {
 	if err != nil {
 		return o, err
 	}
-	r := &resolver{}
-	match := func(name string, set int64, found storedir.Size) {
-		if found.Value != 0 && found.Value != set {
-			r.reject(name, set, fmt.Sprintf("%d (to match the existing file %s), or 0 to detect the value from the existing files", found.Value, found.Path))
+	return o, o.matchFileSizes(found)
+}
+
+// checkSupported returns an *UnsupportedError if dir uses an unsupported RocketMQ feature. Log
+// files that seem to be elsewhere may instead be lost, which the options can accept.
+func (o Options) checkSupported(dir storedir.Layout) error {
+	unsupported, err := dir.Unsupported()
+	if err != nil {
+		return err
+	}
+	acceptsLoss := o.OnCorruption == CorruptionSkip || o.OnCorruption == CorruptionTruncate
+	for _, u := range unsupported {
+		if u.Feature != storedir.LogElsewhere {
+			return u
+		}
+		if !acceptsLoss {
+			return fmt.Errorf("%w (if the files are lost, set option onCorruption to skip or truncate)", u)
 		}
 	}
-	match("commitLogFileBytes", o.CommitLogFileBytes, found.CommitLog)
-	match("consumeQueueFileBytes", o.ConsumeQueueFileBytes, found.ConsumeQueue)
-	match("consumeQueueExtFileBytes", o.ConsumeQueueExtFileBytes, found.ConsumeQueueExt)
-	match("indexSlots", int64(o.IndexSlots), found.IndexSlots)
-	match("indexItems", int64(o.IndexItems), found.IndexItems)
-	return o, errors.Join(r.errs...)
+	return nil
 }
 
 // A resolver collects the errors for invalid options, so that all are reported at once.
@@ -212,7 +214,8 @@ func (r *resolver) duration(name string, v *time.Duration, byDefault time.Durati
 
 // inRange replaces a zero number with its default and checks that the result is in [least, most].
 func inRange[T int | int64](r *resolver, name string, v *T, byDefault, least, most T) {
-	if *v = cmp.Or(*v, byDefault); *v < least || *v > most {
+	*v = cmp.Or(*v, byDefault)
+	if *v < least || *v > most {
 		r.reject(name, *v, fmt.Sprintf("%d to %d", least, most))
 	}
 }
@@ -220,7 +223,8 @@ func inRange[T int | int64](r *resolver, name string, v *T, byDefault, least, mo
 // oneOf sets an empty option to its default, which is the first allowed value. It reports an error
 // if the option is not one of the allowed values.
 func oneOf[T ~string](r *resolver, name string, v *T, allowed ...T) {
-	if *v = cmp.Or(*v, allowed[0]); !slices.Contains(allowed, *v) {
+	*v = cmp.Or(*v, allowed[0])
+	if !slices.Contains(allowed, *v) {
 		names := make([]string, len(allowed))
 		for i, a := range allowed {
 			names[i] = string(a)

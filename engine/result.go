@@ -69,8 +69,8 @@ func (r *Result) Release() {
 // copies belong to the caller and need no release.
 //
 // It returns either all messages or none. The error is [ErrRevoked] if a file was reclaimed (see
-// [Result.Revoked]), [ErrUnreadable] if the disk failed, and [ErrInvalidArgument] if the messages of
-// r were already released.
+// [Result.Revoked]), [ErrUnreadable] if the disk failed, and [ErrInvalidArgument] if the messages
+// of r were already released.
 func (r *Result) CopyAndRelease() ([]StoredMessage, error) {
 	if r.lease.holder == nil {
 		return nil, nil
@@ -92,7 +92,8 @@ func (r *Result) Revoked() bool { return r.lease.revoked() }
 // free empties r and releases the mapped files that h holds for it. The caller must have obtained h
 // from r.lease.end.
 func (r *Result) free(h *holder) {
-	r.Messages, r.reusableBy = h.messages[:0], r
+	r.Messages = h.messages[:0]
+	r.reusableBy = r
 	h.free()
 }
 
@@ -102,7 +103,9 @@ func (r *Result) reset() {
 	if r.reusableBy != r {
 		r.Messages = nil
 	}
-	r.Messages, r.lease, r.reusableBy = r.Messages[:0], lease{}, r
+	r.Messages = r.Messages[:0]
+	r.lease = lease{}
+	r.reusableBy = r
 }
 
 // next returns a pointer to the unused element after the end of r.Messages. The caller reads a
@@ -124,7 +127,8 @@ func (r *Result) next() *StoredMessage {
 // acquire gives r a lease for its file references, unless it already has one.
 func (r *Result) acquire() {
 	if r.lease.holder == nil {
-		r.lease, r.reusableBy = newLease(), nil
+		r.reusableBy = nil
+		r.lease = newLease()
 		r.lease.holder.messages = r.Messages
 	}
 }
@@ -198,7 +202,8 @@ func (h *holder) free() {
 	for i := range h.views {
 		h.views[i].Release()
 	}
-	h.views, h.messages = h.views[:0], nil
+	h.views = h.views[:0]
+	h.messages = nil
 	holders.Put(h)
 }
 
@@ -218,7 +223,8 @@ func (h *holder) copy(messages []StoredMessage) ([]StoredMessage, error) {
 	for i := range copies {
 		m, c := &messages[i], &copies[i]
 		err = mmap.Guard(func() error {
-			c.QueryIndex, c.bytes = m.QueryIndex, bytes.Clone(m.bytes)
+			c.QueryIndex = m.QueryIndex
+			c.bytes = bytes.Clone(m.bytes)
 			return message.DecodeInto(&c.Record, c.bytes)
 		})
 		if err != nil {

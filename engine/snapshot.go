@@ -40,6 +40,9 @@ type Snapshot struct {
 	SystemCallFailures map[string]int64 `json:"systemCallFailures,omitempty"`
 }
 
+// maxListedQuarantined limits the size of Snapshot.Quarantined.
+const maxListedQuarantined = 10
+
 // Dispatched returns the commit log offset below which all messages can be read by queue and by
 // key, or 0 if dispatch is disabled. It takes no lock and is cheap enough to poll.
 //
@@ -53,11 +56,16 @@ func (s *Store) Dispatched() int64 {
 
 // Snapshot returns the current counters and state of the store. The caller owns the result.
 func (s *Store) Snapshot() Snapshot {
-	snap := Snapshot{Recovery: s.recovery, SystemCalls: s.optional.Outcomes(), SystemCallFailures: s.optional.Failures()}
+	snap := Snapshot{
+		Recovery:           s.recovery,
+		SystemCalls:        s.optional.Outcomes(),
+		SystemCallFailures: s.optional.Failures(),
+	}
 	if s.dispatch != nil { // read first, so that the dispatch offset is never past the log's
-		snap.DispatchedOffset, snap.Dispatched = s.dispatch.Offset(), s.dispatch.Records()
+		snap.DispatchedOffset = s.dispatch.Offset()
+		snap.Dispatched = s.dispatch.Records()
 		snap.Lag = Lag(s.dispatch.Lag(time.Now()))
-		snap.Quarantined = s.dispatch.Quarantined(10)
+		snap.Quarantined = s.dispatch.Quarantined(maxListedQuarantined)
 	}
 	if s.index != nil {
 		snap.Index = new(IndexSnapshot(s.index.Snapshot()))

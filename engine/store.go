@@ -68,7 +68,8 @@ type Store struct {
 // Options returns the store's options, with all defaults filled in.
 func (s *Store) Options() Options {
 	o := s.opt
-	o.Logger, o.modTimes = s.logger, nil
+	o.Logger = s.logger
+	o.modTimes = nil
 	return o
 }
 

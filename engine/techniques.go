@@ -45,13 +45,20 @@ func (s *Store) Techniques() (all []Technique) {
 	effects := s.optional.Effects()
 	for _, name := range slices.Sorted(maps.Keys(effects)) {
 		e := effects[name]
-		t := Technique{Name: name, InEffect: e.Failed == 0 || e.Worked > e.Failed && name != TechniqueMemoryLock, Worked: e.Worked, Failed: e.Failed}
+		t := Technique{Name: name, InEffect: isInEffect(name, e), Worked: e.Worked, Failed: e.Failed}
 		if e.Failed > 0 {
 			t.Reason, t.Remedy = explain(name, e)
 		}
 		all = append(all, t)
 	}
 	return all
+}
+
+func isInEffect(name string, e segment.Effect) bool {
+	if name == TechniqueMemoryLock {
+		return e.Failed == 0
+	}
+	return e.Failed == 0 || e.Worked > e.Failed
 }
 
 // explain says why a technique is not in effect, and what would change that.
@@ -62,14 +69,17 @@ func explain(name string, e segment.Effect) (reason, remedy string) {
 	case TechniqueMemoryLock:
 		if unsupported {
 			return "the system ignores mlock", "run outside this sandbox"
-		} else if errors.Is(e.Err, syscall.ENOMEM) || errors.Is(e.Err, syscall.EPERM) {
-			return fmt.Sprintf("RLIMIT_MEMLOCK is %s", mmap.LockLimit()), "raise it to two log files plus any transient buffers"
+		}
+		if errors.Is(e.Err, syscall.ENOMEM) || errors.Is(e.Err, syscall.EPERM) {
+			reason = fmt.Sprintf("RLIMIT_MEMLOCK is %s", mmap.LockLimit())
+			return reason, "raise it to two log files plus any transient buffers"
 		}
 		return e.Err.Error(), "use smaller log files, or more memory"
 	case TechniqueHugePages:
 		if !mmap.HugePagesEnabled() {
 			return "transparent huge pages are disabled", "as root, set transparent_hugepage to madvise"
-		} else if e.Worked > 0 {
+		}
+		if e.Worked > 0 {
 			return "the kernel could allocate only a few", "free some memory, or raise its limit"
 		}
 		return "the file system has no large folios", "use XFS, or default ext4 on Linux 6.16+"
@@ -83,9 +93,10 @@ func explain(name string, e segment.Effect) (reason, remedy string) {
 			return "without fallocate, files are filled with zeros", otherFileSystem
 		}
 		return "the file system ignores fallocate", otherFileSystem
+	default: // TechniqueDirectIO
+		if unsupported {
+			return "the file system rejects O_DIRECT", otherFileSystem
+		}
+		return "the file system caches O_DIRECT reads", otherFileSystem
 	}
-	if unsupported {
-		return "the file system rejects O_DIRECT", otherFileSystem
-	}
-	return "the file system caches O_DIRECT reads", otherFileSystem
 }

@@ -9,11 +9,11 @@ import (
 
 // Wait blocks until the message at the given queue offset has been dispatched, so that Get and
 // Query can find it. It returns immediately if that has already happened. It also returns if the
-// message has been deleted, by retention or with its topic. Pass the QueueOffset of a [PutResult] to
-// wait for that message, or the Next of a [GetResult] to wait for the next one.
+// message has been deleted, by retention or with its topic. Pass the QueueOffset of a [PutResult]
+// to wait for that message, or the Next of a [GetResult] to wait for the next one.
 //
-// The queue need not exist yet, and the offset may be any distance past its end. Wait therefore does
-// not validate a consumer's saved offset; Get and [Store.Follow] do.
+// The queue need not exist yet, and the offset may be any distance past its end. Wait therefore
+// does not validate a consumer's saved offset; Get and [Store.Follow] do.
 //
 // The error wraps the cause of ctx being done, [ErrClosing] if the store is closed,
 // [ErrDispatchStopped] if the message cannot arrive, or [ErrNoDispatch] if dispatch is disabled.
@@ -22,15 +22,15 @@ func (s *Store) Wait(ctx context.Context, topic string, queueID int32, offset in
 		return fmt.Errorf("wait for queue %s/%d to reach offset %d: %w", topic, queueID, offset, ErrNoDispatch)
 	}
 	var failure error
-	ended := s.waiters.Wait(ctx, s.closing, commitlog.QueueKey{Topic: topic, ID: queueID}, func() bool {
+	arrivedOrFailed := func() bool {
 		stopped := s.dispatch.Failure() // first, because the message may arrive just before a failure
-		q := s.queues.Get(topic, queueID)
-		if q != nil && q.Max() > offset || s.waiters.DeletedBefore(topic, queueID) > offset {
+		if s.hasArrived(topic, queueID, offset) {
 			return true
 		}
 		failure = stopped
 		return failure != nil
-	})
+	}
+	ended := s.waiters.Wait(ctx, s.closing, commitlog.QueueKey{Topic: topic, ID: queueID}, arrivedOrFailed)
 	err := s.reader.OrClosing(failure)
 	if !ended && ctx.Err() != nil {
 		err = context.Cause(ctx)
@@ -39,4 +39,13 @@ func (s *Store) Wait(ctx context.Context, topic string, queueID int32, offset in
 		return fmt.Errorf("wait for queue %s/%d to reach offset %d: %w", topic, queueID, offset, err)
 	}
 	return nil
+}
+
+// hasArrived reports whether the message at a queue offset was dispatched, or deleted with its
+// topic.
+func (s *Store) hasArrived(topic string, queueID int32, offset int64) bool {
+	if q := s.queues.Get(topic, queueID); q != nil && offset < q.Max() {
+		return true
+	}
+	return offset < s.waiters.DeletedBefore(topic, queueID)
 }

@@ -33,10 +33,10 @@ type MappingNeed struct {
 	Program int // mappings of the rest of the program, including its other stores
 }
 
-// EstimateMappings estimates how many memory mappings the store needs. It counts the files of the commit
-// log, the consume queues and the index. It adds room for the log to grow to MaxLogBytes, and for
-// new files that are created before old ones are deleted. A directory that cannot be listed counts
-// as empty.
+// EstimateMappings estimates how many memory mappings the store needs. It counts the files of the
+// commit log, the consume queues and the index. It adds room for the log to grow to MaxLogBytes,
+// and for new files that are created before old ones are deleted. A directory that cannot be listed
+// counts as empty.
 func EstimateMappings(f StoreFiles) MappingNeed {
 	n := MappingNeed{Program: programMappings + int(openStores.mappings.Load())}
 	n.Log = countFiles(f.Dir.CommitLog())

@@ -43,8 +43,8 @@ func UnflushedFiles() func() int64 {
 	}
 }
 
-// MostMappedQueues returns the largest number of mapped queues that the limits of the process allow.
-// Each needs a descriptor and at least one mapping, and together they may take a quarter.
+// MostMappedQueues returns the largest number of mapped queues that the limits of the process
+// allow. Each needs a descriptor and at least one mapping, and together they may take a quarter.
 func MostMappedQueues() int {
 	limit := fsutil.DescriptorLimit()
 	if mappings, err := fsutil.MapCountLimit(); err == nil {

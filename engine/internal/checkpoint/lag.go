@@ -2,8 +2,8 @@ package checkpoint
 
 import "sync/atomic"
 
-// MaxLagDistances bounds the log after the checkpoint, in distances between two syncs of all queues.
-// Two are normal, because a sync may last until the next one is due.
+// MaxLagDistances bounds the log after the checkpoint, in distances between two syncs of all
+// queues. Two are normal, because a sync may last until the next one is due.
 const MaxLagDistances = 3
 
 // A Lag tracks how much of the log a recovery would have to repeat, so that puts can wait

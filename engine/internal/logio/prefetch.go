@@ -11,7 +11,8 @@ import (
 const (
 	prefetchBytes = 4 << 10
 	// If a record is longer than prefetchWhole, only its first and last prefetchEnd bytes are
-	// prefetched. Get decodes only the header, at the start, and the topic and properties, at the end.
+	// prefetched. Get decodes only the header, at the start, and the topic and properties, at the
+	// end.
 	prefetchWhole = 2 << 10
 	prefetchEnd   = 96
 )

@@ -93,8 +93,8 @@ func removeQueues(dir storedir.Layout, queues []string) error {
 	return errors.Join(errs...)
 }
 
-// IndexHasTags reports whether the old index has items for tags. An unreadable index is a reason for
-// a repair, so it must not make the repair fail.
+// IndexHasTags reports whether the old index has items for tags. An unreadable index is a reason
+// for a repair, so it must not make the repair fail.
 func IndexHasTags(ctx context.Context, dir storedir.Layout, logger *slog.Logger) bool {
 	found, err := audit.IndexHasTags(ctx, string(dir))
 	if err != nil && ctx.Err() == nil {
@@ -104,8 +104,8 @@ func IndexHasTags(ctx context.Context, dir storedir.Layout, logger *slog.Logger)
 }
 
 // KeepNextOffsets preserves, across a repair, the next offset of each queue whose messages have all
-// expired. It reads these offsets from the unrepaired store directory. Without this phase, a corrupt
-// entry in such a queue would make the queue restart at a lower offset.
+// expired. It reads these offsets from the unrepaired store directory. Without this phase, a
+// corrupt entry in such a queue would make the queue restart at a lower offset.
 func KeepNextOffsets(old storedir.Layout, logMin int64, staged *dispatch.Dispatcher) error {
 	entries, err := audit.LastExpired(string(old), logMin)
 	if err != nil {

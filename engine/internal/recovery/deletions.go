@@ -2,7 +2,6 @@ package recovery
 
 import (
 	"cmp"
-	"maps"
 	"math"
 	"slices"
 	"strings"
@@ -59,21 +58,33 @@ func FindDeletions(e Evidence) (found []Deletion, all storedir.DeletedTopics) {
 			topics[key.Topic] = append(topics[key.Topic], key)
 		}
 	}
-	anyQueue := slices.ContainsFunc(slices.Collect(maps.Values(e.Queues)), func(r commitlog.Range) bool { return r.To > 0 })
+	anyQueue := e.anyQueueHasEntries()
 	for _, keys := range topics {
 		t := e.topic(keys)
 		for _, key := range keys {
-			if before, reason := e.deleted(key, t, anyQueue); before > e.Known[key.Topic].BeforeIn(key.ID) {
+			before, reason := e.deleted(key, t, anyQueue)
+			if before > e.Known[key.Topic].BeforeIn(key.ID) {
 				found = append(found, Deletion{key, before, reason})
 			}
 		}
 	}
-	slices.SortFunc(found, func(a, b Deletion) int { return cmp.Or(cmp.Compare(a.Topic, b.Topic), cmp.Compare(a.ID, b.ID)) })
+	slices.SortFunc(found, func(a, b Deletion) int {
+		return cmp.Or(cmp.Compare(a.Topic, b.Topic), cmp.Compare(a.ID, b.ID))
+	})
 	all = e.Known.Clone()
 	for _, d := range found {
 		all.DeleteQueue(d.Topic, d.ID, d.Before)
 	}
 	return found, all
+}
+
+func (e *Evidence) anyQueueHasEntries() bool {
+	for _, queue := range e.Queues {
+		if queue.To > 0 {
+			return true
+		}
+	}
+	return false
 }
 
 // deletable reports whether recovery is allowed to treat the topic as deleted by RocketMQ. It
@@ -91,7 +102,9 @@ func (e *Evidence) deletable(topic string) bool {
 // recorded yet. This is rule 1 of FindDeletions.
 func (e *Evidence) restarted(key commitlog.QueueKey) bool {
 	span, queue := e.Log[key], e.Queues[key]
-	return span.Earlier > e.Known[key.Topic].BeforeIn(key.ID) && !(queue.From < span.From && span.From < queue.To)
+	unrecorded := span.Earlier > e.Known[key.Topic].BeforeIn(key.ID)
+	entriesOnBothSides := queue.From < span.From && span.From < queue.To
+	return unrecorded && !entriesOnBothSides
 }
 
 // topicEvidence combines the evidence from all queues of one topic.
@@ -104,27 +117,31 @@ type topicEvidence struct {
 	existed int64
 }
 
+// topic combines the evidence of a topic's queues. A deletion lies after the last record from
+// before a restart of queue offsets, and before the first record from after it.
 func (e *Evidence) topic(keys []commitlog.QueueKey) topicEvidence {
 	t := topicEvidence{existed: math.MaxInt64}
-	d := commitlog.Range{To: math.MaxInt64}
+	deletion := commitlog.Range{To: math.MaxInt64}
 	for _, key := range keys {
 		if queue := e.Queues[key]; queue.To > 0 {
 			t.existed = min(t.existed, queue.From)
 		}
 		if e.restarted(key) {
-			d.From = max(d.From, e.Log[key].Earlier)
+			deletion.From = max(deletion.From, e.Log[key].Earlier)
 		}
 	}
 	for _, key := range keys {
-		if span := e.Log[key]; e.restarted(key) && span.From >= d.From {
-			d.To = min(d.To, span.From)
+		if span := e.Log[key]; e.restarted(key) && span.From >= deletion.From {
+			deletion.To = min(deletion.To, span.From)
 		}
 	}
 	// If another queue continues across the restart, the topic was not deleted and only the
 	// restarted queue was lost.
-	continues := func(key commitlog.QueueKey) bool { return e.Log[key].From < d.From && e.Log[key].To > d.To }
-	if d.From > 0 && !slices.ContainsFunc(keys, continues) {
-		t.deletion = d
+	continues := func(key commitlog.QueueKey) bool {
+		return e.Log[key].From < deletion.From && e.Log[key].To > deletion.To
+	}
+	if deletion.From > 0 && !slices.ContainsFunc(keys, continues) {
+		t.deletion = deletion
 	}
 	return t
 }
@@ -133,29 +150,42 @@ func (e *Evidence) topic(keys []commitlog.QueueKey) topicEvidence {
 // the queue's records count as deleted, or 0 if none do.
 func (e *Evidence) deleted(key commitlog.QueueKey, t topicEvidence, anyQueue bool) (before int64, reason string) {
 	span := e.Log[key]
-	queue, exists := e.Queues[key]
-	if c := e.Saved; !c.Positions.Known {
-		// A clean RocketMQ shutdown always leaves times in the checkpoint. A broker killed soon
-		// after starting may leave none.
-		shutDown := e.Clean && max(c.CommitLogMs, c.ConsumeQueueMs) > 0
-		removed := shutDown && !exists
-		unlisted := (shutDown || !e.Clean) && e.Listed != nil && !e.Listed[key.Topic] &&
-			// The topic table never lists light queues.
-			!strings.HasPrefix(key.Topic, message.LightTopicPrefix)
-		outlived := t.existed < span.To
+	queue, hasDirectory := e.Queues[key]
+	if !e.Saved.Positions.Known { // RocketMQ was the last writer
+		removed := e.shutDownByRocketMQ() && !hasDirectory
+		topicSurvived := t.existed < span.To
+		// A queue that starts at 0 near the deletion could also belong to the new topic.
+		ofOldTopic := span.From < t.deletion.From || !span.FromZero || removed
+		lacksFirstEntries := span.From < queue.From && queue.From < span.To
+		removedOnPurpose := removed && anyQueue && !e.Listed[key.Topic]
 		switch {
-		case !outlived && span.To <= t.deletion.To && (span.From < t.deletion.From || !span.FromZero || removed):
+		case !topicSurvived && ofOldTopic && span.To <= t.deletion.To: // rule 2
 			return span.To, "the topic was deleted and then created again without this queue"
-		case unlisted && !exists:
+		case e.unlisted(key.Topic) && !hasDirectory: // rule 3
 			return span.To, "the queue has no directory, and config/topics.json does not list the topic"
-		case unlisted && span.From < queue.From && queue.From < span.To:
+		case e.unlisted(key.Topic) && lacksFirstEntries: // rule 3
 			return queue.From, "the queue has no entries for these records, and config/topics.json does not list the topic"
-		case !outlived && removed && anyQueue && !e.Listed[key.Topic]:
+		case !topicSurvived && removedOnPurpose: // rule 4
 			return span.To, "the queue has no directory after a clean shutdown of RocketMQ"
 		}
 	}
-	if e.restarted(key) {
+	if e.restarted(key) { // rule 1
 		return span.Earlier, "the queue offsets restart at 0"
 	}
 	return 0, ""
+}
+
+// shutDownByRocketMQ reports whether RocketMQ, as the last writer, has shut down cleanly. That
+// always leaves times in the checkpoint. A broker killed soon after starting may leave none.
+func (e *Evidence) shutDownByRocketMQ() bool {
+	return e.Clean && max(e.Saved.CommitLogMs, e.Saved.ConsumeQueueMs) > 0
+}
+
+// unlisted reports whether the broker's topic table omits a topic that it would list if it existed.
+func (e *Evidence) unlisted(topic string) bool {
+	if strings.HasPrefix(topic, message.LightTopicPrefix) { // the table never lists light queues
+		return false
+	}
+	brokerHasRun := e.shutDownByRocketMQ() || !e.Clean
+	return brokerHasRun && e.Listed != nil && !e.Listed[topic]
 }

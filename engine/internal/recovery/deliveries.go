@@ -42,7 +42,9 @@ func (d *Deliveries) Sources(end End) map[int][]int64 {
 	defer d.mu.Unlock()
 	sources := make(map[int][]int64)
 	for _, m := range d.done {
-		if gap, ok := end.Skipped.At(m.copy); m.copy >= end.Offset || ok && gap.Contains(m.copy) {
+		gap, ok := end.Skipped.At(m.copy)
+		skipped := ok && gap.Contains(m.copy)
+		if skipped || m.copy >= end.Offset {
 			continue
 		}
 		sources[m.level] = append(sources[m.level], m.source)

@@ -64,22 +64,25 @@ func FindEnd(scans []commitlog.FileScan, h commitlog.History, policy string) (En
 		return e, nil
 	}
 	e.Offset = scans[0].Base + scans[0].Omitted
-	for runs := flatten(scans); len(runs) > 0; {
+	runs := flatten(scans)
+	for len(runs) > 0 {
 		if r := runs[0]; r.From == e.Offset { // the run continues the log
 			runs = runs[1:]
 			e.append(r)
 			continue
 		}
 		if known, ok := h.Skipped.At(e.Offset); ok && known.Contains(e.Offset) {
-			e.Offset, e.Skipped = known.To, e.Skipped.Add(known)
-			runs = from(runs, e.Offset)
+			e.Offset = known.To
+			e.Skipped = e.Skipped.Add(known)
+			runs = runsFrom(runs, e.Offset)
 			continue
 		}
 		corruption := e.corruption(scans, runs, h)
 		if corruption == nil { // a torn tail
 			return e, nil
 		}
-		switch e.Corruptions = append(e.Corruptions, corruption); policy {
+		e.Corruptions = append(e.Corruptions, corruption)
+		switch policy {
 		case Skip:
 			to := corruption.NextValid
 			if to < 0 {
@@ -89,7 +92,7 @@ func FindEnd(scans []commitlog.FileScan, h commitlog.History, policy string) (En
 				return e, nil
 			}
 			e.skip(to)
-			runs = from(runs, to)
+			runs = runsFrom(runs, to)
 		case Truncate:
 			return e, nil
 		default:
@@ -107,7 +110,8 @@ func rejection(c *commitlog.CorruptionError) error {
 	} else if c.NextValid < 0 {
 		detail = fmt.Sprintf("no valid record follows, but the log was durable up to log offset %d", c.Durable)
 	}
-	return fmt.Errorf("%w; %s, so the log was not truncated and nothing was changed (to open it anyway, set the option onCorruption to skip or truncate)", c, detail)
+	return fmt.Errorf("%w; %s, so the log was not truncated and nothing was changed (to open it anyway, set the option onCorruption to skip or truncate)",
+		c, detail)
 }
 
 // finish decides whether the bytes after the last valid record are corrupt, and applies the
@@ -157,44 +161,69 @@ func (e *End) stale(r commitlog.Run) bool {
 	if r.Records == 0 {
 		return true // the run is only a blank record
 	}
-	return r.First.StoreMs < e.LatestMs || r.First.Queued && r.First.QueueOffset > 0 && r.First.QueueOffset < e.Queues[r.First.Queue].Next
+	first := r.First
+	reusesOffset := first.Queued && first.QueueOffset > 0 && first.QueueOffset < e.Queues[first.Queue].Next
+	return first.StoreMs < e.LatestMs || reusesOffset
 }
 
 // corruption returns an error describing the corrupt data at e.Offset, or nil if the log may
 // legitimately end there. The parameter "runs" holds the sequences of valid records found after
 // that offset.
-func (e *End) corruption(scans []commitlog.FileScan, runs []positionedRun, h commitlog.History) *commitlog.CorruptionError {
-	d := &commitlog.CorruptionError{Offset: e.Offset, NextValid: -1, Durable: h.Durable, Reason: errMissingFiles}
-	known := h.Durable >= 0
-	if known && e.Offset >= h.Durable {
+func (e *End) corruption(
+	scans []commitlog.FileScan, runs []positionedRun, h commitlog.History,
+) *commitlog.CorruptionError {
+	durableKnown := h.Durable >= 0
+	if durableKnown && e.Offset >= h.Durable {
 		return nil
+	}
+	nextValid := e.nextValid(runs, h)
+	foreignFile := h.Clean && e.Offset == scans[0].Base && isForeign(scans[0])
+	if !durableKnown && nextValid < 0 && !foreignFile {
+		return nil
+	}
+	file, reason := locate(scans, e.Offset)
+	return &commitlog.CorruptionError{
+		File:      file.Path,
+		Offset:    e.Offset,
+		Position:  e.Offset - file.Base,
+		NextValid: nextValid,
+		Durable:   h.Durable,
+		Reason:    reason,
+	}
+}
+
+// nextValid returns the offset of the first of the runs that shows that the log continued after
+// e.Offset, or -1 if there is none.
+func (e *End) nextValid(runs []positionedRun, h commitlog.History) int64 {
+	neverDurable := h.Durable < 0 && !h.Clean && h.DurableMs <= 0
+	if neverDurable {
+		return -1
 	}
 	for _, r := range runs {
-		durable := known && r.From < h.Durable && r.Records > 0
-		if durable || !e.stale(r.Run) && (known || h.Clean || h.DurableMs > 0) {
-			d.NextValid = r.From
-			break
+		durable := r.From < h.Durable && r.Records > 0
+		if durable || !e.stale(r.Run) {
+			return r.From
 		}
 	}
-	if !known && d.NextValid < 0 && !(h.Clean && e.Offset == scans[0].Base && isForeign(scans[0])) {
-		return nil
-	}
-	for _, s := range scans {
-		if e.Offset < s.Base || e.Offset >= s.End {
+	return -1
+}
+
+// locate returns the file that holds a log offset, or else the last one, and the reason why the
+// scan found no record there.
+func locate(scans []commitlog.FileScan, offset int64) (file commitlog.FileScan, reason error) {
+	for _, scan := range scans {
+		if offset < scan.Base || offset >= scan.End {
 			continue
 		}
-		d.File, d.Position, d.Reason = s.Path, e.Offset-s.Base, fmt.Errorf("no valid record follows")
-		for _, r := range s.Runs {
-			if r.To == e.Offset && r.Reason != nil {
-				d.Reason = r.Reason
+		reason = errors.New("no valid record follows")
+		for _, r := range scan.Runs {
+			if r.To == offset && r.Reason != nil {
+				reason = r.Reason
 			}
 		}
+		return scan, reason
 	}
-	if d.File == "" { // the offset is after the last file
-		d.File = scans[len(scans)-1].Path
-		d.Position = e.Offset - scans[len(scans)-1].Base
-	}
-	return d
+	return scans[len(scans)-1], errMissingFiles
 }
 
 // isForeign reports whether a file starts with bytes that were never a record. After a clean
@@ -202,7 +231,10 @@ func (e *End) corruption(scans []commitlog.FileScan, runs []positionedRun, h com
 // to another program.
 func isForeign(s commitlog.FileScan) bool {
 	var bad *message.CheckError
-	return len(s.Runs) > 0 && errors.As(s.Runs[0].Reason, &bad) && (bad.Defect == message.DefectMagic || bad.Defect == message.DefectBounds)
+	if len(s.Runs) == 0 || !errors.As(s.Runs[0].Reason, &bad) {
+		return false
+	}
+	return bad.Defect == message.DefectMagic || bad.Defect == message.DefectBounds
 }
 
 // A positionedRun is a sequence of consecutive valid records, together with the log offset at which
@@ -229,9 +261,9 @@ func flatten(scans []commitlog.FileScan) (runs []positionedRun) {
 	return runs
 }
 
-// from drops the leading record sequences that begin before the given log offset, and returns the
-// rest.
-func from(runs []positionedRun, offset int64) []positionedRun {
+// runsFrom drops the leading record sequences that begin before the given log offset, and returns
+// the rest.
+func runsFrom(runs []positionedRun, offset int64) []positionedRun {
 	for len(runs) > 0 && runs[0].From < offset {
 		runs = runs[1:]
 	}
@@ -249,7 +281,7 @@ func (e End) Positions(p storedir.Positions, queues int64) storedir.Positions {
 	}
 	if e.Offset < p.Indexed {
 		p.Indexed = e.Offset
-		if e.Offset <= p.IndexEnd {
+		if e.Offset <= p.IndexEnd { // the last indexed record is truncated
 			p.Indexed, p.IndexEnd = 0, -1
 		}
 	}

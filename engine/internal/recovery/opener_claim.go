@@ -51,9 +51,9 @@ func (o *Opener) makeRoom() error {
 	return nil
 }
 
-// deletable returns the log offset below which recovery may delete expired files. It normally keeps the
-// records that the queues must be rebuilt from. On a full disk it keeps only the last record of each
-// such queue, from which the queue's next offset can be recovered.
+// deletable returns the log offset below which recovery may delete expired files. It normally keeps
+// the records that the queues must be rebuilt from. On a full disk it keeps only the last record of
+// each such queue, from which the queue's next offset can be recovered.
 func (o *Opener) deletable() (int64, error) {
 	limit := o.End.Offset
 	if o.Queues == nil {

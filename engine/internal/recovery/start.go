@@ -27,7 +27,7 @@ type Directory struct {
 	// recent as Saved.Positions.DelaysSaved.
 	DelaysComplete bool
 
-	Rule string
+	Rule string // Durable or First
 }
 
 // A Start says where recovery begins to verify and dispatch the commit log.
@@ -52,7 +52,9 @@ func FindStart(d Directory) Start {
 	start := d.start()
 	for i, h := range d.Heads[:start.File] {
 		if h.Missing {
-			start.File, start.Offset, start.Reason = i, 0, "a commit log file is missing"
+			start.File = i
+			start.Offset = 0
+			start.Reason = "a commit log file is missing"
 			break
 		}
 	}
@@ -69,54 +71,66 @@ func (d *Directory) start() Start {
 	if len(d.Heads) == 0 {
 		return Start{Reason: "the log is empty"}
 	}
-	first, end := d.Heads[0].Base, d.Heads[len(d.Heads)-1].End
-	start := Start{Dispatch: first, Queues: first}
+	var reason string
 	switch {
 	case d.Rule == First:
-		start.Reason = "the recoverFrom option is set to \"first\""
-		return start
+		reason = "the recoverFrom option is set to \"first\""
 	case !d.Saved.Positions.Known:
-		start.Reason = "the checkpoint does not record up to which offset the log is durable"
-		return start
+		reason = "the checkpoint does not record up to which offset the log is durable"
 	case !d.Dispatch:
-		start.Reason = "dispatch is disabled, so the queue offsets must be read from the whole log"
-		return start
+		reason = "dispatch is disabled, so the queue offsets must be read from the whole log"
+	default:
+		return d.startAtCheckpoint()
 	}
-	p := d.Saved.Positions
-	need, reason := p.LogDurable, "the log is known to be durable up to here"
+	first := d.Heads[0].Base
+	return Start{Dispatch: first, Queues: first, Reason: reason}
+}
+
+// startAtCheckpoint returns the earliest start that the log, the queues, the index or the delayed
+// messages need.
+func (d *Directory) startAtCheckpoint() Start {
+	first, end := d.Heads[0].Base, d.Heads[len(d.Heads)-1].End
+	saved := d.Saved.Positions
+	start := Start{Offset: saved.LogDurable, Reason: "the log is known to be durable up to here"}
 	if d.Clean {
 		oldest := d.Heads[max(len(d.Heads)-NormalFiles, 0)]
-		need = max(oldest.Base, p.LogDurable-normalBytes)
-		reason = "after a clean shutdown, the end of the log is verified"
+		start.Offset = max(oldest.Base, saved.LogDurable-normalBytes)
+		start.Reason = "after a clean shutdown, the end of the log is verified"
 	}
-	require := func(offset int64, why string) {
-		if offset < need {
-			need, reason = offset, why
-		}
-	}
-	start.Queues = Clamp(first, p.QueuesDurable, end)
-	if !d.QueuesComplete {
+
+	if d.QueuesComplete {
+		start.Queues = Clamp(first, saved.QueuesDurable, end)
+		start.lowerTo(start.Queues, "the consume queues are known to be durable up to here")
+	} else {
 		start.Queues = first
-		require(first, "a consume queue has lost entries")
+		start.lowerTo(first, "a consume queue has lost entries")
 	}
-	require(start.Queues, "the consume queues are known to be durable up to here")
+
 	start.Dispatch = start.Queues
 	if d.Index {
 		indexed := Clamp(first, d.indexed(), end)
 		start.Dispatch = min(start.Dispatch, indexed)
-		require(indexed, "the index ends here")
+		start.lowerTo(indexed, "the index ends here")
 	}
-	delays := Clamp(first, p.DelaysSaved, end)
-	if !d.DelaysComplete {
-		delays = first
+
+	delays := first
+	if d.DelaysComplete {
+		delays = Clamp(first, saved.DelaysSaved, end)
 	}
-	require(delays, "the delivery progress of delayed messages was saved up to here")
-	for start.File < len(d.Heads)-1 && d.Heads[start.File].End <= need {
+	start.lowerTo(delays, "the delivery progress of delayed messages was saved up to here")
+
+	for start.File < len(d.Heads)-1 && d.Heads[start.File].End <= start.Offset {
 		start.File++
 	}
-	start.Offset = need
-	start.Reason = reason
 	return start
+}
+
+// lowerTo makes the verification start at offset, unless it already starts there or earlier.
+func (s *Start) lowerTo(offset int64, reason string) {
+	if offset < s.Offset {
+		s.Offset = offset
+		s.Reason = reason
+	}
 }
 
 // indexed returns the log offset below which the index has all keys. If the index still ends where
