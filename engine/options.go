@@ -14,10 +14,79 @@ import (
 // default configuration "tuned". Sizes are in bytes. A duration must be at least one millisecond.
 // In the field comments, "RocketMQ:" names the corresponding broker setting.
 //
+// Most programs need only the first five fields. The next group selects the techniques that the lab
+// compares. The rest is for fine tuning, and for matching the settings of a RocketMQ broker.
+//
 // In error messages, loadgen's --set flag and benchmark study files, option names start with a
 // lower-case letter, as in flushInterval=500ms. A field such as DisableIndex is written as
 // index=off.
 type Options struct {
+	// What most programs set
+
+	// Flush selects whether a put waits until its message is on disk. Default: FlushAsync.
+	// RocketMQ: flushDiskType.
+	Flush FlushMode
+	// MaxLogBytes limits the size of the records in the commit log. Above it, the oldest file is
+	// deleted even if it has not expired, but only if three quarters of the limit remain. Leave
+	// CommitLogFileBytes at zero, or choose at most a quarter of the limit.
+	//
+	// Puts wait if they are faster than deletion. With such sizes, the log's files therefore exceed
+	// the limit by at most three files, including the preallocated one, plus the puts in progress.
+	// The exception is a file that must be kept: for undelivered delayed messages, unconfirmed
+	// messages, a quarantined queue, or readers with DestroyBlocking.
+	//
+	// The consume queues and the index are not counted. They take 20 bytes per message and 21 per
+	// key, plus up to two files for each queue and two for the index. Their files are deleted
+	// shortly after those of the log. Default: no limit.
+	MaxLogBytes int64
+	// FileReserved is the retention time: a commit log file expires when its newest record is older
+	// than this. Downtime and forward jumps of the system clock add to a record's age only after an
+	// hour, so a clock that is briefly wrong does not expire every file. Default: 72h.
+	// RocketMQ: fileReservedTime.
+	FileReserved time.Duration
+	// MemoryBytes is the memory that the store and its page cache can count on. It only determines
+	// the defaults of PopulateWindowBytes and ColdAfterBytes. Default: the memory of the machine or
+	// the cgroup, whichever is less.
+	MemoryBytes int64
+	// Logger receives the store's log messages. Warnings with the same message are limited to 10
+	// per minute, and the number of the others is logged later. Default: warnings and errors go to
+	// slog.Default(), and messages of lower levels are dropped.
+	Logger *slog.Logger
+
+	// The techniques that the lab compares
+
+	// SyncPath selects the system calls that write the commit log to disk. Default: SyncMsync, or
+	// SyncPwrite with FlushSync. RocketMQ: transientStorePoolEnable.
+	SyncPath SyncPath
+	// Allocate selects how a new file gets its disk blocks. Default: AllocateFallocate.
+	Allocate Allocation
+	// Populate selects which pages are faulted in before the writer reaches them.
+	// Default: PopulateWindow, or PopulateNone with SyncPwrite.
+	Populate PopulateMode
+	// WarmUp writes one byte to every page of a new file. RocketMQ: warmMapedFileEnable, which
+	// also implies MemoryLock and AdviseWillNeed.
+	WarmUp bool
+	// MemoryLock locks the current and the next commit log file, and any transient buffers, in
+	// memory with mlock(2). Files that existed before Open are not locked. If RLIMIT_MEMLOCK is too
+	// low, the store logs a warning and continues without the lock.
+	MemoryLock bool
+	// Advise is the madvise(2) hint for commit log files. Default: AdviseHugePage, or AdviseNormal
+	// with FlushSync or SyncPwrite.
+	Advise Advice
+	// ColdRead selects how to read records that are probably not in the page cache; see
+	// ColdAfterBytes. Default: ColdDirect.
+	ColdRead ColdRead
+	// Destroy selects how a deleted file is unmapped and its space released.
+	// Default: DestroyBackground.
+	Destroy DestroyMode
+	// MaxMappedQueues is the number of consume queues that may keep their files open and mapped.
+	// The others collect new entries in memory and write them in batches. A queue that is idle for
+	// FlushConsumeQueueThoroughInterval gives up its place. With [AllQueues] or ConsumeQueueExt,
+	// every queue that has been used stays mapped, as in RocketMQ, whatever the limits of the
+	// process. Otherwise all stores of the process together map at most as many queues as a quarter
+	// of RLIMIT_NOFILE or vm.max_map_count. Default: 256.
+	MaxMappedQueues int
+
 	// Commit log
 
 	// CommitLogFileBytes is the size of each commit log file. It cannot change once the directory
@@ -46,12 +115,6 @@ type Options struct {
 
 	// Durability
 
-	// Flush selects whether a put waits until its message is on disk. Default: FlushAsync.
-	// RocketMQ: flushDiskType.
-	Flush FlushMode
-	// SyncPath selects the system calls that write the commit log to disk. Default: SyncMsync, or
-	// SyncPwrite with FlushSync. RocketMQ: transientStorePoolEnable.
-	SyncPath SyncPath
 	// FlushInterval is the time between background flushes of the commit log. It is also flushed
 	// after every 32 MiB, or 16 MiB with little memory. A flush may begin up to an eighth of the
 	// interval late, when the writer has filled a huge page. Default: 500ms.
@@ -80,34 +143,12 @@ type Options struct {
 	// Default: 200ms. RocketMQ: commitIntervalCommitLog.
 	CommitInterval time.Duration
 
-	// Commit log files and the page cache
+	// Page cache
 
-	// MemoryBytes is the memory that the store and its page cache can count on. It only determines
-	// the defaults of PopulateWindowBytes and ColdAfterBytes. Default: the memory of the machine or
-	// the cgroup, whichever is less.
-	MemoryBytes int64
-	// Allocate selects how a new file gets its disk blocks. Default: AllocateFallocate.
-	Allocate Allocation
-	// Populate selects which pages are faulted in before the writer reaches them.
-	// Default: PopulateWindow, or PopulateNone with SyncPwrite.
-	Populate PopulateMode
 	// PopulateWindowBytes limits how far ahead of the writer pages are faulted in with
 	// PopulateWindow. The default is 1/16 of the smaller of the file size and MemoryBytes, but at
 	// least 16 MiB and at most 64 MiB.
 	PopulateWindowBytes int64
-	// WarmUp writes one byte to every page of a new file. RocketMQ: warmMapedFileEnable, which
-	// also implies MemoryLock and AdviseWillNeed.
-	WarmUp bool
-	// MemoryLock locks the current and the next commit log file, and any transient buffers, in
-	// memory with mlock(2). Files that existed before Open are not locked. If RLIMIT_MEMLOCK is too
-	// low, the store logs a warning and continues without the lock.
-	MemoryLock bool
-	// Advise is the madvise(2) hint for commit log files. Default: AdviseHugePage, or AdviseNormal
-	// with FlushSync or SyncPwrite.
-	Advise Advice
-	// ColdRead selects how to read records that are probably not in the page cache; see
-	// ColdAfterBytes. Default: ColdDirect.
-	ColdRead ColdRead
 	// ColdAfterBytes is the distance from the end of the commit log beyond which a record is cold,
 	// that is, assumed not to be in the page cache. With ColdDirect, records become cold at as
 	// little as half that distance while free memory is short, or an eighth next to a large index.
@@ -140,13 +181,6 @@ type Options struct {
 	// files. They are also flushed as the commit log grows.
 	// Default: 1m. RocketMQ: flushConsumeQueueThoroughInterval.
 	FlushConsumeQueueThoroughInterval time.Duration
-	// MaxMappedQueues is the number of consume queues that may keep their files open and mapped.
-	// The others collect new entries in memory and write them in batches. A queue that is idle for
-	// FlushConsumeQueueThoroughInterval gives up its place. With [AllQueues] or ConsumeQueueExt,
-	// every queue that has been used stays mapped, as in RocketMQ, whatever the limits of the
-	// process. Otherwise all stores of the process together map at most as many queues as a quarter
-	// of RLIMIT_NOFILE or vm.max_map_count. Default: 256.
-	MaxMappedQueues int
 	// DelayLevels lists the delays of delayed messages, starting with level 1, in the form
 	// "1s 5m 2h 3d". Default: message.DefaultDelayLevels. RocketMQ: messageDelayLevel.
 	DelayLevels string
@@ -171,27 +205,9 @@ type Options struct {
 
 	// Retention. The commit log file that is being written is never deleted.
 
-	// FileReserved is the retention time: a commit log file expires when its newest record is older
-	// than this. Downtime and forward jumps of the system clock add to a record's age only after an
-	// hour, so a clock that is briefly wrong does not expire every file. Default: 72h.
-	// RocketMQ: fileReservedTime.
-	FileReserved time.Duration
 	// DeleteWhen lists the hours of the day, in local time, during which expired files are deleted,
 	// in the form "02;14". Default: "04". RocketMQ: deleteWhen.
 	DeleteWhen string
-	// MaxLogBytes limits the size of the records in the commit log. Above it, the oldest file is
-	// deleted even if it has not expired, but only if three quarters of the limit remain. Leave
-	// CommitLogFileBytes at zero, or choose at most a quarter of the limit.
-	//
-	// Puts wait if they are faster than deletion. With such sizes, the log's files therefore exceed
-	// the limit by at most three files, including the preallocated one, plus the puts in progress.
-	// The exception is a file that must be kept: for undelivered delayed messages, unconfirmed
-	// messages, a quarantined queue, or readers with DestroyBlocking.
-	//
-	// The consume queues and the index are not counted. They take 20 bytes per message and 21 per
-	// key, plus up to two files for each queue and two for the index. Their files are deleted
-	// shortly after those of the log. Default: no limit.
-	MaxLogBytes int64
 	// DiskMaxUsedPercent is the disk usage above which expired files are deleted at any hour. Usage
 	// is what df reports, except that space which the commit log has reserved counts as free, up to
 	// the amount that is really free. Default: 75. RocketMQ: diskMaxUsedSpaceRatio.
@@ -218,9 +234,6 @@ type Options struct {
 	// DeleteFileInterval is the pause between two deletions within a retention pass.
 	// Default: 100ms. RocketMQ: deleteCommitLogFilesInterval.
 	DeleteFileInterval time.Duration
-	// Destroy selects how a deleted file is unmapped and its space released.
-	// Default: DestroyBackground.
-	Destroy DestroyMode
 	// DestroyForceAfter is how long readers may hold a deleted file. After that its disk space is
 	// released and the readers' bytes read as zeros. Default: 2m.
 	// RocketMQ: destroyMapedFileIntervalForcibly.
@@ -239,12 +252,8 @@ type Options struct {
 	// RocketMQ: checkCRCOnRecover.
 	DisableRecoverCRC bool
 
-	// Logging and callbacks. A callback may be nil. It must not block or call the store.
+	// Callbacks. A callback may be nil. It must not block or call the store.
 
-	// Logger receives the store's log messages. Warnings with the same message are limited to 10
-	// per minute, and the number of the others is logged later. Default: warnings and errors go to
-	// slog.Default(), and messages of lower levels are dropped.
-	Logger *slog.Logger
 	// OnArrived reports that the message at a queue offset can be read, so that a server can answer
 	// the consumers that wait for that queue. The topic's bytes are valid only during the call. The
 	// dispatcher calls it, never concurrently, and may call it for messages that Open dispatches.

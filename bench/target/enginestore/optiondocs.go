@@ -2,11 +2,22 @@ package enginestore
 
 // optionDocs has the help text of each option that can be set by name.
 var optionDocs = map[string]string{
+	"memoryBytes":         "The memory from which the defaults of populateWindowBytes and coldAfterBytes are derived.",
+
+	"syncPath":              "How records reach the disk: through the mapping (msync) or through transient buffers (pwrite).",
+	"allocate":            "How a new commit log file gets its disk blocks.",
+	"populate":            "Which commit log pages are faulted in before the writer reaches them.",
+	"warmUp":              "Writes one byte to every page of a new commit log file.",
+	"memoryLock":          "Locks the current and the next commit log file in memory with mlock.",
+	"advise":              "The madvise hint for commit log files. Without warmUp or memoryLock, hugepage applies only at high write rates.",
+	"coldRead":            "How old records are read: with direct I/O, which keeps them out of the page cache (direct), or by page fault (fault).",
+	"destroy":            "How a deleted file is unmapped and its space released. RocketMQ behaves like blocking.",
+	"maxMappedQueues":                   "Number of consume queues that keep their files mapped; the others are written in batches. 2147483647 keeps all queues mapped, as RocketMQ does.",
+
 	"maxBodyBytes":       "Size of the largest message body that a put accepts.",
 	"appendCRC":          "Ends each record with a checksum of the whole record, not only of its body.",
 	"appendStallTimeout": "How long one append may hold the append lock before other puts are rejected.",
 
-	"syncPath":              "How records reach the disk: through the mapping (msync) or through transient buffers (pwrite).",
 	"flushInterval":         "Time between background flushes of the commit log. It is also flushed after every 32 MiB.",
 	"flushLeastPages":       "Minimum number of dirty 4 KiB pages for a background flush to run.",
 	"flushThoroughInterval": "Time between background flushes that ignore flushLeastPages.",
@@ -16,21 +27,13 @@ var optionDocs = map[string]string{
 	"transientBufferBytes": "Size of each buffer that collects records with syncPath=pwrite.",
 	"commitInterval":       "Time between writes of the transient buffers to the file in an asynchronous workload.",
 
-	"allocate":            "How a new commit log file gets its disk blocks.",
-	"populate":            "Which commit log pages are faulted in before the writer reaches them.",
 	"populateWindowBytes": "Limit on how far ahead of the writer populate=window faults pages in. The distance follows the write rate.",
-	"warmUp":              "Writes one byte to every page of a new commit log file.",
-	"memoryLock":          "Locks the current and the next commit log file in memory with mlock.",
-	"advise":              "The madvise hint for commit log files. Without warmUp or memoryLock, hugepage applies only at high write rates.",
-	"memoryBytes":         "The memory from which the defaults of populateWindowBytes and coldAfterBytes are derived.",
-	"coldRead":            "How old records are read: with direct I/O, which keeps them out of the page cache (direct), or by page fault (fault).",
 	"coldAfterBytes":      "Distance from the end of the commit log beyond which records are assumed not to be in the page cache.",
 
 	"consumeQueueFileBytes":             "Size of each consume queue file, rounded up to a multiple of the 20-byte entry.",
 	"consumeQueueExt":                   "Stores each message's store time, tags code and filter bitmap in extension files alongside its queue.",
 	"consumeQueueExtFileBytes":          "Size of each consume queue extension file.",
 	"flushIntervalConsumeQueue":         "Time between flushes of the consume queue files that have at least 128 KiB of new entries.",
-	"maxMappedQueues":                   "Number of consume queues that keep their files mapped; the others are written in batches. 2147483647 keeps all queues mapped, as RocketMQ does.",
 	"flushConsumeQueueThoroughInterval": "Longest time between flushes of all consume queue files. They are also flushed as the commit log grows.",
 
 	"index":      "Indexes messages by key.",
@@ -40,7 +43,6 @@ var optionDocs = map[string]string{
 
 	"diskWarningPercent": "Disk usage above which puts are rejected.",
 	"cleanInterval":      "Time between retention passes and between checks of disk usage.",
-	"destroy":            "How a deleted file is unmapped and its space released. RocketMQ behaves like blocking.",
 	"destroyForceAfter":  "How long readers may hold a deleted file before its contents are replaced with zeros.",
 
 	"onCorruption": "What recovery does if a flushed part of the commit log is corrupt or missing.",
