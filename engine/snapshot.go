@@ -4,6 +4,10 @@ import (
 	"fmt"
 	"slices"
 	"time"
+
+	"commitlab/engine/internal/commitlog"
+	"commitlab/engine/internal/recovery"
+	"commitlab/engine/internal/waits"
 )
 
 // A Snapshot holds a store's counters and state at one moment, for monitoring and reports. It can
@@ -193,4 +197,118 @@ func (s *Store) retentionSnapshot() RetentionSnapshot {
 		r.PutRejection = err.Error()
 	}
 	return r
+}
+
+// A Timing sums up one kind of event since [Open]. An event counts when it ends. Concurrent events
+// each count in full, so Total can grow faster than the clock. In JSON, durations are nanoseconds.
+type Timing struct {
+	Count   int64         `json:"count"`
+	Total   time.Duration `json:"totalNs"`
+	Longest time.Duration `json:"longestNs"`
+}
+
+// PutWaits says why puts have waited, including those that then failed. A batch counts as one put,
+// and so does the append of a delayed message that is due. One put can wait several times, but its
+// waits do not overlap. Time in the kernel, such as a page fault of the append, is not included.
+type PutWaits struct {
+	// FlushBacklog and DispatchBacklog are waits because too much of the log was unflushed or
+	// undispatched. Checkpoint is the wait for a slow sync of the queues or the checkpoint, and
+	// Retention that for the deletion of old files. If the cause changes among these four during a
+	// wait, the whole wait counts for the last one.
+	FlushBacklog    Timing `json:"flushBacklog"`
+	DispatchBacklog Timing `json:"dispatchBacklog"`
+	Checkpoint      Timing `json:"checkpoint"`
+	Retention       Timing `json:"retention"`
+
+	// Lock is the wait for other appends. A put first spins briefly, which is not counted.
+	Lock Timing `json:"lock"`
+
+	// A put holds the lock during these three waits, so other puts meanwhile wait for Lock.
+	NextFile   Timing `json:"nextFile"`   // for the creation of the next commit log file
+	DiskBlocks Timing `json:"diskBlocks"` // for the allocation of space in the current file
+	Buffer     Timing `json:"buffer"`     // for a free transient buffer, with SyncPwrite
+
+	// Flush is the wait after the append until the message is on disk, with FlushSync.
+	Flush Timing `json:"flush"`
+}
+
+func putWaits(c *waits.Counters) PutWaits {
+	return PutWaits{
+		FlushBacklog:    Timing(c[waits.FlushBacklog].Timing()),
+		DispatchBacklog: Timing(c[waits.DispatchBacklog].Timing()),
+		Checkpoint:      Timing(c[waits.Checkpoint].Timing()),
+		Retention:       Timing(c[waits.Retention].Timing()),
+		Lock:            Timing(c[waits.Lock].Timing()),
+		NextFile:        Timing(c[waits.NextFile].Timing()),
+		DiskBlocks:      Timing(c[waits.DiskBlocks].Timing()),
+		Buffer:          Timing(c[waits.Buffer].Timing()),
+		Flush:           Timing(c[waits.Flush].Timing()),
+	}
+}
+
+// A Recovery reports what [Open] found in the directory and how it recovered the store. It is part
+// of a [Snapshot]. Offsets are commit log offsets.
+type Recovery struct {
+	// Clean reports that the store had been shut down cleanly.
+	Clean bool `json:"clean"`
+	// Reason explains why verification started at StartOffset.
+	Reason string `json:"reason"`
+	// Duration is how long it took to load and verify the files, and to dispatch records again.
+	Duration time.Duration `json:"durationNs"`
+
+	// StartOffset is the log offset at which the verification started. EndOffset is the end of the
+	// log.
+	StartOffset int64 `json:"startOffset"`
+	EndOffset   int64 `json:"endOffset"`
+	// Files is the total number of log files. FilesScanned, BytesScanned and RecordsScanned give
+	// the amount that was verified.
+	Files          int   `json:"files"`
+	FilesScanned   int   `json:"filesScanned"`
+	BytesScanned   int64 `json:"bytesScanned"`
+	RecordsScanned int64 `json:"recordsScanned"`
+
+	// DispatchOffset is the offset from which records were dispatched again to complete the queues
+	// and the index. RecordsDispatched is the number of those records.
+	DispatchOffset    int64 `json:"dispatchOffset"`
+	RecordsDispatched int64 `json:"recordsDispatched"`
+	// Queues is the number of consume queues that were found.
+	Queues int `json:"queues"`
+
+	// Skipped lists all corrupt ranges of the log that the store skips. NewlySkipped is the number
+	// of them that this recovery found.
+	Skipped      []LogRange `json:"skipped,omitempty"`
+	NewlySkipped int        `json:"newlySkipped"`
+}
+
+// A LogRange is the half-open range [From, To) of commit log offsets.
+type LogRange struct {
+	From int64 `json:"from"`
+	To   int64 `json:"to"`
+}
+
+func newRecovery(opener *recovery.Opener, duration time.Duration) Recovery {
+	r := opener.Report
+	return Recovery{
+		Clean:             r.Clean,
+		Reason:            r.Reason,
+		Duration:          duration,
+		StartOffset:       r.StartOffset,
+		EndOffset:         opener.End.Offset,
+		Files:             r.Files,
+		FilesScanned:      r.FilesScanned,
+		BytesScanned:      r.BytesScanned,
+		RecordsScanned:    r.RecordsScanned,
+		DispatchOffset:    r.DispatchOffset,
+		RecordsDispatched: r.RecordsDispatched,
+		Queues:            r.Queues,
+		Skipped:           logRanges(r.Skipped),
+		NewlySkipped:      r.NewlySkipped,
+	}
+}
+
+func logRanges(ranges commitlog.Ranges) (all []LogRange) {
+	for _, r := range ranges {
+		all = append(all, LogRange(r))
+	}
+	return all
 }

@@ -1,0 +1,126 @@
+package engine
+
+import (
+	"fmt"
+	"time"
+
+	"commitlab/engine/internal/retention"
+	"commitlab/engine/internal/segment"
+	"commitlab/engine/message"
+)
+
+// Deleted reports how much of the commit log DeleteExpired removed.
+type Deleted struct {
+	Files int   `json:"files"` // number of commit log files
+	Bytes int64 `json:"bytes"`
+}
+
+// DeleteExpired deletes the commit log files that are older than Options.FileReserved now,
+// regardless of Options.DeleteWhen. It also deletes the consume queue and index files that point
+// only to those files.
+//
+// One call deletes at most 200 commit log files and pauses for Options.DeleteFileInterval after
+// each. It stops early while 32 deleted files are waiting to be unmapped; call it again to
+// continue. When it returns, the deleted messages can no longer be read. Options.Destroy determines
+// when their disk space is freed.
+func (s *Store) DeleteExpired() (Deleted, error) {
+	files, err := s.cleaner.DeleteExpired()
+	if err != nil {
+		err = fmt.Errorf("delete expired files: %w", err)
+	}
+	return Deleted{Files: files, Bytes: int64(files) * s.opt.CommitLogFileBytes}, err
+}
+
+// DeleteOldest deletes the oldest commit log file now, whatever its age, if it ends at or before
+// the log offset limit. It is for a program that has its own retention policy. It returns the
+// offset at which the oldest file on disk then starts. Options.Destroy determines when the space is
+// freed.
+//
+// The file is kept, which is not an error, if it is being written, is not yet flushed and
+// dispatched, or holds undelivered delayed messages (see Options.DisableKeepDelayed), and while 32
+// deleted files are waiting to be unmapped. With DestroyBlocking, a file that readers hold only
+// becomes unreadable, and a later call or retention pass deletes it.
+//
+// The index and consume queue files that point only to deleted records are deleted too: those of up
+// to 10 queues during the call, and the others in the background.
+func (s *Store) DeleteOldest(limit int64) (start int64, err error) {
+	start, err = s.cleaner.DeleteOldest(limit)
+	if err != nil {
+		return 0, fmt.Errorf("delete the oldest file: %w", err)
+	}
+	return start, nil
+}
+
+// DeleteTopic deletes all queues of a topic. Afterwards Get reports [NoMessageInQueue] for them,
+// and never returns a message that was put before the call. Results that readers still hold remain
+// valid. Deleting an unknown topic is not an error.
+//
+// Removing thousands of queues takes seconds, during which other topics continue. Messages that are
+// put to the topic meanwhile become readable afterwards.
+//
+// Delayed messages that wait for the topic are never delivered, not even to their light queues. If
+// the topic is a light queue, they are delivered to their other queues only.
+//
+// The messages stay in the commit log until retention deletes their files, and until then At and
+// Query still find them. The deletion is saved in the store directory, so recovery does not bring
+// the queues back.
+//
+// Putting a message to the topic later creates its queue again. Queue offsets continue where they
+// left off, so that no offset is used twice. This holds as long as the store stays open or the
+// commit log still reaches back to the deletion.
+//
+// The error is [ErrIllegalMessage] for a system topic, [ErrNoDispatch] or [ErrClosing]. If files
+// cannot be removed, DeleteTopic returns that error and may be called again; the store also retries
+// after each retention pass. Until a retry succeeds, new messages of the topic do not appear in its
+// queues.
+func (s *Store) DeleteTopic(topic string) error {
+	if s.dispatch == nil {
+		return fmt.Errorf("delete topic %s: %w", topic, ErrNoDispatch)
+	}
+	if isSystemTopic(topic) {
+		return fmt.Errorf("delete topic %s: %w: a system topic cannot be deleted", topic, ErrIllegalMessage)
+	}
+	if err := s.cleaner.DeleteTopic(topic); err != nil {
+		return fmt.Errorf("delete topic %s: %w", topic, err)
+	}
+	if err := s.dispatch.RemoveQueues(topic); err != nil {
+		return fmt.Errorf("delete topic %s: %w", topic, err)
+	}
+	return nil
+}
+
+// isSystemTopic reports whether a topic is reserved for delayed or transactional messages.
+func isSystemTopic(topic string) bool {
+	return topic == message.ScheduleTopic || topic == message.HalfTopic
+}
+
+// A DestroyPhase describes one phase of deleting a file; see Options.OnDestroy.
+type DestroyPhase struct {
+	Path     string // path of the file before it was deleted
+	Name     string // one of the Phase constants
+	Start    time.Time
+	Duration time.Duration
+	Paused   time.Duration // the part of a PhaseClose spent in the pauses of a gradual truncation
+	Bytes    int64         // size of the file
+}
+
+// These are the values of DestroyPhase.Name. PhaseSync occurs only for commit log files, only if
+// dispatch is enabled, and again if the deletion has to be retried.
+const (
+	PhaseSync    = retention.PhaseSync  // making the next offsets of the queues durable
+	PhaseWait    = segment.PhaseWait    // waiting for the last reader to release the file
+	PhaseUnlink  = segment.PhaseUnlink  // unlinking the file
+	PhaseReplace = segment.PhaseReplace // replacing the pages that readers still hold with zeros
+	PhaseUnmap   = segment.PhaseUnmap   // unmapping the file
+	PhaseClose   = segment.PhaseClose   // closing the file, which frees its disk blocks
+	PhaseTotal   = segment.PhaseTotal   // from the first attempt, after PhaseSync, to the last phase
+)
+
+// destroyObserver adapts OnDestroy to the internal type. It returns nil if OnDestroy is nil.
+func (o Options) destroyObserver() func(segment.DestroyPhase) {
+	report := o.OnDestroy
+	if report == nil {
+		return nil
+	}
+	return func(s segment.DestroyPhase) { report(DestroyPhase(s)) }
+}
