@@ -26,7 +26,9 @@ func logOf(t *testing.T, records string) map[commitlog.QueueKey]commitlog.Span {
 
 func TestFindDeletions(t *testing.T) {
 	type queues = map[commitlog.QueueKey]commitlog.Range
-	t0, t1, other := commitlog.QueueKey{Topic: "t"}, commitlog.QueueKey{Topic: "t", ID: 1}, commitlog.QueueKey{Topic: "o"}
+	t0 := commitlog.QueueKey{Topic: "t"}
+	t1 := commitlog.QueueKey{Topic: "t", ID: 1}
+	other := commitlog.QueueKey{Topic: "o"}
 	covers := func(from, to int64) commitlog.Range { return commitlog.Range{From: from, To: to} }
 	rocketMQ := storedir.Checkpoint{CommitLogMs: 1}
 	own := storedir.Checkpoint{CommitLogMs: 1, Positions: storedir.Positions{Known: true}}
@@ -41,7 +43,12 @@ func TestFindDeletions(t *testing.T) {
 		{"restart after a stale queue", "t/0:0 t/0:1 t/0:0", Evidence{Queues: queues{t0: covers(0, 20)}}, "t/0<20"},
 		{"corrupt queue offset", "t/0:0 t/0:1 t/0:0", Evidence{Queues: queues{t0: covers(0, 30)}}, ""},
 		{"offset repeated after a crash", "t/0:0 t/0:1 t/0:1", Evidence{}, ""},
-		{"restart after a recorded deletion", "t/1:0 t/0:0 t/1:1 t/0:0", Evidence{Known: storedir.DeletedTopics{"t": {Before: 20}}}, ""},
+		{
+			name: "restart after a recorded deletion",
+			log:  "t/1:0 t/0:0 t/1:1 t/0:0",
+			e:    Evidence{Known: storedir.DeletedTopics{"t": {Before: 20}}},
+			want: "",
+		},
 		{"light queue", "%LMQ%l/0:3 %LMQ%l/0:0", Evidence{}, "%LMQ%l/0<10"},
 
 		{"fewer queues", "t/1:0 t/0:0 t/1:1 t/0:0", Evidence{}, "t/0<20 t/1<30"},
@@ -50,17 +57,52 @@ func TestFindDeletions(t *testing.T) {
 		{"an idle queue with entries", "t/1:0 t/0:0 t/0:0", Evidence{Queues: queues{t1: covers(0, 10)}}, "t/0<20"},
 		{"a queue that continues", "t/2:0 t/1:0 t/0:0 t/0:0 t/1:1", Evidence{}, "t/0<30"},
 
-		{"removed", "t/0:0 o/0:0", Evidence{Clean: true, Saved: rocketMQ, Queues: queues{other: covers(10, 20)}}, "t/0<10"},
-		{"lost by this engine", "t/0:0 o/0:0", Evidence{Clean: true, Saved: own, Queues: queues{other: covers(10, 20)}, Listed: onlyOther}, ""},
-		{"lost with the checkpoint", "t/0:0 o/0:0", Evidence{Clean: true, Queues: queues{other: covers(10, 20)}, Listed: onlyOther}, ""},
+		{
+			name: "removed",
+			log:  "t/0:0 o/0:0",
+			e:    Evidence{Clean: true, Saved: rocketMQ, Queues: queues{other: covers(10, 20)}},
+			want: "t/0<10",
+		},
+		{
+			name: "lost by this engine",
+			log:  "t/0:0 o/0:0",
+			e:    Evidence{Clean: true, Saved: own, Queues: queues{other: covers(10, 20)}, Listed: onlyOther},
+			want: "",
+		},
+		{
+			name: "lost with the checkpoint",
+			log:  "t/0:0 o/0:0",
+			e:    Evidence{Clean: true, Queues: queues{other: covers(10, 20)}, Listed: onlyOther},
+			want: "",
+		},
 		{"lost in a crash", "t/0:0 o/0:0", Evidence{Saved: rocketMQ, Queues: queues{other: covers(10, 20)}}, ""},
-		{"lost files", "t/0:0 o/0:0", Evidence{Clean: true, Saved: rocketMQ, Queues: queues{t0: {}, other: covers(10, 20)}}, ""},
+		{
+			name: "lost files",
+			log:  "t/0:0 o/0:0",
+			e:    Evidence{Clean: true, Saved: rocketMQ, Queues: queues{t0: {}, other: covers(10, 20)}},
+			want: "",
+		},
 		{"all lost", "t/0:0 o/0:0", Evidence{Clean: true, Saved: rocketMQ}, ""},
-		{"system topic", "SCHEDULE_TOPIC_XXXX/0:0 o/0:0", Evidence{Clean: true, Saved: rocketMQ, Queues: queues{other: covers(10, 20)}}, ""},
+		{
+			name: "system topic",
+			log:  "SCHEDULE_TOPIC_XXXX/0:0 o/0:0",
+			e:    Evidence{Clean: true, Saved: rocketMQ, Queues: queues{other: covers(10, 20)}},
+			want: "",
+		},
 
 		{"unlisted", "t/0:0 o/0:0 %LMQ%l/0:0", Evidence{Saved: rocketMQ, Listed: onlyOther}, "t/0<10"},
-		{"unlisted, partly dispatched again", "t/0:0 t/0:1", Evidence{Saved: rocketMQ, Listed: onlyOther, Queues: queues{t0: covers(10, 20)}}, "t/0<10"},
-		{"unlisted, with all entries", "t/0:0 t/0:1", Evidence{Saved: rocketMQ, Listed: onlyOther, Queues: queues{t0: covers(0, 20)}}, ""},
+		{
+			name: "unlisted, partly dispatched again",
+			log:  "t/0:0 t/0:1",
+			e:    Evidence{Saved: rocketMQ, Listed: onlyOther, Queues: queues{t0: covers(10, 20)}},
+			want: "t/0<10",
+		},
+		{
+			name: "unlisted, with all entries",
+			log:  "t/0:0 t/0:1",
+			e:    Evidence{Saved: rocketMQ, Listed: onlyOther, Queues: queues{t0: covers(0, 20)}},
+			want: "",
+		},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			c.e.Log = logOf(t, c.log)

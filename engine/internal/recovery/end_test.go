@@ -30,7 +30,8 @@ func row(from, to int64, sealed bool) commitlog.Run {
 // scansOf returns scans of 100-byte files with the given runs.
 func scansOf(runs ...[]commitlog.Run) (scans []commitlog.FileScan) {
 	for i, r := range runs {
-		scans = append(scans, commitlog.FileScan{Path: string(rune('a' + i)), Base: int64(i) * 100, End: int64(i+1) * 100, Runs: r})
+		base := int64(i) * 100
+		scans = append(scans, commitlog.FileScan{Path: string(rune('a' + i)), Base: base, End: base + 100, Runs: r})
 	}
 	return scans
 }
@@ -56,43 +57,169 @@ func TestFindEnd_DistinguishesTornTailFromCorruption(t *testing.T) {
 		ranges     commitlog.Ranges
 		skipEnd    int64
 	}{
-		{"an empty log", nil, commitlog.History{Durable: -1}, 0, nil, nil, 0},
-		{"all files are missing", nil, commitlog.History{Dir: "log", Durable: 150}, 0, &corruption{0, -1}, nil, 0},
-		{"all records are valid", scansOf(full, rows(row(100, 130, false))), commitlog.History{Durable: 130}, 130, nil, nil, 130},
-		{"the last file is full", scansOf(full), commitlog.History{Durable: 100}, 100, nil, nil, 100},
-		{"a torn tail", scansOf(full, rows(row(100, 130, false))), commitlog.History{Durable: 120}, 130, nil, nil, 130},
-		{"valid records after a torn tail that were never durable",
-			scansOf(full, rows(row(100, 130, false), row(150, 170, false))), commitlog.History{Durable: 130}, 130, nil, nil, 130},
-		{"corruption, records after",
-			scansOf(full, rows(row(100, 130, false), row(150, 170, false))), commitlog.History{Durable: 160}, 0, &corruption{130, 150}, commitlog.Ranges{{From: 130, To: 150}}, 170},
-		{"corruption of the last durable record",
-			scansOf(full, rows(row(100, 130, false))), commitlog.History{Durable: 140}, 0, &corruption{130, -1}, commitlog.Ranges{{From: 130, To: 140}}, 140},
-		{"corruption at the start of a file",
-			scansOf(full, rows(row(100, 100, false)), rows(row(200, 250, false))), commitlog.History{Durable: 250}, 0, &corruption{100, 200}, commitlog.Ranges{{From: 100, To: 200}}, 250},
-		{"corruption of a blank",
-			scansOf(rows(row(0, 80, false)), rows(row(100, 150, false))), commitlog.History{Durable: 150}, 0, &corruption{80, 100}, commitlog.Ranges{{From: 80, To: 100}}, 150},
-		{"two corrupt ranges",
-			scansOf(rows(row(0, 20, false), row(40, 80, true)), rows(row(100, 110, false), row(130, 150, false))), commitlog.History{Durable: 150},
-			0, &corruption{20, 40}, commitlog.Ranges{{From: 20, To: 40}, {From: 110, To: 130}}, 150},
-		{"files are missing at the end", scansOf(full), commitlog.History{Durable: 150}, 0, &corruption{100, -1}, nil, 100},
-		{"the clock was set back before the corruption",
-			scansOf(rows(row(0, 90, true)), rows(row(100, 130, false), stale)), commitlog.History{Durable: 170}, 0, &corruption{130, 150}, commitlog.Ranges{{From: 130, To: 150}}, 170},
+		{
+			name:    "an empty log",
+			history: commitlog.History{Durable: -1},
+		},
+		{
+			name:       "all files are missing",
+			history:    commitlog.History{Dir: "log", Durable: 150},
+			corruption: &corruption{0, -1},
+		},
+		{
+			name:    "all records are valid",
+			scans:   scansOf(full, rows(row(100, 130, false))),
+			history: commitlog.History{Durable: 130},
+			torn:    130,
+			skipEnd: 130,
+		},
+		{
+			name:    "the last file is full",
+			scans:   scansOf(full),
+			history: commitlog.History{Durable: 100},
+			torn:    100,
+			skipEnd: 100,
+		},
+		{
+			name:    "a torn tail",
+			scans:   scansOf(full, rows(row(100, 130, false))),
+			history: commitlog.History{Durable: 120},
+			torn:    130,
+			skipEnd: 130,
+		},
+		{
+			name:    "valid records after a torn tail that were never durable",
+			scans:   scansOf(full, rows(row(100, 130, false), row(150, 170, false))),
+			history: commitlog.History{Durable: 130},
+			torn:    130,
+			skipEnd: 130,
+		},
+		{
+			name:       "corruption, records after",
+			scans:      scansOf(full, rows(row(100, 130, false), row(150, 170, false))),
+			history:    commitlog.History{Durable: 160},
+			corruption: &corruption{130, 150},
+			ranges:     commitlog.Ranges{{From: 130, To: 150}},
+			skipEnd:    170,
+		},
+		{
+			name:       "corruption of the last durable record",
+			scans:      scansOf(full, rows(row(100, 130, false))),
+			history:    commitlog.History{Durable: 140},
+			corruption: &corruption{130, -1},
+			ranges:     commitlog.Ranges{{From: 130, To: 140}},
+			skipEnd:    140,
+		},
+		{
+			name:       "corruption at the start of a file",
+			scans:      scansOf(full, rows(row(100, 100, false)), rows(row(200, 250, false))),
+			history:    commitlog.History{Durable: 250},
+			corruption: &corruption{100, 200},
+			ranges:     commitlog.Ranges{{From: 100, To: 200}},
+			skipEnd:    250,
+		},
+		{
+			name:       "corruption of a blank",
+			scans:      scansOf(rows(row(0, 80, false)), rows(row(100, 150, false))),
+			history:    commitlog.History{Durable: 150},
+			corruption: &corruption{80, 100},
+			ranges:     commitlog.Ranges{{From: 80, To: 100}},
+			skipEnd:    150,
+		},
+		{
+			name: "two corrupt ranges",
+			scans: scansOf(
+				rows(row(0, 20, false), row(40, 80, true)),
+				rows(row(100, 110, false), row(130, 150, false)),
+			),
+			history:    commitlog.History{Durable: 150},
+			corruption: &corruption{20, 40},
+			ranges:     commitlog.Ranges{{From: 20, To: 40}, {From: 110, To: 130}},
+			skipEnd:    150,
+		},
+		{
+			name:       "files are missing at the end",
+			scans:      scansOf(full),
+			history:    commitlog.History{Durable: 150},
+			corruption: &corruption{100, -1},
+			skipEnd:    100,
+		},
+		{
+			name:       "the clock was set back before the corruption",
+			scans:      scansOf(rows(row(0, 90, true)), rows(row(100, 130, false), stale)),
+			history:    commitlog.History{Durable: 170},
+			corruption: &corruption{130, 150},
+			ranges:     commitlog.Ranges{{From: 130, To: 150}},
+			skipEnd:    170,
+		},
 
-		{"by time: nothing after", scansOf(full, rows(row(100, 130, false))), commitlog.History{Durable: -1, Clean: true}, 130, nil, nil, 130},
-		{"by time: a durable record after",
-			scansOf(full, rows(row(100, 130, false), row(150, 170, false))), commitlog.History{Durable: -1, DurableMs: 16}, 0, &corruption{130, 150}, commitlog.Ranges{{From: 130, To: 150}}, 170},
-		{"by time: the record after may have been durable",
-			scansOf(full, rows(row(100, 130, false), row(150, 170, false))), commitlog.History{Durable: -1, DurableMs: 15}, 0, &corruption{130, 150}, commitlog.Ranges{{From: 130, To: 150}}, 170},
-		{"by time: nothing was ever durable",
-			scansOf(full, rows(row(100, 130, false), row(150, 170, false))), commitlog.History{Durable: -1}, 130, nil, nil, 130},
-		{"by time: clean shutdown, a record after",
-			scansOf(full, rows(row(100, 130, false), row(150, 170, false))), commitlog.History{Durable: -1, Clean: true}, 0, &corruption{130, 150}, commitlog.Ranges{{From: 130, To: 150}}, 170},
-		{"by time: clean shutdown, an older record after", scansOf(full, rows(row(100, 130, false), stale)), commitlog.History{Durable: -1, Clean: true}, 130, nil, nil, 130},
-		{"by time: clean shutdown, a record whose queue offset was reused", scansOf(full, rows(row(100, 130, false), used)), commitlog.History{Durable: -1, Clean: true}, 130, nil, nil, 130},
-		{"by time: the older record is not the last evidence",
-			scansOf(full, rows(row(100, 130, false), stale), rows(row(200, 230, false))), commitlog.History{Durable: -1, Clean: true},
-			0, &corruption{130, 200}, commitlog.Ranges{{From: 130, To: 200}}, 230},
-		{"by time: a blank alone is no evidence", scansOf(full, rows(row(100, 130, false)), rows(row(200, 200, true))), commitlog.History{Durable: -1, Clean: true}, 130, nil, nil, 130},
+		{
+			name:    "by time: nothing after",
+			scans:   scansOf(full, rows(row(100, 130, false))),
+			history: commitlog.History{Durable: -1, Clean: true},
+			torn:    130,
+			skipEnd: 130,
+		},
+		{
+			name:       "by time: a durable record after",
+			scans:      scansOf(full, rows(row(100, 130, false), row(150, 170, false))),
+			history:    commitlog.History{Durable: -1, DurableMs: 16},
+			corruption: &corruption{130, 150},
+			ranges:     commitlog.Ranges{{From: 130, To: 150}},
+			skipEnd:    170,
+		},
+		{
+			name:       "by time: the record after may have been durable",
+			scans:      scansOf(full, rows(row(100, 130, false), row(150, 170, false))),
+			history:    commitlog.History{Durable: -1, DurableMs: 15},
+			corruption: &corruption{130, 150},
+			ranges:     commitlog.Ranges{{From: 130, To: 150}},
+			skipEnd:    170,
+		},
+		{
+			name:    "by time: nothing was ever durable",
+			scans:   scansOf(full, rows(row(100, 130, false), row(150, 170, false))),
+			history: commitlog.History{Durable: -1},
+			torn:    130,
+			skipEnd: 130,
+		},
+		{
+			name:       "by time: clean shutdown, a record after",
+			scans:      scansOf(full, rows(row(100, 130, false), row(150, 170, false))),
+			history:    commitlog.History{Durable: -1, Clean: true},
+			corruption: &corruption{130, 150},
+			ranges:     commitlog.Ranges{{From: 130, To: 150}},
+			skipEnd:    170,
+		},
+		{
+			name:    "by time: clean shutdown, an older record after",
+			scans:   scansOf(full, rows(row(100, 130, false), stale)),
+			history: commitlog.History{Durable: -1, Clean: true},
+			torn:    130,
+			skipEnd: 130,
+		},
+		{
+			name:    "by time: clean shutdown, a record whose queue offset was reused",
+			scans:   scansOf(full, rows(row(100, 130, false), used)),
+			history: commitlog.History{Durable: -1, Clean: true},
+			torn:    130,
+			skipEnd: 130,
+		},
+		{
+			name:       "by time: the older record is not the last evidence",
+			scans:      scansOf(full, rows(row(100, 130, false), stale), rows(row(200, 230, false))),
+			history:    commitlog.History{Durable: -1, Clean: true},
+			corruption: &corruption{130, 200},
+			ranges:     commitlog.Ranges{{From: 130, To: 200}},
+			skipEnd:    230,
+		},
+		{
+			name:    "by time: a blank alone is no evidence",
+			scans:   scansOf(full, rows(row(100, 130, false)), rows(row(200, 200, true))),
+			history: commitlog.History{Durable: -1, Clean: true},
+			torn:    130,
+			skipEnd: 130,
+		},
 	} {
 		e, err := FindEnd(c.scans, c.history, Reject)
 		var d *commitlog.CorruptionError
@@ -102,19 +229,24 @@ func TestFindEnd_DistinguishesTornTailFromCorruption(t *testing.T) {
 				t.Errorf("%s: ends at %d, skipped %v, %v; want the end at %d", c.name, e.Offset, e.Skipped, err, c.torn)
 			}
 		case !errors.As(err, &d) || d.Offset != c.corruption.at || d.NextValid != c.corruption.next || d.File == "":
-			t.Errorf("%s: got %v, want corruption at %d, a record at %d", c.name, err, c.corruption.at, c.corruption.next)
+			t.Errorf("%s: got %v, want corruption at %d, a record at %d",
+				c.name, err, c.corruption.at, c.corruption.next)
 		}
 		e, err = FindEnd(c.scans, c.history, Truncate)
 		end := c.torn
+		corruptions := 0
 		if c.corruption != nil {
 			end = c.corruption.at
+			corruptions = 1
 		}
-		if err != nil || e.Offset != end || len(e.Skipped) > 0 || len(e.Corruptions) != min(len(e.Corruptions), 1) || (len(e.Corruptions) == 1) != (c.corruption != nil) {
-			t.Errorf("%s, truncate: ends at %d, skipped %v, corruptions %v, %v; want the end at %d", c.name, e.Offset, e.Skipped, e.Corruptions, err, end)
+		if err != nil || e.Offset != end || len(e.Skipped) > 0 || len(e.Corruptions) != corruptions {
+			t.Errorf("%s, truncate: ends at %d, skipped %v, corruptions %v, %v; want the end at %d",
+				c.name, e.Offset, e.Skipped, e.Corruptions, err, end)
 		}
 		e, err = FindEnd(c.scans, c.history, Skip)
 		if err != nil || e.Offset != c.skipEnd || !slices.Equal(e.Skipped, c.ranges) {
-			t.Errorf("%s, skip: ends at %d, skipped %v, %v; want the end at %d, skipped %v", c.name, e.Offset, e.Skipped, err, c.skipEnd, c.ranges)
+			t.Errorf("%s, skip: ends at %d, skipped %v, %v; want the end at %d, skipped %v",
+				c.name, e.Offset, e.Skipped, err, c.skipEnd, c.ranges)
 		}
 		if c.corruption == nil || c.skipEnd == c.corruption.at {
 			continue
@@ -124,8 +256,10 @@ func TestFindEnd_DistinguishesTornTailFromCorruption(t *testing.T) {
 		h.Skipped = e.Skipped
 		for _, policy := range []string{Reject, Skip, Truncate} {
 			again, err := FindEnd(c.scans, h, policy)
-			if err != nil || again.Offset != e.Offset || !slices.Equal(again.Skipped, e.Skipped) || len(again.Corruptions) > 0 {
-				t.Errorf("%s, %s after it was skipped: ends at %d, skipped %v, corruptions %v, %v", c.name, policy, again.Offset, again.Skipped, again.Corruptions, err)
+			same := again.Offset == e.Offset && slices.Equal(again.Skipped, e.Skipped)
+			if err != nil || !same || len(again.Corruptions) > 0 {
+				t.Errorf("%s, %s after it was skipped: ends at %d, skipped %v, corruptions %v, %v",
+					c.name, policy, again.Offset, again.Skipped, again.Corruptions, err)
 			}
 		}
 	}

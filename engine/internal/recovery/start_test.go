@@ -23,10 +23,13 @@ func TestFindStart_CoversEverythingThatMayBeMissing(t *testing.T) {
 	// sound is a killed store whose log, queues, index and delay progress are all durable up to the
 	// middle of file 4.
 	sound := Directory{
-		Heads: six, Rule: Durable, Dispatch: true, QueuesComplete: true, Index: true, IndexEnd: 1470, DelaysComplete: true,
+		Heads: six, Rule: Durable, Dispatch: true, QueuesComplete: true,
+		Index: true, IndexEnd: 1470, DelaysComplete: true,
 		Saved: storedir.Checkpoint{
 			CommitLogMs: 53_000, ConsumeQueueMs: 48_000, IndexMs: 20_000,
-			Positions: storedir.Positions{Known: true, LogDurable: 1450, QueuesDurable: 1480, Indexed: 1490, IndexEnd: 1420, DelaysSaved: 1500},
+			Positions: storedir.Positions{
+				Known: true, LogDurable: 1450, QueuesDurable: 1480, Indexed: 1490, IndexEnd: 1420, DelaysSaved: 1500,
+			},
 		},
 	}
 	for _, c := range []struct {
@@ -38,7 +41,10 @@ func TestFindStart_CoversEverythingThatMayBeMissing(t *testing.T) {
 	}{
 		{"the log was durable up to a place", func(*Directory) {}, 4, 1470, 1480},
 		{"nothing is known", func(d *Directory) { d.Saved.Positions = storedir.Positions{} }, 0, 1000, 1000},
-		{"nothing is known of a clean store", func(d *Directory) { d.Clean, d.Saved.Positions = true, storedir.Positions{} }, 0, 1000, 1000},
+		{"nothing is known of a clean store", func(d *Directory) {
+			d.Clean = true
+			d.Saved.Positions = storedir.Positions{}
+		}, 0, 1000, 1000},
 		{"the queues lag", func(d *Directory) { d.Saved.Positions.QueuesDurable = 1250 }, 2, 1250, 1250},
 		{"queues were never durable", func(d *Directory) { d.Saved.Positions.QueuesDurable = 0 }, 0, 1000, 1000},
 		{"a queue is missing entries", func(d *Directory) { d.QueuesComplete = false }, 0, 1000, 1000},
@@ -51,15 +57,21 @@ func TestFindStart_CoversEverythingThatMayBeMissing(t *testing.T) {
 		{"delays went back", func(d *Directory) { d.DelaysComplete = false }, 0, 1470, 1480},
 		{"without dispatch", func(d *Directory) { d.Dispatch, d.Index = false, false }, 0, 1000, 1000},
 		{"everything durable up to the end", func(d *Directory) {
-			d.Saved.Positions = storedir.Positions{Known: true, LogDurable: 1600, QueuesDurable: 1600, Indexed: 1600, IndexEnd: 1590, DelaysSaved: 1600}
+			d.Saved.Positions = storedir.Positions{
+				Known: true, LogDurable: 1600, QueuesDurable: 1600, Indexed: 1600, IndexEnd: 1590, DelaysSaved: 1600,
+			}
 			d.Clean, d.IndexEnd, d.IndexComplete = true, 1590, true
 		}, 3, 1600, 1600},
 		{"clean shutdown, and the index may have lost a file", func(d *Directory) {
-			d.Saved.Positions = storedir.Positions{Known: true, LogDurable: 1600, QueuesDurable: 1600, Indexed: 1600, IndexEnd: 1590, DelaysSaved: 1600}
+			d.Saved.Positions = storedir.Positions{
+				Known: true, LogDurable: 1600, QueuesDurable: 1600, Indexed: 1600, IndexEnd: 1590, DelaysSaved: 1600,
+			}
 			d.Clean, d.IndexEnd = true, 1590
 		}, 3, 1590, 1600},
 		{"positions before the first file", func(d *Directory) {
-			d.Saved.Positions = storedir.Positions{Known: true, LogDurable: 500, QueuesDurable: 500, Indexed: 500, IndexEnd: 490, DelaysSaved: 500}
+			d.Saved.Positions = storedir.Positions{
+				Known: true, LogDurable: 500, QueuesDurable: 500, Indexed: 500, IndexEnd: 490, DelaysSaved: 500,
+			}
 			d.IndexEnd = 490
 		}, 0, 1000, 1000},
 		{"all files, on demand", func(d *Directory) { d.Rule = First }, 0, 1000, 1000},
