@@ -74,15 +74,17 @@ func (c *batchCutter) Map(f *os.File, length int64, p mmap.Prot) (mmap.Region, e
 // batch goes to another file, or has no page boundary after its first record.
 func (c *batchCutter) aim(batch []message.Message, offset, fileBytes int64) error {
 	pos := offset % fileBytes
-	var ends []int64
 	end := pos
+	var firstEnd int64
 	for i := range batch {
 		plan, err := message.Prepare(&batch[i], message.Limits{})
 		if err != nil {
 			return err
 		}
 		end += int64(plan.Size)
-		ends = append(ends, end)
+		if i == 0 {
+			firstEnd = end
+		}
 	}
 	cut := end - end%int64(os.Getpagesize())
 
@@ -90,7 +92,7 @@ func (c *batchCutter) aim(batch []message.Message, offset, fileBytes int64) erro
 	defer c.mu.Unlock()
 	file := c.files[offset-pos]
 	fits := file != nil && pos > 0 && end < fileBytes
-	if !fits || cut <= ends[0] || file.cut.Load() > 0 {
+	if !fits || cut <= firstEnd || file.cut.Load() > 0 {
 		return nil
 	}
 	file.cut.Store(cut)

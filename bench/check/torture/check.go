@@ -40,13 +40,16 @@ var errSmallLimit = errors.New("the commit log size limit is smaller than the da
 func (c *checker) checkLogStart(maxLogBytes int64) error {
 	log := c.store.Snapshot().CommitLog
 	first := log.MinOffset
-	switch fileBytes := c.store.Options().CommitLogFileBytes; {
+	fileBytes := c.store.Options().CommitLogFileBytes
+	switch {
 	case first < c.ledger.Min || first%fileBytes != 0:
-		c.add("the commit log starts at offset %d, want a file boundary at or after its previous start, %d", first, c.ledger.Min)
+		c.add("the commit log starts at offset %d, want a file boundary at or after its previous start, %d",
+			first, c.ledger.Min)
 	case first > c.ledger.Min && maxLogBytes == 0:
 		c.add("the commit log starts at offset %d, want %d", first, c.ledger.Min)
 	case first > c.ledger.Min && log.AppendedOffset-first < maxLogBytes/2:
-		c.add("retention deleted too much: the commit log covers only [%d, %d), but maxLogBytes is %d", first, log.AppendedOffset, maxLogBytes)
+		c.add("retention deleted too much: the commit log covers only [%d, %d), but maxLogBytes is %d",
+			first, log.AppendedOffset, maxLogBytes)
 	case first > max(c.ledger.Min, c.ledger.end()):
 		return fmt.Errorf("%w: records from offset %d to %d were deleted before they were checked; use a limit above %d bytes",
 			errSmallLimit, c.ledger.end(), first, maxLogBytes)
@@ -62,24 +65,18 @@ const deliveryTimeout = 20 * time.Second
 // nothing more. It returns the records added since the previous check of the store.
 func (c *checker) waitForDeliveries(ctx context.Context) (records []storedRecord, err error) {
 	deadline := time.Now().Add(deliveryTimeout)
-	for next := c.ledger.end(); ; time.Sleep(5 * time.Millisecond) {
+	next := c.ledger.end()
+	for {
 		if err := c.waitForDispatch(ctx, deadline); err != nil {
 			return records, err
 		}
 		var more []storedRecord
-		if more, next, err = c.walk(next); err != nil {
+		more, next, err = c.walk(next)
+		if err != nil {
 			return records, err
 		}
 		records = append(records, more...)
-		undelivered := make(map[int64]bool)
-		for _, r := range records {
-			switch r.Kind {
-			case waiting:
-				undelivered[r.Offset] = true
-			case delivered:
-				delete(undelivered, r.Source)
-			}
-		}
+		undelivered := undeliveredOffsets(records)
 		if len(undelivered) == 0 { // Wait again, because the last delivery may not have been dispatched yet.
 			return records, c.waitForDispatch(ctx, deadline)
 		}
@@ -89,7 +86,23 @@ func (c *checker) waitForDeliveries(ctx context.Context) (records []storedRecord
 			}
 			return records, nil
 		}
+		time.Sleep(5 * time.Millisecond)
 	}
+}
+
+// undeliveredOffsets returns the log offsets of the delayed messages whose delivery is not among the
+// records.
+func undeliveredOffsets(records []storedRecord) map[int64]bool {
+	undelivered := make(map[int64]bool)
+	for _, r := range records {
+		switch r.Kind {
+		case waiting:
+			undelivered[r.Offset] = true
+		case delivered:
+			delete(undelivered, r.Source)
+		}
+	}
+	return undelivered
 }
 
 // waitForDispatch flushes the store and waits until every appended message can be read by queue and
@@ -99,7 +112,8 @@ func (c *checker) waitForDispatch(ctx context.Context, deadline time.Time) error
 		return fmt.Errorf("flush: %w", err)
 	}
 	for {
-		at, end := c.store.Dispatched(), c.store.Snapshot().CommitLog.CommittedOffset
+		at := c.store.Dispatched()
+		end := c.store.Snapshot().CommitLog.CommittedOffset
 		switch {
 		case at >= end:
 			return nil
@@ -125,14 +139,16 @@ func (c *checker) walk(from int64) (records []storedRecord, next int64, err erro
 	fileBytes := c.store.Options().CommitLogFileBytes
 	for at := from; at < log.CommittedOffset; {
 		r, err := c.read(at)
-		switch nextFile := (at/fileBytes + 1) * fileBytes; {
+		nextFile := (at/fileBytes + 1) * fileBytes
+		switch {
 		case err == nil:
 			records = append(records, r)
 			at = r.end()
 		case errors.Is(err, engine.ErrNotFound) && at%fileBytes != 0 && nextFile <= log.CommittedOffset:
 			at = nextFile // skip the blank record that pads the file
 		default:
-			return records, at, fmt.Errorf("cannot read a record at offset %d of the commit log [%d, %d): %w", at, log.MinOffset, log.CommittedOffset, err)
+			return records, at, fmt.Errorf("cannot read a record at offset %d of the commit log [%d, %d): %w",
+				at, log.MinOffset, log.CommittedOffset, err)
 		}
 	}
 	return records, log.CommittedOffset, nil
@@ -162,7 +178,8 @@ func (c *checker) recheck(i int) {
 	switch {
 	case want.Offset < c.ledger.Min:
 		if !errors.Is(err, engine.ErrNotFound) {
-			c.add("%v was deleted (the commit log starts at %d), but reading its offset %d returned %v, want ErrNotFound", want.ID, c.ledger.Min, want.Offset, err)
+			c.add("%v was deleted (the commit log starts at %d), but reading its offset %d returned %v, want ErrNotFound",
+				want.ID, c.ledger.Min, want.Offset, err)
 		}
 		return
 	case err != nil:
@@ -195,15 +212,16 @@ func (c *checker) byQueue(from int, rng *rand.Rand) {
 const sampledEntries = 20
 
 // checkEntries checks that reading the queue offsets [begin, end) returns the expected records in
-// order. The parameter "indexes" gives the position of each of the queue's records in the list of
-// expected records. The queue must report the parameter "oldest" as its first offset and
-// len(indexes) as its next.
+// order. indexes holds the position in the ledger of each record of the queue. The queue must report
+// oldest as its first offset and len(indexes) as its next.
 func (c *checker) checkEntries(queue engine.QueueName, indexes []int, oldest, begin, end int) {
 	for at := begin; at < end; {
 		var result engine.GetResult
 		err := c.store.Get(&result, queue.Topic, queue.ID, int64(at), end-at, nil)
-		if err != nil || result.Status != engine.Found || result.Min != int64(oldest) || result.Max != int64(len(indexes)) {
-			c.add("read of queue %v at offset %d returned status %v, offset range %d to %d, error %v; want range %d to %d", queue, at, result.Status, result.Min, result.Max, err, oldest, len(indexes))
+		rightBounds := result.Min == int64(oldest) && result.Max == int64(len(indexes))
+		if err != nil || result.Status != engine.Found || !rightBounds {
+			c.add("read of queue %v at offset %d returned status %v, offset range %d to %d, error %v; want range %d to %d",
+				queue, at, result.Status, result.Min, result.Max, err, oldest, len(indexes))
 			result.Release()
 			return
 		}
@@ -211,7 +229,8 @@ func (c *checker) checkEntries(queue engine.QueueName, indexes []int, oldest, be
 			view := &result.Messages[i]
 			want := c.ledger.Records[indexes[at]]
 			if view.PhysicalOffset != want.Offset || view.QueueOffset != int64(at) {
-				c.add("reading queue %v at offset %d returned the record at log offset %d with queue offset %d, want the record at log offset %d", queue, at, view.PhysicalOffset, view.QueueOffset, want.Offset)
+				c.add("reading queue %v at offset %d returned the record at log offset %d with queue offset %d, want the record at log offset %d",
+					queue, at, view.PhysicalOffset, view.QueueOffset, want.Offset)
 			}
 			c.counts.ByQueue++
 			at++
@@ -230,7 +249,8 @@ func (c *checker) byTag(queue engine.QueueName, indexes []int, begin int) {
 	var want, got []int64
 	for _, i := range indexes[begin:] {
 		r := c.ledger.Records[i]
-		if value, _ := c.content.message(r.ID).Properties.Get(message.PropertyTags); string(value) == tag {
+		value, _ := c.content.message(r.ID).Properties.Get(message.PropertyTags)
+		if string(value) == tag {
 			want = append(want, r.Offset)
 		}
 	}
@@ -242,14 +262,16 @@ func (c *checker) byTag(queue engine.QueueName, indexes []int, begin int) {
 		}
 		result.Release()
 		if err != nil || result.Next <= at {
-			c.add("read of queue %v at offset %d with a tag filter failed or made no progress: status %v, next offset %d, error %v", queue, at, result.Status, result.Next, err)
+			c.add("read of queue %v at offset %d with a tag filter failed or made no progress: status %v, next offset %d, error %v",
+				queue, at, result.Status, result.Next, err)
 			return
 		}
 		at = result.Next
 	}
 	c.counts.ByTag += int64(len(got))
 	if !slices.Equal(got, want) {
-		c.add("read of queue %v from offset %d with tag %s returned the records at log offsets %v, want %v", queue, begin, tag, got, want)
+		c.add("read of queue %v from offset %d with tag %s returned the records at log offsets %v, want %v",
+			queue, begin, tag, got, want)
 	}
 }
 
@@ -258,14 +280,21 @@ func (c *checker) byTag(queue engine.QueueName, indexes []int, begin int) {
 func (c *checker) byKey(want storedRecord) {
 	properties := c.content.message(want.ID).Properties
 	unique, _ := properties.Get(message.PropertyUniqueKey)
-	if offsets := c.query(want, string(unique), 0, want.StoreMs+1); len(offsets) != 1 || offsets[0] != want.Offset {
-		c.add("%v at log offset %d: a query by its unique key returned the offsets %v, want only this message", want.ID, want.Offset, offsets)
+	offsets := c.query(want, string(unique), 0, want.StoreMs+1)
+	if len(offsets) != 1 || offsets[0] != want.Offset {
+		c.add("%v at log offset %d: a query by its unique key returned the offsets %v, want only this message",
+			want.ID, want.Offset, offsets)
 	}
 	for key := range properties.Keys() {
-		offsets := c.query(want, string(key), want.StoreMs, want.StoreMs)
-		others := slices.DeleteFunc(slices.Clone(offsets), func(offset int64) bool { return offset == want.Offset })
-		if times := len(offsets) - len(others); times != 1 {
-			c.add("%v at log offset %d: a query by its key %s returned it %d times, want once", want.ID, want.Offset, key, times)
+		times := 0
+		for _, offset := range c.query(want, string(key), want.StoreMs, want.StoreMs) {
+			if offset == want.Offset {
+				times++
+			}
+		}
+		if times != 1 {
+			c.add("%v at log offset %d: a query by its key %s returned it %d times, want once",
+				want.ID, want.Offset, key, times)
 		}
 	}
 }
@@ -277,7 +306,13 @@ const queryLimit = 100_000
 func (c *checker) query(want storedRecord, key string, beginMs, endMs int64) (offsets []int64) {
 	var found engine.QueryResult
 	defer found.Release()
-	err := c.store.Query(&found, engine.Query{Topic: want.Queue.Topic, Key: key, Limit: queryLimit, BeginMs: beginMs, EndMs: endMs})
+	err := c.store.Query(&found, engine.Query{
+		Topic:   want.Queue.Topic,
+		Key:     key,
+		Limit:   queryLimit,
+		BeginMs: beginMs,
+		EndMs:   endMs,
+	})
 	c.counts.ByKey++
 	if err != nil {
 		c.add("%v: query by key %s: %v", want.ID, key, err)

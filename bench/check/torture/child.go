@@ -68,9 +68,16 @@ func Child(in io.Reader, out io.Writer) error {
 	if s.Expiry {
 		expireQuickly(&options, s.Session)
 	}
-	c := &child{childSpec: s, reporter: newReporter(out), options: options, content: &content{s.Seed, s.Large, s.Expiry}}
-	c.crashDue, c.moreAcked, c.ended = make(chan struct{}), make(chan struct{}), make(chan struct{})
-	c.resumed = make(chan struct{})
+	c := &child{
+		childSpec: s,
+		reporter:  newReporter(out),
+		options:   options,
+		content:   &content{seed: s.Seed, large: s.Large, expiry: s.Expiry},
+		crashDue:  make(chan struct{}),
+		moreAcked: make(chan struct{}),
+		resumed:   make(chan struct{}),
+		ended:     make(chan struct{}),
+	}
 	if err := c.setUpDisk(); err != nil {
 		return fmt.Errorf("torture child: %w", err)
 	}
@@ -141,10 +148,13 @@ func (c *child) setUpDisk() error {
 // nothing.
 func (c *child) setRule(r mmaptest.Rule) {
 	c.faults.SetRule(func(op mmaptest.Op, path string) error {
-		if err := r(op, path); err != nil || c.Fault != faultLie || c.heap == nil || !isSync(op) {
+		if err := r(op, path); err != nil {
 			return err
 		}
-		return mmaptest.ErrSkip
+		if c.Fault == faultLie && c.heap != nil && isSync(op) {
+			return mmaptest.ErrSkip
+		}
+		return nil
 	})
 }
 
@@ -188,7 +198,7 @@ func (c *child) runSession() {
 		c.report(event{Kind: closed})
 	}
 	if c.Session.Ending != endClose {
-		select {}
+		select {} // until the crash
 	}
 }
 
@@ -199,16 +209,19 @@ const faultTimeout = 2 * time.Second
 // triggerCrash injects the planned fault, such as a power failure or a full disk. It starts a
 // goroutine that ends the process once the fault has occurred.
 func (c *child) triggerCrash() {
-	var happened <-chan struct{}
-	within, next := faultTimeout, c.failPower
+	var happened <-chan struct{} // closed when the fault has occurred
+	timeout := faultTimeout
+	crash := c.failPower
 	switch c.Session.Ending {
 	case endClose:
 		return
 	case endKill:
-		within, next = time.Duration(c.Session.DelayUs)*time.Microsecond, c.kill
+		timeout = time.Duration(c.Session.DelayUs) * time.Microsecond
+		crash = c.kill
 		if c.Session.killsInBatch() {
 			c.cutter.armed.Store(true)
-			happened, within = c.moreAcked, batchTimeout
+			happened = c.moreAcked
+			timeout = batchTimeout
 		}
 	case endDiskFull:
 		calls := c.Session.NoSpaceCalls
@@ -216,12 +229,14 @@ func (c *child) triggerCrash() {
 			calls = math.MaxInt // keep the disk full until Open returns
 		}
 		c.fillDisk(calls)
-		happened, within, next = c.moreAcked, sessionTimeout, c.kill
+		happened = c.moreAcked
+		timeout = sessionTimeout
+		crash = c.kill
 	case endSyncFail:
 		c.setRule(syncFails(c.Session.Calls))
 		happened = c.ended
 		if c.Session.KeepCache {
-			next = c.kill
+			crash = c.kill
 		}
 	case endPower:
 		var rule mmaptest.Rule
@@ -236,9 +251,9 @@ func (c *child) triggerCrash() {
 		select {
 		case <-happened:
 		case <-enough:
-		case <-time.After(within):
+		case <-time.After(timeout):
 		}
-		next()
+		crash()
 	}()
 }
 
@@ -303,9 +318,9 @@ func (c *child) watch(s *engine.Store) {
 		if err := log.CheckWatermarks(); err != nil {
 			c.violation("%v", err)
 		}
-		if now := (event{Kind: watermark, Committed: log.CommittedOffset, Flushed: log.FlushedOffset}); now.Committed != last.Committed || now.Flushed != last.Flushed {
-			c.report(now)
-			last = now
+		if log.CommittedOffset != last.Committed || log.FlushedOffset != last.Flushed {
+			last = event{Kind: watermark, Committed: log.CommittedOffset, Flushed: log.FlushedOffset}
+			c.report(last)
 		}
 	}
 }
@@ -314,7 +329,8 @@ func (c *child) watch(s *engine.Store) {
 // it signals that the crash should be triggered.
 func (c *child) countAcks(n int) {
 	after := int(c.acks.Add(int64(n)))
-	reached := func(limit int) bool { return after >= limit && after-n < limit }
+	before := after - n
+	reached := func(limit int) bool { return before < limit && limit <= after }
 	if reached(c.Session.Acks) {
 		close(c.crashDue)
 	}

@@ -52,13 +52,17 @@ func (c commandSpec) execute(ctx context.Context) (int64, error) {
 	var calls atomic.Int64
 	faults := mmaptest.NewFaults(enginetest.OSDisk{}, mmap.OS)
 	faults.SetRule(func(mmaptest.Op, string) error {
-		if (!c.InSwap || enginetest.Layout(c.Store).StagingCommitted()) && calls.Add(1) == c.Call {
+		if c.InSwap && !enginetest.Layout(c.Store).StagingCommitted() {
+			return nil
+		}
+		if calls.Add(1) == c.Call {
 			kill()
 		}
 		return nil
 	})
 	if c.After > 0 {
-		defer time.AfterFunc(c.After, kill).Stop()
+		timer := time.AfterFunc(c.After, kill)
+		defer timer.Stop()
 	}
 	store := engine.Offline{Dir: c.Store, Options: operatorOptions()}
 	store.Options = enginetest.WithSystem(store.Options, faults, faults)
@@ -78,8 +82,11 @@ func (c commandSpec) execute(ctx context.Context) (int64, error) {
 // independent of each other, so there is nothing to resume. The results are like those of start.
 func (d directory) startCommands(seed uint64, round int) (int, *ledger, error) {
 	parent := filepath.Dir(string(d))
-	if entries, _ := os.ReadDir(parent); len(entries) > 1 || len(entries) == 1 && !exists(string(d)) {
-		return 0, nil, fmt.Errorf("%w: %s must be empty or come from an earlier crash test with --commands", ErrDirectory, parent)
+	entries, _ := os.ReadDir(parent)
+	holdsOnlyD := len(entries) == 1 && exists(string(d))
+	if len(entries) > 0 && !holdsOnlyD {
+		return 0, nil, fmt.Errorf("%w: %s must be empty or come from an earlier crash test with --commands",
+			ErrDirectory, parent)
 	}
 	return max(round, 1), newLedger(seed), nil
 }
@@ -90,38 +97,22 @@ func (r *run) commandRound(ctx context.Context, v *violations, round Round) erro
 	rng := rand.New(rand.NewPCG(r.Seed, uint64(round.Number)))
 	layout := enginetest.Layout(r.dir.store())
 	store, err := writeFixture(r.dir.store(), round.Command, rng)
-	if err == nil {
-		err = copyTree(r.dir.store(), r.dir.clone())
-	}
 	if err != nil {
 		return err
 	}
 	r.summary.Acked += int64(len(store.messages))
-
-	// Run the command on a copy first to measure its duration and count its disk calls, so that the
-	// kill can be placed anywhere within it.
-	mode := round.Number / len(commands) % 3
-	c := commandSpec{Name: round.Command, Store: r.dir.clone(), InSwap: round.Command == repair && mode == 0}
-	began := time.Now()
-	calls, err := c.execute(ctx)
-	if ctx.Err() != nil {
-		return ctx.Err()
-	}
-	if err != nil || calls == 0 {
-		v.add("uninterrupted trial run of %s failed: %d disk calls, error %v", c.Name, calls, err)
-		return nil
-	}
-	if c.Store = r.dir.store(); mode == 2 {
-		c.After = 1 + time.Duration(rng.Int64N(int64(time.Since(began))))
-	} else {
-		c.Call = 1 + rng.Int64N(calls)
-	}
-	before := replacedInodes(layout)
-	h := &history{childSpec: childSpec{Command: &c}}
-	if err := runChild(ctx, v, h, r.content, r.Command); err != nil || len(*v) > 0 {
+	c, err := r.planKill(ctx, v, round, rng)
+	if err != nil || v.found() {
 		return err
 	}
-	killed, phase := !h.closed, "finished before the kill"
+
+	before := replacedInodes(layout)
+	h := &history{childSpec: childSpec{Command: &c}}
+	if err := runChild(ctx, v, h, r.content, r.Command); err != nil || v.found() {
+		return err
+	}
+	killed := !h.closed
+	phase := "finished before the kill"
 	if killed {
 		phase = phaseOf(layout, before)
 	}
@@ -133,8 +124,12 @@ func (r *run) commandRound(ctx context.Context, v *violations, round Round) erro
 	}
 
 	done, err := store.check(ctx, v, &r.summary.Checks)
-	if err == nil && !done && killed && len(*v) == 0 {
-		if _, err := (commandSpec{Name: c.Name, Store: c.Store}).execute(ctx); err != nil && ctx.Err() == nil {
+	if err != nil {
+		return err
+	}
+	if killed && !done && !v.found() {
+		again := commandSpec{Name: c.Name, Store: c.Store}
+		if _, err := again.execute(ctx); err != nil && ctx.Err() == nil {
 			v.add("%s failed when run again after the kill: %v", c.Name, err)
 		}
 		done, err = store.check(ctx, v, &r.summary.Checks)
@@ -143,6 +138,42 @@ func (r *run) commandRound(ctx context.Context, v *violations, round Round) erro
 		v.add("%s did not produce the expected final state (%s)", c.Name, phase)
 	}
 	return err
+}
+
+// The ways to choose the moment at which a command is killed. Each command uses them in turn.
+const (
+	killInSwap = iota // like killAtCall for a command other than repair
+	killAtCall
+	killAfterDelay
+	killModes
+)
+
+// planKill chooses when to kill the round's command. It first runs the command on a copy of the
+// store, to measure its duration and count its disk calls.
+func (r *run) planKill(ctx context.Context, v *violations, round Round, rng *rand.Rand) (commandSpec, error) {
+	mode := round.Number / len(commands) % killModes
+	c := commandSpec{Name: round.Command, Store: r.dir.clone()}
+	c.InSwap = round.Command == repair && mode == killInSwap
+	if err := copyTree(r.dir.store(), c.Store); err != nil {
+		return c, err
+	}
+	began := time.Now()
+	calls, err := c.execute(ctx)
+	if ctx.Err() != nil {
+		return c, ctx.Err()
+	}
+	if err != nil || calls == 0 {
+		v.add("uninterrupted trial run of %s failed: %d disk calls, error %v", c.Name, calls, err)
+		return c, nil
+	}
+
+	c.Store = r.dir.store()
+	if mode == killAfterDelay {
+		c.After = 1 + time.Duration(rng.Int64N(int64(time.Since(began))))
+	} else {
+		c.Call = 1 + rng.Int64N(calls)
+	}
+	return c, nil
 }
 
 // replacedInodes returns the inodes of the directories that a repair replaces.

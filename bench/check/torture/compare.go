@@ -13,6 +13,9 @@ type violations []string
 
 func (v *violations) add(format string, args ...any) { *v = append(*v, fmt.Sprintf(format, args...)) }
 
+// found reports whether any check has failed.
+func (v violations) found() bool { return len(v) > 0 }
+
 // maxListed limits the number of failures reported for one check of the store, because one defect
 // can cause thousands.
 const maxListed = 20
@@ -33,53 +36,83 @@ func compare(v *violations, l *ledger, records []storedRecord, sessions []*histo
 	byID := make(map[recordID]storedRecord)
 	next := make(map[engine.QueueName]int64)
 	for _, r := range records {
-		f := recordID{r.ID, r.Kind}
-		if i, ok := l.byID[f]; ok {
+		id := recordID{r.ID, r.Kind}
+		if i, ok := l.byID[id]; ok {
 			v.add("%v is stored twice, at log offsets %d and %d", r.ID, l.Records[i].Offset, r.Offset)
-		} else if first, ok := byID[f]; ok {
+		} else if first, ok := byID[id]; ok {
 			v.add("%v is stored twice, at log offsets %d and %d", r.ID, first.Offset, r.Offset)
 		}
-		byID[f] = r
+		byID[id] = r
 
-		if round, number := sessionOf(r.ID.Worker); number >= len(sessions) || round != sessions[number].Round {
-			v.add("%v was put in test round %d, but first appeared in the store (at log offset %d) in a different round", r.ID, round, r.Offset)
-		} else if last, ok := sessions[number].puts[r.ID]; !ok {
-			v.add("%v is stored at log offset %d, but was never put", r.ID, r.Offset)
-		} else if last == rejected || last == tooLarge {
-			v.add("%v is stored at log offset %d, but its put was rejected", r.ID, r.Offset)
-		}
+		checkWasPut(v, r, sessions)
 		if r.Kind == delivered {
-			if source, ok := byID[recordID{r.ID, waiting}]; !ok || source.Offset != r.Source {
-				v.add("delayed %v was delivered at log offset %d, but its original record is not at the stated source offset %d", r.ID, r.Offset, r.Source)
-			} else if early := dueMs(source, sessions) - r.StoreMs; early > 0 {
-				v.add("%v at log offset %d was delivered %d ms early", r.ID, r.Offset, early)
-			}
+			checkDelivery(v, r, byID, sessions)
 		}
 		if _, ok := next[r.Queue]; !ok {
 			next[r.Queue] = int64(len(l.queues[r.Queue]))
 		}
 		if want := next[r.Queue]; r.QueueOffset != want {
-			v.add("%v at log offset %d has queue offset %d in queue %v, want %d", r.ID, r.Offset, r.QueueOffset, r.Queue, want)
+			v.add("%v at log offset %d has queue offset %d in queue %v, want %d",
+				r.ID, r.Offset, r.QueueOffset, r.Queue, want)
 		}
 		next[r.Queue] = r.QueueOffset + 1
 	}
 	for i, h := range sessions {
-		losses = append(losses, compareAcks(v, h, h.requiredAfter(sessions[i+1:]), byID))
-		compareBatches(v, h.batches, h.losesCache(sessions[i+1:]), byID)
+		later := sessions[i+1:]
+		lost := compareAcks(v, h, h.requiredAfter(later), byID)
+		losses = append(losses, lost)
+		compareBatches(v, h.batches, h.losesCache(later), byID)
 	}
 	return losses
+}
+
+// checkWasPut checks that one of the sessions put the record, and that the put was not rejected.
+func checkWasPut(v *violations, r storedRecord, sessions []*history) {
+	round, number := sessionOf(r.ID.Worker)
+	if number >= len(sessions) || round != sessions[number].Round {
+		v.add("%v was put in test round %d, but first appeared in the store (at log offset %d) in a different round",
+			r.ID, round, r.Offset)
+		return
+	}
+	outcome, ok := sessions[number].puts[r.ID]
+	switch {
+	case !ok:
+		v.add("%v is stored at log offset %d, but was never put", r.ID, r.Offset)
+	case outcome == rejected || outcome == tooLarge:
+		v.add("%v is stored at log offset %d, but its put was rejected", r.ID, r.Offset)
+	}
+}
+
+// checkDelivery checks that the delivery of a delayed message refers to its original record, and did
+// not happen early.
+func checkDelivery(v *violations, r storedRecord, byID map[recordID]storedRecord, sessions []*history) {
+	source, ok := byID[recordID{r.ID, waiting}]
+	if !ok || source.Offset != r.Source {
+		v.add("delayed %v was delivered at log offset %d, but its original record is not at the stated source offset %d",
+			r.ID, r.Offset, r.Source)
+		return
+	}
+	if early := dueMs(source, sessions) - r.StoreMs; early > 0 {
+		v.add("%v at log offset %d was delivered %d ms early", r.ID, r.Offset, early)
+	}
 }
 
 // dueMs returns the earliest time at which a delayed message may be delivered, in Unix
 // milliseconds, or 0 if that is unknown. It is unknown if the process that put the message crashed,
 // or if queue or index files were lost later. The queue entry may then have been rebuilt with
 // different delay levels.
-func dueMs(waits storedRecord, sessions []*history) int64 {
-	_, number := sessionOf(waits.ID.Worker)
-	if number >= len(sessions) || !sessions[number].closed || slices.ContainsFunc(sessions[number+1:], func(h *history) bool { return h.Session.FileLoss != "" }) {
+func dueMs(delayed storedRecord, sessions []*history) int64 {
+	_, number := sessionOf(delayed.ID.Worker)
+	if number >= len(sessions) || !sessions[number].closed {
 		return 0
 	}
-	return waits.StoreMs + sessions[number].Session.Overrides.delayMs(int(waits.Queue.ID)+1)
+	for _, later := range sessions[number+1:] {
+		if later.Session.FileLoss != "" {
+			return 0
+		}
+	}
+	level := int(delayed.Queue.ID) + 1
+	return delayed.StoreMs + sessions[number].Session.Overrides.delayMs(level)
 }
 
 // compareAcks checks that the messages acknowledged to one child process are stored at their
@@ -95,20 +128,23 @@ func compareAcks(v *violations, h *history, required int64, byID map[recordID]st
 			r, ok = byID[recordID{a.ID, waiting}]
 		}
 		switch {
-		case ok && r.Offset != a.Offset:
-			v.add("%v was acknowledged at log offset %d, but is stored at %d", a.ID, a.Offset, r.Offset)
-		case ok && (r.Size != a.Size || r.QueueOffset != a.QueueOffset):
-			v.add("%v at log offset %d has size %d and queue offset %d, but was acknowledged with size %d and queue offset %d", a.ID, a.Offset, r.Size, r.QueueOffset, a.Size, a.QueueOffset)
-		case ok && firstLost != nil:
-			v.add("%v at log offset %d survived, but the earlier %v at log offset %d is missing", a.ID, a.Offset, firstLost.ID, firstLost.Offset)
 		case !ok:
 			if firstLost == nil {
 				firstLost = a
 			}
 			lost++
 			if a.end() <= required {
-				v.add("%v is lost: acknowledged at log offset %d with %d bytes, and everything up to offset %d had to survive", a.ID, a.Offset, a.Size, required)
+				v.add("%v is lost: acknowledged at log offset %d with %d bytes, and everything up to offset %d had to survive",
+					a.ID, a.Offset, a.Size, required)
 			}
+		case r.Offset != a.Offset:
+			v.add("%v was acknowledged at log offset %d, but is stored at %d", a.ID, a.Offset, r.Offset)
+		case r.Size != a.Size || r.QueueOffset != a.QueueOffset:
+			v.add("%v at log offset %d has size %d and queue offset %d, but was acknowledged with size %d and queue offset %d",
+				a.ID, a.Offset, r.Size, r.QueueOffset, a.Size, a.QueueOffset)
+		case firstLost != nil:
+			v.add("%v at log offset %d survived, but the earlier %v at log offset %d is missing",
+				a.ID, a.Offset, firstLost.ID, firstLost.Offset)
 		}
 	}
 	return lost

@@ -31,8 +31,19 @@ func goodRound() (l *ledger, records []storedRecord, h *history) {
 		{ID: messageID{worker, 2}, Kind: delivered, Queue: q, Offset: 300, Size: 60, QueueOffset: 4, Source: 200},
 	}
 	h = &history{
-		childSpec: childSpec{Round: 2, Set: "async-msync", Session: Session{Ending: endKill, Overrides: Overrides{DelayLevels: "0s"}}}, async: true,
-		puts: map[messageID]eventKind{{worker, 0}: acked, {worker, 1}: acked, {worker, 2}: acked, {worker, 3}: sending, {worker, 4}: rejected},
+		childSpec: childSpec{
+			Round:   2,
+			Set:     "async-msync",
+			Session: Session{Ending: endKill, Overrides: Overrides{DelayLevels: "0s"}},
+		},
+		async: true,
+		puts: map[messageID]eventKind{
+			{worker, 0}: acked,
+			{worker, 1}: acked,
+			{worker, 2}: acked,
+			{worker, 3}: sending,
+			{worker, 4}: rejected,
+		},
 	}
 	for _, r := range records[:3] {
 		h.acks = append(h.acks, put{ID: r.ID, Offset: r.Offset, QueueOffset: r.QueueOffset, Size: r.Size})
@@ -44,7 +55,14 @@ func goodRound() (l *ledger, records []storedRecord, h *history) {
 func TestCompare_ReportsEachKindOfViolation(t *testing.T) {
 	// next returns a record that follows the last one in the round.
 	next := func(id messageID) storedRecord {
-		return storedRecord{ID: id, Kind: plain, Queue: engine.QueueName{Topic: "t", ID: 0}, Offset: 360, Size: 50, QueueOffset: 5}
+		return storedRecord{
+			ID:          id,
+			Kind:        plain,
+			Queue:       engine.QueueName{Topic: "t", ID: 0},
+			Offset:      360,
+			Size:        50,
+			QueueOffset: 5,
+		}
 	}
 	lost := func(r []storedRecord) []storedRecord { return r[:1] }
 	for name, c := range map[string]struct {
@@ -80,7 +98,8 @@ func TestCompare_ReportsEachKindOfViolation(t *testing.T) {
 		}, "survived, but the earlier message 0 of worker 64"},
 		"twice": {func(_ *ledger, r []storedRecord, _ *history) []storedRecord { return append(r, next(r[3].ID)) },
 			"message 3 of worker 64 is stored twice, at log offsets 260 and 360"},
-		"duplicate from an earlier round": {func(l *ledger, r []storedRecord, _ *history) []storedRecord { return append(r, next(l.Records[0].ID)) },
+		"duplicate from an earlier round": {
+			func(l *ledger, r []storedRecord, _ *history) []storedRecord { return append(r, next(l.Records[0].ID)) },
 			"message 0 of worker 32 is stored twice, at log offsets 0 and 360"},
 		"lost message reappears in a later round": {func(_ *ledger, r []storedRecord, _ *history) []storedRecord {
 			return append(r, next(messageID{oldWorker, 7}))
@@ -142,7 +161,8 @@ func TestCompare_RequiresRecoveredMessagesToSurvive(t *testing.T) {
 		l, records, h := goodRound()
 		h.Session = Session{Ending: endPower}
 		var v violations
-		compare(&v, l, records[:1], []*history{h, {childSpec: childSpec{Round: 2, Number: 1, Session: Session{Ending: endPower}}, recovered: recovered}})
+		powerFails := childSpec{Round: 2, Number: 1, Session: Session{Ending: endPower}}
+		compare(&v, l, records[:1], []*history{h, {childSpec: powerFails, recovered: recovered}})
 		if len(v) != want {
 			t.Errorf("recovered up to offset %d: got violations %q, want %d of them", recovered, v, want)
 		}
@@ -177,7 +197,11 @@ func TestLedger_RoundTrips(t *testing.T) {
 		t.Fatal(err)
 	}
 	got, err := readLedger(path)
-	if err != nil || got.Seed != 9 || got.Min != 100 || !slices.Equal(got.Records, want.Records) || !maps.Equal(got.byID, want.byID) {
+	if err != nil {
+		t.Fatal(err)
+	}
+	sameRecords := slices.Equal(got.Records, want.Records) && maps.Equal(got.byID, want.byID)
+	if got.Seed != 9 || got.Min != 100 || !sameRecords {
 		t.Errorf("got %+v, %v, want %+v", got, err, want)
 	}
 	if err := os.Truncate(path, 100); err != nil {
@@ -191,13 +215,17 @@ func TestLedger_RoundTrips(t *testing.T) {
 // Each event must be a single write, so that a crashing child process leaves no partial event.
 func TestReporter_WritesEachEventAtomically(t *testing.T) {
 	for _, e := range []event{
-		{Kind: acked, Puts: []put{{ID: messageID{1, 2}, Offset: 3, QueueOffset: 4, Size: 1 << 40}, {ID: messageID{5, 6}}}},
+		{Kind: acked, Puts: []put{
+			{ID: messageID{1, 2}, Offset: 3, QueueOffset: 4, Size: 1 << 40},
+			{ID: messageID{5, 6}},
+		}},
 		{Kind: watermark, Committed: 7, Flushed: 8}, {Kind: violation, Text: "line\nline"}, {Kind: dying},
 	} {
 		w := &countingWriter{}
 		newReporter(w).report(e)
 		var got event
-		if err := json.Unmarshal(w.Bytes(), &got); err != nil || !reflect.DeepEqual(got, e) || w.n != 1 || bytes.Count(w.Bytes(), []byte("\n")) != 1 {
+		oneLineInOneWrite := w.n == 1 && bytes.Count(w.Bytes(), []byte("\n")) == 1
+		if err := json.Unmarshal(w.Bytes(), &got); err != nil || !reflect.DeepEqual(got, e) || !oneLineInOneWrite {
 			t.Errorf("got %+v, %v in %d writes, want %+v in one line and write", got, err, w.n, e)
 		}
 	}

@@ -27,8 +27,10 @@ func (id messageID) String() string {
 
 // Every generated message has a unique key, a tag, and one or two keys shared with other messages.
 const (
-	topics, queues, tags = 4, 3, 5
-	sharedKeys           = 3000
+	topics     = 4
+	queues     = 3 // per topic
+	tags       = 5
+	sharedKeys = 3000
 	// Topics from this index on have long names, which need the version 2 record format. They are
 	// retry topics, because only those may have such names.
 	firstLongTopic = 2
@@ -55,7 +57,12 @@ func (c *content) scale() int {
 //
 //	0      8        12       16         24
 //	│ seed │ worker │ length │ sequence │
-const bodyHeadBytes = 24
+const (
+	workerAt      = 8
+	lengthAt      = 12
+	sequenceAt    = 16
+	bodyHeadBytes = 24
+)
 
 // bodySizes holds equally likely ranges of body sizes, each including both ends.
 var bodySizes = slices.Concat(
@@ -78,42 +85,73 @@ const bornTimestampMs = 1_700_000_000_000
 func (c *content) ordinary(id messageID) *message.Message {
 	var head [32]byte
 	binary.BigEndian.PutUint64(head[:], c.seed)
-	binary.BigEndian.PutUint32(head[8:], id.Worker)
-	binary.BigEndian.PutUint64(head[16:], id.Sequence)
+	binary.BigEndian.PutUint32(head[workerAt:], id.Worker)
+	binary.BigEndian.PutUint64(head[sequenceAt:], id.Sequence)
 	source := rand.NewChaCha8(head)
 	random := rand.New(source)
 
 	span := bodySizes[random.IntN(len(bodySizes))]
-	body := make([]byte, span[0]+random.IntN(span[1]-span[0]+1))
-	binary.BigEndian.PutUint32(head[12:], uint32(len(body)*c.scale()))
+	least, most := span[0], span[1]
+	body := make([]byte, least+random.IntN(most-least+1))
+	binary.BigEndian.PutUint32(head[lengthAt:], uint32(len(body)*c.scale()))
 	copy(body, head[:bodyHeadBytes])
 	_, _ = source.Read(body[bodyHeadBytes:]) // never fails
 	body = bytes.Repeat(body, c.scale())
 
-	index := random.IntN(topics)
-	topic := "topic-" + strconv.Itoa(index)
-	if index >= firstLongTopic {
-		topic = (message.RetryTopicPrefix + topic + strings.Repeat("v", longTopicBytes))[:longTopicBytes]
-	}
-	properties := fmt.Appendf(nil, "%s\x01%016X%016X\x02", message.PropertyUniqueKey, random.Uint64(), random.Uint64())
-	properties = fmt.Appendf(properties, "%s\x01key-%d key-%d\x02", message.PropertyKeys, random.IntN(sharedKeys), random.IntN(sharedKeys))
-	properties = fmt.Appendf(properties, "%s\x01tag-%d\x02", message.PropertyTags, random.IntN(tags))
+	topic := topicName(random.IntN(topics))
+	properties := randomProperties(random)
 	queue := random.Int32N(queues)
 	if c.expiry {
 		queue = int32(logUniform(random, expiryQueues))
 	}
 	return &message.Message{
-		Topic: topic, QueueID: queue, Body: body, Properties: properties,
-		BornTimestamp: bornTimestampMs, BornHost: bornHost, StoreHost: storeHost,
+		Topic:         topic,
+		QueueID:       queue,
+		Body:          body,
+		Properties:    properties,
+		BornTimestamp: bornTimestampMs,
+		BornHost:      bornHost,
+		StoreHost:     storeHost,
 	}
 }
 
+func topicName(index int) string {
+	name := "topic-" + strconv.Itoa(index)
+	if index < firstLongTopic {
+		return name
+	}
+	name = message.RetryTopicPrefix + name
+	return name + strings.Repeat("v", longTopicBytes-len(name))
+}
+
+// randomProperties returns a unique key, two shared keys and a tag.
+func randomProperties(random *rand.Rand) message.Properties {
+	unique := fmt.Sprintf("%016X%016X", random.Uint64(), random.Uint64())
+	keys := fmt.Sprintf("key-%d key-%d", random.IntN(sharedKeys), random.IntN(sharedKeys))
+	tag := fmt.Sprintf("tag-%d", random.IntN(tags))
+	return slices.Concat(
+		property(message.PropertyUniqueKey, unique),
+		property(message.PropertyKeys, keys),
+		property(message.PropertyTags, tag),
+	)
+}
+
+// property encodes one property of a message.
+func property(name, value string) []byte { return []byte(name + "\x01" + value + "\x02") }
+
 // idOf returns the ID in the head of a body. ok is false if the seed or the length there is wrong.
 func (c *content) idOf(body []byte) (id messageID, ok bool) {
-	if len(body) < bodyHeadBytes || binary.BigEndian.Uint64(body) != c.seed || binary.BigEndian.Uint32(body[12:]) != uint32(len(body)) {
+	if len(body) < bodyHeadBytes {
 		return id, false
 	}
-	return messageID{binary.BigEndian.Uint32(body[8:]), binary.BigEndian.Uint64(body[16:])}, true
+	seed := binary.BigEndian.Uint64(body)
+	length := binary.BigEndian.Uint32(body[lengthAt:])
+	if seed != c.seed || length != uint32(len(body)) {
+		return id, false
+	}
+	id.Worker = binary.BigEndian.Uint32(body[workerAt:])
+	id.Sequence = binary.BigEndian.Uint64(body[sequenceAt:])
+	return id, true
 }
 
 // traits are the optional features of a generated message.
@@ -123,23 +161,26 @@ type traits struct {
 	long   bool // the properties span whole disk sectors
 }
 
+// traits derives the traits of a message from its ID. One message in 32 is delayed, one in 8 does
+// not wait, and one in 8 is long.
 func (c *content) traits(id messageID) (t traits) {
-	h := rand.NewPCG(c.seed^uint64(id.Worker)<<32, id.Sequence).Uint64()
+	hash := rand.NewPCG(c.seed^uint64(id.Worker)<<32, id.Sequence).Uint64()
+	random := binary.LittleEndian.AppendUint64(nil, hash) // a byte for each choice
 	round, _ := sessionOf(id.Worker)
-	if h%32 == 0 && !c.expiry {
+	if random[0]%32 == 0 && !c.expiry {
 		t.delay = 1
 		if hasRealDelays(c.seed, round) {
-			t.delay = 1 + int(h>>8%2)
+			t.delay += int(random[1] % 2)
 		}
 	}
-	t.noWait = h>>16%8 == 0
-	t.long = h>>24%8 == 0
+	t.noWait = random[2]%8 == 0
+	t.long = random[3]%8 == 0
 	return t
 }
 
 // longProperty is a message property longer than two disk sectors. A power failure can lose a
 // sector in its middle, which the body checksum does not cover.
-var longProperty = "padding\x01" + strings.Repeat("p", 1200) + "\x02"
+var longProperty = property("padding", strings.Repeat("p", 1200))
 
 // message generates the message with the given ID. The caller owns the result.
 func (c *content) message(id messageID) *message.Message {
@@ -149,10 +190,10 @@ func (c *content) message(id messageID) *message.Message {
 		m.Properties = append(m.Properties, longProperty...)
 	}
 	if t.noWait {
-		m.Properties = append(m.Properties, message.PropertyWait+"\x01false\x02"...)
+		m.Properties = append(m.Properties, property(message.PropertyWait, "false")...)
 	}
 	if t.delay > 0 {
-		m.Properties = append(m.Properties, message.PropertyDelay+"\x01"+strconv.Itoa(t.delay)+"\x02"...)
+		m.Properties = append(m.Properties, property(message.PropertyDelay, strconv.Itoa(t.delay))...)
 	}
 	return m
 }
@@ -185,8 +226,13 @@ func (r storedRecord) end() int64 { return r.Offset + r.Size }
 // record's queue, body or properties differ from that message.
 func (c *content) identify(rec *message.Record) (storedRecord, error) {
 	r := storedRecord{
-		Kind: plain, Queue: engine.QueueName{Topic: string(rec.Topic), ID: rec.QueueID}, Offset: rec.PhysicalOffset, Size: int64(rec.Size),
-		QueueOffset: rec.QueueOffset, StoreMs: rec.StoreTimestamp, Source: rec.PreparedOffset,
+		Kind:        plain,
+		Queue:       engine.QueueName{Topic: string(rec.Topic), ID: rec.QueueID},
+		Offset:      rec.PhysicalOffset,
+		Size:        int64(rec.Size),
+		QueueOffset: rec.QueueOffset,
+		StoreMs:     rec.StoreTimestamp,
+		Source:      rec.PreparedOffset,
 	}
 	id, ok := c.idOf(rec.Body)
 	if !ok {
@@ -198,7 +244,8 @@ func (c *content) identify(rec *message.Record) (storedRecord, error) {
 	if t := c.traits(r.ID); t.delay > 0 {
 		r.Kind = delivered
 		if r.Queue.Topic == message.ScheduleTopic {
-			r.Kind, queue = waiting, engine.QueueName{Topic: message.ScheduleTopic, ID: int32(t.delay - 1)}
+			r.Kind = waiting
+			queue = engine.QueueName{Topic: message.ScheduleTopic, ID: int32(t.delay - 1)}
 		}
 	}
 	added, ok := bytes.CutPrefix(rec.Properties, m.Properties)
@@ -211,10 +258,20 @@ func (c *content) identify(rec *message.Record) (storedRecord, error) {
 		return r, fmt.Errorf("%v has properties %q, but was put with %q", r.ID, rec.Properties, m.Properties)
 	}
 	for name := range message.Properties(added).All() {
-		n := string(name)
-		if n != message.PropertyRecordCRC && (r.Kind == plain || n != message.PropertyRealTopic && n != message.PropertyRealQueue) {
-			return r, fmt.Errorf("%v has the unexpected property %s", r.ID, n)
+		if !storeMayAdd(string(name), r.Kind) {
+			return r, fmt.Errorf("%v has the unexpected property %s", r.ID, name)
 		}
 	}
 	return r, nil
+}
+
+// storeMayAdd reports whether the store may add the named property to a record of the given kind.
+func storeMayAdd(name string, k kind) bool {
+	switch name {
+	case message.PropertyRecordCRC:
+		return true
+	case message.PropertyRealTopic, message.PropertyRealQueue:
+		return k != plain
+	}
+	return false
 }

@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"math/rand/v2"
 	"os"
-	"path/filepath"
 
 	"commitlab/engine"
 	"commitlab/engine/audit"
@@ -36,18 +35,14 @@ const (
 // the original bytes. It does nothing while the log has no old file, or if Open would read the place.
 func (r *run) corrupt(ctx context.Context, v *violations, round Round, o engine.Options) error {
 	fileBytes := o.CommitLogFileBytes
-	live := r.ledger.Records[r.ledger.firstLive():]
-	old := 0
-	for old < len(live) && live[old].Offset/fileBytes < r.ledger.end()/fileBytes-verifiedFiles {
-		old++
-	}
-	if round.Corruption == "" || old == 0 {
+	old := r.ledger.oldRecords(fileBytes)
+	if round.Corruption == "" || len(old) == 0 {
 		return nil
 	}
 	rng := rand.New(rand.NewPCG(r.Seed, uint64(round.Number)))
-	victim := live[rng.IntN(old)]
+	victim := old[rng.IntN(len(old))]
 	base := victim.Offset / fileBytes * fileBytes
-	path := filepath.Join(r.dir.store(), "commitlog", fileName(base))
+	path := logFile(r.dir.store(), base)
 	file, err := os.ReadFile(path)
 	if err != nil {
 		return err
@@ -57,24 +52,39 @@ func (r *run) corrupt(ctx context.Context, v *violations, round Round, o engine.
 	at += int64(bytes.Index(file[at:], body) + rng.IntN(len(body)))
 	changed := []byte{^file[at]}
 	if round.Corruption == blockZeroed {
-		at, changed = at/blockBytes*blockBytes, make([]byte, blockBytes)
+		at = at / blockBytes * blockBytes
+		changed = make([]byte, blockBytes)
 	}
-	if between, err := betweenIndexFiles(r.dir.store(), base+at, base+at+int64(len(changed))); between || err != nil {
+	original := file[at:][:len(changed)]
+	from := base + at
+	to := from + int64(len(changed))
+	if between, err := betweenIndexFiles(r.dir.store(), from, to); between || err != nil {
 		return err
 	}
 	if err := overwrite(path, at, changed); err != nil {
 		return err
 	}
-	restore := func() error { return overwrite(path, at, file[at:at+int64(len(changed))]) }
 	r.summary.Disturbances[string(round.Corruption)]++
 	return r.open(ctx, v, o, func(c *checker) error {
-		for _, record := range live[:old] {
+		for _, record := range old {
 			if record.Offset/fileBytes == base/fileBytes {
-				c.checkNearCorruption(record, record.Offset < base+at+int64(len(changed)) && record.end() > base+at)
+				overlaps := record.Offset < to && record.end() > from
+				c.checkNearCorruption(record, overlaps)
 			}
 		}
-		return restore() // before the audit
+		return overwrite(path, at, original) // before the audit
 	})
+}
+
+// oldRecords returns the remaining records in the files that Open does not verify.
+func (l *ledger) oldRecords(fileBytes int64) []storedRecord {
+	live := l.Records[l.firstLive():]
+	firstVerifiedFile := l.end()/fileBytes - verifiedFiles
+	n := 0
+	for n < len(live) && live[n].Offset/fileBytes < firstVerifiedFile {
+		n++
+	}
+	return live[:n]
 }
 
 // betweenIndexFiles reports whether the log offsets [from, to) overlap the range from the last record
@@ -84,7 +94,9 @@ func betweenIndexFiles(store string, from, to int64) (between bool, err error) {
 	var last int64
 	err = audit.Dump{}.Index(store, func(line fmt.Stringer) error {
 		file := line.(audit.IndexLine)
-		between = between || from < file.BeginPhysical && to > last
+		if from < file.BeginPhysical && to > last {
+			between = true
+		}
 		last = file.EndPhysical
 		return nil
 	})
@@ -101,7 +113,8 @@ func (c *checker) checkNearCorruption(want storedRecord, overlaps bool) {
 	m := c.content.message(want.ID)
 	switch {
 	case got.Next != want.QueueOffset+1:
-		c.add("%v at queue offset %d: Get returned the next offset %d and error %v", want.ID, want.QueueOffset, got.Next, err)
+		c.add("%v at queue offset %d: Get returned the next offset %d and error %v",
+			want.ID, want.QueueOffset, got.Next, err)
 	case overlaps && isCorruption(err):
 		view, err := c.store.At(want.Offset)
 		view.Release()
@@ -109,9 +122,11 @@ func (c *checker) checkNearCorruption(want storedRecord, overlaps bool) {
 		var found engine.QueryResult
 		defer found.Release()
 		key, _ := m.Properties.Get(message.PropertyUniqueKey)
-		c.wantCorruption(want, "Query", c.store.Query(&found, engine.Query{Topic: want.Queue.Topic, Key: string(key), Limit: 1}))
+		err = c.store.Query(&found, engine.Query{Topic: want.Queue.Topic, Key: string(key), Limit: 1})
+		c.wantCorruption(want, "Query", err)
 	case err != nil || len(got.Messages) != 1:
-		c.add("%v at log offset %d (corrupt: %t): Get returned status %v and error %v", want.ID, want.Offset, overlaps, got.Status, err)
+		c.add("%v at log offset %d (corrupt: %t): Get returned status %v and error %v",
+			want.ID, want.Offset, overlaps, got.Status, err)
 	case !bytes.Equal(got.Messages[0].Body, m.Body):
 		c.add("%v at log offset %d: Get returned a changed body", want.ID, want.Offset)
 	case !overlaps:

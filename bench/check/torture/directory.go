@@ -50,41 +50,61 @@ func (d directory) start(seed uint64, round int) (int, *ledger, error) {
 		return 0, nil, fmt.Errorf("torture: %w", err)
 	}
 	if len(entries) == 0 {
-		round, l := max(round, 1), newLedger(seed)
+		round = max(round, 1)
+		l := newLedger(seed)
 		return round, l, errors.Join(os.Mkdir(d.store(), 0o755), d.saveSnapshot(round, l))
 	}
-	last := 0
-	for _, e := range entries {
-		var n int
-		if _, err := fmt.Sscanf(e.Name(), "before-%d", &n); err == nil && e.Name() == filepath.Base(d.before(n)) {
-			last = max(last, n)
-		}
-	}
+	last := d.lastSnapshot(entries)
 	if round == 0 {
 		round = last
 	}
 	if last == 0 || !exists(d.before(round)) {
-		return 0, nil, fmt.Errorf("%w: to start at round %d, %s must be empty or hold the snapshot \"before-%d\" from an earlier test", ErrDirectory, round, d, round)
+		return 0, nil, fmt.Errorf("%w: to start at round %d, %s must be empty or hold the snapshot \"before-%d\" from an earlier test",
+			ErrDirectory, round, d, round)
 	}
 	l, err := readLedger(filepath.Join(d.before(round), "ledger"))
 	switch {
 	case err != nil:
 		return 0, nil, err
 	case l.Seed != seed:
-		return 0, nil, fmt.Errorf("%w: the earlier test in %s used seed %d, but seed %d was requested", ErrDirectory, d, l.Seed, seed)
+		return 0, nil, fmt.Errorf("%w: the earlier test in %s used seed %d, but seed %d was requested",
+			ErrDirectory, d, l.Seed, seed)
 	}
-	return round, l, errors.Join(os.RemoveAll(d.before(round+1)), copyTree(filepath.Join(d.before(round), "store"), d.store()))
+	return round, l, errors.Join(
+		os.RemoveAll(d.before(round+1)),
+		copyTree(filepath.Join(d.before(round), "store"), d.store()),
+	)
+}
+
+// lastSnapshot returns the highest round that has a snapshot among the entries of d, or 0.
+func (d directory) lastSnapshot(entries []fs.DirEntry) (last int) {
+	for _, e := range entries {
+		var round int
+		_, err := fmt.Sscanf(e.Name(), "before-%d", &round)
+		if err == nil && e.Name() == filepath.Base(d.before(round)) { // not a partial one
+			last = max(last, round)
+		}
+	}
+	return last
 }
 
 // saveSnapshot copies the store and the list of verified records before a test round, so that the
 // round can be repeated. Only this snapshot and the previous one are kept.
 func (d directory) saveSnapshot(round int, l *ledger) error {
-	partial := string(d.before(round)) + ".partial"
-	err := errors.Join(os.RemoveAll(partial), os.RemoveAll(d.before(round)), os.RemoveAll(d.before(round-2)), os.Mkdir(partial, 0o755))
+	partial := d.before(round) + ".partial"
+	err := errors.Join(
+		os.RemoveAll(partial),
+		os.RemoveAll(d.before(round)),
+		os.RemoveAll(d.before(round-2)),
+		os.Mkdir(partial, 0o755),
+	)
 	if err != nil {
 		return fmt.Errorf("torture: %w", err)
 	}
-	if err := errors.Join(copyTree(d.store(), filepath.Join(partial, "store")), l.write(filepath.Join(partial, "ledger"))); err != nil {
+	if err := copyTree(d.store(), filepath.Join(partial, "store")); err != nil {
+		return err
+	}
+	if err := l.write(filepath.Join(partial, "ledger")); err != nil {
 		return err
 	}
 	return os.Rename(partial, d.before(round))
@@ -121,3 +141,11 @@ func exists(path string) bool {
 
 // fileName returns the name of the commit log or consume queue file that starts at offset.
 func fileName(offset int64) string { return fmt.Sprintf("%020d", offset) }
+
+// logFile returns the path of the commit log file that starts at offset.
+func logFile(store string, offset int64) string {
+	return filepath.Join(store, "commitlog", fileName(offset))
+}
+
+// queueEntryBytes is the size of a consume queue entry: log offset, size and tags code.
+const queueEntryBytes = 20

@@ -34,7 +34,8 @@ func powerOff(calls int) (r mmaptest.Rule, off <-chan struct{}) {
 func diskFull(times int, sparse bool, failed *atomic.Int64) mmaptest.Rule {
 	var count atomic.Int64
 	return func(op mmaptest.Op, _ string) error {
-		needsSpace := op == mmaptest.OpAllocate || sparse && op == mmaptest.OpWrite
+		fillsHole := sparse && op == mmaptest.OpWrite
+		needsSpace := op == mmaptest.OpAllocate || fillsHole
 		if needsSpace && count.Add(1) <= int64(times) {
 			failed.Add(1)
 			return syscall.ENOSPC

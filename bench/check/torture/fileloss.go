@@ -26,14 +26,21 @@ const (
 	queueFileTruncated FileLoss = "queue file truncated"
 )
 
-var fileLosses = []FileLoss{indexDeleted, indexFileDeleted, indexFileTruncated, queueDeleted, queueFileDeleted, queueFileTruncated}
+var fileLosses = []FileLoss{
+	indexDeleted,
+	indexFileDeleted,
+	indexFileTruncated,
+	queueDeleted,
+	queueFileDeleted,
+	queueFileTruncated,
+}
 
 // loseFiles deletes or truncates index or consume queue files, both in the store and in the copy of
 // its synced data. It returns the number of files affected, which is zero if the store has no such
 // files yet, or if the chosen queue could not be rebuilt.
-func (i image) loseFiles(r FileLoss, rng *rand.Rand) (files int, err error) {
+func (i image) loseFiles(loss FileLoss, rng *rand.Rand) (files int, err error) {
 	dir := "consumequeue"
-	if strings.HasPrefix(string(r), "index") {
+	if strings.HasPrefix(string(loss), "index") {
 		dir = "index"
 	}
 	var all []string
@@ -46,26 +53,39 @@ func (i image) loseFiles(r FileLoss, rng *rand.Rand) (files int, err error) {
 	if errors.Is(err, fs.ErrNotExist) || len(all) == 0 {
 		return 0, nil
 	}
-	one := all[rng.IntN(len(all))]
-	if dir == "consumequeue" && !i.rebuildable(filepath.Dir(one)) {
+	if err != nil {
+		return 0, fmt.Errorf("torture: %s: %w", loss, err)
+	}
+	chosen := all[rng.IntN(len(all))]
+	if dir == "consumequeue" && !i.rebuildable(filepath.Dir(chosen)) {
 		return 0, nil
 	}
 	for _, path := range all {
-		whole := r == indexDeleted || r == queueDeleted && filepath.Dir(path) == filepath.Dir(one)
-		if err != nil || path != one && !whole {
+		if !loss.affects(path, chosen) {
 			continue
 		}
-		files++
-		if r == indexFileTruncated || r == queueFileTruncated {
+		if loss == indexFileTruncated || loss == queueFileTruncated {
 			err = i.truncate(path, rng)
 		} else {
 			err = (&recorder{image: i}).Remove(path)
 		}
-	}
-	if err != nil {
-		return 0, fmt.Errorf("torture: %s: %w", r, err)
+		if err != nil {
+			return 0, fmt.Errorf("torture: %s: %w", loss, err)
+		}
+		files++
 	}
 	return files, nil
+}
+
+// affects reports whether the file at path is lost, given the file that was chosen at random.
+func (l FileLoss) affects(path, chosen string) bool {
+	switch l {
+	case indexDeleted:
+		return true
+	case queueDeleted:
+		return filepath.Dir(path) == filepath.Dir(chosen)
+	}
+	return path == chosen
 }
 
 // rebuildable reports whether the consume queue in dir can be rebuilt from the commit log. A
@@ -73,22 +93,22 @@ func (i image) loseFiles(r FileLoss, rng *rand.Rand) (files int, err error) {
 // expired, the queue's next offset is recorded only in the queue files, so no store could recover
 // from the loss of these files.
 func (i image) rebuildable(dir string) bool {
-	const entryBytes = 20 // log offset, size and tags code
 	logFiles, _ := os.ReadDir(filepath.Join(i.Store, "commitlog"))
 	if len(logFiles) == 0 {
 		return false
 	}
-	first, _ := strconv.ParseUint(logFiles[0].Name(), 10, 64)
+	logStart, _ := strconv.ParseUint(logFiles[0].Name(), 10, 64)
 	files, _ := os.ReadDir(dir)
 	for _, f := range files {
 		entries, _ := os.ReadFile(filepath.Join(dir, f.Name()))
-		for ; len(entries) >= entryBytes; entries = entries[entryBytes:] {
-			if binary.BigEndian.Uint64(entries) >= first {
+		for ; len(entries) >= queueEntryBytes; entries = entries[queueEntryBytes:] {
+			logOffset := binary.BigEndian.Uint64(entries)
+			if logOffset >= logStart {
 				return true
 			}
 		}
 	}
-	return first == 0
+	return logStart == 0
 }
 
 // truncate shortens a store file to a random length. It also shortens the saved copy of the file's
@@ -105,7 +125,7 @@ func (i image) truncate(path string, rng *rand.Rand) error {
 	}
 	size := rng.Int64N(max(info.Size(), 1))
 	durable, err := i.content(f)
-	if err = errors.Join(err, f.Truncate(size)); err != nil {
+	if err := errors.Join(err, f.Truncate(size)); err != nil {
 		return err
 	}
 	if info, err := os.Stat(durable); err == nil && info.Size() > size {

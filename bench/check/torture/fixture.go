@@ -58,35 +58,70 @@ func operatorOptions() engine.Options {
 func writeFixture(dir, command string, rng *rand.Rand) (*fixture, error) {
 	f := &fixture{dir: dir, command: command}
 	o := operatorOptions()
-	o.CommitLogFileBytes, o.ConsumeQueueFileBytes, o.ConsumeQueueExtFileBytes, o.IndexSlots, o.IndexItems = fixtureFileBytes, 400, 1000, 50, 150
-	o.DelayLevels, o.AppendCRC, o.DisableDispatch = "1h 2h", false, true
+	o.CommitLogFileBytes = fixtureFileBytes
+	o.ConsumeQueueFileBytes = 400
+	o.ConsumeQueueExtFileBytes = 1000
+	o.IndexSlots = 50
+	o.IndexItems = 150
+	o.DelayLevels = "1h 2h"
+	o.AppendCRC = false
+	o.DisableDispatch = true
 	o.ConsumeQueueExt = rng.IntN(2) == 1
 	if err := errors.Join(os.RemoveAll(dir), f.put(o, rng, "old", "kept", topicToDelete)); err != nil {
 		return nil, err
 	}
-	for _, m := range f.messages { // Backdate the messages before they are dispatched, so that the queues and the index get the same store times.
-		expired := binary.BigEndian.AppendUint64(nil, uint64(time.Now().Add(-2*fixtureRetention).UnixMilli()))
-		f.keepFrom = m.PhysicalOffset - m.PhysicalOffset%fixtureFileBytes
-		if err := overwrite(filepath.Join(dir, "commitlog", fileName(f.keepFrom)), m.PhysicalOffset-f.keepFrom+storeTimeAt, expired); err != nil {
-			return nil, err
-		}
+	// Nothing is dispatched yet, so the queues and the index will get the changed store times.
+	if err := f.backdate(); err != nil {
+		return nil, err
 	}
 	o.DisableDispatch = false
 	err := f.put(o, rng, "kept", topicToDelete, message.ScheduleTopic)
-	if err == nil {
-		f.delivery, err = audit.DeliveryTimes(dir)
-	}
-	if err != nil || command != repair {
-		return f, err
-	}
-	files, err := filepath.Glob(filepath.Join(dir, "index", "*"))
 	if err != nil {
 		return nil, err
 	}
-	// Corrupt the tags code of a queue entry and the hash of an index item. Open detects neither.
-	return f, errors.Join(
-		overwrite(filepath.Join(dir, "consumequeue", "kept", "0", fileName(0)), 12, []byte("\x00corrupt")),
-		overwrite(files[0], int64(40+4*o.IndexSlots+2*20), []byte("\x00bad"))) // after the header, the slots and two items
+	f.delivery, err = audit.DeliveryTimes(dir)
+	if err != nil {
+		return nil, err
+	}
+	if command == repair {
+		return f, f.corrupt(o.IndexSlots)
+	}
+	return f, nil
+}
+
+// backdate changes the store time of all messages so far, so that they have expired.
+func (f *fixture) backdate() error {
+	for _, m := range f.messages {
+		expiredMs := time.Now().Add(-2 * fixtureRetention).UnixMilli()
+		storeTime := binary.BigEndian.AppendUint64(nil, uint64(expiredMs))
+		pos := m.PhysicalOffset % fixtureFileBytes
+		base := m.PhysicalOffset - pos
+		if err := overwrite(logFile(f.dir, base), pos+storeTimeAt, storeTime); err != nil {
+			return err
+		}
+		f.keepFrom = base // the last file will also get recent messages
+	}
+	return nil
+}
+
+// corrupt changes the tags code of a queue entry and the hash of an index item. Open detects neither.
+func (f *fixture) corrupt(indexSlots int) error {
+	const (
+		tagsCodeAt       = 12
+		indexHeaderBytes = 40
+		indexSlotBytes   = 4
+		indexItemBytes   = 20
+	)
+	indexFiles, err := filepath.Glob(filepath.Join(f.dir, "index", "*"))
+	if err != nil {
+		return err
+	}
+	queueFile := filepath.Join(f.dir, "consumequeue", "kept", "0", fileName(0))
+	thirdItemAt := int64(indexHeaderBytes + indexSlots*indexSlotBytes + 2*indexItemBytes)
+	return errors.Join(
+		overwrite(queueFile, tagsCodeAt, []byte("\x00corrupt")),
+		overwrite(indexFiles[0], thirdItemAt, []byte("\x00bad")),
+	)
 }
 
 // put opens the store and appends messages to two queues of each topic. Messages for the schedule
@@ -96,21 +131,37 @@ func (f *fixture) put(o engine.Options, rng *rand.Rand, topics ...string) error 
 	if err != nil {
 		return err
 	}
-	for i, n := 0, 150+rng.IntN(150); i < n && err == nil; i++ {
-		put := fixtureMessage{QueueName: engine.QueueName{Topic: topics[i%len(topics)], ID: int32(i % 2)}, key: fmt.Sprint("key", len(f.messages))}
-		put.body = bytes.Repeat([]byte(put.key), 1+rng.IntN(60))
-		m := message.Message{Topic: put.Topic, QueueID: put.ID, Body: put.body}
-		m.Properties, err = m.Properties.Set(message.PropertyKeys, put.key)
-		if put.Topic == message.ScheduleTopic && err == nil {
-			m.Topic = "kept"
-			m.Properties, err = m.Properties.Set(message.PropertyDelay, fmt.Sprint(put.ID+1))
+	for i := range 150 + rng.IntN(150) {
+		queue := engine.QueueName{Topic: topics[i%len(topics)], ID: int32(i % 2)}
+		if err := f.putOne(s, queue, rng); err != nil {
+			return errors.Join(err, s.Close())
 		}
-		if err == nil {
-			put.PutResult, err = s.Put(&m)
-		}
-		f.messages = append(f.messages, put)
 	}
-	return errors.Join(err, s.Close())
+	return s.Close()
+}
+
+// putOne puts a message of random size with a key of its own, and adds it to the list.
+func (f *fixture) putOne(s *engine.Store, queue engine.QueueName, rng *rand.Rand) (err error) {
+	key := fmt.Sprint("key", len(f.messages))
+	body := bytes.Repeat([]byte(key), 1+rng.IntN(60))
+	m := message.Message{Topic: queue.Topic, QueueID: queue.ID, Body: body}
+	m.Properties, err = m.Properties.Set(message.PropertyKeys, key)
+	if err != nil {
+		return err
+	}
+	if queue.Topic == message.ScheduleTopic {
+		m.Topic = "kept"
+		m.Properties, err = m.Properties.Set(message.PropertyDelay, fmt.Sprint(queue.ID+1))
+		if err != nil {
+			return err
+		}
+	}
+	result, err := s.Put(&m)
+	if err != nil {
+		return err
+	}
+	f.messages = append(f.messages, fixtureMessage{QueueName: queue, PutResult: result, body: body, key: key})
+	return nil
 }
 
 func overwrite(path string, at int64, b []byte) error {
@@ -137,8 +188,11 @@ func (f *fixture) check(ctx context.Context, v *violations, counts *Checks) (don
 	}
 	logMin := s.Snapshot().CommitLog.MinOffset
 	deleted := !slices.ContainsFunc(s.Queues(), func(q engine.QueueName) bool { return q.Topic == topicToDelete })
-	if logMin > f.keepFrom || logMin > 0 && f.command != deleteExpired || deleted && f.command != deleteTopic {
-		v.add("the command deleted too much: the commit log starts at offset %d, unexpired files start at %d, topic %s deleted: %t", logMin, f.keepFrom, topicToDelete, deleted)
+	lostFiles := logMin > 0 && f.command != deleteExpired
+	lostTopic := deleted && f.command != deleteTopic
+	if logMin > f.keepFrom || lostFiles || lostTopic {
+		v.add("the command deleted too much: the commit log starts at offset %d, unexpired files start at %d, topic %s deleted: %t",
+			logMin, f.keepFrom, topicToDelete, deleted)
 	}
 	unindexed := f.read(v, counts, s, logMin, deleted)
 	if err := s.Close(); err != nil {
@@ -147,14 +201,8 @@ func (f *fixture) check(ctx context.Context, v *violations, counts *Checks) (don
 	if staging := string(enginetest.Layout(f.dir).Staging()); exists(staging) {
 		v.add("the repair's staging directory %s still exists after the store was reopened", staging)
 	}
-	delivery, err := audit.DeliveryTimes(f.dir)
-	if err != nil {
+	if err := f.checkDeliveryTimes(v); err != nil {
 		return false, err
-	}
-	for offset, want := range f.delivery {
-		if delivery[offset] != want {
-			v.add("the delayed message at log offset %d has delivery time %d, want %d", offset, delivery[offset], want)
-		}
 	}
 	report, err := audit.Verify(ctx, f.dir, audit.Options{})
 	if err != nil {
@@ -164,13 +212,29 @@ func (f *fixture) check(ctx context.Context, v *violations, counts *Checks) (don
 	corrupt := func(part audit.Part) bool {
 		return slices.ContainsFunc(report.Faults, func(f audit.Fault) bool { return f.Part == part })
 	}
-	if f.command == repair && corrupt(audit.ConsumeQueue) && corrupt(audit.Index) && unindexed == 1 {
+	unrepaired := corrupt(audit.ConsumeQueue) && corrupt(audit.Index) && unindexed == 1
+	if f.command == repair && unrepaired {
 		return false, nil // the corruption from writeFixture is unchanged
 	}
 	if !report.Clean() || unindexed > 0 {
-		v.add("the killed command left the store partly changed: %d messages are not found by key; problems found by the file audit: %v", unindexed, report.Faults)
+		v.add("the killed command left the store partly changed: %d messages are not found by key; problems found by the file audit: %v",
+			unindexed, report.Faults)
 	}
 	return f.command == repair || deleted || logMin == f.keepFrom, nil
+}
+
+// checkDeliveryTimes checks that every delayed message is still due at its original time.
+func (f *fixture) checkDeliveryTimes(v *violations) error {
+	delivery, err := audit.DeliveryTimes(f.dir)
+	if err != nil {
+		return err
+	}
+	for offset, want := range f.delivery {
+		if delivery[offset] != want {
+			v.add("the delayed message at log offset %d has delivery time %d, want %d", offset, delivery[offset], want)
+		}
+	}
+	return nil
 }
 
 // read checks that every message at or after the given log offset can be read from its queue. It
@@ -182,13 +246,18 @@ func (f *fixture) read(v *violations, counts *Checks, s *engine.Store, logMin in
 		if deleted && m.Topic == topicToDelete {
 			continue
 		}
-		if next[m.QueueName] = m.QueueOffset + 1; m.PhysicalOffset < logMin {
+		next[m.QueueName] = m.QueueOffset + 1
+		if m.PhysicalOffset < logMin {
 			continue
 		}
 		var got engine.GetResult
 		err := s.Get(&got, m.Topic, m.ID, m.QueueOffset, 1, nil)
-		if err != nil || len(got.Messages) != 1 || got.Messages[0].PhysicalOffset != m.PhysicalOffset || !bytes.Equal(got.Messages[0].Body, m.body) {
-			v.add("queue %v does not return the expected message at queue offset %d: status %v, error %v", m.QueueName, m.QueueOffset, got.Status, err)
+		intact := len(got.Messages) == 1 &&
+			got.Messages[0].PhysicalOffset == m.PhysicalOffset &&
+			bytes.Equal(got.Messages[0].Body, m.body)
+		if err != nil || !intact {
+			v.add("queue %v does not return the expected message at queue offset %d: status %v, error %v",
+				m.QueueName, m.QueueOffset, got.Status, err)
 		}
 		got.Release()
 		var found engine.QueryResult
@@ -197,7 +266,8 @@ func (f *fixture) read(v *violations, counts *Checks, s *engine.Store, logMin in
 			unindexed++
 		}
 		found.Release()
-		counts.ByQueue, counts.ByKey = counts.ByQueue+1, counts.ByKey+1
+		counts.ByQueue++
+		counts.ByKey++
 	}
 	for q, want := range next {
 		if _, got := s.QueueBounds(q.Topic, q.ID); got != want {

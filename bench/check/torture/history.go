@@ -38,7 +38,8 @@ func (h *history) add(e event, c *content) {
 	case opened:
 		h.recovered, h.committed, h.flushed = e.Committed, e.Committed, e.Committed
 	case watermark:
-		h.committed, h.flushed = max(h.committed, e.Committed), max(h.flushed, e.Flushed)
+		h.committed = max(h.committed, e.Committed)
+		h.flushed = max(h.flushed, e.Flushed)
 	case tested:
 		h.conditions = append(h.conditions, e.Text)
 	case closed:

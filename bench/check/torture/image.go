@@ -24,12 +24,14 @@ type image struct {
 	Dir string `json:"dir"`
 }
 
+// content returns the path of the file that holds the synced data of f.
 func (i image) content(f *os.File) (string, error) {
 	info, err := f.Stat()
 	if err != nil {
 		return "", err
 	}
-	return filepath.Join(i.Dir, "content", strconv.FormatUint(info.Sys().(*syscall.Stat_t).Ino, 10)), nil
+	inode := info.Sys().(*syscall.Stat_t).Ino
+	return filepath.Join(i.Dir, "content", strconv.FormatUint(inode, 10)), nil
 }
 
 // marker returns the path of the empty file which records that the directory entry for path is
@@ -65,24 +67,23 @@ func writeFile(path string, content []byte) error {
 // load initializes the simulated disk h from the saved copy of the store's synced data. Only the
 // data and directory entries in that copy will count as durable.
 func (i image) load(h *mmaptest.Heap) error {
-	named := func(path string) bool { return !exists(i.Dir) || exists(i.marker(path)) }
-	return errors.Join(
-		i.files(func(path string, f *os.File) error {
-			if !named(path) {
+	// loadFiles loads either the files whose directory entries are durable, or the others.
+	loadFiles := func(durableName bool) error {
+		return i.files(func(path string, f *os.File) error {
+			if i.hasDurableName(path) != durableName {
 				return nil
 			}
 			return i.loadFile(h, f)
-		}),
-		// SyncDir makes only the files loaded so far durable in their directories.
-		i.files(func(path string, _ *os.File) error { return h.SyncDir(filepath.Dir(path)) }),
-		i.files(func(path string, f *os.File) error {
-			if named(path) {
-				return nil
-			}
-			return i.loadFile(h, f)
-		}))
+		})
+	}
+	// SyncDir makes only the files loaded so far durable in their directories.
+	syncDir := func(path string, _ *os.File) error { return h.SyncDir(filepath.Dir(path)) }
+	return errors.Join(loadFiles(true), i.files(syncDir), loadFiles(false))
 }
 
+func (i image) hasDurableName(path string) bool { return !exists(i.Dir) || exists(i.marker(path)) }
+
+// loadFile makes the synced content of f durable on h, and leaves its current content unsynced.
 func (i image) loadFile(h *mmaptest.Heap, f *os.File) error {
 	if !exists(i.Dir) {
 		return h.SyncFile(f)
@@ -111,8 +112,12 @@ func (i image) loadFile(h *mmaptest.Heap, f *os.File) error {
 // written.
 func (i image) files(visit func(path string, f *os.File) error) error {
 	return filepath.WalkDir(i.Store, func(path string, entry fs.DirEntry, err error) error {
-		if dir := filepath.Dir(path); err != nil || entry.IsDir() || dir == i.Store || dir == filepath.Join(i.Store, "config") {
+		if err != nil || entry.IsDir() {
 			return err
+		}
+		dir := filepath.Dir(path)
+		if dir == i.Store || dir == filepath.Join(i.Store, "config") {
+			return nil
 		}
 		f, err := os.OpenFile(path, os.O_RDWR, 0)
 		if err != nil {

@@ -54,8 +54,10 @@ func planLargeRound(seed uint64, number int) Round {
 	for i := range r.Sessions {
 		r.Sessions[i].Overrides.MaxBodyBytes = r.Check.MaxBodyBytes
 	}
-	if s := &r.Sessions[0]; s.Seed%3 == 0 && !s.InOpen && strings.HasPrefix(r.Set, "async") {
-		s.RestAfter = max(s.Acks-2*maxWriters, 0)
+	first := &r.Sessions[0]
+	mayRest := !first.InOpen && strings.HasPrefix(r.Set, "async")
+	if mayRest && first.Seed%3 == 0 {
+		first.RestAfter = max(first.Acks-2*maxWriters, 0)
 	}
 	return r
 }

@@ -17,6 +17,7 @@ func TestPlanLargeRound_CoversAllCombinations(t *testing.T) {
 		}
 	}
 	if want := len(largeSets) * len(endings); len(pairs) != want || len(parts) != 3 || rests == 0 {
-		t.Errorf("got %d combinations, %d parts of the log and %d rests, want %d, 3 and some", len(pairs), len(parts), rests, want)
+		t.Errorf("got %d combinations, %d parts of the log and %d rests, want %d, 3 and some",
+			len(pairs), len(parts), rests, want)
 	}
 }

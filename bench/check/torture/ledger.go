@@ -43,7 +43,9 @@ func (l *ledger) end() int64 {
 
 // firstLive returns the index of the first record that retention has not deleted.
 func (l *ledger) firstLive() int {
-	first, _ := slices.BinarySearchFunc(l.Records, l.Min, func(r storedRecord, min int64) int { return cmp.Compare(r.Offset, min) })
+	first, _ := slices.BinarySearchFunc(l.Records, l.Min, func(r storedRecord, min int64) int {
+		return cmp.Compare(r.Offset, min)
+	})
 	return first
 }
 

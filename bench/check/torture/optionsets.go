@@ -55,38 +55,52 @@ var optionSets = []optionSet{
 // store rolls over to new files often. They depend only on the seed, because they cannot change
 // once the store exists. If maxLogBytes is positive, the store deletes its oldest commit log files
 // above that size. The sets of large rounds have their own log file size and the default intervals.
-func optionsOf(name string, seed uint64, maxLogBytes int64, l Overrides) (engine.Options, error) {
-	for _, s := range slices.Concat(optionSets, largeSets) {
-		if s.name != name {
-			continue
-		}
-		o := s.options
-		l.apply(&o)
-		o.ConsumeQueueFileBytes = 20 * int64(100+seed%50) // a queue entry takes 20 bytes
-		o.ConsumeQueueExtFileBytes = 3000 + int64(seed%50)
-		o.IndexSlots, o.IndexItems = 500, 2000+int(seed%1000)
-		if o.CommitLogFileBytes == largeFileBytes {
-			o.IndexSlots = 500_000 // many pages, of which the keys leave some unused
-		} else {
-			o.CommitLogFileBytes = largestFileBytes / 4 << (seed % 3)
-			o.TransientBuffers, o.TransientBufferBytes = 6, o.CommitLogFileBytes
-			o.FlushInterval, o.FlushLeastPages, o.FlushThoroughInterval = 5*time.Millisecond, 2, 50*time.Millisecond
-			o.CommitInterval = 5 * time.Millisecond
-			o.FlushIntervalConsumeQueue, o.FlushConsumeQueueThoroughInterval = 20*time.Millisecond, 100*time.Millisecond
-		}
-		o.MaxMappedQueues = 3 // of 12; sets with extension files map all queues
-		// Use long timeouts, so that a process stalled on a busy machine does not fail the run.
-		o.AppendStallTimeout, o.PutTimeout = time.Minute, time.Minute
-		o.MaxLogBytes = maxLogBytes
-		o.CleanInterval, o.DeleteFileInterval = 20*time.Millisecond, time.Millisecond
-		// Never delete files because of disk usage.
-		o.DisableCleanFileForcibly = true
-		o.DiskMaxUsedPercent, o.DiskCleanForciblyPercent, o.DiskWarningPercent = 100, 100, 100
-		// Discard the store's log output, because warnings are expected after crashes.
-		o.Logger = slog.New(slog.NewTextHandler(io.Discard, nil))
-		return o, nil
+func optionsOf(name string, seed uint64, maxLogBytes int64, overrides Overrides) (engine.Options, error) {
+	sets := slices.Concat(optionSets, largeSets)
+	i := slices.IndexFunc(sets, func(s optionSet) bool { return s.name == name })
+	if i < 0 {
+		return engine.Options{}, fmt.Errorf("torture: unknown option set %q", name)
 	}
-	return engine.Options{}, fmt.Errorf("torture: unknown option set %q", name)
+	o := sets[i].options
+	overrides.apply(&o)
+
+	o.ConsumeQueueFileBytes = queueEntryBytes * int64(100+seed%50)
+	o.ConsumeQueueExtFileBytes = 3000 + int64(seed%50)
+	o.IndexItems = 2000 + int(seed%1000)
+	if o.CommitLogFileBytes == largeFileBytes {
+		o.IndexSlots = 500_000 // many pages, of which the keys leave some unused
+	} else {
+		o.IndexSlots = 500
+		o.CommitLogFileBytes = (largestFileBytes / 4) << (seed % 3)
+		o.TransientBuffers = 6
+		o.TransientBufferBytes = o.CommitLogFileBytes
+		flushOften(&o)
+	}
+	o.MaxMappedQueues = 3 // of 12; sets with extension files map all queues
+
+	// Use long timeouts, so that a process stalled on a busy machine does not fail the run.
+	o.AppendStallTimeout = time.Minute
+	o.PutTimeout = time.Minute
+
+	// Delete files promptly, but never because of disk usage.
+	o.MaxLogBytes = maxLogBytes
+	o.CleanInterval = 20 * time.Millisecond
+	o.DeleteFileInterval = time.Millisecond
+	o.DisableCleanFileForcibly = true
+	o.DiskMaxUsedPercent, o.DiskCleanForciblyPercent, o.DiskWarningPercent = 100, 100, 100
+
+	o.Logger = slog.New(slog.NewTextHandler(io.Discard, nil)) // warnings are expected after crashes
+	return o, nil
+}
+
+// flushOften makes the store flush everything many times per second.
+func flushOften(o *engine.Options) {
+	o.CommitInterval = 5 * time.Millisecond
+	o.FlushInterval = 5 * time.Millisecond
+	o.FlushLeastPages = 2
+	o.FlushThoroughInterval = 50 * time.Millisecond
+	o.FlushIntervalConsumeQueue = 20 * time.Millisecond
+	o.FlushConsumeQueueThoroughInterval = 100 * time.Millisecond
 }
 
 // largestFileBytes is the largest commit log file size that the crash test uses, for any seed,

@@ -35,33 +35,41 @@ var (
 // for their delivery.
 func hasRealDelays(seed uint64, round int) bool { return (uint64(round)^seed)%4 == 0 }
 
-// randomOverrides returns random values for the store options that the crash test varies. The slow
-// argument allows nonzero message delays. The parameter "puts" is true if the process will write
-// messages, and false if it only checks the store.
-func randomOverrides(rng *rand.Rand, slow, puts bool) Overrides {
-	choices := quickLevels
-	if slow {
-		choices = slowLevels
+// delayLevelChoices returns the values of the delayLevels option that a round's child processes
+// choose from, and those that its check chooses from.
+func delayLevelChoices(seed uint64, round int) (forSessions, forCheck []string) {
+	all := quickLevels
+	if hasRealDelays(seed, round) {
+		all = slowLevels
 	}
-	if puts {
-		choices = choices[:len(choices)-1]
-	}
-	l := Overrides{MaxBodyBytes: largeBody, InvertCRC: rng.IntN(4) == 0, DelayLevels: choices[rng.IntN(len(choices))]}
-	if rng.IntN(3) == 0 {
-		l.MaxBodyBytes = smallBody
-	}
-	return l
+	return all[:len(all)-1], all
 }
 
-// apply writes the overrides into o.
-func (l Overrides) apply(o *engine.Options) {
-	o.MaxBodyBytes, o.DelayLevels = l.MaxBodyBytes, l.DelayLevels
-	o.AppendCRC = o.AppendCRC != l.InvertCRC
+// randomOverrides returns random values for the store options that the crash test varies.
+func randomOverrides(rng *rand.Rand, delayLevels []string) Overrides {
+	o := Overrides{
+		MaxBodyBytes: largeBody,
+		InvertCRC:    rng.IntN(4) == 0,
+		DelayLevels:  delayLevels[rng.IntN(len(delayLevels))],
+	}
+	if rng.IntN(3) == 0 {
+		o.MaxBodyBytes = smallBody
+	}
+	return o
+}
+
+// apply writes the overrides into options.
+func (o Overrides) apply(options *engine.Options) {
+	options.MaxBodyBytes = o.MaxBodyBytes
+	options.DelayLevels = o.DelayLevels
+	if o.InvertCRC {
+		options.AppendCRC = !options.AppendCRC
+	}
 }
 
 // delayMs returns the delay in milliseconds of a delay level. Levels start at 1.
-func (l Overrides) delayMs(level int) int64 {
-	table, err := message.ParseDelayLevels(l.DelayLevels)
+func (o Overrides) delayMs(level int) int64 {
+	table, err := message.ParseDelayLevels(o.DelayLevels)
 	if err != nil {
 		panic(err) // the delay levels are constants of this package
 	}

@@ -25,7 +25,9 @@ const (
 // runChild runs one child process of the crash test until it ends, and records its events in h. It
 // returns an error only if the process could not be run. Incorrect behaviour of the store or the
 // process is added to v as a test failure.
-func runChild(ctx context.Context, v *violations, h *history, c *content, command func(context.Context) *exec.Cmd) error {
+func runChild(
+	ctx context.Context, v *violations, h *history, c *content, command func(context.Context) *exec.Cmd,
+) error {
 	limited, cancel := context.WithTimeout(ctx, sessionTimeout)
 	defer cancel()
 	cmd := command(limited)
@@ -46,19 +48,18 @@ func runChild(ctx context.Context, v *violations, h *history, c *content, comman
 		return err
 	}
 	err = json.NewEncoder(stdin).Encode(h.childSpec)
-	for events := json.NewDecoder(stdout); err == nil; {
-		var e event
-		if err = events.Decode(&e); err == nil && e.Kind == violation {
-			v.add("%s", e.Text)
-			cancel() // stop the child at its first violation
-		} else if err == nil {
-			h.add(e, c)
-		}
+	if err == nil {
+		err = readEvents(stdout, func(e event) {
+			if e.Kind == violation {
+				v.add("%s", e.Text)
+				cancel() // stop the child at its first violation
+			} else {
+				h.add(e, c)
+			}
+		})
 	}
 	inTime := limited.Err() == nil
-	if errors.Is(err, io.EOF) || errors.Is(err, io.ErrUnexpectedEOF) {
-		err = nil
-	} else {
+	if err != nil {
 		cancel()
 	}
 	ended := cmd.Wait()
@@ -69,7 +70,7 @@ func runChild(ctx context.Context, v *violations, h *history, c *content, comman
 		return ctx.Err()
 	case err != nil:
 		return fmt.Errorf("torture: communicate with the child process: %w: %s", err, text)
-	case len(*v) > 0:
+	case v.found(): // the child was stopped because of it
 	case !inTime:
 		v.add("the child process did not end within %v: %s", sessionTimeout, text)
 	case !h.endedAsPlanned(cmd.ProcessState.Sys().(syscall.WaitStatus)):
@@ -78,17 +79,36 @@ func runChild(ctx context.Context, v *violations, h *history, c *content, comman
 	return nil
 }
 
+// readEvents calls handle for each event until the child's output ends, possibly within an event.
+func readEvents(r io.Reader, handle func(event)) error {
+	decoder := json.NewDecoder(r)
+	for {
+		var e event
+		err := decoder.Decode(&e)
+		if errors.Is(err, io.EOF) || errors.Is(err, io.ErrUnexpectedEOF) {
+			return nil
+		}
+		if err != nil {
+			return err
+		}
+		handle(e)
+	}
+}
+
 // endedAsPlanned reports whether the child process terminated in the planned way, judging by its
 // exit status and the events that it reported.
 func (h *history) endedAsPlanned(s syscall.WaitStatus) bool {
+	killed := s.Signaled() && s.Signal() == syscall.SIGKILL
+	succeeded := s.Exited() && s.ExitStatus() == 0
+	finished := succeeded && h.closed
 	switch {
 	case h.Command != nil: // it may finish before the kill
-		return s.Signal() == syscall.SIGKILL || s.ExitStatus() == 0 && h.closed
+		return killed || finished
 	case h.Session.Ending == endClose:
-		return s.Exited() && s.ExitStatus() == 0 && h.closed
+		return finished
 	case h.Session.keepsCache():
-		return s.Signaled() && s.Signal() == syscall.SIGKILL && h.dying
+		return killed && h.dying
 	default:
-		return s.Exited() && s.ExitStatus() == 0 && h.cloned
+		return succeeded && h.cloned
 	}
 }

@@ -50,23 +50,14 @@ func (r *reader) pass() {
 	if r.held.Bytes() != nil && r.held.PhysicalOffset < before.MinOffset {
 		r.verify(&r.held.StoredMessage)
 		if v, err := r.store.At(r.held.PhysicalOffset); err == nil {
-			r.violation("the record at log offset %d can be read although the log starts at %d", v.PhysicalOffset, before.MinOffset)
+			r.violation("the record at log offset %d can be read although the log starts at %d",
+				v.PhysicalOffset, before.MinOffset)
 		}
 		r.note(deletedCached, r.cached)
 		r.held.Release()
 		r.cached = false
 	}
-	var got engine.GetResult
-	for _, q := range r.store.Queues() {
-		got.Next, _ = r.store.QueueBounds(q.Topic, q.ID)
-		for range 3 { // the later calls get records that the earlier ones have announced
-			_ = r.store.Get(&got, q.Topic, q.ID, got.Next, 8, nil) // fails while a queue is being rebuilt
-			for i := range got.Messages {
-				r.verify(&got.Messages[i])
-			}
-		}
-	}
-	got.Release()
+	r.readQueues()
 	r.scan(before.MinOffset)
 	after := r.store.Snapshot().CommitLog
 	r.cached = r.cached || after.DirectBlockBytes > before.DirectBlockBytes
@@ -74,15 +65,34 @@ func (r *reader) pass() {
 	r.note(readBlocks, after.DirectBlockBytes > 0)
 }
 
+// readQueues reads the oldest messages of each queue.
+func (r *reader) readQueues() {
+	const messagesPerGet = 8
+	var got engine.GetResult
+	defer got.Release()
+	for _, q := range r.store.Queues() {
+		got.Next, _ = r.store.QueueBounds(q.Topic, q.ID)
+		for range 3 { // the later calls get records that the earlier ones have announced
+			_ = r.store.Get(&got, q.Topic, q.ID, got.Next, messagesPerGet, nil) // fails during a rebuild
+			for i := range got.Messages {
+				r.verify(&got.Messages[i])
+			}
+		}
+	}
+}
+
 // scan reads the file that starts at the given log offset. It holds the last record, unless it
 // holds one already.
 func (r *reader) scan(offset int64) {
 	var last engine.View
-	for end := offset + r.options.CommitLogFileBytes; offset < end; offset += int64(last.Size) {
+	end := offset + r.options.CommitLogFileBytes
+	for offset < end {
 		short := r.isShort()
 		v, err := r.store.At(offset)
 		if err != nil {
-			if !errors.Is(err, engine.ErrNotFound) && !errors.Is(err, engine.ErrClosing) && !(short && causedBy(err, r.Session.Shortage.Of)) {
+			starved := short && causedBy(err, r.Session.Shortage.Of)
+			expected := starved || errors.Is(err, engine.ErrNotFound) || errors.Is(err, engine.ErrClosing)
+			if !expected {
 				r.violation("cannot read the record at log offset %d: %v", offset, err)
 			}
 			break
@@ -90,6 +100,7 @@ func (r *reader) scan(offset int64) {
 		r.verify(&v.StoredMessage)
 		last.Release()
 		last = v
+		offset += int64(v.Size)
 	}
 	if r.held.Bytes() == nil {
 		r.held = last

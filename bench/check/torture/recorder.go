@@ -35,14 +35,15 @@ func (r *recorder) Map(f *os.File, length int64, p mmap.Prot) (mmap.Region, erro
 }
 
 // SyncFile implements enginetest.Disk.
-func (r *recorder) SyncFile(f *os.File) error { return r.recordFile(f, r.OSDisk.SyncFile(f)) }
-
-// recordFile adds the whole file f to the copy of the store's durable data. The parameter "err" is
-// the result of syncing f; if it is not nil, nothing is copied.
-func (r *recorder) recordFile(f *os.File, err error) error {
-	if err != nil {
+func (r *recorder) SyncFile(f *os.File) error {
+	if err := r.OSDisk.SyncFile(f); err != nil {
 		return err
 	}
+	return r.recordFile(f)
+}
+
+// recordFile adds the whole file f to the copy of the store's durable data.
+func (r *recorder) recordFile(f *os.File) error {
 	info, err := f.Stat()
 	if err != nil {
 		return err
@@ -70,19 +71,26 @@ func (r *recorder) SyncDir(dir string) error {
 // the system call, which would sync those of every other process as well.
 func (r *recorder) SyncFileSystem(dir *os.File) error {
 	return filepath.WalkDir(dir.Name(), func(path string, e fs.DirEntry, err error) error {
-		var f *os.File
-		if err == nil && e.IsDir() {
-			err = r.SyncDir(path)
-		} else if err == nil {
-			if f, err = os.Open(path); err == nil {
-				err = errors.Join(r.recordFile(f, nil), f.Close())
-			}
+		if err == nil {
+			err = r.recordEntry(path, e)
 		}
 		if errors.Is(err, fs.ErrNotExist) { // deleted during the walk
 			return nil
 		}
 		return err
 	})
+}
+
+// recordEntry records a file or directory as durable.
+func (r *recorder) recordEntry(path string, e fs.DirEntry) error {
+	if e.IsDir() {
+		return r.SyncDir(path)
+	}
+	f, err := os.Open(path)
+	if err != nil {
+		return err
+	}
+	return errors.Join(r.recordFile(f), f.Close())
 }
 
 // Remove implements enginetest.Disk.
@@ -92,18 +100,18 @@ func (r *recorder) Remove(path string) error {
 		return err
 	}
 	durable, err := r.image.content(f)
-	if err = errors.Join(err, f.Close(), r.OSDisk.Remove(path)); err != nil {
+	if err := errors.Join(err, f.Close(), r.OSDisk.Remove(path)); err != nil {
 		return err
 	}
 	return errors.Join(os.RemoveAll(r.image.marker(path)), os.RemoveAll(durable)) // the inode may be reused
 }
 
 // record updates one file in the copy of the store's durable data. It writes p at offset off and
-// sets the file's size. The parameter "content" is the path of that file.
-func (r *recorder) record(content string, p []byte, off, size int64) error {
+// sets the file's size.
+func (r *recorder) record(path string, p []byte, off, size int64) error {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	f, err := os.OpenFile(content, os.O_WRONLY|os.O_CREATE, 0o644)
+	f, err := os.OpenFile(path, os.O_WRONLY|os.O_CREATE, 0o644)
 	if err != nil {
 		return err
 	}
@@ -120,17 +128,20 @@ type recordedRegion struct {
 }
 
 func (r *recordedRegion) Sync(off, n int64) error {
-	return r.synced(off, n, r.Region.Sync(off, n))
+	if err := r.Region.Sync(off, n); err != nil {
+		return err
+	}
+	return r.recordRange(off, n)
 }
 
 func (r *recordedRegion) SyncData(off, n int64) error {
-	return r.synced(off, n, r.Region.SyncData(off, n))
-}
-
-func (r *recordedRegion) synced(off, n int64, err error) error {
-	if err != nil {
+	if err := r.Region.SyncData(off, n); err != nil {
 		return err
 	}
+	return r.recordRange(off, n)
+}
+
+func (r *recordedRegion) recordRange(off, n int64) error {
 	all := r.Bytes()
 	return r.recorder.record(r.content, all[off:off+n], off, int64(len(all)))
 }

@@ -66,13 +66,17 @@ type Session struct {
 // keepsCache reports whether the page cache survives the planned end of the child process. It does
 // unless a power failure is simulated.
 func (s Session) keepsCache() bool {
-	return s.Ending != endPower && (s.Ending != endSyncFail || s.KeepCache)
+	if s.Ending == endSyncFail {
+		return s.KeepCache
+	}
+	return s.Ending != endPower
 }
 
 // killsInBatch reports whether the kill waits for a batch instead of DelayUs; see batchCutter. Half
 // of the kills during puts do.
 func (s Session) killsInBatch() bool {
-	return s.Ending == endKill && !s.InOpen && !s.InClose && s.Seed%2 == 1
+	duringPuts := !s.InOpen && !s.InClose
+	return s.Ending == endKill && duringPuts && s.Seed%2 == 1
 }
 
 // A Round is the plan for the child processes that run between two checks of the store.
@@ -100,11 +104,12 @@ func planRound(seed uint64, number, acks int) Round {
 func planWith(seed uint64, number int, sets []optionSet, acks func(rng *rand.Rand, session int) int) Round {
 	rng := rand.New(rand.NewPCG(seed, uint64(number)))
 	r := Round{Number: number, Set: sets[number%len(sets)].name}
+	sessionLevels, checkLevels := delayLevelChoices(seed, number)
 	sessions := 1
-	switch n := rng.IntN(8); {
-	case n == 0:
+	switch rng.IntN(8) {
+	case 0:
 		sessions = 3
-	case n <= 2:
+	case 1, 2:
 		sessions = 2
 	}
 	for i := range sessions {
@@ -113,11 +118,12 @@ func planWith(seed uint64, number int, sets []optionSet, acks func(rng *rand.Ran
 			ending = endings[rng.IntN(2)] // kill or power failure, to interrupt recovery
 		}
 		writers := 1 + rng.IntN(maxWriters)
-		r.Sessions = append(r.Sessions, planSession(rng, ending, writers, acks(rng, i), hasRealDelays(seed, number)))
+		r.Sessions = append(r.Sessions, planSession(rng, ending, writers, acks(rng, i), sessionLevels))
 	}
-	r.Check = randomOverrides(rng, hasRealDelays(seed, number), false)
+	r.Check = randomOverrides(rng, checkLevels)
 	for i, s := range r.Sessions {
-		r.Sessions[i].Shortage = planShortage(rng, s, s.keepsCache() && i == sessions-1)
+		realDisk := s.keepsCache() && i == sessions-1
+		r.Sessions[i].Shortage = planShortage(rng, s, realDisk)
 	}
 	if rng.IntN(2) == 0 {
 		r.Corruption = corruptions[rng.IntN(len(corruptions))]
@@ -125,29 +131,42 @@ func planWith(seed uint64, number int, sets []optionSet, acks func(rng *rand.Ran
 	return r
 }
 
-// planSession returns a random plan for a child process that terminates in the given way. If the
-// slow argument is true, its delayed messages may have nonzero delays.
-func planSession(rng *rand.Rand, ending Ending, writers, acks int, slow bool) Session {
+// planSession returns a random plan for a child process that terminates in the given way.
+func planSession(rng *rand.Rand, ending Ending, writers, acks int, delayLevels []string) Session {
 	s := Session{
-		Ending: ending, Writers: writers, Acks: acks,
-		SyncedOnly: rng.IntN(4) == 0, Seed: rng.Uint64(), KeepCache: rng.IntN(2) == 0,
-		NoSpaceCalls: 1 + rng.IntN(12), MoreAcks: 100 + rng.IntN(300), Calls: logUniform(rng, 40), DelayUs: logUniform(rng, 3_000),
+		Ending:       ending,
+		Writers:      writers,
+		Acks:         acks,
+		SyncedOnly:   rng.IntN(4) == 0,
+		Seed:         rng.Uint64(),
+		KeepCache:    rng.IntN(2) == 0,
+		NoSpaceCalls: 1 + rng.IntN(12),
+		MoreAcks:     100 + rng.IntN(300),
+		Calls:        logUniform(rng, 40),
+		DelayUs:      logUniform(rng, 3_000),
 	}
 	switch rng.IntN(6) {
 	case 0, 1: // no pause between puts
 	case 2: // slow enough for the store to write checkpoints
-		s.PauseUs = min((1000+rng.IntN(1500))*1000*s.Writers/s.Acks, 50_000)
+		sessionUs := (1000 + rng.IntN(1500)) * 1000
+		s.PauseUs = min(sessionUs*s.Writers/s.Acks, 50_000)
 	default:
 		s.PauseUs = logUniform(rng, 400)
 	}
 	when := rng.IntN(8)
-	s.InOpen = when == 0 && (ending == endKill || ending == endPower) || when < 4 && ending == endDiskFull
-	s.InClose = when == 1 && (ending == endKill || ending == endPower)
+	switch ending {
+	case endKill, endPower:
+		s.InOpen = when == 0
+		s.InClose = when == 1
+	case endDiskFull:
+		s.InOpen = when < 4
+	}
 	if s.InOpen {
 		s.DelayUs = logUniform(rng, 30_000)
 	}
-	s.Overrides = randomOverrides(rng, slow, true)
-	if rng.IntN(3) == 0 || s.InOpen && ending == endDiskFull { // rebuilding needs disk space
+	s.Overrides = randomOverrides(rng, delayLevels)
+	opensOnFullDisk := s.InOpen && ending == endDiskFull // matters only if Open has files to rebuild
+	if rng.IntN(3) == 0 || opensOnFullDisk {
 		s.FileLoss = fileLosses[rng.IntN(len(fileLosses))]
 	}
 	return s

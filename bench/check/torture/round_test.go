@@ -74,8 +74,17 @@ func TestPlanRound_CoversAllCombinations(t *testing.T) {
 			t.Errorf("combination %v occurred %d times, want 5", p, n)
 		}
 	}
-	for name, n := range map[string]int{"in open": inOpen, "in close": inClose, "several sessions": more, "keeps the cache": keepCache, "synced data only": syncedOnly,
-		"disk full during open": fullStart, "small limit": smallLimit, "other CRC": otherCRC, "other delays": otherTable} {
+	for name, n := range map[string]int{
+		"in open":               inOpen,
+		"in close":              inClose,
+		"several sessions":      more,
+		"keeps the cache":       keepCache,
+		"synced data only":      syncedOnly,
+		"disk full during open": fullStart,
+		"small limit":           smallLimit,
+		"other CRC":             otherCRC,
+		"other delays":          otherTable,
+	} {
 		if n < 5 {
 			t.Errorf("%s occurred %d times, want at least 5", name, n)
 		}
@@ -94,7 +103,8 @@ func TestWorkerOf_IsUniqueAndReversible(t *testing.T) {
 			for writer := range maxWriters {
 				worker := workerOf(round, session, writer)
 				if r, l := sessionOf(worker); r != round || l != session || seen[worker] {
-					t.Errorf("worker %d of round %d, session %d maps back to round %d, session %d; duplicate: %v", worker, round, session, r, l, seen[worker])
+					t.Errorf("worker %d of round %d, session %d maps back to round %d, session %d; duplicate: %v",
+						worker, round, session, r, l, seen[worker])
 				}
 				seen[worker] = true
 			}
@@ -116,7 +126,8 @@ func TestOptionSets_CoverAllFlushModes(t *testing.T) {
 		modes[[2]string{string(o.Flush), string(o.SyncPath)}] = true
 	}
 	if len(optionSets) < 6 || len(modes) != 4 {
-		t.Errorf("got %d option sets with %d combinations of flush mode and sync path, want all 4 combinations", len(optionSets), len(modes))
+		t.Errorf("got %d option sets with %d combinations of flush mode and sync path, want all 4 combinations",
+			len(optionSets), len(modes))
 	}
 	if _, err := optionsOf("none", 1, 0, Overrides{}); err == nil {
 		t.Error("optionsOf accepted an unknown option set")

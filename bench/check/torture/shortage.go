@@ -55,31 +55,44 @@ func (c *child) endureShortage(s *engine.Store) {
 	for c.acks.Load() < int64(plan.AfterAcks) {
 		time.Sleep(shortPause)
 	}
-	first := s.Snapshot().CommitLog.MinOffset
-	end, err := c.beginShortage(plan.Of)
-	if err == nil {
-		// A large log has so much space in reserve that a short shortage would go unnoticed.
-		for c.Large && !c.starved.Load() && c.acks.Load() < int64(c.Session.Acks) {
-			time.Sleep(shortPause)
-		}
-		time.Sleep(time.Duration(plan.Ms) * time.Millisecond)
-		err = end()
-	}
-	if err != nil {
+	logStart := s.Snapshot().CommitLog.MinOffset
+	if err := c.causeShortage(plan); err != nil {
 		c.violation("cannot cause a shortage of %s: %v", plan.Of, err)
 		return
 	}
 	time.Sleep(retryDelay)
+	if err := c.waitUntilResumed(s); err != nil {
+		c.violation("%v after a shortage of %s ended: %v", resumeTimeout, plan.Of, err)
+		return
+	}
+	c.note("shortage of "+string(plan.Of), true)
+	c.note(deletedAfterShortage, s.Snapshot().CommitLog.MinOffset > logStart)
+}
+
+// causeShortage withholds the resource for the planned time.
+func (c *child) causeShortage(plan Shortage) error {
+	end, err := c.beginShortage(plan.Of)
+	if err != nil {
+		return err
+	}
+	// A large log has so much space in reserve that a short shortage would go unnoticed.
+	for c.Large && !c.starved.Load() && c.acks.Load() < int64(c.Session.Acks) {
+		time.Sleep(shortPause)
+	}
+	time.Sleep(time.Duration(plan.Ms) * time.Millisecond)
+	return end()
+}
+
+// waitUntilResumed polls checkResumed for up to resumeTimeout, and returns its last result.
+func (c *child) waitUntilResumed(s *engine.Store) error {
 	deadline := time.Now().Add(resumeTimeout)
-	for err = c.checkResumed(s); err != nil; err = c.checkResumed(s) {
-		if time.Now().After(deadline) {
-			c.violation("%v after a shortage of %s ended: %v", resumeTimeout, plan.Of, err)
-			return
+	for {
+		err := c.checkResumed(s)
+		if err == nil || time.Now().After(deadline) {
+			return err
 		}
 		time.Sleep(5 * time.Millisecond)
 	}
-	c.note("shortage of "+string(plan.Of), true)
-	c.note(deletedAfterShortage, s.Snapshot().CommitLog.MinOffset > first)
 }
 
 const (
@@ -94,14 +107,18 @@ const (
 func (c *child) beginShortage(of Resource) (end func() error, err error) {
 	if of == space {
 		c.setRule(c.noSpaceAtAll())
-		return func() error { c.setRule(allowAll); return nil }, nil
+		end = func() error {
+			c.setRule(allowAll)
+			return nil
+		}
+		return end, nil
 	}
 	var limit syscall.Rlimit
 	if err := syscall.Getrlimit(syscall.RLIMIT_NOFILE, &limit); err != nil {
 		return nil, err
 	}
 	end = func() error { return syscall.Setrlimit(syscall.RLIMIT_NOFILE, &limit) }
-	return end, syscall.Setrlimit(syscall.RLIMIT_NOFILE, &syscall.Rlimit{Max: limit.Max})
+	return end, syscall.Setrlimit(syscall.RLIMIT_NOFILE, &syscall.Rlimit{Cur: 0, Max: limit.Max})
 }
 
 // noSpaceAtAll returns the fault rule for a disk that another program has filled. Besides
@@ -110,7 +127,8 @@ func (c *child) beginShortage(of Resource) (end func() error, err error) {
 func (c *child) noSpaceAtAll() mmaptest.Rule {
 	full := diskFull(math.MaxInt, c.writesNeedSpace(), &c.noSpace)
 	return func(op mmaptest.Op, path string) error {
-		if op == mmaptest.OpSyncFS || op == mmaptest.OpWrite && strings.Contains(path, "consumequeue") {
+		writesQueue := op == mmaptest.OpWrite && strings.Contains(path, "consumequeue")
+		if op == mmaptest.OpSyncFS || writesQueue {
 			return syscall.ENOSPC
 		}
 		return full(op, path)
@@ -126,13 +144,16 @@ func (c *child) checkResumed(s *engine.Store) error {
 		return fmt.Errorf("flush: %w", err)
 	}
 	snap := s.Snapshot()
-	switch log := snap.CommitLog; {
+	log := snap.CommitLog
+	switch {
 	case len(snap.Quarantined) > 0:
 		return fmt.Errorf("still quarantined: %v", snap.Quarantined)
 	case snap.DispatchedOffset < log.AppendedOffset:
-		return fmt.Errorf("dispatch is at log offset %d, but the log ends at %d", snap.DispatchedOffset, log.AppendedOffset)
+		return fmt.Errorf("dispatch is at log offset %d, but the log ends at %d",
+			snap.DispatchedOffset, log.AppendedOffset)
 	case c.MaxLogBytes > 0 && log.AppendedOffset-log.MinOffset > c.MaxLogBytes:
-		return fmt.Errorf("the log covers [%d, %d), but maxLogBytes is %d", log.MinOffset, log.AppendedOffset, c.MaxLogBytes)
+		return fmt.Errorf("the log covers [%d, %d), but maxLogBytes is %d",
+			log.MinOffset, log.AppendedOffset, c.MaxLogBytes)
 	}
 	return nil
 }

@@ -93,7 +93,8 @@ func (s *Summary) Text(out io.Writer) error {
 	writeCounts(w, "Other conditions tested (number of times):", s.Disturbances)
 	writeCounts(w, lossHeader, s.Lost)
 	for _, v := range s.Violations {
-		fmt.Fprintf(w, "\nVIOLATION in round %d (%s). The store is kept in %s\n  %s\n", v.Round.Number, v.Round, v.Store, strings.Join(v.Texts, "\n  "))
+		fmt.Fprintf(w, "\nVIOLATION in round %d (%s). The store is kept in %s\n  %s\n",
+			v.Round.Number, v.Round, v.Store, strings.Join(v.Texts, "\n  "))
 	}
 	if len(s.Violations) == 0 {
 		fmt.Fprintln(w, "\nPassed: no violations found.")

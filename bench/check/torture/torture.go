@@ -63,7 +63,7 @@ const (
 // summary, not as an error. If ctx is canceled, Run returns the context's error and a summary of
 // the completed rounds.
 func Run(ctx context.Context, o Options) (*Summary, error) {
-	content := &content{o.Seed, o.Large, o.Expiry}
+	content := &content{seed: o.Seed, large: o.Large, expiry: o.Expiry}
 	path, err := filepath.Abs(o.Dir) // the store names its files by absolute paths
 	if err != nil {
 		return nil, err
@@ -71,7 +71,8 @@ func Run(ctx context.Context, o Options) (*Summary, error) {
 	prepare := directory.start
 	switch {
 	case o.Commands:
-		path, prepare = filepath.Join(path, "commands"), directory.startCommands
+		path = filepath.Join(path, "commands")
+		prepare = directory.startCommands
 	case o.Large:
 		path = filepath.Join(path, "large")
 	case o.Expiry:
@@ -83,16 +84,25 @@ func Run(ctx context.Context, o Options) (*Summary, error) {
 		return nil, err
 	}
 	s := &Summary{
-		Schema: Schema, Dir: o.Dir, Seed: o.Seed, From: from, Next: from,
-		Sessions: make(map[Ending]int), FailedPuts: make(map[Ending]int64), Disturbances: make(map[string]int), Violations: []Violation{},
-		Kills: make(map[string]int), Lost: make(map[string]int),
+		Schema:       Schema,
+		Dir:          o.Dir,
+		Seed:         o.Seed,
+		From:         from,
+		Next:         from,
+		Sessions:     make(map[Ending]int),
+		FailedPuts:   make(map[Ending]int64),
+		Disturbances: make(map[string]int),
+		Violations:   []Violation{},
+		Kills:        make(map[string]int),
+		Lost:         make(map[string]int),
 	}
 	r := &run{Options: o, dir: dir, content: content, ledger: ledger, summary: s}
 	start := time.Now()
 	err = r.rounds(ctx, start)
 	s.Seconds = time.Since(start).Seconds()
 	s.Deleted += r.ledger.firstLive()
-	s.Stored, s.LogBytes = len(r.ledger.Records)-r.ledger.firstLive(), r.ledger.end()-r.ledger.Min
+	s.Stored = len(r.ledger.Records) - r.ledger.firstLive()
+	s.LogBytes = r.ledger.end() - r.ledger.Min
 	return s, err
 }
 
@@ -108,18 +118,17 @@ type run struct {
 // rounds runs all crash-and-check rounds. At the end it verifies every record that the store should
 // still hold.
 func (r *run) rounds(ctx context.Context, start time.Time) error {
+	play := r.round
+	if r.Commands {
+		play = r.commandRound
+	}
 	var last Round
-	for n := 0; n < r.Rounds && (n == 0 || r.Duration == 0 || time.Since(start) < r.Duration); n++ {
-		play := r.round
-		if r.Commands {
-			last, play = Round{Number: r.summary.Next, Command: commands[r.summary.Next%len(commands)]}, r.commandRound
-		} else if r.Large {
-			last = planLargeRound(r.Seed, r.summary.Next)
-		} else if r.Expiry {
-			last = planExpiryRound(r.Seed, r.summary.Next, r.Acks)
-		} else {
-			last = planRound(r.Seed, r.summary.Next, r.Acks)
+	for n := range r.Rounds {
+		timeIsUp := r.Duration != 0 && time.Since(start) >= r.Duration
+		if n > 0 && timeIsUp {
+			break
 		}
+		last = r.plan(r.summary.Next)
 		if r.Progress != nil {
 			r.Progress(n, last)
 		}
@@ -128,7 +137,7 @@ func (r *run) rounds(ctx context.Context, start time.Time) error {
 			return fmt.Errorf("round %d: %w", last.Number, err)
 		}
 		r.summary.Rounds++
-		if len(v) > 0 {
+		if v.found() {
 			return r.recordViolation(v, last)
 		}
 		r.summary.Next++
@@ -137,15 +146,32 @@ func (r *run) rounds(ctx context.Context, start time.Time) error {
 		return nil
 	}
 	var v violations
-	if err := r.check(ctx, &v, last, nil); err != nil || len(v) == 0 {
+	if err := r.check(ctx, &v, last, nil); err != nil || !v.found() {
 		return err
 	}
 	return r.recordViolation(v, last)
 }
 
+// plan returns the plan for the round with the given number.
+func (r *run) plan(number int) Round {
+	switch {
+	case r.Commands:
+		return Round{Number: number, Command: commands[number%len(commands)]}
+	case r.Large:
+		return planLargeRound(r.Seed, number)
+	case r.Expiry:
+		return planExpiryRound(r.Seed, number, r.Acks)
+	}
+	return planRound(r.Seed, number, r.Acks)
+}
+
 // recordViolation adds a failed store check to the summary and keeps the store for inspection.
 func (r *run) recordViolation(v violations, round Round) error {
-	r.summary.Violations = append(r.summary.Violations, Violation{Round: round, Texts: v.listed(), Store: r.dir.violation(round.Number)})
+	r.summary.Violations = append(r.summary.Violations, Violation{
+		Round: round,
+		Texts: v.listed(),
+		Store: r.dir.violation(round.Number),
+	})
 	return r.dir.keepFailedStore(round.Number)
 }
 
@@ -160,29 +186,15 @@ func (r *run) round(ctx context.Context, v *violations, round Round) error {
 		return err
 	}
 	var sessions []*history
-	for i, session := range round.Sessions {
+	for i := range round.Sessions {
 		h := &history{
-			childSpec: childSpec{
-				Round: round.Number, Number: i, Set: round.Set, Session: session, Seed: r.Seed, MaxLogBytes: r.MaxLogBytes, Large: r.Large, Expiry: r.Expiry,
-				Image: r.dir.image(), Clone: r.dir.clone(), Record: session.keepsCache() && i < len(round.Sessions)-1, Fault: r.Fault,
-			},
-			puts: make(map[messageID]eventKind), recovered: -1,
-			async: options.Flush == engine.FlushAsync, buffers: options.SyncPath == engine.SyncPwrite,
+			childSpec: r.childSpec(round, i),
+			async:     options.Flush == engine.FlushAsync,
+			buffers:   options.SyncPath == engine.SyncPwrite,
+			puts:      make(map[messageID]eventKind),
+			recovered: -1,
 		}
-		if session.FileLoss != "" {
-			files, err := r.dir.image().loseFiles(session.FileLoss, rand.New(rand.NewPCG(session.Seed, 2)))
-			if err != nil {
-				return err
-			}
-			if files > 0 {
-				h.conditions = append(h.conditions, string(session.FileLoss))
-			}
-		}
-		err := errors.Join(os.RemoveAll(h.Clone), runChild(ctx, v, h, r.content, r.Command))
-		if err == nil && h.cloned {
-			err = r.dir.replaceWithClone()
-		}
-		if err != nil || len(*v) > 0 {
+		if err := r.session(ctx, v, h); err != nil || v.found() {
 			return err
 		}
 		sessions = append(sessions, h)
@@ -192,10 +204,10 @@ func (r *run) round(ctx context.Context, v *violations, round Round) error {
 			return err
 		}
 	}
-	if err := r.check(ctx, v, round, sessions); err != nil || len(*v) > 0 {
+	if err := r.check(ctx, v, round, sessions); err != nil || v.found() {
 		return err
 	}
-	if err := r.corrupt(ctx, v, round, options); err != nil || len(*v) > 0 {
+	if err := r.corrupt(ctx, v, round, options); err != nil || v.found() {
 		return err
 	}
 	if r.Large || r.Expiry {
@@ -204,6 +216,51 @@ func (r *run) round(ctx context.Context, v *violations, round Round) error {
 		}
 	}
 	return r.dir.saveSnapshot(round.Number+1, r.ledger)
+}
+
+// childSpec returns the instructions for the i-th child process of a round.
+func (r *run) childSpec(round Round, i int) childSpec {
+	session := round.Sessions[i]
+	isLast := i == len(round.Sessions)-1
+	return childSpec{
+		Round:       round.Number,
+		Number:      i,
+		Set:         round.Set,
+		Session:     session,
+		Seed:        r.Seed,
+		MaxLogBytes: r.MaxLogBytes,
+		Large:       r.Large,
+		Expiry:      r.Expiry,
+		Image:       r.dir.image(),
+		Clone:       r.dir.clone(),
+		Record:      session.keepsCache() && !isLast,
+		Fault:       r.Fault,
+	}
+}
+
+// session causes the planned loss of files, and runs one child process. Afterwards the store holds
+// what survived the end of that process.
+func (r *run) session(ctx context.Context, v *violations, h *history) error {
+	if loss := h.Session.FileLoss; loss != "" {
+		rng := rand.New(rand.NewPCG(h.Session.Seed, 2))
+		files, err := r.dir.image().loseFiles(loss, rng)
+		if err != nil {
+			return err
+		}
+		if files > 0 {
+			h.conditions = append(h.conditions, string(loss))
+		}
+	}
+	if err := os.RemoveAll(h.Clone); err != nil {
+		return err
+	}
+	if err := runChild(ctx, v, h, r.content, r.Command); err != nil {
+		return err
+	}
+	if h.cloned {
+		return r.dir.replaceWithClone()
+	}
+	return nil
 }
 
 // sampledRecords is the number of previously verified records that are read again in each check of
@@ -229,10 +286,11 @@ func (r *run) check(ctx context.Context, v *violations, round Round, sessions []
 		if err != nil {
 			return err
 		}
-		for i, lost := range compare(v, r.ledger, records, sessions) {
+		losses := compare(v, r.ledger, records, sessions)
+		for i, lost := range losses {
 			r.summary.count(sessions[i], lost)
 		}
-		if len(*v) > 0 {
+		if v.found() {
 			return nil
 		}
 		for _, record := range records {
@@ -240,7 +298,7 @@ func (r *run) check(ctx context.Context, v *violations, round Round, sessions []
 				r.summary.Delivered++
 			}
 		}
-		first := len(r.ledger.Records)
+		first := len(r.ledger.Records) // the records before this one are only sampled
 		r.ledger.add(records)
 		if len(sessions) == 0 {
 			first = 0
@@ -271,7 +329,8 @@ func (r *run) open(ctx context.Context, v *violations, o engine.Options, check f
 		return err
 	case <-time.After(checkTimeout):
 		stacks := make([]byte, 64<<10)
-		return fmt.Errorf("check of store %s did not finish within %v; goroutine stacks: %s", r.dir.store(), checkTimeout, stacks[:runtime.Stack(stacks, true)])
+		return fmt.Errorf("check of store %s did not finish within %v; goroutine stacks: %s",
+			r.dir.store(), checkTimeout, stacks[:runtime.Stack(stacks, true)])
 	}
 }
 
@@ -323,5 +382,7 @@ func dropLastRequired(store string, sessions []*history, fileBytes int64) error 
 	if last < 0 {
 		return nil
 	}
-	return overwrite(filepath.Join(store, "commitlog", fileName(last/fileBytes*fileBytes)), last%fileBytes, make([]byte, fileBytes-last%fileBytes))
+	pos := last % fileBytes
+	zeros := make([]byte, fileBytes-pos)
+	return overwrite(logFile(store, last-pos), pos, zeros)
 }

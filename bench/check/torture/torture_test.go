@@ -99,11 +99,18 @@ func TestRun_FindsNoViolationInTwentyRounds(t *testing.T) {
 		}
 	}
 	for name, n := range map[string]int64{
-		"acknowledged": r.Acked, "records read": r.Checks.Records - int64(r.Stored), "found by queue": r.Checks.ByQueue - int64(r.Stored),
-		"queries by key": r.Checks.ByKey - int64(r.Stored), "found by tag": r.Checks.ByTag, readDirectly: int64(r.Disturbances[readDirectly]), "audits": r.Checks.Audits - rounds,
+		"acknowledged":   r.Acked,
+		"records read":   r.Checks.Records - int64(r.Stored),
+		"found by queue": r.Checks.ByQueue - int64(r.Stored),
+		"queries by key": r.Checks.ByKey - int64(r.Stored),
+		"found by tag":   r.Checks.ByTag,
+		readDirectly:     int64(r.Disturbances[readDirectly]),
+		"audits":         r.Checks.Audits - rounds,
 		// Depending on machine load, the disk may have space again before any put needs it, so also
 		// count a full disk during Open.
-		"failed on a full disk": r.FailedPuts[endDiskFull] + int64(r.Disturbances["disk full while opening the store"]), "failed after a failed sync": r.FailedPuts[endSyncFail], "delayed": int64(r.Delivered),
+		"failed on a full disk":      r.FailedPuts[endDiskFull] + int64(r.Disturbances["disk full while opening the store"]),
+		"failed after a failed sync": r.FailedPuts[endSyncFail],
+		"delayed":                    int64(r.Delivered),
 	} {
 		if n < 1 {
 			t.Errorf("counter %q is too low by %d", name, 1-n)
@@ -124,7 +131,9 @@ func TestRun_FindsNoViolationInTwentyRounds(t *testing.T) {
 func TestRun_DetectsInjectedFaults(t *testing.T) {
 	for _, c := range []struct {
 		fault Fault
-		round int // The rounds are sync-pwrite with a power failure, sync-msync-blocking with a kill, and sync-msync-crc with a clean shutdown.
+		// The rounds are sync-pwrite with a power failure, sync-msync-blocking with a kill, and
+		// sync-msync-crc with a clean shutdown.
+		round int
 	}{{faultLie, 1}, {faultDrop, 5}, {faultDrop, 19}} {
 		t.Run(fmt.Sprintf("%s in round %d", c.fault, c.round), func(t *testing.T) {
 			t.Parallel()
@@ -138,7 +147,8 @@ func TestRun_DetectsInjectedFaults(t *testing.T) {
 			// Open may detect the loss itself: the checkpoint records how much of the log was durable,
 			// and a record in the next file reveals the gap.
 			text := strings.Join(v.Texts, "\n")
-			if lost, detected := "is lost: acknowledged at log offset", "commit log is corrupt"; !strings.Contains(text, lost) && !strings.Contains(text, detected) {
+			const lost, detected = "is lost: acknowledged at log offset", "commit log is corrupt"
+			if !strings.Contains(text, lost) && !strings.Contains(text, detected) {
 				t.Errorf("got violations %q, want one with %q or %q", v.Texts, lost, detected)
 			}
 			if _, err := os.Stat(filepath.Join(v.Store, "commitlog")); err != nil {
@@ -157,7 +167,8 @@ func TestRun_RetentionDeletesOnlyOldestFiles(t *testing.T) {
 	r := torture(t, Options{Dir: scratch(t), Seed: 3, Rounds: 12, MaxLogBytes: 2 << 20})
 	mustPass(t, r)
 	if r.Deleted == 0 || r.Stored == 0 || r.LogBytes > 4<<20 {
-		t.Errorf("%d records deleted and %d kept in %d bytes; want some of each, in at most 4 MiB", r.Deleted, r.Stored, r.LogBytes)
+		t.Errorf("%d records deleted and %d kept in %d bytes; want some of each, in at most 4 MiB",
+			r.Deleted, r.Stored, r.LogBytes)
 	}
 }
 

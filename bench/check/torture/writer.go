@@ -42,13 +42,15 @@ const putsAfterSyncFailure = 3
 // sync.
 func (w *writer) run() {
 	for !w.stopped.Load() && w.syncFailures <= putsAfterSyncFailure {
-		for ; w.used[w.next]; w.next++ {
+		for w.used[w.next] {
 			delete(w.used, w.next)
+			w.next++
 		}
 		id := messageID{w.worker, w.next}
 		w.next++
 		w.short = w.isShort()
-		if id.Sequence%9 == 4 && w.content.traits(id).delay == 0 {
+		startsBatch := id.Sequence%9 == 4 && w.content.traits(id).delay == 0 // about one put in nine
+		if startsBatch {
 			w.putBatch(id)
 		} else {
 			w.put(id)
@@ -74,15 +76,20 @@ const (
 // putBatch puts the given message in one batch with upcoming messages for the same queue.
 func (w *writer) putBatch(first messageID) {
 	m := w.content.message(first)
-	batch, puts, bytes := []message.Message{*m}, []put{{ID: first}}, len(m.Body)
+	batch := []message.Message{*m}
+	puts := []put{{ID: first}}
+	bytes := len(m.Body)
 	for sequence := w.next; sequence < first.Sequence+lookAhead; sequence++ {
 		id := messageID{w.worker, sequence}
 		if w.used[sequence] || w.content.traits(id).delay != 0 {
 			continue
 		}
 		other := w.content.message(id)
-		if other.Topic == m.Topic && other.QueueID == m.QueueID && bytes+len(other.Body) <= maxBatchBytes*w.content.scale() {
-			batch, puts, bytes = append(batch, *other), append(puts, put{ID: id}), bytes+len(other.Body)
+		sameQueue := other.Topic == m.Topic && other.QueueID == m.QueueID
+		if sameQueue && bytes+len(other.Body) <= maxBatchBytes*w.content.scale() {
+			batch = append(batch, *other)
+			puts = append(puts, put{ID: id})
+			bytes += len(other.Body)
 			w.used[sequence] = true
 		}
 	}
@@ -110,7 +117,9 @@ func (w *writer) finished(puts []put, results []engine.PutResult, err error) {
 			w.first.checkAllocated(results[len(results)-1])
 		}
 		for i, r := range results {
-			puts[i].Offset, puts[i].QueueOffset, puts[i].Size = r.PhysicalOffset, r.QueueOffset, int64(r.Size)
+			puts[i].Offset = r.PhysicalOffset
+			puts[i].QueueOffset = r.QueueOffset
+			puts[i].Size = int64(r.Size)
 		}
 	}
 	large := w.tooLarge(puts)
@@ -119,9 +128,10 @@ func (w *writer) finished(puts []put, results []engine.PutResult, err error) {
 	}
 	w.report(e)
 	switch {
-	case large && errors.Is(err, engine.ErrIllegalMessage):
+	case large && errors.Is(err, engine.ErrIllegalMessage): // as it should be
 	case large && err == nil:
-		w.violation("%v was accepted although its body exceeds maxBodyBytes (%d)", puts[0].ID, w.Session.Overrides.MaxBodyBytes)
+		w.violation("%v was accepted although its body exceeds maxBodyBytes (%d)",
+			puts[0].ID, w.Session.Overrides.MaxBodyBytes)
 	case err == nil && w.syncFailures > 0:
 		w.violation("%v was accepted after an earlier put had reported a failed sync", puts[0].ID)
 	case err == nil:
@@ -129,7 +139,7 @@ func (w *writer) finished(puts []put, results []engine.PutResult, err error) {
 		w.pause()
 	case errors.Is(err, engine.ErrSyncFailed) && w.Session.Ending == endSyncFail:
 		w.syncFailures++
-	case errors.Is(err, engine.ErrDiskFull) && w.Session.Ending == endDiskFull, w.short && causedBy(err, w.Session.Shortage.Of):
+	case w.isPlannedShortage(err):
 		w.starved.Store(true)
 		time.Sleep(shortPause)
 	default:
@@ -138,11 +148,22 @@ func (w *writer) finished(puts []put, results []engine.PutResult, err error) {
 	}
 }
 
+// isPlannedShortage reports whether a put failed for lack of a resource that the session withholds.
+func (w *writer) isPlannedShortage(err error) bool {
+	if w.Session.Ending == endDiskFull && errors.Is(err, engine.ErrDiskFull) {
+		return true
+	}
+	return w.short && causedBy(err, w.Session.Shortage.Of)
+}
+
 // tooLarge reports whether any of the messages has a body larger than the store's current
 // maxBodyBytes option.
 func (w *writer) tooLarge(puts []put) bool {
 	limit := w.Session.Overrides.MaxBodyBytes
-	return limit < largeBody && slices.ContainsFunc(puts, func(p put) bool { return int64(len(w.content.message(p.ID).Body)) > limit })
+	if limit >= largeBody {
+		return false
+	}
+	return slices.ContainsFunc(puts, func(p put) bool { return int64(len(w.content.message(p.ID).Body)) > limit })
 }
 
 // shortPause is how long a writer sleeps after finding the disk full. It is also the minimum pause
@@ -154,8 +175,10 @@ const shortPause = 200 * time.Microsecond
 // store has recovered from any shortage.
 func (w *writer) pause() {
 	pause := time.Duration(w.Session.PauseUs) * time.Microsecond
-	if after := w.Session.RestAfter; after > 0 && !w.rested && w.acks.Load() >= int64(after) {
-		w.rested, pause = true, restTime
+	restIsDue := w.Session.RestAfter > 0 && w.acks.Load() >= int64(w.Session.RestAfter)
+	if restIsDue && !w.rested {
+		w.rested = true
+		pause = restTime
 	}
 	if w.acks.Load() >= int64(w.Session.Acks) {
 		<-w.resumed
