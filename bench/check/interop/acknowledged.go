@@ -29,29 +29,45 @@ func CheckAcknowledged(s *Script, results, dump io.Reader) (messages int, err er
 	if err != nil {
 		return 0, err
 	}
-	for d := json.NewDecoder(results); ; {
+	decoder := json.NewDecoder(results)
+	for {
 		var r Result
-		if err := d.Decode(&r); err == io.EOF {
+		err := decoder.Decode(&r)
+		if err == io.EOF {
 			return messages, nil
-		} else if err != nil {
+		}
+		if err != nil {
 			return messages, fmt.Errorf("decode the put result after %d messages: %w", messages, err)
 		}
 		if r.Number < 0 || r.Number >= len(s.Operations) || r.Status != "PUT_OK" {
-			return messages, fmt.Errorf("invalid result for operation %d: status is %s; want PUT_OK and an operation number below %d", r.Number, r.Status, len(s.Operations))
+			return messages, fmt.Errorf("invalid result for operation %d: status is %s; want PUT_OK and an operation number below %d",
+				r.Number, r.Status, len(s.Operations))
 		}
-		for i, at := 0, r.Offset; i < len(s.Operations[r.Number].Messages); i++ {
-			got, ok := records[at]
-			if !ok {
-				return messages, fmt.Errorf("%w: message %d of operation %d: no record at offset %d", errLost, i, r.Number, at)
-			}
-			want := expected(&s.Operations[r.Number].Messages[i], got)
-			if diff := cmp.Diff(want, got, cmpopts.EquateComparable(Host{})); diff != "" {
-				return messages, fmt.Errorf("%w: message %d of operation %d, record at offset %d (-want +got):\n%s", errLost, i, r.Number, at, diff)
-			}
-			at += int64(got.Size)
-			messages++
+		intact, err := checkPut(s.Operations[r.Number].Messages, r, records)
+		messages += intact
+		if err != nil {
+			return messages, err
 		}
 	}
+}
+
+// checkPut checks that the messages of one put or batch are stored in a row, at the offset in its
+// result. It returns the number of messages before the first that is missing or different.
+func checkPut(messages []Message, r Result, records map[int64]recordLine) (intact int, err error) {
+	at := r.Offset
+	for i := range messages {
+		got, ok := records[at]
+		if !ok {
+			return i, fmt.Errorf("%w: message %d of operation %d: no record at offset %d", errLost, i, r.Number, at)
+		}
+		want := expected(&messages[i], got)
+		if diff := cmp.Diff(want, got, cmpopts.EquateComparable(Host{})); diff != "" {
+			return i, fmt.Errorf("%w: message %d of operation %d, record at offset %d (-want +got):\n%s",
+				errLost, i, r.Number, at, diff)
+		}
+		at += int64(got.Size)
+	}
+	return len(messages), nil
 }
 
 // readRecords returns the commit log records listed in a dump, keyed by log offset.
@@ -77,11 +93,20 @@ const highestLevel = 18
 // assigns, such as offsets and the store time, are copied from the record that was actually found.
 // A delayed message is expected in the schedule topic, in the queue for its delay level.
 func expected(m *Message, got recordLine) recordLine {
-	e, want := m.encode(), got
-	want.Topic, want.QueueID, want.Flag, want.SysFlag = m.Topic, m.QueueID, m.Flag, m.SysFlag
-	want.BornMs, want.BornHost, want.StoreHost = m.BornMs, m.BornHost, m.StoreHost
-	want.ReconsumeTimes, want.PreparedOffset = m.ReconsumeTimes, m.PreparedOffset
-	want.BodyBytes, want.BodyCRC, want.Properties = len(e.Body), crc32.ChecksumIEEE(e.Body)&0x7fffffff, propertyMap(e.Properties)
+	e := m.encode()
+	want := got
+	want.Topic = m.Topic
+	want.QueueID = m.QueueID
+	want.Flag = m.Flag
+	want.SysFlag = m.SysFlag
+	want.BornMs = m.BornMs
+	want.BornHost = m.BornHost
+	want.StoreHost = m.StoreHost
+	want.ReconsumeTimes = m.ReconsumeTimes
+	want.PreparedOffset = m.PreparedOffset
+	want.BodyBytes = len(e.Body)
+	want.BodyCRC = crc32.ChecksumIEEE(e.Body) & 0x7fffffff
+	want.Properties = propertyMap(e.Properties)
 	if e.BornHost.Addr().Is6() {
 		want.SysFlag |= message.FlagBornHostV6
 	}
@@ -102,6 +127,7 @@ func expected(m *Message, got recordLine) recordLine {
 	want.Properties[message.PropertyDelay] = strconv.Itoa(level)
 	want.Properties[message.PropertyRealTopic] = want.Topic
 	want.Properties[message.PropertyRealQueue] = strconv.Itoa(int(want.QueueID))
-	want.Topic, want.QueueID = message.ScheduleTopic, int32(level-1)
+	want.Topic = message.ScheduleTopic
+	want.QueueID = int32(level - 1)
 	return want
 }

@@ -22,10 +22,14 @@ type Result struct {
 
 // Options returns a copy of o with the file sizes and delay levels from the script header.
 func (h Header) Options(o engine.Options) engine.Options {
-	o.CommitLogFileBytes, o.ConsumeQueueFileBytes = h.CommitLogFileBytes, h.ConsumeQueueFileBytes
-	o.IndexSlots, o.IndexItems, o.DelayLevels = h.IndexSlots, h.IndexItems, h.DelayLevels
+	o.CommitLogFileBytes = h.CommitLogFileBytes
+	o.ConsumeQueueFileBytes = h.ConsumeQueueFileBytes
+	o.IndexSlots = h.IndexSlots
+	o.IndexItems = h.IndexItems
+	o.DelayLevels = h.DelayLevels
 	if h.ConsumeQueueExtFileBytes > 0 {
-		o.ConsumeQueueExt, o.ConsumeQueueExtFileBytes = true, h.ConsumeQueueExtFileBytes
+		o.ConsumeQueueExt = true
+		o.ConsumeQueueExtFileBytes = h.ConsumeQueueExtFileBytes
 	}
 	return o
 }
@@ -43,7 +47,8 @@ func (s *Script) Apply(store *engine.Store, r Release, each func(Result) error) 
 		}
 		result, err := o.apply(store)
 		if err != nil {
-			return fmt.Errorf("operation %d (%s to queue %s/%d): %w", o.Number, o.Kind, o.Messages[0].Topic, o.Messages[0].QueueID, err)
+			return fmt.Errorf("operation %d (%s to queue %s/%d): %w",
+				o.Number, o.Kind, o.Messages[0].Topic, o.Messages[0].QueueID, err)
 		}
 		if err := each(result); err != nil {
 			return err
@@ -69,7 +74,12 @@ func (o *Operation) apply(s *engine.Store) (Result, error) {
 		return Result{}, err
 	}
 	result := Result{
-		Kind: "put", Number: o.Number, Status: "PUT_OK", Messages: len(puts), Offset: puts[0].PhysicalOffset, QueueOffset: puts[0].QueueOffset,
+		Kind:        "put",
+		Number:      o.Number,
+		Status:      "PUT_OK",
+		Messages:    len(puts),
+		Offset:      puts[0].PhysicalOffset,
+		QueueOffset: puts[0].QueueOffset,
 	}
 	for _, p := range puts {
 		result.Bytes += int(p.Size)

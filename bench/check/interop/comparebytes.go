@@ -50,13 +50,15 @@ type comparison struct {
 
 func (c *comparison) log() error {
 	if len(c.a.records) != len(c.b.records) {
-		return fmt.Errorf("%w: %d records in %s, %d in %s", errDiffers, len(c.a.records), c.a.dir, len(c.b.records), c.b.dir)
+		return fmt.Errorf("%w: %d records in %s, %d in %s",
+			errDiffers, len(c.a.records), c.a.dir, len(c.b.records), c.b.dir)
 	}
 	for i := range c.a.records {
 		c.Records++
 		x, y := &c.a.records[i], &c.b.records[i]
 		if err := c.record(x, y); err != nil {
-			return fmt.Errorf("record %d (offset %d in store %s, offset %d in store %s): %w", i, x.offset, c.a.dir, y.offset, c.b.dir, err)
+			return fmt.Errorf("record %d (offset %d in store %s, offset %d in store %s): %w",
+				i, x.offset, c.a.dir, y.offset, c.b.dir, err)
 		}
 	}
 	return nil
@@ -67,16 +69,19 @@ func (c *comparison) log() error {
 func (c *comparison) blanks() error {
 	c.Blanks = len(c.a.blanks)
 	if len(c.a.blanks) != len(c.b.blanks) && c.Sizes == 0 {
-		return fmt.Errorf("%w: %d blank records in %s, %d in %s", errDiffers, len(c.a.blanks), c.a.dir, len(c.b.blanks), c.b.dir)
+		return fmt.Errorf("%w: %d blank records in %s, %d in %s",
+			errDiffers, len(c.a.blanks), c.a.dir, len(c.b.blanks), c.b.dir)
 	}
 	for i := range min(len(c.a.blanks), len(c.b.blanks)) {
 		x, y := &c.a.blanks[i], &c.b.blanks[i]
 		switch {
 		case x.offset != y.offset && c.Sizes > 0: // shifted by an earlier record
 		case x.offset != y.offset:
-			return fmt.Errorf("end-of-file blank record %d: %w: it is at log offset %d in the first store and %d in the second", i, errDiffers, x.offset, y.offset)
+			return fmt.Errorf("end-of-file blank record %d: %w: it is at log offset %d in the first store and %d in the second",
+				i, errDiffers, x.offset, y.offset)
 		case !bytes.Equal(x.bytes, y.bytes):
-			return fmt.Errorf("end-of-file blank record at log offset %d: %w: its header is [% x] in the first store and [% x] in the second", x.offset, errDiffers, x.bytes[:message.BlankBytes], y.bytes[:message.BlankBytes])
+			return fmt.Errorf("end-of-file blank record at log offset %d: %w: its header is [% x] in the first store and [% x] in the second",
+				x.offset, errDiffers, x.bytes[:message.BlankBytes], y.bytes[:message.BlankBytes])
 		}
 	}
 	return nil
@@ -90,21 +95,26 @@ const (
 
 // masked returns a copy of the record's bytes without the fields that may differ between stores. It
 // zeroes the store timestamp. It zeroes the physical offset unless that is wrong, so that the error
-// still shows. If the parameter "properties" is true, it also drops the properties and zeroes the
-// record size.
-func (r *record) masked(properties bool) []byte {
+// still shows. With dropProperties, it also drops the properties and zeroes the record size.
+func (r *record) masked(dropProperties bool) []byte {
+	const (
+		hostV4Bytes           = 4 + 4 // address and port
+		hostV6Bytes           = 16 + 4
+		sizeBytes             = 4
+		propertiesLengthBytes = 2
+	)
 	b := bytes.Clone(r.bytes)
-	storeTimestampAt := bornHostAt + 4 + 4
+	storeTimestampAt := bornHostAt + hostV4Bytes
 	if r.SysFlag&message.FlagBornHostV6 != 0 {
-		storeTimestampAt = bornHostAt + 16 + 4
+		storeTimestampAt = bornHostAt + hostV6Bytes
 	}
 	clear(b[storeTimestampAt:][:8])
 	if r.PhysicalOffset == r.offset {
 		clear(b[physicalOffsetAt:][:8])
 	}
-	if properties {
-		clear(b[:4])
-		b = b[:len(b)-len(r.Properties)-2]
+	if dropProperties {
+		clear(b[:sizeBytes])
+		b = b[:len(b)-len(r.Properties)-propertiesLengthBytes]
 	}
 	return b
 }
@@ -114,14 +124,17 @@ func (r *record) masked(properties bool) []byte {
 // offsets may differ only if an earlier pair of records differed in size.
 func (c *comparison) record(x, y *record) error {
 	_, light := x.Properties.Get(message.PropertyLightQueues)
-	rewritten := (light || string(x.Topic) == message.ScheduleTopic) && maps.Equal(propertyMap(x.Properties), propertyMap(y.Properties))
+	mayBeRewritten := light || string(x.Topic) == message.ScheduleTopic
+	rewritten := mayBeRewritten && maps.Equal(propertyMap(x.Properties), propertyMap(y.Properties))
 	a, b := x.masked(rewritten), y.masked(rewritten)
-	if !bytes.Equal(a, b) || x.PhysicalOffset != y.PhysicalOffset && c.Sizes == 0 {
+	misplaced := x.PhysicalOffset != y.PhysicalOffset && c.Sizes == 0
+	if !bytes.Equal(a, b) || misplaced {
 		at := 0
 		for at < min(len(a), len(b))-1 && a[at] == b[at] {
 			at++
 		}
-		return fmt.Errorf("%w starting at byte %d of the record (physical offsets %d and %d): the first store has [% .32x], the second has [% .32x]", errDiffers, at, x.PhysicalOffset, y.PhysicalOffset, a[at:], b[at:])
+		return fmt.Errorf("%w starting at byte %d of the record (physical offsets %d and %d): the first store has [% .32x], the second has [% .32x]",
+			errDiffers, at, x.PhysicalOffset, y.PhysicalOffset, a[at:], b[at:])
 	}
 	if !bytes.Equal(x.Properties, y.Properties) {
 		c.RewrittenProperties++
@@ -135,13 +148,15 @@ func (c *comparison) record(x, y *record) error {
 func (c *comparison) queues() error {
 	names := slices.Sorted(maps.Keys(c.a.queues))
 	if others := slices.Sorted(maps.Keys(c.b.queues)); !slices.Equal(names, others) {
-		return fmt.Errorf("%w: found the queues %q in store %s, but %q in store %s", errDiffers, names, c.a.dir, others, c.b.dir)
+		return fmt.Errorf("%w: found the queues %q in store %s, but %q in store %s",
+			errDiffers, names, c.a.dir, others, c.b.dir)
 	}
 	for _, name := range names {
 		c.Queues++
 		x, y := c.a.queues[name], c.b.queues[name]
 		if len(x) != len(y) {
-			return fmt.Errorf("queue %s: %w: %d entries in %s, %d in %s", name, errDiffers, len(x), c.a.dir, len(y), c.b.dir)
+			return fmt.Errorf("queue %s: %w: %d entries in %s, %d in %s",
+				name, errDiffers, len(x), c.a.dir, len(y), c.b.dir)
 		}
 		for i := range x {
 			c.Entries++
@@ -159,18 +174,22 @@ func (c *comparison) entry(x, y queueEntry) error {
 	i, okX := c.a.at[x.PhysicalOffset]
 	j, okY := c.b.at[y.PhysicalOffset]
 	if !okX || !okY || i != j {
-		return fmt.Errorf("%w: one entry points to offset %d (record %d), the other to offset %d (record %d)", errDiffers, x.PhysicalOffset, i, y.PhysicalOffset, j)
+		return fmt.Errorf("%w: one entry points to offset %d (record %d), the other to offset %d (record %d)",
+			errDiffers, x.PhysicalOffset, i, y.PhysicalOffset, j)
 	}
 	left, right := &c.a.records[i], &c.b.records[j]
 	if int(x.Size) != left.Size || int(y.Size) != right.Size {
-		return fmt.Errorf("%w: the two stores' queue entries give record sizes of %d and %d bytes, but the records have %d and %d bytes", errDiffers, x.Size, y.Size, left.Size, right.Size)
+		return fmt.Errorf("%w: the two stores' queue entries give record sizes of %d and %d bytes, but the records have %d and %d bytes",
+			errDiffers, x.Size, y.Size, left.Size, right.Size)
 	}
 	if x.TagsCode == y.TagsCode {
 		return nil
 	}
-	delay, other := x.TagsCode-left.StoreTimestamp, y.TagsCode-right.StoreTimestamp
+	delay := x.TagsCode - left.StoreTimestamp
+	other := y.TagsCode - right.StoreTimestamp
 	if string(left.Topic) != message.ScheduleTopic || delay != other {
-		return fmt.Errorf("%w: the queue entry's tags code is %#x in the first store and %#x in the second", errDiffers, uint64(x.TagsCode), uint64(y.TagsCode))
+		return fmt.Errorf("%w: the queue entry's tags code is %#x in the first store and %#x in the second",
+			errDiffers, uint64(x.TagsCode), uint64(y.TagsCode))
 	}
 	c.DelayedTagsCodes++
 	return nil

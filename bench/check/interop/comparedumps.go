@@ -37,15 +37,17 @@ func CompareDumps(a, b io.Reader, r Release) (c DumpComparison, err error) {
 		if err := errors.Join(left.Err(), right.Err()); err != nil {
 			return c, err
 		}
+		hasBoth := hasLeft && hasRight
 		switch {
 		case !hasLeft && !hasRight:
 			return c, nil
-		case hasLeft && hasRight && bytes.Equal(left.Bytes(), right.Bytes()):
-		case hasLeft && hasRight && r == V4 && untimed(left.Bytes(), right.Bytes()):
+		case hasBoth && bytes.Equal(left.Bytes(), right.Bytes()):
+		case hasBoth && r == V4 && untimed(left.Bytes(), right.Bytes()):
 			c.Untimed++
 		default:
 			// Text returns "" for a scanner that has reached the end of its input.
-			return c, fmt.Errorf("%w in line %d (-first +second):\n%s", errDiffers, c.Lines+1, cmp.Diff(left.Text(), right.Text()))
+			return c, fmt.Errorf("%w in line %d (-first +second):\n%s",
+				errDiffers, c.Lines+1, cmp.Diff(left.Text(), right.Text()))
 		}
 		c.Lines++
 	}
@@ -55,7 +57,10 @@ func CompareDumps(a, b io.Reader, r Release) (c DumpComparison, err error) {
 // delayed message. Its queue entry then has a 32-bit tag hash in place of the time.
 func untimed(a, b []byte) bool {
 	var x, y messageLine
-	if json.Unmarshal(a, &x) != nil || json.Unmarshal(b, &y) != nil || x.Kind != "message" || x.Topic != message.ScheduleTopic {
+	if err := errors.Join(json.Unmarshal(a, &x), json.Unmarshal(b, &y)); err != nil {
+		return false
+	}
+	if x.Kind != "message" || x.Topic != message.ScheduleTopic {
 		return false
 	}
 	least, most := min(x.TagsCode, y.TagsCode), max(x.TagsCode, y.TagsCode)

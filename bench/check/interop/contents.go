@@ -49,8 +49,10 @@ func readFiles(dir string) (all []byte, base int64, err error) {
 		if i == 0 {
 			base = offset
 		}
-		if err != nil || len(e.Name()) != 20 || offset != base+int64(len(all)) {
-			return nil, 0, fmt.Errorf("read %s: found %q, want a file named by the 20-digit offset %d", dir, e.Name(), base+int64(len(all)))
+		want := base + int64(len(all))
+		if err != nil || len(e.Name()) != 20 || offset != want {
+			return nil, 0, fmt.Errorf("read %s: found %q, want a file named by the 20-digit offset %d",
+				dir, e.Name(), want)
 		}
 		b, err := os.ReadFile(filepath.Join(dir, e.Name()))
 		if err != nil {
@@ -129,6 +131,9 @@ type queueEntry struct {
 const entryBytes = 20
 
 func decodeEntry(b []byte) queueEntry {
-	be := binary.BigEndian
-	return queueEntry{int64(be.Uint64(b)), int32(be.Uint32(b[8:])), int64(be.Uint64(b[12:]))}
+	return queueEntry{
+		PhysicalOffset: int64(binary.BigEndian.Uint64(b)),
+		Size:           int32(binary.BigEndian.Uint32(b[8:])),
+		TagsCode:       int64(binary.BigEndian.Uint64(b[12:])),
+	}
 }

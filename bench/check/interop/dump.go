@@ -23,15 +23,7 @@ func WriteDump(s *engine.Store, r Release, w io.Writer) error {
 	buffered := bufio.NewWriter(w)
 	d := &dumper{store: s, release: r, out: json.NewEncoder(buffered), keys: make(map[topicKey]bool)}
 	d.out.SetEscapeHTML(false)
-	err := d.records()
-	for _, q := range s.Queues() {
-		if err == nil {
-			err = d.queue(q)
-		}
-	}
-	if err == nil {
-		err = d.allKeys()
-	}
+	err := d.all()
 	return errors.Join(err, d.failed, buffered.Flush())
 }
 
@@ -54,6 +46,19 @@ func (d *dumper) write(line any) {
 	if d.failed == nil {
 		d.failed = d.out.Encode(line)
 	}
+}
+
+// all writes the records, the queues and the keys.
+func (d *dumper) all() error {
+	if err := d.records(); err != nil {
+		return err
+	}
+	for _, q := range d.store.Queues() {
+		if err := d.queue(q); err != nil {
+			return err
+		}
+	}
+	return d.allKeys()
 }
 
 // records writes the offset range of the commit log, followed by one line per record.
@@ -79,11 +84,25 @@ func (d *dumper) records() error {
 
 func (d *dumper) record(v *engine.StoredMessage) {
 	line := recordLine{
-		Kind: "record", Offset: v.PhysicalOffset, Size: v.Size, Topic: string(v.Topic), QueueID: v.QueueID, QueueOffset: v.QueueOffset,
-		Flag: v.Flag, SysFlag: v.SysFlag, BornMs: v.BornTimestamp, BornHost: Host(v.BornHost), StoreMs: v.StoreTimestamp,
-		StoreHost: Host(v.StoreHost), ReconsumeTimes: v.ReconsumeTimes, PreparedOffset: v.PreparedOffset,
-		BodyBytes: len(v.Body), BodyCRC: v.BodyCRC, Properties: propertyMap(v.Properties),
-		MsgID: message.OffsetID(v.StoreHost, v.PhysicalOffset), SHA256: recordSHA256(v),
+		Kind:           "record",
+		Offset:         v.PhysicalOffset,
+		Size:           v.Size,
+		Topic:          string(v.Topic),
+		QueueID:        v.QueueID,
+		QueueOffset:    v.QueueOffset,
+		Flag:           v.Flag,
+		SysFlag:        v.SysFlag,
+		BornMs:         v.BornTimestamp,
+		BornHost:       Host(v.BornHost),
+		StoreMs:        v.StoreTimestamp,
+		StoreHost:      Host(v.StoreHost),
+		ReconsumeTimes: v.ReconsumeTimes,
+		PreparedOffset: v.PreparedOffset,
+		BodyBytes:      len(v.Body),
+		BodyCRC:        v.BodyCRC,
+		Properties:     propertyMap(v.Properties),
+		MsgID:          message.OffsetID(v.StoreHost, v.PhysicalOffset),
+		SHA256:         recordSHA256(v),
 	}
 	for key := range v.Properties.Keys() {
 		d.keys[topicKey{line.Topic, string(key)}] = true
@@ -115,25 +134,55 @@ func (d *dumper) queue(q engine.QueueName) error {
 	if next == 0 {
 		return nil
 	}
-	header := func(kind string) queueHeader { return queueHeader{kind, q.Topic, q.ID} }
-	d.write(queueLine{queueHeader: header("queue"), Min: first, Max: next})
-	var times []int64 // store times of the queue's messages
+	d.write(queueLine{queueHeader: headerOf("queue", q), Min: first, Max: next})
+	times, err := d.messages(q, first, next)
+	if err != nil {
+		return err
+	}
+	if err := d.readsAtEnds(q, first, next); err != nil {
+		return err
+	}
+	if d.release == V4 || len(times) == 0 {
+		return nil
+	}
+	return d.searchesByTime(q, times)
+}
+
+func headerOf(kind string, q engine.QueueName) queueHeader { return queueHeader{kind, q.Topic, q.ID} }
+
+// messages writes a line for each queue offset in [first, next), and returns the store times.
+func (d *dumper) messages(q engine.QueueName, first, next int64) (times []int64, err error) {
+	const messagesPerGet = 32
 	var got engine.GetResult
 	for at := first; at < next; {
 		var codes tagsCodes
-		err := d.store.Get(&got, q.Topic, q.ID, at, 32, &codes)
+		err := d.store.Get(&got, q.Topic, q.ID, at, messagesPerGet, &codes)
 		for i := range got.Messages {
 			v := &got.Messages[i]
-			d.write(messageLine{queueHeader: header("message"), At: at, Offset: v.PhysicalOffset, Size: int32(v.Size), TagsCode: codes[i], SHA256: recordSHA256(v)})
+			d.write(messageLine{
+				queueHeader: headerOf("message", q),
+				At:          at,
+				Offset:      v.PhysicalOffset,
+				Size:        int32(v.Size),
+				TagsCode:    codes[i],
+				SHA256:      recordSHA256(v),
+			})
 			times = append(times, v.StoreTimestamp)
 			at++
 		}
 		complete := err == nil && len(got.Messages) > 0 && got.Next == at
 		got.Release()
 		if !complete {
-			return fmt.Errorf("read queue %s/%d: unexpected status %s (read up to queue offset %d, next offset %d, error: %v)", q.Topic, q.ID, got.Status, at, got.Next, err)
+			return nil, fmt.Errorf("read queue %s/%d: unexpected status %s (read up to queue offset %d, next offset %d, error: %v)",
+				q.Topic, q.ID, got.Status, at, got.Next, err)
 		}
 	}
+	return times, nil
+}
+
+// readsAtEnds writes the results of reads at and just outside both ends of a queue.
+func (d *dumper) readsAtEnds(q engine.QueueName, first, next int64) error {
+	var got engine.GetResult
 	for _, at := range []int64{first - 1, first, next - 1, next, next + 1} {
 		if at < 0 {
 			continue
@@ -142,12 +191,14 @@ func (d *dumper) queue(q engine.QueueName) error {
 		if err != nil {
 			return err
 		}
-		d.write(getLine{queueHeader: header("get"), At: at, Status: string(got.Status), Next: got.Next})
+		d.write(getLine{queueHeader: headerOf("get", q), At: at, Status: string(got.Status), Next: got.Next})
 		got.Release()
 	}
-	if d.release == V4 || len(times) == 0 {
-		return nil
-	}
+	return nil
+}
+
+// searchesByTime writes the results of searches around the first, middle and last of the times.
+func (d *dumper) searchesByTime(q engine.QueueName, times []int64) error {
 	slices.Sort(times)
 	times = slices.Compact(times)
 	var searched []int64
@@ -161,7 +212,7 @@ func (d *dumper) queue(q engine.QueueName) error {
 		if err := errors.Join(lowerErr, err); err != nil {
 			return err
 		}
-		d.write(timeLine{queueHeader: header("time"), Ms: ms, Lower: lower, Upper: upper})
+		d.write(timeLine{queueHeader: headerOf("time", q), Ms: ms, Lower: lower, Upper: upper})
 	}
 	return nil
 }

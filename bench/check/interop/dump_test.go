@@ -31,7 +31,8 @@ func writeStore(t *testing.T, script *Script) (dir string, results []byte) {
 // open opens a store with the file sizes of a script.
 func open(t *testing.T, dir string, script *Script) *engine.Store {
 	t.Helper()
-	s, err := engine.Open(dir, script.Header.Options(engine.Options{Logger: slog.New(slog.DiscardHandler), TransientBufferBytes: 1 << 20}))
+	options := engine.Options{Logger: slog.New(slog.DiscardHandler), TransientBufferBytes: 1 << 20}
+	s, err := engine.Open(dir, script.Header.Options(options))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -64,7 +65,8 @@ func TestWriteDump_IsCompleteAndRepeatable(t *testing.T) {
 	}
 	c, err := CompareDumps(strings.NewReader(text), strings.NewReader(dump(t, s, V5)), V5)
 	if err != nil || c.Lines != strings.Count(text, "\n") {
-		t.Errorf("two dumps of one store: got %+v, error %v; want all %d lines to match", c, err, strings.Count(text, "\n"))
+		t.Errorf("two dumps of one store: got %+v, error %v; want all %d lines to match",
+			c, err, strings.Count(text, "\n"))
 	}
 	for _, kind := range []string{"log", "record", "queue", "message", "get", "time", "key"} {
 		if !strings.Contains(text, `{"kind":"`+kind+`"`) {
@@ -86,20 +88,26 @@ func TestCheckAcknowledged_ReportsLostAndChangedMessages(t *testing.T) {
 		"body":           func(l string) string { return strings.Replace(l, `"bodyCrc":`, `"bodyCrc":1,"x":`, 1) },
 		"flag":           func(l string) string { return strings.Replace(l, `"flag":`, `"flag":1`, 1) },
 		"queue":          func(l string) string { return strings.Replace(l, `"queueId":`, `"queueId":1`, 1) },
-		"property":       func(l string) string { return strings.Replace(l, `"properties":{`, `"properties":{"x":"y",`, 1) },
-		"born host":      func(l string) string { return strings.Replace(l, `"bornHost":"`, `"bornHost":"00000000:1","x":"`, 1) },
+		"property": func(l string) string {
+			return strings.Replace(l, `"properties":{`, `"properties":{"x":"y",`, 1)
+		},
+		"born host": func(l string) string {
+			return strings.Replace(l, `"bornHost":"`, `"bornHost":"00000000:1","x":"`, 1)
+		},
 		"born timestamp": func(l string) string { return strings.Replace(l, `"bornMs":`, `"bornMs":1`, 1) },
 	} {
 		lines := strings.SplitAfter(text, "\n")
 		for i, line := range lines {
 			// Change the first record with a nonzero checksum and a nonnegative flag, so that the
 			// edits above produce a different, valid number.
-			if strings.HasPrefix(line, `{"kind":"record"`) && !strings.Contains(line, `"bodyCrc":0`) && !strings.Contains(line, `"flag":-`) {
+			isRecord := strings.HasPrefix(line, `{"kind":"record"`)
+			if isRecord && !strings.Contains(line, `"bodyCrc":0`) && !strings.Contains(line, `"flag":-`) {
 				lines[i] = change(line)
 				break
 			}
 		}
-		if _, err := CheckAcknowledged(script, bytes.NewReader(results), strings.NewReader(strings.Join(lines, ""))); !errors.Is(err, errLost) {
+		_, err := CheckAcknowledged(script, bytes.NewReader(results), strings.NewReader(strings.Join(lines, "")))
+		if !errors.Is(err, errLost) {
 			t.Errorf("%s: got error %v, want errLost", name, err)
 		}
 	}
@@ -129,7 +137,11 @@ func TestCompareDumps_ReportsFirstDifference(t *testing.T) {
 // message that has no delivery time.
 func TestCompareDumps_AcceptsMissingDeliveryTimeOnlyForV4(t *testing.T) {
 	line := func(topic string, at, tagsCode int64) io.Reader {
-		b, _ := json.Marshal(messageLine{queueHeader: queueHeader{Kind: "message", Topic: topic}, At: at, TagsCode: tagsCode})
+		b, _ := json.Marshal(messageLine{
+			queueHeader: queueHeader{Kind: "message", Topic: topic},
+			At:          at,
+			TagsCode:    tagsCode,
+		})
 		return bytes.NewReader(b)
 	}
 	const time = 1796013095474

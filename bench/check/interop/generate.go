@@ -26,7 +26,7 @@ type Spec struct {
 // several files of each kind.
 const (
 	logFileBytes   = 64 << 10
-	queueFileBytes = 100 * 20
+	queueFileBytes = 100 * entryBytes
 	extFileBytes   = 30*20 + 7
 	indexSlots     = 100
 	indexItems     = 400
@@ -43,8 +43,14 @@ func Generate(spec Spec) *Script {
 		spec.Operations = 400
 	}
 	p := &Script{Header: Header{
-		Kind: "script", Seed: spec.Seed, Operations: spec.Operations, CommitLogFileBytes: logFileBytes,
-		ConsumeQueueFileBytes: queueFileBytes, IndexSlots: indexSlots, IndexItems: indexItems, DelayLevels: spec.DelayLevels,
+		Kind:                  "script",
+		Seed:                  spec.Seed,
+		Operations:            spec.Operations,
+		CommitLogFileBytes:    logFileBytes,
+		ConsumeQueueFileBytes: queueFileBytes,
+		IndexSlots:            indexSlots,
+		IndexItems:            indexItems,
+		DelayLevels:           spec.DelayLevels,
 	}}
 	if spec.Extension {
 		p.Header.ConsumeQueueExtFileBytes = extFileBytes
@@ -64,11 +70,15 @@ func Generate(spec Spec) *Script {
 //	delete/TOPIC              delete the topic
 func Steps(steps ...string) (*Script, error) {
 	p := &Script{Header: Header{
-		Kind: "script", CommitLogFileBytes: 16 << 10,
-		ConsumeQueueFileBytes: queueFileBytes, IndexSlots: indexSlots, IndexItems: indexItems,
+		Kind:                  "script",
+		CommitLogFileBytes:    16 << 10,
+		ConsumeQueueFileBytes: queueFileBytes,
+		IndexSlots:            indexSlots,
+		IndexItems:            indexItems,
 	}}
 	add := func(o Operation) {
-		o.Number, o.Since = len(p.Operations), V4
+		o.Number = len(p.Operations)
+		o.Since = V4
 		p.Operations = append(p.Operations, o)
 	}
 	host := Host(netip.MustParseAddrPort("10.0.0.1:10911"))
@@ -85,8 +95,13 @@ func Steps(steps ...string) (*Script, error) {
 		topic, light, _ := strings.Cut(topic, "+")
 		for i := range count {
 			m := Message{
-				Topic: topic, QueueID: int32(i % queues), BornMs: firstBornMs, BornHost: host, StoreHost: host,
-				Properties: [][2]string{{message.PropertyKeys, "key-" + strconv.Itoa(i%5)}}, BodyBytes: 300,
+				Topic:      topic,
+				QueueID:    int32(i % queues),
+				BornMs:     firstBornMs,
+				BornHost:   host,
+				StoreHost:  host,
+				Properties: [][2]string{{message.PropertyKeys, "key-" + strconv.Itoa(i%5)}},
+				BodyBytes:  300,
 			}
 			if light != "" {
 				m.add(message.PropertyLightQueues, light)
@@ -106,7 +121,7 @@ type generator struct {
 }
 
 // intN returns a pseudo-random number in [0, n).
-func (g *generator) intN(n int) int { return int(g.rng.next() >> 33 % uint64(n)) }
+func (g *generator) intN(n int) int { return int((g.rng.next() >> 33) % uint64(n)) }
 
 // percent returns true with a probability of n percent.
 func (g *generator) percent(n int) bool { return g.intN(100) < n }
@@ -117,52 +132,81 @@ func pick[T any](g *generator, list ...T) T { return list[g.intN(len(list))] }
 func (g *generator) operation(n int) Operation {
 	g.n = n
 	o := Operation{Kind: "put", Number: n, Since: V4}
-	// Each special kind of message also occurs at a fixed position in every 50 operations, so that
-	// short scripts contain all kinds.
-	switch roll := g.intN(100); {
-	case n%50 == 7 || roll < 8:
+	// Each special kind of message has a fixed position in every 50 operations, so that short
+	// scripts contain all kinds. Most kinds also occur at random.
+	position := n % 50
+	roll := g.intN(100)
+	switch {
+	case position == 7 || roll < 8:
 		o.Kind = "batch"
 		o.Messages = g.batch()
-		return o
-	case n%50 == 11 || roll < 12:
+	case position == 11 || roll < 12:
 		o.Messages = []Message{g.transaction(message.TransactionPrepared)}
-	case n%50 == 12 || roll < 14:
-		o.Messages = []Message{g.transaction(pick(g, message.TransactionCommit, message.TransactionCommit, message.TransactionRollback))}
-	case n%50 == 21 || roll < 16:
-		m := g.message()
-		if !g.spec.NoRewritten {
-			m.add(message.PropertyDelay, pick(g, "17", "18", "25"))
-		}
-		o.Messages = []Message{m}
-	case n%50 == 26 || roll < 24:
-		m := g.message()
-		// RocketMQ 4.9 drops the WAIT property when it adds light queue offsets to a message, so
-		// omit it.
-		waits := func(p [2]string) bool { return p[0] == message.PropertyWait }
-		if m.Properties = slices.DeleteFunc(m.Properties, waits); !g.spec.NoRewritten {
-			m.add(message.PropertyLightQueues, pick(g, "%LMQ%one", "%LMQ%two,%LMQ%one", "%LMQ%二"))
-		}
-		o.Messages = []Message{m}
-	case n%50 == 31 || roll < 18:
-		m := g.message()
-		m.Topic = pick(g, strings.Repeat("long-topic-", 12)[:127], strings.Repeat("长", 42))
-		o.Messages = []Message{m}
-	case n%50 == 41 || roll < 20:
-		m := g.message()
-		m.Topic = message.RetryTopicPrefix + strings.Repeat("retry-of-a-group-", 15)[:pick(g, 121, 160, 247)]
-		o.Messages, o.Since = []Message{m}, V5
+	case position == 12 || roll < 14:
+		end := pick(g, message.TransactionCommit, message.TransactionCommit, message.TransactionRollback)
+		o.Messages = []Message{g.transaction(end)}
+	case position == 21 || roll < 16:
+		o.Messages = []Message{g.delayed()}
+	case position == 26 || roll < 24:
+		o.Messages = []Message{g.forLightQueues()}
+	case position == 31:
+		o.Messages = []Message{g.withLongTopic()}
+	case position == 41:
+		o.Messages = []Message{g.withLongRetryTopic()}
+		o.Since = V5
 	default:
 		o.Messages = []Message{g.message()}
 	}
 	return o
 }
 
+// delayed returns a message with a long delay, unless the spec omits those.
+func (g *generator) delayed() Message {
+	m := g.message()
+	if !g.spec.NoRewritten {
+		m.add(message.PropertyDelay, pick(g, "17", "18", "25"))
+	}
+	return m
+}
+
+// forLightQueues returns a message that is also added to light queues, unless the spec omits those.
+func (g *generator) forLightQueues() Message {
+	m := g.message()
+	// RocketMQ 4.9 drops the WAIT property when it adds light queue offsets to a message, so omit it.
+	isWait := func(p [2]string) bool { return p[0] == message.PropertyWait }
+	m.Properties = slices.DeleteFunc(m.Properties, isWait)
+	if !g.spec.NoRewritten {
+		m.add(message.PropertyLightQueues, pick(g, "%LMQ%one", "%LMQ%two,%LMQ%one", "%LMQ%二"))
+	}
+	return m
+}
+
+// withLongTopic returns a message whose topic just fits the 127 bytes of the version 1 format.
+func (g *generator) withLongTopic() Message {
+	m := g.message()
+	m.Topic = pick(g, strings.Repeat("long-topic-", 12)[:127], strings.Repeat("长", 42))
+	return m
+}
+
+// withLongRetryTopic returns a message whose topic needs the version 2 format.
+func (g *generator) withLongRetryTopic() Message {
+	m := g.message()
+	groupBytes := pick(g, 121, 160, 247)
+	m.Topic = message.RetryTopicPrefix + strings.Repeat("retry-of-a-group-", 15)[:groupBytes]
+	return m
+}
+
 // message returns a random message that is neither delayed nor part of a transaction.
 func (g *generator) message() Message {
 	m := Message{
-		Topic: pick(g, "AaTopic", "BBTopic", "订单"), QueueID: int32(g.intN(2)),
-		BornMs: firstBornMs + int64(g.n), BornHost: g.host(25), StoreHost: g.host(10),
-		BodySeed: int64(g.rng.next() >> 1), BodyBytes: g.bodyBytes(), Properties: [][2]string{},
+		Topic:      pick(g, "AaTopic", "BBTopic", "订单"),
+		QueueID:    int32(g.intN(2)),
+		BornMs:     firstBornMs + int64(g.n),
+		BornHost:   g.host(25),
+		StoreHost:  g.host(10),
+		BodySeed:   int64(g.rng.next() >> 1),
+		BodyBytes:  g.bodyBytes(),
+		Properties: [][2]string{},
 	}
 	if g.percent(30) {
 		m.Flag = int32(g.rng.next())
@@ -190,14 +234,16 @@ func (g *generator) bodyBytes() int {
 	}
 }
 
-// host returns a random host address. The argument is the probability, in percent, that the address
-// is IPv6.
-func (g *generator) host(v6 int) Host {
+// host returns a random host address, which is IPv6 with the given probability.
+func (g *generator) host(v6Percent int) Host {
 	port := uint16(1024 + g.intN(60000))
-	if g.percent(v6) {
-		return Host(netip.AddrPortFrom(netip.AddrFrom16([16]byte{0x20, 1, 0xd, 0xb8, 15: byte(1 + g.intN(200))}), port))
+	var addr netip.Addr
+	if g.percent(v6Percent) {
+		addr = netip.AddrFrom16([16]byte{0x20, 1, 0xd, 0xb8, 15: byte(1 + g.intN(200))}) // 2001:db8::x
+	} else {
+		addr = netip.AddrFrom4([4]byte{10, 0, byte(g.intN(200)), byte(1 + g.intN(200))})
 	}
-	return Host(netip.AddrPortFrom(netip.AddrFrom4([4]byte{10, 0, byte(g.intN(200)), byte(1 + g.intN(200))}), port))
+	return Host(netip.AddrPortFrom(addr, port))
 }
 
 // addProperties gives m a random selection of properties: a unique key, keys, tags and others.
@@ -252,8 +298,12 @@ func (g *generator) batch() []Message {
 		list[i] = g.message()
 		if i > 0 {
 			first := &list[0]
-			list[i].Topic, list[i].QueueID, list[i].BornMs = first.Topic, first.QueueID, first.BornMs
-			list[i].BornHost, list[i].StoreHost, list[i].ReconsumeTimes = first.BornHost, first.StoreHost, first.ReconsumeTimes
+			list[i].Topic = first.Topic
+			list[i].QueueID = first.QueueID
+			list[i].BornMs = first.BornMs
+			list[i].BornHost = first.BornHost
+			list[i].StoreHost = first.StoreHost
+			list[i].ReconsumeTimes = first.ReconsumeTimes
 		}
 		list[i].SysFlag = 0
 	}
@@ -270,7 +320,8 @@ func (g *generator) transaction(t message.Transaction) Message {
 	if t == message.TransactionPrepared {
 		m.add(message.PropertyRealTopic, m.Topic)
 		m.add(message.PropertyRealQueue, strconv.Itoa(int(m.QueueID)))
-		m.Topic, m.QueueID = message.HalfTopic, 0
+		m.Topic = message.HalfTopic
+		m.QueueID = 0
 	} else {
 		m.PreparedOffset = int64(g.intN(1 << 20))
 	}

@@ -57,10 +57,17 @@ func (m *Message) encode() *message.Message {
 		properties = properties[:len(properties)-1]
 	}
 	return &message.Message{
-		Topic: m.Topic, QueueID: m.QueueID, Flag: m.Flag, SysFlag: m.SysFlag,
-		BornTimestamp: m.BornMs, BornHost: netip.AddrPort(m.BornHost), StoreHost: netip.AddrPort(m.StoreHost),
-		ReconsumeTimes: m.ReconsumeTimes, PreparedOffset: m.PreparedOffset,
-		Properties: properties, Body: generateBody(m.BodyBytes, m.BodySeed),
+		Topic:          m.Topic,
+		QueueID:        m.QueueID,
+		Flag:           m.Flag,
+		SysFlag:        m.SysFlag,
+		BornTimestamp:  m.BornMs,
+		BornHost:       netip.AddrPort(m.BornHost),
+		StoreHost:      netip.AddrPort(m.StoreHost),
+		ReconsumeTimes: m.ReconsumeTimes,
+		PreparedOffset: m.PreparedOffset,
+		Properties:     properties,
+		Body:           generateBody(m.BodyBytes, m.BodySeed),
 	}
 }
 

@@ -71,7 +71,8 @@ func Read(r io.Reader) (*Script, error) {
 	d.DisallowUnknownFields()
 	s := &Script{}
 	if err := d.Decode(&s.Header); err != nil || s.Header.Kind != "script" {
-		return nil, fmt.Errorf("%w: line 1 must be a header with \"kind\":\"script\", got %q (error: %v)", errInvalidScript, s.Header.Kind, err)
+		return nil, fmt.Errorf("%w: line 1 must be a header with \"kind\":\"script\", got %q (error: %v)",
+			errInvalidScript, s.Header.Kind, err)
 	}
 	for line := 2; ; line++ {
 		var o Operation
@@ -85,7 +86,8 @@ func Read(r io.Reader) (*Script, error) {
 		s.Operations = append(s.Operations, o)
 	}
 	if len(s.Operations) != s.Header.Operations {
-		return nil, fmt.Errorf("%w: found %d operations, but the header declares %d", errInvalidScript, len(s.Operations), s.Header.Operations)
+		return nil, fmt.Errorf("%w: found %d operations, but the header declares %d",
+			errInvalidScript, len(s.Operations), s.Header.Operations)
 	}
 	return s, nil
 }

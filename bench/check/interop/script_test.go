@@ -48,7 +48,9 @@ func TestGenerate_IncludesEveryKindOfMessage(t *testing.T) {
 		"topic over 127": func(o Operation, m Message) bool { return len(m.Topic) > 127 && o.Since == V5 },
 		"big body":       func(_ Operation, m Message) bool { return m.BodyBytes > 8000 },
 		"empty body":     func(_ Operation, m Message) bool { return m.BodyBytes == 0 },
-		"several keys":   func(_ Operation, m Message) bool { return strings.Contains(m.value(message.PropertyKeys), " ") },
+		"several keys": func(_ Operation, m Message) bool {
+			return strings.Contains(m.value(message.PropertyKeys), " ")
+		},
 		"empty tag": func(_ Operation, m Message) bool {
 			return slices.Contains(m.Properties, [2]string{message.PropertyTags, ""})
 		},
@@ -109,8 +111,10 @@ func TestApply_StoresEveryOperation(t *testing.T) {
 			}
 			defer view.Release()
 			m := o.Messages[0]
-			if r.Number != o.Number || r.Messages != len(o.Messages) || !bytes.Equal(view.Body, generateBody(m.BodyBytes, m.BodySeed)) {
-				return fmt.Errorf("operation %d: got result %+v and a body of %d bytes, want %d bytes", o.Number, r, len(view.Body), m.BodyBytes)
+			body := generateBody(m.BodyBytes, m.BodySeed)
+			if r.Number != o.Number || r.Messages != len(o.Messages) || !bytes.Equal(view.Body, body) {
+				return fmt.Errorf("operation %d: got result %+v and a body of %d bytes, want %d bytes",
+					o.Number, r, len(view.Body), m.BodyBytes)
 			}
 			return nil
 		})

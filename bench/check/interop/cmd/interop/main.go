@@ -41,13 +41,13 @@ type commandLine struct {
 
 func main() {
 	parsed, err := kong.Must(&commandLine{}, kong.Name("interop")).Parse(os.Args[1:])
-	code := 2
-	if err == nil {
-		code, err = 1, parsed.Run()
-	}
 	if err != nil {
 		fmt.Fprintln(os.Stderr, "interop:", err)
-		os.Exit(code)
+		os.Exit(2)
+	}
+	if err := parsed.Run(); err != nil {
+		fmt.Fprintln(os.Stderr, "interop:", err)
+		os.Exit(1)
 	}
 }
 
@@ -61,7 +61,14 @@ type generate struct {
 
 // Run writes the generated script to standard output.
 func (c *generate) Run() error {
-	return interop.Generate(interop.Spec{Seed: c.Seed, Operations: c.Operations, NoRewritten: c.NoRewritten, Extension: c.Extension, DelayLevels: c.DelayLevels}).Write(os.Stdout)
+	script := interop.Generate(interop.Spec{
+		Seed:        c.Seed,
+		Operations:  c.Operations,
+		NoRewritten: c.NoRewritten,
+		Extension:   c.Extension,
+		DelayLevels: c.DelayLevels,
+	})
+	return script.Write(os.Stdout)
 }
 
 type steps struct {
@@ -122,16 +129,18 @@ type apply struct {
 func (c *apply) Run() error {
 	var o engine.Options
 	if c.Expire {
-		o.MaxMappedQueues, o.FlushIntervalConsumeQueue = 1, time.Hour
+		o.MaxMappedQueues = 1
+		o.FlushIntervalConsumeQueue = time.Hour
 	}
 	return c.open(o, func(script *interop.Script, s *engine.Store) error {
 		out := bufio.NewWriter(os.Stdout)
 		e := json.NewEncoder(out)
 		err := script.Apply(s, c.Release, func(r interop.Result) error { return e.Encode(r) })
-		for start := int64(0); c.Expire && start == 0 && err == nil; time.Sleep(time.Millisecond) {
-			start, err = s.DeleteOldest(math.MaxInt64)
+		if err == nil && c.Expire {
+			err = deleteFirstFile(s)
 		}
-		if err = errors.Join(err, out.Flush()); err != nil || c.End == "close" {
+		err = errors.Join(err, out.Flush())
+		if err != nil || c.End == "close" {
 			return err
 		}
 		if err := syscall.Kill(os.Getpid(), syscall.SIGKILL); err != nil {
@@ -141,13 +150,26 @@ func (c *apply) Run() error {
 	})
 }
 
+// deleteFirstFile retries until the store has deleted the first file of its commit log.
+func deleteFirstFile(s *engine.Store) error {
+	for {
+		logStart, err := s.DeleteOldest(math.MaxInt64)
+		time.Sleep(time.Millisecond)
+		if err != nil || logStart != 0 {
+			return err
+		}
+	}
+}
+
 type dump struct {
 	storeDir `embed:""`
 }
 
 // Run writes a dump of the store to standard output.
 func (c *dump) Run() error {
-	return c.open(engine.Options{}, func(_ *interop.Script, s *engine.Store) error { return interop.WriteDump(s, c.Release, os.Stdout) })
+	return c.open(engine.Options{}, func(_ *interop.Script, s *engine.Store) error {
+		return interop.WriteDump(s, c.Release, os.Stdout)
+	})
 }
 
 type acknowledged struct {
