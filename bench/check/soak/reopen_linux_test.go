@@ -73,7 +73,8 @@ func measureReopen(t *testing.T, config string, queues int) {
 	must(t, err)
 	after := gp3.Usage()
 	t.Logf("%s with %d queues, killed at %.0f appends/s: open after %.1f s, %d disk requests and %d MiB",
-		config, queues, step.Achieved, opening.Seconds(), after.Requests-before.Requests, (after.Bytes-before.Bytes)>>20)
+		config, queues, step.Achieved, opening.Seconds(),
+		after.Requests-before.Requests, (after.Bytes-before.Bytes)>>20)
 
 	// Put to every queue, so that Close can check that none has lost a message.
 	_, err = session.Step(ctx, result.Load{Offered: first.Offered, Duration: 8 * time.Second})

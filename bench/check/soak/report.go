@@ -61,36 +61,64 @@ func (r *Report) verdicts() []verdict {
 	case r.audit == nil:
 		return []verdict{{"run", notEvaluated, "it was stopped before its end"}}
 	}
+	return []verdict{
+		r.messagesVerdict(),
+		r.objectiveVerdict(),
+		r.leakVerdict(memory),
+		r.leakVerdict(descriptors),
+		r.leakVerdict(mappings),
+		r.diskVerdict(logDisk),
+		r.diskVerdict(queueDisk),
+		r.diskVerdict(indexDisk),
+		r.auditVerdict(),
+	}
+}
+
+// messagesVerdict always passes, because a lost or corrupt message would have ended the run.
+func (r *Report) messagesVerdict() verdict {
 	var readBack int64
 	for _, l := range r.lives {
 		readBack += l.readBack
 	}
-	all := []verdict{
-		{"messages", passed, fmt.Sprintf("%s messages were read back after %d kills; no acknowledged message is lost or corrupt", chart.Count(readBack), len(r.lives))},
-		r.objectiveVerdict(),
+	evidence := fmt.Sprintf("%s messages were read back after %d kills; no acknowledged message is lost or corrupt",
+		chart.Count(readBack), len(r.lives))
+	return verdict{"messages", passed, evidence}
+}
+
+// leakVerdict checks that the use of a resource does not keep growing.
+func (r *Report) leakVerdict(of resource) verdict {
+	name := resourceNames[of]
+	if need := r.options.shortestLife(of); r.options.KillEvery < need {
+		return verdict{name, notEvaluated, fmt.Sprintf("this check needs at least %v between kills", need)}
 	}
-	for _, of := range []resource{memory, descriptors, mappings} {
-		within, across := rise(of, r.lives)
-		v := verdict{resourceNames[of], passedIf(max(within, across) <= slack[of]),
-			fmt.Sprintf("minimum usage grew by %s within one process and by %s across restarts; the allowed growth is %s", of.format(within), of.format(across), of.format(slack[of]))}
-		if need := r.options.shortestLife(of); r.options.KillEvery < need {
-			v.outcome, v.evidence = notEvaluated, fmt.Sprintf("this check needs at least %v between kills", need)
-		}
-		all = append(all, v)
-	}
-	for _, of := range []resource{logDisk, queueDisk, indexDisk} {
-		most, bound := peak(of, r.lives...), r.options.diskBounds()[of]
-		all = append(all, verdict{resourceNames[of], passedIf(most <= bound), fmt.Sprintf("the files used at most %s of disk space; the limit is %s", of.format(most), of.format(bound))})
-	}
+	within, across := rise(of, r.lives)
+	evidence := fmt.Sprintf("minimum usage grew by %s within one process and by %s across restarts; the allowed growth is %s",
+		of.format(within), of.format(across), of.format(slack[of]))
+	return verdict{name, passedIf(max(within, across) <= slack[of]), evidence}
+}
+
+// diskVerdict checks that one kind of file never took more disk space than retention allows.
+func (r *Report) diskVerdict(of resource) verdict {
+	most := peak(of, r.lives...)
+	bound := r.options.diskBounds()[of]
+	evidence := fmt.Sprintf("the files used at most %s of disk space; the limit is %s",
+		of.format(most), of.format(bound))
+	return verdict{resourceNames[of], passedIf(most <= bound), evidence}
+}
+
+func (r *Report) auditVerdict() verdict {
 	a := r.audit
-	evidence := fmt.Sprintf("%d faults in %s records, %s queue entries and %s index items", a.FaultCount, chart.Count(a.CommitLog.Records), chart.Count(a.Queues.Entries), chart.Count(a.Index.Items))
-	return append(all, verdict{"audit", passedIf(a.Clean()), evidence})
+	evidence := fmt.Sprintf("%d faults in %s records, %s queue entries and %s index items",
+		a.FaultCount, chart.Count(a.CommitLog.Records), chart.Count(a.Queues.Entries), chart.Count(a.Index.Items))
+	return verdict{"audit", passedIf(a.Clean()), evidence}
 }
 
 // objectiveVerdict checks that every step met the objective or is excused.
 func (r *Report) objectiveVerdict() verdict {
-	missed, o := r.misses(), r.options.Plan.Objective
-	return verdict{"objective", passedIf(len(missed.list) == missed.excused), fmt.Sprintf("%v; the p99 limits are %v and %v", missed, o.Put, o.EndToEnd)}
+	missed := r.misses()
+	limits := r.options.Plan.Objective
+	evidence := fmt.Sprintf("%v; the p99 limits are %v and %v", missed, limits.Put, limits.EndToEnd)
+	return verdict{"objective", passedIf(len(missed.list) == missed.excused), evidence}
 }
 
 // Text writes the report to out: the number of missed steps, the load and the machine, the missed
@@ -105,21 +133,9 @@ func (r *Report) Text(out io.Writer) error {
 	for i, l := range r.lives {
 		fmt.Fprintf(w, "%d\t%s\n", i+1, l.latencyRow())
 	}
-	fmt.Fprint(w, "\nlife")
-	for _, name := range resourceNames {
-		fmt.Fprint(w, "\t", name)
-	}
-	for i, l := range r.lives {
-		fmt.Fprint(w, "\n", i+1)
-		for of := range resourceCount {
-			if of <= mappings {
-				fmt.Fprintf(w, "\t%s, %s", of.format(l.floor(of, 2)), of.format(l.floor(of, 4)))
-			} else {
-				fmt.Fprint(w, "\t", of.format(peak(of, l)))
-			}
-		}
-	}
-	fmt.Fprint(w, "\n\nThe latencies are those of the life's worst step. The restart is the time to open the store after\n",
+	r.writeResources(w)
+	fmt.Fprint(w, "\n\n",
+		"The latencies are those of the life's worst step. The restart is the time to open the store after\n",
 		"the life's kill. Memory (anonymous, less the cache), descriptors and shared mappings are the minima\n",
 		"of the second and the last quarter of the life. The disk space is the maximum.\n\n")
 	for _, v := range r.verdicts() {
@@ -128,13 +144,34 @@ func (r *Report) Text(out io.Writer) error {
 	return w.Flush()
 }
 
+// writeResources writes a table with a row for each life and a column for each resource.
+func (r *Report) writeResources(w io.Writer) {
+	fmt.Fprint(w, "\nlife")
+	for _, name := range resourceNames {
+		fmt.Fprint(w, "\t", name)
+	}
+	for i, l := range r.lives {
+		fmt.Fprint(w, "\n", i+1)
+		for of := range resourceCount {
+			switch of {
+			case memory, descriptors, mappings:
+				fmt.Fprintf(w, "\t%s, %s", of.format(l.floor(of, secondQuarter)), of.format(l.floor(of, lastQuarter)))
+			default:
+				fmt.Fprint(w, "\t", of.format(peak(of, l)))
+			}
+		}
+	}
+}
+
 // latencyRow returns the cells of a life's row in the table of latencies, separated by tabs.
 func (l life) latencyRow() string {
 	var puts, met int64
 	var p99, longest, endToEnd time.Duration
 	for _, step := range l.steps {
 		put := step.Latency[result.Append]
-		puts, p99, longest = puts+put.Count, max(p99, put.P99), max(longest, put.Max)
+		puts += put.Count
+		p99 = max(p99, put.P99)
+		longest = max(longest, put.Max)
 		endToEnd = max(endToEnd, step.Latency[result.EndToEnd].P99)
 		if step.Met {
 			met++
@@ -145,17 +182,23 @@ func (l life) latencyRow() string {
 }
 
 func (r *Report) writeConditions(w io.Writer) {
-	o, load, h := r.options, r.options.Plan.Workload, r.host
-	commit, limit := cmp.Or(h.Revision, "unknown"), "no memory limit"
+	o := r.options
+	load := o.Plan.Workload
+	h := r.host
+	commit := cmp.Or(h.Revision, "unknown")
 	if h.Modified {
 		commit += " with uncommitted changes"
 	}
+	limit := "no memory limit"
 	if o.Plan.MemoryLimit > 0 {
 		limit = "memory limit " + human.Size(o.Plan.MemoryLimit)
 	}
-	fmt.Fprintf(w, "soak\t%s on %s, %d lives of %v that each end with SIGKILL\n", load.Name, o.Config, o.Lives(), o.KillEvery)
-	fmt.Fprintf(w, "load\t%s messages/s on %d queues, log %s, %s\n", chart.Count(int64(o.Plan.Steps[0].Offered)), load.Topics*load.Queues, human.Size(int64(load.Log)), limit)
-	fmt.Fprintf(w, "machine\t%d CPUs (%s), %s %s, %s, %s\n", h.CPUs, h.CPUModel, h.OS, h.Kernel, h.Dir.FileSystem, h.GoVersion)
+	fmt.Fprintf(w, "soak\t%s on %s, %d lives of %v that each end with SIGKILL\n",
+		load.Name, o.Config, o.Lives(), o.KillEvery)
+	fmt.Fprintf(w, "load\t%s messages/s on %d queues, log %s, %s\n",
+		chart.Count(int64(o.Plan.Steps[0].Offered)), load.Topics*load.Queues, human.Size(int64(load.Log)), limit)
+	fmt.Fprintf(w, "machine\t%d CPUs (%s), %s %s, %s, %s\n",
+		h.CPUs, h.CPUModel, h.OS, h.Kernel, h.Dir.FileSystem, h.GoVersion)
 	fmt.Fprintf(w, "commit\t%s\nstarted\t%s\n", commit, r.began.UTC().Format(time.RFC3339))
 }
 

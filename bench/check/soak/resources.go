@@ -72,21 +72,31 @@ func sampleResources(pid int, dir string) (s sample, err error) {
 func readMappings(smaps string) (count, anonymousBytes int64, err error) {
 	var kib int64
 	for line := range strings.Lines(smaps) {
-		switch key, value, _ := strings.Cut(line, ":"); key {
+		key, value, _ := strings.Cut(line, ":")
+		switch key {
 		case "Anonymous":
 			if _, err := fmt.Sscan(value, &kib); err != nil {
 				return 0, 0, fmt.Errorf("read the line %q of smaps: %w", line, err)
 			}
 		case "VmFlags": // the last line of a mapping
-			if flags := strings.Fields(value); slices.Contains(flags, "ms") {
+			flags := strings.Fields(value)
+			isShared := slices.Contains(flags, "ms")
+			isCache := slices.Contains(flags, "nh")
+			if isShared {
 				count++
-			} else if !slices.Contains(flags, "nh") {
+			} else if !isCache {
 				anonymousBytes += kib << 10
 			}
 		}
 	}
 	return count, anonymousBytes, nil
 }
+
+// The quarters of a life that the leak check compares.
+const (
+	secondQuarter = 2
+	lastQuarter   = 4
+)
 
 // floor returns the minimum use of resource r during the given quarter (1 to 4) of a process's time
 // under load. It returns 0 if that quarter has no samples, which can happen if the process ended
@@ -120,8 +130,9 @@ func peak(r resource, lives ...life) (most int64) {
 //   - across: the largest growth from quarter 4 of the first process to quarter 4 of a later one.
 func rise(r resource, lives []life) (within, across int64) {
 	for _, l := range lives {
-		within = max(within, l.floor(r, 4)-l.floor(r, 2))
-		across = max(across, l.floor(r, 4)-lives[0].floor(r, 4))
+		atEnd := l.floor(r, lastQuarter)
+		within = max(within, atEnd-l.floor(r, secondQuarter))
+		across = max(across, atEnd-lives[0].floor(r, lastQuarter))
 	}
 	return within, across
 }
@@ -136,12 +147,14 @@ func rise(r resource, lives []life) (within, across int64) {
 //   - Go's heap may grow until the first garbage collection, which the runtime forces after two
 //     minutes.
 func (o Options) shortestLife(r resource) time.Duration {
-	load, store := o.Plan.Workload, o.Store
-	seconds := float64(load.Log+load.File)/(o.Plan.Steps[0].Offered*load.RecordBytes()) + store.CleanInterval.Seconds()
+	load := o.Plan.Workload
+	bytesPerSecond := o.Plan.Steps[0].Offered * load.RecordBytes()
+	seconds := float64(load.Log+load.File)/bytesPerSecond + o.Store.CleanInterval.Seconds()
 	if r == memory {
 		seconds = max(seconds, (2 * time.Minute).Seconds())
 	}
-	return 4 * time.Duration(math.Ceil(seconds)) * time.Second
+	quarter := time.Duration(math.Ceil(seconds)) * time.Second
+	return 4 * quarter
 }
 
 // diskBounds returns upper limits on the disk space of the commit log, the queues and the index.
@@ -151,11 +164,23 @@ func (o Options) shortestLife(r resource) time.Duration {
 // next file, and a file that awaits deletion. The index and each queue may have two extra files: a
 // partly expired file and a partly filled file.
 func (o Options) diskBounds() (bounds sample) {
-	const queueEntryBytes, indexSlotBytes, indexItemBytes = 20, 4, 20
-	load, store := o.Plan.Workload, o.Store
-	bounds[logDisk] = int64(load.Log + 3*load.File)
+	const (
+		queueEntryBytes = 20
+		indexSlotBytes  = 4
+		indexItemBytes  = 20
+		extraLogFiles   = 3
+		extraFiles      = 2
+	)
+	load := o.Plan.Workload
+	store := o.Store
+	bounds[logDisk] = int64(load.Log + extraLogFiles*load.File)
 	messages := float64(bounds[logDisk]) / load.RecordBytes()
-	bounds[queueDisk] = int64(messages)*queueEntryBytes + 2*int64(load.Topics*load.Queues)*store.ConsumeQueueFileBytes
-	bounds[indexDisk] = int64((messages/float64(store.IndexItems) + 2) * float64(store.IndexSlots*indexSlotBytes+store.IndexItems*indexItemBytes))
+
+	queues := int64(load.Topics * load.Queues)
+	bounds[queueDisk] = int64(messages)*queueEntryBytes + queues*extraFiles*store.ConsumeQueueFileBytes
+
+	indexFiles := messages/float64(store.IndexItems) + extraFiles
+	indexFileBytes := store.IndexSlots*indexSlotBytes + store.IndexItems*indexItemBytes
+	bounds[indexDisk] = int64(indexFiles * float64(indexFileBytes))
 	return bounds
 }

@@ -41,7 +41,8 @@ const usualStep = 5 * time.Second
 
 // step returns the load of each step, and the number of steps in a life.
 func (o Options) step() (load result.Load, count int) {
-	load, count = o.Plan.Steps[0], max(int(o.KillEvery/usualStep), 4)
+	load = o.Plan.Steps[0]
+	count = max(int(o.KillEvery/usualStep), 4)
 	load.Duration = o.KillEvery / time.Duration(count)
 	return load, count
 }
@@ -49,13 +50,17 @@ func (o Options) step() (load result.Load, count int) {
 // Check returns an error if the workload has more than one step or uses delayed messages, or if the
 // file system that contains dir has too little free space for the store.
 func (o Options) Check(dir string) error {
-	load, bounds := o.Plan.Workload, o.diskBounds()
-	need, free := bounds[logDisk]+bounds[queueDisk]+bounds[indexDisk], int64(host.VolumeOf(dir).AvailableBytes)
+	load := o.Plan.Workload
+	bounds := o.diskBounds()
+	need := bounds[logDisk] + bounds[queueDisk] + bounds[indexDisk]
+	free := int64(host.VolumeOf(dir).AvailableBytes)
 	switch {
 	case len(o.Plan.Steps) != 1:
-		return fmt.Errorf("workload %s: got %d steps, but a soak run needs one fixed rate; give it with --rate", load.Name, len(o.Plan.Steps))
+		return fmt.Errorf("workload %s: got %d steps, but a soak run needs one fixed rate; give it with --rate",
+			load.Name, len(o.Plan.Steps))
 	case load.Delayed > 0:
-		return fmt.Errorf("workload %s: delayed is %v, but a soak run does not support delayed messages, because they may be delivered twice after a restart; set delayed to 0", load.Name, load.Delayed)
+		return fmt.Errorf("workload %s: delayed is %v, but a soak run does not support delayed messages, because they may be delivered twice after a restart; set delayed to 0",
+			load.Name, load.Delayed)
 	case need > free:
 		return fmt.Errorf("%s: the store may grow to %s, but only %s is free", dir, human.Size(need), human.Size(free))
 	}
@@ -78,7 +83,8 @@ type life struct {
 func Run(ctx context.Context, o Options) (r *Report, err error) {
 	r = &Report{options: o, host: host.Collect(o.Plan.Dir), began: time.Now()}
 	load, _ := o.step()
-	o.Plan.Steps, o.Plan.Interval = []result.Load{load}, load.Duration
+	o.Plan.Steps = []result.Load{load}
+	o.Plan.Interval = load.Duration
 	o.Plan.Record = func(*result.Run, result.Period) {} // only the summaries are used
 	session, err := generator.Start(ctx, o.Plan)
 	if err != nil {
@@ -104,6 +110,7 @@ func Run(ctx context.Context, o Options) (r *Report, err error) {
 // the store again and reads all its messages.
 func (r *Report) live(ctx context.Context, session *generator.Session) error {
 	o := r.options
+	earlierLives := time.Duration(len(r.lives)) * o.KillEvery
 	r.lives = append(r.lives, life{})
 	l := &r.lives[len(r.lives)-1]
 	load, count := o.step()
@@ -118,8 +125,9 @@ func (r *Report) live(ctx context.Context, session *generator.Session) error {
 		if err := errors.Join(err, sampleErr); err != nil {
 			return err
 		}
-		l.steps, l.samples = append(l.steps, step), append(l.samples, used)
-		o.Progress(time.Duration(len(r.lives)-1)*o.KillEvery+time.Duration(n)*load.Duration, len(r.lives), step)
+		l.steps = append(l.steps, step)
+		l.samples = append(l.samples, used)
+		o.Progress(earlierLives+time.Duration(n)*load.Duration, len(r.lives), step)
 	}
 	opening, err := session.Reopen(ctx)
 	if err != nil {
@@ -129,6 +137,7 @@ func (r *Report) live(ctx context.Context, session *generator.Session) error {
 	if err != nil {
 		return fmt.Errorf("read the store after the kill: %w", err)
 	}
-	l.opening, l.readBack = opening, messages
+	l.opening = opening
+	l.readBack = messages
 	return nil
 }

@@ -43,7 +43,13 @@ func optionsFor(t *testing.T, load workload.Spec, rate float64, set map[string]s
 	if err := errors.Join(loadErr, programErr, err); err != nil {
 		t.Fatal(err)
 	}
-	plan := generator.Plan{Workload: load, Program: program, Dir: t.TempDir(), Steps: load.Loads([]float64{rate}), Objective: result.DefaultObjective}
+	plan := generator.Plan{
+		Workload:  load,
+		Program:   program,
+		Dir:       t.TempDir(),
+		Steps:     load.Loads([]float64{rate}),
+		Objective: result.DefaultObjective,
+	}
 	return Options{Plan: plan, Store: store, Progress: func(time.Duration, int, result.Step) {}}
 }
 
@@ -55,7 +61,12 @@ func tinyRun(t *testing.T) Options {
 	o := optionsFor(t, workload.Spec{
 		Topics: 2, Queues: 2, Lookups: 100, Log: 1 << 20, File: 256 << 10, CatchUp: 1 << 20,
 		Groups: []workload.Group{{}, {Lag: workload.Lag{Oldest: true}}},
-	}, 2000, map[string]string{"maxBodyBytes": "8KiB", "consumeQueueFileBytes": "20000", "indexSlots": "1000", "indexItems": "40000"})
+	}, 2000, map[string]string{
+		"maxBodyBytes":          "8KiB",
+		"consumeQueueFileBytes": "20000",
+		"indexSlots":            "1000",
+		"indexItems":            "40000",
+	})
 	o.Duration, o.KillEvery = 400*time.Millisecond, 200*time.Millisecond
 	return o
 }
@@ -71,7 +82,8 @@ func TestRun_ReadsTheStoreBackAfterEachKill(t *testing.T) {
 	for i, l := range r.lives {
 		for of := range resourceCount {
 			if l.readBack == 0 || peak(of, l) == 0 {
-				t.Errorf("life %d: %d messages were read back and %s is %d, want both positive", i+1, l.readBack, resourceNames[of], peak(of, l))
+				t.Errorf("life %d: %d messages were read back and %s is %d, want both positive",
+					i+1, l.readBack, resourceNames[of], peak(of, l))
 			}
 		}
 	}
@@ -95,7 +107,8 @@ func TestRun_FailsIfMessagesAreLostAtTheLastKill(t *testing.T) {
 			}
 		}
 		if r, err := Run(t.Context(), o); err != nil || len(r.lives) != 2 || r.failure == nil || !r.Failed() {
-			t.Errorf("%s: got %d lives, the verdicts %v and the error %v, want a failure after 2 lives", name, len(r.lives), r.verdicts(), err)
+			t.Errorf("%s: got %d lives, the verdicts %v and the error %v, want a failure after 2 lives",
+				name, len(r.lives), r.verdicts(), err)
 		}
 	}
 }
@@ -117,7 +130,14 @@ func healthyHour(t *testing.T, change func(s *sample, life, second int)) *Report
 	r := &Report{options: o, audit: &audit.Report{}, lives: make([]life, o.Lives())}
 	for now := range 3600 {
 		age := int64(now % 384)
-		s := sample{memory: (100 + age%7) << 20, descriptors: 100, mappings: 150, logDisk: 2560 << 20, queueDisk: age * 1e6, indexDisk: age * 1e6}
+		s := sample{
+			memory:      (100 + age%7) << 20,
+			descriptors: 100,
+			mappings:    150,
+			logDisk:     2560 << 20,
+			queueDisk:   age * 1e6,
+			indexDisk:   age * 1e6,
+		}
 		if age < 40 {
 			s[descriptors], s[mappings], s[queueDisk], s[indexDisk] = 165, 215, (384+age)*1e6, (420+age)*1e6
 		}
@@ -141,16 +161,29 @@ func TestVerdicts_DistinguishLeaksFromASawtooth(t *testing.T) {
 		change func(s *sample, life, second int)
 		want   []string
 	}{
-		"healthy":                 {func(*sample, int, int) {}, nil},
-		"two bytes per message":   {func(s *sample, _, second int) { s[memory] += int64(second) * 100_000 }, []string{"memory"}},
-		"descriptor per log file": {func(s *sample, _, second int) { s[descriptors] += int64(second) / 5 }, []string{"descriptors"}},
-		"mappings per restart":    {func(s *sample, life, _ int) { s[mappings] += 10 * int64(life) }, []string{"mappings"}},
-		"log file per restart":    {func(s *sample, life, _ int) { s[logDisk] += int64(life) << 28 }, []string{"commit log"}},
-		"queue files per restart": {func(s *sample, life, _ int) { s[queueDisk] += int64(life) * 384e6 }, []string{"queues"}},
-		"index file per restart":  {func(s *sample, life, _ int) { s[indexDisk] += int64(life) * 420e6 }, []string{"index"}},
+		"healthy": {func(*sample, int, int) {}, nil},
+		"two bytes per message": {
+			func(s *sample, _, second int) { s[memory] += int64(second) * 100_000 }, []string{"memory"},
+		},
+		"descriptor per log file": {
+			func(s *sample, _, second int) { s[descriptors] += int64(second) / 5 }, []string{"descriptors"},
+		},
+		"mappings per restart": {
+			func(s *sample, life, _ int) { s[mappings] += 10 * int64(life) }, []string{"mappings"},
+		},
+		"log file per restart": {
+			func(s *sample, life, _ int) { s[logDisk] += int64(life) << 28 }, []string{"commit log"},
+		},
+		"queue files per restart": {
+			func(s *sample, life, _ int) { s[queueDisk] += int64(life) * 384e6 }, []string{"queues"},
+		},
+		"index file per restart": {
+			func(s *sample, life, _ int) { s[indexDisk] += int64(life) * 420e6 }, []string{"index"},
+		},
 	} {
 		r := healthyHour(t, c.change)
-		if got := withOutcome(r, failed); !slices.Equal(got, c.want) || r.Failed() != (c.want != nil) || withOutcome(r, notEvaluated) != nil {
+		got := withOutcome(r, failed)
+		if !slices.Equal(got, c.want) || r.Failed() != (c.want != nil) || withOutcome(r, notEvaluated) != nil {
 			t.Errorf("%s: got the verdicts %v, want %v to fail and all others to pass", name, r.verdicts(), c.want)
 		}
 	}
@@ -158,7 +191,10 @@ func TestVerdicts_DistinguishLeaksFromASawtooth(t *testing.T) {
 
 func TestVerdicts_SayWhenLivesAreTooShortForFloors(t *testing.T) {
 	r := healthyHour(t, func(*sample, int, int) {})
-	for killEvery, want := range map[time.Duration][]string{time.Minute: {"memory", "descriptors", "mappings"}, 5 * time.Minute: {"memory"}} {
+	for killEvery, want := range map[time.Duration][]string{
+		time.Minute:     {"memory", "descriptors", "mappings"},
+		5 * time.Minute: {"memory"},
+	} {
 		r.options.KillEvery = killEvery
 		if got := withOutcome(r, notEvaluated); !slices.Equal(got, want) {
 			t.Errorf("with lives of %v, %v are not evaluated, want %v", killEvery, got, want)
