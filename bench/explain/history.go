@@ -50,7 +50,8 @@ func (g *goroutine) begin(next phase, by trace.GoID) {
 	if len(g.phases) > 0 {
 		last := &g.phases[len(g.phases)-1]
 		next.from = max(next.from, last.from) // the clock's offset is corrected now and then
-		last.to, last.waker = next.from, by
+		last.to = next.from
+		last.waker = by
 		if last.state == trace.GoRunnable {
 			last.tid = next.tid
 		}
@@ -58,7 +59,8 @@ func (g *goroutine) begin(next phase, by trace.GoID) {
 	g.phases = appendRecent(g.phases, next)
 }
 
-// split emits spans that cover a period of a goroutine exactly.
+// split emits spans that cover a period of a goroutine exactly. It follows a wait for a lock through
+// at most the given number of holders.
 func (h *history) split(g *goroutine, whole period, holders int, emit func(span)) {
 	cover(g.phases, whole, notExplained(emit), func(ph phase, p period) {
 		switch ph.state {
@@ -109,8 +111,9 @@ func (h *history) splitWaiting(ph phase, whole period, holders int, emit func(sp
 		return
 	}
 	h.split(holder, whole, holders-1, func(s span) {
-		// Such a goroutine may not have held the lock yet.
-		waitedElsewhere := s.site.state == parked && (s.site.cause == Other || s.site.cause == StorePause)
+		// If the holder ran or waited for something else, it may not have held the lock yet.
+		unrelated := s.site.cause == Other || s.site.cause == StorePause
+		waitedElsewhere := s.site.state == parked && unrelated
 		if waitedElsewhere || s.site.cause == Running || s.site.cause == NotExplained {
 			s.site = ph.site
 		}
@@ -118,6 +121,7 @@ func (h *history) splitWaiting(ph phase, whole period, holders int, emit func(sp
 	})
 }
 
+// notExplained returns a function that emits a period as time without a known cause.
 func notExplained(emit func(span)) func(period) {
 	return func(p period) { emit(span{p, notExplainedSite}) }
 }
@@ -154,3 +158,6 @@ func appendRecent[T any](items []T, item T) []T {
 	}
 	return append(items, item)
 }
+
+// lastN returns the last n items, or all if there are fewer.
+func lastN[T any](items []T, n int) []T { return items[max(len(items)-n, 0):] }

@@ -10,7 +10,8 @@ import (
 func TestHistory_SplitsACallIntoItsCauses(t *testing.T) {
 	const holderID, holderThread, ownThread = 1, 11, 12
 	h := newHistory()
-	h.goroutines[holderID] = &goroutine{phases: []phase{{period: period{0, 50}, state: trace.GoRunning, tid: holderThread}}}
+	holding := phase{period: period{0, 50}, state: trace.GoRunning, tid: holderThread}
+	h.goroutines[holderID] = &goroutine{phases: []phase{holding}}
 	h.threads[holderThread] = []span{
 		{period{0, 40}, classify(blocked, []string{"do_get_write_access"})},
 		{period{40, 50}, classify(running, nil)},

@@ -41,30 +41,42 @@ type subscription struct {
 // subscriptions returns what the timeline needs. Unwinding a kernel stack takes microseconds, so only
 // a thread that blocks pays for it. Most switches are those of a thread that has no work.
 func subscriptions(t tracepoints, userStacks bool) []subscription {
-	const noKernel, noUser = unix.PerfBitExcludeCallchainKernel, unix.PerfBitExcludeCallchainUser
+	const (
+		noKernelStack = unix.PerfBitExcludeCallchainKernel
+		noUserStack   = unix.PerfBitExcludeCallchainUser
+	)
 	var unwanted uint64
 	if !userStacks {
-		unwanted = noUser
+		unwanted = noUserStack
 	}
-	tracepoint := func(id int, without uint64, filter string) subscription {
-		return subscription{unix.PERF_TYPE_TRACEPOINT, uint64(id), 1, without | unwanted, filter}
+	tracepoint := func(id int, filter string, without uint64) subscription {
+		return subscription{
+			kind:    unix.PERF_TYPE_TRACEPOINT,
+			config:  uint64(id),
+			period:  1,
+			without: without | unwanted,
+			filter:  filter,
+		}
 	}
+	blocks := fmt.Sprint("prev_state & ", taskBlocked)
+	sleeps := fmt.Sprint("prev_state & ", taskSleeping&^taskBlocked)
+	isPreempted := fmt.Sprint("prev_state == 0 || prev_state > ", taskSleeping)
 	return []subscription{
-		{unix.PERF_TYPE_SOFTWARE, unix.PERF_COUNT_SW_CPU_CLOCK, tickPeriod, unwanted, ""},
-		tracepoint(t.switchID, 0, fmt.Sprint("prev_state & ", taskBlocked)),
-		tracepoint(t.switchID, noKernel|noUser, fmt.Sprint("prev_state & ", taskSleeping&^taskBlocked)),
-		tracepoint(t.switchID, noKernel, fmt.Sprint("prev_state == 0 || prev_state > ", taskSleeping)),
-		tracepoint(t.wakingID, noKernel|noUser, ""),
+		{kind: unix.PERF_TYPE_SOFTWARE, config: unix.PERF_COUNT_SW_CPU_CLOCK, period: tickPeriod, without: unwanted},
+		tracepoint(t.switchID, blocks, 0),
+		tracepoint(t.switchID, sleeps, noKernelStack|noUserStack),
+		tracepoint(t.switchID, isPreempted, noKernelStack),
+		tracepoint(t.wakingID, "", noKernelStack|noUserStack),
 	}
 }
 
 // openPerfEvents starts the events. The error wraps ErrUnavailable.
 func openPerfEvents(userStacks bool) (*perfEvents, error) {
 	points, err := readTracepoints()
-	if errors.Is(err, os.ErrPermission) || err != nil && os.Geteuid() != 0 {
-		return nil, fmt.Errorf("%w: no access to the kernel's tracepoints. %s", ErrUnavailable, needPrivilege)
-	}
 	if err != nil {
+		if errors.Is(err, os.ErrPermission) || os.Geteuid() != 0 {
+			return nil, fmt.Errorf("%w: no access to the kernel's tracepoints. %s", ErrUnavailable, needPrivilege)
+		}
 		return nil, fmt.Errorf("%w: read the scheduler's tracepoints: %w. They need Linux 4.14 or later, and"+
 			" \"mount -t tracefs none /sys/kernel/tracing\"", ErrUnavailable, err)
 	}
@@ -79,6 +91,7 @@ func openPerfEvents(userStacks bool) (*perfEvents, error) {
 	return p, nil
 }
 
+// open subscribes to the events on each CPU, maps a buffer for each CPU, and enables the events.
 func (p *perfEvents) open(points tracepoints, wanted []subscription) error {
 	proc, err := procfs.NewDefaultFS()
 	if err != nil {
@@ -113,13 +126,19 @@ func (p *perfEvents) open(points tracepoints, wanted []subscription) error {
 	return nil
 }
 
+// subscribe opens one event on one CPU, without enabling it.
 func (p *perfEvents) subscribe(s subscription, cpu int) error {
 	attr := unix.PerfEventAttr{
-		Type: s.kind, Config: s.config, Sample: s.period, Sample_type: sampleFields,
-		Bits: s.without | unix.PerfBitDisabled | unix.PerfBitUseClockID, Clockid: unix.CLOCK_MONOTONIC,
+		Type:        s.kind,
+		Config:      s.config,
+		Sample:      s.period,
+		Sample_type: sampleFields,
+		Bits:        s.without | unix.PerfBitDisabled | unix.PerfBitUseClockID,
+		Clockid:     unix.CLOCK_MONOTONIC,
 	}
 	attr.Size = uint32(unsafe.Sizeof(attr))
-	fd, err := unix.PerfEventOpen(&attr, -1, cpu, -1, unix.PERF_FLAG_FD_CLOEXEC)
+	const allProcesses, noGroup = -1, -1
+	fd, err := unix.PerfEventOpen(&attr, allProcesses, cpu, noGroup, unix.PERF_FLAG_FD_CLOEXEC)
 	if err != nil {
 		return err
 	}

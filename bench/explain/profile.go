@@ -11,16 +11,23 @@ import (
 func newProfile(samples map[sampleKey]int64, start time.Time, duration time.Duration) *profile.Profile {
 	unit := &profile.ValueType{Type: "stall", Unit: "nanoseconds"}
 	p := &profile.Profile{
-		SampleType: []*profile.ValueType{unit}, PeriodType: unit, Period: 1,
-		TimeNanos: start.UnixNano(), DurationNanos: int64(duration),
-		Mapping: []*profile.Mapping{{ID: 1, HasFunctions: true}}, // so that pprof looks for no program
+		SampleType:    []*profile.ValueType{unit},
+		PeriodType:    unit,
+		Period:        1,
+		TimeNanos:     start.UnixNano(),
+		DurationNanos: int64(duration),
+		Mapping:       []*profile.Mapping{{ID: 1, HasFunctions: true}}, // so that pprof looks for no program
 	}
 	locations := make(map[string]*profile.Location)
 	locationOf := func(name string) *profile.Location {
 		if locations[name] == nil {
 			id := uint64(len(locations) + 1)
 			function := &profile.Function{ID: id, Name: name}
-			locations[name] = &profile.Location{ID: id, Mapping: p.Mapping[0], Line: []profile.Line{{Function: function}}}
+			locations[name] = &profile.Location{
+				ID:      id,
+				Mapping: p.Mapping[0],
+				Line:    []profile.Line{{Function: function}},
+			}
 			p.Function = append(p.Function, function)
 			p.Location = append(p.Location, locations[name])
 		}
@@ -36,7 +43,8 @@ func newProfile(samples map[sampleKey]int64, start time.Time, duration time.Dura
 				sample.Location = append(sample.Location, locationOf(function))
 			}
 		}
-		sample.Location = append(sample.Location, locationOf("["+string(key.cause)+"]"), locationOf("["+key.operation+"]"))
+		sample.Location = append(sample.Location, locationOf("["+string(key.cause)+"]"))
+		sample.Location = append(sample.Location, locationOf("["+key.operation+"]"))
 		p.Sample = append(p.Sample, sample)
 	}
 	return p

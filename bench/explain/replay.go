@@ -41,24 +41,33 @@ func splitSlowCalls(goTrace, spans *spool, t *tracer) error {
 		return err
 	}
 	r := &replay{
-		history: newHistory(), tally: t.tally, traced: t.traced,
-		stackSites: make(map[trace.Stack]*site), goSites: newSiteTable(), spanSites: t.timeline.sites,
+		history:    newHistory(),
+		tally:      t.tally,
+		traced:     t.traced,
+		stackSites: make(map[trace.Stack]*site),
+		goSites:    newSiteTable(),
+		spanSites:  t.timeline.sites,
 	}
 	defer r.finishCalls() // also those of a killed store, whose trace is incomplete
 	r.spans, err = spans.rewind()
-	for err == nil {
-		var e trace.Event
-		e, err = events.ReadEvent()
-		if err == nil {
-			err = r.add(&e)
-		}
-	}
-	if err != io.EOF {
+	if err != nil {
 		return err
 	}
-	return nil
+	for {
+		e, err := events.ReadEvent()
+		if err == io.EOF {
+			return nil
+		}
+		if err != nil {
+			return err
+		}
+		if err := r.add(&e); err != nil {
+			return err
+		}
+	}
 }
 
+// add processes the next event of the execution trace.
 func (r *replay) add(e *trace.Event) error {
 	at := int64(e.Time()) + r.offset
 	switch e.Kind() {
@@ -80,6 +89,7 @@ func (r *replay) add(e *trace.Event) error {
 	return nil
 }
 
+// transition begins a new phase of the goroutine whose state changes.
 func (r *replay) transition(e *trace.Event, at int64) {
 	change := e.StateTransition()
 	if change.Resource.Kind != trace.ResourceGoroutine {
@@ -106,6 +116,7 @@ func (r *replay) transition(e *trace.Event, at int64) {
 	}
 }
 
+// siteOf returns the site at which a goroutine begins to wait or makes a system call.
 func (r *replay) siteOf(change trace.StateTransition) *site {
 	if change.Reason == "preempted" { // the runtime inspects the goroutine's stack
 		return schedulerSite
@@ -123,6 +134,7 @@ func (r *replay) siteOf(change trace.StateTransition) *site {
 	return r.stackSites[change.Stack]
 }
 
+// markPause records the start or the end of a pause of the garbage collector.
 func (r *replay) markPause(e *trace.Event, at int64) {
 	if !strings.HasPrefix(e.Range().Name, "stop-the-world (GC") {
 		return
@@ -143,7 +155,8 @@ func (r *replay) addCall(id trace.GoID, operation string, call period) error {
 	if g == nil {
 		return nil
 	}
-	if call.from >= g.callEnd || operation != g.operation || len(g.call) >= maxParts {
+	continues := call.from < g.callEnd && operation == g.operation
+	if !continues || len(g.call) >= maxParts {
 		r.finishCall(g)
 	}
 	call = call.within(r.traced).within(period{g.callEnd, forever})
@@ -153,7 +166,8 @@ func (r *replay) addCall(id trace.GoID, operation string, call period) error {
 	if err := r.readSpans(call.to + spanLead); err != nil {
 		return err
 	}
-	g.operation, g.callEnd = operation, call.to
+	g.operation = operation
+	g.callEnd = call.to
 	r.split(g, call, maxHolders, func(s span) {
 		isPacing := operation == Destroy && s.site.cause == StorePause // not part of the destroy latency
 		if !isPacing {
@@ -176,6 +190,7 @@ func (r *replay) finishCalls() {
 	}
 }
 
+// readSpans adds the kernel's spans up to the given time to the history.
 func (r *replay) readSpans(until int64) error {
 	for r.spansUntil < until {
 		tid, s, err := readSpan(r.spans, r.spanSites)

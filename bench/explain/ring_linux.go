@@ -16,6 +16,18 @@ import (
 //	│ type │ misc │ size │ pid │ tid │ time │ n │ n addresses │ length (4) │ tracepoint record
 const sampleFields = unix.PERF_SAMPLE_TID | unix.PERF_SAMPLE_TIME | unix.PERF_SAMPLE_CALLCHAIN | unix.PERF_SAMPLE_RAW
 
+// Byte positions in a record.
+const (
+	sizeAt        = 6
+	pidAt         = 8
+	tidAt         = 12
+	timeAt        = 16
+	chainLengthAt = 24
+	chainAt       = 32
+
+	lostCountAt = 16 // in a record of the type PERF_RECORD_LOST
+)
+
 var native = binary.NativeEndian
 
 // A ring is the buffer through which the kernel passes the events of one CPU.
@@ -33,7 +45,11 @@ type ring struct {
 
 // ringBytes returns the size of each CPU's buffer, which must be a power of two.
 func ringBytes(cpus int) int {
-	const least, most, together = 512 << 10, 8 << 20, 64 << 20
+	const (
+		least    = 512 << 10
+		most     = 8 << 20
+		together = 64 << 20 // for all CPUs
+	)
 	size := most
 	for size > least && size*cpus > together {
 		size /= 2
@@ -86,9 +102,10 @@ func (r *ring) peek() bool {
 		return false
 	}
 	record := r.data[r.tail%uint64(len(r.data)):]
-	r.size = uint64(native.Uint16(record[6:]))
+	r.size = uint64(native.Uint16(record[sizeAt:]))
 	if missing := int(r.size) - len(record); missing > 0 {
-		r.wrapped = append(append(r.wrapped[:0], record...), r.data[:missing]...)
+		r.wrapped = append(r.wrapped[:0], record...)
+		r.wrapped = append(r.wrapped, r.data[:missing]...)
 		record = r.wrapped
 	}
 	r.event.lost = 0
@@ -96,25 +113,31 @@ func (r *ring) peek() bool {
 	case unix.PERF_RECORD_SAMPLE:
 		r.decodeSample(record[:r.size])
 	case unix.PERF_RECORD_LOST:
-		r.event.kind, r.event.lost = eventsLost, native.Uint64(record[16:])
+		r.event.kind = eventsLost
+		r.event.lost = native.Uint64(record[lostCountAt:])
 	default:
 		r.event.kind = clockThrottled
 	}
 	return true
 }
 
+// decodeSample fills r.event from a record with the layout of sampleFields.
 func (r *ring) decodeSample(record []byte) {
-	e, p := &r.event, &r.points
-	e.pid, e.tid = native.Uint32(record[8:]), native.Uint32(record[12:])
-	e.at = int64(native.Uint64(record[16:]))
-	rest := record[32:]
+	e := &r.event
+	e.pid = native.Uint32(record[pidAt:])
+	e.tid = native.Uint32(record[tidAt:])
+	e.at = int64(native.Uint64(record[timeAt:]))
+	rest := record[chainAt:]
 	e.chain = e.chain[:0]
-	for range native.Uint64(record[24:]) {
+	for range native.Uint64(record[chainLengthAt:]) {
 		e.chain = append(e.chain, native.Uint64(rest))
 		rest = rest[8:]
 	}
-	raw := rest[4:]
-	switch int(native.Uint16(raw)) {
+
+	raw := rest[4:] // the tracepoint record, after its length
+	id := int(native.Uint16(raw))
+	p := &r.points
+	switch id {
 	case p.wakingID:
 		e.kind = woken
 		e.next.id = native.Uint32(raw[p.wokenPid:])

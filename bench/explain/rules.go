@@ -163,6 +163,7 @@ func contains(stack []string, names string) bool {
 	return names == "" || slices.ContainsFunc(stack, func(function string) bool { return matches(function, names) })
 }
 
+// matches reports whether a function has one of the names, which are separated by spaces.
 func matches(function, names string) bool {
 	function = path.Base(function) // without the import path
 	for name := range strings.SplitSeq(names, " ") {
@@ -173,7 +174,8 @@ func matches(function, names string) bool {
 	return false
 }
 
-// matchesName is several times faster than path.Match, which matters while events arrive.
+// matchesName reports whether a function has a name, in which * stands for any text. It is several
+// times faster than path.Match, which matters while events arrive.
 func matchesName(function, name string) bool {
 	prefix, rest, wildcard := strings.Cut(name, "*")
 	if !wildcard {

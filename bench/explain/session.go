@@ -17,8 +17,8 @@ import (
 	"commitlab/bench/result"
 )
 
-// storePatience is how long a store may take to start or to end its execution trace.
-const storePatience = 30 * time.Second
+// storeTimeout is how long a store may take to start or to end its execution trace.
+const storeTimeout = 30 * time.Second
 
 // A Session traces one run of a store that the lab starts. It is not safe for concurrent use.
 type Session struct {
@@ -39,16 +39,28 @@ type Session struct {
 // Close.
 func NewSession(dir string) (*Session, error) {
 	s := &Session{groups: make(map[string]bool), unfinished: make(map[*thread]span)}
-	var failed [4]error
-	s.symbols, failed[0] = newSymbols()
-	s.spans, failed[1] = newSpool(dir)
-	s.goTrace, failed[2] = newSpool(dir)
-	s.listener, failed[3] = net.ListenUnix("unix", &net.UnixAddr{Name: "@commitlab-" + rand.Text()})
-	if err := cmp.Or(failed[:]...); err != nil {
+	if err := s.open(dir); err != nil {
 		s.Close()
 		return nil, err
 	}
 	return s, nil
+}
+
+func (s *Session) open(dir string) (err error) {
+	s.symbols, err = newSymbols()
+	if err != nil {
+		return err
+	}
+	s.spans, err = newSpool(dir)
+	if err != nil {
+		return err
+	}
+	s.goTrace, err = newSpool(dir)
+	if err != nil {
+		return err
+	}
+	s.listener, err = net.ListenUnix("unix", &net.UnixAddr{Name: "@commitlab-" + rand.Text()})
+	return err
 }
 
 // Env returns the entry that the store's environment needs.
@@ -70,13 +82,16 @@ func (s *Session) start(pid int) error {
 	stalls.aliases = map[string]string{"ReputMessageSer": Dispatch} // RocketMQ's dispatcher
 	threads := newThreadStalls(stalls)
 	emit := func(t *thread, sp span) {
-		if sp.site.state == unknown {
+		hasGoTrace := s.store != nil
+		isLast := sp.site.state == unknown // of this thread
+		if isLast {
 			s.groups[threadGroup(t.name)] = true
 		}
-		if s.store == nil || sp.site.operation == Pipe || sp.site.state == unknown {
+		// Go's trace explains the calls of the store, but not the time in the pipe.
+		if !hasGoTrace || sp.site.operation == Pipe || isLast {
 			threads.add(t, sp)
 		}
-		if s.store != nil {
+		if hasGoTrace && !isLast {
 			s.keep(t, sp, stalls)
 		}
 	}
@@ -86,9 +101,6 @@ func (s *Session) start(pid int) error {
 
 // keep saves a span of a store in Go, whose slow calls are split after the run.
 func (s *Session) keep(t *thread, sp span, stalls *tally) {
-	if sp.site.state == unknown {
-		return
-	}
 	s.spans.writeSpan(t.tid, sp)
 	delete(s.unfinished, t)
 	switch {
@@ -108,7 +120,7 @@ func (s *Session) startGoTrace() (pid int, err error) {
 		return 0, nil
 	}
 	stream := bufio.NewReader(s.store)
-	_ = s.store.SetDeadline(time.Now().Add(storePatience))
+	_ = s.store.SetDeadline(time.Now().Add(storeTimeout))
 	pid, err = calltrace.Request(s.store, stream)
 	if err != nil {
 		return 0, err
@@ -148,7 +160,7 @@ func (s *Session) Stop() {
 	}
 	if s.copied != nil {
 		_ = s.store.CloseWrite() // fails if the store was killed
-		_ = s.store.SetDeadline(time.Now().Add(storePatience))
+		_ = s.store.SetDeadline(time.Now().Add(storeTimeout))
 		if err := <-s.copied; err != nil {
 			s.err = fmt.Errorf("save the store's execution trace: %w", err)
 		}
@@ -184,11 +196,14 @@ func (s *Session) Explain(run *result.Run) (*Explanation, error) {
 func (s *Session) compareWithServiceTimes(run *result.Run) {
 	t := s.tracer.tally
 	operations := map[result.Metric]string{
-		result.AppendService: Append, result.LookupService: Lookup, result.DestroyService: Destroy,
+		result.AppendService:  Append,
+		result.LookupService:  Lookup,
+		result.DestroyService: Destroy,
 	}
 	attributed := t.lostByOperation()
 	for _, interval := range run.Intervals {
-		if operation := operations[interval.Metric]; s.groups[operation] {
+		operation := operations[interval.Metric]
+		if s.groups[operation] {
 			t.slowCalls[operation] += time.Duration(interval.Values.SumAbove(int64(Threshold)))
 		}
 	}

@@ -61,6 +61,7 @@ func (t *siteTable) of(st state, stack []string, rival string) *site {
 			s.stack = slices.Insert(s.stack, 0, "[CPU "+s.detail+"]")
 		}
 	} else {
+		// All further stacks that the rules treat alike share one site.
 		key = t.key(st, []string{string(s.cause), s.function, s.detail, s.operation}, "")
 	}
 	if t.byHash[key] == nil {
@@ -100,7 +101,8 @@ func classify(st state, stack []string) *site {
 	case stolen, overslept:
 		s.cause = Hypervisor
 	case frozen:
-		s.cause, s.function = Other, "no clock interrupt"
+		s.cause = Other
+		s.function = "no clock interrupt"
 	}
 	if s.cause == Other {
 		s.function = cmp.Or(s.function, waitingFunction(stack), "no stack")

@@ -48,6 +48,7 @@ func (s *symbols) appendNames(names []string, chain []uint64) []string {
 	return names
 }
 
+// name returns the function that contains an address, or "" if that is unknown.
 func (s *symbols) name(pc uint64) string {
 	inKernel := pc>>63 == 1
 	if inKernel {

@@ -81,18 +81,21 @@ func (t *tally) addToMachine(s span) {
 		return
 	}
 	counted := t.counted[s.site.cause]
-	union, fresh := s.period, s.length()
+	// Replace the periods that overlap with s by their union, and find how much of s is new.
+	union := s.period
+	fresh := s.length()
 	for len(counted) > 0 && counted[len(counted)-1].to > s.from {
 		last := counted[len(counted)-1]
 		counted = counted[:len(counted)-1]
 		fresh -= max(last.within(s.period).length(), 0)
 		union = period{min(union.from, last.from), max(union.to, last.to)}
 	}
-	t.counted[s.site.cause] = append(counted[max(len(counted)-maxCounted, 0):], union)
+	t.counted[s.site.cause] = append(lastN(counted, maxCounted), union)
 	t.addTime(Machine, s.site, fresh)
 	t.rank(Machine, []span{s})
 }
 
+// addTime adds lost nanoseconds to the totals and to the profile.
 func (t *tally) addTime(operation string, at *site, lost int64) {
 	key := totalKey{operation, at.cause, at.function}
 	if t.totals[key] == nil {
@@ -119,10 +122,12 @@ func (t *tally) rank(operation string, parts []span) {
 	for key, share := range shares {
 		t.totals[key].Longest = max(t.totals[key].Longest, share)
 	}
+	// The stall is named after the longest part of the cause with the largest share.
 	largest := slices.MaxFunc(parts, func(a, b span) int {
 		return cmp.Or(cmp.Compare(shares[keyOf(a)], shares[keyOf(b)]), cmp.Compare(a.length(), b.length()))
 	})
-	stall.Cause, stall.Detail = largest.site.cause, largest.site.detail
+	stall.Cause = largest.site.cause
+	stall.Detail = largest.site.detail
 	t.longest[operation] = withStall(t.longest[operation], stall)
 }
 

@@ -31,6 +31,7 @@ func newThreadStalls(to *tally) *threadStalls {
 	return &threadStalls{tally: to, current: make(map[*thread]*threadStall)}
 }
 
+// add takes the next span of a thread. A wait extends the thread's stall, and sleep ends it.
 func (ts *threadStalls) add(t *thread, s span) {
 	if pausesJVM(t.name) {
 		ts.extendPause(s)
@@ -66,11 +67,13 @@ func (stall *threadStall) endsBefore(s span) bool {
 	if s.site.inGo && stall.inGo != nil && s.site.operation != stall.inGo.operation {
 		return true // the thread has moved on to other work
 	}
-	worked := s.from-stall.parts[len(stall.parts)-1].to > joinGap
+	last := stall.parts[len(stall.parts)-1]
+	worked := s.from-last.to > joinGap
 	blocksAgain := stall.lost > int64(Threshold) && s.site.state == blocked
 	return worked || blocksAgain || len(stall.parts) == maxParts
 }
 
+// finish counts a thread's stall if it is long enough, and resets it.
 func (ts *threadStalls) finish(t *thread, stall *threadStall) {
 	if stall.lost > int64(Threshold) {
 		operation := threadGroup(t.name)
@@ -91,7 +94,7 @@ func pausesJVM(name taskName) bool {
 // extendPause joins the spans of the threads of pausesJVM. A pause begins when one of them runs.
 func (ts *threadStalls) extendPause(s span) {
 	switch {
-	case s.site.isAsleep():
+	case s.site.isAsleep(): // not part of a pause
 	case s.site.state == unknown:
 		ts.finishPause()
 	case s.from <= ts.pause.to+joinGap:

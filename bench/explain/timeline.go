@@ -106,6 +106,7 @@ type timeline struct {
 	names   []string // a buffer
 }
 
+// add processes the next event. Events must come in the order of their times.
 func (l *timeline) add(e *event) {
 	for e.cpu >= len(l.cpus) {
 		l.cpus = append(l.cpus, cpu{})
@@ -138,9 +139,10 @@ func (c *cpu) observe(now int64) {
 	if due < c.lastEvent {
 		due = c.lastEvent + tickPeriod
 	}
-	expected := c.lastTick != 0 && (c.current.id != idleTask || c.ticksWhenIdle)
-	if expected && now-due > tickSlack {
-		c.stops = append(c.stops[max(len(c.stops)-remembered, 0):], period{due, now})
+	isSampled := c.current.id != idleTask || c.ticksWhenIdle
+	tickExpected := c.lastTick != 0 && isSampled
+	if tickExpected && now-due > tickSlack {
+		c.stops = append(lastN(c.stops, remembered), period{due, now})
 	}
 	c.lastEvent = now
 }
@@ -159,6 +161,8 @@ func (l *timeline) endProvisional(e *event, c *cpu) {
 	}
 }
 
+// wake makes a thread runnable. An idle thread that is woken just after the hypervisor has resumed
+// the CPU would have been woken earlier, so it has overslept.
 func (l *timeline) wake(e *event, c *cpu) {
 	t := l.threads[e.next.id]
 	if t == nil {
@@ -179,8 +183,11 @@ func (l *timeline) wake(e *event, c *cpu) {
 // tick gives the sampled stack to the time since the last tick, and to the time until the thread
 // leaves the CPU.
 func (l *timeline) tick(e *event, c *cpu) {
-	c.lastTick, c.sampled = e.at, c.current
-	c.ticksWhenIdle = c.ticksWhenIdle || c.current.id == idleTask && e.pid == idleTask
+	c.lastTick = e.at
+	c.sampled = c.current
+	if c.current.id == idleTask && e.pid == idleTask {
+		c.ticksWhenIdle = true
+	}
 	c.sampledChain = c.sampledChain[:0]
 	t := l.threads[c.current.id]
 	if t == nil || t.state != running {
@@ -191,6 +198,7 @@ func (l *timeline) tick(e *event, c *cpu) {
 	l.change(t, running, e.at, c)
 }
 
+// switchOut handles the thread that leaves the CPU. This is where new threads are discovered.
 func (l *timeline) switchOut(e *event, c *cpu) {
 	t := l.threads[e.prev.id]
 	if t == nil {
@@ -211,8 +219,10 @@ func (l *timeline) switchOut(e *event, c *cpu) {
 	}
 }
 
+// switchIn handles the thread that gets the CPU.
 func (l *timeline) switchIn(e *event, c *cpu) {
-	c.current, c.currentSince = e.next, e.at
+	c.current = e.next
+	c.currentSince = e.at
 	t := l.threads[e.next.id]
 	if t == nil {
 		return
@@ -223,10 +233,12 @@ func (l *timeline) switchIn(e *event, c *cpu) {
 		t.state = runnable
 	}
 	l.change(t, running, e.at, c)
-	t.chain, t.wokenEarly = t.chain[:0], false
+	t.chain = t.chain[:0]
+	t.wokenEarly = false
 }
 
-// change ends the current span of a thread, and begins the next.
+// change ends the current span of a thread, and begins the next. If the thread needed the CPU, each
+// period in which that was stopped becomes a span of its own.
 func (l *timeline) change(t *thread, next state, now int64, c *cpu) {
 	p := period{max(t.since, l.start), now}
 	if t.state == running || t.state == runnable {
@@ -240,15 +252,20 @@ func (l *timeline) change(t *thread, next state, now int64, c *cpu) {
 		}
 	}
 	l.emitSpan(t, t.state, p, c)
-	t.state, t.since, t.stack = next, max(now, t.since), nil
+	t.state = next
+	t.since = max(now, t.since)
+	t.stack = nil
 }
 
+// emitSpan finds the site at which a thread spent a period, and emits the span.
 func (l *timeline) emitSpan(t *thread, st state, p period, c *cpu) {
 	if st == unknown || p.length() < shortestSpan {
 		return
 	}
-	var rival string
-	if st == runnable && p.length() > tickPeriod && c.lastTick > p.from && c.sampled.id != idleTask {
+	var rival string // what used the CPU for which the thread waited
+	waitedForCPU := st == runnable && p.length() > tickPeriod
+	rivalSampled := c.lastTick > p.from && c.sampled.id != idleTask
+	if waitedForCPU && rivalSampled {
 		l.names = l.symbols.appendNames(l.names[:0], userPart(c.sampledChain))
 		rival = cmp.Or(goroutineJob(l.names), threadGroup(c.sampled.name))
 	}
@@ -256,7 +273,8 @@ func (l *timeline) emitSpan(t *thread, st state, p period, c *cpu) {
 	if st != blocked && st != running {
 		chain = userPart(chain) // where the kernel was says nothing about this wait
 	}
-	l.names = l.symbols.appendNames(append(l.names[:0], t.stack...), chain)
+	l.names = append(l.names[:0], t.stack...)
+	l.names = l.symbols.appendNames(l.names, chain)
 	l.emit(t, span{p, l.sites.of(st, l.names, rival)})
 }
 
@@ -271,6 +289,7 @@ func (l *timeline) end(now int64) {
 	clear(l.cpus)
 }
 
+// remove emits the last span of a thread, and forgets the thread.
 func (l *timeline) remove(id uint32) {
 	l.emit(l.threads[id], span{site: l.sites.of(unknown, nil, "")})
 	delete(l.threads, id)

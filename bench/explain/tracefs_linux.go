@@ -42,8 +42,12 @@ func readTracepoints() (tracepoints, error) {
 
 func readTracepointsIn(root string) (t tracepoints, err error) {
 	err = readFormat(root+"/events/sched/sched_switch/format", map[string]*int{
-		"ID": &t.switchID, "prev_comm": &t.prevComm, "prev_pid": &t.prevPid, "prev_state": &t.prevState,
-		"next_comm": &t.nextComm, "next_pid": &t.nextPid,
+		"ID":         &t.switchID,
+		"prev_comm":  &t.prevComm,
+		"prev_pid":   &t.prevPid,
+		"prev_state": &t.prevState,
+		"next_comm":  &t.nextComm,
+		"next_pid":   &t.nextPid,
 	})
 	if err != nil {
 		return t, err

@@ -16,7 +16,8 @@ const readInterval = 10 * time.Millisecond
 
 // Check reports whether this user can trace on this machine. The error wraps [ErrUnavailable].
 func Check() error {
-	events, err := openPerfEvents(false)
+	const userStacks = false
+	events, err := openPerfEvents(userStacks)
 	if err != nil {
 		return err
 	}
@@ -47,20 +48,26 @@ func newSymbols() (*symbols, error) {
 
 // startTracer traces the processes that traces selects. It calls emit as timeline.emit describes, and
 // adds stops by the hypervisor or a signal to the tally.
-func startTracer(names *symbols, main procfs.Proc, traces func(pid uint32) bool, to *tally,
-	emit func(*thread, span)) (*tracer, error) {
+func startTracer(
+	names *symbols, main procfs.Proc, traces func(pid uint32) bool, to *tally, emit func(*thread, span),
+) (*tracer, error) {
 	names.readGoSymbols(main)
 	stopped := frozen
 	if isVirtual() {
 		stopped = stolen
 	}
-	events, err := openPerfEvents(names.goCode != nil)
+	userStacks := names.goCode != nil
+	events, err := openPerfEvents(userStacks)
 	if err != nil {
 		return nil, err
 	}
 	t := &tracer{events: events, tally: to, stopAt: make(chan int64), done: make(chan struct{})}
 	t.timeline = timeline{
-		symbols: names, sites: newSiteTable(), traces: traces, stopped: stopped, threads: existingThreads(main.PID),
+		symbols: names,
+		sites:   newSiteTable(),
+		traces:  traces,
+		stopped: stopped,
+		threads: existingThreads(main.PID),
 		emit: func(th *thread, s span) {
 			if s.site.state == stolen || s.site.state == signaled {
 				to.addToMachine(s)
@@ -68,8 +75,10 @@ func startTracer(names *symbols, main procfs.Proc, traces func(pid uint32) bool,
 			emit(th, s)
 		},
 	}
-	t.began, t.traced.from = time.Now(), now()
-	t.timeline.start, to.start = t.traced.from, t.traced.from
+	t.began = time.Now()
+	t.traced.from = now()
+	t.timeline.start = t.traced.from
+	to.start = t.traced.from
 	go t.run()
 	return t, nil
 }
@@ -126,7 +135,8 @@ func existingThreads(pid int) map[uint32]*thread {
 		copy(t.name[:], stat.Comm)
 		switch stat.State {
 		case "D":
-			t.state, t.stack = blocked, kernelStack(p.PID)
+			t.state = blocked
+			t.stack = kernelStack(p.PID)
 		case "T", "t":
 			t.state = signaled
 		}

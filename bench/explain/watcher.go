@@ -39,6 +39,7 @@ func Attach(pid int) (*Watcher, error) {
 	return w, nil
 }
 
+// find sets the process to which the thread with the given ID belongs.
 func (w *Watcher) find(id int) error {
 	thread, err := procfs.NewProc(id)
 	if err != nil {
@@ -78,5 +79,6 @@ func (w *Watcher) Wait(ctx context.Context) *Explanation {
 func (w *Watcher) exited() bool {
 	stat, err := w.process.Stat()
 	isZombie := stat.State == "Z" && stat.NumThreads <= 1
-	return err != nil || isZombie || stat.Starttime != w.first.Starttime
+	pidReused := stat.Starttime != w.first.Starttime
+	return err != nil || isZombie || pidReused
 }

@@ -97,7 +97,9 @@ func readClocks() (at time.Time, ns int64) {
 		before := time.Now()
 		_ = unix.ClockGettime(unix.CLOCK_MONOTONIC, &reading) // this clock always exists
 		if took := time.Since(before); took < quickest {
-			quickest, at, ns = took, before, reading.Nano()
+			quickest = took
+			at = before
+			ns = reading.Nano()
 		}
 	}
 	return at, ns

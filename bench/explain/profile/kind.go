@@ -29,7 +29,8 @@ func ParseKinds(list string) ([]Kind, error) {
 	for word := range strings.SplitSeq(list, ",") {
 		k := Kind(strings.TrimSpace(word))
 		if k != CPU && k != Wall {
-			return nil, fmt.Errorf("unknown kind of profile %q; use cpu, wall (wall-clock time), or both separated by a comma", word)
+			return nil, fmt.Errorf("unknown kind of profile %q; use cpu, wall (wall-clock time), or both separated by a comma",
+				word)
 		}
 		if !slices.Contains(kinds, k) {
 			kinds = append(kinds, k)
@@ -45,7 +46,11 @@ func (k Kind) start(w io.Writer) (stop func() error, err error) {
 		stop := fgprof.Start(w, fgprof.FormatPprof) // samples all goroutines 99 times per second
 		return func() error { return stopWall(stop, w) }, nil
 	}
-	return func() error { pprof.StopCPUProfile(); return nil }, pprof.StartCPUProfile(w)
+	stop = func() error {
+		pprof.StopCPUProfile()
+		return nil
+	}
+	return stop, pprof.StartCPUProfile(w)
 }
 
 // stopWall stops the wall-clock profiler. If that has not taken a sample yet, fgprof v0.9.5 panics with

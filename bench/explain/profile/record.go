@@ -22,7 +22,8 @@ func Start(dir string, kinds []Kind) (finish func() error, err error) {
 			continue
 		}
 		r := recording{kind: kind, data: new(bytes.Buffer)}
-		if r.stop, err = kind.start(r.data); err != nil {
+		r.stop, err = kind.start(r.data)
+		if err != nil {
 			for _, r := range running {
 				_ = r.stop() // the profile is discarded
 			}
@@ -32,7 +33,7 @@ func Start(dir string, kinds []Kind) (finish func() error, err error) {
 	}
 	return func() (all error) {
 		for _, r := range slices.Backward(running) {
-			if err := errors.Join(r.stop(), os.WriteFile(r.kind.Path(dir), r.data.Bytes(), 0o666)); err != nil {
+			if err := r.finish(dir); err != nil {
 				all = errors.Join(all, fmt.Errorf("write %s profile: %w", r.kind, err))
 			}
 		}
@@ -45,4 +46,11 @@ type recording struct {
 	kind Kind
 	data *bytes.Buffer
 	stop func() error
+}
+
+// finish stops the profile and writes it to dir.
+func (r recording) finish(dir string) error {
+	stopErr := r.stop()
+	writeErr := os.WriteFile(r.kind.Path(dir), r.data.Bytes(), 0o666)
+	return errors.Join(stopErr, writeErr)
 }
