@@ -59,14 +59,14 @@ func run(ctx context.Context, args []string, stdin io.Reader, stdout, stderr io.
 }
 
 func (c console) run(ctx context.Context, args []string) error {
-	if len(args) == 0 || strings.HasPrefix(args[0], "-") && !slices.Contains(globalFlags, args[0]) {
+	if omitsCommand(args) {
 		args = append([]string{"study"}, args...)
 	}
 	parsed, err := c.program().Parse(args)
 	if err != nil {
 		return usage(fmt.Errorf("%w; see loadgen --help", err))
 	}
-	if parsed == nil {
+	if parsed == nil { // the help or the version was printed
 		return nil
 	}
 	if err := checkSystem(runtime.GOOS); err != nil {
@@ -79,6 +79,14 @@ func (c console) run(ctx context.Context, args []string) error {
 		return usage(cmp.Or(enginestore.MistakenForStore(dir), err))
 	}
 	return err
+}
+
+// omitsCommand reports whether the arguments are those of the default command, without its name.
+func omitsCommand(args []string) bool {
+	if len(args) == 0 {
+		return true
+	}
+	return strings.HasPrefix(args[0], "-") && !slices.Contains(globalFlags, args[0])
 }
 
 // checkSystem returns an error for any operating system other than Linux. The program compiles on
@@ -96,7 +104,8 @@ func (c console) program() commandline.Program {
 		Name:        "loadgen",
 		Description: "Measure a message store under a controlled load and compare configurations. Without arguments, loadgen runs the built-in study named quick, which compares the latencies of three configurations in at most 3 minutes.",
 		Commands:    &commandLine{},
-		Stdout:      c.stdout, Stderr: c.stderr,
+		Stdout:      c.stdout,
+		Stderr:      c.stderr,
 	}
 }
 

@@ -44,7 +44,8 @@ func TestCluster_TasksProduceOneStudy(t *testing.T) {
 	r, err := result.Read(shards...)
 	must(t, err)
 	if len(shards) != 2 || len(r.Runs) != 3 || len(r.Study.Disks[0].Steps) < 2 {
-		t.Errorf("got %d shards, %d runs and the steps %v; want 2, 3 and a ladder", len(shards), len(r.Runs), r.Study.Disks[0].Steps)
+		t.Errorf("got %d shards, %d runs and the steps %v; want 2, 3 and a ladder",
+			len(shards), len(r.Runs), r.Study.Disks[0].Steps)
 	}
 	for _, run := range r.Runs {
 		if !run.Steps[len(run.Steps)-1].Hold {

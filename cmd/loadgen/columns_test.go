@@ -30,7 +30,8 @@ func TestOutput_Fits80Columns(t *testing.T) {
 			t.Errorf("%v prints nothing", args)
 		}
 		for line := range strings.Lines(stdout + stderr) {
-			if n := utf8.RuneCountInString(strings.TrimSuffix(line, "\n")); n > 80 && !filepath.IsAbs(strings.TrimSpace(line)) {
+			n := utf8.RuneCountInString(strings.TrimSuffix(line, "\n"))
+			if n > 80 && !filepath.IsAbs(strings.TrimSpace(line)) {
 				t.Errorf("%v: %d columns: %s", args, n, line)
 			}
 		}

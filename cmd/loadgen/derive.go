@@ -64,10 +64,12 @@ func (c *workloadCommand) check(logDir string) error {
 		return nil
 	}
 	if isInside(c.Output, c.Dir) || isInside(c.Output, logDir) {
-		return fmt.Errorf("--output %s is inside the store, which this command never changes; choose a file elsewhere", c.Output)
+		return fmt.Errorf("--output %s is inside the store, which this command never changes; choose a file elsewhere",
+			c.Output)
 	}
 	if _, err := os.Lstat(c.Output); err == nil {
-		return fmt.Errorf("--output %s already exists and may hold your changes; remove it or choose another name", c.Output)
+		return fmt.Errorf("--output %s already exists and may hold your changes; remove it or choose another name",
+			c.Output)
 	}
 	return nil
 }
@@ -75,11 +77,14 @@ func (c *workloadCommand) check(logDir string) error {
 // isInside reports whether file is in dir or in a subdirectory of dir. The file need not exist.
 func isInside(file, dir string) bool {
 	root, err := os.Stat(dir)
+	if err != nil {
+		return false
+	}
 	path, _ := filepath.Abs(file)
 	if parent, err := filepath.EvalSymlinks(filepath.Dir(path)); err == nil {
 		path = filepath.Join(parent, filepath.Base(path))
 	}
-	for err == nil && path != filepath.Dir(path) {
+	for path != filepath.Dir(path) {
 		path = filepath.Dir(path)
 		if info, err := os.Stat(path); err == nil && os.SameFile(info, root) {
 			return true

@@ -11,7 +11,8 @@ import (
 )
 
 func TestWorkload_WritesOnlyOutsideTheStore(t *testing.T) {
-	store := filepath.Join(dirtest.Unpack(t, "../../engine/testdata/rocketmq-4.x/v4.9.4-killed.tar.gz"), "killed", "store")
+	unpacked := dirtest.Unpack(t, "../../engine/testdata/rocketmq-4.x/v4.9.4-killed.tar.gz")
+	store := filepath.Join(unpacked, "killed", "store")
 	file := filepath.Join(t.TempDir(), "mine.yaml")
 	link := filepath.Join(t.TempDir(), "link")
 	if err := os.Symlink(filepath.Join(store, "commitlog"), link); err != nil {
@@ -23,7 +24,8 @@ func TestWorkload_WritesOnlyOutsideTheStore(t *testing.T) {
 		return exitCode(run(t.Context(), append([]string{"workload"}, args...), nil, &stdout, io.Discard))
 	}
 	dirtest.Unchanged(t, store, func() {
-		if code(store, "-o", filepath.Join(store, "config", "mine.yaml")) != exitUsage || code(t.TempDir()) != exitUsage {
+		inStore := filepath.Join(store, "config", "mine.yaml")
+		if code(store, "-o", inStore) != exitUsage || code(t.TempDir()) != exitUsage {
 			t.Error("want a usage error for a file in the store, and for a directory that is no store")
 		}
 		if code(store, "-o", filepath.Join(link, "mine.yaml")) != exitUsage {
@@ -39,12 +41,14 @@ func TestWorkload_WritesOnlyOutsideTheStore(t *testing.T) {
 }
 
 func TestWorkload_ReadsACommitLogOutsideTheStore(t *testing.T) {
-	dir := filepath.Join(dirtest.Unpack(t, "../../engine/testdata/rocketmq-broker/log-elsewhere.tar.gz"), "log-elsewhere")
+	unpacked := dirtest.Unpack(t, "../../engine/testdata/rocketmq-broker/log-elsewhere.tar.gz")
+	dir := filepath.Join(unpacked, "log-elsewhere")
 	args := []string{"workload", filepath.Join(dir, "store")}
 	if err := run(t.Context(), args, nil, io.Discard, io.Discard); exitCode(err) != exitUsage {
 		t.Errorf("without --commit-log: got %v, want a usage error", err)
 	}
-	if err := run(t.Context(), append(args, "--commit-log", filepath.Join(dir, "elsewhere")), nil, io.Discard, io.Discard); err != nil {
+	withLog := append(args, "--commit-log", filepath.Join(dir, "elsewhere"))
+	if err := run(t.Context(), withLog, nil, io.Discard, io.Discard); err != nil {
 		t.Error(err)
 	}
 }

@@ -38,24 +38,10 @@ func (c *doctorCommand) Run(ctx context.Context, con console) error {
 	if c.RocketMQ != "" || c.Memory != 0 {
 		return usage(errors.New("--rocketmq and --memory apply only when a broker.conf is checked; give the file, as in: loadgen doctor broker.conf"))
 	}
-	findings := host.Check(host.Collect(c.Dir))
-	if !machine.WaitQuiet(ctx, c.Dir, quietWithin) {
-		findings = append(findings, host.Finding{
-			Severity: host.Warning, What: "the machine is busy with other work", Why: "that work competes with the store for the CPUs or the disk",
-			Advice: "find the busy processes with top and iotop, and stop them or wait until they finish",
-		})
-	}
-	if err := ctx.Err(); err != nil {
+	findings, err := c.checkMachine(ctx)
+	if err != nil {
 		return err
 	}
-	missing, err := study.Shortfalls(c.Dir)
-	if err != nil {
-		findings = append(findings, host.Finding{Severity: host.Warning, What: "a small store could not be written: " + err.Error(), Why: "a run would probably fail too"})
-	}
-	for _, m := range missing {
-		findings = append(findings, host.Finding{Severity: host.Warning, What: "no " + m.What, Why: m.Reason, Advice: m.Remedy})
-	}
-	slices.SortStableFunc(findings, func(a, b host.Finding) int { return int(b.Severity - a.Severity) })
 	if err := c.print(con, findings); err != nil {
 		return err
 	}
@@ -65,6 +51,40 @@ func (c *doctorCommand) Run(ctx context.Context, con console) error {
 		}
 	}
 	return nil
+}
+
+// checkMachine returns the conditions that would distort measurements, most severe first.
+func (c *doctorCommand) checkMachine(ctx context.Context) ([]host.Finding, error) {
+	findings := host.Check(host.Collect(c.Dir))
+	if !machine.WaitQuiet(ctx, c.Dir, quietWithin) {
+		findings = append(findings, host.Finding{
+			Severity: host.Warning,
+			What:     "the machine is busy with other work",
+			Why:      "that work competes with the store for the CPUs or the disk",
+			Advice:   "find the busy processes with top and iotop, and stop them or wait until they finish",
+		})
+	}
+	if err := ctx.Err(); err != nil {
+		return nil, err
+	}
+	missing, err := study.Shortfalls(c.Dir)
+	if err != nil {
+		findings = append(findings, host.Finding{
+			Severity: host.Warning,
+			What:     "a small store could not be written: " + err.Error(),
+			Why:      "a run would probably fail too",
+		})
+	}
+	for _, m := range missing {
+		findings = append(findings, host.Finding{
+			Severity: host.Warning,
+			What:     "no " + m.What,
+			Why:      m.Reason,
+			Advice:   m.Remedy,
+		})
+	}
+	slices.SortStableFunc(findings, func(a, b host.Finding) int { return int(b.Severity - a.Severity) })
+	return findings, nil
 }
 
 func (c *doctorCommand) print(con console, findings []host.Finding) error {

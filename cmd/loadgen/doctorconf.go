@@ -34,10 +34,13 @@ func (c *doctorCommand) checkFile(con console) error {
 	} else {
 		_, err = io.WriteString(con.stdout, c.describe(r))
 	}
-	if problems := r.Problems(); err == nil && len(problems) > 0 {
+	if err != nil {
+		return err
+	}
+	if problems := r.Problems(); len(problems) > 0 {
 		return fmt.Errorf("%s has a problem in %s", c.File, lineList(problems))
 	}
-	return err
+	return nil
 }
 
 // lineList returns the lines of the findings in ascending order, as in "lines 2, 5".
@@ -47,7 +50,8 @@ func lineList(findings []brokerconf.Finding) string {
 		lines = append(lines, f.Line)
 	}
 	slices.Sort(lines)
-	if lines = slices.Compact(lines); len(lines) == 1 {
+	lines = slices.Compact(lines)
+	if len(lines) == 1 {
 		return fmt.Sprint("line ", lines[0])
 	}
 	var texts []string
@@ -67,10 +71,13 @@ func summary(r brokerconf.Report) string {
 		return fmt.Sprintf("No problem was found for RocketMQ %s.", r.RocketMQ)
 	}
 	var counts []string
-	for i, first := 1, 0; i <= len(problems); i++ {
-		if i == len(problems) || problems[i].Consequence != problems[first].Consequence {
-			counts = append(counts, fmt.Sprintf("%d %s", i-first, problems[first].Consequence))
-			first = i
+	n := 0
+	for i, p := range problems { // sorted by consequence
+		n++
+		lastOfItsKind := i+1 == len(problems) || problems[i+1].Consequence != p.Consequence
+		if lastOfItsKind {
+			counts = append(counts, fmt.Sprintf("%d %s", n, p.Consequence))
+			n = 0
 		}
 	}
 	return fmt.Sprintf("Problems with RocketMQ %s: %s.", r.RocketMQ, strings.Join(counts, ", "))
@@ -78,7 +85,12 @@ func summary(r brokerconf.Report) string {
 
 // mainSettings lists the settings that the text output shows even if they have the default value.
 var mainSettings = []string{
-	"brokerRole", "flushDiskType", "fileReservedTime", "mappedFileSizeCommitLog", "transientStorePoolEnable", "warmMapedFileEnable",
+	"brokerRole",
+	"flushDiskType",
+	"fileReservedTime",
+	"mappedFileSizeCommitLog",
+	"transientStorePoolEnable",
+	"warmMapedFileEnable",
 	"waitTimeMillsInSendQueue",
 }
 
@@ -90,55 +102,78 @@ const maxListed = 40
 // harmless findings, and the settings that differ from their defaults or are in mainSettings.
 func (c *doctorCommand) describe(r brokerconf.Report) string {
 	var b strings.Builder
-	say := func(format string, args ...any) { b.WriteString(report.Wrap(fmt.Sprintf(format, args...)) + "\n") }
-
-	say("%s", summary(r))
+	say(&b, "%s", summary(r))
 	if c.RocketMQ == "" {
-		say("(for a 4.x broker, add --rocketmq 4.9)")
+		say(&b, "(for a 4.x broker, add --rocketmq 4.9)")
 	}
+	describeFindings(&b, r)
+	describeSettings(&b, r)
+	if r.LockedBytes > 0 {
+		c.describeLockedMemory(&b, r)
+	}
+	return b.String()
+}
+
+// say writes a wrapped paragraph.
+func say(b *strings.Builder, format string, args ...any) {
+	b.WriteString(report.Wrap(fmt.Sprintf(format, args...)) + "\n")
+}
+
+func describeFindings(b *strings.Builder, r brokerconf.Report) {
 	problems := r.Problems()
 	for i, f := range problems {
 		if i == maxListed {
-			say("\n%d more findings are not shown. Use --format json to see all findings.", len(problems)-i)
+			say(b, "\n%d more findings are not shown. Use --format json to see all findings.", len(problems)-i)
 			break
 		}
-		say("\nline %d, %s: %s\n  why:     %s\n  effect:  %s", f.Line, f.Consequence, cmp.Or(f.Key, "unrecognized text"), f.Problem, f.Effect)
+		key := cmp.Or(f.Key, "unrecognized text")
+		say(b, "\nline %d, %s: %s\n  why:     %s\n  effect:  %s", f.Line, f.Consequence, key, f.Problem, f.Effect)
 		label := "fix: "
 		if f.Fix != "" {
-			fmt.Fprintf(&b, "  fix:     %s\n", f.Fix) // not wrapped, so that it can be copied
+			fmt.Fprintf(b, "  fix:     %s\n", f.Fix) // not wrapped, so that it can be copied
 			label = "note:"
 		}
 		if f.Advice != "" {
-			say("  %s    %s", label, f.Advice)
+			say(b, "  %s    %s", label, f.Advice)
 		}
 	}
 	if harmless := r.Findings[len(problems):]; len(harmless) > 0 {
-		say("\nHarmless mistakes, which --format json explains: %s.", lineList(harmless))
+		say(b, "\nHarmless mistakes, which --format json explains: %s.", lineList(harmless))
 	}
+}
 
-	say("\nMain and changed settings (use --format json to list all settings):")
+func describeSettings(b *strings.Builder, r brokerconf.Report) {
+	say(b, "\nMain and changed settings (use --format json to list all settings):")
 	for _, s := range r.Settings {
-		switch changed := s.Value != s.Default; {
-		case changed && s.Line > 0 && s.Default == "":
-			fmt.Fprintf(&b, "  %-44s line %d\n", s.Key+"="+s.Value, s.Line)
-		case changed && s.Line > 0:
-			fmt.Fprintf(&b, "  %-44s line %d, default %s\n", s.Key+"="+s.Value, s.Line, s.Default)
-		case changed && (s.Key == "storePathCommitLog" || !strings.HasPrefix(s.Key, "storePath")):
-			fmt.Fprintf(&b, "  %-44s derived from another setting\n", s.Key+"="+s.Value)
-		case slices.Contains(mainSettings, s.Key):
-			fmt.Fprintf(&b, "  %-44s default\n", s.Key+"="+s.Value)
-		}
-	}
-	if r.LockedBytes > 0 {
-		locked, total := r.FormatMemory()
+		changed := s.Value != s.Default
+		minorPath := strings.HasPrefix(s.Key, "storePath") && s.Key != "storePathCommitLog"
+		var origin string
 		switch {
-		case c.Memory > 0:
-			say("\nThe store locks at least %s of memory, and the broker has %s.", locked, total)
-		case r.MemoryBytes > 0:
-			say("\nThe store locks at least %s of memory, and this machine has %s. If the broker runs on another machine, give that machine's memory size with --memory.", locked, total)
+		case changed && s.Line > 0 && s.Default == "":
+			origin = fmt.Sprintf("line %d", s.Line)
+		case changed && s.Line > 0:
+			origin = fmt.Sprintf("line %d, default %s", s.Line, s.Default)
+		case changed && !minorPath:
+			origin = "derived from another setting"
+		case slices.Contains(mainSettings, s.Key):
+			origin = "default"
 		default:
-			say("\nThe store locks at least %s of memory. To check that the broker has enough memory, give its memory size with --memory.", locked)
+			continue
 		}
+		fmt.Fprintf(b, "  %-44s %s\n", s.Key+"="+s.Value, origin)
 	}
-	return b.String()
+}
+
+func (c *doctorCommand) describeLockedMemory(b *strings.Builder, r brokerconf.Report) {
+	locked, total := r.FormatMemory()
+	switch {
+	case c.Memory > 0:
+		say(b, "\nThe store locks at least %s of memory, and the broker has %s.", locked, total)
+	case r.MemoryBytes > 0:
+		say(b, "\nThe store locks at least %s of memory, and this machine has %s. "+
+			"If the broker runs on another machine, give that machine's memory size with --memory.", locked, total)
+	default:
+		say(b, "\nThe store locks at least %s of memory. "+
+			"To check that the broker has enough memory, give its memory size with --memory.", locked)
+	}
 }

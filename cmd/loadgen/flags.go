@@ -34,52 +34,59 @@ type planFlags struct {
 // apply changes the fields of s for which a flag is given. The error names every invalid flag.
 func (f *planFlags) apply(s *study.Spec) error {
 	var errs []error
-	valid := func(flag string, err error) bool {
+	check := func(flag string, err error) {
 		if err != nil {
 			errs = append(errs, fmt.Errorf("%s: %w", flag, err))
 		}
-		return err == nil
 	}
 	if len(f.Disk) > 0 {
 		s.SetDisks(f.Disk) // first, so that a load given by a flag is not lowered
 	}
 	if f.Seed != nil {
-		valid("--seed", s.SetSeed(*f.Seed))
+		check("--seed", s.SetSeed(*f.Seed))
 	}
 	if f.Workload != "" {
-		if w, err := workload.Load(f.Workload); valid("--workload", err) {
+		w, err := workload.Load(f.Workload)
+		check("--workload", err)
+		if err == nil {
 			s.Workload = w
 		}
 	}
-	valid("--log-size", checkNotZero(f.LogSize))
-	valid("--file-size", checkNotZero(f.FileSize))
+	check("--log-size", checkNotZero(f.LogSize))
+	check("--file-size", checkNotZero(f.FileSize))
 	s.ChangeWorkload(workload.Change{
-		Memory: f.Memory, Log: f.LogSize, File: f.FileSize, Size: f.MessageSize, Lookups: f.Lookups,
+		Memory:  f.Memory,
+		Log:     f.LogSize,
+		File:    f.FileSize,
+		Size:    f.MessageSize,
+		Lookups: f.Lookups,
 	})
 	if len(f.Config) > 0 {
 		s.SelectConfigs(f.Config)
 	}
 	if f.Target != "" && len(f.Config) > 0 {
-		valid("--target", errors.New("cannot be combined with --config"))
+		check("--target", errors.New("cannot be combined with --config"))
 	} else if f.Target != "" {
 		s.SelectTarget(f.Target)
 	}
-	valid("--set", s.Vary(f.Set))
+	check("--set", s.Vary(f.Set))
 	if f.Rate != "" {
-		if rates, err := workload.ParseRates(f.Rate); valid("--rate", err) {
+		rates, err := workload.ParseRates(f.Rate)
+		check("--rate", err)
+		if err == nil {
 			s.SetRates(rates)
 		}
 	}
 	duration, err := f.duration()
-	valid("--duration", err)
+	check("--duration", err)
 	if duration > 0 {
 		s.SetDuration(workload.Duration(duration))
 	}
 	s.Objective, err = study.ParseObjective(f.Objective, s.Objective)
-	valid("--objective", err)
+	check("--objective", err)
 	if f.Pressure != "" {
 		s.Pressure, err = machine.ParsePressure(f.Pressure)
-		valid("--pressure", err)
+		check("--pressure", err)
 	}
 	return errors.Join(errs...)
 }

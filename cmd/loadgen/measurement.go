@@ -34,9 +34,13 @@ type measurement struct {
 func (m measurement) perform(ctx context.Context, start func(study.Options) (*result.Result, error)) error {
 	display := newStudyDisplay(m.console, m.Quiet)
 	r, err := start(study.Options{
-		Out: m.Out, Dir: m.Dir, Hold: shortHold, Executable: program(), Command: report.Quote(commandOf(m.args...)),
-		Progress:  display.show,
-		CheckPlan: m.checkPlan,
+		Out:        m.Out,
+		Dir:        m.Dir,
+		Hold:       shortHold,
+		Executable: program(),
+		Command:    report.Quote(commandOf(m.args...)),
+		Progress:   display.show,
+		CheckPlan:  m.checkPlan,
 		Confirm: func(description string) error {
 			display.close() // the bar would overwrite the question
 			defer display.open()
@@ -55,10 +59,22 @@ func (m measurement) perform(ctx context.Context, start func(study.Options) (*re
 	case err == nil:
 		return errors.Join(failure(r), m.answer(r), m.checkGate(r))
 	}
-	if tables, analyzeErr := compare.Analyze(r, ""); analyzeErr == nil {
-		err = errors.Join(err, m.Terminal(m.stderr).Provisional(m.stderr, tables))
+	err = errors.Join(err, m.showUnfinished(r))
+	return fmt.Errorf("%w; resume with: %s", err, m.resumeCommand(r))
+}
+
+// showUnfinished prints what a study measured before it ended early.
+func (m measurement) showUnfinished(r *result.Result) error {
+	out := m.Terminal(m.stderr)
+	var printErr error
+	if tables, err := compare.Analyze(r, ""); err == nil {
+		printErr = out.Provisional(m.stderr, tables)
 	}
-	err = errors.Join(err, m.Terminal(m.stderr).Partial(m.stderr, r.PartialRuns()))
+	return errors.Join(printErr, out.Partial(m.stderr, r.PartialRuns()))
+}
+
+// resumeCommand returns the command line that continues an unfinished study.
+func (m measurement) resumeCommand(r *result.Result) string {
 	resume := commandOf("study", r.Dirs[0])
 	if m.gate != nil {
 		resume = append(resume, "--fail-if-worse", fmt.Sprint(m.gate.Percent))
@@ -66,7 +82,7 @@ func (m measurement) perform(ctx context.Context, start func(study.Options) (*re
 	if m.Dir != "" {
 		resume = append(resume, "--dir", m.Dir)
 	}
-	return fmt.Errorf("%w; resume with: %s", err, report.Quote(resume))
+	return report.Quote(resume)
 }
 
 // checkPlan refuses a study that could never pass the gate.
@@ -91,7 +107,8 @@ func (m measurement) checkGate(r *result.Result) error {
 
 // confirm shows what will be done to a running broker, and returns an error unless the user agrees.
 func (m measurement) confirm(ctx context.Context, description string) error {
-	if fmt.Fprint(m.stderr, description); m.Yes {
+	fmt.Fprint(m.stderr, description)
+	if m.Yes {
 		return nil
 	}
 	fmt.Fprint(m.stderr, "Continue? [y/N] ")
@@ -115,26 +132,32 @@ func (m measurement) confirm(ctx context.Context, description string) error {
 // showFirstBlock returns a function for study.Options.Saved that prints a provisional table after
 // the first block. If that block is slow, it also prints the last table that fits in the first minute.
 func showFirstBlock(out report.Terminal, note func(string)) func(*result.Result, study.Progress) {
-	began, shown, complete := time.Now(), false, false
+	began := time.Now()
+	var shown, blockDone bool
 	return func(r *result.Result, at study.Progress) {
-		if complete || at.Done == at.Total {
+		if blockDone || at.Done == at.Total {
 			return
 		}
-		runs := 0 // of a block
+		runsPerBlock := 0
 		for _, d := range r.Study.Disks {
-			runs += len(r.Study.On(d).Configs)
+			runsPerBlock += len(r.Study.On(d).Configs)
 		}
-		complete = at.Done%runs == 0
-		nextEnds := time.Since(began) + at.LastRun*5/4
-		if !complete && (shown || nextEnds < firstTableWithin) {
+		blockDone = at.Done%runsPerBlock == 0
+		nextRunEnds := time.Since(began) + at.LastRun*5/4 // with a margin
+		lastChance := !shown && nextRunEnds >= firstTableWithin
+		if !blockDone && !lastChance {
 			return
+		}
+		tables, err := compare.Analyze(r, "")
+		if err != nil {
+			return // there is no valid run, and each failure has been reported
 		}
 		var text strings.Builder
-		// Without a valid run there is no table, and each failure has been reported.
-		if tables, err := compare.Analyze(r, ""); err == nil && out.Provisional(&text, tables) == nil {
-			note(strings.TrimRight(text.String(), "\n"))
-			shown = true
+		if err := out.Provisional(&text, tables); err != nil {
+			return
 		}
+		note(strings.TrimRight(text.String(), "\n"))
+		shown = true
 	}
 }
 
@@ -177,9 +200,10 @@ func (m measurement) explainHint(r *result.Result) string {
 func failure(r *result.Result) error {
 	var failed, unavailable []*result.Run
 	for _, run := range r.Runs {
+		brokerFailed := run.Store.Remote && run.Status != result.OK
 		if run.Status == result.Unavailable {
 			unavailable = append(unavailable, run)
-		} else if !run.Valid() || run.Store.Remote && run.Status != result.OK {
+		} else if !run.Valid() || brokerFailed {
 			failed = append(failed, run)
 		}
 	}
@@ -189,7 +213,8 @@ func failure(r *result.Result) error {
 		return codedError{exitFailed, fmt.Errorf("%d of %d runs failed; the first is %s in block %d: %s",
 			len(failed), len(r.Runs), first.Config, first.Block, study.Outcome(first))}
 	case len(unavailable) > 0:
-		return codedError{exitUnavailable, fmt.Errorf("%s was not measured: %s", unavailable[0].Config, study.Outcome(unavailable[0]))}
+		first := unavailable[0]
+		return codedError{exitUnavailable, fmt.Errorf("%s was not measured: %s", first.Config, study.Outcome(first))}
 	}
 	return nil
 }

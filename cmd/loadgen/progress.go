@@ -174,7 +174,7 @@ func (p *progress) line(text string) {
 // show sets the position. It never waits, even if the terminal does not take any output.
 func (p *progress) show(at position) { p.position.Store(&at) }
 
-// at is like show, for work that goes on at a constant pace.
+// at is like show, but estimates the remaining time for work that proceeds at a constant pace.
 func (p *progress) at(done int64, format string, args ...any) {
 	at := position{done: done, text: fmt.Sprintf(format, args...)}
 	if done > 0 {
@@ -194,7 +194,8 @@ func (p *progress) step(name string) {
 func (p *progress) note(format string, args ...any) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	switch text := fmt.Sprintf(format, args...); {
+	text := fmt.Sprintf(format, args...)
+	switch {
 	case p.bars != nil:
 		_, _ = fmt.Fprintln(p.bars, text)
 	case p.w != nil:

@@ -57,7 +57,8 @@ func TestProgress_DrawsABarOnATerminal(t *testing.T) {
 	p.at(50, "50 of 100: %s, block 3", strings.Repeat("name", 20))
 	var seen []byte
 	defer time.AfterFunc(time.Minute, func() { program.Close() }).Stop() // ends a hopeless read
-	for !bytes.Contains(seen, []byte(", block 3")) || !bytes.Contains(seen, []byte("warning")) || !timeLeft.Match(seen) {
+	shows := func(text string) bool { return bytes.Contains(seen, []byte(text)) }
+	for !shows(", block 3") || !shows("warning") || !timeLeft.Match(seen) {
 		b := make([]byte, 4096)
 		n, err := user.Read(b)
 		if err != nil {

@@ -19,7 +19,13 @@ import (
 func readDocuments(t *testing.T) string {
 	t.Helper()
 	var all []byte
-	for _, path := range []string{"../../README.md", "../../bench/README.md", "../../bench/BROKER-BUSY.md", "../../CONTRIBUTING.md", "../../profiles/README.md"} {
+	for _, path := range []string{
+		"../../README.md",
+		"../../bench/README.md",
+		"../../bench/BROKER-BUSY.md",
+		"../../CONTRIBUTING.md",
+		"../../profiles/README.md",
+	} {
 		text, err := os.ReadFile(path)
 		if err != nil {
 			t.Fatal(err)
@@ -33,7 +39,8 @@ func readDocuments(t *testing.T) string {
 // and traces take minutes, so their command lines are only parsed. A command that needs the real
 // RocketMQ finds an outdated Java, and so ends after it has checked its arguments and planned its runs.
 func TestReadme_CommandsWork(t *testing.T) {
-	commands := regexp.MustCompile(`(?m)^ *(?:\$ )?(?:go run \./cmd/)?loadgen( [^#\n]*|$)`).FindAllStringSubmatch(readDocuments(t), -1)
+	pattern := regexp.MustCompile(`(?m)^ *(?:\$ )?(?:go run \./cmd/)?loadgen( [^#\n]*|$)`)
+	commands := pattern.FindAllStringSubmatch(readDocuments(t), -1)
 	if len(commands) == 0 {
 		t.Fatal("found no loadgen command in the documents")
 	}
@@ -57,7 +64,8 @@ func TestReadme_CommandsWork(t *testing.T) {
 				want = []int{exitFailed} // a soak on a slow machine
 			}
 			if code := exitCode(err); !slices.Contains(want, code) || code != exitUnavailable && stdout.Len() == 0 {
-				t.Errorf("exit code %d, want one of %v: %v; stdout:\n%s\nstderr:\n%s", code, want, err, &stdout, &stderr)
+				t.Errorf("exit code %d, want one of %v: %v; stdout:\n%s\nstderr:\n%s",
+					code, want, err, &stdout, &stderr)
 			}
 		})
 	}
@@ -77,7 +85,8 @@ func wantedExitCodes(args []string) []int {
 // hideJava puts a java that is too old at the start of the PATH.
 func hideJava(t *testing.T) {
 	dir := t.TempDir()
-	if err := os.WriteFile(filepath.Join(dir, "java"), []byte("#!/bin/sh\necho 'openjdk version \"11\"' >&2\n"), 0o777); err != nil {
+	const script = "#!/bin/sh\necho 'openjdk version \"11\"' >&2\n"
+	if err := os.WriteFile(filepath.Join(dir, "java"), []byte(script), 0o777); err != nil {
 		t.Fatal(err)
 	}
 	t.Setenv("PATH", dir+string(os.PathListSeparator)+os.Getenv("PATH"))
@@ -103,7 +112,8 @@ func checkStudyCommand(t *testing.T, args []string) {
 	if _, err := (console{}).program().Parse(args); err != nil {
 		t.Fatal(err)
 	}
-	if len(args) > 1 && regexp.MustCompile(`^[a-z][a-z-]*$`).MatchString(args[1]) && !slices.Contains(study.Builtin, args[1]) {
+	hasName := len(args) > 1 && regexp.MustCompile(`^[a-z][a-z-]*$`).MatchString(args[1])
+	if hasName && !slices.Contains(study.Builtin, args[1]) {
 		t.Errorf("there is no built-in study %s", args[1])
 	}
 }

@@ -25,9 +25,15 @@ func (c *runCommand) Run(ctx context.Context, con console, parsed *kong.Context)
 	if len(c.Config) > 1 || len(c.Disk) > 1 {
 		return usage(errors.New("run takes one configuration and one disk; to compare several, use loadgen study"))
 	}
-	spec := study.Spec{Name: "run", Blocks: 1, Configs: []study.Config{{Name: "tuned"}}, Objective: result.DefaultObjective}
+	spec := study.Spec{
+		Name:      "run",
+		Blocks:    1,
+		Configs:   []study.Config{{Name: "tuned"}},
+		Objective: result.DefaultObjective,
+	}
 	var err error
-	if spec.Workload, err = workload.Load(study.DefaultWorkload); err != nil {
+	spec.Workload, err = workload.Load(study.DefaultWorkload)
+	if err != nil {
 		return err
 	}
 	profiles, err := profile.ParseKinds(c.Profile)

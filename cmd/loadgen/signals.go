@@ -42,6 +42,7 @@ func output(f *os.File, end func()) io.Writer {
 	return pipe{f, end}
 }
 
+// A pipe is an output stream that calls end when its reader has closed it.
 type pipe struct {
 	w   io.Writer
 	end func()

@@ -38,8 +38,13 @@ echo $$ >> "$0.pids"
 [ "$(wc -l < "$0.pids")" != 2 ] || { : > "$0.stuck"; while read -r _; do :; done; exit; }
 exec '` + strings.Join(targettest.Store{}.Program().Command, "' '") + "'\n"
 	s := &stuckStudy{file: filepath.Join(dir, "tiny.yaml"), out: filepath.Join(dir, "results")}
-	text := fmt.Sprintf("{blocks: 2, workload: {base: %q, memory: 256MiB}, configs: [{name: a, command: sh ./store.sh}]}", tinyFile)
-	must(t, os.WriteFile(filepath.Join(dir, "store.sh"), []byte(script), 0o666), os.WriteFile(s.file, []byte(text), 0o666))
+	text := fmt.Sprintf("{blocks: 2, workload: {base: %q, memory: 256MiB}, configs: [{name: a, command: sh ./store.sh}]}",
+		tinyFile)
+	must(
+		t,
+		os.WriteFile(filepath.Join(dir, "store.sh"), []byte(script), 0o666),
+		os.WriteFile(s.file, []byte(text), 0o666),
+	)
 	s.Cmd = process(t, "study", s.file, "--out", s.out)
 	s.Stderr = &s.stderr
 	must(t, s.Start())
@@ -114,14 +119,17 @@ func TestStudy_KeepsItsRunsAndResumesAfterASignal(t *testing.T) {
 			}
 			before := s.wantNothingLeft(t)
 			_, last, _ := strings.Cut(s.stderr.String(), "block 2 of 2")
-			if before.Runs[0].Status != result.OK || !strings.Contains(strings.ToLower(last), "provisional") || !strings.Contains(last, before.Dirs[0]) {
-				t.Errorf("the first run is %s; want it kept, a table, and how to resume:\n%s", before.Runs[0].Status, last)
+			hasTable := strings.Contains(strings.ToLower(last), "provisional")
+			if before.Runs[0].Status != result.OK || !hasTable || !strings.Contains(last, before.Dirs[0]) {
+				t.Errorf("the first run is %s; want it kept, a table, and how to resume:\n%s",
+					before.Runs[0].Status, last)
 			}
 
 			if output, err := process(t, "study", before.Dirs[0]).CombinedOutput(); err != nil {
 				t.Fatalf("%v:\n%s", err, output)
 			}
-			if after := s.wantNothingLeft(t); len(after.Runs) != 2 || after.Runs[1].Status != result.OK || !after.Runs[0].Started.Equal(before.Runs[0].Started) {
+			after := s.wantNothingLeft(t)
+			if len(after.Runs) != 2 || after.Runs[1].Status != result.OK || !after.Runs[0].Started.Equal(before.Runs[0].Started) {
 				t.Errorf("resuming did not perform just the second run: %+v", after.Runs)
 			}
 		})

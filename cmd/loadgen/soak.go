@@ -43,10 +43,12 @@ func (c *soakCommand) Run(ctx context.Context, con console) error {
 	if err := checkDir(c.Dir); err != nil {
 		return err
 	}
-	if o.Plan.Dir, err = os.MkdirTemp(c.Dir, "soak-"); err != nil {
+	o.Plan.Dir, err = os.MkdirTemp(c.Dir, "soak-")
+	if err != nil {
 		return err
 	}
-	p := newProgress(con.stderr, c.Quiet, (time.Duration(o.Lives()) * o.KillEvery).Milliseconds(), con.statusEvery)
+	total := time.Duration(o.Lives()) * o.KillEvery
+	p := newProgress(con.stderr, c.Quiet, total.Milliseconds(), con.statusEvery)
 	var missing []result.Shortfall
 	o.Plan.MemoryLimit, missing = study.MemoryLimit(o.Plan.Workload, host.VolumeOf(c.Dir))
 	for _, m := range missing {
@@ -57,7 +59,8 @@ func (c *soakCommand) Run(ctx context.Context, con console) error {
 		if !step.Met {
 			p.note("after %v, in life %d, a step missed %q", done, life, step.Missed)
 		}
-		p.at(done.Milliseconds(), "life %d of %d: %.0f appends/s, p99 %v", life, o.Lives(), step.Achieved, step.Latency[result.Append].P99.Round(time.Microsecond))
+		p99 := step.Latency[result.Append].P99.Round(time.Microsecond)
+		p.at(done.Milliseconds(), "life %d of %d: %.0f appends/s, p99 %v", life, o.Lives(), step.Achieved, p99)
 	}
 	r, err := soak.Run(ctx, o)
 	p.close()
@@ -66,7 +69,9 @@ func (c *soakCommand) Run(ctx context.Context, con console) error {
 		fmt.Fprintln(con.stdout, m.Line())
 	}
 	if r.Failed() {
-		return errors.Join(fmt.Errorf("a check failed; the store is kept in %s, so that you can inspect it with 'loadgen store verify'", o.Plan.Dir), err)
+		failed := fmt.Errorf("a check failed; the store is kept in %s, "+
+			"so that you can inspect it with 'loadgen store verify'", o.Plan.Dir)
+		return errors.Join(failed, err)
 	}
 	return errors.Join(err, os.RemoveAll(o.Plan.Dir))
 }
@@ -76,35 +81,51 @@ func (c *soakCommand) Run(ctx context.Context, con console) error {
 func (c *soakCommand) options() (o soak.Options, err error) {
 	const longest = 365 * 24 * time.Hour
 	if c.KillEvery < 100*time.Millisecond || c.Duration < c.KillEvery || c.Duration > longest {
-		return o, fmt.Errorf("got --kill-every %v and --duration %v; --kill-every must be at least 100ms and no longer than --duration, and --duration must be at most %v", c.KillEvery, c.Duration, longest)
+		return o, fmt.Errorf("got --kill-every %v and --duration %v; --kill-every must be at least 100ms and no longer than --duration, and --duration must be at most %v",
+			c.KillEvery, c.Duration, longest)
 	}
-	o = soak.Options{Config: strings.Join(append([]string{c.Config}, c.Set...), "+"), Duration: c.Duration, KillEvery: c.KillEvery}
-	load, err := workload.Load(c.Workload)
+	o = soak.Options{
+		Config:    strings.Join(append([]string{c.Config}, c.Set...), "+"),
+		Duration:  c.Duration,
+		KillEvery: c.KillEvery,
+	}
+	load, err := c.loadWorkload()
 	if err != nil {
 		return o, err
 	}
-	if c.Rate != "" {
-		load.Steps = nil
-		if load.Rate, err = workload.ParseRates(c.Rate); err == nil {
-			load, err = load.Resolve()
-		}
-		if err != nil || load.NeedsLadder() {
-			return o, errors.Join(fmt.Errorf("--rate: got %q, want one fixed rate, such as 50k", c.Rate), err)
-		}
-	}
 	o.Plan = generator.Plan{Workload: load, Seed: 1, Steps: load.Loads([]float64{soakRate})}
-	if o.Plan.Objective, err = study.ParseObjective(c.Objective, result.DefaultObjective); err != nil {
+	o.Plan.Objective, err = study.ParseObjective(c.Objective, result.DefaultObjective)
+	if err != nil {
 		return o, fmt.Errorf("--objective: %w", err)
 	}
 	config, err := study.Config{}.With(c.Set)
 	if err != nil {
 		return o, fmt.Errorf("--set: %w", err)
 	}
-	if o.Plan.Program, err = enginestore.Program(program(), c.Config, config.Set); err != nil {
+	o.Plan.Program, err = enginestore.Program(program(), c.Config, config.Set)
+	if err != nil {
 		return o, err
 	}
-	if o.Store, err = enginestore.OptionsOf(o.Plan.Program); err != nil {
+	o.Store, err = enginestore.OptionsOf(o.Plan.Program)
+	if err != nil {
 		return o, err
 	}
 	return o, o.Check(c.Dir)
+}
+
+// loadWorkload returns the workload, with the rate of --rate if that is given.
+func (c *soakCommand) loadWorkload() (workload.Spec, error) {
+	load, err := workload.Load(c.Workload)
+	if err != nil || c.Rate == "" {
+		return load, err
+	}
+	load.Steps = nil
+	load.Rate, err = workload.ParseRates(c.Rate)
+	if err == nil {
+		load, err = load.Resolve()
+	}
+	if err != nil || load.NeedsLadder() {
+		return load, errors.Join(fmt.Errorf("--rate: got %q, want one fixed rate, such as 50k", c.Rate), err)
+	}
+	return load, nil
 }

@@ -27,7 +27,9 @@ func sampleStore(t *testing.T) string {
 	dir := t.TempDir()
 	s := openStore(t, dir, enginetest.Manual(engine.Options{}))
 	for i := range 300 {
-		put(t, s, message.Message{Topic: []string{"orders", "audits"}[i%2], QueueID: int32(i % 4), Body: fmt.Appendf(nil, "body %d", i)}, message.PropertyKeys, fmt.Sprint("key", i))
+		topic := []string{"orders", "audits"}[i%2]
+		m := message.Message{Topic: topic, QueueID: int32(i % 4), Body: fmt.Appendf(nil, "body %d", i)}
+		put(t, s, m, message.PropertyKeys, fmt.Sprint("key", i))
 	}
 	put(t, s, message.Message{Topic: "orders", Body: []byte("later")}, message.PropertyDelay, "1")
 	if err := s.Close(); err != nil {
@@ -102,7 +104,15 @@ func TestStoreStatAndQuery_AreReadOnly(t *testing.T) {
 	if err != nil || !r.Clean() {
 		t.Fatal(r, err)
 	}
-	if l, want := s.CommitLog, r.CommitLog; l != (audit.LogStat{Files: want.Files, Bytes: want.Bytes, Min: want.Min, End: want.End, FirstStoreMs: want.FirstStoreMs, LastStoreMs: want.LastStoreMs}) {
+	want := audit.LogStat{
+		Files:        r.CommitLog.Files,
+		Bytes:        r.CommitLog.Bytes,
+		Min:          r.CommitLog.Min,
+		End:          r.CommitLog.End,
+		FirstStoreMs: r.CommitLog.FirstStoreMs,
+		LastStoreMs:  r.CommitLog.LastStoreMs,
+	}
+	if l := s.CommitLog; l != want {
 		t.Errorf("commit log %+v, want what the audit finds in all of it: %+v", l, want)
 	}
 	if one := s.Queues[0]; one.FirstStoreMs == 0 || one.FirstStoreMs != one.LastStoreMs || one.Next != 1 {
@@ -112,11 +122,13 @@ func TestStoreStatAndQuery_AreReadOnly(t *testing.T) {
 		t.Fatalf("stat: %+v; want 5 queues and %d items", s, r.Index.Items)
 	}
 	for _, q := range s.Queues[1:] { // after SCHEDULE_TOPIC_XXXX
-		if q.Min != 0 || q.Next != 75 || q.Lag != 0 || q.FirstStoreMs < s.CommitLog.FirstStoreMs || q.LastStoreMs < q.FirstStoreMs {
+		complete := q.Min == 0 && q.Next == 75 && q.Lag == 0
+		if !complete || q.FirstStoreMs < s.CommitLog.FirstStoreMs || q.LastStoreMs < q.FirstStoreMs {
 			t.Errorf("stat: %+v, want 75 messages and no lag", q)
 		}
 	}
-	if out := runStore(t, exitOK, "stat", dir, "--topic", "orders"); strings.Count(out, "orders/") != 2 || strings.Contains(out, "audits") {
+	out := runStore(t, exitOK, "stat", dir, "--topic", "orders")
+	if strings.Count(out, "orders/") != 2 || strings.Contains(out, "audits") {
 		t.Errorf("stat of a topic shows\n%s", out)
 	}
 
@@ -139,7 +151,8 @@ func TestStoreStatAndQuery_AreReadOnly(t *testing.T) {
 		}
 	}
 	runStore(t, exitFailed, "query", dir, "--topic", "orders", "--queue", "9", "--offset", "0")
-	if _, stderr, _ := call(t, time.Hour, "store", "query", dir, "--topic", "orders", "--key", "nobody's"); stderr == "" {
+	_, stderr, _ := call(t, time.Hour, "store", "query", dir, "--topic", "orders", "--key", "nobody's")
+	if stderr == "" {
 		t.Errorf("a key without message: stderr %q", stderr)
 	}
 	runStore(t, exitUsage, "query", dir, "--topic", "orders")
@@ -179,15 +192,18 @@ func TestStoreCommands_DeleteOnlyTheRequestedData(t *testing.T) {
 		t.Errorf("delete-topic: %s", out)
 	}
 	runStore(t, exitUsage, "delete-topic", dir, "audits", levels)
-	if out := runStore(t, exitOK, "delete-expired", dir, levels); !strings.Contains(out, "deleted: 0 commit log files") {
+	out := runStore(t, exitOK, "delete-expired", dir, levels)
+	if !strings.Contains(out, "deleted: 0 commit log files") {
 		t.Errorf("nothing is older than 72 h, but: %s", out)
 	}
-	if out := runStore(t, exitOK, "delete-expired", dir, "--older-than", "1ms", levels); strings.Contains(out, "deleted: 0 commit log files") {
+	out = runStore(t, exitOK, "delete-expired", dir, "--older-than", "1ms", levels)
+	if strings.Contains(out, "deleted: 0 commit log files") {
 		t.Errorf("files older than 1 ms: %s", out)
 	}
 	s := statOf(t, dir)
 	if s.CommitLog.Files != 1 || s.CommitLog.End != end {
-		t.Errorf("%+v, want the last file, up to %d: the delayed message that is due stays where it is", s.CommitLog, end)
+		t.Errorf("%+v, want the last file, up to %d: the delayed message that is due stays where it is",
+			s.CommitLog, end)
 	}
 	if len(s.Queues) != 3 {
 		t.Errorf("queues %+v, want those of the other topic and of the delayed message", s.Queues)
@@ -250,7 +266,8 @@ func TestStoreCommands_RejectAnOpenStore(t *testing.T) {
 	dir := sampleStore(t)
 	s := openStore(t, dir, enginetest.Manual(engine.Options{}))
 	defer s.Close()
-	for _, args := range [][]string{{"repair", dir}, {"delete-expired", dir}, {"delete-topic", dir, "orders"}, {"verify", dir}} {
+	commands := [][]string{{"repair", dir}, {"delete-expired", dir}, {"delete-topic", dir, "orders"}, {"verify", dir}}
+	for _, args := range commands {
 		runStore(t, exitUsage, args...)
 	}
 }
@@ -284,7 +301,8 @@ func TestStoreCommands_DoNotExposeUnconfirmedMessages(t *testing.T) {
 				runStore(t, exitOK, "verify", dir)
 				s = openStore(t, dir, o)
 				if _, got := s.QueueBounds("orders", 0); got != want {
-					t.Errorf("after %s with %d confirmed: readers see %d messages, want %d", args[0], confirmed, got, want)
+					t.Errorf("after %s with %d confirmed: readers see %d messages, want %d",
+						args[0], confirmed, got, want)
 				}
 			}
 			check(engine.Options{Replicated: true}, confirmed)

@@ -73,7 +73,8 @@ func TestStoreRepair_KeepsTheIndexItemsForTags(t *testing.T) {
 	}
 	// Without the old index, the command cannot know, so it says what it did.
 	must(t, os.RemoveAll(filepath.Join(dir, "index")))
-	if out := runStore(t, exitOK, "repair", dir, "--index-slots=100", "--index-items=400"); tagItems() != 0 || !strings.Contains(out, "--index-tags") {
+	out := runStore(t, exitOK, "repair", dir, "--index-slots=100", "--index-items=400")
+	if tagItems() != 0 || !strings.Contains(out, "--index-tags") {
 		t.Errorf("%d items for tags, want none and a hint: %s", tagItems(), out)
 	}
 	if out := runStore(t, exitOK, "repair", dir); tagItems() != 0 {
@@ -117,7 +118,8 @@ func TestStoreDeleteTopic_ReportsThatTheBrokerStillListsTheTopic(t *testing.T) {
 			t.Errorf("%s: no warning about topics.json: %s", flag, got)
 		}
 	}
-	if got := warningsOf(t, "delete-topic", sampleStore(t), "audits", testLevels); strings.Contains(got, "topics.json") {
+	got := warningsOf(t, "delete-topic", sampleStore(t), "audits", testLevels)
+	if strings.Contains(got, "topics.json") {
 		t.Errorf("a warning without a broker: %s", got)
 	}
 }

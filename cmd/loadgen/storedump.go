@@ -30,7 +30,7 @@ func (c *storeDumpCommand) Run(ctx context.Context, con console) error {
 	out := bufio.NewWriter(con.stdout)
 	line := lines(out, c.Format)
 	d := audit.Dump{From: c.From, Limit: c.Limit}
-	for _, kind := range []struct {
+	parts := []struct {
 		name string
 		dump func() error
 	}{
@@ -38,11 +38,12 @@ func (c *storeDumpCommand) Run(ctx context.Context, con console) error {
 		{"records", func() error { return d.Records(ctx, c.Dir, line) }},
 		{"entries", func() error { return d.Entries(ctx, c.Dir, line) }},
 		{"index", func() error { return d.Index(c.Dir, line) }},
-	} {
-		if !slices.Contains(c.What, kind.name) {
+	}
+	for _, part := range parts {
+		if !slices.Contains(c.What, part.name) {
 			continue
 		}
-		if err := kind.dump(); err != nil {
+		if err := part.dump(); err != nil {
 			return errors.Join(err, out.Flush())
 		}
 	}

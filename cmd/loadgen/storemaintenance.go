@@ -31,21 +31,26 @@ type storeChange struct {
 
 // store returns the closed store that the flags describe.
 func (c *storeChange) store(con console) engine.Offline {
-	o := engine.Options{DelayLevels: c.DelayLevels, Logger: slog.New(slog.NewTextHandler(con.stderr, &slog.HandlerOptions{Level: slog.LevelWarn}))}
-	o.IndexSlots, o.IndexItems = c.IndexSlots, c.IndexItems
+	o := engine.Options{
+		DelayLevels: c.DelayLevels,
+		IndexSlots:  c.IndexSlots,
+		IndexItems:  c.IndexItems,
+		Logger:      slog.New(slog.NewTextHandler(con.stderr, &slog.HandlerOptions{Level: slog.LevelWarn})),
+	}
 	return engine.Offline{Dir: c.Dir, Options: o, DryRun: c.DryRun}
 }
 
 // print writes the result of a maintenance command as JSON or text. The text starts with one of two
 // verb phrases, such as "deleted" or, in a dry run, "would delete".
-func (c *storeChange) print(out io.Writer, result any, did, would, text string, values ...any) error {
+func (c *storeChange) print(out io.Writer, result any, did, would, what string) error {
 	if c.Format == "json" {
 		return encode(out, result)
 	}
+	verb := did
 	if c.DryRun {
-		did = would
+		verb = would
 	}
-	_, err := fmt.Fprintf(out, "%s: %s\n", did, fmt.Sprintf(text, values...))
+	_, err := fmt.Fprintf(out, "%s: %s\n", verb, what)
 	return err
 }
 
@@ -55,7 +60,8 @@ func asUsageError(err error) error {
 	var locked *fsutil.LockedError
 	switch {
 	case errors.As(err, &locked):
-		return usage(fmt.Errorf("%w; close the store first (or use verify --even-locked to inspect an open store)", err))
+		return usage(fmt.Errorf("%w; close the store first (or use verify --even-locked to inspect an open store)",
+			err))
 	case errors.Is(err, engine.ErrDelayLevels):
 		return usage(fmt.Errorf("%w; pass the broker's messageDelayLevel as --delay-levels", err))
 	case errors.Is(err, audit.ErrNoStore), errors.Is(err, audit.ErrOptions), errors.Is(err, engine.ErrTopic):
@@ -82,7 +88,8 @@ func (c *storeDeleteExpiredCommand) Run(ctx context.Context, con console) error 
 	if err != nil && d.Files == 0 {
 		return asUsageError(err)
 	}
-	return errors.Join(err, c.print(con.stdout, d, "deleted", "would delete", "%d commit log files, %d bytes", d.Files, d.Bytes))
+	what := fmt.Sprintf("%d commit log files, %d bytes", d.Files, d.Bytes)
+	return errors.Join(err, c.print(con.stdout, d, "deleted", "would delete", what))
 }
 
 // storeDeleteTopicCommand deletes the consume queues of a topic.
@@ -97,8 +104,9 @@ func (c *storeDeleteTopicCommand) Run(ctx context.Context, con console) error {
 	if err != nil {
 		return asUsageError(err)
 	}
-	return c.print(con.stdout, map[string]any{"topic": c.Topic, "queues": queues}, "deleted", "would delete",
-		"%d queues of topic %s; its records are kept in the commit log until their files expire", queues, c.Topic)
+	what := fmt.Sprintf("%d queues of topic %s; its records are kept in the commit log until their files expire",
+		queues, c.Topic)
+	return c.print(con.stdout, map[string]any{"topic": c.Topic, "queues": queues}, "deleted", "would delete", what)
 }
 
 // storeRepairCommand rebuilds the consume queues and the index from the commit log.
@@ -120,5 +128,6 @@ func (c *storeRepairCommand) Run(ctx context.Context, con console) error {
 	if r.IndexTags {
 		indexed = "keys and tags"
 	}
-	return c.print(con.stdout, r, "rebuilt", "would rebuild", "consume queues and index of %d records; the index covers %s", r.Records, indexed)
+	what := fmt.Sprintf("consume queues and index of %d records; the index covers %s", r.Records, indexed)
+	return c.print(con.stdout, r, "rebuilt", "would rebuild", what)
 }

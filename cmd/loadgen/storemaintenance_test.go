@@ -58,7 +58,11 @@ func TestStoreCommands_FailWithoutAChange(t *testing.T) {
 	}{
 		// apache/rocketmq#6096: a power failure left the file full of NUL bytes.
 		"delayOffset.json of NUL bytes": {remove: "config/delayOffset.json", fault: func(t *testing.T, dir string) {
-			must(t, os.MkdirAll(filepath.Join(dir, "config"), 0o755), os.WriteFile(filepath.Join(dir, "config/delayOffset.json"), make([]byte, 120), 0o644))
+			must(
+				t,
+				os.MkdirAll(filepath.Join(dir, "config"), 0o755),
+				os.WriteFile(filepath.Join(dir, "config/delayOffset.json"), make([]byte, 120), 0o644),
+			)
 		}},
 		"checkpoint newer than the log": {remove: "checkpoint", fault: func(t *testing.T, dir string) {
 			log, older := filepath.Join(dir, "commitlog"), filepath.Join(t.TempDir(), "commitlog")
@@ -67,7 +71,13 @@ func TestStoreCommands_FailWithoutAChange(t *testing.T) {
 			for range 5 {
 				put(t, s, message.Message{Topic: "orders", Body: []byte("late")}, message.PropertyKeys, "late")
 			}
-			must(t, s.Close(), os.RemoveAll(log), os.CopyFS(log, os.DirFS(older)), os.WriteFile(filepath.Join(dir, "abort"), nil, 0o644))
+			must(
+				t,
+				s.Close(),
+				os.RemoveAll(log),
+				os.CopyFS(log, os.DirFS(older)),
+				os.WriteFile(filepath.Join(dir, "abort"), nil, 0o644),
+			)
 		}},
 		"corrupt record in a directory without lock, checkpoint and index": {fault: func(t *testing.T, dir string) {
 			overwrite(t, filepath.Join(dir, "commitlog", firstFile), 90, []byte("?"))
@@ -82,9 +92,11 @@ func TestStoreCommands_FailWithoutAChange(t *testing.T) {
 			for _, args := range changingCommands(dir) {
 				for _, args := range [][]string{args, append(args, "--dry-run")} {
 					dirtest.Unchanged(t, dir, func() {
-						err := console{stdout: &syncBuffer{}, stderr: &syncBuffer{}}.run(t.Context(), append([]string{"store"}, args...))
+						con := console{stdout: &syncBuffer{}, stderr: &syncBuffer{}}
+						err := con.run(t.Context(), append([]string{"store"}, args...))
 						if exitCode(err) != exitFailed || !strings.Contains(err.Error(), filepath.Join(dir, c.remove)) {
-							t.Errorf("%v: got %v, want a failure that names %s", args, err, filepath.Join(dir, c.remove))
+							t.Errorf("%v: got %v, want a failure that names %s",
+								args, err, filepath.Join(dir, c.remove))
 						}
 					})
 				}
@@ -130,7 +142,9 @@ func TestStoreCommands_DryRunPredictsTheResultAndChangesNothing(t *testing.T) {
 			must(t, os.RemoveAll(filepath.Join(dir, name)))
 		}
 		var predicted string
-		dirtest.Unchanged(t, dir, func() { predicted = runStore(t, exitOK, append(args, "--format=json", "--dry-run")...) })
+		dirtest.Unchanged(t, dir, func() {
+			predicted = runStore(t, exitOK, append(args, "--format=json", "--dry-run")...)
+		})
 		got := runStore(t, exitOK, append(args, "--format=json")...)
 		if got != predicted {
 			t.Errorf("%v: the dry run printed %s, the command %s", args, predicted, got)
@@ -189,7 +203,8 @@ func TestStoreCommands_KeepOwnerAndMode(t *testing.T) {
 			info, err := os.Stat(path)
 			must(t, err)
 			if s := info.Sys().(*syscall.Stat_t); int(s.Uid) != uid || int(s.Gid) != gid || info.Mode().Perm() != want {
-				t.Errorf("after %s: %s has %d:%d %v, want %d:%d %v", args[0], path, s.Uid, s.Gid, info.Mode().Perm(), uid, gid, want)
+				t.Errorf("after %s: %s has %d:%d %v, want %d:%d %v",
+					args[0], path, s.Uid, s.Gid, info.Mode().Perm(), uid, gid, want)
 			}
 			return nil
 		})
@@ -231,12 +246,14 @@ func TestStoreCommands_NeedDelayLevelsForALostDeliveryTime(t *testing.T) {
 		overwrite(t, filepath.Join(dir, "consumequeue", message.ScheduleTopic, "0", firstFile), 0, make([]byte, 20))
 		args := changingCommands(dir)[i]
 		dirtest.Unchanged(t, dir, func() {
-			if _, stderr, code := call(t, time.Hour, append([]string{"store"}, args[:len(args)-1]...)...); code != exitUsage {
+			_, stderr, code := call(t, time.Hour, append([]string{"store"}, args[:len(args)-1]...)...)
+			if code != exitUsage {
 				t.Errorf("%s without levels: exit code %d, want %d: %s", args[0], code, exitUsage, stderr)
 			}
 		})
 		runStore(t, exitOK, append(args[:len(args)-1], "--delay-levels=2h")...)
-		if got, want := strings.Split(entries(), "\n"), strings.Split(want, "\n"); got[0] == want[0] || got[1] != want[1] || got[2] != want[2] {
+		got := strings.Split(entries(), "\n")
+		if want := strings.Split(want, "\n"); got[0] == want[0] || got[1] != want[1] || got[2] != want[2] {
 			t.Errorf("%s: got %q, want another time for the first of %q only", args[0], got, want)
 		}
 	}

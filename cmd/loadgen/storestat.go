@@ -38,10 +38,12 @@ func (c *storeStatCommand) Run(ctx context.Context, con console) error {
 }
 
 func printStat(out io.Writer, s *audit.Stat) error {
-	l, x := s.CommitLog, s.Index
 	w := tabwriter.NewWriter(out, 0, 0, 2, ' ', 0)
-	fmt.Fprintf(w, "commit log\t%d files, %d bytes, offsets %d to %d, stored %s to %s\n", l.Files, l.Bytes, l.Min, l.End, timeOf(l.FirstStoreMs), timeOf(l.LastStoreMs))
-	fmt.Fprintf(w, "index\t%d files, %d bytes, %d items, last record at offset %d\n", x.Files, x.Bytes, x.Items, x.End)
+	log := s.CommitLog
+	fmt.Fprintf(w, "commit log\t%d files, %d bytes, offsets %d to %d, stored %s to %s\n",
+		log.Files, log.Bytes, log.Min, log.End, timeOf(log.FirstStoreMs), timeOf(log.LastStoreMs))
+	fmt.Fprintf(w, "index\t%d files, %d bytes, %d items, last record at offset %d\n",
+		s.Index.Files, s.Index.Bytes, s.Index.Items, s.Index.End)
 	var lag int64
 	for _, q := range s.Queues {
 		lag += q.Lag

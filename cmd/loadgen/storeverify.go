@@ -29,31 +29,41 @@ func (c *storeVerifyCommand) Run(ctx context.Context, con console) error {
 	} else {
 		err = con.text(func(w io.Writer) error { return printAudit(w, r) })
 	}
-	switch {
-	case err == nil && r.Severity == audit.Fatal:
-		return fmt.Errorf("%s: %d faults; the store cannot be opened or has lost a durable record", c.Dir, r.FaultCount)
-	case err == nil && r.Severity == audit.Unchecked:
-		return fmt.Errorf("%s: the store uses RocketMQ features whose files cannot be checked; the other files show no lost record", c.Dir)
-	case err == nil && r.Severity == audit.Rebuildable:
-		return fmt.Errorf("%s: %d faults; no record is lost; run loadgen store repair to rebuild the queues and the index", c.Dir, r.FaultCount)
+	if err != nil {
+		return err
 	}
-	return err
+	switch r.Severity {
+	case audit.Fatal:
+		return fmt.Errorf("%s: %d faults; the store cannot be opened or has lost a durable record", c.Dir, r.FaultCount)
+	case audit.Unchecked:
+		return fmt.Errorf("%s: the store uses RocketMQ features whose files cannot be checked; the other files show no lost record",
+			c.Dir)
+	case audit.Rebuildable:
+		return fmt.Errorf("%s: %d faults; no record is lost; run loadgen store repair to rebuild the queues and the index",
+			c.Dir, r.FaultCount)
+	}
+	return nil
 }
 
 func printAudit(out io.Writer, r *audit.Report) error {
-	l, q, x := r.CommitLog, r.Queues, r.Index
 	w := tabwriter.NewWriter(out, 0, 0, 2, ' ', 0)
+	log := r.CommitLog
 	fmt.Fprintf(w, "commit log\t%d files, %d records (%d corrupt), offsets %d to %d, last record stored %s\n",
-		l.Files, l.Records, l.Corrupt, l.Min, l.End, timeOf(l.LastStoreMs))
+		log.Files, log.Records, log.Corrupt, log.Min, log.End, timeOf(log.LastStoreMs))
+	q := r.Queues
 	fmt.Fprintf(w, "consume queues\t%d queues, %d files, %d entries: %d live, %d expired, %d pre-fill; up to log offset %d\n",
 		q.Queues, q.Files, q.Entries, q.Live, q.Expired, q.Prefill, q.PhysicalEnd)
+	index := r.Index
 	fmt.Fprintf(w, "index\t%d files, %d items: %d live, %d for tags, %d expired; %d keys; last record at offset %d; %d slots and %d items per file\n",
-		x.Files, x.Items, x.Live, x.Tags, x.Expired, x.Keys, x.PhysicalEnd, x.FileSlots, x.FileItems)
+		index.Files, index.Items, index.Live, index.Tags, index.Expired,
+		index.Keys, index.PhysicalEnd, index.FileSlots, index.FileItems)
 	if q.Untimed > 0 {
-		fmt.Fprintf(w, "note\t%d queue entries of delayed messages have no delivery time, which is expected after a recovery by RocketMQ 4.9\n", q.Untimed)
+		fmt.Fprintf(w, "note\t%d queue entries of delayed messages have no delivery time, which is expected after a recovery by RocketMQ 4.9\n",
+			q.Untimed)
 	}
 	if c := r.State.Checkpoint; c != nil {
-		fmt.Fprintf(w, "checkpoint\tcommit log %s, consume queues %s, index %s\n", timeOf(c.CommitLogMs), timeOf(c.ConsumeQueueMs), timeOf(c.IndexMs))
+		fmt.Fprintf(w, "checkpoint\tcommit log %s, consume queues %s, index %s\n",
+			timeOf(c.CommitLogMs), timeOf(c.ConsumeQueueMs), timeOf(c.IndexMs))
 	}
 	for _, n := range r.Notes {
 		fmt.Fprintf(w, "note\t%s\n", n)

@@ -32,8 +32,10 @@ type studyCommand struct {
 func (c *studyCommand) Run(ctx context.Context, con console, parsed *kong.Context) error {
 	m := measurement{console: con, outputFlags: c.outputFlags, args: parsed.Args, gate: c.FailIfWorse}
 	if isResult(c.Study) {
-		if c.Blocks != nil || c.Shard != "" || !reflect.ValueOf(c.planFlags).IsZero() {
-			return usage(fmt.Errorf("cannot change the plan of %s when resuming it; give only --dir, --format, --quiet and --yes, or start a new study", c.Study))
+		changesPlan := c.Blocks != nil || c.Shard != "" || !reflect.ValueOf(c.planFlags).IsZero()
+		if changesPlan {
+			return usage(fmt.Errorf("cannot change the plan of %s when resuming it; give only --dir, --format, --quiet and --yes, or start a new study",
+				c.Study))
 		}
 		return m.perform(ctx, func(o study.Options) (*result.Result, error) { return study.Resume(ctx, c.Study, o) })
 	}
@@ -53,7 +55,8 @@ func (c *studyCommand) Run(ctx context.Context, con console, parsed *kong.Contex
 		return usage(err)
 	}
 	return m.perform(ctx, func(o study.Options) (*result.Result, error) {
-		o.Shard, o.Resume = shard, c.Resume
+		o.Shard = shard
+		o.Resume = c.Resume
 		return study.Run(ctx, spec, o)
 	})
 }
@@ -69,7 +72,8 @@ func parseShard(text string) (study.Shard, error) {
 	if of, ok := strings.CutPrefix(text, "auto/"); ok {
 		id, err := strconv.Atoi(os.Getenv("SLURM_ARRAY_TASK_ID"))
 		if err != nil {
-			return study.Shard{}, fmt.Errorf("--shard %s works only in a Slurm job array, which sets SLURM_ARRAY_TASK_ID", text)
+			return study.Shard{}, fmt.Errorf("--shard %s works only in a Slurm job array, which sets SLURM_ARRAY_TASK_ID",
+				text)
 		}
 		first, err := strconv.Atoi(os.Getenv("SLURM_ARRAY_TASK_MIN"))
 		if err != nil {

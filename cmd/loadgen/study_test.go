@@ -57,17 +57,21 @@ func TestStudy_ContinuesAfterAStoreCrashes(t *testing.T) {
 func TestStudy_FlagsOverrideTheFile(t *testing.T) {
 	t.Parallel()
 	out := t.TempDir()
-	file := writeStudy(t, "seed: 3\nrate: 7k\nobjective: append=1s,end-to-end=2s", targettest.Store{Fault: targettest.Crash, FaultAt: 1}, targettest.Store{})
-	stdout, stderr, code := call(t, time.Hour, "study", file, "--out", out, "--quiet", "--format", "json", "--config", "b,b",
-		"--blocks", "1", "--seed", "9", "--rate", "500,1k", "--duration", "60ms", "--objective", "append=30s", "--pressure", "held-readers=1/10ms")
+	crashes := targettest.Store{Fault: targettest.Crash, FaultAt: 1}
+	file := writeStudy(t, "seed: 3\nrate: 7k\nobjective: append=1s,end-to-end=2s", crashes, targettest.Store{})
+	stdout, stderr, code := call(t, time.Hour, "study", file, "--out", out, "--quiet", "--format", "json",
+		"--config", "b,b", "--blocks", "1", "--seed", "9", "--rate", "500,1k", "--duration", "60ms",
+		"--objective", "append=30s", "--pressure", "held-readers=1/10ms")
 	if code != exitOK || stderr != "" || !json.Valid([]byte(stdout)) {
 		t.Errorf("exit code %d; stdout:\n%s\nstderr:\n%s", code, stdout, stderr)
 	}
 	r := readResult(t, out)
 	s, step := r.Study, 60*time.Millisecond
-	if len(r.Runs) != 2 || s.Configs[1].Name != "b-2" || s.Seed != 9 || !strings.HasPrefix(s.Pressure, "held-readers=1") ||
+	steps := []result.Load{{Duration: step, Offered: 500}, {Duration: step, Offered: 1000}}
+	if len(r.Runs) != 2 || s.Configs[1].Name != "b-2" || s.Seed != 9 ||
+		!strings.HasPrefix(s.Pressure, "held-readers=1") ||
 		s.Objective != (result.Objective{Put: 30 * time.Second, EndToEnd: 2 * time.Second}) ||
-		!slices.Equal(s.Disks[0].Steps, []result.Load{{Duration: step, Offered: 500}, {Duration: step, Offered: 1000}}) {
+		!slices.Equal(s.Disks[0].Steps, steps) {
 		t.Errorf("%d runs of the plan %+v", len(r.Runs), s)
 	}
 }
@@ -75,7 +79,8 @@ func TestStudy_FlagsOverrideTheFile(t *testing.T) {
 func TestStudy_MeasuresTheOthersIfAStoreIsUnavailable(t *testing.T) {
 	hideJava(t)
 	out := t.TempDir()
-	_, stderr, code := call(t, time.Hour, "study", writeStudy(t, "blocks: 1", targettest.Store{}), "--config", "rocketmq,a", "--out", out)
+	file := writeStudy(t, "blocks: 1", targettest.Store{})
+	_, stderr, code := call(t, time.Hour, "study", file, "--config", "rocketmq,a", "--out", out)
 	r := readResult(t, out)
 	if code != exitUnavailable || strings.Count(stderr, "rocketmq") != 1 || len(r.Runs) != 2 ||
 		r.Runs[0].Status != result.Unavailable || r.Runs[1].Status != result.OK {
@@ -100,7 +105,8 @@ func TestRun_PrintsItsStepsAsJSON(t *testing.T) {
 	if err := json.Unmarshal([]byte(stdout), &got); err != nil || code != exitOK {
 		t.Fatalf("exit code %d, %v; stdout:\n%s\nstderr:\n%s", code, err, stdout, stderr)
 	}
-	if got.HighestRate != nil || len(got.Steps) == 0 || *got.Steps[0].Offered != 500 || got.Steps[0].Achieved == nil || got.Steps[0].Met == nil {
+	measured := len(got.Steps) > 0 && got.Steps[0].Achieved != nil && got.Steps[0].Met != nil
+	if got.HighestRate != nil || !measured || *got.Steps[0].Offered != 500 {
 		t.Errorf("want the steps, and no highest rate without a hold:\n%s", stdout)
 	}
 	r := readResult(t, out)

@@ -39,16 +39,19 @@ func TestRun_ContactsATargetOnlyAfterConfirmation(t *testing.T) {
 			}()
 			var stdout, stderr syncBuffer
 			address, out := listener.Addr().String(), t.TempDir()
-			args := append([]string{"run", "--target", address, "--workload", tinyFile, "--out", out, "--quiet"}, c.flags...)
+			args := []string{"run", "--target", address, "--workload", tinyFile, "--out", out, "--quiet"}
+			args = append(args, c.flags...)
 			err = console{strings.NewReader(c.answer), &stdout, &stderr, time.Hour}.run(t.Context(), args)
 			if t.Log(&stderr, err); exitCode(err) != c.code || contacted.Load() != (c.code != exitUsage) {
 				t.Errorf("exit code %d, want %d; contacted: %t", exitCode(err), c.code, contacted.Load())
 			}
-			if text := stderr.String(); !strings.Contains(text, address) || !strings.Contains(text, remoting.NamePrefix) {
+			text := stderr.String()
+			if !strings.Contains(text, address) || !strings.Contains(text, remoting.NamePrefix) {
 				t.Error("the description is missing the address or the names of the topics")
 			}
 			if c.name == "yes" {
-				if run := readResult(t, out).Runs[0]; run.Status != result.Unavailable || !strings.Contains(run.Error, address) {
+				run := readResult(t, out).Runs[0]
+				if run.Status != result.Unavailable || !strings.Contains(run.Error, address) {
 					t.Errorf("the saved run is %s (%s)", run.Status, run.Error)
 				}
 			}

@@ -33,26 +33,27 @@ type tortureCommand struct {
 // Run repeatedly crashes and checks a store, and prints the report. It returns an error (exit code
 // 1) if data was lost or corrupted.
 func (c *tortureCommand) Run(ctx context.Context, con console) error {
-	if c.Rounds < 1 || c.From < 0 || c.Acks < 1 || c.Duration < 0 {
-		return usage(fmt.Errorf("--rounds %d, --from %d, --acks %d, --duration %v: want at least one round and one put, and no negative values", c.Rounds, c.From, c.Acks, c.Duration))
+	if err := c.checkCounts(); err != nil {
+		return usage(err)
 	}
-	if c.From > torture.MaxRound/2 { // leave enough round numbers for any run
-		return usage(fmt.Errorf("--from: got %d, want at most %d", c.From, torture.MaxRound/2))
-	}
-	var maxLogBytes int64
-	if c.MaxLog != "" {
-		var err error
-		if maxLogBytes, err = workload.ParseBytes(c.MaxLog); err != nil {
-			return usage(fmt.Errorf("--max-log: %w", err))
-		}
-		if maxLogBytes > 0 && maxLogBytes < torture.LeastMaxLogBytes {
-			return usage(fmt.Errorf("--max-log: got %s, want at least the size of four commit log files, %d bytes", c.MaxLog, torture.LeastMaxLogBytes))
-		}
+	maxLogBytes, err := c.maxLogBytes()
+	if err != nil {
+		return usage(fmt.Errorf("--max-log: %w", err))
 	}
 	p := newProgress(con.stderr, c.Quiet, int64(c.Rounds), con.statusEvery)
 	r, err := torture.Run(ctx, torture.Options{
-		Dir: c.Dir, Seed: c.Seed, From: c.From, Rounds: c.Rounds, Duration: c.Duration, Acks: c.Acks, MaxLogBytes: maxLogBytes, Large: c.Large, Expiry: c.Expiry, Commands: c.Commands, Fault: c.Fault,
-		Command: func(ctx context.Context) *exec.Cmd { return exec.CommandContext(ctx, program(), "torture-child") },
+		Dir:         c.Dir,
+		Seed:        c.Seed,
+		From:        c.From,
+		Rounds:      c.Rounds,
+		Duration:    c.Duration,
+		Acks:        c.Acks,
+		MaxLogBytes: maxLogBytes,
+		Large:       c.Large,
+		Expiry:      c.Expiry,
+		Commands:    c.Commands,
+		Fault:       c.Fault,
+		Command:     func(ctx context.Context) *exec.Cmd { return exec.CommandContext(ctx, program(), "torture-child") },
 		Progress: func(done int, r torture.Round) {
 			p.at(int64(done), "round %d (%d of %d): %s", r.Number, done+1, c.Rounds, r)
 		},
@@ -74,9 +75,39 @@ func (c *tortureCommand) Run(ctx context.Context, con console) error {
 		return fmt.Errorf("%w; resume with: %s", err, report.Quote(c.words(r.Next, c.Rounds)))
 	case len(r.Violations) > 0:
 		round := r.Violations[0].Round.Number
-		return fmt.Errorf("round %d: data was lost or corrupted; to repeat the round: %s", round, report.Quote(c.words(round, 1)))
+		return fmt.Errorf("round %d: data was lost or corrupted; to repeat the round: %s",
+			round, report.Quote(c.words(round, 1)))
 	}
 	return nil
+}
+
+// checkCounts validates the flags that say how much to do.
+func (c *tortureCommand) checkCounts() error {
+	nothingToDo := c.Rounds < 1 || c.Acks < 1
+	if nothingToDo || c.From < 0 || c.Duration < 0 {
+		return fmt.Errorf("--rounds %d, --from %d, --acks %d, --duration %v: want at least one round and one put, and no negative values",
+			c.Rounds, c.From, c.Acks, c.Duration)
+	}
+	if c.From > torture.MaxRound/2 { // leave enough round numbers for any run
+		return fmt.Errorf("--from: got %d, want at most %d", c.From, torture.MaxRound/2)
+	}
+	return nil
+}
+
+// maxLogBytes returns the value of --max-log, or 0 if it is not given.
+func (c *tortureCommand) maxLogBytes() (int64, error) {
+	if c.MaxLog == "" {
+		return 0, nil
+	}
+	n, err := workload.ParseBytes(c.MaxLog)
+	if err != nil {
+		return 0, err
+	}
+	if n > 0 && n < torture.LeastMaxLogBytes {
+		return 0, fmt.Errorf("got %s, want at least the size of four commit log files, %d bytes",
+			c.MaxLog, torture.LeastMaxLogBytes)
+	}
+	return n, nil
 }
 
 // words returns the command line that executes the given rounds, with the flags that determine

@@ -23,7 +23,8 @@ func TestTorture_ReportsSuccessAndResumes(t *testing.T) {
 	if !strings.Contains(stderr, "round 1 (1 of 2): sync-pwrite: ") {
 		t.Errorf("no progress on stderr: %s", stderr)
 	}
-	stdout, stderr, code = call(t, time.Hour, "torture", dir, "--rounds", "1", "--acks", "30", "--format", "json", "--quiet")
+	stdout, stderr, code = call(t, time.Hour,
+		"torture", dir, "--rounds", "1", "--acks", "30", "--format", "json", "--quiet")
 	var r torture.Summary
 	if err := json.Unmarshal([]byte(stdout), &r); err != nil || code != exitOK {
 		t.Fatalf("exit code is %d, %v; stdout:\n%s\nstderr:\n%s", code, err, stdout, stderr)

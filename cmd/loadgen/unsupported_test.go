@@ -39,7 +39,8 @@ func TestStore_OnlyReadsAnUnsupportedDirectory(t *testing.T) {
 					err := con.run(t.Context(), append([]string{"store", words[0], dir}, words[1:]...))
 					output := strings.Join(strings.Fields(fmt.Sprint(out.String(), err)), " ")
 					if exitCode(err) != want || !strings.Contains(output, string(feature)) {
-						t.Errorf("%s: exit code %d, want %d and a mention of %s: %s", command, exitCode(err), want, feature, output)
+						t.Errorf("%s: exit code %d, want %d and a mention of %s: %s",
+							command, exitCode(err), want, feature, output)
 					}
 				}
 			})

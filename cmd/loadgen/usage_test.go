@@ -81,7 +81,8 @@ func TestUsage_RejectsReadOnlyDirectories(t *testing.T) {
 
 func TestStudy_ResumesOnlyWithItsPlanAndBuildAndWithoutLinks(t *testing.T) {
 	out, victim := t.TempDir(), filepath.Join(t.TempDir(), "victim")
-	if _, stderr, code := call(t, time.Hour, "study", writeStudy(t, "blocks: 1", targettest.Store{}), "--out", out); code != exitOK {
+	_, stderr, code := call(t, time.Hour, "study", writeStudy(t, "blocks: 1", targettest.Store{}), "--out", out)
+	if code != exitOK {
 		t.Fatalf("exit code %d:\n%s", code, stderr)
 	}
 	dir := readResult(t, out).Dirs[0]
@@ -105,7 +106,8 @@ func TestStudy_ResumesOnlyWithItsPlanAndBuildAndWithoutLinks(t *testing.T) {
 func wantUsageError(t *testing.T, want string, args ...string) {
 	t.Helper()
 	before, _ := os.ReadDir(".")
-	err := console{stdin: strings.NewReader(""), stdout: os.Stdout, stderr: new(syncBuffer), statusEvery: time.Hour}.run(t.Context(), args)
+	con := console{stdin: strings.NewReader(""), stdout: os.Stdout, stderr: new(syncBuffer), statusEvery: time.Hour}
+	err := con.run(t.Context(), args)
 	if exitCode(err) != exitUsage || !strings.Contains(err.Error(), want) {
 		t.Errorf("exit code is %d, want %d with %q: %v", exitCode(err), exitUsage, want, err)
 	}
