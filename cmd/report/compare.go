@@ -27,7 +27,13 @@ type compareCommand struct {
 	To    time.Duration `placeholder:"DURATION" help:"Stop at this time after the start of each log."`
 }
 
-var logUnits = map[string]time.Duration{"ns": time.Nanosecond, "us": time.Microsecond, "µs": time.Microsecond, "ms": time.Millisecond, "s": time.Second}
+var logUnits = map[string]time.Duration{
+	"ns": time.Nanosecond,
+	"us": time.Microsecond,
+	"µs": time.Microsecond,
+	"ms": time.Millisecond,
+	"s":  time.Second,
+}
 
 // Run prints the comparison.
 func (c *compareCommand) Run(stdout io.Writer, parsed *kong.Context) error {
@@ -36,7 +42,8 @@ func (c *compareCommand) Run(stdout io.Writer, parsed *kong.Context) error {
 	if err := errors.Join(unitErr, tagErr); err != nil {
 		return usageError{err}
 	}
-	if c.From < 0 || (c.To != 0 && c.To <= c.From) {
+	emptyRange := c.To != 0 && c.To <= c.From
+	if c.From < 0 || emptyRange {
 		return usageError{fmt.Errorf("got --from %v and --to %v, want 0 ≤ from < to", c.From, c.To)}
 	}
 	var sources []compare.Source
@@ -86,5 +93,6 @@ func (c *compareCommand) perPath(flag string, values []string) ([]string, error)
 	case len(c.Paths):
 		return values, nil
 	}
-	return nil, fmt.Errorf("%s: got %d values, want one, or one for each of the %d paths", flag, len(values), len(c.Paths))
+	return nil, fmt.Errorf("%s: got %d values, want one, or one for each of the %d paths",
+		flag, len(values), len(c.Paths))
 }

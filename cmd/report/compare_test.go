@@ -44,7 +44,9 @@ func TestCompare_AgreesWithTheJavaLibrary(t *testing.T) {
 		text := output(t, "compare", javaLog(file), javaLog(file), "--unit", unit, "--tag", tag)
 		p50 := strings.Fields(text[strings.Index(text, "\np50"):])
 		got, err := time.ParseDuration(p50[1] + p50[2])
-		if want := median * float64(logUnits[unit]); err != nil || float64(got) < 0.99*want || float64(got) > 1.01*want || !strings.Contains(text, chart.Count(count)) {
+		want := median * float64(logUnits[unit])
+		isClose := 0.99*want <= float64(got) && float64(got) <= 1.01*want
+		if err != nil || !isClose || !strings.Contains(text, chart.Count(count)) {
 			t.Errorf("%s: got\n%s", line, text)
 		}
 	}

@@ -8,7 +8,8 @@ import (
 
 func TestCommands_NameAFileOfAnotherKind(t *testing.T) {
 	for _, command := range []string{"show", "export --format csv", "profile"} {
-		err := run(append(strings.Fields(command), "../../bench/internal/textfile/testdata/small.hlog.gz"), io.Discard, io.Discard)
+		args := append(strings.Fields(command), "../../bench/internal/textfile/testdata/small.hlog.gz")
+		err := run(args, io.Discard, io.Discard)
 		if err == nil || !strings.Contains(err.Error(), "interval log") {
 			t.Errorf("%s: got %v, want an error that names an interval log", command, err)
 		}

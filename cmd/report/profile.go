@@ -77,36 +77,47 @@ func (f *profileFlags) AddExtraUsage(string) {}
 // the profiles.
 func (f *profileFlags) Parse(func()) []string {
 	kind := f.String("kind", "cpu", "Kind of profile: cpu or wall")
-	f.Usage = func() {
-		fmt.Fprint(f.Output(), profileUsage)
-		f.VisitAll(func(g *flag.Flag) {
-			line := fmt.Sprintf("  -%-22s  %s\n", g.Name, strings.Join(strings.Fields(g.Usage), " "))
-			fmt.Fprint(f.Output(), report.Wrap(line))
-		})
+	runs, err := f.parseArgs()
+	switch {
+	case errors.Is(err, flag.ErrHelp):
+		f.printUsage()
+		f.err = err
+	case err != nil:
+		f.err = usageError{fmt.Errorf("report profile: %w", err)}
+	default:
+		f.err = f.load(*kind, runs)
 	}
-	quiet := f.Output()
-	f.SetOutput(io.Discard) // parse errors are returned, not printed
-	var runs []string
-	for rest := f.args; len(rest) > 0; {
-		if err := f.FlagSet.Parse(rest); err != nil {
-			if errors.Is(err, flag.ErrHelp) {
-				f.SetOutput(quiet)
-				f.Usage()
-				f.err = err
-				return nil
-			}
-			f.err = usageError{fmt.Errorf("report profile: %w", err)}
-			return nil
-		}
-		if rest = f.Args(); len(rest) > 0 {
-			runs, rest = append(runs, rest[0]), rest[1:]
-		}
-	}
-	f.err = f.load(*kind, runs)
 	if f.err != nil {
 		return nil
 	}
 	return f.sources()
+}
+
+// parseArgs sets the flags, and returns the other arguments. It prints nothing.
+func (f *profileFlags) parseArgs() (runs []string, err error) {
+	out := f.Output()
+	f.SetOutput(io.Discard)
+	defer f.SetOutput(out)
+
+	rest := f.args
+	for {
+		if err := f.FlagSet.Parse(rest); err != nil {
+			return nil, err
+		}
+		if f.NArg() == 0 {
+			return runs, nil
+		}
+		runs = append(runs, f.Arg(0))
+		rest = f.Args()[1:]
+	}
+}
+
+func (f *profileFlags) printUsage() {
+	fmt.Fprint(f.Output(), profileUsage)
+	f.VisitAll(func(g *flag.Flag) {
+		line := fmt.Sprintf("  -%-22s  %s\n", g.Name, strings.Join(strings.Fields(g.Usage), " "))
+		fmt.Fprint(f.Output(), report.Wrap(line))
+	})
 }
 
 // load reads the profiles of one or two runs.
@@ -140,14 +151,19 @@ func (f *profileFlags) load(kind string, runs []string) error {
 // sources applies the default flags and returns the name of the profile to display. With two runs,
 // it sets diff_base to the first.
 func (f *profileFlags) sources() []string {
-	asked := false
-	f.Visit(func(g *flag.Flag) { asked = asked || g.Name != "kind" })
+	hasPprofFlag := false
+	f.Visit(func(g *flag.Flag) {
+		if g.Name != "kind" {
+			hasPprofFlag = true
+		}
+	})
 	defaults := map[string]string{"symbolize": "none"} // loadgen's profiles already contain symbols
-	if !asked {
+	if !hasPprofFlag {
 		defaults["top"] = "true"
 	}
 	for name, value := range defaults {
-		if f.err = f.Set(name, value); f.err != nil {
+		f.err = f.Set(name, value)
+		if f.err != nil {
 			return nil
 		}
 	}

@@ -28,7 +28,8 @@ func profiled(t *testing.T, function string, length time.Duration) string {
 		t.Fatal(err)
 	}
 	half := result.Step{Usage: result.Usage{Messages: int64(5000 * length.Seconds())}}
-	if err := result.SaveProfiled(dir, &result.Run{Config: "tuned", Status: result.OK, Steps: []result.Step{half, half}}); err != nil {
+	run := &result.Run{Config: "tuned", Status: result.OK, Steps: []result.Step{half, half}}
+	if err := result.SaveProfiled(dir, run); err != nil {
 		t.Fatal(err)
 	}
 	const period = int64(10 * time.Millisecond)
@@ -59,10 +60,11 @@ func top(t *testing.T, args ...string) string {
 
 func TestProfile_ShowsOneRunOrDifference(t *testing.T) {
 	a, b := profiled(t, "old.copy", 30*time.Second), profiled(t, "new.copy", 60*time.Second)
-	if got := top(t, a); !regexp.MustCompile(`(?m)^ +100s +100% .* old.copy$`).MatchString(got) || !strings.Contains(got, "1,000,000 messages") {
+	got := top(t, a)
+	if !regexp.MustCompile(`(?m)^ +100s +100% .* old.copy$`).MatchString(got) || !strings.Contains(got, "1,000,000 messages") {
 		t.Errorf("no line of 100 µs per message, that is 100 s per million:\n%s", got)
 	}
-	got := top(t, "--kind", "cpu", a, b)
+	got = top(t, "--kind", "cpu", a, b)
 	for _, line := range []string{` +-100s .* old.copy$`, ` +100s .* new.copy$`} {
 		if !regexp.MustCompile(`(?m)^` + line).MatchString(got) {
 			t.Errorf("no line %s:\n%s", line, got)

@@ -44,7 +44,11 @@ func exitCode(err error) int {
 // run parses args, executes the selected command and writes its output to stdout.
 func run(args []string, stdout, stderr io.Writer) error {
 	parsed, err := commandline.Program{
-		Name: "report", Description: "Display and compare the benchmark results that loadgen has written.", Commands: &commandLine{}, Stdout: stdout, Stderr: stderr,
+		Name:        "report",
+		Description: "Display and compare the benchmark results that loadgen has written.",
+		Commands:    &commandLine{},
+		Stdout:      stdout,
+		Stderr:      stderr,
 	}.Parse(args)
 	if err != nil {
 		return usageError{err}
@@ -97,7 +101,8 @@ func (c *showCommand) Run(stdout io.Writer) error {
 	if err != nil {
 		return err
 	}
-	out, partial := c.Terminal(stdout), r.PartialRuns()
+	out := c.Terminal(stdout)
+	partial := r.PartialRuns()
 	tables, err := c.analyze(r)
 	if err == nil {
 		err = out.Text(stdout, tables)
@@ -109,8 +114,11 @@ func (c *showCommand) Run(stdout io.Writer) error {
 	if len(tables) > 0 && len(partial) > 0 {
 		fmt.Fprintln(stdout)
 	}
-	if err := out.Partial(stdout, partial); err != nil || c.HTML == "" {
+	if err := out.Partial(stdout, partial); err != nil {
 		return err
+	}
+	if c.HTML == "" {
+		return nil
 	}
 	if err := report.WriteHTML(c.HTML, tables, partial...); err != nil {
 		return err

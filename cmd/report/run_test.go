@@ -18,7 +18,11 @@ func study(t *testing.T, status result.Status) string {
 	t.Helper()
 	load := result.Load{Duration: time.Second, Offered: 1000}
 	dir, err := result.Create(t.TempDir(), result.Study{
-		Name: "small", Blocks: 1, Configs: []result.Config{{Name: "one"}, {Name: "two"}}, Disks: []result.Disk{{Steps: []result.Load{load}}}, Objective: result.DefaultObjective,
+		Name:      "small",
+		Blocks:    1,
+		Configs:   []result.Config{{Name: "one"}, {Name: "two"}},
+		Disks:     []result.Disk{{Steps: []result.Load{load}}},
+		Objective: result.DefaultObjective,
 	})
 	if err != nil {
 		t.Fatal(err)
@@ -29,7 +33,9 @@ func study(t *testing.T, status result.Status) string {
 	for _, config := range []string{"one", "two"} {
 		err := dir.Save(&result.Run{
 			Config: config, Block: 1, Status: status,
-			Steps:     []result.Step{{Load: load, Achieved: 1000, Dispatched: 1000, Met: true, Latency: map[result.Metric]result.Summary{result.Append: result.Summarize(values)}}},
+			Steps: []result.Step{
+				{Load: load, Achieved: 1000, Dispatched: 1000, Met: true, Latency: map[result.Metric]result.Summary{result.Append: result.Summarize(values)}},
+			},
 			Intervals: []result.Interval{{Metric: result.Append, End: time.Second, Values: values}},
 		})
 		if err != nil {
@@ -113,7 +119,8 @@ func TestRun_ReportsErrors(t *testing.T) {
 		{[]string{"profile", "-flames", dir}, 2, "-flames"},
 		{[]string{"profile", dir, dir, dir}, 2, "got 3 runs"},
 	} {
-		if err := run(c.args, io.Discard, io.Discard); exitCode(err) != c.code || !strings.Contains(err.Error(), c.want) {
+		err := run(c.args, io.Discard, io.Discard)
+		if exitCode(err) != c.code || !strings.Contains(err.Error(), c.want) {
 			t.Errorf("%q: error %v, want exit code %d and a mention of %q", c.args, err, c.code, c.want)
 		}
 	}
