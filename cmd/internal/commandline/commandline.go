@@ -72,7 +72,8 @@ func (version) BeforeApply(app *kong.Kong) error {
 	if facts.Modified {
 		commit += ", with uncommitted changes"
 	}
-	_, err := fmt.Fprintf(app.Stdout, "%s %s\ncommit %s\n%s %s/%s\n", app.Model.Name, Release, commit, facts.GoVersion, facts.OS, facts.Arch)
+	_, err := fmt.Fprintf(app.Stdout, "%s %s\ncommit %s\n%s %s/%s\n",
+		app.Model.Name, Release, commit, facts.GoVersion, facts.OS, facts.Arch)
 	app.Exit(0)
 	return err
 }

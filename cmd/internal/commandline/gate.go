@@ -25,7 +25,8 @@ type Gate struct{ compare.Gate }
 // UnmarshalText parses a percentage such as 50 or 50%.
 func (g *Gate) UnmarshalText(text []byte) error {
 	percent, err := strconv.ParseFloat(strings.TrimSuffix(string(text), "%"), 64)
-	if err != nil || percent < 0 || math.IsNaN(percent) || math.IsInf(percent, 0) {
+	finite := !math.IsNaN(percent) && !math.IsInf(percent, 0)
+	if err != nil || !finite || percent < 0 {
 		return fmt.Errorf("got %q, want a percentage of 0 or more, such as 50", text)
 	}
 	g.Percent = percent
