@@ -17,7 +17,8 @@ const defaultDestroyFileBytes = 8 << 20 // small, because every operation must f
 var destroyFileBytes int64 = defaultDestroyFileBytes
 
 func init() {
-	flag.Func("destroy-file", "`size` of the files that BenchmarkDestroy deletes, such as 1GiB (default 8MiB)", func(text string) (err error) {
+	const usage = "`size` of the files that BenchmarkDestroy deletes, such as 1GiB (default 8MiB)"
+	flag.Func("destroy-file", usage, func(text string) (err error) {
 		destroyFileBytes, err = workload.ParseBytes(text)
 		if err == nil && destroyFileBytes == 0 {
 			err = errors.New("must be positive")

@@ -65,13 +65,15 @@ func buildMessages() {
 // checkMemoryLock sets mayLock by trying it. A failure is printed once, as a line that benchstat
 // shows above its tables, instead of as a warning from every store.
 func checkMemoryLock() {
-	need := 3 * int(max(benchtest.FileBytes, destroyFileBytes)) // the current file, the next, and one that has just filled up
+	const lockedFiles = 3 // the current file, the next, and one that has just filled up
+	need := lockedFiles * int(max(benchtest.FileBytes, destroyFileBytes))
 	memory, err := syscall.Mmap(-1, 0, need, syscall.PROT_READ, syscall.MAP_ANON|syscall.MAP_PRIVATE)
 	if err == nil {
 		err = errors.Join(syscall.Mlock(memory), syscall.Munmap(memory))
 	}
 	mayLock = err == nil
 	if !mayLock {
-		fmt.Printf("mlock: not allowed (%v), so config=locked only warms its files; it needs ulimit -l %d\n", err, need>>10)
+		fmt.Printf("mlock: not allowed (%v), so config=locked only warms its files; it needs ulimit -l %d\n",
+			err, need>>10)
 	}
 }

@@ -24,14 +24,16 @@ func TestBenchmarks_ReportPercentilesWriteLogsAndCleanUp(t *testing.T) {
 		t.Errorf("the benchmarks left %v behind; error %v", left, err)
 	}
 	for _, config := range configs.All {
-		result := regexp.MustCompile(`(?m)^Benchmark(\w+)/config=` + config.Name + `(/\w+=\w+)?\S*\s+2\s.* p50-ns/op.* p99-ns/op.* p99.9-ns/op`)
+		const numbers = `\s+2\s.* p50-ns/op.* p99-ns/op.* p99.9-ns/op`
+		result := regexp.MustCompile(`(?m)^Benchmark(\w+)/config=` + config.Name + `(/\w+=\w+)?\S*` + numbers)
 		var reported []string
 		for _, match := range result.FindAllStringSubmatch(string(out), -1) {
 			reported = append(reported, match[1]+match[2])
 		}
 		logged := loggedOperations(t, filepath.Join(logs, config.Name))
 		if len(reported) == 0 || !slices.Equal(reported, logged) {
-			t.Errorf("%s has results for %q and histograms for %q, want the same\n%s", config.Name, reported, logged, out)
+			t.Errorf("%s has results for %q and histograms for %q, want the same\n%s",
+				config.Name, reported, logged, out)
 		}
 	}
 }

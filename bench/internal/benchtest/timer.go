@@ -26,7 +26,8 @@ type Timer struct {
 
 // NewTimer returns an empty Timer. Call it just before the benchmark's loop.
 func NewTimer(b *testing.B) *Timer {
-	return &Timer{b: b, histogram: hdrhistogram.New(1, int64(time.Hour), 3), created: time.Now()}
+	const significantDigits = 3
+	return &Timer{b: b, histogram: hdrhistogram.New(1, int64(time.Hour), significantDigits), created: time.Now()}
 }
 
 // Start marks the start of an operation.
@@ -71,10 +72,16 @@ func (t *Timer) writeLog() error {
 	runs[name]++
 	path := filepath.Join(*hlogDir, config, fmt.Sprintf("%s-%03d.hlog", processStart, runs[name]))
 
-	t.histogram.SetTag(strings.Replace(strings.TrimPrefix(name, "Benchmark"), "/config="+config, "", 1))
+	tag := strings.TrimPrefix(name, "Benchmark")
+	tag = strings.Replace(tag, "/config="+config, "", 1)
+	t.histogram.SetTag(tag)
 	t.histogram.SetStartTimeMs(t.created.UnixMilli())
 	t.histogram.SetEndTimeMs(time.Now().UnixMilli())
+	return t.appendTo(path)
+}
 
+// appendTo adds the histogram to the interval log at path, which it creates if necessary.
+func (t *Timer) appendTo(path string) error {
 	old, err := os.ReadFile(path)
 	text := bytes.NewBuffer(old)
 	w := hdrhistogram.NewHistogramLogWriter(text)

@@ -12,12 +12,14 @@ func Size[T int | int64 | uint64](n T) string {
 	if uint64(n) == math.MaxUint64 {
 		return "unlimited"
 	}
-	size, unit := float64(n), "B"
+	size := float64(n)
+	unit := "B"
 	for _, u := range []string{"KiB", "MiB", "GiB", "TiB"} {
 		if size < 1024 {
 			break
 		}
-		size, unit = size/1024, u
+		size /= 1024
+		unit = u
 	}
 	return strconv.FormatFloat(math.Round(size*10)/10, 'f', -1, 64) + " " + unit
 }

@@ -16,8 +16,12 @@ func Distance(a, b string, limit int) int {
 	if limit == 0 {
 		return 1
 	}
-	d := min(Distance(a[1:], b, limit-1), Distance(a, b[1:], limit-1), Distance(a[1:], b[1:], limit-1))
-	if len(a) > 1 && len(b) > 1 && a[0] == b[1] && a[1] == b[0] {
+	deleted := Distance(a[1:], b, limit-1)
+	inserted := Distance(a, b[1:], limit-1)
+	replaced := Distance(a[1:], b[1:], limit-1)
+	d := min(deleted, inserted, replaced)
+	swapped := min(len(a), len(b)) > 1 && a[0] == b[1] && a[1] == b[0]
+	if swapped {
 		d = min(d, Distance(a[2:], b[2:], limit-1))
 	}
 	return 1 + d

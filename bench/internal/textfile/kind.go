@@ -88,14 +88,17 @@ var typicalLines = []pattern{
 // Mistaken to explain why reading has failed, and not to validate.
 func Mistaken(path string, want Kind) error {
 	got, compressed := kindOf(path)
-	if (want == Study || want == Workload) && (got == otherYAML || got == otherJSON) {
+	wantsYAML := want == Study || want == Workload
+	parsesAsYAML := got == otherYAML || got == otherJSON
+	if wantsYAML && parsesAsYAML {
 		got = want // the parser's error is more precise
 	}
-	if compressed && (got == want || got == "") && want != IntervalLog && want != Profile {
-		got = gzipData // only interval logs and profiles may be compressed
-	}
 	if got == want || got == "" {
-		return nil
+		mayBeCompressed := want == IntervalLog || want == Profile
+		if !compressed || mayBeCompressed {
+			return nil
+		}
+		got = gzipData
 	}
 	if hint := hints[got]; hint != "" {
 		return fmt.Errorf("%s looks like %s, not %s; %s", path, got, want, hint)
@@ -132,6 +135,7 @@ func kindOf(path string) (kind Kind, compressed bool) {
 	return gzipData, true
 }
 
+// kindOfText returns the kind of the first marker in the text or, without one, of most of its lines.
 func kindOfText(text string) (kind Kind) {
 	for _, p := range markers {
 		if p.MatchString(text) {
@@ -142,7 +146,8 @@ func kindOfText(text string) (kind Kind) {
 	for line := range strings.Lines(text) {
 		for _, p := range typicalLines {
 			if p.MatchString(strings.TrimSpace(line)) {
-				if counts[p.kind]++; counts[p.kind] > counts[kind] {
+				counts[p.kind]++
+				if counts[p.kind] > counts[kind] {
 					kind = p.kind
 				}
 				break

@@ -48,9 +48,12 @@ func read(path string, limit int64) (text []byte, compressed bool, err error) {
 	defer f.Close()
 	buffered := bufio.NewReader(f)
 	var r io.Reader = buffered
-	if magic, _ := buffered.Peek(2); string(magic) == "\x1f\x8b" {
-		compressed = true
-		if r, err = gzip.NewReader(buffered); err != nil {
+	const gzipMagic = "\x1f\x8b"
+	magic, _ := buffered.Peek(len(gzipMagic))
+	compressed = string(magic) == gzipMagic
+	if compressed {
+		r, err = gzip.NewReader(buffered)
+		if err != nil {
 			return nil, true, err
 		}
 	}

@@ -27,7 +27,8 @@ func TestReadFile_DecompressesAndDropsTheByteOrderMark(t *testing.T) {
 	}
 	packed, _ := os.ReadFile("testdata/small.hlog.gz")
 	for _, n := range []int{3, 100, len(packed) - 1} {
-		if _, err := ReadFile(write(t, "f", string(packed[:n]))); err == nil || !strings.Contains(err.Error(), "corrupt") {
+		_, err := ReadFile(write(t, "f", string(packed[:n])))
+		if err == nil || !strings.Contains(err.Error(), "corrupt") {
 			t.Errorf("first %d bytes: got %v, want an error about corruption", n, err)
 		}
 	}
@@ -64,7 +65,8 @@ func TestMistaken_NamesEveryOtherKind(t *testing.T) {
 }
 
 func TestMistaken_LeavesOtherErrorsToTheParser(t *testing.T) {
-	for _, path := range []string{"missing", t.TempDir(), "/dev/zero", write(t, "f", ""), write(t, "f", "name: a\ncnofigs: [")} {
+	paths := []string{"missing", t.TempDir(), "/dev/zero", write(t, "f", ""), write(t, "f", "name: a\ncnofigs: [")}
+	for _, path := range paths {
 		if err := Mistaken(path, Study); err != nil {
 			t.Error(err)
 		}
