@@ -129,7 +129,8 @@ func TestStudy_KeepsItsRunsAndResumesAfterASignal(t *testing.T) {
 				t.Fatalf("%v:\n%s", err, output)
 			}
 			after := s.wantNothingLeft(t)
-			if len(after.Runs) != 2 || after.Runs[1].Status != result.OK || !after.Runs[0].Started.Equal(before.Runs[0].Started) {
+			finished := len(after.Runs) == 2 && after.Runs[1].Status == result.OK
+			if !finished || !after.Runs[0].Started.Equal(before.Runs[0].Started) {
 				t.Errorf("resuming did not perform just the second run: %+v", after.Runs)
 			}
 		})

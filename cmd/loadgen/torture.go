@@ -53,7 +53,9 @@ func (c *tortureCommand) Run(ctx context.Context, con console) error {
 		Expiry:      c.Expiry,
 		Commands:    c.Commands,
 		Fault:       c.Fault,
-		Command:     func(ctx context.Context) *exec.Cmd { return exec.CommandContext(ctx, program(), "torture-child") },
+		Command: func(ctx context.Context) *exec.Cmd {
+			return exec.CommandContext(ctx, program(), "torture-child")
+		},
 		Progress: func(done int, r torture.Round) {
 			p.at(int64(done), "round %d (%d of %d): %s", r.Number, done+1, c.Rounds, r)
 		},

@@ -61,7 +61,8 @@ func top(t *testing.T, args ...string) string {
 func TestProfile_ShowsOneRunOrDifference(t *testing.T) {
 	a, b := profiled(t, "old.copy", 30*time.Second), profiled(t, "new.copy", 60*time.Second)
 	got := top(t, a)
-	if !regexp.MustCompile(`(?m)^ +100s +100% .* old.copy$`).MatchString(got) || !strings.Contains(got, "1,000,000 messages") {
+	scaled := regexp.MustCompile(`(?m)^ +100s +100% .* old.copy$`)
+	if !scaled.MatchString(got) || !strings.Contains(got, "1,000,000 messages") {
 		t.Errorf("no line of 100 µs per message, that is 100 s per million:\n%s", got)
 	}
 	got = top(t, "--kind", "cpu", a, b)

@@ -204,7 +204,8 @@ func TestVerdicts_SayWhenLivesAreTooShortForFloors(t *testing.T) {
 
 func TestVerdicts_FailOnOneMissedStepAndOnFaults(t *testing.T) {
 	r := healthyHour(t, func(*sample, int, int) {})
-	if r.lives[2].steps = []result.Step{{Met: true}, {Met: true}}; r.Failed() {
+	r.lives[2].steps = []result.Step{{Met: true}, {Met: true}}
+	if r.Failed() {
 		t.Errorf("steps that met the objective failed the run: %v", r.verdicts())
 	}
 	r.lives[2].steps[1] = result.Step{FailedPuts: 1, Missed: []result.Criterion{result.NoFailedPut}}
