@@ -23,15 +23,18 @@ import (
 type commandLine struct {
 	commandline.Flags
 
-	Study        studyCommand        `cmd:"" help:"Run or resume a study that compares configurations. The default is the built-in study named quick."`
-	Run          runCommand          `cmd:"" help:"Find the highest rate of one configuration, or measure it at given rates."`
-	Explain      explainCommand      `cmd:"" help:"Name the causes of stalls: trace one run of each configuration of a study, or watch a running process. Needs root."`
-	List         listCommand         `cmd:"" help:"List the built-in studies, workloads, configurations, disks and kinds of pressure."`
-	Doctor       doctorCommand       `cmd:"" help:"Check a broker.conf for settings that RocketMQ ignores, misreads or does not start with, and exit with 1 unless all are harmless. Without a file, check this machine for conditions that distort measurements."`
-	Workload     workloadCommand     `cmd:"" help:"Analyze the messages in a store directory and write a workload file that describes similar traffic. The file contains no topic names, message keys or payloads."`
-	Store        storeCommand        `cmd:"" help:"Inspect or maintain a store directory: stat, query, verify, dump, delete-expired, delete-topic, repair."`
-	Torture      tortureCommand      `cmd:"" help:"Crash a store repeatedly (kill signal, simulated power failure, full disk, failed sync) and check every acknowledged message. Exits with 1 if data was lost or corrupted."`
-	Soak         soakCommand         `cmd:"" help:"Run a workload at a fixed rate for a long time, periodically killing the store with kill -9 and restarting it. Exits with 1 if an acknowledged message is lost, a step misses the objective, or resource usage keeps growing."`
+	Study    studyCommand    `cmd:"" group:"Measuring:" help:"Run or resume a study that compares configurations. The default is the built-in study named quick."`
+	Run      runCommand      `cmd:"" group:"Measuring:" help:"Find the highest rate of one configuration, or measure it at given rates."`
+	Explain  explainCommand  `cmd:"" group:"Measuring:" help:"Name the causes of stalls: trace one run of each configuration of a study, or watch a running process. Needs root."`
+	List     listCommand     `cmd:"" group:"Measuring:" help:"List the built-in studies, workloads, configurations, disks and kinds of pressure."`
+	Doctor   doctorCommand   `cmd:"" group:"Measuring:" help:"Check a broker.conf for settings that RocketMQ ignores, misreads or does not start with, and exit with 1 unless all are harmless. Without a file, check this machine for conditions that distort measurements."`
+	Workload workloadCommand `cmd:"" group:"Measuring:" help:"Analyze the messages in a store directory and write a workload file that describes similar traffic. The file contains no topic names, message keys or payloads."`
+
+	Store storeCommand `cmd:"" group:"Store directories:" help:"Inspect or maintain a store directory: stat, query, verify, dump, delete-expired, delete-topic, repair."`
+
+	Torture tortureCommand `cmd:"" group:"Crash tests:" help:"Crash a store repeatedly (kill signal, simulated power failure, full disk, failed sync) and check every acknowledged message. Exits with 1 if data was lost or corrupted."`
+	Soak    soakCommand    `cmd:"" group:"Crash tests:" help:"Run a workload at a fixed rate for a long time, periodically killing the store with kill -9 and restarting it. Exits with 1 if an acknowledged message is lost, a step misses the objective, or resource usage keeps growing."`
+
 	Serve        serveCommand        `cmd:"" hidden:"" help:"Run the engine as the store of a run. Used internally."`
 	EmulateDisk  emulateDiskCommand  `cmd:"" hidden:"" help:"Serve the emulated disk of a run. Used internally."`
 	TortureChild tortureChildCommand `cmd:"" hidden:"" help:"Run a store until it is killed. Used internally by the torture command."`

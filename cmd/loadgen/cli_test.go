@@ -9,3 +9,13 @@ func TestCheckSystem_AcceptsOnlyLinux(t *testing.T) {
 		}
 	}
 }
+
+func TestHelp_ListsEveryCommandInAGroup(t *testing.T) {
+	parser, err := console{}.program().Parser()
+	must(t, err)
+	for _, command := range parser.Model.Children {
+		if !command.Hidden && command.Group == nil {
+			t.Errorf("the command %s has no group", command.Name)
+		}
+	}
+}

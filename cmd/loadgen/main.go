@@ -1,5 +1,7 @@
 // Loadgen measures the message store under a controlled load and compares configurations.
 //
+// Measuring:
+//
 //	loadgen                      run the built-in study "quick" (at most 3 minutes)
 //	loadgen --disk gp3           the same on an emulated cloud volume
 //	loadgen study FILE|NAME      run a study file or a built-in study
@@ -12,8 +14,14 @@
 //	loadgen doctor               check the machine for conditions that distort measurements
 //	loadgen doctor broker.conf   show the lines that do not work as written, and the settings in use
 //	loadgen workload DIR         write a workload file with the shape of a store's traffic
+//
+// Store directories:
+//
 //	loadgen store stat DIR       inspect a store directory; the other store commands are
 //	                             query, verify, dump, delete-expired, delete-topic and repair
+//
+// Crash tests:
+//
 //	loadgen torture DIR          crash a store repeatedly and check its data
 //	loadgen soak                 load the engine for an hour, with a kill every 10 minutes
 //
