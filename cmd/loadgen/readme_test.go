@@ -57,29 +57,28 @@ func TestReadme_CommandsWork(t *testing.T) {
 				return
 			}
 			t.Setenv(asProgram, "1") // for the child processes of torture
-			want := wantedExitCodes(args)
+			want := wantedExitCode(args)
 			var stdout, stderr bytes.Buffer
 			err := run(t.Context(), shortened(t, args, files), strings.NewReader(""), &stdout, &stderr)
-			if failed := regexp.MustCompile(`(\w+) +FAILED`).FindAllStringSubmatch(stdout.String(), -1); len(failed) == 1 && failed[0][1] == "objective" {
-				want = []int{exitFailed} // a soak on a slow machine
+			if code := exitCode(err); code != want {
+				t.Fatalf("exit code %d, want %d: %v; stdout:\n%s\nstderr:\n%s", code, want, err, &stdout, &stderr)
 			}
-			if code := exitCode(err); !slices.Contains(want, code) || code != exitUnavailable && stdout.Len() == 0 {
-				t.Errorf("exit code %d, want one of %v: %v; stdout:\n%s\nstderr:\n%s",
-					code, want, err, &stdout, &stderr)
+			if want != exitUnavailable && stdout.Len() == 0 {
+				t.Errorf("nothing was printed; stderr:\n%s", &stderr)
 			}
 		})
 	}
 }
 
-// wantedExitCodes returns the exit codes with which a command from the documents may end.
-func wantedExitCodes(args []string) []int {
+// wantedExitCode returns the exit code with which a command from the documents must end.
+func wantedExitCode(args []string) int {
 	switch {
 	case args[0] == "run" && slices.Contains(args, "broker.conf"), slices.Contains(args, "rocketmq"):
-		return []int{exitUnavailable}
+		return exitUnavailable
 	case args[0] == "doctor" && len(args) > 1 && strings.HasSuffix(args[1], ".conf"):
-		return []int{exitFailed} // the examples have problems
+		return exitFailed // the examples have problems
 	}
-	return []int{exitOK}
+	return exitOK
 }
 
 // hideJava puts a java that is too old at the start of the PATH.
@@ -142,12 +141,15 @@ func shortened(t *testing.T, args []string, files map[string]string) []string {
 		if i := slices.Index(args, "-o"); i >= 0 {
 			args[i+1] = filepath.Join(t.TempDir(), "mine.yaml")
 		}
-	case "soak": // no delay of the machine makes the log too large
+	case "soak":
+		// Each of the four steps has a whole second for a single append, so that a busy machine meets
+		// the objective too.
 		load := filepath.Join(t.TempDir(), "slow.yaml")
-		if err := os.WriteFile(load, []byte("{rate: 20, groups: [{}], log: 2MiB, file: 1MiB}"), 0o666); err != nil {
+		if err := os.WriteFile(load, []byte("{rate: 0.1, groups: [{}], log: 2MiB, file: 1MiB}"), 0o666); err != nil {
 			t.Fatal(err)
 		}
-		return append(args, "--workload", load, "--duration", "100ms", "--kill-every", "100ms",
+		return append(args, "--workload", load, "--duration", "4s", "--kill-every", "4s",
+			"--objective", "append=1m,end-to-end=1m",
 			"--set", "maxBodyBytes=8KiB", "--set", "indexSlots=1000", "--set", "indexItems=40000")
 	}
 	return args
