@@ -28,10 +28,13 @@ var process struct {
 	workers atomic.Int64 // goroutines of eachWith, except the first of each call
 }
 
-// countMapped adds n to the numbers of mapped queues, and reports whether they are within the limits.
+// countMapped adds n to the numbers of mapped queues, and reports whether they are within the
+// limits.
 func (o *Options) countMapped(n int64) bool {
-	own, all := o.usage.mapped.Add(n), process.mapped.Add(n)
-	return own <= int64(o.MaxMapped) && (o.MaxMappedInProcess == 0 || all <= int64(o.MaxMappedInProcess))
+	inTable := o.usage.mapped.Add(n)
+	inProcess := process.mapped.Add(n)
+	processHasRoom := o.MaxMappedInProcess == 0 || inProcess <= int64(o.MaxMappedInProcess)
+	return inTable <= int64(o.MaxMapped) && processHasRoom
 }
 
 // reserveMapping counts one more mapped queue, unless a limit has been reached.
@@ -57,12 +60,12 @@ func (t *Table) newQueue(topic string, id int32) *Queue {
 
 // leave removes a queue from the counts when it is closed. The caller must have called lockFiles.
 func (q *Queue) leave() {
-	switch {
-	case q.closed || !q.movable:
-	case q.buffered.Load():
-		q.opt.usage.buffered.Add(-1)
-	default:
-		q.opt.countMapped(-1)
+	if q.movable && !q.closed {
+		if q.buffered.Load() {
+			q.opt.usage.buffered.Add(-1)
+		} else {
+			q.opt.countMapped(-1)
+		}
 	}
 	q.closed = true
 }
@@ -78,17 +81,26 @@ func (q *Queue) markUsed() {
 // set, it also turns the queues that have not been used since the last such call into buffered
 // ones. The caller must hold syncMu.
 func (t *Table) rebalance(unmapIdle bool) (err error) {
-	for _, e := range t.All() {
-		switch used, buffered := e.used.Load(), e.buffered.Load(); {
-		case !e.movable:
-		case buffered && used && t.opt.reserveMapping():
-			if !e.becomeMapped() {
+	for _, q := range t.All() {
+		if !q.movable {
+			continue
+		}
+		used := q.used.Load()
+		buffered := q.buffered.Load()
+		reserved := false
+		if buffered && used {
+			reserved = t.opt.reserveMapping()
+		}
+		switch {
+		case reserved:
+			mapped := q.becomeMapped()
+			if !mapped {
 				t.opt.countMapped(-1)
 			}
 		case unmapIdle && used:
-			e.used.Store(false)
+			q.used.Store(false)
 		case unmapIdle && !buffered:
-			err = errors.Join(err, e.becomeBuffered())
+			err = errors.Join(err, q.becomeBuffered())
 		}
 	}
 	return err
@@ -97,16 +109,23 @@ func (t *Table) rebalance(unmapIdle bool) (err error) {
 // becomeMapped makes a buffered queue write and read through mappings. The queue stays buffered if
 // its buffer cannot be written; the next sync reports that.
 func (q *Queue) becomeMapped() (mapped bool) {
-	if q.writeBuffer() != nil { // do the slow part without blocking Put
+	if err := q.writeBuffer(); err != nil { // do the slow part without blocking Put
 		return false
 	}
 	q.lockFiles()
 	defer q.unlockFiles()
-	if mapped = !q.closed && q.drain() == nil && len(q.files.Files()) > 0; mapped {
-		q.opt.usage.buffered.Add(-1)
-		q.buffered.Store(false)
+	if q.closed {
+		return false
 	}
-	return mapped
+	if err := q.drain(); err != nil {
+		return false
+	}
+	if len(q.files.Files()) == 0 {
+		return false
+	}
+	q.opt.usage.buffered.Add(-1)
+	q.buffered.Store(false)
+	return true
 }
 
 // becomeBuffered releases the descriptors and mappings of a queue whose entries are all synced.

@@ -105,7 +105,8 @@ func (q *Queue) writeBuffer() error {
 	if q.closed || !q.buffered.Load() {
 		return nil
 	}
-	return errors.Join(asTruncated(q.drain()), q.unmap())
+	err := asTruncated(q.drain())
+	return errors.Join(err, q.unmap())
 }
 
 // drain implements writeBuffer for a caller that holds writeMu.
@@ -113,7 +114,8 @@ func (q *Queue) drain() error {
 	if err := q.erase(); err != nil {
 		return err
 	}
-	for offset, entries := q.buffer.unwritten(); len(entries) > 0; {
+	offset, entries := q.buffer.unwritten()
+	for len(entries) > 0 {
 		f, err := q.tail(offset)
 		if err != nil {
 			return err
@@ -122,8 +124,10 @@ func (q *Queue) drain() error {
 		if err := f.Append(entries[:n]); err != nil {
 			return fmt.Errorf("consume queue: %w", err)
 		}
-		q.dropBuffered(n, message{offset + n/EntryBytes - 1, DecodeEntry(entries[n-EntryBytes:])})
-		offset, entries = offset+n/EntryBytes, entries[n:]
+		offset += n / EntryBytes
+		last := message{offset: offset - 1, entry: DecodeEntry(entries[n-EntryBytes:])}
+		q.dropBuffered(n, last)
+		entries = entries[n:]
 	}
 	return nil
 }
@@ -133,7 +137,9 @@ func (q *Queue) dropBuffered(n int64, last message) {
 	b := &q.buffer
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	b.entries, b.from, b.last = append([]byte(nil), b.entries[n:]...), b.from+n/EntryBytes, last
+	b.entries = append([]byte(nil), b.entries[n:]...) // a copy, so that the old array is freed
+	b.from += n / EntryBytes
+	b.last = last
 	q.opt.usage.bufferBytes.Add(-n)
 }
 
@@ -163,8 +169,9 @@ func appendTimes(f *segment.File, e Entry, n int64) error {
 	return f.Append(bytes.Repeat(b[:], int(n)))
 }
 
-// asTruncated reports a missing file as a truncated one, so that the queue is repaired. A full file,
-// or one of a buffered queue, has no descriptor that would keep it usable after it is removed.
+// asTruncated reports a missing file as a truncated one, so that the queue is repaired. A full
+// file, or one of a buffered queue, has no descriptor that would keep it usable after it is
+// removed.
 func asTruncated(err error) error {
 	if errors.Is(err, fs.ErrNotExist) {
 		return fmt.Errorf("%w: %w", segment.ErrTruncated, err)

@@ -192,7 +192,8 @@ func TestBuffered_ReplaceNeedsNoMappingAndIsSeenByPut(t *testing.T) {
 		t.Fatal(err)
 	}
 	maps := c.calls(mmaptest.OpMap)
-	if err := errors.Join(q.Replace(1, other), q.Put(1, other), q.Put(2, entryAt(5))); err != nil || c.calls(mmaptest.OpMap) != maps {
+	err := errors.Join(q.Replace(1, other), q.Put(1, other), q.Put(2, entryAt(5)))
+	if err != nil || c.calls(mmaptest.OpMap) != maps {
 		t.Errorf("got %v and %d new mappings", err, c.calls(mmaptest.OpMap)-maps)
 	}
 }

@@ -9,8 +9,8 @@ import (
 
 // A cursor reads the single entries that a search needs. It reads one page at a time with pread and
 // keeps the last one. A fault in a mapping would instead read the device's whole read-ahead window,
-// and block one of the Go scheduler's Ps meanwhile. If the number of mapped queues is not limited, a
-// cursor reads through the mapping, as RocketMQ does.
+// and block one of the Go scheduler's Ps meanwhile. If the number of mapped queues is not limited,
+// a cursor reads through the mapping, as RocketMQ does.
 type cursor struct {
 	q       *Queue
 	from    int64  // queue offset of the first entry in the page
@@ -28,7 +28,8 @@ func (q *Queue) cursor() *cursor {
 }
 
 func (c *cursor) close() {
-	c.q, c.entries = nil, nil
+	c.q = nil
+	c.entries = nil
 	cursors.Put(c)
 }
 
@@ -45,19 +46,30 @@ func (c *cursor) at(offset int64) (Entry, error) {
 	if f == nil {
 		return e, err
 	}
-	// Read the entries that lie entirely in the same page. The wanted one may cross its end.
 	pos := offset*EntryBytes - f.Base()
-	page := pos - pos%pageBytes
-	from := pos - (pos-page)/EntryBytes*EntryBytes
-	to := max(min(page+pageBytes, f.ReadPosition())/EntryBytes*EntryBytes, pos+EntryBytes)
-	from = max(from, to-pageBytes/EntryBytes*EntryBytes)
+	from, to := pageAround(pos, f.ReadPosition())
 	c.entries = nil
 	if err := readFile(f, c.room[:to-from], from); err != nil {
 		return Entry{}, err
 	}
-	c.from, c.entries = (f.Base()+from)/EntryBytes, c.room[:to-from]
+	c.from = (f.Base() + from) / EntryBytes
+	c.entries = c.room[:to-from]
 	return DecodeEntry(c.entries[pos-from:]), nil
 }
+
+// pageAround returns the byte range of the entries that lie entirely in the same page as the entry
+// at pos, and before fileEnd. It includes the entry at pos even if that crosses the end of the
+// page, and is never longer than a page.
+func pageAround(pos, fileEnd int64) (from, to int64) {
+	pageStart := pos - pos%pageBytes
+	pageEnd := min(pageStart+pageBytes, fileEnd)
+	from = pos - wholeEntries(pos-pageStart)
+	to = max(wholeEntries(pageEnd), pos+EntryBytes)
+	return max(from, to-wholeEntries(pageBytes)), to
+}
+
+// wholeEntries rounds a number of bytes down to a multiple of EntryBytes.
+func wholeEntries(bytes int64) int64 { return bytes / EntryBytes * EntryBytes }
 
 // readFile fills p from byte pos of f with pread. It returns ErrNotFound if the file is being
 // deleted or does not hold the range.

@@ -27,7 +27,8 @@ func (q *Queue) DeleteBefore(minPhysical int64, now time.Time) (deleted int, err
 			return 0, err
 		}
 	}
-	deleted, err = q.held.dropBelow(q.files, (q.min.Load()-1)*EntryBytes, now)
+	lastExpired := q.min.Load() - 1
+	deleted, err = q.held.dropBelow(q.files, lastExpired*EntryBytes, now)
 	if err == nil {
 		err = q.trim()
 	}
@@ -68,8 +69,9 @@ func (q *Queue) trim() error {
 func (q *Queue) Reap(now time.Time, force time.Duration) (held int, err error) {
 	held, err = q.held.reap(now, force)
 	if x := q.ext.open.Load(); x != nil {
-		n, failed := x.Reap(now, force)
-		held, err = held+n, errors.Join(err, failed)
+		extHeld, extErr := x.Reap(now, force)
+		held += extHeld
+		err = errors.Join(err, extErr)
 	}
 	return held, err
 }
@@ -90,7 +92,7 @@ func (h *heldFiles) count() int {
 // drop deletes f, which must be the first file of list, and reports whether it was removed from the
 // list. If f cannot be unlinked, it stays in the list but is unreadable, and the call may be
 // retried. Newer files are not deleted in the meantime. Other errors need no retry.
-func (h *heldFiles) drop(list *segment.Queue, f *segment.File, now time.Time) (off bool, err error) {
+func (h *heldFiles) drop(list *segment.Queue, f *segment.File, now time.Time) (removed bool, err error) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	if files := list.Files(); len(files) == 0 || files[0] != f {
@@ -115,8 +117,8 @@ func (h *heldFiles) dropBelow(list *segment.Queue, end int64, now time.Time) (de
 		if f.End() > end {
 			break
 		}
-		off, err := h.drop(list, f, now)
-		if off {
+		removed, err := h.drop(list, f, now)
+		if removed {
 			deleted++
 		}
 		if err != nil {
@@ -130,15 +132,16 @@ func (h *heldFiles) dropBelow(list *segment.Queue, end int64, now time.Time) (de
 func (h *heldFiles) dropAll(list *segment.Queue, now time.Time) error {
 	var errs []error
 	for _, f := range list.Files() {
-		off, err := h.drop(list, f, now)
+		removed, err := h.drop(list, f, now)
 		errs = append(errs, err)
-		if !off {
+		if !removed {
 			break
 		}
 	}
 	return errors.Join(errs...)
 }
 
+// reap implements [Queue.Reap] for these files.
 func (h *heldFiles) reap(now time.Time, force time.Duration) (held int, err error) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
@@ -154,10 +157,13 @@ func (h *heldFiles) reap(now time.Time, force time.Duration) (held int, err erro
 // removeEmpty durably removes a directory if it is empty.
 func removeEmpty(dir string, disk segment.Disk) error {
 	entries, err := fsutil.List(dir)
-	if err != nil && !errors.Is(err, os.ErrNotExist) {
+	if errors.Is(err, os.ErrNotExist) {
+		return nil
+	}
+	if err != nil {
 		return fmt.Errorf("list %s: %w", dir, err)
 	}
-	if err != nil || len(entries) > 0 {
+	if len(entries) > 0 {
 		return nil
 	}
 	if err := errors.Join(disk.Remove(dir), disk.SyncDir(filepath.Dir(dir))); err != nil {

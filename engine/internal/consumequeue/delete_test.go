@@ -31,14 +31,22 @@ func TestDeleteBefore_DeletesExpiredFilesExceptTheLast(t *testing.T) {
 		deleted, files int
 		min            int64
 	}{
-		{0, 0, 4, 0}, {400, 0, 4, 4}, {401, 0, 4, 5}, {500, 0, 4, 5}, {501, 1, 3, 6}, {1400, 2, 2, 14}, {1500, 2, 2, 15}, {9999, 3, 1, 17},
+		{0, 0, 4, 0},
+		{400, 0, 4, 4},
+		{401, 0, 4, 5},
+		{500, 0, 4, 5},
+		{501, 1, 3, 6},
+		{1400, 2, 2, 14},
+		{1500, 2, 2, 15},
+		{9999, 3, 1, 17},
 	} {
 		o, _ := onHeap(5)
 		q := openQueue(t, t.TempDir(), o)
 		put(t, q, 0, 17)
 		deleted, err := q.DeleteBefore(c.minPhysical, noon)
 		if err != nil || deleted != c.deleted || q.Files() != c.files || len(names(t, q.Dir())) != c.files {
-			t.Errorf("log starts at %d: %d deleted, %d left (%v); expected %d, %d", c.minPhysical, deleted, q.Files(), err, c.deleted, c.files)
+			t.Errorf("log starts at %d: %d deleted, %d left (%v); expected %d, %d",
+				c.minPhysical, deleted, q.Files(), err, c.deleted, c.files)
 		}
 		wantRange(t, q, c.min, 17)
 		put(t, q, 0, 20) // earlier entries were in deleted files

@@ -32,26 +32,41 @@ func (q *Queue) EndBelow(physical int64) int64 {
 	if e.End() <= physical {
 		return last + 1
 	}
+	if !q.prepareSearch(files, last) {
+		return 0
+	}
+	first := files[0].Base() / EntryBytes
+	return q.searchEndBelow(physical, first, last)
+}
+
+// prepareSearch opens the files up to the queue offset last, if a cursor needs that. It reports
+// whether they can be searched.
+func (q *Queue) prepareSearch(files []*segment.File, last int64) bool {
 	for _, f := range files {
 		if f.Base() > last*EntryBytes {
 			break
 		}
-		if f.Short() { // Use would extend the truncated file, but Open may still reject the store
-			return 0
+		if f.Short() { // opening would extend the truncated file, but Open may still reject the store
+			return false
 		}
 		if q.opt.limited() {
 			continue // the cursor needs no mapping
 		}
 		if err := f.EnsureOpen(); err != nil && !errors.Is(err, segment.ErrClosed) {
-			return 0
+			return false
 		}
 	}
-	first := files[0].Base() / EntryBytes
+	return true
+}
+
+// searchEndBelow finds the result of EndBelow among the queue offsets [first, last). The record of
+// the entry at last must end past the log offset physical.
+func (q *Queue) searchEndBelow(physical, first, last int64) int64 {
 	c := q.cursor()
 	defer c.close()
 	for at := last - 1; at >= max(first, last-recentEntries); at-- {
 		e, err := c.at(at)
-		if err != nil || !(message{at, e}).ok() {
+		if err != nil || !e.IsMessage() {
 			break
 		}
 		if e.End() <= physical {
@@ -60,13 +75,12 @@ func (q *Queue) EndBelow(physical int64) int64 {
 	}
 	// For the binary search, treat a pre-fill entry like the last message before it.
 	n := sort.Search(int(last-first), func(i int) bool {
-		e, err := c.at(first + int64(i))
-		if err != nil || !e.Valid() || e.IsPrefill() {
-			if _, e, ok = q.lastMessage(first + int64(i)); !ok {
-				return false
-			}
+		at := first + int64(i)
+		if e, err := c.at(at); err == nil && e.IsMessage() {
+			return e.End() > physical
 		}
-		return e.End() > physical
+		_, previous, ok := q.lastMessage(at)
+		return ok && previous.End() > physical
 	})
 	if before, _, ok := q.lastMessage(first + int64(n)); ok {
 		return before + 1

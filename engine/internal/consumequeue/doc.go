@@ -50,18 +50,18 @@
 //
 // # Mapped and buffered queues
 //
-// At most [Options].MaxMapped queues are mapped: they keep their files open, and Put stores into the
-// mapping. The others are buffered and hold no descriptor and no mapping:
+// At most [Options].MaxMapped queues are mapped: they keep their files open, and Put stores into
+// the mapping. The others are buffered and hold no descriptor and no mapping:
 //
 //	Put ─► buffer ─ pwrite ─► page cache ─ sync (one syncfs for very many) ─► disk
 //	         │                    │ pread
 //	         ▼                    ▼
 //	  tailing readers       other readers
 //
-// The [Flusher] writes a buffer when it has filled a page, and all buffers when it syncs all queues.
-// It also creates the directories and files. A crash loses the buffers, and recovery dispatches their
-// records again, as it does for unsynced entries after a power failure. Rare operations, such as
-// truncation, first write the buffer and then map the files for a moment.
+// The [Flusher] writes a buffer when it has filled a page, and all buffers when it syncs all
+// queues. It also creates the directories and files. A crash loses the buffers, and recovery
+// dispatches their records again, as it does for unsynced entries after a power failure. Rare
+// operations, such as truncation, first write the buffer and then map the files for a moment.
 //
 // A mapped queue that is idle becomes buffered, and a buffered queue in use takes the free place.
 //

@@ -37,6 +37,14 @@ func (e Entry) Valid() bool {
 // IsPrefill reports whether the entry is a placeholder that refers to no message.
 func (e Entry) IsPrefill() bool { return e == prefill }
 
+// IsMessage reports whether the entry refers to a record: it is valid and not a placeholder.
+func (e Entry) IsMessage() bool { return e.Valid() && !e.IsPrefill() }
+
+// SameRecord reports whether two entries are equal apart from their tags codes.
+func (e Entry) SameRecord(other Entry) bool {
+	return e.PhysicalOffset == other.PhysicalOffset && e.Size == other.Size
+}
+
 // EncodeEntry writes e to the first EntryBytes bytes of dst.
 func EncodeEntry(dst []byte, e Entry) {
 	_ = dst[EntryBytes-1]

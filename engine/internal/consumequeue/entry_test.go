@@ -42,7 +42,8 @@ func TestFormat_DocumentationMatchesConstants(t *testing.T) {
 			total, drawn = total+width, drawn+1
 		}
 		if drawn != len(c.fields) || total != c.total {
-			t.Errorf("%s: %d fields of %d bytes are drawn, coded %d of %d", c.file, drawn, total, len(c.fields), c.total)
+			t.Errorf("%s: %d fields of %d bytes are drawn, coded %d of %d",
+				c.file, drawn, total, len(c.fields), c.total)
 		}
 	}
 }
@@ -54,7 +55,12 @@ func TestEntry_MatchesTestVectors(t *testing.T) {
 		valid    bool
 		prefills bool
 	}{
-		{Entry{PhysicalOffset: 0x0102030405060708, Size: 0x090A0B0C, TagsCode: -2}, "01020304050607080" + "90a0b0cfffffffffffffffe", true, false},
+		{
+			Entry{PhysicalOffset: 0x0102030405060708, Size: 0x090A0B0C, TagsCode: -2},
+			"01020304050607080" + "90a0b0cfffffffffffffffe",
+			true,
+			false,
+		},
 		{prefill, "00000000000000007fffffff0000000000000000", true, true},
 		{Entry{}, "0000000000000000000000000000000000000000", false, false},
 		{Entry{PhysicalOffset: -1, Size: 1}, "ffffffffffffffff000000010000000000000000", false, false},

@@ -28,7 +28,8 @@ type ConflictError struct {
 }
 
 func (e *ConflictError) Error() string {
-	return fmt.Sprintf("put to consume queue %s at offset %d: the existing entry is %+v, expected %+v", e.Dir, e.QueueOffset, e.Have, e.Want)
+	return fmt.Sprintf("put to consume queue %s at offset %d: the existing entry is %+v, expected %+v",
+		e.Dir, e.QueueOffset, e.Have, e.Want)
 }
 
 // A GapError reports that the offset passed to Put is beyond the end of the queue.
@@ -39,7 +40,8 @@ type GapError struct {
 }
 
 func (e *GapError) Error() string {
-	return fmt.Sprintf("put to consume queue %s: the next offset is %d, but the entry is for offset %d", e.Dir, e.Max, e.QueueOffset)
+	return fmt.Sprintf("put to consume queue %s: the next offset is %d, but the entry is for offset %d",
+		e.Dir, e.Max, e.QueueOffset)
 }
 
 // ErrLost means that a queue entry that should exist reads as zeros. It must be rebuilt from the

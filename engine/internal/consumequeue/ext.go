@@ -31,8 +31,9 @@ type extFiles struct {
 // It scans the entries to find the end. A partly written entry hides the rest of its file, but not
 // the entries in later files.
 func openExtFiles(dir string, o Options) (*extFiles, error) {
-	if o.Files.FileBytes < extHeadBytes+extSpareBytes {
-		return nil, fmt.Errorf("the consume queue extension file size is %d bytes; it must be at least %d", o.Files.FileBytes, extHeadBytes+extSpareBytes)
+	if o.Files.FileBytes < MinExtFileBytes {
+		return nil, fmt.Errorf("the consume queue extension file size is %d bytes; it must be at least %d",
+			o.Files.FileBytes, MinExtFileBytes)
 	}
 	if o.Files.Transient != nil {
 		return nil, errors.New("consume queue extension files cannot use the transient buffer pool; Options.Files.Transient must be nil")
@@ -55,7 +56,7 @@ func openExtFiles(dir string, o Options) (*extFiles, error) {
 func (x *extFiles) recover() error {
 	files := x.files.Files()
 	if len(files) == 0 {
-		return x.truncate(0, false)
+		return x.truncate(0)
 	}
 	end := files[0].Base()
 	for i := len(files) - 1; i >= 0; i-- {
@@ -68,7 +69,10 @@ func (x *extFiles) recover() error {
 			break
 		}
 	}
-	if err := x.truncate(end, !x.opt.Clean); err != nil || x.opt.Clean {
+	if x.opt.Clean {
+		return x.truncate(end)
+	}
+	if err := x.truncateAndErase(end); err != nil {
 		return err
 	}
 	for _, f := range x.files.Files() {
@@ -96,15 +100,22 @@ func scanExt(f *segment.File) (end int64, err error) {
 	}
 }
 
-// truncate shortens the extension to end bytes and, if erase is true, durably zeroes the rest of
-// the last file.
-func (x *extFiles) truncate(end int64, erase bool) error {
+// truncate shortens the extension to end bytes.
+func (x *extFiles) truncate(end int64) error {
 	if err := x.files.Truncate(end); err != nil {
 		return err
 	}
 	x.end.Store(end)
-	if last := x.files.Last(); erase && last != nil {
-		return last.Erase(end-last.Base(), true, &x.opt.Files)
+	return nil
+}
+
+// truncateAndErase is like truncate, and also durably zeroes the rest of the last file.
+func (x *extFiles) truncateAndErase(end int64) error {
+	if err := x.truncate(end); err != nil {
+		return err
+	}
+	if last := x.files.Last(); last != nil {
+		return last.Erase(end-last.Base(), checkWholeRange, &x.opt.Files)
 	}
 	return nil
 }
@@ -113,9 +124,10 @@ func (x *extFiles) truncate(end int64, erase bool) error {
 // queue entry in place of the tags code. After an error the files are unchanged.
 func (x *extFiles) Put(e ExtEntry) (address int64, err error) {
 	size := e.size()
-	if size > MaxExtEntryBytes || size > x.opt.Files.FileBytes-extSpareBytes {
+	fileBytes := x.opt.Files.FileBytes
+	if size > MaxExtEntryBytes || size > fileBytes-extSpareBytes {
 		return 0, fmt.Errorf("%w: the filter has %d bytes, but at most %d fit in extension files of %d bytes",
-			errInvalid, len(e.Filter), min(maxFilterBytes, x.opt.Files.FileBytes-extSpareBytes-extHeadBytes), x.opt.Files.FileBytes)
+			errInvalid, len(e.Filter), min(maxFilterBytes, fileBytes-MinExtFileBytes), fileBytes)
 	}
 	x.mu.Lock()
 	defer x.mu.Unlock()
@@ -125,7 +137,8 @@ func (x *extFiles) Put(e ExtEntry) (address int64, err error) {
 	}
 	offset := f.Base() + f.Wrote()
 	if offset > maxExtOffset {
-		return 0, fmt.Errorf("%w: the extension files in %s have reached their maximum total size", errInvalid, x.files.Dir())
+		return 0, fmt.Errorf("%w: the extension files in %s have reached their maximum total size",
+			errInvalid, x.files.Dir())
 	}
 	if err := x.store(f, size, func(b []byte) { e.encode(b) }); err != nil {
 		return 0, err
@@ -150,8 +163,8 @@ func (x *extFiles) room(size int64) (*segment.File, error) {
 		return nil, fmt.Errorf("consume queue extension: %w", err)
 	}
 	if !last.Full() {
-		err := x.store(last, 2, func(b []byte) { binary.BigEndian.PutUint16(b, extEndMarker&0xFFFF) })
-		if err != nil {
+		encodeMarker := func(b []byte) { binary.BigEndian.PutUint16(b, extEndMarker&0xFFFF) }
+		if err := x.store(last, extEndMarkerBytes, encodeMarker); err != nil {
 			return nil, err
 		}
 		last.Seal()
@@ -166,7 +179,11 @@ func (x *extFiles) store(f *segment.File, n int64, encode func([]byte)) error {
 	if err != nil {
 		return err
 	}
-	if err := mmap.Guard(func() error { encode(b); return nil }); err != nil {
+	err = mmap.Guard(func() error {
+		encode(b)
+		return nil
+	})
+	if err != nil {
 		return fmt.Errorf("put to consume queue extension %s: %w", x.files.Dir(), errors.Join(err, f.DiagnoseFault(n)))
 	}
 	f.Publish(n)

@@ -26,8 +26,9 @@ const (
 	// MaxExtEntryBytes is the maximum size of an extension entry.
 	MaxExtEntryBytes = math.MaxInt16
 
-	extSpareBytes = 4
-	extEndMarker  = -1
+	extSpareBytes     = 4
+	extEndMarker      = -1
+	extEndMarkerBytes = 2
 
 	// maxFilterBytes is the maximum size of the filter bitmap in an extension entry.
 	maxFilterBytes = MaxExtEntryBytes - extHeadBytes
@@ -73,7 +74,9 @@ func extSizeAt(b []byte, left int64) (size int64, ok bool) {
 	}
 	size = int64(int16(binary.BigEndian.Uint16(b[atExtSize:])))
 	filter := int64(int16(binary.BigEndian.Uint16(b[atExtFilterLength:])))
-	return size, filter >= 0 && size == extHeadBytes+filter && size <= int64(len(b)) && size <= left-extSpareBytes
+	consistent := filter >= 0 && size == extHeadBytes+filter
+	fits := size <= int64(len(b)) && size <= left-extSpareBytes
+	return size, consistent && fits
 }
 
 // ExtOffset converts an extension address to a byte offset in the extension.

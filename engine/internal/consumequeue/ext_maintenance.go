@@ -22,14 +22,15 @@ func (x *extFiles) TruncateAfter(address int64) error {
 	if IsExtAddress(address) {
 		e, ok := x.Get(address, nil)
 		if !ok {
-			return fmt.Errorf("%w: no extension entry at offset %d of %s", ErrNotFound, ExtOffset(address), x.files.Dir())
+			return fmt.Errorf("%w: no extension entry at offset %d of %s",
+				ErrNotFound, ExtOffset(address), x.files.Dir())
 		}
 		end = ExtOffset(address) + e.size()
 	}
 	if end >= x.end.Load() {
 		return nil
 	}
-	if err := x.truncate(end, true); err != nil {
+	if err := x.truncateAndErase(end); err != nil {
 		return fmt.Errorf("truncate consume queue extension %s at byte %d: %w", x.files.Dir(), end, err)
 	}
 	return nil

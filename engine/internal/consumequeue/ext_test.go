@@ -35,7 +35,11 @@ func extOptions(fileBytes int64) Options {
 
 // extEntry returns test entry n, whose filter length depends on n.
 func extEntry(n int) ExtEntry {
-	return ExtEntry{TagsCode: int64(n) * 31, StoreTimestamp: 1_700_000_000_000 + int64(n), Filter: bytes.Repeat([]byte{byte(n)}, n%5*3)}
+	return ExtEntry{
+		TagsCode:       int64(n) * 31,
+		StoreTimestamp: 1_700_000_000_000 + int64(n),
+		Filter:         bytes.Repeat([]byte{byte(n)}, n%5*3),
+	}
 }
 
 // fillExt puts entries [0, n) and returns their addresses.
@@ -64,7 +68,9 @@ func wantExt(t testing.TB, x *extFiles, addresses []int64, from, to int) {
 		if ok != (i >= from && i < to) {
 			t.Fatalf("entry %d of [%d, %d): found %v", i, from, to, ok)
 		}
-		if ok && (u.TagsCode != want.TagsCode || u.StoreTimestamp != want.StoreTimestamp || !bytes.Equal(u.Filter, want.Filter)) {
+		same := u.TagsCode == want.TagsCode && u.StoreTimestamp == want.StoreTimestamp &&
+			bytes.Equal(u.Filter, want.Filter)
+		if ok && !same {
 			t.Fatalf("entry %d: %+v, expected %+v", i, u, want)
 		}
 	}
@@ -73,7 +79,12 @@ func wantExt(t testing.TB, x *extFiles, addresses []int64, from, to int) {
 func TestExt_FileFormat(t *testing.T) {
 	dir := t.TempDir()
 	x := openExt(t, dir, extOptions(60))
-	for i, u := range []ExtEntry{{TagsCode: -2, StoreTimestamp: 3, Filter: []byte{0xAA, 0xBB}}, {TagsCode: 5}, {TagsCode: 6}} {
+	entries := []ExtEntry{
+		{TagsCode: -2, StoreTimestamp: 3, Filter: []byte{0xAA, 0xBB}},
+		{TagsCode: 5},
+		{TagsCode: 6},
+	}
+	for i, u := range entries {
 		address, err := x.Put(u)
 		if want := []int64{0, 22, 60}[i]; err != nil || ExtOffset(address) != want {
 			t.Fatalf("entry %d at %d, %v; expected %d", i, ExtOffset(address), err, want)
@@ -206,7 +217,8 @@ func TestExt_TruncateAfterRemovesLaterEntries(t *testing.T) {
 			wantExt(t, x, addresses, 0, keep)
 			if keep < 12 {
 				if again, err := x.Put(extEntry(keep)); err != nil || again > addresses[keep] {
-					t.Errorf("next entry goes to %d (%v), expected at most %d", ExtOffset(again), err, ExtOffset(addresses[keep]))
+					t.Errorf("next entry goes to %d (%v), expected at most %d",
+						ExtOffset(again), err, ExtOffset(addresses[keep]))
 				}
 			}
 		})

@@ -64,7 +64,8 @@ func TestFirstUse_MapsEachFileOnce(t *testing.T) {
 					}
 				},
 				func() {
-					if at := searched(t, q, entryAt(9).PhysicalOffset, Lower, func(u Entry) (int64, bool) { return u.PhysicalOffset, true }); at != 9 {
+					storeTime := func(u Entry) (int64, bool) { return u.PhysicalOffset, true }
+					if at := searched(t, q, entryAt(9).PhysicalOffset, Lower, storeTime); at != 9 {
 						t.Errorf("search: %d", at)
 					}
 				},
@@ -107,7 +108,8 @@ func TestFirstUse_CanBeRetried(t *testing.T) {
 		"min":     func(q *Queue) error { _, err := q.CorrectMin(entryAt(5).PhysicalOffset); return err },
 		"delete":  func(q *Queue) error { _, err := q.DeleteBefore(entryAt(9).PhysicalOffset, noon); return err },
 		"time": func(q *Queue) error {
-			_, err := q.SearchByTime(TimeSearch{Ms: 5, StoreTime: func(_ int64, u Entry) (int64, error) { return u.TagsCode, nil }})
+			storeTime := func(_ int64, u Entry) (int64, error) { return u.TagsCode, nil }
+			_, err := q.SearchByTime(TimeSearch{Ms: 5, StoreTime: storeTime})
 			return err
 		},
 		"addresses":   func(q *Queue) error { _, _, _, err := q.addressBounds(); return err },
@@ -170,7 +172,8 @@ func TestOpen_DropsATruncatedEntry(t *testing.T) {
 		for _, file := range []int64{0, 2} {
 			for left := range int64(EntryBytes) {
 				dir := writeFiles(t, 4, 0, 3, entriesOf(0, 12))
-				if err := os.Truncate(filepath.Join(dir, segment.FileName(file*4*EntryBytes)), 2*EntryBytes+left); err != nil {
+				path := filepath.Join(dir, segment.FileName(file*4*EntryBytes))
+				if err := os.Truncate(path, 2*EntryBytes+left); err != nil {
 					t.Fatal(err)
 				}
 				o, _ := onHeap(4)
@@ -199,7 +202,8 @@ func TestRepair_RebuildsATruncatedEntry(t *testing.T) {
 			}
 		}
 		if from := inspection.ReplayFrom(); from != entryAt(1).End() {
-			t.Errorf("%d bytes of the entry are left: rebuilding from log offset %d, want %d", left, from, entryAt(1).End())
+			t.Errorf("%d bytes of the entry are left: rebuilding from log offset %d, want %d",
+				left, from, entryAt(1).End())
 		}
 		if err := q.Replace(2, entryAt(2)); err != nil {
 			t.Fatal(err)
@@ -222,7 +226,9 @@ func TestCachedEnds_NeedNoOpenFile(t *testing.T) {
 				q := unused(t, writeFiles(t, 4, 0, int(files), entries), o)
 				before := mappings(heap)
 				at, u, ok := q.LastEntry()
-				if q.Min() != lead || q.Max() != end || q.MaxPhysical() != entryAt(end-1).End() || !ok || at != end-1 || u != entryAt(end-1) {
+				boundsRight := q.Min() == lead && q.Max() == end && q.MaxPhysical() == entryAt(end-1).End()
+				lastRight := ok && at == end-1 && u == entryAt(end-1)
+				if !boundsRight || !lastRight {
 					t.Errorf("[%d, %d) up to %d, last %d %+v %v", q.Min(), q.Max(), q.MaxPhysical(), at, u, ok)
 				}
 				if got := q.EndBelow(entryAt(end).End()); got != end {

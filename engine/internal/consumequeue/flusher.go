@@ -25,7 +25,7 @@ type FlusherOptions struct {
 	// Synced is called after all queues have been synced, when [Flusher.Durable] has a new value.
 	Synced func()
 	// Truncated is called for each queue in which another process has truncated a file.
-	Truncated func(e NamedQueue, err error)
+	Truncated func(q NamedQueue, err error)
 }
 
 // Dispatched describes how much of the commit log has been dispatched to the consume queues.
@@ -82,10 +82,11 @@ func NewFlusher(t *Table, o FlusherOptions) *Flusher {
 func (f *Flusher) Step(now time.Time) (_ int, err error) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	t, d := f.table, f.opt.Dispatched()
-	advanced := d.Offset/f.opt.LogFileBytes != f.offset/f.opt.LogFileBytes && len(t.All()) <= minWorkers
-	if now.Sub(f.lastFull) >= f.opt.Interval || advanced || t.opt.usage.bufferBytes.Load() >= tableBufferBytes || d.Deletions != f.deletions {
-		f.lastFull, f.deletions = now, d.Deletions
+	t := f.table
+	d := f.opt.Dispatched()
+	if f.fullSyncDue(d, now) {
+		f.lastFull = now
+		f.deletions = d.Deletions
 		err = f.syncAll()
 	} else {
 		_, err = t.Sync(flushLeastPages, f.opt.Truncated)
@@ -102,6 +103,18 @@ func (f *Flusher) Step(now time.Time) (_ int, err error) {
 	return 0, err
 }
 
+// fullSyncDue reports whether Step must sync all queues. The caller holds mu.
+func (f *Flusher) fullSyncDue(d Dispatched, now time.Time) bool {
+	newLogFile := d.Offset/f.opt.LogFileBytes != f.offset/f.opt.LogFileBytes
+	if newLogFile && len(f.table.All()) <= minWorkers {
+		return true
+	}
+	intervalElapsed := now.Sub(f.lastFull) >= f.opt.Interval
+	buffersFull := f.table.opt.usage.bufferBytes.Load() >= tableBufferBytes
+	topicDeleted := d.Deletions != f.deletions
+	return intervalElapsed || buffersFull || topicDeleted
+}
+
 // SyncAll syncs all queues, which makes the entries of all records dispatched before the call
 // durable. It then updates the value that [Flusher.Durable] returns.
 func (f *Flusher) SyncAll() error {
@@ -113,7 +126,7 @@ func (f *Flusher) SyncAll() error {
 func (f *Flusher) syncAll() error {
 	d := f.opt.Dispatched()
 	f.offset = d.Offset
-	if _, err := f.table.Sync(0, f.opt.Truncated); err != nil {
+	if _, err := f.table.Sync(Everything, f.opt.Truncated); err != nil {
 		return err
 	}
 	f.durable.Store(&DurableEntries{Offset: d.Offset, StoreMs: d.StoreMs, Sum: f.table.Sum(d.Offset)})

@@ -65,7 +65,7 @@ func FuzzRecover(f *testing.F) {
 	}
 	f.Fuzz(func(t *testing.T, perFile, firstFile byte, clean bool, content []byte) {
 		if perFile == 0 || len(content) > 4000 {
-			t.Skip()
+			t.Skip("the file size is zero, or the input is too long")
 		}
 		o := onDisk(int64(perFile))
 		files := unsynced()
@@ -110,7 +110,8 @@ func FuzzRecover(f *testing.F) {
 				t.Fatal(err)
 			}
 			if q.Min() != lo || q.Max() != hi || q.MaxPhysical() != physical {
-				t.Fatalf("again: [%d, %d) to %d, was [%d, %d) to %d", q.Min(), q.Max(), q.MaxPhysical(), lo, hi, physical)
+				t.Fatalf("again: [%d, %d) to %d, was [%d, %d) to %d",
+					q.Min(), q.Max(), q.MaxPhysical(), lo, hi, physical)
 			}
 			check(t, q)
 		}
@@ -168,7 +169,7 @@ func FuzzExtRecover(f *testing.F) {
 		files := unsynced()
 		o.Files.Disk, o.Files.Mapper, o.Clean = files, files, false
 		if len(content) > 4000 {
-			t.Skip()
+			t.Skip("the input is too long")
 		}
 		dir := t.TempDir()
 		for base := int64(0); len(content) > 0; base += o.Files.FileBytes {
@@ -196,7 +197,8 @@ func FuzzExtRecover(f *testing.F) {
 		if err != nil || ExtOffset(address) < end {
 			t.Fatalf("put at %d, end %d: %v", ExtOffset(address), end, err)
 		}
-		if got, ok := x.Get(address, nil); !ok || got.TagsCode != want.TagsCode || got.StoreTimestamp != want.StoreTimestamp {
+		got, ok := x.Get(address, nil)
+		if !ok || got.TagsCode != want.TagsCode || got.StoreTimestamp != want.StoreTimestamp {
 			t.Fatalf("%+v, %v", got, ok)
 		}
 		if err := x.TruncateAfter(address); err != nil {
@@ -208,7 +210,16 @@ func FuzzExtRecover(f *testing.F) {
 // Any bytes must decode to an entry that encodes to the same bytes. A valid entry's end must not
 // overflow, and an extension address must map to a valid offset.
 func FuzzEntry(f *testing.F) {
-	for _, u := range []Entry{{}, prefill, entryAt(3), {PhysicalOffset: -1, Size: 1}, {PhysicalOffset: 1<<63 - 1, Size: 1}, {TagsCode: extAddress(0), Size: 1}, {TagsCode: -1 << 63, Size: 1}} {
+	seeds := []Entry{
+		{},
+		prefill,
+		entryAt(3),
+		{PhysicalOffset: -1, Size: 1},
+		{PhysicalOffset: 1<<63 - 1, Size: 1},
+		{TagsCode: extAddress(0), Size: 1},
+		{TagsCode: -1 << 63, Size: 1},
+	}
+	for _, u := range seeds {
 		b := make([]byte, EntryBytes)
 		EncodeEntry(b, u)
 		f.Add(b)

@@ -175,7 +175,8 @@ func TestGolden_MaxPhysicalMatchesRocketMQ(t *testing.T) {
 				}
 				compared++
 				if fmt.Sprint(q.MaxPhysical()) != string(want.LastOffset) {
-					t.Errorf("queue %s/%d: last record ends at %d, expected %s", want.Topic, want.QueueID, q.MaxPhysical(), want.LastOffset)
+					t.Errorf("queue %s/%d: last record ends at %d, expected %s",
+						want.Topic, want.QueueID, q.MaxPhysical(), want.LastOffset)
 				}
 			}
 			if compared < 5 {
@@ -198,7 +199,8 @@ func TestGolden_QueuesAreRewrittenIdentically(t *testing.T) {
 					continue
 				}
 				q := create(t, table, want.Topic, want.QueueID)
-				if err := q.Put(want.At, Entry{PhysicalOffset: want.PhysOffset, Size: want.Size, TagsCode: want.TagsCode}); err != nil {
+				entry := Entry{PhysicalOffset: want.PhysOffset, Size: want.Size, TagsCode: want.TagsCode}
+				if err := q.Put(want.At, entry); err != nil {
 					t.Fatal(err)
 				}
 			}
@@ -258,9 +260,11 @@ func TestGolden_SearchByTimeMatchesRocketMQ(t *testing.T) {
 				if want.Type != "byTime" || q == nil {
 					continue
 				}
-				lower, upper := searched(t, q, want.Timestamp, Lower, log.of), searched(t, q, want.Timestamp, Upper, log.of)
+				lower := searched(t, q, want.Timestamp, Lower, log.of)
+				upper := searched(t, q, want.Timestamp, Upper, log.of)
 				if lower < q.Min() || lower > q.Max() || upper < q.Min() || upper > q.Max() {
-					t.Errorf("%s/%d at %d: %d and %d, queue is [%d, %d)", want.Topic, want.QueueID, want.Timestamp, lower, upper, q.Min(), q.Max())
+					t.Errorf("%s/%d at %d: %d and %d, queue is [%d, %d)",
+						want.Topic, want.QueueID, want.Timestamp, lower, upper, q.Min(), q.Max())
 				}
 				if u, ok := q.Read(lower); !ok || log[u.PhysicalOffset] != want.Timestamp {
 					continue
@@ -270,7 +274,8 @@ func TestGolden_SearchByTimeMatchesRocketMQ(t *testing.T) {
 				}
 				exact++
 				if want.Offset < lower || want.Offset > upper {
-					t.Errorf("%s/%d at %d: Java %d, ours %d to %d", want.Topic, want.QueueID, want.Timestamp, want.Offset, lower, upper)
+					t.Errorf("%s/%d at %d: Java %d, ours %d to %d",
+						want.Topic, want.QueueID, want.Timestamp, want.Offset, lower, upper)
 				}
 			}
 			if exact < 10 {

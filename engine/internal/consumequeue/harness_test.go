@@ -171,12 +171,13 @@ func corrected(t testing.TB, q *Queue, minPhysical int64) int64 {
 // searched calls SearchByTime and expects it to succeed.
 func searched(t testing.TB, q *Queue, timeMs int64, bound Bound, storeTime func(Entry) (int64, bool)) int64 {
 	t.Helper()
-	offset, err := q.SearchByTime(TimeSearch{Ms: timeMs, Bound: bound, StoreTime: func(_ int64, u Entry) (int64, error) {
+	timeOf := func(_ int64, u Entry) (int64, error) {
 		if ms, ok := storeTime(u); ok {
 			return ms, nil
 		}
 		return 0, ErrNotFound
-	}})
+	}
+	offset, err := q.SearchByTime(TimeSearch{Ms: timeMs, Bound: bound, StoreTime: timeOf})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -16,8 +16,8 @@ const (
 )
 
 // An Inspection prepares a queue for rebuilding after a write has failed, or another process has
-// truncated or removed its files. It restores the files to full length, so that lost entries read as
-// zeros, and then finds those entries. The queue's end offset does not change.
+// truncated or removed its files. It restores the files to full length, so that lost entries read
+// as zeros, and then finds those entries. The queue's end offset does not change.
 //
 // It works in short steps, because a queue may have billions of entries. Only the goroutine that
 // writes to the queue may use it.
@@ -33,15 +33,16 @@ func (q *Queue) Inspect() *Inspection {
 	return &Inspection{queue: q, unread: []Hole{{0, q.Max()}}}
 }
 
-// Restart prepares another attempt. Entries that were found intact are not read again, unless a file
-// has been truncated or removed since.
+// Restart prepares another attempt. Entries that were found intact are not read again, unless a
+// file has been truncated or removed since.
 func (in *Inspection) Restart() {
 	in.restored = 0
 	in.unread = slices.Concat(in.holes, in.unread)
 	in.holes = nil
 }
 
-// Step restores one file or reads a few thousand entries. It reports whether the inspection is done.
+// Step restores one file or reads a few thousand entries. It reports whether the inspection is
+// done.
 func (in *Inspection) Step() (done bool, err error) {
 	files := in.queue.files.Files()
 	next := sort.Search(len(files), func(i int) bool { return files[i].End() > in.restored })
@@ -51,7 +52,8 @@ func (in *Inspection) Step() (done bool, err error) {
 	case len(in.unread) > 0:
 		err = in.scan()
 	default:
-		done, err = true, fsutil.MkdirAll(in.queue.dir) // a queue without files needs it too
+		err = fsutil.MkdirAll(in.queue.dir) // a queue without files needs it too
+		done = true
 	}
 	if err != nil {
 		return false, fmt.Errorf("repair consume queue %s: %w", in.queue.dir, err)
@@ -103,10 +105,8 @@ func (in *Inspection) scan() error {
 // firstPiece returns the first unexpired entries of ranges[0] that lie in one file. It takes
 // limit entries, or up to twice as many rather than leave a remainder too short for read-ahead.
 func (in *Inspection) firstPiece(ranges []Hole, limit int64) Hole {
-	perFile := in.queue.opt.Files.FileBytes / EntryBytes
 	from := max(ranges[0].From, in.queue.Min())
-	fileEnd := from - from%perFile + perFile
-	to := min(ranges[0].To, fileEnd)
+	to := min(ranges[0].To, in.queue.fileEnd(from))
 	if to-from >= 2*limit {
 		to = from + limit
 	}

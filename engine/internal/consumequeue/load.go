@@ -26,7 +26,9 @@ func LoadTable(root string, o Options) (*Table, error) {
 	if err := o.check(); err != nil {
 		return nil, err
 	}
-	o.Files.Lazy, o.Files.EntryBytes, o.usage = true, EntryBytes, new(usage)
+	o.Files.Lazy = true
+	o.Files.EntryBytes = EntryBytes
+	o.usage = new(usage)
 	t := &Table{root: root, opt: &o, queues: make(map[string]map[int32]*Queue), removals: make(map[string]*removal)}
 	found, err := list(root, o.Logger)
 	if err != nil {
@@ -43,19 +45,19 @@ func LoadTable(root string, o Options) (*Table, error) {
 		progress(1)
 		return err
 	})
-	for _, e := range found {
-		switch {
-		case e.Queue == nil:
-		case err != nil:
-			e.Close()
-		default:
-			t.insert(e)
-		}
-	}
 	if err != nil {
+		for _, q := range found {
+			if q.Queue != nil {
+				q.Close()
+			}
+		}
 		return nil, err
 	}
-	t.sorted, t.added = found, nil
+	for _, q := range found {
+		t.insert(q)
+	}
+	t.sorted = found
+	t.added = nil
 	return t, nil
 }
 
@@ -69,15 +71,27 @@ func LoadTable(root string, o Options) (*Table, error) {
 // A queue that was created with its first message exactly on a file boundary is a rare false
 // positive. It is rebuilt at every startup until that message expires.
 func (t *Table) DiscardIncomplete(minPhysical int64) (lost bool) {
-	for _, e := range t.All() {
-		files, first := e.files.Files(), e.buffer.first
-		if len(files) == 0 || files[0].Base() == 0 || !first.ok() || first.offset*EntryBytes != files[0].Base() || first.entry.PhysicalOffset < minPhysical {
+	for _, q := range t.All() {
+		if !q.lostOldestFiles(minPhysical) {
 			continue
 		}
-		t.opt.Logger.Warn("the oldest files of a consume queue are missing; rebuilding the queue from the commit log", "queue", e.dir, "firstFile", files[0].Path())
-		e.discard, lost = true, true
+		t.opt.Logger.Warn("the oldest files of a consume queue are missing; rebuilding the queue from the commit log",
+			"queue", q.dir, "firstFile", q.files.Files()[0].Path())
+		q.Discard()
+		lost = true
 	}
 	return lost
+}
+
+// lostOldestFiles reports whether a loaded queue starts after offset 0 with an unexpired message.
+func (q *Queue) lostOldestFiles(minPhysical int64) bool {
+	files := q.files.Files()
+	if len(files) == 0 || files[0].Base() == 0 {
+		return false
+	}
+	first := q.buffer.first
+	startsWithMessage := first.ok() && first.offset*EntryBytes == files[0].Base()
+	return startsWithMessage && first.entry.PhysicalOffset >= minPhysical
 }
 
 // Settle makes the loaded queues writable by durably truncating each one at its end. It creates the
@@ -126,7 +140,8 @@ func listTopic(root string, topic os.DirEntry, logger *slog.Logger) (found []Nam
 	for _, e := range entries {
 		id, ok := ParseID(e.Name())
 		if !ok || !e.IsDir() {
-			logger.Warn("ignoring a file or directory whose name is not a consume queue id", "path", filepath.Join(dir, e.Name()))
+			logger.Warn("ignoring a file or directory whose name is not a consume queue id",
+				"path", filepath.Join(dir, e.Name()))
 			continue
 		}
 		found = append(found, NamedQueue{Topic: topic.Name(), ID: id})
@@ -159,19 +174,25 @@ func eachParallel[T any](items []T, f func(*T) error) error {
 func eachWith[T any](workers int, items []T, f func(*T) error) error {
 	errs := make([]error, len(items))
 	var next atomic.Int64
+	work := func() {
+		for {
+			i := int(next.Add(1)) - 1
+			if i >= len(items) {
+				return
+			}
+			errs[i] = f(&items[i])
+		}
+	}
 	var group sync.WaitGroup
 	for n := range min(workers, len(items)) {
-		if n > 0 {
+		if n > 0 { // the first worker is always allowed
+			inProcess := process.workers.Add(1)
 			defer process.workers.Add(-1)
-			if process.workers.Add(1) > int64(fsutil.DescriptorLimit()/descriptorsPerWorker) {
+			if inProcess > int64(fsutil.DescriptorLimit()/descriptorsPerWorker) {
 				break
 			}
 		}
-		group.Go(func() {
-			for i := int(next.Add(1)) - 1; i < len(items); i = int(next.Add(1)) - 1 {
-				errs[i] = f(&items[i])
-			}
-		})
+		group.Go(work)
 	}
 	group.Wait()
 	return errors.Join(errs...)

@@ -215,7 +215,8 @@ func TestQueue_MatchesModel(t *testing.T) {
 				m.raise(to)
 				m.first += int64(deleted) * m.perFile
 				if m.first > m.min || m.first+m.perFile < m.min && m.first+m.perFile < m.max {
-					rt.Fatalf("%d files deleted: the first starts at %d, min is %d of %d", deleted, m.first, m.min, m.max)
+					rt.Fatalf("%d files deleted: the first starts at %d, min is %d of %d",
+						deleted, m.first, m.min, m.max)
 				}
 				for n := range m.entries {
 					if n < m.first {

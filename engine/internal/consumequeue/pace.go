@@ -1,11 +1,12 @@
 package consumequeue
 
 import (
-	"commitlab/engine/fsutil"
 	"errors"
 	"slices"
 	"sync/atomic"
 	"time"
+
+	"commitlab/engine/fsutil"
 )
 
 // These constants determine SyncDistance. A sync of all queues costs at least one request and one
@@ -26,6 +27,13 @@ func (t *Table) SyncDistance() int64 {
 	return min(queues*logBytesPerQueue, mostLogBytes) + queues*leastLogBytesPerQueue
 }
 
+// pacingDeadline returns the log offset at which paced work that starts now must stop waiting: the
+// current end of the log plus an eighth of SyncDistance.
+func (t *Table) pacingDeadline() int64 { return t.logEnd() + t.SyncDistance()/8 }
+
+// mayPace reports whether the store is still in service and the log has not reached the deadline.
+func (t *Table) mayPace(deadline int64) bool { return t.paced.Load() && t.logEnd() < deadline }
+
 // These are the limits of the number of queues that syncPaced syncs at once.
 const (
 	leastBatch = 4
@@ -39,15 +47,19 @@ const (
 func (t *Table) syncPaced(queues []*NamedQueue, sync func(**NamedQueue) error) error {
 	var errs []error
 	if len(queues) > leastBatch && t.paced.Load() {
-		began, bytesPerQueue := t.logEnd(), t.SyncDistance()/int64(len(queues))
-		for done := 0; len(queues) > 0 && t.paced.Load(); {
-			due := (t.logEnd() - began) / max(bytesPerQueue, 1)
-			n := min(max(int(due)-done, leastBatch), mostBatch, len(queues))
+		logStart := t.logEnd()
+		bytesPerQueue := max(t.SyncDistance()/int64(len(queues)), 1)
+		done := 0
+		for len(queues) > 0 && t.paced.Load() {
+			due := int((t.logEnd() - logStart) / bytesPerQueue)
+			n := min(max(due-done, leastBatch), mostBatch, len(queues))
 			errs = append(errs, eachWith(n, queues[:n], sync))
-			queues, done = queues[n:], done+n
+			queues = queues[n:]
+			done += n
 		}
 	}
-	return errors.Join(append(errs, eachParallel(queues, sync))...)
+	errs = append(errs, eachParallel(queues, sync))
+	return errors.Join(errs...)
 }
 
 // mostWriteBackTime ends writeBack if the log does not grow, as while puts wait for the checkpoint.
@@ -64,10 +76,10 @@ func (t *Table) writeBack(queues []*NamedQueue) {
 	if !managesPageCache || len(queues) <= leastBatch || !t.paced.Load() {
 		return
 	}
-	deadline := t.logEnd() + t.SyncDistance()/8
+	deadline := t.pacingDeadline()
 	began := time.Now()
 	for batch := range slices.Chunk(queues, leastBatch) {
-		if !t.paced.Load() || t.logEnd() >= deadline || time.Since(began) > mostWriteBackTime {
+		if !t.mayPace(deadline) || time.Since(began) > mostWriteBackTime {
 			return
 		}
 		_ = eachWith(len(batch), batch, func(q **NamedQueue) error { // the sync reports any write error
@@ -102,13 +114,15 @@ func eachPaced[T any](t *Table, items []T, f func(*T) error) error {
 		return nil
 	}
 	if len(items) > 0 && t.paced.Load() && t.opt.usage.buffered.Load() > 0 {
-		deadline := t.logEnd() + t.SyncDistance()/8
-		for began := time.Now(); len(items) > 0 && t.paced.Load() && t.logEnd() < deadline; items = items[1:] {
+		deadline := t.pacingDeadline()
+		began := time.Now()
+		for len(items) > 0 && t.mayPace(deadline) {
 			if time.Since(began) >= paceSlice {
 				time.Sleep(paceSlice)
 				began = time.Now()
 			}
 			do(&items[0])
+			items = items[1:]
 		}
 	}
 	eachParallel(items, do)

@@ -50,7 +50,8 @@ func TestFlusher_SyncsInBatchesThatFollowTheLog(t *testing.T) {
 		c.step(2)
 		c.logEnd()
 		if seen-first != queues || c.calls(mmaptest.OpSyncFS) != 1 || largest != want.largest {
-			t.Errorf("%s: %d syncs, at most %d at once, and %d of the file system", name, seen-first, largest, c.calls(mmaptest.OpSyncFS))
+			t.Errorf("%s: %d syncs, at most %d at once, and %d of the file system",
+				name, seen-first, largest, c.calls(mmaptest.OpSyncFS))
 		}
 	}
 }

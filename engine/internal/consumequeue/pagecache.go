@@ -15,7 +15,7 @@ func (q *Queue) dropOld(synced int64) {
 	if q.opt.CachedLogBytes == 0 || synced == 0 || q.buffered.Load() {
 		return
 	}
-	if q.dropped == 0 {
+	if q.dropped == 0 { // the first call
 		q.dropped = max(q.Max()*EntryBytes-synced, 1)
 	}
 	for {
@@ -24,10 +24,12 @@ func (q *Queue) dropOld(synced int64) {
 		if f == nil {
 			return
 		}
-		from := (q.dropped - f.Base()) &^ (dropBytes - 1)
+		from := (q.dropped - f.Base()) / dropBytes * dropBytes
 		to := min(from+dropBytes, f.Size())
-		e, ok := q.Read(max((f.Base()+to+dropBytes)/EntryBytes, q.Min()))
-		if !ok || q.MaxPhysical()-e.PhysicalOffset <= q.opt.CachedLogBytes || f.Flushed() < to {
+		// The range is dropped only if the dropBytes after it are old too.
+		later, ok := q.Read(max((f.Base()+to+dropBytes)/EntryBytes, q.Min()))
+		old := ok && q.MaxPhysical()-later.PhysicalOffset > q.opt.CachedLogBytes
+		if !old || f.Flushed() < to {
 			return
 		}
 		if f.Opened() {

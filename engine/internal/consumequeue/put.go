@@ -19,7 +19,7 @@ func (q *Queue) Put(offset int64, e Entry) error { return q.put(offset, e, nil) 
 
 // put implements Put and, if ext is not nil, PutExtended.
 func (q *Queue) put(offset int64, e Entry, ext *ExtEntry) error {
-	if !e.Valid() || e.IsPrefill() || offset < 0 || offset > maxQueueOffset {
+	if !e.IsMessage() || offset < 0 || offset > maxQueueOffset {
 		return fmt.Errorf("%w: cannot put the entry %+v at queue offset %d in %s", errInvalid, e, offset, q.dir)
 	}
 	q.putMu.Lock()
@@ -27,13 +27,13 @@ func (q *Queue) put(offset int64, e Entry, ext *ExtEntry) error {
 	if q.closed {
 		return ErrClosed
 	}
-	if next := q.max.Load(); offset != next {
-		switch {
-		case offset < next:
-			return q.compare(offset, e, ext)
-		case q.maxPhysical.Load() > 0:
-			return &GapError{Dir: q.dir, QueueOffset: offset, Max: next}
-		}
+	next := q.max.Load()
+	switch {
+	case offset < next:
+		return q.compare(offset, e, ext)
+	case offset > next && q.maxPhysical.Load() > 0:
+		return &GapError{Dir: q.dir, QueueOffset: offset, Max: next}
+	case offset > next: // an empty queue starts at any offset
 		q.writeMu.Lock()
 		err := q.reset(offset)
 		q.writeMu.Unlock()
@@ -82,17 +82,26 @@ func (q *Queue) compare(offset int64, e Entry, ext *ExtEntry) error {
 		return fmt.Errorf("consume queue %s: read the existing entry at offset %d: %w", q.dir, offset, err)
 	case have == e:
 		return nil
-	case have.PhysicalOffset != e.PhysicalOffset || have.Size != e.Size || !IsExtAddress(have.TagsCode):
-	case ext == nil:
-		if !q.isTorn(offset, have.TagsCode) {
-			return nil
-		}
-	default:
-		if x, ok := q.Extended(have.TagsCode); !ok || x.TagsCode == ext.TagsCode && x.StoreTimestamp == ext.StoreTimestamp {
-			return nil
-		}
+	case have.SameRecord(e) && q.isAddressOf(offset, have.TagsCode, ext):
+		return nil
 	}
 	return &ConflictError{Dir: q.dir, QueueOffset: offset, Have: have, Want: e}
+}
+
+// isAddressOf reports whether the tags code of the entry at a queue offset is an acceptable address
+// for the extension entry want. If want is nil, any completely written address is acceptable.
+func (q *Queue) isAddressOf(offset, tagsCode int64, want *ExtEntry) bool {
+	if !IsExtAddress(tagsCode) {
+		return false
+	}
+	if want == nil {
+		return !q.isTorn(offset, tagsCode)
+	}
+	have, ok := q.Extended(tagsCode)
+	if !ok {
+		return true // losing an extension entry is harmless
+	}
+	return have.TagsCode == want.TagsCode && have.StoreTimestamp == want.StoreTimestamp
 }
 
 // readAheadEntries is the number of entries that a buffered queue reads at once for compare. It is
@@ -107,14 +116,16 @@ func (q *Queue) existing(offset int64) (Entry, error) {
 		if !q.buffered.Load() || end == offset+1 {
 			return q.at(offset)
 		}
-		read, err := q.spanOf(offset, end, true)
+		read, err := q.spanOf(offset, end, asCopy)
 		if err != nil || read.Len() == 0 {
 			return q.at(offset)
 		}
 		q.ahead = &readAhead{offset, read.view.Bytes()} // a copy, which needs no release
 	}
 	e := DecodeEntry(q.ahead.entries)
-	if *q.ahead = (readAhead{offset + 1, q.ahead.entries[EntryBytes:]}); len(q.ahead.entries) == 0 {
+	q.ahead.from++
+	q.ahead.entries = q.ahead.entries[EntryBytes:]
+	if len(q.ahead.entries) == 0 {
 		q.ahead = nil
 	}
 	return e, nil
@@ -150,8 +161,10 @@ func (q *Queue) Skip(offset int64) error {
 		return err
 	}
 	next := q.max.Load()
-	if perFile := q.opt.Files.FileBytes / EntryBytes; offset < next || offset-next > perFile || offset > maxQueueOffset {
-		return fmt.Errorf("%w: cannot skip to queue offset %d in %s: the queue ends at offset %d and can skip forward by at most %d entries", errInvalid, offset, q.dir, next, perFile)
+	perFile := q.opt.Files.FileBytes / EntryBytes
+	if offset < next || offset-next > perFile || offset > maxQueueOffset {
+		return fmt.Errorf("%w: cannot skip to queue offset %d in %s: the queue ends at offset %d and can skip forward by at most %d entries",
+			errInvalid, offset, q.dir, next, perFile)
 	}
 	for next < offset {
 		f, err := q.tail(next)
@@ -162,10 +175,10 @@ func (q *Queue) Skip(offset int64) error {
 		if err := q.store(f, prefill, n); err != nil {
 			return err
 		}
-		live := q.min.Load() < next
+		hasMessages := q.min.Load() < next
 		next += n
 		q.max.Store(next)
-		if !live {
+		if !hasMessages {
 			q.raiseMin(next)
 		}
 	}

@@ -51,7 +51,8 @@ func TestPut_RejectsGapsAndConflicts(t *testing.T) {
 		t.Errorf("put 2 ahead: %v", err)
 	}
 	var conflict *ConflictError
-	if err := q.Put(3, entryAt(9)); !errors.As(err, &conflict) || conflict.Have != entryAt(3) || conflict.Want != entryAt(9) {
+	err := q.Put(3, entryAt(9))
+	if !errors.As(err, &conflict) || conflict.Have != entryAt(3) || conflict.Want != entryAt(9) {
 		t.Errorf("put over another entry: %v", err)
 	}
 	wrongTags := entryAt(3)
@@ -286,7 +287,13 @@ func TestQueue_RejectsWritesAfterClose(t *testing.T) {
 	q := openQueue(t, t.TempDir(), o)
 	put(t, q, 0, 3)
 	q.Close()
-	for name, err := range map[string]error{"put": q.Put(3, entryAt(3)), "skip": q.Skip(4), "reset": q.Reset(9), "truncate": q.TruncateAt(1)} {
+	results := map[string]error{
+		"put":      q.Put(3, entryAt(3)),
+		"skip":     q.Skip(4),
+		"reset":    q.Reset(9),
+		"truncate": q.TruncateAt(1),
+	}
+	for name, err := range results {
 		if !errors.Is(err, ErrClosed) {
 			t.Errorf("%s: %v", name, err)
 		}

@@ -28,8 +28,8 @@ type Options struct {
 	Logger  *slog.Logger
 
 	// MaxMapped is the number of queues that may keep their files open and mapped; the others are
-	// buffered. If it is not positive, or extension files are enabled, all queues stay mapped. So do
-	// the queues of the topic AlwaysMapped. Buffering requires Files.SyncLater.
+	// buffered. If it is not positive, or extension files are enabled, all queues stay mapped. So
+	// do the queues of the topic AlwaysMapped. Buffering requires Files.SyncLater.
 	MaxMapped    int
 	AlwaysMapped string
 	// MaxMappedInProcess, if positive, is like MaxMapped for all tables of the process together.
@@ -50,7 +50,8 @@ type Options struct {
 func (o *Options) check() error {
 	switch {
 	case o.Files.FileBytes <= 0 || o.Files.FileBytes%EntryBytes != 0:
-		return fmt.Errorf("consume queue file size is %d bytes; it must be a positive multiple of %d", o.Files.FileBytes, EntryBytes)
+		return fmt.Errorf("consume queue file size is %d bytes; it must be a positive multiple of %d",
+			o.Files.FileBytes, EntryBytes)
 	case o.Files.Transient != nil:
 		return errors.New("consume queues cannot use the transient buffer pool; Options.Files.Transient must be nil")
 	}
@@ -72,8 +73,9 @@ type Queue struct {
 	buffered atomic.Bool // written with Table.syncMu, putMu and writeMu held
 	used     atomic.Bool // see Table.rebalance
 
-	// The files and the fields below are changed by Put if the queue is mapped, with putMu held, and
-	// by writeBuffer if it is buffered, with writeMu held. Everything else holds both; see lockFiles.
+	// The files and the fields below are changed by Put if the queue is mapped, with putMu held,
+	// and by writeBuffer if it is buffered, with writeMu held. Everything else holds both; see
+	// lockFiles.
 	putMu    sync.Mutex
 	writeMu  sync.Mutex // acquired after putMu
 	closed   bool
@@ -157,8 +159,8 @@ func (q *Queue) raiseMin(offset int64) {
 	}
 }
 
-// Close closes the files without writing the buffer or syncing. Entries that readers hold stay valid
-// until they are released.
+// Close closes the files without writing the buffer or syncing. Entries that readers hold stay
+// valid until they are released.
 func (q *Queue) Close() {
 	q.lockFiles()
 	defer q.unlockFiles()

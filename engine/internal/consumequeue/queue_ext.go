@@ -43,22 +43,28 @@ func (q *Queue) useExt() *extFiles {
 	}
 	if err != nil {
 		q.extFailed = true
-		q.opt.Logger.Warn("cannot open the extension files of a consume queue; new messages get no extension entries until the store is reopened", "queue", q.dir, "err", err)
+		q.opt.Logger.Warn("cannot open the extension files of a consume queue; new messages get no extension entries until the store is reopened",
+			"queue", q.dir, "err", err)
 		return nil
 	}
 	q.ext.open.Store(x)
 	return x
 }
 
+// openExt opens the extension files and discards the entries that the queue does not refer to.
 func (q *Queue) openExt() (*extFiles, error) {
 	o := *q.opt
-	o.Files.FileBytes, o.Files.Allocate, o.Files.Lazy = o.ExtFileBytes, segment.Sparse, false
+	o.Files.FileBytes = o.ExtFileBytes
+	o.Files.Allocate = segment.Sparse
+	o.Files.Lazy = false
 	o.Files.CloseFullFiles = false // nothing rebuilds a removed file, so it must stay usable
 	_, last, _, err := q.addressBounds()
 	if err != nil {
 		return nil, err
 	}
-	x, err := openExtFiles(filepath.Join(o.ExtRoot, filepath.Base(filepath.Dir(q.dir)), filepath.Base(q.dir)), o)
+	topic := filepath.Base(filepath.Dir(q.dir))
+	id := filepath.Base(q.dir)
+	x, err := openExtFiles(filepath.Join(o.ExtRoot, topic, id), o)
 	if err != nil {
 		return nil, err
 	}
@@ -135,7 +141,9 @@ func (q *Queue) destroyExt(now time.Time) error {
 	if x == nil {
 		return nil
 	}
-	return errors.Join(x.Destroy(now), removeEmpty(filepath.Dir(x.files.Dir()), q.opt.Files.Disk))
+	err := x.Destroy(now)
+	topicDir := filepath.Dir(x.files.Dir())
+	return errors.Join(err, removeEmpty(topicDir, q.opt.Files.Disk))
 }
 
 // resume prepares the extension files for appending, by removing all entries after the given
@@ -147,9 +155,11 @@ func (x *extFiles) resume(last int64) error {
 	}
 	x.mu.Lock()
 	defer x.mu.Unlock()
-	if err := x.files.Truncate(-1); err != nil {
+	const beforeAllFiles = -1
+	if err := x.files.Truncate(beforeAllFiles); err != nil {
 		return fmt.Errorf("discard consume queue extension %s: %w", x.files.Dir(), err)
 	}
-	x.end.Store((ExtOffset(last)/x.opt.Files.FileBytes + 1) * x.opt.Files.FileBytes)
+	nextFile := ExtOffset(last)/x.opt.Files.FileBytes + 1
+	x.end.Store(nextFile * x.opt.Files.FileBytes)
 	return nil
 }

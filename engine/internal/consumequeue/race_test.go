@@ -67,7 +67,8 @@ func TestQueue_ConcurrentReadersSeeCompleteEntries(t *testing.T) {
 			if offset, u, ok := q.LastEntry(); ok && u != entryAt(offset) {
 				t.Errorf("last entry %d: %+v", offset, u)
 			}
-			at, err := q.SearchByTime(TimeSearch{Ms: (q.Min() + hi) / 2 * recordBytes, StoreTime: func(_ int64, u Entry) (int64, error) { return u.PhysicalOffset, nil }})
+			storeTime := func(_ int64, u Entry) (int64, error) { return u.PhysicalOffset, nil }
+			at, err := q.SearchByTime(TimeSearch{Ms: (q.Min() + hi) / 2 * recordBytes, StoreTime: storeTime})
 			if at > q.Max() || err != nil {
 				t.Errorf("search went to %d of %d (%v)", at, q.Max(), err)
 			}
@@ -160,7 +161,8 @@ func TestExt_ConcurrentReadersSeeCompleteEntries(t *testing.T) {
 	together(t,
 		func() {
 			for i := range 2000 {
-				address, err := x.Put(ExtEntry{TagsCode: int64(i), StoreTimestamp: int64(-i), Filter: []byte{byte(i), byte(i)}})
+				entry := ExtEntry{TagsCode: int64(i), StoreTimestamp: int64(-i), Filter: []byte{byte(i), byte(i)}}
+				address, err := x.Put(entry)
 				if err != nil {
 					t.Error(err)
 				}

@@ -19,7 +19,7 @@ func (q *Queue) Read(offset int64) (Entry, bool) {
 		return Entry{}, false
 	}
 	e, err := q.at(offset)
-	return e, err == nil && e.Valid() && !e.IsPrefill()
+	return e, err == nil && e.IsMessage()
 }
 
 // at reads the entry at an offset below Max, even if the entry has expired.
@@ -53,6 +53,12 @@ func (q *Queue) locate(offset int64) (Entry, *segment.File, error) {
 	}
 	return Entry{}, f, nil
 }
+
+// These are the values of a parameter named copied, which selects how a file is read.
+const (
+	asCopy    = true // with pread
+	asMapping = false
+)
 
 // viewOf returns a view of n bytes of f. It either reads a copy of them, or uses the mapping and
 // opens the file if necessary. It returns ErrNotFound if the file is being deleted.
@@ -98,58 +104,69 @@ func (q *Queue) Entries(from int64, limit int) (Entries, error) {
 // system call, during which the Go scheduler can run other goroutines. A page fault would block one
 // of its Ps.
 func (q *Queue) ColdEntries(from int64, limit int) (Entries, error) {
-	return q.entries(from, limit, true)
+	return q.entries(from, limit, asCopy)
 }
 
+// entries implements Entries and ColdEntries. A copy is at most a page long.
 func (q *Queue) entries(from int64, limit int, copied bool) (Entries, error) {
 	end := q.max.Load()
 	if from < q.min.Load() || from >= end || limit <= 0 {
 		return Entries{}, ErrNotFound
 	}
-	if q.markUsed(); copied {
-		limit = min(limit, pageBytes/EntryBytes)
-	}
-	to := from + min(end-from, int64(limit))
+	q.markUsed()
+	count := min(end-from, int64(limit))
 	if copied {
-		return q.copyOf(from, to)
+		return q.copyOf(from, from+min(count, pageBytes/EntryBytes))
 	}
-	return q.spanOf(from, to, false)
+	return q.spanOf(from, from+count, asMapping)
+}
+
+// fileEnd returns the queue offset at which the file for the given queue offset ends.
+func (q *Queue) fileEnd(offset int64) int64 {
+	perFile := q.opt.Files.FileBytes / EntryBytes
+	return offset - offset%perFile + perFile
 }
 
 // copyOf returns a copy of the entries at the queue offsets [from, to), or fewer if their file ends
 // earlier. The result does not depend on how many of them are still in the buffer.
 func (q *Queue) copyOf(from, to int64) (Entries, error) {
-	perFile := q.opt.Files.FileBytes / EntryBytes
-	to = min(to, from-from%perFile+perFile)
-	all, err := q.spanOf(from, to, true)
-	for err == nil && from+int64(all.Len()) < to {
-		more, err := q.spanOf(from+int64(all.Len()), to, true)
+	to = min(to, q.fileEnd(from))
+	all, err := q.spanOf(from, to, asCopy)
+	if err != nil {
+		return Entries{}, err
+	}
+	for from+int64(all.Len()) < to {
+		more, err := q.spanOf(from+int64(all.Len()), to, asCopy)
 		if err != nil || more.Len() == 0 {
 			break // the next call reports the error
 		}
 		all.view = segment.HeapView(slices.Concat(all.view.Bytes(), more.view.Bytes()))
 	}
-	return all, err
+	return all, nil
 }
 
 // span returns a view of the entries at the queue offsets [from, to), or fewer if their file ends
 // earlier. The range must not extend past the end of the queue.
 func (q *Queue) span(from, to int64) (Entries, error) { return q.spanOf(from, to, q.buffered.Load()) }
 
+// spanOf is like span, but the caller selects how the file is read.
 func (q *Queue) spanOf(from, to int64, copied bool) (Entries, error) {
+	wantBytes := (to - from) * EntryBytes
 	if b := q.inBuffer(from); b != nil {
-		return Entries{view: segment.HeapView(b[:min(int64(len(b)), (to-from)*EntryBytes)]), first: from}, nil
+		b = b[:min(int64(len(b)), wantBytes)]
+		return Entries{view: segment.HeapView(b), first: from}, nil
 	}
 	f := q.files.Find(from * EntryBytes)
 	if f == nil || !f.Available() {
 		return Entries{}, ErrNotFound
 	}
 	pos := from*EntryBytes - f.Base()
-	view, err := viewOf(f, pos, min((to-from)*EntryBytes, f.ReadPosition()-pos), copied)
+	view, err := viewOf(f, pos, min(wantBytes, f.ReadPosition()-pos), copied)
 	if err != nil {
 		return Entries{}, err
 	}
-	if n := int64(len(view.Bytes())); !copied {
+	if !copied {
+		n := int64(len(view.Bytes()))
 		new(segment.ReadAhead).Load(f, pos, n, pos+n)
 	}
 	if err := view.Touch(); err != nil {
@@ -163,10 +180,11 @@ func (q *Queue) spanOf(from, to int64, copied bool) (Entries, error) {
 // Callers use it to diagnose an entry that cannot be read.
 func (q *Queue) CheckLength(offset int64) error {
 	f := q.files.Find(offset * EntryBytes)
-	if f != nil && f.Available() && !f.Opened() && q.opt.limited() {
-		return asTruncated(f.CheckLength())
+	if f == nil {
+		return nil
 	}
-	if f == nil || !f.Opened() {
+	readWithoutOpening := f.Available() && q.opt.limited()
+	if !f.Opened() && !readWithoutOpening {
 		return nil
 	}
 	return asTruncated(f.CheckLength())
@@ -209,7 +227,7 @@ func (e *Entries) Release() { e.view.Release() }
 func (q *Queue) lastMessage(below int64) (offset int64, e Entry, ok bool) {
 	c := q.cursor()
 	defer c.close()
-	if e, err := c.at(below - 1); below > 0 && err == nil && e.Valid() && !e.IsPrefill() {
+	if e, err := c.at(below - 1); below > 0 && err == nil && e.IsMessage() {
 		return below - 1, e, true // fast path that touches only one page
 	}
 	for below > 0 {
@@ -223,7 +241,7 @@ func (q *Queue) lastMessage(below int64) (offset int64, e Entry, ok bool) {
 			break
 		}
 		for i := entries.Len() - 1; i >= 0; i-- {
-			if e := entries.At(i); e.Valid() && !e.IsPrefill() {
+			if e := entries.At(i); e.IsMessage() {
 				entries.Release()
 				return from + int64(i), e, true
 			}
@@ -242,12 +260,13 @@ func (q *Queue) firstMessage(from, to int64) int64 {
 	return c.firstMessage(from, to)
 }
 
+// firstMessage implements [Queue.firstMessage].
 func (c *cursor) firstMessage(from, to int64) int64 {
 	q := c.q
 	if from >= to {
 		return to
 	}
-	if e, err := c.at(from); err == nil && e.Valid() && !e.IsPrefill() {
+	if e, err := c.at(from); err == nil && e.IsMessage() {
 		return from
 	}
 	for from < to {

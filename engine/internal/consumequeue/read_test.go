@@ -15,14 +15,23 @@ func TestEntries_StopsAtEndOfFileOrQueue(t *testing.T) {
 		limit int
 		want  int
 	}{
-		{0, 1, 1}, {0, 5, 5}, {0, 99, 5}, {3, 2, 2}, {3, 3, 2}, {4, 9, 1}, {5, 99, 5}, {10, 99, 3}, {12, math.MaxInt, 1},
+		{0, 1, 1},
+		{0, 5, 5},
+		{0, 99, 5},
+		{3, 2, 2},
+		{3, 3, 2},
+		{4, 9, 1},
+		{5, 99, 5},
+		{10, 99, 3},
+		{12, math.MaxInt, 1},
 	} {
 		entries, err := q.Entries(c.from, c.limit)
 		if err != nil {
 			t.Fatal(err)
 		}
 		if entries.First() != c.from || entries.Len() != c.want {
-			t.Errorf("from %d, at most %d: first %d, %d entries; expected %d", c.from, c.limit, entries.First(), entries.Len(), c.want)
+			t.Errorf("from %d, at most %d: first %d, %d entries; expected %d",
+				c.from, c.limit, entries.First(), entries.Len(), c.want)
 		}
 		for offset, u := range entries.All() {
 			if u != entryAt(offset) {

@@ -40,7 +40,8 @@ func TestColdQueue_IsReadByThePageWithoutAMapping(t *testing.T) {
 	}
 	defer table.Close()
 	q = table.Get("t", 0)
-	if first := corrected(t, q, 12_345*recordBytes); first != 12_345 || q.Max() != entries || q.MaxPhysical() != entries*recordBytes {
+	first := corrected(t, q, 12_345*recordBytes)
+	if first != 12_345 || q.Max() != entries || q.MaxPhysical() != entries*recordBytes {
 		t.Errorf("the queue is [%d, %d) and ends at log offset %d", first, q.Max(), q.MaxPhysical())
 	}
 	if cold, err := q.ColdEntries(20_000, 8); err != nil || cold.Len() != 8 || cold.At(7) != entryAt(20_007) {

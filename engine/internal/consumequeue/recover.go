@@ -22,61 +22,72 @@ func (q *Queue) recover() error {
 	if base := files[0].Base(); base%EntryBytes != 0 {
 		return fmt.Errorf("the name of %s is not a multiple of the entry size, %d bytes", files[0].Path(), EntryBytes)
 	}
-	if i := slices.IndexFunc(files, (*segment.File).Short); i >= 0 {
-		// The queue ends no later than in a truncated file.
-		files = files[:i+1]
+	s, skippedFiles, err := q.scanForEnd(files)
+	if err != nil {
+		return err
+	}
+	q.buffer.first, q.buffer.last = s.first, s.last
+	q.unerased = !q.opt.Clean && !s.zeros
+	end := s.end / EntryBytes
+	foundBoth := s.first.ok() && s.last.ok()
+	if skippedFiles && !foundBoth {
+		return q.recoverBounds(files[0].Base()/EntryBytes, end)
+	}
+	q.firstPhysical = s.first.entry.PhysicalOffset
+	q.max.Store(end)
+	q.maxPhysical.Store(s.last.entry.End())
+	if s.first.ok() {
+		q.min.Store(s.first.offset)
+	} else {
+		q.min.Store(end)
+	}
+	return nil
+}
+
+// scanForEnd scans the files that may hold the end of the queue. It also reports whether it has
+// skipped earlier files, of which it reads only the very first entry.
+func (q *Queue) scanForEnd(files []*segment.File) (s scanned, skippedFiles bool, err error) {
+	// The queue ends no later than in the first truncated or missing file.
+	broken := slices.IndexFunc(files, func(f *segment.File) bool { return f.Short() || f.Missing() })
+	if broken >= 0 {
+		files = files[:broken+1]
 	}
 	durable := q.opt.Durable
 	if q.opt.Clean {
 		durable = math.MaxInt64
 	}
-	if i := slices.IndexFunc(files, (*segment.File).Missing); i >= 0 {
-		// The queue ends at a missing file.
-		files = files[:i+1]
-	}
 	from, err := lastTrusted(files, durable)
 	if err != nil {
-		return err
+		return s, false, err
 	}
-	if slices.ContainsFunc(files, func(f *segment.File) bool { return f.Short() || f.Missing() }) {
-		from = 0 // scan everything, because opening the files below would extend or create them
+	if broken >= 0 {
+		from = 0 // scan everything, because recoverBounds would extend or create that file
 	}
 	var skipBelow int64
 	if q.opt.SearchEnd && q.opt.limited() {
 		skipBelow = durable
 	}
-	s, err := scan(files, from, skipBelow, q.opt.Logger)
-	if err != nil {
-		return err
+	s, err = scan(files, from, skipBelow, q.opt.Logger)
+	if err != nil || from == 0 {
+		return s, false, err
 	}
-	if from > 0 {
-		e, err := peekEntry(files[0])
-		if err != nil {
+	first, err := peekEntry(files[0])
+	s.first = message{offset: files[0].Base() / EntryBytes, entry: first}
+	return s, true, err
+}
+
+// recoverBounds sets the bounds of a queue whose first or last message is in a file that was not
+// scanned. Its files hold the queue offsets [start, end).
+func (q *Queue) recoverBounds(start, end int64) error {
+	if !q.buffered.Load() {
+		if err := q.files.EnsureOpen(); err != nil {
 			return err
 		}
-		s.first = message{offset: files[0].Base() / EntryBytes, entry: e}
 	}
-	q.buffer.first, q.buffer.last, q.unerased = s.first, s.last, !q.opt.Clean && !s.zeros
-	end := s.end / EntryBytes
-	if from > 0 && (!s.first.ok() || !s.last.ok()) {
-		// The first or last message is in an unscanned file.
-		if !q.buffered.Load() {
-			if err := q.files.EnsureOpen(); err != nil {
-				return err
-			}
-		}
-		q.min.Store(files[0].Base() / EntryBytes)
-		q.setBounds(end)
-		if e, err := q.at(q.min.Load()); err == nil {
-			q.firstPhysical = e.PhysicalOffset
-		}
-		return nil
-	}
-	q.firstPhysical = s.first.entry.PhysicalOffset
-	q.max.Store(end)
-	q.maxPhysical.Store(s.last.entry.End())
-	if q.min.Store(end); s.first.ok() {
-		q.min.Store(s.first.offset)
+	q.min.Store(start)
+	q.setBounds(end)
+	if e, err := q.at(q.min.Load()); err == nil {
+		q.firstPhysical = e.PhysicalOffset
 	}
 	return nil
 }
@@ -98,6 +109,9 @@ func (q *Queue) settle() error {
 	return nil
 }
 
+// checkWholeRange makes segment.File.Erase look for stale data up to the end of the file.
+const checkWholeRange = true
+
 // erase durably zeroes the last file from the end of the queue on, because an unclean shutdown may
 // have left stale entries there. It must run before the next entry is stored, or the stale entries
 // could be mistaken for valid ones. The caller must be the writer of the files.
@@ -109,7 +123,7 @@ func (q *Queue) erase() error {
 	if err := last.EnsureOpen(); err != nil {
 		return fmt.Errorf("consume queue: %w", err)
 	}
-	err := last.Erase(last.Wrote(), true, &q.opt.Files)
+	err := last.Erase(last.Wrote(), checkWholeRange, &q.opt.Files)
 	if err == nil && q.eraseErr != nil { // the failed attempt may have left zeros that are not durable
 		err = last.SyncAll()
 	}
@@ -150,11 +164,11 @@ func (q *Queue) TruncateTo(physical int64) error {
 	keep := q.max.Load()
 	for {
 		offset, e, ok := q.lastMessage(keep)
-		if ok && e.End() <= physical {
-			return q.truncate(offset + 1)
-		}
 		if !ok {
 			return q.truncate(keep)
+		}
+		if e.End() <= physical {
+			return q.truncate(offset + 1)
 		}
 		keep = offset
 	}
@@ -182,7 +196,8 @@ func (q *Queue) TruncateAt(offset int64) error {
 func (q *Queue) truncate(offset int64) error {
 	files := q.files.Files()
 	if len(files) == 0 || offset*EntryBytes < files[0].Base() {
-		return fmt.Errorf("%w: cannot truncate %s at queue offset %d, which precedes its first file", errInvalid, q.dir, offset)
+		return fmt.Errorf("%w: cannot truncate %s at queue offset %d, which precedes its first file",
+			errInvalid, q.dir, offset)
 	}
 	if err := q.files.Truncate(offset * EntryBytes); err != nil {
 		return fmt.Errorf("truncate consume queue %s at offset %d: %w", q.dir, offset, err)
@@ -190,7 +205,7 @@ func (q *Queue) truncate(offset int64) error {
 	last := q.files.Last()
 	q.closeExt()
 	q.setBounds(offset)
-	if err := last.Erase(offset*EntryBytes-last.Base(), true, &q.opt.Files); err != nil {
+	if err := last.Erase(offset*EntryBytes-last.Base(), checkWholeRange, &q.opt.Files); err != nil {
 		return fmt.Errorf("truncate consume queue %s at offset %d: %w", q.dir, offset, err)
 	}
 	q.unerased = false

@@ -153,7 +153,8 @@ func TestOpen_RejectsMisalignedFiles(t *testing.T) {
 		"start within an entry": {
 			func(dir string) error {
 				for i := range int64(3) {
-					if err := os.Rename(filepath.Join(dir, segment.FileName(80*i)), filepath.Join(dir, segment.FileName(80*i+10))); err != nil {
+					misaligned := filepath.Join(dir, segment.FileName(80*i+10))
+					if err := os.Rename(filepath.Join(dir, segment.FileName(80*i)), misaligned); err != nil {
 						return err
 					}
 				}
@@ -478,7 +479,14 @@ func TestEndBelow_CountsEntriesBelowALogOffset(t *testing.T) {
 	}
 	gap := []Entry{entryAt(0), entryAt(1), prefill, prefill, prefill, prefill, entryAt(6), entryAt(7)}
 	q = openQueue(t, writeFiles(t, 4, 0, 2, gap), onDisk(4))
-	for _, c := range []struct{ physical, want int64 }{{entryAt(0).End(), 1}, {entryAt(1).End(), 2}, {entryAt(5).End(), 2}, {entryAt(6).End(), 7}, {entryAt(7).End(), 8}} {
+	cases := []struct{ physical, want int64 }{
+		{entryAt(0).End(), 1},
+		{entryAt(1).End(), 2},
+		{entryAt(5).End(), 2},
+		{entryAt(6).End(), 7},
+		{entryAt(7).End(), 8},
+	}
+	for _, c := range cases {
 		if got := q.EndBelow(c.physical); got != c.want {
 			t.Errorf("with a gap, below %d: got %d, want %d", c.physical, got, c.want)
 		}
@@ -553,7 +561,13 @@ func TestSum_IgnoresQueuesCreatedLater(t *testing.T) {
 	if got := table.Sum(limit); got != sum {
 		t.Errorf("later entries changed the sum from %d to %d", sum, got)
 	}
-	for _, c := range []struct{ physical, want int64 }{{0, 0}, {entryAt(50).End() - 1, 0}, {entryAt(50).End(), 51}, {entryAt(52).End(), 53}} {
+	cases := []struct{ physical, want int64 }{
+		{0, 0},
+		{entryAt(50).End() - 1, 0},
+		{entryAt(50).End(), 51},
+		{entryAt(52).End(), 53},
+	}
+	for _, c := range cases {
 		if got := late.EndBelow(c.physical); got != c.want {
 			t.Errorf("below %d: got %d, want %d", c.physical, got, c.want)
 		}

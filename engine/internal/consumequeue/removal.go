@@ -53,7 +53,7 @@ func (t *Table) Detach(topic string) {
 	defer t.changeMu.Unlock()
 	t.sortMu.Lock()
 	defer t.sortMu.Unlock()
-	ofTopic := func(e NamedQueue) bool { return e.Topic == topic }
+	ofTopic := func(q NamedQueue) bool { return q.Topic == topic }
 	t.mu.Lock()
 	queues := t.queues[topic]
 	delete(t.queues, topic)

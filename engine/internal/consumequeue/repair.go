@@ -36,19 +36,23 @@ func (q *Queue) Replace(offset int64, e Entry) error {
 // A Hole is a range [From, To) of queue offsets whose entries are lost or corrupt.
 type Hole struct{ From, To int64 }
 
-// Holes reads the unexpired entries within a range and returns the ranges of invalid ones, in order.
+// Holes reads the unexpired entries within a range and returns the ranges of invalid ones, in
+// order.
 func (q *Queue) Holes(within Hole) (holes []Hole, err error) {
-	for at, end := max(within.From, q.Min()), min(within.To, q.Max()); at < end; {
+	at := max(within.From, q.Min())
+	end := min(within.To, q.Max())
+	for at < end {
 		entries, err := q.span(at, end)
 		if err != nil {
 			return nil, fmt.Errorf("scan consume queue %s for lost entries: %w", q.dir, err)
 		}
 		for offset, e := range entries.All() {
-			switch last := len(holes) - 1; {
-			case e.Valid():
-			case last >= 0 && holes[last].To == offset:
+			if e.Valid() {
+				continue
+			}
+			if last := len(holes) - 1; last >= 0 && holes[last].To == offset {
 				holes[last].To++
-			default:
+			} else {
 				holes = append(holes, Hole{offset, offset + 1})
 			}
 		}
@@ -64,7 +68,9 @@ func (q *Queue) Holes(within Hole) (holes []Hole, err error) {
 func (q *Queue) Fill(h Hole) (filled int, err error) {
 	for offset := h.From; offset < h.To; offset++ {
 		e, err := q.at(offset)
-		if err == nil && e.Valid() || errors.Is(err, ErrNotFound) && offset < q.min.Load() {
+		intact := err == nil && e.Valid()
+		deleted := errors.Is(err, ErrNotFound) && offset < q.min.Load()
+		if intact || deleted {
 			continue
 		}
 		if err := cmp.Or(err, q.CheckLength(offset)); err != nil {
@@ -82,7 +88,8 @@ func (q *Queue) Fill(h Hole) (filled int, err error) {
 // but Sync rejects a file that has lost any, because the queue would seem to end there.
 func (q *Queue) FillExpired() (err error) {
 	if files := unsyncedFiles(q.files); len(files) > 0 {
-		_, err = q.Fill(Hole{(files[0].Base() + files[0].Flushed()) / EntryBytes, q.min.Load()})
+		firstUnsynced := (files[0].Base() + files[0].Flushed()) / EntryBytes
+		_, err = q.Fill(Hole{From: firstUnsynced, To: q.min.Load()})
 	}
 	return err
 }

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"log/slog"
 	"math"
+	"slices"
 	"sync"
 
 	"commitlab/engine/internal/segment"
@@ -27,7 +28,7 @@ type message struct {
 }
 
 // ok reports whether m is a real message, as opposed to an invalid or pre-fill entry.
-func (m message) ok() bool { return m.entry.Valid() && !m.entry.IsPrefill() }
+func (m message) ok() bool { return m.entry.IsMessage() }
 
 // lastTrusted returns the index of the file at which recovery must start scanning a queue. This is
 // the last file whose first entry is known to be durable, or 0 if there is none. An entry is
@@ -39,7 +40,11 @@ func lastTrusted(files []*segment.File, durable int64) (int, error) {
 			return 0, err
 		}
 		// A pre-fill entry shows that the file is in use, but not that earlier files are durable.
-		if e.Valid() && (durable == math.MaxInt64 || !e.IsPrefill() && e.End() <= durable) {
+		trusted := e.IsMessage() && e.End() <= durable
+		if durable == math.MaxInt64 { // everything is durable
+			trusted = e.Valid()
+		}
+		if trusted {
 			return i, nil
 		}
 	}
@@ -56,16 +61,19 @@ func scan(files []*segment.File, from int, skipBelow int64, logger *slog.Logger)
 		if s.end == f.End() {
 			continue
 		}
-		for _, later := range files[from+i+1:] {
-			if e, err := peekEntry(later); err == nil && e.Valid() {
-				logger.Warn("a consume queue is corrupt; the entries after this position will be rebuilt from the commit log",
-					"file", f.Path(), "position", s.end-f.Base(), "lastFile", files[len(files)-1].Path())
-				break
-			}
+		if slices.ContainsFunc(files[from+i+1:], isInUse) {
+			logger.Warn("a consume queue is corrupt; the entries after this position will be rebuilt from the commit log",
+				"file", f.Path(), "position", s.end-f.Base(), "lastFile", files[len(files)-1].Path())
 		}
 		break
 	}
 	return s, nil
+}
+
+// isInUse reports whether a file starts with a valid entry.
+func isInUse(f *segment.File) bool {
+	e, err := peekEntry(f)
+	return err == nil && e.Valid()
 }
 
 // Read sizes for scanning a queue file. A search reads a page at a time. Otherwise the first read
@@ -83,27 +91,31 @@ var pieces = sync.Pool{New: func() any { return new([pieceBytes]byte) }}
 func (s *scanned) walk(f *segment.File, skipBelow int64) error {
 	room := pieces.Get().(*[pieceBytes]byte)
 	defer pieces.Put(room)
-	s.end, s.zeros = f.Base(), true
+	s.end = f.Base()
+	s.zeros = true
 	size := int64(firstPieceBytes)
 	search := s.logEnd < skipBelow
 	if search {
 		size = searchPieceBytes
 	}
-	for ; s.end < f.End(); size = min(2*size, pieceBytes) {
+	for s.end < f.End() {
 		piece := room[:min(size, f.End()-s.end)]
 		if err := peek(f, piece, s.end-f.Base()); err != nil {
 			return err
 		}
 		rest := s.accept(piece)
 		if len(rest) > 0 {
-			s.zeros = s.end+int64(len(rest)) == f.End() && bytes.Count(rest, []byte{0}) == len(rest)
+			readToEnd := s.end+int64(len(rest)) == f.End()
+			s.zeros = readToEnd && bytes.Count(rest, []byte{0}) == len(rest)
 			return nil
 		}
+		size = min(2*size, pieceBytes)
 		if search && s.first.ok() {
 			if err := s.skip(f, skipBelow); err != nil {
 				return err
 			}
-			search, size = false, searchPieceBytes/2
+			search = false
+			size = searchPieceBytes
 		}
 	}
 	return nil
@@ -117,7 +129,7 @@ func (s *scanned) skip(f *segment.File, below int64) error {
 		// An entry that spans two sectors can look older than it is after a power failure. Its
 		// neighbour lies within one sector.
 		var b [2 * EntryBytes]byte
-		mid := s.end + (end-s.end)/EntryBytes/2*EntryBytes
+		mid := s.end + wholeEntries((end-s.end)/2)
 		if err := peek(f, b[:], mid-f.Base()); err != nil {
 			return err
 		}
@@ -167,7 +179,8 @@ func peekEntry(f *segment.File) (Entry, error) {
 func peek(f *segment.File, p []byte, pos int64) error {
 	n, err := f.Peek(p, pos)
 	if err != nil {
-		return fmt.Errorf("read consume queue entries (byte position %d, length %d) from %s: got %d bytes: %w", pos, len(p), f.Path(), n, err)
+		return fmt.Errorf("read consume queue entries (byte position %d, length %d) from %s: got %d bytes: %w",
+			pos, len(p), f.Path(), n, err)
 	}
 	clear(p[n/EntryBytes*EntryBytes:])
 	return nil

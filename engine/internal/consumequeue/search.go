@@ -28,6 +28,26 @@ type TimeSearch struct {
 	StoreTime func(offset int64, e Entry) (ms int64, err error)
 }
 
+// run returns the log range [from, to) of the sorted part with index i.
+func (s *TimeSearch) run(i int) (from, to int64) {
+	to = math.MaxInt64
+	if i > 0 {
+		from = s.Runs[i-1]
+	}
+	if i < len(s.Runs) {
+		to = s.Runs[i]
+	}
+	return from, to
+}
+
+// isBefore reports whether a store time lies before the boundary that the search looks for.
+func (s *TimeSearch) isBefore(ms int64) bool {
+	if s.Bound == Upper {
+		return ms <= s.Ms
+	}
+	return ms < s.Ms
+}
+
 // SearchByTime returns the queue offset for the store time s.Ms. With the Lower bound, it finds the
 // first message stored at or after that time, or the end of the queue. With the Upper bound, it
 // finds the last message stored at or before that time, or the start of the queue.
@@ -39,15 +59,9 @@ func (q *Queue) SearchByTime(s TimeSearch) (int64, error) {
 	lo, hi := q.min.Load(), q.max.Load()
 	for i := range len(s.Runs) + 1 {
 		if s.Bound == Upper {
-			i = len(s.Runs) - i
+			i = len(s.Runs) - i // start with the last run
 		}
-		from, to := int64(0), int64(math.MaxInt64)
-		if i > 0 {
-			from = s.Runs[i-1]
-		}
-		if i < len(s.Runs) {
-			to = s.Runs[i]
-		}
+		from, to := s.run(i)
 		offset, found, err := q.searchRun(lo, hi, from, to, &s)
 		if err != nil {
 			return 0, fmt.Errorf("search consume queue %s: %w", q.dir, err)
@@ -72,13 +86,14 @@ func (q *Queue) searchRun(lo, hi, from, to int64, s *TimeSearch) (offset int64, 
 		if !e.Valid() {
 			return false, ErrLost
 		}
-		before, inRun := e.PhysicalOffset < from, e.PhysicalOffset >= from && e.PhysicalOffset < to
+		before := e.PhysicalOffset < from
+		inRun := from <= e.PhysicalOffset && e.PhysicalOffset < to
 		if inRun {
 			ms, err := s.StoreTime(offset, e)
 			if err != nil {
 				return false, err
 			}
-			before = ms < s.Ms || s.Bound == Upper && ms == s.Ms
+			before = s.isBefore(ms)
 		}
 		if before {
 			lastInRun = inRun
@@ -109,24 +124,32 @@ func (q *Queue) MinIn(minPhysical int64) int64 {
 // offset never decreases, and is unchanged if an entry cannot be read.
 func (q *Queue) CorrectMin(minPhysical int64) (int64, error) {
 	lo, hi := q.min.Load(), q.max.Load()
-	first := hi
-	c := q.cursor()
-	defer c.close()
-	if lo >= hi || q.maxPhysical.Load() <= minPhysical {
-		// All entries have expired.
-	} else if e, err := c.at(lo); err == nil && (message{lo, e}).ok() && e.PhysicalOffset >= minPhysical {
-		first = lo // the usual case
-	} else {
-		last, live, err := c.searchExpired(lo, hi, minPhysical)
-		if err != nil {
-			return lo, fmt.Errorf("find the first unexpired entry of consume queue %s: %w", q.dir, err)
-		}
-		// The log may still have the records of lost entries.
-		first = c.firstMessage(max(last+1, lo), live)
+	first, err := q.firstUnexpired(lo, hi, minPhysical)
+	if err != nil {
+		return lo, fmt.Errorf("find the first unexpired entry of consume queue %s: %w", q.dir, err)
 	}
 	q.raiseMin(first)
 	q.correctedFor.Store(minPhysical)
 	return q.min.Load(), nil
+}
+
+// firstUnexpired returns the first queue offset in [lo, hi) whose record may still be in a log that
+// starts at minPhysical. It returns hi if all have expired.
+func (q *Queue) firstUnexpired(lo, hi, minPhysical int64) (int64, error) {
+	if lo >= hi || q.maxPhysical.Load() <= minPhysical {
+		return hi, nil
+	}
+	c := q.cursor()
+	defer c.close()
+	if e, err := c.at(lo); err == nil && e.IsMessage() && e.PhysicalOffset >= minPhysical {
+		return lo, nil // the usual case
+	}
+	lastExpired, live, err := c.searchExpired(lo, hi, minPhysical)
+	if err != nil {
+		return 0, err
+	}
+	// The log may still have the records of lost entries between the two.
+	return c.firstMessage(max(lastExpired+1, lo), live), nil
 }
 
 // searchExpired returns the queue offsets in [lo, hi) of the last entry that points below
@@ -163,10 +186,11 @@ func (c *cursor) searchExpired(lo, hi, minPhysical int64) (last, live int64, err
 func (c *cursor) messageBefore(offset int64) (Entry, error) {
 	for at := offset - 1; at >= 0; at-- {
 		e, err := c.at(at)
-		if errors.Is(err, ErrNotFound) || e.IsPrefill() && at < c.q.min.Load() {
+		expiredPlaceholder := e.IsPrefill() && at < c.q.min.Load()
+		if errors.Is(err, ErrNotFound) || expiredPlaceholder {
 			break
 		}
-		if err != nil || (message{at, e}).ok() {
+		if err != nil || e.IsMessage() {
 			return e, err
 		}
 	}
@@ -187,7 +211,7 @@ func (q *Queue) Gap(offset int64) (next, from, to int64, err error) {
 		if err != nil && !errors.Is(err, ErrNotFound) {
 			return 0, 0, 0, err
 		}
-		if (message{next, e}).ok() {
+		if e.IsMessage() {
 			return next, previous.End(), e.PhysicalOffset, nil
 		}
 		if !e.IsPrefill() {
@@ -213,9 +237,11 @@ func (c *cursor) search(lo, hi int64, before func(int64, Entry) (bool, error)) (
 		case at == hi: // all of [mid, hi) was skipped
 			hi = mid
 		case isBefore:
-			last, lo = at, at+1
+			last = at
+			lo = at + 1
 		default:
-			first, hi = at, mid
+			first = at
+			hi = mid
 		}
 	}
 	return last, first, nil
@@ -227,7 +253,8 @@ func (c *cursor) search(lo, hi int64, before func(int64, Entry) (bool, error)) (
 func (c *cursor) probe(from, to int64, before func(int64, Entry) (bool, error)) (at int64, isBefore bool, err error) {
 	for at = from; at < to; at++ {
 		e, err := c.at(at)
-		if at < c.q.min.Load() || err == nil && e.IsPrefill() {
+		placeholder := err == nil && e.IsPrefill()
+		if at < c.q.min.Load() || placeholder {
 			continue
 		}
 		if err == nil {
@@ -247,25 +274,35 @@ func (c *cursor) probe(from, to int64, before func(int64, Entry) (bool, error)) 
 // The greater of the last two is therefore taken as the highest.
 func (q *Queue) addressBounds() (lowest, highest int64, ok bool, err error) {
 	from, end := q.min.Load(), q.max.Load()
-	address := func(at int64) (code int64, ok bool) {
-		e, failed := q.at(at)
-		if failed != nil && !errors.Is(failed, ErrNotFound) {
-			err = fmt.Errorf("read extension addresses in consume queue %s: %w", q.dir, failed)
+	for ; from < end && !ok; from++ {
+		lowest, ok, err = q.addressAt(from)
+		if err != nil {
+			return 0, 0, false, err
 		}
-		return e.TagsCode, IsExtAddress(e.TagsCode)
 	}
-	for ; from < end && !ok && err == nil; from++ {
-		lowest, ok = address(from)
-	}
-	if !ok || err != nil {
-		return 0, 0, false, err
+	if !ok {
+		return 0, 0, false, nil
 	}
 	highest = lowest
-	for left := 2; end > from && left > 0 && err == nil; end-- {
-		if code, found := address(end - 1); found {
-			highest = max(highest, code)
-			left--
+	seen := 0
+	for at := end - 1; at >= from && seen < 2; at-- {
+		address, found, err := q.addressAt(at)
+		if err != nil {
+			return 0, 0, false, err
+		}
+		if found {
+			highest = max(highest, address)
+			seen++
 		}
 	}
-	return lowest, highest, err == nil, err
+	return lowest, highest, true, nil
+}
+
+// addressAt returns the extension address in the entry at a queue offset, if it has one.
+func (q *Queue) addressAt(offset int64) (address int64, ok bool, err error) {
+	e, err := q.at(offset)
+	if err != nil && !errors.Is(err, ErrNotFound) {
+		return 0, false, fmt.Errorf("read extension addresses in consume queue %s: %w", q.dir, err)
+	}
+	return e.TagsCode, IsExtAddress(e.TagsCode), nil
 }

@@ -40,7 +40,8 @@ func TestSearchByTime_HandlesEqualTimesAcrossFiles(t *testing.T) {
 		} {
 			lower, upper := searched(t, q, c.time, Lower, log.of), searched(t, q, c.time, Upper, log.of)
 			if lower != c.lower || upper != c.upper {
-				t.Errorf("%d entries to a file, time %d: lower %d, upper %d; expected %d, %d", perFile, c.time, lower, upper, c.lower, c.upper)
+				t.Errorf("%d entries to a file, time %d: lower %d, upper %d; expected %d, %d",
+					perFile, c.time, lower, upper, c.lower, c.upper)
 			}
 		}
 	}

@@ -13,6 +13,9 @@ import (
 // page size.
 const pageBytes = 4096
 
+// Everything is the value of leastPages with which a sync makes all entries durable.
+const Everything = 0
+
 // Sync syncs each file that is full or has at least leastPages dirty 4 KiB pages, and returns the
 // number of bytes made durable. If leastPages is 0, it syncs all entries and erases any stale data
 // after them. It does not write the buffer.
@@ -31,7 +34,8 @@ func (q *Queue) Sync(leastPages int) (synced int64, err error) {
 		return synced, err
 	}
 	failure := fmt.Errorf("%w: %w", errSyncFailed, err)
-	if q.opt.usage.failure.CompareAndSwap(nil, &failure) { // a broken disk fails thousands of queues
+	isFirst := q.opt.usage.failure.CompareAndSwap(nil, &failure)
+	if isFirst { // a broken disk fails thousands of queues
 		q.opt.Logger.Error(errSyncFailed.Error(), "queue", q.dir, "err", err)
 	}
 	q.syncErr = failure
@@ -77,11 +81,17 @@ func (q *Queue) sync(leastPages int) (synced int64, err error) {
 // checkIntact opens a file that is about to be synced. It returns an error that wraps
 // segment.ErrTruncated if the file has lost entries, so that the queue is repaired.
 //
-// The kernel forgets a write error when it evicts a file that is not open, and a sync then succeeds.
-// After the file system has reported a write error, checkIntact therefore reads the entries back.
+// The kernel forgets a write error when it evicts a file that is not open, and a sync then
+// succeeds. After the file system has reported a write error, checkIntact therefore reads the
+// entries back.
 func (q *Queue) checkIntact(f *segment.File) error {
-	if err := cmp.Or(asTruncated(f.CheckLength()), f.EnsureOpen()); err != nil || !q.opt.usage.writeFailed.Load() {
+	lengthErr := asTruncated(f.CheckLength())
+	openErr := f.EnsureOpen()
+	if err := cmp.Or(lengthErr, openErr); err != nil {
 		return err
+	}
+	if !q.opt.usage.writeFailed.Load() {
+		return nil
 	}
 	from := f.Flushed()
 	entries := make([]byte, f.Wrote()-from)
@@ -90,7 +100,8 @@ func (q *Queue) checkIntact(f *segment.File) error {
 	}
 	for entry := range slices.Chunk(entries, EntryBytes) {
 		if !DecodeEntry(entry).Valid() {
-			return fmt.Errorf("%s has lost entries after byte %d in a write error, or was %w", f.Path(), from, segment.ErrTruncated)
+			return fmt.Errorf("%s has lost entries after byte %d in a write error, or was %w",
+				f.Path(), from, segment.ErrTruncated)
 		}
 	}
 	return nil
@@ -112,7 +123,7 @@ func (q *Queue) finishErase() error {
 }
 
 // unsynced reports whether the files have entries that are not durable.
-func (q *Queue) unsynced() bool { return q.due(0) }
+func (q *Queue) unsynced() bool { return q.due(Everything) }
 
 // due reports whether Sync would sync a file.
 func (q *Queue) due(leastPages int) bool {
@@ -135,5 +146,9 @@ func unsyncedFiles(list *segment.Queue) []*segment.File {
 // either is full or has at least leastPages dirty pages. The flushed and end arguments are the
 // file's synced and written lengths.
 func due(flushed, end, size, leastPages int64) bool {
-	return end > flushed && (end == size || leastPages <= 0 || end/pageBytes-flushed/pageBytes >= leastPages)
+	if end <= flushed {
+		return false
+	}
+	dirtyPages := end/pageBytes - flushed/pageBytes
+	return end == size || dirtyPages >= leastPages
 }

@@ -17,55 +17,79 @@ import (
 //
 // For each queue whose file another process has truncated, it calls the given callback, never
 // concurrently.
-func (t *Table) Sync(leastPages int, truncated func(e NamedQueue, err error)) (synced int64, err error) {
+func (t *Table) Sync(leastPages int, truncated func(q NamedQueue, err error)) (synced int64, err error) {
 	t.syncMu.Lock()
 	defer t.syncMu.Unlock()
 	var mu sync.Mutex // serializes the calls of truncated
-	report := func(e *NamedQueue, err error) error {
+	report := func(q *NamedQueue, err error) error {
 		if errors.Is(err, segment.ErrTruncated) {
 			mu.Lock()
 			defer mu.Unlock()
-			truncated(*e, err)
+			truncated(*q, err)
 		}
 		return err
 	}
 
-	var single, clean, written []*NamedQueue
-	all := t.All()
-	for i := range all {
-		e := &all[i]
-		if buffered := e.buffered.Load(); !buffered && e.due(leastPages) {
-			single = append(single, e)
-		} else if !buffered {
-			clean = append(clean, e)
-		} else if _, entries := e.buffer.unwritten(); leastPages <= 0 || len(entries) >= queueBufferBytes {
-			written = append(written, e)
-		}
-	}
-	err = eachPaced(t, written, func(e **NamedQueue) error { return report(*e, (*e).writeBuffer()) })
-	written = slices.DeleteFunc(written, func(e *NamedQueue) bool { return leastPages > 0 || !e.unsynced() })
-	if t.tooManyToSync(written) && !t.opt.usage.writeFailed.Load() {
-		synced, written = t.syncTogether(written)
+	everything := leastPages <= 0
+	dirty, clean, buffered := t.groupForSync(leastPages)
+	writeErr := eachPaced(t, buffered, func(q **NamedQueue) error { return report(*q, (*q).writeBuffer()) })
+	buffered = slices.DeleteFunc(buffered, func(q *NamedQueue) bool { return !everything || !q.unsynced() })
+	if t.tooManyToSync(buffered) && !t.opt.usage.writeFailed.Load() {
+		synced, buffered = t.syncTogether(buffered)
 	}
 
-	t.writeBack(single)
+	t.writeBack(dirty)
 	var sum atomic.Int64
-	syncOne := func(e **NamedQueue) error {
-		n, err := (*e).Sync(leastPages)
+	syncOne := func(q **NamedQueue) error {
+		n, err := (*q).Sync(leastPages)
 		sum.Add(n)
-		return report(*e, err)
+		return report(*q, err)
 	}
-	err = errors.Join(err, eachParallel(clean, syncOne), t.syncPaced(append(single, written...), syncOne))
-	if leastPages <= 0 && t.opt.usage.rootUnsynced.Swap(false) {
-		if failed := t.opt.Files.Disk.SyncDir(t.root); failed != nil {
-			t.opt.usage.rootUnsynced.Store(true)
-			err = errors.Join(err, fmt.Errorf("sync the consume queue directory: %w", failed))
-		}
+	cleanErr := eachParallel(clean, syncOne)
+	dirtyErr := t.syncPaced(append(dirty, buffered...), syncOne)
+	var rootErr error
+	if everything {
+		rootErr = t.syncRoot()
 	}
-	if leastPages <= 0 && err == nil {
+	err = errors.Join(writeErr, cleanErr, dirtyErr, rootErr)
+	if everything && err == nil {
 		t.opt.usage.writeFailed.Store(false)
 	}
 	return synced + sum.Load(), err
+}
+
+// groupForSync returns the mapped queues that have a file to sync, the other mapped queues, and the
+// buffered queues whose buffers must be written.
+func (t *Table) groupForSync(leastPages int) (dirty, clean, buffered []*NamedQueue) {
+	all := t.All()
+	for i := range all {
+		q := &all[i]
+		switch {
+		case q.buffered.Load():
+			_, entries := q.buffer.unwritten()
+			if leastPages <= 0 || len(entries) >= queueBufferBytes {
+				buffered = append(buffered, q)
+			}
+		case q.due(leastPages):
+			dirty = append(dirty, q)
+		default:
+			clean = append(clean, q)
+		}
+	}
+	return dirty, clean, buffered
+}
+
+// syncRoot syncs the root directory if a buffered queue may have created a topic directory in it.
+func (t *Table) syncRoot() error {
+	unsynced := t.opt.usage.rootUnsynced.Swap(false)
+	if !unsynced {
+		return nil
+	}
+	if err := t.opt.Files.Disk.SyncDir(t.root); err != nil {
+		t.opt.usage.rootUnsynced.Store(true)
+		return fmt.Errorf("sync the consume queue directory: %w", err)
+	}
+	return nil
 }
 
 // Failure returns the first permanent failure of a sync, or nil; see [Queue.Sync].
@@ -82,11 +106,11 @@ func (t *Table) Failure() error {
 func (t *Table) Recoverable(offset int64) bool {
 	t.syncMu.Lock()
 	defer t.syncMu.Unlock()
-	for _, e := range t.All() {
-		if e.MaxPhysical() > offset {
+	for _, q := range t.All() {
+		if q.MaxPhysical() > offset {
 			continue
 		}
-		if _, entries := e.buffer.unwritten(); len(entries) > 0 || e.unsynced() {
+		if _, entries := q.buffer.unwritten(); len(entries) > 0 || q.unsynced() {
 			return false
 		}
 	}
@@ -101,8 +125,8 @@ const mostSeparateSyncs = 8192
 // for very many queues, or for many new files, each of which would need up to four syncs.
 func (t *Table) tooManyToSync(queues []*NamedQueue) bool {
 	created := 0
-	for _, e := range queues {
-		if f := e.files.Last(); f != nil && !f.NameSynced() {
+	for _, q := range queues {
+		if f := q.files.Last(); f != nil && !f.NameSynced() {
 			created++
 		}
 	}
@@ -113,8 +137,9 @@ func (t *Table) tooManyToSync(queues []*NamedQueue) bool {
 // returns the number of bytes synced, and the queues that still need a sync of their own, for
 // example because they are on another file system. The caller must hold syncMu.
 //
-// The sync also fails for a write error in another program's file, and the kernel does not say which
-// file failed. All queues are then left to their own syncs, which fail only if they are affected.
+// The sync also fails for a write error in another program's file, and the kernel does not say
+// which file failed. All queues are then left to their own syncs, which fail only if they are
+// affected.
 func (t *Table) syncTogether(queues []*NamedQueue) (synced int64, rest []*NamedQueue) {
 	device, _, err := fsutil.DeviceAndSize(t.root)
 	if err != nil {
@@ -122,23 +147,26 @@ func (t *Table) syncTogether(queues []*NamedQueue) (synced int64, rest []*NamedQ
 	}
 	type state struct {
 		*NamedQueue
-		end, rewrites, synced int64
-		ok                    bool
+		end, rewrites int64 // before the sync; see markSynced
+		synced        int64 // bytes that the sync has made durable
+		ok            bool  // the queue needs no sync of its own
 	}
 	states := make([]state, len(queues))
-	for i, e := range queues {
-		e.writeMu.Lock()
-		states[i] = state{NamedQueue: e, rewrites: e.rewrites}
-		if last := e.files.Last(); last != nil {
+	for i, q := range queues {
+		q.writeMu.Lock()
+		states[i] = state{NamedQueue: q, rewrites: q.rewrites}
+		if last := q.files.Last(); last != nil {
 			states[i].end = last.Base() + last.Wrote()
 		}
-		e.writeMu.Unlock()
+		q.writeMu.Unlock()
 	}
-	switch err := t.opt.Files.Disk.SyncFileSystem(t.rootDir); {
+	err = t.opt.Files.Disk.SyncFileSystem(t.rootDir)
+	switch {
 	case errors.Is(err, errors.ErrUnsupported):
 		return 0, queues // no sync was attempted
 	case err != nil:
-		t.opt.Logger.Warn("the file system reports a write error in some file, which may belong to another program; syncing each consume queue separately", "err", err)
+		t.opt.Logger.Warn("the file system reports a write error in some file, which may belong to another program; syncing each consume queue separately",
+			"err", err)
 		t.opt.usage.writeFailed.Store(true)
 		return 0, queues
 	}
@@ -147,7 +175,8 @@ func (t *Table) syncTogether(queues []*NamedQueue) (synced int64, rest []*NamedQ
 		return nil
 	})
 	for _, s := range states {
-		if synced += s.synced; !s.ok {
+		synced += s.synced
+		if !s.ok {
 			rest = append(rest, s.NamedQueue)
 		}
 	}
@@ -167,10 +196,13 @@ func (q *Queue) markSynced(end, rewrites int64, device uint64) (synced int64, ok
 	}
 	for _, f := range unsyncedFiles(q.files) {
 		from, to := f.Flushed(), min(end-f.Base(), f.Size())
-		if to > from && !f.MarkSynced(to, device) {
+		if to <= from {
+			continue
+		}
+		if ok := f.MarkSynced(to, device); !ok {
 			return synced, false
 		}
-		synced += max(to-from, 0)
+		synced += to - from
 	}
 	return synced, true
 }

@@ -37,8 +37,8 @@ type Table struct {
 	logEnd func() int64 // see FlusherOptions.Appended; set before paced
 
 	syncMu sync.Mutex // serializes Sync and rebalance
-	// rootDir is the descriptor for syncing the file system, if queues may be buffered. Settle opens
-	// it before any entry is written, so that it misses no write error.
+	// rootDir is the descriptor for syncing the file system, if queues may be buffered. Settle
+	// opens it before any entry is written, so that it misses no write error.
 	rootDir *os.File
 }
 
@@ -51,8 +51,8 @@ type NamedQueue struct {
 
 // CorrectMin calls [Queue.CorrectMin] on all queues.
 func (t *Table) CorrectMin(minPhysical int64) error {
-	return eachParallel(t.All(), func(e *NamedQueue) error {
-		_, err := e.CorrectMin(minPhysical)
+	return eachParallel(t.All(), func(q *NamedQueue) error {
+		_, err := q.CorrectMin(minPhysical)
 		return err
 	})
 }
@@ -61,14 +61,14 @@ func (t *Table) dir(topic string, id int32) string {
 	return filepath.Join(t.root, topic, strconv.FormatInt(int64(id), 10))
 }
 
-func (t *Table) insert(e NamedQueue) {
+func (t *Table) insert(q NamedQueue) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	if t.queues[e.Topic] == nil {
-		t.queues[e.Topic] = make(map[int32]*Queue)
+	if t.queues[q.Topic] == nil {
+		t.queues[q.Topic] = make(map[int32]*Queue)
 	}
-	t.queues[e.Topic][e.ID] = e.Queue
-	t.added = append(t.added, e)
+	t.queues[q.Topic][q.ID] = q.Queue
+	t.added = append(t.added, q)
 }
 
 // Get returns the queue for a topic and queue id, or nil if it does not exist.
@@ -78,8 +78,8 @@ func (t *Table) Get(topic string, id int32) *Queue {
 	return t.queues[topic][id]
 }
 
-// GetOrCreate returns a queue, creating it if it does not exist. A new buffered queue exists only in
-// memory until its buffer is written. Only the dispatcher may call it. The topic must be a valid
+// GetOrCreate returns a queue, creating it if it does not exist. A new buffered queue exists only
+// in memory until its buffer is written. Only the dispatcher may call it. The topic must be a valid
 // directory name. It returns ErrClosed if the table is closed or the removal of the topic has
 // failed, and ErrDeleting while that removal is in progress.
 func (t *Table) GetOrCreate(topic string, id int32) (*Queue, error) {
@@ -97,7 +97,8 @@ func (t *Table) GetOrCreate(topic string, id int32) (*Queue, error) {
 	if r := t.removals[topic]; r != nil {
 		return nil, r.rejection()
 	}
-	if !filepath.IsLocal(topic) || filepath.Base(topic) != topic || topic == "." || id < 0 {
+	isDirName := filepath.IsLocal(topic) && filepath.Base(topic) == topic && topic != "."
+	if !isDirName || id < 0 {
 		return nil, fmt.Errorf("%w: cannot create a queue for topic %q and queue id %d", errInvalid, topic, id)
 	}
 	q := t.newQueue(topic, id)
@@ -154,9 +155,10 @@ func byName(a, b NamedQueue) int {
 
 // Files returns the total of [Queue.Files] over the mapped queues, and the number of those queues.
 func (t *Table) Files() (files, queues int) {
-	for _, e := range t.All() {
-		if !e.buffered.Load() {
-			files, queues = files+e.Files(), queues+1
+	for _, q := range t.All() {
+		if !q.buffered.Load() {
+			files += q.Files()
+			queues++
 		}
 	}
 	return files, queues
@@ -165,23 +167,24 @@ func (t *Table) Files() (files, queues int) {
 // MaxPhysical returns the largest [Queue.MaxPhysical] of all queues, or 0 if there are none.
 func (t *Table) MaxPhysical() int64 {
 	var most int64
-	for _, e := range t.All() {
-		most = max(most, e.MaxPhysical())
+	for _, q := range t.All() {
+		most = max(most, q.MaxPhysical())
 	}
 	return most
 }
 
 // TruncateTo calls [Queue.TruncateTo] on all queues. It is for recovery only.
 func (t *Table) TruncateTo(physical int64) error {
-	return eachParallel(t.All(), func(e *NamedQueue) error { return e.TruncateTo(physical) })
+	return eachParallel(t.All(), func(q *NamedQueue) error { return q.TruncateTo(physical) })
 }
 
 // Reap calls [Queue.Reap] on all queues, including those of deleted topics.
 func (t *Table) Reap(now time.Time, force time.Duration) (held int, err error) {
 	var errs []error
-	for _, e := range t.All() {
-		n, err := e.Reap(now, force)
-		if held += n; err != nil {
+	for _, q := range t.All() {
+		n, err := q.Reap(now, force)
+		held += n
+		if err != nil {
 			errs = append(errs, err)
 		}
 	}
@@ -207,7 +210,7 @@ func (t *Table) Close() {
 	if t.rootDir != nil {
 		_ = t.rootDir.Close() // nothing is written through it
 	}
-	for _, e := range t.All() {
-		e.Close()
+	for _, q := range t.All() {
+		q.Close()
 	}
 }

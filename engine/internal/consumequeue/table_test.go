@@ -125,7 +125,16 @@ func TestLoadTable_IgnoresUnrelatedFiles(t *testing.T) {
 	table := openTable(t, root, o)
 	put(t, create(t, table, "A", 3), 0, 7)
 	table.Close()
-	foreign := []string{"notes.txt", "A/lost+found/", "A/-1/", "A/03/", "A/4294967296/", "A/5", "A/3/.DS_Store", "A/3/00000000000000000000.bak"}
+	foreign := []string{
+		"notes.txt",
+		"A/lost+found/",
+		"A/-1/",
+		"A/03/",
+		"A/4294967296/",
+		"A/5",
+		"A/3/.DS_Store",
+		"A/3/00000000000000000000.bak",
+	}
 	for _, name := range foreign {
 		path := filepath.Join(root, name)
 		err := os.MkdirAll(filepath.Dir(path), 0o755)
@@ -243,7 +252,11 @@ func TestLoadTable_LoadsAllQueuesOrNone(t *testing.T) {
 	if err == nil {
 		t.Fatal("opened")
 	}
-	for _, part := range []string{filepath.Join("A", "4", "00000000000000000100"), filepath.Join("A", "11", "00000000000000000100")} {
+	parts := []string{
+		filepath.Join("A", "4", "00000000000000000100"),
+		filepath.Join("A", "11", "00000000000000000100"),
+	}
+	for _, part := range parts {
 		if !strings.Contains(err.Error(), part) {
 			t.Errorf("%v does not name %s", err, part)
 		}
