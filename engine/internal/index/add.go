@@ -27,7 +27,8 @@ type Record struct {
 // to save Add that work. A rolled-back transactional record gets no hashes. Before reusing r for
 // another log record, call Prepare again or call Unprepare.
 func (s *Set) Prepare(r *Record) {
-	r.hashes, r.prepared = r.hashes[:0], true
+	r.hashes = r.hashes[:0]
+	r.prepared = true
 	if message.TransactionOf(r.SysFlag).Indexed() {
 		r.hashes = r.appendHashes(r.hashes)
 	}
@@ -37,8 +38,8 @@ func (s *Set) Prepare(r *Record) {
 // candidate does not have the key that was searched for, this distinguishes a hash collision from
 // corruption.
 func HasHash(rec *message.Record, hash int32) bool {
-	words := rec.Properties.DispatchValues()
-	r := Record{Topic: rec.Topic, UniqueKey: words.UniqueKey, Keys: words.Keys, Tags: words.Tags}
+	properties := rec.Properties.DispatchValues()
+	r := Record{Topic: rec.Topic, UniqueKey: properties.UniqueKey, Keys: properties.Keys, Tags: properties.Tags}
 	var room [8]int32
 	return slices.Contains(r.appendHashes(room[:0]), hash)
 }
@@ -49,7 +50,8 @@ func (r *Record) appendHashes(hashes []int32) []int32 {
 	}
 	for rest := r.Keys; len(rest) > 0; {
 		var key []byte
-		if key, rest, _ = bytes.Cut(rest, []byte{' '}); len(key) > 0 {
+		key, rest, _ = bytes.Cut(rest, []byte{' '})
+		if len(key) > 0 {
 			hashes = append(hashes, message.KeyHash(r.Topic, key))
 		}
 	}
@@ -60,7 +62,10 @@ func (r *Record) appendHashes(hashes []int32) []int32 {
 }
 
 // Unprepare discards the hashes, so that r can be reused for another log record.
-func (r *Record) Unprepare() { r.hashes, r.prepared = r.hashes[:0], false }
+func (r *Record) Unprepare() {
+	r.hashes = r.hashes[:0]
+	r.prepared = false
+}
 
 // HasKeys reports whether a prepared record has anything to index.
 func (r *Record) HasKeys() bool { return len(r.hashes) > 0 }
@@ -131,7 +136,7 @@ func (s *Set) hashesAt(physical int64) (hashes []int32, err error) {
 			return nil, err
 		}
 		hashes = append(hashes, more...)
-		if len(more) < f.Len() {
+		if len(more) < f.Len() { // the file also has an older record
 			break
 		}
 	}
@@ -143,7 +148,8 @@ func (s *Set) hashesAt(physical int64) (hashes []int32, err error) {
 // created. It also fails if the disk cannot allocate a page.
 func (s *Set) Put(hash int32, physical, storeMs int64) error {
 	if hash < 0 || physical < 0 || physical < s.end {
-		return fmt.Errorf("index: cannot add key hash %d for the record at log offset %d: both must be non-negative, and the offset must not precede the last indexed offset, %d", hash, physical, s.end)
+		return fmt.Errorf("index: cannot add key hash %d for the record at log offset %d: both must be non-negative, and the offset must not precede the last indexed offset, %d",
+			hash, physical, s.end)
 	}
 	f, err := s.tail()
 	if err != nil {

@@ -41,7 +41,8 @@ func BenchmarkKeys(b *testing.B) {
 		s := newRealBed(b).open(Layout{Slots: DefaultSlots, Items: DefaultItems})
 		b.ReportAllocs()
 		for i := 0; b.Loop(); i++ {
-			if err := s.Put(message.KeyHash(topic, keys[i%benchKeys]), int64(i)*1000, 1_700_000_000_000+int64(i)/100); err != nil {
+			hash := message.KeyHash(topic, keys[i%benchKeys])
+			if err := s.Put(hash, int64(i)*1000, 1_700_000_000_000+int64(i)/100); err != nil {
 				b.Fatal(err)
 			}
 		}

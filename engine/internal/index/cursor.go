@@ -54,7 +54,10 @@ func (c *Cursor) PrefetchSlot() {
 // CPU cache.
 func (c *Cursor) PrefetchItem() {
 	defer mmap.Recover(&c.err, mmap.GuardFaults())
-	if c.next != 0 || c.older() {
+	if c.next == 0 {
+		c.moveToOlderFile()
+	}
+	if c.next != 0 {
 		// Reach reads the second item.
 		c.file.seg.PrefetchLines(int64(c.file.layout.itemAt(int(c.next))), 2*ItemBytes)
 	}
@@ -80,44 +83,70 @@ func (c *Cursor) Next() (ok bool) {
 	}
 	defer mmap.Recover(&c.err, mmap.GuardFaults())
 	for {
-		if c.next == 0 && !c.older() {
+		if c.next == 0 {
+			c.moveToOlderFile()
+		}
+		if c.next == 0 {
 			return false
 		}
-		n := c.next
-		item := c.view.Bytes()[c.file.layout.itemAt(int(n)):]
-		item = item[:ItemBytes:ItemBytes]
-		cold := c.file.isCold(c.file.layout.itemAt(int(n)))
-		if cold {
-			item = c.file.readCold(item, c.file.layout.itemAt(int(n)))
+		if found := c.visit(c.next); found {
+			return true
 		}
-		c.next = int32(binary.BigEndian.Uint32(item[previousAt:]))
-		if c.next < 0 || c.next >= n {
-			c.abandonChain(c.file.layout.itemAt(int(n)), fmt.Errorf("item %d links to item %d", n, c.next))
-		}
-		if hash := int32(binary.BigEndian.Uint32(item[hashAt:])); hash != c.hash {
-			if l := c.file.layout; l.SlotOf(hash) != l.SlotOf(c.hash) || n > 1 && [ItemBytes]byte(item) == [ItemBytes]byte{} {
-				c.report(l.itemAt(int(n)), fmt.Errorf("item %d with hash %d does not belong in the chain of slot %d", n, hash, l.SlotOf(c.hash)))
-			}
-			continue
-		}
-		earliest, latest := c.file.times(n, int32(binary.BigEndian.Uint32(item[secondsAt:])))
-		if earliest > c.endMs || latest < c.beginMs {
-			if latest < c.beginMs && c.file.ordered.Load() {
-				c.next = 0
-			}
-			continue
-		}
-		physical := int64(binary.BigEndian.Uint64(item[physicalAt:]))
-		if physical < c.file.beginPhysical.Load() { // it must not pass for a deleted record
-			c.report(c.file.layout.itemAt(int(n)), fmt.Errorf("item %d points to log offset %d, before the first item of the file", n, physical))
-		}
-		if physical == c.physical {
-			continue
-		}
-		if c.item, c.physical, c.reach = n, physical, 0; !cold {
-			c.reach = c.reachOf(n, physical)
-		}
-		return true
+	}
+}
+
+// visit reads item n of the current file and follows its link. If the item is a new candidate,
+// visit makes it the current one and returns true. It may cause a memory fault.
+func (c *Cursor) visit(n int32) (found bool) {
+	f := c.file
+	at := f.layout.itemAt(int(n))
+	encoded := c.view.Bytes()[at : at+ItemBytes]
+	cold := f.isCold(at)
+	if cold {
+		encoded = f.readCold(encoded, at)
+	}
+	it := decodeItem(encoded)
+
+	c.next = it.Previous
+	if c.next < 0 || c.next >= n {
+		c.abandonChain(at, fmt.Errorf("item %d links to item %d", n, c.next))
+	}
+	if it.Hash != c.hash {
+		c.checkBelongsInChain(n, it)
+		return false
+	}
+	earliest, latest := f.times(n, it.Seconds)
+	tooOld := latest < c.beginMs
+	if tooOld && f.ordered.Load() {
+		c.next = 0 // the rest of the chain is even older
+	}
+	if tooOld || earliest > c.endMs {
+		return false
+	}
+	if it.Physical < f.beginPhysical.Load() { // it must not pass for a deleted record
+		c.report(at, fmt.Errorf("item %d points to log offset %d, before the first item of the file", n, it.Physical))
+	}
+	if it.Physical == c.physical {
+		return false // the record has the key twice
+	}
+
+	c.item = n
+	c.physical = it.Physical
+	c.reach = 0
+	if !cold {
+		c.reach = c.reachOf(n, it.Physical)
+	}
+	return true
+}
+
+// checkBelongsInChain reports corruption if item n is zeroed or belongs to another slot.
+func (c *Cursor) checkBelongsInChain(n int32, it Item) {
+	l := c.file.layout
+	slot := l.SlotOf(c.hash)
+	zeroed := n > 1 && it == Item{}
+	if zeroed || l.SlotOf(it.Hash) != slot {
+		reason := fmt.Errorf("item %d with hash %d does not belong in the chain of slot %d", n, it.Hash, slot)
+		c.report(l.itemAt(int(n)), reason)
 	}
 }
 
@@ -131,7 +160,11 @@ const reachItems = 3
 // still be being written are not read.
 func (c *Cursor) reachOf(n int32, physical int64) int64 {
 	items := c.view.Bytes()[c.file.layout.itemAt(int(n)):]
-	for ahead := min(reachItems, c.file.count.Load()-1-n); ahead > 0 && len(items) >= 2*ItemBytes; ahead-- {
+	newerItems := c.file.count.Load() - 1 - n
+	for range min(reachItems, newerItems) {
+		if len(items) < 2*ItemBytes {
+			break
+		}
 		items = items[ItemBytes:]
 		if next := int64(binary.BigEndian.Uint64(items[physicalAt:])); next != physical {
 			return next - physical
@@ -140,9 +173,9 @@ func (c *Cursor) reachOf(n int32, physical int64) int64 {
 	return 0
 }
 
-// older moves the cursor to the next older index file that has items in the key's hash slot. It
-// returns false if no such file remains.
-func (c *Cursor) older() bool {
+// moveToOlderFile moves the cursor to the next older index file that has items in the key's hash
+// slot. If no such file remains, c.next stays 0.
+func (c *Cursor) moveToOlderFile() {
 	for len(c.files) > 0 {
 		f := c.files[len(c.files)-1]
 		c.files = c.files[:len(c.files)-1]
@@ -154,18 +187,18 @@ func (c *Cursor) older() bool {
 		if err != nil {
 			continue // the file was deleted concurrently
 		}
-		c.view, c.file = view, f
+		c.file = f
+		c.view = view
 		slot := f.layout.SlotOf(c.hash)
 		c.next = f.newest(view.Bytes(), slot)
 		if c.next < 0 || c.next >= f.count.Load() {
 			c.abandonChain(f.layout.slotAt(slot), fmt.Errorf("slot %d links to item %d", slot, c.next))
 		}
 		if c.next != 0 {
-			return true
+			return
 		}
 	}
 	c.view.Release()
-	return false
 }
 
 // A Fault describes corruption in an index file, because of which a search may miss records.
@@ -180,7 +213,8 @@ func (c *Cursor) Fault() *Fault { return c.fault }
 
 // Reject reports that the candidate's item is corrupt. The text says what is at its log offset.
 func (c *Cursor) Reject(what string) {
-	c.report(c.file.layout.itemAt(int(c.item)), fmt.Errorf("item %d points to log offset %d, %s", c.item, c.physical, what))
+	reason := fmt.Errorf("item %d points to log offset %d, %s", c.item, c.physical, what)
+	c.report(c.file.layout.itemAt(int(c.item)), reason)
 }
 
 // abandonChain abandons the current file's chain at a corrupt link. Older items in that chain will
@@ -195,7 +229,8 @@ func (c *Cursor) report(position int, reason error) {
 	if c.fault == nil {
 		c.fault = &Fault{c.file.Path(), int64(position), reason}
 	}
-	if c.file.corrupt.CompareAndSwap(false, true) {
+	alreadyReported := c.file.corrupt.Swap(true)
+	if !alreadyReported {
 		c.set.warnCorrupt(c.file, position, reason)
 	}
 }
@@ -220,5 +255,7 @@ func (c *Cursor) Err() error {
 // Release releases the file that the cursor holds. It may be called more than once.
 func (c *Cursor) Release() {
 	c.view.Release()
-	c.files, c.next, c.peeked = nil, 0, false
+	c.files = nil
+	c.next = 0
+	c.peeked = false
 }

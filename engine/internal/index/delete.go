@@ -11,13 +11,13 @@ import (
 //
 // A file that a search is still using is freed when that search ends. The parameter "force" limits
 // this wait: once that much time has passed, a later call frees the file anyway.
-func (s *Set) DeleteBefore(min int64, now time.Time, force time.Duration) (int, error) {
+func (s *Set) DeleteBefore(logStart int64, now time.Time, force time.Duration) (int, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.logStart.Store(min)
+	s.logStart.Store(logStart)
 	files := s.Files()
 	n := 0
-	for n < len(files)-1 && files[n].endPhysical.Load() < min {
+	for n < len(files)-1 && files[n].endPhysical.Load() < logStart {
 		n++
 	}
 	if n > 0 {

@@ -172,8 +172,11 @@ func TestStep_SyncsFullFilesInOrder(t *testing.T) {
 		unsynced  int
 	}{{1, 1002, 1}, {1, 1005, 0}, {0, 1005, 0}} {
 		worked, err := s.Step(b.now)
-		if snap := s.Snapshot(); err != nil || worked != want.worked || snap.DurableMs != want.durableMs || snap.UnsyncedFiles != want.unsynced {
-			t.Errorf("step: %d (%v), durable to %d, %d files unsynced; want %+v", worked, err, snap.DurableMs, snap.UnsyncedFiles, want)
+		snap := s.Snapshot()
+		snapshotRight := snap.DurableMs == want.durableMs && snap.UnsyncedFiles == want.unsynced
+		if err != nil || worked != want.worked || !snapshotRight {
+			t.Errorf("step: %d (%v), durable to %d, %d files unsynced; want %+v",
+				worked, err, snap.DurableMs, snap.UnsyncedFiles, want)
 		}
 	}
 	var synced []string

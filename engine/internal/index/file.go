@@ -79,9 +79,12 @@ func (f *File) adopt(h Header) {
 // Header returns the current header. Only the writer and recovery may call it.
 func (f *File) Header() Header {
 	return Header{
-		BeginMs: f.beginMs.Load(), EndMs: f.endMs.Load(),
-		BeginPhysical: f.beginPhysical.Load(), EndPhysical: f.endPhysical.Load(),
-		UsedSlots: f.used, Count: f.count.Load(),
+		BeginMs:       f.beginMs.Load(),
+		EndMs:         f.endMs.Load(),
+		BeginPhysical: f.beginPhysical.Load(),
+		EndPhysical:   f.endPhysical.Load(),
+		UsedSlots:     f.used,
+		Count:         f.count.Load(),
 	}
 }
 
@@ -95,34 +98,41 @@ func (f *File) Len() int { return int(f.count.Load()) - 1 }
 // because a partly added item cannot be reached from any hash slot. olderMs is the end time of
 // the previous file, or 0.
 func (f *File) put(hash int32, physical, storeMs, olderMs int64) (err error) {
-	at, it := f.layout.itemAt(int(f.count.Load())), Item{Hash: hash, Physical: physical}
+	n := int(f.count.Load())
+	at := f.layout.itemAt(n)
 	if err := f.seg.Allocate(int64(at), int64(at+ItemBytes)); err != nil {
 		return err
 	}
 	// After a crash, RocketMQ keeps a file that does not end after the last durable one, so such a
 	// file needs its slots at all times. So does a file that this item fills.
-	if storeMs <= olderMs || f.Len()+2 == f.layout.Items {
+	fillsFile := n+1 == f.layout.Items
+	if storeMs <= olderMs || fillsFile {
 		err = f.storeSlots()
-	} else if err = f.loadSlots(); err == nil && f.seg.ZeroFills() {
-		err = f.slots.Load().allocate(f, f.layout.SlotOf(hash))
+	} else {
+		err = f.loadSlots()
+		if err == nil && f.seg.ZeroFills() {
+			err = f.slots.Load().allocate(f, f.layout.SlotOf(hash))
+		}
 	}
 	if err != nil {
 		return err
 	}
 	defer mmap.Recover(&err, mmap.GuardFaults())
-	f.enter(f.b[at:], it, storeMs)
+	f.enter(f.b[at:], Item{Hash: hash, Physical: physical}, storeMs)
 	return nil
 }
 
 // enter writes a new index item to its place, links it into its hash chain and updates the header.
 func (f *File) enter(place []byte, it Item, storeMs int64) {
-	n, slot, table := f.count.Load(), f.layout.SlotOf(it.Hash), f.slots.Load()
+	n := f.count.Load()
+	slot := f.layout.SlotOf(it.Hash)
+	table := f.slots.Load()
 	if table != nil {
 		it.Previous = table.get(slot)
 	} else {
 		it.Previous = int32(mmap.LoadUint32BE(f.b, f.layout.slotAt(slot)))
 	}
-	if it.Previous < 0 || it.Previous >= n {
+	if it.Previous < 0 || it.Previous >= n { // the slot is corrupt
 		it.Previous = 0
 	}
 	if n == 1 {
@@ -146,7 +156,11 @@ func (f *File) enter(place []byte, it Item, storeMs int64) {
 	} else {
 		mmap.StoreUint32BE(f.b, f.layout.slotAt(slot), uint32(n))
 	}
+	f.advanceHeader(n, it, storeMs)
+}
 
+// advanceHeader makes the header end with item n, which has just been linked.
+func (f *File) advanceHeader(n int32, it Item, storeMs int64) {
 	if it.Previous == 0 {
 		f.used++
 		binary.BigEndian.PutUint32(f.b[usedSlotsAt:], uint32(f.used))
@@ -166,7 +180,10 @@ func (f *File) enter(place []byte, it Item, storeMs int64) {
 
 // misses reports whether the file is known to have no item with a store time in [beginMs, endMs].
 func (f *File) misses(beginMs, endMs int64) bool {
-	return f.ordered.Load() && (endMs < f.beginMs.Load() || beginMs > f.endMs.Load())
+	if !f.ordered.Load() {
+		return false
+	}
+	return endMs < f.beginMs.Load() || beginMs > f.endMs.Load()
 }
 
 // times returns the earliest and latest possible store time of index item n, in Unix milliseconds.

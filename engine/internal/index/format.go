@@ -46,10 +46,12 @@ type Layout struct {
 // fit in a signed 32-bit integer.
 func (l Layout) Check() error {
 	if l.Slots < 1 || l.Items < 2 {
-		return fmt.Errorf("index: invalid layout of %d slots and %d items; at least 1 slot and 2 items are required", l.Slots, l.Items)
+		return fmt.Errorf("index: invalid layout of %d slots and %d items; at least 1 slot and 2 items are required",
+			l.Slots, l.Items)
 	}
 	if l.Slots > math.MaxInt32 || l.Items > math.MaxInt32 || l.FileBytes() > math.MaxInt32 {
-		return fmt.Errorf("index: a file with %d slots and %d items would exceed the limit of %d bytes", l.Slots, l.Items, math.MaxInt32)
+		return fmt.Errorf("index: a file with %d slots and %d items would exceed the limit of %d bytes",
+			l.Slots, l.Items, math.MaxInt32)
 	}
 	return nil
 }

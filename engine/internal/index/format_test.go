@@ -46,10 +46,18 @@ func TestFormat_DocumentationMatchesConstants(t *testing.T) {
 }
 
 func TestFormat_MatchesTestVectors(t *testing.T) {
-	h := Header{BeginMs: 0x0102030405060708, EndMs: 0x1112131415161718, BeginPhysical: 0x2122232425262728, EndPhysical: 0x3132333435363738, UsedSlots: 0x41424344, Count: 0x51525354}
+	h := Header{
+		BeginMs:       0x0102030405060708,
+		EndMs:         0x1112131415161718,
+		BeginPhysical: 0x2122232425262728,
+		EndPhysical:   0x3132333435363738,
+		UsedSlots:     0x41424344,
+		Count:         0x51525354,
+	}
 	b := make([]byte, HeaderBytes)
 	encodeHeader(b, h)
-	if want := "0102030405060708111213141516171821222324252627283132333435363738" + "4142434451525354"; hex.EncodeToString(b) != want {
+	want := "0102030405060708111213141516171821222324252627283132333435363738" + "4142434451525354"
+	if hex.EncodeToString(b) != want {
 		t.Errorf("header is %x, want %s", b, want)
 	}
 	if got := DecodeHeader(b); got != h {
@@ -91,7 +99,16 @@ func TestLayout_DefaultMatchesRocketMQ(t *testing.T) {
 }
 
 func TestLayout_CheckRejectsInvalidLayouts(t *testing.T) {
-	for _, l := range []Layout{{0, 10}, {-1, 10}, {10, 1}, {10, -5}, {math.MaxInt32, 2}, {1, 107_374_182}, {math.MaxInt, math.MaxInt}} {
+	invalid := []Layout{
+		{0, 10},
+		{-1, 10},
+		{10, 1},
+		{10, -5},
+		{math.MaxInt32, 2},
+		{1, 107_374_182},
+		{math.MaxInt, math.MaxInt},
+	}
+	for _, l := range invalid {
 		if l.Check() == nil {
 			t.Errorf("%+v is accepted", l)
 		}

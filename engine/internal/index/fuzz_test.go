@@ -26,7 +26,16 @@ func FuzzFile(f *testing.F) {
 		f.Add(recoverable, unclean)
 		f.Add([]byte{}, unclean)
 		f.Add(recoverable[:300], unclean)
-		for _, at := range []int{countAt, l.slotAt(2), l.itemAt(5) + previousAt, l.itemAt(9) + hashAt, endPhysicalAt, beginTimeAt, l.itemAt(1) + secondsAt} {
+		fields := []int{
+			countAt,
+			l.slotAt(2),
+			l.itemAt(5) + previousAt,
+			l.itemAt(9) + hashAt,
+			endPhysicalAt,
+			beginTimeAt,
+			l.itemAt(1) + secondsAt,
+		}
+		for _, at := range fields {
 			for _, v := range []int32{0, -1, 9, 1 << 30} {
 				bad := bytes.Clone(recoverable)
 				copy(bad[at:], word(v))

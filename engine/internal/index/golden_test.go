@@ -159,7 +159,15 @@ func addDecoded(t testing.TB, s *Set, b []byte) {
 	}
 	unique, _ := r.Properties.Get(message.PropertyUniqueKey)
 	keys, _ := r.Properties.Get(message.PropertyKeys)
-	if err := s.Add(&Record{Topic: r.Topic, UniqueKey: unique, Keys: keys, SysFlag: r.SysFlag, Physical: r.PhysicalOffset, StoreMs: r.StoreTimestamp}); err != nil {
+	keyed := Record{
+		Topic:     r.Topic,
+		UniqueKey: unique,
+		Keys:      keys,
+		SysFlag:   r.SysFlag,
+		Physical:  r.PhysicalOffset,
+		StoreMs:   r.StoreTimestamp,
+	}
+	if err := s.Add(&keyed); err != nil {
 		t.Fatal(err)
 	}
 }
@@ -199,7 +207,14 @@ func TestGolden_SearchesMatchRocketMQ(t *testing.T) {
 			}
 			for i, f := range s.Files() {
 				w := want[i]
-				h := Header{BeginMs: w.BeginTimestamp, EndMs: w.EndTimestamp, BeginPhysical: w.BeginPhyOffset, EndPhysical: w.EndPhyOffset, UsedSlots: w.HashSlotCount, Count: w.IndexCount}
+				h := Header{
+					BeginMs:       w.BeginTimestamp,
+					EndMs:         w.EndTimestamp,
+					BeginPhysical: w.BeginPhyOffset,
+					EndPhysical:   w.EndPhyOffset,
+					UsedSlots:     w.HashSlotCount,
+					Count:         w.IndexCount,
+				}
 				if f.Name() != w.Name || f.Header() != h {
 					t.Errorf("file %s %+v, want %s %+v", f.Name(), f.Header(), w.Name, h)
 				}
@@ -275,7 +290,8 @@ func TestGolden_FilesAreRebuiltIdentically(t *testing.T) {
 					encodeItem(original[at:], first)
 				}
 				if !bytes.Equal(original, f.contents()) {
-					t.Errorf("file %d differs from %s, first at byte %d", i, want[i].Name, firstDifference(original, f.contents()))
+					t.Errorf("file %d differs from %s, first at byte %d",
+						i, want[i].Name, firstDifference(original, f.contents()))
 				}
 			}
 		})

@@ -45,7 +45,10 @@ func newRealBed(t testing.TB) *fixture {
 
 func (b *fixture) options(l Layout) Options {
 	o := Options{
-		Slots: l.Slots, Items: l.Items, Now: func() time.Time { return b.now }, Logger: slog.New(slog.NewTextHandler(b.log, nil)),
+		Slots:  l.Slots,
+		Items:  l.Items,
+		Now:    func() time.Time { return b.now },
+		Logger: slog.New(slog.NewTextHandler(b.log, nil)),
 		Files: segment.Options{
 			Allocate: segment.Fallocate, Populate: segment.PopulateNone, Advise: segment.AdviseNormal,
 			Mapper: mmap.OS, Disk: segment.OSDisk{}, Optional: segment.NewOptionalCalls(nil),

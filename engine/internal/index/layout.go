@@ -2,7 +2,6 @@ package index
 
 import (
 	"bytes"
-	"encoding/binary"
 	"fmt"
 	"io"
 
@@ -31,41 +30,56 @@ func (e Listed) Layout(guess Layout) (l Layout, ok bool, err error) {
 		if likely.Check() != nil || likely.FileBytes() != e.Bytes {
 			continue
 		}
-		n := e.agreement(likely, f)
-		if e.Empty() || n == agreeAll || n == agreeAll-1 && e.unfinishedIn(likely, f) {
+		score := e.agreement(likely, f)
+		nearly := score == agreeAll-1
+		unfinished := nearly && e.unfinishedIn(likely, f)
+		if e.Empty() || score == agreeAll || unfinished {
 			return likely, true, nil
 		}
-		if !ok && n == agreeAll-1 {
+		if nearly && !ok { // the answer unless another layout fits better
 			l, ok = likely, true
 		}
 	}
-	if e.Empty() || ok && l == guess {
+	guessNearlyFits := ok && l == guess
+	if e.Empty() || guessNearlyFits {
 		return l, ok, nil
 	}
 	b, err := fsutil.ReadFile(e.Path)
 	if err != nil {
 		return Layout{}, false, fmt.Errorf("index: %w", err)
 	}
-	content := bytes.NewReader(b)
-	for slots := 1; HeaderBytes+slots*SlotBytes < len(b); slots++ {
-		other := Layout{Slots: slots, Items: (len(b) - HeaderBytes - slots*SlotBytes) / ItemBytes}
-		if other.FileBytes() == int64(len(b)) && e.holds(other) &&
-			// This cheap test rules out most layouts.
-			other.Item(b, int(e.Header.Count)-1).Physical == e.Header.EndPhysical {
-			n := e.agreement(other, content)
-			unfinished := n == agreeAll-1 && e.unfinishedIn(other, content)
-			consistent := n == agreeAll || unfinished
-			if consistent && guess.FileBytes() == e.Bytes { // do not mistake corruption for another layout
-				other.Audit(b, unfinished, func(int, string) { consistent = false })
-			}
-			if consistent && !unfinished {
-				return other, true, nil
-			} else if consistent {
-				l, ok = other, true // with too few slots, some slots can pass for items
-			}
-		}
+	if other, found := e.searchLayout(b, guess); found {
+		return other, true, nil
 	}
 	return l, ok, nil
+}
+
+// searchLayout tries every layout that has the size of b, the contents of the file.
+func (e Listed) searchLayout(b []byte, guess Layout) (best Layout, ok bool) {
+	content := bytes.NewReader(b)
+	for slots := 1; HeaderBytes+slots*SlotBytes < len(b); slots++ {
+		l := Layout{Slots: slots, Items: (len(b) - HeaderBytes - slots*SlotBytes) / ItemBytes}
+		if l.FileBytes() != int64(len(b)) || !e.holds(l) {
+			continue
+		}
+		if last := l.Item(b, int(e.Header.Count)-1); last.Physical != e.Header.EndPhysical {
+			continue // this cheap test rules out most layouts
+		}
+		score := e.agreement(l, content)
+		unfinished := score == agreeAll-1 && e.unfinishedIn(l, content)
+		consistent := score == agreeAll || unfinished
+		if consistent && guess.FileBytes() == e.Bytes { // do not mistake corruption for another layout
+			l.Audit(b, unfinished, func(int, string) { consistent = false })
+		}
+		if !consistent {
+			continue
+		}
+		if !unfinished {
+			return l, true
+		}
+		best, ok = l, true // keep looking: with too few slots, some slots can pass for items
+	}
+	return best, ok
 }
 
 // holds reports whether the item count in the file's header is at least one and fits the given
@@ -77,9 +91,11 @@ func (e Listed) holds(l Layout) bool { return e.Header.Count >= 2 && int(e.Heade
 func (e Listed) unfinishedIn(l Layout, file io.ReaderAt) bool {
 	var b [2 * ItemBytes]byte
 	_, err := file.ReadAt(b[:], int64(l.itemAt(0)))
-	first := decodeItem(b[ItemBytes:])
-	return err == nil && int(e.Header.Count) < l.Items &&
-		decodeItem(b[:]) == Item{} && first != Item{} && first.Physical == e.Header.BeginPhysical
+	if err != nil || int(e.Header.Count) >= l.Items {
+		return false
+	}
+	unused, first := decodeItem(b[:]), decodeItem(b[ItemBytes:])
+	return unused == Item{} && first != Item{} && first.Physical == e.Header.BeginPhysical
 }
 
 // agreeAll is the score of a candidate file layout that passes all four consistency checks of the
@@ -97,23 +113,29 @@ func (e Listed) agreement(l Layout, file io.ReaderAt) (n int) {
 	if !e.holds(l) {
 		return 0
 	}
-	var b [ItemBytes]byte
-	failed := false
-	read := func(at, size int) []byte {
-		_, err := file.ReadAt(b[:size], int64(at))
-		failed = failed || err != nil
-		return b[:size]
+	r := Reader{File: file, Layout: l}
+	lastNumber := int(e.Header.Count) - 1
+	first, err := r.Item(1)
+	if err != nil {
+		return 0
 	}
-	number := e.Header.Count - 1
-	first := decodeItem(read(l.itemAt(1), ItemBytes))
-	last := decodeItem(read(l.itemAt(int(number)), ItemBytes))
+	last, err := r.Item(lastNumber)
+	if err != nil {
+		return 0
+	}
+	newestInSlot := 0
+	if last.Hash >= 0 {
+		if newestInSlot, err = r.Slot(l.SlotOf(last.Hash)); err != nil {
+			return 0
+		}
+	}
 	for _, met := range [...]bool{
 		first.Physical == e.Header.BeginPhysical,
 		first.Previous == 0,
 		last.Physical == e.Header.EndPhysical,
-		last.Hash >= 0 && int32(binary.BigEndian.Uint32(read(l.slotAt(l.SlotOf(last.Hash)), SlotBytes))) == number,
+		newestInSlot == lastNumber,
 	} {
-		if met && !failed {
+		if met {
 			n++
 		}
 	}

@@ -70,7 +70,7 @@ func List(dir string) (files []Listed, others []string, err error) {
 			others = append(others, path)
 			continue
 		}
-		f, err := readEntry(path)
+		f, err := readListed(path)
 		if err != nil {
 			return nil, nil, fmt.Errorf("index: read header of %s: %w", path, err)
 		}
@@ -79,7 +79,8 @@ func List(dir string) (files []Listed, others []string, err error) {
 	return files, others, nil
 }
 
-func readEntry(path string) (e Listed, err error) {
+// readListed reads the size and the header of an index file.
+func readListed(path string) (e Listed, err error) {
 	f, err := fsutil.Open(path)
 	if err != nil {
 		return e, err
@@ -104,18 +105,19 @@ func readEntry(path string) (e Listed, err error) {
 // empty file may have lost its header.
 func (s *Set) dropLost(all []Listed) (keep []Listed) {
 	short := func(e Listed) bool { return e.Bytes != 0 && e.Bytes < s.layout.FileBytes() }
-	lost := func(e Listed) bool { return short(e) || s.opt.Unclean && e.Empty() }
+	mayHaveLostHeader := func(e Listed) bool { return s.opt.Unclean && e.Empty() }
+	lost := func(e Listed) bool { return short(e) || mayHaveLostHeader(e) }
 	keep = slices.Clone(all)
 	for i, f := range slices.Backward(all) {
 		if short(f) {
 			s.logger.Warn("an index file is too short, because it was truncated or created with another layout; rebuilding the index from this file on",
 				"file", f.Path, "bytes", f.Bytes, "expected", s.layout.FileBytes())
 		}
-		if !f.Empty() && !short(f) && !slices.ContainsFunc(all[:i], lost) {
-			continue
+		followsLostFile := slices.ContainsFunc(all[:i], lost)
+		if f.Empty() || short(f) || followsLostFile {
+			s.lost = append(s.lost, f.Path)
+			keep = slices.Delete(keep, i, i+1)
 		}
-		s.lost = append(s.lost, f.Path)
-		keep = slices.Delete(keep, i, i+1)
 	}
 	return keep
 }

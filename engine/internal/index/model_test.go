@@ -167,7 +167,8 @@ func (m *model) check(t *rapid.T) {
 	for _, f := range m.set.Files() {
 		f.layout.Audit(f.contents(), false, func(_ int, what string) { t.Fatalf("%s: %s", f.Path(), what) })
 	}
-	if !slices.IsSortedFunc(m.set.Files(), func(a, b *File) int { return int(a.Header().BeginPhysical - b.Header().BeginPhysical) }) {
+	byLogOffset := func(a, b *File) int { return int(a.Header().BeginPhysical - b.Header().BeginPhysical) }
+	if !slices.IsSortedFunc(m.set.Files(), byLogOffset) {
 		t.Fatal("files are out of order")
 	}
 	for _, key := range modelKeys {

@@ -29,7 +29,8 @@ func isFileName(name string) bool {
 
 // parseName returns the time in a name of nameDigits digits.
 func parseName(name string) (time.Time, error) {
-	return time.Parse(nameLayout, name[:nameDigits-3]+"."+name[nameDigits-3:])
+	const millisecondsAt = nameDigits - 3
+	return time.Parse(nameLayout, name[:millisecondsAt]+"."+name[millisecondsAt:])
 }
 
 // nextName returns the name for a new index file. Names are timestamps and must increase. The
@@ -48,7 +49,8 @@ func nextName(newest string, now time.Time) (string, error) {
 	if err != nil {
 		return "", fmt.Errorf("index: cannot choose a file name that sorts after %s: %w", newest, err)
 	}
-	if name = fileName(t.Add(time.Millisecond)); len(name) != nameDigits || name <= newest {
+	name = fileName(t.Add(time.Millisecond))
+	if len(name) != nameDigits || name <= newest {
 		return "", fmt.Errorf("index: cannot choose a file name that sorts after %s", newest)
 	}
 	return name, nil

@@ -6,9 +6,12 @@ import (
 	"commitlab/engine/internal/segment"
 )
 
-// strideBytes is the alignment of the ranges that are written back and dropped. It is one huge page,
-// which the kernel can only write or drop as a whole.
+// strideBytes is the alignment of the ranges that are written back and dropped. It is one huge
+// page, which the kernel can only write or drop as a whole.
 const strideBytes = segment.StrideBytes
+
+// wholeStrides rounds a position down to a multiple of strideBytes.
+func wholeStrides(position int64) int64 { return position &^ (strideBytes - 1) }
 
 // BorrowedBytes returns how much page cache the index claims beyond Options.CachedBytes. It is safe
 // for concurrent use.
@@ -32,7 +35,7 @@ func (f *File) liveBytes(logStart int64) int64 {
 		share := float64(end-logStart) / float64(end-begin)
 		live = int64(share * float64(live))
 	}
-	if f.full.Load() {
+	if f.full.Load() { // its slots are in the page cache too
 		live += int64(f.layout.itemAt(1))
 	}
 	return live
@@ -49,7 +52,8 @@ func (s *Set) trimCache() {
 	}
 	files := s.Files()
 	budget := s.opt.CachedBytes + s.BorrowedBytes()
-	keep, slotBytes := budget, int64(s.layout.itemAt(0))
+	keep := budget
+	slotBytes := int64(s.layout.itemAt(0))
 	for _, f := range slices.Backward(files) {
 		f.checkInherited()
 		if !f.durable.Load() { // its slots are in a slotTable, or dirty
@@ -102,16 +106,16 @@ func (f *File) trimItems(keep int64) (used int64) {
 	used = min(keep, end-first)
 	clean := f.seg.Size() // only clean pages can be dropped
 	if !f.durable.Load() {
-		first = (first + strideBytes - 1) &^ (strideBytes - 1)
+		first = wholeStrides(first + strideBytes - 1)
 		clean = max(f.writtenBack, first)
-		if to := end &^ (strideBytes - 1); to > clean {
+		if to := wholeStrides(end); to > clean {
 			_ = f.seg.StartWriteback(clean, to-clean)
 			f.writtenBack = to
 		}
 	}
 	to := min(end-keep, clean)
 	if to < f.seg.Size() {
-		to &^= strideBytes - 1
+		to = wholeStrides(to)
 	}
 	if to > max(f.dropped, first) {
 		f.cold.Store(max(f.cold.Load(), to))

@@ -37,7 +37,8 @@ func (s *Set) Recover() error {
 			continue
 		}
 		if i < trusted {
-			s.logger.Warn("the header or a slot of an index file contradicts its items; repairing the file", "file", f.Path())
+			s.logger.Warn("the header or a slot of an index file contradicts its items; repairing the file",
+				"file", f.Path())
 		}
 		if err := s.repair(f, k.saved, k.items); err != nil {
 			return err
@@ -60,7 +61,8 @@ func (s *Set) RecoverableEnd() (end int64, whole bool, err error) {
 	end = -1
 	for _, k := range kept {
 		if k.items > 0 {
-			end, whole = k.end, k.agrees && k.items < s.layout.Items-1
+			end = k.end
+			whole = k.agrees && k.items < s.layout.Items-1
 		}
 	}
 	return end, whole, err
@@ -107,7 +109,8 @@ func (s *Set) recoverable() (kept []recoverableItems, err error) {
 	files := s.Files()
 	for i := 1; i < len(files); i++ {
 		if files[i].beginPhysical.Load() < files[i-1].endPhysical.Load() {
-			s.logger.Warn("two index files cover overlapping ranges of the log; rebuilding the index from the log", "file", files[i].Path())
+			s.logger.Warn("two index files cover overlapping ranges of the log; rebuilding the index from the log",
+				"file", files[i].Path())
 			return nil, nil
 		}
 	}
@@ -118,13 +121,17 @@ func (s *Set) recoverable() (kept []recoverableItems, err error) {
 		if err != nil {
 			return nil, fmt.Errorf("index: read %s: %w", f.Path(), err)
 		}
-		if begin := f.beginPhysical.Load(); k.items > 0 && begin > end && s.opt.HasKeysBetween != nil && s.opt.HasKeysBetween(end, begin, k.first) {
-			s.logger.Warn("an index file is missing; rebuilding the index from that point in the log", "inFrontOf", f.Path(), "from", end, "to", begin)
+		begin := f.beginPhysical.Load()
+		afterGap := k.items > 0 && begin > end
+		if afterGap && s.opt.HasKeysBetween != nil && s.opt.HasKeysBetween(end, begin, k.first) {
+			s.logger.Warn("an index file is missing; rebuilding the index from that point in the log",
+				"inFrontOf", f.Path(), "from", end, "to", begin)
 			break
 		}
 		end = f.endPhysical.Load()
 		kept = append(kept, k)
-		if !k.agrees && !(k.items == f.Len() && f.full.Load()) {
+		fullAndIntact := k.items == f.Len() && f.full.Load()
+		if !k.agrees && !fullAndIntact {
 			break
 		}
 	}
@@ -164,14 +171,17 @@ func durableFiles(files []*File, durableMs int64) int {
 func (f *File) recoverable(trusted bool, slotsSum uint32) (k recoverableItems, err error) {
 	defer mmap.Recover(&err, mmap.GuardFaults())
 	h := DecodeHeader(f.b)
-	if n := int(h.Count) - 1; trusted && n > 0 && n < f.layout.Items {
+	n := int(h.Count) - 1
+	if trusted && n > 0 && n < f.layout.Items {
 		first, last := f.layout.Item(f.b, 1), f.layout.Item(f.b, n)
-		if !h.timed(last) {
+		if !h.timesAgree(last) {
 			return recoverableItems{}, nil
 		}
 		// The slots are stale if the writer was killed and the abort marker was then removed.
 		stale := !f.full.Load() && uint32(f.layout.Slot(f.b, f.layout.SlotOf(last.Hash))) < uint32(n)
-		if first.Physical == h.BeginPhysical && last.Physical == h.EndPhysical && first.Hash >= 0 && last.Hash >= 0 && !stale {
+		offsetsAgree := first.Physical == h.BeginPhysical && last.Physical == h.EndPhysical
+		hashesValid := first.Hash >= 0 && last.Hash >= 0
+		if offsetsAgree && hashesValid && !stale {
 			return recoverableItems{items: n, first: first.Hash, end: h.EndPhysical, agrees: true}, nil
 		}
 	}
@@ -183,15 +193,16 @@ func (f *File) recoverable(trusted bool, slotsSum uint32) (k recoverableItems, e
 		k.saved = 0
 	}
 	if k.items > 0 {
-		k.first, k.end = f.layout.Item(f.b, 1).Hash, f.layout.Item(f.b, k.items).Physical
+		k.first = f.layout.Item(f.b, 1).Hash
+		k.end = f.layout.Item(f.b, k.items).Physical
 	}
 	return k, nil
 }
 
-// timed reports whether the time span in an index file's header matches the time offset stored in
-// its last item. This is the only way to detect a corrupt begin time, on which all item times
+// timesAgree reports whether the time span in an index file's header matches the time offset stored
+// in its last item. This is the only way to detect a corrupt begin time, on which all item times
 // depend.
-func (h *Header) timed(last Item) bool {
+func (h *Header) timesAgree(last Item) bool {
 	if h.Count == 2 { // RocketMQ counts the first item's seconds from the previous file
 		return h.BeginMs == h.EndMs
 	}
@@ -201,8 +212,11 @@ func (h *Header) timed(last Item) bool {
 // confirms reports whether item n is the last one, and has the log offset and time that the header
 // gives for it.
 func (h *Header) confirms(n int, it Item) bool {
-	return n == int(h.Count)-1 && it.Physical == h.EndPhysical && h.timed(it)
+	return n == int(h.Count)-1 && it.Physical == h.EndPhysical && h.timesAgree(it)
 }
+
+// checkWholeRange makes segment.File.Erase look for stale data up to the end of the file.
+const checkWholeRange = true
 
 // repair shortens an index file to the given number of items, rebuilds its hash chains and syncs
 // it. It must not run concurrently with other methods.
@@ -216,11 +230,12 @@ func (s *Set) repair(f *File, saved, items int) error {
 	before := f.Len()
 	h, changed, err := f.rebuild(saved, items+1)
 	if err == nil {
-		err = f.seg.Erase(int64(f.layout.itemAt(int(h.Count))), true, &s.opt.Files)
+		err = f.seg.Erase(int64(f.layout.itemAt(int(h.Count))), checkWholeRange, &s.opt.Files)
 	}
 	lost := max(before+1-int(h.Count), 0)
 	changed = changed || lost > 0
-	if err == nil && (changed || int(h.Count) == f.layout.Items) {
+	needsSync := changed || int(h.Count) == f.layout.Items
+	if err == nil && needsSync {
 		err = f.seg.SyncAll()
 	}
 	if err != nil {
@@ -251,56 +266,78 @@ func (f *File) rebuild(saved, count int) (h Header, changed bool, err error) {
 		return h, false, err
 	}
 	defer func() { err = errors.Join(err, slots.release()) }()
-	h = Header{Count: int32(count)}
+	var savedSlots int32
 	if saved > 0 {
 		if _, err := f.seg.ReadAt(slots.b, HeaderBytes); err != nil {
 			return h, false, err
 		}
-		h.UsedSlots, _ = countSlots(slots.b)
+		savedSlots, _ = countSlots(slots.b)
 	}
-	var next [slotsAhead]int // ring buffer of the slots of the next items
-	for n := saved + 1 - slotsAhead; n < count; n++ {
-		place := &next[(n+slotsAhead)%slotsAhead]
-		// Take the slot of item n from the ring before its position is reused.
-		slot := *place
-		// Slots are random, so each would be a cache miss.
-		if ahead := n + slotsAhead; ahead < count {
-			*place = f.layout.SlotOf(f.layout.Item(f.b, ahead).Hash)
-			slots.prefetch(*place)
+	newSlots, itemsChanged := f.relink(slots, saved+1, count)
+	slotsChanged, err := slots.storeTo(f)
+	if err != nil {
+		return h, false, err
+	}
+	h = f.shortenedHeader(old, count)
+	h.UsedSlots = savedSlots + newSlots
+	encodeHeader(f.b, h)
+	return h, itemsChanged || slotsChanged || h != old, nil
+}
+
+// relink enters the items [from, to) into a slot table and corrects their links. It returns the
+// number of slots that were empty before, and reports whether any link has changed.
+func (f *File) relink(slots *slotTable, from, to int) (newSlots int32, changed bool) {
+	// Slots are random, so each would be a cache miss without a prefetch.
+	var upcoming [slotsAhead]int // ring buffer of the slots of the next items
+	prefetch := func(n int) {
+		if n < to {
+			slot := f.layout.SlotOf(f.layout.Item(f.b, n).Hash)
+			upcoming[n%slotsAhead] = slot
+			slots.prefetch(slot)
 		}
-		if n <= saved {
-			continue
-		}
+	}
+	for i := range slotsAhead {
+		prefetch(from + i)
+	}
+	for n := from; n < to; n++ {
+		slot := upcoming[n%slotsAhead]
+		prefetch(n + slotsAhead)
+
 		b := f.b[f.layout.itemAt(n):]
 		it := decodeItem(b)
 		previous := slots.exchange(slot, int32(n))
 		if it.Previous != previous {
-			it.Previous, changed = previous, true
+			it.Previous = previous
 			encodeItem(b, it)
+			changed = true
 		}
 		if previous == 0 {
-			h.UsedSlots++
+			newSlots++
 		}
 	}
-	differed, err := slots.storeTo(f)
-	if err != nil {
-		return h, changed, err
+	return newSlots, changed
+}
+
+// shortenedHeader returns the header for the items before number count, without UsedSlots.
+func (f *File) shortenedHeader(old Header, count int) Header {
+	h := Header{Count: int32(count)}
+	items := count - 1
+	if items <= 0 {
+		return h
 	}
-	if count > 1 {
-		last := f.layout.Item(f.b, count-1)
-		h.BeginMs, h.BeginPhysical, h.EndPhysical = old.BeginMs, old.BeginPhysical, last.Physical
-		// The header has the exact time of only the old last item. If that item was dropped, use
-		// the latest time that the new last item can have.
+	last := f.layout.Item(f.b, items)
+	h.BeginMs = old.BeginMs
+	h.BeginPhysical = old.BeginPhysical
+	h.EndPhysical = last.Physical
+	switch {
+	case h.Count == old.Count && h.EndPhysical == old.EndPhysical:
 		h.EndMs = old.EndMs
-		if count != int(old.Count) || old.EndPhysical != last.Physical {
-			h.EndMs = old.BeginMs
-			if count > 2 {
-				h.EndMs += int64(last.Seconds)*1000 + 999
-			}
-		}
+	case items == 1:
+		h.EndMs = old.BeginMs
+	default: // the exact time is unknown, so use the latest that the last item can have
+		h.EndMs = old.BeginMs + int64(last.Seconds)*1000 + 999
 	}
-	encodeHeader(f.b, h)
-	return h, changed || differed || h != old, nil
+	return h
 }
 
 // itemsBelow counts the items from the start of the index file up to the first one that is corrupt
@@ -326,8 +363,7 @@ func (f *File) itemsBelow(saved int, limit int64) int {
 	n := saved + 1
 	for ; n < count; n++ {
 		it := f.layout.Item(f.b, n)
-		if it.Hash < 0 || it.Seconds < 0 || it.Physical < before ||
-			n == 1 && it.Physical != before || it.Hash == 0 && f.straddles(n) || it == (Item{}) {
+		if f.looksCorrupt(n, it, before) {
 			break
 		}
 		if it.Physical >= limit { // this item is intact, so all earlier ones are too
@@ -335,12 +371,31 @@ func (f *File) itemsBelow(saved int, limit int64) int {
 		}
 		before = it.Physical
 	}
-	if n-1 > saved && f.straddles(n-1) && !h.confirms(n-1, f.layout.Item(f.b, n-1)) {
-		n--
-	} else if n > 1 && n == int(h.Count) && !h.timed(f.layout.Item(f.b, n-1)) {
+	last := n - 1
+	mayBeTorn := last > saved && f.straddles(last)
+	if mayBeTorn && !h.confirms(last, f.layout.Item(f.b, last)) {
+		return last - 1
+	}
+	allSurvived := last > 0 && n == int(h.Count)
+	if allSurvived && !h.timesAgree(f.layout.Item(f.b, last)) {
 		return 0
 	}
-	return n - 1
+	return last
+}
+
+// looksCorrupt reports whether item n is invalid or may have been lost. It takes the log offset in
+// the preceding item, or for the first item the header's begin offset.
+func (f *File) looksCorrupt(n int, it Item, before int64) bool {
+	if it.Hash < 0 || it.Seconds < 0 || it == (Item{}) {
+		return true
+	}
+	if it.Hash == 0 && f.straddles(n) {
+		return true // its first half may be lost
+	}
+	if n == 1 {
+		return it.Physical != before
+	}
+	return it.Physical < before
 }
 
 // straddles reports whether item n spans two disk sectors.
@@ -359,12 +414,16 @@ func (s *Set) Truncate(limit int64) error {
 		if err := s.deleteFrom(i + 1); err != nil {
 			return err
 		}
+		const saved = 0 // the saved slots may cover items that are removed
 		var items int
-		err := mmap.Guard(func() error { items = f.itemsBelow(0, limit); return nil })
+		err := mmap.Guard(func() error {
+			items = f.itemsBelow(saved, limit)
+			return nil
+		})
 		if err != nil {
 			return fmt.Errorf("index: read %s: %w", f.Path(), err)
 		}
-		if err := s.repair(f, 0, items); err != nil {
+		if err := s.repair(f, saved, items); err != nil {
 			return err
 		}
 		f.durable.Store(false)
@@ -392,7 +451,8 @@ func (s *Set) deleteFrom(i int) error {
 	s.setFiles(files[:i:i])
 	var errs []error
 	for _, f := range slices.Backward(files[i:]) {
-		s.logger.Info("removing an index file that cannot be kept; records that are still in the log will be indexed again", "file", f.Path(), "items", f.Len())
+		s.logger.Info("removing an index file that cannot be kept; records that are still in the log will be indexed again",
+			"file", f.Path(), "items", f.Len())
 		f.releaseView()
 		_, err := f.seg.Destroy(s.opt.Now(), 0)
 		errs = append(errs, err)

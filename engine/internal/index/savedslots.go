@@ -13,8 +13,8 @@ import (
 // keeps their checksum in its checkpoint. If the slots in the file still have that checksum after a
 // crash, recovery reads only the later items. Otherwise it reads all of them.
 
-// saveSlotsItems is the number of new items after which the slots are saved. That happens twice in a
-// file of the default size.
+// saveSlotsItems is the number of new items after which the slots are saved. That happens twice in
+// a file of the default size.
 const saveSlotsItems = 7_000_000
 
 // SlotsSum returns the checksum of the slots that were saved last, for Options.SlotsSum, or 0 if no
@@ -46,7 +46,8 @@ func (s *Set) saveSlots(f *File) (err error) {
 		return err
 	}
 	// Write in pieces, so that a sync of the log waits for one piece at most.
-	sum, room := nameSum(f.Path()), make([]byte, strideBytes)
+	sum := nameSum(f.Path())
+	room := make([]byte, strideBytes)
 	for first := 0; first < f.layout.Slots; first += len(room) / SlotBytes {
 		piece := room[:min(len(room), (f.layout.Slots-first)*SlotBytes)]
 		state.read(piece, first)
@@ -84,6 +85,7 @@ func (s slotsState) read(piece []byte, first int) {
 	}
 	for at := 0; at < len(piece); at += SlotBytes {
 		n := int32(mmap.LoadUint32BE(current, first*SlotBytes+at))
+		// Follow the chain back past the items that were added later.
 		for n > s.items && int(n) <= f.Len() {
 			n = min(f.layout.Item(s.mapped, int(n)).Previous, n-1) // ends even if a link is corrupt
 		}

@@ -9,8 +9,8 @@ import (
 	"commitlab/engine/mmap/mmaptest"
 )
 
-// The slots are saved while the writer adds items. Whatever a power cut leaves, recovery starts from
-// them unless they have been changed since, and every key is found once.
+// The slots are saved while the writer adds items. Whatever a power cut leaves, recovery starts
+// from them unless they have been changed since, and every key is found once.
 func TestRecover_ContinuesFromSavedSlots(t *testing.T) {
 	const early, all = 100, 600
 	l := Layout{Slots: 300, Items: 1000}

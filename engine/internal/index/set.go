@@ -126,7 +126,8 @@ func Load(dir string, o Options) (*Set, error) {
 		if errors.Is(err, errSize) {
 			return nil, err
 		}
-		files, s.lost = nil, nil
+		files = nil
+		s.lost = nil
 		s.openErr.Store(&err)
 	}
 	s.setFiles(files)
@@ -157,7 +158,8 @@ func (s *Set) tail() (*File, error) {
 func (s *Set) roll() (*File, error) {
 	now := s.opt.Now()
 	if now.Before(s.retryAt) {
-		return nil, fmt.Errorf("%w (next attempt at %s): %w", errUnavailable, s.retryAt.Format(time.DateTime), *s.openErr.Load())
+		return nil, fmt.Errorf("%w (next attempt at %s): %w",
+			errUnavailable, s.retryAt.Format(time.DateTime), *s.openErr.Load())
 	}
 	f, err := s.create(now)
 	if err != nil {
@@ -166,7 +168,8 @@ func (s *Set) roll() (*File, error) {
 		s.openErr.Store(&err)
 		return nil, fmt.Errorf("%w: %w", errUnavailable, err)
 	}
-	s.retryIn, s.retryAt = 0, time.Time{}
+	s.retryIn = 0
+	s.retryAt = time.Time{}
 	s.openErr.Store(nil)
 	s.rolls.Add(1)
 	s.mu.Lock()
@@ -175,6 +178,7 @@ func (s *Set) roll() (*File, error) {
 	return f, nil
 }
 
+// create creates an empty index file, after it has made the name of the previous one durable.
 func (s *Set) create(now time.Time) (*File, error) {
 	if files := s.Files(); len(files) > 0 {
 		if err := files[len(files)-1].seg.SyncName(); err != nil {

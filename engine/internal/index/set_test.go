@@ -35,7 +35,14 @@ func TestSearch_ReturnsNewestFirstAcrossFiles(t *testing.T) {
 
 func TestAdd_IndexesUniqueKeyFirstAndSkipsEmptyKeys(t *testing.T) {
 	s := newFixture(t).open(small)
-	if err := s.Add(&Record{Topic: []byte("T"), UniqueKey: []byte("id"), Keys: []byte(" a  b "), Physical: 7, StoreMs: 1000}); err != nil {
+	keyed := Record{
+		Topic:     []byte("T"),
+		UniqueKey: []byte("id"),
+		Keys:      []byte(" a  b "),
+		Physical:  7,
+		StoreMs:   1000,
+	}
+	if err := s.Add(&keyed); err != nil {
 		t.Fatal(err)
 	}
 	var got []int32
@@ -54,7 +61,13 @@ func TestAdd_IndexesUniqueKeyFirstAndSkipsEmptyKeys(t *testing.T) {
 
 func TestAdd_SkipsRolledBackRecords(t *testing.T) {
 	s := newFixture(t).open(small)
-	for i, state := range []message.Transaction{message.TransactionNone, message.TransactionPrepared, message.TransactionCommit, message.TransactionRollback} {
+	states := []message.Transaction{
+		message.TransactionNone,
+		message.TransactionPrepared,
+		message.TransactionCommit,
+		message.TransactionRollback,
+	}
+	for i, state := range states {
 		r := record(int64(i), 1000, "k")
 		r.SysFlag = int32(state)
 		if err := s.Add(r); err != nil {
@@ -92,7 +105,8 @@ func TestAdd_LosesNoKeyWhenAFileFills(t *testing.T) {
 		add(t, s, int64(i), 1000, fmt.Sprint("key", i))
 	}
 	if got := s.Snapshot(); got.Rolls != 2 || got.Items != 400 || s.Files()[0].Len() != 399 {
-		t.Errorf("%d rolls, %d items, %d of them in the first file; want 2, 400, 399", got.Rolls, got.Items, s.Files()[0].Len())
+		t.Errorf("%d rolls, %d items, %d of them in the first file; want 2, 400, 399",
+			got.Rolls, got.Items, s.Files()[0].Len())
 	}
 	for i := range 400 {
 		if got := find(t, s, fmt.Sprint("key", i), 0, forever); !slices.Equal(got, []int64{int64(i)}) {
@@ -108,14 +122,19 @@ func TestAdd_LosesNoKeyWhenAFileFills(t *testing.T) {
 // index must return all records with the hash, so that the caller can compare their keys.
 func TestSearch_ReturnsAllHashCollisions(t *testing.T) {
 	s := newFixture(t).open(small)
-	for i, r := range []Record{{Topic: []byte("AaTopic"), Keys: []byte("Aa")}, {Topic: []byte("BBTopic"), Keys: []byte("BB")}} {
+	colliding := []Record{
+		{Topic: []byte("AaTopic"), Keys: []byte("Aa")},
+		{Topic: []byte("BBTopic"), Keys: []byte("BB")},
+	}
+	for i, r := range colliding {
 		r.Physical, r.StoreMs = int64(i+1)*100, 1000
 		if err := s.Add(&r); err != nil {
 			t.Fatal(err)
 		}
 	}
 	for _, q := range [][2]string{{"AaTopic", "Aa"}, {"AaTopic", "BB"}, {"BBTopic", "BB"}} {
-		if got, want := search(t, s, message.KeyHash(q[0], q[1]), 0, forever), []int64{200, 100}; !slices.Equal(got, want) {
+		hash := message.KeyHash(q[0], q[1])
+		if got, want := search(t, s, hash, 0, forever), []int64{200, 100}; !slices.Equal(got, want) {
 			t.Errorf("%s#%s: candidates %v, want %v", q[0], q[1], got, want)
 		}
 	}
@@ -146,7 +165,8 @@ func TestAdd_HandlesTheSmallestHash(t *testing.T) {
 	}
 	keys := []string{"hiuckti", "早い", "grün", "😀", "a😀b"}
 	for i, key := range keys {
-		if err := s.Add(&Record{Topic: []byte("TopicA"), Keys: []byte(key), Physical: int64(i), StoreMs: 1000}); err != nil {
+		keyed := Record{Topic: []byte("TopicA"), Keys: []byte(key), Physical: int64(i), StoreMs: 1000}
+		if err := s.Add(&keyed); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -403,7 +423,7 @@ func TestRoll_PresetsHeaderFromPreviousFile(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if got, err := readEntry(f.Path()); err != nil || got.Header != want {
+	if got, err := readListed(f.Path()); err != nil || got.Header != want {
 		t.Errorf("header %+v, %v, want %+v", got.Header, err, want)
 	}
 	f.close()
@@ -418,7 +438,12 @@ func TestRecover_RemovesEmptyFiles(t *testing.T) {
 	closeSet(t, s)
 	preset := make([]byte, small.FileBytes())
 	encodeHeader(preset, Header{BeginMs: 1000, EndMs: 1000, BeginPhysical: 5, EndPhysical: 5, Count: 1})
-	for name, content := range map[string][]byte{"20991129225216638": nil, "20991129225216639": make([]byte, small.FileBytes()), "20991129225216640": preset} {
+	emptyFiles := map[string][]byte{
+		"20991129225216638": nil,
+		"20991129225216639": make([]byte, small.FileBytes()),
+		"20991129225216640": preset,
+	}
+	for name, content := range emptyFiles {
 		if err := os.WriteFile(filepath.Join(b.dir, name), content, 0o644); err != nil {
 			t.Fatal(err)
 		}

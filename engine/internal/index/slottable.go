@@ -30,7 +30,8 @@ func newSlotTable(l Layout) (*slotTable, error) {
 		return nil, fmt.Errorf("index: allocate the slot table: %w", err)
 	}
 	_ = memory.Advise(0, int64(n), mmap.HugePage) // only an optimization, so ignore errors
-	return &slotTable{memory: memory, b: memory.Bytes(), used: make([]bool, (n+tablePageBytes-1)/tablePageBytes)}, nil
+	pages := (n + tablePageBytes - 1) / tablePageBytes
+	return &slotTable{memory: memory, b: memory.Bytes(), used: make([]bool, pages)}, nil
 }
 
 // release unmaps the table, which must not be used afterward.
@@ -41,7 +42,8 @@ func (t *slotTable) prefetch(slot int) {
 	mmap.PrefetchWrite(t.b[SlotBytes*slot : SlotBytes*(slot+1)])
 }
 
-// get returns the item number in a slot, or 0 if the slot is empty. It may run concurrently with set.
+// get returns the item number in a slot, or 0 if the slot is empty. It may run concurrently with
+// set.
 func (t *slotTable) get(slot int) int32 { return int32(mmap.LoadUint32BE(t.b, SlotBytes*slot)) }
 
 // set stores the item number n in a slot.
@@ -50,7 +52,8 @@ func (t *slotTable) set(slot int, n int32) {
 	t.used[SlotBytes*slot/tablePageBytes] = true
 }
 
-// exchange is like set, but faster, and returns the slot's previous value. No search may be running.
+// exchange is like set, but faster, and returns the slot's previous value. No search may be
+// running.
 func (t *slotTable) exchange(slot int, n int32) (before int32) {
 	b := t.b[SlotBytes*slot:]
 	before = int32(binary.BigEndian.Uint32(b))
@@ -59,8 +62,8 @@ func (t *slotTable) exchange(slot int, n int32) (before int32) {
 	return before
 }
 
-// allocate gives disk blocks to a slot's page of f before its first change, by writing it unchanged.
-// A full disk then cannot make writeTo fail.
+// allocate gives disk blocks to a slot's page of f before its first change, by writing it
+// unchanged. A full disk then cannot make writeTo fail.
 func (t *slotTable) allocate(f *File, slot int) error {
 	page := SlotBytes * slot / tablePageBytes
 	if t.used[page] {
@@ -83,7 +86,8 @@ func (t *slotTable) storeTo(f *File) (changed bool, err error) {
 		for len(stored) > 0 && stored[0].To <= HeaderBytes+int64(from) {
 			stored = stored[1:]
 		}
-		if !used && (len(stored) == 0 || stored[0].From >= HeaderBytes+int64(to)) {
+		isHole := len(stored) == 0 || stored[0].From >= HeaderBytes+int64(to)
+		if isHole && !used {
 			continue
 		}
 		// On tmpfs, reading a hole through the mapping would need a free block.
@@ -95,7 +99,8 @@ func (t *slotTable) storeTo(f *File) (changed bool, err error) {
 		}
 		changed = true
 		for at := from; at < to; at += SlotBytes {
-			slot, want := at/SlotBytes, binary.BigEndian.Uint32(t.b[at:])
+			slot := at / SlotBytes
+			want := binary.BigEndian.Uint32(t.b[at:])
 			if f.layout.Slot(f.b, slot) != int32(want) {
 				mmap.StoreUint32BE(f.b, f.layout.slotAt(slot), want)
 			}
@@ -119,16 +124,16 @@ func (t *slotTable) readFrom(f *File) error {
 	return nil
 }
 
-// writeTo writes the used pages of the table to f, whose other slots must match the table. It writes
-// adjacent pages with one system call, because a full default table has 4,883 pages.
+// writeTo writes the used pages of the table to f, whose other slots must match the table. It
+// writes adjacent pages with one system call, because a full default table has 4,883 pages.
 func (t *slotTable) writeTo(f *File) error {
 	for page := 0; page < len(t.used); page++ {
+		if !t.used[page] {
+			continue
+		}
 		first := page
 		for page < len(t.used) && t.used[page] {
 			page++
-		}
-		if page == first {
-			continue
 		}
 		from, to := first*tablePageBytes, min(page*tablePageBytes, len(t.b))
 		if err := f.seg.Write(t.b[from:to], HeaderBytes+int64(from)); err != nil {

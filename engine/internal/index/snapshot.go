@@ -15,8 +15,12 @@ type Snapshot struct {
 // Snapshot returns the index's current statistics.
 func (s *Set) Snapshot() Snapshot {
 	snap := Snapshot{
-		BeginPhysical: s.BeginPhysical(), EndPhysical: s.EndPhysical(), EndMs: s.EndMs(), DurableMs: s.DurableMs(),
-		Rolls: s.rolls.Load(), CorruptFiles: s.corruptFiles.Load(),
+		BeginPhysical: s.BeginPhysical(),
+		EndPhysical:   s.EndPhysical(),
+		EndMs:         s.EndMs(),
+		DurableMs:     s.DurableMs(),
+		Rolls:         s.rolls.Load(),
+		CorruptFiles:  s.corruptFiles.Load(),
 	}
 	for _, f := range s.Files() {
 		snap.Files++

@@ -2,7 +2,6 @@ package index
 
 import (
 	"fmt"
-	"math"
 	"time"
 
 	"commitlab/engine/internal/segment"
@@ -12,9 +11,9 @@ import (
 func (s *Set) Name() string { return "index-sync" }
 
 // Step syncs the oldest full index file that is not yet durable. It returns 1, or 0 if there is no
-// such file. The items of the file still being filled need no sync, because they can be rebuilt from
-// the log after a crash. Its name is synced once it is half full. Otherwise the writer would have to
-// do that before it creates the next file, and would wait until all slots are on disk.
+// such file. The items of the file still being filled need no sync, because they can be rebuilt
+// from the log after a crash. Its name is synced once it is half full. Otherwise the writer would
+// have to do that before it creates the next file, and would wait until all slots are on disk.
 //
 // Once a sync system call has failed, Step always fails, because a later sync would not restore the
 // lost pages. The next recovery repairs the file.
@@ -23,7 +22,7 @@ func (s *Set) Name() string { return "index-sync" }
 // the slots after every saveSlotsItems items.
 func (s *Set) Step(time.Time) (int, error) {
 	s.trimCache()
-	n, err := s.syncFiles(1, true)
+	n, err := s.syncOldestFull()
 	f := s.lastUsed()
 	if err != nil || f == nil {
 		return n, err
@@ -52,29 +51,47 @@ func (s *Set) Sync() error {
 // SyncItems makes the items that have been added so far durable. It may run concurrently with the
 // writer and Step.
 func (s *Set) SyncItems() error {
-	_, err := s.syncFiles(math.MaxInt, false)
-	return err
-}
-
-// syncFiles syncs at most the given number of non-durable files, oldest first, and returns the
-// number synced.
-func (s *Set) syncFiles(most int, onlyFull bool) (n int, err error) {
-	if err := s.syncErr.Load(); err != nil {
-		return 0, fmt.Errorf("index: an earlier sync failed: %w", *err)
+	if err := s.earlierSyncErr(); err != nil {
+		return err
 	}
 	for _, f := range s.Files() {
-		if n == most || onlyFull && !f.full.Load() {
+		if f.durable.Load() {
+			continue
+		}
+		if err := s.sync(f); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// syncOldestFull syncs the oldest full file that is not durable. It returns the number of files
+// synced, 0 or 1.
+func (s *Set) syncOldestFull() (int, error) {
+	if err := s.earlierSyncErr(); err != nil {
+		return 0, err
+	}
+	for _, f := range s.Files() {
+		if !f.full.Load() {
 			break
 		}
 		if f.durable.Load() {
 			continue
 		}
 		if err := s.sync(f); err != nil {
-			return n, err
+			return 0, err
 		}
-		n++
+		return 1, nil
 	}
-	return n, nil
+	return 0, nil
+}
+
+// earlierSyncErr returns an error if a sync has failed permanently.
+func (s *Set) earlierSyncErr() error {
+	if err := s.syncErr.Load(); err != nil {
+		return fmt.Errorf("index: an earlier sync failed: %w", *err)
+	}
+	return nil
 }
 
 // sync makes one file durable. It does nothing if the file has been deleted.
@@ -87,20 +104,21 @@ func (s *Set) sync(f *File) error {
 	full := f.full.Load()
 	held, err := f.seg.View(0, 0)
 	if err != nil {
-		return nil
+		return nil // the file has been deleted
 	}
 	defer held.Release()
-	// Write the slots in pieces, so that a sync of the log waits for one piece at most.
-	for to := int64(strideBytes); full && err == nil && to < int64(s.layout.itemAt(0)); to += strideBytes {
-		err = f.seg.SyncTo(to)
+	if full {
+		err = f.syncSlots()
 	}
 	if err == nil {
 		err = f.seg.SyncAll()
 	}
 	if err != nil && f.seg.Available() {
 		err = fmt.Errorf("index: %w", err)
-		if segment.WritesLost(err) && s.syncErr.CompareAndSwap(nil, &err) {
-			s.logger.Error("a sync of the index failed; the index is treated as not durable until the store is reopened", "err", err)
+		if segment.WritesLost(err) {
+			s.syncErr.Store(&err)
+			s.logger.Error("a sync of the index failed; the index is treated as not durable until the store is reopened",
+				"err", err)
 		}
 		return err
 	}
@@ -110,6 +128,17 @@ func (s *Set) sync(f *File) error {
 		f.durable.Store(true)
 		s.settleDurable()
 		s.mu.Unlock()
+	}
+	return nil
+}
+
+// syncSlots syncs the slots in pieces, so that a sync of the log waits for one piece at most.
+func (f *File) syncSlots() error {
+	slotsEnd := int64(f.layout.itemAt(0))
+	for to := int64(strideBytes); to < slotsEnd; to += strideBytes {
+		if err := f.seg.SyncTo(to); err != nil {
+			return err
+		}
 	}
 	return nil
 }
