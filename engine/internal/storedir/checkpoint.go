@@ -70,11 +70,14 @@ const (
 func encodePage(c Checkpoint) []byte {
 	v := page{
 		Times:         [3]int64{c.CommitLogMs, c.ConsumeQueueMs, c.IndexMs},
-		MasterFlushed: c.MasterFlushedOffset, Confirm: c.ConfirmOffset, QueuesOffset: c.Positions.QueuesDurable,
-		Replicated: c.Replicated,
+		MasterFlushed: c.MasterFlushedOffset,
+		Confirm:       c.ConfirmOffset,
+		QueuesOffset:  c.Positions.QueuesDurable,
+		Replicated:    c.Replicated,
 	}
 	if p := c.Positions; p.Known {
-		v.Magic, v.TimesAgain = positionsMagic, v.Times
+		v.Magic = positionsMagic
+		v.TimesAgain = v.Times
 		v.QueuesDurable, v.QueuesSum = p.QueuesDurable, p.QueuesSum
 		v.Indexed, v.IndexEnd = p.Indexed, p.IndexEnd
 		v.IndexSlotsSum = p.IndexSlotsSum
@@ -100,7 +103,8 @@ func encode(b []byte, v any) {
 // the saved offsets are corrupt, or if RocketMQ has updated the file since they were saved.
 func decodePage(path string, b []byte) (Checkpoint, error) {
 	if len(b) < leastBytes {
-		return Checkpoint{}, fmt.Errorf("checkpoint file %s has only %d bytes, expected %d", path, len(b), checkpointBytes)
+		return Checkpoint{}, fmt.Errorf("checkpoint file %s has only %d bytes, expected %d",
+			path, len(b), checkpointBytes)
 	}
 	full := make([]byte, pageBytes)
 	copy(full, b)
@@ -109,16 +113,27 @@ func decodePage(path string, b []byte) (Checkpoint, error) {
 		panic(err) // full is too short
 	}
 	c := Checkpoint{
-		CommitLogMs: v.Times[0], ConsumeQueueMs: v.Times[1], IndexMs: v.Times[2],
-		MasterFlushedOffset: v.MasterFlushed, ConfirmOffset: v.Confirm,
+		CommitLogMs:         v.Times[0],
+		ConsumeQueueMs:      v.Times[1],
+		IndexMs:             v.Times[2],
+		MasterFlushedOffset: v.MasterFlushed,
+		ConfirmOffset:       v.Confirm,
 	}
-	if v.Magic == positionsMagic && v.Sum == int64(crc32.ChecksumIEEE(full[positionsAt:sumAt])) &&
-		v.LogDurableInverse == ^v.LogDurable && v.TimesAgain == v.Times &&
-		min(v.LogDurable, v.QueuesDurable, v.Indexed, v.DelaysSaved) >= 0 {
+	sum := int64(crc32.ChecksumIEEE(full[positionsAt:sumAt]))
+	intact := v.Magic == positionsMagic && v.Sum == sum && v.LogDurableInverse == ^v.LogDurable
+	current := v.TimesAgain == v.Times
+	inRange := min(v.LogDurable, v.QueuesDurable, v.Indexed, v.DelaysSaved) >= 0
+	if intact && current && inRange {
 		c.Replicated = v.Replicated
 		c.Positions = Positions{
-			Known: true, LogDurable: v.LogDurable, QueuesDurable: v.QueuesDurable, QueuesSum: v.QueuesSum,
-			Indexed: v.Indexed, IndexEnd: v.IndexEnd, DelaysSaved: v.DelaysSaved, DelaysSum: v.DelaysSum,
+			Known:         true,
+			LogDurable:    v.LogDurable,
+			QueuesDurable: v.QueuesDurable,
+			QueuesSum:     v.QueuesSum,
+			Indexed:       v.Indexed,
+			IndexEnd:      v.IndexEnd,
+			DelaysSaved:   v.DelaysSaved,
+			DelaysSum:     v.DelaysSum,
 			IndexSlotsSum: v.IndexSlotsSum,
 		}
 	}
@@ -163,18 +178,26 @@ func (l Layout) OpenCheckpoint() (*CheckpointFile, Checkpoint, error) {
 	}
 	file := &CheckpointFile{f: f}
 	c, err := l.ReadCheckpoint()
-	if info, statErr := f.Stat(); err == nil && statErr == nil && info.Size() == 0 {
-		if err = file.Save(c); fsutil.IsDiskFull(err) {
-			err = nil
-		}
-		err = errors.Join(err, fsutil.SyncDir(filepath.Dir(f.Name())))
-	} else {
-		err = errors.Join(err, statErr)
+	if err == nil {
+		err = file.initIfEmpty()
 	}
 	if err != nil {
 		return nil, Checkpoint{}, errors.Join(err, f.Close())
 	}
 	return file, c, nil
+}
+
+// initIfEmpty durably writes a zero checkpoint to an empty file, unless the disk is full.
+func (c *CheckpointFile) initIfEmpty() error {
+	info, err := c.f.Stat()
+	if err != nil || info.Size() > 0 {
+		return err
+	}
+	err = c.Save(Checkpoint{})
+	if fsutil.IsDiskFull(err) {
+		err = nil
+	}
+	return errors.Join(err, fsutil.SyncDir(filepath.Dir(c.f.Name())))
 }
 
 // ReadCheckpoint reads the checkpoint file without changing it. An empty file gives a zero
@@ -192,7 +215,8 @@ func (l Layout) ReadCheckpoint() (Checkpoint, error) {
 		return Checkpoint{}, withRemedy(err, "the next Open cannot tell whether the end of the log was lost")
 	}
 	if c.Positions.Known && l.appendedAfterClose(c.Positions.LogDurable) {
-		c.Positions, c.Replicated = Positions{}, false
+		c.Positions = Positions{}
+		c.Replicated = false
 	}
 	return c, nil
 }
@@ -206,7 +230,7 @@ func (l Layout) appendedAfterClose(end int64) bool {
 		return false
 	}
 	files, _ := listNumbered(l.CommitLog())
-	i := slices.IndexFunc(files, func(f numbered) bool { return f.base <= end && end < f.end() })
+	i := slices.IndexFunc(files, func(f numberedFile) bool { return f.base <= end && end < f.end() })
 	if i < 0 {
 		return false
 	}

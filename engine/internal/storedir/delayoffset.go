@@ -43,13 +43,15 @@ func (l Layout) LoadDelayOffsets() (DelayOffsets, error) {
 func (l Layout) SaveDelayOffsets(o DelayOffsets, counter, nowMs int64) error {
 	path := l.DelayOffset()
 	old, err := fsutil.ReadFile(path)
-	if _, corrupt := parseOffsetTable[DelayOffsets](path, old); err == nil && corrupt == nil {
+	_, parseErr := parseOffsetTable[DelayOffsets](path, old)
+	if err == nil && parseErr == nil {
 		err = l.replace(path+".bak", old)
 	}
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return fmt.Errorf("back up %s: %w", path, err)
 	}
 	f := delayOffsetFile{OffsetTable: o}
-	f.DataVersion.Counter, f.DataVersion.TimestampMs = counter, nowMs
+	f.DataVersion.Counter = counter
+	f.DataVersion.TimestampMs = nowMs
 	return l.saveJSON(path, f)
 }

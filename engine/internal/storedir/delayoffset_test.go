@@ -33,9 +33,11 @@ func TestDelayOffsets_LoadRocketMQFilesAndBackups(t *testing.T) {
 		"quoted keys":             {file: `{"offsetTable":{"1":3,"2":5}}`, want: DelayOffsets{1: 3, 2: 5}},
 		"bare keys":               {file: "{\n\t\"offsetTable\":{1:3,2:5\n\t}}", want: DelayOffsets{1: 3, 2: 5}},
 		"empty file, good backup": {file: "", backup: `{"offsetTable":{1:4}}`, want: DelayOffsets{1: 4}},
-		"torn file, good backup":  {file: `{"offsetTable":{1:`, backup: `{"offsetTable":{1:4}}`, want: DelayOffsets{1: 4}},
-		"both torn":               {file: `{`, backup: `{`, fails: true},
-		"no table":                {file: `{}`, backup: `{}`, fails: true},
+		"torn file, good backup": {file: `{"offsetTable":{
+1:`, backup: `{"offsetTable":{1:4}}`, want: DelayOffsets{1: 4},
+		},
+		"both torn": {file: `{`, backup: `{`, fails: true},
+		"no table":  {file: `{}`, backup: `{}`, fails: true},
 	} {
 		t.Run(name, func(t *testing.T) {
 			l := Layout(t.TempDir())
@@ -76,7 +78,8 @@ func TestDelayOffsets_SaveKeepsTheBackupOfACorruptFile(t *testing.T) {
 }
 
 func TestDelayOffsets_AcceptAByteOrderMark(t *testing.T) {
-	if got, err := parseOffsetTable[DelayOffsets]("edited", []byte("\ufeff"+`{"offsetTable":{3:7}}`)); err != nil || got[3] != 7 {
+	edited := []byte("\ufeff" + `{"offsetTable":{3:7}}`)
+	if got, err := parseOffsetTable[DelayOffsets]("edited", edited); err != nil || got[3] != 7 {
 		t.Errorf("got %v, %v, want offset 7 for level 3", got, err)
 	}
 }

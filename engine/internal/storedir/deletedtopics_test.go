@@ -14,7 +14,10 @@ func TestDeletedTopics_RoundTrip(t *testing.T) {
 	if err := l.SaveDeletedTopics(nil); err != nil {
 		t.Errorf("nothing to save, nothing there: %v", err)
 	}
-	want := DeletedTopics{"a": {Before: 1, Next: map[int32]int64{0: 7, 12: 1}}, "%RETRY%b": {Before: 1 << 40, Next: map[int32]int64{3: 1 << 50}}}
+	want := DeletedTopics{
+		"a":        {Before: 1, Next: map[int32]int64{0: 7, 12: 1}},
+		"%RETRY%b": {Before: 1 << 40, Next: map[int32]int64{3: 1 << 50}},
+	}
 	if err := l.SaveDeletedTopics(want); err != nil {
 		t.Fatal(err)
 	}

@@ -8,7 +8,6 @@ import (
 	"slices"
 
 	"commitlab/engine/fsutil"
-	"commitlab/engine/internal/index"
 	"commitlab/engine/internal/segment"
 	"commitlab/engine/message"
 )
@@ -31,7 +30,7 @@ func (l Layout) findExternalLog() (string, error) {
 	if err != nil {
 		return "", err
 	}
-	var last numbered
+	var last numberedFile
 	for i, f := range files {
 		if i > 0 && last.end() < f.base {
 			if last.size != f.size {
@@ -68,42 +67,55 @@ func (l Layout) pointsPast(offset int64) (string, error) {
 			if err != nil {
 				return "", err
 			}
-			if n > 0 && !last.IsPrefill() && last.End() > offset {
+			if n == 0 {
+				continue
+			}
+			if !last.IsPrefill() && last.End() > offset {
 				return f.path, nil
 			}
-			if n > 0 {
-				break
-			}
+			break
 		}
 	}
 	files, err := l.indexFiles()
-	if i := slices.IndexFunc(files, func(f index.Listed) bool { return !f.Empty() && f.Header.EndPhysical >= offset }); i >= 0 {
-		return files[i].Path, nil
+	for _, f := range files {
+		if !f.Empty() && f.Header.EndPhysical >= offset {
+			return f.Path, nil
+		}
 	}
 	return "", err
 }
 
 // full reports whether a commit log file is filled to its end, which means that the log continues
 // in another file.
-func (f numbered) full() (bool, error) {
+func (f numberedFile) full() (bool, error) {
 	file, err := fsutil.Open(f.path)
 	if err != nil {
 		return false, err
 	}
 	defer file.Close()
-	for r := bufio.NewReaderSize(file, 1<<20); ; {
+	full, err := endsWithBlank(bufio.NewReaderSize(file, scanBufferBytes))
+	if errors.Is(err, io.EOF) { // the records leave no room for a blank one
+		return true, nil
+	}
+	return full, err
+}
+
+// scanBufferBytes is the size of the reads with which a whole file is scanned.
+const scanBufferBytes = 1 << 20
+
+// endsWithBlank skips the records in r, and reports whether a blank record follows them.
+func endsWithBlank(r *bufio.Reader) (bool, error) {
+	for {
 		head, err := r.Peek(message.BlankBytes)
-		if err == nil {
-			size, magic := message.PeekHeader(head)
-			if magic != message.MagicV1 && magic != message.MagicV2 || size <= 0 {
-				return magic == message.MagicBlank, nil
-			}
-			_, err = r.Discard(int(size))
-		}
-		if errors.Is(err, io.EOF) {
-			return true, nil
-		}
 		if err != nil {
+			return false, err
+		}
+		size, magic := message.PeekHeader(head)
+		isMessage := magic == message.MagicV1 || magic == message.MagicV2
+		if !isMessage || size <= 0 {
+			return magic == message.MagicBlank, nil
+		}
+		if _, err := r.Discard(int(size)); err != nil {
 			return false, err
 		}
 	}

@@ -43,7 +43,8 @@ func FuzzCheckpoint(f *testing.F) {
 			t.Fatal(err)
 		}
 		after, err := os.ReadFile(l.Checkpoint())
-		if n := min(len(content), leastBytes); err != nil || len(after) < checkpointBytes || string(after[:n]) != string(content[:n]) {
+		n := min(len(content), leastBytes)
+		if err != nil || len(after) < checkpointBytes || string(after[:n]) != string(content[:n]) {
 			t.Fatalf("%d bytes were saved (%v), and not what was read", len(after), err)
 		}
 		if again, err := l.ReadCheckpoint(); err != nil || again != c {

@@ -4,7 +4,6 @@ import (
 	"errors"
 	"io/fs"
 	"path/filepath"
-	"slices"
 
 	"commitlab/engine/fsutil"
 )
@@ -22,16 +21,27 @@ func Pin(path string) (l Layout, unpin func()) {
 	if err != nil { // a new store has no log yet, and whoever reads the log reports other errors
 		return l, unpinRoot
 	}
-	return l, func() { unpinLog(); unpinRoot() }
+	return l, func() {
+		unpinLog()
+		unpinRoot()
+	}
 }
 
 // Separable returns the commit log directory, and those of the store's other subdirectories that
 // are symbolic links.
 func (l Layout) Separable() []string {
-	return slices.DeleteFunc(l.Subdirectories(), func(dir string) bool {
-		_, notLink := fsutil.Readlink(dir)
-		return notLink != nil && dir != l.CommitLog()
-	})
+	var dirs []string
+	for _, dir := range l.Subdirectories() {
+		if isLink(dir) || dir == l.CommitLog() {
+			dirs = append(dirs, dir)
+		}
+	}
+	return dirs
+}
+
+func isLink(path string) bool {
+	_, err := fsutil.Readlink(path)
+	return err == nil
 }
 
 // Subdirectories returns the directories in which the store keeps files. They need not exist.

@@ -19,17 +19,17 @@ func (l Layout) Missing() bool {
 // Make durably creates the root directory and any missing parents. l must not be pinned.
 func (l Layout) Make() error {
 	root := filepath.Clean(string(l))
-	var within []string // parents of the new directories, which must be synced
-	for dir := root; ; dir = filepath.Dir(dir) {
-		if _, err := os.Stat(dir); err == nil || dir == filepath.Dir(dir) {
+	var parents []string // parents of the new directories, which must be synced
+	for dir := root; dir != filepath.Dir(dir); dir = filepath.Dir(dir) {
+		if _, err := os.Stat(dir); err == nil {
 			break
 		}
-		within = append(within, filepath.Dir(dir))
+		parents = append(parents, filepath.Dir(dir))
 	}
 	if err := os.MkdirAll(root, 0o755); err != nil {
 		return fmt.Errorf("create store directory %s: %w", l, err)
 	}
-	for _, dir := range within {
+	for _, dir := range parents {
 		if err := fsutil.SyncDir(dir); err != nil {
 			return fmt.Errorf("create store directory %s: %w", l, err)
 		}

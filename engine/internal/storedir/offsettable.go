@@ -54,7 +54,8 @@ func parseOffsetTable[T ~map[K]V, K comparable, V any](path string, b []byte) (T
 		OffsetTable T `json:"offsetTable"`
 	}
 	b = bytes.TrimPrefix(b, []byte("\ufeff")) // an editor may have added a byte order mark
-	if err := json.Unmarshal(unquotedKey.ReplaceAll(b, []byte(`$1"$2"$3`)), &f); err != nil {
+	b = unquotedKey.ReplaceAll(b, []byte(`$1"$2"$3`))
+	if err := json.Unmarshal(b, &f); err != nil {
 		return nil, fmt.Errorf("%s: %w", path, err)
 	}
 	if f.OffsetTable == nil {

@@ -22,7 +22,8 @@ func (l Layout) LoadQueueEnds() (ends []QueueEnd, err error) {
 		return nil, withRemedy(err, consequence)
 	}
 	for _, e := range ends {
-		if e.Topic == "" || e.ID < 0 || e.Next <= 0 || e.LogEnd <= 0 {
+		namesQueue := e.Topic != "" && e.ID >= 0
+		if !namesQueue || e.Next <= 0 || e.LogEnd <= 0 {
 			err := fmt.Errorf("load %s: got %+v, expected a topic, a queue ID and positive offsets", l.QueueEnds(), e)
 			return nil, withRemedy(err, consequence)
 		}

@@ -5,9 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"iter"
-	"os"
 	"path/filepath"
-	"slices"
 	"sort"
 
 	"commitlab/engine/fsutil"
@@ -35,13 +33,17 @@ type Sizes struct {
 //
 // Sizes examines only a sample of the queues. It fails only if a read fails.
 func (l Layout) Sizes(guess index.Layout) (s Sizes, err error) {
-	log := func(yield func([]numbered, error) bool) { yield(listNumbered(l.CommitLog())) }
-	var errs [4]error
-	s.CommitLog, errs[0] = largest(log, func(size int64) bool { return size >= LeastLogBytes })
-	s.ConsumeQueue, errs[1] = largest(queues(l.ConsumeQueue()), func(size int64) bool { return size%consumequeue.EntryBytes == 0 })
-	s.ConsumeQueueExt, errs[2] = largest(queues(l.ConsumeQueueExt()), func(int64) bool { return true })
-	s.IndexSlots, s.IndexItems, errs[3] = l.indexLayout(guess)
-	if err := cmp.Or(errs[:]...); err != nil {
+	log := func(yield func([]numberedFile, error) bool) { yield(listNumbered(l.CommitLog())) }
+	isLogSize := func(size int64) bool { return size >= LeastLogBytes }
+	isQueueSize := func(size int64) bool { return size%consumequeue.EntryBytes == 0 }
+	anySize := func(int64) bool { return true }
+
+	var logErr, queueErr, extErr, indexErr error
+	s.CommitLog, logErr = largest(log, isLogSize)
+	s.ConsumeQueue, queueErr = largest(queues(l.ConsumeQueue()), isQueueSize)
+	s.ConsumeQueueExt, extErr = largest(queues(l.ConsumeQueueExt()), anySize)
+	s.IndexSlots, s.IndexItems, indexErr = l.indexLayout(guess)
+	if err := cmp.Or(logErr, queueErr, extErr, indexErr); err != nil {
 		return Sizes{}, fmt.Errorf("determine the store's file sizes: %w", err)
 	}
 	return s, nil
@@ -54,7 +56,7 @@ const sampleFiles = 16 // files that largest examines; loading rejects any large
 
 // largest returns the size and path of the largest file in dirs, ignoring sizes that valid rejects.
 // To save time, it reads no further directories once it has seen at least sampleFiles files.
-func largest(dirs iter.Seq2[[]numbered, error], valid func(size int64) bool) (s Size, err error) {
+func largest(dirs iter.Seq2[[]numberedFile, error], valid func(size int64) bool) (s Size, err error) {
 	seen := 0
 	for files, err := range dirs {
 		if err != nil {
@@ -65,7 +67,8 @@ func largest(dirs iter.Seq2[[]numbered, error], valid func(size int64) bool) (s 
 				s = Size{f.size, f.path}
 			}
 		}
-		if seen += len(files); seen >= sampleFiles {
+		seen += len(files)
+		if seen >= sampleFiles {
 			break
 		}
 	}
@@ -78,18 +81,32 @@ func (l Layout) indexLayout(guess index.Layout) (slots, items Size, err error) {
 	if len(files) == 0 {
 		return slots, items, err
 	}
-	// The oldest file with items is the least likely to be incomplete after a crash.
-	empty := func(f index.Listed) int { return int(1 - min(max(f.Header.Count-1, 0), 1)) }
-	f := slices.MinFunc(files, func(a, b index.Listed) int { return cmp.Or(cmp.Compare(b.Bytes, a.Bytes), empty(a)-empty(b)) })
+	f := bestIndexSample(files)
 	found, ok := guess, true
 	// After a crash, trust the size and not the contents.
-	if unclean, _ := l.AbortMarker().Present(); !unclean || f.Bytes != guess.FileBytes() {
+	unclean, _ := l.AbortMarker().Present()
+	if !unclean || f.Bytes != guess.FileBytes() {
 		found, ok, _ = f.Layout(guess) // as in indexFiles, ignore an unreadable file
 	}
 	if ok {
-		slots, items = Size{int64(found.Slots), f.Path}, Size{int64(found.Items), f.Path}
+		slots = Size{int64(found.Slots), f.Path}
+		items = Size{int64(found.Items), f.Path}
 	}
 	return slots, items, nil
+}
+
+// bestIndexSample returns the largest of the files. Among equally large ones it prefers the oldest
+// with items, which is the least likely to be incomplete after a crash.
+func bestIndexSample(files []index.Listed) index.Listed {
+	hasItems := func(f index.Listed) bool { return f.Header.Count > 1 }
+	best := files[0]
+	for _, f := range files[1:] {
+		winsTie := f.Bytes == best.Bytes && hasItems(f) && !hasItems(best)
+		if f.Bytes > best.Bytes || winsTie {
+			best = f
+		}
+	}
+	return best
 }
 
 // indexFiles lists the index files. A store can be opened even if its index is unreadable, so the
@@ -102,16 +119,16 @@ func (l Layout) indexFiles() ([]index.Listed, error) {
 	return files, nil
 }
 
-// A numbered is a commit log or consume queue file. Its name is the offset of its first byte.
-type numbered struct {
+// A numberedFile is a commit log or consume queue file. Its name is the offset of its first byte.
+type numberedFile struct {
 	path       string
 	base, size int64
 }
 
-func (f numbered) end() int64 { return f.base + f.size }
+func (f numberedFile) end() int64 { return f.base + f.size }
 
 // listNumbered returns the non-empty numbered files in dir, sorted by offset.
-func listNumbered(dir string) (files []numbered, err error) {
+func listNumbered(dir string) (files []numberedFile, err error) {
 	entries, err := readDir(dir)
 	for _, e := range entries {
 		base, ok := segment.ParseFileName(e.Name())
@@ -123,40 +140,45 @@ func listNumbered(dir string) (files []numbered, err error) {
 			return nil, err
 		}
 		if err == nil && info.Size() > 0 {
-			files = append(files, numbered{filepath.Join(dir, e.Name()), base, info.Size()})
+			files = append(files, numberedFile{filepath.Join(dir, e.Name()), base, info.Size()})
 		}
 	}
 	return files, err
 }
 
 // queues iterates over the queue directories root/<topic>/<queue id> and yields the files of each.
-func queues(root string) iter.Seq2[[]numbered, error] {
-	return func(yield func([]numbered, error) bool) {
+func queues(root string) iter.Seq2[[]numberedFile, error] {
+	return func(yield func([]numberedFile, error) bool) {
 		topics, err := readDir(root)
-		for i := 0; i < len(topics) && err == nil; i++ {
-			var ids []os.DirEntry
-			ids, err = readDir(filepath.Join(root, topics[i].Name()))
+		if err != nil {
+			yield(nil, err)
+			return
+		}
+		for _, topic := range topics {
+			topicDir := filepath.Join(root, topic.Name())
+			ids, err := readDir(topicDir)
 			for _, id := range ids {
-				if !yield(listNumbered(filepath.Join(root, topics[i].Name(), id.Name()))) {
+				if !yield(listNumbered(filepath.Join(topicDir, id.Name()))) {
 					return
 				}
 			}
-		}
-		if err != nil {
-			yield(nil, err)
+			if err != nil {
+				yield(nil, err)
+				return
+			}
 		}
 	}
 }
 
 // lastEntry returns the number of entries in a queue file, and the last of them.
-func (f numbered) lastEntry() (n int64, last consumequeue.Entry, err error) {
+func (f numberedFile) lastEntry() (n int64, last consumequeue.Entry, err error) {
 	file, err := fsutil.Open(f.path)
 	if err != nil {
 		return 0, last, unlessMissing(err)
 	}
 	defer file.Close()
 	b := make([]byte, consumequeue.EntryBytes)
-	n = int64(sort.Search(int(f.size/consumequeue.EntryBytes), func(i int) bool {
+	isUnused := func(i int) bool {
 		_, readErr := file.ReadAt(b, int64(i)*consumequeue.EntryBytes)
 		err = cmp.Or(err, readErr)
 		entry := consumequeue.DecodeEntry(b)
@@ -164,6 +186,7 @@ func (f numbered) lastEntry() (n int64, last consumequeue.Entry, err error) {
 			last = entry // later probes of the binary search are all after this one
 		}
 		return entry.Size <= 0
-	}))
+	}
+	n = int64(sort.Search(int(f.size/consumequeue.EntryBytes), isUnused))
 	return n, last, err
 }

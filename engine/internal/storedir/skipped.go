@@ -6,8 +6,8 @@ import (
 	"commitlab/engine/internal/commitlog"
 )
 
-// skippedFile is the format of config/skippedRanges.json, which lists the corrupt ranges that readers
-// skip. RocketMQ does not support skipped ranges and ends the log at the first one.
+// skippedFile is the format of config/skippedRanges.json, which lists the corrupt ranges that
+// readers skip. RocketMQ does not support skipped ranges and ends the log at the first one.
 type skippedFile struct {
 	Ranges commitlog.Ranges `json:"ranges"`
 }
@@ -29,7 +29,8 @@ func (l Layout) LoadSkipped() (commitlog.Ranges, error) {
 			err := fmt.Errorf("load %s: range [%d, %d) is empty or out of order", l.Skipped(), r.From, r.To)
 			return nil, withRemedy(err, consequence)
 		}
-		merged, end = merged.Add(r), r.To
+		merged = merged.Add(r)
+		end = r.To
 	}
 	return merged, nil
 }

@@ -7,9 +7,9 @@ import (
 	"commitlab/engine/fsutil"
 )
 
-// Freeing space first takes some: Open creates the abort marker, and a deletion is saved in config/.
-// The store therefore keeps spare files. On a disk without free blocks or inodes, one is renamed and
-// overwritten. Deleting it instead would let another writer take the space.
+// Freeing space first takes some: Open creates the abort marker, and a deletion is saved in
+// config/. The store therefore keeps spare files. On a disk without free blocks or inodes, one is
+// renamed and overwritten. Deleting it instead would let another writer take the space.
 const (
 	spareFiles = 8 // for the abort marker, the files in config/ and a temporary file
 	spareBytes = 16 << 10
@@ -25,7 +25,14 @@ func (l Layout) spare(i int) (path string, ready bool) {
 // MakeSpares creates the missing spare files, as far as possible. The store works without them.
 func (l Layout) MakeSpares() {
 	for i := range spareFiles {
-		if path, ready := l.spare(i); !ready && (l.MakeConfig() != nil || makeSpare(path) != nil) {
+		path, ready := l.spare(i)
+		if ready {
+			continue
+		}
+		if err := l.MakeConfig(); err != nil {
+			return
+		}
+		if err := makeSpare(path); err != nil {
 			return
 		}
 	}
@@ -37,7 +44,8 @@ func makeSpare(path string) error {
 	if err != nil {
 		return err
 	}
-	if _, err = f.Write(make([]byte, spareBytes)); err == nil {
+	_, err = f.Write(make([]byte, spareBytes))
+	if err == nil {
 		err = f.Publish()
 	}
 	return errors.Join(err, f.Close())
@@ -48,7 +56,11 @@ func makeSpare(path string) error {
 func (l Layout) withSpares(path string, write func() error) error {
 	err := write()
 	for i := 0; i < spareFiles && fsutil.IsDiskFull(err); i++ {
-		if spare, ready := l.spare(i); ready && fsutil.Rename(spare, path) == nil {
+		spare, ready := l.spare(i)
+		if !ready {
+			continue
+		}
+		if renameErr := fsutil.Rename(spare, path); renameErr == nil {
 			err = write()
 		}
 	}

@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"io/fs"
 	"path/filepath"
-	"slices"
 	"strings"
 
 	"commitlab/engine/fsutil"
@@ -59,7 +58,8 @@ func (l Layout) CheckReplaceable() error {
 			if e.Type()&fs.ModeSymlink == 0 && !fsutil.IsMountPoint(path) {
 				return nil
 			}
-			return fmt.Errorf("%s is a mount point or a nested symbolic link, which cannot be replaced atomically; put all of %s into one ordinary directory (%[2]s may be a link to it)", path, l.at(name))
+			return fmt.Errorf("%s is a mount point or a nested symbolic link, which cannot be replaced atomically; put all of %s into one ordinary directory (%[2]s may be a link to it)",
+				path, l.at(name))
 		})
 		if err != nil {
 			return err
@@ -72,47 +72,62 @@ func (l Layout) CheckReplaceable() error {
 // caller must hold the store's lock and must call FinishStaging afterward, even if Stage fails.
 func (l Layout) Stage() error {
 	staging := l.Staging()
-	if err := errors.Join(fsutil.Mkdir(string(staging)), fsutil.Symlink(filepath.Join("..", "commitlog"), staging.CommitLog())); err != nil {
+	mkdirErr := fsutil.Mkdir(string(staging))
+	linkErr := fsutil.Symlink(filepath.Join("..", "commitlog"), staging.CommitLog())
+	if err := errors.Join(mkdirErr, linkErr); err != nil {
 		return err
 	}
 	for _, name := range replaced {
-		if _, err := fsutil.Readlink(l.at(name)); err != nil {
+		if !isLink(l.at(name)) {
 			continue
 		}
-		target, err := fsutil.RealPath(l.at(name))
-		if err == nil {
-			target, err = filepath.Abs(target)
-		}
-		if err != nil {
-			return err
-		}
-		if fsutil.Inode(target) != fsutil.Inode(l.at(name)+"/.") {
-			return fmt.Errorf("%s links to %s, but this process still has another store open under that path; close it first", l.at(name), target)
-		}
-		target += stagedSuffix
-		if _, err := fsutil.Lstat(target); err == nil {
-			return fmt.Errorf("%s already exists, but the repair needs that path for the new %s directory; remove it", target, name)
-		}
-		// Link first, so a crash leaves no orphan.
-		if err := fsutil.Symlink(target, staging.at(name)); err != nil {
-			return err
-		}
-		if err := fsutil.Mkdir(target); err != nil {
+		if err := l.stageLinked(name); err != nil {
 			return err
 		}
 	}
 	for _, name := range []string{"abort", "checkpoint", "config", "consumequeue", "consumequeue_ext"} {
-		err := walkResolved(l.at(name), func(path, relative string, e fs.DirEntry) error {
-			if e.IsDir() {
-				return fsutil.MkdirAll(filepath.Join(staging.at(name), relative))
-			}
-			return fsutil.CopyFile(path, filepath.Join(staging.at(name), relative))
-		})
-		if err != nil {
+		if err := copyTree(l.at(name), staging.at(name)); err != nil {
 			return err
 		}
 	}
 	return nil
+}
+
+// stageLinked creates the replacement of a subdirectory that is a symbolic link, next to the link's
+// target.
+func (l Layout) stageLinked(name string) error {
+	link := l.at(name)
+	target, err := fsutil.RealPath(link)
+	if err == nil {
+		target, err = filepath.Abs(target)
+	}
+	if err != nil {
+		return err
+	}
+	if fsutil.Inode(target) != fsutil.Inode(link+"/.") {
+		return fmt.Errorf("%s links to %s, but this process still has another store open under that path; close it first",
+			link, target)
+	}
+	staged := target + stagedSuffix
+	if _, err := fsutil.Lstat(staged); err == nil {
+		return fmt.Errorf("%s already exists, but the repair needs that path for the new %s directory; remove it",
+			staged, name)
+	}
+	// Link first, so a crash leaves no orphan.
+	if err := fsutil.Symlink(staged, l.Staging().at(name)); err != nil {
+		return err
+	}
+	return fsutil.Mkdir(staged)
+}
+
+// copyTree copies a file or a directory, if it exists.
+func copyTree(from, to string) error {
+	return walkResolved(from, func(path, relative string, e fs.DirEntry) error {
+		if e.IsDir() {
+			return fsutil.MkdirAll(filepath.Join(to, relative))
+		}
+		return fsutil.CopyFile(path, filepath.Join(to, relative))
+	})
 }
 
 // CommitStaging commits a repair. It gives the staged files the owners and modes of the files that
@@ -121,7 +136,8 @@ func (l Layout) CommitStaging() error {
 	commit := stagingCommit{Inodes: make(map[string]uint64)}
 	for _, name := range replaced {
 		staged, _ := l.stagedPaths(name)
-		if commit.Inodes[name] = fsutil.Inode(staged); commit.Inodes[name] == 0 {
+		commit.Inodes[name] = fsutil.Inode(staged)
+		if commit.Inodes[name] == 0 { // the repair has not built this directory
 			continue
 		}
 		err := walkResolved(staged, func(path, relative string, e fs.DirEntry) error {
@@ -154,8 +170,10 @@ func predecessor(path string, e fs.DirEntry) (fs.FileInfo, error) {
 	}
 	if !e.IsDir() {
 		siblings, _ := fsutil.List(filepath.Dir(path)) // empty if the directory is new
-		if i := slices.IndexFunc(siblings, func(s fs.DirEntry) bool { return s.Type().IsRegular() }); i >= 0 {
-			return siblings[i].Info()
+		for _, sibling := range siblings {
+			if sibling.Type().IsRegular() {
+				return sibling.Info()
+			}
 		}
 	}
 	return e.Info()
@@ -178,8 +196,10 @@ func (l Layout) FinishStaging(syncDir func(dir string) error) error {
 	var swapErr error
 	if l.StagingCommitted() {
 		var undone bool
-		if undone, swapErr = l.swap(syncDir); swapErr != nil && !undone {
-			return fmt.Errorf("cannot finish the repair staged in %s (it is retried when the store is next opened): %w", staging, swapErr)
+		undone, swapErr = l.swap(syncDir)
+		if swapErr != nil && !undone {
+			return fmt.Errorf("cannot finish the repair staged in %s (it is retried when the store is next opened): %w",
+				staging, swapErr)
 		}
 		if err := errors.Join(fsutil.Unlink(staging.at(commitName)), syncDir(string(staging))); err != nil {
 			return errors.Join(swapErr, err)
@@ -211,8 +231,12 @@ func (l Layout) swap(syncDir func(dir string) error) (undone bool, err error) {
 	if err := loadJSON(staging.at(commitName), &commit); err != nil {
 		return false, err
 	}
-	if now, err := readIfThere(l.Checkpoint()); err != nil || !bytes.Equal(now, commit.Checkpoint) {
+	checkpoint, err := readIfThere(l.Checkpoint())
+	if err != nil {
 		return false, err
+	}
+	if !bytes.Equal(checkpoint, commit.Checkpoint) {
+		return false, nil // see stagingCommit.Checkpoint
 	}
 	// A killed process may not have synced commit.json.
 	if err := syncDir(string(staging)); err != nil {
@@ -222,16 +246,12 @@ func (l Layout) swap(syncDir func(dir string) error) (undone bool, err error) {
 	for _, name := range replaced {
 		staged, live := l.stagedPaths(name)
 		switch commit.Inodes[name] {
-		case 0:
+		case 0: // the repair has not built this directory
 			continue
-		case fsutil.Inode(live):
+		case fsutil.Inode(live): // it was swapped before a crash
 		case fsutil.Inode(staged):
 			if err := fsutil.Exchange(staged, live); err != nil {
-				var undoErr error
-				for _, name := range swapped {
-					staged, live := l.stagedPaths(name)
-					undoErr = errors.Join(undoErr, fsutil.Exchange(staged, live), syncDir(filepath.Dir(live)))
-				}
+				undoErr := l.swapBack(swapped, syncDir)
 				return undoErr == nil, errors.Join(err, undoErr)
 			}
 		default: // the store was copied, so inodes no longer identify the new directory
@@ -242,31 +262,35 @@ func (l Layout) swap(syncDir func(dir string) error) (undone bool, err error) {
 			return false, err
 		}
 	}
-	if err = l.adoptStagedFiles(); fsutil.IsDiskFull(err) {
-		err = errors.Join(l.removeStaged(), l.adoptStagedFiles())
+	err = l.adoptStagedFiles()
+	if fsutil.IsDiskFull(err) { // removing the old directories makes room
+		removeErr := l.removeStaged()
+		err = errors.Join(removeErr, l.adoptStagedFiles())
 	}
 	return false, err
+}
+
+// swapBack restores the old versions of the named directories.
+func (l Layout) swapBack(names []string, syncDir func(dir string) error) (err error) {
+	for _, name := range names {
+		staged, live := l.stagedPaths(name)
+		err = errors.Join(err, fsutil.Exchange(staged, live), syncDir(filepath.Dir(live)))
+	}
+	return err
 }
 
 // adoptStagedFiles copies the metadata files of a repair from the staging directory into the store.
 // It copies deletedTopics.json and clockSteps.json first and the checkpoint last. The checkpoint is
 // overwritten in place, which is atomic and needs no free space.
 func (l Layout) adoptStagedFiles() error {
-	for _, path := range []func(Layout) string{Layout.DeletedTopics, Layout.ClockJumps} {
-		staged, stagedErr := readIfThere(path(l.Staging()))
-		live, err := readIfThere(path(l))
-		switch err = errors.Join(stagedErr, err); {
-		case err != nil || bytes.Equal(staged, live):
-		case staged == nil:
-			err = removeIfThere(path(l))
-		default:
-			err = errors.Join(l.MakeConfig(), fsutil.ReplaceFile(path(l), staged))
-		}
-		if err != nil {
-			return err
-		}
+	staging := l.Staging()
+	if err := l.adoptConfigFile(staging.DeletedTopics(), l.DeletedTopics()); err != nil {
+		return err
 	}
-	checkpoint, err := l.Staging().ReadCheckpoint()
+	if err := l.adoptConfigFile(staging.ClockJumps(), l.ClockJumps()); err != nil {
+		return err
+	}
+	checkpoint, err := staging.ReadCheckpoint()
 	if err != nil {
 		return err
 	}
@@ -275,6 +299,23 @@ func (l Layout) adoptStagedFiles() error {
 		return err
 	}
 	return errors.Join(file.Save(checkpoint), file.Close())
+}
+
+// adoptConfigFile makes a file in the config directory equal to its staged version. Either may be
+// missing.
+func (l Layout) adoptConfigFile(stagedPath, livePath string) error {
+	staged, stagedErr := readIfThere(stagedPath)
+	live, liveErr := readIfThere(livePath)
+	if err := errors.Join(stagedErr, liveErr); err != nil {
+		return err
+	}
+	if bytes.Equal(staged, live) {
+		return nil
+	}
+	if staged == nil {
+		return removeIfThere(livePath)
+	}
+	return errors.Join(l.MakeConfig(), fsutil.ReplaceFile(livePath, staged))
 }
 
 // stagedPaths returns two paths for a directory that a repair replaces: where the new version is
@@ -300,16 +341,23 @@ func walkResolved(root string, visit func(path, relative string, e fs.DirEntry) 
 	var walk func(relative string, e fs.DirEntry) error
 	walk = func(relative string, e fs.DirEntry) error {
 		path := filepath.Join(root, relative)
-		if err := visit(path, relative, e); err == fs.SkipDir {
+		err := visit(path, relative, e)
+		if err == fs.SkipDir {
 			return nil
-		} else if err != nil || !e.IsDir() {
+		}
+		if err != nil || !e.IsDir() {
 			return err
 		}
-		entries, err := fsutil.List(path)
-		for i := 0; i < len(entries) && err == nil; i++ {
-			err = walk(filepath.Join(relative, entries[i].Name()), entries[i])
+		children, err := fsutil.List(path)
+		if err != nil {
+			return err
 		}
-		return err
+		for _, child := range children {
+			if err := walk(filepath.Join(relative, child.Name()), child); err != nil {
+				return err
+			}
+		}
+		return nil
 	}
 	return walk("", fs.FileInfoToDirEntry(info))
 }

@@ -17,9 +17,18 @@ func committedRepair(t *testing.T) Layout {
 	l := Layout(t.TempDir())
 	write := func(l Layout, state string) error {
 		return errors.Join(os.WriteFile(l.Checkpoint(), encodePage(Checkpoint{CommitLogMs: int64(state[0])}), 0o644),
-			os.WriteFile(filepath.Join(l.ConsumeQueue(), "state"), []byte(state), 0o644), os.WriteFile(filepath.Join(l.Index(), "state"), []byte(state), 0o644))
+			os.WriteFile(filepath.Join(l.ConsumeQueue(), "state"), []byte(state), 0o644),
+			os.WriteFile(filepath.Join(l.Index(), "state"), []byte(state), 0o644),
+		)
 	}
-	err := errors.Join(os.Mkdir(l.ConsumeQueue(), 0o755), os.Symlink(t.TempDir(), l.Index()), write(l, "old"), l.Stage(), write(l.Staging(), "new"), l.CommitStaging())
+	err := errors.Join(
+		os.Mkdir(l.ConsumeQueue(), 0o755),
+		os.Symlink(t.TempDir(), l.Index()),
+		write(l, "old"),
+		l.Stage(),
+		write(l.Staging(), "new"),
+		l.CommitStaging(),
+	)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -63,7 +72,8 @@ func TestFinishStaging_ResumesAfterEveryStep(t *testing.T) {
 // RocketMQ does not finish a repair. Once it has used the store, the staged files are outdated.
 func TestFinishStaging_DiscardsARepairThatWasOvertaken(t *testing.T) {
 	l := committedRepair(t)
-	if err := errors.Join(os.WriteFile(l.Checkpoint(), encodePage(Checkpoint{CommitLogMs: 'o', IndexMs: 1}), 0o644), l.FinishStaging(fsutil.SyncDir)); err != nil {
+	changed := encodePage(Checkpoint{CommitLogMs: 'o', IndexMs: 1})
+	if err := errors.Join(os.WriteFile(l.Checkpoint(), changed, 0o644), l.FinishStaging(fsutil.SyncDir)); err != nil {
 		t.Fatal(err)
 	}
 	wantState(t, l, "old")

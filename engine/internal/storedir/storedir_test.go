@@ -47,7 +47,13 @@ func TestCheckpoint_KeepsItsFieldsAndLayout(t *testing.T) {
 	if err != nil || c != (Checkpoint{}) {
 		t.Fatalf("missing checkpoint: got %+v, %v; want zeros", c, err)
 	}
-	want := Checkpoint{CommitLogMs: 0x0102030405060708, ConsumeQueueMs: 2, IndexMs: 3, MasterFlushedOffset: 4, ConfirmOffset: -1}
+	want := Checkpoint{
+		CommitLogMs:         0x0102030405060708,
+		ConsumeQueueMs:      2,
+		IndexMs:             3,
+		MasterFlushedOffset: 4,
+		ConfirmOffset:       -1,
+	}
 	if err := errors.Join(f.Save(want), f.Close()); err != nil {
 		t.Fatal(err)
 	}
@@ -60,7 +66,8 @@ func TestCheckpoint_KeepsItsFieldsAndLayout(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	const fields = "0102030405060708" + "0000000000000002" + "0000000000000003" + "0000000000000004" + "ffffffffffffffff"
+	const fields = "0102030405060708" + "0000000000000002" + "0000000000000003" +
+		"0000000000000004" + "ffffffffffffffff"
 	if got := hex.EncodeToString(b); len(b) != 4096 || got != fields+strings.Repeat("00", 4096-40) {
 		t.Fatalf("%d bytes, begin %s; want 4096, %s then zeros", len(b), got[:80], fields)
 	}
@@ -125,7 +132,14 @@ func TestCheckpoint_DiscardsPositionsIfTimesChange(t *testing.T) {
 		t.Fatalf("new checkpoint: got %+v, %v; want no positions", c, err)
 	}
 	want := Checkpoint{CommitLogMs: 1, ConsumeQueueMs: 2, IndexMs: 3, Positions: Positions{
-		Known: true, LogDurable: 4, QueuesDurable: 5, QueuesSum: 1 << 63, Indexed: 6, IndexEnd: -1, DelaysSaved: 7, DelaysSum: 8,
+		Known:         true,
+		LogDurable:    4,
+		QueuesDurable: 5,
+		QueuesSum:     1 << 63,
+		Indexed:       6,
+		IndexEnd:      -1,
+		DelaysSaved:   7,
+		DelaysSum:     8,
 	}}
 	if err := f.Save(want); err != nil {
 		t.Fatal(err)
@@ -153,7 +167,19 @@ func TestCheckpoint_DiscardsPositionsIfTimesChange(t *testing.T) {
 		t.Fatal(err)
 	}
 	// RocketMQ may update the times, or the sector may be corrupt.
-	for _, at := range []int{7, 15, 23, positionsAt, positionsAt + 15, positionsAt + 32, positionsAt + 72, sumAt + 7, logDurableAt + 7, logDurableAt + 8} {
+	positions := []int{
+		7,
+		15,
+		23,
+		positionsAt,
+		positionsAt + 15,
+		positionsAt + 32,
+		positionsAt + 72,
+		sumAt + 7,
+		logDurableAt + 7,
+		logDurableAt + 8,
+	}
+	for _, at := range positions {
 		b[at] ^= 1
 		if err := os.WriteFile(l.Checkpoint(), b, 0o644); err != nil {
 			t.Fatal(err)
@@ -183,7 +209,13 @@ func TestSkippedRanges_RoundTrip(t *testing.T) {
 	if got, err := l.LoadSkipped(); err != nil || len(got) > 0 {
 		t.Errorf("after an empty save: got %v, %v", got, err)
 	}
-	for _, text := range []string{"{", `{"ranges":[{"from":5,"to":5}]}`, `{"ranges":[{"from":5,"to":9},{"from":8,"to":12}]}`, `{"ranges":[{"from":-1,"to":9}]}`} {
+	invalid := []string{
+		"{",
+		`{"ranges":[{"from":5,"to":5}]}`,
+		`{"ranges":[{"from":5,"to":9},{"from":8,"to":12}]}`,
+		`{"ranges":[{"from":-1,"to":9}]}`,
+	}
+	for _, text := range invalid {
 		if err := os.WriteFile(l.Skipped(), []byte(text), 0o644); err != nil {
 			t.Fatal(err)
 		}

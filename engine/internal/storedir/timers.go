@@ -47,7 +47,8 @@ func (l Layout) pendingTimer(string) (string, error) {
 		if err != nil {
 			return "", err
 		}
-		if n > 0 && f.base/consumequeue.EntryBytes+n > progress.Entered {
+		queueEnd := f.base/consumequeue.EntryBytes + n
+		if n > 0 && queueEnd > progress.Entered {
 			return f.path, nil
 		}
 	}
@@ -93,18 +94,20 @@ func (l Layout) dueTimer(progress timerProgress) (string, error) {
 }
 
 // dueFrom reports whether a timerlog file has a timer that is due at or after the Unix time ms.
-func (f numbered) dueFrom(ms int64) (bool, error) {
+func (f numberedFile) dueFrom(ms int64) (bool, error) {
 	file, err := fsutil.Open(f.path)
 	if err != nil {
 		return false, err
 	}
 	defer file.Close()
-	r, entry := bufio.NewReaderSize(file, 1<<20), make([]byte, timerEntryBytes)
+	r := bufio.NewReaderSize(file, scanBufferBytes)
+	entry := make([]byte, timerEntryBytes)
 	for range f.size / timerEntryBytes {
 		if _, err := io.ReadFull(r, entry); err != nil {
 			return false, err
 		}
-		written, delay := int64(binary.BigEndian.Uint64(entry[timerWrittenAt:])), int32(binary.BigEndian.Uint32(entry[timerDelayAt:]))
+		written := int64(binary.BigEndian.Uint64(entry[timerWrittenAt:]))
+		delay := int32(binary.BigEndian.Uint32(entry[timerDelayAt:]))
 		if written > 0 && written+int64(delay) >= ms {
 			return true, nil
 		}

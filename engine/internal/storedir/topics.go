@@ -16,7 +16,11 @@ func (l Layout) ListedTopics() map[string]bool {
 		Topics map[string]json.RawMessage `json:"topicConfigTable"`
 	}
 	entries, err := fsutil.List(l.Config())
-	if err != nil || slices.ContainsFunc(entries, fs.DirEntry.IsDir) || loadJSON(l.config("topics.json"), &f) != nil || len(f.Topics) == 0 {
+	if err != nil || slices.ContainsFunc(entries, fs.DirEntry.IsDir) {
+		return nil
+	}
+	err = loadJSON(l.config("topics.json"), &f)
+	if err != nil || len(f.Topics) == 0 {
 		return nil
 	}
 	listed := make(map[string]bool, len(f.Topics))

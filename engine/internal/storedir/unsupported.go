@@ -57,8 +57,12 @@ type rule struct {
 // rules covers everything that RocketMQ 4.9, RocketMQ 5 and this store create in the root
 // directory. An entry that matches no rule is rejected unless it is empty.
 var rules = []rule{
-	{pattern: "abort"}, {pattern: "checkpoint"}, {pattern: "lock"}, {pattern: stagingName},
-	{pattern: "index"}, {pattern: "consumequeue_ext"},
+	{pattern: "abort"},
+	{pattern: "checkpoint"},
+	{pattern: "lock"},
+	{pattern: stagingName},
+	{pattern: "index"},
+	{pattern: "consumequeue_ext"},
 	{pattern: "commitlog"}, // also checked by findExternalLog
 	{"consumequeue", RocksDBQueues, file("CURRENT")},
 
@@ -84,15 +88,32 @@ var rules = []rule{
 	{"tiered_index_file", TieredStorage, dataExcept()},
 
 	// These belong to the file system or to other tools. RocketMQ creates no hidden files.
-	{pattern: "lost+found"}, {pattern: ".*"},
+	{pattern: "lost+found"},
+	{pattern: ".*"},
+}
+
+// rulesFor returns the rules that apply to an entry of the root directory.
+func rulesFor(name string) (matching []rule) {
+	for _, r := range rules {
+		if matches(name, r.pattern) {
+			matching = append(matching, r)
+		}
+	}
+	if len(matching) == 0 {
+		return []rule{{feature: Unknown, find: dataExcept()}}
+	}
+	return matching
 }
 
 // Unsupported returns the unsupported features that the directory uses, without changing the
 // directory. It does not detect inner batches, which only a scan of the log can find. A missing
 // directory has no unsupported features. It fails only if a read fails.
 func (l Layout) Unsupported() (found []*UnsupportedError, err error) {
+	seen := make(map[Feature]bool)
 	add := func(feature Feature, path string) {
-		if path != "" && !slices.ContainsFunc(found, func(u *UnsupportedError) bool { return u.Feature == feature && feature != Unknown }) {
+		duplicate := seen[feature] && feature != Unknown
+		if path != "" && !duplicate {
+			seen[feature] = true
 			found = append(found, &UnsupportedError{feature, path})
 		}
 	}
@@ -101,11 +122,7 @@ func (l Layout) Unsupported() (found []*UnsupportedError, err error) {
 		return nil, fmt.Errorf("inspect store directory: %w", err)
 	}
 	for _, e := range entries {
-		matching := slices.DeleteFunc(slices.Clone(rules), func(r rule) bool { return !matches(e.Name(), r.pattern) })
-		if len(matching) == 0 {
-			matching = []rule{{feature: Unknown, find: dataExcept()}}
-		}
-		for _, r := range matching {
+		for _, r := range rulesFor(e.Name()) {
 			if r.find == nil {
 				continue
 			}
@@ -117,7 +134,7 @@ func (l Layout) Unsupported() (found []*UnsupportedError, err error) {
 		}
 	}
 	// DLedger keeps its log elsewhere.
-	if !slices.ContainsFunc(found, func(u *UnsupportedError) bool { return u.Feature == DLedger }) {
+	if !seen[DLedger] {
 		path, err := l.findExternalLog()
 		if err != nil {
 			return nil, fmt.Errorf("inspect store directory: %w", err)
