@@ -121,7 +121,8 @@ func (c *Cleaner) Idle() time.Duration {
 
 // busy reports whether there is work before the next pass. The caller holds the lock.
 func (c *Cleaner) busy() bool {
-	return c.Schedule.Left > 0 || len(c.pending.queues) > 0 || c.unsettled || c.needsReview()
+	inPass := c.Schedule.Left > 0 || len(c.pending.queues) > 0
+	return inPass || c.unsettled || c.needsReview()
 }
 
 // Step makes a decision, and deletes at most one commit log file. It reports work only if it should
@@ -136,7 +137,7 @@ func (c *Cleaner) Step(now time.Time) (again int, err error) {
 		return 0, nil
 	}
 	state, decision := c.decide(now)
-	if decision.Urgent && c.Log.Flushed() < state.Files[0].End {
+	if decision.Urgent && c.Log.Flushed() < state.Files[0].End { // only a flushed file can be deleted
 		err = c.Log.Flush()
 		c.obstructed = err != nil
 		state, decision = c.decide(now)
@@ -145,7 +146,7 @@ func (c *Cleaner) Step(now time.Time) (again int, err error) {
 	if !hurry && now.Before(c.Schedule.ResumeAt) {
 		return 0, err
 	}
-	if c.Schedule.Left == 0 {
+	if c.Schedule.Left == 0 { // between passes
 		if !hurry && !passDue {
 			return 0, errors.Join(err, c.cleanQueues(now))
 		}
@@ -153,7 +154,8 @@ func (c *Cleaner) Step(now time.Time) (again int, err error) {
 	}
 	deleted, passErr := c.continuePass(state, decision.Delete)
 	if deleted && hurry {
-		c.Schedule.ResumeAt, again = now, 1 // the files of the queues and the index are urgent too
+		c.Schedule.ResumeAt = now // the files of the queues and the index are urgent too
+		again = 1
 	}
 	return again, errors.Join(err, passErr)
 }
@@ -218,9 +220,11 @@ func (c *Cleaner) observe(now time.Time) State {
 	if freedTo > c.freedTo {
 		c.freedAt = s.Appended
 	}
-	c.freedTo, s.FreedAt = freedTo, c.freedAt
+	c.freedTo = freedTo
+	s.FreedAt = c.freedAt
 
-	// The disks are measured after the backlog, so that freed space appears in at least one of them.
+	// The disks are measured after the backlog, so that freed space appears in at least one of
+	// them.
 	s.Freeing = s.Backlog > 0 || c.Reaper.Backlog() > 0
 	s.Disks, _ = c.Disk.measure() // the disk watch logs measurement errors
 	s.Full = c.Disk.Check() != nil
@@ -274,7 +278,8 @@ func (c *Cleaner) closing() bool {
 }
 
 // End waits for any deletion in progress, during Close. If a log file was about to be deleted but
-// readers still held it, End deletes it now, because the queues and the index no longer point to it.
+// readers still held it, End deletes it now, because the queues and the index no longer point to
+// it.
 func (c *Cleaner) End() (err error) {
 	c.Lock()
 	defer c.Unlock()

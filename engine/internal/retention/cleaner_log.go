@@ -56,7 +56,9 @@ func (c *Cleaner) retire(state State, file Deletion) (retired bool, err error) {
 	} else if state.Now.Sub(c.failedAt) < retryDeleteInterval {
 		return false, nil
 	}
-	c.blocked = c.Blocking && c.Log.Withdraw(state.Now, c.Grace)
+	if c.Blocking {
+		c.blocked = c.Log.Withdraw(state.Now, c.Grace)
+	}
 	if c.blocked {
 		return false, nil
 	}
@@ -76,29 +78,34 @@ func (c *Cleaner) retire(state State, file Deletion) (retired bool, err error) {
 }
 
 // preserveOffsets reports whether a commit log file can be deleted without the risk that a queue
-// uses an offset twice; see QueueEnds. If not, the file is kept even on a full disk. The caller holds
-// the lock.
-func (c *Cleaner) preserveOffsets(r Deletion, present State) (ok bool, err error) {
+// uses an offset twice; see QueueEnds. If not, the file is kept even on a full disk. The caller
+// holds the lock.
+func (c *Cleaner) preserveOffsets(file Deletion, state State) (ok bool, err error) {
 	if c.Ends.Flusher == nil { // there are no queues, or Open has chosen a safe limit
 		return true, nil
 	}
-	if present.Request == NoRequest && present.Now.Before(c.syncAt) {
+	if state.Request == NoRequest && state.Now.Before(c.syncAt) {
 		return false, nil
 	}
 	if c.OnDestroy != nil {
 		defer func(start time.Time) {
 			c.OnDestroy(segment.DestroyPhase{
-				Path: r.Path, Name: PhaseSync, Start: start, Duration: time.Since(start), Bytes: r.End - r.Base,
+				Path:     file.Path,
+				Name:     PhaseSync,
+				Start:    start,
+				Duration: time.Since(start),
+				Bytes:    file.End - file.Base,
 			})
 		}(time.Now())
 	}
-	err = c.Ends.preserve(r.End)
+	err = c.Ends.preserve(file.End)
 	if err == nil {
 		c.stalled.Store(nil)
 		return true, nil
 	}
-	c.syncAt = present.Now.Add(min(c.Interval, retrySyncInterval))
-	err = fmt.Errorf("keep %s, because the next offset of a consume queue cannot be saved without it: %w", r.Path, err)
+	c.syncAt = state.Now.Add(min(c.Interval, retrySyncInterval))
+	err = fmt.Errorf("keep %s, because the next offset of a consume queue cannot be saved without it: %w",
+		file.Path, err)
 	c.stalled.Store(new(err.Error()))
 	return false, err
 }

@@ -1,8 +1,6 @@
 package retention
 
-import (
-	"time"
-)
+import "time"
 
 // StartClock initializes the clock that retention uses to compute the age of files. The clock
 // starts at the newest of the given store times, ignoring any that are in the future.
@@ -57,8 +55,9 @@ func (c *Cleaner) MakeRoom(now time.Time, limit int64) {
 	}
 }
 
-// full reports whether a disk usage is so high that deleting files takes precedence. Usage may never
-// exceed a DiskCleanForciblyPercent of 100, or one above the level at which puts are rejected.
+// full reports whether a disk usage is so high that deleting files takes precedence. Usage may
+// never exceed a DiskCleanForciblyPercent of 100, or one above the level at which puts are
+// rejected.
 func (c *Cleaner) full(percent int) bool {
 	return percent > min(c.Policy.DiskCleanForciblyPercent, c.Disk.warning, 99)
 }

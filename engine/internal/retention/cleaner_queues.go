@@ -9,22 +9,21 @@ import (
 )
 
 // pendingQueues lists the consume queues that the cleaner has yet to check for obsolete files. A
-// file is obsolete if all its entries point below the log offset in the first field.
+// file is obsolete if all its entries point below logStart.
 type pendingQueues struct {
-	queues []consumequeue.NamedQueue
-	first  int64
-	failed bool // a deletion failed, so the next pass checks all queues again
+	queues   []consumequeue.NamedQueue
+	logStart int64
+	failed   bool // a deletion failed, so the next pass checks all queues again
 }
 
 // cleanDerived deletes the index files whose records have all been deleted, and starts doing the
-// same for the consume queues. The argument named first is the start offset of the commit
-// log. The caller holds the lock.
-func (c *Cleaner) cleanDerived(first int64, now time.Time) (err error) {
+// same for the consume queues. The caller holds the lock.
+func (c *Cleaner) cleanDerived(logStart int64, now time.Time) (err error) {
 	if c.Index != nil {
-		_, err = c.Index.DeleteBefore(first, now, c.Grace)
+		_, err = c.Index.DeleteBefore(logStart, now, c.Grace)
 	}
-	if len(c.pending.queues) == 0 && first != c.minAt {
-		c.pending = pendingQueues{queues: c.Queues.All(), first: first}
+	if len(c.pending.queues) == 0 && logStart != c.minAt {
+		c.pending = pendingQueues{queues: c.Queues.All(), logStart: logStart}
 	}
 	return errors.Join(err, c.cleanQueues(now))
 }
@@ -36,28 +35,35 @@ const cleanQueuesFor = 20 * time.Millisecond
 // files from at most policy.Batch queues, so that cleaning thousands of queues does not monopolize
 // the disk. The caller holds the lock.
 func (c *Cleaner) cleanQueues(now time.Time) error {
-	b := &c.pending
-	if len(b.queues) == 0 || c.closing() {
+	pending := &c.pending
+	if len(pending.queues) == 0 || c.closing() {
 		return nil
 	}
 	var errs []error
 	began := time.Now()
-	for cleaned := 0; len(b.queues) > 0 && cleaned < c.Policy.Batch && time.Since(began) < cleanQueuesFor; b.queues = b.queues[1:] {
-		e := b.queues[0]
-		if !e.MayShrink(b.first) || c.Queues.Get(e.Topic, e.ID) != e.Queue { // or its topic was deleted
+	cleaned := 0
+	for len(pending.queues) > 0 && cleaned < c.Policy.Batch && time.Since(began) < cleanQueuesFor {
+		q := pending.queues[0]
+		pending.queues = pending.queues[1:]
+		if !q.MayShrink(pending.logStart) {
 			continue
 		}
-		deleted, err := e.DeleteBefore(b.first, now)
+		if c.Queues.Get(q.Topic, q.ID) != q.Queue {
+			continue // its topic was deleted
+		}
+		deleted, err := q.DeleteBefore(pending.logStart, now)
 		if deleted > 0 {
 			cleaned++
 		}
-		b.failed = b.failed || err != nil
-		errs = append(errs, err)
+		if err != nil {
+			pending.failed = true
+			errs = append(errs, err)
+		}
 	}
-	if len(b.queues) > 0 {
+	if len(pending.queues) > 0 {
 		c.Schedule.ResumeAt = now.Add(c.Pause)
-	} else if !b.failed {
-		c.minAt = b.first
+	} else if !pending.failed {
+		c.minAt = pending.logStart
 	}
 	return errors.Join(errs...)
 }

@@ -26,7 +26,7 @@ func (c *Cleaner) DeleteExpired() (files int, err error) {
 		files++
 		c.sleep()
 	}
-	for {
+	for { // each round cleans one batch of queues
 		c.Lock()
 		err := c.finish(time.Now())
 		done := len(c.pending.queues) == 0
@@ -67,6 +67,7 @@ func (c *Cleaner) request(request Request, limit int64) (deleted bool, err error
 		return false, commitlog.ErrClosing
 	}
 	state := c.observe(time.Now())
-	state.Request, state.Limit = request, min(state.Limit, limit)
+	state.Request = request
+	state.Limit = min(state.Limit, limit)
 	return c.apply(state, c.Policy.Decide(state).Delete)
 }

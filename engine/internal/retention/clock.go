@@ -31,7 +31,10 @@ const (
 // the newest record. Start reports whether that time is so long ago that the gap is treated as a
 // forward jump of the wall clock. The other arguments are as for [Clock.At].
 func (c *Clock) Start(newest, wall time.Time, elapsed time.Duration) (jumped bool) {
-	c.running, c.wall, c.elapsed, c.jumped = true, wall.Round(0), elapsed, elapsed
+	c.running = true
+	c.wall = wall.Round(0)
+	c.elapsed = elapsed
+	c.jumped = elapsed
 	if idle := c.wall.Sub(newest); idle > jumpTime {
 		c.ahead = idle
 	}
@@ -42,16 +45,21 @@ func (c *Clock) Start(newest, wall time.Time, elapsed time.Duration) (jumped boo
 // clock has jumped forward since the last call. The parameter "wall" is the wall clock time, and
 // the elapsed argument is a reading of a monotonic clock.
 func (c *Clock) At(wall time.Time, elapsed time.Duration) (now time.Time, jumped bool) {
-	wall = wall.Round(0)
+	wall = wall.Round(0) // drops the monotonic reading
 	if c.running {
-		switch jump := wall.Sub(c.wall) - (elapsed - c.elapsed); {
+		jump := wall.Sub(c.wall) - (elapsed - c.elapsed)
+		switch {
 		case jump > jumpTime:
-			c.ahead, c.jumped, jumped = c.ahead+jump, elapsed, true
+			c.ahead += jump
+			c.jumped = elapsed
+			jumped = true
 		case jump < -jumpTime:
 			c.ahead = max(0, c.ahead+jump)
 		}
 	}
-	c.running, c.wall, c.elapsed = true, wall, elapsed
+	c.running = true
+	c.wall = wall
+	c.elapsed = elapsed
 	if elapsed-c.jumped >= settleTime {
 		c.ahead = 0
 	}

@@ -31,7 +31,8 @@ func TestClock_FollowsAForwardStepAfterAnHour(t *testing.T) {
 		{66 * time.Minute, -5 * hour, 0, false},
 	} {
 		if lag, stepped := at(s.passed, s.step); lag != s.lag || stepped != s.stepped {
-			t.Errorf("after %v with the wall clock set forward by %v: lag %v, stepped %v; want %v, %v", s.passed, s.step, lag, stepped, s.lag, s.stepped)
+			t.Errorf("after %v with the wall clock set forward by %v: lag %v, stepped %v; want %v, %v",
+				s.passed, s.step, lag, stepped, s.lag, s.stepped)
 		}
 	}
 }

@@ -33,10 +33,15 @@ const (
 	maxAmplification = 4
 	// stepsPerDisk divides a disk into the smallest steps by which the log grows between decisions.
 	stepsPerDisk = 500
-	// freeWithin is the time in which deleted files are to be freed even if nothing needs the space.
+	// mostWaitPercent is the highest disk usage at which puts begin to wait for a deletion.
+	mostWaitPercent = 98
+	// urgentMarginPercent is how far below that usage, at least, deletions become urgent.
+	urgentMarginPercent = 5
+	// freeWithin is the time in which deleted files are to be freed even if nothing needs the
+	// space.
 	freeWithin = time.Minute
-	// MaxBacklog is the number of deleted commit log files that may wait to be freed. Each one still
-	// has disk space, a mapping and a descriptor, so deleting more would gain nothing.
+	// MaxBacklog is the number of deleted commit log files that may wait to be freed. Each one
+	// still has disk space, a mapping and a descriptor, so deleting more would gain nothing.
 	MaxBacklog = 32
 )
 
@@ -52,7 +57,8 @@ func (p Policy) Decide(s State) Decision {
 		d.Delete = &oldest
 	}
 	untilOversize := p.untilOversize(s)
-	d.Urgent = due && (untilOversize <= 0 || Fullest(s.Disks).Percent > p.urgentPercent())
+	spaceIsShort := untilOversize <= 0 || Fullest(s.Disks).Percent > p.urgentPercent()
+	d.Urgent = due && spaceIsShort
 
 	deletable := d.Urgent && !s.Obstructed
 	d.Relief = s.Freeing || deletable
@@ -78,7 +84,7 @@ func (p Policy) Decide(s State) Decision {
 
 // oldestDue returns the oldest file if it is due, even if it has yet to be flushed and dispatched.
 func (p Policy) oldestDue(s State) (oldest Deletion, due bool) {
-	if len(s.Files) < 2 {
+	if len(s.Files) < LeastFiles {
 		return oldest, false
 	}
 	return p.due(s, 0)
@@ -99,15 +105,18 @@ func (p Policy) largestLog() int64 {
 	if p.MaxLogBytes == 0 || p.MaxLogBytes > unlimited {
 		return unlimited
 	}
-	return max(p.MaxLogBytes, p.MaxLogBytes-p.MaxLogBytes/4+p.FileBytes)
+	threeQuarters := p.MaxLogBytes - p.MaxLogBytes/4
+	return max(p.MaxLogBytes, threeQuarters+p.FileBytes)
 }
 
 // waitPercent returns the disk usage at which puts wait for a deletion. It leaves room for the puts
 // in progress, even if DiskWarningPercent does not.
-func (p Policy) waitPercent() int { return min(p.DiskWarningPercent, 98) }
+func (p Policy) waitPercent() int { return min(p.DiskWarningPercent, mostWaitPercent) }
 
 // urgentPercent returns the disk usage above which files are deleted without pauses.
-func (p Policy) urgentPercent() int { return min(p.DiskCleanForciblyPercent, p.waitPercent()-5) }
+func (p Policy) urgentPercent() int {
+	return min(p.DiskCleanForciblyPercent, p.waitPercent()-urgentMarginPercent)
+}
 
 // diskRoom returns the bytes that remain below waitPercent, and by how many of them the log may
 // grow until the next decision. The argument relief says whether space is about to be freed.

@@ -1,8 +1,6 @@
 package retention
 
-import (
-	"commitlab/engine/internal/schedule"
-)
+import "commitlab/engine/internal/schedule"
 
 // OldestDelayed returns the value of State.Delayed for a log that starts at minPhysical.
 // The parameter "delivery" may be nil.

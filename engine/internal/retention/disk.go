@@ -28,20 +28,20 @@ func NewDisk(path string, usage fsutil.DiskUsage) (Disk, error) {
 }
 
 // BytesAt returns the bytes in use at a usage of percent.
-func (u Disk) BytesAt(percent int) int64 { return u.Capacity / 100 * int64(percent) }
+func (d Disk) BytesAt(percent int) int64 { return d.Capacity / 100 * int64(percent) }
 
 // RoomBelow returns the bytes that can be written until the usage reaches percent, or 0.
-func (u Disk) RoomBelow(percent int) int64 { return max(u.BytesAt(percent)-u.Used, 0) }
+func (d Disk) RoomBelow(percent int) int64 { return max(d.BytesAt(percent)-d.Used, 0) }
 
-func (u Disk) String() string {
-	return fmt.Sprintf("the disk of %s is %d %% full", u.Path, u.Percent)
+func (d Disk) String() string {
+	return fmt.Sprintf("the disk of %s is %d %% full", d.Path, d.Percent)
 }
 
 // Fullest returns the disk with the highest usage, or the zero Disk if there is none.
 func Fullest(disks []Disk) (most Disk) {
-	for _, u := range disks {
-		if u.Percent > most.Percent {
-			most = u
+	for _, d := range disks {
+		if d.Percent > most.Percent {
+			most = d
 		}
 	}
 	return most

@@ -33,8 +33,11 @@ type DiskWatch struct {
 // NewDiskWatch returns a DiskWatch that measures the given paths with the function usage.
 func NewDiskWatch(p Policy, usage func(path string) (fsutil.DiskUsage, error), paths ...string) *DiskWatch {
 	return &DiskWatch{
-		paths: paths, usage: usage, warning: p.DiskWarningPercent, forcibly: p.DiskCleanForciblyPercent,
-		full: make(map[string]Disk),
+		paths:    paths,
+		usage:    usage,
+		warning:  p.DiskWarningPercent,
+		forcibly: p.DiskCleanForciblyPercent,
+		full:     make(map[string]Disk),
 	}
 }
 
@@ -77,11 +80,13 @@ func (d *DiskWatch) Percent() int { return int(d.percent.Load()) }
 // evaluate updates the set of disks that are too full, and with it the error for puts. The caller
 // holds mu.
 func (d *DiskWatch) evaluate(disks []Disk) {
-	for _, u := range disks {
-		if _, full := d.full[u.Path]; u.Percent > d.warning || full && u.Percent > d.forcibly {
-			d.full[u.Path] = u
+	for _, disk := range disks {
+		_, wasFull := d.full[disk.Path]
+		stillFull := wasFull && disk.Percent > d.forcibly
+		if disk.Percent > d.warning || stillFull {
+			d.full[disk.Path] = disk
 		} else {
-			delete(d.full, u.Path)
+			delete(d.full, disk.Path)
 		}
 	}
 	if len(d.full) == 0 {

@@ -15,6 +15,7 @@ type growth struct {
 	perSecond float64 // bytes
 }
 
+// observe updates the average, given the current end of the log.
 func (g *growth) observe(offset int64, now time.Time) {
 	seconds := now.Sub(g.seenAt).Seconds()
 	if seconds <= 0 {
@@ -23,5 +24,6 @@ func (g *growth) observe(offset int64, now time.Time) {
 	latest := float64(offset-g.offset) / seconds
 	weight := 1 - math.Exp(-seconds/growthTime.Seconds())
 	g.perSecond += weight * (latest - g.perSecond)
-	g.offset, g.seenAt = offset, now
+	g.offset = offset
+	g.seenAt = now
 }

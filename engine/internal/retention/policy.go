@@ -86,55 +86,57 @@ func (p Policy) Plan(s State) []Deletion {
 		if len(due) == p.Batch || f.End > s.Limit {
 			break
 		}
-		r, ok := p.due(s, i)
+		file, ok := p.due(s, i)
 		if !ok {
 			break
 		}
-		due = append(due, r)
+		due = append(due, file)
 	}
 	return due
 }
 
 // due reports whether s.Files[i] should be deleted once the older files are, and why.
 func (p Policy) due(s State, i int) (Deletion, bool) {
-	r := Deletion{FileState: s.Files[i]}
-	if r.DeletePending {
-		r.Reason = "an earlier attempt to delete the file failed or was blocked by readers"
-		return r, true
+	file := Deletion{FileState: s.Files[i]}
+	if file.DeletePending {
+		file.Reason = "an earlier attempt to delete the file failed or was blocked by readers"
+		return file, true
 	}
 	fullest := Fullest(s.Disks)
 	force := fullest.Percent > p.DiskCleanForciblyPercent && !s.Freeing
-	holdsDelayed := s.Delayed > 0 && r.End >= s.Delayed
+	holdsDelayed := s.Delayed > 0 && file.End >= s.Delayed
 	if p.KeepDelayed && holdsDelayed && !force {
-		return r, false
+		return file, false
 	}
 	if s.Request == Oldest && i == 0 {
-		r.Reason = "the application asked for it"
-		return r, true
+		file.Reason = "the application asked for it"
+		return file, true
 	}
-	if size := s.Appended - r.Base; size > p.largestLog() {
-		r.Reason = fmt.Sprintf("the commit log has %d bytes, which exceeds maxLogBytes (%d)", size, p.MaxLogBytes)
-		return r, true
+	if size := s.Appended - file.Base; size > p.largestLog() {
+		file.Reason = fmt.Sprintf("the commit log has %d bytes, which exceeds maxLogBytes (%d)", size, p.MaxLogBytes)
+		return file, true
 	}
 	var newest time.Time
 	trusted := s.Now.Add(-s.Ahead)
-	newest, r.AgeWarning = newestRecord(s.Files, i, trusted)
+	newest, file.AgeWarning = newestRecord(s.Files, i, trusted)
 	if age := trusted.Sub(newest); age >= p.FileReserved {
-		r.Reason = fmt.Sprintf("expired: the newest record is %v old, fileReserved is %v", age.Truncate(time.Millisecond), p.FileReserved)
+		file.Reason = fmt.Sprintf("expired: the newest record is %v old, fileReserved is %v",
+			age.Truncate(time.Millisecond), p.FileReserved)
 		if s.Request == Expired || p.Hours.Contains(s.Now) {
-			return r, true
+			return file, true
 		}
 		if fullest.Percent > p.DiskMaxUsedPercent {
-			r.Reason += fmt.Sprintf("; %s, diskMaxUsedPercent is %d", fullest, p.DiskMaxUsedPercent)
-			return r, true
+			file.Reason += fmt.Sprintf("; %s, diskMaxUsedPercent is %d", fullest, p.DiskMaxUsedPercent)
+			return file, true
 		}
 	}
 	if p.CleanFileForcibly && force {
-		r.Forced = true
-		r.Reason = fmt.Sprintf("deleted by force: %s, diskCleanForciblyPercent is %d", fullest, p.DiskCleanForciblyPercent)
-		return r, true
+		file.Forced = true
+		file.Reason = fmt.Sprintf("deleted by force: %s, diskCleanForciblyPercent is %d",
+			fullest, p.DiskCleanForciblyPercent)
+		return file, true
 	}
-	return r, false
+	return file, false
 }
 
 // implausible is how far in the future a store time must be for retention to ignore it.
@@ -158,7 +160,8 @@ func newestRecord(files []commitlog.FileState, i int, now time.Time) (newest tim
 			break
 		}
 		if warning == "" && f.FirstMs > latest {
-			warning = fmt.Sprintf("the first record of a later file has the store time %v, which is in the future", time.UnixMilli(f.FirstMs))
+			warning = fmt.Sprintf("the first record of a later file has the store time %v, which is in the future",
+				time.UnixMilli(f.FirstMs))
 		}
 	}
 	if found == 0 {

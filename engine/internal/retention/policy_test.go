@@ -17,7 +17,10 @@ var four = time.Date(2026, 3, 2, 4, 30, 0, 0, time.Local)
 func ages(now time.Time, ages ...time.Duration) (files []commitlog.FileState) {
 	for i, age := range ages {
 		files = append(files, commitlog.FileState{
-			Base: int64(i) * planFile, End: int64(i+1) * planFile, FirstMs: now.Add(-age).UnixMilli(), ModifiedMs: now.Add(-age).UnixMilli(),
+			Base:       int64(i) * planFile,
+			End:        int64(i+1) * planFile,
+			FirstMs:    now.Add(-age).UnixMilli(),
+			ModifiedMs: now.Add(-age).UnixMilli(),
 		})
 	}
 	return files
@@ -57,42 +60,186 @@ func TestPlan_SelectsFilesByAgeSizeAndDiskUsage(t *testing.T) {
 		reason  string // part of the reason for the first file
 		forced  bool
 	}{
-		"no files":                              {defaults, State{Now: four}, 0, "", false},
-		"one file, however old":                 {defaults, State{Now: four, Files: same(four, 1, 1000*hour), Disks: at(99)}, 0, "", false},
-		"expired, in its hour":                  {defaults, State{Now: four, Files: same(four, 4, 73*hour)}, 3, "expired", false},
-		"expired, at another hour":              {defaults, State{Now: noon, Files: same(noon, 4, 73*hour)}, 0, "", false},
-		"expired even by the trusted time":      {defaults, State{Now: four, Ahead: 5 * hour, Files: same(four, 4, 77*hour)}, 3, "expired", false},
-		"expired only by the untrusted time":    {defaults, State{Now: four, Ahead: 5 * hour, Files: same(four, 4, 76*hour)}, 0, "", false},
-		"the hour comes from the wall clock":    {defaults, State{Now: noon, Ahead: 8 * hour, Files: same(noon, 4, 99*hour)}, 0, "", false},
-		"expired, manual deletion":              {defaults, State{Now: noon, Files: same(noon, 4, 73*hour), Request: Expired}, 3, "expired", false},
-		"young, manual deletion":                {defaults, State{Now: noon, Files: same(noon, 4, 71*hour), Request: Expired}, 0, "", false},
-		"expired, disk at its limit":            {defaults, State{Now: noon, Files: same(noon, 4, 73*hour), Disks: at(75)}, 0, "", false},
-		"expired, disk above":                   {defaults, State{Now: noon, Files: same(noon, 4, 73*hour), Disks: at(76)}, 3, "76 % full, diskMaxUsedPercent is 75", false},
-		"expired, the other disk above":         {defaults, State{Now: noon, Files: same(noon, 4, 73*hour), Disks: []Disk{{Path: "/log", Percent: 10}, {Path: "/queue", Percent: 80}}}, 3, "/queue", false},
-		"at most one batch":                     {defaults, State{Now: four, Files: same(four, 55, 73*hour)}, 10, "expired", false},
-		"in order, none from the middle":        {defaults, State{Now: four, Files: ages(four, 90*hour, 80*hour, 10*hour, 90*hour, 9*hour, 1*hour)}, 1, "expired", false},
-		"age is that of the newest record":      {defaults, State{Now: four, Files: ages(four, 100*hour, 71*hour, 1*hour)}, 0, "", false},
-		"young, disk at the forcing limit":      {defaults, State{Now: noon, Files: same(noon, 4, 1*hour), Disks: at(85)}, 0, "", false},
-		"young, disk above":                     {defaults, State{Now: noon, Files: same(noon, 4, 1*hour), Disks: at(86)}, 3, "by force: the disk of /log is 86 % full, diskCleanForciblyPercent is 85", true},
-		"young, not by force":                   {with(func(p *Policy) { p.CleanFileForcibly = false }), State{Now: noon, Files: same(noon, 4, 1*hour), Disks: at(99)}, 0, "", false},
-		"young, space is being freed":           {defaults, State{Now: noon, Files: same(noon, 4, 1*hour), Disks: at(99), Freeing: true}, 0, "", false},
-		"expired, space is being freed":         {defaults, State{Now: noon, Files: same(noon, 4, 99*hour), Disks: at(99), Freeing: true}, 3, "expired", false},
-		"disk unknown":                          {defaults, State{Now: noon, Files: same(noon, 4, 99*hour)}, 0, "", false},
-		"above the size limit":                  {with(func(p *Policy) { p.MaxLogBytes = 2 * planFile }), State{Now: noon, Files: same(noon, 5, 0)}, 3, "maxLogBytes (2000)", false},
-		"at the size limit":                     {with(func(p *Policy) { p.MaxLogBytes = 5 * planFile }), State{Now: noon, Files: same(noon, 5, 0)}, 0, "", false},
-		"size limit of one byte":                {with(func(p *Policy) { p.MaxLogBytes = 1 }), State{Now: noon, Files: same(noon, 5, 0)}, 4, "maxLogBytes", false},
-		"not yet dispatched":                    {defaults, State{Now: four, Files: same(four, 4, 73*hour), Limit: 2*planFile - 1}, 1, "expired", false},
-		"too large, but not yet flushed":        {with(func(p *Policy) { p.MaxLogBytes = 1 }), State{Now: noon, Files: same(noon, 5, 0), Limit: 1}, 0, "", false},
-		"expired, delayed message in file 3":    {defaults, State{Now: four, Files: same(four, 5, 73*hour), Delayed: 2*planFile + 1}, 2, "expired", false},
-		"too large, delayed message in file 1":  {with(func(p *Policy) { p.MaxLogBytes = 1 }), State{Now: noon, Files: same(noon, 5, 0), Delayed: 1, Disks: at(85)}, 0, "", false},
-		"delayed message, but disk too full":    {with(func(p *Policy) { p.MaxLogBytes = 1 }), State{Now: noon, Files: same(noon, 5, 0), Delayed: 1, Disks: at(86)}, 4, "maxLogBytes", false},
-		"delayed message, space is being freed": {defaults, State{Now: four, Files: same(four, 5, 73*hour), Delayed: 1, Disks: at(86), Freeing: true}, 0, "", false},
-		"delayed message, keepDelayed off":      {with(func(p *Policy) { p.KeepDelayed = false }), State{Now: four, Files: same(four, 5, 73*hour), Delayed: 1}, 4, "expired", false},
-		"several hours":                         {with(func(p *Policy) { p.Hours = Hours{2: true, 12: true} }), State{Now: noon, Files: same(noon, 2, 73*hour)}, 1, "expired", false},
-		"shorter retention":                     {with(func(p *Policy) { p.FileReserved = hour }), State{Now: four, Files: same(four, 2, hour)}, 1, "expired", false},
-		"an earlier deletion failed":            {defaults, State{Now: noon, Files: undeletable(same(noon, 3, 1*hour))}, 1, "an earlier attempt", false},
-		"some expired, the rest young":          {defaults, State{Now: noon, Files: ages(noon, 99*hour, 98*hour, 97*hour, 2*hour, 1*hour), Disks: at(80)}, 2, "expired", false},
-		"some expired, the rest by force":       {defaults, State{Now: noon, Files: ages(noon, 99*hour, 98*hour, 97*hour, 2*hour, 1*hour), Disks: at(90)}, 4, "expired", false},
+		"no files": {defaults, State{Now: four}, 0, "", false},
+		"one file, however old": {
+			defaults,
+			State{Now: four, Files: same(four, 1, 1000*hour), Disks: at(99)},
+			0, "", false,
+		},
+		"expired, in its hour": {
+			defaults,
+			State{Now: four, Files: same(four, 4, 73*hour)},
+			3, "expired", false,
+		},
+		"expired, at another hour": {
+			defaults,
+			State{Now: noon, Files: same(noon, 4, 73*hour)},
+			0, "", false,
+		},
+		"expired even by the trusted time": {
+			defaults,
+			State{Now: four, Ahead: 5 * hour, Files: same(four, 4, 77*hour)},
+			3, "expired", false,
+		},
+		"expired only by the untrusted time": {
+			defaults,
+			State{Now: four, Ahead: 5 * hour, Files: same(four, 4, 76*hour)},
+			0, "", false,
+		},
+		"the hour comes from the wall clock": {
+			defaults,
+			State{Now: noon, Ahead: 8 * hour, Files: same(noon, 4, 99*hour)},
+			0, "", false,
+		},
+		"expired, manual deletion": {
+			defaults,
+			State{Now: noon, Files: same(noon, 4, 73*hour), Request: Expired},
+			3, "expired", false,
+		},
+		"young, manual deletion": {
+			defaults,
+			State{Now: noon, Files: same(noon, 4, 71*hour), Request: Expired},
+			0, "", false,
+		},
+		"expired, disk at its limit": {
+			defaults,
+			State{Now: noon, Files: same(noon, 4, 73*hour), Disks: at(75)},
+			0, "", false,
+		},
+		"expired, disk above": {
+			defaults,
+			State{Now: noon, Files: same(noon, 4, 73*hour), Disks: at(76)},
+			3, "76 % full, diskMaxUsedPercent is 75", false,
+		},
+		"expired, the other disk above": {
+			defaults,
+			State{
+				Now:   noon,
+				Files: same(noon, 4, 73*hour),
+				Disks: []Disk{{Path: "/log", Percent: 10}, {Path: "/queue", Percent: 80}},
+			},
+			3, "/queue", false,
+		},
+		"at most one batch": {
+			defaults,
+			State{Now: four, Files: same(four, 55, 73*hour)},
+			10, "expired", false,
+		},
+		"in order, none from the middle": {
+			defaults,
+			State{Now: four, Files: ages(four, 90*hour, 80*hour, 10*hour, 90*hour, 9*hour, 1*hour)},
+			1, "expired", false,
+		},
+		"age is that of the newest record": {
+			defaults,
+			State{Now: four, Files: ages(four, 100*hour, 71*hour, 1*hour)},
+			0, "", false,
+		},
+		"young, disk at the forcing limit": {
+			defaults,
+			State{Now: noon, Files: same(noon, 4, 1*hour), Disks: at(85)},
+			0, "", false,
+		},
+		"young, disk above": {
+			defaults,
+			State{Now: noon, Files: same(noon, 4, 1*hour), Disks: at(86)},
+			3, "by force: the disk of /log is 86 % full, diskCleanForciblyPercent is 85", true,
+		},
+		"young, not by force": {
+			with(func(p *Policy) { p.CleanFileForcibly = false }),
+			State{Now: noon, Files: same(noon, 4, 1*hour), Disks: at(99)},
+			0, "", false,
+		},
+		"young, space is being freed": {
+			defaults,
+			State{Now: noon, Files: same(noon, 4, 1*hour), Disks: at(99), Freeing: true},
+			0, "", false,
+		},
+		"expired, space is being freed": {
+			defaults,
+			State{Now: noon, Files: same(noon, 4, 99*hour), Disks: at(99), Freeing: true},
+			3, "expired", false,
+		},
+		"disk unknown": {
+			defaults,
+			State{Now: noon, Files: same(noon, 4, 99*hour)},
+			0, "", false,
+		},
+		"above the size limit": {
+			with(func(p *Policy) { p.MaxLogBytes = 2 * planFile }),
+			State{Now: noon, Files: same(noon, 5, 0)},
+			3, "maxLogBytes (2000)", false,
+		},
+		"at the size limit": {
+			with(func(p *Policy) { p.MaxLogBytes = 5 * planFile }),
+			State{Now: noon, Files: same(noon, 5, 0)},
+			0, "", false,
+		},
+		"size limit of one byte": {
+			with(func(p *Policy) { p.MaxLogBytes = 1 }),
+			State{Now: noon, Files: same(noon, 5, 0)},
+			4, "maxLogBytes", false,
+		},
+		"not yet dispatched": {
+			defaults,
+			State{Now: four, Files: same(four, 4, 73*hour), Limit: 2*planFile - 1},
+			1, "expired", false,
+		},
+		"too large, but not yet flushed": {
+			with(func(p *Policy) { p.MaxLogBytes = 1 }),
+			State{Now: noon, Files: same(noon, 5, 0), Limit: 1},
+			0, "", false,
+		},
+		"expired, delayed message in file 3": {
+			defaults,
+			State{Now: four, Files: same(four, 5, 73*hour), Delayed: 2*planFile + 1},
+			2, "expired", false,
+		},
+		"too large, delayed message in file 1": {
+			with(func(p *Policy) { p.MaxLogBytes = 1 }),
+			State{Now: noon, Files: same(noon, 5, 0), Delayed: 1, Disks: at(85)},
+			0, "", false,
+		},
+		"delayed message, but disk too full": {
+			with(func(p *Policy) { p.MaxLogBytes = 1 }),
+			State{Now: noon, Files: same(noon, 5, 0), Delayed: 1, Disks: at(86)},
+			4, "maxLogBytes", false,
+		},
+		"delayed message, space is being freed": {
+			defaults,
+			State{Now: four, Files: same(four, 5, 73*hour), Delayed: 1, Disks: at(86), Freeing: true},
+			0, "", false,
+		},
+		"delayed message, keepDelayed off": {
+			with(func(p *Policy) { p.KeepDelayed = false }),
+			State{Now: four, Files: same(four, 5, 73*hour), Delayed: 1},
+			4, "expired", false,
+		},
+		"several hours": {
+			with(func(p *Policy) { p.Hours = Hours{2: true, 12: true} }),
+			State{Now: noon, Files: same(noon, 2, 73*hour)},
+			1, "expired", false,
+		},
+		"shorter retention": {
+			with(func(p *Policy) { p.FileReserved = hour }),
+			State{Now: four, Files: same(four, 2, hour)},
+			1, "expired", false,
+		},
+		"an earlier deletion failed": {
+			defaults,
+			State{Now: noon, Files: undeletable(same(noon, 3, 1*hour))},
+			1, "an earlier attempt", false,
+		},
+		"some expired, the rest young": {
+			defaults,
+			State{Now: noon, Files: ages(noon, 99*hour, 98*hour, 97*hour, 2*hour, 1*hour), Disks: at(80)},
+			2, "expired", false,
+		},
+		"some expired, the rest by force": {
+			defaults,
+			State{Now: noon, Files: ages(noon, 99*hour, 98*hour, 97*hour, 2*hour, 1*hour), Disks: at(90)},
+			4, "expired", false,
+		},
 	} {
 		t.Run(name, func(t *testing.T) {
 			if c.s.Limit == 0 {
@@ -133,7 +280,8 @@ func TestPlan_UsesStoreTimesRatherThanFileTimes(t *testing.T) {
 			files[i].ModifiedMs = four.Add(-c.file).UnixMilli()
 		}
 		if due := defaults.Plan(State{Now: four, Files: files, Limit: 1 << 40}); len(due) != c.deleted {
-			t.Errorf("records %v old, files %v old: %d files are deleted, want %d", c.records, c.file, len(due), c.deleted)
+			t.Errorf("records %v old, files %v old: %d files are deleted, want %d",
+				c.records, c.file, len(due), c.deleted)
 		}
 	}
 }
@@ -150,8 +298,14 @@ func TestPlan_IgnoresStoreTimesInTheFuture(t *testing.T) {
 		deleted int
 		warning string
 	}{
-		"first record of the next file": {func(f []commitlog.FileState) { f[1].FirstMs = four.Add(tenYears).UnixMilli() }, 5, "in the future"},
-		"first record of the log":       {func(f []commitlog.FileState) { f[0].FirstMs = four.Add(tenYears).UnixMilli() }, 5, ""},
+		"first record of the next file": {
+			func(f []commitlog.FileState) { f[1].FirstMs = four.Add(tenYears).UnixMilli() },
+			5, "in the future",
+		},
+		"first record of the log": {
+			func(f []commitlog.FileState) { f[0].FirstMs = four.Add(tenYears).UnixMilli() },
+			5, "",
+		},
 		"all later records, old files": {func(f []commitlog.FileState) {
 			for i := range f[1:] {
 				f[i+1].FirstMs = four.Add(tenYears).UnixMilli()

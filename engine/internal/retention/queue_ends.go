@@ -44,7 +44,8 @@ func (q *QueueEnds) Restore(durable int64, dispatcher *dispatch.Dispatcher, logg
 		// Only the end of a deleted record matters.
 		last := consumequeue.Entry{PhysicalOffset: e.LogEnd - 1, Size: 1}
 		if err := dispatcher.RestoreExpired(e.Topic, e.ID, e.Next-1, last); err != nil {
-			logger.Warn("cannot restore the end of a consume queue whose messages have all expired; its next message still gets the right offset", "topic", e.Topic, "queue", e.ID, "err", err)
+			logger.Warn("cannot restore the end of a consume queue whose messages have all expired; its next message still gets the right offset",
+				"topic", e.Topic, "queue", e.ID, "err", err)
 			q.log.RaiseQueueOffset(e.Topic, e.ID, e.Next)
 			q.unrestored = append(q.unrestored, e)
 		}
@@ -55,7 +56,8 @@ func (q *QueueEnds) Restore(durable int64, dispatcher *dispatch.Dispatcher, logg
 // preserve makes the next offset of every queue survive a crash without the records below a log
 // offset, which must have been dispatched.
 func (q *QueueEnds) preserve(below int64) error {
-	if q.isDurable(below) {
+	q.refreshDurable()
+	if below <= q.durable {
 		return nil
 	}
 	err := q.save(below)
@@ -63,27 +65,31 @@ func (q *QueueEnds) preserve(below int64) error {
 		return nil
 	}
 	// A full disk may have no room for the file, whereas mapped queues have their blocks.
-	if err = errors.Join(err, q.Flusher.SyncAll()); q.queues.Recoverable(below) {
+	err = errors.Join(err, q.Flusher.SyncAll())
+	if q.queues.Recoverable(below) {
 		return q.log.Flush()
 	}
 	return err
 }
 
-func (q *QueueEnds) isDurable(below int64) bool {
+// refreshDurable takes the last sync of all queues into account.
+func (q *QueueEnds) refreshDurable() {
 	if d := q.Flusher.Durable(); d != nil {
 		q.durable = d.Offset
 	}
-	return below <= q.durable
 }
 
 // save makes the file list the queues that end at or before a log offset and are not durable.
 func (q *QueueEnds) save(below int64) error {
 	ends := slices.Clone(q.unrestored)
-	if !q.isDurable(below) {
+	q.refreshDurable()
+	if below > q.durable {
 		var latest int64
 		for _, e := range q.queues.All() {
-			next, end := e.Max(), e.MaxPhysical() // in this order, because Put writes them in reverse
-			if latest = max(latest, end); q.durable < end && end <= below {
+			next := e.Max() // before MaxPhysical, because Put writes them in reverse
+			end := e.MaxPhysical()
+			latest = max(latest, end)
+			if q.durable < end && end <= below {
 				ends = append(ends, storedir.QueueEnd{Topic: e.Topic, ID: e.ID, Next: next, LogEnd: end})
 			}
 		}

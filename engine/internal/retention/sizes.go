@@ -1,12 +1,16 @@
 package retention
 
-import "math/bits"
+import (
+	"math/bits"
+
+	"commitlab/engine/internal/storedir"
+)
 
 const (
 	// StandardFileBytes is RocketMQ's size of a commit log file.
 	StandardFileBytes = 1 << 30
-	// LeastFiles is the number of commit log files for which a limit or a disk must have room. Only a
-	// full file can be deleted, and the next one is being written by then.
+	// LeastFiles is the number of commit log files for which a limit or a disk must have room. Only
+	// a full file can be deleted, and the next one is being written by then.
 	LeastFiles = 2
 )
 
@@ -14,6 +18,6 @@ const (
 // and at most an eighth of the room. It is up to a quarter if a record of recordBytes needs that.
 func DefaultFileBytes(room, recordBytes int64) int64 {
 	size := max(room/8, min(2*recordBytes, room/4))
-	size = min(max(size, 4096), StandardFileBytes)
-	return 1 << (bits.Len64(uint64(size)) - 1)
+	size = min(max(size, storedir.LeastLogBytes), StandardFileBytes)
+	return 1 << (bits.Len64(uint64(size)) - 1) // rounded down to a power of two
 }
