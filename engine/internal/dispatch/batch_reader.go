@@ -28,14 +28,17 @@ type job struct {
 // A batch is a sequence of consecutive commit log records that are ready to be dispatched. It is
 // used by one goroutine at a time.
 type batch struct {
-	capacity   []job
-	jobs       []job        // a prefix of capacity; valid until view is released
+	storage    []job
+	jobs       []job        // a prefix of storage; valid until view is released
 	view       segment.View // holds the bytes of the records
 	from, next int64        // log offsets of this batch and the next
 	err        error        // why no record could be read at next
 }
 
-func newBatch(records int) *batch { return &batch{capacity: make([]job, records)} }
+func newBatch(records int) *batch { return &batch{storage: make([]job, records)} }
+
+// incomplete reports whether nothing was read because the first record extends past the limit.
+func (b *batch) incomplete() bool { return b.err == nil && b.next == b.from }
 
 // A batchReader reads batches from the commit log. It decodes the records and computes their queue
 // entries and key hashes, so the dispatcher only has to write them. It modifies no files and is
@@ -83,13 +86,15 @@ const (
 // data, b.next points past those bytes. If the first record extends past limit, b.next equals from.
 // Only a batch with records holds a reference to the log file, in b.view.
 func (r *batchReader) read(b *batch, from, limit int64) {
-	b.jobs, b.from, b.next = nil, from, from
+	b.jobs = nil
+	b.from, b.next = from, from
 	b.err = r.fill(b, limit)
 	if len(b.jobs) == 0 {
 		b.view.Release()
 	}
 }
 
+// fill implements read. It leaves b.view for the caller to release.
 func (r *batchReader) fill(b *batch, limit int64) (err error) {
 	if gap, ok := r.log.Skipped().At(b.from); ok {
 		if gap.Contains(b.from) {
@@ -114,8 +119,10 @@ func (r *batchReader) fill(b *batch, limit int64) (err error) {
 		return nil
 	}
 	size, _ := message.PeekHeader(view.Bytes())
-	end, committed := b.from+max(size, message.BlankBytes), r.log.Committed()
-	// The confirmed offset may be inside a record. Only a corrupt one ends past the log or its file.
+	end := b.from + max(size, message.BlankBytes)
+	committed := r.log.Committed()
+	// The confirmed offset may be inside a record. Only a corrupt one ends past the log or its
+	// file.
 	if limit < end && end <= min(committed, fileEnd) {
 		return nil
 	}
@@ -125,7 +132,7 @@ func (r *batchReader) fill(b *batch, limit int64) (err error) {
 		}
 		return nil
 	}
-	b.jobs, err = r.decode(view.Bytes(), b.from, loaded, b.capacity)
+	b.jobs, err = r.decode(view.Bytes(), b.from, loaded, b.storage)
 	if len(b.jobs) == 0 {
 		return r.log.Corruption(b.from, cmp.Or(err, errNoRecord))
 	}
@@ -145,35 +152,35 @@ func isBlank(data []byte) bool {
 	return magic == message.MagicBlank
 }
 
-// decode decodes consecutive records from data, which starts at the given log offset. It uses the
-// slice named capacity as storage for the result. It stops when that slice is full, the data ends,
-// or it reaches the log offset loaded. At an invalid record it returns the jobs decoded so far and
-// an error. The jobs point into data.
-func (r *batchReader) decode(data []byte, offset, loaded int64, capacity []job) (jobs []job, err error) {
-	for n := range capacity {
-		if len(data) == 0 || offset >= loaded {
-			return capacity[:n], nil
+// decode decodes consecutive records from data, which starts at the given log offset, and returns a
+// prefix of jobs. It stops when jobs is full, the data ends, or it reaches the log offset end. At
+// an invalid record it returns the jobs decoded so far and an error. The jobs point into data.
+func (r *batchReader) decode(data []byte, offset, end int64, jobs []job) ([]job, error) {
+	for n := range jobs {
+		if len(data) == 0 || offset >= end {
+			return jobs[:n], nil
 		}
-		job := &capacity[n]
-		if err = message.DecodeInto(&job.record, data); err != nil {
-			return capacity[:n], err
+		job := &jobs[n]
+		if err := message.DecodeInto(&job.record, data); err != nil {
+			return jobs[:n], err
 		}
 		if got := job.record.PhysicalOffset; got != offset {
-			return capacity[:n], &message.CheckError{Defect: message.DefectPosition, Got: got, Want: offset}
+			return jobs[:n], &message.CheckError{Defect: message.DefectPosition, Got: got, Want: offset}
 		}
 		size := job.record.Size
 		prefetchRecord(data, fetchAhead*size, size)
 		r.prepare(job)
-		data, offset = data[size:], offset+int64(size)
+		data = data[size:]
+		offset += int64(size)
 	}
-	return capacity, nil
+	return jobs, nil
 }
 
 // prefetchRecord loads the start and the end of an upcoming record into the CPU cache. These hold
 // the header, topic and properties, which are all that dispatch reads. The record is not decoded
 // yet, so its position and size are the caller's estimates.
 func prefetchRecord(data []byte, at, size int) {
-	const part = 128
+	const part = 128 // bytes at each end
 	if at+size > len(data) {
 		return
 	}
@@ -185,21 +192,18 @@ func prefetchRecord(data []byte, at, size int) {
 
 // prepare looks up the queue of a record and computes its queue entry and its index keys.
 func (r *batchReader) prepare(job *job) {
-	rec, words := &job.record, job.record.Properties.DispatchValues()
+	rec := &job.record
+	properties := rec.Properties.DispatchValues()
 	job.extended = r.extended
 	job.queued = message.TransactionOf(rec.SysFlag).Queued() && rec.PhysicalOffset >= r.queuesFrom
-	job.light = job.queued && words.Light != nil && message.UsesLightQueues(rec.Topic)
+	job.light = job.queued && properties.Light != nil && message.UsesLightQueues(rec.Topic)
 	if job.queued {
-		if r.known.Len() < maxKnown {
-			known := r.known.OfBytes(rec.Topic, rec.QueueID)
-			if *known == nil {
-				*known = r.queues.Get(string(rec.Topic), rec.QueueID)
-			}
-			job.queue = *known
-		} else {
-			job.queue = r.queues.Get(string(rec.Topic), rec.QueueID)
+		job.queue = r.queueOf(rec)
+		job.entry = consumequeue.Entry{
+			PhysicalOffset: rec.PhysicalOffset,
+			Size:           int32(rec.Size),
+			TagsCode:       rec.TagsCodeOf(properties.Tags, r.delays),
 		}
-		job.entry = consumequeue.Entry{PhysicalOffset: rec.PhysicalOffset, Size: int32(rec.Size), TagsCode: rec.TagsCodeOf(words.Tags, r.delays)}
 		if len(r.deliveryTimes) > 0 && rec.IsTagsCode(r.deliveryTimes[rec.PhysicalOffset]) {
 			job.entry.TagsCode = r.deliveryTimes[rec.PhysicalOffset]
 		}
@@ -208,13 +212,29 @@ func (r *batchReader) prepare(job *job) {
 		return
 	}
 	keys := &job.keys
-	keys.Topic, keys.SysFlag, keys.Physical, keys.StoreMs = rec.Topic, rec.SysFlag, rec.PhysicalOffset, rec.StoreTimestamp
-	keys.UniqueKey, keys.Keys = words.UniqueKey, words.Keys
+	keys.Topic = rec.Topic
+	keys.SysFlag = rec.SysFlag
+	keys.Physical = rec.PhysicalOffset
+	keys.StoreMs = rec.StoreTimestamp
+	keys.UniqueKey = properties.UniqueKey
+	keys.Keys = properties.Keys
 	if r.indexTags {
-		keys.Tags = words.Tags
+		keys.Tags = properties.Tags
 	}
 	keys.Unprepare()
 	if rec.PhysicalOffset >= r.indexFrom {
 		r.index.Prepare(keys)
 	}
+}
+
+// queueOf returns the queue of a record, or nil if it does not exist.
+func (r *batchReader) queueOf(rec *message.Record) *consumequeue.Queue {
+	if r.known.Len() >= maxKnown {
+		return r.queues.Get(string(rec.Topic), rec.QueueID)
+	}
+	cached := r.known.OfBytes(rec.Topic, rec.QueueID)
+	if *cached == nil {
+		*cached = r.queues.Get(string(rec.Topic), rec.QueueID)
+	}
+	return *cached
 }

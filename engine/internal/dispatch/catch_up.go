@@ -49,25 +49,31 @@ func (d *Dispatcher) catchUp(now time.Time) (worked int) {
 // replayLog continues the replay of a pass, and returns the number of records read.
 func (d *Dispatcher) replayLog(p *pass) (records int) {
 	queuesFrom := d.queuesFrom
-	d.replaying, d.queuesFrom = true, 0 // a quarantined queue may be missing older entries
-	defer func() { d.replaying, d.queuesFrom = false, queuesFrom }()
+	d.queuesFrom = 0 // a quarantined queue may be missing older entries
+	d.replaying = true
+	defer func() {
+		d.queuesFrom = queuesFrom
+		d.replaying = false
+	}()
 	to := d.at.Load()
 	p.skipUnneeded(to)
-	for end := min(to, p.at+stepReplayBytes); p.at < end && len(p.active) > 0; p.at = d.batch.next {
+	stepEnd := min(to, p.at+stepReplayBytes)
+	for p.at < stepEnd && len(p.active) > 0 {
 		d.read(d.batch, p.at, to)
 		err := d.replay(d.batch)
 		if corrupt, ok := errors.AsType[*commitlog.CorruptionError](err); ok {
 			d.batch.next, err = d.passCorruption(corrupt, to)
 		}
 		if err != nil {
-			for _, s := range p.active {
-				d.quarantine.fail(s, s.missingFrom, err)
+			for _, m := range p.active {
+				d.quarantine.fail(m, m.missingFrom, err)
 			}
 		}
 		if d.log.IsOld(d.batch.next) {
 			d.log.DropBehind(p.at, min(d.batch.next, d.log.Flushed()))
 		}
 		records += max(len(d.batch.jobs), 1)
+		p.at = d.batch.next
 	}
 	return records
 }
@@ -80,10 +86,11 @@ func (d *Dispatcher) passCorruption(c *commitlog.CorruptionError, limit int64) (
 	if next, err = d.log.NextValid(c.Offset, limit); err != nil {
 		return c.Offset, err
 	}
-	s := d.quarantine.pass.active[indexKey]
-	if s != nil && s.missingFrom < next && c.Offset > d.index.EndPhysical() {
-		if err := d.index.Put(message.KeyHash("", LostKey), c.Offset, cmp.Or(d.index.EndMs(), d.storeMs.Load())); err != nil {
-			d.quarantine.fail(s, c.Offset, err)
+	m := d.quarantine.pass.active[indexKey]
+	if m != nil && m.missingFrom < next && c.Offset > d.index.EndPhysical() {
+		storeMs := cmp.Or(d.index.EndMs(), d.storeMs.Load())
+		if err := d.index.Put(message.KeyHash("", LostKey), c.Offset, storeMs); err != nil {
+			d.quarantine.fail(m, c.Offset, err)
 		}
 	}
 	return next, nil
@@ -93,14 +100,14 @@ func (d *Dispatcher) passCorruption(c *commitlog.CorruptionError, limit int64) (
 func (d *Dispatcher) beginPass() {
 	qt := d.quarantine
 	members := make(map[commitlog.QueueKey]*member, len(qt.all))
-	for key, s := range qt.all {
+	for key, m := range qt.all {
 		if d.fence != nil && d.fence.topic == key.Topic {
 			continue // its files are about to be deleted
 		}
-		if s.inspection != nil {
-			s.inspection.Restart()
+		if m.inspection != nil {
+			m.inspection.Restart()
 		}
-		members[key] = s
+		members[key] = m
 	}
 	qt.pass = newPass(members)
 	qt.hurried = false
@@ -108,44 +115,55 @@ func (d *Dispatcher) beginPass() {
 
 // examine continues to repair the files of a member. When it is done, the member either has failed,
 // or knows from which log offset it needs the records.
-func (d *Dispatcher) examine(s *member) (done bool) {
-	qt := d.quarantine
-	if s.key == indexKey {
-		qt.change(func() { // see Indexed
-			files := len(d.index.Files())
-			from := d.index.Repair()
-			s.missingFrom = d.resumeAt(s, from, len(d.index.Files()) != files)
-		})
-		s.examined = true
+func (d *Dispatcher) examine(m *member) (done bool) {
+	if m.key == indexKey {
+		d.examineIndex(m)
 		return true
 	}
-	from, lost := s.missingFrom, false
-	if queue := d.queues.Get(s.key.Topic, s.key.ID); queue != nil {
-		if s.inspection == nil {
-			s.inspection = queue.Inspect()
+	return d.examineQueue(m)
+}
+
+func (d *Dispatcher) examineIndex(m *member) {
+	d.quarantine.change(func() { // see Indexed
+		filesBefore := len(d.index.Files())
+		intactTo := d.index.Repair()
+		lost := len(d.index.Files()) != filesBefore
+		m.missingFrom = d.resumeAt(m, intactTo, lost)
+	})
+	m.examined = true
+}
+
+func (d *Dispatcher) examineQueue(m *member) (done bool) {
+	qt := d.quarantine
+	intactTo := m.missingFrom
+	lost := false
+	if queue := d.queues.Get(m.key.Topic, m.key.ID); queue != nil {
+		if m.inspection == nil {
+			m.inspection = queue.Inspect()
 		}
 		qt.pass.budget--
-		inspected, err := s.inspection.Step()
+		inspected, err := m.inspection.Step()
 		if err != nil { // any of its entries may be lost
-			qt.fail(s, d.log.Min(), err)
+			qt.fail(m, d.log.Min(), err)
 			return true
 		}
 		if !inspected {
 			return false
 		}
-		from, lost = s.inspection.ReplayFrom(), s.inspection.HasHoles()
+		intactTo = m.inspection.ReplayFrom()
+		lost = m.inspection.HasHoles()
 	}
-	qt.set(s, d.resumeAt(s, from, lost), s.reason)
-	s.examined = true
+	qt.set(m, d.resumeAt(m, intactTo, lost), m.reason)
+	m.examined = true
 	return true
 }
 
 // resumeAt returns the log offset from which a member needs the records, if its files are intact up
 // to the offset intactTo. A member that has lost nothing since the last attempt resumes where that
 // attempt failed, which may be far past its last record.
-func (d *Dispatcher) resumeAt(s *member, intactTo int64, lost bool) int64 {
-	from := s.missingFrom
-	if lost || !s.examined {
+func (d *Dispatcher) resumeAt(m *member, intactTo int64, lost bool) int64 {
+	from := m.missingFrom
+	if lost || !m.examined {
 		from = min(from, intactTo)
 	}
 	return max(from, d.log.Min())
@@ -157,33 +175,8 @@ func (d *Dispatcher) resumeAt(s *member, intactTo int64, lost bool) int64 {
 func (d *Dispatcher) replay(b *batch) (err error) {
 	defer b.view.Release()
 	defer mmap.Recover(&err, mmap.GuardFaults())
-	try := func(key commitlog.QueueKey, job *job, take func() error) {
-		s, at := d.quarantine.pass.active[key], job.record.PhysicalOffset
-		if s == nil || at < s.missingFrom {
-			return
-		}
-		if err := take(); err != nil {
-			d.quarantine.fail(s, at, err)
-		}
-	}
 	for i := range b.jobs {
-		job := &b.jobs[i]
-		try(indexKey, job, func() error { return d.index.Add(&job.keys) })
-		if rec := &job.record; job.queued && !d.isDeleted(rec) {
-			try(commitlog.QueueKey{Topic: string(rec.Topic), ID: rec.QueueID}, job, func() error {
-				err := d.enqueue(job)
-				if err == nil {
-					d.announce(rec)
-				}
-				return err
-			})
-		}
-		if !job.light {
-			continue
-		}
-		for place := range job.record.LightPositions() {
-			try(commitlog.QueueKey{Topic: string(place.Topic), ID: place.QueueID}, job, func() error { return d.enqueueLight(job, place) })
-		}
+		d.replayRecord(&b.jobs[i])
 	}
 	if b.next == b.from { // a pass ends between two records, so only a corrupt one extends past it
 		return cmp.Or(b.err, d.log.Corruption(b.from, errNoRecord))
@@ -191,22 +184,48 @@ func (d *Dispatcher) replay(b *batch) (err error) {
 	return nil
 }
 
+// replayRecord writes a record to each member of the pass that is missing it.
+func (d *Dispatcher) replayRecord(job *job) {
+	rec := &job.record
+	ifMissing := func(key commitlog.QueueKey, write func() error) {
+		m := d.quarantine.pass.active[key]
+		if m == nil || rec.PhysicalOffset < m.missingFrom {
+			return
+		}
+		if err := write(); err != nil {
+			d.quarantine.fail(m, rec.PhysicalOffset, err)
+		}
+	}
+	ifMissing(indexKey, func() error { return d.index.Add(&job.keys) })
+	if job.queued && !d.isDeleted(rec) {
+		key := commitlog.QueueKey{Topic: string(rec.Topic), ID: rec.QueueID}
+		ifMissing(key, func() error { return d.enqueueAndAnnounce(job) })
+	}
+	if job.light {
+		for place := range rec.LightPositions() {
+			key := commitlog.QueueKey{Topic: string(place.Topic), ID: place.QueueID}
+			ifMissing(key, func() error { return d.enqueueLight(job, place) })
+		}
+	}
+}
+
 // fill continues to write placeholders for the lost entries of a member that the replay could not
 // rebuild, so that readers can get past them. Their records were deleted or are corrupt.
-func (d *Dispatcher) fill(s *member) (done bool) {
-	queue := d.queues.Get(s.key.Topic, s.key.ID)
-	if s.inspection == nil || queue.MaxPhysical() > d.at.Load() { // the records may not be dispatched yet
+func (d *Dispatcher) fill(m *member) (done bool) {
+	queue := d.queues.Get(m.key.Topic, m.key.ID)
+	if m.inspection == nil || queue.MaxPhysical() > d.at.Load() { // the records may not be dispatched yet
 		return true
 	}
 	d.quarantine.pass.budget--
 	var err error
-	if s.inspection.HasHoles() {
-		err = s.inspection.FillStep(func(hole consumequeue.Hole) error { return d.fillHole(s, queue, hole) })
+	if m.inspection.HasHoles() {
+		err = m.inspection.FillStep(func(hole consumequeue.Hole) error { return d.fillHole(m, queue, hole) })
 	} else {
-		done, err = true, d.finishFilling(s, queue)
+		err = d.finishFilling(m, queue)
+		done = true
 	}
 	if err != nil {
-		d.quarantine.fail(s, d.log.Min(), err)
+		d.quarantine.fail(m, d.log.Min(), err)
 		return true
 	}
 	return done
@@ -215,24 +234,24 @@ func (d *Dispatcher) fill(s *member) (done bool) {
 // fillHole writes placeholders for a range of lost entries. That cannot be undone, so it returns an
 // error unless the whole log has been searched for the records. A partial search is not enough,
 // because it takes its starting point from a queue entry that may also be corrupt.
-func (d *Dispatcher) fillHole(s *member, queue *consumequeue.Queue, hole consumequeue.Hole) error {
-	if s.missingFrom > d.log.Min() {
+func (d *Dispatcher) fillHole(m *member, queue *consumequeue.Queue, hole consumequeue.Hole) error {
+	if m.missingFrom > d.log.Min() {
 		return fmt.Errorf("cannot rebuild the queue entry at queue offset %d: its record was not found at or after "+
-			"commit log offset %d; the next attempt searches the whole log", hole.From, s.missingFrom)
+			"commit log offset %d; the next attempt searches the whole log", hole.From, m.missingFrom)
 	}
 	filled, err := queue.Fill(hole)
 	if filled > 0 {
-		s.filled = true
+		m.filled = true
 		d.logger.Warn("messages are missing from both the consume queue and the commit log",
-			"topic", s.key.Topic, "queue", s.key.ID, "from", hole.From, "to", hole.To, "messages", filled)
+			"topic", m.key.Topic, "queue", m.key.ID, "from", hole.From, "to", hole.To, "messages", filled)
 	}
 	return err
 }
 
 // finishFilling fills the expired entries of a queue, and moves its start past new placeholders.
-func (d *Dispatcher) finishFilling(s *member, queue *consumequeue.Queue) error {
+func (d *Dispatcher) finishFilling(m *member, queue *consumequeue.Queue) error {
 	err := queue.FillExpired()
-	if err == nil && s.filled {
+	if err == nil && m.filled {
 		_, err = queue.CorrectMin(d.log.Min())
 	}
 	return err
@@ -244,14 +263,19 @@ func (d *Dispatcher) finishFilling(s *member, queue *consumequeue.Queue) error {
 func (d *Dispatcher) repairHoles(everywhere bool) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	for _, e := range d.queues.All() {
-		if _, ok := e.Read(e.Min()); !everywhere && (ok || e.Min() == e.Max()) {
+	for _, q := range d.queues.All() {
+		_, firstReadable := q.Read(q.Min())
+		looksIntact := firstReadable || q.Min() == q.Max()
+		if looksIntact && !everywhere {
 			continue
 		}
-		if holes, err := e.Holes(consumequeue.Hole{To: e.Max()}); err != nil || len(holes) > 0 {
-			d.quarantine.add(commitlog.QueueKey{Topic: e.Topic, ID: e.ID}, d.log.Min(), cmp.Or(err, errors.New("the consume queue has lost entries")))
+		holes, err := q.Holes(consumequeue.Hole{To: q.Max()})
+		if err != nil || len(holes) > 0 {
+			reason := cmp.Or(err, errors.New("the consume queue has lost entries"))
+			d.quarantine.add(commitlog.QueueKey{Topic: q.Topic, ID: q.ID}, d.log.Min(), reason)
 		}
 	}
-	for now := time.Now(); d.catchUp(now) > 0; {
+	now := time.Now()
+	for d.catchUp(now) > 0 { // until the pass has ended
 	}
 }

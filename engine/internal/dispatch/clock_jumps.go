@@ -33,7 +33,8 @@ type clockJumps struct {
 func loadClockJumps(dir storedir.Layout, logger *slog.Logger) (c *clockJumps, complete bool) {
 	offsets, err := dir.LoadClockJumps()
 	if err != nil {
-		logger.Warn("cannot read the saved list of clock jumps (places where store times decrease); rebuilding it from the commit log", "err", err)
+		logger.Warn("cannot read the saved list of clock jumps (places where store times decrease); rebuilding it from the commit log",
+			"err", err)
 	}
 	return &clockJumps{dir: dir, logger: logger, offsets: offsets, unsaved: err != nil}, err == nil
 }
@@ -50,10 +51,14 @@ func (c *clockJumps) list() []int64 {
 func (c *clockJumps) add(offset int64) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	switch i, listed := slices.BinarySearch(c.offsets, offset); {
-	case listed:
+	i, listed := slices.BinarySearch(c.offsets, offset)
+	if listed {
+		return
+	}
+	switch {
 	case len(c.offsets) < maxClockJumps:
-		c.offsets, c.unsaved = slices.Insert(slices.Clone(c.offsets), i, offset), true
+		c.offsets = slices.Insert(slices.Clone(c.offsets), i, offset)
+		c.unsaved = true
 	case !c.overflow:
 		c.overflow = true
 		c.logger.Warn("store times in the commit log decrease too often; a search by time may skip messages from this offset on",
@@ -69,8 +74,10 @@ func (c *clockJumps) save(logMin int64) error {
 
 	c.mu.Lock()
 	expired, _ := slices.BinarySearch(c.offsets, logMin+1)
-	offsets, changed := c.offsets[expired:], c.unsaved || expired > 0
-	c.offsets, c.unsaved = offsets, false
+	offsets := c.offsets[expired:]
+	changed := c.unsaved || expired > 0
+	c.offsets = offsets
+	c.unsaved = false
 	c.mu.Unlock()
 	if !changed {
 		return nil

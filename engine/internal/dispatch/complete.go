@@ -22,7 +22,12 @@ var (
 // recoveryErr returns errRecovering until all records that may have been readable before Open are
 // dispatched again. Open leaves some if the disk is full or their confirmation was lost.
 func (d *Dispatcher) recoveryErr() error {
-	if at := d.at.Load(); at < d.recoveryEnd && (at < d.queuedAtOpen || d.confirmed.Load() == math.MaxInt64) {
+	at := d.at.Load()
+	if at >= d.recoveryEnd {
+		return nil
+	}
+	replicated := d.confirmed.Load() != math.MaxInt64
+	if at < d.queuedAtOpen || !replicated {
 		return errRecovering
 	}
 	return nil
@@ -46,17 +51,18 @@ func (d *Dispatcher) CheckIndex(version int64) error {
 	if err := d.Failure(); err != nil {
 		return err
 	}
-	return fmt.Errorf("%w: the index may be missing keys: %v", ErrBehind, cmp.Or(d.IndexErr(), d.recoveryErr(), errRepaired))
+	reason := cmp.Or(d.IndexErr(), d.recoveryErr(), errRepaired)
+	return fmt.Errorf("%w: the index may be missing keys: %v", ErrBehind, reason)
 }
 
 // CheckQueue returns an error wrapping ErrBehind and commitlog.ErrUnreadable if a queue does not
-// reach the given offset, and a fault keeps it from getting its next message. Call it before reading
-// the queue, because the fault may end at any time. If dispatch has stopped, the error is that of
-// Failure instead.
+// reach the given offset, and a fault keeps it from getting its next message. Call it before
+// reading the queue, because the fault may end at any time. If dispatch has stopped, the error is
+// that of Failure instead.
 func (d *Dispatcher) CheckQueue(topic string, id int32, offset int64) error {
 	failure := d.Failure()
 	reason := cmp.Or(failure, d.recoveryErr())
-	if reason == nil && d.quarantine.complete.Load() == math.MaxInt64 {
+	if reason == nil && !d.quarantine.hasQueues() {
 		return nil
 	}
 	var end int64
@@ -70,11 +76,15 @@ func (d *Dispatcher) CheckQueue(topic string, id int32, offset int64) error {
 	if !errors.Is(quarantined, consumequeue.ErrDeleting) { // that is a delay, not a fault
 		reason = cmp.Or(quarantined, reason)
 	}
-	if reason == nil || d.log.NextQueueOffset(topic, id) <= max(end, d.waiters.DeletedBefore(topic, id)) {
+	if reason == nil {
 		return nil
+	}
+	if d.log.NextQueueOffset(topic, id) <= max(end, d.waiters.DeletedBefore(topic, id)) {
+		return nil // the log has no further message for this queue
 	}
 	if failure != nil {
 		return failure
 	}
-	return fmt.Errorf("%w: %w: the queue is missing its messages from offset %d on: %v", commitlog.ErrUnreadable, ErrBehind, end, reason)
+	return fmt.Errorf("%w: %w: the queue is missing its messages from offset %d on: %v",
+		commitlog.ErrUnreadable, ErrBehind, end, reason)
 }

@@ -10,7 +10,8 @@ import (
 	"commitlab/engine/message"
 )
 
-// A fence keeps the new records of a topic out of its old queues, while its deletion is being saved.
+// A fence keeps the new records of a topic out of its old queues, while its deletion is being
+// saved.
 type fence struct {
 	topic string
 	from  int64 // log offset of the deletion
@@ -21,9 +22,9 @@ func (f *fence) stops(rec *message.Record) bool {
 	return f != nil && rec.PhysicalOffset >= f.from && rec.Topic.Is(f.topic)
 }
 
-// DeleteTopic records on disk that a topic is deleted, and hides its consume queues. If it succeeds,
-// the caller must call RemoveQueues. Dispatch continues during both calls. The queues of the topic
-// that get new records meanwhile wait in quarantine.
+// DeleteTopic records on disk that a topic is deleted, and hides its consume queues. If it
+// succeeds, the caller must call RemoveQueues. Dispatch continues during both calls. The queues of
+// the topic that get new records meanwhile wait in quarantine.
 func (d *Dispatcher) DeleteTopic(topic string) error {
 	d.deletedMu.Lock()
 	defer d.deletedMu.Unlock()
@@ -77,15 +78,16 @@ func (d *Dispatcher) RemoveQueues(topic string) error {
 	return err
 }
 
-// PruneDeletions forgets the deleted topics that have neither records in the log nor queue files. It
-// also saves any deletions that Open could not save.
+// PruneDeletions forgets the deleted topics that have neither records in the log nor queue files.
+// It also saves any deletions that Open could not save.
 func (d *Dispatcher) PruneDeletions() error {
 	d.deletedMu.Lock()
 	defer d.deletedMu.Unlock()
-	first, detached := d.log.Min(), d.queues.Detached()
+	logMin := d.log.Min()
+	detached := d.queues.Detached()
 	left := maps.Clone(d.deleted)
 	maps.DeleteFunc(left, func(topic string, t storedir.DeletedTopic) bool {
-		return t.Last() <= first && !slices.Contains(detached, topic)
+		return t.Last() <= logMin && !slices.Contains(detached, topic)
 	})
 	if len(left) == len(d.deleted) && !d.unsaved {
 		return nil
@@ -98,10 +100,12 @@ func (d *Dispatcher) PruneDeletions() error {
 // is past end, it would also hide new records, so it is lowered to end. The adjusted list is saved
 // and returned.
 func TruncateDeletions(dir storedir.Layout, deleted storedir.DeletedTopics, end int64) (storedir.DeletedTopics, error) {
-	lowered, changed := deleted.Clone(), false
+	lowered := deleted.Clone()
+	changed := false
 	for topic, deletion := range lowered {
 		if deletion.Last() > end {
-			deletion.Before, changed = min(deletion.Before, end), true
+			changed = true
+			deletion.Before = min(deletion.Before, end)
 			for id, before := range deletion.QueueBefore {
 				deletion.QueueBefore[id] = min(before, end)
 			}
@@ -134,7 +138,8 @@ func (d *Dispatcher) WithDeletions(f func(storedir.DeletedTopics) error) error {
 func (d *Dispatcher) SetDeletions(deleted storedir.DeletedTopics, saved bool) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	d.deleted, d.unsaved = deleted, !saved
+	d.deleted = deleted
+	d.unsaved = !saved
 }
 
 // saveDeletions writes a new list of deleted topics to disk and then makes it the current list. The
@@ -143,7 +148,8 @@ func (d *Dispatcher) saveDeletions(deleted storedir.DeletedTopics) error {
 	if err := d.dir.SaveDeletedTopics(deleted); err != nil {
 		return err
 	}
-	d.SetDeletions(deleted, true)
+	const saved = true
+	d.SetDeletions(deleted, saved)
 	return nil
 }
 
@@ -163,7 +169,7 @@ func (d *Dispatcher) RecoverDeletions(end int64) (err error) {
 	}
 	var errs []error
 	for topic, deletion := range d.deleted {
-		if end, ok := newest[topic]; ok && end <= deletion.Before {
+		if topicEnd, ok := newest[topic]; ok && topicEnd <= deletion.Before {
 			errs = append(errs, d.queues.Delete(topic, time.Now()))
 		}
 	}

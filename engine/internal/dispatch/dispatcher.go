@@ -42,10 +42,10 @@ import (
 // stepBytes limits how many bytes of the commit log one Step dispatches.
 const stepBytes = 1 << 20
 
-// Interval and Nap control how the dispatcher polls the end of the log during a stream of puts. They
-// do not wake it then, because waking a thread costs the caller tens of microseconds on a virtual
-// machine. After a Step that found work, the dispatcher sleeps for Nap, then for twice as long, and
-// so on up to Interval. It then sleeps until the next put wakes it.
+// Interval and Nap control how the dispatcher polls the end of the log during a stream of puts.
+// They do not wake it then, because waking a thread costs the caller tens of microseconds on a
+// virtual machine. After a Step that found work, the dispatcher sleeps for Nap, then for twice as
+// long, and so on up to Interval. It then sleeps until the next put wakes it.
 const (
 	Interval = time.Millisecond
 	Nap      = 50 * time.Microsecond
@@ -92,7 +92,8 @@ type Dispatcher struct {
 	logger      *slog.Logger
 	onArrived   func(topic message.Topic, id int32, offset int64) // may be nil
 	durableOnly bool                                              // dispatch only flushed records
-	// failure is the result of Failure. Every put reads it, so it lies among fields that rarely change.
+	// failure is the result of Failure. Every put reads it, so it lies among fields that rarely
+	// change.
 	failure atomic.Pointer[error]
 	// recovering is true while the queues are being rebuilt after a restart. In this mode, a queue
 	// entry that disagrees with the log is replaced instead of causing an error. The mode lasts
@@ -137,17 +138,30 @@ type Dispatcher struct {
 // result reports that the saved list of backward jumps in store time was unreadable. The caller
 // must then dispatch the whole log to rebuild that list.
 func New(c Config) (d *Dispatcher, clockJumpsLost bool, err error) {
+	jumps, loaded := loadClockJumps(c.Dir, c.Logger)
 	d = &Dispatcher{
 		batchReader: batchReader{
-			log: c.Log, queues: c.Queues, index: c.Index, indexTags: c.IndexTags, extended: c.Extended,
-			delays: c.Delays, deliveryTimes: c.DeliveryTimes, ahead: new(segment.ReadAhead),
+			log:           c.Log,
+			queues:        c.Queues,
+			index:         c.Index,
+			indexTags:     c.IndexTags,
+			extended:      c.Extended,
+			delays:        c.Delays,
+			deliveryTimes: c.DeliveryTimes,
+			ahead:         new(segment.ReadAhead),
 		},
-		waiters: c.Waiters, waker: c.Waker, dir: c.Dir, logger: c.Logger, onArrived: c.OnArrived,
+		waiters:        c.Waiters,
+		waker:          c.Waker,
+		dir:            c.Dir,
+		logger:         c.Logger,
+		onArrived:      c.OnArrived,
 		durableOnly:    c.DurableOnly,
-		entriesPerFile: c.EntriesPerFile, quarantine: newQuarantine(c.Logger, c.Waker), batch: newBatch(jobsAhead),
+		queuedAtOpen:   c.Queues.MaxPhysical(),
+		entriesPerFile: c.EntriesPerFile,
+		quarantine:     newQuarantine(c.Logger, c.Waker),
+		jumps:          jumps,
+		batch:          newBatch(jobsAhead),
 	}
-	jumps, loaded := loadClockJumps(c.Dir, c.Logger)
-	d.jumps, d.queuedAtOpen = jumps, c.Queues.MaxPhysical()
 	if d.deleted, err = c.Dir.LoadDeletedTopics(); err != nil {
 		return nil, false, err
 	}
@@ -160,8 +174,11 @@ func (d *Dispatcher) Records() int64 { return d.records.Load() }
 // Confirm allows records to be dispatched up to the given log offset. A replicated store uses it to
 // hide records until they are replicated. An offset lower than an earlier one is ignored.
 func (d *Dispatcher) Confirm(offset int64) {
-	for old := d.confirmed.Load(); offset > old && !d.confirmed.CompareAndSwap(old, offset); {
-		old = d.confirmed.Load()
+	for {
+		old := d.confirmed.Load()
+		if offset <= old || d.confirmed.CompareAndSwap(old, offset) {
+			break
+		}
 	}
 	d.waker.WakeIfIdle()
 }
@@ -191,14 +208,21 @@ func (d *Dispatcher) Step(now time.Time) (worked int, err error) {
 	}
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	defer func() { worked += d.catchUp(now) }()
+	worked, err = d.dispatchRange(from, limit)
+	worked += d.catchUp(now)
+	return worked, err
+}
+
+// dispatchRange dispatches up to stepBytes of the log range [from, limit). The caller holds mu.
+func (d *Dispatcher) dispatchRange(from, limit int64) (worked int, err error) {
+	d.endRecovery()
 	// New messages must not be dispatched in recovery mode, which replaces conflicting entries.
-	if d.endRecovery(); d.recovering {
+	if d.recovering {
 		limit = min(limit, d.recoveryEnd)
 	}
 	for at := from; at < min(limit, from+stepBytes); at = d.at.Load() {
 		d.read(d.batch, at, limit)
-		if d.batch.err == nil && d.batch.next == at {
+		if d.batch.incomplete() {
 			d.noteOutcome(nil)
 			break
 		}
@@ -216,11 +240,11 @@ func (d *Dispatcher) Step(now time.Time) (worked int, err error) {
 func (d *Dispatcher) Idle() time.Duration {
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	switch qt := d.quarantine; {
+	switch {
 	case d.at.Load() < d.limit() || d.recovering:
 		return 0
-	case len(qt.all) > 0:
-		return qt.untilPass(time.Now())
+	case len(d.quarantine.all) > 0:
+		return d.quarantine.untilPass(time.Now())
 	}
 	return service.Forever
 }
@@ -236,7 +260,8 @@ func (d *Dispatcher) store(b *batch) (done int, err error) {
 		to := min(from+jobsAhead, len(b.jobs))
 		d.prefetch(b.jobs[to:min(to+jobsAhead, len(b.jobs))])
 		n, err := d.dispatchAll(b.jobs[from:to])
-		if done += n; err != nil {
+		done += n
+		if err != nil {
 			return done, err
 		}
 	}
@@ -260,17 +285,19 @@ func (d *Dispatcher) prefetch(jobs []job) {
 // dispatchAll dispatches consecutive records, advances the dispatch offset past them and returns
 // their number.
 func (d *Dispatcher) dispatchAll(jobs []job) (done int, err error) {
-	at, storeMs := d.at.Load(), d.storeMs.Load()
+	at := d.at.Load()
+	previousMs := d.storeMs.Load()
 	for ; done < len(jobs); done++ {
-		if jobs[done].record.StoreTimestamp < storeMs {
+		job := &jobs[done]
+		if job.record.StoreTimestamp < previousMs {
 			d.jumps.add(at)
 		}
-		storeMs = jobs[done].record.StoreTimestamp
-		if err = d.dispatch(&jobs[done]); err != nil {
+		previousMs = job.record.StoreTimestamp
+		if err = d.dispatch(job); err != nil {
 			err = fmt.Errorf("dispatch the record at commit log offset %d: %w", at, err)
 			break
 		}
-		at += int64(jobs[done].record.Size)
+		at += int64(job.record.Size)
 	}
 	if done > 0 { // once per group, because each atomic store waits for all earlier memory writes
 		d.records.Add(int64(done))
@@ -311,8 +338,8 @@ func (d *Dispatcher) Indexed() (below, last int64) {
 	d.quarantine.mu.Lock() // blocks a new catch-up pass, which may remove index files
 	defer d.quarantine.mu.Unlock()
 	below = d.at.Load() // read before EndPhysical, because the index may grow
-	if s := d.quarantine.all[indexKey]; s != nil {
-		below = s.missingFrom
+	if m := d.quarantine.all[indexKey]; m != nil {
+		below = m.missingFrom
 	}
 	return below, d.index.EndPhysical()
 }
@@ -324,28 +351,36 @@ func (d *Dispatcher) Finish() error {
 	for _, topic := range d.queues.Detached() { // their new records are waiting
 		_ = d.RemoveQueues(topic) // the next Open removes what is left
 	}
-	_, _ = d.queues.Sync(0, d.QuarantineAfterSync) // detects truncated files
+	_, _ = d.queues.Sync(consumequeue.Everything, d.QuarantineAfterSync) // detects truncated files
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	d.quarantine.hurry()
-	for d.catchUp(time.Now()) > 0 {
+	for d.catchUp(time.Now()) > 0 { // until the pass has ended
 	}
 	if err := d.Failure(); err != nil {
 		return err
 	}
-	at, end := d.Offset(), min(d.log.Committed(), d.confirmed.Load())
+	return d.checkQueuesComplete()
+}
+
+// checkQueuesComplete returns an error wrapping ErrBehind if a confirmed record is not in its
+// queue. The caller holds mu.
+func (d *Dispatcher) checkQueuesComplete() error {
+	at := d.Offset()
+	end := min(d.log.Committed(), d.confirmed.Load())
 	if at >= end {
 		return nil
 	}
 	d.read(d.batch, at, end)
 	defer d.batch.view.Release()
-	if d.batch.err == nil && d.batch.next == at { // the confirmed offset is inside a record
+	if d.batch.incomplete() { // the confirmed offset is inside a record
 		return nil
 	}
-	err := fmt.Errorf("%w: the consume queues are complete up to commit log offset %d, but should reach offset %d", ErrBehind, at, end)
-	for key, s := range d.quarantine.all {
+	err := fmt.Errorf("%w: the consume queues are complete up to commit log offset %d, but should reach offset %d",
+		ErrBehind, at, end)
+	for key, m := range d.quarantine.all {
 		if key != indexKey {
-			return errors.Join(err, s.reason)
+			return errors.Join(err, m.reason)
 		}
 	}
 	return err

@@ -9,6 +9,8 @@ import (
 	"commitlab/engine/message"
 )
 
+// dispatch writes a record to the index and to its queues, and quarantines those that fail. It
+// returns an error only if the disk is full during recovery.
 func (d *Dispatcher) dispatch(job *job) error {
 	rec := &job.record
 	// Update the index first, so that a message that is visible in its queue can also be found by
@@ -51,6 +53,18 @@ func (d *Dispatcher) announce(rec *message.Record) {
 	}
 }
 
+// enqueueAndAnnounce writes the queue entry of a record and wakes the queue's readers.
+func (d *Dispatcher) enqueueAndAnnounce(job *job) error {
+	if err := d.enqueue(job); err != nil {
+		return err
+	}
+	d.announce(&job.record)
+	return nil
+}
+
+// repairing reports whether a queue that disagrees with the log is corrected instead of failing.
+func (d *Dispatcher) repairing() bool { return d.recovering || d.replaying }
+
 // dispatchLight adds a record to each light message queue (RocketMQ's LMQ) that its properties
 // list.
 func (d *Dispatcher) dispatchLight(job *job) error {
@@ -62,42 +76,54 @@ func (d *Dispatcher) dispatchLight(job *job) error {
 			if d.recovering && fsutil.IsDiskFull(err) {
 				return err
 			}
-			d.quarantine.add(commitlog.QueueKey{Topic: string(place.Topic), ID: place.QueueID}, job.record.PhysicalOffset, err)
+			key := commitlog.QueueKey{Topic: string(place.Topic), ID: place.QueueID}
+			d.quarantine.add(key, job.record.PhysicalOffset, err)
 		}
 	}
 	return nil
 }
 
 // enqueueLight adds a record to one light message queue (RocketMQ's LMQ).
-//
-// A new entry is appended at the end of the queue, whatever queue offset the record states.
-// RocketMQ does the same, and sometimes assigns an offset without writing an entry, so stated
-// offsets can be too high. The stated offset is used in only three cases: for the first entry of a
-// queue, to restore a lost entry, and if the records of earlier lost entries may have been deleted.
 func (d *Dispatcher) enqueueLight(job *job, place message.QueuePosition) (err error) {
 	light := *job
 	light.extended = false
-	light.record.Topic, light.record.QueueID, light.record.QueueOffset = place.Topic, place.QueueID, place.QueueOffset
+	light.record.Topic = place.Topic
+	light.record.QueueID = place.QueueID
 	if d.isDeleted(&light.record) {
 		return nil
 	}
 	if light.queue, err = d.queues.GetOrCreate(string(place.Topic), place.QueueID); err != nil {
 		return err
 	}
-	have, ok := light.queue.Read(place.QueueOffset)
-	lost := d.replaying && !ok && place.QueueOffset < light.queue.Max()
-	switch end := light.queue.MaxPhysical(); {
-	case (d.recovering || d.replaying) && end <= d.log.Min() && place.QueueOffset > light.queue.Max():
-	case end > 0 && job.entry.End() > end:
-		light.record.QueueOffset = light.queue.Max()
-	case end > 0 && !lost && !(ok && have.PhysicalOffset == job.entry.PhysicalOffset):
+	offset, needed := d.lightOffset(light.queue, place.QueueOffset, job.entry)
+	if !needed {
 		return nil
 	}
-	if err := d.enqueue(&light); err != nil {
-		return err
+	light.record.QueueOffset = offset
+	return d.enqueueAndAnnounce(&light)
+}
+
+// lightOffset returns the offset at which an entry belongs in a light message queue, given the
+// offset that its record states. It returns false if the entry must not be written.
+//
+// A new entry is appended at the end of the queue, whatever queue offset the record states.
+// RocketMQ does the same, and sometimes assigns an offset without writing an entry, so stated
+// offsets can be too high.
+func (d *Dispatcher) lightOffset(q *consumequeue.Queue, stated int64, e consumequeue.Entry) (offset int64, ok bool) {
+	existing, exists := q.Read(stated)
+	end := q.MaxPhysical()
+	switch {
+	case end == 0: // the first entry of the queue
+		return stated, true
+	case d.repairing() && end <= d.log.Min() && stated > q.Max(): // the records in between may have expired
+		return stated, true
+	case e.End() > end: // a new entry
+		return q.Max(), true
+	case exists:
+		return stated, existing.PhysicalOffset == e.PhysicalOffset
 	}
-	d.announce(&light.record)
-	return nil
+	lost := d.replaying && stated < q.Max()
+	return stated, lost
 }
 
 // enqueue writes the queue entry of a record, and creates the queue if necessary.
@@ -106,23 +132,20 @@ func (d *Dispatcher) enqueue(job *job) (err error) {
 	if d.fence.stops(rec) {
 		return consumequeue.ErrDeleting
 	}
-	for {
+	for { // each round removes one cause of a rejection
 		if job.queue == nil {
 			if job.queue, err = d.queues.GetOrCreate(string(rec.Topic), rec.QueueID); err != nil {
 				return err
 			}
 		}
-		if job.extended {
-			err = job.queue.PutExtended(rec.QueueOffset, job.entry, rec.StoreTimestamp)
-		} else {
-			err = job.queue.Put(rec.QueueOffset, job.entry)
-		}
+		err = job.put()
 		if err == nil {
 			return nil
 		}
-		if (d.recovering || d.replaying) && d.isMisnumbered(job, err) {
+		if d.repairing() && d.isMisnumbered(job, err) {
 			d.logger.Warn("a record in the commit log has a wrong queue offset; readers of its queue get an error in its place",
-				"topic", string(rec.Topic), "queue", rec.QueueID, "queueOffset", rec.QueueOffset, "offset", rec.PhysicalOffset)
+				"topic", string(rec.Topic), "queue", rec.QueueID, "queueOffset", rec.QueueOffset,
+				"offset", rec.PhysicalOffset)
 			if job.entry.End() <= job.queue.MaxPhysical() { // the queue is already past the record
 				return nil
 			}
@@ -135,10 +158,18 @@ func (d *Dispatcher) enqueue(job *job) (err error) {
 	}
 }
 
+// put writes the job's entry to its queue, which must exist.
+func (j *job) put() error {
+	if j.extended {
+		return j.queue.PutExtended(j.record.QueueOffset, j.entry, j.record.StoreTimestamp)
+	}
+	return j.queue.Put(j.record.QueueOffset, j.entry)
+}
+
 // resolveRejection handles an error from writing a queue entry. It returns nil if it has removed
 // the cause and the write should be retried.
 func (d *Dispatcher) resolveRejection(job *job, rejection error) error {
-	rec, queue := &job.record, job.queue
+	rec := &job.record
 	var conflict *consumequeue.ConflictError
 	var gap *consumequeue.GapError
 	switch {
@@ -147,26 +178,26 @@ func (d *Dispatcher) resolveRejection(job *job, rejection error) error {
 		d.known.DropTopic(string(rec.Topic))
 		job.queue = nil
 		return nil
-	case errors.As(rejection, &conflict) && (d.recovering || d.replaying):
-		if job.has(conflict.Have) {
+	case errors.As(rejection, &conflict) && d.repairing():
+		if job.accepts(conflict.Have) {
 			job.entry = conflict.Have
 			return nil
 		}
 		// If only the tags code is wrong, keep the later entries. They may hold delivery times that
 		// cannot be recovered from the log.
-		if have := conflict.Have; d.replaying || have.PhysicalOffset == job.entry.PhysicalOffset && have.Size == job.entry.Size {
-			return queue.Replace(rec.QueueOffset, job.entry)
+		if d.replaying || conflict.Have.SameRecord(job.entry) {
+			return job.queue.Replace(rec.QueueOffset, job.entry)
 		}
-		return queue.TruncateAt(rec.QueueOffset)
-	case errors.As(rejection, &gap) && (d.recovering || d.replaying):
-		return d.skipTo(queue, rec.QueueOffset)
+		return job.queue.TruncateAt(rec.QueueOffset)
+	case errors.As(rejection, &gap) && d.repairing():
+		return d.skipTo(job.queue, rec.QueueOffset)
 	}
 	return rejection
 }
 
 // skipTo advances a queue toward an offset, past messages that have expired or were truncated from
-// the log. It writes at most one file of placeholders. If that is not enough and the log has none of
-// the queue's earlier records either, it restarts the queue instead, which costs several syncs.
+// the log. It writes at most one file of placeholders. If that is not enough and the log has none
+// of the queue's earlier records either, it restarts the queue instead, which costs several syncs.
 func (d *Dispatcher) skipTo(queue *consumequeue.Queue, offset int64) error {
 	most := queue.Max() + d.entriesPerFile
 	if offset > most && queue.MaxPhysical() <= d.log.Min() {
@@ -175,13 +206,13 @@ func (d *Dispatcher) skipTo(queue *consumequeue.Queue, offset int64) error {
 	return queue.Skip(min(offset, most))
 }
 
-// has reports whether u is a correct queue entry for the job's record. For a delayed message, the
-// entry may hold a different delivery time than the job, because the configured delays may have
+// accepts reports whether e is a correct queue entry for the job's record. For a delayed message,
+// the entry may hold a different delivery time than the job, because the configured delays may have
 // changed since it was written.
-func (j *job) has(u consumequeue.Entry) bool {
-	code := u.TagsCode
+func (j *job) accepts(e consumequeue.Entry) bool {
+	code := e.TagsCode
 	if ext, ok := j.queue.Extended(code); ok && ext.StoreTimestamp == j.record.StoreTimestamp {
 		code = ext.TagsCode
 	}
-	return u.PhysicalOffset == j.entry.PhysicalOffset && u.Size == j.entry.Size && j.record.IsTagsCode(code)
+	return e.SameRecord(j.entry) && j.record.IsTagsCode(code)
 }

@@ -36,7 +36,8 @@ func (d *Dispatcher) noteOutcome(err error) {
 	if _, corrupt := errors.AsType[*commitlog.CorruptionError](err); !corrupt {
 		remedy = "the store retries; if the error lasts, check the disk, " + remedy
 	}
-	// The cause is not wrapped, because a CorruptionError tells a reader that it can skip a message.
+	// The cause is not wrapped, because a CorruptionError tells a reader that it can skip a
+	// message.
 	failure := fmt.Errorf("%w: %v; %s", ErrStopped, err, remedy)
 	d.failure.Store(&failure)
 	d.waiters.notifyAll()

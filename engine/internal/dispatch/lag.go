@@ -11,25 +11,37 @@ type Lag struct {
 
 // Lag returns the current lag of the consume queues. It reads the first undispatched record to find
 // its age.
-func (d *Dispatcher) Lag(now time.Time) (lag Lag) {
+func (d *Dispatcher) Lag(now time.Time) Lag {
 	// Read the log's counters first, so that records dispatched meanwhile do not count as lag.
-	appended, end := d.log.Snapshot().Appends, d.log.Committed()
-	done, at := d.records.Load()-d.rebuilt-d.quarantine.missed.Load(), d.Offset()
+	appended := d.log.Snapshot().Appends
+	end := d.log.Committed()
+	dispatched := d.records.Load() - d.rebuilt - d.quarantine.missed.Load()
+	at := d.Offset()
 	if at >= end {
 		return Lag{}
 	}
-	lag = Lag{Bytes: end - at, Messages: max(d.backlog+appended-done, 0)}
-	reader, b := batchReader{log: d.log, queues: d.queues, delays: d.delays}, newBatch(1)
-	for lag.Ms == 0 && at < end {
+	return Lag{
+		Bytes:    end - at,
+		Messages: max(d.backlog+appended-dispatched, 0),
+		Ms:       d.firstRecordAgeMs(at, end, now),
+	}
+}
+
+// firstRecordAgeMs returns the age of the first record in the log range [at, end), and at least 1.
+// It returns 0 if no record can be read.
+func (d *Dispatcher) firstRecordAgeMs(at, end int64, now time.Time) int64 {
+	reader := batchReader{log: d.log, queues: d.queues, delays: d.delays}
+	b := newBatch(1)
+	defer b.view.Release()
+	for at < end {
 		reader.read(b, at, end)
 		if len(b.jobs) > 0 {
-			lag.Ms = max(now.UnixMilli()-b.jobs[0].record.StoreTimestamp, 1)
+			return max(now.UnixMilli()-b.jobs[0].record.StoreTimestamp, 1)
 		}
-		b.view.Release()
 		if b.next == at {
 			break
 		}
 		at = b.next
 	}
-	return lag
+	return 0
 }

@@ -18,11 +18,15 @@ import (
 // that it leaves out. It is still trusted if the queue's next record continues from it, as happens
 // when RocketMQ has lost a queue's last entries and assigns their offsets again.
 func (d *Dispatcher) isMisnumbered(job *job, rejection error) bool {
-	rec, suspect := &job.record, false
+	rec := &job.record
+	suspect := false
 	if conflict, ok := errors.AsType[*consumequeue.ConflictError](rejection); ok {
-		suspect = conflict.Have.PhysicalOffset < rec.PhysicalOffset && d.hasSamePosition(conflict.Have.PhysicalOffset, rec)
+		other := conflict.Have.PhysicalOffset
+		suspect = other < rec.PhysicalOffset && d.hasSamePosition(other, rec)
 	} else if gap, ok := errors.AsType[*consumequeue.GapError](rejection); ok {
-		suspect = gap.QueueOffset-gap.Max > (rec.PhysicalOffset-job.queue.MaxPhysical())/leastRecordBytes
+		leftOut := gap.QueueOffset - gap.Max
+		roomFor := (rec.PhysicalOffset - job.queue.MaxPhysical()) / leastRecordBytes
+		suspect = leftOut > roomFor
 	}
 	return suspect && !d.isContinued(rec)
 }
@@ -41,17 +45,21 @@ func (d *Dispatcher) hasSamePosition(offset int64, rec *message.Record) bool {
 // isContinued reports whether the log has a later record of the same queue as rec, and the first
 // such record has the following queue offset.
 func (d *Dispatcher) isContinued(rec *message.Record) bool {
-	r, b := batchReader{log: d.log, queuesFrom: math.MaxInt64, ahead: new(segment.ReadAhead)}, newBatch(rebuildRecords)
+	r := batchReader{log: d.log, queuesFrom: math.MaxInt64, ahead: new(segment.ReadAhead)}
+	b := newBatch(rebuildRecords)
 	var fault error
 	defer b.view.Release()
 	defer mmap.Recover(&fault, mmap.GuardFaults())
-	for at, end := rec.PhysicalOffset+int64(rec.Size), d.log.Committed(); at < end; at = b.next {
+	end := d.log.Committed()
+	for at := rec.PhysicalOffset + int64(rec.Size); at < end; at = b.next {
 		b.view.Release()
-		if r.read(b, at, end); b.next == at {
+		r.read(b, at, end)
+		if b.next == at {
 			break
 		}
 		for i := range b.jobs {
-			if next := &b.jobs[i].record; sameQueue(next, rec) && message.TransactionOf(next.SysFlag).Queued() {
+			next := &b.jobs[i].record
+			if sameQueue(next, rec) && message.TransactionOf(next.SysFlag).Queued() {
 				return next.QueueOffset == rec.QueueOffset+1
 			}
 		}

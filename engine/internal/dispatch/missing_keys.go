@@ -9,8 +9,11 @@ import (
 	"commitlab/engine/internal/segment"
 )
 
-// keySearchBytes limits how much of the log HasKeysBetween reads.
-const keySearchBytes = 16 << 20
+// These limit how much of the log HasKeysBetween reads.
+const (
+	keySearchBytes   = 16 << 20
+	keySearchBatches = 256
+)
 
 // HasKeysBetween detects a missing index file. It reports whether the commit log has keys that fall
 // between two neighboring index files and are in neither. The parameter "from" is the log offset of
@@ -21,22 +24,28 @@ const keySearchBytes = 16 << 20
 // file is unlikely to be missing. If it meets newly corrupt data, it assumes that the data held
 // keys.
 func HasKeysBetween(log *commitlog.Log, set *index.Set, indexTags bool, from, to int64, first int32) bool {
-	r := batchReader{log: log, index: set, indexTags: indexTags, queuesFrom: math.MaxInt64, ahead: new(segment.ReadAhead)}
-	start := max(from, log.Min())
-	end := min(to, start+keySearchBytes)
-	for at, left := start, 256; at < end && left > 0; left-- {
+	r := batchReader{log: log, index: set, indexTags: indexTags, queuesFrom: math.MaxInt64}
+	r.ahead = new(segment.ReadAhead)
+	hasUnindexedKeys := func(j job) bool { return j.record.PhysicalOffset != from && j.keys.HasKeys() }
+	at := max(from, log.Min())
+	end := min(to, at+keySearchBytes)
+	for n := 0; n < keySearchBatches && at < end; n++ {
 		b := newBatch(jobsAhead)
 		r.read(b, at, to)
-		found := slices.ContainsFunc(b.jobs, func(j job) bool { return j.record.PhysicalOffset != from && j.keys.HasKeys() })
+		found := slices.ContainsFunc(b.jobs, hasUnindexedKeys)
 		b.view.Release()
-		if found || b.next == at {
-			return found || b.err != nil
+		if found {
+			return true
+		}
+		if b.next == at {
+			return b.err != nil
 		}
 		at = b.next
 	}
 	if to < log.Min() {
 		return false
 	}
+	// A missing file may also have held only the first keys of the later file's first record.
 	b := newBatch(1)
 	r.ahead = nil
 	r.read(b, to, log.Appended()) // nothing is committed until recovery has truncated the log

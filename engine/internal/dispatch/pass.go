@@ -46,14 +46,14 @@ func (p *pass) work(list []*member, step func(*member) (done bool)) []*member {
 	return list
 }
 
-// skipUnneeded advances the replay to the first record that an active member may be missing, but not
-// past the log offset limit.
+// skipUnneeded advances the replay to the first record that an active member may be missing, but
+// not past the log offset limit.
 func (p *pass) skipUnneeded(limit int64) {
 	if !p.maySkip {
 		return
 	}
-	for _, s := range p.active {
-		limit = min(limit, s.missingFrom)
+	for _, m := range p.active {
+		limit = min(limit, m.missingFrom)
 	}
 	p.at = max(p.at, limit)
 	p.maySkip = false

@@ -75,9 +75,9 @@ func (qt *quarantine) change(f func()) {
 	defer qt.mu.Unlock()
 	f()
 	lowest := int64(math.MaxInt64)
-	for key, s := range qt.all {
+	for key, m := range qt.all {
 		if key != indexKey {
-			lowest = min(lowest, s.missingFrom)
+			lowest = min(lowest, m.missingFrom)
 		}
 	}
 	qt.summarize(lowest)
@@ -100,13 +100,14 @@ func (qt *quarantine) summarize(lowest int64) {
 
 // set adds or updates one member. Unlike change, it does not visit the others, of which a full disk
 // can make thousands. It therefore never raises complete; the end of the pass does that.
-func (qt *quarantine) set(s *member, missingFrom int64, reason error) {
+func (qt *quarantine) set(m *member, missingFrom int64, reason error) {
 	qt.mu.Lock()
 	defer qt.mu.Unlock()
-	s.missingFrom, s.reason = missingFrom, reason
-	qt.all[s.key] = s
+	m.missingFrom = missingFrom
+	m.reason = reason
+	qt.all[m.key] = m
 	lowest := qt.complete.Load()
-	if s.key != indexKey {
+	if m.key != indexKey {
 		lowest = min(lowest, missingFrom)
 	}
 	qt.summarize(lowest)
@@ -117,6 +118,9 @@ func (qt *quarantine) has(topic []byte, id int32) bool {
 	// A key literal avoids copying the topic.
 	return qt.count.Load() > 0 && qt.all[commitlog.QueueKey{Topic: string(topic), ID: id}] != nil
 }
+
+// hasQueues reports whether any queue is quarantined. It takes no lock.
+func (qt *quarantine) hasQueues() bool { return qt.complete.Load() != math.MaxInt64 }
 
 // add quarantines a queue or the index, unless it is already quarantined. missingFrom is the log
 // offset of the record that could not be written to it.
@@ -129,7 +133,7 @@ func (qt *quarantine) add(key commitlog.QueueKey, missingFrom int64, reason erro
 		what = "consume queue"
 	}
 	// Log only the first queue, because a full disk can fail thousands of them.
-	first := key == indexKey || qt.complete.Load() == math.MaxInt64
+	first := key == indexKey || !qt.hasQueues()
 	if first && !errors.Is(reason, consumequeue.ErrDeleting) {
 		qt.logger.Warn("the "+what+" cannot be written and is quarantined; other queues are not affected, and the write is retried every second",
 			"topic", key.Topic, "queue", key.ID, "offset", missingFrom, "err", reason)
@@ -138,11 +142,12 @@ func (qt *quarantine) add(key commitlog.QueueKey, missingFrom int64, reason erro
 	qt.waker.WakeIfIdle()
 }
 
-// forget drops what is known about the queues of a topic that was deleted at a log offset. They stay
-// in quarantine only if dispatch has passed that offset, because they may have missed new records.
+// forget drops what is known about the queues of a topic that was deleted at a log offset. They
+// stay in quarantine only if dispatch has passed that offset, because they may have missed new
+// records.
 func (qt *quarantine) forget(topic string, deletedAt, dispatched int64) {
 	qt.change(func() {
-		for key, s := range qt.all {
+		for key, m := range qt.all {
 			if key == indexKey || key.Topic != topic {
 				continue
 			}
@@ -150,7 +155,7 @@ func (qt *quarantine) forget(topic string, deletedAt, dispatched int64) {
 				qt.pass.drop(key)
 			}
 			if dispatched > deletedAt {
-				*s = member{key: key, missingFrom: max(s.missingFrom, deletedAt), reason: consumequeue.ErrDeleting}
+				*m = member{key: key, missingFrom: max(m.missingFrom, deletedAt), reason: consumequeue.ErrDeleting}
 			} else {
 				delete(qt.all, key)
 			}
@@ -165,8 +170,8 @@ func (qt *quarantine) forget(topic string, deletedAt, dispatched int64) {
 func (qt *quarantine) reason(key commitlog.QueueKey) error {
 	qt.mu.Lock()
 	defer qt.mu.Unlock()
-	if s := qt.all[key]; s != nil {
-		return s.reason
+	if m := qt.all[key]; m != nil {
+		return m.reason
 	}
 	return nil
 }
@@ -176,20 +181,20 @@ func (qt *quarantine) reasons(limit int) map[string]string {
 	qt.mu.Lock()
 	defer qt.mu.Unlock()
 	var reasons map[string]string
-	add := func(name string, s *member) {
+	add := func(name string, m *member) {
 		if reasons == nil {
 			reasons = make(map[string]string)
 		}
 		if len(reasons) < limit {
-			reasons[name] = s.reason.Error()
+			reasons[name] = m.reason.Error()
 		}
 	}
-	if s := qt.all[indexKey]; s != nil {
-		add("index", s)
+	if m := qt.all[indexKey]; m != nil {
+		add("index", m)
 	}
-	for key, s := range qt.all {
+	for key, m := range qt.all {
 		if key != indexKey {
-			add(fmt.Sprintf("%s/%d", key.Topic, key.ID), s)
+			add(fmt.Sprintf("%s/%d", key.Topic, key.ID), m)
 		}
 	}
 	return reasons
@@ -226,9 +231,9 @@ func (qt *quarantine) untilPass(now time.Time) time.Duration {
 }
 
 // fail takes a member out of the current pass. The next pass resumes at the log offset missingFrom.
-func (qt *quarantine) fail(s *member, missingFrom int64, reason error) {
-	qt.set(s, missingFrom, reason)
-	qt.pass.drop(s.key)
+func (qt *quarantine) fail(m *member, missingFrom int64, reason error) {
+	qt.set(m, missingFrom, reason)
+	qt.pass.drop(m.key)
 }
 
 // endPass ends a repair attempt and schedules the next one. Each queue or index that did not fail
@@ -238,7 +243,8 @@ func (qt *quarantine) endPass(now time.Time) {
 		for key := range qt.pass.active {
 			delete(qt.all, key)
 		}
-		qt.pass, qt.passAt = nil, now.Add(retryInterval)
+		qt.pass = nil
+		qt.passAt = now.Add(retryInterval)
 		if len(qt.all) == 0 {
 			qt.logger.Info("all consume queues and the index are complete again; nothing is quarantined")
 		}

@@ -30,7 +30,9 @@ func (d *Dispatcher) Rebuild(p Plan) error {
 	end := d.log.Committed()
 	d.at.Store(p.From)
 	d.storeMs.Store(p.StoreMs)
-	d.queuesFrom, d.recovering, d.recoveryEnd = p.QueuesFrom, true, end
+	d.queuesFrom = p.QueuesFrom
+	d.recovering = true
+	d.recoveryEnd = end
 	d.confirmed.Store(math.MaxInt64)
 	if p.Replicated {
 		d.confirmed.Store(p.Confirmed)
@@ -45,7 +47,8 @@ func (d *Dispatcher) Rebuild(p Plan) error {
 	}
 	d.endRecovery()
 	if fsutil.IsDiskFull(err) {
-		d.logger.Warn("the disk is full; consume queues and the index are missing messages until space is freed", "from", d.at.Load(), "to", end, "err", err)
+		d.logger.Warn("the disk is full; consume queues and the index are missing messages until space is freed",
+			"from", d.at.Load(), "to", end, "err", err)
 	} else if err != nil {
 		return err
 	}
@@ -84,7 +87,9 @@ func (r *rebuild) run() (err error) {
 	if d.at.Load() >= r.end {
 		return nil
 	}
-	r.full, r.free, r.quit = make(chan *batch, rebuildBatches), make(chan *batch, rebuildBatches), make(chan struct{})
+	r.full = make(chan *batch, rebuildBatches)
+	r.free = make(chan *batch, rebuildBatches)
+	r.quit = make(chan struct{})
 	for range rebuildBatches {
 		r.free <- newBatch(rebuildRecords)
 	}
@@ -92,7 +97,7 @@ func (r *rebuild) run() (err error) {
 	var reader sync.WaitGroup
 	reader.Go(func() { r.readAll(from) })
 	for b := range r.full {
-		if err != nil {
+		if err != nil { // discard what was read ahead
 			b.view.Release()
 			continue
 		}
@@ -115,12 +120,12 @@ func (r *rebuild) readAll(from int64) {
 			return
 		case b := <-r.free:
 			r.read(b, from)
-			next, failed := b.next, b.err != nil
-			r.full <- b
+			from = b.next
+			failed := b.err != nil
+			r.full <- b // the other goroutine now owns b
 			if failed {
 				return
 			}
-			from = next
 		}
 	}
 }
@@ -128,7 +133,7 @@ func (r *rebuild) readAll(from int64) {
 // read reads a batch. Recovery has verified the log up to r.end, so an empty batch is an error.
 func (r *rebuild) read(b *batch, from int64) {
 	r.dispatch.read(b, from, r.end)
-	if b.err == nil && b.next == from {
+	if b.incomplete() {
 		b.err = errNoRecord
 	}
 }
@@ -146,6 +151,7 @@ func (r *rebuild) store(b *batch) error {
 // dispatched. Except during Rebuild, the caller must hold mu.
 func (d *Dispatcher) endRecovery() {
 	if d.recovering && d.at.Load() >= d.recoveryEnd {
-		d.queuesFrom, d.recovering = 0, false
+		d.queuesFrom = 0
+		d.recovering = false
 	}
 }

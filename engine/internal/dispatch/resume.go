@@ -13,10 +13,12 @@ import (
 // Entries that are still missing are then treated as lost.
 func (d *Dispatcher) Resume(wholeLog bool) error {
 	if err := d.queues.CorrectMin(d.log.Min()); err != nil { // the next retention pass retries
-		d.logger.Warn("cannot update the first offset of a consume queue; until the next retention pass the queue reports messages that are already deleted", "err", err)
+		d.logger.Warn("cannot update the first offset of a consume queue; until the next retention pass the queue reports messages that are already deleted",
+			"err", err)
 	}
 	if wholeLog {
-		d.repairHoles(len(d.log.Skipped()) > 0)
+		hasSkippedRecords := len(d.log.Skipped()) > 0
+		d.repairHoles(hasSkippedRecords)
 	}
 	d.resumeQueueOffsets()
 	if d.Offset() < d.log.Committed() {
@@ -81,8 +83,11 @@ func (d *Dispatcher) RestoreExpired(topic string, id int32, offset int64, e cons
 		return nil
 	}
 	q, err := d.queues.GetOrCreate(topic, id)
-	if err != nil || q.MaxPhysical() > d.log.Min() || q.Max() > offset {
+	if err != nil {
 		return err
+	}
+	if q.MaxPhysical() > d.log.Min() || q.Max() > offset {
+		return nil
 	}
 	e.TagsCode = 0 // it may be an address in a deleted extension file
 	if q.MaxPhysical() > e.PhysicalOffset {

@@ -34,8 +34,8 @@ func (w *Waiters) notify(topic []byte, id int32) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	// A key literal avoids copying the topic.
-	if on := w.queues[commitlog.QueueKey{Topic: string(topic), ID: id}]; on != nil {
-		close(on.ready)
+	if group := w.queues[commitlog.QueueKey{Topic: string(topic), ID: id}]; group != nil {
+		close(group.ready)
 		delete(w.queues, commitlog.QueueKey{Topic: string(topic), ID: id})
 	}
 }
@@ -44,8 +44,8 @@ func (w *Waiters) notify(topic []byte, id int32) {
 func (w *Waiters) notifyAll() {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	for _, on := range w.queues {
-		close(on.ready)
+	for _, group := range w.queues {
+		close(group.ready)
 	}
 	clear(w.queues)
 }
@@ -75,21 +75,22 @@ func (w *Waiters) join(key commitlog.QueueKey) *waiting {
 	if w.queues == nil {
 		w.queues = make(map[commitlog.QueueKey]*waiting)
 	}
-	on := w.queues[key]
-	if on == nil {
-		on = &waiting{ready: make(chan struct{})}
-		w.queues[key] = on
+	group := w.queues[key]
+	if group == nil {
+		group = &waiting{ready: make(chan struct{})}
+		w.queues[key] = group
 	}
-	on.readers++
-	return on
+	group.readers++
+	return group
 }
 
 // leave unregisters a reader. The last reader removes the queue from the map, so waiting for a
 // queue that is never created does not leak memory.
-func (w *Waiters) leave(key commitlog.QueueKey, on *waiting) {
+func (w *Waiters) leave(key commitlog.QueueKey, group *waiting) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	if on.readers--; on.readers == 0 && w.queues[key] == on {
+	group.readers--
+	if group.readers == 0 && w.queues[key] == group {
 		delete(w.queues, key)
 	}
 }
@@ -101,19 +102,21 @@ func (w *Waiters) Wait(ctx context.Context, stop <-chan struct{}, key commitlog.
 	w.count.Add(1)
 	defer w.count.Add(-1)
 	for {
-		on := w.join(key) // before the check, so that no notification is missed
-		ok, woken := arrived(), false
-		if !ok {
-			select {
-			case <-on.ready:
-				woken = true
-			case <-stop:
-			case <-ctx.Done():
-			}
+		group := w.join(key) // before the check, so that no notification is missed
+		if arrived() {
+			w.leave(key, group)
+			return true
 		}
-		w.leave(key, on)
+		woken := false
+		select {
+		case <-group.ready:
+			woken = true
+		case <-stop:
+		case <-ctx.Done():
+		}
+		w.leave(key, group)
 		if !woken {
-			return ok
+			return false
 		}
 	}
 }
