@@ -21,7 +21,8 @@ type Dump struct {
 	// From is a commit log offset. Records that start before it are omitted, as are queue entries
 	// and index files that refer only to such records.
 	From int64
-	// Limit is the maximum number of lines, not counting any [FaultLine]. Zero or less means no limit.
+	// Limit is the maximum number of lines, not counting any [FaultLine]. Zero or less means no
+	// limit.
 	Limit int
 }
 
@@ -53,8 +54,10 @@ type RecordLine struct {
 }
 
 func (l RecordLine) String() string {
-	return fmt.Sprintf("record logOffset=%d size=%d topic=%s queue=%d queueOffset=%d stored=%s bodyBytes=%d keys=%q tags=%q", l.Offset, l.Size, l.Topic, l.QueueID,
-		l.QueueOffset, timeText(l.StoreMs), l.BodyBytes, l.Properties[message.PropertyKeys], l.Properties[message.PropertyTags])
+	return fmt.Sprintf(
+		"record logOffset=%d size=%d topic=%s queue=%d queueOffset=%d stored=%s bodyBytes=%d keys=%q tags=%q",
+		l.Offset, l.Size, l.Topic, l.QueueID, l.QueueOffset, timeText(l.StoreMs), l.BodyBytes,
+		l.Properties[message.PropertyKeys], l.Properties[message.PropertyTags])
 }
 
 func timeText(ms int64) string { return time.UnixMilli(ms).UTC().Format("2006-01-02T15:04:05.000Z") }
@@ -70,7 +73,8 @@ type EntryLine struct {
 }
 
 func (l EntryLine) String() string {
-	return fmt.Sprintf("entry topic=%s queue=%d queueOffset=%d logOffset=%d size=%d tagsCode=%d", l.Topic, l.QueueID, l.QueueOffset, l.PhysicalOffset, l.Size, l.TagsCode)
+	return fmt.Sprintf("entry topic=%s queue=%d queueOffset=%d logOffset=%d size=%d tagsCode=%d",
+		l.Topic, l.QueueID, l.QueueOffset, l.PhysicalOffset, l.Size, l.TagsCode)
 }
 
 // An IndexLine describes the header of one index file.
@@ -82,7 +86,8 @@ type IndexLine struct {
 }
 
 func (l IndexLine) String() string {
-	return fmt.Sprintf("index file=%s items=%d usedSlots=%d firstLogOffset=%d lastLogOffset=%d firstStored=%s lastStored=%s", filepath.Base(l.File), max(l.Count-1, 0), l.UsedSlots,
+	return fmt.Sprintf("index file=%s items=%d usedSlots=%d firstLogOffset=%d lastLogOffset=%d firstStored=%s lastStored=%s",
+		filepath.Base(l.File), max(l.Count-1, 0), l.UsedSlots,
 		l.BeginPhysical, l.EndPhysical, timeText(l.BeginMs), timeText(l.EndMs))
 }
 
@@ -93,7 +98,8 @@ type CheckpointLine struct {
 }
 
 func (l CheckpointLine) String() string {
-	return fmt.Sprintf("checkpoint commitLogFlushed=%s consumeQueuesFlushed=%s indexFlushed=%s", timeText(l.CommitLogMs), timeText(l.ConsumeQueueMs), timeText(l.IndexMs))
+	return fmt.Sprintf("checkpoint commitLogFlushed=%s consumeQueuesFlushed=%s indexFlushed=%s",
+		timeText(l.CommitLogMs), timeText(l.ConsumeQueueMs), timeText(l.IndexMs))
 }
 
 // A FaultLine describes corruption that a [Dump] or a [Query] has met. The listing continues after
@@ -109,14 +115,18 @@ func faultLine(part Part, file string, position int64, format string, args ...an
 	return FaultLine{"fault", Fault{Part: part, File: file, Position: position, What: fmt.Sprintf(format, args...)}}
 }
 
+// A lineFunc receives one line of output.
+type lineFunc = func(fmt.Stringer) error
+
 // upTo wraps an output function so that it returns errLimit once d.Limit lines have been written.
-func (d Dump) upTo(line func(fmt.Stringer) error) func(fmt.Stringer) error {
+func (d Dump) upTo(line lineFunc) lineFunc {
 	shown := 0
 	return func(s fmt.Stringer) error {
 		if err := line(s); err != nil {
 			return err
 		}
-		if shown++; shown == d.Limit {
+		shown++
+		if shown == d.Limit {
 			return errLimit
 		}
 		return nil
@@ -149,19 +159,22 @@ func (d Dump) Records(ctx context.Context, path string, line func(fmt.Stringer) 
 	}
 	show := d.upTo(line)
 	showFaults := func() error {
-		for _, f := range l.r.Faults {
+		for _, f := range l.report.Faults {
 			f.Severity = "" // only a full Verify can determine the severity
 			if err := line(FaultLine{"fault", f}); err != nil {
 				return err
 			}
 		}
-		l.r.Faults = nil
-		clear(l.r.byPart) // so that the report's limit on listed faults is never reached
+		l.report.Faults = nil
+		clear(l.report.byPart) // so that the report's limit on listed faults is never reached
 		return nil
 	}
 	l.visit = func(rec *message.Record) error {
-		if err := showFaults(); err != nil || rec.PhysicalOffset < d.From {
+		if err := showFaults(); err != nil {
 			return err
+		}
+		if rec.PhysicalOffset < d.From {
+			return nil
 		}
 		return show(recordLine(rec))
 	}
@@ -198,8 +211,10 @@ func openLog(dir string) (*logWalk, error) {
 	if err != nil {
 		return nil, err
 	}
-	l.partial = slices.ContainsFunc(unsupported, func(u *storedir.UnsupportedError) bool { return u.Feature == storedir.LogElsewhere })
-	l.r.State.Skipped, err = storedir.Layout(dir).LoadSkipped()
+	l.partial = slices.ContainsFunc(unsupported, func(u *storedir.UnsupportedError) bool {
+		return u.Feature == storedir.LogElsewhere
+	})
+	l.report.State.Skipped, err = storedir.Layout(dir).LoadSkipped()
 	return l, err
 }
 
@@ -209,11 +224,25 @@ func recordLine(rec *message.Record) RecordLine {
 		properties[string(name)] = string(value)
 	}
 	return RecordLine{
-		Kind: "record", Offset: rec.PhysicalOffset, Size: rec.Size, Version: int(rec.Version),
-		Topic: string(rec.Topic), QueueID: rec.QueueID, QueueOffset: rec.QueueOffset, Queued: message.TransactionOf(rec.SysFlag).Queued(), Flag: rec.Flag, SysFlag: rec.SysFlag,
-		BornMs: rec.BornTimestamp, BornHost: rec.BornHost.String(), StoreMs: rec.StoreTimestamp, StoreHost: rec.StoreHost.String(),
-		ReconsumeTimes: rec.ReconsumeTimes, PreparedOffset: rec.PreparedOffset,
-		BodyBytes: len(rec.Body), BodyCRC: rec.BodyCRC, Properties: properties,
+		Kind:           "record",
+		Offset:         rec.PhysicalOffset,
+		Size:           rec.Size,
+		Version:        int(rec.Version),
+		Topic:          string(rec.Topic),
+		QueueID:        rec.QueueID,
+		QueueOffset:    rec.QueueOffset,
+		Queued:         message.TransactionOf(rec.SysFlag).Queued(),
+		Flag:           rec.Flag,
+		SysFlag:        rec.SysFlag,
+		BornMs:         rec.BornTimestamp,
+		BornHost:       rec.BornHost.String(),
+		StoreMs:        rec.StoreTimestamp,
+		StoreHost:      rec.StoreHost.String(),
+		ReconsumeTimes: rec.ReconsumeTimes,
+		PreparedOffset: rec.PreparedOffset,
+		BodyBytes:      len(rec.Body),
+		BodyCRC:        rec.BodyCRC,
+		Properties:     properties,
 	}
 }
 
@@ -249,23 +278,28 @@ func (d Dump) Entries(ctx context.Context, path string, line func(fmt.Stringer) 
 
 // eachEntry calls visit for each non-empty entry from a queue offset on. Empty entries before such
 // an entry are lost, and are reported to the line function.
-func (q *queue) eachEntry(from int64, line func(fmt.Stringer) error, visit func(offset int64, e consumequeue.Entry) error) error {
+func (q *queue) eachEntry(from int64, line lineFunc, visit func(offset int64, e consumequeue.Entry) error) error {
 	for offset := range q.offsets() {
 		if offset < from {
 			continue
 		}
-		e, _, _, _, err := q.read(offset)
+		e, err := q.read(offset)
 		if err != nil {
 			return err
 		}
-		if e == (consumequeue.Entry{}) {
+		if isEmpty(e) {
 			continue
 		}
 		if offset > from {
-			if again, _, _, _, err := q.read(from); err != nil || again != (consumequeue.Entry{}) {
-				return err // it was the end of the queue, and a running store has appended since
+			again, err := q.read(from)
+			if err != nil {
+				return err
 			}
-			if err := line(q.faultAt(from, "the entries at the queue offsets [%d, %d) are lost", from, offset)); err != nil {
+			if !isEmpty(again) {
+				return nil // it was the end of the queue, and a running store has appended since
+			}
+			lost := q.faultAt(from, "the entries at the queue offsets [%d, %d) are lost", from, offset)
+			if err := line(lost); err != nil {
 				return err
 			}
 		}
@@ -279,10 +313,7 @@ func (q *queue) eachEntry(from int64, line func(fmt.Stringer) error, visit func(
 
 // faultAt returns a FaultLine for the entry at a queue offset.
 func (q *queue) faultAt(offset int64, format string, args ...any) FaultLine {
-	file, position := q.dir, int64(0)
-	if i := q.files.at(offset * consumequeue.EntryBytes); i >= 0 {
-		file, position = q.files[i].name, offset*consumequeue.EntryBytes-q.files[i].base
-	}
+	file, position := q.place(offset)
 	return faultLine(ConsumeQueue, file, position, format, args...)
 }
 
@@ -291,13 +322,19 @@ func (d Dump) Index(path string, line func(fmt.Stringer) error) error {
 	dir, unpin := pin(path)
 	defer unpin()
 	files, err := listIndex(newReport(dir), dir)
+	if err != nil {
+		return err
+	}
 	show := d.upTo(line)
 	for _, f := range files {
-		if err == nil && f.Header.EndPhysical >= d.From {
-			err = show(IndexLine{"index", f.name, f.Bytes, f.Header})
+		if f.Header.EndPhysical < d.From {
+			continue
+		}
+		if err := show(IndexLine{"index", f.name, f.Bytes, f.Header}); err != nil {
+			return ignoreLimit(err)
 		}
 	}
-	return ignoreLimit(err)
+	return nil
 }
 
 // Checkpoint passes a [CheckpointLine] to the line function if the store has a checkpoint file.

@@ -144,7 +144,9 @@ func TestVerify_LocatesInjectedFaults(t *testing.T) {
 		{"missing log file", func(p *planted) (string, int64) {
 			p.remove("commitlog/00000000000000016384")
 			return "commitlog/00000000000000032768", 0
-		}, "starts at offset 32768, but the previous file, commitlog/00000000000000000000, ends at offset 16384", false},
+		},
+			"starts at offset 32768, but the previous file, commitlog/00000000000000000000, ends at offset 16384",
+			false},
 		{"entry that points elsewhere", func(p *planted) (string, int64) {
 			p.put64(queueFile, 20*7, uint64(p.records[3].Offset))
 			return queueFile, 20 * 7
@@ -230,12 +232,15 @@ func TestVerify_LocatesInjectedFaults(t *testing.T) {
 				found = found || f.File == file && f.Position == position && strings.Contains(f.What, c.what)
 			}
 			if !found || c.only && r.FaultCount != 1 {
-				t.Errorf("want %s at byte %d: …%s…, nothing else: %v; got %d faults:", file, position, c.what, c.only, r.FaultCount)
+				t.Errorf("want %s at byte %d: …%s…, nothing else: %v; got %d faults:",
+					file, position, c.what, c.only, r.FaultCount)
 				for _, f := range r.Faults {
 					t.Log(f)
 				}
 			}
-			if r.FaultCount > 20 && c.name != "missing log file" && c.name != "missing queue" && !strings.HasSuffix(c.name, "index file") {
+			lostWholeFile := c.name == "missing log file" || c.name == "missing queue" ||
+				strings.HasSuffix(c.name, "index file")
+			if r.FaultCount > 20 && !lostWholeFile {
 				t.Errorf("one fault makes %d", r.FaultCount)
 			}
 		})
@@ -307,7 +312,8 @@ func TestVerify_NotesAMissingIndex(t *testing.T) {
 // the name of a log file.
 func TestVerify_NotesUnrelatedFiles(t *testing.T) {
 	p := plantIn(t)
-	for _, name := range []string{"-0000000000000000001", "+0000000000000016384", "notes.txt", "00000000000000000000.bak"} {
+	strays := []string{"-0000000000000000001", "+0000000000000016384", "notes.txt", "00000000000000000000.bak"}
+	for _, name := range strays {
 		if err := os.WriteFile(filepath.Join(p.dir, "commitlog", name), make([]byte, 16384), 0o644); err != nil {
 			t.Fatal(err)
 		}
@@ -368,13 +374,16 @@ func TestDump_HonorsFromAndLimit(t *testing.T) {
 		entries := count(func(line func(fmt.Stringer) error) error { return c.dump.Entries(t.Context(), p.dir, line) })
 		files := count(func(line func(fmt.Stringer) error) error { return c.dump.Index(p.dir, line) })
 		if len(records) != c.records || len(entries) != c.entries || len(files) != c.file {
-			t.Errorf("%+v: %d records, %d entries, %d index files; want %d, %d, %d", c.dump, len(records), len(entries), len(files), c.records, c.entries, c.file)
+			t.Errorf("%+v: %d records, %d entries, %d index files; want %d, %d, %d",
+				c.dump, len(records), len(entries), len(files), c.records, c.entries, c.file)
 		}
-		if len(records) > 0 && c.dump.From > 0 && !strings.Contains(records[0], fmt.Sprintf("record logOffset=%d size", from)) {
+		wantFirst := fmt.Sprintf("record logOffset=%d size", from)
+		if len(records) > 0 && c.dump.From > 0 && !strings.Contains(records[0], wantFirst) {
 			t.Errorf("%+v: starts with %s", c.dump, records[0])
 		}
 	}
-	if lines := count(func(line func(fmt.Stringer) error) error { return audit.Dump{}.Checkpoint(p.dir, line) }); len(lines) != 1 {
+	dumpCheckpoint := func(line func(fmt.Stringer) error) error { return audit.Dump{}.Checkpoint(p.dir, line) }
+	if lines := count(dumpCheckpoint); len(lines) != 1 {
 		t.Errorf("checkpoint: got %q", lines)
 	}
 	p.flip(logFile, p.records[5].Offset+90)

@@ -11,22 +11,22 @@ import (
 	"commitlab/engine/internal/segment"
 )
 
-// A numbered is a commit log or consume queue file. Its name is the offset of its first byte.
-type numbered struct {
+// A numberedFile is a commit log or consume queue file. Its name is the offset of its first byte.
+type numberedFile struct {
 	name string // path relative to the store directory, for reports
 	path string
 	base int64
 	size int64
 }
 
-func (f numbered) end() int64 { return f.base + f.size }
+func (f numberedFile) end() int64 { return f.base + f.size }
 
 // A chain is a list of commit log or consume queue files, sorted by their starting offsets.
-type chain []numbered
+type chain []numberedFile
 
 // at returns the index of the file that contains the given offset, or -1 if there is none.
 func (c chain) at(offset int64) int {
-	return slices.IndexFunc(c, func(f numbered) bool { return offset >= f.base && offset < f.end() })
+	return slices.IndexFunc(c, func(f numberedFile) bool { return offset >= f.base && offset < f.end() })
 }
 
 // listChain returns the commit log or consume queue files in root/dir, or none if that directory
@@ -52,35 +52,57 @@ func listChain(r *Report, part Part, root, dir string) (chain, error) {
 		if err != nil {
 			return nil, fmt.Errorf("audit: stat %s: %w", name, err)
 		}
-		files = append(files, numbered{name: name, path: filepath.Join(root, name), base: base, size: info.Size()})
+		files = append(files, numberedFile{name: name, path: filepath.Join(root, name), base: base, size: info.Size()})
 	}
 	// File names are zero-padded to 20 digits, so sorting by name also sorts by base offset.
 	if n := len(files); n > 0 && files[n-1].size == 0 {
 		r.note("ignoring %s, which is empty and the last file in its directory", files[n-1].name)
 		files = files[:n-1]
 	}
-	for i := 1; i < len(files); i++ {
-		if before, f := files[i-1], files[i]; before.end() != f.base {
-			// findEnd may raise the severity.
-			gap := Fault{Part: part, File: f.name, Severity: derivedSeverity(part == CommitLog), offset: before.end()}
-			r.add(gap, "the file starts at offset %d, but the previous file, %s, ends at offset %d", f.base, before.name, before.end())
-		}
-	}
+	files.auditGaps(r, part)
 	return files, nil
 }
 
-// auditSizes reports a fault for each file whose size or offset engine.Open would reject. Each file
-// must have the given size, or may be smaller if the parameter "short" is true. File offsets must
-// be a multiple of that size apart.
-func (c chain) auditSizes(r *Report, part Part, size int64, short bool) {
-	for i, f := range c {
-		switch {
-		case f.size > size || f.size < size && !short:
-			r.fault(Fatal, part, f.name, 0, "the file has %d bytes, expected %d", f.size, size)
-		case i > 0 && size > 0 && ((f.base-c[0].base)%size != 0 || (f.base-c[i-1].base)/size > segment.MaxMissing+1):
-			r.fault(Fatal, part, f.name, 0, "the file's starting offset does not fit after the previous file, %s: the distance is too large or is not a multiple of the file size (%d bytes)", c[i-1].name, size)
+// auditGaps reports a fault for each file that does not start where the previous one ends.
+func (c chain) auditGaps(r *Report, part Part) {
+	severity := Rebuildable
+	if part == CommitLog {
+		severity = Recoverable // findEnd may raise it
+	}
+	for i := 1; i < len(c); i++ {
+		previous, f := c[i-1], c[i]
+		if previous.end() != f.base {
+			gap := Fault{Part: part, File: f.name, Severity: severity, offset: previous.end()}
+			r.add(gap, "the file starts at offset %d, but the previous file, %s, ends at offset %d",
+				f.base, previous.name, previous.end())
 		}
 	}
+}
+
+// auditSizes reports a fault for each file whose size or offset engine.Open would reject. A commit
+// log file must have the given size. Other files may be smaller, because they can be rebuilt.
+func (c chain) auditSizes(r *Report, part Part, size int64) {
+	for i, f := range c {
+		tooShort := f.size < size && part == CommitLog
+		switch {
+		case f.size > size || tooShort:
+			r.fault(Fatal, part, f.name, 0, "the file has %d bytes, expected %d", f.size, size)
+		case c.isMisplaced(i, size):
+			r.fault(Fatal, part, f.name, 0,
+				"the file's starting offset does not fit after the previous file, %s: the distance is too large or is not a multiple of the file size (%d bytes)",
+				c[i-1].name, size)
+		}
+	}
+}
+
+// isMisplaced reports whether file i cannot follow the earlier files, given the size of a file.
+func (c chain) isMisplaced(i int, size int64) bool {
+	if i == 0 || size <= 0 {
+		return false
+	}
+	aligned := (c[i].base-c[0].base)%size == 0
+	missingFiles := (c[i].base-c[i-1].base)/size - 1
+	return !aligned || missingFiles > segment.MaxMissing
 }
 
 // usualSize returns the most common size among the non-empty files. In a tie it returns the
@@ -91,7 +113,9 @@ func (c chain) usualSize() (size int64) {
 		if f.size == 0 {
 			continue
 		}
-		if count[f.size]++; count[f.size] > count[size] || count[f.size] == count[size] && f.size > size {
+		count[f.size]++
+		winsTie := count[f.size] == count[size] && f.size > size
+		if count[f.size] > count[size] || winsTie {
 			size = f.size
 		}
 	}
@@ -109,17 +133,19 @@ type window struct {
 
 // view returns n bytes of f from the given byte position, or fewer at the end of the file. The
 // bytes are valid until the next call.
-func (w *window) view(f numbered, at, n int64) ([]byte, error) {
+func (w *window) view(f numberedFile, at, n int64) ([]byte, error) {
 	n = min(n, f.size-at)
-	if w.path != f.path || at < w.from || at+n > w.from+int64(len(w.buf)) {
-		if err := w.fill(f, at, min(max(n, w.chunk), f.size-at)); err != nil {
+	cached := w.path == f.path && w.from <= at && at+n <= w.from+int64(len(w.buf))
+	if !cached {
+		readBytes := min(max(n, w.chunk), f.size-at)
+		if err := w.fill(f, at, readBytes); err != nil {
 			return nil, err
 		}
 	}
 	return w.buf[at-w.from:][:n:n], nil
 }
 
-func (w *window) fill(f numbered, at, n int64) error {
+func (w *window) fill(f numberedFile, at, n int64) error {
 	w.path = "" // invalidate the buffer in case the read fails
 	file, err := fsutil.Open(f.path)
 	if err != nil {
@@ -130,13 +156,14 @@ func (w *window) fill(f numbered, at, n int64) error {
 	if _, err := file.ReadAt(w.buf, at); err != nil {
 		return fmt.Errorf("audit: read %d bytes at position %d of %s: %w", n, at, f.name, err)
 	}
-	w.path, w.from = f.path, at
+	w.path = f.path
+	w.from = at
 	return nil
 }
 
 // written searches f, from the given byte position on, for a non-zero byte. It returns the position
 // of that byte, or the file size if there is none.
-func (w *window) written(f numbered, at int64) (int64, error) {
+func (w *window) written(f numberedFile, at int64) (int64, error) {
 	extents, err := dataExtents(f.path, at, f.size)
 	if err != nil {
 		return 0, err

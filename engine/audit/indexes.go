@@ -20,6 +20,9 @@ type indexFile struct {
 
 func (f *indexFile) items() int { return max(int(f.Header.Count)-1, 0) }
 
+// hasRoom reports whether the file is not full, if it has the given layout.
+func (f *indexFile) hasRoom(l index.Layout) bool { return f.items() < l.Items-1 }
+
 // listIndex returns the store's index files in log order.
 func listIndex(r *Report, root string) (files []indexFile, err error) {
 	entries, others, err := index.List(filepath.Join(root, "index"))
@@ -32,13 +35,16 @@ func listIndex(r *Report, root string) (files []indexFile, err error) {
 	for _, e := range entries {
 		f := indexFile{e, filepath.Join("index", filepath.Base(e.Path))}
 		if f.Bytes < index.HeaderBytes {
-			r.fault(Recoverable, Index, f.name, 0, "the index file has %d bytes, too few for its %d-byte header", f.Bytes, index.HeaderBytes)
+			r.fault(Recoverable, Index, f.name, 0,
+				"the index file has %d bytes, too few for its %d-byte header", f.Bytes, index.HeaderBytes)
 			continue
 		}
 		files = append(files, f)
 	}
 	// Index files are named by local time, which can go backward, so sort by log offset instead.
-	slices.SortStableFunc(files, func(a, b indexFile) int { return cmp.Compare(a.Header.BeginPhysical, b.Header.BeginPhysical) })
+	slices.SortStableFunc(files, func(a, b indexFile) int {
+		return cmp.Compare(a.Header.BeginPhysical, b.Header.BeginPhysical)
+	})
 	return files, nil
 }
 
@@ -46,18 +52,19 @@ func listIndex(r *Report, root string) (files []indexFile, err error) {
 type indexWalk struct {
 	files  []indexFile
 	layout index.Layout // from Options or the latest file; zero if unknown
-	given  bool
-	exists bool // at least one index file has items
-	r      *Report
-	l      *logWalk
+	given  bool         // the layout is from Options
+	exists bool         // at least one index file has items
+	report *Report
+	log    *logWalk
 
-	content []byte // contents of files[0]; nil until loaded
-	next    int    // number of the next item in files[0]
-	last    int64  // log offset in the last item read
-	want    []int32
-	tags    int32 // hash of the current record's tags; -1 if it has none
+	content []byte  // contents of files[0]; nil until loaded
+	next    int     // number of the next item in files[0]
+	last    int64   // log offset in the last item read
+	want    []int32 // hashes of the current record's keys
+	tags    int32   // hash of the current record's tags; -1 if it has none
 }
 
+// loadIndex lists the index files and checks their sizes. The layout is zero if it is unknown.
 func loadIndex(r *Report, root string, layout index.Layout, l *logWalk) (*indexWalk, error) {
 	files, err := listIndex(r, root)
 	if err != nil {
@@ -66,31 +73,33 @@ func loadIndex(r *Report, root string, layout index.Layout, l *logWalk) (*indexW
 	r.Index.Files = len(files)
 	var sizes chain
 	for _, f := range files {
-		sizes = append(sizes, numbered{name: f.name, size: f.Bytes})
+		sizes = append(sizes, numberedFile{name: f.name, size: f.Bytes})
 	}
 	size := sizes.usualSize()
-	if layout != (index.Layout{}) {
+	given := layout != index.Layout{}
+	if given {
 		size = layout.FileBytes()
 	}
-	sizes.auditSizes(r, Index, size, true)
+	sizes.auditSizes(r, Index, size)
 	files = slices.DeleteFunc(files, func(f indexFile) bool {
 		if f.Empty() {
 			r.note("index file %s is empty", f.name)
 		}
 		return f.Empty()
 	})
-	return &indexWalk{files: files, layout: layout, given: layout != index.Layout{}, exists: len(files) > 0, r: r, l: l}, nil
+	return &indexWalk{files: files, layout: layout, given: given, exists: len(files) > 0, report: r, log: l}, nil
 }
 
 // unsynced reports whether the index file being checked was not yet durable when the store crashed.
 // If so, engine.Open checks and repairs every item in it that the saved slots do not cover.
 func (w *indexWalk) unsynced() bool {
-	s := &w.r.State
+	s := &w.report.State
 	if !s.Abort || len(w.files) == 0 {
 		return false
 	}
 	f := &w.files[0]
-	return s.Checkpoint == nil || f.Header.EndMs > s.Checkpoint.IndexMs || len(w.files) == 1 && f.items() < w.layout.Items-1
+	beingFilled := len(w.files) == 1 && f.hasRoom(w.layout)
+	return s.Checkpoint == nil || f.Header.EndMs > s.Checkpoint.IndexMs || beingFilled
 }
 
 // load reads files[0] and checks its structure. A file whose layout cannot be determined is
@@ -102,80 +111,100 @@ func (w *indexWalk) load() error {
 		return err
 	}
 	if !w.given {
-		if l, ok, err := f.Layout(w.layout); err != nil {
+		layout, ok, err := f.Layout(w.layout)
+		if err != nil {
 			return fmt.Errorf("audit: %w", err)
-		} else if ok {
-			w.layout = l
+		}
+		if ok {
+			w.layout = layout
 		}
 	}
 	if w.layout.FileBytes() != int64(len(b)) {
-		w.r.fault(derivedSeverity(w.unsynced()), Index, f.name, 0, "cannot determine the number of slots and items in this index file of %d bytes; it is corrupt or truncated", len(b))
+		w.report.fault(derivedSeverity(w.unsynced()), Index, f.name, 0,
+			"cannot determine the number of slots and items in this index file of %d bytes; it is corrupt or truncated",
+			len(b))
 		w.files = w.files[1:]
 		return nil
 	}
-	w.r.Index.FileSlots, w.r.Index.FileItems = w.layout.Slots, w.layout.Items
-	w.content, w.next = b, 1
-	slots := b[index.HeaderBytes:][:w.layout.Slots*index.SlotBytes]
-	saved := index.SavedItems(f.Path, slots, f.items(), w.r.State.positions().IndexSlotsSum)
-	unfinished := w.unsynced() && f.items() < w.layout.Items-1
-	w.layout.Audit(b, unfinished, func(item int, what string) {
+	w.report.Index.FileSlots, w.report.Index.FileItems = w.layout.Slots, w.layout.Items
+	w.content = b
+	w.next = 1
+	w.checkStructure(f)
+	return nil
+}
+
+// checkStructure checks the header, the slots and the links of f, which has just been loaded.
+func (w *indexWalk) checkStructure(f *indexFile) {
+	slots := w.content[index.HeaderBytes:][:w.layout.Slots*index.SlotBytes]
+	saved := index.SavedItems(f.Path, slots, f.items(), w.report.State.positions().IndexSlotsSum)
+	unfinished := w.unsynced() && f.hasRoom(w.layout)
+	w.layout.Audit(w.content, unfinished, func(item int, what string) {
 		readByOpen := item == 0 || item > saved
-		w.r.fault(derivedSeverity(w.unsynced() && readByOpen), Index, f.name, 0, "%s", what)
+		w.report.fault(derivedSeverity(w.unsynced() && readByOpen), Index, f.name, 0, "%s", what)
 	})
 	if f.Header.EndMs < 0 { // engine.Open would copy this time to the checkpoint
-		w.r.fault(Rebuildable, Index, f.name, 0, "the index header has a negative end time, %d", f.Header.EndMs)
+		w.report.fault(Rebuildable, Index, f.name, 0, "the index header has a negative end time, %d", f.Header.EndMs)
 	}
 	if f.items() >= w.layout.Items {
 		f.Header.Count = 0 // Audit has already reported the invalid count
 	}
-	return nil
 }
 
-// peek returns the next index item and its number, reporting and skipping items that are not in log
-// order. It returns false after the last item of the last file.
-func (w *indexWalk) peek() (it index.Item, number int, ok bool, err error) {
+// peek returns the next index item, reporting and skipping items that are not in log order. It
+// returns false after the last item of the last file.
+func (w *indexWalk) peek() (it index.Item, ok bool, err error) {
 	for len(w.files) > 0 {
 		if w.content == nil {
 			if err := w.load(); err != nil {
-				return it, 0, false, err
+				return it, false, err
 			}
 			continue
 		}
-		f := &w.files[0]
-		if w.next > f.items() {
-			w.files, w.content = w.files[1:], nil
+		if w.next > w.files[0].items() {
+			w.files = w.files[1:]
+			w.content = nil
 			continue
 		}
 		it = w.layout.Item(w.content, w.next)
-		end := f.Header.EndPhysical
-		if w.next < f.items() {
-			// Compare with the following item to decide whether this one is out of order.
-			if after := w.layout.Item(w.content, w.next+1).Physical; after >= w.last {
-				end = after
-			} else {
-				end = noLimit
-			}
+		if w.last <= it.Physical && it.Physical <= w.upperBound() {
+			return it, true, nil
 		}
-		if it.Physical >= w.last && it.Physical <= end {
-			return it, w.next, true, nil
-		}
-		w.fault(it.Physical == 0, "the item points to log offset %d, which is out of order with the neighboring items", it.Physical)
+		zeroed := it.Physical == 0
+		w.fault(w.severity(zeroed),
+			"the item points to log offset %d, which is out of order with the neighboring items", it.Physical)
 		w.skip()
 	}
-	return it, 0, false, nil
+	return it, false, nil
+}
+
+// upperBound returns the highest log offset with which the current item is in order.
+func (w *indexWalk) upperBound() int64 {
+	f := &w.files[0]
+	if w.next >= f.items() {
+		return f.Header.EndPhysical
+	}
+	following := w.layout.Item(w.content, w.next+1).Physical
+	if following < w.last {
+		return noLimit // the following item is itself out of order
+	}
+	return following
 }
 
 // skip advances to the next index item.
 func (w *indexWalk) skip() {
 	w.next++
-	w.r.Index.Items++
+	w.report.Index.Items++
 }
 
-// fault reports a fault in the current index item. The parameter "crash" says whether a crash alone
-// can cause that fault.
-func (w *indexWalk) fault(crash bool, format string, args ...any) {
-	position := w.layout.FileBytes() - int64(w.layout.Items-w.next)*index.ItemBytes
-	w.r.fault(derivedSeverity(crash && w.unsynced()), Index, w.files[0].name, position, "item %d: %s", w.next, fmt.Sprintf(format, args...))
+// severity rates a fault in the current file, given whether a crash alone can cause that fault.
+func (w *indexWalk) severity(crashCanCause bool) Severity {
+	return derivedSeverity(crashCanCause && w.unsynced())
+}
+
+// fault reports a fault in the current index item.
+func (w *indexWalk) fault(s Severity, format string, args ...any) {
+	position := index.Reader{Layout: w.layout}.Position(w.next)
+	w.report.fault(s, Index, w.files[0].name, position, "item %d: %s", w.next, fmt.Sprintf(format, args...))
 }
 
 // record checks that the index has an item for each key of a record. It first checks any unmatched
@@ -198,8 +227,8 @@ func (w *indexWalk) record(rec *message.Record) error {
 	if len(w.want) == 0 && w.tags < 0 {
 		return nil
 	}
-	w.r.Index.Keys += int64(len(w.want))
-	if err := w.before(rec.PhysicalOffset); err != nil {
+	w.report.Index.Keys += int64(len(w.want))
+	if err := w.checkUnmatched(rec.PhysicalOffset); err != nil {
 		return err
 	}
 	return w.match(rec)
@@ -208,68 +237,83 @@ func (w *indexWalk) record(rec *message.Record) error {
 // match compares a record's index items with its keys. An item for the record's tags is accepted
 // but not required, because only some writers, such as RocketMQ 5.4 and later, index tags.
 func (w *indexWalk) match(rec *message.Record) error {
-	wanted := w.want
-	all := slices.Clone(wanted)
+	missing := slices.Clone(w.want)
 	for {
-		it, number, ok, err := w.peek()
+		it, ok, err := w.peek()
 		if err != nil {
 			return err
 		}
 		if !ok || it.Physical != rec.PhysicalOffset {
 			break
 		}
-		if i := slices.Index(wanted, it.Hash); i >= 0 {
-			wanted = slices.Delete(wanted, i, i+1)
-			w.r.Index.Live++
-		} else if slices.Contains(all, it.Hash) {
-			w.r.note("%s, item %d: duplicate index item for a key of the record at offset %d", w.files[0].name, number, it.Physical)
-		} else if it.Hash == w.tags {
-			w.r.Index.Tags++
-		} else {
-			w.fault(false, "hash %d does not match any key of the record at offset %d", it.Hash, it.Physical)
+		i := slices.Index(missing, it.Hash)
+		switch {
+		case i >= 0:
+			missing = slices.Delete(missing, i, i+1)
+			w.report.Index.Live++
+		case slices.Contains(w.want, it.Hash):
+			w.report.note("%s, item %d: duplicate index item for a key of the record at offset %d",
+				w.files[0].name, w.next, it.Physical)
+		case it.Hash == w.tags:
+			w.report.Index.Tags++
+		default:
+			w.fault(Rebuildable, "hash %d does not match any key of the record at offset %d", it.Hash, it.Physical)
 		}
 		w.pass(it)
 	}
-	if len(wanted) > 0 && w.exists {
-		// If the index merely ends before the log does, engine.Open adds the missing items.
-		w.r.undispatched(rec, derivedSeverity(len(w.files) == 0 && (w.r.State.Abort || rec.PhysicalOffset > w.last) || w.unsynced()), Index, "index", 0, "the index is missing %d of the %d keys of the record at offset %d", len(wanted), len(all), rec.PhysicalOffset)
+	if len(missing) > 0 && w.exists && w.report.State.isConfirmed(rec) {
+		w.report.fault(derivedSeverity(w.openAddsKeys(rec)), Index, "index", 0,
+			"the index is missing %d of the %d keys of the record at offset %d",
+			len(missing), len(w.want), rec.PhysicalOffset)
 	}
 	return nil
+}
+
+// openAddsKeys reports whether engine.Open adds the missing keys of the current record.
+func (w *indexWalk) openAddsKeys(rec *message.Record) bool {
+	if len(w.files) > 0 {
+		return w.unsynced()
+	}
+	// The index merely ends before the log does.
+	return w.report.State.Abort || rec.PhysicalOffset > w.last
 }
 
 // pass remembers the log offset of the current index item and advances to the next item.
 func (w *indexWalk) pass(it index.Item) {
 	w.last = it.Physical
-	w.r.Index.PhysicalEnd = it.Physical
+	w.report.Index.PhysicalEnd = it.Physical
 	w.skip()
 }
 
-// before checks the index items that point below the given log offset and were not matched with a
-// record. Such an item is a fault unless its record has expired or is in a skipped corrupt range.
-// Pass noLimit to check all remaining items.
-func (w *indexWalk) before(offset int64) error {
+// checkUnmatched checks the index items that point below the given log offset and were not matched
+// with a record. Such an item is a fault unless its record has expired or is in a skipped corrupt
+// range. Pass noLimit to check all remaining items.
+func (w *indexWalk) checkUnmatched(offset int64) error {
 	for {
-		it, _, ok, err := w.peek()
-		if err != nil || !ok || it.Physical >= offset {
+		it, ok, err := w.peek()
+		if err != nil {
 			return err
 		}
+		if !ok || it.Physical >= offset {
+			return nil
+		}
+		_, skipped := w.report.skipped(it.Physical)
 		switch {
-		case it.Physical < w.r.CommitLog.Min:
-			w.r.Index.Expired++
-		case offset == noLimit && it.Physical >= w.r.CommitLog.End:
-			w.fault(true, "the item points to log offset %d, but the log ends at offset %d", it.Physical, w.r.CommitLog.End)
-		default:
-			if _, ok := w.r.skipped(it.Physical); ok {
-				w.pass(it)
-				continue
-			}
-			what, err := w.l.describe(it.Physical)
+		case it.Physical < w.report.CommitLog.Min:
+			w.report.Index.Expired++
+		case offset == noLimit && it.Physical >= w.report.CommitLog.End:
+			w.fault(derivedSeverity(w.unsynced()), "the item points to log offset %d, but the log ends at offset %d",
+				it.Physical, w.report.CommitLog.End)
+		case !skipped:
+			what, err := w.log.describe(it.Physical)
 			if err != nil {
 				return err
 			}
 			// Recovery either truncates the log and the index at the log's first fault, or that
 			// fault is fatal anyway.
-			w.fault(it.Physical >= w.l.firstFault, "expected a record with keys at log offset %d, but found %s", it.Physical, what)
+			afterLogFault := it.Physical >= w.log.firstFault
+			w.fault(w.severity(afterLogFault),
+				"expected a record with keys at log offset %d, but found %s", it.Physical, what)
 		}
 		w.pass(it)
 	}
@@ -277,11 +321,11 @@ func (w *indexWalk) before(offset int64) error {
 
 // checkRemaining checks the index items that remain after the last record has been matched.
 func (w *indexWalk) checkRemaining() error {
-	if err := w.before(noLimit); err != nil {
+	if err := w.checkUnmatched(noLimit); err != nil {
 		return err
 	}
-	if !w.exists && w.r.Index.Keys > 0 {
-		w.r.note("the store has no index, although the records in the log have %d keys", w.r.Index.Keys)
+	if !w.exists && w.report.Index.Keys > 0 {
+		w.report.note("the store has no index, although the records in the log have %d keys", w.report.Index.Keys)
 	}
 	return nil
 }

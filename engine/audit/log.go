@@ -23,17 +23,22 @@ const (
 	physicalOffsetEnd = physicalOffsetAt + 8
 )
 
+// statesOffset reports whether b starts with a record header that has the given physical offset.
+func statesOffset(b []byte, offset int64) bool {
+	return len(b) >= physicalOffsetEnd && int64(binary.BigEndian.Uint64(b[physicalOffsetAt:])) == offset
+}
+
 // headBytes is an upper bound on the number of bytes before the body of a record.
 const headBytes = 128
 
 // A logWalk scans a commit log from its first file to its end.
 type logWalk struct {
-	files chain
-	src   window
-	probe window // for reads away from the scan position
-	r     *Report
-	start int64 // position in the first file at which the scan begins; must start a record
-	limit int64 // log offset at which the scan stops
+	files  chain
+	src    window
+	probe  window // for reads away from the scan position
+	report *Report
+	start  int64 // position in the first file at which the scan begins; must start a record
+	limit  int64 // log offset at which the scan stops
 	// partial states that RocketMQ keeps some files of the log in other directories.
 	partial bool
 	// visit is called for each record that can be decoded and has the correct physical offset. The
@@ -50,9 +55,10 @@ type logWalk struct {
 }
 
 // fault reports a commit log fault at a position in f. findEnd may raise its severity later.
-func (l *logWalk) fault(f numbered, at int64, format string, args ...any) {
+func (l *logWalk) fault(f numberedFile, at int64, format string, args ...any) {
 	l.firstFault = min(l.firstFault, f.base+at)
-	l.r.add(Fault{Part: CommitLog, File: f.name, Position: at, Severity: Recoverable, offset: f.base + at}, format, args...)
+	fault := Fault{Part: CommitLog, File: f.name, Position: at, Severity: Recoverable, offset: f.base + at}
+	l.report.add(fault, format, args...)
 }
 
 func newLogWalk(r *Report, root string) (*logWalk, error) {
@@ -61,9 +67,15 @@ func newLogWalk(r *Report, root string) (*logWalk, error) {
 		return nil, err
 	}
 	l := &logWalk{
-		files: files, src: window{chunk: logChunk}, probe: window{chunk: probeChunk}, r: r, limit: noLimit,
-		history: commitlog.History{Durable: noLimit}, runs: make(map[int64][]commitlog.Run),
-		firstFault: noLimit, durableCorrupt: make(map[int64]bool),
+		files:          files,
+		src:            window{chunk: logChunk},
+		probe:          window{chunk: probeChunk},
+		report:         r,
+		limit:          noLimit,
+		history:        commitlog.History{Durable: noLimit},
+		runs:           make(map[int64][]commitlog.Run),
+		firstFault:     noLimit,
+		durableCorrupt: make(map[int64]bool),
 	}
 	r.CommitLog.Files = len(files)
 	for _, f := range files {
@@ -78,70 +90,89 @@ func newLogWalk(r *Report, root string) (*logWalk, error) {
 // run scans the log and calls visit for each record. Corruption is added to the report. run returns
 // an error only if a read fails, ctx is canceled, or visit fails.
 func (l *logWalk) run(ctx context.Context) error {
-	for i, at := 0, l.start; i < len(l.files); {
-		f := l.files[i]
-		if err := ctx.Err(); err != nil || f.base+at >= l.limit {
+	i, at := 0, l.start // the file, and the position in it
+	for i < len(l.files) {
+		if err := ctx.Err(); err != nil {
 			return err
 		}
+		f := l.files[i]
+		if f.base+at >= l.limit {
+			return nil
+		}
 		if at >= f.size {
-			i, at = i+1, 0
+			i++
+			at = 0
 			continue
 		}
-		if gap, ok := l.r.skipped(f.base + at); ok {
+		if gap, ok := l.report.skipped(f.base + at); ok {
 			at = min(gap.To-f.base, f.size)
-			l.r.CommitLog.End = f.base + at
+			l.report.CommitLog.End = f.base + at
 			continue
 		}
 		next, fault, err := l.advance(f, at)
 		if err != nil {
 			return err
 		}
-		if fault == nil {
+		switch {
+		case fault == nil:
 			at = next
-			continue
+		case fault.Defect == message.DefectUnwritten:
+			i, at, err = l.passUnwritten(i, at)
+		default:
+			at, err = l.passCorruption(f, at, next, fault)
 		}
-		if fault.Defect == message.DefectUnwritten {
-			j, p, err := l.nextWritten(i, at)
-			if err != nil || j == len(l.files) {
-				return err // only zeros remain, so the log ends here
-			}
-			l.fault(f, at, "the log has unwritten space at offset %d, but more data follows at byte %d of %s", f.base+at, p, l.files[j].name)
-			// The record may start up to three bytes earlier, because its size field has leading
-			// zeros.
-			i = j
-			if at, err = l.resume(l.files[i], max(p-3, 0)); err != nil {
-				return err
-			}
-			continue
-		}
-		if at == 0 {
-			l.runAt(f, at).Reason = fault
-		}
-		resume, err := l.resume(f, next)
 		if err != nil {
 			return err
 		}
-		outcome := fmt.Sprintf("the scan resumes %d bytes later", resume-at)
-		if resume == f.size {
-			outcome = "the rest of the file has no readable record"
-		}
-		l.fault(f, at, "offset %d: %v; %s", f.base+at, fault, outcome)
-		at = resume
 	}
 	return nil
 }
 
-// advance reads the record or end-of-file padding at a position in f, and returns the position after
-// it. If the record is invalid, it returns the fault and the position from which to search for the
-// next record.
-func (l *logWalk) advance(f numbered, at int64) (next int64, fault *message.CheckError, err error) {
+// passUnwritten returns the file and the position at which the scan continues after zeros in file
+// i. Any data after them is a fault. If there is none, the file index is len(l.files).
+func (l *logWalk) passUnwritten(i int, at int64) (file int, position int64, err error) {
+	file, position, err = l.nextWritten(i, at)
+	if err != nil || file == len(l.files) {
+		return file, 0, err
+	}
+	f := l.files[i]
+	l.fault(f, at, "the log has unwritten space at offset %d, but more data follows at byte %d of %s",
+		f.base+at, position, l.files[file].name)
+	const leadingZeros = 3 // at most, in the size field with which a record starts
+	position, err = l.resume(l.files[file], max(position-leadingZeros, 0))
+	return file, position, err
+}
+
+// passCorruption reports the invalid record at a position in f. It returns the position, searchFrom
+// or later, at which the scan continues.
+func (l *logWalk) passCorruption(f numberedFile, at, searchFrom int64, fault *message.CheckError) (int64, error) {
+	if at == 0 {
+		l.runAt(f, at).Reason = fault
+	}
+	resume, err := l.resume(f, searchFrom)
+	if err != nil {
+		return 0, err
+	}
+	outcome := fmt.Sprintf("the scan resumes %d bytes later", resume-at)
+	if resume == f.size {
+		outcome = "the rest of the file has no readable record"
+	}
+	l.fault(f, at, "offset %d: %v; %s", f.base+at, fault, outcome)
+	return resume, nil
+}
+
+// advance reads the record or end-of-file padding at a position in f, and returns the position
+// after it. If the record is invalid, it returns the fault and the position from which to search
+// for the next record.
+func (l *logWalk) advance(f numberedFile, at int64) (next int64, fault *message.CheckError, err error) {
 	left := f.size - at
 	head, err := l.src.view(f, at, message.BlankBytes)
 	if err != nil {
 		return 0, nil, err
 	}
 	if len(head) < message.BlankBytes {
-		l.r.note("%s has only %d bytes after its last record, too few for a blank record; RocketMQ's recovery would end the log there", f.name, left)
+		l.report.note("%s has only %d bytes after its last record, too few for a blank record; RocketMQ's recovery would end the log there",
+			f.name, left)
 		l.seal(f, at)
 		return f.size, nil, nil
 	}
@@ -157,7 +188,8 @@ func (l *logWalk) advance(f numbered, at int64) (next int64, fault *message.Chec
 	case size == 0 && magic == 0:
 		return at, &message.CheckError{Defect: message.DefectUnwritten}, nil
 	case magic != message.MagicV1 && magic != message.MagicV2:
-		return at + 1, &message.CheckError{Defect: message.DefectMagic, Got: int64(magic), Want: int64(message.MagicV1)}, nil
+		fault = &message.CheckError{Defect: message.DefectMagic, Got: int64(magic), Want: int64(message.MagicV1)}
+		return at + 1, fault, nil
 	case size > left:
 		return at + 1, &message.CheckError{Defect: message.DefectBounds, Got: size, Want: left}, nil
 	}
@@ -171,32 +203,20 @@ func (l *logWalk) advance(f numbered, at int64) (next int64, fault *message.Chec
 // record validates the record in b, which was read from the given position in f and has a valid
 // magic number. It passes a decodable record to l.visit. The results are the same as those of
 // logWalk.advance.
-func (l *logWalk) record(f numbered, at int64, b []byte) (next int64, fault *message.CheckError, err error) {
-	o := message.CheckOptions{Position: true, PhysicalOffset: f.base + at}
-	_, _, bad := message.Check(b, o)
-	rec, undecodable := message.Decode(b)
-	if undecodable == nil && bad == nil && bytes.Contains(rec.Properties, []byte(message.PropertyRecordCRC)) {
-		// engine.Open finds the record CRC by its position, even if the separator before it is
-		// corrupt. A CRC property that is malformed or misplaced is a fault too.
-		o.Checksum = message.ChecksumStrongest
-		if _, sealed := rec.Properties.Get(message.PropertyRecordCRC); sealed {
-			o.Checksum = message.ChecksumRecord
-		}
-		_, _, bad = message.Check(b, o)
-	}
-	if bad != nil {
-		fault = bad.(*message.CheckError)
-	}
-	if fault == nil && undecodable == nil {
+func (l *logWalk) record(f numberedFile, at int64, b []byte) (next int64, fault *message.CheckError, err error) {
+	offset := f.base + at
+	rec, decoded, fault := decodeAndCheck(b, offset)
+	if decoded && fault == nil {
 		l.addToRun(f, at, &rec)
-	} else if len(b) >= physicalOffsetEnd && int64(binary.BigEndian.Uint64(b[physicalOffsetAt:])) == f.base+at {
-		l.durableCorrupt[f.base+at] = l.history.Clean || undecodable == nil && rec.StoreTimestamp < l.history.DurableMs
+	} else if statesOffset(b, offset) {
+		beforeCheckpoint := decoded && rec.StoreTimestamp < l.history.DurableMs
+		l.durableCorrupt[offset] = l.history.Clean || beforeCheckpoint
 	}
-	if undecodable != nil || rec.PhysicalOffset != f.base+at {
+	if !decoded || rec.PhysicalOffset != offset {
 		return at + 1, fault, nil
 	}
 	next = at + int64(rec.Size)
-	sum := &l.r.CommitLog
+	sum := &l.report.CommitLog
 	if fault != nil {
 		// The size field itself may be corrupt. Trust it only if it leads to a record boundary.
 		if isBoundary, err := l.boundary(f, next); err != nil || !isBoundary {
@@ -213,19 +233,44 @@ func (l *logWalk) record(f numbered, at int64, b []byte) (next int64, fault *mes
 	return next, fault, l.visit(&rec)
 }
 
+// decodeAndCheck decodes the record in b, which is at the given log offset, and checks its position
+// and its checksums. A record with a fault may still be decoded.
+func decodeAndCheck(b []byte, offset int64) (rec message.Record, decoded bool, fault *message.CheckError) {
+	rec, err := message.Decode(b)
+	decoded = err == nil
+	o := message.CheckOptions{Position: true, PhysicalOffset: offset}
+	_, _, err = message.Check(b, o)
+	if decoded && err == nil && bytes.Contains(rec.Properties, []byte(message.PropertyRecordCRC)) {
+		// engine.Open finds the record CRC by its position, even if the separator before it is
+		// corrupt. A CRC property that is malformed or misplaced is a fault too.
+		o.Checksum = message.ChecksumStrongest
+		if _, ok := rec.Properties.Get(message.PropertyRecordCRC); ok {
+			o.Checksum = message.ChecksumRecord
+		}
+		_, _, err = message.Check(b, o)
+	}
+	if err != nil {
+		fault = err.(*message.CheckError)
+	}
+	return rec, decoded, fault
+}
+
 // checkQueueOffset reports a record whose queue offset is not above that of the previous record of
 // its queue. No rebuild can make both readable through the queue. Records after another fault are
 // not checked, because they may lie past the end of the log.
 func (l *logWalk) checkQueueOffset(rec *message.Record) {
 	at := rec.PhysicalOffset
-	if !message.TransactionOf(rec.SysFlag).Queued() || at > l.firstFault || at < l.r.State.DeletedTopics[string(rec.Topic)].BeforeIn(rec.QueueID) {
+	queued := message.TransactionOf(rec.SysFlag).Queued()
+	deleted := at < l.report.State.DeletedTopics[string(rec.Topic)].BeforeIn(rec.QueueID)
+	if !queued || deleted || at > l.firstFault {
 		return
 	}
 	next := l.next.OfBytes(rec.Topic, rec.QueueID)
 	if rec.QueueOffset < *next {
 		f := l.files[l.files.at(at)]
-		l.r.add(Fault{Part: CommitLog, File: f.name, Position: at - f.base, Severity: Fatal, offset: at},
-			"the record at log offset %d has offset %d in queue %s/%d, but the previous record of that queue has offset %d", at, rec.QueueOffset, rec.Topic, rec.QueueID, *next-1)
+		l.report.add(Fault{Part: CommitLog, File: f.name, Position: at - f.base, Severity: Fatal, offset: at},
+			"the record at log offset %d has offset %d in queue %s/%d, but the previous record of that queue has offset %d",
+			at, rec.QueueOffset, rec.Topic, rec.QueueID, *next-1)
 	}
 	*next = rec.QueueOffset + 1
 }
@@ -260,18 +305,19 @@ func (l *logWalk) at(offset int64) (rec message.Record, missing string, err erro
 // nextWritten searches the log for a non-zero byte, starting at the given position in file i. It
 // returns the file index and position of that byte. If there is none, the index is len(l.files).
 func (l *logWalk) nextWritten(i int, at int64) (file int, position int64, err error) {
-	for ; i < len(l.files); i, at = i+1, 0 {
+	for ; i < len(l.files); i++ {
 		p, err := l.src.written(l.files[i], at)
 		if err != nil || p < l.files[i].size {
 			return i, p, err
 		}
+		at = 0
 	}
 	return i, 0, nil
 }
 
 // resume searches f, from the given position on, for the next place where a record or end-of-file
 // padding appears to start. It returns the file size if there is none.
-func (l *logWalk) resume(f numbered, at int64) (int64, error) {
+func (l *logWalk) resume(f numberedFile, at int64) (int64, error) {
 	if isBoundary, err := l.boundary(f, at); err != nil || isBoundary {
 		return at, err
 	}
@@ -279,7 +325,7 @@ func (l *logWalk) resume(f numbered, at int64) (int64, error) {
 }
 
 // search is like resume, but does not stop if there are zeros at the given position.
-func (l *logWalk) search(f numbered, at int64) (int64, error) {
+func (l *logWalk) search(f numberedFile, at int64) (int64, error) {
 	extents, err := dataExtents(f.path, at, f.size)
 	if err != nil || len(extents) == 0 {
 		return f.size, err
@@ -291,7 +337,8 @@ func (l *logWalk) search(f numbered, at int64) (int64, error) {
 			return 0, err
 		}
 		for i := 0; i+message.BlankBytes <= len(b); i++ {
-			if _, magic := message.PeekHeader(b[i:]); magic != message.MagicV1 && magic != message.MagicV2 && magic != message.MagicBlank {
+			_, magic := message.PeekHeader(b[i:])
+			if magic != message.MagicV1 && magic != message.MagicV2 && magic != message.MagicBlank {
 				continue
 			}
 			p := from + int64(i)
@@ -302,14 +349,14 @@ func (l *logWalk) search(f numbered, at int64) (int64, error) {
 		if from+int64(len(b)) == f.size {
 			break
 		}
-		from += int64(len(b)) - message.BlankBytes + 1
+		from += int64(len(b)) - message.BlankBytes + 1 // a header may span two reads
 	}
 	return f.size, nil
 }
 
 // plausible reports whether a record or blank record appears to start at a position in f, judging
 // by its magic number, size and physical offset.
-func (l *logWalk) plausible(f numbered, at int64) (bool, error) {
+func (l *logWalk) plausible(f numberedFile, at int64) (bool, error) {
 	b, err := l.probe.view(f, at, physicalOffsetEnd)
 	if err != nil || len(b) < message.BlankBytes {
 		return false, err
@@ -319,15 +366,15 @@ func (l *logWalk) plausible(f numbered, at int64) (bool, error) {
 	case message.MagicBlank:
 		return size == f.size-at, nil
 	case message.MagicV1, message.MagicV2:
-		return len(b) == physicalOffsetEnd && size > physicalOffsetEnd && size <= f.size-at &&
-			int64(binary.BigEndian.Uint64(b[physicalOffsetAt:])) == f.base+at, nil
+		sizeFits := size > physicalOffsetEnd && size <= f.size-at
+		return sizeFits && statesOffset(b, f.base+at), nil
 	}
 	return false, nil
 }
 
 // boundary reports whether a record can end at a position in f. That is so at the end of the file,
 // before unwritten space, and before another plausible record.
-func (l *logWalk) boundary(f numbered, at int64) (bool, error) {
+func (l *logWalk) boundary(f numberedFile, at int64) (bool, error) {
 	if at >= f.size {
 		return at == f.size, nil
 	}
@@ -335,7 +382,7 @@ func (l *logWalk) boundary(f numbered, at int64) (bool, error) {
 	if err != nil {
 		return false, err
 	}
-	if size, magic := message.PeekHeader(append(b, make([]byte, message.BlankBytes)...)); size == 0 && magic == 0 {
+	if unwritten := bytes.Count(b, []byte{0}) == len(b); unwritten {
 		return true, nil
 	}
 	return l.plausible(f, at)

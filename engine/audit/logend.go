@@ -12,7 +12,8 @@ import (
 func (s *State) history() commitlog.History {
 	h := commitlog.History{Dir: "commitlog", Clean: !s.Abort, Durable: -1}
 	if c := s.Checkpoint; c != nil {
-		if h.DurableMs = c.CommitLogMs; c.Positions.Known {
+		h.DurableMs = c.CommitLogMs
+		if c.Positions.Known {
 			h.Durable = c.Positions.LogDurable
 		}
 	}
@@ -24,7 +25,7 @@ func (s *State) history() commitlog.History {
 
 // runAt returns the sequence of consecutive valid records that ends at the given position in f. If
 // none ends there, it starts a new, empty sequence.
-func (l *logWalk) runAt(f numbered, at int64) *commitlog.Run {
+func (l *logWalk) runAt(f numberedFile, at int64) *commitlog.Run {
 	runs := l.runs[f.base]
 	if n := len(runs); n == 0 || runs[n-1].To != f.base+at {
 		runs = append(runs, commitlog.Run{From: f.base + at, To: f.base + at})
@@ -35,20 +36,21 @@ func (l *logWalk) runAt(f numbered, at int64) *commitlog.Run {
 
 // addToRun appends a record to the current sequence of consecutive valid records. It reports a
 // fault instead if a power failure left the record incomplete.
-func (l *logWalk) addToRun(f numbered, at int64, rec *message.Record) {
+func (l *logWalk) addToRun(f numberedFile, at int64, rec *message.Record) {
 	end := at + int64(rec.Size)
 	if err := l.history.Torn(rec, end); err != nil {
 		l.fault(f, at, "offset %d: %v", f.base+at, err)
 		return
 	}
 	run := l.runAt(f, at)
-	run.Add(rec, true)
+	const trackLightQueues = true
+	run.Add(rec, trackLightQueues)
 	run.Sealed = end == f.size
 }
 
 // seal records that the rest of a file is padding. Like engine.Open, it ignores padding that
 // directly follows corruption.
-func (l *logWalk) seal(f numbered, at int64) {
+func (l *logWalk) seal(f numberedFile, at int64) {
 	if run := l.runAt(f, at); run.Records > 0 || at == 0 {
 		run.Sealed = true
 	}
@@ -64,38 +66,56 @@ func (l *logWalk) findEnd(queues *queueTable) recovery.End {
 		}
 	}
 	end, _ := recovery.FindEnd(scans, l.history, recovery.Skip) // this mode never fails
-	r, kept := l.r, end.Offset
-	// RocketMQ does not save a durable offset. A record at the end of the log is known to have been
-	// durable if two conditions hold: its remains or a queue entry show that it existed, and the
-	// shutdown was clean or the checkpoint is newer than the record.
-	h := &l.history
-	truncated := h.Durable < 0 && (l.durableCorrupt[kept] || queues.pointsAt[kept] && (h.Clean || end.LatestMs < h.DurableMs))
+	r := l.report
+	fatalBelow := end.Offset // later faults lie in the part of the log that recovery removes
 	switch {
 	case len(end.Corruptions) > 0:
-		kept = noLimit
+		fatalBelow = noLimit
 		if d := end.Corruptions[0]; l.firstFault > d.Offset {
-			r.fault(Fatal, CommitLog, d.File, d.Position, "there is no valid record at offset %d, although the log was durable beyond that offset", d.Offset)
+			r.fault(Fatal, CommitLog, d.File, d.Position,
+				"there is no valid record at offset %d, although the log was durable beyond that offset", d.Offset)
 		}
-	case truncated:
-		kept = noLimit
-		r.fault(Fatal, CommitLog, "commitlog", 0, "the record at offset %d was durable and is missing or corrupt; opening the store truncates the log there", end.Offset)
+	case l.endsAtDurableRecord(end, queues):
+		fatalBelow = noLimit
+		r.fault(Fatal, CommitLog, "commitlog", 0,
+			"the record at offset %d was durable and is missing or corrupt; opening the store truncates the log there",
+			end.Offset)
 	}
-	if l.firstFault < kept {
+	if l.firstFault < fatalBelow {
 		r.Severity = Fatal
 	}
 	for i, f := range r.Faults {
-		if f.Part == CommitLog && f.offset < kept {
+		if f.Part == CommitLog && f.offset < fatalBelow {
 			r.Faults[i].Severity = Fatal
 		}
 	}
 	return end
 }
 
+// endsAtDurableRecord reports whether a log that RocketMQ wrote has lost a record at its end.
+//
+// RocketMQ does not save a durable offset. The record is known to have been durable if two
+// conditions hold: its remains or a queue entry show that it existed, and the shutdown was clean or
+// the checkpoint is newer than the record.
+func (l *logWalk) endsAtDurableRecord(end recovery.End, queues *queueTable) bool {
+	if l.history.Durable >= 0 {
+		return false
+	}
+	if l.durableCorrupt[end.Offset] {
+		return true
+	}
+	wasFlushed := l.history.Clean || end.LatestMs < l.history.DurableMs
+	return queues.pointsAt[end.Offset] && wasFlushed
+}
+
 // findDeletions returns the topic deletions by RocketMQ that engine.Open would infer; see
 // [recovery.FindDeletions].
 func (r *Report) findDeletions(end recovery.End, queues *queueTable) ([]recovery.Deletion, storedir.DeletedTopics) {
 	e := recovery.Evidence{
-		Clean: !r.State.Abort, Log: end.Queues, Listed: storedir.Layout(r.Dir).ListedTopics(), Known: r.State.DeletedTopics,
+		Clean:  !r.State.Abort,
+		Log:    end.Queues,
+		Listed: storedir.Layout(r.Dir).ListedTopics(),
+		Known:  r.State.DeletedTopics,
 		Queues: make(map[commitlog.QueueKey]commitlog.Range),
 	}
 	if c := r.State.Checkpoint; c != nil {

@@ -1,8 +1,6 @@
 package audit
 
-import (
-	"commitlab/engine/message"
-)
+import "commitlab/engine/message"
 
 // A Query finds the messages of one topic through the consume queues or the key index. It may be
 // used on a store that another process has open. Each method calls a function once for each
@@ -34,8 +32,8 @@ func (l *logWalk) intactAt(offset int64) (rec message.Record, missing string, er
 // isOmitted reports whether the record at a log offset is absent for a reason other than new
 // corruption.
 func (l *logWalk) isOmitted(offset int64) bool {
-	_, skipped := l.r.skipped(offset)
-	deleted := offset >= 0 && offset < l.r.CommitLog.Min
+	_, skipped := l.report.skipped(offset)
+	deleted := offset >= 0 && offset < l.report.CommitLog.Min
 	inAnotherDirectory := l.partial && l.files.at(offset) < 0
 	return skipped || deleted || inAnotherDirectory
 }

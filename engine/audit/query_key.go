@@ -64,7 +64,7 @@ type keySearch struct {
 	layout     index.Layout   // of the latest file, and probably of the next
 	seen       map[int64]bool // log offsets of the records that have been read
 
-	showRecord, showFault func(fmt.Stringer) error
+	showRecord, showFault lineFunc
 }
 
 // searchFile shows the matches in one index file.
@@ -85,7 +85,7 @@ func (s *keySearch) searchFile(ctx context.Context, f indexFile) error {
 
 	reader := index.Reader{File: file, Layout: layout}
 	var newest int
-	slotsUnwritten := s.unclean && f.items() < layout.Items-1
+	slotsUnwritten := s.unclean && f.hasRoom(layout)
 	if slotsUnwritten {
 		newest, err = reader.FindSlot(layout.SlotOf(s.hash), f.items())
 	} else {
@@ -99,7 +99,8 @@ func (s *keySearch) searchFile(ctx context.Context, f indexFile) error {
 
 // followChain shows the matches in the hash chain that begins with item n.
 func (s *keySearch) followChain(ctx context.Context, name string, reader index.Reader, n int) error {
-	for limit := s.layout.Items; n != 0 && ctx.Err() == nil; {
+	limit := s.layout.Items
+	for n != 0 && ctx.Err() == nil {
 		if n < 0 || n >= limit { // item numbers must decrease along a chain
 			return s.showFault(faultLine(Index, name, 0, "a hash chain has a corrupt link to item %d", n))
 		}
@@ -114,7 +115,8 @@ func (s *keySearch) followChain(ctx context.Context, name string, reader index.R
 		if err != nil {
 			return err
 		}
-		limit, n = n, int(item.Previous)
+		limit = n
+		n = int(item.Previous)
 	}
 	return ctx.Err()
 }

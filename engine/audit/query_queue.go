@@ -2,9 +2,7 @@ package audit
 
 import (
 	"context"
-	"errors"
 	"fmt"
-	"sort"
 
 	"commitlab/engine/internal/consumequeue"
 	"commitlab/engine/internal/storedir"
@@ -49,7 +47,7 @@ type queueStart struct {
 // search returns the queue offset of the start, by a binary search between each two jumps. Lost
 // entries and corrupt records can make the result too low, but not too high.
 func (s queueStart) search(l *logWalk, q *queue) (int64, error) {
-	begin, _, err := q.bounds(l.r.CommitLog.Min)
+	begin, _, err := q.bounds(l.report.CommitLog.Min)
 	if err != nil {
 		return 0, err
 	}
@@ -58,13 +56,10 @@ func (s queueStart) search(l *logWalk, q *queue) (int64, error) {
 		if err != nil {
 			return 0, err
 		}
-		begin += int64(sort.Search(int(end-begin), func(i int) bool {
-			offset := begin + int64(i)
-			entry, _, _, _, entryErr := q.read(offset)
-			rec, _, recordErr := l.at(entry.PhysicalOffset)
-			err = errors.Join(err, entryErr, recordErr)
-			return err != nil || s.reached(offset, &rec)
-		}))
+		begin, err = q.search(begin, end, func(offset int64, e consumequeue.Entry) (bool, error) {
+			rec, _, err := l.at(e.PhysicalOffset)
+			return s.reached(offset, &rec), err
+		})
 		if err != nil || begin < end {
 			return begin, err
 		}
@@ -73,12 +68,12 @@ func (s queueStart) search(l *logWalk, q *queue) (int64, error) {
 }
 
 // list passes the messages of a queue to the line function, from the given start on.
-func (q Query) list(ctx context.Context, dir string, id int32, start queueStart, line func(fmt.Stringer) error) error {
+func (q Query) list(ctx context.Context, dir string, id int32, start queueStart, line lineFunc) error {
 	l, err := openLog(dir)
 	if err != nil {
 		return err
 	}
-	queues, err := loadQueues(l.r, dir)
+	queues, err := loadQueues(l.report, dir)
 	if err != nil {
 		return err
 	}
@@ -92,7 +87,7 @@ func (q Query) list(ctx context.Context, dir string, id int32, start queueStart,
 	}
 	show := Dump{Limit: q.Limit}.upTo(line)
 	started := false
-	return ignoreLimit(queue.eachEntry(begin, line, func(offset int64, e consumequeue.Entry) error {
+	err = queue.eachEntry(begin, line, func(offset int64, e consumequeue.Entry) error {
 		if err := ctx.Err(); err != nil {
 			return err
 		}
@@ -104,12 +99,13 @@ func (q Query) list(ctx context.Context, dir string, id int32, start queueStart,
 			return nil
 		case fault != "":
 			return line(queue.faultAt(offset, "the entry at queue offset %d %s", offset, fault))
-		case rec.Size == 0:
+		case rec.Size == 0: // it was deleted
 			return nil
 		}
 		started = true
 		return show(recordLine(&rec))
-	}))
+	})
+	return ignoreLimit(err)
 }
 
 // queued returns the record of the entry e at an offset of q, or a zero record if it was deleted.
@@ -119,12 +115,12 @@ func (q Query) list(ctx context.Context, dir string, id int32, start queueStart,
 func (l *logWalk) queued(q *queue, offset int64, e consumequeue.Entry, live bool) (message.Record, string, error) {
 	if e.IsPrefill() {
 		var fault string
-		if live && len(l.r.State.Skipped) == 0 {
+		if live && len(l.report.State.Skipped) == 0 {
 			fault = "is a placeholder for a message that was not found in the log"
 		}
 		return message.Record{}, fault, nil
 	}
-	pointsBackward := live && e.PhysicalOffset < l.r.CommitLog.Min
+	pointsBackward := live && e.PhysicalOffset < l.report.CommitLog.Min
 	if l.isOmitted(e.PhysicalOffset) && !pointsBackward {
 		return message.Record{}, "", nil
 	}
@@ -133,15 +129,24 @@ func (l *logWalk) queued(q *queue, offset int64, e consumequeue.Entry, live bool
 		return message.Record{}, "", err
 	}
 	if missing == "" {
-		if rec.QueueOffset == offset && rec.QueueID == q.id && rec.Topic.Is(q.topic) {
+		if q.owns(&rec, offset) {
 			return rec, "", nil
-		}
-		for place := range rec.LightPositions() {
-			if place.QueueID == q.id && place.Topic.Is(q.topic) {
-				return rec, "", nil
-			}
 		}
 		missing = fmt.Sprintf("message %d of queue %s/%d", rec.QueueOffset, rec.Topic, rec.QueueID)
 	}
 	return message.Record{}, fmt.Sprintf("points to log offset %d, which holds %s", e.PhysicalOffset, missing), nil
+}
+
+// owns reports whether a record belongs at the given offset of the queue. In a light message queue
+// any offset is accepted.
+func (q *queue) owns(rec *message.Record, offset int64) bool {
+	if rec.QueueOffset == offset && rec.QueueID == q.id && rec.Topic.Is(q.topic) {
+		return true
+	}
+	for place := range rec.LightPositions() {
+		if place.QueueID == q.id && place.Topic.Is(q.topic) {
+			return true
+		}
+	}
+	return false
 }

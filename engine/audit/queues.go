@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"io/fs"
 	"iter"
-	"math"
 	"path/filepath"
 	"slices"
 	"sort"
@@ -33,8 +32,8 @@ type queue struct {
 	first, limit int64  // range of queue offsets that the files cover
 	src          window
 	seen         [][]uint64      // for each file, a bitmap of the entries matched with a record
-	end          int64           // offset after the last entry, or first; set by checkUnmatched
-	covers       commitlog.Range // log range that the entries refer to; set by checkUnmatched
+	end          int64           // offset after the last entry, or first; set by queueWalk
+	covers       commitlog.Range // log range that the entries refer to; set by queueWalk
 	trusted      int64           // engine.Open does not verify entries below this offset
 
 	ext        chain // extension files; listed on first use
@@ -57,8 +56,9 @@ func (q *queue) offsets() iter.Seq[int64] {
 			}
 			extents = slices.Insert(extents, 0, segment.Extent{}) // the file may start with a hole
 			for _, e := range extents {
-				end := f.base + min(e.To+size, f.size)
-				for next = max(next, (f.base+e.From)/size); next*size < end; next++ {
+				next = max(next, (f.base+e.From)/size)
+				end := f.base + min(e.To+size, f.size) // includes the first entry of the next hole
+				for ; next*size < end; next++ {
 					if !yield(next) {
 						return
 					}
@@ -89,38 +89,73 @@ func (q *queue) marked(offset int64) bool {
 	return *word&mask != 0
 }
 
-// read returns the entry at a queue offset, with its file and its position in that file. It returns
-// false if no file covers the offset.
-func (q *queue) read(offset int64) (e consumequeue.Entry, f numbered, position int64, ok bool, err error) {
-	if offset < q.first || offset >= q.limit {
-		return e, f, 0, false, nil
-	}
+// fileOf returns the file that covers a queue offset, and the entry's position in it.
+func (q *queue) fileOf(offset int64) (f numberedFile, position int64, ok bool) {
 	i := q.files.at(offset * consumequeue.EntryBytes)
-	if i < 0 {
-		return e, f, 0, false, nil
+	if i < 0 || offset < q.first || offset >= q.limit {
+		return f, 0, false
 	}
 	f = q.files[i]
-	position = offset*consumequeue.EntryBytes - f.base
+	return f, offset*consumequeue.EntryBytes - f.base, true
+}
+
+// place returns where a fault of the entry at a queue offset is reported: in its file if there is
+// one, and otherwise in the queue's directory.
+func (q *queue) place(offset int64) (name string, position int64) {
+	if f, position, ok := q.fileOf(offset); ok {
+		return f.name, position
+	}
+	return q.dir, 0
+}
+
+// read returns the entry at a queue offset. It is empty if no file covers the offset.
+func (q *queue) read(offset int64) (consumequeue.Entry, error) {
+	f, position, ok := q.fileOf(offset)
+	if !ok {
+		return consumequeue.Entry{}, nil
+	}
 	b, err := q.src.view(f, position, consumequeue.EntryBytes)
 	if err != nil || len(b) < consumequeue.EntryBytes {
-		return e, f, position, false, err
+		return consumequeue.Entry{}, err
 	}
-	return consumequeue.DecodeEntry(b), f, position, true, nil
+	return consumequeue.DecodeEntry(b), nil
+}
+
+func isEmpty(e consumequeue.Entry) bool { return e == consumequeue.Entry{} }
+
+// search does a binary search for the first queue offset in [from, to) whose entry has reached some
+// point. If there is none, it returns the end of that range.
+func (q *queue) search(from, to int64, reached func(int64, consumequeue.Entry) (bool, error)) (int64, error) {
+	var failure error
+	n := sort.Search(int(to-from), func(i int) bool {
+		offset := from + int64(i)
+		e, readErr := q.read(offset)
+		ok, err := reached(offset, e)
+		failure = errors.Join(failure, readErr, err)
+		return ok || failure != nil
+	})
+	return from + int64(n), failure
 }
 
 // A queueTable holds all consume queues of a store.
 type queueTable struct {
 	byName map[string]map[int32]*queue // keyed by topic and queue id
 	all    []*queue                    // sorted by topic and queue id
-	r      *Report
+	report *Report
 	root   string
 	// pointsAt holds, for each queue that points past the end of the commit log, the log offset in
 	// its first such entry.
 	pointsAt map[int64]bool
 }
 
+// loadQueues lists the files of all queues and checks their names and sizes.
 func loadQueues(r *Report, root string) (*queueTable, error) {
-	t := &queueTable{byName: make(map[string]map[int32]*queue), r: r, root: root, pointsAt: make(map[int64]bool)}
+	t := &queueTable{
+		byName:   make(map[string]map[int32]*queue),
+		report:   r,
+		root:     root,
+		pointsAt: make(map[int64]bool),
+	}
 	topics, err := subdirectories(r, root, "consumequeue")
 	if err != nil {
 		return nil, err
@@ -133,12 +168,14 @@ func loadQueues(r *Report, root string) (*queueTable, error) {
 		}
 		t.byName[topic] = make(map[int32]*queue)
 		for _, name := range ids {
-			if err := t.load(root, topic, filepath.Join(dir, name)); err != nil {
+			if err := t.load(topic, filepath.Join(dir, name)); err != nil {
 				return nil, err
 			}
 		}
 	}
-	slices.SortFunc(t.all, func(a, b *queue) int { return cmp.Or(cmp.Compare(a.topic, b.topic), cmp.Compare(a.id, b.id)) })
+	slices.SortFunc(t.all, func(a, b *queue) int {
+		return cmp.Or(cmp.Compare(a.topic, b.topic), cmp.Compare(a.id, b.id))
+	})
 	r.Queues.Queues = len(t.all)
 	var files chain
 	for _, q := range t.all {
@@ -146,42 +183,55 @@ func loadQueues(r *Report, root string) (*queueTable, error) {
 	}
 	size := files.usualSize()
 	for _, q := range t.all {
-		q.listed.auditSizes(r, ConsumeQueue, size, true)
+		q.listed.auditSizes(r, ConsumeQueue, size)
 	}
 	return t, nil
 }
 
-func (t *queueTable) load(root, topic, dir string) error {
+// load adds the queue in dir, a path relative to the store directory.
+func (t *queueTable) load(topic, dir string) error {
 	id, ok := consumequeue.ParseID(filepath.Base(dir))
 	if !ok {
-		t.r.note("ignoring directory %s, whose name is not a queue id", dir)
+		t.report.note("ignoring directory %s, whose name is not a queue id", dir)
 		return nil
 	}
-	files, err := listChain(t.r, ConsumeQueue, root, dir)
+	files, err := listChain(t.report, ConsumeQueue, t.root, dir)
 	if err != nil {
 		return err
 	}
-	t.r.Queues.Files += len(files)
-	listed := files
-	for _, f := range files {
-		if f.base%consumequeue.EntryBytes != 0 || f.size%consumequeue.EntryBytes != 0 {
-			severity := Rebuildable
-			if f.base%consumequeue.EntryBytes != 0 {
-				severity = Fatal
-			}
-			t.r.fault(severity, ConsumeQueue, f.name, 0, "the file's base offset %d and size %d must be multiples of %d; this queue was not checked", f.base, f.size, consumequeue.EntryBytes)
-			files = nil
-			break
-		}
-	}
-	q := &queue{topic: topic, id: id, dir: dir, listed: listed, files: files, seen: make([][]uint64, len(files)), src: window{chunk: queueChunk}}
-	if n := len(files); n > 0 {
-		q.first, q.limit = files[0].base/consumequeue.EntryBytes, files[n-1].end()/consumequeue.EntryBytes
+	t.report.Queues.Files += len(files)
+	q := &queue{topic: topic, id: id, dir: dir, listed: files, src: window{chunk: queueChunk}}
+	aligned := t.checkAligned(files)
+	if aligned && len(files) > 0 {
+		q.files = files
+		q.seen = make([][]uint64, len(files))
+		q.first = files[0].base / consumequeue.EntryBytes
+		q.limit = files[len(files)-1].end() / consumequeue.EntryBytes
 		q.end = q.first
 	}
 	t.byName[topic][q.id] = q
 	t.all = append(t.all, q)
 	return nil
+}
+
+// checkAligned reports a fault and returns false unless all files hold whole entries.
+func (t *queueTable) checkAligned(files chain) bool {
+	for _, f := range files {
+		var severity Severity
+		switch {
+		case f.base%consumequeue.EntryBytes != 0:
+			severity = Fatal
+		case f.size%consumequeue.EntryBytes != 0:
+			severity = Rebuildable
+		default:
+			continue
+		}
+		t.report.fault(severity, ConsumeQueue, f.name, 0,
+			"the file's base offset %d and size %d must be multiples of %d; this queue was not checked",
+			f.base, f.size, consumequeue.EntryBytes)
+		return false
+	}
+	return true
 }
 
 // subdirectories lists the subdirectories of dir under root, or none if dir does not exist. It
@@ -207,13 +257,15 @@ func (t *queueTable) record(rec *message.Record) error {
 	if !message.TransactionOf(rec.SysFlag).Queued() {
 		return nil
 	}
-	if err := t.compare(rec, message.QueuePosition{Topic: rec.Topic, QueueID: rec.QueueID, QueueOffset: rec.QueueOffset}); err != nil {
+	own := message.QueuePosition{Topic: rec.Topic, QueueID: rec.QueueID, QueueOffset: rec.QueueOffset}
+	if err := t.compare(rec, own); err != nil {
 		return err
 	}
 	for pos := range rec.LightPositions() {
 		// RocketMQ may store a light queue entry at a lower offset than the record lists, so search
 		// for the entry.
-		at, found, err := t.byName[string(pos.Topic)][pos.QueueID].find(rec.PhysicalOffset, pos.QueueOffset)
+		light := t.byName[string(pos.Topic)][pos.QueueID]
+		at, found, err := light.find(rec.PhysicalOffset, pos.QueueOffset)
 		if err != nil {
 			return err
 		}
@@ -236,85 +288,122 @@ func (q *queue) find(physical, guess int64) (offset int64, found bool, err error
 	if q == nil {
 		return 0, false, nil
 	}
-	points := func(offset int64) int64 {
-		e, _, _, ok, failed := q.read(offset)
-		if err = errors.Join(err, failed); !ok || e == (consumequeue.Entry{}) {
-			return math.MaxInt64
-		}
-		return e.PhysicalOffset
+	if found, err := q.pointsTo(guess, physical); found || err != nil {
+		return guess, found, err
 	}
-	if points(guess) == physical {
-		return guess, true, err
+	offset, err = q.search(q.first, q.limit, func(_ int64, e consumequeue.Entry) (bool, error) {
+		return isEmpty(e) || e.PhysicalOffset >= physical, nil
+	})
+	if err != nil {
+		return 0, false, err
 	}
-	offset = q.first + int64(sort.Search(int(q.limit-q.first), func(i int) bool { return points(q.first+int64(i)) >= physical }))
-	return offset, points(offset) == physical, err
+	found, err = q.pointsTo(offset, physical)
+	return offset, found, err
+}
+
+// pointsTo reports whether the entry at a queue offset points to the given log offset.
+func (q *queue) pointsTo(offset, physical int64) (bool, error) {
+	e, err := q.read(offset)
+	return !isEmpty(e) && e.PhysicalOffset == physical, err
+}
+
+// entryFault reports a fault in the entry at a queue offset. The text continues "the entry at queue
+// offset N".
+func (t *queueTable) entryFault(q *queue, offset int64, s Severity, format string, args ...any) {
+	name, position := q.place(offset)
+	t.report.fault(s, ConsumeQueue, name, position,
+		"the entry at queue offset %d %s", offset, fmt.Sprintf(format, args...))
 }
 
 // compare checks that the queue entry at pos matches the record, and reports a fault if it does
 // not.
 func (t *queueTable) compare(rec *message.Record, pos message.QueuePosition) error {
 	topic := string(pos.Topic)
-	if rec.PhysicalOffset < t.r.State.DeletedTopics[topic].BeforeIn(pos.QueueID) {
+	if rec.PhysicalOffset < t.report.State.DeletedTopics[topic].BeforeIn(pos.QueueID) {
 		return nil
 	}
 	// engine.Open repairs only the entries that the checkpoint does not record as durable.
-	severity := derivedSeverity(rec.PhysicalOffset >= t.r.State.positions().QueuesDurable)
+	severity := derivedSeverity(rec.PhysicalOffset >= t.report.State.positions().QueuesDurable)
 	q := t.byName[topic][pos.QueueID]
 	if q == nil {
-		dir := filepath.Join("consumequeue", topic, strconv.Itoa(int(pos.QueueID)))
-		t.r.undispatched(rec, severity, ConsumeQueue, dir, 0, "the consume queue does not exist; it should have an entry for the record at log offset %d (queue offset %d)", rec.PhysicalOffset, pos.QueueOffset)
+		if t.report.State.needsEntry(rec) {
+			dir := filepath.Join("consumequeue", topic, strconv.Itoa(int(pos.QueueID)))
+			t.report.fault(severity, ConsumeQueue, dir, 0,
+				"the consume queue does not exist; it should have an entry for the record at log offset %d (queue offset %d)",
+				rec.PhysicalOffset, pos.QueueOffset)
+		}
 		return nil
 	}
-	got, f, position, ok, err := q.read(pos.QueueOffset)
+	if _, _, ok := q.fileOf(pos.QueueOffset); ok {
+		return t.claim(q, pos.QueueOffset, rec, severity)
+	}
+	if pos.QueueOffset < q.first { // engine.Open may assume that the missing files expired
+		severity = Rebuildable
+	}
+	if t.report.State.needsEntry(rec) {
+		t.report.fault(severity, ConsumeQueue, q.dir, 0,
+			"no queue file covers queue offset %d, which should point at the record at log offset %d",
+			pos.QueueOffset, rec.PhysicalOffset)
+	}
+	return nil
+}
+
+// claim marks the entry at a queue offset as belonging to a record, and checks it. A wrong entry is
+// a fault of the given severity.
+func (t *queueTable) claim(q *queue, offset int64, rec *message.Record, s Severity) error {
+	got, err := q.read(offset)
 	if err != nil {
 		return err
 	}
-	if !ok {
-		if pos.QueueOffset < q.first { // engine.Open may assume that the missing files expired
-			severity = Rebuildable
-		}
-		t.r.undispatched(rec, severity, ConsumeQueue, q.dir, 0, "no queue file covers queue offset %d, which should point at the record at log offset %d", pos.QueueOffset, rec.PhysicalOffset)
-		return nil
-	}
-	fault := func(format string, args ...any) {
-		t.r.fault(severity, ConsumeQueue, f.name, position, "the entry at queue offset %d "+format, append([]any{pos.QueueOffset}, args...)...)
-	}
-	if q.marked(pos.QueueOffset) {
-		// Otherwise the record lists a light queue twice.
-		if got.PhysicalOffset != rec.PhysicalOffset {
-			severity = Rebuildable
-			fault("is claimed by two records; the second is at log offset %d", rec.PhysicalOffset)
+	if q.marked(offset) {
+		if got.PhysicalOffset != rec.PhysicalOffset { // otherwise the record lists a light queue twice
+			t.entryFault(q, offset, Rebuildable,
+				"is claimed by two records; the second is at log offset %d", rec.PhysicalOffset)
 		}
 		return nil
 	}
-	q.mark(pos.QueueOffset)
-	if severity == Rebuildable {
-		q.trusted = max(q.trusted, pos.QueueOffset+1)
+	q.mark(offset)
+	if s == Rebuildable {
+		q.trusted = max(q.trusted, offset+1)
 	}
+	if !isEmpty(got) {
+		return t.checkEntry(q, offset, got, rec, s)
+	}
+	if t.report.State.needsEntry(rec) {
+		t.entryFault(q, offset, s, "is empty, but should point at the record at log offset %d", rec.PhysicalOffset)
+	}
+	return nil
+}
+
+// checkEntry compares an entry and its extension with their record, and counts a matching entry.
+func (t *queueTable) checkEntry(q *queue, offset int64, got consumequeue.Entry, rec *message.Record, s Severity) error {
 	// RocketMQ 4.9 runs recovery before it loads its delay table, so the entries that it creates
 	// during recovery have no delivery time. Accept those too.
-	want := consumequeue.Entry{PhysicalOffset: rec.PhysicalOffset, Size: int32(rec.Size), TagsCode: rec.TagsCode(nil)}
-	extended, known := consumequeue.IsExtAddress(got.TagsCode), rec.IsTagsCode(got.TagsCode)
-	if extended || known {
+	untimedCode := rec.TagsCode(nil)
+	want := consumequeue.Entry{PhysicalOffset: rec.PhysicalOffset, Size: int32(rec.Size), TagsCode: untimedCode}
+	extended := consumequeue.IsExtAddress(got.TagsCode)
+	regularCode := rec.IsTagsCode(got.TagsCode)
+	if extended || regularCode {
 		want.TagsCode = got.TagsCode
 	}
-	sum := &t.r.Queues
+	sum := &t.report.Queues
 	switch {
-	case got == consumequeue.Entry{}:
-		t.r.undispatched(rec, severity, ConsumeQueue, f.name, position, "the entry at queue offset %d is empty, but should point at the record at log offset %d", pos.QueueOffset, rec.PhysicalOffset)
-		return nil
 	case got != want:
-		fault("is %s, but its record requires %s", entryText(got), entryText(want))
+		t.entryFault(q, offset, s, "is %s, but its record requires %s", entryText(got), entryText(want))
 		return nil
 	case extended:
 		x, ok, err := t.extension(q, got.TagsCode)
 		if err != nil {
 			return err
 		}
-		if ok && (!rec.IsTagsCode(x.TagsCode) && x.TagsCode != rec.TagsCode(nil) || x.StoreTimestamp != rec.StoreTimestamp) {
-			fault("has an extension entry with tags code %d and store time %d, but its record has tags code %d and store time %d", x.TagsCode, x.StoreTimestamp, rec.TagsCode(nil), rec.StoreTimestamp)
+		codeMatches := rec.IsTagsCode(x.TagsCode) || x.TagsCode == untimedCode
+		matches := codeMatches && x.StoreTimestamp == rec.StoreTimestamp
+		if ok && !matches {
+			t.entryFault(q, offset, s,
+				"has an extension entry with tags code %d and store time %d, but its record has tags code %d and store time %d",
+				x.TagsCode, x.StoreTimestamp, untimedCode, rec.StoreTimestamp)
 		}
-	case !known:
+	case !regularCode:
 		sum.Untimed++
 	}
 	sum.Live++
@@ -328,10 +417,11 @@ func (t *queueTable) compare(rec *message.Record, pos message.QueuePosition) err
 func (t *queueTable) extension(q *queue, address int64) (x consumequeue.ExtEntry, ok bool, err error) {
 	if !q.extListed {
 		dir := filepath.Join("consumequeue_ext", q.topic, strconv.Itoa(int(q.id)))
-		if q.ext, err = listChain(t.r, ConsumeQueue, t.root, dir); err != nil {
+		if q.ext, err = listChain(t.report, ConsumeQueue, t.root, dir); err != nil {
 			return x, false, err
 		}
-		q.extListed, q.extSrc.chunk = true, queueChunk
+		q.extListed = true
+		q.extSrc.chunk = queueChunk
 	}
 	offset := consumequeue.ExtOffset(address)
 	if i := q.ext.at(offset); i >= 0 {
@@ -344,7 +434,7 @@ func (t *queueTable) extension(q *queue, address int64) (x consumequeue.ExtEntry
 	}
 	if !ok && !q.extMissing {
 		q.extMissing = true
-		t.r.note("the extension files of %s are missing entries, starting at byte %d", q.dir, offset)
+		t.report.note("the extension files of %s are missing entries, starting at byte %d", q.dir, offset)
 	}
 	return x, ok, nil
 }
@@ -358,86 +448,134 @@ func entryText(e consumequeue.Entry) string {
 func (t *queueTable) checkRemaining(l *logWalk) error {
 	for _, q := range t.all {
 		if len(q.files) == 0 {
-			t.r.note("consume queue %s has no files", q.dir)
+			t.report.note("consume queue %s has no files", q.dir)
 			continue
 		}
-		if err := t.checkUnmatched(q, l); err != nil {
+		walk := queueWalk{table: t, queue: q, log: l, report: t.report}
+		if err := walk.run(); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-func (t *queueTable) checkUnmatched(q *queue, l *logWalk) error {
-	empty := int64(-1)  // queue offset of the first empty entry in the current gap
-	var used, live bool // whether any earlier entry is a message, and one still in the log
-	var pastEnd bool    // an earlier entry points past the end of the log
+// A queueWalk reads one queue after the scan of the log. It counts the entries, and checks those
+// that no record has claimed.
+type queueWalk struct {
+	table  *queueTable
+	queue  *queue
+	log    *logWalk
+	report *Report
+
+	// These fields describe the entries before the current one.
+	sawMessage bool // one is not a placeholder
+	sawLive    bool // one belongs to a record in the log
+	sawPastEnd bool // one points past the end of the log
+}
+
+func (w *queueWalk) run() error {
+	q := w.queue
+	firstEmpty := int64(-1) // queue offset at which the current gap begins
 	for offset := range q.offsets() {
-		e, f, position, _, err := q.read(offset)
+		e, err := q.read(offset)
 		if err != nil {
 			return err
 		}
-		if e == (consumequeue.Entry{}) {
-			if empty < 0 {
-				empty = offset
+		if isEmpty(e) {
+			if firstEmpty < 0 {
+				firstEmpty = offset
 			}
 			continue
 		}
-		// After a crash, engine.Open truncates the queue at the first entry that is neither durable
-		// nor valid.
-		torn := t.r.State.Abort && offset >= q.trusted
-		if empty >= 0 {
-			t.r.fault(derivedSeverity(torn && empty >= q.trusted), ConsumeQueue, f.name, position, "the entry at queue offset %d is in use, but the earlier entry at %d is empty", offset, empty)
-			empty = -1
+		if firstEmpty >= 0 {
+			severity := derivedSeverity(w.mayBeTorn(firstEmpty))
+			w.table.entryFault(q, offset, severity, "is in use, but the earlier entry at %d is empty", firstEmpty)
+			firstEmpty = -1
 		}
-		t.r.Queues.Entries++
-		q.end = offset + 1
-		first := q.covers.To == 0
-		if e.Valid() && !e.IsPrefill() {
-			if q.covers.To = max(q.covers.To, e.End()); first {
-				q.covers.From = e.PhysicalOffset
-			}
+		if err := w.visit(offset, e); err != nil {
+			return err
 		}
-		fault := func(repaired bool, what string) {
-			t.r.fault(derivedSeverity(repaired), ConsumeQueue, f.name, position, "the entry at queue offset %d, %s, %s", offset, entryText(e), what)
-		}
-		switch {
-		case q.marked(offset):
-			live, used = true, true
-			continue
-		case e.IsPrefill():
-			// After an expired message, it stands for one that was deleted before its entry was durable.
-			if t.r.Queues.Prefill++; used && q.covers.To >= t.r.CommitLog.Min && len(t.r.State.Skipped) == 0 {
-				fault(false, "is a pre-fill entry but follows the entry of a message")
-			}
-			continue
-		case !e.Valid():
-			fault(torn, "has an invalid offset or size")
-		case e.PhysicalOffset < t.r.CommitLog.Min:
-			if t.r.Queues.Expired++; live {
-				fault(torn, fmt.Sprintf("points before the start of the log at %d, although an earlier entry points into the log", t.r.CommitLog.Min))
-			}
-		case e.End() > t.r.CommitLog.End:
-			if !pastEnd {
-				t.pointsAt[e.PhysicalOffset], pastEnd = true, true
-			}
-			fault(torn || offset >= q.trusted && e.PhysicalOffset >= t.r.CommitLog.End, fmt.Sprintf("points past the end of the log at %d", t.r.CommitLog.End))
-		default:
-			if _, ok := t.r.skipped(e.PhysicalOffset); ok {
-				break
-			}
-			what, err := l.describe(e.PhysicalOffset)
-			if err != nil {
-				return err
-			}
-			// engine.Open rebuilds a queue that starts with deleted records, and truncates a queue
-			// when it truncates the log.
-			stale := q.covers.From < t.r.State.DeletedTopics[q.topic].BeforeIn(q.id)
-			fault(stale || torn && e.PhysicalOffset >= l.firstFault, "points at "+what)
-		}
-		used = true
 	}
 	return nil
+}
+
+// mayBeTorn reports whether the entry at a queue offset was not durable when the store crashed.
+// engine.Open truncates the queue at the first such entry that is invalid.
+func (w *queueWalk) mayBeTorn(offset int64) bool {
+	return w.report.State.Abort && offset >= w.queue.trusted
+}
+
+// visit counts and checks an entry that is not empty.
+func (w *queueWalk) visit(offset int64, e consumequeue.Entry) error {
+	q := w.queue
+	w.report.Queues.Entries++
+	q.end = offset + 1
+	if e.IsMessage() {
+		if q.covers.To == 0 {
+			q.covers.From = e.PhysicalOffset
+		}
+		q.covers.To = max(q.covers.To, e.End())
+	}
+	switch {
+	case q.marked(offset):
+		w.sawMessage = true
+		w.sawLive = true
+	case e.IsPrefill():
+		w.report.Queues.Prefill++
+		// After an expired message, it stands for one that was deleted before its entry was
+		// durable.
+		afterUnexpired := w.sawMessage && q.covers.To >= w.report.CommitLog.Min
+		if afterUnexpired && len(w.report.State.Skipped) == 0 {
+			w.fault(offset, e, Rebuildable, "is a pre-fill entry but follows the entry of a message")
+		}
+	default:
+		w.sawMessage = true
+		return w.checkUnclaimed(offset, e)
+	}
+	return nil
+}
+
+// checkUnclaimed reports a fault unless the record of an entry has expired or is skipped.
+func (w *queueWalk) checkUnclaimed(offset int64, e consumequeue.Entry) error {
+	q := w.queue
+	logMin, logEnd := w.report.CommitLog.Min, w.report.CommitLog.End
+	torn := w.mayBeTorn(offset)
+	_, skipped := w.report.skipped(e.PhysicalOffset)
+	switch {
+	case !e.Valid():
+		w.fault(offset, e, derivedSeverity(torn), "has an invalid offset or size")
+	case e.PhysicalOffset < logMin:
+		w.report.Queues.Expired++
+		if w.sawLive {
+			w.fault(offset, e, derivedSeverity(torn),
+				"points before the start of the log at %d, although an earlier entry points into the log", logMin)
+		}
+	case e.End() > logEnd:
+		if !w.sawPastEnd {
+			w.sawPastEnd = true
+			w.table.pointsAt[e.PhysicalOffset] = true
+		}
+		truncatedByOpen := offset >= q.trusted && e.PhysicalOffset >= logEnd
+		w.fault(offset, e, derivedSeverity(torn || truncatedByOpen), "points past the end of the log at %d", logEnd)
+	case !skipped:
+		what, err := w.log.describe(e.PhysicalOffset)
+		if err != nil {
+			return err
+		}
+		// engine.Open rebuilds a queue that starts with deleted records, and truncates a queue when
+		// it truncates the log.
+		rebuiltByOpen := q.covers.From < w.report.State.DeletedTopics[q.topic].BeforeIn(q.id)
+		truncatedByOpen := torn && e.PhysicalOffset >= w.log.firstFault
+		w.fault(offset, e, derivedSeverity(rebuiltByOpen || truncatedByOpen), "points at %s", what)
+	}
+	return nil
+}
+
+// fault is like queueTable.entryFault, but also shows the entry.
+func (w *queueWalk) fault(offset int64, e consumequeue.Entry, s Severity, format string, args ...any) {
+	name, position := w.queue.place(offset)
+	w.report.fault(s, ConsumeQueue, name, position,
+		"the entry at queue offset %d, %s, %s", offset, entryText(e), fmt.Sprintf(format, args...))
 }
 
 // describe says what the log contains at an offset, for reporting a queue entry or index item that

@@ -81,12 +81,20 @@ type Report struct {
 }
 
 func newReport(dir string) *Report {
-	return &Report{Dir: dir, Faults: []Fault{}, Notes: []string{}, byPart: make(map[Part]int), faultyQueues: make(map[string]bool)}
+	return &Report{
+		Dir:          dir,
+		Faults:       []Fault{},
+		Notes:        []string{},
+		byPart:       make(map[Part]int),
+		faultyQueues: make(map[string]bool),
+	}
 }
 
 func (r *Report) clone() *Report {
 	c := *r
-	c.Faults, c.Notes, c.byPart = slices.Clone(r.Faults), slices.Clone(r.Notes), maps.Clone(r.byPart)
+	c.Faults = slices.Clone(r.Faults)
+	c.Notes = slices.Clone(r.Notes)
+	c.byPart = maps.Clone(r.byPart)
 	c.faultyQueues = maps.Clone(r.faultyQueues)
 	return &c
 }
@@ -134,15 +142,18 @@ func (r *Report) fault(s Severity, part Part, file string, position int64, forma
 	r.add(Fault{Part: part, File: file, Position: position, Severity: s}, format, args...)
 }
 
+// add counts a fault, and lists it with the given text unless listLimit has been reached.
 func (r *Report) add(f Fault, format string, args ...any) {
 	r.FaultCount++
-	if names := strings.Split(f.File, "/"); f.Part == ConsumeQueue && len(names) >= 3 {
+	names := strings.Split(f.File, "/") // consumequeue/<topic>/<queue id>/…
+	if f.Part == ConsumeQueue && len(names) >= 3 {
 		r.faultyQueues[names[1]+"/"+names[2]] = true
 	}
 	if slices.Index(severities, f.Severity) > slices.Index(severities, r.Severity) {
 		r.Severity = f.Severity
 	}
-	if r.byPart[f.Part]++; r.byPart[f.Part] <= listLimit {
+	r.byPart[f.Part]++
+	if r.byPart[f.Part] <= listLimit {
 		f.What = fmt.Sprintf(format, args...)
 		r.Faults = append(r.Faults, f)
 	}

@@ -55,7 +55,8 @@ func LastExpired(dir string, logMin int64) (entries []EntryLine, err error) {
 		last := EntryLine{Topic: q.topic, QueueID: q.id}
 		err := q.eachMessage(func(offset int64, e consumequeue.Entry) error {
 			if e.PhysicalOffset >= last.End() && e.End() <= logMin {
-				last.QueueOffset, last.Entry = offset, e
+				last.QueueOffset = offset
+				last.Entry = e
 			}
 			return nil
 		})
@@ -82,7 +83,7 @@ func IndexHasTags(ctx context.Context, dir string) (bool, error) {
 		return false, err
 	}
 	for ctx.Err() == nil {
-		it, _, ok, err := w.peek()
+		it, ok, err := w.peek()
 		if !ok {
 			return false, err
 		}
@@ -90,7 +91,8 @@ func IndexHasTags(ctx context.Context, dir string) (bool, error) {
 		if err != nil {
 			return false, err
 		}
-		if tags, ok := rec.Properties.Get(message.PropertyTags); ok && it.Hash == message.TagsIndexHash(rec.Topic, tags) {
+		tags, ok := rec.Properties.Get(message.PropertyTags)
+		if ok && it.Hash == message.TagsIndexHash(rec.Topic, tags) {
 			return true, nil
 		}
 		w.pass(it)
@@ -101,8 +103,8 @@ func IndexHasTags(ctx context.Context, dir string) (bool, error) {
 // eachMessage calls visit for each valid entry of the queue, except pre-fill entries.
 func (q *queue) eachMessage(visit func(offset int64, e consumequeue.Entry) error) error {
 	for offset := range q.offsets() {
-		e, _, _, ok, err := q.read(offset)
-		if ok && e.Valid() && !e.IsPrefill() {
+		e, err := q.read(offset)
+		if err == nil && e.IsMessage() {
 			err = visit(offset, e)
 		}
 		if err != nil {

@@ -3,9 +3,7 @@ package audit
 import (
 	"cmp"
 	"context"
-	"errors"
 	"slices"
-	"sort"
 
 	"commitlab/engine/internal/consumequeue"
 	"commitlab/engine/message"
@@ -61,7 +59,7 @@ func ReadStat(ctx context.Context, path string) (*Stat, error) {
 	dir, unpin := pin(path)
 	defer unpin()
 	r := newReport(dir)
-	state, err := readState(r, dir, true)
+	state, err := readState(r, dir, Options{EvenLocked: true})
 	if err != nil {
 		return nil, err
 	}
@@ -80,28 +78,40 @@ func ReadStat(ctx context.Context, path string) (*Stat, error) {
 		return nil, err
 	}
 	for _, f := range files {
-		s.Index = IndexStat{s.Index.Files + 1, s.Index.Bytes + f.Bytes, s.Index.Items + int64(f.items()), max(s.Index.End, f.Header.EndPhysical)}
+		s.Index.Files++
+		s.Index.Bytes += f.Bytes
+		s.Index.Items += int64(f.items())
+		s.Index.End = max(s.Index.End, f.Header.EndPhysical)
 	}
 	s.CommitLog = r.CommitLog.LogStat
-	end := s.CommitLog.Min
-	for _, q := range queues.all {
-		if err := ctx.Err(); err != nil {
-			return nil, err
-		}
-		one, last, err := l.statOf(q)
-		if err != nil {
-			return nil, err
-		}
-		s.Queues = append(s.Queues, one)
-		s.CommitLog.LastStoreMs = max(s.CommitLog.LastStoreMs, one.LastStoreMs)
-		end = max(end, last)
+	dispatched, err := s.addQueues(ctx, l, queues.all)
+	if err != nil {
+		return nil, err
 	}
 	first, _, err := l.at(s.CommitLog.Min)
 	if err != nil {
 		return nil, err
 	}
 	s.CommitLog.FirstStoreMs = first.StoreTimestamp
-	return s, s.scanTail(ctx, l, end)
+	return s, s.scanTail(ctx, l, dispatched)
+}
+
+// addQueues summarizes the queues, and returns the log offset after the last record in any of them.
+func (s *Stat) addQueues(ctx context.Context, l *logWalk, queues []*queue) (dispatched int64, err error) {
+	dispatched = s.CommitLog.Min
+	for _, q := range queues {
+		if err := ctx.Err(); err != nil {
+			return 0, err
+		}
+		stat, end, err := l.statOf(q)
+		if err != nil {
+			return 0, err
+		}
+		s.Queues = append(s.Queues, stat)
+		s.CommitLog.LastStoreMs = max(s.CommitLog.LastStoreMs, stat.LastStoreMs)
+		dispatched = max(dispatched, end)
+	}
+	return dispatched, nil
 }
 
 // statOf summarizes one queue and returns the log offset after the queue's last record.
@@ -110,58 +120,76 @@ func (l *logWalk) statOf(q *queue) (s QueueStat, end int64, err error) {
 	for _, f := range q.files {
 		s.Bytes += f.size
 	}
-	if s.Min, s.Next, err = q.bounds(l.r.CommitLog.Min); err != nil || s.Min == s.Next {
+	s.Min, s.Next, err = q.bounds(l.report.CommitLog.Min)
+	if err != nil || s.Min == s.Next {
 		return s, 0, err
 	}
-	record := func(offset int64) (storeMs int64) {
-		e, _, _, _, unread := q.read(offset)
-		rec, _, unseen := l.at(e.PhysicalOffset)
-		err, end = errors.Join(err, unread, unseen), e.End()
-		return rec.StoreTimestamp
+	s.FirstStoreMs, _, err = l.timeAndEnd(q, s.Min)
+	if err != nil {
+		return s, 0, err
 	}
-	s.FirstStoreMs, s.LastStoreMs = record(s.Min), record(s.Next-1)
+	s.LastStoreMs, end, err = l.timeAndEnd(q, s.Next-1)
 	return s, end, err
+}
+
+// timeAndEnd returns the store time of the message at a queue offset, and the log offset after it.
+func (l *logWalk) timeAndEnd(q *queue, offset int64) (storeMs, end int64, err error) {
+	e, err := q.read(offset)
+	if err != nil {
+		return 0, 0, err
+	}
+	rec, _, err := l.at(e.PhysicalOffset)
+	return rec.StoreTimestamp, e.End(), err
 }
 
 // bounds returns the queue offset of the first message whose record is at or after the log offset
 // logMin, and the queue offset after the last message.
 func (q *queue) bounds(logMin int64) (first, next int64, err error) {
-	search := func(holds func(e consumequeue.Entry) bool) int64 {
-		return q.first + int64(sort.Search(int(q.limit-q.first), func(i int) bool {
-			e, _, _, _, unread := q.read(q.first + int64(i))
-			err = errors.Join(err, unread)
-			return e == (consumequeue.Entry{}) || holds(e)
-		}))
+	first, err = q.search(q.first, q.limit, func(_ int64, e consumequeue.Entry) (bool, error) {
+		unexpired := !e.IsPrefill() && e.PhysicalOffset >= logMin
+		return unexpired || isEmpty(e), nil
+	})
+	if err != nil {
+		return 0, 0, err
 	}
-	first = search(func(e consumequeue.Entry) bool { return !e.IsPrefill() && e.PhysicalOffset >= logMin })
-	next = search(func(consumequeue.Entry) bool { return false })
+	next, err = q.search(q.first, q.limit, func(_ int64, e consumequeue.Entry) (bool, error) {
+		return isEmpty(e), nil
+	})
 	return first, next, err
 }
 
 // scanTail scans the undispatched part of the commit log, which starts at the given offset. It
 // records the end of the log and the number of messages missing from each queue.
 func (s *Stat) scanTail(ctx context.Context, l *logWalk, from int64) error {
-	l.r.CommitLog.End = from
+	l.report.CommitLog.End = from
 	i := l.files.at(from)
 	if i < 0 {
 		s.CommitLog.End = from
 		return nil // the last record ends exactly at the end of its file
 	}
-	l.files, l.start = l.files[i:], from-l.files[i].base
+	l.files = l.files[i:]
+	l.start = from - l.files[0].base
 	l.visit = func(rec *message.Record) error {
-		if !message.TransactionOf(rec.SysFlag).Queued() || rec.PhysicalOffset < l.r.State.DeletedTopics[string(rec.Topic)].Before {
-			return nil
+		deleted := rec.PhysicalOffset < l.report.State.DeletedTopics[string(rec.Topic)].Before
+		if message.TransactionOf(rec.SysFlag).Queued() && !deleted {
+			s.countLag(rec)
 		}
-		at, known := slices.BinarySearchFunc(s.Queues, rec, func(q QueueStat, rec *message.Record) int {
-			return cmp.Or(cmp.Compare(q.Topic, string(rec.Topic)), cmp.Compare(q.QueueID, rec.QueueID))
-		})
-		if !known {
-			s.Queues = slices.Insert(s.Queues, at, QueueStat{Topic: string(rec.Topic), QueueID: rec.QueueID, Min: rec.QueueOffset, Next: rec.QueueOffset})
-		}
-		s.Queues[at].Lag++
 		return nil
 	}
 	err := l.run(ctx)
-	s.CommitLog.End, s.CommitLog.LastStoreMs = l.r.CommitLog.End, max(s.CommitLog.LastStoreMs, l.r.CommitLog.LastStoreMs)
+	s.CommitLog.End = l.report.CommitLog.End
+	s.CommitLog.LastStoreMs = max(s.CommitLog.LastStoreMs, l.report.CommitLog.LastStoreMs)
 	return err
+}
+
+// countLag counts a record that is not in its queue yet. It lists the queue if that is new.
+func (s *Stat) countLag(rec *message.Record) {
+	i, known := slices.BinarySearchFunc(s.Queues, rec, func(q QueueStat, rec *message.Record) int {
+		return cmp.Or(cmp.Compare(q.Topic, string(rec.Topic)), cmp.Compare(q.QueueID, rec.QueueID))
+	})
+	if !known {
+		empty := QueueStat{Topic: string(rec.Topic), QueueID: rec.QueueID, Min: rec.QueueOffset, Next: rec.QueueOffset}
+		s.Queues = slices.Insert(s.Queues, i, empty)
+	}
+	s.Queues[i].Lag++
 }

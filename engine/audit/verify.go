@@ -63,7 +63,9 @@ func CheckStore(path string) error {
 func checkStore(dir string) error {
 	log, logErr := fsutil.Stat(storedir.Layout(dir).CommitLog())
 	checkpoint, checkpointErr := fsutil.Stat(storedir.Layout(dir).Checkpoint())
-	if logErr == nil && log.IsDir() || checkpointErr == nil && !checkpoint.IsDir() {
+	hasLog := logErr == nil && log.IsDir()
+	hasCheckpoint := checkpointErr == nil && !checkpoint.IsDir()
+	if hasLog || hasCheckpoint {
 		return nil
 	}
 	return fmt.Errorf("audit: %s: %w: it has no commitlog subdirectory", dir, ErrNoStore)
@@ -86,8 +88,8 @@ type State struct {
 	Unsupported []*storedir.UnsupportedError `json:"unsupported,omitempty"`
 }
 
-// Verify checks the store at path and returns a report. Corruption is described in the report and is
-// not an error.
+// Verify checks the store at path and returns a report. Corruption is described in the report and
+// is not an error.
 //
 // Verify fails with [ErrNoStore], [ErrOptions], a read error, or the error of ctx. If the store is
 // open and EvenLocked is false, it fails with a *fsutil.LockedError.
@@ -102,7 +104,7 @@ func Verify(ctx context.Context, path string, o Options) (*Report, error) {
 	}
 	r := newReport(dir)
 	var err error
-	if r.State, err = readState(r, dir, o.EvenLocked); err != nil {
+	if r.State, err = readState(r, dir, o); err != nil {
 		return nil, err
 	}
 	if r.State.uses(storedir.DLedger) {
@@ -124,7 +126,8 @@ func Verify(ctx context.Context, path string, o Options) (*Report, error) {
 		return nil, err
 	}
 	for _, d := range found {
-		again.note("the records of queue %s/%d before log offset %d belong to a topic that RocketMQ deleted (evidence: %s)", d.Topic, d.ID, d.Before, d.Reason)
+		again.note("the records of queue %s/%d before log offset %d belong to a topic that RocketMQ deleted (evidence: %s)",
+			d.Topic, d.ID, d.Before, d.Reason)
 	}
 	again.Dir = path
 	return again, nil
@@ -133,7 +136,9 @@ func Verify(ctx context.Context, path string, o Options) (*Report, error) {
 // audit checks the log, the queues and the index and adds the results to r. The caller must have
 // set r.State. It returns the topic deletions that it newly inferred, and the full list of deleted
 // topics.
-func (r *Report) audit(ctx context.Context, layout index.Layout, logEnd *int64) (found []recovery.Deletion, all storedir.DeletedTopics, err error) {
+func (r *Report) audit(
+	ctx context.Context, layout index.Layout, logEnd *int64,
+) (found []recovery.Deletion, all storedir.DeletedTopics, err error) {
 	dir := r.Dir
 	l, err := newLogWalk(r, dir)
 	if err != nil {
@@ -143,7 +148,7 @@ func (r *Report) audit(ctx context.Context, layout index.Layout, logEnd *int64) 
 		l.limit = *logEnd
 	}
 	l.history = r.State.history()
-	l.files.auditSizes(r, CommitLog, max(l.files.usualSize(), storedir.LeastLogBytes), false)
+	l.files.auditSizes(r, CommitLog, max(l.files.usualSize(), storedir.LeastLogBytes))
 	queues, err := loadQueues(r, dir)
 	if err != nil {
 		return nil, nil, err
@@ -152,12 +157,11 @@ func (r *Report) audit(ctx context.Context, layout index.Layout, logEnd *int64) 
 	if err != nil {
 		return nil, nil, err
 	}
-	innerBatches := false
 	l.visit = func(rec *message.Record) error {
 		l.checkQueueOffset(rec)
-		if rec.SysFlag&message.FlagInnerBatch != 0 && !innerBatches {
-			innerBatches = true
-			u := &storedir.UnsupportedError{Feature: storedir.InnerBatches, Path: l.files[l.files.at(rec.PhysicalOffset)].path}
+		if rec.SysFlag&message.FlagInnerBatch != 0 && !r.State.uses(storedir.InnerBatches) {
+			file := l.files[l.files.at(rec.PhysicalOffset)]
+			u := &storedir.UnsupportedError{Feature: storedir.InnerBatches, Path: file.path}
 			r.State.Unsupported = append(r.State.Unsupported, u)
 			r.unsupported(u)
 		}
@@ -173,12 +177,13 @@ func (r *Report) audit(ctx context.Context, layout index.Layout, logEnd *int64) 
 		return nil, nil, err
 	}
 	r.auditState(queues)
-	found, all = r.findDeletions(l.findEnd(queues), queues)
+	end := l.findEnd(queues)
+	found, all = r.findDeletions(end, queues)
 	return found, all, nil
 }
 
 // readState reads the store's lock, checkpoint and other metadata files.
-func readState(r *Report, dir string, evenLocked bool) (s State, err error) {
+func readState(r *Report, dir string, o Options) (s State, err error) {
 	layout := storedir.Layout(dir)
 	if err := checkStore(dir); err != nil {
 		return s, err
@@ -186,7 +191,7 @@ func readState(r *Report, dir string, evenLocked bool) (s State, err error) {
 	err = fsutil.CheckLock(layout.Lock())
 	var locked *fsutil.LockedError
 	switch {
-	case errors.As(err, &locked) && evenLocked:
+	case errors.As(err, &locked) && o.EvenLocked:
 		s.LockedBy = &locked.HolderPID
 		r.note("%v; concurrent writes may be reported as corruption", err)
 	case err != nil:
@@ -204,17 +209,31 @@ func readState(r *Report, dir string, evenLocked bool) (s State, err error) {
 	for _, u := range s.Unsupported {
 		r.unsupported(u)
 	}
+	s.readCheckpoint(r, layout)
+	s.readConfig(r, layout)
+	return s, nil
+}
+
+// readCheckpoint reads the checkpoint file. An unreadable file is a fault.
+func (s *State) readCheckpoint(r *Report, layout storedir.Layout) {
 	c, err := layout.ReadCheckpoint()
 	switch {
 	case err == nil:
-		if s.Checkpoint = &c; c.Replicated {
-			r.note("the log is replicated, so records after the confirm offset, %d, may be missing from the consume queues and the index", c.ConfirmOffset)
+		s.Checkpoint = &c
+		if c.Replicated {
+			r.note("the log is replicated, so records after the confirm offset, %d, may be missing from the consume queues and the index",
+				c.ConfirmOffset)
 		}
 	case errors.Is(err, fs.ErrNotExist):
 		r.note("the store has no checkpoint file")
 	default:
 		r.fault(Fatal, Root, "checkpoint", 0, "%v", err)
 	}
+}
+
+// readConfig reads the files in the config directory. Each unreadable file is a fault.
+func (s *State) readConfig(r *Report, layout storedir.Layout) {
+	var err error
 	if s.DelayOffset, err = layout.LoadDelayOffsets(); err != nil {
 		r.fault(Fatal, Root, "config/delayOffset.json", 0, "%v", err)
 	}
@@ -233,7 +252,6 @@ func readState(r *Report, dir string, evenLocked bool) (s State, err error) {
 	if _, err := layout.LoadClockJumps(); err != nil {
 		r.fault(Recoverable, Root, "config/clockSteps.json", 0, "%v; opening the store rebuilds the file", err)
 	}
-	return s, nil
 }
 
 // unsupported reports a RocketMQ feature that makes engine.Open reject the directory.
@@ -247,7 +265,9 @@ func (r *Report) unsupported(u *storedir.UnsupportedError) {
 	case storedir.LogElsewhere: // cannot be distinguished from lost files
 		severity = Fatal
 	}
-	r.fault(severity, Root, name, 0, "this path belongs to an unsupported RocketMQ feature, so it was not checked and this engine cannot open the store: %s", u.Feature)
+	r.fault(severity, Root, name, 0,
+		"this path belongs to an unsupported RocketMQ feature, so it was not checked and this engine cannot open the store: %s",
+		u.Feature)
 }
 
 // uses reports whether the store uses an unsupported feature.
@@ -255,16 +275,19 @@ func (s *State) uses(feature storedir.Feature) bool {
 	return slices.ContainsFunc(s.Unsupported, func(u *storedir.UnsupportedError) bool { return u.Feature == feature })
 }
 
-// undispatched adds a fault for a record that is missing from a consume queue or the index. There
-// are two exceptions: a record that replication has not confirmed yet, and a store whose queues are
-// in an unsupported format.
-func (r *Report) undispatched(rec *message.Record, s Severity, part Part, file string, position int64, format string, args ...any) {
-	if part == ConsumeQueue && (r.State.uses(storedir.BatchQueues) || r.State.uses(storedir.RocksDBQueues)) {
-		return
+// isConfirmed reports whether a record may be dispatched, as far as replication is concerned.
+func (s *State) isConfirmed(rec *message.Record) bool {
+	c := s.Checkpoint
+	if c == nil || !c.Replicated {
+		return true
 	}
-	if c := r.State.Checkpoint; c == nil || !c.Replicated || rec.PhysicalOffset+int64(rec.Size) <= c.ConfirmOffset {
-		r.fault(s, part, file, position, format, args...)
-	}
+	return rec.PhysicalOffset+int64(rec.Size) <= c.ConfirmOffset
+}
+
+// needsEntry reports whether it is a fault if Verify finds no queue entry for a record.
+func (s *State) needsEntry(rec *message.Record) bool {
+	unsupportedQueues := s.uses(storedir.BatchQueues) || s.uses(storedir.RocksDBQueues)
+	return !unsupportedQueues && s.isConfirmed(rec)
 }
 
 // positions returns the durable offsets saved in the checkpoint, or zeros if there are none.
@@ -289,7 +312,9 @@ func (r *Report) skipped(offset int64) (gap commitlog.Range, ok bool) {
 // progress of each delay level lies within its queue.
 func (r *Report) auditState(queues *queueTable) {
 	if c := r.State.Checkpoint; c != nil && min(c.CommitLogMs, c.ConsumeQueueMs, c.IndexMs) < 0 {
-		r.fault(Rebuildable, Root, "checkpoint", 0, "the checkpoint has a negative timestamp: commit log %d, consume queues %d, index %d", c.CommitLogMs, c.ConsumeQueueMs, c.IndexMs)
+		r.fault(Rebuildable, Root, "checkpoint", 0,
+			"the checkpoint has a negative timestamp: commit log %d, consume queues %d, index %d",
+			c.CommitLogMs, c.ConsumeQueueMs, c.IndexMs)
 	}
 	for _, level := range slices.Sorted(maps.Keys(r.State.DelayOffset)) {
 		end := int64(0)
@@ -297,7 +322,9 @@ func (r *Report) auditState(queues *queueTable) {
 			end = q.end
 		}
 		if offset := r.State.DelayOffset[level]; offset < 0 || offset > end {
-			r.fault(Recoverable, Root, "config/delayOffset.json", 0, "delay level %d is recorded as delivered up to queue offset %d, but its queue ends at %d", level, offset, end)
+			r.fault(Recoverable, Root, "config/delayOffset.json", 0,
+				"delay level %d is recorded as delivered up to queue offset %d, but its queue ends at %d",
+				level, offset, end)
 		}
 	}
 }
