@@ -1,0 +1,293 @@
+package dispatch
+
+import (
+	"context"
+	"errors"
+	"log/slog"
+	"math"
+	"os"
+	"path/filepath"
+	"slices"
+	"testing"
+	"time"
+
+	"go.uber.org/goleak"
+
+	"commitlab/engine/internal/commitlog"
+	"commitlab/engine/internal/consumequeue"
+	"commitlab/engine/internal/index"
+	"commitlab/engine/internal/segment"
+	"commitlab/engine/internal/service"
+	"commitlab/engine/internal/storedir"
+	"commitlab/engine/message"
+	"commitlab/engine/mmap"
+)
+
+func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
+
+const (
+	logFileBytes   = 4096
+	entriesPerFile = 16
+)
+
+var quiet = slog.New(slog.DiscardHandler)
+
+// A fixture is a Dispatcher with a real commit log, queue table and index. No service runs: the
+// test calls step, and advances the clock. Each topic has only queue 0.
+type fixture struct {
+	*Dispatcher
+	t      *testing.T
+	config Config
+	now    time.Time
+}
+
+// A fastDisk omits syncs, because these tests simulate no power failure.
+type fastDisk struct{ segment.OSDisk }
+
+func (fastDisk) SyncFile(*os.File) error { return nil }
+func (fastDisk) SyncDir(string) error    { return nil }
+
+func fileOptions(fileBytes int64) segment.Options {
+	return segment.Options{
+		FileBytes: fileBytes,
+		Allocate:  segment.Sparse,
+		Populate:  segment.PopulateNone,
+		Advise:    segment.AdviseNormal,
+		Mapper:    mmap.OS,
+		Disk:      fastDisk{},
+		Optional:  segment.NewOptionalCalls(nil),
+	}
+}
+
+func newFixture(t *testing.T) *fixture {
+	f := &fixture{t: t, now: time.Now()}
+	f.config = Config{
+		Dir:            storedir.Layout(t.TempDir()),
+		Waker:          service.NewWaker(),
+		Logger:         quiet,
+		EntriesPerFile: entriesPerFile,
+	}
+	f.openLog()
+	f.openQueues()
+	f.openIndex()
+	f.restart(Plan{})
+	return f
+}
+
+func (f *fixture) openLog() {
+	f.must(os.Mkdir(f.config.Dir.CommitLog(), 0o755))
+	log, err := commitlog.Open(f.config.Dir.CommitLog(), commitlog.Options{
+		Files:              fileOptions(logFileBytes),
+		SyncPath:           segment.SyncMsync,
+		FlushInterval:      time.Hour,
+		AppendStallTimeout: time.Hour,
+		ColdRead:           segment.ColdFault,
+		ColdAfterBytes:     1 << 30,
+		UnflushedFiles:     func() int64 { return 1000 },
+		Reader:             f.config.Waker,
+		Logger:             quiet,
+	})
+	f.must(err)
+	f.t.Cleanup(func() { f.must(log.Close()) })
+	f.config.Log = log
+}
+
+func (f *fixture) openQueues() {
+	o := consumequeue.Options{Files: fileOptions(entriesPerFile * consumequeue.EntryBytes), Clean: true, Logger: quiet}
+	queues, err := consumequeue.LoadTable(f.config.Dir.ConsumeQueue(), o)
+	f.must(err)
+	f.t.Cleanup(queues.Close)
+	f.must(queues.Settle())
+	f.config.Queues = queues
+}
+
+func (f *fixture) openIndex() {
+	set, err := index.Load(f.config.Dir.Index(), index.Options{
+		Slots:  7,
+		Items:  100,
+		Files:  fileOptions(0),
+		Now:    func() time.Time { return f.now },
+		Logger: quiet,
+	})
+	f.must(err)
+	f.t.Cleanup(func() { f.must(set.Close()) })
+	f.must(set.Recover())
+	f.config.Index = set
+}
+
+// restart replaces the dispatcher, and takes the new one through the phases of recovery.
+func (f *fixture) restart(plan Plan) {
+	f.t.Helper()
+	f.config.Waiters = new(Waiters)
+	d, _, err := New(f.config)
+	f.must(err)
+	f.Dispatcher = d
+	plan.Progress = func(int64) error { return nil }
+	wholeLog := plan.From == 0
+	f.must(d.RecoverDeletions(d.log.Committed()))
+	f.must(d.Rebuild(plan))
+	f.must(d.Resume(wholeLog))
+}
+
+func (f *fixture) must(err error) {
+	f.t.Helper()
+	if err != nil {
+		f.t.Fatal(err)
+	}
+}
+
+// put appends a message and returns its log offset. The properties are pairs of name and value.
+func (f *fixture) put(topic string, properties ...string) int64 {
+	f.t.Helper()
+	m := message.Message{Topic: topic, Body: make([]byte, 100)}
+	for pair := range slices.Chunk(properties, 2) {
+		var err error
+		m.Properties, err = m.Properties.Set(pair[0], pair[1])
+		f.must(err)
+	}
+	plan, err := message.Prepare(&m, message.Limits{})
+	f.must(err)
+	position, err := f.log.Append(&m, &plan, nil)
+	f.must(err)
+	return position.PhysicalOffset
+}
+
+// step calls Step until it finds no more work.
+func (f *fixture) step() {
+	f.t.Helper()
+	for range 100 {
+		worked, err := f.Step(f.now)
+		f.must(err)
+		if worked == 0 {
+			return
+		}
+	}
+	f.t.Fatal("the dispatcher does not become idle")
+}
+
+// retry is like step, at a time when the next catch-up pass is due.
+func (f *fixture) retry() {
+	f.t.Helper()
+	f.now = f.now.Add(time.Hour)
+	f.step()
+}
+
+// obstruct puts a file where a directory is needed, until the result is called.
+func (f *fixture) obstruct(path ...string) (remove func()) {
+	name := filepath.Join(path...)
+	f.must(os.WriteFile(name, nil, 0o644))
+	return func() { f.must(os.Remove(name)) }
+}
+
+// These are the positions of fields in a record.
+const (
+	magicAt          = 4
+	queueOffsetAt    = 20
+	physicalOffsetAt = 28
+)
+
+// flip inverts the lowest bit of a byte in the first log file. A second call restores it.
+func (f *fixture) flip(offset int64) {
+	file, err := os.OpenFile(filepath.Join(f.dir.CommitLog(), segment.FileName(0)), os.O_RDWR, 0)
+	f.must(err)
+	defer file.Close()
+	var b [1]byte
+	_, err = file.ReadAt(b[:], offset)
+	f.must(err)
+	b[0] ^= 1
+	_, err = file.WriteAt(b[:], offset)
+	f.must(err)
+}
+
+// startReader starts a reader that waits on a topic, and returns once it has checked its condition
+// for the first time. The result waits for the reader and expects it to be woken.
+func (f *fixture) startReader(topic string, condition func() bool) (wantWoken func()) {
+	ctx, cancel := context.WithTimeout(f.t.Context(), time.Minute)
+	waiting := make(chan struct{})
+	result := make(chan bool, 1)
+	first := true
+	go func() {
+		defer cancel()
+		result <- f.waiters.Wait(ctx, nil, commitlog.QueueKey{Topic: topic}, func() bool {
+			if first {
+				first = false
+				close(waiting)
+				return false
+			}
+			return condition()
+		})
+	}()
+	<-waiting
+	return func() {
+		f.t.Helper()
+		if woken := <-result; !woken {
+			f.t.Errorf("the reader of %s was not woken", topic)
+		}
+	}
+}
+
+// noMessage stands for a placeholder or an unreadable entry in the result of queued.
+const noMessage = -1
+
+// queued returns the log offsets in the entries of a topic's queue.
+func (f *fixture) queued(topic string) (offsets []int64) {
+	q := f.queues.Get(topic, 0)
+	if q == nil {
+		return nil
+	}
+	for at := q.Min(); at < q.Max(); at++ {
+		e, ok := q.Read(at)
+		if !ok {
+			e.PhysicalOffset = noMessage
+		}
+		offsets = append(offsets, e.PhysicalOffset)
+	}
+	return offsets
+}
+
+func (f *fixture) wantQueue(topic string, want ...int64) {
+	f.t.Helper()
+	if got := f.queued(topic); !slices.Equal(got, want) {
+		f.t.Errorf("queue %s points to %v, want %v", topic, got, want)
+	}
+}
+
+// wantIndexed checks the log offsets that the index has for a hash, oldest first.
+func (f *fixture) wantIndexed(hash int32, want ...int64) {
+	f.t.Helper()
+	c := f.index.Search(hash, 0, math.MaxInt64)
+	defer c.Release()
+	var got []int64
+	for c.Next() {
+		got = append(got, c.Physical())
+	}
+	f.must(c.Err())
+	slices.Reverse(got)
+	if !slices.Equal(got, want) {
+		f.t.Errorf("the index points to %v, want %v", got, want)
+	}
+}
+
+func (f *fixture) wantErr(got, want error) {
+	f.t.Helper()
+	if !errors.Is(got, want) {
+		f.t.Errorf("got error %v, want %v", got, want)
+	}
+}
+
+func (f *fixture) wantNumber(what string, got, want int64) {
+	f.t.Helper()
+	if got != want {
+		f.t.Errorf("%s is %d, want %d", what, got, want)
+	}
+}
+
+// wantComplete checks that the whole log is dispatched and nothing is quarantined.
+func (f *fixture) wantComplete() {
+	f.t.Helper()
+	f.wantNumber("Offset", f.Offset(), f.log.Committed())
+	f.wantErr(f.Failure(), nil)
+	if reasons := f.Quarantined(10); len(reasons) > 0 {
+		f.t.Errorf("still quarantined: %v", reasons)
+	}
+}

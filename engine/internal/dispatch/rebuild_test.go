@@ -1,0 +1,71 @@
+package dispatch
+
+import (
+	"slices"
+	"testing"
+
+	"commitlab/engine/internal/consumequeue"
+	"commitlab/engine/message"
+)
+
+func TestRebuild_ResumesAtThePlannedOffset(t *testing.T) {
+	f := newFixture(t)
+	old := f.put("a")
+	f.step()
+	missed := f.put("a")
+	f.restart(Plan{From: missed})
+	f.wantNumber("Records", f.Records(), 1)
+	fresh := f.put("a")
+	f.step()
+	f.wantQueue("a", old, missed, fresh)
+}
+
+func TestRebuild_AddsNothingTwice(t *testing.T) {
+	f := newFixture(t)
+	first := f.put("a", message.PropertyKeys, "k")
+	second := f.put("a", message.PropertyKeys, "k")
+	f.step()
+	f.restart(Plan{})
+	f.wantQueue("a", first, second)
+	f.wantNumber("the number of index items", f.index.Snapshot().Items, 2)
+	f.wantComplete()
+}
+
+func TestRebuild_ReplacesAnEntryThatContradictsTheLog(t *testing.T) {
+	f := newFixture(t)
+	records := []int64{f.put("a"), f.put("a"), f.put("a")}
+	f.step()
+	f.must(f.queues.Get("a", 0).Replace(1, consumequeue.Entry{PhysicalOffset: records[1] + 1, Size: 1}))
+	f.restart(Plan{From: records[1]})
+	f.wantQueue("a", records...)
+	f.wantComplete()
+}
+
+func TestRebuild_DistrustsAnImpossibleQueueOffset(t *testing.T) {
+	f := newFixture(t)
+	records := []int64{f.put("a"), f.put("a"), f.put("a")}
+	f.flip(records[1] + queueOffsetAt + 6) // queue offset 1 becomes 257
+	f.restart(Plan{})
+	f.wantQueue("a", records...)
+}
+
+func TestRebuild_NotesAClockJumpThatSurvivesARestart(t *testing.T) {
+	f := newFixture(t)
+	f.put("a")
+	f.step()
+	jump := f.put("a")
+	f.restart(Plan{From: jump, StoreMs: f.now.AddDate(1, 0, 0).UnixMilli()})
+	f.must(f.SaveClockJumps())
+	f.restart(Plan{From: f.Offset()})
+	if got := f.ClockJumps(); !slices.Equal(got, []int64{jump}) {
+		t.Errorf("the clock jumps are at %v, want only %d", got, jump)
+	}
+}
+
+func TestResume_ContinuesTheOffsetsOfEachQueue(t *testing.T) {
+	f := newFixture(t)
+	f.put("other")
+	f.must(f.RestoreExpired("a", 0, 41, consumequeue.Entry{Size: 1}))
+	f.restart(Plan{})
+	f.wantNumber("the next queue offset", f.log.NextQueueOffset("a", 0), 42)
+}
