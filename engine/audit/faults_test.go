@@ -91,6 +91,9 @@ func itemAt(n int) int64 {
 }
 
 func TestVerify_LocatesInjectedFaults(t *testing.T) {
+	if testing.Short() {
+		t.Skip("skipped with -short: it needs a store for each fault")
+	}
 	for _, c := range []struct {
 		name  string
 		plant func(p *planted) (file string, position int64)
@@ -250,6 +253,9 @@ func TestVerify_LocatesInjectedFaults(t *testing.T) {
 // Whichever bytes are corrupt, Verify must finish without an error and report faults only in files
 // of the store.
 func TestVerify_SurvivesRandomCorruption(t *testing.T) {
+	if testing.Short() {
+		t.Skip("skipped with -short: it copies and verifies many stores")
+	}
 	const seed = 7
 	random := rand.New(rand.NewPCG(seed, 0))
 	source := golden(t, "v4.9.4-clean")

@@ -165,6 +165,9 @@ func TestLoadTable_IgnoresUnrelatedFiles(t *testing.T) {
 
 // apache/rocketmq#472: with many queues, RocketMQ takes minutes to start and logs no progress.
 func TestLoadTable_LoadsManyQueues(t *testing.T) {
+	if testing.Short() {
+		t.Skip("skipped with -short: it creates hundreds of queues")
+	}
 	const topics, ids = 30, 10
 	bothWays(t, func(t *testing.T, clean bool) {
 		o, _ := onHeap(5)
@@ -397,6 +400,9 @@ func (d *slowDisk) Remove(path string) error {
 // Regression test: retrying a failed deletion removed the queues of a topic that had been created
 // again in the meantime.
 func TestFinishDeletions_KeepsARecreatedTopic(t *testing.T) {
+	if testing.Short() {
+		t.Skip("skipped with -short: it waits for a slow disk")
+	}
 	o, heap := onHeap(5)
 	disk := &slowDisk{Heap: heap}
 	o.Files.Disk = disk

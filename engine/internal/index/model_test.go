@@ -34,6 +34,9 @@ type model struct {
 var modelKeys = []string{"a", "b", "c", "Aa", "BB", "AaBB", "BBAa", "d", "e"}
 
 func TestSet_MatchesModel(t *testing.T) {
+	if testing.Short() {
+		t.Skip("skipped with -short: it creates many files")
+	}
 	// Each check creates many files, so run few by default. Use -rapid.checks for more.
 	if f := flag.Lookup("rapid.checks"); f.Value.String() == f.DefValue {
 		if err := flag.Set(f.Name, "20"); err != nil {
