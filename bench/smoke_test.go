@@ -14,6 +14,9 @@ import (
 )
 
 func TestBenchmarks_ReportPercentilesWriteLogsAndCleanUp(t *testing.T) {
+	if testing.Short() {
+		t.Skip("runs every benchmark; not with -short")
+	}
 	dir, logs := t.TempDir(), t.TempDir()
 	out, err := exec.Command(os.Args[0], "-test.run=^$", "-test.bench=.", "-test.benchtime=2x",
 		"-messages=100", "-dir", dir, "-hlog", logs).CombinedOutput()

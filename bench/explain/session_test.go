@@ -14,7 +14,7 @@ import (
 func TestSession_JoinsBothTracesOfASlowCall(t *testing.T) {
 	const half = 100 * time.Millisecond
 	if err := Check(); err != nil {
-		t.Skip(err)
+		t.Skipf("needs the privilege to trace: %v", err)
 	}
 	s, err := NewSession(t.TempDir())
 	if err != nil {

@@ -15,6 +15,7 @@ import (
 // The tasks of scripts/cluster/array.sh run at once, and must together produce one study with one
 // ladder, although their pilots differ. A task that is requeued must not repeat its runs.
 func TestCluster_TasksProduceOneStudy(t *testing.T) {
+	skipIfShort(t)
 	t.Parallel()
 	root := t.TempDir()
 	results := filepath.Join(root, "results")

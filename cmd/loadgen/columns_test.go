@@ -11,6 +11,7 @@ import (
 // Help, tables and prose fit into a terminal of 80 columns. Errors, progress lines and dumps are
 // not wrapped, so that they can be searched and copied.
 func TestOutput_Fits80Columns(t *testing.T) {
+	skipIfShort(t)
 	store := sampleStore(t)
 	t.Chdir(t.TempDir()) // so that result paths are relative
 	commands := [][]string{

@@ -24,7 +24,7 @@ import (
 func needTracer(t *testing.T) {
 	t.Helper()
 	if err := explain.Check(); err != nil {
-		t.Skip(err)
+		t.Skipf("needs the privilege to trace: %v", err)
 	}
 }
 
@@ -42,6 +42,7 @@ func stalledConfigs(t *testing.T, stdout string) (configs []string) {
 }
 
 func TestExplain_AnswersForTheOtherStoresIfOneCrashes(t *testing.T) {
+	skipIfShort(t)
 	needTracer(t)
 	t.Parallel()
 	crashing := targettest.Store{Fault: targettest.Crash, FaultAt: 1}
@@ -65,6 +66,7 @@ func TestExplain_AnswersForTheOtherStoresIfOneCrashes(t *testing.T) {
 
 // The result is a shard of a search for the highest rate, and is from another machine.
 func TestExplain_RepeatsTheRatesOfAResultOnceAndOnlyReadsIt(t *testing.T) {
+	skipIfShort(t)
 	needTracer(t)
 	t.Parallel()
 	out := t.TempDir()
@@ -97,6 +99,7 @@ func TestExplain_RepeatsTheRatesOfAResultOnceAndOnlyReadsIt(t *testing.T) {
 }
 
 func TestExplain_AnswersHoweverTheWatchEnds(t *testing.T) {
+	skipIfShort(t)
 	needTracer(t)
 	interrupted, cancel := context.WithCancel(t.Context())
 	cancel()

@@ -129,3 +129,10 @@ func readResult(t *testing.T, out string) *result.Result {
 	must(t, err)
 	return r
 }
+
+func skipIfShort(t *testing.T) {
+	t.Helper()
+	if testing.Short() {
+		t.Skip("runs whole commands for a second or more; not with -short")
+	}
+}

@@ -39,6 +39,7 @@ func readDocuments(t *testing.T) string {
 // and traces take minutes, so their command lines are only parsed. A command that needs the real
 // RocketMQ finds an outdated Java, and so ends after it has checked its arguments and planned its runs.
 func TestReadme_CommandsWork(t *testing.T) {
+	skipIfShort(t)
 	pattern := regexp.MustCompile(`(?m)^ *(?:\$ )?(?:go run \./cmd/)?loadgen( [^#\n]*|$)`)
 	commands := pattern.FindAllStringSubmatch(readDocuments(t), -1)
 	if len(commands) == 0 {

@@ -101,6 +101,7 @@ func (s *stuckStudy) wantNothingLeft(t *testing.T) *result.Result {
 }
 
 func TestStudy_KeepsItsRunsAndResumesAfterASignal(t *testing.T) {
+	skipIfShort(t)
 	t.Parallel()
 	// Under nohup, the child would inherit that SIGHUP is ignored. A handler is not inherited.
 	if signal.Ignored(syscall.SIGHUP) {
@@ -138,6 +139,7 @@ func TestStudy_KeepsItsRunsAndResumesAfterASignal(t *testing.T) {
 }
 
 func TestStudy_CleansUpAtTheNextStartAfterSIGKILL(t *testing.T) {
+	skipIfShort(t)
 	t.Parallel()
 	s := startStuckStudy(t)
 	second := process(t, "study", s.file, "--out", s.out, "--resume")

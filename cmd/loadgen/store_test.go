@@ -275,6 +275,7 @@ func TestStoreCommands_RejectAnOpenStore(t *testing.T) {
 // Regression test: the store commands opened a replicated store without the Replicated option, and
 // so dispatched unconfirmed messages.
 func TestStoreCommands_DoNotExposeUnconfirmedMessages(t *testing.T) {
+	skipIfShort(t)
 	for _, confirmed := range []int64{0, 3} {
 		for _, args := range [][]string{{"repair"}, {"delete-expired"}, {"delete-topic", "unknown"}} {
 			dir := t.TempDir()

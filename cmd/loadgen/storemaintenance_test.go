@@ -52,6 +52,7 @@ func changingCommands(dir string) [][]string {
 // removing a file solves the problem, the error includes its path, and the commands succeed once it
 // is removed.
 func TestStoreCommands_FailWithoutAChange(t *testing.T) {
+	skipIfShort(t)
 	for name, c := range map[string]struct {
 		fault  func(t *testing.T, dir string)
 		remove string
@@ -136,6 +137,7 @@ func TestStoreCommands_ChangeNothingWhenInterrupted(t *testing.T) {
 }
 
 func TestStoreCommands_DryRunPredictsTheResultAndChangesNothing(t *testing.T) {
+	skipIfShort(t)
 	dir := sampleStore(t)
 	for _, args := range changingCommands(dir) {
 		for _, name := range []string{"lock", "checkpoint", "index", "consumequeue/audits"} {

@@ -15,6 +15,7 @@ import (
 )
 
 func TestStudy_ContinuesAfterAStoreCrashes(t *testing.T) {
+	skipIfShort(t)
 	t.Parallel()
 	out := t.TempDir()
 	file := writeStudy(t, "blocks: 2", targettest.Store{}, targettest.Store{Fault: targettest.Crash, FaultAt: 5})
@@ -55,6 +56,7 @@ func TestStudy_ContinuesAfterAStoreCrashes(t *testing.T) {
 }
 
 func TestStudy_FlagsOverrideTheFile(t *testing.T) {
+	skipIfShort(t)
 	t.Parallel()
 	out := t.TempDir()
 	crashes := targettest.Store{Fault: targettest.Crash, FaultAt: 1}
@@ -89,6 +91,7 @@ func TestStudy_MeasuresTheOthersIfAStoreIsUnavailable(t *testing.T) {
 }
 
 func TestRun_PrintsItsStepsAsJSON(t *testing.T) {
+	skipIfShort(t)
 	t.Parallel()
 	root := t.TempDir()
 	out, dir := filepath.Join(root, "résultats [1] 結果"), filepath.Join(root, "disk * ü")
@@ -122,6 +125,7 @@ func TestRun_PrintsItsStepsAsJSON(t *testing.T) {
 
 // The test store freezes once, for half a second. The percentiles alone once hid that.
 func TestStudy_ShowsAFreezeOfTheStore(t *testing.T) {
+	skipIfShort(t)
 	t.Parallel()
 	out := t.TempDir()
 	file := writeStudy(t, "blocks: 1", targettest.Store{Fault: targettest.Pause, FaultAt: 600})

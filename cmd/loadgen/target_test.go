@@ -13,6 +13,7 @@ import (
 
 // The server at the address closes each connection, so a confirmed run ends at once.
 func TestRun_ContactsATargetOnlyAfterConfirmation(t *testing.T) {
+	skipIfShort(t)
 	t.Parallel()
 	for _, c := range []struct {
 		name, answer string

@@ -13,6 +13,7 @@ import (
 // A torture run without violations reports that in both output formats, and a second run resumes
 // after the last round. The test binary acts as the child process.
 func TestTorture_ReportsSuccessAndResumes(t *testing.T) {
+	skipIfShort(t)
 	t.Setenv(asProgram, "1")
 	t.Chdir(t.TempDir())
 	dir := "torture" // a relative path once made the power cuts panic
@@ -42,6 +43,7 @@ func TestTorture_ReportsSuccessAndResumes(t *testing.T) {
 
 // A violation makes the command fail, and the command line that it prints reproduces the round.
 func TestTorture_FailsAndPrintsHowToReproduce(t *testing.T) {
+	skipIfShort(t)
 	t.Setenv(asProgram, "1")
 	dir := filepath.Join(t.TempDir(), "torture")
 	c := console{stdin: strings.NewReader(""), stdout: &syncBuffer{}, stderr: &syncBuffer{}, statusEvery: time.Hour}

@@ -72,6 +72,9 @@ func tinyRun(t *testing.T) Options {
 }
 
 func TestRun_ReadsTheStoreBackAfterEachKill(t *testing.T) {
+	if testing.Short() {
+		t.Skip("kills and restarts a store under load; not with -short")
+	}
 	r, err := Run(t.Context(), tinyRun(t))
 	if err = errors.Join(err, r.failure, r.Text(io.Discard)); err != nil {
 		t.Fatal(err)
@@ -90,6 +93,9 @@ func TestRun_ReadsTheStoreBackAfterEachKill(t *testing.T) {
 }
 
 func TestRun_FailsIfMessagesAreLostAtTheLastKill(t *testing.T) {
+	if testing.Short() {
+		t.Skip("kills and restarts a store under load; not with -short")
+	}
 	for name, lose := range map[string]func(dir string) error{
 		"everything": os.RemoveAll,
 		"oldest files": func(dir string) error {

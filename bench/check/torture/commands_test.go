@@ -4,6 +4,7 @@ import "testing"
 
 // Nine rounds cover each of the three maintenance commands with each of the three kill modes.
 func TestCommands_LeaveOldOrNewStateWhenKilled(t *testing.T) {
+	skipIfShort(t)
 	r := torture(t, Options{Dir: scratch(t), Seed: 1, Rounds: 9, Commands: true})
 	mustPass(t, r)
 	if r.Kills["repair: killed during the directory swap"] == 0 {

@@ -82,6 +82,7 @@ func text(t *testing.T, r *Summary) string {
 // Twenty rounds cover every option set and every ending. The counters in the summary must show that
 // the run really exercised the store.
 func TestRun_FindsNoViolationInTwentyRounds(t *testing.T) {
+	skipIfShort(t)
 	t.Parallel()
 	const rounds = 20
 	r := torture(t, Options{Dir: scratch(t), Seed: 1, Rounds: rounds})
@@ -129,6 +130,7 @@ func TestRun_FindsNoViolationInTwentyRounds(t *testing.T) {
 // A round with an injected fault must report a violation, and the same round must pass without the
 // fault.
 func TestRun_DetectsInjectedFaults(t *testing.T) {
+	skipIfShort(t)
 	for _, c := range []struct {
 		fault Fault
 		// The rounds are sync-pwrite with a power failure, sync-msync-blocking with a kill, and
@@ -163,6 +165,7 @@ func TestRun_DetectsInjectedFaults(t *testing.T) {
 // With a limit on the commit log size, every destroy mode deletes the oldest files and nothing
 // else.
 func TestRun_RetentionDeletesOnlyOldestFiles(t *testing.T) {
+	skipIfShort(t)
 	t.Parallel()
 	r := torture(t, Options{Dir: scratch(t), Seed: 3, Rounds: 12, MaxLogBytes: 2 << 20})
 	mustPass(t, r)
@@ -174,6 +177,7 @@ func TestRun_RetentionDeletesOnlyOldestFiles(t *testing.T) {
 
 // An existing run can resume or repeat its last round. Any other start is rejected.
 func TestRun_ResumesOrRepeatsLastRound(t *testing.T) {
+	skipIfShort(t)
 	t.Parallel()
 	dir := scratch(t)
 	o := Options{Dir: dir, Seed: 3, Rounds: 2, Acks: 20}
@@ -235,5 +239,12 @@ func TestRun_StartsNoRoundAfterDuration(t *testing.T) {
 	mustPass(t, r)
 	if r.Rounds != 1 {
 		t.Errorf("ran %d rounds, want only the first", r.Rounds)
+	}
+}
+
+func skipIfShort(t *testing.T) {
+	t.Helper()
+	if testing.Short() {
+		t.Skip("runs rounds of the crash test; not with -short")
 	}
 }
