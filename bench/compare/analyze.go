@@ -15,45 +15,85 @@ import (
 // ErrNothing reports that the input holds no valid measurement.
 var ErrNothing = errors.New("nothing to compare")
 
-// Analyze evaluates the runs of a study, which need not be finished, and returns a table for each of
-// its disks. baseline names the configuration that the others are compared with; if it is empty,
+// Analyze evaluates the runs of a study, which need not be finished, and returns a table for each
+// of its disks. baseline names the configuration that the others are compared with; if it is empty,
 // that is the first. If no run is valid, the error wraps ErrNothing and gives the reason. The only
 // other error is an unknown baseline.
 func Analyze(r *result.Result, baseline string) (tables []*Table, err error) {
-	var names []string
-	for _, c := range r.Study.Configs {
-		names = append(names, c.Name)
-	}
-	if i := slices.Index(names, baseline); i >= 0 {
-		names = slices.Insert(slices.Delete(names, i, i+1), 0, baseline)
-	} else if baseline != "" {
-		return nil, fmt.Errorf("the baseline is %q, want one of %s", baseline, strings.Join(names, ", "))
+	names, err := baselineFirst(r.Study.Configs, baseline)
+	if err != nil {
+		return nil, err
 	}
 	runs := slices.Clone(r.Runs)
 	slices.SortStableFunc(runs, func(a, b *result.Run) int {
 		return cmp.Or(a.Block-b.Block, slices.Index(names, a.Config)-slices.Index(names, b.Config))
 	})
-	switch {
-	case len(runs) == 0:
-		return nil, fmt.Errorf("%w: no run has finished", ErrNothing)
-	case !slices.ContainsFunc(runs, (*result.Run).Valid):
-		return nil, fmt.Errorf("%w: no run is valid; the first, of %s, has the status %s: %s", ErrNothing, runs[0].Config, runs[0].Status, runs[0].Error)
+	if err := checkAnyValid(runs); err != nil {
+		return nil, err
 	}
 	// Distributions that were merged from only some of the runs would be misleading.
 	withoutLogs := slices.ContainsFunc(runs, logMissing)
-	for i := 0; withoutLogs && i < len(runs); i++ {
-		runs[i] = new(*runs[i])
-		runs[i].Intervals = nil
+	if withoutLogs {
+		runs = withoutIntervals(runs)
 	}
 	for i, d := range r.Study.Disks {
+		onDisk := filter(runs, func(run *result.Run) bool { return r.Study.DiskOf(run) == i })
 		t := &Table{Dirs: r.Dirs, Study: r.Study.On(d), Disk: d, WithoutLogs: withoutLogs}
-		t.evaluate(names, slices.DeleteFunc(slices.Clone(runs), func(run *result.Run) bool { return r.Study.DiskOf(run) != i }))
-		if len(tables) > 0 && t.Searched() {
+		t.evaluate(names, onDisk)
+		if i > 0 && t.Searched() {
 			t.compareDisks(tables[0])
 		}
 		tables = append(tables, t)
 	}
 	return tables, nil
+}
+
+// baselineFirst returns the names of the configurations, with the baseline moved to the front.
+func baselineFirst(configs []result.Config, baseline string) (names []string, err error) {
+	for _, c := range configs {
+		names = append(names, c.Name)
+	}
+	if baseline == "" {
+		return names, nil
+	}
+	i := slices.Index(names, baseline)
+	if i < 0 {
+		return nil, fmt.Errorf("the baseline is %q, want one of %s", baseline, strings.Join(names, ", "))
+	}
+	return slices.Concat([]string{baseline}, names[:i], names[i+1:]), nil
+}
+
+// checkAnyValid returns an error that wraps ErrNothing unless a run is valid.
+func checkAnyValid(runs []*result.Run) error {
+	if len(runs) == 0 {
+		return fmt.Errorf("%w: no run has finished", ErrNothing)
+	}
+	if slices.ContainsFunc(runs, (*result.Run).Valid) {
+		return nil
+	}
+	first := runs[0]
+	return fmt.Errorf("%w: no run is valid; the first, of %s, has the status %s: %s",
+		ErrNothing, first.Config, first.Status, first.Error)
+}
+
+// withoutIntervals returns copies of the runs that have only the summaries of their steps.
+func withoutIntervals(runs []*result.Run) (copies []*result.Run) {
+	for _, run := range runs {
+		summary := *run
+		summary.Intervals = nil
+		copies = append(copies, &summary)
+	}
+	return copies
+}
+
+// filter returns a new slice with the values that are wanted.
+func filter[T any](values []T, wanted func(T) bool) (kept []T) {
+	for _, v := range values {
+		if wanted(v) {
+			kept = append(kept, v)
+		}
+	}
+	return kept
 }
 
 // evaluate fills in t from the runs on its disk, with one row for each of the configurations.
@@ -66,52 +106,81 @@ func (t *Table) evaluate(configs []string, runs []*result.Run) {
 			t.Rows = append(t.Rows, t.newRow(name, runs))
 		}
 	}
-	var sides []Side
 	for i := range t.Rows {
-		row := &t.Rows[i]
-		if len(row.Runs) > 0 && t.techniqueOf(row.Config) == nil {
-			sides = append(sides, row.side())
-		}
-		if i > 0 && t.Searched() && t.techniqueOf(row.Config) == nil {
+		if t.comparesRateOf(i) {
+			row := &t.Rows[i]
 			row.Ratio, row.Verdict = row.compareRates(&t.Rows[0])
 		}
 	}
-	switch techniques := slices.ContainsFunc(t.Study.Configs, func(c result.Config) bool { return c.Technique != nil }); {
-	case t.Disk.Condition.Name != "" && len(sides) > 1:
-		for _, other := range sides[:len(sides)-1] {
-			t.addLatencies(nil, []Side{other, sides[len(sides)-1]})
-		}
-	case !techniques || len(sides) > 1:
-		t.addLatencies(nil, sides)
-	}
+	t.compareConfigs()
 	t.addTechniques()
 	t.addNotes(runs)
+}
+
+// comparesRateOf reports whether the highest rate in a row is compared with that of the baseline.
+func (t *Table) comparesRateOf(row int) bool {
+	return row > 0 && t.Searched() && t.config(t.Rows[row].Config).Technique == nil
+}
+
+// config returns the configuration with a name, which must exist.
+func (t *Table) config(name string) result.Config { return t.Study.Configs[t.Study.ConfigIndex(name)] }
+
+// compareConfigs compares the latencies of the configurations that declare no technique. In a
+// condition, the last of them is compared with each of the others.
+func (t *Table) compareConfigs() {
+	var sides []Side
+	for _, row := range t.Rows {
+		if len(row.Runs) > 0 && t.config(row.Config).Technique == nil {
+			sides = append(sides, row.side())
+		}
+	}
+	hasTechniques := slices.ContainsFunc(t.Study.Configs, func(c result.Config) bool { return c.Technique != nil })
+	switch {
+	case len(sides) > 1 && t.Disk.Condition.Name != "":
+		last := len(sides) - 1
+		for _, other := range sides[:last] {
+			t.addLatencies(nil, []Side{other, sides[last]})
+		}
+	case len(sides) > 1 || !hasTechniques:
+		t.addLatencies(nil, sides)
+	}
 }
 
 // addLatencies compares sides in the latencies of the study, and in that which a technique should
 // help, unless that is nil. It does nothing if no side has a valid run.
 func (t *Table) addLatencies(technique *result.Technique, sides []Side) {
-	subject, further := "", t.Study.Latencies
-	if technique != nil {
-		subject, further = technique.Name, append([]result.Metric{technique.Helps}, further...)
-	}
 	load, ok := commonLoad(sides)
 	if !ok {
 		return
 	}
-	c := compareLatencies(sides, load, true, statisticsWith(further...), Operations)
 	var runs []*result.Run
 	for _, s := range sides {
 		runs = append(runs, s.runs...)
 	}
-	c.Subject, c.Technique = subject, technique
-	c.Workload, c.Disk, c.MemoryBytes = t.Study.Workload, t.Disk, memoryLimit(runs)
+	c := &Comparison{
+		Technique:   technique,
+		Load:        load,
+		Workload:    t.Study.Workload,
+		Disk:        t.Disk,
+		MemoryBytes: memoryLimit(runs),
+		Paired:      true,
+	}
+	further := t.Study.Latencies
+	if technique != nil {
+		c.Subject = technique.Name
+		further = append([]result.Metric{technique.Helps}, further...)
+	}
+	c.evaluate(sides, statisticsWith(further...), Operations)
 	t.Latencies = append(t.Latencies, c)
 }
 
 // memoryLimit returns the lowest limit of runs, which must not be empty.
 func memoryLimit(runs []*result.Run) int64 {
-	return slices.MinFunc(runs, func(a, b *result.Run) int { return cmp.Compare(a.MemoryLimitBytes, b.MemoryLimitBytes) }).MemoryLimitBytes
+	lowest := runs[0].MemoryLimitBytes
+	for _, run := range runs {
+		lowest = min(lowest, run.MemoryLimitBytes)
+	}
+	return lowest
 }
 
 // compareDisks compares each configuration with itself on another disk.
@@ -130,14 +199,13 @@ func (t *Table) listRuns(runs []*result.Run) {
 			t.Failures = append(t.Failures, Failure{run.Config, run.Block, run.Status, run.Error, run.Valid()})
 		}
 		if run.Status != result.Interrupted {
-			if finished[run.Block]++; finished[run.Block] == len(t.Study.Configs) {
+			finished[run.Block]++
+			if finished[run.Block] == len(t.Study.Configs) {
 				t.Blocks++
 			}
 		}
 		for _, note := range run.Notes {
-			if note = run.Config + ": " + note; !slices.Contains(t.RunNotes, note) {
-				t.RunNotes = append(t.RunNotes, note)
-			}
+			t.RunNotes = result.AppendNew(t.RunNotes, run.Config+": "+note)
 		}
 	}
 }
@@ -151,24 +219,27 @@ func (t *Table) newRow(config string, all []*result.Run) Row {
 		if run.Config != config || !run.Valid() {
 			continue
 		}
+		row.Store = run.Store
 		var k knee
-		if row.Store = run.Store; t.Searched() {
+		if t.Searched() {
 			k = findKnee(t.Disk.Model, run)
 		}
 		row.Runs = append(row.Runs, RunRate{Block: run.Block, Highest: k.rate, Run: run, span: k.span})
-		rates, knees = append(rates, k.rate), append(knees, k)
+		rates = append(rates, k.rate)
+		knees = append(knees, k)
 	}
 	for i, load := range t.Disk.Steps {
 		row.Steps = append(row.Steps, row.mergeStep(i, load))
 	}
 	if len(row.Runs) > 0 && t.Searched() {
-		row.Highest, row.Limit = medianRate(rates), majorityLimit(knees)
+		row.Highest = medianRate(rates)
+		row.Limit = majorityLimit(knees)
 	}
 	return row
 }
 
-// merge returns the distributions of those metrics that have values in a step.
-func (r *Row) merge(step int) map[result.Metric]Latency {
+// mergeLatencies returns the distributions of those metrics that have values in a step.
+func (r *Row) mergeLatencies(step int) map[result.Metric]Latency {
 	merged := map[result.Metric]Latency{}
 	for _, m := range result.Metrics {
 		var runs []*hist.Dist
@@ -195,7 +266,8 @@ func newLatency(runs []*hist.Dist) (l Latency) {
 		if sum.Count() == 0 {
 			l.LowestP99 = p99
 		}
-		l.LowestP99, l.HighestP99 = min(l.LowestP99, p99), max(l.HighestP99, p99)
+		l.LowestP99 = min(l.LowestP99, p99)
+		l.HighestP99 = max(l.HighestP99, p99)
 		sum.Add(d)
 	}
 	l.Values = sum.Clone()
@@ -203,6 +275,7 @@ func newLatency(runs []*hist.Dist) (l Latency) {
 	return l
 }
 
+// mergeStep combines the runs that reached the step with the given index.
 func (r *Row) mergeStep(index int, load result.Load) Step {
 	merged := Step{Load: load}
 	var steps []*result.Step
@@ -212,7 +285,9 @@ func (r *Row) mergeStep(index int, load result.Load) Step {
 			continue
 		}
 		s := &run.Run.Steps[index]
-		steps, achieved, catchUp = append(steps, s), append(achieved, s.Achieved), append(catchUp, s.CatchUpAchieved)
+		steps = append(steps, s)
+		achieved = append(achieved, s.Achieved)
+		catchUp = append(catchUp, s.CatchUpAchieved)
 		merged.Missed = append(merged.Missed, s.Missed...)
 		merged.FailedPuts += s.FailedPuts
 		merged.Rejections.Merge(s.Rejections)
@@ -220,27 +295,31 @@ func (r *Row) mergeStep(index int, load result.Load) Step {
 			merged.Met++
 		}
 	}
-	if merged.Reached = len(steps); merged.Reached == 0 {
+	merged.Reached = len(steps)
+	if merged.Reached == 0 {
 		return merged
 	}
 	merged.Missed = byFrequency(merged.Missed)
-	merged.Achieved, merged.CatchUpAchieved = stat.Median(achieved), stat.Median(catchUp)
-	merged.Latency = r.merge(index)
+	merged.Achieved = stat.Median(achieved)
+	merged.CatchUpAchieved = stat.Median(catchUp)
+	merged.Latency = r.mergeLatencies(index)
 	merged.Cost = costOf(steps...)
 	return merged
 }
 
-// compareRates divides the highest rate of r by that of another row. The results are nil and empty if
-// no block has both. If either held no rate there is only a verdict, because the ratio would just tell
-// how far that search had descended.
+// compareRates divides the highest rate of r by that of another row. The results are nil and empty
+// if no block has both. If either held no rate there is only a verdict, because the ratio would
+// just tell how far that search had descended.
 func (r *Row) compareRates(other *Row) (*Ratio, Verdict) {
-	var as, bs []span
+	var others, own []span
 	for _, run := range r.Runs {
-		if i := slices.IndexFunc(other.Runs, func(o RunRate) bool { return o.Block == run.Block }); i >= 0 {
-			as, bs = append(as, other.Runs[i].span), append(bs, run.span)
+		i := slices.IndexFunc(other.Runs, func(o RunRate) bool { return o.Block == run.Block })
+		if i >= 0 {
+			others = append(others, other.Runs[i].span)
+			own = append(own, run.span)
 		}
 	}
-	ratio := pairedRatio(as, bs)
+	ratio := pairedRatio(others, own)
 	if ratio == nil {
 		return nil, ""
 	}
@@ -254,39 +333,55 @@ func (r *Row) compareRates(other *Row) (*Ratio, Verdict) {
 	return ratio, verdict
 }
 
-// busyNote says if other work disturbed more than a single one of several runs, or returns "".
-func busyNote(runs []*result.Run) string {
-	busy := len(slices.DeleteFunc(slices.Clone(runs), func(run *result.Run) bool { return !run.Busy }))
-	if busy == 0 || busy == 1 && len(runs) >= stat.MinRuns {
-		return ""
-	}
-	return fmt.Sprintf("The machine was busy with other work in %d of %d runs; repeat them when it is idle.", busy, len(runs))
-}
-
+// addNotes collects what a reader of the table must know.
 func (t *Table) addNotes(runs []*result.Run) {
 	t.Notes = slices.Clone(t.Study.Notes)
 	if t.Blocks < t.Study.Blocks {
-		t.Notes = append(t.Notes, fmt.Sprintf("Only %d of the study's %d blocks are complete.", t.Blocks, t.Study.Blocks))
+		t.note("Only %d of the study's %d blocks are complete.", t.Blocks, t.Study.Blocks)
 	}
-	if tried, used := t.Study.TryRate, t.Disk.Steps[0].Offered; used < tried {
-		t.Notes = append(t.Notes, fmt.Sprintf("The load was lowered to %.0f appends/s. In a trial at %.0f, a configuration "+
+	if offered := t.Disk.Steps[0].Offered; offered < t.Study.TryRate {
+		t.note("The load was lowered to %.0f appends/s. In a trial at %.0f, a configuration "+
 			"fell behind or missed the objective (append p99 of %v, end-to-end p99 of %v).",
-			used, tried, t.Study.Objective.Put, t.Study.Objective.EndToEnd))
+			offered, t.Study.TryRate, t.Study.Objective.Put, t.Study.Objective.EndToEnd)
 	}
 	if note := busyNote(runs); note != "" {
-		t.Notes = append(t.Notes, note)
+		t.note("%s", note)
 	}
-	for _, row := range t.Rows {
-		switch {
-		case !t.Searched() || len(row.Runs) == 0 || row.Store.ReportsBacklog:
-		case row.Store.Remote:
-			t.Notes = append(t.Notes, fmt.Sprintf("The backlog of %s cannot be observed, so it may have grown while the rate was held.", row.Config))
-		default:
-			t.Notes = append(t.Notes, fmt.Sprintf("%s does not report its unflushed bytes, so they may have grown while the rate was held.", row.Config))
-		}
+	if t.Searched() {
+		t.noteUnknownBacklogs()
 	}
 	if t.WithoutLogs {
-		t.Notes = append(t.Notes, "Distributions are not shown, because latency.hlog is missing in some runs.")
+		t.note("Distributions are not shown, because latency.hlog is missing in some runs.")
 	}
 	t.noteLateEmulator()
+}
+
+func (t *Table) note(format string, args ...any) {
+	t.Notes = append(t.Notes, fmt.Sprintf(format, args...))
+}
+
+// busyNote says how many runs were disturbed by other work, or returns "" if that is negligible.
+func busyNote(runs []*result.Run) string {
+	busy := len(filter(runs, func(run *result.Run) bool { return run.Busy }))
+	oneOfMany := busy == 1 && len(runs) >= stat.MinRuns
+	if busy == 0 || oneOfMany {
+		return ""
+	}
+	return fmt.Sprintf("The machine was busy with other work in %d of %d runs; repeat them when it is idle.",
+		busy, len(runs))
+}
+
+// noteUnknownBacklogs lists the stores that may have held a rate only by falling behind.
+func (t *Table) noteUnknownBacklogs() {
+	for _, row := range t.Rows {
+		if len(row.Runs) == 0 || row.Store.ReportsBacklog {
+			continue
+		}
+		name := row.Config
+		if row.Store.Remote {
+			t.note("The backlog of %s cannot be observed, so it may have grown while the rate was held.", name)
+		} else {
+			t.note("%s does not report its unflushed bytes, so they may have grown while the rate was held.", name)
+		}
+	}
 }

@@ -70,13 +70,15 @@ func TestAnalyze_GivesOnlyAVerdictIfAStoreHeldNoRate(t *testing.T) {
 		"the other":    {searching(100, 0), "b", Worse},
 		"both":         {searching(0, 100), "a", Inconclusive},
 	} {
-		if got := analyze(t, repeated(6, searching(0, 50), c.b), c.baseline).Rows[1]; got.Ratio != nil || got.Verdict != c.want {
+		got := analyze(t, repeated(6, searching(0, 50), c.b), c.baseline).Rows[1]
+		if got.Ratio != nil || got.Verdict != c.want {
 			t.Errorf("%s: got %+v, %s; want no ratio, %s", name, got.Ratio, got.Verdict, c.want)
 		}
 	}
 }
 
-// The capacity of a simulated store varies by 8 % between runs, and the search ends up to 10 % below.
+// The capacity of a simulated store varies by 8 % between runs, and the search ends up to 10 %
+// below.
 func TestVerdict_FindsOnlyRealDifferences(t *testing.T) {
 	const studies, blocks = 500, 6
 	random := rand.New(rand.NewPCG(1, 2))
@@ -105,15 +107,22 @@ func TestVerdict_FindsOnlyRealDifferences(t *testing.T) {
 }
 
 func TestAnalyze_ComparesLatenciesAtASustainedStep(t *testing.T) {
-	r := repeated(6, []result.Step{good(100), good(200), good(400), bad(800)}, []result.Step{good(100), step(200, 1, 5*ms), bad(400)})
+	r := repeated(6,
+		[]result.Step{good(100), good(200), good(400), bad(800)},
+		[]result.Step{good(100), step(200, 1, 5*ms), bad(400)})
 	r.Runs[1] = newRun("b", 1, good(100), step(200, 1, 10*ms), bad(400))
 	table := analyze(t, r, "")
 	c := table.Latencies[0]
 	if c.Load.Offered != 200 || c.Sides[1].Met != 6 || table.Blocks != 6 || len(table.Notes) > 0 {
-		t.Fatalf("got %v/s, %d runs within the objective, %d blocks, notes %q", c.Load.Offered, c.Sides[1].Met, table.Blocks, table.Notes)
+		t.Fatalf("got %v/s, %d runs within the objective, %d blocks, notes %q",
+			c.Load.Offered, c.Sides[1].Met, table.Blocks, table.Notes)
 	}
-	if put := c.Rows[0].Cells[1]; put.Value != 5*ms || put.Count != 6000 || put.Verdict != Better || math.Abs(put.Ratio.Value-0.2) > 1e-9 || math.Abs(put.Ratio.High-0.4) > 1e-9 {
-		t.Errorf("got the put latency %+v with the ratio %+v, want the median of the runs, and 0.2 up to 0.4", put, put.Ratio)
+	put := c.Rows[0].Cells[1]
+	wrongValue := put.Value != 5*ms || put.Count != 6000
+	wrongRatio := math.Abs(put.Ratio.Value-0.2) > 1e-9 || math.Abs(put.Ratio.High-0.4) > 1e-9
+	if wrongValue || wrongRatio || put.Verdict != Better {
+		t.Errorf("got the put latency %+v with the ratio %+v, want the median of the runs, and 0.2 up to 0.4",
+			put, put.Ratio)
 	}
 	if destroy := c.Rows[4].Cells[1]; destroy.Count != 6 || destroy.Value != 5*ms || destroy.Verdict != Better {
 		t.Errorf("got the destroy latency %+v, want that of this step alone, and a verdict", destroy)
@@ -124,7 +133,8 @@ func TestAnalyze_ComparesLatenciesAtASustainedStep(t *testing.T) {
 
 	c = analyze(t, repeated(1, []result.Step{good(200), good(100)}, []result.Step{bad(200), bad(100)}), "").Latencies[0]
 	if c.Load.Offered != 100 || c.Sides[1].Met != 0 {
-		t.Errorf("got %v/s, %d runs within the objective; want the lowest rate, not sustained", c.Load.Offered, c.Sides[1].Met)
+		t.Errorf("got %v/s, %d runs within the objective; want the lowest rate, not sustained",
+			c.Load.Offered, c.Sides[1].Met)
 	}
 }
 
@@ -145,8 +155,10 @@ func TestAnalyze_ReportsABusyOrStalledMachine(t *testing.T) {
 	r := repeated(9, []result.Step{step(100, 1, 8*ms, late)}, []result.Step{step(100, 1, 12*ms, late)})
 	r.Runs[0].Busy = true
 	table := analyze(t, r, "")
-	if put := table.Latencies[0].Rows[0].Cells; put[0].Lateness != 5*ms || put[1].Lateness != 0 || len(table.Notes) > 0 {
-		t.Errorf("got %+v and the notes %q, want lateness only where it is over half, and no note for one run", put, table.Notes)
+	put := table.Latencies[0].Rows[0].Cells
+	if put[0].Lateness != 5*ms || put[1].Lateness != 0 || len(table.Notes) > 0 {
+		t.Errorf("got %+v and the notes %q, want lateness only where it is over half, and no note for one run",
+			put, table.Notes)
 	}
 	r.Runs[1].Busy = true
 	if notes := analyze(t, r, "").Notes; len(notes) != 1 {
@@ -173,7 +185,8 @@ func TestAnalyze_ListsFailedRuns(t *testing.T) {
 		r.Runs[i].Status = result.Crashed
 	}
 	if table = analyze(t, r, ""); table.Rows[1].Ratio != nil || table.Latencies[0].Sides[0].Met == 0 {
-		t.Errorf("without a baseline, got the ratio %+v and %d runs within the objective", table.Rows[1].Ratio, table.Latencies[0].Sides[0].Met)
+		t.Errorf("without a baseline, got the ratio %+v and %d runs within the objective",
+			table.Rows[1].Ratio, table.Latencies[0].Sides[0].Met)
 	}
 	r.Runs = r.Runs[:2]
 	if _, err := Analyze(r, ""); !errors.Is(err, ErrNothing) {
@@ -194,6 +207,7 @@ func TestAnalyze_KeepsHoldsApartFromTheLadder(t *testing.T) {
 	r.Study.Disks[0].Steps = append(r.Study.Disks[0].Steps, result.Load{Offered: 2000})
 	table := analyze(t, r, "")
 	if at, last := table.Latencies[0].Load.Offered, table.Rows[0].Steps[2]; at != 10 || last.Reached != 0 {
-		t.Errorf("got latencies at %v/s and the last step %+v; want the step below the failed hold, and no run", at, last)
+		t.Errorf("got latencies at %v/s and the last step %+v; want the step below the failed hold, and no run",
+			at, last)
 	}
 }

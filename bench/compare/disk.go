@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"fmt"
 	"math"
-	"slices"
 	"strings"
 
 	"commitlab/bench/result"
@@ -13,8 +12,8 @@ import (
 // blockBytes is the unit in which a disk is read.
 const blockBytes = 4 << 10
 
-// diskLimit returns the highest append rate that a disk allows; see Table.DiskLimit. The catch-up rate
-// is the highest of the steps.
+// diskLimit returns the highest append rate that a disk allows; see Table.DiskLimit. The catch-up
+// rate is the highest of the steps.
 //
 // Each message is written once, in the largest requests. The lagging groups read their records, and
 // the gaps between them up to the length that allows the highest rate. The extremes of that are one
@@ -28,12 +27,13 @@ func diskLimit(d result.Disk, w result.Workload) (limit float64) {
 		catchUp = max(catchUp, s.CatchUpOffered)
 	}
 	write := sequential(*d.Model, w.MessageBytes)
-	for gap := 0.0; gap < 1e6; gap += 1 + math.Floor(gap/8) {
+	const longestGap = 1e6 // records; each trial is about an eighth longer than the one before
+	for gap := 0.0; gap < longestGap; gap += 1 + math.Floor(gap/8) {
 		var read diskTime // for all groups together, per byte of bodies that each reads
 		for _, share := range w.LaggingShares {
 			read = read.plus(scattered(*d.Model, w.RecordBytes, share, gap), 1/w.BodyBytes)
 		}
-		limit = max(limit, write.fitsBeside(read, catchUp))
+		limit = max(limit, write.fitsAlongside(read, catchUp))
 	}
 	return limit
 }
@@ -53,8 +53,8 @@ func sequential(m result.DiskModel, bytes float64) diskTime {
 	return diskTime{bytes / result.RequestBytes * requestTime(m), bytes / m.BytesPerSecond}
 }
 
-// scattered returns the mean cost of a record for a reader that wants a random share of all records,
-// and continues a request past fewer than gap unwanted ones.
+// scattered returns the mean cost of a record for a reader that wants a random share of all
+// records, and continues a request past fewer than gap unwanted ones.
 func scattered(m result.DiskModel, recordBytes, share, gap float64) diskTime {
 	// The number of unwanted records before a wanted one has a geometric distribution. If it is at
 	// least gap, a new request starts, and those records are skipped.
@@ -70,16 +70,18 @@ func (t diskTime) plus(other diskTime, n float64) diskTime {
 	return diskTime{t.requests + n*other.requests, t.transfer + n*other.transfer}
 }
 
-// fitsBeside returns how often t fits into a second in which other is done n times. It is negative
-// if that alone is too much.
-func (t diskTime) fitsBeside(other diskTime, n float64) float64 {
+// fitsAlongside returns how often t fits into a second in which other is done n times. It is
+// negative if that alone is too much.
+func (t diskTime) fitsAlongside(other diskTime, n float64) float64 {
 	return min((1-n*other.requests)/t.requests, (1-n*other.transfer)/t.transfer)
 }
 
 // scarcest returns the budget of an emulated disk that was used most. Seeks count as requests.
 func scarcest(m result.DiskModel, u result.DiskUsage) Resource {
 	transfer := float64(u.Bytes) / m.BytesPerSecond
-	if float64(u.Requests)*requestTime(m) > transfer || m.Seek > 0 && transfer < u.Occupied.Seconds()/2 {
+	requests := float64(u.Requests) * requestTime(m)
+	mostlySeeking := m.Seek > 0 && transfer < u.Occupied.Seconds()/2
+	if requests > transfer || mostlySeeking {
 		return DiskRequests
 	}
 	return DiskThroughput
@@ -89,23 +91,27 @@ func scarcest(m result.DiskModel, u result.DiskUsage) Resource {
 // With CPU time to spare, it stays below 0.15; at 0.4, fio measured a sixth fewer IOPS.
 const mostLate = 0.3
 
-// noteLateEmulator names the configurations with runs in which the emulator did not keep up, in
-// the steps on either side of the highest rate, or else in the last step.
+// noteLateEmulator lists the configurations with runs in which the emulator did not keep up.
 func (t *Table) noteLateEmulator() {
-	late := func(s *result.Step) bool {
-		return s != nil && float64(s.Usage.Emulated.Late) > mostLate*float64(s.Usage.Emulated.Modelled)
-	}
 	var affected []string
 	for _, row := range t.Rows {
-		onTime := slices.DeleteFunc(slices.Clone(row.Runs), func(r RunRate) bool {
-			held, failed := result.Bracket(r.Run.Steps)
-			return late(held) || late(cmp.Or(failed, &r.Run.Steps[len(r.Run.Steps)-1]))
-		})
-		if n := len(row.Runs) - len(onTime); n > 0 {
-			affected = append(affected, fmt.Sprintf("%s %d of %d", row.Config, n, len(row.Runs)))
+		late := filter(row.Runs, emulatorWasLate)
+		if len(late) > 0 {
+			affected = append(affected, fmt.Sprintf("%s %d of %d", row.Config, len(late), len(row.Runs)))
 		}
 	}
 	if len(affected) > 0 {
-		t.Notes = append(t.Notes, fmt.Sprintf("The emulator of %s did not keep up in some runs (%s), so the disk was slower than its model.", t.Disk, strings.Join(affected, ", ")))
+		t.note("The emulator of %s did not keep up in some runs (%s), so the disk was slower than its model.",
+			t.Disk, strings.Join(affected, ", "))
 	}
+}
+
+// emulatorWasLate checks the steps on either side of a run's highest rate, or else its last step.
+func emulatorWasLate(r RunRate) bool {
+	late := func(s *result.Step) bool {
+		return s != nil && float64(s.Usage.Emulated.Late) > mostLate*float64(s.Usage.Emulated.Modelled)
+	}
+	held, failed := result.Bracket(r.Run.Steps)
+	last := &r.Run.Steps[len(r.Run.Steps)-1]
+	return late(held) || late(cmp.Or(failed, last))
 }

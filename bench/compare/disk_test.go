@@ -30,7 +30,12 @@ func TestDiskLimit_TakesTheCheapestWayToCatchUp(t *testing.T) {
 		"seeks favor the pass": {spinning, 1000, 0.25, 10e6, 60e3},
 	} {
 		d := result.Disk{Model: &c.model, Steps: []result.Load{{CatchUpOffered: c.catchUp}}}
-		w := result.Workload{BodyBytes: c.bytes, RecordBytes: c.bytes, MessageBytes: c.bytes, LaggingShares: []float64{c.share}}
+		w := result.Workload{
+			BodyBytes:     c.bytes,
+			RecordBytes:   c.bytes,
+			MessageBytes:  c.bytes,
+			LaggingShares: []float64{c.share},
+		}
 		if got := diskLimit(d, w); !(math.Abs(got-c.want) <= 0.03*c.want) {
 			t.Errorf("%s: got %v, want %v", name, got, c.want)
 		}
@@ -52,7 +57,8 @@ func TestScattered_AgreesWithASimulatedReader(t *testing.T) {
 			requests, bytes = requests+1, bytes+blockBytes
 		}
 	}
-	got, want := scattered(volume, recordBytes, share, gap), diskTime{requests / wanted / volume.IOPS, bytes / wanted / volume.BytesPerSecond}
+	got := scattered(volume, recordBytes, share, gap)
+	want := diskTime{requests / wanted / volume.IOPS, bytes / wanted / volume.BytesPerSecond}
 	if math.Abs(got.requests/want.requests-1) > 0.02 || math.Abs(got.transfer/want.transfer-1) > 0.02 {
 		t.Errorf("got %+v, want %+v", got, want)
 	}
@@ -82,7 +88,8 @@ func TestLimit_OfAnEmulatedDiskIsItsScarcestBudget(t *testing.T) {
 func TestAnalyze_ComparesDisksAndNamesALateEmulator(t *testing.T) {
 	r := repeated(6, searching(100, 110), searching(100, 110))
 	r.Study.Workload.MessageBytes = 1000
-	r.Study.Disks = append(r.Study.Disks, result.Disk{Name: "slow", Model: &volume, Steps: []result.Load{{Offered: 10}, {Offered: 1000}}})
+	slow := result.Disk{Name: "slow", Model: &volume, Steps: []result.Load{{Offered: 10}, {Offered: 1000}}}
+	r.Study.Disks = append(r.Study.Disks, slow)
 	for block := 1; block <= 6; block++ {
 		run := newRun("a", block, searching(50, 55)...)
 		run.Disk = "slow"
@@ -92,7 +99,8 @@ func TestAnalyze_ComparesDisksAndNamesALateEmulator(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if a := tables[1].Rows[0]; math.Abs(a.DiskRatio.Value-0.5) > 0.01 || a.DiskVerdict != Worse || tables[1].Rows[1].DiskRatio != nil {
+	a := tables[1].Rows[0]
+	if math.Abs(a.DiskRatio.Value-0.5) > 0.01 || a.DiskVerdict != Worse || tables[1].Rows[1].DiskRatio != nil {
 		t.Errorf("got %+v and %q, want 0.5 and worse, and no ratio without runs", a.DiskRatio, a.DiskVerdict)
 	}
 	r.Runs[len(r.Runs)-1].Steps[3].Usage.Emulated = result.DiskUsage{Modelled: ms, Late: ms}

@@ -2,14 +2,15 @@
 // that every report shows.
 //
 // Latencies are compared under one load, in the fixed rows of [Statistics]. A study with holds
-// also has the highest [Rate] that each run held within the objective. Two configurations are compared
-// by the ratios of their values within each block, with the median and the interval of the sign test.
-// A rate that is only a bound takes part as the range that it allows, so a conclusion holds for every
-// value in that range.
+// also has the highest [Rate] that each run held within the objective. Two configurations are
+// compared by the ratios of their values within each block, with the median and the interval of the
+// sign test. A rate that is only a bound takes part as the range that it allows, so a conclusion
+// holds for every value in that range.
 //
 // One rule gives every [Verdict]. A configuration is better or worse if the 95 % interval excludes
 // 1 and the estimate differs from 1 by more than 5 %. It is the same if the interval lies within
 // ±10 %. Otherwise the result is inconclusive. Fewer than six blocks give no verdict.
 //
-// [Compare] applies the same comparison to separate results, and to the HdrHistogram logs of any tool.
+// [Compare] applies the same comparison to separate results, and to the HdrHistogram logs of any
+// tool.
 package compare

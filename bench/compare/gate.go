@@ -53,8 +53,8 @@ func (g Gate) Study(tables []*Table) *Findings {
 			name := row.Config + t.Disk.Suffix()
 			switch {
 			case len(row.Runs) == 0:
-				f.cannotTell(name, "no valid run")
-			case i > 0 && t.Searched() && t.techniqueOf(row.Config) == nil:
+				f.addUndecided(name, "no valid run")
+			case t.comparesRateOf(i):
 				f.checkRate(name+", highest rate", row)
 			}
 		}
@@ -82,8 +82,9 @@ func hasHolds(run *result.Run) bool {
 // failedRuns describes the runs that ended early, except those that a search overloaded on purpose.
 func (t *Table) failedRuns() (lines []string) {
 	for _, run := range t.Failures {
-		overloaded := run.Valid && (run.Status == result.OutOfMemory || run.Status == result.Hung)
-		if !overloaded || !t.Searched() {
+		overloaded := run.Status == result.OutOfMemory || run.Status == result.Hung
+		expected := overloaded && run.Valid && t.Searched()
+		if !expected {
 			lines = result.AppendNew(lines, fmt.Sprintf("%s: a run has the status %s", run.Config, run.Status))
 		}
 	}
@@ -116,13 +117,13 @@ func (f *Findings) Err() error {
 	return nil
 }
 
-func (f *Findings) cannotTell(name, reason string) {
+func (f *Findings) addUndecided(name, reason string) {
 	f.undecided = result.AppendNew(f.undecided, name+": "+reason)
 }
 
 func (f *Findings) exceeds(factor float64) bool { return factor > 1+f.gate.Percent/100 }
 
-// label tells a side from those of other comparisons.
+// label distinguishes a side from those of other comparisons.
 func (c *Comparison) label(side Side) string {
 	return strings.TrimSpace(side.Name+" "+c.Subject) + c.Disk.Suffix()
 }
@@ -132,7 +133,7 @@ func (f *Findings) checkLatencies(c *Comparison) {
 	for i := 1; i < len(c.Sides); i++ {
 		side := c.Sides[i]
 		if slices.ContainsFunc(side.runs, rejected) {
-			f.cannotTell(c.label(side), "appends failed, so it did less work")
+			f.addUndecided(c.label(side), "appends failed, so it did less work")
 		}
 		for _, row := range c.Rows {
 			if row.getsVerdict() {
@@ -143,14 +144,14 @@ func (f *Findings) checkLatencies(c *Comparison) {
 	}
 }
 
-// checkHigherLoads finds a side that gave way much earlier than the baseline. The latencies do not
-// show that, because they are compared at a load that all sustained.
+// checkHigherLoads finds a side that failed at a much lower rate than the baseline. The latencies
+// do not show that, because they are compared at a load that all sustained.
 func (f *Findings) checkHigherLoads(c *Comparison) {
 	baseline := c.Sides[0]
 	for _, side := range c.Sides[1:] {
 		sustained := max(side.highestSustained(), c.Load.Offered)
 		if sustained > 0 && f.exceeds(baseline.highestSustained()/sustained) {
-			f.cannotTell(c.label(side), fmt.Sprintf("only %s sustained %.0f appends/s; compare them at that --rate",
+			f.addUndecided(c.label(side), fmt.Sprintf("only %s sustained %.0f appends/s; compare them at that --rate",
 				baseline.Name, baseline.highestSustained()))
 		}
 	}
@@ -169,12 +170,11 @@ func (s Side) highestSustained() (rate float64) {
 }
 
 func (f *Findings) checkCell(name string, baseline, cell Cell) {
-	declared := baseline.Unsupported || baseline.Unmeasured || cell.Unsupported || cell.Unmeasured
 	switch {
-	case declared || baseline.Count+cell.Count == 0:
+	case baseline.unavailable() || cell.unavailable() || baseline.Count+cell.Count == 0:
 		f.Caveats = append(f.Caveats, name+": not compared")
 	case cell.Ratio == nil:
-		f.cannotTell(name, "one side has no values")
+		f.addUndecided(name, "one side has no values")
 	case cell.Value == 0 && cell.Verdict == Inconclusive: // has no ratio, but cannot be slower
 		f.Passed++
 	default:
@@ -182,11 +182,12 @@ func (f *Findings) checkCell(name string, baseline, cell Cell) {
 	}
 }
 
+// checkRate checks the highest rate of a row. It inverts the ratio, because less is worse there.
 func (f *Findings) checkRate(name string, row Row) {
 	r := row.Ratio
 	switch {
 	case r != nil && r.Bound == Below && !f.exceeds(1/r.Value):
-		f.cannotTell(name, "the ratio is only an upper bound")
+		f.addUndecided(name, "the ratio is only an upper bound")
 	case r != nil:
 		f.checkFactor(name, Ratio{Value: 1 / r.Value, High: 1 / r.Low, Bound: r.Bound}, row.Verdict)
 	case row.Verdict == Worse:
@@ -194,7 +195,7 @@ func (f *Findings) checkRate(name string, row Row) {
 	case row.Verdict == Better:
 		f.Passed++
 	default:
-		f.cannotTell(name, "no rates to compare")
+		f.addUndecided(name, "no rates to compare")
 	}
 }
 
@@ -202,9 +203,9 @@ func (f *Findings) checkRate(name string, row Row) {
 func (f *Findings) checkFactor(name string, factor Ratio, verdict Verdict) {
 	switch {
 	case !slices.Contains([]Verdict{Better, Worse, Same, Inconclusive}, verdict):
-		f.cannotTell(name, string(verdict))
+		f.addUndecided(name, string(verdict))
 	case factor.Bound == Unknown:
-		f.cannotTell(name, "the values give no ratio")
+		f.addUndecided(name, "the values give no ratio")
 	case verdict == Worse && f.exceeds(factor.Value):
 		f.worse = append(f.worse, fmt.Sprintf("%s: %.2f× worse", name, factor.Value))
 	default:

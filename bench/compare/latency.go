@@ -19,7 +19,13 @@ type Statistic struct {
 
 // Statistics lists the latencies that every comparison of the lab's runs evaluates. A run has few
 // deletions, so destroy has its median.
-var Statistics = []Statistic{{result.Append, 99}, {result.AppendService, 99.9}, {result.Dispatch, 99}, {result.Lookup, 99}, {result.Destroy, 50}}
+var Statistics = []Statistic{
+	{result.Append, 99},
+	{result.AppendService, 99.9},
+	{result.Dispatch, 99},
+	{result.Lookup, 99},
+	{result.Destroy, 50},
+}
 
 // Operations lists the four latencies that the lab is about, in the order of display.
 var Operations = []result.Metric{result.Append, result.Dispatch, result.Lookup, result.Destroy}
@@ -35,17 +41,18 @@ func statisticsWith(metrics ...result.Metric) []Statistic {
 	return all
 }
 
-// Needs returns how many values an estimate needs. That is enough for about four above the
+// MinValues returns how many values an estimate needs. That is enough for about four above the
 // percentile: 440 for p99 and 4,400 for p99.9. A median needs six, the fewest that give it a 95 %
 // interval, so one deletion in each of six blocks is enough.
-func (s Statistic) Needs() int64 {
+func (s Statistic) MinValues() int64 {
 	if s.Percentile == 50 {
 		return 6
 	}
 	if s.Percentile >= 100 {
 		return 1
 	}
-	return int64(math.Ceil(439.99 / (100 - s.Percentile)))
+	const valuesAbove = 4.3999 // just below 4.4, so that a rounding error does not add a value
+	return int64(math.Ceil(100 * valuesAbove / (100 - s.Percentile)))
 }
 
 // getsVerdict is false for all but the p99 of a tag in a log. One verdict for each tag keeps the
@@ -60,13 +67,14 @@ type Comparison struct {
 	Technique *result.Technique
 	// Load is zero for logs that are compared by their tags.
 	Load result.Load
-	// Workload, Disk and MemoryBytes describe the runs of a study. MemoryBytes is their lowest memory
-	// limit, or 0 if any had none. All three are zero if the sides come from several sources.
+	// Workload, Disk and MemoryBytes describe the runs of a study. MemoryBytes is their lowest
+	// memory limit, or 0 if any had none. All three are zero if the sides come from several
+	// sources.
 	Workload    result.Workload
 	Disk        result.Disk
 	MemoryBytes int64
-	// Paired says that the ratios compare runs of the same block. Otherwise they include the drift of
-	// the machine between the sides.
+	// Paired says that the ratios compare runs of the same block. Otherwise they include the drift
+	// of the machine between the sides.
 	Paired bool
 
 	Sides []Side // the first is the baseline
@@ -93,9 +101,19 @@ type Side struct {
 	incomplete bool // see Table.ranWithout
 }
 
-// Lacks reports whether the store has declared that it does not have the operation of a metric.
-func (s Side) Lacks(m result.Metric) bool {
-	return slices.ContainsFunc(s.runs, func(run *result.Run) bool { return run.Store.Lacks(m) })
+// Supports reports whether the store has all operations that a metric needs.
+func (s Side) Supports(m result.Metric) bool {
+	for _, run := range s.runs {
+		if !run.Store.Supports(m) {
+			return false
+		}
+	}
+	return true
+}
+
+// unmeasured reports whether a metric cannot be observed from outside the store.
+func (s Side) unmeasured(m result.Metric) bool {
+	return slices.ContainsFunc(s.runs, func(run *result.Run) bool { return slices.Contains(run.Store.Unmeasured, m) })
 }
 
 // A LatencyRow has one cell for each side.
@@ -106,7 +124,8 @@ type LatencyRow struct {
 
 // A Cell is the value of a statistic on one side.
 type Cell struct {
-	// Count is the number of values in all runs together. If it is 0, only the two reasons may be set.
+	// Count is the number of values in all runs together. If it is 0, only the two reasons may be
+	// set.
 	Count       int64
 	Unmeasured  bool          // the metric cannot be observed from outside this store
 	Unsupported bool          // the store does not have the operation
@@ -114,11 +133,14 @@ type Cell struct {
 	// Lateness is the same percentile of the generator's own delay, if that is more than half of a
 	// response time, and otherwise 0.
 	Lateness time.Duration
-	// Ratio divides the value by that of the baseline, so below 1 is faster. Ratio and Verdict are nil
-	// and empty for the baseline, and if no runs can be compared.
+	// Ratio divides the value by that of the baseline, so below 1 is faster. Ratio and Verdict are
+	// nil and empty for the baseline, and if no runs can be compared.
 	Ratio   *Ratio
 	Verdict Verdict
 }
+
+// unavailable reports whether the store has declared that it cannot provide the value.
+func (c Cell) unavailable() bool { return c.Unmeasured || c.Unsupported }
 
 // A Distribution holds all values of a metric, merged over the runs of each side.
 type Distribution struct {
@@ -137,85 +159,111 @@ func stepAt(run *result.Run, load result.Load) int {
 // commonLoad returns the highest load that all sides with valid runs sustained, or else the lowest
 // that they reached. The result is false if they have no load in common.
 func commonLoad(sides []Side) (load result.Load, ok bool) {
-	sides = slices.DeleteFunc(slices.Clone(sides), func(s Side) bool { return len(s.runs) == 0 })
-	var loads []result.Load
-	for _, side := range sides[:min(len(sides), 1)] {
-		for _, run := range side.runs {
-			for _, s := range run.Steps {
-				loads = append(loads, s.Load)
-			}
+	sides = filter(sides, func(s Side) bool { return len(s.runs) > 0 })
+	if len(sides) == 0 {
+		return result.Load{}, false
+	}
+	reached := sides[0].loads()
+	sustained := reached
+	for _, side := range sides {
+		reached = filter(reached, side.reached)
+		sustained = filter(sustained, side.sustained)
+	}
+	switch {
+	case len(sustained) > 0:
+		return sustained[len(sustained)-1], true
+	case len(reached) > 0:
+		return reached[0], true
+	}
+	return result.Load{}, false
+}
+
+// loads returns the loads of all steps of s, in ascending order.
+func (s Side) loads() (loads []result.Load) {
+	for _, run := range s.runs {
+		for _, step := range run.Steps {
+			loads = append(loads, step.Load)
 		}
 	}
 	slices.SortStableFunc(loads, func(a, b result.Load) int {
 		return cmp.Or(cmp.Compare(a.Offered, b.Offered), cmp.Compare(a.CatchUpOffered, b.CatchUpOffered))
 	})
-	for _, l := range slices.Compact(loads) {
-		reached, sustained := true, true
-		for _, side := range sides {
-			reached = reached && slices.ContainsFunc(side.runs, func(run *result.Run) bool { return stepAt(run, l) >= 0 })
-			sustained = sustained && side.sustained(l)
-		}
-		if sustained || reached && !ok {
-			load, ok = l, true
-		}
-	}
-	return load, ok
+	return slices.Compact(loads)
 }
+
+// runsAt returns the runs that have a step with a load.
+func (s Side) runsAt(load result.Load) []*result.Run {
+	return filter(s.runs, func(run *result.Run) bool { return stepAt(run, load) >= 0 })
+}
+
+func (s Side) reached(load result.Load) bool { return len(s.runsAt(load)) > 0 }
 
 // sustained reports whether most runs met the objective under a load, and failed no hold at or
 // below its rate.
 func (s Side) sustained(load result.Load) bool {
-	n := 0
-	for _, run := range s.runs {
-		refutes := func(s result.Step) bool { return s.Hold && !s.Met && s.Offered <= load.Offered }
-		if i := stepAt(run, load); i >= 0 && run.Steps[i].Met && !slices.ContainsFunc(run.Steps, refutes) {
-			n++
+	failedHold := func(step result.Step) bool { return step.Hold && !step.Met && step.Offered <= load.Offered }
+	good := 0
+	for _, run := range s.runsAt(load) {
+		met := run.Steps[stepAt(run, load)].Met
+		if met && !slices.ContainsFunc(run.Steps, failedHold) {
+			good++
 		}
 	}
-	return 2*n > len(s.runs)
+	return 2*good > len(s.runs)
 }
 
-// compareLatencies is the lab's only comparison of latencies. It evaluates statistics under a load,
-// and merges the distributions of the plotted metrics.
-func compareLatencies(sides []Side, load result.Load, paired bool, statistics []Statistic, plotted []result.Metric) *Comparison {
-	c := &Comparison{Load: load, Paired: paired}
+// under returns s with only the runs that reached a load, and with their outcome there.
+func (s Side) under(load result.Load) Side {
+	s.runs = s.runsAt(load)
+	s.Runs = len(s.runs)
+	var achieved []float64
+	for _, run := range s.runs {
+		step := &run.Steps[stepAt(run, load)]
+		if step.Met {
+			s.Met++
+		}
+		s.Missed = append(s.Missed, step.Missed...)
+		achieved = append(achieved, step.Achieved)
+	}
+	if s.Runs > 0 {
+		s.Missed = byFrequency(s.Missed)
+		s.Achieved = stat.Median(achieved)
+	}
+	s.LongestAppend = s.longest(load, result.Append).Length
+	s.Stalls = s.hiddenStalls(load)
+	s.Counters = s.counters(load)
+	return s
+}
+
+// evaluate is the lab's only comparison of latencies. It adds the sides under c.Load, a row for
+// each statistic, and the distributions of the plotted metrics.
+func (c *Comparison) evaluate(sides []Side, statistics []Statistic, plotted []result.Metric) {
 	for _, s := range sides {
-		s.runs = slices.DeleteFunc(slices.Clone(s.runs), func(run *result.Run) bool { return stepAt(run, load) < 0 })
-		var achieved []float64
-		for _, run := range s.runs {
-			step := &run.Steps[stepAt(run, load)]
-			if step.Met {
-				s.Met++
-			}
-			s.Missed, achieved = append(s.Missed, step.Missed...), append(achieved, step.Achieved)
-		}
-		if s.Runs = len(s.runs); s.Runs > 0 {
-			s.Missed, s.Achieved = byFrequency(s.Missed), stat.Median(achieved)
-		}
-		s.LongestAppend = s.longest(load, result.Append).Length
-		s.Stalls = s.hiddenStalls(load)
-		s.Counters = s.counters(load)
-		c.Sides = append(c.Sides, s)
+		c.Sides = append(c.Sides, s.under(c.Load))
 	}
 	for _, statistic := range statistics {
 		c.Rows = append(c.Rows, c.newRow(statistic))
 	}
-	// Distributions that were merged from only some of the runs would be misleading.
-	if slices.ContainsFunc(c.Sides, func(s Side) bool { return slices.ContainsFunc(s.runs, logMissing) }) {
-		return c
+	for _, s := range c.Sides {
+		if slices.ContainsFunc(s.runs, logMissing) {
+			return // distributions from only some of the runs would be misleading
+		}
 	}
 	for _, m := range plotted {
-		d := Distribution{Metric: m}
-		for _, s := range c.Sides {
-			var runs []*hist.Dist
-			for _, run := range s.runs {
-				runs = append(runs, run.Merged(stepAt(run, load), m))
-			}
-			d.Sides = append(d.Sides, newLatency(runs))
-		}
-		c.Distributions = append(c.Distributions, d)
+		c.Distributions = append(c.Distributions, c.newDistribution(m))
 	}
-	return c
+}
+
+func (c *Comparison) newDistribution(m result.Metric) Distribution {
+	d := Distribution{Metric: m}
+	for _, s := range c.Sides {
+		var runs []*hist.Dist
+		for _, run := range s.runs {
+			runs = append(runs, run.Merged(stepAt(run, c.Load), m))
+		}
+		d.Sides = append(d.Sides, newLatency(runs))
+	}
+	return d
 }
 
 func logMissing(run *result.Run) bool { return run.LogMissing }
@@ -229,8 +277,10 @@ type sample struct {
 // samples returns a sample for each run that has values, and the number of those values.
 func (s Side) samples(load result.Load, statistic Statistic) (samples []sample, count int64) {
 	for _, run := range s.runs {
-		if l := run.Steps[stepAt(run, load)].Latency[statistic.Metric]; l.Count > 0 {
-			samples, count = append(samples, sample{run.Block, float64(l.At(statistic.Percentile))}), count+l.Count
+		summary := run.Steps[stepAt(run, load)].Latency[statistic.Metric]
+		if summary.Count > 0 {
+			samples = append(samples, sample{run.Block, float64(summary.At(statistic.Percentile))})
+			count += summary.Count
 		}
 	}
 	return samples, count
@@ -248,53 +298,75 @@ func median(samples []sample) time.Duration {
 	return time.Duration(stat.Median(values))
 }
 
-// responseTimes lists the metrics that start at a due time, and so include the generator's lateness.
+// responseTimes lists the metrics that start at a due time, and so include the generator's
+// lateness.
 var responseTimes = []result.Metric{
 	result.Append, result.AppendDeleting, result.AppendOther, result.EndToEnd, result.Lookup, result.LookupDeleting,
 }
 
 func (c *Comparison) newRow(statistic Statistic) LatencyRow {
 	row := LatencyRow{Statistic: statistic}
-	baseline, baselineCount := c.Sides[0].samples(c.Load, statistic)
 	for i, side := range c.Sides {
-		samples, count := side.samples(c.Load, statistic)
-		cell := Cell{Count: count, Value: median(samples), Unmeasured: count == 0 && slices.ContainsFunc(side.runs, func(run *result.Run) bool {
-			return slices.Contains(run.Store.Unmeasured, statistic.Metric)
-		})}
-		cell.Unsupported = count == 0 && side.Lacks(statistic.Metric)
-		late, _ := side.samples(c.Load, Statistic{result.Lateness, statistic.Percentile})
-		if count > 0 && slices.Contains(responseTimes, statistic.Metric) && 2*median(late) > cell.Value {
-			cell.Lateness = median(late)
-		}
-		switch {
-		case i == 0 || count == 0 || baselineCount == 0:
-		case c.Paired:
-			cell.Ratio = pairByBlock(baseline, samples)
-		default:
-			cell.Ratio = unpairedRatio(baseline, samples, c.Sides[0].resolution.Coarser(side.resolution))
-		}
-		if cell.Ratio != nil {
-			if cell.Verdict = cell.Ratio.verdict(Worse, Better); min(count, baselineCount) < statistic.Needs() {
-				cell.Verdict = TooFewValues
-			}
-			if side.incomplete || c.Sides[0].incomplete {
-				cell.Verdict = NoVerdict
-			}
+		cell := side.newCell(c.Load, statistic)
+		if i > 0 {
+			cell.Ratio, cell.Verdict = c.compareLatency(side, statistic)
 		}
 		row.Cells = append(row.Cells, cell)
 	}
 	return row
 }
 
+// newCell returns the value of a statistic under a load, without a ratio or verdict.
+func (s Side) newCell(load result.Load, statistic Statistic) Cell {
+	samples, count := s.samples(load, statistic)
+	if count == 0 {
+		return Cell{Unmeasured: s.unmeasured(statistic.Metric), Unsupported: !s.Supports(statistic.Metric)}
+	}
+	cell := Cell{Count: count, Value: median(samples)}
+	lateness, _ := s.samples(load, Statistic{result.Lateness, statistic.Percentile})
+	if slices.Contains(responseTimes, statistic.Metric) && 2*median(lateness) > cell.Value {
+		cell.Lateness = median(lateness)
+	}
+	return cell
+}
+
+// compareLatency divides a statistic of a side by that of the baseline. The results are nil and
+// empty if no runs can be compared.
+func (c *Comparison) compareLatency(side Side, statistic Statistic) (*Ratio, Verdict) {
+	baseline := c.Sides[0]
+	baselineSamples, baselineCount := baseline.samples(c.Load, statistic)
+	samples, count := side.samples(c.Load, statistic)
+	if count == 0 || baselineCount == 0 {
+		return nil, ""
+	}
+	var ratio *Ratio
+	if c.Paired {
+		ratio = pairByBlock(baselineSamples, samples)
+	} else {
+		ratio = unpairedRatio(baselineSamples, samples, baseline.resolution.Coarser(side.resolution))
+	}
+	switch {
+	case ratio == nil:
+		return nil, ""
+	case side.incomplete || baseline.incomplete:
+		return ratio, NoVerdict
+	case min(count, baselineCount) < statistic.MinValues():
+		return ratio, TooFewValues
+	}
+	return ratio, ratio.verdict(Worse, Better)
+}
+
 // pairByBlock divides b by a. It returns nil if no block has both.
 func pairByBlock(a, b []sample) *Ratio {
-	var as, bs []span
-	for _, y := range b {
-		if i := slices.IndexFunc(a, func(x sample) bool { return x.block == y.block }); i >= 0 {
-			as, bs = append(as, span{a[i].ns, a[i].ns}), append(bs, span{y.ns, y.ns})
+	var divisors, dividends []span
+	for _, s := range b {
+		i := slices.IndexFunc(a, func(other sample) bool { return other.block == s.block })
+		if i >= 0 {
+			divisors = append(divisors, span{a[i].ns, a[i].ns})
+			dividends = append(dividends, span{s.ns, s.ns})
 		}
 	}
-	return pairedRatio(as, bs)
+	return pairedRatio(divisors, dividends)
 }
 
 // unpairedRatio divides b by a, and widens the interval by the resolution of their histograms. The
@@ -314,6 +386,7 @@ func unpairedRatio(a, b []sample, resolution hist.Resolution) *Ratio {
 	}
 	e := stat.RankSum(logs[0], logs[1], Confidence)
 	r := newRatio(e, e, n)
-	r.Low, r.High = r.Low/rounding, r.High*rounding
+	r.Low /= rounding
+	r.High *= rounding
 	return r
 }

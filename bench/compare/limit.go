@@ -25,7 +25,7 @@ const (
 	largeRequest = 64 << 10
 )
 
-// A Resource is what gave way first.
+// A Resource is what was exhausted first.
 type Resource string
 
 const (
@@ -51,46 +51,79 @@ type Limit struct {
 
 // limitOf returns what limited a failing step of a run. The model is nil for the real disk.
 func limitOf(model *result.DiskModel, run *result.Run, s *result.Step) Limit {
-	limit := func(r Resource, format string, args ...any) Limit {
-		return Limit{r, fmt.Sprintf(format, args...), s.Missed}
-	}
-	u, c := s.Usage, costOf(s)
-	requests, bytes := float64(u.Reads+u.Writes), float64(u.ReadBytes+u.WrittenBytes)
+	var limit Limit
 	last := s == &run.Steps[len(run.Steps)-1]
-	switch generator := share(u.GeneratorCPU, u.Elapsed); {
+	switch {
 	case last && run.Status == result.OutOfMemory:
-		return limit(Memory, "killed at the memory limit")
+		limit = limitedBy(Memory, "killed at the memory limit")
 	case last && run.Status == result.Hung:
-		return limit(CannotTell, "the store stopped replying")
-	case model != nil && share(u.Emulated.Occupied, u.Elapsed) >= fullDisk:
-		return limit(scarcest(*model, u.Emulated), "disk %.0f %% occupied at %.0f requests/s and %.0f MiB/s",
-			100*share(u.Emulated.Occupied, u.Elapsed), float64(u.Emulated.Requests)/u.Elapsed.Seconds(), float64(u.Emulated.Bytes)/(1<<20)/u.Elapsed.Seconds())
-	case !u.Unknown.Stalls && c.MemoryStall >= highMemoryStall:
-		return limit(Memory, "waiting for memory %.0f %% of the time", 100*c.MemoryStall)
-	case generator >= busyGenerator:
-		return limit(Generator, "the generator used %.0f %% of a CPU", 100*generator)
-	case run.Store.Remote:
-		return limit(CannotTell, "the lab does not see the broker's CPUs and disk")
-	case u.Unknown.Stalls: // reclaiming memory keeps the CPUs and the disk busy too
-		return limit(CannotTell, "the stall times are unknown")
-	case u.Unknown.CPU:
-		return limit(CannotTell, "the use of the CPUs is unknown")
-	case c.CPUBusy >= busyCPUs:
-		users := fmt.Sprintf("store %.0f %%, generator %.0f %%", 100*share(u.StoreCPU, u.TotalCPU), 100*share(u.GeneratorCPU, u.TotalCPU))
-		if model != nil {
-			users += fmt.Sprintf(", emulator %.0f %%", 100*share(u.Emulated.CPU, u.TotalCPU))
-		}
-		return limit(CPU, "CPUs %.0f %% busy (%s)", 100*c.CPUBusy, users)
-	case model != nil:
-		return limit(CannotTell, "CPUs %.0f %% busy, disk %.0f %% occupied", 100*c.CPUBusy, 100*share(u.Emulated.Occupied, u.Elapsed))
-	case u.Unknown.Disk:
-		return limit(CannotTell, "CPUs %.0f %% busy, the use of the disk is unknown", 100*c.CPUBusy)
-	case c.DeviceBusy < busyDevice || c.IOStall < highIOStall || requests == 0:
-		return limit(CannotTell, "CPUs %.0f %% busy, disk %.0f %% busy", 100*c.CPUBusy, 100*c.DeviceBusy)
-	case bytes/requests >= largeRequest:
-		return limit(DiskThroughput, "disk %.0f %% busy at %.0f MB/s", 100*c.DeviceBusy, bytes/1e6/u.Elapsed.Seconds())
+		limit = limitedBy(CannotTell, "the store stopped replying")
+	default:
+		limit = limitFromCounters(model, run.Store, s)
 	}
-	return limit(DiskRequests, "disk %.0f %% busy at %.0f requests/s", 100*c.DeviceBusy, requests/u.Elapsed.Seconds())
+	limit.Missed = s.Missed
+	return limit
+}
+
+func limitedBy(r Resource, evidence string, args ...any) Limit {
+	return Limit{Resource: r, Evidence: fmt.Sprintf(evidence, args...)}
+}
+
+// limitFromCounters returns the first resource that the counters of a step show as saturated.
+func limitFromCounters(model *result.DiskModel, store result.Store, s *result.Step) Limit {
+	u := s.Usage
+	cost := costOf(s)
+	generator := share(u.GeneratorCPU, u.Elapsed)
+	occupied := share(u.Emulated.Occupied, u.Elapsed)
+	switch {
+	case model != nil && occupied >= fullDisk:
+		requests := float64(u.Emulated.Requests) / u.Elapsed.Seconds()
+		mebibytes := float64(u.Emulated.Bytes) / (1 << 20) / u.Elapsed.Seconds()
+		return limitedBy(scarcest(*model, u.Emulated), "disk %.0f %% occupied at %.0f requests/s and %.0f MiB/s",
+			100*occupied, requests, mebibytes)
+	case !u.Unknown.Stalls && cost.MemoryStall >= highMemoryStall:
+		return limitedBy(Memory, "waiting for memory %.0f %% of the time", 100*cost.MemoryStall)
+	case generator >= busyGenerator:
+		return limitedBy(Generator, "the generator used %.0f %% of a CPU", 100*generator)
+	case store.Remote:
+		return limitedBy(CannotTell, "the lab does not see the broker's CPUs and disk")
+	case u.Unknown.Stalls: // reclaiming memory keeps the CPUs and the disk busy too
+		return limitedBy(CannotTell, "the stall times are unknown")
+	case u.Unknown.CPU:
+		return limitedBy(CannotTell, "the use of the CPUs is unknown")
+	case cost.CPUBusy >= busyCPUs:
+		return limitedBy(CPU, "CPUs %.0f %% busy (%s)", 100*cost.CPUBusy, cpuUsers(model, u))
+	case model != nil:
+		return limitedBy(CannotTell, "CPUs %.0f %% busy, disk %.0f %% occupied", 100*cost.CPUBusy, 100*occupied)
+	}
+	return realDiskLimit(u, cost)
+}
+
+// cpuUsers says which share of the CPUs each process used.
+func cpuUsers(model *result.DiskModel, u result.Usage) string {
+	percent := func(used time.Duration) float64 { return 100 * share(used, u.TotalCPU) }
+	users := fmt.Sprintf("store %.0f %%, generator %.0f %%", percent(u.StoreCPU), percent(u.GeneratorCPU))
+	if model != nil {
+		users += fmt.Sprintf(", emulator %.0f %%", percent(u.Emulated.CPU))
+	}
+	return users
+}
+
+// realDiskLimit decides whether the real disk limited a step in which the CPUs had time to spare.
+func realDiskLimit(u result.Usage, c Cost) Limit {
+	requests := float64(u.Reads + u.Writes)
+	bytes := float64(u.ReadBytes + u.WrittenBytes)
+	seconds := u.Elapsed.Seconds()
+	saturated := c.DeviceBusy >= busyDevice && c.IOStall >= highIOStall && requests != 0
+	switch {
+	case u.Unknown.Disk:
+		return limitedBy(CannotTell, "CPUs %.0f %% busy, the use of the disk is unknown", 100*c.CPUBusy)
+	case !saturated:
+		return limitedBy(CannotTell, "CPUs %.0f %% busy, disk %.0f %% busy", 100*c.CPUBusy, 100*c.DeviceBusy)
+	case bytes/requests >= largeRequest:
+		return limitedBy(DiskThroughput, "disk %.0f %% busy at %.0f MB/s", 100*c.DeviceBusy, bytes/1e6/seconds)
+	}
+	return limitedBy(DiskRequests, "disk %.0f %% busy at %.0f requests/s", 100*c.DeviceBusy, requests/seconds)
 }
 
 // majorityLimit combines the limits of the runs of one configuration, which must not be empty.
@@ -100,13 +133,15 @@ func majorityLimit(knees []knee) Limit {
 		resources = append(resources, k.limit.Resource)
 	}
 	resources = byFrequency(resources)
-	agreeing := slices.DeleteFunc(slices.Clone(knees), func(k knee) bool { return k.limit.Resource != resources[0] })
-	limit := agreeing[len(agreeing)/2].limit
-	if 2*len(agreeing) <= len(knees) {
-		limit, agreeing = Limit{Resource: CannotTell, Evidence: fmt.Sprintf("the runs disagree: %s, %s", resources[0], resources[1])}, knees
+	counted := filter(knees, func(k knee) bool { return k.limit.Resource == resources[0] })
+	limit := counted[len(counted)/2].limit
+	isMajority := 2*len(counted) > len(knees)
+	if !isMajority {
+		limit = limitedBy(CannotTell, "the runs disagree: %s, %s", resources[0], resources[1])
+		counted = knees
 	}
 	var missed []result.Criterion
-	for _, k := range agreeing {
+	for _, k := range counted {
 		missed = append(missed, k.limit.Missed...)
 	}
 	limit.Missed = byFrequency(missed)
@@ -117,7 +152,8 @@ func majorityLimit(knees []knee) Limit {
 func byFrequency[T comparable](values []T) (distinct []T) {
 	count := map[T]int{}
 	for _, v := range values {
-		if count[v]++; count[v] == 1 {
+		count[v]++
+		if count[v] == 1 {
 			distinct = append(distinct, v)
 		}
 	}
@@ -156,10 +192,13 @@ func costOf(steps ...*result.Step) Cost {
 		IOStall:     share(sum.IOStall, sum.Elapsed),
 	}
 	if n := float64(sum.Messages); n > 0 {
-		c.StoreCPU, c.GeneratorCPU = sum.StoreCPU/time.Duration(n), sum.GeneratorCPU/time.Duration(n)
+		c.StoreCPU = sum.StoreCPU / time.Duration(n)
+		c.GeneratorCPU = sum.GeneratorCPU / time.Duration(n)
 		c.EmulatorCPU = sum.Emulated.CPU / time.Duration(n)
-		c.Reads, c.Writes = float64(sum.Reads)/n, float64(sum.Writes)/n
-		c.ReadBytes, c.WrittenBytes = float64(sum.ReadBytes)/n, float64(sum.WrittenBytes)/n
+		c.Reads = float64(sum.Reads) / n
+		c.Writes = float64(sum.Writes) / n
+		c.ReadBytes = float64(sum.ReadBytes) / n
+		c.WrittenBytes = float64(sum.WrittenBytes) / n
 	}
 	return c
 }

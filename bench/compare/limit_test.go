@@ -20,8 +20,22 @@ func TestLimit_FollowsTheUsage(t *testing.T) {
 		{CPU, result.Usage{TotalCPU: 2 * s, DeviceBusy: s, IOStall: s, Writes: 9}},
 		{Generator, result.Usage{TotalCPU: 2 * s, GeneratorCPU: s}},
 		{Memory, result.Usage{TotalCPU: 2 * s, MemoryStall: s}},
-		{DiskRequests, result.Usage{TotalCPU: 2 * s, IdleCPU: s, DeviceBusy: s, IOStall: s, Reads: 3000, ReadBytes: 3000 << 12}},
-		{DiskThroughput, result.Usage{TotalCPU: 2 * s, IdleCPU: s, DeviceBusy: s, IOStall: s, Writes: 125, WrittenBytes: 125 << 20}},
+		{DiskRequests, result.Usage{
+			TotalCPU:   2 * s,
+			IdleCPU:    s,
+			DeviceBusy: s,
+			IOStall:    s,
+			Reads:      3000,
+			ReadBytes:  3000 << 12,
+		}},
+		{DiskThroughput, result.Usage{
+			TotalCPU:     2 * s,
+			IdleCPU:      s,
+			DeviceBusy:   s,
+			IOStall:      s,
+			Writes:       125,
+			WrittenBytes: 125 << 20,
+		}},
 	} {
 		run := newRun("a", 1, bad(100))
 		run.Steps[0].Usage = c.usage
@@ -33,7 +47,10 @@ func TestLimit_FollowsTheUsage(t *testing.T) {
 }
 
 func TestLimit_NeedsAMajority(t *testing.T) {
-	for want, resources := range map[Resource][]Resource{CPU: {Memory, CPU, CPU}, CannotTell: {CPU, Memory, CPU, Memory}} {
+	for want, resources := range map[Resource][]Resource{
+		CPU:        {Memory, CPU, CPU},
+		CannotTell: {CPU, Memory, CPU, Memory},
+	} {
 		var knees []knee
 		for _, r := range resources {
 			knees = append(knees, knee{limit: Limit{Resource: r}})
@@ -45,7 +62,12 @@ func TestLimit_NeedsAMajority(t *testing.T) {
 }
 
 func TestLimit_IsNotNamedOnAnUnknownCounter(t *testing.T) {
-	for unknown, want := range map[result.Unknown]Resource{{}: CPU, {Disk: true}: CPU, {Stalls: true}: CannotTell, {CPU: true}: CannotTell} {
+	for unknown, want := range map[result.Unknown]Resource{
+		{}:             CPU,
+		{Disk: true}:   CPU,
+		{Stalls: true}: CannotTell,
+		{CPU: true}:    CannotTell,
+	} {
 		run := newRun("a", 1, bad(100))
 		run.Steps[0].Usage = result.Usage{Elapsed: 100, TotalCPU: 200, Unknown: unknown}
 		if got := limitOf(nil, run, &run.Steps[0]); got.Resource != want {

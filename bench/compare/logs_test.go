@@ -43,7 +43,8 @@ func TestCompare_ReadsEveryEncoding(t *testing.T) {
 		}
 	}
 	source := Source{Path: "testdata/trailing-blank.hlog", Unit: 1}
-	if logs := loadLogs(t, source, source); len(logs.Notes) > 0 || logs.Comparisons[0].Rows[1].Cells[1].Verdict != TooFewValues {
+	logs := loadLogs(t, source, source)
+	if len(logs.Notes) > 0 || logs.Comparisons[0].Rows[1].Cells[1].Verdict != TooFewValues {
 		t.Errorf("got %+v, want no notes and no verdict", logs)
 	}
 }
@@ -71,7 +72,11 @@ func writeLogs(t *testing.T, tags, tail string, durations ...time.Duration) Sour
 
 func TestCompare_ComparesTheSelectedTime(t *testing.T) {
 	a, b := writeLogs(t, "x", "", 2*ms, 2*ms, 2*ms), writeLogs(t, "y", "", time.Second, ms, 2*ms)
-	for want, window := range map[Verdict][2]time.Duration{Worse: {}, Same: {time.Second, 0}, Better: {time.Second, 2 * time.Second}} {
+	for want, window := range map[Verdict][2]time.Duration{
+		Worse:  {},
+		Same:   {time.Second, 0},
+		Better: {time.Second, 2 * time.Second},
+	} {
 		b.From, b.To = window[0], window[1]
 		if got := loadLogs(t, a, b).Comparisons[0].Rows[1].Cells[1]; got.Verdict != want {
 			t.Errorf("%v: got %s with the ratio %+v, want %s", window, got.Verdict, got.Ratio, want)
@@ -81,8 +86,10 @@ func TestCompare_ComparesTheSelectedTime(t *testing.T) {
 
 func TestCompare_ReportsWhatItDoesNotCompare(t *testing.T) {
 	a := writeLogs(t, "x y", "", ms)
-	if logs := loadLogs(t, a, writeLogs(t, "y z", "Tag=y,1,1,0,HIS", ms)); len(logs.Comparisons) != 1 || len(logs.Notes) != 8 {
-		t.Errorf("got %d pairs and the notes %q, want one pair, six torn logs and two other tags", len(logs.Comparisons), logs.Notes)
+	logs := loadLogs(t, a, writeLogs(t, "y z", "Tag=y,1,1,0,HIS", ms))
+	if len(logs.Comparisons) != 1 || len(logs.Notes) != 8 {
+		t.Errorf("got %d pairs and the notes %q, want one pair, six torn logs and two other tags",
+			len(logs.Comparisons), logs.Notes)
 	}
 	if _, err := Compare(a, writeLogs(t, "x", "Tag=x,1,1,0,HIS\n", ms)); err == nil {
 		t.Error("accepted a corrupt line")
@@ -115,7 +122,8 @@ func TestCompare_ReadsCompressedLogs(t *testing.T) {
 // These logs of an earlier version had different loads in their third steps, and were once compared
 // without a word. See github.com/sharkdp/hyperfine/issues/607 for the same kind of fault.
 func TestCompare_RefusesOwnLogsWithoutLoads(t *testing.T) {
-	if _, err := Compare(Source{Path: "testdata/step3-at-9100.hlog"}, Source{Path: "testdata/step3-at-12000.hlog"}); !errors.Is(err, ErrNothing) {
+	slower, faster := Source{Path: "testdata/step3-at-9100.hlog"}, Source{Path: "testdata/step3-at-12000.hlog"}
+	if _, err := Compare(slower, faster); !errors.Is(err, ErrNothing) {
 		t.Errorf("got the error %v, want ErrNothing", err)
 	}
 }

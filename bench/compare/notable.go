@@ -30,20 +30,26 @@ func (r *Row) WorstRun() *result.Run {
 		}
 	}
 	destroyLimit := stallLimit(destroys)
-	longest := func(run RunRate) (length time.Duration) {
-		for _, step := range run.Run.Steps {
-			for _, m := range Operations {
-				if m != result.Destroy || step.Latency[m].Max > destroyLimit {
-					length = max(length, step.Latency[m].Max)
-				}
-			}
-		}
-		return length
-	}
-	return slices.MaxFunc(r.Runs, func(a, b RunRate) int { return cmp.Compare(longest(a), longest(b)) }).Run
+	worst := slices.MaxFunc(r.Runs, func(a, b RunRate) int {
+		return cmp.Compare(longestOperation(a.Run, destroyLimit), longestOperation(b.Run, destroyLimit))
+	})
+	return worst.Run
 }
 
-// Stalled reports whether a comparison of the table names a stall in a run.
+// longestOperation returns the highest latency in a run. It ignores deletions up to destroyLimit.
+func longestOperation(run *result.Run, destroyLimit time.Duration) (longest time.Duration) {
+	for _, step := range run.Steps {
+		for _, m := range Operations {
+			length := step.Latency[m].Max
+			if m != result.Destroy || length > destroyLimit {
+				longest = max(longest, length)
+			}
+		}
+	}
+	return longest
+}
+
+// Stalled reports whether a comparison of the table lists a stall in a run.
 func (t *Table) Stalled(run *result.Run) bool {
 	inRun := func(s Stall) bool { return s.Run == run.Block }
 	for _, c := range t.Latencies {

@@ -74,7 +74,9 @@ func findKnee(model *result.DiskModel, run *result.Run) knee {
 func medianRate(rates []Rate) Rate {
 	var values, lows, highs []float64
 	for _, r := range rates {
-		values, lows, highs = append(values, r.Value), append(lows, r.span().low), append(highs, r.span().high)
+		values = append(values, r.Value)
+		lows = append(lows, r.span().low)
+		highs = append(highs, r.span().high)
 	}
 	value, low, high := stat.Median(values), stat.Median(lows), stat.Median(highs)
 	switch {

@@ -15,7 +15,10 @@ const ms = time.Millisecond
 func step(offered, share float64, p99 time.Duration, changes ...func(*result.Step)) result.Step {
 	s := result.Step{
 		Load: result.Load{Offered: offered}, Achieved: offered * share, Dispatched: offered * share,
-		Latency: map[result.Metric]result.Summary{result.Append: {Count: 1000, P99: p99}, result.Destroy: {Count: 1, P50: p99}},
+		Latency: map[result.Metric]result.Summary{
+			result.Append:  {Count: 1000, P99: p99},
+			result.Destroy: {Count: 1, P50: p99},
+		},
 	}
 	for _, change := range changes {
 		change(&s)
@@ -27,8 +30,8 @@ func step(offered, share float64, p99 time.Duration, changes ...func(*result.Ste
 
 func hold(s *result.Step) { s.Hold = true }
 
-// searching returns a ladder that is followed by one hold that passes and one that fails. A rate of 0
-// leaves its hold out.
+// searching returns a ladder that is followed by one hold that passes and one that fails. A rate of
+// 0 leaves its hold out.
 func searching(held, failed float64) []result.Step {
 	steps := []result.Step{good(10), good(1000)}
 	if held > 0 {
@@ -60,7 +63,11 @@ func newRun(config string, block int, steps ...result.Step) *result.Run {
 
 // studyOf returns a study of the configurations a and b with the loads of the steps.
 func studyOf(steps []result.Step) result.Study {
-	s := result.Study{Configs: []result.Config{{Name: "a"}, {Name: "b"}}, Disks: []result.Disk{{}}, Objective: result.DefaultObjective}
+	s := result.Study{
+		Configs:   []result.Config{{Name: "a"}, {Name: "b"}},
+		Disks:     []result.Disk{{}},
+		Objective: result.DefaultObjective,
+	}
 	for _, step := range steps {
 		if step.Hold {
 			s.Hold = time.Second
@@ -90,8 +97,10 @@ func TestHighestRate_WasHeldAndIsLimitedByTheLowestFailure(t *testing.T) {
 		"unlucky step": {append([]result.Step{bad(5)}, searching(100, 110)...), Rate{100, Exact}, CannotTell},
 		"no holds":     {[]result.Step{good(100), bad(110)}, Rate{}, ""},
 	} {
-		if got := analyze(t, repeated(1, c.steps, c.steps), "").Rows[0]; got.Highest != c.want || got.Limit.Resource != c.limit {
-			t.Errorf("%s: got %v, limited by %q; want %v and %q", name, got.Highest, got.Limit.Resource, c.want, c.limit)
+		got := analyze(t, repeated(1, c.steps, c.steps), "").Rows[0]
+		if got.Highest != c.want || got.Limit.Resource != c.limit {
+			t.Errorf("%s: got %v, limited by %q; want %v and %q",
+				name, got.Highest, got.Limit.Resource, c.want, c.limit)
 		}
 	}
 }

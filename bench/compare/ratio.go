@@ -15,8 +15,9 @@ const MinRuns = stat.MinRuns
 
 // A Ratio estimates a value of one configuration divided by that of another.
 type Ratio struct {
-	// Value is the median of the paired ratios, or the Hodges–Lehmann estimate for unpaired runs. If it
-	// rests on rates that are only bounds, it is a bound too: AtLeast, Below (read "at most") or Unknown.
+	// Value is the median of the paired ratios, or the Hodges–Lehmann estimate for unpaired runs.
+	// If it rests on rates that are only bounds, it is a bound too: AtLeast, Below (read "at most")
+	// or Unknown.
 	Value float64
 	Bound Bound
 	// Low and High are the ends of the confidence interval. Low is 0 and High is +Inf where the
@@ -28,19 +29,24 @@ type Ratio struct {
 
 // MarshalJSON writes null for the numbers that are not known, since JSON has no infinity.
 func (r Ratio) MarshalJSON() ([]byte, error) {
-	known := func(x float64, ok bool) *float64 {
-		if !ok {
-			return nil
-		}
-		return &x
-	}
-	return json.Marshal(struct {
+	type knownRatio struct {
 		Value *float64 `json:"value"`
 		Bound Bound    `json:"bound"`
 		Low   *float64 `json:"low"`
 		High  *float64 `json:"high"`
 		N     int      `json:"n"`
-	}{known(r.Value, r.Bound != Unknown), r.Bound, known(r.Low, r.Low > 0), known(r.High, !math.IsInf(r.High, 1)), r.N})
+	}
+	known := knownRatio{Bound: r.Bound, N: r.N}
+	if r.Bound != Unknown {
+		known.Value = &r.Value
+	}
+	if r.Low > 0 {
+		known.Low = &r.Low
+	}
+	if !math.IsInf(r.High, 1) {
+		known.High = &r.High
+	}
+	return json.Marshal(known)
 }
 
 // A Verdict says how a configuration compares with the baseline.
@@ -52,7 +58,7 @@ const (
 	Same         Verdict = "the same"
 	Inconclusive Verdict = "inconclusive"
 	TooFewRuns   Verdict = "too few runs"   // fewer than stat.MinRuns, so there is no verdict
-	TooFewValues Verdict = "too few values" // fewer than Statistic.Needs, so there is none either
+	TooFewValues Verdict = "too few values" // fewer than Statistic.MinValues, so there is none either
 	NoVerdict    Verdict = "no verdict"     // a side ran without the technique that defines it
 )
 
@@ -64,12 +70,14 @@ const (
 // verdict is the lab's only rule for conclusions. above is the verdict for a ratio above 1, and
 // below that for a ratio below 1.
 func (r Ratio) verdict(above, below Verdict) Verdict {
+	atLeastValue := r.Bound == Exact || r.Bound == AtLeast
+	atMostValue := r.Bound == Exact || r.Bound == Below
 	switch {
 	case r.N < stat.MinRuns:
 		return TooFewRuns
-	case r.Low > 1 && r.Value > 1+leastDifference && (r.Bound == Exact || r.Bound == AtLeast):
+	case r.Low > 1 && r.Value > 1+leastDifference && atLeastValue:
 		return above
-	case r.High < 1 && r.Value < 1-leastDifference && (r.Bound == Exact || r.Bound == Below):
+	case r.High < 1 && r.Value < 1-leastDifference && atMostValue:
 		return below
 	case r.Low >= 1-sameWithin && r.High <= 1+sameWithin:
 		return Same
@@ -110,11 +118,14 @@ func pairedRatio(a, b []span) *Ratio {
 // estimators are monotonic, so the true values would give a result between the two.
 func newRatio(lower, upper stat.Estimate, n int) *Ratio {
 	r := &Ratio{Value: 1, Bound: Unknown, Low: math.Exp(lower.Low), High: math.Exp(upper.High), N: n}
-	hasLower, hasUpper := !math.IsInf(lower.Center, 0), !math.IsInf(upper.Center, 0)
+	hasLower := !math.IsInf(lower.Center, 0)
+	hasUpper := !math.IsInf(upper.Center, 0)
+	// A ratio that is probably above 1 is best described by its lower bound.
+	preferLower := !hasUpper || lower.Center+upper.Center >= 0
 	switch {
 	case lower.Center == upper.Center:
 		r.Value, r.Bound = math.Exp(lower.Center), Exact
-	case hasLower && (!hasUpper || lower.Center+upper.Center >= 0): // of two bounds, the one that shows more
+	case hasLower && preferLower:
 		r.Value, r.Bound = math.Exp(lower.Center), AtLeast
 	case hasUpper:
 		r.Value, r.Bound = math.Exp(upper.Center), Below

@@ -13,11 +13,8 @@ func (t *Table) addShortfall(s result.Shortfall) {
 		t.NotInEffect = append(t.NotInEffect, s)
 		return
 	}
-	for _, config := range s.Configs {
-		if known := &t.NotInEffect[i]; !slices.Contains(known.Configs, config) {
-			known.Configs = append(slices.Clip(known.Configs), config)
-		}
-	}
+	known := &t.NotInEffect[i]
+	known.Configs = result.AppendNew(slices.Clip(known.Configs), s.Configs...)
 }
 
 // addShortfalls collects what the plan, the stores and the counters say was not in effect.
@@ -40,11 +37,11 @@ func (t *Table) addShortfalls(runs []*result.Run) {
 	}
 }
 
-// ranWithout reports whether a configuration ran without one of the techniques that define it, or without
-// one of the further ones.
+// ranWithout reports whether a configuration ran without one of the techniques that define it, or
+// without one of the further ones.
 func (t *Table) ranWithout(config string, further ...string) bool {
-	needs := t.Study.Configs[slices.IndexFunc(t.Study.Configs, func(c result.Config) bool { return c.Name == config })].Needs
+	needs := slices.Concat(t.config(config).Needs, further)
 	return slices.ContainsFunc(t.NotInEffect, func(s result.Shortfall) bool {
-		return slices.Contains(s.Configs, config) && slices.Contains(slices.Concat(needs, further), s.What)
+		return slices.Contains(s.Configs, config) && slices.Contains(needs, s.What)
 	})
 }

@@ -17,17 +17,23 @@ import (
 
 // A Source is one side of a comparison of things that were measured separately.
 type Source struct {
-	// Path is a result, the directory of a configuration or run within one, an HdrHistogram interval
-	// log, or a directory in which each log is one run.
+	// Path is a result, the directory of a configuration or run within one, an HdrHistogram
+	// interval log, or a directory in which each log is one run.
 	Path string
 
 	// Unit is that of the values in the logs of other tools. Without it, nanoseconds are assumed.
 	Unit time.Duration
 	// With Tag, From or To, a part of a result is read as logs. Tag is the only tag to compare.
 	Tag string
-	// Only the intervals that start in [From, To) are used, counted from the start of each log's first
-	// interval. A To of 0 means the end.
+	// Only the intervals that start in [From, To) are used, counted from the start of each log's
+	// first interval. A To of 0 means the end.
 	From, To time.Duration
+}
+
+// selects reports whether an interval that starts at the given time is used.
+func (s Source) selects(start time.Duration) bool {
+	tooLate := s.To > 0 && start >= s.To
+	return start >= s.From && !tooLate
 }
 
 // Sources is the comparison of several sources with the first.
@@ -35,7 +41,8 @@ type Sources struct {
 	Names, Paths []string // of each source; the names are those of the sides
 	// Differences lists the conditions in which a source differs from the first, one sentence each.
 	Differences []string
-	// Comparisons has one element for each configuration or tag that all sources have, at least one.
+	// Comparisons has one element for each configuration or tag that all sources have, at least
+	// one.
 	Comparisons []*Comparison
 	// Notes say what else a reader must know, such as what was not compared, one sentence each.
 	Notes []string
@@ -44,9 +51,7 @@ type Sources struct {
 }
 
 func (s *Sources) note(format string, args ...any) {
-	if note := fmt.Sprintf(format, args...); !slices.Contains(s.Notes, note) {
-		s.Notes = append(s.Notes, note)
-	}
+	s.Notes = result.AppendNew(s.Notes, fmt.Sprintf(format, args...))
 }
 
 // A group is the runs of one configuration on one disk, or one tag in a set of logs.
@@ -56,9 +61,9 @@ type group struct {
 }
 
 // Compare reads at least one source, and compares the others with the first. The lab's own runs are
-// compared in the rows of Statistics, at the highest load that all sustained, and are paired if they
-// belong to the same study. Other logs are compared tag by tag. If the sources have no configuration,
-// tag or load in common, the error wraps ErrNothing.
+// compared in the rows of Statistics, at the highest load that all sustained, and are paired if
+// they belong to the same study. Other logs are compared tag by tag. If the sources have no
+// configuration, tag or load in common, the error wraps ErrNothing.
 func Compare(sources ...Source) (*Sources, error) {
 	s := new(Sources)
 	asLogs := false
@@ -68,7 +73,10 @@ func Compare(sources ...Source) (*Sources, error) {
 		}
 		s.Paths = append(s.Paths, source.Path)
 		_, _, inResult := result.Locate(source.Path)
-		asLogs = asLogs || !inResult || source != Source{Path: source.Path, Unit: source.Unit}
+		selectsLines := source.Tag != "" || source.From != 0 || source.To != 0
+		if selectsLines || !inResult {
+			asLogs = true
+		}
 	}
 	s.Names = distinctNames(s.Paths)
 	if asLogs {
@@ -83,13 +91,20 @@ func distinctNames(paths []string) (names []string) {
 	const longest = 24
 	for _, path := range paths {
 		name, _, _ := strings.Cut(filepath.Base(path), ".hlog")
-		if names = append(names, name); len(name) > longest || slices.Index(names, name) < len(names)-1 {
-			names = nil
-			for i := range paths {
-				names = append(names, strings.Repeat(string(rune('A'+i%26)), 1+i/26))
-			}
-			break
+		if len(name) > longest || slices.Contains(names, name) {
+			return letterNames(len(paths))
 		}
+		names = append(names, name)
+	}
+	return names
+}
+
+// letterNames returns n names: A to Z, then AA to ZZ, and so on.
+func letterNames(n int) (names []string) {
+	const letters = 26
+	for i := range n {
+		letter := string(rune('A' + i%letters))
+		names = append(names, strings.Repeat(letter, 1+i/letters))
 	}
 	return names
 }
@@ -102,7 +117,7 @@ func (s *Sources) readResult(i int) (map[string]group, error) {
 	if err != nil {
 		return nil, err
 	}
-	r.Runs = slices.DeleteFunc(r.Runs, func(run *result.Run) bool { return !holds(run) })
+	r.Runs = filter(r.Runs, holds)
 	tables, err := Analyze(r, "")
 	if err != nil {
 		return nil, fmt.Errorf("%s: %w", s.Paths[i], err)
@@ -116,12 +131,14 @@ func (s *Sources) readResult(i int) (map[string]group, error) {
 			s.note("%s: %s", s.Names[i], missing.Line())
 		}
 		for _, row := range t.Rows {
-			if name := row.Config; len(row.Runs) > 0 {
-				if len(tables) > 1 {
-					name += t.Disk.Suffix()
-				}
-				found[name] = group{row.side(), t}
+			if len(row.Runs) == 0 {
+				continue
 			}
+			name := row.Config
+			if len(tables) > 1 {
+				name += t.Disk.Suffix()
+			}
+			found[name] = group{row.side(), t}
 		}
 	}
 	if note := busyNote(r.Runs); note != "" {
@@ -139,70 +156,112 @@ func (s *Sources) compareResults() error {
 		}
 		groups = append(groups, found)
 	}
-	return s.match(groups, "configuration", "a path such as RESULT/runs/tuned", func(subject string, matched []group) error {
-		paired := true
-		for i, g := range matched[1:] {
-			s.differences(i+1, matched[0], g)
-			paired = paired && g.sharesBlock(matched[0])
+	return s.match(groups, byConfig, s.addConfig)
+}
+
+// addConfig compares the runs of one configuration in several results.
+func (s *Sources) addConfig(subject string, matched []group) error {
+	baseline := matched[0]
+	c := &Comparison{Subject: subject, Paired: true}
+	for i, g := range matched[1:] {
+		s.addDifferences(i+1, baseline, g)
+		if !g.sharesBlock(baseline) {
+			c.Paired = false
 		}
-		return s.addRuns(subject, matched, paired, matched[0].table.Study.Latencies)
-	})
+	}
+	return s.addRuns(c, matched, statisticsWith(baseline.table.Study.Latencies...))
 }
 
 // sharesBlock reports whether g and other have runs in the same block of one study.
 func (g group) sharesBlock(other group) bool {
-	return g.table.Dirs[0] == other.table.Dirs[0] && slices.ContainsFunc(g.runs, func(a *result.Run) bool {
-		return slices.ContainsFunc(other.runs, func(b *result.Run) bool { return a.Block == b.Block })
-	})
+	if g.table.Dirs[0] != other.table.Dirs[0] {
+		return false
+	}
+	for _, run := range g.runs {
+		if slices.ContainsFunc(other.runs, func(o *result.Run) bool { return o.Block == run.Block }) {
+			return true
+		}
+	}
+	return false
 }
 
-// match calls add for each name that all sources have, and notes the others. If each source has
-// only one group, their names need not be equal. choice tells the user how to select a group.
-func (s *Sources) match(groups []map[string]group, kind, choice string, add func(subject string, matched []group) error) error {
-	var names [][]string
-	var contents []string
-	for i, g := range groups {
-		names = append(names, slices.Sorted(maps.Keys(g)))
-		contents = append(contents, s.Paths[i]+" has "+strings.Join(names[i], ", "))
+// A grouping says what the groups of a source are, and how a user selects one of them.
+type grouping struct{ noun, selector string }
+
+var (
+	byConfig = grouping{"configuration", "a path such as RESULT/runs/tuned"}
+	byTag    = grouping{"tag", "--tag"}
+)
+
+// match calls add for each name that all sources have, and notes the others. groups holds the
+// groups of each source by name. Those that were compared are removed from it.
+func (s *Sources) match(groups []map[string]group, by grouping, add func(subject string, matched []group) error) error {
+	common := s.commonNames(groups)
+	if len(common) == 0 {
+		return s.nothingInCommon(groups, by)
 	}
-	single := !slices.ContainsFunc(names, func(n []string) bool { return len(n) != 1 })
-	for _, name := range names[0] {
+	for _, names := range common {
 		var matched []group
-		var subjects []string
-		for i := range groups {
-			if single {
-				name = names[i][0]
-			}
-			if g, ok := groups[i][name]; ok {
-				g.Name = s.Names[i]
-				matched, subjects = append(matched, g), append(subjects, name)
-			}
+		for i, name := range names {
+			g := groups[i][name]
+			g.Name = s.Names[i]
+			matched = append(matched, g)
+			delete(groups[i], name)
 		}
-		if len(matched) < len(groups) {
-			s.gaps = append(s.gaps, name+": the baseline has it, but another side does not")
-			continue
-		}
-		subject := strings.Join(byFrequency(subjects), " and ")
-		if slices.Equal(subjects, s.Names) && kind != "tag" {
-			subject = ""
+		subject := strings.Join(byFrequency(names), " and ")
+		if by == byConfig && slices.Equal(names, s.Names) {
+			subject = "" // it would repeat the names of the sides
 		}
 		if err := add(subject, matched); err != nil {
 			return err
 		}
-		for i, name := range subjects {
-			delete(groups[i], name)
-		}
-	}
-	if len(s.Comparisons) == 0 {
-		return fmt.Errorf("%w: no %s is common to all, so choose one of each with %s: %s", ErrNothing, kind, choice, strings.Join(contents, "; "))
 	}
 	for i, rest := range groups {
 		if len(rest) > 0 {
-			s.note("Not compared, because not all have the %s: %s in %s.", kind, strings.Join(slices.Sorted(maps.Keys(rest)), ", "), s.Names[i])
+			names := strings.Join(sortedKeys(rest), ", ")
+			s.note("Not compared, because not all have the %s: %s in %s.", by.noun, names, s.Names[i])
 		}
 	}
 	return nil
 }
+
+// commonNames returns, for each comparison, the name of its group in each source. Those names are
+// equal, unless each source has only one group. A group of the baseline without a match is a gap.
+func (s *Sources) commonNames(groups []map[string]group) (common [][]string) {
+	var onlyNames []string
+	sourceCount := map[string]int{}
+	for _, source := range groups {
+		for name := range source {
+			sourceCount[name]++
+			if len(source) == 1 {
+				onlyNames = append(onlyNames, name)
+			}
+		}
+	}
+	if len(onlyNames) == len(groups) {
+		return [][]string{onlyNames}
+	}
+	for _, name := range sortedKeys(groups[0]) {
+		if sourceCount[name] == len(groups) {
+			common = append(common, slices.Repeat([]string{name}, len(groups)))
+		} else {
+			s.gaps = append(s.gaps, name+": the baseline has it, but another side does not")
+		}
+	}
+	return common
+}
+
+// nothingInCommon returns an error that lists the groups of each source.
+func (s *Sources) nothingInCommon(groups []map[string]group, by grouping) error {
+	var contents []string
+	for i, source := range groups {
+		contents = append(contents, s.Paths[i]+" has "+strings.Join(sortedKeys(source), ", "))
+	}
+	return fmt.Errorf("%w: no %s is common to all, so choose one of each with %s: %s",
+		ErrNothing, by.noun, by.selector, strings.Join(contents, "; "))
+}
+
+func sortedKeys[V any](m map[string]V) []string { return slices.Sorted(maps.Keys(m)) }
 
 func sidesOf(groups []group) (sides []Side) {
 	for _, g := range groups {
@@ -211,48 +270,62 @@ func sidesOf(groups []group) (sides []Side) {
 	return sides
 }
 
-// addRuns compares runs of the lab, in Statistics and in the p99 of further metrics.
-func (s *Sources) addRuns(subject string, groups []group, paired bool, further []result.Metric) error {
-	load, ok := commonLoad(sidesOf(groups))
+// addRuns evaluates c for runs of the lab, at the load that the groups have in common, and adds it.
+func (s *Sources) addRuns(c *Comparison, groups []group, statistics []Statistic) error {
+	sides := sidesOf(groups)
+	load, ok := commonLoad(sides)
 	if !ok {
-		var loads []string
-		for i, g := range groups {
-			loads = append(loads, fmt.Sprintf("%s has %s", strings.TrimSuffix(s.Paths[i]+" ("+subject+")", " ()"), g.describeLoads()))
-		}
-		return fmt.Errorf("%w: latencies are compared only under equal loads, but %s; measure them with the same --rate", ErrNothing, strings.Join(loads, ", and "))
+		return s.unequalLoads(c.Subject, sides)
 	}
-	c := compareLatencies(sidesOf(groups), load, paired, statisticsWith(further...), Operations)
-	c.Subject = subject
+	c.Load = load
+	c.evaluate(sides, statistics, Operations)
 	s.Comparisons = append(s.Comparisons, c)
 	return nil
+}
+
+// unequalLoads returns an error that lists the loads of each side.
+func (s *Sources) unequalLoads(subject string, sides []Side) error {
+	var loads []string
+	for i, side := range sides {
+		name := s.Paths[i]
+		if subject != "" {
+			name += " (" + subject + ")"
+		}
+		loads = append(loads, name+" has "+side.describeLoads())
+	}
+	return fmt.Errorf("%w: latencies are compared only under equal loads, but %s; measure them with the same --rate",
+		ErrNothing, strings.Join(loads, ", and "))
 }
 
 func (s Side) describeLoads() string {
 	var puts, catchUps []string
 	for _, run := range s.runs {
 		for _, step := range run.Steps {
-			puts, catchUps = append(puts, fmt.Sprintf("%.0f", step.Offered)), append(catchUps, fmt.Sprint(step.CatchUpOffered/1e6))
+			puts = append(puts, fmt.Sprintf("%.0f", step.Offered))
+			catchUps = append(catchUps, fmt.Sprint(step.CatchUpOffered/1e6))
 		}
 	}
-	return fmt.Sprintf("%s appends/s with a catch-up of %s MB/s", strings.Join(byFrequency(puts), ", "), strings.Join(byFrequency(catchUps), ", "))
+	return fmt.Sprintf("%s appends/s with a catch-up of %s MB/s",
+		strings.Join(byFrequency(puts), ", "), strings.Join(byFrequency(catchUps), ", "))
 }
 
-// differences adds the conditions in which b, of the i-th source, differs from a, of the first.
-func (s *Sources) differences(i int, a, b group) {
-	differ := func(what, x, y string) {
-		sentence := fmt.Sprintf("%s: %s in %s, %s in %s", what, cmp.Or(x, "none"), s.Names[0], cmp.Or(y, "none"), s.Names[i])
-		if x != y && !slices.Contains(s.Differences, sentence) {
-			s.Differences = append(s.Differences, sentence)
+// addDifferences adds the conditions in which a group of the i-th source differs from the baseline.
+func (s *Sources) addDifferences(i int, baseline, other group) {
+	add := func(what, inBaseline, inOther string) {
+		sentence := fmt.Sprintf("%s: %s in %s, %s in %s",
+			what, cmp.Or(inBaseline, "none"), s.Names[0], cmp.Or(inOther, "none"), s.Names[i])
+		s.Differences = result.AppendNew(s.Differences, sentence)
+	}
+	a, b := baseline.conditions(), other.conditions()
+	both := maps.Clone(a)
+	maps.Copy(both, b)
+	for _, name := range sortedKeys(both) {
+		if a[name] != b[name] {
+			add(name, a[name], b[name])
 		}
 	}
-	x, y := a.conditions(), b.conditions()
-	both := maps.Clone(x)
-	maps.Copy(both, y)
-	for _, name := range slices.Sorted(maps.Keys(both)) {
-		differ(name, x[name], y[name])
-	}
-	for _, d := range a.table.Study.Machine.Diff(b.table.Study.Machine) {
-		differ(d.Fact, d.A, d.B)
+	for _, d := range baseline.table.Study.Machine.Diff(other.table.Study.Machine) {
+		add(d.Fact, d.A, d.B)
 	}
 }
 
@@ -260,15 +333,22 @@ func (s *Sources) differences(i int, a, b group) {
 // and the rates.
 func (g group) conditions() map[string]string {
 	t := g.table
-	all := map[string]string{"pressure": t.Study.Pressure, "disk": t.Disk.String(), "step duration": t.Disk.Steps[0].Duration.String(), "memory limit": "applied"}
-	if memoryLimit(g.runs) == 0 {
-		delete(all, "memory limit")
+	all := map[string]string{
+		"pressure":      t.Study.Pressure,
+		"disk":          t.Disk.String(),
+		"step duration": t.Disk.Steps[0].Duration.String(),
+	}
+	if memoryLimit(g.runs) != 0 {
+		all["memory limit"] = "applied"
 	}
 	var fields map[string]json.RawMessage
 	_ = json.Unmarshal(t.Study.Workload.Definition, &fields) // a result without one has no fields
+	for _, ignored := range []string{"name", "notes", "rate", "peak", "steps", "duration"} {
+		delete(fields, ignored)
+	}
 	for name, value := range fields {
 		var text bytes.Buffer
-		if !slices.Contains([]string{"name", "notes", "rate", "peak", "steps", "duration"}, name) && json.Compact(&text, value) == nil {
+		if err := json.Compact(&text, value); err == nil {
 			all["workload "+name] = strings.ReplaceAll(text.String(), `"`, "")
 		}
 	}

@@ -30,11 +30,14 @@ func saved(t *testing.T, r *result.Result) string {
 func TestCompare_PairsOnlyTheRunsOfOneStudy(t *testing.T) {
 	fast, slow := []result.Step{step(100, 1, 2*ms)}, []result.Step{step(100, 1, 8*ms)}
 	changed := repeated(6, slow, slow)
-	changed.Study.Workload.Definition, changed.Study.Machine.Kernel, changed.Study.Pressure = []byte(`{"size": "8KiB"}`), "6.1", "cpu-hog=1"
+	changed.Study.Workload.Definition = []byte(`{"size": "8KiB"}`)
+	changed.Study.Machine.Kernel = "6.1"
+	changed.Study.Pressure = "cpu-hog=1"
 	yesterday, today := saved(t, repeated(6, fast, slow)), saved(t, changed)
 
 	s := loadLogs(t, Source{Path: yesterday}, Source{Path: today})
-	if c := s.Comparisons; len(c) != 2 || c[0].Paired || c[0].Rows[0].Cells[1].Verdict != Worse || c[1].Rows[0].Cells[1].Verdict != Same {
+	if c := s.Comparisons; len(c) != 2 || c[0].Paired ||
+		c[0].Rows[0].Cells[1].Verdict != Worse || c[1].Rows[0].Cells[1].Verdict != Same {
 		t.Errorf("got %+v, want unpaired verdicts on a and b", c)
 	}
 	for _, want := range []string{"8KiB", "6.1", "cpu-hog=1"} {
@@ -44,7 +47,8 @@ func TestCompare_PairsOnlyTheRunsOfOneStudy(t *testing.T) {
 	}
 
 	s = loadLogs(t, Source{Path: yesterday + "/runs/b"}, Source{Path: yesterday + "/runs/a/"})
-	if c := s.Comparisons; len(c) != 1 || !c[0].Paired || c[0].Rows[0].Cells[1].Verdict != Better || len(s.Differences)+len(s.Notes) > 0 {
+	remarks := len(s.Differences) + len(s.Notes)
+	if c := s.Comparisons; len(c) != 1 || !c[0].Paired || c[0].Rows[0].Cells[1].Verdict != Better || remarks > 0 {
 		t.Errorf("got %+v, want one paired comparison and no remarks", s)
 	}
 }
@@ -58,11 +62,15 @@ func TestCompare_PairsOnlyEqualLoads(t *testing.T) {
 		}
 		return [2]Source{{Path: dir}, {Path: log}}
 	}
-	a, b, other := sources(good(100), good(200), bad(400)), sources(step(200, 1, 5*ms), good(400)), sources(good(150), good(300))
+	a := sources(good(100), good(200), bad(400))
+	b := sources(step(200, 1, 5*ms), good(400))
+	other := sources(good(150), good(300))
 	for kind := range a {
 		c := loadLogs(t, a[kind], b[kind]).Comparisons[0]
-		if put := c.Rows[0].Cells[1]; c.Load.Offered != 200 || len(c.Rows) != len(Statistics) || put.Value.Round(ms) != 5*ms {
-			t.Errorf("%s: got %+v at %v/s, want the highest load that both sustained", a[kind].Path, put, c.Load.Offered)
+		put := c.Rows[0].Cells[1]
+		if c.Load.Offered != 200 || len(c.Rows) != len(Statistics) || put.Value.Round(ms) != 5*ms {
+			t.Errorf("%s: got %+v at %v/s, want the highest load that both sustained",
+				a[kind].Path, put, c.Load.Offered)
 		}
 		if _, err := Compare(a[kind], other[kind]); !errors.Is(err, ErrNothing) {
 			t.Errorf("%s: without an equal load, got the error %v", a[kind].Path, err)

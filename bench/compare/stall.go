@@ -28,7 +28,8 @@ type Stall struct {
 	At time.Duration
 }
 
-// longest returns the longest operation of one kind under a load. Its Length is 0 if there was none.
+// longest returns the longest operation of one kind under a load. Its Length is 0 if there was
+// none.
 func (s Side) longest(load result.Load, m result.Metric) (longest Stall) {
 	for i, run := range s.runs {
 		step := stepAt(run, load)
@@ -48,7 +49,8 @@ func TimeOfMax(run *result.Run, step int, m result.Metric) (at time.Duration) {
 			continue
 		}
 		if ns, _ := in.Values.Percentile(100); ns > longest {
-			longest, at = ns, in.MaxAt()
+			longest = ns
+			at = in.MaxAt()
 		}
 	}
 	return at

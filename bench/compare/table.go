@@ -17,16 +17,16 @@ type Table struct {
 	Blocks int `json:"blocks"`
 
 	// DiskLimit is the highest rate that the model of an emulated disk allows for the workload, if
-	// the lagging groups find nothing in the page cache. It is 0 for the real disk, and if the other
-	// load alone exceeds the disk.
+	// the lagging groups find nothing in the page cache. It is 0 for the real disk, and if the
+	// other load alone exceeds the disk.
 	DiskLimit float64 `json:"disk_limit,omitempty"`
 	// WithoutLogs says that the result has no latency logs, so the table has no distributions.
 	WithoutLogs bool `json:"without_logs,omitempty"`
 	// Rows has the baseline first, and then the other configurations in the order of the study.
 	Rows []Row `json:"rows"`
 	// Latencies compares the configurations that have valid runs, at the highest step that they all
-	// sustained, or else at the lowest. A configuration that declares a technique has a comparison of
-	// its own. In a condition, the last configuration is compared with each of the others.
+	// sustained, or else at the lowest. A configuration that declares a technique has a comparison
+	// of its own. In a condition, the last configuration is compared with each of the others.
 	Latencies []*Comparison `json:"-"`
 
 	// NotInEffect lists what was asked for but was not in effect, each kind once.
@@ -114,8 +114,8 @@ type Step struct {
 	Cost    Cost                      `json:"cost"`
 }
 
-// A Latency is the distribution of one metric, merged over runs. The zero value, which a map returns
-// for a missing metric, has a Count of 0.
+// A Latency is the distribution of one metric, merged over runs. The zero value, which a map
+// returns for a missing metric, has a Count of 0.
 type Latency struct {
 	result.Summary
 	// LowestP99 and HighestP99 give the spread between the runs.
@@ -124,9 +124,11 @@ type Latency struct {
 	Values     *hist.Dist    `json:"-"`
 }
 
-// Few reports whether there are too few values to estimate a percentile (0 to 100), which must then
-// be marked.
-func (l Latency) Few(percent float64) bool { return l.Count < Statistic{Percentile: percent}.Needs() }
+// TooFew reports whether there are too few values to estimate a percentile (0 to 100), which must
+// then be marked.
+func (l Latency) TooFew(percent float64) bool {
+	return l.Count < Statistic{Percentile: percent}.MinValues()
+}
 
 // Cost holds the resources that a step used, over all runs together.
 type Cost struct {
@@ -153,7 +155,9 @@ type Cost struct {
 func (c Cost) MarshalJSON() ([]byte, error) {
 	type fields Cost
 	return c.Unknown.Marshal(fields(c),
-		[]string{"cpu_busy"}, []string{"reads", "writes", "read_bytes", "written_bytes", "device_busy"}, []string{"cpu_stall", "memory_stall", "io_stall"})
+		[]string{"cpu_busy"},
+		[]string{"reads", "writes", "read_bytes", "written_bytes", "device_busy"},
+		[]string{"cpu_stall", "memory_stall", "io_stall"})
 }
 
 // A Failure is a run that did not end normally.

@@ -138,7 +138,7 @@ func (p *producer) answered(r *request, reply *target.Frame, now time.Duration) 
 			g.await(r.queue, reply.Offset+i, r.sequence+uint64(i))
 		}
 	}
-	if p.isBroker || p.run.Store.Lacks(result.Dispatch) {
+	if p.isBroker || !p.run.Store.Supports(result.Dispatch) {
 		return p.sawReadable(r.queue, reply.Offset+count, now)
 	}
 	if end := reply.Offset + count; end <= q.visible { // the event has overtaken the reply

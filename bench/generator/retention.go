@@ -36,7 +36,7 @@ func newRetention(s *Session) retention {
 // act notes the files that have become due, and asks for the deletion of the oldest. A file is due
 // when the log outgrows its size, even if the store is still deleting an earlier one.
 func (r *retention) act(now time.Duration) (next time.Duration) {
-	if r.run.Store.Remote || r.run.Store.Lacks(result.Destroy) { // its own retention applies
+	if r.run.Store.Remote || !r.run.Store.Supports(result.Destroy) { // its own retention applies
 		// Only the size of the log is remembered, so that the ledger does not grow for ever.
 		r.deletable = max(r.logEnd-int64(r.plan.Workload.Log), 0)
 		return never

@@ -21,8 +21,8 @@ import (
 
 var screenshots = flag.String("screenshots", "", "directory in which to save screenshots")
 
-// On wide and narrow screens and in both themes, no text may overlap or be clipped, and the page may
-// neither log an error nor request another resource. The test needs Chromium and -tags browser.
+// On wide and narrow screens and in both themes, no text may overlap or be clipped, and the page
+// may neither log an error nor request another resource. The test needs Chromium and -tags browser.
 func TestHTML_RendersInBrowser(t *testing.T) {
 	browser, cancel := chromedp.NewContext(t.Context())
 	defer cancel()
@@ -60,7 +60,9 @@ func TestHTML_RendersInBrowser(t *testing.T) {
 				})
 				var found []string
 				must(t, chromedp.Run(tab, chromedp.EmulateViewport(width, 900),
-					emulation.SetEmulatedMedia().WithFeatures([]*emulation.MediaFeature{{Name: "prefers-color-scheme", Value: scheme}}),
+					emulation.SetEmulatedMedia().WithFeatures([]*emulation.MediaFeature{
+						{Name: "prefers-color-scheme", Value: scheme},
+					}),
 					chromedp.Navigate("file://"+path), chromedp.Evaluate(readFile(t, "testdata/measure.js"), &found)))
 				if len(found) != 1 || found[0] != "measured" {
 					t.Errorf("the layout check returned %q", found)

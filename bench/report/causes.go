@@ -134,7 +134,8 @@ func notableThreads(traced []Traced) (all []string) {
 		var threads []string
 		for _, total := range t.Explanation.Totals {
 			name := total.Operation
-			if name == explain.Machine || slices.Contains(storeOperations, name) || slices.Contains(threads, name) {
+			isThread := name != explain.Machine && !slices.Contains(storeOperations, name)
+			if !isThread || slices.Contains(threads, name) {
 				continue
 			}
 			if len(threads) < mostThreads || total.Longest >= longStall {

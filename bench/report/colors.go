@@ -11,24 +11,40 @@ import (
 // reserved lists the configurations that have the first colors to themselves.
 var reserved = []string{"plain", "locked", "tuned", "rocketmq"}
 
-// colorsOf returns the class of each name. A name decides its color, so that a configuration looks the
-// same in every report. Only if two names in a report get the same color does the later one in the
-// alphabet move to a free one.
+// colorsOf returns the class of each name. A name decides its color, so that a configuration looks
+// the same in every report. Only if two names in a report get the same color does the later one in
+// the alphabet move to a free one.
 func colorsOf(names []string) map[string]string {
-	classes, taken := map[string]string{}, map[int]bool{}
+	classes := map[string]string{}
+	taken := map[int]bool{}
 	for _, name := range slices.Sorted(slices.Values(names)) {
 		color := slices.Index(reserved, name)
 		if color < 0 {
-			shared, start := chart.Colors-len(reserved), int(crc32.ChecksumIEEE([]byte(name))>>1)
-			for try := 0; color < 0 || taken[color]; try++ {
-				if color = len(reserved) + (start%shared+try)%shared; try >= shared {
-					color = len(reserved) + try
-				}
-			}
+			color = freeColor(name, taken)
 		}
-		classes[name], taken[color] = chart.Class(color), true
+		classes[name] = chart.Class(color)
+		taken[color] = true
 	}
 	return classes
+}
+
+// freeColor returns the first color that is neither reserved nor taken, starting at the hash of a
+// name. If there is none, it continues past chart.Colors.
+func freeColor(name string, taken map[int]bool) int {
+	shared := chart.Colors - len(reserved)
+	hash := int(crc32.ChecksumIEEE([]byte(name)) >> 1) // positive in 32 bits too
+	first := hash % shared
+	for i := range shared {
+		color := len(reserved) + (first+i)%shared
+		if !taken[color] {
+			return color
+		}
+	}
+	color := chart.Colors
+	for taken[color] {
+		color++
+	}
+	return color
 }
 
 // configColors returns the class of each configuration of a study.

@@ -32,15 +32,19 @@ func newOverview(tables []*compare.Table, withIntervals bool) *overview {
 	if len(o.Grid.Rows) == 0 {
 		return nil
 	}
-	var workloads, stolenIn, lateIn []string
+	o.Notes = overviewNotes(tables)
+	o.Conditions = describeConditions(tables)
+	return o
+}
+
+// overviewNotes returns what qualifies the comparisons in all conditions.
+func overviewNotes(tables []*compare.Table) (notes []string) {
+	var stolenIn, lateIn []string
 	for _, t := range tables {
-		name, load := t.Disk.Condition.Name, t.Disk.Steps[0]
-		o.Conditions = append(o.Conditions, fmt.Sprintf("%s: %s appends/s for %s, workload %s", name, chart.PerSecond(load.Offered),
-			chart.RoundDuration(float64(load.Duration)), joinKnown(t.Study.Workload.Name, t.Disk.Name, t.Study.Pressure)))
-		workloads = result.AppendNew(workloads, workload(t))
+		name := t.Disk.Condition.Name
 		for _, c := range t.Latencies {
-			o.Notes = result.AppendNew(o.Notes, unequalWork(c)...)
-			o.Notes = result.AppendNew(o.Notes, prefixed("In "+name+", ", troubles(c))...)
+			notes = result.AppendNew(notes, unequalWork(c)...)
+			notes = result.AppendNew(notes, prefixed("In "+name+", ", stallsAndMisses(c))...)
 			if len(disturbed(c, compare.StolenTime)) > 0 {
 				stolenIn = result.AppendNew(stolenIn, name)
 			}
@@ -50,29 +54,44 @@ func newOverview(tables []*compare.Table, withIntervals bool) *overview {
 		}
 	}
 	if len(stolenIn) > 0 {
-		o.Notes = append(o.Notes, "In "+strings.Join(stolenIn, ", ")+": "+stolenNote)
+		notes = append(notes, "In "+strings.Join(stolenIn, ", ")+": "+stolenNote)
 	}
 	if len(lateIn) > 0 {
-		o.Notes = append(o.Notes, "In "+strings.Join(lateIn, ", ")+": "+lateNote)
+		notes = append(notes, "In "+strings.Join(lateIn, ", ")+": "+lateNote)
 	}
-	m := tables[0].Study.Machine
-	o.Conditions = append(append(o.Conditions, workloads...),
-		fmt.Sprintf("%s of each; machine: %s", human.Count(completeBlocks(tables), "run"), joinKnown(human.Count(m.CPUs, "CPU"), memory(m), m.Dir.FileSystem)))
-	return o
+	return notes
 }
 
+// describeConditions returns a line for each condition, for each workload, and for the machine.
+func describeConditions(tables []*compare.Table) []string {
+	var conditions, workloads []string
+	for _, t := range tables {
+		load := t.Disk.Steps[0]
+		setup := joinKnown(t.Study.Workload.Name, t.Disk.Name, t.Study.Pressure)
+		conditions = append(conditions, fmt.Sprintf("%s: %s appends/s for %s, workload %s",
+			t.Disk.Condition.Name, chart.PerSecond(load.Offered), chart.RoundDuration(float64(load.Duration)), setup))
+		workloads = result.AppendNew(workloads, describeWorkload(t))
+	}
+	runs := human.Count(completeBlocks(tables), "run")
+	last := fmt.Sprintf("%s of each; machine: %s", runs, describeMachine(tables[0].Study.Machine))
+	return slices.Concat(conditions, workloads, []string{last})
+}
+
+// techniquesOverview has a row for each technique, with its gain and its cost.
 func techniquesOverview(tables []*compare.Table, withIntervals bool) *overview {
 	g := newGrid("<technique", "<condition", "<should help", "<effect",
 		"<worst effect in "+tables[0].Disk.Condition.Name, "<", "<longest append")
 	for _, e := range compare.Effects(tables) {
-		costName, cost := cell{Text: string(compare.NoVerdict)}, cell{}
+		costName := cell{Text: string(compare.NoVerdict)}
+		var cost cell
 		if e.Cost != nil {
-			costName, cost = nameCell(new(compare.Comparison), e.Cost.Statistic), secondVerdict(*e.Cost, withIntervals)
+			costName = nameCell(e.Cost.Statistic)
+			cost = secondVerdict(*e.Cost, withIntervals)
 		}
 		g.Rows = append(g.Rows, []cell{
 			{Text: oneLine(e.Intended.Subject)},
 			{Text: e.Intended.Disk.Condition.Name},
-			nameCell(new(compare.Comparison), e.Gain.Statistic),
+			nameCell(e.Gain.Statistic),
 			secondVerdict(e.Gain, withIntervals),
 			costName,
 			cost,
@@ -82,8 +101,9 @@ func techniquesOverview(tables []*compare.Table, withIntervals bool) *overview {
 	return &overview{Title: "Latency with each technique vs without it", Grid: g}
 }
 
-func matrixOverview(tables []*compare.Table, withIntervals bool) *overview {
-	var main, further []int // indexes in compare.Statistics
+// statisticsOrder returns the indexes of compare.Statistics, with the four operations first.
+func statisticsOrder() []int {
+	var main, further []int
 	for i, s := range compare.Statistics {
 		if isMain(s) {
 			main = append(main, i)
@@ -91,7 +111,12 @@ func matrixOverview(tables []*compare.Table, withIntervals bool) *overview {
 			further = append(further, i)
 		}
 	}
-	order := slices.Concat(main, further)
+	return slices.Concat(main, further)
+}
+
+// matrixOverview compares one configuration with each of the others, in each condition.
+func matrixOverview(tables []*compare.Table, withIntervals bool) *overview {
+	order := statisticsOrder()
 	names := []string{"<condition"}
 	for _, i := range order {
 		names = append(names, "<"+shortName(compare.Statistics[i]))
@@ -120,7 +145,7 @@ func matrixOverview(tables []*compare.Table, withIntervals bool) *overview {
 // secondVerdict compares the second side of a row with the first.
 func secondVerdict(row compare.LatencyRow, withInterval bool) cell {
 	second := row.Cells[1]
-	return latencyScale.verdict(second.Ratio, cmp.Or(second.Verdict, compare.NoVerdict), withInterval)
+	return latencyScale.format(second.Ratio, cmp.Or(second.Verdict, compare.NoVerdict), withInterval)
 }
 
 // longestAppends shows the longest append of the second side next to that of the first.

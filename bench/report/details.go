@@ -20,39 +20,93 @@ type detail struct {
 
 func details(t *compare.Table) []detail {
 	return []detail{
-		{"Steps", "Rates are medians of the runs that reached the step.",
-			perStep(t, []string{"appends achieved", "catch-up offered", "catch-up achieved", "failed appends", "runs", "<met", "<missed", "<rejections"}, func(s compare.Step) []string {
-				return []string{
-					rate(s.Achieved), byteRate(s.CatchUpOffered), byteRate(s.CatchUpAchieved),
-					chart.Count(s.FailedPuts), fmt.Sprint(s.Reached), met(s), criteriaList(s.Missed), rejections(s.Rejections),
-				}
-			})},
-		{"Resources", "CPU time and bytes are per message, and requests per 1,000 messages. A stall is the share of the time in which a task waited for the resource. " +
-			"All columns except the store's CPU time cover the whole machine.",
-			perStep(t, []string{"store CPU", "read", "written", "reads", "writes", "disk busy", "CPUs busy", "CPU stall", "memory stall", "I/O stall"}, func(s compare.Step) []string {
-				c := s.Cost
-				unless := func(unknown bool, texts ...string) []string {
-					if unknown {
-						return slices.Repeat([]string{"unknown"}, len(texts))
-					}
-					return texts
-				}
-				return slices.Concat([]string{duration(c.StoreCPU)},
-					unless(c.Unknown.Disk, human.Size(int64(c.ReadBytes)), human.Size(int64(c.WrittenBytes)), chart.Significant(1000*c.Reads, 3), chart.Significant(1000*c.Writes, 3), percent(c.DeviceBusy)),
-					unless(c.Unknown.CPU, percent(c.CPUBusy)), unless(c.Unknown.Stalls, percent(c.CPUStall), percent(c.MemoryStall), percent(c.IOStall)))
-			})},
-		{"All latencies", "All runs of a step together, so one slow run can lift a value. " + fewNote, allLatencies(t)},
-		{"The lab", "Lateness is the time from when an append was due until the generator noticed it. It is part of every response time. CPU times are per message.",
-			perStep(t, []string{"lateness p50", "lateness p99", "lateness max", "append p99", "generator CPU", "emulator CPU"}, func(s compare.Step) []string {
-				l := s.Latency[result.Lateness]
-				emulator := chart.NoData
-				if t.Disk.Model != nil {
-					emulator = duration(s.Cost.EmulatorCPU)
-				}
-				return []string{percentile(l, 50), p99(l), percentile(l, 100), p99(s.Latency[result.Append]), duration(s.Cost.GeneratorCPU), emulator}
-			})},
-		{"Runs", "A block runs every configuration once. Ratios compare the runs of the same block. " + fewNote, runGrid(t)},
+		{
+			Title:       "Steps",
+			Explanation: "Rates are medians of the runs that reached the step.",
+			Grid:        stepsGrid(t),
+		},
+		{
+			Title: "Resources",
+			Explanation: "CPU time and bytes are per message, and requests per 1,000 messages. " +
+				"A stall is the share of the time in which a task waited for the resource. " +
+				"All columns except the store's CPU time cover the whole machine.",
+			Grid: resourcesGrid(t),
+		},
+		{
+			Title:       "All latencies",
+			Explanation: "All runs of a step together, so one slow run can lift a value. " + fewNote,
+			Grid:        allLatencies(t),
+		},
+		{
+			Title: "The lab",
+			Explanation: "Lateness is the time from when an append was due until the generator noticed it. " +
+				"It is part of every response time. CPU times are per message.",
+			Grid: overheadGrid(t),
+		},
+		{
+			Title:       "Runs",
+			Explanation: "A block runs every configuration once. Ratios compare the runs of the same block. " + fewNote,
+			Grid:        runGrid(t),
+		},
 	}
+}
+
+// stepsGrid has the rates and the outcome of each step.
+func stepsGrid(t *compare.Table) *grid {
+	names := []string{
+		"appends achieved", "catch-up offered", "catch-up achieved", "failed appends",
+		"runs", "<met", "<missed", "<rejections",
+	}
+	return perStep(t, names, func(s compare.Step) []string {
+		return []string{
+			rate(s.Achieved), byteRate(s.CatchUpOffered), byteRate(s.CatchUpAchieved), chart.Count(s.FailedPuts),
+			fmt.Sprint(s.Reached), met(s), criteriaList(s.Missed), rejections(s.Rejections),
+		}
+	})
+}
+
+// resourcesGrid has the cost of each step.
+func resourcesGrid(t *compare.Table) *grid {
+	names := []string{
+		"store CPU",
+		"read", "written", "reads", "writes", "disk busy",
+		"CPUs busy",
+		"CPU stall", "memory stall", "I/O stall",
+	}
+	return perStep(t, names, func(s compare.Step) []string {
+		c := s.Cost
+		disk := unlessUnknown(c.Unknown.Disk,
+			human.Size(int64(c.ReadBytes)), human.Size(int64(c.WrittenBytes)),
+			chart.Significant(1000*c.Reads, 3), chart.Significant(1000*c.Writes, 3),
+			percent(c.DeviceBusy))
+		cpus := unlessUnknown(c.Unknown.CPU, percent(c.CPUBusy))
+		stalls := unlessUnknown(c.Unknown.Stalls, percent(c.CPUStall), percent(c.MemoryStall), percent(c.IOStall))
+		return slices.Concat([]string{duration(c.StoreCPU)}, disk, cpus, stalls)
+	})
+}
+
+// unlessUnknown returns the texts, or "unknown" for each of them.
+func unlessUnknown(unknown bool, texts ...string) []string {
+	if unknown {
+		return slices.Repeat([]string{"unknown"}, len(texts))
+	}
+	return texts
+}
+
+// overheadGrid has the delay and the CPU time that the lab itself added to each step.
+func overheadGrid(t *compare.Table) *grid {
+	names := []string{"lateness p50", "lateness p99", "lateness max", "append p99", "generator CPU", "emulator CPU"}
+	return perStep(t, names, func(s compare.Step) []string {
+		lateness := s.Latency[result.Lateness]
+		emulator := chart.NoData
+		if t.Disk.Model != nil {
+			emulator = duration(s.Cost.EmulatorCPU)
+		}
+		return []string{
+			percentile(lateness, 50), p99(lateness), percentile(lateness, 100),
+			p99(s.Latency[result.Append]), duration(s.Cost.GeneratorCPU), emulator,
+		}
+	})
 }
 
 func percent(share float64) string { return fmt.Sprintf("%.0f %%", 100*share) }
@@ -80,7 +134,8 @@ func allLatencies(t *compare.Table) *grid {
 		for _, m := range result.Metrics {
 			for i, row := range t.Rows {
 				if l := row.Steps[step].Latency[m]; l.Count > 0 {
-					g.addConfig(t, i, offered(t, load), metricName(m), percentile(l, 50), p99(l), percentile(l, 99.9), percentile(l, 100), chart.Count(l.Count))
+					g.addConfig(t, i, offered(t, load), metricName(m),
+						percentile(l, 50), p99(l), percentile(l, 99.9), percentile(l, 100), chart.Count(l.Count))
 				}
 			}
 		}
@@ -90,36 +145,10 @@ func allLatencies(t *compare.Table) *grid {
 
 // runGrid has the values from which the medians and ratios are computed.
 func runGrid(t *compare.Table) *grid {
-	names := []string{"highest rate", "<holds"}
-	values := func(r compare.RunRate) []string {
-		return []string{highestRate(r.Highest), strings.Join(holds(r.Run), "; ")}
-	}
-	if t.Ladder() && !t.Searched() {
-		names, values = nil, func(compare.RunRate) []string { return nil }
-	} else if !t.Ladder() {
-		names = nil
-		for _, s := range compare.Statistics {
-			names = append(names, shortName(s))
-		}
-		values = func(r compare.RunRate) (texts []string) {
-			for _, s := range compare.Statistics {
-				l := r.Run.Steps[0].Latency[s.Metric]
-				texts = append(texts, cellValue(s, compare.Cell{Count: l.Count, Value: l.At(s.Percentile)}))
-			}
-			return texts
-		}
-	}
-	g := newGrid(slices.Concat([]string{"<configuration", "block", "<status", "memory limit"}, names)...)
+	g := newGrid(runColumns(t)...)
 	for i, row := range t.Rows {
 		for _, r := range row.Runs {
-			limit, status := "none", joinKnown(string(r.Run.Status), r.Run.Error)
-			if r.Run.MemoryLimitBytes > 0 {
-				limit = human.Size(r.Run.MemoryLimitBytes)
-			}
-			if r.Run.Busy {
-				status += ", busy machine"
-			}
-			g.addConfig(t, i, append([]string{fmt.Sprint(r.Block), status, limit}, values(r)...)...)
+			g.addConfig(t, i, runTexts(t, r)...)
 		}
 		for _, f := range t.Failures {
 			if f.Config == row.Config && !f.Valid {
@@ -130,12 +159,50 @@ func runGrid(t *compare.Table) *grid {
 	return g
 }
 
+// runColumns returns the names of the columns of a runGrid.
+func runColumns(t *compare.Table) []string {
+	names := []string{"<configuration", "block", "<status", "memory limit"}
+	switch {
+	case !t.Ladder():
+		for _, s := range compare.Statistics {
+			names = append(names, shortName(s))
+		}
+	case t.Searched():
+		names = append(names, "highest rate", "<holds")
+	}
+	return names
+}
+
+// runTexts returns the values of a run for the runColumns after the first.
+func runTexts(t *compare.Table, r compare.RunRate) []string {
+	status := joinKnown(string(r.Run.Status), r.Run.Error)
+	if r.Run.Busy {
+		status += ", busy machine"
+	}
+	limit := "none"
+	if r.Run.MemoryLimitBytes > 0 {
+		limit = human.Size(r.Run.MemoryLimitBytes)
+	}
+	texts := []string{fmt.Sprint(r.Block), status, limit}
+	switch {
+	case !t.Ladder():
+		for _, s := range compare.Statistics {
+			l := r.Run.Steps[0].Latency[s.Metric]
+			texts = append(texts, cellValue(s, compare.Cell{Count: l.Count, Value: l.At(s.Percentile)}))
+		}
+	case t.Searched():
+		texts = append(texts, highestRate(r.Highest), strings.Join(holds(r.Run), "; "))
+	}
+	return texts
+}
+
 // A fact is a name with its value or meaning.
 type fact struct{ Name, Value string }
 
 // facts says when, where, with which build and with which settings a study ran.
 func facts(t *compare.Table) []fact {
-	s, m := t.Study, t.Study.Machine
+	s := t.Study
+	m := s.Machine
 	revision := m.Revision
 	if m.Modified {
 		revision += " (modified)"
@@ -150,7 +217,8 @@ func facts(t *compare.Table) []fact {
 		{"Build", joinKnown(m.GoVersion, revision)},
 	}
 	for _, row := range t.Rows {
-		all = append(all, fact{row.Config, joinKnown(row.Store.Name, row.Store.Durability, settings(row.Store.Settings))})
+		store := joinKnown(row.Store.Name, row.Store.Durability, settings(row.Store.Settings))
+		all = append(all, fact{row.Config, store})
 	}
 	return slices.DeleteFunc(all, func(f fact) bool { return f.Value == "" })
 }

@@ -70,15 +70,26 @@ func jsonLatencies(c *compare.Comparison) (all []jsonLatency) {
 	for _, row := range c.Rows {
 		for i, cell := range row.Cells {
 			l := jsonLatency{
-				Metric: row.Metric, Percentile: row.Percentile, Config: c.Sides[i].Name, Disk: c.Disk.String(), Offered: c.Load.Offered,
-				Condition: c.Disk.Condition.Name, Count: cell.Count, Lateness: cell.Lateness, Verdict: cell.Verdict,
-				Subject: c.Subject, Unsupported: cell.Unsupported,
+				Subject:     c.Subject,
+				Metric:      row.Metric,
+				Percentile:  row.Percentile,
+				Config:      c.Sides[i].Name,
+				Disk:        c.Disk.String(),
+				Condition:   c.Disk.Condition.Name,
+				Offered:     c.Load.Offered,
+				Count:       cell.Count,
+				Lateness:    cell.Lateness,
+				Verdict:     cell.Verdict,
+				Unsupported: cell.Unsupported,
 			}
 			if cell.Count > 0 {
 				l.Value = &cell.Value
 			}
 			if r := cell.Ratio; r != nil && r.Bound == compare.Exact {
-				if l.Baseline, l.Ratio, l.Low = c.Sides[0].Name, r.Value, r.Low; !math.IsInf(r.High, 1) {
+				l.Baseline = c.Sides[0].Name
+				l.Ratio = r.Value
+				l.Low = r.Low
+				if !math.IsInf(r.High, 1) {
 					l.High = r.High
 				}
 			}
@@ -88,39 +99,67 @@ func jsonLatencies(c *compare.Comparison) (all []jsonLatency) {
 	return all
 }
 
-func exportJSON(w io.Writer, tables []*compare.Table) error {
-	var single *singleRun
+// newSingleRun returns nil if the study has several disks, configurations or runs.
+func newSingleRun(tables []*compare.Table) *singleRun {
 	t := tables[0]
-	if runs := t.Rows[0].Runs; len(tables) == 1 && len(t.Rows) == 1 && len(runs) <= 1 {
-		single = &singleRun{Steps: []result.Step{}}
-		for _, run := range runs {
-			if single.Steps = run.Run.Steps; t.Searched() {
-				single.HighestRate, single.Bound = &run.Highest.Value, run.Highest.Bound
-			}
-		}
+	runs := t.Rows[0].Runs
+	if len(tables) > 1 || len(t.Rows) > 1 || len(runs) > 1 {
+		return nil
 	}
-	latencies, notes := []jsonLatency{}, []string{}
+	if len(runs) == 0 {
+		return &singleRun{Steps: []result.Step{}}
+	}
+	run := runs[0]
+	single := &singleRun{Steps: run.Run.Steps}
+	if t.Searched() {
+		single.HighestRate = &run.Highest.Value
+		single.Bound = run.Highest.Bound
+	}
+	return single
+}
+
+// jsonStudy is the whole export. Its lists are never null.
+type jsonStudy struct {
+	Latencies   []jsonLatency      `json:"latencies"`
+	NotInEffect []result.Shortfall `json:"not_in_effect"`
+	Notes       []string           `json:"notes"`
+	*singleRun
+	Dirs   []string         `json:"dirs"`
+	Study  result.Study     `json:"study"`
+	Tables []*compare.Table `json:"tables"`
+}
+
+func exportJSON(w io.Writer, tables []*compare.Table) error {
+	s := jsonStudy{
+		Latencies:   []jsonLatency{},
+		NotInEffect: notInEffect(tables),
+		Notes:       []string{},
+		singleRun:   newSingleRun(tables),
+		Dirs:        tables[0].Dirs,
+		Study:       tables[0].Study,
+		Tables:      tables,
+	}
 	for _, t := range tables {
 		for _, c := range t.Latencies {
-			latencies, notes = append(latencies, jsonLatencies(c)...), append(notes, latencyNotes(c)...)
+			s.Latencies = append(s.Latencies, jsonLatencies(c)...)
+			s.Notes = append(s.Notes, latencyNotes(c)...)
 		}
 	}
+	s.Notes = append(s.Notes, warnings(tables)...)
+	return writeJSON(w, s)
+}
+
+func writeJSON(w io.Writer, v any) error {
 	e := json.NewEncoder(w)
 	e.SetIndent("", "  ")
-	return e.Encode(struct {
-		Latencies   []jsonLatency      `json:"latencies"`
-		NotInEffect []result.Shortfall `json:"not_in_effect"`
-		Notes       []string           `json:"notes"`
-		*singleRun
-		Dirs   []string         `json:"dirs"`
-		Study  result.Study     `json:"study"`
-		Tables []*compare.Table `json:"tables"`
-	}{latencies, notInEffect(tables), append(notes, warnings(tables)...), single, t.Dirs, t.Study, tables})
+	return e.Encode(v)
 }
 
 func exportCSV(w io.Writer, tables []*compare.Table) error {
 	records := [][]string{{
-		"config", "disk", "highest_rate", "highest_rate_bound", "step", "offered", "achieved", "catch_up_offered", "catch_up_achieved", "runs", "runs_met",
+		"config", "disk", "highest_rate", "highest_rate_bound", "step",
+		"offered", "achieved", "catch_up_offered", "catch_up_achieved",
+		"runs", "runs_met",
 		"metric", "count", "p50_ns", "p99_ns", "p999_ns", "max_ns", "condition",
 	}}
 	for _, t := range tables {
@@ -143,8 +182,10 @@ func csvRecords(d result.Disk, row compare.Row) (records [][]string) {
 				continue
 			}
 			record := []string{
-				row.Config, d.String(), highest, string(row.Highest.Bound), strconv.Itoa(i + 1), number(s.Offered), number(s.Achieved),
-				number(s.CatchUpOffered), number(s.CatchUpAchieved), strconv.Itoa(s.Reached), strconv.Itoa(s.Met), string(m),
+				row.Config, d.String(), highest, string(row.Highest.Bound), strconv.Itoa(i + 1),
+				number(s.Offered), number(s.Achieved), number(s.CatchUpOffered), number(s.CatchUpAchieved),
+				strconv.Itoa(s.Reached), strconv.Itoa(s.Met),
+				string(m),
 			}
 			for _, n := range []int64{l.Count, int64(l.P50), int64(l.P99), int64(l.P999), int64(l.Max)} {
 				record = append(record, strconv.FormatInt(n, 10))
@@ -168,7 +209,8 @@ func number(v float64) string { return strings.TrimSuffix(strconv.FormatFloat(v,
 func exportBench(w io.Writer, tables []*compare.Table) error {
 	var b strings.Builder
 	s := tables[0].Study
-	fmt.Fprintf(&b, "goos: %s\ngoarch: %s\ncpu: %s\nworkload: %s\nUnit msgs/s better=higher\n", s.Machine.OS, s.Machine.Arch, s.Machine.CPUModel, oneLine(s.Workload.Name))
+	fmt.Fprintf(&b, "goos: %s\ngoarch: %s\ncpu: %s\n", s.Machine.OS, s.Machine.Arch, s.Machine.CPUModel)
+	fmt.Fprintf(&b, "workload: %s\nUnit msgs/s better=higher\n", oneLine(s.Workload.Name))
 	for _, t := range tables {
 		fmt.Fprintf(&b, "disk: %s\n", oneLine(t.Disk.String()))
 		if c := t.Disk.Condition; c.Name != "" {
@@ -195,19 +237,27 @@ func writeBenchmarks(b *strings.Builder, row compare.Row) {
 			if s.Hold {
 				break
 			}
-			fmt.Fprintf(b, "BenchmarkStep/config=%s/step=%d/offered=%s 1 %s msgs/s", config, i+1, number(s.Offered), number(s.Achieved))
-			for _, st := range append(slices.Clone(compare.Statistics), compare.Statistic{Metric: result.EndToEnd, Percentile: 99}) {
-				if l := s.Latency[st.Metric]; l.Count > 0 {
-					fmt.Fprintf(b, " %d %s-p%v-ns/op", l.At(st.Percentile), strings.ReplaceAll(metricName(st.Metric), " ", "-"), st.Percentile)
-				}
-			}
-			b.WriteByte('\n')
+			fmt.Fprintf(b, "BenchmarkStep/config=%s/step=%d/offered=%s 1 %s\n",
+				config, i+1, number(s.Offered), benchmarkValues(s))
 		}
 	}
 }
 
+// benchmarkValues returns the rate and the latencies of a step, each followed by its unit.
+func benchmarkValues(s result.Step) string {
+	text := number(s.Achieved) + " msgs/s"
+	endToEnd := compare.Statistic{Metric: result.EndToEnd, Percentile: 99}
+	for _, statistic := range append(slices.Clone(compare.Statistics), endToEnd) {
+		if l := s.Latency[statistic.Metric]; l.Count > 0 {
+			name := strings.ReplaceAll(metricName(statistic.Metric), " ", "-")
+			text += fmt.Sprintf(" %d %s-p%v-ns/op", l.At(statistic.Percentile), name, statistic.Percentile)
+		}
+	}
+	return text
+}
+
 func exportSVG(w io.Writer, tables []*compare.Table) error {
-	conditions := fmt.Sprintf("Workload %s; %s. ", tables[0].Study.Workload.Name, method(tables))
+	conditions := fmt.Sprintf("Workload %s; %s. ", tables[0].Study.Workload.Name, describeMethod(tables))
 	if tables[0].WithoutLogs {
 		return errNoLogs
 	}
@@ -216,7 +266,8 @@ func exportSVG(w io.Writer, tables []*compare.Table) error {
 	for _, t := range tables {
 		for _, c := range t.Latencies {
 			f := latencyFigure(c, configColors(t))
-			if title = cmp.Or(title, latencyTitle(c)); title != latencyTitle(c) {
+			title = cmp.Or(title, latencyTitle(c)) // the first is that of the whole file
+			if latencyTitle(c) != title {
 				f.Title = latencyTitle(c)
 			}
 			figures = append(figures, f)

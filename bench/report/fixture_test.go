@@ -24,12 +24,31 @@ var threeStores = []model{{"plain", 31_000}, {"locked", 52_000}, {"tuned", 400_0
 // synthetic returns a study of the models on a ladder of seven steps, followed by two holds.
 func synthetic(blocks int, models ...model) *result.Result {
 	r := &result.Result{Study: result.Study{
-		Name: "quick", Command: "loadgen", Blocks: blocks, Hold: time.Second, Disks: []result.Disk{{}}, Objective: result.DefaultObjective,
-		Machine:  host.Facts{OS: "linux", Arch: "amd64", CPUs: 2, MemoryBytes: 24 << 30, Dir: host.Volume{FileSystem: "ext4"}},
-		Workload: result.Workload{Name: "broker", Summary: "64 queues, 1 KiB bodies, asynchronous flush, 1 GiB of log in 256 MiB of memory", LogBytes: 1 << 30, FileBytes: 16 << 20},
+		Name:      "quick",
+		Command:   "loadgen",
+		Blocks:    blocks,
+		Hold:      time.Second,
+		Disks:     []result.Disk{{}},
+		Objective: result.DefaultObjective,
+		Machine: host.Facts{
+			OS:          "linux",
+			Arch:        "amd64",
+			CPUs:        2,
+			MemoryBytes: 24 << 30,
+			Dir:         host.Volume{FileSystem: "ext4"},
+		},
+		Workload: result.Workload{
+			Name:      "broker",
+			Summary:   "64 queues, 1 KiB bodies, asynchronous flush, 1 GiB of log in 256 MiB of memory",
+			LogBytes:  1 << 30,
+			FileBytes: 16 << 20,
+		},
 	}}
 	for _, rate := range []float64{10e3, 16e3, 25e3, 40e3, 63e3, 100e3, 160e3} {
-		r.Study.Disks[0].Steps = append(r.Study.Disks[0].Steps, result.Load{Duration: 1500 * time.Millisecond, Offered: rate})
+		r.Study.Disks[0].Steps = append(r.Study.Disks[0].Steps, result.Load{
+			Duration: 1500 * time.Millisecond,
+			Offered:  rate,
+		})
 	}
 	for _, m := range models {
 		r.Study.Configs = append(r.Study.Configs, result.Config{Name: m.name})
@@ -72,11 +91,18 @@ func (m model) run(study *result.Study, block int, random *rand.Rand) *result.Ru
 	capacity := m.capacity * math.Exp(0.1*random.NormFloat64())
 	for i, load := range study.Disks[0].Steps {
 		got, d := min(load.Offered, capacity), load.Duration
-		step := result.Step{Load: load, Achieved: got, Dispatched: got, Latency: map[result.Metric]result.Summary{}, Usage: result.Usage{
-			Elapsed: d, Messages: int64(got * d.Seconds()), StoreCPU: time.Duration(float64(d) * got / capacity), GeneratorCPU: d / 5, TotalCPU: 2 * d, IdleCPU: d / 10,
-		}}
+		step := result.Step{Load: load, Achieved: got, Dispatched: got, Latency: map[result.Metric]result.Summary{},
+			Usage: result.Usage{
+				Elapsed:      d,
+				Messages:     int64(got * d.Seconds()),
+				StoreCPU:     time.Duration(float64(d) * got / capacity),
+				GeneratorCPU: d / 5,
+				TotalCPU:     2 * d,
+				IdleCPU:      d / 10,
+			}}
 		at := time.Duration(i) * d
-		step.Backlog, run.Deletions = []result.Backlog{{At: at}, {At: at + d, Unflushed: int64(1000 * got)}}, append(run.Deletions, at)
+		step.Backlog = []result.Backlog{{At: at}, {At: at + d, Unflushed: int64(1000 * got)}}
+		run.Deletions = append(run.Deletions, at)
 		typical := 6e9 / max(capacity-load.Offered, 100)
 		for j, metric := range result.Metrics {
 			all := new(hist.Dist)
@@ -90,7 +116,13 @@ func (m model) run(study *result.Study, block int, random *rand.Rand) *result.Ru
 					values.Record(int64(scale*typical*math.Exp(random.NormFloat64())), 1+random.Int64N(weight))
 				}
 				start := time.Duration(i*intervals+k) * d / intervals
-				run.Intervals = append(run.Intervals, result.Interval{Step: i, Metric: metric, Start: start, End: start + d/intervals, Values: values.Clone()})
+				run.Intervals = append(run.Intervals, result.Interval{
+					Step:   i,
+					Metric: metric,
+					Start:  start,
+					End:    start + d/intervals,
+					Values: values.Clone(),
+				})
 				all.Add(values)
 			}
 			step.Latency[metric] = result.Summarize(all)
@@ -103,7 +135,10 @@ func (m model) run(study *result.Study, block int, random *rand.Rand) *result.Ru
 	}
 	held, failed := run.Steps[0], run.Steps[len(run.Steps)-1]
 	held.Hold, held.Offered, held.Met, held.Missed = true, 0.95*capacity, true, nil
-	failed.Hold, failed.Offered, failed.Met, failed.Missed = true, capacity, false, []result.Criterion{result.SteadyBacklog}
+	failed.Hold = true
+	failed.Offered = capacity
+	failed.Met = false
+	failed.Missed = []result.Criterion{result.SteadyBacklog}
 	run.Steps = append(run.Steps, held, failed)
 	return run
 }

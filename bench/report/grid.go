@@ -106,7 +106,9 @@ func (g *grid) split(width int) (parts []*grid) {
 	repeated := slices.Concat(groups[:g.repeated]...)
 	current := repeated
 	for _, group := range groups[g.repeated:] {
-		if len(current) > len(repeated) && g.only(slices.Concat(current, group)).width() > width {
+		hasOwnColumns := len(current) > len(repeated)
+		extended := g.only(slices.Concat(current, group))
+		if hasOwnColumns && extended.width() > width {
 			parts = append(parts, g.only(current))
 			current = repeated
 		}

@@ -17,8 +17,8 @@ import (
 )
 
 // WritePercentileTables writes a file CONFIG.OPERATION.hgrm to dir for each distribution that the
-// report plots, and returns the paths. The format is the one that HdrHistogram's plotter reads, with
-// values in milliseconds. It creates dir if necessary, and replaces files of the same names.
+// report plots, and returns the paths. The format is the one that HdrHistogram's plotter reads,
+// with values in milliseconds. It creates dir if necessary, and replaces files of the same names.
 func WritePercentileTables(dir string, tables []*compare.Table) (paths []string, err error) {
 	if tables[0].WithoutLogs {
 		return nil, errNoLogs
@@ -27,26 +27,44 @@ func WritePercentileTables(dir string, tables []*compare.Table) (paths []string,
 		return nil, err
 	}
 	for _, t := range tables {
-		for _, c := range t.Latencies {
-			for _, d := range c.Distributions {
-				for i, l := range d.Sides {
-					name := onDisk(c.Sides[i].Name, t)
-					if t.Ladder() {
-						name += fmt.Sprintf(" at %.0f", c.Load.Offered)
-					}
-					path := filepath.Join(dir, strings.NewReplacer(" ", "-", "/", "_").Replace(name)+"."+string(d.Metric)+".hgrm")
-					if l.Count == 0 || slices.Contains(paths, path) {
-						continue
-					}
-					if err := writePercentileTable(path, l.Values); err != nil {
-						return paths, err
-					}
-					paths = append(paths, path)
-				}
+		for _, file := range percentileFiles(t) {
+			path := filepath.Join(dir, file.name)
+			if slices.Contains(paths, path) { // a configuration can be in several comparisons
+				continue
 			}
+			if err := writePercentileTable(path, file.values); err != nil {
+				return paths, err
+			}
+			paths = append(paths, path)
 		}
 	}
 	return paths, nil
+}
+
+type percentileFile struct {
+	name   string
+	values *hist.Dist
+}
+
+// percentileFiles returns a file for each plotted distribution that has values.
+func percentileFiles(t *compare.Table) (files []percentileFile) {
+	safe := strings.NewReplacer(" ", "-", "/", "_")
+	for _, c := range t.Latencies {
+		load := ""
+		if t.Ladder() {
+			load = fmt.Sprintf(" at %.0f", c.Load.Offered)
+		}
+		for _, d := range c.Distributions {
+			for i, l := range d.Sides {
+				if l.Count == 0 {
+					continue
+				}
+				name := fmt.Sprintf("%s%s.%s.hgrm", onDisk(c.Sides[i].Name, t), load, d.Metric)
+				files = append(files, percentileFile{safe.Replace(name), l.Values})
+			}
+		}
+	}
+	return files
 }
 
 var errNoLogs = errors.New("the distributions are not known, because latency.hlog is missing from the result")

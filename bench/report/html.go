@@ -80,7 +80,7 @@ func (p *page) addLatencies(c *compare.Comparison, colors map[string]string) {
 	p.Latencies = append(p.Latencies, latencySection{
 		Title:  keepUnits(latencyTitle(c)),
 		Method: howCompared(c),
-		Grid:   latencyGrid(c, true),
+		Grid:   latencyGrid(c, showIntervals),
 		Notes:  latencyNotes(c),
 		Figure: figure{latencyFigure(c, colors), latencyCaption},
 	})
@@ -93,10 +93,15 @@ func WriteHTML(path string, tables []*compare.Table, partial ...*result.Run) err
 		return page{Name: "partial result", Partial: partialSections(partial)}.write(path)
 	}
 	first := tables[0]
-	p := page{Name: first.Study.Name, Before: []string{workload(first), method(tables)}, Warnings: append(shortfallLines(tables), warnings(tables)...), Facts: facts(first)}
-	p.Overview = newOverview(tables, false) // the intervals are in the sections below it
-	p.Configs = configurations(tables)
-	p.Partial = partialSections(partial)
+	p := page{
+		Name:     first.Study.Name,
+		Overview: newOverview(tables, hideIntervals), // they are in the sections below it
+		Before:   []string{describeWorkload(first), describeMethod(tables)},
+		Warnings: append(shortfallLines(tables), warnings(tables)...),
+		Configs:  configurations(tables),
+		Partial:  partialSections(partial),
+		Facts:    facts(first),
+	}
 	for _, t := range tables {
 		for _, c := range t.Latencies {
 			p.addLatencies(c, configColors(t))
@@ -106,28 +111,47 @@ func WriteHTML(path string, tables []*compare.Table, partial ...*result.Run) err
 			s.Time = timelines(t)
 		}
 		if t.Ladder() {
-			s.Rates = &ratesSection{keepUnits(question(t)), diskTitle(t), metGrid(t), figure{Caption: ratesCaption}, againstPeak(t), evidence(t)}
-			if t.Searched() {
-				s.Rates.Answer, s.Rates.Figure.Caption = answerGrid(t, true), ratesCaption+marksCaption
-			}
-			if !t.WithoutLogs && slices.ContainsFunc(t.Rows, func(row compare.Row) bool { return len(row.Runs) > 0 }) {
-				s.Rates.Figure.Figure = loadFigure(t)
-			}
+			s.Rates = newRatesSection(t)
 		}
 		p.Disks = append(p.Disks, s)
 	}
 	return p.write(path)
 }
 
+func newRatesSection(t *compare.Table) *ratesSection {
+	s := &ratesSection{
+		Question: keepUnits(question(t)),
+		Disk:     diskTitle(t),
+		Answer:   metGrid(t),
+		Figure:   figure{Caption: ratesCaption},
+		Peak:     againstPeak(t),
+		Evidence: evidence(t),
+	}
+	if t.Searched() {
+		s.Answer = answerGrid(t, showIntervals)
+		s.Figure.Caption += marksCaption
+	}
+	hasRuns := slices.ContainsFunc(t.Rows, func(row compare.Row) bool { return len(row.Runs) > 0 })
+	if hasRuns && !t.WithoutLogs {
+		s.Figure.Figure = loadFigure(t)
+	}
+	return s
+}
+
 const (
-	ratesCaption = "A curve is the p99 of all runs together, so one slow run can lift it, and its band spans the single runs. " +
-		"Hollow points were not reached by every run, or have too few values."
-	marksCaption = " The curves show the short steps. ▼ marks the highest rate (the median of the runs), and ▶ a lower bound for it."
+	ratesCaption = "A curve is the p99 of all runs together, so one slow run can lift it, " +
+		"and its band spans the single runs. Hollow points were not reached by every run, or have too few values."
+	marksCaption = " The curves show the short steps. " +
+		"▼ marks the highest rate (the median of the runs), and ▶ a lower bound for it."
 )
 
-// write refuses to replace a file that is not a page, which may be a log whose name followed --html.
+// write refuses to replace a file that is not a page, which may be a log whose name followed
+// --html.
 func (p page) write(path string) error {
-	if info, err := os.Stat(path); err == nil && info.Mode().IsRegular() && info.Size() > 0 && !strings.HasPrefix(strings.ToLower(filepath.Ext(path)), ".htm") {
+	info, err := os.Stat(path)
+	hasContent := err == nil && info.Mode().IsRegular() && info.Size() > 0
+	isPage := strings.HasPrefix(strings.ToLower(filepath.Ext(path)), ".htm")
+	if hasContent && !isPage {
 		return fmt.Errorf("write %s: the file exists and its name does not end in .html, so it was not replaced", path)
 	}
 	var b bytes.Buffer

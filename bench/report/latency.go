@@ -24,7 +24,8 @@ func latencyTitle(c *compare.Comparison) string {
 	}
 	title += c.Disk.Suffix()
 	if c.MemoryBytes > 0 && c.MemoryBytes < c.Workload.LogBytes {
-		title += fmt.Sprintf(", with %s of log and %s of memory", human.Size(c.Workload.LogBytes), human.Size(c.MemoryBytes))
+		title += fmt.Sprintf(", with %s of log and %s of memory",
+			human.Size(c.Workload.LogBytes), human.Size(c.MemoryBytes))
 	}
 	return title
 }
@@ -61,7 +62,7 @@ func cellValue(s compare.Statistic, cell compare.Cell) string {
 		return notMeasured
 	case cell.Count == 0:
 		return chart.NoData
-	case cell.Count < s.Needs():
+	case cell.Count < s.MinValues():
 		return duration(cell.Value) + fewMark
 	}
 	return duration(cell.Value)
@@ -70,9 +71,9 @@ func cellValue(s compare.Statistic, cell compare.Cell) string {
 // serviceLegend explains why a service time can be far below the other latencies.
 var serviceLegend = fact{"service", "time inside the store's call, without the time spent queueing"}
 
-// nameCell returns a cell with the name of a statistic.
-func nameCell(c *compare.Comparison, s compare.Statistic) cell {
-	name := cell{Text: rowName(c, s)}
+// nameCell returns a cell with the short name of a statistic, and any legend that it needs.
+func nameCell(s compare.Statistic) cell {
+	name := cell{Text: shortName(s)}
 	if strings.HasSuffix(string(s.Metric), ".service") {
 		name.Legend = []fact{serviceLegend}
 	}
@@ -128,7 +129,9 @@ const atOnceText = "at once"
 
 // addLatency appends a row with verdicts to a latencyGrid.
 func (g *grid) addLatency(c *compare.Comparison, row compare.LatencyRow, withIntervals bool) {
-	cells := []cell{nameCell(c, row.Statistic)}
+	name := nameCell(row.Statistic)
+	name.Text = rowName(c, row.Statistic)
+	cells := []cell{name}
 	for i, value := range row.Cells {
 		shown := cell{Text: cellValue(row.Statistic, value)}
 		if row.Metric == result.Dispatch && value.Count > 0 && value.Value == 0 {
@@ -136,7 +139,7 @@ func (g *grid) addLatency(c *compare.Comparison, row compare.LatencyRow, withInt
 		}
 		cells = append(cells, shown)
 		if i > 0 {
-			cells = append(cells, latencyScale.verdict(value.Ratio, value.Verdict, withIntervals))
+			cells = append(cells, latencyScale.format(value.Ratio, value.Verdict, withIntervals))
 		}
 	}
 	g.Rows = append(g.Rows, cells)
@@ -151,29 +154,45 @@ func (g *grid) addValues(c *compare.Comparison, name string, value func(side int
 	g.add(texts...)
 }
 
-// addCounters appends the counters that any side has to a latencyGrid.
+// A counterRow is a row of a latencyGrid that shows one of the Counters.
+type counterRow struct {
+	name   string
+	format func(float64) string
+	value  func(compare.Counters) *float64 // nil if it is not known
+}
+
+// counterRows returns the counters that are known for any side. Stolen time is among them only if
+// it disturbed a side.
+func counterRows(c *compare.Comparison) []counterRow {
+	megabytes := func(bytes float64) string { return fmt.Sprintf("%.0f MB/s", bytes/1e6) }
+	events := func(n float64) string { return chart.Count(int64(math.Round(n))) + "/s" }
+	rows := []counterRow{
+		{"disk reads", megabytes, func(c compare.Counters) *float64 { return c.DiskReads }},
+		{"major page faults", events, func(c compare.Counters) *float64 { return c.MajorFaults }},
+	}
+	if len(disturbed(c, compare.StolenTime)) > 0 {
+		stolen := func(c compare.Counters) *float64 { return c.StolenCPU }
+		rows = append(rows, counterRow{"CPU stolen by host", percent, stolen})
+	}
+	return slices.DeleteFunc(rows, func(row counterRow) bool {
+		known := func(s compare.Side) bool { return row.value(s.Counters) != nil }
+		return !slices.ContainsFunc(c.Sides, known)
+	})
+}
+
+// addCounters appends the group of the counters to a latencyGrid.
 func (g *grid) addCounters(c *compare.Comparison) {
-	first := len(g.Rows)
-	add := func(name string, format func(float64) string, counter func(compare.Counters) *float64) {
-		if !slices.ContainsFunc(c.Sides, func(s compare.Side) bool { return counter(s.Counters) != nil }) {
-			return
-		}
-		if len(g.Rows) == first {
-			g.add()
-		}
-		g.addValues(c, name, func(i int) string {
-			if value := counter(c.Sides[i].Counters); value != nil {
-				return format(*value)
+	rows := counterRows(c)
+	if len(rows) > 0 {
+		g.add()
+	}
+	for _, row := range rows {
+		g.addValues(c, row.name, func(side int) string {
+			if value := row.value(c.Sides[side].Counters); value != nil {
+				return row.format(*value)
 			}
 			return chart.NoData
 		})
-	}
-	megabytes := func(bytes float64) string { return fmt.Sprintf("%.0f MB/s", bytes/1e6) }
-	events := func(n float64) string { return chart.Count(int64(math.Round(n))) + "/s" }
-	add("disk reads", megabytes, func(c compare.Counters) *float64 { return c.DiskReads })
-	add("major page faults", events, func(c compare.Counters) *float64 { return c.MajorFaults })
-	if len(disturbed(c, compare.StolenTime)) > 0 {
-		add("CPU stolen by host", percent, func(c compare.Counters) *float64 { return c.StolenCPU })
 	}
 }
 
@@ -200,10 +219,12 @@ func latencyFigure(c *compare.Comparison, colors map[string]string) (f chart.Fig
 		f.Legend = append(f.Legend, chart.Key{Name: s.Name, Class: colors[s.Name]})
 	}
 	for _, d := range c.Distributions {
-		p := chart.Plot{Title: cmp.Or(metricTitles[d.Metric], Shorten(c.Subject, 40)), Axis: chart.Percentile, XLabel: "percentile"}
+		title := cmp.Or(metricTitles[d.Metric], Shorten(c.Subject, 40))
+		p := chart.Plot{Title: title, Axis: chart.Percentile, XLabel: "percentile"}
 		for i, l := range d.Sides {
 			if l.Count > 0 {
-				p.Series = append(p.Series, chart.Series{Class: f.Legend[i].Class, Points: percentilePoints(c.Sides[i].Name, l)})
+				points := percentilePoints(c.Sides[i].Name, l)
+				p.Series = append(p.Series, chart.Series{Class: f.Legend[i].Class, Points: points})
 			}
 		}
 		f.Panels = append(f.Panels, p)
@@ -217,12 +238,14 @@ const latencyCaption = "All runs together. A curve is dotted where it has too fe
 // percentilePoints samples a distribution up to its maximum.
 func percentilePoints(name string, l compare.Latency) (points []chart.Point) {
 	const perDecade = 10
-	at, n := l.Values.Ascend(), float64(l.Count)
+	const p99Point = 2 * perDecade
+	at := l.Values.Ascend()
+	n := float64(l.Count)
 	for i := 1.0; math.Pow(10, i/perDecade) < n; i++ {
-		tail := math.Pow(10, i/perDecade)
-		percent := 100 - 100/tail
-		p := chart.Point{X: tail, Y: float64(at(percent)), Uncertain: l.Few(percent)}
-		if i == 2*perDecade {
+		oneIn := math.Pow(10, i/perDecade) // see chart.Percentile
+		percent := 100 - 100/oneIn
+		p := chart.Point{X: oneIn, Y: float64(at(percent)), Uncertain: l.TooFew(percent)}
+		if i == p99Point {
 			p.Tip = name + ": p99 of all runs " + p99(l)
 		}
 		points = append(points, p)

@@ -9,7 +9,8 @@ import (
 	"commitlab/bench/result/hist"
 )
 
-// Live describes a run that is going on. The zero value is ready. It is not safe for concurrent use.
+// Live describes a run that is going on. The zero value is ready. It is not safe for concurrent
+// use.
 type Live struct {
 	sum hist.Dist // reused, so that the display causes little garbage collection in the generator
 }

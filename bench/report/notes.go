@@ -20,7 +20,7 @@ func latencyNotes(c *compare.Comparison) (notes []string) {
 		}
 	}
 	notes = append(notes, unequalWork(c)...)
-	notes = append(notes, troubles(c)...)
+	notes = append(notes, stallsAndMisses(c)...)
 	if len(disturbed(c, compare.StolenTime)) > 0 {
 		notes = append(notes, stolenNote)
 	}
@@ -41,8 +41,8 @@ func unequalWork(c *compare.Comparison) (notes []string) {
 	for _, side := range c.Sides {
 		var spared []string
 		for _, m := range result.OptionalOperations {
-			has := func(other compare.Side) bool { return other.Runs > 0 && !other.Lacks(m) }
-			if side.Lacks(m) && slices.ContainsFunc(c.Sides, has) {
+			has := func(other compare.Side) bool { return other.Runs > 0 && other.Supports(m) }
+			if !side.Supports(m) && slices.ContainsFunc(c.Sides, has) {
 				spared = append(spared, metricName(m))
 			}
 		}
@@ -64,9 +64,9 @@ func disturbed(c *compare.Comparison, d compare.Disturbance) (names []string) {
 	return names
 }
 
-// troubles returns a sentence for each stall, and for each side that missed the objective in at
-// least half of its runs.
-func troubles(c *compare.Comparison) (notes []string) {
+// stallsAndMisses returns a sentence for each stall, and for each side that missed the objective in
+// at least half of its runs.
+func stallsAndMisses(c *compare.Comparison) (notes []string) {
 	for _, s := range c.Sides {
 		for _, stall := range s.Stalls {
 			when := "in"
@@ -77,8 +77,9 @@ func troubles(c *compare.Comparison) (notes []string) {
 				sideName(s), metricName(stall.Metric), duration(stall.Length), when, stall.Run))
 		}
 		if s.Runs > 0 && 2*s.Met <= s.Runs {
+			limits := missedLimits(s.Objective, s.Missed)
 			notes = append(notes, fmt.Sprintf("%s achieved %s, and missed the objective in %d of %s%s.",
-				sideName(s), rate(s.Achieved), s.Runs-s.Met, human.Count(s.Runs, "run"), missedLimits(s.Objective, s.Missed)))
+				sideName(s), rate(s.Achieved), s.Runs-s.Met, human.Count(s.Runs, "run"), limits))
 		}
 	}
 	return notes
@@ -107,28 +108,38 @@ func missedLimits(o result.Objective, missed []result.Criterion) string {
 
 // fewValues says what would give a row enough values, or returns "" if it has them.
 func fewValues(c *compare.Comparison, row compare.LatencyRow) string {
-	fewest := row.Needs()
+	fewest := row.MinValues()
 	for i, cell := range row.Cells {
 		if !cell.Unmeasured && !cell.Unsupported && c.Sides[i].Runs > 0 {
 			fewest = min(fewest, cell.Count)
 		}
 	}
-	if fewest == row.Needs() {
+	if fewest == row.MinValues() {
 		return ""
 	}
-	remedy := "longer or more runs would provide them"
-	switch seconds := c.Load.Duration.Seconds(); {
+	return fmt.Sprintf("%s %s has %s of the %s values that it needs; %s.", fewMark, rowName(c, row.Statistic),
+		chart.Count(fewest), chart.Count(row.MinValues()), howToGetMore(c, row.Statistic, fewest))
+}
+
+// howToGetMore returns the remedy for a statistic that has only count values.
+func howToGetMore(c *compare.Comparison, s compare.Statistic, count int64) string {
+	const general = "longer or more runs would provide them"
+	const margin = 1.1
+	seconds := c.Load.Duration.Seconds()
+	switch {
 	case seconds == 0:
-	case fewest > 0:
-		remedy = fmt.Sprintf("use --duration %.0fs", math.Ceil(1.1*seconds*float64(row.Needs())/float64(fewest)))
-	case row.Metric == result.Lookup || row.Metric == result.LookupService:
-		remedy = "use --lookups"
-	case row.Metric == result.LookupDeleting:
-		remedy = "raise --lookups or --duration"
-	case row.Metric == result.EndToEnd:
-		remedy = "add a group without lag to the workload"
+		return general
+	case count > 0:
+		return fmt.Sprintf("use --duration %.0fs", math.Ceil(margin*seconds*float64(s.MinValues())/float64(count)))
+	case s.Metric == result.Lookup || s.Metric == result.LookupService:
+		return "use --lookups"
+	case s.Metric == result.LookupDeleting:
+		return "raise --lookups or --duration"
+	case s.Metric == result.EndToEnd:
+		return "add a group without lag to the workload"
 	case c.Workload.FileBytes > 0 && c.Workload.RecordBytes > 0:
-		remedy = fmt.Sprintf("a file is deleted every %.1f s, so raise --duration or --rate", float64(c.Workload.FileBytes)/c.Workload.RecordBytes/c.Load.Offered)
+		secondsPerFile := float64(c.Workload.FileBytes) / c.Workload.RecordBytes / c.Load.Offered
+		return fmt.Sprintf("a file is deleted every %.1f s, so raise --duration or --rate", secondsPerFile)
 	}
-	return fmt.Sprintf("%s %s has %s of the %s values that it needs; %s.", fewMark, rowName(c, row.Statistic), chart.Count(fewest), chart.Count(row.Needs()), remedy)
+	return general
 }

@@ -15,14 +15,15 @@ import (
 func writeFile(path string, data []byte) error {
 	target, err := filepath.EvalSymlinks(path)
 	if errors.Is(err, fs.ErrNotExist) {
-		target, err = path, nil
+		target = path
+	} else if err != nil {
+		return fmt.Errorf("write %s: %w", path, err)
 	}
-	if err == nil {
-		if info, statErr := os.Stat(target); statErr == nil && !info.Mode().IsRegular() {
-			err = os.WriteFile(target, data, 0o666) // write-only, so that it ends with the reader of a pipe
-		} else {
-			err = fsutil.ReplaceFile(target, data)
-		}
+	info, err := os.Stat(target)
+	if err == nil && !info.Mode().IsRegular() {
+		err = os.WriteFile(target, data, 0o666) // write-only, so that it ends with the reader of a pipe
+	} else {
+		err = fsutil.ReplaceFile(target, data)
 	}
 	if err != nil {
 		return fmt.Errorf("write %s: %w", path, err)

@@ -28,29 +28,52 @@ func loadPlots(t *compare.Table) []chart.Plot {
 }
 
 var metricTitles = map[result.Metric]string{
-	result.Append: "Append", result.Dispatch: "Dispatch", result.Lookup: "Lookup", result.Destroy: "Destroy", result.EndToEnd: "End-to-end",
+	result.Append:   "Append",
+	result.Dispatch: "Dispatch",
+	result.Lookup:   "Lookup",
+	result.Destroy:  "Destroy",
+	result.EndToEnd: "End-to-end",
 }
 
 func loadPlot(t *compare.Table, title string, m result.Metric, objective time.Duration) chart.Plot {
-	p := chart.Plot{Title: onDisk(title, t), Axis: chart.Load, XLabel: "offered load, messages per second", Objective: float64(objective), DiskLimit: t.DiskLimit}
+	p := chart.Plot{
+		Title:     onDisk(title, t),
+		Axis:      chart.Load,
+		XLabel:    "offered load, messages per second",
+		Objective: float64(objective),
+		DiskLimit: t.DiskLimit,
+	}
 	for _, row := range t.Rows {
-		series := chart.Series{Class: configColors(t)[row.Config]}
-		if row.Highest.Bound != compare.Below {
-			series.Mark = chart.Mark{X: row.Highest.Value, AtLeast: row.Highest.Bound == compare.AtLeast, Tip: row.Config + ": " + highestRate(row.Highest)}
-		}
-		for _, s := range row.Steps {
-			l := s.Latency[m]
-			if l.Count == 0 {
-				continue
-			}
-			series.Points = append(series.Points, chart.Point{
-				X: s.Offered, Y: float64(l.P99), Low: float64(l.LowestP99), High: float64(l.HighestP99),
-				Uncertain: s.Reached < len(row.Runs) || l.Few(99),
-				Tip:       fmt.Sprintf("%s at %s: p99 %s (%d of %s)", row.Config, offered(t, s.Load), p99(l), s.Reached, human.Count(len(row.Runs), "run")),
-			})
-		}
-		slices.SortStableFunc(series.Points, func(a, b chart.Point) int { return cmp.Compare(a.X, b.X) })
-		p.Series = append(p.Series, series)
+		p.Series = append(p.Series, loadSeries(t, row, m))
 	}
 	return p
+}
+
+// loadSeries returns a configuration's p99 in each step, with a mark at its highest rate.
+func loadSeries(t *compare.Table, row compare.Row, m result.Metric) chart.Series {
+	series := chart.Series{Class: configColors(t)[row.Config]}
+	if row.Highest.Bound != compare.Below {
+		series.Mark = chart.Mark{
+			X:       row.Highest.Value,
+			AtLeast: row.Highest.Bound == compare.AtLeast,
+			Tip:     row.Config + ": " + highestRate(row.Highest),
+		}
+	}
+	for _, s := range row.Steps {
+		l := s.Latency[m]
+		if l.Count == 0 {
+			continue
+		}
+		runs := fmt.Sprintf("%d of %s", s.Reached, human.Count(len(row.Runs), "run"))
+		series.Points = append(series.Points, chart.Point{
+			X:         s.Offered,
+			Y:         float64(l.P99),
+			Low:       float64(l.LowestP99),
+			High:      float64(l.HighestP99),
+			Uncertain: s.Reached < len(row.Runs) || l.TooFew(99),
+			Tip:       fmt.Sprintf("%s at %s: p99 %s (%s)", row.Config, offered(t, s.Load), p99(l), runs),
+		})
+	}
+	slices.SortStableFunc(series.Points, func(a, b chart.Point) int { return cmp.Compare(a.X, b.X) })
+	return series
 }

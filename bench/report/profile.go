@@ -17,14 +17,14 @@ import (
 // integers, so the cost of a single message would be lost to rounding.
 const profileMessages = 1e6
 
-// leastSamples is the size of a profile that can be read. A function with a twentieth of the time then
-// has 25 samples, whose standard error is a fifth of that.
+// leastSamples is the size of a profile that can be read. A function with a twentieth of the time
+// then has 25 samples, whose standard error is a fifth of that.
 const leastSamples = 500
 
-// runProfile reads a profile and scales it to the cost of one million messages, so that the profiles
-// of runs with different lengths and loads can be subtracted. Its comments, which pprof shows above
-// every view, state the scale and describe the run under the given name, such as "A". They also warn
-// if the profile has too few samples.
+// runProfile reads a profile and scales it to the cost of one million messages, so that the
+// profiles of runs with different lengths and loads can be subtracted. Its comments, which pprof
+// shows above every view, state the scale and describe the run under the given name, such as "A".
+// They also warn if the profile has too few samples.
 //
 // The path is the directory of a profiled run, or that of a result with only one such run.
 func runProfile(name, path string, kind profile.Kind) (*pprof.Profile, error) {
@@ -37,16 +37,17 @@ func runProfile(name, path string, kind profile.Kind) (*pprof.Profile, error) {
 	if err != nil {
 		return nil, err
 	}
+	const alternative = "go tool pprof shows the raw profile"
 	run, err := result.ReadProfiled(dir)
 	if err != nil {
-		return nil, fmt.Errorf("profile %s: the number of messages is unknown: %w; go tool pprof shows the raw profile", file, err)
+		return nil, fmt.Errorf("profile %s: the number of messages is unknown: %w; %s", file, err, alternative)
 	}
 	var messages int64
 	for _, s := range run.Steps {
 		messages += s.Usage.Messages
 	}
 	if messages <= 0 {
-		return nil, fmt.Errorf("profile %s: the run stored no message; go tool pprof shows the raw profile", file)
+		return nil, fmt.Errorf("profile %s: the run stored no message; %s", file, alternative)
 	}
 	samples := sampleCount(p, kind)
 	p.Scale(profileMessages / float64(messages))
@@ -56,13 +57,14 @@ func runProfile(name, path string, kind profile.Kind) (*pprof.Profile, error) {
 		fmt.Sprintf("%s: %s, %d messages in %s", name, run.Config, messages, human.Count(len(run.Steps), "step")),
 	}
 	if samples < leastSamples {
-		p.Comments = append(p.Comments, fmt.Sprintf("warning: %s has only %d of the %d samples that it needs; use a longer --duration", name, samples, leastSamples))
+		const warning = "warning: %s has only %d of the %d samples that it needs; use a longer --duration"
+		p.Comments = append(p.Comments, fmt.Sprintf(warning, name, samples, leastSamples))
 	}
 	return p, nil
 }
 
-// sampleCount returns how often the profiler has fired. The wall profiler records every goroutine each
-// time, so its values would overstate that.
+// sampleCount returns how often the profiler has fired. The wall profiler records every goroutine
+// each time, so its values would overstate that.
 func sampleCount(p *pprof.Profile, kind profile.Kind) (n int64) {
 	if kind == profile.Wall && p.Period > 0 {
 		return p.DurationNanos / p.Period

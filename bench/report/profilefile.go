@@ -13,8 +13,9 @@ import (
 	"commitlab/bench/internal/textfile"
 )
 
-// Profile reads a pprof file, the stalls in a directory of [SaveStalls], or a profiled run. Only the
-// last uses kind, and is scaled to one million messages. The name, such as "A", appears in the comments.
+// Profile reads a pprof file, the stalls in a directory of [SaveStalls], or a profiled run. Only
+// the last uses kind, and is scaled to one million messages. The name, such as "A", appears in the
+// comments.
 func Profile(name, path string, kind profile.Kind) (p *pprof.Profile, scaled bool, err error) {
 	info, err := os.Stat(path)
 	if err != nil {

@@ -39,13 +39,13 @@ func answerGrid(t *compare.Table, withIntervals bool) *grid {
 		}
 		cells := []cell{{Text: highestRate(row.Highest)}}
 		if compared {
-			cells = append(cells, rateScale.verdict(row.Ratio, row.Verdict, withIntervals))
+			cells = append(cells, rateScale.format(row.Ratio, row.Verdict, withIntervals))
 		}
 		if t.DiskLimit > 0 {
 			cells = append(cells, cell{Text: shareOf(row.Highest, t.DiskLimit)})
 		}
 		if laterDisk {
-			cells = append(cells, rateScale.verdict(row.DiskRatio, row.DiskVerdict, withIntervals))
+			cells = append(cells, rateScale.format(row.DiskRatio, row.DiskVerdict, withIntervals))
 		}
 		cells = append(cells, cell{Text: string(row.Limit.Resource)})
 		added := g.addConfig(t, i)
@@ -78,7 +78,8 @@ func diskTitle(t *compare.Table) string {
 	m := t.Disk.Model
 	if m == nil && len(t.Study.Disks) == 1 {
 		return ""
-	} else if m == nil {
+	}
+	if m == nil {
 		return "On the real disk (" + joinKnown(t.Study.Machine.Dir.Device, t.Study.Machine.Dir.FileSystem) + ")"
 	}
 	var iops, seek string
@@ -93,5 +94,6 @@ func diskTitle(t *compare.Table) string {
 		limit = "; the disk's limit is " + highestRate(compare.Rate{Value: t.DiskLimit, Bound: compare.Exact})
 	}
 	throughput := strconv.FormatFloat(m.BytesPerSecond/(1<<20), 'g', 4, 64) + " MiB/s"
-	return fmt.Sprintf("On emulated %s (%s)%s", t.Disk, joinKnown(iops, throughput, m.Latency.String(), seek, m.FileSystem), limit)
+	model := joinKnown(iops, throughput, m.Latency.String(), seek, m.FileSystem)
+	return fmt.Sprintf("On emulated %s (%s)%s", t.Disk, model, limit)
 }

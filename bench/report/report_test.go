@@ -45,7 +45,8 @@ func export(t *testing.T, format string, tables []*compare.Table) string {
 // troubled returns a study with a long name that needs escaping, a store that crashed, and many
 // notes.
 func troubled() *result.Result {
-	r := synthetic(1, append(slices.Clone(threeStores), model{"<script>" + strings.Repeat("long-", 12), 5000}, model{"broken", 1e4})...)
+	hostile := model{"<script>" + strings.Repeat("long-", 12), 5000}
+	r := synthetic(1, append(slices.Clone(threeStores), hostile, model{"broken", 1e4})...)
 	broken := r.Runs[len(r.Runs)-1]
 	broken.Status, broken.Error = result.Crashed, "panic:\n\x1b[31m"+strings.Repeat("at frame\n", 200)
 	for i := range 12 {
@@ -62,7 +63,8 @@ func TestReport_AnswersOneLoadWithLatenciesAlone(t *testing.T) {
 	if strings.Count(text, latencyScale.below) < len(compare.Statistics) {
 		t.Errorf("verdicts are missing:\n%s", text)
 	}
-	if all := text + encoded + html(t, tables) + export(t, "bench", tables) + export(t, "svg", tables); regexp.MustCompile(`(?i)highest.?rate`).MatchString(all) {
+	all := text + encoded + html(t, tables) + export(t, "bench", tables) + export(t, "svg", tables)
+	if regexp.MustCompile(`(?i)highest.?rate`).MatchString(all) {
 		t.Error("a study with one rate mentions a highest rate")
 	}
 	var got struct {
@@ -78,7 +80,8 @@ func TestReport_AnswersOneLoadWithLatenciesAlone(t *testing.T) {
 		t.Fatalf("got %+v", got)
 	}
 	for _, l := range got.Latencies {
-		if compared := l.Low > 0 && l.Low <= l.Ratio && l.Ratio <= l.High && l.Verdict != ""; compared == (l.Config == "plain") || !strings.Contains(text, duration(time.Duration(l.Value))) {
+		compared := l.Low > 0 && l.Low <= l.Ratio && l.Ratio <= l.High && l.Verdict != ""
+		if compared == (l.Config == "plain") || !strings.Contains(text, duration(time.Duration(l.Value))) {
 			t.Errorf("%+v has the wrong fields, or another value than the text", l)
 		}
 	}
@@ -89,7 +92,8 @@ func TestReport_HasNoHighestRateWithoutHolds(t *testing.T) {
 	r.Study.Hold = 0
 	tables := analyze(t, r)
 	text := render(t, wide.Text, tables)
-	if all := text + html(t, tables) + export(t, "json", tables); regexp.MustCompile(`(?i)highest.(put )?rate`).MatchString(all) || !strings.Contains(text, rate(160e3)) {
+	all := text + html(t, tables) + export(t, "json", tables)
+	if regexp.MustCompile(`(?i)highest.(put )?rate`).MatchString(all) || !strings.Contains(text, rate(160e3)) {
 		t.Errorf("want every step and no highest rate, got:\n%s", text)
 	}
 }
@@ -98,13 +102,15 @@ func TestReport_ComparesTheHighestRateWithThePeak(t *testing.T) {
 	r := synthetic(1, threeStores[0])
 	r.Study.Workload.Peak = analyze(t, r)[0].Rows[0].Highest.Value / 2.5
 	tables := analyze(t, r)
-	if text := render(t, wide.Text, tables); !strings.Contains(text, percent(2.5)) || !strings.Contains(html(t, tables), percent(2.5)) {
+	text := render(t, wide.Text, tables)
+	if !strings.Contains(text, percent(2.5)) || !strings.Contains(html(t, tables), percent(2.5)) {
 		t.Errorf("the share is missing from the text or the page:\n%s", text)
 	}
 }
 
 func TestText_SaysWhatWouldProvideEnoughValues(t *testing.T) {
-	if text := render(t, wide.Text, analyze(t, oneLoad(synthetic(1, threeStores[0])))); !strings.Contains(text, "--duration") {
+	text := render(t, wide.Text, analyze(t, oneLoad(synthetic(1, threeStores[0]))))
+	if !strings.Contains(text, "--duration") {
 		t.Errorf("two deletions are too few, but got:\n%s", text)
 	}
 }
@@ -130,7 +136,8 @@ func TestPercentileTables_EndAtTheMaximum(t *testing.T) {
 			t.Fatalf("%s has no row for 100 %%", paths[i])
 		}
 		got, err := time.ParseDuration(rows[0][1] + "ms")
-		if want := d.Sides[0]; err != nil || math.Abs(float64(got)/float64(want.Max)-1) > 0.01 || rows[0][2] != fmt.Sprint(want.Count) {
+		want := d.Sides[0]
+		if err != nil || math.Abs(float64(got)/float64(want.Max)-1) > 0.01 || rows[0][2] != fmt.Sprint(want.Count) {
 			t.Errorf("%s ends with %q, want %v and %d values", paths[i], rows[0][0], want.Max, want.Count)
 		}
 	}
@@ -140,7 +147,8 @@ func TestPercentileTables_EndAtTheMaximum(t *testing.T) {
 func TestText_PrintsTheAchievedRate(t *testing.T) {
 	for _, models := range [][]model{{{"slow", 4000}}, {{"slow", 4000}, {"fast", 1e5}}} {
 		r := synthetic(1, models...)
-		if text, want := render(t, wide.Text, analyze(t, r)), rate(r.Runs[0].Steps[0].Achieved); !strings.Contains(text, want) {
+		text, want := render(t, wide.Text, analyze(t, r)), rate(r.Runs[0].Steps[0].Achieved)
+		if !strings.Contains(text, want) {
 			t.Errorf("%s is missing:\n%s", want, text)
 		}
 	}
@@ -167,10 +175,13 @@ func TestReport_GivesEachStatisticOneValue(t *testing.T) {
 	c := tables[0].Latencies[0]
 	for i, row := range tables[0].Rows {
 		l, highest, median := c.Distributions[0].Sides[i], highestRate(row.Highest), duration(c.Rows[0].Cells[i].Value)
-		if !strings.Contains(text, highest) || !strings.Contains(page, highest) || !strings.Contains(svg, highest) || !strings.Contains(text, median) || !strings.Contains(page, median) {
+		hasHighest := strings.Contains(text, highest) && strings.Contains(page, highest)
+		hasMedian := strings.Contains(text, median) && strings.Contains(page, median)
+		if !hasHighest || !hasMedian || !strings.Contains(svg, highest) {
 			t.Errorf("%s: %s or %s is missing from the text, the page or the chart", row.Config, highest, median)
 		}
-		if !slices.ContainsFunc(percentilePoints("", l), func(p chart.Point) bool { return p.X == 100 && p.Y == float64(l.P99) }) {
+		isP99 := func(p chart.Point) bool { return p.X == 100 && p.Y == float64(l.P99) }
+		if !slices.ContainsFunc(percentilePoints("", l), isP99) {
 			t.Errorf("%s: the distribution does not pass through the p99", row.Config)
 		}
 		if !slices.ContainsFunc(records, func(r []string) bool {
@@ -185,7 +196,11 @@ func TestReport_ShowsEveryDisk(t *testing.T) {
 	tables := analyze(t, withDisk(synthetic(1, threeStores...)))
 	text, page := render(t, wide.Text, tables), html(t, tables)
 	share := percent(tables[1].Rows[0].Highest.Value / tables[1].DiskLimit)
-	for _, want := range []string{highestRate(compare.Rate{Value: tables[1].DiskLimit, Bound: compare.Exact}), share, rateScale.estimate(tables[1].Rows[0].DiskRatio)} {
+	for _, want := range []string{
+		highestRate(compare.Rate{Value: tables[1].DiskLimit, Bound: compare.Exact}),
+		share,
+		rateScale.estimate(tables[1].Rows[0].DiskRatio),
+	} {
 		if !strings.Contains(text, want) || !strings.Contains(page, want) {
 			t.Errorf("%q is missing from the text or the page:\n%s", want, text)
 		}
@@ -201,7 +216,7 @@ func TestWording_MarksBounds(t *testing.T) {
 	inf := math.Inf(1)
 	ratio := func(r *compare.Ratio) string {
 		r.N = compare.MinRuns
-		return rateScale.verdict(r, compare.Better, true).Text
+		return rateScale.format(r, compare.Better, true).Text
 	}
 	for got, want := range map[string]string{
 		highestRate(compare.Rate{Value: 41_237, Bound: compare.Exact}):               "41,200/s",
@@ -280,10 +295,12 @@ func TestReport_SaysOnceWhatWasNotInEffect(t *testing.T) {
 	}
 	for _, row := range tables[0].Latencies[0].Rows {
 		if row.Cells[1].Verdict != compare.NoVerdict || row.Cells[2].Verdict != compare.Better {
-			t.Errorf("%v: got %s and %s, want a verdict only for tuned", row.Statistic, row.Cells[1].Verdict, row.Cells[2].Verdict)
+			t.Errorf("%v: got %s and %s, want a verdict only for tuned",
+				row.Statistic, row.Cells[1].Verdict, row.Cells[2].Verdict)
 		}
 	}
-	if heading, _, _ := strings.Cut(text, "\n"); strings.Contains(heading, "memory") || !strings.Contains(encoded, `"memory_stall": null`) {
+	heading, _, _ := strings.Cut(text, "\n")
+	if strings.Contains(heading, "memory") || !strings.Contains(encoded, `"memory_stall": null`) {
 		t.Errorf("the heading %q claims memory pressure, or an unknown counter has a value", heading)
 	}
 }

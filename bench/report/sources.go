@@ -1,7 +1,6 @@
 package report
 
 import (
-	"encoding/json"
 	"fmt"
 	"io"
 	"slices"
@@ -9,8 +8,8 @@ import (
 	"commitlab/bench/compare"
 )
 
-// SourcesText writes a comparison of results or logs: the sources, their differences, and a table for
-// each configuration or tag.
+// SourcesText writes a comparison of results or logs: the sources, their differences, and a table
+// for each configuration or tag.
 func (out Terminal) SourcesText(w io.Writer, s *compare.Sources) error {
 	a := &answer{Terminal: out}
 	a.addProse(sourceList(s)...)
@@ -36,9 +35,7 @@ func SourcesJSON(w io.Writer, s *compare.Sources) error {
 		}
 		notes = append(notes, latencyNotes(c)...)
 	}
-	e := json.NewEncoder(w)
-	e.SetIndent("", "  ")
-	return e.Encode(map[string]any{
+	return writeJSON(w, map[string]any{
 		"names":       s.Names,
 		"paths":       s.Paths,
 		"differences": append([]string{}, s.Differences...),
@@ -47,10 +44,14 @@ func SourcesJSON(w io.Writer, s *compare.Sources) error {
 	})
 }
 
-// WriteSourcesHTML writes the same as a page, with the distributions. If that fails, an existing file
-// is unchanged.
+// WriteSourcesHTML writes the same as a page, with the distributions. If that fails, an existing
+// file is unchanged.
 func WriteSourcesHTML(path string, s *compare.Sources) error {
-	p := page{Name: "Comparison", Before: slices.Concat(sourceList(s), prefixed("Differs: ", s.Differences)), Warnings: s.Notes}
+	p := page{
+		Name:     "Comparison",
+		Before:   slices.Concat(sourceList(s), prefixed("Differs: ", s.Differences)),
+		Warnings: s.Notes,
+	}
 	for _, c := range s.Comparisons {
 		if len(c.Distributions) == 0 {
 			return fmt.Errorf("write %s: %w", path, errNoLogs)

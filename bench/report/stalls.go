@@ -29,8 +29,8 @@ var (
 	causesTitle = "Time lost in " + stallsOver + ", per second"
 )
 
-// Stalls writes the short answer of loadgen explain: the time lost to each cause, the longest stalls,
-// and how complete the traces are.
+// Stalls writes the short answer of loadgen explain: the time lost to each cause, the longest
+// stalls, and how complete the traces are.
 func (out Terminal) Stalls(w io.Writer, traced []Traced) error {
 	a := &answer{Terminal: out}
 	measured := explained(traced)
@@ -100,8 +100,8 @@ func causesLegend(groups []causeGroup) []string {
 }
 
 // notableStalls returns up to n stalls, longest first. The longest of each operation, and of each
-// thread with a long stall, has priority. No operation gets more than half of the places, and destroy
-// gets only one, because every deletion is slow.
+// thread with a long stall, has priority. No operation gets more than half of the places, and
+// destroy gets only one, because every deletion is slow.
 func notableStalls(e *explain.Explanation, n int) []explain.Stall {
 	var first, others []explain.Stall
 	counts := map[string]int{}
@@ -120,8 +120,8 @@ func notableStalls(e *explain.Explanation, n int) []explain.Stall {
 	return longestFirst(all[:min(n, len(all))])
 }
 
-// distinctStalls leaves out a thread's stall if an earlier one in the list has the same cause at the
-// same time. One stop of the machine would otherwise fill the list.
+// distinctStalls leaves out a thread's stall if an earlier one in the list has the same cause at
+// the same time. One stop of the machine would otherwise fill the list.
 func distinctStalls(stalls []explain.Stall) (distinct []explain.Stall) {
 	for _, s := range stalls {
 		same := func(o explain.Stall) bool {
@@ -158,7 +158,7 @@ func (a *answer) addLongest(t Traced, stalls []explain.Stall) {
 			continue
 		}
 		for _, part := range wrapLines(cause, a.Columns-indent) {
-			lines = append(lines, pad(start, indent, true)+Shorten(part, a.Columns-indent))
+			lines = append(lines, pad(start, indent, alignLeft)+Shorten(part, a.Columns-indent))
 			start = ""
 		}
 	}

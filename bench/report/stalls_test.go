@@ -153,7 +153,8 @@ func TestStallsJSON_AlwaysHasTheList(t *testing.T) {
 	}
 	got := decode(tracedRuns()...)[0]
 	for key, want := range map[string]any{
-		"config": "plain", "operation": "append", "cause": string(explain.Journal), "total_ns": 270e6, "longest_ns": 9e6,
+		"config": "plain", "operation": "append", "cause": string(explain.Journal),
+		"total_ns": 270e6, "longest_ns": 9e6,
 	} {
 		if got[key] != want {
 			t.Errorf("%s is %v, want %v", key, got[key], want)

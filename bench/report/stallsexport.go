@@ -2,7 +2,6 @@ package report
 
 import (
 	"bytes"
-	"encoding/json"
 	"errors"
 	"io"
 	"os"
@@ -20,8 +19,8 @@ const stallsProfileSuffix = ".stalls.pprof"
 
 var unsafeInFileName = regexp.MustCompile(`^[.-]|[^\w.=+-]+`)
 
-// SaveStalls writes stalls.json, the page, and CONFIG.stalls.pprof for each trace that has a profile.
-// It creates dir if necessary. If one file fails, it still writes the others.
+// SaveStalls writes stalls.json, the page, and CONFIG.stalls.pprof for each trace that has a
+// profile. It creates dir if necessary. If one file fails, it still writes the others.
 func SaveStalls(dir, title string, traced []Traced) error {
 	if err := os.MkdirAll(dir, 0o777); err != nil {
 		return err
@@ -87,9 +86,7 @@ func StallsJSON(w io.Writer, traced []Traced) error {
 			stalls = append(stalls, jsonTotal{t.Config, total})
 		}
 	}
-	e := json.NewEncoder(w)
-	e.SetIndent("", "  ")
-	return e.Encode(struct {
+	return writeJSON(w, struct {
 		Stalls  []jsonTotal `json:"stalls"`
 		Configs []jsonTrace `json:"configs"`
 	}{stalls, configs})
@@ -101,9 +98,12 @@ func newJSONTrace(t Traced) jsonTrace {
 	if e == nil {
 		return j
 	}
-	j.Start, j.Duration = e.Start, e.Duration
-	j.LostEvents, j.Exited = e.LostEvents, e.Exited
-	j.SlowCalls, j.NamedShare = e.SlowCalls, map[string]float64{}
+	j.Start = e.Start
+	j.Duration = e.Duration
+	j.LostEvents = e.LostEvents
+	j.Exited = e.Exited
+	j.SlowCalls = e.SlowCalls
+	j.NamedShare = map[string]float64{}
 	for operation := range e.SlowCalls {
 		share, measured := e.NamedShare(operation)
 		if measured {

@@ -72,8 +72,9 @@ func StallsHTML(w io.Writer, title string, traced []Traced) error {
 	return pageTemplate.Execute(w, page{Name: title, Stalls: p})
 }
 
-// barScale returns the loss per second that fills a bar. An operation has its own scale, because many
-// concurrent lookups would dwarf the appends. The other groups share the scale of the whole page.
+// barScale returns the loss per second that fills a bar. An operation has its own scale, because
+// many concurrent lookups would dwarf the appends. The other groups share the scale of the whole
+// page.
 func barScale(group causeGroup, all []causeGroup) (highest float64) {
 	if slices.Contains(storeOperations, group.operation) {
 		all = []causeGroup{group}
@@ -112,7 +113,8 @@ func newTraceSection(t Traced, class string) traceSection {
 	if t.Run != nil {
 		timeline = newTimeline(t.Run)
 	}
-	timeline.Title, timeline.Class = Shorten(t.name(), 40), class
+	timeline.Title = Shorten(t.name(), 40)
+	timeline.Class = class
 	timeline.Lanes = slices.Insert(timeline.Lanes, 0, stallsLane(t, notable))
 	return traceSection{
 		Title:   t.longestTitle(),
@@ -150,7 +152,8 @@ func stallsGrid(t Traced, stalls, notable []explain.Stall) *grid {
 	return g
 }
 
-// numberOf returns the number that links a notable stall in the chart to the table, and otherwise "".
+// numberOf returns the number that links a notable stall in the chart to the table, and otherwise
+// "".
 func numberOf(s explain.Stall, notable []explain.Stall) string {
 	i := slices.Index(notable, s)
 	if i < 0 {

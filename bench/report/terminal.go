@@ -55,7 +55,7 @@ func (out Terminal) definitions(terms []fact) (lines []string) {
 			lines = append(lines, out.prose(Shorten(f.Name, out.Columns-1)+": "+f.Value)...)
 			continue
 		}
-		line := pad(f.Name, width+gap, true) + oneLine(f.Value)
+		line := pad(f.Name, width+gap, alignLeft) + oneLine(f.Value)
 		lines = append(lines, strings.Split(wrap(line, out.Columns), "\n")...)
 	}
 	return lines
@@ -89,16 +89,8 @@ func (out Terminal) aligned(g *grid) (lines []string) {
 
 // lists returns each row of a grid as a heading, followed by one line for each named column.
 func (out Terminal) lists(g *grid) (lines []string) {
-	nameWidth, widths := 0, g.widths()
-	for _, c := range g.Columns[1:] {
-		nameWidth = min(max(nameWidth, columns(c.Name)), out.Columns/2)
-	}
-	valueWidth := 0
-	for i, c := range g.Columns {
-		if i > 0 && !c.Left {
-			valueWidth = max(valueWidth, widths[i])
-		}
-	}
+	nameWidth, valueWidth := g.listWidths()
+	nameWidth = min(nameWidth, out.Columns/2)
 	for _, row := range g.Rows {
 		lines = append(lines, Shorten(row[0].Text, out.Columns))
 		for _, group := range g.groups()[1:] {
@@ -106,7 +98,7 @@ func (out Terminal) lists(g *grid) (lines []string) {
 			if row[first].Text == "" {
 				continue
 			}
-			name := pad(Shorten(g.Columns[first].Name, max(nameWidth, 1)), nameWidth, true)
+			name := pad(Shorten(g.Columns[first].Name, max(nameWidth, 1)), nameWidth, alignLeft)
 			line := "  " + name + "  " + pad(row[first].Text, valueWidth, g.Columns[first].Left)
 			if last != first {
 				line += "  " + row[last].Text
@@ -116,6 +108,19 @@ func (out Terminal) lists(g *grid) (lines []string) {
 		}
 	}
 	return lines
+}
+
+// listWidths returns the widths of the longest name and of the longest number after the first
+// column.
+func (g *grid) listWidths() (name, number int) {
+	widths := g.widths()
+	for i := 1; i < len(g.Columns); i++ {
+		name = max(name, columns(g.Columns[i].Name))
+		if !g.Columns[i].Left {
+			number = max(number, widths[i])
+		}
+	}
+	return name, number
 }
 
 // ansiColors holds the escape sequence for each class of cells that has a color.
@@ -130,6 +135,9 @@ func (out Terminal) highlight(line string, c cell) string {
 	}
 	return strings.Replace(line, c.Text, color+c.Text+reset, 1)
 }
+
+// alignLeft is a value for the last argument of pad.
+const alignLeft = true
 
 // pad fills text with spaces up to a width, so that it is aligned to the left or to the right.
 func pad(text string, width int, left bool) string {

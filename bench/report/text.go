@@ -48,18 +48,7 @@ func (out Terminal) Text(w io.Writer, tables []*compare.Table) error {
 		a.addProse(o.Notes...)
 		conditions = o.Conditions
 	} else {
-		conditions = []string{workload(tables[0]), method(tables)}
-		if tables[0].Ladder() {
-			a.addProse(question(tables[0]))
-		}
-		for _, t := range tables {
-			a.addRates(t)
-			for _, c := range t.Latencies {
-				a.addLatencies(c)
-				a.addProse(latencyNotes(c)...)
-				conditions = result.AppendNew(conditions, howCompared(c))
-			}
-		}
+		conditions = a.addDisks(tables)
 	}
 	a.addProse(slices.Concat(shortfallLines(tables), prefixed("note: ", warnings(tables)))...)
 	a.addDefinitions(slices.Concat(configurations(tables), a.legend))
@@ -67,21 +56,43 @@ func (out Terminal) Text(w io.Writer, tables []*compare.Table) error {
 	return writeSections(w, a.sections...)
 }
 
+// addDisks adds the rates and latencies on each disk. It returns sentences on how they were
+// measured.
+func (a *answer) addDisks(tables []*compare.Table) (conditions []string) {
+	conditions = []string{describeWorkload(tables[0]), describeMethod(tables)}
+	if tables[0].Ladder() {
+		a.addProse(question(tables[0]))
+	}
+	for _, t := range tables {
+		a.addRates(t)
+		for _, c := range t.Latencies {
+			a.addLatencies(c)
+			a.addProse(latencyNotes(c)...)
+			conditions = result.AppendNew(conditions, howCompared(c))
+		}
+	}
+	return conditions
+}
+
 // addRates adds the description of a disk, and the highest rates or the steps on it.
 func (a *answer) addRates(t *compare.Table) {
 	a.addProse(diskTitle(t))
-	single := len(t.Rows) == 1 && !t.WithoutLogs
+	detailed := len(t.Rows) == 1 && !t.WithoutLogs // a single configuration leaves room for its steps
 	if t.Searched() {
 		a.addTable(answerGrid(t, a.Intervals))
 		a.addProse(slices.Concat(againstPeak(t), evidence(t))...)
-	} else if t.Ladder() && !single {
+	} else if t.Ladder() && !detailed {
 		a.addTable(metGrid(t))
 	}
-	if t.Ladder() && single {
-		a.addSteps(t, t.Rows[0])
+	if !detailed {
+		return
 	}
-	if runs := t.Rows[0].Runs; single && len(runs) == 1 {
-		a.addProse(holds(runs[0].Run)...)
+	row := t.Rows[0]
+	if t.Ladder() {
+		a.addSteps(t, row)
+	}
+	if len(row.Runs) == 1 {
+		a.addProse(holds(row.Runs[0].Run)...)
 	}
 }
 
@@ -90,7 +101,7 @@ func (out Terminal) Provisional(w io.Writer, tables []*compare.Table) error {
 	a := &answer{Terminal: out}
 	blocks := human.Count(tables[0].Study.Blocks, "block")
 	a.addProse(fmt.Sprintf("Provisional result after %d of %s:", completeBlocks(tables), blocks))
-	if o := newOverview(tables, false); o != nil {
+	if o := newOverview(tables, hideIntervals); o != nil {
 		a.addTable(o.Grid)
 	} else if tables[0].Searched() {
 		a.addTable(provisionalRates(tables))
@@ -132,14 +143,11 @@ func (a *answer) addSteps(t *compare.Table, row compare.Row) {
 		if s.Reached == 0 {
 			continue
 		}
-		outcome := met(s)
-		if reasons := s.Rejections.Reasons(); len(reasons) > 0 {
-			outcome += ": " + Shorten(oneLine(reasons[0]), 21)
-		} else if len(s.Missed) > 0 {
-			outcome += ": " + criteriaList(s.Missed[:1])
+		texts := []string{offered(t, s.Load), rate(s.Achieved)}
+		for _, m := range []result.Metric{result.Append, result.Dispatch, result.Lookup, result.EndToEnd} {
+			texts = append(texts, p99Of(row, m, s.Latency[m]))
 		}
-		at := func(m result.Metric) string { return p99Of(row, m, s.Latency[m]) }
-		g.add(offered(t, s.Load), rate(s.Achieved), at(result.Append), at(result.Dispatch), at(result.Lookup), at(result.EndToEnd), outcome)
+		g.add(append(texts, stepOutcome(s))...)
 	}
 	title := "Rate and p99 latencies of each step"
 	if omitted := len(g.Rows) - mostSteps; omitted > 0 {
@@ -151,4 +159,16 @@ func (a *answer) addSteps(t *compare.Table, row compare.Row) {
 	if slices.ContainsFunc(slices.Concat(g.Rows...), func(c cell) bool { return strings.HasSuffix(c.Text, fewMark) }) {
 		a.addProse(fewNote)
 	}
+}
+
+// stepOutcome says whether a step met the objective, and gives the main reason if it did not.
+func stepOutcome(s compare.Step) string {
+	const widestReason = 21
+	if reasons := s.Rejections.Reasons(); len(reasons) > 0 {
+		return met(s) + ": " + Shorten(oneLine(reasons[0]), widestReason)
+	}
+	if len(s.Missed) > 0 {
+		return met(s) + ": " + s.Missed[0].String()
+	}
+	return met(s)
 }

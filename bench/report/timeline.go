@@ -26,7 +26,7 @@ func timelines(t *compare.Table) (groups [][]*chart.Timeline) {
 	return groups
 }
 
-// notableTimelines returns the median run, the worst, and any other whose stall the answer names.
+// notableTimelines returns the median run, the worst, and any other whose stall the answer lists.
 func notableTimelines(t *compare.Table, row *compare.Row) (group []*chart.Timeline) {
 	add := func(run *result.Run, role string) {
 		timeline := newTimeline(run)
@@ -75,7 +75,8 @@ func stepSpans(run *result.Run) []chart.Span {
 		}
 		span := &spans[in.Step]
 		if span.To == 0 {
-			span.From, span.Value = in.Start, run.Steps[in.Step].Offered
+			span.From = in.Start
+			span.Value = run.Steps[in.Step].Offered
 		}
 		span.To = max(span.To, in.End)
 	}
@@ -103,7 +104,7 @@ func deletionSpans(run *result.Run) (spans []chart.Span) {
 func latencyLane(run *result.Run, m result.Metric) chart.Lane {
 	lane := chart.Lane{Name: metricTitles[m], Layers: make([][]chart.Span, 3)}
 	switch {
-	case run.Store.Lacks(m):
+	case !run.Store.Supports(m):
 		lane.WhyEmpty = notSupported
 	case slices.Contains(run.Store.Unmeasured, m):
 		lane.WhyEmpty = notMeasured
@@ -170,7 +171,8 @@ func backlogLane(run *result.Run) chart.Lane {
 	for _, step := range run.Steps {
 		for i, b := range step.Backlog {
 			bytes := b.Unanswered + b.Unflushed + b.Undispatched + b.Undeleted
-			spans = append(spans, chart.Span{From: step.Backlog[max(i-1, 0)].At, To: b.At, Value: float64(bytes) / 1e6})
+			previous := step.Backlog[max(i-1, 0)]
+			spans = append(spans, chart.Span{From: previous.At, To: b.At, Value: float64(bytes) / 1e6})
 		}
 	}
 	return linearLane("Backlog", "MB", spans)

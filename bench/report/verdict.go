@@ -19,9 +19,15 @@ var (
 // unclearMark stands for an inconclusive comparison, as it does in benchstat.
 const unclearMark = "~"
 
-// verdict is the notation of every comparison: "4.3× faster", "same" or "~". An estimate without a
+// These are the values for a parameter withIntervals.
+const (
+	showIntervals = true
+	hideIntervals = false
+)
+
+// format writes a verdict of package compare as "4.3× faster", "same" or "~". An estimate without a
 // verdict is in parentheses. r may be nil.
-func (s scale) verdict(r *compare.Ratio, v compare.Verdict, withInterval bool) cell {
+func (s scale) format(r *compare.Ratio, v compare.Verdict, withInterval bool) cell {
 	c := cell{Text: string(v)}
 	if v == compare.Better || v == compare.Worse {
 		c.Class = string(v)
@@ -29,14 +35,17 @@ func (s scale) verdict(r *compare.Ratio, v compare.Verdict, withInterval bool) c
 	known := r != nil && r.Bound != compare.Unknown && v != compare.NoVerdict
 	switch {
 	case v == compare.Inconclusive:
-		c.Text, c.Legend = unclearMark, []fact{{unclearMark, "no clear difference at 95 % confidence"}}
+		c.Text = unclearMark
+		c.Legend = []fact{{unclearMark, "no clear difference at 95 % confidence"}}
 	case v == compare.Same:
-		c.Text, c.Legend = "same", []fact{{"same", "equal within 10 %"}}
+		c.Text = "same"
+		c.Legend = []fact{{"same", "equal within 10 %"}}
 	case !known: // the verdict stands alone
 	case v == compare.Better || v == compare.Worse:
 		c.Text = s.estimate(r)
 	default:
-		c.Text, c.Legend = "("+s.estimate(r)+")", []fact{{"( )", "only an estimate: " + whyNoVerdict(v)}}
+		c.Text = "(" + s.estimate(r) + ")"
+		c.Legend = []fact{{"( )", "only an estimate: " + whyNoVerdict(v)}}
 	}
 	if withInterval && known && r.N >= compare.MinRuns {
 		c.Text += " [" + s.interval(r) + "]"

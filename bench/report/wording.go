@@ -25,7 +25,8 @@ const (
 
 // question says what a study with several steps answers.
 func question(t *compare.Table) string {
-	o, subject := t.Study.Objective, "Steps"
+	o := t.Study.Objective
+	subject := "Steps"
 	if t.Searched() {
 		subject = "Highest append rate held"
 	}
@@ -77,10 +78,14 @@ func offered(t *compare.Table, load result.Load) string {
 // holds lists the holds of a run in their order, each with its outcome.
 func holds(run *result.Run) (all []string) {
 	for _, s := range run.Steps {
-		if length := duration(s.Duration); s.Hold && s.Met {
-			all = append(all, fmt.Sprintf("%s held for %s", rate(s.Offered), length))
-		} else if s.Hold {
-			all = append(all, fmt.Sprintf("%s failed after %s (%s)", rate(s.Offered), length, joinKnown(criteriaList(s.Missed), rejections(s.Rejections))))
+		if !s.Hold {
+			continue
+		}
+		if s.Met {
+			all = append(all, fmt.Sprintf("%s held for %s", rate(s.Offered), duration(s.Duration)))
+		} else {
+			reasons := joinKnown(criteriaList(s.Missed), rejections(s.Rejections))
+			all = append(all, fmt.Sprintf("%s failed after %s (%s)", rate(s.Offered), duration(s.Duration), reasons))
 		}
 	}
 	return all
@@ -88,9 +93,11 @@ func holds(run *result.Run) (all []string) {
 
 // againstPeak says how far each highest rate is from the peak rate of the workload, if it has one.
 func againstPeak(t *compare.Table) (sentences []string) {
+	peak := t.Study.Workload.Peak
 	for _, row := range t.Rows {
-		if peak := t.Study.Workload.Peak; peak > 0 && row.Highest.Value > 0 {
-			sentences = append(sentences, fmt.Sprintf("%s: the highest rate is %s of your peak rate of %s", row.Config, shareOf(row.Highest, peak), rate(peak)))
+		if peak > 0 && row.Highest.Value > 0 {
+			sentences = append(sentences, fmt.Sprintf("%s: the highest rate is %s of your peak rate of %s",
+				row.Config, shareOf(row.Highest, peak), rate(peak)))
 		}
 	}
 	return sentences
@@ -135,12 +142,16 @@ func rejections(r result.Rejections) string {
 	return strings.Join(parts, ", ")
 }
 
-// firstRejections says, for each configuration that rejected appends, at which step it began and why.
+// firstRejections says, for each configuration that rejected appends, at which step it began and
+// why.
 func firstRejections(t *compare.Table) (sentences []string) {
 	for _, row := range t.Rows {
-		if i := slices.IndexFunc(row.Steps, func(s compare.Step) bool { return len(s.Rejections) > 0 }); i >= 0 {
-			s := row.Steps[i]
-			sentences = append(sentences, fmt.Sprintf("%s first rejected appends at %s: %s", onDisk(row.Config, t), offered(t, s.Load), rejections(s.Rejections)))
+		for _, s := range row.Steps {
+			if len(s.Rejections) > 0 {
+				sentences = append(sentences, fmt.Sprintf("%s first rejected appends at %s: %s",
+					onDisk(row.Config, t), offered(t, s.Load), rejections(s.Rejections)))
+				break
+			}
 		}
 	}
 	return sentences
@@ -154,7 +165,7 @@ const notSupported = "not supported"
 
 // p99Of is like p99 for the latency l of a metric in a row.
 func p99Of(row compare.Row, m result.Metric, l compare.Latency) string {
-	if row.Store.Lacks(m) {
+	if !row.Store.Supports(m) {
 		return notSupported
 	}
 	if slices.Contains(row.Store.Unmeasured, m) {
@@ -186,17 +197,27 @@ func warnings(tables []*compare.Table) (sentences []string) {
 
 // failures returns one sentence for each way in which runs failed.
 func failures(t *compare.Table) (sentences []string) {
-	for i, f := range t.Failures {
-		alike := func(g compare.Failure) bool { return g.Config == f.Config && g.Status == f.Status }
-		if slices.IndexFunc(t.Failures, alike) < i {
-			continue
+	const widestError = 240
+	type kind struct {
+		config string
+		status result.Status
+	}
+	count := map[kind]int{}
+	var firstOfKind []compare.Failure
+	for _, f := range t.Failures {
+		k := kind{f.Config, f.Status}
+		if count[k] == 0 {
+			firstOfKind = append(firstOfKind, f)
 		}
-		runs := len(slices.DeleteFunc(slices.Clone(t.Failures), func(g compare.Failure) bool { return !alike(g) }))
-		excluded := ", excluded"
-		if f.Valid {
-			excluded = ""
+		count[k]++
+	}
+	for _, f := range firstOfKind {
+		runs := human.Count(count[kind{f.Config, f.Status}], "run")
+		if !f.Valid {
+			runs += ", excluded"
 		}
-		sentences = append(sentences, fmt.Sprintf("%s: %s (%s%s): %s", onDisk(f.Config, t), f.Status, human.Count(runs, "run"), excluded, Shorten(oneLine(f.Error), 240)))
+		reason := Shorten(oneLine(f.Error), widestError)
+		sentences = append(sentences, fmt.Sprintf("%s: %s (%s): %s", onDisk(f.Config, t), f.Status, runs, reason))
 	}
 	return sentences
 }
@@ -206,9 +227,30 @@ func completeBlocks(tables []*compare.Table) int {
 	return slices.MinFunc(tables, func(a, b *compare.Table) int { return a.Blocks - b.Blocks }).Blocks
 }
 
-// method says how much was measured, and where.
-func method(tables []*compare.Table) string {
+// describeMethod says how much was measured, and where.
+func describeMethod(tables []*compare.Table) string {
 	t := tables[0]
+	runs := human.Count(completeBlocks(tables), "run")
+	if len(t.Rows) > 1 {
+		runs += " of each"
+	}
+	machine := t.Study.Machine
+	if diskTitle(t) != "" {
+		machine.Dir.FileSystem = "" // the title has it
+	}
+	text := fmt.Sprintf("%s, %s; machine: %s", runs, runLength(t), describeMachine(machine))
+	if t.Study.Pressure != "" {
+		text += "; pressure: " + t.Study.Pressure
+	}
+	return text
+}
+
+func describeMachine(m host.Facts) string {
+	return joinKnown(human.Count(m.CPUs, "CPU"), memory(m), m.Dir.FileSystem)
+}
+
+// runLength returns text such as "2.5 s long" or "in steps of 1.5 s".
+func runLength(t *compare.Table) string {
 	var lengths []time.Duration
 	for _, s := range t.Disk.Steps {
 		lengths = append(lengths, s.Duration)
@@ -216,14 +258,6 @@ func method(tables []*compare.Table) string {
 	length := chart.RoundDuration(float64(slices.Min(lengths)))
 	if longest := slices.Max(lengths); longest != slices.Min(lengths) {
 		length += " to " + chart.RoundDuration(float64(longest))
-	}
-	runs := human.Count(completeBlocks(tables), "run")
-	if len(t.Rows) > 1 {
-		runs += " of each"
-	}
-	m := t.Study.Machine
-	if diskTitle(t) != "" {
-		m.Dir.FileSystem = "" // the title has it
 	}
 	if t.Ladder() {
 		length = "in steps of " + length
@@ -233,11 +267,7 @@ func method(tables []*compare.Table) string {
 	if t.Searched() {
 		length += " and holds of at least " + chart.RoundDuration(float64(t.Study.Hold))
 	}
-	text := fmt.Sprintf("%s, %s; machine: %s", runs, length, joinKnown(human.Count(m.CPUs, "CPU"), memory(m), m.Dir.FileSystem))
-	if t.Study.Pressure != "" {
-		text += "; pressure: " + t.Study.Pressure
-	}
-	return text
+	return length
 }
 
 // configurations says in a few words what each configuration is. It omits those that only add or
@@ -245,7 +275,9 @@ func method(tables []*compare.Table) string {
 func configurations(tables []*compare.Table) (all []fact) {
 	for _, t := range tables {
 		for _, c := range t.Study.Configs {
-			if text := describe(c); text != "" && text != c.Name && c.Technique == nil {
+			text := describeConfig(c)
+			saysMoreThanName := text != "" && text != c.Name
+			if saysMoreThanName && c.Technique == nil {
 				all = result.AppendNew(all, fact{c.Name, text})
 			}
 		}
@@ -253,7 +285,7 @@ func configurations(tables []*compare.Table) (all []fact) {
 	return all
 }
 
-func describe(c result.Config) string {
+func describeConfig(c result.Config) string {
 	const mostSettings = 3
 	text := cmp.Or(c.Doc, c.Base)
 	if c.Target != "" {
@@ -279,7 +311,7 @@ func settings(set map[string]string) string {
 	return strings.Join(words, " ")
 }
 
-func workload(t *compare.Table) string {
+func describeWorkload(t *compare.Table) string {
 	return fmt.Sprintf("Workload %s: %s", t.Study.Workload.Name, t.Study.Workload.Summary)
 }
 
@@ -297,25 +329,30 @@ func joinKnown(parts ...string) string {
 
 // oneLine replaces line breaks and other control characters, which a store may have written.
 func oneLine(s string) string {
-	return strings.Join(strings.FieldsFunc(s, func(r rune) bool { return unicode.IsSpace(r) || unicode.IsControl(r) }), " ")
+	isSeparator := func(r rune) bool { return unicode.IsSpace(r) || unicode.IsControl(r) }
+	return strings.Join(strings.FieldsFunc(s, isSeparator), " ")
 }
 
-// notInEffect returns what was asked for but was not in effect. A shortfall that several disks share
-// appears once.
+// notInEffect returns what was asked for but was not in effect. A shortfall that several disks
+// share appears once.
 func notInEffect(tables []*compare.Table) []result.Shortfall {
 	all := []result.Shortfall{}
 	for _, t := range tables {
 		for _, s := range t.NotInEffect {
-			same := func(other result.Shortfall) bool { return other.Line() == s.Line() }
-			if slices.ContainsFunc(tables, func(t *compare.Table) bool { return !slices.ContainsFunc(t.NotInEffect, same) }) {
+			unaffected := func(other *compare.Table) bool { return !hasShortfall(other.NotInEffect, s) }
+			if slices.ContainsFunc(tables, unaffected) {
 				s.Reason += " (" + strings.TrimSpace(onDisk("", t)) + ")"
 			}
-			if !slices.ContainsFunc(all, same) {
+			if !hasShortfall(all, s) {
 				all = append(all, s)
 			}
 		}
 	}
 	return all
+}
+
+func hasShortfall(list []result.Shortfall, s result.Shortfall) bool {
+	return slices.ContainsFunc(list, func(other result.Shortfall) bool { return other.Line() == s.Line() })
 }
 
 // shortfallLines has one line for each element of notInEffect.

@@ -24,14 +24,24 @@ func wrap(text string, width int) string {
 		if columns(line) <= width {
 			continue
 		}
-		start := len(line) - len(strings.TrimLeft(line, " "))
-		indent := start + 2
-		if gap := strings.LastIndex(line, "  "); gap >= start && columns(line[:gap+2]) <= width/2 {
-			start, indent = gap+2, columns(line[:gap+2])
-		}
+		start, indent := hangingIndent(line, width)
 		lines[i] = line[:start] + strings.Join(wrapLines(line[start:], width-indent), "\n"+strings.Repeat(" ", indent))
 	}
 	return strings.Join(lines, "\n")
+}
+
+// hangingIndent returns the index of the byte at which the text to wrap starts, and the indentation
+// of its continuation lines. That text is the last column, if it starts in the left half.
+func hangingIndent(line string, width int) (start, indent int) {
+	leading := len(line) - len(strings.TrimLeft(line, " "))
+	if separator := strings.LastIndex(line, "  "); separator >= leading {
+		start = separator + gap
+		indent = columns(line[:start])
+		if indent <= width/2 {
+			return start, indent
+		}
+	}
+	return leading, leading + 2
 }
 
 // wrapLines splits text at spaces into lines of at most width columns, unless a word is longer.

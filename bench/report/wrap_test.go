@@ -7,7 +7,8 @@ import (
 
 func TestWrap_HandlesDeepIndentation(t *testing.T) {
 	for indent := 70; indent < 90; indent++ {
-		if got := Wrap(strings.Repeat(" ", indent) + "^ a mark below\n"); strings.Join(strings.Fields(got), "") != "^amarkbelow" {
+		got := Wrap(strings.Repeat(" ", indent) + "^ a mark below\n")
+		if strings.Join(strings.Fields(got), "") != "^amarkbelow" {
 			t.Errorf("with %d spaces: got %q", indent, got)
 		}
 	}

@@ -18,17 +18,18 @@ import (
 //
 //	#Combined: LINES PEAK_NS Tag=step1.append,…
 //
-// Such a comment stands for the last LINES lines of its tag, which Read then skips. It loses neither
-// a value nor the time of the maximum.
+// Such a comment stands for the last LINES lines of its tag, which Read then skips. It loses
+// neither a value nor the time of the maximum.
 const (
 	combinedComment = "#Combined: "
 	combineFrom     = 10 * time.Minute
-	// A sum covers at most the time before it divided by timeResolution. That is about two pixels of a
-	// chart, whenever the run ends.
+	// A sum covers at most the time before it divided by timeResolution. That is about two pixels
+	// of a chart, whenever the run ends.
 	timeResolution = 200
 )
 
-// An intervalEncoder encodes the intervals of one log, and their sums. The zero value is ready to use.
+// An intervalEncoder encodes the intervals of one log, and their sums. The zero value is ready to
+// use.
 type intervalEncoder struct {
 	histograms hist.Encoder
 	sums       map[Metric]*intervalSum
@@ -72,7 +73,11 @@ func (e *intervalEncoder) sumOf(m Metric) *intervalSum {
 }
 
 func (s *intervalSum) endsBefore(next Interval) bool {
-	return s.lines > 0 && (next.Step != s.Step || next.End-s.Start > s.Start/timeResolution)
+	if s.lines == 0 {
+		return false
+	}
+	tooLong := next.End-s.Start > s.Start/timeResolution
+	return next.Step != s.Step || tooLong
 }
 
 func (s *intervalSum) add(in Interval) {
@@ -137,23 +142,32 @@ type condenser struct {
 var emptyLine = []byte("\n")
 
 func (c *condenser) add(line []byte) {
-	n, _, rest := cutCombined(line)
+	count, _, rest := cutCombined(line)
 	tag, _, _ := bytes.Cut(rest, []byte(","))
-	indexes := c.replaceable[string(tag)]
-	switch {
-	case n == 0 && bytes.HasPrefix(tag, []byte("Tag=")):
-		c.replaceable[string(tag)] = append(indexes, len(c.lines))
-	case n == 0 || isTorn(line):
-	case n > len(indexes): // some of its lines are lost, so the others stay
-		line = emptyLine
-	default:
-		for _, i := range indexes[len(indexes)-n:] {
-			c.lines[i] = line
-			line = emptyLine
-		}
-		c.replaceable[string(tag)] = indexes[:0]
+	isSum := count > 0
+	if isSum && !isTorn(line) {
+		c.replace(string(tag), count, line)
+		c.lines = append(c.lines, emptyLine)
+		return
+	}
+	if !isSum && bytes.HasPrefix(tag, []byte("Tag=")) {
+		c.replaceable[string(tag)] = append(c.replaceable[string(tag)], len(c.lines))
 	}
 	c.lines = append(c.lines, line)
+}
+
+// replace puts a sum in place of the last count lines of its tag, unless some of them are lost.
+func (c *condenser) replace(tag string, count int, sum []byte) {
+	indexes := c.replaceable[tag]
+	if count > len(indexes) {
+		return
+	}
+	replaced := indexes[len(indexes)-count:]
+	c.lines[replaced[0]] = sum
+	for _, i := range replaced[1:] {
+		c.lines[i] = emptyLine
+	}
+	c.replaceable[tag] = indexes[:0]
 }
 
 // isTorn reports whether a kill or a power failure has left only a part of a line.

@@ -102,7 +102,8 @@ func lock(path string) (*Dir, error) {
 	}
 	// Some network file systems cannot lock a directory. That is no reason to refuse a study.
 	if err := unix.Flock(int(f.Fd()), unix.LOCK_EX|unix.LOCK_NB); errors.Is(err, unix.EWOULDBLOCK) {
-		return nil, errors.Join(fmt.Errorf("the result directory %s is in use by a study that is still running", path), f.Close())
+		inUse := fmt.Errorf("the result directory %s is in use by a study that is still running", path)
+		return nil, errors.Join(inUse, f.Close())
 	}
 	return &Dir{path, f}, nil
 }
@@ -147,18 +148,51 @@ func writeJSON(path string, v any) error {
 // Locate finds the result that a path belongs to. The path is the result itself, the directory of a
 // configuration or run in it, or a run's log. holds reports whether a run is at or below the path.
 func Locate(path string) (root string, holds func(*Run) bool, ok bool) {
-	root, err := filepath.Abs(path)
-	if err == nil {
-		root, err = filepath.EvalSymlinks(root)
+	root, below, found := findRoot(path)
+	if !found {
+		return "", nil, false
 	}
-	for below := []string{}; err == nil && len(below) <= 4; root = filepath.Dir(root) {
+	holds = func(r *Run) bool {
+		logPath := []string{runsDir, cell(r.Config, r.diskKey()), strconv.Itoa(r.Block), LogFile}
+		return slices.Equal(below, logPath[:len(below)])
+	}
+	return root, holds, leadsToLog(below)
+}
+
+// IsWhole reports whether a path is that of a result, and not of a part of one.
+func IsWhole(path string) bool {
+	_, below, found := findRoot(path)
+	return found && len(below) <= 1 && leadsToLog(below)
+}
+
+// logDepth is the number of elements in runs/CONFIG/BLOCK/latency.hlog.
+const logDepth = 4
+
+// findRoot returns the nearest directory at or above path that has a study.json, and the elements
+// of the path below that directory.
+func findRoot(path string) (root string, below []string, found bool) {
+	root, err := filepath.Abs(path)
+	if err != nil {
+		return "", nil, false
+	}
+	root, err = filepath.EvalSymlinks(root)
+	if err != nil {
+		return "", nil, false
+	}
+	for len(below) <= logDepth {
 		if _, err := os.Stat(filepath.Join(root, StudyFile)); err == nil {
-			holds = func(r *Run) bool {
-				return slices.Equal(below, []string{runsDir, cell(r.Config, r.diskKey()), strconv.Itoa(r.Block), LogFile}[:len(below)])
-			}
-			return root, holds, len(below) == 0 || below[0] == runsDir && (len(below) < 4 || below[3] == LogFile)
+			return root, below, true
 		}
 		below = slices.Insert(below, 0, filepath.Base(root))
+		root = filepath.Dir(root)
 	}
 	return "", nil, false
+}
+
+// leadsToLog reports whether the elements of a path are a prefix of runs/CONFIG/BLOCK/latency.hlog.
+func leadsToLog(elements []string) bool {
+	if len(elements) == logDepth && elements[logDepth-1] != LogFile {
+		return false
+	}
+	return len(elements) == 0 || elements[0] == runsDir
 }

@@ -23,7 +23,12 @@ func must(t testing.TB, err error) {
 }
 
 func testStudy() Study {
-	return Study{Name: "test", Blocks: 2, Configs: []Config{{Name: "b"}, {Name: "a"}}, Disks: []Disk{{Steps: []Load{{Offered: 1}, {Offered: 2}}}}}
+	return Study{
+		Name:    "test",
+		Blocks:  2,
+		Configs: []Config{{Name: "b"}, {Name: "a"}},
+		Disks:   []Disk{{Steps: []Load{{Offered: 1}, {Offered: 2}}}},
+	}
 }
 
 // testRun has values of every magnitude, also beyond the range of a histogram.
@@ -36,7 +41,8 @@ func testRun(config string, block int) *Run {
 			d.Record(random.Int64N(2<<i), 1)
 		}
 		start := time.Duration(i) * 100_000_007
-		r.Intervals = append(r.Intervals, Interval{i / 20, Metrics[i%len(Metrics)], start, start + 99_999_999, d.Clone(), 0})
+		in := Interval{i / 20, Metrics[i%len(Metrics)], start, start + 99_999_999, d.Clone(), 0}
+		r.Intervals = append(r.Intervals, in)
 	}
 	return r
 }
@@ -73,7 +79,8 @@ func TestSave_WritesALogThatHdrHistogramReads(t *testing.T) {
 	reader := hdrhistogram.NewHistogramLogReader(f)
 	for _, i := range run.Intervals {
 		h, err := reader.NextIntervalHistogram()
-		if must(t, err); h == nil || h.TotalCount() != i.Values.Count() || !strings.HasSuffix(h.Tag(), "."+string(i.Metric)) {
+		must(t, err)
+		if h == nil || h.TotalCount() != i.Values.Count() || !strings.HasSuffix(h.Tag(), "."+string(i.Metric)) {
 			t.Fatalf("the library read another histogram than that of %+v", i)
 		}
 	}
@@ -81,7 +88,11 @@ func TestSave_WritesALogThatHdrHistogramReads(t *testing.T) {
 
 func TestRead_NamesACorruptFile(t *testing.T) {
 	d := create(t, testStudy(), testRun("a", 1))
-	for _, path := range []string{filepath.Join(d.Path(), StudyFile), filepath.Join(d.RunDir("a", "", 1), runFile), filepath.Join(d.RunDir("a", "", 1), LogFile)} {
+	for _, path := range []string{
+		filepath.Join(d.Path(), StudyFile),
+		filepath.Join(d.RunDir("a", "", 1), runFile),
+		filepath.Join(d.RunDir("a", "", 1), LogFile),
+	} {
 		good, err := os.ReadFile(path)
 		must(t, err)
 		text := string(good)

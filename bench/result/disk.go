@@ -51,10 +51,13 @@ func (d Disk) Has(config string) bool {
 
 // On returns the study as it applies to one of its disks.
 func (s Study) On(d Disk) Study {
-	if c := d.Condition; c.Name != "" {
-		s.Workload, s.Pressure, s.TryRate = c.Workload, c.Pressure, c.TryRate
-		s.Configs = slices.DeleteFunc(slices.Clone(s.Configs), func(c Config) bool { return !d.Has(c.Name) })
+	if d.Condition.Name == "" {
+		return s
 	}
+	s.Workload = d.Condition.Workload
+	s.Pressure = d.Condition.Pressure
+	s.TryRate = d.Condition.TryRate
+	s.Configs = slices.DeleteFunc(slices.Clone(s.Configs), func(c Config) bool { return !d.Has(c.Name) })
 	return s
 }
 
@@ -66,8 +69,8 @@ type DiskModel struct {
 	IOPS           float64       `json:"iops"` // requests per second, or 0 for no limit
 	BytesPerSecond float64       `json:"bytes_per_second"`
 	Latency        time.Duration `json:"latency_ns"` // of every request; requests overlap
-	// Seek is the time for which the disk is occupied before a request that does not start where the
-	// previous one ended.
+	// Seek is the time for which the disk is occupied before a request that does not start where
+	// the previous one ended.
 	Seek       time.Duration `json:"seek_ns,omitempty"`
 	FileSystem string        `json:"file_system"` // ext4 or xfs
 	// SmallFolios means that the page cache has only small pages, as for ext4 before Linux 6.16.
@@ -82,8 +85,8 @@ type DiskUsage struct {
 	Bytes    int64 `json:"bytes"`
 	// Occupied is the time for which the disk had no capacity left for another request.
 	Occupied time.Duration `json:"occupied_ns"`
-	// Modelled sums the response times that the model gave the requests, waiting included. Late sums
-	// the times by which the emulator answered later than that.
+	// Modelled sums the response times that the model gave the requests, waiting included. Late
+	// sums the times by which the emulator answered later than that.
 	Modelled time.Duration `json:"modelled_ns"`
 	Late     time.Duration `json:"late_ns"`
 }

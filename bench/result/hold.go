@@ -15,21 +15,41 @@ type Backlog struct {
 	Undeleted    int64 `json:"undeleted,omitempty"` // files that are due
 }
 
-// Bracket returns the highest hold that met the objective, and the lowest step above it that failed.
-// If no hold met it, failed is the last step, because a search then only descends. Either may be nil.
+// Bracket returns the highest hold that met the objective, and the lowest step above it that
+// failed. If no hold met it, failed is the last step, because a search then only descends. Either
+// may be nil.
 func Bracket(steps []Step) (held, failed *Step) {
+	held = highestHeld(steps)
+	if held != nil {
+		return held, lowestFailedAbove(steps, held.Offered)
+	}
+	last := len(steps) - 1
+	if last < 0 || steps[last].Met {
+		return nil, nil
+	}
+	return nil, &steps[last]
+}
+
+func highestHeld(steps []Step) (highest *Step) {
 	for i, s := range steps {
-		if s.Hold && s.Met && (held == nil || s.Offered > held.Offered) {
-			held = &steps[i]
+		if !s.Hold || !s.Met {
+			continue
+		}
+		if highest == nil || s.Offered > highest.Offered {
+			highest = &steps[i]
 		}
 	}
+	return highest
+}
+
+func lowestFailedAbove(steps []Step, rate float64) (lowest *Step) {
 	for i, s := range steps {
-		switch {
-		case s.Met:
-		case held == nil && i == len(steps)-1,
-			held != nil && s.Offered > held.Offered && (failed == nil || s.Offered <= failed.Offered):
-			failed = &steps[i]
+		if s.Met || s.Offered <= rate {
+			continue
+		}
+		if lowest == nil || s.Offered <= lowest.Offered {
+			lowest = &steps[i]
 		}
 	}
-	return held, failed
+	return lowest
 }

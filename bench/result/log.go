@@ -51,7 +51,8 @@ func ScanLog(text []byte, unit time.Duration, visit func(LogLine) error) error {
 	return nil
 }
 
-// isInterval reports whether a trimmed line is neither empty, a comment nor the names of the columns.
+// isInterval reports whether a trimmed line is neither empty, a comment nor the names of the
+// columns.
 func isInterval(line []byte) bool {
 	return len(line) > 0 && line[0] != '#' && !bytes.HasPrefix(line, []byte(`"StartTimestamp"`))
 }
@@ -74,7 +75,8 @@ func parseLogLine(decoder *hist.Decoder, line []byte, unit time.Duration) (l Log
 		}
 	}
 	l.Start = scaled(numbers[0], time.Second)
-	l.End, l.max = l.Start+scaled(numbers[1], time.Second), numbers[2]
+	l.End = l.Start + scaled(numbers[1], time.Second)
+	l.max = numbers[2]
 	l.Values, l.Resolution, err = decoder.Decode(fields[3], unit)
 	return l, err
 }
@@ -99,7 +101,8 @@ type LogHeader struct {
 	Nanoseconds bool
 	// Steps has only the offered rates, Achieved and Met. Logs of earlier versions have no steps.
 	Steps []Step
-	// Partial says that the log ends within a step, because its run was stopped or is still going on.
+	// Partial says that the log ends within a step, because its run was stopped or is still going
+	// on.
 	Partial bool
 }
 
@@ -109,15 +112,17 @@ func ReadLogHeader(text []byte) (h LogHeader) {
 		if !bytes.HasPrefix(raw, []byte("#")) {
 			continue
 		}
-		var s Step
-		var number int
-		if line := strings.TrimSpace(string(raw)) + "\n"; line == ownComment {
+		line := strings.TrimSpace(string(raw)) + "\n"
+		if line == ownComment {
 			h.Own = true
 			h.Nanoseconds = true
-		} else if strings.Trim(line, "# \n") == UnitComment {
+		}
+		if strings.Trim(line, "# \n") == UnitComment {
 			h.Nanoseconds = true
-		} else if _, err := fmt.Sscanf(line, stepComment, &number, &s.Offered, &s.CatchUpOffered, &s.Achieved, &s.Met); err == nil && number == len(h.Steps)+1 {
-			h.Steps = append(h.Steps, s)
+		}
+		number, step, err := parseStepComment(line)
+		if err == nil && number == len(h.Steps)+1 {
+			h.Steps = append(h.Steps, step)
 		}
 	}
 	if h.Own {
@@ -127,10 +132,17 @@ func ReadLogHeader(text []byte) (h LogHeader) {
 	return h
 }
 
+// parseStepComment parses a line that encodeSteps wrote. The number counts from 1.
+func parseStepComment(line string) (number int, s Step, err error) {
+	_, err = fmt.Sscanf(line, stepComment, &number, &s.Offered, &s.CatchUpOffered, &s.Achieved, &s.Met)
+	return number, s, err
+}
+
 // ParseTag returns the index in Run.Steps and the metric of a tag such as step3.append.
 func ParseTag(tag string) (step int, m Metric, err error) {
 	number, metric, _ := strings.Cut(strings.TrimPrefix(tag, "step"), ".")
-	if step, err = strconv.Atoi(number); err != nil || step < 1 || !slices.Contains(Metrics, Metric(metric)) {
+	step, err = strconv.Atoi(number)
+	if err != nil || step < 1 || !slices.Contains(Metrics, Metric(metric)) {
 		return 0, "", fmt.Errorf("got the tag %q, want a step and a metric such as step1.append", tag)
 	}
 	return step - 1, Metric(metric), nil

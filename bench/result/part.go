@@ -9,8 +9,7 @@ import (
 // [Locate]. A part is returned as a study of one configuration on one disk.
 func ReadPart(path string) (*Result, error) {
 	root, holds, inResult := Locate(path)
-	whole := inResult && holds(new(Run))
-	if !inResult || whole {
+	if !inResult || IsWhole(path) {
 		return Read(path)
 	}
 	s, err := ReadStudy(root)

@@ -41,8 +41,8 @@ func (r *Run) DropLog() {
 	r.LogMissing = true
 }
 
-// Partial reports whether the run has measurements, but was stopped or is still going on. Such a run
-// is not Valid. Its steps may have only their rates, duration and latencies.
+// Partial reports whether the run has measurements, but was stopped or is still going on. Such a
+// run is not Valid. Its steps may have only their rates, duration and latencies.
 func (r *Run) Partial() bool { return r.Status == Interrupted && len(r.Intervals) > 0 }
 
 // These prefixes start the comments of a log that hold JSON.
@@ -74,7 +74,7 @@ func scanComments[T any](log []byte, prefix string, visit func(T)) error {
 	return nil
 }
 
-// addLog adds the content of its log to r. An interrupted run also gets the steps that it lacks.
+// addLog adds the content of its log to r. An interrupted run also gets its missing steps.
 func (r *Run) addLog(log []byte) (err error) {
 	r.Intervals, err = decodeLog(log)
 	if err != nil {
@@ -96,6 +96,12 @@ func (r *Run) addLog(log []byte) (err error) {
 		return err
 	}
 	r.addWaiting(last)
+	return r.addMissingSteps(steps)
+}
+
+// addMissingSteps completes the steps of an interrupted run. steps holds the sums of its periods,
+// by the index of their step.
+func (r *Run) addMissingSteps(steps map[int]Step) error {
 	for i := len(r.Steps); steps[i].Duration > 0; i++ {
 		step := steps[i]
 		step.Achieved = float64(step.Usage.Messages) / step.Duration.Seconds()
@@ -110,8 +116,8 @@ func (r *Run) addLog(log []byte) (err error) {
 	return nil
 }
 
-// addWaiting records the oldest operations that never got an answer. Otherwise a run that was stopped
-// because its store froze would not show the freeze.
+// addWaiting records the oldest operations that never got an answer. Otherwise a run that was
+// stopped because its store froze would not show the freeze.
 func (r *Run) addWaiting(last Period) {
 	for _, m := range Metrics {
 		if waited := last.Waiting[m]; waited > 0 {

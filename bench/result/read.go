@@ -39,7 +39,8 @@ func Read(paths ...string) (*Result, error) {
 		}
 		for _, run := range runs {
 			if owner, ok := owners[run.Block]; ok {
-				return nil, fmt.Errorf("cannot combine %s with %s: both hold block %d, which would count twice", path, owner, run.Block)
+				return nil, fmt.Errorf("cannot combine %s with %s: both hold block %d, which would count twice",
+					path, owner, run.Block)
 			}
 		}
 		for _, run := range runs {
@@ -56,14 +57,16 @@ func ReadStudy(dir string) (s Study, err error) {
 	path := filepath.Join(dir, StudyFile)
 	text, err := os.ReadFile(path)
 	if err != nil {
-		return s, cmp.Or(textfile.Mistaken(dir, textfile.ResultDir), fmt.Errorf("%s is not a result directory: %w", dir, err))
+		err = fmt.Errorf("%s is not a result directory: %w", dir, err)
+		return s, cmp.Or(textfile.Mistaken(dir, textfile.ResultDir), err)
 	}
 	// The other fields of another schema may not parse, so the schema is checked first.
 	err = json.Unmarshal(text, &s)
-	if _, corrupt := errors.AsType[*json.SyntaxError](err); !corrupt && s.Schema != Schema {
+	_, corrupt := errors.AsType[*json.SyntaxError](err)
+	if !corrupt && s.Schema != Schema {
 		err = fmt.Errorf("got the schema %q, want %q: the result is from another version of loadgen", s.Schema, Schema)
 	}
-	if err = cmp.Or(err, s.check()); err != nil {
+	if err := cmp.Or(err, s.check()); err != nil {
 		return s, fmt.Errorf("read %s: %w", path, err)
 	}
 	return s, nil
@@ -98,7 +101,8 @@ func (s *Study) join(other Study) error {
 
 // AddNotes adds the notes and shortfalls of another plan that s does not have yet.
 func (s *Study) AddNotes(other Study) {
-	s.Notes, s.NotInEffect = AppendNew(s.Notes, other.Notes...), AppendNew(s.NotInEffect, other.NotInEffect...)
+	s.Notes = AppendNew(s.Notes, other.Notes...)
+	s.NotInEffect = AppendNew(s.NotInEffect, other.NotInEffect...)
 }
 
 // AppendNew appends those items, such as notes, that the list does not have yet.
@@ -114,35 +118,40 @@ func AppendNew[T any](list []T, more ...T) []T {
 // readRuns returns the runs in a result directory, by disk and configuration.
 // wanted selects them by their configuration, disk and block.
 func readRuns(dir string, s *Study, wanted func(*Run) bool) (runs []*Run, err error) {
-	var cells []Run
 	for _, d := range s.Disks {
 		for _, c := range s.Configs {
-			cells = append(cells, Run{Config: c.Name, Disk: d.Key()})
-		}
-	}
-	for _, place := range cells {
-		name := cell(place.Config, place.Disk)
-		parent := filepath.Join(dir, runsDir, name)
-		entries, err := os.ReadDir(parent)
-		if err != nil && !errors.Is(err, fs.ErrNotExist) {
-			return nil, err
-		}
-		for _, e := range entries {
-			block, err := strconv.Atoi(e.Name())
-			if err != nil {
-				continue // not a run, such as a file of a file manager
-			}
-			place.Block = block
-			if !wanted(&place) {
-				continue
-			}
-			run, err := readRun(filepath.Join(parent, e.Name()), name, block)
+			found, err := readCell(dir, c.Name, d.Key(), wanted)
 			if err != nil {
 				return nil, err
 			}
-			if run != nil {
-				runs = append(runs, run)
-			}
+			runs = append(runs, found...)
+		}
+	}
+	return runs, nil
+}
+
+// readCell returns the wanted runs of one configuration on one disk.
+func readCell(dir, config, disk string, wanted func(*Run) bool) (runs []*Run, err error) {
+	name := cell(config, disk)
+	parent := filepath.Join(dir, runsDir, name)
+	entries, err := os.ReadDir(parent)
+	if err != nil && !errors.Is(err, fs.ErrNotExist) {
+		return nil, err
+	}
+	for _, e := range entries {
+		block, err := strconv.Atoi(e.Name())
+		if err != nil {
+			continue // not a run, such as a file of a file manager
+		}
+		if !wanted(&Run{Config: config, Disk: disk, Block: block}) {
+			continue
+		}
+		run, err := readRun(filepath.Join(parent, e.Name()), name, block)
+		if err != nil {
+			return nil, err
+		}
+		if run != nil {
+			runs = append(runs, run)
 		}
 	}
 	return runs, nil
@@ -164,25 +173,34 @@ func readRun(dir, name string, block int) (*Run, error) {
 	if got := cell(stored.Config, stored.diskKey()); got != name || stored.Block != block {
 		return nil, fmt.Errorf("read %s: got block %d of %q, want block %d of %q", path, stored.Block, got, block, name)
 	}
-	path = filepath.Join(dir, LogFile)
-	text, size, crc, err := readCondensed(path)
-	if errors.Is(err, fs.ErrNotExist) {
-		stored.LogMissing = true
-		return &stored.Run, nil // the logs are large, and may be left out when a result is published
-	} else if err != nil {
+	if err := stored.readLog(filepath.Join(dir, LogFile)); err != nil {
 		return nil, err
-	}
-	if size != stored.LogBytes || crc != stored.LogCRC {
-		return nil, fmt.Errorf("read %s: the file is truncated or corrupt: got %d bytes with the checksum %d, want %d bytes with %d",
-			path, size, crc, stored.LogBytes, stored.LogCRC)
-	}
-	if err := stored.addLog(text); err != nil {
-		return nil, fmt.Errorf("read %s: %w", path, err)
 	}
 	return &stored.Run, nil
 }
 
-// readUnfinished reads a run of which there is only the log. It returns nil if that has no interval.
+// readLog verifies the log of a finished run, and adds its content. The log may be missing.
+func (r *storedRun) readLog(path string) error {
+	text, size, crc, err := readCondensed(path)
+	if errors.Is(err, fs.ErrNotExist) {
+		r.LogMissing = true // the logs are large, and may be left out when a result is published
+		return nil
+	}
+	if err != nil {
+		return err
+	}
+	if size != r.LogBytes || crc != r.LogCRC {
+		return fmt.Errorf("read %s: the file is truncated or corrupt: "+
+			"got %d bytes with the checksum %d, want %d bytes with %d", path, size, crc, r.LogBytes, r.LogCRC)
+	}
+	if err := r.addLog(text); err != nil {
+		return fmt.Errorf("read %s: %w", path, err)
+	}
+	return nil
+}
+
+// readUnfinished reads a run of which there is only the log. It returns nil if that has no
+// interval.
 func readUnfinished(path, name string, block int) (run *Run, err error) {
 	text, _, _, err := readCondensed(path)
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
@@ -193,7 +211,8 @@ func readUnfinished(path, name string, block int) (run *Run, err error) {
 	text = text[:bytes.LastIndexByte(text, '\n')+1]
 	err = scanComments(text, runComment, func(r Run) { run = &r })
 	if err == nil && run != nil {
-		run.Status, run.Error = Interrupted, "it was killed or is still running"
+		run.Status = Interrupted
+		run.Error = "it was killed or is still running"
 		err = run.addLog(text)
 	}
 	switch {

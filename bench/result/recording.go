@@ -23,8 +23,8 @@ type Recording struct {
 	err   error // of the first write that failed
 }
 
-// Record begins a run in place of any earlier attempt, given the Key of its disk. Other files in the
-// run's directory are kept. The caller must call Close.
+// Record begins a run in place of any earlier attempt, given the Key of its disk. Other files in
+// the run's directory are kept. The caller must call Close.
 func (d *Dir) Record(config, disk string, block int) (*Recording, error) {
 	dir := d.RunDir(config, disk, block)
 	if err := os.MkdirAll(dir, 0o777); err != nil {
@@ -43,9 +43,9 @@ func (d *Dir) Record(config, disk string, block int) (*Recording, error) {
 	return &Recording{dir: dir, log: log}, nil
 }
 
-// Add appends a period of a run, of which soFar is the record up to now. The period then survives the
-// death of the process. It is not synced, because that would disturb a store on the same volume.
-// After an error, nothing more is written.
+// Add appends a period of a run, of which soFar is the record up to now. The period then survives
+// the death of the process. It is not synced, because that would disturb a store on the same
+// volume. After an error, nothing more is written.
 func (w *Recording) Add(soFar *Run, p Period) error {
 	first := w.bytes == 0
 	w.describe(soFar)
@@ -73,7 +73,7 @@ func (w *Recording) Finish(r *Run) error {
 // Close closes the log.
 func (w *Recording) Close() error { return w.log.Close() }
 
-// describe writes the header and the outcomes of the steps, as far as the log lacks them.
+// describe writes the header and the outcomes of the steps, unless they are already in the log.
 func (w *Recording) describe(r *Run) {
 	if w.bytes == 0 {
 		w.write(encodeHeader(r))

@@ -16,7 +16,8 @@ func (r *Rejections) Add(reason string, n int64) {
 	if *r == nil {
 		*r = Rejections{}
 	}
-	if _, known := (*r)[reason]; !known && len(*r) >= mostReasons {
+	_, known := (*r)[reason]
+	if !known && len(*r) >= mostReasons {
 		reason = "other"
 	}
 	(*r)[reason] += n
@@ -31,5 +32,7 @@ func (r *Rejections) Merge(other Rejections) {
 
 // Reasons returns the reasons, the most frequent first.
 func (r Rejections) Reasons() []string {
-	return slices.SortedFunc(maps.Keys(r), func(a, b string) int { return cmp.Or(cmp.Compare(r[b], r[a]), cmp.Compare(a, b)) })
+	return slices.SortedFunc(maps.Keys(r), func(a, b string) int {
+		return cmp.Or(cmp.Compare(r[b], r[a]), cmp.Compare(a, b))
+	})
 }

@@ -47,7 +47,8 @@ type Run struct {
 
 // Valid reports whether the steps of the run are evaluated.
 func (r *Run) Valid() bool {
-	return len(r.Steps) > 0 && (r.Status == OK || r.Status == OutOfMemory || r.Status == Hung)
+	evaluated := r.Status == OK || r.Status == OutOfMemory || r.Status == Hung
+	return evaluated && len(r.Steps) > 0
 }
 
 // Merged returns a new distribution with all values of a metric in one step, given by its index in
@@ -55,7 +56,8 @@ func (r *Run) Valid() bool {
 func (r *Run) Merged(step int, m Metric) *hist.Dist {
 	sum := new(hist.Dist)
 	for _, i := range r.Intervals {
-		if i.Metric == m && (step == -1 || i.Step == step) {
+		inStep := step == -1 || i.Step == step
+		if inStep && i.Metric == m {
 			sum.Add(i.Values)
 		}
 	}
@@ -95,13 +97,13 @@ type Store struct {
 // OptionalOperations lists the operations that a store may declare as unsupported.
 var OptionalOperations = []Metric{Dispatch, Lookup, Destroy}
 
-// Lacks reports whether a metric needs an operation that the store does not have.
-func (s *Store) Lacks(m Metric) bool {
+// Supports reports whether the store has all operations that a metric needs.
+func (s *Store) Supports(m Metric) bool {
 	operation, variant, _ := strings.Cut(string(m), ".")
 	if variant == "deleting" && slices.Contains(s.Unsupported, Destroy) {
-		return true
+		return false
 	}
-	return slices.Contains(s.Unsupported, Metric(operation))
+	return !slices.Contains(s.Unsupported, Metric(operation))
 }
 
 // A Load is the plan for one step.
@@ -116,12 +118,12 @@ type Load struct {
 // A Step is the outcome of one Load. An operation belongs to the step in which it was due.
 type Step struct {
 	Load
-	// Hold marks a long step from a settled store, whose backlog must not keep growing. It ends early,
-	// with a shorter Duration, once it cannot meet the objective.
+	// Hold marks a long step from a settled store, whose backlog must not keep growing. It ends
+	// early, with a shorter Duration, once it cannot meet the objective.
 	Hold bool `json:"hold,omitempty"`
 	// Achieved is the rate of messages that were acknowledged during the step, and Dispatched the
-	// rate of those that became readable. Both are per second. A broker shows no dispatch, so there a
-	// message counts as readable once it is acknowledged.
+	// rate of those that became readable. Both are per second. A broker shows no dispatch, so there
+	// a message counts as readable once it is acknowledged.
 	Achieved   float64 `json:"achieved"`
 	Dispatched float64 `json:"dispatched"`
 	// CatchUpAchieved is the rate of the slowest lagging group, in bytes of bodies per second.
@@ -135,7 +137,8 @@ type Step struct {
 	// are in the histograms with the time that they had waited.
 	Unfinished int64 `json:"unfinished"`
 
-	// Met reports whether the step met the objective, and Missed lists the criteria that it did not.
+	// Met reports whether the step met the objective, and Missed lists the criteria that it did
+	// not.
 	Met    bool        `json:"met"`
 	Missed []Criterion `json:"missed,omitempty"`
 
@@ -215,8 +218,8 @@ func (i Interval) MaxAt() time.Duration {
 	return (i.Start + i.End) / 2
 }
 
-// A Sample holds what the machine did in the period of an Interval. The counters are those of Usage,
-// and are 0 if the Usage of the step lists them as unknown.
+// A Sample holds what the machine did in the period of an Interval. The counters are those of
+// Usage, and are 0 if the Usage of the step lists them as unknown.
 type Sample struct {
 	Start        time.Duration `json:"start_ns"` // from the start of the first step
 	End          time.Duration `json:"end_ns"`
@@ -241,8 +244,8 @@ type Usage struct {
 	StolenCPU time.Duration `json:"stolen_cpu_ns"`
 	TotalCPU  time.Duration `json:"total_cpu_ns"`
 
-	// MajorFaults counts the page faults of the store's process that read from the disk. It is nil if
-	// that is not known.
+	// MajorFaults counts the page faults of the store's process that read from the disk. It is nil
+	// if that is not known.
 	MajorFaults *int64 `json:"major_faults"`
 
 	Reads        int64         `json:"reads"` // requests to the device under the store

@@ -9,8 +9,8 @@ import (
 // A Shortfall is something that a study asked for, but that was not in effect: a technique of a
 // store, the memory limit, or a counter.
 type Shortfall struct {
-	// Configs lists the configurations concerned. It is empty if the shortfall concerns the machine,
-	// and in the record of a run.
+	// Configs lists the configurations concerned. It is empty if the shortfall concerns the
+	// machine, and in the record of a run.
 	Configs []string `json:"configs,omitempty"`
 	What    string   `json:"what"` // a noun, such as "mlock" or "memory limit"
 	Reason  string   `json:"reason"`
@@ -22,10 +22,14 @@ func (s Shortfall) Error() string { return "no " + s.What + ": " + s.Reason + ";
 
 // Line is like Error, but starts with the configurations.
 func (s Shortfall) Line() string {
-	return strings.TrimPrefix(strings.Join(s.Configs, ", ")+": ", ": ") + s.Error()
+	if len(s.Configs) == 0 {
+		return s.Error()
+	}
+	return strings.Join(s.Configs, ", ") + ": " + s.Error()
 }
 
-// RanWithout reports whether the store of a run reported that any of the techniques was not in effect.
+// RanWithout reports whether the store of a run reported that any of the techniques was not in
+// effect.
 func (r *Run) RanWithout(techniques ...string) bool {
 	return slices.ContainsFunc(r.NotInEffect, func(s Shortfall) bool { return slices.Contains(techniques, s.What) })
 }
@@ -58,16 +62,26 @@ func (u Unknown) Shortfalls() (all []Shortfall) {
 // Marshal encodes the struct v as JSON, with null for those of the listed keys that are unknown.
 func (u Unknown) Marshal(v any, cpu, disk, stalls []string) ([]byte, error) {
 	text, err := json.Marshal(v)
-	var fields map[string]json.RawMessage
-	if err != nil || u == (Unknown{}) || json.Unmarshal(text, &fields) != nil {
+	if err != nil || u == (Unknown{}) {
 		return text, err
 	}
-	for i, unknown := range []bool{u.CPU, u.Disk, u.Stalls} {
-		for _, key := range [][]string{cpu, disk, stalls}[i] {
-			if unknown {
-				fields[key] = nil
-			}
+	var fields map[string]json.RawMessage
+	if err := json.Unmarshal(text, &fields); err != nil {
+		return nil, err
+	}
+	setNull := func(keys []string) {
+		for _, key := range keys {
+			fields[key] = nil
 		}
+	}
+	if u.CPU {
+		setNull(cpu)
+	}
+	if u.Disk {
+		setNull(disk)
+	}
+	if u.Stalls {
+		setNull(stalls)
 	}
 	return json.Marshal(fields)
 }

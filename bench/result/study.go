@@ -34,20 +34,20 @@ type Study struct {
 	Workload  Workload  `json:"workload"`
 	Pressure  string    `json:"pressure,omitempty"` // in the syntax of the flag --pressure
 	Objective Objective `json:"objective"`
-	// TryRate, if not 0, is the append rate at which the pilot began. The one step of each disk has that
-	// rate, unless a configuration clearly missed the objective there.
+	// TryRate, if not 0, is the append rate at which the pilot began. The one step of each disk has
+	// that rate, unless a configuration clearly missed the objective there.
 	TryRate float64 `json:"try_rate,omitempty"`
-	// Hold, if not 0, is the least duration of the holds with which each run searches for its highest
-	// rate. Without holds, a study has no highest rate.
+	// Hold, if not 0, is the least duration of the holds with which each run searches for its
+	// highest rate. Without holds, a study has no highest rate.
 	Hold time.Duration `json:"hold_ns,omitempty"`
 	// Latencies lists metrics whose p99 is compared in addition to the usual five latencies.
 	Latencies []Metric `json:"latencies,omitempty"`
 
-	// NotInEffect lists what was known to be missing before the first run. It may name a configuration
-	// that was left out for that reason.
+	// NotInEffect lists what was known to be missing before the first run. It may name a
+	// configuration that was left out for that reason.
 	NotInEffect []Shortfall `json:"not_in_effect,omitempty"`
-	// Notes hold what else a reader of the results must know, one sentence each: that the workload was
-	// translated, or that the disk is not durable.
+	// Notes hold what else a reader of the results must know, one sentence each: that the workload
+	// was translated, or that the disk is not durable.
 	Notes []string `json:"notes,omitempty"`
 }
 
@@ -65,11 +65,16 @@ func (s *Study) check() error {
 		if err := checkName("configuration", c.Name); err != nil {
 			return err
 		}
-		if slices.ContainsFunc(s.Configs[:i], func(other Config) bool { return other.Name == c.Name }) {
+		if s.ConfigIndex(c.Name) < i {
 			return fmt.Errorf("two configurations have the name %q", c.Name)
 		}
 	}
 	return s.CheckTechniques()
+}
+
+// ConfigIndex returns the index in Configs of the configuration with a name, or -1.
+func (s *Study) ConfigIndex(name string) int {
+	return slices.IndexFunc(s.Configs, func(c Config) bool { return c.Name == name })
 }
 
 // DiskOf returns the index in Disks of the disk of a run, or -1.
@@ -90,8 +95,8 @@ func checkName(kind, name string) error {
 type Config struct {
 	Name string `json:"name"`
 	Doc  string `json:"doc,omitempty"` // describes Base in a few words
-	// One of these is set: Base names a built-in configuration, Command is a program that speaks the
-	// protocol, and Target is the HOST:PORT of a running broker.
+	// One of these is set: Base names a built-in configuration, Command is a program that speaks
+	// the protocol, and Target is the HOST:PORT of a running broker.
 	Base    string            `json:"base,omitempty"`
 	Command []string          `json:"command,omitempty"`
 	Target  string            `json:"target,omitempty"`
@@ -107,10 +112,12 @@ type Workload struct {
 	Name      string  `json:"name"`
 	Summary   string  `json:"summary"`    // one line: queues, body sizes, flush mode, log and memory
 	BodyBytes float64 `json:"body_bytes"` // mean
-	// RecordBytes is the mean size of a record. MessageBytes adds its queue entry and its index item.
+	// RecordBytes is the mean size of a record. MessageBytes adds its queue entry and its index
+	// item.
 	RecordBytes  float64 `json:"record_bytes"`
 	MessageBytes float64 `json:"message_bytes"`
-	// LogBytes is the size at which the commit log is kept, and FileBytes that of each of its files.
+	// LogBytes is the size at which the commit log is kept, and FileBytes that of each of its
+	// files.
 	LogBytes  int64 `json:"log_bytes,omitempty"`
 	FileBytes int64 `json:"file_bytes,omitempty"`
 	// LaggingShares holds the share of the messages that each lagging group reads, from 0 to 1.

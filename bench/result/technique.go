@@ -15,8 +15,8 @@ type Technique struct {
 	Helps Metric `json:"helps" yaml:"helps"`
 	// Needs is the name under which a store reports that the technique is not in effect, if it can.
 	Needs string `json:"needs,omitempty" yaml:"needs"`
-	// Exactly one of these names the other configuration, which is without the technique (AddedTo) or
-	// has it (RemovedFrom).
+	// Exactly one of these names the other configuration, which is without the technique (AddedTo)
+	// or has it (RemovedFrom).
 	AddedTo     string `json:"added_to,omitempty" yaml:"addedTo"`
 	RemovedFrom string `json:"removed_from,omitempty" yaml:"removedFrom"`
 }
@@ -28,23 +28,30 @@ func (t *Technique) Other() string { return cmp.Or(t.AddedTo, t.RemovedFrom) }
 func (s *Study) CheckTechniques() error {
 	var errs []error
 	for _, c := range s.Configs {
-		t := c.Technique
-		fail := func(format string, args ...any) {
-			errs = append(errs, fmt.Errorf("configuration %s: technique: %s", c.Name, fmt.Sprintf(format, args...)))
-		}
-		switch {
-		case t == nil:
-		case t.Name == "":
-			fail("the name is missing")
-		case !slices.Contains(Metrics, t.Helps):
-			fail("helps: got %q, want one of %v", t.Helps, Metrics)
-		case (t.AddedTo == "") == (t.RemovedFrom == ""):
-			fail("want either addedTo or removedFrom")
-		case t.Other() == c.Name || !slices.ContainsFunc(s.Configs, func(o Config) bool { return o.Name == t.Other() }):
-			fail("it is compared with %q, want another configuration of the study", t.Other())
-		case slices.ContainsFunc(s.Disks, func(d Disk) bool { return d.Has(c.Name) && !d.Has(t.Other()) }):
-			fail("it is compared with %q, which does not run in all of its conditions", t.Other())
+		if err := s.checkTechnique(c); err != nil {
+			errs = append(errs, fmt.Errorf("configuration %s: technique: %w", c.Name, err))
 		}
 	}
 	return errors.Join(errs...)
+}
+
+func (s *Study) checkTechnique(c Config) error {
+	t := c.Technique
+	if t == nil {
+		return nil
+	}
+	runsAlone := func(d Disk) bool { return d.Has(c.Name) && !d.Has(t.Other()) }
+	switch {
+	case t.Name == "":
+		return errors.New("the name is missing")
+	case !slices.Contains(Metrics, t.Helps):
+		return fmt.Errorf("helps: got %q, want one of %v", t.Helps, Metrics)
+	case (t.AddedTo == "") == (t.RemovedFrom == ""):
+		return errors.New("want either addedTo or removedFrom")
+	case t.Other() == c.Name || s.ConfigIndex(t.Other()) < 0:
+		return fmt.Errorf("it is compared with %q, want another configuration of the study", t.Other())
+	case slices.ContainsFunc(s.Disks, runsAlone):
+		return fmt.Errorf("it is compared with %q, which does not run in all of its conditions", t.Other())
+	}
+	return nil
 }

@@ -37,7 +37,8 @@ func (s *Spec) setConditions(conditions []condition, dir string) error {
 		} else if slices.Contains(names, c.Name) {
 			errs = append(errs, fmt.Errorf("%s is listed twice", c.Name))
 		}
-		s.conditions, names = append(s.conditions, c), append(names, c.Name)
+		s.conditions = append(s.conditions, c)
+		names = append(names, c.Name)
 	}
 	for _, c := range s.Configs {
 		for _, name := range c.In {
@@ -49,9 +50,10 @@ func (s *Spec) setConditions(conditions []condition, dir string) error {
 	return errors.Join(errs...)
 }
 
-// in returns the study that s is in one of its conditions.
+// in returns s with the changes that one of its conditions makes.
 func (s Spec) in(c condition) Spec {
-	s.conditions, s.Pressure = nil, cmp.Or(c.pressure, s.Pressure)
+	s.conditions = nil
+	s.Pressure = cmp.Or(c.pressure, s.Pressure)
 	if c.Disk != "" {
 		s.Disks = []string{c.Disk}
 	}
@@ -74,29 +76,39 @@ func (s Spec) in(c condition) Spec {
 // planConditions replaces the disks of p, the plan of s, with one for each condition in which any
 // configuration runs.
 func (s Spec) planConditions(p *result.Study, o Options) error {
-	p.Disks, p.Hold, p.Blocks = nil, 0, cmp.Or(s.Blocks, latencyBlocks)
+	p.Disks = nil
+	p.Hold = 0
+	p.Blocks = cmp.Or(s.Blocks, latencyBlocks)
 	for _, c := range s.conditions {
 		variant := s.in(c)
 		if len(variant.Configs) == 0 {
 			continue
 		}
 		own, err := variant.plan(p.Machine, o)
-		if err == nil && (len(own.Disks) > 1 || own.Hold > 0 || len(variant.Workload.Loads(nil)) > 1) {
-			err = errors.New("got several disks or rates, want one of each")
-		}
 		if err != nil {
 			return fmt.Errorf("condition %s: %w", c.Name, err)
 		}
-		d := own.Disks[0]
-		d.Condition = result.Condition{Name: c.Name, Workload: own.Workload, Pressure: own.Pressure, TryRate: own.TryRate}
-		for _, config := range own.Configs {
-			d.Condition.Configs = append(d.Condition.Configs, config.Name)
+		severalRates := own.Hold > 0 || len(variant.Workload.Loads(nil)) > 1
+		if severalRates || len(own.Disks) > 1 {
+			return fmt.Errorf("condition %s: got several disks or rates, want one of each", c.Name)
 		}
-		if p.AddNotes(own); len(p.On(d).Configs) > 0 { // see checkLocking
+		p.AddNotes(own)
+		d := own.Disks[0]
+		d.Condition = asCondition(c.Name, own)
+		if len(p.On(d).Configs) > 0 { // checkLocking may have removed them from p
 			p.Disks = append(p.Disks, d)
 		}
 	}
 	return nil
+}
+
+// asCondition returns the parts of a plan that can differ between conditions.
+func asCondition(name string, p result.Study) result.Condition {
+	c := result.Condition{Name: name, Workload: p.Workload, Pressure: p.Pressure, TryRate: p.TryRate}
+	for _, config := range p.Configs {
+		c.Configs = append(c.Configs, config.Name)
+	}
+	return c
 }
 
 // A setup is what all runs on one disk of a plan have in common.
@@ -113,7 +125,8 @@ func setupsOf(plan result.Study) (setups []setup, err error) {
 		own := plan.On(d)
 		s := setup{Disk: &plan.Disks[i], tryRate: own.TryRate}
 		s.pressure, err = machine.ParsePressure(own.Pressure)
-		if err := errors.Join(err, json.Unmarshal(own.Workload.Definition, &s.workload)); err != nil {
+		workloadErr := json.Unmarshal(own.Workload.Definition, &s.workload)
+		if err := errors.Join(err, workloadErr); err != nil {
 			return nil, err
 		}
 		setups = append(setups, s)

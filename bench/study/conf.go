@@ -17,7 +17,8 @@ import (
 // the same file.
 func confSettings(c Config, w workload.Spec) (set map[string]string, notes []string, err error) {
 	if c.base() != rocketmq.Broker {
-		return nil, nil, fmt.Errorf("base: got %q, want %s; a broker.conf runs on a whole broker of RocketMQ 5.5.1, and 4.9 is not supported", c.Base, rocketmq.Broker)
+		return nil, nil, fmt.Errorf("base: got %q, want %s; "+
+			"a broker.conf runs on a whole broker of RocketMQ 5.5.1, and 4.9 is not supported", c.Base, rocketmq.Broker)
 	}
 	note := func(format string, args ...any) {
 		notes = append(notes, filepath.Base(c.Conf)+": "+fmt.Sprintf(format, args...))
@@ -30,7 +31,8 @@ func confSettings(c Config, w workload.Spec) (set map[string]string, notes []str
 		note("some lines do not work as written; see loadgen doctor %s", c.Conf)
 	}
 	// An override can enable or disable a setting of the file.
-	if f, err = brokerconf.Parse(f.With(c.Set)); err != nil {
+	f, err = brokerconf.Parse(f.With(c.Set))
+	if err != nil {
 		return nil, nil, fmt.Errorf("%s: %w", c.Conf, err)
 	}
 	set = f.Broker(brokerconf.V5)
@@ -45,10 +47,12 @@ func confSettings(c Config, w workload.Spec) (set map[string]string, notes []str
 		note("the lab has its own values for %s", strings.Join(omitted, ", "))
 	}
 	maps.Copy(set, c.Set)
-	switch flush := set["flushDiskType"]; {
+	flush := set["flushDiskType"]
+	brokerSyncs := flush == "SYNC_FLUSH"
+	switch {
 	case flush == "" && w.Sync:
 		note("the broker runs with SYNC_FLUSH, because the workload has sync: true")
-	case flush != "" && (flush == "SYNC_FLUSH") != w.Sync:
+	case flush != "" && brokerSyncs != w.Sync:
 		note("the broker runs with %s, although the workload has sync: %t", flush, w.Sync)
 	}
 	return set, notes, nil

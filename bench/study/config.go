@@ -9,7 +9,6 @@ import (
 	"os/exec"
 	"path/filepath"
 	"regexp"
-	"slices"
 	"strings"
 
 	"commitlab/bench/result"
@@ -46,8 +45,8 @@ type Command []string
 
 // UnmarshalYAML decodes a list of strings or a single string. An empty command is an error.
 func (c *Command) UnmarshalYAML(decode func(any) error) error {
-	var line string
-	if decode((*[]string)(c)) != nil {
+	if err := decode((*[]string)(c)); err != nil {
+		var line string
 		if err := decode(&line); err != nil {
 			return err
 		}
@@ -68,10 +67,10 @@ type Base struct {
 // Bases lists the built-in configurations.
 func Bases() (all []Base) {
 	for _, c := range configs.All {
-		all = append(all, Base{c.Name, c.Doc, true})
+		all = append(all, Base{Name: c.Name, Doc: c.Doc, Engine: true})
 	}
 	for _, c := range rocketmq.Configs {
-		all = append(all, Base{c.Name, c.Doc, false})
+		all = append(all, Base{Name: c.Name, Doc: c.Doc})
 	}
 	return all
 }
@@ -99,18 +98,28 @@ func (s *Spec) SelectConfigs(words []string) {
 	var selected []Config
 	count := map[string]int{}
 	for _, word := range words {
-		c := Config{Name: word, Base: word}
-		if i := slices.IndexFunc(s.Configs, func(c Config) bool { return c.Name == word }); i >= 0 {
-			c = s.Configs[i]
-		} else if _, err := findBase(word); err != nil && (isPath(word) || isFile(word)) {
-			c = configOfFile(word)
-		}
-		if count[c.Name]++; count[c.Name] > 1 {
+		c := s.configNamed(word)
+		count[c.Name]++
+		if count[c.Name] > 1 {
 			c = c.renamed(fmt.Sprintf("%s-%d", c.Name, count[c.Name]))
 		}
 		selected = append(selected, c)
 	}
 	s.Configs = selected
+}
+
+// configNamed returns the configuration that a word of SelectConfigs stands for.
+func (s *Spec) configNamed(word string) Config {
+	for _, c := range s.Configs {
+		if c.Name == word {
+			return c
+		}
+	}
+	mayBeFile := isPath(word) || isFile(word)
+	if mayBeFile && !isBase(word) {
+		return configOfFile(word)
+	}
+	return Config{Name: word, Base: word}
 }
 
 // With returns c with more settings of the form key=value. They are appended to its name, so that
@@ -133,14 +142,17 @@ func (c Config) With(settings []string) (Config, error) {
 // renamed returns the same configuration under another name. The result is a repetition or a
 // variant of c, so it does not stand for c's technique.
 func (c Config) renamed(name string) Config {
-	c.Base, c.Name, c.Technique = c.base(), name, nil
+	c.Base = c.base()
+	c.Name = name
+	c.Technique = nil
 	return c
 }
 
 // base returns the name of the built-in configuration, or "" if c has only a command or a target.
 func (c Config) base() string {
+	isOtherProgram := len(c.Command) > 0 && !isBase(c.Name)
 	switch {
-	case c.Target != "", len(c.Command) > 0 && !isBase(c.Name):
+	case c.Target != "" || isOtherProgram:
 		return c.Base
 	case c.Conf != "":
 		return cmp.Or(c.Base, rocketmq.Broker)
@@ -155,10 +167,14 @@ func (c *Config) anchor(dir string) (err error) {
 		c.Conf = relativeTo(dir, c.Conf)
 	}
 	for i, word := range c.Command {
-		if strings.HasPrefix(word, "./") || strings.HasPrefix(word, "../") || i == 0 && strings.Contains(word, "/") {
-			if c.Command[i], err = filepath.Abs(relativeTo(dir, word)); err != nil {
-				return err
-			}
+		isRelative := strings.HasPrefix(word, "./") || strings.HasPrefix(word, "../")
+		isProgramPath := i == 0 && strings.Contains(word, "/")
+		if !isRelative && !isProgramPath {
+			continue
+		}
+		c.Command[i], err = filepath.Abs(relativeTo(dir, word))
+		if err != nil {
+			return err
 		}
 	}
 	return nil
@@ -167,23 +183,20 @@ func (c *Config) anchor(dir string) (err error) {
 // resolve returns the form of c that is stored with the results, which refers to no broker.conf.
 // The notes name the settings of that file which do not apply.
 func (c Config) resolve(w workload.Spec) (resolved result.Config, notes []string, err error) {
-	resolved = result.Config{Name: c.Name, Base: c.base(), Command: c.Command, Target: c.Target, Set: c.Set, Technique: c.Technique}
-	if err := checkName(c.Name); err != nil {
+	resolved = result.Config{
+		Name:      c.Name,
+		Base:      c.base(),
+		Command:   c.Command,
+		Target:    c.Target,
+		Set:       c.Set,
+		Technique: c.Technique,
+	}
+	if err := c.check(w); err != nil {
 		return resolved, nil, err
 	}
-	if len(c.Command) > 0 && c.Conf != "" {
-		return resolved, nil, errors.New("command cannot be combined with conf")
-	}
-	hasOwnSettings := resolved.Base != c.Name || len(c.Set) > 0 || c.Conf != ""
-	if isBase(c.Name) && hasOwnSettings {
-		return resolved, nil, errors.New("this name is built in and stands for other settings; " +
-			"choose another name, and use base to start from a built-in configuration")
-	}
-	if resolved.Base == "rocketmq" && w.Delayed > 0 {
-		return resolved, nil, errors.New("the workload has delayed messages, which the store of RocketMQ 5 does not deliver; use broker or rocketmq-4")
-	}
 	if c.Target != "" {
-		return resolved, []string{c.Name + ": the broker's own memory, flush mode and retention apply, not the workload's"}, c.checkTarget()
+		note := c.Name + ": the broker's own memory, flush mode and retention apply, not the workload's"
+		return resolved, []string{note}, c.checkTarget()
 	}
 	if c.Conf != "" {
 		resolved.Set, notes, err = confSettings(c, w)
@@ -193,6 +206,25 @@ func (c Config) resolve(w workload.Spec) (resolved result.Config, notes []string
 	}
 	resolved.Needs = needs(resolved)
 	return resolved, notes, err
+}
+
+// check returns an error if the fields of c contradict each other or the workload.
+func (c Config) check(w workload.Spec) error {
+	if err := checkName(c.Name); err != nil {
+		return err
+	}
+	hasOwnSettings := c.base() != c.Name || len(c.Set) > 0 || c.Conf != ""
+	switch {
+	case len(c.Command) > 0 && c.Conf != "":
+		return errors.New("command cannot be combined with conf")
+	case isBase(c.Name) && hasOwnSettings:
+		return errors.New("this name is built in and stands for other settings; " +
+			"choose another name, and use base to start from a built-in configuration")
+	case c.base() == "rocketmq" && w.Delayed > 0:
+		return errors.New("the workload has delayed messages, which the store of RocketMQ 5 does not deliver; " +
+			"use broker or rocketmq-4")
+	}
+	return nil
 }
 
 // Program validates a configuration and returns how to start its store. The executable is loadgen,
@@ -240,7 +272,8 @@ func safeName(name string) string { return unsafeInName.ReplaceAllString(name, "
 
 func checkName(name string) error {
 	if name == "" || len(name) > maxNameBytes || name != safeName(name) {
-		return fmt.Errorf("name: got %q, want 1 to %d letters, digits and _.+=-, without a dot or dash at the start", name, maxNameBytes)
+		return fmt.Errorf("name: got %q, want 1 to %d letters, digits and _.+=-, without a dot or dash at the start",
+			name, maxNameBytes)
 	}
 	return nil
 }

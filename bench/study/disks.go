@@ -41,8 +41,10 @@ func isReal(d result.Disk) bool { return d.Model == nil }
 // capacity returns the size of an emulated disk in bytes. It leaves room for an overloaded store,
 // whose deletions fall behind. That room is bounded, because the emulator keeps its data in memory.
 func (d setup) capacity() int64 {
+	const leastRoom, mostRoom = 1 << 30, 4 << 30
 	needed := int64(d.workload.DiskBytes())
-	return needed + min(needed+1<<30, 4<<30)
+	room := min(leastRoom+needed, mostRoom)
+	return needed + room
 }
 
 // checkDisks returns an error if a disk of the plan cannot be used on this machine.
@@ -52,7 +54,10 @@ func (r *runner) checkDisks() error {
 			if err := CheckRoot(r.Dir); err != nil {
 				return InputError{err}
 			}
-		} else if err := disk.Check(*d.Model, d.capacity()+int64(d.workload.Memory)); err != nil {
+			continue
+		}
+		memoryBytes := d.capacity() + int64(d.workload.Memory)
+		if err := disk.Check(*d.Model, memoryBytes); err != nil {
 			return fmt.Errorf("%w %s: %w", ErrNoDisk, d, err)
 		}
 	}
@@ -62,7 +67,7 @@ func (r *runner) checkDisks() error {
 // onDisk calls drive with a plan whose store is in a new directory on d, and removes that directory
 // afterwards. An emulated disk is new too. The run is nil if drive was not called, or if the
 // emulator failed, because the store would be blamed for that.
-func (r *runner) onDisk(ctx context.Context, d setup, p generator.Plan, drive func(generator.Plan) *result.Run) (*result.Run, error) {
+func (r *runner) onDisk(ctx context.Context, d setup, p generator.Plan, drive driveFunc) (*result.Run, error) {
 	volume := r.plan.Machine.Dir
 	if !isReal(*d.Disk) {
 		volume.FileSystem = d.Model.FileSystem
@@ -76,13 +81,15 @@ func (r *runner) onDisk(ctx context.Context, d setup, p generator.Plan, drive fu
 			return nil, err
 		}
 		p.Dir = dir.files()
-		return drive(p), dir.remove()
+		run := drive(p)
+		return run, dir.remove()
 	}
 	emulated, err := disk.Mount(ctx, []string{r.Executable, "emulate-disk"}, *d.Model, d.capacity())
 	if err != nil {
 		return nil, errors.Join(ctx.Err(), fmt.Errorf("start the disk %s: %w", d, err))
 	}
-	p.Dir, p.Emulated = emulated.Dir(), emulated.Usage
+	p.Dir = emulated.Dir()
+	p.Emulated = emulated.Usage
 	run := drive(p)
 	if err := emulated.Close(); err != nil {
 		return nil, errors.Join(ctx.Err(), fmt.Errorf("the disk %s: %w", d, err))

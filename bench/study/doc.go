@@ -8,8 +8,8 @@
 // steps to the disk, unless the workload gives its rates. After a fitted ladder, each run searches
 // for the highest rate that it can hold. A run that fails is recorded, and the study continues.
 //
-// The file study.json holds the whole plan, and each run is saved when it ends. An interrupted study
-// can therefore be resumed, and its blocks can be divided among machines (see [Shard]).
+// The file study.json holds the whole plan, and each run is saved when it ends. An interrupted
+// study can therefore be resumed, and its blocks can be divided among machines (see [Shard]).
 //
 // [Trace] runs a single block under the tracer of package explain, and writes no study.json.
 //

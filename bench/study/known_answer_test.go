@@ -38,7 +38,12 @@ func studyOf(t *testing.T, blocks int, step time.Duration, stores ...targettest.
 
 func tiny(step time.Duration) workload.Spec {
 	return workload.Spec{
-		Name: "tiny", Queues: 4, Log: 256 << 10, File: 64 << 10, Duration: workload.Duration(step), Groups: []workload.Group{{}},
+		Name:     "tiny",
+		Queues:   4,
+		Log:      256 << 10,
+		File:     64 << 10,
+		Duration: workload.Duration(step),
+		Groups:   []workload.Group{{}},
 		Arrivals: workload.Duration(5 * time.Millisecond), // saves wake-ups
 	}
 }
@@ -87,8 +92,10 @@ func TestStudy_FindsKnownAnswers(t *testing.T) {
 		const stall = 30 * time.Millisecond
 		w := tiny(step)
 		w.Rate = workload.Rates{{PerSecond: capacity}}
-		row := analyzed(t, Spec{Blocks: 1, Workload: w}, targettest.Store{PutsPerSecond: 10_000, Stall: stall, StallEvery: 10 * stall}).Rows[0]
-		// A tenth of the puts are due during a stall, and the earliest of those wait for nearly all of it.
+		stalling := targettest.Store{PutsPerSecond: 10_000, Stall: stall, StallEvery: 10 * stall}
+		row := analyzed(t, Spec{Blocks: 1, Workload: w}, stalling).Rows[0]
+		// A tenth of the puts are due during a stall, and the earliest of those wait for nearly all
+		// of it.
 		got := row.Steps[0].Latency[result.Append]
 		t.Logf("p50 %v, p99 %v with stalls of %v", got.P50, got.P99, stall)
 		if got.P99 < stall*8/10 || got.P50 > stall/2 {
@@ -103,7 +110,9 @@ func TestStudy_FindsKnownAnswersForEachLatency(t *testing.T) {
 		t.Skip("needs an idle machine; pass -known-answers")
 	}
 	const delay, factor = 30 * time.Millisecond, 3
-	stores := slices.Repeat([]targettest.Store{{PutDelay: delay, DispatchDelay: delay, LookupDelay: delay, DestroyDelay: delay}}, 5)
+	stores := slices.Repeat([]targettest.Store{
+		{PutDelay: delay, DispatchDelay: delay, LookupDelay: delay, DestroyDelay: delay},
+	}, 5)
 	stores[1].PutDelay *= factor
 	stores[2].DispatchDelay *= factor
 	stores[3].LookupDelay *= factor
@@ -119,7 +128,8 @@ func TestStudy_FindsKnownAnswersForEachLatency(t *testing.T) {
 				t.Logf("%v: %v, ratio %.2f, %s", row.Statistic, cell.Value, cell.Ratio.Value, cell.Verdict)
 			}
 			if math.Abs(cell.Ratio.Value/want-1) > 0.25 || want == factor && cell.Verdict != compare.Worse {
-				t.Errorf("%v with a slow %s: got %+v, %s; want a ratio within 25 %% of %v", row.Statistic, slow, cell.Ratio, cell.Verdict, want)
+				t.Errorf("%v with a slow %s: got %+v, %s; want a ratio within 25 %% of %v",
+					row.Statistic, slow, cell.Ratio, cell.Verdict, want)
 			}
 		}
 	}
@@ -184,7 +194,8 @@ func TestStudy_RarelyGivesAWrongVerdict(t *testing.T) {
 		t.Skip("takes minutes for each study; pass -studies 20 -timeout 4h")
 	}
 	const capacity, noise = 600, 0.1
-	same, slower := targettest.Store{PutsPerSecond: capacity, Noise: noise}, targettest.Store{PutsPerSecond: 0.7 * capacity, Noise: noise}
+	same := targettest.Store{PutsPerSecond: capacity, Noise: noise}
+	slower := targettest.Store{PutsPerSecond: 0.7 * capacity, Noise: noise}
 	claimed, found := 0, 0
 	for range *studies { // not in parallel, because the generators of one process share its CPU time
 		rows := studyOf(t, ladderBlocks, 500*time.Millisecond, same, same, slower).Rows
@@ -195,7 +206,8 @@ func TestStudy_RarelyGivesAWrongVerdict(t *testing.T) {
 			found++
 		}
 	}
-	t.Logf("of %d studies, %d claimed a difference between equal stores, and %d found the slower one", *studies, claimed, found)
+	t.Logf("of %d studies, %d claimed a difference between equal stores, and %d found the slower one",
+		*studies, claimed, found)
 	if 10*claimed > *studies || 5*found < 4**studies {
 		t.Error("want at most 10 % false claims, and the slower store found in at least 80 %")
 	}

@@ -1,6 +1,9 @@
 package study
 
-import "math/rand/v2"
+import (
+	"math/rand/v2"
+	"slices"
+)
 
 // order returns a random but balanced order in which to run n items, for each repetition (block) of
 // a study. The items are configurations or disks. Every n blocks (2n if n is odd) form a
@@ -17,13 +20,14 @@ func order(rng *rand.Rand, n, blocks int) [][]int {
 	rows := make([][]int, 0, blocks)
 	for len(rows) < blocks {
 		design := williams(n)
-		names := rng.Perm(n)
-		for _, at := range rng.Perm(len(design) / n) {
-			square := design[at*n : (at+1)*n]
+		items := rng.Perm(n)                               // the item for each letter
+		squares := slices.Collect(slices.Chunk(design, n)) // one, or two if n is odd
+		for _, at := range rng.Perm(len(squares)) {
+			square := squares[at]
 			for _, i := range rng.Perm(n) {
 				row := make([]int, n)
-				for j, treatment := range square[i] {
-					row[j] = names[treatment]
+				for position, letter := range square[i] {
+					row[position] = items[letter]
 				}
 				rows = append(rows, row)
 			}
@@ -55,11 +59,9 @@ func williams(n int) [][]int {
 		return rows
 	}
 	for shift := range n {
-		row := make([]int, n)
-		for i := range n {
-			row[i] = rows[shift][n-1-i]
-		}
-		rows = append(rows, row)
+		reversed := slices.Clone(rows[shift])
+		slices.Reverse(reversed)
+		rows = append(rows, reversed)
 	}
 	return rows
 }

@@ -24,65 +24,114 @@ func (e InputError) Unwrap() error { return e.Err }
 // plan validates s and returns its plan for a machine. The disks have no steps yet.
 func (s Spec) plan(facts host.Facts, o Options) (result.Study, error) {
 	p := result.Study{
-		Schema: result.Schema, Name: s.Name, Started: time.Now().UTC(), Command: o.Command, Machine: facts,
-		Seed: s.Seed, Blocks: cmp.Or(s.Blocks, ladderBlocks), Shard: o.Shard.String(), Latencies: s.Latencies,
-		Pressure: s.Pressure.String(), Objective: cmp.Or(s.Objective, result.DefaultObjective),
+		Schema:    result.Schema,
+		Name:      s.Name,
+		Started:   time.Now().UTC(),
+		Command:   o.Command,
+		Machine:   facts,
+		Seed:      s.Seed,
+		Shard:     o.Shard.String(),
+		Latencies: s.Latencies,
+		Pressure:  s.Pressure.String(),
+		Objective: cmp.Or(s.Objective, result.DefaultObjective),
 	}
-	// The pilot repeats a step that fails, which a running broker is spared.
-	if s.TryRate > 0 && s.Workload.NeedsLadder() && slices.ContainsFunc(s.Configs, func(c Config) bool { return c.Target != "" }) {
+	// The pilot repeats a step that fails, so a running broker gets its rate without a pilot.
+	if s.TryRate > 0 && s.Workload.NeedsLadder() && s.hasTarget() {
 		s.SetRates(workload.Rates{{PerSecond: s.TryRate}})
 	}
 	w, err := s.Workload.Resolve()
 	if err != nil {
 		return p, fmt.Errorf("workload: %w", err)
 	}
+	s.planRates(&p, w, o)
+
+	// The user is told all mistakes at once.
+	var workloadErr, disksErr error
+	p.Workload, workloadErr = describeWorkload(w)
+	p.Disks, disksErr = parseDisks(s.Disks)
+	p.Notes = slices.Clone(w.Notes)
+	machineErr := s.planMachine(&p, w)
+	configsErr := s.planConfigs(&p, w)
+	checkLocking(&p)
+	err = errors.Join(workloadErr, disksErr, checkName(s.Name), CheckBlocks(p.Blocks), machineErr,
+		o.Shard.check(p.Blocks), configsErr, p.CheckTechniques())
+	if err == nil && len(s.conditions) > 0 {
+		err = s.planConditions(&p, o)
+	}
+	return p, err
+}
+
+// planRates decides whether p tries one rate or searches for the highest, unless the workload has
+// its own rates. That also decides the default number of blocks.
+func (s Spec) planRates(p *result.Study, w workload.Spec, o Options) {
 	if w.NeedsLadder() {
-		if p.TryRate = s.TryRate; p.TryRate == 0 {
+		p.TryRate = s.TryRate
+		if s.TryRate == 0 {
 			p.Hold = cmp.Or(o.Hold, generator.LeastHold)
 		}
 	}
-	if p.TryRate > 0 || len(w.Loads(nil)) == 1 {
+	oneRate := p.TryRate > 0 || len(w.Loads(nil)) == 1
+	if oneRate {
 		p.Blocks = cmp.Or(s.Blocks, latencyBlocks)
+	} else {
+		p.Blocks = cmp.Or(s.Blocks, ladderBlocks)
 	}
+}
+
+// describeWorkload returns the form of a workload that is stored with the results.
+func describeWorkload(w workload.Spec) (result.Workload, error) {
 	definition, err := json.Marshal(w)
-	p.Workload = result.Workload{
-		Name: w.Name, Summary: w.Summary(), Definition: definition, LogBytes: int64(w.Log), FileBytes: int64(w.File), Peak: w.Peak,
-		BodyBytes: w.Size.Mean(), RecordBytes: w.RecordBytes(), MessageBytes: w.MessageBytes(), LaggingShares: w.LaggingShares(),
-	}
-	var disksErr error
-	if p.Disks, disksErr = parseDisks(s.Disks); !slices.ContainsFunc(p.Disks, isReal) {
+	return result.Workload{
+		Name:          w.Name,
+		Summary:       w.Summary(),
+		BodyBytes:     w.Size.Mean(),
+		RecordBytes:   w.RecordBytes(),
+		MessageBytes:  w.MessageBytes(),
+		LogBytes:      int64(w.Log),
+		FileBytes:     int64(w.File),
+		LaggingShares: w.LaggingShares(),
+		Peak:          w.Peak,
+		Definition:    definition,
+	}, err
+}
+
+// planMachine records in p what its machine cannot provide. It returns an error if the workload is
+// too large for the machine.
+func (s Spec) planMachine(p *result.Study, w workload.Spec) error {
+	facts := p.Machine
+	if !slices.ContainsFunc(p.Disks, isReal) {
 		facts.Dir = host.Volume{} // no store will be there
 	}
-	if p.Notes = slices.Clone(w.Notes); w.Sync && inMemory(facts.Dir) {
-		p.Notes = append(p.Notes, fmt.Sprintf("synchronous appends are not durable on %s; choose a directory on a disk with --dir", facts.Dir.FileSystem))
+	if w.Sync && inMemory(facts.Dir) {
+		const notDurable = "synchronous appends are not durable on %s; choose a directory on a disk with --dir"
+		p.Notes = append(p.Notes, fmt.Sprintf(notDurable, facts.Dir.FileSystem))
 	}
-	missing, fitErr := checkFit(w, facts)
-	if slices.ContainsFunc(s.Configs, func(c Config) bool { return c.Target == "" }) {
+	missing, err := checkFit(w, facts)
+	startsStores := slices.ContainsFunc(s.Configs, func(c Config) bool { return c.Target == "" })
+	if startsStores {
 		p.NotInEffect = missing
 	}
-	errs := []error{err, disksErr, checkName(s.Name), CheckBlocks(p.Blocks), fitErr}
-	if o.Shard.Of > p.Blocks {
-		errs = append(errs, fmt.Errorf("cannot divide %d blocks into %d shards; use fewer shards or more blocks", p.Blocks, o.Shard.Of))
-	}
+	return err
+}
+
+// planConfigs adds the resolved configurations and their notes to p.
+func (s Spec) planConfigs(p *result.Study, w workload.Spec) error {
 	if len(s.Configs) == 0 {
-		errs = append(errs, errors.New("configs: got none, want at least one configuration"))
+		return errors.New("configs: got none, want at least one configuration")
 	}
+	var errs []error
 	for _, c := range s.Configs {
 		resolved, notes, err := c.resolve(w)
-		if slices.ContainsFunc(p.Configs, func(other result.Config) bool { return other.Name == c.Name }) {
+		if p.ConfigIndex(c.Name) >= 0 {
 			err = errors.New("another configuration has the same name")
 		}
 		if err != nil {
 			errs = append(errs, fmt.Errorf("configuration %s: %w", c.Name, err))
 		}
-		p.Configs, p.Notes = append(p.Configs, resolved), append(p.Notes, notes...)
+		p.Configs = append(p.Configs, resolved)
+		p.Notes = append(p.Notes, notes...)
 	}
-	checkLocking(&p)
-	if err := errors.Join(append(errs, p.CheckTechniques())...); err != nil || len(s.conditions) == 0 {
-		return p, err
-	}
-	err = s.planConditions(&p, o)
-	return p, err
+	return errors.Join(errs...)
 }
 
 // checkFit returns an error if a workload is too large for a machine. If its memory limit cannot be
@@ -125,7 +174,9 @@ func identity(p result.Study) string {
 	}
 	// Marshal also removes the indentation from the workload's definition. It cannot fail, because
 	// the plan was either decoded or validated.
-	text, _ := json.Marshal([]any{p.Name, p.Seed, p.Blocks, p.Configs, disks, p.Workload.Definition, p.Pressure, p.Objective, p.TryRate, p.Hold})
+	text, _ := json.Marshal([]any{
+		p.Name, p.Seed, p.Blocks, p.Configs, disks, p.Workload.Definition, p.Pressure, p.Objective, p.TryRate, p.Hold,
+	})
 	return string(text)
 }
 

@@ -13,7 +13,7 @@ func configOfFile(path string) Config {
 	if err != nil || !isProgram(path) {
 		return Config{Name: name, Conf: path}
 	}
-	if _, err := findBase(name); err == nil {
+	if isBase(name) {
 		name += "-program" // it does not have the settings of that configuration
 	}
 	return Config{Name: name, Command: Command{absolute}}

@@ -44,7 +44,8 @@ func resume(ctx context.Context, path string, facts host.Facts, o Options) (*res
 	return r.runBlocks(ctx, dir, finished)
 }
 
-// findResumable returns the latest result in o.Out that has the given plan, shard and machine, or "".
+// findResumable returns the latest result in o.Out that has the given plan, shard and machine, or
+// "".
 func (o Options) findResumable(plan result.Study) string {
 	entries, _ := os.ReadDir(o.Out) // a missing directory has no results
 	for _, e := range slices.Backward(entries) {
@@ -53,16 +54,18 @@ func (o Options) findResumable(plan result.Study) string {
 		}
 		path := filepath.Join(o.Out, e.Name())
 		past, err := result.Read(path)
-		if err == nil && (identity(past.Study) != identity(plan) || past.Study.Shard != plan.Shard) {
+		if err != nil {
+			o.note("not resuming %s: %v", path, err)
 			continue
 		}
-		if err == nil {
-			err = checkMachine(past.Study.Machine, plan.Machine)
+		if identity(past.Study) != identity(plan) || past.Study.Shard != plan.Shard {
+			continue
 		}
-		if err == nil {
-			return path
+		if err := checkMachine(past.Study.Machine, plan.Machine); err != nil {
+			o.note("not resuming %s: %v", path, err)
+			continue
 		}
-		o.note("not resuming %s: %v", path, err)
+		return path
 	}
 	return ""
 }
@@ -91,11 +94,13 @@ func checkLinks(dir string) error {
 		if errors.Is(err, fs.ErrNotExist) { // a running study has just renamed it
 			return nil
 		}
-		if err == nil && e.Type() == fs.ModeSymlink {
-			if _, err := root.Stat(name); err != nil {
-				return fmt.Errorf("the symbolic link %s does not point to a file inside the result directory: %w", name, err)
-			}
+		if err != nil || e.Type() != fs.ModeSymlink {
+			return err
 		}
-		return err
+		if _, err := root.Stat(name); err != nil {
+			return fmt.Errorf("the symbolic link %s does not point to a file inside the result directory: %w",
+				name, err)
+		}
+		return nil
 	})
 }

@@ -24,12 +24,14 @@ type Options struct {
 	Executable string // loadgen, which serves the engine
 	Command    string // the command line, for the record
 	Shard      Shard
-	// Resume continues the latest result in Out that has the same plan and machine, if there is one.
+	// Resume continues the latest result in Out that has the same plan and machine, if there is
+	// one.
 	Resume bool
 	// Hold, if not 0, replaces generator.LeastHold. It is only for tests.
 	Hold time.Duration
-	// Profiles adds one run of each configuration after the last block, which records these profiles
-	// in the result directory and is not evaluated. It uses the first disk, and needs the engine.
+	// Profiles adds one run of each configuration after the last block, which records these
+	// profiles in the result directory and is not evaluated. It uses the first disk, and needs the
+	// engine.
 	Profiles []profile.Kind
 
 	// CheckPlan can refuse a new or resumed study before its first run.
@@ -110,8 +112,8 @@ func (o Options) prepareMachine() host.Facts {
 	if err != nil {
 		o.note("could not remove the stores of killed runs: %v", err)
 	}
-	// This removes the cgroups, and may move the process to one with other limits. MemoryLimit reports
-	// the error if it matters.
+	// This removes the cgroups, and may move the process to one with other limits. MemoryLimit
+	// reports the error if it matters.
 	_ = machine.CanLimitMemory()
 	_ = machine.CanLock(1) // raises the limit
 	if err := disk.RemoveAbandoned(); err != nil {

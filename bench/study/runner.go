@@ -82,15 +82,19 @@ func newRunner(ctx context.Context, plan result.Study, o Options) (*runner, erro
 	return r, nil
 }
 
+// prepareStores builds the program of each configuration. A store that cannot run on this machine
+// is an error only if none can.
 func (r *runner) prepareStores(ctx context.Context) error {
 	var invalid, unavailable []error
 	for _, c := range r.plan.Configs {
 		base, err := findBase(c.Base)
-		if len(r.Profiles) > 0 && !base.Engine && (err == nil || c.Base == "") {
+		isRocketMQ := err == nil && !base.Engine
+		isOtherStore := isRocketMQ || c.Base == ""
+		if len(r.Profiles) > 0 && isOtherStore {
 			return InputError{fmt.Errorf("configuration %s: only this module's engine can be profiled", c.Name)}
 		}
-		if err == nil && !base.Engine {
-			r.report(c.Name, "building, which takes about a minute the first time")
+		if isRocketMQ {
+			r.setActivity(c.Name, "building, which takes about a minute the first time")
 		}
 		s := store{name: c.Name}
 		s.program, err = Program(ctx, r.Executable, c)
@@ -145,19 +149,18 @@ func (r *runner) ladder(ctx context.Context, d setup) ([]float64, error) {
 	return shareLadder(path, func() ([]float64, error) { return r.pilot(ctx, d) })
 }
 
-// confirmRate returns the plan's TryRate, or a half or a quarter of it if a store needs that. A store
-// that fails for another reason changes nothing, and the runs will record that.
+// confirmRate returns the plan's TryRate, or a half or a quarter of it if a store needs that. A
+// store that fails for another reason changes nothing, and the runs will record that.
 func (r *runner) confirmRate(ctx context.Context, d setup) ([]float64, error) {
-	rate, lowest := d.tryRate, d.tryRate/4
+	rate := d.tryRate
+	lowest := d.tryRate / 4
 	for _, s := range r.stores {
-		for s.unavailable == nil && d.Has(s.name) && rate > lowest {
-			missed := false
-			_, err := r.execute(ctx, s, d, 0, func(p generator.Plan) (run *result.Run) {
-				p.Steps = d.workload.Loads([]float64{rate})
-				missed, run = generator.Misses(ctx, p)
-				return run
-			})
-			if err := errors.Join(err, ctx.Err()); err != nil {
+		if s.unavailable != nil || !d.Has(s.name) {
+			continue
+		}
+		for rate > lowest {
+			missed, err := r.misses(ctx, s, d, rate)
+			if err != nil {
 				return nil, err
 			}
 			if !missed {
@@ -170,9 +173,23 @@ func (r *runner) confirmRate(ctx context.Context, d setup) ([]float64, error) {
 	return []float64{rate}, nil
 }
 
+// pilotBlock is the block number of the runs that precede the first block.
+const pilotBlock = 0
+
+// misses runs a store at one rate, and reports whether it clearly missed the objective.
+func (r *runner) misses(ctx context.Context, s store, d setup, rate float64) (missed bool, err error) {
+	_, err = r.execute(ctx, s, d, pilotBlock, func(p generator.Plan) (run *result.Run) {
+		p.Steps = d.workload.Loads([]float64{rate})
+		missed, run = generator.Misses(ctx, p)
+		return run
+	})
+	return missed, errors.Join(err, ctx.Err())
+}
+
 // pilot fits the rates to the stores. It leaves out a store that fails, which the runs will record.
 func (r *runner) pilot(ctx context.Context, d setup) ([]float64, error) {
-	if r.progress.Stage = "pilot"; d.tryRate > 0 {
+	r.progress.Stage = "pilot"
+	if d.tryRate > 0 {
 		return r.confirmRate(ctx, d)
 	}
 	var rates []float64
@@ -182,7 +199,7 @@ func (r *runner) pilot(ctx context.Context, d setup) ([]float64, error) {
 			continue
 		}
 		var rate float64
-		run, err := r.execute(ctx, s, d, 0, func(p generator.Plan) (run *result.Run) {
+		run, err := r.execute(ctx, s, d, pilotBlock, func(p generator.Plan) (run *result.Run) {
 			p.Steps = d.workload.Loads([]float64{1})[:1] // for its catch-up rate
 			rate, run = generator.Pilot(ctx, p)
 			return run
@@ -222,7 +239,8 @@ type slot struct{ block, disk, config int }
 // slots returns the runs of this shard in the order in which they are performed.
 func (r *runner) slots() (slots []slot) {
 	rng := rand.New(rand.NewPCG(r.plan.Seed, 0))
-	configs, disks := order(rng, len(r.plan.Configs), r.plan.Blocks), order(rng, len(r.plan.Disks), r.plan.Blocks)
+	configs := order(rng, len(r.plan.Configs), r.plan.Blocks)
+	disks := order(rng, len(r.plan.Disks), r.plan.Blocks)
 	for i := range r.plan.Blocks {
 		if !r.Shard.has(i + 1) {
 			continue
@@ -254,7 +272,7 @@ func (r *runner) runBlocks(ctx context.Context, dir *result.Dir, finished []*res
 	return res, err
 }
 
-// runMissing adds the runs that res lacks.
+// runMissing performs the runs that are missing from res, and adds them.
 func (r *runner) runMissing(ctx context.Context, dir *result.Dir, res *result.Result) error {
 	r.progress.Done = len(res.Runs)
 	total := r.progress.Total
@@ -264,7 +282,6 @@ func (r *runner) runMissing(ctx context.Context, dir *result.Dir, res *result.Re
 	r.forecast = forecast{total: total, pending: total - len(res.Runs), began: time.Now()}
 	r.note("writing results to %s", dir.Path())
 	for _, at := range r.slots() {
-		s, d := r.stores[at.config], r.setups[at.disk]
 		i, done := slices.BinarySearchFunc(res.Runs, at, r.compareSlot)
 		if done {
 			continue
@@ -273,7 +290,7 @@ func (r *runner) runMissing(ctx context.Context, dir *result.Dir, res *result.Re
 			return err
 		}
 		r.progress.Stage = fmt.Sprintf("block %d of %d", at.block, r.plan.Blocks)
-		run, err := r.measure(ctx, s, d, at.block, dir)
+		run, err := r.measure(ctx, r.stores[at.config], r.setups[at.disk], at.block, dir)
 		if run == nil {
 			return err
 		}
@@ -313,7 +330,8 @@ func (r *runner) measure(ctx context.Context, s store, d setup, block int, dir *
 	ctx, stop := context.WithCancel(ctx)
 	defer stop()
 	run, err := r.execute(ctx, s, d, block, func(p generator.Plan) *result.Run {
-		p.Log, p.Hold = filepath.Join(dir.RunDir(s.name, d.Key(), block), logFile), r.plan.Hold
+		p.Log = filepath.Join(dir.RunDir(s.name, d.Key(), block), logFile)
+		p.Hold = r.plan.Hold
 		p.Record = func(soFar *result.Run, period result.Period) {
 			d.identify(soFar, s, block)
 			if err := recording.Add(soFar, period); err != nil {
@@ -337,7 +355,10 @@ func (r *runner) profile(ctx context.Context, resultDir string) error {
 	r.progress.Stage = "profiling"
 	for _, s := range r.stores {
 		dir, err := filepath.Abs(filepath.Join(resultDir, result.ProfilesDir, s.name))
-		if err := errors.Join(err, os.MkdirAll(dir, 0o777)); err != nil {
+		if err != nil {
+			return err
+		}
+		if err := os.MkdirAll(dir, 0o777); err != nil {
 			return err
 		}
 		run, err := r.execute(ctx, s, r.setups[0], 1, func(p generator.Plan) *result.Run {
@@ -352,7 +373,7 @@ func (r *runner) profile(ctx context.Context, resultDir string) error {
 		if run.Status != result.OK {
 			return fmt.Errorf("the profiled run of %s failed: %s", s.name, Outcome(run))
 		}
-		r.forecast.endRun(time.Now(), true)
+		r.forecast.endRun(time.Now(), run.Status == result.OK)
 		run.Config = s.name
 		if err := result.SaveProfiled(dir, run); err != nil {
 			return err
@@ -362,24 +383,32 @@ func (r *runner) profile(ctx context.Context, resultDir string) error {
 	return nil
 }
 
+// A driveFunc completes the plan of a run, and gives it to the generator.
+type driveFunc func(generator.Plan) *result.Run
+
 // execute waits for a quiet machine, and calls drive with a plan whose store is in a new directory.
 // All runs of a block get the same messages. The run is nil only if there is an error.
-func (r *runner) execute(ctx context.Context, s store, d setup, block int, drive func(generator.Plan) *result.Run) (*result.Run, error) {
+func (r *runner) execute(ctx context.Context, s store, d setup, block int, drive driveFunc) (*result.Run, error) {
 	// A longer run disturbs the machine for longer. A machine that is never quiet makes the study
 	// take about a fifth longer.
 	limit := min(max(r.progress.LastRun/5, 200*time.Millisecond), 20*time.Second)
 	name := s.name + d.Suffix()
 	r.runEnds = time.Time{}
-	r.report(name, "waiting for a quiet machine")
+	r.setActivity(name, "waiting for a quiet machine")
 	quiet := machine.WaitQuiet(ctx, r.Dir, limit)
 
 	began := time.Now()
-	run, err := r.onDisk(ctx, d, generator.Plan{
-		Workload: d.workload, Seed: r.plan.Seed + uint64(block), Program: s.program,
-		Pressure: d.pressure, Objective: r.plan.Objective, Steps: d.Steps,
-		Progress: func(doing string) { r.report(name, doing) },
-		Watch:    r.watch,
-	}, drive)
+	plan := generator.Plan{
+		Workload:  d.workload,
+		Seed:      r.plan.Seed + uint64(block),
+		Program:   s.program,
+		Pressure:  d.pressure,
+		Objective: r.plan.Objective,
+		Steps:     d.Steps,
+		Progress:  func(doing string) { r.setActivity(name, doing) },
+		Watch:     r.watch,
+	}
+	run, err := r.onDisk(ctx, d, plan, drive)
 	if run != nil && ctx.Err() == nil {
 		run.Busy = !quiet || d.pressure.Disturbed(run.Steps)
 	}
@@ -392,7 +421,8 @@ func (r *runner) noteFailure(run *result.Run, earlier []*result.Run) {
 	if run.Status == result.OK || run.Status == result.Interrupted || run.Status == result.Unavailable {
 		return
 	}
-	if !slices.ContainsFunc(earlier, func(e *result.Run) bool { return e.Config == run.Config && e.Status == run.Status }) {
+	failedAlike := func(other *result.Run) bool { return other.Config == run.Config && other.Status == run.Status }
+	if !slices.ContainsFunc(earlier, failedAlike) {
 		r.note("%s in block %d: %s", run.Config, run.Block, Outcome(run))
 	}
 }
@@ -405,7 +435,7 @@ func Outcome(run *result.Run) string {
 	return string(run.Status)
 }
 
-func (r *runner) report(config, doing string) {
+func (r *runner) setActivity(config, doing string) {
 	r.progress.Activity = config + ": " + doing
 	r.watch(generator.Snapshot{})
 }

@@ -29,7 +29,8 @@ func ParseShard(text string) (Shard, error) {
 	first, second, _ := strings.Cut(text, "/")
 	number, numberErr := strconv.Atoi(first)
 	of, ofErr := strconv.Atoi(second)
-	if numberErr != nil || ofErr != nil || number < 1 || number > of {
+	parsed := numberErr == nil && ofErr == nil
+	if !parsed || number < 1 || number > of {
 		return Shard{}, fmt.Errorf("got %q, want I/N for part I of N, such as 2/3", text)
 	}
 	return Shard{number, of}, nil
@@ -43,6 +44,14 @@ func (s Shard) String() string {
 	return fmt.Sprintf("%d/%d", s.Number, s.Of)
 }
 
+// check returns an error if some shards would get none of the blocks.
+func (s Shard) check(blocks int) error {
+	if s.Of > blocks {
+		return fmt.Errorf("cannot divide %d blocks into %d shards; use fewer shards or more blocks", blocks, s.Of)
+	}
+	return nil
+}
+
 func (s Shard) has(block int) bool { return s.Of == 0 || (block-1)%s.Of == s.Number-1 }
 
 // ladderPath returns the file in which the shards of a plan share their ladder for a disk. It is
@@ -52,11 +61,12 @@ func ladderPath(out string, plan result.Study, d result.Disk) string {
 	return filepath.Join(out, fmt.Sprintf(".ladder-%s-%x.json", plan.Name, sum[:8]))
 }
 
-// shareLadder returns the ladder in the file at path. If there is none, it calls pilot and publishes
-// the result, unless another process has done so in the meantime.
+// shareLadder returns the ladder in the file at path. If there is none, it calls pilot and
+// publishes the result, unless another process has done so in the meantime.
 func shareLadder(path string, pilot func() ([]float64, error)) (ladder []float64, err error) {
 	if _, err := os.Stat(path); errors.Is(err, fs.ErrNotExist) {
-		if ladder, err = pilot(); err != nil {
+		ladder, err = pilot()
+		if err != nil {
 			return nil, err
 		}
 		if err := publish(path, ladder); err != nil {

@@ -27,9 +27,14 @@ func MemoryLimit(w workload.Spec, v host.Volume) (limit int64, missing []result.
 	case limit == 0:
 		return 0, nil
 	case inMemory(v):
-		return 0, []result.Shortfall{{What: "memory limit", Reason: "files on " + v.FileSystem + " cannot be evicted", Remedy: "choose a directory on a disk with --dir"}}
+		return 0, []result.Shortfall{{
+			What:   "memory limit",
+			Reason: "files on " + v.FileSystem + " cannot be evicted",
+			Remedy: "choose a directory on a disk with --dir",
+		}}
 	}
-	if missing = shortfalls(machine.CanLimitMemory()); missing != nil {
+	missing = shortfalls(machine.CanLimitMemory())
+	if missing != nil {
 		return 0, missing
 	}
 	return limit, nil
@@ -43,8 +48,8 @@ func needs(c result.Config) []string {
 	return enginestore.Needs(c.Base, c.Set)
 }
 
-// checkLocking notes the configurations that cannot lock their files. It leaves them out of the plan
-// if the others can still be compared.
+// checkLocking notes the configurations that cannot lock their files. It leaves them out of the
+// plan if the others can still be compared.
 func checkLocking(p *result.Study) {
 	locks := func(c result.Config) bool { return slices.Contains(c.Needs, enginestore.MemoryLock) }
 	missing := shortfalls(machine.CanLock(p.Workload.FileBytes))
@@ -58,7 +63,8 @@ func checkLocking(p *result.Study) {
 	}
 	p.NotInEffect = append(p.NotInEffect, missing...)
 	rest := *p
-	if rest.Configs = slices.DeleteFunc(slices.Clone(p.Configs), locks); len(rest.Configs) > 1 && rest.CheckTechniques() == nil {
+	rest.Configs = slices.DeleteFunc(slices.Clone(p.Configs), locks)
+	if len(rest.Configs) > 1 && rest.CheckTechniques() == nil {
 		*p = rest
 	}
 }
@@ -71,8 +77,10 @@ func Shortfalls(root string) ([]result.Shortfall, error) {
 		return nil, err
 	}
 	volume := host.VolumeOf(root)
-	_, all := MemoryLimit(w, volume)
-	all = slices.Concat(all, shortfalls(machine.CanLock(int64(w.File))), machine.NewMeter(root, nil).Read(0).Unknown().Shortfalls())
+	_, memory := MemoryLimit(w, volume)
+	locking := shortfalls(machine.CanLock(int64(w.File)))
+	counters := machine.NewMeter(root, nil).Read(0).Unknown().Shortfalls()
+	all := slices.Concat(memory, locking, counters)
 	if volume.ReadOnly || !isDir(root) {
 		return all, nil
 	}

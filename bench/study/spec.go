@@ -37,8 +37,8 @@ type Spec struct {
 	Workload  workload.Spec
 	Objective result.Objective
 	Pressure  machine.Pressure
-	// TryRate, if not 0, is the append rate for a workload without rates, in place of a ladder. A pilot
-	// halves it, at most twice, if a configuration clearly misses the objective.
+	// TryRate, if not 0, is the append rate for a workload without rates, in place of a ladder. A
+	// pilot halves it, at most twice, if a configuration clearly misses the objective.
 	TryRate float64
 	// Latencies lists metrics whose p99 is compared in addition to the usual five latencies.
 	Latencies []result.Metric
@@ -113,7 +113,8 @@ func Load(nameOrPath string) (Spec, error) {
 		data, err = workload.ReadFile(nameOrPath)
 	}
 	if errors.Is(err, fs.ErrNotExist) {
-		return Spec{}, fmt.Errorf("%s is neither a study file nor a built-in study (%s)", nameOrPath, strings.Join(Builtin, ", "))
+		names := strings.Join(Builtin, ", ")
+		return Spec{}, fmt.Errorf("%s is neither a study file nor a built-in study (%s)", nameOrPath, names)
 	}
 	if err != nil {
 		return Spec{}, cmp.Or(textfile.Mistaken(nameOrPath, textfile.Study), err)
@@ -122,7 +123,8 @@ func Load(nameOrPath string) (Spec, error) {
 	if err != nil {
 		return Spec{}, cmp.Or(textfile.Mistaken(nameOrPath, textfile.Study), fmt.Errorf("%s: %w", nameOrPath, err))
 	}
-	s.Name = cmp.Or(s.Name, safeName(strings.TrimSuffix(filepath.Base(nameOrPath), filepath.Ext(nameOrPath))))
+	stem := strings.TrimSuffix(filepath.Base(nameOrPath), filepath.Ext(nameOrPath))
+	s.Name = cmp.Or(s.Name, safeName(stem))
 	return s, nil
 }
 
@@ -132,7 +134,16 @@ func parse(data []byte, dir string) (Spec, error) {
 	if err := workload.DecodeYAML(data, &f); err != nil {
 		return Spec{}, err
 	}
-	s := Spec{Name: f.Name, Doc: f.Doc, Seed: f.Seed, Configs: f.Configs, Disks: f.Disks, TryRate: f.TryRate.PerSecond, Latencies: f.Latencies}
+	s := Spec{
+		Name:      f.Name,
+		Doc:       f.Doc,
+		Seed:      f.Seed,
+		Configs:   f.Configs,
+		Disks:     f.Disks,
+		TryRate:   f.TryRate.PerSecond,
+		Latencies: f.Latencies,
+		drawn:     f.Workload.source == "drawn",
+	}
 	var errs []error
 	check := func(field string, err error) {
 		if err != nil {
@@ -155,7 +166,7 @@ func parse(data []byte, dir string) (Spec, error) {
 		check("configs", s.Configs[i].anchor(dir))
 	}
 	var err error
-	if s.drawn = f.Workload.source == "drawn"; s.drawn {
+	if s.drawn {
 		err = s.SetSeed(f.Seed)
 	} else {
 		s.Workload, err = f.Workload.load(dir)
@@ -187,21 +198,26 @@ func CheckBlocks(n int) error {
 // SetSeed sets the seed. If the study file gives the workload as "drawn", it also replaces the
 // workload; see [workload.Draw].
 func (s *Spec) SetSeed(seed uint64) (err error) {
-	if s.Seed = seed; s.drawn {
+	s.Seed = seed
+	if s.drawn {
 		s.Workload, err = workload.Draw(seed)
 	}
 	return err
 }
 
-// SetRates replaces the steps of the workload with one step for each rate. No rates select a ladder.
+// SetRates replaces the steps of the workload with one step for each rate. No rates select a
+// ladder.
 func (s *Spec) SetRates(rates workload.Rates) {
-	s.Workload.Rate, s.Workload.Steps, s.TryRate = rates, nil, 0
+	s.Workload.Rate = rates
+	s.Workload.Steps = nil
+	s.TryRate = 0
 }
 
 // SetDuration sets the duration of every step.
 func (s *Spec) SetDuration(d workload.Duration) {
 	set := func(w *workload.Spec) {
-		w.Duration, w.Steps = d, slices.Clone(w.Steps)
+		w.Duration = d
+		w.Steps = slices.Clone(w.Steps)
 		for i := range w.Steps {
 			w.Steps[i].Duration = d
 		}
@@ -221,8 +237,8 @@ func (s *Spec) ChangeWorkload(change workload.Change) {
 	s.Workload = change.Apply(s.Workload, s.Workload)
 }
 
-// ParseObjective parses text such as "append=20ms,end-to-end=100ms". A limit that the text omits keeps
-// its value in o.
+// ParseObjective parses text such as "append=20ms,end-to-end=100ms". A limit that the text omits
+// keeps its value in o.
 func ParseObjective(text string, o result.Objective) (result.Objective, error) {
 	if text == "" {
 		return o, nil

@@ -45,7 +45,9 @@ func TestBuiltin_StudiesAreValid(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if p, err := s.plan(host.Facts{}, Options{}); err != nil || p.Name != name || (p.Blocks == latencyBlocks) != (name == "quick" || name == "production" || name == "techniques" || name == "conditions") {
+		oneRate := slices.Contains([]string{"quick", "production", "techniques", "conditions"}, name)
+		p, err := s.plan(host.Facts{}, Options{})
+		if err != nil || p.Name != name || (p.Blocks == latencyBlocks) != oneRate {
 			t.Errorf("%s: plan %+v, error %v", name, p, err)
 		}
 	}
@@ -61,10 +63,12 @@ configs:
 `})
 	p := planOf(t, dir, "ext4")
 	b := p.Configs[1]
-	if b.Name != "b" || b.Set["n"] != "1" || b.Set["on"] != "true" || !slices.Equal(b.Command, []string{"python3", filepath.Join(dir, "store.py"), "fast"}) {
+	command := []string{"python3", filepath.Join(dir, "store.py"), "fast"}
+	if b.Name != "b" || b.Set["n"] != "1" || b.Set["on"] != "true" || !slices.Equal(b.Command, command) {
 		t.Errorf("the second configuration is %+v", b)
 	}
-	if want := (result.Objective{Put: 20 * time.Millisecond, EndToEnd: result.DefaultObjective.EndToEnd}); p.Name != "study" || p.Objective != want ||
+	want := (result.Objective{Put: 20 * time.Millisecond, EndToEnd: result.DefaultObjective.EndToEnd})
+	if p.Name != "study" || p.Objective != want ||
 		!strings.Contains(string(p.Workload.Definition), `"topics":3`) {
 		t.Errorf("the plan is %+v", p)
 	}
@@ -113,7 +117,8 @@ func TestRun_RejectsAnInvalidStudyBeforeWriting(t *testing.T) {
 				t.Errorf("%q: got %v, want an InputError", text, err)
 			}
 		}
-		if _, statErr := os.Stat(out); err == nil || !strings.Contains(strings.ReplaceAll(err.Error(), dir, ""), want) || statErr == nil {
+		_, statErr := os.Stat(out)
+		if err == nil || !strings.Contains(strings.ReplaceAll(err.Error(), dir, ""), want) || statErr == nil {
 			t.Errorf("%q: got %v, want an error about %q; out exists: %t", text, err, want, statErr == nil)
 		}
 	}
@@ -145,10 +150,12 @@ func TestConfig_WithNamesTheSettingsAndKeepsTheBase(t *testing.T) {
 	s := Spec{Configs: []Config{{Name: "mine", Base: "plain", Set: map[string]string{"a": "1"}}}}
 	s.SelectConfigs([]string{"mine", "tuned", "tuned", "conf/broker.conf"})
 	changed, err := s.Configs[0].With([]string{"b=2/3"})
-	if err != nil || changed.Name != "mine+b=2_3" || changed.base() != "plain" || len(changed.Set) != 2 || len(s.Configs[0].Set) != 1 {
+	wrongSettings := len(changed.Set) != 2 || len(s.Configs[0].Set) != 1
+	if err != nil || changed.Name != "mine+b=2_3" || changed.base() != "plain" || wrongSettings {
 		t.Errorf("got %+v, %v from %+v", changed, err, s.Configs[0])
 	}
-	if again, conf := s.Configs[2], s.Configs[3]; again.Name != "tuned-2" || again.base() != "tuned" || conf.Name != "broker.conf" || conf.base() != "broker" {
+	again, conf := s.Configs[2], s.Configs[3]
+	if again.Name != "tuned-2" || again.base() != "tuned" || conf.Name != "broker.conf" || conf.base() != "broker" {
 		t.Errorf("got %+v", s.Configs)
 	}
 }
@@ -165,10 +172,13 @@ conditions: [{name: a, workload: {topics: 3}}, {name: b, disk: gp3, tryRate: 2k,
 	if r.setups, err = setupsOf(r.plan); err != nil {
 		t.Fatal(err)
 	}
-	if a := r.setups[0]; a.workload.Topics != 3 || a.workload.Loads(nil)[0].Offered != 5000 || a.pressure.CPUHogs != 1 || a.Model != nil {
+	a := r.setups[0]
+	if a.workload.Topics != 3 || a.workload.Loads(nil)[0].Offered != 5000 || a.pressure.CPUHogs != 1 || a.Model != nil {
 		t.Errorf("the first condition is %#v", a)
 	}
-	if b := r.setups[1]; b.workload.Name != DefaultWorkload || !b.workload.NeedsLadder() || b.tryRate != 2000 || b.pressure.CPUHogs != 2 || b.Model == nil {
+	b := r.setups[1]
+	wrongLoad := b.workload.Name != DefaultWorkload || !b.workload.NeedsLadder() || b.tryRate != 2000
+	if wrongLoad || b.pressure.CPUHogs != 2 || b.Model == nil {
 		t.Errorf("the second condition is %#v", b)
 	}
 	if slots := r.slots(); len(slots) != 3 || slices.Contains(slots, slot{block: 1}) {

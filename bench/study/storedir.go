@@ -6,6 +6,7 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"strings"
 
 	"commitlab/engine/fsutil"
 )
@@ -32,23 +33,25 @@ const (
 // directory is locked before it is renamed to its final name, so that no other process can mistake
 // it for a stale one.
 func newStoreDir(root string) (*storeDir, error) {
+	failed := func(err error) error { return fmt.Errorf("create a directory for the run's store: %w", err) }
 	if err := os.MkdirAll(root, 0o777); err != nil {
-		return nil, fmt.Errorf("create a directory for the run's store: %w", err)
+		return nil, failed(err)
 	}
-	path, err := os.MkdirTemp(root, "."+storePrefix)
+	hidden, err := os.MkdirTemp(root, "."+storePrefix)
 	if err != nil {
-		return nil, fmt.Errorf("create a directory for the run's store: %w", err)
+		return nil, failed(err)
 	}
-	lock, err := fsutil.AcquireLock(filepath.Join(path, storeLock))
+	lock, err := fsutil.AcquireLock(filepath.Join(hidden, storeLock))
 	if err != nil {
-		return nil, errors.Join(fmt.Errorf("create a directory for the run's store: %w", err), os.RemoveAll(path))
+		return nil, errors.Join(failed(err), os.RemoveAll(hidden))
 	}
-	d := &storeDir{path: filepath.Join(root, filepath.Base(path)[1:]), lock: lock}
-	if err := os.Rename(path, d.path); err != nil {
-		return nil, errors.Join(fmt.Errorf("create a directory for the run's store: %w", err), os.RemoveAll(path), lock.Release())
+	name := strings.TrimPrefix(filepath.Base(hidden), ".")
+	d := &storeDir{path: filepath.Join(root, name), lock: lock}
+	if err := os.Rename(hidden, d.path); err != nil {
+		return nil, errors.Join(failed(err), os.RemoveAll(hidden), lock.Release())
 	}
 	if err := os.Mkdir(d.files(), 0o777); err != nil {
-		return nil, errors.Join(fmt.Errorf("create a directory for the run's store: %w", err), d.remove())
+		return nil, errors.Join(failed(err), d.remove())
 	}
 	return d, nil
 }
@@ -72,7 +75,8 @@ func (d *storeDir) remove() error {
 	if err == nil {
 		err = os.RemoveAll(d.path)
 	}
-	if err = errors.Join(err, d.lock.Release()); err != nil {
+	err = errors.Join(err, d.lock.Release())
+	if err != nil {
 		return fmt.Errorf("remove the run's store: %w", err)
 	}
 	return nil
@@ -101,26 +105,36 @@ func staleStores(root string) []string {
 // isStale reports whether path is a directory created by newStoreDir whose lock no process holds.
 // It returns false if the directory or the lock file is a symbolic link.
 func isStale(path string) bool {
-	dir, dirErr := os.Lstat(path)
-	lock, lockErr := os.Lstat(filepath.Join(path, storeLock))
-	return dirErr == nil && lockErr == nil && dir.IsDir() && lock.Mode().IsRegular() &&
-		fsutil.CheckLock(filepath.Join(path, storeLock)) == nil
+	dir, err := os.Lstat(path)
+	if err != nil || !dir.IsDir() {
+		return false
+	}
+	lockPath := filepath.Join(path, storeLock)
+	lock, err := os.Lstat(lockPath)
+	if err != nil || !lock.Mode().IsRegular() {
+		return false
+	}
+	return fsutil.CheckLock(lockPath) == nil
 }
 
 // RemoveStaleStores deletes the directories that staleStores finds and returns their paths.
 func RemoveStaleStores(root string) (removed []string, err error) {
+	var errs []error
 	for _, path := range staleStores(root) {
-		lock, lockErr := fsutil.AcquireLock(filepath.Join(path, storeLock))
-		if errors.As(lockErr, new(*fsutil.LockedError)) || errors.Is(lockErr, fs.ErrNotExist) {
+		lock, err := fsutil.AcquireLock(filepath.Join(path, storeLock))
+		if errors.As(err, new(*fsutil.LockedError)) || errors.Is(err, fs.ErrNotExist) {
 			continue // another process is removing it
 		}
-		if lockErr == nil {
-			lockErr = (&storeDir{path: path, lock: lock}).remove()
+		if err != nil {
+			errs = append(errs, err)
+			continue
 		}
-		if lockErr == nil {
-			removed = append(removed, path)
+		stale := storeDir{path: path, lock: lock}
+		if err := stale.remove(); err != nil {
+			errs = append(errs, err)
+			continue
 		}
-		err = errors.Join(err, lockErr)
+		removed = append(removed, path)
 	}
-	return removed, err
+	return removed, errors.Join(errs...)
 }

@@ -12,7 +12,8 @@ import (
 // directories and symbolic links that point elsewhere.
 func TestRemoveStaleStores_RemovesOnlyStoresOfDeadRuns(t *testing.T) {
 	root, victim := t.TempDir(), t.TempDir()
-	live, dead, inResult := newStore(t, root), newStore(t, root), newStore(t, filepath.Join(root, "20260102T150405Z-run"))
+	live, dead := newStore(t, root), newStore(t, root)
+	inResult := newStore(t, filepath.Join(root, "20260102T150405Z-run"))
 	for _, d := range []*storeDir{dead, inResult} {
 		if err := d.lock.Release(); err != nil { // as happens when a process exits
 			t.Fatal(err)
@@ -65,7 +66,8 @@ func newStore(t *testing.T, root string) *storeDir {
 
 func write(t *testing.T, path string) {
 	t.Helper()
-	if err := errors.Join(os.MkdirAll(filepath.Dir(path), 0o777), os.WriteFile(path, []byte("data"), 0o666)); err != nil {
+	err := errors.Join(os.MkdirAll(filepath.Dir(path), 0o777), os.WriteFile(path, []byte("data"), 0o666))
+	if err != nil {
 		t.Fatal(err)
 	}
 }

@@ -13,8 +13,8 @@ import (
 	"commitlab/bench/result"
 )
 
-// leastTrace is the default for the least duration of a traced run's steps together. A study's steps
-// can be shorter, because it repeats them in every block.
+// leastTrace is the default for the least duration of a traced run's steps together. A study's
+// steps can be shorter, because it repeats them in every block.
 const leastTrace = 10 * time.Second
 
 // Traces are the traced runs of a study. They are not a result.Result, so they get no verdict.
@@ -37,15 +37,14 @@ type TracedRun struct {
 }
 
 // Trace runs each configuration once on each disk, and explains its stalls. It does not search for
-// the highest rate. Each step lasts for the duration step. If that is 0, short steps are stretched to
-// ten seconds in all.
+// the highest rate. Each step lasts for the duration step. If that is 0, short steps are stretched
+// to ten seconds in all.
 //
-// Trace saves nothing. It ignores o.Resume and o.Saved, and o must have neither a shard nor profiles.
-// Its errors are those of [Run], or wrap explain.ErrUnavailable. If an error such as that of ctx
-// stops it, it also returns the runs so far.
+// Trace saves nothing. It ignores o.Resume and o.Saved, and o must have neither a shard nor
+// profiles. Its errors are those of [Run], or wrap explain.ErrUnavailable. If an error such as that
+// of ctx stops it, it also returns the runs so far.
 func Trace(ctx context.Context, s Spec, step time.Duration, o Options) (Traces, error) {
-	hasTarget := slices.ContainsFunc(s.Configs, func(c Config) bool { return c.Target != "" })
-	if err := checkTraceable(hasTarget); err != nil {
+	if err := checkTraceable(s.hasTarget()); err != nil {
 		return Traces{}, err
 	}
 	o.Dir = cmp.Or(o.Dir, o.Out)
@@ -178,7 +177,7 @@ func (r *runner) trace(ctx context.Context, s store, d setup) (TracedRun, error)
 		missing.Configs = []string{s.name}
 		r.note("%s", missing.Line())
 	}
-	r.report(s.name+d.Suffix(), "analyzing the trace")
+	r.setActivity(s.name+d.Suffix(), "analyzing the trace")
 	traced.Explanation, traced.Err = session.Explain(run)
 	return traced, err
 }

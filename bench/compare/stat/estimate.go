@@ -20,7 +20,8 @@ func estimate(candidates, distribution []float64, confidence float64) Estimate {
 	e := Estimate{Median(candidates), math.Inf(-1), math.Inf(1)}
 	tail := 0.0
 	for k, p := range distribution {
-		if tail += p; 1-2*tail < confidence {
+		tail += p
+		if 1-2*tail < confidence {
 			break
 		}
 		e.Low, e.High = candidates[k], candidates[len(candidates)-1-k]

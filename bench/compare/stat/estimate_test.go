@@ -71,7 +71,8 @@ func TestInterval_HasStatedCoverage(t *testing.T) {
 		}
 	}
 	if share := float64(held) / draws; math.Abs(share-confidence) > 0.015 {
-		t.Errorf("the interval contained the center in %.3f of the draws, but its stated level is %.3f", share, confidence)
+		t.Errorf("the interval contained the center in %.3f of the draws, but its stated level is %.3f",
+			share, confidence)
 	}
 }
 

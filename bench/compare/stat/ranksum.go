@@ -16,8 +16,8 @@ func RankSum(a, b []float64, confidence float64) Estimate {
 // rankSumDistribution returns the probability of each value of the Mann–Whitney U statistic, for
 // samples of sizes na and nb from the same distribution.
 func rankSumDistribution(na, nb int) []float64 {
-	// After round i, p[j] is the distribution for the sizes i and j. The largest value belongs either
-	// to the first sample, where it adds j to U, or to the second.
+	// After round i, p[j] is the distribution for the sizes i and j. The largest value belongs
+	// either to the first sample, where it adds j to U, or to the second.
 	p := make([][]float64, nb+1)
 	for j := range p {
 		p[j] = []float64{1}

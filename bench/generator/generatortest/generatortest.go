@@ -63,7 +63,7 @@ func MustRun(t testing.TB, plan generator.Plan) *result.Run {
 		metrics = append(metrics, result.Destroy)
 	}
 	for _, m := range metrics {
-		if run.Merged(-1, m).Count() == 0 && !slices.Contains(run.Store.Unmeasured, m) && !run.Store.Lacks(m) {
+		if run.Merged(-1, m).Count() == 0 && !slices.Contains(run.Store.Unmeasured, m) && run.Store.Supports(m) {
 			t.Fatalf("the run has no %s latency", m)
 		}
 	}

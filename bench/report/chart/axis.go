@@ -25,15 +25,28 @@ type label struct {
 // layout returns the function that maps the values in e to pixels, and the labels of the axis.
 func (a Axis) layout(e extent) (at func(float64) float64, labels []label) {
 	if a == Percentile {
-		s := logScale{1, max(e.max, 10) * 1.5, left, right}
-		labels = []label{{2, "50"}}
-		for nines := 1; math.Pow10(nines) <= s.max; nines++ {
-			tail := math.Pow10(nines)
-			labels = append(labels, label{tail, strconv.FormatFloat(100-100/tail, 'f', max(nines-2, 0), 64)})
-		}
-		return s.at, labels
+		return percentileLayout(e)
 	}
-	s := logScale{e.min / 1.15, e.max * 1.15, left, right}
+	return loadLayout(e)
+}
+
+// percentileLayout labels the percentiles 50, 90, 99, 99.9 and so on.
+func percentileLayout(e extent) (at func(float64) float64, labels []label) {
+	const margin = 1.5
+	s := logScale{1, max(e.max, 10) * margin, left, right}
+	labels = []label{{2, "50"}}
+	for nines := 1; math.Pow10(nines) <= s.max; nines++ {
+		oneIn := math.Pow10(nines)
+		decimals := max(nines-2, 0)
+		labels = append(labels, label{oneIn, strconv.FormatFloat(100-100/oneIn, 'f', decimals, 64)})
+	}
+	return s.at, labels
+}
+
+// loadLayout labels round rates. A range of less than a factor of ten gets finer ones.
+func loadLayout(e extent) (at func(float64) float64, labels []label) {
+	const margin = 1.15
+	s := logScale{e.min / margin, e.max * margin, left, right}
 	multiples := []float64{1, 2, 5}
 	if s.max/s.min < 10 {
 		multiples = []float64{1, 1.2, 1.5, 2, 2.5, 3, 4, 5, 6, 8}

@@ -25,10 +25,14 @@ const (
 // newCanvas starts a chart. Screen readers present the label in place of the drawing.
 func newCanvas(class, label string, width, height float64) *canvas {
 	c := new(canvas)
-	fmt.Fprintf(&c.b, `<svg class="%s" role="img" aria-label="%s" width="%[3]s" height="%[4]s" viewBox="0 0 %[3]s %[4]s" xmlns="http://www.w3.org/2000/svg">`+"\n",
-		class, html.EscapeString(label), px(width), px(height))
+	const tag = `<svg class="%s" role="img" aria-label="%s" width="%[3]s" height="%[4]s" ` +
+		`viewBox="0 0 %[3]s %[4]s" xmlns="http://www.w3.org/2000/svg">`
+	c.add(tag, class, html.EscapeString(label), px(width), px(height))
 	return c
 }
+
+// add writes one line of markup.
+func (c *canvas) add(format string, args ...any) { fmt.Fprintf(&c.b, format+"\n", args...) }
 
 // close finishes the chart and returns its SVG markup.
 func (c *canvas) close() string {
@@ -37,27 +41,33 @@ func (c *canvas) close() string {
 }
 
 func (c *canvas) line(class string, x1, y1, x2, y2 float64) {
-	fmt.Fprintf(&c.b, `<line class="%s" x1="%s" y1="%s" x2="%s" y2="%s"/>`+"\n", class, px(x1), px(y1), px(x2), px(y2))
+	c.add(`<line class="%s" x1="%s" y1="%s" x2="%s" y2="%s"/>`, class, px(x1), px(y1), px(x2), px(y2))
 }
 
 func (c *canvas) text(class string, x, y float64, a anchor, s string) {
-	fmt.Fprintf(&c.b, `<text class="%s" x="%s" y="%s" text-anchor="%s">%s</text>`+"\n", class, px(x), px(y), a, html.EscapeString(s))
+	c.add(`<text class="%s" x="%s" y="%s" text-anchor="%s">%s</text>`, class, px(x), px(y), a, html.EscapeString(s))
 }
 
 func (c *canvas) rect(class string, x, y, width, height float64) {
-	fmt.Fprintf(&c.b, `<rect class="%s" x="%s" y="%s" width="%s" height="%s"/>`+"\n", class, px(x), px(y), px(width), px(height))
+	c.add(`<rect class="%s" x="%s" y="%s" width="%s" height="%s"/>`, class, px(x), px(y), px(width), px(height))
 }
 
 // dot draws a round marker with a tooltip.
 func (c *canvas) dot(class string, x, y, radius float64, tip string) {
-	fmt.Fprintf(&c.b, `<circle class="%s" cx="%s" cy="%s" r="%s"><title>%s</title></circle>`+"\n", class, px(x), px(y), px(radius), html.EscapeString(tip))
+	c.add(`<circle class="%s" cx="%s" cy="%s" r="%s"><title>%s</title></circle>`,
+		class, px(x), px(y), px(radius), html.EscapeString(tip))
 }
 
 // triangle draws a marker that points at (x, y), with a tooltip. Its base is centered on
 // (x+dx, y+dy).
 func (c *canvas) triangle(class string, x, y, dx, dy float64, tip string) {
-	corners := []point{{x, y}, {x + dx + 0.6*dy, y + dy + 0.6*dx}, {x + dx - 0.6*dy, y + dy - 0.6*dx}}
-	fmt.Fprintf(&c.b, `<path class="%s" d="%sz"><title>%s</title></path>`+"\n", class, path(corners), html.EscapeString(tip))
+	const halfBase = 0.6 // as a share of the height
+	corners := []point{
+		{x, y},
+		{x + dx + halfBase*dy, y + dy + halfBase*dx},
+		{x + dx - halfBase*dy, y + dy - halfBase*dx},
+	}
+	c.add(`<path class="%s" d="%sz"><title>%s</title></path>`, class, path(corners), html.EscapeString(tip))
 }
 
 // point is a position in pixels.
@@ -68,7 +78,7 @@ func (c *canvas) polyline(class string, ps []point) {
 	if len(ps) < 2 {
 		return
 	}
-	fmt.Fprintf(&c.b, `<path class="%s" d="%s"/>`+"\n", class, path(ps))
+	c.add(`<path class="%s" d="%s"/>`, class, path(ps))
 }
 
 // area fills the region between an upper and a lower path that have the same x coordinates.
@@ -80,7 +90,7 @@ func (c *canvas) area(class string, upper, lower []point) {
 	for i := len(lower) - 1; i >= 0; i-- {
 		outline = append(outline, lower[i])
 	}
-	fmt.Fprintf(&c.b, `<path class="%s" d="%sz"/>`+"\n", class, path(outline))
+	c.add(`<path class="%s" d="%sz"/>`, class, path(outline))
 }
 
 // path returns the SVG path through at least two points.

@@ -17,8 +17,10 @@ func TestDuration_UsesThreeDigitsAndAUnit(t *testing.T) {
 		ns   float64
 		want string
 	}{
-		{0, "0 ns"}, {1, "1 ns"}, {812, "812 ns"}, {999, "999 ns"}, {999.6, "1.00 µs"}, {1000, "1.00 µs"}, {3071, "3.07 µs"},
-		{12_449, "12.4 µs"}, {999_499, "999 µs"}, {999_500, "1.00 ms"}, {650_900, "651 µs"}, {1e9, "1.00 s"}, {1e11, "100 s"}, {4.98e12, "4980 s"},
+		{0, "0 ns"}, {1, "1 ns"}, {812, "812 ns"}, {999, "999 ns"},
+		{999.6, "1.00 µs"}, {1000, "1.00 µs"}, {3071, "3.07 µs"}, {12_449, "12.4 µs"},
+		{650_900, "651 µs"}, {999_499, "999 µs"}, {999_500, "1.00 ms"},
+		{1e9, "1.00 s"}, {1e11, "100 s"}, {4.98e12, "4980 s"},
 		{math.NaN(), NoData}, {-1, NoData},
 	} {
 		if got := Duration(c.ns); got != c.want {
@@ -74,7 +76,11 @@ func TestAxis_CoversAllValuesAndOneDecade(t *testing.T) {
 // the values include zero, a single point and nothing at all.
 func charts() map[string]string {
 	series := []Series{
-		{Class: "c0", Points: []Point{{X: 2, Y: 0}, {X: 10, Y: 1e3, Low: 900, High: 2e3, Tip: "<"}, {X: 1e3, Y: 5e9, Uncertain: true}}},
+		{Class: "c0", Points: []Point{
+			{X: 2, Y: 0},
+			{X: 10, Y: 1e3, Low: 900, High: 2e3, Tip: "<"},
+			{X: 1e3, Y: 5e9, Uncertain: true},
+		}},
 		{Class: "c1", Points: []Point{{X: 10, Y: 1e6}}, Mark: Mark{X: 5e3, AtLeast: true}},
 	}
 	load := Plot{Title: "<a> & b", Axis: Load, Series: series, Objective: 5e7}

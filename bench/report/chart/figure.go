@@ -1,7 +1,6 @@
 package chart
 
 import (
-	"fmt"
 	"slices"
 )
 
@@ -18,32 +17,49 @@ type Key struct{ Name, Class string }
 // Standalone returns a complete SVG file with a title, a caption, and figures one below the other.
 // Their panels are in rows of two.
 func Standalone(title, caption string, figures ...Figure) string {
-	const margin, lineHeight, perRow = 20.0, 22.0, 2
-	body, top, panels := new(canvas), 44.0, 1
+	body := new(canvas)
+	y := 44.0 // below the title
+	widestRow := 1
 	for _, f := range figures {
-		if f.Title != "" {
-			body.text("heading", margin, top+12, start, f.Title)
-			top += lineHeight + 6
-		}
-		for _, key := range f.Legend {
-			body.line("curve "+key.Class, margin, top+4, margin+24, top+4)
-			body.text("strong", margin+32, top+8, start, key.Name)
-			top += lineHeight
-		}
-		top += 6
-		for row := range slices.Chunk(f.Panels, perRow) {
-			for i, p := range row {
-				fmt.Fprintf(&body.b, `<g transform="translate(%s %s)">%s</g>`+"\n", px(margin+float64(i)*(width+margin)), px(top), p.SVG())
-			}
-			top, panels = top+height+margin, max(panels, len(row))
-		}
+		y = f.draw(body, y)
+		widestRow = max(widestRow, min(len(f.Panels), panelsPerRow))
 	}
-	w, h := margin+float64(panels)*(width+margin), top+margin
+	w, h := panelX(widestRow), y+margin
 	c := newCanvas("chart", title, w, h)
-	fmt.Fprintf(&c.b, "<style>%s</style>\n", CSS)
+	c.add("<style>%s</style>", CSS)
 	c.rect("background", 0, 0, w, h)
 	c.text("heading", margin, 28, start, title)
 	c.b.WriteString(body.b.String())
 	c.text("", margin, h-14, start, caption)
 	return c.close()
+}
+
+const (
+	margin       = 20.0 // pixels around each panel
+	panelsPerRow = 2
+)
+
+// panelX returns the pixel position of the left edge of the i-th panel in a row.
+func panelX(i int) float64 { return margin + float64(i)*(width+margin) }
+
+// draw draws the figure downwards from the pixel position y, and returns the position below it.
+func (f Figure) draw(c *canvas, y float64) float64 {
+	const lineHeight, spacing = 22.0, 6.0
+	if f.Title != "" {
+		c.text("heading", margin, y+12, start, f.Title)
+		y += lineHeight + spacing
+	}
+	for _, key := range f.Legend {
+		c.line("curve "+key.Class, margin, y+4, margin+24, y+4)
+		c.text("strong", margin+32, y+8, start, key.Name)
+		y += lineHeight
+	}
+	y += spacing
+	for row := range slices.Chunk(f.Panels, panelsPerRow) {
+		for i, p := range row {
+			c.add(`<g transform="translate(%s %s)">%s</g>`, px(panelX(i)), px(y), p.SVG())
+		}
+		y += height + margin
+	}
+	return y
 }

@@ -11,8 +11,8 @@ import (
 // A Lane is one quantity of a [Timeline], with its own vertical axis.
 type Lane struct {
 	Name string
-	// Unit is that of a linear scale from zero. Without it, the values are latencies in nanoseconds,
-	// on a logarithmic scale.
+	// Unit is that of a linear scale from zero. Without it, the values are latencies in
+	// nanoseconds, on a logarithmic scale.
 	Unit string
 	// Layers holds up to three series, from the highest values to the lowest. Each is drawn darker
 	// than the one before.
@@ -36,16 +36,21 @@ type Pin struct {
 	Tip   string
 }
 
-const laneHeading = 28.0
+// These are the heights of the parts of a lane, in pixels.
+const (
+	laneHeading   = 28.0
+	linearHeight  = 26
+	latencyHeight = 72
+)
 
 func (l Lane) height() float64 {
 	switch {
 	case l.scale.empty():
 		return laneHeading
 	case l.Unit != "":
-		return laneHeading + 26
+		return laneHeading + linearHeight
 	}
-	return laneHeading + 72
+	return laneHeading + latencyHeight
 }
 
 // draw draws the lane downwards from the pixel position from.
@@ -113,7 +118,9 @@ func (l Lane) layout(ceiling, base float64) (y func(float64) float64, labels []l
 	// The scale starts below the lowest value, which would otherwise have no height.
 	high := math.Ceil(math.Log10(l.scale.max))
 	low := min(math.Log10(l.scale.min/2), high-1)
-	for power := high; power >= max(low, 0); power -= math.Ceil((high - low) / 3.6) {
+	const mostGaps = 3.6 // between labels
+	decadesPerLabel := math.Ceil((high - low) / mostGaps)
+	for power := high; power >= max(low, 0); power -= decadesPerLabel {
 		ns := math.Pow(10, power)
 		labels = append(labels, label{ns, RoundDuration(ns)})
 	}

@@ -68,15 +68,25 @@ func (p Plot) SVG() string {
 		c.text("", width/2, height/2, middle, "not measured")
 		return c.close()
 	}
+	const headroom = 1.5 // above the objective, for its label
 	for _, peer := range p.peers {
 		peer.extend(&xs, &ys)
-		ys.add(peer.Objective * 1.5)
+		ys.add(peer.Objective * headroom)
 	}
-	ys.add(p.Objective * 1.5) // leaves room for the label
+	ys.add(p.Objective * headroom)
 	low, high := ys.rounded()
 	y := logScale{low, high, bottom, top}
 	x, labels := p.Axis.layout(xs)
 
+	p.drawAxes(c, x, labels, y)
+	p.drawSeries(c, x, y)
+	if p.DiskLimit > 0 {
+		drawDiskLimit(c, x(p.DiskLimit))
+	}
+	return c.close()
+}
+
+func (p Plot) drawAxes(c *canvas, x func(float64) float64, labels []label, y logScale) {
 	for _, ns := range y.ticks() {
 		c.line("grid", left, y.at(ns), right, y.at(ns))
 		c.text("", left-8, y.at(ns)+4, end, RoundDuration(ns))
@@ -88,7 +98,11 @@ func (p Plot) SVG() string {
 		row.place(c, x(l.value), bottom+22, l.text)
 	}
 	c.text("", (left+right)/2, height-6, middle, p.XLabel)
+}
 
+// drawSeries draws, from back to front, the bands, the objective, the curves and the objective's
+// label.
+func (p Plot) drawSeries(c *canvas, x func(float64) float64, y logScale) {
 	for _, s := range p.Series {
 		s.drawBand(c, x, y.at)
 	}
@@ -102,15 +116,17 @@ func (p Plot) SVG() string {
 	if p.Objective > 0 {
 		c.text("strong", left+4, y.at(p.Objective)-6, start, "objective "+RoundDuration(p.Objective))
 	}
-	if p.DiskLimit > 0 {
-		c.line("objective", x(p.DiskLimit), top-14, x(p.DiskLimit), bottom)
-		if label := "disk's limit"; x(p.DiskLimit) > (left+right)/2 {
-			c.text("strong", x(p.DiskLimit)-6, bottom-8, end, label)
-		} else {
-			c.text("strong", x(p.DiskLimit)+6, bottom-8, start, label)
-		}
+}
+
+// drawDiskLimit draws a vertical line, with its label on the side that has more room.
+func drawDiskLimit(c *canvas, x float64) {
+	const text = "disk's limit"
+	c.line("objective", x, top-14, x, bottom)
+	if x > (left+right)/2 {
+		c.text("strong", x-6, bottom-8, end, text)
+	} else {
+		c.text("strong", x+6, bottom-8, start, text)
 	}
-	return c.close()
 }
 
 // extend adds the positions to xs and the latencies to ys.
@@ -148,7 +164,8 @@ func (s Series) drawCurve(c *canvas, x, y func(float64) float64) {
 	var line []point
 	for i, p := range s.Points {
 		line = append(line, point{x(p.X), y(p.Y)})
-		if i+1 == len(s.Points) || s.Points[i+1].Uncertain != p.Uncertain {
+		styleEnds := i+1 == len(s.Points) || s.Points[i+1].Uncertain != p.Uncertain
+		if styleEnds {
 			c.polyline(class("curve", p), line)
 			line = line[len(line)-1:]
 		}
@@ -179,7 +196,8 @@ type labelRow struct{ used float64 }
 
 func (r *labelRow) place(c *canvas, x, y float64, text string) {
 	half := float64(utf8.RuneCountInString(text)) * letterWidth / 2
-	if x = min(x, width-half); x-half >= r.used {
+	x = min(x, width-half)
+	if x-half >= r.used {
 		c.text("", x, y, middle, text)
 		r.used = x + half + letterWidth/2
 	}

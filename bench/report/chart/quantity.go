@@ -92,7 +92,8 @@ func Short(v float64) string {
 	suffix := ""
 	for _, s := range []string{"k", "M"} {
 		if v >= 999.5 {
-			v, suffix = v/1000, s
+			v /= 1000
+			suffix = s
 		}
 	}
 	return trimZeros(Significant(v, 3)) + suffix

@@ -2,6 +2,8 @@ package chart
 
 import "math"
 
+// The comparisons in this file are slightly generous, such as 9.99 for 10, to allow for rounding.
+
 // logScale maps values to pixel positions logarithmically. The positions may decrease as the values
 // increase, as on a vertical axis.
 type logScale struct {
@@ -58,6 +60,7 @@ func (e extent) rounded() (low, high float64) {
 	return low, high
 }
 
+// roundDown returns the nearest value at or below v that is 1, 2 or 5 times a power of ten.
 func roundDown(v float64) float64 {
 	power := math.Pow(10, math.Floor(math.Log10(v)))
 	for _, m := range []float64{5, 2} {
@@ -68,6 +71,7 @@ func roundDown(v float64) float64 {
 	return power
 }
 
+// roundUp returns the nearest value at or above v that is 1, 2 or 5 times a power of ten.
 func roundUp(v float64) float64 {
 	power := math.Pow(10, math.Floor(math.Log10(v)))
 	for _, m := range []float64{1, 2, 5} {

@@ -40,17 +40,24 @@ func AlignTimelines(timelines ...*Timeline) {
 				scales[lane.Unit] = new(newExtent())
 			}
 			lane.scale = scales[lane.Unit]
-			for _, layer := range lane.Layers {
-				for _, span := range layer {
-					lane.scale.add(span.Value)
-					length = max(length, span.To)
-				}
-			}
+			length = max(length, lane.extendScale())
 		}
 	}
 	for _, t := range timelines {
 		t.Length = length
 	}
+}
+
+// extendScale makes the scale of l cover its values, and returns the time at which the last one
+// ends.
+func (l *Lane) extendScale() (last time.Duration) {
+	for _, layer := range l.Layers {
+		for _, span := range layer {
+			l.scale.add(span.Value)
+			last = max(last, span.To)
+		}
+	}
+	return last
 }
 
 // SVG returns the timeline as an <svg> element. Its size does not depend on the length of the run.
@@ -59,7 +66,8 @@ func (t *Timeline) SVG() string {
 	if len(t.Steps) > 0 {
 		lanesY = deletionsY + 4
 	}
-	axis, axisY := timeAxis{t.Length}, lanesY
+	axis := timeAxis{t.Length}
+	axisY := lanesY
 	for _, lane := range t.Lanes {
 		axisY += lane.height()
 	}
@@ -163,7 +171,8 @@ func (a timeAxis) ticks() (labels []label) {
 		u = unit{float64(time.Minute), "min"}
 	}
 	length := float64(a.length) / u.nanos
-	gap := roundUp(length / 6.5)
+	const mostGaps = 6.5 // between labels
+	gap := roundUp(length / mostGaps)
 	for i := 0.0; i*gap <= length; i++ {
 		labels = append(labels, label{i * gap * u.nanos, Short(i*gap) + " " + u.name})
 	}

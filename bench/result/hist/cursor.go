@@ -19,22 +19,31 @@ type cursor struct {
 }
 
 // cursor returns an iterator that is positioned before the histogram's first bucket.
-func (d *Dist) cursor() cursor { return cursor{filledCell{cell: -1}, d.cell[:d.top], d.packed} }
+func (d *Dist) cursor() cursor {
+	return cursor{filledCell: filledCell{cell: beforeFirst}, all: d.cell[:d.top], packed: d.packed}
+}
+
+// beforeFirst is the position from which the distance to the first non-empty bucket counts.
+const beforeFirst = -1
 
 // next advances to the next non-empty bucket and reports whether there is one.
 func (c *cursor) next() bool {
 	for i, n := range c.all {
 		if n > 0 {
-			c.cell, c.n, c.all = c.cell+i+1, n, c.all[i+1:]
+			c.cell += i + 1
+			c.n = n
+			c.all = c.all[i+1:]
 			return true
 		}
 	}
 	if len(c.packed) == 0 {
 		return false
 	}
-	distance, i := binary.Uvarint(c.packed)
-	n, j := binary.Uvarint(c.packed[i:])
-	c.cell, c.n, c.packed = c.cell+int(distance), int64(n), c.packed[i+j:]
+	distance, distanceBytes := binary.Uvarint(c.packed)
+	count, countBytes := binary.Uvarint(c.packed[distanceBytes:])
+	c.cell += int(distance)
+	c.n = int64(count)
+	c.packed = c.packed[distanceBytes+countBytes:]
 	return true
 }
 
@@ -43,16 +52,22 @@ func (c *cursor) next() bool {
 func (d *Dist) pack() []byte {
 	var scratch [2 * binary.MaxVarintLen64]byte
 	size := 0
-	for c, before := d.cursor(), -1; c.next(); before = c.cell {
-		size += len(c.appendTo(scratch[:0], before))
+	previous := beforeFirst
+	for c := d.cursor(); c.next(); {
+		size += len(c.appendTo(scratch[:0], previous))
+		previous = c.cell
 	}
 	packed := make([]byte, 0, size)
-	for c, before := d.cursor(), -1; c.next(); before = c.cell {
-		packed = c.appendTo(packed, before)
+	previous = beforeFirst
+	for c := d.cursor(); c.next(); {
+		packed = c.appendTo(packed, previous)
+		previous = c.cell
 	}
 	return packed
 }
 
-func (e filledCell) appendTo(packed []byte, before int) []byte {
-	return binary.AppendUvarint(binary.AppendUvarint(packed, uint64(e.cell-before)), uint64(e.n))
+// appendTo appends the packed form of f, given the index of the previous non-empty bucket.
+func (f filledCell) appendTo(packed []byte, previous int) []byte {
+	packed = binary.AppendUvarint(packed, uint64(f.cell-previous))
+	return binary.AppendUvarint(packed, uint64(f.n))
 }

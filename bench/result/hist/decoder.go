@@ -42,6 +42,8 @@ const (
 	// the whole range of an int64.
 	maxDigits = 5
 	maxCells  = 64 << 17
+	// maxVarintBytes is the size of HdrHistogram's longest count.
+	maxVarintBytes = 9
 	// MaxCount limits the number of values in a decoded histogram, so that sums cannot overflow.
 	MaxCount = 1 << 50
 )
@@ -64,75 +66,140 @@ func (d *Decoder) Decode(encoded []byte, unit time.Duration) (*Dist, Resolution,
 	if double {
 		unitNs *= l.scale
 	}
-	// The first 2*half buckets have the smallest width. It then doubles every half buckets.
-	half := int64(1) << (bits.Len(uint(2*math.Pow10(int(l.digits)))-1) - 1)
-	smallest := math.Ldexp(unitNs, bits.Len64(max(l.lowest, 1))-1)
+	return l.decodeCounts(counts, unitNs)
+}
 
-	dist := new(Dist)
-	packed, last := -1, filledCell{} // last is not packed yet, since further buckets may fall into it
+// decodeCounts converts the buckets of an encoded histogram to the cells of a Dist.
+func (l layout) decodeCounts(counts []byte, unitNs float64) (*Dist, Resolution, error) {
+	source := l.buckets(unitNs)
+	p := packer{dist: new(Dist), previous: beforeFirst}
 	for index := int64(0); len(counts) > 0; index++ {
 		n, size := l.count(counts)
 		counts = counts[size:]
-		if n < 0 && n > -maxCells && l.wordBytes == 0 { // a run of empty buckets
-			index, n = index-n-1, 0
+		isEmptyRun := l.wordBytes == 0 && n < 0 && n > -maxCells // of -n buckets
+		if isEmptyRun {
+			index += -n - 1
+			n = 0
 		}
-		if size == 0 || n < 0 || n > MaxCount-dist.count || index >= maxCells {
+		validCount := size > 0 && n >= 0 && n <= MaxCount-p.dist.count
+		if !validCount || index >= maxCells {
 			return nil, Resolution{}, errTruncated
 		}
 		if n == 0 {
 			continue
 		}
-		doublings := max(index/half-1, 0)
-		upper := math.Ldexp(smallest, int(doublings))*float64(index-doublings*half+1) - unitNs
-		if !(upper >= 0 && upper < math.MaxInt64) {
-			return nil, Resolution{}, fmt.Errorf("the histogram has a value of %g ns, want 0 to 292 years", upper)
+		ns := source.upperEnd(index)
+		inRange := ns >= 0 && ns < math.MaxInt64 // false for NaN
+		if !inRange {
+			return nil, Resolution{}, fmt.Errorf("the histogram has a value of %g ns, want 0 to 292 years", ns)
 		}
-		dist.count, dist.max = dist.count+n, int64(upper)
-		cell := cellOf(dist.max)
-		if last.n > 0 && cell != last.cell {
-			dist.packed, packed, last.n = last.appendTo(dist.packed, packed), last.cell, 0
-		}
-		last = filledCell{cell, last.n + n}
+		p.add(int64(ns), n)
 	}
-	if last.n == 0 {
-		return dist, Resolution{}, nil
+	p.flush()
+	if p.dist.count == 0 {
+		return p.dist, Resolution{}, nil
 	}
-	dist.packed = last.appendTo(dist.packed, packed)
+	return p.dist, source.resolution(), nil
+}
+
+// buckets describes the buckets of an encoded histogram. The first 2*perDoubling have the smallest
+// width, which then doubles every perDoubling buckets.
+type buckets struct {
+	perDoubling int64
+	smallestNs  float64
+	unitNs      float64
+}
+
+func (l layout) buckets(unitNs float64) buckets {
+	// HdrHistogram needs this many buckets of the smallest width, rounded up to a power of two.
+	needed := uint(2 * math.Pow10(int(l.digits)))
+	narrowest := int64(1) << bits.Len(needed-1)
+	lowestLog2 := bits.Len64(max(l.lowest, 1)) - 1
+	return buckets{perDoubling: narrowest / 2, smallestNs: math.Ldexp(unitNs, lowestLog2), unitNs: unitNs}
+}
+
+// upperEnd returns the largest value in a bucket, in nanoseconds.
+func (b buckets) upperEnd(index int64) float64 {
+	doublings := max(index/b.perDoubling-1, 0)
+	width := math.Ldexp(b.smallestNs, int(doublings))
+	widthsFromZero := index - doublings*b.perDoubling + 1
+	return width*float64(widthsFromZero) - b.unitNs
+}
+
+func (b buckets) resolution() Resolution {
 	const ownRounding = 1.0 / (1 << halfBits) // a Dist rounds each value once more
-	return dist, Resolution{1/float64(half) + ownRounding, smallest}, nil
+	return Resolution{Relative: 1/float64(b.perDoubling) + ownRounding, SmallestNs: b.smallestNs}
+}
+
+// A packer builds a compact Dist from ascending values.
+type packer struct {
+	dist     *Dist
+	previous int        // the last cell that was packed
+	pending  filledCell // not packed yet, because further values may fall into it
+}
+
+// add records n values of ns nanoseconds.
+func (p *packer) add(ns, n int64) {
+	cell := cellOf(ns)
+	if cell != p.pending.cell {
+		p.flush()
+	}
+	p.pending.cell = cell
+	p.pending.n += n
+	p.dist.count += n
+	p.dist.max = ns
+}
+
+// flush packs the pending cell, if it has values.
+func (p *packer) flush() {
+	if p.pending.n == 0 {
+		return
+	}
+	p.dist.packed = p.pending.appendTo(p.dist.packed, p.previous)
+	p.previous = p.pending.cell
+	p.pending.n = 0
 }
 
 // decompress returns the plain layer of a histogram, which is valid until the next call, and
 // whether it belongs to a DoubleHistogram.
 func (d *Decoder) decompress(encoded []byte) (plain []byte, double bool, err error) {
-	be := binary.BigEndian
-	if d.binary, err = base64.StdEncoding.AppendDecode(d.binary[:0], encoded); err != nil {
+	d.binary, err = base64.StdEncoding.AppendDecode(d.binary[:0], encoded)
+	if err != nil {
 		return nil, false, fmt.Errorf("%w: %w", errTruncated, err)
 	}
 	b := d.binary
-	if double = len(b) >= doubleHeader && be.Uint32(b) == doubleCookie; double {
+	double = len(b) >= doubleHeader && binary.BigEndian.Uint32(b) == doubleCookie
+	if double {
 		b = b[doubleHeader:]
 	}
-	if len(b) < 8 {
+	if len(b) < compressedHeader {
 		return nil, false, errTruncated
 	}
-	if c := be.Uint32(b) &^ wordBits; c != compressedV0 && c != compressedV1 && c != compressedV2 {
-		return nil, false, fmt.Errorf("got the magic number %#x, want that of a compressed HdrHistogram, such as %#x", c, compressedV2)
+	cookie := binary.BigEndian.Uint32(b) &^ wordBits
+	if cookie != compressedV0 && cookie != compressedV1 && cookie != compressedV2 {
+		return nil, false, fmt.Errorf("got the magic number %#x, want that of a compressed HdrHistogram, such as %#x",
+			cookie, compressedV2)
 	}
-	d.source.Reset(b[8:])
+	if err := d.inflateToPlain(b[compressedHeader:]); err != nil {
+		return nil, false, fmt.Errorf("%w: %w", errTruncated, err)
+	}
+	return d.plain.Bytes(), double, nil
+}
+
+// inflateToPlain decompresses a zlib stream into d.plain.
+func (d *Decoder) inflateToPlain(compressed []byte) (err error) {
+	d.source.Reset(compressed)
 	if d.inflate == nil {
 		d.inflate, err = zlib.NewReader(&d.source)
 	} else {
 		err = d.inflate.(zlib.Resetter).Reset(&d.source, nil)
 	}
-	if err == nil {
-		d.plain.Reset()
-		_, err = d.plain.ReadFrom(io.LimitReader(d.inflate, plainHeader+9*maxCells))
-	}
 	if err != nil {
-		return nil, false, fmt.Errorf("%w: %w", errTruncated, err)
+		return err
 	}
-	return d.plain.Bytes(), double, nil
+	d.plain.Reset()
+	_, err = d.plain.ReadFrom(io.LimitReader(d.inflate, plainHeader+maxVarintBytes*maxCells))
+	return err
 }
 
 // layout describes the counts of an encoded histogram.
@@ -149,25 +216,34 @@ func readHeader(b []byte) (l layout, counts []byte, err error) {
 	if len(b) < plainHeaderV0 {
 		return l, nil, errTruncated
 	}
-	cookie, wordBytes := be.Uint32(b)&^wordBits, int(be.Uint32(b)&wordBits>>4)
-	switch {
-	case cookie == plainV0:
-		l, counts = layout{be.Uint32(b[4:]), be.Uint64(b[8:]), 1, wordBytes}, b[plainHeaderV0:]
-	case cookie != plainV1 && cookie != plainV2:
-		return l, nil, fmt.Errorf("the decompressed histogram has the magic number %#x, want one such as %#x", cookie, plainV2)
-	case len(b)-plainHeader < int(be.Uint32(b[4:])):
-		return l, nil, errTruncated
+	cookie := be.Uint32(b) &^ wordBits
+	l.wordBytes = int(be.Uint32(b)&wordBits) >> 4
+	switch cookie {
+	case plainV0:
+		l.digits = be.Uint32(b[digitsAtV0:])
+		l.lowest = be.Uint64(b[lowestAtV0:])
+		l.scale = 1
+		counts = b[plainHeaderV0:]
+	case plainV1, plainV2:
+		length := int(be.Uint32(b[lengthAt:]))
+		if len(b)-plainHeader < length {
+			return l, nil, errTruncated
+		}
+		l.digits = be.Uint32(b[digitsAt:])
+		l.lowest = be.Uint64(b[lowestAt:])
+		l.scale = math.Float64frombits(be.Uint64(b[scaleAt:]))
+		counts = b[plainHeader:][:length]
 	default:
-		l = layout{be.Uint32(b[12:]), be.Uint64(b[16:]), math.Float64frombits(be.Uint64(b[32:])), wordBytes}
-		counts = b[plainHeader:][:be.Uint32(b[4:])]
+		return l, nil, fmt.Errorf("the decompressed histogram has the magic number %#x, want one such as %#x",
+			cookie, plainV2)
 	}
 	switch {
 	case l.digits > maxDigits:
 		return l, nil, fmt.Errorf("the histogram has %d significant digits, want at most %d", l.digits, maxDigits)
 	case cookie == plainV2:
 		l.wordBytes = 0
-	case wordBytes != 2 && wordBytes != 4 && wordBytes != 8:
-		return l, nil, fmt.Errorf("the histogram has counts of %d bytes, want 2, 4 or 8", wordBytes)
+	case l.wordBytes != 2 && l.wordBytes != 4 && l.wordBytes != 8:
+		return l, nil, fmt.Errorf("the histogram has counts of %d bytes, want 2, 4 or 8", l.wordBytes)
 	}
 	return l, counts, nil
 }

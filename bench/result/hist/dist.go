@@ -25,8 +25,8 @@ func (d *Dist) Count() int64 {
 // Max returns the highest value in nanoseconds. d must not be empty.
 func (d *Dist) Max() int64 { return d.max }
 
-// SumAbove returns the sum of the values above a limit, in nanoseconds. Each is rounded up to the end
-// of its bucket.
+// SumAbove returns the sum of the values above a limit, in nanoseconds. Each is rounded up to the
+// end of its bucket.
 func (d *Dist) SumAbove(limit int64) (sum int64) {
 	if d.Count() == 0 {
 		return 0
@@ -65,9 +65,11 @@ func (d *Dist) grow() {
 		return
 	}
 	c := d.cursor()
-	d.cell, d.packed = make([]int64, cellCount), nil
+	d.cell = make([]int64, cellCount)
+	d.packed = nil
 	for c.next() {
-		d.cell[c.cell], d.top = c.n, c.cell+1
+		d.cell[c.cell] = c.n
+		d.top = c.cell + 1
 	}
 }
 
@@ -122,7 +124,8 @@ func (d *Dist) Percentile(percent float64) (ns int64, ok bool) {
 // percentiles must be requested in ascending order. d must not be empty, and must not change while
 // the function is in use.
 func (d *Dist) Ascend() func(percent float64) (ns int64) {
-	c, seen := d.cursor(), int64(0) // number of values up to and including the current cell
+	c := d.cursor()
+	var seen int64 // number of values up to and including the current cell
 	return func(percent float64) int64 {
 		exact := min(max(percent, 0), 100) / 100 * float64(d.count)
 		// Rounding may push the product just above a whole number, which must not increase the

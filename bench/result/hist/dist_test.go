@@ -49,7 +49,8 @@ func TestPercentile_IsNeverBelowTheTrueValue(t *testing.T) {
 				highest = float64(values[len(values)-1])
 			}
 			if !ok || got < truth || float64(got) > highest || got > values[len(values)-1] {
-				t.Fatalf("p%v of %d values is %d, want %d or 0.1 %% more, at most the maximum %d", percent, len(values), got, truth, values[len(values)-1])
+				t.Fatalf("p%v of %d values is %d, want %d or 0.1 %% more, at most the maximum %d",
+					percent, len(values), got, truth, values[len(values)-1])
 			}
 		}
 	}

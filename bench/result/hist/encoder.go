@@ -25,6 +25,18 @@ const (
 	plainHeaderV0 = 32
 	plainHeader   = 40
 
+	// These are the offsets of the fields in those headers.
+	digitsAtV0 = 4
+	lowestAtV0 = 8
+	lengthAt   = 4
+	digitsAt   = 12
+	lowestAt   = 16
+	highestAt  = 24
+	scaleAt    = 32
+
+	// The compressed layer starts with cookie(4) length(4).
+	compressedHeader = 8
+
 	// A DoubleHistogram is a header and a compressed histogram of integers, whose scale applies.
 	doubleCookie = 0x0c72124f
 	doubleHeader = 16
@@ -46,6 +58,13 @@ type Encoder struct {
 // bucket must hold fewer than 2^55 values, because HdrHistogram's varints match Go's only below
 // that limit.
 func (e *Encoder) Encode(d *Dist) []byte {
+	compressed := e.compress(e.encodePlain(d))
+	e.text = base64.StdEncoding.AppendEncode(e.text[:0], compressed)
+	return e.text
+}
+
+// encodePlain returns the plain layer: the header and the counts.
+func (e *Encoder) encodePlain(d *Dist) []byte {
 	be := binary.BigEndian
 	b := append(e.plain[:0], make([]byte, plainHeader)...)
 	next := 0
@@ -53,30 +72,34 @@ func (e *Encoder) Encode(d *Dist) []byte {
 		if c.cell > next {
 			b = binary.AppendVarint(b, int64(next-c.cell)) // a negative count is a run of empty cells
 		}
-		b, next = binary.AppendVarint(b, c.n), c.cell+1
+		b = binary.AppendVarint(b, c.n)
+		next = c.cell + 1
 	}
 	if next == 0 {
 		b = append(b, 0) // an empty histogram still encodes its first cell
 	}
 	be.PutUint32(b, plainV2|varintWords)
-	be.PutUint32(b[4:], uint32(len(b)-plainHeader))
-	be.PutUint32(b[12:], significantDigits)
-	be.PutUint64(b[16:], lowestNs)
-	be.PutUint64(b[24:], HighestNs)
-	be.PutUint64(b[32:], math.Float64bits(1)) // the scale factor for values
+	be.PutUint32(b[lengthAt:], uint32(len(b)-plainHeader))
+	be.PutUint32(b[digitsAt:], significantDigits)
+	be.PutUint64(b[lowestAt:], lowestNs)
+	be.PutUint64(b[highestAt:], HighestNs)
+	be.PutUint64(b[scaleAt:], math.Float64bits(1))
 	e.plain = b
+	return b
+}
 
+// compress wraps the plain layer in the compressed one.
+func (e *Encoder) compress(plain []byte) []byte {
 	if e.deflate == nil {
 		e.deflate, _ = zlib.NewWriterLevel(nil, zlib.BestSpeed) // fails only for an invalid level
 	}
 	e.binary.Reset()
-	e.binary.Write(make([]byte, 8)) // placeholder for the cookie and the length
+	e.binary.Write(make([]byte, compressedHeader)) // filled in below
 	e.deflate.Reset(&e.binary)
-	_, _ = e.deflate.Write(e.plain) // writing to a bytes.Buffer cannot fail
+	_, _ = e.deflate.Write(plain) // writing to a bytes.Buffer cannot fail
 	_ = e.deflate.Close()
-	b = e.binary.Bytes()
-	be.PutUint32(b, compressedV2|varintWords)
-	be.PutUint32(b[4:], uint32(len(b)-8))
-	e.text = base64.StdEncoding.AppendEncode(e.text[:0], b)
-	return e.text
+	b := e.binary.Bytes()
+	binary.BigEndian.PutUint32(b, compressedV2|varintWords)
+	binary.BigEndian.PutUint32(b[lengthAt:], uint32(len(b)-compressedHeader))
+	return b
 }

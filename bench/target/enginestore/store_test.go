@@ -112,7 +112,7 @@ func TestPut_DoesNotAllocate(t *testing.T) {
 func TestServe_GetsNoLookupsWithoutAnIndex(t *testing.T) {
 	plan := tinyPlan(t, "tuned", "async")
 	plan.Program.Settings["index"] = "off"
-	if run := generatortest.MustRun(t, plan); !run.Store.Lacks("lookup") {
+	if run := generatortest.MustRun(t, plan); run.Store.Supports("lookup") {
 		t.Errorf("got %v as unsupported, want lookups", run.Store.Unsupported)
 	}
 }

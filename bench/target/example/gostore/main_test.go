@@ -24,7 +24,7 @@ func TestStore_IsMeasuredOnlyInWhatItSupports(t *testing.T) {
 		t.Fatalf("%s: %s", run.Status, run.Error)
 	}
 	for _, m := range result.Metrics {
-		if count := run.Steps[0].Latency[m].Count; run.Store.Lacks(m) != (count == 0) {
+		if count := run.Steps[0].Latency[m].Count; run.Store.Supports(m) != (count > 0) {
 			t.Errorf("%s has %d values, and unsupported are %v", m, count, run.Store.Unsupported)
 		}
 	}
