@@ -3,8 +3,10 @@ package compare
 import (
 	"encoding/json"
 	"math"
+	"slices"
 
 	"commitlab/bench/compare/stat"
+	"commitlab/bench/result/hist"
 )
 
 // Confidence is the level of every interval.
@@ -47,42 +49,6 @@ func (r Ratio) MarshalJSON() ([]byte, error) {
 		known.High = &r.High
 	}
 	return json.Marshal(known)
-}
-
-// A Verdict says how a configuration compares with the baseline.
-type Verdict string
-
-const (
-	Better       Verdict = "better"
-	Worse        Verdict = "worse"
-	Same         Verdict = "the same"
-	Inconclusive Verdict = "inconclusive"
-	TooFewRuns   Verdict = "too few runs"   // fewer than stat.MinRuns, so there is no verdict
-	TooFewValues Verdict = "too few values" // fewer than Statistic.MinValues, so there is none either
-	NoVerdict    Verdict = "no verdict"     // a side ran without the technique that defines it
-)
-
-const (
-	leastDifference = 0.05 // a smaller difference is neither better nor worse
-	sameWithin      = 0.10
-)
-
-// verdict is the lab's only rule for conclusions. above is the verdict for a ratio above 1, and
-// below that for a ratio below 1.
-func (r Ratio) verdict(above, below Verdict) Verdict {
-	atLeastValue := r.Bound == Exact || r.Bound == AtLeast
-	atMostValue := r.Bound == Exact || r.Bound == Below
-	switch {
-	case r.N < stat.MinRuns:
-		return TooFewRuns
-	case r.Low > 1 && r.Value > 1+leastDifference && atLeastValue:
-		return above
-	case r.High < 1 && r.Value < 1-leastDifference && atMostValue:
-		return below
-	case r.Low >= 1-sameWithin && r.High <= 1+sameWithin:
-		return Same
-	}
-	return Inconclusive
 }
 
 // A span is the range in which a measured value lies. Its ends may be 0 and +Inf.
@@ -130,5 +96,40 @@ func newRatio(lower, upper stat.Estimate, n int) *Ratio {
 	case hasUpper:
 		r.Value, r.Bound = math.Exp(upper.Center), Below
 	}
+	return r
+}
+
+// pairByBlock divides b by a. It returns nil if no block has both.
+func pairByBlock(a, b []sample) *Ratio {
+	var divisors, dividends []span
+	for _, s := range b {
+		i := slices.IndexFunc(a, func(other sample) bool { return other.block == s.block })
+		if i >= 0 {
+			divisors = append(divisors, span{a[i].ns, a[i].ns})
+			dividends = append(dividends, span{s.ns, s.ns})
+		}
+	}
+	return pairedRatio(divisors, dividends)
+}
+
+// unpairedRatio divides b by a, and widens the interval by the resolution of their histograms. The
+// ratio is Unknown if any value is 0 or beyond the range of the histograms.
+func unpairedRatio(a, b []sample, resolution hist.Resolution) *Ratio {
+	n := min(len(a), len(b))
+	var logs [2][]float64
+	rounding := 1.0
+	for side, samples := range [][]sample{a, b} {
+		for _, s := range samples {
+			if s.ns == 0 || s.ns > hist.HighestNs {
+				return &Ratio{Value: 1, Bound: Unknown, High: math.Inf(1), N: n}
+			}
+			logs[side] = append(logs[side], math.Log(s.ns))
+			rounding = max(rounding, 1+resolution.At(s.ns))
+		}
+	}
+	e := stat.RankSum(logs[0], logs[1], Confidence)
+	r := newRatio(e, e, n)
+	r.Low /= rounding
+	r.High *= rounding
 	return r
 }

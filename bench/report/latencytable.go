@@ -1,7 +1,6 @@
 package report
 
 import (
-	"cmp"
 	"fmt"
 	"math"
 	"slices"
@@ -211,44 +210,4 @@ func howCompared(c *compare.Comparison) string {
 		text += " The columns were measured separately, so a factor includes any drift of the machine."
 	}
 	return text
-}
-
-// latencyFigure returns a percentile plot for each distribution. colors has a class for each side.
-func latencyFigure(c *compare.Comparison, colors map[string]string) (f chart.Figure) {
-	for _, s := range c.Sides {
-		f.Legend = append(f.Legend, chart.Key{Name: s.Name, Class: colors[s.Name]})
-	}
-	for _, d := range c.Distributions {
-		title := cmp.Or(metricTitles[d.Metric], Shorten(c.Subject, 40))
-		p := chart.Plot{Title: title, Axis: chart.Percentile, XLabel: "percentile"}
-		for i, l := range d.Sides {
-			if l.Count > 0 {
-				points := percentilePoints(c.Sides[i].Name, l)
-				p.Series = append(p.Series, chart.Series{Class: f.Legend[i].Class, Points: points})
-			}
-		}
-		f.Panels = append(f.Panels, p)
-	}
-	chart.AlignPlots(f.Panels...)
-	return f
-}
-
-const latencyCaption = "All runs together. A curve is dotted where it has too few values, and ends at the maximum."
-
-// percentilePoints samples a distribution up to its maximum.
-func percentilePoints(name string, l compare.Latency) (points []chart.Point) {
-	const perDecade = 10
-	const p99Point = 2 * perDecade
-	at := l.Values.Ascend()
-	n := float64(l.Count)
-	for i := 1.0; math.Pow(10, i/perDecade) < n; i++ {
-		oneIn := math.Pow(10, i/perDecade) // see chart.Percentile
-		percent := 100 - 100/oneIn
-		p := chart.Point{X: oneIn, Y: float64(at(percent)), Uncertain: l.TooFew(percent)}
-		if i == p99Point {
-			p.Tip = name + ": p99 of all runs " + p99(l)
-		}
-		points = append(points, p)
-	}
-	return append(points, chart.Point{X: n, Y: float64(l.Max), Uncertain: true, Tip: name + ": max " + duration(l.Max)})
 }

@@ -1,0 +1,130 @@
+package compare
+
+import (
+	"slices"
+	"time"
+
+	"commitlab/bench/result"
+	"commitlab/bench/result/hist"
+)
+
+// A Comparison holds the latencies of one or more sides under one load. It is read-only.
+type Comparison struct {
+	// Subject is what the comparison is about, such as a technique, if its sides do not say that.
+	Subject string
+	// Technique, if not nil, is what the second of two sides has and the first has not.
+	Technique *result.Technique
+	// Load is zero for logs that are compared by their tags.
+	Load result.Load
+	// Workload, Disk and MemoryBytes describe the runs of a study. MemoryBytes is their lowest
+	// memory limit, or 0 if any had none. All three are zero if the sides come from several
+	// sources.
+	Workload    result.Workload
+	Disk        result.Disk
+	MemoryBytes int64
+	// Paired says that the ratios compare runs of the same block. Otherwise they include the drift
+	// of the machine between the sides.
+	Paired bool
+
+	Sides []Side // the first is the baseline
+	Rows  []LatencyRow
+	// Distributions is empty if the runs were read without their logs.
+	Distributions []Distribution
+}
+
+// A LatencyRow has one cell for each side.
+type LatencyRow struct {
+	Statistic
+	Cells []Cell
+}
+
+// A Cell is the value of a statistic on one side.
+type Cell struct {
+	// Count is the number of values in all runs together. If it is 0, only the two reasons may be
+	// set.
+	Count       int64
+	Unmeasured  bool          // the metric cannot be observed from outside this store
+	Unsupported bool          // the store does not have the operation
+	Value       time.Duration // median of the runs
+	// Lateness is the same percentile of the generator's own delay, if that is more than half of a
+	// response time, and otherwise 0.
+	Lateness time.Duration
+	// Ratio divides the value by that of the baseline, so below 1 is faster. Ratio and Verdict are
+	// nil and empty for the baseline, and if no runs can be compared.
+	Ratio   *Ratio
+	Verdict Verdict
+}
+
+// unavailable reports whether the store has declared that it cannot provide the value.
+func (c Cell) unavailable() bool { return c.Unmeasured || c.Unsupported }
+
+// A Distribution holds all values of a metric, merged over the runs of each side.
+type Distribution struct {
+	Metric result.Metric
+	Sides  []Latency
+}
+
+// evaluate is the lab's only comparison of latencies. It adds the sides under c.Load, a row for
+// each statistic, and the distributions of the plotted metrics.
+func (c *Comparison) evaluate(sides []Side, statistics []Statistic, plotted []result.Metric) {
+	for _, s := range sides {
+		c.Sides = append(c.Sides, s.under(c.Load))
+	}
+	for _, statistic := range statistics {
+		c.Rows = append(c.Rows, c.newRow(statistic))
+	}
+	for _, s := range c.Sides {
+		if slices.ContainsFunc(s.runs, logMissing) {
+			return // distributions from only some of the runs would be misleading
+		}
+	}
+	for _, m := range plotted {
+		c.Distributions = append(c.Distributions, c.newDistribution(m))
+	}
+}
+
+func (c *Comparison) newDistribution(m result.Metric) Distribution {
+	d := Distribution{Metric: m}
+	for _, s := range c.Sides {
+		var runs []*hist.Dist
+		for _, run := range s.runs {
+			runs = append(runs, run.Merged(stepAt(run, c.Load), m))
+		}
+		d.Sides = append(d.Sides, newLatency(runs))
+	}
+	return d
+}
+
+func logMissing(run *result.Run) bool { return run.LogMissing }
+
+// responseTimes lists the metrics that start at a due time, and so include the generator's
+// lateness.
+var responseTimes = []result.Metric{
+	result.Append, result.AppendDeleting, result.AppendOther, result.EndToEnd, result.Lookup, result.LookupDeleting,
+}
+
+func (c *Comparison) newRow(statistic Statistic) LatencyRow {
+	row := LatencyRow{Statistic: statistic}
+	for i, side := range c.Sides {
+		cell := side.newCell(c.Load, statistic)
+		if i > 0 {
+			cell.Ratio, cell.Verdict = c.compareLatency(side, statistic)
+		}
+		row.Cells = append(row.Cells, cell)
+	}
+	return row
+}
+
+// newCell returns the value of a statistic under a load, without a ratio or verdict.
+func (s Side) newCell(load result.Load, statistic Statistic) Cell {
+	samples, count := s.samples(load, statistic)
+	if count == 0 {
+		return Cell{Unmeasured: s.unmeasured(statistic.Metric), Unsupported: !s.Supports(statistic.Metric)}
+	}
+	cell := Cell{Count: count, Value: median(samples)}
+	lateness, _ := s.samples(load, Statistic{result.Lateness, statistic.Percentile})
+	if slices.Contains(responseTimes, statistic.Metric) && 2*median(lateness) > cell.Value {
+		cell.Lateness = median(lateness)
+	}
+	return cell
+}

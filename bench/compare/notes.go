@@ -1,0 +1,62 @@
+package compare
+
+import (
+	"fmt"
+	"slices"
+
+	"commitlab/bench/compare/stat"
+	"commitlab/bench/result"
+)
+
+// addNotes collects what a reader of the table must know.
+func (t *Table) addNotes(runs []*result.Run) {
+	t.Notes = slices.Clone(t.Study.Notes)
+	if t.Blocks < t.Study.Blocks {
+		t.note("Only %d of the study's %d blocks are complete.", t.Blocks, t.Study.Blocks)
+	}
+	if offered := t.Disk.Steps[0].Offered; offered < t.Study.TryRate {
+		t.note("The load was lowered to %.0f appends/s. In a trial at %.0f, a configuration "+
+			"fell behind or missed the objective (append p99 of %v, end-to-end p99 of %v).",
+			offered, t.Study.TryRate, t.Study.Objective.Put, t.Study.Objective.EndToEnd)
+	}
+	if note := busyNote(runs); note != "" {
+		t.note("%s", note)
+	}
+	if t.Searched() {
+		t.noteUnknownBacklogs()
+	}
+	if t.WithoutLogs {
+		t.note("Distributions are not shown, because latency.hlog is missing in some runs.")
+	}
+	t.noteLateEmulator()
+}
+
+func (t *Table) note(format string, args ...any) {
+	t.Notes = append(t.Notes, fmt.Sprintf(format, args...))
+}
+
+// busyNote says how many runs were disturbed by other work, or returns "" if that is negligible.
+func busyNote(runs []*result.Run) string {
+	busy := len(filter(runs, func(run *result.Run) bool { return run.Busy }))
+	oneOfMany := busy == 1 && len(runs) >= stat.MinRuns
+	if busy == 0 || oneOfMany {
+		return ""
+	}
+	return fmt.Sprintf("The machine was busy with other work in %d of %d runs; repeat them when it is idle.",
+		busy, len(runs))
+}
+
+// noteUnknownBacklogs lists the stores that may have held a rate only by falling behind.
+func (t *Table) noteUnknownBacklogs() {
+	for _, row := range t.Rows {
+		if len(row.Runs) == 0 || row.Store.ReportsBacklog {
+			continue
+		}
+		name := row.Config
+		if row.Store.Remote {
+			t.note("The backlog of %s cannot be observed, so it may have grown while the rate was held.", name)
+		} else {
+			t.note("%s does not report its unflushed bytes, so they may have grown while the rate was held.", name)
+		}
+	}
+}

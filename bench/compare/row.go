@@ -1,0 +1,191 @@
+package compare
+
+import (
+	"time"
+
+	"commitlab/bench/compare/stat"
+	"commitlab/bench/result"
+	"commitlab/bench/result/hist"
+)
+
+// A Row holds the results of one configuration.
+type Row struct {
+	Config string       `json:"config"`
+	Store  result.Store `json:"store"`
+	// Runs holds the valid runs, by block. If it is empty, so are all the following fields except
+	// Steps, and Table.Failures says why.
+	Runs []RunRate `json:"runs"`
+
+	// Highest is the highest rate that was held: the median of the runs.
+	Highest Rate `json:"highest_rate,omitzero"`
+	// Ratio is the highest rate divided by that of the baseline, and Verdict its meaning. They are
+	// nil and empty for the baseline, for a configuration that declares a technique, and
+	// if no block has a valid run of both. Ratio is also nil if either held no rate.
+	Ratio   *Ratio  `json:"ratio,omitempty"`
+	Verdict Verdict `json:"verdict,omitempty"`
+	Limit   Limit   `json:"limit,omitzero"`
+	// DiskRatio and DiskVerdict compare the highest rate with that of the same configuration on the
+	// study's first disk.
+	DiskRatio   *Ratio  `json:"disk_ratio,omitempty"`
+	DiskVerdict Verdict `json:"disk_verdict,omitempty"`
+
+	// Steps has one element for each of Disk.Steps, even if no run reached it.
+	Steps []Step `json:"steps"`
+
+	objective  result.Objective
+	incomplete bool // see Table.ranWithout
+}
+
+// side returns the valid runs of r, for comparing latencies.
+func (r *Row) side() Side {
+	s := Side{Name: r.Config, Objective: r.objective, incomplete: r.incomplete}
+	for _, run := range r.Runs {
+		s.runs = append(s.runs, run.Run)
+	}
+	return s
+}
+
+// A RunRate is one valid run together with its highest rate.
+type RunRate struct {
+	Block   int         `json:"block"`
+	Highest Rate        `json:"highest_rate,omitzero"`
+	Run     *result.Run `json:"-"` // its Intervals give latency over time
+
+	span span // in which the true rate lies
+}
+
+// reached reports whether the run began a step of Disk.Steps.
+func (r RunRate) reached(step int) bool { return step < len(r.Run.Steps) && !r.Run.Steps[step].Hold }
+
+// A Step holds the results of all valid runs of one configuration under one load.
+type Step struct {
+	result.Load
+	// Reached counts the runs that began the step, and Met those in which it met the objective. If
+	// Reached is 0, the following fields are empty.
+	Reached int `json:"reached"`
+	Met     int `json:"met"`
+	// Missed lists the criteria that any run missed, the most frequent first.
+	Missed []result.Criterion `json:"missed,omitempty"`
+	// These rates are medians of the runs, in the units of result.Step.
+	Achieved        float64           `json:"achieved"`
+	CatchUpAchieved float64           `json:"catch_up_achieved"`
+	FailedPuts      int64             `json:"failed_puts"`          // in all runs together
+	Rejections      result.Rejections `json:"rejections,omitempty"` // the same by reason
+
+	// Latency omits the metrics that have no values. result.Lateness is the generator's own delay.
+	Latency map[result.Metric]Latency `json:"latency"`
+	Cost    Cost                      `json:"cost"`
+}
+
+// A Latency is the distribution of one metric, merged over runs. The zero value, which a map
+// returns for a missing metric, has a Count of 0.
+type Latency struct {
+	result.Summary
+	// LowestP99 and HighestP99 give the spread between the runs.
+	LowestP99  time.Duration `json:"lowest_p99_ns"`
+	HighestP99 time.Duration `json:"highest_p99_ns"`
+	Values     *hist.Dist    `json:"-"`
+}
+
+// TooFew reports whether there are too few values to estimate a percentile (0 to 100), which must
+// then be marked.
+func (l Latency) TooFew(percent float64) bool {
+	return l.Count < Statistic{Percentile: percent}.MinValues()
+}
+
+// newRow evaluates the valid runs of one configuration, without comparing them with others.
+func (t *Table) newRow(config string, all []*result.Run) Row {
+	row := Row{Config: config, objective: t.Study.Objective, incomplete: t.ranWithout(config)}
+	var rates []Rate
+	var knees []knee
+	for _, run := range all {
+		if run.Config != config || !run.Valid() {
+			continue
+		}
+		row.Store = run.Store
+		var k knee
+		if t.Searched() {
+			k = findKnee(t.Disk.Model, run)
+		}
+		row.Runs = append(row.Runs, RunRate{Block: run.Block, Highest: k.rate, Run: run, span: k.span})
+		rates = append(rates, k.rate)
+		knees = append(knees, k)
+	}
+	for i, load := range t.Disk.Steps {
+		row.Steps = append(row.Steps, row.mergeStep(i, load))
+	}
+	if len(row.Runs) > 0 && t.Searched() {
+		row.Highest = medianRate(rates)
+		row.Limit = majorityLimit(knees)
+	}
+	return row
+}
+
+// mergeLatencies returns the distributions of those metrics that have values in a step.
+func (r *Row) mergeLatencies(step int) map[result.Metric]Latency {
+	merged := map[result.Metric]Latency{}
+	for _, m := range result.Metrics {
+		var runs []*hist.Dist
+		for _, run := range r.Runs {
+			if run.reached(step) {
+				runs = append(runs, run.Run.Merged(step, m))
+			}
+		}
+		if l := newLatency(runs); l.Count > 0 {
+			merged[m] = l
+		}
+	}
+	return merged
+}
+
+// newLatency merges the distributions of several runs, of which some may be empty.
+func newLatency(runs []*hist.Dist) (l Latency) {
+	var sum hist.Dist
+	for _, d := range runs {
+		if d.Count() == 0 {
+			continue
+		}
+		p99 := result.Summarize(d).P99
+		if sum.Count() == 0 {
+			l.LowestP99 = p99
+		}
+		l.LowestP99 = min(l.LowestP99, p99)
+		l.HighestP99 = max(l.HighestP99, p99)
+		sum.Add(d)
+	}
+	l.Values = sum.Clone()
+	l.Summary = result.Summarize(l.Values)
+	return l
+}
+
+// mergeStep combines the runs that reached the step with the given index.
+func (r *Row) mergeStep(index int, load result.Load) Step {
+	merged := Step{Load: load}
+	var steps []*result.Step
+	var achieved, catchUp []float64
+	for _, run := range r.Runs {
+		if !run.reached(index) {
+			continue
+		}
+		s := &run.Run.Steps[index]
+		steps = append(steps, s)
+		achieved = append(achieved, s.Achieved)
+		catchUp = append(catchUp, s.CatchUpAchieved)
+		merged.Missed = append(merged.Missed, s.Missed...)
+		merged.FailedPuts += s.FailedPuts
+		merged.Rejections.Merge(s.Rejections)
+		if s.Met {
+			merged.Met++
+		}
+	}
+	merged.Reached = len(steps)
+	if merged.Reached == 0 {
+		return merged
+	}
+	merged.Missed = byFrequency(merged.Missed)
+	merged.Achieved = stat.Median(achieved)
+	merged.CatchUpAchieved = stat.Median(catchUp)
+	merged.Latency = r.mergeLatencies(index)
+	merged.Cost = costOf(steps...)
+	return merged
+}

@@ -1,0 +1,56 @@
+package compare
+
+import (
+	"math"
+	"slices"
+
+	"commitlab/bench/result"
+)
+
+// A Statistic is a percentile of a metric: 50, 99, 99.9, or 100 for the maximum.
+type Statistic struct {
+	Metric     result.Metric
+	Percentile float64
+}
+
+// Statistics lists the latencies that every comparison of the lab's runs evaluates. A run has few
+// deletions, so destroy has its median.
+var Statistics = []Statistic{
+	{result.Append, 99},
+	{result.AppendService, 99.9},
+	{result.Dispatch, 99},
+	{result.Lookup, 99},
+	{result.Destroy, 50},
+}
+
+// Operations lists the four latencies that the lab is about, in the order of display.
+var Operations = []result.Metric{result.Append, result.Dispatch, result.Lookup, result.Destroy}
+
+// statisticsWith returns Statistics, followed by the p99 of those metrics that it does not have.
+func statisticsWith(metrics ...result.Metric) []Statistic {
+	all := slices.Clone(Statistics)
+	for _, m := range metrics {
+		if !slices.ContainsFunc(all, func(s Statistic) bool { return s.Metric == m }) {
+			all = append(all, Statistic{m, 99})
+		}
+	}
+	return all
+}
+
+// MinValues returns how many values an estimate needs. That is enough for about four above the
+// percentile: 440 for p99 and 4,400 for p99.9. A median needs six, the fewest that give it a 95 %
+// interval, so one deletion in each of six blocks is enough.
+func (s Statistic) MinValues() int64 {
+	if s.Percentile == 50 {
+		return 6
+	}
+	if s.Percentile >= 100 {
+		return 1
+	}
+	const valuesAbove = 4.3999 // just below 4.4, so that a rounding error does not add a value
+	return int64(math.Ceil(100 * valuesAbove / (100 - s.Percentile)))
+}
+
+// getsVerdict is false for all but the p99 of a tag in a log. One verdict for each tag keeps the
+// false ones rare.
+func (s Statistic) getsVerdict() bool { return s.Metric != "" || s.Percentile == 99 }

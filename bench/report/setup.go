@@ -1,0 +1,116 @@
+package report
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+	"time"
+
+	"commitlab/bench/compare"
+	"commitlab/bench/internal/human"
+	"commitlab/bench/machine/host"
+	"commitlab/bench/report/chart"
+	"commitlab/bench/result"
+)
+
+// completeBlocks returns the number of blocks that have been run on every disk.
+func completeBlocks(tables []*compare.Table) int {
+	return slices.MinFunc(tables, func(a, b *compare.Table) int { return a.Blocks - b.Blocks }).Blocks
+}
+
+// describeMethod says how much was measured, and where.
+func describeMethod(tables []*compare.Table) string {
+	t := tables[0]
+	runs := human.Count(completeBlocks(tables), "run")
+	if len(t.Rows) > 1 {
+		runs += " of each"
+	}
+	machine := t.Study.Machine
+	if diskTitle(t) != "" {
+		machine.Dir.FileSystem = "" // the title has it
+	}
+	text := fmt.Sprintf("%s, %s; machine: %s", runs, runLength(t), describeMachine(machine))
+	if t.Study.Pressure != "" {
+		text += "; pressure: " + t.Study.Pressure
+	}
+	return text
+}
+
+func describeMachine(m host.Facts) string {
+	return joinKnown(human.Count(m.CPUs, "CPU"), memory(m), m.Dir.FileSystem)
+}
+
+// runLength returns text such as "2.5 s long" or "in steps of 1.5 s".
+func runLength(t *compare.Table) string {
+	var lengths []time.Duration
+	for _, s := range t.Disk.Steps {
+		lengths = append(lengths, s.Duration)
+	}
+	length := chart.RoundDuration(float64(slices.Min(lengths)))
+	if longest := slices.Max(lengths); longest != slices.Min(lengths) {
+		length += " to " + chart.RoundDuration(float64(longest))
+	}
+	if t.Ladder() {
+		length = "in steps of " + length
+	} else {
+		length += " long"
+	}
+	if t.Searched() {
+		length += " and holds of at least " + chart.RoundDuration(float64(t.Study.Hold))
+	}
+	return length
+}
+
+// configurations says in a few words what each configuration is. It omits those that only add or
+// remove a technique, which their comparison names.
+func configurations(tables []*compare.Table) (all []fact) {
+	for _, t := range tables {
+		for _, c := range t.Study.Configs {
+			text := describeConfig(c)
+			saysMoreThanName := text != "" && text != c.Name
+			if saysMoreThanName && c.Technique == nil {
+				all = result.AppendNew(all, fact{c.Name, text})
+			}
+		}
+	}
+	return all
+}
+
+func describeConfig(c result.Config) string {
+	const mostSettings = 3
+	text := cmp.Or(c.Doc, c.Base)
+	if c.Target != "" {
+		text = "the running broker at " + c.Target
+	} else if len(c.Command) > 0 {
+		text = "the program " + Shorten(oneLine(Quote(c.Command)), 56)
+	}
+	switch {
+	case len(c.Set) > mostSettings:
+		text += "; " + human.Count(len(c.Set), "setting") + " changed"
+	case len(c.Set) > 0:
+		text += "; changed: " + settings(c.Set)
+	}
+	return text
+}
+
+// settings formats a map as KEY=VALUE words, in the order of the keys.
+func settings(set map[string]string) string {
+	var words []string
+	for _, key := range slices.Sorted(maps.Keys(set)) {
+		words = append(words, key+"="+set[key])
+	}
+	return strings.Join(words, " ")
+}
+
+func describeWorkload(t *compare.Table) string {
+	return fmt.Sprintf("Workload %s: %s", t.Study.Workload.Name, t.Study.Workload.Summary)
+}
+
+func memory(m host.Facts) string {
+	if m.MemoryBytes == 0 {
+		return ""
+	}
+	return human.Size(m.MemoryBytes)
+}

@@ -1,0 +1,97 @@
+package result
+
+import (
+	"time"
+)
+
+// A Load is the plan for one step.
+type Load struct {
+	Duration time.Duration `json:"duration_ns"`
+	Offered  float64       `json:"offered"` // messages per second
+	// CatchUpOffered is the rate at which each lagging group tries to read, in bytes of bodies per
+	// second. It may be 0.
+	CatchUpOffered float64 `json:"catch_up_offered"`
+}
+
+// A Step is the outcome of one Load. An operation belongs to the step in which it was due.
+type Step struct {
+	Load
+	// Hold marks a long step from a settled store, whose backlog must not keep growing. It ends
+	// early, with a shorter Duration, once it cannot meet the objective.
+	Hold bool `json:"hold,omitempty"`
+	// Achieved is the rate of messages that were acknowledged during the step, and Dispatched the
+	// rate of those that became readable. Both are per second. A broker shows no dispatch, so there
+	// a message counts as readable once it is acknowledged.
+	Achieved   float64 `json:"achieved"`
+	Dispatched float64 `json:"dispatched"`
+	// CatchUpAchieved is the rate of the slowest lagging group, in bytes of bodies per second.
+	CatchUpAchieved float64 `json:"catch_up_achieved"`
+	// FailedPuts counts the puts that the store rejected, Rejections counts them by reason, and
+	// FirstFailure is the store's message for the first.
+	FailedPuts   int64      `json:"failed_puts"`
+	Rejections   Rejections `json:"rejections,omitempty"`
+	FirstFailure string     `json:"first_failure,omitempty"`
+	// Unfinished counts the operations that had no answer when the generator stopped waiting. They
+	// are in the histograms with the time that they had waited.
+	Unfinished int64 `json:"unfinished"`
+
+	// Met reports whether the step met the objective, and Missed lists the criteria that it did
+	// not.
+	Met    bool        `json:"met"`
+	Missed []Criterion `json:"missed,omitempty"`
+
+	// Latency summarizes the step's intervals. A metric without values is omitted.
+	Latency map[Metric]Summary `json:"latency"`
+	Usage   Usage              `json:"usage"`
+	Backlog []Backlog          `json:"backlog,omitempty"` // sampled while the load was offered
+}
+
+// A Backlog is the work that a store has left to do at one moment, in bytes of the log.
+type Backlog struct {
+	At     time.Duration `json:"at_ns"` // from the start of the first step
+	LogEnd int64         `json:"log_end"`
+
+	Unanswered   int64 `json:"unanswered,omitempty"` // puts that are due
+	Unflushed    int64 `json:"unflushed,omitempty"`  // known only if Store.ReportsBacklog
+	Undispatched int64 `json:"undispatched,omitempty"`
+	Undeleted    int64 `json:"undeleted,omitempty"` // files that are due
+}
+
+// Bracket returns the highest hold that met the objective, and the lowest step above it that
+// failed. If no hold met it, failed is the last step, because a search then only descends. Either
+// may be nil.
+func Bracket(steps []Step) (held, failed *Step) {
+	held = highestHeld(steps)
+	if held != nil {
+		return held, lowestFailedAbove(steps, held.Offered)
+	}
+	last := len(steps) - 1
+	if last < 0 || steps[last].Met {
+		return nil, nil
+	}
+	return nil, &steps[last]
+}
+
+func highestHeld(steps []Step) (highest *Step) {
+	for i, s := range steps {
+		if !s.Hold || !s.Met {
+			continue
+		}
+		if highest == nil || s.Offered > highest.Offered {
+			highest = &steps[i]
+		}
+	}
+	return highest
+}
+
+func lowestFailedAbove(steps []Step, rate float64) (lowest *Step) {
+	for i, s := range steps {
+		if s.Met || s.Offered <= rate {
+			continue
+		}
+		if lowest == nil || s.Offered <= lowest.Offered {
+			lowest = &steps[i]
+		}
+	}
+	return lowest
+}
