@@ -83,6 +83,9 @@ func MakeDir(parent string, at time.Time, name string) (string, error) {
 // Resume opens an existing result directory. The result omits the interrupted runs, which are to be
 // repeated.
 func Resume(path string) (*Dir, *Result, error) {
+	if hasSummaries(path) {
+		return nil, nil, fmt.Errorf("cannot resume %s: it has only the summaries of its runs; start a new study", path)
+	}
 	d, err := lock(path)
 	if err != nil {
 		return nil, nil, err

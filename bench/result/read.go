@@ -118,6 +118,10 @@ func AppendNew[T any](list []T, more ...T) []T {
 // readRuns returns the runs in a result directory, by disk and configuration.
 // wanted selects them by their configuration, disk and block.
 func readRuns(dir string, s *Study, wanted func(*Run) bool) (runs []*Run, err error) {
+	if hasSummaries(dir) {
+		runs, err = readSummaries(dir, s)
+		return slices.DeleteFunc(runs, func(run *Run) bool { return !wanted(run) }), err
+	}
 	for _, d := range s.Disks {
 		for _, c := range s.Configs {
 			found, err := readCell(dir, c.Name, d.Key(), wanted)
