@@ -213,7 +213,7 @@ func facts(t *compare.Table) []fact {
 		{"Seed", fmt.Sprint(s.Seed)},
 		{"Machine", joinKnown(human.Count(m.CPUs, "CPU"), m.CPUModel, memory(m), m.Virtualisation)},
 		{"System", joinKnown(m.OS, m.Arch, m.Kernel)},
-		{"Real disk", joinKnown(m.Dir.Device, m.Dir.DeviceModel, m.Dir.FileSystem, m.Dir.MountOptions)},
+		{"Real disk", describeVolume(m.Dir)},
 		{"Build", joinKnown(m.GoVersion, revision)},
 	}
 	for _, row := range t.Rows {

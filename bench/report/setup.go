@@ -31,7 +31,7 @@ func describeMethod(tables []*compare.Table) string {
 	if diskTitle(t) != "" {
 		machine.Dir.FileSystem = "" // the title has it
 	}
-	text := fmt.Sprintf("%s, %s; machine: %s", runs, runLength(t), describeMachine(machine))
+	text := fmt.Sprintf("%s, %s; machine: %s", runs, describeLength(t), describeMachine(machine))
 	if t.Study.Pressure != "" {
 		text += "; pressure: " + t.Study.Pressure
 	}
@@ -42,8 +42,20 @@ func describeMachine(m host.Facts) string {
 	return joinKnown(human.Count(m.CPUs, "CPU"), memory(m), m.Dir.FileSystem)
 }
 
-// runLength returns text such as "2.5 s long" or "in steps of 1.5 s".
-func runLength(t *compare.Table) string {
+// describeVolume lists what is known of a disk and its file system.
+func describeVolume(v host.Volume) string {
+	var readAhead, journal string
+	if v.ReadAheadKiB > 0 {
+		readAhead = fmt.Sprintf("read-ahead: %d KiB", v.ReadAheadKiB)
+	}
+	if v.Journal != "" {
+		journal = "journal: " + v.Journal
+	}
+	return joinKnown(v.Device, v.DeviceModel, readAhead, v.FileSystem, journal, v.MountOptions)
+}
+
+// describeLength returns text such as "2.5 s long" or "in steps of 1.5 s".
+func describeLength(t *compare.Table) string {
 	var lengths []time.Duration
 	for _, s := range t.Disk.Steps {
 		lengths = append(lengths, s.Duration)
