@@ -2,7 +2,6 @@ package report
 
 import (
 	"flag"
-	"io/fs"
 	"os"
 	"path/filepath"
 	"slices"
@@ -17,55 +16,102 @@ var update = flag.Bool("update", false, "write the tables and the chart of the R
 
 const references = "../../results/reference-"
 
-func TestReferences_CanBeOpened(t *testing.T) {
-	dirs, _ := filepath.Glob(references + "*")
-	opened := 0
-	for _, dir := range dirs {
-		must(t, filepath.WalkDir(dir, func(path string, _ fs.DirEntry, err error) error {
-			if filepath.Base(path) == result.StudyFile {
-				text := render(t, wide.Text, reference(t, strings.TrimPrefix(filepath.Dir(path), references)))
-				if !strings.Contains(text, shortName(compare.Statistics[0])) {
-					t.Errorf("%s gives no latencies:\n%s", path, text)
-				}
-				opened++
-			}
-			return err
-		}))
-	}
-	if opened == 0 {
-		t.Error("found no reference")
-	}
+// A part is the text between <!-- MARKER --> and the next <!-- end --> in a README.
+type part struct {
+	marker    string
+	reference string   // the NAME of results/reference-NAME
+	baseline  string   // default: the first column
+	columns   []string // the configurations to show; default: all
+	show      func(*testing.T, []*compare.Table) string
+}
+
+// readmes lists the generated parts of each file. To add a table, add its row here and its two
+// markers to the file, and run go test ./bench/report -run Readme -update.
+var readmes = map[string][]part{
+	"../../README.md": {
+		{marker: "quick", reference: "quick", show: terminalOutput},
+	},
+	"../../results/README.md": {
+		{marker: "quick", reference: "quick", show: mainTable(showIntervals)},
+		{marker: "techniques", reference: "techniques", show: mainTable(hideIntervals)},
+	},
 }
 
 func TestReadme_ShowsTheReferences(t *testing.T) {
-	quick, matrix := reference(t, "quick"), reference(t, "techniques/conditions")
-	wantFile(t, references+"quick/latency.svg", export(t, "svg", quick))
-	wantParts(t, "../../README.md", map[string]string{
-		"quick": "```\n" + render(t, Terminal{Columns: lineWidth}.Text, quick) + "```",
-	})
-	gp3 := slices.IndexFunc(matrix, func(t *compare.Table) bool { return t.Disk.Condition.Name == "gp3" })
-	wantParts(t, "../../results/README.md", map[string]string{
-		"quick":      markdown(latencyGrid(quick[0].Latencies[0], true)),
-		"techniques": markdown(newOverview(reference(t, "techniques/techniques"), false).Grid),
-		"rocketmq":   markdown(latencyGrid(matrix[gp3].Latencies[1], false)),
-		"matrix":     markdown(newOverview(matrix, false).Grid),
-	})
+	wantFile(t, references+"quick/latency.svg", export(t, "svg", part{reference: "quick"}.tables(t)))
+	for path, parts := range readmes {
+		text := readFile(t, path)
+		for _, p := range parts {
+			begin, end := "<!-- "+p.marker+" -->\n", "<!-- end -->"
+			before, rest, _ := strings.Cut(text, begin)
+			_, after, found := strings.Cut(rest, end)
+			if !found {
+				t.Fatalf("%s has no part %s", path, p.marker)
+			}
+			text = before + begin + p.show(t, p.tables(t)) + "\n" + end + after
+		}
+		wantFile(t, path, text)
+	}
 }
 
-// wantParts is like wantFile for the lines between each <!-- NAME --> and the next <!-- end -->.
-func wantParts(t *testing.T, path string, parts map[string]string) {
-	t.Helper()
-	text := readFile(t, path)
-	for name, part := range parts {
-		begin, end := "<!-- "+name+" -->\n", "<!-- end -->"
-		before, rest, _ := strings.Cut(text, begin)
-		_, after, found := strings.Cut(rest, end)
-		if !found {
-			t.Fatalf("%s has no part %s", path, name)
-		}
-		text = before + begin + part + "\n" + end + after
+func TestReferences_CanBeOpened(t *testing.T) {
+	plans, _ := filepath.Glob(references + "*/" + result.StudyFile)
+	if len(plans) == 0 {
+		t.Error("found no reference")
 	}
-	wantFile(t, path, text)
+	for _, path := range plans {
+		whole := part{reference: strings.TrimPrefix(filepath.Dir(path), references)}
+		text := render(t, wide.Text, whole.tables(t))
+		if !strings.Contains(text, shortName(compare.Statistics[0])) {
+			t.Errorf("%s gives no latencies:\n%s", path, text)
+		}
+	}
+}
+
+// tables analyzes the columns of the part's reference.
+func (p part) tables(t *testing.T) []*compare.Table {
+	t.Helper()
+	r, err := result.Read(references + p.reference)
+	must(t, err)
+	if len(p.columns) > 0 {
+		keepConfigs(t, r, p.columns)
+	}
+	tables, err := compare.Analyze(r, p.baseline)
+	must(t, err)
+	return tables
+}
+
+// keepConfigs reduces a result to the named configurations, in that order.
+func keepConfigs(t *testing.T, r *result.Result, names []string) {
+	t.Helper()
+	var kept []result.Config
+	for _, name := range names {
+		i := r.Study.ConfigIndex(name)
+		if i < 0 {
+			t.Fatalf("%s has no configuration %s", r.Dirs[0], name)
+		}
+		kept = append(kept, r.Study.Configs[i])
+	}
+	r.Study.Configs = kept
+	r.Runs = slices.DeleteFunc(r.Runs, func(run *result.Run) bool { return !slices.Contains(names, run.Config) })
+}
+
+// terminalOutput shows what the command report prints.
+func terminalOutput(t *testing.T, tables []*compare.Table) string {
+	return "```\n" + render(t, Terminal{Columns: lineWidth}.Text, tables) + "```"
+}
+
+// mainTable shows a study's first table: its techniques, its highest rates or its latencies.
+func mainTable(withIntervals bool) func(*testing.T, []*compare.Table) string {
+	return func(_ *testing.T, tables []*compare.Table) string {
+		if o := newOverview(tables, withIntervals); o != nil {
+			return markdown(o.Grid)
+		}
+		if tables[0].Searched() {
+			return markdown(answerGrid(tables[0], withIntervals))
+		}
+		return markdown(latencyGrid(tables[0].Latencies[0], withIntervals))
+	}
 }
 
 // markdown returns a table in which the losses are bold.
@@ -86,16 +132,6 @@ func markdown(g *grid) string {
 		lines = append(lines, line)
 	}
 	return strings.Join(slices.Insert(lines, 1, strings.Repeat("|---", len(g.Columns))+"|"), "\n")
-}
-
-// reference returns the tables of results/reference-NAME.
-func reference(t *testing.T, name string) []*compare.Table {
-	t.Helper()
-	r, err := result.Read(references + name)
-	must(t, err)
-	tables, err := compare.Analyze(r, "")
-	must(t, err)
-	return tables
 }
 
 // wantFile checks the contents of a file, or writes them if -update is set.
