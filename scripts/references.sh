@@ -5,17 +5,22 @@
 #
 #   COMMIT=rev     the commit to measure; default HEAD. Uncommitted changes are never measured.
 #   MEASURE=no     only saves the latest raw result of each part again, even if the part had failed.
+#   FLAMEGRAPH=…   the full path of Brendan Gregg's flamegraph.pl; default: that in the Debian package
+#                  libdevel-nytprof-perl.
 #
 # Each part replaces its files in results/reference-* or profiles/. A part that fails replaces
 # nothing and does not stop the others. A soak run that fails a check is saved, but the exit code is
 # still 1. The checkout and the complete raw results are kept in results/raw/COMMIT, which Git
 # ignores; delete it when you no longer need them.
 #
-# All parts take several hours, and need root, JDK 17, Maven, jq and an idle machine. Afterwards,
-# "go test ./bench/report -run Readme -update" writes the chart and the tables of the READMEs.
+# All parts together take about six hours on an idle machine. They need root, JDK 17, Maven, jq,
+# mkfs.xfs and flamegraph.pl. The part mlock needs 16 GiB of free memory and 50 GiB of free disk.
+# Afterwards, "go test ./bench/report -run Readme -update" writes the chart and the tables of the
+# READMEs.
 set -euo pipefail
 
-all_parts="quick rocketmq capacity techniques conditions production benchmarks profiles soak"
+all_parts="quick explanation production production-gp3 journal mlock techniques capacity benchmarks profiles soak"
+flamegraph=${FLAMEGRAPH:-/usr/share/perl5/Devel/NYTProf/flamegraph.pl}
 
 # prepare makes the checkout and builds the commands in it. All parts run in that directory, so that
 # the stores are on the disk of the repository.
@@ -32,30 +37,41 @@ prepare() {
   PATH=$checkout/results/bin:$PATH
 }
 
-# latest PATTERN prints the newest directory that matches. Result names start with the time.
+# latest NAME prints the newest raw result in results/NAME. Result names start with the time.
 latest() {
   local found
-  found=$(compgen -G "$1" | sort | tail -n 1) || { echo "no raw result matches $PWD/$1" >&2; return 1; }
+  found=$(compgen -G "results/$1/2*Z-*" | sort | tail -n 1) || { echo "$PWD/results/$1 has no result" >&2; return 1; }
   echo "$found"
 }
 
 # measure PART runs the part, and keeps its standard output in results/PART.txt.
 measure() {
-  local config out=(--out "results/$1")
+  local out=(--out "results/$1") stores=plain,random,tuned,rocketmq
   case $1 in
-    rocketmq) loadgen study rocketmq --workload quick --rate 10k --duration 8s "${out[@]}" ;;
+    quick | techniques) loadgen study "$1" "${out[@]}" ;;
+    explanation) loadgen explain "${out[@]}" ;;
+    production) loadgen study production --config $stores --blocks 6 "${out[@]}" ;;
+    production-gp3) loadgen study production --config $stores --blocks 6 --disk gp3 "${out[@]}" ;;
+    journal) loadgen explain production --config plain --disk gp3 --disk gp3,fs=xfs "${out[@]}" ;;
+    mlock) loadgen study production --config plain,locked --blocks 6 --memory 16GiB --log-size 20GiB "${out[@]}" ;;
     capacity) loadgen study rocketmq --disk gp3 "${out[@]}" ;;
-    benchmarks)
-      go test ./bench -run '^$' -bench . -count 6 -timeout 1h -dir "$PWD/results"
-      go -C bench/others test -vet=off -run '^$' -bench . -count 6 -timeout 1h -dir "$PWD/results" ;;
-    profiles)
-      for config in plain tuned; do
-        loadgen run --config $config --workload quick --rate 20k --duration 30s --profile cpu,wall --out results/profiles/$config
-      done
-      loadgen run --workload quick --rate 20k --duration 15s --pressure page-writer=100MB/s --profile wall --out results/profiles/writer ;;
+    benchmarks | profiles) "measure_$1" ;;
     soak) loadgen soak --dir results ;;
-    *) loadgen study "$1" "${out[@]}" ;;
   esac | tee "results/$1.txt"
+}
+
+measure_benchmarks() {
+  local flags=(-run '^$' -bench . -count 6 -timeout 1h -dir "$PWD/results")
+  go test ./bench "${flags[@]}"
+  go -C bench/others test -vet=off "${flags[@]}"
+}
+
+measure_profiles() {
+  local config load=(--workload quick --rate 20k --duration 30s)
+  for config in plain tuned; do
+    loadgen run --config $config "${load[@]}" --profile cpu,wall --out results/profiles/$config
+  done
+  loadgen explain --config plain,tuned "${load[@]}" --out results/profiles/stalls
 }
 
 # save PART turns the raw result into a reference, and replaces the old one if that succeeds.
@@ -64,26 +80,44 @@ save() {
   rm -rf "$new"
   mkdir "$new"
   case $1 in
-    techniques | conditions) to=$root/results/reference-techniques/$1 ;;
-    soak) to=$root/results/reference-benchmarks ;;
-    profiles) to=$root/profiles ;;
+    quick | explanation | journal | benchmarks | profiles | soak) "save_$1" "$new" ;;
+    *) save_summaries "$1" "$new" ;;
   esac
   case $1 in
-    benchmarks | profiles | soak) "save_$1" "$new" ;;
-    quick) cp -r "$(latest 'results/quick/2*Z-*')"/{study.json,report.html,runs} "$new"; rm -rf "$new"/runs/*/*/store.log "$to" ;;
-    *) summarize "$(latest "results/$1/2*Z-*")" "$new"; rm -rf "$to" ;;
+    benchmarks | soak) to=$root/results/reference-benchmarks ;;
+    profiles) to=$root/profiles ;;
+    *) rm -rf "$to" ;; # the part has this directory to itself
   esac
   mkdir -p "$to"
   mv "$new"/* "$to"
 }
 
-# summarize RESULT DIRECTORY copies what report needs: the plan, and the summary of each step.
-summarize() {
-  local file
-  for file in "$1"/study.json "$1"/runs/*/*/run.json; do
-    jq -c 'del(.steps[]?.backlog, .deletions_ns)' "$file" | install -D -m 644 /dev/stdin "$2/${file#"$1"/}"
-  done
+# save_summaries PART DIRECTORY keeps what report needs: the plan, and a line for each run.
+save_summaries() {
+  local raw
+  raw=$(latest "$1")
+  cp "$raw/study.json" "$2"
+  jq -c 'del(.steps[]?.backlog)' "$raw"/runs/*/*/run.json > "$2/runs.jsonl"
+  report "$2" > /dev/null # fails if the reference cannot be read
 }
+
+# Each of the following functions writes the files of its part to the directory $1.
+
+save_quick() {
+  local raw
+  raw=$(latest quick)
+  cp -r "$raw"/{study.json,report.html,runs} "$1"
+  rm -f "$1"/runs/*/*/store.log
+}
+
+save_explanation() {
+  local raw
+  raw=$(latest explanation)
+  cp "$raw"/{stalls.json,report.html,*.stalls.pprof} "$1"
+  explanation_text explanation > "$1/stalls.txt"
+}
+
+save_journal() { explanation_text journal > "$1/stalls.txt"; }
 
 save_benchmarks() {
   { echo "commit: $commit"; cat results/benchmarks.txt; } > "$1/benchmarks.txt"
@@ -91,13 +125,41 @@ save_benchmarks() {
 }
 
 save_profiles() {
-  local name
-  for name in {plain,tuned}.{cpu,wall} writer.wall; do
-    report profile --kind "${name#*.}" "$(latest "results/profiles/${name%.*}/2*Z-*")" -proto -output "$1/$name.pprof"
+  local config kind raw stalls
+  stalls=$(latest profiles/stalls)
+  for config in plain tuned; do
+    raw=$(latest profiles/$config)
+    for kind in cpu wall; do
+      report profile --kind $kind "$raw" -proto -output "$1/$config.$kind.pprof"
+    done
+    cp "$stalls/$config.stalls.pprof" "$1"
   done
+  flame_graph "$1/plain.stalls.pprof" "Where plain stalls" > "$1/plain.stalls.svg"
 }
 
 save_soak() { cp results/soak.txt "$1"; }
+
+# explanation_text PART prints the commit, and the output of loadgen explain without the path of its
+# raw report.
+explanation_text() {
+  printf 'commit: %s\n\n' "$commit"
+  grep -v '^report: ' "results/$1.txt"
+}
+
+# flame_graph PROFILE TITLE prints an SVG.
+flame_graph() {
+  report profile "$1" -traces -unit ms | fold_stacks |
+    perl "$flamegraph" --title "$2" --countname ms --minwidth 2 --hash
+}
+
+# fold_stacks turns the output of pprof -traces into lines of the form "outer;inner VALUE".
+fold_stacks() {
+  awk '
+    /^-+\+-+$/         { if (stack) printf "%s %f\n", stack, value; stack = ""; next } # ends a stack
+    $1 ~ /^[0-9.]+ms$/ { value = $1; sub(/^ *[^ ]+ +/, ""); stack = $0; next }         # innermost frame
+    stack              { sub(/^ +/, ""); stack = $0 ";" stack }                        # its callers
+  '
+}
 
 # attempt COMMAND… runs a command and sets $code. Bash would ignore "set -e" in a command whose
 # status is tested directly.
@@ -133,6 +195,10 @@ main() {
     [[ " $all_parts " = *" $part "* ]] ||
       { echo "unknown part \"$part\"; want any of: $all_parts" >&2; exit 2; }
   done
+  if [[ " $* " = *" profiles "* && ! -f $flamegraph ]]; then
+    echo "$flamegraph is missing; install libdevel-nytprof-perl, or set FLAMEGRAPH" >&2
+    exit 2
+  fi
   root=$(cd "$(dirname "$0")/.." && pwd -P)
   commit=$(git -C "$root" rev-parse --verify "${COMMIT:-HEAD}^{commit}")
   checkout=$root/results/raw/${commit:0:12}
