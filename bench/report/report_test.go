@@ -56,6 +56,9 @@ func troubled() *result.Result {
 }
 
 func TestReport_AnswersOneLoadWithLatenciesAlone(t *testing.T) {
+	if testing.Short() {
+		t.Skip("renders a large study; run without -short")
+	}
 	r := oneLoad(synthetic(9, threeStores...))
 	r.Runs[0].Busy, r.Runs[1].Busy = true, true
 	tables := analyze(t, r)
@@ -275,6 +278,9 @@ func TestExport_BenchHasOneSampleForEachRun(t *testing.T) {
 }
 
 func TestReport_SaysOnceWhatWasNotInEffect(t *testing.T) {
+	if testing.Short() {
+		t.Skip("renders a large study; run without -short")
+	}
 	r := oneLoad(synthetic(9, threeStores...))
 	r.Study.Configs[1].Needs = []string{"mlock"}
 	for _, run := range r.Runs {

@@ -15,6 +15,9 @@ import (
 var wide = Terminal{Columns: 1000}
 
 func TestText_FitsTheTerminalAndKeepsEveryValue(t *testing.T) {
+	if testing.Short() {
+		t.Skip("renders a large study; run without -short")
+	}
 	for name, r := range map[string]*result.Result{
 		"one load":   oneLoad(troubled()),
 		"verdicts":   oneLoad(synthetic(6, threeStores...)),
