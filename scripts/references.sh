@@ -146,9 +146,9 @@ explanation_text() {
   grep -v '^report: ' "results/$1.txt"
 }
 
-# flame_graph PROFILE TITLE prints an SVG.
+# flame_graph PROFILE TITLE prints an SVG. It omits the directories of packages, to save room.
 flame_graph() {
-  report profile "$1" -traces -unit ms | fold_stacks |
+  report profile "$1" -traces -unit ms | sed 's,commitlab/\([a-z]*/\)*,,' | fold_stacks |
     perl "$flamegraph" --title "$2" --countname ms --minwidth 2 --hash
 }
 
