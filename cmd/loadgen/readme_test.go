@@ -73,8 +73,9 @@ func TestReadme_CommandsWork(t *testing.T) {
 
 // wantedExitCode returns the exit code with which a command from the documents must end.
 func wantedExitCode(args []string) int {
+	needsJava := func(arg string) bool { return arg == "rocketmq" || arg == "broker" || arg == "broker.conf" }
 	switch {
-	case args[0] == "run" && slices.Contains(args, "broker.conf"), slices.Contains(args, "rocketmq"):
+	case args[0] == "run" && slices.ContainsFunc(args, needsJava):
 		return exitUnavailable
 	case args[0] == "doctor" && len(args) > 1 && strings.HasSuffix(args[1], ".conf"):
 		return exitFailed // the examples have problems
@@ -92,7 +93,7 @@ func hideJava(t *testing.T) {
 	t.Setenv("PATH", dir+string(os.PathListSeparator)+os.Getenv("PATH"))
 }
 
-// exampleFiles returns a real path or name for each one that the documents use as an example.
+// exampleFiles returns a real path for each one that the documents use as an example.
 func exampleFiles(t *testing.T) map[string]string {
 	dir := dirtest.Unpack(t, "../../engine/testdata/rocketmq-broker/default.tar.gz")
 	return map[string]string{
@@ -100,8 +101,6 @@ func exampleFiles(t *testing.T) map[string]string {
 		"~/store":           filepath.Join(dir, "default", "store"),
 		"/path/on/the/disk": filepath.Join(dir, "disk"),
 		"/tmp/torture":      filepath.Join(dir, "torture"),
-		"orders":            "T", // a topic and a key of that store
-		"order-42":          "key42",
 	}
 }
 

@@ -23,7 +23,7 @@ func TestReadme_CommandsWork(t *testing.T) {
 		text = append(text, document...)
 	}
 	one := study(t, result.OK)
-	commands := regexp.MustCompile(`(?m)^ *go run \./cmd/report ([^#|>\n]*)`).FindAllSubmatch(text, -1)
+	commands := regexp.MustCompile(`(?m)^ {4}(?:go run \./cmd/)?report ([^#|>\n]*)`).FindAllSubmatch(text, -1)
 	if len(commands) == 0 {
 		t.Fatal("found no report command in the documents")
 	}
@@ -33,6 +33,8 @@ func TestReadme_CommandsWork(t *testing.T) {
 			switch {
 			case args[0] == "profile" && strings.HasPrefix(arg, "results/"):
 				args[i] = profiled(t, "commitlab/engine.(*Store).Put", time.Second)
+			case strings.HasPrefix(arg, "profiles/"):
+				args[i] = "../../" + arg
 			case strings.HasSuffix(arg, ".hlog"), args[0] == "compare" && strings.Contains(arg, "/"):
 				args[i] = javaLog("tagged.hlog")
 			case strings.HasSuffix(arg, ".html"):
