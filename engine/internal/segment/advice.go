@@ -54,7 +54,11 @@ func (f *File) endWriting() {
 // Otherwise a single page fault would start read-ahead, and each reader that found those pages
 // resident would continue it. Only the first call makes a system call.
 func (f *File) EndReadAhead() {
-	if !f.noReadAhead.Load() && !f.writing.Load() && f.Full() && !f.noReadAhead.Swap(true) {
+	if f.noReadAhead.Load() || f.writing.Load() || !f.Full() {
+		return
+	}
+	alreadyOff := f.noReadAhead.Swap(true)
+	if !alreadyOff {
 		_ = f.whileMapped(func() error { return f.region.Advise(0, f.size, mmap.Random) }) // only a hint
 	}
 }

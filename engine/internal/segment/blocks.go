@@ -11,7 +11,7 @@ import (
 	"commitlab/engine/fsutil"
 )
 
-// maxAheadBytes limits how far ahead of the writer the disk blocks of a Incremental file are
+// maxAheadBytes limits how far ahead of the writer the disk blocks of an Incremental file are
 // allocated.
 //
 //	0              wrote           allocated                     size
@@ -39,8 +39,9 @@ const (
 // diskUsage is a variable so that tests do not depend on the free space of the machine.
 var diskUsage = fsutil.Usage
 
-// available returns the free bytes of the disk that holds dir, or a huge number if that is unknown.
-func available(dir string) int64 {
+// freeDiskBytes returns the free bytes of the disk that holds dir, or a huge number if that is
+// unknown.
+func freeDiskBytes(dir string) int64 {
 	disk, err := diskUsage(dir)
 	if err != nil || disk.Total == 0 {
 		return math.MaxInt64
@@ -48,7 +49,7 @@ func available(dir string) int64 {
 	return int64(min(disk.Available, math.MaxInt64))
 }
 
-func (f *File) freeBytes() int64 { return available(filepath.Dir(f.Path())) }
+func (f *File) freeBytes() int64 { return freeDiskBytes(filepath.Dir(f.Path())) }
 
 // RoomForWholeFile returns the free bytes that a new file of the given size needs with WarmUp or
 // MemoryLock. They include a margin for the queues and the index.
@@ -60,30 +61,36 @@ func (o *Options) checkRoom(dir string) error {
 	if !o.eager() {
 		return nil
 	}
-	needed, free := RoomForWholeFile(o.FileBytes), available(dir)
+	needed := RoomForWholeFile(o.FileBytes)
+	free := freeDiskBytes(dir)
 	if free < needed {
 		return fmt.Errorf("%w: %d bytes are free, %d are needed", syscall.ENOSPC, free, needed)
 	}
 	return nil
 }
 
-// reserve returns the position up to which blocks are allocated when the file must hold end bytes.
+// allocationEnd returns the position up to which blocks are allocated when the file must hold end
+// bytes.
 //
 // In Fallocate mode, a log reserves as much ahead as it has stored. On a large disk, every file but
 // the first is therefore allocated as a whole, and a small store does not take two large files.
-func (f *File) reserve(end int64) int64 {
+func (f *File) allocationEnd(end int64) int64 {
 	var ahead int64
-	switch o := f.opt; {
-	case o.Allocate == Incremental:
-		if ahead = min(end, maxAheadBytes); ahead > pageBytes {
+	switch {
+	case f.opt.Allocate == Incremental:
+		ahead = min(end, maxAheadBytes)
+		if ahead > pageBytes {
 			ahead = min(ahead, f.freeBytes()/incrementShare)
 		}
-	case o.eager():
+	case f.opt.eager():
 		return f.size
 	case !f.ZeroFills(): // zeros are written in small increments, because an append waits for them
-		ahead = min(max(f.base+end, leastReserveBytes-end), f.freeBytes()/logShare-(end-f.Wrote()))
+		wanted := max(f.base+end, leastReserveBytes-end)
+		allowed := f.freeBytes() / logShare
+		unwritten := end - f.Wrote()
+		ahead = min(wanted, allowed-unwritten)
 	}
-	return f.opt.blocks(max(end+ahead, end, 1))
+	return f.opt.roundUpToBlocks(max(end+ahead, end, 1))
 }
 
 // ZeroFills reports whether Allocate writes zeros instead of calling fallocate. It does if the file
@@ -91,8 +98,8 @@ func (f *File) reserve(end int64) int64 {
 func (f *File) ZeroFills() bool { return f.zeroFills.Load() }
 
 // Allocate allocates disk blocks for [pos, end), so that writes there cannot fault on a full disk.
-// Unless ZeroFills is true afterwards, all earlier bytes have blocks too. The file must hold no data
-// from pos on. Only the appender may call it.
+// Unless ZeroFills is true afterwards, all earlier bytes have blocks too. The file must hold no
+// data from pos on. Only the appender may call it.
 func (f *File) Allocate(pos, end int64) error {
 	if end <= f.allocated.Load() {
 		return nil
@@ -103,21 +110,45 @@ func (f *File) Allocate(pos, end int64) error {
 // Allocated reports whether the next n bytes can be appended without a call of Allocate.
 func (f *File) Allocated(n int64) bool { return f.wrote.Load()+n <= f.allocated.Load() }
 
+// allocate is Allocate for a given descriptor.
 func (f *File) allocate(file *os.File, pos, end int64) error {
-	if f.opt.Allocate == Incremental && pos-f.allocated.Load() > maxAheadBytes {
-		if has, err := fsutil.AllocatedBytes(file); err == nil && pos-has > f.freeBytes()/gapShare {
-			f.zeroFills.Store(true)
-		}
+	if f.gapTooLarge(file, pos) {
+		f.zeroFills.Store(true)
 	}
-	if err := f.fallocate(file, end); err != nil || !f.ZeroFills() {
+	if err := f.fallocate(file, end); err != nil {
 		return err
 	}
-	return f.extend(file, end, func(to int64) (err error) {
-		for at := max(pos, f.allocated.Load()); err == nil && at < to; at += int64(len(zeros)) {
-			err = f.opt.Disk.WriteAt(file, zeros[:min(int64(len(zeros)), to-at)], at)
-		}
-		return err
+	if !f.ZeroFills() {
+		return nil
+	}
+	return f.extend(file, end, func(to int64) error {
+		from := max(pos, f.allocated.Load())
+		return writeZeros(from, to, func(p []byte, at int64) error { return f.opt.Disk.WriteAt(file, p, at) })
 	})
+}
+
+// gapTooLarge reports whether allocating the holes before byte pos of an Incremental file would
+// take too much of the free disk space.
+func (f *File) gapTooLarge(file *os.File, pos int64) bool {
+	if f.opt.Allocate != Incremental || pos-f.allocated.Load() <= maxAheadBytes {
+		return false
+	}
+	occupied, err := fsutil.AllocatedBytes(file)
+	return err == nil && pos-occupied > f.freeBytes()/gapShare
+}
+
+// zeros is never modified.
+var zeros [64 << 10]byte
+
+// writeZeros fills the positions [from, to) with zeros, by calling write for one piece at a time.
+func writeZeros(from, to int64, write func(p []byte, at int64) error) error {
+	const piece = int64(len(zeros))
+	for at := from; at < to; at += piece {
+		if err := write(zeros[:min(piece, to-at)], at); err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 // fallocate reserves blocks for at least end bytes without writing them, unless ZeroFills is or
@@ -128,7 +159,8 @@ func (f *File) fallocate(file *os.File, end int64) error {
 	}
 	o := f.opt
 	err := f.extend(file, end, func(to int64) error { return o.Disk.Fallocate(file, to) })
-	if o.Allocate == Fallocate && end == 0 {
+	creating := end == 0
+	if o.Allocate == Fallocate && creating {
 		o.Optional.checkReserved(file, f.allocated.Load(), err)
 	}
 	if !errors.Is(err, errors.ErrUnsupported) {
@@ -145,10 +177,13 @@ func (f *File) extend(file *os.File, end int64, allocateTo func(int64) error) er
 	if err := f.checkLength(file); err != nil {
 		return err
 	}
-	to := f.reserve(end)
+	to := f.allocationEnd(end)
 	err := allocateTo(to)
-	if least := f.opt.blocks(end); fsutil.IsDiskFull(err) && 0 < least && least < to {
-		to, err = least, allocateTo(least)
+	least := f.opt.roundUpToBlocks(end)
+	canAskForLess := 0 < least && least < to
+	if fsutil.IsDiskFull(err) && canAskForLess {
+		to = least
+		err = allocateTo(to)
 	}
 	if err != nil {
 		return fmt.Errorf("allocate blocks of %s up to byte %d: %w", f.Path(), to, err)
@@ -161,12 +196,17 @@ func (f *File) extend(file *os.File, end int64, allocateTo func(int64) error) er
 // reports whether the next file is due. It may run concurrently with an append.
 func (f *File) allocateAhead() (due bool, err error) {
 	allocated, wrote := f.allocated.Load(), f.Wrote()
-	if left := allocated - wrote; allocated < f.size && left <= f.base+wrote && 2*left <= f.freeBytes()/logShare {
+	unused := allocated - wrote
+	logBytes := f.base + wrote
+	needsMore := allocated < f.size && unused <= logBytes
+	if needsMore && 2*unused <= f.freeBytes()/logShare {
 		err = f.whileMapped(func() error {
 			return f.withFile(func(file *os.File) error { return f.fallocate(file, max(allocated, wrote)) })
 		})
 	}
-	return f.allocated.Load() == f.size || f.ZeroFills() && 2*wrote >= f.size, err
+	fullyAllocated := f.allocated.Load() == f.size
+	halfZeroFilled := f.ZeroFills() && 2*wrote >= f.size
+	return fullyAllocated || halfZeroFilled, err
 }
 
 // unusedBytes returns the disk space that a file occupies beyond its data. f may be nil.
@@ -174,26 +214,27 @@ func (f *File) unusedBytes() int64 {
 	if f == nil || f.Full() {
 		return 0
 	}
-	has, _ := fsutil.AllocatedBytes(f.file.Load()) // 0 if the file is closed
-	return max(has-f.Wrote(), 0)
+	occupied, _ := fsutil.AllocatedBytes(f.file.Load()) // 0 if the file is closed
+	return max(occupied-f.Wrote(), 0)
 }
 
-// blocks rounds a file position up to a whole page, or to a huge page if those may be in use. The
-// result never exceeds the file size.
-func (o *Options) blocks(end int64) int64 {
+// roundUpToBlocks rounds a file position up to a whole page, or to a huge page if those may be in
+// use. The result never exceeds the file size.
+func (o *Options) roundUpToBlocks(end int64) int64 {
 	increment := int64(pageBytes)
 	if o.Allocate == Fallocate || o.Advise == AdviseHugePage {
 		increment = hugePageBytes
 	}
-	return min((end+increment-1)/increment*increment, o.FileBytes)
+	return min(alignUp(end, increment), o.FileBytes)
 }
 
 // Trim frees the disk blocks that were allocated ahead of the writer but not used. It applies only
-// to files whose blocks are allocated incrementally (Incremental), and does nothing if the file system
-// cannot punch holes. It must not run concurrently with an append.
+// to files whose blocks are allocated incrementally (Incremental), and does nothing if the file
+// system cannot punch holes. It must not run concurrently with an append.
 func (f *File) Trim() error {
-	from := min((f.Wrote()+pageBytes-1)/pageBytes*pageBytes, f.size)
-	if f.opt.Allocate != Incremental || from == f.size || f.trimmed == from && f.allocated.Load() <= from {
+	from := min(alignUp(f.Wrote(), pageBytes), f.size)
+	alreadyTrimmed := f.trimmed == from && f.allocated.Load() <= from
+	if f.opt.Allocate != Incremental || from == f.size || alreadyTrimmed {
 		return nil
 	}
 	err := f.withFile(func(file *os.File) error { return f.opt.Disk.PunchHole(file, from, f.size-from) })
@@ -210,9 +251,9 @@ func (f *File) Trim() error {
 // while its descriptor is still open. Only the appender may call it.
 func (f *File) RestoreLength() error { return f.withFileAs(os.O_RDWR|os.O_CREATE, f.lengthen) }
 
-// lengthen gives a truncated file its full length. It first cuts off a partial entry, which could look
-// valid once it is padded with zeros. In a file that was loaded short, nothing may ever overwrite that
-// entry, so the cut is synced.
+// lengthen gives a truncated file its full length. It first removes a partial entry, which could
+// look valid once it is padded with zeros. In a file that was loaded short, nothing may ever
+// overwrite that entry, so its removal is synced.
 func (f *File) lengthen(file *os.File) error {
 	info, err := file.Stat()
 	if err != nil || info.Size() >= f.size {
@@ -220,12 +261,14 @@ func (f *File) lengthen(file *os.File) error {
 	}
 	f.name.pending.Store(true)
 	f.allocated.Store(0)
-	err = file.Truncate(info.Size() - info.Size()%max(f.opt.EntryBytes, 1))
-	if err == nil && f.short.Load() {
-		err = synced(f.opt.Disk.SyncFile(file))
-	}
-	if err != nil {
+	partialEntry := info.Size() % max(f.opt.EntryBytes, 1)
+	if err := file.Truncate(info.Size() - partialEntry); err != nil {
 		return err
+	}
+	if f.short.Load() {
+		if err := f.opt.Disk.SyncFile(file); err != nil {
+			return asSyncError(err)
+		}
 	}
 	if err := file.Truncate(f.size); err != nil {
 		return err

@@ -29,7 +29,13 @@ func TestAllocate_StaysAheadOfTheWriter(t *testing.T) {
 	o.Allocate, o.FileBytes = Incremental, 4<<20
 	f := newFileAt(t, o, 0)
 	for _, step := range []struct{ end, allocated int64 }{
-		{1, 4096}, {4096, 4096}, {8192, 16384}, {8193, 16384}, {1 << 20, 2 << 20}, {2<<20 + 1, 3<<20 + 4096}, {4 << 20, 4 << 20},
+		{1, 4096},
+		{4096, 4096},
+		{8192, 16384},
+		{8193, 16384},
+		{1 << 20, 2 << 20},
+		{2<<20 + 1, 3<<20 + 4096},
+		{4 << 20, 4 << 20},
 	} {
 		if _, err := f.Reserve(step.end - f.Wrote()); err != nil || f.allocated.Load() != step.allocated {
 			t.Errorf("up to byte %d: blocks for %d (%v), want %d", step.end, f.allocated.Load(), err, step.allocated)
@@ -80,10 +86,16 @@ func TestPrealloc_GrowsANewLogGradually(t *testing.T) {
 	for _, step := range []struct {
 		wrote int64
 		sizes []int64
-	}{{31 * mib, []int64{64 * mib}}, {32 * mib, []int64{128 * mib}}, {63 * mib, nil}, {64 * mib, []int64{256 * mib, 256 * mib}}} {
+	}{
+		{31 * mib, []int64{64 * mib}},
+		{32 * mib, []int64{128 * mib}},
+		{63 * mib, nil},
+		{64 * mib, []int64{256 * mib, 256 * mib}},
+	} {
 		f.Publish(step.wrote - f.Wrote())
 		if _, err := p.Step(start); err != nil || !slices.Equal(disk.sizes, step.sizes) || !p.Idle() {
-			t.Errorf("at byte %d: allocated %v, want %v; idle %v, error %v", step.wrote, disk.sizes, step.sizes, p.Idle(), err)
+			t.Errorf("at byte %d: allocated %v, want %v; idle %v, error %v",
+				step.wrote, disk.sizes, step.sizes, p.Idle(), err)
 		}
 		disk.sizes = nil
 	}

@@ -79,7 +79,7 @@ func publish(f *fsutil.NewFile, file *File, head []byte) error {
 // Open maps an existing file of o.FileBytes bytes. The file is treated as completely written and
 // flushed.
 func Open(path string, base int64, o *Options) (*File, error) {
-	f := existing(path, base, o)
+	f := existingFile(path, base, o)
 	if err := f.open(); err != nil {
 		return nil, err
 	}
@@ -88,25 +88,39 @@ func Open(path string, base int64, o *Options) (*File, error) {
 
 // warm touches and locks the pages of a new file, as the options specify.
 func (f *File) warm(o *Options) (err error) {
-	o.Optional.checkHugePages(o.eager() && o.WriteAdvice == AdviseHugePage, f.size, func() bool {
-		if o.WarmUp {
-			if err = f.touchPages(); err != nil {
-				err = fmt.Errorf("warm up %s: %w", f.Path(), errors.Join(err, f.DiagnoseFault(f.size)))
-				return false
-			}
-		}
-		locked := o.MemoryLock && o.Optional.Record("mlock", o.Optional.observe(MemoryLock, f.lock(o)), "pages stay unlocked")
-		return o.WarmUp || locked
+	wantsHugePages := o.eager() && o.WriteAdvice == AdviseHugePage
+	o.Optional.checkHugePages(wantsHugePages, f.size, func() (touched bool) {
+		touched, err = f.touchAndLock(o)
+		return touched
 	})
 	return err
+}
+
+// touchAndLock applies WarmUp and MemoryLock, and reports whether either has faulted the pages in.
+func (f *File) touchAndLock(o *Options) (touched bool, err error) {
+	if o.WarmUp {
+		if err := f.touchPages(); err != nil {
+			return false, fmt.Errorf("warm up %s: %w", f.Path(), errors.Join(err, f.DiagnoseFault(f.size)))
+		}
+	}
+	locked := false
+	if o.MemoryLock {
+		lockErr := f.lock()
+		o.Optional.observe(MemoryLock, lockErr)
+		locked = o.Optional.Record("mlock", lockErr, "pages stay unlocked")
+	}
+	return o.WarmUp || locked, nil
 }
 
 // lock locks the file's pages in memory. It returns an error instead if two such files, the current
 // and the next, would take more than 90% of memory. The check is needed because the kernel would
 // kill a privileged process rather than fail its mlock call.
-func (f *File) lock(o *Options) error {
-	if memory, limit := mmap.Memory(); memory > 0 && 2*f.size > memory/10*9 {
-		return fmt.Errorf("two files of %d bytes do not fit into the memory limit of %d bytes (%s); use smaller files", f.size, memory, limit)
+func (f *File) lock() error {
+	memory, limit := mmap.Memory()
+	lockable := memory / 10 * 9
+	if memory > 0 && 2*f.size > lockable {
+		return fmt.Errorf("two files of %d bytes do not fit into the memory limit of %d bytes (%s); use smaller files",
+			f.size, memory, limit)
 	}
 	return f.region.Lock(0, f.size)
 }
@@ -120,7 +134,9 @@ func (f *File) populate(off, n int64, o *Options) bool {
 	if o.WriteAdvice == AdviseHugePage {
 		_ = f.region.Populate(off, n, mmap.PopulateRead) // the next call reports any failure
 	}
-	return o.Optional.Record("populate", o.Optional.observe(Prefaulting, f.region.Populate(off, n, mmap.PopulateWrite)), "appends take page faults")
+	err := f.region.Populate(off, n, mmap.PopulateWrite)
+	o.Optional.observe(Prefaulting, err)
+	return o.Optional.Record("populate", err, "appends take page faults")
 }
 
 // touchPages writes a zero byte to every page of a new file, to fault the pages in.
@@ -134,8 +150,13 @@ func (f *File) touchPages() (err error) {
 
 // unlock releases the memory lock on a file that has become full.
 func (f *File) unlock(o *Options) {
-	if o.MemoryLock && f.life.hold() { // unmapping a closed file releases its locks anyway
-		defer f.life.release()
-		o.Optional.Record("munlock", f.region.Unlock(0, f.size), "pages stay locked until the file is unmapped")
+	if !o.MemoryLock {
+		return
 	}
+	if !f.life.hold() {
+		return // unmapping a closed file releases its locks anyway
+	}
+	defer f.life.release()
+	err := f.region.Unlock(0, f.size)
+	o.Optional.Record("munlock", err, "pages stay locked until the file is unmapped")
 }

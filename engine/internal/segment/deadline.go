@@ -32,7 +32,8 @@ func (d *Deadline) Done() <-chan struct{} {
 		return d.Context.Done()
 	case d.timer == nil:
 		expired := make(chan struct{})
-		d.expired, d.timer = expired, time.AfterFunc(d.Timeout, func() { close(expired) })
+		d.expired = expired
+		d.timer = time.AfterFunc(d.Timeout, func() { close(expired) })
 	}
 	return d.expired
 }

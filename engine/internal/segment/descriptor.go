@@ -43,7 +43,8 @@ func (f *File) closeDescriptor() {
 	if !f.opt.CloseFullFiles {
 		return
 	}
-	if file := f.file.Swap(nil); file != nil {
+	file := f.file.Swap(nil)
+	if file != nil {
 		_ = file.Close() // the mapping keeps the file open, so no write error is missed
 	}
 }

@@ -19,28 +19,21 @@ const Never = time.Duration(math.MaxInt64)
 // Readers may keep the file for the grace period, which starts at the first call. A call after that
 // period replaces their pages with zeros to free the disk space, and marks their views as revoked.
 //
-// The deletion is durable when Destroy returns, so that a crash cannot leave a gap between files. If
-// deleting the file or replacing its pages fails, the next call tries again. The mapping is kept until
-// the file is unlinked. Destroy is idempotent and safe for concurrent use.
+// The deletion is durable when Destroy returns, so that a crash cannot leave a gap between files.
+// If deleting the file or replacing its pages fails, the next call tries again. The mapping is kept
+// until the file is unlinked. Destroy is idempotent and safe for concurrent use.
 func (f *File) Destroy(now time.Time, grace time.Duration) (done bool, err error) {
-	e := &f.teardown
-	e.mu.Lock()
-	// The state is unnamed if readers still hold the file after Shutdown.
-	if first := e.begin(now); first && e.state == unnamed || e.state == serving {
-		e.state = retired
-	} else if now.Sub(e.first.now) >= grace {
-		e.overdue = true
-	}
-	e.mu.Unlock()
+	t := &f.teardown
+	t.requestDestroy(now, grace)
 
-	acted, _, err := f.act(true) // remove the name
-	first := f.releaseOwner()
+	unlinked, _, err := f.act(destroyCaller)
+	ownerReleased := f.releaseOwner()
+	pagesReplaced := false
 	if err == nil {
-		var again bool
-		again, _, err = f.act(true) // replace the pages, if overdue
-		acted = acted || again
+		pagesReplaced, _, err = f.act(destroyCaller) // only if the grace period has expired
 	}
-	if acted && !first { // otherwise the last Release schedules the teardown
+	acted := unlinked || pagesReplaced
+	if acted && !ownerReleased { // otherwise the last Release schedules the teardown
 		f.scheduleTeardown()
 	}
 	if err == nil { // last, because freeing the space need not wait for the disk
@@ -48,17 +41,33 @@ func (f *File) Destroy(now time.Time, grace time.Duration) (done bool, err error
 			return false, err
 		}
 	}
-	e.mu.Lock()
-	defer e.mu.Unlock()
-	if e.state == closed {
-		return true, errors.Join(err, e.err)
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	if t.state == closed {
+		return true, errors.Join(err, t.err)
 	}
 	return false, err
 }
 
-// releaseOwner is lifetime.shutdown, followed by the work that Options.CallerFrees asks for.
+// requestDestroy records a call of Destroy. The first one retires the file, and a later one notes
+// whether the grace period has expired.
+func (t *teardown) requestDestroy(now time.Time, grace time.Duration) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	first := t.begin(now)
+	heldAfterShutdown := first && t.state == unnamed
+	if t.state == serving || heldAfterShutdown {
+		t.state = retired
+	} else if now.Sub(t.first.now) >= grace {
+		t.overdue = true
+	}
+}
+
+// releaseOwner releases the owner's reference, and reports whether this was the first call. With
+// Options.CallerFrees, it also unmaps and closes a file that has no readers.
 func (f *File) releaseOwner() (first bool) {
-	if !f.opt.CallerFrees || f.opt.Reaper == nil || f.shrinks() || !f.Available() {
+	callerFrees := f.opt.CallerFrees && f.opt.Reaper != nil && !f.shrinks()
+	if !callerFrees || !f.Available() {
 		return f.life.shutdown()
 	}
 	f.teardown.setFreeing(true)
@@ -68,33 +77,34 @@ func (f *File) releaseOwner() (first bool) {
 	return first
 }
 
-func (e *teardown) setFreeing(freeing bool) {
-	e.mu.Lock()
-	defer e.mu.Unlock()
-	e.freeing = freeing
+func (t *teardown) setFreeing(freeing bool) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	t.freeing = freeing
 }
 
 // Withdraw rejects new readers of the file without deleting it yet. The caller must call Destroy
 // later. Withdraw returns true while existing readers still hold the file, until the grace period
 // expires. That period starts at the first call.
 func (f *File) Withdraw(now time.Time, grace time.Duration) (held bool) {
-	e := &f.teardown
-	e.mu.Lock()
-	e.begin(now)
-	held = now.Sub(e.first.now) < grace
-	e.mu.Unlock()
+	t := &f.teardown
+	t.mu.Lock()
+	t.begin(now)
+	withinGrace := now.Sub(t.first.now) < grace
+	t.mu.Unlock()
 	f.life.shutdown()
-	return held && f.Held()
+	return withinGrace && f.Held()
 }
 
 // begin records the start of the file's destruction and reports whether this is the first call. The
 // caller holds mu.
-func (e *teardown) begin(now time.Time) (first bool) {
-	if first = !e.destroyed.Load(); first {
-		e.first = &destroyCall{now: now, began: time.Now()}
-		e.destroyed.Store(true)
+func (t *teardown) begin(now time.Time) (first bool) {
+	if t.destroyed.Load() {
+		return false
 	}
-	return first
+	t.first = &destroyCall{now: now, began: time.Now()}
+	t.destroyed.Store(true)
+	return true
 }
 
 // Shutdown closes the file without deleting it. New references are rejected, and the file is
@@ -104,7 +114,8 @@ func (f *File) Shutdown() {
 	f.teardown.mu.Lock()
 	f.teardown.state = max(f.teardown.state, unnamed)
 	f.teardown.mu.Unlock()
-	if !f.life.shutdown() {
+	ownerReleased := f.life.shutdown()
+	if !ownerReleased { // otherwise the last Release schedules the teardown
 		f.scheduleTeardown()
 	}
 }
@@ -131,29 +142,19 @@ func (f *File) perform(due action) (freed int64, err error) {
 	var paused time.Duration
 	switch due {
 	case removeName:
-		phase, err = PhaseUnlink, f.removeName()
+		phase = PhaseUnlink
+		err = f.removeName()
 	case replacePages:
 		phase = PhaseReplace
-		f.revoked.Store(true) // before the pages turn into zeros
-		if err = f.region.ReplaceWithZeros(); err != nil {
-			f.revoked.Store(false)
-			err = fmt.Errorf("replace mapping of %s: %w", f.Path(), err)
-		}
+		err = f.replacePages()
 	case unmap:
 		phase = PhaseUnmap
 		if err = f.region.Unmap(); err != nil {
 			err = fmt.Errorf("unmap %s: %w", f.Path(), err)
 		}
 	case closeFile:
-		if file := f.file.Swap(nil); file != nil {
-			if err = file.Close(); err != nil {
-				err = fmt.Errorf("close %s: %w", f.Path(), err)
-			}
-		}
-		var shrinkErr error
-		paused, shrinkErr = f.shrink()
-		f.opt.Reaper.countFreed(f)
-		freed, err = f.size, errors.Join(err, shrinkErr)
+		paused, err = f.closeAndFree()
+		freed = f.size
 	case forget:
 		return f.size, nil
 	}
@@ -164,13 +165,38 @@ func (f *File) perform(due action) (freed int64, err error) {
 	return freed, err
 }
 
+// replacePages revokes the views of the file and replaces their pages with zeros.
+func (f *File) replacePages() error {
+	f.revoked.Store(true) // before the pages turn into zeros
+	if err := f.region.ReplaceWithZeros(); err != nil {
+		f.revoked.Store(false)
+		return fmt.Errorf("replace mapping of %s: %w", f.Path(), err)
+	}
+	return nil
+}
+
+// closeAndFree closes the file's descriptors, which frees the blocks of a deleted file. It returns
+// the time spent in the pauses of a gradual truncation.
+func (f *File) closeAndFree() (paused time.Duration, err error) {
+	file := f.file.Swap(nil)
+	if file != nil {
+		if err = file.Close(); err != nil {
+			err = fmt.Errorf("close %s: %w", f.Path(), err)
+		}
+	}
+	paused, shrinkErr := f.shrink()
+	f.opt.Reaper.countFreed(f)
+	return paused, errors.Join(err, shrinkErr)
+}
+
 // removeName removes the file from the log's directory.
 func (f *File) removeName() error {
 	f.openForShrink()
 	if err := f.opt.Disk.Remove(f.Path()); err != nil && !errors.Is(err, os.ErrNotExist) {
 		return fmt.Errorf("remove %s: %w", f.Path(), err)
 	}
-	if f.unsyncedRemoval.Store(true); f.teardown.shrinking != nil {
+	f.unsyncedRemoval.Store(true)
+	if f.teardown.shrinking != nil {
 		return f.syncRemoval() // a crash must not bring back a truncated file
 	}
 	return nil
@@ -189,7 +215,16 @@ func (f *File) syncRemoval() error {
 
 // observe reports a completed phase of the file's destruction to ReaperOptions.Observe.
 func (f *File) observe(phase string, start time.Time, paused time.Duration) {
-	if r := f.opt.Reaper; r != nil && r.opt.Observe != nil && f.teardown.destroyed.Load() {
-		r.opt.Observe(DestroyPhase{Path: f.Path(), Name: phase, Start: start, Duration: time.Since(start), Paused: paused, Bytes: f.size})
+	r := f.opt.Reaper
+	if r == nil || r.opt.Observe == nil || !f.Destroying() {
+		return
 	}
+	r.opt.Observe(DestroyPhase{
+		Path:     f.Path(),
+		Name:     phase,
+		Start:    start,
+		Duration: time.Since(start),
+		Paused:   paused,
+		Bytes:    f.size,
+	})
 }

@@ -151,7 +151,8 @@ func TestDestroy_FreesSpaceAfterTheGracePeriod(t *testing.T) {
 		}
 		d.run(t)
 		if d.Reaper.FreedBytes() != f.Size() || count(d.heap, mmaptest.OpUnmap) != 0 || !v.Revoked() {
-			t.Errorf("%s: %d bytes freed, unmapped %d times, revoked %v", way, d.Reaper.FreedBytes(), count(d.heap, mmaptest.OpUnmap), v.Revoked())
+			t.Errorf("%s: %d bytes freed, unmapped %d times, revoked %v",
+				way, d.Reaper.FreedBytes(), count(d.heap, mmaptest.OpUnmap), v.Revoked())
 		}
 		if err := v.Touch(); err != nil {
 			t.Error(err)
@@ -161,7 +162,8 @@ func TestDestroy_FreesSpaceAfterTheGracePeriod(t *testing.T) {
 		if n := count(d.heap, mmaptest.OpUnmap); n != 1 {
 			t.Errorf("%s: unmapped %d times", way, n)
 		}
-		if got := d.names(); !strings.HasPrefix(got, "unlink replace ") || !strings.HasSuffix(got, " wait munmap total") {
+		got := d.names()
+		if !strings.HasPrefix(got, "unlink replace ") || !strings.HasSuffix(got, " wait munmap total") {
 			t.Errorf("%s: steps %q", way, got)
 		}
 	}
@@ -202,7 +204,8 @@ type dirSyncHook struct {
 
 func (d dirSyncHook) SyncDir(string) error { return d.sync() }
 
-// The space is free before the directory is synced, but the deletion is not done until that succeeds.
+// The space is free before the directory is synced, but the deletion is not done until that
+// succeeds.
 func TestDestroy_FreesFirstAndRetriesTheSyncOfTheDirectory(t *testing.T) {
 	d := newDestroying(t, DestroyBackground)
 	d.CallerFrees = true

@@ -14,12 +14,12 @@ type DestroyPhase struct {
 
 // These are the values of DestroyPhase.Name.
 const (
-	// PhaseWait names the time that a deleted file waits for its readers to release it.
+	// PhaseWait is the time that a deleted file waits for its readers to release it.
 	PhaseWait = "wait"
 	// PhaseUnlink deletes the file.
 	PhaseUnlink = "unlink"
-	// PhaseReplace names the phase that replaces a deleted file's pages with zeros, because readers
-	// held the file past the grace period.
+	// PhaseReplace replaces a deleted file's pages with zeros, because readers held the file past
+	// the grace period.
 	PhaseReplace = "replace"
 	// PhaseUnmap unmaps the file.
 	PhaseUnmap = "munmap"

@@ -15,14 +15,14 @@ var ErrStillWritten = errors.New("segment: the range is still being written")
 // Settled returns the position before which the file's pages will no longer change.
 func (f *File) Settled() int64 {
 	if end := f.ReadPosition(); end < f.size {
-		return end &^ (mmap.DirectAlignment - 1)
+		return alignDown(end, mmap.DirectAlignment)
 	}
 	return f.size
 }
 
 // ReadDirect reads from the file without using the page cache; see mmap.Region.ReadDirect. The
-// error is ErrStillWritten for a range that is not settled, and wraps ErrClosed if the file has been
-// deleted.
+// error is ErrStillWritten for a range that is not settled, and wraps ErrClosed if the file has
+// been deleted.
 func (f *File) ReadDirect(p []byte, pos int64) (n int, err error) {
 	if min(pos+int64(len(p)), f.size) > f.Settled() {
 		return 0, ErrStillWritten
@@ -33,7 +33,8 @@ func (f *File) ReadDirect(p []byte, pos int64) (n int, err error) {
 			return err
 		})
 	})
-	if f.Destroying() && (errors.Is(err, fs.ErrNotExist) || errors.Is(err, mmap.ErrReplaced)) {
+	deleted := errors.Is(err, fs.ErrNotExist) || errors.Is(err, mmap.ErrReplaced)
+	if deleted && f.Destroying() {
 		return 0, fmt.Errorf("%w: %w", ErrClosed, err)
 	}
 	return n, err

@@ -29,21 +29,21 @@ type Effect struct {
 	Err            error // of the first that failed
 }
 
-// observe records one check of a technique, and returns err.
-func (o *OptionalCalls) observe(technique string, err error) error {
+// observe records the result of one check of a technique.
+func (o *OptionalCalls) observe(technique string, err error) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	if o.effects == nil {
 		o.effects = make(map[string]Effect)
 	}
 	e := o.effects[technique]
-	if e.Err = cmp.Or(e.Err, err); err == nil {
+	if err == nil {
 		e.Worked++
 	} else {
 		e.Failed++
+		e.Err = cmp.Or(e.Err, err)
 	}
 	o.effects[technique] = e
-	return err
 }
 
 // Effects returns the checks of each technique that has been used.
@@ -53,22 +53,25 @@ func (o *OptionalCalls) Effects() map[string]Effect {
 	return maps.Clone(o.effects)
 }
 
-func errUnless(worked bool) error {
+// observeEffect records whether the successful system calls of a technique had an effect.
+func (o *OptionalCalls) observeEffect(technique string, worked bool) {
 	if worked {
-		return nil
+		o.observe(technique, nil)
+	} else {
+		o.observe(technique, ErrNoEffect)
 	}
-	return ErrNoEffect
 }
 
-// checkHugePages calls touch, which faults in n new bytes and reports whether it could. If huge pages
-// were asked for, the number of faults shows whether they were mapped.
+// checkHugePages calls touch, which faults in n new bytes and reports whether it could. If huge
+// pages were asked for, the number of faults shows whether they were mapped.
 func (o *OptionalCalls) checkHugePages(asked bool, n int64, touch func() bool) (touched bool) {
 	if !asked || n < hugePageBytes {
 		return touch()
 	}
-	// Without a fault, nothing is known.
-	if faults := mmap.CountFaults(func() { touched = touch() }); touched && faults > 0 {
-		_ = o.observe(HugePages, errUnless(2*faults < n/int64(os.Getpagesize())))
+	faults := mmap.CountFaults(func() { touched = touch() })
+	if touched && faults > 0 { // without a fault, nothing is known
+		smallPages := n / int64(os.Getpagesize())
+		o.observeEffect(HugePages, 2*faults < smallPages)
 	}
 	return touched
 }
@@ -77,9 +80,12 @@ func (o *OptionalCalls) checkHugePages(asked bool, n int64, touch func() bool) (
 // file systems, such as ZFS, only pretend to. A full disk says nothing about the technique.
 func (o *OptionalCalls) checkReserved(f *os.File, n int64, err error) {
 	if errors.Is(err, errors.ErrUnsupported) {
-		_ = o.observe(ReservedBlocks, err)
-	} else if allocated, statErr := fsutil.AllocatedBytes(f); err == nil && statErr == nil {
-		_ = o.observe(ReservedBlocks, errUnless(allocated >= n))
+		o.observe(ReservedBlocks, err)
+		return
+	}
+	allocated, statErr := fsutil.AllocatedBytes(f)
+	if err == nil && statErr == nil {
+		o.observeEffect(ReservedBlocks, allocated >= n)
 	}
 }
 
@@ -87,7 +93,8 @@ func (o *OptionalCalls) checkReserved(f *os.File, n int64, err error) {
 // serve that through the page cache, so it checks that the first few uncached pages stay uncached.
 func (f *File) checkDirect(pos int64, read func() error) error {
 	const checks = 8
-	o, uncached := f.opt.Optional, false
+	o := f.opt.Optional
+	uncached := false
 	if o.directChecks.Load() < checks {
 		resident, err := f.region.Resident(pos, 1)
 		uncached = err == nil && !resident
@@ -95,13 +102,14 @@ func (f *File) checkDirect(pos int64, read func() error) error {
 	began := time.Now()
 	err := read()
 	if errors.Is(err, errors.ErrUnsupported) {
-		return o.observe(DirectIO, err)
+		o.observe(DirectIO, err)
+		return err
 	}
 	f.opt.DirectReads.AddSince(began)
 	if err == nil && uncached {
 		o.directChecks.Add(1)
 		resident, _ := f.region.Resident(pos, 1) // it has just worked
-		_ = o.observe(DirectIO, errUnless(!resident))
+		o.observeEffect(DirectIO, !resident)
 	}
 	return err
 }

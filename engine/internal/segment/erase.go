@@ -29,13 +29,13 @@ func (f *File) Erase(pos int64, all bool, o *Options) error {
 	if err := f.ensureOpen(); err != nil {
 		return err
 	}
-	stale := errors.New("stale data")
-	if err := f.eachNonzero(pos, limit, func(int64, int) error { return stale }); err != stale {
+	stale, err := f.hasNonzero(pos, limit)
+	if err != nil || !stale {
 		return err
 	}
 	f.changed.Store(true)
 	// Overwrite the partial page, then free the blocks of the whole pages after it.
-	edge := min((pos+pageBytes-1)/pageBytes*pageBytes, f.size)
+	edge := min(alignUp(pos, pageBytes), f.size)
 	if edge > pos {
 		if err := f.Write(zeros[:edge-pos], pos); err != nil {
 			return fmt.Errorf("erase %s from byte %d: %w", f.Path(), pos, err)
@@ -44,7 +44,7 @@ func (f *File) Erase(pos int64, all bool, o *Options) error {
 	if err := f.eraseWhole(edge, o); err != nil {
 		return fmt.Errorf("erase %s from byte %d: %w", f.Path(), pos, err)
 	}
-	if err := f.withFile(func(*os.File) error { return synced(f.region.SyncData(pos, f.size-pos)) }); err != nil {
+	if err := f.withFile(func(*os.File) error { return asSyncError(f.region.SyncData(pos, f.size-pos)) }); err != nil {
 		return fmt.Errorf("sync %s after erasing from byte %d: %w", f.Path(), pos, err)
 	}
 	return nil
@@ -55,12 +55,11 @@ func (f *File) Erase(pos int64, all bool, o *Options) error {
 // buffers. Only the appending goroutine may call it.
 func (f *File) EraseUnpublished(n int64) error {
 	pos := f.wrote.Load()
-	edge := min((pos/pageBytes+1)*pageBytes, pos+n)
-	zero := func(at int64, n int) error { return f.Write(zeros[:n], at) }
-	if err := f.eachNonzero(pos, edge, zero); err != nil {
+	edge := min(nextPage(pos), pos+n)
+	if err := f.overwriteNonzero(pos, edge); err != nil {
 		return err
 	}
-	return f.eachNonzero(edge, pos+n, zero)
+	return f.overwriteNonzero(edge, pos+n)
 }
 
 // eraseWhole zeroes the file from the given page-aligned position to its end, by punching a hole if
@@ -77,7 +76,22 @@ func (f *File) eraseWhole(edge int64, o *Options) error {
 		return err
 	}
 	o.Optional.Record("punch hole", err, "stale data is overwritten with zeros")
-	return f.eachNonzero(edge, f.size, func(at int64, n int) error { return f.Write(zeros[:n], at) })
+	return f.overwriteNonzero(edge, f.size)
+}
+
+// hasNonzero reports whether [pos, limit) holds a byte that is not zero.
+func (f *File) hasNonzero(pos, limit int64) (bool, error) {
+	found := errors.New("stale data")
+	err := f.eachNonzero(pos, limit, func(int64, int) error { return found })
+	if err == found {
+		return true, nil
+	}
+	return false, err
+}
+
+// overwriteNonzero writes zeros to those pages of [pos, limit) that hold data.
+func (f *File) overwriteNonzero(pos, limit int64) error {
+	return f.eachNonzero(pos, limit, func(at int64, n int) error { return f.Write(zeros[:n], at) })
 }
 
 // eachNonzero calls do for each page of [pos, limit) that is not all zeros, until do fails.
@@ -89,15 +103,18 @@ func (f *File) eachNonzero(pos, limit int64, do func(at int64, n int) error) (er
 	defer mmap.Recover(&err, mmap.GuardFaults())
 	var ahead ReadAhead
 	for _, e := range stored {
-		for at := e.From; err == nil && at < e.To; at += pageBytes {
-			part := f.data[at:min(at+pageBytes, e.To)]
-			ahead.Load(f, at, int64(len(part)), e.To)
-			if !bytes.Equal(part, zeros[:len(part)]) {
-				err = do(at, len(part))
+		for at := e.From; at < e.To; at += pageBytes {
+			page := f.data[at:min(at+pageBytes, e.To)]
+			ahead.Load(f, at, int64(len(page)), e.To)
+			if bytes.Equal(page, zeros[:len(page)]) {
+				continue
+			}
+			if err := do(at, len(page)); err != nil {
+				return err
 			}
 		}
 	}
-	return err
+	return nil
 }
 
 // An Extent is the range [From, To) of byte positions within a file.
@@ -126,7 +143,8 @@ func (f *File) DataExtents(pos, limit int64) (parts []Extent, err error) {
 			return nil, err
 		}
 		if pos <= from {
-			return nil, fmt.Errorf("segment: the file system reports both data and a hole in %s at byte %d", f.Path(), from)
+			return nil, fmt.Errorf("segment: the file system reports both data and a hole in %s at byte %d",
+				f.Path(), from)
 		}
 		parts = append(parts, Extent{from, min(pos, limit)})
 	}

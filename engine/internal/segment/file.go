@@ -16,11 +16,20 @@ import (
 // pageBytes is the page size used for rounding file positions, regardless of the platform.
 const pageBytes = 4096
 
+// alignDown rounds pos down to a multiple of unit, which is a power of two.
+func alignDown(pos, unit int64) int64 { return pos &^ (unit - 1) }
+
+// alignUp rounds pos up to a multiple of unit, which is a power of two.
+func alignUp(pos, unit int64) int64 { return alignDown(pos+unit-1, unit) }
+
+// nextPage returns the start of the page after the one that contains pos.
+func nextPage(pos int64) int64 { return alignDown(pos, pageBytes) + pageBytes }
+
 // ErrClosed is returned when a file that has been shut down or destroyed is accessed.
 var ErrClosed = errors.New("segment: file is closed")
 
-// A File is one memory-mapped file of a Queue. A store can have hundreds of thousands, so the struct
-// is kept within Go's size class of 320 bytes.
+// A File is one memory-mapped file of a Queue. A store can have hundreds of thousands, so the
+// struct is kept within Go's size class of 320 bytes.
 type File struct {
 	location string   // immutable; the file's path, or its directory if inDir is set
 	base     int64    // immutable; log offset of the first byte
@@ -102,7 +111,8 @@ func (f *File) Path() string {
 // unless Options.Lazy is set.
 func (f *File) shareDir(dir string) {
 	if f.opt.Lazy {
-		f.location, f.inDir = dir, true
+		f.location = dir
+		f.inDir = true
 	}
 }
 
@@ -144,7 +154,8 @@ func (f *File) Reserve(n int64) ([]byte, error) { return f.ReserveBy(n, nil) }
 func (f *File) ReserveBy(n int64, d *Deadline) ([]byte, error) {
 	pos := f.wrote.Load()
 	if pos+n > f.size {
-		return nil, fmt.Errorf("segment: cannot reserve %d bytes at position %d of %s: the file size is %d bytes", n, pos, f.Path(), f.size)
+		return nil, fmt.Errorf("segment: cannot reserve %d bytes at position %d of %s: the file size is %d bytes",
+			n, pos, f.Path(), f.size)
 	}
 	if err := f.ensureOpen(); err != nil {
 		return nil, err
@@ -210,15 +221,20 @@ func (f *File) View(pos, n int64) (View, error) {
 // blocks and needs no reference to the file. It ignores any part of the range outside the file, and
 // does nothing if the file is not mapped yet.
 func (f *File) PrefetchLines(pos, n int64) {
-	if end := min(pos+n, f.size); 0 <= pos && pos < end && f.opened.Load() {
+	end := min(pos+n, f.size)
+	inFile := 0 <= pos && pos < end
+	if inFile && f.opened.Load() {
 		mmap.Prefetch(f.data[pos:end])
 	}
 }
 
 // readable returns an error if [pos, pos+n) does not lie before the read position.
 func (f *File) readable(pos, n int64) error {
-	if end := f.ReadPosition(); pos < 0 || n < 0 || n > end || pos > end-n {
-		return fmt.Errorf("segment: cannot read at byte %d (length %d) of %s: the readable data ends at byte %d", pos, n, f.Path(), end)
+	end := f.ReadPosition()
+	negative := pos < 0 || n < 0
+	if negative || n > end || pos > end-n {
+		return fmt.Errorf("segment: cannot read at byte %d (length %d) of %s: the readable data ends at byte %d",
+			pos, n, f.Path(), end)
 	}
 	return nil
 }
@@ -269,10 +285,8 @@ func (f *File) Commit() (int64, error) {
 	}
 	defer f.life.release()
 	before := f.committed.Load()
-	if err := f.stage.commit(f); err != nil {
-		return f.committed.Load() - before, err
-	}
-	return f.committed.Load() - before, nil
+	err := f.stage.commit(f)
+	return f.committed.Load() - before, err
 }
 
 // ErrTruncated means that another process has shortened a file that is in use.
@@ -308,7 +322,7 @@ func (f *File) DiagnoseFault(n int64) error {
 		return err
 	}
 	pos := f.wrote.Load()
-	for at := pos; at < min(pos+n, f.size); at = (at/pageBytes + 1) * pageBytes {
+	for at := pos; at < min(pos+n, f.size); at = nextPage(at) {
 		if _, err := f.region.WriteAt([]byte{0}, at); err != nil {
 			return fmt.Errorf("write at byte %d of %s: %w", at, f.Path(), fsutil.WithFreeSpace(f.Path(), err))
 		}
@@ -330,22 +344,10 @@ func (f *File) SyncBefore(pos int64, path SyncPath) (int64, error) {
 		return 0, ErrClosed
 	}
 	defer f.life.release()
-	err := f.ensureOpen()
-	if err != nil {
+	if err := f.ensureOpen(); err != nil {
 		return 0, err
 	}
-	if path == SyncMsync {
-		err = synced(f.region.Sync(from, to-from))
-	} else {
-		err = f.withFile(func(*os.File) error { return synced(f.region.SyncData(from, to-from)) })
-	}
-	if err == nil {
-		err = f.CheckLength() // a sync of truncated pages succeeds without writing them
-	}
-	if err == nil {
-		err = f.endSync()
-	}
-	if err != nil {
+	if err := f.syncRange(from, to, path); err != nil {
 		return 0, fmt.Errorf("sync (%s) bytes [%d, %d) of %s: %w", path, from, to, f.Path(), err)
 	}
 	f.setFlushed(to)
@@ -354,6 +356,23 @@ func (f *File) SyncBefore(pos int64, path SyncPath) (int64, error) {
 		f.closeDescriptor()
 	}
 	return to - from, nil
+}
+
+// syncRange makes the bytes [from, to) of an open file durable, together with its name.
+func (f *File) syncRange(from, to int64, path SyncPath) (err error) {
+	if path == SyncMsync {
+		err = asSyncError(f.region.Sync(from, to-from))
+	} else {
+		err = f.withFile(func(*os.File) error { return asSyncError(f.region.SyncData(from, to-from)) })
+	}
+	if err != nil {
+		return err
+	}
+	// A sync of truncated pages succeeds without writing them.
+	if err := f.CheckLength(); err != nil {
+		return err
+	}
+	return f.endSync()
 }
 
 // SyncAll syncs the whole file, including parts that are believed to be durable already. Recovery
@@ -373,7 +392,8 @@ func (f *File) syncTo(pos int64, sync func(r mmap.Region, off, n int64) error) e
 		return err
 	}
 	f.changed.Store(true)
-	if err = f.withFile(func(*os.File) error { return synced(sync(f.region, 0, pos)) }); err == nil {
+	err = f.withFile(func(*os.File) error { return asSyncError(sync(f.region, 0, pos)) })
+	if err == nil {
 		err = f.endSync()
 	}
 	if err != nil && !errors.Is(err, ErrClosed) {

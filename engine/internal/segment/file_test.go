@@ -17,8 +17,15 @@ import (
 
 // Create allocates the blocks, then syncs the length and name, and only then maps the file.
 func TestCreate_SyncsBeforeMapping(t *testing.T) {
-	steps := []mmaptest.Op{mmaptest.OpAllocate, mmaptest.OpSyncFile, mmaptest.OpSyncDir, mmaptest.OpMap, mmaptest.OpLock}
-	for allocate, first := range map[Allocation]mmaptest.Op{Fallocate: mmaptest.OpAllocate, Sparse: mmaptest.OpSyncFile} {
+	steps := []mmaptest.Op{
+		mmaptest.OpAllocate,
+		mmaptest.OpSyncFile,
+		mmaptest.OpSyncDir,
+		mmaptest.OpMap,
+		mmaptest.OpLock,
+	}
+	firstOps := map[Allocation]mmaptest.Op{Fallocate: mmaptest.OpAllocate, Sparse: mmaptest.OpSyncFile}
+	for allocate, first := range firstOps {
 		o, heap := newOptions()
 		o.Allocate, o.MemoryLock = allocate, true
 		f := newFileAt(t, o, 0)
@@ -73,7 +80,9 @@ func TestCreate_WritesZerosWithoutFallocate(t *testing.T) {
 		if got := o.Optional.Outcomes()["fallocate"]; !strings.Contains(got, errno.Error()) {
 			t.Errorf("%v: outcome %q", errno, got)
 		}
-		if said := notices.String(); strings.Count(said, "\n") != 1 || !strings.Contains(said, "fallocate") || !strings.Contains(said, "filled with zeros") {
+		said := notices.String()
+		explained := strings.Contains(said, "fallocate") && strings.Contains(said, "filled with zeros")
+		if strings.Count(said, "\n") != 1 || !explained {
 			t.Errorf("%v: three files give the notices\n%swant one that says what is done instead", errno, said)
 		}
 	}
@@ -164,7 +173,8 @@ func TestSync_FailsOnATruncatedFile(t *testing.T) {
 	if err := os.Truncate(f.Path(), 500); err != nil {
 		t.Fatal(err)
 	}
-	if _, err := f.Sync(SyncMsync); err == nil || !strings.Contains(err.Error(), "truncated by another process") || f.Flushed() != 0 {
+	_, err := f.Sync(SyncMsync)
+	if err == nil || !strings.Contains(err.Error(), "truncated by another process") || f.Flushed() != 0 {
 		t.Errorf("got %v, flushed %d", err, f.Flushed())
 	}
 	if err := f.DiagnoseFault(1); err == nil || !strings.Contains(err.Error(), "expected 16384") {
@@ -193,7 +203,8 @@ func TestDiagnoseFault_ChecksEveryPage(t *testing.T) {
 func TestErase_ZeroesTheTail(t *testing.T) {
 	for _, hole := range []bool{true, false} {
 		for _, all := range []bool{true, false} {
-			for _, pos := range []int64{0, 1, 100, pageBytes - 1, pageBytes, pageBytes + 1, testFileBytes - 1, testFileBytes} {
+			positions := []int64{0, 1, 100, pageBytes - 1, pageBytes, pageBytes + 1, testFileBytes - 1, testFileBytes}
+			for _, pos := range positions {
 				o, heap := newOptions()
 				dir := t.TempDir()
 				f, err := Create(filepath.Join(dir, FileName(0)), 0, o)
@@ -218,7 +229,8 @@ func TestErase_ZeroesTheTail(t *testing.T) {
 				}
 				for _, dir := range []string{dir, clone} {
 					if got, err := os.ReadFile(filepath.Join(dir, FileName(0))); err != nil || !bytes.Equal(got, want) {
-						t.Errorf("erased from %d, hole %v, all %v: the file in %s is not as it must be (%v)", pos, hole, all, filepath.Base(dir), err)
+						t.Errorf("erased from %d, hole %v, all %v: the file in %s is not as it must be (%v)",
+							pos, hole, all, filepath.Base(dir), err)
 					}
 				}
 			}

@@ -16,9 +16,9 @@ import (
 // Opening can then fail, because the process has run out of descriptors or mappings or because
 // another process changed the file. The caller gets the error, and the next access tries again.
 
-// existing returns a File for a log file that is already on disk, without opening it. The file is
-// treated as completely written and flushed.
-func existing(path string, base int64, o *Options) *File {
+// existingFile returns a File for a log file that is already on disk, without opening it. The file
+// is treated as completely written and flushed.
+func existingFile(path string, base int64, o *Options) *File {
 	f := newFile(path, base, o)
 	f.name.pending.Store(o.SyncLater && o.Unclean)
 	f.setPositions(f.size)
@@ -49,6 +49,7 @@ func (f *File) ensureOpen() error {
 	return f.firstUse()
 }
 
+// firstUse opens and maps the file, unless another goroutine has just done so.
 func (f *File) firstUse() error {
 	f.teardown.mu.Lock()
 	defer f.teardown.mu.Unlock()
@@ -107,7 +108,8 @@ func (f *File) attach(file *os.File) error {
 
 // adopt takes ownership of an open file and its mapping.
 func (f *File) adopt(file *os.File, region mmap.Region) {
-	f.region, f.data = region, region.Bytes()
+	f.region = region
+	f.data = region.Bytes()
 	f.file.Store(file)
 	f.opened.Store(true)
 }

@@ -158,7 +158,8 @@ func TestLazy_OnlyUnlinksAnUnusedFile(t *testing.T) {
 			d.run(t)
 			gone, err := f.Destroy(start, 0)
 			if !gone || err != nil || exists(f.Path()) || d.Reaper.FreedBytes() != f.Size() {
-				t.Errorf("gone %v (%v), name there %v, %d bytes freed", gone, err, exists(f.Path()), d.Reaper.FreedBytes())
+				t.Errorf("gone %v (%v), name there %v, %d bytes freed",
+					gone, err, exists(f.Path()), d.Reaper.FreedBytes())
 			}
 			for _, e := range d.heap.Trace()[before:] {
 				if e.Op != mmaptest.OpRemove && e.Op != mmaptest.OpSyncDir {

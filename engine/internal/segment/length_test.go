@@ -8,8 +8,8 @@ import (
 	"commitlab/engine/mmap"
 )
 
-// Linux gives a write an exact modification time if the previous time was queried, and otherwise that
-// of the last clock tick. An exact time changes the inode in every group commit.
+// Linux gives a write an exact modification time if the previous time was queried, and otherwise
+// that of the last clock tick. An exact time changes the inode in every group commit.
 func TestCheckLength_DoesNotMakeEveryWriteChangeTheInode(t *testing.T) {
 	o, _ := newOptions()
 	o.Mapper = mmap.OS

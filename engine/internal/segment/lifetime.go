@@ -38,7 +38,8 @@ func (l *lifetime) hold() bool {
 
 // release releases a reference. It panics if there are more releases than references.
 func (l *lifetime) release() {
-	switch s := l.state.Add(-oneReference); {
+	s := l.state.Add(-oneReference)
+	switch {
 	case s == closedBit:
 		l.cleanup()
 	case s < closedBit:

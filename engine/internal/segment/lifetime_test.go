@@ -103,7 +103,8 @@ func TestDestroy_NeverUnmapsAHeldFile(t *testing.T) {
 		t.Errorf("view of a destroyed file: got %v, want ErrClosed", err)
 	}
 	if gone, err := f.Destroy(start.Add(force-1), force); gone || err != nil || count(heap, mmaptest.OpReplace) != 0 {
-		t.Errorf("second destroy came too early and yet: gone %v, %v, %d replaced", gone, err, count(heap, mmaptest.OpReplace))
+		t.Errorf("second destroy came too early and yet: gone %v, %v, %d replaced",
+			gone, err, count(heap, mmaptest.OpReplace))
 	}
 	if views[0].Revoked() {
 		t.Error("view was revoked before the time")

@@ -28,7 +28,8 @@ func (f *File) openPlaceholder() error {
 	}
 	f.unnamed = file
 	if err := file.Truncate(f.size); err != nil {
-		return errors.Join(fmt.Errorf("create an empty file in place of the missing %s: %w", f.Path(), err), file.Close())
+		err = fmt.Errorf("create an empty file in place of the missing %s: %w", f.Path(), err)
+		return errors.Join(err, file.Close())
 	}
 	return f.attach(file.File)
 }
@@ -46,6 +47,7 @@ func (f *File) publishPlaceholder() error {
 	if err != nil {
 		return fmt.Errorf("replace the missing log file %s with an empty one: %w", f.Path(), err)
 	}
-	f.missing, f.unnamed = false, nil
+	f.missing = false
+	f.unnamed = nil
 	return nil
 }

@@ -4,7 +4,8 @@ package segment
 // does nothing unless the file was synced or written with a system call since the last call. It
 // runs by itself when appends have filled the file and are durable, and at Shutdown.
 func (f *File) AdvanceModTime() {
-	if f.changed.Swap(false) && f.opt.ModTimes != nil && !f.Destroying() {
+	changed := f.changed.Swap(false)
+	if changed && f.opt.ModTimes != nil && !f.Destroying() {
 		f.opt.Optional.RecordModTime(f.opt.ModTimes.Advance(f.Path()))
 	}
 }

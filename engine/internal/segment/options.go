@@ -13,11 +13,11 @@ const (
 	// Sparse only sets the file's length and leaves allocation to the file system. A full disk then
 	// causes a fault on a write through the mapping.
 	Sparse Allocation = "sparse"
-	// Fallocate allocates all blocks without writing them, in several increments for the first file of a
-	// log and on a small disk. If the file system does not support that, see File.ZeroFills.
+	// Fallocate allocates all blocks without writing them, in several increments for the first file
+	// of a log and on a small disk. If the file system does not support that, see File.ZeroFills.
 	Fallocate Allocation = "fallocate"
-	// Incremental allocates blocks with fallocate in increments, just ahead of the writer. It is used for
-	// consume queue and index files.
+	// Incremental allocates blocks with fallocate in increments, just ahead of the writer. It is
+	// used for consume queue and index files.
 	Incremental Allocation = "incremental"
 )
 
@@ -101,8 +101,8 @@ type Options struct {
 	// SyncLater defers syncing the metadata of a new file or directory until the file's first Sync,
 	// so that the writer does not wait for the disk. Use it for files that can be rebuilt.
 	SyncLater bool
-	// CloseFullFiles closes the descriptors of files that are full, but keeps their mappings. A file
-	// must also be durable, unless Queue.Create has made its successor.
+	// CloseFullFiles closes the descriptors of files that are full, but keeps their mappings. A
+	// file must also be durable, unless Queue.Create has made its successor.
 	CloseFullFiles bool
 	// Unclean means that the previous process did not shut down cleanly, so the metadata of files
 	// that it created may not be durable.
@@ -117,8 +117,9 @@ type Options struct {
 	// Reaper is the background service that unmaps and closes deleted files. If it is nil, the
 	// goroutine that releases a file last does that work.
 	Reaper *Reaper
-	// CallerFrees makes Destroy itself unmap and close a file that no reader holds, unless it is to be
-	// freed gradually. The Reaper's calls would run into the sync of the directory, and wait for it.
+	// CallerFrees makes Destroy itself unmap and close a file that no reader holds, unless it is to
+	// be freed gradually. The Reaper's calls would run into the sync of the directory, and wait for
+	// it.
 	CallerFrees bool
 	// ModTimes, if not nil, advances the modification times of files that have changed.
 	ModTimes *fsutil.ModTimes
@@ -131,5 +132,6 @@ type Options struct {
 	DirectReads *waits.Counter
 }
 
-// eager reports whether all pages of a file are prepared when it is created, whatever the write rate.
+// eager reports whether all pages of a file are prepared when it is created, whatever the write
+// rate.
 func (o *Options) eager() bool { return o.WarmUp || o.MemoryLock }

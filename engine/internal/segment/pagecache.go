@@ -30,7 +30,7 @@ func (f *File) Resident(pos, n int64) (resident bool, err error) {
 func (f *File) ProbablyResident(pos int64) bool {
 	seen := &f.seenResident[pos/ResidencyBytes]
 	if !seen.Load() {
-		first := pos &^ (ResidencyBytes - 1)
+		first := alignDown(pos, ResidencyBytes)
 		resident, err := f.Resident(first, min(ResidencyBytes, f.ReadPosition()-first))
 		seen.Store(resident || err != nil)
 	}

@@ -18,6 +18,9 @@ var ErrPreallocStopped = errors.New("segment: preallocation is stopped")
 // this delay, Prealloc.Take returns the previous error immediately.
 const retryAfter = 100 * time.Millisecond
 
+// noFile is the value of Prealloc.want while no file is requested.
+const noFile = -1
+
 // Prealloc is the background service that creates the next file of a queue while the current one is
 // being written, so that the appender gets a file that is already allocated, mapped and locked.
 // In inline mode there is no background work and Take creates the file.
@@ -28,7 +31,7 @@ type Prealloc struct {
 	wake   func()
 
 	mu      sync.Mutex
-	want    int64         // guarded by mu; log offset of the file to create, or -1
+	want    int64         // guarded by mu; log offset of the file to create, or noFile
 	partial *File         // guarded by mu; the file before want, until the next one is due
 	ready   *File         // guarded by mu; created and not yet taken
 	failed  error         // guarded by mu; error of the last attempt
@@ -43,7 +46,7 @@ type Prealloc struct {
 // there is background work for Step. If inline is true, files are created on demand instead and
 // wake is never called.
 func NewPrealloc(dir string, o *Options, inline bool, wake func()) *Prealloc {
-	return &Prealloc{dir: dir, opt: o, inline: inline, wake: wake, want: -1, change: make(chan struct{})}
+	return &Prealloc{dir: dir, opt: o, inline: inline, wake: wake, want: noFile, change: make(chan struct{})}
 }
 
 // Name implements service.Service.
@@ -59,14 +62,24 @@ func (p *Prealloc) Step(now time.Time) (int, error) {
 	rolled := p.rolled
 	p.rolled = nil
 	base := p.want
-	idle := base < 0 || p.partial != nil || p.ready != nil || p.stopped || now.Before(p.retryAt)
+	due := p.needsFile() && !p.stopped && !now.Before(p.retryAt)
 	p.mu.Unlock()
 	for _, f := range rolled {
 		f.unlock(p.opt)
 	}
-	if idle {
+	if !due {
 		return len(rolled), nil
 	}
+	created, err := p.createNext(base, now)
+	return len(rolled) + created, err
+}
+
+// needsFile reports whether a requested file is due and not yet created. The caller holds mu.
+func (p *Prealloc) needsFile() bool { return p.want != noFile && p.partial == nil && p.ready == nil }
+
+// createNext creates the file at the log offset base, and passes it or the error to Take. It
+// returns the number of files that have become ready, which is 0 or 1.
+func (p *Prealloc) createNext(base int64, now time.Time) (created int, err error) {
 	freed := p.opt.Reaper.FreedFiles()
 	file, err := Create(filepath.Join(p.dir, FileName(base)), base, p.opt)
 
@@ -76,17 +89,17 @@ func (p *Prealloc) Step(now time.Time) (int, error) {
 		if file != nil {
 			_, err = file.Destroy(now, 0)
 		}
-		return len(rolled), err
+		return 0, err
 	}
-	p.ready, p.failed, p.freed = file, err, freed
-	if err != nil {
-		p.retryAt = now.Add(retryAfter)
-	}
+	p.ready = file
+	p.failed = err
+	p.freed = freed
 	p.announce()
 	if err != nil {
-		return len(rolled), err
+		p.retryAt = now.Add(retryAfter)
+		return 0, err
 	}
-	return len(rolled) + 1, nil
+	return 1, nil
 }
 
 // allocateAhead keeps the blocks of a partly allocated file ahead of its writer.
@@ -106,10 +119,12 @@ func (p *Prealloc) allocateAhead() error {
 	return err
 }
 
-// justBegun reports whether the writer is in the first stride of a file that has many. A log of limited
-// size deletes its oldest file then, which would wait for the syncs that create the next one.
+// justBegun reports whether the writer is in the first stride of a file that has many. A log of
+// limited size deletes its oldest file then, which would wait for the syncs that create the next
+// one.
 func (f *File) justBegun() bool {
-	return f.base > 0 && f.size >= 8*StrideBytes && f.Wrote() < StrideBytes
+	const manyStrides = 8
+	return f.base > 0 && f.size >= manyStrides*StrideBytes && f.Wrote() < StrideBytes
 }
 
 // announce wakes all goroutines waiting in Take. The caller holds mu.
@@ -126,7 +141,8 @@ func (p *Prealloc) RequestAfter(tail *File) {
 		return
 	}
 	p.mu.Lock()
-	p.want, p.partial = 0, nil
+	p.want = 0
+	p.partial = nil
 	if tail != nil {
 		p.want = tail.End()
 		if tail.allocated.Load() < tail.size || tail.justBegun() {
@@ -141,7 +157,7 @@ func (p *Prealloc) RequestAfter(tail *File) {
 func (p *Prealloc) Idle() bool {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	return p.want < 0 || p.partial != nil || p.ready != nil || p.failed != nil
+	return !p.needsFile() || p.failed != nil
 }
 
 // peek returns the file that the next Take will return, or nil if it has not been created yet.
@@ -156,38 +172,18 @@ func (p *Prealloc) Reserved(tail *File) int64 { return tail.unusedBytes() + p.pe
 
 // Take returns the file that starts at the log offset base. If the file cannot be created, Take
 // returns the error instead of waiting; a later call tries again.
-func (p *Prealloc) Take(base int64, d *Deadline) (file *File, err error) {
+func (p *Prealloc) Take(base int64, d *Deadline) (*File, error) {
 	if p.inline {
 		defer d.Waited(waits.NextFile, time.Now())
 		return Create(filepath.Join(p.dir, FileName(base)), base, p.opt)
 	}
-	p.mu.Lock()
-	for asked := false; ; asked = true {
-		if p.stopped {
-			p.mu.Unlock()
-			return nil, ErrPreallocStopped
+	asked := false
+	for {
+		file, change, err := p.takeOrRequest(base, asked)
+		if file != nil || err != nil {
+			return file, err
 		}
-		if p.ready != nil {
-			if p.ready.Base() != base {
-				p.mu.Unlock()
-				return nil, fmt.Errorf("segment: the preallocated file starts at log offset %d, expected %d", p.ready.Base(), base)
-			}
-			file, p.ready, p.want = p.ready, nil, -1
-			p.mu.Unlock()
-			return file, nil
-		}
-		p.want, p.partial = base, nil
-		// The attempt that this call asked for is its answer, however late the caller wakes up.
-		recent := asked || time.Now().Before(p.retryAt)
-		outdated := fsutil.IsDiskFull(p.failed) && p.opt.Reaper.FreedFiles() > p.freed
-		if p.failed != nil && recent && !outdated {
-			err := p.failed
-			p.mu.Unlock()
-			return nil, err
-		}
-		p.failed, p.retryAt = nil, time.Time{}
-		change := p.change
-		p.mu.Unlock()
+		asked = true
 		began := time.Now()
 		p.wake()
 		select {
@@ -197,8 +193,37 @@ func (p *Prealloc) Take(base int64, d *Deadline) (file *File, err error) {
 			d.Waited(waits.NextFile, began)
 			return nil, d.Err(waits.NextFile)
 		}
-		p.mu.Lock()
 	}
+}
+
+// takeOrRequest returns the file at the log offset base, or the error of a recent attempt to create
+// it. If there is neither, it requests an attempt and returns a channel that is closed after it.
+// asked says that the caller has requested one before, whose error then always counts as recent.
+func (p *Prealloc) takeOrRequest(base int64, asked bool) (file *File, change <-chan struct{}, err error) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if p.stopped {
+		return nil, nil, ErrPreallocStopped
+	}
+	if file := p.ready; file != nil {
+		if file.Base() != base {
+			return nil, nil, fmt.Errorf("segment: the preallocated file starts at log offset %d, expected %d",
+				file.Base(), base)
+		}
+		p.ready = nil
+		p.want = noFile
+		return file, nil, nil
+	}
+	p.want = base
+	p.partial = nil
+	recent := asked || time.Now().Before(p.retryAt)
+	spaceFreedSince := fsutil.IsDiskFull(p.failed) && p.opt.Reaper.FreedFiles() > p.freed
+	if p.failed != nil && recent && !spaceFreedSince {
+		return nil, nil, p.failed
+	}
+	p.failed = nil
+	p.retryAt = time.Time{}
+	return nil, p.change, nil
 }
 
 // Rolled tells the Prealloc that the log has moved on from the full file f. If the file is locked
@@ -220,7 +245,8 @@ func (p *Prealloc) Rolled(f *File) {
 // Stop rejects further requests and deletes the preallocated file if it was never taken.
 func (p *Prealloc) Stop() error {
 	p.mu.Lock()
-	p.stopped, p.partial = true, nil
+	p.stopped = true
+	p.partial = nil
 	ready := p.ready
 	p.ready = nil
 	p.announce()

@@ -155,7 +155,8 @@ func TestPrealloc_UnlocksFullFiles(t *testing.T) {
 				t.Errorf("step: %d, %v", n, err)
 			}
 		}
-		if got := ops(heap, mmaptest.OpLock, mmaptest.OpUnlock); !slices.Equal(got, []mmaptest.Op{mmaptest.OpLock, mmaptest.OpUnlock}) {
+		got := ops(heap, mmaptest.OpLock, mmaptest.OpUnlock)
+		if !slices.Equal(got, []mmaptest.Op{mmaptest.OpLock, mmaptest.OpUnlock}) {
 			t.Errorf("inline %v: %v", inline, got)
 		}
 	}

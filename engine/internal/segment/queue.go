@@ -7,6 +7,7 @@ import (
 	"log/slog"
 	"os"
 	"path/filepath"
+	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -31,10 +32,10 @@ type Queue struct {
 // OpenQueue is like LoadQueue, but also creates dir if it does not exist.
 func OpenQueue(dir string, o *Options, logger *slog.Logger) (*Queue, error) {
 	q, err := LoadQueue(dir, o, logger)
-	if err == nil {
-		err = q.MakeDir()
-	}
 	if err != nil {
+		return nil, err
+	}
+	if err := q.MakeDir(); err != nil {
 		return nil, err
 	}
 	return q, nil
@@ -73,54 +74,88 @@ func LoadQueue(dir string, o *Options, logger *slog.Logger) (*Queue, error) {
 		return nil, fmt.Errorf("open log directory: %w", err)
 	}
 	if n := len(found); n > 0 && found[n-1].size == 0 {
-		found, q.unfinished = found[:n-1], found[n-1].path
+		q.unfinished = found[n-1].path
+		found = found[:n-1]
 	}
+	files, err := q.filesFor(found)
+	if err != nil {
+		return nil, err
+	}
+	if !o.Lazy {
+		if err := openAll(files); err != nil {
+			return nil, err
+		}
+	}
+	q.files.Store(&files)
+	return q, nil
+}
+
+// filesFor checks the sizes and names of the files found in the directory. It returns them
+// unopened, with placeholders for those that are missing between them.
+func (q *Queue) filesFor(found []entry) ([]*File, error) {
+	o := q.opt
 	files := make([]*File, 0, len(found))
 	for _, e := range found {
-		if e.size > o.FileBytes || e.size < o.FileBytes && !o.Lazy {
+		acceptedShort := o.Lazy && e.size < o.FileBytes
+		if e.size != o.FileBytes && !acceptedShort {
 			return nil, wrongSize(e.path, e.size, o.FileBytes)
 		}
 		if n := len(files); n > 0 {
-			want := files[n-1].End()
-			if gap := e.base - want; gap%o.FileBytes != 0 || gap < 0 || gap > MaxMissing*o.FileBytes {
-				return nil, fmt.Errorf("log directory %s: next file is %s, expected %s: names are not spaced by the configured file size of %d bytes; nothing was changed; "+
-					"move the file away if it does not belong to the store",
-					dir, FileName(e.base), FileName(want), o.FileBytes)
+			missing, err := q.placeholders(files[n-1].End(), e.base)
+			if err != nil {
+				return nil, err
 			}
-			for ; want < e.base; want += o.FileBytes {
-				f := existing(filepath.Join(dir, FileName(want)), want, o)
-				f.missing = true
-				files = append(files, f)
-			}
+			files = append(files, missing...)
 		}
-		f := existing(e.path, e.base, o)
-		f.shareDir(dir)
+		f := existingFile(e.path, e.base, o)
+		f.shareDir(q.dir)
 		f.name.first = len(files) == 0
-		if e.size < o.FileBytes {
+		if acceptedShort {
 			f.short.Store(true)
-			logger.Warn("file is shorter than the configured size and may have been truncated; the missing bytes read as zeros", "file", e.path, "bytes", e.size, "expected", o.FileBytes)
+			q.logger.Warn("file is shorter than the configured size and may have been truncated; "+
+				"the missing bytes read as zeros", "file", e.path, "bytes", e.size, "expected", o.FileBytes)
 		}
 		files = append(files, f)
 	}
+	return files, nil
+}
+
+// placeholders returns a placeholder for each missing file in the log offsets [from, to).
+func (q *Queue) placeholders(from, to int64) ([]*File, error) {
+	size := q.opt.FileBytes
+	gap := to - from
+	if gap%size != 0 || gap < 0 || gap > MaxMissing*size {
+		return nil, fmt.Errorf("log directory %s: next file is %s, expected %s: "+
+			"names are not spaced by the configured file size of %d bytes; nothing was changed; "+
+			"move the file away if it does not belong to the store",
+			q.dir, FileName(to), FileName(from), size)
+	}
+	var files []*File
+	for base := from; base < to; base += size {
+		f := existingFile(filepath.Join(q.dir, FileName(base)), base, q.opt)
+		f.missing = true
+		files = append(files, f)
+	}
+	return files, nil
+}
+
+// openAll opens and maps the files of a queue. After a failure, none of them is left open.
+func openAll(files []*File) error {
 	for i, f := range files {
-		if o.Lazy {
-			break
-		}
 		if f.missing { // on some file systems, opening the placeholder would create the file
 			continue
 		}
 		if err := f.open(); err != nil {
-			for _, g := range files[:i+1] {
-				g.Shutdown()
+			for _, opened := range files[:i+1] {
+				opened.Shutdown()
 			}
-			return nil, err
+			return err
 		}
 		if i < len(files)-1 {
 			f.closeDescriptor()
 		}
 	}
-	q.files.Store(&files)
-	return q, nil
+	return nil
 }
 
 // entry describes a log file that was found in a directory and has not been opened.
@@ -201,9 +236,10 @@ func (q *Queue) Add(f *File) {
 	defer q.mu.Unlock()
 	old := q.Files()
 	if n := len(old); n > 0 && old[n-1].End() != f.base {
-		panic(fmt.Sprintf("segment: cannot add a file at log offset %d to a queue that ends at %d", f.base, old[n-1].End()))
+		panic(fmt.Sprintf("segment: cannot add a file at log offset %d to a queue that ends at %d",
+			f.base, old[n-1].End()))
 	}
-	files := append(old[:len(old):len(old)], f)
+	files := append(slices.Clip(old), f) // a copy, because readers may be using the old list
 	q.files.Store(&files)
 }
 
@@ -223,6 +259,7 @@ func (q *Queue) removeUnfinished() error {
 // Create creates the file that starts at the log offset base and appends it to the queue.
 func (q *Queue) Create(base int64) (*File, error) { return q.create(base, Create) }
 
+// create finishes the last file, makes the next one with the given function, and adds it.
 func (q *Queue) create(base int64, create func(string, int64, *Options) (*File, error)) (*File, error) {
 	if last := q.Last(); last != nil {
 		if err := last.SyncName(); err != nil {
@@ -261,24 +298,13 @@ func (q *Queue) Truncate(end int64) error {
 	if err := q.removeUnfinished(); err != nil {
 		return err
 	}
-	keep := q.Files()
-	for n := len(keep); n > 0 && (keep[n-1].base > end || keep[n-1].missing && keep[n-1].base == end); n-- {
-		if _, err := keep[n-1].Destroy(time.Now(), 0); err != nil {
-			return err
-		}
-		keep = keep[:n-1]
+	keep, err := destroyAfter(q.Files(), end)
+	if err != nil {
+		return err
 	}
 	for _, f := range keep {
-		if f.missing {
-			if err := f.publishPlaceholder(); err != nil {
-				return err
-			}
-		}
-		f.setPositions(min(end-f.base, f.size))
-		if f.short.Load() {
-			if err := f.RestoreLength(); err != nil {
-				return fmt.Errorf("extend %s to its full length: %w", f.Path(), err)
-			}
+		if err := f.recoverTo(min(end-f.base, f.size)); err != nil {
+			return err
 		}
 	}
 	if n := len(keep); n > 0 {
@@ -287,6 +313,38 @@ func (q *Queue) Truncate(end int64) error {
 		}
 	}
 	q.files.Store(&keep)
+	return nil
+}
+
+// destroyAfter deletes the files past the log offset end, newest first, and returns the others.
+func destroyAfter(files []*File, end int64) (keep []*File, err error) {
+	for len(files) > 0 {
+		last := files[len(files)-1]
+		emptyPlaceholder := last.missing && last.base == end
+		if last.base <= end && !emptyPlaceholder {
+			break
+		}
+		if _, err := last.Destroy(time.Now(), 0); err != nil {
+			return nil, err
+		}
+		files = files[:len(files)-1]
+	}
+	return files, nil
+}
+
+// recoverTo makes the file exist at its full length, with data up to byte pos.
+func (f *File) recoverTo(pos int64) error {
+	if f.missing {
+		if err := f.publishPlaceholder(); err != nil {
+			return err
+		}
+	}
+	f.setPositions(pos)
+	if f.short.Load() {
+		if err := f.RestoreLength(); err != nil {
+			return fmt.Errorf("extend %s to its full length: %w", f.Path(), err)
+		}
+	}
 	return nil
 }
 

@@ -69,7 +69,11 @@ func TestTruncate_KeepsTheFileAtTheNewEnd(t *testing.T) {
 		files int
 		wrote int64 // wrote position of the last remaining file
 	}{
-		{0, 1, 0}, {1, 1, 1}, {testFileBytes - 1, 1, testFileBytes - 1}, {testFileBytes, 2, 0}, {testFileBytes + 5, 2, 5},
+		{0, 1, 0},
+		{1, 1, 1},
+		{testFileBytes - 1, 1, testFileBytes - 1},
+		{testFileBytes, 2, 0},
+		{testFileBytes + 5, 2, 5},
 		{3*testFileBytes - 1, 3, testFileBytes - 1}, {3 * testFileBytes, 3, testFileBytes},
 	} {
 		o, _ := newOptions()
@@ -78,8 +82,10 @@ func TestTruncate_KeepsTheFileAtTheNewEnd(t *testing.T) {
 			t.Fatal(err)
 		}
 		last := q.Last()
-		if len(q.Files()) != c.files || last.Wrote() != c.wrote || last.ReadPosition() != c.wrote || last.Flushed() != c.wrote {
-			t.Errorf("truncated to %d: %d files, the last written to %d, want %d, %d", c.end, len(q.Files()), last.Wrote(), c.files, c.wrote)
+		positioned := last.Wrote() == c.wrote && last.ReadPosition() == c.wrote && last.Flushed() == c.wrote
+		if len(q.Files()) != c.files || !positioned {
+			t.Errorf("truncated to %d: %d files, the last written to %d, want %d, %d",
+				c.end, len(q.Files()), last.Wrote(), c.files, c.wrote)
 		}
 		for _, f := range q.Files()[:c.files-1] {
 			if !f.Full() {
@@ -100,7 +106,8 @@ func TestTruncate_DeletesNewestFilesFirst(t *testing.T) {
 	if err := q.Truncate(0); !errors.Is(err, errInjected) {
 		t.Fatalf("got %v", err)
 	}
-	if got, want := entries(t, q.Dir()), []string{FileName(0), FileName(testFileBytes), FileName(2 * testFileBytes), FileName(3 * testFileBytes)}; !slices.Equal(got, want) {
+	want := []string{FileName(0), FileName(testFileBytes), FileName(2 * testFileBytes), FileName(3 * testFileBytes)}
+	if got := entries(t, q.Dir()); !slices.Equal(got, want) {
 		t.Errorf("after a failure at the first removal: %v, want %v", got, want)
 	}
 }
@@ -179,8 +186,10 @@ func TestTruncate_DeletesLaterFilesFromDisk(t *testing.T) {
 		t.Fatal(err)
 	}
 	want := []string{FileName(0), FileName(testFileBytes)}
-	if got := entries(t, q.Dir()); !slices.Equal(got, want) || len(q.Files()) != 2 || count(heap, mmaptest.OpUnmap) != 2 {
-		t.Errorf("directory %v, %d files listed, %d mappings removed", got, len(q.Files()), count(heap, mmaptest.OpUnmap))
+	got := entries(t, q.Dir())
+	if !slices.Equal(got, want) || len(q.Files()) != 2 || count(heap, mmaptest.OpUnmap) != 2 {
+		t.Errorf("directory %v, %d files listed, %d mappings removed",
+			got, len(q.Files()), count(heap, mmaptest.OpUnmap))
 	}
 	if last := q.Last(); last.Base()+last.Wrote() != end {
 		t.Errorf("the log ends at %d, want %d", last.Base()+last.Wrote(), end)

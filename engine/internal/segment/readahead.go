@@ -32,21 +32,25 @@ type ReadAhead struct {
 // The caller must hold a View of f. Load is only an optimization: if it fails, the reader faults
 // the pages in, and gets any error that way.
 func (a *ReadAhead) Load(f *File, pos, n, end int64) (loaded int64) {
-	if at := f.base + pos; at < a.from || at+n > a.to {
-		if end-pos < leastScanBytes {
-			return end
-		}
-		end = min(end, f.size)
-		to := min(pos+max(n, readAheadBytes), end)
-		next, ahead := pos, min(to+readAheadBytes, end)
-		if at >= a.from && at < a.requested {
-			next = min(a.requested-f.base, ahead)
-		}
-		f.Request(next, ahead)
-		_ = f.LoadPages(pos, to-pos)
-		a.from, a.to, a.requested = at, f.base+to, f.base+ahead
+	offset := f.base + pos
+	alreadyLoaded := a.from <= offset && offset+n <= a.to
+	if alreadyLoaded {
+		return a.to - f.base
 	}
-	return a.to - f.base
+	if end-pos < leastScanBytes {
+		return end
+	}
+	end = min(end, f.size)
+	loadTo := min(pos+max(n, readAheadBytes), end)
+	requestFrom := pos
+	requestTo := min(loadTo+readAheadBytes, end)
+	if a.from <= offset && offset < a.requested { // continue the previous request
+		requestFrom = min(a.requested-f.base, requestTo)
+	}
+	f.Request(requestFrom, requestTo)
+	_ = f.LoadPages(pos, loadTo-pos)
+	*a = ReadAhead{from: offset, to: f.base + loadTo, requested: f.base + requestTo}
+	return loadTo
 }
 
 // Request starts to read [pos, end) into the page cache, unless all of it is there. The caller

@@ -75,12 +75,12 @@ func (r *Reaper) give(f *File) {
 		return
 	}
 	r.mu.Lock()
-	mine := r.stopped || r.opt.Destroy == DestroyBlocking
-	if !mine {
+	inline := r.stopped || r.opt.Destroy == DestroyBlocking
+	if !inline {
 		r.queue = append(r.queue, f)
 	}
 	r.mu.Unlock()
-	if mine {
+	if inline {
 		r.bytes.Add(f.tearDown())
 		return
 	}
@@ -98,7 +98,7 @@ func (r *Reaper) Step(time.Time) (int, error) {
 	f := r.queue[0]
 	r.mu.Unlock()
 
-	acted, freed, _ := f.act(false)
+	acted, freed, _ := f.act(reaperOrLastReader)
 	r.bytes.Add(freed)
 	r.mu.Lock()
 	defer r.mu.Unlock()

@@ -28,9 +28,10 @@ func pieceBytes(size int64, leastRate float64) int64 {
 	return int64(min(max(shrinkBytes, leastRate/piecesPerSecond), float64(size)))
 }
 
-// pauseAfter returns the pause after a piece whose freeing took the time cost.
+// pauseAfter returns the pause after freeing a piece of the given size, which took the time cost.
 func pauseAfter(piece int64, cost time.Duration, leastRate float64) time.Duration {
-	spare := float64(piece)/leastRate*float64(time.Second) - float64(cost)
+	allowed := float64(piece) / leastRate * float64(time.Second)
+	spare := allowed - float64(cost)
 	return time.Duration(min(max(spare, 0), float64(shrinkPause*cost)))
 }
 
@@ -42,9 +43,9 @@ func (f *File) shrinks() bool {
 // openForShrink opens a file that is about to be unlinked, if it is to be freed gradually. If that
 // fails, the file is freed at once.
 func (f *File) openForShrink() {
-	e := &f.teardown
-	if f.shrinks() && f.Opened() && e.shrinking == nil {
-		e.shrinking, _ = fsutil.OpenFile(f.Path(), os.O_RDWR)
+	t := &f.teardown
+	if f.shrinks() && f.Opened() && t.shrinking == nil {
+		t.shrinking, _ = fsutil.OpenFile(f.Path(), os.O_RDWR)
 	}
 }
 
@@ -52,13 +53,15 @@ func (f *File) openForShrink() {
 // openForShrink. It never truncates a file that still has a name, such as a hard link or the target
 // of a symbolic link. It returns the time spent in pauses.
 func (f *File) shrink() (paused time.Duration, err error) {
-	e := &f.teardown
-	file := e.shrinking
+	t := &f.teardown
+	file := t.shrinking
 	if file == nil {
 		return 0, nil
 	}
-	e.shrinking = nil
-	if info, err := file.Stat(); err == nil && info.Sys().(*syscall.Stat_t).Nlink == 0 {
+	t.shrinking = nil
+	info, err := file.Stat()
+	unlinked := err == nil && info.Sys().(*syscall.Stat_t).Nlink == 0
+	if unlinked {
 		paused = f.truncateGradually(file)
 	}
 	return paused, file.Close()

@@ -92,14 +92,19 @@ func TestReaper_ShrinksEveryFileOfAPassUnlessHurried(t *testing.T) {
 func TestReaper_ReportsThePausesOfAGradualTruncation(t *testing.T) {
 	for _, gradual := range []bool{false, true} {
 		d := newDestroying(t, DestroyBackground)
-		d.FileBytes, d.Allocate, d.Populate, d.Mapper, d.Disk = mostFreedAtOnce+pageBytes, Sparse, PopulateNone, mmap.OS, OSDisk{}
+		d.FileBytes = mostFreedAtOnce + pageBytes
+		d.Allocate = Sparse
+		d.Populate = PopulateNone
+		d.Mapper = mmap.OS
+		d.Disk = OSDisk{}
 		d.Reaper.opt.Gradual = gradual
 		if _, err := newFileAt(t, d.Options, 0).Destroy(start, Never); err != nil {
 			t.Fatal(err)
 		}
 		d.run(t)
 		for _, step := range d.steps {
-			if pauses := gradual && step.Name == PhaseClose; (step.Paused > 0) != pauses || step.Paused > step.Duration {
+			pauses := gradual && step.Name == PhaseClose
+			if (step.Paused > 0) != pauses || step.Paused > step.Duration {
 				t.Errorf("gradual %v: the step %s paused for %v of %v", gradual, step.Name, step.Paused, step.Duration)
 			}
 		}

@@ -19,8 +19,8 @@ func (e syncError) Unwrap() error { return e.error }
 // other error, such as a failure to open or map the file, the operation can safely be repeated.
 func WritesLost(err error) bool { return errors.As(err, new(syncError)) }
 
-// synced marks the error of a sync system call for WritesLost.
-func synced(err error) error {
+// asSyncError marks the error of a sync system call for WritesLost.
+func asSyncError(err error) error {
 	if err == nil || errors.Is(err, os.ErrClosed) { // no call was made
 		return err
 	}
@@ -30,8 +30,9 @@ func synced(err error) error {
 // syncDir syncs a directory. A failure to open the directory does not count for WritesLost.
 func (o *Options) syncDir(dir string) error {
 	err := o.Disk.SyncDir(dir)
-	if fsutil.IsShortage(err) || errors.Is(err, fs.ErrNotExist) || errors.Is(err, syscall.ENOTDIR) || errors.Is(err, fs.ErrPermission) {
+	unreachable := errors.Is(err, fs.ErrNotExist) || errors.Is(err, syscall.ENOTDIR) || errors.Is(err, fs.ErrPermission)
+	if unreachable || fsutil.IsShortage(err) {
 		return err
 	}
-	return synced(err)
+	return asSyncError(err)
 }

@@ -34,6 +34,7 @@ func (f *File) SyncName() error {
 // NameSynced reports whether SyncName has nothing to do.
 func (f *File) NameSynced() bool { return !f.name.pending.Load() }
 
+// syncName is like SyncName, but returns ErrClosed for a closed file.
 func (f *File) syncName() error {
 	if !f.name.pending.Load() {
 		return nil
@@ -50,24 +51,31 @@ func (f *File) syncName() error {
 	if err := f.ensureOpen(); err != nil {
 		return err
 	}
-	if err := f.withFile(func(file *os.File) error { return synced(f.opt.Disk.SyncFile(file)) }); err != nil {
+	if err := f.withFile(func(file *os.File) error { return asSyncError(f.opt.Disk.SyncFile(file)) }); err != nil {
 		if WritesLost(err) {
 			f.name.lost.CompareAndSwap(nil, &err)
 		}
 		return err
 	}
-	dir := filepath.Dir(f.Path())
-	err := f.opt.syncDir(dir)
-	if err == nil && f.name.first {
-		err = f.opt.syncDir(filepath.Dir(dir))
-	}
-	if err != nil {
+	if err := f.syncDirectories(); err != nil {
 		if !f.Available() { // the file was deleted, perhaps along with its directory
 			return ErrClosed
 		}
 		return err
 	}
 	f.name.pending.Store(false)
+	return nil
+}
+
+// syncDirectories syncs the file's directory and, if that may be new too, its parent.
+func (f *File) syncDirectories() error {
+	dir := filepath.Dir(f.Path())
+	if err := f.opt.syncDir(dir); err != nil {
+		return err
+	}
+	if f.name.first {
+		return f.opt.syncDir(filepath.Dir(dir))
+	}
 	return nil
 }
 

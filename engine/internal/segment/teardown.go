@@ -39,6 +39,17 @@ const (
 // actions are left to the Reaper, the background service that unmaps and closes files.
 func (a action) byCaller() bool { return a == removeName || a == replacePages }
 
+// An actor is the role in which a goroutine performs teardown actions.
+type actor int
+
+const (
+	// destroyCaller deletes the file and replaces its pages. A failure is returned, and the next
+	// call tries again.
+	destroyCaller actor = iota
+	// reaperOrLastReader unmaps and closes the file. A failure is saved for Destroy to return.
+	reaperOrLastReader
+)
+
 // conditions holds the facts, other than its state, that determine a file's next teardown action.
 type conditions struct {
 	idle    bool // no references are left
@@ -46,10 +57,10 @@ type conditions struct {
 	overdue bool // the readers' grace period has expired
 }
 
-// next returns the next action needed to release a file in state s, and the state that the action
-// leads to. The action is the constant nothing if the file is fully released, or if it must first
-// wait for Destroy or for its last reader.
-func next(s state, by conditions) (due action, to state) {
+// nextAction returns the next action needed to release a file in state s, and the state that the
+// action leads to. The action is the constant nothing if the file is fully released, or if it must
+// first wait for Destroy or for its last reader.
+func nextAction(s state, by conditions) (due action, to state) {
 	switch {
 	case s == retired:
 		return removeName, unnamed
@@ -95,40 +106,37 @@ type destroyCall struct {
 // due returns the file's next teardown action and the resulting state. The caller holds the
 // teardown mutex.
 func (f *File) due() (due action, to state) {
-	e := &f.teardown
-	return next(e.state, conditions{idle: f.life.idle(), opened: f.opened.Load(), overdue: e.overdue})
+	t := &f.teardown
+	return nextAction(t.state, conditions{idle: f.life.idle(), opened: f.opened.Load(), overdue: t.overdue})
 }
 
 // act performs the next action needed to release the file, such as deleting or unmapping it. It
 // reports whether it acted and how many disk bytes were freed. It does nothing while another action
-// is in progress.
-//
-// If asCaller is true, act only deletes the file or replaces its pages with zeros. A failure is
-// returned, and the next call tries again. If asCaller is false, act performs only the Reaper's
-// actions, such as unmapping and closing. A failure is then saved for Destroy to return.
-func (f *File) act(asCaller bool) (acted bool, freed int64, err error) {
-	e := &f.teardown
-	e.mu.Lock()
+// is in progress, or if the next action belongs to the other actor.
+func (f *File) act(who actor) (acted bool, freed int64, err error) {
+	asCaller := who == destroyCaller
+	t := &f.teardown
+	t.mu.Lock()
 	due, to := f.due()
-	if due == nothing || e.acting || due.byCaller() != asCaller {
-		e.mu.Unlock()
+	if due == nothing || t.acting || due.byCaller() != asCaller {
+		t.mu.Unlock()
 		return false, 0, nil
 	}
-	e.acting = true
-	e.mu.Unlock()
+	t.acting = true
+	t.mu.Unlock()
 
 	freed, err = f.perform(due)
-	e.mu.Lock()
-	e.acting = false
+	t.mu.Lock()
+	t.acting = false
 	if asCaller && err != nil {
-		e.mu.Unlock()
+		t.mu.Unlock()
 		return true, 0, err
 	}
-	e.err = errors.Join(e.err, err)
-	e.state = to
-	e.mu.Unlock()
+	t.err = errors.Join(t.err, err)
+	t.state = to
+	t.mu.Unlock()
 	if to == closed && f.teardown.destroyed.Load() {
-		f.observe(PhaseTotal, e.first.began, 0)
+		f.observe(PhaseTotal, t.first.began, 0)
 	}
 	return true, freed, nil
 }
@@ -137,7 +145,7 @@ func (f *File) act(asCaller bool) (acted bool, freed int64, err error) {
 // of disk bytes freed.
 func (f *File) tearDown() (freed int64) {
 	for {
-		acted, n, _ := f.act(false)
+		acted, n, _ := f.act(reaperOrLastReader)
 		if !acted {
 			return freed
 		}
@@ -153,11 +161,12 @@ func (f *File) scheduleTeardown() {
 	due, _ := f.due()
 	freeing := f.teardown.freeing
 	f.teardown.mu.Unlock()
-	switch {
-	case due == nothing || due.byCaller() || freeing:
-	case f.teardown.destroyed.Load():
+	if due == nothing || due.byCaller() || freeing {
+		return
+	}
+	if f.Destroying() {
 		f.opt.Reaper.give(f)
-	default:
+	} else {
 		f.tearDown()
 	}
 }

@@ -13,7 +13,13 @@ import (
 )
 
 var stateNames = map[state]string{
-	serving: "serving", retired: "retired", unnamed: "unnamed", revoked: "revoked", emptied: "emptied", unmapped: "unmapped", closed: "closed",
+	serving:  "serving",
+	retired:  "retired",
+	unnamed:  "unnamed",
+	revoked:  "revoked",
+	emptied:  "emptied",
+	unmapped: "unmapped",
+	closed:   "closed",
 }
 
 // In every state and under all conditions, the next teardown action is safe for readers, and a file
@@ -22,7 +28,7 @@ func TestTeardown_IsSafeAndTerminates(t *testing.T) {
 	for s := serving; s <= closed; s++ {
 		for bits := range 8 {
 			by := conditions{idle: bits&1 > 0, opened: bits&2 > 0, overdue: bits&4 > 0}
-			due, to := next(s, by)
+			due, to := nextAction(s, by)
 			at := fmt.Sprintf("%s, %+v: action %d to %s", stateNames[s], by, due, stateNames[to])
 			if due == nothing && to != s || due != nothing && to <= s {
 				t.Errorf("%s: a state is reached without an action, or again", at)
@@ -36,13 +42,17 @@ func TestTeardown_IsSafeAndTerminates(t *testing.T) {
 			if due == replacePages && (by.idle || !by.overdue || !by.opened) {
 				t.Errorf("%s: nobody is to be revoked", at)
 			}
-			waits := s == serving || s == closed || !by.idle && (s == emptied || s == unnamed && !(by.overdue && by.opened))
+			revocable := by.overdue && by.opened
+			keepsPages := s == unnamed && !revocable
+			needsRelease := s == emptied || keepsPages
+			waitsForReader := !by.idle && needsRelease
+			waits := s == serving || s == closed || waitsForReader
 			if waits != (due == nothing) {
 				t.Errorf("%s: want an action: %v", at, !waits)
 			}
 			by.idle = true
 			for n := 0; s != serving && to != closed; n++ {
-				if _, to = next(to, by); n > int(closed) {
+				if _, to = nextAction(to, by); n > int(closed) {
 					t.Fatalf("%s: does not end", at)
 				}
 			}
@@ -62,23 +72,50 @@ func TestTeardown_FollowsTheStateDiagram(t *testing.T) {
 		{"no reader", "destroy destroy", "closed closed", "", false},
 		{"the name cannot be removed", "fail:remove destroy destroy", "retired closed", "", false},
 		{"the directory cannot be synced", "fail:syncdir destroy destroy", "closed closed", "", false},
-		{"no name can be removed under a reader", "hold fail:remove destroy release destroy", "retired retired closed", "", false},
+		{
+			"no name can be removed under a reader",
+			"hold fail:remove destroy release destroy", "retired retired closed", "", false,
+		},
 		{"a reader", "hold destroy release", "unnamed closed", "", false},
 		{"a reader is revoked", "hold destroy destroy destroy release", "unnamed emptied emptied closed", "", false},
-		{"the pages cannot be replaced", "hold destroy fail:replace destroy destroy release", "unnamed unnamed emptied closed", "", false},
-		{"the pages cannot be replaced, and the reader finishes", "hold destroy fail:replace destroy release", "unnamed unnamed closed", "", true},
+		{
+			"the pages cannot be replaced",
+			"hold destroy fail:replace destroy destroy release", "unnamed unnamed emptied closed", "", false,
+		},
+		{
+			"the pages cannot be replaced, and the reader finishes",
+			"hold destroy fail:replace destroy release", "unnamed unnamed closed", "", true,
+		},
 		{"unmap fails", "fail:unmap destroy destroy", "closed closed", "", true},
 		{"close fails", "close destroy destroy", "closed closed", "", true},
-		{"close fails under a revoked reader", "hold close destroy destroy release destroy", "unnamed emptied closed closed", "", true},
+		{
+			"close fails under a revoked reader",
+			"hold close destroy destroy release destroy", "unnamed emptied closed closed", "", true,
+		},
 		{"withdrawn", "withdraw destroy", "serving closed", "", false},
-		{"withdrawn from a reader", "hold withdraw release withdraw destroy", "serving serving serving closed", "", false},
-		{"withdrawn from a reader, who is revoked", "hold withdraw destroy destroy release", "serving unnamed emptied closed", "", false},
-		{"withdrawn under a reader, then shutdown", "hold withdraw shutdown release", "serving unnamed closed", "log", false},
+		{
+			"withdrawn from a reader",
+			"hold withdraw release withdraw destroy", "serving serving serving closed", "", false,
+		},
+		{
+			"withdrawn from a reader, who is revoked",
+			"hold withdraw destroy destroy release", "serving unnamed emptied closed", "", false,
+		},
+		{
+			"withdrawn under a reader, then shutdown",
+			"hold withdraw shutdown release", "serving unnamed closed", "log", false,
+		},
 		{"shutdown", "shutdown shutdown", "closed closed", "log", false},
 		{"shutdown under a reader", "hold shutdown release", "unnamed closed", "log", false},
-		{"shutdown under a reader, then destroyed", "hold shutdown destroy release", "unnamed unnamed closed", "", false},
+		{
+			"shutdown under a reader, then destroyed",
+			"hold shutdown destroy release", "unnamed unnamed closed", "", false,
+		},
 		{"shutdown after the name could not be removed", "fail:remove destroy shutdown", "retired closed", "log", true},
-		{"shutdown of a destroyed file under its reader", "hold destroy shutdown release", "unnamed unnamed closed", "", false},
+		{
+			"shutdown of a destroyed file under its reader",
+			"hold destroy shutdown release", "unnamed unnamed closed", "", false,
+		},
 	} {
 		for _, way := range []Destruction{DestroyBackground, DestroyBlocking} {
 			t.Run(c.name+" "+string(way), func(t *testing.T) {

@@ -34,12 +34,15 @@ type Pool struct {
 }
 
 // NewPool allocates the given number of write buffers outside the Go heap, each of the given size
-// in bytes. They are locked in memory if Options.MemoryLock is set. onEmpty is called when an append
-// has to wait for a buffer, and must not block.
+// in bytes. They are locked in memory if Options.MemoryLock is set. onEmpty is called when an
+// append has to wait for a buffer, and must not block.
 func NewPool(count int, size int64, o *Options, onEmpty func()) (*Pool, error) {
 	p := &Pool{
-		bytes: size, free: make(chan []byte, count), done: make(chan struct{}),
-		onEmpty: onEmpty, failure: make(chan struct{}),
+		bytes:   size,
+		free:    make(chan []byte, count),
+		done:    make(chan struct{}),
+		onEmpty: onEmpty,
+		failure: make(chan struct{}),
 	}
 	for range count {
 		region, err := mmap.Anonymous(size)
@@ -48,7 +51,9 @@ func NewPool(count int, size int64, o *Options, onEmpty func()) (*Pool, error) {
 		}
 		p.regions = append(p.regions, region)
 		if o.MemoryLock {
-			o.Optional.Record("mlock transient buffers", o.Optional.observe(MemoryLock, region.Lock(0, size)), "buffers stay unlocked")
+			err := region.Lock(0, size)
+			o.Optional.observe(MemoryLock, err)
+			o.Optional.Record("mlock transient buffers", err, "buffers stay unlocked")
 		}
 		p.free <- region.Bytes()
 	}
@@ -81,6 +86,7 @@ func (p *Pool) Close() error {
 	return errors.Join(errs...)
 }
 
+// borrow returns a free buffer. If there is none, it asks for a commit and waits.
 func (p *Pool) borrow(d *Deadline) ([]byte, error) {
 	select {
 	case b := <-p.free:
@@ -138,9 +144,9 @@ func newStage(p *Pool) *stage { return &stage{pool: p} }
 
 // reserve returns buffer space for n bytes that belong at the file position pos.
 //
-// A record that is larger than the pool's buffers, such as a delayed message that was accepted under
-// a higher size limit, gets memory from the heap. It still borrows a buffer, so that the pool limits
-// the number of uncommitted chunks.
+// A record that is larger than the pool's buffers, such as a delayed message that was accepted
+// under a higher size limit, gets memory from the heap. It still borrows a buffer, so that the pool
+// limits the number of uncommitted chunks.
 func (s *stage) reserve(pos, n int64, d *Deadline) ([]byte, error) {
 	if c := s.tail; c != nil {
 		if used := c.used.Load(); used+n <= s.pool.bytes {
@@ -169,35 +175,51 @@ func (s *stage) publish(n int64) { s.tail.used.Add(n) }
 func (s *stage) commit(f *File) error {
 	for {
 		sealed := s.sealed.Load() // load before used, which is final once sealed is set
-		s.mu.Lock()
-		if len(s.chunks) == 0 {
-			s.mu.Unlock()
+		c, last := s.oldestChunk()
+		if c == nil {
 			if sealed {
 				f.committed.Store(f.size)
 			}
 			return nil
 		}
-		c, last := s.chunks[0], len(s.chunks) == 1
-		s.mu.Unlock()
-
-		pos := f.committed.Load()
-		if used := c.used.Load(); c.base+used > pos {
-			if err := f.CheckLength(); err != nil {
-				return err
-			}
-			if err := s.write(f, c.buf[pos-c.base:used], pos); err != nil {
-				return fmt.Errorf("write %d bytes at position %d of %s: %w", c.base+used-pos, pos, f.Path(), err)
-			}
-			f.committed.Store(c.base + used)
+		if err := s.commitChunk(f, c); err != nil {
+			return err
 		}
 		if last && !sealed {
-			return nil
+			return nil // the appender is still filling it
 		}
 		s.mu.Lock()
 		s.chunks = s.chunks[1:]
 		s.mu.Unlock()
 		s.pool.giveBack(c.borrowed)
 	}
+}
+
+// oldestChunk returns the first chunk, or nil, and reports whether it is also the last.
+func (s *stage) oldestChunk() (c *chunk, last bool) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if len(s.chunks) == 0 {
+		return nil, false
+	}
+	return s.chunks[0], len(s.chunks) == 1
+}
+
+// commitChunk writes the uncommitted part of c to f.
+func (s *stage) commitChunk(f *File, c *chunk) error {
+	pos := f.committed.Load()
+	end := c.base + c.used.Load()
+	if end <= pos {
+		return nil
+	}
+	if err := f.CheckLength(); err != nil {
+		return err
+	}
+	if err := s.write(f, c.buf[pos-c.base:end-c.base], pos); err != nil {
+		return fmt.Errorf("write %d bytes at position %d of %s: %w", end-pos, pos, f.Path(), err)
+	}
+	f.committed.Store(end)
+	return nil
 }
 
 // headBytes is the length of a record's size and magic number. The log ends where they are zero.
@@ -234,23 +256,23 @@ func (s *stage) drop() {
 	s.chunks, s.tail = nil, nil
 }
 
-var zeros [64 << 10]byte
-
 // ZeroAhead writes zeros to about n bytes after the committed data, unless that data still ends
 // within the zeros of an earlier call. The file must have transient buffers. Calls must not overlap
 // with each other or with Commit.
 func (f *File) ZeroAhead(n int64) error {
 	from := f.committed.Load()
-	to := min((from+n)&^(pageBytes-1), f.size)
+	to := min(alignDown(from+n, pageBytes), f.size)
 	if from < f.stage.zeroed || from >= to {
 		return nil
 	}
 	f.stage.zeroed = to // also after a failure, which is not worth repeating
 	return f.whileMapped(func() error {
-		err := f.CheckLength()
-		for ; err == nil && from < to; from += int64(len(zeros)) {
-			_, err = f.region.WriteAt(zeros[:min(int64(len(zeros)), to-from)], from)
+		if err := f.CheckLength(); err != nil {
+			return err
 		}
-		return err
+		return writeZeros(from, to, func(p []byte, at int64) error {
+			_, err := f.region.WriteAt(p, at)
+			return err
+		})
 	})
 }

@@ -221,7 +221,8 @@ func TestLock_SkipsFilesThatExceedMemory(t *testing.T) {
 	if memory == 0 {
 		t.Skip("the size of the memory is not known here")
 	}
-	if err := (&File{size: memory / 2}).lock(&Options{}); err == nil || !strings.Contains(err.Error(), "do not fit into the memory") {
+	err := (&File{size: memory / 2}).lock()
+	if err == nil || !strings.Contains(err.Error(), "do not fit into the memory") {
 		t.Errorf("two files of half the memory: %v", err)
 	}
 }

@@ -71,14 +71,18 @@ func (f *File) Overwrite(p []byte, pos int64) error {
 // given device's file system was synced after they were written. It returns false and records
 // nothing if the file is on another device or is no longer intact; the caller must then call Sync.
 func (f *File) MarkSynced(pos int64, device uint64) bool {
-	for _, path := range [...]string{f.Path(), filepath.Dir(f.Path())} {
-		on, size, err := fsutil.DeviceAndSize(path)
-		if err != nil || on != device || path == f.Path() && size < f.size || f.name.lost.Load() != nil {
+	fileDevice, size, err := fsutil.DeviceAndSize(f.Path())
+	if err != nil || fileDevice != device || size < f.size {
+		return false
+	}
+	if f.name.pending.Load() {
+		dirDevice, _, err := fsutil.DeviceAndSize(filepath.Dir(f.Path()))
+		if err != nil || dirDevice != device {
 			return false
 		}
-		if !f.name.pending.Load() {
-			break // the directory does not matter
-		}
+	}
+	if f.name.lost.Load() != nil {
+		return false
 	}
 	f.name.pending.Store(false)
 	f.setFlushed(pos)
@@ -107,7 +111,8 @@ func (f *File) Unmap() error {
 	}
 	f.region, f.data = nil, nil
 	f.writing.Store(false)
-	if file := f.file.Swap(nil); file != nil {
+	file := f.file.Swap(nil)
+	if file != nil {
 		return file.Close()
 	}
 	return nil

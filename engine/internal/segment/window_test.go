@@ -9,8 +9,8 @@ import (
 	"commitlab/engine/mmap/mmaptest"
 )
 
-// newWindow returns a window of at most two strides over a file of eight strides. It has seen the writer
-// at the time start, so whatever is appended before a Step at that time is a burst.
+// newWindow returns a window of at most two strides over a file of eight strides. It has seen the
+// writer at the time start, so whatever is appended before a Step at that time is a burst.
 func newWindow(t *testing.T) (*Window, *File, *mmaptest.Heap) {
 	t.Helper()
 	o, heap := newOptions()
@@ -133,7 +133,8 @@ func TestWindow_FollowsTheWriteRate(t *testing.T) {
 	}
 }
 
-// A writer bypasses the mapping only while it is slow and within the huge pages that a burst has left.
+// A writer bypasses the mapping only while it is slow and within the huge pages that a burst has
+// left.
 func TestWindow_IsBypassedByASlowWriterInHugePages(t *testing.T) {
 	o, _ := newOptions()
 	o.FileBytes, o.Populate, o.PopulateWindowBytes = 16*StrideBytes, PopulateWindow, 4*StrideBytes
@@ -160,7 +161,8 @@ func TestWindow_EndsTheBypassBeforeAStepNoticesABurst(t *testing.T) {
 			return n
 		}
 		if fast, slow := bypassed(10*leastRate), bypassed(leastRate/2); fast > StrideBytes/3 || slow < StrideBytes {
-			t.Errorf("of a stride, a burst bypassed %d bytes and a slow writer %d; want at most a third, and all", fast, slow)
+			t.Errorf("of a stride, a burst bypassed %d bytes and a slow writer %d; want at most a third, and all",
+				fast, slow)
 		}
 	})
 }

@@ -9,8 +9,8 @@ import (
 // most twice its size to be prepared.
 const averageTime = windowTime / 2
 
-// leastRate is the lowest write rate, in bytes per second, for which pages are prepared. The smallest
-// window of two strides then lasts a second.
+// leastRate is the lowest write rate, in bytes per second, for which pages are prepared. The
+// smallest window of two strides then lasts a second.
 const leastRate = 2 * StrideBytes
 
 // A writeRate is the moving average of the speed at which a log grows.
@@ -24,7 +24,8 @@ type writeRate struct {
 func (r *writeRate) observe(offset int64, now time.Time) {
 	appended := float64(offset - r.offset)
 	if elapsed := now.Sub(r.seenAt).Seconds(); elapsed > 0 {
-		r.perSecond += math.Expm1(-elapsed/averageTime.Seconds()) * (r.perSecond - appended/elapsed)
+		weight := -math.Expm1(-elapsed / averageTime.Seconds()) // of the new sample, from 0 to 1
+		r.perSecond += weight * (appended/elapsed - r.perSecond)
 		r.seenAt = now
 	} else {
 		r.perSecond += appended / averageTime.Seconds()
