@@ -39,12 +39,11 @@ type appendCounts struct {
 //
 // Append does not allocate, except for messages sent to RocketMQ light message queues (LMQ) and
 // while a slow writer bypasses the mapping.
-func (l *Log) Append(m *message.Message, plan *message.Plan, d *segment.Deadline) (Position, error) {
-	if err := l.enter(d); err != nil {
+func (l *Log) Append(m *message.Message, plan *message.Plan, d *segment.Deadline) (pos Position, err error) {
+	if err := l.lockForAppend(d); err != nil {
 		return Position{}, err
 	}
 	defer l.lock.Unlock() // deferred because encoding panics if m no longer matches plan
-	pos, err := Position{}, error(nil)
 	if plan.Light {
 		pos, err = l.appendLight(m, *plan, d)
 	} else {
@@ -56,12 +55,14 @@ func (l *Log) Append(m *message.Message, plan *message.Plan, d *segment.Deadline
 	return pos, err
 }
 
-// enter acquires the append lock. Unless the caller has a context, it fails at once if another append
-// has held the lock for too long. After a pause in the appends, it wakes the pulse.
-func (l *Log) enter(d *segment.Deadline) error {
+// lockForAppend acquires the append lock. Unless the caller has a context, it fails at once if
+// another append has held the lock for too long. After a pause in the appends, it wakes the pulse.
+func (l *Log) lockForAppend(d *segment.Deadline) error {
 	if !l.lock.TryLock() {
-		if l.busy.Load() && (d == nil || d.Context == nil) {
-			return fmt.Errorf("%w: another append has been stalled for more than %v", ErrOverloaded, l.opt.AppendStallTimeout)
+		hasContext := d != nil && d.Context != nil
+		if l.busy.Load() && !hasContext {
+			return fmt.Errorf("%w: another append has been stalled for more than %v",
+				ErrOverloaded, l.opt.AppendStallTimeout)
 		}
 		if !l.lock.lockBy(d) {
 			return d.Err(waits.Lock)
@@ -74,11 +75,12 @@ func (l *Log) enter(d *segment.Deadline) error {
 	return nil
 }
 
-// append writes one record at the end of the log. The caller holds the append lock.
+// append gives a message its offsets and store time, and writes its record at the end of the log.
+// The caller holds the append lock.
 func (l *Log) append(m *message.Message, plan *message.Plan, d *segment.Deadline) (pos Position, err error) {
 	size := int64(plan.Size)
 	defer mmap.Recover(&err, mmap.GuardFaults())
-	tail, err := l.room(size, d)
+	tail, err := l.fileWithRoom(size, d)
 	if err != nil {
 		return Position{}, err
 	}
@@ -86,7 +88,11 @@ func (l *Log) append(m *message.Message, plan *message.Plan, d *segment.Deadline
 	if err != nil {
 		return Position{}, err
 	}
-	pos = Position{PhysicalOffset: tail.Base() + tail.Wrote(), StoreTimestamp: time.Now().UnixMilli(), Size: int32(size)}
+	pos = Position{
+		PhysicalOffset: tail.Base() + tail.Wrote(),
+		StoreTimestamp: time.Now().UnixMilli(),
+		Size:           int32(size),
+	}
 	next := l.offsets.Of(m.Topic, m.QueueID)
 	queued := message.TransactionOf(m.SysFlag).Queued()
 	if queued {
@@ -102,7 +108,7 @@ func (l *Log) append(m *message.Message, plan *message.Plan, d *segment.Deadline
 	if queued {
 		*next++
 	}
-	l.appended(tail, 1, size, pos.StoreTimestamp)
+	l.noteAppended(tail, 1, size, pos.StoreTimestamp)
 	return pos, nil
 }
 
@@ -129,10 +135,11 @@ func (l *Log) appendLight(m *message.Message, plan message.Plan, d *segment.Dead
 }
 
 // AppendBatch writes the messages consecutively into one file, either all of them or none, even if
-// the process is killed. They must have the same topic and queue, and must not be transactional. The
-// plans and out slices must have one element per message. Each record's position is stored in out.
+// the process is killed. They must have the same topic and queue, and must not be transactional.
+// The plans and out slices must have one element per message. Each record's position is stored in
+// out.
 func (l *Log) AppendBatch(batch []message.Message, plans []message.Plan, out []Position, d *segment.Deadline) error {
-	if err := l.enter(d); err != nil {
+	if err := l.lockForAppend(d); err != nil {
 		return err
 	}
 	defer l.lock.Unlock()
@@ -141,7 +148,8 @@ func (l *Log) AppendBatch(batch []message.Message, plans []message.Plan, out []P
 		total += int64(plans[i].Size)
 	}
 	if l.pool != nil && total > l.opt.TransientBufferBytes {
-		return fmt.Errorf("%w: the batch has %d bytes, but a transient buffer has %d", ErrRecordTooLarge, total, l.opt.TransientBufferBytes)
+		return fmt.Errorf("%w: the batch has %d bytes, but a transient buffer has %d",
+			ErrRecordTooLarge, total, l.opt.TransientBufferBytes)
 	}
 	if err := l.appendBatch(batch, plans, out, total, d); err != nil {
 		return l.explainFault(err, total)
@@ -149,9 +157,12 @@ func (l *Log) AppendBatch(batch []message.Message, plans []message.Plan, out []P
 	return nil
 }
 
-func (l *Log) appendBatch(batch []message.Message, plans []message.Plan, out []Position, total int64, d *segment.Deadline) (err error) {
+// appendBatch writes a batch whose records have total bytes. The caller holds the append lock.
+func (l *Log) appendBatch(
+	batch []message.Message, plans []message.Plan, out []Position, total int64, d *segment.Deadline,
+) (err error) {
 	defer mmap.Recover(&err, mmap.GuardFaults())
-	tail, err := l.room(total, d)
+	tail, err := l.fileWithRoom(total, d)
 	if err != nil {
 		return err
 	}
@@ -162,7 +173,8 @@ func (l *Log) appendBatch(batch []message.Message, plans []message.Plan, out []P
 	if l.pool == nil { // otherwise the file gets only published bytes
 		l.unfinished = total
 	}
-	start, now := tail.Base()+tail.Wrote(), time.Now().UnixMilli()
+	start := tail.Base() + tail.Wrote()
+	now := time.Now().UnixMilli()
 	next := l.offsets.Of(batch[0].Topic, batch[0].QueueID)
 	offset := start
 	for i := range batch {
@@ -170,13 +182,7 @@ func (l *Log) appendBatch(batch []message.Message, plans []message.Plan, out []P
 		out[i] = Position{PhysicalOffset: offset, QueueOffset: *next + int64(i), StoreTimestamp: now, Size: size}
 		offset = out[i].End()
 	}
-	encode := func(i int) {
-		plans[i].Encode(all[out[i].PhysicalOffset-start:], &batch[i], out[i].QueueOffset, out[i].PhysicalOffset, now)
-	}
-	for i := 1; i < len(batch); i++ {
-		encode(i)
-	}
-	encode(0) // until this is complete, recovery ends the log before the batch
+	encodeBatch(all, batch, plans, out)
 	if bypass {
 		if err := writeRecords(tail, all); err != nil {
 			return err
@@ -185,8 +191,22 @@ func (l *Log) appendBatch(batch []message.Message, plans []message.Plan, out []P
 	tail.PublishBatch(total)
 	l.unfinished = 0
 	*next += int64(len(batch))
-	l.appended(tail, int64(len(batch)), total, now)
+	l.noteAppended(tail, int64(len(batch)), total, now)
 	return nil
+}
+
+// encodeBatch encodes the records of a batch into dst. It encodes the first record last, because
+// until that is complete, recovery ends the log before the batch.
+func encodeBatch(dst []byte, batch []message.Message, plans []message.Plan, positions []Position) {
+	start := positions[0].PhysicalOffset
+	encode := func(i int) {
+		p := &positions[i]
+		plans[i].Encode(dst[p.PhysicalOffset-start:], &batch[i], p.QueueOffset, p.PhysicalOffset, p.StoreTimestamp)
+	}
+	for i := 1; i < len(batch); i++ {
+		encode(i)
+	}
+	encode(0)
 }
 
 // eraseUnfinished durably erases what a failed batch has left after the end of the log. Recovery
@@ -215,27 +235,34 @@ func (l *Log) reserve(tail *segment.File, size int64, d *segment.Deadline) (dst 
 		}
 	}
 	dst, err = tail.ReserveBy(size, d)
-	if err != nil || l.window == nil || !l.window.Bypass(tail.Base()+tail.Wrote(), size) || l.pool != nil {
+	if err != nil || l.window == nil {
 		return dst, false, err
+	}
+	bypass = l.window.Bypass(tail.Base()+tail.Wrote(), size)
+	if !bypass || l.pool != nil {
+		return dst, false, nil
 	}
 	l.buffer = slices.Grow(l.buffer[:0], len(dst)+pageBytes)
 	return l.buffer[:size], true, nil
 }
 
-// allocate waits for an allocation of disk blocks, and starts one for the next size bytes of tail if
-// none is in progress. It runs on its own goroutine, because a stalled disk blocks the system call.
+// allocate waits for an allocation of disk blocks, and starts one for the next size bytes of tail
+// if none is in progress. It runs on its own goroutine, because a stalled disk blocks the system
+// call.
 func (l *Log) allocate(tail *segment.File, size int64, d *segment.Deadline) error {
 	defer d.Waited(waits.DiskBlocks, time.Now())
-	own := l.allocating == nil
-	if own {
-		done, pos := make(chan error, 1), tail.Wrote()
+	startedHere := l.allocating == nil
+	if startedHere {
+		pos := tail.Wrote()
+		done := make(chan error, 1)
 		l.allocating = done
 		go func() { done <- tail.Allocate(pos, pos+size) }()
 	}
 	select {
 	case err := <-l.allocating:
-		if l.allocating = nil; !own {
-			return nil // an old failure may have ended
+		l.allocating = nil
+		if !startedHere {
+			return nil // the error of an earlier append may be out of date, so the caller tries again
 		}
 		return err
 	case <-d.Done():
@@ -246,20 +273,23 @@ func (l *Log) allocate(tail *segment.File, size int64, d *segment.Deadline) erro
 // writeRecords writes encoded records at the end of tail. As in message.Plan.Encode, the size and
 // the magic number come last, so that a killed process leaves no record that appears complete.
 //
-// It fills the last page with zeros, for which records must have capacity. If that page was prepared
-// long ago and has been evicted since, the kernel would otherwise read it while the puts wait.
+// It fills the last page with zeros, for which records must have capacity. If that page was
+// prepared long ago and has been evicted since, the kernel would otherwise read it while the puts
+// wait.
 func writeRecords(tail *segment.File, records []byte) error {
 	const head = message.BlankBytes
+	pos := tail.Wrote()
 	n := int64(len(records))
-	records = records[:min((tail.Wrote()+n+pageBytes-1)&^(pageBytes-1), tail.Size())-tail.Wrote()]
+	pageEnd := min((pos+n+pageBytes-1)&^(pageBytes-1), tail.Size())
+	records = records[:pageEnd-pos]
 	clear(records[n:])
 	if err := tail.CheckLength(); err != nil {
 		return err
 	}
-	if err := tail.Write(records[head:], tail.Wrote()+head); err != nil {
+	if err := tail.Write(records[head:], pos+head); err != nil {
 		return err
 	}
-	return tail.Write(records[:head], tail.Wrote())
+	return tail.Write(records[:head], pos)
 }
 
 // explainFault adds the underlying cause to the error if an append failed with a memory fault. The
@@ -273,10 +303,11 @@ func (l *Log) explainFault(err error, size int64) error {
 	return err
 }
 
-// appended updates the counters and the last store time after an append of size bytes in total. It
-// wakes the reader if the records need no commit or flush first.
-func (l *Log) appended(tail *segment.File, records, size, storeMs int64) {
-	if tail.Wrote() == size {
+// noteAppended updates the counters and the last store time after an append of size bytes in total.
+// It wakes the reader if the records need no commit or flush first.
+func (l *Log) noteAppended(tail *segment.File, records, size, storeMs int64) {
+	firstInFile := tail.Wrote() == size
+	if firstInFile {
 		l.retired.firstMs.Store(tail.Base(), storeMs)
 	}
 	l.counts.appends.Add(records)
@@ -289,9 +320,9 @@ func (l *Log) appended(tail *segment.File, records, size, storeMs int64) {
 	}
 }
 
-// room returns the file in which to append a record of the given size. It rolls over to the next
-// file if the current one cannot hold both the record and the end-of-file marker.
-func (l *Log) room(size int64, d *segment.Deadline) (*segment.File, error) {
+// fileWithRoom returns the file in which to append a record of the given size. It rolls over to the
+// next file if the current one cannot hold both the record and the end-of-file marker.
+func (l *Log) fileWithRoom(size int64, d *segment.Deadline) (*segment.File, error) {
 	if r := l.rejected.Load(); r != nil {
 		return nil, *r
 	}
@@ -317,7 +348,8 @@ func (l *Log) roll(tail *segment.File, d *segment.Deadline) (*segment.File, erro
 	if tail != nil {
 		base = tail.End()
 	}
-	if tail != nil && !tail.Full() { // so that seal need not wait
+	needsSeal := tail != nil && !tail.Full()
+	if needsSeal { // reserve now, so that seal need not wait
 		if _, _, err := l.reserve(tail, message.BlankBytes, d); err != nil {
 			return nil, err
 		}
@@ -329,7 +361,7 @@ func (l *Log) roll(tail *segment.File, d *segment.Deadline) (*segment.File, erro
 		}
 		return nil, fmt.Errorf("create the next commit log file: %w", err)
 	}
-	if tail != nil && !tail.Full() {
+	if needsSeal {
 		if err := seal(tail); err != nil {
 			_, destroyErr := next.Destroy(time.Now(), 0)
 			return nil, errors.Join(err, destroyErr)

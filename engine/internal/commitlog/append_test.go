@@ -83,7 +83,8 @@ func TestAppend_FillsAFileExactly(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer view.Release()
-	if _, kind, err := message.Check(view.Bytes(), message.CheckOptions{BlankSize: message.BlankBytes}); kind != message.KindBlank {
+	checks := message.CheckOptions{BlankSize: message.BlankBytes}
+	if _, kind, err := message.Check(view.Bytes(), checks); kind != message.KindBlank {
 		t.Errorf("after the last record: kind %v, %v, want a blank record", kind, err)
 	}
 }
@@ -220,7 +221,8 @@ func TestAppend_BypassesHugePagesWhenSlow(t *testing.T) {
 		t.Fatalf("failed write: %v; the log ends at %d, want %d", err, l.Appended(), end)
 	}
 	positions := []Position{mustAppend(t, l, 100), {}, {}}
-	if trace := heap.Trace(); trace[len(trace)-1] != (mmaptest.Event{Op: mmaptest.OpWrite, Path: l.queue.Last().Path(), Off: end, N: 8}) {
+	headWrite := mmaptest.Event{Op: mmaptest.OpWrite, Path: l.queue.Last().Path(), Off: end, N: 8}
+	if trace := heap.Trace(); trace[len(trace)-1] != headWrite {
 		t.Errorf("the last call was %v", trace[len(trace)-1])
 	}
 	if trace := heap.Trace(); trace[len(trace)-2].Off+trace[len(trace)-2].N != pageBytes {
@@ -238,7 +240,8 @@ func TestAppend_BypassesHugePagesWhenSlow(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		_, kind, err := message.Check(view.Bytes(), message.CheckOptions{Position: true, PhysicalOffset: p.PhysicalOffset})
+		checks := message.CheckOptions{Position: true, PhysicalOffset: p.PhysicalOffset}
+		_, kind, err := message.Check(view.Bytes(), checks)
 		if view.Release(); kind == message.KindInvalid || p.QueueOffset != int64(i+1) {
 			t.Errorf("record %+v: %v", p, err)
 		}

@@ -20,7 +20,8 @@ func stepped(t testing.TB, now time.Time, by time.Duration) time.Time {
 	})(unsafe.Pointer(&after))
 	wall.wall += uint64(int64(by/time.Second) << 30)
 	if got := after.Round(0).Sub(now.Round(0)); got != by || after.Sub(now) != 0 {
-		t.Fatalf("package time is laid out differently here: the wall clock went by %v, the monotonic one by %v", got, after.Sub(now))
+		t.Fatalf("package time is laid out differently here: the wall clock went by %v, the monotonic one by %v",
+			got, after.Sub(now))
 	}
 	return after
 }
@@ -42,7 +43,8 @@ func TestBusy_IgnoresWallClockJumps(t *testing.T) {
 			now := stepped(t, began.Add(beat.after), beat.by)
 			p.Step(now)
 			if got := l.busy.Load(); got != beat.busy {
-				t.Errorf("clock set by %v: %v after it was seen first: busy %v, want %v", by, beat.after, got, beat.busy)
+				t.Errorf("clock set by %v: %v after it was seen first: busy %v, want %v",
+					by, beat.after, got, beat.busy)
 			}
 		}
 		if _, err := tryAppend(t, l, 10); !errors.Is(err, ErrOverloaded) {

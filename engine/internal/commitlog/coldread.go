@@ -32,7 +32,9 @@ func (l *Log) Gathers(offset int64) bool {
 
 // Gather reads old records of a queue together; see blockcache.Cache.Gather. The copies are not
 // verified, and the caller must leave out the records in skipped ranges.
-func (l *Log) Gather(queue any, consumer blockcache.Consumer, records []blockcache.Item, fromDisk int, copies []byte) (_ []byte, n int) {
+func (l *Log) Gather(
+	queue any, consumer blockcache.Consumer, records []blockcache.Item, fromDisk int, copies []byte,
+) (_ []byte, n int) {
 	return l.blocks.Gather(queue, consumer, records, fromDisk, copies)
 }
 
@@ -40,21 +42,23 @@ func (l *Log) Gather(queue any, consumer blockcache.Consumer, records []blockcac
 // given number of readable bytes. The record may be missing from the page cache, because it is old
 // or was written before the log was opened. The record and the first inMemory bytes of the view can
 // be read without waiting for the disk.
-func (l *Log) coldView(f *segment.File, pos, likely, readable int64, old bool) (view segment.View, inMemory int64, err error) {
+func (l *Log) coldView(
+	f *segment.File, pos, likely, readable int64, old bool,
+) (view segment.View, inMemory int64, err error) {
 	if old && l.readsDirectly.Load() {
-		view, err = l.direct(f, pos, likely, readable)
+		view, err = l.directView(f, pos, likely, readable)
 		return view, 0, err
 	}
 	if !old && f.ProbablyResident(pos) {
 		view, err = f.View(pos, readable)
 		return view, segment.ResidencyBytes - pos%segment.ResidencyBytes, err
 	}
-	view, err = l.populated(f, pos, readable)
+	view, err = l.populatedView(f, pos, readable)
 	return view, 0, err
 }
 
-// direct is like coldView, but does not bring the record into the page cache.
-func (l *Log) direct(f *segment.File, pos, likely, readable int64) (segment.View, error) {
+// directView is like coldView, but does not bring the record into the page cache.
+func (l *Log) directView(f *segment.File, pos, likely, readable int64) (segment.View, error) {
 	if record := l.blocks.Cached(f.Base()+pos, recordSize); record != nil {
 		return segment.HeapView(record), nil
 	}
@@ -73,38 +77,42 @@ func (l *Log) direct(f *segment.File, pos, likely, readable int64) (segment.View
 	}
 	// The mapping needs no descriptor. If the disk has failed, reading it fails too.
 	l.opt.Files.Optional.Record("direct read", err, "old records are read through the page cache")
-	return l.populated(f, pos, readable)
+	return l.populatedView(f, pos, readable)
 }
 
 // recordSize returns the size field of the record at the start of b, or 0 if none starts there
 // or the field is far too large.
 func recordSize(b []byte) int64 {
 	size, magic := message.PeekHeader(b)
-	if magic != message.MagicV1 && magic != message.MagicV2 || size > message.SizeLimit(b) {
+	isRecord := magic == message.MagicV1 || magic == message.MagicV2
+	if !isRecord || size > message.SizeLimit(b) {
 		return 0
 	}
 	return size
 }
 
-// populated loads the pages of the record at pos and returns a view of the mapping. If they cannot
-// be loaded, the caller faults them in as usual.
-func (l *Log) populated(f *segment.File, pos, readable int64) (segment.View, error) {
+// populatedView loads the pages of the record at pos and returns a view of the mapping. If they
+// cannot be loaded, the caller faults them in as usual.
+func (l *Log) populatedView(f *segment.File, pos, readable int64) (segment.View, error) {
 	view, err := f.View(pos, readable)
 	if err != nil {
 		return segment.View{}, err
 	}
 	probe := coldProbe(pos, readable)
-	if !l.prefetch(f, pos, probe) {
+	loaded := l.loadPages(f, pos, probe)
+	if !loaded {
 		return view, nil
 	}
 	if size, err := statedSize(&view, readable); err == nil && size > probe {
-		l.prefetch(f, pos+probe, size-probe)
+		l.loadPages(f, pos+probe, size-probe)
 	}
 	return view, nil
 }
 
-func (l *Log) prefetch(f *segment.File, pos, n int64) bool {
-	return l.opt.Files.Optional.Record("populate cold record", f.LoadPages(pos, n), "readers take page faults")
+// loadPages reads [pos, pos+n) of f into the page cache, and reports whether it succeeded.
+func (l *Log) loadPages(f *segment.File, pos, n int64) bool {
+	err := f.LoadPages(pos, n)
+	return l.opt.Files.Optional.Record("populate cold record", err, "readers take page faults")
 }
 
 // statedSize returns the size field of the record at the start of view, or 0 if it exceeds limit.

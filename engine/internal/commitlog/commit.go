@@ -3,6 +3,8 @@ package commitlog
 import (
 	"fmt"
 	"time"
+
+	"commitlab/engine/internal/segment"
 )
 
 // commit writes all appended data from the transient buffers to the page cache and returns the
@@ -31,9 +33,8 @@ func (l *Log) commit() (int64, error) {
 			return moved, fmt.Errorf("commit: %w", err)
 		}
 		if f.ReadPosition() < f.Size() {
-			if group := l.committed.Load() - l.flushed.Load(); l.opt.SyncFlush && moved > 0 && group <= smallGroupBytes {
-				zeros := min(max(zeroAheadGroups*group, zeroAheadBytes/4), zeroAheadBytes)
-				l.opt.Files.Optional.Record("zero ahead", f.ZeroAhead(zeros), "each sync also updates the file's metadata")
+			if l.opt.SyncFlush && moved > 0 {
+				l.zeroAhead(f)
 			}
 			return moved, nil
 		}
@@ -52,9 +53,23 @@ const (
 	zeroAheadBytes  = 1 << 20
 )
 
+// zeroAhead writes zeros after the committed data of f, if the unflushed group is small.
+func (l *Log) zeroAhead(f *segment.File) {
+	groupBytes := l.committed.Load() - l.flushed.Load()
+	if groupBytes > smallGroupBytes {
+		return
+	}
+	n := min(max(zeroAheadGroups*groupBytes, zeroAheadBytes/4), zeroAheadBytes)
+	err := f.ZeroAhead(n)
+	l.opt.Files.Optional.Record("zero ahead", err, "each sync also updates the file's metadata")
+}
+
 // pageBytes is the page size used to count the pages awaiting a commit or flush, and to size reads
 // of uncached records.
 const pageBytes = 4096
+
+// pagesBetween returns the number of page boundaries between two log offsets.
+func pagesBetween(from, to int64) int64 { return to/pageBytes - from/pageBytes }
 
 // Buffered appends are written to the file once commitLeastPages pages have accumulated, or at the
 // latest after the interval commitThorough. Both values are RocketMQ's defaults.
@@ -79,7 +94,7 @@ func (c *committer) Step(now time.Time) (int, error) {
 	l := c.log
 	if now.Sub(c.thorough) >= commitThorough || l.pool.Starved() {
 		c.thorough = now
-	} else if l.Appended()/pageBytes-l.committed.Load()/pageBytes < commitLeastPages {
+	} else if pagesBetween(l.committed.Load(), l.Appended()) < commitLeastPages {
 		return 0, nil
 	}
 	moved, err := l.commit()

@@ -40,7 +40,8 @@ func TestCommit_WritesZerosAheadOfSmallGroupsOnce(t *testing.T) {
 			}
 		}
 		if c.zeros && extending > 3 || !c.zeros && reached != l.Appended() {
-			t.Errorf("%s: %d of %d syncs wrote new blocks, up to %d in a log of %d bytes", name, extending, len(records), reached, l.Appended())
+			t.Errorf("%s: %d of %d syncs wrote new blocks, up to %d in a log of %d bytes",
+				name, extending, len(records), reached, l.Appended())
 		}
 		for _, p := range records {
 			view, err := l.queue.Last().View(p.End()-int64(c.bodyBytes), 1)

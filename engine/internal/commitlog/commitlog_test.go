@@ -34,8 +34,11 @@ func newLog(t *testing.T, change func(o *Options)) (*Log, *mmaptest.Heap) {
 			Mapper: heap, Disk: heap, Optional: segment.NewOptionalCalls(nil),
 		},
 		TransientBuffers: 2, TransientBufferBytes: testFileBytes,
-		SyncPath: segment.SyncMsync, FlushInterval: 500 * time.Millisecond, FlushLeastPages: 4, FlushThoroughInterval: 10 * time.Second,
-		AppendStallTimeout: time.Second, ColdRead: segment.ColdFault, ColdAfterBytes: 1 << 30,
+		SyncPath:              segment.SyncMsync,
+		FlushInterval:         500 * time.Millisecond,
+		FlushLeastPages:       4,
+		FlushThoroughInterval: 10 * time.Second,
+		AppendStallTimeout:    time.Second, ColdRead: segment.ColdFault, ColdAfterBytes: 1 << 30,
 		UnflushedFiles: func() int64 { return 1000 },
 		Reader:         service.NewWaker(), Logger: slog.New(slog.NewTextHandler(io.Discard, nil)),
 	}
@@ -47,7 +50,8 @@ func newLog(t *testing.T, change func(o *Options)) (*Log, *mmaptest.Heap) {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() {
-		if s := l.Snapshot(); !slices.IsSorted([]int64{s.MinOffset, s.FlushedOffset, s.CommittedOffset, s.AppendedOffset}) {
+		s := l.Snapshot()
+		if !slices.IsSorted([]int64{s.MinOffset, s.FlushedOffset, s.CommittedOffset, s.AppendedOffset}) {
 			t.Errorf("the offsets are out of order: %+v", s)
 		}
 		if err := l.Close(); err != nil {

@@ -39,7 +39,8 @@ func (e *CorruptionError) Error() string {
 	if e.Offset < 0 {
 		return fmt.Sprintf("%s is corrupt at byte %d: %v", e.File, e.Position, e.Reason)
 	}
-	return fmt.Sprintf("commit log is corrupt in %s at byte %d (log offset %d): %v", e.File, e.Position, e.Offset, e.Reason)
+	return fmt.Sprintf("commit log is corrupt in %s at byte %d (log offset %d): %v",
+		e.File, e.Position, e.Offset, e.Reason)
 }
 
 func (e *CorruptionError) Unwrap() error { return e.Reason }
@@ -58,15 +59,20 @@ func (l *Log) IsInterior(offset int64) (interior bool) {
 	}
 	defer view.Release()
 	defer mmap.Recover(&err, mmap.GuardFaults())
-	b, pos := view.Bytes(), offset-f.Base()
+	b := view.Bytes()
+	pos := offset - f.Base()
 	var rec message.Record
 	for at := min(pos, int64(len(b))); at >= 0; at-- {
 		if isPadding(b[at:], f.Size()-at) {
 			return true
 		}
-		if recordSize(b[at:]) > 0 && Decode(&rec, b[at:], f.Base()+at, message.ChecksumNone) == nil {
+		recordStarts := recordSize(b[at:]) > 0 && Decode(&rec, b[at:], f.Base()+at, message.ChecksumNone) == nil
+		if recordStarts {
 			end := at + int64(rec.Size)
-			return at < pos && (pos < end || f.Size()-end < message.BlankBytes)
+			if f.Size()-end < message.BlankBytes { // the rest is padding, too short for a blank record
+				end = f.Size()
+			}
+			return at < pos && pos < end
 		}
 	}
 	return false
@@ -92,7 +98,8 @@ func (l *Log) NextValid(offset, limit int64) (next int64, err error) {
 	}
 	defer view.Release()
 	defer mmap.Recover(&err, mmap.GuardFaults())
-	s := scanner{log: l, opt: &ScanOptions{History: History{Durable: limit}, Unchecked: true}, file: f, data: view.Bytes()}
+	options := &ScanOptions{History: History{Durable: limit}, Unchecked: true}
+	s := scanner{log: l, opt: options, file: f, data: view.Bytes()}
 	pos, found, err := s.resume(offset - f.Base())
 	if !found {
 		return min(f.End(), limit), err

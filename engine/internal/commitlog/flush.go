@@ -24,7 +24,7 @@ type syncCounts struct {
 func (l *Log) Flush() error { return l.flushTo(endOfLog) }
 
 // flushTo is like Flush, but leaves out the records after a point.
-func (l *Log) flushTo(limit flushPoint) (err error) {
+func (l *Log) flushTo(limit flushPoint) error {
 	l.syncMu.Lock()
 	defer l.syncMu.Unlock()
 	if err := l.Failure(); err != nil {
@@ -33,23 +33,34 @@ func (l *Log) flushTo(limit flushPoint) (err error) {
 		}
 		return err
 	}
-	now := min(l.publishedMs(), max(limit.ms, l.DurableMs())) // another flush may have passed the limit
+	// Another flush may already have passed the limit.
+	durableMs := min(l.publishedMs(), max(limit.ms, l.DurableMs()))
 	if _, err := l.commit(); err != nil {
 		return err
 	}
 	before := l.flushed.Load()
-	defer func() {
-		if at := l.flushed.Load(); at != before && l.opt.Checkpoint != nil {
-			err = errors.Join(err, l.opt.Checkpoint.NoteLogDurable(at))
-		}
-	}()
-	for end := min(l.Committed(), limit.offset); l.flushed.Load() < end; { // a fast writer could keep this going forever
+	err := l.syncFiles(limit.offset)
+	if err == nil {
+		l.durableMs.Store(durableMs)
+	}
+	after := l.flushed.Load()
+	if after != before && l.opt.Checkpoint != nil {
+		err = errors.Join(err, l.opt.Checkpoint.NoteLogDurable(after))
+	}
+	return err
+}
+
+// syncFiles syncs the committed data before the log offset limit, and advances the flushed offset
+// after each file. The caller holds syncMu.
+func (l *Log) syncFiles(limit int64) error {
+	end := min(l.Committed(), limit) // fixed, or a fast writer could keep the loop going forever
+	for l.flushed.Load() < end {
 		f := l.queue.Find(l.flushed.Load())
 		if f == nil {
 			break
 		}
 		began := time.Now()
-		n, err := f.SyncBefore(limit.offset-f.Base(), l.opt.SyncPath)
+		n, err := f.SyncBefore(limit-f.Base(), l.opt.SyncPath)
 		if err != nil {
 			return l.syncFailed(err)
 		}
@@ -66,7 +77,6 @@ func (l *Log) flushTo(limit flushPoint) (err error) {
 			break
 		}
 	}
-	l.durableMs.Store(now)
 	return nil
 }
 
@@ -103,6 +113,9 @@ type flusher struct {
 // Name implements service.Service.
 func (f *flusher) Name() string { return "flush" }
 
+// idle implements service.Options.Idle.
+func (f *flusher) idle() time.Duration { return time.Until(f.next) }
+
 // flushState returns the part of the state that does not depend on the time or on waiting appends.
 func (l *Log) flushState() flushState {
 	return flushState{flushed: l.Flushed(), appended: l.Appended(), mostFiles: l.opt.UnflushedFiles()}
@@ -120,15 +133,29 @@ func (f *flusher) Step(now time.Time) (int, error) {
 		return 0, nil // the last writer to leave wakes the loop
 	}
 	s := l.flushState()
-	s.awaited, s.sinceThorough = l.opt.SyncFlush && (starved || l.group.waiting() > 0), now.Sub(f.thorough)
+	if l.opt.SyncFlush {
+		s.awaited = starved || l.group.waiting() > 0
+	}
+	s.sinceThorough = now.Sub(f.thorough)
 	if !now.Before(f.next) {
 		f.next = service.NextMultiple(now, l.opt.FlushInterval)
 		s.periodic = s.appended > s.flushed || l.DurableMs() <= l.storedMs.Load()
 	}
-	if !l.policy.due(s) || l.Failure() != nil && !s.awaited { // a failure has already been reported
+	if !l.policy.due(s) {
 		return 0, nil
 	}
-	if members, err := l.group.sync(l.Flush); members > 0 {
+	if l.Failure() != nil && !s.awaited {
+		return 0, nil // the failure has already been reported
+	}
+	return f.flush(s, now)
+}
+
+// flush serves the waiting appends with a group commit or, if there are none, flushes the log in
+// the background. Its results are those of Step.
+func (f *flusher) flush(s flushState, now time.Time) (int, error) {
+	l := f.log
+	members, err := l.group.sync(l.Flush)
+	if members > 0 {
 		l.syncs.groups.Add(1)
 		l.syncs.grouped.Add(int64(members))
 		f.next = now.Add(l.opt.FlushInterval)
@@ -137,14 +164,15 @@ func (f *flusher) Step(now time.Time) (int, error) {
 	if s.sinceThorough >= l.policy.thorough {
 		f.thorough = now
 	}
-	err := l.flushTo(l.awaitEndOfHugePage())
+	limit := l.awaitEndOfHugePage()
+	err = l.flushTo(limit)
 	return int(l.Flushed() - s.flushed), err
 }
 
 // WaitDurable blocks until the log is durable up to the given offset, which must already have been
-// appended. It returns ErrFlushTimeout if the deadline passes, ErrSyncFailed if the sync fails, or an
-// I/O error if buffered data cannot be written. All callers must use the same timeout. Use it only in
-// synchronous flush mode.
+// appended. It returns ErrFlushTimeout if the deadline passes, ErrSyncFailed if the sync fails, or
+// an I/O error if buffered data cannot be written. All callers must use the same timeout. Use it
+// only in synchronous flush mode.
 func (l *Log) WaitDurable(end int64, d segment.Deadline) (err error) {
 	if l.flushed.Load() >= end {
 		return nil
@@ -159,7 +187,8 @@ func (l *Log) WaitDurable(end int64, d segment.Deadline) (err error) {
 	} else {
 		err = r.wait(d.Timeout)
 	}
-	if r.leave() && l.pool != nil {
+	lastToLeave := r.leave()
+	if lastToLeave && l.pool != nil {
 		l.services.Flush.Waker.Wake()
 	}
 	return err

@@ -17,12 +17,12 @@ var endOfLog = flushPoint{math.MaxInt64, math.MaxInt64}
 // mostPageWait limits awaitEndOfHugePage if the flush interval is long.
 const mostPageWait = 100 * time.Millisecond
 
-// awaitEndOfHugePage waits until the writer has left its huge page, and returns the last point that it
-// saw in that page. A flush of the writer's page would write it twice. It would also cause a page fault
-// in the next append, which can wait for the file system's journal.
+// awaitEndOfHugePage waits until the writer has left its huge page, and returns the last point that
+// it saw in that page. A flush of the writer's page would write it twice. It would also cause a
+// page fault in the next append, which can wait for the file system's journal.
 //
-// Huge pages are used only while the writer crosses one in an eighth of the flush interval. If it takes
-// longer, or if the disk lags, the result is endOfLog.
+// Huge pages are used only while the writer crosses one in an eighth of the flush interval. If it
+// takes longer, or if the disk lags, the result is endOfLog.
 func (l *Log) awaitEndOfHugePage() flushPoint {
 	mapsHugePages := l.window != nil && l.window.HugePages() && l.pool == nil
 	diskLags := l.Committed()-l.Flushed() >= l.policy.bytes+strideBytes
@@ -47,7 +47,8 @@ func (l *Log) currentPoint() flushPoint {
 	return flushPoint{l.Committed(), ms}
 }
 
-// strideStart returns the log offset of the huge page that contains another.
+// strideStart returns the log offset at which the huge page that contains offset starts.
 func (l *Log) strideStart(offset int64) int64 {
-	return offset - offset%l.opt.Files.FileBytes%strideBytes
+	pos := offset % l.opt.Files.FileBytes
+	return offset - pos%strideBytes
 }

@@ -20,7 +20,8 @@ type flushPolicy struct {
 func newFlushPolicy(o *Options) flushPolicy {
 	p := flushPolicy{
 		bytes:     min(max(o.ColdAfterBytes/4, leastFlushBytes), MostFlushBytes),
-		fileBytes: o.Files.FileBytes, thorough: o.FlushThoroughInterval,
+		fileBytes: o.Files.FileBytes,
+		thorough:  o.FlushThoroughInterval,
 	}
 	if !o.SyncFlush { // otherwise readers see only flushed records
 		p.leastPages = int64(o.FlushLeastPages)
@@ -39,21 +40,27 @@ type flushState struct {
 
 // due reports whether the log must be flushed now.
 func (p flushPolicy) due(s flushState) bool {
-	if s.awaited || s.appended-s.flushed >= min(p.bytes, s.mostFiles*p.fileBytes) {
+	mostUnflushed := min(p.bytes, s.mostFiles*p.fileBytes)
+	if s.awaited || s.appended-s.flushed >= mostUnflushed {
 		return true
 	}
-	return s.periodic && (s.sinceThorough >= p.thorough || s.appended/pageBytes-s.flushed/pageBytes >= p.leastPages)
+	if !s.periodic {
+		return false
+	}
+	return s.sinceThorough >= p.thorough || pagesBetween(s.flushed, s.appended) >= p.leastPages
 }
 
 // MaxBacklog returns the number of unflushed bytes above which puts should wait. Such data cannot
 // leave memory, so it is limited to what a PageCache keeps when memory is short, but it allows at
 // least for one flush in progress and for the next.
 func (l *Log) MaxBacklog() int64 {
-	return min(max(l.opt.ColdAfterBytes/2, 2*l.policy.bytes), 4*l.policy.bytes)
+	least, most := 2*l.policy.bytes, 4*l.policy.bytes
+	return min(max(l.opt.ColdAfterBytes/2, least), most)
 }
 
 // putsWaitForDisk reports whether reads of old data should leave the disk to a flush.
 func (l *Log) putsWaitForDisk() bool {
 	unflushed := l.Appended() - l.Flushed()
-	return l.opt.SyncFlush && unflushed > 0 || unflushed >= l.MaxBacklog()
+	waitForSync := l.opt.SyncFlush && unflushed > 0
+	return waitForSync || unflushed >= l.MaxBacklog()
 }

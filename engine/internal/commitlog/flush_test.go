@@ -46,7 +46,12 @@ func TestAsyncFlush_WaitsForPagesOrTime(t *testing.T) {
 
 func TestFlushPolicy_FlushesEarlyForMemoryAndDescriptors(t *testing.T) {
 	const mib = 1 << 20
-	for _, c := range []struct{ cached, files, want int64 }{{mib, 100, 16 * mib}, {80 * mib, 100, 20 * mib}, {1 << 40, 100, 32 * mib}, {1 << 40, 3, 3 * mib}} {
+	for _, c := range []struct{ cached, files, want int64 }{
+		{mib, 100, 16 * mib},
+		{80 * mib, 100, 20 * mib},
+		{1 << 40, 100, 32 * mib},
+		{1 << 40, 3, 3 * mib},
+	} {
 		p := newFlushPolicy(&Options{ColdAfterBytes: c.cached, Files: segment.Options{FileBytes: mib}})
 		if s := (flushState{appended: c.want, mostFiles: c.files}); !p.due(s) {
 			t.Errorf("%+v: no flush is due", c)
@@ -66,7 +71,8 @@ func TestCommit_WaitsForPagesOrTime(t *testing.T) {
 	if _, err := l.Record(&message.Record{}, 0, 0); !errors.Is(err, ErrNotFound) {
 		t.Errorf("record in a buffer: got %v, want ErrNotFound", err)
 	}
-	if n, err := c.Step(start.Add(200 * time.Millisecond)); int64(n) != p.End() || err != nil || l.Committed() != p.End() {
+	n, err := c.Step(start.Add(200 * time.Millisecond))
+	if int64(n) != p.End() || err != nil || l.Committed() != p.End() {
 		t.Errorf("after the interval: %d, %v, committed %d", n, err, l.Committed())
 	}
 	if l.Flushed() != 0 {
@@ -136,7 +142,11 @@ func TestGroupSync_WaitsForTheWritersOfThePreviousSync(t *testing.T) {
 
 // Without periodic flushes, every sync depends on a wake-up. None may be lost.
 func TestWaitDurable_NeedsNoPeriodicFlush(t *testing.T) {
-	l, _ := newLog(t, func(o *Options) { o.SyncFlush, o.SyncPath, o.FlushInterval = true, segment.SyncPwrite, time.Hour })
+	l, _ := newLog(t, func(o *Options) {
+		o.SyncFlush = true
+		o.SyncPath = segment.SyncPwrite
+		o.FlushInterval = time.Hour
+	})
 	defer run(l.services.Flush).Stop()
 	var writers sync.WaitGroup
 	for w := range 8 {
@@ -188,7 +198,8 @@ func TestFlush_FailsOnAClosedFile(t *testing.T) {
 			t.Errorf("%s: got %v, want that the file is closed", path, err)
 		}
 		if l.Flushed() != first.End() || l.DurableMs() != durable {
-			t.Errorf("%s: flushed %d, durable up to %d ms; want %d, %d", path, l.Flushed(), l.DurableMs(), first.End(), durable)
+			t.Errorf("%s: flushed %d, durable up to %d ms; want %d, %d",
+				path, l.Flushed(), l.DurableMs(), first.End(), durable)
 		}
 	}
 }
@@ -351,7 +362,8 @@ func TestFlush_ReportsACheckpointFailure(t *testing.T) {
 
 // run starts a loop for a service, which then works only when it is woken.
 func run(b Background) *service.Loop {
-	loop := service.New(b.Service, service.Options{Interval: time.Hour, Waker: b.Waker, OnError: func(string, error) {}})
+	options := service.Options{Interval: time.Hour, Waker: b.Waker, OnError: func(string, error) {}}
+	loop := service.New(b.Service, options)
 	loop.Start()
 	return loop
 }

@@ -83,6 +83,7 @@ func (r *round) wait(timeout time.Duration) error {
 		return r.err
 	default:
 	}
+	// The timeout of the first member has expired, but the caller may have joined later.
 	timer := time.NewTimer(timeout - time.Since(start))
 	defer timer.Stop()
 	select {
@@ -107,7 +108,8 @@ func (r *round) waitContext(ctx context.Context) error {
 func (r *round) end(err error) {
 	r.err = err
 	close(r.done)
-	if r.timer == nil || r.timer.Stop() {
+	closedByTimer := r.timer != nil && !r.timer.Stop()
+	if !closedByTimer {
 		close(r.woken)
 	}
 }
@@ -141,7 +143,8 @@ func (g *group) sync(flush func() error) (members int, err error) {
 func (g *group) close(err error) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
-	g.last, g.next = g.next, nil
+	g.last = g.next
+	g.next = nil
 	if g.last == nil {
 		g.last = newRound()
 	}

@@ -9,7 +9,8 @@ import (
 )
 
 const (
-	// lockSpins attempts take about as long as a few appends, and much less than waking a goroutine.
+	// lockSpins attempts take about as long as a few appends, and much less than waking a
+	// goroutine.
 	lockSpins = 2000
 	// starvedAfter is how long new appends may overtake a waiting one.
 	starvedAfter = time.Millisecond
@@ -17,8 +18,8 @@ const (
 
 // An appendLock is a mutex for which one can stop waiting. A plain channel would hand the lock to a
 // sleeping goroutine, and so cost every contended append a wake-up. As with sync.Mutex, a running
-// goroutine may instead overtake the waiting ones for a while. After a stall, such as a wait for the
-// next file or for a buffer, all those that have waited through it are served first.
+// goroutine may instead overtake the waiting ones for a while. After a stall, such as a wait for
+// the next file or for a buffer, all those that have waited through it are served first.
 type appendLock struct {
 	held    atomic.Bool
 	starved atomic.Bool // the first waiter may no longer be overtaken
@@ -31,6 +32,8 @@ func newAppendLock() appendLock {
 	return appendLock{line: waits.NewLine(), wake: make(chan struct{}, 1)}
 }
 
+// take acquires the lock if it is free, regardless of who waits. The load spares a busy lock a
+// write.
 func (m *appendLock) take() bool { return !m.held.Load() && !m.held.Swap(true) }
 
 // TryLock acquires the lock if that needs no wait.

@@ -20,11 +20,12 @@ var (
 	// ErrClosing is returned by appends after the log has started to close.
 	ErrClosing = errors.New("commit log is closing")
 	// ErrSyncFailed is returned by all appends and flushes after a sync has failed.
-	ErrSyncFailed = errors.New("a sync of the commit log failed: unsynced messages may be lost, and writes are rejected until the store is reopened")
+	ErrSyncFailed = errors.New("a sync of the commit log failed: " +
+		"unsynced messages may be lost, and writes are rejected until the store is reopened")
 	// ErrOverloaded is returned by an append that has stopped waiting.
 	ErrOverloaded = segment.ErrOverloaded
-	// ErrRecordTooLarge is returned for a record or batch that does not fit in a file, and for a batch
-	// that does not fit in a transient buffer.
+	// ErrRecordTooLarge is returned for a record or batch that does not fit in a file, and for a
+	// batch that does not fit in a transient buffer.
 	ErrRecordTooLarge = message.ErrRecordTooLarge
 	// ErrFlushTimeout is returned when the wait for a sync times out. The record is stored and may
 	// become durable later.
@@ -47,9 +48,9 @@ type Log struct {
 	blocks   *blockcache.Cache // nil unless old records are read with direct I/O
 	largest  int64             // immutable; maximum size of one append in bytes
 	skipped  Ranges            // immutable after ApplyRecovery
-	busy     atomic.Bool
-	growing  atomic.Bool
-	pulsing  atomic.Bool // the pulse is awake; written under lock
+	busy     atomic.Bool       // an append has held the lock for too long; written by the pulse
+	growing  atomic.Bool       // see Growing; written by the pulse
+	pulsing  atomic.Bool       // the pulse is awake; written under lock
 
 	lock appendLock
 	// The append lock guards the following four fields.
@@ -103,27 +104,22 @@ func (l *Log) Services() Services { return l.services }
 // of the log with ApplyRecovery, which also creates dir if necessary, and call Start.
 func Open(dir string, o Options) (*Log, error) {
 	l := &Log{opt: o, skipped: o.Skipped, lock: newAppendLock(), policy: newFlushPolicy(&o)}
-	flush, beat := &flusher{log: l, next: time.Now().Add(o.FlushInterval)}, &pulse{log: l, limit: o.AppendStallTimeout}
+	flush := &flusher{log: l, next: time.Now().Add(o.FlushInterval)}
+	beat := &pulse{log: l, limit: o.AppendStallTimeout}
 	l.services = Services{
 		Prealloc: Background{Waker: service.NewWaker()},
 		Window:   Background{Waker: service.NewWaker()},
 		Commit:   Background{Waker: service.NewWaker()},
-		Flush:    Background{flush, service.NewWaker(), func() time.Duration { return time.Until(flush.next) }},
-		Pulse:    Background{beat, service.NewWaker(), beat.idle},
+		Flush:    Background{Service: flush, Waker: service.NewWaker(), Idle: flush.idle},
+		Pulse:    Background{Service: beat, Waker: service.NewWaker(), Idle: beat.idle},
 	}
 	l.opt.Files.DirectReads = new(waits.Counter)
 	l.storedMs.Store(time.Now().UnixMilli())
 	l.largest = o.Files.FileBytes - message.BlankBytes
 	if o.SyncPath == segment.SyncPwrite {
-		starved := l.services.Flush.Waker.Wake
-		if !o.SyncFlush {
-			l.services.Commit.Service, starved = &committer{log: l}, l.services.Commit.Waker.Wake
-		}
-		pool, err := segment.NewPool(o.TransientBuffers, o.TransientBufferBytes, &l.opt.Files, starved)
-		if err != nil {
+		if err := l.openPool(); err != nil {
 			return nil, err
 		}
-		l.pool, l.opt.Files.Transient = pool, pool
 	}
 	queue, err := segment.LoadQueue(dir, &l.opt.Files, o.Logger)
 	if err != nil {
@@ -133,13 +129,31 @@ func Open(dir string, o Options) (*Log, error) {
 	if o.ColdRead == segment.ColdDirect {
 		l.blocks = blockcache.New(o.ColdCacheBytes, queue.Find, l.putsWaitForDisk)
 	}
-	l.prealloc = segment.NewPrealloc(dir, &l.opt.Files, !o.Preallocate, l.services.Prealloc.Waker.Wake)
+	inline := !o.Preallocate
+	l.prealloc = segment.NewPrealloc(dir, &l.opt.Files, inline, l.services.Prealloc.Waker.Wake)
 	l.services.Prealloc.Service = l.prealloc
 	if o.Files.Populate == segment.PopulateWindow || o.Files.WriteAdvice != "" {
 		l.window = segment.NewWindow(queue, l.prealloc, o.FlushInterval)
 		l.services.Window.Service = l.window
 	}
 	return l, nil
+}
+
+// openPool allocates the transient buffers. With SyncFlush the flusher empties them, and otherwise
+// a committer does.
+func (l *Log) openPool() error {
+	emptier := l.services.Flush.Waker
+	if !l.opt.SyncFlush {
+		l.services.Commit.Service = &committer{log: l}
+		emptier = l.services.Commit.Waker
+	}
+	pool, err := segment.NewPool(l.opt.TransientBuffers, l.opt.TransientBufferBytes, &l.opt.Files, emptier.Wake)
+	if err != nil {
+		return err
+	}
+	l.pool = pool
+	l.opt.Files.Transient = pool
+	return nil
 }
 
 // Start ends recovery and requests the next file. The caller then runs the Services.
@@ -182,8 +196,8 @@ func (l *Log) Committed() int64 {
 // Flushed returns the log offset up to which records are durable.
 func (l *Log) Flushed() int64 { return l.flushed.Load() }
 
-// Growing reports whether the log has recently grown by megabytes or by a whole file. Services whose
-// work is proportional to that growth can sleep while it is false; see Options.Growth.
+// Growing reports whether the log has recently grown by megabytes or by a whole file. Services
+// whose work is proportional to that growth can sleep while it is false; see Options.Growth.
 func (l *Log) Growing() bool { return l.growing.Load() }
 
 // DurableMs returns a Unix time in milliseconds such that all records with an earlier store time
@@ -213,15 +227,16 @@ func (l *Log) RejectAppends() {
 	}
 }
 
-// StopPrealloc deletes the preallocated file, which the window must no longer hold, and prevents the
-// creation of another.
+// StopPrealloc deletes the preallocated file, which the window must no longer hold, and prevents
+// the creation of another.
 func (l *Log) StopPrealloc() error { return l.prealloc.Stop() }
 
-// Finish flushes the log, and ends all waits for a flush. The log remains readable until Close. If the
-// flush fails, the error describes the data that is not durable.
+// Finish flushes the log, and ends all waits for a flush. The log remains readable until Close. If
+// the flush fails, the error describes the data that is not durable.
 func (l *Log) Finish() error {
 	err := l.Flush()
-	if l.group.close(err); err != nil {
+	l.group.close(err)
+	if err != nil {
 		return fmt.Errorf("final flush: %w", err)
 	}
 	l.lock.Lock()

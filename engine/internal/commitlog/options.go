@@ -40,8 +40,8 @@ type Options struct {
 
 	// UnflushedFiles returns the number of files that may be unflushed. It must be fast.
 	UnflushedFiles func() int64
-	// Reader is woken when Flushed advances. Without SyncFlush, it is woken when Committed does, if it
-	// is idle.
+	// Reader is woken when Flushed advances. Without SyncFlush, it is woken when Committed does, if
+	// it is idle.
 	Reader *service.Waker
 	// Growth lists the services that are woken, if they are idle, while the log is Growing.
 	Growth []*service.Waker

@@ -19,7 +19,24 @@ const (
 	// neededBytes is how much stays cached from the dispatcher's position on, however old it is. It
 	// covers the read-ahead and what the dispatcher reads during one Step.
 	neededBytes = 16 << 20
+	// advanceBytes is the most that one system call writes back or drops.
+	advanceBytes = 8 * strideBytes
 )
+
+// wholeStrides rounds a file position down to the start of its stride.
+func wholeStrides(pos int64) int64 { return pos &^ (strideBytes - 1) }
+
+// A rangeCall is an optional system call on a range of a file.
+type rangeCall struct {
+	name, fallback string // see segment.OptionalCalls.Record
+	do             func(f *segment.File, pos, n int64) error
+}
+
+var startWriteback = rangeCall{
+	name:     "start writeback",
+	fallback: "the next flush writes the data",
+	do:       (*segment.File).StartWriteback,
+}
 
 // A PageCache is the background service that keeps the log's part of the page cache small and
 // clean. The kernel then rarely has to reclaim memory, which would stall the threads that need it.
@@ -49,8 +66,12 @@ type PageCache struct {
 // free memory, and lent the bytes of page cache that the consume queues and the index take.
 func (l *Log) PageCache(needed, free, lent func() int64) *PageCache {
 	return &PageCache{
-		log: l, needed: needed, free: free, lent: lent,
-		writtenBack: l.Committed(), dropped: l.Committed() - l.opt.ColdAfterBytes,
+		log:         l,
+		needed:      needed,
+		free:        free,
+		lent:        lent,
+		writtenBack: l.Committed(),
+		dropped:     l.Committed() - l.opt.ColdAfterBytes,
 	}
 }
 
@@ -65,37 +86,51 @@ func (c *PageCache) Step(time.Time) (int, error) {
 		return 0, nil
 	}
 	c.writtenBack = max(c.writtenBack, l.Flushed())
-	worked := c.advance(&c.writtenBack, l.Committed(), "start writeback", "the next flush writes the data", (*segment.File).StartWriteback)
-	if !l.readsDirectly.Load() { // old data can only be read through the page cache
-		return worked, nil
-	}
-	limit, needed := min(c.keepFrom(), l.Flushed()), c.needed()
-	if tail := l.queue.Last(); tail != nil && l.opt.Files.MemoryLock {
-		limit = min(limit, tail.Base()-tail.Size()) // the last two files may be locked
-	}
-	const name, fallback = "drop old pages", "the kernel reclaims them when memory is short"
-	worked += c.advance(&c.dropped, min(limit, needed), name, fallback, c.drop)
-	if needed < limit-neededBytes && c.missing() > 0 {
-		c.droppedAhead = max(c.droppedAhead, needed+neededBytes)
-		worked += c.advance(&c.droppedAhead, limit, name, fallback, c.drop)
+	worked := c.advance(&c.writtenBack, l.Committed(), startWriteback)
+	if l.readsDirectly.Load() { // otherwise old data can only be read through the page cache
+		worked += c.dropOld()
 	}
 	return worked, nil
 }
 
-// keepFrom returns the log offset from which data should stay in the page cache.
-func (c *PageCache) keepFrom() int64 {
-	end, most := c.log.Committed(), c.log.opt.ColdAfterBytes
-	from := max(c.dropped, c.droppedAhead, c.log.Min(), end-most)
-	least := max(most/2-c.lent(), min(most/2, neededBytes))
-	if from+strideBytes > end-least {
-		return from
+// dropOld drops some old, flushed data from the page cache, and returns its size in bytes.
+func (c *PageCache) dropOld() int {
+	l := c.log
+	limit := min(c.keepFrom(), l.Flushed())
+	needed := c.needed()
+	if tail := l.queue.Last(); tail != nil && l.opt.Files.MemoryLock {
+		limit = min(limit, tail.Base()-tail.Size()) // the last two files may be locked
 	}
-	return min(from+c.missing(), end-least)
+	drop := rangeCall{name: "drop old pages", fallback: "the kernel reclaims them when memory is short", do: c.drop}
+	worked := c.advance(&c.dropped, min(limit, needed), drop)
+	readerLags := needed < limit-neededBytes
+	if readerLags && c.memoryShortfall() > 0 {
+		c.droppedAhead = max(c.droppedAhead, needed+neededBytes)
+		worked += c.advance(&c.droppedAhead, limit, drop)
+	}
+	return worked
 }
 
-// missing returns the number of bytes by which free memory is short, or 0.
-func (c *PageCache) missing() int64 {
-	return max(max(c.log.opt.ColdAfterBytes/8, leastFree)-c.free(), 0)
+// keepFrom returns the log offset from which data should stay in the page cache.
+func (c *PageCache) keepFrom() int64 {
+	end := c.log.Committed()
+	mostKept := c.log.opt.ColdAfterBytes
+	earliest := max(c.dropped, c.droppedAhead, c.log.Min(), end-mostKept)
+
+	// While memory is short, the cached part shrinks by the missing amount, down to leastKept.
+	half := mostKept / 2
+	leastKept := max(half-c.lent(), min(half, neededBytes))
+	latest := end - leastKept
+	if earliest+strideBytes > latest {
+		return earliest
+	}
+	return min(earliest+c.memoryShortfall(), latest)
+}
+
+// memoryShortfall returns the number of bytes by which free memory is short, or 0.
+func (c *PageCache) memoryShortfall() int64 {
+	wantedFree := max(c.log.opt.ColdAfterBytes/8, leastFree)
+	return max(wantedFree-c.free(), 0)
 }
 
 func (c *PageCache) drop(f *segment.File, pos, n int64) error {
@@ -107,22 +142,24 @@ func (c *PageCache) drop(f *segment.File, pos, n int64) error {
 
 // advance applies an optional system call to a few whole strides between the log offsets *from and
 // limit, and moves *from past them. It returns their size in bytes.
-func (c *PageCache) advance(from *int64, limit int64, name, fallback string, call func(f *segment.File, pos, n int64) error) int {
+func (c *PageCache) advance(from *int64, limit int64, call rangeCall) int {
 	*from = max(*from, c.log.Min())
 	f := c.log.queue.Find(*from)
 	if f == nil {
 		return 0
 	}
-	pos, end := *from-f.Base(), min(limit-f.Base(), f.Size())
-	if end = min(end, pos+8*strideBytes); end < f.Size() {
-		end &^= strideBytes - 1
+	pos := *from - f.Base()
+	end := min(limit-f.Base(), f.Size(), pos+advanceBytes)
+	if end < f.Size() {
+		end = wholeStrides(end)
 	}
 	if end <= pos {
 		return 0
 	}
-	first := pos &^ (strideBytes - 1)
-	if err := call(f, first, end-first); !f.Destroying() {
-		c.log.opt.Files.Optional.Record(name, err, fallback)
+	first := wholeStrides(pos)
+	err := call.do(f, first, end-first)
+	if !f.Destroying() {
+		c.log.opt.Files.Optional.Record(call.name, err, call.fallback)
 	}
 	*from = f.Base() + end
 	return int(end - pos)
@@ -130,13 +167,17 @@ func (c *PageCache) advance(from *int64, limit int64, name, fallback string, cal
 
 // DropBehind keeps a pass of recovery from filling memory, which would make the kernel evict the
 // consume queues that recovery needs next. The pass has just advanced from one log offset to
-// another. If it has completed any strides by that, they are dropped from the page cache, unless old
-// data can only be read through it. It is safe for concurrent use.
+// another. If it has completed any strides by that, they are dropped from the page cache, unless
+// old data can only be read through it. It is safe for concurrent use.
 func (l *Log) DropBehind(from, to int64) {
-	for f := l.queue.Find(from); f != nil && f.Base() < to && l.blocks != nil; f = l.queue.Find(f.End()) {
-		pos, end := max(from-f.Base(), 0)&^(strideBytes-1), f.Size()
+	if l.blocks == nil {
+		return
+	}
+	for f := l.queue.Find(from); f != nil && f.Base() < to; f = l.queue.Find(f.End()) {
+		pos := wholeStrides(max(from-f.Base(), 0))
+		end := f.Size()
 		if to < f.End() {
-			end = (to - f.Base()) &^ (strideBytes - 1)
+			end = wholeStrides(to - f.Base())
 		}
 		if pos < end && !f.Missing() {
 			_ = f.Drop(pos, end-pos) // a failure only costs memory

@@ -16,7 +16,11 @@ func TestPageCache_DropsOnlyWhatFreeMemoryRequires(t *testing.T) {
 	})
 	l.readsDirectly.Store(true)
 	var free int64 // with nothing dropped
-	cache := l.PageCache(func() int64 { return math.MaxInt64 }, func() int64 { return free + l.dropped.Load() }, func() int64 { return 0 })
+	cache := l.PageCache(
+		func() int64 { return math.MaxInt64 },
+		func() int64 { return free + l.dropped.Load() },
+		func() int64 { return 0 },
+	)
 	for l.Committed() < 19*mib {
 		mustAppend(t, l, 100_000)
 	}
@@ -76,7 +80,11 @@ func TestPageCache_LeavesRoomForTheQueuesWhenMemoryIsShort(t *testing.T) {
 		o.Files.FileBytes, o.ColdRead, o.ColdAfterBytes = 4*mib, segment.ColdDirect, 48*mib
 	})
 	var free, queues int64
-	cache := l.PageCache(func() int64 { return math.MaxInt64 }, func() int64 { return free }, func() int64 { return queues })
+	cache := l.PageCache(
+		func() int64 { return math.MaxInt64 },
+		func() int64 { return free },
+		func() int64 { return queues },
+	)
 	for l.Committed() < 25*mib {
 		mustAppend(t, l, 100_000)
 	}
@@ -87,7 +95,8 @@ func TestPageCache_LeavesRoomForTheQueuesWhenMemoryIsShort(t *testing.T) {
 	} {
 		free, queues = c.free, c.queues
 		if got := l.Committed() - cache.keepFrom(); got != c.kept {
-			t.Errorf("with %d bytes free and %d for the queues, the log keeps %d; want %d", c.free, c.queues, got, c.kept)
+			t.Errorf("with %d bytes free and %d for the queues, the log keeps %d; want %d",
+				c.free, c.queues, got, c.kept)
 		}
 	}
 }

@@ -16,8 +16,8 @@ const (
 
 // pulse is the background service that does periodic housekeeping, to keep it off the append path.
 // It wakes the services whose work depends on the growth of the log, which costs tens of
-// microseconds on a virtual machine. It also detects an append that has held the append lock for too
-// long, so that other appends fail with ErrOverloaded.
+// microseconds on a virtual machine. It also detects an append that has held the append lock for
+// too long, so that other appends fail with ErrOverloaded.
 //
 // After an interval without an append, the pulse sleeps until the next append wakes it.
 type pulse struct {
@@ -38,21 +38,26 @@ func (p *pulse) Name() string { return "pulse" }
 // the monotonic clock, so that a wall clock adjustment is not mistaken for a slow append.
 func (p *pulse) Step(now time.Time) (int, error) {
 	l := p.log
-	free := l.lock.TryLock()
-	at := l.Appended()
-	if free {
-		l.pulsing.Store(at != p.last)
+	lockWasFree := l.lock.TryLock()
+	end := l.Appended()
+	grew := end != p.last
+	if lockWasFree {
+		l.pulsing.Store(grew)
 		l.lock.Unlock()
 		p.since = time.Time{}
-	} else if p.since.IsZero() || at != p.last || !l.pulsing.Load() {
-		p.since = now
+	} else {
+		sameAppend := !p.since.IsZero() && !grew && l.pulsing.Load()
+		if !sameAppend {
+			p.since = now
+		}
 	}
-	l.busy.Store(!free && now.Sub(p.since) > p.limit)
-	if at != p.last && l.policy.due(l.flushState()) {
+	stalled := !lockWasFree && now.Sub(p.since) > p.limit
+	l.busy.Store(stalled)
+	if grew && l.policy.due(l.flushState()) {
 		l.services.Flush.Waker.Wake()
 	}
-	p.last = at
-	p.announceGrowth(at, now)
+	p.last = end
+	p.announceGrowth(end, now)
 	return 0, nil
 }
 
@@ -73,7 +78,8 @@ func (p *pulse) announceGrowth(at int64, now time.Time) {
 		l.growing.Store(now.Sub(p.grewAt) < growingFor)
 		return
 	}
-	p.grewTo, p.grewAt = at, now
+	p.grewTo = at
+	p.grewAt = now
 	l.growing.Store(true)
 	for _, w := range l.opt.Growth {
 		w.WakeIfIdle()

@@ -29,8 +29,8 @@ func (l *Log) NextQueueOffset(topic string, id int32) int64 {
 	return l.offsets.Get(topic, id)
 }
 
-// NextQueueOffsetContext is like NextQueueOffset, but waits for a stalled append only until ctx ends.
-// The error is then the cause of ctx.
+// NextQueueOffsetContext is like NextQueueOffset, but waits for a stalled append only until ctx
+// ends. The error is then the cause of ctx.
 func (l *Log) NextQueueOffsetContext(ctx context.Context, topic string, id int32) (int64, error) {
 	if !l.lock.lockBy(&segment.Deadline{Context: ctx}) {
 		return 0, context.Cause(ctx)

@@ -53,7 +53,9 @@ func (rs Ranges) Add(r Range) Ranges {
 func (rs Ranges) Within(first, end int64) Ranges {
 	var kept Ranges
 	for _, r := range rs {
-		if r.From, r.To = max(r.From, first), min(r.To, end); r.From < r.To {
+		r.From = max(r.From, first)
+		r.To = min(r.To, end)
+		if r.From < r.To {
 			kept = append(kept, r)
 		}
 	}

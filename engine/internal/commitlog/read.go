@@ -14,8 +14,9 @@ import (
 // checksum that ChecksumAt selects. rec points into the returned view and is valid until the view
 // is released. After any error, the contents of rec are undefined.
 //
-// The error is ErrNotFound if the offset is outside the log, in a skipped range or at the padding of
-// a file, ErrUnreadable after an I/O error, and a *CorruptionError if the bytes are not a record.
+// The error is ErrNotFound if the offset is outside the log, in a skipped range or at the padding
+// of a file, ErrUnreadable after an I/O error, and a *CorruptionError if the bytes are not a
+// record.
 //
 // The view starts with the record. It also covers the following records that are just as cheap to
 // read, so that the caller can pass them to Decode without taking another reference.
@@ -26,9 +27,12 @@ import (
 func (l *Log) Record(rec *message.Record, offset, likely int64) (segment.View, error) {
 	span := int64(math.MaxInt64) // how much the view may cover if the record is shorter
 	if len(l.skipped) > 0 {
-		if gap, ok := l.skipped.At(offset); ok && gap.Contains(offset) {
-			return segment.View{}, fmt.Errorf("%w: offset %d is in the corrupt range [%d, %d), which recovery skipped", ErrNotFound, offset, gap.From, gap.To)
-		} else if ok {
+		gap, ok := l.skipped.At(offset)
+		if ok && gap.Contains(offset) {
+			return segment.View{}, fmt.Errorf("%w: offset %d is in the corrupt range [%d, %d), which recovery skipped",
+				ErrNotFound, offset, gap.From, gap.To)
+		}
+		if ok {
 			span = gap.From - offset
 		}
 	}
@@ -40,13 +44,17 @@ func (l *Log) Record(rec *message.Record, offset, likely int64) (segment.View, e
 		return segment.View{}, fmt.Errorf("read offset %d: %w", offset, segment.ErrClosed)
 	}
 	pos := offset - f.Base()
-	fetch(f, pos, likely)
+	prefetchRecord(f, pos, likely)
 	readable := f.ReadPosition() - pos
 	if readable <= 0 {
 		return segment.View{}, l.outside(offset)
 	}
-	view, err := segment.View{}, error(nil)
-	if old := l.IsOld(offset); l.opt.ColdRead != segment.ColdFault && (old || offset < l.writtenFrom.Load()) {
+
+	var view segment.View
+	var err error
+	old := l.IsOld(offset)
+	mayBeUncached := old || offset < l.writtenFrom.Load()
+	if mayBeUncached && l.opt.ColdRead != segment.ColdFault {
 		var inMemory int64
 		view, inMemory, err = l.coldView(f, pos, likely, readable, old)
 		span = min(span, inMemory)
@@ -59,20 +67,27 @@ func (l *Log) Record(rec *message.Record, offset, likely int64) (segment.View, e
 	if err != nil {
 		return segment.View{}, l.unreadable(offset, f, err)
 	}
-	if err = decodeGuarded(rec, view.Bytes(), offset, f.Size()-pos, l.ChecksumAt(offset)); err == nil {
-		if span < int64(len(view.Bytes())) {
-			view.Clip(max(int(span), rec.Size))
-		}
-		return view, nil
+
+	if err := decodeGuarded(rec, view.Bytes(), offset, f.Size()-pos, l.ChecksumAt(offset)); err != nil {
+		view.Release()
+		return segment.View{}, l.decodeFailure(offset, f, err)
 	}
-	view.Release()
-	if fault := (*mmap.FaultError)(nil); errors.As(err, &fault) {
-		return segment.View{}, l.unreadable(offset, f, err)
+	if span < int64(len(view.Bytes())) {
+		view.Clip(max(int(span), rec.Size))
+	}
+	return view, nil
+}
+
+// decodeFailure converts an error of decodeGuarded to the error that Record returns.
+func (l *Log) decodeFailure(offset int64, f *segment.File, err error) error {
+	var fault *mmap.FaultError
+	if errors.As(err, &fault) {
+		return l.unreadable(offset, f, err)
 	}
 	if err == errPadding {
-		return segment.View{}, fmt.Errorf("%w: offset %d is %w", ErrNotFound, offset, err)
+		return fmt.Errorf("%w: offset %d is %w", ErrNotFound, offset, err)
 	}
-	return segment.View{}, l.Corruption(offset, err)
+	return l.Corruption(offset, err)
 }
 
 var errPadding = errors.New("the padding at the end of a file")
@@ -97,23 +112,24 @@ func (l *Log) ChecksumAt(offset int64) message.Checksum {
 // Prefetch never blocks.
 func (l *Log) Prefetch(offset, likely int64) {
 	if f := l.queue.Find(offset); f != nil {
-		fetch(f, offset-f.Base(), likely)
+		prefetchRecord(f, offset-f.Base(), likely)
 	}
 }
 
-// fetchBytes limits how much of a record is prefetched. The CPU's hardware prefetcher loads the
+// prefetchBytes limits how much of a record is prefetched. The CPU's hardware prefetcher loads the
 // rest of a longer record as it is read sequentially.
-const fetchBytes = 2 << 10
+const prefetchBytes = 2 << 10
 
-// fetch prefetches the record at byte pos of f into the CPU cache. The parameter "likely" is the
-// expected record size in bytes; a wrong value is harmless. Without prefetching, a reader has two
-// cache misses in a row: one for the header, and one for the topic and properties at the end.
+// prefetchRecord prefetches the record at byte pos of f into the CPU cache. The parameter "likely"
+// is the expected record size in bytes; a wrong value is harmless. Without prefetching, a reader
+// has two cache misses in a row: one for the header, and one for the topic and properties at the
+// end.
 //
 // Prefetching only the start and end of the record made lookups 20 % slower, because callers
 // usually read the body too.
-func fetch(f *segment.File, pos, likely int64) {
+func prefetchRecord(f *segment.File, pos, likely int64) {
 	if likely > 0 {
-		f.PrefetchLines(pos, min(likely, fetchBytes))
+		f.PrefetchLines(pos, min(likely, prefetchBytes))
 	}
 }
 
@@ -145,7 +161,8 @@ func Decode(rec *message.Record, b []byte, offset int64, checksum message.Checks
 // starts with a blank record that fills the rest of the file, whose length is given.
 func decodeGuarded(rec *message.Record, b []byte, offset, rest int64, checksum message.Checksum) (err error) {
 	defer mmap.Recover(&err, mmap.GuardFaults())
-	if err = Decode(rec, b, offset, checksum); err != nil && isPadding(b, rest) {
+	err = Decode(rec, b, offset, checksum)
+	if err != nil && isPadding(b, rest) {
 		return errPadding
 	}
 	return err

@@ -30,10 +30,11 @@ func (l *Log) Heads() ([]Head, error) {
 		if f.Missing() {
 			continue
 		}
-		var err error
-		if heads[i].StoreMs, err = firstMs(f); err != nil {
+		storeMs, err := firstMs(f)
+		if err != nil {
 			return nil, fmt.Errorf("read the first record of %s: %w", f.Path(), err)
 		}
+		heads[i].StoreMs = storeMs
 	}
 	return heads, nil
 }
@@ -49,8 +50,8 @@ func firstMs(f *segment.File) (ms int64, err error) {
 	// A page fault would read ahead, by up to several MiB in each file of the log.
 	f.Request(0, message.BlankBytes)
 	f.Request(0, min(recordSize(view.Bytes()), f.Size()))
-	rec, bad := message.Decode(view.Bytes())
-	if bad != nil || rec.PhysicalOffset != f.Base() {
+	rec, decodeErr := message.Decode(view.Bytes())
+	if decodeErr != nil || rec.PhysicalOffset != f.Base() {
 		return 0, nil
 	}
 	return rec.StoreTimestamp, nil

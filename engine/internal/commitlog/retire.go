@@ -31,8 +31,8 @@ type retired struct {
 	mu   sync.Mutex
 	held []*segment.File // guarded by mu; deleted files that are not yet unmapped and closed
 
-	// firstMs holds FileState.FirstMs by file offset. Appends add to it, so that a deletion need not
-	// read the disk.
+	// firstMs holds FileState.FirstMs by file offset. Appends add to it, so that a deletion need
+	// not read the disk.
 	firstMs sync.Map
 
 	files atomic.Int64 // number of files retired so far
@@ -51,14 +51,22 @@ func (l *Log) FileStates(limit int) []FileState {
 		if info, err := fsutil.Stat(f.Path()); err == nil {
 			states[i].ModifiedMs = info.ModTime().UnixMilli()
 		}
-		if ms, ok := l.retired.firstMs.Load(f.Base()); ok {
-			states[i].FirstMs = ms.(int64)
-		} else if ms, err := firstMs(f); err == nil && ms != 0 {
-			states[i].FirstMs = ms
-			l.retired.firstMs.Store(f.Base(), ms)
-		}
+		states[i].FirstMs = l.cachedFirstMs(f)
 	}
 	return states
+}
+
+// cachedFirstMs returns FileState.FirstMs for f. It reads the file only if the time is not known.
+func (l *Log) cachedFirstMs(f *segment.File) int64 {
+	if ms, ok := l.retired.firstMs.Load(f.Base()); ok {
+		return ms.(int64)
+	}
+	ms, err := firstMs(f)
+	if err != nil || ms == 0 {
+		return 0
+	}
+	l.retired.firstMs.Store(f.Base(), ms)
+	return ms
 }
 
 // Withdraw rejects new readers of the oldest commit log file, so the log then begins at the next
@@ -83,7 +91,8 @@ func (l *Log) Retire(base int64, now time.Time) (retired bool, err error) {
 	defer l.retired.mu.Unlock()
 	files := l.queue.Files()
 	if len(files) < 2 || files[0].Base() != base {
-		return false, fmt.Errorf("delete the commit log file at offset %d: %w: the log's range is [%d, %d)", base, ErrNotFound, l.Min(), l.Appended())
+		return false, fmt.Errorf("delete the commit log file at offset %d: %w: the log's range is [%d, %d)",
+			base, ErrNotFound, l.Min(), l.Appended())
 	}
 	f := files[0]
 	done, err := f.Destroy(now, segment.Never)

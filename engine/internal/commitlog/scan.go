@@ -83,8 +83,8 @@ type ScanOptions struct {
 	// record near it if that saves much work, and otherwise at the beginning of the file. After a
 	// crash, Offset should be the start or end of a record.
 	Offset int64
-	// DropFrom, if positive, is the log offset from which durable data leaves the page cache once it
-	// is verified.
+	// DropFrom, if positive, is the log offset from which durable data leaves the page cache once
+	// it is verified.
 	DropFrom int64
 	History  History
 	// Light makes the scan also collect the offsets of RocketMQ light message queues (LMQ), which
@@ -105,19 +105,26 @@ type ScanOptions struct {
 // record in the same file, up to the durable offset if that is known.
 func (l *Log) Scan(o ScanOptions) ([]FileScan, error) {
 	files := l.queue.Files()[o.From:]
-	scans, errs := make([]FileScan, len(files)), make([]error, len(files))
-	var next atomic.Int64
+	scans := make([]FileScan, len(files))
+	errs := make([]error, len(files))
+	var taken atomic.Int64 // number of files that workers have begun
+	work := func() {
+		for {
+			i := int(taken.Add(1)) - 1
+			if i >= len(files) {
+				return
+			}
+			s := scanner{log: l, opt: &o, file: files[i]}
+			scans[i], errs[i] = s.run()
+			if errs[i] != nil {
+				errs[i] = fmt.Errorf("recover %s: %w", files[i].Path(), errs[i])
+				taken.Store(int64(len(files))) // stop all workers
+			}
+		}
+	}
 	var group sync.WaitGroup
 	for range min(max(o.Workers, 1), len(files)) {
-		group.Go(func() {
-			for i := int(next.Add(1)) - 1; i < len(files); i = int(next.Add(1)) - 1 {
-				s := scanner{log: l, opt: &o, file: files[i]}
-				if scans[i], errs[i] = s.run(); errs[i] != nil {
-					errs[i] = fmt.Errorf("recover %s: %w", files[i].Path(), errs[i])
-					next.Store(int64(len(files))) // stop the other workers
-				}
-			}
-		})
+		group.Go(work)
 	}
 	group.Wait()
 	return scans, errors.Join(errs...)
@@ -139,6 +146,7 @@ type scanner struct {
 	rec   message.Record // the current record
 }
 
+// run scans the file. After invalid data, it continues at the next valid record.
 func (s *scanner) run() (scan FileScan, err error) {
 	scan = FileScan{Path: s.file.Path(), Base: s.file.Base(), End: s.file.End()}
 	if s.file.Missing() {
@@ -153,19 +161,21 @@ func (s *scanner) run() (scan FileScan, err error) {
 	defer mmap.Recover(&err, mmap.GuardFaults())
 	s.data = view.Bytes()
 	scan.Omitted = s.firstToVerify(s.opt.Offset - scan.Base)
-	for pos := scan.Omitted; ; {
+	pos := scan.Omitted
+	for {
 		run := s.walk(pos)
 		scan.Runs = append(scan.Runs, run)
 		if run.Sealed {
 			break
 		}
-		var found bool
-		if pos, found, err = s.resume(run.To - s.file.Base()); err != nil {
+		next, found, err := s.resume(run.To - s.file.Base())
+		if err != nil {
 			return FileScan{}, err
 		}
 		if !found {
 			break
 		}
+		pos = next
 	}
 	s.progress(s.file.Size())
 	return scan, nil
@@ -218,12 +228,15 @@ const leastOmittedBytes = 8 << 20
 // progressBytes is the number of bytes between progress reports during a scan.
 const progressBytes = 8 << 20
 
+// progress reports that the scan has reached pos, and drops verified data from the page cache.
 func (s *scanner) progress(pos int64) {
 	if s.opt.Read != nil {
 		s.opt.Read(pos - s.read)
 	}
-	if base := s.file.Base(); s.opt.DropFrom > 0 {
-		s.log.DropBehind(max(base+s.read, s.opt.DropFrom), min(base+pos, s.opt.History.Durable))
+	if s.opt.DropFrom > 0 {
+		from := max(s.file.Base()+s.read, s.opt.DropFrom)
+		to := min(s.file.Base()+pos, s.opt.History.Durable)
+		s.log.DropBehind(from, to)
 	}
 	s.read = pos
 }
@@ -242,11 +255,13 @@ func (s *scanner) walk(pos int64) Run {
 		kind, reason := message.CheckRecord(rec, s.data[pos:], s.checks(pos))
 		run.To = base + pos
 		if kind != message.KindRecord {
-			run.Sealed, run.Reason = kind == message.KindBlank, reason
+			run.Sealed = kind == message.KindBlank
+			run.Reason = reason
 			break
 		}
 		next := pos + int64(rec.Size)
-		if run.Reason = s.opt.History.Torn(rec, next); run.Reason != nil {
+		run.Reason = s.opt.History.Torn(rec, next)
+		if run.Reason != nil {
 			break
 		}
 		run.Add(rec, s.opt.Light)
@@ -255,7 +270,8 @@ func (s *scanner) walk(pos int64) Run {
 		}
 		pos = next
 		if pos == int64(len(s.data)) {
-			run.To, run.Sealed = base+pos, true
+			run.To = base + pos
+			run.Sealed = true
 			break
 		}
 	}
@@ -271,7 +287,8 @@ func (s *scanner) load(pos int64) {
 // resume returns the file position of the first valid record after invalid data. The parameter
 // "bad" is the position at which the invalid data starts.
 func (s *scanner) resume(bad int64) (pos int64, found bool, err error) {
-	base, h := s.file.Base(), &s.opt.History
+	base := s.file.Base()
+	h := &s.opt.History
 	if gap, ok := h.Skipped.At(base + bad); ok && gap.Contains(base+bad) {
 		if gap.To >= s.file.End() {
 			return 0, false, nil
@@ -285,13 +302,19 @@ func (s *scanner) resume(bad int64) (pos int64, found bool, err error) {
 	if h.Durable >= 0 {
 		limit = min(limit, h.Durable-base)
 	}
-	for from := bad + 1; from < limit; {
-		if from, err = s.file.NextData(from); err != nil || from >= limit {
+	return s.searchData(bad+1, limit)
+}
+
+// searchData is like search, but reads ahead and skips the holes of the file.
+func (s *scanner) searchData(from, limit int64) (pos int64, found bool, err error) {
+	for from < limit {
+		from, err = s.file.NextData(from)
+		if err != nil || from >= limit {
 			return 0, false, err
 		}
 		to := min(from+searchBytes, limit)
 		s.ahead.Load(s.file, from, to-from, limit)
-		if pos, found = s.search(from, to); found {
+		if pos, found := s.search(from, to); found {
 			return pos, true, nil
 		}
 		from = to
@@ -333,7 +356,12 @@ func (s *scanner) valid(pos int64) bool {
 
 // checks returns the options for validating the record at pos.
 func (s *scanner) checks(pos int64) message.CheckOptions {
-	o := message.CheckOptions{Checksum: s.log.opt.checksum(), Position: true, PhysicalOffset: s.file.Base() + pos, BlankSize: int64(len(s.data)) - pos}
+	o := message.CheckOptions{
+		Checksum:       s.log.opt.checksum(),
+		Position:       true,
+		PhysicalOffset: s.file.Base() + pos,
+		BlankSize:      int64(len(s.data)) - pos,
+	}
 	if s.opt.Unchecked {
 		o.Checksum = message.ChecksumNone
 	}

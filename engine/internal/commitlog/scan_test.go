@@ -31,7 +31,11 @@ func TestScan_DoesNotAllocatePerRecord(t *testing.T) {
 	l.queue.Last().Seal() // as in a file that was just opened
 	var visited atomic.Int64
 	scan := func() []FileScan {
-		scans, err := l.Scan(ScanOptions{Workers: 2, History: History{Durable: -1}, Visit: func(*message.Record) { visited.Add(1) }})
+		scans, err := l.Scan(ScanOptions{
+			Workers: 2,
+			History: History{Durable: -1},
+			Visit:   func(*message.Record) { visited.Add(1) },
+		})
 		if err != nil {
 			t.Fatal(err)
 		}

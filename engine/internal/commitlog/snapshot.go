@@ -22,14 +22,20 @@ type Snapshot struct {
 func (l *Log) Snapshot() Snapshot {
 	c := &l.counts
 	s := Snapshot{
-		Appends: c.appends.Load(), AppendBytes: c.bytes.Load(),
-		Rolls:     c.rolls.Load(),
-		MinOffset: l.Min(), FlushedOffset: l.Flushed(), CommittedOffset: l.Committed(), AppendedOffset: l.Appended(),
-		Files: len(l.queue.Files()), Prepared: l.prealloc.Idle(),
-		Syncs:      l.Syncs().Count,
-		SyncGroups: l.syncs.groups.Load(), GroupedAppends: l.syncs.grouped.Load(),
-		RetiredFiles: l.retired.files.Load(),
-		FailedReads:  l.failedReads.Load(),
+		Appends:         c.appends.Load(),
+		AppendBytes:     c.bytes.Load(),
+		Rolls:           c.rolls.Load(),
+		MinOffset:       l.Min(),
+		FlushedOffset:   l.Flushed(),
+		CommittedOffset: l.Committed(),
+		AppendedOffset:  l.Appended(),
+		Files:           len(l.queue.Files()),
+		Prepared:        l.prealloc.Idle(),
+		Syncs:           l.Syncs().Count,
+		SyncGroups:      l.syncs.groups.Load(),
+		GroupedAppends:  l.syncs.grouped.Load(),
+		RetiredFiles:    l.retired.files.Load(),
+		FailedReads:     l.failedReads.Load(),
 	}
 	if l.blocks != nil {
 		s.DirectBlockBytes, s.DirectSmallBytes = l.blocks.ReadBytes()

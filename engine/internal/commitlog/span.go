@@ -17,16 +17,20 @@ type Span struct {
 // Then merges two summaries of the same queue's records. The argument must describe a later part of
 // the commit log than s.
 func (s Span) Then(next Span) Span {
+	// A record may list a light queue twice, so only a later record restarts the offsets.
+	restarts := next.FromZero && s.To > 0 && next.From >= s.To
 	switch {
-	case next.Earlier > 0:
+	case next.Earlier > 0: // the offsets restarted within next
 		return next
-	case next.FromZero && s.To > 0 && next.From >= s.To: // a record may list a light queue twice
+	case restarts:
 		next.Earlier = s.To
 		return next
-	case s.To == 0:
-		s.From, s.FromZero = next.From, next.FromZero
+	case s.To == 0: // s has no records
+		s.From = next.From
+		s.FromZero = next.FromZero
 	}
-	s.To, s.Next = max(s.To, next.To), max(s.Next, next.Next)
+	s.To = max(s.To, next.To)
+	s.Next = max(s.Next, next.Next)
 	return s
 }
 
@@ -35,24 +39,38 @@ func (s Span) Then(next Span) Span {
 func (r *Run) Add(rec *message.Record, light bool) {
 	queued := message.TransactionOf(rec.SysFlag).Queued()
 	if r.Records == 0 {
-		r.First = RecordInfo{QueueKey{string(rec.Topic), rec.QueueID}, rec.QueueOffset, queued, rec.StoreTimestamp}
-		r.LatestMs, r.Queues = rec.StoreTimestamp, new(QueueMap[Span])
+		r.First = RecordInfo{
+			Queue:       QueueKey{string(rec.Topic), rec.QueueID},
+			QueueOffset: rec.QueueOffset,
+			Queued:      queued,
+			StoreMs:     rec.StoreTimestamp,
+		}
+		r.LatestMs = rec.StoreTimestamp
+		r.Queues = new(QueueMap[Span])
 	}
 	r.Records++
-	r.To, r.LatestMs = rec.PhysicalOffset+int64(rec.Size), max(r.LatestMs, rec.StoreTimestamp)
+	r.To = rec.PhysicalOffset + int64(rec.Size)
+	r.LatestMs = max(r.LatestMs, rec.StoreTimestamp)
 	if !queued {
 		return
 	}
+	one := Span{From: rec.PhysicalOffset, To: r.To, Next: rec.QueueOffset + 1, FromZero: rec.QueueOffset == 0}
 	span := r.Queues.OfBytes(rec.Topic, rec.QueueID)
-	*span = span.Then(Span{From: rec.PhysicalOffset, To: r.To, Next: rec.QueueOffset + 1, FromZero: rec.QueueOffset == 0})
-	if !light {
-		return
+	*span = span.Then(one)
+	if light {
+		r.addToLightQueues(rec)
 	}
+}
+
+// addToLightQueues adds rec, the last record of the run, to the spans of its light queues.
+func (r *Run) addToLightQueues(rec *message.Record) {
 	for place := range rec.LightPositions() {
 		one := Span{Next: place.QueueOffset + 1}
 		// In other records, the light queue offset may come from an earlier put.
 		if message.UsesLightQueues(rec.Topic) {
-			one.From, one.To, one.FromZero = rec.PhysicalOffset, r.To, place.QueueOffset == 0
+			one.From = rec.PhysicalOffset
+			one.To = r.To
+			one.FromZero = place.QueueOffset == 0
 		}
 		span := r.Queues.OfBytes(place.Topic, place.QueueID)
 		*span = span.Then(one)

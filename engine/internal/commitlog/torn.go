@@ -27,11 +27,14 @@ const sectorBytes = 512
 // shows as zeros. The body checksum does not cover those fields, so it cannot detect this. end is
 // the file position just past the record.
 func torn(rec *message.Record, end int64) bool {
-	properties := end - int64(len(rec.Properties))
-	const lengthBytes = 2
-	topic := properties - lengthBytes - int64(len(rec.Topic))
-	return emptySector(rec.Topic, topic) ||
-		emptySector(rec.Properties, properties) && emptySector(rec.Properties.WithoutPadding(), properties)
+	const lengthBytes = 2 // the field between the topic and the properties
+	propertiesPos := end - int64(len(rec.Properties))
+	topicPos := propertiesPos - lengthBytes - int64(len(rec.Topic))
+	if emptySector(rec.Topic, topicPos) {
+		return true
+	}
+	// Padding may be zeros. Finding it is slower, so that check comes second.
+	return emptySector(rec.Properties, propertiesPos) && emptySector(rec.Properties.WithoutPadding(), propertiesPos)
 }
 
 // emptySector splits b at disk sector boundaries and reports whether any piece is all zeros. pos is
@@ -42,7 +45,8 @@ func emptySector(b []byte, pos int64) bool {
 		if len(bytes.TrimLeft(b[:n], "\x00")) == 0 {
 			return true
 		}
-		b, pos = b[n:], pos+n
+		b = b[n:]
+		pos += n
 	}
 	return false
 }
