@@ -47,19 +47,24 @@ type Cache struct {
 // whether puts are waiting for the disk, and must not block.
 func New(size int64, find func(offset int64) *segment.File, syncing func() bool) *Cache {
 	c := &Cache{find: find, syncing: syncing, now: time.Now, size: size, singleSlots: make(chan struct{}, singleReads)}
-	c.memory, c.unused.L = memory{mu: &c.mu, capacity: int(size / pageBytes)}, &c.mu
+	c.memory = memory{mu: &c.mu, capacity: int(size / pageBytes)}
+	c.unused.L = &c.mu
 	c.reset()
 	return c
 }
 
+// reset empties the cache and frees its memory. The cache must have no users.
 func (c *Cache) reset() {
 	c.memory.reset()
-	c.streams, c.tally, c.idle = streams{memory: &c.memory, byQueue: make(map[any][]*stream)}, tally{}, nil
+	c.streams = streams{memory: &c.memory, byQueue: make(map[any][]*stream)}
+	c.tally = tally{}
+	c.idle = nil
 }
 
 // enter locks the cache and keeps it from being reset until leave. It fails if the cache is closed.
 func (c *Cache) enter() bool {
-	if c.mu.Lock(); c.closed {
+	c.mu.Lock()
+	if c.closed {
 		c.mu.Unlock()
 		return false
 	}
@@ -73,12 +78,14 @@ func (c *Cache) enter() bool {
 // leave unlocks the cache.
 func (c *Cache) leave() {
 	c.used = true
-	if c.users--; c.users == 0 {
+	c.users--
+	if c.users == 0 {
 		c.unused.Broadcast()
 	}
 	c.mu.Unlock()
 }
 
+// resetIfIdle runs every idleTime, and empties a cache that was not used since the last time.
 func (c *Cache) resetIfIdle() {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -97,7 +104,8 @@ func (c *Cache) resetIfIdle() {
 func (c *Cache) Close() {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	for c.closed = true; c.users > 0; {
+	c.closed = true
+	for c.users > 0 {
 		c.unused.Wait()
 	}
 	if c.idle != nil {
@@ -109,37 +117,57 @@ func (c *Cache) Close() {
 // ReadBytes returns the number of bytes that have been read into the cache, and by single reads.
 func (c *Cache) ReadBytes() (loaded, single int64) { return c.loadedBytes.Load(), c.singleBytes.Load() }
 
-// extentOf returns the extent for a range of the log, and reports whether the cache can hold it. The
-// range comes from a file that may be corrupt.
+// extentOf returns the extent for a range of the log, and reports whether the cache can hold it.
+// The range comes from a file that may be corrupt.
 func (c *Cache) extentOf(offset, size int64) (extent, bool) {
 	f := c.find(offset)
-	if f == nil || f.Destroying() || size <= 0 || size > c.size/8 {
+	if f == nil || f.Destroying() {
 		return extent{}, false
 	}
-	return extent{f, offset - f.Base(), size}, offset-f.Base()+size <= f.Settled()
+	if size <= 0 || size > c.largestExtent() {
+		return extent{}, false
+	}
+	pos := offset - f.Base()
+	return extent{f, pos, size}, pos+size <= f.Settled()
 }
+
+// largestExtent returns the size of the largest range that is loaded for one read.
+func (c *Cache) largestExtent() int64 { return c.size / 8 }
 
 // misses reports whether a page of e is neither in memory nor on its way. The caller holds mu.
 func (c *Cache) misses(e extent) bool {
-	if e.size > 0 && c.memory.blocks[e.offset()-e.pos%BlockBytes] == nil {
+	if e.size > 0 && c.memory.blocks[e.blockOffset()] == nil {
 		return true // without creating the block
 	}
 	for b, pages := range c.memory.blocksOf(e) {
-		if b.absent(pages)&^b.needed != 0 {
+		unqueued := b.absent(pages) &^ b.needed
+		if unqueued != 0 {
 			return true
 		}
 	}
 	return false
 }
 
+// These are the values of the parameter miss, which says whether a read went to the disk.
+const (
+	cacheMiss = true
+	cacheHit  = false
+)
+
 // charge accounts for a read that was not announced, and queues the blocks that are then worth
 // loading. It reports whether one of them follows another such block. The caller holds mu.
 func (c *Cache) charge(e extent, miss bool) (sequential bool) {
 	for b, pages := range c.memory.blocksOf(e) {
-		if c.tally.charge(b.offset(), pages, miss, int64(c.memory.room())*pageBytes) {
-			c.memory.guessed += b.absent(^b.needed).len()
-			c.need(b, pageRange(0, blockPages))
-			sequential = sequential || c.tally.accounts[b.offset()-BlockBytes].dense
+		roomBytes := int64(c.memory.room()) * pageBytes
+		worthLoading := c.tally.charge(b.offset(), pages, miss, roomBytes)
+		if !worthLoading {
+			continue
+		}
+		unqueued := b.absent(allPages) &^ b.needed
+		c.memory.guessed += unqueued.len()
+		c.need(b, allPages)
+		if previous := c.tally.accounts[b.offset()-BlockBytes]; previous.dense {
+			sequential = true
 		}
 	}
 	return sequential

@@ -8,11 +8,16 @@ import (
 )
 
 // Consumers that take turns need little longer than the better of one pass over the log and one
-// request for each record. They lose more on disks whose requests cost much less or more than requestBytes.
+// request for each record. They lose more on disks whose requests cost much less or more than
+// requestBytes.
 func TestGather_ApproachesTheLimitOfTheDisk(t *testing.T) {
 	for s, want := range map[speed]float64{cloudVolume: 0.8, manyIOPS: 0.55, hardDisk: 0.55} {
 		for _, l := range []backlog{
-			{96 << 20, 1200, 16, 1}, {96 << 20, 1200, 256, 64}, {128 << 20, 8400, 48, 48}, {96 << 20, 16_600, 64, 16}, {96 << 20, 16_600, 256, 16},
+			{96 << 20, 1200, 16, 1},
+			{96 << 20, 1200, 256, 64},
+			{128 << 20, 8400, 48, 48},
+			{96 << 20, 16_600, 64, 16},
+			{96 << 20, 16_600, 256, 16},
 		} {
 			t.Run(fmt.Sprint(s, l), func(t *testing.T) {
 				m := &model{speed: s}
@@ -139,8 +144,18 @@ func TestGather_ReleasesItsPagesIfTheConsumerPanics(t *testing.T) {
 func TestGather_SkipsImpossibleRecords(t *testing.T) {
 	m := &model{speed: cloudVolume}
 	c := newCache(t, m, 4<<20, 4<<20)
-	bad := []Item{{Offset: -1, Size: 100}, {Offset: 100, Size: -1}, {Offset: 100, Size: 1 << 31}, {Offset: 4<<20 - 50, Size: 100}, {Offset: 1 << 62, Size: 100}}
-	r := &consumer{records: slices.Concat([]Item{{Size: 100}}, bad, []Item{{Offset: 2 << 20, Size: 100}, {Offset: 1 << 20, Size: 100}})}
+	bad := []Item{
+		{Offset: -1, Size: 100},
+		{Offset: 100, Size: -1},
+		{Offset: 100, Size: 1 << 31},
+		{Offset: 4<<20 - 50, Size: 100},
+		{Offset: 1 << 62, Size: 100},
+	}
+	r := &consumer{records: slices.Concat(
+		[]Item{{Size: 100}},
+		bad,
+		[]Item{{Offset: 2 << 20, Size: 100}, {Offset: 1 << 20, Size: 100}},
+	)}
 	for i := range r.records {
 		items := slices.Clone(r.records[i : i+1])
 		c.Gather(0, r, items, 1, nil)

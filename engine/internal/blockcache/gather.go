@@ -23,18 +23,15 @@ type Consumer interface {
 // Gather is only an optimization: it skips the items that it cannot read, or all of them if they
 // seem to be in the page cache, and the caller then reads those one by one.
 func (c *Cache) Gather(queue any, consumer Consumer, items []Item, fromDisk int, copies []byte) (_ []byte, n int) {
-	if len(items) == 0 || !c.enter() {
+	if len(items) == 0 {
+		return copies, 0
+	}
+	if !c.enter() {
 		return copies, len(items)
 	}
 	defer c.leave()
-	extents := make([]extent, 0, 32) // the size is 0 for an item that is skipped
-	for _, it := range items {
-		e, ok := c.extentOf(it.Offset, it.Size)
-		if !ok {
-			e = extent{}
-		}
-		extents = append(extents, e)
-	}
+	const usualItems = 32 // this many extents need no allocation
+	extents := c.appendExtents(make([]extent, 0, usualItems), items)
 	cached := slices.IndexFunc(extents, c.misses)
 	if cached < 0 {
 		cached = len(items)
@@ -45,21 +42,8 @@ func (c *Cache) Gather(queue any, consumer Consumer, items []Item, fromDisk int,
 	items, extents = items[:n], extents[:n]
 
 	s := c.streams.take(queue, items[0].Offset)
-	announced, reading := s.window > 0, int64(0)
-	for _, e := range extents {
-		if !announced && c.misses(e) {
-			c.charge(e, true)
-		}
-		c.memory.want(e)
-		c.needAll(e)
-		reading += e.size
-	}
 	last := items[len(items)-1].Offset
-	c.streams.advance(s, last)
-	if announced {
-		c.readAhead(s, last)
-	}
-	c.submit()
+	reading := c.startReads(s, extents, last)
 	defer func() { // the consumer may panic, in a filter or with a memory fault
 		for _, e := range extents {
 			c.memory.release(e)
@@ -69,15 +53,55 @@ func (c *Cache) Gather(queue any, consumer Consumer, items []Item, fromDisk int,
 	c.announce(s, consumer, last, reading)
 
 	copies = slices.Grow(copies, int(reading)) // growing page by page would leave five times as much garbage
+	return c.copyItems(copies, items, extents), n
+}
+
+// appendExtents appends the extent of each item, or an empty one if the cache cannot hold the item.
+func (c *Cache) appendExtents(extents []extent, items []Item) []extent {
+	for _, it := range items {
+		e, ok := c.extentOf(it.Offset, it.Size)
+		if !ok {
+			e = extent{}
+		}
+		extents = append(extents, e)
+	}
+	return extents
+}
+
+// startReads marks the extents as wanted, starts to load them, and returns their total size. It
+// advances s past the last of them, whose log offset is given. The caller holds mu.
+func (c *Cache) startReads(s *stream, extents []extent, last int64) (bytes int64) {
+	announced := s.window > 0
+	for _, e := range extents {
+		if !announced && c.misses(e) {
+			c.charge(e, cacheMiss)
+		}
+		c.memory.want(e)
+		c.needAll(e)
+		bytes += e.size
+	}
+	c.streams.advance(s, last)
+	if announced {
+		c.readAhead(s, last)
+	}
+	c.submit()
+	return bytes
+}
+
+// copyItems waits for the extent of each item, appends its bytes to copies, and points the item at
+// them. It then releases and clears the extent. The caller holds mu.
+func (c *Cache) copyItems(copies []byte, items []Item, extents []extent) []byte {
 	for i, e := range extents {
+		start := len(copies)
 		var ok bool
-		if copies, ok = c.await(copies, e); ok && e.size > 0 {
-			items[i].Bytes = copies[int64(len(copies))-e.size:]
+		copies, ok = c.await(copies, e)
+		if ok && e.size > 0 {
+			items[i].Bytes = copies[start:]
 		}
 		c.memory.release(e)
 		extents[i] = extent{}
 	}
-	return copies, n
+	return copies
 }
 
 // resident reports whether e starts in the page cache. It releases mu meanwhile.
@@ -98,12 +122,7 @@ func (c *Cache) announce(s *stream, consumer Consumer, last, reading int64) {
 	if len(s.records) == 0 {
 		bytes += reading // Upcoming starts with those
 	}
-	var records []Item
-	func() {
-		c.mu.Unlock()
-		defer c.mu.Lock()
-		records, s.next = consumer.Upcoming(s.next, bytes)
-	}()
+	records := c.upcoming(s, consumer, bytes)
 	if len(records) == 0 { // probably the end of the old records
 		s.pause = len(s.records) / 2
 	}
@@ -118,10 +137,22 @@ func (c *Cache) announce(s *stream, consumer Consumer, last, reading int64) {
 	}
 }
 
+// upcoming asks the consumer for the next records of s. It releases mu meanwhile.
+func (c *Cache) upcoming(s *stream, consumer Consumer, bytes int64) (records []Item) {
+	c.mu.Unlock()
+	defer c.mu.Lock()
+	records, s.next = consumer.Upcoming(s.next, bytes)
+	return records
+}
+
 // readAhead queues the records of s that closely follow the log offset last. It leaves out the
 // second half of them, whose neighbours the other streams may not have announced yet.
 func (c *Cache) readAhead(s *stream, last int64) {
-	for ; s.ahead < len(s.records)/2 && s.records[s.ahead].offset() < last+aheadBytes && c.memory.ample(blockPages); s.ahead++ {
-		c.needAll(s.records[s.ahead])
+	for ; s.ahead < len(s.records)/2; s.ahead++ {
+		next := s.records[s.ahead]
+		if next.offset() >= last+aheadBytes || !c.memory.ample(blockPages) {
+			return
+		}
+		c.needAll(next)
 	}
 }

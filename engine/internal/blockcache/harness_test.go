@@ -24,8 +24,8 @@ type (
 // backlogTime is how long the reads in flight keep a model busy.
 const backlogTime = 4 * time.Millisecond
 
-// A model is a disk with separate limits on requests and bytes, and its own clock. Each page that it
-// reads holds its position in its first and last 8 bytes.
+// A model is a disk with separate limits on requests and bytes, and its own clock. Each page that
+// it reads holds its position in its first and last 8 bytes.
 type model struct {
 	speed
 
@@ -106,7 +106,8 @@ func newCache(t *testing.T, m *model, cacheBytes, logBytes int64) *Cache {
 	if err := errors.Join(os.WriteFile(path, nil, 0o600), os.Truncate(path, logBytes)); err != nil {
 		t.Fatal(err)
 	}
-	files, err := segment.LoadQueue(filepath.Dir(path), &segment.Options{FileBytes: logBytes, Mapper: m, Optional: new(segment.OptionalCalls)}, slog.Default())
+	options := &segment.Options{FileBytes: logBytes, Mapper: m, Optional: new(segment.OptionalCalls)}
+	files, err := segment.LoadQueue(filepath.Dir(path), options, slog.Default())
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -140,7 +141,10 @@ func audit(t *testing.T, c *Cache) {
 			t.Fatalf("the block at %d is still in use: %+v", b.pos, b)
 		}
 	}
-	if m.wanted != 0 || m.wantedBlocks != 0 || c.streams.records != 0 || m.reserved != 0 || present+len(m.free) != m.used || m.used > m.capacity || c.streams.bytes != 0 {
+	stillWanted := m.wanted != 0 || m.wantedBlocks != 0 || m.reserved != 0
+	stillAnnounced := c.streams.records != 0 || c.streams.bytes != 0
+	framesMiscounted := present+len(m.free) != m.used || m.used > m.capacity
+	if stillWanted || stillAnnounced || framesMiscounted {
 		t.Errorf("%d pages are wanted, %d reserved, %d present and %d free, of %d used and %d allowed; %d bytes are announced",
 			m.wanted, m.reserved, present, len(m.free), m.used, m.capacity, c.streams.bytes)
 	}
@@ -169,7 +173,8 @@ func (l backlog) consumers() []*consumer {
 // least returns the time of the better of one pass over the log and one request for each record.
 func (l backlog) least(s speed) float64 {
 	records := l.logBytes / l.recordBytes * int64(l.lagging) / int64(l.queues)
-	return min(s.seconds(cost{l.logBytes / BlockBytes, l.logBytes}), s.seconds(cost{records, records * (l.recordBytes + pageBytes)}))
+	onePass := s.seconds(cost{l.logBytes / BlockBytes, l.logBytes})
+	return min(onePass, s.seconds(cost{records, records * (l.recordBytes + pageBytes)}))
 }
 
 type consumer struct {
@@ -194,7 +199,8 @@ func (r *consumer) get(t *testing.T, c *Cache, m *model) bool {
 	size := r.records[0].Size
 	items := append([]Item(nil), r.records[r.next:min(r.next+min(max(256<<10/size, 1), 32), int64(len(r.records)))]...)
 	var n int
-	r.copies, n = c.Gather([2]int64{int64(r.queue), size}, r, items, min(int(max(64<<10/size, 1)), 8, len(items)), r.copies[:0])
+	fromDisk := min(int(max(64<<10/size, 1)), 8, len(items))
+	r.copies, n = c.Gather([2]int64{int64(r.queue), size}, r, items, fromDisk, r.copies[:0])
 	r.next += int64(n)
 	for _, it := range items[:n] {
 		if it.Bytes == nil {

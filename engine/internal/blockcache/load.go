@@ -22,14 +22,20 @@ type request struct {
 // mostBatches is the number of batches in flight, which hides the latency of a slow disk.
 const mostBatches = 4
 
-// admits reports whether another batch may begin. A sync of the log is several requests in a row, and
-// each waits for the reads in flight. While puts wait for one, only one batch is therefore in flight.
-func (c *Cache) admits() bool { return c.batches == 0 || c.batches < mostBatches && !c.syncing() }
+// admits reports whether another batch may begin. A sync of the log is several requests in a row,
+// and each waits for the reads in flight. While puts wait for one, only one batch is therefore in
+// flight.
+func (c *Cache) admits() bool {
+	if c.batches == 0 {
+		return true
+	}
+	return c.batches < mostBatches && !c.syncing()
+}
 
 // need queues the absent pages of b for reading. The caller holds mu, and calls submit afterwards.
 func (c *Cache) need(b *block, pages pageSet) {
 	settled := min(max(b.file.Settled()-b.pos, 0), BlockBytes)
-	pages = b.absent(pages) & pageRange(0, int((settled+pageBytes-1)/pageBytes))
+	pages = b.absent(pages) & pagesCovering(0, settled)
 	if b.needed == 0 && pages != 0 {
 		c.queue = append(c.queue, b)
 	}
@@ -40,30 +46,39 @@ func (c *Cache) need(b *block, pages pageSet) {
 // known about the wanted pages. The caller holds mu.
 func (c *Cache) submit() {
 	for len(c.queue) > 0 && c.admits() {
-		t := &batch{file: c.queue[0].file}
-		for len(c.queue) > 0 && c.queue[0].file == t.file && len(t.requests) < mmap.ConcurrentReads {
-			b := c.queue[0]
-			pages := c.plan(b)
-			if len(t.frames)+pages.len() > blockPages {
-				break
-			}
-			if pages == 0 {
-				b.needed = 0
-				b.loaded.Broadcast()
-			} else {
-				c.add(t, b, pages)
-			}
-			if b.needed == 0 {
-				c.queue = c.queue[1:]
-				c.memory.update(b)
-			}
-		}
-		if len(t.requests) > 0 {
+		next := c.nextBatch()
+		if len(next.requests) > 0 {
 			c.batches++
 			c.users++
-			go c.read(t)
+			go c.read(next)
 		}
 	}
+}
+
+// nextBatch takes requests for one file from the front of the queue, which must not be empty.
+func (c *Cache) nextBatch() *batch {
+	next := &batch{file: c.queue[0].file}
+	for len(c.queue) > 0 && len(next.requests) < mmap.ConcurrentReads {
+		b := c.queue[0]
+		if b.file != next.file {
+			break
+		}
+		pages := c.plan(b)
+		if len(next.frames)+pages.len() > blockPages {
+			break
+		}
+		if pages == 0 { // its readers must do without the cache
+			b.needed = 0
+			b.loaded.Broadcast()
+		} else {
+			c.addRequest(next, b, pages)
+		}
+		if b.needed == 0 {
+			c.queue = c.queue[1:]
+			c.memory.update(b)
+		}
+	}
+	return next
 }
 
 // plan returns the pages of the next request for b, or none if its readers must do without the
@@ -82,38 +97,48 @@ func (c *Cache) plan(b *block) pageSet {
 	return pages
 }
 
-func (c *Cache) add(t *batch, b *block, pages pageSet) {
+// addRequest adds a request for some pages of b to a batch, and reserves their frames.
+func (c *Cache) addRequest(to *batch, b *block, pages pageSet) {
 	r := request{block: b, pages: pages, fresh: b.absent(pages)}
 	b.loading |= r.fresh
 	b.needed &^= pages
-	t.requests = append(t.requests, r)
+	to.requests = append(to.requests, r)
 	for range pages.len() {
-		t.frames = append(t.frames, c.memory.take())
+		to.frames = append(to.frames, c.memory.take())
 	}
 }
 
+// readsOf returns the reads that fill the frames of a batch. The caller need not hold mu, because
+// the memory's region does not change while the cache has users.
+func (c *Cache) readsOf(work *batch) []mmap.Read {
+	buffers := make([][]byte, len(work.frames))
+	for i, frame := range work.frames {
+		buffers[i] = c.memory.frame(frame)
+	}
+	reads := make([]mmap.Read, len(work.requests))
+	for i, r := range work.requests {
+		n := r.pages.len()
+		reads[i] = mmap.Read{Buffers: buffers[:n], Off: r.block.pagePos(r.pages.first())}
+		buffers = buffers[n:]
+	}
+	return reads
+}
+
 // read performs a batch. If that fails, each reader gets the error from its own single read.
-func (c *Cache) read(t *batch) {
-	buffers, reads := make([][]byte, len(t.frames)), make([]mmap.Read, len(t.requests))
-	for i, frame := range t.frames {
-		buffers[i] = c.memory.frame(frame) // the region does not change while it has users
-	}
-	for i, r := range t.requests {
-		reads[i] = mmap.Read{Buffers: buffers[:r.pages.len()], Off: r.block.pos + int64(r.pages.first())*pageBytes}
-		buffers = buffers[r.pages.len():]
-	}
-	failed := t.file.Gather(reads) != nil
-	if !failed {
-		c.loadedBytes.Add(int64(len(t.frames)) * pageBytes)
+func (c *Cache) read(work *batch) {
+	err := work.file.Gather(c.readsOf(work))
+	if err == nil {
+		c.loadedBytes.Add(int64(len(work.frames)) * pageBytes)
 	}
 
 	c.mu.Lock()
 	defer c.leave()
 	c.batches--
-	frames := t.frames
-	for _, r := range t.requests {
+	frames := work.frames
+	for _, r := range work.requests {
 		for page := range r.pages.all {
-			c.memory.put(frames[0], r.block, page, !failed && r.fresh&(1<<page) != 0)
+			filled := err == nil && r.fresh.has(page)
+			c.memory.put(frames[0], r.block, page, filled)
 			frames = frames[1:]
 		}
 		r.block.loading &^= r.fresh

@@ -20,6 +20,17 @@ type extent struct {
 
 func (e extent) offset() int64 { return e.file.Base() + e.pos }
 
+// blockPos returns the file position of the block in which e starts.
+func (e extent) blockPos() int64 { return e.pos &^ (BlockBytes - 1) }
+
+// blockOffset returns the log offset of the block in which e starts.
+func (e extent) blockOffset() int64 { return e.file.Base() + e.blockPos() }
+
+// within returns the part of e that lies in the file positions [pos, pos+n), counted from pos.
+func (e extent) within(pos, n int64) (from, to int64) {
+	return max(e.pos-pos, 0), min(e.pos+e.size-pos, n)
+}
+
 // A block is the state of BlockBytes of a file. It exists while any of its pages is in a set.
 type block struct {
 	file *segment.File
@@ -35,6 +46,12 @@ type block struct {
 }
 
 func (b *block) offset() int64 { return b.file.Base() + b.pos }
+
+// pagePos returns the file position of one of the block's pages.
+func (b *block) pagePos(page int) int64 { return b.pos + int64(page)*pageBytes }
+
+// spare returns the pages that are in memory but not wanted.
+func (b *block) spare() pageSet { return b.present &^ b.wanted }
 
 // absent returns those of the given pages that are neither in memory nor on their way.
 func (b *block) absent(pages pageSet) pageSet { return pages &^ (b.present | b.loading) }
@@ -66,27 +83,29 @@ func (m *memory) ample(n int) bool { return m.room()-n >= m.capacity/8 }
 // blocks as necessary.
 func (m *memory) blocksOf(e extent) iter.Seq2[*block, pageSet] {
 	return func(yield func(*block, pageSet) bool) {
-		for pos := e.pos &^ (BlockBytes - 1); pos < e.pos+e.size; pos += BlockBytes {
+		for pos := e.blockPos(); pos < e.pos+e.size; pos += BlockBytes {
 			b := m.blocks[e.file.Base()+pos]
 			if b == nil {
 				b = &block{file: e.file, pos: pos, loaded: sync.Cond{L: m.mu}}
 				m.blocks[b.offset()] = b
 			}
-			from, to := max(e.pos-pos, 0), min(e.pos+e.size-pos, BlockBytes)
-			more := yield(b, pageRange(int(from/pageBytes), int((to+pageBytes-1)/pageBytes)))
-			if m.update(b); !more {
+			more := yield(b, pagesCovering(e.within(pos, BlockBytes)))
+			m.update(b)
+			if !more {
 				return
 			}
 		}
 	}
 }
 
-// update must follow a change to the page sets of b.
+// update lists b as replaceable if it has spare pages, and removes it if it has no pages at all. It
+// must follow each change to the page sets of b.
 func (m *memory) update(b *block) {
 	switch {
-	case b.replaceable:
-	case b.present&^b.wanted != 0:
-		b.replaceable, m.replaceable = true, append(m.replaceable, b)
+	case b.replaceable: // already listed
+	case b.spare() != 0:
+		b.replaceable = true
+		m.replaceable = append(m.replaceable, b)
 	case b.wanted|b.needed|b.loading == 0:
 		delete(m.blocks, b.offset())
 	}
@@ -98,8 +117,9 @@ func (m *memory) want(e extent) {
 		if b.wanted == 0 {
 			m.wantedBlocks++
 		}
-		m.wanted += (pages &^ b.wanted).len()
-		m.reserved += (pages &^ b.wanted & b.present).len()
+		added := pages &^ b.wanted
+		m.wanted += added.len()
+		m.reserved += (added & b.present).len()
 		b.wanted |= pages
 		for page := range pages.all {
 			b.wants[page]++
@@ -107,15 +127,18 @@ func (m *memory) want(e extent) {
 	}
 }
 
+// release undoes one call of want.
 func (m *memory) release(e extent) {
 	for b, pages := range m.blocksOf(e) {
 		var unwanted pageSet
 		for page := range pages.all {
-			if b.wants[page]--; b.wants[page] == 0 {
+			b.wants[page]--
+			if b.wants[page] == 0 {
 				unwanted |= 1 << page
 			}
 		}
-		if b.wanted &^= unwanted; b.wanted == 0 {
+		b.wanted &^= unwanted
+		if b.wanted == 0 {
 			m.wantedBlocks--
 		}
 		m.wanted -= unwanted.len()
@@ -132,8 +155,8 @@ func (m *memory) appendTo(buffer []byte, e extent) (_ []byte, ok bool) {
 			return buffer[:before], false
 		}
 		for page := range pages.all {
-			pos := b.pos + int64(page)*pageBytes
-			buffer = append(buffer, m.frame(b.frames[page])[max(e.pos-pos, 0):min(e.pos+e.size-pos, pageBytes)]...)
+			from, to := e.within(b.pagePos(page), pageBytes)
+			buffer = append(buffer, m.frame(b.frames[page])[from:to]...)
 		}
 	}
 	return buffer, true
@@ -141,7 +164,7 @@ func (m *memory) appendTo(buffer []byte, e extent) (_ []byte, ok bool) {
 
 func (m *memory) frame(i int32) []byte { return m.region.Bytes()[int64(i)*pageBytes:][:pageBytes] }
 
-// canTake reports whether n frames can be taken.
+// canTake reports whether n frames can be taken. It maps the memory on first use.
 func (m *memory) canTake(n int) bool {
 	if m.region == nil {
 		size := int64(m.capacity) * pageBytes
@@ -158,23 +181,30 @@ func (m *memory) canTake(n int) bool {
 // take reserves a frame, which canTake has promised.
 func (m *memory) take() int32 {
 	for len(m.free) == 0 {
-		if m.used < m.capacity && m.used-m.reserved < leastSpare+m.guessed {
+		spare := m.used - m.reserved
+		if m.used < m.capacity && spare < leastSpare+m.guessed {
 			m.free = append(m.free, int32(m.used))
 			m.used++
-			break
+		} else {
+			m.freeOldestSpare()
 		}
-		b := m.replaceable[0]
-		m.replaceable = m.replaceable[1:]
-		for page := range (b.present &^ b.wanted).all {
-			m.free = append(m.free, b.frames[page])
-		}
-		b.present, b.replaceable = b.present&b.wanted, false
-		m.update(b)
 	}
 	frame := m.free[len(m.free)-1]
 	m.free = m.free[:len(m.free)-1]
 	m.reserved++
 	return frame
+}
+
+// freeOldestSpare frees the frames of the spare pages of the oldest replaceable block.
+func (m *memory) freeOldestSpare() {
+	b := m.replaceable[0]
+	m.replaceable = m.replaceable[1:]
+	for page := range b.spare().all {
+		m.free = append(m.free, b.frames[page])
+	}
+	b.present &= b.wanted
+	b.replaceable = false
+	m.update(b)
 }
 
 // put ends the reservation by take. If the frame has been filled, it becomes a page of b.

@@ -19,8 +19,19 @@ const (
 // A pageSet has one bit for each page of a block.
 type pageSet uint64
 
+const allPages pageSet = 1<<blockPages - 1
+
 // pageRange returns the pages [from, to).
 func pageRange(from, to int) pageSet { return (1<<(to-from) - 1) << from }
+
+// pagesCovering returns the pages that hold the bytes [from, to) of a block.
+func pagesCovering(from, to int64) pageSet {
+	return pageRange(int(from/pageBytes), int(roundUpToPage(to)/pageBytes))
+}
+
+func roundUpToPage(n int64) int64 { return (n + pageBytes - 1) &^ (pageBytes - 1) }
+
+func (s pageSet) has(page int) bool { return s&(1<<page) != 0 }
 
 func (s pageSet) len() int   { return bits.OnesCount64(uint64(s)) }
 func (s pageSet) first() int { return bits.TrailingZeros64(uint64(s)) }
@@ -28,7 +39,11 @@ func (s pageSet) end() int   { return bits.Len64(uint64(s)) }
 
 // all iterates over the page numbers in ascending order.
 func (s pageSet) all(yield func(int) bool) {
-	for ; s != 0 && yield(s.first()); s &= s - 1 {
+	for s != 0 {
+		if !yield(s.first()) {
+			return
+		}
+		s &= s - 1 // removes the first page
 	}
 }
 
@@ -39,13 +54,18 @@ func planRequest(needed, wanted pageSet) pageSet {
 	const gap = requestBytes / pageBytes
 	wanted |= needed
 	from, to := needed.first(), needed.first()+1
-	for page := range (wanted &^ pageRange(0, to)).all {
+	after := wanted &^ pageRange(0, to)
+	for page := range after.all {
 		if page-to > gap {
 			break
 		}
 		to = page + 1
 	}
-	for before := wanted & pageRange(0, from); before != 0 && from-before.end() <= gap; before &= pageRange(0, from) {
+	for {
+		before := wanted & pageRange(0, from)
+		if before == 0 || from-before.end() > gap {
+			break
+		}
 		from = before.end() - 1
 	}
 	return pageRange(from, to)
@@ -53,8 +73,8 @@ func planRequest(needed, wanted pageSet) pageSet {
 
 // portion returns how many of its next records a consumer gets, if the given number of them is
 // cached and it may read fromDisk of them. Consumers that take turns would drift apart in the log
-// until the range between them no longer fits in the cache. So those that lag get all that is cached,
-// and once an eighth of the frames is reserved, those that lead get as little as possible.
+// until the range between them no longer fits in the cache. So those that lag get all that is
+// cached, and once an eighth of the frames is reserved, those that lead get as little as possible.
 func portion(cached, fromDisk, reserved, capacity int) int {
 	if reserved > capacity/8 {
 		return max(cached, 1)
@@ -63,8 +83,8 @@ func portion(cached, fromDisk, reserved, capacity int) int {
 }
 
 // A tally decides when reads that were not announced justify loading their whole block: when they
-// have cost as much as that would. Neither scattered nor dense reads then cost more than about twice
-// their minimum. The zero value is ready for use.
+// have cost as much as that would. Neither scattered nor dense reads then cost more than about
+// twice their minimum. The zero value is ready for use.
 type tally struct {
 	accounts map[int64]account // by the log offset of the block
 	missed   int64             // the cost of all reads in accounts that went to the disk
@@ -81,20 +101,21 @@ type account struct {
 // The tally starts again whenever the misses have cost as much as filling the given room in the
 // cache. The blocks that it selects therefore fit in that room, and random reads of a large log
 // never add up.
-func (l *tally) charge(block int64, pages pageSet, miss bool, roomBytes int64) bool {
-	if l.accounts == nil || l.missed > roomBytes || int64(len(l.accounts)) > roomBytes/pageBytes {
-		*l = tally{accounts: make(map[int64]account)}
+func (t *tally) charge(block int64, pages pageSet, miss bool, roomBytes int64) bool {
+	full := t.missed > roomBytes || int64(len(t.accounts)) > roomBytes/pageBytes
+	if t.accounts == nil || full {
+		*t = tally{accounts: make(map[int64]account)}
 	}
 	cost := requestBytes + int64(pages.len())*pageBytes
 	if miss {
-		l.missed += cost
+		t.missed += cost
 	}
-	a := l.accounts[block]
+	a := t.accounts[block]
 	a.cost += cost
 	worth := a.cost > requestBytes+BlockBytes
 	if worth {
 		a = account{dense: true}
 	}
-	l.accounts[block] = a
+	t.accounts[block] = a
 	return worth
 }

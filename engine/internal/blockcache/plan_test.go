@@ -17,7 +17,8 @@ func pagesOf(picture string, mark rune) (s pageSet) {
 }
 
 func TestPlanRequest_ReadsGapsThatCostLessThanARequest(t *testing.T) {
-	// An underscore is the longest gap that is worth reading, and an equals sign the same gap when read.
+	// An underscore is the longest gap that is worth reading, and an equals sign the same gap when
+	// read.
 	const gap = requestBytes / pageBytes
 	expand := strings.NewReplacer("_", strings.Repeat(".", gap), "=", strings.Repeat("#", gap)).Replace
 	for block, want := range map[string]string{
@@ -27,7 +28,8 @@ func TestPlanRequest_ReadsGapsThatCostLessThanARequest(t *testing.T) {
 		"..N..":                                 "..#",
 		strings.Repeat("w", blockPages-1) + "N": strings.Repeat("#", blockPages),
 	} {
-		if got := planRequest(pagesOf(expand(block), 'N'), pagesOf(expand(block), 'w')); got != pagesOf(expand(want), '#') {
+		got := planRequest(pagesOf(expand(block), 'N'), pagesOf(expand(block), 'w'))
+		if got != pagesOf(expand(want), '#') {
 			t.Errorf("%s: got the pages [%d, %d), want %s", block, got.first(), got.end(), want)
 		}
 	}

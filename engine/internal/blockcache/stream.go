@@ -7,12 +7,17 @@ import (
 )
 
 const (
-	// A new stream announces firstWindow times as much as it has read, so that a reader that does not
-	// continue leaves little behind. The window doubles with each further read.
+	// A new stream announces firstWindow times as much as it has read, so that a reader that does
+	// not continue leaves little behind. The window doubles with each further read.
 	firstWindow = 4
-	// For each frame of the memory, the streams together announce this much. A page is loaded only a
-	// while after its announcement. The other two limits bound the bookkeeping.
-	pagesPerFrame, recordsPerFrame, blocksPerFrame = 3, 8, 0.5
+	// For each frame of the memory, the streams together announce this much. A page is loaded only
+	// a while after its announcement. The other two limits bound the bookkeeping.
+	pagesPerFrame   = 3
+	recordsPerFrame = 8
+	blocksPerFrame  = 0.5
+	// mostUsage is the multiple of those limits at which all announcements stop. It is needed
+	// because the windows adapt to new streams with a delay.
+	mostUsage = 1.5
 	// streamRecords is about the most records in one window. They are announced and copied under
 	// the cache's lock, for which lookups wait.
 	streamRecords = 8192
@@ -55,7 +60,10 @@ func (all *streams) take(queue any, offset int64) *stream {
 	var found *stream
 	for _, s := range all.byQueue[queue] {
 		first, last := s.records[0].offset(), s.records[len(s.records)-1].offset()
-		if first <= offset && offset <= last && (found == nil || first > found.records[0].offset()) {
+		if offset < first || offset > last {
+			continue
+		}
+		if found == nil || first > found.records[0].offset() {
 			found = s
 		}
 	}
@@ -76,30 +84,43 @@ func (all *streams) remove(s *stream) {
 
 // put opens a stream that take has returned, unless it has no records, and closes abandoned ones.
 func (all *streams) put(s *stream, now time.Time) {
-	if all.turn++; len(s.records) > 0 {
+	all.turn++
+	if len(s.records) > 0 {
 		if others := all.byQueue[s.queue]; len(others) == queueStreams {
 			all.close(others[0])
 		}
-		s.place, s.turn, s.usedAt = all.byUse.PushBack(s), all.turn, now
+		s.place = all.byUse.PushBack(s)
+		s.turn = all.turn
+		s.usedAt = now
 		all.byQueue[s.queue] = append(all.byQueue[s.queue], s)
 	}
-	for all.byUse.Len() > 0 {
-		oldest := all.byUse.Front().Value.(*stream)
-		if all.turn-oldest.turn <= idleTurns*int64(all.byUse.Len()) || all.memory.ample(blockPages) && now.Sub(oldest.usedAt) < idleTime {
-			return
-		}
-		all.close(oldest)
+	for all.byUse.Len() > 0 && all.abandoned(all.oldest(), now) {
+		all.close(all.oldest())
 	}
 }
 
-// closeIfIdle closes all streams if none has been used for idleTime. They would otherwise keep their
-// pages from the reads that are not announced, because only put closes abandoned streams.
+// oldest and newest return the least and the most recently used stream. There must be one.
+func (all *streams) oldest() *stream { return all.byUse.Front().Value.(*stream) }
+func (all *streams) newest() *stream { return all.byUse.Back().Value.(*stream) }
+
+// abandoned reports whether the consumer of s has probably stopped reading; see idleTurns.
+func (all *streams) abandoned(s *stream, now time.Time) bool {
+	missedTurns := all.turn - s.turn
+	if missedTurns <= idleTurns*int64(all.byUse.Len()) {
+		return false
+	}
+	return !all.memory.ample(blockPages) || now.Sub(s.usedAt) >= idleTime
+}
+
+// closeIfIdle closes all streams if none has been used for idleTime. They would otherwise keep
+// their pages from the reads that are not announced, because only put closes abandoned streams.
 func (all *streams) closeIfIdle(now time.Time) {
-	for all.byUse.Len() > 0 && now.Sub(all.byUse.Back().Value.(*stream).usedAt) >= idleTime {
-		all.close(all.byUse.Front().Value.(*stream))
+	for all.byUse.Len() > 0 && now.Sub(all.newest().usedAt) >= idleTime {
+		all.close(all.oldest())
 	}
 }
 
+// close removes an open stream and releases all its records.
 func (all *streams) close(s *stream) {
 	all.remove(s)
 	all.advance(s, s.records[len(s.records)-1].offset())
@@ -107,35 +128,56 @@ func (all *streams) close(s *stream) {
 
 // advance removes the records of s up to and including the one at a log offset.
 func (all *streams) advance(s *stream, offset int64) {
-	for ; len(s.records) > 0 && s.records[0].offset() <= offset; s.records = s.records[1:] {
+	for len(s.records) > 0 && s.records[0].offset() <= offset {
 		e := s.records[0]
 		all.memory.release(e)
-		s.bytes, s.ahead, s.pause = s.bytes-e.size, max(s.ahead-1, 0), max(s.pause-1, 0)
-		all.records, all.bytes = all.records-1, all.bytes-e.size
+		s.records = s.records[1:]
+		s.bytes -= e.size
+		s.ahead = max(s.ahead-1, 0)
+		s.pause = max(s.pause-1, 0)
+		all.records--
+		all.bytes -= e.size
 	}
 }
 
+// announce adds a record to the end of s, and marks its pages as wanted.
 func (all *streams) announce(s *stream, e extent) {
 	all.memory.want(e)
-	s.records, s.bytes = append(s.records, e), s.bytes+e.size
-	all.records, all.bytes = all.records+1, all.bytes+e.size
+	s.records = append(s.records, e)
+	s.bytes += e.size
+	all.records++
+	all.bytes += e.size
 }
 
 // widen adjusts the window of a stream that is reading the given number of bytes, and returns the
 // number that it should announce now. No window exceeds an equal share of what the limits allow. To
 // announce in batches, widen returns 0 while less than a quarter of the window is missing.
 func (all *streams) widen(s *stream, reading int64) int64 {
-	m := all.memory
-	s.window = min(max(2*s.window, firstWindow*reading), int64(m.capacity)*pageBytes)
-	usage := max(float64(m.wanted)/pagesPerFrame, float64(all.records)/recordsPerFrame, float64(m.wantedBlocks)/blocksPerFrame) / float64(m.capacity)
+	memoryBytes := int64(all.memory.capacity) * pageBytes
+	s.window = min(max(2*s.window, firstWindow*reading), memoryBytes)
+	usage := all.usage()
 	if all.bytes > 0 {
-		s.window = min(s.window, int64(float64(all.bytes)/float64(all.byUse.Len()+1)/usage)+1)
+		bytesPerStream := float64(all.bytes) / float64(all.byUse.Len()+1)
+		share := int64(bytesPerStream/usage) + 1
+		s.window = min(s.window, share)
 	}
 	if n := int64(len(s.records)); n > 0 {
-		s.window = min(s.window, s.bytes/n*streamRecords)
+		bytesPerRecord := s.bytes / n
+		s.window = min(s.window, bytesPerRecord*streamRecords)
 	}
-	if s.pause > 0 || s.window-s.bytes < s.window/4 || usage > 1.5 { // the shares follow new streams with a delay
+	missing := s.window - s.bytes
+	if s.pause > 0 || missing < s.window/4 || usage > mostUsage {
 		return 0
 	}
-	return s.window - s.bytes
+	return missing
+}
+
+// usage returns how much the streams have announced, as a fraction of the tightest limit.
+func (all *streams) usage() float64 {
+	frames := max(
+		float64(all.memory.wanted)/pagesPerFrame,
+		float64(all.records)/recordsPerFrame,
+		float64(all.memory.wantedBlocks)/blocksPerFrame,
+	)
+	return frames / float64(all.memory.capacity)
 }
