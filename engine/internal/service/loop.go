@@ -40,18 +40,18 @@ const tick = time.Second
 
 // Options control when and how a Loop calls Step.
 type Options struct {
-	// Interval is the longest wait between two steps, unless the service is idle. If it is zero, the
-	// service is always idle: it runs when it is woken, and once per second.
+	// Interval is the longest wait between two steps, unless the service is idle. If it is zero,
+	// the service is always idle: it runs when it is woken, and once per second.
 	Interval time.Duration
 	// Idle, if not nil, returns for how long the service will have no work. If that is more than
 	// Interval, the loop sleeps that long, but at most a second. Whoever creates work earlier must
 	// then call [Waker.WakeIfIdle]. Idle is called between steps.
 	Idle func() time.Duration
 	// Nap, if positive, makes the loop poll while work keeps arriving, so that producers need not
-	// wake it. When the service runs out of work, the loop sleeps for Nap, and doubles the sleep after
-	// each empty Step until it reaches Interval. The sleep blocks the OS thread, because a runtime
-	// timer can fire up to a millisecond late. The loop does not poll after a wait that was longer
-	// than all these naps together, because the next work is probably as far away.
+	// wake it. When the service runs out of work, the loop sleeps for Nap, and doubles the sleep
+	// after each empty Step until it reaches Interval. The sleep blocks the OS thread, because a
+	// runtime timer can fire up to a millisecond late. The loop does not poll after a wait that was
+	// longer than all these naps together, because the next work is probably as far away.
 	Nap time.Duration
 	// Waker wakes the loop. Set it if the Waker must exist before the Loop does. If it is nil, the
 	// loop creates its own.
@@ -87,7 +87,8 @@ func New(svc Service, opt Options) *Loop {
 		l.waker = NewWaker()
 	}
 	if opt.Interval == 0 {
-		l.opt.Interval, l.opt.Idle = tick, func() time.Duration { return Forever }
+		l.opt.Interval = tick
+		l.opt.Idle = func() time.Duration { return Forever }
 	}
 	return l
 }
@@ -110,6 +111,7 @@ func (l *Loop) Stop() {
 	<-l.done
 }
 
+// run alternates between waiting and working until the loop is stopped.
 func (l *Loop) run() {
 	defer close(l.done)
 	if l.opt.Nice > 0 {
@@ -119,7 +121,10 @@ func (l *Loop) run() {
 		lowerPriority(l.opt.Nice)
 	}
 	ended := time.Now()
-	started := ended.Add(-time.Duration(ended.UnixNano()) % tick) // the same phase for all loops
+	// The age of a loop counts from a whole tick, so that all loops have the same phase.
+	sinceTick := time.Duration(ended.UnixNano()) % tick
+	started := ended.Add(-sinceTick)
+	periodic := l.opt.Idle == nil
 	// aligned is true while the timer of a periodic loop is set to a multiple of the interval.
 	aligned := false
 	timer := time.NewTimer(l.nextWait(0)) // the first wait is a whole interval or tick
@@ -138,18 +143,20 @@ func (l *Loop) run() {
 		now := time.Now()
 		waited := now.Sub(ended)
 		if aligned && !woken { // so that the service sees whole intervals pass
-			now = now.Add(-now.Sub(started) % l.opt.Interval)
+			late := now.Sub(started) % l.opt.Interval
+			now = now.Add(-late)
 		}
 		worked := l.work(now, waited)
 		if worked == failed {
 			l.pause()
 		}
 		ended = time.Now()
-		if worked == failed || woken && l.opt.Idle == nil {
+		wokenEarly := woken && periodic
+		if worked == failed || wokenEarly {
 			aligned = false
 			timer.Reset(l.opt.Interval)
 		} else {
-			aligned = l.opt.Idle == nil
+			aligned = periodic
 			timer.Reset(l.nextWait(ended.Sub(started)))
 		}
 	}
@@ -175,23 +182,26 @@ func NextMultiple(now time.Time, interval time.Duration) time.Time {
 	return now.Add(interval - time.Duration(now.UnixNano())%interval) // keeps the monotonic reading
 }
 
-// work calls Step repeatedly until the service has nothing to do. If Options.Nap is set and the loop
-// has waited only briefly, it keeps polling for a short time before it gives up. It returns the
-// result of the last step.
+// work calls Step repeatedly until the service has nothing to do. If Options.Nap is set and the
+// loop has waited only briefly, it keeps polling for a short time before it gives up. It returns
+// the result of the last step.
 func (l *Loop) work(now time.Time, waited time.Duration) (worked int) {
+	polls := waited < 2*l.opt.Interval
+	var nextNap time.Duration // 0 until a step has found work
 	worked = l.step(now)
-	for wait := l.opt.Interval; worked != failed && !l.stopping(); worked = l.step(time.Now()) {
+	for worked != failed && !l.stopping() {
 		switch {
 		case worked > 0:
-			if waited < 2*l.opt.Interval {
-				wait = l.opt.Nap
+			if polls {
+				nextNap = l.opt.Nap
 			}
-		case wait > 0 && wait < l.opt.Interval:
-			nap(wait)
-			wait *= 2
+		case 0 < nextNap && nextNap < l.opt.Interval:
+			nap(nextNap)
+			nextNap *= 2
 		default:
 			return worked
 		}
+		worked = l.step(time.Now())
 	}
 	return worked
 }
@@ -250,7 +260,12 @@ func WarnOnce(logger *slog.Logger) func(name string, err error) {
 	}
 }
 
+// drain calls Step until the service has no more work, or fails.
 func (l *Loop) drain() {
-	for l.step(time.Now()) > 0 {
+	for {
+		worked := l.step(time.Now())
+		if worked <= 0 {
+			return
+		}
 	}
 }

@@ -130,7 +130,8 @@ func TestLoop_PollsAfterWork(t *testing.T) {
 		t.Errorf("%d steps without naps, want 3", f.steps)
 	}
 	f.steps = 0
-	if New(f, Options{Interval: 8 * time.Microsecond, Nap: time.Microsecond}).work(time.Now(), time.Second); f.steps != 3 {
+	New(f, Options{Interval: 8 * time.Microsecond, Nap: time.Microsecond}).work(time.Now(), time.Second)
+	if f.steps != 3 {
 		t.Errorf("%d steps after a long wait, want 3: no nap", f.steps)
 	}
 }
@@ -142,7 +143,11 @@ func TestLoop_SleepsWhileIdle(t *testing.T) {
 		j, w := &job{}, NewWaker()
 		var idle atomic.Int64
 		idle.Store(int64(Forever))
-		l := start(j, Options{Interval: tick / 100, Waker: w, Idle: func() time.Duration { return time.Duration(idle.Load()) }})
+		l := start(j, Options{
+			Interval: tick / 100,
+			Waker:    w,
+			Idle:     func() time.Duration { return time.Duration(idle.Load()) },
+		})
 		defer l.Stop()
 		expect := func(what string, after time.Duration, want int64) {
 			t.Helper()

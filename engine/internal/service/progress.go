@@ -9,11 +9,12 @@ import (
 // progressInterval is the shortest time between two messages about the progress of a task.
 const progressInterval = 5 * time.Second
 
-// Progress returns a function that counts n more units of a long task as done, and occasionally logs
-// the count with the given message. The function is safe for concurrent use.
+// Progress returns a function that counts n more units of a long task as done, and occasionally
+// logs the count with the given message. The function is safe for concurrent use.
 func Progress(logger *slog.Logger, message string, total int64) func(n int64) {
 	var mu sync.Mutex
-	done, logged := int64(0), time.Now()
+	var done int64
+	logged := time.Now()
 	return func(n int64) {
 		mu.Lock()
 		defer mu.Unlock()

@@ -23,7 +23,11 @@ func (w *Waker) Wake() {
 // WakeIfIdle is like Wake, but does nothing while the loop works or polls; see Options.Idle. It
 // then costs one atomic load. Call it after the new work has become visible to the service.
 func (w *Waker) WakeIfIdle() {
-	if w.idle.Load() && w.idle.Swap(false) {
+	if !w.idle.Load() {
+		return
+	}
+	wasIdle := w.idle.Swap(false)
+	if wasIdle {
 		w.Wake()
 	}
 }
