@@ -2,8 +2,8 @@ package waits
 
 import "sync/atomic"
 
-// A Line is a first-in, first-out queue of goroutines that wait for one resource. Only the first one
-// competes for the resource.
+// A Line is a first-in, first-out queue of goroutines that wait for one resource. Only the first
+// one competes for the resource.
 //
 // A newcomer may take a free resource without joining the line, unless the line is reserved. The
 // first waiter reserves it when the resource is scarce. A reservation covers those who are in the
