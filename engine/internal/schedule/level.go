@@ -61,7 +61,8 @@ func newLevel(store Store, number int, saved int64, delivered []int64) *level {
 // It returns the queue offset that it reached. It stops early at a missing queue entry, which
 // recovery or a rebuild has yet to restore.
 func (l *level) skipDelivered(first, next int64) (known int64) {
-	for l.searched = max(l.searched, first); l.searched < next && len(l.delivered) > 0; l.searched++ {
+	l.searched = max(l.searched, first)
+	for ; l.searched < next && len(l.delivered) > 0; l.searched++ {
 		at := l.searched
 		e, ok := l.store.Entry(l.number, at)
 		if !ok {
@@ -70,18 +71,23 @@ func (l *level) skipDelivered(first, next int64) (known int64) {
 		for len(l.delivered) > 0 && l.delivered[0] < e.PhysicalOffset { // before the saved offset
 			l.delivered = l.delivered[1:]
 		}
-		if len(l.delivered) == 0 || l.delivered[0] != e.PhysicalOffset {
-			continue
-		}
-		last := &l.runs[len(l.runs)-1]
-		if last.at == at {
-			*last = newRun(at+1, openEnd)
-		} else {
-			last.end = at
-			l.runs = append(l.runs, newRun(at+1, openEnd))
+		if len(l.delivered) > 0 && l.delivered[0] == e.PhysicalOffset {
+			l.exclude(at)
 		}
 	}
 	return next
+}
+
+// exclude removes the message at a queue offset from the last run.
+func (l *level) exclude(at int64) {
+	last := &l.runs[len(l.runs)-1]
+	rest := newRun(at+1, openEnd)
+	if last.at == at {
+		*last = rest
+		return
+	}
+	last.end = at
+	l.runs = append(l.runs, rest)
 }
 
 // offset returns the queue offset of the level's first undelivered message.
@@ -90,8 +96,8 @@ func (l *level) offset() int64 { return l.runs[0].at }
 // outOfOrder reports whether a message has been delivered while an earlier one in the same queue is
 // still waiting.
 func (l *level) outOfOrder() bool {
-	for i, r := range l.runs[1:] {
-		if l.runs[i].end != r.at {
+	for i := 1; i < len(l.runs); i++ {
+		if l.runs[i-1].end != l.runs[i].at {
 			return true
 		}
 	}
@@ -99,17 +105,19 @@ func (l *level) outOfOrder() bool {
 }
 
 // deliver delivers the due messages of one delay level and returns their number. If a delivery
-// fails, the messages that are queued behind that one wait for the next call.
+// fails, the messages that are queued after that one wait for the next call.
 func (l *level) deliver(nowMs int64) (worked int, err error) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	first, next := l.store.Bounds(l.number)
-	next, l.nextMs = l.skipDelivered(first, next), math.MaxInt64
+	next = l.skipDelivered(first, next)
+	l.nextMs = math.MaxInt64
 	for i := 0; i < len(l.runs); i++ {
 		r := &l.runs[i]
 		r.at = min(max(r.at, first), r.end) // retention may have deleted waiting messages
 		l.split(i, next)
-		n, failed := l.deliverRun(&l.runs[i], min(l.runs[i].end, next), nowMs, stepDeliveries-worked)
+		r = &l.runs[i] // split may have moved the runs
+		n, failed := l.deliverRun(r, min(r.end, next), nowMs, stepDeliveries-worked)
 		worked += n
 		err = errors.Join(err, failed)
 	}
@@ -126,9 +134,11 @@ const splitEntries = 1 << 16
 func (l *level) split(i int, next int64) {
 	r := &l.runs[i]
 	if r.ordered < r.at {
-		r.ordered, r.dueMs = r.at, 0
+		r.ordered = r.at
+		r.dueMs = 0
 	}
-	for end := min(r.end, next, r.ordered+splitEntries); r.ordered < end; r.ordered++ {
+	end := min(r.end, next, r.ordered+splitEntries)
+	for ; r.ordered < end; r.ordered++ {
 		e, ok := l.store.Entry(l.number, r.ordered)
 		if !ok {
 			return
@@ -142,7 +152,7 @@ func (l *level) split(i int, next int64) {
 		r.dueMs = e.DeliverAtMs
 	}
 	if r.ordered < min(r.end, next) {
-		l.nextMs = 0
+		l.nextMs = 0 // entries remain to be examined, so the service must not sleep
 	}
 }
 
@@ -151,7 +161,7 @@ func (l *level) split(i int, next int64) {
 func (l *level) deliverRun(r *run, end, nowMs int64, limit int) (worked int, err error) {
 	for ; worked < limit && r.at < end; worked++ {
 		e, ok := l.store.Entry(l.number, r.at)
-		if !ok || e.DeliverAtMs > nowMs && !l.storedInFuture(r, e, nowMs) {
+		if !ok || !l.isDue(r, e, nowMs) {
 			l.nextMs = min(l.nextMs, e.DeliverAtMs)
 			return worked, nil // not due yet, or being deleted
 		}
@@ -163,6 +173,11 @@ func (l *level) deliverRun(r *run, end, nowMs int64, limit int) (worked int, err
 	return worked, nil
 }
 
+// isDue reports whether e, the first message in the range r, must be delivered now.
+func (l *level) isDue(r *run, e Entry, nowMs int64) bool {
+	return e.DeliverAtMs <= nowMs || l.storedInFuture(r, e, nowMs)
+}
+
 // setBack is how far the system clock must be set back before waiting messages are delivered
 // immediately. After a smaller change they are merely late by that amount.
 const setBack = time.Minute
@@ -172,7 +187,8 @@ const setBack = time.Minute
 // message at once, because it would otherwise wait longer than its delay.
 func (l *level) storedInFuture(r *run, e Entry, nowMs int64) bool {
 	if r.read != r.at {
-		r.read, r.storedMs = r.at, l.store.StoredMs(e)
+		r.read = r.at
+		r.storedMs = l.store.StoredMs(e)
 	}
 	return r.storedMs > nowMs+setBack.Milliseconds()
 }
@@ -225,12 +241,14 @@ func (l *level) waiting(from, to int64) Waiting {
 // message has a commit log offset of at least physical, or end if there is none. The entry of a
 // lost message has no log offset, so the preceding entry is compared instead.
 func (l *level) search(at, end, physical int64) int64 {
-	return at + int64(sort.Search(int(max(end-at, 0)), func(i int) bool {
+	reached := func(i int) bool {
 		for ; i >= 0; i-- {
 			if e, ok := l.store.Entry(l.number, at+int64(i)); ok && e.PhysicalOffset >= 0 {
 				return e.PhysicalOffset >= physical
 			}
 		}
 		return false
-	}))
+	}
+	entries := int(max(end-at, 0))
+	return at + int64(sort.Search(entries, reached))
 }

@@ -137,7 +137,8 @@ func (s *Service) Step(now time.Time) (worked int, err error) {
 	}
 	logEnd := s.store.LogEnd()
 	if now.Sub(s.savedAt) >= saveInterval || logEnd-s.savedLogEnd >= saveBytes {
-		s.savedAt, s.savedLogEnd = now, logEnd
+		s.savedAt = now
+		s.savedLogEnd = logEnd
 		err = errors.Join(err, s.save(now.UnixMilli()))
 	}
 	return worked, err
@@ -151,7 +152,8 @@ func (s *Service) Idle() time.Duration {
 		nextMs = min(nextMs, l.nextMs)
 		l.mu.Unlock()
 	}
-	return time.Duration(min(nextMs-time.Now().UnixMilli(), time.Hour.Milliseconds())) * time.Millisecond
+	idleMs := min(nextMs-time.Now().UnixMilli(), time.Hour.Milliseconds())
+	return time.Duration(idleMs) * time.Millisecond
 }
 
 // Finish saves the delivery offsets. Call it after the last Step.
@@ -174,12 +176,16 @@ func (s *Service) Covered() *Covered {
 	return &c.Covered
 }
 
-// Oldest returns the offset from which the commit log, which starts at minPhysical, must be kept for
-// undelivered messages. ok is false if there are none. While the queue of a level cannot be read,
-// that is the whole log. Oldest is safe for concurrent use.
+// Oldest returns the offset from which the commit log, which starts at minPhysical, must be kept
+// for undelivered messages. ok is false if there are none. While the queue of a level cannot be
+// read, that is the whole log. Oldest is safe for concurrent use.
 func (s *Service) Oldest(minPhysical int64) (physical int64, ok bool) {
 	for _, l := range s.levels {
-		if at, waits := l.oldest(minPhysical); waits && (!ok || at < physical) {
+		at, waits := l.oldest(minPhysical)
+		if !waits {
+			continue
+		}
+		if !ok || at < physical {
 			physical, ok = at, true
 		}
 	}

@@ -87,7 +87,10 @@ func TestService_ResumesFromSavedOffsets(t *testing.T) {
 }
 
 func TestStep_RetriesAFailedDeliveryWithoutBlockingOtherLevels(t *testing.T) {
-	fakeStore := &fakeStore{entries: map[int][]Entry{1: {{10, 2000}}, 2: {{20, 2000}}}, fail: errors.New("disk is full")}
+	fakeStore := &fakeStore{
+		entries: map[int][]Entry{1: {{10, 2000}}, 2: {{20, 2000}}},
+		fail:    errors.New("disk is full"),
+	}
 	s := New(fakeStore, levels, nil, nil)
 	if n, err := s.Step(at(2000)); n != 1 || !errors.Is(err, fakeStore.fail) {
 		t.Fatalf("got %d, %v; want one of the other level and the failure", n, err)
@@ -166,7 +169,12 @@ func TestStep_DeliversByDueTimeAfterADelayIsReduced(t *testing.T) {
 		ms   int64
 		want []int64 // delivered by then
 	}{
-		{999, nil}, {1000, []int64{14}}, {1100, []int64{14, 15}}, {5050, []int64{14, 15, 12}}, {6000, []int64{14, 15, 12, 13}}, {7000, []int64{14, 15, 12, 13, 16}},
+		{999, nil},
+		{1000, []int64{14}},
+		{1100, []int64{14, 15}},
+		{5050, []int64{14, 15, 12}},
+		{6000, []int64{14, 15, 12, 13}},
+		{7000, []int64{14, 15, 12, 13, 16}},
 		{9000, []int64{14, 15, 12, 13, 16, 10}}, {9999, []int64{14, 15, 12, 13, 16, 10, 11}},
 	} {
 		step(t, s, at(c.ms), len(c.want)-len(fakeStore.delivered))
@@ -200,7 +208,9 @@ func TestStep_DeliversByDueTimeAfterADelayIsReduced(t *testing.T) {
 func TestWaiting_SkipsLostMessages(t *testing.T) {
 	lost := Entry{PhysicalOffset: -1}
 	for name, entries := range map[string][]Entry{
-		"between": {{10, 1}, lost, lost, lost, {40, 2}}, "at the start": {lost, lost, {10, 1}, {40, 2}}, "at the end": {{10, 1}, {40, 2}, lost, lost, lost},
+		"between":      {{10, 1}, lost, lost, lost, {40, 2}},
+		"at the start": {lost, lost, {10, 1}, {40, 2}},
+		"at the end":   {{10, 1}, {40, 2}, lost, lost, lost},
 	} {
 		s := New(&fakeStore{entries: map[int][]Entry{1: entries}}, levels, nil, nil)
 		for _, c := range []struct{ from, to, first int64 }{{0, 100, 10}, {10, 11, 10}, {11, 100, 40}, {40, 41, 40}} {
