@@ -46,7 +46,8 @@ func (r *region) Advise(off, n int64, a Advice) error {
 			return errors.ErrUnsupported
 		}
 		if a == DontNeed {
-			if mem = r.wholePages(off, n); len(mem) == 0 {
+			mem = r.wholePages(off, n)
+			if len(mem) == 0 {
 				return nil
 			}
 		}
@@ -56,11 +57,13 @@ func (r *region) Advise(off, n int64, a Advice) error {
 
 func (r *region) Populate(off, n int64, m PopulateMode) error {
 	return r.withRange(string(m), off, n, func(mem []byte) error {
-		if err := retry(func() error { return populate(mem, m) }); err != nil || populateWorks.Load() {
+		if err := retry(func() error { return populate(mem, m) }); err != nil {
 			return populateError(err)
 		}
-		var resident [1]byte
-		if last := mem[int64(len(mem)-1)&^(pageSize-1):]; mincore(last, resident[:]) == nil && resident[0]&1 == 0 {
+		if populateWorks.Load() {
+			return nil
+		}
+		if lastPageAbsent(mem) {
 			return fmt.Errorf("%w: madvise succeeded, but the pages are not in memory", errors.ErrUnsupported)
 		}
 		populateWorks.Store(true)
@@ -68,7 +71,15 @@ func (r *region) Populate(off, n int64, m PopulateMode) error {
 	})
 }
 
-// populateWorks says that a call has been seen to have an effect. Some emulators ignore all of them.
+// lastPageAbsent reports whether the last page of mem is known not to be in memory.
+func lastPageAbsent(mem []byte) bool {
+	var state [1]byte
+	err := mincore(mem[pageStart(int64(len(mem)-1)):], state[:])
+	return err == nil && state[0]&residentBit == 0
+}
+
+// populateWorks says that a call has been seen to have an effect. Some emulators ignore all of
+// them.
 var populateWorks atomic.Bool
 
 // populateError marks EINVAL from madvise as errors.ErrUnsupported. The range has already been
@@ -83,10 +94,10 @@ func populateError(err error) error {
 // wholePages returns the pages that lie entirely within the given range, which must be valid. The
 // last page of the mapping counts as whole even if the file ends in the middle of it.
 func (r *region) wholePages(off, n int64) []byte {
-	start := (off + pageSize - 1) &^ (pageSize - 1)
+	start := roundUpToPage(off)
 	end := off + n
 	if end != int64(len(r.mem)) {
-		end &^= pageSize - 1
+		end = pageStart(end)
 	}
 	if start >= end {
 		return nil

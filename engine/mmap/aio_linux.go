@@ -78,13 +78,24 @@ func takeContext() *aioContext {
 		return nil
 	}
 	c := &aioContext{signalFD: uint32(fd), signal: os.NewFile(uintptr(fd), "eventfd")}
-	if c.signals, err = c.signal.SyscallConn(); err == nil {
-		if _, _, errno := unix.Syscall(unix.SYS_IO_SETUP, ConcurrentReads, uintptr(unsafe.Pointer(&c.id)), 0); errno == 0 {
-			return c
-		}
+	if err := c.setUp(); err != nil {
+		_ = c.signal.Close() // nothing was written
+		idleContexts.failedAt = time.Now()
+		return nil
 	}
-	_ = c.signal.Close() // nothing was written
-	idleContexts.failedAt = time.Now()
+	return c
+}
+
+// setUp creates the kernel's context for c, which already has its eventfd.
+func (c *aioContext) setUp() (err error) {
+	c.signals, err = c.signal.SyscallConn()
+	if err != nil {
+		return err
+	}
+	_, _, errno := unix.Syscall(unix.SYS_IO_SETUP, ConcurrentReads, uintptr(unsafe.Pointer(&c.id)), 0)
+	if errno != 0 {
+		return errno
+	}
 	return nil
 }
 
@@ -97,27 +108,11 @@ func readConcurrently(fd int, reads []Read) (got [ConcurrentReads]int) {
 	}
 	var buffers runtime.Pinner
 	defer buffers.Unpin()
-	c.vectors = c.vectors[:0]
-	for _, r := range reads {
-		for _, p := range r.Buffers {
-			v := unix.Iovec{Base: unsafe.SliceData(p)}
-			v.SetLen(len(p))
-			buffers.Pin(v.Base)
-			c.vectors = append(c.vectors, v)
-		}
-	}
-	vectors := c.vectors
-	for i, r := range reads {
-		c.requests[i] = aioRequest{
-			data: uint64(i), operation: aioReadVectors, fd: uint32(fd), flags: aioNotify, signalFD: c.signalFD,
-			vectors: uint64(uintptr(unsafe.Pointer(unsafe.SliceData(vectors)))), count: uint64(len(r.Buffers)), offset: uint64(r.Off),
-		}
-		vectors = vectors[len(r.Buffers):]
-		c.pointers[i] = &c.requests[i]
-	}
+	c.prepare(fd, reads, &buffers)
 	n, _, errno := unix.Syscall(unix.SYS_IO_SUBMIT, c.id, uintptr(len(reads)), uintptr(unsafe.Pointer(&c.pointers)))
 	if errno == 0 {
-		if !c.await(n) {
+		completed := c.await(n)
+		if !completed {
 			_, _, _ = unix.Syscall(unix.SYS_IO_DESTROY, c.id, 0, 0) // waits until the buffers are unused
 			_ = c.signal.Close()
 			return got
@@ -133,17 +128,47 @@ func readConcurrently(fd int, reads []Read) (got [ConcurrentReads]int) {
 	return got
 }
 
+// prepare fills in one request for each read, and pins the buffers that the kernel will write to.
+func (c *aioContext) prepare(fd int, reads []Read, buffers *runtime.Pinner) {
+	c.vectors = c.vectors[:0]
+	for _, r := range reads {
+		for _, p := range r.Buffers {
+			v := unix.Iovec{Base: unsafe.SliceData(p)}
+			v.SetLen(len(p))
+			buffers.Pin(v.Base)
+			c.vectors = append(c.vectors, v)
+		}
+	}
+	vectors := c.vectors
+	for i, r := range reads {
+		c.requests[i] = aioRequest{
+			data:      uint64(i),
+			operation: aioReadVectors,
+			fd:        uint32(fd),
+			vectors:   uint64(uintptr(unsafe.Pointer(unsafe.SliceData(vectors)))),
+			count:     uint64(len(r.Buffers)),
+			offset:    uint64(r.Off),
+			flags:     aioNotify,
+			signalFD:  c.signalFD,
+		}
+		vectors = vectors[len(r.Buffers):]
+		c.pointers[i] = &c.requests[i]
+	}
+}
+
 // await stores the events of n submitted reads in c.events, and reports whether it succeeded. Go's
 // poller is edge-triggered, so the eventfd's counter never has to be read.
 func (c *aioContext) await(n uintptr) bool {
 	var done uintptr
 	err := c.signals.Read(func(uintptr) bool {
 		var noWait unix.Timespec
-		more, _, errno := unix.Syscall6(unix.SYS_IO_GETEVENTS, c.id, 0, n-done, uintptr(unsafe.Pointer(&c.events[done])), uintptr(unsafe.Pointer(&noWait)), 0)
+		more, _, errno := unix.Syscall6(unix.SYS_IO_GETEVENTS, c.id, 0, n-done,
+			uintptr(unsafe.Pointer(&c.events[done])), uintptr(unsafe.Pointer(&noWait)), 0)
 		if errno == 0 {
 			done += more
 		}
-		return done == n || errno != 0 && errno != unix.EINTR
+		failed := errno != 0 && errno != unix.EINTR
+		return done == n || failed
 	})
 	return err == nil && done == n
 }

@@ -18,16 +18,17 @@ const DirectAlignment = 4096
 // Aligned returns a zeroed buffer of n bytes whose address suits Region.ReadDirect.
 func Aligned(n int) []byte {
 	b := make([]byte, n+DirectAlignment-1)
-	skip := int(-uintptr(unsafe.Pointer(unsafe.SliceData(b))) % DirectAlignment)
+	address := uintptr(unsafe.Pointer(unsafe.SliceData(b)))
+	skip := int(-address % DirectAlignment) // the distance to the next aligned address
 	return b[skip : skip+n : skip+n]
 }
 
 func (r *region) ReadDirect(path string, p []byte, off int64) (int, error) {
-	return r.readDirect(path, []Read{{[][]byte{p}, off}})
+	return r.readDirect(path, []Read{{Buffers: [][]byte{p}, Off: off}})
 }
 
-// A Read is one request of Region.Gather, which fills the buffers in turn with the file's bytes from
-// Off on.
+// A Read is one request of Region.Gather, which fills the buffers in turn with the file's bytes
+// from Off on.
 type Read struct {
 	Buffers [][]byte
 	Off     int64
@@ -42,16 +43,27 @@ func (r *region) Gather(path string, reads []Read) error {
 	return nil
 }
 
+// expectedBytes returns the number of bytes of a read that lie within the mapping.
+func (r *region) expectedBytes(read Read) int {
+	var n int64
+	for _, p := range read.Buffers {
+		n += int64(len(p))
+	}
+	return int(min(n, int64(len(r.mem))-read.Off))
+}
+
+// preadv performs a read with a blocking system call.
+func preadv(fd int, read Read) (n int, err error) {
+	err = retry(func() (err error) {
+		n, err = unix.Preadv(fd, read.Buffers, read.Off)
+		return err
+	})
+	return n, err
+}
+
 // readDirect performs between one and ConcurrentReads reads, and returns the number of bytes read.
 func (r *region) readDirect(path string, reads []Read) (total int, err error) {
-	want := func(read Read) int {
-		var n int64
-		for _, p := range read.Buffers {
-			n += int64(len(p))
-		}
-		return int(min(n, int64(len(r.mem))-read.Off))
-	}
-	err = r.withFile("read directly", reads[0].Off, int64(want(reads[0])), func([]byte) error {
+	err = r.withFile("read directly", reads[0].Off, int64(r.expectedBytes(reads[0])), func([]byte) error {
 		fd, err := openDirect(path)
 		if err != nil {
 			return err
@@ -59,10 +71,12 @@ func (r *region) readDirect(path string, reads []Read) (total int, err error) {
 		defer unix.Close(fd)
 		got := readConcurrently(fd, reads)
 		for i, read := range reads {
-			if got[i] < want(read) { // not submitted, or failed for a reason that pread will report
-				err = retry(func() (err error) { got[i], err = unix.Preadv(fd, read.Buffers, read.Off); return err })
+			want := r.expectedBytes(read)
+			if got[i] < want { // not submitted, or failed for a reason that preadv will report
+				got[i], err = preadv(fd, read)
 			}
-			if total += max(got[i], 0); got[i] < want(read) {
+			total += max(got[i], 0)
+			if got[i] < want {
 				return cmp.Or(err, io.ErrUnexpectedEOF)
 			}
 		}
@@ -83,6 +97,9 @@ func (r *region) StartWriteback(off, n int64) error {
 	})
 }
 
+// residentBit is set in the byte that mincore returns for a page that is in memory.
+const residentBit = 1
+
 func (r *region) Resident(off, n int64) (all bool, err error) {
 	all = true
 	err = r.withRange("check residency", off, n, func(mem []byte) error {
@@ -92,8 +109,8 @@ func (r *region) Resident(off, n int64) (all bool, err error) {
 			if err := mincore(mem[:part], pages[:]); err != nil {
 				return err
 			}
-			for _, state := range pages[:(part+pageSize-1)/pageSize] {
-				all = all && state&1 != 0
+			for _, state := range pages[:roundUpToPage(part)/pageSize] {
+				all = all && state&residentBit != 0
 			}
 			mem = mem[part:]
 		}

@@ -9,14 +9,16 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// CountFaults returns the number of page faults that a call takes, including those that a system call
-// takes for it, or 0 if that is unknown.
+// CountFaults returns the number of page faults that a call takes, including those that a system
+// call takes for it, or 0 if that is unknown.
 func CountFaults(call func()) int64 {
 	runtime.LockOSThread()
 	defer runtime.UnlockOSThread()
 	var before, after unix.Rusage
-	err := unix.Getrusage(unix.RUSAGE_THREAD, &before)
-	if call(); err != nil || unix.Getrusage(unix.RUSAGE_THREAD, &after) != nil {
+	errBefore := unix.Getrusage(unix.RUSAGE_THREAD, &before)
+	call()
+	errAfter := unix.Getrusage(unix.RUSAGE_THREAD, &after)
+	if errBefore != nil || errAfter != nil {
 		return 0
 	}
 	return int64(after.Minflt + after.Majflt - before.Minflt - before.Majflt)

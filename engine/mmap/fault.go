@@ -17,7 +17,8 @@ type FaultError struct {
 }
 
 func (e *FaultError) Error() string {
-	return fmt.Sprintf("mmap: fault at byte %d of %s (address %#x): page cannot be read or written", e.Offset, e.File, e.Addr)
+	return fmt.Sprintf("mmap: fault at byte %d of %s (address %#x): page cannot be read or written",
+		e.Offset, e.File, e.Addr)
 }
 
 // PanicOnFault is a goroutine's previous debug.SetPanicOnFault setting. GuardFaults returns it and
@@ -77,7 +78,7 @@ func faultOf(cause any) *FaultError {
 	addr := memory.Addr()
 	for key := range live.Range { // a linear search is enough, because faults are rare
 		r := key.(*region)
-		end := (uintptr(len(r.mem)) + uintptr(pageSize) - 1) &^ (uintptr(pageSize) - 1)
+		end := uintptr(roundUpToPage(int64(len(r.mem))))
 		if addr-r.start() < end { // an address below start wraps around to a large number
 			return &FaultError{Addr: addr, File: r.name, Offset: int64(addr - r.start())}
 		}

@@ -133,7 +133,8 @@ func (osMapper) Map(f *os.File, length int64, p Prot) (Region, error) {
 		return nil, fmt.Errorf("mmap: map %s: %w", f.Name(), err)
 	}
 	if info.Size() < length {
-		return nil, fmt.Errorf("mmap: map %s: %w: want %d bytes, the file has %d", f.Name(), ErrRange, length, info.Size())
+		return nil, fmt.Errorf("mmap: map %s: %w: want %d bytes, the file has %d",
+			f.Name(), ErrRange, length, info.Size())
 	}
 	conn, err := f.SyscallConn()
 	if err != nil {

@@ -71,37 +71,77 @@ func readNumber(path string) (int64, error) {
 func cgroupMemory(root string) (least int64, file string) {
 	groups, _ := os.ReadFile(filepath.Join(root, "proc/self/cgroup"))
 	mounts, _ := os.ReadFile(filepath.Join(root, "proc/self/mountinfo"))
-	for mount := range strings.Lines(string(mounts)) {
-		place, system, _ := strings.Cut(mount, " - ")
-		from, kind := strings.Fields(place), strings.Fields(system)
-		if len(from) < 5 || len(kind) < 3 {
+	for line := range strings.Lines(string(mounts)) {
+		mount, ok := parseCgroupMount(line)
+		if !ok {
 			continue
 		}
-		controller, name := "", "memory.max"
-		if kind[0] == "cgroup" && slices.Contains(strings.Split(kind[2], ","), "memory") {
-			controller, name = "memory", "memory.limit_in_bytes"
-		} else if kind[0] != "cgroup2" {
-			continue
-		}
-		top := filepath.Join(root, from[4])
-		for dir := filepath.Join(top, within(from[3], cgroupOf(string(groups), controller))); ; dir = filepath.Dir(dir) {
-			if n, err := readNumber(filepath.Join(dir, name)); err == nil && (file == "" || n < least) {
-				least, file = n, filepath.Join(dir, name)
+		for _, path := range mount.limitFiles(root, string(groups)) {
+			limit, err := readNumber(path)
+			if err != nil {
+				continue
 			}
-			if len(dir) <= len(top) {
-				break
+			if file == "" || limit < least {
+				least, file = limit, path
 			}
 		}
 	}
 	return least, file
 }
 
+// A cgroupMount is a mounted cgroup hierarchy that can limit memory.
+type cgroupMount struct {
+	group      string // the cgroup that appears at the mount point
+	point      string
+	controller string // see cgroupOf
+	limitName  string // name of the file that holds a cgroup's limit
+}
+
+// parseCgroupMount parses a line of /proc/self/mountinfo. It returns false for any other mount.
+func parseCgroupMount(line string) (cgroupMount, bool) {
+	// ID parent device root point options… - type source options
+	before, after, _ := strings.Cut(line, " - ")
+	place, system := strings.Fields(before), strings.Fields(after)
+	if len(place) < 5 || len(system) < 3 {
+		return cgroupMount{}, false
+	}
+	mount := cgroupMount{group: place[3], point: place[4]}
+	kind := system[0]
+	options := strings.Split(system[2], ",")
+	switch {
+	case kind == "cgroup2":
+		mount.limitName = "memory.max"
+	case kind == "cgroup" && slices.Contains(options, "memory"):
+		mount.controller = "memory"
+		mount.limitName = "memory.limit_in_bytes"
+	default:
+		return cgroupMount{}, false
+	}
+	return mount, true
+}
+
+// limitFiles returns the limit files of the process's cgroup and its ancestors, innermost first.
+// groups is the contents of /proc/self/cgroup.
+func (m cgroupMount) limitFiles(root, groups string) (paths []string) {
+	top := filepath.Join(root, m.point)
+	dir := filepath.Join(top, within(m.group, cgroupOf(groups, m.controller)))
+	for {
+		paths = append(paths, filepath.Join(dir, m.limitName))
+		if len(dir) <= len(top) {
+			return paths
+		}
+		dir = filepath.Dir(dir)
+	}
+}
+
 // cgroupOf returns the cgroup path for a controller, given the contents of /proc/self/cgroup. An
 // empty controller selects the cgroup v2 hierarchy.
 func cgroupOf(groups, controller string) string {
 	for line := range strings.Lines(groups) {
-		if f := strings.SplitN(strings.TrimSpace(line), ":", 3); len(f) == 3 && slices.Contains(strings.Split(f[1], ","), controller) {
-			return f[2]
+		_, rest, _ := strings.Cut(strings.TrimSpace(line), ":") // ID:controllers:path
+		controllers, path, ok := strings.Cut(rest, ":")
+		if ok && slices.Contains(strings.Split(controllers, ","), controller) {
+			return path
 		}
 	}
 	return "/"

@@ -34,7 +34,10 @@ func TestMemory_UsesTheLowestCgroupLimit(t *testing.T) {
 		},
 		"version 1": {
 			"5:cpu:/\n4:memory:/pod\n0::/\n", v1,
-			map[string]string{"memory/pod/memory.limit_in_bytes": "1073741824", "memory/memory.limit_in_bytes": "9223372036854771712"},
+			map[string]string{
+				"memory/pod/memory.limit_in_bytes": "1073741824",
+				"memory/memory.limit_in_bytes":     "9223372036854771712",
+			},
 			1 << 30, "memory/pod/memory.limit_in_bytes",
 		},
 		"version 1 in a container": {
@@ -75,7 +78,8 @@ func TestMemory_UsesTheLowestCgroupLimit(t *testing.T) {
 }
 
 func TestCgroupFree_IsTheLimitLessTheUsage(t *testing.T) {
-	for limit, usage := range map[string]string{"memory.max": "memory.current", "memory.limit_in_bytes": "memory.usage_in_bytes"} {
+	usageFiles := map[string]string{"memory.max": "memory.current", "memory.limit_in_bytes": "memory.usage_in_bytes"}
+	for limit, usage := range usageFiles {
 		dir := t.TempDir()
 		for _, step := range []struct {
 			file, text string

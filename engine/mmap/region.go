@@ -123,13 +123,15 @@ func (r *region) withRange(op string, off, n int64, call func(mem []byte) error)
 	if r.closed != nil {
 		return r.wrapError(op, off, n, r.closed)
 	}
-	if length := int64(len(r.mem)); off < 0 || n < 0 || off > length || n > length-off {
+	length := int64(len(r.mem))
+	negative := off < 0 || n < 0
+	if negative || off > length || n > length-off {
 		return r.wrapError(op, off, n, fmt.Errorf("%w (mapping size %d bytes)", ErrRange, length))
 	}
 	if n == 0 {
 		return nil
 	}
-	if err := call(r.mem[off&^(pageSize-1) : off+n]); err != nil {
+	if err := call(r.mem[pageStart(off) : off+n]); err != nil {
 		return r.wrapError(op, off, n, err)
 	}
 	return nil
@@ -153,6 +155,11 @@ func (r *region) wrapError(op string, off, n int64, err error) error {
 }
 
 var pageSize = int64(os.Getpagesize())
+
+// pageStart returns the start of the page that contains an offset.
+func pageStart(off int64) int64 { return off &^ (pageSize - 1) }
+
+func roundUpToPage(off int64) int64 { return pageStart(off + pageSize - 1) }
 
 // retry repeats a system call until it is not interrupted by a signal. EINTR is common because the
 // Go runtime uses signals to preempt goroutines.

@@ -92,7 +92,10 @@ func TestReplaceWithZeros_KeepsReadersSafeAndTheFileUnchanged(t *testing.T) {
 	}
 	// Syncing pages that belong to no file must fail, because it would make nothing durable.
 	for name, err := range map[string]error{
-		"Sync": r.Sync(0, 1), "SyncData": r.SyncData(0, 1), "Populate": r.Populate(0, 1, PopulateRead), "Replace": r.ReplaceWithZeros(),
+		"Sync":     r.Sync(0, 1),
+		"SyncData": r.SyncData(0, 1),
+		"Populate": r.Populate(0, 1, PopulateRead),
+		"Replace":  r.ReplaceWithZeros(),
 	} {
 		if !errors.Is(err, ErrReplaced) {
 			t.Errorf("%s after replacement: got %v, want ErrReplaced", name, err)
@@ -203,7 +206,8 @@ func TestGather_FillsEveryRange(t *testing.T) {
 	for page := range pages {
 		r.Bytes()[page*DirectAlignment+7] = byte(page + 1)
 		if page%2 == 1 {
-			reads = append(reads, Read{[][]byte{Aligned(DirectAlignment), Aligned(DirectAlignment)}, int64(page-1) * DirectAlignment})
+			buffers := [][]byte{Aligned(DirectAlignment), Aligned(DirectAlignment)}
+			reads = append(reads, Read{buffers, int64(page-1) * DirectAlignment})
 		}
 	}
 	if err := r.Gather(f.Name(), reads); errors.Is(err, errors.ErrUnsupported) {

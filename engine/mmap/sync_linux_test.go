@@ -20,8 +20,9 @@ func TestSync_CleansDirtyPages(t *testing.T) {
 		t.Skipf("the kernel or the file system does not count dirty pages: %+v, %v", counts, err)
 	}
 	// A large folio is written back as a whole, so only the requested page is checked.
-	if err := errors.Join(r.Sync(pageSize+100, 1), count(pageSize, 1)); err != nil || counts.Dirty+counts.Writeback != 0 {
-		t.Errorf("the page is not clean after Sync: %+v, %v", counts, err)
+	syncErr := errors.Join(r.Sync(pageSize+100, 1), count(pageSize, 1))
+	if syncErr != nil || counts.Dirty+counts.Writeback != 0 {
+		t.Errorf("the page is not clean after Sync: %+v, %v", counts, syncErr)
 	}
 	if err := errors.Join(r.SyncData(0, 1), count(0, 8*pageSize)); err != nil || counts.Dirty != 0 {
 		t.Errorf("SyncData left %d dirty pages in the file: %v", counts.Dirty, err)

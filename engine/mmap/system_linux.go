@@ -12,8 +12,12 @@ func fdatasync(fd int) error { return unix.Fdatasync(fd) }
 
 // adviceNumbers maps each Advice to its madvise(2) constant.
 var adviceNumbers = map[Advice]int{
-	Normal: unix.MADV_NORMAL, Random: unix.MADV_RANDOM,
-	WillNeed: unix.MADV_WILLNEED, DontNeed: unix.MADV_DONTNEED, HugePage: unix.MADV_HUGEPAGE, SmallPage: unix.MADV_NOHUGEPAGE,
+	Normal:    unix.MADV_NORMAL,
+	Random:    unix.MADV_RANDOM,
+	WillNeed:  unix.MADV_WILLNEED,
+	DontNeed:  unix.MADV_DONTNEED,
+	HugePage:  unix.MADV_HUGEPAGE,
+	SmallPage: unix.MADV_NOHUGEPAGE,
 }
 
 func populate(mem []byte, m PopulateMode) error {
@@ -33,7 +37,8 @@ func startWriteback(fd int, off, n int64) error {
 
 // mincore sets the lowest bit of one byte in resident for each page of mem that is in memory.
 func mincore(mem, resident []byte) error {
-	_, _, errno := unix.Syscall(unix.SYS_MINCORE, uintptr(unsafe.Pointer(&mem[0])), uintptr(len(mem)), uintptr(unsafe.Pointer(&resident[0])))
+	_, _, errno := unix.Syscall(unix.SYS_MINCORE,
+		uintptr(unsafe.Pointer(&mem[0])), uintptr(len(mem)), uintptr(unsafe.Pointer(&resident[0])))
 	if errno != 0 {
 		return errno
 	}

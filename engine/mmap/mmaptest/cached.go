@@ -10,9 +10,11 @@ import (
 func CachedPages(t testing.TB, resident func(off, n int64) (bool, error), size int64) (pages int64) {
 	t.Helper()
 	for off := int64(0); off < size; off += int64(os.Getpagesize()) {
-		if cached, err := resident(off, 1); err != nil {
+		cached, err := resident(off, 1)
+		if err != nil {
 			t.Fatal(err)
-		} else if cached {
+		}
+		if cached {
 			pages++
 		}
 	}

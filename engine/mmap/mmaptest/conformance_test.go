@@ -158,7 +158,8 @@ func TestRegion_AcceptsUnalignedRanges(t *testing.T) {
 		r, _ := newRegion(t, m)
 		optional := map[string]bool{"Populate": true, "Lock": true}
 		for name, call := range calls(r) {
-			for _, good := range [][2]int64{{0, fileBytes}, {1, 1}, {4095, 2}, {fileBytes - 1, 1}, {fileBytes, 0}, {5, 0}} {
+			goodRanges := [][2]int64{{0, fileBytes}, {1, 1}, {4095, 2}, {fileBytes - 1, 1}, {fileBytes, 0}, {5, 0}}
+			for _, good := range goodRanges {
 				err := call(good[0], good[1])
 				if err != nil && (!optional[name] || errors.Is(err, mmap.ErrRange)) {
 					t.Errorf("%s: %d bytes at %d: %v", name, good[1], good[0], err)

@@ -87,7 +87,8 @@ func (c *crash) copy(path string, entry fs.DirEntry) error {
 		return fmt.Errorf("%s is neither a regular file nor a directory", path)
 	}
 	if known := c.memory.find(info); known != nil {
-		if c.oldName[known] && c.memory.names[filepath.Dir(path)][entry.Name()] != known {
+		nameSynced := c.memory.names[filepath.Dir(path)][entry.Name()] == known
+		if c.oldName[known] && !nameSynced {
 			return nil
 		}
 		return c.write(target, known)
@@ -138,10 +139,14 @@ func (c *crash) write(target string, known *file) error {
 	return os.WriteFile(target, after, 0o644)
 }
 
+// content returns the bytes that a file holds after the simulated crash.
 func (c *crash) content(known *file) ([]byte, error) {
 	newest, err := known.content()
-	if err != nil || !known.sized && c.loses() {
+	if err != nil {
 		return nil, err
+	}
+	if !known.sized && c.loses() {
+		return nil, nil
 	}
 	after := make([]byte, len(newest))
 	copy(after, known.durable)

@@ -144,7 +144,8 @@ func TestCrashClone_LeavesEachSectorOldOrNew(t *testing.T) {
 		got := content(t, filepath.Join(crash(t, h, dir, rand.New(rand.NewPCG(seed, 0))), "file"))
 		for start := 0; start < fileBytes; start += mmaptest.SectorBytes {
 			end := min(start+mmaptest.SectorBytes, fileBytes)
-			isOld, isNew := bytes.Equal(got[start:end], durable[start:end]), bytes.Equal(got[start:end], live[start:end])
+			isOld := bytes.Equal(got[start:end], durable[start:end])
+			isNew := bytes.Equal(got[start:end], live[start:end])
 			switch {
 			case !isOld && !isNew:
 				rt.Fatalf("sector at %d is neither old nor new", start)

@@ -74,7 +74,8 @@ func (f *Faults) call(e Event, do func() error) error {
 	if err == nil {
 		err = do()
 	}
-	if err == nil || err == ErrSkip && e.Op != OpMap {
+	skipped := err == ErrSkip && e.Op != OpMap
+	if err == nil || skipped {
 		return nil
 	}
 	return fmt.Errorf("mmaptest: %s: %w", e, err)
@@ -95,7 +96,8 @@ func (f *Faults) Map(file *os.File, length int64, p mmap.Prot) (mmap.Region, err
 
 // Fallocate implements Disk.
 func (f *Faults) Fallocate(file *os.File, size int64) error {
-	return f.call(Event{Op: OpAllocate, Path: file.Name(), N: size}, func() error { return f.Disk.Fallocate(file, size) })
+	e := Event{Op: OpAllocate, Path: file.Name(), N: size}
+	return f.call(e, func() error { return f.Disk.Fallocate(file, size) })
 }
 
 // SyncFile implements Disk.
@@ -115,12 +117,14 @@ func (f *Faults) SyncFileSystem(dir *os.File) error {
 
 // WriteAt implements Disk.
 func (f *Faults) WriteAt(file *os.File, p []byte, off int64) error {
-	return f.call(Event{Op: OpWrite, Path: file.Name(), Off: off, N: int64(len(p))}, func() error { return f.Disk.WriteAt(file, p, off) })
+	e := Event{Op: OpWrite, Path: file.Name(), Off: off, N: int64(len(p))}
+	return f.call(e, func() error { return f.Disk.WriteAt(file, p, off) })
 }
 
 // PunchHole implements Disk.
 func (f *Faults) PunchHole(file *os.File, off, n int64) error {
-	return f.call(Event{Op: OpPunchHole, Path: file.Name(), Off: off, N: n}, func() error { return f.Disk.PunchHole(file, off, n) })
+	e := Event{Op: OpPunchHole, Path: file.Name(), Off: off, N: n}
+	return f.call(e, func() error { return f.Disk.PunchHole(file, off, n) })
 }
 
 // Remove implements Disk.

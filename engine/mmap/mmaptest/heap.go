@@ -41,8 +41,8 @@ type memory struct {
 // name. The fields are guarded by memory.mu. The mapped bytes themselves are not, because callers
 // access them directly.
 type file struct {
-	// awaitsName marks a file that was created without a name, until its directory is synced. It has
-	// no link at first, but is not deleted.
+	// awaitsName marks a file that was created without a name, until its directory is synced. It
+	// has no link at first, but is not deleted.
 	awaitsName bool
 
 	disk     *os.File    // private descriptor, which also prevents reuse of the inode
@@ -73,13 +73,15 @@ func (m *memory) Map(f *os.File, length int64, p mmap.Prot) (mmap.Region, error)
 	}
 	if err == nil && known.mappings == 0 {
 		known.live, err = known.content()
-		known.durable = append(known.durable, make([]byte, max(0, len(known.live)-len(known.durable)))...)
+		grown := max(0, len(known.live)-len(known.durable))
+		known.durable = append(known.durable, make([]byte, grown)...)
 	}
 	if err != nil {
 		return nil, err
 	}
 	if int64(len(known.live)) < length {
-		return nil, fmt.Errorf("map %d bytes: %w: the file is already mapped with a length of %d bytes", length, errors.ErrUnsupported, len(known.live))
+		return nil, fmt.Errorf("map %d bytes: %w: the file is already mapped with a length of %d bytes",
+			length, errors.ErrUnsupported, len(known.live))
 	}
 	known.mappings++
 	return &region{memory: m, file: known, bytes: known.live[:length:length], writable: p == mmap.ReadWrite}, nil
@@ -146,7 +148,8 @@ func duplicate(f *os.File) (fd int, err error) {
 	err = conn.Control(func(original uintptr) {
 		syscall.ForkLock.RLock()
 		defer syscall.ForkLock.RUnlock()
-		if fd, dupErr = syscall.Dup(int(original)); dupErr == nil {
+		fd, dupErr = syscall.Dup(int(original))
+		if dupErr == nil {
 			syscall.CloseOnExec(fd)
 		}
 	})
@@ -169,6 +172,8 @@ func (f *file) content() ([]byte, error) {
 // sync copies the file's page cache contents to its durable image.
 func (f *file) sync() (err error) {
 	f.durable, err = f.content()
-	f.sized = f.sized || err == nil
+	if err == nil {
+		f.sized = true
+	}
 	return err
 }

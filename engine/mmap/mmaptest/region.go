@@ -65,7 +65,8 @@ func (r *region) ReadAt(p []byte, off int64) (read int, err error) {
 }
 
 func (r *region) ReadDirect(_ string, p []byte, off int64) (int, error) {
-	return r.ReadAt(p[:max(min(int64(len(p)), int64(len(r.Bytes()))-off), 0)], off)
+	remaining := max(int64(len(r.Bytes()))-off, 0)
+	return r.ReadAt(p[:min(int64(len(p)), remaining)], off)
 }
 
 func (r *region) Gather(path string, reads []mmap.Read) error {
@@ -102,7 +103,8 @@ func (r *region) ReplaceWithZeros() error {
 		if err := r.detach(); err != nil {
 			return err
 		}
-		r.bytes, r.closed = make([]byte, len(r.bytes)), mmap.ErrReplaced
+		r.bytes = make([]byte, len(r.bytes))
+		r.closed = mmap.ErrReplaced
 		return nil
 	})
 }
@@ -141,7 +143,9 @@ func (r *region) detach() error {
 			f.live[i] = unmappedByte
 		}
 	}
-	f.mappings, f.live, f.exposed = 0, nil, false
+	f.mappings = 0
+	f.live = nil
+	f.exposed = false
 	return nil
 }
 
@@ -152,7 +156,9 @@ func (r *region) do(off, n int64, call func(live []byte) error) error {
 	if r.closed != nil {
 		return r.closed
 	}
-	if length := int64(len(r.bytes)); off < 0 || n < 0 || off > length || n > length-off {
+	length := int64(len(r.bytes))
+	negative := off < 0 || n < 0
+	if negative || off > length || n > length-off {
 		return fmt.Errorf("%d bytes at offset %d: %w (mapping size %d bytes)", n, off, mmap.ErrRange, length)
 	}
 	return call(r.bytes[off : off+n])
