@@ -19,7 +19,8 @@ func Fallocate(f *os.File, size int64) error {
 		return fmt.Errorf("fsutil: allocate %s: size %d is not positive", f.Name(), size)
 	}
 	if err := withDescriptor(f, func(fd int) error { return fallocate(fd, size) }); err != nil {
-		return fmt.Errorf("fsutil: allocate %d bytes of %s: %w", size, f.Name(), WithFreeSpace(f.Name(), asUnsupported(err)))
+		err = WithFreeSpace(f.Name(), asUnsupported(err))
+		return fmt.Errorf("fsutil: allocate %d bytes of %s: %w", size, f.Name(), err)
 	}
 	return nil
 }
@@ -64,14 +65,17 @@ func withDescriptor(f *os.File, call func(fd int) error) error {
 	}
 	var callErr error
 	err = conn.Control(func(fd uintptr) {
-		_, callErr = uninterrupted(func() (struct{}, error) { return struct{}{}, call(int(fd)) })
+		callErr = retryInterrupted(func() error { return call(int(fd)) })
 	})
 	return errors.Join(err, callErr)
 }
+
+// statBlockBytes is the unit in which stat reports the disk space of a file.
+const statBlockBytes = 512
 
 // AllocatedBytes returns the disk space that f occupies.
 func AllocatedBytes(f *os.File) (int64, error) {
 	var stat syscall.Stat_t
 	err := withDescriptor(f, func(fd int) error { return syscall.Fstat(fd, &stat) })
-	return stat.Blocks * 512, err
+	return stat.Blocks * statBlockBytes, err
 }

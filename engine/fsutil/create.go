@@ -29,7 +29,7 @@ func CreateNew(path string) (*NewFile, error) {
 	if err != nil {
 		return nil, err
 	}
-	if err := inherit(f, path, false); err != nil {
+	if err := inheritFromDir(f, path); err != nil {
 		if named {
 			err = errors.Join(err, Unlink(path))
 		}

@@ -39,7 +39,8 @@ func Remove(path string) error {
 func ReplaceFile(path string, data []byte) error {
 	temporary := path + ".tmp"
 	if err := writeSynced(temporary, path, data); err != nil {
-		return errors.Join(fmt.Errorf("fsutil: replace %s: write %d bytes: %w", path, len(data), WithFreeSpace(path, err)), discard(temporary))
+		err = fmt.Errorf("fsutil: replace %s: write %d bytes: %w", path, len(data), WithFreeSpace(path, err))
+		return errors.Join(err, discard(temporary))
 	}
 	if err := Rename(temporary, path); err != nil {
 		return errors.Join(fmt.Errorf("fsutil: replace %s: %w", path, err), discard(temporary))
@@ -53,7 +54,8 @@ func writeSynced(temporary, path string, data []byte) error {
 	if err != nil {
 		return err
 	}
-	if err = inherit(f, path, true); err == nil {
+	err = inheritFromReplaced(f, path)
+	if err == nil {
 		_, err = f.Write(data)
 	}
 	if err == nil {

@@ -57,7 +57,10 @@ func IsMountPoint(path string) bool {
 		return mounted
 	}
 	var file, parent syscall.Stat_t
-	return syscall.Stat(path, &file) == nil && syscall.Stat(filepath.Dir(path), &parent) == nil && file.Dev != parent.Dev
+	if syscall.Stat(path, &file) != nil || syscall.Stat(filepath.Dir(path), &parent) != nil {
+		return false
+	}
+	return file.Dev != parent.Dev
 }
 
 // CopyFile copies a file to a path that must not exist. The copy is sparse and is not synced.
@@ -76,9 +79,11 @@ func CopyFile(from, to string) (err error) {
 		return err
 	}
 	defer func() { err = errors.Join(err, target.Close()) }()
-	block := make([]byte, min(info.Size(), 64<<10))
+	const blockBytes = 64 << 10
+	block := make([]byte, min(info.Size(), blockBytes))
 	for at := int64(0); ; at += int64(len(block)) {
-		if at, err = NextData(source, at, info.Size()); err != nil {
+		at, err = NextData(source, at, info.Size())
+		if err != nil {
 			return err
 		}
 		if at >= info.Size() {

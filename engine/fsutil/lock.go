@@ -70,7 +70,8 @@ func ReserveLock(path string) (*DirLock, error) {
 		err = fmt.Errorf("fsutil: lock: %w", err)
 	default:
 		l.file = f
-		if err = setLock(f, unix.F_WRLCK); err == nil {
+		err = setLock(f, unix.F_WRLCK)
+		if err == nil {
 			err = l.Include(filepath.Dir(path))
 		}
 	}
@@ -84,9 +85,11 @@ func ReserveLock(path string) (*DirLock, error) {
 // The caller must call Release even if Claim fails.
 func (l *DirLock) Claim() error {
 	if l.file == nil {
-		if err := l.create(); errors.Is(err, fs.ErrExist) {
+		err := l.create()
+		if errors.Is(err, fs.ErrExist) {
 			return &LockedError{Path: l.path}
-		} else if err != nil {
+		}
+		if err != nil {
 			return err
 		}
 	}
@@ -200,6 +203,7 @@ func checkUnlocked(f *os.File) error {
 	return &LockedError{Path: f.Name(), HolderPID: max(int(lock.Pid), 0)}
 }
 
+// writeLockContent makes lockContent the text of f, unless it is that already.
 func writeLockContent(f *os.File) error {
 	content, err := io.ReadAll(io.NewSectionReader(f, 0, int64(len(lockContent))+1))
 	if err != nil || string(content) == lockContent {

@@ -237,7 +237,11 @@ func TestCheckLock_ReportsTheHolderWithoutSideEffects(t *testing.T) {
 		t.Helper()
 		err := CheckLock(path)
 		var locked *LockedError
-		if errors.As(err, &locked) != (holder != 0) || holder != 0 && locked.HolderPID != holder || holder == 0 && err != nil {
+		asExpected := err == nil
+		if holder != 0 {
+			asExpected = errors.As(err, &locked) && locked.HolderPID == holder
+		}
+		if !asExpected {
 			t.Fatalf("got %v, want holder %d (0: none)", err, holder)
 		}
 	}
@@ -254,7 +258,8 @@ func TestCheckLock_ReportsTheHolderWithoutSideEffects(t *testing.T) {
 	check(0)
 	l := acquire(t, path)
 	check(os.Getpid())
-	if got, err := child("try", path).Output(); err != nil || !strings.Contains(string(got), fmt.Sprintf("locked by %d", os.Getpid())) {
+	got, err := child("try", path).Output()
+	if err != nil || !strings.Contains(string(got), fmt.Sprintf("locked by %d", os.Getpid())) {
 		t.Fatalf("another process after CheckLock: %s, %v", got, err)
 	}
 	if err := l.Release(); err != nil {

@@ -54,7 +54,8 @@ func (m *ModTimes) AdvanceAll(dir string) error {
 		if e.IsDir() {
 			advance = m.AdvanceAll
 		}
-		if failed := advance(filepath.Join(dir, e.Name())); err == nil {
+		failed := advance(filepath.Join(dir, e.Name()))
+		if err == nil {
 			err = failed
 		}
 	}

@@ -46,19 +46,24 @@ func setOwner(f *os.File, like fs.FileInfo, mode fs.FileMode) error {
 	return err
 }
 
-// inherit gives the new file f the owner and mode of the directory that contains path. If f is
-// going to replace an existing file at path, it gets those of that file instead.
-func inherit(f *os.File, path string, replaces bool) error {
-	if replaces {
-		if old, err := Stat(path); err == nil {
-			return ifPermitted(setOwner(f, old, old.Mode()))
-		}
+// inheritFromReplaced gives the new file f the owner and mode of the file at path, which it is
+// going to replace. If there is no such file, it is like inheritFromDir.
+func inheritFromReplaced(f *os.File, path string) error {
+	old, err := Stat(path)
+	if err != nil {
+		return inheritFromDir(f, path)
 	}
+	return ifPermitted(setOwner(f, old, old.Mode()))
+}
+
+// inheritFromDir gives the new file f the owner and mode of the directory that contains path.
+func inheritFromDir(f *os.File, path string) error {
+	const readWrite = 0o666
 	dir, err := Stat(filepath.Dir(path))
 	if err != nil {
 		return err
 	}
-	return ifPermitted(setOwner(f, dir, inheritedMode(dir)&0o666))
+	return ifPermitted(setOwner(f, dir, inheritedMode(dir)&readWrite))
 }
 
 // inheritedMode returns the mode for a new subdirectory of dir, which is normally the mode of dir
@@ -116,12 +121,16 @@ func MkdirAll(path string) error {
 		return p.err
 	}
 	err := Mkdir(path)
-	if parent := filepath.Dir(path); errors.Is(err, fs.ErrNotExist) && parent != path {
-		if err = MkdirAll(parent); err == nil {
+	parent := filepath.Dir(path)
+	if errors.Is(err, fs.ErrNotExist) && parent != path {
+		err = MkdirAll(parent)
+		if err == nil {
 			err = Mkdir(path)
 		}
 	}
-	if info, statErr := Stat(path); statErr == nil && info.IsDir() && errors.Is(err, fs.ErrExist) {
+	info, statErr := Stat(path)
+	isDir := statErr == nil && info.IsDir()
+	if isDir && errors.Is(err, fs.ErrExist) {
 		return nil
 	}
 	return err

@@ -61,11 +61,10 @@ func Rename(from, to string) error { return onPair("rename", from, to, unix.Rena
 
 // onPair makes a system call that takes two paths.
 func onPair(op, a, b string, call func(a, b string) error) error {
-	err := resolve(a, func(a string) error {
-		_, err := uninterrupted(func() (struct{}, error) {
-			return struct{}{}, resolve(b, func(b string) error { return call(a, b) })
+	err := resolve(a, func(routeA string) error {
+		return retryInterrupted(func() error {
+			return resolve(b, func(routeB string) error { return call(routeA, routeB) })
 		})
-		return err
 	})
 	if err != nil {
 		return &os.LinkError{Op: op, Old: a, New: b, Err: err}

@@ -20,7 +20,12 @@ func TestPeek_BehavesLikeReadAt(t *testing.T) {
 		want string
 		err  error
 	}{
-		{0, 4, "0123", nil}, {6, 4, "6789", nil}, {3, 0, "", nil}, {8, 4, "89", io.EOF}, {10, 1, "", io.EOF}, {99, 1, "", io.EOF},
+		{0, 4, "0123", nil},
+		{6, 4, "6789", nil},
+		{3, 0, "", nil},
+		{8, 4, "89", io.EOF},
+		{10, 1, "", io.EOF},
+		{99, 1, "", io.EOF},
 	} {
 		b := make([]byte, c.room)
 		if n, err := Peek(path, b, c.off); string(b[:n]) != c.want || err != c.err {

@@ -51,7 +51,8 @@ func Pin(path string) (name string, unpin func()) {
 	if !filepath.IsAbs(path) {
 		// Unlike $PWD, which filepath.Abs uses, this has no symbolic link that ".." could cancel.
 		wd, wdErr := syscall.Getwd()
-		if absolute = filepath.Join(wd, path); wdErr != nil && err == nil {
+		absolute = filepath.Join(wd, path)
+		if wdErr != nil && err == nil {
 			err = errors.Join(wdErr, unix.Close(fd))
 		}
 	}
@@ -63,7 +64,7 @@ func Pin(path string) (name string, unpin func()) {
 	pins.mu.Lock()
 	defer pins.mu.Unlock()
 	p.name = absolute
-	for n := 2; pins.byName[p.name] != nil && !pins.byName[p.name].sameAs(p); n++ {
+	for n := 2; p.nameTaken(); n++ {
 		p.name = fmt.Sprintf("%s (%d)", absolute, n)
 	}
 	return p.name, p.register()
@@ -97,6 +98,12 @@ func newPin(dir *os.File, locate func(name string) (string, error)) *pin {
 
 func descriptorPath(f *os.File) string { return fmt.Sprintf("/proc/self/fd/%d", f.Fd()) }
 
+// nameTaken reports whether another directory is pinned under p's name. The caller holds pins.mu.
+func (p *pin) nameTaken() bool {
+	other := pins.byName[p.name]
+	return other != nil && !other.sameAs(p)
+}
+
 func (p *pin) sameAs(other *pin) bool {
 	a, errA := p.dir.Stat()
 	b, errB := other.dir.Stat()
@@ -114,7 +121,8 @@ func (p *pin) register() (unpin func()) {
 	return sync.OnceFunc(func() {
 		pins.mu.Lock()
 		defer pins.mu.Unlock()
-		if p.users--; p.users == 0 {
+		p.users--
+		if p.users == 0 {
 			delete(pins.byName, p.name)
 			_ = p.dir.Close() // takes effect when the calls in progress have returned
 		}

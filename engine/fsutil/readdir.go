@@ -26,7 +26,9 @@ func ReadDir(dir string) ([]fs.DirEntry, error) {
 		info, err := Stat(path)
 		if err == nil {
 			entries[i] = linkEntry{fs.FileInfoToDirEntry(info), e.Name()}
-		} else if err = orBrokenLink(path, err); errors.Is(err, ErrBrokenLink) {
+			continue
+		}
+		if err := orBrokenLink(path, err); errors.Is(err, ErrBrokenLink) {
 			return nil, err
 		}
 	}
@@ -41,6 +43,7 @@ type linkEntry struct {
 
 func (e linkEntry) Name() string { return e.name }
 
+// orBrokenLink turns the error of an access to path into ErrBrokenLink if path is a symbolic link.
 func orBrokenLink(path string, err error) error {
 	if target, notLink := Readlink(path); notLink == nil {
 		return fmt.Errorf("%w from %s to %s: %v", ErrBrokenLink, path, target, errors.Unwrap(err))

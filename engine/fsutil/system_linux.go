@@ -19,10 +19,7 @@ var fallocateCall = unix.Fallocate
 
 func fallocate(fd int, size int64) error {
 	err := fallocateCall(fd, 0, 0, size)
-	var file unix.Stat_t
-	var disk unix.Statfs_t
-	if !IsDiskFull(err) || unix.Fstat(fd, &file) != nil || unix.Fstatfs(fd, &disk) != nil ||
-		size-file.Blocks*512 > int64(disk.Bavail)*int64(disk.Bsize) {
+	if !IsDiskFull(err) || !missingBlocksFit(fd, size) {
 		return err
 	}
 	// The missing blocks fit, but XFS wants free space for the whole range of a call.
@@ -35,17 +32,36 @@ func fallocate(fd int, size int64) error {
 	return nil
 }
 
+// missingBlocksFit reports whether the disk has room to give a file size bytes of blocks in all.
+func missingBlocksFit(fd int, size int64) bool {
+	var file unix.Stat_t
+	var disk unix.Statfs_t
+	if unix.Fstat(fd, &file) != nil || unix.Fstatfs(fd, &disk) != nil {
+		return false
+	}
+	missing := size - file.Blocks*statBlockBytes
+	return missing <= int64(disk.Bavail)*int64(disk.Bsize)
+}
+
 func punchHole(fd int, off, n int64) error {
 	return fallocateCall(fd, unix.FALLOC_FL_PUNCH_HOLE|unix.FALLOC_FL_KEEP_SIZE, off, n)
 }
 
-func syncfs(fd int) error {
+// kernelAtLeast reports whether Linux is known to have the given version or a later one.
+func kernelAtLeast(wantMajor, wantMinor int) bool {
 	var name unix.Utsname
 	var major, minor int
 	if unix.Uname(&name) == nil {
 		_, _ = fmt.Sscanf(unix.ByteSliceToString(name.Release[:]), "%d.%d", &major, &minor) // 0.0 is too old
 	}
-	if major < 5 || major == 5 && minor < 8 { // these kernels do not report write errors
+	if major != wantMajor {
+		return major > wantMajor
+	}
+	return minor >= wantMinor
+}
+
+func syncfs(fd int) error {
+	if !kernelAtLeast(5, 8) { // older kernels do not report write errors
 		return errors.ErrUnsupported
 	}
 	err := unix.Syncfs(fd)
@@ -91,10 +107,8 @@ func seekData(fd int, off int64) (int64, error) { return unix.Seek(fd, off, unix
 func seekHole(fd int, off int64) (int64, error) { return unix.Seek(fd, off, unix.SEEK_HOLE) }
 
 func statfs(path string) (DiskUsage, error) {
-	s, err := uninterrupted(func() (s unix.Statfs_t, err error) {
-		err = unix.Statfs(path, &s)
-		return s, err
-	})
+	var s unix.Statfs_t
+	err := retryInterrupted(func() error { return unix.Statfs(path, &s) })
 	if err != nil {
 		return DiskUsage{}, err
 	}
@@ -130,7 +144,9 @@ func exchange(a, b string) error {
 func isMountRoot(path string) (mounted, known bool) {
 	var s unix.Statx_t
 	err := unix.Statx(unix.AT_FDCWD, path, 0, 0, &s)
-	return s.Attributes&unix.STATX_ATTR_MOUNT_ROOT != 0, err == nil && s.Attributes_mask&unix.STATX_ATTR_MOUNT_ROOT != 0
+	mounted = s.Attributes&unix.STATX_ATTR_MOUNT_ROOT != 0
+	known = err == nil && s.Attributes_mask&unix.STATX_ATTR_MOUNT_ROOT != 0
+	return mounted, known
 }
 
 // OpenUncached opens a file or directory for reading in a way that disturbs the page cache as
@@ -140,7 +156,8 @@ func isMountRoot(path string) (mounted, known bool) {
 // access time if the caller owns the file or is root.
 func OpenUncached(path string) (f *os.File, direct bool, err error) {
 	const flags = os.O_RDONLY | unix.O_NONBLOCK // a named pipe must not block
-	if f, err = open(path, flags|unix.O_NOATIME, 0); errors.Is(err, unix.EPERM) {
+	f, err = open(path, flags|unix.O_NOATIME, 0)
+	if errors.Is(err, unix.EPERM) {
 		f, err = open(path, flags, 0)
 	}
 	if err != nil {
@@ -157,8 +174,9 @@ func OpenUncached(path string) (f *os.File, direct bool, err error) {
 	return f, err == nil, nil
 }
 
-// WriteBack writes n bytes of a file to the disk, from an offset on, and waits for that. It does not
-// make them durable. It opens the file again, so that other descriptors still report a write error.
+// WriteBack writes n bytes of a file to the disk, from an offset on, and waits for that. It does
+// not make them durable. It opens the file again, so that other descriptors still report a write
+// error.
 func WriteBack(path string, off, n int64) error {
 	file, err := OpenFile(path, os.O_RDONLY)
 	if err != nil {

@@ -37,7 +37,8 @@ func (u DiskUsage) Ratio() (float64, error) {
 		return 0, fmt.Errorf("fsutil: disk usage ratio: %w", errNoSize)
 	}
 	if u.Free > u.Total || u.Available > u.Free {
-		return 0, fmt.Errorf("fsutil: inconsistent disk usage: %d bytes in total, %d free, %d available", u.Total, u.Free, u.Available)
+		return 0, fmt.Errorf("fsutil: inconsistent disk usage: %d bytes in total, %d free, %d available",
+			u.Total, u.Free, u.Available)
 	}
 	used := u.Total - u.Free
 	usable := used + u.Available // at most Total
@@ -83,7 +84,7 @@ func Allocated(dir string) (bytes int64, err error) {
 		}
 		if info != nil {
 			if stat, ok := info.Sys().(*syscall.Stat_t); ok {
-				bytes += stat.Blocks * 512
+				bytes += stat.Blocks * statBlockBytes
 			}
 		}
 		return err

@@ -62,12 +62,13 @@ func describe(sums map[string]string, dir, name string, parents []fs.FileInfo) e
 	}
 	owner := info.Sys().(*syscall.Stat_t)
 	sums[name] += fmt.Sprintf("%v %d:%d", info.Mode(), owner.Uid, owner.Gid)
+	isCycle := slices.ContainsFunc(parents, func(p fs.FileInfo) bool { return os.SameFile(p, info) })
 	switch {
 	case info.Mode().IsRegular():
 		sum, err := hashFile(path)
 		sums[name] += fmt.Sprintf(" %d bytes %x", info.Size(), sum)
 		return err
-	case info.IsDir() && !slices.ContainsFunc(parents, func(p fs.FileInfo) bool { return os.SameFile(p, info) }):
+	case info.IsDir() && !isCycle:
 		entries, err := os.ReadDir(path)
 		for _, entry := range entries {
 			if err := describe(sums, dir, filepath.Join(name, entry.Name()), append(parents, info)); err != nil {

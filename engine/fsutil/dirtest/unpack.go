@@ -24,12 +24,13 @@ func Unpack(t testing.TB, path string) string {
 		t.Fatal(err)
 	}
 	root := t.TempDir()
-	for archive := tar.NewReader(zipped); ; {
+	archive := tar.NewReader(zipped)
+	for {
 		h, err := archive.Next()
 		switch {
 		case err == io.EOF:
 			return root
-		case err != nil:
+		case err != nil: // reported below
 		case h.FileInfo().IsDir():
 			err = os.MkdirAll(filepath.Join(root, h.Name), 0o755)
 		default:
@@ -50,7 +51,8 @@ func writeSparse(path string, content io.Reader, size int64) error {
 	var block, zeros [32 << 10]byte
 	for at := int64(0); at < size && err == nil; at += int64(len(block)) {
 		b := block[:min(int64(len(block)), size-at)]
-		if _, err = io.ReadFull(content, b); err == nil && !bytes.Equal(b, zeros[:]) {
+		_, err = io.ReadFull(content, b)
+		if err == nil && !bytes.Equal(b, zeros[:]) {
 			_, err = f.WriteAt(b, at)
 		}
 	}
