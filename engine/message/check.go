@@ -69,9 +69,16 @@ const (
 )
 
 var defectNames = [...]string{
-	DefectHeader: "header", DefectBounds: "bounds", DefectBlank: "blank size", DefectUnwritten: "unwritten",
-	DefectMagic: "magic", DefectField: "field", DefectPosition: "physical offset", DefectBodyCRC: "body crc",
-	DefectRecordCRC: "record crc", DefectLength: "total size",
+	DefectHeader:    "header",
+	DefectBounds:    "bounds",
+	DefectBlank:     "blank size",
+	DefectUnwritten: "unwritten",
+	DefectMagic:     "magic",
+	DefectField:     "field",
+	DefectPosition:  "physical offset",
+	DefectBodyCRC:   "body crc",
+	DefectRecordCRC: "record crc",
+	DefectLength:    "total size",
 }
 
 func (s Defect) String() string {
@@ -84,8 +91,8 @@ func (s Defect) String() string {
 // A CheckError reports why bytes are not a valid record.
 //
 // The meaning of Got and Want depends on Defect: a length in bytes, a magic number, an offset, or a
-// checksum (-1 if the checksum is missing). For DefectHeader, DefectBounds and DefectField, Want is a
-// limit. Want is 0 if no particular value was expected.
+// checksum (-1 if the checksum is missing). For DefectHeader, DefectBounds and DefectField, Want is
+// a limit. Want is 0 if no particular value was expected.
 type CheckError struct {
 	Defect    Defect
 	Field     string // name of the invalid field, for DefectField
@@ -133,6 +140,7 @@ func CheckRecord(rec *Record, b []byte, o CheckOptions) (kind Kind, err error) {
 	return kind, err
 }
 
+// check implements Check, and leaves the decoded record in r.
 func (r *Record) check(b []byte, o CheckOptions) (size int, kind Kind, err error) {
 	if o.BlankSize > 0 && o.BlankSize < BlankBytes { // too few bytes remain for a blank record
 		return 0, KindBlank, nil
@@ -183,17 +191,22 @@ func PeekHeader(b []byte) (size int64, magic uint32) {
 	return int64(int32(binary.BigEndian.Uint32(b[offSize:]))), binary.BigEndian.Uint32(b[offMagic:])
 }
 
-// SizeLimit returns the largest size that the record at the start of b can have, given the length of
-// its body. A reader can thus reject a corrupt size before it reads that many bytes. If b ends before
-// the body, the result is math.MaxInt32.
+// SizeLimit returns the largest size that the record at the start of b can have, given the length
+// of its body. A reader can thus reject a corrupt size before it reads that many bytes. If b ends
+// before the body, the result is math.MaxInt32.
 func SizeLimit(b []byte) int64 {
-	if len(b) >= offBornHost {
-		if body := headBytes(int32(binary.BigEndian.Uint32(b[offSysFlag:]))); len(b) >= body {
-			// The topic and the properties each have at most 2 bytes of length and 32,767 of data.
-			return int64(body) + int64(int32(binary.BigEndian.Uint32(b[body-4:]))) + 2*(2+math.MaxInt16)
-		}
+	if len(b) < offBornHost {
+		return math.MaxInt32
 	}
-	return math.MaxInt32
+	sysFlag := int32(binary.BigEndian.Uint32(b[offSysFlag:]))
+	bodyStart := headBytes(sysFlag)
+	if len(b) < bodyStart {
+		return math.MaxInt32
+	}
+	bodyBytes := int32(binary.BigEndian.Uint32(b[bodyStart-bodyLenBytes:]))
+	// The topic and the properties each have at most 2 bytes of length and 32,767 of data.
+	const mostAfterBody = 2 * (2 + math.MaxInt16)
+	return int64(bodyStart) + int64(bodyBytes) + mostAfterBody
 }
 
 // verify checks the physical offset and the checksum of a parsed record whose last field ends at
@@ -205,10 +218,10 @@ func (r *Record) verify(b []byte, end int, o CheckOptions) *CheckError {
 	if o.Checksum == ChecksumNone {
 		return nil
 	}
-	recorded, sealed := recordCRC(r.Properties)
+	recorded, hasRecordCRC := recordCRC(r.Properties)
 	switch {
-	case o.Checksum == ChecksumRecord, o.Checksum == ChecksumStrongest && sealed:
-		if !sealed || end != r.Size {
+	case o.Checksum == ChecksumRecord, o.Checksum == ChecksumStrongest && hasRecordCRC:
+		if !hasRecordCRC || end != r.Size {
 			return bad(DefectRecordCRC, -1, 0)
 		}
 		if got := int64(Checksum32(b[:end-crcTailBytes])); got != recorded {

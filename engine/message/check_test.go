@@ -31,31 +31,99 @@ func TestCheck_ReportsTheFailedStep(t *testing.T) {
 		{"4 bytes", func(b []byte) []byte { return b[:4] }, CheckOptions{}, DefectHeader, 0},
 		{"size without magic", func(b []byte) []byte { return b[:7] }, CheckOptions{}, DefectHeader, 0},
 		{"truncated by one byte", func(b []byte) []byte { return b[:114] }, CheckOptions{}, DefectBounds, 0},
-		{"huge size", func(b []byte) []byte { be.PutUint32(b, math.MaxInt32); return b }, CheckOptions{}, DefectBounds, 0},
-		{"negative size", func(b []byte) []byte { be.PutUint32(b, 0x80000000); return b }, CheckOptions{}, DefectField, 0},
+		{
+			"huge size",
+			func(b []byte) []byte { be.PutUint32(b, math.MaxInt32); return b },
+			CheckOptions{}, DefectBounds, 0,
+		},
+		{
+			"negative size",
+			func(b []byte) []byte { be.PutUint32(b, 0x80000000); return b },
+			CheckOptions{}, DefectField, 0,
+		},
 		{"size 0 with magic", func(b []byte) []byte { be.PutUint32(b, 0); return b }, CheckOptions{}, DefectField, 0},
-		{"size 0 with magic and no body", func(b []byte) []byte { be.PutUint32(b, 0); clear(b[vectorBodyLen:]); return b }, CheckOptions{}, DefectField, 0},
+		{
+			"size 0 with magic and no body",
+			func(b []byte) []byte { be.PutUint32(b, 0); clear(b[vectorBodyLen:]); return b },
+			CheckOptions{}, DefectField, 0,
+		},
 		{"zeros", func(b []byte) []byte { clear(b); return b }, CheckOptions{}, DefectUnwritten, 0},
 		{"magic", func(b []byte) []byte { b[7]++; return b }, CheckOptions{}, DefectMagic, 0},
 		{"header only", func(b []byte) []byte { be.PutUint32(b, 40); return b[:40] }, CheckOptions{}, DefectField, 0},
-		{"header too short for its IPv6 flags", func(b []byte) []byte { be.PutUint32(b, 90); b[39] = 0x30; return b[:90] }, CheckOptions{}, DefectField, 0},
+		{
+			"header too short for its IPv6 flags",
+			func(b []byte) []byte { be.PutUint32(b, 90); b[39] = 0x30; return b[:90] },
+			CheckOptions{}, DefectField, 0,
+		},
 		{"body CRC field", func(b []byte) []byte { b[8] ^= 1; return b }, CheckOptions{}, DefectBodyCRC, 0},
 		{"body byte", func(b []byte) []byte { b[vectorBody] ^= 1; return b }, CheckOptions{}, DefectBodyCRC, 0},
-		{"negative body length", func(b []byte) []byte { be.PutUint32(b[vectorBodyLen:], 0xFFFFFFFF); return b }, CheckOptions{}, DefectField, 0},
-		{"body length over the end", func(b []byte) []byte { be.PutUint32(b[vectorBodyLen:], 100); return b }, CheckOptions{}, DefectField, 0},
-		{"body length up to the end", func(b []byte) []byte { be.PutUint32(b[vectorBodyLen:], 27); return b }, CheckOptions{}, DefectField, 0},
-		{"negative topic length", func(b []byte) []byte { b[vectorTopicLen] = 0x80; return b }, CheckOptions{}, DefectField, 0},
-		{"topic length over the end", func(b []byte) []byte { b[vectorTopicLen] = 127; return b }, CheckOptions{}, DefectField, 0},
-		{"topic length up to the end", func(b []byte) []byte { b[vectorTopicLen] = 20; return b }, CheckOptions{}, DefectField, 0},
-		{"negative properties length", func(b []byte) []byte { b[vectorPropsLen] = 0xFF; return b }, CheckOptions{}, DefectField, 0},
-		{"properties length over the end", func(b []byte) []byte { b[vectorPropsLen+1]++; return b }, CheckOptions{}, DefectField, 0},
-		{"properties length short", func(b []byte) []byte { b[vectorPropsLen+1]--; return b }, CheckOptions{}, DefectLength, 115},
-		{"size larger than the parts", func(b []byte) []byte { be.PutUint32(b, 118); return append(b, 1, 2, 3) }, CheckOptions{}, DefectLength, 118},
-		{"size smaller than the parts", func(b []byte) []byte { be.PutUint32(b, 100); return b }, CheckOptions{}, DefectLength, 100},
+		{
+			"negative body length",
+			func(b []byte) []byte { be.PutUint32(b[vectorBodyLen:], 0xFFFFFFFF); return b },
+			CheckOptions{}, DefectField, 0,
+		},
+		{
+			"body length over the end",
+			func(b []byte) []byte { be.PutUint32(b[vectorBodyLen:], 100); return b },
+			CheckOptions{}, DefectField, 0,
+		},
+		{
+			"body length up to the end",
+			func(b []byte) []byte { be.PutUint32(b[vectorBodyLen:], 27); return b },
+			CheckOptions{}, DefectField, 0,
+		},
+		{
+			"negative topic length",
+			func(b []byte) []byte { b[vectorTopicLen] = 0x80; return b },
+			CheckOptions{}, DefectField, 0,
+		},
+		{
+			"topic length over the end",
+			func(b []byte) []byte { b[vectorTopicLen] = 127; return b },
+			CheckOptions{}, DefectField, 0,
+		},
+		{
+			"topic length up to the end",
+			func(b []byte) []byte { b[vectorTopicLen] = 20; return b },
+			CheckOptions{}, DefectField, 0,
+		},
+		{
+			"negative properties length",
+			func(b []byte) []byte { b[vectorPropsLen] = 0xFF; return b },
+			CheckOptions{}, DefectField, 0,
+		},
+		{
+			"properties length over the end",
+			func(b []byte) []byte { b[vectorPropsLen+1]++; return b },
+			CheckOptions{}, DefectField, 0,
+		},
+		{
+			"properties length short",
+			func(b []byte) []byte { b[vectorPropsLen+1]--; return b },
+			CheckOptions{}, DefectLength, 115,
+		},
+		{
+			"size larger than the parts",
+			func(b []byte) []byte { be.PutUint32(b, 118); return append(b, 1, 2, 3) },
+			CheckOptions{}, DefectLength, 118,
+		},
+		{
+			"size smaller than the parts",
+			func(b []byte) []byte { be.PutUint32(b, 100); return b },
+			CheckOptions{}, DefectLength, 100,
+		},
 		{"trailing bytes", func(b []byte) []byte { return append(b, 1, 2, 3) }, CheckOptions{}, 0, 115},
 		{"position", func(b []byte) []byte { return b }, CheckOptions{Position: true, PhysicalOffset: 0}, 0, 115},
-		{"another position", func(b []byte) []byte { return b }, CheckOptions{Position: true, PhysicalOffset: 1 << 40}, DefectPosition, 0},
-		{"no record CRC", func(b []byte) []byte { return b }, CheckOptions{Checksum: ChecksumRecord}, DefectRecordCRC, 0},
+		{
+			"another position",
+			func(b []byte) []byte { return b },
+			CheckOptions{Position: true, PhysicalOffset: 1 << 40}, DefectPosition, 0,
+		},
+		{
+			"no record CRC",
+			func(b []byte) []byte { return b },
+			CheckOptions{Checksum: ChecksumRecord}, DefectRecordCRC, 0,
+		},
 	} {
 		b := c.change(fromHex(t, vectorV1))
 		size, kind, err := Check(b, c.options)
@@ -74,7 +142,11 @@ func TestCheck_ReportsTheFailedStep(t *testing.T) {
 func TestCheck_RecognizesBlankRecords(t *testing.T) {
 	rest := bytes.Repeat([]byte{0x5A}, 1000) // the padding may hold any bytes
 	PutBlank(rest, len(rest))
-	for _, o := range []CheckOptions{{}, {BlankSize: 1000}, {Position: true, PhysicalOffset: 5, Checksum: ChecksumRecord}} {
+	for _, o := range []CheckOptions{
+		{},
+		{BlankSize: 1000},
+		{Position: true, PhysicalOffset: 5, Checksum: ChecksumRecord},
+	} {
 		if size, kind, err := Check(rest, o); size != 0 || kind != KindBlank || err != nil {
 			t.Errorf("%+v: Check = %d, %d, %v", o, size, kind, err)
 		}
@@ -186,7 +258,8 @@ func TestCheck_RejectsTornRecords(t *testing.T) {
 			if bytes.Equal(torn, file) {
 				continue // the lost sectors were zero anyway
 			}
-			_, kind, err := Check(torn[start:], CheckOptions{Checksum: ChecksumRecord, Position: true, PhysicalOffset: int64(start)})
+			checks := CheckOptions{Checksum: ChecksumRecord, Position: true, PhysicalOffset: int64(start)}
+			_, kind, err := Check(torn[start:], checks)
 			if kind != KindInvalid || err == nil {
 				t.Errorf("record at %d, sectors %b of %d: accepted", start, kept, sectors)
 			}

@@ -56,8 +56,10 @@ func recordCRC(b []byte) (crc int64, ok bool) {
 // does not call hash/crc32, because that would make the 8 bytes escape to the heap.
 func headerCRC(size, magic uint32) uint32 {
 	crc := ^uint32(0)
-	for begin, i := uint64(size)<<32|uint64(magic), 56; i >= 0; i -= 8 {
-		crc = crc32.IEEETable[byte(crc)^byte(begin>>i)] ^ crc>>8
+	header := uint64(size)<<32 | uint64(magic)
+	for shift := 56; shift >= 0; shift -= 8 {
+		next := byte(header >> shift)
+		crc = crc32.IEEETable[byte(crc)^next] ^ crc>>8
 	}
 	return ^crc
 }

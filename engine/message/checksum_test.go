@@ -30,7 +30,11 @@ func TestRecordCRC_StoresLeastSignificantDigitFirst(t *testing.T) {
 		}
 	}
 	for _, s := range []string{
-		"", "__CRC32#\x01520031510\x02", "__CRC32#\x0152003151 1\x02", "__CRC32#\x015200315101\x01", "__CRC32!\x015200315101\x02",
+		"",
+		"__CRC32#\x01520031510\x02",
+		"__CRC32#\x0152003151 1\x02",
+		"__CRC32#\x015200315101\x01",
+		"__CRC32!\x015200315101\x02",
 	} {
 		if crc, ok := recordCRC([]byte(s)); ok {
 			t.Errorf("%q reads as %d", s, crc)

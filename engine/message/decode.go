@@ -100,7 +100,8 @@ func (r *Record) parse(b []byte) (end int, fault *CheckError) {
 	size := int(stated)
 	r.Size = size
 	var known bool
-	if r.Version, known = versionOf(magic); !known {
+	r.Version, known = versionOf(magic)
+	if !known {
 		if magic == 0 && size == 0 {
 			return 0, bad(DefectUnwritten, 0, 0)
 		}
@@ -131,21 +132,23 @@ func (r *Record) parse(b []byte) (end int, fault *CheckError) {
 	r.ReconsumeTimes = int32(be.Uint32(b[n:]))
 	r.PreparedOffset = int64(be.Uint64(b[n+4:]))
 
-	bodyBytes := int(int32(be.Uint32(b[body-4:])))
+	bodyBytes := int(int32(be.Uint32(b[body-bodyLenBytes:])))
 	if room := min(len(b)-body, size); bodyBytes < 0 || bodyBytes > room {
 		return 0, badField("body length", bodyBytes, room)
 	}
 	end = body + bodyBytes
 	r.Body = b[body:end:end]
-	if r.Topic, end, fault = part(b, end, r.Version.topicLenBytes(), "topic length"); fault == nil {
-		r.Properties, end, fault = part(b, end, propertiesLenBytes, "properties length")
+	r.Topic, end, fault = prefixedField(b, end, r.Version.topicLenBytes(), "topic length")
+	if fault != nil {
+		return 0, fault
 	}
+	r.Properties, end, fault = prefixedField(b, end, propertiesLenBytes, "properties length")
 	return end, fault
 }
 
-// part returns the variable-length field at b[n:], which has a length prefix of 1 or 2 bytes, and
-// the offset at which the field ends.
-func part(b []byte, n, width int, field string) (p []byte, end int, fault *CheckError) {
+// prefixedField returns the variable-length field at b[n:], which has a length prefix of 1 or 2
+// bytes, and the offset at which the field ends.
+func prefixedField(b []byte, n, width int, field string) (p []byte, end int, fault *CheckError) {
 	if len(b)-n < width {
 		return nil, 0, badField(field, len(b)-n, width)
 	}

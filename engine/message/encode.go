@@ -51,7 +51,8 @@ func (p *Plan) Prepare(m *Message, l *Limits) error {
 	if err := checkMessage(m, l); err != nil {
 		return err
 	}
-	p.Version, p.appendCRC = V1, l.AppendCRC
+	p.appendCRC = l.AppendCRC
+	p.Version = V1
 	if len(m.Topic) > maxTopicBytesV1 {
 		p.Version = V2
 	}
@@ -67,13 +68,14 @@ func (p *Plan) Prepare(m *Message, l *Limits) error {
 	if found.innerNum {
 		return fmt.Errorf("%w: RocketMQ inner batches are not supported", ErrIllegal)
 	}
-	p.Delayed, p.Timed, p.NoWait, p.dropCRC = found.delay, found.timed, found.noWait, found.recordCRC
-	if found.light && TransactionOf(m.SysFlag).Queued() && UsesLightQueues(m.Topic) {
-		// An empty property counts as absent.
-		if _, p.Light = m.Properties.Get(PropertyLightQueues); p.Light {
-			if err := checkLight(m); err != nil {
-				return err
-			}
+	p.Delayed = found.delay
+	p.Timed = found.timed
+	p.NoWait = found.noWait
+	p.dropCRC = found.recordCRC
+	p.Light = found.light && m.goesToLightQueues()
+	if p.Light {
+		if err := checkLight(m); err != nil {
+			return err
 		}
 	}
 	p.Size = headBytes(p.SysFlag) + len(m.Body) + p.Version.topicLenBytes() + len(m.Topic) + propertiesLenBytes
@@ -98,13 +100,15 @@ func (p *Plan) planProperties(properties Properties) error {
 	}
 	propertiesBytes := len(properties)
 	if p.appendCRC {
-		if p.separator = properties.openEnded(); p.separator {
+		p.separator = properties.openEnded()
+		if p.separator {
 			propertiesBytes++
 		}
 		propertiesBytes += crcTailBytes
 	}
 	if propertiesBytes > maxPropertiesBytes {
-		return fmt.Errorf("%w: %d bytes, but the limit is %d", ErrPropertiesTooLong, propertiesBytes, maxPropertiesBytes)
+		return fmt.Errorf("%w: %d bytes, but the limit is %d",
+			ErrPropertiesTooLong, propertiesBytes, maxPropertiesBytes)
 	}
 	p.Size += propertiesBytes - int(p.propertiesBytes)
 	p.propertiesBytes = int32(propertiesBytes)
@@ -158,7 +162,8 @@ func (p *Plan) Encode(dst []byte, m *Message, queueOffset, physicalOffset, store
 			dst[n] = propertySeparator
 			n++
 		}
-		putRecordCRC(dst[n:], crc32.Update(p.headerCRC, crc32.IEEETable, dst[offBodyCRC:n])&crcMask)
+		crc := crc32.Update(p.headerCRC, crc32.IEEETable, dst[offBodyCRC:n])
+		putRecordCRC(dst[n:], crc&crcMask)
 		n += crcTailBytes
 	}
 	if n != p.Size {
@@ -177,6 +182,7 @@ func PutBlank(dst []byte, size int) {
 	binary.BigEndian.PutUint32(dst[offSize:], uint32(size))
 }
 
+// putTopic encodes a topic and its length, and returns the number of bytes written.
 func putTopic(dst []byte, v Version, topic string) int {
 	if v == V2 {
 		binary.BigEndian.PutUint16(dst, uint16(len(topic)))
@@ -255,16 +261,17 @@ func checkName(topic string, longest int) error {
 		return fmt.Errorf("%w: the topic has %d bytes, but the limit is %d", ErrIllegal, len(topic), longest)
 	}
 	usable := topic != "" && topic != "." && topic != ".."
-	var all byte
+	var allBits byte
 	for i := range len(topic) { // a single pass, because this runs for every message
 		c := topic[i]
-		all |= c
+		allBits |= c
 		usable = usable && c != '/' && c != 0
 	}
 	if !usable {
 		return fmt.Errorf("%w: topic %q is not a valid directory name", ErrIllegal, topic)
 	}
-	if all >= utf8.RuneSelf && !utf8.ValidString(topic) {
+	ascii := allBits < utf8.RuneSelf
+	if !ascii && !utf8.ValidString(topic) {
 		return fmt.Errorf("%w: topic %q is not valid UTF-8", ErrIllegal, topic)
 	}
 	return nil

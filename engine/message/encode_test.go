@@ -73,7 +73,8 @@ func TestEncode_MatchesTestVectors(t *testing.T) {
 	if got, want := mustEncode(t, m, Limits{}, 7, 0, vectorStoreMs), fromHex(t, vectorV1); !bytes.Equal(got, want) {
 		t.Errorf("v1\n got %x\nwant %x", got, want)
 	}
-	if got, want := mustEncode(t, m, Limits{AppendCRC: true}, 7, 0, vectorStoreMs), fromHex(t, vectorCRC); !bytes.Equal(got, want) {
+	got, want := mustEncode(t, m, Limits{AppendCRC: true}, 7, 0, vectorStoreMs), fromHex(t, vectorCRC)
+	if !bytes.Equal(got, want) {
 		t.Errorf("v1 with record CRC\n got %x\nwant %x", got, want)
 	}
 	blank := make([]byte, BlankBytes)
@@ -180,9 +181,17 @@ func TestPrepare_RejectsInvalidMessages(t *testing.T) {
 		{"record as large as a file allows", with(func(*Message) {}), Limits{MaxRecordBytes: 115}, nil},
 		{"record too large for a file", with(func(*Message) {}), Limits{MaxRecordBytes: 114}, ErrRecordTooLarge},
 		{"negative queue id", with(func(m *Message) { m.QueueID = -1 }), Limits{}, ErrIllegal},
-		{"malformed UTF-8 in properties", with(func(m *Message) { m.Properties = Properties("a\x01\xe4\xb8\x02") }), Limits{}, ErrIllegal},
+		{
+			"malformed UTF-8 in properties",
+			with(func(m *Message) { m.Properties = Properties("a\x01\xe4\xb8\x02") }),
+			Limits{}, ErrIllegal,
+		},
 		{"inner batch", with(func(m *Message) { m.SysFlag = FlagInnerBatch }), Limits{}, ErrIllegal},
-		{"inner batch size without the flag", with(func(m *Message) { m.Properties = Properties("INNER_NUM\x012\x02") }), Limits{}, ErrIllegal},
+		{
+			"inner batch size without the flag",
+			with(func(m *Message) { m.Properties = Properties("INNER_NUM\x012\x02") }),
+			Limits{}, ErrIllegal,
+		},
 		{"delay level that is no number", with(func(m *Message) {
 			m.Topic, m.Properties = ScheduleTopic, Properties("DELAY\x01soon\x02")
 		}), Limits{}, ErrIllegal},
@@ -333,7 +342,9 @@ func TestEncode_RoundTrips(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		m := drawMessage(t)
 		limits := Limits{AppendCRC: rapid.Bool().Draw(t, "crc")}
-		queueOffset, physicalOffset, storeMs := rapid.Int64().Draw(t, "q"), rapid.Int64().Draw(t, "p"), rapid.Int64().Draw(t, "ms")
+		queueOffset := rapid.Int64().Draw(t, "q")
+		physicalOffset := rapid.Int64().Draw(t, "p")
+		storeMs := rapid.Int64().Draw(t, "ms")
 		b := mustEncode(t, &m, limits, queueOffset, physicalOffset, storeMs)
 		if size, kind, err := Check(b, CheckOptions{}); err != nil || kind != KindRecord || size != len(b) {
 			t.Fatalf("Check = %d, %v, %v", size, kind, err)

@@ -46,8 +46,10 @@ const (
 
 	// afterHostsBytes is the combined width of the fields between the store host and the body:
 	// reconsume times, prepared offset and body length.
-	afterHostsBytes = 4 + 8 + 4
+	afterHostsBytes = 4 + 8 + bodyLenBytes
 
+	timestampBytes     = 8
+	bodyLenBytes       = 4
 	propertiesLenBytes = 2
 )
 
@@ -95,5 +97,6 @@ func hostBytes(sysFlag, bit int32) int {
 
 // headBytes returns the number of bytes that precede the body in a record with the given sys flag.
 func headBytes(sysFlag int32) int {
-	return offBornHost + hostBytes(sysFlag, FlagBornHostV6) + 8 + hostBytes(sysFlag, FlagStoreHostV6) + afterHostsBytes
+	hosts := hostBytes(sysFlag, FlagBornHostV6) + hostBytes(sysFlag, FlagStoreHostV6)
+	return offBornHost + hosts + timestampBytes + afterHostsBytes
 }

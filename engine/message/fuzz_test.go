@@ -48,7 +48,9 @@ func FuzzCheck(f *testing.F) {
 				t.Fatalf("blank: %d, %v", size, err)
 			}
 		default:
-			if defect := defectOf(err); defect == 0 || (size != 0) != (defect == DefectLength) || size < 0 || size > len(b) {
+			defect := defectOf(err)
+			outOfRange := size < 0 || size > len(b)
+			if defect == 0 || (size != 0) != (defect == DefectLength) || outOfRange {
 				t.Fatalf("rejected: size %d, %v", size, err)
 			}
 		}
@@ -122,7 +124,8 @@ func FuzzProperties(f *testing.F) {
 
 // ParseDelayLevels must either fail or return non-negative delays.
 func FuzzDelayLevels(f *testing.F) {
-	for _, s := range []string{DefaultDelayLevels, "1s", "9223372036854775807d", "-1s", "1 s", " ", "s", "１s", "1s  2s"} {
+	seeds := []string{DefaultDelayLevels, "1s", "9223372036854775807d", "-1s", "1 s", " ", "s", "１s", "1s  2s"}
+	for _, s := range seeds {
 		f.Add(s)
 	}
 	f.Fuzz(func(t *testing.T, s string) {

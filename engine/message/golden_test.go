@@ -123,7 +123,8 @@ func (g *golden) walk(visit func(offset int64, kind Kind, b []byte)) (end int64,
 		for at := 0; ; {
 			rest := f.bytes[at:]
 			offset := f.offset + int64(at)
-			size, kind, err := Check(rest, CheckOptions{Position: true, PhysicalOffset: offset, BlankSize: int64(len(rest))})
+			checks := CheckOptions{Position: true, PhysicalOffset: offset, BlankSize: int64(len(rest))}
+			size, kind, err := Check(rest, checks)
 			if err != nil {
 				return offset, err
 			}
@@ -176,7 +177,8 @@ func TestGolden_RecordsMatchRocketMQ(t *testing.T) {
 				compareGolden(t, b, line, levels)
 			})
 			if len(want) > 0 || len(blanks) > 0 {
-				t.Errorf("not found: records at %v, blanks at %v", slices.Sorted(maps.Keys(want)), slices.Sorted(maps.Keys(blanks)))
+				t.Errorf("not found: records at %v, blanks at %v",
+					slices.Sorted(maps.Keys(want)), slices.Sorted(maps.Keys(blanks)))
 			}
 			if want := g.line(t, "meta").MaxPhyOffset; end != want {
 				t.Errorf("log ends at %d (%v), want %d", end, stop, want)

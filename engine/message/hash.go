@@ -1,6 +1,9 @@
 package message
 
-import "unicode/utf8"
+import (
+	"unicode/utf16"
+	"unicode/utf8"
+)
 
 // text is UTF-8 text held in a string or a byte slice.
 type text interface{ ~string | ~[]byte }
@@ -15,7 +18,9 @@ func StringHash[T text](s T) int32 { return int32(extendHash(0, s)) }
 // KeyHash returns the hash under which the key index stores a message key. It is the absolute value
 // of the [StringHash] of "topic#key", or 0 if that hash is math.MinInt32.
 func KeyHash[T, K text](topic T, key K) int32 {
-	return max(absolute(int32(extendHash(extendHash(0, topic)*31+'#', key))), 0)
+	h := extendHash(0, topic)
+	h = 31*h + '#'
+	return nonNegative(extendHash(h, key))
 }
 
 // TagsIndexHash returns the hash under which RocketMQ 5.4 and later store a record's tags in the
@@ -23,26 +28,27 @@ func KeyHash[T, K text](topic T, key K) int32 {
 func TagsIndexHash[T, K text](topic T, tags K) int32 {
 	h := extendHash(0, topic)
 	h = extendHash(h, "#T#")
-	return max(absolute(int32(extendHash(h, tags))), 0)
+	return nonNegative(extendHash(h, tags))
 }
 
-// absolute returns the absolute value of h, except that math.MinInt32 stays negative.
-func absolute(h int32) int32 {
-	if h < 0 {
-		return -h
-	}
-	return h
+// nonNegative returns the absolute value of a hash taken as an int32, or 0 for math.MinInt32.
+func nonNegative(hash uint32) int32 {
+	h := int32(hash)
+	return max(h, -h, 0)
 }
 
 // extendHash extends the Java string hash h with the UTF-16 code units of s.
 func extendHash[T text](h uint32, s T) uint32 {
-	const p8 = 31 * 31 * 31 * 31 * 31 * 31 * 31 * 31 % (1 << 32)
+	const (
+		pow8         = 31 * 31 * 31 * 31 * 31 * 31 * 31 * 31 % (1 << 32)
+		nonASCIIBits = 0x8080808080808080
+	)
 	for i := 0; i < len(s); {
 		if i+8 <= len(s) { // fast path: eight ASCII characters in a single load
 			word := uint64(s[i]) | uint64(s[i+1])<<8 | uint64(s[i+2])<<16 | uint64(s[i+3])<<24 |
 				uint64(s[i+4])<<32 | uint64(s[i+5])<<40 | uint64(s[i+6])<<48 | uint64(s[i+7])<<56
-			if word&0x8080808080808080 == 0 {
-				h = p8*h + hashASCII(word)
+			if word&nonASCIIBits == 0 {
+				h = pow8*h + hashASCII(word)
 				i += 8
 				continue
 			}
@@ -56,12 +62,13 @@ func extendHash[T text](h uint32, s T) uint32 {
 		var char [utf8.UTFMax]byte
 		n := copy(char[:], s[i:])
 		r, size := utf8.DecodeRune(char[:n])
-		if r >= 0x10000 {
-			r -= 0x10000
-			h = 31*h + 0xD800 + uint32(r>>10)
-			r = 0xDC00 + r&0x3FF
+		if utf16.RuneLen(r) == 2 {
+			high, low := utf16.EncodeRune(r)
+			h = 31*h + uint32(high)
+			h = 31*h + uint32(low)
+		} else {
+			h = 31*h + uint32(r)
 		}
-		h = 31*h + uint32(r)
 		i += size
 	}
 	return h
@@ -75,8 +82,13 @@ func extendHash[T text](h uint32, s T) uint32 {
 //	31·a+b 31·c+d …          16-bit lanes, each below 2¹²
 //	31²·(31·a+b)+31·c+d …    32-bit lanes, each below 2²²
 func hashASCII(word uint64) uint32 {
-	const bytes, pairs, p2, p4 = 0x00FF00FF00FF00FF, 0x0000FFFF0000FFFF, 31 * 31, 31 * 31 * 31 * 31
-	word = word&bytes*31 + word>>8&bytes
-	word = word&pairs*p2 + word>>16&pairs
-	return uint32(word)*p4 + uint32(word>>32)
+	const (
+		evenBytes = 0x00FF00FF00FF00FF
+		evenPairs = 0x0000FFFF0000FFFF
+		pow2      = 31 * 31
+		pow4      = pow2 * pow2
+	)
+	pairs := (word&evenBytes)*31 + (word>>8)&evenBytes
+	halves := (pairs&evenPairs)*pow2 + (pairs>>16)&evenPairs
+	return uint32(halves)*pow4 + uint32(halves>>32)
 }

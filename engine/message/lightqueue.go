@@ -66,7 +66,9 @@ func (p Properties) WithoutPadding() Properties {
 		return p
 	}
 	written := bytes.TrimRight(p[n:], "\x00")
-	if name := written[:min(len(written), crcNameBytes)]; len(name) > 0 && strings.HasPrefix(crcTailPrefix, string(name)) {
+	name := written[:min(len(written), crcNameBytes)]
+	startsRecordCRC := len(name) > 0 && strings.HasPrefix(crcTailPrefix, string(name))
+	if startsRecordCRC {
 		return p
 	}
 	if _, light := p[:n].Get(PropertyLightOffsets); !light {
@@ -81,7 +83,14 @@ func (p Properties) WithoutPadding() Properties {
 // their real topic. RocketMQ 4.9 does not make this exception.
 func UsesLightQueues[T ~string | ~[]byte](topic T) bool {
 	t := string(topic)
-	return !strings.HasPrefix(t, RetryTopicPrefix) && !strings.HasPrefix(t, "%DLQ%") && !strings.HasPrefix(t, "rmq_sys_") && t != ScheduleTopic
+	redelivery := strings.HasPrefix(t, RetryTopicPrefix) || strings.HasPrefix(t, "%DLQ%")
+	internal := strings.HasPrefix(t, "rmq_sys_") || t == ScheduleTopic
+	return !redelivery && !internal
+}
+
+// goesToLightQueues reports whether the message lists light queues, and is dispatched to them.
+func (m *Message) goesToLightQueues() bool {
+	return TransactionOf(m.SysFlag).Queued() && UsesLightQueues(m.Topic) && m.Properties.has(PropertyLightQueues)
 }
 
 // LightQueues returns the topics of the light queues that the message lists. If it lists none, the
@@ -103,12 +112,13 @@ func (m *Message) WithLightOffsets(offsets []int64, p *Plan) (*Message, error) {
 		}
 		list = strconv.AppendInt(list, offset, 10)
 	}
-	light := *m
-	var err error
-	if light.Properties, err = m.Properties.Set(PropertyLightOffsets, string(list)); err != nil {
+	properties, err := m.Properties.Set(PropertyLightOffsets, string(list))
+	if err != nil {
 		return nil, err
 	}
-	return &light, p.planProperties(light.Properties)
+	light := *m
+	light.Properties = properties
+	return &light, p.planProperties(properties)
 }
 
 // checkLight checks that every light queue that a message lists has a valid name. A name without
@@ -116,7 +126,8 @@ func (m *Message) WithLightOffsets(offsets []int64, p *Plan) (*Message, error) {
 func checkLight(m *Message) error {
 	for _, name := range m.LightQueues() {
 		if !strings.HasPrefix(name, LightTopicPrefix) {
-			return fmt.Errorf("%w: property %s lists topic %q, but light queue topics must begin with %s", ErrIllegal, PropertyLightQueues, name, LightTopicPrefix)
+			return fmt.Errorf("%w: property %s lists topic %q, but light queue topics must begin with %s",
+				ErrIllegal, PropertyLightQueues, name, LightTopicPrefix)
 		}
 		if err := checkName(name, maxTopicBytes); err != nil {
 			return fmt.Errorf("property %s: %w", PropertyLightQueues, err)

@@ -48,8 +48,8 @@ var ErrProperty = errors.New("invalid message property")
 // Properties holds the name-value pairs of a message, such as its tag and keys. The zero value is
 // empty and ready to use. Add pairs with [Properties.Set] and read them with [Properties.Get].
 //
-// Use the result of each method that returns Properties. No method writes to the receiver's bytes or
-// to its spare capacity, so copies of a [Message] do not change each other.
+// Use the result of each method that returns Properties. No method writes to the receiver's bytes
+// or to its spare capacity, so copies of a [Message] do not change each other.
 //
 // The bytes are in RocketMQ's encoding:
 //
@@ -67,13 +67,19 @@ func (p Properties) Get(name string) (value []byte, ok bool) {
 		return nil, false
 	}
 	for rest := []byte(p); len(rest) > len(name)+1; { // room for the name, a separator and a value
-		var piece []byte
-		piece, rest = cutPiece(rest)
-		if named(piece, name) && len(piece) > len(name)+1 {
-			value, ok = piece[len(name)+1:], true
+		var pair []byte
+		pair, rest = cutPair(rest)
+		if named(pair, name) && len(pair) > len(name)+1 {
+			value, ok = pair[len(name)+1:], true
 		}
 	}
 	return value, ok
+}
+
+// has reports whether the named property exists. An empty one counts as absent.
+func (p Properties) has(name string) bool {
+	_, ok := p.Get(name)
+	return ok
 }
 
 // All iterates over the names and values in stored order, including duplicate names. The slices
@@ -81,10 +87,13 @@ func (p Properties) Get(name string) (value []byte, ok bool) {
 func (p Properties) All() iter.Seq2[[]byte, []byte] {
 	return func(yield func(name, value []byte) bool) {
 		for rest := []byte(p); len(rest) > 0; {
-			var piece []byte
-			piece, rest = cutPiece(rest)
-			name, value, _ := bytes.Cut(piece, []byte{nameSeparator})
-			if len(name) > 0 && len(value) > 0 && !yield(slices.Clip(name), value) {
+			var pair []byte
+			pair, rest = cutPair(rest)
+			name, value, _ := bytes.Cut(pair, []byte{nameSeparator})
+			if len(name) == 0 || len(value) == 0 {
+				continue
+			}
+			if !yield(slices.Clip(name), value) {
 				return
 			}
 		}
@@ -104,8 +113,8 @@ type DispatchValues struct {
 func (p Properties) DispatchValues() (w DispatchValues) {
 	for rest := []byte(p); len(rest) > 0; {
 		first := rest[0]
-		var piece []byte
-		piece, rest = cutPiece(rest)
+		var pair []byte
+		pair, rest = cutPair(rest)
 		var value *[]byte
 		var name string
 		switch first {
@@ -120,8 +129,8 @@ func (p Properties) DispatchValues() (w DispatchValues) {
 		default:
 			continue
 		}
-		if named(piece, name) && len(piece) > len(name)+1 {
-			*value = piece[len(name)+1:]
+		if named(pair, name) && len(pair) > len(name)+1 {
+			*value = pair[len(name)+1:]
 		}
 	}
 	return w
@@ -196,7 +205,8 @@ func (p Properties) Delete(name string) Properties {
 		return p
 	}
 	kept := make(Properties, len(p))
-	if n := p.copyWithout(kept, name); n < len(p) {
+	n := p.copyWithout(kept, name)
+	if n < len(p) {
 		return kept[:n:n]
 	}
 	return p
@@ -205,8 +215,8 @@ func (p Properties) Delete(name string) Properties {
 // copyWithout copies p to dst, omitting the named property, and returns the number of bytes copied.
 func (p Properties) copyWithout(dst []byte, name string) (n int) {
 	for rest := []byte(p); len(rest) > 0; {
-		piece, next := cutPiece(rest)
-		if !named(piece, name) {
+		pair, next := cutPair(rest)
+		if !named(pair, name) {
 			n += copy(dst[n:], rest[:len(rest)-len(next)])
 		}
 		rest = next
@@ -214,12 +224,15 @@ func (p Properties) copyWithout(dst []byte, name string) (n int) {
 	return n
 }
 
+// specialProperties says which of the properties that affect how it is stored a message has.
+type specialProperties struct{ innerNum, light, recordCRC, delay, timed, noWait bool }
+
 // special reports whether the message has any of the properties that affect how it is stored, such
 // as a delay level. It makes a single fast pass, because it runs for every message.
-func (p Properties) special() (found struct{ innerNum, light, recordCRC, delay, timed, noWait bool }) {
+func (p Properties) special() (found specialProperties) {
 	for rest := []byte(p); len(rest) > 0; {
 		switch rest[0] {
-		case propertyInnerNum[0]:
+		case propertyInnerNum[0]: // PropertyLightQueues has the same first byte
 			found.innerNum = found.innerNum || named(rest, propertyInnerNum)
 			found.light = found.light || named(rest, PropertyLightQueues)
 		case PropertyRecordCRC[0]:
@@ -232,9 +245,9 @@ func (p Properties) special() (found struct{ innerNum, light, recordCRC, delay, 
 			}
 		case PropertyWait[0]:
 			if named(rest, PropertyWait) {
-				piece, _ := cutPiece(rest[len(PropertyWait)+1:])
-				if len(piece) > 0 {
-					found.noWait = string(piece) == "false"
+				pair, _ := cutPair(rest[len(PropertyWait)+1:])
+				if len(pair) > 0 {
+					found.noWait = string(pair) == "false"
 				}
 			}
 		}
@@ -250,23 +263,24 @@ func (p Properties) special() (found struct{ innerNum, light, recordCRC, delay, 
 // timed reports whether the message requests an exact delivery time and has not yet been processed
 // by RocketMQ's timer.
 func (p Properties) timed() bool {
-	has := func(name string) bool { _, ok := p.Get(name); return ok }
-	return (has(PropertyDeliverMs) || has(PropertyDelaySec) || has(PropertyDelayMs)) && !has(propertyTimerOut)
+	requested := p.has(PropertyDeliverMs) || p.has(PropertyDelaySec) || p.has(PropertyDelayMs)
+	return requested && !p.has(propertyTimerOut)
 }
 
 // openEnded reports whether the separator after the last property is missing.
 func (p Properties) openEnded() bool { return len(p) > 0 && p[len(p)-1] != propertySeparator }
 
-// cutPiece splits b into its first name-value pair and the remaining bytes.
-func cutPiece(b []byte) (piece, rest []byte) {
+// cutPair splits b into its first name-value pair and the remaining bytes.
+func cutPair(b []byte) (pair, rest []byte) {
 	if i := bytes.IndexByte(b, propertySeparator); i >= 0 {
 		return b[:i:i], b[i+1:]
 	}
 	return slices.Clip(b), nil
 }
 
-func named(piece []byte, name string) bool {
-	return len(piece) > len(name) && piece[len(name)] == nameSeparator && string(piece[:len(name)]) == name
+// named reports whether pair starts with a property of the given name.
+func named(pair []byte, name string) bool {
+	return len(pair) > len(name) && pair[len(name)] == nameSeparator && string(pair[:len(name)]) == name
 }
 
 // separators are the bytes that must not appear in a property name or value.
@@ -277,7 +291,8 @@ func checkProperty(name, value string) error {
 		return fmt.Errorf("%w: name %q is empty or contains the separator byte 0x01 or 0x02", ErrProperty, name)
 	}
 	if value == "" || strings.ContainsAny(value, separators) {
-		return fmt.Errorf("%w: value %q of property %s is empty or contains the separator byte 0x01 or 0x02", ErrProperty, value, name)
+		return fmt.Errorf("%w: value %q of property %s is empty or contains the separator byte 0x01 or 0x02",
+			ErrProperty, value, name)
 	}
 	return nil
 }

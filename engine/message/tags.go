@@ -39,8 +39,10 @@ func ParseDelayLevels(s string) (DelayLevels, error) {
 		last := len(word) - 1
 		unit, known := units[word[last]]
 		n, err := strconv.ParseInt(word[:last], 10, 64)
-		if !known || err != nil || n < 0 || n > maxDelayDays*units['d']/unit {
-			return nil, fmt.Errorf("delay level %d is %q; expected an integer followed by s, m, h or d, at most %dd", i+1, word, maxDelayDays)
+		wellFormed := known && err == nil && n >= 0
+		if !wellFormed || n > maxDelayDays*units['d']/unit {
+			return nil, fmt.Errorf("delay level %d is %q; expected an integer followed by s, m, h or d, at most %dd",
+				i+1, word, maxDelayDays)
 		}
 		levels = append(levels, n*unit)
 	}
@@ -87,8 +89,9 @@ func (r *Record) TagsCodeOf(tags []byte, d DelayLevels) int64 {
 // a delayed message, the code is the delivery time, which depends on a delay table that the record
 // does not store. Any whole number of seconds after the store time is therefore accepted.
 func (r *Record) IsTagsCode(code int64) bool {
-	soonest := r.TagsCode(DelayLevels{0})
-	if soonest == r.TagsCode(nil) {
+	soonest := r.TagsCode(DelayLevels{0}) // with a delay of zero
+	delayed := soonest != r.TagsCode(nil)
+	if !delayed {
 		return code == soonest
 	}
 	return code >= soonest && (code-soonest)%1000 == 0

@@ -39,7 +39,8 @@ func TestTagsCode(t *testing.T) {
 			continue
 		}
 		waits := c.want >= vectorStoreMs
-		if !r.IsTagsCode(c.want) || r.IsTagsCode(c.want+1) || r.IsTagsCode(c.want+5000) != waits || r.IsTagsCode(vectorStoreMs-1000) {
+		acceptsWrong := r.IsTagsCode(c.want+1) || r.IsTagsCode(vectorStoreMs-1000)
+		if !r.IsTagsCode(c.want) || acceptsWrong || r.IsTagsCode(c.want+5000) != waits {
 			t.Errorf("%s: is not known by its tags code %d, or by others", c.name, c.want)
 		}
 	}
@@ -50,7 +51,8 @@ func TestDelayLevels(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	for level, want := range map[int]int64{1: 1000, 2: 120_000, 3: 10_800_000, 4: 345_600_000, 0: 1000, 5: 1000, -1: 1000} {
+	delaysMs := map[int]int64{1: 1000, 2: 120_000, 3: 10_800_000, 4: 345_600_000, 0: 1000, 5: 1000, -1: 1000}
+	for level, want := range delaysMs {
 		if got := levels.DeliverAtMs(level, 7); got != 7+want {
 			t.Errorf("level %d: due at %d, want %d", level, got, 7+want)
 		}
@@ -61,7 +63,10 @@ func TestDelayLevels(t *testing.T) {
 	if all, err := ParseDelayLevels(DefaultDelayLevels); err != nil || len(all) != 18 {
 		t.Errorf("default table: %d levels, %v; want 18", len(all), err)
 	}
-	for _, s := range []string{"", "1", "s", "1s  2s", "1s ", "1x", "-1s", "1.5s", "9223372036854775807s", "106751991167d", "10001d"} {
+	malformed := []string{
+		"", "1", "s", "1s  2s", "1s ", "1x", "-1s", "1.5s", "9223372036854775807s", "106751991167d", "10001d",
+	}
+	for _, s := range malformed {
 		if got, err := ParseDelayLevels(s); err == nil {
 			t.Errorf("%q: %v, want an error", s, got)
 		}
