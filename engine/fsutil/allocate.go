@@ -56,20 +56,6 @@ func asUnsupported(err error) error {
 	return fmt.Errorf("%w: %w", err, errors.ErrUnsupported)
 }
 
-// withDescriptor passes the descriptor of f to the given function and keeps it open until the
-// function returns. It retries the function on EINTR.
-func withDescriptor(f *os.File, call func(fd int) error) error {
-	conn, err := f.SyscallConn()
-	if err != nil {
-		return err
-	}
-	var callErr error
-	err = conn.Control(func(fd uintptr) {
-		callErr = retryInterrupted(func() error { return call(int(fd)) })
-	})
-	return errors.Join(err, callErr)
-}
-
 // statBlockBytes is the unit in which stat reports the disk space of a file.
 const statBlockBytes = 512
 

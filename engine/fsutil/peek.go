@@ -32,22 +32,3 @@ func Peek(path string, p []byte, off int64) (n int, err error) {
 	}
 	return n, nil
 }
-
-// uninterrupted repeats a system call until it returns something other than EINTR.
-func uninterrupted[T any](call func() (T, error)) (result T, err error) {
-	for {
-		result, err = call()
-		if err != unix.EINTR {
-			return result, err
-		}
-	}
-}
-
-// retryInterrupted is like uninterrupted, for a call that has no result.
-func retryInterrupted(call func() error) error {
-	for {
-		if err := call(); err != unix.EINTR {
-			return err
-		}
-	}
-}

@@ -3,7 +3,6 @@ package segment
 import (
 	"errors"
 	"fmt"
-	"io"
 	"os"
 	"path/filepath"
 	"sync"
@@ -12,18 +11,6 @@ import (
 	"commitlab/engine/fsutil"
 	"commitlab/engine/mmap"
 )
-
-// pageBytes is the page size used for rounding file positions, regardless of the platform.
-const pageBytes = 4096
-
-// alignDown rounds pos down to a multiple of unit, which is a power of two.
-func alignDown(pos, unit int64) int64 { return pos &^ (unit - 1) }
-
-// alignUp rounds pos up to a multiple of unit, which is a power of two.
-func alignUp(pos, unit int64) int64 { return alignDown(pos+unit-1, unit) }
-
-// nextPage returns the start of the page after the one that contains pos.
-func nextPage(pos int64) int64 { return alignDown(pos, pageBytes) + pageBytes }
 
 // ErrClosed is returned when a file that has been shut down or destroyed is accessed.
 var ErrClosed = errors.New("segment: file is closed")
@@ -289,30 +276,6 @@ func (f *File) Commit() (int64, error) {
 	return f.committed.Load() - before, err
 }
 
-// ErrTruncated means that another process has shortened a file that is in use.
-var ErrTruncated = errors.New("truncated by another process")
-
-// CheckLength returns an error that wraps ErrTruncated if another process has shortened the open
-// file. Accessing the mapping past the new end would fault, and pwrite there would leave a hole.
-func (f *File) CheckLength() error {
-	return f.withFile(f.checkLength)
-}
-
-// checkLength is CheckLength for a given descriptor, whose position it changes.
-//
-// Note: fstat would also query the modification time. Since Linux 6.13, the next write then gets an
-// exact time, which changes the inode. On ext4 without a journal, every sync would write it too.
-func (f *File) checkLength(file *os.File) error {
-	length, err := file.Seek(0, io.SeekEnd)
-	if err != nil {
-		return fmt.Errorf("find the length of %s: %w", f.Path(), err)
-	}
-	if length < f.size {
-		return fmt.Errorf("%s was %w: %d bytes, expected %d", f.Path(), ErrTruncated, length, f.size)
-	}
-	return nil
-}
-
 // DiagnoseFault finds out why an append of n bytes through the mapping caused a memory fault. It
 // checks whether the file was truncated. It then writes a zero byte to each affected page with
 // pwrite, which reports a full disk as an error. It returns nil if it finds no problem. Only the
@@ -326,78 +289,6 @@ func (f *File) DiagnoseFault(n int64) error {
 		if _, err := f.region.WriteAt([]byte{0}, at); err != nil {
 			return fmt.Errorf("write at byte %d of %s: %w", at, f.Path(), fsutil.WithFreeSpace(f.Path(), err))
 		}
-	}
-	return nil
-}
-
-// Sync makes the data before the read position durable and returns the number of bytes newly
-// synced. The flushed position advances only on success; see WritesLost. Calls must not overlap.
-func (f *File) Sync(path SyncPath) (int64, error) { return f.SyncBefore(f.size, path) }
-
-// SyncBefore is like Sync, but leaves out the data from byte pos on.
-func (f *File) SyncBefore(pos int64, path SyncPath) (int64, error) {
-	from, to := f.flushed.Load(), min(pos, f.ReadPosition())
-	if from >= to {
-		return 0, nil
-	}
-	if !f.life.hold() {
-		return 0, ErrClosed
-	}
-	defer f.life.release()
-	if err := f.ensureOpen(); err != nil {
-		return 0, err
-	}
-	if err := f.syncRange(from, to, path); err != nil {
-		return 0, fmt.Errorf("sync (%s) bytes [%d, %d) of %s: %w", path, from, to, f.Path(), err)
-	}
-	f.setFlushed(to)
-	if to == f.size {
-		f.endWriting()
-		f.closeDescriptor()
-	}
-	return to - from, nil
-}
-
-// syncRange makes the bytes [from, to) of an open file durable, together with its name.
-func (f *File) syncRange(from, to int64, path SyncPath) (err error) {
-	if path == SyncMsync {
-		err = asSyncError(f.region.Sync(from, to-from))
-	} else {
-		err = f.withFile(func(*os.File) error { return asSyncError(f.region.SyncData(from, to-from)) })
-	}
-	if err != nil {
-		return err
-	}
-	// A sync of truncated pages succeeds without writing them.
-	if err := f.CheckLength(); err != nil {
-		return err
-	}
-	return f.endSync()
-}
-
-// SyncAll syncs the whole file, including parts that are believed to be durable already. Recovery
-// uses it because it cannot know how much a killed process had synced.
-func (f *File) SyncAll() error { return f.syncTo(f.size, mmap.Region.SyncData) }
-
-// SyncTo syncs the first pos bytes of the file with msync, even if they are believed to be durable
-// already. Unlike SyncAll, it avoids writing the unused pages after pos, which prefaulting may have
-// made dirty.
-func (f *File) SyncTo(pos int64) error { return f.syncTo(pos, mmap.Region.Sync) }
-
-// syncTo syncs the first pos bytes of the file with the given function. It then syncs the file's
-// directory entry, if that is not durable yet.
-func (f *File) syncTo(pos int64, sync func(r mmap.Region, off, n int64) error) error {
-	err := f.ensureOpen()
-	if err != nil {
-		return err
-	}
-	f.changed.Store(true)
-	err = f.withFile(func(*os.File) error { return asSyncError(sync(f.region, 0, pos)) })
-	if err == nil {
-		err = f.endSync()
-	}
-	if err != nil && !errors.Is(err, ErrClosed) {
-		return fmt.Errorf("sync %s up to byte %d: %w", f.Path(), pos, err)
 	}
 	return nil
 }

@@ -3,9 +3,7 @@ package segment
 import (
 	"errors"
 	"fmt"
-	"io/fs"
 	"log/slog"
-	"os"
 	"path/filepath"
 	"slices"
 	"sync"
@@ -27,6 +25,13 @@ type Queue struct {
 	unfinished string // guarded by mu
 
 	logger *slog.Logger // immutable
+}
+
+// NewQueue returns an empty queue without accessing its directory, which need not exist yet.
+func NewQueue(dir string, o *Options, logger *slog.Logger) *Queue {
+	q := &Queue{dir: dir, opt: o, logger: logger}
+	q.files.Store(&[]*File{})
+	return q
 }
 
 // OpenQueue is like LoadQueue, but also creates dir if it does not exist.
@@ -55,140 +60,6 @@ func (q *Queue) MakeDir() error {
 		return fmt.Errorf("create log directory: %w", err)
 	}
 	return nil
-}
-
-// LoadQueue loads the log files in dir without modifying anything. It follows symbolic links, and
-// ignores other directory entries with a warning. Files are mapped unless Options.Lazy is set.
-// Every file is treated as full, so the caller must find the real end of the log and call Truncate.
-//
-// A file of the wrong size is an error, with two exceptions. An empty last file, left by a crash
-// during its creation, is ignored and later deleted by Truncate. With Options.Lazy, a short file is
-// accepted and reads as zeros past its end.
-//
-// The offsets in the file names must differ by multiples of the file size. Files missing from the
-// middle of the log get placeholders; see File.Missing.
-func LoadQueue(dir string, o *Options, logger *slog.Logger) (*Queue, error) {
-	q := NewQueue(dir, o, logger)
-	found, err := list(dir, logger)
-	if err != nil && !errors.Is(err, os.ErrNotExist) {
-		return nil, fmt.Errorf("open log directory: %w", err)
-	}
-	if n := len(found); n > 0 && found[n-1].size == 0 {
-		q.unfinished = found[n-1].path
-		found = found[:n-1]
-	}
-	files, err := q.filesFor(found)
-	if err != nil {
-		return nil, err
-	}
-	if !o.Lazy {
-		if err := openAll(files); err != nil {
-			return nil, err
-		}
-	}
-	q.files.Store(&files)
-	return q, nil
-}
-
-// filesFor checks the sizes and names of the files found in the directory. It returns them
-// unopened, with placeholders for those that are missing between them.
-func (q *Queue) filesFor(found []entry) ([]*File, error) {
-	o := q.opt
-	files := make([]*File, 0, len(found))
-	for _, e := range found {
-		acceptedShort := o.Lazy && e.size < o.FileBytes
-		if e.size != o.FileBytes && !acceptedShort {
-			return nil, wrongSize(e.path, e.size, o.FileBytes)
-		}
-		if n := len(files); n > 0 {
-			missing, err := q.placeholders(files[n-1].End(), e.base)
-			if err != nil {
-				return nil, err
-			}
-			files = append(files, missing...)
-		}
-		f := existingFile(e.path, e.base, o)
-		f.shareDir(q.dir)
-		f.name.first = len(files) == 0
-		if acceptedShort {
-			f.short.Store(true)
-			q.logger.Warn("file is shorter than the configured size and may have been truncated; "+
-				"the missing bytes read as zeros", "file", e.path, "bytes", e.size, "expected", o.FileBytes)
-		}
-		files = append(files, f)
-	}
-	return files, nil
-}
-
-// placeholders returns a placeholder for each missing file in the log offsets [from, to).
-func (q *Queue) placeholders(from, to int64) ([]*File, error) {
-	size := q.opt.FileBytes
-	gap := to - from
-	if gap%size != 0 || gap < 0 || gap > MaxMissing*size {
-		return nil, fmt.Errorf("log directory %s: next file is %s, expected %s: "+
-			"names are not spaced by the configured file size of %d bytes; nothing was changed; "+
-			"move the file away if it does not belong to the store",
-			q.dir, FileName(to), FileName(from), size)
-	}
-	var files []*File
-	for base := from; base < to; base += size {
-		f := existingFile(filepath.Join(q.dir, FileName(base)), base, q.opt)
-		f.missing = true
-		files = append(files, f)
-	}
-	return files, nil
-}
-
-// openAll opens and maps the files of a queue. After a failure, none of them is left open.
-func openAll(files []*File) error {
-	for i, f := range files {
-		if f.missing { // on some file systems, opening the placeholder would create the file
-			continue
-		}
-		if err := f.open(); err != nil {
-			for _, opened := range files[:i+1] {
-				opened.Shutdown()
-			}
-			return err
-		}
-		if i < len(files)-1 {
-			f.closeDescriptor()
-		}
-	}
-	return nil
-}
-
-// entry describes a log file that was found in a directory and has not been opened.
-type entry struct {
-	path string
-	base int64
-	size int64
-}
-
-// list returns the log files of dir in ascending order of offset.
-func list(dir string, logger *slog.Logger) ([]entry, error) {
-	names, err := fsutil.ReadDir(dir)
-	if err != nil {
-		return nil, fmt.Errorf("list log directory: %w", err)
-	}
-	var found []entry
-	for _, e := range names { // sorted by name, and therefore by offset
-		path := filepath.Join(dir, e.Name())
-		base, ok := ParseFileName(e.Name())
-		if !ok || !e.Type().IsRegular() {
-			logger.Warn("ignoring a directory entry that is not a log file", "path", path)
-			continue
-		}
-		info, err := e.Info()
-		if errors.Is(err, fs.ErrNotExist) {
-			continue // deleted since the directory was read
-		}
-		if err != nil {
-			return nil, fmt.Errorf("list log directory: %w", err)
-		}
-		found = append(found, entry{path: path, base: base, size: info.Size()})
-	}
-	return found, nil
 }
 
 // Dir returns the directory that holds the queue's files.
@@ -381,14 +252,4 @@ func (q *Queue) Close() {
 	for _, f := range q.Files() {
 		f.Shutdown()
 	}
-}
-
-// wrongSize returns the error for a file that does not have the size of the others.
-func wrongSize(path string, size, want int64) error {
-	remedy := "truncate it to that size"
-	if size < want {
-		remedy = "extend it with zeros to that size and set the option onCorruption to skip"
-	}
-	return fmt.Errorf("log file %s: size %d bytes, expected %d (the configured file size); nothing was changed; "+
-		"restore the file, or %s", path, size, want, remedy)
 }

@@ -10,15 +10,6 @@ func (f *File) AdvanceModTime() {
 	}
 }
 
-// setFlushed records that the file was synced up to byte pos.
-func (f *File) setFlushed(pos int64) {
-	f.changed.Store(true)
-	if pos == f.size {
-		f.AdvanceModTime()
-	}
-	f.flushed.Store(pos)
-}
-
 // RecordModTime records the result of advancing a modification time.
 func (o *OptionalCalls) RecordModTime(err error) {
 	o.Record("set modification time", err, "a backup must compare the contents of files, as rsync --checksum does")

@@ -3,7 +3,6 @@ package segment
 import (
 	"errors"
 	"fmt"
-	"log/slog"
 	"os"
 	"path/filepath"
 
@@ -13,13 +12,6 @@ import (
 // The files of a Lazy queue can also be written without holding a descriptor or a mapping: they are
 // created by CreateUnmapped, written by Append, read by Peek and synced together with their file
 // system. Methods that need the mapping still open the file, and Unmap closes it again.
-
-// NewQueue returns an empty queue without accessing its directory, which need not exist yet.
-func NewQueue(dir string, o *Options, logger *slog.Logger) *Queue {
-	q := &Queue{dir: dir, opt: o, logger: logger}
-	q.files.Store(&[]*File{})
-	return q
-}
 
 // CreateUnmapped is like Create, but leaves the new file closed. It requires Options.SyncLater.
 func (q *Queue) CreateUnmapped(base int64) (*File, error) { return q.create(base, createUnmapped) }

@@ -245,34 +245,3 @@ func (f *File) Trim() error {
 	f.allocated.Store(min(f.allocated.Load(), from))
 	return nil
 }
-
-// RestoreLength extends a file that another process has truncated or deleted to its full length.
-// The lost bytes read as zeros, and existing views remain valid. A deleted file is not recreated
-// while its descriptor is still open. Only the appender may call it.
-func (f *File) RestoreLength() error { return f.withFileAs(os.O_RDWR|os.O_CREATE, f.lengthen) }
-
-// lengthen gives a truncated file its full length. It first removes a partial entry, which could
-// look valid once it is padded with zeros. In a file that was loaded short, nothing may ever
-// overwrite that entry, so its removal is synced.
-func (f *File) lengthen(file *os.File) error {
-	info, err := file.Stat()
-	if err != nil || info.Size() >= f.size {
-		return err
-	}
-	f.name.pending.Store(true)
-	f.allocated.Store(0)
-	partialEntry := info.Size() % max(f.opt.EntryBytes, 1)
-	if err := file.Truncate(info.Size() - partialEntry); err != nil {
-		return err
-	}
-	if f.short.Load() {
-		if err := f.opt.Disk.SyncFile(file); err != nil {
-			return asSyncError(err)
-		}
-	}
-	if err := file.Truncate(f.size); err != nil {
-		return err
-	}
-	f.short.Store(false) // only now, because a reader may be opening the file
-	return nil
-}

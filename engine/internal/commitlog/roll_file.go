@@ -1,0 +1,81 @@
+package commitlog
+
+import (
+	"errors"
+	"fmt"
+	"time"
+
+	"commitlab/engine/internal/segment"
+	"commitlab/engine/message"
+	"commitlab/engine/mmap"
+)
+
+// fileWithRoom returns the file in which to append a record of the given size. It rolls over to the
+// next file if the current one cannot hold both the record and the end-of-file marker.
+func (l *Log) fileWithRoom(size int64, d *segment.Deadline) (*segment.File, error) {
+	if r := l.rejected.Load(); r != nil {
+		return nil, *r
+	}
+	if size > l.largest {
+		return nil, fmt.Errorf("%w: %d bytes; the file size allows at most %d", ErrRecordTooLarge, size, l.largest)
+	}
+	if l.unfinished > 0 {
+		if err := l.eraseUnfinished(); err != nil {
+			return nil, err
+		}
+	}
+	tail := l.queue.Last()
+	if tail != nil && tail.Wrote()+size+message.BlankBytes <= tail.Size() {
+		return tail, nil
+	}
+	return l.roll(tail, d)
+}
+
+// roll ends the current file with a blank record and switches to the next file. It obtains the next
+// file first, so that on failure the current file is unchanged and can still take smaller records.
+func (l *Log) roll(tail *segment.File, d *segment.Deadline) (*segment.File, error) {
+	var base int64
+	if tail != nil {
+		base = tail.End()
+	}
+	needsSeal := tail != nil && !tail.Full()
+	if needsSeal { // reserve now, so that seal need not wait
+		if _, _, err := l.reserve(tail, message.BlankBytes, d); err != nil {
+			return nil, err
+		}
+	}
+	next, err := l.prealloc.Take(base, d)
+	if err != nil {
+		if errors.Is(err, segment.ErrPreallocStopped) {
+			return nil, ErrClosing
+		}
+		return nil, fmt.Errorf("create the next commit log file: %w", err)
+	}
+	if needsSeal {
+		if err := seal(tail); err != nil {
+			_, destroyErr := next.Destroy(time.Now(), 0)
+			return nil, errors.Join(err, destroyErr)
+		}
+	}
+	l.queue.Add(next)
+	if tail != nil {
+		l.prealloc.Rolled(tail)
+	}
+	l.prealloc.RequestAfter(next)
+	l.counts.rolls.Add(1)
+	return next, nil
+}
+
+// seal writes the blank record that marks the end of a full commit log file. It returns a memory
+// fault as an error, so that the caller can still clean up.
+func seal(tail *segment.File) (err error) {
+	defer mmap.Recover(&err, mmap.GuardFaults())
+	blank, err := tail.Reserve(message.BlankBytes)
+	if err != nil {
+		return err
+	}
+	message.PutBlank(blank, int(tail.Size()-tail.Wrote()))
+	tail.Publish(message.BlankBytes)
+	tail.Seal()
+	return nil
+}

@@ -1,0 +1,63 @@
+package segment
+
+import (
+	"errors"
+	"fmt"
+	"io"
+	"os"
+)
+
+// ErrTruncated means that another process has shortened a file that is in use.
+var ErrTruncated = errors.New("truncated by another process")
+
+// CheckLength returns an error that wraps ErrTruncated if another process has shortened the open
+// file. Accessing the mapping past the new end would fault, and pwrite there would leave a hole.
+func (f *File) CheckLength() error {
+	return f.withFile(f.checkLength)
+}
+
+// checkLength is CheckLength for a given descriptor, whose position it changes.
+//
+// Note: fstat would also query the modification time. Since Linux 6.13, the next write then gets an
+// exact time, which changes the inode. On ext4 without a journal, every sync would write it too.
+func (f *File) checkLength(file *os.File) error {
+	length, err := file.Seek(0, io.SeekEnd)
+	if err != nil {
+		return fmt.Errorf("find the length of %s: %w", f.Path(), err)
+	}
+	if length < f.size {
+		return fmt.Errorf("%s was %w: %d bytes, expected %d", f.Path(), ErrTruncated, length, f.size)
+	}
+	return nil
+}
+
+// RestoreLength extends a file that another process has truncated or deleted to its full length.
+// The lost bytes read as zeros, and existing views remain valid. A deleted file is not recreated
+// while its descriptor is still open. Only the appender may call it.
+func (f *File) RestoreLength() error { return f.withFileAs(os.O_RDWR|os.O_CREATE, f.lengthen) }
+
+// lengthen gives a truncated file its full length. It first removes a partial entry, which could
+// look valid once it is padded with zeros. In a file that was loaded short, nothing may ever
+// overwrite that entry, so its removal is synced.
+func (f *File) lengthen(file *os.File) error {
+	info, err := file.Stat()
+	if err != nil || info.Size() >= f.size {
+		return err
+	}
+	f.name.pending.Store(true)
+	f.allocated.Store(0)
+	partialEntry := info.Size() % max(f.opt.EntryBytes, 1)
+	if err := file.Truncate(info.Size() - partialEntry); err != nil {
+		return err
+	}
+	if f.short.Load() {
+		if err := f.opt.Disk.SyncFile(file); err != nil {
+			return asSyncError(err)
+		}
+	}
+	if err := file.Truncate(f.size); err != nil {
+		return err
+	}
+	f.short.Store(false) // only now, because a reader may be opening the file
+	return nil
+}

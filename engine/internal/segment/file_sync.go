@@ -1,0 +1,90 @@
+package segment
+
+import (
+	"errors"
+	"fmt"
+	"os"
+
+	"commitlab/engine/mmap"
+)
+
+// Sync makes the data before the read position durable and returns the number of bytes newly
+// synced. The flushed position advances only on success; see WritesLost. Calls must not overlap.
+func (f *File) Sync(path SyncPath) (int64, error) { return f.SyncBefore(f.size, path) }
+
+// SyncBefore is like Sync, but leaves out the data from byte pos on.
+func (f *File) SyncBefore(pos int64, path SyncPath) (int64, error) {
+	from, to := f.flushed.Load(), min(pos, f.ReadPosition())
+	if from >= to {
+		return 0, nil
+	}
+	if !f.life.hold() {
+		return 0, ErrClosed
+	}
+	defer f.life.release()
+	if err := f.ensureOpen(); err != nil {
+		return 0, err
+	}
+	if err := f.syncRange(from, to, path); err != nil {
+		return 0, fmt.Errorf("sync (%s) bytes [%d, %d) of %s: %w", path, from, to, f.Path(), err)
+	}
+	f.setFlushed(to)
+	if to == f.size {
+		f.endWriting()
+		f.closeDescriptor()
+	}
+	return to - from, nil
+}
+
+// syncRange makes the bytes [from, to) of an open file durable, together with its name.
+func (f *File) syncRange(from, to int64, path SyncPath) (err error) {
+	if path == SyncMsync {
+		err = asSyncError(f.region.Sync(from, to-from))
+	} else {
+		err = f.withFile(func(*os.File) error { return asSyncError(f.region.SyncData(from, to-from)) })
+	}
+	if err != nil {
+		return err
+	}
+	// A sync of truncated pages succeeds without writing them.
+	if err := f.CheckLength(); err != nil {
+		return err
+	}
+	return f.endSync()
+}
+
+// SyncAll syncs the whole file, including parts that are believed to be durable already. Recovery
+// uses it because it cannot know how much a killed process had synced.
+func (f *File) SyncAll() error { return f.syncTo(f.size, mmap.Region.SyncData) }
+
+// SyncTo syncs the first pos bytes of the file with msync, even if they are believed to be durable
+// already. Unlike SyncAll, it avoids writing the unused pages after pos, which prefaulting may have
+// made dirty.
+func (f *File) SyncTo(pos int64) error { return f.syncTo(pos, mmap.Region.Sync) }
+
+// syncTo syncs the first pos bytes of the file with the given function. It then syncs the file's
+// directory entry, if that is not durable yet.
+func (f *File) syncTo(pos int64, sync func(r mmap.Region, off, n int64) error) error {
+	err := f.ensureOpen()
+	if err != nil {
+		return err
+	}
+	f.changed.Store(true)
+	err = f.withFile(func(*os.File) error { return asSyncError(sync(f.region, 0, pos)) })
+	if err == nil {
+		err = f.endSync()
+	}
+	if err != nil && !errors.Is(err, ErrClosed) {
+		return fmt.Errorf("sync %s up to byte %d: %w", f.Path(), pos, err)
+	}
+	return nil
+}
+
+// setFlushed records that the file was synced up to byte pos.
+func (f *File) setFlushed(pos int64) {
+	f.changed.Store(true)
+	if pos == f.size {
+		f.AdvanceModTime()
+	}
+	f.flushed.Store(pos)
+}

@@ -1,0 +1,68 @@
+package message
+
+import (
+	"fmt"
+	"strconv"
+	"strings"
+	"unicode/utf8"
+)
+
+// checkMessage enforces RocketMQ 5's rules for new messages, and additional rules that keep every
+// stored record readable.
+func checkMessage(m *Message, l *Limits) error {
+	if limit := l.maxBodyBytes(); len(m.Body) > limit {
+		return fmt.Errorf("%w: the body has %d bytes, but the limit is %d", ErrIllegal, len(m.Body), limit)
+	}
+	if m.QueueID < 0 {
+		return fmt.Errorf("%w: queue id %d is negative", ErrIllegal, m.QueueID)
+	}
+	if err := checkTopic(m.Topic); err != nil {
+		return err
+	}
+	if !utf8.Valid(m.Properties) {
+		return fmt.Errorf("%w: properties are not valid UTF-8", ErrIllegal)
+	}
+	// Inner batches need batch consume queues, which this store does not implement. A malformed
+	// delay level would make RocketMQ fail when it dispatches or recovers the record.
+	if m.SysFlag&FlagInnerBatch != 0 {
+		return fmt.Errorf("%w: RocketMQ inner batches are not supported", ErrIllegal)
+	}
+	if m.Topic == ScheduleTopic {
+		v, ok := m.Properties.Get(PropertyDelay)
+		if _, err := strconv.ParseInt(string(v), 10, 32); ok && err != nil {
+			return fmt.Errorf("%w: delay level %q is not a number", ErrIllegal, v)
+		}
+	}
+	return nil
+}
+
+func checkTopic(topic string) error {
+	longest := maxTopicBytesV1
+	if strings.HasPrefix(topic, RetryTopicPrefix) {
+		longest = maxTopicBytes
+	}
+	return checkName(topic, longest)
+}
+
+// checkName checks that a topic is a valid directory name and does not exceed the given length in
+// bytes.
+func checkName(topic string, longest int) error {
+	if len(topic) > longest {
+		return fmt.Errorf("%w: the topic has %d bytes, but the limit is %d", ErrIllegal, len(topic), longest)
+	}
+	usable := topic != "" && topic != "." && topic != ".."
+	var allBits byte
+	for i := range len(topic) { // a single pass, because this runs for every message
+		c := topic[i]
+		allBits |= c
+		usable = usable && c != '/' && c != 0
+	}
+	if !usable {
+		return fmt.Errorf("%w: topic %q is not a valid directory name", ErrIllegal, topic)
+	}
+	ascii := allBits < utf8.RuneSelf
+	if !ascii && !utf8.ValidString(topic) {
+		return fmt.Errorf("%w: topic %q is not valid UTF-8", ErrIllegal, topic)
+	}
+	return nil
+}
