@@ -11,6 +11,9 @@ import (
 // request for each record. They lose more on disks whose requests cost much less or more than
 // requestBytes.
 func TestGather_ApproachesTheLimitOfTheDisk(t *testing.T) {
+	if testing.Short() {
+		t.Skip("reads several large logs, which is too slow for -short")
+	}
 	for s, want := range map[speed]float64{cloudVolume: 0.8, manyIOPS: 0.55, hardDisk: 0.55} {
 		for _, l := range []backlog{
 			{96 << 20, 1200, 16, 1},

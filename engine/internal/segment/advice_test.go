@@ -73,6 +73,9 @@ func TestWriteAdvice_AppliesOnlyToTheLastFile(t *testing.T) {
 // Linux 7.3 fell back to 4 KiB pages after the first 200 MiB of a file, which took 512 faults per
 // step. The test compares the major faults at the start and at the end of a real file.
 func TestPopulate_KeepsUsingHugePages(t *testing.T) {
+	if testing.Short() {
+		t.Skip("prefaults a large file, which is too slow for -short")
+	}
 	const part = 10 * StrideBytes
 	o, _ := newOptions()
 	o.FileBytes, o.WriteAdvice, o.Mapper, o.Disk = 12*part, AdviseHugePage, mmap.OS, OSDisk{}

@@ -105,6 +105,9 @@ func TestWindow_WorksInPiecesUntilTheWriterIsNear(t *testing.T) {
 
 // The window and the page size follow a steady write rate, in bytes per second.
 func TestWindow_FollowsTheWriteRate(t *testing.T) {
+	if testing.Short() {
+		t.Skip("simulates writers at several rates, which is too slow for -short")
+	}
 	for _, c := range []struct {
 		rate       int64
 		flushEvery time.Duration
