@@ -63,7 +63,8 @@ public class Broker {
             }
         }
         if (p.containsKey("consumed")) {
-            broker.getConsumerOffsetManager().commitOffset("127.0.0.1", "G", "T", 0, Long.parseLong(p.getProperty("consumed")));
+            broker.getConsumerOffsetManager()
+                    .commitOffset("127.0.0.1", "G", "T", 0, Long.parseLong(p.getProperty("consumed")));
         }
         Thread.sleep(5000); // wait for dispatch, timers and checkpoints
         broker.shutdown();

@@ -100,7 +100,8 @@ final class Conf {
             for (Method m : c.getMethods()) {
                 if (m.getName().startsWith("set") && m.getParameterCount() == 1) {
                     String name = m.getName().substring(3, 4).toLowerCase(Locale.ROOT) + m.getName().substring(4);
-                    String type = m.getParameterTypes()[0].getSimpleName().toLowerCase(Locale.ROOT).replace("integer", "int");
+                    String type = m.getParameterTypes()[0].getSimpleName().toLowerCase(Locale.ROOT)
+                            .replace("integer", "int");
                     if (TYPES.contains(type)) {
                         KEYS.putIfAbsent(name, new Key(part, c, type, getters.get(name)));
                     }
@@ -125,7 +126,8 @@ final class Conf {
             values.put(name, value == null ? "" : value);
         }
         if (values.get("transientStorePoolEnable").equals(true)) {
-            values.put("transientStorePoolEnable", storeUsesPool(configs.get(BrokerConfig.class), configs.get(MessageStoreConfig.class)));
+            values.put("transientStorePoolEnable",
+                    storeUsesPool(configs.get(BrokerConfig.class), configs.get(MessageStoreConfig.class)));
         }
         return values;
     }

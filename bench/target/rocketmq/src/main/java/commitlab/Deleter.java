@@ -26,7 +26,8 @@ final class Deleter {
     private final Executor cleanUps = Executors.newSingleThreadExecutor(Serve.named("clean-queues"));
 
     /** firstDelayed returns the position of the first delayed message that has not been delivered. */
-    Deleter(DefaultMessageStore store, Callable<Long> firstDelayed, Consumer<Frame> events) throws ReflectiveOperationException {
+    Deleter(DefaultMessageStore store, Callable<Long> firstDelayed, Consumer<Frame> events)
+            throws ReflectiveOperationException {
         this.store = store;
         this.firstDelayed = firstDelayed;
         this.events = events;

@@ -5,7 +5,8 @@ import java.nio.ByteBuffer;
 /** A request, reply or event of the protocol in bench/target/PROTOCOL.md. */
 final class Frame {
     static final int HEADER_BYTES = 48;
-    static final byte OPEN = 1, PUT = 2, GET = 3, QUERY = 4, HOLD = 5, RELEASE = 6, DELETE = 7, BACKLOG = 9, ARRIVED = 16, DESTROYED = 17;
+    static final byte OPEN = 1, PUT = 2, GET = 3, QUERY = 4, HOLD = 5, RELEASE = 6, DELETE = 7, BACKLOG = 9,
+            ARRIVED = 16, DESTROYED = 17;
     static final byte FAILED = 1, NO_WAIT = 2, DELAYED = 4, OLD = 8, BUSY = 16;
 
     byte op, flags;

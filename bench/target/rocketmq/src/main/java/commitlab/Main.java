@@ -47,7 +47,8 @@ public final class Main {
             case "serve/0" -> Serve.run(ServedStore::open);
             case "broker/0" -> Serve.run(Generation::startBroker);
             case "info/0" -> System.out.println(new Gson().toJson(Map.of(
-                "rocketmq", MQVersion.getVersionDesc(MQVersion.CURRENT_VERSION), "java", Runtime.version().toString())));
+                "rocketmq", MQVersion.getVersionDesc(MQVersion.CURRENT_VERSION),
+                "java", Runtime.version().toString())));
             case "keys/0" -> Conf.printKeys(System.out);
             case "conf/1" -> Conf.printSettings(Path.of(args[1]), System.out);
             case "write/3", "append/3" -> {
@@ -56,7 +57,8 @@ public final class Main {
             case "read/2" -> {
                 return Read.run(args[1], new Script(args[2]));
             }
-            default -> throw new IllegalArgumentException("got \"" + String.join(" ", args) + "\", want one of the commands in Main.java");
+            default -> throw new IllegalArgumentException(
+                    "got \"" + String.join(" ", args) + "\", want one of the commands in Main.java");
         }
         return 0;
     }

@@ -45,8 +45,9 @@ final class Read {
         MessageStoreConfig config = Stores.config(dir, script.head);
         config.setMaxMsgsNumBatch(1_000_000);
         DefaultMessageStore store = Stores.start(config, false);
-        PrintStream out = new PrintStream(new BufferedOutputStream(new FileOutputStream(FileDescriptor.out), 1 << 16), false,
-            StandardCharsets.UTF_8);
+        PrintStream out = new PrintStream(
+                new BufferedOutputStream(new FileOutputStream(FileDescriptor.out), 1 << 16), false,
+                StandardCharsets.UTF_8);
         new Read(store, out).all();
         out.flush();
         return out.checkError() ? 1 : 0;
@@ -91,7 +92,8 @@ final class Read {
                 }
                 Record record = new Record(result);
                 if (record.offset != at) {
-                    throw new IllegalStateException("the record at offset " + at + " claims to be at offset " + record.offset);
+                    throw new IllegalStateException(
+                            "the record at offset " + at + " claims to be at offset " + record.offset);
                 }
                 JsonObject line = line("record");
                 record.describe(line);
@@ -126,7 +128,8 @@ final class Read {
             GetMessageResult got = store.getMessage("reader", topic, id, at, 32, null);
             try {
                 if (got.getMessageMapedList().isEmpty()) {
-                    throw new IllegalStateException(topic + "/" + id + " at " + at + ": " + got.getStatus() + ", no message");
+                    throw new IllegalStateException(
+                            topic + "/" + id + " at " + at + ": " + got.getStatus() + ", no message");
                 }
                 for (SelectMappedBufferResult message : got.getMessageMapedList()) {
                     Record record = new Record(message);
@@ -134,7 +137,8 @@ final class Read {
                     times.add(record.decoded.getStoreTimestamp());
                 }
                 if (got.getNextBeginOffset() != at) {
-                    throw new IllegalStateException(topic + "/" + id + ": next is " + got.getNextBeginOffset() + ", want " + at);
+                    throw new IllegalStateException(
+                            topic + "/" + id + ": next is " + got.getNextBeginOffset() + ", want " + at);
                 }
             } finally {
                 got.release();
@@ -246,7 +250,8 @@ final class Read {
             buffer.get(bytes);
             decoded = MessageDecoder.decode(ByteBuffer.wrap(bytes), true, false);
             if (decoded == null) {
-                throw new IllegalStateException("the record at offset " + result.getStartOffset() + " cannot be decoded");
+                throw new IllegalStateException(
+                        "the record at offset " + result.getStartOffset() + " cannot be decoded");
             }
             offset = decoded.getCommitLogOffset();
             size = decoded.getStoreSize();

@@ -87,7 +87,8 @@ final class Serve {
 
         // As in a broker, a few threads append, and none of them waits for the disk.
         Semaphore unanswered = new Semaphore(setup.putWorkers);
-        int appenders = setup.sync ? Math.min(setup.putWorkers, new BrokerConfig().getSendMessageThreadPoolNums()) : setup.putWorkers;
+        int appenders = setup.sync
+                ? Math.min(setup.putWorkers, new BrokerConfig().getSendMessageThreadPoolNums()) : setup.putWorkers;
         ExecutorService puts = Executors.newFixedThreadPool(appenders, named("append"));
         ExecutorService tails = Executors.newFixedThreadPool(setup.tailWorkers, named("tail-read"));
         ExecutorService old = Executors.newFixedThreadPool(setup.oldWorkers, named("lookup"));
@@ -96,7 +97,8 @@ final class Serve {
             if (request.op == Frame.PUT) {
                 puts.execute(() -> put(store, request, unanswered));
             } else {
-                (request.op == Frame.GET && (request.flags & Frame.OLD) == 0 ? tails : old).execute(() -> answer(store, request));
+                (request.op == Frame.GET && (request.flags & Frame.OLD) == 0 ? tails : old)
+                        .execute(() -> answer(store, request));
             }
         }
         for (ExecutorService pool : List.of(puts, tails, old)) {
@@ -138,7 +140,8 @@ final class Serve {
 
     /** Returns the next request, or null if the input has ended. */
     private Frame read() throws Exception {
-        while (received.remaining() < Frame.HEADER_BYTES + (received.remaining() < 4 ? 0 : received.getInt(received.position()))) {
+        while (received.remaining() < Frame.HEADER_BYTES
+                + (received.remaining() < 4 ? 0 : received.getInt(received.position()))) {
             received = Frame.withRoom(received.compact(), 1);
             if (in.read(received) < 0) {
                 return null;

@@ -65,24 +65,29 @@ final class ServedConfig {
         }
         for (String key : NEED_MMAP) {
             if ("true".equals(setup.settings.get(key)) && "true".equals(setup.settings.get("writeWithoutMmap"))) {
-                throw new IllegalArgumentException("setting " + key + "=true would have no effect: writeWithoutMmap turns it off");
+                throw new IllegalArgumentException(
+                        "setting " + key + "=true would have no effect: writeWithoutMmap turns it off");
             }
         }
         return config;
     }
 
-    private static void checkApplied(MessageStoreConfig config, Set<String> called, String key, String value) throws Exception {
+    private static void checkApplied(MessageStoreConfig config, Set<String> called, String key, String value)
+            throws Exception {
         if (RESERVED.containsKey(key)) {
             throw new IllegalArgumentException("setting " + key + " cannot be set: " + RESERVED.get(key));
         }
         String name = Character.toUpperCase(key.charAt(0)) + key.substring(1);
         String getter = (called.contains("is" + name) ? "is" : "get") + name;
         if (!called.contains(getter)) {
-            throw new IllegalArgumentException("setting " + key + " does not exist in this version of RocketMQ, or the parts that the lab runs never read it");
+            throw new IllegalArgumentException("setting " + key
+                    + " does not exist in this version of RocketMQ, or the parts that the lab runs never read it");
         }
         Object used = MessageStoreConfig.class.getMethod(getter).invoke(config);
-        if (!(used instanceof Double d ? d == Double.parseDouble(value) : value.equalsIgnoreCase(String.valueOf(used)))) {
-            throw new IllegalArgumentException("setting " + key + "=" + value + " is invalid or would have no effect: RocketMQ uses " + used);
+        if (!(used instanceof Double d
+                ? d == Double.parseDouble(value) : value.equalsIgnoreCase(String.valueOf(used)))) {
+            throw new IllegalArgumentException(
+                    "setting " + key + "=" + value + " is invalid or would have no effect: RocketMQ uses " + used);
         }
     }
 
@@ -104,7 +109,8 @@ final class ServedConfig {
         char[] buffer = new char[c.getMaxStringLength()];
         for (int i = 1; i < c.getItemCount(); i++) {
             int at = c.getItem(i); // 0 for the second half of a long or a double
-            if (at > 0 && c.readByte(at - 1) == METHOD_REFERENCE && c.readClass(at, buffer).endsWith("/MessageStoreConfig")) {
+            if (at > 0 && c.readByte(at - 1) == METHOD_REFERENCE
+                    && c.readClass(at, buffer).endsWith("/MessageStoreConfig")) {
                 called.add(c.readUTF8(c.getItem(c.readUnsignedShort(at + 2)), buffer));
             }
         }

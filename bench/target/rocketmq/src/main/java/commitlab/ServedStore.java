@@ -86,7 +86,8 @@ class ServedStore {
         for (int i = 0; i < setup.topics; i++) {
             firstQueues.put("topic-" + i, i * setup.queues);
         }
-        DefaultMessageStore store = Generation.open(ServedConfig.of(setup), (topic, id, end, tags, time, filter, properties) -> {
+        DefaultMessageStore store =
+                Generation.open(ServedConfig.of(setup), (topic, id, end, tags, time, filter, properties) -> {
             Integer first = firstQueues.get(topic);
             if (first != null) { // otherwise a delayed message that is not due
                 Frame arrived = new Frame(Frame.ARRIVED, first + id, 0);
@@ -107,7 +108,8 @@ class ServedStore {
         String flushed = "flushed every " + config.getFlushIntervalCommitLog() + "ms";
         String durability = config.getFlushDiskType() == FlushDiskType.SYNC_FLUSH ? "on disk when acknowledged"
             : !config.isTransientStorePoolEnable() ? "survives a crash of the process; " + flushed
-            : "lost in a crash of the process until written, every " + config.getCommitIntervalCommitLog() + "ms; " + flushed;
+            : "lost in a crash of the process until written, every " + config.getCommitIntervalCommitLog() + "ms; "
+                    + flushed;
         Map<String, String> settings = new HashMap<>(setup.settings);
         settings.put("java", Runtime.version().toString());
         settings.put("jvm", System.getenv().getOrDefault("JAVA_OPTIONS", ""));
@@ -121,7 +123,8 @@ class ServedStore {
     CompletableFuture<Void> put(Frame request, Frame reply) {
         boolean delayed = (request.flags & Frame.DELAYED) != 0;
         if (delayed && !Generation.DELIVERS_DELAYED) {
-            throw new UnsupportedOperationException("delayed messages need the configuration broker or rocketmq-4: in RocketMQ 5 the broker delivers them, not the store");
+            throw new UnsupportedOperationException(
+                    "delayed messages need the configuration broker or rocketmq-4: in RocketMQ 5 the broker delivers them, not the store");
         }
         MessageExt message = request.count == 1 ? single(request.payload, delayed) : batch(request);
         message.setTopic(topics[request.queue / setup.queues]);
@@ -132,7 +135,8 @@ class ServedStore {
         if ((request.flags & Frame.NO_WAIT) != 0) {
             message.setWaitStoreMsgOK(false);
         }
-        return (message instanceof MessageExtBatch batch ? store.asyncPutMessages(batch) : Generation.put(store, message)).thenAccept(r -> {
+        return (message instanceof MessageExtBatch batch
+                ? store.asyncPutMessages(batch) : Generation.put(store, message)).thenAccept(r -> {
             if (r.getPutMessageStatus() != PutMessageStatus.PUT_OK) {
                 if (BUSY.contains(r.getPutMessageStatus().name())) {
                     reply.flags = Frame.BUSY;
@@ -159,7 +163,8 @@ class ServedStore {
         MessageExt message = Generation.message(content.properties);
         message.setBody(content.body);
         // The store needs the key and the tag in this map only to encode a delayed message again.
-        MessageAccessor.setProperties(message, delayed ? MessageDecoder.string2messageProperties(content.properties) : new HashMap<>());
+        MessageAccessor.setProperties(message,
+                delayed ? MessageDecoder.string2messageProperties(content.properties) : new HashMap<>());
         if (delayed) {
             message.setDelayTimeLevel(1);
         }
@@ -168,11 +173,13 @@ class ServedStore {
 
     /** Encodes a batch as a client does. */
     private static MessageExt batch(Frame request) {
-        ByteBuffer out = ByteBuffer.allocate(request.payload.remaining() + request.count * (BATCHED_BYTES + "UNIQ_KEY\1\2TAGS\1\2".length()));
+        ByteBuffer out = ByteBuffer.allocate(request.payload.remaining()
+                + request.count * (BATCHED_BYTES + "UNIQ_KEY\1\2TAGS\1\2".length()));
         for (int i = 0; i < request.count; i++) {
             Content content = Content.next(request.payload);
             byte[] properties = content.properties.getBytes(UTF_8);
-            out.putInt(BATCHED_BYTES + content.body.length + properties.length).putLong(0).putInt(0); // magic, CRC, flag
+            out.putInt(BATCHED_BYTES + content.body.length + properties.length)
+                    .putLong(0).putInt(0); // magic, CRC, flag
             out.putInt(content.body.length).put(content.body).putShort((short) properties.length).put(properties);
         }
         MessageExt batch = new MessageExtBatch();
@@ -194,11 +201,14 @@ class ServedStore {
                     query(topic, key, 64, reply);
                 }
             }
-            case Frame.HOLD -> held.put(request.id, Objects.requireNonNull(store.selectOneMessageByOffset(request.position), "no record is at that position"));
-            case Frame.RELEASE -> Objects.requireNonNull(held.remove(request.id), "no record is held with that ID").release();
+            case Frame.HOLD -> held.put(request.id, Objects.requireNonNull(
+                    store.selectOneMessageByOffset(request.position), "no record is at that position"));
+            case Frame.RELEASE ->
+                    Objects.requireNonNull(held.remove(request.id), "no record is held with that ID").release();
             case Frame.DELETE -> reply.position = deleter.deleteOldest(request.position);
             case Frame.BACKLOG -> {
-                long pooled = store.getMessageStoreConfig().isTransientStorePoolEnable() ? store.getCommitLog().remainHowManyDataToCommit() : 0;
+                long pooled = store.getMessageStoreConfig().isTransientStorePoolEnable()
+                        ? store.getCommitLog().remainHowManyDataToCommit() : 0;
                 reply.position = pooled + store.getCommitLog().remainHowManyDataToFlush();
                 reply.offset = store.dispatchBehindBytes();
             }
@@ -208,7 +218,8 @@ class ServedStore {
 
     private void get(String topic, Frame request, Frame reply) {
         Tags filter = request.payload.hasRemaining() ? filters.computeIfAbsent(request.payload, Tags::parse) : null;
-        GetMessageResult r = store.getMessage("group", topic, request.queue % setup.queues, request.offset, request.count, filter);
+        GetMessageResult r =
+                store.getMessage("group", topic, request.queue % setup.queues, request.offset, request.count, filter);
         try {
             reply.offset = r.getNextBeginOffset();
             copy(r.getMessageBufferList(), reply);
@@ -222,7 +233,9 @@ class ServedStore {
         QueryMessageResult r = store.queryMessage(topic, key, limit, 0, Long.MAX_VALUE);
         try {
             List<ByteBuffer> records = r.getMessageBufferList();
-            copy(records.stream().filter(record -> key.equals(MessageDecoder.decodeProperties(record.slice()).get("UNIQ_KEY"))).limit(1).toList(), reply);
+            copy(records.stream()
+                    .filter(record -> key.equals(MessageDecoder.decodeProperties(record.slice()).get("UNIQ_KEY")))
+                    .limit(1).toList(), reply);
             return records.size();
         } finally {
             r.release();

@@ -38,7 +38,8 @@ final class Stores {
      * delivers them too early after a kill.
      */
     static DefaultMessageStore start(MessageStoreConfig config, boolean deliver) throws Exception {
-        DefaultMessageStore store = Generation.open(config, (topic, queueId, offset, tags, time, filter, properties) -> { });
+        DefaultMessageStore store =
+                Generation.open(config, (topic, queueId, offset, tags, time, filter, properties) -> { });
         if (!store.load()) {
             throw new IllegalStateException(config.getStorePathRootDir() + ": the store failed to load");
         }
@@ -53,7 +54,8 @@ final class Stores {
     static void awaitDispatch(DefaultMessageStore store) throws InterruptedException {
         for (long deadline = System.nanoTime() + 60_000_000_000L; store.dispatchBehindBytes() > 0; Thread.sleep(1)) {
             if (System.nanoTime() > deadline) {
-                throw new IllegalStateException(store.dispatchBehindBytes() + " bytes are not dispatched after a minute");
+                throw new IllegalStateException(
+                        store.dispatchBehindBytes() + " bytes are not dispatched after a minute");
             }
         }
     }

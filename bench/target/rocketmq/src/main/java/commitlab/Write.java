@@ -37,7 +37,8 @@ final class Write {
                 delete(store, operation.delete);
                 continue;
             }
-            PutMessageResult result = operation.batch ? putBatch(store, operation.messages) : put(store, operation.messages.get(0));
+            PutMessageResult result =
+                    operation.batch ? putBatch(store, operation.messages) : put(store, operation.messages.get(0));
             print(operation, result);
             all &= result.isOk();
         }

@@ -61,8 +61,10 @@ final class Generation {
     static long firstDelayed(DefaultMessageStore store) {
         String topic = TopicValidator.RMQ_SYS_SCHEDULE_TOPIC;
         String progress = store.getScheduleMessageService().encode(); // the only public view of it
-        long next = DelayOffsetSerializeWrapper.fromJson(progress, DelayOffsetSerializeWrapper.class).getOffsetTable().getOrDefault(1, 0L);
-        return next < store.getMaxOffsetInQueue(topic, 0) ? store.getCommitLogOffsetInQueue(topic, 0, next) : Long.MAX_VALUE;
+        long next = DelayOffsetSerializeWrapper.fromJson(progress, DelayOffsetSerializeWrapper.class).getOffsetTable()
+                .getOrDefault(1, 0L);
+        return next < store.getMaxOffsetInQueue(topic, 0)
+                ? store.getCommitLogOffsetInQueue(topic, 0, next) : Long.MAX_VALUE;
     }
 
     /** Does nothing, because the 4.x store schedules delayed messages itself. */

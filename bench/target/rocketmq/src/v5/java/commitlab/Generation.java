@@ -35,7 +35,8 @@ final class Generation {
     static final boolean DELIVERS_DELAYED = false;
 
     /** The configuration classes of the optional parts of a broker: authentication and tiered storage. */
-    static final List<Class<?>> EXTENSION_CONFIGS = List.of(AuthConfig.class, org.apache.rocketmq.tieredstore.MessageStoreConfig.class);
+    static final List<Class<?>> EXTENSION_CONFIGS =
+            List.of(AuthConfig.class, org.apache.rocketmq.tieredstore.MessageStoreConfig.class);
 
     private Generation() {}
 
@@ -96,14 +97,16 @@ final class Generation {
     /** Redirects a delayed message to the queue of its delay level, as a 5.x broker does. */
     static void delay(MessageExt message) {
         int transaction = MessageSysFlag.getTransactionValue(message.getSysFlag());
-        boolean ends = transaction == MessageSysFlag.TRANSACTION_NOT_TYPE || transaction == MessageSysFlag.TRANSACTION_COMMIT_TYPE;
+        boolean ends = transaction == MessageSysFlag.TRANSACTION_NOT_TYPE
+                || transaction == MessageSysFlag.TRANSACTION_COMMIT_TYPE;
         if (!ends || message.getDelayTimeLevel() <= 0) {
             return;
         }
         message.setDelayTimeLevel(Math.min(message.getDelayTimeLevel(), 18));
         MessageAccessor.putProperty(message, MessageConst.PROPERTY_REAL_TOPIC, message.getTopic());
         MessageAccessor.putProperty(message, MessageConst.PROPERTY_REAL_QUEUE_ID, String.valueOf(message.getQueueId()));
-        ((MessageExtBrokerInner) message).setPropertiesString(MessageDecoder.messageProperties2String(message.getProperties()));
+        ((MessageExtBrokerInner) message)
+                .setPropertiesString(MessageDecoder.messageProperties2String(message.getProperties()));
         message.setTopic(TopicValidator.RMQ_SYS_SCHEDULE_TOPIC);
         message.setQueueId(message.getDelayTimeLevel() - 1);
     }
@@ -119,7 +122,8 @@ final class Generation {
         ConsumeQueue queue = (ConsumeQueue) store.findConsumeQueue(topic, queueId);
         CqUnit entry = queue.get(at);
         ConsumeQueueExt.CqExtUnit extension = queue.getExt(entry.getTagsCode());
-        return new long[] {entry.getPos(), entry.getSize(), extension == null ? entry.getTagsCode() : extension.getTagsCode()};
+        return new long[] {entry.getPos(), entry.getSize(),
+                extension == null ? entry.getTagsCode() : extension.getTagsCode()};
     }
 
     /** Whether a search by time can choose between the lower and the upper boundary. */

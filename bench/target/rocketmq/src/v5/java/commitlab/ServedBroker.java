@@ -67,18 +67,21 @@ final class ServedBroker extends ServedStore {
         for (Object config : configs) {
             for (Method setter : config.getClass().getMethods()) {
                 try {
-                    Object argument = setter.getName().equals(name) ? parse(setter.getParameterTypes()[0], value) : null;
+                    Object argument =
+                            setter.getName().equals(name) ? parse(setter.getParameterTypes()[0], value) : null;
                     if (argument != null) {
                         setter.invoke(config, argument);
                         applied = true;
                     }
                 } catch (NumberFormatException | InvocationTargetException e) {
-                    throw new IllegalArgumentException("setting " + key + ": the broker does not accept the value " + value);
+                    throw new IllegalArgumentException(
+                            "setting " + key + ": the broker does not accept the value " + value);
                 }
             }
         }
         if (!applied) {
-            throw new IllegalArgumentException("setting " + key + "=" + value + ": RocketMQ has no such key, or would ignore the value");
+            throw new IllegalArgumentException(
+                    "setting " + key + "=" + value + ": RocketMQ has no such key, or would ignore the value");
         }
     }
 
@@ -98,7 +101,8 @@ final class ServedBroker extends ServedStore {
     private static long firstDelayed(BrokerController broker, DefaultMessageStore store) throws Exception {
         long next = broker.getScheduleMessageService().getOffsetTable().getOrDefault(1, 0L);
         String topic = TopicValidator.RMQ_SYS_SCHEDULE_TOPIC;
-        return next < store.getMaxOffsetInQueue(topic, 0) ? store.getCommitLogOffsetInQueue(topic, 0, next) : Long.MAX_VALUE;
+        return next < store.getMaxOffsetInQueue(topic, 0)
+                ? store.getCommitLogOffsetInQueue(topic, 0, next) : Long.MAX_VALUE;
     }
 
     @Override
