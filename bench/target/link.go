@@ -10,9 +10,9 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// A Link is a socket or a pair of pipes, with buffers for both directions. It is polled directly, so
-// that one thread can drive a store with few wake-ups and without Go's coarse timers. It is not safe
-// for concurrent use.
+// A Link is a socket or a pair of pipes, with buffers for both directions. It is polled directly,
+// so that one thread can drive a store with few wake-ups and without Go's coarse timers. It is not
+// safe for concurrent use.
 type Link struct {
 	// Unsent holds the requests that Wait is to write. The owner only appends to it.
 	Unsent []byte
@@ -43,7 +43,8 @@ func Wait(wait time.Duration, links ...*Link) error {
 		polled = append(polled, unix.PollFd{Fd: int32(l.readFd), Events: unix.POLLIN})
 	}
 	for _, l := range links {
-		if l.write(); len(l.Unsent) > 0 {
+		l.write()
+		if len(l.Unsent) > 0 {
 			polled = append(polled, unix.PollFd{Fd: int32(l.writeFd), Events: unix.POLLOUT})
 		}
 	}
@@ -63,17 +64,21 @@ func (l *Link) write() {
 		return
 	}
 	n, err := unix.Write(l.writeFd, l.Unsent[l.sent:])
-	if l.sent += max(n, 0); err == unix.EPIPE {
+	l.sent += max(n, 0)
+	if err == unix.EPIPE {
 		l.sent = len(l.Unsent)
 	}
-	if l.sent > len(l.Unsent)/2 {
-		l.Unsent, l.sent = append(l.Unsent[:0], l.Unsent[l.sent:]...), 0
+	if l.sent > len(l.Unsent)/2 { // reuse the space of what has been written
+		l.Unsent = append(l.Unsent[:0], l.Unsent[l.sent:]...)
+		l.sent = 0
 	}
 }
 
-// Read reads what Wait has found, and calls handle with the bytes from each frame on and the time at
-// which they were read. The function returns the size of the frame, and handles it unless that
-// exceeds the bytes. Read returns the error of handle, or io.EOF if the link was closed or reset.
+// Read reads what Wait has found, and calls handle for each frame. Its arguments are the bytes from
+// the start of that frame on, and the time at which they were read. It must return the size of the
+// frame. A size above len(b) means that the frame is incomplete and has not been handled.
+//
+// Read returns the error of handle, or io.EOF if the link was closed or reset.
 func (l *Link) Read(handle func(b []byte, at time.Time) (size int, err error)) error {
 	if !l.readable {
 		return nil
@@ -87,13 +92,14 @@ func (l *Link) Read(handle func(b []byte, at time.Time) (size int, err error)) e
 	case err != nil:
 		return fmt.Errorf("read from the store: %w", err)
 	}
-	now, rest := time.Now(), l.received[:len(l.received)+n]
+	now := time.Now()
+	rest := l.received[:len(l.received)+n]
 	for {
 		size, err := handle(rest, now)
 		if err != nil {
 			return err
 		}
-		if size > len(rest) {
+		if size > len(rest) { // keep the incomplete frame, with room for all of it
 			if size > cap(l.received) {
 				l.received = make([]byte, 0, size)
 			}
@@ -105,4 +111,7 @@ func (l *Link) Read(handle func(b []byte, at time.Time) (size int, err error)) e
 }
 
 // Close closes the files.
-func (l *Link) Close() { _, _ = l.in.Close(), l.out.Close() }
+func (l *Link) Close() {
+	_ = l.in.Close()
+	_ = l.out.Close()
+}

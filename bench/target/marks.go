@@ -33,7 +33,7 @@ func (m *marks) answered(request, reply *Frame, start time.Time) {
 		calltrace.Mark("lookup", start, took)
 	case OpPut:
 		calltrace.Mark("append", start, took)
-		if request.Flags&Delayed == 0 && reply.Flags&Failed == 0 {
+		if request.Flags&Delayed == 0 && !reply.Failed() {
 			m.appended(request.Queue, waitingMessage{reply.Offset, start.Add(took)})
 		}
 	}

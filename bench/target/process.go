@@ -33,7 +33,8 @@ type Process struct {
 }
 
 // applyLimits is a shell script that applies the Limits in $1 and $2, and then runs the program.
-// Memory stays charged to the cgroup in which it was first used, so joining later would be too late.
+// Memory stays charged to the cgroup in which it was first used, so joining later would be too
+// late.
 const applyLimits = `set -e; [ -z "$1" ] || echo $$ > "$1"; [ "$2" = 0 ] || ulimit -n "$2"; shift 2; exec "$@"`
 
 // pipeBytes is the size of each pipe: the most that Linux allows an ordinary user by default.
@@ -62,10 +63,14 @@ func Start(program Program, limits Limits, log io.Writer) (*Process, error) {
 	enlargePipe(link.writeFd)
 	enlargePipe(link.readFd)
 	p := &Process{Link: link, exited: make(chan struct{})}
-	p.cmd = exec.Command("/bin/sh", append([]string{"-c", applyLimits, "sh", limits.Cgroup, strconv.Itoa(limits.OpenFiles)}, program.Command...)...)
+	shellArgs := []string{"-c", applyLimits, "sh", limits.Cgroup, strconv.Itoa(limits.OpenFiles)}
+	p.cmd = exec.Command("/bin/sh", append(shellArgs, program.Command...)...)
 	p.cmd.Env = append(os.Environ(), program.Env...)
-	p.cmd.Stdin, p.cmd.Stdout, p.cmd.Stderr = stdin, stdout, io.MultiWriter(&p.stderr, log)
-	p.cmd.SysProcAttr, p.cmd.WaitDelay = childAttributes(), time.Second
+	p.cmd.Stdin = stdin
+	p.cmd.Stdout = stdout
+	p.cmd.Stderr = io.MultiWriter(&p.stderr, log)
+	p.cmd.SysProcAttr = childAttributes()
+	p.cmd.WaitDelay = time.Second
 	if err := p.cmd.Start(); err != nil {
 		link.Close()
 		return nil, err
@@ -83,10 +88,10 @@ func (p *Process) Pid() int { return p.cmd.Process.Pid }
 // Send adds a request to those that the next Exchange writes.
 func (p *Process) Send(f *Frame) { p.Link.Unsent = f.Append(p.Link.Unsent) }
 
-// Exchange writes as many requests as the pipe takes, and waits at most for the given time until the
-// store has sent something or can take more. It then calls receive for each whole frame, with the
-// time at which it was read. The frame is valid only during the call. Exchange returns the error of
-// receive, or one that wraps ErrExited or ErrProtocol.
+// Exchange writes as many requests as the pipe takes, and waits at most for the given time until
+// the store has sent something or can take more. It then calls receive for each whole frame, with
+// the time at which it was read. The frame is valid only during the call. Exchange returns the
+// error of receive, or one that wraps ErrExited or ErrProtocol.
 func (p *Process) Exchange(wait time.Duration, receive func(*Frame, time.Time) error) error {
 	if err := Wait(wait, p.Link); err != nil {
 		return err
@@ -119,14 +124,15 @@ func (p *Process) exit() error {
 	}
 }
 
-// Kill sends SIGKILL to the store's process group. Exchange still returns what the store has written.
+// Kill sends SIGKILL to the store's process group. Exchange still returns what the store has
+// written.
 func (p *Process) Kill() {
 	_ = syscall.Kill(-p.Pid(), syscall.SIGKILL) // fails if the group is empty
 }
 
-// Stop ends the store's input, waits at most for the given time until it exits, and kills its process
-// group. With a time of 0, it kills the store at once. Otherwise it returns an error unless the store
-// exited by itself with code 0.
+// Stop ends the store's input, waits at most for the given time until it exits, and kills its
+// process group. With a time of 0, it kills the store at once. Otherwise it returns an error unless
+// the store exited by itself with code 0.
 func (p *Process) Stop(patience time.Duration) (err error) {
 	if patience > 0 {
 		_ = p.Link.in.Close()

@@ -6,8 +6,8 @@ import (
 )
 
 var (
-	// ErrUnavailable means that a store cannot run on this machine, for example without Java, or that
-	// a running broker cannot be used.
+	// ErrUnavailable means that a store cannot run on this machine, for example without Java, or
+	// that a running broker cannot be used.
 	ErrUnavailable = errors.New("the store is not available")
 	// ErrProtocol means that the other side has broken the protocol.
 	ErrProtocol = errors.New("protocol error")
@@ -24,9 +24,9 @@ type Program struct {
 	Command  []string
 	Env      []string          // added to this process's environment
 	Settings map[string]string // see Setup.Settings
-	// StartupBytes, if not 0, grants the process its own anonymous memory on top of the memory limit,
-	// so that a JVM has as much page cache as other stores. The process may use StartupBytes until
-	// that memory can be measured.
+	// StartupBytes, if not 0, grants the process its own anonymous memory on top of the memory
+	// limit, so that a JVM has as much page cache as other stores. The process may use StartupBytes
+	// until that memory can be measured.
 	StartupBytes int64
 	// WarmUp is added to the warm-up step, for a store whose code is compiled while it runs.
 	WarmUp time.Duration

@@ -28,8 +28,17 @@ const (
 )
 
 var opNames = map[Op]string{
-	OpOpen: "open", OpPut: "put", OpGet: "get", OpQuery: "query", OpHold: "hold", OpRelease: "release", OpDelete: "delete", OpStatus: "status",
-	OpBacklog: "backlog", OpArrived: "arrived", OpDestroyed: "destroyed",
+	OpOpen:      "open",
+	OpPut:       "put",
+	OpGet:       "get",
+	OpQuery:     "query",
+	OpHold:      "hold",
+	OpRelease:   "release",
+	OpDelete:    "delete",
+	OpStatus:    "status",
+	OpBacklog:   "backlog",
+	OpArrived:   "arrived",
+	OpDestroyed: "destroyed",
 }
 
 func (o Op) String() string {
@@ -37,6 +46,11 @@ func (o Op) String() string {
 		return name
 	}
 	return fmt.Sprintf("operation %d", uint8(o))
+}
+
+func (o Op) known() bool {
+	isRequest := o >= OpOpen && o <= OpBacklog
+	return isRequest || o == OpArrived || o == OpDestroyed
 }
 
 // Flags modify a frame.
@@ -69,8 +83,8 @@ type Frame struct {
 	ID       uint32
 	Offset   int64 // in the queue, counted in messages from 0
 	Position int64 // in the log, counted in bytes from 0
-	// ServiceNs is the duration of the call inside the store's process, and TimeNs is the time of its
-	// end on any monotonic clock of that process.
+	// ServiceNs is the duration of the call inside the store's process, and TimeNs is the time of
+	// its end on any monotonic clock of that process.
 	ServiceNs, TimeNs int64
 	Payload           []byte
 }
@@ -84,13 +98,20 @@ const (
 
 var be = binary.BigEndian
 
+// Failed reports whether f is the reply to a request that failed.
+func (f *Frame) Failed() bool { return f.Flags&Failed != 0 }
+
 // Append appends the encoding of f to b.
 func (f *Frame) Append(b []byte) []byte {
-	b = append(be.AppendUint32(b, uint32(len(f.Payload))), byte(f.Op), byte(f.Flags))
-	b = be.AppendUint32(be.AppendUint32(be.AppendUint16(b, f.Count), f.Queue), f.ID)
-	for _, n := range [...]int64{f.Offset, f.Position, f.ServiceNs, f.TimeNs} {
-		b = be.AppendUint64(b, uint64(n))
-	}
+	b = be.AppendUint32(b, uint32(len(f.Payload)))
+	b = append(b, byte(f.Op), byte(f.Flags))
+	b = be.AppendUint16(b, f.Count)
+	b = be.AppendUint32(b, f.Queue)
+	b = be.AppendUint32(b, f.ID)
+	b = be.AppendUint64(b, uint64(f.Offset))
+	b = be.AppendUint64(b, uint64(f.Position))
+	b = be.AppendUint64(b, uint64(f.ServiceNs))
+	b = be.AppendUint64(b, uint64(f.TimeNs))
 	return append(b, f.Payload...)
 }
 
@@ -98,20 +119,30 @@ func (f *Frame) Append(b []byte) []byte {
 // exceeds len(b), the frame is incomplete and f is not valid. The payload points into b. The error
 // wraps ErrProtocol if the bytes are not a frame.
 func (f *Frame) Decode(b []byte) (size int, err error) {
-	if len(b) < 5 {
+	const lengthAndOpBytes = 5
+	if len(b) < lengthAndOpBytes {
 		return HeaderBytes, nil
 	}
-	length, op := be.Uint32(b), Op(b[4])
-	if known := op >= OpOpen && op <= OpBacklog || op == OpArrived || op == OpDestroyed; !known || length > MaxPayloadBytes {
+	length := be.Uint32(b)
+	op := Op(b[4])
+	if !op.known() || length > MaxPayloadBytes {
 		return 0, fmt.Errorf("%w: want a frame, got the bytes %q", ErrProtocol, b[:min(len(b), HeaderBytes)])
 	}
-	if size = HeaderBytes + int(length); size > len(b) {
+	size = HeaderBytes + int(length)
+	if size > len(b) {
 		return size, nil
 	}
 	*f = Frame{
-		Op: op, Flags: Flags(b[5]), Count: be.Uint16(b[6:]), Queue: be.Uint32(b[8:]), ID: be.Uint32(b[12:]),
-		Offset: int64(be.Uint64(b[16:])), Position: int64(be.Uint64(b[24:])),
-		ServiceNs: int64(be.Uint64(b[32:])), TimeNs: int64(be.Uint64(b[40:])), Payload: b[HeaderBytes:size],
+		Op:        op,
+		Flags:     Flags(b[5]),
+		Count:     be.Uint16(b[6:]),
+		Queue:     be.Uint32(b[8:]),
+		ID:        be.Uint32(b[12:]),
+		Offset:    int64(be.Uint64(b[16:])),
+		Position:  int64(be.Uint64(b[24:])),
+		ServiceNs: int64(be.Uint64(b[32:])),
+		TimeNs:    int64(be.Uint64(b[40:])),
+		Payload:   b[HeaderBytes:size],
 	}
 	return size, nil
 }
@@ -122,18 +153,23 @@ type Message struct{ Key, Tag, Body []byte }
 
 // Append appends the encoding of m to b.
 func (m Message) Append(b []byte) []byte {
-	b = be.AppendUint32(append(b, byte(len(m.Key)), byte(len(m.Tag))), uint32(len(m.Body)))
-	return append(append(append(b, m.Key...), m.Tag...), m.Body...)
+	b = append(b, byte(len(m.Key)), byte(len(m.Tag)))
+	b = be.AppendUint32(b, uint32(len(m.Body)))
+	b = append(b, m.Key...)
+	b = append(b, m.Tag...)
+	return append(b, m.Body...)
 }
 
 // CutMessage decodes the first message in the payload of a put. The results point into payload.
 func CutMessage(payload []byte) (m Message, rest []byte, err error) {
-	const lengths = 6
-	if len(payload) >= lengths {
-		tag := lengths + int(payload[0])
-		body := tag + int(payload[1])
-		if end := body + int(be.Uint32(payload[2:])); end <= len(payload) {
-			return Message{payload[lengths:tag], payload[tag:body], payload[body:end]}, payload[end:], nil
+	const keyAt = 6 // after the three lengths
+	if len(payload) >= keyAt {
+		tagAt := keyAt + int(payload[0])
+		bodyAt := tagAt + int(payload[1])
+		end := bodyAt + int(be.Uint32(payload[2:]))
+		if end <= len(payload) {
+			m = Message{Key: payload[keyAt:tagAt], Tag: payload[tagAt:bodyAt], Body: payload[bodyAt:end]}
+			return m, payload[end:], nil
 		}
 	}
 	return m, nil, fmt.Errorf("%w: the last %d bytes of a put are not a whole message", ErrProtocol, len(payload))
@@ -148,15 +184,19 @@ type Record struct {
 
 // Append appends the encoding of r to b.
 func (r Record) Append(b []byte) []byte {
-	return append(be.AppendUint32(be.AppendUint64(b, uint64(r.Offset)), uint32(len(r.Body))), r.Body...)
+	b = be.AppendUint64(b, uint64(r.Offset))
+	b = be.AppendUint32(b, uint32(len(r.Body)))
+	return append(b, r.Body...)
 }
 
 // CutRecord decodes the first record in the payload of a reply. The results point into payload.
 func CutRecord(payload []byte) (r Record, rest []byte, err error) {
-	const head = 12
-	if len(payload) >= head {
-		if end := head + int(be.Uint32(payload[8:])); end <= len(payload) {
-			return Record{int64(be.Uint64(payload)), payload[head:end]}, payload[end:], nil
+	const lengthAt, bodyAt = 8, 12
+	if len(payload) >= bodyAt {
+		end := bodyAt + int(be.Uint32(payload[lengthAt:]))
+		if end <= len(payload) {
+			r = Record{Offset: int64(be.Uint64(payload)), Body: payload[bodyAt:end]}
+			return r, payload[end:], nil
 		}
 	}
 	return r, nil, fmt.Errorf("%w: the last %d bytes of a reply are not a whole record", ErrProtocol, len(payload))
@@ -196,6 +236,7 @@ type Opened struct {
 	Status bool `json:"status,omitempty"`
 	// Backlog says that the store answers OpBacklog.
 	Backlog bool `json:"backlog,omitempty"`
-	// Address, if not empty, is the HOST:PORT of a RocketMQ broker that takes the puts, gets and queries.
+	// Address, if not empty, is the HOST:PORT of a RocketMQ broker that takes the puts, gets and
+	// queries.
 	Address string `json:"address,omitempty"`
 }

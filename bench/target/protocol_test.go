@@ -16,7 +16,10 @@ const goldenPut = "0000000c" + "02" + "04" + "0001" + "00000003" + "00000004" +
 
 func TestFrame_HasTheDocumentedBytes(t *testing.T) {
 	message := Message{Key: []byte("k"), Tag: []byte("tg"), Body: []byte("abc")}
-	want := Frame{Op: OpPut, Flags: Delayed, Count: 1, Queue: 3, ID: 4, Offset: 5, Position: 6, ServiceNs: 7, TimeNs: 8, Payload: message.Append(nil)}
+	want := Frame{
+		Op: OpPut, Flags: Delayed, Count: 1, Queue: 3, ID: 4, Offset: 5, Position: 6, ServiceNs: 7, TimeNs: 8,
+		Payload: message.Append(nil),
+	}
 	encoded := want.Append(nil)
 	if got := hex.EncodeToString(encoded); got != goldenPut {
 		t.Errorf("got  %s\nwant %s", got, goldenPut)
@@ -47,10 +50,12 @@ func FuzzFrame(f *testing.F) {
 		if got := frame.Append(nil); !bytes.Equal(got, b[:size]) {
 			t.Errorf("%x encodes to %x", b[:size], got)
 		}
-		if m, rest, err := CutMessage(frame.Payload); err == nil && !bytes.Equal(append(m.Append(nil), rest...), frame.Payload) {
+		m, rest, err := CutMessage(frame.Payload)
+		if err == nil && !bytes.Equal(append(m.Append(nil), rest...), frame.Payload) {
 			t.Errorf("the message %+v differs from %x", m, frame.Payload)
 		}
-		if r, rest, err := CutRecord(frame.Payload); err == nil && !bytes.Equal(append(r.Append(nil), rest...), frame.Payload) {
+		r, rest, err := CutRecord(frame.Payload)
+		if err == nil && !bytes.Equal(append(r.Append(nil), rest...), frame.Payload) {
 			t.Errorf("the record %+v differs from %x", r, frame.Payload)
 		}
 	})

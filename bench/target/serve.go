@@ -17,9 +17,10 @@ import (
 
 // A Store handles the requests that Serve receives.
 type Store interface {
-	// Worker returns the function with which one goroutine handles its requests, so that the function
-	// can own buffers. The request is valid only during the call. The reply has its op, queue and ID
-	// set, and an empty payload to append to. If the function returns an error, the reply is a failure.
+	// Worker returns the function with which one goroutine handles its requests, so that the
+	// function can own buffers. The request is valid only during the call. The reply has its op,
+	// queue and ID set, and an empty payload to append to. If the function returns an error, the
+	// reply is a failure.
 	Worker() func(request, reply *Frame) error
 	// Close is called once, after the last request has been handled.
 	Close() error
@@ -31,7 +32,8 @@ func Serve(in io.Reader, out io.Writer, open func(Setup, *Events) (Store, Opened
 	if err := calltrace.Offer(); err != nil {
 		return err
 	}
-	requests, events := bufio.NewReaderSize(polled(in), 256<<10), newEvents(out)
+	requests := bufio.NewReaderSize(polled(in), 256<<10)
+	events := newEvents(out)
 	defer events.close()
 	first, err := readRequest(requests)
 	if err != nil {
@@ -39,25 +41,29 @@ func Serve(in io.Reader, out io.Writer, open func(Setup, *Events) (Store, Opened
 	}
 	var setup Setup
 	var store Store
-	events.answer(&first.Frame, new(Frame), func(request, reply *Frame) error {
-		if err = json.Unmarshal(request.Payload, &setup); err != nil || request.Op != OpOpen {
-			err = fmt.Errorf("%w: the first request must be open, with a JSON object", ErrProtocol)
-			return err
+	err = events.answer(&first.Frame, new(Frame), func(request, reply *Frame) error {
+		err := json.Unmarshal(request.Payload, &setup)
+		if err != nil || request.Op != OpOpen {
+			return fmt.Errorf("%w: the first request must be open, with a JSON object", ErrProtocol)
 		}
 		var opened Opened
-		if store, opened, err = open(setup, events); err == nil {
-			reply.Payload, err = json.Marshal(opened)
+		store, opened, err = open(setup, events)
+		if err != nil {
+			return err
 		}
+		reply.Payload, err = json.Marshal(opened)
 		return err
 	})
 	if err != nil {
 		return err
 	}
-	return errors.Join(serveRequests(requests, setup, store, events), store.Close())
+	err = serveRequests(requests, setup, store, events)
+	return errors.Join(err, store.Close())
 }
 
-// polled returns a reader that waits for a pipe in Go's poller. The thread that has read some requests
-// can then handle them itself. After a blocking read, they would wait until another thread has woken.
+// polled returns a reader that waits for a pipe in Go's poller. The thread that has read some
+// requests can then handle them itself. After a blocking read, they would wait until another thread
+// has woken.
 func polled(in io.Reader) io.Reader {
 	file, ok := in.(*os.File)
 	if !ok || file != os.Stdin {
@@ -79,6 +85,7 @@ func polled(in io.Reader) io.Reader {
 // in flight, so that a slow kind of request never blocks the input.
 const maxQueued = 1 << 15
 
+// serveRequests gives each request to the pool of workers for its kind, until the input ends.
 func serveRequests(in *bufio.Reader, setup Setup, store Store, events *Events) error {
 	var workers sync.WaitGroup
 	pool := func(size int) chan<- *request {
@@ -88,14 +95,16 @@ func serveRequests(in *bufio.Reader, setup Setup, store Store, events *Events) e
 			workers.Go(func() {
 				var reply Frame
 				for r := range queue {
-					events.answer(&r.Frame, &reply, handle)
+					_ = events.answer(&r.Frame, &reply, handle) // the reply has the error
 					spareRequests.Put(r)
 				}
 			})
 		}
 		return queue
 	}
-	puts, tails, old := pool(setup.PutWorkers), pool(setup.TailWorkers), pool(setup.OldWorkers)
+	puts := pool(setup.PutWorkers)
+	tails := pool(setup.TailWorkers)
+	old := pool(setup.OldWorkers)
 	defer func() {
 		close(puts)
 		close(tails)
@@ -103,7 +112,8 @@ func serveRequests(in *bufio.Reader, setup Setup, store Store, events *Events) e
 		workers.Wait()
 	}()
 	for {
-		switch r, err := readRequest(in); {
+		r, err := readRequest(in)
+		switch {
 		case err == io.EOF:
 			return nil
 		case err != nil:
@@ -196,15 +206,17 @@ func (e *Events) Destroyed(position int64, work time.Duration) {
 
 func (e *Events) now() int64 { return int64(time.Since(e.origin)) }
 
-// answer handles one request and sends the reply. It reuses the memory of the reply's payload.
-func (e *Events) answer(request, reply *Frame, handle func(request, reply *Frame) error) {
+// answer handles one request, sends the reply and returns the error of handle. It reuses the memory
+// of the reply's payload.
+func (e *Events) answer(request, reply *Frame, handle func(request, reply *Frame) error) error {
 	*reply = Frame{Op: request.Op, Queue: request.Queue, ID: request.ID, Payload: reply.Payload[:0]}
 	start := e.now()
 	err := handle(request, reply)
 	reply.TimeNs = e.now()
 	reply.ServiceNs = reply.TimeNs - start
 	if err != nil {
-		reply.Flags, reply.Payload = Failed, append(reply.Payload[:0], err.Error()...)
+		reply.Flags = Failed
+		reply.Payload = append(reply.Payload[:0], err.Error()...)
 	}
 	if errors.Is(err, ErrBusy) {
 		reply.Flags |= Busy
@@ -213,6 +225,7 @@ func (e *Events) answer(request, reply *Frame, handle func(request, reply *Frame
 		e.marks.answered(request, reply, e.origin.Add(time.Duration(start)))
 	}
 	e.send(reply)
+	return err
 }
 
 func (e *Events) send(f *Frame) {

@@ -32,11 +32,16 @@ var measured = []struct{ text, key, v4, v5 string }{
 	{"\ufeffflushIntervalCommitLog=200", "flushIntervalCommitLog", "500", "500"},
 	{"transientStorePoolEnable=true\nflushDiskType=SYNC_FLUSH", "transientStorePoolEnable", "false", "true"},
 	{"transientStorePoolEnable=true\nbrokerRole=SLAVE", "transientStorePoolEnable", "false", "false"},
-	{"transientStorePoolEnable=true\nbrokerRole=SLAVE\nenableControllerMode=true", "transientStorePoolEnable", "false", "true"},
+	{"transientStorePoolEnable=true\nbrokerRole=SLAVE\nenableControllerMode=true",
+		"transientStorePoolEnable", "false", "true"},
 	{"transientStorePoolEnable=true\nwriteWithoutMmap=true", "transientStorePoolEnable", "true", "false"},
 }
 
-var someChanges = map[string]string{"flushDiskType": "SYNC_FLUSH", "diskMaxUsedSpaceRatio": "50", "storePathRootDir": ` =数\`}
+var someChanges = map[string]string{
+	"flushDiskType":         "SYNC_FLUSH",
+	"diskMaxUsedSpaceRatio": "50",
+	"storePathRootDir":      ` =数\`,
+}
 
 func samples(t testing.TB) (files [][]byte) {
 	t.Helper()
@@ -67,7 +72,8 @@ func TestExamine_GivesTheMeasuredValues(t *testing.T) {
 	for _, row := range measured {
 		for v, want := range map[Version]string{V4: row.v4, V5: row.v5} {
 			settings := parse(t, row.text).Examine(v, 0).Settings
-			if got := settings[slices.IndexFunc(settings, func(s Setting) bool { return s.Key == row.key })]; got.Value != want {
+			got := settings[slices.IndexFunc(settings, func(s Setting) bool { return s.Key == row.key })]
+			if got.Value != want {
 				t.Errorf("%q in %s: got %+v, want %s", row.text, v, got, want)
 			}
 		}
@@ -126,7 +132,8 @@ func TestExamine_FindsTheLineAndCorrectsIt(t *testing.T) {
 		{V5, raft + "warmMapedFileEnable=true", "4 performance warmMapedFileEnable=false"},
 		{V5, raft + "transientStorePoolEnable=true", "4 performance transientStorePoolEnable=false"},
 		{V5, "transientStorePoolEnable=true\ntransientStorePoolSize=7", ""},
-		{V5, "transientStorePoolEnable=true\ntransientStorePoolSize=7\nwarmMapedFileEnable=true", "2 performance transientStorePoolSize=4"},
+		{V5, "transientStorePoolEnable=true\ntransientStorePoolSize=7\nwarmMapedFileEnable=true",
+			"2 performance transientStorePoolSize=4"},
 		{V5, "transientStorePoolEnable=true\ntransientStorePoolSize=8", "2 no start transientStorePoolSize=4"},
 
 		// The keys of the broker, its network layer and its extensions.
@@ -291,9 +298,12 @@ func TestLoad_SaysWhatAForeignFileIs(t *testing.T) {
 func TestExamine_NeverShowsASecret(t *testing.T) {
 	for _, text := range []string{
 		"secretKey=hunter2", "secretKey=hunter2\nsecretKey=hunter2", "\ufeffsecretKey=hunter2", "hunter2", "hunter2==",
-		"\ufeffhunter2", "secretKey＝hunter2", "storePathRootDir=/srv\\\nsecretKey=hunter2", "deleteWhen=04\\\nsecretKey=hunter2",
-		"flushDiskType=SYNC_FLUSH secretKey=hunter2", "storePathRootDir=/srv # hunter2", "stroePathRootDir=/srv\\\nsecretKey=hunter2",
-		"objectStoreSecretKey=hunter2\nobjectStoreSecretKey=hunter2x", "objectStoreSecretKye=hunter2", "\ufeffsocksProxyConfig=hunter2",
+		"\ufeffhunter2", "secretKey＝hunter2",
+		"storePathRootDir=/srv\\\nsecretKey=hunter2", "deleteWhen=04\\\nsecretKey=hunter2",
+		"flushDiskType=SYNC_FLUSH secretKey=hunter2", "storePathRootDir=/srv # hunter2",
+		"stroePathRootDir=/srv\\\nsecretKey=hunter2",
+		"objectStoreSecretKey=hunter2\nobjectStoreSecretKey=hunter2x", "objectStoreSecretKye=hunter2",
+		"\ufeffsocksProxyConfig=hunter2",
 	} {
 		f := parse(t, text)
 		if out, _ := json.Marshal([]any{f.Examine(V5, 1), f.Broker(V5)}); strings.Contains(string(out), "hunter2") {
@@ -362,7 +372,8 @@ func checkInvariants(t *testing.T, data []byte) {
 			for _, e := range parse(t, finding.Fix).entries {
 				k := v.keys()[e.key]
 				value, ok := k.parse(v, e.value)
-				if problem := (&checker{v: v}).misread(e, k, value, ok); problem != "" {
+				if !readsAsIntended(e, k, value, ok) {
+					problem := (&checker{v: v}).whyMisread(e, k)
 					t.Errorf("%q: the fix %q is wrong too: %s", data, finding.Fix, problem)
 				}
 			}

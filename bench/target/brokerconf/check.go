@@ -62,7 +62,8 @@ func (f *File) Examine(v Version, memoryBytes int64) Report {
 	c.checkThresholds()
 	c.checkMemory()
 	slices.SortStableFunc(c.Findings, func(a, b Finding) int {
-		return cmp.Or(slices.Index(consequences, a.Consequence)-slices.Index(consequences, b.Consequence), a.Line-b.Line)
+		byConsequence := slices.Index(consequences, a.Consequence) - slices.Index(consequences, b.Consequence)
+		return cmp.Or(byConsequence, a.Line-b.Line)
 	})
 	for _, key := range slices.Sorted(maps.Keys(c.used)) {
 		s := Setting{Key: key, Value: c.show(key), Default: v.keys()[key].standard}
@@ -74,6 +75,7 @@ func (f *File) Examine(v Version, memoryBytes int64) Report {
 	return c.Report
 }
 
+// A checker builds the report of one file.
 type checker struct {
 	*File
 	Report
@@ -95,8 +97,6 @@ func (c *checker) applyBrokerRules() {
 	}
 	if c.used.on(dledger) {
 		c.used["flushDiskType"] = "ASYNC_FLUSH"
-	}
-	if c.used.on(dledger) {
 		set("brokerId", -1) // until a leader is elected
 	} else if c.used["brokerRole"] != "SLAVE" && !c.used.on("enableControllerMode") {
 		set("brokerId", 0)
@@ -125,9 +125,14 @@ var needs = []struct {
 	key, value string
 	dependents []string
 }{
-	{"transientStorePoolEnable", "true", []string{"transientStorePoolSize", "fastFailIfNoBufferInStorePool", "commitIntervalCommitLog", "commitCommitLogLeastPages", "commitCommitLogThoroughInterval"}},
+	{"transientStorePoolEnable", "true", []string{
+		"transientStorePoolSize", "fastFailIfNoBufferInStorePool",
+		"commitIntervalCommitLog", "commitCommitLogLeastPages", "commitCommitLogThoroughInterval",
+	}},
 	{dledger, "true", []string{"dLegerGroup", "dLegerPeers", "dLegerSelfId", "storePathDLedgerCommitLog"}},
-	{"flushDiskType", "ASYNC_FLUSH", []string{"flushCommitLogLeastPages", "flushCommitLogThoroughInterval", "flushCommitLogTimed", "flushIntervalCommitLog"}},
+	{"flushDiskType", "ASYNC_FLUSH", []string{
+		"flushCommitLogLeastPages", "flushCommitLogThoroughInterval", "flushCommitLogTimed", "flushIntervalCommitLog",
+	}},
 	{"warmMapedFileEnable", "true", []string{"flushLeastPagesWhenWarmMapedFile"}},
 	{"flushDiskType", "SYNC_FLUSH", []string{"flushLeastPagesWhenWarmMapedFile"}},
 	{"enableConsumeQueueExt", "true", []string{"mappedFileSizeConsumeQueueExt", "bitMapLengthConsumeQueueExt"}},
@@ -135,8 +140,10 @@ var needs = []struct {
 	{"useABSLock", "false", []string{"useReentrantLockWhenPutMessage"}},
 }
 
+// add reports a finding at the line of an entry.
 func (c *checker) add(e entry, f Finding) {
-	f.Line, f.Key = e.line, cmp.Or(f.Key, e.key)
+	f.Line = e.line
+	f.Key = cmp.Or(f.Key, e.key)
 	c.Findings = append(c.Findings, f)
 }
 
@@ -156,12 +163,18 @@ var oneWord = regexp.MustCompile(`^[!-~]{0,200}$`)
 // value can accidentally include other text, such as a password on the next line. If the value may
 // contain such text or be a secret itself, show returns "(see line N)" instead.
 func (c *checker) show(key string) string {
-	value, e := c.used[key], c.last[key]
+	value := c.used[key]
+	e := c.last[key]
 	if e.line == 0 && strings.HasPrefix(key, "storePath") && value != "" {
 		e = c.last["storePathRootDir"] // the path is derived from it
 	}
-	if k, format := c.v.keys()[key], textFormats[key]; k.kind != "string" || value == k.standard ||
-		!k.secret && (format != nil && format.MatchString(value) || !e.continued && oneWord.MatchString(value)) {
+	k := c.v.keys()[key]
+	if k.kind != "string" || value == k.standard {
+		return value
+	}
+	isOneWord := !e.continued && oneWord.MatchString(value)
+	hasNoOtherText := isOneWord || matchesFormat(key, value)
+	if hasNoOtherText && !k.secret {
 		return value
 	}
 	return fmt.Sprintf("(see line %d)", e.line)
@@ -191,93 +204,126 @@ func (c *checker) uses(key string) string {
 
 // checkSetting checks a line that sets a known key, and adds a finding if there is a problem.
 func (c *checker) checkSetting(e entry, k keyInfo) {
-	value, ok := k.parse(c.v, e.value)
 	if last := c.last[e.key]; last.line != e.line {
-		f := Finding{Consequence: Harmless, Effect: c.uses(e.key), Advice: "delete one of the two lines"}
-		f.Problem = fmt.Sprintf("line %d sets the key again, and only the last line counts", last.line)
-		if last.value != e.value {
-			f.Consequence = c.consequence(e.key, c.correct(new(Finding), e.key, k, e))
-		}
-		c.add(e, f)
+		c.add(e, c.repeatedKey(e, last, k))
 		return
 	}
-	if problem := c.misread(e, k, value, ok); problem != "" {
-		f := Finding{Problem: problem, Effect: c.uses(e.key)}
-		f.Consequence = c.consequence(e.key, c.correct(&f, e.key, k, e))
-		switch {
-		case !ok:
-			f.Effect = "the line is ignored; " + f.Effect
-		case e.key == "deleteWhen":
-			f.Effect = "expired files are not deleted on schedule, so the disk can fill up"
-		case k.kind == "string":
-			f.Effect = "RocketMQ uses a different value than intended"
-		}
-		c.add(e, f)
+	value, parsed := k.parse(c.v, e.value)
+	if !readsAsIntended(e, k, value, parsed) {
+		c.add(e, c.misreadValue(e, k, parsed))
 		return
 	}
-	used := c.used[e.key]
+	if f, ok := c.ineffectiveValue(e.key, k, value); ok {
+		c.add(e, f)
+	} else if value != k.standard {
+		c.checkNeeds(e)
+	}
+}
+
+// repeatedKey returns the finding for an entry whose key is set again by the entry last.
+func (c *checker) repeatedKey(e, last entry, k keyInfo) Finding {
+	f := Finding{Consequence: Harmless, Effect: c.uses(e.key), Advice: "delete one of the two lines"}
+	f.Problem = fmt.Sprintf("line %d sets the key again, and only the last line counts", last.line)
+	if last.value != e.value {
+		intended := c.correct(new(Finding), e.key, k, e)
+		f.Consequence = c.consequence(e.key, intended)
+	}
+	return f
+}
+
+// misreadValue returns the finding for an entry whose value RocketMQ does not read as intended.
+func (c *checker) misreadValue(e entry, k keyInfo, parsed bool) Finding {
+	f := Finding{Problem: c.whyMisread(e, k), Effect: c.uses(e.key)}
+	intended := c.correct(&f, e.key, k, e)
+	f.Consequence = c.consequence(e.key, intended)
 	switch {
-	case e.key == "transientStorePoolEnable" && value != used:
+	case !parsed:
+		f.Effect = "the line is ignored; " + f.Effect
+	case e.key == "deleteWhen":
+		f.Effect = "expired files are not deleted on schedule, so the disk can fill up"
+	case k.kind == "string":
+		f.Effect = "RocketMQ uses a different value than intended"
+	}
+	return f
+}
+
+// ineffectiveValue returns a finding if RocketMQ reads a value correctly, but then replaces it or
+// cannot use it.
+func (c *checker) ineffectiveValue(key string, k keyInfo, value string) (f Finding, found bool) {
+	used := c.used[key]
+	replaced := value != used
+	dledgerLine := c.last[dledger].line
+	f = Finding{Consequence: Other, Effect: c.uses(key)}
+	switch {
+	case key == "transientStorePoolEnable" && replaced:
 		by := c.used.poolDisabledBy(c.v)
-		c.add(e, Finding{
-			Consequence: Performance, Problem: fmt.Sprintf("%s=%s in line %d disables the transient store pool", by, c.used[by], c.last[by].line),
-			Effect: c.uses(e.key), Fix: e.key + "=false",
-		})
-	case e.key == "transientStorePoolEnable" && used == "true" && c.used.on(dledger):
-		c.add(e, Finding{
-			Consequence: Performance, Problem: fmt.Sprintf("line %d enables DLedger, and DLedger does not use the transient store pool", c.last[dledger].line),
-			Effect: "the pool takes its memory, but no message passes through it", Fix: e.key + "=false",
-		})
-	case e.key == "flushDiskType" && value != used:
-		c.add(e, Finding{
-			Consequence: DataLoss, Problem: fmt.Sprintf("line %d enables DLedger, and DLedger always flushes asynchronously", c.last[dledger].line),
-			Effect: "an acknowledged message has reached most of the replicas, but perhaps none of their disks",
-			Advice: "delete the line; synchronous flush needs a broker without DLedger",
-		})
-	case e.key == "warmMapedFileEnable" && value != used:
+		f.Consequence = Performance
+		f.Problem = fmt.Sprintf("%s=%s in line %d disables the transient store pool", by, c.used[by], c.last[by].line)
+		f.Fix = key + "=false"
+	case key == "transientStorePoolEnable" && used == "true" && c.used.on(dledger):
+		f.Consequence = Performance
+		f.Problem = fmt.Sprintf("line %d enables DLedger, and DLedger does not use the transient store pool",
+			dledgerLine)
+		f.Effect = "the pool takes its memory, but no message passes through it"
+		f.Fix = key + "=false"
+	case key == "flushDiskType" && replaced:
+		f.Consequence = DataLoss
+		f.Problem = fmt.Sprintf("line %d enables DLedger, and DLedger always flushes asynchronously", dledgerLine)
+		f.Effect = "an acknowledged message has reached most of the replicas, but perhaps none of their disks"
+		f.Advice = "delete the line; synchronous flush needs a broker without DLedger"
+	case key == "warmMapedFileEnable" && replaced:
 		by := "writeWithoutMmap"
 		if c.used.on(dledger) {
 			by = dledger
 		}
-		c.add(e, Finding{
-			Consequence: Performance, Problem: fmt.Sprintf("%s=true in line %d disables the warm-up of new commit log files", by, c.last[by].line),
-			Effect: c.uses(e.key), Fix: e.key + "=false",
-		})
-	case e.key == "haListenPort" && c.v == V4 && value != used:
-		c.add(e, Finding{Consequence: Other, Problem: "RocketMQ 4.9 always uses listenPort + 1", Effect: c.uses(e.key), Advice: "delete the line"})
-	case e.key == "brokerId" && value != used && !c.used.on(dledger):
-		c.add(e, Finding{
-			Consequence: Other, Problem: "the broker is a master, and a master always has the ID 0",
-			Effect: c.uses(e.key), Advice: "for a slave, set brokerRole=SLAVE; otherwise delete the line",
-		})
-	case e.key == "aclEnable" && c.v != V4 && used == "true":
-		c.add(e, Finding{
-			Consequence: Other, Problem: "RocketMQ 5.5 still has this key, but no longer the access control that it enabled",
-			Effect: "the line keeps no client out", Advice: "delete the line, and use authenticationEnabled and authorizationEnabled",
-		})
-	case strings.HasPrefix(e.key, "mappedFileSize") && c.used.number(e.key) <= 0:
-		c.add(e, Finding{Consequence: Other, Problem: "the size in use is not positive", Effect: "the store cannot create these files", Fix: e.key + "=" + k.standard})
-	case adjustments[e.key] != "" && value != used:
-		f := Finding{Consequence: Harmless, Problem: adjustments[e.key], Effect: c.uses(e.key), Fix: e.key + "=" + used}
-		if strings.HasPrefix(e.key, "diskSpace") {
-			f.Consequence = c.consequence(e.key, value)
+		f.Consequence = Performance
+		f.Problem = fmt.Sprintf("%s=true in line %d disables the warm-up of new commit log files", by, c.last[by].line)
+		f.Fix = key + "=false"
+	case key == "haListenPort" && c.v == V4 && replaced:
+		f.Problem = "RocketMQ 4.9 always uses listenPort + 1"
+		f.Advice = "delete the line"
+	case key == "brokerId" && replaced && !c.used.on(dledger):
+		f.Problem = "the broker is a master, and a master always has the ID 0"
+		f.Advice = "for a slave, set brokerRole=SLAVE; otherwise delete the line"
+	case key == "aclEnable" && c.v != V4 && used == "true":
+		f.Problem = "RocketMQ 5.5 still has this key, but no longer the access control that it enabled"
+		f.Effect = "the line keeps no client out"
+		f.Advice = "delete the line, and use authenticationEnabled and authorizationEnabled"
+	case strings.HasPrefix(key, "mappedFileSize") && c.used.number(key) <= 0:
+		f.Problem = "the size in use is not positive"
+		f.Effect = "the store cannot create these files"
+		f.Fix = key + "=" + k.standard
+	case adjustments[key] != "" && replaced:
+		f.Consequence = Harmless
+		if strings.HasPrefix(key, "diskSpace") {
+			f.Consequence = c.consequence(key, value)
+		}
+		f.Problem = adjustments[key]
+		f.Fix = key + "=" + used
+	default:
+		return Finding{}, false
+	}
+	return f, true
+}
+
+// checkNeeds adds a finding if an entry has no effect because of another setting; see needs.
+func (c *checker) checkNeeds(e entry) {
+	for _, n := range needs {
+		other, known := c.used[n.key]
+		if !known || other == n.value || !slices.Contains(n.dependents, e.key) {
+			continue
+		}
+		f := Finding{
+			Consequence: Harmless,
+			Problem:     fmt.Sprintf("this setting takes effect only if %s=%s", n.key, n.value),
+			Effect:      fmt.Sprintf("the line changes nothing, because RocketMQ uses %s=%s", n.key, other),
+			Advice:      "delete the line, or check " + n.key,
+		}
+		if n.key == dledger { // the author seems to expect replicas
+			f.Consequence = Other
 		}
 		c.add(e, f)
-	case value != k.standard:
-		for _, n := range needs {
-			if other, ok := c.used[n.key]; ok && other != n.value && slices.Contains(n.dependents, e.key) {
-				f := Finding{
-					Consequence: Harmless, Problem: fmt.Sprintf("this setting takes effect only if %s=%s", n.key, n.value),
-					Effect: fmt.Sprintf("the line changes nothing, because RocketMQ uses %s=%s", n.key, other),
-					Advice: "delete the line, or check " + n.key,
-				}
-				if n.key == dledger { // the author seems to expect replicas
-					f.Consequence = Other
-				}
-				c.add(e, f)
-				break
-			}
-		}
+		return
 	}
 }
 
@@ -293,8 +339,10 @@ func (c *checker) checkContinuation(e entry) {
 		if _, ok := c.used[key]; ok {
 			c.add(entry{key: key, line: number}, Finding{
 				Consequence: c.consequence(key, strings.TrimSpace(value)),
-				Problem:     fmt.Sprintf("line %d ends with a backslash, so RocketMQ reads this line as part of the previous setting's value", number-1),
-				Effect:      c.uses(key), Advice: fmt.Sprintf("remove the backslash at the end of line %d", number-1),
+				Problem: fmt.Sprintf("line %d ends with a backslash, so RocketMQ reads this line as part of the previous setting's value",
+					number-1),
+				Effect: c.uses(key),
+				Advice: fmt.Sprintf("remove the backslash at the end of line %d", number-1),
 			})
 		}
 	}
@@ -308,14 +356,16 @@ func (c *checker) checkMemory() {
 	size := max(c.used.number("mappedFileSizeCommitLog"), 0)
 	key := "warmMapedFileEnable"
 	if c.used.on("transientStorePoolEnable") {
-		buffers, key = max(c.used.number("transientStorePoolSize"), 0), "transientStorePoolEnable"
+		buffers = max(c.used.number("transientStorePoolSize"), 0)
+		key = "transientStorePoolEnable"
 		parts = append(parts, fmt.Sprintf("%d pool buffers", buffers))
 	}
 	if c.used.on("warmMapedFileEnable") {
 		files = 2 // the current file and the next one
 		parts = append(parts, "at least 2 warmed files")
 	}
-	if c.LockedBytes = (buffers + files) * size; c.MemoryBytes <= 0 || c.LockedBytes < c.MemoryBytes {
+	c.LockedBytes = (buffers + files) * size
+	if c.MemoryBytes <= 0 || c.LockedBytes < c.MemoryBytes {
 		return
 	}
 	f := Finding{
@@ -326,19 +376,30 @@ func (c *checker) checkMemory() {
 		Advice: "set " + key + "=false or, for a new store, reduce mappedFileSizeCommitLog",
 	}
 	if buffers*size >= c.MemoryBytes {
-		f.Consequence, f.Effect = NoStart, "the broker does not start, because it fills the pool's buffers first"
+		f.Consequence = NoStart
+		f.Effect = "the broker does not start, because it fills the pool's buffers first"
 	}
-	// Suggest a pool that fits in half of the memory. It needs three buffers when a file fills up:
-	// for that file until it is committed, for the new one, and for the one allocated in advance.
-	switch half := c.MemoryBytes / 2 / size; {
-	case buffers > 0 && half-files >= 3:
-		f.Fix, f.Advice = fmt.Sprint("transientStorePoolSize=", half-files), "this leaves half of the memory for the heap and the page cache"
-	case buffers > 0 && half >= 3:
-		f.Fix = fmt.Sprint("transientStorePoolSize=", min(half, buffers))
-		f.Advice = "also set warmMapedFileEnable=false, to leave half of the memory for the heap and the page cache"
-	}
-	if _, ok := c.last["transientStorePoolSize"]; ok && buffers > 0 {
-		key = "transientStorePoolSize"
+	if buffers > 0 {
+		suggestSmallerPool(&f, buffers, files, c.MemoryBytes/2/size)
+		if _, ok := c.last["transientStorePoolSize"]; ok {
+			key = "transientStorePoolSize"
+		}
 	}
 	c.add(c.last[key], f)
+}
+
+// suggestSmallerPool gives a finding a fix, if a pool can fit in half of the memory. That half has
+// room for the given number of buffers or warmed files.
+func suggestSmallerPool(f *Finding, buffers, warmedFiles, room int64) {
+	// When a file fills up, the pool needs a buffer for that file until it is committed, one for
+	// the new file, and one for the file that is allocated in advance.
+	const leastBuffers = 3
+	switch {
+	case room-warmedFiles >= leastBuffers:
+		f.Fix = fmt.Sprint("transientStorePoolSize=", room-warmedFiles)
+		f.Advice = "this leaves half of the memory for the heap and the page cache"
+	case room >= leastBuffers:
+		f.Fix = fmt.Sprint("transientStorePoolSize=", min(room, buffers))
+		f.Advice = "also set warmMapedFileEnable=false, to leave half of the memory for the heap and the page cache"
+	}
 }

@@ -68,7 +68,8 @@ func Load(path string) (*File, error) {
 		}
 	}
 	if ours == 0 && others > 3 && bytes.IndexByte(data, 0) < 0 {
-		return nil, fmt.Errorf("%s has no key of RocketMQ; want a broker.conf with lines such as brokerName=broker-a", path)
+		return nil, fmt.Errorf("%s has no key of RocketMQ; want a broker.conf with lines such as brokerName=broker-a",
+			path)
 	}
 	f, err := Parse(data)
 	if err != nil {
@@ -86,28 +87,46 @@ func countKeys(data []byte) (ours, others int) {
 		var line string
 		line, offset = cutLine(data, offset)
 		line = strings.TrimSpace(line)
-		if m := leadingKey.FindStringSubmatch(line); m != nil && !strings.Contains(m[1], ".") && nearestKey(m[1]) != "" {
+		m := leadingKey.FindStringSubmatch(line)
+		if m != nil && !strings.Contains(m[1], ".") && nearestKey(m[1]) != "" {
 			ours++
-		} else if line != "" && line[0] != '#' && line[0] != '!' {
+		} else if !isEmptyOrComment(line) {
 			others++
 		}
 	}
 	return ours, others
 }
 
+// isEmptyOrComment reports whether Java skips a line. The line must have no indentation.
+func isEmptyOrComment(line string) bool { return line == "" || line[0] == '#' || line[0] == '!' }
+
 // Parse parses the contents of a broker.conf. It keeps no reference to the data slice. It returns
 // an error if the file is UTF-16, binary or larger than 1 MiB. A malformed \u escape sequence is
 // also an error, because it would prevent a broker from starting.
 func Parse(data []byte) (*File, error) {
-	switch nul := bytes.IndexByte(data, 0); {
+	nul := bytes.IndexByte(data, 0)
+	switch {
 	case len(data) > maxBytes:
 		return nil, errors.New("the file is larger than 1 MiB; want a broker.conf with key=value lines")
 	case bytes.HasPrefix(data, []byte("\xff\xfe")), bytes.HasPrefix(data, []byte("\xfe\xff")):
 		return nil, errors.New("the file is encoded in UTF-16, so RocketMQ ignores every line; save it as UTF-8 without a byte order mark")
 	case nul >= 0:
-		return nil, fmt.Errorf("the file is binary or UTF-16 (byte %d is zero); want a broker.conf with key=value lines", nul)
+		return nil, fmt.Errorf("the file is binary or UTF-16 (byte %d is zero); want a broker.conf with key=value lines",
+			nul)
 	}
-	f := &File{data: bytes.Clone(data), last: make(map[string]entry)}
+	entries, err := parseEntries(data)
+	if err != nil {
+		return nil, err
+	}
+	f := &File{data: bytes.Clone(data), entries: entries, last: make(map[string]entry)}
+	for _, e := range entries {
+		f.last[e.key] = e
+	}
+	return f, nil
+}
+
+// parseEntries skips the comments in data, joins continued lines and decodes them.
+func parseEntries(data []byte) (entries []entry, err error) {
 	var (
 		e    entry
 		join strings.Builder // the lines of e so far
@@ -117,9 +136,8 @@ func Parse(data []byte) (*File, error) {
 		end := offset + len(line)
 		line = strings.TrimLeft(line, blanks)
 		offset = next
-		open := false // a backslash continues the line
 		if join.Len() == 0 {
-			if line == "" || line[0] == '#' || line[0] == '!' {
+			if isEmptyOrComment(line) {
 				continue
 			}
 			e = entry{line: number, start: end - len(line)}
@@ -127,22 +145,25 @@ func Parse(data []byte) (*File, error) {
 			e.continued = true
 		}
 		e.end = end
-		if backslashes := len(line) - len(strings.TrimRight(line, `\`)); backslashes%2 == 1 {
-			line, open = line[:len(line)-1], true
+		backslashes := len(line) - len(strings.TrimRight(line, `\`))
+		endsWithBackslash := backslashes%2 == 1 // a pair is an escaped backslash
+		if endsWithBackslash {
+			line = line[:len(line)-1]
 		}
 		join.WriteString(line)
 		text := join.String()
-		if text == "" || open && offset < len(data) {
+		continues := endsWithBackslash && offset < len(data)
+		if text == "" || continues {
 			continue
 		}
 		join.Reset()
 		if !e.decode(text) {
-			return nil, fmt.Errorf(`line %d: \u is not followed by four hexadecimal digits, so the broker does not start; in a path, write / instead of \`, e.line)
+			return nil, fmt.Errorf(`line %d: \u is not followed by four hexadecimal digits, so the broker does not start; in a path, write / instead of \`,
+				e.line)
 		}
-		f.entries = append(f.entries, e)
-		f.last[e.key] = e
+		entries = append(entries, e)
 	}
-	return f, nil
+	return entries, nil
 }
 
 // blanks are the characters that Java properties treat as white space within a line.
@@ -165,19 +186,22 @@ func cutLine(data []byte, offset int) (line string, next int) {
 // decode splits a line of broker.conf into a key and a value, and stores them in e. It reports
 // whether all backslash escape sequences in the line are valid.
 func (e *entry) decode(text string) bool {
-	n := 0
-	for ; n < len(text) && strings.IndexByte("=:"+blanks, text[n]) < 0; n++ {
-		if text[n] == '\\' {
-			n++
+	keyEnd := 0
+	for keyEnd < len(text) && strings.IndexByte("=:"+blanks, text[keyEnd]) < 0 {
+		if text[keyEnd] == '\\' {
+			keyEnd++ // an escaped separator belongs to the key
 		}
+		keyEnd++
 	}
-	rest := strings.TrimLeft(text[n:], blanks)
-	if rest != "" && (rest[0] == '=' || rest[0] == ':') {
+	rest := strings.TrimLeft(text[keyEnd:], blanks)
+	if strings.HasPrefix(rest, "=") || strings.HasPrefix(rest, ":") {
 		rest = strings.TrimLeft(rest[1:], blanks)
 	}
-	key, keyOK := unescape(text[:n])
+	key, keyOK := unescape(text[:keyEnd])
 	value, valueOK := unescape(rest)
-	e.key, e.value, e.rawValue = key, value, rest
+	e.key = key
+	e.value = value
+	e.rawValue = rest
 	return keyOK && valueOK
 }
 
@@ -194,11 +218,16 @@ func unescape(text string) (string, bool) {
 			if control := strings.IndexByte("tnrf", text[i]); control >= 0 {
 				c = uint16("\t\n\r\f"[control])
 			} else if c == 'u' {
-				n, err := strconv.ParseUint(text[i+1:min(i+5, len(text))], 16, 16)
-				if i += 4; err != nil || i >= len(text) {
+				const digits = 4
+				if i+digits >= len(text) {
+					return "", false
+				}
+				n, err := strconv.ParseUint(text[i+1:][:digits], 16, 16)
+				if err != nil {
 					return "", false
 				}
 				c = uint16(n)
+				i += digits
 			}
 		}
 		units = append(units, c)
@@ -210,10 +239,11 @@ func unescape(text string) (string, bool) {
 func escape(value string) string {
 	var b strings.Builder
 	for i, c := range utf16.Encode([]rune(value)) {
+		leadingSeparator := i == 0 && strings.ContainsRune(" =:", rune(c))
 		switch {
 		case c < ' ' || c > '~':
 			fmt.Fprintf(&b, `\u%04x`, c)
-		case c == '\\' || i == 0 && strings.ContainsRune(" =:", rune(c)):
+		case c == '\\' || leadingSeparator:
 			b.WriteString(`\` + string(rune(c)))
 		default:
 			b.WriteByte(byte(c))
@@ -222,8 +252,8 @@ func escape(value string) string {
 	return b.String()
 }
 
-// With returns the contents of the file, followed by a line for each of the changes. RocketMQ uses the
-// last line that sets a key.
+// With returns the contents of the file, followed by a line for each of the changes. RocketMQ uses
+// the last line that sets a key.
 func (f *File) With(changes map[string]string) []byte {
 	out := append(bytes.Clone(f.data), "\n\n"...) // an empty line ends any continuation
 	for _, key := range slices.Sorted(maps.Keys(changes)) {

@@ -54,13 +54,18 @@ var (
 func (c *checker) consequence(key, intended string) Consequence {
 	used := c.used[key]
 	if intended != "" {
-		if intended, _ = c.v.keys()[key].parse(c.v, intended); intended == used {
+		intended, _ = c.v.keys()[key].parse(c.v, intended)
+		if intended == used {
 			return Harmless
 		}
 	}
 	wanted, err := strconv.ParseInt(intended, 10, 64)
-	switch unsafe, ok := unsafeValues[key]; {
-	case ok && used == unsafe, saferIfHigher.MatchString(key) && (err != nil || c.used.number(key) < wanted):
+	lowerThanWanted := err != nil || c.used.number(key) < wanted
+	unsafe, hasUnsafe := unsafeValues[key]
+	switch {
+	case hasUnsafe && used == unsafe:
+		return DataLoss
+	case saferIfHigher.MatchString(key) && lowerThanWanted:
 		return DataLoss
 	case performanceKey.MatchString(key):
 		return Performance

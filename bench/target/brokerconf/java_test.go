@@ -27,7 +27,8 @@ func runJava(t *testing.T, v Version, args ...string) []byte {
 		t.Skip("needs a JVM, and Maven for the first build; run with -java")
 	}
 	cmd := exec.CommandContext(t.Context(), "../rocketmq/run.sh", append([]string{"v" + string(v[:1])}, args...)...)
-	cmd.Env = append(os.Environ(), fmt.Sprint("JAVA_OPTIONS=-XX:TieredStopAtLevel=1 -XX:+UseSerialGC -XX:ActiveProcessorCount=", runtime.NumCPU()))
+	options := "JAVA_OPTIONS=-XX:TieredStopAtLevel=1 -XX:+UseSerialGC -XX:ActiveProcessorCount="
+	cmd.Env = append(os.Environ(), fmt.Sprint(options, runtime.NumCPU()))
 	var stderr bytes.Buffer
 	cmd.Stderr = &stderr
 	out, err := cmd.Output()
@@ -130,35 +131,43 @@ func generate(n int) (files [][]byte) {
 		ending := pick("\n", "\n", "\r\n", "\r")
 		for range r.IntN(30) {
 			key := pick(pick(keys...), pick(
-				"flushDiskType", "brokerRole", "transientStorePoolEnable", "transientStorePoolEnable", "writeWithoutMmap",
+				"flushDiskType", "brokerRole", "transientStorePoolEnable", "transientStorePoolEnable",
+				"writeWithoutMmap",
 				"enableControllerMode", "diskMaxUsedSpaceRatio", "mappedFileSizeConsumeQueue", "timerPrecisionMs",
-				"haListenPort", "storePathRootDir", "timerRocksDBRollMaxTps", "deleteWhen", "metricsExporterType", "tieredStorageLevel",
+				"haListenPort", "storePathRootDir", "timerRocksDBRollMaxTps", "deleteWhen",
+				"metricsExporterType", "tieredStorageLevel",
 			))
 			var value string
 			switch kind := all[key].kind; kind {
 			case "int", "long":
 				value = pick(fmt.Sprint(r.IntN(120)), fmt.Sprint(r.IntN(1200)), fmt.Sprint(int32(r.Uint32())), pick(
-					"2147483647", "2147483648", "-2147483648", "9223372036854775807", "9223372036854775808", "+7", "-0", "007",
+					"2147483647", "2147483648", "-2147483648", "9223372036854775807", "9223372036854775808",
+					"+7", "-0", "007",
 					"1.5", "1e3", "0x10", "1_000", "1G", "1024*1024", "-", `\uff11\u0662`,
 				))
 			case "double":
-				value = pick("0.5", ".5", "5.", "1e7", "1E-5f", "2d", "-0", "1e999", "-Infinity", "NaN", "inf", "nan", "0x1.8p1", "0x1p1f", "0x10", "1_0", ".")
+				value = pick("0.5", ".5", "5.", "1e7", "1E-5f", "2d", "-0", "1e999",
+					"-Infinity", "NaN", "inf", "nan", "0x1.8p1", "0x1p1f", "0x10", "1_0", ".")
 			case "boolean", "":
 				value = pick("true", "true", "true", "false", "TRUE", "yes", "1")
 			case "string":
-				value = pick("04", "4;16", "/srv/mq", `D:\mq\store`, `D:\\mq`, "1s 5s", "/数据", "/\xca\xfd\x95\\", `\u4e2d`)
+				value = pick("04", "4;16", "/srv/mq", `D:\mq\store`, `D:\\mq`, "1s 5s",
+					"/数据", "/\xca\xfd\x95\\", `\u4e2d`)
 			default:
 				value = pick(append(strings.Split(kind, ","), fmt.Sprint(r.IntN(6)-1))...)
 			}
 			line := rarely(" ", "\t\f", "#", "!", "//", "\\"+ending) + key + rarely(" ", "s", `\ `) +
-				pick("=", "=", "=", " = ", ":", " ", pick("==", "=:", "\t:\t", "")) + rarely(`"`, `\ `, "\\"+ending+"  ") +
+				pick("=", "=", "=", " = ", ":", " ", pick("==", "=:", "\t:\t", "")) +
+				rarely(`"`, `\ `, "\\"+ending+"  ") +
 				value + rarely(" ", "\t", " # 注释", ";", `\`, `\\`, `\t`, "\x1f", "\xa0", "\x85")
 			if i := r.IntN(len(line)); r.IntN(8) == 0 {
-				line = line[:i] + pick(`\`, "\\"+ending, "\\"+ending+" \t", "\\"+ending+"#", "\\"+ending+ending, "") + line[i:]
+				inserted := pick(`\`, "\\"+ending, "\\"+ending+" \t", "\\"+ending+"#", "\\"+ending+ending, "")
+				line = line[:i] + inserted + line[i:]
 			} else if r.IntN(20) == 0 {
 				line = line[:i] + fmt.Sprintf(`\u%04X`, line[i]) + line[i+1:]
 			}
-			text += line + ending + rarely(ending, "\n", "\r", " "+ending, "# \xbc\xaf\xc8\xba \\"+ending, `# C:\users`+ending)
+			extraLine := rarely(ending, "\n", "\r", " "+ending, "# \xbc\xaf\xc8\xba \\"+ending, `# C:\users`+ending)
+			text += line + ending + extraLine
 		}
 		if r.IntN(3) == 0 {
 			text = strings.TrimRight(text, "\r\n") + rarely(`\`, "\\"+ending, `\u12`)

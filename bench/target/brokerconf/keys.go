@@ -62,22 +62,28 @@ func (v Version) keys() table { return tables()[v] }
 // cpuDefaults holds the defaults that depend on the number of CPUs, for this machine.
 var cpuDefaults = func(cpus int) map[string]int {
 	return map[string]int{
-		"sendMessageThreadPoolNums": min(cpus, 4), "putMessageFutureThreadPoolNums": min(cpus, 4),
-		"pullMessageThreadPoolNums": 16 + 2*cpus, "litePullMessageThreadPoolNums": 16 + 2*cpus,
-		"processReplyMessageThreadPoolNums": 16 + 2*cpus, "queryMessageThreadPoolNums": 8 + cpus,
-		"heartbeatThreadPoolNums": min(cpus, 32), "endTransactionThreadPoolNums": max(8+2*cpus, 4*min(cpus, 4)),
-		"clientCallbackExecutorThreads": cpus,
+		"sendMessageThreadPoolNums":         min(cpus, 4),
+		"putMessageFutureThreadPoolNums":    min(cpus, 4),
+		"pullMessageThreadPoolNums":         16 + 2*cpus,
+		"litePullMessageThreadPoolNums":     16 + 2*cpus,
+		"processReplyMessageThreadPoolNums": 16 + 2*cpus,
+		"queryMessageThreadPoolNums":        8 + cpus,
+		"heartbeatThreadPoolNums":           min(cpus, 32),
+		"endTransactionThreadPoolNums":      max(8+2*cpus, 4*min(cpus, 4)),
+		"clientCallbackExecutorThreads":     cpus,
 	}
 }(runtime.NumCPU())
 
 // publicText matches the string settings outside the store that hold no secret.
 var publicText = regexp.MustCompile(`^(broker(Cluster)?Name|brokerIP\d|(namesrv|controller)Addr|bindAddress)$`)
 
+// parseTable parses lines with a key, its part, its kind and its default, separated by tabs.
 func parseTable(text string) table {
 	t := make(table)
 	for line := range strings.Lines(text) {
-		fields := append(strings.Split(strings.TrimSpace(line), "\t"), "")
-		key, k := fields[0], keyInfo{part: fields[1], kind: fields[2], standard: fields[3]}
+		fields := append(strings.Split(strings.TrimSpace(line), "\t"), "") // the default may be missing
+		key := fields[0]
+		k := keyInfo{part: fields[1], kind: fields[2], standard: fields[3]}
 		k.numbered = key == "metricsExporterType" || key == "tieredStorageLevel"
 		k.secret = k.kind == "string" && k.part != "store" && !publicText.MatchString(key)
 		if n, ok := cpuDefaults[key]; ok {
@@ -88,7 +94,10 @@ func parseTable(text string) table {
 	return t
 }
 
-var javaDouble = regexp.MustCompile(`^[+-]?(NaN|Infinity|((\d+\.?\d*|\.\d+)([eE][+-]?\d+)?|0[xX]([[:xdigit:]]+\.?[[:xdigit:]]*|\.[[:xdigit:]]+)[pP][+-]?\d+)[fFdD]?)$`)
+var javaDouble = regexp.MustCompile(`^[+-]?(NaN|Infinity|(` +
+	`(\d+\.?\d*|\.\d+)([eE][+-]?\d+)?|` + // decimal
+	`0[xX]([[:xdigit:]]+\.?[[:xdigit:]]*|\.[[:xdigit:]]+)[pP][+-]?\d+` + // hexadecimal
+	`)[fFdD]?)$`)
 
 // parse converts text to the key's type in the same way as a broker, and returns the value in
 // canonical form. The second result is false if a broker cannot convert the text and therefore
@@ -99,21 +108,10 @@ func (k keyInfo) parse(v Version, text string) (string, bool) {
 		return strconv.FormatBool(strings.EqualFold(text, "true")), true
 	case "int", "long":
 		n, err := strconv.ParseInt(strings.Map(asciiDigit, text), 10, 64)
-		return strconv.FormatInt(n, 10), err == nil && (k.kind == "long" || n == int64(int32(n)))
+		fits := k.kind == "long" || n == int64(int32(n))
+		return strconv.FormatInt(n, 10), err == nil && fits
 	case "double":
-		if text = javaTrim(text); !javaDouble.MatchString(text) {
-			return "", false
-		}
-		if strings.HasSuffix(text, "NaN") {
-			return "NaN", true
-		}
-		x, _ := strconv.ParseFloat(strings.TrimRight(text, "fFdD"), 64) // an overflow gives infinity
-		if text = strconv.FormatFloat(x, 'f', -1, 64); math.IsInf(x, 0) {
-			return strings.TrimPrefix(text, "+") + "inity", true
-		} else if !strings.Contains(text, ".") {
-			text += ".0"
-		}
-		return text, true
+		return parseDouble(javaTrim(text))
 	}
 	constants := strings.Split(k.kind, ",")
 	if n, err := strconv.ParseInt(strings.Map(asciiDigit, text), 10, 32); err == nil && k.numbered {
@@ -128,6 +126,29 @@ func (k keyInfo) parse(v Version, text string) (string, bool) {
 	return text, k.kind == "string" || slices.Contains(constants, text)
 }
 
+// parseDouble returns the canonical form of a Java double, and whether text is one.
+func parseDouble(text string) (string, bool) {
+	if !javaDouble.MatchString(text) {
+		return "", false
+	}
+	if strings.HasSuffix(text, "NaN") {
+		return "NaN", true
+	}
+	x, _ := strconv.ParseFloat(strings.TrimRight(text, "fFdD"), 64) // an overflow gives infinity
+	switch {
+	case math.IsInf(x, 1):
+		return "Infinity", true
+	case math.IsInf(x, -1):
+		return "-Infinity", true
+	}
+	text = strconv.FormatFloat(x, 'f', -1, 64)
+	if !strings.Contains(text, ".") {
+		text += ".0"
+	}
+	return text, true
+}
+
+// javaTrim is Java's String.trim, which also removes control characters.
 func javaTrim(text string) string {
 	return strings.TrimFunc(text, func(r rune) bool { return r <= ' ' })
 }

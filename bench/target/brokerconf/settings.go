@@ -54,16 +54,21 @@ func clamp(v Version, key, value string) string {
 	case key == "haListenPort" && v != V4:
 		n = max(n, 0)
 	case key == "timerPrecisionMs":
-		asked := n
-		for _, n = range []int64{1000, 500, 200, 100} {
-			if asked >= n {
-				break
-			}
-		}
+		n = roundTimerPrecision(n)
 	default:
 		return value
 	}
 	return strconv.FormatInt(n, 10)
+}
+
+// roundTimerPrecision rounds down to a precision that RocketMQ supports, but not below 100 ms.
+func roundTimerPrecision(ms int64) int64 {
+	for _, supported := range []int64{1000, 500, 200} {
+		if ms >= supported {
+			return supported
+		}
+	}
+	return 100
 }
 
 // poolDisabledBy returns the name of the setting that prevents RocketMQ from using the transient
@@ -89,6 +94,12 @@ var textFormats = map[string]*regexp.Regexp{
 	"storeType":         regexp.MustCompile(`^(?i)default(RocksDB)?$`),
 }
 
+// matchesFormat reports whether the key has a fixed syntax, and the value follows it.
+func matchesFormat(key, value string) bool {
+	format := textFormats[key]
+	return format != nil && format.MatchString(value)
+}
+
 // Broker returns the settings of the store, the broker and its network layer that differ from
 // RocketMQ's defaults, or whose default depends on the machine. Each value is the one that the
 // broker would use, in canonical form. Paths, addresses and free text are omitted.
@@ -98,11 +109,14 @@ var textFormats = map[string]*regexp.Regexp{
 func (f *File) Broker(v Version) map[string]string {
 	changed := make(map[string]string)
 	for key, value := range f.resolve(v) {
-		k, format := v.keys()[key], textFormats[key]
-		if k.part == "extension" || k.kind == "string" && (k.part != "store" || format == nil || !format.MatchString(value)) {
+		k := v.keys()[key]
+		isStoreSyntax := k.part == "store" && matchesFormat(key, value)
+		isFreeText := k.kind == "string" && !isStoreSyntax
+		if k.part == "extension" || isFreeText {
 			continue
 		}
-		if value != k.standard || cpuDefaults[key] > 0 && f.sets(v, key) {
+		replacesCPUDefault := cpuDefaults[key] > 0 && f.sets(v, key)
+		if value != k.standard || replacesCPUDefault {
 			changed[key] = value
 		}
 	}

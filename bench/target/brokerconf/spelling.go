@@ -18,7 +18,10 @@ const byteOrderMark = "\u00ef\u00bb\u00bf"
 // fixedPaths lists path settings that appear in many tutorials but that no supported version reads.
 // Each key maps to the path, relative to storePathRootDir, that RocketMQ always uses instead.
 var fixedPaths = map[string]string{
-	"storePathConsumeQueue": "consumequeue", "storePathIndex": "index", "storeCheckpoint": "checkpoint", "abortFile": "abort",
+	"storePathConsumeQueue": "consumequeue",
+	"storePathIndex":        "index",
+	"storeCheckpoint":       "checkpoint",
+	"abortFile":             "abort",
 }
 
 var (
@@ -31,7 +34,7 @@ var (
 // no more than a comment would.
 func (c *checker) checkKey(e entry) {
 	key, marked := strings.CutPrefix(e.key, byteOrderMark)
-	if marked && (key == "" || key[0] == '#' || key[0] == '!') {
+	if marked && isEmptyOrComment(key) {
 		return // the mark hides only a comment or an empty line
 	}
 	if e.key == "rmqAddressServerDomain" || e.key == "rmqAddressServerSubGroup" {
@@ -39,7 +42,9 @@ func (c *checker) checkKey(e entry) {
 	}
 	plain := isASCII(key)
 	if m := foreignSeparator.FindStringSubmatch(key); m != nil && e.value == "" {
-		key, e.value, e.rawValue = m[1], m[2], m[2]
+		key = m[1]
+		e.value = m[2]
+		e.rawValue = m[2]
 	}
 	meant := nearestKey(key)
 	k, known := c.v.keys()[meant]
@@ -47,28 +52,27 @@ func (c *checker) checkKey(e entry) {
 	if meant != "" && f.Key == "" {
 		f.Key = meant
 	}
+	meantAsComment := e.value == "" || startsLikeComment(key)
 	switch {
 	case fixedPaths[key] != "":
-		f.Problem, f.Advice = "RocketMQ has no such key", "delete the line"
+		f.Problem = "RocketMQ has no such key"
+		f.Advice = "delete the line"
 		f.Effect += "; RocketMQ always uses <storePathRootDir>/" + fixedPaths[key]
 		if path.Clean(javaTrim(e.value)) == path.Join(c.used["storePathRootDir"], fixedPaths[key]) {
 			f.Consequence = Harmless
 		}
-	case meant == "" && (e.value == "" || strings.IndexAny(key, "/;") == 0):
-		f.Consequence, f.Problem, f.Advice = Harmless, "the line is not a setting", "start a comment with #"
+	case meant == "" && meantAsComment:
+		f.Consequence = Harmless
+		f.Problem = "the line is not a setting"
+		f.Advice = "start a comment with #"
 	case meant == "":
-		f.Problem, f.Advice = "neither RocketMQ 4.9 nor 5 has such a key", "delete the line, unless a plug-in of yours reads it"
+		f.Problem = "neither RocketMQ 4.9 nor 5 has such a key"
+		f.Advice = "delete the line, unless a plug-in of yours reads it"
 	case !known:
-		other := map[Version]Version{V4: V5, V5: V4}[c.v]
-		f.Problem = fmt.Sprintf("RocketMQ %s has no such key; %s exists only in RocketMQ %s", c.v, meant, other)
-		f.Advice = "delete the line, or check the version given with --rocketmq"
-		if e.value == other.keys()[meant].standard {
-			f.Consequence = Harmless
-		} else if performanceKey.MatchString(meant) {
-			f.Consequence = Performance
-		}
+		c.explainOtherVersion(&f, meant, e.value)
 	case marked:
-		f.Problem, f.Advice = "the file's byte order mark is read as part of the key", "save the file as UTF-8 without a byte order mark"
+		f.Problem = "the file's byte order mark is read as part of the key"
+		f.Advice = "save the file as UTF-8 without a byte order mark"
 	case !plain:
 		f.Problem = "the line has an invisible or full-width character in or after the key"
 	case strings.HasPrefix(key, "mapedFileSize"):
@@ -78,12 +82,34 @@ func (c *checker) checkKey(e entry) {
 	}
 	if known {
 		f.Effect += "; " + c.uses(meant)
-		f.Consequence = c.consequence(meant, c.correct(&f, meant, k, e))
+		intended := c.correct(&f, meant, k, e)
+		f.Consequence = c.consequence(meant, intended)
 		if f.Fix != "" && c.last[meant].line != 0 && !marked {
-			f.Fix, f.Advice = "", fmt.Sprintf("delete the line, because line %d already sets %s", c.last[meant].line, meant)
+			f.Fix = ""
+			f.Advice = fmt.Sprintf("delete the line, because line %d already sets %s", c.last[meant].line, meant)
 		}
 	}
 	c.add(entry{line: e.line}, f)
+}
+
+// explainOtherVersion completes the finding for a key that only the other version of RocketMQ has.
+func (c *checker) explainOtherVersion(f *Finding, key, value string) {
+	other := V4
+	if c.v == V4 {
+		other = V5
+	}
+	f.Problem = fmt.Sprintf("RocketMQ %s has no such key; %s exists only in RocketMQ %s", c.v, key, other)
+	f.Advice = "delete the line, or check the version given with --rocketmq"
+	if value == other.keys()[key].standard {
+		f.Consequence = Harmless
+	} else if performanceKey.MatchString(key) {
+		f.Consequence = Performance
+	}
+}
+
+// startsLikeComment reports whether a key would start a comment in another kind of file.
+func startsLikeComment(key string) bool {
+	return strings.HasPrefix(key, "/") || strings.HasPrefix(key, ";")
 }
 
 // printable returns key if it is safe to print. It returns "" if the line does not look like a
@@ -110,11 +136,12 @@ var spellings = sync.OnceValue(func() (all []spelling) {
 // nearestKey returns the name of the setting that is spelled most like key. It searches both
 // RocketMQ versions. It returns "" if no name is similar enough.
 func nearestKey(key string) string {
-	if strings.HasPrefix(key, "/") || strings.HasPrefix(key, ";") || len(key) > 100 {
+	if startsLikeComment(key) || len(key) > 100 {
 		return "" // meant as a comment, or not a key at all
 	}
-	normal, nearest := normalize(key), ""
-	limit := 2
+	normal := normalize(key)
+	nearest := ""
+	limit := 2 // edits; a short key is allowed fewer
 	if len(normal) < 14 {
 		limit = 1
 	}
@@ -122,7 +149,9 @@ func nearestKey(key string) string {
 		if s.key == key {
 			return key
 		}
-		if d := textfile.Distance(normal, s.normal, limit); d < limit || d == limit && nearest == "" {
+		d := textfile.Distance(normal, s.normal, limit)
+		firstAtLimit := d == limit && nearest == ""
+		if d < limit || firstAtLimit {
 			nearest, limit = s.key, d
 		}
 	}

@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"math"
 	"regexp"
-	"slices"
 	"strconv"
 	"strings"
 
@@ -16,25 +15,31 @@ import (
 
 var trailingComment = regexp.MustCompile(`(?s)(^|\s+)(#|//\s|!).*|\s+//.*`)
 
-// misread returns the reason why RocketMQ misinterprets the value in the broker.conf entry e, for
-// example because the value is quoted. It returns "" if RocketMQ reads the value as intended. The
-// arguments value and ok are the results of parsing the entry's value with k.parse.
-func (c *checker) misread(e entry, k keyInfo, value string, ok bool) string {
-	format := textFormats[e.key]
+// readsAsIntended reports whether RocketMQ reads the value of an entry as its author meant it. The
+// arguments value and parsed are the results of k.parse.
+func readsAsIntended(e entry, k keyInfo, value string, parsed bool) bool {
 	switch {
 	case k.secret:
+		return parsed
 	case k.kind == "boolean":
-		ok = strings.EqualFold(e.value, value)
-	case format != nil:
-		ok = format.MatchString(value)
+		return strings.EqualFold(e.value, value)
+	case textFormats[e.key] != nil:
+		return matchesFormat(e.key, value)
 	case k.kind == "string":
-		ok = value == javaTrim(value) && !trailingComment.MatchString(value) && !quoted(value) &&
-			!losesBackslash(e.rawValue) && isASCII(e.rawValue)
+		hasExtraText := value != javaTrim(value) || trailingComment.MatchString(value) || quoted(value)
+		garbled := losesBackslash(e.rawValue) || !isASCII(e.rawValue)
+		return !hasExtraText && !garbled
 	}
-	switch _, err := strconv.ParseFloat(e.value, 64); {
-	case ok:
-		return ""
-	case javaTrim(e.value) == "":
+	return parsed
+}
+
+// whyMisread returns the reason why RocketMQ misreads the value of an entry.
+func (c *checker) whyMisread(e entry, k keyInfo) string {
+	trimmed := javaTrim(e.value)
+	isFreeText := k.kind == "string" && textFormats[e.key] == nil
+	validIfTrimmed := isFreeText || c.valid(e.key, k, trimmed)
+	switch {
+	case trimmed == "":
 		return "the value is empty"
 	case trailingComment.MatchString(e.value), k.kind != "string" && strings.Contains(e.value, "#"):
 		return "a comment must be on a line of its own; here it is part of the value"
@@ -44,14 +49,20 @@ func (c *checker) misread(e entry, k keyInfo, value string, ok bool) string {
 		return "the value has characters outside ASCII, and RocketMQ reads the file as ISO 8859-1"
 	case k.kind == "string" && losesBackslash(e.rawValue):
 		return "a single backslash starts an escape sequence and is dropped"
-	case e.value != javaTrim(e.value) && (k.kind == "string" && format == nil || c.valid(e.key, k, javaTrim(e.value))):
+	case e.value != trimmed && validIfTrimmed:
 		return "the white space at the end of the line is part of the value"
 	case k.kind == "boolean":
 		return "every value other than true means false"
-	case k.kind == "int" && err == nil && !strings.ContainsAny(e.value, ".eEnN"):
+	case k.kind == "int" && isWholeNumber(e.value):
 		return "the number does not fit in 32 bits"
 	}
 	return "the value is not " + expected(e.key, k)
+}
+
+// isWholeNumber reports whether text is a finite number without a fraction or an exponent.
+func isWholeNumber(text string) bool {
+	_, err := strconv.ParseFloat(text, 64)
+	return err == nil && !strings.ContainsAny(text, ".eEnN")
 }
 
 func quoted(text string) bool { return strings.HasPrefix(text, `"`) || strings.HasPrefix(text, "'") }
@@ -62,6 +73,7 @@ func isASCII(text string) bool {
 
 var deliberateEscape = regexp.MustCompile(`\\[\\:=#! u]`)
 
+// losesBackslash reports whether a value has a backslash that was probably not meant as an escape.
 func losesBackslash(raw string) bool {
 	return strings.Contains(deliberateEscape.ReplaceAllString(raw, ""), `\`)
 }
@@ -83,18 +95,22 @@ func (c *checker) valid(key string, k keyInfo, text string) bool {
 
 // expected returns a description of the valid values for key, such as "true or false".
 func expected(key string, k keyInfo) string {
-	return cmp.Or(map[string]string{
-		"deleteWhen":        "a list of hours such as 04 or 04;16",
-		"messageDelayLevel": "a list of delays such as 1s 5m 2h, with single spaces",
-		"namesrvAddr":       "a list such as host1:9876;host2:9876",
-		"storeType":         "default or defaultRocksDB",
-	}[key], map[string]string{
-		"int":     fmt.Sprintf("a whole number up to %d, without a unit", math.MaxInt32),
-		"long":    "a whole number without a unit",
-		"double":  "a number",
-		"boolean": "true or false",
-		"string":  `plain ASCII text, with \uXXXX for other characters and / in paths`,
-	}[k.kind], "one of "+strings.ReplaceAll(k.kind, ",", ", "))
+	return cmp.Or(expectedByKey[key], expectedByKind[k.kind], "one of "+strings.ReplaceAll(k.kind, ",", ", "))
+}
+
+var expectedByKey = map[string]string{
+	"deleteWhen":        "a list of hours such as 04 or 04;16",
+	"messageDelayLevel": "a list of delays such as 1s 5m 2h, with single spaces",
+	"namesrvAddr":       "a list such as host1:9876;host2:9876",
+	"storeType":         "default or defaultRocksDB",
+}
+
+var expectedByKind = map[string]string{
+	"int":     fmt.Sprintf("a whole number up to %d, without a unit", math.MaxInt32),
+	"long":    "a whole number without a unit",
+	"double":  "a number",
+	"boolean": "true or false",
+	"string":  `plain ASCII text, with \uXXXX for other characters and / in paths`,
 }
 
 // correct suggests a fix for the faulty broker.conf entry e. It guesses the intended value, stores
@@ -105,56 +121,90 @@ func (c *checker) correct(f *Finding, key string, k keyInfo, e entry) string {
 		f.Advice = cmp.Or(f.Advice, "write the key as "+key)
 		return ""
 	}
-	text := e.value
-	if k.kind == "string" && losesBackslash(e.rawValue) {
-		text = strings.NewReplacer(`\\`, "/", `\`, "/").Replace(e.rawValue)
-	}
-	text = trailingComment.ReplaceAllString(text, "")
-	if k.kind != "string" {
-		text, _, _ = strings.Cut(text, "#")
-		text = strings.TrimFunc(text, func(r rune) bool { return r > 0x7f || r == ';' || r == ',' || r <= ' ' })
-	}
-	text = strings.Trim(javaTrim(text), `"'`)
-	switch lower := strings.ToLower(text); k.kind {
-	case "boolean":
-		text = lower
-		if slices.Contains([]string{"1", "y", "yes", "on", "enable", "enabled"}, lower) || textfile.Distance(lower, "true", 1) <= 1 {
-			text = "true"
-		} else if slices.Contains([]string{"0", "n", "no", "off", "disable", "disabled"}, lower) || textfile.Distance(lower, "false", 1) <= 1 {
-			text = "false"
-		}
-	case "int", "long":
-		text = guessNumber(key, lower)
-	case "string":
-		if key == "namesrvAddr" {
-			text = strings.NewReplacer(",", ";", " ", "").Replace(text)
-		} else if key == "deleteWhen" {
-			text = strings.NewReplacer(", ", ";", ",", ";", "; ", ";", ":00", "").Replace(text)
-		} else if key == "messageDelayLevel" {
-			text = strings.Join(strings.Fields(strings.ReplaceAll(text, ",", " ")), " ")
-		}
-	default: // only an exact match, because SYNC and ASYNC differ by one letter
-		for constant := range strings.SplitSeq(k.kind, ",") {
-			if n := normalize(text); n == normalize(constant) || n+"flush" == normalize(constant) {
-				text = constant
-			}
-		}
-	}
-	if e.continued && k.kind == "string" || !c.valid(key, k, text) {
+	text := guessValue(key, k, bareValue(e, k))
+	mayHaveOtherText := e.continued && k.kind == "string"
+	if mayHaveOtherText || !c.valid(key, k, text) {
 		f.Advice = fmt.Sprintf("set %s to %s", key, expected(key, k))
 		return ""
 	}
 	var note string
 	switch {
 	case key == "mappedFileSizeConsumeQueue" && text == "300000": // as in many guides
-		text, note = k.standard, "the size is in bytes, and 300000 entries take "+k.standard
-	case text == c.used[key]:
+		text = k.standard
+		note = "the size is in bytes, and 300000 entries take " + k.standard
+	case text == c.used[key]: // the fix changes nothing, so it needs no warning
 	case strings.HasPrefix(key, "storePath"):
 		note = "if the broker already has messages, stop it and move its files to the new path first; otherwise it will not find them"
 	case strings.HasPrefix(key, "mappedFileSize"):
 		note = "only for a new store: RocketMQ cannot load existing files of another size, so otherwise delete the line"
 	}
-	f.Fix, f.Advice = key+"="+escape(text), strings.Trim(f.Advice+"; "+note, "; ")
+	f.Fix = key + "=" + escape(text)
+	f.Advice = strings.Trim(f.Advice+"; "+note, "; ")
+	return text
+}
+
+// bareValue returns the value of an entry without a comment, quotes and stray punctuation, and with
+// slashes in place of the backslashes of a path.
+func bareValue(e entry, k keyInfo) string {
+	text := e.value
+	if k.kind == "string" && losesBackslash(e.rawValue) {
+		text = strings.NewReplacer(`\\`, "/", `\`, "/").Replace(e.rawValue)
+	}
+	text = trailingComment.ReplaceAllString(text, "")
+	if k.kind != "string" {
+		isStray := func(r rune) bool { return r <= ' ' || r > 0x7f || strings.ContainsRune(";,", r) }
+		text, _, _ = strings.Cut(text, "#")
+		text = strings.TrimFunc(text, isStray)
+	}
+	return strings.Trim(javaTrim(text), `"'`)
+}
+
+// guessValue returns the value that text probably stands for. The result may still be invalid.
+func guessValue(key string, k keyInfo, text string) string {
+	switch k.kind {
+	case "boolean":
+		return guessBoolean(strings.ToLower(text))
+	case "int", "long":
+		return guessNumber(key, strings.ToLower(text))
+	case "string":
+		return fixSeparators(key, text)
+	}
+	// A constant must match exactly, because SYNC and ASYNC differ by one letter.
+	for constant := range strings.SplitSeq(k.kind, ",") {
+		if n := normalize(text); n == normalize(constant) || n+"flush" == normalize(constant) {
+			text = constant
+		}
+	}
+	return text
+}
+
+// guessBoolean converts a synonym or a misspelling of true or false. It returns other text
+// unchanged.
+func guessBoolean(text string) string {
+	switch text {
+	case "1", "y", "yes", "on", "enable", "enabled":
+		return "true"
+	case "0", "n", "no", "off", "disable", "disabled":
+		return "false"
+	}
+	for _, word := range []string{"true", "false"} {
+		if textfile.Distance(text, word, 1) <= 1 {
+			return word
+		}
+	}
+	return text
+}
+
+// fixSeparators gives a list the separators that RocketMQ expects for key.
+func fixSeparators(key, text string) string {
+	switch key {
+	case "namesrvAddr":
+		return strings.NewReplacer(",", ";", " ", "").Replace(text)
+	case "deleteWhen":
+		return strings.NewReplacer(", ", ";", ",", ";", "; ", ";", ":00", "").Replace(text)
+	case "messageDelayLevel":
+		return strings.Join(strings.Fields(strings.ReplaceAll(text, ",", " ")), " ")
+	}
 	return text
 }
 
@@ -163,7 +213,7 @@ var numberWithUnit = regexp.MustCompile(`^(\d+(?:\.\d+)?) *([a-z]*)$`)
 // guessNumber converts text such as "4*1024", "0.75", "1,000" or "1g" to the plain integer that
 // RocketMQ expects for key. It returns text if no conversion applies.
 func guessNumber(key, text string) string {
-	units := map[string]float64{"": 1, "l": 1}
+	units := map[string]float64{"": 1, "l": 1} // l is Java's suffix for a long
 	switch {
 	case key == "fileReservedTime":
 		units["h"], units["d"] = 1, 24
@@ -181,6 +231,12 @@ func guessNumber(key, text string) string {
 		strings.HasSuffix(key, "Interval"), strings.HasSuffix(key, "Timeout"), strings.Contains(key, "Mills"):
 		units["ms"], units["s"] = 1, 1000
 	}
+	return multiply(text, units)
+}
+
+// multiply evaluates a product of numbers with units, such as "4*1k", and rounds it up. It returns
+// text if that is no such product, or is too large to be exact.
+func multiply(text string, units map[string]float64) string {
 	product := 1.0
 	for factor := range strings.SplitSeq(strings.NewReplacer(",", "", "_", "").Replace(text), "*") {
 		m := numberWithUnit.FindStringSubmatch(strings.TrimSpace(factor))

@@ -15,8 +15,8 @@ import (
 	"commitlab/engine"
 )
 
-// A field is a field of engine.Options that can be set by name. The name is that of the field, with a
-// lower-case first letter. A field DisableX is the on/off option x.
+// A field is a field of engine.Options that can be set by name. The name is that of the field, with
+// a lower-case first letter. A field DisableX is the on/off option x.
 type field struct {
 	name     string
 	index    int
@@ -60,7 +60,8 @@ func (f field) set(o *engine.Options, value string) error {
 	case v.Type() == durationType:
 		var d time.Duration
 		d, err = time.ParseDuration(value)
-		n, want = int64(d), "a duration with a unit, such as 500ms or 10s"
+		n = int64(d)
+		want = "a duration with a unit, such as 500ms or 10s"
 	case strings.HasSuffix(f.name, "Bytes"):
 		n, err = workload.ParseBytes(value)
 		want = "bytes (B, not b for bits) such as 1048576, 64KiB or 1GiB"
@@ -85,24 +86,32 @@ var renamed = map[string]string{
 func apply(o *engine.Options, settings map[string]string) error {
 	var errs []error
 	for _, name := range slices.Sorted(maps.Keys(settings)) {
-		if i := slices.IndexFunc(fields, func(f field) bool { return f.name == name }); i >= 0 {
-			errs = append(errs, fields[i].set(o, settings[name]))
-		} else if current, ok := renamed[name]; ok {
-			errs = append(errs, fmt.Errorf("option %s is now called %s", name, current))
-		} else if reason, ok := reserved[name]; ok {
-			errs = append(errs, fmt.Errorf("option %s cannot be set: %s", name, reason))
-		} else {
-			errs = append(errs, fmt.Errorf("option %q does not exist; loadgen list --options shows those that do", name))
-		}
+		errs = append(errs, applyOne(o, name, settings[name]))
 	}
 	return errors.Join(errs...)
+}
+
+func applyOne(o *engine.Options, name, value string) error {
+	for _, f := range fields {
+		if f.name == name {
+			return f.set(o, value)
+		}
+	}
+	if current, ok := renamed[name]; ok {
+		return fmt.Errorf("option %s is now called %s", name, current)
+	}
+	if reason, ok := reserved[name]; ok {
+		return fmt.Errorf("option %s cannot be set: %s", name, reason)
+	}
+	return fmt.Errorf("option %q does not exist; loadgen list --options shows those that do", name)
 }
 
 // settingsOf returns the options that are not zero, in the form that apply accepts.
 func settingsOf(o engine.Options) map[string]string {
 	settings := make(map[string]string)
 	for _, f := range fields {
-		switch v := f.in(&o); {
+		v := f.in(&o)
+		switch {
 		case v.IsZero():
 		case v.Kind() != reflect.Bool:
 			settings[f.name] = fmt.Sprint(v.Interface())
@@ -134,7 +143,8 @@ func Options() (all []Option) {
 // engine's error, so that the ranges are defined in only one place.
 func (f field) accepted() string {
 	var o engine.Options
-	switch v := f.in(&o); {
+	v := f.in(&o)
+	switch {
 	case v.Kind() == reflect.Bool:
 		return "on, off"
 	case v.CanInt():
@@ -143,6 +153,7 @@ func (f field) accepted() string {
 		v.SetString("?")
 	}
 	_, err := o.Resolve()
+	// The error has a line of the form "… NAME: got VALUE, expected VALUES; ADVICE".
 	_, rest, _ := strings.Cut(fmt.Sprint(err), " "+f.name+": got ")
 	line, _, _ := strings.Cut(rest, "\n")
 	_, expected, _ := strings.Cut(line, ", expected ")

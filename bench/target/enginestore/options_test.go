@@ -13,7 +13,8 @@ import (
 func TestProgram_PassesOptionsToTheStore(t *testing.T) {
 	for _, c := range configs.All {
 		program, err := Program("loadgen", c.Name, map[string]string{
-			"advise": "random", "maxBodyBytes": "64KiB", "flushInterval": "1.5s", "flushLeastPages": "7", "index": "off", "warmUp": "false",
+			"advise": "random", "maxBodyBytes": "64KiB", "flushInterval": "1.5s",
+			"flushLeastPages": "7", "index": "off", "warmUp": "false",
 		})
 		if err != nil {
 			t.Fatal(err)
@@ -30,9 +31,11 @@ func TestProgram_PassesOptionsToTheStore(t *testing.T) {
 
 func TestProgram_NamesAnInvalidSetting(t *testing.T) {
 	for name, value := range map[string]string{
-		"maxBodyBytes": "64Mbit", "flushInterval": "500", "flushLeastPages": "few", "index": "maybe", "advise": "well", "logger": "x", "maxLogBytes": "1GiB",
+		"maxBodyBytes": "64Mbit", "flushInterval": "500", "flushLeastPages": "few", "index": "maybe",
+		"advise": "well", "logger": "x", "maxLogBytes": "1GiB",
 	} {
-		if _, err := Program("loadgen", "tuned", map[string]string{name: value}); err == nil || !strings.Contains(err.Error(), name) {
+		_, err := Program("loadgen", "tuned", map[string]string{name: value})
+		if err == nil || !strings.Contains(err.Error(), name) {
 			t.Errorf("%s=%s: got %v", name, value, err)
 		}
 	}
@@ -41,12 +44,14 @@ func TestProgram_NamesAnInvalidSetting(t *testing.T) {
 func TestOptions_CoverEveryField(t *testing.T) {
 	settable := 0
 	for _, f := range reflect.VisibleFields(reflect.TypeFor[engine.Options]()) {
-		if needsAProgram := f.Type.Kind() == reflect.Func || f.Name == "Logger" || f.Name == "Replicated"; f.IsExported() && !needsAProgram {
+		needsAProgram := f.Type.Kind() == reflect.Func || f.Name == "Logger" || f.Name == "Replicated"
+		if f.IsExported() && !needsAProgram {
 			settable++
 		}
 	}
 	if len(fields) != len(optionDocs) || len(fields)+len(reserved) != settable {
-		t.Errorf("the engine has %d options; %d are reserved and %d documented, of which %d exist", settable, len(reserved), len(optionDocs), len(fields))
+		t.Errorf("the engine has %d options; %d are reserved and %d documented, of which %d exist",
+			settable, len(reserved), len(optionDocs), len(fields))
 	}
 	for _, o := range Options() {
 		if o.Takes == "" || o.Name == "syncPath" && o.Takes != "msync, pwrite" {

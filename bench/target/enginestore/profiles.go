@@ -38,24 +38,31 @@ func awaitProfiles() (finish func() error, err error) {
 	if err != nil {
 		return nil, err
 	}
-	start, closing, done := make(chan os.Signal, 1), make(chan struct{}), make(chan error)
+	start := make(chan os.Signal, 1)
+	closing := make(chan struct{})
+	done := make(chan error)
 	signal.Notify(start, profileSignal)
 	go func() {
-		var err error
 		select {
 		case <-closing:
+			done <- nil
 		case <-start:
-			var write func() error
-			if write, err = profile.Start(os.Getenv(profileDirVariable), kinds); err == nil {
-				<-closing
-				err = write()
-			}
+			done <- profileUntil(closing, kinds)
 		}
-		done <- err
 	}()
 	return func() error {
 		signal.Stop(start)
 		close(closing)
 		return <-done
 	}, nil
+}
+
+// profileUntil records profiles until the channel is closed, and then writes them.
+func profileUntil(closing <-chan struct{}, kinds []profile.Kind) error {
+	write, err := profile.Start(os.Getenv(profileDirVariable), kinds)
+	if err != nil {
+		return err
+	}
+	<-closing
+	return write()
 }

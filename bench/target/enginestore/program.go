@@ -1,5 +1,5 @@
-// Package enginestore runs this module's engine as a store of the lab. [Program] tells the generator
-// how to start it, and [Serve] runs in the child process.
+// Package enginestore runs this module's engine as a store of the lab. [Program] tells the
+// generator how to start it, and [Serve] runs in the child process.
 package enginestore
 
 import (
@@ -28,7 +28,8 @@ func Program(executable, config string, set map[string]string) (target.Program, 
 		}
 		return target.Program{Command: []string{executable, "serve"}, Settings: settingsOf(c.Options)}, nil
 	}
-	return target.Program{}, fmt.Errorf("the engine has no configuration %q; want one of %s", config, strings.Join(names, ", "))
+	return target.Program{}, fmt.Errorf("the engine has no configuration %q; want one of %s",
+		config, strings.Join(names, ", "))
 }
 
 // OptionsOf returns the resolved options of a program that Program returned, before the workload

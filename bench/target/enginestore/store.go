@@ -35,15 +35,37 @@ const forever = 10 * 365 * 24 * time.Hour
 
 func open(setup target.Setup, events *target.Events) (target.Store, target.Opened, error) {
 	s := &store{queues: uint32(setup.Queues), held: make(map[uint32]engine.View)}
-	firstQueues := make(map[string]uint32)
 	for i := range setup.Topics {
 		s.topics = append(s.topics, "topic-"+strconv.Itoa(i))
-		firstQueues[s.topics[i]] = uint32(i) * s.queues
+	}
+	o, err := s.options(setup, events)
+	if err != nil {
+		return nil, target.Opened{}, err
+	}
+	s.engine, err = engine.Open(setup.Dir, o)
+	if err != nil {
+		return nil, target.Opened{}, err
+	}
+	s.finishProfiles, err = awaitProfiles()
+	if err != nil {
+		return nil, target.Opened{}, errors.Join(err, s.engine.Close())
+	}
+	return s, describe(s.engine.Options()), nil
+}
+
+// options returns the engine's options for a setup, with callbacks that send the events.
+func (s *store) options(setup target.Setup, events *target.Events) (engine.Options, error) {
+	firstQueues := make(map[string]uint32)
+	for i, topic := range s.topics {
+		firstQueues[topic] = uint32(i) * s.queues
 	}
 	deletions := &deletionTimer{done: events.Destroyed, work: make(map[int64]time.Duration)}
 	o := engine.Options{
-		CommitLogFileBytes: setup.FileBytes, MemoryBytes: setup.MemoryBytes,
-		FileReserved: forever, DisableCleanFileForcibly: true, OnDestroy: deletions.add,
+		CommitLogFileBytes:       setup.FileBytes,
+		MemoryBytes:              setup.MemoryBytes,
+		FileReserved:             forever,
+		DisableCleanFileForcibly: true,
+		OnDestroy:                deletions.add,
 		OnArrived: func(topic message.Topic, queueID int32, offset int64) {
 			if first, ok := firstQueues[string(topic)]; ok { // otherwise a delayed message that is not due
 				events.Arrived(first+uint32(queueID), offset+1)
@@ -53,27 +75,25 @@ func open(setup target.Setup, events *target.Events) (target.Store, target.Opene
 	if setup.Sync {
 		o.Flush = engine.FlushSync
 	}
-	err := apply(&o, setup.Settings)
-	if err == nil {
-		o, err = o.Resolve() // so that the sizes of queue and index files do not depend on the volume
+	if err := apply(&o, setup.Settings); err != nil {
+		return o, err
 	}
-	if err == nil {
-		s.engine, err = engine.Open(setup.Dir, o)
-	}
-	if err != nil {
-		return nil, target.Opened{}, err
-	}
-	if s.finishProfiles, err = awaitProfiles(); err != nil {
-		return nil, target.Opened{}, errors.Join(err, s.engine.Close())
-	}
-	o = s.engine.Options()
+	return o.Resolve() // so that the sizes of queue and index files do not depend on the volume
+}
+
+// describe returns the reply to the request to open a store, given the options in use.
+func describe(o engine.Options) target.Opened {
 	opened := target.Opened{
-		Store: "commitlab engine", Durability: durability(o), Settings: settingsOf(o), Status: true, Backlog: true,
+		Store:      "commitlab engine",
+		Durability: durability(o),
+		Settings:   settingsOf(o),
+		Status:     true,
+		Backlog:    true,
 	}
 	if o.DisableIndex {
 		opened.Unsupported = []string{string(result.Lookup)}
 	}
-	return s, opened, nil
+	return opened
 }
 
 func durability(o engine.Options) string {
@@ -81,21 +101,27 @@ func durability(o engine.Options) string {
 	case o.Flush == engine.FlushSync:
 		return "on disk when acknowledged"
 	case o.SyncPath == engine.SyncPwrite:
-		return fmt.Sprintf("lost in a crash of the process until written, every %v; flushed every %v", o.CommitInterval, o.FlushInterval)
+		return fmt.Sprintf("lost in a crash of the process until written, every %v; flushed every %v",
+			o.CommitInterval, o.FlushInterval)
 	}
 	return fmt.Sprintf("survives a crash of the process; flushed every %v", o.FlushInterval)
 }
 
-// status returns the techniques that are not in effect, as JSON. Those that depend on the write rate
-// are evaluated for the time since the previous call, because the fill is faster than the steps.
+// status returns the techniques that are not in effect, as JSON. Those that depend on the write
+// rate are evaluated for the time since the previous call, because the fill is faster than the
+// steps.
 func (s *store) status() ([]byte, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	missing, now := []result.Shortfall{}, map[string]engine.Technique{}
+	missing := []result.Shortfall{}
+	now := map[string]engine.Technique{}
 	for _, t := range s.engine.Techniques() {
 		now[t.Name] = t
-		if before := s.techniques[t.Name]; t.Name == engine.TechniqueHugePages || t.Name == engine.TechniquePrefaulting {
-			t.InEffect = s.techniques == nil || t.Failed-before.Failed <= t.Worked-before.Worked
+		dependsOnRate := t.Name == engine.TechniqueHugePages || t.Name == engine.TechniquePrefaulting
+		if dependsOnRate {
+			before := s.techniques[t.Name]
+			mostlyWorked := t.Failed-before.Failed <= t.Worked-before.Worked
+			t.InEffect = s.techniques == nil || mostlyWorked
 		}
 		if !t.InEffect {
 			missing = append(missing, result.Shortfall{What: t.Name, Reason: t.Reason, Remedy: t.Remedy})

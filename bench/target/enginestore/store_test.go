@@ -27,7 +27,13 @@ func TestMain(m *testing.M) {
 	}
 }
 
-var small = map[string]string{"consumeQueueFileBytes": "2000", "indexSlots": "1000", "indexItems": "4000", "maxBodyBytes": "8KiB", "flushInterval": "10ms"}
+var small = map[string]string{
+	"consumeQueueFileBytes": "2000",
+	"indexSlots":            "1000",
+	"indexItems":            "4000",
+	"maxBodyBytes":          "8KiB",
+	"flushInterval":         "10ms",
+}
 
 func tinyPlan(t *testing.T, config, workload string) generator.Plan {
 	t.Helper()
@@ -77,7 +83,8 @@ func TestWithProfiles_RecordsOnlyAfterReady(t *testing.T) {
 	t.Parallel()
 	for _, signaled := range []bool{true, false} {
 		plan, dir, kinds := tinyPlan(t, "tuned", "async"), t.TempDir(), []profile.Kind{profile.CPU, profile.Wall}
-		if plan.Program, plan.Ready = WithProfiles(plan.Program, dir, kinds); !signaled {
+		plan.Program, plan.Ready = WithProfiles(plan.Program, dir, kinds)
+		if !signaled {
 			plan.Ready = nil
 		}
 		generatortest.MustRun(t, plan)
@@ -92,18 +99,20 @@ func TestWithProfiles_RecordsOnlyAfterReady(t *testing.T) {
 func TestPut_DoesNotAllocate(t *testing.T) {
 	setup := `{"dir":%q,"topics":1,"queues":1,"file_bytes":16777216,"settings":{"indexSlots":"1000","indexItems":"4000"}}`
 	first := target.Frame{Op: target.OpOpen, Payload: fmt.Appendf(nil, setup, t.TempDir())}
-	err := target.Serve(strings.NewReader(string(first.Append(nil))), io.Discard, func(setup target.Setup, events *target.Events) (target.Store, target.Opened, error) {
-		s, opened, err := open(setup, events)
-		if err != nil {
-			return nil, opened, err
-		}
-		handle, reply := s.Worker(), new(target.Frame)
-		put := &target.Frame{Op: target.OpPut, Count: 1, Payload: target.Message{Key: []byte("key"), Tag: []byte("tag"), Body: make([]byte, 100)}.Append(nil)}
-		if n := testing.AllocsPerRun(2000, func() { err = errors.Join(err, handle(put, reply)) }); n > 0 {
-			t.Errorf("%v allocations for a put and its arrival", n)
-		}
-		return s, opened, err
-	})
+	err := target.Serve(strings.NewReader(string(first.Append(nil))), io.Discard,
+		func(setup target.Setup, events *target.Events) (target.Store, target.Opened, error) {
+			s, opened, err := open(setup, events)
+			if err != nil {
+				return nil, opened, err
+			}
+			handle, reply := s.Worker(), new(target.Frame)
+			m := target.Message{Key: []byte("key"), Tag: []byte("tag"), Body: make([]byte, 100)}
+			put := &target.Frame{Op: target.OpPut, Count: 1, Payload: m.Append(nil)}
+			if n := testing.AllocsPerRun(2000, func() { err = errors.Join(err, handle(put, reply)) }); n > 0 {
+				t.Errorf("%v allocations for a put and its arrival", n)
+			}
+			return s, opened, err
+		})
 	if err != nil {
 		t.Fatal(err)
 	}

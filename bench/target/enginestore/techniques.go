@@ -12,9 +12,9 @@ import (
 // MemoryLock is the name under which a store reports that it could not lock its files.
 const MemoryLock = engine.TechniqueMemoryLock
 
-// Needs returns the techniques that define a built-in configuration with the settings in set: mlock,
-// and whatever the settings turn on. The defaults that make up tuned are not among them. It returns
-// nil if the arguments are not valid for Program.
+// Needs returns the techniques that define a built-in configuration with the settings in set:
+// mlock, and whatever the settings turn on. The defaults that make up tuned are not among them. It
+// returns nil if the arguments are not valid for Program.
 func Needs(config string, set map[string]string) (techniques []string) {
 	p, err := Program("", config, set)
 	if err != nil {
@@ -36,7 +36,12 @@ func Needs(config string, set map[string]string) (techniques []string) {
 // Probe writes a small store in the empty directory dir, which the caller must remove. It returns
 // which of huge pages and reserved blocks the file system does not provide.
 func Probe(dir string) (missing []result.Shortfall, err error) {
-	store, err := engine.Open(dir, engine.Options{CommitLogFileBytes: 8 << 20, WarmUp: true, DisableDispatch: true, Logger: slog.New(slog.DiscardHandler)})
+	store, err := engine.Open(dir, engine.Options{
+		CommitLogFileBytes: 8 << 20,
+		WarmUp:             true,
+		DisableDispatch:    true,
+		Logger:             slog.New(slog.DiscardHandler),
+	})
 	if err != nil {
 		return nil, err
 	}

@@ -23,14 +23,17 @@ type worker struct {
 }
 
 func (s *store) Worker() func(request, reply *target.Frame) error {
-	return (&worker{store: s, filters: map[string]engine.Filter{"": nil}}).handle
+	w := &worker{store: s, filters: map[string]engine.Filter{"": nil}}
+	return w.handle
 }
 
 func (w *worker) handle(request, reply *target.Frame) (err error) {
 	if int(request.Queue) >= len(w.topics)*int(w.queues) {
-		return fmt.Errorf("%w: got queue %d, want one below %d", target.ErrProtocol, request.Queue, len(w.topics)*int(w.queues))
+		return fmt.Errorf("%w: got queue %d, want one below %d",
+			target.ErrProtocol, request.Queue, len(w.topics)*int(w.queues))
 	}
-	topic, queueID := w.topics[request.Queue/w.queues], int32(request.Queue%w.queues)
+	topic := w.topics[request.Queue/w.queues]
+	queueID := int32(request.Queue % w.queues)
 	switch request.Op {
 	case target.OpPut:
 		return w.put(topic, queueID, request, reply)
@@ -60,28 +63,38 @@ func (w *worker) handle(request, reply *target.Frame) (err error) {
 
 func (w *worker) put(topic string, queueID int32, request, reply *target.Frame) (err error) {
 	w.batch = slices.Grow(w.batch[:0], int(request.Count))[:request.Count]
-	rest, born := request.Payload, time.Now().UnixMilli()
+	rest := request.Payload
+	born := time.Now().UnixMilli()
 	for i := range w.batch {
 		var m target.Message
-		if m, rest, err = target.CutMessage(rest); err != nil {
+		m, rest, err = target.CutMessage(rest)
+		if err != nil {
 			return err
 		}
 		properties, err := appendProperties(w.batch[i].Properties[:0], m, request.Flags)
 		if err != nil {
 			return err
 		}
-		w.batch[i] = message.Message{Topic: topic, QueueID: queueID, BornTimestamp: born, Properties: properties, Body: m.Body}
+		w.batch[i] = message.Message{
+			Topic:         topic,
+			QueueID:       queueID,
+			BornTimestamp: born,
+			Properties:    properties,
+			Body:          m.Body,
+		}
 	}
 	var first engine.PutResult
 	if len(w.batch) == 1 {
 		first, err = w.engine.Put(&w.batch[0])
 	} else {
 		var all []engine.PutResult
-		if all, err = w.engine.PutBatch(w.batch); err == nil {
+		all, err = w.engine.PutBatch(w.batch)
+		if err == nil {
 			first = all[0]
 		}
 	}
-	reply.Offset, reply.Position = first.QueueOffset, first.PhysicalOffset
+	reply.Offset = first.QueueOffset
+	reply.Position = first.PhysicalOffset
 	return markBusy(err)
 }
 
@@ -93,6 +106,7 @@ func markBusy(err error) error {
 	return err
 }
 
+// appendProperties appends the properties that RocketMQ's client would give a message.
 func appendProperties(p message.Properties, m target.Message, flags target.Flags) (_ message.Properties, err error) {
 	add := func(wanted bool, name, value string) {
 		if wanted && err == nil {

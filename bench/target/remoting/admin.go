@@ -20,20 +20,23 @@ func (c *Broker) create(ctx context.Context) error {
 		return err
 	}
 	defer conn.Close()
-	defer context.AfterFunc(ctx, func() { _ = conn.Close() })()
+	stopWatching := context.AfterFunc(ctx, func() { _ = conn.Close() })
+	defer stopWatching()
 
-	r := begin(nil, codeGetConfig, 0, 0)
+	r := adminRequest(codeGetConfig)
 	config, err := c.ask(conn, r.end(nil))
 	if err != nil {
-		return fmt.Errorf("read its settings: %w (want a broker's listenPort; name servers, proxies, TLS and authentication are not supported)", err)
+		return fmt.Errorf("read its settings: %w (want a broker's listenPort; name servers, proxies, TLS and authentication are not supported)",
+			err)
 	}
 	settings := strings.Fields(string(config)) // these include secrets, and are not kept
-	c.Sync, c.Indexed = slices.Contains(settings, "flushDiskType=SYNC_FLUSH"), !slices.Contains(settings, "messageIndexEnable=false")
+	c.Sync = slices.Contains(settings, "flushDiskType=SYNC_FLUSH")
+	c.Indexed = !slices.Contains(settings, "messageIndexEnable=false")
 
 	c.created = true
 	for _, topic := range c.topics {
 		const readAndWrite = 6
-		r := begin(nil, codeCreateTopic, 0, 0)
+		r := adminRequest(codeCreateTopic)
 		r.text("topic", topic)
 		r.text("defaultTopic", topic)
 		r.number("readQueueNums", int64(c.Queues))
@@ -46,7 +49,7 @@ func (c *Broker) create(ctx context.Context) error {
 		}
 	}
 	for _, group := range c.groups {
-		r := begin(nil, codeCreateGroup, 0, 0)
+		r := adminRequest(codeCreateGroup)
 		if _, err := c.ask(conn, r.end(fmt.Appendf(nil, `{"groupName":%q}`, group))); err != nil {
 			return fmt.Errorf("create the consumer group %s: %w", group, err)
 		}
@@ -54,7 +57,8 @@ func (c *Broker) create(ctx context.Context) error {
 	return nil
 }
 
-// remove removes the topics and groups. It has its own connection, because the others may be broken.
+// remove removes the topics and groups. It has its own connection, because the others may be
+// broken.
 func (c *Broker) remove() error {
 	conn, err := c.dial(context.Background())
 	if err != nil {
@@ -62,14 +66,14 @@ func (c *Broker) remove() error {
 	}
 	defer conn.Close()
 	for _, topic := range c.topics {
-		r := begin(nil, codeDeleteTopic, 0, 0)
+		r := adminRequest(codeDeleteTopic)
 		r.text("topic", topic)
 		if _, err := c.ask(conn, r.end(nil)); err != nil {
 			return err
 		}
 	}
 	for _, group := range c.groups {
-		r := begin(nil, codeDeleteGroup, 0, 0)
+		r := adminRequest(codeDeleteGroup)
 		r.text("groupName", group)
 		r.text("cleanOffset", "true")
 		if _, err := c.ask(conn, r.end(nil)); err != nil {
@@ -78,6 +82,9 @@ func (c *Broker) remove() error {
 	}
 	return nil
 }
+
+// adminRequest begins a request for ask. It needs no ID, because no other is in flight.
+func adminRequest(code int) request { return begin(nil, code, 0, 0) }
 
 func (c *Broker) dial(ctx context.Context) (*net.TCPConn, error) {
 	conn, err := (&net.Dialer{Timeout: c.Timeout}).DialContext(ctx, "tcp", c.Address)
@@ -90,16 +97,7 @@ func (c *Broker) dial(ctx context.Context) (*net.TCPConn, error) {
 // ask sends a request and returns the body of its response, which must be a success.
 func (c *Broker) ask(conn net.Conn, request []byte) ([]byte, error) {
 	_ = conn.SetDeadline(time.Now().Add(c.Timeout)) // if the connection is closed, Write fails too
-	_, err := conn.Write(request)
-	var r response
-	var received []byte
-	for size := prefixBytes; err == nil && size > len(received); {
-		missing := make([]byte, size-len(received))
-		if _, err = io.ReadFull(conn, missing); err == nil {
-			received = append(received, missing...)
-			size, err = r.decode(received)
-		}
-	}
+	r, err := roundTrip(conn, request)
 	switch {
 	case errors.Is(err, os.ErrDeadlineExceeded):
 		return nil, fmt.Errorf("no response within %v", c.Timeout)
@@ -109,4 +107,24 @@ func (c *Broker) ask(conn net.Conn, request []byte) ([]byte, error) {
 		return nil, fmt.Errorf("%.200s", r.failure())
 	}
 	return r.body, err
+}
+
+// roundTrip writes a request, and reads exactly one response.
+func roundTrip(conn net.Conn, request []byte) (r response, err error) {
+	if _, err := conn.Write(request); err != nil {
+		return r, err
+	}
+	var received []byte
+	for size := prefixBytes; size > len(received); {
+		missing := make([]byte, size-len(received))
+		if _, err := io.ReadFull(conn, missing); err != nil {
+			return r, err
+		}
+		received = append(received, missing...)
+		size, err = r.decode(received)
+		if err != nil {
+			return r, err
+		}
+	}
+	return r, nil
 }

@@ -11,8 +11,8 @@ import (
 	"commitlab/bench/target"
 )
 
-// NamePrefix starts the name of every topic and consumer group that the client creates. Eight random
-// characters, a dash and a number follow it.
+// NamePrefix starts the name of every topic and consumer group that the client creates. Eight
+// random characters, a dash and a number follow it.
 const NamePrefix = "commitlab-"
 
 // Options say which broker is driven, and what is created on it.
@@ -28,7 +28,8 @@ type Options struct {
 // A Broker is a client of one broker. It is not safe for concurrent use.
 type Broker struct {
 	Options
-	// Sync and Indexed report whether the broker flushes synchronously, and whether it indexes keys.
+	// Sync and Indexed report whether the broker flushes synchronously, and whether it indexes
+	// keys.
 	Sync, Indexed bool
 
 	prefix         string // of the names
@@ -54,8 +55,9 @@ const (
 	connections
 )
 
-// Connect creates the topics and groups, and opens the connections. It always returns a Broker, which
-// owns the process and must be stopped. Without a process, the error wraps target.ErrUnavailable.
+// Connect creates the topics and groups, and opens the connections. It always returns a Broker,
+// which owns the process and must be stopped. Without a process, the error wraps
+// target.ErrUnavailable.
 func Connect(ctx context.Context, o Options) (*Broker, error) {
 	c := &Broker{Options: o, keptAlive: time.Now()}
 	c.prefix = NamePrefix + rand.Text()[:8] + "-"
@@ -99,21 +101,25 @@ func (c *Broker) addLink(ctx context.Context) error {
 	return err
 }
 
-// Send adds a request to those that the next Exchange writes. A get names its group in its Position.
-// Without a process, only puts, gets and queries are allowed.
+// Send adds a request to those that the next Exchange writes. A get names its group in its
+// Position. Without a process, only puts, gets and queries are allowed.
 func (c *Broker) Send(f *target.Frame) {
 	sent := call{op: f.Op, queue: f.Queue}
-	switch l := c.links[reading]; f.Op {
+	switch f.Op {
 	case target.OpPut:
-		l = c.links[producing]
-		l.Unsent, sent.bytes = c.appendSend(l.Unsent, f), len(f.Payload)
+		l := c.links[producing]
+		l.Unsent = c.appendSend(l.Unsent, f)
+		sent.bytes = len(f.Payload)
 	case target.OpGet:
+		l := c.links[reading]
 		if f.Flags&target.Old == 0 {
 			l = c.links[tailing]
 		}
 		l.Unsent = c.appendPull(l.Unsent, f)
 	case target.OpQuery:
-		l.Unsent, sent.key = c.appendQuery(l.Unsent, f), string(f.Payload)
+		l := c.links[reading]
+		l.Unsent = c.appendQuery(l.Unsent, f)
+		sent.key = string(f.Payload)
 	default:
 		c.Process.Send(f)
 		return
@@ -125,16 +131,20 @@ func (c *Broker) Send(f *target.Frame) {
 	c.inFlight++
 }
 
-// Exchange is like that of a target.Process. A broker sends no events that messages have arrived, and
-// its replies have no times. Without a process, the position of a put counts only this client's bytes.
+// Exchange is like that of a target.Process. A broker sends no events that messages have arrived,
+// and its replies have no times. Without a process, the position of a put counts only this client's
+// bytes.
 func (c *Broker) Exchange(wait time.Duration, receive func(*target.Frame, time.Time) error) error {
 	c.keepAlive()
 	err := target.Wait(wait, c.links...)
 	for i := 0; err == nil && i < connections; i++ {
 		err = c.links[i].Read(func(b []byte, at time.Time) (int, error) {
 			size, err := c.response.decode(b)
-			if err != nil || size > len(b) || c.response.Flag&flagResponse == 0 { // or a request of the broker
+			if err != nil || size > len(b) {
 				return size, err
+			}
+			if c.response.Flag&flagResponse == 0 { // a request of the broker, which is ignored
+				return size, nil
 			}
 			if err := c.translateResponse(); err != nil {
 				return 0, err
@@ -161,14 +171,15 @@ func (c *Broker) translateResponse() error {
 	c.calls[id] = call{}
 	c.inFlight--
 	err := sent.translate(&c.response, &c.reply)
-	if c.Process == nil && c.reply.Flags&target.Failed == 0 { // others share the log
+	if c.Process == nil && !c.reply.Failed() { // others share the log
 		c.reply.Position = c.stored
 		c.stored += int64(sent.bytes)
 	}
 	return err
 }
 
-// keepAlive uses each connection from time to time. A broker closes one that is idle for two minutes.
+// keepAlive uses each connection from time to time. A broker closes one that is idle for two
+// minutes.
 func (c *Broker) keepAlive() {
 	if time.Since(c.keptAlive) < 20*time.Second {
 		return
@@ -184,22 +195,25 @@ func (c *Broker) keepAlive() {
 
 // lost describes a connection that has ended. If the broker's process is ending, that is the cause.
 func (c *Broker) lost() error {
-	for start := time.Now(); c.Process != nil && time.Since(start) < 2*time.Second; {
+	start := time.Now()
+	for c.Process != nil && time.Since(start) < 2*time.Second {
 		if err := c.Process.Exchange(time.Second, discard); err != nil {
 			return err
 		}
 	}
-	return fmt.Errorf("the broker at %s closed or reset the connection, with %d requests unanswered", c.Address, c.inFlight)
+	return fmt.Errorf("the broker at %s closed or reset the connection, with %d requests unanswered",
+		c.Address, c.inFlight)
 }
 
 func discard(*target.Frame, time.Time) error { return nil }
 
-// Stop closes the connections. It stops the process as target.Process.Stop does, if there is one, and
-// otherwise removes the topics and groups, whatever the patience.
+// Stop closes the connections. It stops the process as target.Process.Stop does, if there is one,
+// and otherwise removes the topics and groups, whatever the patience.
 func (c *Broker) Stop(patience time.Duration) error {
 	// A pull that the broker still holds would create its group again.
-	for start := time.Now(); c.Process == nil && c.inFlight > 0 && time.Since(start) < c.Timeout; {
-		if c.Exchange(100*time.Millisecond, discard) != nil {
+	start := time.Now()
+	for c.Process == nil && c.inFlight > 0 && time.Since(start) < c.Timeout {
+		if err := c.Exchange(100*time.Millisecond, discard); err != nil {
 			break
 		}
 	}

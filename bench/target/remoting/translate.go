@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"cmp"
 	"math"
+	"slices"
 	"time"
 
 	"commitlab/bench/target"
@@ -13,20 +14,27 @@ import (
 // only every 5 s. RocketMQ's consumers allow 15 s, for which Stop would have to wait.
 const longPoll = time.Second
 
-// appendSend appends the request for a put to b.
-func (c *Broker) appendSend(b []byte, put *target.Frame) []byte {
-	code, properties, body := codeSend, c.properties[:0], c.batch[:0]
+// encodeMessages returns the code, the properties and the body of the request for a put. In a
+// batch, the key and the tag of each message are part of the body. The results are valid until the
+// next call.
+func (c *Broker) encodeMessages(put *target.Frame) (code int, properties, body []byte) {
+	code = codeSend
+	properties = c.properties[:0]
+	body = c.batch[:0]
 	for rest := put.Payload; len(rest) > 0; {
 		var m target.Message
 		m, rest, _ = target.CutMessage(rest) // the generator has encoded it
-		if properties = appendProperty(properties[:0], "UNIQ_KEY", m.Key); len(m.Tag) > 0 {
+		properties = appendProperty(properties[:0], "UNIQ_KEY", m.Key)
+		if len(m.Tag) > 0 {
 			properties = appendProperty(properties, "TAGS", m.Tag)
 		}
 		if put.Count == 1 {
 			body = m.Body
 		} else {
 			body = appendBatched(body, m.Body, properties)
-			code, properties, c.batch = codeSendBatch, properties[:0], body
+			code = codeSendBatch
+			properties = properties[:0]
+			c.batch = body
 		}
 	}
 	if put.Flags&target.NoWait != 0 {
@@ -38,7 +46,12 @@ func (c *Broker) appendSend(b []byte, put *target.Frame) []byte {
 		properties = appendProperty(properties, "DELAY", []byte("1"))
 	}
 	c.properties = properties
+	return code, properties, body
+}
 
+// appendSend appends the request for a put to b. RocketMQ names its fields with single letters.
+func (c *Broker) appendSend(b []byte, put *target.Frame) []byte {
+	code, properties, body := c.encodeMessages(put)
 	topic, queue := c.locate(put)
 	r := begin(b, code, put.ID, 0)
 	r.text("a", c.groups[0]) // the producer's group
@@ -103,21 +116,28 @@ type call struct {
 	key   string // of a query
 }
 
+// These are the codes with which a broker answers a pull or a query that has not failed.
+var (
+	pullAnswers  = []int{codeSuccess, codePullNotFound, codePullRetry, codePullMoved}
+	queryAnswers = []int{codeSuccess, codeQueryNotFound}
+)
+
 // translate sets reply to the frame that a response to the call stands for. It reuses the memory of
 // the payload.
 func (c call) translate(r *response, reply *target.Frame) (err error) {
 	*reply = target.Frame{Op: c.op, Queue: c.queue, ID: r.ID, Payload: reply.Payload[:0]}
-	switch code := r.Code; {
-	case c.op == target.OpPut && code == codeSuccess:
+	switch {
+	case c.op == target.OpPut && r.Code == codeSuccess:
 		reply.Offset = r.Fields.QueueOffset
 		reply.Position, err = r.position()
-	case c.op == target.OpGet && (code == codeSuccess || code == codePullNotFound || code == codePullRetry || code == codePullMoved):
+	case c.op == target.OpGet && slices.Contains(pullAnswers, r.Code):
 		reply.Offset = r.Fields.NextOffset
 		err = addRecords(reply, r.body, "")
-	case c.op == target.OpQuery && (code == codeSuccess || code == codeQueryNotFound):
+	case c.op == target.OpQuery && slices.Contains(queryAnswers, r.Code):
 		err = addRecords(reply, r.body, c.key)
 	default:
-		reply.Flags, reply.Payload = target.Failed, append(reply.Payload, r.failure()...)
+		reply.Flags = target.Failed
+		reply.Payload = append(reply.Payload, r.failure()...)
 		if r.busy() {
 			reply.Flags |= target.Busy
 		}
@@ -128,14 +148,19 @@ func (c call) translate(r *response, reply *target.Frame) (err error) {
 // addRecords adds the records in a response's body to a reply. With a key, it adds only the first
 // that has this key.
 func addRecords(reply *target.Frame, body []byte, key string) error {
-	for len(body) > 0 && (key == "" || reply.Count == 0) {
+	for len(body) > 0 {
 		record, trailer, rest, err := cutRecord(body)
 		if err != nil {
 			return err
 		}
-		if body = rest; bytes.Contains(trailer, []byte(key)) {
-			reply.Payload = record.Append(reply.Payload)
-			reply.Count++
+		body = rest
+		if !bytes.Contains(trailer, []byte(key)) {
+			continue
+		}
+		reply.Payload = record.Append(reply.Payload)
+		reply.Count++
+		if key != "" {
+			break
 		}
 	}
 	return nil

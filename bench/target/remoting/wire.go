@@ -5,18 +5,25 @@ import (
 	"encoding/binary"
 	"encoding/json"
 	"fmt"
+	"math/bits"
 	"strconv"
 	"strings"
 
 	"commitlab/bench/target"
 )
 
-// Requests and responses have the same form. The length counts the bytes after it, and the format is
-// 0 for a JSON header:
+// Requests and responses have the same form. The length counts the bytes after it, and the format
+// is 0 for a JSON header:
 //
 //	0        4        5               8
 //	│ length │ format │ header length │ header … │ body …
-const prefixBytes = 8
+const (
+	lengthBytes = 4
+	prefixBytes = 8
+)
+
+// binaryFormat is the format of a header that is not JSON.
+const binaryFormat = 1
 
 var be = binary.BigEndian
 
@@ -47,9 +54,15 @@ const (
 
 // codeNames has RocketMQ's names of the failures that a send can have.
 var codeNames = map[int]string{
-	1: "SYSTEM_ERROR", codeSystemBusy: "SYSTEM_BUSY", codeFlushTimeout: "FLUSH_DISK_TIMEOUT",
-	11: "SLAVE_NOT_AVAILABLE", 12: "FLUSH_SLAVE_TIMEOUT",
-	13: "MESSAGE_ILLEGAL", 14: "SERVICE_NOT_AVAILABLE", 16: "NO_PERMISSION", 17: "TOPIC_NOT_EXIST",
+	1:                "SYSTEM_ERROR",
+	codeSystemBusy:   "SYSTEM_BUSY",
+	codeFlushTimeout: "FLUSH_DISK_TIMEOUT",
+	11:               "SLAVE_NOT_AVAILABLE",
+	12:               "FLUSH_SLAVE_TIMEOUT",
+	13:               "MESSAGE_ILLEGAL",
+	14:               "SERVICE_NOT_AVAILABLE",
+	16:               "NO_PERMISSION",
+	17:               "TOPIC_NOT_EXIST",
 }
 
 // These are the bits of a header's flag.
@@ -64,22 +77,36 @@ type request struct {
 	start int // of the request in b
 }
 
+// begin starts a request at the end of b.
 func begin(b []byte, code int, id uint32, flag int) request {
 	const clientVersion = "413" // 5.0.0
-	r := request{append(b, make([]byte, prefixBytes)...), len(b)}
-	r.b = strconv.AppendInt(append(r.b, `{"language":"GO","version":`+clientVersion+`,"code":`...), int64(code), 10)
-	r.b = strconv.AppendInt(append(r.b, `,"opaque":`...), int64(id), 10)
-	r.b = strconv.AppendInt(append(r.b, `,"flag":`...), int64(flag), 10)
-	r.b = append(r.b, `,"extFields":{`...)
-	return r
+	start := len(b)
+	b = append(b, make([]byte, prefixBytes)...)
+	b = append(b, `{"language":"GO","version":`+clientVersion+`,"code":`...)
+	b = strconv.AppendInt(b, int64(code), 10)
+	b = append(b, `,"opaque":`...)
+	b = strconv.AppendInt(b, int64(id), 10)
+	b = append(b, `,"flag":`...)
+	b = strconv.AppendInt(b, int64(flag), 10)
+	b = append(b, `,"extFields":{`...)
+	return request{b: b, start: start}
+}
+
+// beginField adds the name of a field, and the opening quote of its value.
+func (r *request) beginField(name string) {
+	r.b = append(r.b, '"')
+	r.b = append(r.b, name...)
+	r.b = append(r.b, `":"`...)
 }
 
 // text adds a field. The value must be ASCII without quotes or backslashes.
 func (r *request) text(name, value string) {
-	r.b = append(append(append(r.b, '"'), name...), `":"`...)
+	const hexDigits = "0123456789abcdef"
+	r.beginField(name)
 	for i := range len(value) {
 		if c := value[i]; c < ' ' {
-			r.b = append(r.b, '\\', 'u', '0', '0', '0'+c>>4, "0123456789abcdef"[c&15])
+			r.b = append(r.b, `\u00`...)
+			r.b = append(r.b, hexDigits[c>>4], hexDigits[c&15])
 		} else {
 			r.b = append(r.b, c)
 		}
@@ -87,17 +114,19 @@ func (r *request) text(name, value string) {
 	r.b = append(r.b, `",`...)
 }
 
+// number adds a field. RocketMQ expects numbers as strings.
 func (r *request) number(name string, value int64) {
-	r.b = append(append(append(r.b, '"'), name...), `":"`...)
-	r.b = append(strconv.AppendInt(r.b, value, 10), `",`...)
+	r.beginField(name)
+	r.b = strconv.AppendInt(r.b, value, 10)
+	r.b = append(r.b, `",`...)
 }
 
 // end completes the request and returns the buffer.
 func (r *request) end(body []byte) []byte {
 	b := append(bytes.TrimSuffix(r.b, []byte(",")), "}}"...)
 	header := len(b) - r.start - prefixBytes
-	be.PutUint32(b[r.start:], uint32(4+header+len(body)))
-	be.PutUint32(b[r.start+4:], uint32(header))
+	be.PutUint32(b[r.start:], uint32(prefixBytes-lengthBytes+header+len(body)))
+	be.PutUint32(b[r.start+lengthBytes:], uint32(header))
 	return append(b, body...)
 }
 
@@ -115,21 +144,27 @@ type response struct {
 	body []byte
 }
 
-// decode sets r to the response at the start of b, and returns its size. If that exceeds len(b), the
-// response is incomplete and r is not valid. The body points into b. The error wraps
+// decode sets r to the response at the start of b, and returns its size. If that exceeds len(b),
+// the response is incomplete and r is not valid. The body points into b. The error wraps
 // target.ErrProtocol.
 func (r *response) decode(b []byte) (size int, err error) {
 	if len(b) < prefixBytes {
 		return prefixBytes, nil
 	}
-	length, format, header := be.Uint32(b), b[4], be.Uint32(b[4:])&(1<<24-1)
+	length := be.Uint32(b)
+	format := b[lengthBytes]
+	header := be.Uint32(b[lengthBytes:]) & 0xffffff
+	headerFits := prefixBytes-lengthBytes+header <= length
 	switch {
-	case length > target.MaxPayloadBytes || 4+header > length || format > 1:
-		return 0, fmt.Errorf("%w: want a response of a RocketMQ broker, got the bytes %q", target.ErrProtocol, b[:min(len(b), 32)])
-	case format == 1:
-		return 0, fmt.Errorf("%w: the broker runs with rocketmq.serialize.type=ROCKETMQ, but only the default, JSON, is supported", target.ErrProtocol)
+	case length > target.MaxPayloadBytes || !headerFits || format > binaryFormat:
+		return 0, fmt.Errorf("%w: want a response of a RocketMQ broker, got the bytes %q",
+			target.ErrProtocol, b[:min(len(b), 32)])
+	case format == binaryFormat:
+		return 0, fmt.Errorf("%w: the broker runs with rocketmq.serialize.type=ROCKETMQ, but only the default, JSON, is supported",
+			target.ErrProtocol)
 	}
-	if size = 4 + int(length); size > len(b) {
+	size = lengthBytes + int(length)
+	if size > len(b) {
 		return size, nil
 	}
 	*r = response{body: b[prefixBytes+header : size]}
@@ -166,41 +201,62 @@ func (r *response) position() (int64, error) {
 	id, _, _ := strings.Cut(r.Fields.MessageIDs, ",")
 	position, err := strconv.ParseUint(id[max(len(id)-digits, 0):], 16, 63)
 	if err != nil {
-		return 0, fmt.Errorf("%w: a send returned the message ID %.80q, want hexadecimal digits", target.ErrProtocol, id)
+		return 0, fmt.Errorf("%w: a send returned the message ID %.80q, want hexadecimal digits",
+			target.ErrProtocol, id)
 	}
 	return int64(position), nil
 }
 
 // appendProperty appends one of a message's properties to the others.
 func appendProperty(b []byte, name string, value []byte) []byte {
-	return append(append(append(append(b, name...), 1), value...), 2)
+	const endOfName, endOfValue = 1, 2
+	b = append(b, name...)
+	b = append(b, endOfName)
+	b = append(b, value...)
+	return append(b, endOfValue)
 }
 
 // appendBatched appends a message to the body of a batch.
 func appendBatched(b, body, properties []byte) []byte {
 	const unused = 12 // magic number, checksum and flag
 	b = be.AppendUint32(b, uint32(4+unused+4+len(body)+2+len(properties)))
-	b = append(be.AppendUint32(append(b, make([]byte, unused)...), uint32(len(body))), body...)
-	return append(be.AppendUint16(b, uint16(len(properties))), properties...)
+	b = append(b, make([]byte, unused)...)
+	b = be.AppendUint32(b, uint32(len(body)))
+	b = append(b, body...)
+	b = be.AppendUint16(b, uint16(len(properties)))
+	return append(b, properties...)
 }
 
 // cutRecord decodes the first commit log record in the body of a response. The trailer holds the
 // record's topic and properties. The results point into b.
 func cutRecord(b []byte) (r target.Record, trailer, rest []byte, err error) {
 	const (
-		queueOffsetAt, sysFlagAt = 20, 36
-		// The body follows two hosts, each of which is longer if a bit of the flag marks it as IPv6.
-		bodyAtWithIPv4, ipv6Extra = 88, 12
-		bornIPv6, storeIPv6       = 4, 5
+		queueOffsetAt = 20
+		sysFlagAt     = 36
+		// The body follows two hosts, each of which is longer if a bit of the flag marks it as
+		// IPv6.
+		bodyAtWithIPv4 = 88
+		ipv6Extra      = 12
+		bornIPv6       = 1 << 4
+		storeIPv6      = 1 << 5
 	)
-	if len(b) >= bodyAtWithIPv4 {
-		size, flag := int(be.Uint32(b)), int(be.Uint32(b[sysFlagAt:]))
-		bodyAt := bodyAtWithIPv4 + ipv6Extra*(flag>>bornIPv6&1+flag>>storeIPv6&1)
-		if bodyAt <= size && size <= len(b) {
-			if end := bodyAt + int(be.Uint32(b[bodyAt-4:])); end <= size {
-				return target.Record{Offset: int64(be.Uint64(b[queueOffsetAt:])), Body: b[bodyAt:end]}, b[end:size], b[size:], nil
-			}
-		}
+	if len(b) < bodyAtWithIPv4 {
+		return r, nil, nil, partialRecordError(b)
 	}
-	return r, nil, nil, fmt.Errorf("%w: the last %d bytes of a response are not a whole record", target.ErrProtocol, len(b))
+	size := int(be.Uint32(b))
+	ipv6Hosts := bits.OnesCount32(be.Uint32(b[sysFlagAt:]) & (bornIPv6 | storeIPv6))
+	bodyAt := bodyAtWithIPv4 + ipv6Extra*ipv6Hosts
+	if size < bodyAt || size > len(b) {
+		return r, nil, nil, partialRecordError(b)
+	}
+	bodyEnd := bodyAt + int(be.Uint32(b[bodyAt-4:])) // the body follows its length
+	if bodyEnd > size {
+		return r, nil, nil, partialRecordError(b)
+	}
+	r = target.Record{Offset: int64(be.Uint64(b[queueOffsetAt:])), Body: b[bodyAt:bodyEnd]}
+	return r, b[bodyEnd:size], b[size:], nil
+}
+
+func partialRecordError(b []byte) error {
+	return fmt.Errorf("%w: the last %d bytes of a response are not a whole record", target.ErrProtocol, len(b))
 }

@@ -83,12 +83,13 @@ func FuzzResponse(f *testing.F) {
 		}
 		for _, c := range []call{{op: target.OpPut}, {op: target.OpGet}, {op: target.OpQuery, key: "UNIQ_KEY"}} {
 			var reply target.Frame
-			if rejected(c.translate(&r, &reply)) || reply.Flags&target.Failed != 0 {
+			if rejected(c.translate(&r, &reply)) || reply.Failed() {
 				continue
 			}
 			var records uint16
 			for rest := reply.Payload; len(rest) > 0; records++ {
-				if _, rest, err = target.CutRecord(rest); err != nil {
+				_, rest, err = target.CutRecord(rest)
+				if err != nil {
 					t.Fatal(err)
 				}
 			}

@@ -18,7 +18,8 @@ import (
 	"commitlab/bench/target/remoting"
 )
 
-// startBroker starts the broker of a plan without the generator, and returns its process and address.
+// startBroker starts the broker of a plan without the generator, and returns its process and
+// address.
 func startBroker(t *testing.T, plan generator.Plan) (pid int, address string) {
 	t.Helper()
 	p, err := target.Start(plan.Program, target.Limits{}, io.Discard)
@@ -27,12 +28,14 @@ func startBroker(t *testing.T, plan generator.Plan) (pid int, address string) {
 	}
 	t.Cleanup(func() { _ = p.Stop(0) })
 	setup, _ := json.Marshal(target.Setup{
-		Dir: plan.Dir, FileBytes: 1 << 20, PutWorkers: 1, TailWorkers: 1, OldWorkers: 1, Settings: plan.Program.Settings,
+		Dir: plan.Dir, FileBytes: 1 << 20, PutWorkers: 1, TailWorkers: 1, OldWorkers: 1,
+		Settings: plan.Program.Settings,
 	})
 	p.Send(&target.Frame{Op: target.OpOpen, Payload: setup})
 	var opened target.Opened
 	for err == nil && opened.Store == "" {
-		err = p.Exchange(time.Second, func(f *target.Frame, _ time.Time) error { return json.Unmarshal(f.Payload, &opened) })
+		receive := func(f *target.Frame, _ time.Time) error { return json.Unmarshal(f.Payload, &opened) }
+		err = p.Exchange(time.Second, receive)
 	}
 	if err != nil {
 		t.Fatal(err)
@@ -89,19 +92,24 @@ func TestJava_BrokerListensOnLoopbackAndServesAsATarget(t *testing.T) {
 
 func TestJava_KeepsTheRejectionsOfABrokerThatIsKilled(t *testing.T) {
 	plan := javaPlan(t, Broker, "async", map[string]string{"sendThreadPoolQueueCapacity": "2"})
-	plan.Steps = []result.Load{{Duration: 200 * time.Millisecond, Offered: 20_000}, {Duration: time.Minute, Offered: 100}}
+	plan.Steps = []result.Load{
+		{Duration: 200 * time.Millisecond, Offered: 20_000},
+		{Duration: time.Minute, Offered: 100},
+	}
 	var pid, steps int
 	plan.Ready = func(ready int) { pid = ready }
 	plan.Progress = func(string) {
 		if pid == 0 {
 			return
 		}
-		if steps++; steps == 2 {
+		steps++
+		if steps == 2 {
 			time.AfterFunc(200*time.Millisecond, func() { _ = syscall.Kill(pid, syscall.SIGKILL) })
 		}
 	}
 	run := generator.Run(t.Context(), plan)
-	if t.Log(run.Error); run.Status != result.Crashed || len(run.Steps) != 2 {
+	t.Log(run.Error)
+	if run.Status != result.Crashed || len(run.Steps) != 2 {
 		t.Fatalf("got status %s and %d steps, want a crash in the second", run.Status, len(run.Steps))
 	}
 	if step := run.Steps[0]; step.Rejections["OVERLOAD"] == 0 || step.Met {

@@ -1,9 +1,9 @@
-// Package rocketmq runs the published Apache RocketMQ in the lab: its store alone, or a whole broker.
-// The Java program in this directory, which run.sh builds and starts, also serves the compatibility
-// tests.
+// Package rocketmq runs the published Apache RocketMQ in the lab: its store alone, or a whole
+// broker. The Java program in this directory, which run.sh builds and starts, also serves the
+// compatibility tests.
 //
-// The store alone gets the calls that a broker makes, without the network. In both forms, the decision
-// when to delete a file is not RocketMQ's; the generator makes it for every store.
+// The store alone gets the calls that a broker makes, without the network. In both forms, the
+// decision when to delete a file is not RocketMQ's; the generator makes it for every store.
 package rocketmq
 
 import (
@@ -45,35 +45,26 @@ var Configs = []Config{
 const WarmUp = 8 * time.Second
 
 // defaultJVM holds the JVM's flags. As in RocketMQ's start script, the heap has a fixed size and is
-// pre-touched. It is smaller than in that script, because the lab has at most 64 MiB of puts in flight.
-// MaxDirectMemorySize allocates nothing; it only allows a large transient pool.
+// pre-touched. It is smaller than in that script, because the lab has at most 64 MiB of puts in
+// flight. MaxDirectMemorySize allocates nothing; it only allows a large transient pool.
 const defaultJVM = "-Xms512m -Xmx512m -XX:+UseG1GC -XX:+AlwaysPreTouch -XX:MaxDirectMemorySize=64g"
 
 // Program returns the program for one of Configs. It first builds it with Maven if necessary, which
 // may take minutes. If that is not possible, the error wraps target.ErrUnavailable.
 //
-// The setting "jvm" replaces the JVM's flags. The others are keys of broker.conf, which for the store
-// alone must be the store's. It refuses to open if one is unknown or would have no effect. Those that
-// start with mappedFileSize may have a unit, as in 64MiB.
+// The setting "jvm" replaces the JVM's flags. The others are keys of broker.conf, which for the
+// store alone must be the store's. It refuses to open if one is unknown or would have no effect.
+// Those that start with mappedFileSize may have a unit, as in 64MiB.
 func Program(ctx context.Context, config string, set map[string]string) (target.Program, error) {
 	i := slices.IndexFunc(Configs, func(c Config) bool { return c.Name == config })
 	if i < 0 {
 		return target.Program{}, fmt.Errorf("RocketMQ has no configuration %q; see loadgen list", config)
 	}
-	jvm, settings := cmp.Or(set["jvm"], defaultJVM), maps.Clone(set)
-	delete(settings, "jvm")
-	for name, value := range settings {
-		if config == Broker && Replaced(name) {
-			return target.Program{}, fmt.Errorf("setting %s cannot be set: the lab chooses a broker's %s", name, ReplacedKinds)
-		}
-		if strings.HasPrefix(name, "mappedFileSize") {
-			n, err := workload.ParseBytes(value)
-			if err != nil {
-				return target.Program{}, fmt.Errorf("setting %s: %w", name, err)
-			}
-			settings[name] = strconv.FormatInt(n, 10)
-		}
+	settings, err := brokerSettings(config, set)
+	if err != nil {
+		return target.Program{}, err
 	}
+	jvm := cmp.Or(set["jvm"], defaultJVM)
 	startup, err := startupBytes(jvm, settings)
 	if err != nil {
 		return target.Program{}, err
@@ -83,9 +74,31 @@ func Program(ctx context.Context, config string, set map[string]string) (target.
 		return target.Program{}, err
 	}
 	return target.Program{
-		Command: []string{script, Configs[i].generation, Configs[i].command}, Env: []string{"JAVA_OPTIONS=" + jvm},
-		Settings: settings, StartupBytes: startup, WarmUp: WarmUp,
+		Command:      []string{script, Configs[i].generation, Configs[i].command},
+		Env:          []string{"JAVA_OPTIONS=" + jvm},
+		Settings:     settings,
+		StartupBytes: startup,
+		WarmUp:       WarmUp,
 	}, nil
+}
+
+// brokerSettings returns those of the settings that are keys of broker.conf, with sizes in bytes.
+func brokerSettings(config string, set map[string]string) (map[string]string, error) {
+	settings := maps.Clone(set)
+	delete(settings, "jvm")
+	for name, value := range settings {
+		if config == Broker && Replaced(name) {
+			return nil, fmt.Errorf("setting %s cannot be set: the lab chooses a broker's %s", name, ReplacedKinds)
+		}
+		if strings.HasPrefix(name, "mappedFileSize") {
+			n, err := workload.ParseBytes(value)
+			if err != nil {
+				return nil, fmt.Errorf("setting %s: %w", name, err)
+			}
+			settings[name] = strconv.FormatInt(n, 10)
+		}
+	}
+	return settings, nil
 }
 
 // ReplacedKinds says in words what Replaced matches.
@@ -114,8 +127,8 @@ func build(ctx context.Context, generation string) (script string, err error) {
 	}
 	if err != nil {
 		output = bytes.TrimSpace(output)
-		reason := string(output[bytes.LastIndexByte(output, '\n')+1:])
-		return "", fmt.Errorf("%w: %s", target.ErrUnavailable, cmp.Or(reason, err.Error()))
+		lastLine := string(output[bytes.LastIndexByte(output, '\n')+1:])
+		return "", fmt.Errorf("%w: %s", target.ErrUnavailable, cmp.Or(lastLine, err.Error()))
 	}
 	return script, nil
 }
@@ -126,18 +139,20 @@ var maxHeap = regexp.MustCompile(`.*-Xmx(\d+)([kKmMgG]?)(?:\s|$)`)
 // startupBytes returns an upper bound on the anonymous memory of the JVM.
 func startupBytes(jvm string, settings map[string]string) (int64, error) {
 	const (
-		outsideHeap = 512 << 20 // code, threads and small direct buffers
-		largestFile = 2 << 30   // each buffer of the transient pool has the size of a log file
+		outsideHeap    = 512 << 20 // code, threads and small direct buffers
+		largestFile    = 2 << 30   // each buffer of the transient pool has the size of a log file
+		defaultBuffers = 5
 	)
 	flag := maxHeap.FindStringSubmatch(jvm)
 	if flag == nil {
 		return 0, fmt.Errorf("setting jvm: got %q, want flags that include the size of the heap, such as -Xmx1g", jvm)
 	}
 	heap, _ := strconv.ParseInt(flag[1], 10, 64) // the JVM rejects a number that is out of range
-	total := heap<<map[string]int{"k": 10, "m": 20, "g": 30}[strings.ToLower(flag[2])] + outsideHeap
+	unitBytes := map[string]int64{"": 1, "k": 1 << 10, "m": 1 << 20, "g": 1 << 30}
+	total := heap*unitBytes[strings.ToLower(flag[2])] + outsideHeap
 	if settings["transientStorePoolEnable"] == "true" {
 		buffers, _ := strconv.ParseInt(settings["transientStorePoolSize"], 10, 32) // the store rejects a bad value
-		total += cmp.Or(max(buffers, 0), 5) * largestFile
+		total += cmp.Or(max(buffers, 0), defaultBuffers) * largestFile
 	}
 	return total, nil
 }

@@ -46,8 +46,10 @@ func TestJava_RunsEveryKindOfWorkload(t *testing.T) {
 				plan := javaPlan(t, c.Name, workload, nil)
 				if c.Name != "rocketmq" || workload != "delayed" {
 					generatortest.MustRun(t, plan)
-				} else if run := generator.Run(t.Context(), plan); run.Status != result.Crashed || !strings.Contains(run.Error, "rocketmq-4") {
-					t.Errorf("%s: %s; want a failure that names the version which delivers delayed messages", run.Status, run.Error)
+				} else if run := generator.Run(t.Context(), plan); run.Status != result.Crashed ||
+					!strings.Contains(run.Error, "rocketmq-4") {
+					t.Errorf("%s: %s; want a failure that names the version which delivers delayed messages",
+						run.Status, run.Error)
 				}
 			})
 		}
@@ -84,7 +86,8 @@ func TestStartupBytes_CoverTheHeapAndThePool(t *testing.T) {
 	if n, err := startupBytes("-Xmx1m -Xmx8G -server", nil); err != nil || n <= 8<<30 || n > 9<<30 {
 		t.Errorf("got %d, %v; want a little more than the last heap size", n, err)
 	}
-	if n, err := startupBytes(defaultJVM, map[string]string{"transientStorePoolEnable": "true"}); err != nil || n <= 5<<30 {
+	withPool := map[string]string{"transientStorePoolEnable": "true"}
+	if n, err := startupBytes(defaultJVM, withPool); err != nil || n <= 5<<30 {
 		t.Errorf("got %d, %v; want room for five buffers of 1 GiB", n, err)
 	}
 	if _, err := startupBytes("-server", nil); err == nil {

@@ -23,19 +23,11 @@ func unpackSources() (string, error) {
 	if err != nil {
 		return "", err
 	}
-	sum := sha256.New()
-	err = fs.WalkDir(sources, ".", func(path string, d fs.DirEntry, err error) error {
-		if err != nil || d.IsDir() {
-			return err
-		}
-		content, err := sources.ReadFile(path)
-		fmt.Fprintf(sum, "%s %d\n%s", path, len(content), content)
-		return err
-	})
+	sum, err := sourcesChecksum()
 	if err != nil {
 		return "", err
 	}
-	dir := filepath.Join(cache, "commitlab", fmt.Sprintf("rocketmq-%x", sum.Sum(nil)[:8]))
+	dir := filepath.Join(cache, "commitlab", fmt.Sprintf("rocketmq-%x", sum[:8]))
 	if info, err := os.Stat(dir); err == nil && info.IsDir() {
 		return dir, nil
 	}
@@ -57,4 +49,18 @@ func unpackSources() (string, error) {
 		return "", err
 	}
 	return dir, nil
+}
+
+// sourcesChecksum returns a hash of the names and contents of the embedded files.
+func sourcesChecksum() ([]byte, error) {
+	sum := sha256.New()
+	err := fs.WalkDir(sources, ".", func(path string, d fs.DirEntry, err error) error {
+		if err != nil || d.IsDir() {
+			return err
+		}
+		content, err := sources.ReadFile(path)
+		fmt.Fprintf(sum, "%s %d\n%s", path, len(content), content)
+		return err
+	})
+	return sum.Sum(nil), err
 }

@@ -40,6 +40,9 @@ type queue struct {
 	records []record
 }
 
+// end returns the offset of the next message.
+func (q *queue) end() int64 { return q.first + int64(len(q.records)) }
+
 type record struct {
 	target.Message
 	position int64
@@ -57,8 +60,11 @@ func (s Store) open(setup target.Setup, events *target.Events) (target.Store, ta
 	}
 	s.PutsPerSecond *= math.Exp(s.Noise * rand.NormFloat64())
 	m := &memory{
-		Store: s, setup: setup, events: events, arrivals: make(chan arrival, 1<<18),
-		queues: make([]queue, setup.Topics*setup.Queues),
+		Store:    s,
+		setup:    setup,
+		events:   events,
+		arrivals: make(chan arrival, 1<<18),
+		queues:   make([]queue, setup.Topics*setup.Queues),
 	}
 	go func() {
 		var p pace
@@ -89,43 +95,38 @@ func (p *pace) wait(perSecond float64, ahead time.Duration) {
 
 func (m *memory) Close() error { return nil }
 
-func (m *memory) Worker() func(request, reply *target.Frame) error {
-	return func(request, reply *target.Frame) error {
-		if request.Op == target.OpPut {
-			return m.put(request, reply)
-		}
-		if request.Op == target.OpBacklog {
-			m.putMu.Lock()
-			defer m.putMu.Unlock()
-			reply.Position = int64(max(time.Until(m.putPace.next), 0).Seconds()*m.PutsPerSecond) * int64(m.putBytes)
-			return nil
-		}
-		if request.Op == target.OpQuery {
-			time.Sleep(m.LookupDelay)
-		}
-		m.mu.Lock()
-		defer m.mu.Unlock()
-		switch request.Op {
-		case target.OpGet:
-			m.get(request, reply)
-		case target.OpQuery:
-			records := m.queues[request.Queue].records // the generator names the message's own queue
-			if i := slices.IndexFunc(records, func(r record) bool { return bytes.Equal(r.Key, request.Payload) }); i >= 0 && !m.unindexed {
-				reply.Count, reply.Payload = 1, target.Record{Body: records[i].Body}.Append(reply.Payload)
-			}
-		case target.OpDelete:
-			m.deleteOldest()
-			reply.Position = m.start
-		}
-		return nil
+func (m *memory) Worker() func(request, reply *target.Frame) error { return m.handle }
+
+func (m *memory) handle(request, reply *target.Frame) error {
+	switch request.Op {
+	case target.OpPut:
+		return m.put(request, reply)
+	case target.OpGet:
+		m.get(request, reply)
+	case target.OpQuery:
+		m.query(request, reply)
+	case target.OpDelete:
+		reply.Position = m.deleteOldest()
+	case target.OpBacklog:
+		reply.Position = m.bufferedBytes()
 	}
+	return nil
+}
+
+// bufferedBytes returns the size of the puts that have run ahead of the store's capacity.
+func (m *memory) bufferedBytes() int64 {
+	m.putMu.Lock()
+	defer m.putMu.Unlock()
+	ahead := max(time.Until(m.putPace.next), 0)
+	return int64(ahead.Seconds()*m.PutsPerSecond) * int64(m.putBytes)
 }
 
 // admit delays a put according to the store's capacity and stalls, and returns the fault to inject.
 func (m *memory) admit(bodyBytes int) (fault string) {
 	m.putMu.Lock()
 	defer m.putMu.Unlock()
-	if m.puts++; m.puts == 1 {
+	m.puts++
+	if m.puts == 1 {
 		m.firstPut = time.Now()
 	}
 	m.putBytes = bodyBytes
@@ -142,7 +143,8 @@ func (m *memory) admit(bodyBytes int) (fault string) {
 }
 
 func (m *memory) put(request, reply *target.Frame) (err error) {
-	fault, filling := "", request.Flags&target.NoWait != 0
+	fault := ""
+	filling := request.Flags&target.NoWait != 0
 	if filling {
 		number := m.fillPuts.Add(1)
 		if number <= m.BusyPuts {
@@ -153,6 +155,31 @@ func (m *memory) put(request, reply *target.Frame) (err error) {
 		fault = m.admit(len(first.Body))
 		time.Sleep(m.PutDelay)
 	}
+	if err := injectPutFault(fault); err != nil {
+		return err
+	}
+	var batch []target.Message
+	for rest := bytes.Clone(request.Payload); len(rest) > 0; {
+		var message target.Message
+		message, rest, err = target.CutMessage(rest)
+		if err != nil {
+			return err
+		}
+		batch = append(batch, message)
+	}
+	queue := request.Queue
+	if request.Flags&target.Delayed != 0 {
+		const noFault = ""
+		const notFilling = false
+		time.AfterFunc(50*time.Millisecond, func() { m.append(queue, batch, noFault, notFilling) })
+	} else {
+		reply.Offset, reply.Position = m.append(queue, batch, fault, filling)
+	}
+	return nil
+}
+
+// injectPutFault injects the faults that occur before a message is stored.
+func injectPutFault(fault string) error {
 	switch fault {
 	case Crash:
 		panic("planned crash")
@@ -171,19 +198,6 @@ func (m *memory) put(request, reply *target.Frame) (err error) {
 	case Reject:
 		return errors.New("planned rejection")
 	}
-	var batch []target.Message
-	for rest := bytes.Clone(request.Payload); len(rest) > 0; {
-		var message target.Message
-		if message, rest, err = target.CutMessage(rest); err != nil {
-			return err
-		}
-		batch = append(batch, message)
-	}
-	if queue := request.Queue; request.Flags&target.Delayed != 0 {
-		time.AfterFunc(50*time.Millisecond, func() { m.append(queue, batch, "", false) })
-	} else {
-		reply.Offset, reply.Position = m.append(queue, batch, fault, filling)
-	}
 	return nil
 }
 
@@ -192,7 +206,8 @@ func (m *memory) append(number uint32, batch []target.Message, fault string, fil
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	q := &m.queues[number]
-	offset, position = q.first+int64(len(q.records)), m.end
+	offset = q.end()
+	position = m.end
 	switch fault {
 	case Lose:
 		batch[0].Body = nil
@@ -211,31 +226,59 @@ func (m *memory) append(number uint32, batch []target.Message, fault string, fil
 		q.records = append(q.records, record{message, position})
 		m.end += int64(len(message.Body))
 	}
-	if end := q.first + int64(len(q.records)); filling || m.DispatchPerSecond == 0 && m.DispatchDelay == 0 {
-		m.events.Arrived(number, end)
+	dispatchesAtOnce := m.DispatchPerSecond == 0 && m.DispatchDelay == 0
+	if filling || dispatchesAtOnce {
+		m.events.Arrived(number, q.end())
 	} else {
-		m.arrivals <- arrival{number, end, time.Now().Add(m.DispatchDelay)}
+		m.arrivals <- arrival{number, q.end(), time.Now().Add(m.DispatchDelay)}
 	}
 	return offset, position
 }
 
 func (m *memory) get(request, reply *target.Frame) {
-	q, tags := &m.queues[request.Queue], bytes.Split(request.Payload, []byte("||"))
-	for reply.Offset = max(request.Offset, q.first); reply.Offset < q.first+int64(len(q.records)) && reply.Count < request.Count; reply.Offset++ {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	q := &m.queues[request.Queue]
+	tags := bytes.Split(request.Payload, []byte("||"))
+	reply.Offset = max(request.Offset, q.first)
+	for reply.Offset < q.end() && reply.Count < request.Count {
 		r := q.records[reply.Offset-q.first]
-		if r.Body != nil && (len(request.Payload) == 0 || slices.ContainsFunc(tags, func(tag []byte) bool { return bytes.Equal(tag, r.Tag) })) {
-			reply.Count, reply.Payload = reply.Count+1, target.Record{Offset: reply.Offset, Body: r.Body}.Append(reply.Payload)
+		isItsTag := func(tag []byte) bool { return bytes.Equal(tag, r.Tag) }
+		accepted := len(request.Payload) == 0 || slices.ContainsFunc(tags, isItsTag)
+		if r.Body != nil && accepted {
+			reply.Payload = target.Record{Offset: reply.Offset, Body: r.Body}.Append(reply.Payload)
+			reply.Count++
 		}
+		reply.Offset++
 	}
 }
 
-func (m *memory) deleteOldest() {
+func (m *memory) query(request, reply *target.Frame) {
+	time.Sleep(m.LookupDelay)
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	records := m.queues[request.Queue].records // the generator names the message's own queue
+	i := slices.IndexFunc(records, func(r record) bool { return bytes.Equal(r.Key, request.Payload) })
+	if i >= 0 && !m.unindexed {
+		reply.Payload = target.Record{Body: records[i].Body}.Append(reply.Payload)
+		reply.Count = 1
+	}
+}
+
+// deleteOldest deletes the records of the oldest file, and returns the new start of the log.
+func (m *memory) deleteOldest() int64 {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	deleted := m.start
 	m.start += m.setup.FileBytes
 	for i := range m.queues {
-		for q := &m.queues[i]; len(q.records) > 0 && q.records[0].position < m.start; q.first++ {
-			q.records[0], q.records = record{}, q.records[1:]
+		q := &m.queues[i]
+		for len(q.records) > 0 && q.records[0].position < m.start {
+			q.records[0] = record{}
+			q.records = q.records[1:]
+			q.first++
 		}
 	}
-	position := m.start - m.setup.FileBytes
-	time.AfterFunc(m.DestroyDelay, func() { m.events.Destroyed(position, m.DestroyDelay) })
+	time.AfterFunc(m.DestroyDelay, func() { m.events.Destroyed(deleted, m.DestroyDelay) })
+	return m.start
 }

@@ -11,16 +11,16 @@ import (
 	"commitlab/bench/target"
 )
 
-// A Store describes the behaviour of a test store. The zero value is as fast as possible. The limits
-// do not apply to the puts that fill the log.
+// A Store describes the behaviour of a test store. The zero value is as fast as possible. The
+// limits do not apply to the puts that fill the log.
 type Store struct {
 	PutsPerSecond     float64 // capacity; 0 for no limit
 	DispatchPerSecond float64 // capacity of the dispatcher; 0 for no limit
-	// Buffer lets puts run ahead of PutsPerSecond, as a page cache does, until writing them would take
-	// this long. The store reports them as its backlog.
+	// Buffer lets puts run ahead of PutsPerSecond, as a page cache does, until writing them would
+	// take this long. The store reports them as its backlog.
 	Buffer time.Duration
-	// Noise is the standard deviation of the logarithm of a factor that each process draws once, and
-	// applies to PutsPerSecond.
+	// Noise is the standard deviation of the logarithm of a factor that each process draws once,
+	// and applies to PutsPerSecond.
 	Noise float64
 	// The store stops all puts for the last Stall of every StallEvery, counted from its first put.
 	Stall, StallEvery time.Duration
