@@ -31,8 +31,9 @@ func (b *backlog) act(now time.Duration) (next time.Duration) {
 		return never
 	}
 	if now >= b.due {
-		b.due, b.asking = now+b.every, b.run.Store.ReportsBacklog
-		if b.asking {
+		b.due = now + b.every
+		if b.run.Store.ReportsBacklog {
+			b.asking = true
 			b.send(&target.Frame{Op: target.OpBacklog}, request{})
 		} else {
 			b.sample(0, 0, now)
@@ -41,8 +42,10 @@ func (b *backlog) act(now time.Duration) (next time.Duration) {
 	return b.due
 }
 
+// answered handles the reply to a request for the backlog.
 func (b *backlog) answered(reply *target.Frame, now time.Duration) error {
-	if b.asking = false; reply.Flags&target.Failed != 0 {
+	b.asking = false
+	if reply.Failed() {
 		return fmt.Errorf("%w: the request for the backlog failed: %s", target.ErrProtocol, reply.Payload)
 	}
 	b.sample(reply.Position, reply.Offset, now)
@@ -51,11 +54,14 @@ func (b *backlog) answered(reply *target.Frame, now time.Duration) error {
 
 // sample combines the bytes that the store has reported with what the generator sees.
 func (b *backlog) sample(unflushed, undispatched int64, now time.Duration) {
-	w, p := &b.plan.Workload, &b.producer
+	w := &b.plan.Workload
+	p := &b.producer
 	putBytes := int64(w.Batch) * int64(w.RecordBytes())
+	unsentPuts := max(p.noticed.next-p.schedule.next, 0)
 	b.samples = append(b.samples, result.Backlog{
-		At: now - b.recorder.origin, LogEnd: b.retention.logEnd,
-		Unanswered:   max(p.noticed.next-p.schedule.next, 0)*putBytes + int64(p.inFlightBytes),
+		At:           now - b.recorder.origin,
+		LogEnd:       b.retention.logEnd,
+		Unanswered:   unsentPuts*putBytes + int64(p.inFlightBytes),
 		Unflushed:    max(unflushed, 0),
 		Undispatched: max(undispatched, int64(b.ledger.undispatched)*putBytes),
 		Undeleted:    int64(len(b.retention.pending)) * int64(w.File),
@@ -65,11 +71,16 @@ func (b *backlog) sample(unflushed, undispatched int64, now time.Duration) {
 // awaitEmpty waits until the log is flushed and dispatched, but no longer than the plan's timeout.
 func (b *backlog) awaitEmpty(ctx context.Context) error {
 	const negligible = 64 << 10 // RocketMQ is in no hurry to flush its last few pages
-	patience := b.now() + b.plan.Timeout
-	b.samples, b.due, b.every = nil, 0, sampleEvery
-	return b.loop(ctx, func(now time.Duration) (time.Duration, bool) {
-		if n := len(b.samples); n > 0 && !b.asking && (b.samples[n-1].Unflushed+b.samples[n-1].Undispatched <= negligible || now > patience) {
-			return never, true
+	deadline := b.now() + b.plan.Timeout
+	b.samples = nil
+	b.due = 0
+	b.every = sampleEvery
+	return b.loop(ctx, func(now time.Duration) (next time.Duration, done bool) {
+		if len(b.samples) > 0 && !b.asking {
+			last := b.samples[len(b.samples)-1]
+			if last.Unflushed+last.Undispatched <= negligible || now > deadline {
+				return never, true
+			}
 		}
 		return b.act(now), false
 	})
@@ -94,10 +105,12 @@ func keptGrowing(step *result.Step, fileBytes int64) bool {
 		}
 		return late - early
 	}
-	return max(
-		growth(func(b result.Backlog) int64 { return b.Unanswered }),
-		growth(func(b result.Backlog) int64 { return b.Unflushed }),
-		growth(func(b result.Backlog) int64 { return b.Undispatched }),
-		max(growth(func(b result.Backlog) int64 { return b.Undeleted }), 0)-fileBytes, // counted in whole files
-	) > int64(mostGrowth*float64(step.Usage.StoredBytes)/2)
+	unanswered := growth(func(b result.Backlog) int64 { return b.Unanswered })
+	unflushed := growth(func(b result.Backlog) int64 { return b.Unflushed })
+	undispatched := growth(func(b result.Backlog) int64 { return b.Undispatched })
+	undeleted := growth(func(b result.Backlog) int64 { return b.Undeleted })
+	undeleted = max(undeleted, 0) - fileBytes // it is counted in whole files
+
+	writtenInHalfStep := float64(step.Usage.StoredBytes) / 2
+	return max(unanswered, unflushed, undispatched, undeleted) > int64(mostGrowth*writtenInHalfStep)
 }

@@ -10,13 +10,14 @@ import (
 )
 
 // A whole broker differs from a store in what it lets the generator see. It sends no event when a
-// message has been dispatched, so a message counts as visible once it is acknowledged or read, and a
-// tailing group keeps a pull waiting on each queue, as RocketMQ's consumers do.
+// message has been dispatched, so a message counts as visible once it is acknowledged or read, and
+// a tailing group keeps a pull waiting on each queue, as RocketMQ's consumers do.
 
 const (
 	// A broker rejects a send that has waited too long, which none would if the generator held them
 	// back. So these bounds on the puts in flight are high; the number is that of the Java client.
-	maxBrokerPuts, maxBrokerPutBytes = 65535, 64 << 20
+	maxBrokerPuts     = 65535
+	maxBrokerPutBytes = 64 << 20
 	// maxBrokerFillBytes is low, so that the fill causes few rejections.
 	maxBrokerFillBytes = 256 << 10
 	// brokerPause is the pause before the generator repeats a request that came too early.
@@ -27,9 +28,16 @@ const (
 func (s *Session) connect(ctx context.Context, address string) error {
 	w := &s.plan.Workload
 	broker, err := remoting.Connect(ctx, remoting.Options{
-		Address: address, Topics: w.Topics, Queues: w.Queues, Groups: len(w.Groups), Process: s.process, Timeout: min(s.plan.Timeout, 10*time.Second),
+		Address: address,
+		Topics:  w.Topics,
+		Queues:  w.Queues,
+		Groups:  len(w.Groups),
+		Process: s.process,
+		Timeout: min(s.plan.Timeout, 10*time.Second),
 	})
-	if s.store, s.isBroker = broker, true; err != nil {
+	s.store = broker
+	s.isBroker = true
+	if err != nil {
 		return err
 	}
 	putBytes := w.Batch * int(w.RecordBytes())
@@ -38,9 +46,11 @@ func (s *Session) connect(ctx context.Context, address string) error {
 	store := &s.run.Store
 	store.Unmeasured = []result.Metric{result.Dispatch, result.AppendService, result.LookupService}
 	if s.process == nil {
-		store.Name, store.Remote = "RocketMQ broker at "+address, true
+		store.Name = "RocketMQ broker at " + address
+		store.Remote = true
 		store.Unmeasured = append(store.Unmeasured, result.Destroy, result.DestroyService)
-		if store.Durability = "flushed asynchronously"; broker.Sync {
+		store.Durability = "flushed asynchronously"
+		if broker.Sync {
 			store.Durability = "on disk when acknowledged"
 		}
 	}
@@ -56,8 +66,8 @@ func (s *Session) sawReadable(queue int, end int64, now time.Duration) error {
 	return s.arrived(&target.Frame{Queue: uint32(queue), Offset: end}, now)
 }
 
-// findDelayed reads the end of each queue of a broker in which delayed messages are missing, because
-// no group may be waiting for them.
+// findDelayed reads the end of each queue of a broker in which delayed messages are missing,
+// because no group may be waiting for them.
 func (s *Session) findDelayed(now time.Duration) {
 	if !s.isBroker || now < s.findDelayedAt || !s.idle() {
 		return
@@ -65,7 +75,8 @@ func (s *Session) findDelayed(now time.Duration) {
 	s.findDelayedAt = now + brokerPause
 	for i := range s.ledger.queues {
 		if q := &s.ledger.queues[i]; q.visible < q.acknowledged {
-			s.send(&target.Frame{Op: target.OpGet, Flags: target.Old, Count: 1024, Offset: q.visible}, request{queue: i})
+			get := target.Frame{Op: target.OpGet, Flags: target.Old, Count: 1024, Offset: q.visible}
+			s.send(&get, request{queue: i})
 		}
 	}
 }

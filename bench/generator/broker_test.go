@@ -54,7 +54,8 @@ func TestRun_MeasuresARunningBrokerAndLeavesNothingOnIt(t *testing.T) {
 	}
 	for _, m := range []result.Metric{result.Append, result.EndToEnd, result.Lookup, result.Dispatch, result.Destroy} {
 		measurable := m != result.Dispatch && m != result.Destroy
-		if n := run.Merged(-1, m).Count(); n > 0 != measurable || slices.Contains(run.Store.Unmeasured, m) == measurable {
+		n := run.Merged(-1, m).Count()
+		if n > 0 != measurable || slices.Contains(run.Store.Unmeasured, m) == measurable {
 			t.Errorf("%s has %d values, and the unmeasured metrics are %v", m, n, run.Store.Unmeasured)
 		}
 	}
@@ -82,9 +83,16 @@ func TestRun_CountsRejectionsByReasonAndEndsAtTheFirstFailingStep(t *testing.T) 
 	})
 	go b.serve()
 	run := mustRun(t, brokerPlan(t, b))
-	want := result.Rejections{"TIMEOUT_CLEAN_QUEUE": 2, "REJECTREQUEST": 1, "FLUSH_DISK_TIMEOUT": 1, "SERVICE_NOT_AVAILABLE": 1, "code 999": 1}
+	want := result.Rejections{
+		"TIMEOUT_CLEAN_QUEUE":   2,
+		"REJECTREQUEST":         1,
+		"FLUSH_DISK_TIMEOUT":    1,
+		"SERVICE_NOT_AVAILABLE": 1,
+		"code 999":              1,
+	}
 	if last := run.Steps[len(run.Steps)-1]; len(run.Steps) != 2 || !maps.Equal(last.Rejections, want) || last.Met {
-		t.Errorf("got %d steps, and %v in the last; want the second to fail with %v", len(run.Steps), last.Rejections, want)
+		t.Errorf("got %d steps, and %v in the last; want the second to fail with %v",
+			len(run.Steps), last.Rejections, want)
 	}
 }
 
@@ -92,7 +100,8 @@ func TestRun_FillsTheLogOfABusyBroker(t *testing.T) {
 	t.Parallel()
 	b, sends := listen(t), 0
 	b.onSend = func(filling bool) *fakeHeader {
-		if sends++; filling && sends <= 250 { // more than the fill has in flight
+		sends++
+		if filling && sends <= 250 { // more than the fill has in flight
 			return &fakeHeader{Code: 2, Remark: "[OVERLOAD]system busy"}
 		}
 		return nil
@@ -129,11 +138,15 @@ func TestRun_KeepsItsStepsIfTheBrokerFails(t *testing.T) {
 			}
 			run := Run(t.Context(), plan)
 			t.Log(run.Error)
-			if run.Status != c.status || len(run.Steps) != 2 || !run.Steps[0].Met || run.Steps[1].Met || run.Merged(1, result.Append).Count() < sendInSecondStep {
-				t.Errorf("got status %s and %+v, want %s with a whole step and a failed one", run.Status, run.Steps, c.status)
+			failedInSecond := len(run.Steps) == 2 && run.Steps[0].Met && !run.Steps[1].Met
+			if run.Status != c.status || !failedInSecond || run.Merged(1, result.Append).Count() < sendInSecondStep {
+				t.Errorf("got status %s and %+v, want %s with a whole step and a failed one",
+					run.Status, run.Steps, c.status)
 			}
-			if left := b.leftovers() > 0; left != (name == "killed") || left != strings.Contains(run.Error, remoting.NamePrefix) {
-				t.Errorf("%d topics and groups are left; want none if the broker can be reached, and else their names", b.leftovers())
+			left := b.leftovers() > 0
+			if left != (name == "killed") || left != strings.Contains(run.Error, remoting.NamePrefix) {
+				t.Errorf("%d topics and groups are left; want none if the broker can be reached, and else their names",
+					b.leftovers())
 			}
 		})
 	}
@@ -178,7 +191,8 @@ func TestRun_ReportsAnAddressWithoutABroker(t *testing.T) {
 		plan := brokerPlan(t, b)
 		c.prepare(b, &plan)
 		run := Run(t.Context(), plan)
-		if t.Log(run.Error); run.Status != c.status || !strings.Contains(run.Error, plan.Program.Address) {
+		t.Log(run.Error)
+		if run.Status != c.status || !strings.Contains(run.Error, plan.Program.Address) {
 			t.Errorf("%s: got status %s, want %s and an error with the address", name, run.Status, c.status)
 		}
 	}

@@ -1,5 +1,6 @@
-// Package generator is the load generator. It starts a store in a child process, fills its log, offers
-// it one step of load after another, checks every message that comes back, and records latencies.
+// Package generator is the load generator. It starts a store in a child process, fills its log,
+// offers it one step of load after another, checks every message that comes back, and records
+// latencies.
 //
 //	 deleted (retention.go)                                   dispatch     put ◄── producer.go
 //	├──────────┼──────────────────────────────────────────────────┼─────────┤─► the store's log
@@ -14,7 +15,8 @@
 // store's answers or the next due time. The ledger (ledger.go) remembers which message was
 // acknowledged at which offset, and every read is checked against it.
 //
-// Finished intervals leave the loop through stream.go, and watch.go tells how the run is doing.
+// Latencies are recorded in recorder.go. Finished intervals leave the loop through stream.go, and
+// watch.go reports the progress of the run.
 //
 // A whole RocketMQ broker gets the same requests over the network; broker.go has the differences.
 //

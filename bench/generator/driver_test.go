@@ -27,7 +27,11 @@ func tinyPlan(t testing.TB, store targettest.Store, change func(*workload.Spec),
 	t.Helper()
 	spec := workload.Spec{
 		Topics: 2, Queues: 2, Tags: 4, Lookups: 200, Log: 256 << 10, File: 64 << 10, CatchUp: 500 << 10,
-		Groups: []workload.Group{{Name: "tailing"}, {Name: "filtered", Tags: 1}, {Name: "lagging", Topics: 1, Lag: workload.Lag{Oldest: true}}},
+		Groups: []workload.Group{
+			{Name: "tailing"},
+			{Name: "filtered", Tags: 1},
+			{Name: "lagging", Topics: 1, Lag: workload.Lag{Oldest: true}},
+		},
 	}
 	if change != nil {
 		change(&spec)
@@ -38,7 +42,8 @@ func tinyPlan(t testing.TB, store targettest.Store, change func(*workload.Spec),
 	}
 	plan := Plan{Workload: spec, Program: store.Program(), Dir: t.TempDir(), Objective: lenient}
 	for _, rate := range rates {
-		plan.Steps = append(plan.Steps, result.Load{Duration: 200 * time.Millisecond, Offered: rate, CatchUpOffered: float64(spec.CatchUp)})
+		load := result.Load{Duration: 200 * time.Millisecond, Offered: rate, CatchUpOffered: float64(spec.CatchUp)}
+		plan.Steps = append(plan.Steps, load)
 	}
 	return plan
 }
@@ -83,11 +88,14 @@ func TestRun_RecordsEveryOperationThatIsDue(t *testing.T) {
 			for i, step := range run.Steps {
 				count := func(m result.Metric) int64 { return step.Latency[m].Count }
 				puts := int64(800 / plan.Workload.Batch)
-				if count(result.Append) != puts || count(result.Lateness) != puts || count(result.AppendDeleting)+count(result.AppendOther) != puts || count(result.Lookup) != 40 {
+				appendParts := count(result.AppendDeleting) + count(result.AppendOther)
+				allPuts := count(result.Append) == puts && count(result.Lateness) == puts && appendParts == puts
+				if !allPuts || count(result.Lookup) != 40 {
 					t.Errorf("step %d: want %d puts and 40 lookups, got %+v", i, puts, step.Latency)
 				}
 				if plan.Workload.Delayed == 0 && (count(result.Dispatch) != puts || count(result.EndToEnd) <= 800) {
-					t.Errorf("step %d: want %d dispatched puts, and 800 messages for one tailing group and some for the other; got %+v", i, puts, step.Latency)
+					t.Errorf("step %d: want %d dispatched puts, and 800 messages for one tailing group and some for the other; got %+v",
+						i, puts, step.Latency)
 				}
 				var inIntervals int64
 				for _, interval := range run.Intervals {
@@ -96,7 +104,8 @@ func TestRun_RecordsEveryOperationThatIsDue(t *testing.T) {
 					}
 				}
 				if inIntervals != puts || count(result.Destroy) == 0 {
-					t.Errorf("step %d: the intervals have %d of %d puts, and %d files were destroyed", i, inIntervals, puts, count(result.Destroy))
+					t.Errorf("step %d: the intervals have %d of %d puts, and %d files were destroyed",
+						i, inIntervals, puts, count(result.Destroy))
 				}
 			}
 		})
@@ -109,13 +118,16 @@ func TestRun_EndsWithTheStatusOfAFault(t *testing.T) {
 		targettest.Crash: result.Crashed, targettest.Hang: result.Hung, targettest.Nonsense: result.Invalid,
 		targettest.Lose: result.Invalid, targettest.Change: result.Invalid, targettest.Swap: result.Invalid,
 		targettest.Overshoot: result.Invalid,
-		targettest.Repeat:    result.Invalid, targettest.Unindex: result.Invalid, targettest.Balloon: result.OutOfMemory,
+		targettest.Repeat:    result.Invalid,
+		targettest.Unindex:   result.Invalid,
+		targettest.Balloon:   result.OutOfMemory,
 	} {
 		t.Run(fault, func(t *testing.T) {
 			t.Parallel()
 			// The log is so long that no faulty message is deleted before a consumer gets to it.
 			store := targettest.Store{Fault: fault, FaultAt: 150}
-			if fault == targettest.Unindex { // in the warm-up, because a slow store may answer all lookups before a later put
+			if fault == targettest.Unindex {
+				// In the warm-up, because a slow store may answer all lookups before a later put.
 				store.FaultAt = 1
 			}
 			plan := tinyPlan(t, store, func(s *workload.Spec) { s.Log = 2 << 20 }, 1000)
@@ -172,8 +184,10 @@ func TestRun_ShowsAStallInThePercentiles(t *testing.T) {
 	plan := tinyPlan(t, targettest.Store{Stall: stall, StallEvery: 5 * stall}, nil, 2000)
 	plan.Steps[0].Duration = time.Second
 	latency := mustRun(t, plan).Steps[0].Latency
-	if response, service := latency[result.Append].P99, latency[result.AppendService].P99; response < stall*8/10 || service > response/2 {
-		t.Errorf("got a p99 of %v (response) and %v (service), want the stall of %v only in the first", response, service, stall)
+	response, service := latency[result.Append].P99, latency[result.AppendService].P99
+	if response < stall*8/10 || service > response/2 {
+		t.Errorf("got a p99 of %v (response) and %v (service), want the stall of %v only in the first",
+			response, service, stall)
 	}
 }
 
@@ -181,7 +195,8 @@ func TestRun_FailsTheObjectiveWithASlowDispatcher(t *testing.T) {
 	t.Parallel()
 	plan := tinyPlan(t, targettest.Store{DispatchPerSecond: 500}, nil, 2000)
 	plan.Objective.EndToEnd = result.DefaultObjective.EndToEnd
-	if step := mustRun(t, plan).Steps[0]; !slices.Contains(step.Missed, result.EndToEndLatency) || slices.Contains(step.Missed, result.PutLatency) {
+	step := mustRun(t, plan).Steps[0]
+	if !slices.Contains(step.Missed, result.EndToEndLatency) || slices.Contains(step.Missed, result.PutLatency) {
 		t.Errorf("missed %q, want the end-to-end latency and not the put latency", step.Missed)
 	}
 }
@@ -215,7 +230,8 @@ func TestRun_KeepsTheFinishedStepsWhenInterrupted(t *testing.T) {
 	steps := 0
 	plan.Ready = func(int) { steps = -2 }
 	plan.Progress = func(string) {
-		if steps++; steps == 0 {
+		steps++
+		if steps == 0 {
 			cancel()
 		}
 	}
@@ -235,7 +251,8 @@ func TestReadAll_DetectsMessagesLostInAKill(t *testing.T) {
 	if n, err := s.ReadAll(t.Context()); err != nil || n == 0 {
 		t.Errorf("before the kill: read %d messages, error %v", n, err)
 	}
-	if _, err = s.StepAndKill(t.Context(), plan.Steps[0]); err == nil {
+	_, err = s.StepAndKill(t.Context(), plan.Steps[0])
+	if err == nil {
 		_, err = s.Reopen(t.Context())
 	}
 	if err == nil {
@@ -250,7 +267,8 @@ func TestLadder_CoversAllEstimates(t *testing.T) {
 	for _, estimates := range [][]float64{{5000}, {30_000, 0, 150_000}, {20, 2e6}} {
 		rates := Ladder(estimates)
 		estimates = slices.DeleteFunc(estimates, func(r float64) bool { return r == 0 })
-		if !slices.IsSorted(rates) || rates[0] > slices.Min(estimates)/2 || rates[len(rates)-1] < 2*slices.Max(estimates) || rates[1] > 2.1*rates[0] {
+		tooNarrow := rates[0] > slices.Min(estimates)/2 || rates[len(rates)-1] < 2*slices.Max(estimates)
+		if !slices.IsSorted(rates) || tooNarrow || rates[1] > 2.1*rates[0] {
 			t.Errorf("Ladder(%v) = %v", estimates, rates)
 		}
 	}

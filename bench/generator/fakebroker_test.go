@@ -14,11 +14,12 @@ import (
 	"time"
 )
 
-// A fakeBroker speaks as much of RocketMQ's remoting protocol as single puts, gets and queries need.
-// It shares no code with the client.
+// A fakeBroker speaks as much of RocketMQ's remoting protocol as single puts, gets and queries
+// need. It shares no code with the client.
 type fakeBroker struct {
 	listener net.Listener
-	// onSend, if not nil, is called for each send with mu held. It returns nil to store the message.
+	// onSend, if not nil, is called for each send with mu held. It returns nil to store the
+	// message.
 	onSend func(filling bool) *fakeHeader
 
 	mu      sync.Mutex
@@ -110,7 +111,8 @@ func (b *fakeBroker) read(conn net.Conn, number int) {
 			response, body := b.answer(request, rest[headerBytes:])
 			silent := number < b.ignored || request.Flag != 0 // a one-way request
 			b.mu.Unlock()
-			if response.ID, response.Flag = request.ID, 1; !silent {
+			response.ID, response.Flag = request.ID, 1
+			if !silent {
 				header, _ := json.Marshal(response)
 				lengths := be.AppendUint32(be.AppendUint32(nil, uint32(4+len(header)+len(body))), uint32(len(header)))
 				_, _ = conn.Write(slices.Concat(lengths, header, body))
@@ -174,7 +176,8 @@ func (b *fakeBroker) store(f map[string]string, body []byte) fakeHeader {
 	be.PutUint32(record[84:], uint32(len(body)))
 	b.queues[queue] = append(b.queues[queue], fakeRecord{properties["UNIQ_KEY"], properties["TAGS"], record})
 	// Other clients have filled most of the log.
-	return fakeHeader{Fields: map[string]string{"queueOffset": strconv.Itoa(offset), "msgId": fmt.Sprintf("%032X", 1<<50)}}
+	fields := map[string]string{"queueOffset": strconv.Itoa(offset), "msgId": fmt.Sprintf("%032X", 1<<50)}
+	return fakeHeader{Fields: fields}
 }
 
 func (b *fakeBroker) pull(f map[string]string) (response fakeHeader, body []byte) {
@@ -188,7 +191,8 @@ func (b *fakeBroker) pull(f map[string]string) (response fakeHeader, body []byte
 			body = append(body, queue[offset].encoded...)
 		}
 	}
-	if response.Fields = map[string]string{"nextBeginOffset": strconv.Itoa(offset)}; len(body) == 0 {
+	response.Fields = map[string]string{"nextBeginOffset": strconv.Itoa(offset)}
+	if len(body) == 0 {
 		response.Code = 19
 	}
 	return response, body

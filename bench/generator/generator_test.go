@@ -19,7 +19,10 @@ func BenchmarkGenerator(b *testing.B) {
 	}{{1, 5_000}, {1, 50_000}, {1, 250_000}, {0, 250_000}} {
 		b.Run(fmt.Sprintf("groups=%d/rate=%.0f", c.groups, c.rate), func(b *testing.B) {
 			plan := tinyPlan(b, targettest.Store{}, func(s *workload.Spec) {
-				*s = workload.Spec{Topics: 16, Queues: 4, Lookups: 100, Log: 8 << 20, File: 2 << 20, Groups: make([]workload.Group, c.groups)}
+				*s = workload.Spec{
+					Topics: 16, Queues: 4, Lookups: 100, Log: 8 << 20, File: 2 << 20,
+					Groups: make([]workload.Group, c.groups),
+				}
 			}, c.rate)
 			plan.Steps[0].Duration = 3 * time.Second
 			var step result.Step

@@ -25,8 +25,8 @@ type queue struct {
 	uncertain    int64 // messages that may have been stored, although their put failed or had no reply
 
 	visible   int64        // offset below which the store has said that messages can be read
-	read      int64        // offset below which a group has read them
 	arrivedNs int64        // when it said so, on its own clock
+	read      int64        // offset below which a group has read the messages
 	waiting   []waitingPut // acknowledged, but not yet visible
 }
 
@@ -47,37 +47,47 @@ type waitingPut struct {
 	answered   time.Duration // on the session's clock
 }
 
+// chunkIndex returns the index in q.chunks that an offset has, or would have.
+func (q *queue) chunkIndex(offset int64) int64 { return offset/chunkEntries - q.first/chunkEntries }
+
 // at returns the entry of an offset, which is zero if nothing is known about it.
 func (q *queue) at(offset int64) entry {
-	if i := offset/chunkEntries - q.first/chunkEntries; offset >= q.first && i < int64(len(q.chunks)) {
-		return q.chunks[i][offset%chunkEntries]
+	i := q.chunkIndex(offset)
+	if offset < q.first || i >= int64(len(q.chunks)) {
+		return entry{}
 	}
-	return entry{}
+	return q.chunks[i][offset%chunkEntries]
 }
 
 // place records that a message is at an offset. A consumer may see a message before its put is
 // acknowledged, so either of them may come first, and the other must agree.
 func (s *Session) place(queue int, offset int64, e entry) error {
 	q := &s.ledger.queues[queue]
-	if err := s.checkOffset(queue, offset); err != nil || offset < q.first {
+	if err := s.checkOffset(queue, offset); err != nil {
 		return err
 	}
-	i := offset/chunkEntries - q.first/chunkEntries
+	if offset < q.first {
+		return nil
+	}
+	i := q.chunkIndex(offset)
 	for int64(len(q.chunks)) <= i {
 		q.chunks = append(q.chunks, new(chunk))
 	}
 	known := &q.chunks[i][offset%chunkEntries]
 	if known.sequence != 0 && known.sequence != e.sequence {
-		return fmt.Errorf("%w: offset %d of queue %s has message %d, but had message %d before", errWrong, offset, s.queueName(queue), e.sequence-1, known.sequence-1)
+		return fmt.Errorf("%w: offset %d of queue %s has message %d, but had message %d before",
+			errWrong, offset, s.queueName(queue), e.sequence-1, known.sequence-1)
 	}
-	*known = entry{e.sequence, max(e.position, known.position)}
+	known.sequence = e.sequence
+	known.position = max(e.position, known.position)
 	return nil
 }
 
 // checkOffset returns an error if no queue can have reached an offset.
 func (s *Session) checkOffset(queue int, offset int64) error {
 	if offset < 0 || offset > int64(s.producer.sequence) {
-		return fmt.Errorf("%w: queue %s has the offset %d, but only %d messages were sent", errWrong, s.queueName(queue), offset, s.producer.sequence)
+		return fmt.Errorf("%w: queue %s has the offset %d, but only %d messages were sent",
+			errWrong, s.queueName(queue), offset, s.producer.sequence)
 	}
 	return nil
 }
@@ -99,36 +109,51 @@ func (q *queue) forgetBefore(limit int64) {
 			position := q.at(next + int64(i)).position
 			return position == 0 || position > limit
 		}))
-		passed := min(next/chunkEntries-q.first/chunkEntries, int64(len(q.chunks)))
+		passed := min(q.chunkIndex(next), int64(len(q.chunks)))
 		clear(q.chunks[:passed])
-		q.chunks, q.first = q.chunks[passed:], next
+		q.chunks = q.chunks[passed:]
+		q.first = next
 	}
 }
 
 // arrived handles the event that messages can be read.
 func (s *Session) arrived(event *target.Frame, now time.Duration) error {
 	if int(event.Queue) >= len(s.ledger.queues) {
-		return fmt.Errorf("%w: a message arrived in queue %d, but there are only %d", target.ErrProtocol, event.Queue, len(s.ledger.queues))
+		return fmt.Errorf("%w: a message arrived in queue %d, but there are only %d",
+			target.ErrProtocol, event.Queue, len(s.ledger.queues))
 	}
 	q := &s.ledger.queues[event.Queue]
-	if err := s.checkOffset(int(event.Queue), event.Offset); err != nil || event.Offset <= q.visible {
+	if err := s.checkOffset(int(event.Queue), event.Offset); err != nil {
 		return err
 	}
+	if event.Offset <= q.visible {
+		return nil
+	}
+	s.moved = now
 	s.ledger.visible += event.Offset - q.visible
-	q.visible, q.arrivedNs, s.moved = event.Offset, event.TimeNs, now
-	n := 0
-	for ; n < len(q.waiting) && q.waiting[n].end <= q.visible; n++ {
-		s.recorder.record(dispatch, time.Duration(event.TimeNs-q.waiting[n].returnedNs))
-	}
-	if s.ledger.undispatched -= n; n == len(q.waiting) {
-		q.waiting = q.waiting[:0]
-	} else {
-		q.waiting = q.waiting[n:]
-	}
+	q.visible = event.Offset
+	q.arrivedNs = event.TimeNs
+	s.recordDispatched(q)
 	for _, g := range s.groups {
 		g.wake(int(event.Queue))
 	}
 	return nil
+}
+
+// recordDispatched removes the waiting puts that are now visible, and records their dispatch
+// latency.
+func (s *Session) recordDispatched(q *queue) {
+	n := 0
+	for n < len(q.waiting) && q.waiting[n].end <= q.visible {
+		s.recorder.record(dispatch, time.Duration(q.arrivedNs-q.waiting[n].returnedNs))
+		n++
+	}
+	s.ledger.undispatched -= n
+	if n == len(q.waiting) {
+		q.waiting = q.waiting[:0] // keeps the capacity
+	} else {
+		q.waiting = q.waiting[n:]
+	}
 }
 
 // wait adds a put to those that wait for dispatch, which are sorted by offset.

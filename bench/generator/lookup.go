@@ -31,7 +31,8 @@ func (l *lookups) act(now time.Duration) (next time.Duration) {
 		if !ok {
 			return now + time.Millisecond
 		}
-		r.due, l.key = l.schedule.due(), l.messages.AppendKey(l.key[:0], r.sequence)
+		r.due = l.schedule.due()
+		l.key = l.messages.AppendKey(l.key[:0], r.sequence)
 		l.send(&target.Frame{Op: target.OpQuery, Payload: l.key}, r)
 		l.inFlight++
 	}
@@ -40,15 +41,19 @@ func (l *lookups) act(now time.Duration) (next time.Duration) {
 
 // choose picks an acknowledged, visible message. It may fail if there are only a few.
 func (l *lookups) choose() (r request, ok bool) {
-	for range 100 {
+	const tries = 100
+	for range tries {
 		r.queue = l.messages.Queue(l.rng.Uint64()) // as often as the queue gets a message
-		if q := l.retained(r.queue); q.first < q.visible {
-			r.offset = q.first + l.rng.Int64N(q.visible-q.first)
-			if e := q.at(r.offset); e.position > 0 {
-				// A broker indexes a message after its queue has it, and before it dispatches the next.
-				r.sequence, r.indexed = e.sequence-1, !l.isBroker || r.offset+1 < q.read
-				return r, true
-			}
+		q := l.retained(r.queue)
+		if q.first >= q.visible {
+			continue
+		}
+		r.offset = q.first + l.rng.Int64N(q.visible-q.first)
+		if e := q.at(r.offset); e.position > 0 {
+			r.sequence = e.sequence - 1
+			// A broker indexes a message after its queue has it, and before it dispatches the next.
+			r.indexed = !l.isBroker || r.offset+1 < q.read
+			return r, true
 		}
 	}
 	return r, false
@@ -68,18 +73,22 @@ func (l *lookups) answered(r *request, reply *target.Frame, now time.Duration) e
 	if !r.indexed && len(reply.Payload) == 0 {
 		return nil
 	}
-	if r.offset < l.retained(r.queue).first && (len(reply.Payload) == 0 || reply.Flags&target.Failed != 0) {
-		return nil // deleted in the meantime
+	deletedMeanwhile := r.offset < l.retained(r.queue).first
+	notFound := len(reply.Payload) == 0 || reply.Failed()
+	if deletedMeanwhile && notFound {
+		return nil
 	}
-	err := checkFound(r.sequence, reply)
-	if err != nil {
-		return fmt.Errorf("%w: query for the message at offset %d of queue %s: %w", errWrong, r.offset, l.queueName(r.queue), err)
+	if err := checkFound(r.sequence, reply); err != nil {
+		return fmt.Errorf("%w: query for the message at offset %d of queue %s: %w",
+			errWrong, r.offset, l.queueName(r.queue), err)
 	}
 	return nil
 }
 
+// checkFound returns an error unless the reply has exactly the message with the sequence number
+// want.
 func checkFound(want uint64, reply *target.Frame) error {
-	if reply.Flags&target.Failed != 0 {
+	if reply.Failed() {
 		return fmt.Errorf("it failed: %s", reply.Payload)
 	}
 	if reply.Count != 1 {

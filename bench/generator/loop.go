@@ -18,10 +18,12 @@ const maxWait = 50 * time.Millisecond
 func (s *Session) now() time.Duration { return time.Since(s.origin) }
 
 // loop alternates between calling act and handling the store's frames, until act is done. The
-// function act sends the requests that are due, and returns when it wants to be called at the latest.
+// function act sends the requests that are due, and returns when it wants to be called at the
+// latest.
 func (s *Session) loop(ctx context.Context, act func(now time.Duration) (next time.Duration, done bool)) error {
 	receive := s.receive
-	for s.moved = s.now(); ctx.Err() == nil; {
+	s.moved = s.now()
+	for ctx.Err() == nil {
 		now := s.now()
 		s.recorder.advance(now)
 		s.takeSnapshot(now)
@@ -50,13 +52,15 @@ func (s *Session) idle() bool {
 		if g.polls() {
 			inFlight -= g.inFlight
 		}
-		if g.tailing() && (g.ready.len() > 0 || g.awaitedQueues > 0) {
+		hasUnread := g.ready.len() > 0 || g.awaitedQueues > 0
+		if g.tailing() && hasUnread {
 			return false
 		}
 	}
 	return inFlight == 0 && s.ledger.undispatched == 0
 }
 
+// hung returns the error for a store that has made no progress within the timeout.
 func (s *Session) hung() error {
 	err := fmt.Errorf("%w: no progress for %v, with %d requests unanswered and %d appends not dispatched",
 		errHung, s.plan.Timeout, s.requests.inFlight, s.ledger.undispatched)
@@ -86,20 +90,28 @@ type requests struct {
 	inFlight int
 }
 
+// newID returns an unused ID.
+func (t *requests) newID() uint32 {
+	if len(t.free) == 0 {
+		t.byID = append(t.byID, request{})
+		return uint32(len(t.byID) - 1)
+	}
+	last := len(t.free) - 1
+	id := t.free[last]
+	t.free = t.free[:last]
+	return id
+}
+
 // send gives a frame an ID and sends it.
 func (s *Session) send(f *target.Frame, r request) {
-	t := &s.requests
-	if last := len(t.free) - 1; last >= 0 {
-		f.ID, t.free = t.free[last], t.free[:last]
-	} else {
-		f.ID, t.byID = uint32(len(t.byID)), append(t.byID, request{})
-	}
+	f.ID = s.requests.newID()
 	s.resend(f, r)
 }
 
 // resend sends a frame with an ID that has not been freed.
 func (s *Session) resend(f *target.Frame, r request) {
-	r.op, f.Queue = f.Op, uint32(r.queue)
+	r.op = f.Op
+	f.Queue = uint32(r.queue)
 	s.requests.byID[f.ID] = r
 	s.requests.inFlight++
 	s.store.Send(f)
@@ -115,9 +127,15 @@ func (s *Session) receive(f *target.Frame, at time.Time) error {
 		s.retention.destroyed(f, now)
 		return nil
 	}
+	return s.receiveReply(f, now)
+}
+
+// receiveReply finds the request that a frame answers, and passes both to the actor that sent it.
+func (s *Session) receiveReply(f *target.Frame, now time.Duration) error {
 	t := &s.requests
 	if int(f.ID) >= len(t.byID) || t.byID[f.ID].op != f.Op {
-		return fmt.Errorf("%w: got a reply to %v with ID %d, but no such request is unanswered", target.ErrProtocol, f.Op, f.ID)
+		return fmt.Errorf("%w: got a reply to %v with ID %d, but no such request is unanswered",
+			target.ErrProtocol, f.Op, f.ID)
 	}
 	r := t.byID[f.ID]
 	t.byID[f.ID] = request{}
@@ -134,8 +152,11 @@ func (s *Session) receive(f *target.Frame, at time.Time) error {
 		return s.producer.answered(&r, f, now)
 	case target.OpGet:
 		if s.isBroker {
-			if err := s.sawReadable(r.queue, f.Offset, now); err != nil || r.group == nil {
+			if err := s.sawReadable(r.queue, f.Offset, now); err != nil {
 				return err
+			}
+			if r.group == nil { // sent by findDelayed
+				return nil
 			}
 		}
 		return r.group.answered(&r, f, now)

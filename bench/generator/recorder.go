@@ -26,12 +26,18 @@ const (
 )
 
 var metrics = [...]result.Metric{
-	appendResponse: result.Append, appendService: result.AppendService,
-	appendDeleting: result.AppendDeleting, appendOther: result.AppendOther,
-	dispatch: result.Dispatch, endToEnd: result.EndToEnd,
-	lookupResponse: result.Lookup, lookupService: result.LookupService, lookupDeleting: result.LookupDeleting,
-	destroyResponse: result.Destroy, destroyService: result.DestroyService,
-	lateness: result.Lateness,
+	appendResponse:  result.Append,
+	appendService:   result.AppendService,
+	appendDeleting:  result.AppendDeleting,
+	appendOther:     result.AppendOther,
+	dispatch:        result.Dispatch,
+	endToEnd:        result.EndToEnd,
+	lookupResponse:  result.Lookup,
+	lookupService:   result.LookupService,
+	lookupDeleting:  result.LookupDeleting,
+	destroyResponse: result.Destroy,
+	destroyService:  result.DestroyService,
+	lateness:        result.Lateness,
 }
 
 // The recorder collects durations in intervals. It discards them until the first step begins.
@@ -39,7 +45,7 @@ type recorder struct {
 	publish func(result.Period)     // takes each interval that has ended; nil during the warm-up
 	period  result.Period           // the events of the current interval
 	whole   [len(metrics)]hist.Dist // the values of the current step
-	current [len(metrics)]hist.Dist
+	current [len(metrics)]hist.Dist // the values of the current interval
 	// slow counts the values of the current step that clearly exceed the limit of their metric.
 	slow   [len(metrics)]int64
 	limits [len(metrics)]time.Duration
@@ -49,37 +55,46 @@ type recorder struct {
 	start, length time.Duration // of the current interval; the length is 0 before the first step
 }
 
+// started reports whether the first step has begun.
+func (r *recorder) started() bool { return r.length > 0 }
+
+// record adds a latency to the current interval and the current step.
 func (r *recorder) record(m metric, d time.Duration) {
-	if r.length > 0 {
-		r.current[m].Record(int64(d), 1)
-		r.whole[m].Record(int64(d), 1)
-		if d-d/100 > r.limits[m] { // even after the rounding of a histogram
-			r.slow[m]++
-		}
+	if !r.started() {
+		return
+	}
+	r.current[m].Record(int64(d), 1)
+	r.whole[m].Record(int64(d), 1)
+	if d-d/100 > r.limits[m] { // even after the rounding of a histogram
+		r.slow[m]++
 	}
 }
 
 // rolled notes that the log has moved on to a new file.
 func (r *recorder) rolled(now time.Duration) {
-	if r.length > 0 {
+	if r.started() {
 		r.period.Rolls = append(r.period.Rolls, now-r.origin)
 	}
 }
 
 // deleted notes that the space of a file has become free.
 func (r *recorder) deleted(now time.Duration) {
-	if r.length > 0 {
+	if r.started() {
 		r.period.Deletions = append(r.period.Deletions, now-r.origin)
 	}
 }
 
+// beginStep starts a step whose intervals have the given length.
 func (r *recorder) beginStep(step int, now, length time.Duration, o result.Objective) {
 	clear(r.slow[:])
-	r.limits[appendResponse], r.limits[dispatch], r.limits[endToEnd] = o.Put, o.EndToEnd, o.EndToEnd
-	if r.length == 0 {
+	r.limits[appendResponse] = o.Put
+	r.limits[dispatch] = o.EndToEnd
+	r.limits[endToEnd] = o.EndToEnd
+	if !r.started() {
 		r.origin = now
 	}
-	r.step, r.start, r.length = step, now, length
+	r.step = step
+	r.start, r.length = now, length
 	for m := range r.whole {
 		r.whole[m].Reset()
 		r.whole[m].Add(&r.current[m])
@@ -88,14 +103,16 @@ func (r *recorder) beginStep(step int, now, length time.Duration, o result.Objec
 
 // advance ends the current interval if its time is over.
 func (r *recorder) advance(now time.Duration) {
-	if r.length > 0 && now-r.start >= r.length {
+	if r.started() && now-r.start >= r.length {
 		r.endInterval(now)
 	}
 }
 
+// endInterval publishes the current interval and starts the next.
 func (r *recorder) endInterval(now time.Duration) {
 	p := r.period
-	p.Step, p.Start, p.End = r.step, r.start-r.origin, now-r.origin
+	p.Step = r.step
+	p.Start, p.End = r.start-r.origin, now-r.origin
 	for m := range r.current {
 		if d := &r.current[m]; d.Count() > 0 {
 			in := result.Interval{Step: p.Step, Metric: metrics[m], Start: p.Start, End: p.End, Values: d.Clone()}
@@ -103,7 +120,8 @@ func (r *recorder) endInterval(now time.Duration) {
 			d.Reset()
 		}
 	}
-	r.start, r.period = now, result.Period{}
+	r.start = now
+	r.period = result.Period{}
 	if r.publish != nil {
 		r.publish(p)
 	}

@@ -60,11 +60,13 @@ func (r *retention) act(now time.Duration) (next time.Duration) {
 
 // answered handles the reply to a request for a deletion.
 func (r *retention) answered(reply *target.Frame, now time.Duration) {
-	r.asking, r.retryAt = false, now+retryDelete
-	if reply.Flags&target.Failed != 0 {
+	r.asking = false
+	r.retryAt = now + retryDelete
+	if reply.Failed() {
 		r.refusal = string(reply.Payload)
 	} else if reply.Position > r.logStart {
-		r.logStart, r.moved = reply.Position, now
+		r.logStart = reply.Position
+		r.moved = now
 	}
 }
 
@@ -72,7 +74,8 @@ func (r *retention) answered(reply *target.Frame, now time.Duration) {
 func (r *retention) destroyed(event *target.Frame, now time.Duration) {
 	if due, ok := r.pending[event.Position]; ok {
 		delete(r.pending, event.Position)
-		r.destroyedAt, r.moved = now, now
+		r.destroyedAt = now
+		r.moved = now
 		r.recorder.deleted(now)
 		r.recorder.record(destroyResponse, now-due)
 		r.recorder.record(destroyService, time.Duration(event.ServiceNs))
@@ -91,9 +94,7 @@ func (r *retention) forget() {
 	r.due = r.logStart
 	clear(r.pending)
 	r.asking = false
-	for i := range r.readers {
-		r.readers[i] = reader{}
-	}
+	clear(r.readers)
 }
 
 // A reader repeatedly holds the first record of the oldest file that is not being deleted.
@@ -113,9 +114,11 @@ const (
 
 // startReaders spreads the first holds over the time of one hold.
 func (r *retention) startReaders() {
-	p, now := r.plan.Pressure, r.now()
+	p := r.plan.Pressure
+	now := r.now()
 	for i := range p.HeldReaders {
-		r.readers = append(r.readers, reader{due: now + p.HoldFor*time.Duration(i)/time.Duration(p.HeldReaders)})
+		delay := p.HoldFor * time.Duration(i) / time.Duration(p.HeldReaders)
+		r.readers = append(r.readers, reader{due: now + delay})
 	}
 }
 
@@ -130,7 +133,8 @@ func (r *retention) actReaders(now time.Duration) (next time.Duration) {
 		if reader.state == resting && reader.due <= now {
 			hold := target.Frame{Op: target.OpHold, Position: r.deletable}
 			r.send(&hold, request{})
-			reader.state, reader.id = taking, hold.ID
+			reader.state = taking
+			reader.id = hold.ID
 		}
 		if reader.state != taking {
 			next = min(next, reader.due)
@@ -155,13 +159,17 @@ func (r *retention) releaseReaders() {
 // held handles the reply to a hold. A hold fails if its file was deleted in the meantime.
 func (r *retention) held(reply *target.Frame, now time.Duration) {
 	for i := range r.readers {
-		if reader := &r.readers[i]; reader.state != taking || reader.id != reply.ID {
+		reader := &r.readers[i]
+		if reader.state != taking || reader.id != reply.ID {
 			continue
-		} else if reply.Flags&target.Failed != 0 {
-			reader.state, reader.due = resting, now+retryDelete
+		}
+		if reply.Failed() {
+			reader.state = resting
+			reader.due = now + retryDelete
 			r.requests.free = append(r.requests.free, reply.ID)
 		} else {
-			reader.state, reader.due = holding, now+r.plan.Pressure.HoldFor
+			reader.state = holding
+			reader.due = now + r.plan.Pressure.HoldFor
 			r.holds++
 		}
 	}
@@ -175,5 +183,6 @@ func (r *retention) describeReaders() []string {
 	if r.holds == 0 {
 		return []string{"The store let no reader hold a record."}
 	}
-	return []string{fmt.Sprintf("%d readers each held a record of the oldest file for %v at a time.", len(r.readers), r.plan.Pressure.HoldFor)}
+	return []string{fmt.Sprintf("%d readers each held a record of the oldest file for %v at a time.",
+		len(r.readers), r.plan.Pressure.HoldFor)}
 }

@@ -28,8 +28,8 @@ type Plan struct {
 	Objective   result.Objective
 	// Steps is the load. The warm-up has the rates of the first step.
 	Steps []result.Load
-	// Hold, if not 0, makes Run search for the highest rate after the steps, with holds of at least this
-	// duration.
+	// Hold, if not 0, makes Run search for the highest rate after the steps, with holds of at least
+	// this duration.
 	Hold time.Duration
 
 	// Interval is the length of the intervals of the latency log. The default is a sixth of each
@@ -43,26 +43,22 @@ type Plan struct {
 	Progress func(doing string) // if not nil, is told what the run does next
 	// Watch, if not nil, gets two snapshots a second. The generator waits for it, as for Progress.
 	Watch func(Snapshot)
-	// Record, if not nil, gets each period after the warm-up, with a shallow copy of the run so far.
-	// The run then does not keep its periods. Record is called on another goroutine, and may be slow.
+	// Record, if not nil, gets each period after the warm-up, with a shallow copy of the run so
+	// far. The run then does not keep its periods. Record is called on another goroutine, and may
+	// be slow.
 	Record func(soFar *result.Run, p result.Period)
 }
 
-// Run executes a plan. Failures and interruptions are reported in the status of the run, which keeps
-// the steps up to that point. If the steps are a ladder of rising load, they end when the store
-// is overloaded or has failed two steps in a row. On a broker that was already running, the steps end
-// at the first that fails.
+// Run executes a plan. Failures and interruptions are reported in the status of the run, which
+// keeps the steps up to that point. If the steps are a ladder of rising load, they end when the
+// store is overloaded or has failed two steps in a row. On a broker that was already running, the
+// steps end at the first that fails.
 func Run(ctx context.Context, plan Plan) *result.Run {
 	s, err := start(ctx, plan)
 	if err != nil {
 		return s.Close(ctx, err)
 	}
-	for i := 0; err == nil && i < len(plan.Steps); i++ {
-		s.progress(fmt.Sprintf("%.0f appends/s", plan.Steps[i].Offered))
-		if _, err = s.Step(ctx, plan.Steps[i]); err == nil && (isLadder(plan.Steps) || s.run.Store.Remote) && s.pastKnee() {
-			break
-		}
-	}
+	err = s.runSteps(ctx)
 	if err == nil && plan.Hold > 0 {
 		err = s.search(ctx)
 	}
@@ -72,33 +68,52 @@ func Run(ctx context.Context, plan Plan) *result.Run {
 	return s.Close(ctx, err)
 }
 
+// runSteps performs the plan's steps, as far as Run describes.
+func (s *Session) runSteps(ctx context.Context) error {
+	endsAtKnee := isLadder(s.plan.Steps) || s.run.Store.Remote
+	for _, load := range s.plan.Steps {
+		s.progress(fmt.Sprintf("%.0f appends/s", load.Offered))
+		if _, err := s.Step(ctx, load); err != nil {
+			return err
+		}
+		if endsAtKnee && s.pastKnee() {
+			break
+		}
+	}
+	return nil
+}
+
 // isLadder reports whether each step offers more load than the one before.
 func isLadder(steps []result.Load) bool {
 	for i := 1; i < len(steps); i++ {
 		a, b := steps[i-1], steps[i]
-		if b.Offered < a.Offered || b.CatchUpOffered < a.CatchUpOffered || b.Offered+b.CatchUpOffered == a.Offered+a.CatchUpOffered {
+		falls := b.Offered < a.Offered || b.CatchUpOffered < a.CatchUpOffered
+		same := b.Offered+b.CatchUpOffered == a.Offered+a.CatchUpOffered
+		if falls || same {
 			return false
 		}
 	}
 	return true
 }
 
-// pastKnee reports whether a higher load is certain enough to fail. One failed step may be bad luck,
-// unless most of its operations were too slow: a short stall does not move the median.
+// pastKnee reports whether a higher load is certain enough to fail. One failed step may be bad
+// luck, unless most of its operations were too slow: a short stall does not move the median.
 func (s *Session) pastKnee() bool {
-	steps, limit := s.run.Steps, s.plan.Objective
+	steps := s.run.Steps
+	limit := s.plan.Objective
 	last := &steps[len(steps)-1]
 	if s.run.Store.Remote {
 		return !last.Met
 	}
-	overloaded := last.Latency[result.Append].P50 > limit.Put && last.Achieved < result.RateShare*last.Offered ||
-		last.Latency[result.Dispatch].P50 > limit.EndToEnd
-	return overloaded || !last.Met && len(steps) > 1 && !steps[len(steps)-2].Met
+	appendsOverloaded := last.Latency[result.Append].P50 > limit.Put && last.Achieved < result.RateShare*last.Offered
+	dispatchOverloaded := last.Latency[result.Dispatch].P50 > limit.EndToEnd
+	failedTwice := !last.Met && len(steps) > 1 && !steps[len(steps)-2].Met
+	return appendsOverloaded || dispatchOverloaded || failedTwice
 }
 
 // Misses reports whether a store clearly misses the objective under the load of the plan's first
-// step: it fails three short steps in a row, or is killed for memory or hangs in one. A single stall
-// is not enough, because each step starts without the backlog of the one before.
+// step: it fails three short steps in a row, or is killed for memory or hangs in one. A single
+// stall is not enough, because each step starts without the backlog of the one before.
 func Misses(ctx context.Context, plan Plan) (missed bool, run *result.Run) {
 	const tries = 3
 	load := plan.Steps[0]
@@ -110,7 +125,10 @@ func Misses(ctx context.Context, plan Plan) (missed bool, run *result.Run) {
 		step, err = s.Step(ctx, load)
 	}
 	run = s.Close(ctx, err)
-	return run.Status == result.OK && !step.Met || run.Status == result.OutOfMemory || run.Status == result.Hung, run
+	if run.Status == result.OK {
+		return !step.Met, run
+	}
+	return run.Status == result.OutOfMemory || run.Status == result.Hung, run
 }
 
 const (
@@ -119,33 +137,47 @@ const (
 	pilotStart = 1.0 / 8
 )
 
-// Pilot estimates the highest append rate of a store within the objective, from short steps that double
-// the rate. The plan must have one step, of which only the catch-up rate is used. The estimate is 0
-// if the store failed before any step ended.
+// Pilot estimates the highest append rate of a store within the objective, from short steps that
+// double the rate. The plan must have one step, of which only the catch-up rate is used. The
+// estimate is 0 if the store failed before any step ended.
 func Pilot(ctx context.Context, plan Plan) (rate float64, run *result.Run) {
-	load := result.Load{Duration: min(pilotStep, time.Duration(plan.Workload.Duration)), CatchUpOffered: plan.Steps[0].CatchUpOffered}
+	load := result.Load{
+		Duration:       min(pilotStep, time.Duration(plan.Workload.Duration)),
+		CatchUpOffered: plan.Steps[0].CatchUpOffered,
+	}
 	s, err := open(ctx, plan)
-	if err == nil {
-		load.Offered = pilotStart * s.fillRate
-		err = s.warmUp(ctx, load)
+	if err != nil {
+		return 0, s.Close(ctx, err)
 	}
-	for ; err == nil; load.Offered *= 2 {
-		var step result.Step
-		if step, err = s.Step(ctx, load); err != nil {
-			break
+	load.Offered = pilotStart * s.fillRate
+	if err := s.warmUp(ctx, load); err != nil {
+		return 0, s.Close(ctx, err)
+	}
+	for {
+		if _, err := s.Step(ctx, load); err != nil {
+			return rate, s.Close(ctx, err)
 		}
-		if sustained := min(step.Achieved, step.Dispatched); step.Met || len(s.run.Steps) == 1 {
-			rate = sustained
-		} else if s.run.Steps[len(s.run.Steps)-2].Met {
-			rate = max(rate, math.Sqrt(rate*sustained))
-		} else if len(s.run.Steps) == 2 { // one stall can take most of the first step
-			rate = max(rate, sustained/2)
-		}
+		rate = updateEstimate(rate, s.run.Steps)
 		if s.pastKnee() {
-			break
+			return rate, s.Close(ctx, nil)
 		}
+		load.Offered *= 2
 	}
-	return rate, s.Close(ctx, err)
+}
+
+// updateEstimate returns the pilot's estimate after the last of the steps, given the one before it.
+func updateEstimate(rate float64, steps []result.Step) float64 {
+	last := steps[len(steps)-1]
+	sustained := min(last.Achieved, last.Dispatched)
+	switch {
+	case last.Met || len(steps) == 1:
+		return sustained
+	case steps[len(steps)-2].Met: // the knee is between the last two steps
+		return max(rate, math.Sqrt(rate*sustained))
+	case len(steps) == 2: // one stall can take most of the first step
+		return max(rate, sustained/2)
+	}
+	return rate
 }
 
 const (
@@ -155,21 +187,23 @@ const (
 	// A ladder starts this far below the lowest estimate, to show the latency before the knee. The
 	// short steps of the pilot can overestimate the rate by a factor of two.
 	ladderBelow = 4.0
-	// If the estimates differ widely, the factor grows so that about this many steps reach the highest.
+	// If the estimates differ widely, the factor grows so that about this many steps reach the
+	// highest.
 	ladderSteps = 5
 	// Steps above the highest estimate cost nothing unless a store gets there.
 	ladderReserve = 4
 )
 
-// Ladder returns rising append rates that cover the estimates of Pilot for several stores, rounded to
-// two digits. It returns nil if no estimate is positive.
+// Ladder returns rising append rates that cover the estimates of Pilot for several stores, rounded
+// to two digits. It returns nil if no estimate is positive.
 func Ladder(estimates []float64) (rates []float64) {
 	estimates = slices.DeleteFunc(slices.Clone(estimates), func(r float64) bool { return r <= 0 })
 	if len(estimates) == 0 {
 		return nil
 	}
 	low, high := slices.Min(estimates)/ladderBelow, slices.Max(estimates)
-	factor := min(max(math.Pow(high/low, 1.0/(ladderSteps-1)), leastFactor), mostFactor)
+	factor := math.Pow(high/low, 1.0/(ladderSteps-1))
+	factor = min(max(factor, leastFactor), mostFactor)
 	for rate := low; rate < high*math.Pow(factor, ladderReserve); rate *= factor {
 		rates = append(rates, roundTo(rate, 2))
 	}

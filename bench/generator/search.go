@@ -20,15 +20,18 @@ func SearchTime(hold time.Duration) time.Duration { return hold * 15 / 2 }
 // from one to three times p.Hold.
 func (p *Plan) holdTime(rate float64) time.Duration {
 	seconds := 3 * float64(p.MemoryLimit) / (rate * p.Workload.RecordBytes())
-	return max(time.Duration(min(seconds, 3*p.Hold.Seconds())*float64(time.Second)), p.Hold)
+	seconds = min(seconds, 3*p.Hold.Seconds())
+	return max(time.Duration(seconds*float64(time.Second)), p.Hold)
 }
 
 // search follows the ladder. It holds one rate after another, each from a settled store, until the
 // highest is known or there is no time for another whole hold.
 func (s *Session) search(ctx context.Context) error {
 	s.searchEnds = never
-	for load := s.plan.Steps[0]; ; {
-		if load.Offered = nextHold(s.run.Steps); load.Offered == 0 {
+	load := s.plan.Steps[0]
+	for {
+		load.Offered = nextHold(s.run.Steps)
+		if load.Offered == 0 {
 			return nil
 		}
 		s.progress("settling")
@@ -41,7 +44,8 @@ func (s *Session) search(ctx context.Context) error {
 		}
 		now := s.now()
 		s.searchEnds = min(s.searchEnds, now+SearchTime(s.plan.Hold))
-		if load.Duration = s.plan.holdTime(load.Offered); now+load.Duration > s.searchEnds {
+		load.Duration = s.plan.holdTime(load.Offered)
+		if now+load.Duration > s.searchEnds {
 			return nil
 		}
 		s.progress(fmt.Sprintf("holding %.0f appends/s", load.Offered))
@@ -58,15 +62,24 @@ func (s *Session) watchHold(step *result.Step, start, now time.Duration) {
 		return
 	}
 	s.watchAt = now + time.Second
-	puts, slow := s.producer.schedule.end, &s.recorder.slow
-	mostReads := puts * int64(s.plan.Workload.Batch*len(s.groups))
-	refuted := step.FailedPuts > 0 || 100*max(slow[appendResponse], slow[dispatch]) > puts || 100*slow[endToEnd] > mostReads
-	if elapsed := now - start; refuted && elapsed > s.plan.Hold/10 && elapsed < step.Duration {
+	elapsed := now - start
+	mayEnd := elapsed > s.plan.Hold/10 && elapsed < step.Duration
+	if mayEnd && s.cannotMeetObjective(step) {
 		step.Duration = elapsed
 		for _, schedule := range []*schedule{&s.producer.schedule, &s.producer.noticed, &s.lookups.schedule} {
 			schedule.endAfter(elapsed)
 		}
 	}
+}
+
+// cannotMeetObjective reports whether a put of the current step has failed, or whether more than
+// 1 % of all the operations that the step will have are already too slow.
+func (s *Session) cannotMeetObjective(step *result.Step) bool {
+	slow := &s.recorder.slow
+	puts := s.producer.schedule.end
+	mostReads := puts * int64(s.plan.Workload.Batch*len(s.groups))
+	slowPuts := max(slow[appendResponse], slow[dispatch])
+	return step.FailedPuts > 0 || 100*slowPuts > puts || 100*slow[endToEnd] > mostReads
 }
 
 // These are ratios of rates.
@@ -86,7 +99,8 @@ func nextHold(steps []result.Step) float64 {
 		}
 	}
 	var rate float64
-	switch held, failed := result.Bracket(steps); {
+	held, failed := result.Bracket(steps)
+	switch {
 	case !steps[len(steps)-1].Hold:
 		rate = firstHold(steps)
 	case held == nil:
@@ -106,24 +120,29 @@ func nextHold(steps []result.Step) float64 {
 // firstHold returns a rate near the highest step of a ladder that met the objective, but below the
 // highest throughput of any step.
 func firstHold(ladder []result.Step) float64 {
-	met, most := ladder[0].Offered/2, ladder[0].Offered/20
+	met := ladder[0].Offered / 2
+	most := ladder[0].Offered / 20
 	for _, s := range ladder {
-		if most = max(most, throughput(s)); s.Met {
+		most = max(most, throughput(s))
+		if s.Met {
 			met = max(met, s.Offered)
 		}
 	}
 	return min(rise*met, margin*most)
 }
 
-// throughput returns the rate at which messages were acknowledged, dispatched and flushed in a step.
+// throughput returns the rate at which messages were acknowledged, dispatched and flushed in a
+// step.
 func throughput(s result.Step) float64 {
 	rate := min(s.Achieved, s.Dispatched)
 	if len(s.Backlog) < 2 || s.Usage.StoredBytes == 0 {
 		return rate
 	}
-	first, last := s.Backlog[0], s.Backlog[len(s.Backlog)-1]
+	first := s.Backlog[0]
+	last := s.Backlog[len(s.Backlog)-1]
 	flushed := (last.LogEnd - last.Unflushed) - (first.LogEnd - first.Unflushed)
-	return min(rate, float64(flushed)/float64(s.Usage.StoredBytes)*float64(s.Usage.Messages)/(last.At-first.At).Seconds())
+	flushedMessages := float64(flushed) / float64(s.Usage.StoredBytes) * float64(s.Usage.Messages)
+	return min(rate, flushedMessages/(last.At-first.At).Seconds())
 }
 
 // roundTo rounds a positive rate to a number of significant digits.

@@ -9,14 +9,17 @@ import (
 	"commitlab/bench/target/targettest"
 )
 
-// The simulated store meets short steps up to a multiple of its capacity, and holds only up to that.
+// The simulated store meets short steps up to a multiple of its capacity, and holds only up to
+// that.
 func TestSearch_EndsJustBelowTheCapacity(t *testing.T) {
 	for _, short := range []float64{0.7, 1, 1.6, 3} {
 		for capacity := 1000.0; capacity < 2000; capacity += 13 {
 			var steps []result.Step
 			try := func(rate, limit float64, hold bool) bool {
 				got := min(rate, limit)
-				steps = append(steps, result.Step{Load: result.Load{Offered: rate}, Hold: hold, Achieved: got, Dispatched: got, Met: rate <= limit})
+				steps = append(steps, result.Step{
+					Load: result.Load{Offered: rate}, Hold: hold, Achieved: got, Dispatched: got, Met: rate <= limit,
+				})
 				return rate <= limit
 			}
 			for rate := 300.0; try(rate, short*capacity, false); {
@@ -27,8 +30,11 @@ func TestSearch_EndsJustBelowTheCapacity(t *testing.T) {
 					try(rate, capacity, true)
 				}
 			}
-			if held, _ := result.Bracket(steps); held == nil || held.Offered < capacity/resolution || short >= 1 && nextHold(steps) != 0 {
-				t.Fatalf("capacity %v, %v times that in short steps: held %+v, next %v", capacity, short, held, nextHold(steps))
+			held, _ := result.Bracket(steps)
+			unfinished := short >= 1 && nextHold(steps) != 0
+			if held == nil || held.Offered < capacity/resolution || unfinished {
+				t.Fatalf("capacity %v, %v times that in short steps: held %+v, next %v",
+					capacity, short, held, nextHold(steps))
 			}
 		}
 	}
@@ -51,7 +57,8 @@ func TestHold_EndsOnceItHasFailed(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	step, err := s.perform(t.Context(), &result.Step{Load: result.Load{Duration: time.Minute, Offered: 200}, Hold: true})
+	hold := &result.Step{Load: result.Load{Duration: time.Minute, Offered: 200}, Hold: true}
+	step, err := s.perform(t.Context(), hold)
 	if run := s.Close(t.Context(), err); run.Status != result.OK || step.Met || step.Duration == time.Minute {
 		t.Errorf("got %s (%s), met %t after %v", run.Status, run.Error, step.Met, step.Duration)
 	}
@@ -71,11 +78,20 @@ func TestBacklog_GrowsOnlyIfItsMinimumRises(t *testing.T) {
 		"grows from half":  {func(at float64) float64 { return max(at-10, 0) / 3 }, true},
 	} {
 		for part := range 4 {
-			step := result.Step{Load: result.Load{Duration: LeastHold}, Usage: result.Usage{StoredBytes: int64(perSecond * LeastHold.Seconds())}}
+			step := result.Step{
+				Load:  result.Load{Duration: LeastHold},
+				Usage: result.Usage{StoredBytes: int64(perSecond * LeastHold.Seconds())},
+			}
 			for at := time.Duration(0); at < LeastHold; at += sampleEvery {
 				var bytes [4]int64
 				bytes[part] = int64(perSecond * c.seconds(at.Seconds()))
-				step.Backlog = append(step.Backlog, result.Backlog{At: time.Hour + at, Unanswered: bytes[0], Unflushed: bytes[1], Undispatched: bytes[2], Undeleted: bytes[3] / file * file})
+				step.Backlog = append(step.Backlog, result.Backlog{
+					At:           time.Hour + at,
+					Unanswered:   bytes[0],
+					Unflushed:    bytes[1],
+					Undispatched: bytes[2],
+					Undeleted:    bytes[3] / file * file,
+				})
 			}
 			if got := keptGrowing(&step, file); got != c.want {
 				t.Errorf("%s, part %d: got %t", name, part, got)

@@ -54,9 +54,11 @@ type Session struct {
 	stream *stream    // nil until the warm-up is over
 	kept   result.Run // the periods if the plan has no Record; owned by stream until that is closed
 
-	searchEnds, watchAt     time.Duration // see search.go
-	findDelayedAt           time.Duration
-	hasStatus, awaitsStatus bool
+	searchEnds    time.Duration // 0 until the search begins
+	watchAt       time.Duration // when watchHold is due
+	findDelayedAt time.Duration // when findDelayed is due
+	hasStatus     bool          // the store answers requests for its status
+	awaitsStatus  bool          // such a request is in flight
 }
 
 // A store answers frames. It is a target.Process or a remoting.Broker.
@@ -94,22 +96,39 @@ func start(ctx context.Context, plan Plan) (*Session, error) {
 	return s, err
 }
 
-// open starts a store and fills its log. It always returns a session that must be closed.
-func open(ctx context.Context, plan Plan) (s *Session, err error) {
+// newSession returns a session that has no store yet.
+func newSession(plan Plan) *Session {
 	plan.Timeout = cmp.Or(plan.Timeout, 30*time.Second)
 	w := &plan.Workload
-	s = &Session{plan: plan, messages: w.Messages(plan.Seed), origin: time.Now(), log: io.Discard, meter: machine.NewMeter(plan.Dir, plan.Emulated)}
-	s.run.Started, s.run.MemoryLimitBytes = s.origin.UTC(), plan.MemoryLimit
+	s := &Session{
+		plan:     plan,
+		messages: w.Messages(plan.Seed),
+		origin:   time.Now(),
+		log:      io.Discard,
+		meter:    machine.NewMeter(plan.Dir, plan.Emulated),
+	}
+	s.run.Started = s.origin.UTC()
+	s.run.MemoryLimitBytes = plan.MemoryLimit
 	s.ledger.queues = make([]queue, w.Topics*w.Queues)
-	s.producer, s.lookups, s.retention = newProducer(s), lookups{Session: s, rng: rand.New(rand.NewPCG(plan.Seed, 0))}, newRetention(s)
+	s.producer = newProducer(s)
+	s.lookups = lookups{Session: s, rng: rand.New(rand.NewPCG(plan.Seed, 0))}
+	s.retention = newRetention(s)
+	return s
+}
+
+// open starts a store and fills its log. It always returns a session that must be closed.
+func open(ctx context.Context, plan Plan) (s *Session, err error) {
+	s = newSession(plan)
 	if plan.Log != "" {
-		if s.log, err = os.Create(plan.Log); err != nil {
-			s.log = io.Discard
+		log, err := os.Create(plan.Log)
+		if err != nil {
 			return s, err
 		}
+		s.log = log
 	}
 	if plan.MemoryLimit > 0 {
-		if s.cgroup, err = machine.NewCgroup(plan.MemoryLimit); err != nil {
+		s.cgroup, err = machine.NewCgroup(plan.MemoryLimit)
+		if err != nil {
 			return s, err
 		}
 	}
@@ -126,33 +145,20 @@ func open(ctx context.Context, plan Plan) (s *Session, err error) {
 }
 
 // launch starts the store's process and waits until the store is open.
-func (s *Session) launch(ctx context.Context) (err error) {
+func (s *Session) launch(ctx context.Context) error {
 	if address := s.plan.Program.Address; address != "" {
 		return s.connect(ctx, address)
 	}
-	w, program, limits := &s.plan.Workload, s.plan.Program, target.Limits{OpenFiles: s.plan.Pressure.OpenFiles}
-	// A goroutine that waits for a page fault keeps its P. With one P for each worker that may do so,
-	// and some for the background work, a Go store stalls no more than a store with threads.
-	program.Env = append([]string{"GOMAXPROCS=" + strconv.Itoa(max(runtime.NumCPU(), tailWorkers+oldWorkers+8))}, program.Env...)
-	if s.cgroup != nil {
-		limits.Cgroup = s.cgroup.ProcsFile()
-		if err := s.cgroup.SetLimit(s.plan.MemoryLimit + program.StartupBytes); err != nil {
-			return err
-		}
-	}
-	setup, err := json.Marshal(target.Setup{
-		Dir: s.plan.Dir, Topics: w.Topics, Queues: w.Queues, Sync: w.Sync, FileBytes: int64(w.File), MemoryBytes: s.plan.MemoryLimit,
-		PutWorkers: w.Producers, TailWorkers: tailWorkers, OldWorkers: oldWorkers, Settings: program.Settings,
-	})
+	setup, err := json.Marshal(s.plan.setup())
 	if err != nil {
 		return err
 	}
-	if s.process, err = target.Start(program, limits, s.log); err != nil {
+	if err := s.startProcess(); err != nil {
 		return err
 	}
-	s.store = s.process
 	s.send(&target.Frame{Op: target.OpOpen, Payload: setup}, request{})
-	if err := s.loop(ctx, func(time.Duration) (time.Duration, bool) { return never, s.requests.inFlight == 0 }); err != nil {
+	untilAnswered := func(time.Duration) (next time.Duration, done bool) { return never, s.requests.inFlight == 0 }
+	if err := s.loop(ctx, untilAnswered); err != nil {
 		return fmt.Errorf("open the store: %w", err)
 	}
 	if s.address != "" {
@@ -163,9 +169,50 @@ func (s *Session) launch(ctx context.Context) (err error) {
 	return s.grantOwnMemory()
 }
 
+// setup returns the content of the request to open the store.
+func (p *Plan) setup() target.Setup {
+	w := &p.Workload
+	return target.Setup{
+		Dir:         p.Dir,
+		Topics:      w.Topics,
+		Queues:      w.Queues,
+		Sync:        w.Sync,
+		FileBytes:   int64(w.File),
+		MemoryBytes: p.MemoryLimit,
+		PutWorkers:  w.Producers,
+		TailWorkers: tailWorkers,
+		OldWorkers:  oldWorkers,
+		Settings:    p.Program.Settings,
+	}
+}
+
+// startProcess starts the store's program within the plan's limits.
+func (s *Session) startProcess() (err error) {
+	// A goroutine that waits for a page fault keeps its P. With one P for each worker that may do
+	// so, and some for the background work, a Go store stalls no more than a store with threads.
+	const backgroundProcs = 8
+	procs := max(runtime.NumCPU(), tailWorkers+oldWorkers+backgroundProcs)
+	program := s.plan.Program
+	program.Env = append([]string{"GOMAXPROCS=" + strconv.Itoa(procs)}, program.Env...)
+
+	limits := target.Limits{OpenFiles: s.plan.Pressure.OpenFiles}
+	if s.cgroup != nil {
+		limits.Cgroup = s.cgroup.ProcsFile()
+		if err := s.cgroup.SetLimit(s.plan.MemoryLimit + program.StartupBytes); err != nil {
+			return err
+		}
+	}
+	s.process, err = target.Start(program, limits, s.log)
+	if err != nil {
+		return err
+	}
+	s.store = s.process
+	return nil
+}
+
 // opened handles the reply to the request to open the store.
 func (s *Session) opened(reply *target.Frame) error {
-	if reply.Flags&target.Failed != 0 {
+	if reply.Failed() {
 		return errors.New(string(reply.Payload))
 	}
 	var o target.Opened
@@ -173,7 +220,8 @@ func (s *Session) opened(reply *target.Frame) error {
 		return fmt.Errorf("%w: want a JSON object, got %.80q", target.ErrProtocol, reply.Payload)
 	}
 	s.run.Store = result.Store{Name: o.Store, Durability: o.Durability, Settings: o.Settings, ReportsBacklog: o.Backlog}
-	s.address, s.hasStatus = o.Address, o.Status
+	s.address = o.Address
+	s.hasStatus = o.Status
 	for _, name := range o.Unsupported {
 		if !slices.Contains(result.OptionalOperations, result.Metric(name)) {
 			return fmt.Errorf("%w: got %q as unsupported, want one of %v",
@@ -205,7 +253,8 @@ func (s *Session) askStatus(ctx context.Context) error {
 // gotStatus handles the reply to askStatus.
 func (s *Session) gotStatus(reply *target.Frame) error {
 	var missing []result.Shortfall
-	if s.awaitsStatus = false; reply.Flags&target.Failed != 0 || json.Unmarshal(reply.Payload, &missing) != nil {
+	s.awaitsStatus = false
+	if reply.Failed() || json.Unmarshal(reply.Payload, &missing) != nil {
 		return fmt.Errorf("%w: want a JSON list as the status, got %.80q", target.ErrProtocol, reply.Payload)
 	}
 	for _, m := range missing {
@@ -216,6 +265,7 @@ func (s *Session) gotStatus(reply *target.Frame) error {
 	return nil
 }
 
+// note adds the notes that the run does not have yet.
 func (s *Session) note(notes ...string) {
 	for _, note := range notes {
 		if !slices.Contains(s.run.Notes, note) {
@@ -247,14 +297,16 @@ func (s *Session) warmUp(ctx context.Context, load result.Load) (err error) {
 	if err == nil {
 		err = s.finishDeletions(ctx)
 	}
-	s.run.Steps, s.recorder = nil, recorder{}
+	s.run.Steps = nil
+	s.recorder = recorder{}
 	if err != nil {
 		return fmt.Errorf("warm up: %w", err)
 	}
 	if err := cmp.Or(s.grantOwnMemory(), s.askStatus(ctx)); err != nil {
 		return err
 	}
-	if s.stopPressure, err = s.plan.Pressure.Start(s.plan.Dir, s.cgroup); err != nil {
+	s.stopPressure, err = s.plan.Pressure.Start(s.plan.Dir, s.cgroup)
+	if err != nil {
 		return err
 	}
 	s.retention.startReaders()
@@ -291,7 +343,8 @@ func (s *Session) Reopen(ctx context.Context) (opening time.Duration, err error)
 // the session, if any. Without one, Close first checks that the store has every message once.
 func (s *Session) Close(ctx context.Context, err error) *result.Run {
 	if err == nil && s.store != nil {
-		if err = s.settle(ctx); err == nil {
+		err = s.settle(ctx)
+		if err == nil {
 			err = s.askStatus(ctx)
 		}
 	}
@@ -300,12 +353,8 @@ func (s *Session) Close(ctx context.Context, err error) *result.Run {
 		s.note(append(notes, s.retention.describeReaders()...)...)
 		err = cmp.Or(err, stopErr)
 	}
-	if s.store != nil && err != nil {
-		if stopErr := s.store.Stop(0); stopErr != nil {
-			err = fmt.Errorf("%w; %v", err, stopErr)
-		}
-	} else if s.store != nil {
-		err = s.store.Stop(s.plan.Timeout)
+	if s.store != nil {
+		err = s.stopStore(err)
 	}
 	killed := s.cgroup != nil && s.cgroup.Killed()
 	if s.cgroup != nil {
@@ -317,10 +366,29 @@ func (s *Session) Close(ctx context.Context, err error) *result.Run {
 	if s.stream != nil {
 		s.stream.close()
 	}
-	s.run.Intervals, s.run.Samples = s.kept.Intervals, s.kept.Samples
-	s.run.Rolls, s.run.Deletions = s.kept.Rolls, s.kept.Deletions
+	return s.finishRun(err, killed)
+}
+
+// stopStore stops the store, without waiting for it if the session has ended with the error cause.
+// The result includes cause.
+func (s *Session) stopStore(cause error) error {
+	if cause == nil {
+		return s.store.Stop(s.plan.Timeout)
+	}
+	if err := s.store.Stop(0); err != nil {
+		return fmt.Errorf("%w; %v", cause, err)
+	}
+	return cause
+}
+
+// finishRun completes the record of a run that has ended with err, which may be nil.
+func (s *Session) finishRun(err error, killedForMemory bool) *result.Run {
+	s.run.Intervals = s.kept.Intervals
+	s.run.Samples = s.kept.Samples
+	s.run.Rolls = s.kept.Rolls
+	s.run.Deletions = s.kept.Deletions
 	s.run.Status = status(err)
-	if killed && s.run.Status == result.Crashed {
+	if killedForMemory && s.run.Status == result.Crashed {
 		s.run.Status = result.OutOfMemory
 		err = fmt.Errorf("the kernel killed the store at its memory limit of %d MiB; raise it with --memory",
 			s.run.MemoryLimitBytes>>20)
@@ -336,6 +404,7 @@ var (
 	errWrong = errors.New("wrong result")
 )
 
+// status returns the status of a run that has ended with err.
 func status(err error) result.Status {
 	switch {
 	case err == nil:

@@ -36,8 +36,8 @@ func (s *Session) perform(ctx context.Context, step *result.Step) (result.Step, 
 	return s.evaluate(step), err
 }
 
-// StepAndKill is like Step, but kills the store with SIGKILL at the end of the step, under load. The
-// operations in flight at that moment are not recorded. Call Reopen next.
+// StepAndKill is like Step, but kills the store with SIGKILL at the end of the step, under load.
+// The operations in flight at that moment are not recorded. Call Reopen next.
 func (s *Session) StepAndKill(ctx context.Context, load result.Load) (result.Step, error) {
 	if err := s.askStatus(ctx); err != nil {
 		return result.Step{}, err
@@ -56,28 +56,53 @@ func (s *Session) StepAndKill(ctx context.Context, load result.Load) (result.Ste
 		return *step, err
 	}
 	_ = s.store.Stop(0) // cannot fail
+	s.forgetStore()
+	return s.evaluate(step), nil
+}
+
+// forgetStore drops a store that was killed, and everything that was in flight to it.
+func (s *Session) forgetStore() {
 	for _, r := range s.requests.byID {
 		if r.op == target.OpPut {
 			s.ledger.queues[r.queue].uncertain += int64(s.plan.Workload.Batch)
 		}
 	}
 	s.ledger.forgetUndispatched()
-	s.store, s.process, s.requests, s.groups = nil, nil, requests{}, nil
-	s.producer.inFlightBytes, s.lookups.inFlight = 0, 0
+	s.store = nil
+	s.process = nil
+	s.requests = requests{}
+	s.groups = nil
+	s.producer.inFlightBytes = 0
+	s.lookups.inFlight = 0
 	s.retention.forget()
-	return s.evaluate(step), nil
 }
 
 // offer sends the operations that are due during a step, and measures what the store has achieved
 // by its end.
 func (s *Session) offer(ctx context.Context, step *result.Step) error {
-	load := step.Load
-	before, acknowledged, dispatched, logEnd := s.meter.Read(s.Pid()), s.ledger.acknowledged, s.ledger.visible, s.retention.logEnd
+	before := s.readTotals()
 	start := s.now()
+	s.beginStep(step, start)
+	err := s.loop(ctx, func(now time.Duration) (next time.Duration, done bool) {
+		if step.Hold {
+			s.watchHold(step, start, now)
+		}
+		end := start + step.Duration
+		return min(end, s.act(now, duringStep)), now >= end
+	})
+	after := s.readTotals()
+	s.measure(step, before, after, max(s.now()-start, step.Duration))
+	return err
+}
+
+// beginStep prepares the recorder and the actors for a step.
+func (s *Session) beginStep(step *result.Step, start time.Duration) {
+	load := step.Load
 	if len(s.run.Steps) == 0 {
 		s.run.Started = s.origin.Add(start).UTC()
 	}
-	s.recorder.beginStep(len(s.run.Steps), start, cmp.Or(s.plan.Interval, min(load.Duration/6, time.Second)), s.plan.Objective)
+	interval := cmp.Or(s.plan.Interval, min(load.Duration/6, time.Second))
+	s.recorder.beginStep(len(s.run.Steps), start, interval, s.plan.Objective)
 	s.backlog = backlog{Session: s, every: max(sampleEvery, load.Duration/mostSamples)}
 	s.watch.stepEnds = start + load.Duration
 	s.producer.begin(step, start)
@@ -85,21 +110,41 @@ func (s *Session) offer(ctx context.Context, step *result.Step) error {
 	for _, g := range s.groups {
 		g.begin(load, start)
 	}
-	err := s.loop(ctx, func(now time.Duration) (time.Duration, bool) {
-		if step.Hold {
-			s.watchHold(step, start, now)
-		}
-		end := start + step.Duration
-		return min(end, s.act(now, true)), now >= end
-	})
-	after := s.meter.Read(s.Pid())
-	seconds := max(s.now()-start, step.Duration).Seconds()
-	step.Backlog = s.backlog.samples
-	if step.Usage = after.Since(before); s.run.Store.Remote { // the other counters are not the broker's
-		step.Usage = result.Usage{Elapsed: step.Usage.Elapsed, GeneratorCPU: step.Usage.GeneratorCPU, Unknown: result.Unknown{CPU: true, Disk: true, Stalls: true}}
+}
+
+// totals holds the counters whose differences say what a step has achieved and used.
+type totals struct {
+	machine                  machine.Counters
+	acknowledged, dispatched int64 // messages
+	logEnd                   int64
+}
+
+func (s *Session) readTotals() totals {
+	return totals{
+		machine:      s.meter.Read(s.Pid()),
+		acknowledged: s.ledger.acknowledged,
+		dispatched:   s.ledger.visible,
+		logEnd:       s.retention.logEnd,
 	}
-	step.Usage.Messages, step.Usage.StoredBytes = s.ledger.acknowledged-acknowledged, s.retention.logEnd-logEnd
-	step.Achieved, step.Dispatched = float64(step.Usage.Messages)/seconds, float64(s.ledger.visible-dispatched)/seconds
+}
+
+// measure sets the backlog, the usage and the achieved rates of a step.
+func (s *Session) measure(step *result.Step, before, after totals, elapsed time.Duration) {
+	step.Backlog = s.backlog.samples
+	step.Usage = after.machine.Since(before.machine)
+	if s.run.Store.Remote { // the other counters are not the broker's
+		step.Usage = result.Usage{
+			Elapsed:      step.Usage.Elapsed,
+			GeneratorCPU: step.Usage.GeneratorCPU,
+			Unknown:      result.Unknown{CPU: true, Disk: true, Stalls: true},
+		}
+	}
+	step.Usage.Messages = after.acknowledged - before.acknowledged
+	step.Usage.StoredBytes = after.logEnd - before.logEnd
+
+	seconds := elapsed.Seconds()
+	step.Achieved = float64(step.Usage.Messages) / seconds
+	step.Dispatched = float64(after.dispatched-before.dispatched) / seconds
 	var catchUp []float64
 	for _, g := range s.groups {
 		if !g.tailing() {
@@ -109,19 +154,26 @@ func (s *Session) offer(ctx context.Context, step *result.Step) error {
 	if len(catchUp) > 0 {
 		step.CatchUpAchieved = slices.Min(catchUp)
 	}
-	return err
 }
+
+// A phase says whether a step is running, or only its outstanding work is completed.
+type phase int
+
+const (
+	duringStep phase = iota
+	afterStep
+)
 
 // act lets each actor send what is due, and returns the next due time. The lagging groups, the
 // readers that hold records and the sampling of the backlog act only while the step runs.
-func (s *Session) act(now time.Duration, running bool) time.Duration {
+func (s *Session) act(now time.Duration, when phase) time.Duration {
 	next := min(s.producer.act(now), s.lookups.act(now), s.retention.act(now))
 	for _, g := range s.groups {
-		if running || g.tailing() {
+		if when == duringStep || g.tailing() {
 			next = min(next, g.act(now))
 		}
 	}
-	if running {
+	if when == duringStep {
 		next = min(next, s.retention.actReaders(now), s.backlog.act(now))
 	}
 	return next
@@ -135,14 +187,17 @@ func (s *Session) drain(ctx context.Context, step *result.Step) error {
 		if now > giveUp {
 			step.Unfinished += s.abandonUnsent(now)
 		}
-		return s.act(now, false), s.producer.schedule.done() && s.lookups.schedule.done() && s.idle()
+		next := s.act(now, afterStep)
+		allSent := s.producer.schedule.done() && s.lookups.schedule.done()
+		return next, allSent && s.idle()
 	})
 }
 
 // abandonUnsent records the operations that are due but have not been sent, with the time that they
 // have waited, and returns their number.
 func (s *Session) abandonUnsent(now time.Duration) (n int64) {
-	for metric, schedule := range map[metric]*schedule{appendResponse: &s.producer.schedule, lookupResponse: &s.lookups.schedule} {
+	schedules := map[metric]*schedule{appendResponse: &s.producer.schedule, lookupResponse: &s.lookups.schedule}
+	for metric, schedule := range schedules {
 		for ; schedule.due() <= now; schedule.next++ {
 			s.recorder.record(metric, now-schedule.due())
 			n++
@@ -154,8 +209,9 @@ func (s *Session) abandonUnsent(now time.Duration) (n int64) {
 // abandon is like abandonUnsent, and includes the operations in flight.
 func (s *Session) abandon(now time.Duration) int64 {
 	n := s.abandonUnsent(now)
+	metricOf := map[target.Op]metric{target.OpPut: appendResponse, target.OpQuery: lookupResponse}
 	for _, r := range s.requests.byID {
-		if metric, ok := map[target.Op]metric{target.OpPut: appendResponse, target.OpQuery: lookupResponse}[r.op]; ok {
+		if metric, ok := metricOf[r.op]; ok {
 			s.recorder.record(metric, now-r.due)
 			n++
 		}
@@ -181,11 +237,13 @@ func (s *Session) evaluate(step *result.Step) result.Step {
 // fill writes the workload's log as fast as the dispatcher and the disk follow. The store does that
 // under its memory limit, so the page cache ends up as in a store that has been running for long.
 func (s *Session) fill(ctx context.Context) error {
-	began, size := s.now(), int64(s.plan.Workload.Log)
+	began := s.now()
+	size := int64(s.plan.Workload.Log)
 	s.producer.begin(new(result.Step), began)
 	s.producer.acceptedAt = began
-	// Dirty pages cannot be reclaimed, so the fill writes one part while the disk takes the previous
-	// one. Smaller parts would be slower, because each sync rewrites the whole hash table of an index.
+	// Dirty pages cannot be reclaimed, so the fill writes one part while the disk takes the
+	// previous one. Smaller parts would be slower, because each sync rewrites the whole hash table
+	// of an index.
 	part := cmp.Or(s.plan.MemoryLimit/3, size)
 	var syncing sync.WaitGroup
 	defer syncing.Wait()
@@ -193,9 +251,11 @@ func (s *Session) fill(ctx context.Context) error {
 		goal := min(s.retention.logEnd+part, size)
 		err := s.loop(ctx, func(now time.Duration) (time.Duration, bool) {
 			next := s.producer.fill(now, goal)
-			return next, next == never && s.idle() || s.checkFill() != nil
+			reachedGoal := next == never && s.idle()
+			return next, reachedGoal || s.checkFill() != nil
 		})
-		if err = cmp.Or(err, s.checkFill()); err != nil {
+		err = cmp.Or(err, s.checkFill())
+		if err != nil {
 			return err
 		}
 		syncing.Wait()
@@ -207,22 +267,27 @@ func (s *Session) fill(ctx context.Context) error {
 
 // checkFill returns an error if the fill would never end.
 func (s *Session) checkFill() error {
-	switch p := &s.producer; {
+	p := &s.producer
+	switch {
 	case p.failure != "":
 		return fmt.Errorf("an append failed: %s", p.failure)
 	case p.busyAt-p.acceptedAt > s.plan.Timeout:
 		return fmt.Errorf("every append was rejected for %v: %s", s.plan.Timeout, p.step.FirstFailure)
 	}
-	if w := &s.plan.Workload; float64(s.ledger.acknowledged-int64(w.Batch))*float64(w.Size.Min()) > 2*float64(s.retention.logEnd+maxPutBytes) {
-		return fmt.Errorf("%w: %d messages are acknowledged, but their positions reach only %d", target.ErrProtocol, s.ledger.acknowledged, s.retention.logEnd)
+	w := &s.plan.Workload
+	leastStoredBytes := float64(s.ledger.acknowledged-int64(w.Batch)) * float64(w.Size.Min())
+	if leastStoredBytes > 2*float64(s.retention.logEnd+maxPutBytes) {
+		return fmt.Errorf("%w: %d messages are acknowledged, but their positions reach only %d",
+			target.ErrProtocol, s.ledger.acknowledged, s.retention.logEnd)
 	}
 	return nil
 }
 
-// finishDeletions waits for the deletions that are due, so that they do not reach into the next step.
+// finishDeletions waits for the deletions that are due, so that they do not reach into the next
+// step.
 func (s *Session) finishDeletions(ctx context.Context) error {
 	return s.loop(ctx, func(now time.Duration) (time.Duration, bool) {
-		next := s.act(now, false)
+		next := s.act(now, afterStep)
 		return next, s.idle() && !s.retention.deleting()
 	})
 }
@@ -230,11 +295,13 @@ func (s *Session) finishDeletions(ctx context.Context) error {
 // settle waits for the deletions and the delayed messages that are outstanding, and checks that
 // every queue has as many messages as were acknowledged. The deletions count toward the last step.
 func (s *Session) settle(ctx context.Context) error {
-	patience := s.now() + s.plan.Timeout
+	deadline := s.now() + s.plan.Timeout
 	err := s.loop(ctx, func(now time.Duration) (time.Duration, bool) {
 		s.retention.releaseReaders()
 		s.findDelayed(now)
-		return s.act(now, false), s.idle() && !s.retention.deleting() && (s.ledger.visible >= s.ledger.acknowledged || now > patience)
+		next := s.act(now, afterStep)
+		awaitsDelayed := s.ledger.visible < s.ledger.acknowledged && now <= deadline
+		return next, s.idle() && !s.retention.deleting() && !awaitsDelayed
 	})
 	if last := len(s.run.Steps) - 1; last >= 0 {
 		s.run.Steps[last].Latency = s.recorder.summarize(s.now())
@@ -245,10 +312,12 @@ func (s *Session) settle(ctx context.Context) error {
 	return s.checkCounts()
 }
 
+// checkCounts returns an error if a queue has lost messages, or has more than it can have got.
 func (s *Session) checkCounts() error {
 	for i := range s.ledger.queues {
 		if q := &s.ledger.queues[i]; q.visible < q.acknowledged || q.visible > q.acknowledged+q.uncertain {
-			return fmt.Errorf("%w: queue %s has %d messages, but %d were acknowledged", errWrong, s.queueName(i), q.visible, q.acknowledged)
+			return fmt.Errorf("%w: queue %s has %d messages, but %d were acknowledged",
+				errWrong, s.queueName(i), q.visible, q.acknowledged)
 		}
 	}
 	return nil
@@ -268,7 +337,8 @@ func (s *Session) ReadAll(ctx context.Context) (messages int64, err error) {
 	}
 	for i := range s.ledger.queues { // the uncertain messages that were found must survive from now on
 		q := &s.ledger.queues[i]
-		q.acknowledged, q.uncertain = q.visible, 0
+		q.acknowledged = q.visible
+		q.uncertain = 0
 	}
 	s.ledger.acknowledged = s.ledger.visible
 	s.startGroups()

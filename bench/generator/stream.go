@@ -9,7 +9,8 @@ import (
 )
 
 // A stream takes finished periods from the generator's loop. One goroutine adds the machine's
-// counters, and another records the periods, so a slow disk delays neither the load nor the samples.
+// counters, and another records the periods, so a slow disk delays neither the load nor the
+// samples.
 type stream struct {
 	ended chan endedPeriod
 	done  sync.WaitGroup
@@ -38,7 +39,8 @@ func newStream(meter *machine.Meter, record func(*result.Run, result.Period)) *s
 				e.period.Unknown = used.Unknown
 				e.period.Samples = []result.Sample{newSample(start, e.period.End, used)}
 			}
-			before, start = after, e.period.End
+			before = after
+			start = e.period.End
 			sampled <- e
 		}
 	})

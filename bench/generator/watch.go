@@ -15,7 +15,8 @@ const (
 
 // A Snapshot says how a run is doing. It may be kept and read by any goroutine, but not modified.
 type Snapshot struct {
-	// Left is the time until the run ends if it performs all steps and holds, or 0 if that is not known.
+	// Left is the time until the run ends if it performs all steps and holds, or 0 if that is not
+	// known.
 	Left time.Duration
 	// Filled is the share of the log that is written, up to 1. It is 0 outside the fill.
 	Filled float64
@@ -44,7 +45,8 @@ func (s *Session) takeSnapshot(now time.Duration) {
 		return
 	}
 	var snapshot Snapshot
-	switch stepLeft := max(w.stepEnds-now, 0); {
+	stepLeft := max(w.stepEnds-now, 0)
+	switch {
 	case w.stepEnds == 0:
 		snapshot = s.fillSnapshot(now - w.fillBegan)
 	case s.stream == nil: // the warm-up
@@ -61,10 +63,12 @@ func (s *Session) takeSnapshot(now time.Duration) {
 	if s.searchEnds > 0 {
 		snapshot.Left = min(max(s.searchEnds-now, 0), SearchTime(s.plan.Hold))
 	}
-	w.at, w.acknowledged = now, s.ledger.acknowledged
+	w.at = now
+	w.acknowledged = s.ledger.acknowledged
 	s.plan.Watch(snapshot)
 }
 
+// fillSnapshot returns the snapshot of a run that has been filling its log for the given time.
 func (s *Session) fillSnapshot(elapsed time.Duration) Snapshot {
 	const leastForEstimate = 0.1
 	filled := min(float64(s.retention.logEnd)/float64(s.plan.Workload.Log), 1)
@@ -94,7 +98,8 @@ func (s *Session) waiting(now time.Duration) map[result.Metric]time.Duration {
 	var longest [len(metrics)]time.Duration
 	note := func(m metric, since time.Duration) { longest[m] = max(longest[m], now-since) }
 	for i := range s.requests.byID {
-		switch r := &s.requests.byID[i]; r.op {
+		r := &s.requests.byID[i]
+		switch r.op {
 		case target.OpPut:
 			note(appendResponse, r.due)
 		case target.OpQuery:

@@ -20,10 +20,18 @@ import (
 func Workloads() map[string]workload.Spec {
 	async := workload.Spec{
 		Topics: 2, Queues: 2, Tags: 4, Lookups: 200, Log: 512 << 10, File: 128 << 10,
-		Groups: []workload.Group{{Name: "tailing"}, {Name: "filtered", Tags: 2}, {Name: "lagging", Lag: workload.Lag{Oldest: true}}},
+		Groups: []workload.Group{
+			{Name: "tailing"},
+			{Name: "filtered", Tags: 2},
+			{Name: "lagging", Lag: workload.Lag{Oldest: true}},
+		},
 	}
-	sync, batches, delayed := async, async, async
-	sync.Sync, batches.Batch, delayed.Delayed = true, 4, 0.2
+	sync := async
+	batches := async
+	delayed := async
+	sync.Sync = true
+	batches.Batch = 4
+	delayed.Delayed = 0.2
 	return map[string]workload.Spec{"async": async, "sync": sync, "batches": batches, "delayed": delayed}
 }
 
@@ -36,7 +44,10 @@ func Plan(t testing.TB, program target.Program, w workload.Spec) generator.Plan 
 	}
 	program.WarmUp = 0
 	return generator.Plan{
-		Workload: w, Program: program, Dir: t.TempDir(), Log: filepath.Join(t.TempDir(), "log"),
+		Workload:  w,
+		Program:   program,
+		Dir:       t.TempDir(),
+		Log:       filepath.Join(t.TempDir(), "log"),
 		Timeout:   time.Minute,
 		Pressure:  machine.Pressure{HeldReaders: 2, HoldFor: 20 * time.Millisecond},
 		Objective: result.Objective{Put: time.Minute, EndToEnd: time.Minute},
@@ -44,7 +55,8 @@ func Plan(t testing.TB, program target.Program, w workload.Spec) generator.Plan 
 	}
 }
 
-// MustRun runs a plan. It ends the test unless the store has served every kind of request correctly.
+// MustRun runs a plan. It ends the test unless the store has served every kind of request
+// correctly.
 func MustRun(t testing.TB, plan generator.Plan) *result.Run {
 	t.Helper()
 	run := generator.Run(t.Context(), plan)
