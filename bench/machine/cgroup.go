@@ -56,11 +56,15 @@ func noLimit(reason, remedy string) error {
 
 var canLimitMemory = sync.OnceValue(func() error {
 	err := tryCgroup()
-	if err == nil || unitHasLimits() || enterUserScope() != nil {
+	if err == nil || unitHasLimits() {
+		return err
+	}
+	if scopeErr := enterUserScope(); scopeErr != nil {
 		return err
 	}
 	for range 50 { // systemd moves the process asynchronously
-		if err = tryCgroup(); err == nil {
+		err = tryCgroup()
+		if err == nil {
 			break
 		}
 		time.Sleep(20 * time.Millisecond)
@@ -122,7 +126,8 @@ func createCgroup(limitBytes int64) (*Cgroup, error) {
 	if errors.Is(err, os.ErrNotExist) { // the kernel does not account for swap
 		err = nil
 	}
-	if err = errors.Join(err, c.SetLimit(limitBytes)); err != nil {
+	err = errors.Join(err, c.SetLimit(limitBytes))
+	if err != nil {
 		return nil, errors.Join(err, c.Remove())
 	}
 	return c, nil
@@ -207,7 +212,8 @@ func (c *Cgroup) Killed() bool {
 func (c *Cgroup) Remove() error {
 	defer c.dir.Close()
 	const patience = 30 * time.Second // a dying process may have to wait for the disk
-	for start := time.Now(); ; time.Sleep(5 * time.Millisecond) {
+	start := time.Now()
+	for {
 		err := syscall.Rmdir(c.dir.Name())
 		if err == nil || err == syscall.ENOENT {
 			return nil
@@ -215,11 +221,16 @@ func (c *Cgroup) Remove() error {
 		if err != syscall.EBUSY || time.Since(start) > patience {
 			return fmt.Errorf("remove the cgroup %s: %w", c.dir.Name(), err)
 		}
-		for _, word := range host.ReadWords(c.ProcsFile()) {
-			// A process of another PID namespace is listed as 0.
-			if pid, _ := strconv.Atoi(word); pid > 0 {
-				_ = syscall.Kill(pid, syscall.SIGKILL) // it may have exited
-			}
+		c.killProcesses()
+		time.Sleep(5 * time.Millisecond)
+	}
+}
+
+func (c *Cgroup) killProcesses() {
+	for _, word := range host.ReadWords(c.ProcsFile()) {
+		// A process of another PID namespace is listed as 0.
+		if pid, _ := strconv.Atoi(word); pid > 0 {
+			_ = syscall.Kill(pid, syscall.SIGKILL) // it may have exited
 		}
 	}
 }

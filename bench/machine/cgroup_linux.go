@@ -24,24 +24,38 @@ func cgroupParent() (string, controller, error) {
 
 // hasLimits reports whether a cgroup of version 2 limits CPUs, memory or I/O.
 func hasLimits(dir string) bool {
-	return slices.ContainsFunc([]string{"cpu.max", "cpuset.cpus", "memory.max", "memory.high", "io.max"}, func(file string) bool {
+	limitFiles := []string{"cpu.max", "cpuset.cpus", "memory.max", "memory.high", "io.max"}
+	return slices.ContainsFunc(limitFiles, func(file string) bool {
 		words := host.ReadWords(dir, file)
 		return len(words) > 0 && words[0] != "max"
 	})
 }
 
-// unitHasLimits reports whether this process would escape a limit by moving to a new scope of its user.
+// unitHasLimits reports whether this process would escape a limit by moving to a new scope of its
+// user.
 func unitHasLimits() bool {
 	groups, mounts, _ := host.OwnCgroups() // without them, no cgroup can be created either
-	users := fmt.Sprintf("/user.slice/user-%d.slice/", os.Getuid())
 	for _, g := range groups {
 		for _, m := range mounts {
-			for path := g.Path; m.FSType == "cgroup2" && len(g.Controllers) == 0 && !strings.HasPrefix(users, strings.TrimSuffix(path, "/")+"/"); path = filepath.Dir(path) {
-				if below, err := filepath.Rel(m.Root, path); err == nil && hasLimits(filepath.Join(m.MountPoint, below)) {
-					return true
-				}
+			isVersion2 := m.FSType == "cgroup2" && len(g.Controllers) == 0
+			if isVersion2 && hasUnsharedLimits(m, g.Path) {
+				return true
 			}
 		}
+	}
+	return false
+}
+
+// hasUnsharedLimits reports whether the cgroup at path or one of its ancestors has limits. It
+// leaves out the user's slice and its ancestors, whose limits also apply to a new scope.
+func hasUnsharedLimits(m *procfs.MountInfo, path string) bool {
+	userSlice := fmt.Sprintf("/user.slice/user-%d.slice/", os.Getuid())
+	for !strings.HasPrefix(userSlice, strings.TrimSuffix(path, "/")+"/") {
+		below, err := filepath.Rel(m.Root, path)
+		if err == nil && hasLimits(filepath.Join(m.MountPoint, below)) {
+			return true
+		}
+		path = filepath.Dir(path)
 	}
 	return false
 }

@@ -35,10 +35,18 @@ const (
 )
 
 func init() {
-	work := map[string]func(stopped *atomic.Bool) (float64, error){cpuHog: spin, pageWriter: writePages, pageReader: readPages}[os.Getenv(roleVariable)]
-	if work == nil {
-		return
+	switch os.Getenv(roleVariable) {
+	case cpuHog:
+		compete(spin)
+	case pageWriter:
+		compete(writePages)
+	case pageReader:
+		compete(readPages)
 	}
+}
+
+// compete is the main function of a competitor. It does not return.
+func compete(work func(stopped *atomic.Bool) (amount float64, err error)) {
 	var stopped atomic.Bool
 	_, _ = os.Stdin.Read(make([]byte, 1))
 	go func() {
@@ -73,9 +81,12 @@ func startCompetitor(role string, cgroup *Cgroup, file *os.File, arguments ...st
 	}
 	c := &competitor{role: role, cmd: exec.Command(program, arguments...)}
 	c.cmd.Env = append(os.Environ(), roleVariable+"="+role)
-	c.cmd.Stdout, c.cmd.Stderr, c.cmd.ExtraFiles = &c.out, &c.errOut, []*os.File{file}
+	c.cmd.Stdout = &c.out
+	c.cmd.Stderr = &c.errOut
+	c.cmd.ExtraFiles = []*os.File{file}
 	c.cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true} // Ctrl-C is for the parent to handle
-	if c.input, err = c.cmd.StdinPipe(); err == nil {
+	c.input, err = c.cmd.StdinPipe()
+	if err == nil {
 		err = c.cmd.Start()
 	}
 	if err != nil {

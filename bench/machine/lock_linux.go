@@ -10,30 +10,42 @@ import (
 	"commitlab/bench/result"
 )
 
-// CanLock returns a result.Shortfall unless a child process may lock two log files of the given size.
-// It first raises this process's soft limit to the hard one, which children inherit.
+// CanLock returns a result.Shortfall unless a child process may lock two log files of the given
+// size. It first raises this process's soft limit to the hard one, which children inherit.
 func CanLock(fileBytes int64) error {
 	var limit unix.Rlimit
 	if unix.Getrlimit(unix.RLIMIT_MEMLOCK, &limit) == nil {
 		limit.Cur = limit.Max
 		_ = unix.Setrlimit(unix.RLIMIT_MEMLOCK, &limit) // the probe shows the result
 	}
-	// The limit does not apply to a process with CAP_IPC_LOCK, so only trying tells. Pages that cannot
-	// be accessed take no memory.
+	// The limit does not apply to a process with CAP_IPC_LOCK, so only trying tells. Pages that
+	// cannot be accessed take no memory.
 	probe, err := unix.Mmap(-1, 0, int(2*fileBytes), unix.PROT_NONE, unix.MAP_PRIVATE|unix.MAP_ANON|unix.MAP_LOCKED)
 	if err == nil {
 		return unix.Munmap(probe)
-	} else if err != unix.EAGAIN && err != unix.EPERM {
+	}
+	if err != unix.EAGAIN && err != unix.EPERM {
 		return nil // the store will report what it finds
 	}
+	return result.Shortfall{
+		What:   "mlock",
+		Reason: fmt.Sprintf("needs %s, but ulimit -Hl is %s", human.Size(2*fileBytes), human.Size(limit.Max)),
+		Remedy: lockRemedy(limit.Max),
+	}
+}
+
+// lockRemedy says what this user can do about a limit on locked memory that is too low.
+func lockRemedy(limitBytes uint64) string {
 	remedy := "run as root"
-	if os.Getenv("INVOCATION_ID") != "" && os.Getenv("XDG_RUNTIME_DIR") == "" { // a system service
+	isSystemService := os.Getenv("INVOCATION_ID") != "" && os.Getenv("XDG_RUNTIME_DIR") == ""
+	if isSystemService {
 		remedy = "raise LimitMEMLOCK"
 	} else if os.Geteuid() == 0 {
 		remedy = "grant CAP_IPC_LOCK"
 	}
-	if smaller := limit.Max / 2 &^ (1<<20 - 1); smaller > 0 {
-		remedy += ", or use " + human.Size(smaller) + " log files"
+	const mib = 1 << 20
+	if fileMiB := limitBytes / 2 / mib; fileMiB > 0 {
+		remedy += ", or use " + human.Size(fileMiB*mib) + " log files"
 	}
-	return result.Shortfall{What: "mlock", Reason: fmt.Sprintf("needs %s, but ulimit -Hl is %s", human.Size(2*fileBytes), human.Size(limit.Max)), Remedy: remedy}
+	return remedy
 }

@@ -38,7 +38,7 @@ func eventually(t *testing.T, what string, holds func() bool) {
 func newCgroup(t *testing.T, limit int64) *Cgroup {
 	t.Helper()
 	if err := CanLimitMemory(); err != nil {
-		t.Skip(err)
+		t.Skipf("needs a memory cgroup: %v", err)
 	}
 	c, err := NewCgroup(limit)
 	must(t, err)
@@ -83,7 +83,8 @@ func TestCgroupParent_IsFoundInV1AndV2(t *testing.T) {
 		{[]procfs.Cgroup{{Path: "/slice/limited"}}, "", controller{}},
 		{[]procfs.Cgroup{{Path: "/slice"}}, "", controller{}},
 	} {
-		if parent, names, err := cgroupParentOf(c.groups, mounts); parent != c.parent || names != c.names || (err != nil) != (parent == "") {
+		parent, names, err := cgroupParentOf(c.groups, mounts)
+		if parent != c.parent || names != c.names || (err != nil) != (parent == "") {
 			t.Errorf("%+v: got %q, %v, %v; want %q", c.groups, parent, names, err, c.parent)
 		}
 	}
@@ -101,7 +102,8 @@ func TestCgroup_KillsOnlyWhatExceedsItsLimit(t *testing.T) {
 	})
 	err := startIn(t, tight, "exec dd if=/dev/zero of=/dev/null bs=32M count=1").Wait()
 	if err == nil || !tight.Killed() || roomy.Killed() {
-		t.Errorf("the process ended with %v; killed: %t and %t, want only the first", err, tight.Killed(), roomy.Killed())
+		t.Errorf("the process ended with %v; killed: %t and %t, want only the first",
+			err, tight.Killed(), roomy.Killed())
 	}
 	must(t, roomy.Remove())
 	if err := waiting.Wait(); err == nil || exists(roomy.ProcsFile()) {
@@ -115,7 +117,8 @@ func TestNewCgroup_RemovesOnlyAbandonedOnes(t *testing.T) {
 	abandoned.dir.Close() // as the death of its owner does
 	newCgroup(t, 1<<30)
 	if exists(abandoned.ProcsFile()) || !exists(used.ProcsFile()) || orphan.Wait() == nil {
-		t.Errorf("the abandoned cgroup exists: %t, the used one: %t", exists(abandoned.ProcsFile()), exists(used.ProcsFile()))
+		t.Errorf("the abandoned cgroup exists: %t, the used one: %t",
+			exists(abandoned.ProcsFile()), exists(used.ProcsFile()))
 	}
 }
 
@@ -140,7 +143,9 @@ func fillsTheCache(t *testing.T, p Pressure) {
 		return v1+v2 >= 4<<20
 	})
 	notes, err := stop()
-	if left, _ := os.ReadDir(dir); err != nil || len(notes) != 2 || len(left) > 0 || len(host.ReadWords(c.ProcsFile())) > 0 {
+	left, _ := os.ReadDir(dir)
+	leftSomething := len(left) > 0 || len(host.ReadWords(c.ProcsFile())) > 0
+	if err != nil || len(notes) != 2 || leftSomething {
 		t.Errorf("got %q, %v and the files %v; want two notes and nothing left", notes, err, left)
 	}
 }
@@ -194,7 +199,10 @@ func TestParsePressure_RoundTripsAndRejectsNonsense(t *testing.T) {
 			t.Errorf("%q became %q, %v", text, p, err)
 		}
 	}
-	for _, text := range []string{"readers=8", "cpu-hog", "cpu-hog=0", "cpu-hog=1,cpu-hog=2", "held-readers=8/0s", "page-writer=200MB", "memory-limit=1MiB", "open-files=3"} {
+	for _, text := range []string{
+		"readers=8", "cpu-hog", "cpu-hog=0", "cpu-hog=1,cpu-hog=2",
+		"held-readers=8/0s", "page-writer=200MB", "memory-limit=1MiB", "open-files=3",
+	} {
 		name, _, _ := strings.Cut(text, "=")
 		if _, err := ParsePressure(text); err == nil || !strings.Contains(err.Error(), name) {
 			t.Errorf("%s: got %v, want an error that names it", text, err)
@@ -208,11 +216,15 @@ func TestMeter_CountsTheStoreAndTheDevice(t *testing.T) {
 	store := exec.Command("dd", "if=/dev/zero", "of="+filepath.Join(dir, "file"), "bs=1M", "count=4", "conv=fsync")
 	before := meter.Read(0)
 	must(t, store.Start())
-	eventually(t, "the store has exited", func() bool { return host.ReadWords(fmt.Sprint("/proc/", store.Process.Pid, "/stat"))[2] == "Z" })
+	statFile := fmt.Sprint("/proc/", store.Process.Pid, "/stat")
+	eventually(t, "the store has exited", func() bool { return host.ReadWords(statFile)[2] == "Z" })
 	after := meter.Read(store.Process.Pid)
 	must(t, store.Wait())
 	u, want := after.Since(before), store.ProcessState.UserTime()+store.ProcessState.SystemTime()
-	if u.StoreCPU <= 0 || (u.StoreCPU-want).Abs() > time.Millisecond || u.GeneratorCPU <= 0 || !u.Unknown.CPU && u.TotalCPU <= 0 || !u.Unknown.Disk && u.WrittenBytes < 4<<20 {
+	wrongProcesses := u.StoreCPU <= 0 || (u.StoreCPU-want).Abs() > time.Millisecond || u.GeneratorCPU <= 0
+	wrongTotal := !u.Unknown.CPU && u.TotalCPU <= 0
+	wrongDisk := !u.Unknown.Disk && u.WrittenBytes < 4<<20
+	if wrongProcesses || wrongTotal || wrongDisk {
 		t.Errorf("got %+v, want %v of the store's CPU time and 4 MiB written to %q", u, want, meter.device)
 	}
 	if u := meter.Read(store.Process.Pid).Since(after); u.StoreCPU != 0 {
@@ -222,7 +234,12 @@ func TestMeter_CountsTheStoreAndTheDevice(t *testing.T) {
 
 func TestCounters_IdleTimeRespectsAQuota(t *testing.T) {
 	before := Counters{at: time.Now()}
-	after := Counters{at: before.at.Add(time.Second), total: result.Usage{IdleCPU: 600 * time.Millisecond}, quotaCPUs: 0.5, quotaUsed: 400 * time.Millisecond}
+	after := Counters{
+		at:        before.at.Add(time.Second),
+		total:     result.Usage{IdleCPU: 600 * time.Millisecond},
+		quotaCPUs: 0.5,
+		quotaUsed: 400 * time.Millisecond,
+	}
 	if u := after.Since(before); u.TotalCPU != 500*time.Millisecond || u.IdleCPU != 100*time.Millisecond {
 		t.Errorf("%v of %v are idle, want 100ms of 500ms", u.IdleCPU, u.TotalCPU)
 	}
@@ -232,7 +249,8 @@ func TestQuiet_NeedsIdleCPUsAnIdleDeviceAndPunctualWakeUps(t *testing.T) {
 	calm := result.Usage{Elapsed: time.Second, TotalCPU: 2 * time.Second, IdleCPU: 1900 * time.Millisecond}
 	cpu, disk := calm, calm
 	cpu.IdleCPU, disk.DeviceBusy = time.Second, time.Second/2
-	if got := [...]bool{isQuiet(calm, 0), isQuiet(cpu, 0), isQuiet(disk, 0), isQuiet(calm, time.Second/5)}; got != [4]bool{true} {
+	got := [...]bool{isQuiet(calm, 0), isQuiet(cpu, 0), isQuiet(disk, 0), isQuiet(calm, time.Second/5)}
+	if got != [4]bool{true} {
 		t.Errorf("got %v, want only the first to be quiet", got)
 	}
 	ctx, cancel := context.WithCancel(t.Context())

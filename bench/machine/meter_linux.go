@@ -10,6 +10,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"commitlab/bench/machine/host"
+	"commitlab/bench/result"
 )
 
 func (m *Meter) read(c *Counters, storePid int) {
@@ -21,19 +22,36 @@ func (m *Meter) read(c *Counters, storePid int) {
 	}
 	u.IdleCPU, u.StolenCPU = unusedCPU()
 	u.Unknown.CPU = u.IdleCPU == 0
-	for resource, total := range map[string]*time.Duration{"cpu": &u.CPUStall, "memory": &u.MemoryStall, "io": &u.IOStall} {
+	stalls := map[string]*time.Duration{"cpu": &u.CPUStall, "memory": &u.MemoryStall, "io": &u.IOStall}
+	for resource, total := range stalls {
 		var known bool
 		*total, known = stall(resource)
 		u.Unknown.Stalls = u.Unknown.Stalls || !known
 	}
+	m.readDevice(u)
+}
+
+// readDevice sets the counters of the block device in u.
+func (m *Meter) readDevice(u *result.Usage) {
 	// The kernel's Documentation/block/stat.rst describes the fields.
-	const sector = 512
+	const (
+		reads          = 0
+		readSectors    = 2
+		writes         = 4
+		writtenSectors = 6
+		busyMs         = 9
+	)
+	const sectorBytes = 512
 	stat := host.ReadWords("/sys/block/" + m.device + "/stat")
-	if u.Unknown.Disk = m.device == "" || len(stat) < 10; !u.Unknown.Disk {
-		u.Reads, u.ReadBytes = field(stat, 0), field(stat, 2)*sector
-		u.Writes, u.WrittenBytes = field(stat, 4), field(stat, 6)*sector
-		u.DeviceBusy = time.Duration(field(stat, 9)) * time.Millisecond
+	u.Unknown.Disk = m.device == "" || len(stat) <= busyMs
+	if u.Unknown.Disk {
+		return
 	}
+	u.Reads = field(stat, reads)
+	u.ReadBytes = field(stat, readSectors) * sectorBytes
+	u.Writes = field(stat, writes)
+	u.WrittenBytes = field(stat, writtenSectors) * sectorBytes
+	u.DeviceBusy = time.Duration(field(stat, busyMs)) * time.Millisecond
 }
 
 // field returns the number at an index of words, or 0 if there is none.
@@ -56,7 +74,8 @@ func processCPU(pid int) time.Duration {
 	return time.Duration(t.Nano())
 }
 
-// majorFaults returns the major page faults of all threads of a process, or nil if it does not exist.
+// majorFaults returns the major page faults of all threads of a process, or nil if it does not
+// exist.
 func majorFaults(pid int) *int64 {
 	process, err := procfs.NewProc(pid)
 	if err != nil {
@@ -74,18 +93,22 @@ func majorFaults(pid int) *int64 {
 func unusedCPU() (idle, stolen time.Duration) {
 	var allowed unix.CPUSet
 	stat, err := os.ReadFile("/proc/stat")
-	if err != nil || unix.SchedGetaffinity(os.Getpid(), &allowed) != nil {
+	if err != nil {
+		return 0, 0
+	}
+	if err := unix.SchedGetaffinity(os.Getpid(), &allowed); err != nil {
 		return 0, 0
 	}
 	const tick = 10 * time.Millisecond
+	const idleField, ioWaitField, stealField = 4, 5, 8
 	for line := range strings.Lines(string(stat)) {
 		if !strings.HasPrefix(line, "cpu") {
 			break
 		}
 		words := strings.Fields(line)
 		if cpu, err := strconv.Atoi(words[0][len("cpu"):]); err == nil && allowed.IsSet(cpu) {
-			idle += time.Duration(field(words, 4)+field(words, 5)) * tick
-			stolen += time.Duration(field(words, 8)) * tick
+			idle += time.Duration(field(words, idleField)+field(words, ioWaitField)) * tick
+			stolen += time.Duration(field(words, stealField)) * tick
 		}
 	}
 	return idle, stolen

@@ -28,7 +28,8 @@ func startNeighbour(role, dir string, bytesPerSecond int64, cgroup *Cgroup) (*co
 	}
 	fileBytes := int64(min(maxNeighbourFile, usage.Available/4)) &^ (neighbourBlock - 1)
 	if fileBytes == 0 {
-		return nil, fmt.Errorf("start a %s: %s has %s free, want at least %s", role, dir, human.Size(usage.Available), human.Size(4*neighbourBlock))
+		return nil, fmt.Errorf("start a %s: %s has %s free, want at least %s",
+			role, dir, human.Size(usage.Available), human.Size(4*neighbourBlock))
 	}
 	file, err := os.CreateTemp(dir, "neighbour-")
 	if err == nil {
@@ -52,7 +53,8 @@ func randomBlock() []byte {
 
 // fillUncached gives a file contents that are only on the disk.
 func fillUncached(file *os.File, size int64) error {
-	for block, at := randomBlock(), int64(0); at < size; at += neighbourBlock {
+	block := randomBlock()
+	for at := int64(0); at < size; at += neighbourBlock {
 		if _, err := file.WriteAt(block, at); err != nil {
 			return err
 		}
@@ -62,32 +64,43 @@ func fillUncached(file *os.File, size int64) error {
 
 // writePages is the work of the page writer. It truncates the file whenever that is full.
 func writePages(stopped *atomic.Bool) (float64, error) {
-	return passOverFile(stopped, (*os.File).WriteAt, func(file *os.File, _ int64) error { return file.Truncate(0) })
+	truncate := func(file *os.File, _ int64) error { return file.Truncate(0) }
+	return passOverFile(stopped, (*os.File).WriteAt, truncate)
 }
 
 // readPages is the work of the page reader. Every pass reads the disk, as if the file were endless.
 func readPages(stopped *atomic.Bool) (float64, error) {
-	return passOverFile(stopped, (*os.File).ReadAt, func(file *os.File, size int64) error { return fsutil.Evict(file, 0, size) })
+	evict := func(file *os.File, size int64) error { return fsutil.Evict(file, 0, size) }
+	return passOverFile(stopped, (*os.File).ReadAt, evict)
 }
 
 // passOverFile transfers one block of a neighbour's file after the other, at its rate, and calls
 // rewind between two passes. It returns the number of bytes transferred.
-func passOverFile(stopped *atomic.Bool, transfer func(*os.File, []byte, int64) (int, error), rewind func(file *os.File, size int64) error) (bytes float64, err error) {
+func passOverFile(
+	stopped *atomic.Bool,
+	transfer func(*os.File, []byte, int64) (int, error),
+	rewind func(file *os.File, size int64) error,
+) (bytes float64, err error) {
 	var bytesPerSecond float64
 	var fileBytes int64
 	if _, err := fmt.Sscan(strings.Join(os.Args[1:], " "), &bytesPerSecond, &fileBytes); err != nil {
 		return 0, err
 	}
-	file, block := os.NewFile(3, "its file"), randomBlock()
-	for start, at := time.Now(), int64(0); !stopped.Load() && err == nil; {
+	file := os.NewFile(3, "its file") // see startCompetitor
+	block := randomBlock()
+	start := time.Now()
+	var at int64
+	for !stopped.Load() && err == nil {
 		switch {
 		case bytes > time.Since(start).Seconds()*bytesPerSecond:
 			time.Sleep(5 * time.Millisecond)
 		case at == fileBytes:
-			at, err = 0, rewind(file, fileBytes)
+			at = 0
+			err = rewind(file, fileBytes)
 		default:
 			_, err = transfer(file, block, at)
-			at, bytes = at+neighbourBlock, bytes+neighbourBlock
+			at += neighbourBlock
+			bytes += neighbourBlock
 		}
 	}
 	return bytes, err

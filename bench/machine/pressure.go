@@ -36,11 +36,36 @@ type Kind struct {
 
 // Kinds lists all types of pressure.
 var Kinds = []Kind{
-	{"held-readers", "8/2s", "readers that each hold a record in the oldest file for this long (default 2s)", (*Pressure).parseHeldReaders},
-	{"page-writer", "200MB/s", "write to another file at this rate, within the store's memory limit", (*Pressure).parsePageWriter},
-	{"page-reader", "200MB/s", "read a large file at this rate, within the store's memory limit, as a backup does", (*Pressure).parsePageReader},
-	{"open-files", "4096", "limit the store's open files, like ulimit -n", (*Pressure).parseOpenFiles},
-	{"cpu-hog", "1", "run this many processes that do nothing but use CPU time", (*Pressure).parseCPUHogs},
+	{
+		"held-readers",
+		"8/2s",
+		"readers that each hold a record in the oldest file for this long (default 2s)",
+		(*Pressure).parseHeldReaders,
+	},
+	{
+		"page-writer",
+		"200MB/s",
+		"write to another file at this rate, within the store's memory limit",
+		(*Pressure).parsePageWriter,
+	},
+	{
+		"page-reader",
+		"200MB/s",
+		"read a large file at this rate, within the store's memory limit, as a backup does",
+		(*Pressure).parsePageReader,
+	},
+	{
+		"open-files",
+		"4096",
+		"limit the store's open files, like ulimit -n",
+		(*Pressure).parseOpenFiles,
+	},
+	{
+		"cpu-hog",
+		"1",
+		"run this many processes that do nothing but use CPU time",
+		(*Pressure).parseCPUHogs,
+	},
 }
 
 // ParsePressure parses a list such as "held-readers=8,page-writer=200MB/s", which may be empty. The
@@ -50,33 +75,41 @@ func ParsePressure(text string) (Pressure, error) {
 	if strings.TrimSpace(text) == "" {
 		return p, nil
 	}
-	var names, seen []string
-	for _, k := range Kinds {
-		names = append(names, k.Name)
-	}
+	var seen []string
 	var errs []error
 	for item := range strings.SplitSeq(text, ",") {
 		name, argument, _ := strings.Cut(strings.TrimSpace(item), "=")
-		switch i := slices.Index(names, name); {
-		case name == "memory-limit": // a kind in version 0.2
-			errs = append(errs, errors.New("memory-limit is no longer a pressure; use --memory, or memory in the workload"))
-		case i < 0:
-			errs = append(errs, fmt.Errorf("unknown kind of pressure %q; use one of %s", name, strings.Join(names, ", ")))
-		case slices.Contains(seen, name):
-			errs = append(errs, fmt.Errorf("pressure %s is listed twice", name))
-		default:
-			if err := Kinds[i].parse(&p, argument); err != nil {
-				errs = append(errs, fmt.Errorf("pressure %s: got %q, want %w, as in %s=%s", name, argument, err, name, Kinds[i].Example))
-			}
-		}
+		errs = append(errs, p.parseItem(name, argument, seen))
 		seen = append(seen, name)
 	}
 	return p, errors.Join(errs...)
 }
 
+// parseItem applies one item of a list, whose earlier items had the names in seen.
+func (p *Pressure) parseItem(name, argument string, seen []string) error {
+	var names []string
+	for _, k := range Kinds {
+		names = append(names, k.Name)
+	}
+	i := slices.Index(names, name)
+	switch {
+	case name == "memory-limit": // a kind in version 0.2
+		return errors.New("memory-limit is no longer a pressure; use --memory, or memory in the workload")
+	case i < 0:
+		return fmt.Errorf("unknown kind of pressure %q; use one of %s", name, strings.Join(names, ", "))
+	case slices.Contains(seen, name):
+		return fmt.Errorf("pressure %s is listed twice", name)
+	}
+	if err := Kinds[i].parse(p, argument); err != nil {
+		return fmt.Errorf("pressure %s: got %q, want %w, as in %s=%s", name, argument, err, name, Kinds[i].Example)
+	}
+	return nil
+}
+
 func (p *Pressure) parseHeldReaders(argument string) (err error) {
 	count, hold, _ := strings.Cut(argument, "/")
-	if p.HoldFor, err = time.ParseDuration(cmp.Or(hold, "2s")); err != nil || p.HoldFor <= 0 {
+	p.HoldFor, err = time.ParseDuration(cmp.Or(hold, "2s"))
+	if err != nil || p.HoldFor <= 0 {
 		return errors.New("a number of readers and a positive time")
 	}
 	p.HeldReaders, err = parseCount(count, 1, 10_000)
@@ -87,7 +120,8 @@ func (p *Pressure) parsePageWriter(argument string) error { return parseRate(&p.
 func (p *Pressure) parsePageReader(argument string) error { return parseRate(&p.PageReader, argument) }
 
 func parseRate(rate *int64, text string) (err error) {
-	if *rate, err = workload.ParseByteRate(text); err != nil || *rate < 64<<10 {
+	*rate, err = workload.ParseByteRate(text)
+	if err != nil || *rate < 64<<10 {
 		return errors.New("a rate of 64KiB/s or more in bytes (B, not b for bits)")
 	}
 	return nil
@@ -128,46 +162,62 @@ func (p Pressure) String() string {
 }
 
 // Start starts the page reader and the page writer, which have their files in dir and join cgroup
-// unless that is nil, and the CPU hogs. The caller must call stop once, before it removes the cgroup.
-// The notes say what the processes did, and stop's error says which of them ended early.
+// unless that is nil, and the CPU hogs. The caller must call stop once, before it removes the
+// cgroup. The notes say what the processes did, and stop's error says which of them ended early.
 func (p Pressure) Start(dir string, cgroup *Cgroup) (stop func() (notes []string, err error), err error) {
-	var neighbours, hogs []*competitor
-	rates := map[string]int64{pageReader: p.PageReader, pageWriter: p.PageWriter}
-	stop = func() (notes []string, err error) {
-		for _, n := range neighbours {
-			rate, stopErr := n.stop()
-			if err = errors.Join(err, stopErr); stopErr == nil {
-				notes = append(notes, fmt.Sprintf("the %s reached %.1f MB/s of the requested %.1f MB/s", n.role, rate/1e6, float64(rates[n.role])/1e6))
-			}
-		}
-		cpus := 0.0
-		for _, hog := range hogs {
-			share, hogErr := hog.stop()
-			cpus, err = cpus+share, errors.Join(err, hogErr)
-		}
-		if len(hogs) > 0 && err == nil {
-			notes = append(notes, fmt.Sprintf("the CPU hogs used %.2f CPUs of the requested %d", cpus, len(hogs)))
-		}
-		return notes, err
+	c := &competition{rates: map[string]int64{pageReader: p.PageReader, pageWriter: p.PageWriter}}
+	if err := c.start(dir, cgroup, p.CPUHogs); err != nil {
+		_, stopErr := c.stop()
+		return nil, errors.Join(err, stopErr)
 	}
+	return c.stop, nil
+}
+
+// A competition holds the running processes of a Pressure.
+type competition struct {
+	rates            map[string]int64 // requested of the neighbours, by role, in bytes per second
+	neighbours, hogs []*competitor
+}
+
+func (c *competition) start(dir string, cgroup *Cgroup, hogs int) error {
 	for _, role := range []string{pageReader, pageWriter} {
-		if rates[role] == 0 {
+		if c.rates[role] == 0 {
 			continue
 		}
-		n, err := startNeighbour(role, dir, rates[role], cgroup)
+		n, err := startNeighbour(role, dir, c.rates[role], cgroup)
 		if err != nil {
-			_, stopErr := stop()
-			return nil, errors.Join(err, stopErr)
+			return err
 		}
-		neighbours = append(neighbours, n)
+		c.neighbours = append(c.neighbours, n)
 	}
-	for range p.CPUHogs {
+	for range hogs {
 		hog, err := startCompetitor(cpuHog, nil, nil)
 		if err != nil {
-			_, stopErr := stop()
-			return nil, errors.Join(err, stopErr)
+			return err
 		}
-		hogs = append(hogs, hog)
+		c.hogs = append(c.hogs, hog)
 	}
-	return stop, nil
+	return nil
+}
+
+// stop ends the processes that have started, and says what they did.
+func (c *competition) stop() (notes []string, err error) {
+	for _, n := range c.neighbours {
+		rate, stopErr := n.stop()
+		err = errors.Join(err, stopErr)
+		if stopErr == nil {
+			notes = append(notes, fmt.Sprintf("the %s reached %.1f MB/s of the requested %.1f MB/s",
+				n.role, rate/1e6, float64(c.rates[n.role])/1e6))
+		}
+	}
+	cpus := 0.0
+	for _, hog := range c.hogs {
+		share, stopErr := hog.stop()
+		err = errors.Join(err, stopErr)
+		cpus += share
+	}
+	if len(c.hogs) > 0 && err == nil {
+		notes = append(notes, fmt.Sprintf("the CPU hogs used %.2f CPUs of the requested %d", cpus, len(c.hogs)))
+	}
+	return notes, err
 }

@@ -50,15 +50,16 @@ func lateWakeUps(period time.Duration) (late time.Duration) {
 // isQuiet evaluates a period. It tolerates a tenth of the CPUs, but at least a third of one,
 // because idle time is counted in steps of 10 ms.
 func isQuiet(u result.Usage, late time.Duration) bool {
-	return u.TotalCPU-u.IdleCPU <= max(u.TotalCPU/10, u.Elapsed/3) &&
-		u.DeviceBusy <= u.Elapsed/10 &&
-		late <= u.Elapsed/20
+	cpusIdle := u.TotalCPU-u.IdleCPU <= max(u.TotalCPU/10, u.Elapsed/3)
+	deviceIdle := u.DeviceBusy <= u.Elapsed/10
+	onTime := late <= u.Elapsed/20
+	return cpusIdle && deviceIdle && onTime
 }
 
-// Disturbed reports whether work other than the lab's took more than a fifth of the CPUs during steps.
-// The kernel's write-back and reclaim for a store stay well below that. Stolen time does not count,
-// because a store can provoke it. The result is false if p has processes of its own, which cannot be
-// distinguished from other work.
+// Disturbed reports whether work other than the lab's took more than a fifth of the CPUs during
+// steps. The kernel's write-back and reclaim for a store stay well below that. Stolen time does not
+// count, because a store can provoke it. The result is false if p has processes of its own, which
+// cannot be distinguished from other work.
 func (p Pressure) Disturbed(steps []result.Step) bool {
 	var other, total time.Duration
 	for _, s := range steps {
@@ -66,5 +67,6 @@ func (p Pressure) Disturbed(steps []result.Step) bool {
 		other += u.TotalCPU - u.IdleCPU - u.StolenCPU - u.StoreCPU - u.GeneratorCPU - u.Emulated.CPU
 		total += u.TotalCPU
 	}
-	return total > 0 && other > total/5 && p.CPUHogs == 0 && p.PageWriter == 0 && p.PageReader == 0
+	hasProcesses := p.CPUHogs != 0 || p.PageWriter != 0 || p.PageReader != 0
+	return !hasProcesses && total > 0 && other > total/5
 }

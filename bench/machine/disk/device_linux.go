@@ -45,7 +45,8 @@ func newDevice() (d device, lock *os.File, err error) {
 	}
 	defer guard.Close()
 	for d = firstDevice; ; d++ {
-		if lock, err = d.create(); !errors.Is(err, os.ErrExist) {
+		lock, err = d.create()
+		if !errors.Is(err, os.ErrExist) {
 			return d, lock, err
 		}
 	}
@@ -56,8 +57,10 @@ func (d device) create() (lock *os.File, err error) {
 	if err := os.Mkdir(d.dir(), 0o755); err != nil {
 		return nil, err
 	}
-	if lock, err = machine.Lock(d.dir(), unix.LOCK_EX); err == nil {
-		if err = d.control(unix.LOOP_CTL_ADD); err == nil {
+	lock, err = machine.Lock(d.dir(), unix.LOCK_EX)
+	if err == nil {
+		err = d.control(unix.LOOP_CTL_ADD)
+		if err == nil {
 			return lock, nil
 		}
 		lock.Close()
@@ -65,6 +68,7 @@ func (d device) create() (lock *os.File, err error) {
 	return nil, errors.Join(fmt.Errorf("create %s: %w", d.node(), err), os.Remove(d.dir()))
 }
 
+// control asks the kernel to add or remove the device.
 func (d device) control(request uint) error {
 	f, err := os.OpenFile(loopControl, os.O_RDWR, 0)
 	if err != nil {
@@ -81,7 +85,8 @@ func (d device) open() (*os.File, error) {
 		return nil, err
 	}
 	var major, minor uint32
-	if _, err = fmt.Sscanf(string(numbers), "%d:%d", &major, &minor); err == nil {
+	_, err = fmt.Sscanf(string(numbers), "%d:%d", &major, &minor)
+	if err == nil {
 		err = unix.Mknod(d.node(), unix.S_IFBLK|0o600, int(unix.Mkdev(major, minor)))
 	}
 	if err != nil && err != unix.EEXIST {
@@ -116,7 +121,8 @@ func (d device) configureQueue(rotational bool) error {
 	if rotational {
 		rotates = "1"
 	}
-	settings := [][2]string{
+	type setting struct{ file, value string }
+	settings := []setting{
 		// The emulator accepts every request at once, so a scheduler would have none to reorder.
 		{"scheduler", "none"},
 		{"rotational", rotates},
@@ -127,10 +133,10 @@ func (d device) configureQueue(rotational bool) error {
 	queue := filepath.Join(d.sysDir(), "queue")
 	if _, err := os.ReadFile(filepath.Join(queue, "wbt_lat_usec")); err == nil {
 		// The kernel throttles write-back. Let it choose the target for this kind of disk.
-		settings = append(settings, [2]string{"wbt_lat_usec", "-1"})
+		settings = append(settings, setting{"wbt_lat_usec", "-1"})
 	}
 	for _, s := range settings {
-		if err := os.WriteFile(filepath.Join(queue, s[0]), []byte(s[1]), 0); err != nil {
+		if err := os.WriteFile(filepath.Join(queue, s.file), []byte(s.value), 0); err != nil {
 			return err
 		}
 	}
@@ -154,7 +160,8 @@ func (d device) remove() error {
 		return err
 	}
 	const patience = 5 * time.Second // for udev, or for a store that is dying
-	for start := time.Now(); ; time.Sleep(5 * time.Millisecond) {
+	start := time.Now()
+	for {
 		err := d.control(unix.LOOP_CTL_REMOVE)
 		if err == nil || err == unix.ENODEV {
 			break
@@ -162,6 +169,7 @@ func (d device) remove() error {
 		if err != unix.EBUSY || time.Since(start) > patience {
 			return fmt.Errorf("remove the emulated disk %s: %w", d.node(), err)
 		}
+		time.Sleep(5 * time.Millisecond)
 	}
 	for _, path := range []string{d.node(), d.mountPoint(), d.dir()} {
 		if err := os.Remove(path); err != nil && !errors.Is(err, os.ErrNotExist) {

@@ -48,6 +48,7 @@ func Mount(ctx context.Context, command []string, m result.DiskModel, capacityBy
 	return d, nil
 }
 
+// mount connects the emulator, its file, the loop device and the file system, in that order.
 func (d *Disk) mount(ctx context.Context, command []string, m result.DiskModel, capacityBytes int64) error {
 	memory, err := d.share(m, capacityBytes)
 	if err != nil {
@@ -75,7 +76,8 @@ func (d *Disk) mount(ctx context.Context, command []string, m result.DiskModel, 
 		return err
 	}
 	defer loop.Close()
-	if err := d.device.configureQueue(m.Seek > 0); err != nil {
+	rotational := m.Seek > 0
+	if err := d.device.configureQueue(rotational); err != nil {
 		return err
 	}
 	return d.mountFileSystem(ctx, loop, m)
@@ -88,14 +90,16 @@ func (d *Disk) share(m result.DiskModel, capacityBytes int64) (*os.File, error) 
 		return nil, fmt.Errorf("create shared memory: %w", err)
 	}
 	memory := os.NewFile(uintptr(fd), "shared memory")
-	if err = memory.Truncate(int64(sharedBytes)); err == nil {
+	err = memory.Truncate(int64(sharedBytes))
+	if err == nil {
 		d.shared, err = mapShared(fd)
 	}
 	if err != nil {
 		memory.Close()
 		return nil, err
 	}
-	d.shared.device, d.shared.capacityBytes = d.device, capacityBytes
+	d.shared.device = d.device
+	d.shared.capacityBytes = capacityBytes
 	d.shared.setModel(m)
 	return memory, nil
 }
@@ -107,7 +111,8 @@ func (d *Disk) start(command []string, connection, memory *os.File) (err error) 
 	cmd.ExtraFiles = []*os.File{connection, memory, d.lock} // connectionFD, sharedFD
 	cmd.Stderr = &d.stderr
 	cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true}
-	if d.stdin, err = cmd.StdinPipe(); err != nil {
+	d.stdin, err = cmd.StdinPipe()
+	if err != nil {
 		return err
 	}
 	if err := cmd.Start(); err != nil {
@@ -120,7 +125,8 @@ func (d *Disk) start(command []string, connection, memory *os.File) (err error) 
 }
 
 func (d *Disk) mountFileSystem(ctx context.Context, loop *os.File, m result.DiskModel) error {
-	name, fs := m.FileSystem, fileSystems[m.FileSystem]
+	name := m.FileSystem
+	fs := fileSystems[m.FileSystem]
 	// If mkfs outlives this process, the device's name could come to mean another disk.
 	mkfs := exec.CommandContext(ctx, "mkfs."+name, fs.mkfsOptions...)
 	if m.SmallFolios { // with this feature ext4 uses no large folios, even if nothing is encrypted
@@ -153,21 +159,28 @@ func (d *Disk) Close() error {
 	defer d.lock.Close()
 	var errs []error
 	if d.emulator != nil {
-		d.shared.limited.Store(false)
-		_ = os.RemoveAll(d.Dir()) // only so that unmounting does not write the dirty pages
-		// Unmount while the device works, or the kernel logs I/O errors.
-		errs = append(errs, d.device.unmount())
-		d.shared.released.Store(true)
-		d.stdin.Close()
-		if err := d.emulator.Wait(); err != nil {
-			if message := bytes.TrimSpace(d.stderr.Bytes()); len(message) > 0 {
-				err = fmt.Errorf("%w: %s", err, message)
-			}
-			errs = append(errs, fmt.Errorf("the emulator of the disk died: %w", err))
-		}
+		errs = append(errs, d.stopEmulator())
 	}
 	if d.shared != nil {
 		errs = append(errs, d.shared.unmap())
 	}
 	return errors.Join(append(errs, d.device.remove())...)
+}
+
+// stopEmulator unmounts the file system, and waits for the emulator to exit.
+func (d *Disk) stopEmulator() error {
+	d.shared.limited.Store(false)
+	_ = os.RemoveAll(d.Dir()) // only so that unmounting does not write the dirty pages
+	// Unmount while the device works, or the kernel logs I/O errors.
+	unmountErr := d.device.unmount()
+	d.shared.released.Store(true)
+	d.stdin.Close()
+	err := d.emulator.Wait()
+	if err == nil {
+		return unmountErr
+	}
+	if message := bytes.TrimSpace(d.stderr.Bytes()); len(message) > 0 {
+		err = fmt.Errorf("%w: %s", err, message)
+	}
+	return errors.Join(unmountErr, fmt.Errorf("the emulator of the disk died: %w", err))
 }

@@ -88,7 +88,7 @@ func writeAndSync(path string, data []byte) error {
 func skipIfUnavailable(t *testing.T, text string) {
 	t.Helper()
 	if err := Check(parse(t, text), testCapacity); err != nil {
-		t.Skip(err)
+		t.Skipf("cannot emulate a disk: %v", err)
 	}
 }
 
@@ -130,7 +130,8 @@ func watch(t *testing.T, d device) (gone func()) {
 			t.Fatal(err)
 		}
 		t.Cleanup(func() { f.Close() })
-		if before[path], err = f.Stat(); err != nil {
+		before[path], err = f.Stat()
+		if err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -172,7 +173,9 @@ func TestDiskKeepsDataAndCountsRequests(t *testing.T) {
 			t.Errorf("read %d bytes that differ from those written: %v", len(got), err)
 		}
 		u, least := d.Usage(), seconds(2*float64(len(want))/parse(t, text).BytesPerSecond)
-		if u.Bytes < 2*int64(len(want)) || u.Requests < u.Bytes/result.RequestBytes || u.Occupied < least || u.Modelled < u.Occupied || u.Late <= 0 || u.CPU <= 0 {
+		wrongCounts := u.Bytes < 2*int64(len(want)) || u.Requests < u.Bytes/result.RequestBytes
+		wrongTimes := u.Occupied < least || u.Modelled < u.Occupied || u.Late <= 0
+		if wrongCounts || wrongTimes || u.CPU <= 0 {
 			t.Errorf("usage after writing and reading %d bytes: %+v", len(want), u)
 		}
 		if elapsed := time.Since(start); elapsed < least {

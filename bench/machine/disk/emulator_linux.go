@@ -82,7 +82,8 @@ func (e *emulator) apply(w *write) {
 
 // emulate answers requests until standard input or the connection ends.
 func emulate(s *shared) error {
-	data, err := unix.Mmap(-1, 0, int(s.capacityBytes), unix.PROT_READ|unix.PROT_WRITE, unix.MAP_PRIVATE|unix.MAP_ANON|unix.MAP_NORESERVE)
+	const flags = unix.MAP_PRIVATE | unix.MAP_ANON | unix.MAP_NORESERVE
+	data, err := unix.Mmap(-1, 0, int(s.capacityBytes), unix.PROT_READ|unix.PROT_WRITE, flags)
 	if err != nil {
 		return fmt.Errorf("map %d bytes for the disk's data: %w", s.capacityBytes, err)
 	}
@@ -102,14 +103,17 @@ func emulate(s *shared) error {
 	e := emulator{shared: s, data: data, schedule: schedule{model: s.model()}, start: time.Now()}
 	err = e.run()
 	// Close lifts the limits and detaches the device. A read in progress then gets ECONNABORTED.
-	if !s.limited.Load() && (errors.Is(err, unix.ENODEV) || errors.Is(err, unix.ECONNABORTED)) {
+	detached := errors.Is(err, unix.ENODEV) || errors.Is(err, unix.ECONNABORTED)
+	if detached && !s.limited.Load() {
 		return nil
 	}
 	return err
 }
 
+// run alternates between sending the answers that are due and waiting for a request.
 func (e *emulator) run() error {
 	events := []unix.PollFd{{Fd: connectionFD, Events: unix.POLLIN}, {Fd: int32(unix.Stdin), Events: unix.POLLIN}}
+	connection, stdin := &events[0], &events[1]
 	for {
 		timeout, err := e.answerDue()
 		if err != nil {
@@ -119,13 +123,14 @@ func (e *emulator) run() error {
 		_ = unix.ClockGettime(unix.CLOCK_PROCESS_CPUTIME_ID, &cpu) // the clock is valid
 		e.shared.cpu.Store(cpu.Nano())
 
-		switch _, err := unix.Ppoll(events, timeout, nil); {
+		_, err = unix.Ppoll(events, timeout, nil)
+		switch {
 		case err == unix.EINTR:
 		case err != nil:
 			return fmt.Errorf("wait for a FUSE request: %w", err)
-		case events[1].Revents != 0:
+		case stdin.Revents != 0:
 			return nil
-		case events[0].Revents != 0:
+		case connection.Revents != 0:
 			if err := e.receive(); err != nil {
 				return err
 			}
@@ -140,7 +145,8 @@ func (e *emulator) answerDue() (*unix.Timespec, error) {
 		e.apply(&e.pending[0].write)
 		a := e.pending[0]
 		if e.shared.limited.Load() {
-			if a.used.Late = time.Since(e.start) - a.due; a.used.Late < 0 {
+			a.used.Late = time.Since(e.start) - a.due
+			if a.used.Late < 0 {
 				return new(unix.NsecToTimespec(int64(-a.used.Late))), nil
 			}
 			e.shared.count(a.used)
@@ -184,7 +190,8 @@ func (e *emulator) receive() error {
 		attr := fuse.Attr{Ino: fuse.FUSE_ROOT_ID, Mode: unix.S_IFREG | 0o600, Nlink: 1, Size: uint64(len(e.data))}
 		return reply(header.Unique, 0, encode(&fuse.AttrOut{Attr: attr}))
 	case opOpen:
-		return reply(header.Unique, 0, encode(&fuse.OpenOut{OpenFlags: fuse.FOPEN_DIRECT_IO | fuse.FOPEN_PARALLEL_DIRECT_WRITES}))
+		const flags = fuse.FOPEN_DIRECT_IO | fuse.FOPEN_PARALLEL_DIRECT_WRITES
+		return reply(header.Unique, 0, encode(&fuse.OpenOut{OpenFlags: flags}))
 	case opForget, opBatchForget, opInterrupt: // these have no answer
 		return nil
 	default:

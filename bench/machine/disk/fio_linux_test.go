@@ -45,7 +45,8 @@ func fio(t *testing.T, d *Disk, job string) measurement {
 	after := d.Usage()
 	t.Logf("%s: %.0f IOPS, %.1f MiB/s, median %v; the emulator used %v of CPU time in %v and was %.1f %% late",
 		job, m.IOPS, m.BytesPerSecond/(1<<20), m.median(), (after.CPU - before.CPU).Round(time.Millisecond),
-		time.Since(start).Round(time.Millisecond), 100*float64(after.Late-before.Late)/float64(after.Modelled-before.Modelled))
+		time.Since(start).Round(time.Millisecond),
+		100*float64(after.Late-before.Late)/float64(after.Modelled-before.Modelled))
 	return m
 }
 
@@ -53,8 +54,8 @@ func (m measurement) median() time.Duration { return m.Completion.Percentile["50
 
 // wantRate checks the requests per second of a job that keeps depth requests in flight.
 //
-// A disk saves up no capacity, so one stall of the machine lowers the mean rate, which therefore has
-// only an upper bound. The usual rate follows from the median latency by Little's law.
+// A disk saves up no capacity, so one stall of the machine lowers the mean rate, which therefore
+// has only an upper bound. The usual rate follows from the median latency by Little's law.
 func wantRate(t *testing.T, d *Disk, job string, depth int, want float64) {
 	t.Helper()
 	m := fio(t, d, fmt.Sprintf("%s --iodepth=%d", job, depth))
@@ -84,7 +85,8 @@ func TestFioMeasuresTheModel(t *testing.T) {
 				wantRate(t, d, "--bs=1m --rw="+direction, 8, m.BytesPerSecond/(1<<20))
 				wantRate(t, d, "--runtime=1 --bs=4k --rw=rand"+direction, 32, iops)
 			}
-			if got := fio(t, d, "--runtime=1 --bs=4k --iodepth=1 --rw=randread").median(); (got - latency).Abs() > 500*time.Microsecond {
+			got := fio(t, d, "--runtime=1 --bs=4k --iodepth=1 --rw=randread").median()
+			if (got - latency).Abs() > 500*time.Microsecond {
 				t.Errorf("latency at depth 1: got %v, want %v within 0.5 ms", got, latency)
 			}
 		})

@@ -21,7 +21,8 @@ func mountFUSE() (connection *os.File, mountFD int, err error) {
 	if err != nil {
 		return nil, 0, fmt.Errorf("open %s: %w", fuseDevice, err)
 	}
-	if mountFD, err = mountConnection(fd); err != nil {
+	mountFD, err = mountConnection(fd)
+	if err != nil {
 		unix.Close(fd)
 		return nil, 0, fmt.Errorf("mount a FUSE file system: %w", err)
 	}

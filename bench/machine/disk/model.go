@@ -21,11 +21,21 @@ type NamedModel struct {
 
 // Models lists the named models.
 var Models = []NamedModel{
-	{"gp3", "an AWS gp3 volume at its baseline: 3,000 IOPS, 125 MiB/s, 1 ms",
-		result.DiskModel{IOPS: 3000, BytesPerSecond: 125 << 20, Latency: time.Millisecond, FileSystem: "ext4"}},
-	// The seek is half a turn (4.2 ms) and a short move of the head.
-	{"hdd", "a 7,200 rpm hard disk: 150 MiB/s, 0.5 ms, and 8 ms for each seek",
-		result.DiskModel{BytesPerSecond: 150 << 20, Latency: 500 * time.Microsecond, Seek: 8 * time.Millisecond, FileSystem: "ext4"}},
+	{
+		Name:  "gp3",
+		Doc:   "an AWS gp3 volume at its baseline: 3,000 IOPS, 125 MiB/s, 1 ms",
+		Model: result.DiskModel{IOPS: 3000, BytesPerSecond: 125 << 20, Latency: time.Millisecond, FileSystem: "ext4"},
+	},
+	{
+		Name: "hdd",
+		Doc:  "a 7,200 rpm hard disk: 150 MiB/s, 0.5 ms, and 8 ms for each seek",
+		Model: result.DiskModel{
+			BytesPerSecond: 150 << 20,
+			Latency:        500 * time.Microsecond,
+			Seek:           8 * time.Millisecond, // half a turn (4.2 ms) and a short move of the head
+			FileSystem:     "ext4",
+		},
+	},
 }
 
 // Parse parses the name of a model, a list of settings such as
@@ -36,15 +46,12 @@ func Parse(text string) (result.DiskModel, error) {
 	m := result.DiskModel{FileSystem: "ext4"}
 	items := strings.Split(text, ",")
 	if name := strings.TrimSpace(items[0]); !strings.Contains(name, "=") {
-		var names []string
-		for _, named := range Models {
-			names = append(names, named.Name)
+		named, err := modelNamed(name)
+		if err != nil {
+			return m, err
 		}
-		i := slices.Index(names, name)
-		if i < 0 {
-			return m, fmt.Errorf("unknown disk %q; use %s, or settings such as %s", name, strings.Join(names, ", "), exampleSettings)
-		}
-		m, items = Models[i].Model, items[1:]
+		m = named
+		items = items[1:]
 	}
 	var seen []string
 	var errs []error
@@ -60,13 +67,27 @@ func Parse(text string) (result.DiskModel, error) {
 	if m.SmallFolios && m.FileSystem != "ext4" {
 		errs = append(errs, fmt.Errorf("disk %s: folios=small needs fs=ext4", text))
 	}
-	if len(errs) == 0 && (m.BytesPerSecond == 0 || m.Latency == 0) {
-		return m, fmt.Errorf("disk %s: want a rate and a latency, as in %s, or a model to start from, as in gp3,%[1]s", text, exampleSettings)
+	incomplete := m.BytesPerSecond == 0 || m.Latency == 0
+	if incomplete && len(errs) == 0 {
+		return m, fmt.Errorf("disk %s: want a rate and a latency, as in %s, or a model to start from, as in gp3,%[1]s",
+			text, exampleSettings)
 	}
 	return m, errors.Join(errs...)
 }
 
 const exampleSettings = "iops=6000,rate=250MiB/s,latency=1ms"
+
+func modelNamed(name string) (result.DiskModel, error) {
+	var names []string
+	for _, named := range Models {
+		if named.Name == name {
+			return named.Model, nil
+		}
+		names = append(names, named.Name)
+	}
+	return result.DiskModel{}, fmt.Errorf("unknown disk %q; use %s, or settings such as %s",
+		name, strings.Join(names, ", "), exampleSettings)
+}
 
 // set applies one setting, or returns an error that names the valid ones. The bounds keep the time
 // of one request within a second.
@@ -86,11 +107,13 @@ func set(m *result.DiskModel, key, value string) (err error) {
 		m.BytesPerSecond = float64(n)
 	case "latency":
 		// The emulator itself needs about as long as the lower bound.
-		if m.Latency, err = time.ParseDuration(value); err != nil || m.Latency < 100*time.Microsecond || m.Latency > time.Second {
+		m.Latency, err = time.ParseDuration(value)
+		if err != nil || m.Latency < 100*time.Microsecond || m.Latency > time.Second {
 			return errors.New("a time from 100us to 1s, as in latency=1ms")
 		}
 	case "seek":
-		if m.Seek, err = time.ParseDuration(value); err != nil || m.Seek < 0 || m.Seek > 100*time.Millisecond {
+		m.Seek, err = time.ParseDuration(value)
+		if err != nil || m.Seek < 0 || m.Seek > 100*time.Millisecond {
 			return errors.New("a time from 0 to 100ms, as in seek=8ms")
 		}
 	case "fs":
@@ -99,7 +122,8 @@ func set(m *result.DiskModel, key, value string) (err error) {
 		}
 		m.FileSystem = value
 	case "folios":
-		if m.SmallFolios = value == "small"; !m.SmallFolios {
+		m.SmallFolios = value == "small"
+		if !m.SmallFolios {
 			return errors.New("folios=small")
 		}
 	default:
@@ -119,6 +143,10 @@ type fileSystem struct {
 var fileSystems = map[string]fileSystem{
 	// A new disk reads as zeros, so the inode tables and the journal need no initialization. The
 	// sizes of blocks and inodes are those of a large volume.
-	"ext4": {"e2fsprogs", strings.Fields("-q -b 4096 -I 256 -N 131072 -m 0 -E nodiscard,lazy_itable_init=1,lazy_journal_init=1"), "noinit_itable"},
-	"xfs":  {"xfsprogs", strings.Fields("-q -K"), ""},
+	"ext4": {
+		tools:        "e2fsprogs",
+		mkfsOptions:  strings.Fields("-q -b 4096 -I 256 -N 131072 -m 0 -E nodiscard,lazy_itable_init=1,lazy_journal_init=1"),
+		mountOptions: "noinit_itable",
+	},
+	"xfs": {tools: "xfsprogs", mkfsOptions: strings.Fields("-q -K")},
 }

@@ -19,10 +19,18 @@ func parse(t *testing.T, text string) result.DiskModel {
 
 func TestParseAppliesSettingsToAModel(t *testing.T) {
 	for text, want := range map[string]result.DiskModel{
-		"gp3":                                 {IOPS: 3000, BytesPerSecond: 125 << 20, Latency: time.Millisecond, FileSystem: "ext4"},
-		"gp3, iops=6000,fs=xfs":               {IOPS: 6000, BytesPerSecond: 125 << 20, Latency: time.Millisecond, FileSystem: "xfs"},
-		"iops=6000,rate=250MiB/s,latency=2ms": {IOPS: 6000, BytesPerSecond: 250 << 20, Latency: 2 * time.Millisecond, FileSystem: "ext4"},
-		"rate=80MB/s,latency=1ms,seek=12ms":   {BytesPerSecond: 80e6, Latency: time.Millisecond, Seek: 12 * time.Millisecond, FileSystem: "ext4"},
+		"gp3": {
+			IOPS: 3000, BytesPerSecond: 125 << 20, Latency: time.Millisecond, FileSystem: "ext4",
+		},
+		"gp3, iops=6000,fs=xfs": {
+			IOPS: 6000, BytesPerSecond: 125 << 20, Latency: time.Millisecond, FileSystem: "xfs",
+		},
+		"iops=6000,rate=250MiB/s,latency=2ms": {
+			IOPS: 6000, BytesPerSecond: 250 << 20, Latency: 2 * time.Millisecond, FileSystem: "ext4",
+		},
+		"rate=80MB/s,latency=1ms,seek=12ms": {
+			BytesPerSecond: 80e6, Latency: time.Millisecond, Seek: 12 * time.Millisecond, FileSystem: "ext4",
+		},
 	} {
 		if got := parse(t, text); got != want {
 			t.Errorf("%s: got %+v, want %+v", text, got, want)

@@ -34,7 +34,8 @@ func (s *schedule) add(now time.Duration, offset, bytes int64) (done time.Durati
 
 	requestsTurn, bytesTurn := max(now, s.requestsFree), max(now, s.bytesFree)
 	s.requestsFree, s.bytesFree = requestsTurn+requestsTime, bytesTurn+bytesTime
-	turn, free := max(requestsTurn, bytesTurn), max(s.requestsFree, s.bytesFree)
+	turn := max(requestsTurn, bytesTurn)
+	free := max(s.requestsFree, s.bytesFree)
 	done = max(turn+s.model.Latency, free)
 	return done, result.DiskUsage{Requests: requests, Bytes: bytes, Occupied: free - turn, Modelled: done - now}
 }

@@ -41,7 +41,10 @@ func mapShared(fd int) (*shared, error) {
 func (s *shared) unmap() error { return unix.MunmapPtr(unsafe.Pointer(s), sharedBytes) }
 
 func (s *shared) setModel(m result.DiskModel) {
-	s.iops, s.bytesPerSecond, s.latency, s.seek = m.IOPS, m.BytesPerSecond, m.Latency, m.Seek
+	s.iops = m.IOPS
+	s.bytesPerSecond = m.BytesPerSecond
+	s.latency = m.Latency
+	s.seek = m.Seek
 }
 
 func (s *shared) model() result.DiskModel {

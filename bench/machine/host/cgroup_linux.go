@@ -42,7 +42,8 @@ func (s *source) cgroup() {
 	for _, g := range groups {
 		limits.group(g)
 	}
-	s.Cgroup, s.quotaDir = limits.CgroupLimits, limits.quotaDir
+	s.Cgroup = limits.CgroupLimits
+	s.quotaDir = limits.quotaDir
 	if s.MemoryBytes > 0 && s.Cgroup.MemoryBytes >= s.MemoryBytes {
 		s.Cgroup.MemoryBytes = 0 // a limit above physical memory has no effect
 	}
@@ -67,12 +68,12 @@ func (c *cgroupReader) group(g procfs.Cgroup) {
 		case v2 && m.FSType == "cgroup2":
 			c.walk(m, g.Path, func(dir string) {
 				c.cpus(dir, ReadWords(dir, "cpu.max"))
-				c.memory(ReadWords(dir, "memory.max"), ReadWords(dir, "memory.current"), ReadWords(dir, "memory.stat"), "")
+				c.memory(dir, "memory.max", "memory.current", "")
 			})
 		case !v2 && m.FSType == "cgroup" && has(m.SuperOptions, g.Controllers[0]):
 			c.walk(m, g.Path, func(dir string) {
 				c.cpus(dir, append(ReadWords(dir, "cpu.cfs_quota_us"), ReadWords(dir, "cpu.cfs_period_us")...))
-				c.memory(ReadWords(dir, "memory.limit_in_bytes"), ReadWords(dir, "memory.usage_in_bytes"), ReadWords(dir, "memory.stat"), "total_")
+				c.memory(dir, "memory.limit_in_bytes", "memory.usage_in_bytes", "total_")
 			})
 		}
 	}
@@ -110,30 +111,39 @@ func (c *cgroupReader) cpus(dir string, words []string) {
 	if len(words) != 2 {
 		return
 	}
-	quota, err1 := strconv.ParseFloat(words[0], 64)
-	period, err2 := strconv.ParseFloat(words[1], 64)
-	if err1 != nil || err2 != nil || quota <= 0 || period <= 0 {
+	quota, err := strconv.ParseFloat(words[0], 64)
+	if err != nil || quota <= 0 {
+		return
+	}
+	period, err := strconv.ParseFloat(words[1], 64)
+	if err != nil || period <= 0 {
 		return
 	}
 	if n := quota / period; c.CPUs == 0 || n < c.CPUs {
-		c.CPUs, c.quotaDir = n, dir
+		c.CPUs = n
+		c.quotaDir = dir
 	}
 }
 
-// memory records a cgroup's memory limit and how much of it is still available. The arguments are
-// the contents of the cgroup's limit, usage and memory.stat files, split into fields. Page cache
-// counts as available, because the kernel can reclaim it.
-func (c *cgroupReader) memory(limit, used, stat []string, prefix string) {
-	n := number(limit)
-	if n == 0 {
+// memory records the memory limit of the cgroup in dir, and how much of it is still available. Page
+// cache counts as available, because the kernel can reclaim it. The names of the files and the
+// prefix of the keys in memory.stat depend on the version of the controller.
+func (c *cgroupReader) memory(dir, limitFile, usageFile, keyPrefix string) {
+	limit := number(ReadWords(dir, limitFile))
+	if limit == 0 {
 		return
 	}
-	cache := ValueOf(stat, prefix+"inactive_file") + ValueOf(stat, prefix+"active_file")
-	taken := number(used) - min(cache, number(used))
-	if room := n - min(taken, n); c.MemoryBytes == 0 || room < c.room {
+	used := number(ReadWords(dir, usageFile))
+	stat := ReadWords(dir, "memory.stat")
+	cache := ValueOf(stat, keyPrefix+"inactive_file") + ValueOf(stat, keyPrefix+"active_file")
+	taken := used - min(cache, used)
+	room := limit - min(taken, limit)
+
+	isFirstLimit := c.MemoryBytes == 0
+	if isFirstLimit || room < c.room {
 		c.room = room
 	}
-	if c.MemoryBytes == 0 || n < c.MemoryBytes {
-		c.MemoryBytes = n
+	if isFirstLimit || limit < c.MemoryBytes {
+		c.MemoryBytes = limit
 	}
 }

@@ -40,6 +40,7 @@ const gib = 1 << 30
 func Check(f Facts) []Finding {
 	c := findings{Facts: f}
 	c.cpu()
+	c.virtualMachine()
 	c.memory()
 	c.limits()
 	c.volume()
@@ -71,7 +72,8 @@ func (c *findings) cpu() {
 		"the load generator, the store's background services and kernel writeback compete for the CPUs, which increases latency",
 		"use a machine with at least 4 CPUs")
 	quota := c.Cgroup.CPUs
-	c.when(quota > 0 && quota < float64(c.CPUs), Warning, fmt.Sprintf("the cgroup's CPU quota is %.3g of %d CPUs", quota, c.CPUs),
+	c.when(quota > 0 && quota < float64(c.CPUs), Warning,
+		fmt.Sprintf("the cgroup's CPU quota is %.3g of %d CPUs", quota, c.CPUs),
 		"a cgroup that has used up its CPU quota is paused for up to 100 ms, and these pauses will dominate tail latency",
 		"remove the CPU quota, or restrict the CPUs with taskset instead")
 	c.when(c.Governor != "" && c.Governor != "performance", Warning, "the CPU frequency governor is "+c.Governor,
@@ -81,13 +83,20 @@ func (c *findings) cpu() {
 	c.when(!slices.Contains(fastClocks, c.Clocksource), Warning, "the kernel's clock source is "+c.Clocksource,
 		"reading this clock requires a system call or a device access, and the benchmark reads it twice per operation",
 		"if the kernel offers tsc: echo tsc > /sys/devices/system/clocksource/clocksource0/current_clocksource")
+}
+
+func (c *findings) virtualMachine() {
 	c.when(c.Virtualisation != "", Note, "virtualised environment: "+c.Virtualisation,
-		"CPUs and memory are shared with the host, so page fault costs and absolute latencies drift from hour to hour, and hardware performance counters are unavailable",
+		"CPUs and memory are shared with the host, "+
+			"so page fault costs and absolute latencies drift from hour to hour, "+
+			"and hardware performance counters are unavailable",
 		"compare only configurations that ran interleaved in the same study")
-	c.when(c.FreePageReporting, Warning, "this virtual machine returns free memory to the hypervisor (free page reporting)",
+	c.when(c.FreePageReporting, Warning,
+		"this virtual machine returns free memory to the hypervisor (free page reporting)",
 		"touching a page that has been free for a few seconds costs up to ten times as much as usual, which slows down writes to new files",
 		"disable free page reporting in the hypervisor, or compare only configurations that ran in the same study")
-	c.when(c.StealFraction > 0.01, Warning, fmt.Sprintf("the hypervisor has stolen %.1f %% of the busy CPU time", 100*c.StealFraction),
+	c.when(c.StealFraction > 0.01, Warning,
+		fmt.Sprintf("the hypervisor has stolen %.1f %% of the busy CPU time", 100*c.StealFraction),
 		"the hypervisor pauses this virtual machine at unpredictable times; the load generator's lateness shows for how long",
 		"use a dedicated machine, or repeat the benchmark more often (more blocks)")
 }
@@ -98,7 +107,8 @@ func (c *findings) memory() {
 		"a workload needs as much memory as its limit, and an emulated disk keeps its data in memory too",
 		"free up memory, raise any memory limit of the cgroup, or use a workload with a smaller log and less memory")
 	swappiness, err := strconv.ParseUint(c.Swappiness, 10, 64)
-	c.when(err == nil && swappiness > 10 && c.SwapBytes > 0, Warning, fmt.Sprintf("swap is enabled with swappiness %d", swappiness),
+	c.when(err == nil && swappiness > 10 && c.SwapBytes > 0, Warning,
+		fmt.Sprintf("swap is enabled with swappiness %d", swappiness),
 		"a full page cache can push the benchmark's own memory into swap, and reading it back causes stalls",
 		"sysctl vm.swappiness=1, or swapoff -a")
 	dirty, ok := c.dirtyLimit()

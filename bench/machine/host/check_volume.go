@@ -10,11 +10,22 @@ import (
 
 // remoteFileSystems lists the network and user-space file system types. A type may have a suffix
 // after a dot, as in fuse.sshfs.
-var remoteFileSystems = []string{"nfs", "nfs4", "cifs", "smb3", "9p", "virtiofs", "ceph", "glusterfs", "lustre", "gpfs", "afs", "fuse", "fuseblk", "vboxsf", "drvfs"}
+var remoteFileSystems = []string{
+	"nfs", "nfs4", "cifs", "smb3", "9p", "virtiofs", "ceph", "glusterfs", "lustre", "gpfs", "afs",
+	"fuse", "fuseblk", "vboxsf", "drvfs",
+}
 
 func (c *findings) volume() {
+	c.fileSystem()
+	c.disk()
+	c.mountOptions()
+}
+
+func (c *findings) fileSystem() {
 	v := c.Dir
-	c.when(v.ReadOnly, Problem, v.Path+" is not writable", "benchmarks must be able to create store files in this directory", "choose another directory with --dir")
+	c.when(v.ReadOnly, Problem, v.Path+" is not writable",
+		"benchmarks must be able to create store files in this directory",
+		"choose another directory with --dir")
 	switch v.FileSystem {
 	case "tmpfs", "ramfs":
 		c.add(Problem, "the store directory is on "+v.FileSystem,
@@ -30,13 +41,24 @@ func (c *findings) volume() {
 			"shared mappings and syncs behave differently on network and user-space file systems than on a local disk",
 			"choose a directory on a local disk with --dir")
 	}
-	compresses := slices.Contains([]string{"zfs", "bcachefs", "squashfs"}, v.FileSystem)
-	for _, o := range []string{"compress", "compress-force", "compression", "compress_algorithm"} {
-		compresses = compresses || option(v.MountOptions, o) && !option(v.MountOptions, o+"=no") && !option(v.MountOptions, o+"=none")
-	}
-	c.when(compresses, Warning, v.FileSystem+" may compress or deduplicate data",
+	c.when(mayCompress(v), Warning, v.FileSystem+" may compress or deduplicate data",
 		"disk throughput then depends on the data, and generated message bodies are incompressible by default, unlike real ones",
 		"give the compression ratio of your messages in the workload file, as in compressible: 2:1, or choose another directory with --dir")
+}
+
+// mayCompress reports whether the type or the options of a file system let it compress data.
+func mayCompress(v Volume) bool {
+	for _, name := range []string{"compress", "compress-force", "compression", "compress_algorithm"} {
+		disabled := option(v.MountOptions, name+"=no") || option(v.MountOptions, name+"=none")
+		if option(v.MountOptions, name) && !disabled {
+			return true
+		}
+	}
+	return slices.Contains([]string{"zfs", "bcachefs", "squashfs"}, v.FileSystem)
+}
+
+func (c *findings) disk() {
+	v := c.Dir
 	c.when(v.Rotational == "yes" && c.Virtualisation == "", Warning, "disk "+v.Device+" is a rotating hard disk",
 		"each sync waits for a rotation of the disk, so the results do not apply to SSDs",
 		"choose a directory on an SSD with --dir")
@@ -53,16 +75,26 @@ func (c *findings) volume() {
 				"free up disk space, or choose another directory with --dir")
 		}
 	}
-	c.when(v.ReadAheadKiB > maxReadAheadKiB, Warning, fmt.Sprintf("disk %s has a read-ahead of %d KiB", v.Device, v.ReadAheadKiB),
-		"a page fault in a mapped file fills the whole read-ahead range at once, which blocks that CPU for several milliseconds and causes latency spikes unless the store turns read-ahead off",
+	c.when(v.ReadAheadKiB > maxReadAheadKiB, Warning,
+		fmt.Sprintf("disk %s has a read-ahead of %d KiB", v.Device, v.ReadAheadKiB),
+		"a page fault in a mapped file fills the whole read-ahead range at once, which blocks that CPU for "+
+			"several milliseconds and causes latency spikes unless the store turns read-ahead off",
 		fmt.Sprintf("echo 128 > /sys/block/%s/queue/read_ahead_kb, or compare with --set advise=random", v.Device))
+}
+
+func (c *findings) mountOptions() {
+	v := c.Dir
 	c.when(option(v.MountOptions, "discard"), Warning, "the file system is mounted with discard",
 		"deleting a file waits while the disk discards its blocks, which stalls concurrent durable appends",
 		"mount without discard and run fstrim periodically; results for file deletion apply only to the mount options with which they were measured")
 	for _, o := range []string{"sync", "dirsync"} {
-		c.when(option(v.MountOptions, o), Warning, "the file system is mounted with "+o, "every write waits for the disk, regardless of the store's flush setting", "mount the file system without "+o)
+		c.when(option(v.MountOptions, o), Warning, "the file system is mounted with "+o,
+			"every write waits for the disk, regardless of the store's flush setting",
+			"mount the file system without "+o)
 	}
-	c.when(option(v.MountOptions, "dax"), Note, "the file system is mounted with dax", "mapped files bypass the page cache, so there is no cache to warm up and no writeback", "")
+	c.when(option(v.MountOptions, "dax"), Note, "the file system is mounted with dax",
+		"mapped files bypass the page cache, so there is no cache to warm up and no writeback",
+		"")
 }
 
 // maxReadAheadKiB is the largest disk read-ahead setting that produces no warning. A page fault may
@@ -73,7 +105,8 @@ const maxReadAheadKiB = 1024
 // sync.
 func (c *findings) durability() {
 	v := c.Dir
-	c.when(v.Journal == "no" && v.FileSystem != "tmpfs" && v.FileSystem != "ramfs", Warning, v.FileSystem+" is used without a journal",
+	inMemory := v.FileSystem == "tmpfs" || v.FileSystem == "ramfs"
+	c.when(v.Journal == "no" && !inMemory, Warning, v.FileSystem+" is used without a journal",
 		"without a journal, a sync is cheaper than on most machines, and the file system may need repair after a crash",
 		"measure durable writes on a journaling file system")
 	for _, o := range []string{"nobarrier", "barrier=0"} {
@@ -81,7 +114,9 @@ func (c *findings) durability() {
 			"a sync returns while the data is still in the disk's volatile cache, so durable writes appear faster than they really are",
 			"mount the file system with write barriers enabled")
 	}
-	c.when(option(v.MountOptions, "data=journal"), Warning, "the file system is mounted with data=journal", "all data is written twice, first to the journal and then to the file", "mount the file system with data=ordered")
+	c.when(option(v.MountOptions, "data=journal"), Warning, "the file system is mounted with data=journal",
+		"all data is written twice, first to the journal and then to the file",
+		"mount the file system with data=ordered")
 }
 
 // option reports whether a comma-separated list of mount options contains name, with or without a

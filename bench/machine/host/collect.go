@@ -28,7 +28,8 @@ func Collect(dir string) Facts {
 	}
 	f.Dir.Path = dir
 	var err error
-	if f.Hostname, err = os.Hostname(); err != nil {
+	f.Hostname, err = os.Hostname()
+	if err != nil {
 		f.unknown("hostname", err)
 	}
 	f.revision()
@@ -114,7 +115,8 @@ func (f *Facts) checkoutRevision() error {
 	if err != nil || !strings.HasPrefix(string(module), "module commitlab\n") {
 		return fmt.Errorf("the working directory is in %s, which is not a checkout of commitlab", top)
 	}
-	if f.Revision, err = git("rev-parse", "HEAD"); err != nil {
+	f.Revision, err = git("rev-parse", "HEAD")
+	if err != nil {
 		return err
 	}
 	changes, err := git("status", "--porcelain", "--untracked-files=no")

@@ -178,8 +178,8 @@ func (s *source) virtualisation() string {
 	var in []string
 	if v := s.sys("hypervisor/type"); v != "" {
 		in = append(in, v)
-	} else if v := s.sys("class/dmi/id/sys_vendor"); s.hypervisorBit() {
-		in = append(in, strings.TrimSpace("virtual machine "+v))
+	} else if s.hypervisorBit() {
+		in = append(in, strings.TrimSpace("virtual machine "+s.sys("class/dmi/id/sys_vendor")))
 	}
 	if v := os.Getenv("container"); v != "" {
 		in = append(in, "container "+v)

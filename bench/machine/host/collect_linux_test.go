@@ -14,11 +14,13 @@ import (
 func TestCollect_ReadsBasicFacts(t *testing.T) {
 	dir := t.TempDir()
 	f := Collect(filepath.Join(dir, "not", "there", "yet"))
-	if f.OS != "linux" || f.Kernel == "" || f.CPUs != runtime.NumCPU() || f.GoVersion != runtime.Version() || f.PageBytes != os.Getpagesize() {
+	wrongRuntime := f.CPUs != runtime.NumCPU() || f.GoVersion != runtime.Version() || f.PageBytes != os.Getpagesize()
+	if f.OS != "linux" || f.Kernel == "" || wrongRuntime {
 		t.Errorf("basic facts are missing: %+v", f)
 	}
 	if f.MemoryBytes == 0 || f.AvailableBytes > f.MemoryBytes || f.MaxMapCount == 0 || f.OpenFiles == 0 {
-		t.Errorf("memory %d, available %d, map count %d, open files %d", f.MemoryBytes, f.AvailableBytes, f.MaxMapCount, f.OpenFiles)
+		t.Errorf("memory %d, available %d, map count %d, open files %d",
+			f.MemoryBytes, f.AvailableBytes, f.MaxMapCount, f.OpenFiles)
 	}
 	if f.Dir.FileSystem == "" || f.Dir.MountPoint == "" || f.Dir.TotalBytes == 0 || f.Dir.ReadOnly {
 		t.Errorf("volume of the nearest directory is not known: %+v", f.Dir)
@@ -96,7 +98,11 @@ func TestCollect_ParsesProcAndSys(t *testing.T) {
 		"devices/pci/nvme0n1/device/model":                            "Fast Disk\n",
 		"devices/pci/nvme0n1/nvme0n1p2/partition":                     "2\n",
 	})
-	for link, target := range map[string]string{"dev/block/259:2": "devices/pci/nvme0n1/nvme0n1p2", "block/nvme0n1": "devices/pci/nvme0n1"} {
+	links := map[string]string{
+		"dev/block/259:2": "devices/pci/nvme0n1/nvme0n1p2",
+		"block/nvme0n1":   "devices/pci/nvme0n1",
+	}
+	for link, target := range links {
 		path := filepath.Join(sys, link)
 		if err := os.MkdirAll(filepath.Dir(path), 0o777); err != nil {
 			t.Fatal(err)
@@ -184,7 +190,12 @@ func TestCgroup_TightestLimitApplies(t *testing.T) {
 		"a/b/cpu.max":      "150000 100000\n",
 		"other/memory.max": "1\n",
 	})
-	cpu := tree(t, map[string]string{"g/cpu.cfs_quota_us": "50000\n", "g/cpu.cfs_period_us": "100000\n", "cpu.cfs_quota_us": "-1\n", "cpu.cfs_period_us": "100000\n"})
+	cpu := tree(t, map[string]string{
+		"g/cpu.cfs_quota_us":  "50000\n",
+		"g/cpu.cfs_period_us": "100000\n",
+		"cpu.cfs_quota_us":    "-1\n",
+		"cpu.cfs_period_us":   "100000\n",
+	})
 	memory := tree(t, map[string]string{"memory.limit_in_bytes": "4096\n"})
 	for _, c := range []struct {
 		name   string
@@ -192,17 +203,26 @@ func TestCgroup_TightestLimitApplies(t *testing.T) {
 		groups []procfs.Cgroup
 		want   CgroupLimits
 	}{
-		{"version 2", []*procfs.MountInfo{{FSType: "cgroup2", MountPoint: v2, Root: "/"}}, []procfs.Cgroup{{Path: "/a/b"}},
+		{"version 2", []*procfs.MountInfo{{FSType: "cgroup2", MountPoint: v2, Root: "/"}},
+			[]procfs.Cgroup{{Path: "/a/b"}},
 			CgroupLimits{Version: 2, CPUs: 1.5, MemoryBytes: 1 << 30}},
-		{"version 2, no limit", []*procfs.MountInfo{{FSType: "cgroup2", MountPoint: v2, Root: "/"}}, []procfs.Cgroup{{Path: "/"}},
+		{"version 2, no limit", []*procfs.MountInfo{{FSType: "cgroup2", MountPoint: v2, Root: "/"}},
+			[]procfs.Cgroup{{Path: "/"}},
 			CgroupLimits{Version: 2}},
-		{"version 1", []*procfs.MountInfo{{FSType: "cgroup", MountPoint: cpu, Root: "/", SuperOptions: map[string]string{"cpu": ""}}},
+		{"version 1", []*procfs.MountInfo{
+			{FSType: "cgroup", MountPoint: cpu, Root: "/", SuperOptions: map[string]string{"cpu": ""}},
+		},
 			[]procfs.Cgroup{{Controllers: []string{"cpu"}, Path: "/g"}}, CgroupLimits{Version: 1, CPUs: 0.5}},
 		// A container sees its own cgroup at the mount point, although the path is that on the
 		// host.
-		{"container", []*procfs.MountInfo{{FSType: "cgroup", MountPoint: memory, Root: "/docker/x", SuperOptions: map[string]string{"memory": ""}}},
-			[]procfs.Cgroup{{Controllers: []string{"memory"}, Path: "/docker/x"}}, CgroupLimits{Version: 1, MemoryBytes: 4096}},
-		{"container, path outside", []*procfs.MountInfo{{FSType: "cgroup", MountPoint: memory, Root: "/docker/x", SuperOptions: map[string]string{"memory": ""}}},
+		{"container", []*procfs.MountInfo{
+			{FSType: "cgroup", MountPoint: memory, Root: "/docker/x", SuperOptions: map[string]string{"memory": ""}},
+		},
+			[]procfs.Cgroup{{Controllers: []string{"memory"}, Path: "/docker/x"}},
+			CgroupLimits{Version: 1, MemoryBytes: 4096}},
+		{"container, path outside", []*procfs.MountInfo{
+			{FSType: "cgroup", MountPoint: memory, Root: "/docker/x", SuperOptions: map[string]string{"memory": ""}},
+		},
 			[]procfs.Cgroup{{Controllers: []string{"memory"}, Path: "/"}}, CgroupLimits{Version: 1, MemoryBytes: 4096}},
 		{"none", nil, []procfs.Cgroup{{Path: "/"}}, CgroupLimits{}},
 	} {
@@ -229,10 +249,11 @@ func TestCgroup_LimitsAvailableMemory(t *testing.T) {
 			"a/memory.stat":  "anon 400\ninactive_file 200\nactive_file 100\n",
 			"a/b/memory.max": "900\n", "a/b/memory.current": "100\n",
 		})}, procfs.Cgroup{Path: "/a/b"}},
-		{"version 1", &procfs.MountInfo{FSType: "cgroup", Root: "/", SuperOptions: map[string]string{"memory": ""}, MountPoint: tree(t, map[string]string{
-			"memory.limit_in_bytes": "900\n", "memory.usage_in_bytes": "500\n",
-			"memory.stat": "inactive_file 1\ntotal_inactive_file 200\ntotal_active_file 0\n",
-		})}, procfs.Cgroup{Controllers: []string{"memory"}, Path: "/"}},
+		{"version 1", &procfs.MountInfo{FSType: "cgroup", Root: "/", SuperOptions: map[string]string{"memory": ""},
+			MountPoint: tree(t, map[string]string{
+				"memory.limit_in_bytes": "900\n", "memory.usage_in_bytes": "500\n",
+				"memory.stat": "inactive_file 1\ntotal_inactive_file 200\ntotal_active_file 0\n",
+			})}, procfs.Cgroup{Controllers: []string{"memory"}, Path: "/"}},
 	} {
 		r := cgroupReader{mounts: []*procfs.MountInfo{c.mount}}
 		r.group(c.group)

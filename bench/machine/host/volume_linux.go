@@ -32,7 +32,8 @@ func (s *source) volume(dir string) {
 		return
 	}
 	if usage, err := fsutil.Usage(dir); s.try("volume", err) {
-		s.Dir.TotalBytes, s.Dir.AvailableBytes = usage.Total, usage.Available
+		s.Dir.TotalBytes = usage.Total
+		s.Dir.AvailableBytes = usage.Available
 	}
 	s.Dir.ReadOnly = unix.Access(dir, unix.W_OK) != nil
 	mounts, err := procfs.GetMounts()
@@ -49,8 +50,11 @@ func (s *source) volume(dir string) {
 	s.Dir.Source = m.Source
 	s.Dir.MountOptions = mountOptions(m)
 	s.device(m.MajorMinorVer)
-	if s.Dir.Device == "" && unix.Stat(m.Source, &st) == nil && st.Mode&unix.S_IFMT == unix.S_IFBLK {
-		s.device(deviceNumber(uint64(st.Rdev))) // btrfs gives its mounts numbers of their own
+	if s.Dir.Device == "" { // btrfs gives its mounts numbers of their own
+		err := unix.Stat(m.Source, &st)
+		if err == nil && st.Mode&unix.S_IFMT == unix.S_IFBLK {
+			s.device(deviceNumber(uint64(st.Rdev)))
+		}
 	}
 	s.Dir.Journal = s.journal()
 }
@@ -64,7 +68,8 @@ func mountOf(mounts []*procfs.MountInfo, number, dir string) *procfs.MountInfo {
 	var best *procfs.MountInfo
 	for _, byNumber := range []bool{true, false} {
 		for _, m := range mounts {
-			if byNumber && m.MajorMinorVer != number || !below(dir, m.MountPoint) {
+			otherDevice := byNumber && m.MajorMinorVer != number
+			if otherDevice || !below(dir, m.MountPoint) {
 				continue
 			}
 			if best == nil || len(m.MountPoint) >= len(best.MountPoint) {
