@@ -26,6 +26,7 @@ type problems []error
 
 func (p *problems) add(format string, args ...any) { *p = append(*p, fmt.Errorf(format, args...)) }
 
+// within adds a problem unless a value is in a range. NaN is in none.
 func (p *problems) within(name string, got, least, most float64) {
 	if !(got >= least && got <= most) {
 		p.add("%s: got %s, want %s to %s", name, plain(got), plain(least), plain(most))
@@ -65,7 +66,9 @@ func (s Spec) checkSteps(p *problems) {
 	if len(s.Steps) > 0 && len(s.Rate) > 1 {
 		p.add("rate: got the ladder %v and a list of steps, want only one of them", s.Rate)
 	}
-	if !s.lags() && (s.CatchUp > 0 || slices.ContainsFunc(s.Steps, func(step Step) bool { return step.CatchUp != nil && *step.CatchUp > 0 })) {
+	catchesUp := func(step Step) bool { return step.CatchUp != nil && *step.CatchUp > 0 }
+	hasCatchUp := s.CatchUp > 0 || slices.ContainsFunc(s.Steps, catchesUp)
+	if hasCatchUp && !s.lags() {
 		p.add("catchUp: no group has a lag, so there is nothing to catch up on")
 	}
 	loads := s.Loads(nil)
@@ -114,8 +117,10 @@ const (
 
 // DiskBytes estimates the disk space that a store needs for s, which must have been resolved.
 func (s Spec) DiskBytes() float64 {
-	// Besides the retained log, there are files that are allocated ahead or are being deleted.
-	return float64(s.Log)*s.MessageBytes()/s.RecordBytes() + 4*float64(s.File) + indexFileBytes + float64(s.Topics*s.Queues)*queueDiskBytes
+	retained := float64(s.Log) * s.MessageBytes() / s.RecordBytes()
+	extraFiles := 4 * float64(s.File) // allocated ahead, or being deleted
+	queues := float64(s.Topics*s.Queues) * queueDiskBytes
+	return retained + extraFiles + indexFileBytes + queues
 }
 
 // Fits returns an error that says what s needs, if the machine and the directory that facts
@@ -128,17 +133,22 @@ func (s Spec) Fits(facts host.Facts) error {
 			needs = append(needs, fmt.Sprintf(format, args...))
 		}
 	}
-	queues, messages := float64(s.Topics*s.Queues), float64(s.Log)/s.RecordBytes()
+	queues := float64(s.Topics * s.Queues)
+	messages := float64(s.Log) / s.RecordBytes()
 	disk := s.DiskBytes()
-	need(2*disk, facts.Dir.AvailableBytes, "%s of disk space, but may use only half of the %s that are free", size(disk), human.Size(facts.Dir.AvailableBytes))
+	need(2*disk, facts.Dir.AvailableBytes, "%s of disk space, but may use only half of the %s that are free",
+		size(disk), human.Size(facts.Dir.AvailableBytes))
 	memory := max(float64(s.Memory), MinMemoryBytes+queues*queueMemoryBytes)
-	need(memory, facts.AvailableBytes, "%s of memory, but only %s are available", size(memory), human.Size(facts.AvailableBytes))
+	need(memory, facts.AvailableBytes, "%s of memory, but only %s are available",
+		size(memory), human.Size(facts.AvailableBytes))
 	open := min(queues, openQueues) + programFiles // a full file needs no descriptor
 	need(open, facts.OpenFiles, "%.0f open files, but the limit is %d (ulimit -n)", open, facts.OpenFiles)
 	mapped := open + float64(s.Log)/float64(s.File) + messages/entriesPerFile
-	need(mapped, facts.MaxMapCount, "%.0f memory mappings, but the limit is %d (vm.max_map_count)", mapped, facts.MaxMapCount)
+	need(mapped, facts.MaxMapCount, "%.0f memory mappings, but the limit is %d (vm.max_map_count)",
+		mapped, facts.MaxMapCount)
 	if len(needs) > 0 {
-		return fmt.Errorf("the workload %q does not fit this machine: it needs %s", s.Name, strings.Join(needs, "; and "))
+		return fmt.Errorf("the workload %q does not fit this machine: it needs %s",
+			s.Name, strings.Join(needs, "; and "))
 	}
 	return nil
 }

@@ -2,8 +2,8 @@ package workload
 
 import "fmt"
 
-// A Definition is a workload as YAML gives it: the fields of a [Spec], and optionally a "base". That
-// is the name or path of the workload that supplies the omitted fields. [DecodeYAML] fills it.
+// A Definition is a workload as YAML gives it: the fields of a [Spec], and optionally a "base".
+// That is the name or path of the workload that supplies the omitted fields. [DecodeYAML] fills it.
 type Definition struct {
 	own    definitionFields
 	decode func(any) error // sets only the fields that the YAML has
@@ -29,8 +29,8 @@ func (d *Definition) Resolve(dir string) (Spec, error) {
 	return s.Resolve()
 }
 
-// inherit returns the fields of d on top of those of its base. It fills in no defaults, because they
-// depend on the final fields. The parameter "reading" is that of loadFields.
+// inherit returns the fields of d on top of those of its base. It fills in no defaults, because
+// they depend on the final fields. The parameter "reading" is that of loadFields.
 func (d *Definition) inherit(dir string, reading []string) (Spec, error) {
 	if d.own.Base == "" {
 		return d.own.Spec, nil

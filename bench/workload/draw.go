@@ -24,18 +24,29 @@ func Draw(seed uint64) (Spec, error) {
 	topics := 1 << queuesLog2 / perTopic
 	memory := Bytes(3+rng.IntN(6)) * 64 << 20
 	body := 64 * int(math.Round(math.Exp2(1+9*rng.Float64())))
+	skew := rng.IntN(2)
+	laggingTopics := topics >> rng.IntN(5)
 	s := Spec{
-		Name: fmt.Sprintf("drawn-%d", seed), Topics: topics, Queues: perTopic, Skew: float64(rng.IntN(2)),
-		Size:    Sizes{parts: []sizeRange{{body, body, 1}}, total: 1, max: body},
-		Groups:  []Group{{Name: "tailing"}, {Name: "lagging", Topics: topics >> rng.IntN(5), Lag: Lag{Oldest: true}}},
-		Lookups: 20, Memory: memory, Log: memory * 3 / 2, File: 32 << 20, Duration: Duration(2 * time.Second),
+		Name:     fmt.Sprintf("drawn-%d", seed),
+		Topics:   topics,
+		Queues:   perTopic,
+		Skew:     float64(skew),
+		Size:     Sizes{parts: []sizeRange{{low: body, high: body, weight: 1}}, total: 1, max: body},
+		Groups:   []Group{{Name: "tailing"}, {Name: "lagging", Topics: laggingTopics, Lag: Lag{Oldest: true}}},
+		Lookups:  20,
+		Memory:   memory,
+		Log:      memory * 3 / 2,
+		File:     32 << 20,
+		Duration: Duration(2 * time.Second),
 	}
 	if seed%2 == 1 {
-		// Each producer waits for its sync. They can have about 2 MiB in flight, because with much less
-		// the result would be their number divided by the time of a sync, whatever the store.
-		s.Sync, s.Producers = true, min(max(2<<20/body, SyncProducers), 2048)
+		// Each producer waits for its sync. They can have about 2 MiB in flight, because with much
+		// less the result would be their number divided by the time of a sync, whatever the store.
+		s.Sync = true
+		s.Producers = min(max(2<<20/body, SyncProducers), 2048)
 	}
 	const logRate = 10e6
-	s.CatchUp = Bytes(math.Round(logRate*s.LaggingShares()[0]*s.Size.Mean()/s.RecordBytes()/1e3) * 1e3)
+	bodyRate := logRate * s.LaggingShares()[0] * s.Size.Mean() / s.RecordBytes()
+	s.CatchUp = Bytes(math.Round(bodyRate/1e3) * 1e3)
 	return s.Resolve()
 }

@@ -14,7 +14,10 @@ func TestDraw_CoversItsRangesAndDependsOnlyOnTheSeed(t *testing.T) {
 			t.Fatalf("seed %d: %v; got %+v and then %+v", seed, err, s, again)
 		}
 		for name, value := range map[string]float64{
-			"body KiB": s.Size.Mean() / 1024, "queues": float64(s.Topics * s.Queues), "skew": s.Skew, "memory MiB": float64(s.Memory >> 20),
+			"body KiB":       s.Size.Mean() / 1024,
+			"queues":         float64(s.Topics * s.Queues),
+			"skew":           s.Skew,
+			"memory MiB":     float64(s.Memory >> 20),
 			"lagging topics": float64(s.Groups[1].Topics) / float64(s.Topics),
 		} {
 			values[name] = append(values[name], value)
@@ -23,7 +26,13 @@ func TestDraw_CoversItsRangesAndDependsOnlyOnTheSeed(t *testing.T) {
 			t.Errorf("seed %d: sync is %v", seed, s.Sync)
 		}
 	}
-	want := map[string][2]float64{"body KiB": {0.125, 64}, "queues": {16, 4096}, "skew": {0, 1}, "memory MiB": {192, 512}, "lagging topics": {1.0 / 16, 1}}
+	want := map[string][2]float64{
+		"body KiB":       {0.125, 64},
+		"queues":         {16, 4096},
+		"skew":           {0, 1},
+		"memory MiB":     {192, 512},
+		"lagging topics": {1.0 / 16, 1},
+	}
 	for name := range want {
 		low, high := slices.Min(values[name]), slices.Max(values[name])
 		if low != want[name][0] || high > want[name][1] || high < 0.95*want[name][1] {

@@ -47,9 +47,11 @@ func loadFields(nameOrPath, dir string, reading []string) (Spec, error) {
 	for _, b := range Builtin {
 		names = append(names, b.Name)
 	}
-	read, path := ReadFile, nameOrPath
+	read := ReadFile
+	path := nameOrPath
 	if slices.Contains(names, nameOrPath) {
-		read, path = builtinFiles.ReadFile, "builtin/"+nameOrPath+".yaml"
+		read = builtinFiles.ReadFile
+		path = "builtin/" + nameOrPath + ".yaml"
 	} else if dir != "." && !filepath.IsAbs(path) {
 		path = filepath.Join(dir, path)
 	}
@@ -58,7 +60,8 @@ func loadFields(nameOrPath, dir string, reading []string) (Spec, error) {
 	}
 	text, err := read(path)
 	if errors.Is(err, fs.ErrNotExist) {
-		return Spec{}, fmt.Errorf("workload %q is neither a file nor a built-in workload%s", nameOrPath, Suggestion(filepath.Base(nameOrPath), names))
+		return Spec{}, fmt.Errorf("workload %q is neither a file nor a built-in workload%s",
+			nameOrPath, Suggestion(filepath.Base(nameOrPath), names))
 	}
 	var s Spec
 	if err == nil {

@@ -21,7 +21,12 @@ func parsed(t *testing.T, text string) Spec {
 	return s
 }
 
-var ordinary = host.Facts{AvailableBytes: 8 << 30, OpenFiles: 4096, MaxMapCount: 65_530, Dir: host.Volume{AvailableBytes: 24 << 30}}
+var ordinary = host.Facts{
+	AvailableBytes: 8 << 30,
+	OpenFiles:      4096,
+	MaxMapCount:    65_530,
+	Dir:            host.Volume{AvailableBytes: 24 << 30},
+}
 
 func TestBuiltin_ExceedTheirMemoryAndFitAnOrdinaryMachine(t *testing.T) {
 	if files, err := builtinFiles.ReadDir("builtin"); err != nil || len(files) != len(Builtin) {
@@ -69,7 +74,8 @@ func TestLoads_FollowTheFileAndSurviveJSON(t *testing.T) {
 		if err == nil {
 			back, err = back.Resolve()
 		}
-		if again, _ := json.Marshal(back); err != nil || string(again) != string(data) || !slices.Equal(back.Loads([]float64{7, 9}), want) {
+		again, _ := json.Marshal(back)
+		if err != nil || string(again) != string(data) || !slices.Equal(back.Loads([]float64{7, 9}), want) {
 			t.Errorf("%s became %s, %v", data, again, err)
 		}
 	}
@@ -125,7 +131,12 @@ groups:
   - &c {name: c, tags: 1, topics: 3}
   - {name: d, <<: [*b, *c]}
 `)
-	want := []Group{{Name: "a", Topics: 2}, {Name: "b", Topics: 2}, {Name: "c", Topics: 3, Tags: 1}, {Name: "d", Topics: 2, Tags: 1}}
+	want := []Group{
+		{Name: "a", Topics: 2},
+		{Name: "b", Topics: 2},
+		{Name: "c", Topics: 3, Tags: 1},
+		{Name: "d", Topics: 2, Tags: 1},
+	}
 	if !reflect.DeepEqual(s.Groups, want) {
 		t.Errorf("got %+v, want %+v", s.Groups, want)
 	}
@@ -177,14 +188,18 @@ consumerBacklogSizeGB: 3
 testDurationMinutes: 2
 `
 	s := parsed(t, text)
-	if s.Topics != 20 || s.Queues != 3 || s.Size.String() != "700" || s.Compressible != 4 || s.Producers != maxThreads ||
+	if s.Topics != 20 || s.Queues != 3 || s.Size.String() != "700" ||
+		s.Compressible != 4 || s.Producers != maxThreads ||
 		len(s.Groups) != 2 || s.Groups[1].Lag != (Lag{Bytes: 3 << 30}) {
 		t.Errorf("got %+v", s)
 	}
-	if loads := s.Loads(nil); len(loads) != 1 || loads[0].Offered != 9000 || loads[0].Duration != 2*time.Minute || loads[0].CatchUpOffered <= 9000*700 {
+	loads := s.Loads(nil)
+	if len(loads) != 1 || loads[0].Offered != 9000 || loads[0].Duration != 2*time.Minute ||
+		loads[0].CatchUpOffered <= 9000*700 {
 		t.Errorf("got the steps %+v, want one in which the backlog shrinks", loads)
 	}
-	if notes := strings.Join(s.Notes, ""); !strings.Contains(notes, "40 producers") || !strings.Contains(notes, "keyDistributor") {
+	notes := strings.Join(s.Notes, "")
+	if !strings.Contains(notes, "40 producers") || !strings.Contains(notes, "keyDistributor") {
 		t.Errorf("the notes are %q, want the number of producers and the ignored field", notes)
 	}
 	for _, rate := range []string{"0", "10000000"} {
@@ -192,8 +207,14 @@ testDurationMinutes: 2
 			t.Errorf("producerRate %s: got the rate %v, want a ladder", rate, s.Rate)
 		}
 	}
-	for _, size := range []string{"mesageSize: 700", "messageSize: -1", "messageSizeDistribution: {9-1: 1}", "messageSizeDistribution: {1-9: 0}"} {
-		if _, err := parse([]byte(strings.Replace(text, "messageSize: 700", size, 1))); err == nil || !strings.Contains(err.Error(), "messageSize") {
+	for _, size := range []string{
+		"mesageSize: 700",
+		"messageSize: -1",
+		"messageSizeDistribution: {9-1: 1}",
+		"messageSizeDistribution: {1-9: 0}",
+	} {
+		_, err := parse([]byte(strings.Replace(text, "messageSize: 700", size, 1)))
+		if err == nil || !strings.Contains(err.Error(), "messageSize") {
 			t.Errorf("%s: got %v, want an error that names the field", size, err)
 		}
 	}

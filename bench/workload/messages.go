@@ -27,9 +27,12 @@ func (s Spec) Messages(seed uint64) *Messages {
 	for i := range s.Tags {
 		m.tags = append(m.tags, []byte("tag-"+strconv.Itoa(i)))
 	}
-	for i, sum := 0, 0.0; i < s.Topics && s.Skew > 0; i++ {
-		sum += math.Pow(float64(i+1), -s.Skew)
-		m.shares = append(m.shares, sum)
+	if s.Skew > 0 {
+		sum := 0.0
+		for i := range s.Topics {
+			sum += math.Pow(float64(i+1), -s.Skew)
+			m.shares = append(m.shares, sum)
+		}
 	}
 	return m
 }

@@ -25,7 +25,8 @@ func (r Ratio) MarshalText() ([]byte, error) { return []byte(r.String()), nil }
 func (r *Ratio) UnmarshalText(text []byte) error {
 	number, isRatio := strings.CutSuffix(string(text), ":1")
 	f, err := strconv.ParseFloat(number, 64)
-	if !isRatio || err != nil || !(f >= 1 && f <= MaxRatio) {
+	inRange := f >= 1 && f <= MaxRatio
+	if !isRatio || err != nil || !inRange {
 		return fmt.Errorf("invalid compression ratio %q: use a value from 1:1 to %d:1, such as 2:1", text, MaxRatio)
 	}
 	*r = Ratio(f)
@@ -50,11 +51,9 @@ type noise struct {
 func newNoise(seed uint64, ratio Ratio) noise {
 	tables := make([]byte, 2*tableBytes)
 	state := seed
-	for i := range tables {
-		if i%8 == 0 {
-			state = mix(state + 1)
-		}
-		tables[i] = byte(state >> (i % 8 * 8))
+	for i := 0; i < len(tables); i += 8 {
+		state = mix(state + 1)
+		binary.LittleEndian.PutUint64(tables[i:], state)
 	}
 	return noise{a: tables[:tableBytes], b: tables[tableBytes:], random: int(spanBytes / max(ratio, 1))}
 }
@@ -69,9 +68,12 @@ func (n *noise) fill(body []byte, hash uint64) {
 		n.combine(body, a, b)
 		return
 	}
-	for ; len(body) > 0; body = body[min(spanBytes, len(body)):] {
-		a, b = n.combine(body[:min(n.random, len(body))], a, b)
-		clear(body[min(n.random, len(body)):min(spanBytes, len(body))])
+	for len(body) > 0 {
+		span := body[:min(spanBytes, len(body))]
+		randomBytes := min(n.random, len(span))
+		a, b = n.combine(span[:randomBytes], a, b)
+		clear(span[randomBytes:])
+		body = body[len(span):]
 	}
 }
 

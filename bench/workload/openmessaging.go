@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"maps"
 	"slices"
-	"strconv"
 	"strings"
 	"time"
 )
@@ -60,13 +59,21 @@ func parseOpenMessaging(text []byte) (Spec, error) {
 		return Spec{}, err
 	}
 	sizes, raised, err := o.sizes()
-	if err = errors.Join(err, o.check()); err != nil {
+	err = errors.Join(err, o.check())
+	if err != nil {
 		return Spec{}, err
 	}
-	s := Spec{Name: o.Name, Topics: o.Topics, Queues: o.Partitions, Size: sizes, Duration: Duration(o.Minutes * float64(time.Minute))}
-	var changes, ignored []string
+	s := Spec{
+		Name:     o.Name,
+		Topics:   o.Topics,
+		Queues:   o.Partitions,
+		Size:     sizes,
+		Duration: Duration(o.Minutes * float64(time.Minute)),
+	}
+	var changes []string
 	change := func(format string, args ...any) { changes = append(changes, fmt.Sprintf(format, args...)) }
-	if s.Producers = o.Producers * o.Topics; s.Producers > maxThreads {
+	s.Producers = o.Producers * o.Topics
+	if s.Producers > maxThreads {
 		change("%d producers share %d concurrent puts", s.Producers, maxThreads)
 		s.Producers = maxThreads
 	}
@@ -95,6 +102,15 @@ func parseOpenMessaging(text []byte) (Spec, error) {
 		change("the backlog is written before the run and read at %v/s, so there is no end-to-end latency", s.CatchUp)
 	}
 	change("every message has a unique key, and retention keeps the log at a fixed size")
+	if ignored := o.ignoredFields(); len(ignored) > 0 {
+		change("ignored: %s", strings.Join(ignored, ", "))
+	}
+	s.Notes = []string{"read as an OpenMessaging Benchmark file: " + strings.Join(changes, "; ")}
+	return s, nil
+}
+
+// ignoredFields returns the names of the fields that the file sets, but that have no effect here.
+func (o openMessaging) ignoredFields() (ignored []string) {
 	ignore := func(name string, isSet bool) {
 		if isSet {
 			ignored = append(ignored, name)
@@ -109,11 +125,7 @@ func parseOpenMessaging(text []byte) (Spec, error) {
 	ignore("warmupDurationMinutes", o.WarmupMinutes != 0)
 	ignore("sampleRateMillis", o.SampleMillis != 0)
 	ignore("logIntervalMillis", o.LogMillis != 0)
-	if len(ignored) > 0 {
-		change("ignored: %s", strings.Join(ignored, ", "))
-	}
-	s.Notes = []string{"read as an OpenMessaging Benchmark file: " + strings.Join(changes, "; ")}
-	return s, nil
+	return ignored
 }
 
 func (o openMessaging) check() error {
@@ -138,7 +150,8 @@ func (o openMessaging) sizes() (sizes Sizes, raised bool, err error) {
 	var parts []string
 	add := func(size int, weight uint32) {
 		raised = raised || size < MinBodyBytes
-		parts = append(parts, strconv.Itoa(min(max(size, MinBodyBytes), maxBodyBytes))+"x"+fmt.Sprint(weight))
+		size = min(max(size, MinBodyBytes), maxBodyBytes)
+		parts = append(parts, fmt.Sprintf("%dx%d", size, weight))
 	}
 	if len(o.Sizes) == 0 {
 		add(o.Size, 1)
@@ -148,8 +161,10 @@ func (o openMessaging) sizes() (sizes Sizes, raised bool, err error) {
 		from, to, _ := strings.Cut(binary.Replace(strings.ToUpper(span)), "-")
 		low, lowErr := ParseBytes(from)
 		high, highErr := ParseBytes(to)
-		if lowErr != nil || highErr != nil || low > high || high > maxBodyBytes {
-			return Sizes{}, false, fmt.Errorf("messageSizeDistribution: got %q, want a range such as 256-1KB, up to %dMB", span, maxBodyBytes>>20)
+		parsed := lowErr == nil && highErr == nil
+		if !parsed || low > high || high > maxBodyBytes {
+			return Sizes{}, false, fmt.Errorf("messageSizeDistribution: got %q, want a range such as 256-1KB, up to %dMB",
+				span, maxBodyBytes>>20)
 		}
 		if o.Sizes[span] > 0 {
 			add(int(low+high)/2, o.Sizes[span])

@@ -8,8 +8,8 @@ import (
 	"strings"
 )
 
-// A Rate is an append rate, either in messages or in body bytes per second. Its text form is a number
-// such as 500, 5k or 1.5M, or a size per second such as 50MB/s.
+// A Rate is an append rate, either in messages or in body bytes per second. Its text form is a
+// number such as 500, 5k or 1.5M, or a size per second such as 50MB/s.
 type Rate struct {
 	PerSecond float64
 	InBytes   bool
@@ -34,13 +34,17 @@ func (r *Rate) UnmarshalText(text []byte) error {
 	amount := perSecond.ReplaceAllString(strings.TrimSpace(string(text)), "")
 	if n, err := parseCount(amount); err == nil && n > 0 {
 		*r = Rate{PerSecond: n}
-	} else if n, err := ParseByteRate(amount + "/s"); err == nil && n > 0 && strings.ContainsAny(amount, "bBiI") {
-		*r = Rate{PerSecond: float64(n), InBytes: true} // not for 5m or 1G, which may be counts
-	} else if errors.Is(err, errBits) {
+		return nil
+	}
+	n, err := ParseByteRate(amount + "/s")
+	if errors.Is(err, errBits) {
 		return fmt.Errorf("got %q, want a rate in bytes (B, not b for bits) such as 50MB/s", text)
-	} else {
+	}
+	namesBytes := strings.ContainsAny(amount, "bBiI") // unlike 5m or 1G, which may be counts
+	if err != nil || n <= 0 || !namesBytes {
 		return fmt.Errorf("got %q, want a positive rate such as 500, 5k or 50MB/s", text)
 	}
+	*r = Rate{PerSecond: float64(n), InBytes: true}
 	return nil
 }
 

@@ -14,8 +14,8 @@ const defaultBodyBytes = 1024
 // default limit of 4 MiB, so that this limit can be tested.
 const maxBodyBytes = 64 << 20
 
-// Sizes is a distribution of body sizes in bytes. The zero value always gives 1,024 bytes. ParseSizes
-// describes its text form.
+// Sizes is a distribution of body sizes in bytes. The zero value always gives 1,024 bytes.
+// ParseSizes describes its text form.
 type Sizes struct {
 	parts []sizeRange
 	total uint64 // sum of the weights
@@ -46,7 +46,8 @@ func ParseSizes(text string) (Sizes, error) {
 		s.max = max(s.max, r.high)
 	}
 	if s.total > math.MaxUint32 {
-		return Sizes{}, fmt.Errorf("body sizes %q: the weights add up to %d, but the maximum is %d", text, s.total, uint32(math.MaxUint32))
+		return Sizes{}, fmt.Errorf("body sizes %q: the weights add up to %d, but the maximum is %d",
+			text, s.total, uint32(math.MaxUint32))
 	}
 	return s, nil
 }
@@ -59,16 +60,19 @@ func parseRange(text string) (r sizeRange, err error) {
 		if err != nil || w == 0 {
 			return r, fmt.Errorf("weight %q is not a positive integer", weight)
 		}
-		span, r.weight = before, w
+		span = before
+		r.weight = w
 	}
 	low, high, isRange := strings.Cut(span, "-")
 	if !isRange {
 		high = low
 	}
-	if r.low, err = parseBodySize(low); err != nil {
+	r.low, err = parseBodySize(low)
+	if err != nil {
 		return r, err
 	}
-	if r.high, err = parseBodySize(high); err != nil {
+	r.high, err = parseBodySize(high)
+	if err != nil {
 		return r, err
 	}
 	if r.low > r.high {

@@ -28,7 +28,8 @@ func TestParseSizes(t *testing.T) {
 	} {
 		s := sizes(t, c.text)
 		if s.String() != c.canonical || s.Max() != c.max || s.Mean() != c.mean {
-			t.Errorf("ParseSizes(%q) = %s, max %d, mean %v; want %s, %d, %v", c.text, s, s.Max(), s.Mean(), c.canonical, c.max, c.mean)
+			t.Errorf("ParseSizes(%q) = %s, max %d, mean %v; want %s, %d, %v",
+				c.text, s, s.Max(), s.Mean(), c.canonical, c.max, c.mean)
 		}
 		var back Sizes
 		if b, err := json.Marshal(s); err != nil || json.Unmarshal(b, &back) != nil || back.String() != c.canonical {
@@ -39,7 +40,9 @@ func TestParseSizes(t *testing.T) {
 	if zero.String() != "1024" || zero.Max() != 1024 || zero.Mean() != 1024 {
 		t.Errorf("zero Sizes is %s, max %d; want 1024", zero, zero.Max())
 	}
-	for _, text := range []string{"", "0", "-5", "x3", "10x0", "20-10", "10,,20", "1Mb", "65MiB", "1x4294967295,1x4294967295"} {
+	for _, text := range []string{
+		"", "0", "-5", "x3", "10x0", "20-10", "10,,20", "1Mb", "65MiB", "1x4294967295,1x4294967295",
+	} {
 		if s, err := ParseSizes(text); err == nil {
 			t.Errorf("ParseSizes(%q) = %s, want an error", text, s)
 		}
@@ -48,14 +51,18 @@ func TestParseSizes(t *testing.T) {
 
 func TestParseBytes(t *testing.T) {
 	for text, want := range map[string]int64{
-		"0": 0, "4096": 4096, "1B": 1, "64KiB": 65536, "3 MiB": 3 << 20, "1GiB": 1 << 30, "2TiB": 2 << 40, "5kB": 5000, "1GB": 1e9,
-		"100KB": 1e5, "64mb": 64e6, "64kib": 65536, "4k": 4096, "4K": 4096, "2Gi": 2 << 30, " 1.5 GiB ": 3 << 29, "4.35MB": 4_350_000, "010 bytes": 10,
+		"0": 0, "4096": 4096, "1B": 1, "64KiB": 65536, "3 MiB": 3 << 20,
+		"1GiB": 1 << 30, "2TiB": 2 << 40, "5kB": 5000, "1GB": 1e9,
+		"100KB": 1e5, "64mb": 64e6, "64kib": 65536, "4k": 4096, "4K": 4096, "2Gi": 2 << 30,
+		" 1.5 GiB ": 3 << 29, "4.35MB": 4_350_000, "010 bytes": 10,
 	} {
 		if got, err := ParseBytes(text); err != nil || got != want {
 			t.Errorf("ParseBytes(%q) = %d, %v; want %d", text, got, err, want)
 		}
 	}
-	for _, text := range []string{"", "KiB", "1.5", "1,5GiB", "1iB", "8Mb", "8Gib", "8 kbit", "1MB/s", "-1", "9223372036854775807KiB", "1 0"} {
+	for _, text := range []string{
+		"", "KiB", "1.5", "1,5GiB", "1iB", "8Mb", "8Gib", "8 kbit", "1MB/s", "-1", "9223372036854775807KiB", "1 0",
+	} {
 		if got, err := ParseBytes(text); err == nil {
 			t.Errorf("ParseBytes(%q) = %d, want an error", text, got)
 		}
@@ -64,7 +71,8 @@ func TestParseBytes(t *testing.T) {
 
 func TestRates_AcceptUsualSpellingsButNotBits(t *testing.T) {
 	for text, want := range map[string]Rate{
-		"100KB/s": {1e5, true}, "1.5 MiB / s": {3 << 19, true}, "2mib/sec": {2 << 20, true}, "10MBps": {1e7, true}, "5K": {5000, false}, "2 M/s": {2e6, false},
+		"100KB/s": {1e5, true}, "1.5 MiB / s": {3 << 19, true}, "2mib/sec": {2 << 20, true},
+		"10MBps": {1e7, true}, "5K": {5000, false}, "2 M/s": {2e6, false},
 	} {
 		if got, err := ParseRates(text); err != nil || got[0] != want {
 			t.Errorf("ParseRates(%q) = %v, %v; want %v", text, got, err, want)

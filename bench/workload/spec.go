@@ -41,12 +41,12 @@ type Spec struct {
 	// no end-to-end latency, but their delivery is verified. Batches cannot be delayed.
 	Delayed float64 `yaml:"delayed" json:"delayed,omitempty"`
 
-	// Rate lists the append rates of the steps, each of which lasts for Duration and has the rate CatchUp.
-	// By default, a pilot run fits a ladder of rates to the machine.
+	// Rate lists the append rates of the steps, each of which lasts for Duration and has the rate
+	// CatchUp. By default, a pilot run fits a ladder of rates to the machine.
 	Rate     Rates    `yaml:"rate" json:"rate,omitempty"`
 	Duration Duration `yaml:"duration" json:"duration" check:"positive"` // default: 1.5s
-	// Peak is the peak rate of the real traffic in messages per second. It does not change the load;
-	// the answer compares the highest rate with it.
+	// Peak is the peak rate of the real traffic in messages per second. It does not change the
+	// load; the answer compares the highest rate with it.
 	Peak float64 `yaml:"peak" json:"peak,omitempty" check:"rate"`
 	// CatchUp is the number of body bytes per second that each lagging group tries to read.
 	// Default: 10MB/s. Only a Step can set it to 0.
@@ -118,7 +118,13 @@ func (l Lag) MarshalText() ([]byte, error) {
 // UnmarshalText parses "oldest", a size or a duration.
 func (l *Lag) UnmarshalText(text []byte) error {
 	*l = Lag{Oldest: string(text) == "oldest"}
-	if l.Oldest || l.Time.UnmarshalText(text) == nil || l.Bytes.UnmarshalText(text) == nil {
+	if l.Oldest {
+		return nil
+	}
+	if err := l.Time.UnmarshalText(text); err == nil {
+		return nil
+	}
+	if err := l.Bytes.UnmarshalText(text); err == nil {
 		return nil
 	}
 	return fmt.Errorf("got %q, want oldest, a size such as 256MiB or a time such as 30s", text)
@@ -134,7 +140,9 @@ const defaultCatchUp = 10_000_000
 
 // Resolve returns s with its defaults filled in. The error lists every invalid field.
 func (s Spec) Resolve() (Spec, error) {
-	s.Topics, s.Queues, s.Batch = cmp.Or(s.Topics, 1), cmp.Or(s.Queues, 1), cmp.Or(s.Batch, 1)
+	s.Topics = cmp.Or(s.Topics, 1)
+	s.Queues = cmp.Or(s.Queues, 1)
+	s.Batch = cmp.Or(s.Batch, 1)
 	if s.Sync {
 		s.Producers = cmp.Or(s.Producers, SyncProducers)
 	}
@@ -146,7 +154,8 @@ func (s Spec) Resolve() (Spec, error) {
 	s.Groups = slices.Clone(s.Groups)
 	for i := range s.Groups {
 		g := &s.Groups[i]
-		g.Name, g.Topics = cmp.Or(g.Name, "group-"+strconv.Itoa(i+1)), cmp.Or(g.Topics, s.Topics)
+		g.Name = cmp.Or(g.Name, "group-"+strconv.Itoa(i+1))
+		g.Topics = cmp.Or(g.Topics, s.Topics)
 	}
 	if s.lags() {
 		s.CatchUp = cmp.Or(s.CatchUp, defaultCatchUp)
@@ -170,7 +179,12 @@ func (s Spec) Summary() string {
 			parts = append(parts, part)
 		}
 	}
-	tailing := len(slices.DeleteFunc(slices.Clone(s.Groups), func(g Group) bool { return !g.Lag.IsZero() }))
+	tailing := 0
+	for _, g := range s.Groups {
+		if g.Lag.IsZero() {
+			tailing++
+		}
+	}
 	lagging := human.Count(len(s.Groups)-tailing, "consumer group") + " catching up"
 	if len(s.Steps) == 0 {
 		lagging += " at " + s.CatchUp.String() + "/s"
@@ -180,7 +194,7 @@ func (s Spec) Summary() string {
 	add(tailing > 0, human.Count(tailing, "consumer group")+" reading new messages")
 	add(s.lags(), lagging)
 	add(s.Lookups > 0, plain(s.Lookups)+" lookups/s")
-	add(true, human.Size(int64(s.Log))+" of log")
+	parts = append(parts, human.Size(int64(s.Log))+" of log")
 	add(s.Memory > 0, human.Size(int64(s.Memory))+" of memory")
 	return strings.Join(parts, ", ")
 }

@@ -10,7 +10,9 @@ import (
 
 // Suggestion ends an error about an unknown name with the nearest known one, or else with all.
 func Suggestion(got string, known []string) string {
-	best, distance := "", min(len(got)/2, 6)+1
+	const mostEdits = 6
+	best := ""
+	distance := min(len(got)/2, mostEdits) + 1 // a name must be closer than this
 	for _, k := range known {
 		if d := textfile.Distance(strings.ToLower(got), strings.ToLower(k), distance-1); d < distance {
 			best, distance = k, d

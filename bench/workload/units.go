@@ -40,10 +40,12 @@ type Bytes int64
 
 // String returns b in the unit that gives the smallest whole number, such as 320MiB or 10MB.
 func (b Bytes) String() string {
-	n, suffix := int64(b), ""
+	n := int64(b)
+	suffix := ""
 	for _, u := range byteUnits {
 		if int64(b)%u.bytes == 0 && int64(b)/u.bytes < n {
-			n, suffix = int64(b)/u.bytes, u.suffix
+			n = int64(b) / u.bytes
+			suffix = u.suffix
 		}
 	}
 	return strconv.FormatInt(n, 10) + suffix
@@ -87,15 +89,20 @@ func ParseBytes(text string) (int64, error) {
 		return 0, fmt.Errorf("got %q: %w", text, errBits)
 	}
 	m := sizeSyntax.FindStringSubmatch(text)
-	if m == nil || m[2] == "" && strings.Contains(m[1], ".") {
-		return 0, fmt.Errorf("%q is not a size such as 1024, 64KiB or 1.5GB", text)
+	if m == nil {
+		return 0, sizeSyntaxError(text)
 	}
-	number, prefix, base := m[1], strings.ToLower(m[2]), int64(1024)
-	if m[3] == "" && m[4] != "" {
+	number, prefix, binaryMark, unit := m[1], strings.ToLower(m[2]), m[3], m[4]
+	if prefix == "" && strings.Contains(number, ".") { // a fraction of a byte
+		return 0, sizeSyntaxError(text)
+	}
+	base := int64(1024)
+	if binaryMark == "" && unit != "" {
 		base = 1000
 	}
 	size, _ := new(big.Rat).SetString(number) // exact, unlike a float64
-	for range slices.Index([]string{"", "k", "m", "g", "t"}, prefix) {
+	exponent := slices.Index([]string{"", "k", "m", "g", "t"}, prefix)
+	for range exponent {
 		size.Mul(size, big.NewRat(base, 1))
 	}
 	n := new(big.Int).Quo(size.Num(), size.Denom())
@@ -103,6 +110,10 @@ func ParseBytes(text string) (int64, error) {
 		return 0, fmt.Errorf("size %q is too large for a 64-bit integer", text)
 	}
 	return n.Int64(), nil
+}
+
+func sizeSyntaxError(text string) error {
+	return fmt.Errorf("%q is not a size such as 1024, 64KiB or 1.5GB", text)
 }
 
 // ParseByteRate parses a size per second, such as 100KB/s or 1.5 GiB/s; see ParseBytes. In a rate,

@@ -1,7 +1,6 @@
 package workload
 
 import (
-	"cmp"
 	"encoding"
 	"errors"
 	"fmt"
@@ -89,6 +88,7 @@ const (
 // anchors holds the values that aliases can refer to.
 type anchors map[string]*node
 
+// resolve converts a value from the parser to a node, and remembers the anchors in it.
 func (a anchors) resolve(source ast.Node) (n *node, err error) {
 	n = &node{kind: scalar, line: source.GetToken().Position.Line, text: source.GetToken().Value}
 	switch s := source.(type) {
@@ -110,7 +110,8 @@ func (a anchors) resolve(source ast.Node) (n *node, err error) {
 		}
 		return a[name], nil
 	case *ast.SequenceNode:
-		n.kind, n.items = list, make([]*node, len(s.Values))
+		n.kind = list
+		n.items = make([]*node, len(s.Values))
 		for i := 0; i < len(s.Values) && err == nil; i++ {
 			n.items[i], err = a.resolve(s.Values[i])
 		}
@@ -124,26 +125,31 @@ func (a anchors) resolve(source ast.Node) (n *node, err error) {
 	}
 	n.size = 0
 	for _, item := range n.items {
-		if n.size += 1 + item.size; n.size > maxFileBytes {
+		n.size += 1 + item.size
+		if n.size > maxFileBytes {
 			return nil, fmt.Errorf("line %d: aliases expand to more than %d values", n.line, maxFileBytes)
 		}
 	}
 	return n, nil
 }
 
+// resolveMapping makes n a mapping with its own entries, followed by the merged ones (<<).
 func (a anchors) resolveMapping(n *node, entries []*ast.MappingValueNode) error {
 	n.kind = mapping
 	has := make(map[string]bool)
 	add := func(key, value *node) {
 		if !has[key.text] {
-			has[key.text], n.keys, n.items = true, append(n.keys, key), append(n.items, value)
+			has[key.text] = true
+			n.keys = append(n.keys, key)
+			n.items = append(n.items, value)
 		}
 	}
 	var merged []*node
 	for _, entry := range entries { // the parser has rejected duplicate keys
 		key, keyErr := a.resolve(entry.Key)
 		value, err := a.resolve(entry.Value)
-		switch err = errors.Join(keyErr, err); {
+		err = errors.Join(keyErr, err)
+		switch {
 		case err != nil:
 			return err
 		case !entry.Key.IsMergeKey():
@@ -184,18 +190,33 @@ func (n *node) decode(v reflect.Value, name, check string) error {
 		v.Set(value)
 		return err
 	}
-	_, isText := target.(encoding.TextUnmarshaler)
-	want := scalar
-	switch {
-	case v.Kind() == reflect.Slice && !(isText && n.kind == scalar):
-		want = list
-	case (v.Kind() == reflect.Struct || v.Kind() == reflect.Map) && !isText:
-		want = mapping
+	if want := n.kindFor(v); n.kind != want {
+		return fmt.Errorf("line %d: %s: got %s, want %s", n.line, name, n.kind, want)
 	}
+	return n.decodeContent(v, name, check)
+}
+
+// kindFor returns the kind that n must have to be stored in v. A slice that has a text form takes
+// both a list and a scalar.
+func (n *node) kindFor(v reflect.Value) nodeKind {
+	_, hasTextForm := v.Addr().Interface().(encoding.TextUnmarshaler)
+	switch v.Kind() {
+	case reflect.Slice:
+		if !hasTextForm || n.kind != scalar {
+			return list
+		}
+	case reflect.Struct, reflect.Map:
+		if !hasTextForm {
+			return mapping
+		}
+	}
+	return scalar
+}
+
+// decodeContent is the part of decode for a node that has the right kind for v.
+func (n *node) decodeContent(v reflect.Value, name, check string) error {
 	var errs []error
 	switch {
-	case n.kind != want:
-		return fmt.Errorf("line %d: %s: got %s, want %s", n.line, name, n.kind, want)
 	case n.kind == scalar:
 		if err := decodeScalar(n.text, v, check); err != nil {
 			return fmt.Errorf("line %d: %s: %w", n.line, name, err)
@@ -208,7 +229,8 @@ func (n *node) decode(v reflect.Value, name, check string) error {
 	case v.Kind() == reflect.Map:
 		v.Set(reflect.MakeMap(v.Type()))
 		for i, key := range n.keys {
-			k, value := reflect.New(v.Type().Key()).Elem(), reflect.New(v.Type().Elem()).Elem()
+			k := reflect.New(v.Type().Key()).Elem()
+			value := reflect.New(v.Type().Elem()).Elem()
 			errs = append(errs, key.decode(k, name, ""), n.items[i].decode(value, key.text, ""))
 			v.SetMapIndex(k, value)
 		}
@@ -229,7 +251,8 @@ var untyped = map[nodeKind]reflect.Type{
 func (n *node) decodeField(v reflect.Value, key *node) error {
 	var names []string
 	for _, field := range reflect.VisibleFields(v.Type()) {
-		switch name, _, _ := strings.Cut(field.Tag.Get("yaml"), ","); name {
+		name, _, _ := strings.Cut(field.Tag.Get("yaml"), ",")
+		switch name {
 		case "", "-":
 		case key.text:
 			return n.decode(v.FieldByIndex(field.Index), name, field.Tag.Get("check"))
@@ -240,14 +263,27 @@ func (n *node) decodeField(v reflect.Value, key *node) error {
 	return fmt.Errorf("line %d: unknown field %q%s", key.line, key.text, Suggestion(key.text, names))
 }
 
+// decodeScalar stores text in v, according to the options in the struct tag check.
 func decodeScalar(text string, v reflect.Value, check string) error {
 	isRate := strings.Contains(check, "rate")
 	if isRate {
 		text = perSecond.ReplaceAllString(text, "")
 	}
+	if err := parseScalar(text, v, isRate); err != nil {
+		return err
+	}
+	if v.IsZero() && strings.Contains(check, "positive") {
+		return fmt.Errorf("got %s, want more than 0; omit the field to use the default", text)
+	}
+	return nil
+}
+
+// parseScalar parses text according to the type of v, and sets v.
+func parseScalar(text string, v reflect.Value, isRate bool) error {
 	var want string
 	var err error
-	switch u, isText := v.Addr().Interface().(encoding.TextUnmarshaler); {
+	u, isText := v.Addr().Interface().(encoding.TextUnmarshaler)
+	switch {
 	case isRate && v.Type() == reflect.TypeFor[Bytes]():
 		n, err := ParseByteRate(text + "/s")
 		if err != nil {
@@ -255,9 +291,7 @@ func decodeScalar(text string, v reflect.Value, check string) error {
 		}
 		v.SetInt(n)
 	case isText:
-		if err := u.UnmarshalText([]byte(text)); err != nil {
-			return err
-		}
+		return u.UnmarshalText([]byte(text))
 	case v.Kind() == reflect.String:
 		v.SetString(text)
 	case v.Kind() == reflect.Bool:
@@ -275,19 +309,19 @@ func decodeScalar(text string, v reflect.Value, check string) error {
 		i, err = strconv.ParseUint(text, 0, v.Type().Bits())
 		v.SetUint(i)
 		want = "a whole number of 0 or more"
+	case isRate:
+		var f float64
+		f, err = parseCount(text)
+		v.SetFloat(f)
+		want = "a number per second such as 500 or 50k"
 	default:
 		var f float64
-		if f, err = strconv.ParseFloat(text, 64); isRate {
-			f, err = parseCount(text)
-			want = "a number per second such as 500 or 50k"
-		}
+		f, err = strconv.ParseFloat(text, 64)
 		v.SetFloat(f)
+		want = "a number"
 	}
 	if err != nil {
-		return fmt.Errorf("got %q, want %s", text, cmp.Or(want, "a number"))
-	}
-	if v.IsZero() && strings.Contains(check, "positive") {
-		return fmt.Errorf("got %s, want more than 0; omit the field to use the default", text)
+		return fmt.Errorf("got %q, want %s", text, want)
 	}
 	return nil
 }

@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"fmt"
 	"math"
-	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -54,7 +53,9 @@ func (w *writer) section(format string, args ...any) {
 }
 
 func (w *writer) comment(format string, args ...any) {
-	fmt.Fprintf(w, "# %s\n", strings.ReplaceAll(wordwrap.WrapString(fmt.Sprintf(format, args...), 98), "\n", "\n# "))
+	const columns = 98
+	text := wordwrap.WrapString(fmt.Sprintf(format, args...), columns)
+	fmt.Fprintf(w, "# %s\n", strings.ReplaceAll(text, "\n", "\n# "))
 }
 
 func (w *writer) field(name string, value any) { fmt.Fprintf(w, "%s: %v\n", name, value) }
@@ -86,19 +87,24 @@ func roughly(d time.Duration) time.Duration {
 // file returns the text of the workload file.
 func (s *shape) file() ([]byte, error) {
 	w := &writer{shape: s}
-	w.section("The shape of a store's traffic, written by loadgen workload. This file holds no names, keys or payloads. Give it to loadgen run with --workload FILE.")
+	w.section("The shape of a store's traffic, written by loadgen workload. This file holds no names, " +
+		"keys or payloads. Give it to loadgen run with --workload FILE.")
 	w.comment("The commit log holds %s, written in %s. The values are from %d records in %s of it.",
 		human.Size(s.log.end-s.log.first), roughly(s.rates.span), s.sample.records, human.Size(s.sample.covered))
 	if s.cached {
 		w.comment("Direct I/O was not available, so the samples were read through the page cache.")
 	}
-	w.writeMessages()
+	w.writeSizes()
+	w.writeBatch()
+	w.writeDelayed()
 	w.writeRate()
 	w.writeTopics()
 	w.writeLog()
 	w.writeGroups()
 	w.writeTags()
-	w.section("NOT MEASURED, because a store does not record them: lookups by key, the number of concurrent puts, and the flush mode. The run has no lookups and one producer, unless you set these (a whole broker ignores producers):")
+	w.section("NOT MEASURED, because a store does not record them: lookups by key, the number of concurrent puts, " +
+		"and the flush mode. The run has no lookups and one producer, " +
+		"unless you set these (a whole broker ignores producers):")
 	w.comment("lookups: 100\nproducers: 16\nsync: true")
 	if _, err := w.load.Resolve(); err != nil {
 		return nil, fmt.Errorf("the traffic of this store cannot be expressed as a workload: %w", err)
@@ -106,47 +112,61 @@ func (s *shape) file() ([]byte, error) {
 	return w.Bytes(), nil
 }
 
-func (w *writer) writeMessages() {
-	s, b := w.sample, &w.load
+func (w *writer) writeSizes() {
+	s := w.sample
+	spec := &w.load
 	var parts []string
 	for _, class := range s.sizes {
 		if class.count > 0 {
-			parts = append(parts, fmt.Sprintf("%dx%d", (class.bytes+class.count/2)/class.count, class.count))
+			mean := (class.bytes + class.count/2) / class.count
+			parts = append(parts, fmt.Sprintf("%dx%d", mean, class.count))
 		}
 	}
 	if len(parts) == 1 {
 		parts[0], _, _ = strings.Cut(parts[0], "x")
 	}
-	b.Size, _ = workload.ParseSizes(strings.Join(parts, ",")) // add has limited the sizes
-	w.section("Stored bodies have %.0f bytes on average; similar sizes are merged into SIZExWEIGHT. With its topic and properties, a record has %d bytes in the store and about %.0f in the run.",
-		b.Size.Mean(), s.bytes/s.records, b.RecordBytes())
-	w.field("size", b.Size)
+	spec.Size, _ = workload.ParseSizes(strings.Join(parts, ",")) // countContent has limited the sizes
+	w.section("Stored bodies have %.0f bytes on average; similar sizes are merged into SIZExWEIGHT. "+
+		"With its topic and properties, a record has %d bytes in the store and about %.0f in the run.",
+		spec.Size.Mean(), s.bytes/s.records, spec.RecordBytes())
+	w.field("size", spec.Size)
+}
 
-	batch, known := s.batch()
-	b.Batch = min(batch, maxBatch)
+func (w *writer) writeBatch() {
+	batch, known := w.sample.batch()
+	w.load.Batch = min(batch, maxBatch)
 	if known {
 		w.section("The log does not mark batches. This is the usual number of adjacent records with the same queue, producer and timestamps.")
 	} else {
-		w.section("NOT MEASURED: the log does not mark batches, and with so few busy queues they look like single messages. Set this if your producers send batches.")
+		w.section("NOT MEASURED: the log does not mark batches, " +
+			"and with so few busy queues they look like single messages. Set this if your producers send batches.")
 	}
-	w.field("batch", b.Batch)
+	w.field("batch", w.load.Batch)
+}
 
-	delayed := float64(s.delayed) / float64(s.messages)
-	if delayed > 0 && b.Batch > 1 {
-		w.section("%s of the messages are delayed. A workload cannot combine that with batches, so the run sends them and their deliveries as ordinary messages.", percent(delayed))
+func (w *writer) writeDelayed() {
+	delayed := float64(w.sample.delayed) / float64(w.sample.messages)
+	if delayed > 0 && w.load.Batch > 1 {
+		w.section("%s of the messages are delayed. A workload cannot combine that with batches, "+
+			"so the run sends them and their deliveries as ordinary messages.",
+			percent(delayed))
 		return
 	}
 	if delayed < minDelayed {
-		w.section("%s of the messages are delayed, including timers and retries. Below %s, the run sends them and their deliveries as ordinary messages.", percent(delayed), percent(minDelayed))
+		w.section("%s of the messages are delayed, including timers and retries. Below %s, "+
+			"the run sends them and their deliveries as ordinary messages.",
+			percent(delayed), percent(minDelayed))
 		return
 	}
-	b.Delayed = delayed
-	w.section("The share of delayed messages, including timers and retries. The run delays each by 1 s. The store of RocketMQ 5 cannot do that without its broker, so remove this line for --config rocketmq.")
+	w.load.Delayed = delayed
+	w.section("The share of delayed messages, including timers and retries. The run delays each by 1 s. " +
+		"The store of RocketMQ 5 cannot do that without its broker, so remove this line for --config rocketmq.")
 	w.field("delayed", number(delayed))
 }
 
 func (w *writer) writeRate() {
-	s, r := w.sample, w.rates
+	s := w.sample
+	r := w.rates
 	perByte := float64(s.messages) / float64(s.bytes)
 	if w.load.Delayed == 0 {
 		perByte = float64(s.records) / float64(s.bytes)
@@ -154,12 +174,17 @@ func (w *writer) writeRate() {
 	rate := max(r.typical*perByte, 1)
 	peak := number(max(r.peak*perByte, 1))
 	w.section("Messages per second, from the growth of the log and the mean record size:")
-	w.comment("  typical  %s (%s MB/s); half of the log was written at this rate or faster", number(r.typical*perByte), number(r.typical/1e6))
-	w.comment("  peak     %s (%s MB/s), over %s; shorter bursts may be higher", number(r.peak*perByte), number(r.peak/1e6), roughly(r.resolution))
+	w.comment("  typical  %s (%s MB/s); half of the log was written at this rate or faster",
+		number(r.typical*perByte), number(r.typical/1e6))
+	w.comment("  peak     %s (%s MB/s), over %s; shorter bursts may be higher",
+		number(r.peak*perByte), number(r.peak/1e6), roughly(r.resolution))
 	w.comment("  mean     %s, including idle periods", number(r.mean*perByte))
-	w.comment("This file runs the TYPICAL rate. If your broker is busy only at peak times, change it to %s. Puts that the broker rejected are not in the log, so the offered rate may have been higher.", peak)
+	w.comment("This file runs the TYPICAL rate. If your broker is busy only at peak times, change it to %s. "+
+		"Puts that the broker rejected are not in the log, so the offered rate may have been higher.",
+		peak)
 	if puts := rate / float64(w.load.Batch); puts < fewPuts {
-		w.comment("This is only %s puts per second, so a run has too few for a reliable p99. Use the peak rate, or the rate that you expect.", number(puts))
+		w.comment("This is only %s puts per second, so a run has too few for a reliable p99. Use the peak rate, or the rate that you expect.",
+			number(puts))
 	}
 	w.comment("To find the highest rate that a store sustains with this traffic, change it to max.")
 	w.field("rate", number(rate))
@@ -168,11 +193,13 @@ func (w *writer) writeRate() {
 }
 
 func (w *writer) writeTopics() {
-	s, b := w.sample, &w.load
+	s := w.sample
+	spec := &w.load
 	queues := min(w.queues, maxQueues)
-	b.Queues = max(min((w.queues+w.topics/2)/w.topics, queues), 1)
-	b.Topics = (queues + b.Queues/2) / b.Queues
-	b.Skew = s.skew(b.Topics, b.Batch)
+	meanQueues := (w.queues + w.topics/2) / w.topics
+	spec.Queues = max(min(meanQueues, queues), 1)
+	spec.Topics = (queues + spec.Queues/2) / spec.Queues
+	spec.Skew = s.skew(spec.Topics, spec.Batch)
 	var topTopic, topQueue int64
 	for _, t := range s.topics {
 		topTopic = max(topTopic, t.messages)
@@ -180,25 +207,42 @@ func (w *writer) writeTopics() {
 			topQueue = max(topQueue, n)
 		}
 	}
-	top := zipf(b.Topics, b.Skew)[0]
-	w.section("The store has %d topics in use, with %d queues in total. In the run, all topics have the same number of queues. The busiest topic gets %s of the messages (%s in the run), and the busiest queue %s (%s). Retry and system topics are not counted, but their %s of the messages are part of the rate.",
-		w.topics, w.queues, percent(s.share(topTopic)), percent(top), percent(s.share(topQueue)), percent(top/float64(b.Queues)), percent(float64(s.system)/float64(s.messages)))
-	w.field("topics", b.Topics)
-	w.field("queues", b.Queues)
-	w.field("skew", number(b.Skew))
+	top := zipf(spec.Topics, spec.Skew)[0]
+	w.section("The store has %d topics in use, with %d queues in total. In the run, "+
+		"all topics have the same number of queues. The busiest topic gets %s of the messages (%s in the run), "+
+		"and the busiest queue %s (%s). Retry and system topics are not counted, "+
+		"but their %s of the messages are part of the rate.",
+		w.topics, w.queues,
+		percent(s.share(topTopic)), percent(top),
+		percent(s.share(topQueue)), percent(top/float64(spec.Queues)),
+		percent(float64(s.system)/float64(s.messages)))
+	w.field("topics", spec.Topics)
+	w.field("queues", spec.Queues)
+	w.field("skew", number(spec.Skew))
 }
 
+// wholeMiB rounds a size down.
+func wholeMiB(n workload.Bytes) workload.Bytes { return n >> 20 << 20 }
+
 func (w *writer) writeLog() {
-	b, stored := &w.load, w.log.end-w.log.first
-	b.Log = workload.Bytes(min(max(stored, minLog), maxLog)) >> 20 << 20
-	b.File = min(max(workload.Bytes(w.log.fileBytes), minFile), b.Log/8) >> 20 << 20
-	b.Memory = max(b.Log/2, workload.Bytes(64<<20+b.Topics*b.Queues*(16<<10)))
-	w.section("The store has %s of log in files of %s. Each run must first write its own log, so the size is SCALED by a factor of %s. Rates and messages are not scaled, but a lag that exceeds this log becomes oldest. If the workload does not fit your machine, reduce these sizes.",
-		human.Size(stored), human.Size(w.log.fileBytes), number(float64(b.Log)/float64(stored)))
-	w.field("log", size(b.Log))
-	w.field("file", size(b.File))
-	w.comment("NOT MEASURED: the broker's memory. This limit assumes that the older half of the log is not in the page cache, unless the queues need more. If your groups lag by less than your page cache holds, remove it.")
-	w.field("memory", size(b.Memory))
+	spec := &w.load
+	stored := w.log.end - w.log.first
+	spec.Log = wholeMiB(workload.Bytes(min(max(stored, minLog), maxLog)))
+	spec.File = wholeMiB(min(max(workload.Bytes(w.log.fileBytes), minFile), spec.Log/8))
+	const memoryPerQueue = 16 << 10
+	leastMemory := workload.MinMemoryBytes + spec.Topics*spec.Queues*memoryPerQueue
+	spec.Memory = max(spec.Log/2, workload.Bytes(leastMemory))
+	w.section("The store has %s of log in files of %s. Each run must first write its own log, "+
+		"so the size is SCALED by a factor of %s. Rates and messages are not scaled, "+
+		"but a lag that exceeds this log becomes oldest. If the workload does not fit your machine, "+
+		"reduce these sizes.",
+		human.Size(stored), human.Size(w.log.fileBytes), number(float64(spec.Log)/float64(stored)))
+	w.field("log", size(spec.Log))
+	w.field("file", size(spec.File))
+	w.comment("NOT MEASURED: the broker's memory. This limit assumes that the older half of the log is not in the " +
+		"page cache, unless the queues need more. If your groups lag by less than your page cache holds, " +
+		"remove it.")
+	w.field("memory", size(spec.Memory))
 }
 
 // A runGroup is a consumer group in the derived workload. It represents one or more of the consumer
@@ -206,6 +250,17 @@ func (w *writer) writeLog() {
 type runGroup struct {
 	group
 	merged int
+}
+
+// add merges g into r. The lag becomes the mean of both, weighted by their shares.
+func (r *runGroup) add(g group) {
+	allExpired := r.merged == 0 || r.expired
+	r.expired = allExpired && g.expired
+	r.unknown = r.unknown || g.unknown
+	r.lag = (r.lag*r.share + g.lag*g.share) / (r.share + g.share)
+	r.share += g.share
+	r.topics += g.topics
+	r.merged++
 }
 
 // mergeGroups returns the consumer groups for the generated workload, with the lagging groups
@@ -226,14 +281,13 @@ func (s *shape) mergeGroups(busiest float64) (merged []runGroup) {
 	for _, lagging := range []bool{true, false} {
 		var sum runGroup
 		for _, g := range s.groups {
-			if g.lag > 0 != lagging {
+			if lags := g.lag > 0; lags != lagging {
 				continue
 			}
-			sum.lag = (sum.lag*sum.share + g.lag*g.share) / (sum.share + g.share)
-			sum.share, sum.topics, sum.merged = sum.share+g.share, sum.topics+g.topics, sum.merged+1
-			sum.expired, sum.unknown = g.expired && (sum.expired || sum.merged == 1), sum.unknown || g.unknown
+			sum.add(g)
 			if sum.share >= least {
-				merged, sum = append(merged, sum), runGroup{}
+				merged = append(merged, sum)
+				sum = runGroup{}
 			}
 		}
 		if sum.merged > 0 {
@@ -244,63 +298,104 @@ func (s *shape) mergeGroups(busiest float64) (merged []runGroup) {
 }
 
 func (w *writer) writeGroups() {
-	b := &w.load
+	spec := &w.load
 	if len(w.groups) == 0 {
-		w.section("NOT MEASURED: the consumer groups. %sThe run assumes one group that reads all topics and keeps up. If your broker is busy when consumers catch up, add this group:\n  - %s",
+		w.section("NOT MEASURED: the consumer groups. "+
+			"%sThe run assumes one group that reads all topics and keeps up. "+
+			"If your broker is busy when consumers catch up, add this group:\n  - %s",
 			w.groupsNote+"No offset was found for a topic that is in use. ", laggingGroup)
 		w.WriteString("groups:\n  - name: assumed\n")
-		b.Groups = []workload.Group{{}}
+		spec.Groups = []workload.Group{{}}
 		return
 	}
-	shares := zipf(b.Topics, b.Skew)
+	shares := zipf(spec.Topics, spec.Skew)
 	groups := w.mergeGroups(shares[0])
 	if len(groups) > maxRunGroups {
-		w.groupsNote += fmt.Sprintf("A generated workload has at most %d consumer groups, so %d more groups were omitted. ", maxRunGroups, len(groups)-maxRunGroups)
+		w.groupsNote += fmt.Sprintf("A generated workload has at most %d consumer groups, so %d more groups were omitted. ",
+			maxRunGroups, len(groups)-maxRunGroups)
 		groups = groups[:maxRunGroups]
 	}
-	lagging := len(slices.DeleteFunc(slices.Clone(groups), func(g runGroup) bool { return g.lag == 0 }))
-	w.section("%sThe consumer groups, as of the broker's last save of their offsets. Each gets as many of the busiest topics as match its share of the messages, and small groups are merged. A lag is the distance to the end of the log. Broadcast consumers and tag filters leave no trace in the store.", w.groupsNote)
+	lagging := 0
+	for _, g := range groups {
+		if g.lag != 0 {
+			lagging++
+		}
+	}
+	w.section("%sThe consumer groups, as of the broker's last save of their offsets. Each gets as many of the "+
+		"busiest topics as match its share of the messages, and small groups are merged. "+
+		"A lag is the distance to the end of the log. "+
+		"Broadcast consumers and tag filters leave no trace in the store.",
+		w.groupsNote)
 	if lagging > 0 {
-		w.comment("NOT MEASURED: how fast a lagging group reads, and whether it still runs. Together they are assumed to read %s MB/s. Delete any group that is no longer in use.", number(catchUpRate/1e6))
+		w.comment("NOT MEASURED: how fast a lagging group reads, and whether it still runs. "+
+			"Together they are assumed to read %s MB/s. Delete any group that is no longer in use.",
+			number(catchUpRate/1e6))
 		w.field("catchUp", fmt.Sprintf("%dMB/s", int(catchUpRate/1e6)/lagging))
 	} else {
-		w.comment("No group lags at the moment. If your broker is busy when consumers catch up, add this group:\n  - %s", laggingGroup)
+		w.comment("No group lags at the moment. If your broker is busy when consumers catch up, add this group:\n  - %s",
+			laggingGroup)
 	}
 	w.WriteString("groups:\n")
 	for i, g := range groups {
-		run, sum := workload.Group{Topics: 1}, shares[0]
-		for ; run.Topics < b.Topics && sum+shares[run.Topics]/2 < g.share; run.Topics++ {
-			sum += shares[run.Topics]
-		}
-		fields, state := "", "keeps up"
-		if g.unknown {
-			state = "assumed to keep up"
-		}
-		if g.lag > 0 {
-			run.Lag.Bytes = workload.Bytes(math.Ceil(g.lag))
-			lag := size(run.Lag.Bytes)
-			if run.Lag.Bytes > b.Log/100*98 {
-				run.Lag, lag = workload.Lag{Oldest: true}, "oldest"
-			}
-			fields = ", lag: " + lag
-			state = fmt.Sprintf("lags by %s, which producers write in %s at their typical rate", human.Size(int64(g.lag)), roughly(time.Duration(g.lag/w.rates.typical*1e9)))
-			if g.expired {
-				state = "its next messages have expired, so it may be abandoned"
-			}
-		}
-		if g.merged > 1 {
-			state = fmt.Sprintf("%d groups merged, %s", g.merged, state)
-		}
-		fmt.Fprintf(w, "  # In the store, this group reads %d topic(s) and %s of the messages; %s\n  - {name: group-%d, topics: %d%s}\n", g.topics, percent(g.share), state, i+1, run.Topics, fields)
-		b.Groups = append(b.Groups, run)
+		w.writeGroup(i+1, g, topicsFor(g.share, shares))
 	}
 }
 
+// topicsFor returns how many of the busiest topics together come closest to a share of the
+// messages. The result is at least 1.
+func topicsFor(share float64, topicShares []float64) int {
+	topics := 1
+	sum := topicShares[0]
+	for topics < len(topicShares) && sum+topicShares[topics]/2 < share {
+		sum += topicShares[topics]
+		topics++
+	}
+	return topics
+}
+
+// writeGroup writes one item of the list of groups.
+func (w *writer) writeGroup(number int, g runGroup, topics int) {
+	run := workload.Group{Topics: topics}
+	lagField := ""
+	if g.lag > 0 {
+		run.Lag.Bytes = workload.Bytes(math.Ceil(g.lag))
+		lagField = ", lag: " + size(run.Lag.Bytes)
+		if run.Lag.Bytes > w.load.Log/100*98 {
+			run.Lag = workload.Lag{Oldest: true}
+			lagField = ", lag: oldest"
+		}
+	}
+	state := w.describeLag(g.group)
+	if g.merged > 1 {
+		state = fmt.Sprintf("%d groups merged, %s", g.merged, state)
+	}
+	fmt.Fprintf(w, "  # In the store, this group reads %d topic(s) and %s of the messages; %s\n",
+		g.topics, percent(g.share), state)
+	fmt.Fprintf(w, "  - {name: group-%d, topics: %d%s}\n", number, topics, lagField)
+	w.load.Groups = append(w.load.Groups, run)
+}
+
+func (s *shape) describeLag(g group) string {
+	switch {
+	case g.lag > 0 && g.expired:
+		return "its next messages have expired, so it may be abandoned"
+	case g.lag > 0:
+		lagTime := time.Duration(g.lag / s.rates.typical * float64(time.Second))
+		return fmt.Sprintf("lags by %s, which producers write in %s at their typical rate",
+			human.Size(int64(g.lag)), roughly(lagTime))
+	case g.unknown:
+		return "assumed to keep up"
+	}
+	return "keeps up"
+}
+
 func (w *writer) writeTags() {
-	s, b := w.sample, &w.load
-	b.Tags = min(len(s.tags), maxTags)
+	s := w.sample
+	spec := &w.load
+	spec.Tags = min(len(s.tags), maxTags)
 	n := float64(s.messages)
-	w.section("%s of the messages have a tag, and %d different tags were seen. %s have a unique key, and a message has %s other keys on average. In the run, each message has exactly one key in the index.",
+	w.section("%s of the messages have a tag, and %d different tags were seen. %s have a unique key, "+
+		"and a message has %s other keys on average. In the run, each message has exactly one key in the index.",
 		percent(float64(s.tagged)/n), len(s.tags), percent(float64(s.unique)/n), number(float64(s.keys)/n))
-	w.field("tags", b.Tags)
+	w.field("tags", spec.Tags)
 }

@@ -52,19 +52,20 @@ func readOffsets(r *reader, dir string) offsets {
 		if err == nil && info.Size() <= maxOffsetsBytes {
 			text, err = r.read(path, 0, info.Size())
 		}
-		var o offsets
-		switch {
-		case err != nil:
+		if err != nil {
 			problem = "cannot be read by this user"
-		case json.Unmarshal(bareKey.ReplaceAll(text, []byte(`$1"$2":`)), &o) != nil:
-			problem = fmt.Sprintf("is malformed or larger than %d MiB", maxOffsetsBytes>>20)
-		default:
-			o.saved = info.ModTime()
-			if strings.HasSuffix(path, ".bak") {
-				o.note = "The offsets are from the backup of consumerOffset.json. "
-			}
-			return o
+			continue
 		}
+		o := offsets{saved: info.ModTime()}
+		text = bareKey.ReplaceAll(text, []byte(`$1"$2":`))
+		if err := json.Unmarshal(text, &o); err != nil {
+			problem = fmt.Sprintf("is malformed or larger than %d MiB", maxOffsetsBytes>>20)
+			continue
+		}
+		if strings.HasSuffix(path, ".bak") {
+			o.note = "The offsets are from the backup of consumerOffset.json. "
+		}
+		return o
 	}
 	return offsets{note: "config/consumerOffset.json " + problem + ". "}
 }
@@ -90,13 +91,14 @@ type position struct {
 	upTo   float64 // share of the messages in this queue and the group's earlier ones
 }
 
-// measureGroups finds the consumer groups in the saved consumer offsets and estimates the lag of
-// each group. It stores them in s.groups, starting with the group that reads the most messages.
-func (s *shape) measureGroups(r *reader, o offsets, t timeline) error {
+// findGroups sets s.groups from the saved consumer offsets, starting with the group that reads the
+// most messages.
+func (s *shape) findGroups(o offsets) {
 	byName := map[string]*group{}
 	for _, key := range slices.Sorted(maps.Keys(o.Table)) {
 		topic, name, _ := strings.Cut(key, "@")
-		sampled, queues := s.sample.topics[topic], o.Table[key]
+		sampled := s.sample.topics[topic]
+		queues := o.Table[key]
 		if sampled == nil || len(queues) == 0 {
 			continue
 		}
@@ -105,55 +107,86 @@ func (s *shape) measureGroups(r *reader, o offsets, t timeline) error {
 		g.topics++
 		for _, id := range slices.Sorted(maps.Keys(queues)) {
 			g.share += s.sample.share(sampled.messages) / float64(len(queues))
-			g.positions = append(g.positions, position{filepath.Join(s.queueDir, filepath.Base(topic), strconv.Itoa(int(id))), queues[id], g.share})
+			dir := filepath.Join(s.queueDir, filepath.Base(topic), strconv.Itoa(int(id)))
+			g.positions = append(g.positions, position{dir: dir, offset: queues[id], upTo: g.share})
 		}
 	}
 	for _, name := range slices.Sorted(maps.Keys(byName)) {
 		s.groups = append(s.groups, *byName[name])
 	}
 	slices.SortStableFunc(s.groups, func(a, b group) int { return cmp.Compare(b.share, a.share) })
+}
+
+// measureGroups finds the consumer groups and estimates the lag of each.
+func (s *shape) measureGroups(r *reader, o offsets, t timeline) error {
+	s.findGroups(o)
 	if len(s.groups) > maxGroups {
-		s.groupsNote += fmt.Sprintf("Consumer lag was measured only for the %d groups that read the most messages; the store has %d groups. ", maxGroups, len(s.groups))
+		s.groupsNote += fmt.Sprintf("Consumer lag was measured only for the %d groups that read the most messages; the store has %d groups. ",
+			maxGroups, len(s.groups))
 	}
 
 	// A running broker saves the offsets every few seconds. Later messages are not part of a lag.
 	end := float64(s.log.end)
-	switch age := time.UnixMilli(s.log.last.ms).Sub(o.saved); {
+	age := time.UnixMilli(s.log.last.ms).Sub(o.saved)
+	switch {
 	case age >= time.Minute && len(s.groups) > 0:
-		s.groupsNote += fmt.Sprintf("The consumer offset file is %s older than the newest message, so consumer lag is probably overestimated. One possible cause is that the broker now saves the offsets in RocksDB instead. ", roughly(age))
+		s.groupsNote += fmt.Sprintf("The consumer offset file is %s older than the newest message, "+
+			"so consumer lag is probably overestimated. One possible cause is that the broker now saves the "+
+			"offsets in RocksDB instead. ",
+			roughly(age))
 	case age > 0:
 		end = t.offsetAt(t[len(t)-1].ms - age.Milliseconds())
 	}
 	for i := range s.groups {
-		g := &s.groups[i]
-		probes := min(maxLagProbes/min(len(s.groups), maxGroups), maxGroupProbes)
-		found := map[int]int64{} // log offsets by position
-		read, expired := 0, 0
-		for p := 0; p < probes && i < maxGroups && r.within(lagDeadline); p++ {
-			// Each queue is chosen in proportion to its traffic.
-			at := sort.Search(len(g.positions)-1, func(i int) bool { return g.positions[i].upTo >= g.share*(float64(p)+0.5)/float64(probes) })
-			offset, ok := found[at]
-			if !ok {
-				var err error
-				if offset, err = s.log.offsetOf(g.positions[at]); err != nil {
-					return err
-				}
-				found[at] = offset
-			}
-			if offset < 0 {
-				continue
-			}
-			read++
-			g.lag += max(end-float64(max(offset, s.log.first)), 0)
-			if offset < s.log.first {
-				expired++
-			}
+		if i >= maxGroups {
+			s.groups[i].unknown = true
+			continue
 		}
-		g.lag /= float64(max(read, 1))
-		g.unknown, g.expired = read == 0, read > 0 && expired == read
-		if g.lag <= min(commitInterval.Seconds()*s.rates.typical, float64(s.log.end-s.log.first)/50) {
-			g.lag = 0
+		if err := s.measureLag(r, &s.groups[i], end); err != nil {
+			return err
 		}
+	}
+	return nil
+}
+
+// positionAt returns the index of the position at which the group's queues add up to a share of the
+// messages.
+func (g *group) positionAt(share float64) int {
+	return sort.Search(len(g.positions)-1, func(i int) bool { return g.positions[i].upTo >= share })
+}
+
+// measureLag estimates the mean distance of a group from the log offset end. It probes some of the
+// group's queues, each chosen in proportion to its traffic.
+func (s *shape) measureLag(r *reader, g *group, end float64) error {
+	probes := min(maxLagProbes/min(len(s.groups), maxGroups), maxGroupProbes)
+	found := map[int]int64{} // log offsets by position
+	var read, expired int
+	for p := 0; p < probes && r.within(lagDeadline); p++ {
+		at := g.positionAt(g.share * (float64(p) + 0.5) / float64(probes))
+		offset, ok := found[at]
+		if !ok {
+			var err error
+			offset, err = s.log.offsetOf(g.positions[at])
+			if err != nil {
+				return err
+			}
+			found[at] = offset
+		}
+		if offset < 0 {
+			continue
+		}
+		read++
+		g.lag += max(end-float64(max(offset, s.log.first)), 0)
+		if offset < s.log.first {
+			expired++
+		}
+	}
+	g.lag /= float64(max(read, 1))
+	g.unknown = read == 0
+	g.expired = read > 0 && expired == read
+	negligible := min(commitInterval.Seconds()*s.rates.typical, float64(s.log.end-s.log.first)/50)
+	if g.lag <= negligible {
+		g.lag = 0
 	}
 	return nil
 }
@@ -172,10 +205,13 @@ func (l *commitLog) offsetOf(p position) (int64, error) {
 		return 0, nil
 	}
 	entry, err := l.read(fileName(p.dir, bases[i]), at-bases[i], entryBytes)
+	const sizeField = 8
+	missing := len(entry) < entryBytes
+	isLastFile := i == len(bases)-1
 	switch {
-	case len(entry) < entryBytes && i < len(bases)-1:
+	case missing && !isLastFile:
 		return 0, err
-	case len(entry) < entryBytes || binary.BigEndian.Uint32(entry[8:]) == 0:
+	case missing || binary.BigEndian.Uint32(entry[sizeField:]) == 0:
 		return l.end, err
 	}
 	return int64(binary.BigEndian.Uint64(entry)), nil

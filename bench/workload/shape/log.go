@@ -22,7 +22,8 @@ const (
 	// the log in which no record starts is taken as unwritten.
 	usualRecordBytes = message.DefaultMaxBodyBytes + 64<<10
 	maxRecordBytes   = 64 << 20
-	// positionField is where a record holds its own log offset.
+	// These are the places at which a record holds its magic number and its own log offset.
+	magicField    = 4
 	positionField = 28
 )
 
@@ -50,19 +51,26 @@ func openLog(r *reader, dir string) (*commitLog, error) {
 		return nil, err
 	}
 	if len(bases) == 0 {
-		return nil, fmt.Errorf("%w: there are no commit log files in %s; if the broker keeps them in another directory (storePathCommitLog), specify that directory with --commit-log; brokers in DLedger mode are not supported", ErrNoTraffic, dir)
+		return nil, fmt.Errorf("%w: there are no commit log files in %s; "+
+			"if the broker keeps them in another directory (storePathCommitLog), "+
+			"specify that directory with --commit-log; brokers in DLedger mode are not supported",
+			ErrNoTraffic, dir)
 	}
 	for _, base := range slices.Backward(bases) {
 		info, err := os.Stat(fileName(dir, base))
 		if unlessMissing(err) != nil {
 			return nil, err
 		}
-		if err != nil || info.Size() == 0 || (base-bases[0])%info.Size() != 0 || !r.within(sampleDeadline) {
+		isLogFile := err == nil && info.Size() != 0 && (base-bases[0])%info.Size() == 0
+		if !isLogFile || !r.within(sampleDeadline) {
 			continue
 		}
 		l := &commitLog{reader: r, dir: dir, first: bases[0], end: base, fileBytes: info.Size()}
-		if err := l.findEnd(base + l.fileBytes); err != nil || l.end > base {
-			return l, err
+		if err := l.findEnd(base + l.fileBytes); err != nil {
+			return nil, err
+		}
+		if l.end > base {
+			return l, nil
 		}
 	}
 	return nil, fmt.Errorf("%w: the commit log in %s holds no messages", ErrNoTraffic, dir)
@@ -71,20 +79,32 @@ func openLog(r *reader, dir string) (*commitLog, error) {
 // findEnd uses a binary search to find the last complete record between l.end and limit, and sets
 // l.end to the end of that record.
 func (l *commitLog) findEnd(limit int64) error {
-	for from := l.end; l.end < limit && l.within(sampleDeadline); from = l.end + (limit-l.end)/2 {
+	from := l.end
+	for l.end < limit && l.within(sampleDeadline) {
 		if limit-l.end <= windowBytes {
 			from = l.end
 		}
-		for at := from; l.end <= from && at < min(limit, from+usualRecordBytes) && l.within(sampleDeadline); at += windowBytes {
-			err := l.scan(at, min(at+windowBytes, limit), func(rec *message.Record) {
-				l.end, l.last = rec.PhysicalOffset+int64(rec.Size), pointOf(rec)
-			})
-			if err != nil {
-				return err
-			}
+		if err := l.advanceEnd(from, min(limit, from+usualRecordBytes), limit); err != nil {
+			return err
 		}
-		if l.end <= from {
+		if l.end <= from { // nothing is written there
 			limit = from
+		}
+		from = l.end + (limit-l.end)/2
+	}
+	return nil
+}
+
+// advanceEnd scans the windows that start in [from, to) until one has records, and moves l.end past
+// those. No window reaches beyond limit.
+func (l *commitLog) advanceEnd(from, to, limit int64) error {
+	for at := from; at < to && l.within(sampleDeadline); at += windowBytes {
+		err := l.scan(at, min(at+windowBytes, limit), func(rec *message.Record) {
+			l.end = rec.PhysicalOffset + int64(rec.Size)
+			l.last = pointOf(rec)
+		})
+		if err != nil || l.end > from {
+			return err
 		}
 	}
 	return nil
@@ -96,36 +116,47 @@ func (l *commitLog) findEnd(limit int64) error {
 func (l *commitLog) scan(from, to int64, visit func(*message.Record)) error {
 	for from < to {
 		base := from - (from-l.first)%l.fileBytes
-		path, stop := fileName(l.dir, base), min(to, base+l.fileBytes)
-		b, err := l.read(path, from-base, stop-from+slackBytes)
-		if err != nil {
+		stop := min(to, base+l.fileBytes)
+		if err := l.scanFile(base, from, stop, visit); err != nil {
 			return err
 		}
-		var rec message.Record
-		for i := 0; i+4 < len(b); {
-			skip := bytes.Index(b[i+4:], magicPrefix)
-			i += skip
-			at := from + int64(i)
-			if skip < 0 || at >= stop || i+positionField+8 > len(b) {
-				break
-			}
-			size, _ := message.PeekHeader(b[i:])
-			if int64(binary.BigEndian.Uint64(b[i+positionField:])) != at || size <= 0 || size > maxRecordBytes {
-				i++
-				continue
-			}
-			whole := b[i:]
-			if size > int64(len(whole)) {
-				if whole, err = l.read(path, at-base, size); err != nil {
-					return err
-				}
-			}
-			if kind, _ := message.CheckRecord(&rec, whole, message.CheckOptions{}); kind == message.KindRecord {
-				visit(&rec)
-			}
-			i += int(size)
-		}
 		from = stop
+	}
+	return nil
+}
+
+// scanFile is scan for a range within the file that starts at base.
+func (l *commitLog) scanFile(base, from, to int64, visit func(*message.Record)) error {
+	path := fileName(l.dir, base)
+	b, err := l.read(path, from-base, to-from+slackBytes)
+	if err != nil {
+		return err
+	}
+	var rec message.Record
+	for i := 0; i+magicField < len(b); {
+		skip := bytes.Index(b[i+magicField:], magicPrefix)
+		i += skip
+		at := from + int64(i)
+		if skip < 0 || at >= to || i+positionField+8 > len(b) {
+			break
+		}
+		size, _ := message.PeekHeader(b[i:])
+		ownOffset := int64(binary.BigEndian.Uint64(b[i+positionField:]))
+		if ownOffset != at || size <= 0 || size > maxRecordBytes {
+			i++
+			continue
+		}
+		whole := b[i:]
+		if size > int64(len(whole)) {
+			whole, err = l.read(path, at-base, size)
+			if err != nil {
+				return err
+			}
+		}
+		if kind, _ := message.CheckRecord(&rec, whole, message.CheckOptions{}); kind == message.KindRecord {
+			visit(&rec)
+		}
+		i += int(size)
 	}
 	return nil
 }
@@ -139,12 +170,13 @@ func (l *commitLog) scan(from, to int64, visit func(*message.Record)) error {
 func (l *commitLog) sample(windows int) (*sample, error) {
 	s := newSample()
 	s.points = append(s.points, l.last)
-	part := max((l.end-l.first+int64(windows)-1)/int64(windows), windowBytes)
+	partBytes := max((l.end-l.first+int64(windows)-1)/int64(windows), windowBytes)
 	random := rand.New(rand.NewPCG(1, 1))
 	// In bit-reversed order, the windows are evenly spread even if the deadline ends the loop.
 	width := bits.Len(uint(windows - 1))
 	for i := uint(0); i < 1<<width && l.within(sampleDeadline); i++ {
-		from := l.first + part*int64(bits.Reverse(i)>>(bits.UintSize-width)) + random.Int64N(part-windowBytes+1)
+		part := int64(bits.Reverse(i) >> (bits.UintSize - width))
+		from := l.first + part*partBytes + random.Int64N(partBytes-windowBytes+1)
 		to := min(from+windowBytes, l.end)
 		if err := l.scan(from, to, s.add); err != nil {
 			return nil, err

@@ -26,7 +26,8 @@ type timeline []point
 // that the log grew at its mean rate between the two. It moves that timestamp and all following
 // ones forward accordingly.
 func (t timeline) sorted() timeline {
-	t = slices.Compact(slices.SortedFunc(slices.Values(t), func(a, b point) int { return cmp.Compare(a.offset, b.offset) }))
+	byOffset := func(a, b point) int { return cmp.Compare(a.offset, b.offset) }
+	t = slices.Compact(slices.SortedFunc(slices.Values(t), byOffset))
 	var shift int64
 	for i := 1; i < len(t); i++ {
 		if before := t[i-1]; t[i].ms+shift < before.ms {
@@ -57,11 +58,16 @@ type stretch struct {
 // stretches splits the commit log at the sampled records in t and returns the resulting ranges,
 // starting with the range that has the highest write rate. The timeline must be sorted by offset.
 func (t timeline) stretches() (all []stretch) {
-	first, last := t[0].ms, t[len(t)-1].ms
-	width := min(1000, last-first)
-	for i := 1; i < len(t) && width > 0; i++ {
-		start := min(max((t[i-1].ms+t[i].ms-width)/2, first), last-width)
-		all = append(all, stretch{t[i-1], t[i], (t.offsetAt(start+width) - t.offsetAt(start)) * 1000 / float64(width)})
+	firstMs, lastMs := t[0].ms, t[len(t)-1].ms
+	widthMs := min(1000, lastMs-firstMs)
+	if widthMs <= 0 {
+		return nil
+	}
+	for i := 1; i < len(t); i++ {
+		startMs := (t[i-1].ms + t[i].ms - widthMs) / 2
+		startMs = min(max(startMs, firstMs), lastMs-widthMs)
+		written := t.offsetAt(startMs+widthMs) - t.offsetAt(startMs)
+		all = append(all, stretch{from: t[i-1], to: t[i], rate: written * 1000 / float64(widthMs)})
 	}
 	slices.SortStableFunc(all, func(a, b stretch) int { return cmp.Compare(b.rate, a.rate) })
 	return all
@@ -78,10 +84,12 @@ func (l *commitLog) refine(points timeline) (timeline, error) {
 	})
 	for _, s := range long[:min(len(long), stretches)] {
 		for i := int64(1); i < parts && l.within(peakDeadline); i++ {
-			from, found := s.from.offset+(s.to.offset-s.from.offset)/parts*i, false
+			from := s.from.offset + (s.to.offset-s.from.offset)/parts*i
+			found := false
 			err := l.scan(from, from+windowBytes, func(rec *message.Record) {
 				if !found {
-					points, found = append(points, pointOf(rec)), true
+					points = append(points, pointOf(rec))
+					found = true
 				}
 			})
 			if err != nil {
@@ -108,18 +116,26 @@ func (t timeline) rates() (r rates) {
 	}
 	total := t[len(t)-1].offset - t[0].offset
 	r.span = time.Duration(t[len(t)-1].ms-t[0].ms) * time.Millisecond
-	r.peak, r.mean = all[0].rate, float64(total)/r.span.Seconds()
-	// The peak is interpolated between the nearest points outside its second.
-	middle := (all[0].from.ms + all[0].to.ms) / 2
-	before := max(sort.Search(len(t), func(i int) bool { return t[i].ms > middle-500 })-1, 0)
-	after := sort.Search(len(t)-1, func(i int) bool { return t[i].ms >= middle+500 })
-	r.resolution = max(time.Duration(t[after].ms-t[before].ms)*time.Millisecond, min(time.Second, r.span))
+	r.peak = all[0].rate
+	r.mean = float64(total) / r.span.Seconds()
+	r.resolution = max(t.resolutionAt(all[0]), min(time.Second, r.span))
 	var sum int64
 	for _, s := range all {
-		if sum += s.to.offset - s.from.offset; 2*sum >= total {
+		sum += s.to.offset - s.from.offset
+		if 2*sum >= total {
 			r.typical = s.rate
 			break
 		}
 	}
 	return r
+}
+
+// resolutionAt returns the time over which the rate of a stretch is really averaged: the rate is
+// interpolated between the nearest points outside the second around its middle.
+func (t timeline) resolutionAt(s stretch) time.Duration {
+	middleMs := (s.from.ms + s.to.ms) / 2
+	firstInside := sort.Search(len(t), func(i int) bool { return t[i].ms > middleMs-500 })
+	before := max(firstInside-1, 0)
+	after := sort.Search(len(t)-1, func(i int) bool { return t[i].ms >= middleMs+500 })
+	return time.Duration(t[after].ms-t[before].ms) * time.Millisecond
 }

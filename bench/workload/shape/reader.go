@@ -98,6 +98,7 @@ func (r *reader) numbers(path string) (numbers []int64, err error) {
 	return numbers, err
 }
 
+// unlessMissing returns err, or nil if it only says that there is nothing to read.
 func unlessMissing(err error) error {
 	if err == io.EOF || errors.Is(err, fs.ErrNotExist) || errors.Is(err, syscall.ENOTDIR) {
 		return nil

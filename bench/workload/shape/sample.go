@@ -58,12 +58,33 @@ func newSample() *sample {
 	return &sample{tags: map[int32]bool{}, topics: map[string]*topic{}, batches: map[int]int64{}}
 }
 
-// isSystem reports whether the broker, not an application, owns a topic.
-func isSystem(topic string) bool {
-	return slices.ContainsFunc([]string{message.RetryTopicPrefix, "%DLQ%", message.LightTopicPrefix, message.ScheduleTopic, "RMQ_SYS_", "rmq_sys_", "TRANS_CHECK_MAX_TIME_TOPIC"},
-		func(prefix string) bool { return strings.HasPrefix(topic, prefix) })
+var systemTopicPrefixes = []string{
+	message.RetryTopicPrefix, "%DLQ%", message.LightTopicPrefix, message.ScheduleTopic,
+	"RMQ_SYS_", "rmq_sys_", "TRANS_CHECK_MAX_TIME_TOPIC",
 }
 
+// isSystem reports whether the broker, not an application, owns a topic.
+func isSystem(topic string) bool {
+	return slices.ContainsFunc(systemTopicPrefixes, func(prefix string) bool {
+		return strings.HasPrefix(topic, prefix)
+	})
+}
+
+// isDelivery reports whether a record is the copy with which a broker delivers a delayed message.
+func isDelivery(rec *message.Record) bool {
+	if _, timed := rec.Properties.Get("TIMER_DEQUEUE_MS"); timed {
+		return true
+	}
+	destination, _ := rec.Properties.Get(message.PropertyRealTopic)
+	return bytes.Equal(destination, rec.Topic) && message.TransactionOf(rec.SysFlag) == message.TransactionNone
+}
+
+// isDelayed reports whether a topic is one in which delayed messages wait.
+func isDelayed(topic string) bool {
+	return topic == message.ScheduleTopic || topic == message.TimerTopic
+}
+
+// add counts the next record of the current window.
 func (s *sample) add(rec *message.Record) {
 	if s.latest == (point{}) {
 		s.points = append(s.points, pointOf(rec))
@@ -71,16 +92,19 @@ func (s *sample) add(rec *message.Record) {
 	s.latest = pointOf(rec)
 	s.records++
 	s.bytes += int64(rec.Size)
-
-	name := string(rec.Topic)
-	destination, redirected := rec.Properties.Get(message.PropertyRealTopic)
-	_, timed := rec.Properties.Get("TIMER_DEQUEUE_MS")
-	if timed || bytes.Equal(destination, rec.Topic) && message.TransactionOf(rec.SysFlag) == message.TransactionNone {
-		return // the delivery of a delayed message
+	if isDelivery(rec) {
+		return
 	}
 	s.messages++
-	p := put{name, rec.QueueID, rec.BornTimestamp, rec.StoreTimestamp, rec.BornHost}
-	delayed := name == message.ScheduleTopic || name == message.TimerTopic
+	s.countPut(rec)
+	s.countContent(rec)
+	s.countTopic(rec)
+}
+
+// countPut adds a message to the current put, or starts a new put with it.
+func (s *sample) countPut(rec *message.Record) {
+	p := put{string(rec.Topic), rec.QueueID, rec.BornTimestamp, rec.StoreTimestamp, rec.BornHost}
+	delayed := isDelayed(p.topic)
 	if p != s.put || delayed {
 		s.endPut()
 	}
@@ -89,7 +113,10 @@ func (s *sample) add(rec *message.Record) {
 	if delayed {
 		s.delayed++
 	}
+}
 
+// countContent counts the size, the tag and the keys of a message.
+func (s *sample) countContent(rec *message.Record) {
 	size := min(max(len(rec.Body), workload.MinBodyBytes), message.DefaultMaxBodyBytes)
 	class := &s.sizes[bits.Len(uint(size))]
 	class.count++
@@ -105,8 +132,13 @@ func (s *sample) add(rec *message.Record) {
 	for range rec.Properties.Keys() {
 		s.keys++
 	}
+}
 
-	if redirected && (delayed || name == message.HalfTopic) {
+// countTopic counts a message for the topic and the queue to which its producer sent it.
+func (s *sample) countTopic(rec *message.Record) {
+	name := string(rec.Topic)
+	waitsInBroker := isDelayed(name) || name == message.HalfTopic
+	if destination, ok := rec.Properties.Get(message.PropertyRealTopic); ok && waitsInBroker {
 		name = string(destination)
 	}
 	if isSystem(name) {
@@ -119,17 +151,19 @@ func (s *sample) add(rec *message.Record) {
 		s.topics[name] = t
 	}
 	t.messages++
-	if name == p.topic {
+	if name == string(rec.Topic) {
 		t.queues[rec.QueueID]++
 	}
 	if t.lastWindow != s.windows {
-		t.windows, t.lastWindow = t.windows+1, s.windows
+		t.windows++
+		t.lastWindow = s.windows
 	}
 }
 
 func (s *sample) endPut() {
 	s.batches[s.putSize] += int64(s.putSize)
-	s.put, s.putSize = put{}, 0
+	s.put = put{}
+	s.putSize = 0
 }
 
 func (s *sample) endWindow(covered int64) {
@@ -137,7 +171,9 @@ func (s *sample) endWindow(covered int64) {
 	if s.latest != (point{}) {
 		s.points = append(s.points, s.latest)
 	}
-	s.windows, s.covered, s.latest = s.windows+1, s.covered+covered, point{}
+	s.windows++
+	s.covered += covered
+	s.latest = point{}
 }
 
 // share returns n divided by the number of sampled messages, excluding messages in system topics.
@@ -152,11 +188,12 @@ func (s *sample) share(n int64) float64 { return float64(n) / float64(s.messages
 func (s *sample) batch() (size int, known bool) {
 	var sum int64
 	for _, size = range slices.Sorted(maps.Keys(s.batches)) {
-		if sum += s.batches[size]; 2*sum >= s.messages {
+		sum += s.batches[size]
+		if 2*sum >= s.messages {
 			break
 		}
 	}
-	var chance float64
+	var chance float64 // that two messages go to the same queue
 	for _, t := range s.topics {
 		for _, n := range t.queues {
 			chance += s.share(n) * s.share(n)
@@ -193,7 +230,8 @@ func (s *sample) skew(topics, batch int) float64 {
 // zipf returns the fraction of all messages that each topic receives under a Zipf distribution with
 // the exponent skew. The busiest topic comes first.
 func zipf(topics int, skew float64) []float64 {
-	shares, sum := make([]float64, topics), 0.0
+	shares := make([]float64, topics)
+	sum := 0.0
 	for i := range shares {
 		shares[i] = math.Pow(float64(i+1), -skew)
 		sum += shares[i]
@@ -208,10 +246,11 @@ func zipf(topics int, skew float64) []float64 {
 // more topics, the total number of queues is extrapolated.
 const maxListedTopics = 500
 
-// countQueues estimates how many application topics the store has, and how many consume queues
-// those topics have in total.
-func (s *shape) countQueues(r *reader) error {
-	names, rare := slices.Sorted(maps.Keys(s.sample.topics)), 0
+// topicNames returns the sorted names of the applications' topics. They come from the sample,
+// unless that seems to have missed some.
+func (s *shape) topicNames(r *reader) ([]string, error) {
+	names := slices.Sorted(maps.Keys(s.sample.topics))
+	rare := 0
 	for _, t := range s.sample.topics {
 		if t.windows == 1 {
 			rare++
@@ -221,15 +260,28 @@ func (s *shape) countQueues(r *reader) error {
 	if s.sample.covered < s.log.end-s.log.first && rare > len(names)/20 {
 		all, err := r.names(s.queueDir)
 		if err != nil {
-			return err
+			return nil, err
 		}
-		if all = slices.DeleteFunc(all, isSystem); len(all) > len(names) && !slices.Contains(all, "CURRENT") { // not RocksDB
+		all = slices.DeleteFunc(all, isSystem)
+		isRocksDB := slices.Contains(all, "CURRENT")
+		if len(all) > len(names) && !isRocksDB {
 			names = slices.Sorted(slices.Values(all))
 		}
 	}
-	listed, queues := 0, 0
-	for n := min(len(names), maxListedTopics); listed < n && (listed == 0 || r.within(queueDeadline)); listed++ {
-		name := names[listed*len(names)/n]
+	return names, nil
+}
+
+// countQueues estimates how many application topics the store has, and how many consume queues
+// those topics have in total.
+func (s *shape) countQueues(r *reader) error {
+	names, err := s.topicNames(r)
+	if err != nil {
+		return err
+	}
+	toList := min(len(names), maxListedTopics)
+	var listed, queues int
+	for listed < toList {
+		name := names[listed*len(names)/toList]
 		ids, err := r.numbers(filepath.Join(s.queueDir, filepath.Base(name)))
 		if err != nil {
 			return err
@@ -239,7 +291,12 @@ func (s *shape) countQueues(r *reader) error {
 			seen = max(seen, len(t.queues))
 		}
 		queues += max(len(ids), seen)
+		listed++
+		if !r.within(queueDeadline) {
+			break
+		}
 	}
-	s.topics, s.queues = len(names), queues*len(names)/listed
+	s.topics = len(names)
+	s.queues = queues * len(names) / listed
 	return nil
 }

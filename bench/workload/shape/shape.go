@@ -62,18 +62,22 @@ func measure(ctx context.Context, dir, logDir string, windows int) (*shape, erro
 	offsets := readOffsets(r, dir)
 	s := &shape{queueDir: filepath.Join(dir, "consumequeue"), groupsNote: offsets.note}
 	var err error
-	if s.log, err = openLog(r, logDir); err != nil {
+	s.log, err = openLog(r, logDir)
+	if err != nil {
 		return nil, err
 	}
-	if s.sample, err = s.log.sample(windows); err != nil {
+	s.sample, err = s.log.sample(windows)
+	if err != nil {
 		return nil, err
 	}
 	timeline, err := s.log.refine(s.sample.points)
 	if err != nil {
 		return nil, err
 	}
-	if s.rates = timeline.rates(); len(s.sample.topics) == 0 || s.rates.typical == 0 {
-		return nil, fmt.Errorf("%w: the commit log in %s holds too few application messages to measure a message rate", ErrNoTraffic, logDir)
+	s.rates = timeline.rates()
+	if len(s.sample.topics) == 0 || s.rates.typical == 0 {
+		return nil, fmt.Errorf("%w: the commit log in %s holds too few application messages to measure a message rate",
+			ErrNoTraffic, logDir)
 	}
 	if err := s.countQueues(r); err != nil {
 		return nil, err

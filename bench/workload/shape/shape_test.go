@@ -63,7 +63,8 @@ func (s *testStore) produce(rate, seconds float64) {
 			n := s.sent
 			s.sent++
 			queue := s.messages.Queue(n)
-			m := message.Message{Topic: topicName(queue / s.load.Queues), QueueID: int32(queue % s.load.Queues), Body: s.messages.Body(buffer, n, 0),
+			m := message.Message{Topic: topicName(queue / s.load.Queues), QueueID: int32(queue % s.load.Queues),
+				Body:          s.messages.Body(buffer, n, 0),
 				BornTimestamp: testStartMs, BornHost: host, StoreHost: host}
 			m.Properties, _ = m.Properties.Set(message.PropertyUniqueKey, string(s.messages.AppendKey(nil, n)))
 			if tag := s.messages.TagName(s.messages.Tag(n)); tag != nil {
@@ -102,7 +103,8 @@ func (s *testStore) commit(group string, topics int) {
 		topic := topicName(i)
 		var members []string
 		for id := range s.load.Queues {
-			members = append(members, fmt.Sprintf("%d:%d", id, len(s.queues[fmt.Sprintf("%s/%d", topic, id)])/entryBytes))
+			entries := len(s.queues[fmt.Sprintf("%s/%d", topic, id)]) / entryBytes
+			members = append(members, fmt.Sprintf("%d:%d", id, entries))
 		}
 		s.offsets = append(s.offsets, fmt.Sprintf("\"%s@%s\":{%s\n\t\t}", topic, group, strings.Join(members, ",")))
 	}
@@ -120,7 +122,8 @@ func (s *testStore) write(path string, data []byte, size int) {
 // save writes the store as a running broker has it, with an empty next log file.
 func (s *testStore) save() {
 	for base := 0; base < len(s.log)+testFileBytes; base += testFileBytes {
-		s.write(fileName("commitlog", int64(base)), s.log[min(base, len(s.log)):min(base+testFileBytes, len(s.log))], testFileBytes)
+		content := s.log[min(base, len(s.log)):min(base+testFileBytes, len(s.log))]
+		s.write(fileName("commitlog", int64(base)), content, testFileBytes)
 	}
 	for queue, entries := range s.queues {
 		s.write(fileName("consumequeue/"+queue, 0), entries, len(entries)+100*entryBytes)
@@ -134,7 +137,8 @@ func derive(t *testing.T, dir string, windows int) (s *shape, b workload.Spec, t
 	var err error
 	synctest.Test(t, func(t *testing.T) {
 		start := time.Now()
-		if s, err = measure(t.Context(), dir, filepath.Join(dir, "commitlog"), windows); err == nil && time.Since(start).Seconds() < float64(s.sample.covered)/bytesPerSecond {
+		s, err = measure(t.Context(), dir, filepath.Join(dir, "commitlog"), windows)
+		if err == nil && time.Since(start).Seconds() < float64(s.sample.covered)/bytesPerSecond {
 			t.Errorf("read %d bytes in %s, which exceeds the rate limit", s.sample.covered, time.Since(start))
 		}
 	})
@@ -143,7 +147,8 @@ func derive(t *testing.T, dir string, windows int) (s *shape, b workload.Spec, t
 	must(t, err)
 	path := filepath.Join(t.TempDir(), "derived.yaml")
 	must(t, os.WriteFile(path, file, 0o666))
-	if b, err = workload.Load(path); err != nil {
+	b, err = workload.Load(path)
+	if err != nil {
 		t.Fatalf("%v\n%s", err, file)
 	}
 	return s, b, string(file)
@@ -158,8 +163,10 @@ func near[T int | int64 | float64](t *testing.T, what string, got, want T) {
 
 func TestDerive_RecoversAKnownWorkloadFromSamples(t *testing.T) {
 	for sizes, want := range map[string]workload.Spec{
-		"1KiB":                {Topics: 16, Queues: 4, Batch: 4, Rate: workload.Rates{{PerSecond: 2000}}},
-		"128x6,1KiBx3,8KiBx1": {Topics: 20, Queues: 2, Skew: 1, Tags: 8, Delayed: 0.2, Rate: workload.Rates{{PerSecond: 1500}}},
+		"1KiB": {Topics: 16, Queues: 4, Batch: 4, Rate: workload.Rates{{PerSecond: 2000}}},
+		"128x6,1KiBx3,8KiBx1": {
+			Topics: 20, Queues: 2, Skew: 1, Tags: 8, Delayed: 0.2, Rate: workload.Rates{{PerSecond: 1500}},
+		},
 	} {
 		store := newStore(t, want, sizes)
 		store.produce(want.Rate[0].PerSecond, 6)
@@ -174,8 +181,10 @@ func TestDerive_RecoversAKnownWorkloadFromSamples(t *testing.T) {
 			near(t, "mean size", got.Size.Mean(), store.load.Size.Mean())
 			near(t, "skew", got.Skew, want.Skew)
 			near(t, "delayed share", got.Delayed, want.Delayed)
-			if got.Topics != want.Topics || got.Queues != want.Queues || got.Batch != store.load.Batch || got.Tags != want.Tags ||
-				len(got.Groups) != 2 || got.Groups[0].Topics != 4 || got.Groups[1].Topics != want.Topics || !got.Groups[1].Lag.IsZero() {
+			if got.Topics != want.Topics || got.Queues != want.Queues ||
+				got.Batch != store.load.Batch || got.Tags != want.Tags ||
+				len(got.Groups) != 2 || got.Groups[0].Topics != 4 ||
+				got.Groups[1].Topics != want.Topics || !got.Groups[1].Lag.IsZero() {
 				t.Fatalf("want %+v and two groups, got:\n%s", want, text)
 			}
 			near(t, "lag", int64(got.Groups[0].Lag.Bytes), int64(len(store.log)-before))
@@ -219,7 +228,8 @@ func TestDerive_CountsRecordsLargerThanAWindowOnce(t *testing.T) {
 	store.save()
 	s, _, _ := derive(t, store.dir, maxWindows)
 	if s.sample.records != 800 || s.log.end != int64(len(store.log)) {
-		t.Errorf("found %d records up to offset %d, want each of 800 once, up to %d", s.sample.records, s.log.end, len(store.log))
+		t.Errorf("found %d records up to offset %d, want each of 800 once, up to %d",
+			s.sample.records, s.log.end, len(store.log))
 	}
 }
 
@@ -239,12 +249,14 @@ func TestDerive_ToleratesTheStateOfARunningBroker(t *testing.T) {
 	store.write(fileName("commitlog", 5*testFileBytes), nil, 0)
 	// The second file is listed, but deleted before it is read.
 	second := filepath.Join(store.dir, fileName("commitlog", testFileBytes))
-	must(t, errors.Join(os.Remove(filepath.Join(store.dir, fileName("commitlog", 0))), os.Remove(second), os.Symlink("deleted", second)))
+	oldest := filepath.Join(store.dir, fileName("commitlog", 0))
+	must(t, errors.Join(os.Remove(oldest), os.Remove(second), os.Symlink("deleted", second)))
 
 	s, got, text := derive(t, store.dir, maxWindows)
 	near(t, "rate", got.Rate[0].PerSecond, 1000)
 	if len(s.groups) != 2 || s.groups[0].lag != 0 || !s.groups[1].expired || s.log.end >= int64(len(store.log)) {
-		t.Errorf("want a group that keeps up, an expired one, and no torn record; the log ends at %d:\n%s", s.log.end, text)
+		t.Errorf("want a group that keeps up, an expired one, and no torn record; the log ends at %d:\n%s",
+			s.log.end, text)
 	}
 }
 
@@ -270,7 +282,8 @@ func TestDerive_MergesSmallGroupsAndDoesNotInventBatches(t *testing.T) {
 	store := newStore(t, workload.Spec{Topics: 2, Skew: 4}, "32")
 	store.produce(20_000, 0.5)
 	for i := range 100 {
-		store.offsets = append(store.offsets, fmt.Sprintf(`"topic-1@g%d":{0:%d}`, i, len(store.queues["topic-1/0"])/entryBytes))
+		entries := len(store.queues["topic-1/0"]) / entryBytes
+		store.offsets = append(store.offsets, fmt.Sprintf(`"topic-1@g%d":{0:%d}`, i, entries))
 	}
 	store.save()
 	if _, got, text := derive(t, store.dir, maxWindows); got.Batch != 1 || len(got.Groups) < 5 || len(got.Groups) > 9 {
@@ -301,12 +314,17 @@ func TestDerive_ReadsStoresOfRocketMQ(t *testing.T) {
 		"rocketmq-broker/rocksdb-queues": 1, "rocketmq-broker/log-in-two-directories": 1, "rocketmq-broker/dledger": 0,
 	} {
 		t.Run(archive, func(t *testing.T) {
-			dirs, _ := filepath.Glob(filepath.Join(dirtest.Unpack(t, "../../../engine/testdata/"+archive+".tar.gz"), "*", "store"))
+			unpacked := dirtest.Unpack(t, "../../../engine/testdata/"+archive+".tar.gz")
+			dirs, _ := filepath.Glob(filepath.Join(unpacked, "*", "store"))
 			if topics == 0 {
-				if _, err := Derive(t.Context(), dirs[0], filepath.Join(dirs[0], "commitlog")); !errors.Is(err, ErrNoTraffic) {
+				_, err := Derive(t.Context(), dirs[0], filepath.Join(dirs[0], "commitlog"))
+				if !errors.Is(err, ErrNoTraffic) {
 					t.Errorf("got %v, want ErrNoTraffic", err)
 				}
-			} else if _, got, text := derive(t, dirs[0], maxWindows); got.Topics != topics || strings.Contains(text, "TopicTest") {
+				return
+			}
+			_, got, text := derive(t, dirs[0], maxWindows)
+			if got.Topics != topics || strings.Contains(text, "TopicTest") {
 				t.Errorf("want %d topics without their names:\n%s", topics, text)
 			}
 		})
