@@ -3,58 +3,37 @@
 //
 // # Benchmarks
 //
-// The benchmarks are plain testing.B functions on the engine's public API: Append, Dispatch, Follow,
-// Lookup, Get, Destroy and Recover, and variants such as AppendSync and LookupCold. Each runs with
-// the configurations plain, random, locked and tuned, which this command compares:
+// The benchmarks are plain testing.B functions on the engine's public API: Append, Dispatch,
+// Follow, Lookup, Get, Destroy and Recover, and variants such as AppendSync and LookupCold. Each
+// runs with the configurations plain, random, locked and tuned, which this command compares:
 //
 //	go test ./bench -run '^$' -bench . -count 6 | go tool benchstat -col /config -
 //
-// Idle and NewStore measure the resources that tuned uses when it has little to do. To write another
-// benchmark, copy one from append_test.go. README.md explains the flags and the results. These
-// packages belong to the benchmarks:
-//
-//	configs    names the configurations, for loadgen too
-//	benchtest  provides the flags and a timer that reports percentiles
-//	others     runs the same benchmarks on three other logs; a module of its own
+// Idle and NewStore measure the resources that tuned uses when it has little to do. To write
+// another benchmark, copy one from append_test.go. README.md explains the flags and the results.
 //
 // # Packages
 //
-// One generator drives every store, which runs in a process of its own:
+// The subdirectories follow the path of a measurement:
 //
-//	load/workload  describes a broker's load; shape derives one from a store directory
-//	load/driver    is the generator: it offers the load, checks each message and records latencies
-//	load/target    defines the protocol, and serves the engine and RocketMQ's store or broker
-//	load/machine   limits memory, applies pressure, emulates disks and reads the machine's counters
-//	study          runs several configurations in randomized blocks
+//	workload   describes the load: workload files, OpenMessaging files, or a sample of a store
+//	generator  offers the load, checks each message and records the latencies
+//	target     runs what is driven: the engine, RocketMQ's store or broker, or another store
+//	machine    limits the memory, emulates disks, applies pressure and reads the counters
+//	study      runs several configurations on several disks, in randomized blocks
+//	result     writes and reads the files of a run, with their histograms
+//	compare    computes the statistics and makes the verdicts
+//	explain    finds the cause of each stall, and records profiles
+//	report     renders the results as text, HTML and export formats
 //
-// These store and evaluate what was measured:
+// Three are not on that path:
 //
-//	result   reads and writes the result files
-//	compare  finds the highest rates, their limits and the verdicts
-//	report   renders them as text, HTML and export formats
+//	check     tests correctness: crashes (torture), long runs (soak) and compatibility (interop)
+//	others    runs the benchmarks on other Go logs; it is a module of its own
+//	internal  has helpers for the benchmarks, for reading text files and for formatting numbers
 //
-// This gives advice about RocketMQ:
-//
-//	advise/brokerconf  reads and checks a broker.conf
-//
-// These test correctness rather than speed:
-//
-//	proof/torture  crashes a store and checks that no acknowledged message is lost
-//	proof/soak     runs a store for a long time with kills, and checks its messages and resources
-//	proof/interop  checks that this store and RocketMQ can continue each other's directories
-//
-// These support the others:
-//
-//	hist         holds latency histograms
-//	stat         implements the statistical tests
-//	profile      records profiles of a store's process
-//	host         describes the machine and checks it for sources of noise
-//	textfile     reads the user's text files, and recognizes a file of the wrong kind
-//	commandline  provides help and version for both commands
-//
-// Imports run from cmd through advise, study and load to result, and from cmd through report and
-// compare to result. Two places differ from that:
-//
-//   - host is a leaf and not part of load/machine, because result records its facts.
-//   - study imports advise/brokerconf, because a broker.conf can be a configuration.
+// Imports run from cmd through study and generator to result, and from cmd through report and
+// compare to result. The generator knows neither the engine nor Java, and report does not know the
+// generator. A leaf that several packages need is a subpackage of its topic, such as machine/host
+// or result/hist.
 package bench
