@@ -6,7 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"slices"
-	"sync"
 	"time"
 
 	"commitlab/bench/machine"
@@ -232,55 +231,6 @@ func (s *Session) evaluate(step *result.Step) result.Step {
 	step.Met = len(step.Missed) == 0
 	s.run.Steps = append(s.run.Steps, *step)
 	return *step
-}
-
-// fill writes the workload's log as fast as the dispatcher and the disk follow. The store does that
-// under its memory limit, so the page cache ends up as in a store that has been running for long.
-func (s *Session) fill(ctx context.Context) error {
-	began := s.now()
-	size := int64(s.plan.Workload.Log)
-	s.producer.begin(new(result.Step), began)
-	s.producer.acceptedAt = began
-	// Dirty pages cannot be reclaimed, so the fill writes one part while the disk takes the
-	// previous one. Smaller parts would be slower, because each sync rewrites the whole hash table
-	// of an index.
-	part := cmp.Or(s.plan.MemoryLimit/3, size)
-	var syncing sync.WaitGroup
-	defer syncing.Wait()
-	for s.retention.logEnd < size {
-		goal := min(s.retention.logEnd+part, size)
-		err := s.loop(ctx, func(now time.Duration) (time.Duration, bool) {
-			next := s.producer.fill(now, goal)
-			reachedGoal := next == never && s.idle()
-			return next, reachedGoal || s.checkFill() != nil
-		})
-		err = cmp.Or(err, s.checkFill())
-		if err != nil {
-			return err
-		}
-		syncing.Wait()
-		syncing.Go(func() { machine.SyncFileSystem(s.plan.Dir) })
-	}
-	s.fillRate = float64(s.ledger.acknowledged) / (s.now() - began).Seconds()
-	return nil
-}
-
-// checkFill returns an error if the fill would never end.
-func (s *Session) checkFill() error {
-	p := &s.producer
-	switch {
-	case p.failure != "":
-		return fmt.Errorf("an append failed: %s", p.failure)
-	case p.busyAt-p.acceptedAt > s.plan.Timeout:
-		return fmt.Errorf("every append was rejected for %v: %s", s.plan.Timeout, p.step.FirstFailure)
-	}
-	w := &s.plan.Workload
-	leastStoredBytes := float64(s.ledger.acknowledged-int64(w.Batch)) * float64(w.Size.Min())
-	if leastStoredBytes > 2*float64(s.retention.logEnd+maxPutBytes) {
-		return fmt.Errorf("%w: %d messages are acknowledged, but their positions reach only %d",
-			target.ErrProtocol, s.ledger.acknowledged, s.retention.logEnd)
-	}
-	return nil
 }
 
 // finishDeletions waits for the deletions that are due, so that they do not reach into the next
