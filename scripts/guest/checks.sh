@@ -18,10 +18,10 @@ check() {
 says() { grep -q -e "$1" /tmp/out || { cat /tmp/out; echo "FAILED: want '$1'"; failed=1; }; }
 omits() { ! grep -q -e "$1" /tmp/out || { cat /tmp/out; echo "FAILED: do not want '$1'"; failed=1; }; }
 
-linux_tests=$(sed -n 's/^func \(Test[^(]*\).*/\1/p' /opt/engine/{disk,techniques}_linux_test.go | paste -sd '|')
+linux_tests=$(sed -n 's/^func \(Test[^(]*\).*/\1/p' /opt/engine/internal/scenario/{disk,techniques}_linux_test.go | paste -sd '|')
 for who in root user; do
-  for package in engine engine/{mmap,fsutil} bench/machine/host bench/{machine,machine/disk,target/enginestore}; do
-    [ $package = engine ] && selected="^($linux_tests)\$" || selected=.
+  for package in engine/{internal/scenario,mmap,fsutil} bench/machine/host bench/{machine,machine/disk,target/enginestore}; do
+    [ $package = engine/internal/scenario ] && selected="^($linux_tests)\$" || selected=.
     check "$who: the tests of $package" $who -p WorkingDirectory=/opt/$package "/opt/bin/${package##*/}.test" -test.run="${selected//\$/\$\$}"
   done
 done

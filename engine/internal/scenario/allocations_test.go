@@ -3,12 +3,14 @@
 
 //go:build !race
 
-package engine
+package scenario
 
 import (
 	"fmt"
 	"slices"
 	"testing"
+
+	. "commitlab/engine"
 )
 
 // Reads that reuse the caller's result allocate no memory.
@@ -72,7 +74,7 @@ func TestReads_DoNotAllocate(t *testing.T) {
 
 func TestColdRead_InPlaceDoesNotAllocate(t *testing.T) {
 	for _, how := range coldReads { // the first read finds that direct I/O is unsupported
-		s := openStore(t, scratch(t), logOnly(Options{ColdRead: how, ColdAfterBytes: 1, mapper: &reading{noDirect: true}}))
+		s := openStore(t, scratch(t), logOnly(withMapper(Options{ColdRead: how, ColdAfterBytes: 1}, &reading{noDirect: true})))
 		p := put(t, s, newMessage("t", 0, text("long", 9000)))
 		if n := testing.AllocsPerRun(100, func() {
 			v, err := s.At(p.PhysicalOffset)

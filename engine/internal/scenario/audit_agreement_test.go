@@ -1,4 +1,4 @@
-package engine
+package scenario
 
 import (
 	"maps"
@@ -8,15 +8,16 @@ import (
 	"strings"
 	"testing"
 
-	auditor "commitlab/engine/audit"
+	. "commitlab/engine"
+	"commitlab/engine/audit"
 	"commitlab/engine/internal/segment"
 	"commitlab/engine/internal/storedir"
 )
 
 // verifyBefore audits a directory that is about to be opened.
-func verifyBefore(t testing.TB, dir string, o Options) *auditor.Report {
+func verifyBefore(t testing.TB, dir string, o Options) *audit.Report {
 	t.Helper()
-	r, err := auditor.Verify(t.Context(), dir, auditor.Options{IndexSlots: o.IndexSlots, IndexItems: o.IndexItems})
+	r, err := audit.Verify(t.Context(), dir, audit.Options{IndexSlots: o.IndexSlots, IndexItems: o.IndexItems})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -26,12 +27,12 @@ func verifyBefore(t testing.TB, dir string, o Options) *auditor.Report {
 // checkAgreement checks that the audit of dir predicts what Open does, as the documentation of
 // package audit promises. It modifies dir. intact reports whether the opened store has all durable
 // records.
-func checkAgreement(t testing.TB, dir string, o Options, intact func(s *Store) bool) auditor.Severity {
+func checkAgreement(t testing.TB, dir string, o Options, intact func(s *Store) bool) audit.Severity {
 	t.Helper()
 	r := verifyBefore(t, dir, o)
 	o.OnCorruption, o.RecoverFrom = CorruptionReject, RecoverDurable
 	supported := len(r.State.Unsupported) == 0
-	unattended := supported && (r.Clean() || r.Severity == auditor.Recoverable)
+	unattended := supported && (r.Clean() || r.Severity == audit.Recoverable)
 	if !unattended {
 		o.RecoverFrom = RecoverFirst
 	}
@@ -42,7 +43,7 @@ func checkAgreement(t testing.TB, dir string, o Options, intact func(s *Store) b
 			t.Fatalf("close: %v", err)
 		}
 	}
-	if kept != (supported && r.Severity != auditor.Fatal) {
+	if kept != (supported && r.Severity != audit.Fatal) {
 		t.Fatalf("verify: %q, %v; but Open: %v, all durable records kept: %v", r.Severity, r.Faults, err, kept)
 	}
 	if unattended {
@@ -70,7 +71,7 @@ func TestVerify_AgreesWithOpenOnGoldenStores(t *testing.T) {
 }
 
 func TestVerify_AgreesWithOpenOnBrokerStores(t *testing.T) {
-	packs, err := filepath.Glob(filepath.Join("testdata", "rocketmq-broker", "*.tar.gz"))
+	packs, err := filepath.Glob(filepath.Join(archives, "rocketmq-broker", "*.tar.gz"))
 	if err != nil || len(packs) == 0 {
 		t.Fatalf("packs %v, %v", packs, err)
 	}
@@ -79,7 +80,7 @@ func TestVerify_AgreesWithOpenOnBrokerStores(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			dir := brokerStore(t, name)
 			records := verify(t, dir).CommitLog.Records
-			checkAgreement(t, dir, unsized(), func(s *Store) bool { return s.recovery.RecordsScanned == records })
+			checkAgreement(t, dir, unsized(), func(s *Store) bool { return s.Snapshot().Recovery.RecordsScanned == records })
 			if deleted, err := storedir.Layout(dir).LoadDeletedTopics(); len(deleted) > 0 || err != nil {
 				t.Errorf("no topic was deleted, but Open recorded %v, %v", deleted, err)
 			}
@@ -93,7 +94,7 @@ func TestVerify_AgreesWithOpenOnBrokerStores(t *testing.T) {
 // A torn record after the durable offset is normal after a crash and needs no operator. The same
 // bytes before the durable offset are corruption.
 func TestVerify_AgreesWithOpenOnATornTail(t *testing.T) {
-	for durable, want := range map[bool]auditor.Severity{false: auditor.Recoverable, true: auditor.Fatal} {
+	for durable, want := range map[bool]audit.Severity{false: audit.Recoverable, true: audit.Fatal} {
 		o := small(Options{})
 		dir, records := written(t, o, true, keyedMessage("t", "", "a", body(0)), keyedMessage("t", "", "b", text("torn", 900)))
 		patch(t, dir, o.CommitLogFileBytes, records[1].offset+200, func(b []byte) { clear(b[:512]) })

@@ -1,4 +1,4 @@
-package engine
+package scenario
 
 import (
 	"context"
@@ -10,6 +10,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	. "commitlab/engine"
 	"commitlab/engine/internal/segment"
 	"commitlab/engine/message"
 	"commitlab/engine/mmap"
@@ -46,10 +47,10 @@ func TestPut_WaitsWhileTheBacklogIsAtItsBound(t *testing.T) {
 		t.Run(laggard, func(t *testing.T) {
 			disk := mmaptest.NewFaults(segment.OSDisk{}, mmap.OS)
 			var dispatch sync.Mutex
-			s := openUnaudited(t, scratch(t), overloadable(Options{mapper: disk, OnArrived: func(message.Topic, int32, int64) {
+			s := openUnaudited(t, scratch(t), overloadable(withMapper(Options{OnArrived: func(message.Topic, int32, int64) {
 				dispatch.Lock()
 				defer dispatch.Unlock()
-			}}), "the log is large")
+			}}, disk)), "the log is large")
 			resume := sync.OnceFunc(dispatch.Unlock)
 			if laggard == "flush" {
 				resume = stall(disk, isSync)
@@ -58,16 +59,16 @@ func TestPut_WaitsWhileTheBacklogIsAtItsBound(t *testing.T) {
 			}
 			defer resume()
 			m := newMessage("t", 0, text("large", 1<<20))
-			for s.log.Appended() < s.log.MaxBacklog() {
+			for logOf(s).Appended() < logOf(s).MaxBacklog() {
 				put(t, s, m)
 			}
-			end, waiting := s.log.Appended(), make(chan error, 1)
+			end, waiting := logOf(s).Appended(), make(chan error, 1)
 			go func() {
 				_, err := s.PutBatch([]message.Message{*m})
 				waiting <- err
 			}()
-			if r, err := putBriefly(s, m); !errors.Is(err, context.DeadlineExceeded) || r.Size != 0 || s.log.Appended() != end {
-				t.Errorf("got %+v, %v; the log grew by %d bytes", r, err, s.log.Appended()-end)
+			if r, err := putBriefly(s, m); !errors.Is(err, context.DeadlineExceeded) || r.Size != 0 || logOf(s).Appended() != end {
+				t.Errorf("got %+v, %v; the log grew by %d bytes", r, err, logOf(s).Appended()-end)
 			}
 			putUntilCounted(t, s, m, func(w PutWaits) Timing {
 				if laggard == "flush" {
@@ -91,9 +92,9 @@ func TestPut_DoesNotWaitForMessagesThatCannotBeDispatched(t *testing.T) {
 				}
 				return nil
 			})
-			o.mapper = disk
+			o = withMapper(o, disk)
 			s := openUnaudited(t, scratch(t), overloadable(o), "the log is large")
-			for m := keyedMessage("t", "", "key", text("large", 1<<20)); s.log.Appended() < s.log.MaxBacklog()+4<<20; {
+			for m := keyedMessage("t", "", "key", text("large", 1<<20)); logOf(s).Appended() < logOf(s).MaxBacklog()+4<<20; {
 				put(t, s, m)
 			}
 		})
@@ -106,11 +107,11 @@ func TestPut_StopsWaitingForAStalledDisk(t *testing.T) {
 	for name, buffers := range map[string]int{"buffer": 2, "file": 8} {
 		t.Run(name, func(t *testing.T) {
 			disk := mmaptest.NewFaults(segment.OSDisk{}, mmap.OS)
-			o := Options{Flush: FlushSync, TransientBuffers: buffers, MaxBodyBytes: 32 << 10, TransientBufferBytes: 96 << 10, CommitLogFileBytes: 256 << 10, mapper: disk, disk: disk}
+			o := withSystem(Options{Flush: FlushSync, TransientBuffers: buffers, MaxBodyBytes: 32 << 10, TransientBufferBytes: 96 << 10, CommitLogFileBytes: 256 << 10}, disk)
 			s := openStore(t, scratch(t), small(o))
 			m := newMessage("t", 0, text("large", 32<<10))
 			put(t, s, m)
-			s.writer.appendTimeout, s.writer.flushTimeout = time.Millisecond, time.Millisecond
+			partsOf(s).SetPutTimeouts(time.Millisecond)
 			resume := stall(disk, func(mmaptest.Op) bool { return true })
 			defer resume()
 			var stored atomic.Int64
@@ -147,11 +148,11 @@ func TestPut_StopsWaitingForAStalledDisk(t *testing.T) {
 func TestPut_KeepsItsTurnWhileItWaitsForTheBacklog(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		disk := mmaptest.NewFaults(segment.OSDisk{}, mmap.OS)
-		s := openUnaudited(t, scratch(t), overloadable(Options{DisableDispatch: true, mapper: disk}), "the log is large")
+		s := openUnaudited(t, scratch(t), overloadable(withMapper(Options{DisableDispatch: true}, disk)), "the log is large")
 		resume := stall(disk, isSync)
 		defer resume()
 		m := newMessage("t", 0, text("large", 1<<20))
-		for s.log.Appended() < s.log.MaxBacklog() {
+		for logOf(s).Appended() < logOf(s).MaxBacklog() {
 			put(t, s, m)
 		}
 		earlier := make(chan error, 1)

@@ -1,4 +1,4 @@
-package engine
+package scenario
 
 import (
 	"bytes"
@@ -8,6 +8,7 @@ import (
 	"strings"
 	"testing"
 
+	. "commitlab/engine"
 	"commitlab/engine/message"
 )
 
@@ -111,7 +112,7 @@ func TestClose_LetsABackupPassOverCompleteFiles(t *testing.T) {
 	dir, b := scratch(t), backup{}
 	s := openStore(t, dir, small(Options{}))
 	putKeyed(t, s, 450)
-	succeed(t, s.Flush(), s.queueFlush.SyncAll())
+	succeed(t, s.Flush(), partsOf(s).QueueFlusher.SyncAll())
 	b.update(t, dir)
 	succeed(t, s.Close())
 	for _, name := range b.wantComplete(t, dir) {

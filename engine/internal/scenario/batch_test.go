@@ -1,4 +1,4 @@
-package engine
+package scenario
 
 import (
 	"os"
@@ -10,7 +10,8 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	audits "commitlab/engine/audit"
+	. "commitlab/engine"
+	"commitlab/engine/audit"
 	"commitlab/engine/message"
 	"commitlab/engine/mmap"
 )
@@ -83,7 +84,7 @@ func newBatchScene(t *testing.T, o Options) *batchScene {
 	m := newMessage("t", 0, text("m", os.Getpagesize()/8))
 	c := &batchScene{options: small(o), log: new(steppedLog), batch: slices.Repeat([]message.Message{*m}, 10)}
 	o = c.options
-	o.mapper = c.log
+	o = withMapper(o, c.log)
 	c.store = openStore(t, scratch(t), o)
 	put(t, c.store, m)
 	if err := c.store.Flush(); err != nil {
@@ -95,8 +96,8 @@ func newBatchScene(t *testing.T, o Options) *batchScene {
 // reopen opens a killed store, and returns it with the number of its messages.
 func (c *batchScene) reopen(t *testing.T, dir string) (*Store, int) {
 	t.Helper()
-	report, err := audits.Verify(t.Context(), dir, audits.Options{})
-	if err != nil || !report.Clean() && report.Severity != audits.Recoverable {
+	report, err := audit.Verify(t.Context(), dir, audit.Options{})
+	if err != nil || !report.Clean() && report.Severity != audit.Recoverable {
 		t.Errorf("verify: %v, %+v", err, report)
 	}
 	s := openStore(t, dir, c.options)
@@ -176,7 +177,7 @@ func TestClose_ErasesAFailedBatch(t *testing.T) {
 	if err := c.store.Close(); err != nil {
 		t.Fatal(err)
 	}
-	report, err := audits.Verify(t.Context(), string(c.store.dir), audits.Options{})
+	report, err := audit.Verify(t.Context(), dirOf(c.store), audit.Options{})
 	if err != nil || !report.Clean() || report.CommitLog.Records != 1 {
 		t.Errorf("verify: %v, %+v, want a clean store with one record", err, report)
 	}
@@ -194,7 +195,7 @@ func TestPutBatch_IsErasedDurablyAfterAFailure(t *testing.T) {
 			c.log.protect(t, unix.PROT_READ|unix.PROT_WRITE)
 			disk := slices.Clone(c.log.Bytes())
 			c.log.onSync.Store(new(func(off, n int64) { copy(disk[off:off+n], c.log.Bytes()[off:]) }))
-			end := c.store.log.Appended()
+			end := logOf(c.store).Appended()
 			if next == "put" {
 				end = put(t, c.store, &c.batch[0]).End()
 			} else {

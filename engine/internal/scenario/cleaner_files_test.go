@@ -1,4 +1,4 @@
-package engine
+package scenario
 
 import (
 	"encoding/binary"
@@ -9,6 +9,7 @@ import (
 	"testing"
 	"time"
 
+	. "commitlab/engine"
 	"commitlab/engine/internal/retention"
 	"commitlab/engine/internal/segment"
 	"commitlab/engine/internal/storedir"
@@ -22,7 +23,7 @@ import (
 
 // thresholds returns o with disk usage thresholds that apply to the given fake disk.
 func thresholds(o Options, disk *fakeDisk) Options {
-	o.diskUsage = disk.usage
+	o = withDiskUsage(o, disk.usage)
 	o.DiskMaxUsedPercent, o.DiskCleanForciblyPercent, o.DiskWarningPercent = 75, 85, 90
 	return o
 }
@@ -40,7 +41,7 @@ func touch(t testing.TB, dir string, at time.Time) {
 // fileTime returns the modification time of the first log file of a store.
 func fileTime(t testing.TB, s *Store) time.Time {
 	t.Helper()
-	info, err := os.Stat(filepath.Join(s.dir.CommitLog(), segment.FileName(s.log.Min())))
+	info, err := os.Stat(filepath.Join(layoutOf(s).CommitLog(), segment.FileName(logOf(s).Min())))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -57,19 +58,19 @@ func TestRetention_IgnoresFileModificationTimes(t *testing.T) {
 		t.Fatal(err)
 	}
 	old := time.Now().Add(-100 * hour)
-	touch(t, string(s.dir), old)
-	s = openStore(t, string(s.dir), thresholds(s.opt, &fakeDisk{percent: 80}))
+	touch(t, dirOf(s), old)
+	s = openStore(t, dirOf(s), thresholds(s.Options(), &fakeDisk{percent: 80}))
 	if got := fileTime(t, s); got.Unix() != old.Unix() {
 		t.Fatalf("the first file has modification time %v, want %v", got, old)
 	}
-	if s.log.Min() != 0 {
-		t.Errorf("Open deleted unexpired records: the log begins at %d", s.log.Min())
+	if logOf(s).Min() != 0 {
+		t.Errorf("Open deleted unexpired records: the log begins at %d", logOf(s).Min())
 	}
 	if n := pass(t, s, time.Now()); n != 0 {
 		t.Errorf("%d files with unexpired records were deleted", n)
 	}
 	later := time.Now().Add(100 * hour)
-	touch(t, string(s.dir), later.Add(-time.Minute))
+	touch(t, dirOf(s), later.Add(-time.Minute))
 	if n, want := pass(t, s, later), int64(5); n != want {
 		t.Errorf("%d files with expired records were deleted, want %d", n, want)
 	}
@@ -96,16 +97,16 @@ func TestRetention_DeletesFilesWithFutureStoreTimes(t *testing.T) {
 	if err := s.Close(); err != nil {
 		t.Fatal(err)
 	}
-	dir, future := string(s.dir), time.Now().Add(10*365*24*hour).UnixMilli()
+	dir, future := dirOf(s), time.Now().Add(10*365*24*hour).UnixMilli()
 	for _, file := range []int64{2, 5, 6, 7} { // no store time after file 4 is plausible
 		storedAt(t, dir, size, file*size, future)
 	}
 	log := &warnings{}
-	o := thresholds(s.opt, &fakeDisk{percent: 80})
+	o := thresholds(s.Options(), &fakeDisk{percent: 80})
 	o.Logger = log.logger()
 	s = openStore(t, dir, o)
 	doubts := func(file int64) int {
-		return log.count("is uncertain", filepath.Join(s.dir.CommitLog(), segment.FileName(file*size)))
+		return log.count("is uncertain", filepath.Join(layoutOf(s).CommitLog(), segment.FileName(file*size)))
 	}
 	later := time.Now().Add(2 * hour)
 	touch(t, dir, later)
@@ -138,25 +139,27 @@ func keepsFirstFile(op mmaptest.Op, path string) error {
 func TestOpen_SucceedsIfAnExpiredFileCannotBeDeleted(t *testing.T) {
 	for _, killed := range []bool{false, true} {
 		s, _ := storeForRetention(t, Options{}, 6)
-		dir, size := string(s.dir), s.opt.CommitLogFileBytes
+		dir, size := dirOf(s), s.Options().CommitLogFileBytes
 		if killed {
-			noErrors(t, s.queueFlush.SyncAll()) // Open keeps the files that the queues may need
+			noErrors(t, partsOf(s).QueueFlusher.SyncAll()) // Open keeps the files that the queues may need
 			eventually(t, "the checkpoint", func() bool { return checkpointNow(t, s).Positions.QueuesDurable > 5*size })
 			dir = kill(t, s)
 		} else if err := s.Close(); err != nil {
 			t.Fatal(err)
 		}
 		disk, log := mmaptest.NewFaults(segment.OSDisk{}, mmap.OS), &warnings{}
-		o := thresholds(s.opt, &fakeDisk{percent: 80})
-		o.FileReserved, o.disk, o.Logger = time.Millisecond, disk, log.logger()
+		o := thresholds(s.Options(), &fakeDisk{percent: 80})
+		o.FileReserved = time.Millisecond
+		o = withDisk(o, disk)
+		o.Logger = log.logger()
 		expire(t)
 		disk.SetRule(keepsFirstFile)
 		again := openStore(t, dir, o)
 		if n := log.count("an expired commit log file cannot be deleted", "80", os.ErrPermission.Error(), segment.FileName(0)); n != 1 {
 			t.Errorf("killed %v: logged %d times, want once:\n%s", killed, n, log)
 		}
-		if again.log.Min() != size {
-			t.Errorf("killed %v: the log begins at %d, want %d", killed, again.log.Min(), size)
+		if logOf(again).Min() != size {
+			t.Errorf("killed %v: the log begins at %d, want %d", killed, logOf(again).Min(), size)
 		}
 		if _, err := again.At(0); !errors.Is(err, ErrNotFound) {
 			t.Errorf("killed %v: read from the file that awaits deletion: %v", killed, err)
@@ -165,7 +168,7 @@ func TestOpen_SucceedsIfAnExpiredFileCannotBeDeleted(t *testing.T) {
 		dispatched(t, again)
 		disk.SetRule(nil)
 		pass(t, again, time.Now().Add(10*time.Minute))
-		if left := again.log.End() - again.log.Min(); left != size {
+		if left := logOf(again).End() - logOf(again).Min(); left != size {
 			t.Errorf("killed %v: %d files are left, want one", killed, left/size)
 		}
 		checkNames(t, again)
@@ -197,7 +200,7 @@ func TestRetention_BoundsFilesWaitingToBeUnmapped(t *testing.T) {
 	disk.set(99, nil)
 	var deleted int64
 	for range files {
-		v, err := s.At(s.log.Min()) // a reader leaves the file to the reaper
+		v, err := s.At(logOf(s).Min()) // a reader leaves the file to the reaper
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -216,20 +219,20 @@ func TestRetention_BoundsFilesWaitingToBeUnmapped(t *testing.T) {
 	release()
 	eventually(t, "all files but the last are deleted", func() bool {
 		pass(t, s, time.Now())
-		return s.log.End()-s.log.Min() == s.opt.CommitLogFileBytes
+		return logOf(s).End()-logOf(s).Min() == s.Options().CommitLogFileBytes
 	})
 }
 
 func TestAt_FindsNothingBelowTheMinimumWhileAFileIsUnlinked(t *testing.T) {
 	disk := mmaptest.NewFaults(segment.OSDisk{}, mmap.OS)
-	s := withUnsyncedQueues(t, small(Options{FileReserved: time.Millisecond, disk: disk}), 0)
-	first, unlinked := s.log.FileStates(1)[0], false
+	s := withUnsyncedQueues(t, small(withDisk(Options{FileReserved: time.Millisecond}, disk)), 0)
+	first, unlinked := logOf(s).FileStates(1)[0], false
 	disk.SetRule(func(op mmaptest.Op, path string) error {
 		if op == mmaptest.OpRemove && path == first.Path {
 			unlinked = true
 			v, err := s.At(first.Base)
-			if v.Release(); s.log.Min() > first.Base && !errors.Is(err, ErrNotFound) {
-				t.Errorf("the log starts at %d, and At(%d) returned %v", s.log.Min(), first.Base, err)
+			if v.Release(); logOf(s).Min() > first.Base && !errors.Is(err, ErrNotFound) {
+				t.Errorf("the log starts at %d, and At(%d) returned %v", logOf(s).Min(), first.Base, err)
 			}
 		}
 		return nil

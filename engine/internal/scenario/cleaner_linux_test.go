@@ -1,4 +1,4 @@
-package engine
+package scenario
 
 import (
 	"errors"
@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	. "commitlab/engine"
 	"commitlab/engine/fsutil"
 	"commitlab/engine/internal/service"
 )
@@ -15,7 +16,7 @@ import (
 // percentUsed returns the usage of the file system that holds dir, without the reservations of s.
 func percentUsed(t testing.TB, s *Store, dir string) int {
 	t.Helper()
-	usage, err := s.diskUsage(dir)
+	usage, err := partsOf(s).DiskUsage(dir)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -31,8 +32,8 @@ func percentUsed(t testing.TB, s *Store, dir string) int {
 // out of files to delete.
 func fillTo(t testing.TB, s *Store, dir string, percent int) (path string) {
 	t.Helper()
-	s.cleaner.Lock()
-	defer s.cleaner.Unlock()
+	partsOf(s).Cleaner.Lock()
+	defer partsOf(s).Cleaner.Unlock()
 	path = filepath.Join(dir, "filler")
 	f, err := os.OpenFile(path, os.O_CREATE|os.O_WRONLY|os.O_APPEND, 0o644)
 	if err != nil {
@@ -72,14 +73,14 @@ func TestRetention_AppliesThresholdsOnARealDisk(t *testing.T) {
 			})
 			o.Logger = log.logger()
 			s := openStore(t, filepath.Join(dir, "store"), o)
-			for i := 0; s.log.End() < 20*size; i++ {
+			for i := 0; logOf(s).End() < 20*size; i++ {
 				put(t, s, newMessage("t", int32(i%4), text(body(i), 10_000)))
 			}
 			dispatched(t, s)
 			quiet := func() { runCleaningSteps(t, s) }
 
 			fillTo(t, s, dir, 83) // above the reclaim threshold, but no file has expired
-			if quiet(); s.log.Min() != 0 {
+			if quiet(); logOf(s).Min() != 0 {
 				t.Fatalf("at %d %% disk usage, unexpired files were deleted", percentUsed(t, s, dir))
 			}
 			put(t, s, newMessage("t", 0, "accepted"))
@@ -96,18 +97,18 @@ func TestRetention_AppliesThresholdsOnARealDisk(t *testing.T) {
 			}
 			put(t, s, newMessage("t", 0, "accepted"))
 
-			tail := s.log.End() - size
+			tail := logOf(s).End() - size
 			eventually(t, "only the active log file is left", func() bool {
 				fillTo(t, s, dir, 97) // refill the disk as fast as files are deleted
-				return s.log.Min() == s.log.End()-size
+				return logOf(s).Min() == logOf(s).End()-size
 			})
 			fillTo(t, s, dir, 92)
 			eventually(t, "puts are rejected", func() bool {
 				_, err := s.Put(newMessage("t", 0, "x"))
 				return errors.Is(err, ErrDiskFull)
 			})
-			if s.log.End() < tail+size {
-				t.Errorf("the active log file was deleted: the log ends at %d", s.log.End())
+			if logOf(s).End() < tail+size {
+				t.Errorf("the active log file was deleted: the log ends at %d", logOf(s).End())
 			}
 			if got := scan(t, s); len(got) == 0 {
 				t.Error("the active log file has no records left")
@@ -148,13 +149,13 @@ func TestRetention_ReclaimsExpiredFilesOnARealDisk(t *testing.T) {
 		DisableCleanFileForcibly: true,
 		Destroy:                  DestroyBlocking,
 	}))
-	for i := 0; s.log.End() < 20*size; i++ {
+	for i := 0; logOf(s).End() < 20*size; i++ {
 		put(t, s, newMessage("t", 0, text(body(i), 10_000)))
 	}
 	if err := s.Flush(); err != nil {
 		t.Fatal(err)
 	}
-	if runCleaningSteps(t, s); s.log.Min() != 0 {
+	if runCleaningSteps(t, s); logOf(s).Min() != 0 {
 		t.Fatalf("at %d %% disk usage, files were deleted outside the deletion hour", percentUsed(t, s, dir))
 	}
 	fillTo(t, s, dir, 80)
@@ -176,7 +177,7 @@ func TestOpen_DeletesExpiredFilesOnAFullDisk(t *testing.T) {
 		const size = 1 << 20
 		o := small(Options{CommitLogFileBytes: size, DeleteWhen: fmt.Sprint((time.Now().Hour() + 12) % 24)})
 		s := openStore(t, filepath.Join(dir, "store"), o)
-		for i := 0; s.log.End() < 6*size; i++ {
+		for i := 0; logOf(s).End() < 6*size; i++ {
 			put(t, s, newMessage("t", int32(i%4), text(body(i), 10_000)))
 		}
 		dispatched(t, s)
@@ -184,14 +185,14 @@ func TestOpen_DeletesExpiredFilesOnAFullDisk(t *testing.T) {
 			t.Fatal(err)
 		}
 		if killed {
-			if err := s.dir.AbortMarker().Set(); err != nil {
+			if err := layoutOf(s).AbortMarker().Set(); err != nil {
 				t.Fatal(err)
 			}
 		}
 		fill(t, dir, 0)
 		o.FileReserved, o.DiskMaxUsedPercent, o.DiskCleanForciblyPercent, o.DiskWarningPercent = time.Millisecond, 75, 85, 100
-		again := openStore(t, string(s.dir), o)
-		if again.log.Min() == 0 {
+		again := openStore(t, dirOf(s), o)
+		if logOf(again).Min() == 0 {
 			t.Errorf("killed %v: no file was deleted", killed)
 		}
 		put(t, again, newMessage("t", 0, "writable"))
@@ -207,15 +208,15 @@ func TestForcedDeletion_FreesSpaceImmediately(t *testing.T) {
 	for _, way := range []DestroyMode{DestroyBlocking, DestroyBackground} {
 		dir := mountMemory(t, "64m")
 		const size = 8 << 20
-		s := openStore(t, filepath.Join(dir, "store"), logOnly(Options{
-			CommitLogFileBytes: size, disablePreallocate: true,
+		s := openStore(t, filepath.Join(dir, "store"), logOnly(withPreallocation(Options{
+			CommitLogFileBytes: size,
 			FileReserved: time.Millisecond, DiskMaxUsedPercent: 1, Destroy: way, DestroyForceAfter: 30 * time.Millisecond, CleanInterval: 5 * time.Millisecond, DeleteFileInterval: time.Millisecond,
-		}))
+		}, false)))
 		view, err := s.At(put(t, s, newMessage("t", 0, "held")).PhysicalOffset)
 		if err != nil {
 			t.Fatal(err)
 		}
-		for s.log.End() < 3*size {
+		for logOf(s).End() < 3*size {
 			put(t, s, newMessage("t", 0, text("x", 100_000)))
 		}
 		eventually(t, string(way)+": the space of two files is free", func() bool {
@@ -233,8 +234,8 @@ func TestForcedDeletion_FreesSpaceImmediately(t *testing.T) {
 func runCleaningSteps(t testing.TB, s *Store) {
 	t.Helper()
 	for range 10 {
-		for _, svc := range []service.Service{s.disk, s.cleaner} {
-			if _, err := svc.Step(time.Now().Add(s.opt.CleanInterval)); err != nil {
+		for _, svc := range []service.Service{partsOf(s).DiskWatch, partsOf(s).Cleaner} {
+			if _, err := svc.Step(time.Now().Add(s.Options().CleanInterval)); err != nil {
 				t.Fatal(err)
 			}
 		}

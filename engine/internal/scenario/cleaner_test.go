@@ -1,4 +1,4 @@
-package engine
+package scenario
 
 import (
 	"errors"
@@ -11,6 +11,7 @@ import (
 	"testing"
 	"time"
 
+	. "commitlab/engine"
 	"commitlab/engine/internal/retention"
 	"commitlab/engine/internal/segment"
 	"commitlab/engine/message"
@@ -33,7 +34,7 @@ func TestRetention_EnforcesMaxLogBytes(t *testing.T) {
 				for i := range 300 {
 					all = append(all, put(t, s, newMessage("t", int32(i%3), text(body(i), 500))))
 				}
-				eventually(t, "the log meets its limit", func() bool { return s.log.Appended()-s.log.Min() <= 4*size })
+				eventually(t, "the log meets its limit", func() bool { return logOf(s).Appended()-logOf(s).Min() <= 4*size })
 				left := scan(t, s)
 				for i, kept := range all[len(all)-len(left):] {
 					if left[i].offset != kept.PhysicalOffset {
@@ -52,7 +53,7 @@ func storeForRetention(t testing.TB, o Options, files int64) (s *Store, all []Pu
 	o.CleanInterval, o.DeleteFileInterval = never, time.Millisecond
 	s = openStore(t, scratch(t), small(o))
 	stopService(s, "clean") // a late first pass could delete files during the test
-	for i := 0; s.log.End() < files*s.opt.CommitLogFileBytes; i++ {
+	for i := 0; logOf(s).End() < files*s.Options().CommitLogFileBytes; i++ {
 		m := newMessage("t", int32(i%2), text(body(i), 500))
 		m.Properties = message.Properties(fmt.Sprintf("KEYS\x01k%d\x02", i))
 		all = append(all, put(t, s, m))
@@ -79,8 +80,8 @@ func expire(t testing.TB) {
 // pass runs one cleaning pass at the given time and returns the number of deleted files.
 func pass(t testing.TB, s *Store, now time.Time) (files int64) {
 	t.Helper()
-	c := s.cleaner
-	before := s.log.Snapshot().RetiredFiles
+	c := partsOf(s).Cleaner
+	before := logOf(s).Snapshot().RetiredFiles
 	c.Lock()
 	c.Schedule = retention.Schedule{}
 	c.Unlock()
@@ -92,7 +93,7 @@ func pass(t testing.TB, s *Store, now time.Time) (files int64) {
 		more = c.Schedule.Left > 0
 		c.Unlock()
 	}
-	return s.log.Snapshot().RetiredFiles - before
+	return logOf(s).Snapshot().RetiredFiles - before
 }
 
 // at returns the next time with the given hour that is at least the given number of days away.
@@ -106,8 +107,8 @@ func at(days, hour int) time.Time {
 // are readable.
 func TestRetention_DeletesInBatchesDuringTheDeletionHour(t *testing.T) {
 	s, all := storeForRetention(t, Options{ConsumeQueueFileBytes: 20 * 20, IndexSlots: 10, IndexItems: 40}, 16)
-	queue := s.queues.Get("t", 0).Dir()
-	queueFiles, indexFiles := len(names(t, queue)), len(names(t, s.dir.Index()))
+	queue := partsOf(s).Queues.Get("t", 0).Dir()
+	queueFiles, indexFiles := len(names(t, queue)), len(names(t, layoutOf(s).Index()))
 	if n := pass(t, s, at(2, 4)); n != 0 {
 		t.Errorf("%d files were deleted after two days, want none", n)
 	}
@@ -119,13 +120,13 @@ func TestRetention_DeletesInBatchesDuringTheDeletionHour(t *testing.T) {
 			t.Errorf("pass %d: %d files were deleted, want %d", i, n, want)
 		}
 	}
-	if s.log.Min() != 15*s.opt.CommitLogFileBytes {
-		t.Errorf("the log begins at %d", s.log.Min())
+	if logOf(s).Min() != 15*s.Options().CommitLogFileBytes {
+		t.Errorf("the log begins at %d", logOf(s).Min())
 	}
 	if after := len(names(t, queue)); after >= queueFiles || after == 0 {
 		t.Errorf("queue has %d files, had %d", after, queueFiles)
 	}
-	if after := len(names(t, s.dir.Index())); after >= indexFiles || after == 0 {
+	if after := len(names(t, layoutOf(s).Index())); after >= indexFiles || after == 0 {
 		t.Errorf("index has %d files, had %d", after, indexFiles)
 	}
 	left := int64(0)
@@ -138,7 +139,7 @@ func TestRetention_DeletesInBatchesDuringTheDeletionHour(t *testing.T) {
 	}
 	var want int64
 	for _, p := range all {
-		if p.PhysicalOffset >= s.log.Min() {
+		if p.PhysicalOffset >= logOf(s).Min() {
 			want++
 		}
 	}
@@ -157,11 +158,10 @@ func TestRetention_DeletesInBatchesDuringTheDeletionHour(t *testing.T) {
 // the next roll.
 func TestRetention_KeepsTheActiveFile(t *testing.T) {
 	disk := &fakeDisk{percent: 99}
-	s, _ := storeForRetention(t, Options{
+	s, _ := storeForRetention(t, withDiskUsage(Options{
 		DisableDispatch: true,
 		FileReserved:    time.Millisecond, DiskMaxUsedPercent: 75, DiskCleanForciblyPercent: 85, DiskWarningPercent: 99,
-		diskUsage: disk.usage,
-	}, 1)
+	}, disk.usage), 1)
 	if n := pass(t, s, at(4, 4)); n != 0 {
 		t.Errorf("%d files were deleted", n)
 	}
@@ -171,7 +171,7 @@ func TestRetention_KeepsTheActiveFile(t *testing.T) {
 	if got := scan(t, s); len(got) == 0 || got[0].offset != 0 {
 		t.Error("the first message was deleted")
 	}
-	for s.log.End() < 2*s.opt.CommitLogFileBytes {
+	for logOf(s).End() < 2*s.Options().CommitLogFileBytes {
 		put(t, s, newMessage("t", 0, text("roll", 500)))
 	}
 	if err := s.Flush(); err != nil {
@@ -187,12 +187,12 @@ func TestRetention_KeepsTheActiveFile(t *testing.T) {
 func TestRetention_ContinuesAfterAFailedTopicDeletion(t *testing.T) {
 	disk := newSeam()
 	o := Options{FileReserved: time.Millisecond}
-	o.mapper, o.disk = disk, disk
+	o = withSystem(o, disk)
 	s, _ := storeForRetention(t, o, 8)
 	put(t, s, newMessage("gone", 0, "x"))
 	dispatched(t, s)
 	disk.SetRule(func(op mmaptest.Op, path string) error {
-		if op == mmaptest.OpRemove && strings.HasPrefix(path, filepath.Join(s.dir.ConsumeQueue(), "gone")) {
+		if op == mmaptest.OpRemove && strings.HasPrefix(path, filepath.Join(layoutOf(s).ConsumeQueue(), "gone")) {
 			return os.ErrPermission
 		}
 		return nil
@@ -204,7 +204,7 @@ func TestRetention_ContinuesAfterAFailedTopicDeletion(t *testing.T) {
 	if d, err := s.DeleteExpired(); err != nil || d.Files == 0 {
 		t.Errorf("deleted %+v, %v; want some files", d, err)
 	}
-	c := s.cleaner
+	c := partsOf(s).Cleaner
 	step := func() error {
 		c.Lock()
 		c.Schedule = retention.Schedule{}
@@ -215,14 +215,14 @@ func TestRetention_ContinuesAfterAFailedTopicDeletion(t *testing.T) {
 	if err := step(); !errors.Is(err, os.ErrPermission) {
 		t.Errorf("the pass returned %v, want the error that prevented the topic's removal", err)
 	}
-	if s.queues.Get("t", 0).Min() == 0 {
-		t.Errorf("the queues were not cleaned up to %d, where the log begins", s.log.Min())
+	if partsOf(s).Queues.Get("t", 0).Min() == 0 {
+		t.Errorf("the queues were not cleaned up to %d, where the log begins", logOf(s).Min())
 	}
 	disk.SetRule(nil)
 	if err := step(); err != nil {
 		t.Errorf("the pass returned %v", err)
 	}
-	if got := names(t, s.dir.ConsumeQueue()); fmt.Sprint(got) != "[t]" {
+	if got := names(t, layoutOf(s).ConsumeQueue()); fmt.Sprint(got) != "[t]" {
 		t.Errorf("topics with queues: %v, want only t", got)
 	}
 }
@@ -234,7 +234,7 @@ func TestDeleteExpired_RunsAtAnyHour(t *testing.T) {
 	setBatch(s, 2)
 	expire(t)
 	d, err := s.DeleteExpired()
-	if want := (Deleted{Files: 40, Bytes: 40 * s.opt.CommitLogFileBytes}); err != nil || d != want {
+	if want := (Deleted{Files: 40, Bytes: 40 * s.Options().CommitLogFileBytes}); err != nil || d != want {
 		t.Errorf("deleted %+v, %v; want %+v", d, err, want)
 	}
 	if d, err := s.DeleteExpired(); err != nil || d.Files != 9 {
@@ -260,13 +260,14 @@ func TestDeleteExpired_RunsAtAnyHour(t *testing.T) {
 func TestRetention_ContinuesAfterAFailedUnmap(t *testing.T) {
 	disk, log := newSeam(), &lines{}
 	o := Options{DisableDispatch: true, FileReserved: time.Millisecond, Destroy: DestroyBlocking}
-	o.mapper, o.disk, o.Logger = disk, disk, log.logger()
+	o = withSystem(o, disk)
+	o.Logger = log.logger()
 	s, _ := storeForRetention(t, o, 5)
 	expire(t)
 	errUnmap := errors.New("no such mapping")
 	disk.Fail(errUnmap, 1, mmaptest.OpUnmap)
 	d, err := s.DeleteExpired()
-	if want := (Deleted{Files: 4, Bytes: 4 * s.opt.CommitLogFileBytes}); err != nil || d != want {
+	if want := (Deleted{Files: 4, Bytes: 4 * s.Options().CommitLogFileBytes}); err != nil || d != want {
 		t.Errorf("deleted %+v, %v; want %+v", d, err, want)
 	}
 	if said, warned := log.count("commit log file deleted", "expired"), log.count("level=WARN", errUnmap.Error()); said != 4 || warned != 1 {
@@ -280,25 +281,25 @@ func TestRetention_ContinuesAfterAFailedUnmap(t *testing.T) {
 func TestForcedDeletion_IsBoundedAndLogged(t *testing.T) {
 	disk := &fakeDisk{percent: 88}
 	log := &lines{}
-	o := Options{DisableDispatch: true, diskUsage: disk.usage, DiskMaxUsedPercent: 75, DiskCleanForciblyPercent: 85, DiskWarningPercent: 90, Destroy: DestroyBlocking}
+	o := withDiskUsage(Options{DisableDispatch: true, DiskMaxUsedPercent: 75, DiskCleanForciblyPercent: 85, DiskWarningPercent: 90, Destroy: DestroyBlocking}, disk.usage)
 	o.Logger = log.logger()
 	s, _ := storeForRetention(t, o, 16)
 	now := time.Now()
-	s.cleaner.Lock()
-	s.cleaner.Schedule.PassAt, s.cleaner.Schedule.ResumeAt = now, now // the cleaner's own first pass may have just finished
-	s.cleaner.Unlock()
+	partsOf(s).Cleaner.Lock()
+	partsOf(s).Cleaner.Schedule.PassAt, partsOf(s).Cleaner.Schedule.ResumeAt = now, now // the cleaner's own first pass may have just finished
+	partsOf(s).Cleaner.Unlock()
 	for i := range 3 {
-		if _, err := s.cleaner.Step(now); err != nil {
+		if _, err := partsOf(s).Cleaner.Step(now); err != nil {
 			t.Fatal(err)
 		}
 		now = now.Add(time.Second)
-		if want := int64(i+1) * s.opt.CommitLogFileBytes; s.log.Min() != want {
-			t.Errorf("the log begins at %d, want %d", s.log.Min(), want)
+		if want := int64(i+1) * s.Options().CommitLogFileBytes; logOf(s).Min() != want {
+			t.Errorf("the log begins at %d, want %d", logOf(s).Min(), want)
 		}
 	}
 	disk.set(85, nil)
 	for range 10 {
-		if _, err := s.cleaner.Step(now); err != nil {
+		if _, err := partsOf(s).Cleaner.Step(now); err != nil {
 			t.Fatal(err)
 		}
 		now = now.Add(time.Second)
@@ -333,7 +334,7 @@ func TestRetention_KeepsDelayedMessagesWhoseQueueCannotBeRead(t *testing.T) {
 	deliverAt(t, s, time.Now().Add(2*time.Hour).UnixMilli())
 	for i := range 3 {
 		put(t, s, delayedMessage("t", 0, 1, body(i)))
-		for end := s.log.End(); s.log.End() == end; { // one message in each file
+		for end := logOf(s).End(); logOf(s).End() == end; { // one message in each file
 			put(t, s, newMessage("other", 0, text("filler", 500)))
 		}
 	}
@@ -346,8 +347,9 @@ func TestRetention_KeepsDelayedMessagesWhoseQueueCannotBeRead(t *testing.T) {
 		}
 		return nil
 	})
-	o.mapper, o.DeleteFileInterval = disk, time.Millisecond
-	s = openByHand(t, string(s.dir), o)
+	o = withMapper(o, disk)
+	o.DeleteFileInterval = time.Millisecond
+	s = openByHand(t, dirOf(s), o)
 	expire(t)
 	if d, err := s.DeleteExpired(); d.Files > 0 {
 		t.Errorf("deleted %d files, error %v", d.Files, err)
@@ -381,16 +383,18 @@ func TestRetention_KeepsOrReportsPendingDelayedMessages(t *testing.T) {
 			disk := &fakeDisk{percent: 50}
 			o := c.retention
 			o.MaxLogBytes = 0
-			o.DelayLevels, o.diskUsage, o.Logger = "1h 2h", disk.usage, w.logger()
+			o.DelayLevels = "1h 2h"
+			o = withDiskUsage(o, disk.usage)
+			o.Logger = w.logger()
 			o.DiskMaxUsedPercent, o.DiskCleanForciblyPercent, o.DiskWarningPercent, o.Destroy = 75, 85, 90, DestroyBlocking
 			o.CleanInterval, o.DeleteFileInterval = never, time.Millisecond
 			s := openStore(t, scratch(t), small(o))
 			stopService(s, "clean")
-			s.cleaner.Policy.MaxLogBytes = c.retention.MaxLogBytes // only now, or puts would wait for the cleaner
+			partsOf(s).Cleaner.Policy.MaxLogBytes = c.retention.MaxLogBytes // only now, or puts would wait for the cleaner
 			stopService(s, "schedule")
 			put(t, s, delayedMessage("t", 0, 2, "two hours"))
 			first := put(t, s, delayedMessage("t", 0, 1, "an hour")) // not due yet
-			for i := 0; s.log.End() < 5*s.opt.CommitLogFileBytes; i++ {
+			for i := 0; logOf(s).End() < 5*s.Options().CommitLogFileBytes; i++ {
 				put(t, s, newMessage("other", 0, text(body(i), 500)))
 			}
 			dispatched(t, s)
@@ -426,7 +430,7 @@ func TestRetention_KeepsOrReportsPendingDelayedMessages(t *testing.T) {
 // is repeated only after usage has fallen and risen again.
 func TestRetention_WarnsWhenNothingCanBeDeleted(t *testing.T) {
 	disk, log := &fakeDisk{percent: 75}, &lines{}
-	o := Options{DisableDispatch: true, diskUsage: disk.usage, DiskMaxUsedPercent: 75, DiskCleanForciblyPercent: 85, DiskWarningPercent: 90}
+	o := withDiskUsage(Options{DisableDispatch: true, DiskMaxUsedPercent: 75, DiskCleanForciblyPercent: 85, DiskWarningPercent: 90}, disk.usage)
 	o.Logger = log.logger()
 	s, _ := storeForRetention(t, o, 3)
 	for i, c := range []struct{ percent, reports int }{{75, 0}, {80, 1}, {84, 1}, {70, 1}, {76, 2}} {
@@ -446,12 +450,12 @@ func TestRetention_DeletesQueueFilesInBatches(t *testing.T) {
 	s := openStore(t, scratch(t), small(o))
 	stopService(s, "clean")
 	const queues = 25
-	for i := 0; i < 2*queues || s.log.End() < 3*s.opt.CommitLogFileBytes; i++ {
+	for i := 0; i < 2*queues || logOf(s).End() < 3*s.Options().CommitLogFileBytes; i++ {
 		put(t, s, newMessage("t", int32(i%queues), text(body(i), 500)))
 	}
 	dispatched(t, s)
 	lost := func() (n int) {
-		for _, e := range s.queues.All() {
+		for _, e := range partsOf(s).Queues.All() {
 			if names(t, e.Dir())[0] != segment.FileName(0) {
 				n++
 			}
@@ -460,7 +464,7 @@ func TestRetention_DeletesQueueFilesInBatches(t *testing.T) {
 	}
 	now := at(4, 4)
 	pass(t, s, now)
-	for _, e := range s.queues.All() {
+	for _, e := range partsOf(s).Queues.All() {
 		if first, _ := s.QueueBounds(e.Topic, e.ID); first == 0 {
 			t.Errorf("queue %d still starts at a deleted message", e.ID)
 		}
@@ -471,7 +475,7 @@ func TestRetention_DeletesQueueFilesInBatches(t *testing.T) {
 		}
 		now = now.Add(time.Second)
 		for range 2 { // the second call falls within the pause
-			if _, err := s.cleaner.Step(now); err != nil {
+			if _, err := partsOf(s).Cleaner.Step(now); err != nil {
 				t.Fatal(err)
 			}
 		}
@@ -480,8 +484,8 @@ func TestRetention_DeletesQueueFilesInBatches(t *testing.T) {
 	if _, err := s.DeleteExpired(); err != nil {
 		t.Errorf("DeleteExpired: %v", err)
 	}
-	eventually(t, "the deleted files are freed", func() bool { return s.reaper.Backlog() == 0 })
-	if _, err := s.cleaner.Step(now); err != nil || s.cleaner.Idle() == 0 {
+	eventually(t, "the deleted files are freed", func() bool { return partsOf(s).Reaper.Backlog() == 0 })
+	if _, err := partsOf(s).Cleaner.Step(now); err != nil || partsOf(s).Cleaner.Idle() == 0 {
 		t.Errorf("the cleaner still has work, error %v", err)
 	}
 }
@@ -492,9 +496,8 @@ func TestDiskWatch_IsNotDelayedBySlowDeletion(t *testing.T) {
 	disk := &fakeDisk{percent: 80}
 	seam := newSeam()
 	const size = 16 << 10
-	s := openStore(t, scratch(t), seam.options(Options{
+	s := openStore(t, scratch(t), seam.options(withDiskUsage(Options{
 		DisableDispatch:          true,
-		diskUsage:                disk.usage,
 		DiskMaxUsedPercent:       75,
 		DiskCleanForciblyPercent: 85,
 		DiskWarningPercent:       90,
@@ -502,11 +505,11 @@ func TestDiskWatch_IsNotDelayedBySlowDeletion(t *testing.T) {
 		CleanInterval:            2 * time.Millisecond,
 		DeleteFileInterval:       time.Millisecond,
 		CommitLogFileBytes:       size,
-	}))
+	}, disk.usage)))
 	removing, goOn := make(chan struct{}), make(chan struct{})
 	var once sync.Once
 	seam.SetRule(func(op mmaptest.Op, path string) error {
-		if op == mmaptest.OpRemove && filepath.Dir(path) == s.dir.CommitLog() {
+		if op == mmaptest.OpRemove && filepath.Dir(path) == layoutOf(s).CommitLog() {
 			once.Do(func() { close(removing) })
 			<-goOn
 		}
@@ -517,7 +520,7 @@ func TestDiskWatch_IsNotDelayedBySlowDeletion(t *testing.T) {
 	}
 	<-removing
 	disk.set(92, nil)
-	eventually(t, "puts must wait", s.cleaner.MustWait)
+	eventually(t, "puts must wait", partsOf(s).Cleaner.MustWait)
 	disk.set(50, nil)
 	eventually(t, "puts are accepted", func() bool {
 		_, err := s.Put(newMessage("t", 0, "x"))
@@ -530,7 +533,7 @@ func TestDiskWatch_IsNotDelayedBySlowDeletion(t *testing.T) {
 // row. Here the cleaner pauses after each file and waits for the next pass after each batch.
 func TestRetention_PausesBetweenFiles(t *testing.T) {
 	s, _ := storeForRetention(t, Options{DisableDispatch: true}, 30)
-	c := s.cleaner
+	c := partsOf(s).Cleaner
 	c.Lock()
 	c.Interval, c.Pause = 10*time.Second, 100*time.Millisecond
 	begin := at(4, 4)
@@ -538,11 +541,11 @@ func TestRetention_PausesBetweenFiles(t *testing.T) {
 	c.Unlock()
 	var went []time.Duration
 	for passed := time.Duration(0); passed < 21*time.Second; passed += 10 * time.Millisecond {
-		before := s.log.Min()
+		before := logOf(s).Min()
 		if _, err := c.Step(begin.Add(passed)); err != nil {
 			t.Fatal(err)
 		}
-		switch n := (s.log.Min() - before) / s.opt.CommitLogFileBytes; n {
+		switch n := (logOf(s).Min() - before) / s.Options().CommitLogFileBytes; n {
 		case 0:
 		case 1:
 			went = append(went, passed)
@@ -574,20 +577,20 @@ func TestRetention_RetriesAFailedDeletion(t *testing.T) {
 	}
 	dispatched(t, s)
 	seam.SetRule(func(op mmaptest.Op, path string) error {
-		if op == mmaptest.OpRemove && filepath.Dir(path) == s.dir.CommitLog() {
+		if op == mmaptest.OpRemove && filepath.Dir(path) == layoutOf(s).CommitLog() {
 			return os.ErrPermission
 		}
 		return nil
 	})
 	now := at(4, 4)
-	s.cleaner.Lock()
-	s.cleaner.Schedule.PassAt = now
-	s.cleaner.Unlock()
-	if _, err := s.cleaner.Step(now); !errors.Is(err, os.ErrPermission) {
+	partsOf(s).Cleaner.Lock()
+	partsOf(s).Cleaner.Schedule.PassAt = now
+	partsOf(s).Cleaner.Unlock()
+	if _, err := partsOf(s).Cleaner.Step(now); !errors.Is(err, os.ErrPermission) {
 		t.Fatalf("with a file that cannot be removed: %v", err)
 	}
-	if s.log.Min() != size {
-		t.Errorf("the log begins at %d, want %d", s.log.Min(), size)
+	if logOf(s).Min() != size {
+		t.Errorf("the log begins at %d, want %d", logOf(s).Min(), size)
 	}
 	if _, err := s.At(all[0].PhysicalOffset); !errors.Is(err, ErrNotFound) {
 		t.Errorf("read before the start of the log: %v", err)
@@ -612,12 +615,12 @@ func TestRetention_RetriesAFailedDeletion(t *testing.T) {
 // checkNames checks that the log directory holds every file from Min onward, without a gap.
 func checkNames(t testing.TB, s *Store) {
 	t.Helper()
-	base := s.log.Min()
-	for _, name := range names(t, s.dir.CommitLog()) {
+	base := logOf(s).Min()
+	for _, name := range names(t, layoutOf(s).CommitLog()) {
 		if name != segment.FileName(base) {
 			t.Errorf("the directory holds %s, want %s", name, segment.FileName(base))
 		}
-		base += s.opt.CommitLogFileBytes
+		base += s.Options().CommitLogFileBytes
 	}
 }
 
@@ -676,16 +679,16 @@ func TestDestroyBlocking_WaitsForReaders(t *testing.T) {
 		}
 		want, now := string(held.Body), at(4, 4)
 		for range 2 {
-			if n := pass(t, s, now); n != 0 || names(t, s.dir.CommitLog())[0] != segment.FileName(0) {
-				t.Fatalf("%d files were deleted; remaining files: %v", n, names(t, s.dir.CommitLog()))
+			if n := pass(t, s, now); n != 0 || names(t, layoutOf(s).CommitLog())[0] != segment.FileName(0) {
+				t.Fatalf("%d files were deleted; remaining files: %v", n, names(t, layoutOf(s).CommitLog()))
 			}
 			now = now.Add(10 * time.Second)
 		}
 		if string(held.Body) != want || held.Revoked() {
 			t.Errorf("the held body became %.30q", held.Body)
 		}
-		if _, err := s.At(all[1].PhysicalOffset); !errors.Is(err, ErrNotFound) || s.log.Min() != s.opt.CommitLogFileBytes {
-			t.Errorf("a new reader: %v, of a log that begins at %d", err, s.log.Min())
+		if _, err := s.At(all[1].PhysicalOffset); !errors.Is(err, ErrNotFound) || logOf(s).Min() != s.Options().CommitLogFileBytes {
+			t.Errorf("a new reader: %v, of a log that begins at %d", err, logOf(s).Min())
 		}
 		if patient {
 			held.Release()
@@ -721,7 +724,7 @@ func TestClose_DeletesAFileHeldByReaders(t *testing.T) {
 		t.Fatal(err)
 	}
 	verified(t, s)
-	if first := names(t, s.dir.CommitLog())[0]; first == segment.FileName(0) {
+	if first := names(t, layoutOf(s).CommitLog())[0]; first == segment.FileName(0) {
 		t.Errorf("the deleted file is still on disk")
 	}
 }
@@ -735,7 +738,7 @@ func TestRetention_ReportsDelayedMessagesInAHeldFile(t *testing.T) {
 	s := openStore(t, scratch(t), small(o))
 	stopService(s, "clean")
 	waits := put(t, s, delayedMessage("t", 0, 1, "an hour"))
-	for i := 0; s.log.End() < 3*s.opt.CommitLogFileBytes; i++ {
+	for i := 0; logOf(s).End() < 3*s.Options().CommitLogFileBytes; i++ {
 		put(t, s, newMessage("other", 0, text(body(i), 500)))
 	}
 	dispatched(t, s)
@@ -771,8 +774,8 @@ func TestRetention_LeavesAnExpiredQueueEmpty(t *testing.T) {
 	}
 	dispatched(t, s)
 	pass(t, s, at(4, 4))
-	if min := s.log.Min(); min != s.log.End()-size {
-		t.Fatalf("the log begins at %d of %d", min, s.log.End())
+	if min := logOf(s).Min(); min != logOf(s).End()-size {
+		t.Fatalf("the log begins at %d of %d", min, logOf(s).End())
 	}
 	left := 0
 	for topic := range 3 {
@@ -802,11 +805,11 @@ func TestRetention_WaitsForDispatchAndFlush(t *testing.T) {
 	}))
 	for i := range 150 {
 		put(t, s, newMessage("t", 0, text(body(i), 500)))
-		if first := s.log.Min(); first > min(s.log.Flushed(), s.Dispatched()) {
-			t.Fatalf("the log begins at %d, but is durable up to %d and dispatched up to %d", first, s.log.Flushed(), s.Dispatched())
+		if first := logOf(s).Min(); first > min(logOf(s).Flushed(), s.Dispatched()) {
+			t.Fatalf("the log begins at %d, but is durable up to %d and dispatched up to %d", first, logOf(s).Flushed(), s.Dispatched())
 		}
 	}
-	eventually(t, "the log meets its limit", func() bool { return s.log.Appended()-s.log.Min() <= 5*size/2 })
+	eventually(t, "the log meets its limit", func() bool { return logOf(s).Appended()-logOf(s).Min() <= 5*size/2 })
 	if err := s.Close(); err != nil {
 		t.Fatal(err)
 	}

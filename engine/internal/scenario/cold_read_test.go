@@ -1,4 +1,4 @@
-package engine
+package scenario
 
 import (
 	"errors"
@@ -11,8 +11,8 @@ import (
 	"syscall"
 	"testing"
 
+	. "commitlab/engine"
 	"commitlab/engine/internal/segment"
-	"commitlab/engine/internal/storedir"
 	"commitlab/engine/message"
 	"commitlab/engine/mmap"
 )
@@ -32,7 +32,7 @@ func TestColdRead_ReturnsWhatWasPut(t *testing.T) {
 			}
 			for _, evicted := range []bool{false, true} {
 				if evicted {
-					if err := s.log.Evict(); errors.Is(err, errors.ErrUnsupported) {
+					if err := logOf(s).Evict(); errors.Is(err, errors.ErrUnsupported) {
 						break
 					} else if err != nil {
 						t.Fatal(err)
@@ -68,7 +68,7 @@ func TestColdRead_FailsOnATruncatedFile(t *testing.T) {
 			if err := s.Flush(); err != nil {
 				t.Fatal(err)
 			}
-			path := filepath.Join(storedir.Layout(s.dir).CommitLog(), segment.FileName(size))
+			path := filepath.Join(layoutOf(s).CommitLog(), segment.FileName(size))
 			if err := os.Truncate(path, size/2); err != nil {
 				t.Fatal(err)
 			}
@@ -153,13 +153,13 @@ func TestColdRead_AppliesOnlyToOldRecords(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			mode, _, noDirect := strings.Cut(name, " ")
 			how, counted := ColdRead(mode), reading{noDirect: noDirect}
-			o := logOnly(Options{mapper: &counted, ColdRead: how, ColdAfterBytes: 10_000})
+			o := logOnly(withMapper(Options{ColdRead: how, ColdAfterBytes: 10_000}, &counted))
 			o.Populate = PopulateNone // otherwise populating ahead of the writer would be counted too
 			s := openStore(t, scratch(t), o)
 			short := put(t, s, newMessage("t", 0, "short"))
 			long := put(t, s, newMessage("t", 0, text("long", 9000)))
 			recent := short
-			for s.log.Committed()-long.End() <= 10_000 {
+			for logOf(s).Committed()-long.End() <= 10_000 {
 				recent = put(t, s, newMessage("t", 0, text("more", 500)))
 			}
 			for _, c := range []struct {
@@ -186,7 +186,8 @@ func TestColdRead_AppliesOnlyToOldRecords(t *testing.T) {
 func TestColdRead_WorksWithoutItsSystemCalls(t *testing.T) {
 	var log warnings
 	o := logOnly(Options{ColdAfterBytes: 1})
-	o.mapper, o.Logger = &reading{refuse: errors.ErrUnsupported}, log.logger()
+	o = withMapper(o, &reading{refuse: errors.ErrUnsupported})
+	o.Logger = log.logger()
 	s := openStore(t, scratch(t), o)
 	for i := range 5 {
 		m := newMessage("t", 0, text(body(i), 3000*i))
@@ -207,7 +208,7 @@ func TestColdRead_WorksWithoutItsSystemCalls(t *testing.T) {
 // A direct read opens its file, which fails if the process has no descriptor left.
 func TestColdRead_WorksWithoutDescriptors(t *testing.T) {
 	counted := &reading{refuse: syscall.EMFILE}
-	s := openStore(t, scratch(t), logOnly(Options{ColdAfterBytes: 1, mapper: counted}))
+	s := openStore(t, scratch(t), logOnly(withMapper(Options{ColdAfterBytes: 1}, counted)))
 	m := newMessage("t", 0, "old")
 	want := asStored(m, put(t, s, m))
 	put(t, s, newMessage("t", 0, text("new", 9000)))

@@ -1,4 +1,4 @@
-package engine
+package scenario
 
 import (
 	"fmt"
@@ -7,6 +7,8 @@ import (
 	"slices"
 	"testing"
 	"time"
+
+	. "commitlab/engine"
 )
 
 // As with RocketMQ's duplicationEnable, readers see messages only up to the confirm offset, which
@@ -47,10 +49,10 @@ func TestConfirm_LimitsWhatReadersSee(t *testing.T) {
 				s.Confirm(all[2].End())
 				s.Confirm(all[0].End()) // a lower offset has no effect
 				check(3)
-				dir := string(s.dir)
+				dir := dirOf(s)
 				if end == "killed" {
 					stopService(s, "checkpoint")
-					if _, err := s.checkpoint.Step(time.Now()); err != nil || readCheckpoint(t, dir).ConfirmOffset != all[2].End() {
+					if _, err := partsOf(s).Checkpointer.Step(time.Now()); err != nil || readCheckpoint(t, dir).ConfirmOffset != all[2].End() {
 						t.Fatalf("the checkpoint has confirm offset %d (%v), want %d", readCheckpoint(t, dir).ConfirmOffset, err, all[2].End())
 					}
 					dir = kill(t, s)
@@ -59,7 +61,7 @@ func TestConfirm_LimitsWhatReadersSee(t *testing.T) {
 					t.Fatal(err)
 				}
 				if end == "queues lost" {
-					remove(t, s.dir.ConsumeQueue())
+					remove(t, layoutOf(s).ConsumeQueue())
 				}
 				s = open(dir)
 				check(3)
@@ -87,13 +89,13 @@ func TestConfirm_HidesAPartlyConfirmedMessage(t *testing.T) {
 	for _, confirmed := range []int64{first.End() + 1, second.End() - 1} {
 		s.Confirm(confirmed)
 		eventually(t, "dispatch", func() bool { return s.Dispatched() == first.End() })
-		if _, err := s.dispatch.Step(time.Now()); err != nil {
+		if _, err := partsOf(s).Dispatcher.Step(time.Now()); err != nil {
 			t.Errorf("confirmed up to %d of [%d, %d): %v", confirmed, first.End(), second.End(), err)
 		}
 		if err := s.Close(); err != nil {
 			t.Error(err)
 		}
-		s = openUnaudited(t, string(s.dir), o, "messages wait to be confirmed")
+		s = openUnaudited(t, dirOf(s), o, "messages wait to be confirmed")
 		if got := bodies(t, s, "t", 0); !slices.Equal(got, []string{"first"}) {
 			t.Errorf("readers see %q", got)
 		}
@@ -111,7 +113,7 @@ func TestDispatch_HoldsNoFileWhileItWaitsForARecord(t *testing.T) {
 	s := openUnaudited(t, scratch(t), o, "the audit does not confirm messages")
 	last := put(t, s, newMessage("t", 0, "partly confirmed"))
 	s.Confirm(last.End() - 1)
-	if _, err := s.dispatch.Step(time.Now()); err != nil {
+	if _, err := partsOf(s).Dispatcher.Step(time.Now()); err != nil {
 		t.Fatal(err)
 	}
 	for last.PhysicalOffset < fileBytes {
@@ -126,7 +128,7 @@ func TestDispatch_HoldsNoFileWhileItWaitsForARecord(t *testing.T) {
 		if _, err := s.DeleteExpired(); err != nil {
 			t.Fatal(err)
 		}
-		return s.log.Min() == fileBytes && s.cleaner.Stats().HeldFiles == 0
+		return logOf(s).Min() == fileBytes && partsOf(s).Cleaner.Stats().HeldFiles == 0
 	})
 }
 
@@ -145,7 +147,7 @@ func TestConfirm_DispatchesMessagesOfOlderFiles(t *testing.T) {
 		if err := s.Close(); err != nil {
 			t.Fatal(err)
 		}
-		s = openUnaudited(t, string(s.dir), o, "the audit does not confirm messages")
+		s = openUnaudited(t, dirOf(s), o, "the audit does not confirm messages")
 		s.Confirm(last.End())
 		dispatched(t, s)
 		if got := bodies(t, s, "t", 0); !slices.Equal(got, want) {
@@ -170,9 +172,9 @@ func TestQuarantine_WorksWhileMessagesAreUnconfirmed(t *testing.T) {
 	if err := s.Close(); err != nil {
 		t.Fatal(err)
 	}
-	remove(t, s.dir.Index()) // forces dispatch from the start of the log, for the index only
-	loseEntries(t, string(s.dir), "t", 20, 10)
-	s = openUnaudited(t, string(s.dir), o, "the audit does not confirm messages")
+	remove(t, layoutOf(s).Index()) // forces dispatch from the start of the log, for the index only
+	loseEntries(t, dirOf(s), "t", 20, 10)
+	s = openUnaudited(t, dirOf(s), o, "the audit does not confirm messages")
 	eventually(t, "the lost entries are restored", func() bool {
 		r, err := tryGet(s, "t", 0, 20, 10, nil)
 		r.Release()
@@ -181,7 +183,7 @@ func TestQuarantine_WorksWhileMessagesAreUnconfirmed(t *testing.T) {
 	if got := bodies(t, s, "t", 0); !slices.Equal(got, want) {
 		t.Errorf("readers see %q, want %q", got, want)
 	}
-	obstacle := filepath.Join(s.dir.ConsumeQueue(), "blocked")
+	obstacle := filepath.Join(layoutOf(s).ConsumeQueue(), "blocked")
 	if err := os.WriteFile(obstacle, nil, 0o644); err != nil {
 		t.Fatal(err)
 	}
@@ -189,7 +191,7 @@ func TestQuarantine_WorksWhileMessagesAreUnconfirmed(t *testing.T) {
 	eventually(t, "the other queue has its message", func() bool { return len(bodies(t, s, "free", 0)) == 1 })
 	stopService(s, "dispatch")
 	remove(t, obstacle)
-	if _, err := s.dispatch.Step(time.Now().Add(time.Second)); err != nil { // a time at which the retry is due
+	if _, err := partsOf(s).Dispatcher.Step(time.Now().Add(time.Second)); err != nil { // a time at which the retry is due
 		t.Fatal(err)
 	}
 	eventually(t, "the queue has its message", func() bool { return len(bodies(t, s, "blocked", 0)) == 1 })

@@ -1,4 +1,4 @@
-package engine
+package scenario
 
 import (
 	"context"
@@ -11,7 +11,8 @@ import (
 	"testing"
 	"time"
 
-	auditor "commitlab/engine/audit"
+	. "commitlab/engine"
+	"commitlab/engine/audit"
 	"commitlab/engine/internal/consumequeue"
 	"commitlab/engine/internal/index"
 	"commitlab/engine/internal/segment"
@@ -203,7 +204,7 @@ func TestGet_ReportsABodyThatChangedOnDiskWhileOpen(t *testing.T) {
 			}
 			dispatched(t, s)
 			corrupt := u.overwriteLog(t, u.all[5].offset+inBodyAt, []byte{0})
-			if err := s.log.Evict(); err != nil {
+			if err := logOf(s).Evict(); err != nil {
 				t.Fatal(err)
 			}
 			u.checkGet(t, s, 0, corrupt)
@@ -268,7 +269,7 @@ func TestQuery_ReportsCorruptIndexItems(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			u := newOldStore(t, Options{}, 500)
 			s := u.open(t)
-			path := filepath.Join(s.dir.Index(), names(t, s.dir.Index())[0])
+			path := filepath.Join(layoutOf(s).Index(), names(t, layoutOf(s).Index())[0])
 			overwrite(t, path, int64(index.HeaderBytes+u.o.IndexSlots*index.SlotBytes+item*index.ItemBytes)+change.at, change.bytes(u))
 			found, err := tryQuery(s, Query{Topic: "t", Key: "key7", Limit: 2})
 			found.Release()
@@ -331,7 +332,7 @@ func TestOpen_KeepsAllMessagesIfAQueueOffsetOccursTwice(t *testing.T) {
 			if err := s.Close(); err != nil {
 				t.Fatal(err)
 			}
-			if after := verifyBefore(t, u.dir, u.o).Severity; before != after || after != auditor.Fatal {
+			if after := verifyBefore(t, u.dir, u.o).Severity; before != after || after != audit.Fatal {
 				t.Errorf("verify rates the store %q before Open and %q after it, want fatal", before, after)
 			}
 		})
@@ -380,7 +381,7 @@ func TestGet_ReportsAQueueFileThatCannotBeOpened(t *testing.T) {
 	for _, mapped := range []int{1, AllQueues} {
 		u := newOldStore(t, Options{MaxMappedQueues: mapped}, 500)
 		s := u.open(t)
-		path := filepath.Join(s.dir.ConsumeQueue(), "t", "0", segment.FileName(2*u.o.ConsumeQueueFileBytes))
+		path := filepath.Join(layoutOf(s).ConsumeQueue(), "t", "0", segment.FileName(2*u.o.ConsumeQueueFileBytes))
 		if err := errors.Join(os.Rename(path, path+".away"), os.Mkdir(path, 0o755)); err != nil {
 			t.Fatal(err)
 		}
@@ -401,7 +402,7 @@ func TestAuditQuery_ReportsCorruptMessages(t *testing.T) {
 	u.overwriteEntries(t, 9, bigEndian(u.all[10].offset))
 	u.overwriteEntries(t, 250, make([]byte, consumequeue.EntryBytes)) // the first probe of every search
 	type lineFunc = func(fmt.Stringer) error
-	ctx, q := t.Context(), auditor.Query{Topic: "t"}
+	ctx, q := t.Context(), audit.Query{Topic: "t"}
 	for name, c := range map[string]struct {
 		list   func(lineFunc) error
 		faults int
@@ -409,11 +410,11 @@ func TestAuditQuery_ReportsCorruptMessages(t *testing.T) {
 		"key":     {func(f lineFunc) error { return q.ByKey(ctx, u.dir, "all", f) }, 2},
 		"offset":  {func(f lineFunc) error { return q.ByOffset(ctx, u.dir, 0, 0, f) }, 4},
 		"time":    {func(f lineFunc) error { return q.ByTime(ctx, u.dir, 0, 1, f) }, 4},
-		"entries": {func(f lineFunc) error { return auditor.Dump{}.Entries(ctx, u.dir, f) }, 1},
+		"entries": {func(f lineFunc) error { return audit.Dump{}.Entries(ctx, u.dir, f) }, 1},
 	} {
 		var lines, faults int
 		err := c.list(func(line fmt.Stringer) error {
-			if _, ok := line.(auditor.FaultLine); ok {
+			if _, ok := line.(audit.FaultLine); ok {
 				faults++
 			}
 			lines++
@@ -432,10 +433,10 @@ func TestAuditQuery_FindsKeysInAnOpenStore(t *testing.T) {
 		put(t, s, keyedMessage("t", "", fmt.Sprint("all key", i), body(i)))
 	}
 	dispatched(t, s)
-	for _, dir := range []string{string(s.dir), kill(t, s)} {
+	for _, dir := range []string{dirOf(s), kill(t, s)} {
 		found := 0
-		err := auditor.Query{Topic: "t"}.ByKey(t.Context(), dir, "all", func(line fmt.Stringer) error {
-			if _, ok := line.(auditor.RecordLine); ok {
+		err := audit.Query{Topic: "t"}.ByKey(t.Context(), dir, "all", func(line fmt.Stringer) error {
+			if _, ok := line.(audit.RecordLine); ok {
 				found++
 			}
 			return nil

@@ -1,4 +1,4 @@
-package engine
+package scenario
 
 import (
 	"bytes"
@@ -12,6 +12,7 @@ import (
 	"testing"
 	"time"
 
+	. "commitlab/engine"
 	"commitlab/engine/internal/commitlog"
 	"commitlab/engine/internal/consumequeue"
 	"commitlab/engine/internal/recovery"
@@ -56,7 +57,7 @@ func TestOnCorruption_AppliesToGoldenStores(t *testing.T) {
 			if c.whole == "" {
 				g.deliver(t, g.dir) // keeps delayed messages from being appended during the check
 				s := openStore(t, g.dir, o)
-				if end := s.log.Appended(); end != cut {
+				if end := logOf(s).Appended(); end != cut {
 					t.Errorf("log ends at %d, want %d", end, cut)
 				}
 				checkDerived(t, s)
@@ -78,7 +79,7 @@ func TestOnCorruption_AppliesToGoldenStores(t *testing.T) {
 			if r := s.Snapshot().Recovery; r.NewlySkipped != 1 || !slices.Equal(r.Skipped, logRanges(commitlog.Ranges{lost})) {
 				t.Errorf("skip: recovery reports %+v, want the range %v", r, lost)
 			}
-			if end := s.log.Appended(); end != whole.meta.MaxPhyOffset {
+			if end := logOf(s).Appended(); end != whole.meta.MaxPhyOffset {
 				t.Errorf("skip: log ends at %d, want %d", end, whole.meta.MaxPhyOffset)
 			}
 			missing := 0
@@ -114,11 +115,11 @@ func corruptStore(t *testing.T, o Options, killed bool, lost ...int) (dir string
 		all = append(all, asStored(m, put(t, s, m)))
 	}
 	dispatched(t, s)
-	dir = string(s.dir)
+	dir = dirOf(s)
 	if killed {
 		dir = kill(t, s)
 	}
-	audit(t, s)
+	auditStore(t, s)
 	for _, i := range lost {
 		patch(t, dir, o.CommitLogFileBytes, all[i].offset+200, func(b []byte) { b[0] ^= 0x40 })
 		end := all[i].offset + int64(all[i].size)
@@ -264,7 +265,7 @@ func TestOnCorruption_AppliesToAMissingLogFile(t *testing.T) {
 				o := o
 				o.OnCorruption = CorruptionTruncate
 				s := openStore(t, cut, o)
-				if end := s.log.Appended(); end != gap.From || len(scan(t, s)) != lost[0] {
+				if end := logOf(s).Appended(); end != gap.From || len(scan(t, s)) != lost[0] {
 					t.Errorf("truncate: the log ends at %d, want %d", end, gap.From)
 				}
 				checkDerived(t, s)
@@ -331,7 +332,7 @@ func TestOpen_NeverTruncatesDurableRecordsSilently(t *testing.T) {
 			continue
 		}
 		again := openStore(t, dir, o)
-		if end := again.log.Appended(); end != all[c.record].offset {
+		if end := logOf(again).Appended(); end != all[c.record].offset {
 			t.Errorf("record %d: log ends at %d, want it truncated at %d", c.record, end, all[c.record].offset)
 		}
 	}
@@ -380,8 +381,8 @@ func TestOpen_TruncatesATornTailAfterTheClockWasSetBack(t *testing.T) {
 			}
 		}
 		again := openStore(t, dir, o)
-		if got := scan(t, again); len(got) != 4 || again.log.Appended() != all[4].offset {
-			t.Errorf("positions known %v: %d records up to %d, want 4 up to %d", known, len(got), again.log.Appended(), all[4].offset)
+		if got := scan(t, again); len(got) != 4 || logOf(again).Appended() != all[4].offset {
+			t.Errorf("positions known %v: %d records up to %d, want 4 up to %d", known, len(got), logOf(again).Appended(), all[4].offset)
 		}
 	}
 }

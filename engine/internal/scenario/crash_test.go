@@ -1,4 +1,4 @@
-package engine
+package scenario
 
 import (
 	"bufio"
@@ -14,6 +14,7 @@ import (
 	"sync"
 	"testing"
 
+	. "commitlab/engine"
 	"commitlab/engine/internal/storedir"
 )
 
@@ -22,8 +23,8 @@ import (
 func afterPowerCut(t testing.TB, m *seam, s *Store, rng *rand.Rand) *Store {
 	t.Helper()
 	clone := filepath.Join(scratch(t), "clone")
-	durableMs, durable := s.log.DurableMs(), s.log.Flushed()
-	if err := m.CrashClone(string(s.dir), clone, rng); err != nil {
+	durableMs, durable := logOf(s).DurableMs(), logOf(s).Flushed()
+	if err := m.CrashClone(dirOf(s), clone, rng); err != nil {
 		t.Fatal(err)
 	}
 	file, c, err := storedir.Layout(clone).OpenCheckpoint()
@@ -35,7 +36,7 @@ func afterPowerCut(t testing.TB, m *seam, s *Store, rng *rand.Rand) *Store {
 	if err != nil {
 		t.Fatal(err)
 	}
-	again, err := Open(clone, logOnly(Options{CommitLogFileBytes: s.opt.CommitLogFileBytes}))
+	again, err := Open(clone, logOnly(Options{CommitLogFileBytes: s.Options().CommitLogFileBytes}))
 	if err != nil {
 		t.Fatalf("open after a power cut: %v", err)
 	}
@@ -69,11 +70,11 @@ func TestPowerCut_KeepsAcknowledgedMessages(t *testing.T) {
 					rng := rand.New(rand.NewPCG(seed, 5))
 					m := newSeam()
 					m.LoseNames = true
-					s := openStore(t, scratch(t), m.options(Options{
+					s := openStore(t, scratch(t), m.options(withPreallocation(Options{
 						DisableDispatch: true,
-						Flush:           FlushSync, SyncPath: path, AppendCRC: crc, FlushInterval: never, disablePreallocate: true, CommitLogFileBytes: 8192,
+						Flush:           FlushSync, SyncPath: path, AppendCRC: crc, FlushInterval: never, CommitLogFileBytes: 8192,
 						Populate: "none",
-					}))
+					}, false)))
 					var all []stored
 					durable := 0
 					for i := range 5 + rng.IntN(40) {
@@ -145,10 +146,10 @@ func TestPowerCut_UnderLoadKeepsAcknowledgedMessages(t *testing.T) {
 						}
 					})
 				}
-				eventually(t, "20 files are durable", func() bool { return s.log.Flushed() >= 20*s.opt.CommitLogFileBytes })
+				eventually(t, "20 files are durable", func() bool { return logOf(s).Flushed() >= 20*s.Options().CommitLogFileBytes })
 				mu.Lock()
 				want := make(map[int64]stored)
-				flushed := s.log.Flushed()
+				flushed := logOf(s).Flushed()
 				for offset, r := range acknowledged {
 					if flush == FlushSync || offset+int64(r.size) <= flushed {
 						want[offset] = r
@@ -181,16 +182,15 @@ func TestPowerCut_LosesOnlyUnsyncedMessages(t *testing.T) {
 				rng := rand.New(rand.NewPCG(seed, 6))
 				m := newSeam()
 				m.LoseNames = true
-				s := openStore(t, scratch(t), m.options(Options{
+				s := openStore(t, scratch(t), m.options(withPreallocation(Options{
 					DisableDispatch:    true,
 					SyncPath:           path,
 					FlushInterval:      never,
 					CommitInterval:     never,
-					disablePreallocate: true,
 					CommitLogFileBytes: 4096 + 1000*int64(rng.IntN(5)),
 					TransientBuffers:   64,
 					Populate:           "none",
-				}))
+				}, false)))
 				var all []stored
 				durable := 0
 				for i := range 10 + rng.IntN(40) {
@@ -240,16 +240,15 @@ func powerCutAt(t *testing.T, path SyncPath, cut int) bool {
 	m := newSeam()
 	m.LoseNames = true
 	off := m.powerOffAt(cut)
-	o := m.options(Options{
+	o := m.options(withPreallocation(Options{
 		DisableDispatch:    true,
 		Flush:              FlushSync,
 		SyncPath:           path,
-		disablePreallocate: true,
 		CommitLogFileBytes: 4096,
 		FlushInterval:      never,
 		TransientBuffers:   16,
 		Populate:           "none",
-	})
+	}, false))
 	dir := scratch(t)
 	var all []stored
 	durable := 0

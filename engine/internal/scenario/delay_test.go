@@ -1,4 +1,4 @@
-package engine
+package scenario
 
 import (
 	"errors"
@@ -14,6 +14,7 @@ import (
 	"testing"
 	"time"
 
+	. "commitlab/engine"
 	"commitlab/engine/internal/consumequeue"
 	"commitlab/engine/internal/segment"
 	"commitlab/engine/internal/storedir"
@@ -43,7 +44,7 @@ func deliverAt(t testing.TB, s *Store, ms int64) (n int) {
 	t.Helper()
 	dispatched(t, s)
 	for {
-		worked, err := s.delivery.Step(time.UnixMilli(ms))
+		worked, err := partsOf(s).Delivery.Step(time.UnixMilli(ms))
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -89,7 +90,7 @@ func TestDelay_DeliversTheMessageUnchangedWhenDue(t *testing.T) {
 		t.Fatalf("waits in %s/%d, %v; want %s/1", v.Topic, v.QueueID, err, message.ScheduleTopic)
 	}
 	v.Release()
-	if u, ok := s.queues.Get(message.ScheduleTopic, 1).Read(0); !ok || u.TagsCode != due {
+	if u, ok := partsOf(s).Queues.Get(message.ScheduleTopic, 1).Read(0); !ok || u.TagsCode != due {
 		t.Fatalf("its queue entry is %+v, %v; want the due time %d", u, ok, due)
 	}
 	if n := deliverAt(t, s, due); n != 1 {
@@ -196,15 +197,15 @@ func TestDelay_DeliversOnceAcrossRestartsAndKills(t *testing.T) {
 				deliverAt(t, s, clock+int64(1+rng.IntN(3))*hour+time.Minute.Milliseconds())
 			case 5: // deliver only some due messages, as if killed midway
 				dispatched(t, s)
-				s.delivery.Step(time.UnixMilli(clock + 2*hour))
+				partsOf(s).Delivery.Step(time.UnixMilli(clock + 2*hour))
 			case 6:
 				if err := s.Close(); err != nil {
 					t.Fatal(err)
 				}
-				s = reopen(string(s.dir))
+				s = reopen(dirOf(s))
 			case 7:
 				if rng.IntN(2) == 0 {
-					if err := s.delivery.Finish(); err != nil {
+					if err := partsOf(s).Delivery.Finish(); err != nil {
 						t.Fatal(err)
 					}
 				}
@@ -248,7 +249,7 @@ func TestPowerCut_KeepsDelayedMessages(t *testing.T) {
 		for seed := range uint64(8) {
 			rng := rand.New(rand.NewPCG(seed, 7))
 			m := newSeam()
-			o := m.options(Options{DelayLevels: "1h", Flush: flush, FlushInterval: never, CommitLogFileBytes: 8 << 10, disablePreallocate: true, Populate: PopulateNone})
+			o := m.options(withPreallocation(Options{DelayLevels: "1h", Flush: flush, FlushInterval: never, CommitLogFileBytes: 8 << 10, Populate: PopulateNone}, false))
 			s := openByHand(t, scratch(t), o)
 			var want []string
 			for i := range 10 {
@@ -260,21 +261,21 @@ func TestPowerCut_KeepsDelayedMessages(t *testing.T) {
 			}
 			due := time.Now().UnixMilli() + 2*time.Hour.Milliseconds()
 			if rng.IntN(3) > 0 {
-				eventually(t, "dispatch", func() bool { return s.dispatch.Offset() == s.log.Appended() })
+				eventually(t, "dispatch", func() bool { return partsOf(s).Dispatcher.Offset() == logOf(s).Appended() })
 				for range 1 + rng.IntN(2) {
-					if _, err := s.delivery.Step(time.UnixMilli(due)); err != nil {
+					if _, err := partsOf(s).Delivery.Step(time.UnixMilli(due)); err != nil {
 						t.Fatal(err)
 					}
 				}
 				if rng.IntN(2) == 0 {
-					if err := s.delivery.Finish(); err != nil {
+					if err := partsOf(s).Delivery.Finish(); err != nil {
 						t.Fatal(err)
 					}
 				}
 			}
 			stopService(s, "dispatch") // nothing may write during the power cut
 			clone := scratch(t) + "/clone"
-			if err := m.CrashClone(string(s.dir), clone, rng); err != nil {
+			if err := m.CrashClone(dirOf(s), clone, rng); err != nil {
 				t.Fatal(err)
 			}
 			again := openByHand(t, clone, Options{DelayLevels: "1h", CommitLogFileBytes: 8 << 10})
@@ -356,7 +357,7 @@ func TestDelay_DeliversOnTime(t *testing.T) {
 	if err := s.Close(); err != nil {
 		t.Fatal(err)
 	}
-	s = openStore(t, string(s.dir), o)
+	s = openStore(t, dirOf(s), o)
 	if err := s.Wait(t.Context(), "t", 1, 19); err != nil {
 		t.Fatal(err)
 	}
@@ -458,7 +459,7 @@ func TestDelay_DeliversRegardlessOfSizeLimits(t *testing.T) {
 				t.Fatal(err)
 			}
 			c.change(&o)
-			s = openByHand(t, string(s.dir), o)
+			s = openByHand(t, dirOf(s), o)
 			due := time.Now().Add(2 * time.Hour).UnixMilli()
 			deliverAt(t, s, due)
 			if got := bodies(t, s, c.topic, 0); !slices.Equal(got, want) {
@@ -486,7 +487,7 @@ func TestDelay_DeliversAMessageLargerThanATransientBuffer(t *testing.T) {
 			t.Fatal(err)
 		}
 		o.MaxBodyBytes, o.TransientBufferBytes = 4<<20, 8<<20 // the defaults
-		s = openByHand(t, string(s.dir), o)
+		s = openByHand(t, dirOf(s), o)
 		deliverAt(t, s, time.Now().Add(2*time.Hour).UnixMilli())
 		if got := bodies(t, s, "t", 0); !slices.Equal(got, want) {
 			t.Errorf("%s: %d of %d messages arrived, or one was changed", flush, len(got), len(want))
@@ -559,7 +560,7 @@ func TestPut_RejectsTimerMessages(t *testing.T) {
 	if err := s.Close(); err != nil {
 		t.Fatal(err)
 	}
-	openByHand(t, string(s.dir), Options{DelayLevels: "1s 1m", Logger: w.logger()})
+	openByHand(t, dirOf(s), Options{DelayLevels: "1s 1m", Logger: w.logger()})
 	if w.count("timer messages", message.TimerTopic, "messages=1") != 1 {
 		t.Errorf("no warning about pending timer messages:\n%s", w.String())
 	}
@@ -579,7 +580,7 @@ func TestDelay_KeepsDueTimesWhenLevelsChange(t *testing.T) {
 		}
 		dispatched(t, s)
 		reopen := func(o Options) {
-			dir := string(s.dir)
+			dir := dirOf(s)
 			if killed {
 				dir = kill(t, s)
 			}
@@ -638,15 +639,15 @@ func TestDelay_KeepsDueTimesInARepairedQueue(t *testing.T) {
 	if err := s.Close(); err != nil {
 		t.Fatal(err)
 	}
-	s = openByHand(t, string(s.dir), Options{DelayLevels: "2h"})
+	s = openByHand(t, dirOf(s), Options{DelayLevels: "2h"})
 	put(t, s, delayedMessage("t", 0, 1, "new"))
 	dispatched(t, s)
-	if err := os.Truncate(filepath.Join(s.dir.ConsumeQueue(), message.ScheduleTopic, "0", segment.FileName(0)), 30); err != nil {
+	if err := os.Truncate(filepath.Join(layoutOf(s).ConsumeQueue(), message.ScheduleTopic, "0", segment.FileName(0)), 30); err != nil {
 		t.Fatal(err)
 	}
-	s.dispatch.QuarantineQueue(message.ScheduleTopic, 0, errors.New("cut"))
+	partsOf(s).Dispatcher.QuarantineQueue(message.ScheduleTopic, 0, errors.New("cut"))
 	eventually(t, "the queue is repaired", func() bool { return s.Snapshot().Quarantined == nil })
-	if u, ok := s.queues.Get(message.ScheduleTopic, 0).Read(149); !ok || u.TagsCode != last.StoreTimestamp+time.Hour.Milliseconds() {
+	if u, ok := partsOf(s).Queues.Get(message.ScheduleTopic, 0).Read(149); !ok || u.TagsCode != last.StoreTimestamp+time.Hour.Milliseconds() {
 		t.Errorf("the last message of the old table is due %d ms after it was stored (%v), want an hour", u.TagsCode-last.StoreTimestamp, ok)
 	}
 }
@@ -663,11 +664,11 @@ func TestGet_TriggersRepairOfATruncatedQueue(t *testing.T) {
 			put(t, s, newMessage("read", 0, body(i)))
 		}
 		dispatched(t, s)
-		if err := s.queueFlush.SyncAll(); err != nil {
+		if err := partsOf(s).QueueFlusher.SyncAll(); err != nil {
 			t.Fatal(err)
 		}
 		for _, topic := range []string{message.ScheduleTopic, "read"} {
-			if err := os.Truncate(filepath.Join(s.dir.ConsumeQueue(), topic, "0", segment.FileName(0)), 30); err != nil {
+			if err := os.Truncate(filepath.Join(layoutOf(s).ConsumeQueue(), topic, "0", segment.FileName(0)), 30); err != nil {
 				t.Fatal(err)
 			}
 		}
@@ -720,11 +721,11 @@ func TestDelay_ContinuesAfterALostMessage(t *testing.T) {
 	if err := s.Close(); err != nil {
 		t.Fatal(err)
 	}
-	patch(t, string(s.dir), s.opt.CommitLogFileBytes, lost.PhysicalOffset+100, func(b []byte) { b[0] ^= 1 })
-	if err := os.RemoveAll(s.dir.ConsumeQueue()); err != nil {
+	patch(t, dirOf(s), s.Options().CommitLogFileBytes, lost.PhysicalOffset+100, func(b []byte) { b[0] ^= 1 })
+	if err := os.RemoveAll(layoutOf(s).ConsumeQueue()); err != nil {
 		t.Fatal(err)
 	}
-	s = openUnaudited(t, string(s.dir), small(Options{DelayLevels: "1h", OnCorruption: CorruptionSkip}), "its log is corrupt")
+	s = openUnaudited(t, dirOf(s), small(Options{DelayLevels: "1h", OnCorruption: CorruptionSkip}), "its log is corrupt")
 	stopService(s, "schedule")
 	deliverAt(t, s, time.Now().Add(2*time.Hour).UnixMilli())
 	if got, want := bodies(t, s, "t", 0), []string{body(0), body(1), body(3), body(4)}; !slices.Equal(got, want) {
@@ -736,7 +737,7 @@ func TestDelay_ContinuesAfterALostMessage(t *testing.T) {
 // message twice, whether its delivery is in the saved progress or only in the log.
 func TestDelay_DeliversOnceAfterADeferredRebuild(t *testing.T) {
 	disk := mmaptest.NewFaults(segment.OSDisk{}, mmap.OS)
-	s := openByHand(t, scratch(t), Options{DelayLevels: "1h", disk: disk, mapper: disk})
+	s := openByHand(t, scratch(t), withSystem(Options{DelayLevels: "1h"}, disk))
 	var want []string
 	deliver := func(s *Store, n int) {
 		t.Helper()
@@ -749,7 +750,7 @@ func TestDelay_DeliversOnceAfterADeferredRebuild(t *testing.T) {
 		}
 	}
 	deliver(s, 3)
-	if err := s.delivery.Finish(); err != nil {
+	if err := partsOf(s).Delivery.Finish(); err != nil {
 		t.Fatal(err)
 	}
 	deliver(s, 2)
@@ -758,8 +759,8 @@ func TestDelay_DeliversOnceAfterADeferredRebuild(t *testing.T) {
 		t.Fatal(err)
 	}
 	disk.Fail(syscall.ENOSPC, 1<<30, mmaptest.OpAllocate)
-	s = openByHand(t, dir, s.opt)
-	if s.queues.Get(message.ScheduleTopic, 0).Max() > 0 {
+	s = openByHand(t, dir, s.Options())
+	if partsOf(s).Queues.Get(message.ScheduleTopic, 0).Max() > 0 {
 		t.Fatal("the queue was built by Open")
 	}
 	disk.SetRule(nil)
@@ -798,7 +799,7 @@ func TestDelay_UsesTheRecordIfTheEntryHasNoDueTime(t *testing.T) {
 // closed.
 func clearDueTime(t *testing.T, s *Store, level int) {
 	t.Helper()
-	path := filepath.Join(s.dir.ConsumeQueue(), message.ScheduleTopic, strconv.Itoa(level-1), segment.FileName(0))
+	path := filepath.Join(layoutOf(s).ConsumeQueue(), message.ScheduleTopic, strconv.Itoa(level-1), segment.FileName(0))
 	b, err := os.ReadFile(path)
 	if err != nil {
 		t.Fatal(err)
@@ -826,7 +827,7 @@ func TestDelay_KeepsDueTimesAfterAnEntryWithoutOne(t *testing.T) {
 		t.Fatal(err)
 	}
 	s = openByHand(t, dir, Options{DelayLevels: "1h"})
-	if u, ok := s.queues.Get(message.ScheduleTopic, 0).Read(1); !ok || u.TagsCode != p.StoreTimestamp+2*time.Hour.Milliseconds() {
+	if u, ok := partsOf(s).Queues.Get(message.ScheduleTopic, 0).Read(1); !ok || u.TagsCode != p.StoreTimestamp+2*time.Hour.Milliseconds() {
 		t.Errorf("the second message is due %d ms after it was stored (%v), want two hours", u.TagsCode-p.StoreTimestamp, ok)
 	}
 }
@@ -844,8 +845,8 @@ func TestDelay_RestoresZeroedEntries(t *testing.T) {
 	if err := s.Close(); err != nil {
 		t.Fatal(err)
 	}
-	loseEntries(t, string(s.dir), message.ScheduleTopic, 20, 10)
-	s = openByHand(t, string(s.dir), Options{DelayLevels: "1h"})
+	loseEntries(t, dirOf(s), message.ScheduleTopic, 20, 10)
+	s = openByHand(t, dirOf(s), Options{DelayLevels: "1h"})
 	due := time.Now().Add(2 * time.Hour).UnixMilli()
 	eventually(t, "all messages are delivered", func() bool { return deliverAt(t, s, due) == 0 && len(bodies(t, s, "t", 0)) == len(want) })
 	if got := bodies(t, s, "t", 0); !slices.Equal(got, want) {
@@ -886,10 +887,10 @@ func TestDelay_DeliversOnceWithZeroedEntriesAfterAKill(t *testing.T) {
 	if n := deliverAt(t, s, due); n != len(want) {
 		t.Fatalf("%d messages delivered", n)
 	}
-	if err := s.queueFlush.SyncAll(); err != nil {
+	if err := partsOf(s).QueueFlusher.SyncAll(); err != nil {
 		t.Fatal(err)
 	}
-	eventually(t, "the checkpoint is saved", func() bool { return readCheckpoint(t, string(s.dir)).Positions.QueuesDurable >= s.log.Appended() })
+	eventually(t, "the checkpoint is saved", func() bool { return readCheckpoint(t, dirOf(s)).Positions.QueuesDurable >= logOf(s).Appended() })
 	stopService(s, "dispatch")
 	for range 5 {
 		putNext(s)

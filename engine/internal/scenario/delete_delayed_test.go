@@ -1,4 +1,4 @@
-package engine
+package scenario
 
 import (
 	"errors"
@@ -6,6 +6,7 @@ import (
 	"testing"
 	"time"
 
+	. "commitlab/engine"
 	"commitlab/engine/message"
 )
 
@@ -76,7 +77,7 @@ func TestDeleteTopic_IsNotUndoneByAConcurrentDelivery(t *testing.T) {
 		deleted := make(chan error)
 		go func() { deleted <- s.DeleteTopic("t") }()
 		due := time.Now().Add(2 * time.Hour)
-		_, err := s.delivery.Step(due) // delivers only a part
+		_, err := partsOf(s).Delivery.Step(due) // delivers only a part
 		if err := errors.Join(err, <-deleted); err != nil {
 			t.Fatal(err)
 		}

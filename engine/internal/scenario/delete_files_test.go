@@ -1,14 +1,15 @@
-package engine
+package scenario
 
 import (
 	"testing"
 
+	. "commitlab/engine"
 	"commitlab/engine/message"
 )
 
 func deleteOldest(t *testing.T, s *Store, belowFile, wantFile int64) {
 	t.Helper()
-	if start, err := s.DeleteOldest(belowFile * s.opt.CommitLogFileBytes); err != nil || start != wantFile*s.opt.CommitLogFileBytes {
+	if start, err := s.DeleteOldest(belowFile * s.Options().CommitLogFileBytes); err != nil || start != wantFile*s.Options().CommitLogFileBytes {
 		t.Fatalf("the log starts at %d (%v), want file %d", start, err, wantFile)
 	}
 }
@@ -31,7 +32,7 @@ func TestDeleteOldest_DeletesOneFileBelowTheLimit(t *testing.T) {
 func TestDeleteOldest_KeepsUndeliveredDelayedMessages(t *testing.T) {
 	s := openStore(t, scratch(t), small(Options{DelayLevels: "1h"}))
 	put(t, s, &message.Message{Topic: "t", Properties: message.Properties("DELAY\x011\x02")})
-	for s.log.End() < 2*s.opt.CommitLogFileBytes {
+	for logOf(s).End() < 2*s.Options().CommitLogFileBytes {
 		put(t, s, newMessage("t", 0, text("filler", 500)))
 	}
 	dispatched(t, s)

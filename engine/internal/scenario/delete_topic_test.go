@@ -1,4 +1,4 @@
-package engine
+package scenario
 
 import (
 	"encoding/binary"
@@ -11,6 +11,7 @@ import (
 	"testing"
 	"time"
 
+	. "commitlab/engine"
 	"commitlab/engine/internal/recovery"
 	"commitlab/engine/internal/storedir"
 	"commitlab/engine/message"
@@ -84,7 +85,7 @@ func TestDeleteTopic_SurvivesRestartsAndKills(t *testing.T) {
 						if err := s.Close(); err != nil {
 							t.Fatal(err)
 						}
-						s = openStore(t, string(s.dir), o)
+						s = openStore(t, dirOf(s), o)
 					}
 				}
 				reopen()
@@ -171,14 +172,14 @@ func TestDeleteTopic_IsForgottenWithTheLastRecord(t *testing.T) {
 	if err := s.DeleteTopic("gone"); err != nil {
 		t.Fatal(err)
 	}
-	if got, err := s.dir.LoadDeletedTopics(); err != nil || got["gone"].Before == 0 || got["gone"].Before > s.log.Flushed() {
-		t.Fatalf("recorded deletions: %v, %v; the log is durable up to %d", got, err, s.log.Flushed())
+	if got, err := layoutOf(s).LoadDeletedTopics(); err != nil || got["gone"].Before == 0 || got["gone"].Before > logOf(s).Flushed() {
+		t.Fatalf("recorded deletions: %v, %v; the log is durable up to %d", got, err, logOf(s).Flushed())
 	}
 	for i := range 200 {
 		put(t, s, newMessage("other", 0, text(body(i), 500)))
 	}
 	eventually(t, "the topic is forgotten", func() bool {
-		got, err := s.dir.LoadDeletedTopics()
+		got, err := layoutOf(s).LoadDeletedTopics()
 		return err == nil && len(got) == 0
 	})
 }
@@ -198,7 +199,7 @@ func TestDeleteTopic_SparesMessagesPutAfterAPowerCut(t *testing.T) {
 	if err := s.DeleteTopic("gone"); err != nil {
 		t.Fatal(err)
 	}
-	deleted, err := s.dir.LoadDeletedTopics()
+	deleted, err := layoutOf(s).LoadDeletedTopics()
 	if err == nil {
 		err = storedir.Layout(dir).SaveDeletedTopics(deleted)
 	}
@@ -234,22 +235,22 @@ func TestDeleteTopic_DoesNotMakeOpenReadMore(t *testing.T) {
 			dispatched(t, s)
 			file := func(offset int64) int64 { return offset / o.CommitLogFileBytes }
 			eventually(t, "the queues are durable up to the last file", func() bool {
-				return file(checkpointNow(t, s).Positions.QueuesDurable) == file(s.log.Appended())
+				return file(checkpointNow(t, s).Positions.QueuesDurable) == file(logOf(s).Appended())
 			})
 			if err := s.DeleteTopic("unknown"); err != nil {
 				t.Fatal(err)
 			}
-			if got, err := s.dir.LoadDeletedTopics(); err != nil || len(got) != 0 {
+			if got, err := layoutOf(s).LoadDeletedTopics(); err != nil || len(got) != 0 {
 				t.Errorf("the deletion of an unknown topic was recorded: %v, %v", got, err)
 			}
 			if err := s.DeleteTopic("gone"); err != nil {
 				t.Fatal(err)
 			}
-			dir := string(s.dir)
+			dir := dirOf(s)
 			if killed {
 				eventually(t, "the checkpoint covers the remaining queues", func() bool {
-					p, end := checkpointNow(t, s).Positions, s.log.Appended()
-					return p.QueuesDurable == end && p.DelaysSaved == end && p.QueuesSum == s.queues.Sum(end)
+					p, end := checkpointNow(t, s).Positions, logOf(s).Appended()
+					return p.QueuesDurable == end && p.DelaysSaved == end && p.QueuesSum == partsOf(s).Queues.Sum(end)
 				})
 				dir = kill(t, s)
 			}
@@ -302,7 +303,7 @@ func TestDeleteTopic_RecordsConsistentQueueOffsets(t *testing.T) {
 		if err := s.DeleteTopic("t"); err != nil {
 			t.Error(err)
 		}
-		all, err := s.dir.LoadDeletedTopics()
+		all, err := layoutOf(s).LoadDeletedTopics()
 		if err != nil {
 			t.Error(err)
 		}
@@ -380,7 +381,7 @@ func TestOpen_DoesNotRecreateQueuesOfADeletedTopic(t *testing.T) {
 				if err := s.DeleteTopic("gone"); err != nil {
 					t.Fatal(err)
 				}
-				dir := string(s.dir)
+				dir := dirOf(s)
 				if killed {
 					dir = kill(t, s)
 				}
@@ -388,7 +389,7 @@ func TestOpen_DoesNotRecreateQueuesOfADeletedTopic(t *testing.T) {
 					t.Fatal(err)
 				}
 				s = openStore(t, dir, o)
-				if got := names(t, s.dir.ConsumeQueue()); fmt.Sprint(got) != "[kept]" {
+				if got := names(t, layoutOf(s).ConsumeQueue()); fmt.Sprint(got) != "[kept]" {
 					t.Errorf("topics with queues: %v, want only kept", got)
 				}
 				if p := put(t, s, newMessage("gone", 1, "after")); p.QueueOffset != 3 {

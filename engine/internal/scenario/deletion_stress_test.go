@@ -1,4 +1,4 @@
-package engine
+package scenario
 
 import (
 	"bytes"
@@ -11,6 +11,7 @@ import (
 	"testing"
 	"time"
 
+	. "commitlab/engine"
 	"commitlab/engine/internal/segment"
 	"commitlab/engine/mmap/mmaptest"
 )
@@ -78,7 +79,7 @@ func TestDeletion_IsSafeUnderReadersAndDispatch(t *testing.T) {
 				})
 				if memory == "heap" {
 					heap := mmaptest.NewHeap()
-					o.mapper, o.disk = heap, heap
+					o = withSystem(o, heap)
 				}
 				s := openUnaudited(t, scratch(t), o, "its cleaner deletes files that the audit reads")
 				w := &churn{t: t, s: s, stop: make(chan struct{})}
@@ -86,7 +87,7 @@ func TestDeletion_IsSafeUnderReadersAndDispatch(t *testing.T) {
 				if err := s.Close(); err != nil {
 					t.Fatal(err)
 				}
-				if n := mapped(t, string(s.dir)); n != 0 {
+				if n := mapped(t, dirOf(s)); n != 0 {
 					t.Errorf("%d mappings of the store are left", n)
 				}
 				if began, ended := taken.of(segment.PhaseUnlink), taken.of(segment.PhaseTotal); began != ended || ended == 0 {

@@ -1,4 +1,4 @@
-package engine
+package scenario
 
 import (
 	"fmt"
@@ -9,6 +9,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	. "commitlab/engine"
 	"commitlab/engine/message"
 )
 
@@ -46,7 +47,7 @@ func TestDispatch_WorksWithMoreLogFilesThanDescriptors(t *testing.T) {
 	if err := s.Close(); err != nil {
 		t.Fatal(err)
 	}
-	s = openUnaudited(t, string(s.dir), o, "as above")
+	s = openUnaudited(t, dirOf(s), o, "as above")
 	if got := queryAll(t, s, "t0", "key-0"); len(got) != 1 {
 		t.Errorf("found %d messages after the next start, want 1", len(got))
 	}

@@ -1,9 +1,11 @@
-package engine
+package scenario
 
 import (
 	"path/filepath"
 	"slices"
 	"testing"
+
+	. "commitlab/engine"
 )
 
 func TestOnDestroy_ReportsTheSyncOfTheQueuesFirst(t *testing.T) {

@@ -1,4 +1,4 @@
-package engine
+package scenario
 
 import (
 	"errors"
@@ -12,6 +12,7 @@ import (
 	"testing"
 	"time"
 
+	. "commitlab/engine"
 	"commitlab/engine/internal/blockcache"
 	"commitlab/engine/internal/segment"
 	"commitlab/engine/mmap"
@@ -28,12 +29,12 @@ func directOptions(o Options) Options {
 // longer than the pooled buffers for small reads.
 func putMiB(t *testing.T, s *Store, mib int64) (all []stored) {
 	t.Helper()
-	for i, end := 0, s.log.Appended()+mib<<20; s.log.Appended() < end; i++ {
+	for i, end := 0, logOf(s).Appended()+mib<<20; logOf(s).Appended() < end; i++ {
 		size := 100 + i*37%2900
 		if i%500 == 499 {
 			size = 40_000
 		}
-		m := newMessage("t", 0, text(fmt.Sprint(s.log.Appended()), size))
+		m := newMessage("t", 0, text(fmt.Sprint(logOf(s).Appended()), size))
 		all = append(all, asStored(m, put(t, s, m)))
 	}
 	return all
@@ -65,7 +66,7 @@ func TestDirectRead_ConcurrentScansAndLookupsReturnWhatWasPut(t *testing.T) {
 
 func TestDirectRead_DoesNotReadAsMuchAsACorruptSizeSays(t *testing.T) {
 	dir := scratch(t)
-	s := openStore(t, dir, logOnly(directOptions(Options{mapper: new(reading)})))
+	s := openStore(t, dir, logOnly(directOptions(withMapper(Options{}, new(reading)))))
 	putMiB(t, s, 3)
 	f, err := os.OpenFile(filepath.Join(dir, "commitlog", "00000000000000000000"), os.O_RDWR, 0)
 	if err != nil {
@@ -89,7 +90,7 @@ func TestDirectRead_DoesNotReadAsMuchAsACorruptSizeSays(t *testing.T) {
 
 // A scan reads each block once, and a single lookup reads only a few pages.
 func TestDirectRead_ReadsBlocksOnlyForScans(t *testing.T) {
-	s := openStore(t, scratch(t), logOnly(directOptions(Options{mapper: new(reading)})))
+	s := openStore(t, scratch(t), logOnly(directOptions(withMapper(Options{}, new(reading)))))
 	all := putMiB(t, s, 3)
 	read(t, s, all[len(all)/2].offset)
 	if log := s.Snapshot().CommitLog; log.DirectBlockBytes > 0 || log.DirectSmallBytes > 16<<10 {
@@ -111,7 +112,7 @@ func TestDirectRead_ReadsBlocksOnlyForScans(t *testing.T) {
 func TestDirectRead_GetReadsItsRecordsTogether(t *testing.T) {
 	for _, refuse := range []error{nil, syscall.EMFILE} {
 		counted := &reading{refuse: refuse}
-		s := openStore(t, scratch(t), directOptions(Options{mapper: counted, IndexSlots: 10, IndexItems: 100}))
+		s := openStore(t, scratch(t), directOptions(withMapper(Options{IndexSlots: 10, IndexItems: 100}, counted)))
 		var bodies []string
 		for i, size := range []int{10, 3000, 3000, 20_000, 10, 10, 5000, 100} {
 			bodies = append(bodies, text(body(i), size))
@@ -150,7 +151,7 @@ func TestDirectRead_HeldMessagesOutliveTheirFileAndTheStore(t *testing.T) {
 				}
 			}
 			var later []stored
-			for s.log.Min() <= all[len(all)/2].offset {
+			for logOf(s).Min() <= all[len(all)/2].offset {
 				later = putMiB(t, s, 1)
 			}
 			if _, err := s.At(all[0].offset); !errors.Is(err, ErrNotFound) {
@@ -192,7 +193,7 @@ func TestDirectRead_KeepsOldDataOutOfThePageCache(t *testing.T) {
 			t.Fatalf("the record at %d differs from what was put", want.offset)
 		}
 	}
-	if s.log.Snapshot().DirectBlockBytes == 0 || cachedLogBytes(t, s) > most {
+	if logOf(s).Snapshot().DirectBlockBytes == 0 || cachedLogBytes(t, s) > most {
 		t.Errorf("after a scan, %d bytes are cached and the snapshot is %+v; want direct reads", cachedLogBytes(t, s), s.Snapshot())
 	}
 }
@@ -203,7 +204,7 @@ func skipWithoutDirectIO(t *testing.T, dir string) {
 	t.Helper()
 	s := openStore(t, filepath.Join(dir, "probe"), logOnly(directOptions(Options{})))
 	first := putMiB(t, s, 2)[0]
-	err := s.log.Evict()
+	err := logOf(s).Evict()
 	if read(t, s, first.offset); err != nil || s.Snapshot().CommitLog.DirectSmallBytes == 0 {
 		t.Skipf("the file system of %s cannot drop pages or has no direct I/O (error %v)", dir, err)
 	}
@@ -215,11 +216,11 @@ func TestDirectRead_ConsumersShareOnePass(t *testing.T) {
 	const queues = 8
 	for _, filter := range []Filter{nil, bitFilter{}} {
 		counted := new(reading)
-		s := openStore(t, scratch(t), directOptions(Options{mapper: counted, IndexSlots: 10, IndexItems: 100}))
+		s := openStore(t, scratch(t), directOptions(withMapper(Options{IndexSlots: 10, IndexItems: 100}, counted)))
 		var bodies [queues][]string
-		for random := rand.New(rand.NewPCG(1, 2)); s.log.Appended() < 6<<20; {
+		for random := rand.New(rand.NewPCG(1, 2)); logOf(s).Appended() < 6<<20; {
 			q := random.IntN(queues)
-			bodies[q] = append(bodies[q], text(fmt.Sprint(s.log.Appended()), 100+random.IntN(6000)))
+			bodies[q] = append(bodies[q], text(fmt.Sprint(logOf(s).Appended()), 100+random.IntN(6000)))
 			put(t, s, newMessage("t", int32(q), bodies[q][len(bodies[q])-1]))
 		}
 		dispatched(t, s)
@@ -240,7 +241,7 @@ func TestDirectRead_ConsumersShareOnePass(t *testing.T) {
 		}
 		r.Release()
 		log := s.Snapshot().CommitLog
-		if read := log.DirectBlockBytes + log.DirectSmallBytes; read > log.AppendedOffset*5/4 || counted.direct.Load() > 8 || largest <= rocketMQReads.cold.messages {
+		if read := log.DirectBlockBytes + log.DirectSmallBytes; read > log.AppendedOffset*5/4 || counted.direct.Load() > 8 || largest <= rocketMQReads.ColdMessages {
 			t.Errorf("read %d bytes of a log of %d, with %d single reads and at most %d messages at once", read, log.AppendedOffset, counted.direct.Load(), largest)
 		}
 	}
@@ -249,8 +250,8 @@ func TestDirectRead_ConsumersShareOnePass(t *testing.T) {
 // cachedLogBytes returns how much of the commit log is in the page cache.
 func cachedLogBytes(t *testing.T, s *Store) (n int64) {
 	t.Helper()
-	for base, size := s.log.Min(), s.opt.CommitLogFileBytes; base < s.log.End(); base += size {
-		f, err := os.Open(filepath.Join(string(s.dir), "commitlog", segment.FileName(base)))
+	for base, size := logOf(s).Min(), s.Options().CommitLogFileBytes; base < logOf(s).End(); base += size {
+		f, err := os.Open(filepath.Join(dirOf(s), "commitlog", segment.FileName(base)))
 		if err != nil {
 			t.Fatal(err)
 		}

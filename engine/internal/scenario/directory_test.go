@@ -1,4 +1,4 @@
-package engine
+package scenario
 
 import (
 	"context"
@@ -12,7 +12,9 @@ import (
 	"testing"
 	"time"
 
-	audits "commitlab/engine/audit"
+	. "commitlab/engine"
+	"commitlab/engine/audit"
+	"commitlab/engine/enginetest"
 	"commitlab/engine/fsutil/dirtest"
 	"commitlab/engine/message"
 )
@@ -49,14 +51,14 @@ func TestOpen_KeepsTheLockWhateverHappensToTheLockFile(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			dir := scratch(t)
-			s := openStore(t, dir, logOnly(Options{CommitLogFileBytes: fileBytes, disablePreallocate: true}))
+			s := openStore(t, dir, logOnly(withPreallocation(Options{CommitLogFileBytes: fileBytes}, false)))
 			put(t, s, newMessage("t", 0, "acknowledged"))
 			disturb(t, dir, filepath.Join(dir, "lock"))
 			wantLockedElsewhere(t, dir)
 			if _, err := (Offline{Dir: dir}).DeleteExpired(t.Context()); !errors.As(err, new(*LockedError)) {
 				t.Errorf("offline operation: got %v, want a LockedError", err)
 			}
-			if _, err := audits.Verify(t.Context(), dir, audits.Options{}); !errors.As(err, new(*LockedError)) {
+			if _, err := audit.Verify(t.Context(), dir, audit.Options{}); !errors.As(err, new(*LockedError)) {
 				t.Errorf("audit: got %v, want a LockedError", err)
 			}
 		})
@@ -74,7 +76,7 @@ func TestOpen_RejectsACommitLogThatAnotherStoreHasOpen(t *testing.T) {
 
 // twinOptions make a store open its files by name as often as possible.
 func twinOptions() Options {
-	return small(Options{MaxMappedQueues: 1, ColdAfterBytes: 16 << 10, FileReserved: time.Millisecond, DeleteFileInterval: time.Millisecond, manual: true})
+	return small(enginetest.Manual(Options{MaxMappedQueues: 1, ColdAfterBytes: 16 << 10, FileReserved: time.Millisecond, DeleteFileInterval: time.Millisecond}))
 }
 
 // putTwin puts messages whose positions do not depend on the owner, so that a store could mistake
@@ -181,7 +183,7 @@ func wantChecksum(t *testing.T, want map[string]string, dir string) {
 // wantSound checks that dir holds a store that was closed cleanly and has no fault.
 func wantSound(t *testing.T, dir string) {
 	t.Helper()
-	r, err := audits.Verify(t.Context(), dir, audits.Options{})
+	r, err := audit.Verify(t.Context(), dir, audit.Options{})
 	succeed(t, err)
 	if len(r.Faults) > 0 || r.State.Abort {
 		t.Errorf("%s: abort marker: %t, faults: %v", dir, r.State.Abort, r.Faults)
@@ -228,7 +230,7 @@ func TestOfflineAndAudit_KeepToTheDirectoryThatTheyOpened(t *testing.T) {
 		"delete topic":   func(ctx context.Context, f Offline) error { _, err := f.DeleteTopic(ctx, "t"); return err },
 		"delete expired": func(ctx context.Context, f Offline) error { _, err := f.DeleteExpired(ctx); return err },
 		"verify": func(ctx context.Context, f Offline) error {
-			r, err := audits.Verify(ctx, f.Dir, audits.Options{})
+			r, err := audit.Verify(ctx, f.Dir, audit.Options{})
 			if err == nil && len(r.Faults) > 0 {
 				err = fmt.Errorf("faults: %v", r.Faults)
 			}

@@ -1,4 +1,4 @@
-package engine
+package scenario
 
 import (
 	"errors"
@@ -17,6 +17,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	. "commitlab/engine"
 	"commitlab/engine/internal/commitlog"
 	"commitlab/engine/internal/segment"
 	"commitlab/engine/internal/storedir"
@@ -109,7 +110,7 @@ func TestFullDisk_FailsPutsUntilSpaceIsFreed(t *testing.T) {
 			"sync":            {Flush: FlushSync, SyncPath: SyncMsync},
 			"async pwrite":    {SyncPath: SyncPwrite},
 			"sync pwrite":     {Flush: FlushSync},
-			"preallocate=off": {disablePreallocate: true},
+			"preallocate=off": withPreallocation(Options{}, false),
 			"warmUp":          {WarmUp: true, Populate: PopulateNone},
 			"memoryLock":      {MemoryLock: true},
 			"populate=none":   {Populate: PopulateNone},
@@ -125,7 +126,7 @@ func TestFullDisk_FailsPutsUntilSpaceIsFreed(t *testing.T) {
 				}
 				all := []stored{asStored(first, p)}
 				// fill briefly takes all space, so no log file may be created at that moment.
-				eventually(t, "the next file is prepared", func() bool { return o.disablePreallocate || s.Snapshot().CommitLog.Prepared })
+				eventually(t, "the next file is prepared", func() bool { return !preallocates(o) || s.Snapshot().CommitLog.Prepared })
 				fillerPath := fill(t, dir, 5<<19)
 
 				for i := 0; err == nil; i++ {
@@ -177,7 +178,7 @@ func TestFullDisk_FailsPutsUntilSpaceIsFreed(t *testing.T) {
 				if got := scan(t, s); len(got) != len(all) {
 					t.Errorf("%d records, want %d", len(got), len(all))
 				}
-				audit(t, s)
+				auditStore(t, s)
 			})
 		}
 	}
@@ -366,7 +367,7 @@ func TestFullDisk_FailsTheRollUntilSpaceIsFreed(t *testing.T) {
 	if p := put(t, s, m); p.PhysicalOffset != 16*page || p.QueueOffset != 5 {
 		t.Errorf("after space returned: %+v, want the start of the second file", p)
 	}
-	audit(t, s)
+	auditStore(t, s)
 }
 
 // On a full disk every put returns instead of waiting for space (Tencent/BqLog#67). The writers
@@ -387,7 +388,7 @@ func TestFullDisk_BlocksNoWriter(t *testing.T) {
 		return nil
 	})
 	o := logOnly(Options{CommitLogFileBytes: 1 << 20})
-	o.disk = disk
+	o = withDisk(o, disk)
 	s := openStore(t, filepath.Join(dir, "store"), o)
 	fillerPath := fill(t, dir, 2<<20)
 	refusals := func(count int, pause time.Duration) (goroutines int64) {
@@ -432,7 +433,7 @@ func TestFullDisk_BlocksNoWriter(t *testing.T) {
 	if err := os.Remove(fillerPath); err != nil {
 		t.Fatal(err)
 	}
-	audit(t, s)
+	auditStore(t, s)
 }
 
 // In e2b-dev/infra PR 3385 one unreadable page of a mapping killed the process. If another process
@@ -454,7 +455,7 @@ func TestLog_ReportsExternalTruncationAsAnError(t *testing.T) {
 					t.Fatal(err)
 				}
 				cut := func(index int64) {
-					path := filepath.Join(storedir.Layout(s.dir).CommitLog(), segment.FileName(index*size))
+					path := filepath.Join(layoutOf(s).CommitLog(), segment.FileName(index*size))
 					if err := os.Truncate(path, size/2); err != nil {
 						t.Fatal(err)
 					}
@@ -476,8 +477,8 @@ func TestLog_ReportsExternalTruncationAsAnError(t *testing.T) {
 				}
 				// The active file is unaffected, so appends succeed until it is truncated too.
 				put(t, s, newMessage("t", 0, "the tail is whole"))
-				tail := s.log.Appended()/size*size + size/2
-				for s.log.Appended() < tail {
+				tail := logOf(s).Appended()/size*size + size/2
+				for logOf(s).Appended() < tail {
 					put(t, s, newMessage("t", 0, text("up to the cut", 1900)))
 				}
 				if err := s.Flush(); err != nil {
@@ -541,10 +542,10 @@ func TestMemoryLock_WarnsOnceAboveTheLimit(t *testing.T) {
 func TestMemoryLock_LocksOnlyTheActiveAndNextFile(t *testing.T) {
 	const size = 64 << 10
 	for _, o := range []Options{
-		{Flush: FlushAsync}, {disablePreallocate: true, Flush: FlushAsync}, {Flush: FlushSync}, {disablePreallocate: true, Flush: FlushSync},
+		{Flush: FlushAsync}, withPreallocation(Options{Flush: FlushAsync}, false), {Flush: FlushSync}, withPreallocation(Options{Flush: FlushSync}, false),
 	} {
 		for _, path := range []SyncPath{SyncMsync, SyncPwrite} {
-			t.Run(fmt.Sprintf("preallocate=%v flush=%s syncPath=%s", !o.disablePreallocate, o.Flush, path), func(t *testing.T) {
+			t.Run(fmt.Sprintf("preallocate=%v flush=%s syncPath=%s", preallocates(o), o.Flush, path), func(t *testing.T) {
 				before := lockedBytes(t)
 				o.CommitLogFileBytes, o.MemoryLock, o.WarmUp, o.SyncPath = size, true, true, path
 				s := openStore(t, t.TempDir(), logOnly(o))
@@ -556,7 +557,7 @@ func TestMemoryLock_LocksOnlyTheActiveAndNextFile(t *testing.T) {
 				}
 				most := int64(2 * size)
 				if path == SyncPwrite {
-					most += int64(s.opt.TransientBuffers) * s.opt.TransientBufferBytes
+					most += int64(s.Options().TransientBuffers) * s.Options().TransientBufferBytes
 				}
 				// Full files are unlocked in the background.
 				eventually(t, fmt.Sprintf("at most %d bytes are locked", most), func() bool { return lockedBytes(t)-before <= most })

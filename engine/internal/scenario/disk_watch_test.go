@@ -1,4 +1,4 @@
-package engine
+package scenario
 
 import (
 	"errors"
@@ -7,6 +7,7 @@ import (
 	"testing"
 	"time"
 
+	. "commitlab/engine"
 	"commitlab/engine/fsutil"
 	"commitlab/engine/internal/retention"
 	"commitlab/engine/message"
@@ -110,7 +111,7 @@ func TestDiskWatch_ReportsTheFullestDisk(t *testing.T) {
 func TestDiskWatch_LogsTheEffectiveLimits(t *testing.T) {
 	disk := &fakeDisk{percent: 92}
 	log := &lines{}
-	o := logOnly(Options{DiskMaxUsedPercent: 99, DiskCleanForciblyPercent: 85, DiskWarningPercent: 90, diskUsage: disk.usage})
+	o := logOnly(withDiskUsage(Options{DiskMaxUsedPercent: 99, DiskCleanForciblyPercent: 85, DiskWarningPercent: 90}, disk.usage))
 	o.Logger = log.logger()
 	s := openStore(t, scratch(t), o)
 	if log.count("retention", "diskMaxUsedPercent=99", "diskCleanForciblyPercent=85", "diskWarningPercent=90", "deleteWhen=04", "fileReserved=72h0m0s") != 1 {
@@ -121,7 +122,7 @@ func TestDiskWatch_LogsTheEffectiveLimits(t *testing.T) {
 		_, err = s.Put(newMessage("t", 0, "x"))
 		return err != nil
 	})
-	for _, want := range []string{"92 % full", "diskWarningPercent (90)", s.dir.CommitLog()} {
+	for _, want := range []string{"92 % full", "diskWarningPercent (90)", layoutOf(s).CommitLog()} {
 		if !errors.Is(err, ErrDiskFull) || !strings.Contains(err.Error(), want) {
 			t.Errorf("put returned %q, want ErrDiskFull and %q", err, want)
 		}
@@ -135,15 +136,14 @@ func TestDiskWatch_RecoversAndIgnoresFailedMeasurements(t *testing.T) {
 	disk := &fakeDisk{err: errNoDisk}
 	log := &warnings{}
 	const size = 16 << 10
-	o := small(Options{
+	o := small(withDiskUsage(Options{
 		CommitLogFileBytes:       size,
 		CleanInterval:            2 * time.Millisecond,
 		DeleteFileInterval:       time.Millisecond,
 		DiskMaxUsedPercent:       75,
 		DiskCleanForciblyPercent: 85,
 		DiskWarningPercent:       90,
-		diskUsage:                disk.usage,
-	})
+	}, disk.usage))
 	o.Logger = log.logger()
 	s := openStore(t, scratch(t), o)
 	for i := range 200 {
@@ -151,7 +151,7 @@ func TestDiskWatch_RecoversAndIgnoresFailedMeasurements(t *testing.T) {
 	}
 	dispatched(t, s)
 	disk.waitForChecks(t, 20)
-	if s.log.Min() != 0 {
+	if logOf(s).Min() != 0 {
 		t.Error("files were deleted, though nothing is known of the disk")
 	}
 	if n := log.count("measure disk usage", errNoDisk.Error()); n != 1 {

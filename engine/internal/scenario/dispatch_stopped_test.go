@@ -1,4 +1,4 @@
-package engine
+package scenario
 
 import (
 	"bytes"
@@ -10,6 +10,7 @@ import (
 	"testing"
 	"time"
 
+	. "commitlab/engine"
 	"commitlab/engine/message"
 )
 
@@ -37,7 +38,7 @@ func TestDispatch_ReportsThatItHasStopped(t *testing.T) {
 			waited := make(chan error, 1)
 			go func() { waited <- s.Wait(ctx, "idle", 0, 0) }()
 			eventually(t, "the reader waits", func() bool {
-				readers, _ := s.waiters.Len()
+				readers, _ := partsOf(s).Waiters.Len()
 				return readers > 0
 			})
 			if err := s.Confirm(later.End()); err != nil {

@@ -1,4 +1,4 @@
-package engine
+package scenario
 
 import (
 	"errors"
@@ -12,6 +12,7 @@ import (
 	"testing"
 	"time"
 
+	. "commitlab/engine"
 	"commitlab/engine/internal/segment"
 	"commitlab/engine/internal/storedir"
 	"commitlab/engine/mmap/mmaptest"
@@ -30,12 +31,12 @@ func TestPut_SyncsANewFileBeforeAcknowledging(t *testing.T) {
 			t.Run(fmt.Sprintf("%s preallocate=%v", path, preallocate), func(t *testing.T) {
 				m := newSeam()
 				dir := filepath.Join(scratch(t), "store")
-				s := openStore(t, dir, m.options(Options{DisableDispatch: true, Flush: FlushSync, SyncPath: path, disablePreallocate: !preallocate, Allocate: AllocateFallocate}))
+				s := openStore(t, dir, m.options(withPreallocation(Options{DisableDispatch: true, Flush: FlushSync, SyncPath: path, Allocate: AllocateFallocate}, preallocate)))
 				const acknowledged = mmaptest.Op("acknowledged")
 				for i := range 40 {
 					p := put(t, s, newMessage("t", 0, text(body(i), 1000)))
-					name := segment.FileName(p.PhysicalOffset / s.opt.CommitLogFileBytes * s.opt.CommitLogFileBytes)
-					m.Record(mmaptest.Event{Op: acknowledged, Path: filepath.Join(s.dir.CommitLog(), name)})
+					name := segment.FileName(p.PhysicalOffset / s.Options().CommitLogFileBytes * s.Options().CommitLogFileBytes)
+					m.Record(mmaptest.Event{Op: acknowledged, Path: filepath.Join(layoutOf(s).CommitLog(), name)})
 				}
 				trace := m.Trace()
 				first := func(op mmaptest.Op, path string, from int) int {
@@ -47,13 +48,13 @@ func TestPut_SyncsANewFileBeforeAcknowledging(t *testing.T) {
 				}
 				files := s.Snapshot().CommitLog.Rolls
 				for i := range files {
-					file := filepath.Join(s.dir.CommitLog(), segment.FileName(i*s.opt.CommitLogFileBytes))
+					file := filepath.Join(layoutOf(s).CommitLog(), segment.FileName(i*s.Options().CommitLogFileBytes))
 					at := 0
 					for _, step := range []struct {
 						op   mmaptest.Op
 						path string
 					}{
-						{mmaptest.OpAllocate, file}, {mmaptest.OpSyncFile, file}, {mmaptest.OpSyncDir, s.dir.CommitLog()},
+						{mmaptest.OpAllocate, file}, {mmaptest.OpSyncFile, file}, {mmaptest.OpSyncDir, layoutOf(s).CommitLog()},
 						{mmaptest.OpMap, file}, {acknowledged, file},
 					} {
 						at = first(step.op, step.path, at) + 1
@@ -62,7 +63,7 @@ func TestPut_SyncsANewFileBeforeAcknowledging(t *testing.T) {
 						t.Errorf("%s: acknowledged at %d, before the steps that end at %d", file, ack, at)
 					}
 				}
-				if at := first(mmaptest.OpSyncDir, dir, 0); at > first(acknowledged, filepath.Join(s.dir.CommitLog(), segment.FileName(0)), 0) {
+				if at := first(mmaptest.OpSyncDir, dir, 0); at > first(acknowledged, filepath.Join(layoutOf(s).CommitLog(), segment.FileName(0)), 0) {
 					t.Errorf("the name of the log directory was made durable after the first acknowledgement")
 				}
 			})
@@ -89,13 +90,13 @@ func TestClose_SyncsTheLogBeforeTheCheckpoint(t *testing.T) {
 					return nil
 				}
 				syncs.Add(1)
-				if here, err := s.dir.AbortMarker().Present(); err != nil || !here {
+				if here, err := layoutOf(s).AbortMarker().Present(); err != nil || !here {
 					t.Errorf("the log was synced after the abort marker was removed (%v)", err)
 				}
 				if now := readCheckpoint(t, dir); now != before {
 					t.Errorf("log synced after the checkpoint was saved: %+v", now)
 				}
-				if _, err := Open(dir, s.opt); err == nil {
+				if _, err := Open(dir, s.Options()); err == nil {
 					t.Error("the log was synced after the lock was released")
 				}
 				return nil
@@ -131,7 +132,7 @@ func TestFailedSync_FailsEveryWaitingPut(t *testing.T) {
 			m := newSeam()
 			s := openUnaudited(t, scratch(t), m.options(Options{DisableDispatch: true, Flush: FlushSync, SyncPath: path}), "a sync failed, so it cannot shut down cleanly")
 			put(t, s, newMessage("t", 0, "good"))
-			flushed := s.log.Flushed()
+			flushed := logOf(s).Flushed()
 
 			release := make(chan struct{})
 			entered := make(chan struct{}, 100)
@@ -158,13 +159,13 @@ func TestFailedSync_FailsEveryWaitingPut(t *testing.T) {
 					t.Errorf("put: got %v, want ErrSyncFailed", err)
 				}
 			}
-			if got := s.log.Flushed(); got != flushed {
+			if got := logOf(s).Flushed(); got != flushed {
 				t.Errorf("flushed: got %d, was %d before the failed sync", got, flushed)
 			}
 			if err := s.Close(); !errors.Is(err, ErrSyncFailed) {
 				t.Errorf("close: got %v, want ErrSyncFailed", err)
 			}
-			if here, err := s.dir.AbortMarker().Present(); err != nil || !here {
+			if here, err := layoutOf(s).AbortMarker().Present(); err != nil || !here {
 				t.Errorf("the abort marker was removed by a Close that lost data (%v)", err)
 			}
 		})
@@ -189,7 +190,7 @@ func TestFailedSync_IsPermanent(t *testing.T) {
 				if err := s.Flush(); err != nil {
 					t.Fatal(err)
 				}
-				durableMs := s.log.DurableMs()
+				durableMs := logOf(s).DurableMs()
 				m.Fail(syscall.EIO, 1, mmaptest.OpSync, mmaptest.OpSyncData)
 				if flush == FlushAsync {
 					put(t, s, newMessage("t", 0, "lost"))
@@ -207,7 +208,7 @@ func TestFailedSync_IsPermanent(t *testing.T) {
 				if err := s.Flush(); !errors.Is(err, ErrSyncFailed) {
 					t.Errorf("flush after the failure: got %v", err)
 				}
-				if got := s.log.DurableMs(); got != durableMs {
+				if got := logOf(s).DurableMs(); got != durableMs {
 					t.Errorf("durable time moved from %d to %d", durableMs, got)
 				}
 				for _, r := range acknowledged {
@@ -240,7 +241,7 @@ func TestFailedSync_IsNotRetriedByClose(t *testing.T) {
 			if err := s.Close(); !errors.Is(err, ErrSyncFailed) {
 				t.Errorf("close: got %v, want ErrSyncFailed", err)
 			}
-			if here, err := s.dir.AbortMarker().Present(); err != nil || !here {
+			if here, err := layoutOf(s).AbortMarker().Present(); err != nil || !here {
 				t.Errorf("the abort marker was removed by a Close that lost data (%v)", err)
 			}
 		})
@@ -254,8 +255,8 @@ func TestPut_AcknowledgesTheFirstMessageOfAFile(t *testing.T) {
 		s := openStore(t, scratch(t), newSeam().options(Options{DisableDispatch: true, Flush: FlushSync, SyncPath: path, CommitLogFileBytes: 4096, PutTimeout: time.Minute}))
 		for i := range 150 {
 			put(t, s, newMessage("t", 0, text(body(i), 2500))) // one message per file
-			if s.log.Flushed() < s.log.Appended() {
-				t.Fatalf("message %d: acknowledged at flushed %d, appended %d", i, s.log.Flushed(), s.log.Appended())
+			if logOf(s).Flushed() < logOf(s).Appended() {
+				t.Fatalf("message %d: acknowledged at flushed %d, appended %d", i, logOf(s).Flushed(), logOf(s).Appended())
 			}
 		}
 		if rolls := s.Snapshot().CommitLog.Rolls; rolls != 150 {
@@ -307,7 +308,7 @@ func TestPut_RacingWithCloseIsRejectedOrKept(t *testing.T) {
 		}
 		writing.Wait()
 		clone := filepath.Join(scratch(t), "clone")
-		if err := o.disk.(*seam).CrashClone(dir, clone, nil); err != nil {
+		if err := diskOf(o).(*seam).CrashClone(dir, clone, nil); err != nil {
 			t.Fatal(err)
 		}
 		again := openStore(t, clone, newSeam().options(Options{DisableDispatch: true}))
@@ -335,7 +336,7 @@ func TestFlushSync_FlushesMessagesThatDoNotWait(t *testing.T) {
 			for i := range n {
 				put(t, s, unwaited("t", 0, text(body(i), 1000)))
 			}
-			eventually(t, "all messages are durable", func() bool { return s.log.Flushed() == s.log.Appended() })
+			eventually(t, "all messages are durable", func() bool { return logOf(s).Flushed() == logOf(s).Appended() })
 		})
 	}
 }
@@ -364,12 +365,12 @@ func TestPut_LeavesNoFilesWhenMappingFails(t *testing.T) {
 	for _, preallocate := range []bool{true, false} {
 		m := newSeam()
 		m.Fail(syscall.ENOMEM, 1<<30, mmaptest.OpMap)
-		s := openStore(t, scratch(t), m.options(Options{DisableDispatch: true, disablePreallocate: !preallocate}))
+		s := openStore(t, scratch(t), m.options(withPreallocation(Options{DisableDispatch: true}, preallocate)))
 		for i := range 20 {
 			if _, err := s.Put(newMessage("t", 0, body(i))); !errors.Is(err, syscall.ENOMEM) {
 				t.Fatalf("preallocate %v: put %d: got %v, want ENOMEM", preallocate, i, err)
 			}
-			if left := names(t, s.dir.CommitLog()); len(left) > 1 {
+			if left := names(t, layoutOf(s).CommitLog()); len(left) > 1 {
 				t.Fatalf("preallocate %v: put %d left %v", preallocate, i, left)
 			}
 		}

@@ -1,4 +1,4 @@
-package engine
+package scenario
 
 import "golang.org/x/sys/unix"
 

@@ -1,4 +1,4 @@
-package engine
+package scenario
 
 import (
 	"errors"
@@ -11,6 +11,7 @@ import (
 	"sync"
 	"testing"
 
+	. "commitlab/engine"
 	"commitlab/engine/internal/consumequeue"
 	"commitlab/engine/message"
 )
@@ -186,12 +187,12 @@ func TestPowerCut_HidesNoMessageFromAnExtensionFilter(t *testing.T) {
 		m.LoseNames = true
 		s := openUnaudited(t, scratch(t), m.options(extended(true)), "a copy of it is read")
 		tagged(t, s, 0, rng.IntN(100))
-		if _, err := s.queues.Sync(0, nil); err != nil {
+		if _, err := partsOf(s).Queues.Sync(0, nil); err != nil {
 			t.Fatal(err)
 		}
 		tagged(t, s, 100, 60+rng.IntN(100))
 		clone := filepath.Join(scratch(t), "clone")
-		if err := errors.Join(m.CrashClone(string(s.dir), clone, rng), s.Close()); err != nil {
+		if err := errors.Join(m.CrashClone(dirOf(s), clone, rng), s.Close()); err != nil {
 			t.Fatal(err)
 		}
 		for range 2 { // the second round follows a clean shutdown

@@ -1,4 +1,4 @@
-package engine
+package scenario
 
 import (
 	"os"
@@ -8,6 +8,7 @@ import (
 	"syscall"
 	"testing"
 
+	. "commitlab/engine"
 	"commitlab/engine/internal/commitlog"
 	"commitlab/engine/internal/segment"
 	"commitlab/engine/mmap"
@@ -18,7 +19,7 @@ func TestGet_ReadsRecordsTogetherDespiteASkippedRange(t *testing.T) {
 	u := newOldStore(t, directOptions(Options{OnCorruption: CorruptionSkip}), 200)
 	u.overwriteLog(t, u.all[2].offset+inBodyAt, []byte{0})
 	counted := new(reading)
-	u.o.mapper = counted
+	u.o = withMapper(u.o, counted)
 	if _, got := get(t, u.open(t), "t", 0, 0, 4, nil); !slices.Equal(got, []int64{0, 1, 3}) {
 		t.Errorf("got the messages %v, want all but the skipped one", got)
 	}
@@ -36,7 +37,7 @@ func TestScan_OmitsDurableDataDespiteASkippedRange(t *testing.T) {
 	if err := s.Close(); err != nil {
 		t.Fatal(err)
 	}
-	log, err := commitlog.Open(s.dir.CommitLog(), s.opt.commitLog(s.optional, s.reaper))
+	log, err := commitlog.Open(layoutOf(s).CommitLog(), partsOf(s).LogOptions())
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -53,14 +54,14 @@ func TestScan_OmitsDurableDataDespiteASkippedRange(t *testing.T) {
 func TestQuarantine_DoesNotKeepTheLogInThePageCache(t *testing.T) {
 	s := openStore(t, scratch(t), small(Options{}))
 	stopService(s, "dispatch")
-	obstacle := filepath.Join(s.dir.ConsumeQueue(), "sick")
+	obstacle := filepath.Join(layoutOf(s).ConsumeQueue(), "sick")
 	if err := os.WriteFile(obstacle, nil, 0o644); err != nil {
 		t.Fatal(err)
 	}
 	put(t, s, newMessage("sick", 0, "x"))
 	last := put(t, s, newMessage("well", 0, "x"))
-	if dispatchByHand(t, s); s.neededFrom() != last.End() {
-		t.Errorf("the log is kept from offset %d, want %d", s.neededFrom(), last.End())
+	if dispatchByHand(t, s); partsOf(s).NeededFrom() != last.End() {
+		t.Errorf("the log is kept from offset %d, want %d", partsOf(s).NeededFrom(), last.End())
 	}
 	remove(t, obstacle)
 	dispatchByHand(t, s)
@@ -69,7 +70,7 @@ func TestQuarantine_DoesNotKeepTheLogInThePageCache(t *testing.T) {
 func TestQuarantine_DoesNotReadTheLogAgainForEachAttempt(t *testing.T) {
 	for _, failing := range []string{"/sick/", "/index/"} {
 		disk := mmaptest.NewFaults(segment.OSDisk{}, mmap.OS)
-		s := openUnaudited(t, scratch(t), small(Options{disk: disk, mapper: disk}), "its index may be incomplete")
+		s := openUnaudited(t, scratch(t), small(withSystem(Options{}, disk)), "its index may be incomplete")
 		stopService(s, "dispatch")
 		disk.SetRule(func(_ mmaptest.Op, path string) error {
 			if strings.Contains(path, failing) {

@@ -1,4 +1,4 @@
-package engine
+package scenario
 
 import (
 	"bytes"
@@ -10,7 +10,8 @@ import (
 	"strings"
 	"testing"
 
-	auditor "commitlab/engine/audit"
+	. "commitlab/engine"
+	"commitlab/engine/audit"
 )
 
 // fileFaults are the ways in which the test below breaks a file. A nil result removes it.
@@ -96,10 +97,10 @@ func checkBrokenFile(t *testing.T, broken files, name string, o Options) {
 	r := verifyBefore(t, opened, o)
 	openErr, repairErr := openAndClose(opened), repair(repaired)
 	t.Logf("verify: %q\nOpen: %v\nRepair: %v", r.Severity, openErr, repairErr)
-	if (r.Severity == auditor.Fatal) != (openErr != nil) || openErr == nil && repairErr != nil {
+	if (r.Severity == audit.Fatal) != (openErr != nil) || openErr == nil && repairErr != nil {
 		t.Fatalf("they disagree; the faults are %v", r.Faults)
 	}
-	if r.Clean() || r.Severity == auditor.Recoverable {
+	if r.Clean() || r.Severity == audit.Recoverable {
 		if after := verifyBefore(t, opened, o); !after.Clean() {
 			t.Errorf("faults after Open: %v", after.Faults)
 		}

@@ -1,4 +1,4 @@
-package engine
+package scenario
 
 import (
 	"context"
@@ -7,13 +7,15 @@ import (
 	"syscall"
 	"testing"
 	"time"
+
+	. "commitlab/engine"
 )
 
 // followFor calls Follow in a goroutine. Once that is blocked, it returns a channel that receives
 // nil if the first message has the queue offset want, and otherwise an error.
 func followFor(t testing.TB, s *Store, topic string, from, want int64) <-chan error {
 	t.Helper()
-	before, _ := s.waiters.Len()
+	before, _ := partsOf(s).Waiters.Len()
 	done := make(chan error, 1)
 	go func() {
 		for m, err := range s.Follow(t.Context(), topic, 0, from) {
@@ -24,7 +26,7 @@ func followFor(t testing.TB, s *Store, topic string, from, want int64) <-chan er
 			return
 		}
 	}()
-	eventually(t, "reader waits", func() bool { readers, _ := s.waiters.Len(); return readers > before || len(done) > 0 })
+	eventually(t, "reader waits", func() bool { readers, _ := partsOf(s).Waiters.Len(); return readers > before || len(done) > 0 })
 	return done
 }
 

@@ -1,4 +1,4 @@
-package engine
+package scenario
 
 import (
 	"context"
@@ -10,6 +10,8 @@ import (
 	"sync"
 	"testing"
 	"time"
+
+	. "commitlab/engine"
 )
 
 var freeze = flag.String("freeze", "", "mount point of an otherwise unused file system that a test may freeze; needs root")
@@ -46,7 +48,7 @@ func TestPutContext_ReturnsOnAFrozenFileSystem(t *testing.T) {
 			})
 		}
 		writers.Wait()
-		t.Logf("files of %d bytes: %d puts were stored, and the latest returned %v after its deadline", fileBytes, s.log.Snapshot().Appends, slices.Max(late[:]))
+		t.Logf("files of %d bytes: %d puts were stored, and the latest returned %v after its deadline", fileBytes, logOf(s).Snapshot().Appends, slices.Max(late[:]))
 		noErrors(t, frozen.Close(), thaw.Wait())
 		put(t, s, m)
 		noErrors(t, s.Close())

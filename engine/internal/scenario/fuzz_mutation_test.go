@@ -1,4 +1,4 @@
-package engine
+package scenario
 
 import (
 	"bytes"
@@ -13,8 +13,8 @@ import (
 	"strings"
 	"testing"
 
+	. "commitlab/engine"
 	"commitlab/engine/internal/segment"
-	"commitlab/engine/internal/storedir"
 )
 
 // files maps the relative paths in a directory to the file contents.
@@ -227,18 +227,18 @@ type fuzzStore struct {
 // of all kinds. All of it is durable, and the checkpoint records that.
 func newFuzzStore(t testing.TB) *fuzzStore {
 	t.Helper()
-	w := &fuzzStore{opt: small(Options{
+	w := &fuzzStore{opt: small(withPreallocation(Options{
 		DelayLevels:        "1h",
-		CommitLogFileBytes: fileBytes, AppendCRC: true, disablePreallocate: true,
+		CommitLogFileBytes: fileBytes, AppendCRC: true,
 		ConsumeQueueFileBytes: 5 * 20,
 		IndexSlots:            4, IndexItems: 20,
 		Populate: PopulateNone,
-	})}
+	}, false))}
 	s := openStore(t, scratch(t), w.opt)
 	putAllKinds(t, s, 36, 30, 200, 700)
 	dispatched(t, s)
 	stopService(s, "schedule")
-	if err := s.delivery.Finish(); err != nil {
+	if err := partsOf(s).Delivery.Finish(); err != nil {
 		t.Fatal(err)
 	}
 	saveCheckpoint(t, s)
@@ -247,15 +247,15 @@ func newFuzzStore(t testing.TB) *fuzzStore {
 		w.times = append(w.times, v.StoreTimestamp)
 		w.raw = append(w.raw, bytes.Clone(v.Bytes()))
 	})
-	w.killed = readFiles(t, string(s.dir))
+	w.killed = readFiles(t, dirOf(s))
 	if err := s.Close(); err != nil {
 		t.Fatal(err)
 	}
-	w.closed = readFiles(t, string(s.dir))
+	w.closed = readFiles(t, dirOf(s))
 	if n := len(w.killed); n < 20 {
 		t.Fatalf("the store has only %d files", n)
 	}
-	if _, err := storedir.Layout(s.dir).AbortMarker().Present(); err != nil {
+	if _, err := layoutOf(s).AbortMarker().Present(); err != nil {
 		t.Fatal(err)
 	}
 	return w

@@ -1,4 +1,4 @@
-package engine
+package scenario
 
 import (
 	"bytes"
@@ -11,6 +11,7 @@ import (
 	"slices"
 	"testing"
 
+	. "commitlab/engine"
 	"commitlab/engine/message"
 )
 
@@ -77,7 +78,7 @@ func newFuzzRun(t *testing.T, w *fuzzStore, way byte, m mutation) *fuzzRun {
 	u := &fuzzRun{fuzzStore: w, mutation: m, opt: w.opt, dir: filepath.Join(scratch(t), "store")}
 	u.opt.OnCorruption = []CorruptionPolicy{CorruptionReject, CorruptionSkip, CorruptionTruncate}[way>>1%3]
 	u.opt.RecoverFrom = RecoverFirst // other rules would not verify the files that they trust
-	u.opt.recoveryWorkers = 1 + int(way>>4%3)
+	u.opt = withRecoveryWorkers(u.opt, 1 + int(way>>4%3))
 	u.files.write(t, u.dir)
 	u.intactPrefix = u.firstModified()
 	return u
@@ -106,7 +107,7 @@ func (u *fuzzRun) run(t *testing.T) {
 	u.checkQueues(t, s)
 	u.checkKeys(t, s)
 	derived := u.derivedIntact()
-	if derived && len(s.log.Skipped()) == 0 {
+	if derived && len(logOf(s).Skipped()) == 0 {
 		checkDerived(t, s)
 	}
 	if derived {
@@ -116,7 +117,7 @@ func (u *fuzzRun) run(t *testing.T) {
 	if err := s.Close(); err != nil {
 		t.Fatalf("close: %v", err)
 	}
-	if derived && len(s.log.Skipped()) == 0 {
+	if derived && len(logOf(s).Skipped()) == 0 {
 		auditClosed(t, s)
 	}
 	again, err := Open(u.dir, u.opt)
@@ -177,7 +178,7 @@ func (u *fuzzRun) checkAgreement(t *testing.T) {
 	checkAgreement(t, dir, u.opt, func(s *Store) bool {
 		for i, r := range u.records {
 			// Missing files at the start of the log cannot be distinguished from expired ones.
-			if r.offset >= s.log.Min() && u.durable(i) && !hasRecordAt(s, r.offset) {
+			if r.offset >= logOf(s).Min() && u.durable(i) && !hasRecordAt(s, r.offset) {
 				return false
 			}
 		}
@@ -266,7 +267,7 @@ func (u *fuzzRun) checkRecords(t *testing.T, s *Store) {
 
 // checkQueues reads every queue from its start to its end.
 func (u *fuzzRun) checkQueues(t *testing.T, s *Store) {
-	for _, q := range s.queues.All() {
+	for _, q := range partsOf(s).Queues.All() {
 		steps, next := 0, q.Min()
 		for at := q.Min(); at < q.Max(); {
 			r, err := tryGet(s, q.Topic, q.ID, at, 7, nil)

@@ -1,4 +1,4 @@
-package engine
+package scenario
 
 import (
 	"errors"
@@ -9,6 +9,7 @@ import (
 	"slices"
 	"testing"
 
+	. "commitlab/engine"
 	"commitlab/engine/internal/consumequeue"
 	"commitlab/engine/internal/segment"
 	"commitlab/engine/message"
@@ -97,19 +98,21 @@ func TestGet_RespectsCountAndSizeLimits(t *testing.T) {
 		change func(l *readLimits)
 		want   int
 	}{
-		"count in memory":        {0, func(l *readLimits) { l.cached.messages = 7 }, 7},
-		"bytes in memory":        {0, func(l *readLimits) { l.cached.bytes = 5*recordBytes + 1 }, 5},
-		"exact bytes in memory":  {0, func(l *readLimits) { l.cached.bytes = 5 * recordBytes }, 5},
-		"less than one record":   {0, func(l *readLimits) { l.cached.bytes = 10 }, 1},
-		"count on disk":          {1, func(l *readLimits) { l.cold.messages = 4 }, 4},
-		"bytes on disk":          {1, func(l *readLimits) { l.cold.bytes = 3*recordBytes + recordBytes/2 }, 3},
+		"count in memory":        {0, func(l *readLimits) { l.CachedMessages = 7 }, 7},
+		"bytes in memory":        {0, func(l *readLimits) { l.CachedBytes = 5*recordBytes + 1 }, 5},
+		"exact bytes in memory":  {0, func(l *readLimits) { l.CachedBytes = 5 * recordBytes }, 5},
+		"less than one record":   {0, func(l *readLimits) { l.CachedBytes = 10 }, 1},
+		"count on disk":          {1, func(l *readLimits) { l.ColdMessages = 4 }, 4},
+		"bytes on disk":          {1, func(l *readLimits) { l.ColdBytes = 3*recordBytes + recordBytes/2 }, 3},
 		"the default, in memory": {0, func(*readLimits) {}, records},
 		"the default, on disk":   {1, func(*readLimits) {}, 8},
-		"half of it on disk":     {26 * recordBytes, func(l *readLimits) { l.cold.messages = 2 }, 2},
+		"half of it on disk":     {26 * recordBytes, func(l *readLimits) { l.ColdMessages = 2 }, 2},
 	} {
 		t.Run(name, func(t *testing.T) {
 			s := open(Options{ColdAfterBytes: c.cold})
-			c.change(&s.reads)
+			limits := rocketMQReads
+			c.change(&limits)
+			partsOf(s).SetReadLimits(limits)
 			if _, at := get(t, s, "t", 0, 0, 1000, nil); !slices.Equal(at, span(0, int64(c.want))) {
 				t.Errorf("found %v, want the first %d", at, c.want)
 			}
@@ -117,29 +120,13 @@ func TestGet_RespectsCountAndSizeLimits(t *testing.T) {
 	}
 }
 
-func TestGet_TakesOneReferencePerFile(t *testing.T) {
-	const fileBytes = 64 << 10
-	s := openStore(t, scratch(t), Options{CommitLogFileBytes: fileBytes, DisableIndex: true})
-	var last PutResult
-	for i := range 32 {
-		last = put(t, s, newMessage("t", 0, text(body(i), 5000)))
-	}
-	dispatched(t, s)
-	var r GetResult
-	defer r.Release()
-	if err := s.Get(&r, "t", 0, 0, 32, nil); err != nil {
-		t.Fatal(err)
-	}
-	if got, want := len(r.lease.holder.views), int(last.PhysicalOffset/fileBytes)+1; len(r.Messages) != 32 || got != want {
-		t.Errorf("%d messages hold %d references, want 32 messages and %d references", len(r.Messages), got, want)
-	}
-}
-
 // A tag filter matches messages with the tag, but not those whose tag only has the same hash. The
 // reader advances past messages that do not match.
 func TestGet_FiltersByTag(t *testing.T) {
 	s := openStore(t, scratch(t), small(Options{}))
-	s.reads.filterEntries = 10
+	limits := rocketMQReads
+	limits.FilterEntries = 10
+	partsOf(s).SetReadLimits(limits)
 	tags := []string{"Aa", "BB", "", "other"} // the first two have the same hash
 	for i := range 40 {
 		m := newMessage("t", 0, body(i))
@@ -178,7 +165,7 @@ func TestGet_FiltersByTag(t *testing.T) {
 			}
 		}
 		if got := collect(c.filter); !slices.Equal(got, want) {
-			t.Errorf("tags %v: got %v, want %v", c.filter.tags, got, want)
+			t.Errorf("filter %v: got %v, want %v", c.filter, got, want)
 		}
 	}
 	if r, _ := get(t, s, "t", 0, 0, 3, Tags("missing")); r.Next != 10 {
@@ -204,20 +191,20 @@ func TestGet_SkipsDeletedRecords(t *testing.T) {
 		t.Fatal(err)
 	}
 	for _, r := range records[:600] { // a skipped range reads like a file that is deleted during Get
-		path := filepath.Join(s.dir.CommitLog(), segment.FileName(r.PhysicalOffset/s.opt.CommitLogFileBytes*s.opt.CommitLogFileBytes))
+		path := filepath.Join(layoutOf(s).CommitLog(), segment.FileName(r.PhysicalOffset/s.Options().CommitLogFileBytes*s.Options().CommitLogFileBytes))
 		f, err := os.OpenFile(path, os.O_WRONLY, 0)
 		if err != nil {
 			t.Fatal(err)
 		}
-		_, err = f.WriteAt(make([]byte, 8), r.PhysicalOffset%s.opt.CommitLogFileBytes)
+		_, err = f.WriteAt(make([]byte, 8), r.PhysicalOffset%s.Options().CommitLogFileBytes)
 		f.Close()
 		if err != nil {
 			t.Fatal(err)
 		}
 	}
-	o := s.opt
+	o := s.Options()
 	o.OnCorruption = CorruptionSkip
-	s = openUnaudited(t, string(s.dir), o, "its log has a hole")
+	s = openUnaudited(t, dirOf(s), o, "its log has a hole")
 	logged := w.count()
 	var got []int64
 	calls, removed := 0, 0
@@ -252,24 +239,24 @@ func TestGet_StartsAtTheEndOfAnExpiredQueue(t *testing.T) {
 			m := newMessage(fmt.Sprint("topic", topic), int32(i%4), text(body(i), 90))
 			p := put(t, s, m)
 			q := queue{m.Topic, m.QueueID}
-			if _, seen := last[q]; !seen && p.PhysicalOffset >= 5*s.opt.CommitLogFileBytes {
+			if _, seen := last[q]; !seen && p.PhysicalOffset >= 5*s.Options().CommitLogFileBytes {
 				last[q] = p.QueueOffset
 			}
 		}
 	}
 	dispatched(t, s)
-	if n := s.log.Appended() / s.opt.CommitLogFileBytes; n != 5 || len(last) != 4 {
+	if n := logOf(s).Appended() / s.Options().CommitLogFileBytes; n != 5 || len(last) != 4 {
 		t.Fatalf("the last file is number %d and has records of %d queues", n, len(last))
 	}
 	if err := s.Close(); err != nil {
 		t.Fatal(err)
 	}
 	for i := range int64(5) {
-		if err := os.Remove(filepath.Join(s.dir.CommitLog(), segment.FileName(i*s.opt.CommitLogFileBytes))); err != nil {
+		if err := os.Remove(filepath.Join(layoutOf(s).CommitLog(), segment.FileName(i*s.Options().CommitLogFileBytes))); err != nil {
 			t.Fatal(err)
 		}
 	}
-	s = openStore(t, string(s.dir), s.opt)
+	s = openStore(t, dirOf(s), s.Options())
 	for topic := 1; topic <= 3; topic++ {
 		for id := range int32(4) {
 			name := fmt.Sprint("topic", topic)
@@ -308,7 +295,7 @@ func TestGet_NeverReturnsMessagesOfAnotherQueue(t *testing.T) {
 	dispatched(t, s)
 	var files [2]string
 	for id := range files {
-		dir := s.queues.Get("t", int32(id)).Dir()
+		dir := partsOf(s).Queues.Get("t", int32(id)).Dir()
 		files[id] = filepath.Join(dir, names(t, dir)[0])
 	}
 	if err := s.Close(); err != nil {
@@ -318,7 +305,7 @@ func TestGet_NeverReturnsMessagesOfAnotherQueue(t *testing.T) {
 	if err := errors.Join(copyFile(files[0], temp), copyFile(files[1], files[0]), copyFile(temp, files[1])); err != nil {
 		t.Fatal(err)
 	}
-	s = openUnaudited(t, string(s.dir), o, "its queues point at records of other queues")
+	s = openUnaudited(t, dirOf(s), o, "its queues point at records of other queues")
 	for id := range int32(2) {
 		for at := range int64(10) {
 			if r, err := tryGet(s, "t", id, at, 32, nil); !isCorruption(err) || len(r.Messages) > 0 || r.Next != at+1 {

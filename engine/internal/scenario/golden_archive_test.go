@@ -1,4 +1,4 @@
-package engine
+package scenario
 
 import (
 	"archive/tar"
@@ -96,7 +96,7 @@ type goldenQuery struct {
 func unpackGolden(t testing.TB, name string) *golden {
 	t.Helper()
 	root := scratch(t)
-	f, err := os.Open(filepath.Join("testdata", "rocketmq-4.x", name+".tar.gz"))
+	f, err := os.Open(filepath.Join(archives, "rocketmq-4.x", name+".tar.gz"))
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -1,4 +1,4 @@
-package engine
+package scenario
 
 import (
 	"crypto/sha256"
@@ -11,6 +11,7 @@ import (
 	"strings"
 	"testing"
 
+	. "commitlab/engine"
 	"commitlab/engine/internal/storedir"
 	"commitlab/engine/message"
 )
@@ -89,7 +90,7 @@ func TestGoldenStores_MatchRocketMQ(t *testing.T) {
 				t.Fatal(err)
 			}
 			auditClosed(t, s)
-			for _, dir := range []string{s.dir.ConsumeQueue(), s.dir.Index()} {
+			for _, dir := range []string{layoutOf(s).ConsumeQueue(), layoutOf(s).Index()} {
 				if err := os.RemoveAll(dir); err != nil {
 					t.Fatal(err)
 				}
@@ -104,7 +105,7 @@ func TestGoldenStores_MatchRocketMQ(t *testing.T) {
 
 // checkLog compares every record byte for byte.
 func (g *golden) checkLog(t *testing.T, s *Store) {
-	if first, end := s.log.Min(), s.log.Appended(); first != g.meta.MinPhyOffset || end != g.meta.MaxPhyOffset {
+	if first, end := logOf(s).Min(), logOf(s).Appended(); first != g.meta.MinPhyOffset || end != g.meta.MaxPhyOffset {
 		t.Errorf("log is [%d, %d), want [%d, %d)", first, end, g.meta.MinPhyOffset, g.meta.MaxPhyOffset)
 	}
 	for _, r := range g.records {
@@ -150,7 +151,7 @@ func (g *golden) checkQueues(t *testing.T, s *Store, rebuilt bool) {
 		if int64(len(records)) != want.Max-wantMin {
 			t.Fatalf("queue %s: %d records listed for [%d, %d)", name, len(records), wantMin, want.Max)
 		}
-		q := s.queues.Get(want.Topic, want.QueueID)
+		q := partsOf(s).Queues.Get(want.Topic, want.QueueID)
 		for _, r := range records {
 			u, ok := q.Read(r.At)
 			if !ok || u.PhysicalOffset != r.PhysOffset || int(u.Size) != r.Size || u.TagsCode != r.TagsCode {

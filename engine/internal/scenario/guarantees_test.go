@@ -1,4 +1,4 @@
-package engine
+package scenario
 
 import (
 	"errors"
@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	. "commitlab/engine"
 	"commitlab/engine/internal/segment"
 	"commitlab/engine/mmap/mmaptest"
 )
@@ -23,7 +24,9 @@ func TestPut_KeepsItsGuaranteesInEveryMode(t *testing.T) {
 			t.Run(string(path)+" "+mode, func(t *testing.T) {
 				o := Options{}
 				o.SyncPath, o.Flush = path, FlushSync
-				o.FlushInterval, o.CommitInterval, o.disablePreallocate = never, never, true
+				o.FlushInterval = never
+				o.CommitInterval = never
+				o = withPreallocation(o, false)
 				m := keyedMessage("t", "", "key", text("body", 8000))
 				want := guarantees{readable: path != SyncPwrite, survivesKill: path != SyncPwrite}
 				switch mode {
@@ -81,7 +84,7 @@ func TestPut_SurvivesAKillOnceCommitted(t *testing.T) {
 	o.SyncPath, o.FlushInterval = SyncPwrite, never
 	s := openStore(t, scratch(t), logOnly(o))
 	pos := put(t, s, newMessage("t", 0, "body"))
-	eventually(t, "the commit", func() bool { return s.log.Committed() >= pos.End() })
+	eventually(t, "the commit", func() bool { return logOf(s).Committed() >= pos.End() })
 	read(t, s, pos.PhysicalOffset)
 	read(t, openStore(t, kill(t, s), logOnly(Options{})), pos.PhysicalOffset)
 }
@@ -93,7 +96,7 @@ func TestWait_ReturnsOnlyWhenTheKeyIsIndexed(t *testing.T) {
 	s := openStore(t, scratch(t), heap.options(Options{}))
 	indexing, resume := make(chan struct{}, 1), make(chan struct{})
 	heap.SetRule(func(_ mmaptest.Op, path string) error {
-		if filepath.Dir(path) == s.dir.Index() {
+		if filepath.Dir(path) == layoutOf(s).Index() {
 			select {
 			case indexing <- struct{}{}:
 			default:
@@ -117,14 +120,13 @@ func TestConfirm_RejectsAnOffsetPastTheEndOfTheLog(t *testing.T) {
 		t.Errorf("got %v, want ErrInvalidArgument", err)
 	}
 	second := put(t, s, newMessage("t", 0, "second"))
-	if got := s.dispatch.Confirmed(); got != 0 {
+	if got := partsOf(s).Dispatcher.Confirmed(); got != 0 {
 		t.Errorf("messages up to offset %d may be dispatched, want none", got)
 	}
 	if err := s.Confirm(second.End()); err != nil {
 		t.Fatal(err)
 	}
 	dispatched(t, s)
-	s.opt.Replicated = false // the audit puts messages that nobody confirms
 }
 
 func TestClosedStore_FailsEveryCall(t *testing.T) {
@@ -158,7 +160,7 @@ func TestClosedStore_FailsEveryCall(t *testing.T) {
 func TestPut_FailsFromTheStartOnAFullDisk(t *testing.T) {
 	disk := &fakeDisk{percent: 95}
 	for range 20 { // the first put used to race with the first check
-		o := logOnly(Options{diskUsage: disk.usage})
+		o := logOnly(withDiskUsage(Options{}, disk.usage))
 		o.DiskMaxUsedPercent, o.DiskCleanForciblyPercent, o.DiskWarningPercent = 0, 0, 0
 		s := openStore(t, scratch(t), o)
 		if _, err := s.Put(newMessage("t", 0, "body")); !errors.Is(err, ErrDiskFull) {
@@ -196,13 +198,13 @@ func TestPut_RollsAFileThatHasNoRoomForABlankRecord(t *testing.T) {
 // The cleaner visits the queues only after a batch of files, and in batches of its own.
 func TestQueueBounds_NeverPointAtADeletedMessage(t *testing.T) {
 	s, all := storeForRetention(t, Options{}, 4)
-	s.cleaner.Schedule.PassAt = time.Time{}
-	if _, err := s.cleaner.Step(at(4, 4)); err != nil || s.log.Min() == 0 {
+	partsOf(s).Cleaner.Schedule.PassAt = time.Time{}
+	if _, err := partsOf(s).Cleaner.Step(at(4, 4)); err != nil || logOf(s).Min() == 0 {
 		t.Fatalf("no file was deleted: %v", err)
 	}
 	want := int64(-1)
 	for i := 0; want < 0; i += 2 { // every other message is in queue 0
-		if all[i].PhysicalOffset >= s.log.Min() {
+		if all[i].PhysicalOffset >= logOf(s).Min() {
 			want = all[i].QueueOffset
 		}
 	}
@@ -217,11 +219,11 @@ func TestQueueBounds_NeverPointAtADeletedMessage(t *testing.T) {
 
 func TestGet_OfRecentMessagesDoesNotSearchForTheOldest(t *testing.T) {
 	s, _ := storeForRetention(t, Options{}, 4)
-	s.cleaner.Schedule.PassAt = time.Time{}
-	if _, err := s.cleaner.Step(at(4, 4)); err != nil || s.log.Min() == 0 {
+	partsOf(s).Cleaner.Schedule.PassAt = time.Time{}
+	if _, err := partsOf(s).Cleaner.Step(at(4, 4)); err != nil || logOf(s).Min() == 0 {
 		t.Fatalf("no file was deleted: %v", err)
 	}
-	q := s.queues.Get("t", 0)
+	q := partsOf(s).Queues.Get("t", 0)
 	for _, offset := range []int64{q.Max() - 1, q.Max()} {
 		if r, _ := get(t, s, "t", 0, offset, 1, nil); r.Next != q.Max() || q.Min() != 0 {
 			t.Errorf("get at %d: next %d, and the queue starts at %d; want %d and, without a search, 0", offset, r.Next, q.Min(), q.Max())

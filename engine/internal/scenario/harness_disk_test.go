@@ -1,9 +1,10 @@
-package engine
+package scenario
 
 import (
 	"errors"
 	"sync/atomic"
 
+	. "commitlab/engine"
 	"commitlab/engine/internal/segment"
 	"commitlab/engine/mmap/mmaptest"
 )
@@ -33,7 +34,7 @@ func (s *seam) powerOffAt(n int) (off *atomic.Bool) {
 
 // options returns o changed to use this simulated disk.
 func (s *seam) options(o Options) Options {
-	o.mapper, o.disk = s, s
+	o = withSystem(o, s)
 	return small(o)
 }
 

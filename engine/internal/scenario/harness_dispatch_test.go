@@ -1,4 +1,4 @@
-package engine
+package scenario
 
 import (
 	"context"
@@ -11,7 +11,8 @@ import (
 	"testing"
 	"time"
 
-	auditor "commitlab/engine/audit"
+	. "commitlab/engine"
+	"commitlab/engine/audit"
 	"commitlab/engine/internal/consumequeue"
 	"commitlab/engine/internal/index"
 	"commitlab/engine/internal/storedir"
@@ -25,20 +26,21 @@ import (
 //   - Every index file is valid, and has one item for each occurrence of a key in a record.
 func checkDerived(t testing.TB, s *Store) {
 	t.Helper()
-	if at, end := s.dispatch.Offset(), s.log.Committed(); at != end {
+	if at, end := partsOf(s).Dispatcher.Offset(), logOf(s).Committed(); at != end {
 		t.Fatalf("dispatched up to %d of %d", at, end)
 	}
 	type placed struct {
 		at         int64
 		queueEntry consumequeue.Entry
 	}
+	delays := delayLevels(t, s)
 	entries := make(map[queue][]placed)
 	items := make(map[index.Item]int) // hash and physical offset only
 	eachRecord(t, s, func(v *View) {
 		topic := string(v.Topic)
 		transaction := message.TransactionOf(v.SysFlag)
 		if transaction.Queued() {
-			queueEntry := consumequeue.Entry{PhysicalOffset: v.PhysicalOffset, Size: int32(v.Size), TagsCode: v.TagsCode(s.delays)}
+			queueEntry := consumequeue.Entry{PhysicalOffset: v.PhysicalOffset, Size: int32(v.Size), TagsCode: v.TagsCode(delays)}
 			q := queue{topic, v.QueueID}
 			entries[q] = append(entries[q], placed{v.QueueOffset, queueEntry})
 			for place := range v.LightPositions() {
@@ -59,7 +61,7 @@ func checkDerived(t testing.TB, s *Store) {
 			}
 		}
 	})
-	for _, q := range s.queues.All() {
+	for _, q := range partsOf(s).Queues.All() {
 		want := entries[queue{q.Topic, q.ID}]
 		delete(entries, queue{q.Topic, q.ID})
 		if len(want) == 0 {
@@ -81,7 +83,7 @@ func checkDerived(t testing.TB, s *Store) {
 	for q := range entries {
 		t.Errorf("queue %v is missing", q)
 	}
-	if s.index != nil {
+	if partsOf(s).Index != nil {
 		checkIndex(t, s, items)
 	}
 }
@@ -89,11 +91,11 @@ func checkDerived(t testing.TB, s *Store) {
 // auditClosed checks that package audit finds no fault in the directory of a closed store.
 func auditClosed(t testing.TB, s *Store) {
 	t.Helper()
-	o := auditor.Options{}
-	if s.index != nil {
-		o.IndexSlots, o.IndexItems = s.opt.IndexSlots, s.opt.IndexItems
+	o := audit.Options{}
+	if partsOf(s).Index != nil {
+		o.IndexSlots, o.IndexItems = s.Options().IndexSlots, s.Options().IndexItems
 	}
-	report, err := auditor.Verify(context.Background(), string(s.dir), o)
+	report, err := audit.Verify(context.Background(), dirOf(s), o)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -105,13 +107,13 @@ func auditClosed(t testing.TB, s *Store) {
 // eachRecord calls f for every record from Min to Committed.
 func eachRecord(t testing.TB, s *Store, f func(v *View)) {
 	t.Helper()
-	limit := s.log.Committed()
-	for offset := s.log.Min(); offset < limit; {
-		if gap, ok := s.log.Skipped().At(offset); ok && gap.Contains(offset) {
+	limit := logOf(s).Committed()
+	for offset := logOf(s).Min(); offset < limit; {
+		if gap, ok := logOf(s).Skipped().At(offset); ok && gap.Contains(offset) {
 			offset = gap.To
 			continue
 		}
-		rest, fileEnd, err := s.log.Readable(offset, limit)
+		rest, fileEnd, err := logOf(s).Readable(offset, limit)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -138,9 +140,9 @@ func eachRecord(t testing.TB, s *Store, f func(v *View)) {
 // before the start of the log.
 func checkIndex(t testing.TB, s *Store, items map[index.Item]int) {
 	t.Helper()
-	layout := index.Layout{Slots: s.opt.IndexSlots, Items: s.opt.IndexItems}
-	for _, name := range names(t, s.dir.Index()) {
-		b, err := os.ReadFile(filepath.Join(s.dir.Index(), name))
+	layout := index.Layout{Slots: s.Options().IndexSlots, Items: s.Options().IndexItems}
+	for _, name := range names(t, layoutOf(s).Index()) {
+		b, err := os.ReadFile(filepath.Join(layoutOf(s).Index(), name))
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -151,13 +153,13 @@ func checkIndex(t testing.TB, s *Store, items map[index.Item]int) {
 			item := layout.Item(b, n)
 			if slot := layout.SlotOf(item.Hash); unfinished && !searched[slot] { // the slots are in memory
 				searched[slot] = true
-				c := s.index.Search(item.Hash, 0, math.MaxInt64)
+				c := partsOf(s).Index.Search(item.Hash, 0, math.MaxInt64)
 				if !c.Next() || c.Physical() != item.Physical {
 					t.Errorf("index file %s: slot %d does not lead to its newest item, %d", name, slot, n)
 				}
 				c.Release()
 			}
-			if item.Physical < s.log.Min() {
+			if item.Physical < logOf(s).Min() {
 				continue
 			}
 			key := index.Item{Hash: item.Hash, Physical: item.Physical}
@@ -181,7 +183,7 @@ func dispatched(t testing.TB, s *Store) {
 	if err := s.Flush(); err != nil {
 		t.Fatal(err)
 	}
-	eventually(t, "dispatch of all records", func() bool { return s.Dispatched() >= s.log.Appended() })
+	eventually(t, "dispatch of all records", func() bool { return s.Dispatched() >= logOf(s).Appended() })
 }
 
 // eventually waits until a condition holds, and fails the test after a timeout that is generous

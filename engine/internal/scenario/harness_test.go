@@ -1,4 +1,4 @@
-package engine
+package scenario
 
 import (
 	"bytes"
@@ -19,7 +19,9 @@ import (
 
 	"go.uber.org/goleak"
 
-	audits "commitlab/engine/audit"
+	. "commitlab/engine"
+	"commitlab/engine/audit"
+	"commitlab/engine/internal/commitlog"
 	"commitlab/engine/internal/consumequeue"
 	"commitlab/engine/internal/segment"
 	"commitlab/engine/internal/storedir"
@@ -93,7 +95,7 @@ func scratch(t testing.TB) string {
 // memoryDir is the in-memory file system on Linux.
 const memoryDir = "/dev/shm"
 
-// openStore opens a store that is closed and audited when the test ends; see audit. The
+// openStore opens a store that is closed and audited when the test ends; see auditStore. The
 // test may close it before.
 func openStore(t testing.TB, dir string, o Options) *Store {
 	t.Helper()
@@ -101,8 +103,8 @@ func openStore(t testing.TB, dir string, o Options) *Store {
 	if err != nil {
 		t.Fatalf("open: %v", err)
 	}
-	newest.Store(string(s.dir), s)
-	t.Cleanup(func() { audit(t, s) })
+	newest.Store(dirOf(s), s)
+	t.Cleanup(func() { auditStore(t, s) })
 	return s
 }
 
@@ -120,12 +122,12 @@ func openUnaudited(t testing.TB, dir string, o Options, reason string) *Store {
 	if err != nil {
 		t.Fatalf("open: %v", err)
 	}
-	newest.Store(string(s.dir), s)
+	newest.Store(dirOf(s), s)
 	t.Cleanup(func() { s.Close() })
 	return s
 }
 
-// audit checks an open or closed store:
+// auditStore checks an open or closed store:
 //   - Its watermarks are ordered, and every record from Min to Committed is at its own offset,
 //     with contiguous offsets in each queue.
 //   - Close makes everything durable and removes the abort marker.
@@ -134,14 +136,14 @@ func openUnaudited(t testing.TB, dir string, o Options, reason string) *Store {
 //   - Package audit finds no fault in that copy once everything is dispatched.
 //
 // If the test later opened another store in the same directory, only that store is audited.
-func audit(t testing.TB, s *Store) {
+func auditStore(t testing.TB, s *Store) {
 	t.Helper()
-	if last, _ := newest.Load(string(s.dir)); t.Failed() || last != s {
+	if last, _ := newest.Load(dirOf(s)); t.Failed() || last != s {
 		s.Close()
 		return
 	}
-	before, end := []stored(nil), s.log.Appended()
-	open, err := s.dir.AbortMarker().Present()
+	before, end := []stored(nil), logOf(s).Appended()
+	open, err := layoutOf(s).AbortMarker().Present()
 	if err != nil {
 		t.Errorf("audit: %v", err)
 	}
@@ -160,13 +162,15 @@ func audit(t testing.TB, s *Store) {
 	}
 	checkFiles(t, s, end)
 
-	o := s.opt
-	o.DisableDispatch, o.mapper, o.disk = false, nil, nil
-	o.diskUsage = (&fakeDisk{percent: 10}).usage // the audit puts messages, even after a full-disk test
+	o := s.Options()
+	o.DisableDispatch = false
+	o = withSystem(o, nil)
+	o = withDiskUsage(o, (&fakeDisk{percent: 10}).usage) // the audit puts messages, even after a full-disk test
+	o.Replicated = false // nobody confirms them
 	o.OnArrived, o.Logger = nil, slog.New(slog.NewTextHandler(io.Discard, nil))
 	o.DiskMaxUsedPercent, o.DiskCleanForciblyPercent, o.DiskWarningPercent = 100, 100, 100 // as in small
 	dir := filepath.Join(scratch(t), "copy")
-	if err := os.CopyFS(dir, os.DirFS(string(s.dir))); err != nil {
+	if err := os.CopyFS(dir, os.DirFS(dirOf(s))); err != nil {
 		t.Fatalf("audit: %v", err)
 	}
 	again, err := Open(dir, o)
@@ -176,7 +180,7 @@ func audit(t testing.TB, s *Store) {
 	}
 	defer again.Close()
 	after := scan(t, again)
-	if got := again.log.Appended(); got < end { // greater if delayed messages were delivered
+	if got := logOf(again).Appended(); got < end { // greater if delayed messages were delivered
 		t.Errorf("audit: end of the log: got %d, want %d", got, end)
 	}
 	if len(after) > 0 { // the copy may also delete expired files at any time
@@ -214,17 +218,17 @@ func audit(t testing.TB, s *Store) {
 func checkFiles(t testing.TB, s *Store, end int64) {
 	t.Helper()
 	known := []string{"checkpoint", "commitlog", "config", "consumequeue", "consumequeue_ext", "index", "lock"}
-	for _, name := range names(t, string(s.dir)) {
+	for _, name := range names(t, dirOf(s)) {
 		if !slices.Contains(known, name) {
 			t.Errorf("audit: the store left %s, want only %v", name, known)
 		}
 	}
 	var want []string
-	size := s.opt.CommitLogFileBytes
-	for base := s.log.Min(); base < end; base += size {
+	size := s.Options().CommitLogFileBytes
+	for base := logOf(s).Min(); base < end; base += size {
 		want = append(want, segment.FileName(base))
 	}
-	got := slices.DeleteFunc(names(t, s.dir.CommitLog()), func(name string) bool {
+	got := slices.DeleteFunc(names(t, layoutOf(s).CommitLog()), func(name string) bool {
 		return len(name) != 20 // other names were created by the test
 	})
 	if n := len(got); n == len(want)+1 && got[n-1] == segment.FileName(end) {
@@ -273,11 +277,11 @@ func scan(t testing.TB, s *Store) []stored {
 	}
 	var all []stored
 	next := make(map[queue]int64)
-	limit := s.log.Committed()
-	for offset := s.log.Min(); offset < limit; {
-		rest, fileEnd, err := s.log.Readable(offset, limit)
+	limit := logOf(s).Committed()
+	for offset := logOf(s).Min(); offset < limit; {
+		rest, fileEnd, err := logOf(s).Readable(offset, limit)
 		view, atErr := s.At(offset) // fails at a blank record
-		if first := s.log.Min(); offset < first {
+		if first := logOf(s).Min(); offset < first {
 			rest.Release()
 			view.Release()
 			offset, next = first, make(map[queue]int64)
@@ -292,7 +296,7 @@ func scan(t testing.TB, s *Store) []stored {
 		rest.Release()
 		switch kind {
 		case message.KindInvalid:
-			t.Fatalf("scan: at %d of [%d, %d): %v", offset, s.log.Min(), limit, err)
+			t.Fatalf("scan: at %d of [%d, %d): %v", offset, logOf(s).Min(), limit, err)
 		case message.KindBlank:
 			offset = fileEnd
 			continue
@@ -385,10 +389,10 @@ func asStored(m *message.Message, p PutResult) stored {
 func kill(t testing.TB, s *Store) (dir string) {
 	t.Helper()
 	for range 100 {
-		before := names(t, s.dir.CommitLog())
+		before := names(t, layoutOf(s).CommitLog())
 		dir = filepath.Join(scratch(t), "killed")
-		err := os.CopyFS(dir, os.DirFS(string(s.dir)))
-		after := names(t, s.dir.CommitLog())
+		err := os.CopyFS(dir, os.DirFS(dirOf(s)))
+		after := names(t, layoutOf(s).CommitLog())
 		gone := slices.ContainsFunc(before, func(n string) bool { return !slices.Contains(after, n) })
 		if gone || errors.Is(err, os.ErrNotExist) {
 			continue
@@ -418,7 +422,7 @@ func written(t testing.TB, o Options, killed bool, messages ...*message.Message)
 		saveCheckpoint(t, s)
 		dir = kill(t, s)
 	}
-	audit(t, s)
+	auditStore(t, s)
 	return dir, records
 }
 
@@ -447,12 +451,8 @@ func forgetDurable(t testing.TB, dir string) {
 // checkpointNow asks for a checkpoint and returns the one on disk, which may still be the previous one.
 func checkpointNow(t testing.TB, s *Store) storedir.Checkpoint {
 	t.Helper()
-	for _, d := range s.services {
-		if d.on && d.loop.Name() == "checkpoint" {
-			d.loop.Wake()
-		}
-	}
-	return readCheckpoint(t, string(s.dir))
+	partsOf(s).Loop("checkpoint").Wake()
+	return readCheckpoint(t, dirOf(s))
 }
 
 func readCheckpoint(t testing.TB, dir string) storedir.Checkpoint {
@@ -528,7 +528,7 @@ func body(i int) string { return fmt.Sprintf("message %d", i) }
 // verified checks that package audit finds no fault in a closed store.
 func verified(t testing.TB, s *Store) {
 	t.Helper()
-	report, err := audits.Verify(context.Background(), string(s.dir), audits.Options{IndexSlots: s.opt.IndexSlots, IndexItems: s.opt.IndexItems})
+	report, err := audit.Verify(context.Background(), dirOf(s), audit.Options{IndexSlots: s.Options().IndexSlots, IndexItems: s.Options().IndexItems})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -537,20 +537,28 @@ func verified(t testing.TB, s *Store) {
 	}
 }
 
-// setBatch sets how many files one pass deletes.
-func setBatch(s *Store, files int) {
-	s.cleaner.Lock()
-	defer s.cleaner.Unlock()
-	s.cleaner.Policy.Batch = files
+// archives is the directory of the stores that RocketMQ wrote.
+const archives = "../../testdata"
+
+// queriesAtOnce is the number of queries that Query searches together. Tests exceed it.
+const queriesAtOnce = 16
+
+func isCorruption(err error) bool {
+	_, ok := errors.AsType[*CorruptionError](err)
+	return ok
 }
 
-// stopService stops one background service of a store. The others keep running.
-func stopService(s *Store, name string) {
-	for _, d := range s.services {
-		if d.on && d.loop.Name() == name {
-			d.loop.Stop()
-			return
-		}
+// logRanges converts ranges to the type that a Snapshot has.
+func logRanges(ranges commitlog.Ranges) (all []LogRange) {
+	for _, r := range ranges {
+		all = append(all, LogRange(r))
 	}
-	panic("no service " + name)
+	return all
+}
+
+func delayLevels(t testing.TB, s *Store) message.DelayLevels {
+	t.Helper()
+	levels, err := message.ParseDelayLevels(s.Options().DelayLevels)
+	noErrors(t, err)
+	return levels
 }

@@ -1,9 +1,11 @@
-package engine
+package scenario
 
 import (
 	"testing"
 	"testing/synctest"
 	"time"
+
+	. "commitlab/engine"
 )
 
 // The simulated clock advances only while all goroutines sleep. A message that becomes readable
@@ -54,13 +56,14 @@ func TestIdleStore_SleepsUntilADelayedMessageIsDue(t *testing.T) {
 		time.Sleep(2 * time.Second)
 		synctest.Wait()
 		for name, idle := range map[string]func() time.Duration{
-			"dispatch": s.dispatch.Idle, "page cache": s.untilGrowth, "delivery": s.untilDelivery, "cleaner": s.cleaner.Idle,
+			"dispatch": partsOf(s).Dispatcher.Idle, "page cache": partsOf(s).UntilGrowth, "delivery": partsOf(s).UntilDelivery, "cleaner": partsOf(s).Cleaner.Idle,
 		} {
 			if got := idle(); got < time.Second {
 				t.Errorf("%s sleeps for %v", name, got)
 			}
 		}
 		noErrors(t, s.Wait(t.Context(), "t", 0, 0))
+		const deliveryInterval = 20 * time.Millisecond
 		if late := time.Since(began) - 5*time.Second; late < 0 || late > deliveryInterval {
 			t.Errorf("delivered %v after it was due", late)
 		}

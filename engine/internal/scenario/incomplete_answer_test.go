@@ -1,4 +1,4 @@
-package engine
+package scenario
 
 import (
 	"errors"
@@ -11,6 +11,7 @@ import (
 	"testing"
 	"time"
 
+	. "commitlab/engine"
 	"commitlab/engine/internal/consumequeue"
 	"commitlab/engine/internal/segment"
 	"commitlab/engine/internal/storedir"
@@ -33,7 +34,7 @@ var dispatchHours atomic.Int64
 func dispatchByHand(t *testing.T, s *Store) (records int) {
 	t.Helper()
 	for now := time.Now().Add(time.Duration(dispatchHours.Add(1)) * time.Hour); ; {
-		n, err := s.dispatch.Step(now)
+		n, err := partsOf(s).Dispatcher.Step(now)
 		if err != nil {
 			t.Error(err)
 		}
@@ -44,8 +45,8 @@ func dispatchByHand(t *testing.T, s *Store) (records int) {
 }
 
 func loseIndex(s *Store) {
-	s.dispatch.QuarantineIndex(0, errors.New("lost"))
-	s.index.Clear()
+	partsOf(s).Dispatcher.QuarantineIndex(0, errors.New("lost"))
+	partsOf(s).Index.Clear()
 }
 
 // Compare apache/rocketmq#8041.
@@ -54,7 +55,7 @@ func TestQuery_ReportsAQuarantinedIndex(t *testing.T) {
 	for i := range 6 {
 		put(t, s, keyedMessage("t", "", "all", body(i)))
 		if dispatched(t, s); i == 0 {
-			if err := indexFailures["directory replaced by a file"].begin(s.dir.Index()); err != nil {
+			if err := indexFailures["directory replaced by a file"].begin(layoutOf(s).Index()); err != nil {
 				t.Fatal(err)
 			}
 		}
@@ -99,7 +100,7 @@ func TestQuery_LosesOnlyTheKeysOfACorruptRecord(t *testing.T) {
 		u.o.Replicated = true // the log is ahead of the dispatcher, as it is under load
 		s := u.open(t)
 		stopService(s, "dispatch")
-		s.Confirm(s.log.Committed())
+		s.Confirm(logOf(s).Committed())
 		put(t, s, newMessage("t", 0, "unconfirmed"))
 		loseIndex(s)
 		dispatchByHand(t, s)
@@ -122,7 +123,7 @@ func TestQuery_LosesOnlyTheKeysOfACorruptRecord(t *testing.T) {
 func TestRead_ReportsWhatOpenCouldNotRebuild(t *testing.T) {
 	for _, full := range []bool{true, false} {
 		disk := mmaptest.NewFaults(segment.OSDisk{}, mmap.OS)
-		u := newOldStore(t, Options{disk: disk, mapper: disk}, 20)
+		u := newOldStore(t, withSystem(Options{}, disk), 20)
 		queue := filepath.Join(storedir.Layout(u.dir).ConsumeQueue(), "t")
 		remove(t, queue)
 		remove(t, storedir.Layout(u.dir).Index())
@@ -174,7 +175,7 @@ func TestOffsetByTime_ReportsAPlaceholderAtTheAnswer(t *testing.T) {
 	dispatchByHand(t, s)
 	u.overwriteLog(t, lost.PhysicalOffset, make([]byte, 8))
 	u.overwriteEntries(t, 1, make([]byte, consumequeue.EntryBytes))
-	s.dispatch.QuarantineQueue("t", 0, errors.New("lost"))
+	partsOf(s).Dispatcher.QuarantineQueue("t", 0, errors.New("lost"))
 	dispatchByHand(t, s)
 	dispatchByHand(t, s) // searches the whole log
 	_, err := s.OffsetByTime("t", 0, last.StoreTimestamp, Lower)

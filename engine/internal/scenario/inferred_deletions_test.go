@@ -1,4 +1,4 @@
-package engine_test
+package scenario
 
 import (
 	"errors"
@@ -9,7 +9,7 @@ import (
 	"testing"
 
 	"commitlab/bench/check/interop"
-	"commitlab/engine"
+	. "commitlab/engine"
 	"commitlab/engine/audit"
 	"commitlab/engine/fsutil/dirtest"
 	"commitlab/engine/internal/storedir"
@@ -24,7 +24,7 @@ const (
 	liveAndDeleted = "deleted/0:[0,5) deleted/1:[0,5) " + liveQueues
 )
 
-func queueBounds(s *engine.Store) string {
+func queueBounds(s *Store) string {
 	var all []string
 	for _, q := range s.Queues() {
 		if first, next := s.QueueBounds(q.Topic, q.ID); next > 0 {
@@ -127,10 +127,10 @@ func TestPeerDeletedTopics_StayDeletedUnderAnUnchangedCheckpoint(t *testing.T) {
 // apache/rocketmq#4774: a repair left the live messages of a recreated topic in no queue.
 func TestPeerDeletedTopics_StayDeletedInARepair(t *testing.T) {
 	eachDeletedPack(t, shutDown, func(t *testing.T, p *peerPack) {
-		store := engine.Offline{Dir: p.dir, Options: engine.Options{Logger: discard}}
+		store := Offline{Dir: p.dir, Options: Options{Logger: discard}}
 		dirtest.Unchanged(t, p.dir, func() {
-			if _, err := store.DeleteTopic(t.Context(), "deleted"); !errors.Is(err, engine.ErrTopic) {
-				t.Errorf("deleting the deleted topic: got %v, want %v", err, engine.ErrTopic)
+			if _, err := store.DeleteTopic(t.Context(), "deleted"); !errors.Is(err, ErrTopic) {
+				t.Errorf("deleting the deleted topic: got %v, want %v", err, ErrTopic)
 			}
 		})
 		if _, err := store.Repair(t.Context()); err != nil {
@@ -143,7 +143,7 @@ func TestPeerDeletedTopics_StayDeletedInARepair(t *testing.T) {
 
 func (p *peerPack) repair(t *testing.T) {
 	t.Helper()
-	if _, err := (engine.Offline{Dir: p.dir, Options: engine.Options{Logger: discard}}).Repair(t.Context()); err != nil {
+	if _, err := (Offline{Dir: p.dir, Options: Options{Logger: discard}}).Repair(t.Context()); err != nil {
 		t.Fatal(err)
 	}
 }
@@ -185,14 +185,14 @@ func TestPeerDeletedTopics_ContinueWithRocketMQsOffsets(t *testing.T) {
 }
 
 func TestPeerDeletedTopics_SurviveEveryWayToOpen(t *testing.T) {
-	for name, o := range map[string]engine.Options{
+	for name, o := range map[string]Options{
 		"without dispatch": {DisableDispatch: true},
-		"first":            {RecoverFrom: engine.RecoverFirst},
+		"first":            {RecoverFrom: RecoverFirst},
 	} {
 		t.Run(name, func(t *testing.T) {
 			eachDeletedPack(t, shutDown[:1], func(t *testing.T, p *peerPack) {
 				o.Logger = discard
-				s, err := engine.Open(p.dir, p.script.Header.Options(o))
+				s, err := Open(p.dir, p.script.Header.Options(o))
 				if err != nil {
 					t.Fatal(err)
 				}

@@ -1,4 +1,4 @@
-package engine
+package scenario
 
 import (
 	"errors"
@@ -11,6 +11,7 @@ import (
 	"testing"
 	"time"
 
+	. "commitlab/engine"
 	"commitlab/engine/internal/segment"
 	"commitlab/engine/mmap"
 	"commitlab/engine/mmap/mmaptest"
@@ -36,7 +37,7 @@ func TestDeleteTopic_DoesNotHoldUpOtherTopics(t *testing.T) {
 		t.Run(phase, func(t *testing.T) {
 			t.Parallel()
 			disk := mmaptest.NewFaults(segment.OSDisk{}, mmap.OS)
-			s := openStore(t, scratch(t), small(Options{disk: disk, mapper: disk}))
+			s := openStore(t, scratch(t), small(withSystem(Options{}, disk)))
 			stopService(s, "flush")
 			put(t, s, newMessage("gone", 0, "old"))
 			awaitQueueEnd(t, s, "gone", 1)
@@ -86,13 +87,13 @@ func TestQuarantine_ReadsALongQueueOnceAndInSteps(t *testing.T) {
 	t.Parallel()
 	const files = 40
 	disk := mmaptest.NewFaults(segment.OSDisk{}, mmap.OS)
-	s := openStore(t, scratch(t), small(Options{disk: disk, mapper: disk, FlushIntervalConsumeQueue: never}))
+	s := openStore(t, scratch(t), small(withSystem(Options{FlushIntervalConsumeQueue: never}, disk)))
 	for range files * 100 { // a queue file holds 100 entries
 		put(t, s, newMessage("long", 0, "x"))
 	}
 	dispatched(t, s)
 	stopService(s, "dispatch")
-	if err := s.queueFlush.SyncAll(); err != nil {
+	if err := partsOf(s).QueueFlusher.SyncAll(); err != nil {
 		t.Fatal(err)
 	}
 	var reads atomic.Int64
@@ -100,7 +101,7 @@ func TestQuarantine_ReadsALongQueueOnceAndInSteps(t *testing.T) {
 		if op != mmaptest.OpMap || !strings.Contains(path, "long") {
 			return nil
 		}
-		if filepath.Base(path) == segment.FileName(files*s.opt.ConsumeQueueFileBytes) {
+		if filepath.Base(path) == segment.FileName(files*s.Options().ConsumeQueueFileBytes) {
 			return os.ErrPermission
 		}
 		reads.Add(1)
@@ -110,7 +111,7 @@ func TestQuarantine_ReadsALongQueueOnceAndInSteps(t *testing.T) {
 
 	for now := time.Now(); ; {
 		before := reads.Load()
-		worked, err := s.dispatch.Step(now)
+		worked, err := partsOf(s).Dispatcher.Step(now)
 		if n := reads.Load() - before; n > files/2 || err != nil {
 			t.Errorf("one step read %d of %d files: %v", n, files, err)
 		}
@@ -130,7 +131,7 @@ func TestQuarantine_ReadsALongQueueOnceAndInSteps(t *testing.T) {
 	}
 
 	// A file that is truncated between two attempts is still noticed.
-	if err := os.Truncate(filepath.Join(s.queues.Get("long", 0).Dir(), segment.FileName(0)), 30); err != nil {
+	if err := os.Truncate(filepath.Join(partsOf(s).Queues.Get("long", 0).Dir(), segment.FileName(0)), 30); err != nil {
 		t.Fatal(err)
 	}
 	disk.SetRule(nil)

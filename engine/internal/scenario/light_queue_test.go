@@ -1,4 +1,4 @@
-package engine
+package scenario
 
 import (
 	"errors"
@@ -9,6 +9,7 @@ import (
 	"strings"
 	"testing"
 
+	. "commitlab/engine"
 	"commitlab/engine/internal/consumequeue"
 	"commitlab/engine/message"
 )
@@ -159,7 +160,7 @@ func TestLightQueue_AcceptsOffsetsSkippedByRocketMQ(t *testing.T) {
 	for i := range int64(9) {
 		p := put(t, s, lightMessage("topic", 0, body(int(i)), lightA))
 		if i%3 == 0 {
-			s.log.RaiseQueueOffset(lightA, 0, i/3+i+2) // skips one offset
+			logOf(s).RaiseQueueOffset(lightA, 0, i/3+i+2) // skips one offset
 		}
 		entries = append(entries, consumequeue.Entry{PhysicalOffset: p.PhysicalOffset, Size: p.Size, TagsCode: int64(message.StringHash("T"))})
 	}
@@ -224,17 +225,17 @@ func TestLightQueue_KeepsItsOffsetsAfterLostEntries(t *testing.T) {
 		t.Fatal(err)
 	}
 	o.Replicated = true
-	s = openUnaudited(t, string(s.dir), o, "a message waits to be confirmed")
+	s = openUnaudited(t, dirOf(s), o, "a message waits to be confirmed")
 	put(t, s, newMessage("t", 0, "waits"))
 	if err := s.Close(); err != nil {
 		t.Fatal(err)
 	}
-	loseEntries(t, string(s.dir), lightA, 3, 2)
-	s = openUnaudited(t, string(s.dir), o, "a light queue is missing messages")
+	loseEntries(t, dirOf(s), lightA, 3, 2)
+	s = openUnaudited(t, dirOf(s), o, "a light queue is missing messages")
 	p := put(t, s, lightMessage("t", 0, "new", lightA))
 	s.Confirm(p.End())
 	dispatched(t, s)
-	if u, ok := s.queues.Get(lightA, 0).Read(5); !ok || u.PhysicalOffset != p.PhysicalOffset {
+	if u, ok := partsOf(s).Queues.Get(lightA, 0).Read(5); !ok || u.PhysicalOffset != p.PhysicalOffset {
 		t.Errorf("light queue offset 5 points to the message at %d (%v), want %d", u.PhysicalOffset, ok, p.PhysicalOffset)
 	}
 }

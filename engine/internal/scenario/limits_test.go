@@ -1,4 +1,4 @@
-package engine
+package scenario
 
 import (
 	"errors"
@@ -7,6 +7,7 @@ import (
 	"testing"
 	"time"
 
+	. "commitlab/engine"
 	"commitlab/engine/internal/segment"
 	"commitlab/engine/message"
 	"commitlab/engine/mmap"
@@ -24,17 +25,17 @@ func TestMaxLogBytes_HoldsAtAnyPutRate(t *testing.T) {
 			}
 			return nil
 		})
-		s := openStore(t, scratch(t), small(Options{
-			Flush: flush, CommitLogFileBytes: fileBytes, MaxLogBytes: files * fileBytes, disk: disk,
+		s := openStore(t, scratch(t), small(withDisk(Options{
+			Flush: flush, CommitLogFileBytes: fileBytes, MaxLogBytes: files * fileBytes,
 			FlushInterval: time.Minute,
-		}))
-		for s.log.End() < 60*fileBytes {
+		}, disk)))
+		for logOf(s).End() < 60*fileBytes {
 			put(t, s, newMessage("t", 0, text("filler", 4000)))
-			if got := s.log.End() - s.log.Min(); got > (files+2)*fileBytes { // one more is preallocated
+			if got := logOf(s).End() - logOf(s).Min(); got > (files+2)*fileBytes { // one more is preallocated
 				t.Fatalf("%s: the log has %d bytes, and the limit is %d", flush, got, files*fileBytes)
 			}
 		}
-		eventually(t, "the last deletion", func() bool { return s.log.Appended()-s.log.Min() <= files*fileBytes })
+		eventually(t, "the last deletion", func() bool { return logOf(s).Appended()-logOf(s).Min() <= files*fileBytes })
 	}
 }
 
@@ -45,10 +46,10 @@ func TestMaxLogBytes_DoesNotBlockPutsForAFileThatMustBeKept(t *testing.T) {
 			m.Properties, _ = m.Properties.Set(message.PropertyDelay, "1")
 			put(t, s, m)
 		}
-		for s.log.End() < 8*s.opt.MaxLogBytes {
+		for logOf(s).End() < 8*s.Options().MaxLogBytes {
 			put(t, s, newMessage("t", 0, text("filler", 4000)))
 		}
-		if s.log.Min() > 0 {
+		if logOf(s).Min() > 0 {
 			t.Errorf("replicated %v: the first file was deleted", replicated)
 		}
 	}
@@ -61,10 +62,10 @@ func TestClose_RejectsEveryCallOnceOneWasRejected(t *testing.T) {
 	first := put(t, s, m)
 	var closing sync.WaitGroup
 	defer closing.Wait()
-	s.cleaner.Lock() // holds Close at its first service
-	defer s.cleaner.Unlock()
+	partsOf(s).Cleaner.Lock() // holds Close at its first service
+	defer partsOf(s).Cleaner.Unlock()
 	closing.Go(func() { _ = s.Close() }) // the audit checks the result
-	<-s.closing
+	eventually(t, "Close has begun", func() bool { return errors.Is(s.Flush(), ErrClosing) })
 	_, putErr := s.Put(m)
 	_, batchErr := s.PutBatch([]message.Message{*m})
 	v, atErr := s.At(first.PhysicalOffset)

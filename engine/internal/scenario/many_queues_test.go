@@ -1,4 +1,4 @@
-package engine
+package scenario
 
 import (
 	"errors"
@@ -11,6 +11,7 @@ import (
 	"testing"
 	"time"
 
+	. "commitlab/engine"
 	"commitlab/engine/internal/commitlog"
 	"commitlab/engine/internal/consumequeue"
 	"commitlab/engine/internal/segment"
@@ -49,7 +50,7 @@ func TestBufferedQueues_SurviveKillAndClose(t *testing.T) {
 			put(t, s, newMessage(fmt.Sprint("t", id%2), id, body(i)))
 		}
 		if dispatched(t, s); i == each/2 {
-			if err := s.queueFlush.SyncAll(); err != nil {
+			if err := partsOf(s).QueueFlusher.SyncAll(); err != nil {
 				t.Fatal(err)
 			}
 		}
@@ -58,7 +59,7 @@ func TestBufferedQueues_SurviveKillAndClose(t *testing.T) {
 	if err := s.Close(); err != nil {
 		t.Fatal(err)
 	}
-	closed := openStore(t, string(s.dir), o)
+	closed := openStore(t, dirOf(s), o)
 	for _, s := range []*Store{killed, closed} {
 		for id := range int32(queues) {
 			wantBodies(t, s, fmt.Sprint("t", id%2), id, each)
@@ -76,7 +77,7 @@ func TestBufferedQueues_KeepTheirOffsetsIfKilledAfterADeletion(t *testing.T) {
 		put(t, s, newMessage("busy", 0, text(body(i), 1000)))
 	}
 	dispatched(t, s)
-	eventually(t, "the deletion of the first log file", func() bool { return s.log.Min() > 0 })
+	eventually(t, "the deletion of the first log file", func() bool { return logOf(s).Min() > 0 })
 	killed := openStore(t, kill(t, s), o)
 	if got := put(t, killed, newMessage("quiet", 0, body(1))).QueueOffset; got != 1 {
 		t.Errorf("the second message of the queue got offset %d", got)
@@ -96,14 +97,14 @@ func withUnsyncedQueues(t *testing.T, o Options, synced int) *Store {
 	for i := range 2 {
 		put(t, s, newMessage("quiet", 0, body(i)))
 		if dispatched(t, s); i < synced {
-			noErrors(t, s.queueFlush.SyncAll())
+			noErrors(t, partsOf(s).QueueFlusher.SyncAll())
 		}
 	}
-	for s.log.End() < 4*o.CommitLogFileBytes {
+	for logOf(s).End() < 4*o.CommitLogFileBytes {
 		put(t, s, newMessage("busy", 0, text("filler", 1000)))
 	}
 	dispatched(t, s)
-	noErrors(t, s.log.Flush())
+	noErrors(t, logOf(s).Flush())
 	expire(t)
 	return s
 }
@@ -112,13 +113,13 @@ func TestBufferedQueues_KeepTheirOffsetsIfOpenNeedsRoom(t *testing.T) {
 	for synced := range 2 {
 		s := withUnsyncedQueues(t, oneMapped(Options{}), synced)
 		for percent, deletes := range map[int]bool{80: false, 88: true} {
-			o := thresholds(s.opt, &fakeDisk{percent: percent})
+			o := thresholds(s.Options(), &fakeDisk{percent: percent})
 			o.FileReserved, o.DeleteFileInterval = time.Millisecond, never
 			killed := openStore(t, kill(t, s), o)
-			if deleted := killed.log.Min() > 0; deleted != deletes {
+			if deleted := logOf(killed).Min() > 0; deleted != deletes {
 				t.Errorf("%d%% full: Open deleted files: %v", percent, deleted)
 			}
-			for _, s := range []*Store{openStore(t, kill(t, killed), s.opt), killed} {
+			for _, s := range []*Store{openStore(t, kill(t, killed), s.Options()), killed} {
 				if got := put(t, s, newMessage("quiet", 0, body(2))).QueueOffset; got != 2 {
 					t.Errorf("%d%% full, %d synced: the third message of the queue got offset %d", percent, synced, got)
 				}
@@ -133,20 +134,20 @@ func TestBufferedQueues_KeepTheirOffsetsIfOpenNeedsRoom(t *testing.T) {
 func TestOpen_KeepsUndispatchedQueuesIfItNeedsRoom(t *testing.T) {
 	s := withUnsyncedQueues(t, oneMapped(Options{}), 0)
 	put(t, s, newMessage("quiet", 0, body(2))) // so that Open does not need the first file
-	confirmed := s.log.Committed()
+	confirmed := logOf(s).Committed()
 	put(t, s, newMessage("late", 0, body(0)))
-	o := thresholds(s.opt, &fakeDisk{percent: 88})
+	o := thresholds(s.Options(), &fakeDisk{percent: 88})
 	o.FileReserved, o.DeleteFileInterval, o.Replicated = time.Millisecond, never, true
 	dir := kill(t, s)
 	killed := openStore(t, dir, o)
-	if killed.log.Min() == 0 || killed.dispatch.Offset() > confirmed {
-		t.Fatalf("the log starts at %d and is dispatched up to %d", killed.log.Min(), killed.dispatch.Offset())
+	if logOf(killed).Min() == 0 || partsOf(killed).Dispatcher.Offset() > confirmed {
+		t.Fatalf("the log starts at %d and is dispatched up to %d", logOf(killed).Min(), partsOf(killed).Dispatcher.Offset())
 	}
-	if q := killed.queues.Get("late", 0); q != nil && q.Min() > 0 {
+	if q := partsOf(killed).Queues.Get("late", 0); q != nil && q.Min() > 0 {
 		t.Errorf("the queue starts at offset %d, after its only message", q.Min())
 	}
 	noErrors(t, killed.Close())
-	openStore(t, dir, s.opt) // the audit needs a store that is not replicated
+	openStore(t, dir, s.Options()) // the audit needs a store that is not replicated
 }
 
 // failQueueWrites returns a fault rule that fails the writes of buffered queues.
@@ -168,10 +169,11 @@ func TestRetention_KeepsTheLastRecordOfAQueueThatCannotBeSynced(t *testing.T) {
 	}{{syscall.EMFILE, 80}, {syscall.EMFILE, 88}, {syscall.ENOSPC, 80}, {syscall.ENOSPC, 100}} {
 		disk, usage := mmaptest.NewFaults(segment.OSDisk{}, mmap.OS), &fakeDisk{}
 		o := thresholds(oneMapped(Options{FileReserved: time.Millisecond}), usage)
-		o.disk, o.DiskWarningPercent = disk, 100 // the test puts a message on the full disk
+		o = withDisk(o, disk)
+		o.DiskWarningPercent = 100 // the test puts a message on the full disk
 		s := withUnsyncedQueues(t, o, 0)
 		disk.SetRule(failQueueWrites(c.err))
-		noErrors(t, os.MkdirAll(filepath.Join(s.dir.QueueEnds()+".tmp", "obstacle"), 0o755))
+		noErrors(t, os.MkdirAll(filepath.Join(layoutOf(s).QueueEnds()+".tmp", "obstacle"), 0o755))
 		usage.set(c.percent, nil)
 		if d, err := s.DeleteExpired(); d.Files > 0 || !errors.Is(err, c.err) || s.Snapshot().Retention.Stalled == "" {
 			t.Errorf("%v, %d%% full: deleted %d files, error %v, %+v", c.err, c.percent, d.Files, err, s.Snapshot().Retention)
@@ -192,13 +194,13 @@ func TestRetention_KeepsTheLastRecordOfAQueueThatCannotBeSynced(t *testing.T) {
 func TestRetention_DoesNotWaitForTheQueues(t *testing.T) {
 	for synced := range 2 {
 		disk := mmaptest.NewFaults(segment.OSDisk{}, mmap.OS)
-		s := withUnsyncedQueues(t, oneMapped(Options{FileReserved: time.Millisecond, disk: disk}), synced)
+		s := withUnsyncedQueues(t, oneMapped(withDisk(Options{FileReserved: time.Millisecond}, disk)), synced)
 		disk.SetRule(failQueueWrites(syscall.ENOSPC))
 		if d, err := s.DeleteExpired(); d.Files == 0 || err != nil {
 			t.Fatalf("deleted %d files, error %v", d.Files, err)
 		}
 		// The offset also survives a store that cannot write the queue, and deletes more files.
-		o := s.opt
+		o := s.Options()
 		o.MaxMappedQueues = AllQueues
 		disk.SetRule(func(op mmaptest.Op, path string) error {
 			if op == mmaptest.OpAllocate && strings.Contains(path, "quiet") {
@@ -234,7 +236,7 @@ func TestRetention_DoesNotRestoreTheEndOfADeletedQueue(t *testing.T) {
 
 func TestQueueSync_WaitsForMoreDataAfterAFailedSync(t *testing.T) {
 	disk := mmaptest.NewFaults(segment.OSDisk{}, mmap.OS)
-	s := withUnsyncedQueues(t, oneMapped(Options{disk: disk}), 0)
+	s := withUnsyncedQueues(t, oneMapped(withDisk(Options{}, disk)), 0)
 	disk.SetRule(failQueueWrites(syscall.EMFILE))
 	defer disk.SetRule(nil)
 	v := newQueueSyncer(s)
@@ -255,15 +257,15 @@ func TestBufferedQueues_AreRebuiltIfTheirDirectoryIsRemoved(t *testing.T) {
 		put(t, s, newMessage("t", 0, body(i)))
 	}
 	dispatched(t, s)
-	if err := s.queueFlush.SyncAll(); err != nil {
+	if err := partsOf(s).QueueFlusher.SyncAll(); err != nil {
 		t.Fatal(err)
 	}
-	if err := os.RemoveAll(filepath.Join(s.dir.ConsumeQueue(), "t")); err != nil {
+	if err := os.RemoveAll(filepath.Join(layoutOf(s).ConsumeQueue(), "t")); err != nil {
 		t.Fatal(err)
 	}
 	put(t, s, newMessage("t", 0, body(3)))
 	dispatched(t, s)
-	if err := s.queueFlush.SyncAll(); err == nil {
+	if err := partsOf(s).QueueFlusher.SyncAll(); err == nil {
 		t.Fatal("the sync succeeded without the queue's file")
 	}
 	eventually(t, "the repair", func() bool { return s.Snapshot().Quarantined == nil })
@@ -283,23 +285,24 @@ func TestOpen_IgnoresStaleEntriesAfterTheEndOfAQueue(t *testing.T) {
 	}
 	dispatched(t, s)
 	noErrors(t, s.Close())
-	other, err := os.ReadFile(filepath.Join(s.dir.ConsumeQueue(), "other", "0", segment.FileName(0)))
+	other, err := os.ReadFile(filepath.Join(layoutOf(s).ConsumeQueue(), "other", "0", segment.FileName(0)))
 	noErrors(t, err)
-	f, err := os.OpenFile(filepath.Join(s.dir.ConsumeQueue(), "t", "0", segment.FileName(0)), os.O_WRONLY, 0)
+	f, err := os.OpenFile(filepath.Join(layoutOf(s).ConsumeQueue(), "t", "0", segment.FileName(0)), os.O_WRONLY, 0)
 	noErrors(t, err)
 	_, err = f.WriteAt(other[:400*entry], 300*entry)
 	noErrors(t, err, f.Close())
 	for _, ownCheckpoint := range []bool{true, false} {
 		if !ownCheckpoint {
-			forgetDurable(t, string(s.dir))
+			forgetDurable(t, dirOf(s))
 		}
-		again := openUnaudited(t, string(s.dir), o, "a queue has stale entries")
+		again := openUnaudited(t, dirOf(s), o, "a queue has stale entries")
 		wantBodies(t, again, "t", 0, live)
 		noErrors(t, again.Close())
 	}
 }
 
 func TestLogger_CountsRepeatedWarnings(t *testing.T) {
+	const warningBurst = 10 // equal warnings that are logged before the store only counts them
 	dir := scratch(t)
 	if err := openStore(t, dir, small(Options{})).Close(); err != nil {
 		t.Fatal(err)

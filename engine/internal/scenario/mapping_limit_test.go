@@ -1,9 +1,14 @@
-package engine
+package scenario
 
 import (
+	"encoding/json"
 	"errors"
 	"fmt"
+	"log/slog"
+	"strings"
 	"testing"
+
+	. "commitlab/engine"
 )
 
 // In m3db/m3#960 too many mapped files made a start or an unmap fail with "out of memory", without
@@ -21,18 +26,19 @@ func TestOpen_WarnsNearTheMappingLimit(t *testing.T) {
 	if err := s.Close(); err != nil {
 		t.Fatal(err)
 	}
-	n := s.mappingNeed()
-	if want := len(names(t, s.dir.CommitLog())); n.Log != want {
+	n := reportedMappings(t, dir, o)
+	if want := len(names(t, layoutOf(s).CommitLog())); n.Log != want {
 		t.Errorf("%d files of the log, want %d", n.Log, want)
 	}
 	if want := 1 + 3*4; n.Queues != want || n.Ahead != want+3 {
 		t.Errorf("%d files of queues and %d ahead, want %d and %d", n.Queues, n.Ahead, want, want+3)
 	}
-	if want := len(names(t, s.dir.Index())); n.Index != want || want < 2 {
+	if want := len(names(t, layoutOf(s).Index())); n.Index != want || want < 2 {
 		t.Errorf("%d files of the index, want %d", n.Index, want)
 	}
-	need := n.Total()
-	least := (need*100 + mappingWarningPercent - 1) / mappingWarningPercent // the smallest limit that causes no warning
+	need := n.Need
+	const warningPercent = 80
+	least := (need*100 + warningPercent - 1) / warningPercent // the smallest limit that causes no warning
 	for _, c := range []struct {
 		name     string
 		limit    int
@@ -50,7 +56,7 @@ func TestOpen_WarnsNearTheMappingLimit(t *testing.T) {
 			log := &warnings{}
 			o := o
 			o.Logger, o.MaxLogBytes = log.logger(), c.maxLog
-			o.mapCountLimit = func() (int, error) { return c.limit, c.err }
+			o = withMapCountLimit(o, func() (int, error) { return c.limit, c.err })
 			again := openStore(t, dir, o)
 			want := need
 			if c.maxLog > 0 {
@@ -67,4 +73,22 @@ func TestOpen_WarnsNearTheMappingLimit(t *testing.T) {
 			}
 		})
 	}
+}
+
+// mappings holds the numbers in the warning about the mapping limit.
+type mappings struct{ Need, Log, Queues, Index, Ahead int }
+
+// reportedMappings opens and closes a store under a limit that is too low, and returns its warning.
+func reportedMappings(t *testing.T, dir string, o Options) (n mappings) {
+	t.Helper()
+	var log warnings
+	o.Logger = slog.New(slog.NewJSONHandler(&log, nil))
+	o = withMapCountLimit(o, func() (int, error) { return 1, nil })
+	noErrors(t, openStore(t, dir, o).Close())
+	for line := range strings.Lines(log.String()) {
+		if strings.Contains(line, "max_map_count") {
+			noErrors(t, json.Unmarshal([]byte(line), &n))
+		}
+	}
+	return n
 }

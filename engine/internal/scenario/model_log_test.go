@@ -1,4 +1,4 @@
-package engine
+package scenario
 
 import (
 	"errors"
@@ -9,6 +9,7 @@ import (
 
 	"pgregory.net/rapid"
 
+	. "commitlab/engine"
 	"commitlab/engine/message"
 )
 
@@ -61,7 +62,7 @@ func (m *model) open(rt *rapid.T) {
 }
 
 // pooled reports whether appends go through transient buffers.
-func (m *model) pooled() bool { return m.store.opt.SyncPath == SyncPwrite }
+func (m *model) pooled() bool { return m.store.Options().SyncPath == SyncPwrite }
 
 func (m *model) message(rt *rapid.T, topic string, id int32) *message.Message {
 	msg := newMessage(topic, id, text("b", rapid.IntRange(0, 3000).Draw(rt, "body")))
@@ -80,7 +81,7 @@ func (m *model) put(rt *rapid.T) {
 		rt.Fatalf("put: %v", err)
 	}
 	m.record(rt, msg, p)
-	if v, _ := msg.Properties.Get(message.PropertyWait); m.store.writer.durable && string(v) != "false" {
+	if v, _ := msg.Properties.Get(message.PropertyWait); m.store.Options().Flush == FlushSync && string(v) != "false" {
 		m.flushed = len(m.records)
 	}
 }
@@ -232,7 +233,7 @@ func (m *model) crash(rt *rapid.T) {
 }
 
 func (m *model) scan(rt *rapid.T) (all []stored) {
-	limit := m.store.log.Committed()
+	limit := logOf(m.store).Committed()
 	for offset := int64(0); offset < limit; {
 		v, err := m.store.At(offset)
 		if err != nil { // a blank record; the final check detects any missing record

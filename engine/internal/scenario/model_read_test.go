@@ -1,4 +1,4 @@
-package engine
+package scenario
 
 import (
 	"context"
@@ -15,6 +15,7 @@ import (
 
 	"pgregory.net/rapid"
 
+	. "commitlab/engine"
 	"commitlab/engine/internal/consumequeue"
 	"commitlab/engine/message"
 )
@@ -88,7 +89,7 @@ func TestModel_ReadsMatchMapsAndLists(t *testing.T) {
 		name := rapid.SampledFrom(names).Draw(rt, "options")
 		m := &readModel{dir: dir, opt: all[name], reads: rocketMQReads}
 		if strings.HasPrefix(name, "tight") {
-			m.reads = readLimits{filterEntries: 3, cached: transfer{2, 600}, cold: transfer{1, 64 << 10}}
+			m.reads = readLimits{FilterEntries: 3, CachedMessages: 2, CachedBytes: 600, ColdMessages: 1, ColdBytes: 64 << 10}
 		}
 		m.open(rt)
 		defer func() { m.store.Close() }()
@@ -120,7 +121,7 @@ func (m *readModel) open(rt *rapid.T) {
 		rt.Fatalf("open: %v", err)
 	}
 	stopService(s, "schedule")
-	s.reads = m.reads
+	partsOf(s).SetReadLimits(m.reads)
 	m.store = s
 }
 
@@ -277,7 +278,7 @@ func (m *readModel) compareGet(rt *rapid.T, filter Filter, pass func(*entry) boo
 	offset := rapid.Int64Range(-1, next+1).Draw(rt, "offset")
 	limit := rapid.IntRange(1, 6).Draw(rt, "limit")
 
-	o := m.store.opt
+	o := m.store.Options()
 	status, goOn := NoMatchedMessage, offset
 	var want []entry
 	switch {
@@ -291,15 +292,15 @@ func (m *readModel) compareGet(rt *rapid.T, filter Filter, pass func(*entry) boo
 		status, goOn = OffsetOverflowBadly, next
 	default:
 		perFile := o.ConsumeQueueFileBytes / consumequeue.EntryBytes
-		end := min(next, (offset/perFile+1)*perFile, offset+int64(max(m.reads.filterEntries, limit)))
+		end := min(next, (offset/perFile+1)*perFile, offset+int64(max(m.reads.FilterEntries, limit)))
 		bytes := int64(0)
 		for ; goOn < end; goOn++ {
 			e := &list[goOn]
-			most := m.reads.cached
-			if m.store.log.Committed()-e.offset > o.ColdAfterBytes {
-				most = m.reads.cold
+			maxMessages, maxBytes := m.reads.CachedMessages, m.reads.CachedBytes
+			if logOf(m.store).Committed()-e.offset > o.ColdAfterBytes {
+				maxMessages, maxBytes = m.reads.ColdMessages, m.reads.ColdBytes
 			}
-			if n := len(want); n > 0 && (n >= limit || n >= most.messages || bytes+int64(e.size) > most.bytes) {
+			if n := len(want); n > 0 && (n >= limit || n >= maxMessages || bytes+int64(e.size) > maxBytes) {
 				break
 			}
 			if pass(e) {
@@ -338,7 +339,7 @@ func (m *readModel) query(rt *rapid.T) {
 	limit := rapid.SampledFrom([]int{1, 2, 5, 1000}).Draw(rt, "limit")
 	begin, end := m.time(rt, "begin"), m.time(rt, "end")
 	found, err := tryQuery(m.store, Query{Topic: topic, Key: key, Limit: limit, BeginMs: begin, EndMs: end})
-	if m.store.index == nil {
+	if partsOf(m.store).Index == nil {
 		if !errors.Is(err, ErrNoDispatch) {
 			rt.Fatalf("query without index: %v, want ErrNoDispatch", err)
 		}
@@ -386,7 +387,7 @@ func (m *readModel) wait(rt *rapid.T) {
 	q := m.queue(rt)
 	next := int64(len(m.in(q)))
 	if next > 0 {
-		if !m.store.writer.durable && m.store.opt.SyncPath == SyncPwrite {
+		if m.store.Options().Flush != FlushSync && m.store.Options().SyncPath == SyncPwrite {
 			m.settle(rt) // otherwise Wait would take one commit interval
 		}
 		if err := m.store.Wait(context.Background(), q.topic, q.id, next-1); err != nil {

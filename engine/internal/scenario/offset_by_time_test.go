@@ -1,4 +1,4 @@
-package engine
+package scenario
 
 import (
 	"errors"
@@ -10,7 +10,8 @@ import (
 
 	"pgregory.net/rapid"
 
-	audits "commitlab/engine/audit"
+	. "commitlab/engine"
+	"commitlab/engine/audit"
 	"commitlab/engine/internal/consumequeue"
 	"commitlab/engine/internal/segment"
 )
@@ -51,7 +52,7 @@ func TestOffsetByTime_ReturnsZeroForAnUnknownQueue(t *testing.T) {
 	if first, next := s.QueueBounds("unknown", 7); first != 0 || next != 0 {
 		t.Errorf("unknown queue: [%d, %d), want [0, 0)", first, next)
 	}
-	if n := len(s.queues.All()); n != 1 {
+	if n := len(partsOf(s).Queues.All()); n != 1 {
 		t.Errorf("searching unknown queues created them: got %d queues, want 1", n)
 	}
 }
@@ -86,18 +87,18 @@ func TestOffsetByTime_SkipsNothingAfterTheClockWasSetBack(t *testing.T) {
 		if err := s.Close(); err != nil {
 			t.Fatal(err)
 		}
-		err := audits.Query{Topic: "t", Limit: 1}.ByTime(t.Context(), string(s.dir), 0, times[51], func(line fmt.Stringer) error {
-			return fmt.Errorf("%d", line.(audits.RecordLine).QueueOffset)
+		err := audit.Query{Topic: "t", Limit: 1}.ByTime(t.Context(), dirOf(s), 0, times[51], func(line fmt.Stringer) error {
+			return fmt.Errorf("%d", line.(audit.RecordLine).QueueOffset)
 		})
 		if fmt.Sprint(err) != "51" {
 			t.Errorf("%s: package audit starts at %v, want 51", state, err)
 		}
 		if state == "reopened" {
-			if err := os.WriteFile(filepath.Join(string(s.dir), "config", "clockSteps.json"), make([]byte, 20), 0o644); err != nil {
+			if err := os.WriteFile(filepath.Join(dirOf(s), "config", "clockSteps.json"), make([]byte, 20), 0o644); err != nil {
 				t.Fatal(err)
 			}
 		}
-		s = openStore(t, string(s.dir), s.opt)
+		s = openStore(t, dirOf(s), s.Options())
 	}
 }
 
@@ -136,7 +137,7 @@ func TestOffsetByTime_SeesAClockJumpBetweenTwoStarts(t *testing.T) {
 	if err := s.Close(); err != nil {
 		t.Fatal(err)
 	}
-	s = openStore(t, string(s.dir), s.opt)
+	s = openStore(t, dirOf(s), s.Options())
 	for i := range 20 {
 		put(t, s, newMessage("t", 0, body(i)))
 	}
@@ -153,7 +154,7 @@ func TestOffsetByTime_FailsIfACandidateCannotBeRead(t *testing.T) {
 	}
 	s := storeWithTimes(t, 1, times)
 	const wanted = 55 // in the second file of the log
-	restore := truncateFile(t, filepath.Join(s.dir.CommitLog(), segment.FileName(s.opt.CommitLogFileBytes)), 0)
+	restore := truncateFile(t, filepath.Join(layoutOf(s).CommitLog(), segment.FileName(s.Options().CommitLogFileBytes)), 0)
 	if got, err := s.OffsetByTime("t", 0, times[wanted], Lower); !errors.Is(err, ErrUnreadable) {
 		t.Errorf("got %d, %v; want ErrUnreadable", got, err)
 	}

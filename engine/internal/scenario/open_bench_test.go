@@ -1,9 +1,10 @@
-package engine
+package scenario
 
 import (
 	"fmt"
 	"testing"
 
+	. "commitlab/engine"
 	"commitlab/engine/internal/consumequeue"
 	"commitlab/engine/internal/storedir"
 )

@@ -1,4 +1,4 @@
-package engine
+package scenario
 
 import (
 	"context"
@@ -13,22 +13,24 @@ import (
 	"testing"
 	"time"
 
-	audits "commitlab/engine/audit"
+	. "commitlab/engine"
+	"commitlab/engine/audit"
+	"commitlab/engine/enginetest"
 	"commitlab/engine/fsutil/dirtest"
 	"commitlab/engine/internal/consumequeue"
 	"commitlab/engine/internal/segment"
 	"commitlab/engine/internal/storedir"
 )
 
-// brokerStore unpacks a directory that a real broker wrote; see testdata/rocketmq-broker.
+// brokerStore unpacks a directory that a real broker wrote; see engine/testdata/rocketmq-broker.
 func brokerStore(t testing.TB, name string) string {
 	t.Helper()
-	return filepath.Join(dirtest.Unpack(t, filepath.Join("testdata", "rocketmq-broker", name+".tar.gz")), name, "store")
+	return filepath.Join(dirtest.Unpack(t, filepath.Join(archives, "rocketmq-broker", name+".tar.gz")), name, "store")
 }
 
 // unsized returns options that let Open detect the file sizes and that delete nothing.
 func unsized() Options {
-	o := Options{manual: true, Logger: slog.New(slog.DiscardHandler)}
+	o := enginetest.Manual(Options{Logger: slog.New(slog.DiscardHandler)})
 	o.DiskMaxUsedPercent, o.DiskCleanForciblyPercent, o.DiskWarningPercent = 100, 100, 100
 	return o
 }
@@ -41,9 +43,9 @@ func create(t testing.TB, dir, name, content string) {
 	}
 }
 
-func verify(t testing.TB, dir string) *audits.Report {
+func verify(t testing.TB, dir string) *audit.Report {
 	t.Helper()
-	report, err := audits.Verify(context.Background(), dir, audits.Options{})
+	report, err := audit.Verify(context.Background(), dir, audit.Options{})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -323,7 +325,7 @@ func TestOpen_FollowsSymbolicLinks(t *testing.T) {
 				t.Fatal(err)
 			}
 			mustReject(t, dir, o, paths[0], target)
-			if r, err := audits.Verify(context.Background(), dir, audits.Options{}); err == nil && r.Clean() {
+			if r, err := audit.Verify(context.Background(), dir, audit.Options{}); err == nil && r.Clean() {
 				t.Error("verify: clean with a broken link")
 			}
 		})

@@ -1,4 +1,4 @@
-package engine
+package scenario
 
 import (
 	"errors"
@@ -9,6 +9,7 @@ import (
 	"testing"
 	"time"
 
+	. "commitlab/engine"
 	"commitlab/engine/internal/consumequeue"
 	"commitlab/engine/internal/recovery"
 	"commitlab/engine/internal/storedir"
@@ -29,10 +30,10 @@ func TestOpen_AfterAKillReadsFromTheCheckpoint(t *testing.T) {
 					FlushIntervalConsumeQueue: 5 * time.Millisecond,
 				})
 				s := openStore(t, scratch(t), o)
-				for s.log.Appended() < 30*fileBytes {
+				for logOf(s).Appended() < 30*fileBytes {
 					put(t, s, unwaited("t", 0, text("x", 700)))
 				}
-				end := s.log.Appended()
+				end := logOf(s).Appended()
 				eventually(t, "a checkpoint that covers the whole log", func() bool {
 					p := checkpointNow(t, s).Positions
 					return min(p.LogDurable, p.Indexed, p.DelaysSaved) >= end-fileBytes && p.QueuesDurable >= end-2*fileBytes
@@ -55,12 +56,12 @@ func manyQueues(t testing.TB, dir string, queues int, o Options) (closed, killed
 	t.Helper()
 	closed, killed = filepath.Join(dir, "closed"), filepath.Join(dir, "killed")
 	s := openStore(t, closed, o)
-	for i := 0; s.log.Appended() < 50*o.CommitLogFileBytes || i < queues; i++ {
+	for i := 0; logOf(s).Appended() < 50*o.CommitLogFileBytes || i < queues; i++ {
 		n := i % queues
 		put(t, s, newMessage(fmt.Sprint("topic", n/100), int32(n%100), text(body(i), 200)))
 	}
 	dispatched(t, s)
-	if _, err := s.queues.Sync(0, s.dispatch.QuarantineAfterSync); err != nil { // creates all files
+	if _, err := partsOf(s).Queues.Sync(0, partsOf(s).Dispatcher.QuarantineAfterSync); err != nil { // creates all files
 		t.Fatal(err)
 	}
 	saveCheckpoint(t, s)
@@ -136,12 +137,12 @@ func TestOpen_CostsLittlePerQueue(t *testing.T) {
 func checkpointAll(t *testing.T, s *Store) {
 	t.Helper()
 	dispatched(t, s)
-	if err := errors.Join(s.log.Flush(), s.queueFlush.SyncAll()); err != nil {
+	if err := errors.Join(logOf(s).Flush(), partsOf(s).QueueFlusher.SyncAll()); err != nil {
 		t.Fatal(err)
 	}
 	eventually(t, "a checkpoint that covers the whole log", func() bool {
 		p := checkpointNow(t, s).Positions
-		return min(p.LogDurable, p.QueuesDurable, p.Indexed, p.DelaysSaved) == s.log.Appended()
+		return min(p.LogDurable, p.QueuesDurable, p.Indexed, p.DelaysSaved) == logOf(s).Appended()
 	})
 }
 
@@ -161,7 +162,7 @@ func TestOpen_AfterAKillOmitsTheRecordsAfterOldKeys(t *testing.T) {
 			late := newMessage("t", 0, "late")
 			late.Properties, _ = late.Properties.Set(message.PropertyDelay, "18")
 			put(t, s, late)
-			for s.log.Appended() < 10*fileBytes {
+			for logOf(s).Appended() < 10*fileBytes {
 				put(t, s, unwaited("t", 0, text("x", 700)))
 			}
 			checkpointAll(t, s)
@@ -181,7 +182,7 @@ func largeFile(t *testing.T) (dir string, o Options, first, last PutResult) {
 	s := openUnaudited(t, dir, o, "the caller may corrupt it")
 	m := unwaited("t", 0, text("x", 100_000))
 	first = put(t, s, m)
-	for s.log.Appended() < 30<<20 {
+	for logOf(s).Appended() < 30<<20 {
 		last = put(t, s, m)
 	}
 	if err := s.Close(); err != nil {
@@ -220,7 +221,7 @@ func TestOpen_AfterAKillCompletesTheKeysOfAnOldRecord(t *testing.T) {
 	o := small(Options{CommitLogFileBytes: fileBytes, IndexSlots: 100, IndexItems: 3})
 	s := openStore(t, scratch(t), o)
 	put(t, s, keyedMessage("t", "", "a b c", "its keys take two files"))
-	for s.log.Appended() < 3*fileBytes {
+	for logOf(s).Appended() < 3*fileBytes {
 		put(t, s, unwaited("t", 0, text("x", 700)))
 	}
 	checkpointAll(t, s)
@@ -239,7 +240,7 @@ func TestOpen_AfterAPowerCutOmitsTheRecordsAfterAnOldKey(t *testing.T) {
 	s := openUnaudited(t, dir, disk.options(o), "only its copy matters")
 	put(t, s, keyedMessage("t", "", "key", "old"))
 	m := unwaited("t", 0, text("x", 100_000))
-	for s.log.Appended() < 130<<20 {
+	for logOf(s).Appended() < 130<<20 {
 		put(t, s, m)
 	}
 	checkpointAll(t, s)

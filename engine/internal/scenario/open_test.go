@@ -1,4 +1,4 @@
-package engine
+package scenario
 
 import (
 	"bytes"
@@ -12,6 +12,7 @@ import (
 	"strings"
 	"testing"
 
+	. "commitlab/engine"
 	"commitlab/engine/fsutil/dirtest"
 	"commitlab/engine/internal/segment"
 	"commitlab/engine/internal/storedir"
@@ -66,7 +67,7 @@ func TestOpen_AcceptsAnEmptyLogFileOnlyAtTheEnd(t *testing.T) {
 		log := &warnings{}
 		o := o
 		o.Logger = log.logger()
-		o.disablePreallocate = true
+		o = withPreallocation(o, false)
 		s := openStore(t, dir, o)
 		if got := scan(t, s); !slices.Equal(got, want) {
 			t.Errorf("%d records, want %d", len(got), len(want))
@@ -340,7 +341,7 @@ func TestOpen_RejectsALockedDirectory(t *testing.T) {
 		openInChild(t, dir)
 		return
 	}
-	o := logOnly(Options{CommitLogFileBytes: fileBytes, disablePreallocate: true, FlushInterval: never})
+	o := logOnly(withPreallocation(Options{CommitLogFileBytes: fileBytes, FlushInterval: never}, false))
 	dir := scratch(t)
 	s := openStore(t, dir, o)
 	stopService(s, "checkpoint") // the first store must not change the directory either
@@ -395,9 +396,9 @@ func TestOpen_IgnoresAStaleLockFile(t *testing.T) {
 // one succeeds with an intact file and the other gets an error.
 func TestLogFile_IsCreatedOnlyOnce(t *testing.T) {
 	dir := scratch(t)
-	s := openStore(t, dir, logOnly(Options{disablePreallocate: true}))
-	path := filepath.Join(s.dir.CommitLog(), segment.FileName(0))
-	o := s.opt.commitLog(s.optional, s.reaper).Files
+	s := openStore(t, dir, logOnly(withPreallocation(Options{}, false)))
+	path := filepath.Join(layoutOf(s).CommitLog(), segment.FileName(0))
+	o := partsOf(s).LogOptions().Files
 	results := make(chan error, 2)
 	files := make(chan *segment.File, 2)
 	for range 2 {
@@ -432,7 +433,7 @@ func TestOpen_AcceptsACorruptBodyWithoutChecksums(t *testing.T) {
 	if err := s.Close(); err != nil {
 		t.Fatal(err)
 	}
-	path := filepath.Join(s.dir.CommitLog(), segment.FileName(0))
+	path := filepath.Join(layoutOf(s).CommitLog(), segment.FileName(0))
 	flip := func() {
 		b, err := os.ReadFile(path)
 		if err == nil {
@@ -446,15 +447,15 @@ func TestOpen_AcceptsACorruptBodyWithoutChecksums(t *testing.T) {
 	flip()
 	defer flip() // the final audit needs a valid store
 	var corruption *CorruptionError
-	if _, err := Open(string(s.dir), o); !errors.As(err, &corruption) || corruption.Offset != last.PhysicalOffset {
+	if _, err := Open(dirOf(s), o); !errors.As(err, &corruption) || corruption.Offset != last.PhysicalOffset {
 		t.Errorf("with checksums: %v, want corruption at %d", err, last.PhysicalOffset)
 	}
 	o.DisableRecoverCRC = true
-	s, err := Open(string(s.dir), o)
+	s, err := Open(dirOf(s), o)
 	if err != nil {
 		t.Fatal(err)
 	}
-	if end := s.log.Appended(); end != last.PhysicalOffset+int64(last.Size) {
+	if end := logOf(s).Appended(); end != last.PhysicalOffset+int64(last.Size) {
 		t.Errorf("without checksums the log ends at %d, want no truncation", end)
 	}
 	if err := s.Close(); err != nil {

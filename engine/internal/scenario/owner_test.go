@@ -1,4 +1,4 @@
-package engine
+package scenario
 
 import (
 	"io/fs"
@@ -7,6 +7,7 @@ import (
 	"syscall"
 	"testing"
 
+	. "commitlab/engine"
 	"commitlab/engine/message"
 )
 

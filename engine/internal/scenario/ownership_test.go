@@ -1,9 +1,10 @@
-package engine
+package scenario
 
 import (
 	"bytes"
 	"testing"
 
+	. "commitlab/engine"
 	"commitlab/engine/message"
 )
 
@@ -17,15 +18,6 @@ func TestPut_DoesNotWriteBehindTheProperties(t *testing.T) {
 		if !bytes.Equal(buffer, before) {
 			t.Errorf("the caller's buffer changed to %q", buffer)
 		}
-	}
-}
-
-func TestTags_KeepsNoReferenceToItsArgument(t *testing.T) {
-	tags := []string{"paid"}
-	filter := Tags(tags...)
-	tags[0] = "sent"
-	if !filter.MatchRecord(&message.Record{Properties: []byte("TAGS\x01paid\x02")}) {
-		t.Error("the filter changed with the caller's slice")
 	}
 }
 

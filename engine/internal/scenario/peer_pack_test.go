@@ -1,4 +1,4 @@
-package engine_test
+package scenario
 
 import (
 	"bytes"
@@ -11,7 +11,7 @@ import (
 	"testing"
 
 	"commitlab/bench/check/interop"
-	"commitlab/engine"
+	. "commitlab/engine"
 	"commitlab/engine/audit"
 	"commitlab/engine/fsutil/dirtest"
 	"commitlab/engine/internal/storedir"
@@ -21,7 +21,7 @@ import (
 var discard = slog.New(slog.DiscardHandler)
 
 // A peerPack is a store written by a RocketMQ release, together with the messages put and
-// RocketMQ's answers to reads; see testdata/rocketmq-peer.
+// RocketMQ's answers to reads; see engine/testdata/rocketmq-peer.
 type peerPack struct {
 	dir              string // store directory
 	release          interop.Release
@@ -31,7 +31,7 @@ type peerPack struct {
 
 func unpackPeer(t *testing.T, name string) *peerPack {
 	t.Helper()
-	root := dirtest.Unpack(t, filepath.Join("testdata", "rocketmq-peer", name+".tar.gz"))
+	root := dirtest.Unpack(t, filepath.Join(archives, "rocketmq-peer", name+".tar.gz"))
 	p := &peerPack{dir: filepath.Join(root, name, "store"), release: interop.Release(name[:2])}
 	read := func(file string) []byte {
 		b, err := os.ReadFile(filepath.Join(root, name, file))
@@ -50,7 +50,7 @@ func unpackPeer(t *testing.T, name string) *peerPack {
 
 // open opens the store with its delayed messages marked as delivered. They were due two hours after
 // the archive was made.
-func (p *peerPack) open(t *testing.T) *engine.Store {
+func (p *peerPack) open(t *testing.T) *Store {
 	t.Helper()
 	delivered := storedir.DelayOffsets{}
 	for line := range bytes.Lines(p.answers) {
@@ -69,7 +69,7 @@ func (p *peerPack) open(t *testing.T) *engine.Store {
 	if err := storedir.Layout(p.dir).SaveDelayOffsets(delivered, 1, 1); err != nil {
 		t.Fatal(err)
 	}
-	s, err := engine.Open(p.dir, p.script.Header.Options(engine.Options{
+	s, err := Open(p.dir, p.script.Header.Options(Options{
 		TransientBufferBytes: 1 << 20,
 		Logger:               discard,
 	}))
@@ -111,7 +111,7 @@ func TestPeerPacks_MatchRocketMQ(t *testing.T) {
 }
 
 // check compares the store's answers with those that RocketMQ recorded.
-func (p *peerPack) check(t *testing.T, s *engine.Store) (got string) {
+func (p *peerPack) check(t *testing.T, s *Store) (got string) {
 	t.Helper()
 	var text strings.Builder
 	if err := interop.WriteDump(s, p.release, &text); err != nil {

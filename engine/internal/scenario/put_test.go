@@ -1,4 +1,4 @@
-package engine
+package scenario
 
 import (
 	"errors"
@@ -7,6 +7,7 @@ import (
 	"testing"
 	"time"
 
+	. "commitlab/engine"
 	"commitlab/engine/message"
 	"commitlab/engine/mmap/mmaptest"
 )
@@ -16,7 +17,7 @@ func TestPut_RejectsARecordLargerThanAFile(t *testing.T) {
 	s := openStore(t, scratch(t), logOnly(Options{}))
 	put(t, s, newMessage("t", 0, "first"))
 	before := s.Snapshot().CommitLog
-	largest := int(s.opt.CommitLogFileBytes) - message.BlankBytes - overhead(t, "t")
+	largest := int(s.Options().CommitLogFileBytes) - message.BlankBytes - overhead(t, "t")
 	for _, m := range []*message.Message{newMessage("t", 0, text("one too many", largest+1)), newMessage("t", 0, text("far too many", 3*largest))} {
 		if _, err := s.Put(m); !errors.Is(err, ErrRecordTooLarge) {
 			t.Errorf("body of %d bytes: got %v, want ErrRecordTooLarge", len(m.Body), err)
@@ -32,7 +33,7 @@ func TestPut_RejectsARecordLargerThanAFile(t *testing.T) {
 	}
 	m := newMessage("t", 0, text("the largest", largest))
 	p := put(t, s, m)
-	if p.QueueOffset != 1 || p.PhysicalOffset != s.opt.CommitLogFileBytes {
+	if p.QueueOffset != 1 || p.PhysicalOffset != s.Options().CommitLogFileBytes {
 		t.Errorf("largest record: got %+v, want the second of its queue, in the second file", p)
 	}
 	if got := read(t, s, p.PhysicalOffset); got != asStored(m, p) {
@@ -117,7 +118,7 @@ func TestPut_RejectionChangesNothing(t *testing.T) {
 			}
 		}
 	}
-	if got := s.log.Appended(); got != 0 {
+	if got := logOf(s).Appended(); got != 0 {
 		t.Errorf("rejected messages moved the end of the log to %d", got)
 	}
 	if p := put(t, s, ok); p.QueueOffset != 0 || p.PhysicalOffset != 0 {

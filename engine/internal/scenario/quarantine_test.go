@@ -1,4 +1,4 @@
-package engine
+package scenario
 
 import (
 	"errors"
@@ -10,6 +10,7 @@ import (
 	"testing"
 	"time"
 
+	. "commitlab/engine"
 	"commitlab/engine/internal/segment"
 	"commitlab/engine/message"
 )
@@ -53,7 +54,7 @@ func TestQuarantine_IndexFailureAffectsOnlyKeyQueries(t *testing.T) {
 					dispatched(t, s)
 				}
 				putSome()
-				if err := failure.begin(s.dir.Index()); err != nil {
+				if err := failure.begin(layoutOf(s).Index()); err != nil {
 					t.Fatal(err)
 				}
 				putSome()
@@ -69,9 +70,9 @@ func TestQuarantine_IndexFailureAffectsOnlyKeyQueries(t *testing.T) {
 					if err := s.Close(); err != nil {
 						t.Errorf("close: %v", err)
 					}
-					s = openStore(t, string(s.dir), o)
+					s = openStore(t, dirOf(s), o)
 				}
-				if err := failure.heal(s.dir.Index()); err != nil {
+				if err := failure.heal(layoutOf(s).Index()); err != nil {
 					t.Fatal(err)
 				}
 				putSome()
@@ -98,7 +99,7 @@ func TestQuarantine_FailedQueueDoesNotBlockOthers(t *testing.T) {
 
 func testFailedQueue(t *testing.T, failing string) {
 	s := openStore(t, t.TempDir(), small(Options{}))
-	dir := filepath.Join(s.dir.ConsumeQueue(), failing)
+	dir := filepath.Join(layoutOf(s).ConsumeQueue(), failing)
 	const n = 250
 	puts := 0
 	putBoth := func() {
@@ -124,17 +125,17 @@ func testFailedQueue(t *testing.T, failing string) {
 	}
 	putBoth()
 	eventually(t, "the other queue has all messages", ends("well", n))
-	if s.Dispatched() >= s.log.Committed() || s.Snapshot().Quarantined[failing+"/0"] == "" {
-		t.Errorf("dispatched %d of %d, quarantined %v; want the failed queue to be listed", s.Dispatched(), s.log.Committed(), s.Snapshot().Quarantined)
+	if s.Dispatched() >= logOf(s).Committed() || s.Snapshot().Quarantined[failing+"/0"] == "" {
+		t.Errorf("dispatched %d of %d, quarantined %v; want the failed queue to be listed", s.Dispatched(), logOf(s).Committed(), s.Snapshot().Quarantined)
 	}
-	eventually(t, "the services sleep until the next attempt", func() bool { return s.untilGrowth() > 0 })
+	eventually(t, "the services sleep until the next attempt", func() bool { return partsOf(s).UntilGrowth() > 0 })
 	if err := os.Remove(dir); err != nil {
 		t.Fatal(err)
 	}
 	eventually(t, "the queue is repaired", ends(failing, n))
 
 	for _, file := range []int64{0, 2} { // a full file and the last file
-		if err := os.Truncate(filepath.Join(dir, "0", segment.FileName(file*s.opt.ConsumeQueueFileBytes)), 30); err != nil {
+		if err := os.Truncate(filepath.Join(dir, "0", segment.FileName(file*s.Options().ConsumeQueueFileBytes)), 30); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -158,10 +159,10 @@ func testFailedQueue(t *testing.T, failing string) {
 		if err := s.Close(); err != nil {
 			t.Fatal(err)
 		}
-		if err := os.Truncate(filepath.Join(dir, "0", segment.FileName(file*s.opt.ConsumeQueueFileBytes)), 30); err != nil {
+		if err := os.Truncate(filepath.Join(dir, "0", segment.FileName(file*s.Options().ConsumeQueueFileBytes)), 30); err != nil {
 			t.Fatal(err)
 		}
-		s = openStore(t, string(s.dir), s.opt)
+		s = openStore(t, dirOf(s), s.Options())
 		checkDerived(t, s)
 	}
 }
@@ -177,7 +178,7 @@ func TestQueue_ContinuesAfterItsDirectoryIsRemoved(t *testing.T) {
 		eventually(t, "dispatch", func() bool { _, max := s.QueueBounds("t", 0); return max == end })
 	}
 	fill(150)
-	if err := os.RemoveAll(filepath.Join(s.dir.ConsumeQueue(), "t")); err != nil {
+	if err := os.RemoveAll(filepath.Join(layoutOf(s).ConsumeQueue(), "t")); err != nil {
 		t.Fatal(err)
 	}
 	fill(300)
@@ -202,19 +203,19 @@ func TestDispatch_ReportsThatItIsStuck(t *testing.T) {
 	s := openStore(t, t.TempDir(), o)
 	stopService(s, "lag-watch")
 	first := put(t, s, newMessage("t", 0, "dispatched, and the last one for long"))
-	eventually(t, "dispatch of the first message", func() bool { return s.dispatch.Offset() > 0 })
+	eventually(t, "dispatch of the first message", func() bool { return partsOf(s).Dispatcher.Offset() > 0 })
 	for range 300 { // more than one log file, so that the lag includes a blank record
 		put(t, s, newMessage("t", 0, "waits"))
 	}
-	watch := &lagWatch{dispatch: s.dispatch, logger: o.Logger}
+	watch := &lagWatch{dispatch: partsOf(s).Dispatcher, logger: o.Logger}
 	check := func(after time.Duration) {
 		if _, err := watch.Step(time.Now().Add(after)); err != nil {
 			t.Fatal(err)
 		}
 	}
 	check(0)
-	if lag := s.Snapshot().Lag; lag.Messages != 300 || lag.Bytes != s.log.Committed()-first.End() || lag.Ms == 0 {
-		t.Errorf("lag %+v, want 300 messages from offset %d to %d", lag, first.End(), s.log.Committed())
+	if lag := s.Snapshot().Lag; lag.Messages != 300 || lag.Bytes != logOf(s).Committed()-first.End() || lag.Ms == 0 {
+		t.Errorf("lag %+v, want 300 messages from offset %d to %d", lag, first.End(), logOf(s).Committed())
 	}
 	put(t, s, newMessage("t", 0, "accepted"))
 	for range 2 {

@@ -1,9 +1,10 @@
-package engine
+package scenario
 
 import (
 	"path/filepath"
 	"testing"
 
+	. "commitlab/engine"
 	"commitlab/engine/mmap/mmaptest"
 )
 
@@ -11,7 +12,7 @@ import (
 // have the same hash, and the log file of a closed store is unmapped with its last reference.
 func TestQuery_HoldsOnlyWhatItReturns(t *testing.T) {
 	heap := mmaptest.NewHeap()
-	s := openStore(t, scratch(t), small(Options{mapper: heap, disk: heap, CommitLogFileBytes: 1 << 20}))
+	s := openStore(t, scratch(t), small(withSystem(Options{CommitLogFileBytes: 1 << 20}, heap)))
 	keys := colliding(40)
 	var want []int64
 	for _, key := range keys {
@@ -30,7 +31,7 @@ func TestQuery_HoldsOnlyWhatItReturns(t *testing.T) {
 	if err := s.Close(); err != nil {
 		t.Fatal(err)
 	}
-	if n := calls(heap, mmaptest.OpUnmap, s.dir.Index()); n != 1 {
+	if n := calls(heap, mmaptest.OpUnmap, layoutOf(s).Index()); n != 1 {
 		t.Errorf("Close unmapped %d index files, want 1, which no cursor should still hold", n)
 	}
 	if len(views) != len(keys) {
@@ -42,9 +43,9 @@ func TestQuery_HoldsOnlyWhatItReturns(t *testing.T) {
 			t.Errorf("answer %d: record at %d with body %q in %d bytes", i, v.PhysicalOffset, v.Body, len(v.Bytes()))
 		}
 	}
-	before := calls(heap, mmaptest.OpUnmap, s.dir.CommitLog()) // the preallocated file
+	before := calls(heap, mmaptest.OpUnmap, layoutOf(s).CommitLog()) // the preallocated file
 	found.Release()
-	if n := calls(heap, mmaptest.OpUnmap, s.dir.CommitLog()); n != before+1 {
+	if n := calls(heap, mmaptest.OpUnmap, layoutOf(s).CommitLog()); n != before+1 {
 		t.Errorf("%d log files unmapped after the last release, want 1: a skipped candidate is still held", n-before)
 	}
 }

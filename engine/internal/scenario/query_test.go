@@ -1,4 +1,4 @@
-package engine
+package scenario
 
 import (
 	"errors"
@@ -9,6 +9,7 @@ import (
 	"slices"
 	"testing"
 
+	. "commitlab/engine"
 	"commitlab/engine/internal/index"
 	"commitlab/engine/message"
 )
@@ -222,7 +223,7 @@ func reopenWithTimes(t testing.TB, s *Store, times map[int64]int64) *Store {
 		t.Fatal(err)
 	}
 	for offset, ms := range times {
-		patch(t, string(s.dir), s.opt.CommitLogFileBytes, offset, func(b []byte) {
+		patch(t, dirOf(s), s.Options().CommitLogFileBytes, offset, func(b []byte) {
 			const storeTimestampAt = 56 // with IPv4 hosts; no checksum covers this field
 			for i := range 8 {
 				b[storeTimestampAt+i] = byte(ms >> (56 - 8*i))
@@ -230,7 +231,7 @@ func reopenWithTimes(t testing.TB, s *Store, times map[int64]int64) *Store {
 		})
 	}
 	removeQueuesAndIndex(t, s)
-	again := openStore(t, string(s.dir), s.opt)
+	again := openStore(t, dirOf(s), s.Options())
 	for offset, ms := range times {
 		v, err := again.At(offset)
 		if err != nil || v.StoreTimestamp != ms {
@@ -244,7 +245,7 @@ func reopenWithTimes(t testing.TB, s *Store, times map[int64]int64) *Store {
 // removeQueuesAndIndex removes the consume queues and the index of a closed store.
 func removeQueuesAndIndex(t testing.TB, s *Store) {
 	t.Helper()
-	if err := errors.Join(os.RemoveAll(s.dir.ConsumeQueue()), os.RemoveAll(s.dir.Index())); err != nil {
+	if err := errors.Join(os.RemoveAll(layoutOf(s).ConsumeQueue()), os.RemoveAll(layoutOf(s).Index())); err != nil {
 		t.Fatal(err)
 	}
 }
@@ -321,7 +322,7 @@ func TestQuery_StopsAtACorruptLink(t *testing.T) {
 	if err := s.Close(); err != nil {
 		t.Fatal(err)
 	}
-	path := filepath.Join(s.dir.Index(), names(t, s.dir.Index())[0])
+	path := filepath.Join(layoutOf(s).Index(), names(t, layoutOf(s).Index())[0])
 	b, err := os.ReadFile(path)
 	if err != nil {
 		t.Fatal(err)
@@ -340,7 +341,7 @@ func TestQuery_StopsAtACorruptLink(t *testing.T) {
 	if layout.Item(b, 5).Previous != 9 || layout.Item(b, 9).Previous != 5 {
 		t.Fatal("the wrong bytes were changed")
 	}
-	s = openUnaudited(t, string(s.dir), s.opt, "its index is corrupt")
+	s = openUnaudited(t, dirOf(s), s.Options(), "its index is corrupt")
 	for range 100 {
 		if found, err := tryQuery(s, Query{Topic: "t", Key: "missing", Limit: 1}); !isCorruption(err) || len(found.Messages) > 0 {
 			t.Errorf("got %v and %d messages for a key that was never put, want a CorruptionError and none", err, len(found.Messages))
@@ -444,7 +445,7 @@ func TestIndexTags_DoesNotAffectKeyQueries(t *testing.T) {
 		at := put(t, s, m).PhysicalOffset
 		dispatched(t, s)
 		entries := 0
-		for c := s.index.Search(message.TagsIndexHash("t", "A||B"), 0, math.MaxInt64); c.Next(); {
+		for c := partsOf(s).Index.Search(message.TagsIndexHash("t", "A||B"), 0, math.MaxInt64); c.Next(); {
 			entries++
 		}
 		if want := map[bool]int{false: 0, true: 1}[setting]; entries != want {
@@ -495,13 +496,13 @@ func TestQuery_ReturnsNoDuplicatesFromACorruptIndex(t *testing.T) {
 				t.Fatal(err)
 			}
 			var files []string
-			for _, name := range names(t, s.dir.Index()) {
-				files = append(files, filepath.Join(s.dir.Index(), name))
+			for _, name := range names(t, layoutOf(s).Index()) {
+				files = append(files, filepath.Join(layoutOf(s).Index(), name))
 			}
 			if err := change.do(files); err != nil {
 				t.Fatal(err)
 			}
-			s = openUnaudited(t, string(s.dir), o, "its index is corrupt")
+			s = openUnaudited(t, dirOf(s), o, "its index is corrupt")
 			found := queryAll(t, s, "t", "k")
 			slices.Sort(found)
 			if once := slices.Compact(slices.Clone(found)); len(once) != len(found) || !change.lost && len(found) != 40 {

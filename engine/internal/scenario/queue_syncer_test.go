@@ -1,4 +1,4 @@
-package engine
+package scenario
 
 import (
 	"context"
@@ -10,6 +10,7 @@ import (
 	"syscall"
 	"testing"
 
+	. "commitlab/engine"
 	"commitlab/engine/internal/commitlog"
 	"commitlab/engine/internal/segment"
 	"commitlab/engine/mmap"
@@ -20,15 +21,15 @@ import (
 // of the log, and not the whole last file.
 func TestRecovery_AfterAKillIsBoundedByBytes(t *testing.T) {
 	const fileBytes = commitlog.MostFlushBytes + 4<<20
-	o := small(Options{CommitLogFileBytes: fileBytes, disablePreallocate: true, Populate: PopulateNone})
+	o := small(withPreallocation(Options{CommitLogFileBytes: fileBytes, Populate: PopulateNone}, false))
 	o.FlushInterval, o.FlushIntervalConsumeQueue, o.FlushConsumeQueueThoroughInterval = never, never, never
 	o.MemoryBytes = 1 << 30
 	s := openUnaudited(t, scratch(t), o, "the log is large")
 	m := newMessage("t", 0, text("large", 1<<20))
-	for s.log.Appended() < commitlog.MostFlushBytes {
+	for logOf(s).Appended() < commitlog.MostFlushBytes {
 		put(t, s, m)
 	}
-	durable := s.log.Appended()
+	durable := logOf(s).Appended()
 	eventually(t, "a checkpoint that covers the log", func() bool {
 		p := checkpointNow(t, s).Positions
 		return min(p.LogDurable, p.QueuesDurable, p.DelaysSaved) == durable
@@ -60,14 +61,14 @@ func TestRecovery_RebuiltEntriesCountTowardTheNextSync(t *testing.T) {
 	o.FlushIntervalConsumeQueue, o.FlushConsumeQueueThoroughInterval = never, never
 	m := unwaited("t", 0, text("large", 100_000))
 	s := openUnaudited(t, scratch(t), o, "the log is large")
-	for s.log.Appended() < commitlog.MostFlushBytes/4 {
+	for logOf(s).Appended() < commitlog.MostFlushBytes/4 {
 		put(t, s, m)
 	}
 	s = openUnaudited(t, kill(t, s), o, "the log is large")
-	for s.log.Appended() < commitlog.MostFlushBytes {
+	for logOf(s).Appended() < commitlog.MostFlushBytes {
 		put(t, s, m)
 	}
-	eventually(t, "a sync of all queues", func() bool { return s.queueFlush.Durable() != nil })
+	eventually(t, "a sync of all queues", func() bool { return partsOf(s).QueueFlusher.Durable() != nil })
 }
 
 // A fast writer once outran a slow sync of the queues, and recovery had to read all that it wrote.
@@ -75,7 +76,7 @@ func TestPut_WaitsForASlowSyncOfTheQueues(t *testing.T) {
 	for name, outcome := range map[string]error{"succeeds": nil, "fails": syscall.EIO} {
 		t.Run(name, func(t *testing.T) {
 			disk := mmaptest.NewFaults(segment.OSDisk{}, mmap.OS)
-			s, err := Open(t.TempDir(), overloadable(Options{mapper: disk, Logger: slog.New(slog.DiscardHandler)}))
+			s, err := Open(t.TempDir(), overloadable(withMapper(Options{Logger: slog.New(slog.DiscardHandler)}, disk)))
 			noErrors(t, err)
 			defer s.Close()
 			resumed := make(chan struct{})
@@ -91,7 +92,7 @@ func TestPut_WaitsForASlowSyncOfTheQueues(t *testing.T) {
 
 			m := newMessage("t", 0, text("large", 1<<20))
 			for s.Snapshot().PutWaits.Checkpoint.Count == 0 {
-				if end := s.log.Appended(); end > (maxLagDistances+1)*commitlog.MostFlushBytes {
+				if end := logOf(s).Appended(); end > (maxLagDistances+1)*commitlog.MostFlushBytes {
 					t.Fatalf("the log has grown to %d bytes without a sync of the queues", end)
 				}
 				if _, err := putBriefly(s, m); err != nil && !errors.Is(err, context.DeadlineExceeded) {

@@ -1,4 +1,4 @@
-package engine
+package scenario
 
 import (
 	"errors"
@@ -7,6 +7,7 @@ import (
 	"testing"
 	"time"
 
+	. "commitlab/engine"
 	"commitlab/engine/internal/consumequeue"
 )
 
@@ -101,7 +102,7 @@ func TestReads_AreSafeDuringPutDispatchAndClose(t *testing.T) {
 			t.Error(err)
 		}
 		reading.Wait()
-		again := openStore(t, string(s.dir), s.opt)
+		again := openStore(t, dirOf(s), s.Options())
 		if first, next := again.QueueBounds("t", 0); first != 0 || next != messages {
 			t.Errorf("queue is [%d, %d), want [0, %d)", first, next, messages)
 		}

@@ -1,4 +1,4 @@
-package engine
+package scenario
 
 import (
 	"errors"
@@ -8,6 +8,7 @@ import (
 	"sync/atomic"
 	"testing"
 
+	. "commitlab/engine"
 	"commitlab/engine/message"
 )
 
@@ -17,7 +18,7 @@ func TestStore_IsSafeForConcurrentPutFlushAndClose(t *testing.T) {
 	for _, path := range syncPaths {
 		for _, o := range []Options{
 			{SyncPath: path}, {SyncPath: path, Flush: FlushSync},
-			{SyncPath: path, Flush: FlushSync, disablePreallocate: true, WarmUp: true},
+			withPreallocation(Options{SyncPath: path, Flush: FlushSync, WarmUp: true}, false),
 		} {
 			t.Run(fmt.Sprintf("%s %s warmUp=%v", o.Flush, path, o.WarmUp), func(t *testing.T) {
 				o.DisableDispatch = true

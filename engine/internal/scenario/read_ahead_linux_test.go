@@ -1,4 +1,4 @@
-package engine
+package scenario
 
 import (
 	"errors"
@@ -9,6 +9,7 @@ import (
 	"syscall"
 	"testing"
 
+	. "commitlab/engine"
 	"commitlab/engine/fsutil"
 )
 
@@ -43,13 +44,13 @@ func inLargeRequests(t *testing.T, n int64, scan func()) {
 // fillAndEvict puts messages with keys until the log has n bytes, and evicts it.
 func fillAndEvict(t *testing.T, s *Store, n int64, bodyBytes int) {
 	t.Helper()
-	for i := 0; s.log.Appended() < n; i++ {
+	for i := 0; logOf(s).Appended() < n; i++ {
 		put(t, s, keyedMessage("t", "", fmt.Sprint("key-", i), text(body(i), bodyBytes)))
 	}
-	if !s.opt.Replicated {
+	if !s.Options().Replicated {
 		dispatched(t, s)
 	}
-	if err := s.log.Evict(); err != nil {
+	if err := logOf(s).Evict(); err != nil {
 		t.Fatal(err)
 	}
 }
@@ -92,7 +93,7 @@ func TestReadAhead_DispatcherThatIsBehind(t *testing.T) {
 			fillAndEvict(t, s, scannedBytes, 3000)
 			read(t, s, 0) // a direct read turns the kernel's read-ahead off for the file
 			inLargeRequests(t, scannedBytes, func() {
-				if err := s.Confirm(s.log.Appended()); err != nil {
+				if err := s.Confirm(logOf(s).Appended()); err != nil {
 					t.Fatal(err)
 				}
 				dispatched(t, s)
@@ -106,8 +107,8 @@ func TestReadAhead_ReplayAfterQuarantine(t *testing.T) {
 	s := openStore(t, t.TempDir(), scanned(Options{Advise: AdviseRandom}))
 	fillAndEvict(t, s, scannedBytes, 3000)
 	inLargeRequests(t, scannedBytes, func() {
-		s.dispatch.QuarantineIndex(0, errors.New("a test"))
-		eventually(t, "the index is rebuilt", func() bool { return s.dispatch.IndexErr() == nil })
+		partsOf(s).Dispatcher.QuarantineIndex(0, errors.New("a test"))
+		eventually(t, "the index is rebuilt", func() bool { return partsOf(s).Dispatcher.IndexErr() == nil })
 	})
 }
 
@@ -168,9 +169,9 @@ func TestReadAhead_RepairOfAQueue(t *testing.T) {
 		t.Fatal(err)
 	}
 	s = openStore(t, dir, o)
-	evictFiles(t, s.dir.ConsumeQueue())
+	evictFiles(t, layoutOf(s).ConsumeQueue())
 	inLargeRequests(t, entries*20, func() {
-		s.dispatch.QuarantineQueue("t", 0, errors.New("a test"))
+		partsOf(s).Dispatcher.QuarantineQueue("t", 0, errors.New("a test"))
 		eventually(t, "the queue is repaired", func() bool { return s.Snapshot().Quarantined == nil })
 	})
 }
@@ -184,14 +185,14 @@ func TestQuarantine_ReplayOmitsWhatOnlyAFailingMemberNeeds(t *testing.T) {
 	s := openUnaudited(t, t.TempDir(), o, "its index stays broken")
 	put(t, s, keyedMessage("t", "", "key", "creates the index"))
 	dispatched(t, s)
-	if err := indexFailures["directory replaced by a file"].begin(s.dir.Index()); err != nil {
+	if err := indexFailures["directory replaced by a file"].begin(layoutOf(s).Index()); err != nil {
 		t.Fatal(err)
 	}
 	fillAndEvict(t, s, logBytes, 100_000)
 	if cached := cachedLogBytes(t, s); cached > logBytes/2 {
 		t.Skipf("cannot evict the log: %d bytes are cached", cached)
 	}
-	s.dispatch.QuarantineQueue("t", 0, errors.New("a test"))
+	partsOf(s).Dispatcher.QuarantineQueue("t", 0, errors.New("a test"))
 	eventually(t, "the queue is repaired", func() bool { return s.Snapshot().Quarantined["t/0"] == "" })
 	if loaded := cachedLogBytes(t, s); loaded > logBytes*3/4 {
 		t.Errorf("%d of the log's %d bytes were read", loaded, logBytes)

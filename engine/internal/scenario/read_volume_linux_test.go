@@ -1,4 +1,4 @@
-package engine
+package scenario
 
 import (
 	"flag"
@@ -10,7 +10,8 @@ import (
 	"syscall"
 	"testing"
 
-	audits "commitlab/engine/audit"
+	. "commitlab/engine"
+	"commitlab/engine/audit"
 )
 
 // These tests count the bytes that the process reads. They must not run in parallel with others.
@@ -105,7 +106,7 @@ func fillUntilKilled(t *testing.T, dir string, hasKey func(i int) bool) {
 	s := openWithDefaults(t, dir)
 	content := text("body", *largeBody)
 	keyless := newMessage("t", 0, content)
-	for i := 0; s.log.Appended() < *largeLogGiB<<30-1<<20; i++ {
+	for i := 0; logOf(s).Appended() < *largeLogGiB<<30-1<<20; i++ {
 		m := keyless
 		if hasKey(i) {
 			m = keyedMessage("t", "", fmt.Sprint("key-", i), "")
@@ -153,10 +154,10 @@ func TestOffline_ReadsNoHoles(t *testing.T) {
 	discard := func(fmt.Stringer) error { return nil }
 	var err error
 	for name, command := range map[string]func(){
-		"verify":       func() { _, err = audits.Verify(ctx, dir, audits.Options{}) },
-		"stat":         func() { _, err = audits.ReadStat(ctx, dir) },
-		"dump records": func() { err = audits.Dump{}.Records(ctx, dir, discard) },
-		"dump entries": func() { err = audits.Dump{}.Entries(ctx, dir, discard) },
+		"verify":       func() { _, err = audit.Verify(ctx, dir, audit.Options{}) },
+		"stat":         func() { _, err = audit.ReadStat(ctx, dir) },
+		"dump records": func() { err = audit.Dump{}.Records(ctx, dir, discard) },
+		"dump entries": func() { err = audit.Dump{}.Entries(ctx, dir, discard) },
 		"repair":       func() { _, err = Offline{Dir: dir, Options: o}.Repair(ctx) },
 	} {
 		n := bytesRead(t, bySystemCalls, command)
@@ -172,7 +173,7 @@ func TestOpen_ReadsLittleOfEachOldFile(t *testing.T) {
 	dir, o := t.TempDir(), small(Options{CommitLogFileBytes: size})
 	s := openUnaudited(t, dir, o, "the test opens the directory again")
 	m := unwaited("t", 0, text("x", 20_000))
-	for s.log.Appended() < files*size {
+	for logOf(s).Appended() < files*size {
 		put(t, s, m)
 	}
 	put(t, s, keyedMessage("t", "", "key", "new"))
@@ -190,7 +191,7 @@ func TestDump_StartsNearTheRequestedOffset(t *testing.T) {
 	dir, _, _, last := largeFile(t)
 	var lines []fmt.Stringer
 	n := bytesRead(t, bySystemCalls, func() {
-		err := audits.Dump{From: last.PhysicalOffset - 1}.Records(t.Context(), dir, func(line fmt.Stringer) error {
+		err := audit.Dump{From: last.PhysicalOffset - 1}.Records(t.Context(), dir, func(line fmt.Stringer) error {
 			lines = append(lines, line)
 			return nil
 		})

@@ -1,4 +1,4 @@
-package engine
+package scenario
 
 import (
 	"bytes"
@@ -15,6 +15,7 @@ import (
 	"testing"
 	"time"
 
+	. "commitlab/engine"
 	"commitlab/engine/internal/consumequeue"
 	"commitlab/engine/internal/segment"
 	"commitlab/engine/internal/storedir"
@@ -107,7 +108,7 @@ func TestRebuild_ProducesIdenticalFiles(t *testing.T) {
 			if err := s.Close(); err != nil {
 				t.Fatal(err)
 			}
-			clean := string(s.dir)
+			clean := dirOf(s)
 			live := derivedFiles(t, storedir.Layout(clean))
 			if len(live) < 8 {
 				t.Fatalf("only %d files", len(live))
@@ -116,7 +117,7 @@ func TestRebuild_ProducesIdenticalFiles(t *testing.T) {
 				{"consumequeue", "index"}, {"consumequeue"}, {"index"}, {"consumequeue/t/1"}, {},
 			} {
 				for j, dir := range []string{clean, killed} {
-					o.recoveryWorkers = 1 + (i+j)%2
+					o = withRecoveryWorkers(o, 1 + (i+j)%2)
 					for _, path := range lost {
 						if err := os.RemoveAll(filepath.Join(dir, path)); err != nil {
 							t.Fatal(err)
@@ -144,7 +145,7 @@ func TestRebuild_ProducesIdenticalFiles(t *testing.T) {
 // removed, with or without a read-ahead goroutine.
 func TestRebuild_QuarantinesAFailingQueue(t *testing.T) {
 	disk := mmaptest.NewFaults(segment.OSDisk{}, mmap.OS)
-	o := small(Options{disk: disk, mapper: disk, RecoverFrom: RecoverFirst, IndexSlots: 100, IndexItems: 5000})
+	o := small(withSystem(Options{RecoverFrom: RecoverFirst, IndexSlots: 100, IndexItems: 5000}, disk))
 	var messages []*message.Message
 	for i := range 2000 {
 		messages = append(messages, lightMessage(fmt.Sprint("topic", i/700), 0, body(i), lightA))
@@ -153,7 +154,7 @@ func TestRebuild_QuarantinesAFailingQueue(t *testing.T) {
 	queues := storedir.Layout(dir).ConsumeQueue()
 	for round, failing := range []string{"topic1", lightA, ""} {
 		for workers := range 2 {
-			o.recoveryWorkers = 1 + workers
+			o = withRecoveryWorkers(o, 1 + workers)
 			obstacle := filepath.Join(queues, failing)
 			remove(t, queues)
 			if failing == "" {
@@ -168,10 +169,10 @@ func TestRebuild_QuarantinesAFailingQueue(t *testing.T) {
 			}
 			s := openStore(t, dir, o)
 			if why := s.Snapshot().Quarantined[failing+"/0"]; failing != "" && !strings.Contains(why, obstacle) {
-				t.Errorf("%d workers: %s is quarantined because of %q, want %s", o.recoveryWorkers, failing, why, obstacle)
+				t.Errorf("%d workers: %s is quarantined because of %q, want %s", 1+workers, failing, why, obstacle)
 			}
 			if p := put(t, s, lightMessage("topic1", 0, "new", lightA)); p.QueueOffset != int64(700+2*round+workers) {
-				t.Errorf("%d workers, %s: the next message of topic1 is number %d", o.recoveryWorkers, failing, p.QueueOffset)
+				t.Errorf("%d workers, %s: the next message of topic1 is number %d", 1+workers, failing, p.QueueOffset)
 			}
 			if disk.SetRule(nil); failing != "" {
 				remove(t, obstacle)
@@ -182,7 +183,7 @@ func TestRebuild_QuarantinesAFailingQueue(t *testing.T) {
 			s = openStore(t, dir, o)
 			checkDerived(t, s)
 			if _, next := s.QueueBounds(lightA, 0); next != int64(2001+2*round+workers) {
-				t.Errorf("%d workers, %s: the light queue ends at %d", o.recoveryWorkers, failing, next)
+				t.Errorf("%d workers, %s: the light queue ends at %d", 1+workers, failing, next)
 			}
 			if err := s.Close(); err != nil {
 				t.Fatal(err)
@@ -204,12 +205,12 @@ func TestRebuild_RestoresALostFirstIndexFile(t *testing.T) {
 			if err := s.Close(); err != nil {
 				t.Fatal(err)
 			}
-			files := names(t, s.dir.Index())
+			files := names(t, layoutOf(s).Index())
 			if len(files) != 2 {
 				t.Fatalf("index files %v, want 2", files)
 			}
-			remove(t, filepath.Join(s.dir.Index(), files[0]))
-			checkDerived(t, openStore(t, string(s.dir), o))
+			remove(t, filepath.Join(layoutOf(s).Index(), files[0]))
+			checkDerived(t, openStore(t, dirOf(s), o))
 		})
 	}
 }
@@ -233,14 +234,14 @@ func TestRebuild_RestoresALostLastIndexFile(t *testing.T) {
 			if err := s.Close(); err != nil {
 				t.Fatal(err)
 			}
-			files := names(t, s.dir.Index())
+			files := names(t, layoutOf(s).Index())
 			if len(files) != 2 {
 				t.Fatalf("index files %v, want 2", files)
 			}
-			if err := lose(filepath.Join(s.dir.Index(), files[1])); err != nil {
+			if err := lose(filepath.Join(layoutOf(s).Index(), files[1])); err != nil {
 				t.Fatal(err)
 			}
-			checkDerived(t, openStore(t, string(s.dir), o))
+			checkDerived(t, openStore(t, dirOf(s), o))
 		})
 	}
 }
@@ -255,8 +256,8 @@ func TestOpen_KeepsTheKeysBeforeALostRecord(t *testing.T) {
 	if err := s.Close(); err != nil {
 		t.Fatal(err)
 	}
-	s = openStore(t, string(s.dir), o)
-	checkpoint, err := os.ReadFile(s.dir.Checkpoint())
+	s = openStore(t, dirOf(s), o)
+	checkpoint, err := os.ReadFile(layoutOf(s).Checkpoint())
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -316,8 +317,8 @@ func TestPowerCut_TruncatesDisabledQueuesAndIndex(t *testing.T) {
 	if err := s.Close(); err != nil {
 		t.Fatal(err)
 	}
-	s = openStore(t, string(s.dir), o)
-	checkpoint, err := os.ReadFile(s.dir.Checkpoint())
+	s = openStore(t, dirOf(s), o)
+	checkpoint, err := os.ReadFile(layoutOf(s).Checkpoint())
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -331,7 +332,7 @@ func TestPowerCut_TruncatesDisabledQueuesAndIndex(t *testing.T) {
 		t.Run(fmt.Sprintf("dispatch=%v index=%v torn=%v", c.dispatch, c.index, c.torn), func(t *testing.T) {
 			dir := kill(t, s)
 			patch(t, dir, o.CommitLogFileBytes, lost.PhysicalOffset, func(b []byte) { clear(b) })
-			path := filepath.Join(storedir.Layout(dir).Index(), names(t, s.dir.Index())[0])
+			path := filepath.Join(storedir.Layout(dir).Index(), names(t, layoutOf(s).Index())[0])
 			b, err := os.ReadFile(path)
 			if err != nil {
 				t.Fatal(err)
@@ -364,13 +365,13 @@ func TestCheckpoint_ResetsTheTimeOfALostIndex(t *testing.T) {
 		put(t, s, keyedMessage("t", fmt.Sprint(i), "a b", "body"))
 	}
 	dispatched(t, s)
-	eventually(t, "a durable index file", func() bool { return s.index.DurableMs() > 0 })
+	eventually(t, "a durable index file", func() bool { return partsOf(s).Index.DurableMs() > 0 })
 	saveCheckpoint(t, s)
 	stopService(s, "checkpoint")
 	stopService(s, "dispatch")
-	s.index.Clear()
-	s.dispatch.QuarantineIndex(0, errors.New("lost"))
-	if c := s.checkpoint.now(); c.IndexMs != 0 {
+	partsOf(s).Index.Clear()
+	partsOf(s).Dispatcher.QuarantineIndex(0, errors.New("lost"))
+	if c := partsOf(s).Checkpointer.now(); c.IndexMs != 0 {
 		t.Errorf("the checkpoint has the time %d of an empty index", c.IndexMs)
 	}
 }
@@ -384,7 +385,7 @@ func TestRebuild_RunsWhenDispatchIsEnabledLater(t *testing.T) {
 			t.Fatal(err)
 		}
 		o.DisableDispatch, o.DisableIndex = !dispatch, !index
-		s = openStore(t, string(s.dir), o)
+		s = openStore(t, dirOf(s), o)
 	}
 	putAllKinds(t, s, 30, 50)
 	part(false, true)
@@ -408,11 +409,11 @@ func TestKill_LeavesEveryKeyIndexedOnce(t *testing.T) {
 			saveCheckpoint(t, s)
 		}
 	}
-	if files := s.log.Appended() / s.opt.CommitLogFileBytes; files < 3 {
+	if files := logOf(s).Appended() / s.Options().CommitLogFileBytes; files < 3 {
 		t.Fatalf("log has %d full files", files)
 	}
 	dispatched(t, s)
-	again := openStore(t, kill(t, s), s.opt)
+	again := openStore(t, kill(t, s), s.Options())
 	for i := range 300 {
 		if got := queryAll(t, again, "t", fmt.Sprint("key", i)); len(got) != 1 {
 			t.Errorf("key %d: found %d messages", i, len(got))
@@ -432,13 +433,13 @@ func TestOpen_AcceptsAnEmptyLastQueueFile(t *testing.T) {
 	}
 	dispatched(t, s)
 	dir := kill(t, s)
-	patch(t, dir, s.opt.CommitLogFileBytes, tail.PhysicalOffset, func(b []byte) { clear(b) })
+	patch(t, dir, s.Options().CommitLogFileBytes, tail.PhysicalOffset, func(b []byte) { clear(b) })
 	forgetDurable(t, dir)
-	second := filepath.Join(storedir.Layout(dir).ConsumeQueue(), "t", "0", names(t, s.queues.Get("t", 0).Dir())[1])
-	if err := os.WriteFile(second, make([]byte, s.opt.ConsumeQueueFileBytes), 0o644); err != nil {
+	second := filepath.Join(storedir.Layout(dir).ConsumeQueue(), "t", "0", names(t, partsOf(s).Queues.Get("t", 0).Dir())[1])
+	if err := os.WriteFile(second, make([]byte, s.Options().ConsumeQueueFileBytes), 0o644); err != nil {
 		t.Fatal(err)
 	}
-	again := openStore(t, dir, s.opt)
+	again := openStore(t, dir, s.Options())
 	if first, next := again.QueueBounds("t", 0); first != 0 || next != 10 {
 		t.Errorf("queue is [%d, %d), want [0, 10)", first, next)
 	}
@@ -469,15 +470,15 @@ func TestOpen_DispatchesMessagesOfEarlierFiles(t *testing.T) {
 		dispatched(t, s)
 	}
 	fillUpTo(2*size + size/2)
-	q := s.queues.Get("t", 0)
-	durable, keep := s.dispatch.Offset(), q.Max()
-	if err := s.queueFlush.SyncAll(); err != nil {
+	q := partsOf(s).Queues.Get("t", 0)
+	durable, keep := partsOf(s).Dispatcher.Offset(), q.Max()
+	if err := partsOf(s).QueueFlusher.SyncAll(); err != nil {
 		t.Fatal(err)
 	}
 	fillUpTo(3 * size)
-	end, all := s.log.Appended(), q.Max()
+	end, all := logOf(s).Appended(), q.Max()
 	eventually(t, "a checkpoint with these positions", func() bool {
-		p := readCheckpoint(t, string(s.dir)).Positions
+		p := readCheckpoint(t, dirOf(s)).Positions
 		return p.LogDurable == end && p.QueuesDurable == durable && p.DelaysSaved >= durable
 	})
 	dir := kill(t, s)
@@ -490,7 +491,7 @@ func TestOpen_DispatchesMessagesOfEarlierFiles(t *testing.T) {
 	if err := os.WriteFile(path, b, 0o644); err != nil {
 		t.Fatal(err)
 	}
-	again := openStore(t, dir, s.opt)
+	again := openStore(t, dir, s.Options())
 	if r := again.Snapshot().Recovery; r.StartOffset != 2*size {
 		t.Errorf("recovery began at %d (%s), want file 2", r.StartOffset, r.Reason)
 	}
@@ -515,12 +516,12 @@ func TestOpen_KeepsQueuesConsistentAfterTwoTruncations(t *testing.T) {
 		dispatched(t, s)
 		dir = kill(t, s)
 		cut := records[len(records)-20].PhysicalOffset
-		for offset := cut; offset < s.log.Appended(); offset = (offset/o.CommitLogFileBytes + 1) * o.CommitLogFileBytes {
+		for offset := cut; offset < logOf(s).Appended(); offset = (offset/o.CommitLogFileBytes + 1) * o.CommitLogFileBytes {
 			patch(t, dir, o.CommitLogFileBytes, offset, func(b []byte) { clear(b) })
 		}
 		forgetDurable(t, dir)
 		s = openStore(t, dir, o)
-		if end := s.log.Appended(); end != cut {
+		if end := logOf(s).Appended(); end != cut {
 			t.Fatalf("log ends at %d, but was truncated at %d", end, cut)
 		}
 		checkDerived(t, s)
@@ -553,15 +554,15 @@ func TestOpen_RebuildsQueuesThatWereNeverSynced(t *testing.T) {
 	}
 	dispatched(t, s)
 	saveCheckpoint(t, s)
-	if c := readCheckpoint(t, string(s.dir)); c.ConsumeQueueMs > 0 {
+	if c := readCheckpoint(t, dirOf(s)); c.ConsumeQueueMs > 0 {
 		t.Errorf("the checkpoint claims that queues are durable up to %d", c.ConsumeQueueMs)
 	}
 	clone := filepath.Join(scratch(t), "clone")
-	if err := m.CrashClone(string(s.dir), clone, nil); err != nil {
+	if err := m.CrashClone(dirOf(s), clone, nil); err != nil {
 		t.Fatal(err)
 	}
-	o := s.opt
-	o.mapper, o.disk = nil, nil
+	o := s.Options()
+	o = withSystem(o, nil)
 	again := openStore(t, clone, o)
 	if first, next := again.QueueBounds("t", 0); first != 0 || next != 1000 {
 		t.Errorf("queue is [%d, %d), want [0, 1000)", first, next)
@@ -576,13 +577,13 @@ func TestPowerCut_LeavesQueuesAndIndexConsistent(t *testing.T) {
 		rng := rand.New(rand.NewPCG(seed, 3))
 		m := newSeam()
 		m.LoseNames = true
-		s := openUnaudited(t, scratch(t), m.options(Options{
+		s := openUnaudited(t, scratch(t), m.options(withPreallocation(Options{
 			DelayLevels:        "1h",
-			CommitLogFileBytes: 8 << 10, FlushInterval: never, disablePreallocate: true,
+			CommitLogFileBytes: 8 << 10, FlushInterval: never,
 			ConsumeQueueFileBytes: 9 * consumequeue.EntryBytes, FlushIntervalConsumeQueue: time.Duration(1+rng.IntN(30)) * time.Millisecond,
 			IndexSlots: 5, IndexItems: 40,
 			Populate: PopulateNone,
-		}), "its disk fails before it closes")
+		}, false)), "its disk fails before it closes")
 		last := rng.IntN(4)
 		for round := range last + 1 {
 			putAllKinds(t, s, 1+rng.IntN(60), 20, 300)
@@ -591,11 +592,12 @@ func TestPowerCut_LeavesQueuesAndIndexConsistent(t *testing.T) {
 			}
 		}
 		clone := filepath.Join(scratch(t), "clone")
-		if err := m.CrashClone(string(s.dir), clone, rng); err != nil {
+		if err := m.CrashClone(dirOf(s), clone, rng); err != nil {
 			t.Fatal(err)
 		}
-		o := s.opt
-		o.mapper, o.disk, o.FlushInterval = nil, nil, 20*time.Millisecond
+		o := s.Options()
+		o = withSystem(o, nil)
+		o.FlushInterval = 20*time.Millisecond
 		again := openStore(t, clone, o)
 		checkDerived(t, again)
 		putAllKinds(t, again, 20, 100)
@@ -631,29 +633,29 @@ func TestDispatch_ResumesAfterADiskError(t *testing.T) {
 			putAllKinds(t, s, 40, 50)
 			eventually(t, "refusal", func() bool { return refused.Load() > 0 })
 			done := func() int64 {
-				indexed, _ := s.dispatch.Indexed()
-				return min(s.dispatch.Offset(), indexed)
+				indexed, _ := partsOf(s).Dispatcher.Indexed()
+				return min(partsOf(s).Dispatcher.Offset(), indexed)
 			}
-			if at, end := done(), s.log.Appended(); at >= end {
+			if at, end := done(), logOf(s).Appended(); at >= end {
 				t.Fatalf("dispatched up to %d of %d though there was no room", at, end)
 			}
 			m.SetRule(nil)
-			eventually(t, "dispatch of the remaining records", func() bool { return done() == s.log.Appended() })
+			eventually(t, "dispatch of the remaining records", func() bool { return done() == logOf(s).Appended() })
 			if err := s.Close(); err != nil {
 				t.Fatal(err)
 			}
-			s = openStore(t, string(s.dir), s.opt)
-			o := s.opt
+			s = openStore(t, dirOf(s), s.Options())
+			o := s.Options()
 			m.SetRule(refuse)
 			putAllKinds(t, s, 40, 50)
 			if err := s.Close(); errors.Is(err, ErrDispatchBehind) != (part == "consumequeue") {
 				t.Fatalf("close: got %v, want ErrDispatchBehind for a queue only", err)
 			}
-			if left, err := s.dir.AbortMarker().Present(); err != nil || !left {
+			if left, err := layoutOf(s).AbortMarker().Present(); err != nil || !left {
 				t.Errorf("abort marker: %v, %v; want it to be kept", left, err)
 			}
-			o.mapper, o.disk = nil, nil
-			s = openStore(t, string(s.dir), o)
+			o = withSystem(o, nil)
+			s = openStore(t, dirOf(s), o)
 			checkDerived(t, s)
 		})
 	}
@@ -665,13 +667,13 @@ func TestPartialQueue_IsCompletedAfterAFullDisk(t *testing.T) {
 	for _, rule := range []RecoveryStart{RecoverDurable, RecoverFirst} {
 		for _, killed := range []bool{false, true} {
 			disk := mmaptest.NewFaults(segment.OSDisk{}, mmap.OS)
-			o := small(Options{disk: disk, mapper: disk, CommitLogFileBytes: fileBytes, RecoverFrom: rule})
+			o := small(withSystem(Options{CommitLogFileBytes: fileBytes, RecoverFrom: rule}, disk))
 			dir, all, _ := corruptStore(t, o, killed)
 			remove(t, storedir.Layout(dir).ConsumeQueue())
 			disk.Fail(syscall.ENOSPC, 1<<30, mmaptest.OpAllocate)
 			s := openUnaudited(t, dir, o, "its queues are missing messages")
-			if got := read(t, s, all[0].offset); got != all[0] || s.queues.MaxPhysical() > 0 {
-				t.Errorf("on a full disk: got %+v, and queues up to %d", got, s.queues.MaxPhysical())
+			if got := read(t, s, all[0].offset); got != all[0] || partsOf(s).Queues.MaxPhysical() > 0 {
+				t.Errorf("on a full disk: got %+v, and queues up to %d", got, partsOf(s).Queues.MaxPhysical())
 			}
 			disk.SetRule(nil)
 			p := put(t, s, newMessage("t", 0, "next"))

@@ -1,4 +1,4 @@
-package engine
+package scenario
 
 import (
 	"errors"
@@ -9,6 +9,7 @@ import (
 	"strings"
 	"testing"
 
+	. "commitlab/engine"
 	"commitlab/engine/internal/consumequeue"
 	"commitlab/engine/internal/segment"
 	"commitlab/engine/internal/storedir"
@@ -26,7 +27,7 @@ func TestOpen_SecondAttemptKeepsThePreallocatedFile(t *testing.T) {
 	s := openStore(t, dir, o)
 	stopService(s, "checkpoint") // the first store must not change the directory either
 	put(t, s, newMessage("t", 0, body(0)))
-	eventually(t, "the next file", func() bool { return len(names(t, s.dir.CommitLog())) == 2 })
+	eventually(t, "the next file", func() bool { return len(names(t, layoutOf(s).CommitLog())) == 2 })
 	for range 3 {
 		var locked *LockedError
 		if err := mustReject(t, dir, o); !errors.As(err, &locked) {
@@ -52,7 +53,7 @@ func TestOpen_ClearsQueuesAndIndexOfALostLog(t *testing.T) {
 				put(t, s, keyedMessage("t", "", fmt.Sprint("old", i), text(body(i), 500)))
 			}
 			dispatched(t, s)
-			dir := string(s.dir)
+			dir := dirOf(s)
 			if killed {
 				dir = kill(t, s)
 			}
@@ -131,8 +132,8 @@ func TestOpen_DispatchesTheMissingEntriesOfEveryQueue(t *testing.T) {
 			if err := s.Close(); err != nil {
 				t.Fatal(err)
 			}
-			lose(t, string(s.dir))
-			again := openStore(t, string(s.dir), o)
+			lose(t, dirOf(s))
+			again := openStore(t, dirOf(s), o)
 			checkDerived(t, again)
 			for id, want := range []int64{7, 8} {
 				if first, next := again.QueueBounds("t", int32(id)); first != 0 || next != want {
@@ -146,7 +147,7 @@ func TestOpen_DispatchesTheMissingEntriesOfEveryQueue(t *testing.T) {
 // RocketMQ forgets a file that recovery could not remove, and the file reappears at the next start,
 // possibly after a gap. Here Open fails until the file is removed, and nothing is lost.
 func TestOpen_FailsUntilTruncatedFilesAreRemoved(t *testing.T) {
-	o := logOnly(Options{CommitLogFileBytes: fileBytes, disablePreallocate: true})
+	o := logOnly(withPreallocation(Options{CommitLogFileBytes: fileBytes}, false))
 	dir, records := written(t, o, true, fiveFiles()...)
 	cut := records[4] // in the second file
 	patch(t, dir, fileBytes, cut.offset+300, func(b []byte) { b[0] ^= 1 })
@@ -203,7 +204,7 @@ func TestClose_SyncsQueuesAndIndexBeforeRemovingTheAbortMarker(t *testing.T) {
 		}
 		part := filepath.Base(filepath.Dir(path))
 		synced[part]++
-		if here, err := s.dir.AbortMarker().Present(); err != nil || !here {
+		if here, err := layoutOf(s).AbortMarker().Present(); err != nil || !here {
 			t.Errorf("%s was synced after the abort marker was removed (%v)", part, err)
 		}
 		if part == "index" && readCheckpoint(t, dir).IndexMs != before {

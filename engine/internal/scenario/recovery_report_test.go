@@ -1,6 +1,10 @@
-package engine
+package scenario
 
-import "testing"
+import (
+	"testing"
+
+	. "commitlab/engine"
+)
 
 func TestOpen_ReportsWhatItRecovered(t *testing.T) {
 	o := small(Options{CommitLogFileBytes: fileBytes, RecoverFrom: RecoverFirst})
@@ -8,7 +12,7 @@ func TestOpen_ReportsWhatItRecovered(t *testing.T) {
 	s := openStore(t, dir, o)
 	r := s.Snapshot().Recovery
 	if r.Clean || r.FilesScanned != r.Files || r.RecordsScanned != int64(len(all)) || r.RecordsDispatched != int64(len(all)) ||
-		r.EndOffset != s.log.Appended() || r.BytesScanned <= 0 || r.Queues != 2 {
+		r.EndOffset != logOf(s).Appended() || r.BytesScanned <= 0 || r.Queues != 2 {
 		t.Errorf("recovery reports %+v", r)
 	}
 }

@@ -1,4 +1,4 @@
-package engine
+package scenario
 
 import (
 	"context"
@@ -11,7 +11,9 @@ import (
 	"syscall"
 	"testing"
 
-	audits "commitlab/engine/audit"
+	. "commitlab/engine"
+	"commitlab/engine/audit"
+	"commitlab/engine/enginetest"
 	"commitlab/engine/fsutil/dirtest"
 	"commitlab/engine/internal/consumequeue"
 	"commitlab/engine/internal/segment"
@@ -31,7 +33,7 @@ func noErrors(t *testing.T, errs ...error) {
 // toRepair returns a closed store and the end of its log. The store has 250 messages in topic
 // "old", followed by 250 in topic "new".
 func toRepair(t *testing.T) (f Offline, end int64) {
-	f = Offline{Dir: scratch(t), Options: small(Options{manual: true})}
+	f = Offline{Dir: scratch(t), Options: small(enginetest.Manual(Options{}))}
 	s := openUnaudited(t, f.Dir, f.Options, "the test corrupts the store")
 	for i := range 500 {
 		m := newMessage([]string{"old", "new"}[i/250], 0, "body")
@@ -56,7 +58,7 @@ func corruptAt(t *testing.T, dir string, fileBytes, offset int64, b []byte) {
 // wantRepaired checks that the audit is clean and that both queues continue at offset 250.
 func wantRepaired(t *testing.T, f Offline) {
 	t.Helper()
-	if r, err := audits.Verify(t.Context(), f.Dir, audits.Options{}); err != nil || !r.Clean() {
+	if r, err := audit.Verify(t.Context(), f.Dir, audit.Options{}); err != nil || !r.Clean() {
 		t.Fatalf("audit: %+v, %v", r, err)
 	}
 	s := openStore(t, f.Dir, f.Options)
@@ -94,7 +96,7 @@ func TestRepair_SucceedsOrChangesNothing(t *testing.T) {
 				return nil
 			})
 			failing := f
-			failing.Options.disk, failing.Options.mapper = faults, faults
+			failing.Options = withSystem(failing.Options, faults)
 			_, err := failing.Repair(ctx)
 			if cancel(); err == nil {
 				if calls.Load() >= from && from < 20 {

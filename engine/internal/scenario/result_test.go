@@ -1,4 +1,4 @@
-package engine
+package scenario
 
 import (
 	"errors"
@@ -9,6 +9,7 @@ import (
 	"testing"
 	"time"
 
+	. "commitlab/engine"
 	"commitlab/engine/internal/segment"
 	"commitlab/engine/mmap/mmaptest"
 )
@@ -73,7 +74,7 @@ var firstBody = text(body(0), 500)
 func deleteOldFiles(t *testing.T, s *Store) time.Time {
 	t.Helper()
 	now := at(4, 4)
-	if pass(t, s, now); s.log.Min() == 0 {
+	if pass(t, s, now); logOf(s).Min() == 0 {
 		t.Fatal("the first log file was not deleted")
 	}
 	return now
@@ -124,7 +125,7 @@ func TestRelease_OfCopiesKeepsOtherReadersReferences(t *testing.T) {
 
 func TestResult_ReuseReleasesOnlyThePreviousMessages(t *testing.T) {
 	s, all := storeForRetention(t, Options{}, 3)
-	second := all[slices.IndexFunc(all, func(p PutResult) bool { return p.PhysicalOffset >= s.opt.CommitLogFileBytes })]
+	second := all[slices.IndexFunc(all, func(p PutResult) bool { return p.PhysicalOffset >= s.Options().CommitLogFileBytes })]
 	id := int32(slices.Index(all, second) % 2)
 	var r GetResult
 	if err := s.Get(&r, "t", 0, 0, 1, nil); err != nil {
@@ -176,7 +177,7 @@ func TestResult_CopiesThatAreReusedDoNotShareMessages(t *testing.T) {
 // The heap mapper lets the race detector see the bytes of the log.
 func TestRelease_IsSafeConcurrently(t *testing.T) {
 	heap := mmaptest.NewHeap()
-	s, _ := storeForRetention(t, Options{mapper: heap, disk: heap}, 2)
+	s, _ := storeForRetention(t, withSystem(Options{}, heap), 2)
 	var other, r GetResult
 	mustGet := func(r *GetResult) {
 		if err := s.Get(r, "t", 0, 0, 5, nil); err != nil || string(r.Messages[0].Body) != firstBody {
@@ -246,7 +247,7 @@ func TestCopyAndRelease_ReportsFault(t *testing.T) {
 	forEachRead(t, func(t *testing.T, read func(*Store) heldRead) {
 		s, _ := storeForRetention(t, Options{}, 2)
 		r := read(s)
-		restore := truncateFile(t, filepath.Join(s.dir.CommitLog(), segment.FileName(0)), 0)
+		restore := truncateFile(t, filepath.Join(layoutOf(s).CommitLog(), segment.FileName(0)), 0)
 		defer restore()
 		if m, err := r.copyAndRelease(); !errors.Is(err, ErrUnreadable) || m.Bytes() != nil {
 			t.Errorf("copy: %d bytes, %v; want none and ErrUnreadable", len(m.Bytes()), err)

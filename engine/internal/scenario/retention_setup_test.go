@@ -1,4 +1,4 @@
-package engine
+package scenario
 
 import (
 	"encoding/binary"
@@ -7,6 +7,7 @@ import (
 	"testing"
 	"time"
 
+	. "commitlab/engine"
 	"commitlab/engine/message"
 )
 
@@ -33,30 +34,29 @@ func aged(t testing.TB, o Options) (dir string) {
 // the store was closed are now kept for an hour, unless the disk is so full that Open might fail.
 func TestRetention_DistrustsTheClockForAnHourAfterOpen(t *testing.T) {
 	disk := &fakeDisk{percent: 80}
-	o := logOnly(Options{
-		diskUsage:                disk.usage,
+	o := logOnly(withDiskUsage(Options{
 		DiskMaxUsedPercent:       75,
 		DiskCleanForciblyPercent: 85,
 		DiskWarningPercent:       90,
 		DisableCleanFileForcibly: true,
 		CleanInterval:            never,
 		DeleteFileInterval:       time.Millisecond,
-	})
+	}, disk.usage))
 	s := openStore(t, aged(t, o), o)
-	if d, err := s.DeleteExpired(); err != nil || d.Files != 0 || s.log.Min() != 0 {
-		t.Errorf("after Open: DeleteExpired returned %+v, %v; the log begins at %d", d, err, s.log.Min())
+	if d, err := s.DeleteExpired(); err != nil || d.Files != 0 || logOf(s).Min() != 0 {
+		t.Errorf("after Open: DeleteExpired returned %+v, %v; the log begins at %d", d, err, logOf(s).Min())
 	}
 	now := time.Now()
 	if n := pass(t, s, now.Add(30*time.Minute)); n != 0 {
 		t.Errorf("after half an hour, %d files were deleted", n)
 	}
-	if n := pass(t, s, now.Add(61*time.Minute)); n < 4 || s.log.End()-s.log.Min() != o.CommitLogFileBytes {
-		t.Errorf("after an hour, %d files were deleted and the log has %d bytes", n, s.log.End()-s.log.Min())
+	if n := pass(t, s, now.Add(61*time.Minute)); n < 4 || logOf(s).End()-logOf(s).Min() != o.CommitLogFileBytes {
+		t.Errorf("after an hour, %d files were deleted and the log has %d bytes", n, logOf(s).End()-logOf(s).Min())
 	}
 	disk.set(75, nil)
 	full := aged(t, o)
 	disk.set(88, nil)
-	if s := openStore(t, full, o); s.log.Min() == 0 {
+	if s := openStore(t, full, o); logOf(s).Min() == 0 {
 		t.Error("no file was deleted on a full disk")
 	}
 }

@@ -1,4 +1,4 @@
-package engine
+package scenario
 
 import (
 	"errors"
@@ -7,6 +7,7 @@ import (
 	"testing"
 	"time"
 
+	. "commitlab/engine"
 	"commitlab/engine/internal/segment"
 )
 
@@ -14,11 +15,11 @@ func TestMaxLogBytes_LeavesMostOfTheLimit(t *testing.T) {
 	const file = 16 << 10
 	for _, limit := range []int64{2 * file, 3*file - 1, 5 * file} {
 		s := openStore(t, scratch(t), small(Options{CommitLogFileBytes: file, MaxLogBytes: limit}))
-		for s.log.Min() < 10*file {
+		for logOf(s).Min() < 10*file {
 			put(t, s, newMessage("t", 0, text("filler", 2000)))
 			dispatched(t, s)
-			if start := s.log.Min(); start > 0 && s.log.Appended()-start < limit/4*3 {
-				t.Fatalf("limit %d: the log covers only [%d, %d)", limit, start, s.log.Appended())
+			if start := logOf(s).Min(); start > 0 && logOf(s).Appended()-start < limit/4*3 {
+				t.Fatalf("limit %d: the log covers only [%d, %d)", limit, start, logOf(s).Appended())
 			}
 		}
 	}
@@ -39,11 +40,11 @@ func TestOpen_RejectsATooSmallLimitOnlyForANewStore(t *testing.T) {
 	old, _ := storeForRetention(t, Options{}, 1)
 	noErrors(t, old.Close())
 	var log warnings
-	o := small(Options{MaxLogBytes: old.opt.CommitLogFileBytes / 2, Logger: log.logger()})
+	o := small(Options{MaxLogBytes: old.Options().CommitLogFileBytes / 2, Logger: log.logger()})
 	if _, err := Open(t.TempDir(), o); !errors.Is(err, ErrOption) {
 		t.Errorf("a new store: got %v, want ErrOption", err)
 	}
-	s := openStore(t, string(old.dir), o)
+	s := openStore(t, dirOf(old), o)
 	if len(scan(t, s)) == 0 || log.count("maxLogBytes") == 0 {
 		t.Errorf("an existing store has %d records, and logged:\n%s", len(scan(t, s)), log.String())
 	}
@@ -76,7 +77,7 @@ func TestDeleteOldest_FreesALargeFileGraduallyUnlessBlocking(t *testing.T) {
 		dir := scratch(t)
 		s := openUnaudited(t, dir, o, "its files are large")
 		m := newMessage("t", 0, text("filler", 1<<20))
-		for s.log.End() <= file {
+		for logOf(s).End() <= file {
 			put(t, s, m)
 		}
 		noErrors(t, s.Close())

@@ -1,4 +1,4 @@
-package engine
+package scenario
 
 import (
 	"fmt"
@@ -6,6 +6,7 @@ import (
 	"strings"
 	"testing"
 
+	. "commitlab/engine"
 	"commitlab/engine/message"
 )
 
@@ -32,8 +33,8 @@ func variants() map[string]Options {
 	for _, how := range coldReads {
 		all["coldRead="+string(how)] = Options{ColdRead: how, ColdAfterBytes: 1}
 	}
-	all["preallocate=off"] = Options{disablePreallocate: true}
-	all["preallocate=off memoryLock=on flush=sync"] = Options{disablePreallocate: true, Flush: FlushSync, MemoryLock: true}
+	all["preallocate=off"] = withPreallocation(Options{}, false)
+	all["preallocate=off memoryLock=on flush=sync"] = withPreallocation(Options{Flush: FlushSync, MemoryLock: true}, false)
 	all["appendCRC=on"] = Options{AppendCRC: true}
 	all["rocketmq"] = Options{Allocate: "sparse", Populate: "none"}
 	all["rocketmq-warm"] = Options{Allocate: "sparse", Populate: "none", WarmUp: true, MemoryLock: true, Advise: "willneed"}

@@ -1,4 +1,4 @@
-package engine
+package scenario
 
 import (
 	"fmt"
@@ -7,7 +7,8 @@ import (
 	"path/filepath"
 	"testing"
 
-	audits "commitlab/engine/audit"
+	. "commitlab/engine"
+	"commitlab/engine/audit"
 	"commitlab/engine/internal/index"
 )
 
@@ -16,7 +17,7 @@ func TestVerify_AgreesWithOpenOnItemsUnderSavedSlots(t *testing.T) {
 	const slots, saved = 10, 5
 	const itemsAt = index.HeaderBytes + slots*index.SlotBytes
 	o := small(Options{IndexSlots: slots, IndexItems: 20})
-	for item, want := range map[int]audits.Severity{saved: audits.Rebuildable, saved + 1: audits.Recoverable} {
+	for item, want := range map[int]audit.Severity{saved: audit.Rebuildable, saved + 1: audit.Recoverable} {
 		dir := scratch(t)
 		var s *Store
 		var name, path string
@@ -26,8 +27,8 @@ func TestVerify_AgreesWithOpenOnItemsUnderSavedSlots(t *testing.T) {
 				put(t, s, keyedMessage("t", "", fmt.Sprint("key", i), "body"))
 			}
 			noErrors(t, s.Close())
-			name = names(t, s.dir.Index())[0]
-			path = filepath.Join(s.dir.Index(), name)
+			name = names(t, layoutOf(s).Index())[0]
+			path = filepath.Join(layoutOf(s).Index(), name)
 			content, err := os.ReadFile(path)
 			noErrors(t, err)
 			return content
@@ -36,17 +37,17 @@ func TestVerify_AgreesWithOpenOnItemsUnderSavedSlots(t *testing.T) {
 		content := addItems()
 		copy(content[index.HeaderBytes:], savedSlots)
 		content[itemsAt+(item+1)*index.ItemBytes-1] ^= 1 // the link to the previous item
-		file, checkpoint, err := s.dir.OpenCheckpoint()
+		file, checkpoint, err := layoutOf(s).OpenCheckpoint()
 		noErrors(t, err)
 		checkpoint.Positions.IndexSlotsSum = crc32.ChecksumIEEE(append([]byte(name), savedSlots...))
-		noErrors(t, file.Save(checkpoint), file.Close(), os.WriteFile(path, content, 0o644), s.dir.AbortMarker().Set())
+		noErrors(t, file.Save(checkpoint), file.Close(), os.WriteFile(path, content, 0o644), layoutOf(s).AbortMarker().Set())
 
 		if got := verify(t, dir).Severity; got != want {
 			t.Errorf("item %d: the fault is %s, want %s", item, got, want)
 		}
 		noErrors(t, openUnaudited(t, dir, o, "its index may be corrupt").Close())
 		repaired := verify(t, dir).Clean()
-		if repaired != (want == audits.Recoverable) {
+		if repaired != (want == audit.Recoverable) {
 			t.Errorf("item %d: the fault is %s, but repaired by Open: %v", item, want, repaired)
 		}
 	}

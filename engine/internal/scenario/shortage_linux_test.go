@@ -1,4 +1,4 @@
-package engine
+package scenario
 
 import (
 	"os"
@@ -11,6 +11,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	. "commitlab/engine"
 	"commitlab/engine/internal/consumequeue"
 	"commitlab/engine/internal/segment"
 	"commitlab/engine/message"
@@ -89,7 +90,7 @@ func TestDescriptorShortage_EndsWithItsCause(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			began, log := make(chan func(), 1), &warnings{}
 			o := brisk(Options{ConsumeQueueExt: c.extension, IndexSlots: 10, IndexItems: 3, Logger: log.logger()})
-			o.disk = onceAt(c.op, c.path, func() { began <- limitDescriptors(t, 0) })
+			o = withDisk(o, onceAt(c.op, c.path, func() { began <- limitDescriptors(t, 0) }))
 			s := openStore(t, scratch(t), o)
 			if c.op == mmaptest.OpRemove {
 				for len(began) == 0 {
@@ -103,7 +104,7 @@ func TestDescriptorShortage_EndsWithItsCause(t *testing.T) {
 			end()
 			wantRetention(t, s)
 			noErrors(t, s.Close())
-			if !openStore(t, string(s.dir), o).Snapshot().Recovery.Clean {
+			if !openStore(t, dirOf(s), o).Snapshot().Recovery.Clean {
 				t.Errorf("the shutdown was not clean:\n%s", log)
 			}
 		})
@@ -114,7 +115,7 @@ func TestDescriptorShortage_DoesNotDisableAnExtension(t *testing.T) {
 	o := small(Options{ConsumeQueueExt: true, DisableIndex: true})
 	disk := mmaptest.NewFaults(segment.OSDisk{}, mmap.OS)
 	dir, _ := written(t, o, false, newMessage("t", 0, body(0)))
-	o.mapper = disk
+	o = withMapper(o, disk)
 	s := openStore(t, dir, o)
 	disk.SetRule(func(op mmaptest.Op, path string) error {
 		if op == mmaptest.OpMap && strings.Contains(path, "consumequeue_ext") {
@@ -127,7 +128,7 @@ func TestDescriptorShortage_DoesNotDisableAnExtension(t *testing.T) {
 	disk.SetRule(nil)
 	put(t, s, newMessage("t", 0, body(2)))
 	dispatched(t, s)
-	q := s.queues.Get("t", 0)
+	q := partsOf(s).Queues.Get("t", 0)
 	e, _ := q.Read(2)
 	if _, ok := q.Extended(e.TagsCode); !ok {
 		t.Error("a message that was put after the shortage has no extension entry")
@@ -138,7 +139,7 @@ func TestDescriptorShortage_DoesNotDisableAnExtension(t *testing.T) {
 func TestWriteErrorOfAnotherProgram_DoesNotAffectTheStore(t *testing.T) {
 	for _, foreign := range []error{syscall.EIO, syscall.ENOSPC} {
 		disk, log := mmaptest.NewFaults(segment.OSDisk{}, mmap.OS), &warnings{}
-		o := brisk(Options{MaxMappedQueues: 2, Logger: log.logger(), disk: disk})
+		o := brisk(withDisk(Options{MaxMappedQueues: 2, Logger: log.logger()}, disk))
 		o.FlushIntervalConsumeQueue = never // retention syncs all queues at once
 		disk.Fail(foreign, 1, mmaptest.OpSyncFS)
 		s := openStore(t, scratch(t), o)
@@ -160,7 +161,7 @@ func TestWriteErrorOfAClosedQueueFile_IsRepaired(t *testing.T) {
 	t.Run("expired", func(t *testing.T) {
 		loseClosedQueueFile(t, func(s *Store) {
 			wantRetention(t, s)
-			eventually(t, "the entry expires", func() bool { return s.queues.Get("t", 7).Min() == 1 })
+			eventually(t, "the entry expires", func() bool { return partsOf(s).Queues.Get("t", 7).Min() == 1 })
 		})
 	})
 }
@@ -181,7 +182,7 @@ func loseClosedQueueFile(t *testing.T, beforeClose func(*Store)) {
 		}
 		return nil
 	})
-	o := brisk(Options{MaxMappedQueues: 2, disk: disk})
+	o := brisk(withDisk(Options{MaxMappedQueues: 2}, disk))
 	o.FlushIntervalConsumeQueue = never
 	s := openStore(t, dir, o)
 	for id := range int32(10) {
@@ -244,7 +245,7 @@ func TestDescriptorLimit_IsSharedByAllStores(t *testing.T) {
 func TestFailedSync_IsReported(t *testing.T) {
 	for _, part := range []string{"commitlog", "consumequeue", "index"} {
 		disk, log := mmaptest.NewFaults(segment.OSDisk{}, mmap.OS), &warnings{}
-		o := brisk(Options{IndexSlots: 10, IndexItems: 3, Logger: log.logger(), mapper: disk})
+		o := brisk(withMapper(Options{IndexSlots: 10, IndexItems: 3, Logger: log.logger()}, disk))
 		s := openUnaudited(t, scratch(t), o, "a sync fails")
 		disk.SetRule(func(op mmaptest.Op, path string) error {
 			if isSync(op) && strings.Contains(path, part) {
@@ -293,7 +294,7 @@ func TestFullDisk_KeepsTheOffsetsOfNewQueues(t *testing.T) {
 	}
 	dispatched(t, s)
 	filler := fillAtOnce(t, disk)
-	eventually(t, "retention deletes a file", func() bool { return s.log.Min() > 0 })
+	eventually(t, "retention deletes a file", func() bool { return logOf(s).Min() > 0 })
 	time.Sleep(100 * time.Millisecond) // time to delete what it should not
 	_ = s.Close()                      // fails unless retention has freed enough space
 	remove(t, filler)
@@ -313,7 +314,7 @@ func fillAtOnce(t *testing.T, dir string) string {
 // The test takes away the entries that were never synced, as a power failure would.
 func TestRetention_KeepsOffsetsWithAllQueuesMapped(t *testing.T) {
 	disk := mmaptest.NewFaults(segment.OSDisk{}, mmap.OS)
-	s := withUnsyncedQueues(t, small(Options{MaxMappedQueues: AllQueues, FileReserved: time.Millisecond, mapper: disk}), 0)
+	s := withUnsyncedQueues(t, small(withMapper(Options{MaxMappedQueues: AllQueues, FileReserved: time.Millisecond}, disk)), 0)
 	if d, err := s.DeleteExpired(); err != nil || d.Files == 0 {
 		t.Fatalf("deleted %d files, error %v", d.Files, err)
 	}
@@ -340,7 +341,7 @@ func TestOpen_KeepsOffsetsThatItCannotSave(t *testing.T) {
 		s := withUnsyncedQueues(t, oneMapped(Options{}), 0)
 		put(t, s, quiet(0))
 		dispatched(t, s)
-		noErrors(t, s.queueFlush.SyncAll())
+		noErrors(t, partsOf(s).QueueFlusher.SyncAll())
 		var last PutResult
 		for i := range 2 {
 			last = put(t, s, quiet(i+1))
@@ -353,13 +354,15 @@ func TestOpen_KeepsOffsetsThatItCannotSave(t *testing.T) {
 
 		disk := mmaptest.NewFaults(segment.OSDisk{}, mmap.OS)
 		disk.Fail(syscall.ENOSPC, 1<<62, mmaptest.OpAllocate, mmaptest.OpWrite)
-		o := thresholds(s.opt, &fakeDisk{percent: 100})
-		o.FileReserved, o.DeleteFileInterval, o.disk = time.Millisecond, never, disk
+		o := thresholds(s.Options(), &fakeDisk{percent: 100})
+		o.FileReserved = time.Millisecond
+		o.DeleteFileInterval = never
+		o = withDisk(o, disk)
 		full := openUnaudited(t, kill(t, s), o, "its disk stays full")
 		if got, file := full.Snapshot().CommitLog.MinOffset, last.PhysicalOffset-last.PhysicalOffset%o.CommitLogFileBytes; got != file {
 			t.Errorf("light %v: the log starts at %d, want %d", light, got, file)
 		}
-		if _, got := openStore(t, kill(t, full), s.opt).QueueBounds(topic, 0); got != want {
+		if _, got := openStore(t, kill(t, full), s.Options()).QueueBounds(topic, 0); got != want {
 			t.Errorf("light %v: the queue continues at offset %d, want %d", light, got, want)
 		}
 	}

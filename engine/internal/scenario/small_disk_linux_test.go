@@ -1,4 +1,4 @@
-package engine
+package scenario
 
 import (
 	"errors"
@@ -8,6 +8,8 @@ import (
 	"testing"
 	"time"
 
+	. "commitlab/engine"
+	"commitlab/engine/enginetest"
 	"commitlab/engine/fsutil"
 	"commitlab/engine/internal/segment"
 	"commitlab/engine/mmap"
@@ -22,7 +24,7 @@ func (plainDisk) PunchHole(*os.File, int64, int64) error { return errors.ErrUnsu
 const largeFiles = "its files are too large to be read in full"
 
 func TestSmallStore_TakesLittleDiskWithoutFallocate(t *testing.T) {
-	dir, o := t.TempDir(), Options{CommitLogFileBytes: 32 << 20, IndexItems: 1000, disk: plainDisk{}}
+	dir, o := t.TempDir(), withDisk(Options{CommitLogFileBytes: 32 << 20, IndexItems: 1000}, plainDisk{})
 	for round := range 3 {
 		s := openUnaudited(t, dir, o, largeFiles)
 		for i := range 3 {
@@ -48,7 +50,7 @@ func TestFullDisk_CausesNoFaultWithoutFallocate(t *testing.T) {
 		return
 	}
 	dir := mountMemory(t, "8m")
-	s := openUnaudited(t, filepath.Join(dir, "store"), Options{DiskWarningPercent: 100, disk: plainDisk{}}, largeFiles)
+	s := openUnaudited(t, filepath.Join(dir, "store"), withDisk(Options{DiskWarningPercent: 100}, plainDisk{}), largeFiles)
 	m := keyedMessage("t", "", "key", text("body", 100_000))
 	put(t, s, m)
 	dispatched(t, s)
@@ -61,7 +63,7 @@ func TestFullDisk_CausesNoFaultWithoutFallocate(t *testing.T) {
 		t.Errorf("got %v, want ErrDiskFull without a fault", err)
 	}
 	dispatched(t, s)
-	noErrors(t, s.index.Sync(), s.Close())
+	noErrors(t, partsOf(s).Index.Sync(), s.Close())
 }
 
 // In etcd-io/etcd#14832, preallocation filled a small volume. Here messages fill 82 % of one, just
@@ -76,15 +78,15 @@ func TestReservations_DoNotFillTheDisk(t *testing.T) {
 			m := keyedMessage("t", "", "key", text("body", 100_000))
 			for _, percent := range []int64{1, 50, 82} {
 				s := openUnaudited(t, dir, Options{CommitLogFileBytes: c.file << 20}, largeFiles)
-				for s.log.Appended() < c.volume<<20*percent/100 {
+				for logOf(s).Appended() < c.volume<<20*percent/100 {
 					put(t, s, m)
 				}
 				dispatched(t, s)
 				eventually(t, "only the data counts as used", func() bool {
-					_, err := s.disk.Step(time.Now())
-					return err == nil && int64(s.disk.Percent()) <= percent+3
+					_, err := partsOf(s).DiskWatch.Step(time.Now())
+					return err == nil && int64(partsOf(s).DiskWatch.Percent()) <= percent+3
 				})
-				noErrors(t, s.disk.Check(), s.Close())
+				noErrors(t, partsOf(s).DiskWatch.Check(), s.Close())
 			}
 		})
 	}
@@ -115,7 +117,7 @@ func TestDeletion_NeedsNoFreeBlocksOrInodes(t *testing.T) {
 		return
 	}
 	disk := mountMemory(t, "8m,nr_inodes=200")
-	f := Offline{Dir: filepath.Join(disk, "store"), Options: small(Options{CommitLogFileBytes: 64 << 10, FileReserved: time.Millisecond, manual: true})}
+	f := Offline{Dir: filepath.Join(disk, "store"), Options: small(enginetest.Manual(Options{CommitLogFileBytes: 64 << 10, FileReserved: time.Millisecond}))}
 	s := openStore(t, f.Dir, f.Options)
 	for i := range 50 {
 		put(t, s, keyedMessage(fmt.Sprint("t", i%5), "", "key", text(body(i), 10_000)))
@@ -126,7 +128,7 @@ func TestDeletion_NeedsNoFreeBlocksOrInodes(t *testing.T) {
 		noErrors(t, s.DeleteTopic(topic))
 	}
 	exhaust(t, disk)
-	if start, err := s.DeleteOldest(s.log.Appended()); start == 0 || err != nil {
+	if start, err := s.DeleteOldest(logOf(s).Appended()); start == 0 || err != nil {
 		t.Errorf("DeleteOldest: the log starts at %d, error %v", start, err)
 	}
 	noErrors(t, s.Close())

@@ -1,4 +1,4 @@
-package engine
+package scenario
 
 import (
 	"fmt"
@@ -8,6 +8,8 @@ import (
 	"syscall"
 	"testing"
 	"time"
+
+	. "commitlab/engine"
 )
 
 // usedBytes returns the disk space allocated to the files and directories below dir.
@@ -43,7 +45,7 @@ func TestQueuesAndIndex_AllocateBlocksOnDemand(t *testing.T) {
 	dispatched(t, s)
 	used := func(when string) {
 		t.Helper()
-		if n := usedBytes(t, s.dir.ConsumeQueue()) + usedBytes(t, s.dir.Index()); n > limit {
+		if n := usedBytes(t, layoutOf(s).ConsumeQueue()) + usedBytes(t, layoutOf(s).Index()); n > limit {
 			t.Errorf("%s: %d queues with a message each and their index take %d KiB, want at most %d", when, queues, n>>10, limit>>10)
 		}
 	}
@@ -52,19 +54,19 @@ func TestQueuesAndIndex_AllocateBlocksOnDemand(t *testing.T) {
 		t.Fatal(err)
 	}
 	used("closed")
-	s = openUnaudited(t, string(s.dir), o, "as above")
+	s = openUnaudited(t, dirOf(s), o, "as above")
 	put(t, s, keyedMessage("topic-0", "", "key-0", body(0)))
 	dispatched(t, s)
 	used("open again")
 
-	q := s.queues.Get("topic-0", 0)
+	q := partsOf(s).Queues.Get("topic-0", 0)
 	before := usedBytes(t, q.Dir())
 	for range 1000 {
 		put(t, s, newMessage("topic-0", 0, ""))
 	}
 	dispatched(t, s)
 	grown := usedBytes(t, q.Dir())
-	if _, err := q.DeleteBefore(s.log.Committed(), time.Now()); err != nil {
+	if _, err := q.DeleteBefore(logOf(s).Committed(), time.Now()); err != nil {
 		t.Fatal(err)
 	}
 	if left := usedBytes(t, q.Dir()); grown <= before || left >= grown {

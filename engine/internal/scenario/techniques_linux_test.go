@@ -1,4 +1,4 @@
-package engine
+package scenario
 
 import (
 	"os"
@@ -7,6 +7,8 @@ import (
 	"testing"
 
 	"golang.org/x/sys/unix"
+
+	. "commitlab/engine"
 )
 
 func techniquesOf(s *Store) map[string]Technique {
@@ -20,7 +22,7 @@ func techniquesOf(s *Store) map[string]Technique {
 // madvise succeeds on any file system, so the answer is compared with what the kernel has mapped.
 func TestTechniques_AgreeWithTheKernelAboutHugePages(t *testing.T) {
 	dir := t.TempDir()
-	s := openStore(t, dir, logOnly(Options{CommitLogFileBytes: 16 << 20, WarmUp: true, disablePreallocate: true}))
+	s := openStore(t, dir, logOnly(withPreallocation(Options{CommitLogFileBytes: 16 << 20, WarmUp: true}, false)))
 	put(t, s, newMessage("t", 0, "body"))
 	maps, err := os.ReadFile("/proc/self/smaps")
 	if err != nil {

@@ -1,10 +1,11 @@
-package engine
+package scenario
 
 import (
 	"sync"
 	"testing"
 	"time"
 
+	. "commitlab/engine"
 	"commitlab/engine/internal/segment"
 	"commitlab/engine/message"
 	"commitlab/engine/mmap"
@@ -80,7 +81,7 @@ func TestSnapshot_SaysWhyPutsWait(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			disk := mmaptest.NewFaults(segment.OSDisk{}, mmap.OS)
-			c.options.mapper, c.options.disk = disk, disk
+			c.options = withSystem(c.options, disk)
 			s := openUnaudited(t, scratch(t), logOnly(c.options), "only the counters matter")
 			m := newMessage("t", 0, text("large", 7<<10))
 			put(t, s, m)
@@ -92,7 +93,7 @@ func TestSnapshot_SaysWhyPutsWait(t *testing.T) {
 }
 
 func TestSnapshot_TimesSyncsDirectReadsAndRecovery(t *testing.T) {
-	o := Options{mapper: new(reading), ColdRead: ColdDirect, ColdAfterBytes: 10_000}
+	o := withMapper(Options{ColdRead: ColdDirect, ColdAfterBytes: 10_000}, new(reading))
 	s := openStore(t, scratch(t), logOnly(o))
 	m := newMessage("t", 0, text("large", 9000))
 	old := put(t, s, m)

@@ -1,4 +1,4 @@
-package engine
+package scenario
 
 import (
 	"errors"
@@ -10,8 +10,8 @@ import (
 	"testing"
 	"time"
 
+	. "commitlab/engine"
 	"commitlab/engine/internal/segment"
-	"commitlab/engine/internal/storedir"
 	"commitlab/engine/message"
 )
 
@@ -32,7 +32,7 @@ func TestGet_LosesNoMessageAfterAFailedRead(t *testing.T) {
 			if err := s.Flush(); err != nil {
 				t.Fatal(err)
 			}
-			restore := truncateFile(t, filepath.Join(storedir.Layout(s.dir).CommitLog(), segment.FileName(size)), size/2)
+			restore := truncateFile(t, filepath.Join(layoutOf(s).CommitLog(), segment.FileName(size)), size/2)
 			var seen, failed int
 			for at := int64(0); at < n; {
 				r, err := tryGet(s, "t", 0, at, n, nil)
@@ -75,8 +75,9 @@ func TestGet_LosesNoMessageAfterAFailedRead(t *testing.T) {
 func TestDelay_LosesNoMessageAfterAFailedRead(t *testing.T) {
 	const size = 64 << 10
 	s := openUnaudited(t, scratch(t), small(Options{CommitLogFileBytes: size}), "parts of its files cannot be read")
-	d := newDelivery(s.newDelayQueues(), storedir.DelayOffsets{}, nil)
-	level := len(s.delays) // the longest delay, so the background service finds nothing due
+	d := partsOf(s).Delivery
+	stopService(s, d.Name())
+	level := len(delayLevels(t, s))
 	for i := range 40 {
 		m := newMessage("t", 0, text(body(i), 6000))
 		m.Properties, _ = m.Properties.Set(message.PropertyDelay, strconv.Itoa(level))
@@ -86,7 +87,7 @@ func TestDelay_LosesNoMessageAfterAFailedRead(t *testing.T) {
 	if err := s.Flush(); err != nil {
 		t.Fatal(err)
 	}
-	restore := truncateFile(t, filepath.Join(storedir.Layout(s.dir).CommitLog(), segment.FileName(size)), size/2)
+	restore := truncateFile(t, filepath.Join(layoutOf(s).CommitLog(), segment.FileName(size)), size/2)
 	due := time.Now().Add(24 * time.Hour)
 	deliver := func() error {
 		for {

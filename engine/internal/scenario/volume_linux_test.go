@@ -1,4 +1,4 @@
-package engine
+package scenario
 
 import (
 	"errors"
@@ -9,6 +9,7 @@ import (
 	"testing"
 	"time"
 
+	. "commitlab/engine"
 	"commitlab/engine/fsutil"
 )
 
@@ -23,13 +24,13 @@ func overwriteVolume(t *testing.T, dir string, o Options, bodyBytes int) {
 	o.Logger = slog.New(slog.DiscardHandler)
 	s := openUnaudited(t, filepath.Join(dir, "store"), o, largeFiles)
 	m := keyedMessage("t", "", "key", text("body", bodyBytes))
-	for s.log.Appended() < 5*int64(usage.Total) {
+	for logOf(s).Appended() < 5*int64(usage.Total) {
 		m.QueueID = (m.QueueID + 1) % 4
 		if _, err := s.Put(m); err != nil {
-			t.Fatalf("after %d MiB: %v", s.log.Appended()>>20, err)
+			t.Fatalf("after %d MiB: %v", logOf(s).Appended()>>20, err)
 		}
 	}
-	if kept := s.log.Appended() - s.log.Min(); kept < int64(usage.Total)/4 {
+	if kept := logOf(s).Appended() - logOf(s).Min(); kept < int64(usage.Total)/4 {
 		t.Errorf("the log has only %d of the volume's %d bytes", kept, usage.Total)
 	}
 	noErrors(t, s.Close())
@@ -63,9 +64,9 @@ func TestPut_LeavesRoomForTheIndexOfUndispatchedMessages(t *testing.T) {
 	o := Options{AppendStallTimeout: time.Minute, Logger: slog.New(slog.DiscardHandler)}
 	s := openUnaudited(t, filepath.Join(mountMemory(t, "16m"), "store"), o, largeFiles)
 	m := keyedMessage("t", "", "a b c d e f g h i j k l m n o p q r s t u v w x y z", text("body", 4))
-	for s.log.Appended() < 20<<20 {
+	for logOf(s).Appended() < 20<<20 {
 		if _, err := s.Put(m); err != nil {
-			t.Fatalf("after %d MiB: %v", s.log.Appended()>>20, err)
+			t.Fatalf("after %d MiB: %v", logOf(s).Appended()>>20, err)
 		}
 	}
 	noErrors(t, s.Close())
@@ -101,12 +102,12 @@ func TestPut_WaitsForRetentionIfAnotherProgramFillsTheVolume(t *testing.T) {
 	o := logOnly(Options{CommitLogFileBytes: file, CleanInterval: never, DiskMaxUsedPercent: 75})
 	s := openStore(t, filepath.Join(dir, "store"), o)
 	m := newMessage("t", 0, text("body", 30_000))
-	for s.log.Appended() < 4<<20 {
+	for logOf(s).Appended() < 4<<20 {
 		put(t, s, m)
 	}
-	s.cleaner.Lock() // so that an append is the first to notice
+	partsOf(s).Cleaner.Lock() // so that an append is the first to notice
 	fill(t, dir, 0)
-	time.AfterFunc(20*time.Millisecond, s.cleaner.Unlock)
+	time.AfterFunc(20*time.Millisecond, partsOf(s).Cleaner.Unlock)
 	for range 20 {
 		put(t, s, m)
 	}

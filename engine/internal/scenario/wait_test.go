@@ -1,4 +1,4 @@
-package engine
+package scenario
 
 import (
 	"context"
@@ -7,15 +7,17 @@ import (
 	"sync"
 	"testing"
 	"time"
+
+	. "commitlab/engine"
 )
 
 // waitFor calls Wait in a goroutine. Once that is blocked, it returns a channel for the result.
 func waitFor(t testing.TB, s *Store, ctx context.Context, topic string, id int32, offset int64) <-chan error {
 	t.Helper()
-	before, _ := s.waiters.Len()
+	before, _ := partsOf(s).Waiters.Len()
 	done := make(chan error, 1)
 	go func() { done <- s.Wait(ctx, topic, id, offset) }()
-	eventually(t, "reader waits", func() bool { readers, _ := s.waiters.Len(); return readers > before })
+	eventually(t, "reader waits", func() bool { readers, _ := partsOf(s).Waiters.Len(); return readers > before })
 	return done
 }
 
@@ -79,8 +81,8 @@ func TestWait_EndsOnCancelOrClose(t *testing.T) {
 	}
 	closing := waitFor(t, s, t.Context(), "t", 0, 1)
 	cancel(reason)
-	eventually(t, "readers gone", func() bool { readers, _ := s.waiters.Len(); return readers == 1 })
-	if _, n := s.waiters.Len(); n != 1 {
+	eventually(t, "readers gone", func() bool { readers, _ := partsOf(s).Waiters.Len(); return readers == 1 })
+	if _, n := partsOf(s).Waiters.Len(); n != 1 {
 		t.Errorf("%d queues have wait lists, want 1", n)
 	}
 	if err := s.Close(); err != nil {
@@ -110,7 +112,7 @@ func TestWait_ReturnsForTheMessagesOfADeletedTopic(t *testing.T) {
 		t.Error(err)
 	}
 
-	s = openUnaudited(t, string(s.dir), o, reason)
+	s = openUnaudited(t, dirOf(s), o, reason)
 	if err := s.Wait(ctx, "t", 0, 1); err != nil {
 		t.Fatalf("after a restart: %v", err)
 	}
