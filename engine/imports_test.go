@@ -42,50 +42,77 @@ var (
 )
 
 func TestImports_FollowTheRules(t *testing.T) {
-	out, err := exec.Command("go", "list", "-f", `{{.ImportPath}};{{join .Imports " "}};{{join .Deps " "}}`, "../...").Output()
+	const format = `{{.ImportPath}};{{join .Imports " "}};{{join .Deps " "}}`
+	out, err := exec.Command("go", "list", "-f", format, "../...").Output()
 	if err != nil {
 		t.Fatal(err)
 	}
-	within := func(pkg, root string) bool { return strings.HasPrefix(pkg+"/", root+"/") }
-	unused := make(map[string]bool)
-	for root := range forbidden {
-		unused[root] = true
-	}
+	var packages []string
 	for line := range strings.Lines(string(out)) {
 		fields := strings.Split(line, ";")
 		pkg := fields[0]
+		packages = append(packages, pkg)
 		for imported := range strings.FieldsSeq(fields[1]) {
-			if imported == "unsafe" && !slices.Contains(mayUseUnsafe, pkg) ||
-				within(imported, "golang.org/x/sys") && !slices.Contains(mayUseSys, pkg) {
+			if !mayImport(pkg, imported) {
 				t.Errorf("%s must not import %s", pkg, imported)
 			}
 		}
 		for dep := range strings.FieldsSeq(fields[2]) {
-			host, _, _ := strings.Cut(dep, "/")
-			if within(pkg, "commitlab/engine") && strings.Contains(host, ".") && !within(dep, "golang.org/x/sys") {
-				t.Errorf("%s depends on %s; the engine may depend on x/sys only", pkg, dep)
-			}
-			for root, banned := range forbidden {
-				if !within(pkg, "commitlab/"+root) {
-					continue
-				}
-				delete(unused, root)
-				// Package fsutil is only system calls, so the lab may use it.
-				if dep != "commitlab/engine/fsutil" && slices.ContainsFunc(banned, func(b string) bool { return within(dep, "commitlab/"+b) }) {
-					t.Errorf("%s must not depend on %s", pkg, dep)
-				}
+			if !mayDependOn(pkg, dep) {
+				t.Errorf("%s must not depend on %s", pkg, dep)
 			}
 		}
 	}
-	for root := range unused {
-		t.Errorf("there is a rule for %s, but no such package", root)
+	for root := range forbidden {
+		if !slices.ContainsFunc(packages, func(pkg string) bool { return within(pkg, "commitlab/"+root) }) {
+			t.Errorf("there is a rule for %s, but no such package", root)
+		}
 	}
 }
+
+// mayImport reports whether pkg may import another package directly.
+func mayImport(pkg, imported string) bool {
+	switch {
+	case imported == "unsafe":
+		return slices.Contains(mayUseUnsafe, pkg)
+	case within(imported, "golang.org/x/sys"):
+		return slices.Contains(mayUseSys, pkg)
+	}
+	return true
+}
+
+// mayDependOn reports whether pkg may import dep, directly or not.
+func mayDependOn(pkg, dep string) bool {
+	host, _, _ := strings.Cut(dep, "/")
+	thirdParty := strings.Contains(host, ".")
+	if thirdParty && within(pkg, "commitlab/engine") {
+		return within(dep, "golang.org/x/sys")
+	}
+	if dep == "commitlab/engine/fsutil" { // it is only system calls, so the lab may use it
+		return true
+	}
+	for root, bans := range forbidden {
+		for _, banned := range bans {
+			if within(pkg, "commitlab/"+root) && within(dep, "commitlab/"+banned) {
+				return false
+			}
+		}
+	}
+	return true
+}
+
+// within reports whether pkg is root or a package below it.
+func within(pkg, root string) bool { return strings.HasPrefix(pkg+"/", root+"/") }
 
 // The paths of a store are pinned, which only package fsutil knows. Any other way to look up a path
 // would leave the store's directory after that has been renamed.
 func TestStorePaths_AreResolvedByFsutil(t *testing.T) {
-	lookUp := regexp.MustCompile(`\b(os\.(Open\w*|Create\w*|(Read|Write)File|ReadDir|Readlink|Remove\w*|Rename|Mkdir\w*|Stat|Lstat|Link|Symlink|Truncate|Ch(times|mod|own)|DirFS)|filepath\.(Walk\w*|Glob|EvalSymlinks))\(`)
+	const (
+		osCalls = `Open\w*|Create\w*|(Read|Write)File|ReadDir|Readlink|Remove\w*|Rename|Mkdir\w*|` +
+			`Stat|Lstat|Link|Symlink|Truncate|Ch(times|mod|own)|DirFS`
+		filepathCalls = `Walk\w*|Glob|EvalSymlinks`
+	)
+	lookUp := regexp.MustCompile(`\b(os\.(`+osCalls+`)|filepath\.(`+filepathCalls+`))\(`)
 	beforePinning := []string{"internal/storedir/make.go"}
 	for _, pattern := range []string{"*.go", "audit/*.go", "internal/*/*.go"} {
 		files, _ := filepath.Glob(pattern)

@@ -50,7 +50,8 @@ func TestReadme_ProgramRunsInAModuleOutsideTheTree(t *testing.T) {
 		return code
 	}
 	// The clone keeps its real path, because Go would compile it again under any other.
-	module, requirements := t.TempDir(), strings.Replace(block("gomod"), "../commitlab", strconv.Quote(root), 1)
+	module := t.TempDir()
+	requirements := strings.Replace(block("gomod"), "../commitlab", strconv.Quote(root), 1)
 	if err := errors.Join(
 		// Without a go line, go mod tidy would download the whole graph of modules.
 		os.WriteFile(filepath.Join(module, "go.mod"), []byte("module consumer\n\ngo 1.26\n\n"+requirements), 0o644),
@@ -63,7 +64,8 @@ func TestReadme_ProgramRunsInAModuleOutsideTheTree(t *testing.T) {
 	for _, args := range [][]string{{"mod", "tidy"}, {"run", "."}} {
 		cmd := exec.CommandContext(t.Context(), "go", args...)
 		cmd.Dir = module
-		if out, err = cmd.CombinedOutput(); err != nil {
+		out, err = cmd.CombinedOutput()
+		if err != nil {
 			t.Fatalf("go %s: %v\n%s", strings.Join(args, " "), err, out)
 		}
 	}

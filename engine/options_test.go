@@ -23,14 +23,26 @@ func TestResolve_FillsInTheDocumentedDefaults(t *testing.T) {
 		Flush: FlushAsync, SyncPath: SyncMsync, FlushInterval: 500 * time.Millisecond, FlushLeastPages: 4,
 		FlushThoroughInterval: 10 * time.Second, PutTimeout: 5 * time.Second,
 		TransientBuffers: 4, TransientBufferBytes: 8 << 20, CommitInterval: 200 * time.Millisecond,
-		Allocate: AllocateFallocate, Populate: PopulateWindow, PopulateWindowBytes: 64 << 20, Advise: AdviseHugePage, ColdRead: ColdDirect,
+		Allocate: AllocateFallocate,
+		Populate: PopulateWindow,
+		PopulateWindowBytes: 64 << 20,
+		Advise: AdviseHugePage,
+		ColdRead: ColdDirect,
 		ConsumeQueueFileBytes: 6_000_000, ConsumeQueueExtFileBytes: 48 << 20, DelayLevels: message.DefaultDelayLevels,
 		FlushIntervalConsumeQueue: time.Second, FlushConsumeQueueThoroughInterval: time.Minute, MaxMappedQueues: 256,
 		IndexSlots: 5_000_000, IndexItems: 20_000_000,
-		FileReserved: 72 * time.Hour, DeleteWhen: "04", DiskMaxUsedPercent: 75, DiskCleanForciblyPercent: 85, DiskWarningPercent: 90,
-		CleanInterval: 10 * time.Second, DeleteFileInterval: 100 * time.Millisecond, Destroy: DestroyBackground, DestroyForceAfter: 2 * time.Minute,
+		FileReserved: 72 * time.Hour,
+		DeleteWhen: "04",
+		DiskMaxUsedPercent: 75,
+		DiskCleanForciblyPercent: 85,
+		DiskWarningPercent: 90,
+		CleanInterval: 10 * time.Second,
+		DeleteFileInterval: 100 * time.Millisecond,
+		Destroy: DestroyBackground,
+		DestroyForceAfter: 2 * time.Minute,
 		OnCorruption: CorruptionReject, RecoverFrom: RecoverDurable, recoveryWorkers: runtime.GOMAXPROCS(0),
-		MemoryBytes: got.MemoryBytes, ColdAfterBytes: (got.MemoryBytes - fixedMemoryBytes) / 100 * 80, // depends on the machine's memory
+		// depends on the machine's memory
+		MemoryBytes: got.MemoryBytes, ColdAfterBytes: (got.MemoryBytes - fixedMemoryBytes) / 100 * 80,
 		Logger: defaultLogger(), mapper: mmap.OS, disk: segment.OSDisk{},
 	}
 	if !reflect.DeepEqual(got, want) {
@@ -40,7 +52,8 @@ func TestResolve_FillsInTheDocumentedDefaults(t *testing.T) {
 
 func TestResolve_SyncFlushChangesFileDefaults(t *testing.T) {
 	o, err := Options{Flush: FlushSync}.Resolve()
-	if err != nil || o.SyncPath != SyncPwrite || o.Allocate != AllocateFallocate || o.Populate != PopulateNone || o.Advise != AdviseNormal {
+	otherFiles := o.Allocate != AllocateFallocate || o.Populate != PopulateNone || o.Advise != AdviseNormal
+	if err != nil || o.SyncPath != SyncPwrite || otherFiles {
 		t.Errorf("sync: %s, %s, %s, %s, %v", o.SyncPath, o.Allocate, o.Populate, o.Advise, err)
 	}
 	o, err = Options{Flush: FlushSync, SyncPath: SyncMsync}.Resolve()
@@ -52,7 +65,8 @@ func TestResolve_SyncFlushChangesFileDefaults(t *testing.T) {
 func TestResolve_GivesSmallFilesANarrowWindow(t *testing.T) {
 	for fileBytes, want := range map[int64]int64{4096: 16 << 20, 256 << 20: 16 << 20, 400 << 20: 24 << 20} {
 		if o, err := (Options{CommitLogFileBytes: fileBytes}).Resolve(); err != nil || o.PopulateWindowBytes != want {
-			t.Errorf("files of %d bytes: a window of %d, want %d; error %v", fileBytes, o.PopulateWindowBytes, want, err)
+			t.Errorf("files of %d bytes: a window of %d, want %d; error %v",
+				fileBytes, o.PopulateWindowBytes, want, err)
 		}
 	}
 }
@@ -60,7 +74,8 @@ func TestResolve_GivesSmallFilesANarrowWindow(t *testing.T) {
 func TestResolve_MaxLogBytesMustHoldTwoFiles(t *testing.T) {
 	for most, ok := range map[int64]bool{0: true, 2<<20 - 1: false, 2 << 20: true} {
 		_, err := Options{CommitLogFileBytes: 1 << 20, MaxLogBytes: most}.Resolve()
-		if complained := errors.Is(err, ErrOption) && strings.Contains(err.Error(), " maxLogBytes"); complained == ok || ok && err != nil {
+		complained := errors.Is(err, ErrOption) && strings.Contains(err.Error(), " maxLogBytes")
+		if complained == ok || ok && err != nil {
 			t.Errorf("maxLogBytes %d with files of 1 MiB: %v", most, err)
 		}
 	}

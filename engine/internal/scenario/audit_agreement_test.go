@@ -64,7 +64,9 @@ func TestVerify_AgreesWithOpenOnGoldenStores(t *testing.T) {
 			// is lost.
 			corrupt := strings.Contains(name, "damaged")
 			checkAgreement(t, g.dir, g.options(), func(s *Store) bool {
-				return !corrupt && !slices.ContainsFunc(g.records, func(r goldenRecord) bool { return !hasRecordAt(s, r.PhysOffset) })
+				return !corrupt && !slices.ContainsFunc(g.records, func(r goldenRecord) bool {
+					return !hasRecordAt(s, r.PhysOffset)
+				})
 			})
 		})
 	}
@@ -80,7 +82,9 @@ func TestVerify_AgreesWithOpenOnBrokerStores(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			dir := brokerStore(t, name)
 			records := verify(t, dir).CommitLog.Records
-			checkAgreement(t, dir, unsized(), func(s *Store) bool { return s.Snapshot().Recovery.RecordsScanned == records })
+			checkAgreement(t, dir, unsized(), func(s *Store) bool {
+				return s.Snapshot().Recovery.RecordsScanned == records
+			})
 			if deleted, err := storedir.Layout(dir).LoadDeletedTopics(); len(deleted) > 0 || err != nil {
 				t.Errorf("no topic was deleted, but Open recorded %v, %v", deleted, err)
 			}
@@ -96,7 +100,8 @@ func TestVerify_AgreesWithOpenOnBrokerStores(t *testing.T) {
 func TestVerify_AgreesWithOpenOnATornTail(t *testing.T) {
 	for durable, want := range map[bool]audit.Severity{false: audit.Recoverable, true: audit.Fatal} {
 		o := small(Options{})
-		dir, records := written(t, o, true, keyedMessage("t", "", "a", body(0)), keyedMessage("t", "", "b", text("torn", 900)))
+		tornMessage := keyedMessage("t", "", "b", text("torn", 900))
+		dir, records := written(t, o, true, keyedMessage("t", "", "a", body(0)), tornMessage)
 		patch(t, dir, o.CommitLogFileBytes, records[1].offset+200, func(b []byte) { clear(b[:512]) })
 		if !durable {
 			forgetDurable(t, dir)
@@ -135,7 +140,12 @@ func TestVerify_AgreesWithOpenOnStrayFiles(t *testing.T) {
 	} {
 		name, content := filepath.Join(filepath.Dir(c.like), c.name), w.closed[c.like]
 		part, _, _ := strings.Cut(name, "/")
-		for kind, content := range map[string][]byte{"empty": {}, "short": content[:40], "zeros": make([]byte, len(content)), "copy": content} {
+		for kind, content := range map[string][]byte{
+			"empty": {},
+			"short": content[:40],
+			"zeros": make([]byte, len(content)),
+			"copy": content,
+		} {
 			for way, state := range []string{"closed", "killed"} {
 				t.Run(name+","+kind+","+state, func(t *testing.T) {
 					m := mutate(w.state(byte(way)), nil)

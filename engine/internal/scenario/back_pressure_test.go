@@ -47,10 +47,12 @@ func TestPut_WaitsWhileTheBacklogIsAtItsBound(t *testing.T) {
 		t.Run(laggard, func(t *testing.T) {
 			disk := mmaptest.NewFaults(segment.OSDisk{}, mmap.OS)
 			var dispatch sync.Mutex
-			s := openUnaudited(t, scratch(t), overloadable(withMapper(Options{OnArrived: func(message.Topic, int32, int64) {
+			o := overloadable(withMapper(Options{}, disk))
+o.OnArrived = func(message.Topic, int32, int64) {
 				dispatch.Lock()
 				defer dispatch.Unlock()
-			}}, disk)), "the log is large")
+			}
+s := openUnaudited(t, scratch(t), o, "the log is large")
 			resume := sync.OnceFunc(dispatch.Unlock)
 			if laggard == "flush" {
 				resume = stall(disk, isSync)
@@ -67,7 +69,8 @@ func TestPut_WaitsWhileTheBacklogIsAtItsBound(t *testing.T) {
 				_, err := s.PutBatch([]message.Message{*m})
 				waiting <- err
 			}()
-			if r, err := putBriefly(s, m); !errors.Is(err, context.DeadlineExceeded) || r.Size != 0 || logOf(s).Appended() != end {
+			r, err := putBriefly(s, m)
+			if !errors.Is(err, context.DeadlineExceeded) || r.Size != 0 || logOf(s).Appended() != end {
 				t.Errorf("got %+v, %v; the log grew by %d bytes", r, err, logOf(s).Appended()-end)
 			}
 			putUntilCounted(t, s, m, func(w PutWaits) Timing {
@@ -83,7 +86,11 @@ func TestPut_WaitsWhileTheBacklogIsAtItsBound(t *testing.T) {
 }
 
 func TestPut_DoesNotWaitForMessagesThatCannotBeDispatched(t *testing.T) {
-	for name, o := range map[string]Options{"no dispatch": {DisableDispatch: true}, "unconfirmed": {Replicated: true}, "quarantined index": {}} {
+	for name, o := range map[string]Options{
+		"no dispatch": {DisableDispatch: true},
+		"unconfirmed": {Replicated: true},
+		"quarantined index": {},
+	} {
 		t.Run(name, func(t *testing.T) {
 			disk := mmaptest.NewFaults(segment.OSDisk{}, mmap.OS)
 			disk.SetRule(func(op mmaptest.Op, path string) error {
@@ -94,7 +101,8 @@ func TestPut_DoesNotWaitForMessagesThatCannotBeDispatched(t *testing.T) {
 			})
 			o = withMapper(o, disk)
 			s := openUnaudited(t, scratch(t), overloadable(o), "the log is large")
-			for m := keyedMessage("t", "", "key", text("large", 1<<20)); logOf(s).Appended() < logOf(s).MaxBacklog()+4<<20; {
+			m := keyedMessage("t", "", "key", text("large", 1<<20))
+			for logOf(s).Appended() < logOf(s).MaxBacklog()+4<<20 {
 				put(t, s, m)
 			}
 		})
@@ -107,7 +115,14 @@ func TestPut_StopsWaitingForAStalledDisk(t *testing.T) {
 	for name, buffers := range map[string]int{"buffer": 2, "file": 8} {
 		t.Run(name, func(t *testing.T) {
 			disk := mmaptest.NewFaults(segment.OSDisk{}, mmap.OS)
-			o := withSystem(Options{Flush: FlushSync, TransientBuffers: buffers, MaxBodyBytes: 32 << 10, TransientBufferBytes: 96 << 10, CommitLogFileBytes: 256 << 10}, disk)
+			o := Options{
+				Flush: FlushSync,
+				TransientBuffers: buffers,
+				MaxBodyBytes: 32 << 10,
+				TransientBufferBytes: 96 << 10,
+				CommitLogFileBytes: 256 << 10,
+			}
+			o = withSystem(o, disk)
 			s := openStore(t, scratch(t), small(o))
 			m := newMessage("t", 0, text("large", 32<<10))
 			put(t, s, m)
@@ -119,7 +134,8 @@ func TestPut_StopsWaitingForAStalledDisk(t *testing.T) {
 			for range 4 {
 				writers.Go(func() {
 					for r, err := putBriefly(s, m); !errors.Is(err, ErrOverloaded); r, err = putBriefly(s, m) {
-						if !errors.Is(err, context.DeadlineExceeded) || errors.Is(err, ErrFlushTimeout) != (r.Size > 0) {
+						appended := r.Size > 0
+						if !errors.Is(err, context.DeadlineExceeded) || errors.Is(err, ErrFlushTimeout) != appended {
 							t.Errorf("got %+v, %v", r, err)
 							return
 						}
@@ -136,8 +152,9 @@ func TestPut_StopsWaitingForAStalledDisk(t *testing.T) {
 				t.Errorf("Put: got %+v, %v", r, err)
 			}
 			resume()
-			if r, err := s.PutBatchContext(t.Context(), []message.Message{*m}); err != nil || r[0].QueueOffset != 1+stored.Load() {
-				t.Errorf("afterwards: got %+v, %v; want offset %d", r, err, 1+stored.Load())
+			results, err := s.PutBatchContext(t.Context(), []message.Message{*m})
+			if err != nil || results[0].QueueOffset != 1+stored.Load() {
+				t.Errorf("afterwards: got %+v, %v; want offset %d", results, err, 1+stored.Load())
 			}
 		})
 	}
@@ -148,7 +165,8 @@ func TestPut_StopsWaitingForAStalledDisk(t *testing.T) {
 func TestPut_KeepsItsTurnWhileItWaitsForTheBacklog(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		disk := mmaptest.NewFaults(segment.OSDisk{}, mmap.OS)
-		s := openUnaudited(t, scratch(t), overloadable(withMapper(Options{DisableDispatch: true}, disk)), "the log is large")
+		o := overloadable(withMapper(Options{DisableDispatch: true}, disk))
+		s := openUnaudited(t, scratch(t), o, "the log is large")
 		resume := stall(disk, isSync)
 		defer resume()
 		m := newMessage("t", 0, text("large", 1<<20))

@@ -71,7 +71,8 @@ func TestClose_LetsABackupSeeEveryChange(t *testing.T) {
 		"synchronous flush":             {Flush: FlushSync},
 	} {
 		t.Run(name, func(t *testing.T) {
-			dir, b := scratch(t), backup{}
+			dir := scratch(t)
+			b := backup{}
 			for session := range 4 { // usually all within one second
 				s := openStore(t, dir, small(o))
 				putKeyed(t, s, 10)
@@ -91,7 +92,8 @@ func TestClose_LetsABackupSeeEveryChange(t *testing.T) {
 // copied that file before its last change.
 func TestClose_LetsABackupSeeTheChangesBeforeACrash(t *testing.T) {
 	o := small(Options{ConsumeQueueExt: true})
-	dir, b := scratch(t), backup{}
+	dir := scratch(t)
+	b := backup{}
 	s := openStore(t, dir, o)
 	putKeyed(t, s, 10)
 	b.update(t, dir)
@@ -109,7 +111,8 @@ func TestClose_LetsABackupSeeTheChangesBeforeACrash(t *testing.T) {
 
 // The second pass of a backup needs a closed store, so it should have little to copy.
 func TestClose_LetsABackupPassOverCompleteFiles(t *testing.T) {
-	dir, b := scratch(t), backup{}
+	dir := scratch(t)
+	b := backup{}
 	s := openStore(t, dir, small(Options{}))
 	putKeyed(t, s, 450)
 	succeed(t, s.Flush(), partsOf(s).QueueFlusher.SyncAll())

@@ -128,7 +128,8 @@ func TestRetention_DeletesFilesWithFutureStoreTimes(t *testing.T) {
 
 // keepsFirstFile is a fault rule that fails the removal of the first log file.
 func keepsFirstFile(op mmaptest.Op, path string) error {
-	if op == mmaptest.OpRemove && filepath.Base(path) == segment.FileName(0) && filepath.Base(filepath.Dir(path)) == "commitlog" {
+	firstLogFile := filepath.Base(path) == segment.FileName(0) && filepath.Base(filepath.Dir(path)) == "commitlog"
+	if op == mmaptest.OpRemove && firstLogFile {
 		return &os.PathError{Op: "remove", Path: path, Err: os.ErrPermission}
 	}
 	return nil
@@ -147,7 +148,8 @@ func TestOpen_SucceedsIfAnExpiredFileCannotBeDeleted(t *testing.T) {
 		} else if err := s.Close(); err != nil {
 			t.Fatal(err)
 		}
-		disk, log := mmaptest.NewFaults(segment.OSDisk{}, mmap.OS), &warnings{}
+		disk := mmaptest.NewFaults(segment.OSDisk{}, mmap.OS)
+		log := &warnings{}
 		o := thresholds(s.Options(), &fakeDisk{percent: 80})
 		o.FileReserved = time.Millisecond
 		o = withDisk(o, disk)
@@ -155,7 +157,9 @@ func TestOpen_SucceedsIfAnExpiredFileCannotBeDeleted(t *testing.T) {
 		expire(t)
 		disk.SetRule(keepsFirstFile)
 		again := openStore(t, dir, o)
-		if n := log.count("an expired commit log file cannot be deleted", "80", os.ErrPermission.Error(), segment.FileName(0)); n != 1 {
+		warning := "an expired commit log file cannot be deleted"
+		n := log.count(warning, "80", os.ErrPermission.Error(), segment.FileName(0))
+		if n != 1 {
 			t.Errorf("killed %v: logged %d times, want once:\n%s", killed, n, log)
 		}
 		if logOf(again).Min() != size {
@@ -231,7 +235,8 @@ func TestAt_FindsNothingBelowTheMinimumWhileAFileIsUnlinked(t *testing.T) {
 		if op == mmaptest.OpRemove && path == first.Path {
 			unlinked = true
 			v, err := s.At(first.Base)
-			if v.Release(); logOf(s).Min() > first.Base && !errors.Is(err, ErrNotFound) {
+			v.Release()
+			if logOf(s).Min() > first.Base && !errors.Is(err, ErrNotFound) {
 				t.Errorf("the log starts at %d, and At(%d) returned %v", logOf(s).Min(), first.Base, err)
 			}
 		}

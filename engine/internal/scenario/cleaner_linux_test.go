@@ -80,16 +80,20 @@ func TestRetention_AppliesThresholdsOnARealDisk(t *testing.T) {
 			quiet := func() { runCleaningSteps(t, s) }
 
 			fillTo(t, s, dir, 83) // above the reclaim threshold, but no file has expired
-			if quiet(); logOf(s).Min() != 0 {
+			quiet()
+			if logOf(s).Min() != 0 {
 				t.Fatalf("at %d %% disk usage, unexpired files were deleted", percentUsed(t, s, dir))
 			}
 			put(t, s, newMessage("t", 0, "accepted"))
 
 			filler := fillTo(t, s, dir, 88)
-			eventually(t, "disk usage falls to the threshold for forced deletion", func() bool { return percentUsed(t, s, dir) <= 85 })
+			eventually(t, "disk usage falls to the threshold for forced deletion", func() bool {
+				return percentUsed(t, s, dir) <= 85
+			})
 			quiet()
 			after := s.Snapshot()
-			if got := log.count("deleted by force", "diskCleanForciblyPercent is 85"); after.Retention.ForcedFiles == 0 || int64(got) != after.Retention.ForcedFiles {
+			got := log.count("deleted by force", "diskCleanForciblyPercent is 85")
+			if after.Retention.ForcedFiles == 0 || int64(got) != after.Retention.ForcedFiles {
 				t.Errorf("%d files were deleted by force, but %d were logged", after.Retention.ForcedFiles, got)
 			}
 			if used := percentUsed(t, s, dir); used < 80 {
@@ -155,7 +159,8 @@ func TestRetention_ReclaimsExpiredFilesOnARealDisk(t *testing.T) {
 	if err := s.Flush(); err != nil {
 		t.Fatal(err)
 	}
-	if runCleaningSteps(t, s); logOf(s).Min() != 0 {
+	runCleaningSteps(t, s)
+	if logOf(s).Min() != 0 {
 		t.Fatalf("at %d %% disk usage, files were deleted outside the deletion hour", percentUsed(t, s, dir))
 	}
 	fillTo(t, s, dir, 80)
@@ -190,7 +195,10 @@ func TestOpen_DeletesExpiredFilesOnAFullDisk(t *testing.T) {
 			}
 		}
 		fill(t, dir, 0)
-		o.FileReserved, o.DiskMaxUsedPercent, o.DiskCleanForciblyPercent, o.DiskWarningPercent = time.Millisecond, 75, 85, 100
+		o.FileReserved = time.Millisecond
+		o.DiskMaxUsedPercent = 75
+		o.DiskCleanForciblyPercent = 85
+		o.DiskWarningPercent = 100
 		again := openStore(t, dirOf(s), o)
 		if logOf(again).Min() == 0 {
 			t.Errorf("killed %v: no file was deleted", killed)
@@ -210,7 +218,12 @@ func TestForcedDeletion_FreesSpaceImmediately(t *testing.T) {
 		const size = 8 << 20
 		s := openStore(t, filepath.Join(dir, "store"), logOnly(withPreallocation(Options{
 			CommitLogFileBytes: size,
-			FileReserved: time.Millisecond, DiskMaxUsedPercent: 1, Destroy: way, DestroyForceAfter: 30 * time.Millisecond, CleanInterval: 5 * time.Millisecond, DeleteFileInterval: time.Millisecond,
+			FileReserved: time.Millisecond,
+			DiskMaxUsedPercent: 1,
+			Destroy: way,
+			DestroyForceAfter: 30 * time.Millisecond,
+			CleanInterval: 5 * time.Millisecond,
+			DeleteFileInterval: time.Millisecond,
 		}, false)))
 		view, err := s.At(put(t, s, newMessage("t", 0, "held")).PhysicalOffset)
 		if err != nil {

@@ -34,11 +34,14 @@ func TestRetention_EnforcesMaxLogBytes(t *testing.T) {
 				for i := range 300 {
 					all = append(all, put(t, s, newMessage("t", int32(i%3), text(body(i), 500))))
 				}
-				eventually(t, "the log meets its limit", func() bool { return logOf(s).Appended()-logOf(s).Min() <= 4*size })
+				eventually(t, "the log meets its limit", func() bool {
+					return logOf(s).Appended()-logOf(s).Min() <= 4*size
+				})
 				left := scan(t, s)
 				for i, kept := range all[len(all)-len(left):] {
 					if left[i].offset != kept.PhysicalOffset {
-						t.Fatalf("%d records are left of %d; number %d is at %d, want %d", len(left), len(all), i, left[i].offset, kept.PhysicalOffset)
+						t.Fatalf("%d records are left of %d; number %d is at %d, want %d",
+							len(left), len(all), i, left[i].offset, kept.PhysicalOffset)
 					}
 				}
 			})
@@ -270,7 +273,8 @@ func TestRetention_ContinuesAfterAFailedUnmap(t *testing.T) {
 	if want := (Deleted{Files: 4, Bytes: 4 * s.Options().CommitLogFileBytes}); err != nil || d != want {
 		t.Errorf("deleted %+v, %v; want %+v", d, err, want)
 	}
-	if said, warned := log.count("commit log file deleted", "expired"), log.count("level=WARN", errUnmap.Error()); said != 4 || warned != 1 {
+	said, warned := log.count("commit log file deleted", "expired"), log.count("level=WARN", errUnmap.Error())
+	if said != 4 || warned != 1 {
 		t.Errorf("%d deletions and %d warnings were logged, want 4 and 1:\n%s", said, warned, log)
 	}
 }
@@ -281,12 +285,20 @@ func TestRetention_ContinuesAfterAFailedUnmap(t *testing.T) {
 func TestForcedDeletion_IsBoundedAndLogged(t *testing.T) {
 	disk := &fakeDisk{percent: 88}
 	log := &lines{}
-	o := withDiskUsage(Options{DisableDispatch: true, DiskMaxUsedPercent: 75, DiskCleanForciblyPercent: 85, DiskWarningPercent: 90, Destroy: DestroyBlocking}, disk.usage)
+	o := Options{
+		DisableDispatch: true,
+		DiskMaxUsedPercent: 75,
+		DiskCleanForciblyPercent: 85,
+		DiskWarningPercent: 90,
+		Destroy: DestroyBlocking,
+	}
+	o = withDiskUsage(o, disk.usage)
 	o.Logger = log.logger()
 	s, _ := storeForRetention(t, o, 16)
 	now := time.Now()
 	partsOf(s).Cleaner.Lock()
-	partsOf(s).Cleaner.Schedule.PassAt, partsOf(s).Cleaner.Schedule.ResumeAt = now, now // the cleaner's own first pass may have just finished
+	// The cleaner's own first pass may have just finished.
+	partsOf(s).Cleaner.Schedule.PassAt, partsOf(s).Cleaner.Schedule.ResumeAt = now, now
 	partsOf(s).Cleaner.Unlock()
 	for i := range 3 {
 		if _, err := partsOf(s).Cleaner.Step(now); err != nil {
@@ -305,7 +317,8 @@ func TestForcedDeletion_IsBoundedAndLogged(t *testing.T) {
 		now = now.Add(time.Second)
 	}
 	if got := s.Snapshot(); got.CommitLog.RetiredFiles != 3 || got.Retention.ForcedFiles != 3 {
-		t.Errorf("%d files were deleted, %d of them by force; want 3", got.CommitLog.RetiredFiles, got.Retention.ForcedFiles)
+		t.Errorf("%d files were deleted, %d of them by force; want 3",
+			got.CommitLog.RetiredFiles, got.Retention.ForcedFiles)
 	}
 	if n := log.count("deleted by force", "88 % full", "diskCleanForciblyPercent is 85", "level=WARN"); n != 3 {
 		t.Errorf("logged %d times, want 3:\n%s", n, log)
@@ -328,7 +341,12 @@ func TestForcedDeletion_IsBoundedAndLogged(t *testing.T) {
 // After a restart, the files of a delay level's queue are mapped on first use. If that fails, the
 // store cannot locate the waiting messages, and must not conclude that there are none.
 func TestRetention_KeepsDelayedMessagesWhoseQueueCannotBeRead(t *testing.T) {
-	o := small(Options{DelayLevels: "1h", FileReserved: time.Millisecond, CleanInterval: never, DeleteFileInterval: never})
+	o := small(Options{
+		DelayLevels: "1h",
+		FileReserved: time.Millisecond,
+		CleanInterval: never,
+		DeleteFileInterval: never,
+	})
 	s := openByHand(t, scratch(t), o)
 	put(t, s, delayedMessage("t", 1, 1, "delivered")) // a queue keeps its first entry in memory
 	deliverAt(t, s, time.Now().Add(2*time.Hour).UnixMilli())
@@ -386,11 +404,15 @@ func TestRetention_KeepsOrReportsPendingDelayedMessages(t *testing.T) {
 			o.DelayLevels = "1h 2h"
 			o = withDiskUsage(o, disk.usage)
 			o.Logger = w.logger()
-			o.DiskMaxUsedPercent, o.DiskCleanForciblyPercent, o.DiskWarningPercent, o.Destroy = 75, 85, 90, DestroyBlocking
+			o.DiskMaxUsedPercent = 75
+			o.DiskCleanForciblyPercent = 85
+			o.DiskWarningPercent = 90
+			o.Destroy = DestroyBlocking
 			o.CleanInterval, o.DeleteFileInterval = never, time.Millisecond
 			s := openStore(t, scratch(t), small(o))
 			stopService(s, "clean")
-			partsOf(s).Cleaner.Policy.MaxLogBytes = c.retention.MaxLogBytes // only now, or puts would wait for the cleaner
+			// The limit is set only now, or puts would wait for the cleaner.
+			partsOf(s).Cleaner.Policy.MaxLogBytes = c.retention.MaxLogBytes
 			stopService(s, "schedule")
 			put(t, s, delayedMessage("t", 0, 2, "two hours"))
 			first := put(t, s, delayedMessage("t", 0, 1, "an hour")) // not due yet
@@ -409,7 +431,8 @@ func TestRetention_KeepsOrReportsPendingDelayedMessages(t *testing.T) {
 				t.Errorf("%d warnings of the loss:\n%s", n, w.String())
 			}
 			kept := s.Snapshot().Retention.KeptFiles
-			if n := w.count("kept past their retention", "messages=2", "firstDue="+due); (n == 1) != (c.lost == 0) || (kept == 4) != (c.lost == 0) {
+			n := w.count("kept past their retention", "messages=2", "firstDue="+due)
+			if (n == 1) != (c.lost == 0) || (kept == 4) != (c.lost == 0) {
 				t.Errorf("%d files are kept, and %d warnings report them:\n%s", kept, n, w.String())
 			}
 			disk.set(80, nil)
@@ -430,7 +453,8 @@ func TestRetention_KeepsOrReportsPendingDelayedMessages(t *testing.T) {
 // is repeated only after usage has fallen and risen again.
 func TestRetention_WarnsWhenNothingCanBeDeleted(t *testing.T) {
 	disk, log := &fakeDisk{percent: 75}, &lines{}
-	o := withDiskUsage(Options{DisableDispatch: true, DiskMaxUsedPercent: 75, DiskCleanForciblyPercent: 85, DiskWarningPercent: 90}, disk.usage)
+	o := Options{DisableDispatch: true, DiskMaxUsedPercent: 75, DiskCleanForciblyPercent: 85, DiskWarningPercent: 90}
+	o = withDiskUsage(o, disk.usage)
 	o.Logger = log.logger()
 	s, _ := storeForRetention(t, o, 3)
 	for i, c := range []struct{ percent, reports int }{{75, 0}, {80, 1}, {84, 1}, {70, 1}, {76, 2}} {
@@ -687,7 +711,8 @@ func TestDestroyBlocking_WaitsForReaders(t *testing.T) {
 		if string(held.Body) != want || held.Revoked() {
 			t.Errorf("the held body became %.30q", held.Body)
 		}
-		if _, err := s.At(all[1].PhysicalOffset); !errors.Is(err, ErrNotFound) || logOf(s).Min() != s.Options().CommitLogFileBytes {
+		secondFile := s.Options().CommitLogFileBytes
+		if _, err := s.At(all[1].PhysicalOffset); !errors.Is(err, ErrNotFound) || logOf(s).Min() != secondFile {
 			t.Errorf("a new reader: %v, of a log that begins at %d", err, logOf(s).Min())
 		}
 		if patient {
@@ -733,7 +758,13 @@ func TestClose_DeletesAFileHeldByReaders(t *testing.T) {
 // reported as lost immediately.
 func TestRetention_ReportsDelayedMessagesInAHeldFile(t *testing.T) {
 	var w warnings
-	o := Options{DelayLevels: "1h", Logger: w.logger(), FileReserved: time.Millisecond, DisableKeepDelayed: true, Destroy: DestroyBlocking}
+	o := Options{
+		DelayLevels: "1h",
+		Logger: w.logger(),
+		FileReserved: time.Millisecond,
+		DisableKeepDelayed: true,
+		Destroy: DestroyBlocking,
+	}
 	o.CleanInterval, o.DeleteFileInterval = never, time.Millisecond
 	s := openStore(t, scratch(t), small(o))
 	stopService(s, "clean")
@@ -755,7 +786,8 @@ func TestRetention_ReportsDelayedMessagesInAHeldFile(t *testing.T) {
 		if n := pass(t, s, now); n != files {
 			t.Errorf("%d files were deleted, want %d", n, files)
 		}
-		if lost := s.Snapshot().Retention.LostDelayed; lost != 1 || w.count("the messages are lost", "messages=1") != 1 {
+		lost := s.Snapshot().Retention.LostDelayed
+		if lost != 1 || w.count("the messages are lost", "messages=1") != 1 {
 			t.Errorf("%d delayed messages are lost, want 1:\n%s", lost, w.String())
 		}
 		now = now.Add(10 * time.Second)
@@ -766,7 +798,8 @@ func TestRetention_ReportsDelayedMessagesInAHeldFile(t *testing.T) {
 // been deleted.
 func TestRetention_LeavesAnExpiredQueueEmpty(t *testing.T) {
 	const size = 100 << 10
-	s := openStore(t, scratch(t), small(Options{CommitLogFileBytes: size, CleanInterval: never, DeleteFileInterval: time.Millisecond}))
+	o := small(Options{CommitLogFileBytes: size, CleanInterval: never, DeleteFileInterval: time.Millisecond})
+	s := openStore(t, scratch(t), o)
 	for topic := range 3 {
 		for i := range 1000 {
 			put(t, s, newMessage(fmt.Sprint("topic", topic), int32(i%4), text(body(i), 100)))
@@ -806,7 +839,8 @@ func TestRetention_WaitsForDispatchAndFlush(t *testing.T) {
 	for i := range 150 {
 		put(t, s, newMessage("t", 0, text(body(i), 500)))
 		if first := logOf(s).Min(); first > min(logOf(s).Flushed(), s.Dispatched()) {
-			t.Fatalf("the log begins at %d, but is durable up to %d and dispatched up to %d", first, logOf(s).Flushed(), s.Dispatched())
+			t.Fatalf("the log begins at %d, but is durable up to %d and dispatched up to %d",
+				first, logOf(s).Flushed(), s.Dispatched())
 		}
 	}
 	eventually(t, "the log meets its limit", func() bool { return logOf(s).Appended()-logOf(s).Min() <= 5*size/2 })

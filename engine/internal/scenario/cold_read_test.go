@@ -24,7 +24,8 @@ var coldReads = []ColdRead{ColdFault, ColdDirect}
 func TestColdRead_ReturnsWhatWasPut(t *testing.T) {
 	for _, how := range coldReads {
 		t.Run(string(how), func(t *testing.T) {
-			s := openStore(t, t.TempDir(), logOnly(Options{CommitLogFileBytes: 64 << 10, ColdRead: how, ColdAfterBytes: 1}))
+			o := logOnly(Options{CommitLogFileBytes: 64 << 10, ColdRead: how, ColdAfterBytes: 1})
+			s := openStore(t, t.TempDir(), o)
 			var all []stored
 			for i := range 60 {
 				m := newMessage("t", 0, text(body(i), i*i*7)) // 0 to 24 KiB
@@ -59,7 +60,8 @@ func TestColdRead_FailsOnATruncatedFile(t *testing.T) {
 	for _, how := range coldReads {
 		t.Run(string(how), func(t *testing.T) {
 			const size = 64 << 10
-			s := openUnaudited(t, scratch(t), logOnly(Options{CommitLogFileBytes: size, ColdRead: how, ColdAfterBytes: 1}), "parts of its files cannot be read")
+			o := logOnly(Options{CommitLogFileBytes: size, ColdRead: how, ColdAfterBytes: 1})
+			s := openUnaudited(t, scratch(t), o, "parts of its files cannot be read")
 			var all []stored
 			for i := range 40 {
 				m := newMessage("t", 0, text(body(i), 6000)) // longer than a page
@@ -120,7 +122,8 @@ func (r *readingRegion) Populate(off, n int64, m mmap.PopulateMode) error {
 }
 
 func (r *readingRegion) ReadDirect(_ string, p []byte, off int64) (int, error) {
-	if r.calls.direct.Add(1); r.calls.refuse != nil {
+	r.calls.direct.Add(1)
+	if r.calls.refuse != nil {
 		return 0, r.calls.refuse
 	} else if r.calls.noDirect {
 		return 0, errors.ErrUnsupported
@@ -214,7 +217,8 @@ func TestColdRead_WorksWithoutDescriptors(t *testing.T) {
 	put(t, s, newMessage("t", 0, text("new", 9000)))
 	for reads := range int64(2) {
 		if read(t, s, want.offset) != want || counted.direct.Load() != reads+1 {
-			t.Errorf("read %d: wrong record, or %d direct reads were tried; want one each time", reads+1, counted.direct.Load())
+			t.Errorf("read %d: wrong record, or %d direct reads were tried; want one each time",
+				reads+1, counted.direct.Load())
 		}
 	}
 }
@@ -225,7 +229,8 @@ func TestColdRead_IsSafeWithConcurrentWriters(t *testing.T) {
 	for _, how := range coldReads {
 		for _, path := range syncPaths {
 			t.Run(string(how)+" "+string(path), func(t *testing.T) {
-				s := openStore(t, scratch(t), newSeam().options(Options{DisableDispatch: true, ColdRead: how, ColdAfterBytes: 1, SyncPath: path}))
+				o := newSeam().options(Options{DisableDispatch: true, ColdRead: how, ColdAfterBytes: 1, SyncPath: path})
+				s := openStore(t, scratch(t), o)
 				last := new(atomic.Int64) // offset of a recently put record
 				var writing, reading sync.WaitGroup
 				stop := make(chan struct{})
@@ -249,7 +254,11 @@ func TestColdRead_IsSafeWithConcurrentWriters(t *testing.T) {
 							}
 							v, err := s.At(last.Load())
 							if err == nil {
-								if _, _, err = message.Check(v.Bytes(), message.CheckOptions{Position: true, PhysicalOffset: v.PhysicalOffset}); err != nil {
+								_, _, err = message.Check(v.Bytes(), message.CheckOptions{
+									Position: true,
+									PhysicalOffset: v.PhysicalOffset,
+								})
+								if err != nil {
 									t.Errorf("read: %v", err)
 								}
 								v.Release()

@@ -52,8 +52,10 @@ func TestConfirm_LimitsWhatReadersSee(t *testing.T) {
 				dir := dirOf(s)
 				if end == "killed" {
 					stopService(s, "checkpoint")
-					if _, err := partsOf(s).Checkpointer.Step(time.Now()); err != nil || readCheckpoint(t, dir).ConfirmOffset != all[2].End() {
-						t.Fatalf("the checkpoint has confirm offset %d (%v), want %d", readCheckpoint(t, dir).ConfirmOffset, err, all[2].End())
+					_, err := partsOf(s).Checkpointer.Step(time.Now())
+					if err != nil || readCheckpoint(t, dir).ConfirmOffset != all[2].End() {
+						t.Fatalf("the checkpoint has confirm offset %d (%v), want %d",
+							readCheckpoint(t, dir).ConfirmOffset, err, all[2].End())
 					}
 					dir = kill(t, s)
 				}
@@ -85,7 +87,8 @@ func TestConfirm_LimitsWhatReadersSee(t *testing.T) {
 func TestConfirm_HidesAPartlyConfirmedMessage(t *testing.T) {
 	o := small(Options{Replicated: true})
 	s := openUnaudited(t, scratch(t), o, "messages wait to be confirmed")
-	first, second := put(t, s, newMessage("t", 0, "first")), put(t, s, newMessage("t", 0, "second"))
+	first := put(t, s, newMessage("t", 0, "first"))
+	second := put(t, s, newMessage("t", 0, "second"))
 	for _, confirmed := range []int64{first.End() + 1, second.End() - 1} {
 		s.Confirm(confirmed)
 		eventually(t, "dispatch", func() bool { return s.Dispatched() == first.End() })
@@ -191,7 +194,8 @@ func TestQuarantine_WorksWhileMessagesAreUnconfirmed(t *testing.T) {
 	eventually(t, "the other queue has its message", func() bool { return len(bodies(t, s, "free", 0)) == 1 })
 	stopService(s, "dispatch")
 	remove(t, obstacle)
-	if _, err := partsOf(s).Dispatcher.Step(time.Now().Add(time.Second)); err != nil { // a time at which the retry is due
+	retryDue := time.Now().Add(time.Second)
+	if _, err := partsOf(s).Dispatcher.Step(retryDue); err != nil {
 		t.Fatal(err)
 	}
 	eventually(t, "the queue has its message", func() bool { return len(bodies(t, s, "blocked", 0)) == 1 })

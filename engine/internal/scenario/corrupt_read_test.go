@@ -82,7 +82,8 @@ func (u *oldStore) overwriteLog(t *testing.T, offset int64, b []byte) (hit []int
 func (u *oldStore) overwriteEntries(t *testing.T, offset int64, b []byte) {
 	t.Helper()
 	at, size := offset*consumequeue.EntryBytes, u.o.ConsumeQueueFileBytes
-	overwrite(t, filepath.Join(storedir.Layout(u.dir).ConsumeQueue(), "t", "0", segment.FileName(at-at%size)), at%size, b)
+	path := filepath.Join(storedir.Layout(u.dir).ConsumeQueue(), "t", "0", segment.FileName(at-at%size))
+	overwrite(t, path, at%size, b)
 }
 
 // Positions of fields in a record.
@@ -150,7 +151,9 @@ func TestRead_ReportsCorruptRecords(t *testing.T) {
 	} {
 		o.CommitLogFileBytes = 64 << 10
 		u := newOldStore(t, o, 3000)
-		corrupt := slices.Concat(u.overwriteLog(t, u.all[5].offset+inBodyAt, []byte{0}), u.overwriteLog(t, 72<<10, make([]byte, 4096)))
+		inBody := u.overwriteLog(t, u.all[5].offset+inBodyAt, []byte{0})
+		inPage := u.overwriteLog(t, 72<<10, make([]byte, 4096))
+		corrupt := slices.Concat(inBody, inPage)
 		s := u.open(t)
 		t.Run(name+"/Get", func(t *testing.T) { u.checkGet(t, s, 0, corrupt) })
 		t.Run(name+"/Follow", func(t *testing.T) {
@@ -159,7 +162,8 @@ func TestRead_ReportsCorruptRecords(t *testing.T) {
 				if m.QueueOffset != next || (err != nil) != slices.Contains(corrupt, next) {
 					t.Fatalf("got message %d and error %v, want message %d", m.QueueOffset, err, next)
 				}
-				if next++; next == int64(len(u.all)) {
+				next++
+				if next == int64(len(u.all)) {
 					return
 				}
 			}
@@ -169,12 +173,14 @@ func TestRead_ReportsCorruptRecords(t *testing.T) {
 			for _, i := range corrupt {
 				offset := u.all[i].offset
 				_, err := s.At(offset)
-				if c := asCorruption(t, err); c.Offset != offset || c.File != u.logFile(offset) || c.Position != offset%o.CommitLogFileBytes {
+				c := asCorruption(t, err)
+				if c.Offset != offset || c.File != u.logFile(offset) || c.Position != offset%o.CommitLogFileBytes {
 					t.Errorf("the record at %d is reported as %+v", offset, *c)
 				}
 			}
 			for i, r := range u.all[:700] {
-				if end := r.offset + int64(r.size); end != u.all[i+1].offset || i == 0 { // padding, and the inside of a record
+				// padding, and the inside of a record
+				if end := r.offset + int64(r.size); end != u.all[i+1].offset || i == 0 {
 					if _, err := s.At(end + 1); !errors.Is(err, ErrNotFound) {
 						t.Errorf("At(%d): got %v, want ErrNotFound", end+1, err)
 					}
@@ -182,7 +188,8 @@ func TestRead_ReportsCorruptRecords(t *testing.T) {
 			}
 		})
 		t.Run(name+"/Query", func(t *testing.T) {
-			found, err := tryQuery(s, Query{Topic: "t", Key: "all", Limit: len(u.all)}, Query{Topic: "t", Key: "key0", Limit: 1})
+			everything := Query{Topic: "t", Key: "all", Limit: len(u.all)}
+			found, err := tryQuery(s, everything, Query{Topic: "t", Key: "key0", Limit: 1})
 			defer found.Release()
 			asCorruption(t, err)
 			if got, want := len(found.Messages), len(u.all)-len(corrupt)+1; got != want {
@@ -221,7 +228,8 @@ func TestOffsetByTime_ReportsCorruptionOnlyAtTheAnswer(t *testing.T) {
 	if c := asCorruption(t, err); c.Offset != u.all[0].offset || offset != 1 {
 		t.Errorf("got offset %d and %v, want offset 1 and the first record", offset, err)
 	}
-	if offset, err := s.OffsetByTime("t", 0, time.Now().Add(time.Hour).UnixMilli(), Upper); offset != 499 || err != nil {
+	future := time.Now().Add(time.Hour).UnixMilli()
+	if offset, err := s.OffsetByTime("t", 0, future, Upper); offset != 499 || err != nil {
 		t.Errorf("got offset %d and %v, want 499", offset, err)
 	}
 }
@@ -270,7 +278,8 @@ func TestQuery_ReportsCorruptIndexItems(t *testing.T) {
 			u := newOldStore(t, Options{}, 500)
 			s := u.open(t)
 			path := filepath.Join(layoutOf(s).Index(), names(t, layoutOf(s).Index())[0])
-			overwrite(t, path, int64(index.HeaderBytes+u.o.IndexSlots*index.SlotBytes+item*index.ItemBytes)+change.at, change.bytes(u))
+			itemAt := int64(index.HeaderBytes+u.o.IndexSlots*index.SlotBytes+item*index.ItemBytes)
+			overwrite(t, path, itemAt+change.at, change.bytes(u))
 			found, err := tryQuery(s, Query{Topic: "t", Key: "key7", Limit: 2})
 			found.Release()
 			asCorruption(t, err)
@@ -368,7 +377,8 @@ func TestGet_ReportsAMessageThatTheLogDoesNotHave(t *testing.T) {
 		t.Fatal(err)
 	}
 	s := u.open(t)
-	if got, want := s.Snapshot().Recovery.Skipped, ([]LogRange{{From: u.all[1].offset, To: u.all[2].offset}}); !slices.Equal(got, want) {
+	got, want := s.Snapshot().Recovery.Skipped, ([]LogRange{{From: u.all[1].offset, To: u.all[2].offset}})
+	if !slices.Equal(got, want) {
 		t.Fatalf("skipped %v, want %v", got, want)
 	}
 	if _, got := get(t, s, "t", 0, 1, 1, nil); !slices.Equal(got, []int64{2}) {
@@ -421,7 +431,8 @@ func TestAuditQuery_ReportsCorruptMessages(t *testing.T) {
 			return nil
 		})
 		if err != nil || faults != c.faults || lines != len(u.all) {
-			t.Errorf("%s: %d lines with %d faults and error %v, want %d lines with %d faults", name, lines, faults, err, len(u.all), c.faults)
+			t.Errorf("%s: %d lines with %d faults and error %v, want %d lines with %d faults",
+				name, lines, faults, err, len(u.all), c.faults)
 		}
 	}
 }

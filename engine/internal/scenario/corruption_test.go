@@ -65,7 +65,8 @@ func TestOnCorruption_AppliesToGoldenStores(t *testing.T) {
 			}
 			before := allFiles(t, g.dir)
 			var corruption *CorruptionError
-			if _, err := Open(g.dir, o); !errors.As(err, &corruption) || corruption.Offset != cut || corruption.NextValid <= cut {
+			_, err := Open(g.dir, o)
+			if !errors.As(err, &corruption) || corruption.Offset != cut || corruption.NextValid <= cut {
 				t.Fatalf("reject: got %v, want a CorruptionError at %d", err, cut)
 			}
 			if after := allFiles(t, g.dir); !maps.Equal(before, after) {
@@ -76,7 +77,8 @@ func TestOnCorruption_AppliesToGoldenStores(t *testing.T) {
 			o.OnCorruption = CorruptionSkip
 			s := openUnaudited(t, g.dir, o, "its log is corrupt")
 			lost := commitlog.Range{From: corruption.Offset, To: corruption.NextValid}
-			if r := s.Snapshot().Recovery; r.NewlySkipped != 1 || !slices.Equal(r.Skipped, logRanges(commitlog.Ranges{lost})) {
+			r := s.Snapshot().Recovery
+			if r.NewlySkipped != 1 || !slices.Equal(r.Skipped, logRanges(commitlog.Ranges{lost})) {
 				t.Errorf("skip: recovery reports %+v, want the range %v", r, lost)
 			}
 			if end := logOf(s).Appended(); end != whole.meta.MaxPhyOffset {
@@ -106,7 +108,9 @@ func TestOnCorruption_AppliesToGoldenStores(t *testing.T) {
 
 // corruptStore returns a store directory in which the records numbered in lost are corrupt, along
 // with all original records and the corrupt ranges.
-func corruptStore(t *testing.T, o Options, killed bool, lost ...int) (dir string, all []stored, ranges commitlog.Ranges) {
+func corruptStore(
+t *testing.T, o Options, killed bool, lost ...int,
+) (dir string, all []stored, ranges commitlog.Ranges) {
 	t.Helper()
 	s := openUnaudited(t, scratch(t), o, "it is audited here, before its log is corrupted")
 	for i := range 40 {
@@ -140,7 +144,12 @@ func TestOnCorruption_SkipKeepsAllValidRecords(t *testing.T) {
 	t.Parallel()
 	o := small(Options{CommitLogFileBytes: fileBytes, RecoverFrom: RecoverFirst, IndexSlots: 10, IndexItems: 30})
 	for name, lost := range map[string][]int{
-		"within a file": {8}, "last of a file": {5}, "first of a file": {6}, "two in a row": {8, 9}, "the last of all": {39}, "the first of all": {0},
+		"within a file": {8},
+		"last of a file": {5},
+		"first of a file": {6},
+		"two in a row": {8, 9},
+		"the last of all": {39},
+		"the first of all": {0},
 	} {
 		for _, killed := range []bool{false, true} {
 			for _, rebuild := range []bool{false, true} {
@@ -148,7 +157,9 @@ func TestOnCorruption_SkipKeepsAllValidRecords(t *testing.T) {
 					dir, all, ranges := corruptStore(t, o, killed, lost...)
 					mustReject(t, dir, o, fmt.Sprintf("offset %d", all[lost[0]].offset))
 					if rebuild {
-						if err := errors.Join(os.RemoveAll(storedir.Layout(dir).ConsumeQueue()), os.RemoveAll(storedir.Layout(dir).Index())); err != nil {
+						layout := storedir.Layout(dir)
+						err := errors.Join(os.RemoveAll(layout.ConsumeQueue()), os.RemoveAll(layout.Index()))
+						if err != nil {
 							t.Fatal(err)
 						}
 					}
@@ -156,7 +167,9 @@ func TestOnCorruption_SkipKeepsAllValidRecords(t *testing.T) {
 					skip := o
 					skip.OnCorruption, skip.Logger = CorruptionSkip, w.logger()
 					s := openStore(t, dir, skip)
-					if r := s.Snapshot().Recovery; !slices.Equal(r.Skipped, logRanges(ranges)) || r.NewlySkipped == 0 || r.NewlySkipped > len(lost) {
+					r := s.Snapshot().Recovery
+					miscounted := r.NewlySkipped == 0 || r.NewlySkipped > len(lost)
+					if !slices.Equal(r.Skipped, logRanges(ranges)) || miscounted {
 						t.Errorf("recovery reports %+v, want %v skipped", r, ranges)
 					}
 					if n := w.count("the commit log is corrupt", fmt.Sprint("offset=", all[lost[0]].offset)); n != 1 {
@@ -176,7 +189,8 @@ func TestOnCorruption_SkipKeepsAllValidRecords(t *testing.T) {
 						}
 						auditClosed(t, s)
 						s = openUnaudited(t, dir, o, "its log is corrupt") // the default policy, CorruptionReject
-						if r := s.Snapshot().Recovery; !slices.Equal(r.Skipped, logRanges(ranges)) || r.NewlySkipped != 0 {
+						r := s.Snapshot().Recovery
+						if !slices.Equal(r.Skipped, logRanges(ranges)) || r.NewlySkipped != 0 {
 							t.Errorf("round %d: recovery reports %+v, want the known ranges %v", round, r, ranges)
 						}
 					}
@@ -277,7 +291,8 @@ func TestOnCorruption_AppliesToAMissingLogFile(t *testing.T) {
 						t.Errorf("skip: recovery reports %+v, want %v skipped", r, gap)
 					}
 					checkSkipped(t, s, all, lost)
-					all = append(all, asStored(keyedMessage("t", "", fmt.Sprint("key", len(all)), "next"), put(t, s, keyedMessage("t", "", fmt.Sprint("key", len(all)), "next"))))
+					nextMessage := keyedMessage("t", "", fmt.Sprint("key", len(all)), "next")
+					all = append(all, asStored(nextMessage, put(t, s, nextMessage)))
 					dispatched(t, s)
 					checkSkipped(t, s, all, lost)
 					if err := s.Close(); err != nil {
@@ -311,7 +326,12 @@ func TestCorruption_InATrustedFileIsDetectedOnRead(t *testing.T) {
 // The store records its durable offset at each sync. After a kill, corruption before that offset
 // makes Open fail even without a newer checkpoint, and corruption after it is truncated.
 func TestOpen_NeverTruncatesDurableRecordsSilently(t *testing.T) {
-	o := logOnly(Options{Flush: FlushSync, CommitLogFileBytes: fileBytes, FlushInterval: never, FlushThoroughInterval: never})
+	o := logOnly(Options{
+		Flush: FlushSync,
+		CommitLogFileBytes: fileBytes,
+		FlushInterval: never,
+		FlushThoroughInterval: never,
+	})
 	s := openStore(t, scratch(t), o)
 	var all []stored
 	for i := range 6 {
@@ -382,7 +402,8 @@ func TestOpen_TruncatesATornTailAfterTheClockWasSetBack(t *testing.T) {
 		}
 		again := openStore(t, dir, o)
 		if got := scan(t, again); len(got) != 4 || logOf(again).Appended() != all[4].offset {
-			t.Errorf("positions known %v: %d records up to %d, want 4 up to %d", known, len(got), logOf(again).Appended(), all[4].offset)
+			t.Errorf("positions known %v: %d records up to %d, want 4 up to %d",
+				known, len(got), logOf(again).Appended(), all[4].offset)
 		}
 	}
 }
@@ -451,7 +472,12 @@ func checkContinuesWithQueues(t *testing.T, dir string, o Options, want []stored
 // if it does not need to verify the log files that they point to.
 func TestRebuild_ReadsTrustedFilesWhenNeeded(t *testing.T) {
 	t.Parallel()
-	o := small(Options{CommitLogFileBytes: fileBytes, ConsumeQueueFileBytes: 4 * consumequeue.EntryBytes, IndexSlots: 10, IndexItems: 12})
+	o := small(Options{
+		CommitLogFileBytes: fileBytes,
+		ConsumeQueueFileBytes: 4 * consumequeue.EntryBytes,
+		IndexSlots: 10,
+		IndexItems: 12,
+	})
 	for name, lose := range map[string]func(t *testing.T, dir storedir.Layout){
 		"nothing": func(*testing.T, storedir.Layout) {},
 		"a queue": func(t *testing.T, dir storedir.Layout) { remove(t, filepath.Join(dir.ConsumeQueue(), "t", "1")) },
@@ -487,8 +513,10 @@ func TestRebuild_ReadsTrustedFilesWhenNeeded(t *testing.T) {
 				s := openStore(t, dir, o)
 				checkDerived(t, s)
 				r := s.Snapshot().Recovery
-				if name == "nothing" && !killed && (r.FilesScanned != recovery.NormalFiles || r.RecordsDispatched != 0) {
-					t.Errorf("%d of %d files were read, %d records dispatched; want the last %d, and none", r.FilesScanned, r.Files, r.RecordsDispatched, recovery.NormalFiles)
+				extraWork := r.FilesScanned != recovery.NormalFiles || r.RecordsDispatched != 0
+				if name == "nothing" && !killed && extraWork {
+					t.Errorf("%d of %d files were read, %d records dispatched; want the last %d, and none",
+						r.FilesScanned, r.Files, r.RecordsDispatched, recovery.NormalFiles)
 				}
 				for i := range 2 {
 					p := put(t, s, newMessage("t", int32(i), "next"))

@@ -72,7 +72,11 @@ func TestPowerCut_KeepsAcknowledgedMessages(t *testing.T) {
 					m.LoseNames = true
 					s := openStore(t, scratch(t), m.options(withPreallocation(Options{
 						DisableDispatch: true,
-						Flush:           FlushSync, SyncPath: path, AppendCRC: crc, FlushInterval: never, CommitLogFileBytes: 8192,
+						Flush:           FlushSync,
+						SyncPath: path,
+						AppendCRC: crc,
+						FlushInterval: never,
+						CommitLogFileBytes: 8192,
 						Populate: "none",
 					}, false)))
 					var all []stored
@@ -90,7 +94,8 @@ func TestPowerCut_KeepsAcknowledgedMessages(t *testing.T) {
 						if crc {
 							r.properties = ""
 						}
-						if all = append(all, r); wait {
+						all = append(all, r)
+						if wait {
 							durable = len(all)
 						}
 					}
@@ -121,7 +126,8 @@ func TestPowerCut_UnderLoadKeepsAcknowledgedMessages(t *testing.T) {
 			t.Run(string(flush)+" "+string(path), func(t *testing.T) {
 				m := newSeam()
 				m.LoseNames = true
-				s := openStore(t, scratch(t), m.options(Options{DisableDispatch: true, Flush: flush, SyncPath: path, FlushLeastPages: 1}))
+				o := m.options(Options{DisableDispatch: true, Flush: flush, SyncPath: path, FlushLeastPages: 1})
+				s := openStore(t, scratch(t), o)
 				var mu sync.Mutex
 				acknowledged := make(map[int64]stored)
 				stop := make(chan struct{})
@@ -146,7 +152,9 @@ func TestPowerCut_UnderLoadKeepsAcknowledgedMessages(t *testing.T) {
 						}
 					})
 				}
-				eventually(t, "20 files are durable", func() bool { return logOf(s).Flushed() >= 20*s.Options().CommitLogFileBytes })
+				eventually(t, "20 files are durable", func() bool {
+					return logOf(s).Flushed() >= 20*s.Options().CommitLogFileBytes
+				})
 				mu.Lock()
 				want := make(map[int64]stored)
 				flushed := logOf(s).Flushed()
@@ -330,7 +338,8 @@ func TestKill_KeepsAcknowledgedMessages(t *testing.T) {
 				if !ok || err != nil {
 					t.Fatalf("unexpected output from the child: %q", lines.Text())
 				}
-				if acknowledged[n] = body; len(acknowledged) == 300 {
+				acknowledged[n] = body
+				if len(acknowledged) == 300 {
 					child.Process.Kill() // lines still in the pipe are acknowledgements too
 				}
 			}

@@ -48,7 +48,8 @@ func deliverAt(t testing.TB, s *Store, ms int64) (n int) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if n += worked; worked == 0 {
+		n += worked
+		if worked == 0 {
 			dispatched(t, s)
 			return n
 		}
@@ -102,7 +103,9 @@ func TestDelay_DeliversTheMessageUnchangedWhenDue(t *testing.T) {
 	}
 	defer r.Release()
 	got := &r.Messages[0]
-	if string(got.Body) != "late" || got.Flag != 7 || got.ReconsumeTimes != 2 || got.BornTimestamp != m.BornTimestamp || got.BornHost != m.BornHost || got.StoreHost != m.StoreHost {
+	otherContent := string(got.Body) != "late" || got.Flag != 7 || got.ReconsumeTimes != 2
+	otherOrigin := got.BornTimestamp != m.BornTimestamp || got.BornHost != m.BornHost || got.StoreHost != m.StoreHost
+	if otherContent || otherOrigin {
 		t.Errorf("arrived as %+v, put as %+v", got.Record, m)
 	}
 	if len(queryAll(t, s, "t", "k")) != 1 || len(queryAll(t, s, message.ScheduleTopic, "k")) != 1 {
@@ -117,7 +120,10 @@ func TestDelay_DeliversTheMessageUnchangedWhenDue(t *testing.T) {
 func TestDelay_ValidatesAndClampsLevels(t *testing.T) {
 	s := openByHand(t, scratch(t), Options{DelayLevels: "1s 1m"})
 	for level, want := range map[string]string{
-		"1": "SCHEDULE_TOPIC_XXXX/0", "2": "SCHEDULE_TOPIC_XXXX/1", "3": "SCHEDULE_TOPIC_XXXX/1", "1000": "SCHEDULE_TOPIC_XXXX/1",
+		"1": "SCHEDULE_TOPIC_XXXX/0",
+		"2": "SCHEDULE_TOPIC_XXXX/1",
+		"3": "SCHEDULE_TOPIC_XXXX/1",
+		"1000": "SCHEDULE_TOPIC_XXXX/1",
 		"0": "t/5", "-1": "t/5", "one": "", "": "t/5",
 	} {
 		m := newMessage("t", 5, "body")
@@ -249,7 +255,14 @@ func TestPowerCut_KeepsDelayedMessages(t *testing.T) {
 		for seed := range uint64(8) {
 			rng := rand.New(rand.NewPCG(seed, 7))
 			m := newSeam()
-			o := m.options(withPreallocation(Options{DelayLevels: "1h", Flush: flush, FlushInterval: never, CommitLogFileBytes: 8 << 10, Populate: PopulateNone}, false))
+			o := m.options(Options{
+				DelayLevels: "1h",
+				Flush: flush,
+				FlushInterval: never,
+				CommitLogFileBytes: 8 << 10,
+				Populate: PopulateNone,
+			})
+			o = withPreallocation(o, false)
 			s := openByHand(t, scratch(t), o)
 			var want []string
 			for i := range 10 {
@@ -426,7 +439,9 @@ func TestDelay_DeliversRegardlessOfSizeLimits(t *testing.T) {
 	}{
 		"smaller bodies":       {2 << 20, "t", 512 << 10, 0, func(o *Options) { o.MaxBodyBytes = 256 << 10 }},
 		"longer topic":         {16 << 10, strings.Repeat("t", longest), 16<<10 - 400, 0, func(*Options) {}},
-		"longer retry topic":   {16 << 10, message.RetryTopicPrefix + strings.Repeat("t", 240), 16<<10 - 600, 0, func(*Options) {}},
+		"longer retry topic":   {
+			16 << 10, message.RetryTopicPrefix + strings.Repeat("t", 240), 16<<10 - 600, 0, func(*Options) {},
+		},
 		"checksum, full file":  {16 << 10, "t", 16<<10 - 250, 0, func(o *Options) { o.AppendCRC = true }},
 		"checksum, properties": {64 << 10, "t", 10, 32700 - 70, func(o *Options) { o.AppendCRC = true }},
 		"light, full file":     {16 << 10, "t", 16<<10 - 520, 0, func(*Options) {}},
@@ -477,7 +492,13 @@ func TestDelay_DeliversRegardlessOfSizeLimits(t *testing.T) {
 // message that is already waiting.
 func TestDelay_DeliversAMessageLargerThanATransientBuffer(t *testing.T) {
 	for _, flush := range []FlushMode{FlushAsync, FlushSync} {
-		o := Options{DelayLevels: "1h", CommitLogFileBytes: 24 << 20, MaxBodyBytes: 10 << 20, Flush: flush, SyncPath: SyncPwrite}
+		o := Options{
+			DelayLevels: "1h",
+			CommitLogFileBytes: 24 << 20,
+			MaxBodyBytes: 10 << 20,
+			Flush: flush,
+			SyncPath: SyncPwrite,
+		}
 		s := openByHand(t, scratch(t), o)
 		want := []string{"before", text("large", 10<<20), "after"}
 		for _, body := range want {
@@ -500,7 +521,8 @@ func TestDelay_DeliversAMessageWithInvalidLightQueues(t *testing.T) {
 	var w warnings
 	s := openByHand(t, scratch(t), Options{DelayLevels: "1h", Logger: w.logger()})
 	m := newMessage(message.ScheduleTopic, 0, "body")
-	m.Properties = message.Properties("DELAY\x011\x02REAL_TOPIC\x01t\x02REAL_QID\x010\x02" + message.PropertyLightQueues + "\x01other\x02")
+	lightQueue := message.PropertyLightQueues + "\x01other\x02"
+	m.Properties = message.Properties("DELAY\x011\x02REAL_TOPIC\x01t\x02REAL_QID\x010\x02" + lightQueue)
 	put(t, s, m)
 	deliverAt(t, s, time.Now().Add(2*time.Hour).UnixMilli())
 	if got := bodies(t, s, "t", 0); !slices.Equal(got, []string{"body"}) || w.count("LMQ", "other") != 1 {
@@ -531,7 +553,8 @@ func TestPut_RejectsTimerMessages(t *testing.T) {
 		{topic: "t", properties: "DELAY\x010\x02TIMER_DELAY_MS\x0110\x02"},
 		{topic: "t", properties: "TIMER_DELAY_MS\x0110\x02DELAY\x012\x02", want: message.ScheduleTopic},
 		{topic: "t", properties: "TIMER_DELAY_MS\x01\x02", want: "t"},
-		{topic: "t", properties: "TIMER_DELAY_MS\x0110\x02TIMER_OUT_MS\x0110\x02", want: "t"}, // already delivered by the timer
+		// already delivered by the timer
+		{topic: "t", properties: "TIMER_DELAY_MS\x0110\x02TIMER_OUT_MS\x0110\x02", want: "t"},
 		{topic: "t", properties: "TIMER_DELAY_MS\x0110\x02", prepared: true, want: "t"},
 		{topic: message.TimerTopic, properties: "TIMER_DELAY_MS\x0110\x02", want: message.TimerTopic},
 	} {
@@ -620,7 +643,8 @@ func TestDelay_KeepsDueTimesWhenLevelsChange(t *testing.T) {
 			}
 			for level, want := range c.want {
 				if got := bodies(t, s, "t", int32(level)); !slices.Equal(got, want) {
-					t.Errorf("killed %v, after %d ms, level %d: arrived %q, want %q", killed, c.ms-now, level+1, got, want)
+					t.Errorf("killed %v, after %d ms, level %d: arrived %q, want %q",
+						killed, c.ms-now, level+1, got, want)
 				}
 			}
 			reopen(Options{ConsumeQueueExt: extension, DelayLevels: "5s 1h"}) // nothing arrives twice
@@ -642,13 +666,16 @@ func TestDelay_KeepsDueTimesInARepairedQueue(t *testing.T) {
 	s = openByHand(t, dirOf(s), Options{DelayLevels: "2h"})
 	put(t, s, delayedMessage("t", 0, 1, "new"))
 	dispatched(t, s)
-	if err := os.Truncate(filepath.Join(layoutOf(s).ConsumeQueue(), message.ScheduleTopic, "0", segment.FileName(0)), 30); err != nil {
+	err := os.Truncate(filepath.Join(layoutOf(s).ConsumeQueue(), message.ScheduleTopic, "0", segment.FileName(0)), 30)
+	if err != nil {
 		t.Fatal(err)
 	}
 	partsOf(s).Dispatcher.QuarantineQueue(message.ScheduleTopic, 0, errors.New("cut"))
 	eventually(t, "the queue is repaired", func() bool { return s.Snapshot().Quarantined == nil })
-	if u, ok := partsOf(s).Queues.Get(message.ScheduleTopic, 0).Read(149); !ok || u.TagsCode != last.StoreTimestamp+time.Hour.Milliseconds() {
-		t.Errorf("the last message of the old table is due %d ms after it was stored (%v), want an hour", u.TagsCode-last.StoreTimestamp, ok)
+	u, ok := partsOf(s).Queues.Get(message.ScheduleTopic, 0).Read(149)
+	if !ok || u.TagsCode != last.StoreTimestamp+time.Hour.Milliseconds() {
+		t.Errorf("the last message of the old table is due %d ms after it was stored (%v), want an hour",
+			u.TagsCode-last.StoreTimestamp, ok)
 	}
 }
 
@@ -657,7 +684,8 @@ func TestDelay_KeepsDueTimesInARepairedQueue(t *testing.T) {
 func TestGet_TriggersRepairOfATruncatedQueue(t *testing.T) {
 	t.Parallel()
 	for _, perFile := range []int64{100, 1000} { // less than a page, and several pages
-		s := openByHand(t, scratch(t), Options{DelayLevels: "1h", ConsumeQueueFileBytes: perFile * consumequeue.EntryBytes})
+		o := Options{DelayLevels: "1h", ConsumeQueueFileBytes: perFile * consumequeue.EntryBytes}
+		s := openByHand(t, scratch(t), o)
 		n := int(perFile) * 3 / 2
 		for i := range n {
 			put(t, s, delayedMessage("t", 0, 1, body(i)))
@@ -668,12 +696,16 @@ func TestGet_TriggersRepairOfATruncatedQueue(t *testing.T) {
 			t.Fatal(err)
 		}
 		for _, topic := range []string{message.ScheduleTopic, "read"} {
-			if err := os.Truncate(filepath.Join(layoutOf(s).ConsumeQueue(), topic, "0", segment.FileName(0)), 30); err != nil {
+			err := os.Truncate(filepath.Join(layoutOf(s).ConsumeQueue(), topic, "0", segment.FileName(0)), 30)
+			if err != nil {
 				t.Fatal(err)
 			}
 		}
 		due, arrived := time.Now().Add(2*time.Hour).UnixMilli(), 0
-		eventually(t, "all messages are delivered", func() bool { arrived += deliverAt(t, s, due); return arrived == n })
+		eventually(t, "all messages are delivered", func() bool {
+			arrived += deliverAt(t, s, due)
+			return arrived == n
+		})
 		eventually(t, "the truncated entries are readable again", func() bool {
 			r, err := tryGet(s, "read", 0, perFile-1, 1, nil)
 			defer r.Release()
@@ -687,7 +719,8 @@ func TestGet_TriggersRepairOfATruncatedQueue(t *testing.T) {
 // readable when the step ends.
 func TestDelay_SharesSyncsBetweenDeliveries(t *testing.T) {
 	const messages = 1000
-	s := openByHand(t, scratch(t), Options{DelayLevels: "1h 2h", Flush: FlushSync, FlushInterval: never, CommitLogFileBytes: 1 << 20})
+	o := Options{DelayLevels: "1h 2h", Flush: FlushSync, FlushInterval: never, CommitLogFileBytes: 1 << 20}
+	s := openByHand(t, scratch(t), o)
 	for i := range messages {
 		m := delayedMessage("t", 0, 1+i%2, body(i))
 		m.Properties, _ = m.Properties.Set(message.PropertyWait, "false")
@@ -725,7 +758,8 @@ func TestDelay_ContinuesAfterALostMessage(t *testing.T) {
 	if err := os.RemoveAll(layoutOf(s).ConsumeQueue()); err != nil {
 		t.Fatal(err)
 	}
-	s = openUnaudited(t, dirOf(s), small(Options{DelayLevels: "1h", OnCorruption: CorruptionSkip}), "its log is corrupt")
+	o := small(Options{DelayLevels: "1h", OnCorruption: CorruptionSkip})
+	s = openUnaudited(t, dirOf(s), o, "its log is corrupt")
 	stopService(s, "schedule")
 	deliverAt(t, s, time.Now().Add(2*time.Hour).UnixMilli())
 	if got, want := bodies(t, s, "t", 0), []string{body(0), body(1), body(3), body(4)}; !slices.Equal(got, want) {
@@ -827,8 +861,10 @@ func TestDelay_KeepsDueTimesAfterAnEntryWithoutOne(t *testing.T) {
 		t.Fatal(err)
 	}
 	s = openByHand(t, dir, Options{DelayLevels: "1h"})
-	if u, ok := partsOf(s).Queues.Get(message.ScheduleTopic, 0).Read(1); !ok || u.TagsCode != p.StoreTimestamp+2*time.Hour.Milliseconds() {
-		t.Errorf("the second message is due %d ms after it was stored (%v), want two hours", u.TagsCode-p.StoreTimestamp, ok)
+	u, ok := partsOf(s).Queues.Get(message.ScheduleTopic, 0).Read(1)
+	if !ok || u.TagsCode != p.StoreTimestamp+2*time.Hour.Milliseconds() {
+		t.Errorf("the second message is due %d ms after it was stored (%v), want two hours",
+			u.TagsCode-p.StoreTimestamp, ok)
 	}
 }
 
@@ -848,7 +884,9 @@ func TestDelay_RestoresZeroedEntries(t *testing.T) {
 	loseEntries(t, dirOf(s), message.ScheduleTopic, 20, 10)
 	s = openByHand(t, dirOf(s), Options{DelayLevels: "1h"})
 	due := time.Now().Add(2 * time.Hour).UnixMilli()
-	eventually(t, "all messages are delivered", func() bool { return deliverAt(t, s, due) == 0 && len(bodies(t, s, "t", 0)) == len(want) })
+	eventually(t, "all messages are delivered", func() bool {
+		return deliverAt(t, s, due) == 0 && len(bodies(t, s, "t", 0)) == len(want)
+	})
 	if got := bodies(t, s, "t", 0); !slices.Equal(got, want) {
 		t.Errorf("arrived %q, want %q", got, want)
 	}
@@ -858,7 +896,8 @@ func TestDelay_RestoresZeroedEntries(t *testing.T) {
 // loseEntries zeroes n entries in the first file of queue 0 of a closed store.
 func loseEntries(t *testing.T, dir, topic string, from, n int64) {
 	t.Helper()
-	f, err := os.OpenFile(filepath.Join(storedir.Layout(dir).ConsumeQueue(), topic, "0", segment.FileName(0)), os.O_WRONLY, 0)
+	path := filepath.Join(storedir.Layout(dir).ConsumeQueue(), topic, "0", segment.FileName(0))
+	f, err := os.OpenFile(path, os.O_WRONLY, 0)
 	if err == nil {
 		_, err = f.WriteAt(make([]byte, n*consumequeue.EntryBytes), from*consumequeue.EntryBytes)
 	}
@@ -890,7 +929,9 @@ func TestDelay_DeliversOnceWithZeroedEntriesAfterAKill(t *testing.T) {
 	if err := partsOf(s).QueueFlusher.SyncAll(); err != nil {
 		t.Fatal(err)
 	}
-	eventually(t, "the checkpoint is saved", func() bool { return readCheckpoint(t, dirOf(s)).Positions.QueuesDurable >= logOf(s).Appended() })
+	eventually(t, "the checkpoint is saved", func() bool {
+		return readCheckpoint(t, dirOf(s)).Positions.QueuesDurable >= logOf(s).Appended()
+	})
 	stopService(s, "dispatch")
 	for range 5 {
 		putNext(s)
@@ -899,7 +940,9 @@ func TestDelay_DeliversOnceWithZeroedEntriesAfterAKill(t *testing.T) {
 	loseEntries(t, dir, message.ScheduleTopic, 20, 10)
 	s = openByHand(t, dir, Options{DelayLevels: "1h"})
 	putNext(s)
-	eventually(t, "all messages are delivered", func() bool { return deliverAt(t, s, due) == 0 && len(bodies(t, s, "t", 0)) >= len(want) })
+	eventually(t, "all messages are delivered", func() bool {
+		return deliverAt(t, s, due) == 0 && len(bodies(t, s, "t", 0)) >= len(want)
+	})
 	if got := bodies(t, s, "t", 0); !slices.Equal(got, want) {
 		t.Errorf("arrived %q, want %q", got, want)
 	}

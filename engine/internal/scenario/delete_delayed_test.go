@@ -16,7 +16,9 @@ func TestDeleteTopic_DeletesWaitingDelayedMessages(t *testing.T) {
 	putAll := func(s *Store, body string) {
 		put(t, s, delayedMessage("used", 0, 1, body))
 		put(t, s, delayedMessage("unused", 0, 1, body))
-		for _, m := range []*message.Message{lightMessage("kept", 0, body, lightA, lightB), lightMessage("kept", 0, body, lightA)} {
+		for _, m := range []*message.Message{
+			lightMessage("kept", 0, body, lightA, lightB), lightMessage("kept", 0, body, lightA),
+		} {
 			m.Properties, _ = m.Properties.Set(message.PropertyDelay, "1")
 			put(t, s, m)
 		}
@@ -57,7 +59,11 @@ func TestDeleteTopic_DeletesWaitingDelayedMessages(t *testing.T) {
 			putAll(s, "new")
 			deliverAt(t, s, time.Now().Add(2*time.Hour).UnixMilli())
 			for topic, want := range map[string][]string{
-				"used": {"new"}, "unused": {"new"}, lightA: {"new", "new"}, lightB: {"old", "new"}, "kept": {"old", "old", "new", "new"},
+				"used": {"new"},
+				"unused": {"new"},
+				lightA: {"new", "new"},
+				lightB: {"old", "new"},
+				"kept": {"old", "old", "new", "new"},
 			} {
 				if got := bodies(t, s, topic, 0); !slices.Equal(got, want) {
 					t.Errorf("%s has %q, want %q", topic, got, want)

@@ -9,7 +9,8 @@ import (
 
 func deleteOldest(t *testing.T, s *Store, belowFile, wantFile int64) {
 	t.Helper()
-	if start, err := s.DeleteOldest(belowFile * s.Options().CommitLogFileBytes); err != nil || start != wantFile*s.Options().CommitLogFileBytes {
+	start, err := s.DeleteOldest(belowFile * s.Options().CommitLogFileBytes)
+	if err != nil || start != wantFile*s.Options().CommitLogFileBytes {
 		t.Fatalf("the log starts at %d (%v), want file %d", start, err, wantFile)
 	}
 }

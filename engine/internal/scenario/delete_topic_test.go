@@ -100,7 +100,8 @@ func TestDeleteTopic_SurvivesRestartsAndKills(t *testing.T) {
 				for range 2 {
 					dispatched(t, s)
 					first, bodies := queueBodies(t, s, "gone", 0)
-					if want := fmt.Sprint([]string{body(0), body(1), body(2), body(3), body(4)}); first != 60 || fmt.Sprint(bodies) != want {
+					want := fmt.Sprint([]string{body(0), body(1), body(2), body(3), body(4)})
+					if first != 60 || fmt.Sprint(bodies) != want {
 						t.Errorf("from offset %d the topic has %v", first, bodies)
 					}
 					if _, next := s.QueueBounds("gone", 1); next != 0 {
@@ -147,7 +148,8 @@ func TestDeleteTopic_IsFinishedByOpenAfterACrash(t *testing.T) {
 	removed := 0
 	seam.SetRule(func(op mmaptest.Op, path string) error {
 		if op == mmaptest.OpRemove {
-			if removed++; removed > 2 {
+			removed++
+			if removed > 2 {
 				return os.ErrPermission
 			}
 		}
@@ -167,12 +169,19 @@ func TestDeleteTopic_IsFinishedByOpenAfterACrash(t *testing.T) {
 // The record of a topic's deletion is dropped when the topic's last log record expires.
 func TestDeleteTopic_IsForgottenWithTheLastRecord(t *testing.T) {
 	const size = 16 << 10
-	s := openStore(t, scratch(t), small(Options{CommitLogFileBytes: size, MaxLogBytes: 2 * size, DeleteFileInterval: time.Millisecond, CleanInterval: 10 * time.Millisecond}))
+	o := small(Options{
+		CommitLogFileBytes: size,
+		MaxLogBytes: 2 * size,
+		DeleteFileInterval: time.Millisecond,
+		CleanInterval: 10 * time.Millisecond,
+	})
+	s := openStore(t, scratch(t), o)
 	put(t, s, newMessage("gone", 0, "x"))
 	if err := s.DeleteTopic("gone"); err != nil {
 		t.Fatal(err)
 	}
-	if got, err := layoutOf(s).LoadDeletedTopics(); err != nil || got["gone"].Before == 0 || got["gone"].Before > logOf(s).Flushed() {
+	got, err := layoutOf(s).LoadDeletedTopics()
+	if err != nil || got["gone"].Before == 0 || got["gone"].Before > logOf(s).Flushed() {
 		t.Fatalf("recorded deletions: %v, %v; the log is durable up to %d", got, err, logOf(s).Flushed())
 	}
 	for i := range 200 {
@@ -224,7 +233,10 @@ func TestDeleteTopic_SparesMessagesPutAfterAPowerCut(t *testing.T) {
 func TestDeleteTopic_DoesNotMakeOpenReadMore(t *testing.T) {
 	for _, killed := range []bool{false, true} {
 		t.Run(fmt.Sprint("killed=", killed), func(t *testing.T) {
-			o := small(Options{FlushIntervalConsumeQueue: 10 * time.Millisecond, FlushConsumeQueueThoroughInterval: never})
+			o := small(Options{
+				FlushIntervalConsumeQueue: 10 * time.Millisecond,
+				FlushConsumeQueueThoroughInterval: never,
+			})
 			s := openStore(t, scratch(t), o)
 			for i := range 60 {
 				put(t, s, newMessage("gone", int32(i%2), body(i)))
@@ -259,7 +271,8 @@ func TestDeleteTopic_DoesNotMakeOpenReadMore(t *testing.T) {
 			}
 			s = openStore(t, dir, o)
 			if r := s.Snapshot().Recovery; r.FilesScanned > recovery.NormalFiles || r.Files <= 2*recovery.NormalFiles {
-				t.Errorf("%d files of %d were read (%s), want at most %d", r.FilesScanned, r.Files, r.Reason, recovery.NormalFiles)
+				t.Errorf("%d files of %d were read (%s), want at most %d",
+					r.FilesScanned, r.Files, r.Reason, recovery.NormalFiles)
 			}
 			for id := range int32(2) {
 				if p := put(t, s, newMessage("gone", id, "after")); p.QueueOffset != 30 {
@@ -319,7 +332,8 @@ func TestDeleteTopic_RecordsConsistentQueueOffsets(t *testing.T) {
 			}
 		}
 		if !maps.Equal(deletion.Next, want) {
-			t.Errorf("at log offset %d the next queue offsets are %v, but %v were recorded", deletion.Before, want, deletion.Next)
+			t.Errorf("at log offset %d the next queue offsets are %v, but %v were recorded",
+				deletion.Before, want, deletion.Next)
 		}
 	}
 }
@@ -336,7 +350,9 @@ func TestOpen_ContinuesAfterReusedQueueOffsets(t *testing.T) {
 	dir, records := written(t, o, false, messages...)
 	const queueOffsetAt = 20 // byte position within a record
 	for i, r := range records[3:] {
-		patch(t, dir, o.CommitLogFileBytes, r.offset+queueOffsetAt, func(b []byte) { binary.BigEndian.PutUint64(b, uint64(i)) })
+		patch(t, dir, o.CommitLogFileBytes, r.offset+queueOffsetAt, func(b []byte) {
+			binary.BigEndian.PutUint64(b, uint64(i))
+		})
 	}
 	if err := os.RemoveAll(storedir.Layout(dir).ConsumeQueue()); err != nil {
 		t.Fatal(err)
@@ -356,7 +372,8 @@ func TestOpen_ContinuesAfterReusedQueueOffsets(t *testing.T) {
 // topic back into the queue, which then also gets new messages.
 func TestOpen_RemovesDeletedMessagesThatRocketMQRestored(t *testing.T) {
 	o := small(Options{})
-	dir, records := written(t, o, false, newMessage("t", 0, body(0)), newMessage("t", 0, body(1)), newMessage("t", 0, "new"))
+	newer := newMessage("t", 0, "new")
+	dir, records := written(t, o, false, newMessage("t", 0, body(0)), newMessage("t", 0, body(1)), newer)
 	deleted := storedir.DeletedTopics{"t": {Before: records[2].offset, Next: map[int32]int64{0: 2}}}
 	if err := storedir.Layout(dir).SaveDeletedTopics(deleted); err != nil {
 		t.Fatal(err)

@@ -72,7 +72,11 @@ func TestDeletion_IsSafeUnderReadersAndDispatch(t *testing.T) {
 				}
 				o := small(Options{
 					CommitLogFileBytes: size, FlushInterval: 2 * time.Millisecond, FlushLeastPages: 1,
-					MaxLogBytes: 4 * size, Destroy: way, DestroyForceAfter: time.Duration(force) * time.Millisecond, CleanInterval: 20 * time.Millisecond, DeleteFileInterval: 2 * time.Millisecond,
+					MaxLogBytes: 4 * size,
+					Destroy: way,
+					DestroyForceAfter: time.Duration(force) * time.Millisecond,
+					CleanInterval: 20 * time.Millisecond,
+					DeleteFileInterval: 2 * time.Millisecond,
 					OnDestroy:             taken.observe,
 					ConsumeQueueFileBytes: 200 * 20,
 					IndexSlots:            50, IndexItems: 500,
@@ -90,7 +94,8 @@ func TestDeletion_IsSafeUnderReadersAndDispatch(t *testing.T) {
 				if n := mapped(t, dirOf(s)); n != 0 {
 					t.Errorf("%d mappings of the store are left", n)
 				}
-				if began, ended := taken.of(segment.PhaseUnlink), taken.of(segment.PhaseTotal); began != ended || ended == 0 {
+				began, ended := taken.of(segment.PhaseUnlink), taken.of(segment.PhaseTotal)
+				if began != ended || ended == 0 {
 					t.Errorf("%d files were deleted, %d were destroyed: %v", began, ended, taken.count)
 				}
 				if taken.of(segment.PhaseReplace) == 0 {

@@ -103,7 +103,8 @@ func TestDirectRead_ReadsBlocksOnlyForScans(t *testing.T) {
 		}
 	}
 	if log := s.Snapshot().CommitLog; log.DirectBlockBytes != log.AppendedOffset&^(blockcache.BlockBytes-1) {
-		t.Errorf("two scans of %d bytes read %d bytes in blocks, want each whole block once", log.AppendedOffset, log.DirectBlockBytes)
+		t.Errorf("two scans of %d bytes read %d bytes in blocks, want each whole block once",
+			log.AppendedOffset, log.DirectBlockBytes)
 	}
 }
 
@@ -126,10 +127,16 @@ func TestDirectRead_GetReadsItsRecordsTogether(t *testing.T) {
 			t.Fatal(err)
 		}
 		defer r.Release()
-		if !slices.EqualFunc(r.Messages, bodies, func(m StoredMessage, want string) bool { return string(m.Body) == want }) {
+		hasBody := func(m StoredMessage, want string) bool { return string(m.Body) == want }
+		if !slices.EqualFunc(r.Messages, bodies, hasBody) {
 			t.Errorf("error %v: the %d messages differ from the %d that were put", refuse, len(r.Messages), len(bodies))
 		}
-		if gathers, single := counted.gathers.Load(), counted.direct.Load(); refuse == nil && (gathers != 1 || single > 0) || refuse != nil && single == 0 {
+		gathers, single := counted.gathers.Load(), counted.direct.Load()
+		asExpected := gathers == 1 && single == 0
+		if refuse != nil {
+		asExpected = single > 0
+		}
+		if !asExpected {
 			t.Errorf("error %v: %d gathered and %d single reads", refuse, gathers, single)
 		}
 	}
@@ -140,13 +147,20 @@ func TestDirectRead_GetReadsItsRecordsTogether(t *testing.T) {
 func TestDirectRead_HeldMessagesOutliveTheirFileAndTheStore(t *testing.T) {
 	for _, mode := range []DestroyMode{DestroyBackground, DestroyBlocking} {
 		t.Run(string(mode), func(t *testing.T) {
-			o := directOptions(Options{DisableDispatch: true, Destroy: mode, MaxLogBytes: 8 << 20, DeleteFileInterval: time.Millisecond, FlushInterval: time.Millisecond})
+			o := directOptions(Options{
+				DisableDispatch: true,
+				Destroy: mode,
+				MaxLogBytes: 8 << 20,
+				DeleteFileInterval: time.Millisecond,
+				FlushInterval: time.Millisecond,
+			})
 			s := openStore(t, scratch(t), newSeam().options(o))
 			all := putMiB(t, s, 6)
 			held := make([]View, len(all))
 			for i := range all {
 				var err error
-				if held[i], err = s.At(all[i].offset); err != nil {
+				held[i], err = s.At(all[i].offset)
+				if err != nil {
 					t.Fatal(err)
 				}
 			}
@@ -177,13 +191,15 @@ func TestDirectRead_HeldMessagesOutliveTheirFileAndTheStore(t *testing.T) {
 func TestDirectRead_KeepsOldDataOutOfThePageCache(t *testing.T) {
 	const fileBytes = 4 << 20
 	skipWithoutDirectIO(t, t.TempDir())
-	s := openStore(t, t.TempDir(), logOnly(Options{CommitLogFileBytes: fileBytes, ColdAfterBytes: 2 << 20, Populate: PopulateNone}))
+	o := logOnly(Options{CommitLogFileBytes: fileBytes, ColdAfterBytes: 2 << 20, Populate: PopulateNone})
+	s := openStore(t, t.TempDir(), o)
 	all := putMiB(t, s, 13)
 	if err := s.Flush(); err != nil {
 		t.Fatal(err)
 	}
 	const most = 2*fileBytes + 2<<20 // the current file, the next one, and the end of the previous one
-	for deadline := time.Now().Add(time.Minute); !s.Snapshot().CommitLog.Prepared || cachedLogBytes(t, s) > most; time.Sleep(time.Millisecond) {
+	settled := func() bool { return s.Snapshot().CommitLog.Prepared && cachedLogBytes(t, s) <= most }
+	for deadline := time.Now().Add(time.Minute); !settled(); time.Sleep(time.Millisecond) {
 		if time.Now().After(deadline) {
 			t.Fatalf("%d bytes are still cached, want at most %d", cachedLogBytes(t, s), most)
 		}
@@ -194,7 +210,8 @@ func TestDirectRead_KeepsOldDataOutOfThePageCache(t *testing.T) {
 		}
 	}
 	if logOf(s).Snapshot().DirectBlockBytes == 0 || cachedLogBytes(t, s) > most {
-		t.Errorf("after a scan, %d bytes are cached and the snapshot is %+v; want direct reads", cachedLogBytes(t, s), s.Snapshot())
+		t.Errorf("after a scan, %d bytes are cached and the snapshot is %+v; want direct reads",
+			cachedLogBytes(t, s), s.Snapshot())
 	}
 }
 
@@ -205,7 +222,8 @@ func skipWithoutDirectIO(t *testing.T, dir string) {
 	s := openStore(t, filepath.Join(dir, "probe"), logOnly(directOptions(Options{})))
 	first := putMiB(t, s, 2)[0]
 	err := logOf(s).Evict()
-	if read(t, s, first.offset); err != nil || s.Snapshot().CommitLog.DirectSmallBytes == 0 {
+	read(t, s, first.offset)
+	if err != nil || s.Snapshot().CommitLog.DirectSmallBytes == 0 {
 		t.Skipf("the file system of %s cannot drop pages or has no direct I/O (error %v)", dir, err)
 	}
 }
@@ -233,7 +251,8 @@ func TestDirectRead_ConsumersShareOnePass(t *testing.T) {
 				if err := s.Get(&r, "t", int32(q), next[q], 32, filter); err != nil {
 					t.Fatal(err)
 				}
-				if !slices.EqualFunc(r.Messages, bodies[q][next[q]:r.Next], func(m StoredMessage, want string) bool { return string(m.Body) == want }) {
+				hasBody := func(m StoredMessage, want string) bool { return string(m.Body) == want }
+				if !slices.EqualFunc(r.Messages, bodies[q][next[q]:r.Next], hasBody) {
 					t.Fatalf("queue %d: the messages [%d, %d) differ from those that were put", q, next[q], r.Next)
 				}
 				next[q], more, largest = r.Next, more || r.Next < r.Max, max(largest, len(r.Messages))
@@ -241,8 +260,10 @@ func TestDirectRead_ConsumersShareOnePass(t *testing.T) {
 		}
 		r.Release()
 		log := s.Snapshot().CommitLog
-		if read := log.DirectBlockBytes + log.DirectSmallBytes; read > log.AppendedOffset*5/4 || counted.direct.Load() > 8 || largest <= rocketMQReads.ColdMessages {
-			t.Errorf("read %d bytes of a log of %d, with %d single reads and at most %d messages at once", read, log.AppendedOffset, counted.direct.Load(), largest)
+		read := log.DirectBlockBytes + log.DirectSmallBytes
+		if read > log.AppendedOffset*5/4 || counted.direct.Load() > 8 || largest <= rocketMQReads.ColdMessages {
+			t.Errorf("read %d bytes of a log of %d, with %d single reads and at most %d messages at once",
+				read, log.AppendedOffset, counted.direct.Load(), largest)
 		}
 	}
 }

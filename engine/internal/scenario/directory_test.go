@@ -67,7 +67,8 @@ func TestOpen_KeepsTheLockWhateverHappensToTheLockFile(t *testing.T) {
 
 // A copy of a store that preserves symbolic links shares the commit log with the original.
 func TestOpen_RejectsACommitLogThatAnotherStoreHasOpen(t *testing.T) {
-	dir, sharing := scratch(t), scratch(t)
+	dir := scratch(t)
+	sharing := scratch(t)
 	s := openStore(t, dir, logOnly(Options{CommitLogFileBytes: fileBytes}))
 	put(t, s, newMessage("t", 0, "acknowledged"))
 	succeed(t, os.Symlink(filepath.Join(dir, "commitlog"), filepath.Join(sharing, "commitlog")))
@@ -76,7 +77,12 @@ func TestOpen_RejectsACommitLogThatAnotherStoreHasOpen(t *testing.T) {
 
 // twinOptions make a store open its files by name as often as possible.
 func twinOptions() Options {
-	return small(enginetest.Manual(Options{MaxMappedQueues: 1, ColdAfterBytes: 16 << 10, FileReserved: time.Millisecond, DeleteFileInterval: time.Millisecond}))
+	return small(enginetest.Manual(Options{
+		MaxMappedQueues: 1,
+		ColdAfterBytes: 16 << 10,
+		FileReserved: time.Millisecond,
+		DeleteFileInterval: time.Millisecond,
+	}))
 }
 
 // putTwin puts messages whose positions do not depend on the owner, so that a store could mistake
@@ -114,7 +120,8 @@ func wantTwin(t *testing.T, s *Store, owner string) {
 			if want := text(fmt.Sprint(owner, i), 200); string(m.Body) != want {
 				t.Fatalf("got message %.12q, want %.12q", m.Body, want)
 			}
-			if i += 3; i >= 600 {
+			i += 3
+			if i >= 600 {
 				break
 			}
 		}
@@ -138,7 +145,14 @@ func TestStore_KeepsToTheDirectoryThatItOpened(t *testing.T) {
 		{name: "directory replaced", open: "parent/data", swap: "parent/data", ours: "b", other: "a"},
 		{name: "parent replaced", open: "parent/data", swap: "parent", ours: "b", other: "a"},
 		{name: "link changed", open: "link", swap: "link", ours: "a", other: "b"},
-		{name: "commit log link changed", open: "parent/data", swap: "parent/data/commitlog", ours: "a", other: "b", restore: true},
+		{
+			name: "commit log link changed",
+			open: "parent/data",
+			swap: "parent/data/commitlog",
+			ours: "a",
+			other: "b",
+			restore: true,
+		},
 		{name: "commit log directory replaced", open: "parent/data", swap: "log", ours: "a", other: "b", restore: true},
 	} {
 		t.Run(c.name, func(t *testing.T) {
@@ -191,7 +205,8 @@ func wantSound(t *testing.T, dir string) {
 }
 
 func TestOpen_OpensTheDirectoryThatReplacedAnOpenOne(t *testing.T) {
-	a, b := scratch(t), scratch(t)
+	a := scratch(t)
+	b := scratch(t)
 	writeTwin(t, a, "ours")
 	writeTwin(t, b, "them")
 	path, moved := filepath.Join(a, "parent", "data"), filepath.Join(b, "parent", "data")

@@ -126,7 +126,9 @@ func TestFullDisk_FailsPutsUntilSpaceIsFreed(t *testing.T) {
 				}
 				all := []stored{asStored(first, p)}
 				// fill briefly takes all space, so no log file may be created at that moment.
-				eventually(t, "the next file is prepared", func() bool { return !preallocates(o) || s.Snapshot().CommitLog.Prepared })
+				eventually(t, "the next file is prepared", func() bool {
+					return !preallocates(o) || s.Snapshot().CommitLog.Prepared
+				})
 				fillerPath := fill(t, dir, 5<<19)
 
 				for i := 0; err == nil; i++ {
@@ -135,7 +137,8 @@ func TestFullDisk_FailsPutsUntilSpaceIsFreed(t *testing.T) {
 					}
 					m := newMessage("t", 0, text(body(i), 10_000))
 					var p PutResult
-					if p, err = s.Put(m); p.Size > 0 {
+					p, err = s.Put(m)
+					if p.Size > 0 {
 						all = append(all, asStored(m, p))
 					}
 				}
@@ -235,7 +238,10 @@ func TestFullDisk_DoesNotPreventOpen(t *testing.T) {
 						t.Fatal(err)
 					}
 					dispatched(t, s)
-					eventually(t, "the index is complete", func() bool { n, err := countKey(s, "key39"); return n == 1 && err == nil })
+					eventually(t, "the index is complete", func() bool {
+						n, err := countKey(s, "key39")
+						return n == 1 && err == nil
+					})
 					checkDerived(t, s)
 				})
 			}
@@ -402,7 +408,8 @@ func TestFullDisk_BlocksNoWriter(t *testing.T) {
 					if err == nil {
 						continue
 					}
-					if refused++; !errors.Is(err, ErrDiskFull) {
+					refused++
+					if !errors.Is(err, ErrDiskFull) {
 						t.Errorf("got %v, want ErrDiskFull", err)
 						return
 					}
@@ -489,7 +496,8 @@ func TestLog_ReportsExternalTruncationAsAnError(t *testing.T) {
 				for range 5 {
 					if _, err := s.Put(newMessage("t", 0, text("behind the cut", 1900))); err != nil {
 						refused++
-						if !strings.Contains(err.Error(), "truncated by another process") && !errors.Is(err, ErrSyncFailed) {
+						namesCause := strings.Contains(err.Error(), "truncated by another process")
+						if !namesCause && !errors.Is(err, ErrSyncFailed) {
 							t.Errorf("put into the truncated file: %v", err)
 						}
 					}
@@ -529,7 +537,8 @@ func TestMemoryLock_WarnsOnceAboveTheLimit(t *testing.T) {
 		t.Errorf("%d warnings about the lock, want 1:\n%s", n, log)
 	}
 	snap := s.Snapshot()
-	if got := snap.SystemCalls["mlock"]; !strings.HasPrefix(got, "failed: ") || !strings.Contains(got, "RLIMIT_MEMLOCK 65536") {
+	got := snap.SystemCalls["mlock"]
+	if !strings.HasPrefix(got, "failed: ") || !strings.Contains(got, "RLIMIT_MEMLOCK 65536") {
 		t.Errorf("the snapshot reports %q", got)
 	}
 	if got := snap.SystemCallFailures["mlock"]; got < 5 {
@@ -542,10 +551,14 @@ func TestMemoryLock_WarnsOnceAboveTheLimit(t *testing.T) {
 func TestMemoryLock_LocksOnlyTheActiveAndNextFile(t *testing.T) {
 	const size = 64 << 10
 	for _, o := range []Options{
-		{Flush: FlushAsync}, withPreallocation(Options{Flush: FlushAsync}, false), {Flush: FlushSync}, withPreallocation(Options{Flush: FlushSync}, false),
+		{Flush: FlushAsync},
+		withPreallocation(Options{Flush: FlushAsync}, false),
+		{Flush: FlushSync},
+		withPreallocation(Options{Flush: FlushSync}, false),
 	} {
 		for _, path := range []SyncPath{SyncMsync, SyncPwrite} {
-			t.Run(fmt.Sprintf("preallocate=%v flush=%s syncPath=%s", preallocates(o), o.Flush, path), func(t *testing.T) {
+			name := fmt.Sprintf("preallocate=%v flush=%s syncPath=%s", preallocates(o), o.Flush, path)
+			t.Run(name, func(t *testing.T) {
 				before := lockedBytes(t)
 				o.CommitLogFileBytes, o.MemoryLock, o.WarmUp, o.SyncPath = size, true, true, path
 				s := openStore(t, t.TempDir(), logOnly(o))
@@ -560,7 +573,9 @@ func TestMemoryLock_LocksOnlyTheActiveAndNextFile(t *testing.T) {
 					most += int64(s.Options().TransientBuffers) * s.Options().TransientBufferBytes
 				}
 				// Full files are unlocked in the background.
-				eventually(t, fmt.Sprintf("at most %d bytes are locked", most), func() bool { return lockedBytes(t)-before <= most })
+				eventually(t, fmt.Sprintf("at most %d bytes are locked", most), func() bool {
+					return lockedBytes(t)-before <= most
+				})
 				if err := s.Close(); err != nil {
 					t.Fatal(err)
 				}

@@ -52,7 +52,10 @@ var errNoDisk = errors.New("no such disk")
 // Puts are rejected above the upper threshold and accepted again at the lower one.
 func TestDiskWatch_RejectsAndAcceptsWithHysteresis(t *testing.T) {
 	disk := &fakeDisk{}
-	d := retention.NewDiskWatch(retention.Policy{DiskWarningPercent: 90, DiskCleanForciblyPercent: 85}, disk.usage, "/log")
+	d := retention.NewDiskWatch(retention.Policy{
+		DiskWarningPercent: 90,
+		DiskCleanForciblyPercent: 85,
+	}, disk.usage, "/log")
 	for i, c := range []struct {
 		percent int
 		err     error
@@ -94,7 +97,12 @@ func TestDiskWatch_ReportsTheFullestDisk(t *testing.T) {
 		named      string // text expected in the error; empty if puts are accepted
 	}{
 		{97, 91, "/log is 97 %"}, {97, 86, "/log is 97 %"}, {86, 95, "/queue is 95 %"}, {80, 95, "/queue is 95 %"},
-		{96, 92, "/log is 96 %"}, {92, 96, "/queue is 96 %"}, {-1, 50, "/log is 92 %"}, {-1, -1, "/log is 92 %"}, {85, -1, ""}, {89, 91, "/queue is 91 %"},
+		{96, 92, "/log is 96 %"},
+		{92, 96, "/queue is 96 %"},
+		{-1, 50, "/log is 92 %"},
+		{-1, -1, "/log is 92 %"},
+		{85, -1, ""},
+		{89, 91, "/queue is 91 %"},
 	} {
 		percents["/log"], percents["/queue"] = c.log, c.queue
 		if _, err := d.Step(time.Time{}); err != nil && !errors.Is(err, errNoDisk) {
@@ -111,10 +119,15 @@ func TestDiskWatch_ReportsTheFullestDisk(t *testing.T) {
 func TestDiskWatch_LogsTheEffectiveLimits(t *testing.T) {
 	disk := &fakeDisk{percent: 92}
 	log := &lines{}
-	o := logOnly(withDiskUsage(Options{DiskMaxUsedPercent: 99, DiskCleanForciblyPercent: 85, DiskWarningPercent: 90}, disk.usage))
+	o := logOnly(Options{DiskMaxUsedPercent: 99, DiskCleanForciblyPercent: 85, DiskWarningPercent: 90})
+	o = withDiskUsage(o, disk.usage)
 	o.Logger = log.logger()
 	s := openStore(t, scratch(t), o)
-	if log.count("retention", "diskMaxUsedPercent=99", "diskCleanForciblyPercent=85", "diskWarningPercent=90", "deleteWhen=04", "fileReserved=72h0m0s") != 1 {
+	settings := []string{
+	"retention", "diskMaxUsedPercent=99", "diskCleanForciblyPercent=85", "diskWarningPercent=90",
+	"deleteWhen=04", "fileReserved=72h0m0s",
+	}
+	if log.count(settings...) != 1 {
 		t.Errorf("at the start: %s", log)
 	}
 	var err error
@@ -163,7 +176,8 @@ func TestDiskWatch_RecoversAndIgnoresFailedMeasurements(t *testing.T) {
 			_, err := s.Put(newMessage("t", 0, "x"))
 			return errors.Is(err, ErrDiskFull)
 		})
-		if _, err := s.PutBatch([]message.Message{*newMessage("t", 0, "a"), *newMessage("t", 0, "b")}); !errors.Is(err, ErrDiskFull) {
+		_, err := s.PutBatch([]message.Message{*newMessage("t", 0, "a"), *newMessage("t", 0, "b")})
+		if !errors.Is(err, ErrDiskFull) {
 			t.Errorf("batch: %v", err)
 		}
 		if got := s.Snapshot().Retention; got.DiskPercent != 95 || !strings.Contains(got.PutRejection, "95 % full") {

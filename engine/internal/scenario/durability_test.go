@@ -31,16 +31,26 @@ func TestPut_SyncsANewFileBeforeAcknowledging(t *testing.T) {
 			t.Run(fmt.Sprintf("%s preallocate=%v", path, preallocate), func(t *testing.T) {
 				m := newSeam()
 				dir := filepath.Join(scratch(t), "store")
-				s := openStore(t, dir, m.options(withPreallocation(Options{DisableDispatch: true, Flush: FlushSync, SyncPath: path, Allocate: AllocateFallocate}, preallocate)))
+				o := m.options(Options{
+					DisableDispatch: true,
+					Flush: FlushSync,
+					SyncPath: path,
+					Allocate: AllocateFallocate,
+				})
+				o = withPreallocation(o, preallocate)
+				s := openStore(t, dir, o)
 				const acknowledged = mmaptest.Op("acknowledged")
 				for i := range 40 {
 					p := put(t, s, newMessage("t", 0, text(body(i), 1000)))
-					name := segment.FileName(p.PhysicalOffset / s.Options().CommitLogFileBytes * s.Options().CommitLogFileBytes)
+					size := s.Options().CommitLogFileBytes
+					name := segment.FileName(p.PhysicalOffset / size * size)
 					m.Record(mmaptest.Event{Op: acknowledged, Path: filepath.Join(layoutOf(s).CommitLog(), name)})
 				}
 				trace := m.Trace()
 				first := func(op mmaptest.Op, path string, from int) int {
-					i := slices.IndexFunc(trace[from:], func(e mmaptest.Event) bool { return e.Op == op && e.Path == path })
+					i := slices.IndexFunc(trace[from:], func(e mmaptest.Event) bool {
+						return e.Op == op && e.Path == path
+					})
 					if i < 0 {
 						t.Fatalf("%s of %s is missing in the trace", op, path)
 					}
@@ -54,7 +64,9 @@ func TestPut_SyncsANewFileBeforeAcknowledging(t *testing.T) {
 						op   mmaptest.Op
 						path string
 					}{
-						{mmaptest.OpAllocate, file}, {mmaptest.OpSyncFile, file}, {mmaptest.OpSyncDir, layoutOf(s).CommitLog()},
+						{mmaptest.OpAllocate, file},
+						{mmaptest.OpSyncFile, file},
+						{mmaptest.OpSyncDir, layoutOf(s).CommitLog()},
 						{mmaptest.OpMap, file}, {acknowledged, file},
 					} {
 						at = first(step.op, step.path, at) + 1
@@ -63,7 +75,8 @@ func TestPut_SyncsANewFileBeforeAcknowledging(t *testing.T) {
 						t.Errorf("%s: acknowledged at %d, before the steps that end at %d", file, ack, at)
 					}
 				}
-				if at := first(mmaptest.OpSyncDir, dir, 0); at > first(acknowledged, filepath.Join(layoutOf(s).CommitLog(), segment.FileName(0)), 0) {
+				at := first(mmaptest.OpSyncDir, dir, 0)
+				if at > first(acknowledged, filepath.Join(layoutOf(s).CommitLog(), segment.FileName(0)), 0) {
 					t.Errorf("the name of the log directory was made durable after the first acknowledgement")
 				}
 			})
@@ -79,7 +92,8 @@ func TestClose_SyncsTheLogBeforeTheCheckpoint(t *testing.T) {
 		t.Run(string(path), func(t *testing.T) {
 			m := newSeam()
 			dir := scratch(t)
-			s := openStore(t, dir, m.options(Options{DisableDispatch: true, SyncPath: path, FlushInterval: never, CommitInterval: never}))
+			o := m.options(Options{DisableDispatch: true, SyncPath: path, FlushInterval: never, CommitInterval: never})
+			s := openStore(t, dir, o)
 			for i := range 10 {
 				put(t, s, newMessage("t", 0, body(i)))
 			}
@@ -130,7 +144,8 @@ func TestFailedSync_FailsEveryWaitingPut(t *testing.T) {
 	for _, path := range syncPaths {
 		t.Run(string(path), func(t *testing.T) {
 			m := newSeam()
-			s := openUnaudited(t, scratch(t), m.options(Options{DisableDispatch: true, Flush: FlushSync, SyncPath: path}), "a sync failed, so it cannot shut down cleanly")
+			o := m.options(Options{DisableDispatch: true, Flush: FlushSync, SyncPath: path})
+			s := openUnaudited(t, scratch(t), o, "a sync failed, so it cannot shut down cleanly")
 			put(t, s, newMessage("t", 0, "good"))
 			flushed := logOf(s).Flushed()
 
@@ -181,7 +196,8 @@ func TestFailedSync_IsPermanent(t *testing.T) {
 			t.Run(string(flush)+" "+string(path), func(t *testing.T) {
 				m := newSeam()
 				dir := scratch(t)
-				s := openUnaudited(t, dir, m.options(Options{DisableDispatch: true, Flush: flush, SyncPath: path, FlushInterval: never}), "a sync failed, so it cannot shut down cleanly")
+				o := m.options(Options{DisableDispatch: true, Flush: flush, SyncPath: path, FlushInterval: never})
+				s := openUnaudited(t, dir, o, "a sync failed, so it cannot shut down cleanly")
 				var acknowledged []stored
 				for i := range 5 {
 					msg := newMessage("t", 0, body(i))
@@ -235,7 +251,8 @@ func TestFailedSync_IsNotRetriedByClose(t *testing.T) {
 	for _, flush := range []FlushMode{FlushAsync, FlushSync} {
 		t.Run(string(flush), func(t *testing.T) {
 			m := newSeam()
-			s := openUnaudited(t, scratch(t), m.options(Options{DisableDispatch: true, Flush: flush, FlushInterval: never}), "a sync failed, so it cannot shut down cleanly")
+			o := m.options(Options{DisableDispatch: true, Flush: flush, FlushInterval: never})
+			s := openUnaudited(t, scratch(t), o, "a sync failed, so it cannot shut down cleanly")
 			put(t, s, unwaited("t", 0, "lost"))
 			m.Fail(syscall.EIO, 1, mmaptest.OpSync, mmaptest.OpSyncData)
 			if err := s.Close(); !errors.Is(err, ErrSyncFailed) {
@@ -252,11 +269,19 @@ func TestFailedSync_IsNotRetriedByClose(t *testing.T) {
 // because the flush checked only one file.
 func TestPut_AcknowledgesTheFirstMessageOfAFile(t *testing.T) {
 	for _, path := range syncPaths {
-		s := openStore(t, scratch(t), newSeam().options(Options{DisableDispatch: true, Flush: FlushSync, SyncPath: path, CommitLogFileBytes: 4096, PutTimeout: time.Minute}))
+		o := newSeam().options(Options{
+			DisableDispatch: true,
+			Flush: FlushSync,
+			SyncPath: path,
+			CommitLogFileBytes: 4096,
+			PutTimeout: time.Minute,
+		})
+		s := openStore(t, scratch(t), o)
 		for i := range 150 {
 			put(t, s, newMessage("t", 0, text(body(i), 2500))) // one message per file
 			if logOf(s).Flushed() < logOf(s).Appended() {
-				t.Fatalf("message %d: acknowledged at flushed %d, appended %d", i, logOf(s).Flushed(), logOf(s).Appended())
+				t.Fatalf("message %d: acknowledged at flushed %d, appended %d",
+					i, logOf(s).Flushed(), logOf(s).Appended())
 			}
 		}
 		if rolls := s.Snapshot().CommitLog.Rolls; rolls != 150 {
@@ -331,7 +356,8 @@ func TestPut_RacingWithCloseIsRejectedOrKept(t *testing.T) {
 func TestFlushSync_FlushesMessagesThatDoNotWait(t *testing.T) {
 	for _, path := range syncPaths {
 		t.Run(string(path), func(t *testing.T) {
-			s := openStore(t, scratch(t), logOnly(Options{Flush: FlushSync, SyncPath: path, FlushThoroughInterval: 20 * time.Millisecond}))
+			o := logOnly(Options{Flush: FlushSync, SyncPath: path, FlushThoroughInterval: 20 * time.Millisecond})
+			s := openStore(t, scratch(t), o)
 			const n = 200 // more than all transient buffers can hold
 			for i := range n {
 				put(t, s, unwaited("t", 0, text(body(i), 1000)))

@@ -30,7 +30,8 @@ func tagged(t testing.TB, s *Store, from, n int) (want []string) {
 	for i := from; i < from+n; i++ {
 		m := newMessage("topic", 0, body(i))
 		m.Properties = message.Properties(fmt.Sprintf("TAGS\x01%d\x02", i%2))
-		if put(t, s, m); i%2 == 1 {
+		put(t, s, m)
+		if i%2 == 1 {
 			want = append(want, body(i))
 		}
 	}
@@ -83,7 +84,9 @@ func TestExtension_SurvivesOptionChangesAndLoss(t *testing.T) {
 		"queue lost":     {true, lose("consumequeue"), false},
 		"extension lost": {true, lose("consumequeue_ext"), true},
 		"both lost":      {true, lose("consumequeue", "consumequeue_ext"), false},
-		"killed":         {true, func(dir string) error { return os.WriteFile(filepath.Join(dir, "abort"), nil, 0o644) }, false},
+		"killed":         {true, func(dir string) error {
+			return os.WriteFile(filepath.Join(dir, "abort"), nil, 0o644)
+		}, false},
 	} {
 		t.Run(name, func(t *testing.T) {
 			dir := t.TempDir()
@@ -158,7 +161,8 @@ func TestExtension_FiltersByBitMap(t *testing.T) {
 // Extension files are deleted with the queue files that point to them, and the whole extension is
 // deleted with its topic.
 func TestExtension_IsDeletedWithItsQueue(t *testing.T) {
-	dir, o := t.TempDir(), extended(true)
+	dir := t.TempDir()
+	o := extended(true)
 	o.MaxLogBytes = 2 * o.CommitLogFileBytes
 	s := openStore(t, dir, o)
 	tagged(t, s, 0, 900)
@@ -245,7 +249,8 @@ func TestExtension_IsReadableWhileWritten(t *testing.T) {
 // the first extension entry. Open must drop that address even while the extension is disabled and
 // cannot be compared.
 func TestExtension_DropsATornAddressWhileDisabled(t *testing.T) {
-	dir, o := t.TempDir(), extended(true)
+	dir := t.TempDir()
+	o := extended(true)
 	o.RecoverFrom = RecoverFirst
 	s := openStore(t, dir, o)
 	want := tagged(t, s, 0, 10)

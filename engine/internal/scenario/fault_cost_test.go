@@ -42,7 +42,10 @@ func TestScan_OmitsDurableDataDespiteASkippedRange(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer log.Close()
-	scans, err := log.Scan(commitlog.ScanOptions{Offset: last.PhysicalOffset, History: commitlog.History{Skipped: commitlog.Ranges{{To: int64(last.Size)}}}})
+	scans, err := log.Scan(commitlog.ScanOptions{
+		Offset: last.PhysicalOffset,
+		History: commitlog.History{Skipped: commitlog.Ranges{{To: int64(last.Size)}}},
+	})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -60,7 +63,8 @@ func TestQuarantine_DoesNotKeepTheLogInThePageCache(t *testing.T) {
 	}
 	put(t, s, newMessage("sick", 0, "x"))
 	last := put(t, s, newMessage("well", 0, "x"))
-	if dispatchByHand(t, s); partsOf(s).NeededFrom() != last.End() {
+	dispatchByHand(t, s)
+	if partsOf(s).NeededFrom() != last.End() {
 		t.Errorf("the log is kept from offset %d, want %d", partsOf(s).NeededFrom(), last.End())
 	}
 	remove(t, obstacle)

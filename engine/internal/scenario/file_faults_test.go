@@ -91,7 +91,8 @@ func checkBrokenFile(t *testing.T, broken files, name string, o Options) {
 		_, err := Offline{Dir: dir, Options: o}.Repair(t.Context())
 		return err
 	}
-	opened, repaired := scratch(t), scratch(t)
+	opened := scratch(t)
+	repaired := scratch(t)
 	broken.write(t, opened)
 	broken.write(t, repaired)
 	r := verifyBefore(t, opened, o)

@@ -26,7 +26,10 @@ func followFor(t testing.TB, s *Store, topic string, from, want int64) <-chan er
 			return
 		}
 	}()
-	eventually(t, "reader waits", func() bool { readers, _ := partsOf(s).Waiters.Len(); return readers > before || len(done) > 0 })
+	eventually(t, "reader waits", func() bool {
+		readers, _ := partsOf(s).Waiters.Len()
+		return readers > before || len(done) > 0
+	})
 	return done
 }
 
@@ -43,7 +46,8 @@ func TestFollow_YieldsEveryMessageOnceAndInOrder(t *testing.T) {
 			if err != nil {
 				t.Error(err)
 			}
-			if all = append(all, m); len(all) == total-from {
+			all = append(all, m)
+			if len(all) == total-from {
 				break
 			}
 		}
@@ -89,7 +93,8 @@ func TestFollow_EndsWithOneError(t *testing.T) {
 		defer cancel()
 		var results []error
 		for _, err := range s.Follow(ctx, "t", 0, 0) {
-			if results = append(results, err); want == ErrClosing {
+			results = append(results, err)
+			if want == ErrClosing {
 				s.Close()
 			} else {
 				cancel()
@@ -121,7 +126,8 @@ func TestFollow_RejectsAnOffsetThatPutHasNotReached(t *testing.T) {
 
 func TestFollow_WaitsForAnOffsetThatIsNotDispatchedYet(t *testing.T) {
 	// Nothing is dispatched before the first flush.
-	s := openStore(t, scratch(t), small(Options{SyncPath: SyncPwrite, CommitInterval: time.Hour, FlushInterval: time.Hour}))
+	o := small(Options{SyncPath: SyncPwrite, CommitInterval: time.Hour, FlushInterval: time.Hour})
+	s := openStore(t, scratch(t), o)
 	followers := []<-chan error{followFor(t, s, "t", 0, 0)}
 	for i := range 2 {
 		put(t, s, lightMessage("t", 0, body(i), lightA))

@@ -14,7 +14,7 @@ import (
 	. "commitlab/engine"
 )
 
-var freeze = flag.String("freeze", "", "mount point of an otherwise unused file system that a test may freeze; needs root")
+var freeze = flag.String("freeze", "", "mount point of an unused file system that a test may freeze; needs root")
 
 // The test logs how late the puts return, which is a matter of the machine.
 func TestPutContext_ReturnsOnAFrozenFileSystem(t *testing.T) {
@@ -48,7 +48,8 @@ func TestPutContext_ReturnsOnAFrozenFileSystem(t *testing.T) {
 			})
 		}
 		writers.Wait()
-		t.Logf("files of %d bytes: %d puts were stored, and the latest returned %v after its deadline", fileBytes, logOf(s).Snapshot().Appends, slices.Max(late[:]))
+		t.Logf("files of %d bytes: %d puts were stored, and the latest returned %v after its deadline",
+			fileBytes, logOf(s).Snapshot().Appends, slices.Max(late[:]))
 		noErrors(t, frozen.Close(), thaw.Wait())
 		put(t, s, m)
 		noErrors(t, s.Close())

@@ -87,7 +87,9 @@ func mutate(original files, input []byte) mutation {
 		if len(input) < mutationBytes || len(m.files) == 0 {
 			break
 		}
-		m.apply(input[0], int(input[1]), int(binary.BigEndian.Uint16(input[2:])), int(binary.BigEndian.Uint16(input[4:])))
+		first := int(binary.BigEndian.Uint16(input[2:]))
+		second := int(binary.BigEndian.Uint16(input[4:]))
+		m.apply(input[0], int(input[1]), first, second)
 		input = input[mutationBytes:]
 	}
 	return m
@@ -108,13 +110,15 @@ func randomInput(random *rand.Rand) []byte {
 
 // words are boundary values that tend to break decoders.
 var words = []uint64{
-	0, 1, 1<<32 - 1, 1 << 31, 1<<31 - 1, 1<<64 - 1, 1 << 63, 1<<63 - 1, fileBytes, fileBytes + 1, fileBytes - 8, 0x7FFF, 0xFFFF,
+	0, 1, 1<<32 - 1, 1 << 31, 1<<31 - 1, 1<<64 - 1, 1 << 63, 1<<63 - 1,
+	fileBytes, fileBytes + 1, fileBytes - 8, 0x7FFF, 0xFFFF,
 	0xDAA320A7, 0xDAA320AB, 0xCBD43194,
 }
 
 // foreign lists unrelated file names that may appear in any store directory.
 var foreign = []string{
-	"notes.txt", ".DS_Store", segment.FileName(0) + ".bak", segment.FileName(1 << 40), segment.FileName(fileBytes), "20991231235959999",
+	"notes.txt", ".DS_Store", segment.FileName(0) + ".bak",
+	segment.FileName(1 << 40), segment.FileName(fileBytes), "20991231235959999",
 	"00000000000000000000000001", "-0000000000000000001", "abort", "0",
 }
 

@@ -89,7 +89,8 @@ func (u *fuzzRun) firstModified() int {
 	i := slices.IndexFunc(u.records, func(r stored) bool { return u.files.inLog(r.offset, 1) != nil })
 	for i = max(i, 0); i < len(u.records) && !u.modified(i); i++ {
 		end := u.records[i].offset + int64(u.records[i].size)
-		if i+1 < len(u.records) && u.records[i+1].offset != end && !bytes.Equal(u.files.inLog(end, 8), u.closed.inLog(end, 8)) {
+		blankFollows := i+1 < len(u.records) && u.records[i+1].offset != end
+		if blankFollows && !bytes.Equal(u.files.inLog(end, 8), u.closed.inLog(end, 8)) {
 			return i + 1
 		}
 	}
@@ -198,7 +199,8 @@ func (u *fuzzRun) durable(i int) bool { return u.clean() || u.times[i] < u.durab
 func (u *fuzzRun) checkRejected(t *testing.T, err error) {
 	var corruption *CorruptionError
 	onlyBytes := !u.touched("config") && len(u.names) == 0
-	if onlyBytes && (u.opt.OnCorruption != CorruptionReject || !u.bytes["commitlog"] || !errors.As(err, &corruption)) {
+	mayReject := u.opt.OnCorruption == CorruptionReject && u.bytes["commitlog"] && errors.As(err, &corruption)
+	if onlyBytes && !mayReject {
 		t.Fatalf("open with onCorruption=%s: %v; but no file is missing or has the wrong size", u.opt.OnCorruption, err)
 	}
 	after := readFiles(t, u.dir)
@@ -215,7 +217,13 @@ func (u *fuzzRun) checkRejected(t *testing.T, err error) {
 // mustSurvive reports whether record i must not be lost. That requires that it is unmodified, and
 // that it is either known to be durable or not preceded by any modification.
 func (u *fuzzRun) mustSurvive(i int) bool {
-	return !u.modified(i) && (i < u.intactPrefix || u.opt.OnCorruption != CorruptionTruncate && u.durable(i))
+	if u.modified(i) {
+	return false
+	}
+	if i < u.intactPrefix {
+	return true
+	}
+	return u.opt.OnCorruption != CorruptionTruncate && u.durable(i)
 }
 
 // mustHave checks that the store has record i exactly as it was put.
@@ -249,7 +257,8 @@ func (u *fuzzRun) checkRecords(t *testing.T, s *Store) {
 				continue
 			}
 			inPlace := bytes.Equal(v.Bytes(), u.files.inLog(offset, int64(v.Size)))
-			if known := slices.ContainsFunc(u.records, func(r stored) bool { return r.body == string(v.Body) }); !inPlace && !known {
+			known := slices.ContainsFunc(u.records, func(r stored) bool { return r.body == string(v.Body) })
+			if !inPlace && !known {
 				t.Errorf("at %d: got %+v, which was never put", offset, v.Record)
 			}
 			v.Release()
@@ -277,12 +286,14 @@ func (u *fuzzRun) checkQueues(t *testing.T, s *Store) {
 			for i := range r.Messages {
 				v := &r.Messages[i]
 				if string(v.Topic) != q.Topic || v.QueueID != q.ID || v.QueueOffset < next {
-					t.Errorf("queue %s/%d from %d on: got message %d of %s/%d", q.Topic, q.ID, next, v.QueueOffset, v.Topic, v.QueueID)
+					t.Errorf("queue %s/%d from %d on: got message %d of %s/%d",
+						q.Topic, q.ID, next, v.QueueOffset, v.Topic, v.QueueID)
 				}
 				next = v.QueueOffset + 1
 			}
 			r.Release()
-			if steps++; r.Next <= at || steps > 10_000 {
+			steps++
+			if r.Next <= at || steps > 10_000 {
 				t.Fatalf("queue %s/%d: after %d steps from %d to %d", q.Topic, q.ID, steps, at, r.Next)
 			}
 			at = r.Next
@@ -314,7 +325,8 @@ func (u *fuzzRun) checkFound(t *testing.T, s *Store) {
 		if transaction.Queued() {
 			r, err := tryGet(s, topic, v.QueueID, v.QueueOffset, 1, nil)
 			if err != nil || len(r.Messages) != 1 || r.Messages[0].PhysicalOffset != v.PhysicalOffset {
-				t.Errorf("record at %d is not found at %d of %s/%d: %v, %v", v.PhysicalOffset, v.QueueOffset, topic, v.QueueID, r.Status, err)
+				t.Errorf("record at %d is not found at %d of %s/%d: %v, %v",
+					v.PhysicalOffset, v.QueueOffset, topic, v.QueueID, r.Status, err)
 			}
 			r.Release()
 		}

@@ -72,8 +72,10 @@ func TestGet_ReportsStatusAndNextOffset(t *testing.T) {
 		{"t", 1, math.MaxInt64, 10, OffsetOverflowBadly, 25, nil, 0, 25},
 	} {
 		r, at := get(t, s, c.topic, c.id, c.offset, c.limit, nil)
-		if r.Status != c.status || r.Next != c.next || !slices.Equal(at, c.found) || r.Min != c.queueMin || r.Max != c.max {
-			t.Errorf("get %s/%d at %d, at most %d: %v, next %d of [%d, %d), found %v; want %v, %d of [%d, %d), %v", c.topic, c.id, c.offset, c.limit,
+		rightOffsets := r.Next == c.next && r.Min == c.queueMin && r.Max == c.max
+		if r.Status != c.status || !rightOffsets || !slices.Equal(at, c.found) {
+			t.Errorf("get %s/%d at %d, at most %d: %v, next %d of [%d, %d), found %v; want %v, %d of [%d, %d), %v",
+				c.topic, c.id, c.offset, c.limit,
 				r.Status, r.Next, r.Min, r.Max, at, c.status, c.next, c.queueMin, c.max, c.found)
 		}
 	}
@@ -191,7 +193,8 @@ func TestGet_SkipsDeletedRecords(t *testing.T) {
 		t.Fatal(err)
 	}
 	for _, r := range records[:600] { // a skipped range reads like a file that is deleted during Get
-		path := filepath.Join(layoutOf(s).CommitLog(), segment.FileName(r.PhysicalOffset/s.Options().CommitLogFileBytes*s.Options().CommitLogFileBytes))
+		size := s.Options().CommitLogFileBytes
+		path := filepath.Join(layoutOf(s).CommitLog(), segment.FileName(r.PhysicalOffset/size*size))
 		f, err := os.OpenFile(path, os.O_WRONLY, 0)
 		if err != nil {
 			t.Fatal(err)
@@ -252,7 +255,8 @@ func TestGet_StartsAtTheEndOfAnExpiredQueue(t *testing.T) {
 		t.Fatal(err)
 	}
 	for i := range int64(5) {
-		if err := os.Remove(filepath.Join(layoutOf(s).CommitLog(), segment.FileName(i*s.Options().CommitLogFileBytes))); err != nil {
+		err := os.Remove(filepath.Join(layoutOf(s).CommitLog(), segment.FileName(i*s.Options().CommitLogFileBytes)))
+		if err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -268,7 +272,11 @@ func TestGet_StartsAtTheEndOfAnExpiredQueue(t *testing.T) {
 				t.Errorf("%s/%d is [%d, %d), want [%d, 250)", name, id, first, next, want)
 			}
 			r, at := get(t, s, name, id, want, 1000, nil)
-			if some && (r.Status != Found || at[0] != want) || !some && r.Status != OffsetOverflowOne {
+			right := r.Status == OffsetOverflowOne
+			if some {
+			right = r.Status == Found && at[0] == want
+			}
+			if !right {
 				t.Errorf("get %s/%d at its minimum: %v, found %v", name, id, r.Status, at)
 			}
 			if r, _ := get(t, s, name, id, 0, 1, nil); r.Status != OffsetTooSmall || r.Next != want {
@@ -302,14 +310,16 @@ func TestGet_NeverReturnsMessagesOfAnotherQueue(t *testing.T) {
 		t.Fatal(err)
 	}
 	temp := filepath.Join(t.TempDir(), "aside")
-	if err := errors.Join(copyFile(files[0], temp), copyFile(files[1], files[0]), copyFile(temp, files[1])); err != nil {
+	err := errors.Join(copyFile(files[0], temp), copyFile(files[1], files[0]), copyFile(temp, files[1]))
+	if err != nil {
 		t.Fatal(err)
 	}
 	s = openUnaudited(t, dirOf(s), o, "its queues point at records of other queues")
 	for id := range int32(2) {
 		for at := range int64(10) {
 			if r, err := tryGet(s, "t", id, at, 32, nil); !isCorruption(err) || len(r.Messages) > 0 || r.Next != at+1 {
-				t.Errorf("queue %d at %d: %v, %d messages, next %d; want a CorruptionError and the following offset", id, at, err, len(r.Messages), r.Next)
+				t.Errorf("queue %d at %d: %v, %d messages, next %d; want a CorruptionError and the following offset",
+					id, at, err, len(r.Messages), r.Next)
 			}
 		}
 		p := put(t, s, newMessage("t", id, "next"))

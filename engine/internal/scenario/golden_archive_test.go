@@ -53,7 +53,8 @@ type goldenRecord struct {
 
 // has reports whether the record has the given key.
 func (r *goldenRecord) has(key string) bool {
-	return key != "" && (r.Properties["UNIQ_KEY"] == key || slices.Contains(strings.Split(r.Properties["KEYS"], " "), key))
+	keys := strings.Split(r.Properties["KEYS"], " ")
+	return key != "" && (r.Properties["UNIQ_KEY"] == key || slices.Contains(keys, key))
 }
 
 type goldenQueue struct {

@@ -115,8 +115,10 @@ func (g *golden) checkLog(t *testing.T, s *Store) {
 		}
 		sum := sha256.Sum256(v.Bytes())
 		id := message.OffsetID(v.StoreHost, v.PhysicalOffset)
-		if hex.EncodeToString(sum[:]) != r.RecordSHA256 || v.Size != r.Size || string(v.Topic) != r.Topic || v.QueueID != r.QueueID ||
-			v.QueueOffset != r.QueueOffset || v.StoreTimestamp != r.StoreTimestamp || len(v.Body) != r.BodyLen || id != r.MsgID {
+		sameBytes := hex.EncodeToString(sum[:]) == r.RecordSHA256 && v.Size == r.Size && len(v.Body) == r.BodyLen
+		samePlace := string(v.Topic) == r.Topic && v.QueueID == r.QueueID && v.QueueOffset == r.QueueOffset
+			sameStamp := v.StoreTimestamp == r.StoreTimestamp && id == r.MsgID
+			if !sameBytes || !samePlace || !sameStamp {
 			t.Errorf("record at %d: %+v, want %+v", r.PhysOffset, v.Record, r)
 		}
 		v.Release()
@@ -191,7 +193,8 @@ func (g *golden) checkGets(t *testing.T, s *Store) {
 		for i := range r.Messages {
 			offsets = append(offsets, r.Messages[i].PhysicalOffset)
 		}
-		if string(r.Status) != want.Status || r.Next != want.Next || r.Min != want.Min || r.Max != want.Max || !slices.Equal(offsets, want.PhysOffsets) {
+		otherOffsets := r.Next != want.Next || r.Min != want.Min || r.Max != want.Max
+		if string(r.Status) != want.Status || otherOffsets || !slices.Equal(offsets, want.PhysOffsets) {
 			t.Errorf("get %s: %v, next %d of [%d, %d), messages %v; want %v, next %d of [%d, %d), %v", name,
 				r.Status, r.Next, r.Min, r.Max, offsets, want.Status, want.Next, want.Min, want.Max, want.PhysOffsets)
 		}
@@ -231,7 +234,8 @@ func (g *golden) checkByTime(t *testing.T, s *Store) {
 		case hit:
 			hits++
 			if q.Offset < lower || q.Offset > upper {
-				t.Errorf("%s/%d at %d: RocketMQ returns %d, this store %d to %d", q.Topic, q.QueueID, q.Timestamp, q.Offset, lower, upper)
+				t.Errorf("%s/%d at %d: RocketMQ returns %d, this store %d to %d",
+					q.Topic, q.QueueID, q.Timestamp, q.Offset, lower, upper)
 			}
 		case exists:
 			wrongFile++
@@ -262,7 +266,9 @@ func (g *golden) checkQueries(t *testing.T, s *Store) {
 		var want []int64
 		for _, r := range slices.Backward(g.records) {
 			indexed := message.TransactionOf(r.SysFlag) != message.TransactionRollback
-			if indexed && r.Topic == q.Topic && r.has(q.Key) && r.StoreTimestamp >= q.Begin && r.StoreTimestamp <= q.End && len(want) < q.Max {
+			hasKey := indexed && r.Topic == q.Topic && r.has(q.Key)
+			inRange := r.StoreTimestamp >= q.Begin && r.StoreTimestamp <= q.End
+			if hasKey && inRange && len(want) < q.Max {
 				want = append(want, r.PhysOffset)
 			}
 		}

@@ -40,7 +40,8 @@ func TestPut_KeepsItsGuaranteesInEveryMode(t *testing.T) {
 				heap := newSeam() // simulates power cuts, but has no page cache that a kill would leave
 				s := openStore(t, scratch(t), small(o))
 				o.DisableDispatch = true // nothing may write to these two while they are copied
-				killed, simulated := openStore(t, scratch(t), small(o)), openStore(t, scratch(t), heap.options(o))
+				killed := openStore(t, scratch(t), small(o))
+				simulated := openStore(t, scratch(t), heap.options(o))
 				pos := put(t, s, m)
 				put(t, killed, m)
 				put(t, simulated, m)
@@ -52,7 +53,8 @@ func TestPut_KeepsItsGuaranteesInEveryMode(t *testing.T) {
 				observe := func() guarantees {
 					got := guarantees{has(s), has(openStore(t, kill(t, killed), logOnly(Options{}))), true}
 					for seed := range uint64(3) {
-						got.survivesPowerCut = got.survivesPowerCut && has(afterPowerCut(t, heap, simulated, rand.New(rand.NewPCG(seed, 1))))
+						random := rand.New(rand.NewPCG(seed, 1))
+						got.survivesPowerCut = got.survivesPowerCut && has(afterPowerCut(t, heap, simulated, random))
 					}
 					return got
 				}
@@ -71,7 +73,8 @@ func TestPut_KeepsItsGuaranteesInEveryMode(t *testing.T) {
 				if err := s.Wait(t.Context(), "t", 0, pos.QueueOffset); err != nil {
 					t.Fatal(err)
 				}
-				if queued, keyed := len(bodies(t, s, "t", 0)), len(queryAll(t, s, "t", "key")); queued != 1 || keyed != 1 {
+				queued, keyed := len(bodies(t, s, "t", 0)), len(queryAll(t, s, "t", "key"))
+				if queued != 1 || keyed != 1 {
 					t.Errorf("after Wait: %d messages by queue and %d by key, want 1 and 1", queued, keyed)
 				}
 			})
@@ -226,13 +229,15 @@ func TestGet_OfRecentMessagesDoesNotSearchForTheOldest(t *testing.T) {
 	q := partsOf(s).Queues.Get("t", 0)
 	for _, offset := range []int64{q.Max() - 1, q.Max()} {
 		if r, _ := get(t, s, "t", 0, offset, 1, nil); r.Next != q.Max() || q.Min() != 0 {
-			t.Errorf("get at %d: next %d, and the queue starts at %d; want %d and, without a search, 0", offset, r.Next, q.Min(), q.Max())
+			t.Errorf("get at %d: next %d, and the queue starts at %d; want %d and, without a search, 0",
+				offset, r.Next, q.Min(), q.Max())
 		}
 	}
 	for id, offset := range []int64{0, -1} {
 		r, _ := get(t, s, "t", int32(id), offset, 1, Tags("none"))
 		if first, _ := s.QueueBounds("t", int32(id)); r.Status != OffsetTooSmall || r.Next != first || r.Min != first {
-			t.Errorf("get at %d: %v, next %d, minimum %d; want %v and %d", offset, r.Status, r.Next, r.Min, OffsetTooSmall, first)
+			t.Errorf("get at %d: %v, next %d, minimum %d; want %v and %d",
+				offset, r.Status, r.Next, r.Min, OffsetTooSmall, first)
 		}
 	}
 }

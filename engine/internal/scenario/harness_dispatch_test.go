@@ -40,7 +40,11 @@ func checkDerived(t testing.TB, s *Store) {
 		topic := string(v.Topic)
 		transaction := message.TransactionOf(v.SysFlag)
 		if transaction.Queued() {
-			queueEntry := consumequeue.Entry{PhysicalOffset: v.PhysicalOffset, Size: int32(v.Size), TagsCode: v.TagsCode(delays)}
+			queueEntry := consumequeue.Entry{
+				PhysicalOffset: v.PhysicalOffset,
+				Size: int32(v.Size),
+				TagsCode: v.TagsCode(delays),
+			}
 			q := queue{topic, v.QueueID}
 			entries[q] = append(entries[q], placed{v.QueueOffset, queueEntry})
 			for place := range v.LightPositions() {
@@ -163,7 +167,8 @@ func checkIndex(t testing.TB, s *Store, items map[index.Item]int) {
 				continue
 			}
 			key := index.Item{Hash: item.Hash, Physical: item.Physical}
-			if items[key]--; items[key] < 0 {
+			items[key]--
+			if items[key] < 0 {
 				t.Errorf("index file %s, item %d: %+v is a duplicate or not a key of that record", name, n, item)
 			}
 		}

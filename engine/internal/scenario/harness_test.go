@@ -528,7 +528,10 @@ func body(i int) string { return fmt.Sprintf("message %d", i) }
 // verified checks that package audit finds no fault in a closed store.
 func verified(t testing.TB, s *Store) {
 	t.Helper()
-	report, err := audit.Verify(context.Background(), dirOf(s), audit.Options{IndexSlots: s.Options().IndexSlots, IndexItems: s.Options().IndexItems})
+	report, err := audit.Verify(context.Background(), dirOf(s), audit.Options{
+		IndexSlots: s.Options().IndexSlots,
+		IndexItems: s.Options().IndexItems,
+	})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -34,7 +34,8 @@ func TestIdleStore_DispatchesAtOnce(t *testing.T) {
 					}
 					noErrors(t, s.Wait(t.Context(), "t", 0, p.QueueOffset))
 					if waited := time.Since(now); waited != 0 || p.StoreTimestamp != now.UnixMilli() {
-						t.Errorf("message %d: readable after %v; stored at %d, want %d", i, waited, p.StoreTimestamp, now.UnixMilli())
+						t.Errorf("message %d: readable after %v; stored at %d, want %d",
+							i, waited, p.StoreTimestamp, now.UnixMilli())
 					}
 				}
 				synctest.Wait() // the dispatcher wakes the reader before it advances its offset
@@ -56,7 +57,10 @@ func TestIdleStore_SleepsUntilADelayedMessageIsDue(t *testing.T) {
 		time.Sleep(2 * time.Second)
 		synctest.Wait()
 		for name, idle := range map[string]func() time.Duration{
-			"dispatch": partsOf(s).Dispatcher.Idle, "page cache": partsOf(s).UntilGrowth, "delivery": partsOf(s).UntilDelivery, "cleaner": partsOf(s).Cleaner.Idle,
+			"dispatch": partsOf(s).Dispatcher.Idle,
+			"page cache": partsOf(s).UntilGrowth,
+			"delivery": partsOf(s).UntilDelivery,
+			"cleaner": partsOf(s).Cleaner.Idle,
 		} {
 			if got := idle(); got < time.Second {
 				t.Errorf("%s sleeps for %v", name, got)

@@ -38,7 +38,8 @@ func dispatchByHand(t *testing.T, s *Store) (records int) {
 		if err != nil {
 			t.Error(err)
 		}
-		if records += n; n == 0 {
+		records += n
+		if n == 0 {
 			return records
 		}
 	}
@@ -54,7 +55,8 @@ func TestQuery_ReportsAQuarantinedIndex(t *testing.T) {
 	s := openUnaudited(t, scratch(t), small(Options{IndexSlots: 10, IndexItems: 5}), "its index is broken")
 	for i := range 6 {
 		put(t, s, keyedMessage("t", "", "all", body(i)))
-		if dispatched(t, s); i == 0 {
+		dispatched(t, s)
+		if i == 0 {
 			if err := indexFailures["directory replaced by a file"].begin(layoutOf(s).Index()); err != nil {
 				t.Fatal(err)
 			}
@@ -153,7 +155,8 @@ func TestRead_ReportsWhatOpenCouldNotRebuild(t *testing.T) {
 		if _, err := tryGet(s, "other", 0, 0, 1, nil); err != nil {
 			t.Errorf("full %v: Get from another queue: %v", full, err)
 		}
-		if disk.SetRule(nil); !full {
+		disk.SetRule(nil)
+		if !full {
 			remove(t, queue)
 		}
 		dispatchByHand(t, s)
@@ -170,7 +173,9 @@ func TestOffsetByTime_ReportsAPlaceholderAtTheAnswer(t *testing.T) {
 	stopService(s, "dispatch")
 	put(t, s, newMessage("t", 0, "first"))
 	lost := put(t, s, newMessage("t", 0, "lost"))
-	eventually(t, "a later store time", func() bool { return put(t, s, newMessage("other", 0, "")).StoreTimestamp > lost.StoreTimestamp })
+	eventually(t, "a later store time", func() bool {
+		return put(t, s, newMessage("other", 0, "")).StoreTimestamp > lost.StoreTimestamp
+	})
 	last := put(t, s, newMessage("t", 0, "last"))
 	dispatchByHand(t, s)
 	u.overwriteLog(t, lost.PhysicalOffset, make([]byte, 8))

@@ -17,7 +17,8 @@ import (
 // lightMessage returns a message that is also addressed to the given light queues.
 func lightMessage(topic string, id int32, body string, light ...string) *message.Message {
 	m := newMessage(topic, id, body)
-	m.Properties = message.Properties("TAGS\x01T\x02" + message.PropertyLightQueues + "\x01" + strings.Join(light, ",") + "\x02")
+	queues := strings.Join(light, ",")
+	m.Properties = message.Properties("TAGS\x01T\x02" + message.PropertyLightQueues + "\x01" + queues + "\x02")
 	return m
 }
 
@@ -45,7 +46,8 @@ const lightA, lightB = "%LMQ%a", "%LMQ%b"
 func TestLightQueue_HoldsMessagesOfOtherTopics(t *testing.T) {
 	for dispatch, crc := range map[bool]bool{true: false, false: true} { // whether dispatch is on for the second half
 		t.Run(fmt.Sprintf("dispatch=%v appendCRC=%v", dispatch, crc), func(t *testing.T) {
-			dir, o := t.TempDir(), small(Options{AppendCRC: crc})
+			dir := t.TempDir()
+			o := small(Options{AppendCRC: crc})
 			var want []string
 			fill := func(s *Store, from int) {
 				for i := from; i < from+150; i++ {
@@ -128,7 +130,8 @@ func TestLightQueue_ReceivesADelayedMessageOnce(t *testing.T) {
 // A light queue is deleted like a topic. It keeps its messages when their own topic is deleted,
 // even after a rebuild.
 func TestLightQueue_IsDeletedIndependentlyOfTopics(t *testing.T) {
-	dir, o := t.TempDir(), small(Options{})
+	dir := t.TempDir()
+	o := small(Options{})
 	s := openStore(t, dir, o)
 	put(t, s, lightMessage("topic", 0, "1", lightA, lightB))
 	dispatched(t, s)
@@ -154,7 +157,8 @@ func TestLightQueue_IsDeletedIndependentlyOfTopics(t *testing.T) {
 // lie before their assigned offsets (apache/rocketmq#8693). Such a queue is read as it is, and its
 // missing entries are appended.
 func TestLightQueue_AcceptsOffsetsSkippedByRocketMQ(t *testing.T) {
-	dir, o := t.TempDir(), small(Options{DisableDispatch: true})
+	dir := t.TempDir()
+	o := small(Options{DisableDispatch: true})
 	s := openUnaudited(t, dir, o, "its queues are made by hand")
 	var entries []consumequeue.Entry
 	for i := range int64(9) {
@@ -162,7 +166,11 @@ func TestLightQueue_AcceptsOffsetsSkippedByRocketMQ(t *testing.T) {
 		if i%3 == 0 {
 			logOf(s).RaiseQueueOffset(lightA, 0, i/3+i+2) // skips one offset
 		}
-		entries = append(entries, consumequeue.Entry{PhysicalOffset: p.PhysicalOffset, Size: p.Size, TagsCode: int64(message.StringHash("T"))})
+		entries = append(entries, consumequeue.Entry{
+			PhysicalOffset: p.PhysicalOffset,
+			Size: p.Size,
+			TagsCode: int64(message.StringHash("T")),
+		})
 	}
 	if err := s.Close(); err != nil {
 		t.Fatal(err)
@@ -172,7 +180,9 @@ func TestLightQueue_AcceptsOffsetsSkippedByRocketMQ(t *testing.T) {
 		consumequeue.EncodeEntry(content[i*consumequeue.EntryBytes:], u)
 	}
 	queue := filepath.Join(dir, "consumequeue", lightA, "0")
-	if err := errors.Join(os.MkdirAll(queue, 0o755), os.WriteFile(filepath.Join(queue, "00000000000000000000"), content, 0o644)); err != nil {
+	file := filepath.Join(queue, "00000000000000000000")
+	err := errors.Join(os.MkdirAll(queue, 0o755), os.WriteFile(file, content, 0o644))
+	if err != nil {
 		t.Fatal(err)
 	}
 	o.DisableDispatch = false
@@ -180,7 +190,8 @@ func TestLightQueue_AcceptsOffsetsSkippedByRocketMQ(t *testing.T) {
 	put(t, s, lightMessage("topic", 0, body(9), lightA))
 	dispatched(t, s)
 	got := lightBodies(t, s, lightA)
-	if want := []string{body(0), body(1), body(2), body(3), body(4), body(5), body(6), body(7), body(8), body(9)}; !slices.Equal(got, want) {
+	want := []string{body(0), body(1), body(2), body(3), body(4), body(5), body(6), body(7), body(8), body(9)}
+	if !slices.Equal(got, want) {
 		t.Errorf("got %q, want %q", got, want)
 	}
 }
@@ -206,7 +217,8 @@ func TestLightQueue_RejectsInvalidNames(t *testing.T) {
 			t.Errorf("put with light queue %q: %v", name, err)
 		}
 	}
-	if _, err := s.PutBatch([]message.Message{*lightMessage("topic", 0, "x", lightA)}); !errors.Is(err, ErrIllegalMessage) {
+	_, err := s.PutBatch([]message.Message{*lightMessage("topic", 0, "x", lightA)})
+	if !errors.Is(err, ErrIllegalMessage) {
 		t.Errorf("put of a batch with a light queue: %v", err)
 	}
 	put(t, s, lightMessage("topic", 0, "names none"))
@@ -236,6 +248,7 @@ func TestLightQueue_KeepsItsOffsetsAfterLostEntries(t *testing.T) {
 	s.Confirm(p.End())
 	dispatched(t, s)
 	if u, ok := partsOf(s).Queues.Get(lightA, 0).Read(5); !ok || u.PhysicalOffset != p.PhysicalOffset {
-		t.Errorf("light queue offset 5 points to the message at %d (%v), want %d", u.PhysicalOffset, ok, p.PhysicalOffset)
+		t.Errorf("light queue offset 5 points to the message at %d (%v), want %d",
+			u.PhysicalOffset, ok, p.PhysicalOffset)
 	}
 }

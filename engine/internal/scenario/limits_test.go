@@ -41,7 +41,8 @@ func TestMaxLogBytes_HoldsAtAnyPutRate(t *testing.T) {
 
 func TestMaxLogBytes_DoesNotBlockPutsForAFileThatMustBeKept(t *testing.T) {
 	for _, replicated := range []bool{false, true} {
-		s := openUnaudited(t, scratch(t), small(Options{MaxLogBytes: 32 << 10, DelayLevels: "1h", Replicated: replicated}), "messages are held back")
+		o := small(Options{MaxLogBytes: 32 << 10, DelayLevels: "1h", Replicated: replicated})
+		s := openUnaudited(t, scratch(t), o, "messages are held back")
 		if m := newMessage("t", 0, "late"); !replicated {
 			m.Properties, _ = m.Properties.Set(message.PropertyDelay, "1")
 			put(t, s, m)

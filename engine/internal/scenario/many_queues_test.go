@@ -35,7 +35,8 @@ func wantBodies(t *testing.T, s *Store, topic string, id int32, n int) {
 	var r GetResult
 	defer r.Release()
 	for i := range n {
-		if err := s.Get(&r, topic, id, int64(i), 1, nil); err != nil || len(r.Messages) != 1 || string(r.Messages[0].Body) != body(i) {
+		err := s.Get(&r, topic, id, int64(i), 1, nil)
+		if err != nil || len(r.Messages) != 1 || string(r.Messages[0].Body) != body(i) {
 			t.Fatalf("queue %s/%d, offset %d: status %s, error %v", topic, id, i, r.Status, err)
 		}
 	}
@@ -49,7 +50,8 @@ func TestBufferedQueues_SurviveKillAndClose(t *testing.T) {
 		for id := range int32(queues) {
 			put(t, s, newMessage(fmt.Sprint("t", id%2), id, body(i)))
 		}
-		if dispatched(t, s); i == each/2 {
+		dispatched(t, s)
+		if i == each/2 {
 			if err := partsOf(s).QueueFlusher.SyncAll(); err != nil {
 				t.Fatal(err)
 			}
@@ -69,7 +71,12 @@ func TestBufferedQueues_SurviveKillAndClose(t *testing.T) {
 
 // The log cannot restore an entry whose record has expired, so its offset must be on disk by then.
 func TestBufferedQueues_KeepTheirOffsetsIfKilledAfterADeletion(t *testing.T) {
-	o := oneMapped(Options{CommitLogFileBytes: 4 << 10, MaxLogBytes: 8 << 10, CleanInterval: time.Millisecond, DeleteFileInterval: time.Millisecond})
+	o := oneMapped(Options{
+		CommitLogFileBytes: 4 << 10,
+		MaxLogBytes: 8 << 10,
+		CleanInterval: time.Millisecond,
+		DeleteFileInterval: time.Millisecond,
+	})
 	s := openStore(t, scratch(t), o)
 	put(t, s, newMessage("busy", 0, body(0)))
 	put(t, s, newMessage("quiet", 0, body(0)))
@@ -96,7 +103,8 @@ func withUnsyncedQueues(t *testing.T, o Options, synced int) *Store {
 	put(t, s, newMessage("busy", 0, body(0)))
 	for i := range 2 {
 		put(t, s, newMessage("quiet", 0, body(i)))
-		if dispatched(t, s); i < synced {
+		dispatched(t, s)
+		if i < synced {
 			noErrors(t, partsOf(s).QueueFlusher.SyncAll())
 		}
 	}
@@ -141,7 +149,8 @@ func TestOpen_KeepsUndispatchedQueuesIfItNeedsRoom(t *testing.T) {
 	dir := kill(t, s)
 	killed := openStore(t, dir, o)
 	if logOf(killed).Min() == 0 || partsOf(killed).Dispatcher.Offset() > confirmed {
-		t.Fatalf("the log starts at %d and is dispatched up to %d", logOf(killed).Min(), partsOf(killed).Dispatcher.Offset())
+		t.Fatalf("the log starts at %d and is dispatched up to %d",
+			logOf(killed).Min(), partsOf(killed).Dispatcher.Offset())
 	}
 	if q := partsOf(killed).Queues.Get("late", 0); q != nil && q.Min() > 0 {
 		t.Errorf("the queue starts at offset %d, after its only message", q.Min())
@@ -167,7 +176,8 @@ func TestRetention_KeepsTheLastRecordOfAQueueThatCannotBeSynced(t *testing.T) {
 		err     error
 		percent int
 	}{{syscall.EMFILE, 80}, {syscall.EMFILE, 88}, {syscall.ENOSPC, 80}, {syscall.ENOSPC, 100}} {
-		disk, usage := mmaptest.NewFaults(segment.OSDisk{}, mmap.OS), &fakeDisk{}
+		disk := mmaptest.NewFaults(segment.OSDisk{}, mmap.OS)
+		usage := &fakeDisk{}
 		o := thresholds(oneMapped(Options{FileReserved: time.Millisecond}), usage)
 		o = withDisk(o, disk)
 		o.DiskWarningPercent = 100 // the test puts a message on the full disk
@@ -176,7 +186,8 @@ func TestRetention_KeepsTheLastRecordOfAQueueThatCannotBeSynced(t *testing.T) {
 		noErrors(t, os.MkdirAll(filepath.Join(layoutOf(s).QueueEnds()+".tmp", "obstacle"), 0o755))
 		usage.set(c.percent, nil)
 		if d, err := s.DeleteExpired(); d.Files > 0 || !errors.Is(err, c.err) || s.Snapshot().Retention.Stalled == "" {
-			t.Errorf("%v, %d%% full: deleted %d files, error %v, %+v", c.err, c.percent, d.Files, err, s.Snapshot().Retention)
+			t.Errorf("%v, %d%% full: deleted %d files, error %v, %+v",
+				c.err, c.percent, d.Files, err, s.Snapshot().Retention)
 		}
 		put(t, s, newMessage("quiet", 0, body(2)))
 		dispatched(t, s)

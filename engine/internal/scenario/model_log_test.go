@@ -39,7 +39,11 @@ func TestModel_LogMatchesAList(t *testing.T) {
 		if err != nil {
 			rt.Fatal(err)
 		}
-		m := &model{dir: dir, opt: logOnly(all[rapid.SampledFrom(names).Draw(rt, "options")]), next: make(map[queue]int64)}
+		m := &model{
+			dir: dir,
+			opt: logOnly(all[rapid.SampledFrom(names).Draw(rt, "options")]),
+			next: make(map[queue]int64),
+		}
 		m.open(rt)
 		defer func() { m.store.Close() }()
 		rt.Repeat(map[string]func(*rapid.T){

@@ -58,10 +58,33 @@ func readVariants() map[string]Options {
 	all := map[string]Options{
 		"default":          {},
 		"one mapped queue": {MaxMappedQueues: 1, ConsumeQueueFileBytes: entryBytes(7)},
-		"a file for each":  {CommitLogFileBytes: 4096, ConsumeQueueFileBytes: entryBytes(1), IndexSlots: 1, IndexItems: 2},
-		"few per file":     {CommitLogFileBytes: 4096, Flush: FlushSync, ConsumeQueueFileBytes: entryBytes(3), IndexSlots: 3, IndexItems: 5},
-		"transient, sync":  {CommitLogFileBytes: 4096, Flush: FlushSync, SyncPath: SyncPwrite, ConsumeQueueFileBytes: entryBytes(2), IndexSlots: 2, IndexItems: 4},
-		"transient, async": {ConsumeQueueFileBytes: entryBytes(7), IndexSlots: 10, IndexItems: 30, SyncPath: SyncPwrite},
+		"a file for each":  {
+			CommitLogFileBytes: 4096,
+			ConsumeQueueFileBytes: entryBytes(1),
+			IndexSlots: 1,
+			IndexItems: 2,
+		},
+		"few per file":     {
+			CommitLogFileBytes: 4096,
+			Flush: FlushSync,
+			ConsumeQueueFileBytes: entryBytes(3),
+			IndexSlots: 3,
+			IndexItems: 5,
+		},
+		"transient, sync":  {
+			CommitLogFileBytes: 4096,
+			Flush: FlushSync,
+			SyncPath: SyncPwrite,
+			ConsumeQueueFileBytes: entryBytes(2),
+			IndexSlots: 2,
+			IndexItems: 4,
+		},
+		"transient, async": {
+			ConsumeQueueFileBytes: entryBytes(7),
+			IndexSlots: 10,
+			IndexItems: 30,
+			SyncPath: SyncPwrite,
+		},
 		"without index":    {DisableIndex: true, ConsumeQueueFileBytes: entryBytes(4)},
 		"tight limits":     {ConsumeQueueFileBytes: entryBytes(5), IndexSlots: 1, IndexItems: 10},
 		"tight, cold": {
@@ -89,7 +112,13 @@ func TestModel_ReadsMatchMapsAndLists(t *testing.T) {
 		name := rapid.SampledFrom(names).Draw(rt, "options")
 		m := &readModel{dir: dir, opt: all[name], reads: rocketMQReads}
 		if strings.HasPrefix(name, "tight") {
-			m.reads = readLimits{FilterEntries: 3, CachedMessages: 2, CachedBytes: 600, ColdMessages: 1, ColdBytes: 64 << 10}
+			m.reads = readLimits{
+				FilterEntries: 3,
+				CachedMessages: 2,
+				CachedBytes: 600,
+				ColdMessages: 1,
+				ColdBytes: 64 << 10,
+			}
 		}
 		m.open(rt)
 		defer func() { m.store.Close() }()
@@ -143,7 +172,9 @@ func (m *readModel) message(rt *rapid.T) (*message.Message, entry) {
 		tag:         rapid.SampledFrom(readTags).Draw(rt, "tag"),
 		transaction: message.TransactionNone,
 	}
-	msg := keyedMessage(rapid.SampledFrom(readTopics).Draw(rt, "topic"), e.unique, strings.Join(e.keys, " "), text("b", rapid.IntRange(0, 500).Draw(rt, "body")))
+	topic := rapid.SampledFrom(readTopics).Draw(rt, "topic")
+	bodyBytes := rapid.IntRange(0, 500).Draw(rt, "body")
+	msg := keyedMessage(topic, e.unique, strings.Join(e.keys, " "), text("b", bodyBytes))
 	msg.QueueID = rapid.Int32Range(0, 1).Draw(rt, "queue")
 	if e.tag != "" {
 		msg.Properties = append(msg.Properties, "TAGS\x01"+e.tag+"\x02"...)
@@ -161,7 +192,9 @@ func (m *readModel) record(e entry, msg *message.Message, p PutResult) {
 func (m *readModel) put(rt *rapid.T) {
 	msg, e := m.message(rt)
 	if rapid.IntRange(0, 3).Draw(rt, "in a transaction") == 0 {
-		e.transaction = rapid.SampledFrom([]message.Transaction{message.TransactionPrepared, message.TransactionCommit, message.TransactionRollback}).Draw(rt, "state")
+		e.transaction = rapid.SampledFrom([]message.Transaction{
+			message.TransactionPrepared, message.TransactionCommit, message.TransactionRollback,
+		}).Draw(rt, "state")
 		msg.SysFlag = int32(e.transaction)
 	}
 	p, err := m.store.Put(msg)
@@ -228,7 +261,14 @@ func (m *readModel) deliver(rt *rapid.T) {
 		if string(v.Topic) != e.home.topic || v.QueueID != e.home.id || string(v.Body) != e.body {
 			rt.Fatalf("delivered %s/%d, %q; want %v, %q", v.Topic, v.QueueID, v.Body, e.home, e.body)
 		}
-		e.stored = stored{queue: e.home, offset: v.PhysicalOffset, queueOffset: int64(len(m.in(e.home))), size: int32(v.Size), body: e.body, queued: true}
+		e.stored = stored{
+			queue: e.home,
+			offset: v.PhysicalOffset,
+			queueOffset: int64(len(m.in(e.home))),
+			size: int32(v.Size),
+			body: e.body,
+			queued: true,
+		}
 		e.storeMs, e.arrived = v.StoreTimestamp, true
 		m.log = append(m.log, e)
 	})
@@ -256,7 +296,12 @@ func (m *readModel) in(q queue) (list []entry) {
 
 func (m *readModel) queue(rt *rapid.T) queue {
 	return rapid.SampledFrom([]queue{
-		{readTopics[0], 0}, {readTopics[0], 1}, {readTopics[1], 0}, {readTopics[1], 1}, {message.ScheduleTopic, 1}, {"unknown", 0},
+		{readTopics[0], 0},
+		{readTopics[0], 1},
+		{readTopics[1], 0},
+		{readTopics[1], 1},
+		{message.ScheduleTopic, 1},
+		{"unknown", 0},
 	}).Draw(rt, "queue")
 }
 
@@ -300,7 +345,9 @@ func (m *readModel) compareGet(rt *rapid.T, filter Filter, pass func(*entry) boo
 			if logOf(m.store).Committed()-e.offset > o.ColdAfterBytes {
 				maxMessages, maxBytes = m.reads.ColdMessages, m.reads.ColdBytes
 			}
-			if n := len(want); n > 0 && (n >= limit || n >= maxMessages || bytes+int64(e.size) > maxBytes) {
+			n := len(want)
+			full := n >= limit || n >= maxMessages || bytes+int64(e.size) > maxBytes
+			if n > 0 && full {
 				break
 			}
 			if pass(e) {
@@ -313,13 +360,17 @@ func (m *readModel) compareGet(rt *rapid.T, filter Filter, pass func(*entry) boo
 		rt.Fatalf("get: %v", err)
 	}
 	defer r.Release()
-	if r.Status != status || r.Next != goOn || r.Min != 0 || r.Max != next || len(r.Messages) != len(want) {
+	wrongOffsets := r.Next != goOn || r.Min != 0 || r.Max != next
+	if r.Status != status || wrongOffsets || len(r.Messages) != len(want) {
 		rt.Fatalf("get %v at %d, at most %d: %v, next %d of [%d, %d), %d messages; want %v, next %d of [0, %d), %d messages",
 			q, offset, limit, r.Status, r.Next, r.Min, r.Max, len(r.Messages), status, goOn, next, len(want))
 	}
 	for i := range want {
-		if v := &r.Messages[i]; v.PhysicalOffset != want[i].offset || v.QueueOffset != want[i].queueOffset || string(v.Body) != want[i].body {
-			rt.Fatalf("get %v at %d: message %d is at %d with %q, want %+v", q, offset, i, v.PhysicalOffset, v.Body, want[i])
+		v := &r.Messages[i]
+		misplaced := v.PhysicalOffset != want[i].offset || v.QueueOffset != want[i].queueOffset
+		if misplaced || string(v.Body) != want[i].body {
+			rt.Fatalf("get %v at %d: message %d is at %d with %q, want %+v",
+				q, offset, i, v.PhysicalOffset, v.Body, want[i])
 		}
 	}
 }
@@ -354,7 +405,9 @@ func (m *readModel) query(rt *rapid.T) {
 	}
 	found.Release()
 	for _, e := range slices.Backward(m.log) {
-		if e.topic == topic && e.has(key) && e.transaction.Indexed() && e.storeMs >= begin && (end == 0 || e.storeMs <= end) && len(want) < limit {
+		hasKey := e.topic == topic && e.has(key) && e.transaction.Indexed()
+		inRange := e.storeMs >= begin && (end == 0 || e.storeMs <= end)
+		if hasKey && inRange && len(want) < limit {
 			want = append(want, e.offset)
 		}
 	}
@@ -425,7 +478,8 @@ func (m *readModel) kill(rt *rapid.T) {
 	m.open(rt)
 	n := 0
 	m.readLog(rt, func(i int, v *View) {
-		if n = i + 1; n > len(m.log) || m.log[i].offset != v.PhysicalOffset || m.log[i].body != string(v.Body) {
+		n = i + 1
+		if n > len(m.log) || m.log[i].offset != v.PhysicalOffset || m.log[i].body != string(v.Body) {
 			rt.Fatalf("after a kill: record %d at %d is not what was put", i, v.PhysicalOffset)
 		}
 	})
@@ -442,7 +496,8 @@ func (m *readModel) kill(rt *rapid.T) {
 	}
 	for _, e := range m.log {
 		if e.level > 0 && !e.arrived {
-			if delivered[e.level]--; delivered[e.level] < 0 {
+			delivered[e.level]--
+			if delivered[e.level] < 0 {
 				m.waiting = append(m.waiting, e)
 			}
 		}

@@ -87,14 +87,16 @@ func TestOffsetByTime_SkipsNothingAfterTheClockWasSetBack(t *testing.T) {
 		if err := s.Close(); err != nil {
 			t.Fatal(err)
 		}
-		err := audit.Query{Topic: "t", Limit: 1}.ByTime(t.Context(), dirOf(s), 0, times[51], func(line fmt.Stringer) error {
+		firstOnly := audit.Query{Topic: "t", Limit: 1}
+		err := firstOnly.ByTime(t.Context(), dirOf(s), 0, times[51], func(line fmt.Stringer) error {
 			return fmt.Errorf("%d", line.(audit.RecordLine).QueueOffset)
 		})
 		if fmt.Sprint(err) != "51" {
 			t.Errorf("%s: package audit starts at %v, want 51", state, err)
 		}
 		if state == "reopened" {
-			if err := os.WriteFile(filepath.Join(dirOf(s), "config", "clockSteps.json"), make([]byte, 20), 0o644); err != nil {
+			err := os.WriteFile(filepath.Join(dirOf(s), "config", "clockSteps.json"), make([]byte, 20), 0o644)
+			if err != nil {
 				t.Fatal(err)
 			}
 		}
@@ -154,7 +156,8 @@ func TestOffsetByTime_FailsIfACandidateCannotBeRead(t *testing.T) {
 	}
 	s := storeWithTimes(t, 1, times)
 	const wanted = 55 // in the second file of the log
-	restore := truncateFile(t, filepath.Join(layoutOf(s).CommitLog(), segment.FileName(s.Options().CommitLogFileBytes)), 0)
+	secondFile := filepath.Join(layoutOf(s).CommitLog(), segment.FileName(s.Options().CommitLogFileBytes))
+	restore := truncateFile(t, secondFile, 0)
 	if got, err := s.OffsetByTime("t", 0, times[wanted], Lower); !errors.Is(err, ErrUnreadable) {
 		t.Errorf("got %d, %v; want ErrUnreadable", got, err)
 	}

@@ -64,7 +64,8 @@ func mustBeUnsupported(t *testing.T, dir string, o Options, feature storedir.Fea
 		t.Errorf("got %v, want %s in %s", got, feature, pattern)
 	}
 	report := verify(t, dir)
-	if report.Clean() != (feature == storedir.PendingTimers) || !slices.ContainsFunc(report.State.Unsupported, func(u *UnsupportedError) bool { return *u == *got }) {
+	listed := slices.ContainsFunc(report.State.Unsupported, func(u *UnsupportedError) bool { return *u == *got })
+	if report.Clean() != (feature == storedir.PendingTimers) || !listed {
 		t.Errorf("verify: %d faults, unsupported %v; want %v", report.FaultCount, report.State.Unsupported, got)
 	}
 }
@@ -109,12 +110,22 @@ func TestOpen_RejectsUnsupportedFeaturesOfABroker(t *testing.T) {
 		{"batch-queue", []string{"batchconsumequeue"}, storedir.BatchQueues, "config/topics.json"},
 		{"batch-queue", []string{"batchconsumequeue", "config"}, storedir.InnerBatches, "commitlog/" + firstFile},
 		{"log-in-two-directories", nil, storedir.LogElsewhere, "commitlog/" + segment.FileName(16384)},
-		{"log-in-two-directories", []string{"commitlog/" + segment.FileName(32768)}, storedir.LogElsewhere, "consumequeue/T/0/" + firstFile},
+		{
+			"log-in-two-directories",
+			[]string{"commitlog/" + segment.FileName(32768)},
+			storedir.LogElsewhere,
+			"consumequeue/T/0/" + firstFile,
+		},
 		{"log-elsewhere", nil, storedir.LogElsewhere, "consumequeue/T/0/" + firstFile},
 		{"log-elsewhere", []string{"consumequeue", "index"}, storedir.LogElsewhere, "checkpoint"},
 		{"rocksdb-queues", nil, storedir.RocksDBQueues, "consumequeue/CURRENT"},
 		{"timer-pending", nil, storedir.PendingTimers, "timerlog/" + firstFile},
-		{"timer-delivered", []string{"config/timercheck"}, storedir.PendingTimers, "consumequeue/rmq_sys_wheel_timer/0/" + firstFile},
+		{
+			"timer-delivered",
+			[]string{"config/timercheck"},
+			storedir.PendingTimers,
+			"consumequeue/rmq_sys_wheel_timer/0/" + firstFile,
+		},
 		{"rocksdb-index", nil, storedir.RocksDBMessages, "rocksdbstore/*.sst"},
 		{"compaction", nil, storedir.Compaction, "compaction/compactionCq/T/0/" + firstFile},
 		{"compaction", []string{"compaction"}, storedir.Compaction, "config/topics.json"},
@@ -159,7 +170,11 @@ func TestOpen_LeavesEmptyAndHarmlessEntriesAlone(t *testing.T) {
 	dir, _ := written(t, o, false, newMessage("CURRENT", 0, "a topic named like a file of RocksDB"))
 	files := map[string]string{
 		"future/queue/0": "", "batchconsumequeue/T/0/" + firstFile: "", "epochFileCheckpoint": "",
-		"lost+found/#12": "data", ".DS_Store": "data", "abort.bak": "123", "kvStore/000009.sst": "data", "config/rdb/000009.sst": "data",
+		"lost+found/#12": "data",
+		".DS_Store": "data",
+		"abort.bak": "123",
+		"kvStore/000009.sst": "data",
+		"config/rdb/000009.sst": "data",
 	}
 	for name, content := range files {
 		create(t, dir, name, content)
@@ -216,7 +231,13 @@ func TestOpen_DetectsFileSizes(t *testing.T) {
 	o := unsized()
 	o.ConsumeQueueExt = true
 	o = mustContinue(t, brokerStore(t, "other-sizes"), o)
-	got := []int64{o.CommitLogFileBytes, o.ConsumeQueueFileBytes, o.ConsumeQueueExtFileBytes, int64(o.IndexSlots), int64(o.IndexItems)}
+	got := []int64{
+		o.CommitLogFileBytes,
+		o.ConsumeQueueFileBytes,
+		o.ConsumeQueueExtFileBytes,
+		int64(o.IndexSlots),
+		int64(o.IndexItems),
+	}
 	if want := []int64{16384, 300_000, 8192, 77, 400}; !slices.Equal(got, want) {
 		t.Errorf("sizes: got %v, want %v", got, want)
 	}
@@ -230,7 +251,9 @@ func TestOpen_RejectsOtherFileSizes(t *testing.T) {
 		"larger log":                    func(o *Options) { o.CommitLogFileBytes = 32768 },
 		"larger queue":                  func(o *Options) { o.ConsumeQueueFileBytes = 6_000_000 },
 		"smaller queue":                 func(o *Options) { o.ConsumeQueueFileBytes = 2000 },
-		"larger queue without dispatch": func(o *Options) { o.ConsumeQueueFileBytes, o.DisableDispatch = 6_000_000, true },
+		"larger queue without dispatch": func(o *Options) {
+			o.ConsumeQueueFileBytes, o.DisableDispatch = 6_000_000, true
+		},
 		"larger extension":              func(o *Options) { o.ConsumeQueueExtFileBytes = 16384 },
 		"larger index":                  func(o *Options) { o.IndexItems = 500 },
 		"index of the same size":        func(o *Options) { o.IndexSlots, o.IndexItems = 82, 399 },
@@ -251,7 +274,10 @@ func TestOpen_RejectsOtherFileSizes(t *testing.T) {
 func TestOpen_RejectionChangesNothing(t *testing.T) {
 	for name, change := range map[string]func(t *testing.T, dir string, o *Options){
 		"bad option":  func(t *testing.T, dir string, o *Options) { o.Flush = "never" },
-		"other size":  func(t *testing.T, dir string, o *Options) { o.CommitLogFileBytes *= 2; o.TransientBufferBytes *= 2 },
+		"other size":  func(t *testing.T, dir string, o *Options) {
+			o.CommitLogFileBytes *= 2
+			o.TransientBufferBytes *= 2
+		},
 		"unsupported": func(t *testing.T, dir string, o *Options) { create(t, dir, "future", "data") },
 		"corrupt log": func(t *testing.T, dir string, o *Options) {
 			patch(t, dir, fileBytes, 200, func(b []byte) { b[0] ^= 1 })
@@ -264,9 +290,15 @@ func TestOpen_RejectionChangesNothing(t *testing.T) {
 			remove(t, filepath.Join(dir, "commitlog", segment.FileName(fileBytes)))
 		},
 		"short checkpoint": func(t *testing.T, dir string, o *Options) { create(t, dir, "checkpoint", "short") },
-		"delay offsets":    func(t *testing.T, dir string, o *Options) { create(t, dir, "config/delayOffset.json", "\x00\x00") },
-		"skipped ranges":   func(t *testing.T, dir string, o *Options) { create(t, dir, "config/skippedRanges.json", "{") },
-		"deleted topics":   func(t *testing.T, dir string, o *Options) { create(t, dir, "config/deletedTopics.json", "{") },
+		"delay offsets":    func(t *testing.T, dir string, o *Options) {
+			create(t, dir, "config/delayOffset.json", "\x00\x00")
+		},
+		"skipped ranges":   func(t *testing.T, dir string, o *Options) {
+			create(t, dir, "config/skippedRanges.json", "{")
+		},
+		"deleted topics":   func(t *testing.T, dir string, o *Options) {
+			create(t, dir, "config/deletedTopics.json", "{")
+		},
 		"deleted topics without dispatch": func(t *testing.T, dir string, o *Options) {
 			create(t, dir, "config/deletedTopics.json", "{")
 			create(t, dir, "abort", "")
@@ -306,7 +338,8 @@ func moveAndLink(t testing.TB, path string) (target string) {
 // RocketMQ follows links, and operators use them to move files to another disk.
 func TestOpen_FollowsSymbolicLinks(t *testing.T) {
 	for _, pattern := range []string{
-		"commitlog", "commitlog/" + firstFile, "consumequeue", "consumequeue/T", "consumequeue/T/0", "consumequeue/T/0/*", "index", "index/*",
+		"commitlog", "commitlog/" + firstFile, "consumequeue", "consumequeue/T", "consumequeue/T/0",
+		"consumequeue/T/0/*", "index", "index/*",
 	} {
 		t.Run(pattern, func(t *testing.T) {
 			t.Parallel()
@@ -314,7 +347,8 @@ func TestOpen_FollowsSymbolicLinks(t *testing.T) {
 			remove(t, filepath.Join(dir, "timerwheel")) // large, and of no interest here
 			paths, _ := filepath.Glob(filepath.Join(dir, pattern))
 			target := moveAndLink(t, paths[0])
-			if r := verify(t, dir); !r.Clean() || r.CommitLog.Records != 70 || r.Queues.Live != 70 || r.Index.Live != r.Index.Keys {
+			r := verify(t, dir)
+			if !r.Clean() || r.CommitLog.Records != 70 || r.Queues.Live != 70 || r.Index.Live != r.Index.Keys {
 				t.Errorf("verify: %+v, want 70 records, all in the queue and the index", r)
 			}
 			o := unsized()
@@ -365,7 +399,8 @@ func TestOpen_RejectionLeavesAShortQueueFileAlone(t *testing.T) {
 	}
 	consumequeue.EncodeEntry(first, consumequeue.Entry{Size: math.MaxInt32})
 	create(t, queue, firstFile, string(first))
-	if err := os.Truncate(filepath.Join(queue, segment.FileName(2*o.ConsumeQueueFileBytes)), consumequeue.EntryBytes); err != nil {
+	thirdFile := filepath.Join(queue, segment.FileName(2*o.ConsumeQueueFileBytes))
+	if err := os.Truncate(thirdFile, consumequeue.EntryBytes); err != nil {
 		t.Fatal(err)
 	}
 	create(t, dir, "config/delayOffset.json", "{")
@@ -375,7 +410,10 @@ func TestOpen_RejectionLeavesAShortQueueFileAlone(t *testing.T) {
 // After a crash Open truncates queues and index even if the options do not use them.
 func TestOpen_RejectsUnusedFilesBeforeItChangesAnything(t *testing.T) {
 	o := small(Options{})
-	for name, path := range map[string]string{"queue": "consumequeue/z/0/" + firstFile, "index": "index/20990101000000000"} {
+	for name, path := range map[string]string{
+		"queue": "consumequeue/z/0/" + firstFile,
+		"index": "index/20990101000000000",
+	} {
 		t.Run(name, func(t *testing.T) {
 			dir, _ := written(t, o, true, newMessage("t", 0, "body"))
 			create(t, dir, path, string(make([]byte, 100_001))) // an invalid file size
@@ -391,7 +429,9 @@ func TestOpen_RejectsALogFileThatNeverHeldARecord(t *testing.T) {
 	if err := os.Mkdir(filepath.Join(dir, "commitlog"), 0o755); err != nil {
 		t.Fatal(err)
 	}
-	if err := os.WriteFile(filepath.Join(dir, "commitlog", "00000000000000000000"), []byte(text("something else", 16<<10)), 0o644); err != nil {
+	path := filepath.Join(dir, "commitlog", "00000000000000000000")
+	err := os.WriteFile(path, []byte(text("something else", 16<<10)), 0o644)
+	if err != nil {
 		t.Fatal(err)
 	}
 	dirtest.Unchanged(t, dir, func() {

@@ -26,7 +26,10 @@ func TestOpen_AfterAKillReadsFromTheCheckpoint(t *testing.T) {
 		for _, path := range syncPaths {
 			t.Run(string(flush)+" "+string(path), func(t *testing.T) {
 				o := small(Options{
-					Flush: flush, SyncPath: path, CommitLogFileBytes: fileBytes, FlushThoroughInterval: 20 * time.Millisecond,
+					Flush: flush,
+					SyncPath: path,
+					CommitLogFileBytes: fileBytes,
+					FlushThoroughInterval: 20 * time.Millisecond,
 					FlushIntervalConsumeQueue: 5 * time.Millisecond,
 				})
 				s := openStore(t, scratch(t), o)
@@ -36,7 +39,8 @@ func TestOpen_AfterAKillReadsFromTheCheckpoint(t *testing.T) {
 				end := logOf(s).Appended()
 				eventually(t, "a checkpoint that covers the whole log", func() bool {
 					p := checkpointNow(t, s).Positions
-					return min(p.LogDurable, p.Indexed, p.DelaysSaved) >= end-fileBytes && p.QueuesDurable >= end-2*fileBytes
+					slowest := min(p.LogDurable, p.Indexed, p.DelaysSaved)
+					return slowest >= end-fileBytes && p.QueuesDurable >= end-2*fileBytes
 				})
 				put(t, s, unwaited("t", 0, text("last", 700)))
 				again := openStore(t, kill(t, s), o)
@@ -113,7 +117,8 @@ func TestOpen_CostsLittlePerQueue(t *testing.T) {
 					shortest[i] = d
 				}
 				r := s.Snapshot().Recovery
-				if r.Queues != queues || r.Files < 50 || i == 0 && r.FilesScanned > recovery.NormalFiles {
+				scannedTooMuch := i == 0 && r.FilesScanned > recovery.NormalFiles
+				if r.Queues != queues || r.Files < 50 || scannedTooMuch {
 					t.Errorf("%d queues, %d of %d files read (%s)", r.Queues, r.FilesScanned, r.Files, r.Reason)
 				}
 				if err := s.Close(); err != nil {
@@ -127,7 +132,8 @@ func TestOpen_CostsLittlePerQueue(t *testing.T) {
 		ratio := float64(took[many][i]) / float64(took[few][i])
 		t.Logf("%s: %d queues take %.1f times as long as %d", way, many, ratio, few)
 		if ratio > most {
-			t.Errorf("%s: %d queues take %v, %d take %v: %.0f times as long", way, many, took[many][i], few, took[few][i], ratio)
+			t.Errorf("%s: %d queues take %v, %d take %v: %.0f times as long",
+				way, many, took[many][i], few, took[few][i], ratio)
 		}
 	}
 	t.Logf("%d queues: %v, %d queues: %v (closed, killed)", few, took[few], many, took[many])
@@ -236,7 +242,9 @@ func TestOpen_AfterAPowerCutOmitsTheRecordsAfterAnOldKey(t *testing.T) {
 	if !*long {
 		t.Skip("needs -long")
 	}
-	disk, dir, o := newSeam(), scratch(t), Options{CommitLogFileBytes: 4 << 20}
+	disk := newSeam()
+	dir := scratch(t)
+	o := Options{CommitLogFileBytes: 4 << 20}
 	s := openUnaudited(t, dir, disk.options(o), "only its copy matters")
 	put(t, s, keyedMessage("t", "", "key", "old"))
 	m := unwaited("t", 0, text("x", 100_000))

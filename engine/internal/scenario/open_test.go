@@ -36,7 +36,8 @@ func mustReject(t testing.TB, dir string, o Options, words ...string) (err error
 	t.Helper()
 	dirtest.Unchanged(t, dir, func() {
 		var s *Store
-		if s, err = Open(dir, o); err == nil {
+		s, err = Open(dir, o)
+		if err == nil {
 			s.Close()
 			t.Fatal("opened")
 		}
@@ -94,7 +95,9 @@ func TestOpen_IgnoresForeignFilesWithAWarning(t *testing.T) {
 	o := logOnly(Options{CommitLogFileBytes: fileBytes})
 	dir, want := written(t, o, false, fiveFiles()...)
 	log := storedir.Layout(dir).CommitLog()
-	foreign := []string{"notes.txt", ".DS_Store", segment.FileName(0) + ".bak", "+0000000000000000000", "-0000000000000000000"}
+	foreign := []string{
+		"notes.txt", ".DS_Store", segment.FileName(0) + ".bak", "+0000000000000000000", "-0000000000000000000",
+	}
 	for _, name := range foreign {
 		if err := os.WriteFile(filepath.Join(log, name), []byte("x"), 0o644); err != nil {
 			t.Fatal(err)
@@ -185,7 +188,8 @@ func TestOpen_TruncatesAnInvalidLastRecord(t *testing.T) {
 				if !durable {
 					forgetDurable(t, dir)
 				} else {
-					mustReject(t, dir, o, fmt.Sprintf("offset %d", last.offset), fmt.Sprintf("durable up to log offset %d", last.offset+int64(last.size)))
+					durable := fmt.Sprintf("durable up to log offset %d", last.offset+int64(last.size))
+					mustReject(t, dir, o, fmt.Sprintf("offset %d", last.offset), durable)
 					o.OnCorruption = CorruptionTruncate
 				}
 				checkContinues(t, dir, o, records[:len(records)-1])
@@ -217,7 +221,8 @@ func TestOpen_ErasesTheTruncatedTail(t *testing.T) {
 	// Make the record not durable, so that it counts as a torn write and not as corruption.
 	forgetDurable(t, dir)
 	s := openStore(t, dir, o)
-	if p := put(t, s, newMessage("t", 0, text("as long as the one before", 1000))); p.PhysicalOffset != cut.offset || p.Size != cut.size {
+	p := put(t, s, newMessage("t", 0, text("as long as the one before", 1000)))
+	if p.PhysicalOffset != cut.offset || p.Size != cut.size {
 		t.Fatalf("new record at %d (%d bytes), want the offset of the truncated one", p.PhysicalOffset, p.Size)
 	}
 	again := openStore(t, kill(t, s), o)
@@ -232,7 +237,11 @@ func TestOpen_TruncatesATornLastRecord(t *testing.T) {
 	o := logOnly(Options{CommitLogFileBytes: fileBytes})
 	for name, last := range map[string]*message.Message{
 		"body":       newMessage("t", 0, text("torn", 600)),
-		"properties": {Topic: "t", Body: []byte("torn"), Properties: message.Properties("k\x01" + strings.Repeat("v", 600) + "\x02")},
+		"properties": {
+			Topic: "t",
+			Body: []byte("torn"),
+			Properties: message.Properties("k\x01" + strings.Repeat("v", 600) + "\x02"),
+		},
 	} {
 		for _, keep := range []int{0, 1} {
 			t.Run(fmt.Sprintf("%s keeps sector %d", name, keep), func(t *testing.T) {
@@ -293,13 +302,16 @@ func TestOpen_RejectsAndLocatesCorruptionInTheMiddle(t *testing.T) {
 				bad := records[index]
 				patch(t, dir, fileBytes, bad.offset+300, func(b []byte) { b[0] ^= 0x04 })
 				file := segment.FileName(bad.offset / fileBytes * fileBytes)
-				err := mustReject(t, dir, o, file, fmt.Sprintf("byte %d", bad.offset%fileBytes), fmt.Sprintf("offset %d", bad.offset))
+				position := fmt.Sprintf("byte %d", bad.offset%fileBytes)
+				err := mustReject(t, dir, o, file, position, fmt.Sprintf("offset %d", bad.offset))
 				var corruption *CorruptionError
 				if !errors.As(err, &corruption) {
 					t.Fatalf("got %v, want a CorruptionError", err)
 				}
-				if corruption.Offset != bad.offset || corruption.NextValid != records[index+1].offset || corruption.Position != bad.offset%fileBytes {
-					t.Errorf("got %+v, want corruption at %d and a valid record at %d", corruption, bad.offset, records[index+1].offset)
+				located := corruption.Offset == bad.offset && corruption.Position == bad.offset%fileBytes
+				if !located || corruption.NextValid != records[index+1].offset {
+					t.Errorf("got %+v, want corruption at %d and a valid record at %d",
+						corruption, bad.offset, records[index+1].offset)
 				}
 				// Once the bit is restored, all records are present.
 				patch(t, dir, fileBytes, bad.offset+300, func(b []byte) { b[0] ^= 0x04 })

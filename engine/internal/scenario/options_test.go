@@ -54,7 +54,9 @@ func TestResolve_ReportsEveryInvalidOption(t *testing.T) {
 		}
 	}
 	// A bare 500 is 500 ns, although its author probably meant milliseconds.
-	for _, o := range []Options{{Flush: "never"}, {FlushInterval: 500}, {TransientBuffers: 1}, {DiskMaxUsedPercent: 101}} {
+	for _, o := range []Options{
+		{Flush: "never"}, {FlushInterval: 500}, {TransientBuffers: 1}, {DiskMaxUsedPercent: 101},
+	} {
 		if _, err := Open(t.TempDir(), o); !errors.Is(err, ErrOption) {
 			t.Errorf("open: got %v, want ErrOption", err)
 		}
@@ -105,12 +107,15 @@ func TestOptions_ExtremeValuesLoseNoMessages(t *testing.T) {
 		}
 		usual := cmp.Or(field.Int(), 1<<20) // some options default to 0
 		least := 1 + int64(sort.Search(int(usual-1), func(n int) bool { return accepts(name, 1+int64(n)) }))
-		most := usual + int64(sort.Search(int(math.MaxInt64-usual), func(n int) bool { return !accepts(name, usual+int64(n)+1) }))
+		most := usual + int64(sort.Search(int(math.MaxInt64-usual), func(n int) bool {
+			return !accepts(name, usual+int64(n)+1)
+		}))
 		if accepts(name, -1) || accepts(name, math.MinInt64) {
 			t.Errorf("%s may be negative", name)
 		}
 		for _, value := range []int64{least, most} {
-			if value == most || name != "fileReserved" && name != "maxLogBytes" { // their minimums delete messages by design
+			minimumDeletes := name == "fileReserved" || name == "maxLogBytes" // by design
+			if value == most || !minimumDeletes {
 				t.Run(fmt.Sprintf("%s=%d", name, value), func(t *testing.T) { keepsAll(t, with(name, value)) })
 			}
 		}

@@ -42,7 +42,8 @@ func unpackPeer(t *testing.T, name string) *peerPack {
 	}
 	p.results, p.answers = read("results"), read("answers")
 	var err error
-	if p.script, err = interop.Read(bytes.NewReader(read("script"))); err != nil {
+	p.script, err = interop.Read(bytes.NewReader(read("script")))
+	if err != nil {
 		t.Fatal(err)
 	}
 	return p
@@ -92,7 +93,8 @@ func TestPeerPacks_MatchRocketMQ(t *testing.T) {
 			p.verify(t, audit.Recoverable)
 			s := p.open(t)
 			got := p.check(t, s)
-			if n, err := interop.CheckAcknowledged(p.script, bytes.NewReader(p.results), strings.NewReader(got)); err != nil || n < p.script.Header.Operations {
+			n, err := interop.CheckAcknowledged(p.script, bytes.NewReader(p.results), strings.NewReader(got))
+			if err != nil || n < p.script.Header.Operations {
 				t.Errorf("%d of the messages that RocketMQ acknowledged are there: %v", n, err)
 			}
 			more := interop.Generate(interop.Spec{Seed: 8, Operations: 50})

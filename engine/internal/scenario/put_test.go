@@ -18,7 +18,9 @@ func TestPut_RejectsARecordLargerThanAFile(t *testing.T) {
 	put(t, s, newMessage("t", 0, "first"))
 	before := s.Snapshot().CommitLog
 	largest := int(s.Options().CommitLogFileBytes) - message.BlankBytes - overhead(t, "t")
-	for _, m := range []*message.Message{newMessage("t", 0, text("one too many", largest+1)), newMessage("t", 0, text("far too many", 3*largest))} {
+	for _, m := range []*message.Message{
+		newMessage("t", 0, text("one too many", largest+1)), newMessage("t", 0, text("far too many", 3*largest)),
+	} {
 		if _, err := s.Put(m); !errors.Is(err, ErrRecordTooLarge) {
 			t.Errorf("body of %d bytes: got %v, want ErrRecordTooLarge", len(m.Body), err)
 		}
@@ -44,7 +46,13 @@ func TestPut_RejectsARecordLargerThanAFile(t *testing.T) {
 // A batch that fits a file but not a transient buffer can never be appended, so it is rejected as
 // too large.
 func TestPutBatch_RejectsABatchLargerThanATransientBuffer(t *testing.T) {
-	s := openStore(t, scratch(t), logOnly(Options{SyncPath: "pwrite", CommitLogFileBytes: 1 << 20, TransientBufferBytes: 70_000, MaxBodyBytes: 1000}))
+	o := logOnly(Options{
+		SyncPath: "pwrite",
+		CommitLogFileBytes: 1 << 20,
+		TransientBufferBytes: 70_000,
+		MaxBodyBytes: 1000,
+	})
+	s := openStore(t, scratch(t), o)
 	batch := make([]message.Message, 100)
 	for i := range batch {
 		batch[i] = *newMessage("t", 0, text(body(i), 1000))
@@ -64,8 +72,10 @@ func TestPut_AcceptsOnlyTopicsThatSurviveARestart(t *testing.T) {
 	s := openStore(t, scratch(t), logOnly(Options{}))
 	accepted := 0
 	for _, topic := range []string{
-		"a", strings.Repeat("a", 127), strings.Repeat("a", 128), strings.Repeat("商", 42), strings.Repeat("商", 43), strings.Repeat("商", 60),
-		"%RETRY%" + strings.Repeat("g", 120), "%RETRY%" + strings.Repeat("g", 121), "%RETRY%" + strings.Repeat("g", 248), "%RETRY%" + strings.Repeat("g", 249),
+		"a", strings.Repeat("a", 127), strings.Repeat("a", 128),
+		strings.Repeat("商", 42), strings.Repeat("商", 43), strings.Repeat("商", 60),
+		"%RETRY%" + strings.Repeat("g", 120), "%RETRY%" + strings.Repeat("g", 121),
+		"%RETRY%" + strings.Repeat("g", 248), "%RETRY%" + strings.Repeat("g", 249),
 	} {
 		m := newMessage(topic, 0, "x")
 		p, err := s.Put(m)
@@ -102,12 +112,21 @@ func TestPut_RejectionChangesNothing(t *testing.T) {
 		"no topic":            {[]message.Message{*newMessage("", 0, "x")}, ErrIllegalMessage},
 		"negative queue":      {[]message.Message{*newMessage("t", -1, "x")}, ErrIllegalMessage},
 		"body too long":       {[]message.Message{*newMessage("t", 0, text("x", 1001))}, ErrIllegalMessage},
-		"properties too long": {[]message.Message{{Topic: "t", Body: []byte("x"), Properties: make(message.Properties, 32768)}}, ErrPropertiesTooLong},
+		"properties too long": {
+			[]message.Message{{Topic: "t", Body: []byte("x"), Properties: make(message.Properties, 32768)}},
+			ErrPropertiesTooLong,
+		},
 		"two topics":          {[]message.Message{*ok, *other}, ErrIllegalMessage},
 		"transaction":         {[]message.Message{*ok, *prepared}, ErrIllegalMessage},
-		"delayed":             {[]message.Message{*ok, {Topic: "t", Body: []byte("x"), Properties: message.Properties("DELAY\x013\x02")}}, ErrIllegalMessage},
+		"delayed":             {
+			[]message.Message{*ok, {Topic: "t", Body: []byte("x"), Properties: message.Properties("DELAY\x013\x02")}},
+			ErrIllegalMessage,
+		},
 		"empty batch":         {nil, ErrIllegalMessage},
-		"last one bad":        {[]message.Message{*ok, *ok, {Topic: "t", Body: make([]byte, message.DefaultMaxBodyBytes+1)}}, ErrIllegalMessage},
+		"last one bad":        {
+			[]message.Message{*ok, *ok, {Topic: "t", Body: make([]byte, message.DefaultMaxBodyBytes+1)}},
+			ErrIllegalMessage,
+		},
 	} {
 		if _, err := s.PutBatch(c.batch); !errors.Is(err, c.want) {
 			t.Errorf("batch, %s: got %v, want %v", name, err, c.want)
@@ -161,7 +180,8 @@ func TestPut_StoresIPv4AndIPv6Hosts(t *testing.T) {
 				t.Fatal(err)
 			}
 			if v.BornHost != m.BornHost || v.StoreHost != m.StoreHost || v.StoreTimestamp != p.StoreTimestamp {
-				t.Errorf("got %v, %v, stored at %d, want %v, %v, %d", v.BornHost, v.StoreHost, v.StoreTimestamp, m.BornHost, m.StoreHost, p.StoreTimestamp)
+				t.Errorf("got %v, %v, stored at %d, want %v, %v, %d",
+					v.BornHost, v.StoreHost, v.StoreTimestamp, m.BornHost, m.StoreHost, p.StoreTimestamp)
 			}
 			v.Release()
 			v.Release() // a second Release does nothing
@@ -173,7 +193,13 @@ func TestPut_StoresIPv4AndIPv6Hosts(t *testing.T) {
 // the message is stored.
 func TestPut_KeepsTheMessageAfterAFlushTimeout(t *testing.T) {
 	m := newSeam()
-	s := openStore(t, scratch(t), m.options(Options{DisableDispatch: true, Flush: FlushSync, SyncPath: "msync", PutTimeout: 20 * time.Millisecond}))
+	o := m.options(Options{
+		DisableDispatch: true,
+		Flush: FlushSync,
+		SyncPath: "msync",
+		PutTimeout: 20 * time.Millisecond,
+	})
+	s := openStore(t, scratch(t), o)
 	release := make(chan struct{})
 	m.SetRule(func(op mmaptest.Op, _ string) error {
 		if isSync(op) {
@@ -249,7 +275,8 @@ func TestPut_StoresANilBodyAsAnEmptyBody(t *testing.T) {
 	for _, p := range append(results, put(t, s, &message.Message{Topic: "t"})) {
 		v, err := s.At(p.PhysicalOffset)
 		if err != nil || len(v.Body) != 0 || p.Size != empty.Size {
-			t.Errorf("got body %q in a record of %d bytes, %v; want an empty body in %d bytes", v.Body, p.Size, err, empty.Size)
+			t.Errorf("got body %q in a record of %d bytes, %v; want an empty body in %d bytes",
+				v.Body, p.Size, err, empty.Size)
 		}
 		v.Release()
 	}

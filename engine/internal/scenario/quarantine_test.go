@@ -126,7 +126,8 @@ func testFailedQueue(t *testing.T, failing string) {
 	putBoth()
 	eventually(t, "the other queue has all messages", ends("well", n))
 	if s.Dispatched() >= logOf(s).Committed() || s.Snapshot().Quarantined[failing+"/0"] == "" {
-		t.Errorf("dispatched %d of %d, quarantined %v; want the failed queue to be listed", s.Dispatched(), logOf(s).Committed(), s.Snapshot().Quarantined)
+		t.Errorf("dispatched %d of %d, quarantined %v; want the failed queue to be listed",
+			s.Dispatched(), logOf(s).Committed(), s.Snapshot().Quarantined)
 	}
 	eventually(t, "the services sleep until the next attempt", func() bool { return partsOf(s).UntilGrowth() > 0 })
 	if err := os.Remove(dir); err != nil {
@@ -135,12 +136,15 @@ func testFailedQueue(t *testing.T, failing string) {
 	eventually(t, "the queue is repaired", ends(failing, n))
 
 	for _, file := range []int64{0, 2} { // a full file and the last file
-		if err := os.Truncate(filepath.Join(dir, "0", segment.FileName(file*s.Options().ConsumeQueueFileBytes)), 30); err != nil {
+		err := os.Truncate(filepath.Join(dir, "0", segment.FileName(file*s.Options().ConsumeQueueFileBytes)), 30)
+		if err != nil {
 			t.Fatal(err)
 		}
 	}
 	putBoth()
-	eventually(t, "both queues reach their expected ends", func() bool { return ends("well", 2*n)() && ends(failing, 2*n)() })
+	eventually(t, "both queues reach their expected ends", func() bool {
+		return ends("well", 2*n)() && ends(failing, 2*n)()
+	})
 	for next := int64(0); next < 2*n; {
 		r, err := tryGet(s, failing, 0, next, 32, nil)
 		if err != nil && !errors.Is(err, ErrUnreadable) {
@@ -159,7 +163,8 @@ func testFailedQueue(t *testing.T, failing string) {
 		if err := s.Close(); err != nil {
 			t.Fatal(err)
 		}
-		if err := os.Truncate(filepath.Join(dir, "0", segment.FileName(file*s.Options().ConsumeQueueFileBytes)), 30); err != nil {
+		err := os.Truncate(filepath.Join(dir, "0", segment.FileName(file*s.Options().ConsumeQueueFileBytes)), 30)
+		if err != nil {
 			t.Fatal(err)
 		}
 		s = openStore(t, dirOf(s), s.Options())

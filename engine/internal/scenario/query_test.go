@@ -81,7 +81,8 @@ func TestQuery_SeveralQueriesMatchSingleOnes(t *testing.T) {
 			for ; len(rest) > 0 && rest[0].QueryIndex == i; rest = rest[1:] {
 				got = append(got, rest[0].PhysicalOffset)
 			}
-			if want := query(t, s, q.Topic, q.Key, limit, 0, math.MaxInt64); !slices.Equal(got, want) || i >= 2 && len(got) != min(limit, 3) {
+			want := query(t, s, q.Topic, q.Key, limit, 0, math.MaxInt64)
+			if !slices.Equal(got, want) || i >= 2 && len(got) != min(limit, 3) {
 				t.Errorf("%s/%s, at most %d: got %v, want %v", q.Topic, q.Key, limit, got, want)
 			}
 		}
@@ -98,8 +99,9 @@ func queryAll(t testing.TB, s *Store, topic, key string) []int64 {
 // limit.
 func TestQuery_KeepsItsLimitAndReportsIndexProgress(t *testing.T) {
 	s := openStore(t, scratch(t), small(Options{}))
-	if r, err := tryQuery(s, Query{Topic: "t", Key: "k", Limit: 10}); err != nil || r.IndexLastUpdateMs != 0 || r.IndexLastUpdateOffset != -1 {
-		t.Errorf("without messages: %+v, %v", r, err)
+	empty, err := tryQuery(s, Query{Topic: "t", Key: "k", Limit: 10})
+	if err != nil || empty.IndexLastUpdateMs != 0 || empty.IndexLastUpdateOffset != -1 {
+		t.Errorf("without messages: %+v, %v", empty, err)
 	}
 	var last PutResult
 	for range 5 {
@@ -107,7 +109,10 @@ func TestQuery_KeepsItsLimitAndReportsIndexProgress(t *testing.T) {
 	}
 	dispatched(t, s)
 	r, err := tryQuery(s, Query{Topic: "t", Key: "k", Limit: 3})
-	if err != nil || len(r.Messages) != 3 || r.IndexLastUpdateOffset != last.PhysicalOffset || r.IndexLastUpdateMs != r.Messages[0].StoreTimestamp {
+	if err != nil || len(r.Messages) != 3 {
+	t.Fatalf("got %d messages and error %v, want 3 messages", len(r.Messages), err)
+	}
+	if r.IndexLastUpdateOffset != last.PhysicalOffset || r.IndexLastUpdateMs != r.Messages[0].StoreTimestamp {
 		t.Errorf("%+v, %v; want 3 messages and the last record, at %d", r, err, last.PhysicalOffset)
 	}
 	r.Release()
@@ -189,7 +194,11 @@ func TestQuery_ReturnsEachMessageOnce(t *testing.T) {
 	c := put(t, s, keyedMessage("t", "", "k  other k", "c")) // the double space makes an empty key
 	dispatched(t, s)
 	for key, want := range map[string][]int64{
-		"k": {c.PhysicalOffset, a.PhysicalOffset}, "u": {b.PhysicalOffset}, "v": {b.PhysicalOffset}, "other": {c.PhysicalOffset}, "": nil,
+		"k": {c.PhysicalOffset, a.PhysicalOffset},
+		"u": {b.PhysicalOffset},
+		"v": {b.PhysicalOffset},
+		"other": {c.PhysicalOffset},
+		"": nil,
 	} {
 		if got := queryAll(t, s, "t", key); !slices.Equal(got, want) {
 			t.Errorf("query %q: got %v, want %v", key, got, want)
@@ -343,8 +352,10 @@ func TestQuery_StopsAtACorruptLink(t *testing.T) {
 	}
 	s = openUnaudited(t, dirOf(s), s.Options(), "its index is corrupt")
 	for range 100 {
-		if found, err := tryQuery(s, Query{Topic: "t", Key: "missing", Limit: 1}); !isCorruption(err) || len(found.Messages) > 0 {
-			t.Errorf("got %v and %d messages for a key that was never put, want a CorruptionError and none", err, len(found.Messages))
+		found, err := tryQuery(s, Query{Topic: "t", Key: "missing", Limit: 1})
+		if !isCorruption(err) || len(found.Messages) > 0 {
+			t.Errorf("got %v and %d messages for a key that was never put, want a CorruptionError and none",
+				err, len(found.Messages))
 		}
 	}
 	if got := query(t, s, "t", "key-19", 1, 0, 0); len(got) != 1 {
@@ -505,7 +516,8 @@ func TestQuery_ReturnsNoDuplicatesFromACorruptIndex(t *testing.T) {
 			s = openUnaudited(t, dirOf(s), o, "its index is corrupt")
 			found := queryAll(t, s, "t", "k")
 			slices.Sort(found)
-			if once := slices.Compact(slices.Clone(found)); len(once) != len(found) || !change.lost && len(found) != 40 {
+			once := slices.Compact(slices.Clone(found))
+			if len(once) != len(found) || !change.lost && len(found) != 40 {
 				t.Errorf("found %d messages, %d of them once", len(found), len(once))
 			}
 		})

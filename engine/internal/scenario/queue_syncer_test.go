@@ -45,7 +45,8 @@ func TestRecovery_AfterAKillIsBoundedByBytes(t *testing.T) {
 	torn := scratch(t) + "/torn"
 	noErrors(t, os.CopyFS(torn, os.DirFS(dir)))
 	if r := reopen(dir); r.StartOffset != durable || r.RecordsScanned != 1 || r.EndOffset != last.End() {
-		t.Errorf("verified %d records in [%d, %d), want 1 in [%d, %d)", r.RecordsScanned, r.StartOffset, r.EndOffset, durable, last.End())
+		t.Errorf("verified %d records in [%d, %d), want 1 in [%d, %d)",
+			r.RecordsScanned, r.StartOffset, r.EndOffset, durable, last.End())
 	}
 	// Without a record at the checkpointed offset, the previous one shows that the file reaches it.
 	patch(t, torn, fileBytes, durable, func(b []byte) { clear(b[:last.Size]) })

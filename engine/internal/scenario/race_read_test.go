@@ -62,7 +62,8 @@ func TestReads_AreSafeDuringPutDispatchAndClose(t *testing.T) {
 						return fmt.Errorf("queue %d at %d: got %d of queue %d", id, at, v.QueueOffset, v.QueueID)
 					}
 				}
-				if at = r.Next; r.Status != Found {
+				at = r.Next
+				if r.Status != Found {
 					at = 0
 				}
 				r.Release()
@@ -79,7 +80,8 @@ func TestReads_AreSafeDuringPutDispatchAndClose(t *testing.T) {
 			views := found.Messages
 			for i := range views {
 				if v := &views[i]; !v.Properties.HasKey(key) || i > 0 && v.PhysicalOffset >= views[i-1].PhysicalOffset {
-					err = errors.Join(err, fmt.Errorf("query %s: record at %d with %q", key, v.PhysicalOffset, v.Properties))
+					wrong := fmt.Errorf("query %s: record at %d with %q", key, v.PhysicalOffset, v.Properties)
+					err = errors.Join(err, wrong)
 				}
 			}
 			found.Release()

@@ -34,7 +34,10 @@ func TestStore_IsSafeForConcurrentPutFlushAndClose(t *testing.T) {
 							var err error
 							if i%10 == 9 {
 								var results []PutResult
-								if results, err = s.PutBatch([]message.Message{*newMessage("b", int32(w), body(i)), *newMessage("b", int32(w), text(body(i), 500))}); err == nil {
+								results, err = s.PutBatch([]message.Message{
+									*newMessage("b", int32(w), body(i)), *newMessage("b", int32(w), text(body(i), 500)),
+								})
+								if err == nil {
 									p = results[1]
 								}
 							} else {
@@ -59,7 +62,11 @@ func TestStore_IsSafeForConcurrentPutFlushAndClose(t *testing.T) {
 							}
 							v, err := s.At(last.Load())
 							if err == nil {
-								if _, _, err = message.Check(v.Bytes(), message.CheckOptions{Position: true, PhysicalOffset: v.PhysicalOffset}); err != nil {
+								_, _, err = message.Check(v.Bytes(), message.CheckOptions{
+									Position: true,
+									PhysicalOffset: v.PhysicalOffset,
+								})
+								if err != nil {
 									t.Errorf("read: %v", err)
 								}
 								v.Release()

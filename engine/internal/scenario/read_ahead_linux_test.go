@@ -122,7 +122,8 @@ func TestReadAhead_Recovery(t *testing.T) {
 		"search after corruption": {bodyBytes: 3000, corrupt: true},
 	} {
 		t.Run(name, func(t *testing.T) {
-			dir, o := t.TempDir(), scanned(Options{Advise: AdviseRandom, OnCorruption: CorruptionSkip})
+			dir := t.TempDir()
+			o := scanned(Options{Advise: AdviseRandom, OnCorruption: CorruptionSkip})
 			s := openUnaudited(t, dir, o, "the test opens the directory again")
 			fillAndEvict(t, s, scannedBytes, c.bodyBytes)
 			if err := s.Close(); err != nil {
@@ -139,13 +140,16 @@ func TestReadAhead_Recovery(t *testing.T) {
 
 func TestRecovery_DropsOldDataThatItHasRead(t *testing.T) {
 	const logBytes = 3 * scannedBytes
-	dir, o := t.TempDir(), scanned(Options{ColdAfterBytes: 2 << 20})
+	dir := t.TempDir()
+	o := scanned(Options{ColdAfterBytes: 2 << 20})
 	s := openStore(t, dir, o)
 	fillAndEvict(t, s, logBytes, 100_000)
 	if cached := cachedLogBytes(t, s); cached > logBytes/2 {
 		t.Skipf("cannot evict the log: %d bytes are cached", cached)
 	}
-	if err := errors.Join(s.Close(), os.RemoveAll(filepath.Join(dir, "consumequeue")), os.WriteFile(filepath.Join(dir, "abort"), nil, 0o644)); err != nil {
+	queues := filepath.Join(dir, "consumequeue")
+	err := errors.Join(s.Close(), os.RemoveAll(queues), os.WriteFile(filepath.Join(dir, "abort"), nil, 0o644))
+	if err != nil {
 		t.Fatal(err)
 	}
 	s = openStore(t, dir, o)
@@ -158,7 +162,8 @@ func TestRecovery_DropsOldDataThatItHasRead(t *testing.T) {
 // The repair of a queue reads all its entries, and is repeated every second until it succeeds.
 func TestReadAhead_RepairOfAQueue(t *testing.T) {
 	const entries = 30_000
-	dir, o := t.TempDir(), scanned(Options{})
+	dir := t.TempDir()
+	o := scanned(Options{})
 	o.ConsumeQueueFileBytes = 1_000_000
 	s := openStore(t, dir, o)
 	for range entries {

@@ -145,7 +145,8 @@ func TestOffline_ReadsNoHoles(t *testing.T) {
 		CommitLogFileBytes: 40 << 20, ConsumeQueueFileBytes: size, IndexSlots: size / 80, IndexItems: size / 20,
 		Populate: PopulateNone,
 	})
-	dir, ctx := scratch(t), t.Context()
+	dir := scratch(t)
+	ctx := t.Context()
 	s := openUnaudited(t, dir, o, "the test verifies it")
 	put(t, s, keyedMessage("t", "", "key", "body"))
 	if err := s.Close(); err != nil {
@@ -170,7 +171,8 @@ func TestOffline_ReadsNoHoles(t *testing.T) {
 // Open looks at the start of each file, and for keys before the first one that is indexed.
 func TestOpen_ReadsLittleOfEachOldFile(t *testing.T) {
 	const size, files = 1 << 20, 64
-	dir, o := t.TempDir(), small(Options{CommitLogFileBytes: size})
+	dir := t.TempDir()
+	o := small(Options{CommitLogFileBytes: size})
 	s := openUnaudited(t, dir, o, "the test opens the directory again")
 	m := unwaited("t", 0, text("x", 20_000))
 	for logOf(s).Appended() < files*size {

@@ -29,7 +29,9 @@ import (
 func putAllKinds(t testing.TB, s *Store, n int, sizes ...int) {
 	t.Helper()
 	for i := range n {
-		m := keyedMessage([]string{"t", "主题-é😀", "%RETRY%group"}[i%3], fmt.Sprintf("U%d", i), fmt.Sprintf("k%d hot", i), text(body(i), sizes[i%len(sizes)])[:sizes[i%len(sizes)]])
+		topic := []string{"t", "主题-é😀", "%RETRY%group"}[i%3]
+		size := sizes[i%len(sizes)]
+		m := keyedMessage(topic, fmt.Sprintf("U%d", i), fmt.Sprintf("k%d hot", i), text(body(i), size)[:size])
 		m.QueueID = int32(i % 2)
 		if i%2 == 0 {
 			m.Properties = append(m.Properties, "TAGS\x01TagA\x02"...)
@@ -87,7 +89,9 @@ func TestRebuild_ProducesIdenticalFiles(t *testing.T) {
 		"1 MiB":                 {Options{CommitLogFileBytes: 4 << 20}, 12, []int{1 << 20}},
 		"maximum":               {Options{CommitLogFileBytes: 9 << 20}, 8, []int{message.DefaultMaxBodyBytes}},
 		"mixed":                 {Options{CommitLogFileBytes: 2 << 20}, 20, []int{1, 64 << 10, 0, 1 << 20, 300}},
-		"a file for each entry": {Options{ConsumeQueueFileBytes: consumequeue.EntryBytes, IndexSlots: 1, IndexItems: 2}, 30, []int{100}},
+		"a file for each entry": {
+			Options{ConsumeQueueFileBytes: consumequeue.EntryBytes, IndexSlots: 1, IndexItems: 2}, 30, []int{100},
+		},
 	} {
 		t.Run(name, func(t *testing.T) {
 			o := c.o
@@ -131,7 +135,8 @@ func TestRebuild_ProducesIdenticalFiles(t *testing.T) {
 					auditClosed(t, again)
 					sameFiles(t, live, derivedFiles(t, storedir.Layout(dir)))
 					if t.Failed() {
-						t.Fatalf("lost %v of the %s store", lost, map[bool]string{true: "clean", false: "killed"}[dir == clean])
+						t.Fatalf("lost %v of the %s store",
+							lost, map[bool]string{true: "clean", false: "killed"}[dir == clean])
 					}
 				}
 			}
@@ -174,7 +179,8 @@ func TestRebuild_QuarantinesAFailingQueue(t *testing.T) {
 			if p := put(t, s, lightMessage("topic1", 0, "new", lightA)); p.QueueOffset != int64(700+2*round+workers) {
 				t.Errorf("%d workers, %s: the next message of topic1 is number %d", 1+workers, failing, p.QueueOffset)
 			}
-			if disk.SetRule(nil); failing != "" {
+			disk.SetRule(nil)
+			if failing != "" {
 				remove(t, obstacle)
 			}
 			if err := s.Close(); err != nil {
@@ -340,7 +346,8 @@ func TestPowerCut_TruncatesDisabledQueuesAndIndex(t *testing.T) {
 			if c.torn {
 				clear(b[3*512:]) // item 72 begins at byte 1520
 			}
-			if err := errors.Join(os.WriteFile(path, b, 0o644), os.WriteFile(storedir.Layout(dir).Checkpoint(), checkpoint, 0o644)); err != nil {
+			checkpointPath := storedir.Layout(dir).Checkpoint()
+			if err := errors.Join(os.WriteFile(path, b, 0o644), os.WriteFile(checkpointPath, checkpoint, 0o644)); err != nil {
 				t.Fatal(err)
 			}
 			unused := o
@@ -435,7 +442,8 @@ func TestOpen_AcceptsAnEmptyLastQueueFile(t *testing.T) {
 	dir := kill(t, s)
 	patch(t, dir, s.Options().CommitLogFileBytes, tail.PhysicalOffset, func(b []byte) { clear(b) })
 	forgetDurable(t, dir)
-	second := filepath.Join(storedir.Layout(dir).ConsumeQueue(), "t", "0", names(t, partsOf(s).Queues.Get("t", 0).Dir())[1])
+	queueFiles := names(t, partsOf(s).Queues.Get("t", 0).Dir())
+	second := filepath.Join(storedir.Layout(dir).ConsumeQueue(), "t", "0", queueFiles[1])
 	if err := os.WriteFile(second, make([]byte, s.Options().ConsumeQueueFileBytes), 0o644); err != nil {
 		t.Fatal(err)
 	}
@@ -503,7 +511,12 @@ func TestOpen_DispatchesMessagesOfEarlierFiles(t *testing.T) {
 
 // In apache/rocketmq#495 queue entries pointed to the wrong records after two crashes.
 func TestOpen_KeepsQueuesConsistentAfterTwoTruncations(t *testing.T) {
-	o := small(Options{CommitLogFileBytes: 8 << 10, ConsumeQueueFileBytes: 7 * consumequeue.EntryBytes, IndexSlots: 10, IndexItems: 30})
+	o := small(Options{
+		CommitLogFileBytes: 8 << 10,
+		ConsumeQueueFileBytes: 7 * consumequeue.EntryBytes,
+		IndexSlots: 10,
+		IndexItems: 30,
+	})
 	dir := scratch(t)
 	for round := range 2 {
 		s := openStore(t, dir, o)
@@ -516,7 +529,8 @@ func TestOpen_KeepsQueuesConsistentAfterTwoTruncations(t *testing.T) {
 		dispatched(t, s)
 		dir = kill(t, s)
 		cut := records[len(records)-20].PhysicalOffset
-		for offset := cut; offset < logOf(s).Appended(); offset = (offset/o.CommitLogFileBytes + 1) * o.CommitLogFileBytes {
+		size := o.CommitLogFileBytes
+		for offset := cut; offset < logOf(s).Appended(); offset = (offset/size + 1) * size {
 			patch(t, dir, o.CommitLogFileBytes, offset, func(b []byte) { clear(b) })
 		}
 		forgetDurable(t, dir)
@@ -542,7 +556,9 @@ func TestOpen_KeepsQueuesConsistentAfterTwoTruncations(t *testing.T) {
 // a power cut did not restore the entries that were lost.
 func TestOpen_RebuildsQueuesThatWereNeverSynced(t *testing.T) {
 	m := newSeam()
-	s := openUnaudited(t, scratch(t), m.options(Options{ConsumeQueueFileBytes: 300 * consumequeue.EntryBytes}), "its queues are never synced")
+	s := openUnaudited(t, scratch(t), m.options(Options{
+		ConsumeQueueFileBytes: 300 * consumequeue.EntryBytes,
+	}), "its queues are never synced")
 	m.SetRule(func(op mmaptest.Op, path string) error {
 		if isSync(op) && strings.Contains(path, "consumequeue") {
 			return errors.New("blocked")
@@ -580,7 +596,8 @@ func TestPowerCut_LeavesQueuesAndIndexConsistent(t *testing.T) {
 		s := openUnaudited(t, scratch(t), m.options(withPreallocation(Options{
 			DelayLevels:        "1h",
 			CommitLogFileBytes: 8 << 10, FlushInterval: never,
-			ConsumeQueueFileBytes: 9 * consumequeue.EntryBytes, FlushIntervalConsumeQueue: time.Duration(1+rng.IntN(30)) * time.Millisecond,
+			ConsumeQueueFileBytes: 9 * consumequeue.EntryBytes,
+			FlushIntervalConsumeQueue: time.Duration(1+rng.IntN(30)) * time.Millisecond,
 			IndexSlots: 5, IndexItems: 40,
 			Populate: PopulateNone,
 		}, false)), "its disk fails before it closes")
@@ -618,7 +635,11 @@ func TestDispatch_ResumesAfterADiskError(t *testing.T) {
 	for _, part := range []string{"consumequeue", "index"} {
 		t.Run(part, func(t *testing.T) {
 			m := newSeam()
-			s := openStore(t, scratch(t), m.options(Options{ConsumeQueueFileBytes: 5 * consumequeue.EntryBytes, IndexSlots: 5, IndexItems: 6}))
+			s := openStore(t, scratch(t), m.options(Options{
+				ConsumeQueueFileBytes: 5 * consumequeue.EntryBytes,
+				IndexSlots: 5,
+				IndexItems: 6,
+			}))
 			putAllKinds(t, s, 20, 50)
 			dispatched(t, s)
 			var refused atomic.Int64
@@ -678,8 +699,10 @@ func TestPartialQueue_IsCompletedAfterAFullDisk(t *testing.T) {
 			disk.SetRule(nil)
 			p := put(t, s, newMessage("t", 0, "next"))
 			dispatched(t, s)
-			if r, err := tryGet(s, "t", 0, p.QueueOffset, 1, nil); p.QueueOffset != 20 || err != nil || r.Status != Found {
-				t.Errorf("%s, killed %v: the next message is number %d and read with %v, %v; want 20", rule, killed, p.QueueOffset, r.Status, err)
+			r, err := tryGet(s, "t", 0, p.QueueOffset, 1, nil)
+			if p.QueueOffset != 20 || err != nil || r.Status != Found {
+				t.Errorf("%s, killed %v: the next message is number %d and read with %v, %v; want 20",
+					rule, killed, p.QueueOffset, r.Status, err)
 			} else {
 				r.Release()
 			}

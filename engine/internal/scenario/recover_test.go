@@ -162,7 +162,8 @@ func TestOpen_FailsUntilTruncatedFilesAreRemoved(t *testing.T) {
 		removed := int64(0)
 		m.SetRule(func(op mmaptest.Op, path string) error {
 			if op == mmaptest.OpRemove && strings.HasPrefix(path, log) {
-				if removed++; removed > 1 || left == 5 {
+				removed++
+				if removed > 1 || left == 5 {
 					return refused
 				}
 			}
@@ -191,7 +192,8 @@ func TestOpen_FailsUntilTruncatedFilesAreRemoved(t *testing.T) {
 func TestClose_SyncsQueuesAndIndexBeforeRemovingTheAbortMarker(t *testing.T) {
 	m := newSeam()
 	dir := scratch(t)
-	s := openStore(t, dir, m.options(Options{FlushIntervalConsumeQueue: never, FlushConsumeQueueThoroughInterval: never}))
+	o := m.options(Options{FlushIntervalConsumeQueue: never, FlushConsumeQueueThoroughInterval: never})
+	s := openStore(t, dir, o)
 	for i := range 10 {
 		put(t, s, keyedMessage("t", "", fmt.Sprint("key", i), body(i)))
 	}
@@ -252,7 +254,9 @@ func TestOnCorruption_SkipLosesOnlyTheCorruptRecord(t *testing.T) {
 				patch(t, dir, fileBytes, records[i].offset+300, func(b []byte) { b[0] ^= 0x04 })
 			}
 			if killed { // as if the checkpoint did not cover queues and index
-				if err := errors.Join(os.RemoveAll(filepath.Join(dir, "consumequeue")), os.RemoveAll(filepath.Join(dir, "index"))); err != nil {
+				queues := filepath.Join(dir, "consumequeue")
+				err := errors.Join(os.RemoveAll(queues), os.RemoveAll(filepath.Join(dir, "index")))
+				if err != nil {
 					t.Fatal(err)
 				}
 			}

@@ -11,8 +11,9 @@ func TestOpen_ReportsWhatItRecovered(t *testing.T) {
 	dir, all, _ := corruptStore(t, o, true)
 	s := openStore(t, dir, o)
 	r := s.Snapshot().Recovery
-	if r.Clean || r.FilesScanned != r.Files || r.RecordsScanned != int64(len(all)) || r.RecordsDispatched != int64(len(all)) ||
-		r.EndOffset != logOf(s).Appended() || r.BytesScanned <= 0 || r.Queues != 2 {
+	scannedAll := r.FilesScanned == r.Files && r.RecordsScanned == int64(len(all)) && r.BytesScanned > 0
+	recoveredAll := r.RecordsDispatched == int64(len(all)) && r.EndOffset == logOf(s).Appended() && r.Queues == 2
+		if r.Clean || !scannedAll || !recoveredAll {
 		t.Errorf("recovery reports %+v", r)
 	}
 }

@@ -77,7 +77,8 @@ func TestRepair_SucceedsOrChangesNothing(t *testing.T) {
 		dir, fileBytes := storedir.Layout(f.Dir), f.Options.CommitLogFileBytes
 		corruptAt(t, dir.CommitLog(), fileBytes, end, []byte("a torn record"))
 		noErrors(t, dir.AbortMarker().Set(), os.Remove(dir.Lock()),
-			os.WriteFile(filepath.Join(dir.CommitLog(), segment.FileName(end-end%fileBytes+fileBytes)), make([]byte, fileBytes), 0o644))
+			os.WriteFile(filepath.Join(dir.CommitLog(), segment.FileName(end-end%fileBytes+fileBytes)),
+			make([]byte, fileBytes), 0o644))
 		before := fmt.Sprint(dirtest.Checksum(t, f.Dir))
 		for from := int64(1); ; from += 3 {
 			ctx, cancel := context.WithCancel(t.Context())
@@ -98,7 +99,8 @@ func TestRepair_SucceedsOrChangesNothing(t *testing.T) {
 			failing := f
 			failing.Options = withSystem(failing.Options, faults)
 			_, err := failing.Repair(ctx)
-			if cancel(); err == nil {
+			cancel()
+			if err == nil {
 				if calls.Load() >= from && from < 20 {
 					t.Errorf("%v from call %d on: no error", failure, from)
 				}
@@ -123,7 +125,8 @@ func TestRepair_KeepsTheNextOffsetOfAnExpiredQueue(t *testing.T) {
 		noErrors(t, os.Remove(file))
 	}
 	for topic, entry := range map[string]int64{"old": 220, "new": 20} {
-		corruptAt(t, filepath.Join(dir.ConsumeQueue(), topic, "0"), f.Options.ConsumeQueueFileBytes, entry*consumequeue.EntryBytes, []byte("\xffcorrupt"))
+		queueDir := filepath.Join(dir.ConsumeQueue(), topic, "0")
+		corruptAt(t, queueDir, f.Options.ConsumeQueueFileBytes, entry*consumequeue.EntryBytes, []byte("\xffcorrupt"))
 	}
 	_, err := f.Repair(t.Context())
 	noErrors(t, err)
@@ -132,7 +135,8 @@ func TestRepair_KeepsTheNextOffsetOfAnExpiredQueue(t *testing.T) {
 
 func TestRepair_RejectsANestedLinkWithoutAChange(t *testing.T) {
 	f, _ := toRepair(t)
-	link, target := filepath.Join(f.Dir, "consumequeue", "new"), filepath.Join(scratch(t), "new")
+	link := filepath.Join(f.Dir, "consumequeue", "new")
+	target := filepath.Join(scratch(t), "new")
 	noErrors(t, os.Rename(link, target), os.Symlink(target, link))
 	dirtest.Unchanged(t, f.Dir, func() {
 		if _, err := f.Repair(t.Context()); err == nil || !strings.Contains(err.Error(), link) {

@@ -74,7 +74,8 @@ var firstBody = text(body(0), 500)
 func deleteOldFiles(t *testing.T, s *Store) time.Time {
 	t.Helper()
 	now := at(4, 4)
-	if pass(t, s, now); logOf(s).Min() == 0 {
+	pass(t, s, now)
+	if logOf(s).Min() == 0 {
 		t.Fatal("the first log file was not deleted")
 	}
 	return now
@@ -125,7 +126,9 @@ func TestRelease_OfCopiesKeepsOtherReadersReferences(t *testing.T) {
 
 func TestResult_ReuseReleasesOnlyThePreviousMessages(t *testing.T) {
 	s, all := storeForRetention(t, Options{}, 3)
-	second := all[slices.IndexFunc(all, func(p PutResult) bool { return p.PhysicalOffset >= s.Options().CommitLogFileBytes })]
+	second := all[slices.IndexFunc(all, func(p PutResult) bool {
+		return p.PhysicalOffset >= s.Options().CommitLogFileBytes
+	})]
 	id := int32(slices.Index(all, second) % 2)
 	var r GetResult
 	if err := s.Get(&r, "t", 0, 0, 1, nil); err != nil {
@@ -163,7 +166,8 @@ func TestResult_CopiesThatAreReusedDoNotShareMessages(t *testing.T) {
 			a.Release()
 		}
 		b := a
-		if err := errors.Join(s.Get(&a, "t", 0, 0, 1, nil), s.Get(&b, "t", 1, 0, 1, nil)); err != nil || b.Status != Found {
+		err := errors.Join(s.Get(&a, "t", 0, 0, 1, nil), s.Get(&b, "t", 1, 0, 1, nil))
+		if err != nil || b.Status != Found {
 			t.Fatal(b.Status, err)
 		}
 		b.Release()
@@ -193,7 +197,9 @@ func TestRelease_IsSafeConcurrently(t *testing.T) {
 		wg.Go(released.Release)
 		wg.Go(func() {
 			messages, err := copied.CopyAndRelease()
-			if err == nil && string(messages[0].Body) != firstBody || err != nil && !errors.Is(err, ErrInvalidArgument) {
+			wrongBody := err == nil && string(messages[0].Body) != firstBody
+			wrongError := err != nil && !errors.Is(err, ErrInvalidArgument)
+			if wrongBody || wrongError {
 				t.Errorf("copy: %+v, %v", messages, err)
 			}
 		})
@@ -221,7 +227,8 @@ func TestCopyAndRelease_MessagesOutliveTheirFile(t *testing.T) {
 		}
 		wantNoBytes(t, *r.message)
 		wantHeldFiles(t, s, deleteOldFiles(t, s), 0)
-		if string(m.Bytes()) != want || string(m.Body) != firstBody || string(m.Topic) != "t" || !m.Properties.HasKey("k0") {
+		wrongFields := string(m.Body) != firstBody || string(m.Topic) != "t" || !m.Properties.HasKey("k0")
+		if string(m.Bytes()) != want || wrongFields {
 			t.Errorf("copy: %+v", m)
 		}
 		if _, err := r.copyAndRelease(); !errors.Is(err, ErrInvalidArgument) {
@@ -258,7 +265,8 @@ func TestCopyAndRelease_ReportsFault(t *testing.T) {
 func TestReads_RejectLimitBelowOne(t *testing.T) {
 	s, _ := storeForRetention(t, Options{}, 2)
 	for _, limit := range []int{0, -5} {
-		if r, err := tryGet(s, "t", 0, 3, limit, nil); !errors.Is(err, ErrInvalidArgument) || len(r.Messages) > 0 || r.Next != 3 {
+		r, err := tryGet(s, "t", 0, 3, limit, nil)
+		if !errors.Is(err, ErrInvalidArgument) || len(r.Messages) > 0 || r.Next != 3 {
 			t.Errorf("get with limit %d: %d messages, next offset %d, %v", limit, len(r.Messages), r.Next, err)
 		}
 		r, err := tryQuery(s, Query{Topic: "t", Key: "k0", Limit: 1}, Query{Topic: "t", Key: "k1", Limit: limit})

@@ -34,10 +34,17 @@ func variants() map[string]Options {
 		all["coldRead="+string(how)] = Options{ColdRead: how, ColdAfterBytes: 1}
 	}
 	all["preallocate=off"] = withPreallocation(Options{}, false)
-	all["preallocate=off memoryLock=on flush=sync"] = withPreallocation(Options{Flush: FlushSync, MemoryLock: true}, false)
+	lockedSync := Options{Flush: FlushSync, MemoryLock: true}
+	all["preallocate=off memoryLock=on flush=sync"] = withPreallocation(lockedSync, false)
 	all["appendCRC=on"] = Options{AppendCRC: true}
 	all["rocketmq"] = Options{Allocate: "sparse", Populate: "none"}
-	all["rocketmq-warm"] = Options{Allocate: "sparse", Populate: "none", WarmUp: true, MemoryLock: true, Advise: "willneed"}
+	all["rocketmq-warm"] = Options{
+		Allocate: "sparse",
+		Populate: "none",
+		WarmUp: true,
+		MemoryLock: true,
+		Advise: "willneed",
+	}
 	all["commitLogFileBytes=4096"] = Options{CommitLogFileBytes: 4096}
 	all["commitLogFileBytes=10001"] = Options{CommitLogFileBytes: 10_001} // not a multiple of the page size
 	all["commitLogFileBytes=10001 syncPath=pwrite"] = Options{CommitLogFileBytes: 10_001, SyncPath: "pwrite"}
@@ -59,7 +66,9 @@ func TestRoundTrip_WorksWithEveryOption(t *testing.T) {
 				r.properties = "" // a record CRC may be added
 				want = append(want, r)
 			}
-			batch := []message.Message{*newMessage("topic-0", 0, "first"), *newMessage("topic-0", 0, text("second", 900))}
+			batch := []message.Message{
+				*newMessage("topic-0", 0, "first"), *newMessage("topic-0", 0, text("second", 900)),
+			}
 			results, err := s.PutBatch(batch)
 			if err != nil {
 				t.Fatal(err)
@@ -95,7 +104,9 @@ func TestRoundTrip_WorksWithEveryOption(t *testing.T) {
 func TestOpen_ContinuesTheLogWithOtherOptions(t *testing.T) {
 	dir := scratch(t)
 	const each = 10
-	for i, name := range []string{"default", "rocketmq", "flush=sync syncPath=pwrite", "appendCRC=on", "allocate=sparse", "default"} {
+	for i, name := range []string{
+		"default", "rocketmq", "flush=sync syncPath=pwrite", "appendCRC=on", "allocate=sparse", "default",
+	} {
 		s := openStore(t, dir, logOnly(variants()[name]))
 		for j := range each {
 			p := put(t, s, newMessage("t", 0, text(body(j), 700)))

@@ -40,7 +40,8 @@ func TestVerify_AgreesWithOpenOnItemsUnderSavedSlots(t *testing.T) {
 		file, checkpoint, err := layoutOf(s).OpenCheckpoint()
 		noErrors(t, err)
 		checkpoint.Positions.IndexSlotsSum = crc32.ChecksumIEEE(append([]byte(name), savedSlots...))
-		noErrors(t, file.Save(checkpoint), file.Close(), os.WriteFile(path, content, 0o644), layoutOf(s).AbortMarker().Set())
+		noErrors(t, file.Save(checkpoint), file.Close())
+		noErrors(t, os.WriteFile(path, content, 0o644), layoutOf(s).AbortMarker().Set())
 
 		if got := verify(t, dir).Severity; got != want {
 			t.Errorf("item %d: the fault is %s, want %s", item, got, want)

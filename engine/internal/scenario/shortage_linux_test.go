@@ -100,7 +100,9 @@ func TestDescriptorShortage_EndsWithItsCause(t *testing.T) {
 				put(t, s, keyedMessage("new", "", "a b", body(0))) // fills the index file
 			}
 			end := <-began
-			eventually(t, "the failure", func() bool { return log.count("background service", syscall.EMFILE.Error()) > 0 })
+			eventually(t, "the failure", func() bool {
+				return log.count("background service", syscall.EMFILE.Error()) > 0
+			})
 			end()
 			wantRetention(t, s)
 			noErrors(t, s.Close())
@@ -138,7 +140,8 @@ func TestDescriptorShortage_DoesNotDisableAnExtension(t *testing.T) {
 // syncfs reports the write errors of all files on the file system.
 func TestWriteErrorOfAnotherProgram_DoesNotAffectTheStore(t *testing.T) {
 	for _, foreign := range []error{syscall.EIO, syscall.ENOSPC} {
-		disk, log := mmaptest.NewFaults(segment.OSDisk{}, mmap.OS), &warnings{}
+		disk := mmaptest.NewFaults(segment.OSDisk{}, mmap.OS)
+		log := &warnings{}
 		o := brisk(withDisk(Options{MaxMappedQueues: 2, Logger: log.logger()}, disk))
 		o.FlushIntervalConsumeQueue = never // retention syncs all queues at once
 		disk.Fail(foreign, 1, mmaptest.OpSyncFS)
@@ -169,7 +172,8 @@ func TestWriteErrorOfAClosedQueueFile_IsRepaired(t *testing.T) {
 // loseClosedQueueFile lets the first sync lose the only entry of a queue, and checks that the store
 // closes and keeps its offsets.
 func loseClosedQueueFile(t *testing.T, beforeClose func(*Store)) {
-	disk, dir := mmaptest.NewFaults(segment.OSDisk{}, mmap.OS), scratch(t)
+	disk := mmaptest.NewFaults(segment.OSDisk{}, mmap.OS)
+	dir := scratch(t)
 	lose := sync.OnceValue(func() error {
 		o := small(Options{})
 		path := filepath.Join(dir, "consumequeue", "t", "7", segment.FileName(0))
@@ -201,7 +205,11 @@ func TestDescriptorLimit_IsNotUsedUpByTheQueues(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			limitDescriptors(t, 256)
 			log := &warnings{}
-			o := small(Options{CommitLogFileBytes: 64 << 10, ConsumeQueueFileBytes: 10 * consumequeue.EntryBytes, Logger: log.logger()})
+			o := small(Options{
+				CommitLogFileBytes: 64 << 10,
+				ConsumeQueueFileBytes: 10 * consumequeue.EntryBytes,
+				Logger: log.logger(),
+			})
 			dir := scratch(t)
 			s := openStore(t, dir, o)
 			for i := range c.queues * c.each {
@@ -244,7 +252,8 @@ func TestDescriptorLimit_IsSharedByAllStores(t *testing.T) {
 
 func TestFailedSync_IsReported(t *testing.T) {
 	for _, part := range []string{"commitlog", "consumequeue", "index"} {
-		disk, log := mmaptest.NewFaults(segment.OSDisk{}, mmap.OS), &warnings{}
+		disk := mmaptest.NewFaults(segment.OSDisk{}, mmap.OS)
+		log := &warnings{}
 		o := brisk(withMapper(Options{IndexSlots: 10, IndexItems: 3, Logger: log.logger()}, disk))
 		s := openUnaudited(t, scratch(t), o, "a sync fails")
 		disk.SetRule(func(op mmaptest.Op, path string) error {
@@ -256,7 +265,8 @@ func TestFailedSync_IsReported(t *testing.T) {
 		put(t, s, keyedMessage("t", "", "a b", body(0)))
 		_ = s.Flush() // fails only for the commit log
 		eventually(t, "the failure of "+part+" in the snapshot and the log", func() bool {
-			return strings.Contains(s.Snapshot().Failures[part], syscall.EIO.Error()) && log.count("level=ERROR", part) == 1
+			reported := strings.Contains(s.Snapshot().Failures[part], syscall.EIO.Error())
+			return reported && log.count("level=ERROR", part) == 1
 		})
 	}
 }
@@ -314,11 +324,13 @@ func fillAtOnce(t *testing.T, dir string) string {
 // The test takes away the entries that were never synced, as a power failure would.
 func TestRetention_KeepsOffsetsWithAllQueuesMapped(t *testing.T) {
 	disk := mmaptest.NewFaults(segment.OSDisk{}, mmap.OS)
-	s := withUnsyncedQueues(t, small(withMapper(Options{MaxMappedQueues: AllQueues, FileReserved: time.Millisecond}, disk)), 0)
+	o := small(withMapper(Options{MaxMappedQueues: AllQueues, FileReserved: time.Millisecond}, disk))
+	s := withUnsyncedQueues(t, o, 0)
 	if d, err := s.DeleteExpired(); err != nil || d.Files == 0 {
 		t.Fatalf("deleted %d files, error %v", d.Files, err)
 	}
-	dir, synced := kill(t, s), false
+	dir := kill(t, s)
+	synced := false
 	for _, e := range disk.Trace() {
 		synced = synced || isSync(e.Op) && strings.Contains(e.Path, "quiet")
 	}
@@ -359,7 +371,8 @@ func TestOpen_KeepsOffsetsThatItCannotSave(t *testing.T) {
 		o.DeleteFileInterval = never
 		o = withDisk(o, disk)
 		full := openUnaudited(t, kill(t, s), o, "its disk stays full")
-		if got, file := full.Snapshot().CommitLog.MinOffset, last.PhysicalOffset-last.PhysicalOffset%o.CommitLogFileBytes; got != file {
+		got, file := full.Snapshot().CommitLog.MinOffset, last.PhysicalOffset-last.PhysicalOffset%o.CommitLogFileBytes
+		if got != file {
 			t.Errorf("light %v: the log starts at %d, want %d", light, got, file)
 		}
 		if _, got := openStore(t, kill(t, full), s.Options()).QueueBounds(topic, 0); got != want {

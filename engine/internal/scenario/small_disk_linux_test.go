@@ -24,7 +24,8 @@ func (plainDisk) PunchHole(*os.File, int64, int64) error { return errors.ErrUnsu
 const largeFiles = "its files are too large to be read in full"
 
 func TestSmallStore_TakesLittleDiskWithoutFallocate(t *testing.T) {
-	dir, o := t.TempDir(), withDisk(Options{CommitLogFileBytes: 32 << 20, IndexItems: 1000}, plainDisk{})
+	dir := t.TempDir()
+	o := withDisk(Options{CommitLogFileBytes: 32 << 20, IndexItems: 1000}, plainDisk{})
 	for round := range 3 {
 		s := openUnaudited(t, dir, o, largeFiles)
 		for i := range 3 {
@@ -50,7 +51,8 @@ func TestFullDisk_CausesNoFaultWithoutFallocate(t *testing.T) {
 		return
 	}
 	dir := mountMemory(t, "8m")
-	s := openUnaudited(t, filepath.Join(dir, "store"), withDisk(Options{DiskWarningPercent: 100}, plainDisk{}), largeFiles)
+	o := withDisk(Options{DiskWarningPercent: 100}, plainDisk{})
+	s := openUnaudited(t, filepath.Join(dir, "store"), o, largeFiles)
 	m := keyedMessage("t", "", "key", text("body", 100_000))
 	put(t, s, m)
 	dispatched(t, s)
@@ -100,7 +102,8 @@ func exhaust(t *testing.T, dir string) {
 	defer filler.Close()
 	for err == nil {
 		var f *os.File
-		if f, err = os.CreateTemp(dir, ""); err == nil {
+		f, err = os.CreateTemp(dir, "")
+		if err == nil {
 			err = f.Close()
 		}
 	}
@@ -117,7 +120,10 @@ func TestDeletion_NeedsNoFreeBlocksOrInodes(t *testing.T) {
 		return
 	}
 	disk := mountMemory(t, "8m,nr_inodes=200")
-	f := Offline{Dir: filepath.Join(disk, "store"), Options: small(enginetest.Manual(Options{CommitLogFileBytes: 64 << 10, FileReserved: time.Millisecond}))}
+	f := Offline{
+		Dir: filepath.Join(disk, "store"),
+		Options: small(enginetest.Manual(Options{CommitLogFileBytes: 64 << 10, FileReserved: time.Millisecond})),
+	}
 	s := openStore(t, f.Dir, f.Options)
 	for i := range 50 {
 		put(t, s, keyedMessage(fmt.Sprint("t", i%5), "", "key", text(body(i), 10_000)))

@@ -46,7 +46,8 @@ func TestQueuesAndIndex_AllocateBlocksOnDemand(t *testing.T) {
 	used := func(when string) {
 		t.Helper()
 		if n := usedBytes(t, layoutOf(s).ConsumeQueue()) + usedBytes(t, layoutOf(s).Index()); n > limit {
-			t.Errorf("%s: %d queues with a message each and their index take %d KiB, want at most %d", when, queues, n>>10, limit>>10)
+			t.Errorf("%s: %d queues with a message each and their index take %d KiB, want at most %d",
+				when, queues, n>>10, limit>>10)
 		}
 	}
 	used("open")

@@ -29,11 +29,17 @@ func TestTechniques_AgreeWithTheKernelAboutHugePages(t *testing.T) {
 		t.Fatal(err)
 	}
 	// A new file has no name when it is mapped, so the kernel may list it by its number.
-	mapped := regexp.MustCompile(regexp.QuoteMeta(filepath.Base(filepath.Dir(dir))) + `.*/commitlog/(?s:.*?)FilePmdMapped: +(\d+)`).FindSubmatch(maps)
+	parent := regexp.QuoteMeta(filepath.Base(filepath.Dir(dir)))
+	mapped := regexp.MustCompile(parent + `.*/commitlog/(?s:.*?)FilePmdMapped: +(\d+)`).FindSubmatch(maps)
 	if mapped == nil {
 		t.Skip("this system does not show which pages are huge")
 	}
-	if got := techniquesOf(s)[TechniqueHugePages]; got.Worked+got.Failed == 0 || got.InEffect && string(mapped[1]) == "0" || !got.InEffect && (got.Reason == "" || got.Remedy == "" || string(mapped[1]) == "16384") {
+	got := techniquesOf(s)[TechniqueHugePages]
+	truthful := string(mapped[1]) != "0"
+	if !got.InEffect {
+	truthful = got.Reason != "" && got.Remedy != "" && string(mapped[1]) != "16384"
+	}
+	if got.Worked+got.Failed == 0 || !truthful {
 		t.Errorf("got %+v, with %s KiB in huge pages", got, mapped[1])
 	}
 }
@@ -47,11 +53,13 @@ func TestTechniques_ReportALockLimitThatHoldsOnlyOneFile(t *testing.T) {
 		if err := unix.Setrlimit(unix.RLIMIT_MEMLOCK, &unix.Rlimit{Cur: limit, Max: limit}); err != nil {
 			t.Skipf("cannot set the lock limit to %d bytes: %v", limit, err)
 		}
-		s := openStore(t, t.TempDir(), logOnly(Options{CommitLogFileBytes: size, MemoryLock: true, Logger: new(warnings).logger()}))
+		o := logOnly(Options{CommitLogFileBytes: size, MemoryLock: true, Logger: new(warnings).logger()})
+		s := openStore(t, t.TempDir(), o)
 		for s.Snapshot().CommitLog.Rolls < 5 {
 			put(t, s, newMessage("t", 0, text("x", 10_000)))
 		}
-		if got := techniquesOf(s)[TechniqueMemoryLock]; got.InEffect != (limit == 2*size) || got.InEffect != (got.Remedy == "") {
+		got := techniquesOf(s)[TechniqueMemoryLock]
+		if got.InEffect != (limit == 2*size) || got.InEffect != (got.Remedy == "") {
 			t.Errorf("with a limit of %d bytes, got %+v", limit, got)
 		}
 		if err := s.Close(); err != nil {
@@ -61,7 +69,14 @@ func TestTechniques_ReportALockLimitThatHoldsOnlyOneFile(t *testing.T) {
 }
 
 func TestTechniques_OmitWhatWasNotAskedFor(t *testing.T) {
-	s := openStore(t, t.TempDir(), logOnly(Options{CommitLogFileBytes: 4 << 20, Allocate: AllocateSparse, Populate: PopulateNone, Advise: AdviseNormal, WarmUp: true}))
+	o := logOnly(Options{
+		CommitLogFileBytes: 4 << 20,
+		Allocate: AllocateSparse,
+		Populate: PopulateNone,
+		Advise: AdviseNormal,
+		WarmUp: true,
+	})
+	s := openStore(t, t.TempDir(), o)
 	put(t, s, newMessage("t", 0, "body"))
 	if got := s.Techniques(); len(got) > 0 {
 		t.Errorf("got %+v", got)

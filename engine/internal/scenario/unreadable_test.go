@@ -21,7 +21,8 @@ func TestGet_LosesNoMessageAfterAFailedRead(t *testing.T) {
 	const size = 64 << 10
 	for _, how := range coldReads {
 		t.Run(string(how), func(t *testing.T) {
-			s := openUnaudited(t, scratch(t), small(Options{CommitLogFileBytes: size, ColdRead: how, ColdAfterBytes: 1}), "parts of its files cannot be read")
+			o := small(Options{CommitLogFileBytes: size, ColdRead: how, ColdAfterBytes: 1})
+			s := openUnaudited(t, scratch(t), o, "parts of its files cannot be read")
 			const n = 40
 			for i := range n {
 				m := newMessage("t", 0, text(body(i), 6000)) // longer than a page
@@ -38,12 +39,14 @@ func TestGet_LosesNoMessageAfterAFailedRead(t *testing.T) {
 				r, err := tryGet(s, "t", 0, at, n, nil)
 				if err != nil {
 					if !errors.Is(err, ErrUnreadable) || r.Next != at || len(r.Messages) > 0 {
-						t.Fatalf("at %d: %v, next %d with %d messages; want ErrUnreadable, nothing and no progress", at, err, r.Next, len(r.Messages))
+						t.Fatalf("at %d: %v, next %d with %d messages; want ErrUnreadable, nothing and no progress",
+							at, err, r.Next, len(r.Messages))
 					}
 					if _, err := tryQuery(s, Query{Topic: "t", Key: "k", Limit: n}); !errors.Is(err, ErrUnreadable) {
 						t.Errorf("query: %v, want ErrUnreadable", err)
 					}
-					batch := []Query{{Topic: "t", Key: "0", Limit: n}, {Topic: "t", Key: "k", Limit: n}} // the first query can be answered
+					// The first query can be answered.
+					batch := []Query{{Topic: "t", Key: "0", Limit: n}, {Topic: "t", Key: "k", Limit: n}}
 					if found, err := tryQuery(s, batch...); !errors.Is(err, ErrUnreadable) || len(found.Messages) > 0 {
 						t.Errorf("batch: %v and %d messages, want ErrUnreadable and none", err, len(found.Messages))
 					}
