@@ -37,7 +37,7 @@ func TestDispatch_WorksWithMoreLogFilesThanDescriptors(t *testing.T) {
 	s := openUnaudited(t, t.TempDir(), o, "the limit is lifted when the test ends")
 	for i := range 400 {
 		m := keyedMessage(fmt.Sprint("t", i%20), "", fmt.Sprint("key-", i), text(body(i), 3000))
-		eventually(t, "a put", func() bool { _, err = s.Put(m); return err == nil })
+		put(t, s, m)
 	}
 	unblock()
 	dispatched(t, s)
