@@ -112,7 +112,7 @@ func TestStorePaths_AreResolvedByFsutil(t *testing.T) {
 			`Stat|Lstat|Link|Symlink|Truncate|Ch(times|mod|own)|DirFS`
 		filepathCalls = `Walk\w*|Glob|EvalSymlinks`
 	)
-	lookUp := regexp.MustCompile(`\b(os\.(`+osCalls+`)|filepath\.(`+filepathCalls+`))\(`)
+	lookUp := regexp.MustCompile(`\b(os\.(` + osCalls + `)|filepath\.(` + filepathCalls + `))\(`)
 	beforePinning := []string{"internal/storedir/make.go"}
 	for _, pattern := range []string{"*.go", "audit/*.go", "internal/*/*.go"} {
 		files, _ := filepath.Glob(pattern)

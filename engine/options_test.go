@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"commitlab/engine/internal/logging"
 	"commitlab/engine/internal/segment"
 	"commitlab/engine/message"
 	"commitlab/engine/mmap"
@@ -18,32 +19,50 @@ func TestResolve_FillsInTheDocumentedDefaults(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
+	const fixedMemoryBytes = 96 << 20 // what a store needs apart from the log
 	want := Options{
-		CommitLogFileBytes: 1 << 30, MaxBodyBytes: 4 << 20, AppendStallTimeout: time.Second,
-		Flush: FlushAsync, SyncPath: SyncMsync, FlushInterval: 500 * time.Millisecond, FlushLeastPages: 4,
-		FlushThoroughInterval: 10 * time.Second, PutTimeout: 5 * time.Second,
-		TransientBuffers: 4, TransientBufferBytes: 8 << 20, CommitInterval: 200 * time.Millisecond,
-		Allocate: AllocateFallocate,
-		Populate: PopulateWindow,
-		PopulateWindowBytes: 64 << 20,
-		Advise: AdviseHugePage,
-		ColdRead: ColdDirect,
-		ConsumeQueueFileBytes: 6_000_000, ConsumeQueueExtFileBytes: 48 << 20, DelayLevels: message.DefaultDelayLevels,
-		FlushIntervalConsumeQueue: time.Second, FlushConsumeQueueThoroughInterval: time.Minute, MaxMappedQueues: 256,
-		IndexSlots: 5_000_000, IndexItems: 20_000_000,
-		FileReserved: 72 * time.Hour,
-		DeleteWhen: "04",
-		DiskMaxUsedPercent: 75,
-		DiskCleanForciblyPercent: 85,
-		DiskWarningPercent: 90,
-		CleanInterval: 10 * time.Second,
-		DeleteFileInterval: 100 * time.Millisecond,
-		Destroy: DestroyBackground,
-		DestroyForceAfter: 2 * time.Minute,
-		OnCorruption: CorruptionReject, RecoverFrom: RecoverDurable, recoveryWorkers: runtime.GOMAXPROCS(0),
-		// depends on the machine's memory
-		MemoryBytes: got.MemoryBytes, ColdAfterBytes: (got.MemoryBytes - fixedMemoryBytes) / 100 * 80,
-		Logger: defaultLogger(), mapper: mmap.OS, disk: segment.OSDisk{},
+		CommitLogFileBytes:                1 << 30,
+		MaxBodyBytes:                      4 << 20,
+		AppendStallTimeout:                time.Second,
+		Flush:                             FlushAsync,
+		SyncPath:                          SyncMsync,
+		FlushInterval:                     500 * time.Millisecond,
+		FlushLeastPages:                   4,
+		FlushThoroughInterval:             10 * time.Second,
+		PutTimeout:                        5 * time.Second,
+		TransientBuffers:                  4,
+		TransientBufferBytes:              8 << 20,
+		CommitInterval:                    200 * time.Millisecond,
+		Allocate:                          AllocateFallocate,
+		Populate:                          PopulateWindow,
+		PopulateWindowBytes:               64 << 20,
+		Advise:                            AdviseHugePage,
+		ColdRead:                          ColdDirect,
+		ConsumeQueueFileBytes:             6_000_000,
+		ConsumeQueueExtFileBytes:          48 << 20,
+		DelayLevels:                       message.DefaultDelayLevels,
+		FlushIntervalConsumeQueue:         time.Second,
+		FlushConsumeQueueThoroughInterval: time.Minute,
+		MaxMappedQueues:                   256,
+		IndexSlots:                        5_000_000,
+		IndexItems:                        20_000_000,
+		FileReserved:                      72 * time.Hour,
+		DeleteWhen:                        "04",
+		DiskMaxUsedPercent:                75,
+		DiskCleanForciblyPercent:          85,
+		DiskWarningPercent:                90,
+		CleanInterval:                     10 * time.Second,
+		DeleteFileInterval:                100 * time.Millisecond,
+		Destroy:                           DestroyBackground,
+		DestroyForceAfter:                 2 * time.Minute,
+		OnCorruption:                      CorruptionReject,
+		RecoverFrom:                       RecoverDurable,
+		recoveryWorkers:                   runtime.GOMAXPROCS(0),
+		MemoryBytes:                       got.MemoryBytes,
+		ColdAfterBytes:                    (got.MemoryBytes - fixedMemoryBytes) / 100 * 80,
+		Logger:                            logging.Default(),
+		mapper:                            mmap.OS,
+		disk:                              segment.OSDisk{},
 	}
 	if !reflect.DeepEqual(got, want) {
 		t.Errorf("got  %+v\nwant %+v", got, want)

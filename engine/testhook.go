@@ -1,6 +1,12 @@
 package engine
 
-import "commitlab/engine/internal/testhook"
+import (
+	"time"
+
+	"commitlab/engine/internal/commitlog"
+	"commitlab/engine/internal/service"
+	"commitlab/engine/internal/testhook"
+)
 
 func init() {
 	testhook.Hidden = func(options any) testhook.Fields {
@@ -8,8 +14,49 @@ func init() {
 		return testhook.Fields{
 			Mapper:             &o.mapper,
 			Disk:               &o.disk,
+			DiskUsage:          &o.diskUsage,
+			MapCountLimit:      &o.mapCountLimit,
 			Manual:             &o.manual,
 			DisablePreallocate: &o.disablePreallocate,
+			RecoveryWorkers:    &o.recoveryWorkers,
+		}
+	}
+	testhook.PartsOf = func(store any) testhook.Parts {
+		s := store.(*Store)
+		return testhook.Parts{
+			Dir:           s.dir,
+			Log:           s.log,
+			Queues:        s.queues,
+			QueueFlusher:  s.queueFlush,
+			Index:         s.index,
+			Dispatcher:    s.dispatch,
+			Waiters:       s.waiters,
+			Delivery:      s.delivery,
+			Checkpointer:  s.checkpoint,
+			Cleaner:       s.cleaner,
+			DiskWatch:     s.disk,
+			Reaper:        s.reaper,
+			NeededFrom:    s.neededFrom,
+			UntilGrowth:   s.untilGrowth,
+			UntilDelivery: s.untilDelivery,
+			LogOptions:    func() commitlog.Options { return s.opt.commitLog(s.optional, s.reaper) },
+			Loop: func(name string) *service.Loop {
+				for _, j := range s.services {
+					if j.loop.Name() == name {
+						return j.loop
+					}
+				}
+				panic("engine: no service " + name)
+			},
+			SetPutTimeouts: func(timeout time.Duration) {
+				s.writer.AppendTimeout = timeout
+				s.writer.FlushTimeout = timeout
+			},
+			SetReadLimits: func(l testhook.ReadLimits) {
+				s.reads.filterEntries = l.FilterEntries
+				s.reads.cached = transfer{l.CachedMessages, l.CachedBytes}
+				s.reads.cold = transfer{l.ColdMessages, l.ColdBytes}
+			},
 		}
 	}
 }

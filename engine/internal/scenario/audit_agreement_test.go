@@ -144,7 +144,7 @@ func TestVerify_AgreesWithOpenOnStrayFiles(t *testing.T) {
 			"empty": {},
 			"short": content[:40],
 			"zeros": make([]byte, len(content)),
-			"copy": content,
+			"copy":  content,
 		} {
 			for way, state := range []string{"closed", "killed"} {
 				t.Run(name+","+kind+","+state, func(t *testing.T) {

@@ -48,11 +48,11 @@ func TestPut_WaitsWhileTheBacklogIsAtItsBound(t *testing.T) {
 			disk := mmaptest.NewFaults(segment.OSDisk{}, mmap.OS)
 			var dispatch sync.Mutex
 			o := overloadable(withMapper(Options{}, disk))
-o.OnArrived = func(message.Topic, int32, int64) {
+			o.OnArrived = func(message.Topic, int32, int64) {
 				dispatch.Lock()
 				defer dispatch.Unlock()
 			}
-s := openUnaudited(t, scratch(t), o, "the log is large")
+			s := openUnaudited(t, scratch(t), o, "the log is large")
 			resume := sync.OnceFunc(dispatch.Unlock)
 			if laggard == "flush" {
 				resume = stall(disk, isSync)
@@ -87,8 +87,8 @@ s := openUnaudited(t, scratch(t), o, "the log is large")
 
 func TestPut_DoesNotWaitForMessagesThatCannotBeDispatched(t *testing.T) {
 	for name, o := range map[string]Options{
-		"no dispatch": {DisableDispatch: true},
-		"unconfirmed": {Replicated: true},
+		"no dispatch":       {DisableDispatch: true},
+		"unconfirmed":       {Replicated: true},
 		"quarantined index": {},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -116,11 +116,11 @@ func TestPut_StopsWaitingForAStalledDisk(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			disk := mmaptest.NewFaults(segment.OSDisk{}, mmap.OS)
 			o := Options{
-				Flush: FlushSync,
-				TransientBuffers: buffers,
-				MaxBodyBytes: 32 << 10,
+				Flush:                FlushSync,
+				TransientBuffers:     buffers,
+				MaxBodyBytes:         32 << 10,
 				TransientBufferBytes: 96 << 10,
-				CommitLogFileBytes: 256 << 10,
+				CommitLogFileBytes:   256 << 10,
 			}
 			o = withSystem(o, disk)
 			s := openStore(t, scratch(t), small(o))

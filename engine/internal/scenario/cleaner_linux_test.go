@@ -10,13 +10,14 @@ import (
 
 	. "commitlab/engine"
 	"commitlab/engine/fsutil"
+	"commitlab/engine/internal/retention"
 	"commitlab/engine/internal/service"
 )
 
 // percentUsed returns the usage of the file system that holds dir, without the reservations of s.
 func percentUsed(t testing.TB, s *Store, dir string) int {
 	t.Helper()
-	usage, err := partsOf(s).DiskUsage(dir)
+	usage, err := retention.UsageWithoutReserve(logOf(s), layoutOf(s), dir)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -218,11 +219,11 @@ func TestForcedDeletion_FreesSpaceImmediately(t *testing.T) {
 		const size = 8 << 20
 		s := openStore(t, filepath.Join(dir, "store"), logOnly(withPreallocation(Options{
 			CommitLogFileBytes: size,
-			FileReserved: time.Millisecond,
+			FileReserved:       time.Millisecond,
 			DiskMaxUsedPercent: 1,
-			Destroy: way,
-			DestroyForceAfter: 30 * time.Millisecond,
-			CleanInterval: 5 * time.Millisecond,
+			Destroy:            way,
+			DestroyForceAfter:  30 * time.Millisecond,
+			CleanInterval:      5 * time.Millisecond,
 			DeleteFileInterval: time.Millisecond,
 		}, false)))
 		view, err := s.At(put(t, s, newMessage("t", 0, "held")).PhysicalOffset)

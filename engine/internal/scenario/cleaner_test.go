@@ -286,11 +286,11 @@ func TestForcedDeletion_IsBoundedAndLogged(t *testing.T) {
 	disk := &fakeDisk{percent: 88}
 	log := &lines{}
 	o := Options{
-		DisableDispatch: true,
-		DiskMaxUsedPercent: 75,
+		DisableDispatch:          true,
+		DiskMaxUsedPercent:       75,
 		DiskCleanForciblyPercent: 85,
-		DiskWarningPercent: 90,
-		Destroy: DestroyBlocking,
+		DiskWarningPercent:       90,
+		Destroy:                  DestroyBlocking,
 	}
 	o = withDiskUsage(o, disk.usage)
 	o.Logger = log.logger()
@@ -342,9 +342,9 @@ func TestForcedDeletion_IsBoundedAndLogged(t *testing.T) {
 // store cannot locate the waiting messages, and must not conclude that there are none.
 func TestRetention_KeepsDelayedMessagesWhoseQueueCannotBeRead(t *testing.T) {
 	o := small(Options{
-		DelayLevels: "1h",
-		FileReserved: time.Millisecond,
-		CleanInterval: never,
+		DelayLevels:        "1h",
+		FileReserved:       time.Millisecond,
+		CleanInterval:      never,
 		DeleteFileInterval: never,
 	})
 	s := openByHand(t, scratch(t), o)
@@ -759,11 +759,11 @@ func TestClose_DeletesAFileHeldByReaders(t *testing.T) {
 func TestRetention_ReportsDelayedMessagesInAHeldFile(t *testing.T) {
 	var w warnings
 	o := Options{
-		DelayLevels: "1h",
-		Logger: w.logger(),
-		FileReserved: time.Millisecond,
+		DelayLevels:        "1h",
+		Logger:             w.logger(),
+		FileReserved:       time.Millisecond,
 		DisableKeepDelayed: true,
-		Destroy: DestroyBlocking,
+		Destroy:            DestroyBlocking,
 	}
 	o.CleanInterval, o.DeleteFileInterval = never, time.Millisecond
 	s := openStore(t, scratch(t), small(o))

@@ -255,7 +255,7 @@ func TestColdRead_IsSafeWithConcurrentWriters(t *testing.T) {
 							v, err := s.At(last.Load())
 							if err == nil {
 								_, _, err = message.Check(v.Bytes(), message.CheckOptions{
-									Position: true,
+									Position:       true,
 									PhysicalOffset: v.PhysicalOffset,
 								})
 								if err != nil {

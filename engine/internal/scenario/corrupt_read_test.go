@@ -278,7 +278,7 @@ func TestQuery_ReportsCorruptIndexItems(t *testing.T) {
 			u := newOldStore(t, Options{}, 500)
 			s := u.open(t)
 			path := filepath.Join(layoutOf(s).Index(), names(t, layoutOf(s).Index())[0])
-			itemAt := int64(index.HeaderBytes+u.o.IndexSlots*index.SlotBytes+item*index.ItemBytes)
+			itemAt := int64(index.HeaderBytes + u.o.IndexSlots*index.SlotBytes + item*index.ItemBytes)
 			overwrite(t, path, itemAt+change.at, change.bytes(u))
 			found, err := tryQuery(s, Query{Topic: "t", Key: "key7", Limit: 2})
 			found.Release()

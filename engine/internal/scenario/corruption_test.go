@@ -109,7 +109,7 @@ func TestOnCorruption_AppliesToGoldenStores(t *testing.T) {
 // corruptStore returns a store directory in which the records numbered in lost are corrupt, along
 // with all original records and the corrupt ranges.
 func corruptStore(
-t *testing.T, o Options, killed bool, lost ...int,
+	t *testing.T, o Options, killed bool, lost ...int,
 ) (dir string, all []stored, ranges commitlog.Ranges) {
 	t.Helper()
 	s := openUnaudited(t, scratch(t), o, "it is audited here, before its log is corrupted")
@@ -144,11 +144,11 @@ func TestOnCorruption_SkipKeepsAllValidRecords(t *testing.T) {
 	t.Parallel()
 	o := small(Options{CommitLogFileBytes: fileBytes, RecoverFrom: RecoverFirst, IndexSlots: 10, IndexItems: 30})
 	for name, lost := range map[string][]int{
-		"within a file": {8},
-		"last of a file": {5},
-		"first of a file": {6},
-		"two in a row": {8, 9},
-		"the last of all": {39},
+		"within a file":    {8},
+		"last of a file":   {5},
+		"first of a file":  {6},
+		"two in a row":     {8, 9},
+		"the last of all":  {39},
 		"the first of all": {0},
 	} {
 		for _, killed := range []bool{false, true} {
@@ -327,9 +327,9 @@ func TestCorruption_InATrustedFileIsDetectedOnRead(t *testing.T) {
 // makes Open fail even without a newer checkpoint, and corruption after it is truncated.
 func TestOpen_NeverTruncatesDurableRecordsSilently(t *testing.T) {
 	o := logOnly(Options{
-		Flush: FlushSync,
-		CommitLogFileBytes: fileBytes,
-		FlushInterval: never,
+		Flush:                 FlushSync,
+		CommitLogFileBytes:    fileBytes,
+		FlushInterval:         never,
 		FlushThoroughInterval: never,
 	})
 	s := openStore(t, scratch(t), o)
@@ -473,10 +473,10 @@ func checkContinuesWithQueues(t *testing.T, dir string, o Options, want []stored
 func TestRebuild_ReadsTrustedFilesWhenNeeded(t *testing.T) {
 	t.Parallel()
 	o := small(Options{
-		CommitLogFileBytes: fileBytes,
+		CommitLogFileBytes:    fileBytes,
 		ConsumeQueueFileBytes: 4 * consumequeue.EntryBytes,
-		IndexSlots: 10,
-		IndexItems: 12,
+		IndexSlots:            10,
+		IndexItems:            12,
 	})
 	for name, lose := range map[string]func(t *testing.T, dir storedir.Layout){
 		"nothing": func(*testing.T, storedir.Layout) {},

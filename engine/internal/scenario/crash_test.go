@@ -71,13 +71,13 @@ func TestPowerCut_KeepsAcknowledgedMessages(t *testing.T) {
 					m := newSeam()
 					m.LoseNames = true
 					s := openStore(t, scratch(t), m.options(withPreallocation(Options{
-						DisableDispatch: true,
-						Flush:           FlushSync,
-						SyncPath: path,
-						AppendCRC: crc,
-						FlushInterval: never,
+						DisableDispatch:    true,
+						Flush:              FlushSync,
+						SyncPath:           path,
+						AppendCRC:          crc,
+						FlushInterval:      never,
 						CommitLogFileBytes: 8192,
-						Populate: "none",
+						Populate:           "none",
 					}, false)))
 					var all []stored
 					durable := 0

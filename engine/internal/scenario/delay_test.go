@@ -120,11 +120,11 @@ func TestDelay_DeliversTheMessageUnchangedWhenDue(t *testing.T) {
 func TestDelay_ValidatesAndClampsLevels(t *testing.T) {
 	s := openByHand(t, scratch(t), Options{DelayLevels: "1s 1m"})
 	for level, want := range map[string]string{
-		"1": "SCHEDULE_TOPIC_XXXX/0",
-		"2": "SCHEDULE_TOPIC_XXXX/1",
-		"3": "SCHEDULE_TOPIC_XXXX/1",
+		"1":    "SCHEDULE_TOPIC_XXXX/0",
+		"2":    "SCHEDULE_TOPIC_XXXX/1",
+		"3":    "SCHEDULE_TOPIC_XXXX/1",
 		"1000": "SCHEDULE_TOPIC_XXXX/1",
-		"0": "t/5", "-1": "t/5", "one": "", "": "t/5",
+		"0":    "t/5", "-1": "t/5", "one": "", "": "t/5",
 	} {
 		m := newMessage("t", 5, "body")
 		m.Properties = message.Properties("DELAY\x01" + level + "\x02")
@@ -256,11 +256,11 @@ func TestPowerCut_KeepsDelayedMessages(t *testing.T) {
 			rng := rand.New(rand.NewPCG(seed, 7))
 			m := newSeam()
 			o := m.options(Options{
-				DelayLevels: "1h",
-				Flush: flush,
-				FlushInterval: never,
+				DelayLevels:        "1h",
+				Flush:              flush,
+				FlushInterval:      never,
 				CommitLogFileBytes: 8 << 10,
-				Populate: PopulateNone,
+				Populate:           PopulateNone,
 			})
 			o = withPreallocation(o, false)
 			s := openByHand(t, scratch(t), o)
@@ -437,9 +437,9 @@ func TestDelay_DeliversRegardlessOfSizeLimits(t *testing.T) {
 		properties int // additional bytes
 		change     func(*Options)
 	}{
-		"smaller bodies":       {2 << 20, "t", 512 << 10, 0, func(o *Options) { o.MaxBodyBytes = 256 << 10 }},
-		"longer topic":         {16 << 10, strings.Repeat("t", longest), 16<<10 - 400, 0, func(*Options) {}},
-		"longer retry topic":   {
+		"smaller bodies": {2 << 20, "t", 512 << 10, 0, func(o *Options) { o.MaxBodyBytes = 256 << 10 }},
+		"longer topic":   {16 << 10, strings.Repeat("t", longest), 16<<10 - 400, 0, func(*Options) {}},
+		"longer retry topic": {
 			16 << 10, message.RetryTopicPrefix + strings.Repeat("t", 240), 16<<10 - 600, 0, func(*Options) {},
 		},
 		"checksum, full file":  {16 << 10, "t", 16<<10 - 250, 0, func(o *Options) { o.AppendCRC = true }},
@@ -493,11 +493,11 @@ func TestDelay_DeliversRegardlessOfSizeLimits(t *testing.T) {
 func TestDelay_DeliversAMessageLargerThanATransientBuffer(t *testing.T) {
 	for _, flush := range []FlushMode{FlushAsync, FlushSync} {
 		o := Options{
-			DelayLevels: "1h",
+			DelayLevels:        "1h",
 			CommitLogFileBytes: 24 << 20,
-			MaxBodyBytes: 10 << 20,
-			Flush: flush,
-			SyncPath: SyncPwrite,
+			MaxBodyBytes:       10 << 20,
+			Flush:              flush,
+			SyncPath:           SyncPwrite,
 		}
 		s := openByHand(t, scratch(t), o)
 		want := []string{"before", text("large", 10<<20), "after"}

@@ -59,11 +59,11 @@ func TestDeleteTopic_DeletesWaitingDelayedMessages(t *testing.T) {
 			putAll(s, "new")
 			deliverAt(t, s, time.Now().Add(2*time.Hour).UnixMilli())
 			for topic, want := range map[string][]string{
-				"used": {"new"},
+				"used":   {"new"},
 				"unused": {"new"},
-				lightA: {"new", "new"},
-				lightB: {"old", "new"},
-				"kept": {"old", "old", "new", "new"},
+				lightA:   {"new", "new"},
+				lightB:   {"old", "new"},
+				"kept":   {"old", "old", "new", "new"},
 			} {
 				if got := bodies(t, s, topic, 0); !slices.Equal(got, want) {
 					t.Errorf("%s has %q, want %q", topic, got, want)

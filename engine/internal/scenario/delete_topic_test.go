@@ -3,7 +3,6 @@ package scenario
 import (
 	"encoding/binary"
 	"errors"
-	"flag"
 	"fmt"
 	"maps"
 	"os"
@@ -17,25 +16,6 @@ import (
 	"commitlab/engine/message"
 	"commitlab/engine/mmap/mmaptest"
 )
-
-// long makes the stress tests run for a minute each and enables all random cases.
-var long = flag.Bool("long", false, "run each stress test for a minute, and run all random cases")
-
-// stressDuration returns how long a stress test runs.
-func stressDuration() time.Duration {
-	if *long {
-		return time.Minute
-	}
-	return 200 * time.Millisecond
-}
-
-// cases returns how many of a test's n random cases to run: all with -long, otherwise a quarter.
-func cases(n int) int {
-	if *long {
-		return n
-	}
-	return (n + 3) / 4
-}
 
 // queueBodies reads a queue from its first offset on.
 func queueBodies(t testing.TB, s *Store, topic string, id int32) (first int64, bodies []string) {
@@ -171,9 +151,9 @@ func TestDeleteTopic_IsForgottenWithTheLastRecord(t *testing.T) {
 	const size = 16 << 10
 	o := small(Options{
 		CommitLogFileBytes: size,
-		MaxLogBytes: 2 * size,
+		MaxLogBytes:        2 * size,
 		DeleteFileInterval: time.Millisecond,
-		CleanInterval: 10 * time.Millisecond,
+		CleanInterval:      10 * time.Millisecond,
 	})
 	s := openStore(t, scratch(t), o)
 	put(t, s, newMessage("gone", 0, "x"))
@@ -234,7 +214,7 @@ func TestDeleteTopic_DoesNotMakeOpenReadMore(t *testing.T) {
 	for _, killed := range []bool{false, true} {
 		t.Run(fmt.Sprint("killed=", killed), func(t *testing.T) {
 			o := small(Options{
-				FlushIntervalConsumeQueue: 10 * time.Millisecond,
+				FlushIntervalConsumeQueue:         10 * time.Millisecond,
 				FlushConsumeQueueThoroughInterval: never,
 			})
 			s := openStore(t, scratch(t), o)

@@ -71,15 +71,18 @@ func TestDeletion_IsSafeUnderReadersAndDispatch(t *testing.T) {
 					force = 500
 				}
 				o := small(Options{
-					CommitLogFileBytes: size, FlushInterval: 2 * time.Millisecond, FlushLeastPages: 1,
-					MaxLogBytes: 4 * size,
-					Destroy: way,
-					DestroyForceAfter: time.Duration(force) * time.Millisecond,
-					CleanInterval: 20 * time.Millisecond,
-					DeleteFileInterval: 2 * time.Millisecond,
+					CommitLogFileBytes:    size,
+					FlushInterval:         2 * time.Millisecond,
+					FlushLeastPages:       1,
+					MaxLogBytes:           4 * size,
+					Destroy:               way,
+					DestroyForceAfter:     time.Duration(force) * time.Millisecond,
+					CleanInterval:         20 * time.Millisecond,
+					DeleteFileInterval:    2 * time.Millisecond,
 					OnDestroy:             taken.observe,
 					ConsumeQueueFileBytes: 200 * 20,
-					IndexSlots:            50, IndexItems: 500,
+					IndexSlots:            50,
+					IndexItems:            500,
 				})
 				if memory == "heap" {
 					heap := mmaptest.NewHeap()

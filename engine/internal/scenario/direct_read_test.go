@@ -134,7 +134,7 @@ func TestDirectRead_GetReadsItsRecordsTogether(t *testing.T) {
 		gathers, single := counted.gathers.Load(), counted.direct.Load()
 		asExpected := gathers == 1 && single == 0
 		if refuse != nil {
-		asExpected = single > 0
+			asExpected = single > 0
 		}
 		if !asExpected {
 			t.Errorf("error %v: %d gathered and %d single reads", refuse, gathers, single)
@@ -148,11 +148,11 @@ func TestDirectRead_HeldMessagesOutliveTheirFileAndTheStore(t *testing.T) {
 	for _, mode := range []DestroyMode{DestroyBackground, DestroyBlocking} {
 		t.Run(string(mode), func(t *testing.T) {
 			o := directOptions(Options{
-				DisableDispatch: true,
-				Destroy: mode,
-				MaxLogBytes: 8 << 20,
+				DisableDispatch:    true,
+				Destroy:            mode,
+				MaxLogBytes:        8 << 20,
 				DeleteFileInterval: time.Millisecond,
-				FlushInterval: time.Millisecond,
+				FlushInterval:      time.Millisecond,
 			})
 			s := openStore(t, scratch(t), newSeam().options(o))
 			all := putMiB(t, s, 6)

@@ -78,9 +78,9 @@ func TestOpen_RejectsACommitLogThatAnotherStoreHasOpen(t *testing.T) {
 // twinOptions make a store open its files by name as often as possible.
 func twinOptions() Options {
 	return small(enginetest.Manual(Options{
-		MaxMappedQueues: 1,
-		ColdAfterBytes: 16 << 10,
-		FileReserved: time.Millisecond,
+		MaxMappedQueues:    1,
+		ColdAfterBytes:     16 << 10,
+		FileReserved:       time.Millisecond,
 		DeleteFileInterval: time.Millisecond,
 	}))
 }
@@ -146,11 +146,11 @@ func TestStore_KeepsToTheDirectoryThatItOpened(t *testing.T) {
 		{name: "parent replaced", open: "parent/data", swap: "parent", ours: "b", other: "a"},
 		{name: "link changed", open: "link", swap: "link", ours: "a", other: "b"},
 		{
-			name: "commit log link changed",
-			open: "parent/data",
-			swap: "parent/data/commitlog",
-			ours: "a",
-			other: "b",
+			name:    "commit log link changed",
+			open:    "parent/data",
+			swap:    "parent/data/commitlog",
+			ours:    "a",
+			other:   "b",
 			restore: true,
 		},
 		{name: "commit log directory replaced", open: "parent/data", swap: "log", ours: "a", other: "b", restore: true},

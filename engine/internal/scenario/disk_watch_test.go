@@ -53,7 +53,7 @@ var errNoDisk = errors.New("no such disk")
 func TestDiskWatch_RejectsAndAcceptsWithHysteresis(t *testing.T) {
 	disk := &fakeDisk{}
 	d := retention.NewDiskWatch(retention.Policy{
-		DiskWarningPercent: 90,
+		DiskWarningPercent:       90,
 		DiskCleanForciblyPercent: 85,
 	}, disk.usage, "/log")
 	for i, c := range []struct {
@@ -124,8 +124,8 @@ func TestDiskWatch_LogsTheEffectiveLimits(t *testing.T) {
 	o.Logger = log.logger()
 	s := openStore(t, scratch(t), o)
 	settings := []string{
-	"retention", "diskMaxUsedPercent=99", "diskCleanForciblyPercent=85", "diskWarningPercent=90",
-	"deleteWhen=04", "fileReserved=72h0m0s",
+		"retention", "diskMaxUsedPercent=99", "diskCleanForciblyPercent=85", "diskWarningPercent=90",
+		"deleteWhen=04", "fileReserved=72h0m0s",
 	}
 	if log.count(settings...) != 1 {
 		t.Errorf("at the start: %s", log)

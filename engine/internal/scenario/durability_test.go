@@ -33,9 +33,9 @@ func TestPut_SyncsANewFileBeforeAcknowledging(t *testing.T) {
 				dir := filepath.Join(scratch(t), "store")
 				o := m.options(Options{
 					DisableDispatch: true,
-					Flush: FlushSync,
-					SyncPath: path,
-					Allocate: AllocateFallocate,
+					Flush:           FlushSync,
+					SyncPath:        path,
+					Allocate:        AllocateFallocate,
 				})
 				o = withPreallocation(o, preallocate)
 				s := openStore(t, dir, o)
@@ -270,11 +270,11 @@ func TestFailedSync_IsNotRetriedByClose(t *testing.T) {
 func TestPut_AcknowledgesTheFirstMessageOfAFile(t *testing.T) {
 	for _, path := range syncPaths {
 		o := newSeam().options(Options{
-			DisableDispatch: true,
-			Flush: FlushSync,
-			SyncPath: path,
+			DisableDispatch:    true,
+			Flush:              FlushSync,
+			SyncPath:           path,
 			CommitLogFileBytes: 4096,
-			PutTimeout: time.Minute,
+			PutTimeout:         time.Minute,
 		})
 		s := openStore(t, scratch(t), o)
 		for i := range 150 {

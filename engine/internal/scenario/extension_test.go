@@ -84,7 +84,7 @@ func TestExtension_SurvivesOptionChangesAndLoss(t *testing.T) {
 		"queue lost":     {true, lose("consumequeue"), false},
 		"extension lost": {true, lose("consumequeue_ext"), true},
 		"both lost":      {true, lose("consumequeue", "consumequeue_ext"), false},
-		"killed":         {true, func(dir string) error {
+		"killed": {true, func(dir string) error {
 			return os.WriteFile(filepath.Join(dir, "abort"), nil, 0o644)
 		}, false},
 	} {

@@ -43,7 +43,7 @@ func TestScan_OmitsDurableDataDespiteASkippedRange(t *testing.T) {
 	}
 	defer log.Close()
 	scans, err := log.Scan(commitlog.ScanOptions{
-		Offset: last.PhysicalOffset,
+		Offset:  last.PhysicalOffset,
 		History: commitlog.History{Skipped: commitlog.Ranges{{To: int64(last.Size)}}},
 	})
 	if err != nil {

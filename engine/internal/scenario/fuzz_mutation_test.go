@@ -232,11 +232,13 @@ type fuzzStore struct {
 func newFuzzStore(t testing.TB) *fuzzStore {
 	t.Helper()
 	w := &fuzzStore{opt: small(withPreallocation(Options{
-		DelayLevels:        "1h",
-		CommitLogFileBytes: fileBytes, AppendCRC: true,
+		DelayLevels:           "1h",
+		CommitLogFileBytes:    fileBytes,
+		AppendCRC:             true,
 		ConsumeQueueFileBytes: 5 * 20,
-		IndexSlots:            4, IndexItems: 20,
-		Populate: PopulateNone,
+		IndexSlots:            4,
+		IndexItems:            20,
+		Populate:              PopulateNone,
 	}, false))}
 	s := openStore(t, scratch(t), w.opt)
 	putAllKinds(t, s, 36, 30, 200, 700)

@@ -78,7 +78,7 @@ func newFuzzRun(t *testing.T, w *fuzzStore, way byte, m mutation) *fuzzRun {
 	u := &fuzzRun{fuzzStore: w, mutation: m, opt: w.opt, dir: filepath.Join(scratch(t), "store")}
 	u.opt.OnCorruption = []CorruptionPolicy{CorruptionReject, CorruptionSkip, CorruptionTruncate}[way>>1%3]
 	u.opt.RecoverFrom = RecoverFirst // other rules would not verify the files that they trust
-	u.opt = withRecoveryWorkers(u.opt, 1 + int(way>>4%3))
+	u.opt = withRecoveryWorkers(u.opt, 1+int(way>>4%3))
 	u.files.write(t, u.dir)
 	u.intactPrefix = u.firstModified()
 	return u
@@ -218,10 +218,10 @@ func (u *fuzzRun) checkRejected(t *testing.T, err error) {
 // that it is either known to be durable or not preceded by any modification.
 func (u *fuzzRun) mustSurvive(i int) bool {
 	if u.modified(i) {
-	return false
+		return false
 	}
 	if i < u.intactPrefix {
-	return true
+		return true
 	}
 	return u.opt.OnCorruption != CorruptionTruncate && u.durable(i)
 }

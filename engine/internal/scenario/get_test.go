@@ -114,7 +114,9 @@ func TestGet_RespectsCountAndSizeLimits(t *testing.T) {
 			s := open(Options{ColdAfterBytes: c.cold})
 			limits := rocketMQReads
 			c.change(&limits)
-			partsOf(s).SetReadLimits(limits)
+			if limits != rocketMQReads { // otherwise test the store's own defaults
+				partsOf(s).SetReadLimits(limits)
+			}
 			if _, at := get(t, s, "t", 0, 0, 1000, nil); !slices.Equal(at, span(0, int64(c.want))) {
 				t.Errorf("found %v, want the first %d", at, c.want)
 			}
@@ -274,7 +276,7 @@ func TestGet_StartsAtTheEndOfAnExpiredQueue(t *testing.T) {
 			r, at := get(t, s, name, id, want, 1000, nil)
 			right := r.Status == OffsetOverflowOne
 			if some {
-			right = r.Status == Found && at[0] == want
+				right = r.Status == Found && at[0] == want
 			}
 			if !right {
 				t.Errorf("get %s/%d at its minimum: %v, found %v", name, id, r.Status, at)

@@ -26,8 +26,9 @@ func (g *golden) options() Options {
 	return small(Options{
 		CommitLogFileBytes:    g.meta.CommitLogFileSize,
 		ConsumeQueueFileBytes: g.meta.ConsumeQueueFileSize,
-		IndexSlots:            g.meta.HashSlots, IndexItems: g.meta.IndexItems,
-		OnCorruption: CorruptionTruncate,
+		IndexSlots:            g.meta.HashSlots,
+		IndexItems:            g.meta.IndexItems,
+		OnCorruption:          CorruptionTruncate,
 	})
 }
 
@@ -117,8 +118,8 @@ func (g *golden) checkLog(t *testing.T, s *Store) {
 		id := message.OffsetID(v.StoreHost, v.PhysicalOffset)
 		sameBytes := hex.EncodeToString(sum[:]) == r.RecordSHA256 && v.Size == r.Size && len(v.Body) == r.BodyLen
 		samePlace := string(v.Topic) == r.Topic && v.QueueID == r.QueueID && v.QueueOffset == r.QueueOffset
-			sameStamp := v.StoreTimestamp == r.StoreTimestamp && id == r.MsgID
-			if !sameBytes || !samePlace || !sameStamp {
+		sameStamp := v.StoreTimestamp == r.StoreTimestamp && id == r.MsgID
+		if !sameBytes || !samePlace || !sameStamp {
 			t.Errorf("record at %d: %+v, want %+v", r.PhysOffset, v.Record, r)
 		}
 		v.Release()

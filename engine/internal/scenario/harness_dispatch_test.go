@@ -42,8 +42,8 @@ func checkDerived(t testing.TB, s *Store) {
 		if transaction.Queued() {
 			queueEntry := consumequeue.Entry{
 				PhysicalOffset: v.PhysicalOffset,
-				Size: int32(v.Size),
-				TagsCode: v.TagsCode(delays),
+				Size:           int32(v.Size),
+				TagsCode:       v.TagsCode(delays),
 			}
 			q := queue{topic, v.QueueID}
 			entries[q] = append(entries[q], placed{v.QueueOffset, queueEntry})

@@ -166,7 +166,7 @@ func auditStore(t testing.TB, s *Store) {
 	o.DisableDispatch = false
 	o = withSystem(o, nil)
 	o = withDiskUsage(o, (&fakeDisk{percent: 10}).usage) // the audit puts messages, even after a full-disk test
-	o.Replicated = false // nobody confirms them
+	o.Replicated = false                                 // nobody confirms them
 	o.OnArrived, o.Logger = nil, slog.New(slog.NewTextHandler(io.Discard, nil))
 	o.DiskMaxUsedPercent, o.DiskCleanForciblyPercent, o.DiskWarningPercent = 100, 100, 100 // as in small
 	dir := filepath.Join(scratch(t), "copy")

@@ -168,8 +168,8 @@ func TestLightQueue_AcceptsOffsetsSkippedByRocketMQ(t *testing.T) {
 		}
 		entries = append(entries, consumequeue.Entry{
 			PhysicalOffset: p.PhysicalOffset,
-			Size: p.Size,
-			TagsCode: int64(message.StringHash("T")),
+			Size:           p.Size,
+			TagsCode:       int64(message.StringHash("T")),
 		})
 	}
 	if err := s.Close(); err != nil {

@@ -12,9 +12,13 @@ import (
 	"time"
 
 	. "commitlab/engine"
+	"commitlab/engine/internal/checkpoint"
 	"commitlab/engine/internal/commitlog"
 	"commitlab/engine/internal/consumequeue"
+	"commitlab/engine/internal/logging"
 	"commitlab/engine/internal/segment"
+	"commitlab/engine/internal/service"
+	"commitlab/engine/internal/storedir"
 	"commitlab/engine/mmap"
 	"commitlab/engine/mmap/mmaptest"
 )
@@ -73,8 +77,8 @@ func TestBufferedQueues_SurviveKillAndClose(t *testing.T) {
 func TestBufferedQueues_KeepTheirOffsetsIfKilledAfterADeletion(t *testing.T) {
 	o := oneMapped(Options{
 		CommitLogFileBytes: 4 << 10,
-		MaxLogBytes: 8 << 10,
-		CleanInterval: time.Millisecond,
+		MaxLogBytes:        8 << 10,
+		CleanInterval:      time.Millisecond,
 		DeleteFileInterval: time.Millisecond,
 	})
 	s := openStore(t, scratch(t), o)
@@ -250,10 +254,19 @@ func TestQueueSync_WaitsForMoreDataAfterAFailedSync(t *testing.T) {
 	s := withUnsyncedQueues(t, oneMapped(withDisk(Options{}, disk)), 0)
 	disk.SetRule(failQueueWrites(syscall.EMFILE))
 	defer disk.SetRule(nil)
-	v := newQueueSyncer(s)
-	v.syncedAt -= commitlog.MostFlushBytes // as if that much had been written since
+	var saved storedir.Checkpoint
+	saved.Positions.QueuesDurable = -commitlog.MostFlushBytes // as if that much had been written since
+	parts := partsOf(s)
+	syncer := checkpoint.NewQueueSyncer(checkpoint.SyncerConfig{
+		Queues:      parts.Queues,
+		Flusher:     parts.QueueFlusher,
+		Dispatch:    parts.Dispatcher,
+		Writer:      checkpoint.NewWriter(parts.Dir, saved, false),
+		WriterWaker: service.NewWaker(),
+		Interval:    never,
+	})
 	for _, want := range []error{syscall.EMFILE, nil} {
-		if _, err := v.Step(time.Now()); !errors.Is(err, want) {
+		if _, err := syncer.Step(time.Now()); !errors.Is(err, want) {
 			t.Errorf("got %v, want %v", err, want)
 		}
 	}
@@ -313,12 +326,11 @@ func TestOpen_IgnoresStaleEntriesAfterTheEndOfAQueue(t *testing.T) {
 }
 
 func TestLogger_CountsRepeatedWarnings(t *testing.T) {
-	const warningBurst = 10 // equal warnings that are logged before the store only counts them
 	dir := scratch(t)
 	if err := openStore(t, dir, small(Options{})).Close(); err != nil {
 		t.Fatal(err)
 	}
-	for i := range warningBurst + 25 {
+	for i := range logging.WarningBurst + 25 {
 		if err := os.WriteFile(filepath.Join(dir, "consumequeue", fmt.Sprint("stray", i)), nil, 0o644); err != nil {
 			t.Fatal(err)
 		}
@@ -328,7 +340,8 @@ func TestLogger_CountsRepeatedWarnings(t *testing.T) {
 	if err := s.Close(); err != nil {
 		t.Fatal(err)
 	}
-	if log.count("not a topic directory") != warningBurst+1 || log.count("not a topic directory", "repeated=25") != 1 {
-		t.Errorf("want %d warnings and one with the number of the others, got:\n%s", warningBurst, log)
+	const warning = "not a topic directory"
+	if log.count(warning) != logging.WarningBurst+1 || log.count(warning, "repeated=25") != 1 {
+		t.Errorf("want %d warnings and one with the number of the others, got:\n%s", logging.WarningBurst, log)
 	}
 }

@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	. "commitlab/engine"
+	"commitlab/engine/internal/budget"
 )
 
 // In m3db/m3#960 too many mapped files made a start or an unmap fail with "out of memory", without
@@ -37,7 +38,7 @@ func TestOpen_WarnsNearTheMappingLimit(t *testing.T) {
 		t.Errorf("%d files of the index, want %d", n.Index, want)
 	}
 	need := n.Need
-	const warningPercent = 80
+	const warningPercent = budget.MappingWarningPercent
 	least := (need*100 + warningPercent - 1) / warningPercent // the smallest limit that causes no warning
 	for _, c := range []struct {
 		name     string

@@ -40,8 +40,8 @@ func TestModel_LogMatchesAList(t *testing.T) {
 			rt.Fatal(err)
 		}
 		m := &model{
-			dir: dir,
-			opt: logOnly(all[rapid.SampledFrom(names).Draw(rt, "options")]),
+			dir:  dir,
+			opt:  logOnly(all[rapid.SampledFrom(names).Draw(rt, "options")]),
 			next: make(map[queue]int64),
 		}
 		m.open(rt)

@@ -58,35 +58,35 @@ func readVariants() map[string]Options {
 	all := map[string]Options{
 		"default":          {},
 		"one mapped queue": {MaxMappedQueues: 1, ConsumeQueueFileBytes: entryBytes(7)},
-		"a file for each":  {
-			CommitLogFileBytes: 4096,
+		"a file for each": {
+			CommitLogFileBytes:    4096,
 			ConsumeQueueFileBytes: entryBytes(1),
-			IndexSlots: 1,
-			IndexItems: 2,
+			IndexSlots:            1,
+			IndexItems:            2,
 		},
-		"few per file":     {
-			CommitLogFileBytes: 4096,
-			Flush: FlushSync,
+		"few per file": {
+			CommitLogFileBytes:    4096,
+			Flush:                 FlushSync,
 			ConsumeQueueFileBytes: entryBytes(3),
-			IndexSlots: 3,
-			IndexItems: 5,
+			IndexSlots:            3,
+			IndexItems:            5,
 		},
-		"transient, sync":  {
-			CommitLogFileBytes: 4096,
-			Flush: FlushSync,
-			SyncPath: SyncPwrite,
+		"transient, sync": {
+			CommitLogFileBytes:    4096,
+			Flush:                 FlushSync,
+			SyncPath:              SyncPwrite,
 			ConsumeQueueFileBytes: entryBytes(2),
-			IndexSlots: 2,
-			IndexItems: 4,
+			IndexSlots:            2,
+			IndexItems:            4,
 		},
 		"transient, async": {
 			ConsumeQueueFileBytes: entryBytes(7),
-			IndexSlots: 10,
-			IndexItems: 30,
-			SyncPath: SyncPwrite,
+			IndexSlots:            10,
+			IndexItems:            30,
+			SyncPath:              SyncPwrite,
 		},
-		"without index":    {DisableIndex: true, ConsumeQueueFileBytes: entryBytes(4)},
-		"tight limits":     {ConsumeQueueFileBytes: entryBytes(5), IndexSlots: 1, IndexItems: 10},
+		"without index": {DisableIndex: true, ConsumeQueueFileBytes: entryBytes(4)},
+		"tight limits":  {ConsumeQueueFileBytes: entryBytes(5), IndexSlots: 1, IndexItems: 10},
 		"tight, cold": {
 			ColdAfterBytes: 1000, AppendCRC: true,
 			ConsumeQueueFileBytes: entryBytes(6),
@@ -113,11 +113,11 @@ func TestModel_ReadsMatchMapsAndLists(t *testing.T) {
 		m := &readModel{dir: dir, opt: all[name], reads: rocketMQReads}
 		if strings.HasPrefix(name, "tight") {
 			m.reads = readLimits{
-				FilterEntries: 3,
+				FilterEntries:  3,
 				CachedMessages: 2,
-				CachedBytes: 600,
-				ColdMessages: 1,
-				ColdBytes: 64 << 10,
+				CachedBytes:    600,
+				ColdMessages:   1,
+				ColdBytes:      64 << 10,
 			}
 		}
 		m.open(rt)
@@ -262,12 +262,12 @@ func (m *readModel) deliver(rt *rapid.T) {
 			rt.Fatalf("delivered %s/%d, %q; want %v, %q", v.Topic, v.QueueID, v.Body, e.home, e.body)
 		}
 		e.stored = stored{
-			queue: e.home,
-			offset: v.PhysicalOffset,
+			queue:       e.home,
+			offset:      v.PhysicalOffset,
 			queueOffset: int64(len(m.in(e.home))),
-			size: int32(v.Size),
-			body: e.body,
-			queued: true,
+			size:        int32(v.Size),
+			body:        e.body,
+			queued:      true,
 		}
 		e.storeMs, e.arrived = v.StoreTimestamp, true
 		m.log = append(m.log, e)

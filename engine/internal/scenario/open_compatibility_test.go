@@ -170,10 +170,10 @@ func TestOpen_LeavesEmptyAndHarmlessEntriesAlone(t *testing.T) {
 	dir, _ := written(t, o, false, newMessage("CURRENT", 0, "a topic named like a file of RocksDB"))
 	files := map[string]string{
 		"future/queue/0": "", "batchconsumequeue/T/0/" + firstFile: "", "epochFileCheckpoint": "",
-		"lost+found/#12": "data",
-		".DS_Store": "data",
-		"abort.bak": "123",
-		"kvStore/000009.sst": "data",
+		"lost+found/#12":        "data",
+		".DS_Store":             "data",
+		"abort.bak":             "123",
+		"kvStore/000009.sst":    "data",
 		"config/rdb/000009.sst": "data",
 	}
 	for name, content := range files {
@@ -248,15 +248,15 @@ func TestOpen_RejectsOtherFileSizes(t *testing.T) {
 	dir := brokerStore(t, "other-sizes")
 	remove(t, filepath.Join(dir, "timerwheel")) // large, and of no interest here
 	for name, set := range map[string]func(*Options){
-		"larger log":                    func(o *Options) { o.CommitLogFileBytes = 32768 },
-		"larger queue":                  func(o *Options) { o.ConsumeQueueFileBytes = 6_000_000 },
-		"smaller queue":                 func(o *Options) { o.ConsumeQueueFileBytes = 2000 },
+		"larger log":    func(o *Options) { o.CommitLogFileBytes = 32768 },
+		"larger queue":  func(o *Options) { o.ConsumeQueueFileBytes = 6_000_000 },
+		"smaller queue": func(o *Options) { o.ConsumeQueueFileBytes = 2000 },
 		"larger queue without dispatch": func(o *Options) {
 			o.ConsumeQueueFileBytes, o.DisableDispatch = 6_000_000, true
 		},
-		"larger extension":              func(o *Options) { o.ConsumeQueueExtFileBytes = 16384 },
-		"larger index":                  func(o *Options) { o.IndexItems = 500 },
-		"index of the same size":        func(o *Options) { o.IndexSlots, o.IndexItems = 82, 399 },
+		"larger extension":       func(o *Options) { o.ConsumeQueueExtFileBytes = 16384 },
+		"larger index":           func(o *Options) { o.IndexItems = 500 },
+		"index of the same size": func(o *Options) { o.IndexSlots, o.IndexItems = 82, 399 },
 	} {
 		t.Run(name, func(t *testing.T) {
 			o := unsized()
@@ -273,8 +273,8 @@ func TestOpen_RejectsOtherFileSizes(t *testing.T) {
 // The directory is missing files that Open would create, and has a file that Open would remove.
 func TestOpen_RejectionChangesNothing(t *testing.T) {
 	for name, change := range map[string]func(t *testing.T, dir string, o *Options){
-		"bad option":  func(t *testing.T, dir string, o *Options) { o.Flush = "never" },
-		"other size":  func(t *testing.T, dir string, o *Options) {
+		"bad option": func(t *testing.T, dir string, o *Options) { o.Flush = "never" },
+		"other size": func(t *testing.T, dir string, o *Options) {
 			o.CommitLogFileBytes *= 2
 			o.TransientBufferBytes *= 2
 		},
@@ -290,13 +290,13 @@ func TestOpen_RejectionChangesNothing(t *testing.T) {
 			remove(t, filepath.Join(dir, "commitlog", segment.FileName(fileBytes)))
 		},
 		"short checkpoint": func(t *testing.T, dir string, o *Options) { create(t, dir, "checkpoint", "short") },
-		"delay offsets":    func(t *testing.T, dir string, o *Options) {
+		"delay offsets": func(t *testing.T, dir string, o *Options) {
 			create(t, dir, "config/delayOffset.json", "\x00\x00")
 		},
-		"skipped ranges":   func(t *testing.T, dir string, o *Options) {
+		"skipped ranges": func(t *testing.T, dir string, o *Options) {
 			create(t, dir, "config/skippedRanges.json", "{")
 		},
-		"deleted topics":   func(t *testing.T, dir string, o *Options) {
+		"deleted topics": func(t *testing.T, dir string, o *Options) {
 			create(t, dir, "config/deletedTopics.json", "{")
 		},
 		"deleted topics without dispatch": func(t *testing.T, dir string, o *Options) {

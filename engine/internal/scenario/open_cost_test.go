@@ -26,10 +26,10 @@ func TestOpen_AfterAKillReadsFromTheCheckpoint(t *testing.T) {
 		for _, path := range syncPaths {
 			t.Run(string(flush)+" "+string(path), func(t *testing.T) {
 				o := small(Options{
-					Flush: flush,
-					SyncPath: path,
-					CommitLogFileBytes: fileBytes,
-					FlushThoroughInterval: 20 * time.Millisecond,
+					Flush:                     flush,
+					SyncPath:                  path,
+					CommitLogFileBytes:        fileBytes,
+					FlushThoroughInterval:     20 * time.Millisecond,
 					FlushIntervalConsumeQueue: 5 * time.Millisecond,
 				})
 				s := openStore(t, scratch(t), o)

@@ -236,10 +236,10 @@ func TestOpen_ErasesTheTruncatedTail(t *testing.T) {
 func TestOpen_TruncatesATornLastRecord(t *testing.T) {
 	o := logOnly(Options{CommitLogFileBytes: fileBytes})
 	for name, last := range map[string]*message.Message{
-		"body":       newMessage("t", 0, text("torn", 600)),
+		"body": newMessage("t", 0, text("torn", 600)),
 		"properties": {
-			Topic: "t",
-			Body: []byte("torn"),
+			Topic:      "t",
+			Body:       []byte("torn"),
 			Properties: message.Properties("k\x01" + strings.Repeat("v", 600) + "\x02"),
 		},
 	} {

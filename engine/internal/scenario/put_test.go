@@ -47,10 +47,10 @@ func TestPut_RejectsARecordLargerThanAFile(t *testing.T) {
 // too large.
 func TestPutBatch_RejectsABatchLargerThanATransientBuffer(t *testing.T) {
 	o := logOnly(Options{
-		SyncPath: "pwrite",
-		CommitLogFileBytes: 1 << 20,
+		SyncPath:             "pwrite",
+		CommitLogFileBytes:   1 << 20,
 		TransientBufferBytes: 70_000,
-		MaxBodyBytes: 1000,
+		MaxBodyBytes:         1000,
 	})
 	s := openStore(t, scratch(t), o)
 	batch := make([]message.Message, 100)
@@ -109,21 +109,21 @@ func TestPut_RejectionChangesNothing(t *testing.T) {
 		batch []message.Message
 		want  error
 	}{
-		"no topic":            {[]message.Message{*newMessage("", 0, "x")}, ErrIllegalMessage},
-		"negative queue":      {[]message.Message{*newMessage("t", -1, "x")}, ErrIllegalMessage},
-		"body too long":       {[]message.Message{*newMessage("t", 0, text("x", 1001))}, ErrIllegalMessage},
+		"no topic":       {[]message.Message{*newMessage("", 0, "x")}, ErrIllegalMessage},
+		"negative queue": {[]message.Message{*newMessage("t", -1, "x")}, ErrIllegalMessage},
+		"body too long":  {[]message.Message{*newMessage("t", 0, text("x", 1001))}, ErrIllegalMessage},
 		"properties too long": {
 			[]message.Message{{Topic: "t", Body: []byte("x"), Properties: make(message.Properties, 32768)}},
 			ErrPropertiesTooLong,
 		},
-		"two topics":          {[]message.Message{*ok, *other}, ErrIllegalMessage},
-		"transaction":         {[]message.Message{*ok, *prepared}, ErrIllegalMessage},
-		"delayed":             {
+		"two topics":  {[]message.Message{*ok, *other}, ErrIllegalMessage},
+		"transaction": {[]message.Message{*ok, *prepared}, ErrIllegalMessage},
+		"delayed": {
 			[]message.Message{*ok, {Topic: "t", Body: []byte("x"), Properties: message.Properties("DELAY\x013\x02")}},
 			ErrIllegalMessage,
 		},
-		"empty batch":         {nil, ErrIllegalMessage},
-		"last one bad":        {
+		"empty batch": {nil, ErrIllegalMessage},
+		"last one bad": {
 			[]message.Message{*ok, *ok, {Topic: "t", Body: make([]byte, message.DefaultMaxBodyBytes+1)}},
 			ErrIllegalMessage,
 		},
@@ -195,9 +195,9 @@ func TestPut_KeepsTheMessageAfterAFlushTimeout(t *testing.T) {
 	m := newSeam()
 	o := m.options(Options{
 		DisableDispatch: true,
-		Flush: FlushSync,
-		SyncPath: "msync",
-		PutTimeout: 20 * time.Millisecond,
+		Flush:           FlushSync,
+		SyncPath:        "msync",
+		PutTimeout:      20 * time.Millisecond,
 	})
 	s := openStore(t, scratch(t), o)
 	release := make(chan struct{})

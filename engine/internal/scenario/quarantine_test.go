@@ -11,6 +11,7 @@ import (
 	"time"
 
 	. "commitlab/engine"
+	"commitlab/engine/internal/dispatch"
 	"commitlab/engine/internal/segment"
 	"commitlab/engine/message"
 )
@@ -212,7 +213,7 @@ func TestDispatch_ReportsThatItIsStuck(t *testing.T) {
 	for range 300 { // more than one log file, so that the lag includes a blank record
 		put(t, s, newMessage("t", 0, "waits"))
 	}
-	watch := &lagWatch{dispatch: partsOf(s).Dispatcher, logger: o.Logger}
+	watch := dispatch.NewLagWatch(partsOf(s).Dispatcher, o.Logger)
 	check := func(after time.Duration) {
 		if _, err := watch.Step(time.Now().Add(after)); err != nil {
 			t.Fatal(err)

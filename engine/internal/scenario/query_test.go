@@ -110,7 +110,7 @@ func TestQuery_KeepsItsLimitAndReportsIndexProgress(t *testing.T) {
 	dispatched(t, s)
 	r, err := tryQuery(s, Query{Topic: "t", Key: "k", Limit: 3})
 	if err != nil || len(r.Messages) != 3 {
-	t.Fatalf("got %d messages and error %v, want 3 messages", len(r.Messages), err)
+		t.Fatalf("got %d messages and error %v, want 3 messages", len(r.Messages), err)
 	}
 	if r.IndexLastUpdateOffset != last.PhysicalOffset || r.IndexLastUpdateMs != r.Messages[0].StoreTimestamp {
 		t.Errorf("%+v, %v; want 3 messages and the last record, at %d", r, err, last.PhysicalOffset)
@@ -194,11 +194,11 @@ func TestQuery_ReturnsEachMessageOnce(t *testing.T) {
 	c := put(t, s, keyedMessage("t", "", "k  other k", "c")) // the double space makes an empty key
 	dispatched(t, s)
 	for key, want := range map[string][]int64{
-		"k": {c.PhysicalOffset, a.PhysicalOffset},
-		"u": {b.PhysicalOffset},
-		"v": {b.PhysicalOffset},
+		"k":     {c.PhysicalOffset, a.PhysicalOffset},
+		"u":     {b.PhysicalOffset},
+		"v":     {b.PhysicalOffset},
 		"other": {c.PhysicalOffset},
-		"": nil,
+		"":      nil,
 	} {
 		if got := queryAll(t, s, "t", key); !slices.Equal(got, want) {
 			t.Errorf("query %q: got %v, want %v", key, got, want)

@@ -11,6 +11,7 @@ import (
 	"testing"
 
 	. "commitlab/engine"
+	"commitlab/engine/internal/checkpoint"
 	"commitlab/engine/internal/commitlog"
 	"commitlab/engine/internal/segment"
 	"commitlab/engine/mmap"
@@ -93,7 +94,7 @@ func TestPut_WaitsForASlowSyncOfTheQueues(t *testing.T) {
 
 			m := newMessage("t", 0, text("large", 1<<20))
 			for s.Snapshot().PutWaits.Checkpoint.Count == 0 {
-				if end := logOf(s).Appended(); end > (maxLagDistances+1)*commitlog.MostFlushBytes {
+				if end := logOf(s).Appended(); end > (checkpoint.MaxLagDistances+1)*commitlog.MostFlushBytes {
 					t.Fatalf("the log has grown to %d bytes without a sync of the queues", end)
 				}
 				if _, err := putBriefly(s, m); err != nil && !errors.Is(err, context.DeadlineExceeded) {

@@ -63,7 +63,7 @@ func TestStore_IsSafeForConcurrentPutFlushAndClose(t *testing.T) {
 							v, err := s.At(last.Load())
 							if err == nil {
 								_, _, err = message.Check(v.Bytes(), message.CheckOptions{
-									Position: true,
+									Position:       true,
 									PhysicalOffset: v.PhysicalOffset,
 								})
 								if err != nil {

@@ -84,11 +84,11 @@ func TestRebuild_ProducesIdenticalFiles(t *testing.T) {
 		n     int
 		sizes []int
 	}{
-		"1 B":                   {Options{}, 200, []int{1}},
-		"64 KiB":                {Options{CommitLogFileBytes: 1 << 20}, 60, []int{64 << 10}},
-		"1 MiB":                 {Options{CommitLogFileBytes: 4 << 20}, 12, []int{1 << 20}},
-		"maximum":               {Options{CommitLogFileBytes: 9 << 20}, 8, []int{message.DefaultMaxBodyBytes}},
-		"mixed":                 {Options{CommitLogFileBytes: 2 << 20}, 20, []int{1, 64 << 10, 0, 1 << 20, 300}},
+		"1 B":     {Options{}, 200, []int{1}},
+		"64 KiB":  {Options{CommitLogFileBytes: 1 << 20}, 60, []int{64 << 10}},
+		"1 MiB":   {Options{CommitLogFileBytes: 4 << 20}, 12, []int{1 << 20}},
+		"maximum": {Options{CommitLogFileBytes: 9 << 20}, 8, []int{message.DefaultMaxBodyBytes}},
+		"mixed":   {Options{CommitLogFileBytes: 2 << 20}, 20, []int{1, 64 << 10, 0, 1 << 20, 300}},
 		"a file for each entry": {
 			Options{ConsumeQueueFileBytes: consumequeue.EntryBytes, IndexSlots: 1, IndexItems: 2}, 30, []int{100},
 		},
@@ -121,7 +121,7 @@ func TestRebuild_ProducesIdenticalFiles(t *testing.T) {
 				{"consumequeue", "index"}, {"consumequeue"}, {"index"}, {"consumequeue/t/1"}, {},
 			} {
 				for j, dir := range []string{clean, killed} {
-					o = withRecoveryWorkers(o, 1 + (i+j)%2)
+					o = withRecoveryWorkers(o, 1+(i+j)%2)
 					for _, path := range lost {
 						if err := os.RemoveAll(filepath.Join(dir, path)); err != nil {
 							t.Fatal(err)
@@ -159,7 +159,7 @@ func TestRebuild_QuarantinesAFailingQueue(t *testing.T) {
 	queues := storedir.Layout(dir).ConsumeQueue()
 	for round, failing := range []string{"topic1", lightA, ""} {
 		for workers := range 2 {
-			o = withRecoveryWorkers(o, 1 + workers)
+			o = withRecoveryWorkers(o, 1+workers)
 			obstacle := filepath.Join(queues, failing)
 			remove(t, queues)
 			if failing == "" {
@@ -378,7 +378,7 @@ func TestCheckpoint_ResetsTheTimeOfALostIndex(t *testing.T) {
 	stopService(s, "dispatch")
 	partsOf(s).Index.Clear()
 	partsOf(s).Dispatcher.QuarantineIndex(0, errors.New("lost"))
-	if c := partsOf(s).Checkpointer.now(); c.IndexMs != 0 {
+	if c := partsOf(s).Checkpointer.Current(); c.IndexMs != 0 {
 		t.Errorf("the checkpoint has the time %d of an empty index", c.IndexMs)
 	}
 }
@@ -512,10 +512,10 @@ func TestOpen_DispatchesMessagesOfEarlierFiles(t *testing.T) {
 // In apache/rocketmq#495 queue entries pointed to the wrong records after two crashes.
 func TestOpen_KeepsQueuesConsistentAfterTwoTruncations(t *testing.T) {
 	o := small(Options{
-		CommitLogFileBytes: 8 << 10,
+		CommitLogFileBytes:    8 << 10,
 		ConsumeQueueFileBytes: 7 * consumequeue.EntryBytes,
-		IndexSlots: 10,
-		IndexItems: 30,
+		IndexSlots:            10,
+		IndexItems:            30,
 	})
 	dir := scratch(t)
 	for round := range 2 {
@@ -594,12 +594,14 @@ func TestPowerCut_LeavesQueuesAndIndexConsistent(t *testing.T) {
 		m := newSeam()
 		m.LoseNames = true
 		s := openUnaudited(t, scratch(t), m.options(withPreallocation(Options{
-			DelayLevels:        "1h",
-			CommitLogFileBytes: 8 << 10, FlushInterval: never,
-			ConsumeQueueFileBytes: 9 * consumequeue.EntryBytes,
+			DelayLevels:               "1h",
+			CommitLogFileBytes:        8 << 10,
+			FlushInterval:             never,
+			ConsumeQueueFileBytes:     9 * consumequeue.EntryBytes,
 			FlushIntervalConsumeQueue: time.Duration(1+rng.IntN(30)) * time.Millisecond,
-			IndexSlots: 5, IndexItems: 40,
-			Populate: PopulateNone,
+			IndexSlots:                5,
+			IndexItems:                40,
+			Populate:                  PopulateNone,
 		}, false)), "its disk fails before it closes")
 		last := rng.IntN(4)
 		for round := range last + 1 {
@@ -614,7 +616,7 @@ func TestPowerCut_LeavesQueuesAndIndexConsistent(t *testing.T) {
 		}
 		o := s.Options()
 		o = withSystem(o, nil)
-		o.FlushInterval = 20*time.Millisecond
+		o.FlushInterval = 20 * time.Millisecond
 		again := openStore(t, clone, o)
 		checkDerived(t, again)
 		putAllKinds(t, again, 20, 100)
@@ -637,8 +639,8 @@ func TestDispatch_ResumesAfterADiskError(t *testing.T) {
 			m := newSeam()
 			s := openStore(t, scratch(t), m.options(Options{
 				ConsumeQueueFileBytes: 5 * consumequeue.EntryBytes,
-				IndexSlots: 5,
-				IndexItems: 6,
+				IndexSlots:            5,
+				IndexItems:            6,
 			}))
 			putAllKinds(t, s, 20, 50)
 			dispatched(t, s)

@@ -13,7 +13,7 @@ func TestOpen_ReportsWhatItRecovered(t *testing.T) {
 	r := s.Snapshot().Recovery
 	scannedAll := r.FilesScanned == r.Files && r.RecordsScanned == int64(len(all)) && r.BytesScanned > 0
 	recoveredAll := r.RecordsDispatched == int64(len(all)) && r.EndOffset == logOf(s).Appended() && r.Queues == 2
-		if r.Clean || !scannedAll || !recoveredAll {
+	if r.Clean || !scannedAll || !recoveredAll {
 		t.Errorf("recovery reports %+v", r)
 	}
 }

@@ -23,7 +23,7 @@ import (
 	"commitlab/engine/mmap/mmaptest"
 )
 
-func noErrors(t *testing.T, errs ...error) {
+func noErrors(t testing.TB, errs ...error) {
 	t.Helper()
 	if err := errors.Join(errs...); err != nil {
 		t.Fatal(err)
@@ -78,7 +78,7 @@ func TestRepair_SucceedsOrChangesNothing(t *testing.T) {
 		corruptAt(t, dir.CommitLog(), fileBytes, end, []byte("a torn record"))
 		noErrors(t, dir.AbortMarker().Set(), os.Remove(dir.Lock()),
 			os.WriteFile(filepath.Join(dir.CommitLog(), segment.FileName(end-end%fileBytes+fileBytes)),
-			make([]byte, fileBytes), 0o644))
+				make([]byte, fileBytes), 0o644))
 		before := fmt.Sprint(dirtest.Checksum(t, f.Dir))
 		for from := int64(1); ; from += 3 {
 			ctx, cancel := context.WithCancel(t.Context())

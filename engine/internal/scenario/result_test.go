@@ -269,9 +269,9 @@ func TestReads_RejectLimitBelowOne(t *testing.T) {
 		if !errors.Is(err, ErrInvalidArgument) || len(r.Messages) > 0 || r.Next != 3 {
 			t.Errorf("get with limit %d: %d messages, next offset %d, %v", limit, len(r.Messages), r.Next, err)
 		}
-		r, err := tryQuery(s, Query{Topic: "t", Key: "k0", Limit: 1}, Query{Topic: "t", Key: "k1", Limit: limit})
-		if !errors.Is(err, ErrInvalidArgument) || len(r.Messages) > 0 {
-			t.Errorf("query with limit %d: %d messages, %v", limit, len(r.Messages), err)
+		found, err := tryQuery(s, Query{Topic: "t", Key: "k0", Limit: 1}, Query{Topic: "t", Key: "k1", Limit: limit})
+		if !errors.Is(err, ErrInvalidArgument) || len(found.Messages) > 0 {
+			t.Errorf("query with limit %d: %d messages, %v", limit, len(found.Messages), err)
 		}
 	}
 }

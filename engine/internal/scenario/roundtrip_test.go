@@ -39,11 +39,11 @@ func variants() map[string]Options {
 	all["appendCRC=on"] = Options{AppendCRC: true}
 	all["rocketmq"] = Options{Allocate: "sparse", Populate: "none"}
 	all["rocketmq-warm"] = Options{
-		Allocate: "sparse",
-		Populate: "none",
-		WarmUp: true,
+		Allocate:   "sparse",
+		Populate:   "none",
+		WarmUp:     true,
 		MemoryLock: true,
-		Advise: "willneed",
+		Advise:     "willneed",
 	}
 	all["commitLogFileBytes=4096"] = Options{CommitLogFileBytes: 4096}
 	all["commitLogFileBytes=10001"] = Options{CommitLogFileBytes: 10_001} // not a multiple of the page size

@@ -206,9 +206,9 @@ func TestDescriptorLimit_IsNotUsedUpByTheQueues(t *testing.T) {
 			limitDescriptors(t, 256)
 			log := &warnings{}
 			o := small(Options{
-				CommitLogFileBytes: 64 << 10,
+				CommitLogFileBytes:    64 << 10,
 				ConsumeQueueFileBytes: 10 * consumequeue.EntryBytes,
-				Logger: log.logger(),
+				Logger:                log.logger(),
 			})
 			dir := scratch(t)
 			s := openStore(t, dir, o)

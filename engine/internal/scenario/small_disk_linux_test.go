@@ -121,7 +121,7 @@ func TestDeletion_NeedsNoFreeBlocksOrInodes(t *testing.T) {
 	}
 	disk := mountMemory(t, "8m,nr_inodes=200")
 	f := Offline{
-		Dir: filepath.Join(disk, "store"),
+		Dir:     filepath.Join(disk, "store"),
 		Options: small(enginetest.Manual(Options{CommitLogFileBytes: 64 << 10, FileReserved: time.Millisecond})),
 	}
 	s := openStore(t, f.Dir, f.Options)

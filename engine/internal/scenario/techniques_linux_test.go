@@ -37,7 +37,7 @@ func TestTechniques_AgreeWithTheKernelAboutHugePages(t *testing.T) {
 	got := techniquesOf(s)[TechniqueHugePages]
 	truthful := string(mapped[1]) != "0"
 	if !got.InEffect {
-	truthful = got.Reason != "" && got.Remedy != "" && string(mapped[1]) != "16384"
+		truthful = got.Reason != "" && got.Remedy != "" && string(mapped[1]) != "16384"
 	}
 	if got.Worked+got.Failed == 0 || !truthful {
 		t.Errorf("got %+v, with %s KiB in huge pages", got, mapped[1])
@@ -71,10 +71,10 @@ func TestTechniques_ReportALockLimitThatHoldsOnlyOneFile(t *testing.T) {
 func TestTechniques_OmitWhatWasNotAskedFor(t *testing.T) {
 	o := logOnly(Options{
 		CommitLogFileBytes: 4 << 20,
-		Allocate: AllocateSparse,
-		Populate: PopulateNone,
-		Advise: AdviseNormal,
-		WarmUp: true,
+		Allocate:           AllocateSparse,
+		Populate:           PopulateNone,
+		Advise:             AdviseNormal,
+		WarmUp:             true,
 	})
 	s := openStore(t, t.TempDir(), o)
 	put(t, s, newMessage("t", 0, "body"))

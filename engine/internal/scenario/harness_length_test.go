@@ -1,0 +1,34 @@
+package scenario
+
+import (
+	"flag"
+	"testing"
+	"time"
+)
+
+// long makes the stress tests run for a minute each and enables all random cases.
+var long = flag.Bool("long", false, "run each stress test for a minute, and run all random cases")
+
+// stressDuration returns how long a stress test runs.
+func stressDuration() time.Duration {
+	if *long {
+		return time.Minute
+	}
+	return 200 * time.Millisecond
+}
+
+// cases returns how many of a test's n random cases to run: all with -long, otherwise a quarter.
+func cases(n int) int {
+	if *long {
+		return n
+	}
+	return (n + 3) / 4
+}
+
+// skipIfShort marks a slow test.
+func skipIfShort(t testing.TB) {
+	t.Helper()
+	if testing.Short() {
+		t.Skip("too slow for -short")
+	}
+}
