@@ -2,17 +2,17 @@ package enginestore
 
 // optionDocs has the help text of each option that can be set by name.
 var optionDocs = map[string]string{
-	"memoryBytes":         "The memory from which the defaults of populateWindowBytes and coldAfterBytes are derived.",
+	"memoryBytes": "The memory from which the defaults of populateWindowBytes and coldAfterBytes are derived.",
 
-	"syncPath":              "How records reach the disk: through the mapping (msync) or through transient buffers (pwrite).",
-	"allocate":            "How a new commit log file gets its disk blocks.",
-	"populate":            "Which commit log pages are faulted in before the writer reaches them.",
-	"warmUp":              "Writes one byte to every page of a new commit log file.",
-	"memoryLock":          "Locks the current and the next commit log file in memory with mlock.",
-	"advise":              "The madvise hint for commit log files. Without warmUp or memoryLock, hugepage applies only at high write rates.",
-	"coldRead":            "How old records are read: with direct I/O, which keeps them out of the page cache (direct), or by page fault (fault).",
-	"destroy":            "How a deleted file is unmapped and its space released. RocketMQ behaves like blocking.",
-	"maxMappedQueues":                   "Number of consume queues that keep their files mapped; the others are written in batches. 2147483647 keeps all queues mapped, as RocketMQ does.",
+	"syncPath":        "How records reach the disk: through the mapping (msync) or through transient buffers (pwrite).",
+	"allocate":        "How a new commit log file gets its disk blocks.",
+	"populate":        "Which commit log pages are faulted in before the writer reaches them.",
+	"warmUp":          "Writes one byte to every page of a new commit log file.",
+	"memoryLock":      "Locks the current and the next commit log file in memory with mlock.",
+	"advise":          "The madvise hint for commit log files. Without warmUp or memoryLock, hugepage applies only at high write rates.",
+	"coldRead":        "How old records are read: with direct I/O, which keeps them out of the page cache (direct), or by page fault (fault).",
+	"destroy":         "How a deleted file is unmapped and its space released. RocketMQ behaves like blocking.",
+	"maxMappedQueues": "Number of consume queues that keep their files mapped; the others are written in batches. 2147483647 keeps all queues mapped, as RocketMQ does.",
 
 	"maxBodyBytes":       "Size of the largest message body that a put accepts.",
 	"appendCRC":          "Ends each record with a checksum of the whole record, not only of its body.",
