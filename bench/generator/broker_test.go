@@ -43,6 +43,9 @@ func numbered(onSend func(number int) *fakeHeader) func(bool) *fakeHeader {
 }
 
 func TestRun_MeasuresARunningBrokerAndLeavesNothingOnIt(t *testing.T) {
+	if testing.Short() {
+		t.Skip("too slow for -short")
+	}
 	t.Parallel()
 	b := listen(t)
 	go b.serve()
@@ -97,6 +100,9 @@ func TestRun_CountsRejectionsByReasonAndEndsAtTheFirstFailingStep(t *testing.T) 
 }
 
 func TestRun_FillsTheLogOfABusyBroker(t *testing.T) {
+	if testing.Short() {
+		t.Skip("too slow for -short")
+	}
 	t.Parallel()
 	b, sends := listen(t), 0
 	b.onSend = func(filling bool) *fakeHeader {
@@ -113,6 +119,9 @@ func TestRun_FillsTheLogOfABusyBroker(t *testing.T) {
 }
 
 func TestRun_KeepsItsStepsIfTheBrokerFails(t *testing.T) {
+	if testing.Short() {
+		t.Skip("too slow for -short")
+	}
 	t.Parallel()
 	for name, c := range map[string]struct {
 		fault  func(*fakeBroker)

@@ -16,6 +16,9 @@ func TestFill_WaitsForABusyStore(t *testing.T) {
 
 // The first file becomes due in the warm-up, and the step writes too little for a second one.
 func TestRun_DoesNotCountADeletionOfTheWarmUp(t *testing.T) {
+	if testing.Short() {
+		t.Skip("too slow for -short")
+	}
 	t.Parallel()
 	largerFiles := func(w *workload.Spec) { w.File, w.Log = 1<<20, 2<<20 }
 	run := mustRun(t, tinyPlan(t, targettest.Store{DestroyDelay: 300 * time.Millisecond}, largerFiles, 100))
@@ -27,6 +30,9 @@ func TestRun_DoesNotCountADeletionOfTheWarmUp(t *testing.T) {
 }
 
 func TestRun_RecordsTheLookupsDuringDeletions(t *testing.T) {
+	if testing.Short() {
+		t.Skip("too slow for -short")
+	}
 	t.Parallel()
 	store := targettest.Store{DestroyDelay: 100 * time.Millisecond, LookupDelay: 100 * time.Millisecond}
 	run := mustRun(t, tinyPlan(t, store, nil, 1000))

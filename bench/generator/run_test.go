@@ -113,6 +113,9 @@ func TestRun_RecordsEveryOperationThatIsDue(t *testing.T) {
 }
 
 func TestRun_EndsWithTheStatusOfAFault(t *testing.T) {
+	if testing.Short() {
+		t.Skip("too slow for -short")
+	}
 	t.Parallel()
 	for fault, want := range map[string]result.Status{
 		targettest.Crash: result.Crashed, targettest.Hang: result.Hung, targettest.Nonsense: result.Invalid,
@@ -179,6 +182,9 @@ func TestRun_FailsAStepWithARejectedPut(t *testing.T) {
 
 // A closed loop would see one slow put. Here every put that was due during the stall is slow.
 func TestRun_ShowsAStallInThePercentiles(t *testing.T) {
+	if testing.Short() {
+		t.Skip("too slow for -short")
+	}
 	t.Parallel()
 	const stall = 100 * time.Millisecond
 	plan := tinyPlan(t, targettest.Store{Stall: stall, StallEvery: 5 * stall}, nil, 2000)
@@ -192,6 +198,9 @@ func TestRun_ShowsAStallInThePercentiles(t *testing.T) {
 }
 
 func TestRun_FailsTheObjectiveWithASlowDispatcher(t *testing.T) {
+	if testing.Short() {
+		t.Skip("too slow for -short")
+	}
 	t.Parallel()
 	plan := tinyPlan(t, targettest.Store{DispatchPerSecond: 500}, nil, 2000)
 	plan.Objective.EndToEnd = result.DefaultObjective.EndToEnd
@@ -202,6 +211,9 @@ func TestRun_FailsTheObjectiveWithASlowDispatcher(t *testing.T) {
 }
 
 func TestRun_StopsALadderAtOverload(t *testing.T) {
+	if testing.Short() {
+		t.Skip("too slow for -short")
+	}
 	t.Parallel()
 	plan := tinyPlan(t, targettest.Store{PutsPerSecond: 1000}, nil, 500, 3000, 4000, 5000)
 	plan.Objective = result.DefaultObjective
@@ -212,6 +224,9 @@ func TestRun_StopsALadderAtOverload(t *testing.T) {
 }
 
 func TestRun_RecordsThePutsThatAnOverloadedStoreNeverGot(t *testing.T) {
+	if testing.Short() {
+		t.Skip("too slow for -short")
+	}
 	t.Parallel()
 	plan := tinyPlan(t, targettest.Store{PutsPerSecond: 2000}, func(s *workload.Spec) {
 		s.Size, _ = workload.ParseSizes("8KiB")

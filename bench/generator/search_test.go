@@ -51,6 +51,9 @@ func TestHold_WritesThreeTimesTheMemoryWithinItsBounds(t *testing.T) {
 }
 
 func TestHold_EndsOnceItHasFailed(t *testing.T) {
+	if testing.Short() {
+		t.Skip("too slow for -short")
+	}
 	t.Parallel()
 	plan := tinyPlan(t, targettest.Store{Fault: targettest.Reject, FaultAt: 20}, nil, 200)
 	s, err := Start(t.Context(), plan)

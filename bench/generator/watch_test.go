@@ -10,6 +10,9 @@ import (
 )
 
 func TestRun_ShowsAFreezeWhileItLastsAndKeepsTheInterruptedStep(t *testing.T) {
+	if testing.Short() {
+		t.Skip("too slow for -short")
+	}
 	t.Parallel()
 	ctx, cancel := context.WithCancel(t.Context())
 	defer cancel()

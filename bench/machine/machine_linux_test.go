@@ -127,6 +127,9 @@ func TestPressure_PageWriterFillsTheCacheOfTheCgroup(t *testing.T) {
 }
 
 func TestPressure_PageReaderFillsTheCacheOfTheCgroup(t *testing.T) {
+	if testing.Short() {
+		t.Skip("too slow for -short")
+	}
 	if host.VolumeOf(t.TempDir()).FileSystem == "tmpfs" {
 		t.Skip("files on tmpfs cannot be evicted")
 	}

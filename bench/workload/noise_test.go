@@ -9,6 +9,9 @@ import (
 // Bodies must be only as compressible as requested. Otherwise a disk that compresses or
 // deduplicates would show rates that real data cannot reach (axboe/fio#463).
 func TestBodies_HaveTheRequestedCompressionRatio(t *testing.T) {
+	if testing.Short() {
+		t.Skip("too slow for -short")
+	}
 	for _, c := range []struct {
 		ratio     string
 		low, high float64

@@ -146,6 +146,9 @@ func watch(t *testing.T, d device) (gone func()) {
 }
 
 func TestDiskKeepsDataAndCountsRequests(t *testing.T) {
+	if testing.Short() {
+		t.Skip("too slow for -short")
+	}
 	forEachFileSystem(t, func(t *testing.T, text string) {
 		d := mount(t, text)
 		defer closeDisk(t, d)
@@ -185,6 +188,9 @@ func TestDiskKeepsDataAndCountsRequests(t *testing.T) {
 }
 
 func TestKilledEmulatorFailsRequestsAndClose(t *testing.T) {
+	if testing.Short() {
+		t.Skip("too slow for -short")
+	}
 	forEachFileSystem(t, func(t *testing.T, text string) {
 		d := mount(t, text)
 		gone, failed := watch(t, d.device), keepBusy(d)
@@ -203,6 +209,9 @@ func TestKilledEmulatorFailsRequestsAndClose(t *testing.T) {
 }
 
 func TestKilledParentLeavesNothing(t *testing.T) {
+	if testing.Short() {
+		t.Skip("too slow for -short")
+	}
 	for name, withEmulator := range map[string]bool{"alone": false, "with the emulator": true} {
 		t.Run(name, func(t *testing.T) {
 			forEachFileSystem(t, func(t *testing.T, text string) { killParent(t, text, withEmulator) })

@@ -53,6 +53,9 @@ func TestServe_RunsEveryKindOfWorkload(t *testing.T) {
 				continue // it takes a second, and no configuration changes the delivery
 			}
 			t.Run(c.Name+"/"+workload, func(t *testing.T) {
+				if testing.Short() && workload != "async" {
+					t.Skip("-short runs only one kind of workload")
+				}
 				t.Parallel()
 				plan := tinyPlan(t, c.Name, workload)
 				run := generatortest.MustRun(t, plan)
@@ -80,6 +83,9 @@ func TestServe_ReportsIfMemoryCannotBeLocked(t *testing.T) {
 }
 
 func TestWithProfiles_RecordsOnlyAfterReady(t *testing.T) {
+	if testing.Short() {
+		t.Skip("too slow for -short")
+	}
 	t.Parallel()
 	for _, signaled := range []bool{true, false} {
 		plan, dir, kinds := tinyPlan(t, "tuned", "async"), t.TempDir(), []profile.Kind{profile.CPU, profile.Wall}

@@ -11,6 +11,9 @@ import (
 )
 
 func TestStore_RunsEveryKindOfWorkload(t *testing.T) {
+	if testing.Short() {
+		t.Skip("too slow for -short")
+	}
 	if _, err := exec.LookPath("python3"); err != nil {
 		t.Skipf("needs Python: %v", err)
 	}

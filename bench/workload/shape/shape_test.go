@@ -162,6 +162,9 @@ func near[T int | int64 | float64](t *testing.T, what string, got, want T) {
 }
 
 func TestDerive_RecoversAKnownWorkloadFromSamples(t *testing.T) {
+	if testing.Short() {
+		t.Skip("too slow for -short")
+	}
 	for sizes, want := range map[string]workload.Spec{
 		"1KiB": {Topics: 16, Queues: 4, Batch: 4, Rate: workload.Rates{{PerSecond: 2000}}},
 		"128x6,1KiBx3,8KiBx1": {
