@@ -167,16 +167,3 @@ func TestGather_SkipsImpossibleRecords(t *testing.T) {
 		}
 	}
 }
-
-// The work under the cache's lock must not grow with the size of the cache.
-func TestGather_BoundsTheAnnouncedRecordsOfAStream(t *testing.T) {
-	log := backlog{logBytes: 16 << 20, recordBytes: 200, queues: 1, lagging: 1}
-	m := &model{speed: manyIOPS}
-	c := newCache(t, m, 64<<20, log.logBytes)
-	reader := log.consumers()[0]
-	for reader.get(t, c, m) {
-		if n := c.streams.records; n > 2*streamRecords {
-			t.Fatalf("%d records are announced, want about %d at most", n, streamRecords)
-		}
-	}
-}

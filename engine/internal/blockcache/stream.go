@@ -18,9 +18,6 @@ const (
 	// mostUsage is the multiple of those limits at which all announcements stop. It is needed
 	// because the windows adapt to new streams with a delay.
 	mostUsage = 1.5
-	// streamRecords is about the most records in one window. They are announced and copied under
-	// the cache's lock, for which lookups wait.
-	streamRecords = 8192
 	// queueStreams is the most streams of one queue. Random reads would leave any number.
 	queueStreams = 8
 	// A stream counts as abandoned once the others have been used idleTurns times each without it,
@@ -160,10 +157,6 @@ func (all *streams) widen(s *stream, reading int64) int64 {
 		bytesPerStream := float64(all.bytes) / float64(all.byUse.Len()+1)
 		share := int64(bytesPerStream/usage) + 1
 		s.window = min(s.window, share)
-	}
-	if n := int64(len(s.records)); n > 0 {
-		bytesPerRecord := s.bytes / n
-		s.window = min(s.window, bytesPerRecord*streamRecords)
 	}
 	missing := s.window - s.bytes
 	if s.pause > 0 || missing < s.window/4 || usage > mostUsage {
