@@ -24,18 +24,17 @@ func (r *Reader) Bounds(q *consumequeue.Queue) (first, next int64) {
 // physical. The error is ErrNotFound only if the message was deleted or lies in a skipped range.
 func (r *Reader) Queued(rec *message.Record, q consumequeue.NamedQueue, offset, physical int64) (segment.View, error) {
 	view, err := r.At(rec, physical, 0)
-	if err != nil {
-		if errors.Is(err, commitlog.ErrNotFound) {
-			err = cmp.Or(r.checkAbsence(q, offset, physical), err)
-		}
-		return segment.View{}, err
-	}
-	if !IsAt(rec, q.Topic, q.ID, offset) {
+	if err == nil && !IsAt(rec, q.Topic, q.ID, offset) {
 		mismatch := fmt.Errorf("entry %d of queue %s/%d points here, but the record is message %d of queue %s/%d",
 			offset, q.Topic, q.ID, rec.QueueOffset, rec.Topic, rec.QueueID)
-		err = r.log.Corruption(physical, mismatch)
+		err = r.log.Corruption(physical, mismatch) // ErrNotFound if the file is being deleted
 		dropBytes(rec)
 		view.Release()
+	}
+	if errors.Is(err, commitlog.ErrNotFound) {
+		err = cmp.Or(r.checkAbsence(q, offset, physical), err)
+	}
+	if err != nil {
 		return segment.View{}, err
 	}
 	return view, nil
