@@ -29,6 +29,9 @@ func main() {
 // The test follows the README: it creates a module outside the tree, adds the README's lines to
 // go.mod, runs go mod tidy, and runs the README's code as the body of a main function.
 func TestReadme_ProgramRunsInAModuleOutsideTheTree(t *testing.T) {
+	if testing.Short() {
+		t.Skip("builds a program, which is too slow for -short")
+	}
 	root, err := filepath.Abs("..")
 	if err != nil {
 		t.Fatal(err)

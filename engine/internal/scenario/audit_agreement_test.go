@@ -55,6 +55,7 @@ func checkAgreement(t testing.TB, dir string, o Options, intact func(s *Store) b
 }
 
 func TestVerify_AgreesWithOpenOnGoldenStores(t *testing.T) {
+	skipIfShort(t)
 	t.Parallel()
 	for _, name := range goldenNames {
 		t.Run(name, func(t *testing.T) {
@@ -118,6 +119,7 @@ func TestVerify_AgreesWithOpenOnATornTail(t *testing.T) {
 // A stray file is empty, short, zeroed or a copy of a real file. Its name may be misaligned, far
 // from the other files, at the end of the range of numbers, or another spelling of a real name.
 func TestVerify_AgreesWithOpenOnStrayFiles(t *testing.T) {
+	skipIfShort(t)
 	t.Parallel()
 	w := newFuzzStore(t)
 	const far, last = 100 * fileBytes << 30, math.MaxInt64 / 100 * 100

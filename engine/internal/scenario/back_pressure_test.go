@@ -43,6 +43,7 @@ func overloadable(o Options) Options {
 }
 
 func TestPut_WaitsWhileTheBacklogIsAtItsBound(t *testing.T) {
+	skipIfShort(t)
 	for _, laggard := range []string{"flush", "dispatch"} {
 		t.Run(laggard, func(t *testing.T) {
 			disk := mmaptest.NewFaults(segment.OSDisk{}, mmap.OS)

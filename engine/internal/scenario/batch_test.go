@@ -120,6 +120,7 @@ func (c *batchScene) checkNothingReturns(t *testing.T, s *Store) {
 // The directory is copied before each page of each write call. An append through the mapping stops
 // at a read-only page, and is copied before the write calls that follow the fault.
 func TestPutBatch_IsAllOrNoneAfterAKill(t *testing.T) {
+	skipIfShort(t)
 	for name, o := range map[string]Options{
 		"mapping":      {},
 		"buffers":      {SyncPath: SyncPwrite},

@@ -53,6 +53,7 @@ func fillTo(t testing.TB, s *Store, dir string, percent int) (path string) {
 // their configured usage and stop when space is freed. The active log file is never deleted, and
 // unexpired files are deleted only by force.
 func TestRetention_AppliesThresholdsOnARealDisk(t *testing.T) {
+	skipIfShort(t)
 	if !inNamespace(t) {
 		return
 	}
@@ -137,6 +138,7 @@ func TestRetention_AppliesThresholdsOnARealDisk(t *testing.T) {
 // Above the reclaim threshold, expired files are deleted at any hour, until disk usage is below the
 // threshold again.
 func TestRetention_ReclaimsExpiredFilesOnARealDisk(t *testing.T) {
+	skipIfShort(t)
 	if !inNamespace(t) {
 		return
 	}
@@ -211,6 +213,7 @@ func TestOpen_DeletesExpiredFilesOnAFullDisk(t *testing.T) {
 
 // Forced deletion frees the space of a file immediately, even if a reader still holds the file.
 func TestForcedDeletion_FreesSpaceImmediately(t *testing.T) {
+	skipIfShort(t)
 	if !inNamespace(t) {
 		return
 	}

@@ -253,6 +253,7 @@ func TestGet_ReportsCorruptQueueEntries(t *testing.T) {
 
 // The rebuild of lost entries used to stop for good at a corrupt record, and with it retention.
 func TestGet_RebuildsLostEntriesPastACorruptRecord(t *testing.T) {
+	skipIfShort(t)
 	u := newOldStore(t, Options{}, 500)
 	u.overwriteEntries(t, 110, make([]byte, 20*consumequeue.EntryBytes))
 	corrupt := u.overwriteLog(t, u.all[120].offset, make([]byte, 8))
@@ -289,6 +290,7 @@ func TestQuery_ReportsCorruptIndexItems(t *testing.T) {
 
 // Delivery used to give a changed body a new, valid checksum.
 func TestDelay_DoesNotDeliverAChangedBody(t *testing.T) {
+	skipIfShort(t)
 	w := &warnings{}
 	u := &oldStore{dir: scratch(t), o: small(Options{DelayLevels: "1s", Logger: w.logger()})}
 	s := u.open(t)

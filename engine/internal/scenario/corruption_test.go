@@ -45,6 +45,7 @@ func allFiles(t testing.TB, dir string) map[string]string {
 // every message except the corrupt one. Every policy truncates a corrupt tail of a RocketMQ store,
 // because nothing shows that it was durable.
 func TestOnCorruption_AppliesToGoldenStores(t *testing.T) {
+	skipIfShort(t)
 	for _, c := range []struct{ corruptStore, whole string }{
 		{"killed-damaged-middle", "killed"}, {"v4.9.4-killed-damaged-middle", "v4.9.4-killed"},
 		{"clean-damaged-tail", ""}, {"v4.9.4-clean-damaged-tail", ""},
@@ -141,6 +142,7 @@ func corruptStore(
 // gap, new messages get new offsets, and the next Open knows the range under any policy. Each case
 // runs both with the existing queues and index and with rebuilt ones.
 func TestOnCorruption_SkipKeepsAllValidRecords(t *testing.T) {
+	skipIfShort(t)
 	t.Parallel()
 	o := small(Options{CommitLogFileBytes: fileBytes, RecoverFrom: RecoverFirst, IndexSlots: 10, IndexItems: 30})
 	for name, lost := range map[string][]int{
@@ -255,6 +257,7 @@ func checkSkipped(t testing.TB, s *Store, all []stored, lost []int) {
 // A log file that is missing between others counts as corruption. By default Open fails and reports
 // the file, CorruptionSkip skips it, and CorruptionTruncate ends the log there.
 func TestOnCorruption_AppliesToAMissingLogFile(t *testing.T) {
+	skipIfShort(t)
 	o := small(Options{CommitLogFileBytes: fileBytes, IndexSlots: 10, IndexItems: 30})
 	for name, files := range map[string][]int64{"the second": {1}, "two in a row": {2, 3}, "the last but one": {5}} {
 		for _, killed := range []bool{false, true} {
@@ -471,6 +474,7 @@ func checkContinuesWithQueues(t *testing.T, dir string, o Options, want []stored
 // Open detects and rebuilds a lost queue directory, lost queue entries and lost index files, even
 // if it does not need to verify the log files that they point to.
 func TestRebuild_ReadsTrustedFilesWhenNeeded(t *testing.T) {
+	skipIfShort(t)
 	t.Parallel()
 	o := small(Options{
 		CommitLogFileBytes:    fileBytes,

@@ -121,6 +121,7 @@ func TestPowerCut_KeepsAcknowledgedMessages(t *testing.T) {
 // Acknowledged messages also survive a power cut while many writers and all background services are
 // running.
 func TestPowerCut_UnderLoadKeepsAcknowledgedMessages(t *testing.T) {
+	skipIfShort(t)
 	for _, path := range syncPaths {
 		for _, flush := range []FlushMode{FlushSync, FlushAsync} {
 			t.Run(string(flush)+" "+string(path), func(t *testing.T) {
@@ -228,6 +229,7 @@ func TestPowerCut_LosesOnlyUnsyncedMessages(t *testing.T) {
 // message and leaves a directory that opens. The test repeats one script and cuts the power at the
 // first, second, third and every later disk call. It then interrupts the recovery in the same way.
 func TestPowerCut_IsSafeAtEveryDiskCall(t *testing.T) {
+	skipIfShort(t)
 	t.Parallel()
 	for _, path := range syncPaths {
 		t.Run(string(path), func(t *testing.T) {

@@ -175,6 +175,7 @@ func TestDelay_IsBoundedWhenTheClockIsSetBack(t *testing.T) {
 // saved progress may be stale or missing. Some seeds change the delay table at each Open, and then
 // only unchanged levels keep their order.
 func TestDelay_DeliversOnceAcrossRestartsAndKills(t *testing.T) {
+	skipIfShort(t)
 	const levels, hour = 3, int64(3_600_000)
 	for seed := range uint64(cases(12)) {
 		rng := rand.New(rand.NewPCG(seed, 6))
@@ -251,6 +252,7 @@ func TestDelay_DeliversOnceAcrossRestartsAndKills(t *testing.T) {
 // A power cut loses neither an acknowledged delayed message nor its delivery. The test uses a
 // simulated disk and cuts the power between deliveries. The saved progress is always durable.
 func TestPowerCut_KeepsDelayedMessages(t *testing.T) {
+	skipIfShort(t)
 	for _, flush := range []FlushMode{FlushSync, FlushAsync} {
 		for seed := range uint64(8) {
 			rng := rand.New(rand.NewPCG(seed, 7))
@@ -348,6 +350,7 @@ func TestDelay_DeliversInTheFirstStepAfterTheDueTime(t *testing.T) {
 // fastest one must arrive within 100 ms of its due time, not counting time in which the process was
 // not scheduled.
 func TestDelay_DeliversOnTime(t *testing.T) {
+	skipIfShort(t)
 	stop := longestPause()
 	var arrived [2][20]atomic.Int64
 	o := small(Options{DelayLevels: "1s 2s", OnArrived: func(topic message.Topic, level int32, at int64) {
@@ -428,6 +431,7 @@ func TestDelay_SkipsAMessageWithoutADestination(t *testing.T) {
 // because of its size. Here size limits apply only at Put. An accepted message is delivered even if
 // it had the maximum size or the limits have changed since.
 func TestDelay_DeliversRegardlessOfSizeLimits(t *testing.T) {
+	skipIfShort(t)
 	t.Parallel()
 	const longest = 120 // topic length in bytes
 	for name, c := range map[string]struct {
@@ -491,6 +495,7 @@ func TestDelay_DeliversRegardlessOfSizeLimits(t *testing.T) {
 // The transient buffers are sized for MaxBodyBytes, so lowering it makes them too small for a
 // message that is already waiting.
 func TestDelay_DeliversAMessageLargerThanATransientBuffer(t *testing.T) {
+	skipIfShort(t)
 	for _, flush := range []FlushMode{FlushAsync, FlushSync} {
 		o := Options{
 			DelayLevels:        "1h",
@@ -593,6 +598,7 @@ func TestPut_RejectsTimerMessages(t *testing.T) {
 // messages. In alibaba/rocketmq#412 the messages of a removed level were never delivered. The test
 // covers saved and lost progress, and an Open that dispatches the log again.
 func TestDelay_KeepsDueTimesWhenLevelsChange(t *testing.T) {
+	skipIfShort(t)
 	const minute, hour = int64(60_000), int64(3_600_000)
 	for i := range 4 {
 		killed, extension := i%2 == 1, i/2 == 1
@@ -682,6 +688,7 @@ func TestDelay_KeepsDueTimesInARepairedQueue(t *testing.T) {
 // No put or sync touches a full queue file, so its truncation is detected by the next read, whether
 // by a consumer or by delayed delivery. That read triggers the repair.
 func TestGet_TriggersRepairOfATruncatedQueue(t *testing.T) {
+	skipIfShort(t)
 	t.Parallel()
 	for _, perFile := range []int64{100, 1000} { // less than a page, and several pages
 		o := Options{DelayLevels: "1h", ConsumeQueueFileBytes: perFile * consumequeue.EntryBytes}

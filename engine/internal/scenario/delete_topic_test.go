@@ -41,6 +41,7 @@ func queueBodies(t testing.TB, s *Store, topic string, id int32) (first int64, b
 // A deleted topic stays empty after a restart or a kill, although the log still has its records. It
 // holds only messages put later, and its queue offsets continue.
 func TestDeleteTopic_SurvivesRestartsAndKills(t *testing.T) {
+	skipIfShort(t)
 	for _, flush := range []FlushMode{FlushAsync, FlushSync} {
 		for _, again := range []string{"open", "closed", "killed"} {
 			t.Run(string(flush)+" "+again, func(t *testing.T) {
@@ -274,6 +275,7 @@ func TestDeleteTopic_DoesNotMakeOpenReadMore(t *testing.T) {
 // The queue offsets recorded with a deletion match its position in the log, despite concurrent
 // puts. This matters because a crash may keep any part of the later records.
 func TestDeleteTopic_RecordsConsistentQueueOffsets(t *testing.T) {
+	skipIfShort(t)
 	s := openStore(t, scratch(t), small(Options{CommitLogFileBytes: 1 << 20}))
 	const puts = 40 // per writer, concurrently with each deletion
 	var remembered []storedir.DeletedTopic

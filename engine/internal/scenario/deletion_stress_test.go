@@ -61,6 +61,7 @@ func mapped(t testing.TB, dir string) (n int) {
 // period, and a topic is deleted and recreated every 50 ms. The heap mapper makes all accesses
 // visible to the race detector.
 func TestDeletion_IsSafeUnderReadersAndDispatch(t *testing.T) {
+	skipIfShort(t)
 	for _, way := range []DestroyMode{DestroyBackground, DestroyBlocking} {
 		for _, memory := range []string{"heap", "os"} {
 			t.Run(string(way)+" "+memory, func(t *testing.T) {

@@ -17,6 +17,7 @@ import (
 // dispatcher forever. The test writes, dispatches and reopens a log with many more files than
 // available descriptors.
 func TestDispatch_WorksWithMoreLogFilesThanDescriptors(t *testing.T) {
+	skipIfShort(t)
 	open, err := os.ReadDir("/proc/self/fd")
 	var before unix.Rlimit
 	if err != nil || unix.Getrlimit(unix.RLIMIT_NOFILE, &before) != nil {

@@ -145,6 +145,7 @@ func TestDirectRead_GetReadsItsRecordsTogether(t *testing.T) {
 // A reader that holds more than the block cache does not stop other readers, and its messages stay
 // intact when their file is deleted and when the store is closed.
 func TestDirectRead_HeldMessagesOutliveTheirFileAndTheStore(t *testing.T) {
+	skipIfShort(t)
 	for _, mode := range []DestroyMode{DestroyBackground, DestroyBlocking} {
 		t.Run(string(mode), func(t *testing.T) {
 			o := directOptions(Options{
@@ -189,6 +190,7 @@ func TestDirectRead_HeldMessagesOutliveTheirFileAndTheStore(t *testing.T) {
 
 // With real files, old data leaves the page cache, and reading it does not bring it back.
 func TestDirectRead_KeepsOldDataOutOfThePageCache(t *testing.T) {
+	skipIfShort(t)
 	const fileBytes = 4 << 20
 	skipWithoutDirectIO(t, t.TempDir())
 	o := logOnly(Options{CommitLogFileBytes: fileBytes, ColdAfterBytes: 2 << 20, Populate: PopulateNone})
@@ -231,6 +233,7 @@ func skipWithoutDirectIO(t *testing.T, dir string) {
 // Consumers of all queues, with or without a filter, share one pass over the log. Once their records
 // are cached, they get more than the limit for cold reads.
 func TestDirectRead_ConsumersShareOnePass(t *testing.T) {
+	skipIfShort(t)
 	const queues = 8
 	for _, filter := range []Filter{nil, bitFilter{}} {
 		counted := new(reading)

@@ -135,6 +135,7 @@ func swapPaths(t *testing.T, a, b string) {
 
 // Each case makes the path of an open store lead to another store with the same file names.
 func TestStore_KeepsToTheDirectoryThatItOpened(t *testing.T) {
+	skipIfShort(t)
 	for _, c := range []struct {
 		name, open  string
 		swap        string // exchanged between the two stores; if empty, the test changes directory

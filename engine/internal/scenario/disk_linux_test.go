@@ -101,6 +101,7 @@ func fill(t *testing.T, dir string, keep int64) (path string) {
 // golang/go#36109, Tencent/BqLog#67). The test fills an 8 MiB file system while it puts messages.
 // Further puts return ErrDiskFull, reads continue, and puts succeed again once space is freed.
 func TestFullDisk_FailsPutsUntilSpaceIsFreed(t *testing.T) {
+	skipIfShort(t)
 	if !inNamespace(t) {
 		return
 	}
@@ -194,6 +195,7 @@ func TestFullDisk_FailsPutsUntilSpaceIsFreed(t *testing.T) {
 // without its queues and index. New messages get unused offsets, and all messages are available
 // once space is freed. The test uses a 16 MiB file system with a few KiB free.
 func TestFullDisk_DoesNotPreventOpen(t *testing.T) {
+	skipIfShort(t)
 	if !inNamespace(t) {
 		return
 	}
@@ -380,6 +382,7 @@ func TestFullDisk_FailsTheRollUntilSpaceIsFreed(t *testing.T) {
 // retry every 10 ms, and the store does not retry in between: it makes at most one attempt per put
 // to create a file, starts no goroutines, and uses almost no CPU.
 func TestFullDisk_BlocksNoWriter(t *testing.T) {
+	skipIfShort(t)
 	if !inNamespace(t) {
 		return
 	}
@@ -446,6 +449,7 @@ func TestFullDisk_BlocksNoWriter(t *testing.T) {
 // In e2b-dev/infra PR 3385 one unreadable page of a mapping killed the process. If another process
 // truncates a log file, reads and appends in that file fail, and everything else continues.
 func TestLog_ReportsExternalTruncationAsAnError(t *testing.T) {
+	skipIfShort(t)
 	for _, path := range syncPaths {
 		for _, flush := range []FlushMode{FlushAsync, FlushSync} {
 			t.Run(string(flush)+" "+string(path), func(t *testing.T) {
@@ -549,6 +553,7 @@ func TestMemoryLock_WarnsOnceAboveTheLimit(t *testing.T) {
 // In apache/rocketmq#6209 pages were locked and never unlocked. In every append mode, only the
 // active file, the preallocated next file and any transient buffers stay locked.
 func TestMemoryLock_LocksOnlyTheActiveAndNextFile(t *testing.T) {
+	skipIfShort(t)
 	const size = 64 << 10
 	for _, o := range []Options{
 		{Flush: FlushAsync},

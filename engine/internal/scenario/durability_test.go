@@ -292,6 +292,7 @@ func TestPut_AcknowledgesTheFirstMessageOfAFile(t *testing.T) {
 
 // In apache/rocketmq#574 a put that raced with shutdown was acknowledged and then lost.
 func TestPut_RacingWithCloseIsRejectedOrKept(t *testing.T) {
+	skipIfShort(t)
 	const writers = 8
 	for round := range cases(192) { // every 4 rounds cover all option combinations
 		o := newSeam().options(Options{DisableDispatch: true, SyncPath: syncPaths[round/2%2]})

@@ -65,6 +65,7 @@ func (entriesOnly) MatchRecord(*message.Record) bool { return true }
 // and readers still get the real tags code. No address may point to another message, even if the
 // extension was toggled, lost, or lost together with its queue.
 func TestExtension_SurvivesOptionChangesAndLoss(t *testing.T) {
+	skipIfShort(t)
 	t.Parallel()
 	lose := func(names ...string) func(dir string) error {
 		return func(dir string) (err error) {
@@ -184,6 +185,7 @@ func TestExtension_IsDeletedWithItsQueue(t *testing.T) {
 // After a power cut, a filter misses no message, whatever remains of the extension. Lost values are
 // read from the record, and no address points to the extension entry of another message.
 func TestPowerCut_HidesNoMessageFromAnExtensionFilter(t *testing.T) {
+	skipIfShort(t)
 	t.Parallel()
 	for seed := range uint64(20) {
 		rng := rand.New(rand.NewPCG(seed, 15))

@@ -38,6 +38,7 @@ var optionalFiles = files{
 // One file of a closed or killed store is broken at a time. Without -long, only the first file of each
 // kind in a killed store is. Compare linkedin/kafka#395.
 func TestVerify_AgreesWithOpenAndRepairOnEveryFile(t *testing.T) {
+	skipIfShort(t)
 	t.Parallel()
 	w := newFuzzStore(t)
 	states := map[string]files{"killed": w.killed}

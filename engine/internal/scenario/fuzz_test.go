@@ -26,6 +26,7 @@ import (
 // The first input byte selects the state of a known store and how it is opened. The remaining bytes
 // describe the modifications; see mutation.
 func FuzzOpen(f *testing.F) {
+	skipIfShort(f)
 	w := newFuzzStore(f)
 	// The corpus in testdata is extended by a fixed sequence of pseudo-random inputs.
 	inputs, random := 50, rand.New(rand.NewPCG(1, 0))

@@ -72,6 +72,7 @@ var goldenNames = []string{
 }
 
 func TestGoldenStores_MatchRocketMQ(t *testing.T) {
+	skipIfShort(t)
 	t.Parallel()
 	for _, name := range goldenNames {
 		t.Run(name, func(t *testing.T) {

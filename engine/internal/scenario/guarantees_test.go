@@ -17,6 +17,7 @@ import (
 // ones. Background commits and flushes are disabled, so that only the test causes them. A kill is
 // a copy of the page cache, and a power cut keeps a random subset of the unsynced sectors.
 func TestPut_KeepsItsGuaranteesInEveryMode(t *testing.T) {
+	skipIfShort(t)
 	type guarantees struct{ readable, survivesKill, survivesPowerCut bool }
 	all := guarantees{true, true, true}
 	for _, path := range syncPaths {

@@ -95,6 +95,7 @@ var shutDown = []string{"deleted", "deleted-expired"}
 // apache/rocketmq#4774, #1852: RocketMQ leaves the records of a deleted topic in the log and
 // assigns its queue offsets again.
 func TestPeerDeletedTopics_StayDeleted(t *testing.T) {
+	skipIfShort(t)
 	eachDeletedPack(t, shutDown, func(t *testing.T, p *peerPack) {
 		p.verify(t, "")
 		s := p.open(t)
@@ -126,6 +127,7 @@ func TestPeerDeletedTopics_StayDeletedUnderAnUnchangedCheckpoint(t *testing.T) {
 
 // apache/rocketmq#4774: a repair left the live messages of a recreated topic in no queue.
 func TestPeerDeletedTopics_StayDeletedInARepair(t *testing.T) {
+	skipIfShort(t)
 	eachDeletedPack(t, shutDown, func(t *testing.T, p *peerPack) {
 		store := Offline{Dir: p.dir, Options: Options{Logger: discard}}
 		dirtest.Unchanged(t, p.dir, func() {
@@ -165,6 +167,7 @@ func TestPeerDeletedTopics_CanBeRestored(t *testing.T) {
 }
 
 func TestPeerDeletedTopics_ContinueWithRocketMQsOffsets(t *testing.T) {
+	skipIfShort(t)
 	eachDeletedPack(t, shutDown, func(t *testing.T, p *peerPack) {
 		s := p.open(t)
 		more, err := interop.Steps("recreated/1/1", "deleted/1/1", "fewer/2/2")
@@ -208,6 +211,7 @@ func TestPeerDeletedTopics_SurviveEveryWayToOpen(t *testing.T) {
 // After a kill, or if all queues are lost, a missing queue does not prove that its topic was
 // deleted.
 func TestPeerDeletedTopics_WithoutCleanQueuesNeedTheTopicTable(t *testing.T) {
+	skipIfShort(t)
 	for _, listed := range []bool{false, true} {
 		t.Run(fmt.Sprint("listed=", listed), func(t *testing.T) {
 			test := func(t *testing.T, p *peerPack) {

@@ -16,6 +16,7 @@ import (
 
 // In apache/rocketmq#1137, the pauses between deletions let a fast writer fill the disk.
 func TestMaxLogBytes_HoldsAtAnyPutRate(t *testing.T) {
+	skipIfShort(t)
 	for _, flush := range []FlushMode{FlushAsync, FlushSync} {
 		const fileBytes, files = 16 << 10, 4
 		disk := mmaptest.NewFaults(segment.OSDisk{}, mmap.OS)

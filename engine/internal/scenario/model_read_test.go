@@ -101,6 +101,7 @@ func readVariants() map[string]Options {
 }
 
 func TestModel_ReadsMatchMapsAndLists(t *testing.T) {
+	skipIfShort(t)
 	all := readVariants()
 	names := slices.Sorted(maps.Keys(all))
 	root := scratch(t)

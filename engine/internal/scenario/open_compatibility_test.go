@@ -100,6 +100,7 @@ var firstFile = segment.FileName(0)
 // Batch consume queues: apache/rocketmq#7764. A log in several directories: apache/rocketmq#3900.
 // A log that was moved: apache/rocketmq#1231. RocksDB queues: apache/rocketmq#8589.
 func TestOpen_RejectsUnsupportedFeaturesOfABroker(t *testing.T) {
+	skipIfShort(t)
 	for _, c := range []struct {
 		pack    string
 		remove  []string // other signs of the feature, removed so that only path is tested
@@ -367,6 +368,7 @@ func TestOpen_FollowsSymbolicLinks(t *testing.T) {
 }
 
 func TestRetention_RemovesALinkAndKeepsItsTarget(t *testing.T) {
+	skipIfShort(t)
 	for _, destroy := range []DestroyMode{DestroyBackground, DestroyBlocking} {
 		t.Run(string(destroy), func(t *testing.T) {
 			dir := brokerStore(t, "default")

@@ -22,6 +22,7 @@ import (
 // start read the whole log. In every mode, Open after a kill reads only the files that were not
 // known to be durable.
 func TestOpen_AfterAKillReadsFromTheCheckpoint(t *testing.T) {
+	skipIfShort(t)
 	for _, flush := range []FlushMode{FlushAsync, FlushSync} {
 		for _, path := range syncPaths {
 			t.Run(string(flush)+" "+string(path), func(t *testing.T) {
@@ -93,6 +94,7 @@ func processorTime(t testing.TB) time.Duration {
 // times as many queues must cost far less than 200 times the CPU time, and Open reads only the last
 // log files after a clean shutdown. BenchmarkOpen measures the elapsed time.
 func TestOpen_CostsLittlePerQueue(t *testing.T) {
+	skipIfShort(t)
 	o := small(Options{CommitLogFileBytes: 64 << 10, ConsumeQueueFileBytes: 100 * consumequeue.EntryBytes})
 	const few, many, most = 10, 2000, 100
 	took := make(map[int][2]time.Duration) // fastest of three runs, closed and killed
@@ -199,6 +201,7 @@ func largeFile(t *testing.T) (dir string, o Options, first, last PutResult) {
 
 // Corruption at the end of a large file is found by Open, and elsewhere by the read that meets it.
 func TestOpen_VerifiesOnlyTheEndOfALargeFile(t *testing.T) {
+	skipIfShort(t)
 	dir, o, old, last := largeFile(t)
 	flip := func(b []byte) { b[1000] ^= 1 }
 	patch(t, dir, o.CommitLogFileBytes, old.PhysicalOffset, flip)

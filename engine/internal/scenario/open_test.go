@@ -294,6 +294,7 @@ func overhead(t *testing.T, topic string) int {
 // failed the start with only "invalid argument" (dgraph-io/badger#613). Here Open fails with an
 // error that locates the corruption.
 func TestOpen_RejectsAndLocatesCorruptionInTheMiddle(t *testing.T) {
+	skipIfShort(t)
 	o := logOnly(Options{CommitLogFileBytes: fileBytes})
 	for _, killed := range []bool{false, true} {
 		for _, index := range []int{0, 4, 6, 12} {

@@ -83,6 +83,7 @@ func (sparseDisk) Fallocate(*os.File, int64) error { return nil }
 // At the smallest and the largest accepted value of each numeric option, a store keeps its messages
 // through a retention pass and a restart. A huge FileReserved once overflowed and lost data.
 func TestOptions_ExtremeValuesLoseNoMessages(t *testing.T) {
+	skipIfShort(t)
 	base := small(withDiskUsage(withDisk(Options{
 		CommitLogFileBytes: 4 << 10, SyncPath: SyncPwrite, TransientBufferBytes: 8 << 20,
 		// Expired files are deleted at any hour.

@@ -37,6 +37,7 @@ var indexFailures = map[string]struct{ begin, heal func(dir string) error }{
 // only key queries and is logged once, and Close and Open still work. The index has all keys again
 // once the failure is over, or after the next Open.
 func TestQuarantine_IndexFailureAffectsOnlyKeyQueries(t *testing.T) {
+	skipIfShort(t)
 	t.Parallel()
 	const messages = 900
 	for name, failure := range indexFailures {
@@ -92,6 +93,7 @@ func TestQuarantine_IndexFailureAffectsOnlyKeyQueries(t *testing.T) {
 // externally, or its directory is replaced by a file. All other queues continue, and the failed
 // queue has all its messages once the failure is over.
 func TestQuarantine_FailedQueueDoesNotBlockOthers(t *testing.T) {
+	skipIfShort(t)
 	t.Parallel()
 	for _, failing := range []string{"sick", "%LMQ%sick"} {
 		t.Run(failing, func(t *testing.T) { testFailedQueue(t, failing) })
@@ -239,6 +241,7 @@ func TestDispatch_ReportsThatItIsStuck(t *testing.T) {
 // records of the first, a middle and the last one. The zeros are found either by the Open that
 // skips the records or later by a reader.
 func TestGet_SkipsAnEntryLostWithItsRecord(t *testing.T) {
+	skipIfShort(t)
 	for topic, create := range map[string]func(body string) *message.Message{
 		"t":                   func(body string) *message.Message { return newMessage("t", 0, body) },
 		"%LMQ%t":              func(body string) *message.Message { return lightMessage("t", 0, body, "%LMQ%t") },

@@ -21,6 +21,7 @@ import (
 // Even if no flush is ever due by time, recovery after a kill verifies and dispatches only the end
 // of the log, and not the whole last file.
 func TestRecovery_AfterAKillIsBoundedByBytes(t *testing.T) {
+	skipIfShort(t)
 	const fileBytes = commitlog.MostFlushBytes + 4<<20
 	o := small(withPreallocation(Options{CommitLogFileBytes: fileBytes, Populate: PopulateNone}, false))
 	o.FlushInterval, o.FlushIntervalConsumeQueue, o.FlushConsumeQueueThoroughInterval = never, never, never
@@ -75,6 +76,7 @@ func TestRecovery_RebuiltEntriesCountTowardTheNextSync(t *testing.T) {
 
 // A fast writer once outran a slow sync of the queues, and recovery had to read all that it wrote.
 func TestPut_WaitsForASlowSyncOfTheQueues(t *testing.T) {
+	skipIfShort(t)
 	for name, outcome := range map[string]error{"succeeds": nil, "fails": syscall.EIO} {
 		t.Run(name, func(t *testing.T) {
 			disk := mmaptest.NewFaults(segment.OSDisk{}, mmap.OS)

@@ -14,6 +14,7 @@ import (
 // Concurrent puts, reads of every kind and Close cause no data race and no wrong result while log,
 // queue and index files roll. The heap mapper makes their memory visible to the race detector.
 func TestReads_AreSafeDuringPutDispatchAndClose(t *testing.T) {
+	skipIfShort(t)
 	for _, o := range []Options{{}, {Flush: FlushSync}, {SyncPath: "pwrite"}} {
 		o.DisableDispatch, o.DelayLevels = false, "0s 1h"
 		o.ConsumeQueueFileBytes, o.IndexSlots, o.IndexItems = 7*consumequeue.EntryBytes, 5, 30

@@ -113,6 +113,7 @@ func TestReadAhead_ReplayAfterQuarantine(t *testing.T) {
 }
 
 func TestReadAhead_Recovery(t *testing.T) {
+	skipIfShort(t)
 	for name, c := range map[string]struct {
 		bodyBytes int
 		corrupt   bool
@@ -139,6 +140,7 @@ func TestReadAhead_Recovery(t *testing.T) {
 }
 
 func TestRecovery_DropsOldDataThatItHasRead(t *testing.T) {
+	skipIfShort(t)
 	const logBytes = 3 * scannedBytes
 	dir := t.TempDir()
 	o := scanned(Options{ColdAfterBytes: 2 << 20})
@@ -184,6 +186,7 @@ func TestReadAhead_RepairOfAQueue(t *testing.T) {
 // While the index keeps failing at an old record, the repair of a queue that failed just now does
 // not read the log in between.
 func TestQuarantine_ReplayOmitsWhatOnlyAFailingMemberNeeds(t *testing.T) {
+	skipIfShort(t)
 	const logBytes = 2 * scannedBytes
 	o := scanned(Options{})
 	o.IndexItems = 10

@@ -170,6 +170,7 @@ func TestOffline_ReadsNoHoles(t *testing.T) {
 
 // Open looks at the start of each file, and for keys before the first one that is indexed.
 func TestOpen_ReadsLittleOfEachOldFile(t *testing.T) {
+	skipIfShort(t)
 	const size, files = 1 << 20, 64
 	dir := t.TempDir()
 	o := small(Options{CommitLogFileBytes: size})

@@ -78,6 +78,7 @@ func sameFiles(t testing.TB, live, rebuilt map[string][]byte) {
 // Rebuilt queues and index must be identical to the originals, whichever part was lost, after a
 // clean shutdown and after a kill.
 func TestRebuild_ProducesIdenticalFiles(t *testing.T) {
+	skipIfShort(t)
 	t.Parallel()
 	for name, c := range map[string]struct {
 		o     Options
@@ -347,9 +348,7 @@ func TestPowerCut_TruncatesDisabledQueuesAndIndex(t *testing.T) {
 				clear(b[3*512:]) // item 72 begins at byte 1520
 			}
 			checkpointPath := storedir.Layout(dir).Checkpoint()
-			if err := errors.Join(os.WriteFile(path, b, 0o644), os.WriteFile(checkpointPath, checkpoint, 0o644)); err != nil {
-				t.Fatal(err)
-			}
+			noErrors(t, os.WriteFile(path, b, 0o644), os.WriteFile(checkpointPath, checkpoint, 0o644))
 			unused := o
 			unused.DisableDispatch, unused.DisableIndex = !c.dispatch, !c.index
 			again := openUnaudited(t, dir, unused, "it is audited with queues and index")
@@ -589,6 +588,7 @@ func TestOpen_RebuildsQueuesThatWereNeverSynced(t *testing.T) {
 // After a power cut at any moment, the recovered queues and index agree with the log. Each power
 // cut keeps a random subset of the unsynced sectors and file names.
 func TestPowerCut_LeavesQueuesAndIndexConsistent(t *testing.T) {
+	skipIfShort(t)
 	for seed := range uint64(30) {
 		rng := rand.New(rand.NewPCG(seed, 3))
 		m := newSeam()
@@ -633,6 +633,7 @@ func TestPowerCut_LeavesQueuesAndIndexConsistent(t *testing.T) {
 // If a queue or the index cannot be written, dispatch is delayed and nothing is lost. Close reports
 // the lag, and the next Open dispatches the remaining records.
 func TestDispatch_ResumesAfterADiskError(t *testing.T) {
+	skipIfShort(t)
 	full := errors.New("injected lack of space")
 	for _, part := range []string{"consumequeue", "index"} {
 		t.Run(part, func(t *testing.T) {

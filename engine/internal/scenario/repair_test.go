@@ -72,6 +72,7 @@ func wantRepaired(t *testing.T, f Offline) {
 // The test fills the disk, or cancels the context, at each disk call in turn. The store has a torn
 // record and an empty last log file, which a failed repair must not touch either.
 func TestRepair_SucceedsOrChangesNothing(t *testing.T) {
+	skipIfShort(t)
 	for _, failure := range []error{syscall.ENOSPC, context.Canceled} {
 		f, end := toRepair(t)
 		dir, fileBytes := storedir.Layout(f.Dir), f.Options.CommitLogFileBytes

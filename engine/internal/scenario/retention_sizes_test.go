@@ -12,6 +12,7 @@ import (
 )
 
 func TestMaxLogBytes_LeavesMostOfTheLimit(t *testing.T) {
+	skipIfShort(t)
 	const file = 16 << 10
 	for _, limit := range []int64{2 * file, 3*file - 1, 5 * file} {
 		s := openStore(t, scratch(t), small(Options{CommitLogFileBytes: file, MaxLogBytes: limit}))

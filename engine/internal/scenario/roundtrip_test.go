@@ -54,6 +54,7 @@ func variants() map[string]Options {
 // With any options, messages are read back in order across rolls and after Close and Open. The
 // final audit does most of the checking.
 func TestRoundTrip_WorksWithEveryOption(t *testing.T) {
+	skipIfShort(t)
 	for name, o := range variants() {
 		t.Run(name, func(t *testing.T) {
 			s := openStore(t, scratch(t), logOnly(o))

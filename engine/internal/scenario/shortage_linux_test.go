@@ -77,6 +77,7 @@ func onceAt(op mmaptest.Op, part string, do func()) *mmaptest.Faults {
 
 // The process runs out of descriptors just before the store opens a directory to sync it.
 func TestDescriptorShortage_EndsWithItsCause(t *testing.T) {
+	skipIfShort(t)
 	for name, c := range map[string]struct {
 		op        mmaptest.Op
 		path      string
@@ -198,6 +199,7 @@ func loseClosedQueueFile(t *testing.T, beforeClose func(*Store)) {
 }
 
 func TestDescriptorLimit_IsNotUsedUpByTheQueues(t *testing.T) {
+	skipIfShort(t)
 	if !inNamespace(t) { // a new process, because the simulated disks of other tests keep files open
 		return
 	}
@@ -230,6 +232,7 @@ func TestDescriptorLimit_IsNotUsedUpByTheQueues(t *testing.T) {
 
 // Compare cockroachdb/pebble#1178.
 func TestDescriptorLimit_IsSharedByAllStores(t *testing.T) {
+	skipIfShort(t)
 	if !inNamespace(t) {
 		return
 	}
@@ -287,6 +290,7 @@ func wantNextOffsets(t *testing.T, s *Store, topic string, queues int32, want in
 
 // Another program fills the disk while the entries of new queues are only in memory.
 func TestFullDisk_KeepsTheOffsetsOfNewQueues(t *testing.T) {
+	skipIfShort(t)
 	if !inNamespace(t) {
 		return
 	}

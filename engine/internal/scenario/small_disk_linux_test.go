@@ -24,6 +24,7 @@ func (plainDisk) PunchHole(*os.File, int64, int64) error { return errors.ErrUnsu
 const largeFiles = "its files are too large to be read in full"
 
 func TestSmallStore_TakesLittleDiskWithoutFallocate(t *testing.T) {
+	skipIfShort(t)
 	dir := t.TempDir()
 	o := withDisk(Options{CommitLogFileBytes: 32 << 20, IndexItems: 1000}, plainDisk{})
 	for round := range 3 {
@@ -47,6 +48,7 @@ func TestSmallStore_TakesLittleDiskWithoutFallocate(t *testing.T) {
 }
 
 func TestFullDisk_CausesNoFaultWithoutFallocate(t *testing.T) {
+	skipIfShort(t)
 	if !inNamespace(t) {
 		return
 	}
@@ -71,6 +73,7 @@ func TestFullDisk_CausesNoFaultWithoutFallocate(t *testing.T) {
 // In etcd-io/etcd#14832, preallocation filled a small volume. Here messages fill 82 % of one, just
 // below the level at which files are deleted by force.
 func TestReservations_DoNotFillTheDisk(t *testing.T) {
+	skipIfShort(t)
 	if !inNamespace(t) {
 		return
 	}

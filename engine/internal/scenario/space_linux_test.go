@@ -35,6 +35,7 @@ func usedBytes(t testing.TB, dir string) (bytes int64) {
 // used 1.7 GB. Here queues and index use space in proportion to their contents, whether the store
 // is open or closed.
 func TestQueuesAndIndex_AllocateBlocksOnDemand(t *testing.T) {
+	skipIfShort(t)
 	o := small(Options{})
 	o.ConsumeQueueFileBytes, o.IndexSlots, o.IndexItems = 0, 0, 0 // the defaults
 	s := openUnaudited(t, t.TempDir(), o, "its index files are as large as by default")
@@ -78,6 +79,7 @@ func TestQueuesAndIndex_AllocateBlocksOnDemand(t *testing.T) {
 // When blocks are allocated on demand, a full disk causes an error and never SIGBUS. Queues and
 // index resume once space is freed, and lose nothing.
 func TestQueuesAndIndex_ResumeAfterAFullDisk(t *testing.T) {
+	skipIfShort(t)
 	if !inNamespace(t) {
 		return
 	}

@@ -45,6 +45,7 @@ func TestTechniques_AgreeWithTheKernelAboutHugePages(t *testing.T) {
 }
 
 func TestTechniques_ReportALockLimitThatHoldsOnlyOneFile(t *testing.T) {
+	skipIfShort(t)
 	if !inNamespace(t) {
 		return
 	}

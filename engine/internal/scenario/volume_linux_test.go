@@ -37,6 +37,7 @@ func overwriteVolume(t *testing.T, dir string, o Options, bodyBytes int) {
 }
 
 func TestRetention_KeepsUpOnASmallVolume(t *testing.T) {
+	skipIfShort(t)
 	if !inNamespace(t) {
 		return
 	}
@@ -49,6 +50,7 @@ func TestRetention_KeepsUpOnASmallVolume(t *testing.T) {
 }
 
 func TestRetention_MakesRoomForAWarmedFile(t *testing.T) {
+	skipIfShort(t)
 	if !inNamespace(t) {
 		return
 	}
@@ -58,6 +60,7 @@ func TestRetention_MakesRoomForAWarmedFile(t *testing.T) {
 }
 
 func TestPut_LeavesRoomForTheIndexOfUndispatchedMessages(t *testing.T) {
+	skipIfShort(t)
 	if !inNamespace(t) {
 		return
 	}
@@ -94,6 +97,7 @@ func TestOpen_RejectsFilesThatAreTooLargeForTheVolume(t *testing.T) {
 }
 
 func TestPut_WaitsForRetentionIfAnotherProgramFillsTheVolume(t *testing.T) {
+	skipIfShort(t)
 	if !inNamespace(t) {
 		return
 	}
