@@ -19,20 +19,20 @@ type usage struct {
 	failure     atomic.Pointer[error] // the first permanent failure of a queue's sync
 }
 
-// limited reports whether the number of mapped queues is limited.
-func (o *Options) limited() bool { return o.MaxMapped > 0 && o.ExtRoot == "" }
+// limitsMappings reports whether the number of mapped queues is limited.
+func (o *Options) limitsMappings() bool { return o.MaxMapped > 0 && o.ExtRoot == "" }
 
 // process counts, for all tables together, what needs descriptors and mappings.
 var process struct {
 	mapped  atomic.Int64 // queues that count toward Options.MaxMappedInProcess
-	workers atomic.Int64 // goroutines of eachWith, except the first of each call
+	workers atomic.Int64 // goroutines of eachWithWorkers, except the first of each call
 }
 
-// countMapped adds n to the numbers of mapped queues, and reports whether they are within the
-// limits.
-func (o *Options) countMapped(n int64) bool {
-	inTable := o.usage.mapped.Add(n)
-	inProcess := process.mapped.Add(n)
+// countMapped adds delta to the counts of mapped queues in the table and in the process. It reports
+// whether both counts are then within their limits.
+func (o *Options) countMapped(delta int64) (withinLimits bool) {
+	inTable := o.usage.mapped.Add(delta)
+	inProcess := process.mapped.Add(delta)
 	processHasRoom := o.MaxMappedInProcess == 0 || inProcess <= int64(o.MaxMappedInProcess)
 	return inTable <= int64(o.MaxMapped) && processHasRoom
 }
@@ -49,8 +49,12 @@ func (o *Options) reserveMapping() bool {
 // newQueue returns a queue without files. It is mapped if the limit allows, and otherwise buffered.
 func (t *Table) newQueue(topic string, id int32) *Queue {
 	o := t.opt
-	q := &Queue{dir: t.dir(topic, id), opt: o, movable: o.limited() && topic != o.AlwaysMapped}
-	if q.movable && !o.reserveMapping() {
+	q := &Queue{dir: t.dir(topic, id), opt: o}
+	q.mayBuffer = o.limitsMappings() && topic != o.AlwaysMapped
+	if !q.mayBuffer {
+		return q
+	}
+	if reserved := o.reserveMapping(); !reserved {
 		q.buffered.Store(true)
 		o.usage.buffered.Add(1)
 		q.files = segment.NewQueue(q.dir, &o.Files, o.Logger)
@@ -58,9 +62,10 @@ func (t *Table) newQueue(topic string, id int32) *Queue {
 	return q
 }
 
-// leave removes a queue from the counts when it is closed. The caller must have called lockFiles.
-func (q *Queue) leave() {
-	if q.movable && !q.closed {
+// markClosed marks the queue as closed, and removes it from the count of mapped or buffered queues.
+// Unless the queue is still being created, the caller must have called lockFiles.
+func (q *Queue) markClosed() {
+	if q.mayBuffer && !q.closed {
 		if q.buffered.Load() {
 			q.opt.usage.buffered.Add(-1)
 		} else {
@@ -70,7 +75,7 @@ func (q *Queue) leave() {
 	q.closed = true
 }
 
-// markUsed notes a write or a read for rebalance.
+// markUsed records a write or a read, so that Table.rebalance does not treat the queue as idle.
 func (q *Queue) markUsed() {
 	if !q.used.Load() {
 		q.used.Store(true)
@@ -82,24 +87,25 @@ func (q *Queue) markUsed() {
 // ones. The caller must hold syncMu.
 func (t *Table) rebalance(unmapIdle bool) (err error) {
 	for _, q := range t.All() {
-		if !q.movable {
+		if !q.mayBuffer {
 			continue
 		}
 		used := q.used.Load()
 		buffered := q.buffered.Load()
-		reserved := false
 		if buffered && used {
-			reserved = t.opt.reserveMapping()
-		}
-		switch {
-		case reserved:
-			mapped := q.becomeMapped()
-			if !mapped {
-				t.opt.countMapped(-1)
+			if reserved := t.opt.reserveMapping(); reserved {
+				if mapped := q.becomeMapped(); !mapped {
+					t.opt.countMapped(-1) // cancel the reservation
+				}
+				continue
 			}
-		case unmapIdle && used:
-			q.used.Store(false)
-		case unmapIdle && !buffered:
+		}
+		if !unmapIdle {
+			continue
+		}
+		if used {
+			q.used.Store(false) // the queue counts as idle next time, unless it is used again
+		} else if !buffered {
 			err = errors.Join(err, q.becomeBuffered())
 		}
 	}
@@ -107,7 +113,7 @@ func (t *Table) rebalance(unmapIdle bool) (err error) {
 }
 
 // becomeMapped makes a buffered queue write and read through mappings. The queue stays buffered if
-// its buffer cannot be written; the next sync reports that.
+// it is closed, has no files, or cannot write its buffer. The next sync reports a write error.
 func (q *Queue) becomeMapped() (mapped bool) {
 	if err := q.writeBuffer(); err != nil { // do the slow part without blocking Put
 		return false
@@ -117,7 +123,7 @@ func (q *Queue) becomeMapped() (mapped bool) {
 	if q.closed {
 		return false
 	}
-	if err := q.drain(); err != nil {
+	if err := q.drain(); err != nil { // the entries that were put meanwhile
 		return false
 	}
 	if len(q.files.Files()) == 0 {
@@ -128,7 +134,8 @@ func (q *Queue) becomeMapped() (mapped bool) {
 	return true
 }
 
-// becomeBuffered releases the descriptors and mappings of a queue whose entries are all synced.
+// becomeBuffered turns a mapped queue into a buffered one, and releases its descriptors and
+// mappings. It does nothing if the queue is closed or has unsynced entries.
 func (q *Queue) becomeBuffered() error {
 	q.lockFiles()
 	defer q.unlockFiles()

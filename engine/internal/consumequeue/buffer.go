@@ -41,29 +41,29 @@ func (b *buffer) unwritten() (from int64, entries []byte) {
 	return b.from, b.entries
 }
 
-// known returns the copy of the entry at a queue offset, if there is one.
-func (b *buffer) known(offset int64) (Entry, bool) {
+// cachedEntry returns the entry at a queue offset, if it is the cached first or last entry.
+func (b *buffer) cachedEntry(offset int64) (Entry, bool) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	for _, m := range [...]message{b.first, b.last} {
-		if m.offset == offset && m.ok() {
-			return m.entry, true
+	for _, cached := range [...]message{b.first, b.last} {
+		if cached.offset == offset && cached.ok() {
+			return cached.entry, true
 		}
 	}
 	return Entry{}, false
 }
 
-// forget drops the copies of entries in the files.
-func (b *buffer) forget() {
+// clearCachedEntries clears the cached first and last entry. It keeps the unwritten entries.
+func (b *buffer) clearCachedEntries() {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	b.first, b.last = message{}, message{}
 }
 
-// inBuffer returns the unwritten entries from a queue offset on, or nil if the entry at that offset
-// is not in the buffer. Entries leave the buffer only after they are written, so a caller that has
-// seen the offset below Max then finds the entry in the files.
-func (q *Queue) inBuffer(offset int64) []byte {
+// unwrittenFrom returns the unwritten entries from a queue offset on, or nil if the entry at that
+// offset is not in the buffer. Entries leave the buffer only after they are written, so a caller
+// that has seen the offset below Max then finds the entry in the files.
+func (q *Queue) unwrittenFrom(offset int64) []byte {
 	if !q.buffered.Load() {
 		return nil
 	}
@@ -74,7 +74,8 @@ func (q *Queue) inBuffer(offset int64) []byte {
 	return entries[(offset-from)*EntryBytes:]
 }
 
-// putBuffered adds the entry at offset Max to the buffer. The caller must hold putMu.
+// putBuffered adds the entry at offset Max to the buffer. If this buffer or all buffers together
+// are full, it first writes this buffer to the files. The caller must hold putMu.
 func (q *Queue) putBuffered(offset int64, e Entry) error {
 	b := &q.buffer
 	b.mu.Lock()
@@ -85,12 +86,12 @@ func (q *Queue) putBuffered(offset int64, e Entry) error {
 		}
 		b.mu.Lock()
 	}
-	n := len(b.entries)
-	if n == 0 {
+	oldLen := len(b.entries)
+	if oldLen == 0 {
 		b.from = offset
 	}
-	b.entries = slices.Grow(b.entries, EntryBytes)[:n+EntryBytes]
-	EncodeEntry(b.entries[n:], e)
+	b.entries = slices.Grow(b.entries, EntryBytes)[:oldLen+EntryBytes]
+	EncodeEntry(b.entries[oldLen:], e)
 	b.mu.Unlock()
 	q.opt.usage.bufferBytes.Add(EntryBytes)
 	return nil
@@ -105,41 +106,43 @@ func (q *Queue) writeBuffer() error {
 	if q.closed || !q.buffered.Load() {
 		return nil
 	}
-	err := asTruncated(q.drain())
+	err := missingAsTruncated(q.drain())
 	return errors.Join(err, q.unmap())
 }
 
-// drain implements writeBuffer for a caller that holds writeMu.
+// drain appends the entries in the buffer to the queue's files, and removes them from the buffer.
+// It first erases any stale entries that a crash has left. The caller must hold writeMu.
 func (q *Queue) drain() error {
-	if err := q.erase(); err != nil {
+	if err := q.eraseStale(); err != nil {
 		return err
 	}
 	offset, entries := q.buffer.unwritten()
 	for len(entries) > 0 {
-		f, err := q.tail(offset)
+		f, err := q.fileForAppend(offset)
 		if err != nil {
 			return err
 		}
-		n := min(int64(len(entries)), f.Size()-f.Wrote())
-		if err := f.Append(entries[:n]); err != nil {
+		chunkBytes := min(int64(len(entries)), f.Size()-f.Wrote())
+		if err := f.Append(entries[:chunkBytes]); err != nil {
 			return fmt.Errorf("consume queue: %w", err)
 		}
-		offset += n / EntryBytes
-		last := message{offset: offset - 1, entry: DecodeEntry(entries[n-EntryBytes:])}
-		q.dropBuffered(n, last)
-		entries = entries[n:]
+		offset += chunkBytes / EntryBytes
+		last := message{offset: offset - 1, entry: DecodeEntry(entries[chunkBytes-EntryBytes:])}
+		q.dropBuffered(chunkBytes, last)
+		entries = entries[chunkBytes:]
 	}
 	return nil
 }
 
-// dropBuffered removes the first n bytes from the buffer. last is the last entry in the files.
-func (q *Queue) dropBuffered(n int64, last message) {
+// dropBuffered removes the first n bytes from the buffer, and caches lastWritten as the last entry
+// in the files.
+func (q *Queue) dropBuffered(n int64, lastWritten message) {
 	b := &q.buffer
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	b.entries = append([]byte(nil), b.entries[n:]...) // a copy, so that the old array is freed
 	b.from += n / EntryBytes
-	b.last = last
+	b.last = lastWritten
 	q.opt.usage.bufferBytes.Add(-n)
 }
 
@@ -148,10 +151,11 @@ func (q *Queue) discardBuffer() {
 	if _, entries := q.buffer.unwritten(); len(entries) > 0 {
 		q.dropBuffered(int64(len(entries)), message{})
 	}
-	q.buffer.forget()
+	q.buffer.clearCachedEntries()
 }
 
-// createUnmapped creates a file of a buffered queue, and its directories if it is the first.
+// createUnmapped creates a file of a buffered queue. For the queue's first file, it also creates
+// the directories and records that the root directory needs a sync.
 func (q *Queue) createUnmapped(base int64) (*segment.File, error) {
 	if len(q.files.Files()) == 0 {
 		defer q.opt.usage.rootUnsynced.Store(true)
@@ -162,24 +166,27 @@ func (q *Queue) createUnmapped(base int64) (*segment.File, error) {
 	return q.files.CreateUnmapped(base)
 }
 
-// appendTimes appends n copies of an entry to f without mapping it.
-func appendTimes(f *segment.File, e Entry, n int64) error {
+// appendCopies appends n copies of an entry to f without mapping it.
+func appendCopies(f *segment.File, e Entry, n int64) error {
 	var b [EntryBytes]byte
 	EncodeEntry(b[:], e)
 	return f.Append(bytes.Repeat(b[:], int(n)))
 }
 
-// asTruncated reports a missing file as a truncated one, so that the queue is repaired. A full
-// file, or one of a buffered queue, has no descriptor that would keep it usable after it is
-// removed.
-func asTruncated(err error) error {
+// missingAsTruncated wraps a "file does not exist" error in segment.ErrTruncated, so that the queue
+// is repaired. It returns other errors unchanged.
+//
+// Full files and the files of buffered queues are not kept open, so their entries are lost if
+// another process removes them.
+func missingAsTruncated(err error) error {
 	if errors.Is(err, fs.ErrNotExist) {
 		return fmt.Errorf("%w: %w", segment.ErrTruncated, err)
 	}
 	return err
 }
 
-// lockFiles excludes Put and writeBuffer, for a change to the files other than an append.
+// lockFiles blocks Put and writeBuffer, so that the caller can make a change other than an append.
+// It also discards the entries read ahead, which the change could make stale.
 func (q *Queue) lockFiles() {
 	q.putMu.Lock()
 	q.writeMu.Lock()
@@ -193,8 +200,9 @@ func (q *Queue) unlockFiles() {
 	q.putMu.Unlock()
 }
 
-// beginRewrite prepares for a change to entries that may already have been written or synced. It
-// writes the buffer to the files. The caller must have called lockFiles.
+// beginRewrite prepares for a change to entries that may already have been written or synced. For a
+// buffered queue, it counts the rewrite, writes the buffer to the files, and clears the cached
+// entries. A mapped queue needs no preparation. The caller must have called lockFiles.
 func (q *Queue) beginRewrite() error {
 	if q.closed {
 		return ErrClosed
@@ -203,7 +211,7 @@ func (q *Queue) beginRewrite() error {
 		return nil
 	}
 	q.rewrites++
-	defer q.buffer.forget()
+	defer q.buffer.clearCachedEntries()
 	return q.drain()
 }
 
@@ -215,7 +223,7 @@ func (q *Queue) unmap() (err error) {
 	}
 	for _, f := range q.files.Files() {
 		if f.Opened() {
-			q.buffer.forget()
+			q.buffer.clearCachedEntries()
 			err = errors.Join(err, f.Unmap())
 		}
 	}

@@ -14,8 +14,8 @@ import (
 type cursor struct {
 	q       *Queue
 	from    int64  // queue offset of the first entry in the page
-	entries []byte // part of room
-	room    [pageBytes]byte
+	entries []byte // part of page
+	page    [pageBytes]byte
 }
 
 var cursors = sync.Pool{New: func() any { return new(cursor) }}
@@ -33,27 +33,28 @@ func (c *cursor) close() {
 	cursors.Put(c)
 }
 
-// at is like [Queue.at].
+// at is like [Queue.at], but reads and keeps the whole page around the entry, so that nearby
+// entries need no further read. If all queues stay mapped, it simply reads the mapping.
 func (c *cursor) at(offset int64) (Entry, error) {
 	q := c.q
-	if !q.opt.limited() {
+	if !q.opt.limitsMappings() {
 		return q.at(offset)
 	}
 	if i := offset - c.from; i >= 0 && i < int64(len(c.entries)/EntryBytes) {
 		return DecodeEntry(c.entries[i*EntryBytes:]), nil
 	}
 	e, f, err := q.locate(offset)
-	if f == nil {
+	if f == nil { // the entry is in memory or does not exist
 		return e, err
 	}
 	pos := offset*EntryBytes - f.Base()
 	from, to := pageAround(pos, f.ReadPosition())
 	c.entries = nil
-	if err := readFile(f, c.room[:to-from], from); err != nil {
+	if err := readFile(f, c.page[:to-from], from); err != nil {
 		return Entry{}, err
 	}
 	c.from = (f.Base() + from) / EntryBytes
-	c.entries = c.room[:to-from]
+	c.entries = c.page[:to-from]
 	return DecodeEntry(c.entries[pos-from:]), nil
 }
 
@@ -65,7 +66,10 @@ func pageAround(pos, fileEnd int64) (from, to int64) {
 	pageEnd := min(pageStart+pageBytes, fileEnd)
 	from = pos - wholeEntries(pos-pageStart)
 	to = max(wholeEntries(pageEnd), pos+EntryBytes)
-	return max(from, to-wholeEntries(pageBytes)), to
+	if maxBytes := wholeEntries(pageBytes); to-from > maxBytes {
+		from = to - maxBytes
+	}
+	return from, to
 }
 
 // wholeEntries rounds a number of bytes down to a multiple of EntryBytes.
@@ -78,7 +82,8 @@ func readFile(f *segment.File, p []byte, pos int64) error {
 		return ErrNotFound
 	}
 	_, err := f.Peek(p, pos)
-	if !f.Available() || f.Destroying() { // checked afterwards, because a newer file may have the name
+	// Check after the read: if f was deleted meanwhile, Peek may have read a new file at its path.
+	if !f.Available() || f.Destroying() {
 		return ErrNotFound
 	}
 	if err != nil {

@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
-	"slices"
 	"sync"
 	"time"
 
@@ -22,7 +21,8 @@ import (
 // releases it, or forcibly by Reap.
 func (q *Queue) DeleteBefore(minPhysical int64, now time.Time) (deleted int, err error) {
 	// CorrectMin costs a buffered queue a read, so skip it if a reader has already called it.
-	if !q.buffered.Load() || q.correctedFor.Load() != minPhysical {
+	skipCorrection := q.buffered.Load() && q.minCorrectedFor.Load() == minPhysical
+	if !skipCorrection {
 		if _, err = q.CorrectMin(minPhysical); err != nil {
 			return 0, err
 		}
@@ -51,25 +51,25 @@ func (q *Queue) MayShrink(minPhysical int64) bool {
 // trim frees the unused disk blocks in the last file of a queue whose messages have all expired. It
 // keeps the expired entries, because the queue's next offset is derived from them after a restart.
 func (q *Queue) trim() error {
+	// Check before locking too, because lockFiles blocks Put while it waits for writeBuffer.
 	if q.min.Load() < q.max.Load() {
-		return nil // without waiting for writeBuffer, which would block Put
+		return nil
 	}
 	q.lockFiles()
 	defer q.unlockFiles()
-	last := q.files.Last()
-	if q.closed || last == nil || q.min.Load() < q.max.Load() {
+	lastFile := q.files.Last()
+	if q.closed || lastFile == nil || q.min.Load() < q.max.Load() {
 		return nil
 	}
-	return last.Trim()
+	return lastFile.Trim()
 }
 
-// Reap frees the deleted files that readers have released, and returns the number still held. The
-// parameter "force" is how long readers may hold a deleted file. After that time the file is freed
-// anyway, and the readers see zeros.
-func (q *Queue) Reap(now time.Time, force time.Duration) (held int, err error) {
-	held, err = q.held.reap(now, force)
-	if x := q.ext.open.Load(); x != nil {
-		extHeld, extErr := x.Reap(now, force)
+// Reap frees the deleted files that readers have released, and returns the number still held. A
+// file that is still held after gracePeriod is freed anyway, and its readers then see zeros.
+func (q *Queue) Reap(now time.Time, gracePeriod time.Duration) (held int, err error) {
+	held, err = q.held.reap(now, gracePeriod)
+	if ext := q.ext.open.Load(); ext != nil {
+		extHeld, extErr := ext.Reap(now, gracePeriod)
 		held += extHeld
 		err = errors.Join(err, extErr)
 	}
@@ -89,21 +89,23 @@ func (h *heldFiles) count() int {
 	return len(h.files)
 }
 
-// drop deletes f, which must be the first file of list, and reports whether it was removed from the
-// list. If f cannot be unlinked, it stays in the list but is unreadable, and the call may be
-// retried. Newer files are not deleted in the meantime. Other errors need no retry.
+// drop deletes f, the first file of list, and reports whether f has left the list. If readers still
+// hold f, it is added to h, so that reap frees it later.
+//
+// If f cannot be unlinked, it stays in the list but is unreadable, and the call may be retried.
+// Other errors need no retry.
 func (h *heldFiles) drop(list *segment.Queue, f *segment.File, now time.Time) (removed bool, err error) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	if files := list.Files(); len(files) == 0 || files[0] != f {
-		return true, nil
+		return true, nil // another call has already removed f
 	}
-	gone, err := f.Destroy(now, segment.Never)
-	if err != nil && !gone {
+	freed, err := f.Destroy(now, segment.Never)
+	if err != nil && !freed {
 		return false, err
 	}
 	list.RemoveFirst(f)
-	if !gone {
+	if !freed {
 		h.files = append(h.files, f)
 	}
 	return true, err
@@ -113,8 +115,9 @@ func (h *heldFiles) drop(list *segment.Queue, f *segment.File, now time.Time) (r
 // returns their number. It never deletes the last file.
 func (h *heldFiles) dropBelow(list *segment.Queue, end int64, now time.Time) (deleted int, err error) {
 	files := list.Files()
-	for _, f := range files[:max(len(files)-1, 0)] {
-		if f.End() > end {
+	for i, f := range files {
+		isLast := i == len(files)-1
+		if isLast || f.End() > end {
 			break
 		}
 		removed, err := h.drop(list, f, now)
@@ -142,20 +145,24 @@ func (h *heldFiles) dropAll(list *segment.Queue, now time.Time) error {
 }
 
 // reap implements [Queue.Reap] for these files.
-func (h *heldFiles) reap(now time.Time, force time.Duration) (held int, err error) {
+func (h *heldFiles) reap(now time.Time, gracePeriod time.Duration) (held int, err error) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	var errs []error
-	h.files = slices.DeleteFunc(h.files, func(f *segment.File) bool {
-		gone, err := f.Destroy(now, force)
+	var stillHeld []*segment.File
+	for _, f := range h.files {
+		freed, err := f.Destroy(now, gracePeriod)
 		errs = append(errs, err)
-		return gone
-	})
+		if !freed {
+			stillHeld = append(stillHeld, f)
+		}
+	}
+	h.files = stillHeld
 	return len(h.files), errors.Join(errs...)
 }
 
-// removeEmpty durably removes a directory if it is empty.
-func removeEmpty(dir string, disk segment.Disk) error {
+// removeDirIfEmpty durably removes a directory if it is empty.
+func removeDirIfEmpty(dir string, disk segment.Disk) error {
 	entries, err := fsutil.List(dir)
 	if errors.Is(err, os.ErrNotExist) {
 		return nil

@@ -23,33 +23,33 @@ const recentEntries = 32
 // first message. A wrong assumption only makes the next recovery read more of the log.
 //
 // The result is also 0 if a required file is truncated or cannot be opened.
-func (q *Queue) EndBelow(physical int64) int64 {
+func (q *Queue) EndBelow(logEnd int64) int64 {
 	files := q.files.Files()
-	last, e, ok := q.lastMessage(q.max.Load())
+	lastOffset, lastEntry, ok := q.lastMessage(q.max.Load())
 	if !ok || len(files) == 0 {
 		return 0
 	}
-	if e.End() <= physical {
-		return last + 1
+	if lastEntry.End() <= logEnd {
+		return lastOffset + 1
 	}
-	if !q.prepareSearch(files, last) {
+	if !q.prepareSearch(files, lastOffset) {
 		return 0
 	}
-	first := files[0].Base() / EntryBytes
-	return q.searchEndBelow(physical, first, last)
+	firstOffset := files[0].Base() / EntryBytes
+	return q.searchEndBelow(logEnd, firstOffset, lastOffset)
 }
 
-// prepareSearch opens the files up to the queue offset last, if a cursor needs that. It reports
-// whether they can be searched.
-func (q *Queue) prepareSearch(files []*segment.File, last int64) bool {
+// prepareSearch reports whether the files up to the queue offset lastOffset can be searched. If
+// cursors read through mappings, it also opens those files.
+func (q *Queue) prepareSearch(files []*segment.File, lastOffset int64) bool {
 	for _, f := range files {
-		if f.Base() > last*EntryBytes {
+		if f.Base() > lastOffset*EntryBytes {
 			break
 		}
 		if f.Short() { // opening would extend the truncated file, but Open may still reject the store
 			return false
 		}
-		if q.opt.limited() {
+		if q.opt.limitsMappings() {
 			continue // the cursor needs no mapping
 		}
 		if err := f.EnsureOpen(); err != nil && !errors.Is(err, segment.ErrClosed) {
@@ -60,35 +60,38 @@ func (q *Queue) prepareSearch(files []*segment.File, last int64) bool {
 }
 
 // searchEndBelow finds the result of EndBelow among the queue offsets [first, last). The record of
-// the entry at last must end past the log offset physical.
-func (q *Queue) searchEndBelow(physical, first, last int64) int64 {
+// the entry at last must end past logEnd.
+func (q *Queue) searchEndBelow(logEnd, first, last int64) int64 {
 	c := q.cursor()
 	defer c.close()
-	for at := last - 1; at >= max(first, last-recentEntries); at-- {
-		e, err := c.at(at)
+	// In a queue with little traffic, the answer is among the newest entries.
+	oldestRecent := max(first, last-recentEntries)
+	for offset := last - 1; offset >= oldestRecent; offset-- {
+		e, err := c.at(offset)
 		if err != nil || !e.IsMessage() {
 			break
 		}
-		if e.End() <= physical {
-			return at + 1
+		if e.End() <= logEnd {
+			return offset + 1
 		}
 	}
-	// For the binary search, treat a pre-fill entry like the last message before it.
+	// Find the first entry that ends past logEnd. A placeholder counts as the message before it.
 	n := sort.Search(int(last-first), func(i int) bool {
-		at := first + int64(i)
-		if e, err := c.at(at); err == nil && e.IsMessage() {
-			return e.End() > physical
+		offset := first + int64(i)
+		if e, err := c.at(offset); err == nil && e.IsMessage() {
+			return e.End() > logEnd
 		}
-		_, previous, ok := q.lastMessage(at)
-		return ok && previous.End() > physical
+		_, previous, ok := q.lastMessage(offset)
+		return ok && previous.End() > logEnd
 	})
-	if before, _, ok := q.lastMessage(first + int64(n)); ok {
-		return before + 1
+	if lastBelow, _, ok := q.lastMessage(first + int64(n)); ok {
+		return lastBelow + 1
 	}
+	// No record ends at or before logEnd.
 	if first == 0 {
 		return 0
 	}
-	return q.firstMessage(first, last+1)
+	return q.firstMessage(first, last+1) // assume that the earlier files have expired
 }
 
 // Sum returns a digest of the length that each queue had when the commit log ended at the given
@@ -96,13 +99,13 @@ func (q *Queue) searchEndBelow(physical, first, last int64) int64 {
 // or entries. It does not cover the contents of the entries.
 //
 // The digest is a sum of SHA-256 hashes. With a linear hash, errors in two queues could cancel out.
-func (t *Table) Sum(physical int64) uint64 {
+func (t *Table) Sum(logEnd int64) uint64 {
 	var sum atomic.Uint64
-	eachPaced(t, t.All(), func(e *NamedQueue) error {
-		if n := e.EndBelow(physical); n > 0 {
-			text := binary.BigEndian.AppendUint32([]byte(e.Topic), uint32(e.ID))
-			text = binary.BigEndian.AppendUint64(text, uint64(n))
-			digest := sha256.Sum256(text)
+	eachPaced(t, t.All(), func(q *NamedQueue) error {
+		if length := q.EndBelow(logEnd); length > 0 {
+			hashInput := binary.BigEndian.AppendUint32([]byte(q.Topic), uint32(q.ID))
+			hashInput = binary.BigEndian.AppendUint64(hashInput, uint64(length))
+			digest := sha256.Sum256(hashInput)
 			sum.Add(binary.BigEndian.Uint64(digest[:]))
 		}
 		return nil

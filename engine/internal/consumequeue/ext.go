@@ -51,8 +51,9 @@ func openExtFiles(dir string, o Options) (*extFiles, error) {
 	return x, nil
 }
 
-// recover finds the end of the last extension entry and truncates the files there. It must not run
-// concurrently with other methods.
+// recover finds the end of the last extension entry and truncates the files there. After a crash,
+// it also zeroes the rest of the last file and syncs all files. It must not run concurrently with
+// other methods.
 func (x *extFiles) recover() error {
 	files := x.files.Files()
 	if len(files) == 0 {
@@ -60,12 +61,12 @@ func (x *extFiles) recover() error {
 	}
 	end := files[0].Base()
 	for i := len(files) - 1; i >= 0; i-- {
-		n, err := scanExt(files[i])
+		usedBytes, err := scanExt(files[i])
 		if err != nil {
 			return err
 		}
-		if n > 0 {
-			end = files[i].Base() + n
+		if usedBytes > 0 {
+			end = files[i].Base() + usedBytes
 			break
 		}
 	}
@@ -131,7 +132,7 @@ func (x *extFiles) Put(e ExtEntry) (address int64, err error) {
 	}
 	x.mu.Lock()
 	defer x.mu.Unlock()
-	f, err := x.room(size)
+	f, err := x.fileWithSpace(size)
 	if err != nil {
 		return 0, err
 	}
@@ -147,10 +148,10 @@ func (x *extFiles) Put(e ExtEntry) (address int64, err error) {
 	return extAddress(offset), nil
 }
 
-// room returns an extension file with space for an entry of the given size and for the end-of-file
-// marker. If the current file is too full, it creates the next one before marking the current one
-// as finished. A failure thus leaves the current file unchanged.
-func (x *extFiles) room(size int64) (*segment.File, error) {
+// fileWithSpace returns an extension file with space for an entry of the given size and for the
+// end-of-file marker. If the current file is too full, it creates the next one before marking the
+// current one as finished. A failure thus leaves the current file unchanged.
+func (x *extFiles) fileWithSpace(size int64) (*segment.File, error) {
 	last := x.files.Last()
 	if last == nil {
 		return x.files.Create(x.end.Load())
@@ -207,14 +208,14 @@ func (x *extFiles) Get(address int64, buf []byte) (e ExtEntry, ok bool) {
 		return ExtEntry{}, false
 	}
 	defer view.Release()
-	e, ok, err = getExt(view.Bytes(), f.Size()-pos, buf)
+	e, ok, err = decodeMappedExt(view.Bytes(), f.Size()-pos, buf)
 	return e, ok && err == nil
 }
 
-// getExt calls DecodeExt on mapped memory and converts a memory fault into an error.
-func getExt(b []byte, left int64, buf []byte) (e ExtEntry, ok bool, err error) {
+// decodeMappedExt calls DecodeExt on mapped memory and converts a memory fault into an error.
+func decodeMappedExt(b []byte, bytesToFileEnd int64, buf []byte) (e ExtEntry, ok bool, err error) {
 	defer mmap.Recover(&err, mmap.GuardFaults())
-	e, ok = DecodeExt(b, left, buf)
+	e, ok = DecodeExt(b, bytesToFileEnd, buf)
 	return e, ok, nil
 }
 

@@ -66,16 +66,15 @@ func (e *ExtEntry) encode(dst []byte) {
 }
 
 // extSizeAt returns the size of the extension entry at the start of b, or false if there is no
-// valid entry. The parameter "left" is the number of bytes from the start of b to the end of the
-// file, and may exceed len(b).
-func extSizeAt(b []byte, left int64) (size int64, ok bool) {
+// valid entry. bytesToFileEnd is counted from the start of b, and may exceed len(b).
+func extSizeAt(b []byte, bytesToFileEnd int64) (size int64, ok bool) {
 	if len(b) < extHeadBytes {
 		return 0, false
 	}
 	size = int64(int16(binary.BigEndian.Uint16(b[atExtSize:])))
-	filter := int64(int16(binary.BigEndian.Uint16(b[atExtFilterLength:])))
-	consistent := filter >= 0 && size == extHeadBytes+filter
-	fits := size <= int64(len(b)) && size <= left-extSpareBytes
+	filterBytes := int64(int16(binary.BigEndian.Uint16(b[atExtFilterLength:])))
+	consistent := filterBytes >= 0 && size == extHeadBytes+filterBytes
+	fits := size <= int64(len(b)) && size <= bytesToFileEnd-extSpareBytes
 	return size, consistent && fits
 }
 
@@ -83,10 +82,9 @@ func extSizeAt(b []byte, left int64) (size int64, ok bool) {
 func ExtOffset(address int64) int64 { return address - math.MinInt64 }
 
 // DecodeExt decodes the extension entry at the start of b and appends its filter bitmap to buf. It
-// returns false if there is no valid entry. The parameter "left" is the number of bytes from the
-// start of b to the end of the file.
-func DecodeExt(b []byte, left int64, buf []byte) (e ExtEntry, ok bool) {
-	size, ok := extSizeAt(b, left)
+// returns false if there is no valid entry. bytesToFileEnd is counted from the start of b.
+func DecodeExt(b []byte, bytesToFileEnd int64, buf []byte) (e ExtEntry, ok bool) {
+	size, ok := extSizeAt(b, bytesToFileEnd)
 	if !ok {
 		return ExtEntry{}, false
 	}

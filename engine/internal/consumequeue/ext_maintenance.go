@@ -51,8 +51,8 @@ func (x *extFiles) DeleteBefore(address int64, now time.Time) (deleted int, err 
 }
 
 // Reap frees deleted extension files; see [Queue.Reap].
-func (x *extFiles) Reap(now time.Time, force time.Duration) (held int, err error) {
-	return x.held.reap(now, force)
+func (x *extFiles) Reap(now time.Time, gracePeriod time.Duration) (held int, err error) {
+	return x.held.reap(now, gracePeriod)
 }
 
 // Sync makes all extension entries durable. Call it before syncing the queue entries that refer to
@@ -80,5 +80,5 @@ func (x *extFiles) Destroy(now time.Time) error {
 	if err := x.held.dropAll(x.files, now); err != nil {
 		return fmt.Errorf("destroy consume queue extension %s: %w", x.files.Dir(), err)
 	}
-	return removeEmpty(x.files.Dir(), x.opt.Files.Disk)
+	return removeDirIfEmpty(x.files.Dir(), x.opt.Files.Disk)
 }

@@ -41,13 +41,13 @@ type Flusher struct {
 	table *Table
 	opt   FlusherOptions
 
-	mu       sync.Mutex // held while the queues are synced
-	lastIdle time.Time  // last time that idle queues were unmapped; guarded by mu
+	mu            sync.Mutex // held while the queues are synced
+	lastIdleUnmap time.Time  // last time that idle queues were unmapped; guarded by mu
 
 	// These fields describe the last time that all queues were synced. They are guarded by mu.
-	lastFull  time.Time
-	offset    int64 // log offset that dispatch had reached
-	deletions int64
+	lastFullSync time.Time
+	offset       int64 // log offset that dispatch had reached
+	deletions    int64
 
 	durable atomic.Pointer[DurableEntries]
 }
@@ -65,7 +65,7 @@ type DurableEntries struct {
 func NewFlusher(t *Table, o FlusherOptions) *Flusher {
 	t.logEnd = o.Appended
 	t.paced.Store(true)
-	return &Flusher{table: t, opt: o, lastFull: time.Now(), lastIdle: time.Now()}
+	return &Flusher{table: t, opt: o, lastFullSync: time.Now(), lastIdleUnmap: time.Now()}
 }
 
 // Step syncs the queue files that have enough dirty pages. It syncs all queues instead in four
@@ -83,19 +83,19 @@ func (f *Flusher) Step(now time.Time) (_ int, err error) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	t := f.table
-	d := f.opt.Dispatched()
-	if f.fullSyncDue(d, now) {
-		f.lastFull = now
-		f.deletions = d.Deletions
+	dispatched := f.opt.Dispatched()
+	if f.fullSyncDue(dispatched, now) {
+		f.lastFullSync = now
+		f.deletions = dispatched.Deletions
 		err = f.syncAll()
 	} else {
 		_, err = t.Sync(flushLeastPages, f.opt.Truncated)
 	}
-	unmapIdle := now.Sub(f.lastIdle) >= f.opt.Interval
+	unmapIdle := now.Sub(f.lastIdleUnmap) >= f.opt.Interval
 	if unmapIdle {
-		f.lastIdle = now
+		f.lastIdleUnmap = now
 	}
-	if t.opt.limited() {
+	if t.opt.limitsMappings() {
 		t.syncMu.Lock()
 		defer t.syncMu.Unlock()
 		err = errors.Join(err, t.rebalance(unmapIdle))
@@ -104,14 +104,14 @@ func (f *Flusher) Step(now time.Time) (_ int, err error) {
 }
 
 // fullSyncDue reports whether Step must sync all queues. The caller holds mu.
-func (f *Flusher) fullSyncDue(d Dispatched, now time.Time) bool {
-	newLogFile := d.Offset/f.opt.LogFileBytes != f.offset/f.opt.LogFileBytes
-	if newLogFile && len(f.table.All()) <= minWorkers {
+func (f *Flusher) fullSyncDue(dispatched Dispatched, now time.Time) bool {
+	newLogFile := dispatched.Offset/f.opt.LogFileBytes != f.offset/f.opt.LogFileBytes
+	if newLogFile && len(f.table.All()) <= minWorkers { // so few queues are cheap to sync
 		return true
 	}
-	intervalElapsed := now.Sub(f.lastFull) >= f.opt.Interval
+	intervalElapsed := now.Sub(f.lastFullSync) >= f.opt.Interval
 	buffersFull := f.table.opt.usage.bufferBytes.Load() >= tableBufferBytes
-	topicDeleted := d.Deletions != f.deletions
+	topicDeleted := dispatched.Deletions != f.deletions
 	return intervalElapsed || buffersFull || topicDeleted
 }
 
@@ -123,6 +123,7 @@ func (f *Flusher) SyncAll() error {
 	return f.syncAll()
 }
 
+// syncAll implements SyncAll. The caller must hold mu.
 func (f *Flusher) syncAll() error {
 	d := f.opt.Dispatched()
 	f.offset = d.Offset

@@ -218,8 +218,8 @@ func Open(dir string, o Options) (*Queue, error) {
 		return nil, err
 	}
 	o.usage = new(usage)
-	q := &Queue{dir: dir, opt: &o, movable: o.limited()}
-	q.buffered.Store(q.movable)
+	q := &Queue{dir: dir, opt: &o, mayBuffer: o.limitsMappings()}
+	q.buffered.Store(q.mayBuffer)
 	if err := q.load(); err != nil {
 		return nil, err
 	}

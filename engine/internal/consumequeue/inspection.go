@@ -33,26 +33,26 @@ func (q *Queue) Inspect() *Inspection {
 	return &Inspection{queue: q, unread: []Hole{{0, q.Max()}}}
 }
 
-// Restart prepares another attempt. Entries that were found intact are not read again, unless a
-// file has been truncated or removed since.
+// Restart makes the inspection check the length of every file again, and reread the entries that it
+// has found lost. Intact entries are reread only if a file has been truncated or removed since.
 func (in *Inspection) Restart() {
 	in.restored = 0
 	in.unread = slices.Concat(in.holes, in.unread)
 	in.holes = nil
 }
 
-// Step restores one file or reads a few thousand entries. It reports whether the inspection is
-// done.
+// Step restores the length of one file. Once all files are restored, it searches a few thousand
+// entries for lost ones instead. It reports whether the inspection is done.
 func (in *Inspection) Step() (done bool, err error) {
 	files := in.queue.files.Files()
-	next := sort.Search(len(files), func(i int) bool { return files[i].End() > in.restored })
+	firstUnrestored := sort.Search(len(files), func(i int) bool { return files[i].End() > in.restored })
 	switch {
-	case next < len(files):
-		err = in.restore(files[next])
+	case firstUnrestored < len(files):
+		err = in.restore(files[firstUnrestored])
 	case len(in.unread) > 0:
 		err = in.scan()
 	default:
-		err = fsutil.MkdirAll(in.queue.dir) // a queue without files needs it too
+		err = fsutil.MkdirAll(in.queue.dir) // restore has not done this if there are no files
 		done = true
 	}
 	if err != nil {
@@ -70,16 +70,16 @@ func (in *Inspection) restore(f *segment.File) error {
 		return ErrClosed
 	}
 	q.rewrites++
-	q.buffer.forget()
+	q.buffer.clearCachedEntries()
 	if err := fsutil.MkdirAll(q.dir); err != nil {
 		return err
 	}
-	if f.Full() { // it has no descriptor, and the mapping may be that of a removed file
+	if f.Full() { // a full file has no descriptor, and its mapping may be of a removed file
 		if err := f.Unmap(); err != nil {
 			return err
 		}
 	}
-	if f.CheckLength() != nil {
+	if f.CheckLength() != nil { // entries were lost, so search the whole queue again
 		in.holes = nil
 		in.unread = []Hole{{0, q.Max()}}
 	}
@@ -102,13 +102,14 @@ func (in *Inspection) scan() error {
 	return nil
 }
 
-// firstPiece returns the first unexpired entries of ranges[0] that lie in one file. It takes
-// limit entries, or up to twice as many rather than leave a remainder too short for read-ahead.
-func (in *Inspection) firstPiece(ranges []Hole, limit int64) Hole {
+// firstPiece returns the part of ranges[0] to handle in one step. The part starts at the first
+// unexpired entry and stays within one file. It normally has stepEntries entries. If fewer than
+// twice that many remain, it has them all, because a short remainder would get no read-ahead.
+func (in *Inspection) firstPiece(ranges []Hole, stepEntries int64) Hole {
 	from := max(ranges[0].From, in.queue.Min())
 	to := min(ranges[0].To, in.queue.fileEnd(from))
-	if to-from >= 2*limit {
-		to = from + limit
+	if to-from >= 2*stepEntries {
+		to = from + stepEntries
 	}
 	return Hole{from, to}
 }
@@ -132,19 +133,19 @@ func (in *Inspection) ReplayFrom() int64 {
 	if !in.HasHoles() {
 		return in.queue.MaxPhysical()
 	}
-	_, last, _ := in.queue.lastMessage(in.holes[0].From)
-	return last.End()
+	_, lastIntact, _ := in.queue.lastMessage(in.holes[0].From)
+	return lastIntact.End()
 }
 
 // FillStep checks a few hundred of the lost entries after the replay, and calls fill for each range
 // that is still invalid. HasHoles must be true.
 func (in *Inspection) FillStep(fill func(Hole) error) error {
 	piece := in.firstPiece(in.holes, fillStepEntries)
-	left, err := in.queue.Holes(piece)
+	stillLost, err := in.queue.Holes(piece)
 	if err != nil {
 		return err
 	}
-	for _, hole := range left {
+	for _, hole := range stillLost {
 		if err := fill(hole); err != nil {
 			return err
 		}

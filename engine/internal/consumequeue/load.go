@@ -30,33 +30,33 @@ func LoadTable(root string, o Options) (*Table, error) {
 	o.Files.EntryBytes = EntryBytes
 	o.usage = new(usage)
 	t := &Table{root: root, opt: &o, queues: make(map[string]map[int32]*Queue), removals: make(map[string]*removal)}
-	found, err := list(root, o.Logger)
+	queues, err := listQueues(root, o.Logger)
 	if err != nil {
 		return nil, fmt.Errorf("open consume queues: %w", err)
 	}
-	progress := service.Progress(o.Logger, "loading consume queues", int64(len(found)))
-	for i, e := range found {
-		found[i].Queue = t.newQueue(e.Topic, e.ID)
+	progress := service.Progress(o.Logger, "loading consume queues", int64(len(queues)))
+	for i, q := range queues {
+		queues[i].Queue = t.newQueue(q.Topic, q.ID)
 	}
-	err = eachParallel(found, func(e *NamedQueue) (err error) {
-		if err = e.load(); err != nil {
-			e.Queue = nil
+	err = eachParallel(queues, func(q *NamedQueue) (err error) {
+		if err = q.load(); err != nil {
+			q.Queue = nil // load has already closed the queue
 		}
 		progress(1)
 		return err
 	})
 	if err != nil {
-		for _, q := range found {
+		for _, q := range queues {
 			if q.Queue != nil {
 				q.Close()
 			}
 		}
 		return nil, err
 	}
-	for _, q := range found {
+	for _, q := range queues {
 		t.insert(q)
 	}
-	t.sorted = found
+	t.sorted = queues
 	t.added = nil
 	return t, nil
 }
@@ -98,39 +98,39 @@ func (q *Queue) lostOldestFiles(minPhysical int64) bool {
 // root directory if it is missing.
 func (t *Table) Settle() error {
 	err := fsutil.MkdirAll(t.root)
-	if err == nil && t.opt.limited() && t.rootDir == nil {
+	if err == nil && t.opt.limitsMappings() && t.rootDir == nil {
 		t.rootDir, err = fsutil.Open(t.root)
 	}
 	if err != nil {
 		return fmt.Errorf("open consume queues: %w", err)
 	}
-	if !t.opt.Clean && t.opt.limited() { // a buffered queue may have created a topic directory
+	if !t.opt.Clean && t.opt.limitsMappings() { // a buffered queue may have created a topic directory
 		t.opt.usage.rootUnsynced.Store(true)
 	}
-	return eachParallel(t.All(), func(e *NamedQueue) error { return e.settle() })
+	return eachParallel(t.All(), func(q *NamedQueue) error { return q.settle() })
 }
 
-// list returns the names of the queues under root, sorted by topic and queue id, without loading
-// them.
-func list(root string, logger *slog.Logger) (found []NamedQueue, err error) {
-	entries, err := fsutil.ReadDir(root)
+// listQueues returns the names of the queues under root, sorted by topic and queue id, without
+// loading them.
+func listQueues(root string, logger *slog.Logger) (queues []NamedQueue, err error) {
+	topicDirs, err := fsutil.ReadDir(root)
 	if err != nil && !errors.Is(err, os.ErrNotExist) {
 		return nil, err
 	}
 	var mu sync.Mutex
-	err = eachParallel(entries, func(e *os.DirEntry) error {
-		queues, err := listTopic(root, *e, logger)
+	err = eachParallel(topicDirs, func(topicDir *os.DirEntry) error {
+		topicQueues, err := listTopic(root, *topicDir, logger)
 		mu.Lock()
 		defer mu.Unlock()
-		found = append(found, queues...)
+		queues = append(queues, topicQueues...)
 		return err
 	})
-	slices.SortFunc(found, byName)
-	return found, err
+	slices.SortFunc(queues, byName)
+	return queues, err
 }
 
 // listTopic returns the names of the queues in one topic directory.
-func listTopic(root string, topic os.DirEntry, logger *slog.Logger) (found []NamedQueue, err error) {
+func listTopic(root string, topic os.DirEntry, logger *slog.Logger) (queues []NamedQueue, err error) {
 	dir := filepath.Join(root, topic.Name())
 	if !topic.IsDir() {
 		logger.Warn("ignoring a file in the consume queue directory that is not a topic directory", "path", dir)
@@ -144,9 +144,9 @@ func listTopic(root string, topic os.DirEntry, logger *slog.Logger) (found []Nam
 				"path", filepath.Join(dir, e.Name()))
 			continue
 		}
-		found = append(found, NamedQueue{Topic: topic.Name(), ID: id})
+		queues = append(queues, NamedQueue{Topic: topic.Name(), ID: id})
 	}
-	return found, err
+	return queues, err
 }
 
 // ParseID returns the queue id in the name of a queue's directory. ok is false unless the name is
@@ -160,23 +160,23 @@ func ParseID(name string) (id int32, ok bool) {
 const minWorkers = 8
 
 // descriptorsPerWorker is the number of descriptors that the process must be allowed for each
-// goroutine of eachWith. One may hold two, so together they take at most an eighth.
+// goroutine of eachWithWorkers. One may hold two, so together they take at most an eighth.
 const descriptorsPerWorker = 16
 
 // eachParallel calls f concurrently for all items and returns the joined errors.
 func eachParallel[T any](items []T, f func(*T) error) error {
 	// Use more workers than CPUs, because on a cold start they mostly wait for the disk.
-	return eachWith(max(minWorkers, 4*runtime.GOMAXPROCS(0)), items, f)
+	return eachWithWorkers(max(minWorkers, 4*runtime.GOMAXPROCS(0)), items, f)
 }
 
-// eachWith is like eachParallel with the given number of goroutines, or with as many as the
-// process has descriptors left for.
-func eachWith[T any](workers int, items []T, f func(*T) error) error {
+// eachWithWorkers is like eachParallel with at most the given number of goroutines. It starts fewer
+// if the workers of the whole process would otherwise use too many file descriptors.
+func eachWithWorkers[T any](workers int, items []T, f func(*T) error) error {
 	errs := make([]error, len(items))
-	var next atomic.Int64
+	var nextItem atomic.Int64
 	work := func() {
 		for {
-			i := int(next.Add(1)) - 1
+			i := int(nextItem.Add(1)) - 1
 			if i >= len(items) {
 				return
 			}
@@ -186,9 +186,9 @@ func eachWith[T any](workers int, items []T, f func(*T) error) error {
 	var group sync.WaitGroup
 	for n := range min(workers, len(items)) {
 		if n > 0 { // the first worker is always allowed
-			inProcess := process.workers.Add(1)
+			extraWorkers := process.workers.Add(1)
 			defer process.workers.Add(-1)
-			if inProcess > int64(fsutil.DescriptorLimit()/descriptorsPerWorker) {
+			if extraWorkers > int64(fsutil.DescriptorLimit()/descriptorsPerWorker) {
 				break
 			}
 		}

@@ -232,7 +232,7 @@ func TestQueue_MatchesModel(t *testing.T) {
 			"map or unmap": func(*rapid.T) {
 				if q.buffered.Load() {
 					q.becomeMapped()
-				} else if q.movable {
+				} else if q.mayBuffer {
 					_, err := q.Sync(0)
 					must(errors.Join(err, q.becomeBuffered()))
 				}

@@ -25,13 +25,13 @@ func TestFlusher_SyncsOnlyFewQueuesForEachLogFile(t *testing.T) {
 
 // The pace is set between two batches, so the syncs between two calls of Appended are one batch.
 func TestFlusher_SyncsInBatchesThatFollowTheLog(t *testing.T) {
-	const queues = 6 * leastBatch
+	const queues = 6 * minBatch
 	for name, want := range map[string]struct {
 		growth  int64 // of the log during one batch, in shares of SyncDistance for one queue
 		largest int
 	}{
-		"slow log": {0, leastBatch},
-		"fast log": {2 * leastBatch, 2 * leastBatch},
+		"slow log": {0, minBatch},
+		"fast log": {2 * minBatch, 2 * minBatch},
 	} {
 		c := newCrowd(t, queues, 2, 100)
 		c.put(queues)
@@ -58,7 +58,7 @@ func TestFlusher_SyncsInBatchesThatFollowTheLog(t *testing.T) {
 
 // Each item takes as long as the log needs to grow by SyncDistance, as on a saturated disk.
 func TestEachPaced_EndsWhenTheLogHasGrownTooFar(t *testing.T) {
-	c := newCrowd(t, 2*leastBatch, 2, 100)
+	c := newCrowd(t, 2*minBatch, 2, 100)
 	var started atomic.Int64
 	c.logEnd = func() int64 { return started.Load() * c.SyncDistance() }
 	together := make(chan struct{})

@@ -4,37 +4,39 @@ package consumequeue
 // least that much, so small queues are never affected.
 const dropBytes = 128 << 10
 
-// CacheBytes returns the least page cache with which the buffered queues are used without reading
-// the disk. Each needs the page that its next entries go to, and one of its directory.
+// CacheBytes returns how much page cache the buffered queues need to avoid disk reads. Each queue
+// needs two pages: one for its next entries, and one for its directory.
 func (t *Table) CacheBytes() int64 { return t.opt.usage.buffered.Load() * 2 * pageBytes }
 
-// dropOld removes old entries of a mapped queue from the page cache, so that the queues cannot fill
-// memory; see Options.CachedLogBytes. The argument is the number of bytes that Sync has just made
-// durable. Entries from before the first call are left to the kernel. The caller must hold syncMu.
-func (q *Queue) dropOld(synced int64) {
-	if q.opt.CachedLogBytes == 0 || synced == 0 || q.buffered.Load() {
+// dropOld removes old entries of a mapped queue from the page cache, dropBytes at a time, so that
+// the queues cannot fill memory; see Options.CachedLogBytes. The first call starts at the
+// syncedBytes that Sync has just made durable, and leaves earlier entries to the kernel. The caller
+// must hold syncMu.
+func (q *Queue) dropOld(syncedBytes int64) {
+	if q.opt.CachedLogBytes == 0 || syncedBytes == 0 || q.buffered.Load() {
 		return
 	}
-	if q.dropped == 0 { // the first call
-		q.dropped = max(q.Max()*EntryBytes-synced, 1)
+	if q.droppedTo == 0 { // the first call
+		q.droppedTo = max(q.Max()*EntryBytes-syncedBytes, 1) // 0 is reserved for "not started"
 	}
 	for {
-		q.dropped = max(q.dropped, q.files.MinOffset())
-		f := q.files.Find(q.dropped)
+		q.droppedTo = max(q.droppedTo, q.files.MinOffset())
+		f := q.files.Find(q.droppedTo)
 		if f == nil {
 			return
 		}
-		from := (q.dropped - f.Base()) / dropBytes * dropBytes
+		from := (q.droppedTo - f.Base()) / dropBytes * dropBytes
 		to := min(from+dropBytes, f.Size())
 		// The range is dropped only if the dropBytes after it are old too.
-		later, ok := q.Read(max((f.Base()+to+dropBytes)/EntryBytes, q.Min()))
-		old := ok && q.MaxPhysical()-later.PhysicalOffset > q.opt.CachedLogBytes
-		if !old || f.Flushed() < to {
+		laterOffset := (f.Base() + to + dropBytes) / EntryBytes
+		laterEntry, ok := q.Read(max(laterOffset, q.Min()))
+		isOld := ok && q.MaxPhysical()-laterEntry.PhysicalOffset > q.opt.CachedLogBytes
+		if !isOld || f.Flushed() < to {
 			return
 		}
 		if f.Opened() {
 			_ = f.Drop(from, to-from) // a failure only costs memory
 		}
-		q.dropped = f.Base() + to
+		q.droppedTo = f.Base() + to
 	}
 }

@@ -27,13 +27,13 @@ func (q *Queue) put(offset int64, e Entry, ext *ExtEntry) error {
 	if q.closed {
 		return ErrClosed
 	}
-	next := q.max.Load()
+	nextOffset := q.max.Load()
 	switch {
-	case offset < next:
+	case offset < nextOffset: // the entry has been put before
 		return q.compare(offset, e, ext)
-	case offset > next && q.maxPhysical.Load() > 0:
-		return &GapError{Dir: q.dir, QueueOffset: offset, Max: next}
-	case offset > next: // an empty queue starts at any offset
+	case offset > nextOffset && q.maxPhysical.Load() > 0:
+		return &GapError{Dir: q.dir, QueueOffset: offset, Max: nextOffset}
+	case offset > nextOffset: // an empty queue starts at any offset
 		q.writeMu.Lock()
 		err := q.reset(offset)
 		q.writeMu.Unlock()
@@ -58,7 +58,7 @@ func (q *Queue) put(offset int64, e Entry, ext *ExtEntry) error {
 
 // putMapped stores the entry at offset Max through the mapping.
 func (q *Queue) putMapped(offset int64, e Entry, ext *ExtEntry) error {
-	f, err := q.tail(offset)
+	f, err := q.fileForAppend(offset)
 	if err != nil {
 		return err
 	}
@@ -74,7 +74,7 @@ const maxQueueOffset = 1<<63/EntryBytes - 1<<32
 // compare checks that the existing entry at a queue offset equals e, and returns a [ConflictError]
 // if not. If ext is not nil, it also compares the entry's data in the extension files with ext.
 func (q *Queue) compare(offset int64, e Entry, ext *ExtEntry) error {
-	have, err := q.existing(offset)
+	have, err := q.readSequential(offset)
 	switch {
 	case errors.Is(err, ErrNotFound):
 		return nil // the entry's file has been deleted
@@ -108,19 +108,21 @@ func (q *Queue) isAddressOf(offset, tagsCode int64, want *ExtEntry) bool {
 // less than a page, because all queues hold that many at the same time during recovery.
 const readAheadEntries = 64
 
-// existing is like at, but expects to be called for consecutive offsets. The caller holds putMu.
-func (q *Queue) existing(offset int64) (Entry, error) {
+// readSequential returns the entry at a queue offset, like at. For a buffered queue it also reads
+// the following entries into q.ahead, so that calls for consecutive offsets share one system call.
+// The caller must hold putMu.
+func (q *Queue) readSequential(offset int64) (Entry, error) {
 	if q.ahead == nil || offset != q.ahead.from {
 		q.ahead = nil
 		end := min(q.max.Load(), offset+readAheadEntries)
-		if !q.buffered.Load() || end == offset+1 {
+		if !q.buffered.Load() || end == offset+1 { // reading ahead would gain nothing
 			return q.at(offset)
 		}
-		read, err := q.spanOf(offset, end, asCopy)
-		if err != nil || read.Len() == 0 {
+		batch, err := q.spanOf(offset, end, asCopy)
+		if err != nil || batch.Len() == 0 {
 			return q.at(offset)
 		}
-		q.ahead = &readAhead{offset, read.view.Bytes()} // a copy, which needs no release
+		q.ahead = &readAhead{offset, batch.view.Bytes()} // a copy, which needs no release
 	}
 	e := DecodeEntry(q.ahead.entries)
 	q.ahead.from++
@@ -137,15 +139,16 @@ type readAhead struct {
 	entries []byte
 }
 
-// isTorn reports whether the extension file address in a queue entry was only half written before a
-// power failure. The sign is that its low 32 bits are zero. That is normal only for the first
-// address in a queue, so isTorn also looks for an earlier one.
+// isTorn reports whether the extension address in the entry at a queue offset was only half written
+// before a power failure. The low 32 bits of such an address are zero. The first address in a queue
+// normally looks the same, so an address counts as torn only if an earlier entry has an address
+// too.
 func (q *Queue) isTorn(offset, address int64) bool {
 	if uint32(address) != 0 {
 		return false
 	}
-	for at := q.min.Load(); at < offset; at++ {
-		if e, err := q.at(at); err == nil && IsExtAddress(e.TagsCode) {
+	for earlier := q.min.Load(); earlier < offset; earlier++ {
+		if e, err := q.at(earlier); err == nil && IsExtAddress(e.TagsCode) {
 			return true
 		}
 	}
@@ -161,22 +164,22 @@ func (q *Queue) Skip(offset int64) error {
 		return err
 	}
 	next := q.max.Load()
-	perFile := q.opt.Files.FileBytes / EntryBytes
-	if offset < next || offset-next > perFile || offset > maxQueueOffset {
+	entriesPerFile := q.opt.Files.FileBytes / EntryBytes
+	if offset < next || offset-next > entriesPerFile || offset > maxQueueOffset {
 		return fmt.Errorf("%w: cannot skip to queue offset %d in %s: the queue ends at offset %d and can skip forward by at most %d entries",
-			errInvalid, offset, q.dir, next, perFile)
+			errInvalid, offset, q.dir, next, entriesPerFile)
 	}
 	for next < offset {
-		f, err := q.tail(next)
+		f, err := q.fileForAppend(next)
 		if err != nil {
 			return err
 		}
-		n := min(offset-next, (f.Size()-f.Wrote())/EntryBytes)
-		if err := q.store(f, prefill, n); err != nil {
+		placeholders := min(offset-next, (f.Size()-f.Wrote())/EntryBytes)
+		if err := q.store(f, prefill, placeholders); err != nil {
 			return err
 		}
 		hasMessages := q.min.Load() < next
-		next += n
+		next += placeholders
 		q.max.Store(next)
 		if !hasMessages {
 			q.raiseMin(next)
@@ -200,7 +203,7 @@ func (q *Queue) Reset(offset int64) error {
 	if err := q.reset(offset); err != nil {
 		return err
 	}
-	f, err := q.tail(offset)
+	f, err := q.fileForAppend(offset)
 	if err != nil {
 		return err
 	}
@@ -212,7 +215,7 @@ func (q *Queue) Reset(offset int64) error {
 
 // reset deletes all files of the queue and sets Min and Max to offset.
 func (q *Queue) reset(offset int64) error {
-	q.raiseMin(q.max.Load())
+	q.raiseMin(q.max.Load()) // readers now see an empty queue
 	q.rewrites++
 	q.ahead = nil
 	if err := q.held.dropAll(q.files, time.Now()); err != nil {
@@ -220,8 +223,9 @@ func (q *Queue) reset(offset int64) error {
 	}
 	q.discardBuffer()
 	q.closeExt()
-	q.unerased = false
+	q.needsErase = false
 	q.maxPhysical.Store(0)
+	// Update the bounds in an order that keeps Min ≤ Max for concurrent readers.
 	if offset < q.max.Load() {
 		q.min.Store(offset)
 	}
@@ -230,27 +234,28 @@ func (q *Queue) reset(offset int64) error {
 	return nil
 }
 
-// tail returns the file for the next entry to be written, which has the given queue offset. It
-// creates the file if necessary. If the entry is not at the start of a new file, the positions
-// before it are filled with placeholder entries.
-func (q *Queue) tail(offset int64) (*segment.File, error) {
-	if err := q.erase(); err != nil {
+// fileForAppend returns the file for the next entry to be written, which has the given queue
+// offset. It creates the file if necessary. If the entry is not at the start of a new file, the
+// positions before it are filled with placeholder entries.
+func (q *Queue) fileForAppend(offset int64) (*segment.File, error) {
+	if err := q.eraseStale(); err != nil {
 		return nil, err
 	}
-	end := offset * EntryBytes
+	entryPos := offset * EntryBytes
 	f := q.files.Last()
 	if f == nil || f.Full() {
 		create := q.files.Create
 		if q.buffered.Load() {
 			create = q.createUnmapped
 		}
+		fileBase := entryPos - entryPos%q.opt.Files.FileBytes
 		var err error
-		if f, err = create(end - end%q.opt.Files.FileBytes); err != nil {
+		if f, err = create(fileBase); err != nil {
 			return nil, fmt.Errorf("consume queue: %w", err)
 		}
 	}
-	if missing := (end - f.Base() - f.Wrote()) / EntryBytes; missing > 0 {
-		if err := q.store(f, prefill, missing); err != nil {
+	if placeholders := (entryPos - f.Base() - f.Wrote()) / EntryBytes; placeholders > 0 {
+		if err := q.store(f, prefill, placeholders); err != nil {
 			return nil, err
 		}
 	}
@@ -261,21 +266,21 @@ func (q *Queue) tail(offset int64) (*segment.File, error) {
 // error and does not advance the file's write position.
 func (q *Queue) store(f *segment.File, e Entry, n int64) error {
 	if q.buffered.Load() {
-		return appendTimes(f, e, n)
+		return appendCopies(f, e, n)
 	}
 	b, err := f.Reserve(n * EntryBytes)
 	if err != nil {
 		return err
 	}
-	if err := encodeTimes(b, e); err != nil {
+	if err := encodeCopies(b, e); err != nil {
 		return fmt.Errorf("put to consume queue %s: %w", q.dir, errors.Join(err, f.DiagnoseFault(n*EntryBytes)))
 	}
 	f.Publish(n * EntryBytes)
 	return nil
 }
 
-// encodeTimes fills b with copies of e.
-func encodeTimes(b []byte, e Entry) (err error) {
+// encodeCopies fills b with copies of e.
+func encodeCopies(b []byte, e Entry) (err error) {
 	defer mmap.Recover(&err, mmap.GuardFaults())
 	for ; len(b) >= EntryBytes; b = b[EntryBytes:] {
 		EncodeEntry(b, e)

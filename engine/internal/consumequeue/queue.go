@@ -67,24 +67,24 @@ type Queue struct {
 
 	firstPhysical int64 // log offset in the first entry when the queue was loaded; immutable
 	discard       bool  // set by Discard; makes settle empty the queue
-	extFailed     bool  // the extension cannot be opened, or the queue is closed; guarded by ext.mu
+	extDisabled   bool  // the extension cannot be opened, or the queue is closed; guarded by ext.mu
 
-	movable  bool        // immutable; the queue can change between mapped and buffered
-	buffered atomic.Bool // written with Table.syncMu, putMu and writeMu held
-	used     atomic.Bool // see Table.rebalance
+	mayBuffer bool        // immutable; the queue can change between mapped and buffered
+	buffered  atomic.Bool // written with Table.syncMu, putMu and writeMu held
+	used      atomic.Bool // see Table.rebalance
 
 	// The files and the fields below are changed by Put if the queue is mapped, with putMu held,
 	// and by writeBuffer if it is buffered, with writeMu held. Everything else holds both; see
 	// lockFiles.
-	putMu    sync.Mutex
-	writeMu  sync.Mutex // acquired after putMu
-	closed   bool
-	unerased bool  // stale bytes may follow the last entry in the files
-	eraseErr error // last error from erase, or the first that may have lost writes
-	rewrites int64 // counts changes other than appends, which a concurrent syncfs may have missed
+	putMu      sync.Mutex
+	writeMu    sync.Mutex // acquired after putMu
+	closed     bool
+	needsErase bool  // stale bytes may follow the last entry in the files
+	eraseErr   error // last error from eraseStale, or the first that may have lost writes
+	rewrites   int64 // counts changes other than appends, which a concurrent syncfs may have missed
 
 	buffer buffer
-	ahead  *readAhead // guarded by putMu; nil if empty; see existing
+	ahead  *readAhead // guarded by putMu; nil if empty; see readSequential
 
 	// These fields are the bounds of the queue. They are written with putMu held, except that
 	// CorrectMin raises q.min without the lock.
@@ -92,11 +92,11 @@ type Queue struct {
 	max         atomic.Int64 // queue offset
 	maxPhysical atomic.Int64 // log offset
 
-	correctedFor atomic.Int64 // minPhysical of the last successful CorrectMin
+	minCorrectedFor atomic.Int64 // minPhysical of the last successful CorrectMin
 
-	syncMu  sync.Mutex // acquired before putMu
-	syncErr error      // first sync failure; guarded by syncMu
-	dropped int64      // guarded by syncMu; byte position up to which dropOld has worked
+	syncMu    sync.Mutex // acquired before putMu
+	syncErr   error      // first sync failure; guarded by syncMu
+	droppedTo int64      // guarded by syncMu; byte position that dropOld has reached
 
 	ext extension
 
@@ -107,7 +107,7 @@ type Queue struct {
 // read-only until its settle method is called.
 func (q *Queue) load() (err error) {
 	if q.files, err = segment.OpenQueue(q.dir, &q.opt.Files, q.opt.Logger); err != nil {
-		q.leave()
+		q.markClosed()
 		return fmt.Errorf("open consume queue: %w", err)
 	}
 	if err := q.recover(); err != nil {
@@ -164,7 +164,7 @@ func (q *Queue) raiseMin(offset int64) {
 func (q *Queue) Close() {
 	q.lockFiles()
 	defer q.unlockFiles()
-	q.leave()
+	q.markClosed()
 	q.closeExt()
 	q.files.Close()
 }
@@ -174,7 +174,7 @@ func (q *Queue) Close() {
 func (q *Queue) Destroy(now time.Time) error {
 	q.lockFiles()
 	defer q.unlockFiles()
-	q.leave()
+	q.markClosed()
 	if err := q.destroyExt(now); err != nil {
 		return err
 	}
@@ -183,5 +183,5 @@ func (q *Queue) Destroy(now time.Time) error {
 	if err := q.held.dropAll(q.files, now); err != nil {
 		return fmt.Errorf("destroy consume queue %s: %w", q.dir, err)
 	}
-	return removeEmpty(q.dir, q.opt.Files.Disk)
+	return removeDirIfEmpty(q.dir, q.opt.Files.Disk)
 }

@@ -34,7 +34,7 @@ func (q *Queue) useExt() *extFiles {
 	}
 	q.ext.mu.Lock()
 	defer q.ext.mu.Unlock()
-	if x := q.ext.open.Load(); x != nil || q.extFailed {
+	if x := q.ext.open.Load(); x != nil || q.extDisabled {
 		return x
 	}
 	x, err := q.openExt()
@@ -42,7 +42,7 @@ func (q *Queue) useExt() *extFiles {
 		return nil // the next use tries again
 	}
 	if err != nil {
-		q.extFailed = true
+		q.extDisabled = true
 		q.opt.Logger.Warn("cannot open the extension files of a consume queue; new messages get no extension entries until the store is reopened",
 			"queue", q.dir, "err", err)
 		return nil
@@ -58,7 +58,7 @@ func (q *Queue) openExt() (*extFiles, error) {
 	o.Files.Allocate = segment.Sparse
 	o.Files.Lazy = false
 	o.Files.CloseFullFiles = false // nothing rebuilds a removed file, so it must stay usable
-	_, last, _, err := q.addressBounds()
+	_, highestAddress, _, err := q.addressBounds()
 	if err != nil {
 		return nil, err
 	}
@@ -68,7 +68,7 @@ func (q *Queue) openExt() (*extFiles, error) {
 	if err != nil {
 		return nil, err
 	}
-	if err := x.resume(last); err != nil {
+	if err := x.resume(highestAddress); err != nil {
 		x.Close()
 		return nil, err
 	}
@@ -81,7 +81,9 @@ func (q *Queue) openExt() (*extFiles, error) {
 func (q *Queue) closeExt() {
 	q.ext.mu.Lock()
 	defer q.ext.mu.Unlock()
-	q.extFailed = q.extFailed || q.closed
+	if q.closed {
+		q.extDisabled = true
+	}
 	if x := q.ext.open.Swap(nil); x != nil {
 		x.Close()
 	}
@@ -125,12 +127,12 @@ func (q *Queue) trimExt(now time.Time) error {
 	if q.opt.ExtRoot == "" {
 		return nil
 	}
-	first, _, ok, err := q.addressBounds()
+	lowestAddress, _, ok, err := q.addressBounds()
 	if !ok || err != nil {
 		return err
 	}
 	if x := q.useExt(); x != nil {
-		_, err = x.DeleteBefore(first, now)
+		_, err = x.DeleteBefore(lowestAddress, now)
 	}
 	return err
 }
@@ -143,15 +145,15 @@ func (q *Queue) destroyExt(now time.Time) error {
 	}
 	err := x.Destroy(now)
 	topicDir := filepath.Dir(x.files.Dir())
-	return errors.Join(err, removeEmpty(topicDir, q.opt.Files.Disk))
+	return errors.Join(err, removeDirIfEmpty(topicDir, q.opt.Files.Disk))
 }
 
-// resume prepares the extension files for appending, by removing all entries after the given
-// address. That address is the highest one that the queue refers to. If its entry is lost,
-// appending continues in a new file at a higher address, so that no address is ever used twice.
-func (x *extFiles) resume(last int64) error {
-	if _, ok := x.Get(last, nil); ok || !IsExtAddress(last) {
-		return x.TruncateAfter(last)
+// resume prepares the extension files for appending. It removes the entries after lastAddress, the
+// highest address that the queue refers to. If the entry at lastAddress is lost, it deletes all
+// files and continues in a new one at a higher address, so that no address is ever used twice.
+func (x *extFiles) resume(lastAddress int64) error {
+	if _, ok := x.Get(lastAddress, nil); ok || !IsExtAddress(lastAddress) {
+		return x.TruncateAfter(lastAddress)
 	}
 	x.mu.Lock()
 	defer x.mu.Unlock()
@@ -159,7 +161,7 @@ func (x *extFiles) resume(last int64) error {
 	if err := x.files.Truncate(beforeAllFiles); err != nil {
 		return fmt.Errorf("discard consume queue extension %s: %w", x.files.Dir(), err)
 	}
-	nextFile := ExtOffset(last)/x.opt.Files.FileBytes + 1
-	x.end.Store(nextFile * x.opt.Files.FileBytes)
+	nextFileIndex := ExtOffset(lastAddress)/x.opt.Files.FileBytes + 1
+	x.end.Store(nextFileIndex * x.opt.Files.FileBytes)
 	return nil
 }

@@ -25,7 +25,7 @@ func (q *Queue) Read(offset int64) (Entry, bool) {
 // at reads the entry at an offset below Max, even if the entry has expired.
 func (q *Queue) at(offset int64) (Entry, error) {
 	e, f, err := q.locate(offset)
-	if f == nil {
+	if f == nil { // the entry is in memory or does not exist
 		return e, err
 	}
 	view, err := viewOf(f, offset*EntryBytes-f.Base(), EntryBytes, q.buffered.Load())
@@ -39,7 +39,7 @@ func (q *Queue) at(offset int64) (Entry, error) {
 
 // locate returns the entry at an offset below Max if it is in memory, and otherwise its file.
 func (q *Queue) locate(offset int64) (Entry, *segment.File, error) {
-	if b := q.inBuffer(offset); b != nil {
+	if b := q.unwrittenFrom(offset); b != nil {
 		return DecodeEntry(b), nil, nil
 	}
 	f := q.files.Find(offset * EntryBytes)
@@ -47,7 +47,7 @@ func (q *Queue) locate(offset int64) (Entry, *segment.File, error) {
 		return Entry{}, nil, ErrNotFound
 	}
 	if !f.Opened() {
-		if e, ok := q.buffer.known(offset); ok {
+		if e, ok := q.buffer.cachedEntry(offset); ok {
 			return e, nil, nil
 		}
 	}
@@ -60,8 +60,9 @@ const (
 	asMapping = false
 )
 
-// viewOf returns a view of n bytes of f. It either reads a copy of them, or uses the mapping and
-// opens the file if necessary. It returns ErrNotFound if the file is being deleted.
+// viewOf returns a view of n bytes of f. If copied is set, it reads them into a new buffer.
+// Otherwise it uses the mapping, and opens the file if necessary. It returns ErrNotFound if the
+// file is being deleted.
 func viewOf(f *segment.File, pos, n int64, copied bool) (segment.View, error) {
 	if copied && n >= 0 {
 		b := make([]byte, n)
@@ -128,33 +129,35 @@ func (q *Queue) fileEnd(offset int64) int64 {
 }
 
 // copyOf returns a copy of the entries at the queue offsets [from, to), or fewer if their file ends
-// earlier. The result does not depend on how many of them are still in the buffer.
+// earlier. If the range starts in the file and continues in the buffer, it joins the two parts.
 func (q *Queue) copyOf(from, to int64) (Entries, error) {
 	to = min(to, q.fileEnd(from))
-	all, err := q.spanOf(from, to, asCopy)
+	result, err := q.spanOf(from, to, asCopy)
 	if err != nil {
 		return Entries{}, err
 	}
-	for from+int64(all.Len()) < to {
-		more, err := q.spanOf(from+int64(all.Len()), to, asCopy)
+	for from+int64(result.Len()) < to {
+		more, err := q.spanOf(from+int64(result.Len()), to, asCopy)
 		if err != nil || more.Len() == 0 {
 			break // the next call reports the error
 		}
-		all.view = segment.HeapView(slices.Concat(all.view.Bytes(), more.view.Bytes()))
+		result.view = segment.HeapView(slices.Concat(result.view.Bytes(), more.view.Bytes()))
 	}
-	return all, nil
+	return result, nil
 }
 
 // span returns a view of the entries at the queue offsets [from, to), or fewer if their file ends
 // earlier. The range must not extend past the end of the queue.
 func (q *Queue) span(from, to int64) (Entries, error) { return q.spanOf(from, to, q.buffered.Load()) }
 
-// spanOf is like span, but the caller selects how the file is read.
+// spanOf returns the entries at the queue offsets [from, to), either from the buffer or from one
+// file. It returns fewer if that source ends earlier. A file is read with pread if copied is set.
+// Otherwise its mapping is used, and the pages are faulted in before spanOf returns.
 func (q *Queue) spanOf(from, to int64, copied bool) (Entries, error) {
 	wantBytes := (to - from) * EntryBytes
-	if b := q.inBuffer(from); b != nil {
-		b = b[:min(int64(len(b)), wantBytes)]
-		return Entries{view: segment.HeapView(b), first: from}, nil
+	if unwritten := q.unwrittenFrom(from); unwritten != nil {
+		unwritten = unwritten[:min(int64(len(unwritten)), wantBytes)]
+		return Entries{view: segment.HeapView(unwritten), first: from}, nil
 	}
 	f := q.files.Find(from * EntryBytes)
 	if f == nil || !f.Available() {
@@ -183,11 +186,11 @@ func (q *Queue) CheckLength(offset int64) error {
 	if f == nil {
 		return nil
 	}
-	readWithoutOpening := f.Available() && q.opt.limited()
-	if !f.Opened() && !readWithoutOpening {
-		return nil
+	readWithoutOpening := f.Available() && q.opt.limitsMappings()
+	if f.Opened() || readWithoutOpening {
+		return missingAsTruncated(f.CheckLength())
 	}
-	return asTruncated(f.CheckLength())
+	return nil
 }
 
 // Place returns the path of the file for the entry at a queue offset, and the entry's byte position
@@ -230,24 +233,24 @@ func (q *Queue) lastMessage(below int64) (offset int64, e Entry, ok bool) {
 	if e, err := c.at(below - 1); below > 0 && err == nil && e.IsMessage() {
 		return below - 1, e, true // fast path that touches only one page
 	}
-	for below > 0 {
+	for below > 0 { // search backward, one file at a time
 		f := q.files.Find((below - 1) * EntryBytes)
 		if f == nil {
 			break
 		}
-		from := f.Base() / EntryBytes
-		entries, err := q.span(from, below)
+		fileStart := f.Base() / EntryBytes
+		entries, err := q.span(fileStart, below)
 		if err != nil {
 			break
 		}
 		for i := entries.Len() - 1; i >= 0; i-- {
 			if e := entries.At(i); e.IsMessage() {
 				entries.Release()
-				return from + int64(i), e, true
+				return fileStart + int64(i), e, true
 			}
 		}
 		entries.Release()
-		below = from
+		below = fileStart
 	}
 	return 0, Entry{}, false
 }

@@ -22,22 +22,22 @@ func (q *Queue) recover() error {
 	if base := files[0].Base(); base%EntryBytes != 0 {
 		return fmt.Errorf("the name of %s is not a multiple of the entry size, %d bytes", files[0].Path(), EntryBytes)
 	}
-	s, skippedFiles, err := q.scanForEnd(files)
+	result, skippedFiles, err := q.scanForEnd(files)
 	if err != nil {
 		return err
 	}
-	q.buffer.first, q.buffer.last = s.first, s.last
-	q.unerased = !q.opt.Clean && !s.zeros
-	end := s.end / EntryBytes
-	foundBoth := s.first.ok() && s.last.ok()
-	if skippedFiles && !foundBoth {
+	q.buffer.first, q.buffer.last = result.first, result.last
+	q.needsErase = !q.opt.Clean && !result.restIsZero
+	end := result.end / EntryBytes
+	foundFirstAndLast := result.first.ok() && result.last.ok()
+	if skippedFiles && !foundFirstAndLast {
 		return q.recoverBounds(files[0].Base()/EntryBytes, end)
 	}
-	q.firstPhysical = s.first.entry.PhysicalOffset
+	q.firstPhysical = result.first.entry.PhysicalOffset
 	q.max.Store(end)
-	q.maxPhysical.Store(s.last.entry.End())
-	if s.first.ok() {
-		q.min.Store(s.first.offset)
+	q.maxPhysical.Store(result.last.entry.End())
+	if result.first.ok() {
+		q.min.Store(result.first.offset)
 	} else {
 		q.min.Store(end)
 	}
@@ -45,35 +45,35 @@ func (q *Queue) recover() error {
 }
 
 // scanForEnd scans the files that may hold the end of the queue. It also reports whether it has
-// skipped earlier files, of which it reads only the very first entry.
-func (q *Queue) scanForEnd(files []*segment.File) (s scanned, skippedFiles bool, err error) {
+// skipped earlier files. If so, it still reads the very first entry of the queue.
+func (q *Queue) scanForEnd(files []*segment.File) (result scanState, skippedFiles bool, err error) {
 	// The queue ends no later than in the first truncated or missing file.
-	broken := slices.IndexFunc(files, func(f *segment.File) bool { return f.Short() || f.Missing() })
-	if broken >= 0 {
-		files = files[:broken+1]
+	firstBroken := slices.IndexFunc(files, func(f *segment.File) bool { return f.Short() || f.Missing() })
+	if firstBroken >= 0 {
+		files = files[:firstBroken+1]
 	}
 	durable := q.opt.Durable
 	if q.opt.Clean {
 		durable = math.MaxInt64
 	}
-	from, err := lastTrusted(files, durable)
+	startFile, err := lastTrustedFile(files, durable)
 	if err != nil {
-		return s, false, err
+		return result, false, err
 	}
-	if broken >= 0 {
-		from = 0 // scan everything, because recoverBounds would extend or create that file
+	if firstBroken >= 0 {
+		startFile = 0 // scan everything, because recoverBounds would extend or create the broken file
 	}
 	var skipBelow int64
-	if q.opt.SearchEnd && q.opt.limited() {
+	if q.opt.SearchEnd && q.opt.limitsMappings() {
 		skipBelow = durable
 	}
-	s, err = scan(files, from, skipBelow, q.opt.Logger)
-	if err != nil || from == 0 {
-		return s, false, err
+	result, err = scan(files, startFile, skipBelow, q.opt.Logger)
+	if err != nil || startFile == 0 {
+		return result, false, err
 	}
-	first, err := peekEntry(files[0])
-	s.first = message{offset: files[0].Base() / EntryBytes, entry: first}
-	return s, true, err
+	firstEntry, err := peekEntry(files[0])
+	result.first = message{offset: files[0].Base() / EntryBytes, entry: firstEntry}
+	return result, true, err
 }
 
 // recoverBounds sets the bounds of a queue whose first or last message is in a file that was not
@@ -93,7 +93,7 @@ func (q *Queue) recoverBounds(start, end int64) error {
 }
 
 // settle makes a loaded queue writable by durably deleting the files after its end. The rest of the
-// last file is zeroed later, by the erase method. After an unclean shutdown, settle also marks
+// last file is zeroed later, by eraseStale. After an unclean shutdown, settle also marks
 // entries that may exist only in the page cache as needing a sync.
 func (q *Queue) settle() error {
 	if q.discard {
@@ -112,29 +112,29 @@ func (q *Queue) settle() error {
 // checkWholeRange makes segment.File.Erase look for stale data up to the end of the file.
 const checkWholeRange = true
 
-// erase durably zeroes the last file from the end of the queue on, because an unclean shutdown may
-// have left stale entries there. It must run before the next entry is stored, or the stale entries
-// could be mistaken for valid ones. The caller must be the writer of the files.
-func (q *Queue) erase() error {
-	last := q.files.Last()
-	if !q.unerased || last == nil {
+// eraseStale durably zeroes the last file from the end of the queue on, because an unclean shutdown
+// may have left stale entries there. It must run before the next entry is stored, or the stale
+// entries could be mistaken for valid ones. The caller must be the writer of the files.
+func (q *Queue) eraseStale() error {
+	lastFile := q.files.Last()
+	if !q.needsErase || lastFile == nil {
 		return nil
 	}
-	if err := last.EnsureOpen(); err != nil {
+	if err := lastFile.EnsureOpen(); err != nil {
 		return fmt.Errorf("consume queue: %w", err)
 	}
-	err := last.Erase(last.Wrote(), checkWholeRange, &q.opt.Files)
+	err := lastFile.Erase(lastFile.Wrote(), checkWholeRange, &q.opt.Files)
 	if err == nil && q.eraseErr != nil { // the failed attempt may have left zeros that are not durable
-		err = last.SyncAll()
+		err = lastFile.SyncAll()
 	}
 	if err != nil {
 		err = fmt.Errorf("erase stale entries after the end of consume queue %s: %w", q.dir, err)
-		if !segment.WritesLost(q.eraseErr) {
+		if !segment.WritesLost(q.eraseErr) { // never replace a permanent error
 			q.eraseErr = err
 		}
 		return err
 	}
-	q.unerased = false
+	q.needsErase = false
 	return nil
 }
 
@@ -142,17 +142,18 @@ func (q *Queue) erase() error {
 // MaxPhysical from the remaining entries.
 func (q *Queue) setBounds(end int64) {
 	q.max.Store(end)
-	_, last, _ := q.lastMessage(end)
-	q.maxPhysical.Store(last.End())
-	q.min.Store(q.firstMessage(min(q.min.Load(), end), end))
+	_, lastEntry, _ := q.lastMessage(end)
+	q.maxPhysical.Store(lastEntry.End())
+	searchFrom := min(q.min.Load(), end)
+	q.min.Store(q.firstMessage(searchFrom, end))
 }
 
 // TruncateTo durably removes the entries whose records extend past a log offset. Recovery calls it
 // after truncating the commit log. Pre-fill entries before the first message are kept.
-func (q *Queue) TruncateTo(physical int64) error {
+func (q *Queue) TruncateTo(logEnd int64) error {
 	q.lockFiles()
 	defer q.unlockFiles()
-	if q.maxPhysical.Load() <= physical {
+	if q.maxPhysical.Load() <= logEnd {
 		return nil
 	}
 	if err := q.beginRewrite(); err != nil {
@@ -161,16 +162,16 @@ func (q *Queue) TruncateTo(physical int64) error {
 	if err := q.files.EnsureOpen(); err != nil {
 		return fmt.Errorf("truncate consume queue %s: %w", q.dir, err)
 	}
-	keep := q.max.Load()
-	for {
-		offset, e, ok := q.lastMessage(keep)
+	newEnd := q.max.Load()
+	for { // walk backward to the last message that ends within the log
+		offset, e, ok := q.lastMessage(newEnd)
 		if !ok {
-			return q.truncate(keep)
+			return q.truncate(newEnd)
 		}
-		if e.End() <= physical {
+		if e.End() <= logEnd {
 			return q.truncate(offset + 1)
 		}
-		keep = offset
+		newEnd = offset
 	}
 }
 
@@ -202,12 +203,12 @@ func (q *Queue) truncate(offset int64) error {
 	if err := q.files.Truncate(offset * EntryBytes); err != nil {
 		return fmt.Errorf("truncate consume queue %s at offset %d: %w", q.dir, offset, err)
 	}
-	last := q.files.Last()
+	lastFile := q.files.Last()
 	q.closeExt()
 	q.setBounds(offset)
-	if err := last.Erase(offset*EntryBytes-last.Base(), checkWholeRange, &q.opt.Files); err != nil {
+	if err := lastFile.Erase(offset*EntryBytes-lastFile.Base(), checkWholeRange, &q.opt.Files); err != nil {
 		return fmt.Errorf("truncate consume queue %s at offset %d: %w", q.dir, offset, err)
 	}
-	q.unerased = false
+	q.needsErase = false
 	return nil
 }

@@ -30,7 +30,7 @@ func (r *removal) rejection() error {
 	return ErrDeleting
 }
 
-// close waits for an attempt in progress, and closes the queues that remain.
+// close waits for a running Table.Remove, and closes the queues that it has not removed.
 func (r *removal) close() {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -46,7 +46,7 @@ func (t *Table) Delete(topic string, now time.Time) error {
 	return t.Remove(topic, now)
 }
 
-// Detach takes the queues of a topic out of the table, without any I/O. If it had any, the topic
+// Detach takes the queues of a topic out of the table, without any I/O. If the topic had queues, it
 // cannot be created again until Remove has succeeded.
 func (t *Table) Detach(topic string) {
 	t.changeMu.Lock()
@@ -94,7 +94,7 @@ func (t *Table) Remove(topic string, now time.Time) error {
 		r.failed.Store(true)
 		return err
 	}
-	err := removeEmpty(filepath.Join(t.root, topic), t.opt.Files.Disk)
+	err := removeDirIfEmpty(filepath.Join(t.root, topic), t.opt.Files.Disk)
 
 	t.changeMu.Lock()
 	defer t.changeMu.Unlock()

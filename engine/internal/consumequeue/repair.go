@@ -1,7 +1,6 @@
 package consumequeue
 
 import (
-	"cmp"
 	"errors"
 	"fmt"
 )
@@ -20,13 +19,13 @@ func (q *Queue) Replace(offset int64, e Entry) error {
 	if f == nil {
 		return ErrClosed
 	}
-	var b [EntryBytes]byte
-	EncodeEntry(b[:], e)
+	var encoded [EntryBytes]byte
+	EncodeEntry(encoded[:], e)
 	write := f.Write
 	if q.buffered.Load() && !f.Short() && !f.Missing() {
 		write = f.Overwrite
 	}
-	if err := write(b[:], offset*EntryBytes-f.Base()); err != nil {
+	if err := write(encoded[:], offset*EntryBytes-f.Base()); err != nil {
 		return fmt.Errorf("replace entry %d of consume queue %s: %w", offset, q.dir, err)
 	}
 	q.files.MarkUnsynced(offset * EntryBytes)
@@ -38,11 +37,11 @@ type Hole struct{ From, To int64 }
 
 // Holes reads the unexpired entries within a range and returns the ranges of invalid ones, in
 // order.
-func (q *Queue) Holes(within Hole) (holes []Hole, err error) {
-	at := max(within.From, q.Min())
-	end := min(within.To, q.Max())
-	for at < end {
-		entries, err := q.span(at, end)
+func (q *Queue) Holes(searchRange Hole) (holes []Hole, err error) {
+	next := max(searchRange.From, q.Min())
+	end := min(searchRange.To, q.Max())
+	for next < end {
+		entries, err := q.span(next, end)
 		if err != nil {
 			return nil, fmt.Errorf("scan consume queue %s for lost entries: %w", q.dir, err)
 		}
@@ -56,7 +55,7 @@ func (q *Queue) Holes(within Hole) (holes []Hole, err error) {
 				holes = append(holes, Hole{offset, offset + 1})
 			}
 		}
-		at += int64(entries.Len())
+		next += int64(entries.Len())
 		entries.Release()
 	}
 	return holes, nil
@@ -73,7 +72,11 @@ func (q *Queue) Fill(h Hole) (filled int, err error) {
 		if intact || deleted {
 			continue
 		}
-		if err := cmp.Or(err, q.CheckLength(offset)); err != nil {
+		lengthErr := q.CheckLength(offset)
+		if err == nil {
+			err = lengthErr
+		}
+		if err != nil {
 			return filled, fmt.Errorf("fill entry %d of consume queue %s: %w", offset, q.dir, err)
 		}
 		if err := q.Replace(offset, prefill); err != nil {
@@ -84,8 +87,9 @@ func (q *Queue) Fill(h Hole) (filled int, err error) {
 	return filled, nil
 }
 
-// FillExpired is like Fill for the entries that expired before they were synced. Nobody reads them,
-// but Sync rejects a file that has lost any, because the queue would seem to end there.
+// FillExpired writes placeholders over lost entries that expired before they were synced. No reader
+// needs these entries, but Sync rejects a file with a hole, because recovery would take the hole
+// for the end of the queue.
 func (q *Queue) FillExpired() (err error) {
 	if files := unsyncedFiles(q.files); len(files) > 0 {
 		firstUnsynced := (files[0].Base() + files[0].Flushed()) / EntryBytes

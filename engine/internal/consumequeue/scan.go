@@ -11,14 +11,14 @@ import (
 	"commitlab/engine/internal/segment"
 )
 
-// A scanned holds the result of scanning a queue's files during recovery, without mapping them.
-type scanned struct {
+// A scanState holds the result of scanning a queue's files during recovery, without mapping them.
+type scanState struct {
 	end    int64 // byte offset in the queue after the last valid entry
 	logEnd int64 // log offset after the last entry's record
 	// These are the first and the last message that the scan found.
 	first, last message
-	// zeros reports that the file is known to contain only zeros after the last valid entry.
-	zeros bool
+	// restIsZero reports that the file is known to contain only zeros after the last valid entry.
+	restIsZero bool
 }
 
 // A message is a queue entry together with its queue offset. The zero value means no message.
@@ -30,18 +30,18 @@ type message struct {
 // ok reports whether m is a real message, as opposed to an invalid or pre-fill entry.
 func (m message) ok() bool { return m.entry.IsMessage() }
 
-// lastTrusted returns the index of the file at which recovery must start scanning a queue. This is
-// the last file whose first entry is known to be durable, or 0 if there is none. An entry is
-// durable if its record ends at or before the log offset in the parameter "durable".
-func lastTrusted(files []*segment.File, durable int64) (int, error) {
+// lastTrustedFile returns the index of the file at which recovery must start scanning a queue. This
+// is the last file whose first entry is known to be durable, or 0 if there is none. An entry is
+// durable if its record ends at or before durableLogEnd.
+func lastTrustedFile(files []*segment.File, durableLogEnd int64) (int, error) {
 	for i := len(files) - 1; i > 0; i-- {
 		e, err := peekEntry(files[i])
 		if err != nil {
 			return 0, err
 		}
 		// A pre-fill entry shows that the file is in use, but not that earlier files are durable.
-		trusted := e.IsMessage() && e.End() <= durable
-		if durable == math.MaxInt64 { // everything is durable
+		trusted := e.IsMessage() && e.End() <= durableLogEnd
+		if durableLogEnd == math.MaxInt64 { // everything is durable
 			trusted = e.Valid()
 		}
 		if trusted {
@@ -51,17 +51,19 @@ func lastTrusted(files []*segment.File, durable int64) (int, error) {
 	return 0, nil
 }
 
-// scan reads the entries of files[from:] up to the first invalid one. It skips most entries of
-// the records below the log offset skipBelow, which must be durable.
-func scan(files []*segment.File, from int, skipBelow int64, logger *slog.Logger) (s scanned, err error) {
-	for i, f := range files[from:] {
+// scan reads the entries of files[startFile:] up to the first invalid one, and warns if a later
+// file is in use. It skips most entries of the records below the log offset skipBelow, which must
+// be durable.
+func scan(files []*segment.File, startFile int, skipBelow int64, logger *slog.Logger) (s scanState, err error) {
+	for i, f := range files[startFile:] {
 		if err := s.walk(f, skipBelow); err != nil {
 			return s, err
 		}
 		if s.end == f.End() {
 			continue
 		}
-		if slices.ContainsFunc(files[from+i+1:], isInUse) {
+		laterFiles := files[startFile+i+1:]
+		if slices.ContainsFunc(laterFiles, isInUse) {
 			logger.Warn("a consume queue is corrupt; the entries after this position will be rebuilt from the commit log",
 				"file", f.Path(), "position", s.end-f.Base(), "lastFile", files[len(files)-1].Path())
 		}
@@ -88,56 +90,59 @@ var pieces = sync.Pool{New: func() any { return new([pieceBytes]byte) }}
 
 // walk continues the scan in f, the next file of the queue. It stops at the first entry that is
 // invalid or not in log order.
-func (s *scanned) walk(f *segment.File, skipBelow int64) error {
-	room := pieces.Get().(*[pieceBytes]byte)
-	defer pieces.Put(room)
+//
+// Once the first message is known, it uses one binary search to skip the entries of the records
+// below the log offset skipBelow.
+func (s *scanState) walk(f *segment.File, skipBelow int64) error {
+	buf := pieces.Get().(*[pieceBytes]byte)
+	defer pieces.Put(buf)
 	s.end = f.Base()
-	s.zeros = true
-	size := int64(firstPieceBytes)
-	search := s.logEnd < skipBelow
-	if search {
-		size = searchPieceBytes
+	s.restIsZero = true
+	readBytes := int64(firstPieceBytes)
+	shouldSkip := s.logEnd < skipBelow
+	if shouldSkip {
+		readBytes = searchPieceBytes
 	}
 	for s.end < f.End() {
-		piece := room[:min(size, f.End()-s.end)]
+		piece := buf[:min(readBytes, f.End()-s.end)]
 		if err := peek(f, piece, s.end-f.Base()); err != nil {
 			return err
 		}
-		rest := s.accept(piece)
-		if len(rest) > 0 {
-			readToEnd := s.end+int64(len(rest)) == f.End()
-			s.zeros = readToEnd && bytes.Count(rest, []byte{0}) == len(rest)
+		rejected := s.accept(piece)
+		if len(rejected) > 0 {
+			readToEnd := s.end+int64(len(rejected)) == f.End()
+			s.restIsZero = readToEnd && bytes.Count(rejected, []byte{0}) == len(rejected)
 			return nil
 		}
-		size = min(2*size, pieceBytes)
-		if search && s.first.ok() {
+		readBytes = min(2*readBytes, pieceBytes)
+		if shouldSkip && s.first.ok() {
 			if err := s.skip(f, skipBelow); err != nil {
 				return err
 			}
-			search = false
-			size = searchPieceBytes
+			shouldSkip = false
+			readBytes = searchPieceBytes
 		}
 	}
 	return nil
 }
 
-// skip advances the scan to about a page before the last message of f below a log offset, with a
-// binary search. Corrupt entries that it passes are found and rebuilt when they are read, as in
-// earlier files.
-func (s *scanned) skip(f *segment.File, below int64) error {
+// skip uses a binary search to advance the scan to about a page before the last entry of f that
+// points below logOffset. Corruption in the skipped entries is found and repaired when they are
+// read.
+func (s *scanState) skip(f *segment.File, logOffset int64) error {
 	for end := f.End(); end-s.end > searchPieceBytes; {
-		// An entry that spans two sectors can look older than it is after a power failure. Its
-		// neighbour lies within one sector.
-		var b [2 * EntryBytes]byte
+		// Check two entries. After a power failure, one that spans two sectors can look older than
+		// it is, but the other one then lies within a single sector.
+		var twoEntries [2 * EntryBytes]byte
 		mid := s.end + wholeEntries((end-s.end)/2)
-		if err := peek(f, b[:], mid-f.Base()); err != nil {
+		if err := peek(f, twoEntries[:], mid-f.Base()); err != nil {
 			return err
 		}
 		probe := *s
 		probe.end = mid
-		rest := probe.accept(b[:])
+		rejected := probe.accept(twoEntries[:])
 		endsWithMessage := probe.last.offset == mid/EntryBytes+1
-		if len(rest) == 0 && endsWithMessage && probe.logEnd <= below {
+		if len(rejected) == 0 && endsWithMessage && probe.logEnd <= logOffset {
 			*s = probe
 		} else {
 			end = mid
@@ -146,8 +151,9 @@ func (s *scanned) skip(f *segment.File, below int64) error {
 	return nil
 }
 
-// accept consumes the valid entries at the start of piece and returns the remaining bytes.
-func (s *scanned) accept(piece []byte) (rest []byte) {
+// accept advances the scan over the entries in piece, and records the first and last message. It
+// stops at an entry that is invalid or not in log order, and returns the bytes from there on.
+func (s *scanState) accept(piece []byte) (rest []byte) {
 	for ; len(piece) >= EntryBytes; piece = piece[EntryBytes:] {
 		e := DecodeEntry(piece)
 		if !e.IsPrefill() {

@@ -58,10 +58,11 @@ func (s *TimeSearch) isBefore(ms int64) bool {
 func (q *Queue) SearchByTime(s TimeSearch) (int64, error) {
 	lo, hi := q.min.Load(), q.max.Load()
 	for i := range len(s.Runs) + 1 {
+		runIndex := i
 		if s.Bound == Upper {
-			i = len(s.Runs) - i // start with the last run
+			runIndex = len(s.Runs) - i // start with the last run
 		}
-		from, to := s.run(i)
+		from, to := s.run(runIndex)
 		offset, found, err := q.searchRun(lo, hi, from, to, &s)
 		if err != nil {
 			return 0, fmt.Errorf("search consume queue %s: %w", q.dir, err)
@@ -77,42 +78,35 @@ func (q *Queue) SearchByTime(s TimeSearch) (int64, error) {
 }
 
 // searchRun does a binary search by time over the queue offsets [lo, hi). It considers only records
-// in the log range [from, to), in which store times never decrease.
-func (q *Queue) searchRun(lo, hi, from, to int64, s *TimeSearch) (offset int64, found bool, err error) {
-	var lastInRun, firstInRun bool // whether each result of search lies in this run
+// in the log range [logFrom, logTo), in which store times never decrease.
+func (q *Queue) searchRun(lo, hi, logFrom, logTo int64, s *TimeSearch) (offset int64, found bool, err error) {
+	inRun := func(e Entry) bool { return e.Valid() && logFrom <= e.PhysicalOffset && e.PhysicalOffset < logTo }
 	c := q.cursor()
 	defer c.close()
-	last, first, err := c.search(lo, hi, func(offset int64, e Entry) (bool, error) {
+	lastBefore, firstAfter, err := c.search(lo, hi, func(offset int64, e Entry) (bool, error) {
 		if !e.Valid() {
 			return false, ErrLost
 		}
-		before := e.PhysicalOffset < from
-		inRun := from <= e.PhysicalOffset && e.PhysicalOffset < to
-		if inRun {
-			ms, err := s.StoreTime(offset, e)
-			if err != nil {
-				return false, err
-			}
-			before = s.isBefore(ms)
+		if !inRun(e) {
+			return e.PhysicalOffset < logFrom, nil
 		}
-		if before {
-			lastInRun = inRun
-		} else {
-			firstInRun = inRun
+		ms, err := s.StoreTime(offset, e)
+		if err != nil {
+			return false, err
 		}
-		return before, nil
+		return s.isBefore(ms), nil
 	})
 	if s.Bound == Upper {
-		return last, lastInRun, err
+		return lastBefore.offset, inRun(lastBefore.entry), err
 	}
-	return first, firstInRun, err
+	return firstAfter.offset, inRun(firstAfter.entry), err
 }
 
 // MinIn returns the queue offset of the first unexpired entry, given that the commit log starts at
 // minPhysical. It calls CorrectMin if the start of the log has advanced. If that fails, it returns
 // the previous offset, and the next call tries again.
 func (q *Queue) MinIn(minPhysical int64) int64 {
-	if q.correctedFor.Load() >= minPhysical {
+	if q.minCorrectedFor.Load() >= minPhysical {
 		return q.min.Load()
 	}
 	first, _ := q.CorrectMin(minPhysical)
@@ -129,7 +123,7 @@ func (q *Queue) CorrectMin(minPhysical int64) (int64, error) {
 		return lo, fmt.Errorf("find the first unexpired entry of consume queue %s: %w", q.dir, err)
 	}
 	q.raiseMin(first)
-	q.correctedFor.Store(minPhysical)
+	q.minCorrectedFor.Store(minPhysical)
 	return q.min.Load(), nil
 }
 
@@ -144,40 +138,36 @@ func (q *Queue) firstUnexpired(lo, hi, minPhysical int64) (int64, error) {
 	if e, err := c.at(lo); err == nil && e.IsMessage() && e.PhysicalOffset >= minPhysical {
 		return lo, nil // the usual case
 	}
-	lastExpired, live, err := c.searchExpired(lo, hi, minPhysical)
+	lastExpired, firstLive, err := c.searchExpired(lo, hi, minPhysical)
 	if err != nil {
 		return 0, err
 	}
-	// The log may still have the records of lost entries between the two.
-	return c.firstMessage(max(lastExpired+1, lo), live), nil
+	// Entries between lastExpired and firstLive may be lost ones whose records still exist.
+	return c.firstMessage(max(lastExpired+1, lo), firstLive), nil
 }
 
 // searchExpired returns the queue offsets in [lo, hi) of the last entry that points below
-// minPhysical and of the first that does not, like search.
+// minPhysical (or -1) and of the first that does not (or hi).
 //
 // A corrupt entry that points too low would make all earlier messages look expired. So if the last
 // expired entry points below its predecessor, the search is repeated among the earlier entries.
-func (c *cursor) searchExpired(lo, hi, minPhysical int64) (last, live int64, err error) {
+func (c *cursor) searchExpired(lo, hi, minPhysical int64) (lastExpired, firstLive int64, err error) {
+	isExpired := func(_ int64, e Entry) (bool, error) {
+		if !e.Valid() {
+			return false, ErrNotFound // makes the search skip the entry
+		}
+		return e.PhysicalOffset < minPhysical, nil
+	}
 	for {
-		var lastPhysical int64
-		last, live, err = c.search(lo, hi, func(_ int64, e Entry) (bool, error) {
-			if !e.Valid() {
-				return false, ErrNotFound
-			}
-			if e.PhysicalOffset >= minPhysical {
-				return false, nil
-			}
-			lastPhysical = e.PhysicalOffset
-			return true, nil
-		})
-		if err != nil || last < 0 {
-			return last, live, err
+		expired, live, err := c.search(lo, hi, isExpired)
+		if err != nil || expired.offset < 0 {
+			return expired.offset, live.offset, err
 		}
-		previous, err := c.messageBefore(last)
-		if err != nil || previous.PhysicalOffset <= lastPhysical {
-			return last, live, err
+		previous, err := c.messageBefore(expired.offset)
+		if err != nil || previous.PhysicalOffset <= expired.entry.PhysicalOffset {
+			return expired.offset, live.offset, err
 		}
-		hi = last
+		hi = expired.offset
 	}
 }
 
@@ -199,6 +189,8 @@ func (c *cursor) messageBefore(offset int64) (Entry, error) {
 
 // Gap describes the consecutive placeholders around a queue offset. It returns the queue offset
 // after them, and the log range [from, to) between the records of the neighboring messages.
+//
+// If no message directly follows the placeholders, the log range ends at math.MaxInt64.
 func (q *Queue) Gap(offset int64) (next, from, to int64, err error) {
 	c := q.cursor()
 	defer c.close()
@@ -221,50 +213,54 @@ func (q *Queue) Gap(offset int64) (next, from, to int64, err error) {
 	return next, previous.End(), math.MaxInt64, nil
 }
 
-// search does a binary search of the queue offsets [lo, hi), using the given predicate. All entries
-// for which the predicate is true must precede those for which it is false. The results are the
-// offset of the last true entry (or -1) and of the first false entry (or hi).
+// An entryPredicate tests the entry at a queue offset. It returns ErrNotFound to skip the entry.
+type entryPredicate func(offset int64, e Entry) (bool, error)
+
+// search does a binary search of the queue offsets [lo, hi). All entries for which the predicate is
+// true must precede those for which it is false. If no entry is true, lastTrue has the offset -1
+// and a zero entry. If none is false, firstFalse has the offset hi and a zero entry.
 //
 // It skips placeholders, deleted files, and entries for which the predicate returns ErrNotFound.
-func (c *cursor) search(lo, hi int64, before func(int64, Entry) (bool, error)) (last, first int64, err error) {
-	last, first = -1, hi
+func (c *cursor) search(lo, hi int64, predicate entryPredicate) (lastTrue, firstFalse message, err error) {
+	lastTrue.offset = -1
+	firstFalse.offset = hi
 	for lo < hi {
 		mid := lo + (hi-lo)/2
-		at, isBefore, err := c.probe(mid, hi, before)
+		probed, isTrue, err := c.probe(mid, hi, predicate)
 		switch {
 		case err != nil:
-			return 0, 0, err
-		case at == hi: // all of [mid, hi) was skipped
+			return message{}, message{}, err
+		case probed.offset == hi: // all of [mid, hi) was skipped
 			hi = mid
-		case isBefore:
-			last = at
-			lo = at + 1
+		case isTrue:
+			lastTrue = probed
+			lo = probed.offset + 1
 		default:
-			first = at
+			firstFalse = probed
 			hi = mid
 		}
 	}
-	return last, first, nil
+	return lastTrue, firstFalse, nil
 }
 
-// probe is one step of a binary search. It applies the predicate to the first usable entry in
-// [from, to), and returns that entry's offset and the result. If no entry is usable, it returns the
-// end of the range.
-func (c *cursor) probe(from, to int64, before func(int64, Entry) (bool, error)) (at int64, isBefore bool, err error) {
-	for at = from; at < to; at++ {
-		e, err := c.at(at)
+// probe applies the predicate to the first entry in [from, to) that search does not skip, and
+// returns that entry and the result. If all are skipped, the returned offset is the end of the
+// range.
+func (c *cursor) probe(from, to int64, predicate entryPredicate) (probed message, isTrue bool, err error) {
+	for offset := from; offset < to; offset++ {
+		e, err := c.at(offset)
 		placeholder := err == nil && e.IsPrefill()
-		if at < c.q.min.Load() || placeholder {
+		if offset < c.q.min.Load() || placeholder {
 			continue
 		}
 		if err == nil {
-			isBefore, err = before(at, e)
+			isTrue, err = predicate(offset, e)
 		}
 		if !errors.Is(err, ErrNotFound) {
-			return at, isBefore, err
+			return message{offset: offset, entry: e}, isTrue, err
 		}
 	}
-	return to, false, nil
+	return message{offset: to}, false, nil
 }
 
 // addressBounds returns the lowest and highest extension file address that the unexpired entries
@@ -274,7 +270,7 @@ func (c *cursor) probe(from, to int64, before func(int64, Entry) (bool, error)) 
 // The greater of the last two is therefore taken as the highest.
 func (q *Queue) addressBounds() (lowest, highest int64, ok bool, err error) {
 	from, end := q.min.Load(), q.max.Load()
-	for ; from < end && !ok; from++ {
+	for ; from < end && !ok; from++ { // search forward for the first address
 		lowest, ok, err = q.addressAt(from)
 		if err != nil {
 			return 0, 0, false, err
@@ -284,15 +280,15 @@ func (q *Queue) addressBounds() (lowest, highest int64, ok bool, err error) {
 		return 0, 0, false, nil
 	}
 	highest = lowest
-	seen := 0
-	for at := end - 1; at >= from && seen < 2; at-- {
-		address, found, err := q.addressAt(at)
+	addressesSeen := 0
+	for offset := end - 1; offset >= from && addressesSeen < 2; offset-- { // and backward for the last two
+		address, found, err := q.addressAt(offset)
 		if err != nil {
 			return 0, 0, false, err
 		}
 		if found {
 			highest = max(highest, address)
-			seen++
+			addressesSeen++
 		}
 	}
 	return lowest, highest, true, nil

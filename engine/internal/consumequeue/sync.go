@@ -43,7 +43,7 @@ func (q *Queue) Sync(leastPages int) (synced int64, err error) {
 }
 
 // sync implements Sync. The caller must hold syncMu.
-func (q *Queue) sync(leastPages int) (synced int64, err error) {
+func (q *Queue) sync(leastPages int) (syncedBytes int64, err error) {
 	if q.buffered.Load() {
 		defer func() {
 			q.writeMu.Lock()
@@ -57,25 +57,26 @@ func (q *Queue) sync(leastPages int) (synced int64, err error) {
 		}
 	}
 	for _, f := range unsyncedFiles(q.files) {
-		if !due(f.Flushed(), f.ReadPosition(), f.Size(), int64(leastPages)) {
+		if !fileSyncDue(f.Flushed(), f.ReadPosition(), f.Size(), int64(leastPages)) {
 			continue
 		}
-		if x := q.ext.open.Load(); x != nil {
-			if err := x.Sync(); err != nil {
-				return synced, err
+		if ext := q.ext.open.Load(); ext != nil { // first, because the entries refer to it
+			if err := ext.Sync(); err != nil {
+				return syncedBytes, err
 			}
 		}
+		// Errors are ignored below if the file is being deleted concurrently.
 		if err := q.checkIntact(f); err != nil && f.Available() && !f.Destroying() {
-			return synced, fmt.Errorf("sync consume queue: %w", err)
+			return syncedBytes, fmt.Errorf("sync consume queue: %w", err)
 		}
 		n, err := f.Sync(segment.SyncMsync)
-		synced += n
-		if err != nil && !errors.Is(err, segment.ErrClosed) && !f.Destroying() { // unless deleted concurrently
-			return synced, fmt.Errorf("consume queue: %w", err)
+		syncedBytes += n
+		if err != nil && !errors.Is(err, segment.ErrClosed) && !f.Destroying() {
+			return syncedBytes, fmt.Errorf("consume queue: %w", err)
 		}
 	}
-	q.dropOld(synced)
-	return synced, nil
+	q.dropOld(syncedBytes)
+	return syncedBytes, nil
 }
 
 // checkIntact opens a file that is about to be synced. It returns an error that wraps
@@ -85,7 +86,7 @@ func (q *Queue) sync(leastPages int) (synced int64, err error) {
 // succeeds. After the file system has reported a write error, checkIntact therefore reads the
 // entries back.
 func (q *Queue) checkIntact(f *segment.File) error {
-	lengthErr := asTruncated(f.CheckLength())
+	lengthErr := missingAsTruncated(f.CheckLength())
 	openErr := f.EnsureOpen()
 	if err := cmp.Or(lengthErr, openErr); err != nil {
 		return err
@@ -108,7 +109,7 @@ func (q *Queue) checkIntact(f *segment.File) error {
 }
 
 // finishErase zeroes the stale data that a crash may have left after the end of the queue, unless a
-// Put has already done so. Zeroing includes a sync, so it also fails if that sync failed in a Put.
+// Put has already done so. If an earlier attempt has lost writes, it returns that attempt's error.
 // The caller must hold syncMu.
 func (q *Queue) finishErase() error {
 	q.lockFiles()
@@ -119,17 +120,20 @@ func (q *Queue) finishErase() error {
 	if segment.WritesLost(q.eraseErr) {
 		return q.eraseErr
 	}
-	return q.erase()
+	return q.eraseStale()
 }
 
 // unsynced reports whether the files have entries that are not durable.
-func (q *Queue) unsynced() bool { return q.due(Everything) }
+func (q *Queue) unsynced() bool { return q.syncDue(Everything) }
 
-// due reports whether Sync would sync a file.
-func (q *Queue) due(leastPages int) bool {
-	return slices.ContainsFunc(unsyncedFiles(q.files), func(f *segment.File) bool {
-		return due(f.Flushed(), f.Wrote(), f.Size(), int64(leastPages))
-	})
+// syncDue reports whether Sync would sync a file.
+func (q *Queue) syncDue(leastPages int) bool {
+	for _, f := range unsyncedFiles(q.files) {
+		if fileSyncDue(f.Flushed(), f.Wrote(), f.Size(), int64(leastPages)) {
+			return true
+		}
+	}
+	return false
 }
 
 // unsyncedFiles returns the files that follow the last completely synced file of list.
@@ -142,13 +146,12 @@ func unsyncedFiles(list *segment.Queue) []*segment.File {
 	return files[i:]
 }
 
-// due reports whether a queue file should be synced now. That is so if it has unsynced data, and
-// either is full or has at least leastPages dirty pages. The flushed and end arguments are the
-// file's synced and written lengths.
-func due(flushed, end, size, leastPages int64) bool {
-	if end <= flushed {
+// fileSyncDue reports whether a queue file has unsynced data, and either is full or has at least
+// leastPages dirty pages.
+func fileSyncDue(syncedBytes, writtenBytes, fileBytes, leastPages int64) bool {
+	if writtenBytes <= syncedBytes {
 		return false
 	}
-	dirtyPages := end/pageBytes - flushed/pageBytes
-	return end == size || dirtyPages >= leastPages
+	dirtyPages := writtenBytes/pageBytes - syncedBytes/pageBytes
+	return writtenBytes == fileBytes || dirtyPages >= leastPages
 }

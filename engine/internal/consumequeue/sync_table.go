@@ -3,7 +3,6 @@ package consumequeue
 import (
 	"errors"
 	"fmt"
-	"slices"
 	"sync"
 	"sync/atomic"
 
@@ -21,7 +20,7 @@ func (t *Table) Sync(leastPages int, truncated func(q NamedQueue, err error)) (s
 	t.syncMu.Lock()
 	defer t.syncMu.Unlock()
 	var mu sync.Mutex // serializes the calls of truncated
-	report := func(q *NamedQueue, err error) error {
+	reportIfTruncated := func(q *NamedQueue, err error) error {
 		if errors.Is(err, segment.ErrTruncated) {
 			mu.Lock()
 			defer mu.Unlock()
@@ -32,21 +31,30 @@ func (t *Table) Sync(leastPages int, truncated func(q NamedQueue, err error)) (s
 
 	everything := leastPages <= 0
 	dirty, clean, buffered := t.groupForSync(leastPages)
-	writeErr := eachPaced(t, buffered, func(q **NamedQueue) error { return report(*q, (*q).writeBuffer()) })
-	buffered = slices.DeleteFunc(buffered, func(q *NamedQueue) bool { return !everything || !q.unsynced() })
-	if t.tooManyToSync(buffered) && !t.opt.usage.writeFailed.Load() {
-		synced, buffered = t.syncTogether(buffered)
+	// Write the buffers. The files of buffered queues are synced only in a sync of everything.
+	writeErr := eachPaced(t, buffered, func(q **NamedQueue) error {
+		return reportIfTruncated(*q, (*q).writeBuffer())
+	})
+	bufferedToSync := buffered[:0]
+	for _, q := range buffered {
+		if everything && q.unsynced() {
+			bufferedToSync = append(bufferedToSync, q)
+		}
+	}
+	if t.tooManyToSync(bufferedToSync) && !t.opt.usage.writeFailed.Load() {
+		synced, bufferedToSync = t.syncTogether(bufferedToSync)
 	}
 
+	// Sync the remaining queues separately. Even a clean queue may have stale entries to erase.
 	t.writeBack(dirty)
-	var sum atomic.Int64
+	var syncedSeparately atomic.Int64
 	syncOne := func(q **NamedQueue) error {
 		n, err := (*q).Sync(leastPages)
-		sum.Add(n)
-		return report(*q, err)
+		syncedSeparately.Add(n)
+		return reportIfTruncated(*q, err)
 	}
 	cleanErr := eachParallel(clean, syncOne)
-	dirtyErr := t.syncPaced(append(dirty, buffered...), syncOne)
+	dirtyErr := t.syncPaced(append(dirty, bufferedToSync...), syncOne)
 	var rootErr error
 	if everything {
 		rootErr = t.syncRoot()
@@ -55,7 +63,7 @@ func (t *Table) Sync(leastPages int, truncated func(q NamedQueue, err error)) (s
 	if everything && err == nil {
 		t.opt.usage.writeFailed.Store(false)
 	}
-	return synced + sum.Load(), err
+	return synced + syncedSeparately.Load(), err
 }
 
 // groupForSync returns the mapped queues that have a file to sync, the other mapped queues, and the
@@ -70,7 +78,7 @@ func (t *Table) groupForSync(leastPages int) (dirty, clean, buffered []*NamedQue
 			if leastPages <= 0 || len(entries) >= queueBufferBytes {
 				buffered = append(buffered, q)
 			}
-		case q.due(leastPages):
+		case q.syncDue(leastPages):
 			dirty = append(dirty, q)
 		default:
 			clean = append(clean, q)
@@ -100,14 +108,14 @@ func (t *Table) Failure() error {
 	return nil
 }
 
-// Recoverable reports whether recovery would find the next offset of every queue without the
-// records below a log offset. That is so if each queue is durable or has a later record, which the
-// caller must then flush.
-func (t *Table) Recoverable(offset int64) bool {
+// Recoverable reports whether recovery would find the next offset of every queue if the records
+// below logStart were deleted. Each queue must either be durable or have a record past logStart.
+// The caller must flush the log to make such records durable.
+func (t *Table) Recoverable(logStart int64) bool {
 	t.syncMu.Lock()
 	defer t.syncMu.Unlock()
 	for _, q := range t.All() {
-		if q.MaxPhysical() > offset {
+		if q.MaxPhysical() > logStart {
 			continue
 		}
 		if _, entries := q.buffer.unwritten(); len(entries) > 0 || q.unsynced() {
@@ -117,20 +125,20 @@ func (t *Table) Recoverable(offset int64) bool {
 	return !t.opt.usage.rootUnsynced.Load()
 }
 
-// mostSeparateSyncs is the number of queues that a slow disk can sync in a few seconds.
-const mostSeparateSyncs = 8192
+// maxSeparateSyncs is the number of queues that a slow disk can sync in a few seconds.
+const maxSeparateSyncs = 8192
 
-// tooManyToSync reports whether buffered queues should be synced together with their file system.
-// That cannot be paced, and also writes everything else that is dirty. It is therefore used only
-// for very many queues, or for many new files, each of which would need up to four syncs.
+// tooManyToSync reports whether one sync of the file system should replace the separate syncs of
+// the buffered queues. A file system sync cannot be paced, and also writes unrelated dirty data. It
+// pays off only for very many queues, or for many new files, which need up to four syncs each.
 func (t *Table) tooManyToSync(queues []*NamedQueue) bool {
-	created := 0
+	newFiles := 0
 	for _, q := range queues {
 		if f := q.files.Last(); f != nil && !f.NameSynced() {
-			created++
+			newFiles++
 		}
 	}
-	return created > t.opt.MaxMapped || len(queues) > mostSeparateSyncs
+	return newFiles > t.opt.MaxMapped || len(queues) > maxSeparateSyncs
 }
 
 // syncTogether makes the files of buffered queues durable with one sync of the file system. It
@@ -140,7 +148,7 @@ func (t *Table) tooManyToSync(queues []*NamedQueue) bool {
 // The sync also fails for a write error in another program's file, and the kernel does not say
 // which file failed. All queues are then left to their own syncs, which fail only if they are
 // affected.
-func (t *Table) syncTogether(queues []*NamedQueue) (synced int64, rest []*NamedQueue) {
+func (t *Table) syncTogether(queues []*NamedQueue) (synced int64, stillUnsynced []*NamedQueue) {
 	device, _, err := fsutil.DeviceAndSize(t.root)
 	if err != nil {
 		return 0, queues
@@ -177,21 +185,21 @@ func (t *Table) syncTogether(queues []*NamedQueue) (synced int64, rest []*NamedQ
 	for _, s := range states {
 		synced += s.synced
 		if !s.ok {
-			rest = append(rest, s.NamedQueue)
+			stillUnsynced = append(stillUnsynced, s.NamedQueue)
 		}
 	}
-	return synced, rest
+	return synced, stillUnsynced
 }
 
 // markSynced records that a sync of the file system on device has made the queue durable up to the
-// byte offset end. It reports false if the sync may have missed a part of that, or if an earlier
-// sync of the queue has failed. rewrites is the value of q.rewrites before the sync.
-func (q *Queue) markSynced(end, rewrites int64, device uint64) (synced int64, ok bool) {
+// byte offset end. It reports false if the sync may have missed some entries, for example because
+// they were rewritten meanwhile, or if an earlier sync of the queue has failed.
+func (q *Queue) markSynced(end, rewritesBeforeSync int64, device uint64) (syncedBytes int64, ok bool) {
 	q.syncMu.Lock()
 	defer q.syncMu.Unlock()
 	q.writeMu.Lock()
 	defer q.writeMu.Unlock()
-	if q.syncErr != nil || segment.WritesLost(q.eraseErr) || q.rewrites != rewrites {
+	if q.syncErr != nil || segment.WritesLost(q.eraseErr) || q.rewrites != rewritesBeforeSync {
 		return 0, false
 	}
 	for _, f := range unsyncedFiles(q.files) {
@@ -200,9 +208,9 @@ func (q *Queue) markSynced(end, rewrites int64, device uint64) (synced int64, ok
 			continue
 		}
 		if ok := f.MarkSynced(to, device); !ok {
-			return synced, false
+			return syncedBytes, false
 		}
-		synced += to - from
+		syncedBytes += to - from
 	}
-	return synced, true
+	return syncedBytes, true
 }

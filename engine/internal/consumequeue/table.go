@@ -111,14 +111,14 @@ func (t *Table) GetOrCreate(topic string, id int32) (*Queue, error) {
 	return q, nil
 }
 
-// createMapped creates the directories of a new mapped queue.
+// createMapped creates the directories of a new mapped queue, loads it, and makes it writable.
 func (t *Table) createMapped(q *Queue) error {
 	err := fsutil.Mkdir(filepath.Dir(q.dir))
 	if err == nil {
 		err = t.opt.Files.Disk.SyncDir(t.root) // load syncs the topic directory
 	}
 	if err != nil && !errors.Is(err, os.ErrExist) {
-		q.leave()
+		q.markClosed()
 		return fmt.Errorf("create consume queue: %w", err)
 	}
 	if err := q.load(); err != nil {
@@ -166,11 +166,11 @@ func (t *Table) Files() (files, queues int) {
 
 // MaxPhysical returns the largest [Queue.MaxPhysical] of all queues, or 0 if there are none.
 func (t *Table) MaxPhysical() int64 {
-	var most int64
+	var largest int64
 	for _, q := range t.All() {
-		most = max(most, q.MaxPhysical())
+		largest = max(largest, q.MaxPhysical())
 	}
-	return most
+	return largest
 }
 
 // TruncateTo calls [Queue.TruncateTo] on all queues. It is for recovery only.
@@ -179,23 +179,27 @@ func (t *Table) TruncateTo(physical int64) error {
 }
 
 // Reap calls [Queue.Reap] on all queues, including those of deleted topics.
-func (t *Table) Reap(now time.Time, force time.Duration) (held int, err error) {
+func (t *Table) Reap(now time.Time, gracePeriod time.Duration) (held int, err error) {
 	var errs []error
 	for _, q := range t.All() {
-		n, err := q.Reap(now, force)
-		held += n
+		heldInQueue, err := q.Reap(now, gracePeriod)
+		held += heldInQueue
 		if err != nil {
 			errs = append(errs, err)
 		}
 	}
 	t.changeMu.Lock()
 	defer t.changeMu.Unlock()
-	t.deleted = slices.DeleteFunc(t.deleted, func(q *Queue) bool {
-		n, err := q.Reap(now, force)
-		held += n
+	var stillInUse []*Queue
+	for _, q := range t.deleted {
+		heldInQueue, err := q.Reap(now, gracePeriod)
+		held += heldInQueue
 		errs = append(errs, err)
-		return n == 0
-	})
+		if heldInQueue > 0 {
+			stillInUse = append(stillInUse, q)
+		}
+	}
+	t.deleted = stillInUse
 	return held, errors.Join(errs...)
 }
 
