@@ -39,11 +39,12 @@ func (s *Set) Prepare(r *Record) {
 // corruption.
 func HasHash(rec *message.Record, hash int32) bool {
 	properties := rec.Properties.DispatchValues()
-	r := Record{Topic: rec.Topic, UniqueKey: properties.UniqueKey, Keys: properties.Keys, Tags: properties.Tags}
-	var room [8]int32
-	return slices.Contains(r.appendHashes(room[:0]), hash)
+	keys := Record{Topic: rec.Topic, UniqueKey: properties.UniqueKey, Keys: properties.Keys, Tags: properties.Tags}
+	var buf [8]int32
+	return slices.Contains(keys.appendHashes(buf[:0]), hash)
 }
 
+// appendHashes appends the hashes of the record's unique key, other keys and tags, in that order.
 func (r *Record) appendHashes(hashes []int32) []int32 {
 	if len(r.UniqueKey) > 0 {
 		hashes = append(hashes, message.KeyHash(r.Topic, r.UniqueKey))
@@ -91,13 +92,13 @@ func (s *Set) Prefetch(r *Record) {
 // Keys that are already indexed are skipped, so Add is safe to repeat after an error or a crash.
 // After an error the caller must add the record again, or some of its keys will not be found.
 func (s *Set) Add(r *Record) error {
-	if r.Physical < s.end {
+	if r.Physical < s.lastIndexed { // the record is completely indexed
 		return nil
 	}
 	if !r.prepared {
 		s.Prepare(r)
 	}
-	if r.Physical == s.end {
+	if r.Physical == s.lastIndexed { // the last indexed record may be missing some keys
 		return s.addAgain(r)
 	}
 	for _, hash := range r.hashes {
@@ -111,13 +112,13 @@ func (s *Set) Add(r *Record) error {
 // addAgain adds the missing keys of the most recently indexed record. A key that occurs twice in
 // the record needs two items, so each existing item is matched only once.
 func (s *Set) addAgain(r *Record) error {
-	present, err := s.hashesAt(r.Physical)
+	indexedHashes, err := s.hashesAt(r.Physical)
 	if err != nil {
 		return err
 	}
 	for _, hash := range r.hashes {
-		if i := slices.Index(present, hash); i >= 0 {
-			present = slices.Delete(present, i, i+1)
+		if i := slices.Index(indexedHashes, hash); i >= 0 {
+			indexedHashes = slices.Delete(indexedHashes, i, i+1)
 			continue
 		}
 		if err := s.Put(hash, r.Physical, r.StoreMs); err != nil {
@@ -131,12 +132,12 @@ func (s *Set) addAgain(r *Record) error {
 // The record must be the last one indexed.
 func (s *Set) hashesAt(physical int64) (hashes []int32, err error) {
 	for _, f := range slices.Backward(s.Files()) {
-		more, err := f.hashesAt(physical)
+		hashesInFile, err := f.hashesAt(physical)
 		if err != nil {
 			return nil, err
 		}
-		hashes = append(hashes, more...)
-		if len(more) < f.Len() { // the file also has an older record
+		hashes = append(hashes, hashesInFile...)
+		if len(hashesInFile) < f.Len() { // the file also has an older record
 			break
 		}
 	}
@@ -147,22 +148,22 @@ func (s *Set) hashesAt(physical int64) (hashes []int32, err error) {
 // call to the next. Put fails with errUnavailable if the last file is full and a new one cannot be
 // created. It also fails if the disk cannot allocate a page.
 func (s *Set) Put(hash int32, physical, storeMs int64) error {
-	if hash < 0 || physical < 0 || physical < s.end {
+	if hash < 0 || physical < 0 || physical < s.lastIndexed {
 		return fmt.Errorf("index: cannot add key hash %d for the record at log offset %d: both must be non-negative, and the offset must not precede the last indexed offset, %d",
-			hash, physical, s.end)
+			hash, physical, s.lastIndexed)
 	}
-	f, err := s.tail()
+	f, err := s.fileForAppend()
 	if err != nil {
 		return err
 	}
-	var olderMs int64
+	var previousFileEndMs int64
 	if files := s.Files(); len(files) > 1 {
-		olderMs = files[len(files)-2].endMs.Load()
+		previousFileEndMs = files[len(files)-2].endMs.Load()
 	}
-	if err := f.put(hash, physical, storeMs, olderMs); err != nil {
+	if err := f.put(hash, physical, storeMs, previousFileEndMs); err != nil {
 		return fmt.Errorf("index: add an item to %s: %w", f.Path(), err)
 	}
-	s.end = physical
+	s.lastIndexed = physical
 	if f.full.Load() && s.opt.Wake != nil {
 		s.opt.Wake()
 	}

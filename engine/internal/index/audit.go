@@ -20,8 +20,8 @@ func (l Layout) Audit(b []byte, unfinished bool, fault func(item int, what strin
 		faultf("the item count in the index header is %d, expected 0 to %d", h.Count, l.Items)
 		return
 	}
-	newest, used := l.auditItems(b, h, fault)
-	for slot, want := range newest.inSlot {
+	expected, usedSlots := l.auditItems(b, h, fault)
+	for slot, want := range expected.itemInSlot {
 		if got := l.Slot(b, slot); got != want && !unfinished {
 			faultf("hash slot %d points at item %d, expected %d", slot, got, want)
 		}
@@ -32,46 +32,46 @@ func (l Layout) Audit(b []byte, unfinished bool, fault func(item int, what strin
 	if first := l.Item(b, 1).Physical; first != h.BeginPhysical {
 		faultf("the index header gives the first log offset as %d, but the first item has %d", h.BeginPhysical, first)
 	}
-	if newest.physical != h.EndPhysical {
+	if expected.physical != h.EndPhysical {
 		faultf("the index header gives the last log offset as %d, but the last item has %d",
-			h.EndPhysical, newest.physical)
+			h.EndPhysical, expected.physical)
 	}
-	if h.UsedSlots != used && h.UsedSlots != h.Count-1 {
-		faultf("the index header gives %d used slots, but %d are in use", h.UsedSlots, used)
+	if h.UsedSlots != usedSlots && h.UsedSlots != h.Count-1 {
+		faultf("the index header gives %d used slots, but %d are in use", h.UsedSlots, usedSlots)
 	}
 }
 
 // newestItems describes where the items of a file end.
 type newestItems struct {
-	inSlot   []int32 // number of the newest item in each slot
-	physical int64   // log offset in the newest item of all
+	itemInSlot []int32 // number of the newest item in each slot
+	physical   int64   // log offset in the newest item of all
 }
 
-// auditItems checks the order and the links of the items. It returns what the slots and the header
-// should say about them.
-func (l Layout) auditItems(b []byte, h Header, fault func(int, string)) (newest newestItems, usedSlots int32) {
+// auditItems checks the order and the links of the items. It returns the values that the slots and
+// the header must have to match these items.
+func (l Layout) auditItems(b []byte, h Header, fault func(int, string)) (expected newestItems, usedSlots int32) {
 	faultf := func(n int, format string, args ...any) {
 		fault(n, fmt.Sprintf("index item %d ", n)+fmt.Sprintf(format, args...))
 	}
-	newest = newestItems{inSlot: make([]int32, l.Slots), physical: h.BeginPhysical}
+	expected = newestItems{itemInSlot: make([]int32, l.Slots), physical: h.BeginPhysical}
 	for n := 1; n < int(h.Count); n++ {
-		it := l.Item(b, n)
-		if it.Hash < 0 || it.Seconds < 0 {
-			faultf(n, "has a negative field: hash %d, seconds %d", it.Hash, it.Seconds)
+		item := l.Item(b, n)
+		if item.Hash < 0 || item.Seconds < 0 {
+			faultf(n, "has a negative field: hash %d, seconds %d", item.Hash, item.Seconds)
 			continue
 		}
-		if it.Physical < newest.physical {
-			faultf(n, "has log offset %d, which is less than the previous offset, %d", it.Physical, newest.physical)
+		if item.Physical < expected.physical {
+			faultf(n, "has log offset %d, which is less than the previous offset, %d", item.Physical, expected.physical)
 		}
-		newest.physical = it.Physical
-		slot := l.SlotOf(it.Hash)
-		if it.Previous != newest.inSlot[slot] {
-			faultf(n, "links to previous item %d, expected %d", it.Previous, newest.inSlot[slot])
+		expected.physical = item.Physical
+		slot := l.SlotOf(item.Hash)
+		if item.Previous != expected.itemInSlot[slot] {
+			faultf(n, "links to previous item %d, expected %d", item.Previous, expected.itemInSlot[slot])
 		}
-		if newest.inSlot[slot] == 0 {
+		if expected.itemInSlot[slot] == 0 {
 			usedSlots++
 		}
-		newest.inSlot[slot] = int32(n)
+		expected.itemInSlot[slot] = int32(n)
 	}
-	return newest, usedSlots
+	return expected, usedSlots
 }

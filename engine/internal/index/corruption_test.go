@@ -31,7 +31,7 @@ func word(v int32) []byte { return binary.BigEndian.AppendUint32(nil, uint32(v))
 // apache/rocketmq#8018: corrupt links in an index file can make a lookup loop forever.
 func TestSearch_StopsAtACorruptLink(t *testing.T) {
 	l := Layout{Slots: 4, Items: 30}
-	previousOf := func(n int) int { return l.itemAt(n) + previousAt }
+	previousOf := func(n int) int { return l.itemPosition(n) + previousAt }
 	type patch struct {
 		at   int
 		link int32
@@ -45,9 +45,9 @@ func TestSearch_StopsAtACorruptLink(t *testing.T) {
 		{"an item leads to a newer one", []patch{{previousOf(7), 12}}},
 		{"an item leads beyond the items", []patch{{previousOf(7), 1 << 30}}},
 		{"an item has a negative link", []patch{{previousOf(7), -1}}},
-		{"the slot leads beyond the items", []patch{{l.slotAt(0), 21}}},
-		{"the slot leads beyond the file", []patch{{l.slotAt(0), 1 << 30}}},
-		{"the slot has a negative link", []patch{{l.slotAt(0), -5}}},
+		{"the slot leads beyond the items", []patch{{l.slotPosition(0), 21}}},
+		{"the slot leads beyond the file", []patch{{l.slotPosition(0), 1 << 30}}},
+		{"the slot has a negative link", []patch{{l.slotPosition(0), -5}}},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			b, name := chained(t, l, 20)
@@ -86,7 +86,7 @@ func TestSearch_StopsAtACorruptLink(t *testing.T) {
 func TestSearch_FindsItemsBeforeACorruptLink(t *testing.T) {
 	l := Layout{Slots: 4, Items: 30}
 	b, name := chained(t, l, 20)
-	b.patch(name, l.itemAt(10)+previousAt, word(15))
+	b.patch(name, l.itemPosition(10)+previousAt, word(15))
 	s := b.open(l)
 	for _, i := range []int{19, 10, 9} {
 		s.corruptFiles.Store(0)
@@ -101,12 +101,12 @@ func TestSearch_FindsItemsBeforeACorruptLink(t *testing.T) {
 func TestPut_DoesNotCopyACorruptSlot(t *testing.T) {
 	l := Layout{Slots: 4, Items: 30}
 	b, name := chained(t, l, 20)
-	b.patch(name, l.slotAt(0), word(-77))
+	b.patch(name, l.slotPosition(0), word(-77))
 	s := b.open(l)
 	if err := s.Put(4000, 5000, 1000); err != nil {
 		t.Fatal(err)
 	}
-	if it := l.Item(s.Files()[0].b, 21); it.Previous != 0 {
+	if it := l.Item(s.Files()[0].mapped, 21); it.Previous != 0 {
 		t.Errorf("previous is %d, want 0", it.Previous)
 	}
 	s.Files()[0].corrupt.Store(true) // the final audit would report the lost chain
@@ -125,15 +125,15 @@ func TestRecover_RepairsAnyLostSector(t *testing.T) {
 	}
 	cases := map[string]func(b *fixture, name string){
 		"nothing":                     func(*fixture, string) {},
-		"all slots":                   zero(HeaderBytes, l.itemAt(0)),
-		"one slot":                    set(l.slotAt(3), 0),
-		"a slot ahead of the count":   set(l.slotAt(3), 41),
-		"a slot in another chain":     set(l.slotAt(3), 7),
-		"a link":                      set(l.itemAt(20)+previousAt, 0),
-		"a link into another chain":   set(l.itemAt(20)+previousAt, 11),
-		"an item":                     zero(l.itemAt(20), l.itemAt(21)),
-		"the last item":               zero(l.itemAt(40), l.itemAt(41)),
-		"the first item":              zero(l.itemAt(1), l.itemAt(2)),
+		"all slots":                   zero(HeaderBytes, l.itemPosition(0)),
+		"one slot":                    set(l.slotPosition(3), 0),
+		"a slot ahead of the count":   set(l.slotPosition(3), 41),
+		"a slot in another chain":     set(l.slotPosition(3), 7),
+		"a link":                      set(l.itemPosition(20)+previousAt, 0),
+		"a link into another chain":   set(l.itemPosition(20)+previousAt, 11),
+		"an item":                     zero(l.itemPosition(20), l.itemPosition(21)),
+		"the last item":               zero(l.itemPosition(40), l.itemPosition(41)),
+		"the first item":              zero(l.itemPosition(1), l.itemPosition(2)),
 		"a count that is older":       set(countAt, 17),
 		"a count that is newer":       set(countAt, 45),
 		"a count beyond the file":     set(countAt, 1<<30),
@@ -142,15 +142,15 @@ func TestRecover_RepairsAnyLostSector(t *testing.T) {
 		"the begin time":              zero(beginTimeAt, beginTimeAt+8),
 		"the header":                  zero(0, HeaderBytes),
 		"everything":                  zero(0, int(l.FileBytes())),
-		"all items":                   zero(l.itemAt(0), int(l.FileBytes())),
-		"stale items after the count": set(l.itemAt(50)+hashAt, 12345),
+		"all items":                   zero(l.itemPosition(0), int(l.FileBytes())),
+		"stale items after the count": set(l.itemPosition(50)+hashAt, 12345),
 	}
 	for at := 0; at < int(l.FileBytes()); at += sectorBytes {
 		cases[fmt.Sprintf("the sector at %d", at)] = zero(at, min(at+sectorBytes, int(l.FileBytes())))
 		// Lose one part of an item that spans two sectors.
-		if n := (at - l.itemAt(0)) / ItemBytes; at > l.itemAt(1) && n <= 40 && l.itemAt(n) < at {
-			cases[fmt.Sprintf("the first part of item %d", n)] = zero(l.itemAt(n), at)
-			cases[fmt.Sprintf("the second part of item %d and the next", n)] = zero(at, l.itemAt(n+2))
+		if n := (at - l.itemPosition(0)) / ItemBytes; at > l.itemPosition(1) && n <= 40 && l.itemPosition(n) < at {
+			cases[fmt.Sprintf("the first part of item %d", n)] = zero(l.itemPosition(n), at)
+			cases[fmt.Sprintf("the second part of item %d and the next", n)] = zero(at, l.itemPosition(n+2))
 		}
 	}
 	for name, harm := range cases {
@@ -185,7 +185,7 @@ func TestRecover_RepairsAnyLostSector(t *testing.T) {
 				}
 			}
 			for n := s.Files()[0].Len() + 1; n < l.Items; n++ {
-				if it := l.Item(s.Files()[0].b, n); it != (Item{}) {
+				if it := l.Item(s.Files()[0].mapped, n); it != (Item{}) {
 					t.Errorf("item %d after the end is not erased: %+v", n, it)
 				}
 			}
@@ -204,10 +204,10 @@ func TestRecover_TrustsTheCheckpoint(t *testing.T) {
 	}
 	durableMs := s.Files()[2].Header().EndMs
 	closeSet(t, s)
-	b.patch(b.names()[1], l.itemAt(2)+previousAt, word(2))
+	b.patch(b.names()[1], l.itemPosition(2)+previousAt, word(2))
 	s = b.openUnclean(l, durableMs)
 	f := s.Files()[1]
-	if l.Item(f.b, 2).Previous != 2 {
+	if l.Item(f.mapped, 2).Previous != 2 {
 		t.Error("the durable file was repaired")
 	}
 	if got := s.DurableMs(); got != s.Files()[len(s.Files())-1].Header().EndMs {
@@ -226,9 +226,9 @@ func TestRecover_DeletesFilesAfterAGap(t *testing.T) {
 		at        int
 		wantItems int64 // items kept; may be one less
 	}{
-		{"an item", 1, 2, l.itemAt(2), 9},
+		{"an item", 1, 2, l.itemPosition(2), 9},
 		{"the header", 1, 2, 0, 8},
-		{"no checkpoint", 0, 0, l.itemAt(2), 1},
+		{"no checkpoint", 0, 0, l.itemPosition(2), 1},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			b := newFixture(t)

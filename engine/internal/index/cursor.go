@@ -58,8 +58,8 @@ func (c *Cursor) PrefetchItem() {
 		c.moveToOlderFile()
 	}
 	if c.next != 0 {
-		// Reach reads the second item.
-		c.file.seg.PrefetchLines(int64(c.file.layout.itemAt(int(c.next))), 2*ItemBytes)
+		// Prefetch the following item too, because reachOf reads it.
+		c.file.seg.PrefetchLines(int64(c.file.layout.itemPosition(int(c.next))), 2*ItemBytes)
 	}
 }
 
@@ -99,23 +99,23 @@ func (c *Cursor) Next() (ok bool) {
 // visit makes it the current one and returns true. It may cause a memory fault.
 func (c *Cursor) visit(n int32) (found bool) {
 	f := c.file
-	at := f.layout.itemAt(int(n))
-	encoded := c.view.Bytes()[at : at+ItemBytes]
-	cold := f.isCold(at)
+	position := f.layout.itemPosition(int(n))
+	encoded := c.view.Bytes()[position : position+ItemBytes]
+	cold := f.isCold(position)
 	if cold {
-		encoded = f.readCold(encoded, at)
+		encoded = f.readCold(encoded, position)
 	}
-	it := decodeItem(encoded)
+	item := decodeItem(encoded)
 
-	c.next = it.Previous
+	c.next = item.Previous
 	if c.next < 0 || c.next >= n {
-		c.abandonChain(at, fmt.Errorf("item %d links to item %d", n, c.next))
+		c.abandonChain(position, fmt.Errorf("item %d links to item %d", n, c.next))
 	}
-	if it.Hash != c.hash {
-		c.checkBelongsInChain(n, it)
+	if item.Hash != c.hash {
+		c.checkBelongsInChain(n, item)
 		return false
 	}
-	earliest, latest := f.times(n, it.Seconds)
+	earliest, latest := f.storeTimeBounds(n, item.Seconds)
 	tooOld := latest < c.beginMs
 	if tooOld && f.ordered.Load() {
 		c.next = 0 // the rest of the chain is even older
@@ -123,30 +123,31 @@ func (c *Cursor) visit(n int32) (found bool) {
 	if tooOld || earliest > c.endMs {
 		return false
 	}
-	if it.Physical < f.beginPhysical.Load() { // it must not pass for a deleted record
-		c.report(at, fmt.Errorf("item %d points to log offset %d, before the first item of the file", n, it.Physical))
+	if item.Physical < f.beginPhysical.Load() { // corruption that would look like an expired record
+		c.report(position, fmt.Errorf("item %d points to log offset %d, before the first item of the file",
+			n, item.Physical))
 	}
-	if it.Physical == c.physical {
+	if item.Physical == c.physical {
 		return false // the record has the key twice
 	}
 
 	c.item = n
-	c.physical = it.Physical
+	c.physical = item.Physical
 	c.reach = 0
-	if !cold {
-		c.reach = c.reachOf(n, it.Physical)
+	if !cold { // for a cold item, the estimate could cause a disk read
+		c.reach = c.reachOf(n, item.Physical)
 	}
 	return true
 }
 
 // checkBelongsInChain reports corruption if item n is zeroed or belongs to another slot.
-func (c *Cursor) checkBelongsInChain(n int32, it Item) {
-	l := c.file.layout
-	slot := l.SlotOf(c.hash)
-	zeroed := n > 1 && it == Item{}
-	if zeroed || l.SlotOf(it.Hash) != slot {
-		reason := fmt.Errorf("item %d with hash %d does not belong in the chain of slot %d", n, it.Hash, slot)
-		c.report(l.itemAt(int(n)), reason)
+func (c *Cursor) checkBelongsInChain(n int32, item Item) {
+	layout := c.file.layout
+	slot := layout.SlotOf(c.hash)
+	zeroed := n > 1 && item == Item{}
+	if zeroed || layout.SlotOf(item.Hash) != slot {
+		reason := fmt.Errorf("item %d with hash %d does not belong in the chain of slot %d", n, item.Hash, slot)
+		c.report(layout.itemPosition(int(n)), reason)
 	}
 }
 
@@ -155,19 +156,19 @@ func (c *Cursor) checkBelongsInChain(n int32, it Item) {
 // they are in the same CPU cache line or the next.
 const reachItems = 3
 
-// reachOf returns the distance in bytes from the record of item n to the next indexed record, or 0
-// if it is unknown. The parameter "physical" is the log offset of item n's record. Items that may
-// still be being written are not read.
-func (c *Cursor) reachOf(n int32, physical int64) int64 {
-	items := c.view.Bytes()[c.file.layout.itemAt(int(n)):]
+// reachOf returns the distance in bytes from the record of item n, at recordOffset in the log, to
+// the next indexed record. It returns 0 if the next reachItems items show no other record. Items
+// that may still be being written are not read.
+func (c *Cursor) reachOf(n int32, recordOffset int64) int64 {
+	items := c.view.Bytes()[c.file.layout.itemPosition(int(n)):]
 	newerItems := c.file.count.Load() - 1 - n
 	for range min(reachItems, newerItems) {
 		if len(items) < 2*ItemBytes {
 			break
 		}
 		items = items[ItemBytes:]
-		if next := int64(binary.BigEndian.Uint64(items[physicalAt:])); next != physical {
-			return next - physical
+		if nextOffset := int64(binary.BigEndian.Uint64(items[physicalAt:])); nextOffset != recordOffset {
+			return nextOffset - recordOffset
 		}
 	}
 	return 0
@@ -179,7 +180,7 @@ func (c *Cursor) moveToOlderFile() {
 	for len(c.files) > 0 {
 		f := c.files[len(c.files)-1]
 		c.files = c.files[:len(c.files)-1]
-		if f.misses(c.beginMs, c.endMs) {
+		if f.outsideTimeRange(c.beginMs, c.endMs) {
 			continue
 		}
 		c.view.Release()
@@ -190,9 +191,9 @@ func (c *Cursor) moveToOlderFile() {
 		c.file = f
 		c.view = view
 		slot := f.layout.SlotOf(c.hash)
-		c.next = f.newest(view.Bytes(), slot)
+		c.next = f.newestItemInSlot(view.Bytes(), slot)
 		if c.next < 0 || c.next >= f.count.Load() {
-			c.abandonChain(f.layout.slotAt(slot), fmt.Errorf("slot %d links to item %d", slot, c.next))
+			c.abandonChain(f.layout.slotPosition(slot), fmt.Errorf("slot %d links to item %d", slot, c.next))
 		}
 		if c.next != 0 {
 			return
@@ -211,10 +212,11 @@ type Fault struct {
 // Fault returns the first corruption that the search has met, or nil.
 func (c *Cursor) Fault() *Fault { return c.fault }
 
-// Reject reports that the candidate's item is corrupt. The text says what is at its log offset.
-func (c *Cursor) Reject(what string) {
-	reason := fmt.Errorf("item %d points to log offset %d, %s", c.item, c.physical, what)
-	c.report(c.file.layout.itemAt(int(c.item)), reason)
+// Reject reports that the candidate's item is corrupt. The description says what the caller has
+// found at the item's log offset.
+func (c *Cursor) Reject(description string) {
+	reason := fmt.Errorf("item %d points to log offset %d, %s", c.item, c.physical, description)
+	c.report(c.file.layout.itemPosition(int(c.item)), reason)
 }
 
 // abandonChain abandons the current file's chain at a corrupt link. Older items in that chain will

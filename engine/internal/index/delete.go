@@ -2,44 +2,47 @@ package index
 
 import (
 	"errors"
-	"slices"
 	"time"
 )
 
 // DeleteBefore deletes the index files that refer only to records before the given log offset, and
 // returns their number. It never deletes the newest file.
 //
-// A file that a search is still using is freed when that search ends. The parameter "force" limits
-// this wait: once that much time has passed, a later call frees the file anyway.
-func (s *Set) DeleteBefore(logStart int64, now time.Time, force time.Duration) (int, error) {
+// A file that a search is still using is freed when that search ends. Once gracePeriod has passed,
+// a later call frees the file anyway.
+func (s *Set) DeleteBefore(logStart int64, now time.Time, gracePeriod time.Duration) (int, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.logStart.Store(logStart)
 	files := s.Files()
-	n := 0
-	for n < len(files)-1 && files[n].endPhysical.Load() < logStart {
-		n++
+	expiredCount := 0
+	for expiredCount < len(files)-1 && files[expiredCount].endPhysical.Load() < logStart {
+		expiredCount++
 	}
-	if n > 0 {
-		s.setFiles(files[n:])
-		for _, f := range files[:n] {
+	if expiredCount > 0 {
+		s.setFiles(files[expiredCount:])
+		for _, f := range files[:expiredCount] {
 			f.releaseView()
 		}
-		s.deleted = append(s.deleted, files[:n]...)
-		s.settleDurable()
+		s.deleted = append(s.deleted, files[:expiredCount]...)
+		s.updateDurableMs()
 	}
-	return n, s.reap(now, force)
+	return expiredCount, s.reap(now, gracePeriod)
 }
 
 // reap tries to finish deleting the expired index files, some of which searches may still be using.
 // The caller must hold mu.
-func (s *Set) reap(now time.Time, force time.Duration) error {
+func (s *Set) reap(now time.Time, gracePeriod time.Duration) error {
 	var errs []error
-	s.deleted = slices.DeleteFunc(s.deleted, func(f *File) bool {
+	var stillHeld []*File
+	for _, f := range s.deleted {
 		// If the last cursor has already freed the file, Destroy returns any error from doing so.
-		deleted, err := f.seg.Destroy(now, force)
+		freed, err := f.seg.Destroy(now, gracePeriod)
 		errs = append(errs, err)
-		return deleted
-	})
+		if !freed {
+			stillHeld = append(stillHeld, f)
+		}
+	}
+	s.deleted = stillHeld
 	return errors.Join(errs...)
 }

@@ -52,7 +52,7 @@ func TestRecover_RepairsAnInterruptedPut(t *testing.T) {
 	closeSet(t, s)
 	item := make([]byte, ItemBytes)
 	encodeItem(item, Item{Hash: hash, Physical: 100})
-	b.patch(name, small.itemAt(3), item)
+	b.patch(name, small.itemPosition(3), item)
 	b.patch(name, countAt, word(4))
 	s = b.openUnclean(small, 0)
 	add(t, s, 100, 1_000_000, "c", "d")

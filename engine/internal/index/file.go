@@ -16,13 +16,13 @@ import (
 type File struct {
 	layout Layout        // immutable
 	seg    *segment.File // immutable
-	own    segment.View  // view of the whole file; held while the file is in the set
-	b      []byte        // own.Bytes(); used only by the writer and recovery
+	view   segment.View  // view of the whole file; held while the file is in the set
+	mapped []byte        // view.Bytes(); used only by the writer and recovery
 
-	slots    atomic.Pointer[slotTable] // nil while the slots in the file are current; see loadSlots
-	slotsMu  sync.RWMutex              // held to change slots, and read-locked while a search reads one
-	storeMu  sync.Mutex                // held to write slots from memory to the file; taken before slotsMu
-	slotsSum atomic.Uint32             // see Set.SlotsSum
+	slotTable atomic.Pointer[slotTable] // nil while the slots in the file are current; see loadSlots
+	slotsMu   sync.RWMutex              // held to replace slotTable; read-locked to read a slot
+	storeMu   sync.Mutex                // held to write slots from memory to the file; taken before slotsMu
+	slotsSum  atomic.Uint32             // see Set.SlotsSum
 
 	// Only the writer and recovery modify the following fields.
 	count         atomic.Int32 // number of the next item, at least 1; updated before the slot
@@ -36,17 +36,18 @@ type File struct {
 	// full reports that the file will not be modified again. It is set after the last write.
 	full atomic.Bool
 
-	used int32 // number of non-empty slots; used only by the writer and recovery
+	usedSlots int32 // number of non-empty slots; used only by the writer and recovery
 
-	// cold is the position in the file before which items are probably not in the page cache.
-	cold atomic.Int64
-	// coldSlots says the same of the slots, once the file is full.
-	coldSlots atomic.Bool
+	// coldBefore is the position in the file before which items are probably not in the page cache.
+	coldBefore atomic.Int64
+	// slotsAreCold means that the slots are probably not in the page cache. It applies to a full
+	// file.
+	slotsAreCold atomic.Bool
 	// Only Step uses the following fields once the file is in the set.
-	writtenBack, dropped int64 // positions in the file
-	slotsSavedAt         int   // number of items at the last attempt to save the slots
-	slotsEvicted         bool  // see evictSlots
-	inherited            bool  // the file existed before Load, and its residency has not been checked
+	writtenBackTo, droppedTo int64 // positions in the file
+	itemsAtLastSave          int   // number of items at the last attempt to save the slots
+	slotsEvicted             bool  // see evictSlots
+	inherited                bool  // the file existed before Load, and its residency has not been checked
 
 	durable atomic.Bool // the file is full and synced, or recovery found it durable
 	corrupt atomic.Bool // corruption has been reported
@@ -54,24 +55,24 @@ type File struct {
 
 // newFile returns a File for a mapped segment with header h. The File takes ownership of seg.
 func newFile(layout Layout, seg *segment.File, h Header) (*File, error) {
-	own, err := seg.View(0, layout.FileBytes())
+	view, err := seg.View(0, layout.FileBytes())
 	if err != nil {
 		return nil, fmt.Errorf("index: %w", err)
 	}
-	f := &File{layout: layout, seg: seg, own: own, b: own.Bytes()}
-	f.adopt(h)
+	f := &File{layout: layout, seg: seg, view: view, mapped: view.Bytes()}
+	f.cacheHeader(h)
 	return f, nil
 }
 
-// adopt caches the fields of the index file header h in memory.
-func (f *File) adopt(h Header) {
+// cacheHeader caches the fields of the index file header h in memory.
+func (f *File) cacheHeader(h Header) {
 	count := max(h.Count, 1)
 	f.beginMs.Store(h.BeginMs)
 	f.endMs.Store(h.EndMs)
 	f.beginPhysical.Store(h.BeginPhysical)
 	f.endPhysical.Store(h.EndPhysical)
-	f.used = h.UsedSlots
-	f.ordered.Store(count == 1)
+	f.usedSlots = h.UsedSlots
+	f.ordered.Store(count == 1) // the order of existing items is unknown
 	f.full.Store(int(count) >= f.layout.Items)
 	f.count.Store(count)
 }
@@ -83,7 +84,7 @@ func (f *File) Header() Header {
 		EndMs:         f.endMs.Load(),
 		BeginPhysical: f.beginPhysical.Load(),
 		EndPhysical:   f.endPhysical.Load(),
-		UsedSlots:     f.used,
+		UsedSlots:     f.usedSlots,
 		Count:         f.count.Load(),
 	}
 }
@@ -95,116 +96,118 @@ func (f *File) Path() string { return f.seg.Path() }
 func (f *File) Len() int { return int(f.count.Load()) - 1 }
 
 // put adds an item to an index file that is not full. It is safe to retry after a memory fault,
-// because a partly added item cannot be reached from any hash slot. olderMs is the end time of
-// the previous file, or 0.
-func (f *File) put(hash int32, physical, storeMs, olderMs int64) (err error) {
+// because a partly added item cannot be reached from any hash slot. previousFileEndMs is 0 if there
+// is no previous file.
+func (f *File) put(hash int32, physical, storeMs, previousFileEndMs int64) (err error) {
 	n := int(f.count.Load())
-	at := f.layout.itemAt(n)
-	if err := f.seg.Allocate(int64(at), int64(at+ItemBytes)); err != nil {
+	position := f.layout.itemPosition(n)
+	if err := f.seg.Allocate(int64(position), int64(position+ItemBytes)); err != nil {
 		return err
 	}
-	// After a crash, RocketMQ keeps a file that does not end after the last durable one, so such a
-	// file needs its slots at all times. So does a file that this item fills.
+	// The slots are normally kept in memory. They must be in the file once it is full, and also
+	// while it ends no later than the previous file, because RocketMQ would trust it after a crash.
 	fillsFile := n+1 == f.layout.Items
-	if storeMs <= olderMs || fillsFile {
+	if storeMs <= previousFileEndMs || fillsFile {
 		err = f.storeSlots()
 	} else {
 		err = f.loadSlots()
 		if err == nil && f.seg.ZeroFills() {
-			err = f.slots.Load().allocate(f, f.layout.SlotOf(hash))
+			err = f.slotTable.Load().allocate(f, f.layout.SlotOf(hash))
 		}
 	}
 	if err != nil {
 		return err
 	}
 	defer mmap.Recover(&err, mmap.GuardFaults())
-	f.enter(f.b[at:], Item{Hash: hash, Physical: physical}, storeMs)
+	f.writeItem(f.mapped[position:], Item{Hash: hash, Physical: physical}, storeMs)
 	return nil
 }
 
-// enter writes a new index item to its place, links it into its hash chain and updates the header.
-func (f *File) enter(place []byte, it Item, storeMs int64) {
+// writeItem encodes a new item into dst, links it into its hash chain and updates the header.
+func (f *File) writeItem(dst []byte, item Item, storeMs int64) {
 	n := f.count.Load()
-	slot := f.layout.SlotOf(it.Hash)
-	table := f.slots.Load()
+	slot := f.layout.SlotOf(item.Hash)
+	table := f.slotTable.Load() // nil if the slots are in the file
 	if table != nil {
-		it.Previous = table.get(slot)
+		item.Previous = table.get(slot)
 	} else {
-		it.Previous = int32(mmap.LoadUint32BE(f.b, f.layout.slotAt(slot)))
+		item.Previous = int32(mmap.LoadUint32BE(f.mapped, f.layout.slotPosition(slot)))
 	}
-	if it.Previous < 0 || it.Previous >= n { // the slot is corrupt
-		it.Previous = 0
+	if item.Previous < 0 || item.Previous >= n { // the slot is corrupt
+		item.Previous = 0
 	}
-	if n == 1 {
+	if n == 1 { // the first item sets the begin fields of the header
 		f.beginMs.Store(storeMs)
-		f.beginPhysical.Store(it.Physical)
-		binary.BigEndian.PutUint64(f.b[beginTimeAt:], uint64(storeMs))
-		binary.BigEndian.PutUint64(f.b[beginPhysicalAt:], uint64(it.Physical))
+		f.beginPhysical.Store(item.Physical)
+		binary.BigEndian.PutUint64(f.mapped[beginTimeAt:], uint64(storeMs))
+		binary.BigEndian.PutUint64(f.mapped[beginPhysicalAt:], uint64(item.Physical))
 	} else {
 		// The first item always has 0 seconds here. RocketMQ instead counts them from the end of
-		// the previous file, which makes that item's time too late; see File.times.
-		it.Seconds = secondsBetween(f.beginMs.Load(), storeMs)
+		// the previous file, which makes that item's time too late; see File.storeTimeBounds.
+		item.Seconds = secondsBetween(f.beginMs.Load(), storeMs)
 		if storeMs < f.endMs.Load() && f.ordered.Load() {
 			f.ordered.Store(false)
 		}
 	}
-	encodeItem(place, it)
-	binary.BigEndian.PutUint32(f.b[countAt:], uint32(n+1))
+	encodeItem(dst, item)
+	binary.BigEndian.PutUint32(f.mapped[countAt:], uint32(n+1))
 	f.count.Store(n + 1) // must precede the slot update, in case the process is killed
 	if table != nil {
 		table.set(slot, n)
 	} else {
-		mmap.StoreUint32BE(f.b, f.layout.slotAt(slot), uint32(n))
+		mmap.StoreUint32BE(f.mapped, f.layout.slotPosition(slot), uint32(n))
 	}
-	f.advanceHeader(n, it, storeMs)
+	f.advanceHeader(n, item, storeMs)
 }
 
-// advanceHeader makes the header end with item n, which has just been linked.
-func (f *File) advanceHeader(n int32, it Item, storeMs int64) {
-	if it.Previous == 0 {
-		f.used++
-		binary.BigEndian.PutUint32(f.b[usedSlotsAt:], uint32(f.used))
+// advanceHeader updates the header's used slots, end offset and end time for item n, which has just
+// been linked. It marks the file as full if no further item fits.
+func (f *File) advanceHeader(n int32, item Item, storeMs int64) {
+	if item.Previous == 0 {
+		f.usedSlots++
+		binary.BigEndian.PutUint32(f.mapped[usedSlotsAt:], uint32(f.usedSlots))
 	}
-	if f.endPhysical.Load() != it.Physical || n == 1 {
-		f.endPhysical.Store(it.Physical)
-		binary.BigEndian.PutUint64(f.b[endPhysicalAt:], uint64(it.Physical))
+	if f.endPhysical.Load() != item.Physical || n == 1 {
+		f.endPhysical.Store(item.Physical)
+		binary.BigEndian.PutUint64(f.mapped[endPhysicalAt:], uint64(item.Physical))
 	}
 	if f.endMs.Load() != storeMs || n == 1 {
 		f.endMs.Store(storeMs)
-		binary.BigEndian.PutUint64(f.b[endTimeAt:], uint64(storeMs))
+		binary.BigEndian.PutUint64(f.mapped[endTimeAt:], uint64(storeMs))
 	}
 	if int(n)+1 == f.layout.Items {
 		f.full.Store(true)
 	}
 }
 
-// misses reports whether the file is known to have no item with a store time in [beginMs, endMs].
-func (f *File) misses(beginMs, endMs int64) bool {
+// outsideTimeRange reports whether the file is known to have no item with a store time in [beginMs,
+// endMs].
+func (f *File) outsideTimeRange(beginMs, endMs int64) bool {
 	if !f.ordered.Load() {
 		return false
 	}
 	return endMs < f.beginMs.Load() || beginMs > f.endMs.Load()
 }
 
-// times returns the earliest and latest possible store time of index item n, in Unix milliseconds.
-// An item stores only whole seconds since the file's begin time.
+// storeTimeBounds returns the earliest and latest possible store time of index item n, in Unix
+// milliseconds. An item stores only whole seconds since the file's begin time.
 //
 // An item with 0 seconds has no lower bound if the clock may have been set back. Both bounds are
 // unknown if the header's times are inconsistent. The first item's lower bound is always the begin
 // time, because RocketMQ counts that item's seconds from the previous file.
-func (f *File) times(n, seconds int32) (earliest, latest int64) {
-	begin := f.beginMs.Load()
-	if begin <= 0 || seconds < 0 || f.endMs.Load() < begin {
+func (f *File) storeTimeBounds(n, seconds int32) (earliest, latest int64) {
+	beginMs := f.beginMs.Load()
+	if beginMs <= 0 || seconds < 0 || f.endMs.Load() < beginMs {
 		return math.MinInt64, math.MaxInt64
 	}
-	earliest = begin + int64(seconds)*1000
+	earliest = beginMs + int64(seconds)*1000
 	latest = earliest + 999
 	switch {
 	case n == 1:
-		earliest = begin
+		earliest = beginMs
 	case seconds == 0 && !f.ordered.Load():
 		earliest = math.MinInt64
-	case seconds == math.MaxInt32:
+	case seconds == math.MaxInt32: // the value may have been clamped
 		latest = math.MaxInt64
 	}
 	return earliest, latest
@@ -213,8 +216,8 @@ func (f *File) times(n, seconds int32) (earliest, latest int64) {
 // releaseView releases the writer's view of a file that is being removed from the set.
 func (f *File) releaseView() {
 	_ = f.dropSlots() // a failure only costs memory
-	f.own.Release()
-	f.b = nil
+	f.view.Release()
+	f.mapped = nil
 }
 
 // close closes the file without deleting it. Cursors that hold the file stay valid.
@@ -226,18 +229,18 @@ func (f *File) close() {
 // hashesAt returns the key hashes that this file holds for the record at the given log offset,
 // newest first. It looks only at the end of the file, so the record must be the last one indexed.
 func (f *File) hashesAt(physical int64) (hashes []int32, err error) {
-	held, err := f.seg.View(0, f.layout.FileBytes())
+	view, err := f.seg.View(0, f.layout.FileBytes())
 	if err != nil {
 		return nil, nil // the file was deleted concurrently, so it had only older records
 	}
-	defer held.Release()
+	defer view.Release()
 	defer mmap.Recover(&err, mmap.GuardFaults())
 	for n := f.Len(); n > 0; n-- {
-		it := f.layout.Item(held.Bytes(), n)
-		if it.Physical != physical {
+		item := f.layout.Item(view.Bytes(), n)
+		if item.Physical != physical {
 			break
 		}
-		hashes = append(hashes, it.Hash)
+		hashes = append(hashes, item.Hash)
 	}
 	return hashes, nil
 }

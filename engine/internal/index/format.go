@@ -64,17 +64,17 @@ func (l Layout) FileBytes() int64 {
 // SlotOf returns the number of the slot for a key hash.
 func (l Layout) SlotOf(hash int32) int { return int(uint32(hash) % uint32(l.Slots)) }
 
-func (l Layout) slotAt(slot int) int { return HeaderBytes + SlotBytes*slot }
-func (l Layout) itemAt(n int) int    { return HeaderBytes + SlotBytes*l.Slots + ItemBytes*n }
+func (l Layout) slotPosition(slot int) int { return HeaderBytes + SlotBytes*slot }
+func (l Layout) itemPosition(n int) int    { return HeaderBytes + SlotBytes*l.Slots + ItemBytes*n }
 
 // Slot returns the number of the newest item in a slot, given the file contents b. The value is not
 // validated.
 func (l Layout) Slot(b []byte, slot int) int32 {
-	return int32(binary.BigEndian.Uint32(b[l.slotAt(slot):]))
+	return int32(binary.BigEndian.Uint32(b[l.slotPosition(slot):]))
 }
 
 // Item returns item n, given the file contents b. The item is not validated.
-func (l Layout) Item(b []byte, n int) Item { return decodeItem(b[l.itemAt(n):]) }
+func (l Layout) Item(b []byte, n int) Item { return decodeItem(b[l.itemPosition(n):]) }
 
 // A Header holds the fields at the start of an index file, in their order on disk.
 type Header struct {

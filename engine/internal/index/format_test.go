@@ -92,7 +92,7 @@ func TestLayout_DefaultMatchesRocketMQ(t *testing.T) {
 		{"FooBar", "hello", 8229048},
 		{"TopicA", "hiuckti", 40},
 	} {
-		if got := l.slotAt(l.SlotOf(message.KeyHash(c.topic, c.key))); got != c.at {
+		if got := l.slotPosition(l.SlotOf(message.KeyHash(c.topic, c.key))); got != c.at {
 			t.Errorf("%s#%s: slot at %d, want %d", c.topic, c.key, got, c.at)
 		}
 	}
@@ -138,11 +138,11 @@ func TestAudit_FindsEachKindOfFault(t *testing.T) {
 		{"used", usedSlotsAt + 2, "used slots"},
 		{"begin", beginPhysicalAt + 7, "first log offset"},
 		{"end", endPhysicalAt + 7, "last log offset"},
-		{"slot", l.slotAt(1) + 3, "slot 1"},
-		{"previous", l.itemAt(5) + previousAt + 3, "previous"},
-		{"hash", l.itemAt(5) + hashAt, "negative"},
-		{"seconds", l.itemAt(5) + secondsAt, "negative"},
-		{"physical", l.itemAt(5) + physicalAt + 5, "less than the previous offset"},
+		{"slot", l.slotPosition(1) + 3, "slot 1"},
+		{"previous", l.itemPosition(5) + previousAt + 3, "previous"},
+		{"hash", l.itemPosition(5) + hashAt, "negative"},
+		{"seconds", l.itemPosition(5) + secondsAt, "negative"},
+		{"physical", l.itemPosition(5) + physicalAt + 5, "less than the previous offset"},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			bad := bytes.Clone(recoverable)

@@ -21,19 +21,19 @@ func FuzzFile(f *testing.F) {
 	for i := range int64(30) {
 		add(f, s, i*100, 1_000_000+i*800, fmt.Sprint("k", i%7))
 	}
-	recoverable := bytes.Clone(s.Files()[0].b)
+	recoverable := bytes.Clone(s.Files()[0].mapped)
 	for _, unclean := range []bool{false, true} {
 		f.Add(recoverable, unclean)
 		f.Add([]byte{}, unclean)
 		f.Add(recoverable[:300], unclean)
 		fields := []int{
 			countAt,
-			l.slotAt(2),
-			l.itemAt(5) + previousAt,
-			l.itemAt(9) + hashAt,
+			l.slotPosition(2),
+			l.itemPosition(5) + previousAt,
+			l.itemPosition(9) + hashAt,
 			endPhysicalAt,
 			beginTimeAt,
-			l.itemAt(1) + secondsAt,
+			l.itemPosition(1) + secondsAt,
 		}
 		for _, at := range fields {
 			for _, v := range []int32{0, -1, 9, 1 << 30} {
@@ -110,7 +110,7 @@ func FuzzLayout(f *testing.F) {
 	for i := range int64(4) {
 		add(f, s, i*100, 1_000_000+i*800, fmt.Sprint("k", i%2))
 	}
-	f.Add(bytes.Clone(s.Files()[0].b), byte(3), byte(5))
+	f.Add(bytes.Clone(s.Files()[0].mapped), byte(3), byte(5))
 	f.Add(make([]byte, 200), byte(1), byte(2))
 	f.Add(bytes.Repeat([]byte{0xFF}, 300), byte(4), byte(6))
 	f.Fuzz(func(t *testing.T, content []byte, slots, items byte) {
@@ -123,10 +123,10 @@ func FuzzLayout(f *testing.F) {
 		again := make([]byte, len(b))
 		encodeHeader(again, DecodeHeader(b))
 		for slot := range l.Slots {
-			copy(again[l.slotAt(slot):], word(l.Slot(b, slot)))
+			copy(again[l.slotPosition(slot):], word(l.Slot(b, slot)))
 		}
 		for n := range l.Items {
-			encodeItem(again[l.itemAt(n):], l.Item(b, n))
+			encodeItem(again[l.itemPosition(n):], l.Item(b, n))
 		}
 		if !bytes.Equal(again, b) {
 			t.Fatalf("%x\nencodes to %x", b, again)

@@ -123,12 +123,12 @@ func faultsOf(l Layout, b []byte) (faults []string) {
 
 // contents returns a copy of the file that includes the slots in memory.
 func (f *File) contents() []byte {
-	t := f.slots.Load()
+	t := f.slotTable.Load()
 	if t == nil {
-		return f.b
+		return f.mapped
 	}
-	b := bytes.Clone(f.b)
-	copy(b[HeaderBytes:], t.b)
+	b := bytes.Clone(f.mapped)
+	copy(b[HeaderBytes:], t.encoded)
 	return b
 }
 
@@ -140,7 +140,7 @@ func audit(t testing.TB, s *Set) {
 			continue // the test corrupted this file on purpose
 		}
 		f.layout.Audit(f.contents(), false, func(_ int, what string) { t.Errorf("%s: %s", f.Path(), what) })
-		if h := DecodeHeader(f.b); h != f.Header() && f.Len() > 0 {
+		if h := DecodeHeader(f.mapped); h != f.Header() && f.Len() > 0 {
 			t.Errorf("%s: header %+v, in memory %+v", f.Path(), h, f.Header())
 		}
 	}

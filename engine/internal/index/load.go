@@ -15,26 +15,26 @@ import (
 // load opens the non-empty index files and returns them ordered by commit log offset. Sorting by
 // name would not be reliable, because the names are local times.
 func (s *Set) load() (files []*File, err error) {
-	all, others, err := List(s.dir)
+	listedFiles, otherPaths, err := List(s.dir)
 	if err != nil && !errors.Is(err, os.ErrNotExist) {
 		return nil, err
 	}
-	for _, path := range others {
+	for _, path := range otherPaths {
 		s.logger.Warn("ignoring a file in the index directory that is not an index file", "path", path)
 	}
-	for _, e := range all {
-		if e.Bytes > s.layout.FileBytes() {
+	for _, listed := range listedFiles {
+		if listed.Bytes > s.layout.FileBytes() {
 			return nil, fmt.Errorf("%w: %s has %d bytes, expected %d for %d slots and %d items; nothing was changed (remove the index directory to rebuild the index from the log)",
-				errSize, e.Path, e.Bytes, s.layout.FileBytes(), s.layout.Slots, s.layout.Items)
+				errSize, listed.Path, listed.Bytes, s.layout.FileBytes(), s.layout.Slots, s.layout.Items)
 		}
-		s.newest = filepath.Base(e.Path)
+		s.lastName = filepath.Base(listed.Path)
 	}
-	for _, e := range s.dropLost(all) {
-		seg, err := segment.Open(e.Path, 0, &s.opt.Files)
+	for _, listed := range s.dropLost(listedFiles) {
+		seg, err := segment.Open(listed.Path, 0, &s.opt.Files)
 		if err != nil {
 			return files, fmt.Errorf("index: %w", err)
 		}
-		f, err := newFile(s.layout, seg, e.Header)
+		f, err := newFile(s.layout, seg, listed.Header)
 		if err != nil {
 			return files, err
 		}
@@ -80,57 +80,62 @@ func List(dir string) (files []Listed, others []string, err error) {
 }
 
 // readListed reads the size and the header of an index file.
-func readListed(path string) (e Listed, err error) {
+func readListed(path string) (listed Listed, err error) {
 	f, err := fsutil.Open(path)
 	if err != nil {
-		return e, err
+		return listed, err
 	}
 	defer f.Close()
 	info, err := f.Stat()
 	if err != nil {
-		return e, err
+		return listed, err
 	}
-	e = Listed{Path: path, Bytes: info.Size()}
-	if e.Bytes >= HeaderBytes {
+	listed = Listed{Path: path, Bytes: info.Size()}
+	if listed.Bytes >= HeaderBytes {
 		head := make([]byte, HeaderBytes)
 		_, err = f.ReadAt(head, 0)
-		e.Header = DecodeHeader(head)
+		listed.Header = DecodeHeader(head)
 	}
-	return e, err
+	return listed, err
 }
 
 // dropLost returns the usable index files and marks the others for Recover to delete. Empty and
 // truncated files are unusable. So are all files after a truncated one, because the index must have
 // no gap. After an unclean shutdown, the files after an empty one are unusable too, because the
 // empty file may have lost its header.
-func (s *Set) dropLost(all []Listed) (keep []Listed) {
-	short := func(e Listed) bool { return e.Bytes != 0 && e.Bytes < s.layout.FileBytes() }
-	mayHaveLostHeader := func(e Listed) bool { return s.opt.Unclean && e.Empty() }
-	lost := func(e Listed) bool { return short(e) || mayHaveLostHeader(e) }
-	keep = slices.Clone(all)
-	for i, f := range slices.Backward(all) {
-		if short(f) {
+func (s *Set) dropLost(files []Listed) (usable []Listed) {
+	isTruncated := func(f Listed) bool { return f.Bytes != 0 && f.Bytes < s.layout.FileBytes() }
+	firstLost := len(files)
+	for i, f := range files {
+		mayHaveLostHeader := s.opt.Unclean && f.Empty()
+		if isTruncated(f) || mayHaveLostHeader {
+			firstLost = i
+			break
+		}
+	}
+	usable = slices.Clone(files)
+	for i, f := range slices.Backward(files) {
+		if isTruncated(f) {
 			s.logger.Warn("an index file is too short, because it was truncated or created with another layout; rebuilding the index from this file on",
 				"file", f.Path, "bytes", f.Bytes, "expected", s.layout.FileBytes())
 		}
-		followsLostFile := slices.ContainsFunc(all[:i], lost)
-		if f.Empty() || short(f) || followsLostFile {
-			s.lost = append(s.lost, f.Path)
-			keep = slices.Delete(keep, i, i+1)
+		if f.Empty() || i >= firstLost {
+			s.lostPaths = append(s.lostPaths, f.Path)
+			usable = slices.Delete(usable, i, i+1)
 		}
 	}
-	return keep
+	return usable
 }
 
 // removeLost deletes the index files that Load found unusable. It deletes the newest first, so that
 // a crash partway through leaves no undetected gap.
 func (s *Set) removeLost() error {
-	for _, path := range s.lost {
+	for _, path := range s.lostPaths {
 		s.logger.Info("removing an index file that is empty or follows a lost index file", "file", path)
 		if err := errors.Join(s.opt.Files.Disk.Remove(path), s.opt.Files.Disk.SyncDir(s.dir)); err != nil {
 			return fmt.Errorf("index: remove file: %w", err)
 		}
 	}
-	s.lost = nil
+	s.lostPaths = nil
 	return nil
 }

@@ -33,25 +33,25 @@ func parseName(name string) (time.Time, error) {
 	return time.Parse(nameLayout, name[:millisecondsAt]+"."+name[millisecondsAt:])
 }
 
-// nextName returns the name for a new index file. Names are timestamps and must increase. The
-// parameter "newest" is the greatest existing name, or "" if there is none. If the current time
-// does not sort after it, for example because the clock was set back, the result is that name plus
-// one millisecond.
-func nextName(newest string, now time.Time) (string, error) {
+// nextName returns the name for a new index file. Names are timestamps and must increase. lastName
+// is the greatest existing name, or "" if there is none. If the current time does not sort after
+// lastName, for example because the clock was set back, the result is lastName plus one
+// millisecond.
+func nextName(lastName string, now time.Time) (string, error) {
 	name := fileName(now)
-	if len(name) == nameDigits && name > newest {
+	if len(name) == nameDigits && name > lastName {
 		return name, nil
 	}
-	if len(newest) != nameDigits {
+	if len(lastName) != nameDigits {
 		return "", fmt.Errorf("index: the time %v cannot be formatted as a 17-digit file name", now)
 	}
-	t, err := parseName(newest)
+	t, err := parseName(lastName)
 	if err != nil {
-		return "", fmt.Errorf("index: cannot choose a file name that sorts after %s: %w", newest, err)
+		return "", fmt.Errorf("index: cannot choose a file name that sorts after %s: %w", lastName, err)
 	}
 	name = fileName(t.Add(time.Millisecond))
-	if len(name) != nameDigits || name <= newest {
-		return "", fmt.Errorf("index: cannot choose a file name that sorts after %s", newest)
+	if len(name) != nameDigits || name <= lastName {
+		return "", fmt.Errorf("index: cannot choose a file name that sorts after %s", lastName)
 	}
 	return name, nil
 }

@@ -16,11 +16,12 @@ func wholeStrides(position int64) int64 { return position &^ (strideBytes - 1) }
 // BorrowedBytes returns how much page cache the index claims beyond Options.CachedBytes. It is safe
 // for concurrent use.
 func (s *Set) BorrowedBytes() int64 {
-	var live int64
+	var liveBytes int64
 	for _, f := range s.Files() {
-		live += f.liveBytes(s.logStart.Load())
+		liveBytes += f.liveBytes(s.logStart.Load())
 	}
-	return min(max(live-s.opt.CachedBytes, 0), s.opt.MaxBorrowedBytes)
+	excessBytes := max(liveBytes-s.opt.CachedBytes, 0)
+	return min(excessBytes, s.opt.MaxBorrowedBytes)
 }
 
 // liveBytes estimates how much of the file is needed to find the records from logStart on. It
@@ -30,19 +31,20 @@ func (f *File) liveBytes(logStart int64) int64 {
 	if end < logStart {
 		return 0
 	}
-	live := int64(f.Len()) * ItemBytes
+	neededBytes := int64(f.Len()) * ItemBytes
 	if begin < logStart {
-		share := float64(end-logStart) / float64(end-begin)
-		live = int64(share * float64(live))
+		unexpiredShare := float64(end-logStart) / float64(end-begin)
+		neededBytes = int64(unexpiredShare * float64(neededBytes))
 	}
 	if f.full.Load() { // its slots are in the page cache too
-		live += int64(f.layout.itemAt(1))
+		neededBytes += int64(f.layout.itemPosition(1))
 	}
-	return live
+	return neededBytes
 }
 
-// trimCache keeps the index from filling memory, which would make the kernel reclaim pages in the
-// threads that append and dispatch. Failures only cost memory.
+// trimCache drops the oldest slots and items from the page cache, until the index fits its budget.
+// Full memory would make the kernel reclaim pages in the threads that append and dispatch. Failures
+// are ignored, because they only cost memory.
 //
 // The slots of full files may take half of the budget. They are a twentieth of a default file, but
 // get a fifth of its reads. The newest items take the rest.
@@ -52,30 +54,31 @@ func (s *Set) trimCache() {
 	}
 	files := s.Files()
 	budget := s.opt.CachedBytes + s.BorrowedBytes()
-	keep := budget
-	slotBytes := int64(s.layout.itemAt(0))
+	budgetLeft := budget
+	slotBytes := int64(s.layout.itemPosition(0))
 	for _, f := range slices.Backward(files) {
 		f.checkInherited()
 		if !f.durable.Load() { // its slots are in a slotTable, or dirty
 			continue
 		}
-		if keep-slotBytes >= budget/2 {
-			keep -= slotBytes
+		if budgetLeft-slotBytes >= budget/2 {
+			budgetLeft -= slotBytes
 		} else {
 			f.evictSlots()
 		}
 	}
 	for _, f := range slices.Backward(files) {
-		keep -= f.trimItems(keep)
+		budgetLeft -= f.trimItems(budgetLeft)
 	}
 }
 
 // itemRange returns the positions in the file at which its items begin and end.
 func (f *File) itemRange() (begin, end int64) {
-	return int64(f.layout.itemAt(0)), int64(f.layout.itemAt(int(f.count.Load())))
+	return int64(f.layout.itemPosition(0)), int64(f.layout.itemPosition(int(f.count.Load())))
 }
 
-// checkInherited marks a file from before Load as cold, unless its items are in the page cache.
+// checkInherited checks, once, whether the items of a file that existed before Load are in the page
+// cache. If they are not, it marks the items and the slots as cold.
 func (f *File) checkInherited() {
 	if !f.inherited {
 		return
@@ -84,8 +87,8 @@ func (f *File) checkInherited() {
 	begin, end := f.itemRange()
 	resident, err := f.seg.Resident(begin, end-begin)
 	if err == nil && !resident {
-		f.cold.Store(end)
-		f.coldSlots.Store(true)
+		f.coldBefore.Store(end)
+		f.slotsAreCold.Store(true)
 	}
 }
 
@@ -95,45 +98,46 @@ func (f *File) evictSlots() {
 		return
 	}
 	f.slotsEvicted = true
-	f.coldSlots.Store(true)
-	_ = f.seg.Drop(0, int64(f.layout.itemAt(0)))
+	f.slotsAreCold.Store(true)
+	_ = f.seg.Drop(0, int64(f.layout.itemPosition(0)))
 }
 
-// trimItems starts the writeback of new items, which never change, and drops all but the newest
-// keep bytes of items from the page cache. It returns how many of those bytes the file has used.
-func (f *File) trimItems(keep int64) (used int64) {
-	first, end := f.itemRange()
-	used = min(keep, end-first)
-	clean := f.seg.Size() // only clean pages can be dropped
+// trimItems drops all but the newest keepBytes of items from the page cache, and returns how much
+// of that allowance the file uses. If the file is not durable, it also starts the writeback of new
+// items, so that a later call can drop them.
+func (f *File) trimItems(keepBytes int64) (keptBytes int64) {
+	dropFrom, itemsEnd := f.itemRange()
+	keptBytes = min(keepBytes, itemsEnd-dropFrom)
+	cleanEnd := f.seg.Size() // only clean pages can be dropped
 	if !f.durable.Load() {
-		first = wholeStrides(first + strideBytes - 1)
-		clean = max(f.writtenBack, first)
-		if to := wholeStrides(end); to > clean {
-			_ = f.seg.StartWriteback(clean, to-clean)
-			f.writtenBack = to
+		dropFrom = wholeStrides(dropFrom + strideBytes - 1) // round up, past the slots
+		cleanEnd = max(f.writtenBackTo, dropFrom)
+		if writeTo := wholeStrides(itemsEnd); writeTo > cleanEnd {
+			_ = f.seg.StartWriteback(cleanEnd, writeTo-cleanEnd)
+			f.writtenBackTo = writeTo
 		}
 	}
-	to := min(end-keep, clean)
-	if to < f.seg.Size() {
-		to = wholeStrides(to)
+	dropTo := min(itemsEnd-keepBytes, cleanEnd)
+	if dropTo < f.seg.Size() {
+		dropTo = wholeStrides(dropTo)
 	}
-	if to > max(f.dropped, first) {
-		f.cold.Store(max(f.cold.Load(), to))
-		_ = f.seg.Drop(first, to-first) // includes the pages that searches have read since
-		f.dropped = to
+	if dropTo > max(f.droppedTo, dropFrom) {
+		f.coldBefore.Store(max(f.coldBefore.Load(), dropTo))
+		_ = f.seg.Drop(dropFrom, dropTo-dropFrom) // includes the pages that searches have read since
+		f.droppedTo = dropTo
 	}
-	return used
+	return keptBytes
 }
 
 // isCold reports whether the item at the given position is probably not in the page cache.
-func (f *File) isCold(at int) bool { return int64(at) < f.cold.Load() }
+func (f *File) isCold(position int) bool { return int64(position) < f.coldBefore.Load() }
 
 // readCold returns a copy of mapped, the bytes at the given position. It reads them with a system
 // call, because a page fault would read far ahead and block one of Go's Ps meanwhile. If that fails
 // it returns mapped, so that reading the mapping gives the bytes or the error.
-func (f *File) readCold(mapped []byte, at int) []byte {
+func (f *File) readCold(mapped []byte, position int) []byte {
 	b := make([]byte, len(mapped))
-	if _, err := f.seg.ReadAt(b, int64(at)); err != nil {
+	if _, err := f.seg.ReadAt(b, int64(position)); err != nil {
 		return mapped
 	}
 	return b

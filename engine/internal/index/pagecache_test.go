@@ -67,7 +67,7 @@ func TestStep_CachesWhatSearchesNeedMost(t *testing.T) {
 		reads int
 	}{
 		"everything fits":              {2 * files * size, 0},
-		"all slots and some items fit": {files*int64(layout.itemAt(0)) + 3*perFile*ItemBytes, files - 3},
+		"all slots and some items fit": {files*int64(layout.itemPosition(0)) + 3*perFile*ItemBytes, files - 3},
 		"nothing fits":                 {0, 2*files - 1},
 	} {
 		t.Run(name, func(t *testing.T) {

@@ -24,28 +24,28 @@ func (s *Set) Recover() error {
 		return err
 	}
 	files := s.Files()
-	kept, err := s.recoverable()
+	plans, err := s.planRecovery()
 	if err != nil {
 		return err
 	}
-	s.kept = nil
-	trusted := s.trusted(files)
-	for i, k := range kept {
+	s.recoveryPlans = nil
+	trustedCount := s.countTrustedFiles(files)
+	for i, plan := range plans {
 		f := files[i]
 		f.durable.Store(f.full.Load() || i < len(files)-1)
-		if k.agrees {
+		if plan.headerAgrees {
 			continue
 		}
-		if i < trusted {
+		if i < trustedCount {
 			s.logger.Warn("the header or a slot of an index file contradicts its items; repairing the file",
 				"file", f.Path())
 		}
-		if err := s.repair(f, k.saved, k.items); err != nil {
+		if err := s.repair(f, plan.savedItems, plan.items); err != nil {
 			return err
 		}
 		f.durable.Store(f.full.Load())
 	}
-	if err := s.deleteFrom(len(kept)); err != nil {
+	if err := s.deleteFrom(len(plans)); err != nil {
 		return err
 	}
 	return s.settle()
@@ -56,56 +56,58 @@ func (s *Set) Recover() error {
 //
 // After a clean shutdown, the second result reports whether all keys of that record are indexed. It
 // is false if the last file is full, because further keys may have been in a file that was lost.
-func (s *Set) RecoverableEnd() (end int64, whole bool, err error) {
-	kept, err := s.recoverable()
+func (s *Set) RecoverableEnd() (end int64, hasAllKeys bool, err error) {
+	plans, err := s.planRecovery()
 	end = -1
-	for _, k := range kept {
-		if k.items > 0 {
-			end = k.end
-			whole = k.agrees && k.items < s.layout.Items-1
+	for _, plan := range plans {
+		if plan.items > 0 {
+			end = plan.endPhysical
+			hasRoom := plan.items < s.layout.Items-1
+			hasAllKeys = plan.headerAgrees && hasRoom
 		}
 	}
-	return end, whole, err
+	return end, hasAllKeys, err
 }
 
 // KeepsAllKeys reports whether Recover will keep an item for each key of r, which must be the
 // prepared record at the offset that RecoverableEnd has returned. A failed read gives false.
 func (s *Set) KeepsAllKeys(r *Record) bool {
-	missing := len(r.hashes)
+	missingKeys := len(r.hashes)
+	// Count the record's items, going backward from the last item that is kept.
 	err := mmap.Guard(func() error {
-		for i, k := range slices.Backward(s.kept) {
+		for i, plan := range slices.Backward(s.recoveryPlans) {
 			f := s.Files()[i]
-			for n := k.items; n > 0; n-- {
-				if f.layout.Item(f.b, n).Physical != r.Physical {
+			for n := plan.items; n > 0; n-- {
+				if f.layout.Item(f.mapped, n).Physical != r.Physical {
 					return nil
 				}
-				missing--
+				missingKeys--
 			}
 		}
 		return nil
 	})
-	return err == nil && missing <= 0
+	return err == nil && missingKeys <= 0
 }
 
-// recoverableItems describes the leading items of a file that recovery can keep.
-type recoverableItems struct {
-	items  int
-	saved  int   // how many of them are durable and covered by the slots in the file
-	first  int32 // hash in the first item
-	end    int64 // log offset in the last item to keep
-	agrees bool  // the header is consistent, so the items were not scanned
+// recoveryPlan describes the leading items of a file that recovery can keep.
+type recoveryPlan struct {
+	items        int
+	savedItems   int   // how many of these items are durable and covered by the slots in the file
+	firstHash    int32 // hash in the first item
+	endPhysical  int64 // log offset in the last item to keep
+	headerAgrees bool  // the header is consistent, so the items were not scanned
 }
 
-// recoverable determines how many items of each index file recovery can keep. Everything after a
+// planRecovery determines how many items of each index file recovery can keep. Everything after a
 // lost item or a missing file is dropped, because the index must have no gap. If two files cover
 // overlapping log ranges, the whole index is dropped.
 //
 // The result is cached, so that large files are scanned only once.
-func (s *Set) recoverable() (kept []recoverableItems, err error) {
-	if s.kept != nil {
-		return s.kept, nil
+func (s *Set) planRecovery() (plans []recoveryPlan, err error) {
+	if s.recoveryPlans != nil {
+		return s.recoveryPlans, nil
 	}
-	defer func() { s.kept = kept }()
+	defer func() { s.recoveryPlans = plans }()
 	files := s.Files()
 	for i := 1; i < len(files); i++ {
 		if files[i].beginPhysical.Load() < files[i-1].endPhysical.Load() {
@@ -114,44 +116,44 @@ func (s *Set) recoverable() (kept []recoverableItems, err error) {
 			return nil, nil
 		}
 	}
-	trusted := s.trusted(files)
-	end := int64(-1)
+	trustedCount := s.countTrustedFiles(files)
+	previousEnd := int64(-1)
 	for i, f := range files {
-		k, err := f.recoverable(i < trusted, s.opt.SlotsSum)
+		plan, err := f.planRecovery(i < trustedCount, s.opt.SlotsSum)
 		if err != nil {
 			return nil, fmt.Errorf("index: read %s: %w", f.Path(), err)
 		}
 		begin := f.beginPhysical.Load()
-		afterGap := k.items > 0 && begin > end
-		if afterGap && s.opt.HasKeysBetween != nil && s.opt.HasKeysBetween(end, begin, k.first) {
+		afterGap := plan.items > 0 && begin > previousEnd
+		if afterGap && s.opt.HasKeysBetween != nil && s.opt.HasKeysBetween(previousEnd, begin, plan.firstHash) {
 			s.logger.Warn("an index file is missing; rebuilding the index from that point in the log",
-				"inFrontOf", f.Path(), "from", end, "to", begin)
+				"inFrontOf", f.Path(), "from", previousEnd, "to", begin)
 			break
 		}
-		end = f.endPhysical.Load()
-		kept = append(kept, k)
-		fullAndIntact := k.items == f.Len() && f.full.Load()
-		if !k.agrees && !fullAndIntact {
+		previousEnd = f.endPhysical.Load()
+		plans = append(plans, plan)
+		fullAndIntact := plan.items == f.Len() && f.full.Load()
+		if !plan.headerAgrees && !fullAndIntact { // items may be lost, so drop the later files
 			break
 		}
 	}
-	return kept, nil
+	return plans, nil
 }
 
-// trusted returns how many of the oldest index files are known to be durable, so that recovery need
-// not check each of their items.
-func (s *Set) trusted(files []*File) int {
+// countTrustedFiles returns how many of the oldest index files are known to be durable, so that
+// recovery need not check each of their items.
+func (s *Set) countTrustedFiles(files []*File) int {
 	if s.opt.Unclean {
-		return durableFiles(files, s.opt.DurableMs)
+		return countDurableFiles(files, s.opt.DurableMs)
 	}
 	return len(files)
 }
 
-// durableFiles returns how many of the oldest index files are durable according to the checkpoint.
-// durableMs is the end time of the newest durable file. After a truncation, no full file may match
-// that time exactly. In that case, every file that ends by durableMs counts as durable, unless it
-// is the last file.
-func durableFiles(files []*File, durableMs int64) int {
+// countDurableFiles returns how many of the oldest index files are durable according to the
+// checkpoint. durableMs is the end time of the newest durable file. After a truncation, no full
+// file may match that time exactly. In that case, every file that ends by durableMs counts as
+// durable, unless it is the last file.
+func countDurableFiles(files []*File, durableMs int64) int {
 	for i, f := range files {
 		if f.full.Load() && f.endMs.Load() == durableMs {
 			return i + 1
@@ -164,39 +166,45 @@ func durableFiles(files []*File, durableMs int64) int {
 	return n
 }
 
-// recoverable determines how many items of this index file recovery can keep. If the file is
+// planRecovery determines how many items of this index file recovery can keep. If the file is
 // trusted to be durable, the items are scanned only if the header disagrees with the first or last
 // one. Nothing is kept if the header's times are inconsistent, because item times are stored
 // relative to them.
-func (f *File) recoverable(trusted bool, slotsSum uint32) (k recoverableItems, err error) {
+func (f *File) planRecovery(trusted bool, slotsSum uint32) (plan recoveryPlan, err error) {
 	defer mmap.Recover(&err, mmap.GuardFaults())
-	h := DecodeHeader(f.b)
-	n := int(h.Count) - 1
-	if trusted && n > 0 && n < f.layout.Items {
-		first, last := f.layout.Item(f.b, 1), f.layout.Item(f.b, n)
+	h := DecodeHeader(f.mapped)
+	itemCount := int(h.Count) - 1
+	if trusted && itemCount > 0 && itemCount < f.layout.Items {
+		first, last := f.layout.Item(f.mapped, 1), f.layout.Item(f.mapped, itemCount)
 		if !h.timesAgree(last) {
-			return recoverableItems{}, nil
+			return recoveryPlan{}, nil
 		}
 		// The slots are stale if the writer was killed and the abort marker was then removed.
-		stale := !f.full.Load() && uint32(f.layout.Slot(f.b, f.layout.SlotOf(last.Hash))) < uint32(n)
+		lastSlot := f.layout.SlotOf(last.Hash)
+		slotsStale := !f.full.Load() && uint32(f.layout.Slot(f.mapped, lastSlot)) < uint32(itemCount)
 		offsetsAgree := first.Physical == h.BeginPhysical && last.Physical == h.EndPhysical
 		hashesValid := first.Hash >= 0 && last.Hash >= 0
-		if offsetsAgree && hashesValid && !stale {
-			return recoverableItems{items: n, first: first.Hash, end: h.EndPhysical, agrees: true}, nil
+		if offsetsAgree && hashesValid && !slotsStale {
+			return recoveryPlan{
+				items:        itemCount,
+				firstHash:    first.Hash,
+				endPhysical:  h.EndPhysical,
+				headerAgrees: true,
+			}, nil
 		}
 	}
 	if !trusted {
-		k.saved = f.savedItems(slotsSum)
+		plan.savedItems = f.savedItems(slotsSum)
 	}
-	k.items = f.itemsBelow(k.saved, math.MaxInt64)
-	if k.items < k.saved { // the file is corrupt
-		k.saved = 0
+	plan.items = f.itemsBelow(plan.savedItems, math.MaxInt64)
+	if plan.items < plan.savedItems { // the file is corrupt
+		plan.savedItems = 0
 	}
-	if k.items > 0 {
-		k.first = f.layout.Item(f.b, 1).Hash
-		k.end = f.layout.Item(f.b, k.items).Physical
+	if plan.items > 0 {
+		plan.firstHash = f.layout.Item(f.mapped, 1).Hash
+		plan.endPhysical = f.layout.Item(f.mapped, plan.items).Physical
 	}
-	return k, nil
+	return plan, nil
 }
 
 // timesAgree reports whether the time span in an index file's header matches the time offset stored
@@ -211,29 +219,29 @@ func (h *Header) timesAgree(last Item) bool {
 
 // confirms reports whether item n is the last one, and has the log offset and time that the header
 // gives for it.
-func (h *Header) confirms(n int, it Item) bool {
-	return n == int(h.Count)-1 && it.Physical == h.EndPhysical && h.timesAgree(it)
+func (h *Header) confirms(n int, item Item) bool {
+	return n == int(h.Count)-1 && item.Physical == h.EndPhysical && h.timesAgree(item)
 }
 
 // checkWholeRange makes segment.File.Erase look for stale data up to the end of the file.
 const checkWholeRange = true
 
-// repair shortens an index file to the given number of items, rebuilds its hash chains and syncs
-// it. It must not run concurrently with other methods.
+// repair shortens an index file to keepItems items, rebuilds the hash chains of the items after the
+// first savedItems, and syncs the file. It must not run concurrently with other methods.
 //
 // The sync is skipped for a partly filled file that needed no change. Such files are not synced in
 // normal operation either.
-func (s *Set) repair(f *File, saved, items int) error {
+func (s *Set) repair(f *File, savedItems, keepItems int) error {
 	if err := f.dropSlots(); err != nil {
 		return err
 	}
-	before := f.Len()
-	h, changed, err := f.rebuild(saved, items+1)
+	itemsBefore := f.Len()
+	h, changed, err := f.rebuild(savedItems, keepItems+1)
 	if err == nil {
-		err = f.seg.Erase(int64(f.layout.itemAt(int(h.Count))), checkWholeRange, &s.opt.Files)
+		err = f.seg.Erase(int64(f.layout.itemPosition(int(h.Count))), checkWholeRange, &s.opt.Files)
 	}
-	lost := max(before+1-int(h.Count), 0)
-	changed = changed || lost > 0
+	droppedItems := max(itemsBefore+1-int(h.Count), 0)
+	changed = changed || droppedItems > 0
 	needsSync := changed || int(h.Count) == f.layout.Items
 	if err == nil && needsSync {
 		err = f.seg.SyncAll()
@@ -241,10 +249,10 @@ func (s *Set) repair(f *File, saved, items int) error {
 	if err != nil {
 		return fmt.Errorf("index: repair %s: %w", f.Path(), err)
 	}
-	f.adopt(h)
+	f.cacheHeader(h)
 	f.ordered.Store(h.Count == 1)
 	if changed {
-		s.logger.Info("repaired an index file", "file", f.Path(), "items", f.Len(), "dropped", lost)
+		s.logger.Info("repaired an index file", "file", f.Path(), "items", f.Len(), "dropped", droppedItems)
 	}
 	return nil
 }
@@ -253,89 +261,90 @@ func (s *Set) repair(f *File, saved, items int) error {
 // file are rebuilt.
 const slotsAhead = 16
 
-// rebuild recomputes the hash chains and the header of an index file from items saved+1 to count-1.
-// Unless saved is 0, the slots in the file must cover exactly the earlier items. It returns the new
-// header and reports whether anything changed.
-func (f *File) rebuild(saved, count int) (h Header, changed bool, err error) {
+// rebuild recomputes the hash chains and the header of an index file from the items savedItems+1 to
+// count-1. Unless savedItems is 0, the slots in the file must cover exactly the earlier items. It
+// returns the new header and reports whether anything changed.
+func (f *File) rebuild(savedItems, count int) (h Header, changed bool, err error) {
 	defer mmap.Recover(&err, mmap.GuardFaults())
-	old := DecodeHeader(f.b)
+	oldHeader := DecodeHeader(f.mapped)
 
 	// Fix the items before the slots, so that a slot never points at an item with a stale link.
-	slots, err := newSlotTable(f.layout)
+	table, err := newSlotTable(f.layout)
 	if err != nil {
 		return h, false, err
 	}
-	defer func() { err = errors.Join(err, slots.release()) }()
-	var savedSlots int32
-	if saved > 0 {
-		if _, err := f.seg.ReadAt(slots.b, HeaderBytes); err != nil {
+	defer func() { err = errors.Join(err, table.release()) }()
+	var slotsUsedBefore int32
+	if savedItems > 0 {
+		if _, err := f.seg.ReadAt(table.encoded, HeaderBytes); err != nil {
 			return h, false, err
 		}
-		savedSlots, _ = countSlots(slots.b)
+		slotsUsedBefore, _ = countSlots(table.encoded)
 	}
-	newSlots, itemsChanged := f.relink(slots, saved+1, count)
-	slotsChanged, err := slots.storeTo(f)
+	slotsNewlyUsed, itemsChanged := f.relink(table, savedItems+1, count)
+	slotsChanged, err := table.storeTo(f)
 	if err != nil {
 		return h, false, err
 	}
-	h = f.shortenedHeader(old, count)
-	h.UsedSlots = savedSlots + newSlots
-	encodeHeader(f.b, h)
-	return h, itemsChanged || slotsChanged || h != old, nil
+	h = f.shortenedHeader(oldHeader, count)
+	h.UsedSlots = slotsUsedBefore + slotsNewlyUsed
+	encodeHeader(f.mapped, h)
+	return h, itemsChanged || slotsChanged || h != oldHeader, nil
 }
 
 // relink enters the items [from, to) into a slot table and corrects their links. It returns the
 // number of slots that were empty before, and reports whether any link has changed.
-func (f *File) relink(slots *slotTable, from, to int) (newSlots int32, changed bool) {
+func (f *File) relink(table *slotTable, from, to int) (slotsNewlyUsed int32, changed bool) {
 	// Slots are random, so each would be a cache miss without a prefetch.
-	var upcoming [slotsAhead]int // ring buffer of the slots of the next items
+	var upcomingSlots [slotsAhead]int // ring buffer of the slots of the next items
 	prefetch := func(n int) {
 		if n < to {
-			slot := f.layout.SlotOf(f.layout.Item(f.b, n).Hash)
-			upcoming[n%slotsAhead] = slot
-			slots.prefetch(slot)
+			slot := f.layout.SlotOf(f.layout.Item(f.mapped, n).Hash)
+			upcomingSlots[n%slotsAhead] = slot
+			table.prefetch(slot)
 		}
 	}
 	for i := range slotsAhead {
 		prefetch(from + i)
 	}
 	for n := from; n < to; n++ {
-		slot := upcoming[n%slotsAhead]
+		slot := upcomingSlots[n%slotsAhead]
 		prefetch(n + slotsAhead)
 
-		b := f.b[f.layout.itemAt(n):]
-		it := decodeItem(b)
-		previous := slots.exchange(slot, int32(n))
-		if it.Previous != previous {
-			it.Previous = previous
-			encodeItem(b, it)
+		encoded := f.mapped[f.layout.itemPosition(n):]
+		item := decodeItem(encoded)
+		previous := table.exchange(slot, int32(n))
+		if item.Previous != previous {
+			item.Previous = previous
+			encodeItem(encoded, item)
 			changed = true
 		}
 		if previous == 0 {
-			newSlots++
+			slotsNewlyUsed++
 		}
 	}
-	return newSlots, changed
+	return slotsNewlyUsed, changed
 }
 
-// shortenedHeader returns the header for the items before number count, without UsedSlots.
+// shortenedHeader returns the header that the file has if only the items 1 to count-1 are kept. The
+// caller must set UsedSlots.
 func (f *File) shortenedHeader(old Header, count int) Header {
 	h := Header{Count: int32(count)}
-	items := count - 1
-	if items <= 0 {
+	itemCount := count - 1
+	if itemCount <= 0 {
 		return h
 	}
-	last := f.layout.Item(f.b, items)
+	lastItem := f.layout.Item(f.mapped, itemCount)
 	h.BeginMs = old.BeginMs
 	h.BeginPhysical = old.BeginPhysical
-	h.EndPhysical = last.Physical
+	h.EndPhysical = lastItem.Physical
 	switch {
-	case h.Count == old.Count && h.EndPhysical == old.EndPhysical:
+	case h.Count == old.Count && h.EndPhysical == old.EndPhysical: // the last item is unchanged
 		h.EndMs = old.EndMs
-	case items == 1:
+	case itemCount == 1:
 		h.EndMs = old.BeginMs
 	default: // the exact time is unknown, so use the latest that the last item can have
-		h.EndMs = old.BeginMs + int64(last.Seconds)*1000 + 999
+		h.EndMs = old.BeginMs + int64(lastItem.Seconds)*1000 + 999
 	}
 	return h
 }
@@ -349,58 +358,58 @@ func (f *File) shortenedHeader(old Header, count int) Header {
 // not counted if it spans two sectors, unless the header confirms it. The caller then indexes its
 // record again.
 //
-// The items up to the number "saved" are taken to be intact.
-func (f *File) itemsBelow(saved int, limit int64) int {
-	h := DecodeHeader(f.b)
+// The first savedItems items are assumed to be intact.
+func (f *File) itemsBelow(savedItems int, limit int64) int {
+	h := DecodeHeader(f.mapped)
 	if h.BeginMs <= 0 {
 		return 0
 	}
 	count := min(int(h.Count), f.layout.Items)
-	before := h.BeginPhysical
-	if saved > 0 {
-		before = f.layout.Item(f.b, saved).Physical
+	previousOffset := h.BeginPhysical
+	if savedItems > 0 {
+		previousOffset = f.layout.Item(f.mapped, savedItems).Physical
 	}
-	n := saved + 1
+	n := savedItems + 1
 	for ; n < count; n++ {
-		it := f.layout.Item(f.b, n)
-		if f.looksCorrupt(n, it, before) {
+		item := f.layout.Item(f.mapped, n)
+		if f.looksCorrupt(n, item, previousOffset) {
 			break
 		}
-		if it.Physical >= limit { // this item is intact, so all earlier ones are too
+		if item.Physical >= limit { // this item is intact, so all earlier ones are too
 			return n - 1
 		}
-		before = it.Physical
+		previousOffset = item.Physical
 	}
-	last := n - 1
-	mayBeTorn := last > saved && f.straddles(last)
-	if mayBeTorn && !h.confirms(last, f.layout.Item(f.b, last)) {
-		return last - 1
+	lastIntact := n - 1
+	mayBeTorn := lastIntact > savedItems && f.spansSectors(lastIntact)
+	if mayBeTorn && !h.confirms(lastIntact, f.layout.Item(f.mapped, lastIntact)) {
+		return lastIntact - 1
 	}
-	allSurvived := last > 0 && n == int(h.Count)
-	if allSurvived && !h.timesAgree(f.layout.Item(f.b, last)) {
+	allSurvived := lastIntact > 0 && n == int(h.Count)
+	if allSurvived && !h.timesAgree(f.layout.Item(f.mapped, lastIntact)) {
 		return 0
 	}
-	return last
+	return lastIntact
 }
 
-// looksCorrupt reports whether item n is invalid or may have been lost. It takes the log offset in
-// the preceding item, or for the first item the header's begin offset.
-func (f *File) looksCorrupt(n int, it Item, before int64) bool {
-	if it.Hash < 0 || it.Seconds < 0 || it == (Item{}) {
+// looksCorrupt reports whether item n is invalid or may have been lost. previousOffset is the log
+// offset in the preceding item, or the header's begin offset if n is 1.
+func (f *File) looksCorrupt(n int, item Item, previousOffset int64) bool {
+	if item.Hash < 0 || item.Seconds < 0 || item == (Item{}) {
 		return true
 	}
-	if it.Hash == 0 && f.straddles(n) {
+	if item.Hash == 0 && f.spansSectors(n) {
 		return true // its first half may be lost
 	}
 	if n == 1 {
-		return it.Physical != before
+		return item.Physical != previousOffset
 	}
-	return it.Physical < before
+	return item.Physical < previousOffset
 }
 
-// straddles reports whether item n spans two disk sectors.
-func (f *File) straddles(n int) bool {
-	at := f.layout.itemAt(n)
+// spansSectors reports whether item n spans two disk sectors.
+func (f *File) spansSectors(n int) bool {
+	at := f.layout.itemPosition(n)
 	return at/sectorBytes != (at+ItemBytes-1)/sectorBytes
 }
 
@@ -411,19 +420,21 @@ func (s *Set) Truncate(limit int64) error {
 		if f.endPhysical.Load() < limit {
 			continue
 		}
+		// This is the first file that reaches the limit. Delete the later files and shorten this
+		// one.
 		if err := s.deleteFrom(i + 1); err != nil {
 			return err
 		}
-		const saved = 0 // the saved slots may cover items that are removed
-		var items int
+		const savedItems = 0 // the saved slots may cover items that are removed
+		var keepItems int
 		err := mmap.Guard(func() error {
-			items = f.itemsBelow(saved, limit)
+			keepItems = f.itemsBelow(savedItems, limit)
 			return nil
 		})
 		if err != nil {
 			return fmt.Errorf("index: read %s: %w", f.Path(), err)
 		}
-		if err := s.repair(f, saved, items); err != nil {
+		if err := s.repair(f, savedItems, keepItems); err != nil {
 			return err
 		}
 		f.durable.Store(false)
@@ -439,8 +450,8 @@ func (s *Set) settle() error {
 	if files := s.Files(); len(files) > 0 && files[len(files)-1].Len() == 0 {
 		err = s.deleteFrom(len(files) - 1)
 	}
-	s.end = s.EndPhysical()
-	s.settleDurable()
+	s.lastIndexed = s.EndPhysical()
+	s.updateDurableMs()
 	return err
 }
 

@@ -29,6 +29,6 @@ func (s *Set) discard(i int) {
 	if err := s.deleteFrom(i); err != nil {
 		s.logger.Warn("cannot remove an index file; removal will be retried when the store is next opened", "err", err)
 	}
-	s.end = s.EndPhysical()
-	s.settleDurable()
+	s.lastIndexed = s.EndPhysical()
+	s.updateDurableMs()
 }

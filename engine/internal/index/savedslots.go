@@ -28,80 +28,87 @@ func (s *Set) SlotsSum() uint32 {
 	return 0
 }
 
-// saveSlots makes the current items and slots of f durable. The writer may add items meanwhile.
+// saveSlots makes the current items and slots of f durable, and records the checksum of those slots
+// for SlotsSum. The writer may add items meanwhile.
 func (s *Set) saveSlots(f *File) (err error) {
-	held, err := f.seg.View(0, f.layout.FileBytes())
+	view, err := f.seg.View(0, f.layout.FileBytes())
 	if err != nil {
 		return nil // the file has been deleted
 	}
-	defer held.Release()
+	defer view.Release()
 	defer mmap.Recover(&err, mmap.GuardFaults())
-	state := slotsState{file: f, mapped: held.Bytes(), table: f.slots.Load()}
-	state.items = int32(f.Len())
-	last := f.layout.Item(state.mapped, int(state.items))
-	if f.newest(state.mapped, f.layout.SlotOf(last.Hash)) < state.items {
-		state.items-- // the writer has not linked it yet
+	snapshot := slotsSnapshot{file: f, mapped: view.Bytes(), table: f.slotTable.Load()}
+	snapshot.items = int32(f.Len())
+	lastItem := f.layout.Item(snapshot.mapped, int(snapshot.items))
+	if f.newestItemInSlot(snapshot.mapped, f.layout.SlotOf(lastItem.Hash)) < snapshot.items {
+		snapshot.items-- // the writer has not linked the last item yet
 	}
 	if err := s.sync(f); err != nil {
 		return err
 	}
 	// Write in pieces, so that a sync of the log waits for one piece at most.
-	sum := nameSum(f.Path())
-	room := make([]byte, strideBytes)
-	for first := 0; first < f.layout.Slots; first += len(room) / SlotBytes {
-		piece := room[:min(len(room), (f.layout.Slots-first)*SlotBytes)]
-		state.read(piece, first)
-		if err := state.write(piece, first); err != nil {
+	checksum := nameSum(f.Path())
+	buf := make([]byte, strideBytes)
+	for firstSlot := 0; firstSlot < f.layout.Slots; firstSlot += len(buf) / SlotBytes {
+		remainingBytes := (f.layout.Slots - firstSlot) * SlotBytes
+		piece := buf[:min(len(buf), remainingBytes)]
+		snapshot.read(piece, firstSlot)
+		if err := snapshot.write(piece, firstSlot); err != nil {
 			return err
 		}
 		if err := s.sync(f); err != nil {
 			return err
 		}
-		sum = crc32.Update(sum, crc32.IEEETable, piece)
+		checksum = crc32.Update(checksum, crc32.IEEETable, piece)
 	}
-	f.slotsSum.Store(sum)
+	f.slotsSum.Store(checksum)
 	return nil
 }
 
-// nameSum is the start of the checksum of the slots, so that it does not apply to a rebuilt file.
+// nameSum returns the checksum of an index file's name. It seeds the checksum of the slots, so that
+// a saved checksum does not match a rebuilt file, which has another name.
 func nameSum(path string) uint32 { return crc32.ChecksumIEEE([]byte(filepath.Base(path))) }
 
-// A slotsState stands for the slots of a file as they were when it had a certain number of items.
-type slotsState struct {
+// A slotsSnapshot stands for the slots of a file as they were when it had a certain number of
+// items.
+type slotsSnapshot struct {
 	file   *File
 	mapped []byte     // the whole file
 	table  *slotTable // the file's table at that time or earlier; may be nil or released
 	items  int32
 }
 
-// read fills piece with the slots from the number first on. It may cause a memory fault.
-func (s slotsState) read(piece []byte, first int) {
+// read fills piece with the slots from firstSlot on, as they were when the file had s.items items.
+// It may cause a memory fault.
+func (s slotsSnapshot) read(piece []byte, firstSlot int) {
 	f := s.file
 	f.slotsMu.RLock()
 	defer f.slotsMu.RUnlock()
-	current := s.mapped[HeaderBytes:]
-	if t := f.slots.Load(); t != nil {
-		current = t.b
+	currentSlots := s.mapped[HeaderBytes:]
+	if t := f.slotTable.Load(); t != nil {
+		currentSlots = t.encoded
 	}
 	for at := 0; at < len(piece); at += SlotBytes {
-		n := int32(mmap.LoadUint32BE(current, first*SlotBytes+at))
+		itemNumber := int32(mmap.LoadUint32BE(currentSlots, firstSlot*SlotBytes+at))
 		// Follow the chain back past the items that were added later.
-		for n > s.items && int(n) <= f.Len() {
-			n = min(f.layout.Item(s.mapped, int(n)).Previous, n-1) // ends even if a link is corrupt
+		for itemNumber > s.items && int(itemNumber) <= f.Len() {
+			previous := f.layout.Item(s.mapped, int(itemNumber)).Previous
+			itemNumber = min(previous, itemNumber-1) // always move backward, even if the link is corrupt
 		}
-		binary.BigEndian.PutUint32(piece[at:], uint32(n))
+		binary.BigEndian.PutUint32(piece[at:], uint32(itemNumber))
 	}
 }
 
-// write writes the result of read to the file, unless the writer has put its own slots there.
-func (s slotsState) write(piece []byte, first int) error {
+// write writes piece to the file's slots from firstSlot on. It does nothing unless the slots have
+// stayed in memory since the snapshot, because the file would already hold newer ones.
+func (s slotsSnapshot) write(piece []byte, firstSlot int) error {
 	f := s.file
 	f.storeMu.Lock()
 	defer f.storeMu.Unlock()
-	if s.table == nil || s.table != f.slots.Load() {
+	if s.table == nil || s.table != f.slotTable.Load() {
 		return nil
 	}
-	return f.seg.Write(piece, int64(f.layout.slotAt(first)))
+	return f.seg.Write(piece, int64(f.layout.slotPosition(firstSlot)))
 }
 
 // savedItems returns the number of items that the slots in the file cover, if those slots have the
@@ -118,26 +125,27 @@ func (f *File) savedItems(sum uint32) int {
 	return SavedItems(f.Path(), slots, min(f.Len(), f.layout.Items-1), sum)
 }
 
-// SavedItems returns how many items recovery keeps without reading them. It takes the path, the
-// slots and the number of items of an index file, and the checksum from the checkpoint.
-func SavedItems(path string, slots []byte, items int, sum uint32) int {
-	if sum == 0 || crc32.Update(nameSum(path), crc32.IEEETable, slots) != sum {
+// SavedItems returns how many items of an index file recovery keeps without reading them: those
+// that the file's slots cover. It returns 0 if the slots do not match the checksum from the
+// checkpoint, or refer to an item past itemCount.
+func SavedItems(path string, slots []byte, itemCount int, checksum uint32) int {
+	if checksum == 0 || crc32.Update(nameSum(path), crc32.IEEETable, slots) != checksum {
 		return 0
 	}
-	_, newest := countSlots(slots)
-	if newest > items {
+	_, highestItem := countSlots(slots)
+	if highestItem > itemCount {
 		return 0
 	}
-	return newest
+	return highestItem
 }
 
 // countSlots returns the number of slots in use, and the highest item number in them.
-func countSlots(slots []byte) (used int32, newest int) {
+func countSlots(slots []byte) (usedSlots int32, highestItem int) {
 	for at := 0; at < len(slots); at += SlotBytes {
 		if n := binary.BigEndian.Uint32(slots[at:]); n != 0 {
-			used++
-			newest = max(newest, int(n))
+			usedSlots++
+			highestItem = max(highestItem, int(n))
 		}
 	}
-	return used, newest
+	return usedSlots, highestItem
 }

@@ -43,19 +43,19 @@ func TestRecover_ContinuesFromSavedSlots(t *testing.T) {
 		b.powerCut(rand.New(rand.NewPCG(seed, 0)))
 		changed := seed%3 == 0
 		if changed {
-			b.patch(f.Name(), l.slotAt(7), word(all))
+			b.patch(f.Name(), l.slotPosition(7), word(all))
 		}
 
 		s, err = Load(b.dir, o)
 		if err != nil {
 			t.Fatal(err)
 		}
-		kept, err := s.recoverable()
+		kept, err := s.planRecovery()
 		if err != nil {
 			t.Fatal(err)
 		}
-		if omitted := kept[0].saved == early; omitted == changed {
-			t.Errorf("seed %d: recovery omits %d items; slots changed: %v", seed, kept[0].saved, changed)
+		if omitted := kept[0].savedItems == early; omitted == changed {
+			t.Errorf("seed %d: recovery omits %d items; slots changed: %v", seed, kept[0].savedItems, changed)
 		}
 		if err := s.Recover(); err != nil {
 			t.Fatal(err)

@@ -91,14 +91,14 @@ type Set struct {
 	syncErr      atomic.Pointer[error]
 	openErr      atomic.Pointer[error] // why files cannot be read or created; nil if they can
 
-	lost []string           // files that Recover will delete, newest first
-	kept []recoverableItems // cached result of recoverable
+	lostPaths     []string       // files that Recover will delete, newest first
+	recoveryPlans []recoveryPlan // cached result of planRecovery
 
 	// Only the writer uses the following fields.
-	newest  string // greatest file name so far
-	end     int64  // log offset in the last item; -1 if there is none
-	retryAt time.Time
-	retryIn time.Duration
+	lastName    string // greatest file name so far
+	lastIndexed int64  // log offset in the last item; -1 if there is none
+	retryAt     time.Time
+	retryDelay  time.Duration
 }
 
 // Load opens the index files in dir without changing them. The directory need not exist. The caller
@@ -127,7 +127,7 @@ func Load(dir string, o Options) (*Set, error) {
 			return nil, err
 		}
 		files = nil
-		s.lost = nil
+		s.lostPaths = nil
 		s.openErr.Store(&err)
 	}
 	s.setFiles(files)
@@ -143,8 +143,8 @@ func (s *Set) Unavailable() error {
 	return nil
 }
 
-// tail returns the file for the next item, creating one if the last file is full.
-func (s *Set) tail() (*File, error) {
+// fileForAppend returns the file for the next item, creating one if the last file is full.
+func (s *Set) fileForAppend() (*File, error) {
 	if files := s.Files(); len(files) > 0 {
 		if f := files[len(files)-1]; !f.full.Load() {
 			return f, nil
@@ -163,12 +163,13 @@ func (s *Set) roll() (*File, error) {
 	}
 	f, err := s.create(now)
 	if err != nil {
-		s.retryIn = min(max(2*s.retryIn, retryMin), retryMax)
-		s.retryAt = now.Add(s.retryIn)
+		doubledDelay := max(2*s.retryDelay, retryMin)
+		s.retryDelay = min(doubledDelay, retryMax)
+		s.retryAt = now.Add(s.retryDelay)
 		s.openErr.Store(&err)
 		return nil, fmt.Errorf("%w: %w", errUnavailable, err)
 	}
-	s.retryIn = 0
+	s.retryDelay = 0
 	s.retryAt = time.Time{}
 	s.openErr.Store(nil)
 	s.rolls.Add(1)
@@ -188,11 +189,11 @@ func (s *Set) create(now time.Time) (*File, error) {
 	if err := fsutil.MkdirAll(s.dir); err != nil {
 		return nil, fmt.Errorf("index: create directory: %w", err)
 	}
-	name, err := nextName(s.newest, now)
+	name, err := nextName(s.lastName, now)
 	if err != nil {
 		return nil, err
 	}
-	s.newest = name
+	s.lastName = name
 	h := s.nextHeader()
 	head := make([]byte, HeaderBytes)
 	encodeHeader(head, h)
@@ -210,9 +211,9 @@ func (s *Set) create(now time.Time) (*File, error) {
 func (s *Set) nextHeader() Header {
 	h := Header{Count: 1}
 	if files := s.Files(); len(files) > 0 {
-		end := files[len(files)-1].Header()
-		h.BeginMs, h.EndMs = end.EndMs, end.EndMs
-		h.BeginPhysical, h.EndPhysical = end.EndPhysical, end.EndPhysical
+		previous := files[len(files)-1].Header()
+		h.BeginMs, h.EndMs = previous.EndMs, previous.EndMs
+		h.BeginPhysical, h.EndPhysical = previous.EndPhysical, previous.EndPhysical
 	}
 	return h
 }
@@ -228,7 +229,7 @@ func (s *Set) Files() []*File { return *s.files.Load() }
 // earlier records have been indexed. After Recover, the caller resumes adding records with this
 // one.
 func (s *Set) EndPhysical() int64 {
-	if f := s.lastUsed(); f != nil {
+	if f := s.lastNonEmptyFile(); f != nil {
 		return f.endPhysical.Load()
 	}
 	return -1
@@ -237,14 +238,14 @@ func (s *Set) EndPhysical() int64 {
 // EndMs returns the store time of the last indexed record, or 0 if the index is empty. If recovery
 // removed items, the result is an upper bound.
 func (s *Set) EndMs() int64 {
-	if f := s.lastUsed(); f != nil {
+	if f := s.lastNonEmptyFile(); f != nil {
 		return f.endMs.Load()
 	}
 	return 0
 }
 
-// lastUsed returns the newest file that has items, or nil if there is none.
-func (s *Set) lastUsed() *File {
+// lastNonEmptyFile returns the newest file that has items, or nil if there is none.
+func (s *Set) lastNonEmptyFile() *File {
 	for _, f := range slices.Backward(s.Files()) {
 		if f.Len() > 0 {
 			return f

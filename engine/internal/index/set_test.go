@@ -48,7 +48,7 @@ func TestAdd_IndexesUniqueKeyFirstAndSkipsEmptyKeys(t *testing.T) {
 	var got []int32
 	f := s.Files()[0]
 	for n := 1; n <= f.Len(); n++ {
-		got = append(got, f.layout.Item(f.b, n).Hash)
+		got = append(got, f.layout.Item(f.mapped, n).Hash)
 	}
 	want := []int32{message.KeyHash("T", "id"), message.KeyHash("T", "a"), message.KeyHash("T", "b")}
 	if !slices.Equal(got, want) {
@@ -113,7 +113,7 @@ func TestAdd_LosesNoKeyWhenAFileFills(t *testing.T) {
 			t.Errorf("key%d: candidates %v", i, got)
 		}
 	}
-	if h := DecodeHeader(s.Files()[0].b); h.Count != 400 {
+	if h := DecodeHeader(s.Files()[0].mapped); h.Count != 400 {
 		t.Errorf("a full file has count %d, want 400 as in RocketMQ", h.Count)
 	}
 }
@@ -212,7 +212,7 @@ func TestSearch_UsesHeaderTimeForFirstItem(t *testing.T) {
 	add(t, s, 0, T+9000, "k")
 	name := s.Files()[0].Name()
 	closeSet(t, s)
-	b.patch(name, small.itemAt(1)+secondsAt, []byte{0, 0, 0, 9})
+	b.patch(name, small.itemPosition(1)+secondsAt, []byte{0, 0, 0, 9})
 	s = b.open(small)
 	if got := find(t, s, "k", T+8500, T+9500); !slices.Equal(got, []int64{0}) {
 		t.Errorf("candidates around the true time: %v, want 0", got)
@@ -288,7 +288,7 @@ func TestSearch_HandlesExtremeStoreTimes(t *testing.T) {
 	if got := find(t, s, "k", far, far); !slices.Equal(got, []int64{2, 1}) {
 		t.Errorf("candidates %v, want both: their times do not fit into items", got)
 	}
-	if it := small.Item(s.Files()[0].b, 3); it.Seconds != math.MaxInt32 {
+	if it := small.Item(s.Files()[0].mapped, 3); it.Seconds != math.MaxInt32 {
 		t.Errorf("seconds %d, want the most that fits", it.Seconds)
 	}
 }

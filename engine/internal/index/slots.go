@@ -16,7 +16,7 @@ import (
 // loadSlots moves the file's slots into memory, unless they are there already. Only the writer may
 // call it.
 func (f *File) loadSlots() error {
-	if f.slots.Load() != nil {
+	if f.slotTable.Load() != nil {
 		return nil
 	}
 	t, err := newSlotTable(f.layout)
@@ -30,7 +30,7 @@ func (f *File) loadSlots() error {
 	}
 	f.slotsMu.Lock()
 	defer f.slotsMu.Unlock()
-	f.slots.Store(t)
+	f.slotTable.Store(t)
 	return nil
 }
 
@@ -39,7 +39,7 @@ func (f *File) loadSlots() error {
 func (f *File) storeSlots() error {
 	f.storeMu.Lock()
 	defer f.storeMu.Unlock()
-	if t := f.slots.Load(); t != nil {
+	if t := f.slotTable.Load(); t != nil {
 		if err := t.writeTo(f); err != nil {
 			return fmt.Errorf("index: write slots: %w", err)
 		}
@@ -49,36 +49,37 @@ func (f *File) storeSlots() error {
 
 // dropSlots frees the slots in memory without writing them.
 func (f *File) dropSlots() error {
-	if f.slots.Load() == nil {
+	if f.slotTable.Load() == nil {
 		return nil
 	}
 	f.slotsMu.Lock()
 	defer f.slotsMu.Unlock()
-	return f.slots.Swap(nil).release()
+	return f.slotTable.Swap(nil).release()
 }
 
-// newest returns the number of the newest item in a slot, or 0. mapped is a view of the whole file.
-// It is safe for concurrent use, and may cause a memory fault.
-func (f *File) newest(mapped []byte, slot int) int32 {
+// newestItemInSlot returns the number of the newest item in a slot, or 0. mapped is a view of the
+// whole file. It is safe for concurrent use, and may cause a memory fault.
+func (f *File) newestItemInSlot(mapped []byte, slot int) int32 {
 	f.slotsMu.RLock()
 	defer f.slotsMu.RUnlock()
-	if t := f.slots.Load(); t != nil {
-		return t.get(slot)
+	if table := f.slotTable.Load(); table != nil {
+		return table.get(slot)
 	}
-	at := f.layout.slotAt(slot)
-	if f.coldSlots.Load() && f.full.Load() {
-		return int32(binary.BigEndian.Uint32(f.readCold(mapped[at:at+SlotBytes], at)))
+	position := f.layout.slotPosition(slot)
+	if f.slotsAreCold.Load() && f.full.Load() {
+		encoded := f.readCold(mapped[position:position+SlotBytes], position) // avoids a major page fault
+		return int32(binary.BigEndian.Uint32(encoded))
 	}
-	return int32(mmap.LoadUint32BE(mapped, at))
+	return int32(mmap.LoadUint32BE(mapped, position))
 }
 
 // prefetch loads the slot for a hash into the CPU cache. It is safe for concurrent use, because a
 // prefetch of unmapped memory does nothing.
 func (f *File) prefetch(hash int32) {
 	slot := f.layout.SlotOf(hash)
-	if t := f.slots.Load(); t != nil {
+	if t := f.slotTable.Load(); t != nil {
 		t.prefetch(slot)
 	} else {
-		f.seg.PrefetchLines(int64(f.layout.slotAt(slot)), SlotBytes)
+		f.seg.PrefetchLines(int64(f.layout.slotPosition(slot)), SlotBytes)
 	}
 }

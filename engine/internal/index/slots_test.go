@@ -7,7 +7,7 @@ import (
 )
 
 // slotsInFile reports whether the newest file, as another process would see it, has valid slots.
-func slotsInFile(s *Set) bool { return faultsOf(s.layout, s.lastUsed().b) == nil }
+func slotsInFile(s *Set) bool { return faultsOf(s.layout, s.lastNonEmptyFile().mapped) == nil }
 
 func TestPut_WritesSlotsOnlyWhenTheFileIsFullOrSynced(t *testing.T) {
 	b := newFixture(t)
@@ -21,17 +21,18 @@ func TestPut_WritesSlotsOnlyWhenTheFileIsFullOrSynced(t *testing.T) {
 		}
 		var before []byte
 		if i > 0 {
-			before = slices.Clone(s.lastUsed().b[HeaderBytes:small.itemAt(0)])
+			before = slices.Clone(s.lastNonEmptyFile().mapped[HeaderBytes:small.itemPosition(0)])
 		}
 		add(t, s, int64(i), 1000, fmt.Sprint("key", i))
-		if f := s.lastUsed(); i > 0 && !f.full.Load() && !slices.Equal(before, f.b[HeaderBytes:small.itemAt(0)]) {
+		if f := s.lastNonEmptyFile(); i > 0 && !f.full.Load() &&
+			!slices.Equal(before, f.mapped[HeaderBytes:small.itemPosition(0)]) {
 			t.Fatalf("key %d changed the slots in the file", i)
 		}
 		if got := find(t, s, "key0", 0, forever); !slices.Equal(got, []int64{0}) {
 			t.Fatalf("after key %d, the first key leads to %v", i, got)
 		}
 	}
-	if !s.lastUsed().full.Load() || !slotsInFile(s) {
+	if !s.lastNonEmptyFile().full.Load() || !slotsInFile(s) {
 		t.Error("the full file does not have its slots")
 	}
 }
@@ -56,7 +57,7 @@ func TestRecover_RestoresSlotsEvenIfTheKillWentUnnoticed(t *testing.T) {
 	for i := range 5 {
 		add(t, s, int64(i), 1000, fmt.Sprint("key", i))
 	}
-	killed := s.lastUsed()
+	killed := s.lastNonEmptyFile()
 	abandon(s)
 	killed.close()
 	if got := find(t, b.open(small), "key2", 0, forever); !slices.Equal(got, []int64{2}) {

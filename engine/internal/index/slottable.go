@@ -17,21 +17,21 @@ const tablePageBytes = 4096
 // The default table has 20 MB, and a short log uses little of it. The table therefore tracks which
 // pages are in use, so that the rest need not be touched.
 type slotTable struct {
-	memory mmap.Region
-	b      []byte // the slots in their on-disk encoding; initially zero
-	used   []bool // for each page of b, whether any of its slots has been set
+	memory   mmap.Region
+	encoded  []byte // the slots in their on-disk encoding; initially zero
+	pageUsed []bool // for each page, whether any of its slots has been set
 }
 
 // newSlotTable returns an empty table. The caller must call release.
 func newSlotTable(l Layout) (*slotTable, error) {
-	n := SlotBytes * l.Slots
-	memory, err := mmap.Anonymous(int64(n))
+	tableBytes := SlotBytes * l.Slots
+	memory, err := mmap.Anonymous(int64(tableBytes))
 	if err != nil {
 		return nil, fmt.Errorf("index: allocate the slot table: %w", err)
 	}
-	_ = memory.Advise(0, int64(n), mmap.HugePage) // only an optimization, so ignore errors
-	pages := (n + tablePageBytes - 1) / tablePageBytes
-	return &slotTable{memory: memory, b: memory.Bytes(), used: make([]bool, pages)}, nil
+	_ = memory.Advise(0, int64(tableBytes), mmap.HugePage) // only an optimization, so ignore errors
+	pages := (tableBytes + tablePageBytes - 1) / tablePageBytes
+	return &slotTable{memory: memory, encoded: memory.Bytes(), pageUsed: make([]bool, pages)}, nil
 }
 
 // release unmaps the table, which must not be used afterward.
@@ -39,70 +39,73 @@ func (t *slotTable) release() error { return t.memory.Unmap() }
 
 // prefetch loads a slot into the CPU cache for writing.
 func (t *slotTable) prefetch(slot int) {
-	mmap.PrefetchWrite(t.b[SlotBytes*slot : SlotBytes*(slot+1)])
+	mmap.PrefetchWrite(t.encoded[SlotBytes*slot : SlotBytes*(slot+1)])
 }
 
 // get returns the item number in a slot, or 0 if the slot is empty. It may run concurrently with
 // set.
-func (t *slotTable) get(slot int) int32 { return int32(mmap.LoadUint32BE(t.b, SlotBytes*slot)) }
+func (t *slotTable) get(slot int) int32 { return int32(mmap.LoadUint32BE(t.encoded, SlotBytes*slot)) }
 
 // set stores the item number n in a slot.
 func (t *slotTable) set(slot int, n int32) {
-	mmap.StoreUint32BE(t.b, SlotBytes*slot, uint32(n))
-	t.used[SlotBytes*slot/tablePageBytes] = true
+	mmap.StoreUint32BE(t.encoded, SlotBytes*slot, uint32(n))
+	t.pageUsed[SlotBytes*slot/tablePageBytes] = true
 }
 
 // exchange is like set, but faster, and returns the slot's previous value. No search may be
 // running.
-func (t *slotTable) exchange(slot int, n int32) (before int32) {
-	b := t.b[SlotBytes*slot:]
-	before = int32(binary.BigEndian.Uint32(b))
+func (t *slotTable) exchange(slot int, n int32) (previous int32) {
+	b := t.encoded[SlotBytes*slot:]
+	previous = int32(binary.BigEndian.Uint32(b))
 	binary.BigEndian.PutUint32(b, uint32(n))
-	t.used[SlotBytes*slot/tablePageBytes] = true
-	return before
+	t.pageUsed[SlotBytes*slot/tablePageBytes] = true
+	return previous
 }
 
-// allocate gives disk blocks to a slot's page of f before its first change, by writing it
-// unchanged. A full disk then cannot make writeTo fail.
+// allocate reserves disk blocks for the page of f that holds a slot, so that a full disk cannot
+// make writeTo fail later. It does so by writing the page unchanged, unless the page is already in
+// use.
 func (t *slotTable) allocate(f *File, slot int) error {
 	page := SlotBytes * slot / tablePageBytes
-	if t.used[page] {
+	if t.pageUsed[page] {
 		return nil
 	}
 	from := page * tablePageBytes
-	return f.seg.Write(t.b[from:min(from+tablePageBytes, len(t.b))], HeaderBytes+int64(from))
+	to := min(from+tablePageBytes, len(t.encoded))
+	return f.seg.Write(t.encoded[from:to], HeaderBytes+int64(from))
 }
 
 // storeTo updates the slots of f to match the table and reports whether any slot changed.
 func (t *slotTable) storeTo(f *File) (changed bool, err error) {
-	stored, err := f.seg.DataExtents(HeaderBytes, HeaderBytes+int64(len(t.b)))
+	extents, err := f.seg.DataExtents(HeaderBytes, HeaderBytes+int64(len(t.encoded)))
 	if err != nil {
 		return false, err
 	}
-	old := make([]byte, tablePageBytes)
-	for page, used := range t.used {
+	filePage := make([]byte, tablePageBytes)
+	for page, used := range t.pageUsed {
 		from := page * tablePageBytes
-		to := min(from+tablePageBytes, len(t.b))
-		for len(stored) > 0 && stored[0].To <= HeaderBytes+int64(from) {
-			stored = stored[1:]
+		to := min(from+tablePageBytes, len(t.encoded))
+		// A page that is unused in the table and a hole in the file is zero in both.
+		for len(extents) > 0 && extents[0].To <= HeaderBytes+int64(from) {
+			extents = extents[1:]
 		}
-		isHole := len(stored) == 0 || stored[0].From >= HeaderBytes+int64(to)
+		isHole := len(extents) == 0 || extents[0].From >= HeaderBytes+int64(to)
 		if isHole && !used {
 			continue
 		}
 		// On tmpfs, reading a hole through the mapping would need a free block.
-		if _, err := f.seg.ReadAt(old[:to-from], HeaderBytes+int64(from)); err != nil {
+		if _, err := f.seg.ReadAt(filePage[:to-from], HeaderBytes+int64(from)); err != nil {
 			return changed, err
 		}
-		if bytes.Equal(old[:to-from], t.b[from:to]) {
+		if bytes.Equal(filePage[:to-from], t.encoded[from:to]) {
 			continue
 		}
 		changed = true
 		for at := from; at < to; at += SlotBytes {
 			slot := at / SlotBytes
-			want := binary.BigEndian.Uint32(t.b[at:])
-			if f.layout.Slot(f.b, slot) != int32(want) {
-				mmap.StoreUint32BE(f.b, f.layout.slotAt(slot), want)
+			want := binary.BigEndian.Uint32(t.encoded[at:])
+			if f.layout.Slot(f.mapped, slot) != int32(want) {
+				mmap.StoreUint32BE(f.mapped, f.layout.slotPosition(slot), want)
 			}
 		}
 	}
@@ -111,32 +114,32 @@ func (t *slotTable) storeTo(f *File) (changed bool, err error) {
 
 // readFrom copies the slots of f into an empty table, and drops them from the page cache.
 func (t *slotTable) readFrom(f *File) error {
-	stored, err := f.seg.DataExtents(HeaderBytes, HeaderBytes+int64(len(t.b)))
+	extents, err := f.seg.DataExtents(HeaderBytes, HeaderBytes+int64(len(t.encoded)))
 	if err != nil {
 		return err
 	}
-	for _, e := range stored {
-		if _, err := f.seg.ReadAt(t.b[e.From-HeaderBytes:e.To-HeaderBytes], e.From); err != nil {
+	for _, e := range extents {
+		if _, err := f.seg.ReadAt(t.encoded[e.From-HeaderBytes:e.To-HeaderBytes], e.From); err != nil {
 			return err
 		}
 	}
-	_ = f.seg.Drop(0, int64(len(t.b))) // a failure only costs memory
+	_ = f.seg.Drop(0, int64(len(t.encoded))) // a failure only costs memory
 	return nil
 }
 
 // writeTo writes the used pages of the table to f, whose other slots must match the table. It
 // writes adjacent pages with one system call, because a full default table has 4,883 pages.
 func (t *slotTable) writeTo(f *File) error {
-	for page := 0; page < len(t.used); page++ {
-		if !t.used[page] {
+	for page := 0; page < len(t.pageUsed); page++ {
+		if !t.pageUsed[page] {
 			continue
 		}
-		first := page
-		for page < len(t.used) && t.used[page] {
+		firstPage := page
+		for page < len(t.pageUsed) && t.pageUsed[page] {
 			page++
 		}
-		from, to := first*tablePageBytes, min(page*tablePageBytes, len(t.b))
-		if err := f.seg.Write(t.b[from:to], HeaderBytes+int64(from)); err != nil {
+		from, to := firstPage*tablePageBytes, min(page*tablePageBytes, len(t.encoded))
+		if err := f.seg.Write(t.encoded[from:to], HeaderBytes+int64(from)); err != nil {
 			return err
 		}
 	}

@@ -23,14 +23,14 @@ func TestRepair_ClearsSlotsWithoutItems(t *testing.T) {
 			}
 			name := s.Files()[0].Name()
 			closeSet(t, s)
-			b.patch(name, l.slotAt(stale), word(1))
+			b.patch(name, l.slotPosition(stale), word(1))
 			s = b.openUnclean(l, 0)
 			for i, slot := range used[:s.Files()[0].Len()] {
 				if got := search(t, s, slot, 0, forever); len(got) != 1 || got[0] != int64(i) {
 					t.Errorf("slots %v, stale %d: slot %d leads to %v", used, stale, slot, got)
 				}
 			}
-			if got := l.Slot(s.Files()[0].b, stale); got != 0 {
+			if got := l.Slot(s.Files()[0].mapped, stale); got != 0 {
 				t.Errorf("slots %v: slot %d still leads to item %d", used, stale, got)
 			}
 			closeSet(t, s)

@@ -10,37 +10,35 @@ import (
 // Name implements service.Service.
 func (s *Set) Name() string { return "index-sync" }
 
-// Step syncs the oldest full index file that is not yet durable. It returns 1, or 0 if there is no
-// such file. The items of the file still being filled need no sync, because they can be rebuilt
-// from the log after a crash. Its name is synced once it is half full. Otherwise the writer would
-// have to do that before it creates the next file, and would wait until all slots are on disk.
+// Step does the background work of the index. It drops old parts from the page cache, syncs the
+// oldest full file that is not durable, and saves the slots of the file being filled after every
+// saveSlotsItems items. It returns the number of full files synced, 0 or 1.
 //
 // Once a sync system call has failed, Step always fails, because a later sync would not restore the
 // lost pages. The next recovery repairs the file.
-//
-// Step also drops old parts of the index from the page cache; see Options.CachedBytes. It saves
-// the slots after every saveSlotsItems items.
 func (s *Set) Step(time.Time) (int, error) {
 	s.trimCache()
-	n, err := s.syncOldestFull()
-	f := s.lastUsed()
+	filesSynced, err := s.syncOldestFull()
+	f := s.lastNonEmptyFile()
 	if err != nil || f == nil {
-		return n, err
+		return filesSynced, err
 	}
+	// Sync the directory entry early. Otherwise the writer would have to do so before it creates
+	// the next file, and would wait until all slots are on disk.
 	if f.Len() > s.layout.Items/2 {
 		err = f.seg.SyncName()
 	}
-	if err == nil && !f.full.Load() && f.Len()-f.slotsSavedAt >= saveSlotsItems {
-		f.slotsSavedAt = f.Len()
+	if err == nil && !f.full.Load() && f.Len()-f.itemsAtLastSave >= saveSlotsItems {
+		f.itemsAtLastSave = f.Len()
 		err = s.saveSlots(f)
 	}
-	return n, err
+	return filesSynced, err
 }
 
 // Sync makes all index files durable, including the one still being filled. It must not run
 // concurrently with Add, Put or Step.
 func (s *Set) Sync() error {
-	if f := s.lastUsed(); f != nil {
+	if f := s.lastNonEmptyFile(); f != nil {
 		if err := f.storeSlots(); err != nil {
 			return err
 		}
@@ -94,20 +92,21 @@ func (s *Set) earlierSyncErr() error {
 	return nil
 }
 
-// sync makes one file durable. It does nothing if the file has been deleted.
+// sync syncs one file, unless it has been deleted. If the file is full, sync also marks it as
+// durable and updates DurableMs. A failure that may have lost writes makes all later calls fail.
 func (s *Set) sync(f *File) error {
 	s.syncMu.Lock()
 	defer s.syncMu.Unlock()
 	if err := s.syncErr.Load(); err != nil {
 		return *err
 	}
-	full := f.full.Load()
-	held, err := f.seg.View(0, 0)
+	wasFull := f.full.Load()
+	view, err := f.seg.View(0, 0)
 	if err != nil {
 		return nil // the file has been deleted
 	}
-	defer held.Release()
-	if full {
+	defer view.Release()
+	if wasFull {
 		err = f.syncSlots()
 	}
 	if err == nil {
@@ -122,11 +121,11 @@ func (s *Set) sync(f *File) error {
 		}
 		return err
 	}
-	if full {
+	if wasFull {
 		f.seg.AdvanceModTime()
 		s.mu.Lock()
 		f.durable.Store(true)
-		s.settleDurable()
+		s.updateDurableMs()
 		s.mu.Unlock()
 	}
 	return nil
@@ -134,7 +133,7 @@ func (s *Set) sync(f *File) error {
 
 // syncSlots syncs the slots in pieces, so that a sync of the log waits for one piece at most.
 func (f *File) syncSlots() error {
-	slotsEnd := int64(f.layout.itemAt(0))
+	slotsEnd := int64(f.layout.itemPosition(0))
 	for to := int64(strideBytes); to < slotsEnd; to += strideBytes {
 		if err := f.seg.SyncTo(to); err != nil {
 			return err
@@ -143,9 +142,9 @@ func (f *File) syncSlots() error {
 	return nil
 }
 
-// settleDurable recomputes DurableMs from the files. The caller must hold mu or have exclusive
+// updateDurableMs recomputes DurableMs from the files. The caller must hold mu or have exclusive
 // access.
-func (s *Set) settleDurable() {
+func (s *Set) updateDurableMs() {
 	durableMs := int64(0)
 	for _, f := range s.Files() {
 		if !f.durable.Load() {
