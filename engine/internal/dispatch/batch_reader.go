@@ -1,7 +1,6 @@
 package dispatch
 
 import (
-	"cmp"
 	"errors"
 
 	"commitlab/engine/internal/commitlog"
@@ -65,14 +64,14 @@ type batchReader struct {
 	// index.Set.Add computes them.
 	indexFrom int64
 
-	known commitlog.QueueMap[*consumequeue.Queue] // cache of queue lookups
-	ahead *segment.ReadAhead                      // nil if the reader does not scan the log
+	queueCache commitlog.QueueMap[*consumequeue.Queue] // cache of queue lookups
+	readAhead  *segment.ReadAhead                      // nil if the reader does not scan the log
 }
 
-// maxKnown limits the size of batchReader.known, the cache of queue lookups. Once the cache holds
+// maxCachedQueues limits the size of batchReader.queueCache. Once the cache holds
 // this many queues, the reader bypasses it and uses the queue table directly. With so many queues,
 // few lookups would hit a recently used entry, and the cache would only duplicate the table.
-const maxKnown = 1024
+const maxCachedQueues = 1024
 
 const (
 	jobsAhead  = 16 // records whose index slots are prefetched together
@@ -94,23 +93,25 @@ func (r *batchReader) read(b *batch, from, limit int64) {
 	}
 }
 
-// fill implements read. It leaves b.view for the caller to release.
+// fill decodes the records in [b.from, limit) into b.jobs and advances b.next past them. If the
+// range starts with skipped corrupt data or end-of-file padding, it only advances b.next. The
+// caller must release b.view.
 func (r *batchReader) fill(b *batch, limit int64) (err error) {
-	if gap, ok := r.log.Skipped().At(b.from); ok {
-		if gap.Contains(b.from) {
-			b.next = gap.To
+	if skipped, ok := r.log.Skipped().At(b.from); ok {
+		if skipped.Contains(b.from) {
+			b.next = skipped.To
 			return nil
 		}
-		limit = min(limit, gap.From)
+		limit = min(limit, skipped.From)
 	}
 	view, fileEnd, err := r.log.Readable(b.from, limit)
 	if err != nil {
 		return err
 	}
 	b.view = view
-	loaded := limit
-	if r.ahead != nil {
-		loaded = r.log.Load(r.ahead, b.from, limit)
+	loadedTo := limit
+	if r.readAhead != nil {
+		loadedTo = r.log.Load(r.readAhead, b.from, limit)
 	}
 	defer mmap.Recover(&err, mmap.GuardFaults())
 	// The rest of the file may be too short even for a blank record.
@@ -118,23 +119,26 @@ func (r *batchReader) fill(b *batch, limit int64) (err error) {
 		b.next = fileEnd
 		return nil
 	}
-	size, _ := message.PeekHeader(view.Bytes())
-	end := b.from + max(size, message.BlankBytes)
+	firstRecordBytes, _ := message.PeekHeader(view.Bytes())
+	firstRecordEnd := b.from + max(firstRecordBytes, message.BlankBytes)
 	committed := r.log.Committed()
-	// The confirmed offset may be inside a record. Only a corrupt one ends past the log or its
-	// file.
-	if limit < end && end <= min(committed, fileEnd) {
+	// Wait if the limit lies inside the first record, as a confirmed offset may. A record that
+	// ends past the log or its file is corrupt instead, which decode reports.
+	if limit < firstRecordEnd && firstRecordEnd <= min(committed, fileEnd) {
 		return nil
 	}
-	if isBlank(view.Bytes()) && end == fileEnd {
+	if isBlank(view.Bytes()) && firstRecordEnd == fileEnd {
 		if fileEnd <= limit { // otherwise the writer is still finishing the file
 			b.next = fileEnd
 		}
 		return nil
 	}
-	b.jobs, err = r.decode(view.Bytes(), b.from, loaded, b.storage)
+	b.jobs, err = r.decode(view.Bytes(), b.from, loadedTo, b.storage)
 	if len(b.jobs) == 0 {
-		return r.log.Corruption(b.from, cmp.Or(err, errNoRecord))
+		if err == nil {
+			err = errNoRecord
+		}
+		return r.log.Corruption(b.from, err)
 	}
 	for i := range b.jobs {
 		b.next += int64(b.jobs[i].record.Size)
@@ -179,14 +183,16 @@ func (r *batchReader) decode(data []byte, offset, end int64, jobs []job) ([]job,
 // prefetchRecord loads the start and the end of an upcoming record into the CPU cache. These hold
 // the header, topic and properties, which are all that dispatch reads. The record is not decoded
 // yet, so its position and size are the caller's estimates.
-func prefetchRecord(data []byte, at, size int) {
-	const part = 128 // bytes at each end
-	if at+size > len(data) {
+func prefetchRecord(data []byte, start, size int) {
+	const edgeBytes = 128 // bytes at each end
+	if start+size > len(data) {
 		return
 	}
-	mmap.Prefetch(data[at : at+min(part, size)])
-	if size > part {
-		mmap.Prefetch(data[at+max(part, size-part) : at+size])
+	headEnd := start + min(edgeBytes, size)
+	mmap.Prefetch(data[start:headEnd])
+	if size > edgeBytes {
+		tailStart := max(headEnd, start+size-edgeBytes)
+		mmap.Prefetch(data[tailStart : start+size])
 	}
 }
 
@@ -229,10 +235,10 @@ func (r *batchReader) prepare(job *job) {
 
 // queueOf returns the queue of a record, or nil if it does not exist.
 func (r *batchReader) queueOf(rec *message.Record) *consumequeue.Queue {
-	if r.known.Len() >= maxKnown {
+	if r.queueCache.Len() >= maxCachedQueues { // with so many queues, the cache gains nothing
 		return r.queues.Get(string(rec.Topic), rec.QueueID)
 	}
-	cached := r.known.OfBytes(rec.Topic, rec.QueueID)
+	cached := r.queueCache.OfBytes(rec.Topic, rec.QueueID)
 	if *cached == nil {
 		*cached = r.queues.Get(string(rec.Topic), rec.QueueID)
 	}

@@ -1,7 +1,6 @@
 package dispatch
 
 import (
-	"cmp"
 	"errors"
 	"fmt"
 	"time"
@@ -20,9 +19,9 @@ const (
 
 // catchUp does the next part of a catch-up pass, and starts a pass if one is due. It returns the
 // number of records read, and at least 1 if the pass is not finished. The caller holds mu.
-func (d *Dispatcher) catchUp(now time.Time) (worked int) {
+func (d *Dispatcher) catchUp(now time.Time) (records int) {
 	qt := d.quarantine
-	if len(qt.all) == 0 || qt.untilPass(now) > 0 {
+	if len(qt.members) == 0 || qt.untilPass(now) > 0 {
 		return 0
 	}
 	began := time.Now()
@@ -30,39 +29,44 @@ func (d *Dispatcher) catchUp(now time.Time) (worked int) {
 		d.beginPass()
 	}
 	p := qt.pass
-	p.budget = stepOperations
+	p.operationsLeft = stepOperations
+	// Phase 1: restore the files and find the lost entries.
 	p.unexamined = p.work(p.unexamined, d.examine)
 	if len(p.unexamined) > 0 {
 		return 1
 	}
-	worked = d.replayLog(p)
-	if p.at >= d.at.Load() {
+	// Phase 2: replay the log.
+	records = d.replayLog(p)
+	// Phase 3: once the replay has caught up, write placeholders for the entries still lost.
+	if p.replayedTo >= d.nextOffset.Load() {
 		p.unfilled = p.work(p.unfilled, d.fill)
 	}
 	if len(p.active) > 0 && len(p.unfilled) > 0 {
-		return max(worked, 1)
+		return max(records, 1)
 	}
 	qt.endPass(now.Add(time.Since(began))) // a slow step must not use up the pause
-	return worked
+	return records
 }
 
-// replayLog continues the replay of a pass, and returns the number of records read.
+// replayLog replays about stepReplayBytes more of the log into the quarantined queues and index,
+// and returns the number of records read. It skips corrupt records. Any other read error fails all
+// members of the pass. Old parts of the log are dropped from the page cache after they are read.
 func (d *Dispatcher) replayLog(p *pass) (records int) {
-	queuesFrom := d.queuesFrom
+	savedQueuesFrom := d.queuesFrom
 	d.queuesFrom = 0 // a quarantined queue may be missing older entries
 	d.replaying = true
 	defer func() {
-		d.queuesFrom = queuesFrom
+		d.queuesFrom = savedQueuesFrom
 		d.replaying = false
 	}()
-	to := d.at.Load()
-	p.skipUnneeded(to)
-	stepEnd := min(to, p.at+stepReplayBytes)
-	for p.at < stepEnd && len(p.active) > 0 {
-		d.read(d.batch, p.at, to)
+	dispatchedTo := d.nextOffset.Load()
+	p.skipUnneeded(dispatchedTo)
+	stepEnd := min(dispatchedTo, p.replayedTo+stepReplayBytes)
+	for p.replayedTo < stepEnd && len(p.active) > 0 {
+		d.read(d.batch, p.replayedTo, dispatchedTo)
 		err := d.replay(d.batch)
 		if corrupt, ok := errors.AsType[*commitlog.CorruptionError](err); ok {
-			d.batch.next, err = d.passCorruption(corrupt, to)
+			d.batch.next, err = d.skipCorruption(corrupt, dispatchedTo)
 		}
 		if err != nil {
 			for _, m := range p.active {
@@ -70,27 +74,31 @@ func (d *Dispatcher) replayLog(p *pass) (records int) {
 			}
 		}
 		if d.log.IsOld(d.batch.next) {
-			d.log.DropBehind(p.at, min(d.batch.next, d.log.Flushed()))
+			d.log.DropBehind(p.replayedTo, min(d.batch.next, d.log.Flushed()))
 		}
 		records += max(len(d.batch.jobs), 1)
-		p.at = d.batch.next
+		p.replayedTo = d.batch.next
 	}
 	return records
 }
 
-// passCorruption returns the log offset, at most limit, at which a catch-up pass continues after
-// corrupt bytes. Otherwise one corrupt record would keep a queue in quarantine, and stop retention.
-// The entries of such records become placeholders, which readers report as corruption. The index
-// lists them under LostKey.
-func (d *Dispatcher) passCorruption(c *commitlog.CorruptionError, limit int64) (next int64, err error) {
-	if next, err = d.log.NextValid(c.Offset, limit); err != nil {
-		return c.Offset, err
+// skipCorruption returns the log offset, at most limit, of the next valid record after corrupt
+// bytes. If the index is being rebuilt, it also lists the corrupt bytes under LostKey.
+//
+// Without skipping, one corrupt record would keep a queue in quarantine, and stop retention. The
+// queue entries of skipped records become placeholders, which readers report as corruption.
+func (d *Dispatcher) skipCorruption(corrupt *commitlog.CorruptionError, limit int64) (next int64, err error) {
+	if next, err = d.log.NextValid(corrupt.Offset, limit); err != nil {
+		return corrupt.Offset, err
 	}
-	m := d.quarantine.pass.active[indexKey]
-	if m != nil && m.missingFrom < next && c.Offset > d.index.EndPhysical() {
-		storeMs := cmp.Or(d.index.EndMs(), d.storeMs.Load())
-		if err := d.index.Put(message.KeyHash("", LostKey), c.Offset, storeMs); err != nil {
-			d.quarantine.fail(m, c.Offset, err)
+	indexMember := d.quarantine.pass.active[indexKey]
+	if indexMember != nil && indexMember.missingFrom < next && corrupt.Offset > d.index.EndPhysical() {
+		storeMs := d.index.EndMs()
+		if storeMs == 0 { // the index is empty
+			storeMs = d.storeMs.Load()
+		}
+		if err := d.index.Put(message.KeyHash("", LostKey), corrupt.Offset, storeMs); err != nil {
+			d.quarantine.fail(indexMember, corrupt.Offset, err)
 		}
 	}
 	return next, nil
@@ -99,8 +107,8 @@ func (d *Dispatcher) passCorruption(c *commitlog.CorruptionError, limit int64) (
 // beginPass starts an attempt to restore the quarantined queues and index.
 func (d *Dispatcher) beginPass() {
 	qt := d.quarantine
-	members := make(map[commitlog.QueueKey]*member, len(qt.all))
-	for key, m := range qt.all {
+	members := make(map[commitlog.QueueKey]*member, len(qt.members))
+	for key, m := range qt.members {
 		if d.fence != nil && d.fence.topic == key.Topic {
 			continue // its files are about to be deleted
 		}
@@ -113,8 +121,8 @@ func (d *Dispatcher) beginPass() {
 	qt.hurried = false
 }
 
-// examine continues to repair the files of a member. When it is done, the member either has failed,
-// or knows from which log offset it needs the records.
+// examine does the next step of repairing the files of a quarantined queue or index. Once it
+// reports done, either m has failed, or m.missingFrom is the log offset at which its replay starts.
 func (d *Dispatcher) examine(m *member) (done bool) {
 	if m.key == indexKey {
 		d.examineIndex(m)
@@ -123,37 +131,41 @@ func (d *Dispatcher) examine(m *member) (done bool) {
 	return d.examineQueue(m)
 }
 
+// examineIndex deletes the index files from the first truncated one on, and sets the log offset
+// from which records must be indexed again.
 func (d *Dispatcher) examineIndex(m *member) {
-	d.quarantine.change(func() { // see Indexed
+	d.quarantine.change(func() { // under the lock, so that Indexed sees both changes together
 		filesBefore := len(d.index.Files())
 		intactTo := d.index.Repair()
-		lost := len(d.index.Files()) != filesBefore
-		m.missingFrom = d.resumeAt(m, intactTo, lost)
+		lostFiles := len(d.index.Files()) != filesBefore
+		m.missingFrom = d.resumeAt(m, intactTo, lostFiles)
 	})
 	m.examined = true
 }
 
+// examineQueue does one step of a quarantined queue's inspection. After the last step, it sets the
+// log offset from which the queue's records must be replayed. A failure also counts as done.
 func (d *Dispatcher) examineQueue(m *member) (done bool) {
 	qt := d.quarantine
 	intactTo := m.missingFrom
-	lost := false
+	lostEntries := false
 	if queue := d.queues.Get(m.key.Topic, m.key.ID); queue != nil {
 		if m.inspection == nil {
 			m.inspection = queue.Inspect()
 		}
-		qt.pass.budget--
-		inspected, err := m.inspection.Step()
+		qt.pass.operationsLeft--
+		inspectionDone, err := m.inspection.Step()
 		if err != nil { // any of its entries may be lost
 			qt.fail(m, d.log.Min(), err)
 			return true
 		}
-		if !inspected {
+		if !inspectionDone {
 			return false
 		}
 		intactTo = m.inspection.ReplayFrom()
-		lost = m.inspection.HasHoles()
+		lostEntries = m.inspection.HasHoles()
 	}
-	qt.set(m, d.resumeAt(m, intactTo, lost), m.reason)
+	qt.set(m, d.resumeAt(m, intactTo, lostEntries), m.reason)
 	m.examined = true
 	return true
 }
@@ -161,9 +173,9 @@ func (d *Dispatcher) examineQueue(m *member) (done bool) {
 // resumeAt returns the log offset from which a member needs the records, if its files are intact up
 // to the offset intactTo. A member that has lost nothing since the last attempt resumes where that
 // attempt failed, which may be far past its last record.
-func (d *Dispatcher) resumeAt(m *member, intactTo int64, lost bool) int64 {
+func (d *Dispatcher) resumeAt(m *member, intactTo int64, lostData bool) int64 {
 	from := m.missingFrom
-	if lost || !m.examined {
+	if lostData || !m.examined {
 		from = min(from, intactTo)
 	}
 	return max(from, d.log.Min())
@@ -178,8 +190,12 @@ func (d *Dispatcher) replay(b *batch) (err error) {
 	for i := range b.jobs {
 		d.replayRecord(&b.jobs[i])
 	}
-	if b.next == b.from { // a pass ends between two records, so only a corrupt one extends past it
-		return cmp.Or(b.err, d.log.Corruption(b.from, errNoRecord))
+	if b.next == b.from { // nothing was read
+		if b.err != nil {
+			return b.err
+		}
+		// A pass ends between two records, so a record that extends past its end is corrupt.
+		return d.log.Corruption(b.from, errNoRecord)
 	}
 	return nil
 }
@@ -187,36 +203,46 @@ func (d *Dispatcher) replay(b *batch) (err error) {
 // replayRecord writes a record to each member of the pass that is missing it.
 func (d *Dispatcher) replayRecord(job *job) {
 	rec := &job.record
-	ifMissing := func(key commitlog.QueueKey, write func() error) {
-		m := d.quarantine.pass.active[key]
-		if m == nil || rec.PhysicalOffset < m.missingFrom {
-			return
-		}
-		if err := write(); err != nil {
+	p := d.quarantine.pass
+	if m := p.memberMissing(indexKey, rec.PhysicalOffset); m != nil {
+		if err := d.index.Add(&job.keys); err != nil {
 			d.quarantine.fail(m, rec.PhysicalOffset, err)
 		}
 	}
-	ifMissing(indexKey, func() error { return d.index.Add(&job.keys) })
 	if job.queued && !d.isDeleted(rec) {
 		key := commitlog.QueueKey{Topic: string(rec.Topic), ID: rec.QueueID}
-		ifMissing(key, func() error { return d.enqueueAndAnnounce(job) })
+		if m := p.memberMissing(key, rec.PhysicalOffset); m != nil {
+			if err := d.enqueueAndAnnounce(job); err != nil {
+				d.quarantine.fail(m, rec.PhysicalOffset, err)
+			}
+		}
 	}
 	if job.light {
-		for place := range rec.LightPositions() {
-			key := commitlog.QueueKey{Topic: string(place.Topic), ID: place.QueueID}
-			ifMissing(key, func() error { return d.enqueueLight(job, place) })
+		for position := range rec.LightPositions() {
+			key := commitlog.QueueKey{Topic: string(position.Topic), ID: position.QueueID}
+			m := p.memberMissing(key, rec.PhysicalOffset)
+			if m == nil {
+				continue
+			}
+			if err := d.enqueueLight(job, position); err != nil {
+				d.quarantine.fail(m, rec.PhysicalOffset, err)
+			}
 		}
 	}
 }
 
-// fill continues to write placeholders for the lost entries of a member that the replay could not
-// rebuild, so that readers can get past them. Their records were deleted or are corrupt.
+// fill does the next step of writing placeholders for the lost entries of a queue, so that readers
+// can get past them. The replay could not rebuild these entries, because their records are deleted
+// or corrupt. A failure also counts as done.
 func (d *Dispatcher) fill(m *member) (done bool) {
 	queue := d.queues.Get(m.key.Topic, m.key.ID)
-	if m.inspection == nil || queue.MaxPhysical() > d.at.Load() { // the records may not be dispatched yet
-		return true
+	if m.inspection == nil {
+		return true // m is the index, or a queue that did not exist
 	}
-	d.quarantine.pass.budget--
+	if queue.MaxPhysical() > d.nextOffset.Load() {
+		return true // dispatch may yet reach the records of the lost entries
+	}
+	d.quarantine.pass.operationsLeft--
 	var err error
 	if m.inspection.HasHoles() {
 		err = m.inspection.FillStep(func(hole consumequeue.Hole) error { return d.fillHole(m, queue, hole) })
@@ -258,21 +284,22 @@ func (d *Dispatcher) finishFilling(m *member, queue *consumequeue.Queue) error {
 }
 
 // repairHoles finds the consume queues that have lost entries and repairs them before it returns.
-// If the parameter "everywhere" is true, it checks all entries. Otherwise it checks a queue only if
-// its first entry is unreadable.
-func (d *Dispatcher) repairHoles(everywhere bool) {
+// Unless checkAllQueues is set, it checks only the queues whose first entry is unreadable.
+func (d *Dispatcher) repairHoles(checkAllQueues bool) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	for _, q := range d.queues.All() {
 		_, firstReadable := q.Read(q.Min())
 		looksIntact := firstReadable || q.Min() == q.Max()
-		if looksIntact && !everywhere {
+		if looksIntact && !checkAllQueues {
 			continue
 		}
 		holes, err := q.Holes(consumequeue.Hole{To: q.Max()})
-		if err != nil || len(holes) > 0 {
-			reason := cmp.Or(err, errors.New("the consume queue has lost entries"))
-			d.quarantine.add(commitlog.QueueKey{Topic: q.Topic, ID: q.ID}, d.log.Min(), reason)
+		if err == nil && len(holes) > 0 {
+			err = errors.New("the consume queue has lost entries")
+		}
+		if err != nil {
+			d.quarantine.add(commitlog.QueueKey{Topic: q.Topic, ID: q.ID}, d.log.Min(), err)
 		}
 	}
 	now := time.Now()

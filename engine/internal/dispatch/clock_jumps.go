@@ -21,10 +21,10 @@ type clockJumps struct {
 
 	saveMu sync.Mutex // serializes save; acquired before mu
 
-	mu       sync.Mutex
-	offsets  []int64 // guarded by mu; ascending log offsets; replaced, never modified
-	unsaved  bool    // guarded by mu
-	overflow bool    // guarded by mu; the maxClockJumps warning has been logged
+	mu         sync.Mutex
+	offsets    []int64 // guarded by mu; ascending log offsets; replaced, never modified
+	unsaved    bool    // guarded by mu
+	warnedFull bool    // guarded by mu; the maxClockJumps warning has been logged
 }
 
 // loadClockJumps reads the saved list of log offsets at which the store time decreases. If the file
@@ -48,6 +48,8 @@ func (c *clockJumps) list() []int64 {
 }
 
 // add notes that the record at a log offset has an earlier store time than the record before it.
+//
+// If the list is full, it ignores the offset and logs one warning.
 func (c *clockJumps) add(offset int64) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -59,8 +61,8 @@ func (c *clockJumps) add(offset int64) {
 	case len(c.offsets) < maxClockJumps:
 		c.offsets = slices.Insert(slices.Clone(c.offsets), i, offset)
 		c.unsaved = true
-	case !c.overflow:
-		c.overflow = true
+	case !c.warnedFull:
+		c.warnedFull = true
 		c.logger.Warn("store times in the commit log decrease too often; a search by time may skip messages from this offset on",
 			"offset", offset, "jumps", maxClockJumps)
 	}
@@ -73,9 +75,9 @@ func (c *clockJumps) save(logMin int64) error {
 	defer c.saveMu.Unlock()
 
 	c.mu.Lock()
-	expired, _ := slices.BinarySearch(c.offsets, logMin+1)
-	offsets := c.offsets[expired:]
-	changed := c.unsaved || expired > 0
+	expiredCount, _ := slices.BinarySearch(c.offsets, logMin+1)
+	offsets := c.offsets[expiredCount:]
+	changed := c.unsaved || expiredCount > 0
 	c.offsets = offsets
 	c.unsaved = false
 	c.mu.Unlock()

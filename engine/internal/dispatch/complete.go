@@ -20,14 +20,16 @@ var (
 )
 
 // recoveryErr returns errRecovering until all records that may have been readable before Open are
-// dispatched again. Open leaves some if the disk is full or their confirmation was lost.
+// dispatched again. Open leaves records undispatched if the disk is full or their confirmation was
+// lost.
 func (d *Dispatcher) recoveryErr() error {
-	at := d.at.Load()
-	if at >= d.recoveryEnd {
+	dispatchedTo := d.nextOffset.Load()
+	if dispatchedTo >= d.recoveryEnd {
 		return nil
 	}
+	// With replication, only the records that were already in a queue count as readable.
 	replicated := d.confirmed.Load() != math.MaxInt64
-	if at < d.queuedAtOpen || !replicated {
+	if dispatchedTo < d.queuedAtOpen || !replicated {
 		return errRecovering
 	}
 	return nil
@@ -65,26 +67,27 @@ func (d *Dispatcher) CheckQueue(topic string, id int32, offset int64) error {
 	if reason == nil && !d.quarantine.hasQueues() {
 		return nil
 	}
-	var end int64
+	var queueEnd int64
 	if q := d.queues.Get(topic, id); q != nil {
-		end = q.Max()
+		queueEnd = q.Max()
 	}
-	if offset < end {
+	if offset < queueEnd {
 		return nil
 	}
-	quarantined := d.quarantine.reason(commitlog.QueueKey{Topic: topic, ID: id})
-	if !errors.Is(quarantined, consumequeue.ErrDeleting) { // that is a delay, not a fault
-		reason = cmp.Or(quarantined, reason)
+	quarantineErr := d.quarantine.reason(commitlog.QueueKey{Topic: topic, ID: id})
+	// Waiting for the deletion of a topic is a delay, not a fault.
+	if quarantineErr != nil && !errors.Is(quarantineErr, consumequeue.ErrDeleting) {
+		reason = quarantineErr
 	}
 	if reason == nil {
 		return nil
 	}
-	if d.log.NextQueueOffset(topic, id) <= max(end, d.waiters.DeletedBefore(topic, id)) {
+	if d.log.NextQueueOffset(topic, id) <= max(queueEnd, d.waiters.DeletedBefore(topic, id)) {
 		return nil // the log has no further message for this queue
 	}
 	if failure != nil {
 		return failure
 	}
 	return fmt.Errorf("%w: %w: the queue is missing its messages from offset %d on: %v",
-		commitlog.ErrUnreadable, ErrBehind, end, reason)
+		commitlog.ErrUnreadable, ErrBehind, queueEnd, reason)
 }

@@ -30,11 +30,12 @@ func (d *Dispatcher) DeleteTopic(topic string) error {
 	defer d.deletedMu.Unlock()
 
 	d.mu.Lock()
-	end, next := d.log.QueueOffsets(topic)
-	d.fence = &fence{topic: topic, from: end}
+	logEnd, nextOffsets := d.log.QueueOffsets(topic)
+	// The fence keeps new records out of the old queues while mu is released for the disk write.
+	d.fence = &fence{topic: topic, from: logEnd}
 	d.mu.Unlock()
 
-	err := d.recordDeletion(topic, storedir.DeletedTopic{Before: end, Next: next})
+	err := d.recordDeletion(topic, storedir.DeletedTopic{Before: logEnd, Next: nextOffsets})
 
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -42,10 +43,10 @@ func (d *Dispatcher) DeleteTopic(topic string) error {
 	if err != nil {
 		return err
 	}
-	d.known.DropTopic(topic)
-	d.quarantine.forget(topic, end, d.at.Load())
+	d.queueCache.DropTopic(topic)
+	d.quarantine.forget(topic, logEnd, d.nextOffset.Load())
 	d.queues.Detach(topic)
-	for id, offset := range next {
+	for id, offset := range nextOffsets {
 		d.waiters.markDeleted(topic, id, offset)
 	}
 	return nil
@@ -53,18 +54,18 @@ func (d *Dispatcher) DeleteTopic(topic string) error {
 
 // recordDeletion durably adds a topic to the list of deleted topics. The caller holds deletedMu.
 func (d *Dispatcher) recordDeletion(topic string, deletion storedir.DeletedTopic) error {
-	_, delayed := d.log.QueueOffsets(message.ScheduleTopic)
-	if len(deletion.Next)+len(delayed) == 0 {
-		return nil // neither recovery nor a delivery can bring the topic back
+	_, delayQueueOffsets := d.log.QueueOffsets(message.ScheduleTopic)
+	if len(deletion.Next) == 0 && len(delayQueueOffsets) == 0 {
+		return nil // the topic has no queues to recover, and no delayed message can recreate it
 	}
 	// Flush first. If a power failure shortened the log to before the deletion, new records at
 	// those offsets would be treated as deleted.
 	if err := d.log.Flush(); err != nil {
 		return err
 	}
-	deleted := d.deleted.Clone()
-	deleted[topic] = deletion
-	return d.saveDeletions(deleted)
+	deletedTopics := d.deleted.Clone()
+	deletedTopics[topic] = deletion
+	return d.saveDeletions(deletedTopics)
 }
 
 // RemoveQueues removes the files of a topic after DeleteTopic. That takes seconds for thousands of
@@ -84,15 +85,18 @@ func (d *Dispatcher) PruneDeletions() error {
 	d.deletedMu.Lock()
 	defer d.deletedMu.Unlock()
 	logMin := d.log.Min()
-	detached := d.queues.Detached()
-	left := maps.Clone(d.deleted)
-	maps.DeleteFunc(left, func(topic string, t storedir.DeletedTopic) bool {
-		return t.Last() <= logMin && !slices.Contains(detached, topic)
-	})
-	if len(left) == len(d.deleted) && !d.unsaved {
+	topicsWithFiles := d.queues.Detached()
+	remaining := maps.Clone(d.deleted)
+	for topic, deletion := range remaining {
+		recordsExpired := deletion.Last() <= logMin
+		if recordsExpired && !slices.Contains(topicsWithFiles, topic) {
+			delete(remaining, topic)
+		}
+	}
+	if len(remaining) == len(d.deleted) && !d.unsaved {
 		return nil
 	}
-	return d.saveDeletions(left)
+	return d.saveDeletions(remaining)
 }
 
 // TruncateDeletions adjusts the list of deleted topics after recovery has truncated the commit log
@@ -163,13 +167,13 @@ func (d *Dispatcher) RecoverDeletions(end int64) (err error) {
 	if len(d.deleted) == 0 {
 		return nil
 	}
-	newest := make(map[string]int64) // by topic, the log offset after its last queued record
-	for _, e := range d.queues.All() {
-		newest[e.Topic] = max(newest[e.Topic], e.MaxPhysical())
+	topicEnds := make(map[string]int64) // by topic, the log offset after its last queued record
+	for _, q := range d.queues.All() {
+		topicEnds[q.Topic] = max(topicEnds[q.Topic], q.MaxPhysical())
 	}
 	var errs []error
 	for topic, deletion := range d.deleted {
-		if topicEnd, ok := newest[topic]; ok && topicEnd <= deletion.Before {
+		if topicEnd, ok := topicEnds[topic]; ok && topicEnd <= deletion.Before {
 			errs = append(errs, d.queues.Delete(topic, time.Now()))
 		}
 	}

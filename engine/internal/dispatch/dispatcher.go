@@ -121,17 +121,17 @@ type Dispatcher struct {
 	fence   *fence                 // guarded by mu; nil unless a deletion is being saved
 	batch   *batch                 // guarded by mu; reused by each Step
 
-	// rebuilt is the number of records dispatched while the store was opening. backlog is the
-	// number still undispatched at the end of that time. Neither changes afterward.
-	rebuilt, backlog int64
+	// These count the records that were dispatched while the store was opening, and those that were
+	// left undispatched. Neither changes afterward.
+	recordsAtOpen, backlogAtOpen int64
 
 	confirmed atomic.Int64 // log offset; see Confirm
 
 	// These fields are written with mu held and may be read without it.
-	at        atomic.Int64 // log offset of the next record to dispatch
-	storeMs   atomic.Int64 // store time of the last dispatched record
-	records   atomic.Int64 // number of dispatched records
-	deletions atomic.Int64 // number of topic deletions, including failed ones
+	nextOffset atomic.Int64 // log offset of the next record to dispatch
+	storeMs    atomic.Int64 // store time of the last dispatched record
+	records    atomic.Int64 // number of dispatched records
+	deletions  atomic.Int64 // number of topic deletions, including failed ones
 }
 
 // New returns a dispatcher and loads its saved state, without changing any file. The clockJumpsLost
@@ -148,7 +148,7 @@ func New(c Config) (d *Dispatcher, clockJumpsLost bool, err error) {
 			extended:      c.Extended,
 			delays:        c.Delays,
 			deliveryTimes: c.DeliveryTimes,
-			ahead:         new(segment.ReadAhead),
+			readAhead:     new(segment.ReadAhead),
 		},
 		waiters:        c.Waiters,
 		waker:          c.Waker,
@@ -201,75 +201,79 @@ func (d *Dispatcher) limit() int64 {
 // Step dispatches new records, at most stepBytes bytes of them. It then continues the repair of any
 // quarantined queues. It returns the number of records processed, counting end-of-file padding or a
 // skipped corrupt range as one record.
-func (d *Dispatcher) Step(now time.Time) (worked int, err error) {
-	from, limit := d.at.Load(), d.limit()
+func (d *Dispatcher) Step(now time.Time) (records int, err error) {
+	from, limit := d.nextOffset.Load(), d.limit()
 	if from >= limit && d.quarantine.count.Load() == 0 && !d.recovering {
 		return 0, nil
 	}
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	worked, err = d.dispatchRange(from, limit)
-	worked += d.catchUp(now)
-	return worked, err
+	records, err = d.dispatchRange(from, limit)
+	records += d.catchUp(now)
+	return records, err
 }
 
 // dispatchRange dispatches up to stepBytes of the log range [from, limit). The caller holds mu.
-func (d *Dispatcher) dispatchRange(from, limit int64) (worked int, err error) {
-	d.endRecovery()
+func (d *Dispatcher) dispatchRange(from, limit int64) (records int, err error) {
+	d.endRecoveryIfDone()
 	// New messages must not be dispatched in recovery mode, which replaces conflicting entries.
 	if d.recovering {
 		limit = min(limit, d.recoveryEnd)
 	}
-	for at := from; at < min(limit, from+stepBytes); at = d.at.Load() {
+	stepEnd := min(limit, from+stepBytes)
+	for at := from; at < stepEnd; at = d.nextOffset.Load() {
 		d.read(d.batch, at, limit)
 		if d.batch.incomplete() {
-			d.noteOutcome(nil)
+			d.updateFailure(nil)
 			break
 		}
-		done, err := d.store(d.batch)
-		d.noteOutcome(err)
-		worked += done
+		batchRecords, err := d.dispatchBatch(d.batch)
+		d.updateFailure(err)
+		records += batchRecords
 		if err != nil {
-			return worked, err
+			return records, err
 		}
 	}
-	return worked, nil
+	return records, nil
 }
 
-// Idle implements service.Options.Idle.
+// Idle returns how long the dispatcher may sleep: not at all while it has records to dispatch,
+// until the next repair attempt if anything is quarantined, and otherwise until it is woken. It
+// implements service.Options.Idle.
 func (d *Dispatcher) Idle() time.Duration {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	switch {
-	case d.at.Load() < d.limit() || d.recovering:
+	case d.nextOffset.Load() < d.limit() || d.recovering:
 		return 0
-	case len(d.quarantine.all) > 0:
+	case len(d.quarantine.members) > 0:
 		return d.quarantine.untilPass(time.Now())
 	}
 	return service.Forever
 }
 
-// store dispatches the records of a batch and then releases the batch's mapped bytes. It returns
-// the number of records dispatched, and any error from reading or dispatching them.
-func (d *Dispatcher) store(b *batch) (done int, err error) {
+// dispatchBatch dispatches the records of a batch and then releases the batch's mapped bytes. It
+// returns the number of records dispatched, and any error from reading or dispatching them.
+func (d *Dispatcher) dispatchBatch(b *batch) (records int, err error) {
 	defer b.view.Release()
 	defer mmap.Recover(&err, mmap.GuardFaults())
 	d.prefetch(b.jobs[:min(jobsAhead, len(b.jobs))])
 	// Prefetch the next group while this one is written.
 	for from := 0; from < len(b.jobs); from += jobsAhead {
 		to := min(from+jobsAhead, len(b.jobs))
-		d.prefetch(b.jobs[to:min(to+jobsAhead, len(b.jobs))])
+		nextGroupEnd := min(to+jobsAhead, len(b.jobs))
+		d.prefetch(b.jobs[to:nextGroupEnd])
 		n, err := d.dispatchAll(b.jobs[from:to])
-		done += n
+		records += n
 		if err != nil {
-			return done, err
+			return records, err
 		}
 	}
 	if b.err != nil {
-		return done, fmt.Errorf("dispatch the record at commit log offset %d: %w", b.next, b.err)
+		return records, fmt.Errorf("dispatch the record at commit log offset %d: %w", b.next, b.err)
 	}
-	d.at.Store(b.next)
-	return max(done, 1), nil
+	d.nextOffset.Store(b.next)
+	return max(records, 1), nil // padding or a skipped range counts as one record
 }
 
 // prefetch prefetches the index slots that the jobs will update.
@@ -283,28 +287,28 @@ func (d *Dispatcher) prefetch(jobs []job) {
 }
 
 // dispatchAll dispatches consecutive records, advances the dispatch offset past them and returns
-// their number.
-func (d *Dispatcher) dispatchAll(jobs []job) (done int, err error) {
-	at := d.at.Load()
+// their number. It records a clock jump wherever the store time decreases.
+func (d *Dispatcher) dispatchAll(jobs []job) (dispatched int, err error) {
+	offset := d.nextOffset.Load()
 	previousMs := d.storeMs.Load()
-	for ; done < len(jobs); done++ {
-		job := &jobs[done]
+	for ; dispatched < len(jobs); dispatched++ {
+		job := &jobs[dispatched]
 		if job.record.StoreTimestamp < previousMs {
-			d.jumps.add(at)
+			d.jumps.add(offset)
 		}
 		previousMs = job.record.StoreTimestamp
 		if err = d.dispatch(job); err != nil {
-			err = fmt.Errorf("dispatch the record at commit log offset %d: %w", at, err)
+			err = fmt.Errorf("dispatch the record at commit log offset %d: %w", offset, err)
 			break
 		}
-		at += int64(job.record.Size)
+		offset += int64(job.record.Size)
 	}
-	if done > 0 { // once per group, because each atomic store waits for all earlier memory writes
-		d.records.Add(int64(done))
-		d.storeMs.Store(jobs[done-1].record.StoreTimestamp)
-		d.at.Store(at)
+	if dispatched > 0 { // once per group, because each atomic store waits for all earlier memory writes
+		d.records.Add(int64(dispatched))
+		d.storeMs.Store(jobs[dispatched-1].record.StoreTimestamp)
+		d.nextOffset.Store(offset)
 	}
-	return done, err
+	return dispatched, err
 }
 
 // Progress returns the log offset below which the consume queues are complete, and a store time no
@@ -316,32 +320,34 @@ func (d *Dispatcher) Progress() consumequeue.Dispatched {
 }
 
 // Offset returns the log offset below which every record is in its consume queue.
-func (d *Dispatcher) Offset() int64 { return min(d.quarantine.complete.Load(), d.at.Load()) }
+func (d *Dispatcher) Offset() int64 {
+	return min(d.quarantine.completeBelow.Load(), d.nextOffset.Load())
+}
 
 // Next returns the log offset of the next record to dispatch. It is beyond Offset while a queue is
 // quarantined.
-func (d *Dispatcher) Next() int64 { return d.at.Load() }
+func (d *Dispatcher) Next() int64 { return d.nextOffset.Load() }
 
 // Backlog returns the number of bytes that only wait for the dispatcher. That excludes unconfirmed
 // records, and those that a quarantined queue or index is missing.
-func (d *Dispatcher) Backlog() int64 { return d.limit() - d.at.Load() }
+func (d *Dispatcher) Backlog() int64 { return d.limit() - d.nextOffset.Load() }
 
 // Blocked reports whether the records below a log offset cannot all be dispatched until a queue is
 // repaired or replication confirms them.
 func (d *Dispatcher) Blocked(offset int64) bool {
-	return min(d.quarantine.complete.Load(), d.confirmed.Load()) < offset
+	return min(d.quarantine.completeBelow.Load(), d.confirmed.Load()) < offset
 }
 
 // Indexed returns the log offset below which every record is in the index, and the offset of the
 // last indexed record, or -1 if the index is empty.
-func (d *Dispatcher) Indexed() (below, last int64) {
+func (d *Dispatcher) Indexed() (completeBelow, lastIndexed int64) {
 	d.quarantine.mu.Lock() // blocks a new catch-up pass, which may remove index files
 	defer d.quarantine.mu.Unlock()
-	below = d.at.Load() // read before EndPhysical, because the index may grow
-	if m := d.quarantine.all[indexKey]; m != nil {
-		below = m.missingFrom
+	completeBelow = d.nextOffset.Load() // read before EndPhysical, because the index may grow
+	if m := d.quarantine.members[indexKey]; m != nil {
+		completeBelow = m.missingFrom
 	}
-	return below, d.index.EndPhysical()
+	return completeBelow, d.index.EndPhysical()
 }
 
 // Finish is called at shutdown and makes a last attempt to repair the quarantined queues and index.
@@ -366,19 +372,19 @@ func (d *Dispatcher) Finish() error {
 // checkQueuesComplete returns an error wrapping ErrBehind if a confirmed record is not in its
 // queue. The caller holds mu.
 func (d *Dispatcher) checkQueuesComplete() error {
-	at := d.Offset()
-	end := min(d.log.Committed(), d.confirmed.Load())
-	if at >= end {
+	completeBelow := d.Offset()
+	confirmedEnd := min(d.log.Committed(), d.confirmed.Load())
+	if completeBelow >= confirmedEnd {
 		return nil
 	}
-	d.read(d.batch, at, end)
+	d.read(d.batch, completeBelow, confirmedEnd)
 	defer d.batch.view.Release()
 	if d.batch.incomplete() { // the confirmed offset is inside a record
 		return nil
 	}
 	err := fmt.Errorf("%w: the consume queues are complete up to commit log offset %d, but should reach offset %d",
-		ErrBehind, at, end)
-	for key, m := range d.quarantine.all {
+		ErrBehind, completeBelow, confirmedEnd)
+	for key, m := range d.quarantine.members { // add the error of any one quarantined queue
 		if key != indexKey {
 			return errors.Join(err, m.reason)
 		}

@@ -9,8 +9,9 @@ import (
 	"commitlab/engine/message"
 )
 
-// dispatch writes a record to the index and to its queues, and quarantines those that fail. It
-// returns an error only if the disk is full during recovery.
+// dispatch writes a record to the index and to its queues, and wakes their readers. It skips a
+// quarantined queue or index, and quarantines one that fails. It returns an error only if the disk
+// is full during recovery.
 func (d *Dispatcher) dispatch(job *job) error {
 	rec := &job.record
 	// Update the index first, so that a message that is visible in its queue can also be found by
@@ -68,15 +69,15 @@ func (d *Dispatcher) repairing() bool { return d.recovering || d.replaying }
 // dispatchLight adds a record to each light message queue (RocketMQ's LMQ) that its properties
 // list.
 func (d *Dispatcher) dispatchLight(job *job) error {
-	for place := range job.record.LightPositions() {
-		if d.quarantine.has(place.Topic, place.QueueID) {
+	for position := range job.record.LightPositions() {
+		if d.quarantine.has(position.Topic, position.QueueID) {
 			continue
 		}
-		if err := d.enqueueLight(job, place); err != nil {
+		if err := d.enqueueLight(job, position); err != nil {
 			if d.recovering && fsutil.IsDiskFull(err) {
 				return err
 			}
-			key := commitlog.QueueKey{Topic: string(place.Topic), ID: place.QueueID}
+			key := commitlog.QueueKey{Topic: string(position.Topic), ID: position.QueueID}
 			d.quarantine.add(key, job.record.PhysicalOffset, err)
 		}
 	}
@@ -84,23 +85,23 @@ func (d *Dispatcher) dispatchLight(job *job) error {
 }
 
 // enqueueLight adds a record to one light message queue (RocketMQ's LMQ).
-func (d *Dispatcher) enqueueLight(job *job, place message.QueuePosition) (err error) {
-	light := *job
-	light.extended = false
-	light.record.Topic = place.Topic
-	light.record.QueueID = place.QueueID
-	if d.isDeleted(&light.record) {
+func (d *Dispatcher) enqueueLight(job *job, position message.QueuePosition) (err error) {
+	lightJob := *job
+	lightJob.extended = false
+	lightJob.record.Topic = position.Topic
+	lightJob.record.QueueID = position.QueueID
+	if d.isDeleted(&lightJob.record) {
 		return nil
 	}
-	if light.queue, err = d.queues.GetOrCreate(string(place.Topic), place.QueueID); err != nil {
+	if lightJob.queue, err = d.queues.GetOrCreate(string(position.Topic), position.QueueID); err != nil {
 		return err
 	}
-	offset, needed := d.lightOffset(light.queue, place.QueueOffset, job.entry)
+	offset, needed := d.lightOffset(lightJob.queue, position.QueueOffset, job.entry)
 	if !needed {
 		return nil
 	}
-	light.record.QueueOffset = offset
-	return d.enqueueAndAnnounce(&light)
+	lightJob.record.QueueOffset = offset
+	return d.enqueueAndAnnounce(&lightJob)
 }
 
 // lightOffset returns the offset at which an entry belongs in a light message queue, given the
@@ -111,22 +112,25 @@ func (d *Dispatcher) enqueueLight(job *job, place message.QueuePosition) (err er
 // offsets can be too high.
 func (d *Dispatcher) lightOffset(q *consumequeue.Queue, stated int64, e consumequeue.Entry) (offset int64, ok bool) {
 	existing, exists := q.Read(stated)
-	end := q.MaxPhysical()
+	queuedTo := q.MaxPhysical()
 	switch {
-	case end == 0: // the first entry of the queue
+	case queuedTo == 0: // the first entry of the queue
 		return stated, true
-	case d.repairing() && end <= d.log.Min() && stated > q.Max(): // the records in between may have expired
-		return stated, true
-	case e.End() > end: // a new entry
+	case d.repairing() && queuedTo <= d.log.Min() && stated > q.Max():
+		return stated, true // all entries have expired, and the records in the gap may have too
+	case e.End() > queuedTo: // a new entry
 		return q.Max(), true
-	case exists:
+	case exists: // write the entry again only if it belongs to the same record
 		return stated, existing.PhysicalOffset == e.PhysicalOffset
 	}
-	lost := d.replaying && stated < q.Max()
-	return stated, lost
+	restoresLostEntry := d.replaying && stated < q.Max()
+	return stated, restoresLostEntry
 }
 
 // enqueue writes the queue entry of a record, and creates the queue if necessary.
+//
+// If the queue rejects the entry, enqueue tries to remove the cause and retries. During a repair, a
+// record with a corrupt queue offset is appended at the end of its queue.
 func (d *Dispatcher) enqueue(job *job) (err error) {
 	rec := &job.record
 	if d.fence.stops(rec) {
@@ -173,11 +177,12 @@ func (d *Dispatcher) resolveRejection(job *job, rejection error) error {
 	var conflict *consumequeue.ConflictError
 	var gap *consumequeue.GapError
 	switch {
-	// The topic has been deleted.
+	// The topic has been deleted, so the retry must look up or create the new queue.
 	case errors.Is(rejection, consumequeue.ErrClosed) && !d.recovering:
-		d.known.DropTopic(string(rec.Topic))
+		d.queueCache.DropTopic(string(rec.Topic))
 		job.queue = nil
 		return nil
+		// The queue has a different entry at this offset.
 	case errors.As(rejection, &conflict) && d.repairing():
 		if job.accepts(conflict.Have) {
 			job.entry = conflict.Have
@@ -189,6 +194,7 @@ func (d *Dispatcher) resolveRejection(job *job, rejection error) error {
 			return job.queue.Replace(rec.QueueOffset, job.entry)
 		}
 		return job.queue.TruncateAt(rec.QueueOffset)
+		// The queue ends before this offset.
 	case errors.As(rejection, &gap) && d.repairing():
 		return d.skipTo(job.queue, rec.QueueOffset)
 	}
@@ -199,20 +205,20 @@ func (d *Dispatcher) resolveRejection(job *job, rejection error) error {
 // the log. It writes at most one file of placeholders. If that is not enough and the log has none
 // of the queue's earlier records either, it restarts the queue instead, which costs several syncs.
 func (d *Dispatcher) skipTo(queue *consumequeue.Queue, offset int64) error {
-	most := queue.Max() + d.entriesPerFile
-	if offset > most && queue.MaxPhysical() <= d.log.Min() {
+	skipLimit := queue.Max() + d.entriesPerFile
+	if offset > skipLimit && queue.MaxPhysical() <= d.log.Min() {
 		return queue.Reset(offset)
 	}
-	return queue.Skip(min(offset, most))
+	return queue.Skip(min(offset, skipLimit))
 }
 
 // accepts reports whether e is a correct queue entry for the job's record. For a delayed message,
 // the entry may hold a different delivery time than the job, because the configured delays may have
 // changed since it was written.
 func (j *job) accepts(e consumequeue.Entry) bool {
-	code := e.TagsCode
-	if ext, ok := j.queue.Extended(code); ok && ext.StoreTimestamp == j.record.StoreTimestamp {
-		code = ext.TagsCode
+	tagsCode := e.TagsCode
+	if ext, ok := j.queue.Extended(tagsCode); ok && ext.StoreTimestamp == j.record.StoreTimestamp {
+		tagsCode = ext.TagsCode
 	}
-	return e.SameRecord(j.entry) && j.record.IsTagsCode(code)
+	return e.SameRecord(j.entry) && j.record.IsTagsCode(tagsCode)
 }

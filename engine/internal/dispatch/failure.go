@@ -23,9 +23,10 @@ func (d *Dispatcher) Failure() error {
 	return nil
 }
 
-// noteOutcome sets or clears the failure after an attempt to dispatch. A full disk is no failure,
-// because retention ends it. The caller holds mu.
-func (d *Dispatcher) noteOutcome(err error) {
+// updateFailure sets or clears the result of Failure after an attempt to dispatch. A failure also
+// wakes all waiting readers. A full disk does not count as a failure, because retention frees
+// space. The caller holds mu.
+func (d *Dispatcher) updateFailure(err error) {
 	if err == nil || fsutil.IsDiskFull(err) {
 		if d.failure.Load() != nil { // every put reads this field, so it is not written needlessly
 			d.failure.Store(nil)

@@ -13,17 +13,17 @@ type Lag struct {
 // its age.
 func (d *Dispatcher) Lag(now time.Time) Lag {
 	// Read the log's counters first, so that records dispatched meanwhile do not count as lag.
-	appended := d.log.Snapshot().Appends
-	end := d.log.Committed()
-	dispatched := d.records.Load() - d.rebuilt - d.quarantine.missed.Load()
-	at := d.Offset()
-	if at >= end {
+	appendedSinceOpen := d.log.Snapshot().Appends
+	logEnd := d.log.Committed()
+	dispatchedSinceOpen := d.records.Load() - d.recordsAtOpen - d.quarantine.missed.Load()
+	dispatchedTo := d.Offset()
+	if dispatchedTo >= logEnd {
 		return Lag{}
 	}
 	return Lag{
-		Bytes:    end - at,
-		Messages: max(d.backlog+appended-dispatched, 0),
-		Ms:       d.firstRecordAgeMs(at, end, now),
+		Bytes:    logEnd - dispatchedTo,
+		Messages: max(d.backlogAtOpen+appendedSinceOpen-dispatchedSinceOpen, 0),
+		Ms:       d.firstRecordAgeMs(dispatchedTo, logEnd, now),
 	}
 }
 
@@ -41,7 +41,7 @@ func (d *Dispatcher) firstRecordAgeMs(at, end int64, now time.Time) int64 {
 		if b.next == at {
 			break
 		}
-		at = b.next
+		at = b.next // past padding or a skipped range
 	}
 	return 0
 }

@@ -25,18 +25,18 @@ func NewLagWatch(d *Dispatcher, logger *slog.Logger) *LagWatch {
 // Name implements service.Service.
 func (w *LagWatch) Name() string { return "lag-watch" }
 
-// Step measures the lag once.
+// Step measures the lag, and logs when it reaches LagWarning or falls below it again.
 func (w *LagWatch) Step(now time.Time) (int, error) {
 	lag := w.dispatcher.Lag(now)
-	long := lag.Ms >= LagWarning.Milliseconds()
+	lagging := lag.Ms >= LagWarning.Milliseconds()
 	switch {
-	case long && !w.warned:
+	case lagging && !w.warned:
 		w.logger.Warn("consume queues lag far behind the commit log; new messages are stored but cannot be read from their queues yet",
 			"messages", lag.Messages, "bytes", lag.Bytes, "oldestMs", lag.Ms,
 			"quarantined", w.dispatcher.Quarantined(1))
-	case !long && w.warned:
+	case !lagging && w.warned:
 		w.logger.Info("consume queues have caught up with the commit log", "bytes", lag.Bytes, "oldestMs", lag.Ms)
 	}
-	w.warned = long
+	w.warned = lagging
 	return 0, nil
 }

@@ -21,18 +21,18 @@ func (d *Dispatcher) isMisnumbered(job *job, rejection error) bool {
 	rec := &job.record
 	suspect := false
 	if conflict, ok := errors.AsType[*consumequeue.ConflictError](rejection); ok {
-		other := conflict.Have.PhysicalOffset
-		suspect = other < rec.PhysicalOffset && d.hasSamePosition(other, rec)
+		otherLogOffset := conflict.Have.PhysicalOffset
+		suspect = otherLogOffset < rec.PhysicalOffset && d.hasSamePosition(otherLogOffset, rec)
 	} else if gap, ok := errors.AsType[*consumequeue.GapError](rejection); ok {
-		leftOut := gap.QueueOffset - gap.Max
-		roomFor := (rec.PhysicalOffset - job.queue.MaxPhysical()) / leastRecordBytes
-		suspect = leftOut > roomFor
+		skippedMessages := gap.QueueOffset - gap.Max
+		messagesThatFit := (rec.PhysicalOffset - job.queue.MaxPhysical()) / minRecordBytes
+		suspect = skippedMessages > messagesThatFit
 	}
 	return suspect && !d.isContinued(rec)
 }
 
-// leastRecordBytes is a lower bound on the size of a record.
-const leastRecordBytes = 64
+// minRecordBytes is a lower bound on the size of a record.
+const minRecordBytes = 64
 
 // hasSamePosition reports whether the record at a log offset has the queue and queue offset of rec.
 func (d *Dispatcher) hasSamePosition(offset int64, rec *message.Record) bool {
@@ -42,10 +42,11 @@ func (d *Dispatcher) hasSamePosition(offset int64, rec *message.Record) bool {
 	return err == nil && sameQueue(&other, rec) && other.QueueOffset == rec.QueueOffset
 }
 
-// isContinued reports whether the log has a later record of the same queue as rec, and the first
-// such record has the following queue offset.
+// isContinued finds the next record in the log that belongs to the queue of rec, and reports
+// whether its queue offset directly follows that of rec. It returns false if there is no such
+// record or the log cannot be read.
 func (d *Dispatcher) isContinued(rec *message.Record) bool {
-	r := batchReader{log: d.log, queuesFrom: math.MaxInt64, ahead: new(segment.ReadAhead)}
+	reader := batchReader{log: d.log, queuesFrom: math.MaxInt64, readAhead: new(segment.ReadAhead)}
 	b := newBatch(rebuildRecords)
 	var fault error
 	defer b.view.Release()
@@ -53,7 +54,7 @@ func (d *Dispatcher) isContinued(rec *message.Record) bool {
 	end := d.log.Committed()
 	for at := rec.PhysicalOffset + int64(rec.Size); at < end; at = b.next {
 		b.view.Release()
-		r.read(b, at, end)
+		reader.read(b, at, end)
 		if b.next == at {
 			break
 		}

@@ -16,22 +16,21 @@ const (
 )
 
 // HasKeysBetween detects a missing index file. It reports whether the commit log has keys that fall
-// between two neighboring index files and are in neither. The parameter "from" is the log offset of
-// the earlier file's last record. The to and first arguments are the log offset and key hash of the
-// later file's first item.
+// between two neighboring index files and are in neither. The earlier file ends with the record at
+// the log offset "from". The later file starts with the key firstHash of the record at "to".
 //
 // It examines at most a few thousand records, within keySearchBytes. If none of them has a key, a
 // file is unlikely to be missing. If it meets newly corrupt data, it assumes that the data held
 // keys.
-func HasKeysBetween(log *commitlog.Log, set *index.Set, indexTags bool, from, to int64, first int32) bool {
-	r := batchReader{log: log, index: set, indexTags: indexTags, queuesFrom: math.MaxInt64}
-	r.ahead = new(segment.ReadAhead)
+func HasKeysBetween(log *commitlog.Log, set *index.Set, indexTags bool, from, to int64, firstHash int32) bool {
+	reader := batchReader{log: log, index: set, indexTags: indexTags, queuesFrom: math.MaxInt64}
+	reader.readAhead = new(segment.ReadAhead)
 	hasUnindexedKeys := func(j job) bool { return j.record.PhysicalOffset != from && j.keys.HasKeys() }
 	at := max(from, log.Min())
 	end := min(to, at+keySearchBytes)
 	for n := 0; n < keySearchBatches && at < end; n++ {
 		b := newBatch(jobsAhead)
-		r.read(b, at, to)
+		reader.read(b, at, to)
 		found := slices.ContainsFunc(b.jobs, hasUnindexedKeys)
 		b.view.Release()
 		if found {
@@ -47,21 +46,21 @@ func HasKeysBetween(log *commitlog.Log, set *index.Set, indexTags bool, from, to
 	}
 	// A missing file may also have held only the first keys of the later file's first record.
 	b := newBatch(1)
-	r.ahead = nil
-	r.read(b, to, log.Appended()) // nothing is committed until recovery has truncated the log
+	reader.readAhead = nil
+	reader.read(b, to, log.Appended()) // nothing is committed until recovery has truncated the log
 	defer b.view.Release()
-	return len(b.jobs) > 0 && !b.jobs[0].keys.BeginsWith(first)
+	return len(b.jobs) > 0 && !b.jobs[0].keys.BeginsWith(firstHash)
 }
 
 // KeepsAllKeys reports whether the recovered index will have all keys of its last record, whose log
 // offset is given. A deleted or skipped record needs none. An unreadable record gives false.
-func KeepsAllKeys(log *commitlog.Log, set *index.Set, indexTags bool, last int64) bool {
-	if last < log.Min() || log.Skipped().Overlap(last, last+1) {
+func KeepsAllKeys(log *commitlog.Log, set *index.Set, indexTags bool, lastIndexed int64) bool {
+	if lastIndexed < log.Min() || log.Skipped().Overlap(lastIndexed, lastIndexed+1) {
 		return true
 	}
-	r := batchReader{log: log, index: set, indexTags: indexTags, queuesFrom: math.MaxInt64}
+	reader := batchReader{log: log, index: set, indexTags: indexTags, queuesFrom: math.MaxInt64}
 	b := newBatch(1)
-	r.read(b, last, log.Appended())
+	reader.read(b, lastIndexed, log.Appended())
 	defer b.view.Release()
 	return len(b.jobs) > 0 && set.KeepsAllKeys(&b.jobs[0].keys)
 }

@@ -15,14 +15,24 @@ type pass struct {
 	unexamined []*member                      // those that have yet to finish the first phase
 	unfilled   []*member                      // likewise for the last phase
 
-	at      int64 // log offset that the replay has reached
-	maySkip bool  // active has changed since the last skipUnneeded
-	budget  int   // file operations left in the current Step
+	replayedTo     int64 // log offset that the replay has reached
+	maySkip        bool  // active has changed since the last skipUnneeded
+	operationsLeft int   // file operations left in the current Step
 }
 
 func newPass(members map[commitlog.QueueKey]*member) *pass {
 	list := slices.Collect(maps.Values(members))
 	return &pass{active: members, unexamined: list, unfilled: list, maySkip: true}
+}
+
+// memberMissing returns the active member with the given key if it may be missing the record at a
+// log offset. Otherwise it returns nil.
+func (p *pass) memberMissing(key commitlog.QueueKey, offset int64) *member {
+	m := p.active[key]
+	if m == nil || offset < m.missingFrom {
+		return nil
+	}
+	return m
 }
 
 // drop makes the rest of the pass ignore a member.
@@ -31,19 +41,20 @@ func (p *pass) drop(key commitlog.QueueKey) {
 	p.maySkip = true
 }
 
-// work calls step for each active member of a list until step reports that the member is done. It
-// stops when the budget is spent, and returns the rest of the list.
-func (p *pass) work(list []*member, step func(*member) (done bool)) []*member {
-	for len(list) > 0 && p.budget > 0 {
+// work calls step repeatedly for each pending member, until step reports that the member is done.
+// It skips members that have left the pass. It stops when step has used up p.operationsLeft, and
+// returns the members that are still pending.
+func (p *pass) work(pending []*member, step func(*member) (done bool)) []*member {
+	for len(pending) > 0 && p.operationsLeft > 0 {
 		done := true
-		if p.active[list[0].key] != nil {
-			done = step(list[0])
+		if p.active[pending[0].key] != nil {
+			done = step(pending[0])
 		}
 		if done {
-			list = list[1:]
+			pending = pending[1:]
 		}
 	}
-	return list
+	return pending
 }
 
 // skipUnneeded advances the replay to the first record that an active member may be missing, but
@@ -52,9 +63,10 @@ func (p *pass) skipUnneeded(limit int64) {
 	if !p.maySkip {
 		return
 	}
+	firstNeeded := limit
 	for _, m := range p.active {
-		limit = min(limit, m.missingFrom)
+		firstNeeded = min(firstNeeded, m.missingFrom)
 	}
-	p.at = max(p.at, limit)
+	p.replayedTo = max(p.replayedTo, firstNeeded)
 	p.maySkip = false
 }

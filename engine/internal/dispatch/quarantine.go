@@ -39,8 +39,8 @@ type quarantine struct {
 	logger *slog.Logger
 	waker  *service.Waker // of the dispatcher
 
-	mu  sync.Mutex
-	all map[commitlog.QueueKey]*member // writing needs mu and Dispatcher.mu, reading either
+	mu      sync.Mutex
+	members map[commitlog.QueueKey]*member // writing needs mu and Dispatcher.mu, reading either
 
 	// These fields are guarded by Dispatcher.mu.
 	pass    *pass     // nil between passes
@@ -55,15 +55,15 @@ type quarantine struct {
 
 	// The remaining fields summarize the quarantined set and can be read without a lock. They are
 	// updated by summarize.
-	count    atomic.Int64 // number of members
-	complete atomic.Int64 // lowest log offset that a queue may be missing, or MaxInt64
+	count         atomic.Int64 // number of members
+	completeBelow atomic.Int64 // lowest log offset that a queue may be missing, or MaxInt64
 	// indexVersion is 0 while the index is a member, and otherwise 1 plus indexRepairs.
 	indexVersion atomic.Int64
 }
 
 func newQuarantine(logger *slog.Logger, waker *service.Waker) *quarantine {
-	qt := &quarantine{logger: logger, waker: waker, all: make(map[commitlog.QueueKey]*member)}
-	qt.complete.Store(math.MaxInt64)
+	qt := &quarantine{logger: logger, waker: waker, members: make(map[commitlog.QueueKey]*member)}
+	qt.completeBelow.Store(math.MaxInt64)
 	qt.indexVersion.Store(1)
 	return qt
 }
@@ -74,94 +74,95 @@ func (qt *quarantine) change(f func()) {
 	qt.mu.Lock()
 	defer qt.mu.Unlock()
 	f()
-	lowest := int64(math.MaxInt64)
-	for key, m := range qt.all {
+	completeBelow := int64(math.MaxInt64)
+	for key, m := range qt.members {
 		if key != indexKey {
-			lowest = min(lowest, m.missingFrom)
+			completeBelow = min(completeBelow, m.missingFrom)
 		}
 	}
-	qt.summarize(lowest)
+	qt.summarize(completeBelow)
 }
 
-// summarize updates the summary fields, given the new value of complete. The caller holds mu.
-func (qt *quarantine) summarize(lowest int64) {
-	if lowest == math.MaxInt64 {
+// summarize updates the fields that are read without a lock. completeBelow is the lowest log offset
+// that a queue may be missing, or math.MaxInt64 if no queue is quarantined. The caller holds mu.
+func (qt *quarantine) summarize(completeBelow int64) {
+	if completeBelow == math.MaxInt64 {
 		qt.missed.Store(0)
 	}
-	qt.count.Store(int64(len(qt.all)))
-	qt.complete.Store(lowest)
-	if qt.all[indexKey] != nil {
+	qt.count.Store(int64(len(qt.members)))
+	qt.completeBelow.Store(completeBelow)
+	if qt.members[indexKey] != nil {
 		qt.indexVersion.Store(0)
-	} else if qt.indexVersion.Load() == 0 {
+	} else if qt.indexVersion.Load() == 0 { // the index has just been released
 		qt.indexRepairs++
 		qt.indexVersion.Store(1 + qt.indexRepairs)
 	}
 }
 
-// set adds or updates one member. Unlike change, it does not visit the others, of which a full disk
-// can make thousands. It therefore never raises complete; the end of the pass does that.
+// set adds or updates one member. It can lower qt.completeBelow, but leaves raising it to the end
+// of the pass. That would need a visit to every member, and a full disk can quarantine thousands.
 func (qt *quarantine) set(m *member, missingFrom int64, reason error) {
 	qt.mu.Lock()
 	defer qt.mu.Unlock()
 	m.missingFrom = missingFrom
 	m.reason = reason
-	qt.all[m.key] = m
-	lowest := qt.complete.Load()
+	qt.members[m.key] = m
+	completeBelow := qt.completeBelow.Load()
 	if m.key != indexKey {
-		lowest = min(lowest, missingFrom)
+		completeBelow = min(completeBelow, missingFrom)
 	}
-	qt.summarize(lowest)
+	qt.summarize(completeBelow)
 }
 
 // has reports whether a queue or the index is quarantined. The caller holds Dispatcher.mu.
 func (qt *quarantine) has(topic []byte, id int32) bool {
 	// A key literal avoids copying the topic.
-	return qt.count.Load() > 0 && qt.all[commitlog.QueueKey{Topic: string(topic), ID: id}] != nil
+	return qt.count.Load() > 0 && qt.members[commitlog.QueueKey{Topic: string(topic), ID: id}] != nil
 }
 
 // hasQueues reports whether any queue is quarantined. It takes no lock.
-func (qt *quarantine) hasQueues() bool { return qt.complete.Load() != math.MaxInt64 }
+func (qt *quarantine) hasQueues() bool { return qt.completeBelow.Load() != math.MaxInt64 }
 
 // add quarantines a queue or the index, unless it is already quarantined. missingFrom is the log
 // offset of the record that could not be written to it.
 func (qt *quarantine) add(key commitlog.QueueKey, missingFrom int64, reason error) {
-	if qt.all[key] != nil {
+	if qt.members[key] != nil {
 		return
 	}
-	what := "index"
+	kind := "index"
 	if key != indexKey {
-		what = "consume queue"
+		kind = "consume queue"
 	}
 	// Log only the first queue, because a full disk can fail thousands of them.
-	first := key == indexKey || !qt.hasQueues()
-	if first && !errors.Is(reason, consumequeue.ErrDeleting) {
-		qt.logger.Warn("the "+what+" cannot be written and is quarantined; other queues are not affected, and the write is retried every second",
+	firstOfKind := key == indexKey || !qt.hasQueues()
+	if firstOfKind && !errors.Is(reason, consumequeue.ErrDeleting) {
+		qt.logger.Warn("the "+kind+" cannot be written and is quarantined; other queues are not affected, and the write is retried every second",
 			"topic", key.Topic, "queue", key.ID, "offset", missingFrom, "err", reason)
 	}
 	qt.set(&member{key: key}, missingFrom, reason)
 	qt.waker.WakeIfIdle()
 }
 
-// forget drops what is known about the queues of a topic that was deleted at a log offset. They
-// stay in quarantine only if dispatch has passed that offset, because they may have missed new
-// records.
-func (qt *quarantine) forget(topic string, deletedAt, dispatched int64) {
+// forget cancels the repair of the queues of a topic that was deleted at the log offset deletedAt.
+// If dispatch has passed that offset, the queues may have missed new records, so they stay in
+// quarantine for a new repair. Otherwise they are released.
+func (qt *quarantine) forget(topic string, deletedAt, dispatchedTo int64) {
 	qt.change(func() {
-		for key, m := range qt.all {
+		for key, m := range qt.members {
 			if key == indexKey || key.Topic != topic {
 				continue
 			}
 			if qt.pass != nil {
 				qt.pass.drop(key)
 			}
-			if dispatched > deletedAt {
+			if dispatchedTo > deletedAt {
 				*m = member{key: key, missingFrom: max(m.missingFrom, deletedAt), reason: consumequeue.ErrDeleting}
 			} else {
-				delete(qt.all, key)
+				delete(qt.members, key)
 			}
 		}
 	})
-	if len(qt.all) == 0 {
+	if len(qt.members) == 0 {
 		qt.pass = nil
 	}
 }
@@ -170,7 +171,7 @@ func (qt *quarantine) forget(topic string, deletedAt, dispatched int64) {
 func (qt *quarantine) reason(key commitlog.QueueKey) error {
 	qt.mu.Lock()
 	defer qt.mu.Unlock()
-	if m := qt.all[key]; m != nil {
+	if m := qt.members[key]; m != nil {
 		return m.reason
 	}
 	return nil
@@ -180,21 +181,16 @@ func (qt *quarantine) reason(key commitlog.QueueKey) error {
 func (qt *quarantine) reasons(limit int) map[string]string {
 	qt.mu.Lock()
 	defer qt.mu.Unlock()
-	var reasons map[string]string
-	add := func(name string, m *member) {
-		if reasons == nil {
-			reasons = make(map[string]string)
-		}
-		if len(reasons) < limit {
-			reasons[name] = m.reason.Error()
-		}
+	if len(qt.members) == 0 {
+		return nil
 	}
-	if m := qt.all[indexKey]; m != nil {
-		add("index", m)
+	reasons := make(map[string]string)
+	if m := qt.members[indexKey]; m != nil && limit > 0 {
+		reasons["index"] = m.reason.Error()
 	}
-	for key, m := range qt.all {
-		if key != indexKey {
-			add(fmt.Sprintf("%s/%d", key.Topic, key.ID), m)
+	for key, m := range qt.members {
+		if key != indexKey && len(reasons) < limit {
+			reasons[fmt.Sprintf("%s/%d", key.Topic, key.ID)] = m.reason.Error()
 		}
 	}
 	return reasons
@@ -205,7 +201,7 @@ func (qt *quarantine) reasons(limit int) map[string]string {
 func (d *Dispatcher) QuarantineQueue(topic string, id int32, reason error) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	d.quarantine.add(commitlog.QueueKey{Topic: topic, ID: id}, d.at.Load(), reason)
+	d.quarantine.add(commitlog.QueueKey{Topic: topic, ID: id}, d.nextOffset.Load(), reason)
 }
 
 // QuarantineIfTruncated is called when the entry at a queue offset could not be read. It
@@ -241,11 +237,11 @@ func (qt *quarantine) fail(m *member, missingFrom int64, reason error) {
 func (qt *quarantine) endPass(now time.Time) {
 	qt.change(func() {
 		for key := range qt.pass.active {
-			delete(qt.all, key)
+			delete(qt.members, key)
 		}
 		qt.pass = nil
 		qt.passAt = now.Add(retryInterval)
-		if len(qt.all) == 0 {
+		if len(qt.members) == 0 {
 			qt.logger.Info("all consume queues and the index are complete again; nothing is quarantined")
 		}
 	})

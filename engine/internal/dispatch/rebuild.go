@@ -28,7 +28,7 @@ type Plan struct {
 // confirmed, or when the disk is full. Step dispatches the rest later.
 func (d *Dispatcher) Rebuild(p Plan) error {
 	end := d.log.Committed()
-	d.at.Store(p.From)
+	d.nextOffset.Store(p.From)
 	d.storeMs.Store(p.StoreMs)
 	d.queuesFrom = p.QueuesFrom
 	d.recovering = true
@@ -45,14 +45,14 @@ func (d *Dispatcher) Rebuild(p Plan) error {
 	if p.Replicated && errors.Is(err, errNoRecord) { // the confirmed offset is inside a record
 		err = nil
 	}
-	d.endRecovery()
+	d.endRecoveryIfDone()
 	if fsutil.IsDiskFull(err) {
 		d.logger.Warn("the disk is full; consume queues and the index are missing messages until space is freed",
-			"from", d.at.Load(), "to", end, "err", err)
+			"from", d.nextOffset.Load(), "to", end, "err", err)
 	} else if err != nil {
 		return err
 	}
-	d.rebuilt = d.records.Load()
+	d.recordsAtOpen = d.records.Load()
 	return nil
 }
 
@@ -84,7 +84,7 @@ func (r *rebuild) run() (err error) {
 	d := r.dispatch
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	if d.at.Load() >= r.end {
+	if d.nextOffset.Load() >= r.end {
 		return nil
 	}
 	r.full = make(chan *batch, rebuildBatches)
@@ -93,7 +93,7 @@ func (r *rebuild) run() (err error) {
 	for range rebuildBatches {
 		r.free <- newBatch(rebuildRecords)
 	}
-	from := d.at.Load()
+	from := d.nextOffset.Load()
 	var reader sync.WaitGroup
 	reader.Go(func() { r.readAll(from) })
 	for b := range r.full {
@@ -140,17 +140,17 @@ func (r *rebuild) read(b *batch, from int64) {
 
 // store dispatches a batch and reports the progress.
 func (r *rebuild) store(b *batch) error {
-	_, err := r.dispatch.store(b)
+	_, err := r.dispatch.dispatchBatch(b)
 	if err == nil {
 		err = r.progress(b.next - b.from)
 	}
 	return err
 }
 
-// endRecovery leaves recovery mode if all records that were in the log at Open have been
+// endRecoveryIfDone leaves recovery mode if all records that were in the log at Open have been
 // dispatched. Except during Rebuild, the caller must hold mu.
-func (d *Dispatcher) endRecovery() {
-	if d.recovering && d.at.Load() >= d.recoveryEnd {
+func (d *Dispatcher) endRecoveryIfDone() {
+	if d.recovering && d.nextOffset.Load() >= d.recoveryEnd {
 		d.queuesFrom = 0
 		d.recovering = false
 	}

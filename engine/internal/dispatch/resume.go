@@ -9,14 +9,14 @@ import (
 // commit log which queue offsets to assign next. If some records are still undispatched, the caller
 // must also advance those offsets past them.
 //
-// The parameter "wholeLog" states that the queues already hold every entry that the log can supply.
+// wholeLogDispatched means that the queues already hold every entry that the log can supply.
 // Entries that are still missing are then treated as lost.
-func (d *Dispatcher) Resume(wholeLog bool) error {
+func (d *Dispatcher) Resume(wholeLogDispatched bool) error {
 	if err := d.queues.CorrectMin(d.log.Min()); err != nil { // the next retention pass retries
 		d.logger.Warn("cannot update the first offset of a consume queue; until the next retention pass the queue reports messages that are already deleted",
 			"err", err)
 	}
-	if wholeLog {
+	if wholeLogDispatched {
 		hasSkippedRecords := len(d.log.Skipped()) > 0
 		d.repairHoles(hasSkippedRecords)
 	}
@@ -34,14 +34,14 @@ func (d *Dispatcher) Resume(wholeLog bool) error {
 // The records in the log are not a reliable source for these offsets. RocketMQ restarts a deleted
 // topic at offset 0, while its old records with higher offsets may still be in the log.
 func (d *Dispatcher) resumeQueueOffsets() {
-	for _, e := range d.queues.All() {
-		d.log.RaiseQueueOffset(e.Topic, e.ID, e.Max())
+	for _, q := range d.queues.All() {
+		d.log.RaiseQueueOffset(q.Topic, q.ID, q.Max())
 	}
 	for topic, deletion := range d.deleted {
-		for id, next := range deletion.Next {
+		for id, nextOffset := range deletion.Next {
 			if q := d.queues.Get(topic, id); q == nil || q.MaxPhysical() == 0 {
-				d.log.RaiseQueueOffset(topic, id, next)
-				d.waiters.markDeleted(topic, id, next)
+				d.log.RaiseQueueOffset(topic, id, nextOffset)
+				d.waiters.markDeleted(topic, id, nextOffset)
 			}
 		}
 	}
@@ -49,19 +49,19 @@ func (d *Dispatcher) resumeQueueOffsets() {
 
 // raiseLightOffsets prevents the reuse of offsets in light message queues (RocketMQ's LMQ). It
 // reads the undispatched records and advances each such queue's next offset past them, because the
-// recovery scan does not track these queues. It also counts those records in d.backlog.
+// recovery scan does not track these queues. It also counts those records in d.backlogAtOpen.
 func (d *Dispatcher) raiseLightOffsets() (err error) {
 	defer mmap.Recover(&err, mmap.GuardFaults())
 	for at := d.Offset(); at < d.recoveryEnd; at = d.batch.next {
 		d.read(d.batch, at, d.recoveryEnd)
 		for i := range d.batch.jobs {
 			job := &d.batch.jobs[i]
-			if job.record.PhysicalOffset >= d.at.Load() {
-				d.backlog++
+			if job.record.PhysicalOffset >= d.nextOffset.Load() {
+				d.backlogAtOpen++
 			}
 			if job.light {
-				for place := range job.record.LightPositions() {
-					d.log.RaiseQueueOffset(string(place.Topic), place.QueueID, place.QueueOffset+1)
+				for position := range job.record.LightPositions() {
+					d.log.RaiseQueueOffset(string(position.Topic), position.QueueID, position.QueueOffset+1)
 				}
 			}
 		}
@@ -89,8 +89,8 @@ func (d *Dispatcher) RestoreExpired(topic string, id int32, offset int64, e cons
 	if q.MaxPhysical() > d.log.Min() || q.Max() > offset {
 		return nil
 	}
-	e.TagsCode = 0 // it may be an address in a deleted extension file
-	if q.MaxPhysical() > e.PhysicalOffset {
+	e.TagsCode = 0                          // it may be an address in a deleted extension file
+	if q.MaxPhysical() > e.PhysicalOffset { // appending e would break the log order of the entries
 		err = q.Reset(offset)
 	} else if q.MaxPhysical() > 0 { // an empty queue starts at any offset
 		err = d.skipTo(q, offset)

@@ -14,14 +14,14 @@ type Waiters struct {
 	count atomic.Int64 // all waiting readers; lets notify skip the lock
 
 	mu     sync.Mutex
-	queues map[commitlog.QueueKey]*waiting // guarded by mu; only queues with readers
+	queues map[commitlog.QueueKey]*waiterGroup // guarded by mu; only queues with readers
 	// deleted holds the next offset that each queue had when its topic was deleted; guarded by mu.
 	deleted commitlog.QueueMap[int64]
 }
 
-// A waiting is shared by all readers that are blocked on one queue. It is discarded when they are
-// woken.
-type waiting struct {
+// A waiterGroup is shared by all readers that are blocked on one queue. It is discarded when they
+// are woken.
+type waiterGroup struct {
 	ready   chan struct{} // closed by notify
 	readers int           // guarded by Waiters.mu
 }
@@ -54,8 +54,8 @@ func (w *Waiters) notifyAll() {
 // topic, and wakes the queue's readers.
 func (w *Waiters) markDeleted(topic string, id int32, next int64) {
 	w.mu.Lock()
-	before := w.deleted.Of(topic, id)
-	*before = max(*before, next)
+	deletedBefore := w.deleted.Of(topic, id)
+	*deletedBefore = max(*deletedBefore, next)
 	w.mu.Unlock()
 	w.notify([]byte(topic), id)
 }
@@ -69,15 +69,15 @@ func (w *Waiters) DeletedBefore(topic string, id int32) int64 {
 }
 
 // join registers a reader that is about to wait for a queue.
-func (w *Waiters) join(key commitlog.QueueKey) *waiting {
+func (w *Waiters) join(key commitlog.QueueKey) *waiterGroup {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	if w.queues == nil {
-		w.queues = make(map[commitlog.QueueKey]*waiting)
+		w.queues = make(map[commitlog.QueueKey]*waiterGroup)
 	}
 	group := w.queues[key]
 	if group == nil {
-		group = &waiting{ready: make(chan struct{})}
+		group = &waiterGroup{ready: make(chan struct{})}
 		w.queues[key] = group
 	}
 	group.readers++
@@ -86,7 +86,7 @@ func (w *Waiters) join(key commitlog.QueueKey) *waiting {
 
 // leave unregisters a reader. The last reader removes the queue from the map, so waiting for a
 // queue that is never created does not leak memory.
-func (w *Waiters) leave(key commitlog.QueueKey, group *waiting) {
+func (w *Waiters) leave(key commitlog.QueueKey, group *waiterGroup) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	group.readers--
