@@ -62,28 +62,30 @@ type Cleaner struct {
 
 	// The lock is held during every deletion. It guards the fields of this group.
 	sync.Mutex
-	Schedule   Schedule
-	clock      Clock
-	growth     growth
-	freedAt    int64     // see State.FreedAt
-	freedTo    int64     // log offset below which the files had been freed at the last decision
-	unsettled  bool      // the last decision may change even without a put
-	obstructed bool      // the last attempt to delete a file did not succeed
-	blocked    bool      // DestroyBlocking waits for readers of the first file
-	failedAt   time.Time // time of the last failed deletion
-	syncAt     time.Time // when a failure of preserveOffsets may be retried
-	minAt      int64     // start of the log when the queues were last cleaned
-	pending    pendingQueues
-	warnedKept bool   // see reportKept
-	wasIdle    bool   // see reportIdle
-	filling    bool   // see warnFilling
-	warnedAge  string // path of the last file with a logged AgeWarning
+	Schedule      Schedule
+	clock         Clock
+	growth        growth
+	freedAt       int64     // see State.FreedAt
+	freedTo       int64     // log offset below which the files had been freed at the last decision
+	unsettled     bool      // the last decision may change even without a put
+	obstructed    bool      // the last attempt to delete a file did not succeed
+	readersBlock  bool      // DestroyBlocking waits for readers of the first file
+	failedAt      time.Time // time of the last failed deletion
+	retrySyncAt   time.Time // when a failure of preserveOffsets may be retried
+	cleanedBelow  int64     // start of the log when the queues were last cleaned
+	pending       pendingQueues
+	warnedKept    bool   // see reportKept
+	wasIdle       bool   // see reportIdle
+	warnedFilling bool   // see warnFilling
+	warnedAgePath string // path of the last file with a logged AgeWarning
 
 	decision atomic.Pointer[Decision] // the last one, which puts obey
 	noSpace  atomic.Bool              // see ReportNoSpace
 
-	forced, held, lost, kept atomic.Int64           // see Stats
-	stalled                  atomic.Pointer[string] // see Stats
+	// These fields are reported by Stats.
+	forcedFiles, heldFiles, keptFiles atomic.Int64
+	lostDelayed                       atomic.Int64
+	stallReason                       atomic.Pointer[string]
 }
 
 // NewCleaner returns a Cleaner whose first pass is due.
@@ -125,8 +127,9 @@ func (c *Cleaner) busy() bool {
 	return inPass || c.unsettled || c.needsReview()
 }
 
-// Step makes a decision, and deletes at most one commit log file. It reports work only if it should
-// be called again without a pause.
+// Step makes a decision, and deletes at most one commit log file. An urgent deletion happens at
+// once. Others wait for the next pass and for the pause between two files. Between passes, Step
+// continues to clean the consume queues. It returns 1 if it should be called again without a pause.
 func (c *Cleaner) Step(now time.Time) (again int, err error) {
 	c.Lock()
 	defer c.Unlock()
@@ -142,33 +145,34 @@ func (c *Cleaner) Step(now time.Time) (again int, err error) {
 		c.obstructed = err != nil
 		state, decision = c.decide(now)
 	}
-	hurry := decision.Urgent && decision.Delete != nil
-	if !hurry && now.Before(c.Schedule.ResumeAt) {
+	deleteNow := decision.Urgent && decision.Delete != nil
+	if !deleteNow && now.Before(c.Schedule.ResumeAt) {
 		return 0, err
 	}
 	if c.Schedule.Left == 0 { // between passes
-		if !hurry && !passDue {
+		if !deleteNow && !passDue {
 			return 0, errors.Join(err, c.cleanQueues(now))
 		}
 		c.Schedule = Schedule{PassAt: now.Add(c.Interval), Left: c.Policy.Batch}
 	}
 	deleted, passErr := c.continuePass(state, decision.Delete)
-	if deleted && hurry {
+	if deleted && deleteNow {
 		c.Schedule.ResumeAt = now // the files of the queues and the index are urgent too
 		again = 1
 	}
 	return again, errors.Join(err, passErr)
 }
 
-// continuePass deletes a file, unless it is nil. It ends the pass if that was the last file. The
-// caller holds the lock.
+// continuePass deletes the given file, if there is one, and schedules a pause. If nothing was
+// deleted or the pass has reached its limit of files, it ends the pass by cleaning the queues, the
+// index and the deleted topics. The caller holds the lock.
 func (c *Cleaner) continuePass(state State, file *Deletion) (deleted bool, err error) {
 	deleted, err = c.apply(state, file)
 	c.Schedule.ResumeAt = state.Now.Add(c.Pause)
 	c.Schedule.Left--
 	if !deleted || c.Schedule.Left == 0 {
 		c.Schedule.Left = 0
-		err = errors.Join(err, c.finish(state.Now), c.finishDeletions(state.Now))
+		err = errors.Join(err, c.finishPass(state.Now), c.finishTopicDeletions(state.Now))
 	}
 	if errors.Is(err, commitlog.ErrClosing) {
 		return false, nil
@@ -176,9 +180,10 @@ func (c *Cleaner) continuePass(state State, file *Deletion) (deleted bool, err e
 	return deleted, err
 }
 
-// decide makes a decision, and passes it to the puts and the reaper. The caller holds the lock.
+// decide applies the policy to the current state. It publishes the decision for puts to obey, and
+// sets the rate at which the reaper frees deleted files. The caller holds the lock.
 func (c *Cleaner) decide(now time.Time) (State, Decision) {
-	noSpace := c.noSpace.Load() // first, so that the decision is newer than the report
+	noSpace := c.noSpace.Load() // read first, so that the state is newer than ReportNoSpace
 	state := c.observe(now)
 	if noSpace {
 		c.markExhausted(state.Disks)
@@ -190,7 +195,7 @@ func (c *Cleaner) decide(now time.Time) (State, Decision) {
 		c.unsettled = decision.Urgent || state.Full || state.Freeing
 	}
 	if noSpace && !decision.Relief {
-		c.noSpace.Store(false)
+		c.noSpace.Store(false) // no space is about to be freed, so puts need not wait
 	}
 	return state, decision
 }
@@ -199,16 +204,18 @@ func (c *Cleaner) decide(now time.Time) (State, Decision) {
 // ones only help to date the first.
 const observedFiles = 8
 
-// observe collects the facts for a decision. The caller holds the lock.
+// observe returns the current state of the log, the disks and the clock. It also logs a forward
+// jump of the clock, and records whether a file has been freed since the last call. The caller
+// holds the lock.
 func (c *Cleaner) observe(now time.Time) State {
-	trusted, jumped := c.clock.At(now, now.Sub(c.began))
+	trustedNow, jumped := c.clock.At(now, now.Sub(c.began))
 	if jumped {
 		c.Logger.Warn("the system clock jumped forward; for one hour, retention computes file ages as if it had not, "+
-			"in case the jump is a mistake", "now", now, "untilThen", trusted)
+			"in case the jump is a mistake", "now", now, "untilThen", trustedNow)
 	}
-	s := State{
+	state := State{
 		Now:        now,
-		Ahead:      now.Sub(trusted),
+		Ahead:      now.Sub(trustedNow),
 		Appended:   c.Log.Appended(),
 		Growth:     c.growth.perSecond,
 		Backlog:    c.Log.Waiting(),
@@ -216,23 +223,23 @@ func (c *Cleaner) observe(now time.Time) State {
 		Limit:      c.Limit(),
 		Delayed:    OldestDelayed(c.Delivery, c.Log.Min()),
 	}
-	freedTo := c.Log.Min() - int64(s.Backlog)*c.Policy.FileBytes
+	freedTo := c.Log.Min() - int64(state.Backlog)*c.Policy.FileBytes
 	if freedTo > c.freedTo {
-		c.freedAt = s.Appended
+		c.freedAt = state.Appended
 	}
 	c.freedTo = freedTo
-	s.FreedAt = c.freedAt
+	state.FreedAt = c.freedAt
 
-	// The disks are measured after the backlog, so that freed space appears in at least one of
-	// them.
-	s.Freeing = s.Backlog > 0 || c.Reaper.Backlog() > 0
-	s.Disks, _ = c.Disk.measure() // the disk watch logs measurement errors
-	s.Full = c.Disk.Check() != nil
-	s.Files = c.Log.FileStates(observedFiles)
-	if len(s.Files) > 0 && c.Dispatch != nil && c.Dispatch.Blocked(s.Files[0].End) {
-		s.Obstructed = true
+	// Read the backlog before measuring the disks. A file that is freed in between is then counted
+	// twice, instead of not at all.
+	state.Freeing = state.Backlog > 0 || c.Reaper.Backlog() > 0
+	state.Disks, _ = c.Disk.measure() // the disk watch logs measurement errors
+	state.Full = c.Disk.Check() != nil
+	state.Files = c.Log.FileStates(observedFiles)
+	if len(state.Files) > 0 && c.Dispatch != nil && c.Dispatch.Blocked(state.Files[0].End) {
+		state.Obstructed = true
 	}
-	return s
+	return state
 }
 
 // Limit returns the log offset below which all records are flushed and dispatched. Only files below
@@ -257,12 +264,12 @@ type Stats struct {
 // Stats returns the current counters. It never blocks.
 func (c *Cleaner) Stats() Stats {
 	s := Stats{
-		ForcedFiles: c.forced.Load(),
-		HeldFiles:   c.held.Load(),
-		KeptFiles:   c.kept.Load(),
-		LostDelayed: c.lost.Load(),
+		ForcedFiles: c.forcedFiles.Load(),
+		HeldFiles:   c.heldFiles.Load(),
+		KeptFiles:   c.keptFiles.Load(),
+		LostDelayed: c.lostDelayed.Load(),
 	}
-	if reason := c.stalled.Load(); reason != nil {
+	if reason := c.stallReason.Load(); reason != nil {
 		s.Stalled = *reason
 	}
 	return s
@@ -283,7 +290,7 @@ func (c *Cleaner) closing() bool {
 func (c *Cleaner) End() (err error) {
 	c.Lock()
 	defer c.Unlock()
-	if c.blocked {
+	if c.readersBlock {
 		_, err = c.Log.Retire(c.Log.FileStates(1)[0].Base, time.Now())
 	}
 	return err

@@ -26,7 +26,7 @@ const (
 func (c *Cleaner) apply(state State, file *Deletion) (deleted bool, err error) {
 	if file == nil {
 		c.obstructed = false
-		c.stalled.Store(nil)
+		c.stallReason.Store(nil)
 		c.reportKept(state)
 		c.reportIdle(state)
 		c.warnFilling(Fullest(state.Disks))
@@ -41,13 +41,15 @@ func (c *Cleaner) apply(state State, file *Deletion) (deleted bool, err error) {
 	return deleted, err
 }
 
-// retire tries to remove the oldest file from the commit log. The caller holds the lock.
+// retire tries to remove the oldest file from the commit log. The file is kept for now if the next
+// offsets of the queues cannot be saved, if a recent attempt has failed, or if Blocking is set and
+// readers hold the file. The caller holds the lock.
 func (c *Cleaner) retire(state State, file Deletion) (retired bool, err error) {
-	if file.AgeWarning != "" && c.warnedAge != file.Path {
-		c.warnedAge = file.Path
+	if file.AgeWarning != "" && c.warnedAgePath != file.Path {
+		c.warnedAgePath = file.Path
 		c.Logger.Warn("the age of a commit log file is uncertain", "file", file.Path, "reason", file.AgeWarning)
 	}
-	if !file.DeletePending {
+	if !file.DeletePending { // the first attempt
 		preserved, err := c.preserveOffsets(file, state)
 		if !preserved {
 			return false, err
@@ -57,14 +59,14 @@ func (c *Cleaner) retire(state State, file Deletion) (retired bool, err error) {
 		return false, nil
 	}
 	if c.Blocking {
-		c.blocked = c.Log.Withdraw(state.Now, c.Grace)
+		c.readersBlock = c.Log.Withdraw(state.Now, c.Grace)
 	}
-	if c.blocked {
+	if c.readersBlock {
 		return false, nil
 	}
 	retired, err = c.Log.Retire(file.Base, state.Now)
 	if !retired {
-		if !fsutil.IsShortage(err) {
+		if !fsutil.IsShortage(err) { // a lack of descriptors or memory is retried without delay
 			c.failedAt = state.Now
 		}
 		return false, err
@@ -77,15 +79,15 @@ func (c *Cleaner) retire(state State, file Deletion) (retired bool, err error) {
 	return true, nil
 }
 
-// preserveOffsets reports whether a commit log file can be deleted without the risk that a queue
-// uses an offset twice; see QueueEnds. If not, the file is kept even on a full disk. The caller
-// holds the lock.
+// preserveOffsets makes the next offset of every queue durable, so that no offset is used twice
+// after a commit log file is deleted; see QueueEnds. If it reports false, the file must be kept
+// even on a full disk. The caller holds the lock.
 func (c *Cleaner) preserveOffsets(file Deletion, state State) (ok bool, err error) {
 	if c.Ends.Flusher == nil { // there are no queues, or Open has chosen a safe limit
 		return true, nil
 	}
-	if state.Request == NoRequest && state.Now.Before(c.syncAt) {
-		return false, nil
+	if state.Request == NoRequest && state.Now.Before(c.retrySyncAt) {
+		return false, nil // too soon after the last failure
 	}
 	if c.OnDestroy != nil {
 		defer func(start time.Time) {
@@ -100,33 +102,34 @@ func (c *Cleaner) preserveOffsets(file Deletion, state State) (ok bool, err erro
 	}
 	err = c.Ends.preserve(file.End)
 	if err == nil {
-		c.stalled.Store(nil)
+		c.stallReason.Store(nil)
 		return true, nil
 	}
-	c.syncAt = state.Now.Add(min(c.Interval, retrySyncInterval))
+	c.retrySyncAt = state.Now.Add(min(c.Interval, retrySyncInterval))
 	err = fmt.Errorf("keep %s, because the next offset of a consume queue cannot be saved without it: %w",
 		file.Path, err)
-	c.stalled.Store(new(err.Error()))
+	c.stallReason.Store(new(err.Error()))
 	return false, err
 }
 
-// finish ends a cleaning pass. It deletes the index and queue files that point to deleted records,
-// and reclaims deleted files that readers have held for too long. The caller holds the lock.
-func (c *Cleaner) finish(now time.Time) error {
+// finishPass ends a cleaning pass. It deletes the index and queue files that point to deleted
+// records, and reclaims deleted files that readers have held for too long. The caller holds the
+// lock.
+func (c *Cleaner) finishPass(now time.Time) error {
 	if c.closing() {
 		return commitlog.ErrClosing
 	}
-	held, err := c.Log.Reap(now, c.Grace)
-	if c.blocked {
-		held++
+	heldFiles, err := c.Log.Reap(now, c.Grace)
+	if c.readersBlock {
+		heldFiles++
 	}
 	errs := []error{err}
 	if c.Queues != nil {
-		errs = append(errs, c.cleanDerived(c.Log.Min(), now))
-		n, err := c.Queues.Reap(now, c.Grace)
-		held += n
+		errs = append(errs, c.cleanIndexAndQueues(c.Log.Min(), now))
+		heldQueueFiles, err := c.Queues.Reap(now, c.Grace)
+		heldFiles += heldQueueFiles
 		errs = append(errs, err)
 	}
-	c.held.Store(int64(held))
+	c.heldFiles.Store(int64(heldFiles))
 	return errors.Join(errs...)
 }

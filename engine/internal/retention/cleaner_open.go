@@ -34,18 +34,18 @@ func (c *Cleaner) MakeRoom(now time.Time, limit int64) {
 		state := c.observe(now)
 		// Recovery may not have set the end of the log yet, but it is not before the limit.
 		state.Limit, state.Appended = limit, limit
-		used := Fullest(state.Disks).Percent
-		if c.full(used) {
-			state.Ahead = 0
+		usedPercent := Fullest(state.Disks).Percent
+		if c.isFull(usedPercent) {
+			state.Ahead = 0 // trust the wall clock at once
 		}
 		file := policy.Decide(state).Delete
-		if used <= policy.DiskMaxUsedPercent || file == nil {
+		if usedPercent <= policy.DiskMaxUsedPercent || file == nil {
 			return
 		}
 		retired, err := c.retire(state, *file)
 		if err != nil {
 			c.Logger.Warn("disk usage is above diskMaxUsedPercent, and an expired commit log file cannot be deleted; "+
-				"the store opens anyway", "percent", used, "err", err)
+				"the store opens anyway", "percent", usedPercent, "err", err)
 		}
 		if !retired {
 			return
@@ -55,15 +55,14 @@ func (c *Cleaner) MakeRoom(now time.Time, limit int64) {
 	}
 }
 
-// full reports whether a disk usage is so high that deleting files takes precedence. Usage may
-// never exceed a DiskCleanForciblyPercent of 100, or one above the level at which puts are
-// rejected.
-func (c *Cleaner) full(percent int) bool {
-	return percent > min(c.Policy.DiskCleanForciblyPercent, c.Disk.warning, 99)
+// isFull reports whether a disk usage exceeds the level at which files are deleted by force, or the
+// level at which puts are rejected. A usage of 100 % is full whatever those levels are.
+func (c *Cleaner) isFull(percent int) bool {
+	return percent > c.Policy.DiskCleanForciblyPercent || percent > c.Disk.warningPercent || percent >= 100
 }
 
 // DiskFull measures the disks and reports whether one of them is full.
 func (c *Cleaner) DiskFull() bool {
 	disks, _ := c.Disk.measure() // the disk watch logs measurement errors
-	return c.full(Fullest(disks).Percent)
+	return c.isFull(Fullest(disks).Percent)
 }

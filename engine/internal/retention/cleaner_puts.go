@@ -20,37 +20,41 @@ func (c *Cleaner) Rejection() error {
 	return nil
 }
 
-// needsReview reports whether the log or the disk usage has outgrown the last decision.
+// needsReview reports whether a new decision is due, because the log has reached the ReviewAt
+// offset of the last one or a disk is out of space.
 func (c *Cleaner) needsReview() bool {
 	return c.Log.Appended() >= c.decision.Load().ReviewAt || c.outOfSpace()
 }
 
 // outOfSpace reports whether a disk has no room for puts, whatever the last decision allows.
-func (c *Cleaner) outOfSpace() bool { return c.noSpace.Load() || c.Disk.Percent() > c.Disk.warning }
+func (c *Cleaner) outOfSpace() bool {
+	return c.noSpace.Load() || c.Disk.Percent() > c.Disk.warningPercent
+}
 
-// ReportNoSpace is for a put whose append has found the disk full. It measures the disks. If
-// retention may help, puts must then wait until no more space is about to be freed.
+// ReportNoSpace is called by a put that has found the disk full. It measures the disks. If
+// retention may be able to free space, it makes puts wait for as long as space is about to be
+// freed.
 func (c *Cleaner) ReportNoSpace() {
 	disks, _ := c.Disk.measure() // the disk watch logs measurement errors
 	c.markExhausted(disks)
-	mayHelp := Fullest(disks).Percent > c.Policy.urgentPercent() || c.decision.Load().Relief
-	if mayHelp && !c.Manual {
+	mayFreeSpace := Fullest(disks).Percent > c.Policy.urgentPercent() || c.decision.Load().Relief
+	if mayFreeSpace && !c.Manual {
 		c.noSpace.Store(true)
 	}
 }
 
-// markExhausted counts the disk of the log as completely full if the next file does not fit on it.
-// With large files, that happens below every threshold.
+// markExhausted sets the usage of the log's disk to 100 % if the next log file does not fit on it.
+// A large file may not fit even though the real usage is below all configured thresholds.
 func (c *Cleaner) markExhausted(disks []Disk) {
 	for i, disk := range disks {
 		if disk.Path != c.WholeFilesIn {
 			continue
 		}
 		// The measurement counts the unused end of the last file as free.
-		reserved := c.Log.Reserved()
-		free := disk.Capacity - disk.Used - reserved
-		hasNextFile := reserved >= c.Policy.FileBytes
-		if !hasNextFile && free < segment.RoomForWholeFile(c.Policy.FileBytes) {
+		reservedBytes := c.Log.Reserved()
+		freeBytes := disk.Capacity - disk.Used - reservedBytes
+		hasNextFile := reservedBytes >= c.Policy.FileBytes
+		if !hasNextFile && freeBytes < segment.RoomForWholeFile(c.Policy.FileBytes) {
 			disks[i].Percent = 100
 		}
 	}

@@ -16,20 +16,20 @@ type pendingQueues struct {
 	failed   bool // a deletion failed, so the next pass checks all queues again
 }
 
-// cleanDerived deletes the index files whose records have all been deleted, and starts doing the
-// same for the consume queues. The caller holds the lock.
-func (c *Cleaner) cleanDerived(logStart int64, now time.Time) (err error) {
+// cleanIndexAndQueues deletes the index files whose records have all been deleted, and starts doing
+// the same for the consume queues. The caller holds the lock.
+func (c *Cleaner) cleanIndexAndQueues(logStart int64, now time.Time) (err error) {
 	if c.Index != nil {
 		_, err = c.Index.DeleteBefore(logStart, now, c.Grace)
 	}
-	if len(c.pending.queues) == 0 && logStart != c.minAt {
+	if len(c.pending.queues) == 0 && logStart != c.cleanedBelow {
 		c.pending = pendingQueues{queues: c.Queues.All(), logStart: logStart}
 	}
 	return errors.Join(err, c.cleanQueues(now))
 }
 
-// cleanQueuesFor is how long one call of cleanQueues may delay the next deletion of a log file.
-const cleanQueuesFor = 20 * time.Millisecond
+// maxCleanTime is how long one call of cleanQueues may delay the next deletion of a log file.
+const maxCleanTime = 20 * time.Millisecond
 
 // cleanQueues deletes consume queue files whose records have all been deleted. One call deletes
 // files from at most policy.Batch queues, so that cleaning thousands of queues does not monopolize
@@ -41,8 +41,8 @@ func (c *Cleaner) cleanQueues(now time.Time) error {
 	}
 	var errs []error
 	began := time.Now()
-	cleaned := 0
-	for len(pending.queues) > 0 && cleaned < c.Policy.Batch && time.Since(began) < cleanQueuesFor {
+	queuesCleaned := 0
+	for len(pending.queues) > 0 && queuesCleaned < c.Policy.Batch && time.Since(began) < maxCleanTime {
 		q := pending.queues[0]
 		pending.queues = pending.queues[1:]
 		if !q.MayShrink(pending.logStart) {
@@ -51,9 +51,9 @@ func (c *Cleaner) cleanQueues(now time.Time) error {
 		if c.Queues.Get(q.Topic, q.ID) != q.Queue {
 			continue // its topic was deleted
 		}
-		deleted, err := q.DeleteBefore(pending.logStart, now)
-		if deleted > 0 {
-			cleaned++
+		filesDeleted, err := q.DeleteBefore(pending.logStart, now)
+		if filesDeleted > 0 {
+			queuesCleaned++
 		}
 		if err != nil {
 			pending.failed = true
@@ -63,15 +63,15 @@ func (c *Cleaner) cleanQueues(now time.Time) error {
 	if len(pending.queues) > 0 {
 		c.Schedule.ResumeAt = now.Add(c.Pause)
 	} else if !pending.failed {
-		c.minAt = pending.logStart
+		c.cleanedBelow = pending.logStart
 	}
 	return errors.Join(errs...)
 }
 
-// finishDeletions retries failed topic deletions. It also forgets deleted topics that have no
+// finishTopicDeletions retries failed topic deletions. It also forgets deleted topics that have no
 // records left in the log. DeleteExpired does not call it, so a topic that cannot be removed never
 // makes DeleteExpired fail. The caller holds the lock.
-func (c *Cleaner) finishDeletions(now time.Time) error {
+func (c *Cleaner) finishTopicDeletions(now time.Time) error {
 	if c.Queues == nil || c.closing() {
 		return nil
 	}

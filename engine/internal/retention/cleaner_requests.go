@@ -12,27 +12,27 @@ const manualBatches = 20
 
 // DeleteExpired deletes expired commit log files at any hour, with their queue and index files. It
 // returns the number of commit log files.
-func (c *Cleaner) DeleteExpired() (files int, err error) {
-	for files < manualBatches*c.Policy.Batch {
+func (c *Cleaner) DeleteExpired() (filesDeleted int, err error) {
+	for filesDeleted < manualBatches*c.Policy.Batch {
 		c.Lock()
-		deleted, err := c.request(Expired, math.MaxInt64)
+		deleted, err := c.deleteOnRequest(Expired, math.MaxInt64)
 		c.Unlock()
 		if err != nil {
-			return files, err
+			return filesDeleted, err
 		}
 		if !deleted {
 			break
 		}
-		files++
+		filesDeleted++
 		c.sleep()
 	}
 	for { // each round cleans one batch of queues
 		c.Lock()
-		err := c.finish(time.Now())
+		err := c.finishPass(time.Now())
 		done := len(c.pending.queues) == 0
 		c.Unlock()
 		if err != nil || done {
-			return files, err
+			return filesDeleted, err
 		}
 		c.sleep()
 	}
@@ -51,18 +51,18 @@ func (c *Cleaner) sleep() {
 func (c *Cleaner) DeleteOldest(limit int64) (start int64, err error) {
 	c.Lock()
 	defer c.Unlock()
-	deleted, err := c.request(Oldest, limit)
+	deleted, err := c.deleteOnRequest(Oldest, limit)
 	if deleted {
-		err = c.finish(time.Now())
+		err = c.finishPass(time.Now())
 	}
-	if c.blocked {
+	if c.readersBlock { // the file has left the log, but is still on disk
 		return c.Log.FileStates(1)[0].Base, err
 	}
 	return c.Log.Min(), err
 }
 
-// request deletes at most one file below the log offset limit. The caller holds the lock.
-func (c *Cleaner) request(request Request, limit int64) (deleted bool, err error) {
+// deleteOnRequest deletes at most one file below the log offset limit. The caller holds the lock.
+func (c *Cleaner) deleteOnRequest(request Request, limit int64) (deleted bool, err error) {
 	if c.closing() {
 		return false, commitlog.ErrClosing
 	}

@@ -11,7 +11,7 @@ func (c *Cleaner) reportDeleted(file Deletion) {
 		c.Logger.Info("commit log file deleted", "file", file.Path, "reason", file.Reason)
 		return
 	}
-	c.forced.Add(1)
+	c.forcedFiles.Add(1)
 	c.Logger.Warn("commit log file deleted by force, because the disk is full",
 		"file", file.Path, "reason", file.Reason)
 }
@@ -19,36 +19,36 @@ func (c *Cleaner) reportDeleted(file Deletion) {
 // reportKept counts the files that are kept only because they hold or follow undelivered delayed
 // messages. It logs one warning until that count is zero again. The caller holds the lock.
 func (c *Cleaner) reportKept(state State) {
-	kept := c.keptForDelayed(state)
-	c.kept.Store(int64(len(kept)))
-	if len(kept) == 0 {
+	keptFiles := c.keptForDelayed(state)
+	c.keptFiles.Store(int64(len(keptFiles)))
+	if len(keptFiles) == 0 {
 		c.warnedKept = false
 		return
 	}
 	if c.warnedKept {
 		return
 	}
-	messages, dueMs := waitingDelayed(c.Delivery, kept[0].Base, kept[len(kept)-1].End)
+	messages, dueMs := waitingDelayed(c.Delivery, keptFiles[0].Base, keptFiles[len(keptFiles)-1].End)
 	if messages == 0 {
 		return // all are delivered, and the files are deleted once that progress is saved
 	}
 	c.warnedKept = true
 	c.Logger.Warn("commit log files are kept past their retention because they hold undelivered delayed messages; keepDelayed=off deletes the files and loses those messages",
-		"firstFile", kept[0].Path, "files", len(kept), "messages", messages,
-		"firstDue", time.UnixMilli(dueMs), "reason", kept[0].Reason)
+		"firstFile", keptFiles[0].Path, "files", len(keptFiles), "messages", messages,
+		"firstDue", time.UnixMilli(dueMs), "reason", keptFiles[0].Reason)
 }
 
-// keptForDelayed returns the files that would be due without Policy.KeepDelayed, if none is due
-// with it.
+// keptForDelayed returns the files that only Policy.KeepDelayed protects from deletion. It returns
+// nil while the policy still has other files to delete.
 func (c *Cleaner) keptForDelayed(state State) []Deletion {
-	without := c.Policy
-	without.KeepDelayed = false
-	without.Batch = math.MaxInt
-	if len(c.Policy.Plan(state)) > 0 || len(without.Plan(state)) == 0 {
+	ignoringDelayed := c.Policy
+	ignoringDelayed.KeepDelayed = false
+	ignoringDelayed.Batch = math.MaxInt
+	if len(c.Policy.Plan(state)) > 0 || len(ignoringDelayed.Plan(state)) == 0 {
 		return nil
 	}
 	state.Files = c.Log.FileStates(math.MaxInt) // the state has only the oldest few
-	return without.Plan(state)
+	return ignoringDelayed.Plan(state)
 }
 
 // reportLostDelayed counts and logs the undelivered delayed messages in a commit log file that is
@@ -59,7 +59,7 @@ func (c *Cleaner) reportLostDelayed(file Deletion) {
 	if lost == 0 {
 		return
 	}
-	c.lost.Add(lost)
+	c.lostDelayed.Add(lost)
 	c.Logger.Warn("deleting a commit log file that holds undelivered delayed messages; the messages are lost",
 		"file", file.Path, "messages", lost, "firstDue", time.UnixMilli(dueMs), "reason", file.Reason)
 }
@@ -72,25 +72,26 @@ func (c *Cleaner) warnFilling(disk Disk) {
 	if filling && c.Reaper.Backlog() > 0 {
 		return // deleted files are about to free space
 	}
-	if filling && !c.filling {
+	if filling && !c.warnedFilling {
 		c.Logger.Warn("the disk is filling up, but no commit log file can be deleted because none has expired or only the last one is left; puts are rejected above diskWarningPercent",
 			"disk", disk.Path, "percent", disk.Percent, "diskMaxUsedPercent", p.DiskMaxUsedPercent,
-			"fileReserved", p.FileReserved, "diskWarningPercent", c.Disk.warning)
+			"fileReserved", p.FileReserved, "diskWarningPercent", c.Disk.warningPercent)
 	}
-	c.filling = filling
+	c.warnedFilling = filling
 }
 
-// reportIdle logs, once, that a commit log file is kept only because the time for which the store
-// was idle before Open does not count toward its age yet. The caller holds the lock.
+// reportIdle logs, once, that expired files are being kept after Open. For the first hour, the time
+// during which the store was closed or idle does not count toward a file's age. The caller holds
+// the lock.
 func (c *Cleaner) reportIdle(state State) {
 	if !c.wasIdle || state.Ahead == 0 {
 		return
 	}
-	trusted := state.Now.Add(-state.Ahead)
-	state.Ahead = 0
-	if kept := c.Policy.Plan(state); len(kept) > 0 {
+	trustedNow := state.Now.Add(-state.Ahead)
+	state.Ahead = 0 // find the files that would be due if that time counted
+	if keptFiles := c.Policy.Plan(state); len(keptFiles) > 0 {
 		c.wasIdle = false
 		c.Logger.Info("commit log files that expired while the store was closed or idle are kept for the first hour after it was opened, as a precaution against a wrong system time",
-			"firstFile", kept[0].Path, "now", state.Now, "untilThen", trusted)
+			"firstFile", keptFiles[0].Path, "now", state.Now, "untilThen", trustedNow)
 	}
 }

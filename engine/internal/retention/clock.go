@@ -13,32 +13,32 @@ import "time"
 // A clock that stays wrong for more than an hour is trusted, since that cannot be distinguished
 // from a store that really was idle for years. The zero value is ready for use.
 type Clock struct {
-	running bool
-	wall    time.Time     // wall clock at the last call, without a monotonic reading
-	elapsed time.Duration // monotonic clock at the last call
-	ahead   time.Duration // how much of the wall clock is not trusted yet
-	jumped  time.Duration // monotonic clock at the last forward jump
+	running   bool
+	wall      time.Time     // wall clock at the last call, without a monotonic reading
+	elapsed   time.Duration // monotonic clock at the last call
+	untrusted time.Duration // how much of the wall clock is not trusted yet
+	jumpedAt  time.Duration // monotonic clock at the last forward jump
 }
 
 const (
 	// settleTime is how long a forward jump of the wall clock must last before it is trusted.
 	settleTime = time.Hour
-	// jumpTime is the largest change of the wall clock that does not count as a jump.
-	jumpTime = time.Minute
+	// jumpThreshold is the largest change of the wall clock that does not count as a jump.
+	jumpThreshold = time.Minute
 )
 
-// Start initializes the clock when a store is opened. The parameter "newest" is the store time of
-// the newest record. Start reports whether that time is so long ago that the gap is treated as a
-// forward jump of the wall clock. The other arguments are as for [Clock.At].
-func (c *Clock) Start(newest, wall time.Time, elapsed time.Duration) (jumped bool) {
+// Start initializes the clock when a store is opened. It reports whether lastStoreTime, the time of
+// the newest record, is so long ago that the gap is treated as a forward jump of the wall clock.
+// The other arguments are as for [Clock.At].
+func (c *Clock) Start(lastStoreTime, wall time.Time, elapsed time.Duration) (jumped bool) {
 	c.running = true
 	c.wall = wall.Round(0)
 	c.elapsed = elapsed
-	c.jumped = elapsed
-	if idle := c.wall.Sub(newest); idle > jumpTime {
-		c.ahead = idle
+	c.jumpedAt = elapsed
+	if idle := c.wall.Sub(lastStoreTime); idle > jumpThreshold {
+		c.untrusted = idle
 	}
-	return c.ahead > 0
+	return c.untrusted > 0
 }
 
 // At returns the current time to use for computing file ages. It also reports whether the wall
@@ -49,19 +49,19 @@ func (c *Clock) At(wall time.Time, elapsed time.Duration) (now time.Time, jumped
 	if c.running {
 		jump := wall.Sub(c.wall) - (elapsed - c.elapsed)
 		switch {
-		case jump > jumpTime:
-			c.ahead += jump
-			c.jumped = elapsed
+		case jump > jumpThreshold:
+			c.untrusted += jump
+			c.jumpedAt = elapsed
 			jumped = true
-		case jump < -jumpTime:
-			c.ahead = max(0, c.ahead+jump)
+		case jump < -jumpThreshold: // a backward jump offsets earlier forward jumps
+			c.untrusted = max(0, c.untrusted+jump)
 		}
 	}
 	c.running = true
 	c.wall = wall
 	c.elapsed = elapsed
-	if elapsed-c.jumped >= settleTime {
-		c.ahead = 0
+	if elapsed-c.jumpedAt >= settleTime { // the jump has lasted long enough to be trusted
+		c.untrusted = 0
 	}
-	return wall.Add(-c.ahead), jumped
+	return wall.Add(-c.untrusted), jumped
 }

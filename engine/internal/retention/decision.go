@@ -33,8 +33,8 @@ const (
 	maxAmplification = 4
 	// stepsPerDisk divides a disk into the smallest steps by which the log grows between decisions.
 	stepsPerDisk = 500
-	// mostWaitPercent is the highest disk usage at which puts begin to wait for a deletion.
-	mostWaitPercent = 98
+	// maxWaitPercent is the highest disk usage at which puts begin to wait for a deletion.
+	maxWaitPercent = 98
 	// urgentMarginPercent is how far below that usage, at least, deletions become urgent.
 	urgentMarginPercent = 5
 	// freeWithin is the time in which deleted files are to be freed even if nothing needs the
@@ -52,33 +52,36 @@ const (
 // space is about to be freed. Otherwise they continue until the disk is full.
 func (p Policy) Decide(s State) Decision {
 	var d Decision
-	oldest, due := p.oldestDue(s)
-	if due && oldest.End <= s.Limit && s.Backlog < MaxBacklog {
-		d.Delete = &oldest
+	oldestFile, due := p.oldestDue(s)
+	if due && oldestFile.End <= s.Limit && s.Backlog < MaxBacklog {
+		d.Delete = &oldestFile
 	}
-	untilOversize := p.untilOversize(s)
-	spaceIsShort := untilOversize <= 0 || Fullest(s.Disks).Percent > p.urgentPercent()
+	bytesUntilOversize := p.bytesUntilOversize(s)
+	spaceIsShort := bytesUntilOversize <= 0 || Fullest(s.Disks).Percent > p.urgentPercent()
 	d.Urgent = due && spaceIsShort
 
-	deletable := d.Urgent && !s.Obstructed
-	d.Relief = s.Freeing || deletable
+	deletesSoon := d.Urgent && !s.Obstructed
+	d.Relief = s.Freeing || deletesSoon
 	d.Reject = s.Full && !d.Relief
 
-	freeing := int64(s.Backlog) * p.FileBytes
+	// Work out how far the log may grow. Its size limit applies only if waiting can enforce it.
+	backlogBytes := int64(s.Backlog) * p.FileBytes
 	logRoom := int64(unlimited)
-	if untilOversize > 0 || deletable {
+	if bytesUntilOversize > 0 || deletesSoon {
+		// The log may exceed its limit by one file, counting the files that wait to be freed.
+		roomInLimit := bytesUntilOversize + p.FileBytes - backlogBytes
 		// While a log far above its limit shrinks, puts may write half a file per freed file.
-		earned := s.FreedAt + p.FileBytes/2 - s.Appended
-		logRoom = max(untilOversize+p.FileBytes-freeing, earned, 0)
+		earnedRoom := s.FreedAt + p.FileBytes/2 - s.Appended
+		logRoom = max(roomInLimit, earnedRoom, 0)
 	}
 	diskRoom, diskStep := p.diskRoom(s.Disks, d.Relief)
-	step := min(logRoom, diskStep)
-	d.WaitAt = s.Appended + step
-	d.ReviewAt = s.Appended + min(step/2, p.FileBytes)
-	if untilOversize > 0 {
-		d.ReviewAt = min(d.ReviewAt, s.Appended+untilOversize)
+	allowedGrowth := min(logRoom, diskStep)
+	d.WaitAt = s.Appended + allowedGrowth
+	d.ReviewAt = s.Appended + min(allowedGrowth/2, p.FileBytes)
+	if bytesUntilOversize > 0 {
+		d.ReviewAt = min(d.ReviewAt, s.Appended+bytesUntilOversize)
 	}
-	d.FreeRate = freeRate(freeing, min(logRoom, diskRoom), s.Growth)
+	d.FreeRate = freeRate(backlogBytes, min(logRoom, diskRoom), s.Growth)
 	return d
 }
 
@@ -90,18 +93,20 @@ func (p Policy) oldestDue(s State) (oldest Deletion, due bool) {
 	return p.due(s, 0)
 }
 
-// untilOversize returns by how many bytes the log must grow until its size makes a file due.
-func (p Policy) untilOversize(s State) int64 {
-	size := int64(0)
+// bytesUntilOversize returns by how many bytes the log must grow to exceed its size limit. The
+// result is 0 or negative if it already does.
+func (p Policy) bytesUntilOversize(s State) int64 {
+	logBytes := int64(0)
 	if len(s.Files) > 0 {
-		size = s.Appended - s.Files[0].Base
+		logBytes = s.Appended - s.Files[0].Base
 	}
-	return p.largestLog() + 1 - size
+	return p.logSizeLimit() + 1 - logBytes
 }
 
-// largestLog returns the size of the records above which the oldest file is deleted. It exceeds
-// MaxLogBytes if the files are so large that less than three quarters of that would remain.
-func (p Policy) largestLog() int64 {
+// logSizeLimit returns the log size above which the oldest file is deleted. This is normally
+// MaxLogBytes. With very large files it is higher, so that at least three quarters of MaxLogBytes
+// remain after a deletion.
+func (p Policy) logSizeLimit() int64 {
 	if p.MaxLogBytes == 0 || p.MaxLogBytes > unlimited {
 		return unlimited
 	}
@@ -111,37 +116,42 @@ func (p Policy) largestLog() int64 {
 
 // waitPercent returns the disk usage at which puts wait for a deletion. It leaves room for the puts
 // in progress, even if DiskWarningPercent does not.
-func (p Policy) waitPercent() int { return min(p.DiskWarningPercent, mostWaitPercent) }
+func (p Policy) waitPercent() int { return min(p.DiskWarningPercent, maxWaitPercent) }
 
 // urgentPercent returns the disk usage above which files are deleted without pauses.
 func (p Policy) urgentPercent() int {
 	return min(p.DiskCleanForciblyPercent, p.waitPercent()-urgentMarginPercent)
 }
 
-// diskRoom returns the bytes that remain below waitPercent, and by how many of them the log may
-// grow until the next decision. The argument relief says whether space is about to be freed.
-func (p Policy) diskRoom(disks []Disk, relief bool) (room, step int64) {
-	room, step = unlimited, unlimited
+// diskRoom returns the fewest bytes that any disk has left below waitPercent, and by how much the
+// log may grow until the next decision. Growth stops only if a disk has no room and spaceComing is
+// set, which means that space is about to be freed.
+func (p Policy) diskRoom(disks []Disk, spaceComing bool) (room, allowedGrowth int64) {
+	room, allowedGrowth = unlimited, unlimited
 	for _, disk := range disks {
-		left := disk.RoomBelow(p.waitPercent())
-		if left == 0 && relief {
+		bytesLeft := disk.RoomBelow(p.waitPercent())
+		if bytesLeft == 0 && spaceComing {
 			return 0, 0
 		}
-		room = min(room, left)
-		step = min(step, max(left/maxAmplification, disk.Capacity/stepsPerDisk, 1))
+		room = min(room, bytesLeft)
+		minGrowth := max(disk.Capacity/stepsPerDisk, 1)
+		growthOnDisk := max(bytesLeft/maxAmplification, minGrowth)
+		allowedGrowth = min(allowedGrowth, growthOnDisk)
 	}
-	return room, step
+	return room, allowedGrowth
 }
 
-// freeRate returns the bytes per second that keep up with the growth of the log, and that also free
-// the backlog before half of the room is used.
-func freeRate(backlog, room int64, growth float64) float64 {
-	if room == 0 {
+// freeRate returns the speed, in bytes per second, at which deleted files must be freed. That speed
+// keeps up with the growth of the log. It also clears the backlog within freeWithin, or before the
+// log has used half of its room if that is sooner.
+func freeRate(backlogBytes, roomBytes int64, growthRate float64) float64 {
+	if roomBytes == 0 {
 		return math.Inf(1)
 	}
-	seconds := freeWithin.Seconds()
-	if growth > 0 {
-		seconds = min(seconds, float64(room)/2/growth)
+	secondsToFree := freeWithin.Seconds()
+	if growthRate > 0 {
+		secondsToHalfRoom := float64(roomBytes) / 2 / growthRate
+		secondsToFree = min(secondsToFree, secondsToHalfRoom)
 	}
-	return growth + float64(backlog)/seconds
+	return growthRate + float64(backlogBytes)/secondsToFree
 }

@@ -96,7 +96,7 @@ func TestDecide_NeverRejectsAPutOrDeletesTooMuch(t *testing.T) {
 	for seed := range uint64(500) {
 		m := drawSimulation(seed)
 		limit, file := m.policy.MaxLogBytes, m.policy.FileBytes
-		total := 5 * min(m.capacity, m.policy.largestLog())
+		total := 5 * min(m.capacity, m.policy.logSizeLimit())
 		for decisions := 0; m.appended < total; decisions++ {
 			s := m.state()
 			d := m.policy.Decide(s)

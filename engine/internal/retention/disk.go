@@ -38,11 +38,11 @@ func (d Disk) String() string {
 }
 
 // Fullest returns the disk with the highest usage, or the zero Disk if there is none.
-func Fullest(disks []Disk) (most Disk) {
+func Fullest(disks []Disk) (fullest Disk) {
 	for _, d := range disks {
-		if d.Percent > most.Percent {
-			most = d
+		if d.Percent > fullest.Percent {
+			fullest = d
 		}
 	}
-	return most
+	return fullest
 }

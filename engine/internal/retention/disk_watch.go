@@ -19,9 +19,9 @@ var ErrDiskFull = errors.New("disk is full")
 // A disk is too full from the moment when its usage exceeds DiskWarningPercent, until the usage has
 // fallen to DiskCleanForciblyPercent. A disk that cannot be measured keeps its previous state.
 type DiskWatch struct {
-	paths             []string
-	usage             func(path string) (fsutil.DiskUsage, error)
-	warning, forcibly int
+	paths                           []string
+	usage                           func(path string) (fsutil.DiskUsage, error)
+	warningPercent, forciblyPercent int
 
 	mu   sync.Mutex
 	full map[string]Disk // guarded by mu; the disks that are too full, by path
@@ -33,11 +33,11 @@ type DiskWatch struct {
 // NewDiskWatch returns a DiskWatch that measures the given paths with the function usage.
 func NewDiskWatch(p Policy, usage func(path string) (fsutil.DiskUsage, error), paths ...string) *DiskWatch {
 	return &DiskWatch{
-		paths:    paths,
-		usage:    usage,
-		warning:  p.DiskWarningPercent,
-		forcibly: p.DiskCleanForciblyPercent,
-		full:     make(map[string]Disk),
+		paths:           paths,
+		usage:           usage,
+		warningPercent:  p.DiskWarningPercent,
+		forciblyPercent: p.DiskCleanForciblyPercent,
+		full:            make(map[string]Disk),
 	}
 }
 
@@ -50,7 +50,8 @@ func (d *DiskWatch) Step(time.Time) (int, error) {
 	return 0, err
 }
 
-// measure returns the usage of every disk that can be measured, and an error for the others.
+// measure returns the usage of every disk that can be measured, and an error for the others. It
+// also updates the results of Check and Percent.
 func (d *DiskWatch) measure() (disks []Disk, err error) {
 	d.mu.Lock() // also while measuring, so that an older result never replaces a newer one
 	defer d.mu.Unlock()
@@ -82,8 +83,8 @@ func (d *DiskWatch) Percent() int { return int(d.percent.Load()) }
 func (d *DiskWatch) evaluate(disks []Disk) {
 	for _, disk := range disks {
 		_, wasFull := d.full[disk.Path]
-		stillFull := wasFull && disk.Percent > d.forcibly
-		if disk.Percent > d.warning || stillFull {
+		stillFull := wasFull && disk.Percent > d.forciblyPercent
+		if disk.Percent > d.warningPercent || stillFull {
 			d.full[disk.Path] = disk
 		} else {
 			delete(d.full, disk.Path)
@@ -93,12 +94,12 @@ func (d *DiskWatch) evaluate(disks []Disk) {
 		d.rejection.Store(nil)
 		return
 	}
-	var full []Disk
+	var fullDisks []Disk
 	for _, path := range d.paths {
-		full = append(full, d.full[path])
+		fullDisks = append(fullDisks, d.full[path]) // a zero Disk if it is not full
 	}
 	err := fmt.Errorf("%w: %s; puts are rejected above diskWarningPercent (%d) until usage falls to diskCleanForciblyPercent (%d)",
-		ErrDiskFull, Fullest(full), d.warning, d.forcibly)
+		ErrDiskFull, Fullest(fullDisks), d.warningPercent, d.forciblyPercent)
 	d.rejection.Store(&err)
 }
 

@@ -15,15 +15,15 @@ type growth struct {
 	perSecond float64 // bytes
 }
 
-// observe updates the average, given the current end of the log.
-func (g *growth) observe(offset int64, now time.Time) {
+// observe updates the exponential moving average, given the current end of the log.
+func (g *growth) observe(logEnd int64, now time.Time) {
 	seconds := now.Sub(g.seenAt).Seconds()
 	if seconds <= 0 {
 		return
 	}
-	latest := float64(offset-g.offset) / seconds
+	latestRate := float64(logEnd-g.offset) / seconds
 	weight := 1 - math.Exp(-seconds/growthTime.Seconds())
-	g.perSecond += weight * (latest - g.perSecond)
-	g.offset = offset
+	g.perSecond += weight * (latestRate - g.perSecond)
+	g.offset = logEnd
 	g.seenAt = now
 }

@@ -81,18 +81,18 @@ func (p Policy) Plan(s State) []Deletion {
 	if len(s.Files) == 0 {
 		return nil
 	}
-	var due []Deletion
+	var dueFiles []Deletion
 	for i, f := range s.Files[:len(s.Files)-1] {
-		if len(due) == p.Batch || f.End > s.Limit {
+		if len(dueFiles) == p.Batch || f.End > s.Limit {
 			break
 		}
 		file, ok := p.due(s, i)
 		if !ok {
 			break
 		}
-		due = append(due, file)
+		dueFiles = append(dueFiles, file)
 	}
-	return due
+	return dueFiles
 }
 
 // due reports whether s.Files[i] should be deleted once the older files are, and why.
@@ -102,38 +102,38 @@ func (p Policy) due(s State, i int) (Deletion, bool) {
 		file.Reason = "an earlier attempt to delete the file failed or was blocked by readers"
 		return file, true
 	}
-	fullest := Fullest(s.Disks)
-	force := fullest.Percent > p.DiskCleanForciblyPercent && !s.Freeing
+	fullestDisk := Fullest(s.Disks)
+	diskCritical := fullestDisk.Percent > p.DiskCleanForciblyPercent && !s.Freeing
 	holdsDelayed := s.Delayed > 0 && file.End >= s.Delayed
-	if p.KeepDelayed && holdsDelayed && !force {
+	if p.KeepDelayed && holdsDelayed && !diskCritical {
 		return file, false
 	}
 	if s.Request == Oldest && i == 0 {
 		file.Reason = "the application asked for it"
 		return file, true
 	}
-	if size := s.Appended - file.Base; size > p.largestLog() {
+	if size := s.Appended - file.Base; size > p.logSizeLimit() {
 		file.Reason = fmt.Sprintf("the commit log has %d bytes, which exceeds maxLogBytes (%d)", size, p.MaxLogBytes)
 		return file, true
 	}
-	var newest time.Time
-	trusted := s.Now.Add(-s.Ahead)
-	newest, file.AgeWarning = newestRecord(s.Files, i, trusted)
-	if age := trusted.Sub(newest); age >= p.FileReserved {
+	var newestStoreTime time.Time
+	trustedNow := s.Now.Add(-s.Ahead)
+	newestStoreTime, file.AgeWarning = newestRecordTime(s.Files, i, trustedNow)
+	if age := trustedNow.Sub(newestStoreTime); age >= p.FileReserved {
 		file.Reason = fmt.Sprintf("expired: the newest record is %v old, fileReserved is %v",
 			age.Truncate(time.Millisecond), p.FileReserved)
 		if s.Request == Expired || p.Hours.Contains(s.Now) {
 			return file, true
 		}
-		if fullest.Percent > p.DiskMaxUsedPercent {
-			file.Reason += fmt.Sprintf("; %s, diskMaxUsedPercent is %d", fullest, p.DiskMaxUsedPercent)
+		if fullestDisk.Percent > p.DiskMaxUsedPercent {
+			file.Reason += fmt.Sprintf("; %s, diskMaxUsedPercent is %d", fullestDisk, p.DiskMaxUsedPercent)
 			return file, true
 		}
 	}
-	if p.CleanFileForcibly && force {
+	if p.CleanFileForcibly && diskCritical {
 		file.Forced = true
 		file.Reason = fmt.Sprintf("deleted by force: %s, diskCleanForciblyPercent is %d",
-			fullest, p.DiskCleanForciblyPercent)
+			fullestDisk, p.DiskCleanForciblyPercent)
 		return file, true
 	}
 	return file, false
@@ -142,7 +142,7 @@ func (p Policy) due(s State, i int) (Deletion, bool) {
 // implausible is how far in the future a store time must be for retention to ignore it.
 const implausible = 24 * time.Hour
 
-// newestRecord estimates the store time of the newest record in files[i], without reading that
+// newestRecordTime estimates the store time of the newest record in files[i], without reading that
 // file.
 //
 // The estimate is the store time of the first record in the next file. If that time is unreadable
@@ -151,30 +151,30 @@ const implausible = 24 * time.Hour
 //
 // In case the clock was set back, the estimate is never earlier than the first record of this or
 // any older file.
-func newestRecord(files []commitlog.FileState, i int, now time.Time) (newest time.Time, warning string) {
-	latest := now.Add(implausible).UnixMilli()
-	found := int64(0)
+func newestRecordTime(files []commitlog.FileState, i int, now time.Time) (newest time.Time, warning string) {
+	maxPlausibleMs := now.Add(implausible).UnixMilli()
+	estimateMs := int64(0)
 	for _, f := range files[i+1:] {
-		if f.FirstMs > 0 && f.FirstMs <= latest {
-			found = f.FirstMs
+		if f.FirstMs > 0 && f.FirstMs <= maxPlausibleMs {
+			estimateMs = f.FirstMs
 			break
 		}
-		if warning == "" && f.FirstMs > latest {
+		if warning == "" && f.FirstMs > maxPlausibleMs {
 			warning = fmt.Sprintf("the first record of a later file has the store time %v, which is in the future",
 				time.UnixMilli(f.FirstMs))
 		}
 	}
-	if found == 0 {
+	if estimateMs == 0 {
 		if warning == "" {
 			warning = "no store time can be read from a later file"
 		}
 		warning += "; the file's modification time is used instead"
-		found = files[i].ModifiedMs
+		estimateMs = files[i].ModifiedMs
 	}
 	for _, f := range files[:i+1] {
-		if f.FirstMs <= latest {
-			found = max(found, f.FirstMs)
+		if f.FirstMs <= maxPlausibleMs {
+			estimateMs = max(estimateMs, f.FirstMs)
 		}
 	}
-	return time.UnixMilli(found), warning
+	return time.UnixMilli(estimateMs), warning
 }

@@ -18,11 +18,11 @@ import (
 //
 // After Open, it is guarded by the cleaner's lock.
 type QueueEnds struct {
-	dir     storedir.Layout
-	log     *commitlog.Log
-	queues  *consumequeue.Table
-	Flusher *consumequeue.Flusher // nil during recovery
-	durable int64                 // log offset below which all entries are durable
+	dir          storedir.Layout
+	log          *commitlog.Log
+	queues       *consumequeue.Table
+	Flusher      *consumequeue.Flusher // nil during recovery
+	durableBelow int64                 // log offset below which all entries are durable
 
 	Saved      []storedir.QueueEnd // the contents of the file
 	unrestored []storedir.QueueEnd // those that Open could not write to their queues
@@ -33,67 +33,71 @@ func NewQueueEnds(dir storedir.Layout, log *commitlog.Log, queues *consumequeue.
 	return &QueueEnds{dir: dir, log: log, queues: queues}
 }
 
-// Restore extends the queues to their saved ends, before the log is dispatched to them. All entries
-// below the log offset durable are on disk.
-func (q *QueueEnds) Restore(durable int64, dispatcher *dispatch.Dispatcher, logger *slog.Logger) {
-	q.durable = durable
-	for _, e := range q.Saved {
-		if e.LogEnd > q.log.Min() {
+// Restore extends the queues to their saved ends, before the log is dispatched to them. The entries
+// of all records before the log offset durableBelow are on disk.
+func (q *QueueEnds) Restore(durableBelow int64, dispatcher *dispatch.Dispatcher, logger *slog.Logger) {
+	q.durableBelow = durableBelow
+	for _, saved := range q.Saved {
+		if saved.LogEnd > q.log.Min() {
 			continue // the crash came before the deletion
 		}
-		// Only the end of a deleted record matters.
-		last := consumequeue.Entry{PhysicalOffset: e.LogEnd - 1, Size: 1}
-		if err := dispatcher.RestoreExpired(e.Topic, e.ID, e.Next-1, last); err != nil {
+		// The record is deleted, so any entry that ends at the same log offset can stand in for it.
+		lastEntry := consumequeue.Entry{PhysicalOffset: saved.LogEnd - 1, Size: 1}
+		if err := dispatcher.RestoreExpired(saved.Topic, saved.ID, saved.Next-1, lastEntry); err != nil {
 			logger.Warn("cannot restore the end of a consume queue whose messages have all expired; its next message still gets the right offset",
-				"topic", e.Topic, "queue", e.ID, "err", err)
-			q.log.RaiseQueueOffset(e.Topic, e.ID, e.Next)
-			q.unrestored = append(q.unrestored, e)
+				"topic", saved.Topic, "queue", saved.ID, "err", err)
+			q.log.RaiseQueueOffset(saved.Topic, saved.ID, saved.Next)
+			q.unrestored = append(q.unrestored, saved)
 		}
-		q.durable = min(q.durable, last.PhysicalOffset)
+		q.durableBelow = min(q.durableBelow, lastEntry.PhysicalOffset) // the new entry is not synced
 	}
 }
 
-// preserve makes the next offset of every queue survive a crash without the records below a log
-// offset, which must have been dispatched.
-func (q *QueueEnds) preserve(below int64) error {
+// preserve ensures that recovery can find the next offset of every queue after the records below
+// logStart are deleted. Those records must have been dispatched. It saves the offsets to a file,
+// and syncs all queues instead if that fails.
+func (q *QueueEnds) preserve(logStart int64) error {
 	q.refreshDurable()
-	if below <= q.durable {
+	if logStart <= q.durableBelow {
 		return nil
 	}
-	err := q.save(below)
+	err := q.save(logStart)
 	if err == nil {
 		return nil
 	}
 	// A full disk may have no room for the file, whereas mapped queues have their blocks.
 	err = errors.Join(err, q.Flusher.SyncAll())
-	if q.queues.Recoverable(below) {
+	if q.queues.Recoverable(logStart) {
 		return q.log.Flush()
 	}
 	return err
 }
 
-// refreshDurable takes the last sync of all queues into account.
+// refreshDurable sets q.durableBelow to the log offset that the last sync of all queues covered.
 func (q *QueueEnds) refreshDurable() {
 	if d := q.Flusher.Durable(); d != nil {
-		q.durable = d.Offset
+		q.durableBelow = d.Offset
 	}
 }
 
-// save makes the file list the queues that end at or before a log offset and are not durable.
-func (q *QueueEnds) save(below int64) error {
+// save writes the file of queue ends, if its contents change. The file lists the queues that are
+// not durable and have no record past logStart. The other queues can be recovered from their later
+// records, so save also flushes the log if necessary.
+func (q *QueueEnds) save(logStart int64) error {
 	ends := slices.Clone(q.unrestored)
 	q.refreshDurable()
-	if below > q.durable {
-		var latest int64
-		for _, e := range q.queues.All() {
-			next := e.Max() // before MaxPhysical, because Put writes them in reverse
-			end := e.MaxPhysical()
-			latest = max(latest, end)
-			if q.durable < end && end <= below {
-				ends = append(ends, storedir.QueueEnd{Topic: e.Topic, ID: e.ID, Next: next, LogEnd: end})
+	if logStart > q.durableBelow {
+		var maxLogEnd int64
+		for _, queue := range q.queues.All() {
+			nextOffset := queue.Max() // before MaxPhysical, because Put writes them in reverse
+			logEnd := queue.MaxPhysical()
+			maxLogEnd = max(maxLogEnd, logEnd)
+			if q.durableBelow < logEnd && logEnd <= logStart {
+				end := storedir.QueueEnd{Topic: queue.Topic, ID: queue.ID, Next: nextOffset, LogEnd: logEnd}
+				ends = append(ends, end)
 			}
 		}
-		if latest > q.log.Flushed() { // the other queues rely on their later records
+		if maxLogEnd > q.log.Flushed() {
 			if err := q.log.Flush(); err != nil {
 				return err
 			}

@@ -17,7 +17,8 @@ const (
 // DefaultFileBytes returns the file size for a log that may take room bytes. It is a power of two
 // and at most an eighth of the room. It is up to a quarter if a record of recordBytes needs that.
 func DefaultFileBytes(room, recordBytes int64) int64 {
-	size := max(room/8, min(2*recordBytes, room/4))
-	size = min(max(size, storedir.LeastLogBytes), StandardFileBytes)
+	sizeForRecords := min(2*recordBytes, room/4)
+	size := max(room/8, sizeForRecords, storedir.LeastLogBytes)
+	size = min(size, StandardFileBytes)
 	return 1 << (bits.Len64(uint64(size)) - 1) // rounded down to a power of two
 }

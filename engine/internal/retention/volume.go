@@ -11,9 +11,11 @@ import (
 // VolumeOf measures the volume that holds the commit log of dir, or that will hold it. The result
 // is zero if the volume cannot be measured.
 func VolumeOf(dir storedir.Layout) Disk {
+	// The directory may not exist yet, so try its parents too.
 	for path := dir.CommitLog(); ; path = filepath.Dir(path) {
 		usage, err := fsutil.Usage(path)
-		if err == nil || path == filepath.Dir(path) {
+		isRoot := path == filepath.Dir(path)
+		if err == nil || isRoot {
 			volume, _ := NewDisk(path, usage)
 			return volume
 		}
@@ -21,8 +23,8 @@ func VolumeOf(dir storedir.Layout) Disk {
 }
 
 // UsageWithoutReserve measures the disk that holds path, and counts the space that the log has
-// reserved there as free. Only the log can use that space, so it at most doubles the available
-// bytes, and a disk without room for the queues is still full.
+// reserved there as free. It adds no more than the bytes that are really available. The queues
+// cannot use the reserved space, so a disk without room for them must still count as full.
 func UsageWithoutReserve(log *commitlog.Log, dir storedir.Layout, path string) (fsutil.DiskUsage, error) {
 	reservedBefore := log.Reserved() // it may grow or shrink during the measurement
 	usage, err := fsutil.Usage(path)
