@@ -60,37 +60,37 @@ func (w *writer) comment(format string, args ...any) {
 
 func (w *writer) field(name string, value any) { fmt.Fprintf(w, "%s: %v\n", name, value) }
 
-// number formats a value with three significant digits and no exponent.
-func number(f float64) string {
+// formatNumber formats a value with three significant digits and no exponent.
+func formatNumber(f float64) string {
 	rounded, _ := strconv.ParseFloat(strconv.FormatFloat(f, 'g', 3, 64), 64)
 	return strconv.FormatFloat(rounded, 'f', -1, 64)
 }
 
-func percent(share float64) string { return number(100*share) + " %" }
+func percent(share float64) string { return formatNumber(100*share) + " %" }
 
-// size formats a number of bytes for the workload file. Sizes of 100 MiB or more are rounded down
-// to whole MiB, so the error is less than 1 %.
-func size(n workload.Bytes) string {
+// formatSize formats a number of bytes for the workload file. Sizes of 100 MiB or more are rounded
+// down to whole MiB, so the error is less than 1 %.
+func formatSize(n workload.Bytes) string {
 	if n >= 100<<20 || n%(1<<20) == 0 {
 		return fmt.Sprintf("%dMiB", n>>20)
 	}
 	return strconv.FormatInt(int64(n), 10)
 }
 
-func roughly(d time.Duration) time.Duration {
+func roundDuration(d time.Duration) time.Duration {
 	if d < 10*time.Second {
 		return d.Round(time.Millisecond)
 	}
 	return d.Round(time.Second)
 }
 
-// file returns the text of the workload file.
-func (s *shape) file() ([]byte, error) {
+// workloadFile returns the text of the workload file.
+func (s *shape) workloadFile() ([]byte, error) {
 	w := &writer{shape: s}
 	w.section("The shape of a store's traffic, written by loadgen workload. This file holds no names, " +
 		"keys or payloads. Give it to loadgen run with --workload FILE.")
 	w.comment("The commit log holds %s, written in %s. The values are from %d records in %s of it.",
-		human.Size(s.log.end-s.log.first), roughly(s.rates.span), s.sample.records, human.Size(s.sample.covered))
+		human.Size(s.log.end-s.log.first), roundDuration(s.rates.span), s.sample.records, human.Size(s.sample.covered))
 	if s.cached {
 		w.comment("Direct I/O was not available, so the samples were read through the page cache.")
 	}
@@ -112,28 +112,30 @@ func (s *shape) file() ([]byte, error) {
 	return w.Bytes(), nil
 }
 
+// writeSizes writes the distribution of body sizes: the mean size of each size class, weighted by
+// the number of messages in the class.
 func (w *writer) writeSizes() {
-	s := w.sample
+	sample := w.sample
 	spec := &w.load
 	var parts []string
-	for _, class := range s.sizes {
+	for _, class := range sample.sizes {
 		if class.count > 0 {
-			mean := (class.bytes + class.count/2) / class.count
+			mean := (class.bytes + class.count/2) / class.count // rounded
 			parts = append(parts, fmt.Sprintf("%dx%d", mean, class.count))
 		}
 	}
-	if len(parts) == 1 {
+	if len(parts) == 1 { // a single size needs no weight
 		parts[0], _, _ = strings.Cut(parts[0], "x")
 	}
 	spec.Size, _ = workload.ParseSizes(strings.Join(parts, ",")) // countContent has limited the sizes
 	w.section("Stored bodies have %.0f bytes on average; similar sizes are merged into SIZExWEIGHT. "+
 		"With its topic and properties, a record has %d bytes in the store and about %.0f in the run.",
-		spec.Size.Mean(), s.bytes/s.records, spec.RecordBytes())
+		spec.Size.Mean(), sample.bytes/sample.records, spec.RecordBytes())
 	w.field("size", spec.Size)
 }
 
 func (w *writer) writeBatch() {
-	batch, known := w.sample.batch()
+	batch, known := w.sample.estimateBatch()
 	w.load.Batch = min(batch, maxBatch)
 	if known {
 		w.section("The log does not mark batches. This is the usual number of adjacent records with the same queue, producer and timestamps.")
@@ -144,91 +146,102 @@ func (w *writer) writeBatch() {
 	w.field("batch", w.load.Batch)
 }
 
+// writeDelayed writes the share of delayed messages. It writes only a comment if the workload has
+// batches, or if the share is negligible.
 func (w *writer) writeDelayed() {
-	delayed := float64(w.sample.delayed) / float64(w.sample.messages)
-	if delayed > 0 && w.load.Batch > 1 {
+	delayedShare := float64(w.sample.delayed) / float64(w.sample.messages)
+	if delayedShare > 0 && w.load.Batch > 1 {
 		w.section("%s of the messages are delayed. A workload cannot combine that with batches, "+
 			"so the run sends them and their deliveries as ordinary messages.",
-			percent(delayed))
+			percent(delayedShare))
 		return
 	}
-	if delayed < minDelayed {
+	if delayedShare < minDelayed {
 		w.section("%s of the messages are delayed, including timers and retries. Below %s, "+
 			"the run sends them and their deliveries as ordinary messages.",
-			percent(delayed), percent(minDelayed))
+			percent(delayedShare), percent(minDelayed))
 		return
 	}
-	w.load.Delayed = delayed
+	w.load.Delayed = delayedShare
 	w.section("The share of delayed messages, including timers and retries. The run delays each by 1 s. " +
 		"The store of RocketMQ 5 cannot do that without its broker, so remove this line for --config rocketmq.")
-	w.field("delayed", number(delayed))
+	w.field("delayed", formatNumber(delayedShare))
 }
 
+// writeRate converts the write rates of the log to messages per second, and writes them together
+// with the duration of a step.
 func (w *writer) writeRate() {
-	s := w.sample
-	r := w.rates
-	perByte := float64(s.messages) / float64(s.bytes)
-	if w.load.Delayed == 0 {
-		perByte = float64(s.records) / float64(s.bytes)
+	sample := w.sample
+	byteRates := w.rates
+	messagesPerByte := float64(sample.messages) / float64(sample.bytes)
+	if w.load.Delayed == 0 { // the run sends the deliveries of delayed messages as ordinary messages
+		messagesPerByte = float64(sample.records) / float64(sample.bytes)
 	}
-	rate := max(r.typical*perByte, 1)
-	peak := number(max(r.peak*perByte, 1))
+	rate := max(byteRates.typical*messagesPerByte, 1)
+	peak := formatNumber(max(byteRates.peak*messagesPerByte, 1))
 	w.section("Messages per second, from the growth of the log and the mean record size:")
 	w.comment("  typical  %s (%s MB/s); half of the log was written at this rate or faster",
-		number(r.typical*perByte), number(r.typical/1e6))
+		formatNumber(byteRates.typical*messagesPerByte), formatNumber(byteRates.typical/1e6))
 	w.comment("  peak     %s (%s MB/s), over %s; shorter bursts may be higher",
-		number(r.peak*perByte), number(r.peak/1e6), roughly(r.resolution))
-	w.comment("  mean     %s, including idle periods", number(r.mean*perByte))
+		formatNumber(byteRates.peak*messagesPerByte), formatNumber(byteRates.peak/1e6),
+		roundDuration(byteRates.resolution))
+	w.comment("  mean     %s, including idle periods", formatNumber(byteRates.mean*messagesPerByte))
 	w.comment("This file runs the TYPICAL rate. If your broker is busy only at peak times, change it to %s. "+
 		"Puts that the broker rejected are not in the log, so the offered rate may have been higher.",
 		peak)
 	if puts := rate / float64(w.load.Batch); puts < fewPuts {
 		w.comment("This is only %s puts per second, so a run has too few for a reliable p99. Use the peak rate, or the rate that you expect.",
-			number(puts))
+			formatNumber(puts))
 	}
 	w.comment("To find the highest rate that a store sustains with this traffic, change it to max.")
-	w.field("rate", number(rate))
+	w.field("rate", formatNumber(rate))
 	w.field("peak", peak)
 	w.field("duration", stepDuration)
 }
 
+// writeTopics writes the number of topics, the queues per topic and the skew. A comment compares
+// the busiest topic and queue of the store with their counterparts in the run.
 func (w *writer) writeTopics() {
-	s := w.sample
+	sample := w.sample
 	spec := &w.load
-	queues := min(w.queues, maxQueues)
-	meanQueues := (w.queues + w.topics/2) / w.topics
-	spec.Queues = max(min(meanQueues, queues), 1)
-	spec.Topics = (queues + spec.Queues/2) / spec.Queues
-	spec.Skew = s.skew(spec.Topics, spec.Batch)
-	var topTopic, topQueue int64
-	for _, t := range s.topics {
-		topTopic = max(topTopic, t.messages)
+	totalQueues := min(w.queues, maxQueues)
+	meanQueues := (w.queues + w.topics/2) / w.topics // rounded
+	spec.Queues = max(min(meanQueues, totalQueues), 1)
+	spec.Topics = (totalQueues + spec.Queues/2) / spec.Queues // rounded
+	spec.Skew = sample.estimateSkew(spec.Topics, spec.Batch)
+	var maxPerTopic, maxPerQueue int64 // messages
+	for _, t := range sample.topics {
+		maxPerTopic = max(maxPerTopic, t.messages)
 		for _, n := range t.queues {
-			topQueue = max(topQueue, n)
+			maxPerQueue = max(maxPerQueue, n)
 		}
 	}
-	top := zipf(spec.Topics, spec.Skew)[0]
+	busiestShareInRun := zipfShares(spec.Topics, spec.Skew)[0]
 	w.section("The store has %d topics in use, with %d queues in total. In the run, "+
 		"all topics have the same number of queues. The busiest topic gets %s of the messages (%s in the run), "+
 		"and the busiest queue %s (%s). Retry and system topics are not counted, "+
 		"but their %s of the messages are part of the rate.",
 		w.topics, w.queues,
-		percent(s.share(topTopic)), percent(top),
-		percent(s.share(topQueue)), percent(top/float64(spec.Queues)),
-		percent(float64(s.system)/float64(s.messages)))
+		percent(sample.share(maxPerTopic)), percent(busiestShareInRun),
+		percent(sample.share(maxPerQueue)), percent(busiestShareInRun/float64(spec.Queues)),
+		percent(float64(sample.system)/float64(sample.messages)))
 	w.field("topics", spec.Topics)
 	w.field("queues", spec.Queues)
-	w.field("skew", number(spec.Skew))
+	w.field("skew", formatNumber(spec.Skew))
 }
 
-// wholeMiB rounds a size down.
-func wholeMiB(n workload.Bytes) workload.Bytes { return n >> 20 << 20 }
+// roundDownToMiB rounds a size down.
+func roundDownToMiB(n workload.Bytes) workload.Bytes { return n >> 20 << 20 }
 
+// writeLog writes the log size, the file size and the memory limit, scaled to fit an ordinary
+// machine.
 func (w *writer) writeLog() {
 	spec := &w.load
-	stored := w.log.end - w.log.first
-	spec.Log = wholeMiB(workload.Bytes(min(max(stored, minLog), maxLog)))
-	spec.File = wholeMiB(min(max(workload.Bytes(w.log.fileBytes), minFile), spec.Log/8))
+	storedBytes := w.log.end - w.log.first
+	spec.Log = roundDownToMiB(workload.Bytes(min(max(storedBytes, minLog), maxLog)))
+	maxFile := spec.Log / 8
+	fileBytes := max(workload.Bytes(w.log.fileBytes), minFile)
+	spec.File = roundDownToMiB(min(fileBytes, maxFile))
 	const memoryPerQueue = 16 << 10
 	leastMemory := workload.MinMemoryBytes + spec.Topics*spec.Queues*memoryPerQueue
 	spec.Memory = max(spec.Log/2, workload.Bytes(leastMemory))
@@ -236,13 +249,13 @@ func (w *writer) writeLog() {
 		"so the size is SCALED by a factor of %s. Rates and messages are not scaled, "+
 		"but a lag that exceeds this log becomes oldest. If the workload does not fit your machine, "+
 		"reduce these sizes.",
-		human.Size(stored), human.Size(w.log.fileBytes), number(float64(spec.Log)/float64(stored)))
-	w.field("log", size(spec.Log))
-	w.field("file", size(spec.File))
+		human.Size(storedBytes), human.Size(w.log.fileBytes), formatNumber(float64(spec.Log)/float64(storedBytes)))
+	w.field("log", formatSize(spec.Log))
+	w.field("file", formatSize(spec.File))
 	w.comment("NOT MEASURED: the broker's memory. This limit assumes that the older half of the log is not in the " +
 		"page cache, unless the queues need more. If your groups lag by less than your page cache holds, " +
 		"remove it.")
-	w.field("memory", size(spec.Memory))
+	w.field("memory", formatSize(spec.Memory))
 }
 
 // A runGroup is a consumer group in the derived workload. It represents one or more of the consumer
@@ -254,8 +267,11 @@ type runGroup struct {
 
 // add merges g into r. The lag becomes the mean of both, weighted by their shares.
 func (r *runGroup) add(g group) {
-	allExpired := r.merged == 0 || r.expired
-	r.expired = allExpired && g.expired
+	if r.merged == 0 {
+		r.expired = g.expired
+	} else {
+		r.expired = r.expired && g.expired
+	}
 	r.unknown = r.unknown || g.unknown
 	r.lag = (r.lag*r.share + g.lag*g.share) / (r.share + g.share)
 	r.share += g.share
@@ -270,33 +286,38 @@ func (r *runGroup) add(g group) {
 // group would read too many messages. A workload is also limited to maxRunGroups groups. The
 // parameter busiest is the fraction of all messages that go to the busiest topic.
 func (s *shape) mergeGroups(busiest float64) (merged []runGroup) {
-	var total float64
+	var totalShare float64
 	for _, g := range s.groups {
-		total += g.share
+		totalShare += g.share
 	}
-	least := 0.75 * busiest
+	minShare := 0.75 * busiest // groups are merged until they read this share of the messages
 	if len(s.groups) > maxRunGroups {
-		least = max(least, min(total/(maxRunGroups-2), 0.5))
+		// Reserve two groups for the remainders of the two passes below.
+		evenShare := min(totalShare/(maxRunGroups-2), 0.5)
+		minShare = max(minShare, evenShare)
 	}
+	// A lagging group is never merged with a group that keeps up.
 	for _, lagging := range []bool{true, false} {
-		var sum runGroup
+		var current runGroup
 		for _, g := range s.groups {
 			if lags := g.lag > 0; lags != lagging {
 				continue
 			}
-			sum.add(g)
-			if sum.share >= least {
-				merged = append(merged, sum)
-				sum = runGroup{}
+			current.add(g)
+			if current.share >= minShare {
+				merged = append(merged, current)
+				current = runGroup{}
 			}
 		}
-		if sum.merged > 0 {
-			merged = append(merged, sum)
+		if current.merged > 0 {
+			merged = append(merged, current)
 		}
 	}
 	return merged
 }
 
+// writeGroups writes the consumer groups, and the catch-up rate if any group lags. If no group was
+// found in the store, it writes one group that reads all topics.
 func (w *writer) writeGroups() {
 	spec := &w.load
 	if len(w.groups) == 0 {
@@ -308,17 +329,17 @@ func (w *writer) writeGroups() {
 		spec.Groups = []workload.Group{{}}
 		return
 	}
-	shares := zipf(spec.Topics, spec.Skew)
-	groups := w.mergeGroups(shares[0])
+	topicShares := zipfShares(spec.Topics, spec.Skew)
+	groups := w.mergeGroups(topicShares[0])
 	if len(groups) > maxRunGroups {
 		w.groupsNote += fmt.Sprintf("A generated workload has at most %d consumer groups, so %d more groups were omitted. ",
 			maxRunGroups, len(groups)-maxRunGroups)
 		groups = groups[:maxRunGroups]
 	}
-	lagging := 0
+	laggingCount := 0
 	for _, g := range groups {
 		if g.lag != 0 {
-			lagging++
+			laggingCount++
 		}
 	}
 	w.section("%sThe consumer groups, as of the broker's last save of their offsets. Each gets as many of the "+
@@ -326,24 +347,24 @@ func (w *writer) writeGroups() {
 		"A lag is the distance to the end of the log. "+
 		"Broadcast consumers and tag filters leave no trace in the store.",
 		w.groupsNote)
-	if lagging > 0 {
+	if laggingCount > 0 {
 		w.comment("NOT MEASURED: how fast a lagging group reads, and whether it still runs. "+
 			"Together they are assumed to read %s MB/s. Delete any group that is no longer in use.",
-			number(catchUpRate/1e6))
-		w.field("catchUp", fmt.Sprintf("%dMB/s", int(catchUpRate/1e6)/lagging))
+			formatNumber(catchUpRate/1e6))
+		w.field("catchUp", fmt.Sprintf("%dMB/s", int(catchUpRate/1e6)/laggingCount))
 	} else {
 		w.comment("No group lags at the moment. If your broker is busy when consumers catch up, add this group:\n  - %s",
 			laggingGroup)
 	}
 	w.WriteString("groups:\n")
 	for i, g := range groups {
-		w.writeGroup(i+1, g, topicsFor(g.share, shares))
+		w.writeGroup(i+1, g, topicCountForShare(g.share, topicShares))
 	}
 }
 
-// topicsFor returns how many of the busiest topics together come closest to a share of the
+// topicCountForShare returns how many of the busiest topics together come closest to a share of the
 // messages. The result is at least 1.
-func topicsFor(share float64, topicShares []float64) int {
+func topicCountForShare(share float64, topicShares []float64) int {
 	topics := 1
 	sum := topicShares[0]
 	for topics < len(topicShares) && sum+topicShares[topics]/2 < share {
@@ -353,26 +374,27 @@ func topicsFor(share float64, topicShares []float64) int {
 	return topics
 }
 
-// writeGroup writes one item of the list of groups.
+// writeGroup writes one item of the list of groups, and adds the group to w.load. A lag of more
+// than 98 % of the workload's log becomes "oldest".
 func (w *writer) writeGroup(number int, g runGroup, topics int) {
-	run := workload.Group{Topics: topics}
+	specGroup := workload.Group{Topics: topics}
 	lagField := ""
 	if g.lag > 0 {
-		run.Lag.Bytes = workload.Bytes(math.Ceil(g.lag))
-		lagField = ", lag: " + size(run.Lag.Bytes)
-		if run.Lag.Bytes > w.load.Log/100*98 {
-			run.Lag = workload.Lag{Oldest: true}
+		specGroup.Lag.Bytes = workload.Bytes(math.Ceil(g.lag))
+		lagField = ", lag: " + formatSize(specGroup.Lag.Bytes)
+		if specGroup.Lag.Bytes > w.load.Log/100*98 {
+			specGroup.Lag = workload.Lag{Oldest: true}
 			lagField = ", lag: oldest"
 		}
 	}
-	state := w.describeLag(g.group)
+	description := w.describeLag(g.group)
 	if g.merged > 1 {
-		state = fmt.Sprintf("%d groups merged, %s", g.merged, state)
+		description = fmt.Sprintf("%d groups merged, %s", g.merged, description)
 	}
 	fmt.Fprintf(w, "  # In the store, this group reads %d topic(s) and %s of the messages; %s\n",
-		g.topics, percent(g.share), state)
+		g.topics, percent(g.share), description)
 	fmt.Fprintf(w, "  - {name: group-%d, topics: %d%s}\n", number, topics, lagField)
-	w.load.Groups = append(w.load.Groups, run)
+	w.load.Groups = append(w.load.Groups, specGroup)
 }
 
 func (s *shape) describeLag(g group) string {
@@ -382,7 +404,7 @@ func (s *shape) describeLag(g group) string {
 	case g.lag > 0:
 		lagTime := time.Duration(g.lag / s.rates.typical * float64(time.Second))
 		return fmt.Sprintf("lags by %s, which producers write in %s at their typical rate",
-			human.Size(int64(g.lag)), roughly(lagTime))
+			human.Size(int64(g.lag)), roundDuration(lagTime))
 	case g.unknown:
 		return "assumed to keep up"
 	}
@@ -396,6 +418,6 @@ func (w *writer) writeTags() {
 	n := float64(s.messages)
 	w.section("%s of the messages have a tag, and %d different tags were seen. %s have a unique key, "+
 		"and a message has %s other keys on average. In the run, each message has exactly one key in the index.",
-		percent(float64(s.tagged)/n), len(s.tags), percent(float64(s.unique)/n), number(float64(s.keys)/n))
+		percent(float64(s.tagged)/n), len(s.tags), percent(float64(s.unique)/n), formatNumber(float64(s.keys)/n))
 	w.field("tags", spec.Tags)
 }

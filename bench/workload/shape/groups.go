@@ -86,106 +86,115 @@ type group struct {
 
 // A position identifies the next message that a consumer group will read from one consume queue.
 type position struct {
-	dir    string
-	offset int64
-	upTo   float64 // share of the messages in this queue and the group's earlier ones
+	dir             string
+	offset          int64
+	cumulativeShare float64 // share of the messages in this queue and the group's earlier ones
 }
 
 // findGroups sets s.groups from the saved consumer offsets, starting with the group that reads the
 // most messages.
-func (s *shape) findGroups(o offsets) {
+func (s *shape) findGroups(saved offsets) {
 	byName := map[string]*group{}
-	for _, key := range slices.Sorted(maps.Keys(o.Table)) {
-		topic, name, _ := strings.Cut(key, "@")
-		sampled := s.sample.topics[topic]
-		queues := o.Table[key]
-		if sampled == nil || len(queues) == 0 {
+	for _, key := range slices.Sorted(maps.Keys(saved.Table)) {
+		topic, groupName, _ := strings.Cut(key, "@")
+		topicStats := s.sample.topics[topic]
+		offsetByQueue := saved.Table[key]
+		if topicStats == nil || len(offsetByQueue) == 0 {
 			continue
 		}
-		g := cmp.Or(byName[name], &group{})
-		byName[name] = g
+		g := byName[groupName]
+		if g == nil {
+			g = &group{}
+			byName[groupName] = g
+		}
 		g.topics++
-		for _, id := range slices.Sorted(maps.Keys(queues)) {
-			g.share += s.sample.share(sampled.messages) / float64(len(queues))
+		for _, id := range slices.Sorted(maps.Keys(offsetByQueue)) {
+			g.share += s.sample.share(topicStats.messages) / float64(len(offsetByQueue))
 			dir := filepath.Join(s.queueDir, filepath.Base(topic), strconv.Itoa(int(id)))
-			g.positions = append(g.positions, position{dir: dir, offset: queues[id], upTo: g.share})
+			g.positions = append(g.positions, position{dir: dir, offset: offsetByQueue[id], cumulativeShare: g.share})
 		}
 	}
-	for _, name := range slices.Sorted(maps.Keys(byName)) {
-		s.groups = append(s.groups, *byName[name])
+	for _, groupName := range slices.Sorted(maps.Keys(byName)) {
+		s.groups = append(s.groups, *byName[groupName])
 	}
 	slices.SortStableFunc(s.groups, func(a, b group) int { return cmp.Compare(b.share, a.share) })
 }
 
 // measureGroups finds the consumer groups and estimates the lag of each.
-func (s *shape) measureGroups(r *reader, o offsets, t timeline) error {
-	s.findGroups(o)
+func (s *shape) measureGroups(r *reader, consumerOffsets offsets, growth timeline) error {
+	s.findGroups(consumerOffsets)
 	if len(s.groups) > maxGroups {
 		s.groupsNote += fmt.Sprintf("Consumer lag was measured only for the %d groups that read the most messages; the store has %d groups. ",
 			maxGroups, len(s.groups))
 	}
 
-	// A running broker saves the offsets every few seconds. Later messages are not part of a lag.
-	end := float64(s.log.end)
-	age := time.UnixMilli(s.log.last.ms).Sub(o.saved)
+	// A running broker saves the offsets every few seconds. Measure the lag from where the log
+	// ended at that time, unless the offsets are too old to come from such a periodic save.
+	logEnd := float64(s.log.end)
+	offsetsAge := time.UnixMilli(s.log.last.ms).Sub(consumerOffsets.saved)
 	switch {
-	case age >= time.Minute && len(s.groups) > 0:
+	case offsetsAge >= time.Minute && len(s.groups) > 0:
 		s.groupsNote += fmt.Sprintf("The consumer offset file is %s older than the newest message, "+
 			"so consumer lag is probably overestimated. One possible cause is that the broker now saves the "+
 			"offsets in RocksDB instead. ",
-			roughly(age))
-	case age > 0:
-		end = t.offsetAt(t[len(t)-1].ms - age.Milliseconds())
+			roundDuration(offsetsAge))
+	case offsetsAge > 0:
+		logEnd = growth.offsetAt(growth[len(growth)-1].ms - offsetsAge.Milliseconds())
 	}
 	for i := range s.groups {
 		if i >= maxGroups {
 			s.groups[i].unknown = true
 			continue
 		}
-		if err := s.measureLag(r, &s.groups[i], end); err != nil {
+		if err := s.measureLag(r, &s.groups[i], logEnd); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-// positionAt returns the index of the position at which the group's queues add up to a share of the
-// messages.
+// positionAt returns the index of the first position whose cumulative share is at least share, or
+// the last index if there is none.
 func (g *group) positionAt(share float64) int {
-	return sort.Search(len(g.positions)-1, func(i int) bool { return g.positions[i].upTo >= share })
+	return sort.Search(len(g.positions)-1, func(i int) bool { return g.positions[i].cumulativeShare >= share })
 }
 
-// measureLag estimates the mean distance of a group from the log offset end. It probes some of the
-// group's queues, each chosen in proportion to its traffic.
+// measureLag sets g.lag to the group's mean distance from the log offset end, and sets g.unknown
+// and g.expired. It probes some of the group's queues, each chosen in proportion to its traffic. A
+// negligible lag becomes 0.
 func (s *shape) measureLag(r *reader, g *group, end float64) error {
-	probes := min(maxLagProbes/min(len(s.groups), maxGroups), maxGroupProbes)
-	found := map[int]int64{} // log offsets by position
-	var read, expired int
-	for p := 0; p < probes && r.within(lagDeadline); p++ {
-		at := g.positionAt(g.share * (float64(p) + 0.5) / float64(probes))
-		offset, ok := found[at]
+	measuredGroups := min(len(s.groups), maxGroups)
+	probes := min(maxLagProbes/measuredGroups, maxGroupProbes)
+	logOffsets := map[int]int64{} // a cache, by index in g.positions
+	var validProbes, expiredProbes int
+	for probe := 0; probe < probes && r.beforeDeadline(lagDeadline); probe++ {
+		index := g.positionAt(g.share * (float64(probe) + 0.5) / float64(probes))
+		offset, ok := logOffsets[index]
 		if !ok {
 			var err error
-			offset, err = s.log.offsetOf(g.positions[at])
+			offset, err = s.log.offsetOf(g.positions[index])
 			if err != nil {
 				return err
 			}
-			found[at] = offset
+			logOffsets[index] = offset
 		}
-		if offset < 0 {
+		if offset < 0 { // unknown
 			continue
 		}
-		read++
-		g.lag += max(end-float64(max(offset, s.log.first)), 0)
+		validProbes++
+		nextReadable := max(offset, s.log.first)
+		g.lag += max(end-float64(nextReadable), 0)
 		if offset < s.log.first {
-			expired++
+			expiredProbes++
 		}
 	}
-	g.lag /= float64(max(read, 1))
-	g.unknown = read == 0
-	g.expired = read > 0 && expired == read
-	negligible := min(commitInterval.Seconds()*s.rates.typical, float64(s.log.end-s.log.first)/50)
-	if g.lag <= negligible {
+	g.lag /= float64(max(validProbes, 1))
+	g.unknown = validProbes == 0
+	g.expired = validProbes > 0 && expiredProbes == validProbes
+	bytesPerCommit := commitInterval.Seconds() * s.rates.typical
+	logBytes := float64(s.log.end - s.log.first)
+	negligibleLag := min(bytesPerCommit, logBytes/50)
+	if g.lag <= negligibleLag {
 		g.lag = 0
 	}
 	return nil
@@ -195,23 +204,23 @@ func (s *shape) measureLag(r *reader, g *group, end float64) error {
 // queue file has been deleted, the end of the log if the message has not been written yet, and -1
 // if the offset cannot be determined.
 func (l *commitLog) offsetOf(p position) (int64, error) {
-	bases, err := l.numbers(p.dir)
-	if len(bases) == 0 || p.offset < 0 || p.offset > 1<<56 {
+	fileStarts, err := l.listNumericNames(p.dir)
+	if len(fileStarts) == 0 || p.offset < 0 || p.offset > 1<<56 {
 		return -1, err
 	}
-	at := p.offset * entryBytes
-	i := sort.Search(len(bases), func(i int) bool { return bases[i] > at }) - 1
+	entryStart := p.offset * entryBytes
+	i := sort.Search(len(fileStarts), func(i int) bool { return fileStarts[i] > entryStart }) - 1
 	if i < 0 {
 		return 0, nil
 	}
-	entry, err := l.read(fileName(p.dir, bases[i]), at-bases[i], entryBytes)
+	entry, err := l.read(filePath(p.dir, fileStarts[i]), entryStart-fileStarts[i], entryBytes)
 	const sizeField = 8
 	missing := len(entry) < entryBytes
-	isLastFile := i == len(bases)-1
+	isLastFile := i == len(fileStarts)-1
 	switch {
-	case missing && !isLastFile:
+	case missing && !isLastFile: // deleted since the listing
 		return 0, err
-	case missing || binary.BigEndian.Uint32(entry[sizeField:]) == 0:
+	case missing || binary.BigEndian.Uint32(entry[sizeField:]) == 0: // not written yet
 		return l.end, err
 	}
 	return int64(binary.BigEndian.Uint64(entry)), nil

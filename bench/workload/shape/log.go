@@ -41,35 +41,35 @@ type commitLog struct {
 	last       point // the last record
 }
 
-func fileName(dir string, base int64) string { return filepath.Join(dir, fmt.Sprintf("%020d", base)) }
+func filePath(dir string, base int64) string { return filepath.Join(dir, fmt.Sprintf("%020d", base)) }
 
 // openLog finds the start and end offsets of the commit log in dir. It ignores files that are
 // allocated but still empty.
 func openLog(r *reader, dir string) (*commitLog, error) {
-	bases, err := r.numbers(dir)
+	fileStarts, err := r.listNumericNames(dir)
 	if err != nil {
 		return nil, err
 	}
-	if len(bases) == 0 {
+	if len(fileStarts) == 0 {
 		return nil, fmt.Errorf("%w: there are no commit log files in %s; "+
 			"if the broker keeps them in another directory (storePathCommitLog), "+
 			"specify that directory with --commit-log; brokers in DLedger mode are not supported",
 			ErrNoTraffic, dir)
 	}
-	for _, base := range slices.Backward(bases) {
-		info, err := os.Stat(fileName(dir, base))
-		if unlessMissing(err) != nil {
+	for _, fileStart := range slices.Backward(fileStarts) {
+		info, err := os.Stat(filePath(dir, fileStart))
+		if ignoreMissing(err) != nil {
 			return nil, err
 		}
-		isLogFile := err == nil && info.Size() != 0 && (base-bases[0])%info.Size() == 0
-		if !isLogFile || !r.within(sampleDeadline) {
+		isLogFile := err == nil && info.Size() != 0 && (fileStart-fileStarts[0])%info.Size() == 0
+		if !isLogFile || !r.beforeDeadline(sampleDeadline) {
 			continue
 		}
-		l := &commitLog{reader: r, dir: dir, first: bases[0], end: base, fileBytes: info.Size()}
-		if err := l.findEnd(base + l.fileBytes); err != nil {
+		l := &commitLog{reader: r, dir: dir, first: fileStarts[0], end: fileStart, fileBytes: info.Size()}
+		if err := l.findEnd(fileStart + l.fileBytes); err != nil {
 			return nil, err
 		}
-		if l.end > base {
+		if l.end > fileStart {
 			return l, nil
 		}
 	}
@@ -79,27 +79,28 @@ func openLog(r *reader, dir string) (*commitLog, error) {
 // findEnd uses a binary search to find the last complete record between l.end and limit, and sets
 // l.end to the end of that record.
 func (l *commitLog) findEnd(limit int64) error {
-	from := l.end
-	for l.end < limit && l.within(sampleDeadline) {
+	probeStart := l.end
+	for l.end < limit && l.beforeDeadline(sampleDeadline) {
 		if limit-l.end <= windowBytes {
-			from = l.end
+			probeStart = l.end // one window covers the rest
 		}
-		if err := l.advanceEnd(from, min(limit, from+usualRecordBytes), limit); err != nil {
+		if err := l.advanceEnd(probeStart, min(limit, probeStart+usualRecordBytes), limit); err != nil {
 			return err
 		}
-		if l.end <= from { // nothing is written there
-			limit = from
+		if l.end <= probeStart { // no record was found, so the log ends before the probe
+			limit = probeStart
 		}
-		from = l.end + (limit-l.end)/2
+		probeStart = l.end + (limit-l.end)/2
 	}
 	return nil
 }
 
-// advanceEnd scans the windows that start in [from, to) until one has records, and moves l.end past
-// those. No window reaches beyond limit.
+// advanceEnd scans the windows that start in [from, to), and stops after the first window that
+// contains a record. It sets l.last to the last record of that window, and l.end to the end of that
+// record. No window reaches beyond limit.
 func (l *commitLog) advanceEnd(from, to, limit int64) error {
-	for at := from; at < to && l.within(sampleDeadline); at += windowBytes {
-		err := l.scan(at, min(at+windowBytes, limit), func(rec *message.Record) {
+	for windowStart := from; windowStart < to && l.beforeDeadline(sampleDeadline); windowStart += windowBytes {
+		err := l.scan(windowStart, min(windowStart+windowBytes, limit), func(rec *message.Record) {
 			l.end = rec.PhysicalOffset + int64(rec.Size)
 			l.last = pointOf(rec)
 		})
@@ -125,35 +126,36 @@ func (l *commitLog) scan(from, to int64, visit func(*message.Record)) error {
 	return nil
 }
 
-// scanFile is scan for a range within the file that starts at base.
+// scanFile calls visit for each valid record that starts in the log range [from, to), which must
+// lie in the file that starts at base. It finds records by searching for their magic number.
 func (l *commitLog) scanFile(base, from, to int64, visit func(*message.Record)) error {
-	path := fileName(l.dir, base)
-	b, err := l.read(path, from-base, to-from+slackBytes)
+	path := filePath(l.dir, base)
+	data, err := l.read(path, from-base, to-from+slackBytes)
 	if err != nil {
 		return err
 	}
 	var rec message.Record
-	for i := 0; i+magicField < len(b); {
-		skip := bytes.Index(b[i+magicField:], magicPrefix)
+	for i := 0; i+magicField < len(data); {
+		skip := bytes.Index(data[i+magicField:], magicPrefix)
 		i += skip
-		at := from + int64(i)
-		if skip < 0 || at >= to || i+positionField+8 > len(b) {
+		logOffset := from + int64(i)
+		if skip < 0 || logOffset >= to || i+positionField+8 > len(data) {
 			break
 		}
-		size, _ := message.PeekHeader(b[i:])
-		ownOffset := int64(binary.BigEndian.Uint64(b[i+positionField:]))
-		if ownOffset != at || size <= 0 || size > maxRecordBytes {
-			i++
+		size, _ := message.PeekHeader(data[i:])
+		storedOffset := int64(binary.BigEndian.Uint64(data[i+positionField:]))
+		if storedOffset != logOffset || size <= 0 || size > maxRecordBytes {
+			i++ // the magic number matched by chance
 			continue
 		}
-		whole := b[i:]
-		if size > int64(len(whole)) {
-			whole, err = l.read(path, at-base, size)
+		recordBytes := data[i:]
+		if size > int64(len(recordBytes)) { // the record extends past the bytes read
+			recordBytes, err = l.read(path, logOffset-base, size)
 			if err != nil {
 				return err
 			}
 		}
-		if kind, _ := message.CheckRecord(&rec, whole, message.CheckOptions{}); kind == message.KindRecord {
+		if kind, _ := message.CheckRecord(&rec, recordBytes, message.CheckOptions{}); kind == message.KindRecord {
 			visit(&rec)
 		}
 		i += int(size)
@@ -170,12 +172,14 @@ func (l *commitLog) scanFile(base, from, to int64, visit func(*message.Record)) 
 func (l *commitLog) sample(windows int) (*sample, error) {
 	s := newSample()
 	s.points = append(s.points, l.last)
-	partBytes := max((l.end-l.first+int64(windows)-1)/int64(windows), windowBytes)
+	logBytes := l.end - l.first
+	partBytes := (logBytes + int64(windows) - 1) / int64(windows) // rounded up
+	partBytes = max(partBytes, windowBytes)
 	random := rand.New(rand.NewPCG(1, 1))
 	// In bit-reversed order, the windows are evenly spread even if the deadline ends the loop.
-	width := bits.Len(uint(windows - 1))
-	for i := uint(0); i < 1<<width && l.within(sampleDeadline); i++ {
-		part := int64(bits.Reverse(i) >> (bits.UintSize - width))
+	indexBits := bits.Len(uint(windows - 1))
+	for i := uint(0); i < 1<<indexBits && l.beforeDeadline(sampleDeadline); i++ {
+		part := int64(bits.Reverse(i) >> (bits.UintSize - indexBits))
 		from := l.first + part*partBytes + random.Int64N(partBytes-windowBytes+1)
 		to := min(from+windowBytes, l.end)
 		if err := l.scan(from, to, s.add); err != nil {

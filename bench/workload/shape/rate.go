@@ -28,22 +28,27 @@ type timeline []point
 func (t timeline) sorted() timeline {
 	byOffset := func(a, b point) int { return cmp.Compare(a.offset, b.offset) }
 	t = slices.Compact(slices.SortedFunc(slices.Values(t), byOffset))
-	var shift int64
+	var shiftMs int64
 	for i := 1; i < len(t); i++ {
-		if before := t[i-1]; t[i].ms+shift < before.ms {
-			msPerByte := float64(before.ms-t[0].ms) / float64(max(before.offset-t[0].offset, 1))
-			shift = before.ms + int64(msPerByte*float64(t[i].offset-before.offset)) - t[i].ms
+		if previous := t[i-1]; t[i].ms+shiftMs < previous.ms {
+			msPerByte := float64(previous.ms-t[0].ms) / float64(max(previous.offset-t[0].offset, 1))
+			expectedMs := previous.ms + int64(msPerByte*float64(t[i].offset-previous.offset))
+			shiftMs = expectedMs - t[i].ms
 		}
-		t[i].ms += shift
+		t[i].ms += shiftMs
 	}
 	return t
 }
 
-// offsetAt returns the offset that the log had reached at the given time.
+// offsetAt returns the offset that the log had reached at the given time, by linear interpolation
+// between the two nearest points.
 func (t timeline) offsetAt(ms int64) float64 {
 	i := sort.Search(len(t), func(i int) bool { return t[i].ms >= ms })
-	if i == 0 || i == len(t) {
-		return float64(t[max(i-1, 0)].offset)
+	if i == 0 {
+		return float64(t[0].offset)
+	}
+	if i == len(t) {
+		return float64(t[i-1].offset)
 	}
 	a, b := t[i-1], t[i]
 	return float64(a.offset) + float64(b.offset-a.offset)*float64(ms-a.ms)/float64(b.ms-a.ms)
@@ -64,30 +69,34 @@ func (t timeline) stretches() (all []stretch) {
 		return nil
 	}
 	for i := 1; i < len(t); i++ {
+		// Average over widthMs around the middle of the stretch, but stay inside the timeline.
 		startMs := (t[i-1].ms + t[i].ms - widthMs) / 2
 		startMs = min(max(startMs, firstMs), lastMs-widthMs)
-		written := t.offsetAt(startMs+widthMs) - t.offsetAt(startMs)
-		all = append(all, stretch{from: t[i-1], to: t[i], rate: written * 1000 / float64(widthMs)})
+		writtenBytes := t.offsetAt(startMs+widthMs) - t.offsetAt(startMs)
+		all = append(all, stretch{from: t[i-1], to: t[i], rate: writtenBytes * 1000 / float64(widthMs)})
 	}
 	slices.SortStableFunc(all, func(a, b stretch) int { return cmp.Compare(b.rate, a.rate) })
 	return all
 }
 
-// refine adds points to a timeline to measure the peak write rate more precisely, and returns the
-// sorted result. In a large log the sampled points are far apart, so the average rate between two
-// points can hide a short peak. refine reads additional records in the long gaps that have the
+// refinePeaks adds points to a timeline to measure the peak write rate more precisely, and returns
+// the sorted result. In a large log the sampled points are far apart, so the average rate between
+// two points can hide a short peak. refine reads additional records in the long gaps that have the
 // highest write rates.
-func (l *commitLog) refine(points timeline) (timeline, error) {
-	const stretches, parts = 16, 16
-	long := slices.DeleteFunc(points.sorted().stretches(), func(s stretch) bool {
-		return s.to.ms-s.from.ms < 2000 || s.to.offset-s.from.offset < parts*windowBytes
-	})
-	for _, s := range long[:min(len(long), stretches)] {
-		for i := int64(1); i < parts && l.within(peakDeadline); i++ {
-			from := s.from.offset + (s.to.offset-s.from.offset)/parts*i
+func (l *commitLog) refinePeaks(points timeline) (timeline, error) {
+	const maxGaps, partsPerGap = 16, 16
+	var longGaps []stretch // highest rate first
+	for _, gap := range points.sorted().stretches() {
+		if gap.to.ms-gap.from.ms >= 2000 && gap.to.offset-gap.from.offset >= partsPerGap*windowBytes {
+			longGaps = append(longGaps, gap)
+		}
+	}
+	for _, gap := range longGaps[:min(len(longGaps), maxGaps)] {
+		for i := int64(1); i < partsPerGap && l.beforeDeadline(peakDeadline); i++ {
+			from := gap.from.offset + (gap.to.offset-gap.from.offset)/partsPerGap*i
 			found := false
 			err := l.scan(from, from+windowBytes, func(rec *message.Record) {
-				if !found {
+				if !found { // only the first record of the window
 					points = append(points, pointOf(rec))
 					found = true
 				}
@@ -109,20 +118,23 @@ type rates struct {
 	resolution          time.Duration // time over which the peak is averaged
 }
 
+// rates computes the peak, mean and typical write rate of a sorted timeline. Half of the log was
+// written at the typical rate or faster.
 func (t timeline) rates() (r rates) {
-	all := t.stretches()
-	if len(all) == 0 {
+	fastestFirst := t.stretches()
+	if len(fastestFirst) == 0 {
 		return r
 	}
-	total := t[len(t)-1].offset - t[0].offset
+	totalBytes := t[len(t)-1].offset - t[0].offset
 	r.span = time.Duration(t[len(t)-1].ms-t[0].ms) * time.Millisecond
-	r.peak = all[0].rate
-	r.mean = float64(total) / r.span.Seconds()
-	r.resolution = max(t.resolutionAt(all[0]), min(time.Second, r.span))
-	var sum int64
-	for _, s := range all {
-		sum += s.to.offset - s.from.offset
-		if 2*sum >= total {
+	r.peak = fastestFirst[0].rate
+	r.mean = float64(totalBytes) / r.span.Seconds()
+	finestResolution := min(time.Second, r.span)
+	r.resolution = max(t.resolutionAt(fastestFirst[0]), finestResolution)
+	var bytesSoFar int64
+	for _, s := range fastestFirst {
+		bytesSoFar += s.to.offset - s.from.offset
+		if 2*bytesSoFar >= totalBytes {
 			r.typical = s.rate
 			break
 		}
@@ -130,8 +142,9 @@ func (t timeline) rates() (r rates) {
 	return r
 }
 
-// resolutionAt returns the time over which the rate of a stretch is really averaged: the rate is
-// interpolated between the nearest points outside the second around its middle.
+// resolutionAt returns the time over which the rate of s is in effect averaged. The rate refers to
+// a one-second interval around the middle of s. But it is interpolated from the last point before
+// that interval and the first point after it, so the result is the time between these two points.
 func (t timeline) resolutionAt(s stretch) time.Duration {
 	middleMs := (s.from.ms + s.to.ms) / 2
 	firstInside := sort.Search(len(t), func(i int) bool { return t[i].ms > middleMs-500 })

@@ -31,12 +31,12 @@ type reader struct {
 	cached bool // a file could not be read past the page cache
 }
 
-// within reports whether the time elapsed since r.start is less than deadline.
-func (r *reader) within(deadline time.Duration) bool { return time.Since(r.start) < deadline }
+// beforeDeadline reports whether the time elapsed since r.start is less than deadline.
+func (r *reader) beforeDeadline(deadline time.Duration) bool { return time.Since(r.start) < deadline }
 
-// wait sleeps before a read of n bytes, for as long as is needed to keep the read rate within
+// throttle sleeps before a read of n bytes, for as long as is needed to keep the read rate within
 // readsPerSecond and bytesPerSecond.
-func (r *reader) wait(n int64) error {
+func (r *reader) throttle(n int64) error {
 	time.Sleep(time.Until(r.next))
 	r.next = time.Now().Add(max(time.Second/readsPerSecond, time.Duration(n)*time.Second/bytesPerSecond))
 	return r.ctx.Err()
@@ -44,33 +44,36 @@ func (r *reader) wait(n int64) error {
 
 // read returns up to n bytes of a file, starting at the given offset. The returned slice is valid
 // only until the next call of read.
-func (r *reader) read(path string, at, n int64) ([]byte, error) {
+func (r *reader) read(path string, offset, n int64) ([]byte, error) {
 	const align = mmap.DirectAlignment
-	skip := at % align
-	length := (skip + n + align - 1) / align * align
-	if err := r.wait(length); err != nil {
+	padding := offset % align
+	alignedLength := (padding + n + align - 1) / align * align
+	if err := r.throttle(alignedLength); err != nil {
 		return nil, err
 	}
 	f, direct, err := fsutil.OpenUncached(path)
 	if err != nil {
-		return nil, unlessMissing(err)
+		return nil, ignoreMissing(err)
 	}
 	defer f.Close()
 	r.cached = r.cached || !direct
-	if int64(len(r.buf)) < length {
-		r.buf = mmap.Aligned(int(length))
+	if int64(len(r.buf)) < alignedLength {
+		r.buf = mmap.Aligned(int(alignedLength))
 	}
-	// After a short read at the end of the file, ReadAt continues at an unaligned position.
-	got, err := f.ReadAt(r.buf[:length], at-skip)
+	// After a short read at the end of the file, ReadAt retries at an unaligned position, which
+	// direct I/O rejects. An error after an unaligned number of bytes therefore means EOF.
+	got, err := f.ReadAt(r.buf[:alignedLength], offset-padding)
 	if err != nil && err != io.EOF && got%align == 0 {
 		return nil, err
 	}
-	return r.buf[min(skip, int64(got)):min(skip+n, int64(got))], nil
+	start := min(padding, int64(got))
+	end := min(padding+n, int64(got))
+	return r.buf[start:end], nil
 }
 
-// names lists a directory in no particular order.
-func (r *reader) names(path string) ([]string, error) {
-	if err := r.wait(0); err != nil {
+// listNames lists a directory in no particular order.
+func (r *reader) listNames(path string) ([]string, error) {
+	if err := r.throttle(0); err != nil {
 		return nil, err
 	}
 	f, _, err := fsutil.OpenUncached(path)
@@ -78,17 +81,18 @@ func (r *reader) names(path string) ([]string, error) {
 		return nil, nil // a corrupt topic name, which the checksum of a record does not cover
 	}
 	if err != nil {
-		return nil, unlessMissing(err)
+		return nil, ignoreMissing(err)
 	}
 	defer f.Close()
 	names, err := f.Readdirnames(maxNames)
-	return names, unlessMissing(err)
+	return names, ignoreMissing(err)
 }
 
-// numbers lists a directory and returns the numeric file names in ascending order. In a store,
-// such a name is either the start offset of a commit log or consume queue file, or a queue ID.
-func (r *reader) numbers(path string) (numbers []int64, err error) {
-	names, err := r.names(path)
+// listNumericNames lists a directory and returns the numeric file names in ascending order. In a
+// store, such a name is either the start offset of a commit log or consume queue file, or a queue
+// ID.
+func (r *reader) listNumericNames(path string) (numbers []int64, err error) {
+	names, err := r.listNames(path)
 	for _, name := range names {
 		if n, err := strconv.ParseUint(name, 10, 62); err == nil {
 			numbers = append(numbers, int64(n))
@@ -98,8 +102,9 @@ func (r *reader) numbers(path string) (numbers []int64, err error) {
 	return numbers, err
 }
 
-// unlessMissing returns err, or nil if it only says that there is nothing to read.
-func unlessMissing(err error) error {
+// ignoreMissing returns nil if err is io.EOF or means that a path does not exist. Any other error
+// is returned unchanged.
+func ignoreMissing(err error) error {
 	if err == io.EOF || errors.Is(err, fs.ErrNotExist) || errors.Is(err, syscall.ENOTDIR) {
 		return nil
 	}

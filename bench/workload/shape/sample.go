@@ -86,7 +86,7 @@ func isDelayed(topic string) bool {
 
 // add counts the next record of the current window.
 func (s *sample) add(rec *message.Record) {
-	if s.latest == (point{}) {
+	if s.latest == (point{}) { // the first record of the window
 		s.points = append(s.points, pointOf(rec))
 	}
 	s.latest = pointOf(rec)
@@ -101,7 +101,8 @@ func (s *sample) add(rec *message.Record) {
 	s.countTopic(rec)
 }
 
-// countPut adds a message to the current put, or starts a new put with it.
+// countPut adds a message to the current batch if its queue, producer and timestamps match, and
+// otherwise starts a new batch. A delayed message is never batched, and is counted in s.delayed.
 func (s *sample) countPut(rec *message.Record) {
 	p := put{string(rec.Topic), rec.QueueID, rec.BornTimestamp, rec.StoreTimestamp, rec.BornHost}
 	delayed := isDelayed(p.topic)
@@ -151,85 +152,89 @@ func (s *sample) countTopic(rec *message.Record) {
 		s.topics[name] = t
 	}
 	t.messages++
-	if name == string(rec.Topic) {
+	if name == string(rec.Topic) { // otherwise the queue ID is that of a system topic
 		t.queues[rec.QueueID]++
 	}
-	if t.lastWindow != s.windows {
+	if t.lastWindow != s.windows { // the topic's first message in this window
 		t.windows++
 		t.lastWindow = s.windows
 	}
 }
 
+// endPut counts the messages of the current batch under its size, and starts an empty batch.
 func (s *sample) endPut() {
 	s.batches[s.putSize] += int64(s.putSize)
 	s.put = put{}
 	s.putSize = 0
 }
 
-func (s *sample) endWindow(covered int64) {
+// endWindow finishes the current window, and adds its last record to the timeline.
+func (s *sample) endWindow(coveredBytes int64) {
 	s.endPut()
 	if s.latest != (point{}) {
 		s.points = append(s.points, s.latest)
 	}
 	s.windows++
-	s.covered += covered
+	s.covered += coveredBytes
 	s.latest = point{}
 }
 
 // share returns n divided by the number of sampled messages, excluding messages in system topics.
 func (s *sample) share(n int64) float64 { return float64(n) / float64(s.messages-s.system) }
 
-// batch estimates how many messages the producers send in one batch. The log does not mark batches,
-// so adjacent records with the same queue, producer and timestamps are counted as one batch. The
-// estimate is the median batch size over all sampled messages.
+// estimateBatch estimates how many messages the producers send in one batch. The log does not mark
+// batches, so adjacent records with the same queue, producer and timestamps are counted as one
+// batch. The estimate is the median batch size over all sampled messages.
 //
 // If a few queues get most of the traffic, single messages often look like a batch by chance. In
 // that case, batch does not trust an estimate above 1, and returns size 1 with known set to false.
-func (s *sample) batch() (size int, known bool) {
-	var sum int64
+func (s *sample) estimateBatch() (size int, known bool) {
+	var messagesSoFar int64
 	for _, size = range slices.Sorted(maps.Keys(s.batches)) {
-		sum += s.batches[size]
-		if 2*sum >= s.messages {
+		messagesSoFar += s.batches[size]
+		if 2*messagesSoFar >= s.messages {
 			break
 		}
 	}
-	var chance float64 // that two messages go to the same queue
+	var sameQueueChance float64 // that two messages go to the same queue
 	for _, t := range s.topics {
 		for _, n := range t.queues {
-			chance += s.share(n) * s.share(n)
+			sameQueueChance += s.share(n) * s.share(n)
 		}
 	}
-	// Of single messages, the share (1-chance)² has no neighbour in its queue.
-	if size > 1 && (1-chance)*(1-chance) <= 0.5 {
+	// An unbatched message is recognized only if both adjacent records are in other queues.
+	recognizedShare := (1 - sameQueueChance) * (1 - sameQueueChance)
+	if size > 1 && recognizedShare <= 0.5 {
 		return 1, false
 	}
 	return size, true
 }
 
-// skew estimates how unevenly the messages are spread over the topics, as the exponent of a Zipf
-// distribution. It computes the probability that two sampled messages have the same topic, and
+// estimateSkew estimates how unevenly the messages are spread over the topics, as the exponent of a
+// Zipf distribution. It computes the probability that two sampled messages have the same topic, and
 // returns the exponent for which a Zipf distribution has that probability. Fitting a curve to the
 // message counts of the busiest topics would be less accurate, because a sample tends to
 // overestimate those counts.
-func (s *sample) skew(topics, batch int) float64 {
-	var same float64
+func (s *sample) estimateSkew(topics, batch int) float64 {
+	var sameTopicChance float64
 	for _, t := range s.topics {
-		same += s.share(t.messages) * s.share(max(t.messages-int64(batch), 0))
+		inOtherBatches := max(t.messages-int64(batch), 0)
+		sameTopicChance += s.share(t.messages) * s.share(inOtherBatches)
 	}
 	const step, steps = 0.05, 200
 	i := sort.Search(steps, func(i int) bool {
 		var expected float64
-		for _, share := range zipf(topics, (float64(i)+0.5)*step) {
+		for _, share := range zipfShares(topics, (float64(i)+0.5)*step) {
 			expected += share * share
 		}
-		return expected >= same
+		return expected >= sameTopicChance
 	})
 	return float64(i) * step
 }
 
-// zipf returns the fraction of all messages that each topic receives under a Zipf distribution with
-// the exponent skew. The busiest topic comes first.
-func zipf(topics int, skew float64) []float64 {
+// zipfShares returns the fraction of all messages that each topic receives under a Zipf
+// distribution with the exponent skew. The busiest topic comes first.
+func zipfShares(topics int, skew float64) []float64 {
 	shares := make([]float64, topics)
 	sum := 0.0
 	for i := range shares {
@@ -246,57 +251,58 @@ func zipf(topics int, skew float64) []float64 {
 // more topics, the total number of queues is extrapolated.
 const maxListedTopics = 500
 
-// topicNames returns the sorted names of the applications' topics. They come from the sample,
-// unless that seems to have missed some.
+// topicNames returns the sorted names of the application topics in the sample. If the sample seems
+// to have missed topics, the names come from the consume queue directory instead.
 func (s *shape) topicNames(r *reader) ([]string, error) {
 	names := slices.Sorted(maps.Keys(s.sample.topics))
-	rare := 0
+	seenOnce := 0
 	for _, t := range s.sample.topics {
 		if t.windows == 1 {
-			rare++
+			seenOnce++
 		}
 	}
 	// If many topics were seen only once, the sample has missed others.
-	if s.sample.covered < s.log.end-s.log.first && rare > len(names)/20 {
-		all, err := r.names(s.queueDir)
+	if s.sample.covered < s.log.end-s.log.first && seenOnce > len(names)/20 {
+		dirNames, err := r.listNames(s.queueDir)
 		if err != nil {
 			return nil, err
 		}
-		all = slices.DeleteFunc(all, isSystem)
-		isRocksDB := slices.Contains(all, "CURRENT")
-		if len(all) > len(names) && !isRocksDB {
-			names = slices.Sorted(slices.Values(all))
+		dirNames = slices.DeleteFunc(dirNames, isSystem)
+		isRocksDB := slices.Contains(dirNames, "CURRENT")
+		if len(dirNames) > len(names) && !isRocksDB {
+			names = slices.Sorted(slices.Values(dirNames))
 		}
 	}
 	return names, nil
 }
 
-// countQueues estimates how many application topics the store has, and how many consume queues
-// those topics have in total.
+// countQueues sets s.topics to the number of application topics, and s.queues to their total number
+// of queues. It lists the directories of evenly spaced topics, and extrapolates to the other
+// topics.
 func (s *shape) countQueues(r *reader) error {
 	names, err := s.topicNames(r)
 	if err != nil {
 		return err
 	}
-	toList := min(len(names), maxListedTopics)
-	var listed, queues int
-	for listed < toList {
-		name := names[listed*len(names)/toList]
-		ids, err := r.numbers(filepath.Join(s.queueDir, filepath.Base(name)))
+	topicsToList := min(len(names), maxListedTopics)
+	var listedTopics, queues int
+	for listedTopics < topicsToList {
+		name := names[listedTopics*len(names)/topicsToList]
+		queueIDs, err := r.listNumericNames(filepath.Join(s.queueDir, filepath.Base(name)))
 		if err != nil {
 			return err
 		}
-		seen := 1
+		sampledQueues := 1
 		if t := s.sample.topics[name]; t != nil {
-			seen = max(seen, len(t.queues))
+			sampledQueues = max(sampledQueues, len(t.queues))
 		}
-		queues += max(len(ids), seen)
-		listed++
-		if !r.within(queueDeadline) {
+		queues += max(len(queueIDs), sampledQueues)
+		listedTopics++
+		if !r.beforeDeadline(queueDeadline) {
 			break
 		}
 	}
 	s.topics = len(names)
-	s.queues = queues * len(names) / listed
+	s.queues = queues * len(names) / listedTopics
 	return nil
 }

@@ -53,9 +53,10 @@ func Derive(ctx context.Context, dir, logDir string) ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
-	return s.file()
+	return s.workloadFile()
 }
 
+// measure collects the statistics of the store in dir from at most the given number of log windows.
 func measure(ctx context.Context, dir, logDir string, windows int) (*shape, error) {
 	r := &reader{ctx: ctx, start: time.Now()}
 	// The offsets come first, so that none of them points past the end of the log.
@@ -70,7 +71,7 @@ func measure(ctx context.Context, dir, logDir string, windows int) (*shape, erro
 	if err != nil {
 		return nil, err
 	}
-	timeline, err := s.log.refine(s.sample.points)
+	timeline, err := s.log.refinePeaks(s.sample.points)
 	if err != nil {
 		return nil, err
 	}

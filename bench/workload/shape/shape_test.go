@@ -123,10 +123,10 @@ func (s *testStore) write(path string, data []byte, size int) {
 func (s *testStore) save() {
 	for base := 0; base < len(s.log)+testFileBytes; base += testFileBytes {
 		content := s.log[min(base, len(s.log)):min(base+testFileBytes, len(s.log))]
-		s.write(fileName("commitlog", int64(base)), content, testFileBytes)
+		s.write(filePath("commitlog", int64(base)), content, testFileBytes)
 	}
 	for queue, entries := range s.queues {
-		s.write(fileName("consumequeue/"+queue, 0), entries, len(entries)+100*entryBytes)
+		s.write(filePath("consumequeue/"+queue, 0), entries, len(entries)+100*entryBytes)
 	}
 	s.write("config/consumerOffset.json", []byte("{\n\t\"offsetTable\":{"+strings.Join(s.offsets, ",")+"}\n}"), 0)
 }
@@ -143,7 +143,7 @@ func derive(t *testing.T, dir string, windows int) (s *shape, b workload.Spec, t
 		}
 	})
 	must(t, err)
-	file, err := s.file()
+	file, err := s.workloadFile()
 	must(t, err)
 	path := filepath.Join(t.TempDir(), "derived.yaml")
 	must(t, os.WriteFile(path, file, 0o666))
@@ -249,10 +249,10 @@ func TestDerive_ToleratesTheStateOfARunningBroker(t *testing.T) {
 	must(t, os.Rename(offsets, offsets+".bak"))
 	must(t, os.Chtimes(offsets+".bak", saved, saved))
 	store.write("config/consumerOffset.json", []byte(`{"offsetTable":{"to`), 0)
-	store.write(fileName("commitlog", 5*testFileBytes), nil, 0)
+	store.write(filePath("commitlog", 5*testFileBytes), nil, 0)
 	// The second file is listed, but deleted before it is read.
-	second := filepath.Join(store.dir, fileName("commitlog", testFileBytes))
-	oldest := filepath.Join(store.dir, fileName("commitlog", 0))
+	second := filepath.Join(store.dir, filePath("commitlog", testFileBytes))
+	oldest := filepath.Join(store.dir, filePath("commitlog", 0))
 	must(t, errors.Join(os.Remove(oldest), os.Remove(second), os.Symlink("deleted", second)))
 
 	s, got, text := derive(t, store.dir, maxWindows)
