@@ -12,8 +12,9 @@ type Change struct {
 	Lookups           *Frequency
 }
 
-// Apply returns s with the change. s is either original or a variation of it. A field in which the
-// two differ keeps its value, because it defines the variation. The result is not validated.
+// Apply returns s with the change applied, without validating the result. s is either original or a
+// variation of original. A field in which s differs from original is not changed, because that
+// difference is the purpose of the variation.
 func (c Change) Apply(s, original Spec) Spec {
 	if c.Memory != nil && s.Memory == original.Memory {
 		s.Memory = *c.Memory
@@ -40,7 +41,7 @@ type Frequency float64
 
 // UnmarshalText parses a number such as 0, 500, 5k or 5k/s.
 func (f *Frequency) UnmarshalText(text []byte) error {
-	n, err := parseCount(perSecond.ReplaceAllString(string(text), ""))
+	n, err := parseCount(perSecondSuffix.ReplaceAllString(string(text), ""))
 	if err != nil || n < 0 {
 		return fmt.Errorf("got %q, want a number per second such as 0, 500 or 5k", text)
 	}

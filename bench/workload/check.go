@@ -26,27 +26,28 @@ type problems []error
 
 func (p *problems) add(format string, args ...any) { *p = append(*p, fmt.Errorf(format, args...)) }
 
-// within adds a problem unless a value is in a range. NaN is in none.
-func (p *problems) within(name string, got, least, most float64) {
+// checkRange adds a problem if got is NaN or outside the range [least, most].
+func (p *problems) checkRange(name string, got, least, most float64) {
 	if !(got >= least && got <= most) {
-		p.add("%s: got %s, want %s to %s", name, plain(got), plain(least), plain(most))
+		p.add("%s: got %s, want %s to %s", name, formatNumber(got), formatNumber(least), formatNumber(most))
 	}
 }
 
 // check returns an error for every invalid field of a workload whose defaults are filled in.
 func (s Spec) check() error {
 	var p problems
-	p.within("topics", float64(s.Topics), 1, maxQueues)
-	p.within("queues", float64(s.Queues), 1, float64(maxQueues/min(max(s.Topics, 1), maxQueues)))
-	p.within("skew", s.Skew, 0, 10)
-	p.within("size of the smallest body", float64(s.Size.Min()), MinBodyBytes, maxBodyBytes)
-	p.within("tags", float64(s.Tags), 0, maxTags)
-	p.within("batch", float64(s.Batch), 1, maxBatch)
-	p.within("delayed", s.Delayed, 0, 1)
-	p.within("producers", float64(s.Producers), 1, maxProducers)
-	p.within("lookups", s.Lookups, 0, maxRate)
-	if put := int64(s.Batch) * int64(s.Size.Max()+recordOverhead); put > maxBodyBytes {
-		p.add("batch: a put can have %v, want at most %v; lower batch or size", Bytes(put), Bytes(maxBodyBytes))
+	p.checkRange("topics", float64(s.Topics), 1, maxQueues)
+	topics := min(max(s.Topics, 1), maxQueues) // a valid divisor even if s.Topics is invalid
+	p.checkRange("queues", float64(s.Queues), 1, float64(maxQueues/topics))
+	p.checkRange("skew", s.Skew, 0, 10)
+	p.checkRange("size of the smallest body", float64(s.Size.Min()), MinBodyBytes, maxBodyBytes)
+	p.checkRange("tags", float64(s.Tags), 0, maxTags)
+	p.checkRange("batch", float64(s.Batch), 1, maxBatch)
+	p.checkRange("delayed", s.Delayed, 0, 1)
+	p.checkRange("producers", float64(s.Producers), 1, maxProducers)
+	p.checkRange("lookups", s.Lookups, 0, maxRate)
+	if putBytes := int64(s.Batch) * int64(s.Size.Max()+recordOverhead); putBytes > maxBodyBytes {
+		p.add("batch: a put can have %v, want at most %v; lower batch or size", Bytes(putBytes), Bytes(maxBodyBytes))
 	}
 	if s.Delayed > 0 && s.Batch > 1 {
 		p.add("delayed: a batch cannot contain delayed messages; set batch to 1")
@@ -62,45 +63,51 @@ func (s Spec) check() error {
 	return errors.Join(p...)
 }
 
+// checkSteps adds the problems of the append rates and the catch-up rates to p.
 func (s Spec) checkSteps(p *problems) {
 	if len(s.Steps) > 0 && len(s.Rate) > 1 {
 		p.add("rate: got the ladder %v and a list of steps, want only one of them", s.Rate)
 	}
 	catchesUp := func(step Step) bool { return step.CatchUp != nil && *step.CatchUp > 0 }
 	hasCatchUp := s.CatchUp > 0 || slices.ContainsFunc(s.Steps, catchesUp)
-	if hasCatchUp && !s.lags() {
+	if hasCatchUp && !s.hasLaggingGroup() {
 		p.add("catchUp: no group has a lag, so there is nothing to catch up on")
 	}
+	isLadder := len(s.Steps) == 0
 	loads := s.Loads(nil)
 	for i, load := range loads {
 		switch {
 		case load.Offered == 0:
 			p.add("steps[%d]: neither the step nor the workload has a rate", i)
-		case len(s.Steps) == 0 && i > 0 && load.Offered <= loads[i-1].Offered:
+		case isLadder && i > 0 && load.Offered <= loads[i-1].Offered:
 			p.add("rate: got %v after %v, want rising rates; use steps for any other order", s.Rate[i], s.Rate[i-1])
 		default:
-			p.within("rate in messages per second", load.Offered, 0, maxRate)
+			p.checkRange("rate in messages per second", load.Offered, 0, maxRate)
 		}
 	}
 }
 
+// checkGroups adds the problems of the consumer groups to p. A lag that is given as a time is
+// converted to bytes at the rate of the first step.
 func (s Spec) checkGroups(p *problems) {
-	p.within("number of groups", float64(len(s.Groups)), 0, maxGroups)
+	p.checkRange("number of groups", float64(len(s.Groups)), 0, maxGroups)
 	for i, g := range s.Groups {
-		at := fmt.Sprintf("groups[%d]: ", i)
-		p.within(at+"topics", float64(g.Topics), 1, float64(s.Topics))
-		p.within(at+"tags", float64(g.Tags), 0, float64(s.Tags))
-		lag := float64(g.Lag.Bytes)
+		prefix := fmt.Sprintf("groups[%d]: ", i)
+		p.checkRange(prefix+"topics", float64(g.Topics), 1, float64(s.Topics))
+		p.checkRange(prefix+"tags", float64(g.Tags), 0, float64(s.Tags))
+		lagBytes := float64(g.Lag.Bytes)
 		if loads := s.Loads(nil); len(loads) > 0 {
-			lag += time.Duration(g.Lag.Time).Seconds() * loads[0].Offered * s.RecordBytes()
+			lagBytes += time.Duration(g.Lag.Time).Seconds() * loads[0].Offered * s.RecordBytes()
 		}
-		if lag > float64(s.Log) {
-			p.add("%slag: it is %s of log, but only %v are retained; raise log or use oldest", at, size(lag), s.Log)
+		if lagBytes > float64(s.Log) {
+			p.add("%slag: it is %s of log, but only %v are retained; raise log or use oldest",
+				prefix, formatSize(lagBytes), s.Log)
 		}
 	}
 }
 
-func size(bytes float64) string { return human.Size(int64(min(bytes, 1<<62))) }
+// formatSize formats a number of bytes, which it caps so that the conversion cannot overflow.
+func formatSize(bytes float64) string { return human.Size(int64(min(bytes, 1<<62))) }
 
 // These estimates of what a store needs hold for RocketMQ's default file sizes.
 const (
@@ -117,38 +124,38 @@ const (
 
 // DiskBytes estimates the disk space that a store needs for s, which must have been resolved.
 func (s Spec) DiskBytes() float64 {
-	retained := float64(s.Log) * s.MessageBytes() / s.RecordBytes()
-	extraFiles := 4 * float64(s.File) // allocated ahead, or being deleted
-	queues := float64(s.Topics*s.Queues) * queueDiskBytes
-	return retained + extraFiles + indexFileBytes + queues
+	logAndEntryBytes := float64(s.Log) * s.MessageBytes() / s.RecordBytes()
+	extraFileBytes := 4 * float64(s.File) // allocated ahead, or being deleted
+	queueBytes := float64(s.Topics*s.Queues) * queueDiskBytes
+	return logAndEntryBytes + extraFileBytes + indexFileBytes + queueBytes
 }
 
-// Fits returns an error that says what s needs, if the machine and the directory that facts
-// describe have too little disk space, memory or files. It ignores limits that are unknown. s must
-// have been resolved.
+// Fits returns an error if the machine that facts describes has too little disk space or memory for
+// s, or allows too few open files or mappings. Unknown limits are ignored. s must have been
+// resolved.
 func (s Spec) Fits(facts host.Facts) error {
-	var needs []string
-	need := func(amount float64, limit uint64, format string, args ...any) {
+	var unmetNeeds []string
+	require := func(amount float64, limit uint64, format string, args ...any) {
 		if limit > 0 && amount > float64(limit) {
-			needs = append(needs, fmt.Sprintf(format, args...))
+			unmetNeeds = append(unmetNeeds, fmt.Sprintf(format, args...))
 		}
 	}
 	queues := float64(s.Topics * s.Queues)
 	messages := float64(s.Log) / s.RecordBytes()
-	disk := s.DiskBytes()
-	need(2*disk, facts.Dir.AvailableBytes, "%s of disk space, but may use only half of the %s that are free",
-		size(disk), human.Size(facts.Dir.AvailableBytes))
-	memory := max(float64(s.Memory), MinMemoryBytes+queues*queueMemoryBytes)
-	need(memory, facts.AvailableBytes, "%s of memory, but only %s are available",
-		size(memory), human.Size(facts.AvailableBytes))
-	open := min(queues, openQueues) + programFiles // a full file needs no descriptor
-	need(open, facts.OpenFiles, "%.0f open files, but the limit is %d (ulimit -n)", open, facts.OpenFiles)
-	mapped := open + float64(s.Log)/float64(s.File) + messages/entriesPerFile
-	need(mapped, facts.MaxMapCount, "%.0f memory mappings, but the limit is %d (vm.max_map_count)",
-		mapped, facts.MaxMapCount)
-	if len(needs) > 0 {
+	diskBytes := s.DiskBytes()
+	require(2*diskBytes, facts.Dir.AvailableBytes, "%s of disk space, but may use only half of the %s that are free",
+		formatSize(diskBytes), human.Size(facts.Dir.AvailableBytes))
+	memoryBytes := max(float64(s.Memory), MinMemoryBytes+queues*queueMemoryBytes)
+	require(memoryBytes, facts.AvailableBytes, "%s of memory, but only %s are available",
+		formatSize(memoryBytes), human.Size(facts.AvailableBytes))
+	openFiles := min(queues, openQueues) + programFiles // a full file needs no descriptor
+	require(openFiles, facts.OpenFiles, "%.0f open files, but the limit is %d (ulimit -n)", openFiles, facts.OpenFiles)
+	mappings := openFiles + float64(s.Log)/float64(s.File) + messages/entriesPerFile
+	require(mappings, facts.MaxMapCount, "%.0f memory mappings, but the limit is %d (vm.max_map_count)",
+		mappings, facts.MaxMapCount)
+	if len(unmetNeeds) > 0 {
 		return fmt.Errorf("the workload %q does not fit this machine: it needs %s",
-			s.Name, strings.Join(needs, "; and "))
+			s.Name, strings.Join(unmetNeeds, "; and "))
 	}
 	return nil
 }

@@ -29,30 +29,30 @@ func (d *Definition) Resolve(dir string) (Spec, error) {
 	return s.Resolve()
 }
 
-// inherit returns the fields of d on top of those of its base. It fills in no defaults, because
-// they depend on the final fields. The parameter "reading" is that of loadFields.
-func (d *Definition) inherit(dir string, reading []string) (Spec, error) {
+// inherit loads the base workload of d, and overrides it with the fields that d sets. Defaults are
+// not filled in, because they depend on the final fields. See loadFields for dir and openPaths.
+func (d *Definition) inherit(dir string, openPaths []string) (Spec, error) {
 	if d.own.Base == "" {
 		return d.own.Spec, nil
 	}
-	base, err := loadFields(d.own.Base, dir, reading)
+	base, err := loadFields(d.own.Base, dir, openPaths)
 	if err != nil {
 		return Spec{}, fmt.Errorf("base: %w", err)
 	}
-	var given map[string]any
-	if err := d.decode(&given); err != nil {
+	var givenFields map[string]any
+	if err := d.decode(&givenFields); err != nil {
 		return Spec{}, err
 	}
 
-	// Leave out what would contradict the new fields.
+	// Clear the fields of the base that would contradict the fields of d.
 	base.Name = ""
-	if given["rate"] != nil {
+	if givenFields["rate"] != nil {
 		base.Steps = nil
 	}
 	if len(d.own.Steps) > 0 && len(base.Rate) > 1 {
 		base.Rate = nil
 	}
-	if given["groups"] != nil && !d.own.lags() {
+	if givenFields["groups"] != nil && !d.own.hasLaggingGroup() {
 		base.CatchUp = 0
 	}
 

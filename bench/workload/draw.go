@@ -20,18 +20,19 @@ import (
 func Draw(seed uint64) (Spec, error) {
 	rng := rand.New(rand.NewPCG(seed, 0))
 	queuesLog2 := 4 + rng.IntN(9)
-	perTopic := 1 << rng.IntN(min(queuesLog2-4, 4)+1)
-	topics := 1 << queuesLog2 / perTopic
+	maxPerTopicLog2 := min(queuesLog2-4, 4) // at least 16 topics, with at most 16 queues each
+	queuesPerTopic := 1 << rng.IntN(maxPerTopicLog2+1)
+	topics := (1 << queuesLog2) / queuesPerTopic
 	memory := Bytes(3+rng.IntN(6)) * 64 << 20
-	body := 64 * int(math.Round(math.Exp2(1+9*rng.Float64())))
+	bodyBytes := 64 * int(math.Round(math.Exp2(1+9*rng.Float64())))
 	skew := rng.IntN(2)
 	laggingTopics := topics >> rng.IntN(5)
 	s := Spec{
 		Name:     fmt.Sprintf("drawn-%d", seed),
 		Topics:   topics,
-		Queues:   perTopic,
+		Queues:   queuesPerTopic,
 		Skew:     float64(skew),
-		Size:     Sizes{parts: []sizeRange{{low: body, high: body, weight: 1}}, total: 1, max: body},
+		Size:     Sizes{parts: []sizeRange{{low: bodyBytes, high: bodyBytes, weight: 1}}, total: 1, max: bodyBytes},
 		Groups:   []Group{{Name: "tailing"}, {Name: "lagging", Topics: laggingTopics, Lag: Lag{Oldest: true}}},
 		Lookups:  20,
 		Memory:   memory,
@@ -40,10 +41,10 @@ func Draw(seed uint64) (Spec, error) {
 		Duration: Duration(2 * time.Second),
 	}
 	if seed%2 == 1 {
-		// Each producer waits for its sync. They can have about 2 MiB in flight, because with much
-		// less the result would be their number divided by the time of a sync, whatever the store.
+		// Each producer waits for its sync, so use enough producers to keep about 2 MiB in flight.
+		// With far fewer, the number of producers would limit the rate, and not the store.
 		s.Sync = true
-		s.Producers = min(max(2<<20/body, SyncProducers), 2048)
+		s.Producers = min(max(2<<20/bodyBytes, SyncProducers), 2048)
 	}
 	const logRate = 10e6
 	bodyRate := logRate * s.LaggingShares()[0] * s.Size.Mean() / s.RecordBytes()

@@ -40,42 +40,46 @@ func Load(nameOrPath string) (Spec, error) {
 	return s, nil
 }
 
-// loadFields is like Load, but fills in no defaults. A relative path starts at dir. The parameter
-// "reading" lists the files that have this workload as their direct or indirect base.
-func loadFields(nameOrPath, dir string, reading []string) (Spec, error) {
-	var names []string
+// loadFields is like Load, but fills in no defaults. A relative path starts at dir. To detect a
+// cycle of base workloads, openPaths lists the files that are already being loaded.
+func loadFields(nameOrPath, dir string, openPaths []string) (Spec, error) {
+	var builtinNames []string
 	for _, b := range Builtin {
-		names = append(names, b.Name)
+		builtinNames = append(builtinNames, b.Name)
 	}
 	read := ReadFile
 	path := nameOrPath
-	if slices.Contains(names, nameOrPath) {
+	if slices.Contains(builtinNames, nameOrPath) {
 		read = builtinFiles.ReadFile
 		path = "builtin/" + nameOrPath + ".yaml"
 	} else if dir != "." && !filepath.IsAbs(path) {
 		path = filepath.Join(dir, path)
 	}
-	if slices.Contains(reading, path) {
+	if slices.Contains(openPaths, path) {
 		return Spec{}, fmt.Errorf("%s is its own base", path)
 	}
 	text, err := read(path)
 	if errors.Is(err, fs.ErrNotExist) {
 		return Spec{}, fmt.Errorf("workload %q is neither a file nor a built-in workload%s",
-			nameOrPath, Suggestion(filepath.Base(nameOrPath), names))
+			nameOrPath, Suggestion(filepath.Base(nameOrPath), builtinNames))
 	}
 	var s Spec
 	if err == nil {
-		s, err = parseFields(text, filepath.Dir(path), append(reading, path))
+		s, err = parseFields(text, filepath.Dir(path), append(openPaths, path))
 	}
 	if err != nil {
-		return Spec{}, cmp.Or(textfile.Mistaken(path, textfile.Workload), fmt.Errorf("workload file %s: %w", path, err))
+		if wrongKind := textfile.Mistaken(path, textfile.Workload); wrongKind != nil {
+			return Spec{}, wrongKind
+		}
+		return Spec{}, fmt.Errorf("workload file %s: %w", path, err)
 	}
 	s.Name = cmp.Or(s.Name, strings.TrimSuffix(filepath.Base(path), filepath.Ext(path)))
 	return s, nil
 }
 
-// parseFields returns the workload in a file of either format; see loadFields.
-func parseFields(text []byte, dir string, reading []string) (Spec, error) {
+// parseFields parses a workload file in this project's format or in that of the OpenMessaging
+// Benchmark. See loadFields for dir and openPaths.
+func parseFields(text []byte, dir string, openPaths []string) (Spec, error) {
 	if isOpenMessaging(text) {
 		s, err := parseOpenMessaging(text)
 		if err != nil {
@@ -87,5 +91,5 @@ func parseFields(text []byte, dir string, reading []string) (Spec, error) {
 	if err := DecodeYAML(text, &d); err != nil {
 		return Spec{}, err
 	}
-	return d.inherit(dir, reading)
+	return d.inherit(dir, openPaths)
 }

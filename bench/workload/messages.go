@@ -14,11 +14,11 @@ import (
 // size, tag, delay, key and content. Queues are numbered from 0, topic by topic. Messages is
 // immutable and safe for concurrent use.
 type Messages struct {
-	spec   Spec
-	seed   uint64
-	noise  noise
-	tags   [][]byte
-	shares []float64 // cumulative share of each topic; nil without skew
+	spec              Spec
+	seed              uint64
+	noise             noise
+	tags              [][]byte
+	cumulativeWeights []float64 // running sum of the topics' Zipf weights; nil without skew
 }
 
 // Messages returns the messages of s, which must have been resolved.
@@ -31,7 +31,7 @@ func (s Spec) Messages(seed uint64) *Messages {
 		sum := 0.0
 		for i := range s.Topics {
 			sum += math.Pow(float64(i+1), -s.Skew)
-			m.shares = append(m.shares, sum)
+			m.cumulativeWeights = append(m.cumulativeWeights, sum)
 		}
 	}
 	return m
@@ -52,22 +52,26 @@ const (
 	ofBody
 )
 
-// Queue returns the queue of a message. All messages of a batch have the same one.
+// Queue returns the queue of a message. All messages of a batch have the same queue.
 func (m *Messages) Queue(sequence uint64) int {
-	h := m.random(sequence/uint64(m.spec.Batch), ofQueue)
-	if m.shares == nil {
-		return int(below(h>>32, uint64(m.spec.Topics*m.spec.Queues)))
+	batch := sequence / uint64(m.spec.Batch)
+	bits := m.random(batch, ofQueue)
+	highBits, lowBits := bits>>32, bits&math.MaxUint32
+	if m.cumulativeWeights == nil { // no skew, so all queues are equally likely
+		return int(randomBelow(highBits, uint64(m.spec.Topics*m.spec.Queues)))
 	}
-	topic := sort.SearchFloat64s(m.shares, fraction(h>>32)*m.shares[len(m.shares)-1])
-	return topic*m.spec.Queues + int(below(h&math.MaxUint32, uint64(m.spec.Queues)))
+	totalWeight := m.cumulativeWeights[len(m.cumulativeWeights)-1]
+	topic := sort.SearchFloat64s(m.cumulativeWeights, randomFraction(highBits)*totalWeight)
+	queueInTopic := int(randomBelow(lowBits, uint64(m.spec.Queues)))
+	return topic*m.spec.Queues + queueInTopic
 }
 
-// fraction maps 32 random bits to the range [0, 1).
-func fraction(bits32 uint64) float64 { return float64(bits32) / (1 << 32) }
+// randomFraction maps 32 random bits to the range [0, 1).
+func randomFraction(bits32 uint64) float64 { return float64(bits32) / (1 << 32) }
 
 // Tag returns the number of a message's tag, counted from 0.
 func (m *Messages) Tag(sequence uint64) int {
-	return int(below(m.random(sequence, ofTag)>>32, uint64(len(m.tags))))
+	return int(randomBelow(m.random(sequence, ofTag)>>32, uint64(len(m.tags))))
 }
 
 // TagName returns the name of a tag, or nil if the workload has no tags. The caller must not
@@ -81,7 +85,7 @@ func (m *Messages) TagName(tag int) []byte {
 
 // Delayed reports whether a message is sent with a delay.
 func (m *Messages) Delayed(sequence uint64) bool {
-	return m.spec.Delayed > 0 && fraction(m.random(sequence, ofDelay)>>32) < m.spec.Delayed
+	return m.spec.Delayed > 0 && randomFraction(m.random(sequence, ofDelay)>>32) < m.spec.Delayed
 }
 
 // AppendKey appends the unique key of a message to b.
@@ -101,10 +105,11 @@ const (
 
 var castagnoli = crc32.MakeTable(crc32.Castagnoli)
 
-// Body writes the body of a message to the start of buffer, which must fit the workload's largest
-// body, and returns it. The body records the time at which its put is due.
+// Body writes the body of a message to the start of buffer, and returns that part of buffer. The
+// buffer must have room for the workload's largest body. due is the scheduled time of the put.
 func (m *Messages) Body(buffer []byte, sequence uint64, due time.Duration) []byte {
-	body := buffer[:m.spec.Size.at(m.random(sequence, ofSize))]
+	size := m.spec.Size.pick(m.random(sequence, ofSize))
+	body := buffer[:size]
 	binary.BigEndian.PutUint64(body[bodySequence:], sequence)
 	binary.BigEndian.PutUint64(body[bodyDue:], uint64(due))
 	m.noise.fill(body[bodyNoise:], m.random(sequence, ofBody))

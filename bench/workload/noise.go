@@ -44,8 +44,8 @@ const (
 
 // noise generates the random bytes of message bodies. It is immutable.
 type noise struct {
-	a, b   []byte // random tables of tableBytes each
-	random int    // random bytes at the start of each span; spanBytes if incompressible
+	tableA, tableB []byte // random tables of tableBytes each
+	randomPerSpan  int    // random bytes at the start of each span; spanBytes if incompressible
 }
 
 func newNoise(seed uint64, ratio Ratio) noise {
@@ -55,36 +55,41 @@ func newNoise(seed uint64, ratio Ratio) noise {
 		state = mix(state + 1)
 		binary.LittleEndian.PutUint64(tables[i:], state)
 	}
-	return noise{a: tables[:tableBytes], b: tables[tableBytes:], random: int(spanBytes / max(ratio, 1))}
+	return noise{
+		tableA:        tables[:tableBytes],
+		tableB:        tables[tableBytes:],
+		randomPerSpan: int(spanBytes / max(ratio, 1)),
+	}
 }
 
-// fill overwrites a message body with pseudo-random bytes by XORing two precomputed random tables.
-// The starting offset in each table is derived from the parameter "hash", so different bodies
-// rarely share content.
+// fill overwrites body with pseudo-random bytes: the XOR of two random tables, read from offsets
+// that hash selects. If bodies are to be compressible, only the start of each span is random, and
+// the rest of the span is zero.
 func (n *noise) fill(body []byte, hash uint64) {
-	places := mix(hash ^ 0xfe)
-	a, b := int(places%tableBytes), int(places>>32%tableBytes)
-	if n.random == spanBytes {
-		n.combine(body, a, b)
+	bits := mix(hash ^ 0xfe)
+	offsetA, offsetB := int(bits%tableBytes), int(bits>>32%tableBytes)
+	if n.randomPerSpan == spanBytes { // incompressible
+		n.xorTables(body, offsetA, offsetB)
 		return
 	}
 	for len(body) > 0 {
 		span := body[:min(spanBytes, len(body))]
-		randomBytes := min(n.random, len(span))
-		a, b = n.combine(span[:randomBytes], a, b)
+		randomBytes := min(n.randomPerSpan, len(span))
+		offsetA, offsetB = n.xorTables(span[:randomBytes], offsetA, offsetB)
 		clear(span[randomBytes:])
 		body = body[len(span):]
 	}
 }
 
-// combine fills dst with the XOR of two random tables, starting at offsets a and b, and returns the
-// offsets at which to continue. Each time the first table wraps around, the second is shifted by
-// one byte, so that long output does not repeat itself.
-func (n *noise) combine(dst []byte, a, b int) (nextA, nextB int) {
+// xorTables fills dst with the XOR of two random tables, starting at offsets a and b, and returns
+// the offsets at which to continue. Each time the first table wraps around, the second is shifted
+// by one byte, so that long output does not repeat itself.
+func (n *noise) xorTables(dst []byte, a, b int) (nextA, nextB int) {
 	for len(dst) > 0 {
-		done := subtle.XORBytes(dst, n.a[a:min(a+len(dst), tableBytes)], n.b[b:])
-		dst = dst[done:]
-		a, b = a+done, (b+done)%tableBytes
+		endA := min(a+len(dst), tableBytes)
+		written := subtle.XORBytes(dst, n.tableA[a:endA], n.tableB[b:])
+		dst = dst[written:]
+		a, b = a+written, (b+written)%tableBytes
 		if a == tableBytes {
 			a, b = 0, (b+1)%tableBytes
 		}

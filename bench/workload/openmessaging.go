@@ -36,7 +36,8 @@ type openMessaging struct {
 	LogMillis    float64 `yaml:"logIntervalMillis"`
 }
 
-// isOpenMessaging reports whether a workload file has a field that only that format has.
+// isOpenMessaging reports whether a workload file has a field that exists only in the format of the
+// OpenMessaging Benchmark.
 func isOpenMessaging(text []byte) bool {
 	var fields map[string]any
 	_ = DecodeYAML(text, &fields) // the caller's decoding reports any error
@@ -51,61 +52,61 @@ const (
 	maxThreads = 16
 )
 
-// parseOpenMessaging returns the nearest equivalent of a file. Its notes say what was approximated
-// or ignored.
+// parseOpenMessaging converts a file of the OpenMessaging Benchmark to the closest Spec. The Spec's
+// notes say what was approximated or ignored.
 func parseOpenMessaging(text []byte) (Spec, error) {
-	var o openMessaging
-	if err := DecodeYAML(text, &o); err != nil {
+	var file openMessaging
+	if err := DecodeYAML(text, &file); err != nil {
 		return Spec{}, err
 	}
-	sizes, raised, err := o.sizes()
-	err = errors.Join(err, o.check())
+	sizes, sizeWasRaised, err := file.bodySizes()
+	err = errors.Join(err, file.check())
 	if err != nil {
 		return Spec{}, err
 	}
 	s := Spec{
-		Name:     o.Name,
-		Topics:   o.Topics,
-		Queues:   o.Partitions,
+		Name:     file.Name,
+		Topics:   file.Topics,
+		Queues:   file.Partitions,
 		Size:     sizes,
-		Duration: Duration(o.Minutes * float64(time.Minute)),
+		Duration: Duration(file.Minutes * float64(time.Minute)),
 	}
-	var changes []string
-	change := func(format string, args ...any) { changes = append(changes, fmt.Sprintf(format, args...)) }
-	s.Producers = o.Producers * o.Topics
+	var notes []string
+	note := func(format string, args ...any) { notes = append(notes, fmt.Sprintf(format, args...)) }
+	s.Producers = file.Producers * file.Topics
 	if s.Producers > maxThreads {
-		change("%d producers share %d concurrent puts", s.Producers, maxThreads)
+		note("%d producers share %d concurrent puts", s.Producers, maxThreads)
 		s.Producers = maxThreads
 	}
-	if o.Rate > 0 && o.Rate < unlimitedRate {
-		s.Rate = Rates{{PerSecond: o.Rate}}
+	if file.Rate > 0 && file.Rate < unlimitedRate {
+		s.Rate = Rates{{PerSecond: file.Rate}}
 	} else {
 		s.Duration /= 10
-		change("producerRate %.0f runs as a ladder of rates, each for a tenth of the time", o.Rate)
+		note("producerRate %.0f runs as a ladder of rates, each for a tenth of the time", file.Rate)
 	}
-	if raised {
-		change("bodies have at least %d bytes", MinBodyBytes)
+	if sizeWasRaised {
+		note("bodies have at least %d bytes", MinBodyBytes)
 	}
-	if o.Randomized {
-		s.Compressible = Ratio(min(1/o.RandomShare, MaxRatio))
+	if file.Randomized {
+		s.Compressible = Ratio(min(1/file.RandomShare, MaxRatio))
 	} else {
-		change("bodies are random bytes, not the content of payloadFile")
+		note("bodies are random bytes, not the content of payloadFile")
 	}
-	lag := Bytes(o.BacklogGiB * (1 << 30))
-	s.Groups = slices.Repeat([]Group{{Lag: Lag{Bytes: lag}}}, o.Subscriptions)
-	if s.lags() {
+	lag := Bytes(file.BacklogGiB * (1 << 30))
+	s.Groups = slices.Repeat([]Group{{Lag: Lag{Bytes: lag}}}, file.Subscriptions)
+	if s.hasLaggingGroup() {
 		s.Log = lag + max(lag/4, 1<<30) // so that retention does not overtake the groups at once
 		s.CatchUp = defaultCatchUp
 		if len(s.Rate) > 0 {
-			s.CatchUp = max(s.CatchUp, Bytes(2*o.Rate*sizes.Mean())) // so that the backlog shrinks
+			s.CatchUp = max(s.CatchUp, Bytes(2*file.Rate*sizes.Mean())) // so that the backlog shrinks
 		}
-		change("the backlog is written before the run and read at %v/s, so there is no end-to-end latency", s.CatchUp)
+		note("the backlog is written before the run and read at %v/s, so there is no end-to-end latency", s.CatchUp)
 	}
-	change("every message has a unique key, and retention keeps the log at a fixed size")
-	if ignored := o.ignoredFields(); len(ignored) > 0 {
-		change("ignored: %s", strings.Join(ignored, ", "))
+	note("every message has a unique key, and retention keeps the log at a fixed size")
+	if ignored := file.ignoredFields(); len(ignored) > 0 {
+		note("ignored: %s", strings.Join(ignored, ", "))
 	}
-	s.Notes = []string{"read as an OpenMessaging Benchmark file: " + strings.Join(changes, "; ")}
+	s.Notes = []string{"read as an OpenMessaging Benchmark file: " + strings.Join(notes, "; ")}
 	return s, nil
 }
 
@@ -130,23 +131,23 @@ func (o openMessaging) ignoredFields() (ignored []string) {
 
 func (o openMessaging) check() error {
 	var p problems
-	p.within("topics", float64(o.Topics), 1, maxQueues)
-	p.within("partitionsPerTopic", float64(o.Partitions), 1, maxQueues)
+	p.checkRange("topics", float64(o.Topics), 1, maxQueues)
+	p.checkRange("partitionsPerTopic", float64(o.Partitions), 1, maxQueues)
 	if len(o.Sizes) == 0 {
-		p.within("messageSize", float64(o.Size), 1, maxBodyBytes)
+		p.checkRange("messageSize", float64(o.Size), 1, maxBodyBytes)
 	}
-	p.within("randomBytesRatio", o.RandomShare, 0, 1)
-	p.within("producersPerTopic", float64(o.Producers), 1, 1<<30)
-	p.within("producerRate", o.Rate, 0, 1<<40)
-	p.within("subscriptionsPerTopic", float64(o.Subscriptions), 0, maxGroups)
-	p.within("consumerBacklogSizeGB", o.BacklogGiB, 0, 1<<20)
-	p.within("testDurationMinutes", o.Minutes, 0.001, MaxDuration.Minutes())
+	p.checkRange("randomBytesRatio", o.RandomShare, 0, 1)
+	p.checkRange("producersPerTopic", float64(o.Producers), 1, 1<<30)
+	p.checkRange("producerRate", o.Rate, 0, 1<<40)
+	p.checkRange("subscriptionsPerTopic", float64(o.Subscriptions), 0, maxGroups)
+	p.checkRange("consumerBacklogSizeGB", o.BacklogGiB, 0, 1<<20)
+	p.checkRange("testDurationMinutes", o.Minutes, 0.001, MaxDuration.Minutes())
 	return errors.Join(p...)
 }
 
-// sizes returns the body sizes, and whether any was raised to MinBodyBytes. As in the benchmark, a
-// range of messageSizeDistribution stands for its midpoint, and its units are binary.
-func (o openMessaging) sizes() (sizes Sizes, raised bool, err error) {
+// bodySizes returns the body sizes, and whether any was raised to MinBodyBytes. As in the
+// benchmark, a range of messageSizeDistribution stands for its midpoint, and its units are binary.
+func (o openMessaging) bodySizes() (sizes Sizes, raised bool, err error) {
 	var parts []string
 	add := func(size int, weight uint32) {
 		raised = raised || size < MinBodyBytes
@@ -156,18 +157,18 @@ func (o openMessaging) sizes() (sizes Sizes, raised bool, err error) {
 	if len(o.Sizes) == 0 {
 		add(o.Size, 1)
 	}
-	binary := strings.NewReplacer("KB", "KiB", "MB", "MiB", " ", "")
-	for _, span := range slices.Sorted(maps.Keys(o.Sizes)) {
-		from, to, _ := strings.Cut(binary.Replace(strings.ToUpper(span)), "-")
+	toBinaryUnits := strings.NewReplacer("KB", "KiB", "MB", "MiB", " ", "")
+	for _, sizeRange := range slices.Sorted(maps.Keys(o.Sizes)) {
+		from, to, _ := strings.Cut(toBinaryUnits.Replace(strings.ToUpper(sizeRange)), "-")
 		low, lowErr := ParseBytes(from)
 		high, highErr := ParseBytes(to)
 		parsed := lowErr == nil && highErr == nil
 		if !parsed || low > high || high > maxBodyBytes {
 			return Sizes{}, false, fmt.Errorf("messageSizeDistribution: got %q, want a range such as 256-1KB, up to %dMB",
-				span, maxBodyBytes>>20)
+				sizeRange, maxBodyBytes>>20)
 		}
-		if o.Sizes[span] > 0 {
-			add(int(low+high)/2, o.Sizes[span])
+		if o.Sizes[sizeRange] > 0 {
+			add(int(low+high)/2, o.Sizes[sizeRange])
 		}
 	}
 	if len(parts) == 0 {

@@ -21,17 +21,18 @@ func (r Rate) String() string {
 	case r.InBytes:
 		return Bytes(r.PerSecond).String() + "/s"
 	case r.PerSecond > 0 && math.Mod(r.PerSecond, 1000) == 0:
-		return plain(r.PerSecond/1000) + "k"
+		return formatNumber(r.PerSecond/1000) + "k"
 	}
-	return plain(r.PerSecond)
+	return formatNumber(r.PerSecond)
 }
 
 // MarshalText returns the same text as String.
 func (r Rate) MarshalText() ([]byte, error) { return []byte(r.String()), nil }
 
-// UnmarshalText parses a positive rate.
+// UnmarshalText parses a positive rate: messages per second, such as 5k, or bytes per second, such
+// as 50MB/s.
 func (r *Rate) UnmarshalText(text []byte) error {
-	amount := perSecond.ReplaceAllString(strings.TrimSpace(string(text)), "")
+	amount := perSecondSuffix.ReplaceAllString(strings.TrimSpace(string(text)), "")
 	if n, err := parseCount(amount); err == nil && n > 0 {
 		*r = Rate{PerSecond: n}
 		return nil
@@ -40,8 +41,8 @@ func (r *Rate) UnmarshalText(text []byte) error {
 	if errors.Is(err, errBits) {
 		return fmt.Errorf("got %q, want a rate in bytes (B, not b for bits) such as 50MB/s", text)
 	}
-	namesBytes := strings.ContainsAny(amount, "bBiI") // unlike 5m or 1G, which may be counts
-	if err != nil || n <= 0 || !namesBytes {
+	hasByteUnit := strings.ContainsAny(amount, "bBiI") // unlike 5m or 1G, which may be counts
+	if err != nil || n <= 0 || !hasByteUnit {
 		return fmt.Errorf("got %q, want a positive rate such as 500, 5k or 50MB/s", text)
 	}
 	*r = Rate{PerSecond: float64(n), InBytes: true}
@@ -62,8 +63,8 @@ func parseCount(text string) (float64, error) {
 	return n, err
 }
 
-// plain formats a number without an exponent.
-func plain(f float64) string { return strconv.FormatFloat(f, 'f', -1, 64) }
+// formatNumber formats a number without an exponent.
+func formatNumber(f float64) string { return strconv.FormatFloat(f, 'f', -1, 64) }
 
 // Rates is a ladder of append rates. If it is empty, a pilot run fits one to the machine.
 type Rates []Rate

@@ -52,18 +52,19 @@ func ParseSizes(text string) (Sizes, error) {
 	return s, nil
 }
 
+// parseRange parses SIZE or LOW-HIGH, optionally followed by xWEIGHT.
 func parseRange(text string) (r sizeRange, err error) {
 	r.weight = 1
-	span := text
+	bounds := text
 	if before, weight, ok := strings.Cut(text, "x"); ok {
 		w, err := strconv.ParseUint(strings.TrimSpace(weight), 10, 32)
 		if err != nil || w == 0 {
 			return r, fmt.Errorf("weight %q is not a positive integer", weight)
 		}
-		span = before
+		bounds = before
 		r.weight = w
 	}
-	low, high, isRange := strings.Cut(span, "-")
+	low, high, isRange := strings.Cut(bounds, "-")
 	if !isRange {
 		high = low
 	}
@@ -76,7 +77,7 @@ func parseRange(text string) (r sizeRange, err error) {
 		return r, err
 	}
 	if r.low > r.high {
-		return r, fmt.Errorf("the size range %q must start with the smaller size", span)
+		return r, fmt.Errorf("the size range %q must start with the smaller size", bounds)
 	}
 	return r, nil
 }
@@ -154,17 +155,18 @@ func (s Sizes) Mean() float64 {
 	return sum / float64(s.total)
 }
 
-// at picks a body size from the distribution, using 64 random bits.
-func (s *Sizes) at(bits uint64) int {
+// pick picks a body size, using 64 random bits. The high 32 bits select a range according to
+// its weight, and the low 32 bits select a size within that range.
+func (s *Sizes) pick(bits uint64) int {
 	if len(s.parts) == 0 {
 		return defaultBodyBytes
 	}
 	r := &s.parts[0]
 	if len(s.parts) > 1 {
-		pick := below(bits>>32, s.total)
+		weightLeft := randomBelow(bits>>32, s.total)
 		i := 0
-		for pick >= s.parts[i].weight {
-			pick -= s.parts[i].weight
+		for weightLeft >= s.parts[i].weight {
+			weightLeft -= s.parts[i].weight
 			i++
 		}
 		r = &s.parts[i]
@@ -172,8 +174,8 @@ func (s *Sizes) at(bits uint64) int {
 	if r.low == r.high {
 		return r.low
 	}
-	return r.low + int(below(bits&math.MaxUint32, uint64(r.high-r.low+1)))
+	return r.low + int(randomBelow(bits&math.MaxUint32, uint64(r.high-r.low+1)))
 }
 
-// below maps 32 random bits to an integer in [0, n). n must be at most 2^32.
-func below(bits32, n uint64) uint64 { return bits32 * n >> 32 }
+// randomBelow maps 32 random bits to an integer in [0, n). n must be at most 2^32.
+func randomBelow(bits32, n uint64) uint64 { return bits32 * n >> 32 }

@@ -157,14 +157,14 @@ func (s Spec) Resolve() (Spec, error) {
 		g.Name = cmp.Or(g.Name, "group-"+strconv.Itoa(i+1))
 		g.Topics = cmp.Or(g.Topics, s.Topics)
 	}
-	if s.lags() {
+	if s.hasLaggingGroup() {
 		s.CatchUp = cmp.Or(s.CatchUp, defaultCatchUp)
 	}
 	return s, s.check()
 }
 
-// lags reports whether any group has a lag.
-func (s Spec) lags() bool {
+// hasLaggingGroup reports whether any group has a lag.
+func (s Spec) hasLaggingGroup() bool {
 	return slices.ContainsFunc(s.Groups, func(g Group) bool { return !g.Lag.IsZero() })
 }
 
@@ -174,28 +174,28 @@ func (s Spec) Summary() string {
 	if s.Size.Min() < s.Size.Max() {
 		parts[0] += " on average"
 	}
-	add := func(applies bool, part string) {
+	addIf := func(applies bool, part string) {
 		if applies {
 			parts = append(parts, part)
 		}
 	}
-	tailing := 0
+	tailingGroups := 0
 	for _, g := range s.Groups {
 		if g.Lag.IsZero() {
-			tailing++
+			tailingGroups++
 		}
 	}
-	lagging := human.Count(len(s.Groups)-tailing, "consumer group") + " catching up"
+	laggingText := human.Count(len(s.Groups)-tailingGroups, "consumer group") + " catching up"
 	if len(s.Steps) == 0 {
-		lagging += " at " + s.CatchUp.String() + "/s"
+		laggingText += " at " + s.CatchUp.String() + "/s"
 	}
-	add(s.Batch > 1, "batches of "+strconv.Itoa(s.Batch))
-	add(s.Sync, "synchronous flush")
-	add(tailing > 0, human.Count(tailing, "consumer group")+" reading new messages")
-	add(s.lags(), lagging)
-	add(s.Lookups > 0, plain(s.Lookups)+" lookups/s")
+	addIf(s.Batch > 1, "batches of "+strconv.Itoa(s.Batch))
+	addIf(s.Sync, "synchronous flush")
+	addIf(tailingGroups > 0, human.Count(tailingGroups, "consumer group")+" reading new messages")
+	addIf(s.hasLaggingGroup(), laggingText)
+	addIf(s.Lookups > 0, formatNumber(s.Lookups)+" lookups/s")
 	parts = append(parts, human.Size(int64(s.Log))+" of log")
-	add(s.Memory > 0, human.Size(int64(s.Memory))+" of memory")
+	addIf(s.Memory > 0, human.Size(int64(s.Memory))+" of memory")
 	return strings.Join(parts, ", ")
 }
 
@@ -211,21 +211,23 @@ func (s Spec) MessageBytes() float64 { return s.RecordBytes() + entryBytes }
 
 // LaggingShares returns the share of all messages that each lagging group reads, from 0 to 1.
 func (s Spec) LaggingShares() (shares []float64) {
-	weight := func(topics int) (sum float64) {
-		for i := range topics {
-			sum += math.Pow(float64(i+1), -s.Skew)
-		}
-		return sum
-	}
 	for _, g := range s.Groups {
 		if g.Lag.IsZero() {
 			continue
 		}
-		share := weight(g.Topics) / weight(s.Topics)
+		share := s.weightOfFirstTopics(g.Topics) / s.weightOfFirstTopics(s.Topics)
 		if g.Tags > 0 {
 			share *= float64(g.Tags) / float64(s.Tags)
 		}
 		shares = append(shares, share)
 	}
 	return shares
+}
+
+// weightOfFirstTopics returns the sum of the Zipf weights of the first n topics.
+func (s Spec) weightOfFirstTopics(n int) (sum float64) {
+	for i := range n {
+		sum += math.Pow(float64(i+1), -s.Skew)
+	}
+	return sum
 }

@@ -17,36 +17,41 @@ type Step struct {
 // NeedsLadder reports whether s leaves its append rates to a pilot run.
 func (s Spec) NeedsLadder() bool { return len(s.Rate) == 0 && len(s.Steps) == 0 }
 
-// Loads returns the steps of s, which must have been resolved. The ladder is in messages per second
-// and is used only if s needs one.
+// Loads returns the load of each step of a run. The steps come from s.Steps, or else from s.Rate,
+// or else from ladder, which is in messages per second. s must have been resolved.
 func (s Spec) Loads(ladder []float64) []result.Load {
 	var loads []result.Load
-	add := func(step Step) {
-		if step.Rate == (Rate{}) && len(s.Rate) > 0 {
-			step.Rate = s.Rate[0]
-		}
-		load := result.Load{Duration: time.Duration(cmp.Or(step.Duration, s.Duration)), Offered: step.Rate.PerSecond}
-		if step.Rate.InBytes {
-			load.Offered /= s.Size.Mean()
-		}
-		if s.lags() {
-			load.CatchUpOffered = float64(*cmp.Or(step.CatchUp, &s.CatchUp))
-		}
-		loads = append(loads, load)
-	}
 	switch {
 	case len(s.Steps) > 0:
 		for _, step := range s.Steps {
-			add(step)
+			loads = append(loads, s.loadOf(step))
 		}
 	case len(s.Rate) > 0:
 		for _, rate := range s.Rate {
-			add(Step{Rate: rate})
+			loads = append(loads, s.loadOf(Step{Rate: rate}))
 		}
 	default:
 		for _, rate := range ladder {
-			add(Step{Rate: Rate{PerSecond: rate}})
+			loads = append(loads, s.loadOf(Step{Rate: Rate{PerSecond: rate}}))
 		}
 	}
 	return loads
+}
+
+// loadOf converts a step to a load. Fields that the step omits are taken from s.
+func (s Spec) loadOf(step Step) result.Load {
+	if step.Rate == (Rate{}) && len(s.Rate) > 0 {
+		step.Rate = s.Rate[0]
+	}
+	load := result.Load{Duration: time.Duration(cmp.Or(step.Duration, s.Duration)), Offered: step.Rate.PerSecond}
+	if step.Rate.InBytes {
+		load.Offered /= s.Size.Mean()
+	}
+	if s.hasLaggingGroup() {
+		load.CatchUpOffered = float64(s.CatchUp)
+		if step.CatchUp != nil {
+			load.CatchUpOffered = float64(*step.CatchUp)
+		}
+	}
+	return load
 }

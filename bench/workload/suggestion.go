@@ -8,14 +8,17 @@ import (
 	"commitlab/bench/internal/textfile"
 )
 
-// Suggestion ends an error about an unknown name with the nearest known one, or else with all.
+// Suggestion returns the end of an error message about the unknown name got. The text suggests the
+// most similar known name, or lists all known names if none is similar.
 func Suggestion(got string, known []string) string {
 	const mostEdits = 6
 	best := ""
-	distance := min(len(got)/2, mostEdits) + 1 // a name must be closer than this
-	for _, k := range known {
-		if d := textfile.Distance(strings.ToLower(got), strings.ToLower(k), distance-1); d < distance {
-			best, distance = k, d
+	allowedEdits := min(len(got)/2, mostEdits)
+	for _, name := range known {
+		edits := textfile.Distance(strings.ToLower(got), strings.ToLower(name), allowedEdits)
+		if edits <= allowedEdits {
+			best = name
+			allowedEdits = edits - 1 // only a closer name can replace best
 		}
 	}
 	if best != "" {

@@ -73,8 +73,8 @@ var byteUnits = []struct {
 }
 
 var (
-	sizeSyntax = regexp.MustCompile(`(?i)^\s*(\d+|\d*\.\d+)\s*(?:([kmgt])(i?))?(b|bytes?)?\s*$`)
-	perSecond  = regexp.MustCompile(`(?i)\s*(/\s*s(ec)?|ps)\s*$`)
+	sizeSyntax      = regexp.MustCompile(`(?i)^\s*(\d+|\d*\.\d+)\s*(?:([kmgt])(i?))?(b|bytes?)?\s*$`)
+	perSecondSuffix = regexp.MustCompile(`(?i)\s*(/\s*s(ec)?|ps)\s*$`)
 	// bitUnit matches Mbit, Mb and Gib, and any b without an i in a rate, as in kb/s.
 	bitUnit = regexp.MustCompile(`((?i:bits?)|[KMGT]i?b)\s*(/s)?$|[^iI]b/s$`)
 
@@ -119,11 +119,11 @@ func sizeSyntaxError(text string) error {
 // ParseByteRate parses a size per second, such as 100KB/s or 1.5 GiB/s; see ParseBytes. In a rate,
 // kb and mb are errors too, because they often mean bits.
 func ParseByteRate(text string) (int64, error) {
-	size := perSecond.ReplaceAllString(text, "")
+	size := perSecondSuffix.ReplaceAllString(text, "")
 	switch {
 	case bitUnit.MatchString(size + "/s"):
 		return 0, fmt.Errorf("got %q: %w", text, errBits)
-	case size == text:
+	case size == text: // "/s" is missing
 		return 0, fmt.Errorf("%q is not a rate such as 50MB/s", text)
 	}
 	return ParseBytes(size)

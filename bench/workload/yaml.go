@@ -88,7 +88,8 @@ const (
 // anchors holds the values that aliases can refer to.
 type anchors map[string]*node
 
-// resolve converts a value from the parser to a node, and remembers the anchors in it.
+// resolve converts a value from the parser to a node. It records each anchor (&name) in a, and
+// replaces each alias (*name) with the anchor's node.
 func (a anchors) resolve(source ast.Node) (n *node, err error) {
 	n = &node{kind: scalar, line: source.GetToken().Position.Line, text: source.GetToken().Value}
 	switch s := source.(type) {
@@ -123,6 +124,8 @@ func (a anchors) resolve(source ast.Node) (n *node, err error) {
 	if err != nil {
 		return nil, err
 	}
+
+	// Limit the expanded size, which nested aliases can make grow exponentially.
 	n.size = 0
 	for _, item := range n.items {
 		n.size += 1 + item.size
@@ -133,18 +136,19 @@ func (a anchors) resolve(source ast.Node) (n *node, err error) {
 	return n, nil
 }
 
-// resolveMapping makes n a mapping with its own entries, followed by the merged ones (<<).
+// resolveMapping makes n a mapping with the given entries. The entries that a merge key (<<)
+// supplies come last, and do not override a key that n already has.
 func (a anchors) resolveMapping(n *node, entries []*ast.MappingValueNode) error {
 	n.kind = mapping
-	has := make(map[string]bool)
-	add := func(key, value *node) {
-		if !has[key.text] {
-			has[key.text] = true
+	hasKey := make(map[string]bool)
+	addIfNew := func(key, value *node) {
+		if !hasKey[key.text] {
+			hasKey[key.text] = true
 			n.keys = append(n.keys, key)
 			n.items = append(n.items, value)
 		}
 	}
-	var merged []*node
+	var mergeSources []*node
 	for _, entry := range entries { // the parser has rejected duplicate keys
 		key, keyErr := a.resolve(entry.Key)
 		value, err := a.resolve(entry.Value)
@@ -153,25 +157,26 @@ func (a anchors) resolveMapping(n *node, entries []*ast.MappingValueNode) error 
 		case err != nil:
 			return err
 		case !entry.Key.IsMergeKey():
-			add(key, value)
+			addIfNew(key, value)
 		case value.kind == list:
-			merged = append(merged, value.items...)
+			mergeSources = append(mergeSources, value.items...)
 		default:
-			merged = append(merged, value)
+			mergeSources = append(mergeSources, value)
 		}
 	}
-	for _, m := range merged {
-		if m.kind != mapping {
-			return fmt.Errorf("line %d: <<: got %s, want a mapping", m.line, m.kind)
+	for _, source := range mergeSources {
+		if source.kind != mapping {
+			return fmt.Errorf("line %d: <<: got %s, want a mapping", source.line, source.kind)
 		}
-		for i, key := range m.keys {
-			add(key, m.items[i])
+		for i, key := range source.keys {
+			addIfNew(key, source.items[i])
 		}
 	}
 	return nil
 }
 
-// decode stores n in v. Errors call it by name, and check is the struct tag of its field.
+// decode stores n in v. A null node leaves v unchanged. name identifies the value in error
+// messages, and check holds the options of the struct tag "check"; see DecodeYAML.
 func (n *node) decode(v reflect.Value, name, check string) error {
 	if n.kind == null {
 		return nil
@@ -181,30 +186,32 @@ func (n *node) decode(v reflect.Value, name, check string) error {
 		return n.decode(v.Elem(), name, check)
 	}
 	target := v.Addr().Interface()
-	if u, ok := target.(interface{ UnmarshalYAML(func(any) error) error }); ok {
-		return u.UnmarshalYAML(func(v any) error { return n.decode(reflect.ValueOf(v).Elem(), name, check) })
+	if unmarshaler, ok := target.(interface{ UnmarshalYAML(func(any) error) error }); ok {
+		decodeInto := func(pointer any) error { return n.decode(reflect.ValueOf(pointer).Elem(), name, check) }
+		return unmarshaler.UnmarshalYAML(decodeInto)
 	}
-	if v.Kind() == reflect.Interface {
+	if v.Kind() == reflect.Interface { // the node's kind decides the type
 		value := reflect.New(untyped[n.kind]).Elem()
 		err := n.decode(value, name, check)
 		v.Set(value)
 		return err
 	}
-	if want := n.kindFor(v); n.kind != want {
+	if want := n.requiredKind(v); n.kind != want {
 		return fmt.Errorf("line %d: %s: got %s, want %s", n.line, name, n.kind, want)
 	}
 	return n.decodeContent(v, name, check)
 }
 
-// kindFor returns the kind that n must have to be stored in v. A slice that has a text form takes
-// both a list and a scalar.
-func (n *node) kindFor(v reflect.Value) nodeKind {
+// requiredKind returns the kind that n must have to be stored in v. A slice that has a text form
+// takes both a list and a scalar.
+func (n *node) requiredKind(v reflect.Value) nodeKind {
 	_, hasTextForm := v.Addr().Interface().(encoding.TextUnmarshaler)
 	switch v.Kind() {
 	case reflect.Slice:
-		if !hasTextForm || n.kind != scalar {
-			return list
+		if hasTextForm && n.kind == scalar {
+			return scalar
 		}
+		return list
 	case reflect.Struct, reflect.Map:
 		if !hasTextForm {
 			return mapping
@@ -213,7 +220,8 @@ func (n *node) kindFor(v reflect.Value) nodeKind {
 	return scalar
 }
 
-// decodeContent is the part of decode for a node that has the right kind for v.
+// decodeContent stores a scalar, a list or a mapping in v. The caller, decode, has checked that the
+// kind of n suits the type of v.
 func (n *node) decodeContent(v reflect.Value, name, check string) error {
 	var errs []error
 	switch {
@@ -229,12 +237,12 @@ func (n *node) decodeContent(v reflect.Value, name, check string) error {
 	case v.Kind() == reflect.Map:
 		v.Set(reflect.MakeMap(v.Type()))
 		for i, key := range n.keys {
-			k := reflect.New(v.Type().Key()).Elem()
-			value := reflect.New(v.Type().Elem()).Elem()
-			errs = append(errs, key.decode(k, name, ""), n.items[i].decode(value, key.text, ""))
-			v.SetMapIndex(k, value)
+			mapKey := reflect.New(v.Type().Key()).Elem()
+			mapValue := reflect.New(v.Type().Elem()).Elem()
+			errs = append(errs, key.decode(mapKey, name, ""), n.items[i].decode(mapValue, key.text, ""))
+			v.SetMapIndex(mapKey, mapValue)
 		}
-	default:
+	default: // v is a struct
 		for i, key := range n.keys {
 			errs = append(errs, n.items[i].decodeField(v, key))
 		}
@@ -247,27 +255,28 @@ var untyped = map[nodeKind]reflect.Type{
 	scalar: reflect.TypeFor[string](), list: reflect.TypeFor[[]any](), mapping: reflect.TypeFor[map[string]any](),
 }
 
-// decodeField stores n in the field of the struct v that key names.
+// decodeField stores n in the field of the struct v whose "yaml" tag equals key. If there is no
+// such field, the error suggests a similar name.
 func (n *node) decodeField(v reflect.Value, key *node) error {
-	var names []string
+	var knownNames []string
 	for _, field := range reflect.VisibleFields(v.Type()) {
 		name, _, _ := strings.Cut(field.Tag.Get("yaml"), ",")
 		switch name {
-		case "", "-":
+		case "", "-": // a file cannot set this field
 		case key.text:
 			return n.decode(v.FieldByIndex(field.Index), name, field.Tag.Get("check"))
 		default:
-			names = append(names, name)
+			knownNames = append(knownNames, name)
 		}
 	}
-	return fmt.Errorf("line %d: unknown field %q%s", key.line, key.text, Suggestion(key.text, names))
+	return fmt.Errorf("line %d: unknown field %q%s", key.line, key.text, Suggestion(key.text, knownNames))
 }
 
 // decodeScalar stores text in v, according to the options in the struct tag check.
 func decodeScalar(text string, v reflect.Value, check string) error {
 	isRate := strings.Contains(check, "rate")
 	if isRate {
-		text = perSecond.ReplaceAllString(text, "")
+		text = perSecondSuffix.ReplaceAllString(text, "")
 	}
 	if err := parseScalar(text, v, isRate); err != nil {
 		return err
@@ -280,9 +289,9 @@ func decodeScalar(text string, v reflect.Value, check string) error {
 
 // parseScalar parses text according to the type of v, and sets v.
 func parseScalar(text string, v reflect.Value, isRate bool) error {
-	var want string
+	var expectedForm string
 	var err error
-	u, isText := v.Addr().Interface().(encoding.TextUnmarshaler)
+	unmarshaler, hasTextForm := v.Addr().Interface().(encoding.TextUnmarshaler)
 	switch {
 	case isRate && v.Type() == reflect.TypeFor[Bytes]():
 		n, err := ParseByteRate(text + "/s")
@@ -290,38 +299,38 @@ func parseScalar(text string, v reflect.Value, isRate bool) error {
 			return err
 		}
 		v.SetInt(n)
-	case isText:
-		return u.UnmarshalText([]byte(text))
+	case hasTextForm:
+		return unmarshaler.UnmarshalText([]byte(text))
 	case v.Kind() == reflect.String:
 		v.SetString(text)
 	case v.Kind() == reflect.Bool:
 		var b bool
 		b, err = strconv.ParseBool(text)
 		v.SetBool(b)
-		want = "true or false"
+		expectedForm = "true or false"
 	case v.CanInt():
 		var i int64
 		i, err = strconv.ParseInt(text, 0, v.Type().Bits())
 		v.SetInt(i)
-		want = "a whole number"
+		expectedForm = "a whole number"
 	case v.CanUint():
 		var i uint64
 		i, err = strconv.ParseUint(text, 0, v.Type().Bits())
 		v.SetUint(i)
-		want = "a whole number of 0 or more"
+		expectedForm = "a whole number of 0 or more"
 	case isRate:
 		var f float64
 		f, err = parseCount(text)
 		v.SetFloat(f)
-		want = "a number per second such as 500 or 50k"
+		expectedForm = "a number per second such as 500 or 50k"
 	default:
 		var f float64
 		f, err = strconv.ParseFloat(text, 64)
 		v.SetFloat(f)
-		want = "a number"
+		expectedForm = "a number"
 	}
 	if err != nil {
-		return fmt.Errorf("got %q, want %s", text, want)
+		return fmt.Errorf("got %q, want %s", text, expectedForm)
 	}
 	return nil
 }
