@@ -12,48 +12,48 @@ import (
 	"commitlab/bench/workload"
 )
 
-// confSettings returns the settings of the broker.conf of c, overridden by c.Set. It never returns
-// the file's paths, addresses or secrets. The notes say how the runs will differ from a broker with
-// the same file.
-func confSettings(c Config, w workload.Spec) (set map[string]string, notes []string, err error) {
-	if c.base() != rocketmq.Broker {
+// confSettings reads the broker.conf of c, and returns its settings with the overrides of c.Set.
+// Paths, addresses and secrets in the file are left out. The notes say how the runs will differ
+// from a broker that uses the file unchanged.
+func confSettings(c Config, w workload.Spec) (settings map[string]string, notes []string, err error) {
+	if c.baseName() != rocketmq.Broker {
 		return nil, nil, fmt.Errorf("base: got %q, want %s; "+
 			"a broker.conf runs on a whole broker of RocketMQ 5.5.1, and 4.9 is not supported", c.Base, rocketmq.Broker)
 	}
 	note := func(format string, args ...any) {
 		notes = append(notes, filepath.Base(c.Conf)+": "+fmt.Sprintf(format, args...))
 	}
-	f, err := brokerconf.Load(c.Conf)
+	file, err := brokerconf.Load(c.Conf)
 	if err != nil {
 		return nil, nil, err
 	}
-	if len(f.Examine(brokerconf.V5, 0).Problems()) > 0 {
+	if len(file.Examine(brokerconf.V5, 0).Problems()) > 0 {
 		note("some lines do not work as written; see loadgen doctor %s", c.Conf)
 	}
 	// An override can enable or disable a setting of the file.
-	f, err = brokerconf.Parse(f.With(c.Set))
+	file, err = brokerconf.Parse(file.With(c.Set))
 	if err != nil {
 		return nil, nil, fmt.Errorf("%s: %w", c.Conf, err)
 	}
-	set = f.Broker(brokerconf.V5)
-	var omitted []string
-	for _, key := range slices.Sorted(maps.Keys(set)) {
+	settings = file.Broker(brokerconf.V5)
+	var replacedKeys []string
+	for _, key := range slices.Sorted(maps.Keys(settings)) {
 		if rocketmq.Replaced(key) {
-			omitted = append(omitted, key)
-			delete(set, key)
+			replacedKeys = append(replacedKeys, key)
+			delete(settings, key)
 		}
 	}
-	if len(omitted) > 0 {
-		note("the lab has its own values for %s", strings.Join(omitted, ", "))
+	if len(replacedKeys) > 0 {
+		note("the lab has its own values for %s", strings.Join(replacedKeys, ", "))
 	}
-	maps.Copy(set, c.Set)
-	flush := set["flushDiskType"]
-	brokerSyncs := flush == "SYNC_FLUSH"
+	maps.Copy(settings, c.Set)
+	flushType := settings["flushDiskType"]
+	brokerSyncs := flushType == "SYNC_FLUSH"
 	switch {
-	case flush == "" && w.Sync:
+	case flushType == "" && w.Sync:
 		note("the broker runs with SYNC_FLUSH, because the workload has sync: true")
-	case flush != "" && brokerSyncs != w.Sync:
-		note("the broker runs with %s, although the workload has sync: %t", flush, w.Sync)
+	case flushType != "" && brokerSyncs != w.Sync:
+		note("the broker runs with %s, although the workload has sync: %t", flushType, w.Sync)
 	}
-	return set, notes, nil
+	return settings, notes, nil
 }

@@ -24,7 +24,9 @@ type condition struct {
 	pressure machine.Pressure `yaml:"-"`
 }
 
-// setConditions validates the conditions of a study file that is in the directory dir.
+// setConditions validates the conditions of a study file, loads their workloads, and adds them to
+// s. It also checks that the configurations refer only to these conditions. Relative paths start at
+// dir.
 func (s *Spec) setConditions(conditions []condition, dir string) error {
 	var names []string
 	var errs []error
@@ -40,18 +42,19 @@ func (s *Spec) setConditions(conditions []condition, dir string) error {
 		s.conditions = append(s.conditions, c)
 		names = append(names, c.Name)
 	}
-	for _, c := range s.Configs {
-		for _, name := range c.In {
+	for _, config := range s.Configs {
+		for _, name := range config.In {
 			if !slices.Contains(names, name) {
-				errs = append(errs, fmt.Errorf("configuration %s runs in %q, want one of %q", c.Name, name, names))
+				errs = append(errs, fmt.Errorf("configuration %s runs in %q, want one of %q", config.Name, name, names))
 			}
 		}
 	}
 	return errors.Join(errs...)
 }
 
-// in returns s with the changes that one of its conditions makes.
-func (s Spec) in(c condition) Spec {
+// withCondition returns a copy of s with the overrides of the condition c, and with only the
+// configurations that run in c.
+func (s Spec) withCondition(c condition) Spec {
 	s.conditions = nil
 	s.Pressure = cmp.Or(c.pressure, s.Pressure)
 	if c.Disk != "" {
@@ -67,36 +70,41 @@ func (s Spec) in(c condition) Spec {
 		s.SetRates(nil)
 		s.TryRate = c.TryRate
 	}
-	s.Configs = slices.DeleteFunc(slices.Clone(s.Configs), func(config Config) bool {
-		return len(config.In) > 0 && !slices.Contains(config.In, c.Name)
-	})
+	var configs []Config
+	for _, config := range s.Configs {
+		runsInAll := len(config.In) == 0
+		if runsInAll || slices.Contains(config.In, c.Name) {
+			configs = append(configs, config)
+		}
+	}
+	s.Configs = configs
 	return s
 }
 
-// planConditions replaces the disks of p, the plan of s, with one for each condition in which any
-// configuration runs.
-func (s Spec) planConditions(p *result.Study, o Options) error {
-	p.Disks = nil
-	p.Hold = 0
-	p.Blocks = cmp.Or(s.Blocks, latencyBlocks)
+// planConditions adds the conditions of s to its plan. A plan represents each condition as an entry
+// of plan.Disks, so that list is replaced. A condition without configurations is left out.
+func (s Spec) planConditions(plan *result.Study, o Options) error {
+	plan.Disks = nil
+	plan.Hold = 0
+	plan.Blocks = cmp.Or(s.Blocks, latencyBlocks)
 	for _, c := range s.conditions {
-		variant := s.in(c)
+		variant := s.withCondition(c)
 		if len(variant.Configs) == 0 {
 			continue
 		}
-		own, err := variant.plan(p.Machine, o)
+		variantPlan, err := variant.plan(plan.Machine, o)
 		if err != nil {
 			return fmt.Errorf("condition %s: %w", c.Name, err)
 		}
-		severalRates := own.Hold > 0 || len(variant.Workload.Loads(nil)) > 1
-		if severalRates || len(own.Disks) > 1 {
+		severalRates := variantPlan.Hold > 0 || len(variant.Workload.Loads(nil)) > 1
+		if severalRates || len(variantPlan.Disks) > 1 {
 			return fmt.Errorf("condition %s: got several disks or rates, want one of each", c.Name)
 		}
-		p.AddNotes(own)
-		d := own.Disks[0]
-		d.Condition = asCondition(c.Name, own)
-		if len(p.On(d).Configs) > 0 { // checkLocking may have removed them from p
-			p.Disks = append(p.Disks, d)
+		plan.AddNotes(variantPlan)
+		disk := variantPlan.Disks[0]
+		disk.Condition = asCondition(c.Name, variantPlan)
+		if len(plan.On(disk).Configs) > 0 { // checkLocking may have removed configurations
+			plan.Disks = append(plan.Disks, disk)
 		}
 	}
 	return nil
@@ -122,10 +130,10 @@ type setup struct {
 // setupsOf returns a setup for each disk of a plan.
 func setupsOf(plan result.Study) (setups []setup, err error) {
 	for i, d := range plan.Disks {
-		own := plan.On(d)
-		s := setup{Disk: &plan.Disks[i], tryRate: own.TryRate}
-		s.pressure, err = machine.ParsePressure(own.Pressure)
-		workloadErr := json.Unmarshal(own.Workload.Definition, &s.workload)
+		diskPlan := plan.On(d)
+		s := setup{Disk: &plan.Disks[i], tryRate: diskPlan.TryRate}
+		s.pressure, err = machine.ParsePressure(diskPlan.Pressure)
+		workloadErr := json.Unmarshal(diskPlan.Workload.Definition, &s.workload)
 		if err := errors.Join(err, workloadErr); err != nil {
 			return nil, err
 		}
@@ -134,8 +142,8 @@ func setupsOf(plan result.Study) (setups []setup, err error) {
 	return setups, nil
 }
 
-// identify records in a run on d where it belongs in its study.
-func (d setup) identify(run *result.Run, s store, block int) {
+// labelRun sets the configuration, disk, condition and block of a run.
+func (d setup) labelRun(run *result.Run, s store, block int) {
 	run.Config = s.name
 	run.Disk = d.Name
 	run.Condition = d.Condition.Name

@@ -108,7 +108,8 @@ func (s *Spec) SelectConfigs(words []string) {
 	s.Configs = selected
 }
 
-// configNamed returns the configuration that a word of SelectConfigs stands for.
+// configNamed returns the configuration of s that is named word. If there is none, word is taken as
+// the name of a built-in configuration, or else as the path of a program or a broker.conf.
 func (s *Spec) configNamed(word string) Config {
 	for _, c := range s.Configs {
 		if c.Name == word {
@@ -122,8 +123,8 @@ func (s *Spec) configNamed(word string) Config {
 	return Config{Name: word, Base: word}
 }
 
-// With returns c with more settings of the form key=value. They are appended to its name, so that
-// results distinguish it from c.
+// With returns a copy of c with additional settings of the form key=value. Each setting is also
+// appended to the copy's name, so that results distinguish the copy from c.
 func (c Config) With(settings []string) (Config, error) {
 	set := map[string]string{}
 	maps.Copy(set, c.Set)
@@ -139,17 +140,18 @@ func (c Config) With(settings []string) (Config, error) {
 	return c, nil
 }
 
-// renamed returns the same configuration under another name. The result is a repetition or a
-// variant of c, so it does not stand for c's technique.
+// renamed returns a copy of c with another name and the same base. Technique is cleared, because
+// only the original configuration is used to evaluate the technique.
 func (c Config) renamed(name string) Config {
-	c.Base = c.base()
+	c.Base = c.baseName()
 	c.Name = name
 	c.Technique = nil
 	return c
 }
 
-// base returns the name of the built-in configuration, or "" if c has only a command or a target.
-func (c Config) base() string {
+// baseName returns the name of the built-in configuration on which c is based: c.Base, or else a
+// default. A running broker and a custom program have no default, so the result may be "".
+func (c Config) baseName() string {
 	isOtherProgram := len(c.Command) > 0 && !isBase(c.Name)
 	switch {
 	case c.Target != "" || isOtherProgram:
@@ -160,32 +162,31 @@ func (c Config) base() string {
 	return cmp.Or(c.Base, c.Name)
 }
 
-// anchor makes the relative paths in c start at dir. In a command, these are the program, if its
-// name has a slash, and the arguments that start with ./ or ../.
-func (c *Config) anchor(dir string) (err error) {
+// resolvePaths resolves the relative paths of c against dir. The paths are c.Conf, the program of
+// c.Command if its name has a slash, and the arguments that start with ./ or ../.
+func (c *Config) resolvePaths(dir string) (err error) {
 	if c.Conf != "" {
-		c.Conf = relativeTo(dir, c.Conf)
+		c.Conf = resolvePath(dir, c.Conf)
 	}
 	for i, word := range c.Command {
 		isRelative := strings.HasPrefix(word, "./") || strings.HasPrefix(word, "../")
 		isProgramPath := i == 0 && strings.Contains(word, "/")
-		if !isRelative && !isProgramPath {
-			continue
-		}
-		c.Command[i], err = filepath.Abs(relativeTo(dir, word))
-		if err != nil {
-			return err
+		if isRelative || isProgramPath {
+			c.Command[i], err = filepath.Abs(resolvePath(dir, word))
+			if err != nil {
+				return err
+			}
 		}
 	}
 	return nil
 }
 
-// resolve returns the form of c that is stored with the results, which refers to no broker.conf.
-// The notes name the settings of that file which do not apply.
+// resolve validates c, and converts it to the form that is stored with the results. A broker.conf
+// is replaced with the settings in it. The notes tell the user which settings will not apply.
 func (c Config) resolve(w workload.Spec) (resolved result.Config, notes []string, err error) {
 	resolved = result.Config{
 		Name:      c.Name,
-		Base:      c.base(),
+		Base:      c.baseName(),
 		Command:   c.Command,
 		Target:    c.Target,
 		Set:       c.Set,
@@ -201,10 +202,10 @@ func (c Config) resolve(w workload.Spec) (resolved result.Config, notes []string
 	if c.Conf != "" {
 		resolved.Set, notes, err = confSettings(c, w)
 	}
-	if base, err := findBase(resolved.Base); err == nil { // Program reports an unknown one
+	if base, err := findBase(resolved.Base); err == nil { // Program reports an unknown base
 		resolved.Doc = base.Doc
 	}
-	resolved.Needs = needs(resolved)
+	resolved.Needs = requiredTechniques(resolved)
 	return resolved, notes, err
 }
 
@@ -213,14 +214,14 @@ func (c Config) check(w workload.Spec) error {
 	if err := checkName(c.Name); err != nil {
 		return err
 	}
-	hasOwnSettings := c.base() != c.Name || len(c.Set) > 0 || c.Conf != ""
+	hasOwnSettings := c.baseName() != c.Name || len(c.Set) > 0 || c.Conf != ""
 	switch {
 	case len(c.Command) > 0 && c.Conf != "":
 		return errors.New("command cannot be combined with conf")
 	case isBase(c.Name) && hasOwnSettings:
 		return errors.New("this name is built in and stands for other settings; " +
 			"choose another name, and use base to start from a built-in configuration")
-	case c.base() == "rocketmq" && w.Delayed > 0:
+	case c.baseName() == "rocketmq" && w.Delayed > 0:
 		return errors.New("the workload has delayed messages, which the store of RocketMQ 5 does not deliver; " +
 			"use broker or rocketmq-4")
 	}

@@ -26,7 +26,8 @@ type cost struct {
 	diskBytes, memoryBytes int64
 }
 
-// announceCost says what the runs that are not yet finished need, if they will take long.
+// announceCost tells the user how much time, disk space and memory the remaining runs need, if they
+// will take at least longStudy.
 func (r *runner) announceCost(finished []*result.Run) {
 	c := r.remainingCost(finished)
 	if c.duration < longStudy {
@@ -40,40 +41,43 @@ func (r *runner) announceCost(finished []*result.Run) {
 		c.duration.Minutes(), space, human.Size(c.memoryBytes))
 }
 
+// remainingCost estimates the total duration, and the peak disk space and memory, of the runs that
+// are not yet finished.
 func (r *runner) remainingCost(finished []*result.Run) (total cost) {
-	for _, at := range r.slots() {
-		s := r.stores[at.config]
-		_, done := slices.BinarySearchFunc(finished, at, r.compareSlot)
+	for _, scheduled := range r.schedule() {
+		s := r.stores[scheduled.config]
+		_, done := slices.BinarySearchFunc(finished, scheduled, r.compareToScheduled)
 		if done || s.unavailable != nil {
 			continue
 		}
-		run := r.runCost(s, r.setups[at.disk])
-		total.duration += run.duration
-		total.diskBytes = max(total.diskBytes, run.diskBytes)
-		total.memoryBytes = max(total.memoryBytes, run.memoryBytes)
+		runCost := r.runCost(s, r.setups[scheduled.disk])
+		total.duration += runCost.duration
+		total.diskBytes = max(total.diskBytes, runCost.diskBytes)
+		total.memoryBytes = max(total.memoryBytes, runCost.memoryBytes)
 	}
 	return total
 }
 
-func (r *runner) runCost(s store, d setup) cost {
-	w := d.workload
+// runCost estimates the duration, disk space and memory of one run.
+func (r *runner) runCost(s store, setup setup) cost {
+	w := setup.workload
 	c := cost{memoryBytes: max(int64(w.Memory), workload.MinMemoryBytes) + s.program.StartupBytes}
 	fillRate := assumedFillRate
-	if isReal(*d.Disk) {
+	if isRealDisk(*setup.Disk) {
 		c.diskBytes = int64(w.DiskBytes())
 	} else {
-		c.memoryBytes += d.capacity()
-		fillRate = min(fillRate, d.Model.BytesPerSecond)
+		c.memoryBytes += setup.capacityBytes() // the emulator keeps its data in memory
+		fillRate = min(fillRate, setup.Model.BytesPerSecond)
 	}
-	fill := time.Duration(float64(w.Log) / fillRate * float64(time.Second))
-	c.duration = assumedOverhead + fill + s.program.WarmUp
-	if r.plan.Hold > 0 {
+	fillTime := time.Duration(float64(w.Log) / fillRate * float64(time.Second))
+	c.duration = assumedOverhead + fillTime + s.program.WarmUp
+	if r.plan.Hold > 0 { // the run searches for the highest rate
 		c.duration += assumedLadderSteps*time.Duration(w.Duration) + generator.SearchTime(r.plan.Hold)
 		return c
 	}
-	steps := d.Steps
-	if len(steps) == 0 {
-		steps = w.Loads([]float64{d.tryRate})
+	steps := setup.Steps
+	if len(steps) == 0 { // the steps have not been chosen yet
+		steps = w.Loads([]float64{setup.tryRate})
 	}
 	for _, load := range steps {
 		c.duration += load.Duration

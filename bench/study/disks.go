@@ -36,27 +36,28 @@ func parseDisks(names []string) (disks []result.Disk, err error) {
 	return disks, nil
 }
 
-func isReal(d result.Disk) bool { return d.Model == nil }
+func isRealDisk(d result.Disk) bool { return d.Model == nil }
 
-// capacity returns the size of an emulated disk in bytes. It leaves room for an overloaded store,
-// whose deletions fall behind. That room is bounded, because the emulator keeps its data in memory.
-func (d setup) capacity() int64 {
+// capacityBytes returns the size of an emulated disk in bytes. It leaves room for an overloaded
+// store, whose deletions fall behind. That room is bounded, because the emulator keeps its data in
+// memory.
+func (d setup) capacityBytes() int64 {
 	const leastRoom, mostRoom = 1 << 30, 4 << 30
-	needed := int64(d.workload.DiskBytes())
-	room := min(leastRoom+needed, mostRoom)
-	return needed + room
+	neededBytes := int64(d.workload.DiskBytes())
+	spareBytes := min(leastRoom+neededBytes, mostRoom)
+	return neededBytes + spareBytes
 }
 
 // checkDisks returns an error if a disk of the plan cannot be used on this machine.
 func (r *runner) checkDisks() error {
 	for _, d := range r.setups {
-		if isReal(*d.Disk) {
+		if isRealDisk(*d.Disk) {
 			if err := CheckRoot(r.Dir); err != nil {
 				return InputError{err}
 			}
 			continue
 		}
-		memoryBytes := d.capacity() + int64(d.workload.Memory)
+		memoryBytes := d.capacityBytes() + int64(d.workload.Memory)
 		if err := disk.Check(*d.Model, memoryBytes); err != nil {
 			return fmt.Errorf("%w %s: %w", ErrNoDisk, d, err)
 		}
@@ -64,35 +65,38 @@ func (r *runner) checkDisks() error {
 	return nil
 }
 
-// onDisk calls drive with a plan whose store is in a new directory on d, and removes that directory
-// afterwards. An emulated disk is new too. The run is nil if drive was not called, or if the
-// emulator failed, because the store would be blamed for that.
-func (r *runner) onDisk(ctx context.Context, d setup, p generator.Plan, drive driveFunc) (*result.Run, error) {
+// runOnDisk creates a temporary store directory on the real disk, or mounts a new emulated
+// disk. It sets the directory and the memory limit in plan, calls drive, and cleans up. The
+// run is nil if drive was not called. It is also nil if the emulator failed, so that the
+// store is not blamed.
+func (r *runner) runOnDisk(
+	ctx context.Context, setup setup, plan generator.Plan, drive driveFunc,
+) (*result.Run, error) {
 	volume := r.plan.Machine.Dir
-	if !isReal(*d.Disk) {
-		volume.FileSystem = d.Model.FileSystem
+	if !isRealDisk(*setup.Disk) {
+		volume.FileSystem = setup.Model.FileSystem
 	}
-	if p.Program.Address == "" {
-		p.MemoryLimit, _ = MemoryLimit(d.workload, volume)
+	if plan.Program.Address == "" { // not a running broker
+		plan.MemoryLimit, _ = MemoryLimit(setup.workload, volume)
 	}
-	if isReal(*d.Disk) {
+	if isRealDisk(*setup.Disk) {
 		dir, err := newStoreDir(r.Dir)
 		if err != nil {
 			return nil, err
 		}
-		p.Dir = dir.files()
-		run := drive(p)
+		plan.Dir = dir.filesPath()
+		run := drive(plan)
 		return run, dir.remove()
 	}
-	emulated, err := disk.Mount(ctx, []string{r.Executable, "emulate-disk"}, *d.Model, d.capacity())
+	emulated, err := disk.Mount(ctx, []string{r.Executable, "emulate-disk"}, *setup.Model, setup.capacityBytes())
 	if err != nil {
-		return nil, errors.Join(ctx.Err(), fmt.Errorf("start the disk %s: %w", d, err))
+		return nil, errors.Join(ctx.Err(), fmt.Errorf("start the disk %s: %w", setup, err))
 	}
-	p.Dir = emulated.Dir()
-	p.Emulated = emulated.Usage
-	run := drive(p)
+	plan.Dir = emulated.Dir()
+	plan.Emulated = emulated.Usage
+	run := drive(plan)
 	if err := emulated.Close(); err != nil {
-		return nil, errors.Join(ctx.Err(), fmt.Errorf("the disk %s: %w", d, err))
+		return nil, errors.Join(ctx.Err(), fmt.Errorf("the disk %s: %w", setup, err))
 	}
 	return run, nil
 }

@@ -20,7 +20,8 @@ const (
 	readAheadBytes = 128 << 10
 )
 
-// enableFitting makes the load of s follow its disks.
+// enableFitting lowers the load of s to what its emulated disks can carry. It saves the original
+// workload, so that SetDisks can fit the load again to other disks.
 func (s *Spec) enableFitting() error {
 	w, err := s.Workload.Resolve()
 	if err != nil {
@@ -44,22 +45,23 @@ func (s *Spec) SetDisks(names []string) {
 	s.Workload = *s.unfitted
 	disks, _ := parseDisks(names) // plan reports the error
 	for _, d := range disks {
-		if !isReal(d) {
-			s.Workload = fit(s.Workload, *d.Model)
+		if !isRealDisk(d) {
+			s.Workload = fitToDisk(s.Workload, *d.Model)
 		}
 	}
 }
 
-// fit halves the append rate of w, and then its reads, until a disk can carry them. The step still
-// writes the same bytes, so it crosses as many rolls and deletions. w must have a single rate.
-func fit(w workload.Spec, m result.DiskModel) workload.Spec {
-	for writes(w).shareOf(m) > mostWriteShare {
+// fitToDisk halves the append rate of w, and then the read rates, until the disk can carry the
+// load. The duration doubles with each halving of the append rate, so that the step still
+// creates and deletes as many log files. w must have a single rate.
+func fitToDisk(w workload.Spec, model result.DiskModel) workload.Spec {
+	for writeTraffic(w).utilization(model) > mostWriteShare {
 		rate := w.Rate[0]
 		rate.PerSecond /= 2
 		w.Rate = workload.Rates{rate}
 		w.Duration *= 2
 	}
-	for writesAndReads(w).shareOf(m) > mostTotalShare {
+	for totalTraffic(w).utilization(model) > mostTotalShare {
 		w.Lookups /= 2
 		w.CatchUp /= 2
 	}
@@ -69,29 +71,31 @@ func fit(w workload.Spec, m result.DiskModel) workload.Spec {
 // traffic is what a disk has to serve in a second.
 type traffic struct{ bytes, requests, seeks float64 }
 
-func writes(w workload.Spec) traffic {
+func writeTraffic(w workload.Spec) traffic {
 	bytes := w.Loads(nil)[0].Offered * w.MessageBytes()
 	return traffic{bytes: bytes, requests: bytes / result.RequestBytes}
 }
 
-// writesAndReads assumes that no old record is cached. It counts the bytes of a store that reads
-// ahead, and the requests of one that does not.
-func writesAndReads(w workload.Spec) traffic {
-	t := writes(w)
-	records := w.Lookups
+// totalTraffic estimates the disk traffic of the appends, lookups and lagging groups of w in the
+// worst case. No old record is cached, bytes are counted as with read-ahead, and requests are
+// counted as without read-ahead.
+func totalTraffic(w workload.Spec) traffic {
+	t := writeTraffic(w)
+	recordReads := w.Lookups
 	t.bytes += w.Lookups * max(readAheadBytes, w.RecordBytes())
-	perGroup := float64(w.CatchUp) / w.Size.Mean()
+	readsPerGroup := float64(w.CatchUp) / w.Size.Mean()
 	for _, share := range w.LaggingShares() {
-		records += perGroup
-		t.bytes += perGroup * w.RecordBytes() / share
+		recordReads += readsPerGroup
+		t.bytes += readsPerGroup * w.RecordBytes() / share // includes the records that the group skips
 	}
-	t.requests += records * (1 + w.RecordBytes()/pageBytes)
-	t.seeks = records
+	t.requests += recordReads * (1 + w.RecordBytes()/pageBytes)
+	t.seeks = recordReads
 	return t
 }
 
-// shareOf returns how much of a disk's scarcest budget t uses. Above 1, the disk falls behind.
-func (t traffic) shareOf(m result.DiskModel) float64 {
+// utilization returns the share of the disk's time or of its IOPS that t uses, whichever is higher.
+// Above 1, the disk falls behind.
+func (t traffic) utilization(m result.DiskModel) float64 {
 	share := t.bytes/m.BytesPerSecond + t.seeks*m.Seek.Seconds()
 	if m.IOPS > 0 {
 		share = max(share, t.requests/m.IOPS)

@@ -13,7 +13,8 @@ type forecast struct {
 	spent     time.Duration
 }
 
-// endRun counts the current run. One that was not completed says nothing about the others.
+// endRun records the end of the current run and the start of the next. Only a completed run counts
+// toward the mean duration of a run.
 func (f *forecast) endRun(now time.Time, completed bool) {
 	f.pending--
 	if completed {
@@ -23,9 +24,10 @@ func (f *forecast) endRun(now time.Time, completed bool) {
 	f.began = now
 }
 
-// at returns the share that is done and the time left, which is 0 if it is not known. runEnds is
-// the current run's own estimate, or zero. Earlier runs are a better guide, as ladders end early.
-func (f *forecast) at(now, runEnds time.Time) (share float64, left time.Duration) {
+// estimate returns the share of the study that is done, and the time left (0 if unknown). It
+// assumes that each run takes the mean time of the completed runs. Until a run has
+// completed, it uses runEnds, the expected end of the current run, which is zero if unknown.
+func (f *forecast) estimate(now, runEnds time.Time) (share float64, left time.Duration) {
 	if f.total == 0 {
 		return 0, 0
 	}
@@ -36,6 +38,8 @@ func (f *forecast) at(now, runEnds time.Time) (share float64, left time.Duration
 	} else if runEnds.IsZero() {
 		return 1 - float64(f.pending)/float64(f.total), 0
 	}
-	left = max(perRun-elapsed, 0) + time.Duration(f.pending-1)*perRun
-	return 1 - float64(left)/float64(perRun)/float64(f.total), left
+	leftOfCurrentRun := max(perRun-elapsed, 0)
+	left = leftOfCurrentRun + time.Duration(f.pending-1)*perRun
+	runsLeft := float64(left) / float64(perRun)
+	return 1 - runsLeft/float64(f.total), left
 }

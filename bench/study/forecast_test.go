@@ -16,7 +16,7 @@ func TestForecast_CountsDownWithinAndAcrossRuns(t *testing.T) {
 		if passed == perRun {
 			f.endRun(now, true)
 		}
-		share, left := f.at(now, f.began.Add(perRun))
+		share, left := f.estimate(now, f.began.Add(perRun))
 		wantShare := float64(perRun+passed) / float64(3*perRun)
 		if left != 2*perRun-passed || math.Abs(share-wantShare) > 1e-9 {
 			t.Errorf("after %v: got the share %.2f and %v left", passed, share, left)

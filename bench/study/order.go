@@ -5,8 +5,8 @@ import (
 	"slices"
 )
 
-// order returns a random but balanced order in which to run n items, for each repetition (block) of
-// a study. The items are configurations or disks. Every n blocks (2n if n is odd) form a
+// balancedOrder returns a random but balanced order in which to run n items, for each repetition
+// (block) of a study. The items are configurations or disks. Every n blocks (2n if n is odd) form a
 // Williams design:
 //
 //	block 1   A B D C      each item runs once in each block,
@@ -16,17 +16,17 @@ import (
 //
 // The rows and the assignment of items to letters are shuffled with rng. If the last design is
 // incomplete, the items still appear in each position equally often, give or take one.
-func order(rng *rand.Rand, n, blocks int) [][]int {
+func balancedOrder(rng *rand.Rand, n, blocks int) [][]int {
 	rows := make([][]int, 0, blocks)
 	for len(rows) < blocks {
 		design := williams(n)
 		items := rng.Perm(n)                               // the item for each letter
 		squares := slices.Collect(slices.Chunk(design, n)) // one, or two if n is odd
-		for _, at := range rng.Perm(len(squares)) {
-			square := squares[at]
-			for _, i := range rng.Perm(n) {
+		for _, squareIndex := range rng.Perm(len(squares)) {
+			square := squares[squareIndex]
+			for _, rowIndex := range rng.Perm(n) {
 				row := make([]int, n)
-				for position, letter := range square[i] {
+				for position, letter := range square[rowIndex] {
 					row[position] = items[letter]
 				}
 				rows = append(rows, row)
@@ -40,18 +40,18 @@ func order(rng *rand.Rand, n, blocks int) [][]int {
 // equally often (a Williams design). For odd n this takes 2n orderings, so the reverse of each
 // ordering is appended.
 func williams(n int) [][]int {
-	first := make([]int, n) // 0, 1, n-1, 2, n-2, …
+	firstRow := make([]int, n) // 0, 1, n-1, 2, n-2, …
 	for i := range n {
-		first[i] = (i + 1) / 2
+		firstRow[i] = (i + 1) / 2
 		if i%2 == 0 {
-			first[i] = (n - i/2) % n
+			firstRow[i] = (n - i/2) % n
 		}
 	}
 	rows := make([][]int, 0, 2*n)
 	for shift := range n {
 		row := make([]int, n)
-		for i, x := range first {
-			row[i] = (x + shift) % n
+		for i, item := range firstRow {
+			row[i] = (item + shift) % n
 		}
 		rows = append(rows, row)
 	}

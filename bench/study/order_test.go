@@ -22,7 +22,7 @@ func TestOrder_IsBalanced(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		n := rapid.IntRange(1, 9).Draw(t, "treatments")
 		designs := rapid.IntRange(1, 3).Draw(t, "designs")
-		rows := order(seeded(rapid.Uint64().Draw(t, "seed")), n, designs*designBlocks(n))
+		rows := balancedOrder(seeded(rapid.Uint64().Draw(t, "seed")), n, designs*designBlocks(n))
 
 		position := map[[2]int]int{}
 		after := map[[2]int]int{}
@@ -55,7 +55,7 @@ func TestOrder_RunsEachTreatmentOncePerBlock(t *testing.T) {
 		n := rapid.IntRange(1, 8).Draw(t, "treatments")
 		blocks := rapid.IntRange(1, 30).Draw(t, "blocks")
 		seed := rapid.Uint64().Draw(t, "seed")
-		rows := order(seeded(seed), n, blocks)
+		rows := balancedOrder(seeded(seed), n, blocks)
 		if len(rows) != blocks {
 			t.Fatalf("%d blocks, want %d", len(rows), blocks)
 		}
@@ -70,16 +70,16 @@ func TestOrder_RunsEachTreatmentOncePerBlock(t *testing.T) {
 				}
 			}
 		}
-		if diff := cmp.Diff(rows, order(seeded(seed), n, blocks)); diff != "" {
+		if diff := cmp.Diff(rows, balancedOrder(seeded(seed), n, blocks)); diff != "" {
 			t.Fatalf("the same seed gave a different order:\n%s", diff)
 		}
 	})
 }
 
 func TestOrder_DependsOnSeed(t *testing.T) {
-	first := order(seeded(1), 4, 8)
+	first := balancedOrder(seeded(1), 4, 8)
 	for seed := uint64(2); seed < 10; seed++ {
-		if !cmp.Equal(first, order(seeded(seed), 4, 8)) {
+		if !cmp.Equal(first, balancedOrder(seeded(seed), 4, 8)) {
 			return
 		}
 	}

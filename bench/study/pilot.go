@@ -10,52 +10,55 @@ import (
 	"commitlab/bench/target"
 )
 
-// chooseSteps gives steps to each disk that has none yet. That may need a pilot.
+// chooseSteps sets the steps of each disk that has none yet. If the workload gives no rates, pilot
+// runs determine them.
 func (r *runner) chooseSteps(ctx context.Context) error {
-	for _, d := range r.setups {
-		if len(d.Steps) > 0 {
+	for _, setup := range r.setups {
+		if len(setup.Steps) > 0 {
 			continue
 		}
-		ladder, err := r.ladder(ctx, d)
+		ladder, err := r.chooseRates(ctx, setup)
 		if err != nil {
 			return err
 		}
-		d.Steps = d.workload.Loads(ladder)
+		setup.Steps = setup.workload.Loads(ladder)
 	}
 	return nil
 }
 
-// ladder returns the append rates for all runs on a disk, or nil if the workload has its own.
-func (r *runner) ladder(ctx context.Context, d setup) ([]float64, error) {
+// chooseRates returns the append rates that a pilot chooses for a disk, or nil if the workload
+// gives its own rates. The shards of a study share their rates through a file.
+func (r *runner) chooseRates(ctx context.Context, setup setup) ([]float64, error) {
 	switch {
-	case !d.workload.NeedsLadder():
+	case !setup.workload.NeedsLadder():
 		return nil, nil
-	case r.Shard == Shard{}:
-		return r.pilot(ctx, d)
+	case r.Shard == Shard{}: // the study is not sharded
+		return r.pilot(ctx, setup)
 	}
-	path := ladderPath(r.Out, r.plan, *d.Disk)
+	path := ladderPath(r.Out, r.plan, *setup.Disk)
 	r.note("all shards take their rates from %s; copy it to any shard that has another --out", path)
-	return shareLadder(path, func() ([]float64, error) { return r.pilot(ctx, d) })
+	return shareLadder(path, func() ([]float64, error) { return r.pilot(ctx, setup) })
 }
 
-// confirmRate returns the plan's TryRate, or a half or a quarter of it if a store needs that. A
-// store that fails for another reason changes nothing, and the runs will record that.
-func (r *runner) confirmRate(ctx context.Context, d setup) ([]float64, error) {
-	rate := d.tryRate
-	lowest := d.tryRate / 4
+// confirmRate tries each store at setup.tryRate, and halves the rate whenever a store clearly
+// misses the objective, at most twice in total. It returns the final rate as a list of one. Other
+// failures do not lower the rate; the measured runs will record them.
+func (r *runner) confirmRate(ctx context.Context, setup setup) ([]float64, error) {
+	rate := setup.tryRate
+	lowestRate := setup.tryRate / 4
 	for _, s := range r.stores {
-		if s.unavailable != nil || !d.Has(s.name) {
+		if s.unavailable != nil || !setup.Has(s.name) {
 			continue
 		}
-		for rate > lowest {
-			missed, err := r.misses(ctx, s, d, rate)
+		for rate > lowestRate {
+			missed, err := r.missesObjective(ctx, s, setup, rate)
 			if err != nil {
 				return nil, err
 			}
 			if !missed {
 				break
 			}
-			r.note("%s missed the objective at %.0f appends/s, so the load is halved", s.name+d.Suffix(), rate)
+			r.note("%s missed the objective at %.0f appends/s, so the load is halved", s.name+setup.Suffix(), rate)
 			rate /= 2
 		}
 	}
@@ -65,8 +68,8 @@ func (r *runner) confirmRate(ctx context.Context, d setup) ([]float64, error) {
 // pilotBlock is the block number of the runs that precede the first block.
 const pilotBlock = 0
 
-// misses runs a store at one rate, and reports whether it clearly missed the objective.
-func (r *runner) misses(ctx context.Context, s store, d setup, rate float64) (missed bool, err error) {
+// missesObjective runs a store at one rate, and reports whether it clearly missed the objective.
+func (r *runner) missesObjective(ctx context.Context, s store, d setup, rate float64) (missed bool, err error) {
 	_, err = r.execute(ctx, s, d, pilotBlock, func(p generator.Plan) (run *result.Run) {
 		p.Steps = d.workload.Loads([]float64{rate})
 		missed, run = generator.Misses(ctx, p)
@@ -75,11 +78,13 @@ func (r *runner) misses(ctx context.Context, s store, d setup, rate float64) (mi
 	return missed, errors.Join(err, ctx.Err())
 }
 
-// pilot fits the rates to the stores. It leaves out a store that fails, which the runs will record.
-func (r *runner) pilot(ctx context.Context, d setup) ([]float64, error) {
+// pilot chooses the append rates from short trial runs. If the setup has a rate to try, confirmRate
+// checks that rate. Otherwise pilot estimates the highest rate of each store, and returns a ladder
+// for these rates. Stores for which no rate is found are skipped, unless that applies to all.
+func (r *runner) pilot(ctx context.Context, setup setup) ([]float64, error) {
 	r.progress.Stage = "pilot"
-	if d.tryRate > 0 {
-		return r.confirmRate(ctx, d)
+	if setup.tryRate > 0 {
+		return r.confirmRate(ctx, setup)
 	}
 	var rates []float64
 	var failures []error
@@ -88,8 +93,8 @@ func (r *runner) pilot(ctx context.Context, d setup) ([]float64, error) {
 			continue
 		}
 		var rate float64
-		run, err := r.execute(ctx, s, d, pilotBlock, func(p generator.Plan) (run *result.Run) {
-			p.Steps = d.workload.Loads([]float64{1})[:1] // for its catch-up rate
+		run, err := r.execute(ctx, s, setup, pilotBlock, func(p generator.Plan) (run *result.Run) {
+			p.Steps = setup.workload.Loads([]float64{1})[:1] // only supplies the catch-up rate
 			rate, run = generator.Pilot(ctx, p)
 			return run
 		})
@@ -101,7 +106,7 @@ func (r *runner) pilot(ctx context.Context, d setup) ([]float64, error) {
 			failures = append(failures, unavailableError(run.Error))
 		case rate <= 0:
 			failures = append(failures, fmt.Errorf("the pilot of %s found no rate: %s", s.name, Outcome(run)))
-		case run.Status != result.OK && run.Store.Remote: // it may need help, and gets no more load
+		case run.Status != result.OK && run.Store.Remote: // stop loading a running broker that failed
 			return nil, fmt.Errorf("the pilot of %s ended as %s", s.name, Outcome(run))
 		default:
 			rates = append(rates, rate)

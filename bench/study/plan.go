@@ -35,7 +35,7 @@ func (s Spec) plan(facts host.Facts, o Options) (result.Study, error) {
 		Pressure:  s.Pressure.String(),
 		Objective: cmp.Or(s.Objective, result.DefaultObjective),
 	}
-	// The pilot repeats a step that fails, so a running broker gets its rate without a pilot.
+	// Skip the pilot for a running broker: it would repeat a step that overloads the broker.
 	if s.TryRate > 0 && s.Workload.NeedsLadder() && s.hasTarget() {
 		s.SetRates(workload.Rates{{PerSecond: s.TryRate}})
 	}
@@ -61,8 +61,9 @@ func (s Spec) plan(facts host.Facts, o Options) (result.Study, error) {
 	return p, err
 }
 
-// planRates decides whether p tries one rate or searches for the highest, unless the workload has
-// its own rates. That also decides the default number of blocks.
+// planRates sets p.TryRate, p.Hold and p.Blocks. If the workload gives no rates, the study tries
+// s.TryRate, or searches for the highest rate if s.TryRate is 0. The default number of blocks
+// depends on whether the study has one rate or several.
 func (s Spec) planRates(p *result.Study, w workload.Spec, o Options) {
 	if w.NeedsLadder() {
 		p.TryRate = s.TryRate
@@ -95,12 +96,12 @@ func describeWorkload(w workload.Spec) (result.Workload, error) {
 	}, err
 }
 
-// planMachine records in p what its machine cannot provide. It returns an error if the workload is
-// too large for the machine.
+// planMachine checks the workload against the machine of p. It records in p if syncs are not
+// durable or the memory limit cannot be applied. It returns an error if the workload is too large.
 func (s Spec) planMachine(p *result.Study, w workload.Spec) error {
 	facts := p.Machine
-	if !slices.ContainsFunc(p.Disks, isReal) {
-		facts.Dir = host.Volume{} // no store will be there
+	if !slices.ContainsFunc(p.Disks, isRealDisk) {
+		facts.Dir = host.Volume{} // all disks are emulated, so the real disk does not matter
 	}
 	if w.Sync && inMemory(facts.Dir) {
 		const notDurable = "synchronous appends are not durable on %s; choose a directory on a disk with --dir"
@@ -134,28 +135,29 @@ func (s Spec) planConfigs(p *result.Study, w workload.Spec) error {
 	return errors.Join(errs...)
 }
 
-// checkFit returns an error if a workload is too large for a machine. If its memory limit cannot be
-// applied there, missing says why.
+// checkFit returns an error if a workload is too large for a machine. If the machine cannot apply
+// the workload's memory limit, missing says why.
 func checkFit(w workload.Spec, facts host.Facts) (missing []result.Shortfall, err error) {
 	limit, missing := MemoryLimit(w, facts.Dir)
 	w.Memory = workload.Bytes(limit)
 	return missing, w.Fits(facts)
 }
 
-// movePlan returns the plan of an earlier study for a machine that may be another one.
-func movePlan(p result.Study, facts host.Facts) (result.Study, error) {
+// adaptPlanToMachine prepares the plan of an earlier study for the machine that facts describes. It
+// checks again that the workloads fit, and that memory can be limited and locked.
+func adaptPlanToMachine(p result.Study, facts host.Facts) (result.Study, error) {
 	p.Machine = facts
 	p.NotInEffect = nil
 	setups, err := setupsOf(p)
 	if err != nil {
 		return p, err
 	}
-	for _, d := range setups {
-		own := facts
-		if !isReal(*d.Disk) {
-			own.Dir = host.Volume{} // no store will be there
+	for _, setup := range setups {
+		setupFacts := facts
+		if !isRealDisk(*setup.Disk) {
+			setupFacts.Dir = host.Volume{} // the real disk is not used
 		}
-		missing, err := checkFit(d.workload, own)
+		missing, err := checkFit(setup.workload, setupFacts)
 		if err != nil {
 			return p, err
 		}
@@ -165,9 +167,9 @@ func movePlan(p result.Study, facts host.Facts) (result.Study, error) {
 	return p, nil
 }
 
-// identity returns the parts of a plan that its shards and a resumed study have in common, and that
-// are known before the pilot.
-func identity(p result.Study) string {
+// planIdentity returns a string that is equal for two plans of the same study, such as the plans
+// of two shards. It leaves out the steps, which are not known before the pilot.
+func planIdentity(p result.Study) string {
 	var disks []any
 	for _, d := range p.Disks {
 		disks = append(disks, d.Name, d.Condition)

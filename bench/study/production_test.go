@@ -39,8 +39,8 @@ func TestProduction_OutlastsAFileAtALoadThatTheDiskCarries(t *testing.T) {
 		if files < 1.3 || w.Lookups == 0 {
 			t.Errorf("%s: a run writes %.2f files and has %v lookups/s", disk, files, w.Lookups)
 		}
-		if d.Model != nil && writesAndReads(w).shareOf(*d.Model) >= 1 {
-			t.Errorf("%s cannot carry %+v", disk, writesAndReads(w))
+		if d.Model != nil && totalTraffic(w).utilization(*d.Model) >= 1 {
+			t.Errorf("%s cannot carry %+v", disk, totalTraffic(w))
 		}
 	}
 }

@@ -14,13 +14,13 @@ func configOfFile(path string) Config {
 		return Config{Name: name, Conf: path}
 	}
 	if isBase(name) {
-		name += "-program" // it does not have the settings of that configuration
+		name += "-program" // avoid the name of a built-in configuration
 	}
 	return Config{Name: name, Command: Command{absolute}}
 }
 
-// isProgram reports whether a file is a script or a binary. Its mode does not tell, because a
-// broker.conf is often executable too.
+// isProgram reports whether a file starts like a script or an ELF binary. The file's mode is not
+// used, because a broker.conf is often executable too.
 func isProgram(path string) bool {
 	info, err := os.Stat(path)
 	if err != nil || !info.Mode().IsRegular() { // a pipe can be read only once
@@ -31,7 +31,7 @@ func isProgram(path string) bool {
 		return false
 	}
 	defer f.Close()
-	start := make([]byte, 4)
-	_, _ = f.Read(start) // zeros match nothing
-	return bytes.HasPrefix(start, []byte("#!")) || string(start) == "\x7fELF"
+	magic := make([]byte, 4)
+	_, _ = f.Read(magic) // after an error, the buffer matches neither prefix
+	return bytes.HasPrefix(magic, []byte("#!")) || string(magic) == "\x7fELF"
 }

@@ -22,30 +22,31 @@ func Resume(ctx context.Context, path string, o Options) (*result.Result, error)
 	return resume(ctx, path, o.prepareMachine(), o)
 }
 
+// resume performs the missing runs of the result at path, if the machine has not changed.
 func resume(ctx context.Context, path string, facts host.Facts, o Options) (*result.Result, error) {
 	if err := checkLinks(path); err != nil {
 		return nil, InputError{fmt.Errorf("cannot resume %s: %w", path, err)}
 	}
-	dir, past, err := result.Resume(path)
+	dir, saved, err := result.Resume(path)
 	if err != nil {
 		return nil, InputError{err}
 	}
 	defer dir.Close()
-	if err := checkMachine(past.Study.Machine, facts); err != nil {
+	if err := checkMachine(saved.Study.Machine, facts); err != nil {
 		return nil, InputError{fmt.Errorf("cannot resume %s: %w; start a new study", path, err)}
 	}
-	r, err := newRunner(ctx, past.Study, o)
+	r, err := newRunner(ctx, saved.Study, o)
 	if err != nil {
 		return nil, err
 	}
-	// A store that was unavailable may have been installed since.
-	finished := slices.DeleteFunc(past.Runs, func(run *result.Run) bool { return run.Status == result.Unavailable })
+	// Repeat the runs whose store was unavailable, because it may have been installed since.
+	finished := slices.DeleteFunc(saved.Runs, func(run *result.Run) bool { return run.Status == result.Unavailable })
 	r.announceCost(finished)
 	return r.runBlocks(ctx, dir, finished)
 }
 
-// findResumable returns the latest result in o.Out that has the given plan, shard and machine, or
-// "".
+// findResumable returns the path of the latest result in o.Out that has the same plan, shard and
+// machine as plan. It returns "" if there is none.
 func (o Options) findResumable(plan result.Study) string {
 	entries, _ := os.ReadDir(o.Out) // a missing directory has no results
 	for _, e := range slices.Backward(entries) {
@@ -53,15 +54,15 @@ func (o Options) findResumable(plan result.Study) string {
 			continue
 		}
 		path := filepath.Join(o.Out, e.Name())
-		past, err := result.Read(path)
+		saved, err := result.Read(path)
 		if err != nil {
 			o.note("not resuming %s: %v", path, err)
 			continue
 		}
-		if identity(past.Study) != identity(plan) || past.Study.Shard != plan.Shard {
+		if planIdentity(saved.Study) != planIdentity(plan) || saved.Study.Shard != plan.Shard {
 			continue
 		}
-		if err := checkMachine(past.Study.Machine, plan.Machine); err != nil {
+		if err := checkMachine(saved.Study.Machine, plan.Machine); err != nil {
 			o.note("not resuming %s: %v", path, err)
 			continue
 		}

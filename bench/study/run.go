@@ -112,10 +112,10 @@ func (o Options) prepareMachine() host.Facts {
 	if err != nil {
 		o.note("could not remove the stores of killed runs: %v", err)
 	}
-	// This removes the cgroups, and may move the process to one with other limits. MemoryLimit
-	// reports the error if it matters.
+	// Both checks are called for their side effects. CanLimitMemory removes stale cgroups, and may
+	// move this process to a cgroup with other limits. MemoryLimit reports its error later.
 	_ = machine.CanLimitMemory()
-	_ = machine.CanLock(1) // raises the limit
+	_ = machine.CanLock(1) // raises the limit on locked memory
 	if err := disk.RemoveAbandoned(); err != nil {
 		o.note("could not remove the emulated disks of killed runs: %v", err)
 	}
@@ -128,7 +128,7 @@ func (o Options) prepareMachine() host.Facts {
 	return facts
 }
 
-// checksum identifies the content of a file, so that another build does not resume a study.
+// checksum returns the CRC-32 of a file in hexadecimal.
 func checksum(path string) (string, error) {
 	f, err := os.Open(path)
 	if err != nil {

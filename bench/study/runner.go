@@ -46,7 +46,8 @@ func (s store) unavailableRun() *result.Run {
 	return &result.Run{Started: time.Now().UTC(), Status: result.Unavailable, Error: s.unavailable.Error()}
 }
 
-// newRunner validates and builds the stores of a plan, and then checks its disks.
+// newRunner validates a plan, asks for permission to load any running broker, builds the stores,
+// and checks the disks. It then shows the plan's notes to the user.
 func newRunner(ctx context.Context, plan result.Study, o Options) (*runner, error) {
 	r := &runner{Options: o, plan: plan}
 	var setupErr, shardErr error
@@ -55,7 +56,7 @@ func newRunner(ctx context.Context, plan result.Study, o Options) (*runner, erro
 	if err := errors.Join(setupErr, shardErr, CheckBlocks(plan.Blocks)); err != nil {
 		return nil, InputError{fmt.Errorf("the plan of study %s: %w", plan.Name, err)}
 	}
-	if len(r.slots()) == 0 {
+	if len(r.schedule()) == 0 {
 		return nil, InputError{fmt.Errorf("the plan of study %s has no runs", plan.Name)}
 	}
 	if o.CheckPlan != nil {
@@ -66,7 +67,7 @@ func newRunner(ctx context.Context, plan result.Study, o Options) (*runner, erro
 	if err := r.confirmTargets(); err != nil {
 		return nil, err
 	}
-	r.progress = Progress{Total: len(r.slots()), Stage: "preparing"}
+	r.progress = Progress{Total: len(r.schedule()), Stage: "preparing"}
 	if err := r.prepareStores(ctx); err != nil {
 		return nil, err
 	}
@@ -82,10 +83,11 @@ func newRunner(ctx context.Context, plan result.Study, o Options) (*runner, erro
 	return r, nil
 }
 
-// prepareStores builds the program of each configuration. A store that cannot run on this machine
-// is an error only if none can.
+// prepareStores builds the program of each configuration, and fills r.stores. It fails if a
+// configuration is invalid, or if no store can run on this machine. If only some stores cannot run,
+// it tells the user.
 func (r *runner) prepareStores(ctx context.Context) error {
-	var invalid, unavailable []error
+	var invalidErrs, unavailableErrs []error
 	for _, c := range r.plan.Configs {
 		base, err := findBase(c.Base)
 		isRocketMQ := err == nil && !base.Engine
@@ -103,49 +105,50 @@ func (r *runner) prepareStores(ctx context.Context) error {
 			return ctx.Err()
 		case errors.Is(err, target.ErrUnavailable):
 			s.unavailable = err
-			unavailable = append(unavailable, fmt.Errorf("%s: %w", c.Name, err))
+			unavailableErrs = append(unavailableErrs, fmt.Errorf("%s: %w", c.Name, err))
 		case err != nil:
-			invalid = append(invalid, fmt.Errorf("configuration %s: %w", c.Name, err))
+			invalidErrs = append(invalidErrs, fmt.Errorf("configuration %s: %w", c.Name, err))
 		}
 		r.stores = append(r.stores, s)
 	}
-	if len(invalid) > 0 {
-		return InputError{errors.Join(invalid...)}
+	if len(invalidErrs) > 0 {
+		return InputError{errors.Join(invalidErrs...)}
 	}
-	if len(unavailable) == len(r.stores) {
-		return errors.Join(unavailable...)
+	if len(unavailableErrs) == len(r.stores) {
+		return errors.Join(unavailableErrs...)
 	}
-	for _, err := range unavailable {
+	for _, err := range unavailableErrs {
 		r.note("%v", err)
 	}
 	return nil
 }
 
-// A slot is the place of one run in a study.
-type slot struct{ block, disk, config int }
+// A scheduledRun is the place of one run in a study.
+type scheduledRun struct{ block, disk, config int }
 
-// slots returns the runs of this shard in the order in which they are performed.
-func (r *runner) slots() (slots []slot) {
+// schedule returns the runs of this shard in the order in which they are performed.
+func (r *runner) schedule() (runs []scheduledRun) {
 	rng := rand.New(rand.NewPCG(r.plan.Seed, 0))
-	configs := order(rng, len(r.plan.Configs), r.plan.Blocks)
-	disks := order(rng, len(r.plan.Disks), r.plan.Blocks)
+	configOrder := balancedOrder(rng, len(r.plan.Configs), r.plan.Blocks)
+	diskOrder := balancedOrder(rng, len(r.plan.Disks), r.plan.Blocks)
 	for i := range r.plan.Blocks {
-		if !r.Shard.has(i + 1) {
+		if !r.Shard.hasBlock(i + 1) {
 			continue
 		}
-		for _, disk := range disks[i] {
-			for _, config := range configs[i] {
+		for _, disk := range diskOrder[i] {
+			for _, config := range configOrder[i] {
 				if r.setups[disk].Has(r.plan.Configs[config].Name) {
-					slots = append(slots, slot{i + 1, disk, config})
+					runs = append(runs, scheduledRun{block: i + 1, disk: disk, config: config})
 				}
 			}
 		}
 	}
-	return slots
+	return runs
 }
 
-// runBlocks performs and saves the runs that are not among the finished ones. Their intervals
-// are only on the disk until the measuring is over.
+// runBlocks performs and saves the runs that are not yet finished, and returns the whole result. To
+// save memory, the runs' interval logs are dropped while measuring, and read back from dir at the
+// end.
 func (r *runner) runBlocks(ctx context.Context, dir *result.Dir, finished []*result.Run) (*result.Result, error) {
 	res := &result.Result{Dirs: []string{dir.Path()}, Study: r.plan, Runs: finished}
 	for _, run := range finished {
@@ -160,32 +163,33 @@ func (r *runner) runBlocks(ctx context.Context, dir *result.Dir, finished []*res
 	return res, err
 }
 
-// runMissing performs the runs that are missing from res, and adds them.
+// runMissing performs the runs that are missing from res, saves them in dir, and inserts them into
+// res.Runs in sorted order. It then records the profiles, if any are wanted.
 func (r *runner) runMissing(ctx context.Context, dir *result.Dir, res *result.Result) error {
 	r.progress.Done = len(res.Runs)
-	total := r.progress.Total
+	totalRuns := r.progress.Total
 	if len(r.Profiles) > 0 {
-		total += len(r.stores)
+		totalRuns += len(r.stores)
 	}
-	r.forecast = forecast{total: total, pending: total - len(res.Runs), began: time.Now()}
+	r.forecast = forecast{total: totalRuns, pending: totalRuns - len(res.Runs), began: time.Now()}
 	r.note("writing results to %s", dir.Path())
-	for _, at := range r.slots() {
-		i, done := slices.BinarySearchFunc(res.Runs, at, r.compareSlot)
+	for _, scheduled := range r.schedule() {
+		insertAt, done := slices.BinarySearchFunc(res.Runs, scheduled, r.compareToScheduled)
 		if done {
 			continue
 		}
 		if err := ctx.Err(); err != nil {
 			return err
 		}
-		r.progress.Stage = fmt.Sprintf("block %d of %d", at.block, r.plan.Blocks)
-		run, err := r.measure(ctx, r.stores[at.config], r.setups[at.disk], at.block, dir)
+		r.progress.Stage = fmt.Sprintf("block %d of %d", scheduled.block, r.plan.Blocks)
+		run, err := r.measure(ctx, r.stores[scheduled.config], r.setups[scheduled.disk], scheduled.block, dir)
 		if run == nil {
 			return err
 		}
 		run.DropLog()
 		r.forecast.endRun(time.Now(), run.Status == result.OK)
 		r.noteFailure(run, res.Runs)
-		res.Runs = slices.Insert(res.Runs, i, run)
+		res.Runs = slices.Insert(res.Runs, insertAt, run)
 		if err := errors.Join(err, ctx.Err()); err != nil {
 			return err
 		}
@@ -194,49 +198,52 @@ func (r *runner) runMissing(ctx context.Context, dir *result.Dir, res *result.Re
 			r.Saved(res, r.progress)
 		}
 	}
-	return r.profile(ctx, dir.Path())
+	return r.recordProfiles(ctx, dir.Path())
 }
 
-// compareSlot orders runs as a Result does, by block, disk and configuration.
-func (r *runner) compareSlot(run *result.Run, at slot) int {
-	config := slices.IndexFunc(r.stores, func(s store) bool { return s.name == run.Config })
-	return cmp.Or(run.Block-at.block, r.plan.DiskOf(run)-at.disk, config-at.config)
+// compareToScheduled compares a finished run with a scheduled run by block, then disk, then
+// configuration. Result.Runs is sorted in this order.
+func (r *runner) compareToScheduled(run *result.Run, scheduled scheduledRun) int {
+	configIndex := slices.IndexFunc(r.stores, func(s store) bool { return s.name == run.Config })
+	return cmp.Or(run.Block-scheduled.block, r.plan.DiskOf(run)-scheduled.disk, configIndex-scheduled.config)
 }
 
 // measure performs one run and saves it in dir. The run is nil only if there is an error.
-func (r *runner) measure(ctx context.Context, s store, d setup, block int, dir *result.Dir) (*result.Run, error) {
+func (r *runner) measure(ctx context.Context, s store, setup setup, block int, dir *result.Dir) (*result.Run, error) {
 	if s.unavailable != nil {
 		run := s.unavailableRun()
-		d.identify(run, s, block)
+		setup.labelRun(run, s, block)
 		return run, dir.Save(run)
 	}
-	recording, err := dir.Record(s.name, d.Key(), block)
+	recording, err := dir.Record(s.name, setup.Key(), block)
 	if err != nil {
 		return nil, err
 	}
 	defer recording.Close()
-	ctx, stop := context.WithCancel(ctx)
-	defer stop()
-	run, err := r.execute(ctx, s, d, block, func(p generator.Plan) *result.Run {
-		p.Log = filepath.Join(dir.RunDir(s.name, d.Key(), block), logFile)
-		p.Hold = r.plan.Hold
-		p.Record = func(soFar *result.Run, period result.Period) {
-			d.identify(soFar, s, block)
-			if err := recording.Add(soFar, period); err != nil {
-				stop() // Finish returns the error
-			}
+	ctx, cancelRun := context.WithCancel(ctx)
+	defer cancelRun()
+	recordPeriod := func(soFar *result.Run, period result.Period) {
+		setup.labelRun(soFar, s, block)
+		if err := recording.Add(soFar, period); err != nil {
+			cancelRun() // recording.Finish returns the error
 		}
+	}
+	run, err := r.execute(ctx, s, setup, block, func(p generator.Plan) *result.Run {
+		p.Log = filepath.Join(dir.RunDir(s.name, setup.Key(), block), logFile)
+		p.Hold = r.plan.Hold
+		p.Record = recordPeriod
 		return generator.Run(ctx, p)
 	})
 	if run == nil {
 		return nil, err
 	}
-	d.identify(run, s, block)
+	setup.labelRun(run, s, block)
 	return run, errors.Join(err, recording.Finish(run))
 }
 
-// profile runs each store once more, if profiles are wanted, and writes them under resultDir.
-func (r *runner) profile(ctx context.Context, resultDir string) error {
+// recordProfiles runs each store once more with the profilers of r.Profiles, and writes the
+// profiles under resultDir. It does nothing if r.Profiles is empty.
+func (r *runner) recordProfiles(ctx context.Context, resultDir string) error {
 	if len(r.Profiles) == 0 {
 		return nil
 	}
@@ -277,13 +284,12 @@ type driveFunc func(generator.Plan) *result.Run
 // execute waits for a quiet machine, and calls drive with a plan whose store is in a new directory.
 // All runs of a block get the same messages. The run is nil only if there is an error.
 func (r *runner) execute(ctx context.Context, s store, d setup, block int, drive driveFunc) (*result.Run, error) {
-	// A longer run disturbs the machine for longer. A machine that is never quiet makes the study
-	// take about a fifth longer.
-	limit := min(max(r.progress.LastRun/5, 200*time.Millisecond), 20*time.Second)
+	// A longer run disturbs the machine for longer, so wait for up to a fifth of the last run.
+	maxWait := min(max(r.progress.LastRun/5, 200*time.Millisecond), 20*time.Second)
 	name := s.name + d.Suffix()
 	r.runEnds = time.Time{}
 	r.setActivity(name, "waiting for a quiet machine")
-	quiet := machine.WaitQuiet(ctx, r.Dir, limit)
+	quiet := machine.WaitQuiet(ctx, r.Dir, maxWait)
 
 	began := time.Now()
 	plan := generator.Plan{
@@ -294,9 +300,9 @@ func (r *runner) execute(ctx context.Context, s store, d setup, block int, drive
 		Objective: r.plan.Objective,
 		Steps:     d.Steps,
 		Progress:  func(doing string) { r.setActivity(name, doing) },
-		Watch:     r.watch,
+		Watch:     r.reportProgress,
 	}
-	run, err := r.onDisk(ctx, d, plan, drive)
+	run, err := r.runOnDisk(ctx, d, plan, drive)
 	if run != nil && ctx.Err() == nil {
 		run.Busy = !quiet || d.pressure.Disturbed(run.Steps)
 	}
@@ -325,17 +331,18 @@ func Outcome(run *result.Run) string {
 
 func (r *runner) setActivity(config, doing string) {
 	r.progress.Activity = config + ": " + doing
-	r.watch(generator.Snapshot{})
+	r.reportProgress(generator.Snapshot{})
 }
 
-// watch reports the progress of the study, given that of the current run.
-func (r *runner) watch(run generator.Snapshot) {
+// reportProgress updates the study's progress and remaining time from a snapshot of the current
+// run, and calls r.Progress.
+func (r *runner) reportProgress(snapshot generator.Snapshot) {
 	now := time.Now()
-	if run.Left > 0 {
-		r.runEnds = now.Add(run.Left)
+	if snapshot.Left > 0 {
+		r.runEnds = now.Add(snapshot.Left)
 	}
-	r.progress.Run = run
-	r.progress.Share, r.progress.Left = r.forecast.at(now, r.runEnds)
+	r.progress.Run = snapshot
+	r.progress.Share, r.progress.Left = r.forecast.estimate(now, r.runEnds)
 	if r.Progress != nil {
 		r.Progress(r.progress)
 	}

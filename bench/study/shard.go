@@ -52,12 +52,12 @@ func (s Shard) check(blocks int) error {
 	return nil
 }
 
-func (s Shard) has(block int) bool { return s.Of == 0 || (block-1)%s.Of == s.Number-1 }
+func (s Shard) hasBlock(block int) bool { return s.Of == 0 || (block-1)%s.Of == s.Number-1 }
 
-// ladderPath returns the file in which the shards of a plan share their ladder for a disk. It is
-// hidden, so that the pattern OUT/* matches only results.
+// ladderPath returns the path of the file in which the shards of a plan share their rates for a
+// disk. The name starts with a dot, so that the pattern OUT/* matches only results.
 func ladderPath(out string, plan result.Study, d result.Disk) string {
-	sum := sha256.Sum256([]byte(identity(plan) + d.Key()))
+	sum := sha256.Sum256([]byte(planIdentity(plan) + d.Key()))
 	return filepath.Join(out, fmt.Sprintf(".ladder-%s-%x.json", plan.Name, sum[:8]))
 }
 
@@ -69,7 +69,7 @@ func shareLadder(path string, pilot func() ([]float64, error)) (ladder []float64
 		if err != nil {
 			return nil, err
 		}
-		if err := publish(path, ladder); err != nil {
+		if err := publishLadder(path, ladder); err != nil {
 			return nil, fmt.Errorf("publish the ladder for the other shards: %w", err)
 		}
 	}
@@ -86,9 +86,10 @@ func shareLadder(path string, pilot func() ([]float64, error)) (ladder []float64
 	return ladder, nil
 }
 
-// publish creates the file at path with its whole content, unless it exists. A link is atomic and
-// exclusive on network file systems too.
-func publish(path string, ladder []float64) error {
+// publishLadder writes ladder as JSON to a new file at path. An existing file is left unchanged.
+// The file is created as a hard link to a temporary file, which is atomic even on a network
+// file system.
+func publishLadder(path string, ladder []float64) error {
 	f, err := os.CreateTemp(filepath.Dir(path), ".ladder-*.tmp")
 	if err != nil {
 		return err
@@ -97,8 +98,9 @@ func publish(path string, ladder []float64) error {
 	if err := errors.Join(json.NewEncoder(f).Encode(ladder), f.Sync(), f.Close()); err != nil {
 		return err
 	}
-	if err := os.Link(f.Name(), path); !errors.Is(err, fs.ErrExist) {
-		return err
+	err = os.Link(f.Name(), path)
+	if errors.Is(err, fs.ErrExist) {
+		return nil // another shard was first
 	}
-	return nil
+	return err
 }

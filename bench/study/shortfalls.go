@@ -11,8 +11,9 @@ import (
 	"commitlab/bench/workload"
 )
 
-// shortfalls returns the shortfall in err, if there is one.
-func shortfalls(err error) []result.Shortfall {
+// shortfallsIn returns the result.Shortfall that err wraps as a list of one, or nil if there
+// is none.
+func shortfallsIn(err error) []result.Shortfall {
 	if s, ok := errors.AsType[result.Shortfall](err); ok {
 		return []result.Shortfall{s}
 	}
@@ -33,44 +34,47 @@ func MemoryLimit(w workload.Spec, v host.Volume) (limit int64, missing []result.
 			Remedy: "choose a directory on a disk with --dir",
 		}}
 	}
-	missing = shortfalls(machine.CanLimitMemory())
+	missing = shortfallsIn(machine.CanLimitMemory())
 	if missing != nil {
 		return 0, missing
 	}
 	return limit, nil
 }
 
-// needs returns the techniques that define a configuration.
-func needs(c result.Config) []string {
+// requiredTechniques returns the techniques, such as locking memory, without which a measurement of
+// c would be misleading.
+func requiredTechniques(c result.Config) []string {
 	if c.Set["warmMapedFileEnable"] == "true" { // RocketMQ then locks its files too
 		return []string{enginestore.MemoryLock}
 	}
 	return enginestore.Needs(c.Base, c.Set)
 }
 
-// checkLocking notes the configurations that cannot lock their files. It leaves them out of the
-// plan if the others can still be compared.
+// checkLocking checks whether this process may lock a log file in memory. If not, the
+// configurations that need locking are listed in p.NotInEffect. They are also removed from p,
+// provided that the remaining configurations can still be compared.
 func checkLocking(p *result.Study) {
-	locks := func(c result.Config) bool { return slices.Contains(c.Needs, enginestore.MemoryLock) }
-	missing := shortfalls(machine.CanLock(p.Workload.FileBytes))
-	if missing == nil || !slices.ContainsFunc(p.Configs, locks) {
+	needsLock := func(c result.Config) bool { return slices.Contains(c.Needs, enginestore.MemoryLock) }
+	missing := shortfallsIn(machine.CanLock(p.Workload.FileBytes))
+	if missing == nil || !slices.ContainsFunc(p.Configs, needsLock) {
 		return
 	}
 	for _, c := range p.Configs {
-		if locks(c) {
+		if needsLock(c) {
 			missing[0].Configs = append(missing[0].Configs, c.Name)
 		}
 	}
 	p.NotInEffect = append(p.NotInEffect, missing...)
-	rest := *p
-	rest.Configs = slices.DeleteFunc(slices.Clone(p.Configs), locks)
-	if len(rest.Configs) > 1 && rest.CheckTechniques() == nil {
-		*p = rest
+	reducedPlan := *p
+	reducedPlan.Configs = slices.DeleteFunc(slices.Clone(p.Configs), needsLock)
+	if len(reducedPlan.Configs) > 1 && reducedPlan.CheckTechniques() == nil {
+		*p = reducedPlan
 	}
 }
 
-// Shortfalls returns what a study of the default workload with its stores under root would find not
-// to be in effect. It briefly writes a small store there, if root is a writable directory.
+// Shortfalls returns the features that a study of the default workload would lack on this machine,
+// such as the memory limit or kernel counters. If root is a writable directory, a small temporary
+// store is written there to test the engine's techniques.
 func Shortfalls(root string) ([]result.Shortfall, error) {
 	w, err := workload.Load(DefaultWorkload)
 	if err != nil {
@@ -78,7 +82,7 @@ func Shortfalls(root string) ([]result.Shortfall, error) {
 	}
 	volume := host.VolumeOf(root)
 	_, memory := MemoryLimit(w, volume)
-	locking := shortfalls(machine.CanLock(int64(w.File)))
+	locking := shortfallsIn(machine.CanLock(int64(w.File)))
 	counters := machine.NewMeter(root, nil).Read(0).Unknown().Shortfalls()
 	all := slices.Concat(memory, locking, counters)
 	if volume.ReadOnly || !isDir(root) {
@@ -88,6 +92,6 @@ func Shortfalls(root string) ([]result.Shortfall, error) {
 	if err != nil {
 		return all, err
 	}
-	missing, err := enginestore.Probe(dir.files())
+	missing, err := enginestore.Probe(dir.filesPath())
 	return append(all, missing...), errors.Join(err, dir.remove())
 }

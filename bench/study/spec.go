@@ -130,8 +130,8 @@ func isFile(path string) bool {
 	return err == nil && !info.IsDir()
 }
 
-// relativeTo returns path as seen from the working directory, if it is relative to dir.
-func relativeTo(dir, path string) string {
+// resolvePath joins dir and path, unless path is absolute.
+func resolvePath(dir, path string) string {
 	if filepath.IsAbs(path) {
 		return path
 	}

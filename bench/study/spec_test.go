@@ -151,11 +151,12 @@ func TestConfig_WithNamesTheSettingsAndKeepsTheBase(t *testing.T) {
 	s.SelectConfigs([]string{"mine", "tuned", "tuned", "conf/broker.conf"})
 	changed, err := s.Configs[0].With([]string{"b=2/3"})
 	wrongSettings := len(changed.Set) != 2 || len(s.Configs[0].Set) != 1
-	if err != nil || changed.Name != "mine+b=2_3" || changed.base() != "plain" || wrongSettings {
+	if err != nil || changed.Name != "mine+b=2_3" || changed.baseName() != "plain" || wrongSettings {
 		t.Errorf("got %+v, %v from %+v", changed, err, s.Configs[0])
 	}
 	again, conf := s.Configs[2], s.Configs[3]
-	if again.Name != "tuned-2" || again.base() != "tuned" || conf.Name != "broker.conf" || conf.base() != "broker" {
+	if again.Name != "tuned-2" || again.baseName() != "tuned" ||
+		conf.Name != "broker.conf" || conf.baseName() != "broker" {
 		t.Errorf("got %+v", s.Configs)
 	}
 }
@@ -181,7 +182,7 @@ conditions: [{name: a, workload: {topics: 3}}, {name: b, disk: gp3, tryRate: 2k,
 	if wrongLoad || b.pressure.CPUHogs != 2 || b.Model == nil {
 		t.Errorf("the second condition is %#v", b)
 	}
-	if slots := r.slots(); len(slots) != 3 || slices.Contains(slots, slot{block: 1}) {
+	if slots := r.schedule(); len(slots) != 3 || slices.Contains(slots, scheduledRun{block: 1}) {
 		t.Errorf("got the runs %v, want all but that of plain in the first condition", slots)
 	}
 }

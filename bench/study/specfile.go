@@ -62,8 +62,8 @@ func (w workloadField) load(dir string) (workload.Spec, error) {
 		return s, err
 	}
 	source := cmp.Or(w.source, DefaultWorkload)
-	if isPath(source) || isFile(relativeTo(dir, source)) {
-		source = relativeTo(dir, source)
+	if isPath(source) || isFile(resolvePath(dir, source)) {
+		source = resolvePath(dir, source)
 	}
 	return workload.Load(source)
 }
@@ -84,6 +84,7 @@ func Load(nameOrPath string) (Spec, error) {
 		names := strings.Join(Builtin, ", ")
 		return Spec{}, fmt.Errorf("%s is neither a study file nor a built-in study (%s)", nameOrPath, names)
 	}
+	// For a file of the wrong kind, such as a workload, textfile.Mistaken gives a better error.
 	if err != nil {
 		return Spec{}, cmp.Or(textfile.Mistaken(nameOrPath, textfile.Study), err)
 	}
@@ -131,7 +132,7 @@ func parse(data []byte, dir string) (Spec, error) {
 		}
 	}
 	for i := range s.Configs {
-		check("configs", s.Configs[i].anchor(dir))
+		check("configs", s.Configs[i].resolvePaths(dir))
 	}
 	var err error
 	if s.drawn {

@@ -33,25 +33,25 @@ const (
 // directory is locked before it is renamed to its final name, so that no other process can mistake
 // it for a stale one.
 func newStoreDir(root string) (*storeDir, error) {
-	failed := func(err error) error { return fmt.Errorf("create a directory for the run's store: %w", err) }
+	wrapErr := func(err error) error { return fmt.Errorf("create a directory for the run's store: %w", err) }
 	if err := os.MkdirAll(root, 0o777); err != nil {
-		return nil, failed(err)
+		return nil, wrapErr(err)
 	}
-	hidden, err := os.MkdirTemp(root, "."+storePrefix)
+	hiddenPath, err := os.MkdirTemp(root, "."+storePrefix)
 	if err != nil {
-		return nil, failed(err)
+		return nil, wrapErr(err)
 	}
-	lock, err := fsutil.AcquireLock(filepath.Join(hidden, storeLock))
+	lock, err := fsutil.AcquireLock(filepath.Join(hiddenPath, storeLock))
 	if err != nil {
-		return nil, errors.Join(failed(err), os.RemoveAll(hidden))
+		return nil, errors.Join(wrapErr(err), os.RemoveAll(hiddenPath))
 	}
-	name := strings.TrimPrefix(filepath.Base(hidden), ".")
+	name := strings.TrimPrefix(filepath.Base(hiddenPath), ".")
 	d := &storeDir{path: filepath.Join(root, name), lock: lock}
-	if err := os.Rename(hidden, d.path); err != nil {
-		return nil, errors.Join(failed(err), os.RemoveAll(hidden), lock.Release())
+	if err := os.Rename(hiddenPath, d.path); err != nil {
+		return nil, errors.Join(wrapErr(err), os.RemoveAll(hiddenPath), lock.Release())
 	}
-	if err := os.Mkdir(d.files(), 0o777); err != nil {
-		return nil, errors.Join(failed(err), d.remove())
+	if err := os.Mkdir(d.filesPath(), 0o777); err != nil {
+		return nil, errors.Join(wrapErr(err), d.remove())
 	}
 	return d, nil
 }
@@ -65,13 +65,13 @@ func CheckRoot(root string) error {
 	return d.remove()
 }
 
-// files returns the empty directory in which the run creates its store.
-func (d *storeDir) files() string { return filepath.Join(d.path, storeFiles) }
+// filesPath returns the empty directory in which the run creates its store.
+func (d *storeDir) filesPath() string { return filepath.Join(d.path, storeFiles) }
 
 // remove deletes the store directory, which also drops its files from the page cache. The lock file
 // is deleted last, so that a later run can find and clean up a partly deleted store.
 func (d *storeDir) remove() error {
-	err := os.RemoveAll(d.files())
+	err := os.RemoveAll(d.filesPath())
 	if err == nil {
 		err = os.RemoveAll(d.path)
 	}
@@ -85,21 +85,21 @@ func (d *storeDir) remove() error {
 // staleStores returns the store directories left by killed runs in root and in its immediate
 // subdirectories. It does not follow symbolic links out of root.
 func staleStores(root string) []string {
-	inside, err := os.OpenRoot(root)
+	rootDir, err := os.OpenRoot(root)
 	if err != nil {
 		return nil
 	}
-	defer inside.Close()
-	var left []string
+	defer rootDir.Close()
+	var stalePaths []string
 	for _, pattern := range []string{storePrefix + "*", filepath.Join("*", storePrefix+"*")} {
-		found, _ := fs.Glob(inside.FS(), pattern) // fails only for a malformed pattern
-		for _, name := range found {
+		names, _ := fs.Glob(rootDir.FS(), pattern) // fails only for a malformed pattern
+		for _, name := range names {
 			if path := filepath.Join(root, name); isStale(path) {
-				left = append(left, path)
+				stalePaths = append(stalePaths, path)
 			}
 		}
 	}
-	return left
+	return stalePaths
 }
 
 // isStale reports whether path is a directory created by newStoreDir whose lock no process holds.

@@ -39,7 +39,7 @@ func TestRemoveStaleStores_RemovesOnlyStoresOfDeadRuns(t *testing.T) {
 		t.Fatalf("removed %v, %v; want %v", removed, err, want)
 	}
 	for _, path := range []string{
-		live.files(), filepath.Join(victim, storeFiles, "data"), filepath.Join(root, "store-foreign/files/data"),
+		live.filesPath(), filepath.Join(victim, storeFiles, "data"), filepath.Join(root, "store-foreign/files/data"),
 		filepath.Join(root, "unrelated/data"), filepath.Join(root, "store-linked/precious"),
 	} {
 		if _, err := os.Stat(path); err != nil {
@@ -60,7 +60,7 @@ func newStore(t *testing.T, root string) *storeDir {
 	if err != nil {
 		t.Fatal(err)
 	}
-	write(t, filepath.Join(d.files(), "data"))
+	write(t, filepath.Join(d.filesPath(), "data"))
 	return d
 }
 

@@ -67,7 +67,7 @@ func TraceResult(ctx context.Context, path string, step time.Duration, o Options
 		return Traces{}, err
 	}
 	o.Dir = cmp.Or(o.Dir, o.Out)
-	plan, err = movePlan(plan, o.prepareMachine())
+	plan, err = adaptPlanToMachine(plan, o.prepareMachine())
 	if err != nil {
 		return Traces{}, InputError{fmt.Errorf("the plan of %s: %w", path, err)}
 	}
@@ -83,8 +83,10 @@ func checkTraceable(hasTarget bool) error {
 	return explain.Check()
 }
 
-func tracePlan(ctx context.Context, plan result.Study, step time.Duration, o Options) (Traces, error) {
-	searches := plan.Hold > 0
+// tracePlan traces a single block of plan, without shards and without the search for the highest
+// rate.
+func tracePlan(ctx context.Context, plan result.Study, stepDuration time.Duration, o Options) (Traces, error) {
+	plannedSearch := plan.Hold > 0
 	plan.Blocks = 1
 	plan.Shard = ""
 	plan.Hold = 0
@@ -95,22 +97,23 @@ func tracePlan(ctx context.Context, plan result.Study, step time.Duration, o Opt
 	if err := o.checkOut(); err != nil {
 		return Traces{}, err
 	}
-	if searches {
+	if plannedSearch {
 		r.note("tracing rates that rise until a store fails, without the search for the highest")
 	}
 	if err := r.chooseSteps(ctx); err != nil {
 		return Traces{}, err
 	}
-	for _, d := range r.setups {
-		d.Steps = tracedSteps(d.Steps, step)
+	for _, setup := range r.setups {
+		setup.Steps = tracedSteps(setup.Steps, stepDuration)
 	}
 	r.announceCost(nil)
 	runs, err := r.traceAll(ctx)
 	return Traces{Plan: r.plan, Runs: runs}, err
 }
 
-// tracedSteps returns the steps with the durations that [Trace] describes.
-func tracedSteps(steps []result.Load, each time.Duration) []result.Load {
+// tracedSteps returns a copy of steps in which each step lasts for stepDuration. If stepDuration is
+// 0, the steps are instead stretched in proportion, to at least leastTrace in total.
+func tracedSteps(steps []result.Load, stepDuration time.Duration) []result.Load {
 	var total time.Duration
 	for _, step := range steps {
 		total += step.Duration
@@ -119,7 +122,7 @@ func tracedSteps(steps []result.Load, each time.Duration) []result.Load {
 	steps = slices.Clone(steps)
 	for i, step := range steps {
 		stretched := time.Duration(float64(step.Duration) * factor)
-		steps[i].Duration = cmp.Or(each, stretched)
+		steps[i].Duration = cmp.Or(stepDuration, stretched)
 	}
 	return steps
 }
@@ -136,7 +139,7 @@ func (r *runner) traceAll(ctx context.Context) (runs []TracedRun, err error) {
 			r.progress.Stage = fmt.Sprintf("trace %d of %d", len(runs)+1, total)
 			traced, err := r.trace(ctx, s, d)
 			if traced.Run != nil {
-				d.identify(traced.Run, s, 1)
+				d.labelRun(traced.Run, s, 1)
 				runs = append(runs, traced)
 			}
 			if err := errors.Join(err, ctx.Err()); err != nil {
@@ -150,7 +153,7 @@ func (r *runner) traceAll(ctx context.Context) (runs []TracedRun, err error) {
 }
 
 // trace performs one traced run. The run is nil only if there is an error.
-func (r *runner) trace(ctx context.Context, s store, d setup) (TracedRun, error) {
+func (r *runner) trace(ctx context.Context, s store, setup setup) (TracedRun, error) {
 	if s.unavailable != nil {
 		return TracedRun{Run: s.unavailableRun()}, nil
 	}
@@ -159,25 +162,25 @@ func (r *runner) trace(ctx context.Context, s store, d setup) (TracedRun, error)
 		return TracedRun{}, err
 	}
 	defer session.Close()
-	started := false
-	run, err := r.execute(ctx, s, d, 1, func(p generator.Plan) *result.Run {
+	traceStarted := false
+	run, err := r.execute(ctx, s, setup, 1, func(p generator.Plan) *result.Run {
 		p.Program.Env = append(slices.Clip(p.Program.Env), session.Env())
 		p.Ready = func(pid int) {
-			started = true
+			traceStarted = true
 			session.Start(pid)
 		}
 		p.Finished = session.Stop
 		return generator.Run(ctx, p)
 	})
 	traced := TracedRun{Run: run}
-	if run == nil || !started {
+	if run == nil || !traceStarted {
 		return traced, err
 	}
 	for _, missing := range run.NotInEffect {
 		missing.Configs = []string{s.name}
 		r.note("%s", missing.Line())
 	}
-	r.setActivity(s.name+d.Suffix(), "analyzing the trace")
+	r.setActivity(s.name+setup.Suffix(), "analyzing the trace")
 	traced.Explanation, traced.Err = session.Explain(run)
 	return traced, err
 }

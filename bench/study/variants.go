@@ -35,24 +35,24 @@ func (s *Spec) Vary(settings []string) error {
 	return nil
 }
 
-// alternatives splits KEY=a,b into KEY=a and KEY=b. A comma after a backslash belongs to the value.
-// So does every comma in the JVM's flags, as in -Xlog:gc,safepoint.
+// alternatives splits KEY=a,b into KEY=a and KEY=b. It does not split at an escaped comma (\,), nor
+// in the value of the key "jvm", because flags such as -Xlog:gc,safepoint contain commas.
 func alternatives(setting string) ([]string, error) {
-	const literalComma = "\x00" // cannot occur in an argument of a program
+	const commaPlaceholder = "\x00" // cannot occur in an argument of a program
 	key, list, found := strings.Cut(setting, "=")
 	if !found {
 		return []string{setting}, nil // With reports this
 	}
-	list = strings.ReplaceAll(list, `\,`, literalComma)
+	list = strings.ReplaceAll(list, `\,`, commaPlaceholder)
 	if key == "jvm" {
-		list = strings.ReplaceAll(list, ",", literalComma)
+		list = strings.ReplaceAll(list, ",", commaPlaceholder)
 	}
 	var choices []string
 	for value := range strings.SplitSeq(list, ",") {
 		if value == "" && list != "" {
 			return nil, fmt.Errorf("got %q, want a value on both sides of each comma", setting)
 		}
-		choices = append(choices, key+"="+strings.ReplaceAll(value, literalComma, ","))
+		choices = append(choices, key+"="+strings.ReplaceAll(value, commaPlaceholder, ","))
 	}
 	return choices, nil
 }

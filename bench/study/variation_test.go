@@ -22,7 +22,7 @@ func TestChangeWorkload_KeepsWhatAConditionVaries(t *testing.T) {
 	if w := s.Workload; w.Memory != size || w.Log != size || w.Lookups != 0 {
 		t.Errorf("the study has %s", w.Summary())
 	}
-	if w := s.in(s.conditions[0]).Workload; w.Memory != 4<<30 || w.Log != size || w.Lookups != 0 {
+	if w := s.withCondition(s.conditions[0]).Workload; w.Memory != 4<<30 || w.Log != size || w.Lookups != 0 {
 		t.Errorf("the condition has %s", w.Summary())
 	}
 }
