@@ -45,73 +45,80 @@ type phase struct {
 	waker trace.GoID // the goroutine that ended its wait
 }
 
-// begin ends the current phase. The given goroutine has caused the change.
-func (g *goroutine) begin(next phase, by trace.GoID) {
+// beginPhase ends the current phase of g, and appends next. waker is the goroutine that caused
+// the change of state.
+func (g *goroutine) beginPhase(next phase, waker trace.GoID) {
 	if len(g.phases) > 0 {
-		last := &g.phases[len(g.phases)-1]
-		next.from = max(next.from, last.from) // the clock's offset is corrected now and then
-		last.to = next.from
-		last.waker = by
-		if last.state == trace.GoRunnable {
-			last.tid = next.tid
+		current := &g.phases[len(g.phases)-1]
+		// A correction of the clock's offset must not give the current phase a negative length.
+		next.from = max(next.from, current.from)
+		current.to = next.from
+		current.waker = waker
+		if current.state == trace.GoRunnable {
+			current.tid = next.tid
 		}
 	}
 	g.phases = appendRecent(g.phases, next)
 }
 
-// split emits spans that cover a period of a goroutine exactly. It follows a wait for a lock through
-// at most the given number of holders.
-func (h *history) split(g *goroutine, whole period, holders int, emit func(span)) {
-	cover(g.phases, whole, notExplained(emit), func(ph phase, p period) {
+// split divides the period whole into spans that say what g was doing, and emits them in order. A
+// wait for a lock is attributed to the lock's holder, through a chain of at most holdersLeft
+// goroutines.
+func (h *history) split(g *goroutine, whole period, holdersLeft int, emit func(span)) {
+	partition(g.phases, whole, emitAsNotExplained(emit), func(ph phase, part period) {
 		switch ph.state {
 		case trace.GoRunnable:
-			h.splitRunnable(ph, p, emit)
+			h.splitRunnable(ph, part, emit)
 		case trace.GoWaiting:
-			h.splitWaiting(ph, p, holders, emit)
+			h.splitWaiting(ph, part, holdersLeft, emit)
 		default:
-			h.splitOnThread(ph, p, emit)
+			h.splitOnThread(ph, part, emit)
 		}
 	})
 }
 
-// splitOnThread gives a running goroutine the spans of its thread.
+// splitOnThread emits the spans for a period in which a goroutine was running or in a system call.
+// The causes come from the kernel's spans for the goroutine's thread.
 func (h *history) splitOnThread(ph phase, whole period, emit func(span)) {
-	cover(h.threads[ph.tid], whole, notExplained(emit), func(s span, p period) {
+	partition(h.threads[ph.tid], whole, emitAsNotExplained(emit), func(threadSpan span, part period) {
 		switch {
-		case s.site.state != idle:
-			emit(span{p, s.site})
-		case ph.state == trace.GoSyscall:
-			emit(span{p, ph.site})
-		default: // only the runtime sleeps without announcing a system call
-			h.splitRunnable(ph, p, emit)
+		case threadSpan.site.state != idle: // the kernel knows the cause
+			emit(span{part, threadSpan.site})
+		case ph.state == trace.GoSyscall: // asleep in a system call, which the Go stack explains
+			emit(span{part, ph.site})
+		default: // asleep outside a system call, so Go's runtime has suspended the goroutine
+			h.splitRunnable(ph, part, emit)
 		}
 	})
 }
 
-// splitRunnable finds what kept a goroutine from running: the garbage collector, a stall of the
-// thread that ran it next, or else Go's scheduler.
+// splitRunnable emits spans that say what kept a runnable goroutine from running: a pause of the
+// garbage collector, a stall of the thread that ran the goroutine next, or else Go's scheduler.
 func (h *history) splitRunnable(ph phase, whole period, emit func(span)) {
-	outsidePause := func(rest period) {
-		cover(h.threads[ph.tid], rest, notExplained(emit), func(s span, p period) {
-			if s.site.state == idle || s.site.isWork() {
-				s.site = schedulerSite
-			}
-			emit(span{p, s.site})
-		})
+	emitThreadPart := func(threadSpan span, part period) {
+		if threadSpan.site.state == idle || threadSpan.site.isWork() { // the thread was not stalled
+			emit(span{part, schedulerSite})
+		} else {
+			emit(span{part, threadSpan.site})
+		}
 	}
-	cover(h.pauses, whole, outsidePause, func(_ span, p period) { emit(span{p, gcSite}) })
+	outsidePause := func(part period) { partition(h.threads[ph.tid], part, emitAsNotExplained(emit), emitThreadPart) }
+	duringPause := func(_ span, part period) { emit(span{part, gcSite}) }
+	partition(h.pauses, whole, outsidePause, duringPause)
 }
 
-// splitWaiting charges the wait for a lock to whatever stalled the goroutine that released it. If one
-// append waits for the journal, the others wait for the journal too.
-func (h *history) splitWaiting(ph phase, whole period, holders int, emit func(span)) {
+// splitWaiting emits the spans for a period in which a goroutine waited. A wait for a lock is
+// attributed to whatever stalled the lock's holder: if one append waits for the journal, so do the
+// appends queued after it. Any other wait is emitted as a single span.
+func (h *history) splitWaiting(ph phase, whole period, holdersLeft int, emit func(span)) {
 	holder := h.goroutines[ph.waker]
-	if ph.site.cause != StoreLock || holder == nil || holders == 0 {
+	if ph.site.cause != StoreLock || holder == nil || holdersLeft == 0 {
 		emit(span{whole, ph.site})
 		return
 	}
-	h.split(holder, whole, holders-1, func(s span) {
+	h.split(holder, whole, holdersLeft-1, func(s span) {
 		// If the holder ran or waited for something else, it may not have held the lock yet.
+		// Report that time as a plain wait for the lock.
 		unrelated := s.site.cause == Other || s.site.cause == StorePause
 		waitedElsewhere := s.site.state == parked && unrelated
 		if waitedElsewhere || s.site.cause == Running || s.site.cause == NotExplained {
@@ -121,19 +128,19 @@ func (h *history) splitWaiting(ph phase, whole period, holders int, emit func(sp
 	})
 }
 
-// notExplained returns a function that emits a period as time without a known cause.
-func notExplained(emit func(span)) func(period) {
+// emitAsNotExplained returns a function that emits a period as time without a known cause.
+func emitAsNotExplained(emit func(span)) func(period) {
 	return func(p period) { emit(span{p, notExplainedSite}) }
 }
 
 func (p period) bounds() period { return p }
 
-// cover divides a period among some items, which are in order. It calls found for the part of each
-// item, and missing for the parts without one.
-func cover[T interface{ bounds() period }](items []T, rest period, missing func(period), found func(T, period)) {
+// partition walks through the period rest from start to end. It calls onItem for each part that
+// overlaps an item, and onGap for each part that overlaps none. The items must be sorted by time.
+func partition[T interface{ bounds() period }](items []T, rest period, onGap func(period), onItem func(T, period)) {
 	first := sort.Search(len(items), func(i int) bool { return items[i].bounds().to > rest.from })
 	for _, item := range items[first:] {
-		part := item.bounds().within(rest)
+		part := item.bounds().clippedTo(rest)
 		if part.from >= rest.to {
 			break
 		}
@@ -141,17 +148,18 @@ func cover[T interface{ bounds() period }](items []T, rest period, missing func(
 			continue
 		}
 		if part.from > rest.from {
-			missing(period{rest.from, part.from})
+			onGap(period{rest.from, part.from})
 		}
-		found(item, part)
+		onItem(item, part)
 		rest.from = part.to
 	}
 	if rest.length() > 0 {
-		missing(rest)
+		onGap(rest)
 	}
 }
 
-// appendRecent appends an item, and now and then drops all but the last historyLength.
+// appendRecent appends an item. If the slice has grown to a quarter more than historyLength, it is
+// first trimmed to its last historyLength items.
 func appendRecent[T any](items []T, item T) []T {
 	if len(items) >= historyLength+historyLength/4 {
 		items = append(items[:0], items[len(items)-historyLength:]...)

@@ -24,9 +24,9 @@ func TestHistory_SplitsACallIntoItsCauses(t *testing.T) {
 	h.pauses = []span{{period{50, 55}, gcSite}}
 	lock := classify(parked, []string{"sync.(*Mutex).Lock"})
 	g := new(goroutine)
-	g.begin(phase{period: period{0, forever}, state: trace.GoWaiting, site: lock}, trace.NoGoroutine)
-	g.begin(phase{period: period{50, forever}, state: trace.GoRunnable, tid: holderThread}, holderID)
-	g.begin(phase{period: period{70, forever}, state: trace.GoRunning, tid: ownThread}, trace.NoGoroutine)
+	g.beginPhase(phase{period: period{0, forever}, state: trace.GoWaiting, site: lock}, trace.NoGoroutine)
+	g.beginPhase(phase{period: period{50, forever}, state: trace.GoRunnable, tid: holderThread}, holderID)
+	g.beginPhase(phase{period: period{70, forever}, state: trace.GoRunning, tid: ownThread}, trace.NoGoroutine)
 
 	got := make(map[Cause]int64)
 	h.split(g, period{4, 100}, maxHolders, func(s span) { got[s.site.cause] += s.length() })

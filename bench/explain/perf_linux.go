@@ -22,8 +22,8 @@ const (
 const needPrivilege = "Run it as root, for example with sudo. Another user needs the capabilities CAP_PERFMON," +
 	" CAP_SYSLOG and CAP_IPC_LOCK, and read access to /sys/kernel/tracing. A container must be privileged"
 
-// perfEvents reads the events of all CPUs. Events for single threads would need a descriptor for each
-// thread and CPU, and would miss who wakes a thread.
+// perfEvents reads the events of all CPUs. Events for single threads would need a descriptor for
+// each thread and CPU, and would miss who wakes a thread.
 type perfEvents struct {
 	rings       []*ring
 	descriptors []int
@@ -34,38 +34,44 @@ type perfEvents struct {
 type subscription struct {
 	kind           uint32
 	config, period uint64
-	without        uint64 // bits that exclude something
+	excludeBits    uint64 // PerfBitExclude flags, which omit stacks
 	filter         string
 }
 
-// subscriptions returns what the timeline needs. Unwinding a kernel stack takes microseconds, so only
-// a thread that blocks pays for it. Most switches are those of a thread that has no work.
+// subscriptions returns the perf events to open: clock ticks, context switches and wake-ups.
+// Unwinding a kernel stack takes microseconds, so a switch records that stack only if the thread
+// blocks. Most switches come from threads that merely have no work.
 func subscriptions(t tracepoints, userStacks bool) []subscription {
 	const (
 		noKernelStack = unix.PerfBitExcludeCallchainKernel
 		noUserStack   = unix.PerfBitExcludeCallchainUser
 	)
-	var unwanted uint64
+	var alwaysExcluded uint64
 	if !userStacks {
-		unwanted = noUserStack
+		alwaysExcluded = noUserStack
 	}
-	tracepoint := func(id int, filter string, without uint64) subscription {
+	tracepoint := func(id int, filter string, excludeBits uint64) subscription {
 		return subscription{
-			kind:    unix.PERF_TYPE_TRACEPOINT,
-			config:  uint64(id),
-			period:  1,
-			without: without | unwanted,
-			filter:  filter,
+			kind:        unix.PERF_TYPE_TRACEPOINT,
+			config:      uint64(id),
+			period:      1,
+			excludeBits: excludeBits | alwaysExcluded,
+			filter:      filter,
 		}
 	}
-	blocks := fmt.Sprint("prev_state & ", taskBlocked)
-	sleeps := fmt.Sprint("prev_state & ", taskSleeping&^taskBlocked)
-	isPreempted := fmt.Sprint("prev_state == 0 || prev_state > ", taskSleeping)
+	blockedFilter := fmt.Sprint("prev_state & ", taskBlocked)
+	sleepingFilter := fmt.Sprint("prev_state & ", taskSleeping&^taskBlocked)
+	preemptedFilter := fmt.Sprint("prev_state == 0 || prev_state > ", taskSleeping)
 	return []subscription{
-		{kind: unix.PERF_TYPE_SOFTWARE, config: unix.PERF_COUNT_SW_CPU_CLOCK, period: tickPeriod, without: unwanted},
-		tracepoint(t.switchID, blocks, 0),
-		tracepoint(t.switchID, sleeps, noKernelStack|noUserStack),
-		tracepoint(t.switchID, isPreempted, noKernelStack),
+		{
+			kind:        unix.PERF_TYPE_SOFTWARE,
+			config:      unix.PERF_COUNT_SW_CPU_CLOCK,
+			period:      tickPeriod,
+			excludeBits: alwaysExcluded,
+		},
+		tracepoint(t.switchID, blockedFilter, 0),
+		tracepoint(t.switchID, sleepingFilter, noKernelStack|noUserStack),
+		tracepoint(t.switchID, preemptedFilter, noKernelStack),
 		tracepoint(t.wakingID, "", noKernelStack|noUserStack),
 	}
 }
@@ -102,13 +108,13 @@ func (p *perfEvents) open(points tracepoints, wanted []subscription) error {
 		return err
 	}
 	for cpu := range stat.CPU {
-		first := len(p.descriptors)
+		firstOfCPU := len(p.descriptors)
 		for _, s := range wanted {
 			if err := p.subscribe(s, int(cpu)); err != nil {
 				return fmt.Errorf("perf_event_open on CPU %d: %w", cpu, err)
 			}
 		}
-		r, err := mapRing(p.descriptors[first:], ringBytes(len(stat.CPU)), points)
+		r, err := mapRing(p.descriptors[firstOfCPU:], ringBytes(len(stat.CPU)), points)
 		if err != nil {
 			return fmt.Errorf("map the buffer of CPU %d: %w", cpu, err)
 		}
@@ -133,7 +139,7 @@ func (p *perfEvents) subscribe(s subscription, cpu int) error {
 		Config:      s.config,
 		Sample:      s.period,
 		Sample_type: sampleFields,
-		Bits:        s.without | unix.PerfBitDisabled | unix.PerfBitUseClockID,
+		Bits:        s.excludeBits | unix.PerfBitDisabled | unix.PerfBitUseClockID,
 		Clockid:     unix.CLOCK_MONOTONIC,
 	}
 	attr.Size = uint32(unsafe.Sizeof(attr))
@@ -155,12 +161,13 @@ func (p *perfEvents) subscribe(s subscription, cpu int) error {
 	return nil
 }
 
-// read passes the events up to a time to the timeline, in the order of their times.
-func (p *perfEvents) read(until int64, to *timeline) {
+// read merges the events of all CPUs up to the time until, and adds them to timeline in order. If
+// any buffer is full, all unread events are discarded instead.
+func (p *perfEvents) read(until int64, timeline *timeline) {
 	var ready byTime
 	for _, r := range p.rings {
 		if r.full() {
-			p.skip(to)
+			p.discardAll(timeline)
 			return
 		}
 		if r.peek() {
@@ -171,7 +178,7 @@ func (p *perfEvents) read(until int64, to *timeline) {
 	for len(ready) > 0 && ready[0].event.at <= until {
 		r := ready[0]
 		p.lost += r.event.lost
-		to.add(&r.event)
+		timeline.add(&r.event)
 		r.advance()
 		if r.peek() {
 			heap.Fix(&ready, 0)
@@ -180,17 +187,18 @@ func (p *perfEvents) read(until int64, to *timeline) {
 		}
 	}
 	for _, r := range p.rings {
-		r.free()
+		r.releaseRead()
 	}
 }
 
-// skip drops all unread events, because a full buffer has lost some. The other CPUs' events alone
-// would make waits seem longer than they were.
-func (p *perfEvents) skip(to *timeline) {
+// discardAll drops the unread events of all CPUs, and tells timeline that events were lost. It is
+// called when one CPU's buffer is full. Using only the other CPUs' events would make waits
+// seem too long.
+func (p *perfEvents) discardAll(timeline *timeline) {
 	for _, r := range p.rings {
 		p.lost += r.discard()
 	}
-	to.add(&event{kind: eventsLost})
+	timeline.add(&event{kind: eventsLost})
 }
 
 func (p *perfEvents) close() {

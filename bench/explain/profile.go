@@ -21,21 +21,13 @@ func newProfile(samples map[sampleKey]int64, start time.Time, duration time.Dura
 	locations := make(map[string]*profile.Location)
 	locationOf := func(name string) *profile.Location {
 		if locations[name] == nil {
-			id := uint64(len(locations) + 1)
-			function := &profile.Function{ID: id, Name: name}
-			locations[name] = &profile.Location{
-				ID:      id,
-				Mapping: p.Mapping[0],
-				Line:    []profile.Line{{Function: function}},
-			}
-			p.Function = append(p.Function, function)
-			p.Location = append(p.Location, locations[name])
+			locations[name] = addLocation(p, name)
 		}
 		return locations[name]
 	}
-	for key, lost := range samples {
+	for key, lostNs := range samples {
 		sample := &profile.Sample{
-			Value: []int64{lost},
+			Value: []int64{lostNs},
 			Label: map[string][]string{"operation": {key.operation}, "cause": {string(key.cause)}},
 		}
 		if key.site != nil {
@@ -50,9 +42,19 @@ func newProfile(samples map[sampleKey]int64, start time.Time, duration time.Dura
 	return p
 }
 
+// addLocation adds a function with the given name to p, and returns a new location in it.
+func addLocation(p *profile.Profile, name string) *profile.Location {
+	id := uint64(len(p.Location) + 1)
+	function := &profile.Function{ID: id, Name: name}
+	location := &profile.Location{ID: id, Mapping: p.Mapping[0], Line: []profile.Line{{Function: function}}}
+	p.Function = append(p.Function, function)
+	p.Location = append(p.Location, location)
+	return location
+}
+
 // withoutScheduler removes the innermost frames, which all blocked threads have in common.
 func withoutScheduler(stack []string) []string {
-	for len(stack) > 0 && matches(stack[0], "perf_trace_* *traceiter* __schedule schedule* io_schedule*") {
+	for len(stack) > 0 && matchesAny(stack[0], "perf_trace_* *traceiter* __schedule schedule* io_schedule*") {
 		stack = stack[1:]
 	}
 	return stack

@@ -30,7 +30,8 @@ type replay struct {
 	spanSites  *siteTable
 }
 
-// splitSlowCalls adds the slow calls of an execution trace to the tally of a tracer that has stopped.
+// splitSlowCalls replays Go's execution trace together with the kernel's spans, splits each slow
+// call into its causes, and adds the calls to t.tally. The tracer must have stopped.
 func splitSlowCalls(goTrace, spans *spool, t *tracer) error {
 	stream, err := goTrace.rewind()
 	if err != nil {
@@ -48,7 +49,7 @@ func splitSlowCalls(goTrace, spans *spool, t *tracer) error {
 		goSites:    newSiteTable(),
 		spanSites:  t.timeline.sites,
 	}
-	defer r.finishCalls() // also those of a killed store, whose trace is incomplete
+	defer r.finishCalls() // even after an error, because a killed store leaves an incomplete trace
 	r.spans, err = spans.rewind()
 	if err != nil {
 		return err
@@ -95,8 +96,8 @@ func (r *replay) transition(e *trace.Event, at int64) {
 	if change.Resource.Kind != trace.ResourceGoroutine {
 		return
 	}
-	from, to := change.Goroutine()
-	if from == to {
+	oldState, newState := change.Goroutine()
+	if oldState == newState {
 		return // repeated at the start of each generation
 	}
 	id := change.Resource.Goroutine()
@@ -105,12 +106,12 @@ func (r *replay) transition(e *trace.Event, at int64) {
 		g = new(goroutine)
 		r.goroutines[id] = g
 	}
-	next := phase{period: period{at, forever}, state: to, tid: uint32(e.Thread())}
-	if to == trace.GoWaiting || to == trace.GoSyscall {
+	next := phase{period: period{at, forever}, state: newState, tid: uint32(e.Thread())}
+	if newState == trace.GoWaiting || newState == trace.GoSyscall {
 		next.site = r.siteOf(change)
 	}
-	g.begin(next, e.Goroutine())
-	if to == trace.GoNotExist {
+	g.beginPhase(next, e.Goroutine())
+	if newState == trace.GoNotExist {
 		r.finishCall(g)
 		delete(r.goroutines, id)
 	}
@@ -129,7 +130,7 @@ func (r *replay) siteOf(change trace.StateTransition) *site {
 		for frame := range change.Stack.Frames() {
 			names = append(names, frame.Func)
 		}
-		r.stackSites[change.Stack] = r.goSites.of(parked, names, "")
+		r.stackSites[change.Stack] = r.goSites.intern(parked, names, "")
 	}
 	return r.stackSites[change.Stack]
 }
@@ -142,24 +143,25 @@ func (r *replay) markPause(e *trace.Event, at int64) {
 	if e.Kind() == trace.EventRangeBegin {
 		r.pauseStart = at
 	} else if r.pauseStart != 0 {
-		pause := span{period{r.pauseStart, at}.within(r.traced), gcSite}
+		pause := span{period{r.pauseStart, at}.clippedTo(r.traced), gcSite}
 		r.pauses = appendRecent(r.pauses, pause)
 		r.tally.addToMachine(pause)
 	}
 }
 
-// addCall splits a slow call. Calls of one goroutine overlap if several messages wait for the
-// dispatcher. They are then one stall.
+// addCall splits a slow call into spans, and collects them in the goroutine until finishCall counts
+// them. Overlapping calls of the same operation are joined into one stall. Calls overlap when
+// several messages wait for the dispatcher.
 func (r *replay) addCall(id trace.GoID, operation string, call period) error {
 	g := r.goroutines[id]
 	if g == nil {
 		return nil
 	}
-	continues := call.from < g.callEnd && operation == g.operation
-	if !continues || len(g.call) >= maxParts {
+	extendsLastCall := call.from < g.callEnd && operation == g.operation
+	if !extendsLastCall || len(g.call) >= maxParts {
 		r.finishCall(g)
 	}
-	call = call.within(r.traced).within(period{g.callEnd, forever})
+	call = call.clippedTo(r.traced).clippedTo(period{g.callEnd, forever}) // count an overlap only once
 	if call.length() <= 0 {
 		return nil
 	}
@@ -177,6 +179,7 @@ func (r *replay) addCall(id trace.GoID, operation string, call period) error {
 	return nil
 }
 
+// finishCall adds the collected spans of g's last slow call to the tally, and clears them.
 func (r *replay) finishCall(g *goroutine) {
 	if len(g.call) > 0 {
 		r.tally.addCall(g.operation, g.call)

@@ -46,18 +46,19 @@ type ring struct {
 // ringBytes returns the size of each CPU's buffer, which must be a power of two.
 func ringBytes(cpus int) int {
 	const (
-		least    = 512 << 10
-		most     = 8 << 20
-		together = 64 << 20 // for all CPUs
+		minBytes    = 512 << 10
+		maxBytes    = 8 << 20
+		budgetBytes = 64 << 20 // for all CPUs
 	)
-	size := most
-	for size > least && size*cpus > together {
+	size := maxBytes
+	for size > minBytes && size*cpus > budgetBytes {
 		size /= 2
 	}
 	return size
 }
 
-// mapRing makes one buffer for several events of a CPU.
+// mapRing maps a ring buffer for the first perf event in descriptors, and redirects the other
+// events to that buffer. All events must belong to one CPU.
 func mapRing(descriptors []int, size int, points tracepoints) (*ring, error) {
 	page := os.Getpagesize()
 	mapping, err := unix.Mmap(descriptors[0], 0, page+size, unix.PROT_READ|unix.PROT_WRITE, unix.MAP_SHARED)
@@ -73,7 +74,8 @@ func mapRing(descriptors []int, size int, points tracepoints) (*ring, error) {
 	return &ring{mapping: mapping, control: control, data: mapping[page:], points: points}, nil
 }
 
-// full reports whether the kernel may have dropped events. It also makes new ones visible to peek.
+// full reports whether the buffer is so full that the kernel may have dropped events. It also
+// reloads r.head, so that peek sees the events written since the last call.
 func (r *ring) full() bool {
 	const largestRecord = 4 << 10
 	r.head = atomic.LoadUint64(&r.control.Data_head)
@@ -84,28 +86,29 @@ func (r *ring) full() bool {
 func (r *ring) discard() (count uint64) {
 	r.head = atomic.LoadUint64(&r.control.Data_head)
 	for r.peek() {
-		count += max(r.event.lost, 1)
+		count += max(r.event.lost, 1) // one record can stand for many lost events
 		r.advance()
 	}
-	r.free()
+	r.releaseRead()
 	return count
 }
 
-// free lets the kernel overwrite the events that were read.
-func (r *ring) free() { atomic.StoreUint64(&r.control.Data_tail, r.tail) }
+// releaseRead lets the kernel overwrite the events that were read.
+func (r *ring) releaseRead() { atomic.StoreUint64(&r.control.Data_tail, r.tail) }
 
 func (r *ring) advance() { r.tail += r.size }
 
-// peek decodes the next event, if there is one. An event without a time keeps that of the last.
+// peek decodes the next record into r.event without consuming it, and reports whether there was a
+// record. Only samples have a timestamp; other records leave r.event.at unchanged.
 func (r *ring) peek() bool {
 	if r.tail == r.head {
 		return false
 	}
 	record := r.data[r.tail%uint64(len(r.data)):]
 	r.size = uint64(native.Uint16(record[sizeAt:]))
-	if missing := int(r.size) - len(record); missing > 0 {
+	if wrappedBytes := int(r.size) - len(record); wrappedBytes > 0 {
 		r.wrapped = append(r.wrapped[:0], record...)
-		r.wrapped = append(r.wrapped, r.data[:missing]...)
+		r.wrapped = append(r.wrapped, r.data[:wrappedBytes]...)
 		record = r.wrapped
 	}
 	r.event.lost = 0
@@ -135,23 +138,24 @@ func (r *ring) decodeSample(record []byte) {
 	}
 
 	raw := rest[4:] // the tracepoint record, after its length
-	id := int(native.Uint16(raw))
-	p := &r.points
-	switch id {
-	case p.wakingID:
+	tracepointID := int(native.Uint16(raw))
+	layout := &r.points
+	switch tracepointID {
+	case layout.wakingID:
 		e.kind = woken
-		e.next.id = native.Uint32(raw[p.wokenPid:])
-	case p.switchID:
+		e.next.id = native.Uint32(raw[layout.wokenPid:])
+	case layout.switchID:
 		e.kind = switched
-		e.prev = task{native.Uint32(raw[p.prevPid:]), taskName(raw[p.prevComm:])}
-		e.next = task{native.Uint32(raw[p.nextPid:]), taskName(raw[p.nextComm:])}
-		e.prevState = stateOf(native.Uint64(raw[p.prevState:]))
+		e.prev = task{native.Uint32(raw[layout.prevPid:]), taskName(raw[layout.prevComm:])}
+		e.next = task{native.Uint32(raw[layout.nextPid:]), taskName(raw[layout.nextComm:])}
+		e.prevState = stateOf(native.Uint64(raw[layout.prevState:]))
 	default:
 		e.kind = ticked
 	}
 }
 
-// stateOf translates the kernel's bits. It returns unknown for a thread that has ended.
+// stateOf converts the field prev_state of a context switch to a state. It returns unknown for a
+// thread that has exited.
 func stateOf(bits uint64) state {
 	switch {
 	case bits&taskSleeping == 0:

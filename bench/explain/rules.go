@@ -116,7 +116,7 @@ var engineOperations = []label{
 func causeOf(stack []string, rules []rule, fallback Cause) Cause {
 	waiter := []string{waitingFunction(stack)}
 	for _, r := range rules {
-		if contains(stack, r.in) && contains(stack, r.and) && contains(waiter, r.at) {
+		if stackMatches(stack, r.in) && stackMatches(stack, r.and) && stackMatches(waiter, r.at) {
 			return r.cause
 		}
 	}
@@ -126,66 +126,72 @@ func causeOf(stack []string, rules []rule, fallback Cause) Cause {
 // labelOf returns the text of the first label that matches a stack, or "".
 func labelOf(stack []string, labels []label) string {
 	for _, l := range labels {
-		if contains(stack, l.in) {
+		if stackMatches(stack, l.in) {
 			return l.text
 		}
 	}
 	return ""
 }
 
-// waitingFunction returns the innermost function that is more than a way to wait, or "".
+// waitingFunction returns the innermost function of a stack that is not a wait primitive, such as a
+// lock or the scheduler. It returns "" if there is none.
 func waitingFunction(stack []string) string {
 	for _, function := range stack {
-		if !matches(function, primitives+" *_spin* osq_lock runtime.* sync.* syscall.*") {
+		if !matchesAny(function, primitives+" *_spin* osq_lock runtime.* sync.* syscall.*") {
 			return path.Base(function)
 		}
 	}
 	return ""
 }
 
-// goroutineJob returns the outermost function of a Go stack that is more than a way to start or
-// repeat work, or "".
+// goroutineJob returns a name for the work of a goroutine: "the garbage collector", or the
+// outermost function of its stack that is not a generic wrapper. It returns "" if there are only
+// wrappers.
 func goroutineJob(stack []string) string {
 	const wrappers = "runtime.* pprof.Do service.* sync.* time.* syscall.* *.gowrap* *-fm"
-	if contains(stack, "runtime.gcBgMarkWorker*") {
+	if stackMatches(stack, "runtime.gcBgMarkWorker*") {
 		return "the garbage collector"
 	}
 	for _, function := range slices.Backward(stack) {
-		if !matches(function, wrappers) {
+		if !matchesAny(function, wrappers) {
 			return path.Base(function)
 		}
 	}
 	return ""
 }
 
-// contains reports whether a function of the stack has one of the names. An empty list always matches.
-func contains(stack []string, names string) bool {
-	return names == "" || slices.ContainsFunc(stack, func(function string) bool { return matches(function, names) })
+// stackMatches reports whether any function of the stack matches one of the space-separated
+// patterns. Empty patterns match every stack.
+func stackMatches(stack []string, patterns string) bool {
+	if patterns == "" {
+		return true
+	}
+	return slices.ContainsFunc(stack, func(function string) bool { return matchesAny(function, patterns) })
 }
 
-// matches reports whether a function has one of the names, which are separated by spaces.
-func matches(function, names string) bool {
+// matchesAny reports whether a function's name matches one of the space-separated patterns.
+func matchesAny(function, patterns string) bool {
 	function = path.Base(function) // without the import path
-	for name := range strings.SplitSeq(names, " ") {
-		if matchesName(function, name) {
+	for pattern := range strings.SplitSeq(patterns, " ") {
+		if matchesPattern(function, pattern) {
 			return true
 		}
 	}
 	return false
 }
 
-// matchesName reports whether a function has a name, in which * stands for any text. It is several
-// times faster than path.Match, which matters while events arrive.
-func matchesName(function, name string) bool {
-	prefix, rest, wildcard := strings.Cut(name, "*")
-	if !wildcard {
-		return function == name
+// matchesPattern reports whether a function's name matches a pattern, in which * stands for any
+// text. It is several times faster than path.Match, which matters while events arrive.
+func matchesPattern(function, pattern string) bool {
+	prefix, patternRest, hasWildcard := strings.Cut(pattern, "*")
+	if !hasWildcard {
+		return function == pattern
 	}
-	function, ok := strings.CutPrefix(function, prefix)
-	for ok && strings.Contains(rest, "*") {
+	nameRest, ok := strings.CutPrefix(function, prefix)
+	for ok && strings.Contains(patternRest, "*") {
 		var middle string
-		middle, rest, _ = strings.Cut(rest, "*")
-		_, function, ok = strings.Cut(function, middle)
+		middle, patternRest, _ = strings.Cut(patternRest, "*")
+		_, nameRest, ok = strings.Cut(nameRest, middle)
 	}
-	return ok && strings.HasSuffix(function, rest)
+	return ok && strings.HasSuffix(nameRest, patternRest)
 }

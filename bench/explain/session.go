@@ -26,19 +26,19 @@ type Session struct {
 	symbols        *symbols
 	spans, goTrace *spool
 
-	tracer     *tracer
-	store      *net.UnixConn // nil if the store sends no execution trace
-	copied     chan error    // the end of that trace
-	stopped    bool
-	groups     map[string]bool  // of the store's threads
-	unfinished map[*thread]span // the last span of each thread, if it was blocked in an operation
-	err        error
+	tracer       *tracer
+	store        *net.UnixConn // nil if the store sends no execution trace
+	copyDone     chan error    // the end of that trace
+	stopped      bool
+	threadGroups map[string]bool  // of the store's threads
+	blockedSpans map[*thread]span // the last span of each thread, if it was blocked in an operation
+	err          error
 }
 
 // NewSession prepares a trace. It writes a few MB per second to files in dir, which disappear with
 // Close.
 func NewSession(dir string) (*Session, error) {
-	s := &Session{groups: make(map[string]bool), unfinished: make(map[*thread]span)}
+	s := &Session{threadGroups: make(map[string]bool), blockedSpans: make(map[*thread]span)}
 	if err := s.open(dir); err != nil {
 		s.Close()
 		return nil, err
@@ -69,12 +69,15 @@ func (s *Session) Env() string { return calltrace.Variable + "=" + s.listener.Ad
 // Start begins to trace the process group of a store that is open. Explain reports any error.
 func (s *Session) Start(pid int) { s.err = s.start(pid) }
 
+// start starts the store's Go execution trace, if the store offers one, and the kernel tracer. With
+// a Go trace, the kernel's spans are saved for Explain. Without, they are joined into stalls per
+// thread at once.
 func (s *Session) start(pid int) error {
 	mainPID, err := s.startGoTrace()
 	if err != nil {
 		return fmt.Errorf("start the store's execution trace: %w", err)
 	}
-	main, err := procfs.NewProc(cmp.Or(mainPID, pid))
+	mainProcess, err := procfs.NewProc(cmp.Or(mainPID, pid))
 	if err != nil {
 		return err
 	}
@@ -83,36 +86,38 @@ func (s *Session) start(pid int) error {
 	threads := newThreadStalls(stalls)
 	emit := func(t *thread, sp span) {
 		hasGoTrace := s.store != nil
-		isLast := sp.site.state == unknown // of this thread
-		if isLast {
-			s.groups[threadGroup(t.name)] = true
+		threadEnded := sp.site.state == unknown
+		if threadEnded {
+			s.threadGroups[threadGroup(t.name)] = true
 		}
 		// Go's trace explains the calls of the store, but not the time in the pipe.
-		if !hasGoTrace || sp.site.operation == Pipe || isLast {
+		if !hasGoTrace || sp.site.operation == Pipe || threadEnded {
 			threads.add(t, sp)
 		}
-		if hasGoTrace && !isLast {
-			s.keep(t, sp, stalls)
+		if hasGoTrace && !threadEnded {
+			s.saveSpan(t, sp, stalls)
 		}
 	}
-	s.tracer, err = startTracer(s.symbols, main, inGroup(pid), stalls, emit)
+	s.tracer, err = startTracer(s.symbols, mainProcess, processGroupFilter(pid), stalls, emit)
 	return err
 }
 
-// keep saves a span of a store in Go, whose slow calls are split after the run.
-func (s *Session) keep(t *thread, sp span, stalls *tally) {
+// saveSpan writes a span to the spool, from which slow calls are explained after the run. It
+// also counts a wait for a CPU as a stall of the machine. A span that is blocked in an
+// operation is remembered until the thread's next span, in case the call never returns.
+func (s *Session) saveSpan(t *thread, sp span, stalls *tally) {
 	s.spans.writeSpan(t.tid, sp)
-	delete(s.unfinished, t)
+	delete(s.blockedSpans, t)
 	switch {
 	case sp.site.state == runnable:
 		stalls.addToMachine(sp)
 	case sp.site.state == blocked && sp.site.operation != "":
-		s.unfinished[t] = sp
+		s.blockedSpans[t] = sp
 	}
 }
 
-// startGoTrace asks for the execution trace, and returns the ID of the process that sends it. That
-// is 0 for a store that has not connected.
+// startGoTrace requests the store's execution trace, and copies it to s.goTrace in the background.
+// It returns the ID of the sending process, or 0 and no error if no store has connected.
 func (s *Session) startGoTrace() (pid int, err error) {
 	_ = s.listener.SetDeadline(time.Now().Add(100 * time.Millisecond)) // a store connects before it opens
 	s.store, err = s.listener.AcceptUnix()
@@ -126,26 +131,27 @@ func (s *Session) startGoTrace() (pid int, err error) {
 		return 0, err
 	}
 	_ = s.store.SetDeadline(time.Time{})
-	s.copied = make(chan error, 1)
+	s.copyDone = make(chan error, 1)
 	go func() {
 		_, err := io.Copy(s.goTrace, stream)
 		_ = s.store.Close() // so that a full disk does not block the store
-		s.copied <- err
+		s.copyDone <- err
 	}()
 	return pid, nil
 }
 
-// inGroup selects the members of a process group, because a script may have started the store.
-func inGroup(group int) func(pid uint32) bool {
-	known := map[uint32]bool{0: false} // the idle threads
+// processGroupFilter returns a function that reports whether a process is in the given process
+// group. The whole group is traced, because a script may have started the store.
+func processGroupFilter(group int) func(pid uint32) bool {
+	cache := map[uint32]bool{0: false} // the idle threads
 	return func(pid uint32) bool {
-		member, ok := known[pid]
+		isMember, ok := cache[pid]
 		if !ok {
-			id, err := syscall.Getpgid(int(pid))
-			member = err == nil && id == group
-			known[pid] = member
+			pgid, err := syscall.Getpgid(int(pid))
+			isMember = err == nil && pgid == group
+			cache[pid] = isMember
 		}
-		return member
+		return isMember
 	}
 }
 
@@ -158,16 +164,17 @@ func (s *Session) Stop() {
 	if s.tracer != nil {
 		s.tracer.stop()
 	}
-	if s.copied != nil {
+	if s.copyDone != nil {
 		_ = s.store.CloseWrite() // fails if the store was killed
 		_ = s.store.SetDeadline(time.Now().Add(storeTimeout))
-		if err := <-s.copied; err != nil {
+		if err := <-s.copyDone; err != nil {
 			s.err = fmt.Errorf("save the store's execution trace: %w", err)
 		}
 	}
 }
 
-// Explain evaluates the trace of a run, which must have its intervals. Call it once.
+// Explain stops the trace, and returns the causes of the run's stalls. run.Intervals must be
+// loaded. Call Explain only once.
 func (s *Session) Explain(run *result.Run) (*Explanation, error) {
 	s.Stop()
 	switch {
@@ -175,13 +182,13 @@ func (s *Session) Explain(run *result.Run) (*Explanation, error) {
 		return nil, s.err
 	case s.tracer == nil:
 		return nil, errors.New("the run ended before the trace began")
-	case s.store != nil:
+	case s.store != nil: // the store has sent a Go execution trace
 		err := splitSlowCalls(s.goTrace, s.spans, s.tracer)
 		if err != nil && run.Status == result.OK { // a killed store leaves an incomplete trace
 			return nil, fmt.Errorf("evaluate the store's execution trace: %w", err)
 		}
 		if run.Status == result.Hung { // a call that never returned has no mark
-			for _, sp := range s.unfinished {
+			for _, sp := range s.blockedSpans {
 				s.tracer.tally.addCall(sp.site.operation, []span{sp})
 			}
 		}
@@ -191,8 +198,9 @@ func (s *Session) Explain(run *result.Run) (*Explanation, error) {
 	return s.tracer.explanation(), nil
 }
 
-// compareWithServiceTimes shows what the stalls of threads leave unexplained, such as waits for a lock
-// in Java. It can do so only where threads have the name of an operation.
+// compareWithServiceTimes adds up the measured time of each operation's slow calls. Any excess over
+// the traced stalls, such as waits for a Java lock, is counted as NotExplained. An operation is
+// included only if the store has threads that are named after it.
 func (s *Session) compareWithServiceTimes(run *result.Run) {
 	t := s.tracer.tally
 	operations := map[result.Metric]string{
@@ -200,16 +208,16 @@ func (s *Session) compareWithServiceTimes(run *result.Run) {
 		result.LookupService:  Lookup,
 		result.DestroyService: Destroy,
 	}
-	attributed := t.lostByOperation()
+	explainedTime := t.lostByOperation()
 	for _, interval := range run.Intervals {
 		operation := operations[interval.Metric]
-		if s.groups[operation] {
+		if s.threadGroups[operation] {
 			t.slowCalls[operation] += time.Duration(interval.Values.SumAbove(int64(Threshold)))
 		}
 	}
 	for operation, measured := range t.slowCalls {
-		if measured > attributed[operation] {
-			t.addTime(operation, notExplainedSite, int64(measured-attributed[operation]))
+		if measured > explainedTime[operation] {
+			t.addTime(operation, notExplainedSite, int64(measured-explainedTime[operation]))
 		}
 	}
 }

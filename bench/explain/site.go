@@ -46,22 +46,23 @@ type siteTable struct {
 
 func newSiteTable() *siteTable { return &siteTable{byHash: make(map[uint64]*site)} }
 
-// of returns the site of a stack, which it does not keep. For a runnable thread, rival says what used
-// the CPU, if that is known.
-func (t *siteTable) of(st state, stack []string, rival string) *site {
-	key := t.key(st, stack, rival)
+// intern returns the site for a state and a stack, and creates the site if it is new. The caller
+// may reuse stack. For a runnable thread, cpuUser says what occupied the CPU, or is "" if
+// unknown.
+func (t *siteTable) intern(st state, stack []string, cpuUser string) *site {
+	key := t.key(st, stack, cpuUser)
 	if known := t.byHash[key]; known != nil {
 		return known
 	}
 	s := classify(st, stack)
 	if len(t.byID) < maxSites {
 		s.stack = slices.Clone(stack)
-		if rival != "" {
-			s.detail = "used by " + rival
+		if cpuUser != "" {
+			s.detail = "used by " + cpuUser
 			s.stack = slices.Insert(s.stack, 0, "[CPU "+s.detail+"]")
 		}
 	} else {
-		// All further stacks that the rules treat alike share one site.
+		// The table is full. Drop the stack, and share one site per classification.
 		key = t.key(st, []string{string(s.cause), s.function, s.detail, s.operation}, "")
 	}
 	if t.byHash[key] == nil {
@@ -72,10 +73,10 @@ func (t *siteTable) of(st state, stack []string, rival string) *site {
 	return t.byHash[key]
 }
 
-func (t *siteTable) key(st state, stack []string, rival string) uint64 {
+func (t *siteTable) key(st state, stack []string, cpuUser string) uint64 {
 	t.hash.Reset()
 	t.hash.WriteByte(byte(st))
-	t.hash.WriteString(rival)
+	t.hash.WriteString(cpuUser)
 	for _, function := range stack {
 		t.hash.WriteByte(0)
 		t.hash.WriteString(function)
@@ -83,10 +84,11 @@ func (t *siteTable) key(st state, stack []string, rival string) uint64 {
 	return t.hash.Sum64()
 }
 
-// classify applies the rules to a stack.
+// classify returns a new site with the cause, detail and operation that the rules give to a state
+// and a stack.
 func classify(st state, stack []string) *site {
 	s := &site{state: st, detail: labelOf(stack, activities), operation: labelOf(stack, engineOperations)}
-	s.inGo = contains(stack, "*.*")
+	s.inGo = stackMatches(stack, "*.*") // only the names of Go functions have a dot
 	switch st {
 	case blocked:
 		s.cause = causeOf(stack, blockedRules, Other)
@@ -113,7 +115,8 @@ func classify(st state, stack []string) *site {
 	return s
 }
 
-// isAsleep reports whether the thread may just have had no work.
+// isAsleep reports whether the thread was idle or stopped by a signal. Such time is not a stall of
+// the thread, which may have had no work.
 func (s *site) isAsleep() bool { return s.state == idle || s.state == overslept || s.state == signaled }
 
 // isWork reports whether the thread does its ordinary work on a CPU.

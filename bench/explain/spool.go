@@ -45,12 +45,12 @@ func (s *spool) writeSpan(tid uint32, sp span) {
 
 // readSpan reads what writeSpan wrote. It returns io.EOF after the last span.
 func readSpan(r io.ByteReader, sites *siteTable) (tid uint32, s span, err error) {
-	var id, site, from, length int64
-	for _, n := range [...]*int64{&id, &site, &from, &length} {
-		*n, err = binary.ReadVarint(r)
+	var threadID, siteID, from, length int64
+	for _, field := range [...]*int64{&threadID, &siteID, &from, &length} {
+		*field, err = binary.ReadVarint(r)
 		if err != nil {
 			return 0, span{}, err
 		}
 	}
-	return uint32(id), span{period{from, from + length}, sites.byID[site]}, nil
+	return uint32(threadID), span{period{from, from + length}, sites.byID[siteID]}, nil
 }

@@ -31,16 +31,16 @@ type kernelSymbol struct {
 // appendNames appends the names of the known functions in a call chain of perf_event_open(2).
 func (s *symbols) appendNames(names []string, chain []uint64) []string {
 	const firstMarker = 1<<64 - 4095 // PERF_CONTEXT_MAX; a marker starts the kernel's or the user's part
-	isReturn := false
+	isReturnAddress := false         // true for all but the first address of each part
 	for _, pc := range chain {
 		if pc >= firstMarker {
-			isReturn = false
+			isReturnAddress = false
 			continue
 		}
-		if isReturn {
+		if isReturnAddress {
 			pc-- // into the call instruction
 		}
-		isReturn = true
+		isReturnAddress = true
 		if name := s.name(pc); name != "" {
 			names = append(names, name)
 		}
@@ -97,8 +97,8 @@ func kernelName(symbol string) string {
 	return strings.TrimPrefix(name, "__pi_")
 }
 
-// readGoSymbols reads the functions of a process. It finds none unless the process is a Go program
-// whose file this user may read.
+// readGoSymbols sets s.goCode and s.goBias from the executable of a process. s.goCode is not set if
+// the executable cannot be read or is not a Go program.
 func (s *symbols) readGoSymbols(process procfs.Proc) {
 	program, err := elf.Open(fmt.Sprintf("/proc/%d/exe", process.PID))
 	if err != nil {
@@ -119,7 +119,8 @@ func (s *symbols) readGoSymbols(process procfs.Proc) {
 	}
 }
 
-// goTextStart returns the address of the first Go function. An external linker puts C code before it.
+// goTextStart returns the address of the first Go function. An external linker puts C code before
+// it.
 func goTextStart(program *elf.File) uint64 {
 	all, _ := program.Symbols() // a stripped program has none
 	for _, symbol := range all {
@@ -143,12 +144,12 @@ func loadBias(process procfs.Proc, program *elf.File) (uint64, error) {
 	if err != nil {
 		return 0, err
 	}
-	mapped := slices.IndexFunc(mappings, func(m *procfs.ProcMap) bool { return m.Pathname == path })
-	loaded := slices.IndexFunc(program.Progs, func(p *elf.Prog) bool { return p.Type == elf.PT_LOAD })
-	if mapped < 0 || loaded < 0 {
+	firstMapping := slices.IndexFunc(mappings, func(m *procfs.ProcMap) bool { return m.Pathname == path })
+	firstSegment := slices.IndexFunc(program.Progs, func(p *elf.Prog) bool { return p.Type == elf.PT_LOAD })
+	if firstMapping < 0 || firstSegment < 0 {
 		return 0, errors.New("the program is not mapped")
 	}
-	return uint64(mappings[mapped].StartAddr) - program.Progs[loaded].Vaddr, nil
+	return uint64(mappings[firstMapping].StartAddr) - program.Progs[firstSegment].Vaddr, nil
 }
 
 // userPart returns a call chain without the kernel's frames.

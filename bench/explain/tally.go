@@ -15,10 +15,10 @@ var (
 
 // These bound the memory of a tally.
 const (
-	maxLongest    = 10 // per operation
-	maxOperations = 500
-	maxSamples    = 30_000
-	maxCounted    = 1000
+	maxLongest        = 10 // per operation
+	maxOperations     = 500
+	maxSamples        = 30_000
+	maxMachinePeriods = 1000
 )
 
 // A tally adds up stalls.
@@ -26,11 +26,11 @@ type tally struct {
 	start   int64
 	aliases map[string]string // the operations of some groups of threads
 
-	totals    map[totalKey]*Total
-	longest   map[string][]Stall // by operation
-	samples   map[sampleKey]int64
-	slowCalls map[string]time.Duration
-	counted   map[Cause][]period // the latest stalls of Machine, in order and without overlaps
+	totals         map[totalKey]*Total
+	longest        map[string][]Stall // by operation
+	samples        map[sampleKey]int64
+	slowCalls      map[string]time.Duration
+	machinePeriods map[Cause][]period // the latest stalls of Machine, in order and without overlaps
 }
 
 type totalKey struct {
@@ -46,11 +46,11 @@ type sampleKey struct {
 
 func newTally() *tally {
 	return &tally{
-		totals:    make(map[totalKey]*Total),
-		longest:   make(map[string][]Stall),
-		samples:   make(map[sampleKey]int64),
-		slowCalls: make(map[string]time.Duration),
-		counted:   make(map[Cause][]period),
+		totals:         make(map[totalKey]*Total),
+		longest:        make(map[string][]Stall),
+		samples:        make(map[sampleKey]int64),
+		slowCalls:      make(map[string]time.Duration),
+		machinePeriods: make(map[Cause][]period),
 	}
 }
 
@@ -63,7 +63,7 @@ func (t *tally) add(operation string, parts []span) {
 	for _, s := range parts {
 		t.addTime(operation, s.site, s.length())
 	}
-	t.rank(operation, parts)
+	t.updateLongest(operation, parts)
 }
 
 // addCall counts a slow call, whose parts cover its measured time.
@@ -74,68 +74,74 @@ func (t *tally) addCall(operation string, parts []span) {
 	t.add(operation, parts)
 }
 
-// addToMachine counts a span that is long enough. If several threads stall at once for one cause,
-// that time counts once. Spans must come in the order of their ends, or nearly so.
+// addToMachine counts a span under the operation Machine, if the span is longer than Threshold.
+// Time in which several threads stall for the same cause is counted once. Spans must arrive roughly
+// in the order of their end times.
 func (t *tally) addToMachine(s span) {
 	if s.length() <= int64(Threshold) {
 		return
 	}
-	counted := t.counted[s.site.cause]
+	machinePeriods := t.machinePeriods[s.site.cause]
 	// Replace the periods that overlap with s by their union, and find how much of s is new.
 	union := s.period
-	fresh := s.length()
-	for len(counted) > 0 && counted[len(counted)-1].to > s.from {
-		last := counted[len(counted)-1]
-		counted = counted[:len(counted)-1]
-		fresh -= max(last.within(s.period).length(), 0)
+	uncountedNs := s.length()
+	for len(machinePeriods) > 0 && machinePeriods[len(machinePeriods)-1].to > s.from {
+		last := machinePeriods[len(machinePeriods)-1]
+		machinePeriods = machinePeriods[:len(machinePeriods)-1]
+		overlapNs := max(last.clippedTo(s.period).length(), 0)
+		uncountedNs -= overlapNs
 		union = period{min(union.from, last.from), max(union.to, last.to)}
 	}
-	t.counted[s.site.cause] = append(lastN(counted, maxCounted), union)
-	t.addTime(Machine, s.site, fresh)
-	t.rank(Machine, []span{s})
+	t.machinePeriods[s.site.cause] = append(lastN(machinePeriods, maxMachinePeriods), union)
+	t.addTime(Machine, s.site, uncountedNs)
+	t.updateLongest(Machine, []span{s})
 }
 
 // addTime adds lost nanoseconds to the totals and to the profile.
-func (t *tally) addTime(operation string, at *site, lost int64) {
-	key := totalKey{operation, at.cause, at.function}
+func (t *tally) addTime(operation string, site *site, lostNs int64) {
+	key := totalKey{operation, site.cause, site.function}
 	if t.totals[key] == nil {
-		t.totals[key] = &Total{Operation: operation, Cause: at.cause, Function: at.function}
+		t.totals[key] = &Total{Operation: operation, Cause: site.cause, Function: site.function}
 	}
-	t.totals[key].Total += time.Duration(lost)
+	t.totals[key].Total += time.Duration(lostNs)
 
-	sample := sampleKey{key, at}
+	sample := sampleKey{key, site}
 	if len(t.samples) >= maxSamples && t.samples[sample] == 0 {
-		sample.site = nil
+		sample.site = nil // the profile is full, so omit the stack
 	}
-	t.samples[sample] += lost
+	t.samples[sample] += lostNs
 }
 
-// rank notes a stall wherever it is among the longest.
-func (t *tally) rank(operation string, parts []span) {
+// updateLongest updates the longest time of each cause with the stall that consists of parts. It
+// also adds the stall to the operation's list of longest stalls, if the stall qualifies.
+func (t *tally) updateLongest(operation string, parts []span) {
 	stall := Stall{At: time.Duration(parts[0].from - t.start), Operation: operation}
 	keyOf := func(s span) totalKey { return totalKey{operation, s.site.cause, s.site.function} }
-	shares := make(map[totalKey]time.Duration)
+	timeByCause := make(map[totalKey]time.Duration)
 	for _, s := range parts {
-		shares[keyOf(s)] += time.Duration(s.length())
+		timeByCause[keyOf(s)] += time.Duration(s.length())
 		stall.Duration += time.Duration(s.length())
 	}
-	for key, share := range shares {
-		t.totals[key].Longest = max(t.totals[key].Longest, share)
+	for key, causeTime := range timeByCause {
+		t.totals[key].Longest = max(t.totals[key].Longest, causeTime)
 	}
-	// The stall is named after the longest part of the cause with the largest share.
-	largest := slices.MaxFunc(parts, func(a, b span) int {
-		return cmp.Or(cmp.Compare(shares[keyOf(a)], shares[keyOf(b)]), cmp.Compare(a.length(), b.length()))
+	// Find the cause that took the most time, and label the stall with that cause's longest span.
+	mainPart := slices.MaxFunc(parts, func(a, b span) int {
+		return cmp.Or(cmp.Compare(timeByCause[keyOf(a)], timeByCause[keyOf(b)]), cmp.Compare(a.length(), b.length()))
 	})
-	stall.Cause = largest.site.cause
-	stall.Detail = largest.site.detail
-	t.longest[operation] = withStall(t.longest[operation], stall)
+	stall.Cause = mainPart.site.cause
+	stall.Detail = mainPart.site.detail
+	t.longest[operation] = insertIntoLongest(t.longest[operation], stall)
 }
 
-// withStall adds a stall to a list of the longest, unless a longer one overlaps with it.
-func withStall(longest []Stall, s Stall) []Stall {
+// insertIntoLongest inserts s into a list of at most maxLongest stalls, sorted longest first. Of
+// stalls that overlap in time, only the longest is kept.
+func insertIntoLongest(longest []Stall, s Stall) []Stall {
 	overlaps := func(o Stall) bool { return o.At < s.At+s.Duration && s.At < o.At+o.Duration }
-	if slices.ContainsFunc(longest, func(o Stall) bool { return overlaps(o) && o.Duration >= s.Duration }) {
-		return longest
+	for _, other := range longest {
+		if overlaps(other) && other.Duration >= s.Duration {
+			return longest
+		}
 	}
 	longest = append(slices.DeleteFunc(longest, overlaps), s)
 	slices.SortFunc(longest, longerFirst)
@@ -155,18 +161,19 @@ func (t *tally) lostByOperation() map[string]time.Duration {
 	return lost
 }
 
-// fill sets the fields of e that come from the stalls.
+// fill sets e.Totals, e.Longest, e.SlowCalls and e.Profile, in the order that Explanation
+// documents.
 func (t *tally) fill(e *Explanation) {
 	e.Totals, e.Longest = []Total{}, []Stall{}
 	for _, total := range t.totals {
 		e.Totals = append(e.Totals, *total)
 	}
-	order := map[string]int{Append: -4, Dispatch: -3, Lookup: -2, Destroy: -1, Machine: 1} // a thread has 0
-	lost := t.lostByOperation()
+	sortRank := map[string]int{Append: -4, Dispatch: -3, Lookup: -2, Destroy: -1, Machine: 1} // threads rank 0
+	lostTime := t.lostByOperation()
 	slices.SortFunc(e.Totals, func(a, b Total) int {
 		return cmp.Or(
-			cmp.Compare(order[a.Operation], order[b.Operation]),
-			cmp.Compare(lost[b.Operation], lost[a.Operation]),
+			cmp.Compare(sortRank[a.Operation], sortRank[b.Operation]),
+			cmp.Compare(lostTime[b.Operation], lostTime[a.Operation]),
 			cmp.Compare(a.Operation, b.Operation),
 			cmp.Compare(b.Total, a.Total),
 			cmp.Compare(a.Cause, b.Cause),

@@ -22,16 +22,17 @@ type threadStalls struct {
 }
 
 type threadStall struct {
-	parts []span
-	lost  int64
-	inGo  *site // of its last part with Go functions, or nil
+	parts  []span
+	lost   int64
+	goSite *site // of its last part with Go functions, or nil
 }
 
 func newThreadStalls(to *tally) *threadStalls {
 	return &threadStalls{tally: to, current: make(map[*thread]*threadStall)}
 }
 
-// add takes the next span of a thread. A wait extends the thread's stall, and sleep ends it.
+// add processes the next span of a thread. A wait extends the thread's current stall or starts a
+// new stall. Sleep ends the stall, and work on a CPU is ignored.
 func (ts *threadStalls) add(t *thread, s span) {
 	if pausesJVM(t.name) {
 		ts.extendPause(s)
@@ -42,7 +43,7 @@ func (ts *threadStalls) add(t *thread, s span) {
 		ts.current[t] = stall
 	}
 	switch {
-	case s.site.state == unknown:
+	case s.site.state == unknown: // the thread's last span
 		ts.finish(t, stall)
 		delete(ts.current, t)
 	case s.site.isAsleep():
@@ -54,52 +55,55 @@ func (ts *threadStalls) add(t *thread, s span) {
 		stall.parts = append(stall.parts, s)
 		stall.lost += s.length()
 		if s.site.inGo {
-			stall.inGo = s.site
+			stall.goSite = s.site
 		}
 	}
 }
 
-// endsBefore reports whether a span begins a new stall. A loop of slow syncs has many stalls, not one.
+// endsBefore reports whether s begins a new stall instead of extending this stall.
 func (stall *threadStall) endsBefore(s span) bool {
 	if len(stall.parts) == 0 {
 		return false
 	}
-	if s.site.inGo && stall.inGo != nil && s.site.operation != stall.inGo.operation {
+	if s.site.inGo && stall.goSite != nil && s.site.operation != stall.goSite.operation {
 		return true // the thread has moved on to other work
 	}
 	last := stall.parts[len(stall.parts)-1]
-	worked := s.from-last.to > joinGap
+	workedBetween := s.from-last.to > joinGap
+	// A loop of slow syncs counts as many stalls, not as one.
 	blocksAgain := stall.lost > int64(Threshold) && s.site.state == blocked
-	return worked || blocksAgain || len(stall.parts) == maxParts
+	return workedBetween || blocksAgain || len(stall.parts) == maxParts
 }
 
-// finish counts a thread's stall if it is long enough, and resets it.
+// finish adds a thread's stall to the tally if the stall exceeds Threshold, and then resets the
+// stall. The operation comes from the Go stack, or else is the name of the thread's group.
 func (ts *threadStalls) finish(t *thread, stall *threadStall) {
 	if stall.lost > int64(Threshold) {
 		operation := threadGroup(t.name)
-		if stall.inGo != nil {
-			operation = cmp.Or(stall.inGo.operation, operation)
+		if stall.goSite != nil {
+			operation = cmp.Or(stall.goSite.operation, operation)
 		}
 		ts.tally.add(operation, stall.parts)
 	}
 	*stall = threadStall{parts: stall.parts[:0]}
 }
 
-// pausesJVM reports whether a thread is one of those that HotSpot runs while it has stopped all Java
-// threads. The stopped threads themselves look idle.
+// pausesJVM reports whether name belongs to a HotSpot thread that runs during stop-the-world
+// pauses. Such a thread reveals a pause, whereas the paused Java threads just look idle.
 func pausesJVM(name taskName) bool {
 	return bytes.HasPrefix(name[:], []byte("GC Thread#")) || bytes.HasPrefix(name[:], []byte("VM Thread\x00"))
 }
 
-// extendPause joins the spans of the threads of pausesJVM. A pause begins when one of them runs.
+// extendPause updates the JVM's current stop-the-world pause with a span of a GC thread or the VM
+// thread.
 func (ts *threadStalls) extendPause(s span) {
 	switch {
 	case s.site.isAsleep(): // not part of a pause
-	case s.site.state == unknown:
+	case s.site.state == unknown: // the thread's last span
 		ts.finishPause()
-	case s.from <= ts.pause.to+joinGap:
+	case s.from <= ts.pause.to+joinGap: // the current pause continues
 		ts.pause.to = max(ts.pause.to, s.to)
-	case s.site.state == running:
+	case s.site.state == running: // a new pause begins
 		ts.finishPause()
 		ts.pause = s.period
 	}

@@ -39,7 +39,8 @@ type event struct {
 	lost       uint64 // number of events
 }
 
-// A task is a thread as tracepoints identify it: by its number in the machine's first PID namespace.
+// A task is a thread as tracepoints identify it: by its number in the machine's first PID
+// namespace.
 type task struct {
 	id   uint32
 	name taskName
@@ -57,8 +58,8 @@ type period struct{ from, to int64 }
 
 func (p period) length() int64 { return p.to - p.from }
 
-// within returns the part of p inside limits. Its length is not positive if there is none.
-func (p period) within(limits period) period {
+// clippedTo returns the part of p inside limits. Its length is not positive if there is none.
+func (p period) clippedTo(limits period) period {
 	return period{max(p.from, limits.from), min(p.to, limits.to)}
 }
 
@@ -93,9 +94,9 @@ type cpu struct {
 
 // A timeline follows the threads of a process through the events of the whole machine.
 type timeline struct {
-	symbols *symbols
-	sites   *siteTable
-	traces  func(pid uint32) bool
+	symbols  *symbols
+	sites    *siteTable
+	isTraced func(pid uint32) bool
 	// emit gets the spans of each thread in order. The last one has the state unknown and no length.
 	emit    func(*thread, span)
 	stopped state // stolen or frozen
@@ -118,45 +119,49 @@ func (l *timeline) add(e *event) {
 	case clockThrottled:
 		c.lastTick = 0
 	case woken:
-		c.observe(e.at)
+		c.detectStop(e.at)
 		l.wake(e, c)
 	case ticked:
-		c.observe(e.at)
+		c.detectStop(e.at)
 		l.endProvisional(e, c)
 		l.tick(e, c)
 	case switched:
-		c.observe(e.at)
+		c.detectStop(e.at)
 		l.endProvisional(e, c)
 		l.switchOut(e, c)
 		l.switchIn(e, c)
 	}
 }
 
-// observe notes that the CPU runs. If a tick is overdue, the CPU has been stopped since it was due.
-func (c *cpu) observe(now int64) {
-	const remembered = 32
-	due := c.lastTick + tickPeriod
-	if due < c.lastEvent {
-		due = c.lastEvent + tickPeriod
+// detectStop records that the CPU had an event at the time now. An overdue clock tick means
+// that the CPU was not running, so the time since the tick was due is added to c.stops.
+func (c *cpu) detectStop(now int64) {
+	const keptStops = 32
+	tickDue := c.lastTick + tickPeriod
+	if tickDue < c.lastEvent { // the CPU has run since then
+		tickDue = c.lastEvent + tickPeriod
 	}
 	isSampled := c.current.id != idleTask || c.ticksWhenIdle
 	tickExpected := c.lastTick != 0 && isSampled
-	if tickExpected && now-due > tickSlack {
-		c.stops = append(lastN(c.stops, remembered), period{due, now})
+	if tickExpected && now-tickDue > tickSlack {
+		c.stops = append(lastN(c.stops, keptStops), period{tickDue, now})
 	}
 	c.lastEvent = now
 }
 
-// provisionalID stands in for the task.id of a thread that has not run yet, which a tracer in a
-// container cannot know. No task has such an ID.
+// provisionalID returns a temporary key in timeline.threads for a thread that has not run yet. A
+// tracer in a container learns the real task.id only when the thread runs. The high bit avoids
+// collisions.
 func provisionalID(tid uint32) uint32 { return tid | 1<<31 }
 
-// endProvisional ends the wait in which the running thread was when the trace began.
+// endProvisional handles the first event of a thread that has been waiting since before the trace,
+// and so has a provisional ID. It emits that wait, and removes the provisional entry. For other
+// threads it does nothing.
 func (l *timeline) endProvisional(e *event, c *cpu) {
 	id := provisionalID(e.tid)
 	t := l.threads[id]
 	if t != nil {
-		l.change(t, unknown, c.currentSince, c)
+		l.changeState(t, unknown, c.currentSince, c)
 		l.remove(id)
 	}
 }
@@ -173,15 +178,17 @@ func (l *timeline) wake(e *event, c *cpu) {
 		return
 	}
 	if t.state == idle && l.stopped == stolen && len(c.stops) > 0 {
-		if stop := c.stops[len(c.stops)-1]; e.at-stop.to < tickSlack {
-			l.change(t, overslept, stop.from, c)
+		lastStop := c.stops[len(c.stops)-1]
+		justResumed := e.at-lastStop.to < tickSlack
+		if justResumed {
+			l.changeState(t, overslept, lastStop.from, c)
 		}
 	}
-	l.change(t, runnable, e.at, c)
+	l.changeState(t, runnable, e.at, c)
 }
 
-// tick gives the sampled stack to the time since the last tick, and to the time until the thread
-// leaves the CPU.
+// tick records a clock sample of a CPU. If a traced thread is running there, its current span ends
+// and gets the sampled stack. The next span keeps that stack unless another tick replaces it.
 func (l *timeline) tick(e *event, c *cpu) {
 	c.lastTick = e.at
 	c.sampled = c.current
@@ -195,14 +202,15 @@ func (l *timeline) tick(e *event, c *cpu) {
 	}
 	c.sampledChain = append(c.sampledChain, e.chain...)
 	t.chain = append(t.chain[:0], e.chain...)
-	l.change(t, running, e.at, c)
+	l.changeState(t, running, e.at, c)
 }
 
-// switchOut handles the thread that leaves the CPU. This is where new threads are discovered.
+// switchOut ends the running span of the thread that leaves the CPU, and records its new state and
+// stack. A thread of a traced process is added to l.threads when it is first seen here.
 func (l *timeline) switchOut(e *event, c *cpu) {
 	t := l.threads[e.prev.id]
 	if t == nil {
-		if !l.traces(e.pid) {
+		if !l.isTraced(e.pid) {
 			return
 		}
 		t = &thread{tid: e.tid}
@@ -212,14 +220,15 @@ func (l *timeline) switchOut(e *event, c *cpu) {
 	if t.state != running {
 		t.state = unknown // its start on this CPU was not seen
 	}
-	l.change(t, e.prevState, e.at, c)
+	l.changeState(t, e.prevState, e.at, c)
 	t.chain = append(t.chain[:0], e.chain...)
-	if e.prevState == unknown {
+	if e.prevState == unknown { // the thread has exited
 		l.remove(e.prev.id)
 	}
 }
 
-// switchIn handles the thread that gets the CPU.
+// switchIn records which thread gets the CPU. If the thread is traced, its wait ends and it becomes
+// running.
 func (l *timeline) switchIn(e *event, c *cpu) {
 	c.current = e.next
 	c.currentSince = e.at
@@ -229,68 +238,72 @@ func (l *timeline) switchIn(e *event, c *cpu) {
 	}
 	if t.state == running {
 		t.state = unknown // its end on another CPU was not seen
-	} else if t.wokenEarly {
+	} else if t.wokenEarly { // it never slept, and only waited for a CPU
 		t.state = runnable
 	}
-	l.change(t, running, e.at, c)
+	l.changeState(t, running, e.at, c)
 	t.chain = t.chain[:0]
 	t.wokenEarly = false
 }
 
-// change ends the current span of a thread, and begins the next. If the thread needed the CPU, each
-// period in which that was stopped becomes a span of its own.
-func (l *timeline) change(t *thread, next state, now int64, c *cpu) {
-	p := period{max(t.since, l.start), now}
+// changeState emits the current span of t, and puts t into the state next. If t was running or
+// runnable, the periods in which the CPU was stopped are cut out and emitted as separate
+// spans.
+func (l *timeline) changeState(t *thread, next state, now int64, c *cpu) {
+	remaining := period{max(t.since, l.start), now}
 	if t.state == running || t.state == runnable {
 		for _, stop := range c.stops {
-			stop = stop.within(p)
+			stop = stop.clippedTo(remaining)
 			if stop.length() > 0 {
-				l.emitSpan(t, t.state, period{p.from, stop.from}, c)
+				l.emitSpan(t, t.state, period{remaining.from, stop.from}, c)
 				l.emitSpan(t, l.stopped, stop, c)
-				p.from = stop.to
+				remaining.from = stop.to
 			}
 		}
 	}
-	l.emitSpan(t, t.state, p, c)
+	l.emitSpan(t, t.state, remaining, c)
 	t.state = next
 	t.since = max(now, t.since)
 	t.stack = nil
 }
 
-// emitSpan finds the site at which a thread spent a period, and emits the span.
+// emitSpan resolves the stack of t, and emits the period p as a span in the state st. Very short
+// periods and unknown states are skipped.
 func (l *timeline) emitSpan(t *thread, st state, p period, c *cpu) {
 	if st == unknown || p.length() < shortestSpan {
 		return
 	}
-	var rival string // what used the CPU for which the thread waited
+	var cpuUser string // what used the CPU for which the thread waited
 	waitedForCPU := st == runnable && p.length() > tickPeriod
-	rivalSampled := c.lastTick > p.from && c.sampled.id != idleTask
-	if waitedForCPU && rivalSampled {
+	cpuUserSampled := c.lastTick > p.from && c.sampled.id != idleTask
+	if waitedForCPU && cpuUserSampled {
 		l.names = l.symbols.appendNames(l.names[:0], userPart(c.sampledChain))
-		rival = cmp.Or(goroutineJob(l.names), threadGroup(c.sampled.name))
+		cpuUser = cmp.Or(goroutineJob(l.names), threadGroup(c.sampled.name))
 	}
 	chain := t.chain
 	if st != blocked && st != running {
-		chain = userPart(chain) // where the kernel was says nothing about this wait
+		chain = userPart(chain) // kernel frames do not explain the other states
 	}
 	l.names = append(l.names[:0], t.stack...)
 	l.names = l.symbols.appendNames(l.names, chain)
-	l.emit(t, span{p, l.sites.of(st, l.names, rival)})
+	l.emit(t, span{p, l.sites.intern(st, l.names, cpuUser)})
 }
 
-// end emits the waits that still last, which may be the longest of all. It then forgets all state.
+// end emits the waits that are still in progress at the time now, and then forgets all threads and
+// CPUs.
 func (l *timeline) end(now int64) {
 	for id, t := range l.threads {
 		if t.state != running {
-			l.change(t, unknown, now, new(cpu))
+			l.changeState(t, unknown, now, new(cpu))
 		}
 		l.remove(id)
 	}
 	clear(l.cpus)
 }
 
-// remove emits the last span of a thread, and forgets the thread.
+// remove emits an empty span with the state unknown, which marks the end of a thread, and forgets
+// the thread.
 func (l *timeline) remove(id uint32) {
-	l.emit(l.threads[id], span{site: l.sites.of(unknown, nil, "")})
+	l.emit(l.threads[id], span{site: l.sites.intern(unknown, nil, "")})
 	delete(l.threads, id)
 }

@@ -33,8 +33,8 @@ func newScript() *script {
 	s.timeline = timeline{
 		symbols: &symbols{kernel: []kernelSymbol{{faultAddress, "filemap_fault"}, {oddAddress, "odd_driver_wait"}}},
 		sites:   newSiteTable(), threads: make(map[uint32]*thread), stopped: stolen,
-		traces: func(pid uint32) bool { return pid == worker.id },
-		emit:   newThreadStalls(s.tally).add,
+		isTraced: func(pid uint32) bool { return pid == worker.id },
+		emit:     newThreadStalls(s.tally).add,
 	}
 	return s
 }
@@ -159,7 +159,7 @@ func TestTally_KeepsAllTimeInBoundedMemory(t *testing.T) {
 	const count = maxSamples + maxSites
 	stalls, sites := newTally(), newSiteTable()
 	for i := range int64(count) {
-		at := sites.of(blocked, []string{"balance_dirty_pages", fmt.Sprint("caller", i)}, "")
+		at := sites.intern(blocked, []string{"balance_dirty_pages", fmt.Sprint("caller", i)}, "")
 		stalls.add(fmt.Sprint("thread", i), []span{{period{i * ms, (i + 2) * ms}, at}})
 	}
 	var e Explanation

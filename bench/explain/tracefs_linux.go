@@ -16,28 +16,28 @@ type tracepoints struct {
 	wakingID, wokenPid                                        int
 }
 
-// readTracepoints reads the formats from tracefs. If that is not mounted, it makes a detached mount,
-// which no other process sees.
+// readTracepoints reads the formats of the scheduler's tracepoints from tracefs. If the usual mount
+// points cannot be read, it uses a detached mount of tracefs, which no other process sees.
 func readTracepoints() (tracepoints, error) {
 	for _, root := range []string{"/sys/kernel/tracing", "/sys/kernel/debug/tracing"} {
 		if t, err := readTracepointsIn(root); err == nil {
 			return t, nil
 		}
 	}
-	config, err := unix.Fsopen("tracefs", unix.FSOPEN_CLOEXEC)
+	contextFD, err := unix.Fsopen("tracefs", unix.FSOPEN_CLOEXEC)
 	if err != nil {
 		return tracepoints{}, err
 	}
-	defer unix.Close(config)
-	if err := unix.FsconfigCreate(config); err != nil {
+	defer unix.Close(contextFD)
+	if err := unix.FsconfigCreate(contextFD); err != nil {
 		return tracepoints{}, err
 	}
-	mount, err := unix.Fsmount(config, unix.FSMOUNT_CLOEXEC, unix.MOUNT_ATTR_RDONLY)
+	mountFD, err := unix.Fsmount(contextFD, unix.FSMOUNT_CLOEXEC, unix.MOUNT_ATTR_RDONLY)
 	if err != nil {
 		return tracepoints{}, err
 	}
-	defer unix.Close(mount)
-	return readTracepointsIn(fmt.Sprintf("/proc/self/fd/%d", mount))
+	defer unix.Close(mountFD)
+	return readTracepointsIn(fmt.Sprintf("/proc/self/fd/%d", mountFD))
 }
 
 func readTracepointsIn(root string) (t tracepoints, err error) {
@@ -56,19 +56,20 @@ func readTracepointsIn(root string) (t tracepoints, err error) {
 	return t, err
 }
 
-// readFormat finds the ID or the offset for each name, in lines such as "ID: 372" and
-// "field:char prev_comm[16]; offset:8; size:16;".
-func readFormat(path string, numbers map[string]*int) error {
+// readFormat parses the format file of a tracepoint, and stores a number for each name in
+// destinations. The name "ID" gets the number from a line such as "ID: 372". A field gets its
+// offset, from a line such as "field:char prev_comm[16]; offset:8; size:16;".
+func readFormat(path string, destinations map[string]*int) error {
 	format, err := os.ReadFile(path)
 	if err != nil {
 		return err
 	}
-	for name, number := range numbers {
+	for name, destination := range destinations {
 		match := regexp.MustCompile(`\b` + name + `(?:: |(?:\[\w+\])?;\s+offset:)(\d+)`).FindSubmatch(format)
 		if match == nil {
 			return fmt.Errorf("%s has no field %s", path, name)
 		}
-		*number, _ = strconv.Atoi(string(match[1])) // only digits match
+		*destination, _ = strconv.Atoi(string(match[1])) // only digits match
 	}
 	return nil
 }

@@ -46,39 +46,40 @@ func newSymbols() (*symbols, error) {
 	return &symbols{kernel: kernel}, nil
 }
 
-// startTracer traces the processes that traces selects. It calls emit as timeline.emit describes, and
-// adds stops by the hypervisor or a signal to the tally.
+// startTracer starts to trace the processes for which isTraced is true. Go symbols are read from
+// the process main. Each span is passed to emit; see timeline.emit. Spans in which the hypervisor
+// or a signal stopped a thread are also added to stalls.
 func startTracer(
-	names *symbols, main procfs.Proc, traces func(pid uint32) bool, to *tally, emit func(*thread, span),
+	symbolTable *symbols, main procfs.Proc, isTraced func(pid uint32) bool, stalls *tally, emit func(*thread, span),
 ) (*tracer, error) {
-	names.readGoSymbols(main)
-	stopped := frozen
+	symbolTable.readGoSymbols(main)
+	stoppedState := frozen
 	if isVirtual() {
-		stopped = stolen
+		stoppedState = stolen
 	}
-	userStacks := names.goCode != nil
+	userStacks := symbolTable.goCode != nil
 	events, err := openPerfEvents(userStacks)
 	if err != nil {
 		return nil, err
 	}
-	t := &tracer{events: events, tally: to, stopAt: make(chan int64), done: make(chan struct{})}
+	t := &tracer{events: events, tally: stalls, stopAt: make(chan int64), done: make(chan struct{})}
 	t.timeline = timeline{
-		symbols: names,
-		sites:   newSiteTable(),
-		traces:  traces,
-		stopped: stopped,
-		threads: existingThreads(main.PID),
+		symbols:  symbolTable,
+		sites:    newSiteTable(),
+		isTraced: isTraced,
+		stopped:  stoppedState,
+		threads:  existingThreads(main.PID),
 		emit: func(th *thread, s span) {
 			if s.site.state == stolen || s.site.state == signaled {
-				to.addToMachine(s)
+				stalls.addToMachine(s)
 			}
 			emit(th, s)
 		},
 	}
 	t.began = time.Now()
-	t.traced.from = now()
+	t.traced.from = monotonicNanos()
 	t.timeline.start = t.traced.from
-	to.start = t.traced.from
+	stalls.start = t.traced.from
 	go t.run()
 	return t, nil
 }
@@ -91,7 +92,7 @@ func (t *tracer) run() {
 	for {
 		select {
 		case <-ticker.C:
-			t.events.read(now()-int64(readInterval), &t.timeline)
+			t.events.read(monotonicNanos()-int64(readInterval), &t.timeline)
 		case end := <-t.stopAt:
 			t.events.read(end, &t.timeline)
 			t.timeline.end(end)
@@ -101,7 +102,7 @@ func (t *tracer) run() {
 }
 
 func (t *tracer) stop() {
-	t.traced.to = now()
+	t.traced.to = monotonicNanos()
 	t.stopAt <- t.traced.to
 	<-t.done
 }
@@ -113,20 +114,21 @@ func (t *tracer) explanation() *Explanation {
 	return e
 }
 
-func now() int64 {
+func monotonicNanos() int64 {
 	var t unix.Timespec
 	_ = unix.ClockGettime(unix.CLOCK_MONOTONIC, &t) // this clock always exists
 	return t.Nano()
 }
 
-// existingThreads returns the threads of a process, because one that hangs already has no events. In
-// a container it returns only those that hang, because tracepoints use other numbers for them.
+// existingThreads reads the threads of a process from /proc, because a thread that already hangs
+// produces no events. In a container, thread IDs differ from the IDs in tracepoints. There, only
+// blocked and stopped threads are returned, under provisional IDs.
 func existingThreads(pid int) map[uint32]*thread {
-	const firstNamespace = "pid:[4026531836]" // PROC_PID_INIT_INO
+	const hostNamespace = "pid:[4026531836]" // PROC_PID_INIT_INO
 	threads := make(map[uint32]*thread)
 	namespace, _ := os.Readlink("/proc/self/ns/pid")
-	all, _ := procfs.AllThreads(pid) // none if the process has just ended
-	for _, p := range all {
+	procThreads, _ := procfs.AllThreads(pid) // none if the process has just ended
+	for _, p := range procThreads {
 		stat, err := p.Stat()
 		if err != nil {
 			continue
@@ -140,7 +142,7 @@ func existingThreads(pid int) map[uint32]*thread {
 		case "T", "t":
 			t.state = signaled
 		}
-		if namespace == firstNamespace {
+		if namespace == hostNamespace {
 			threads[t.tid] = t
 		} else if t.state != unknown {
 			threads[provisionalID(t.tid)] = t

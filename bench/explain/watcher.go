@@ -11,37 +11,37 @@ import (
 // A Watcher traces a process that is already running. It changes nothing in that process, and its
 // memory is bounded.
 type Watcher struct {
-	process procfs.Proc
-	first   procfs.ProcStat
-	tracer  *tracer
+	process     procfs.Proc
+	initialStat procfs.ProcStat
+	tracer      *tracer
 }
 
-// Attach starts to trace a process. The ID of one of its threads selects it too. The error wraps
+// Attach starts to trace a process. pid may also be the ID of one of its threads. The error wraps
 // [ErrUnavailable] or [ErrNoProcess]. The caller must call Wait.
 func Attach(pid int) (*Watcher, error) {
 	if err := Check(); err != nil {
 		return nil, err
 	}
 	w := new(Watcher)
-	if err := w.find(pid); err != nil {
+	if err := w.findProcess(pid); err != nil {
 		return nil, fmt.Errorf("%w: %d", ErrNoProcess, pid)
 	}
-	names, err := newSymbols()
+	symbolTable, err := newSymbols()
 	if err != nil {
 		return nil, err
 	}
 	stalls := newTally()
-	traces := func(pid uint32) bool { return int(pid) == w.process.PID }
-	w.tracer, err = startTracer(names, w.process, traces, stalls, newThreadStalls(stalls).add)
+	isTraced := func(pid uint32) bool { return int(pid) == w.process.PID }
+	w.tracer, err = startTracer(symbolTable, w.process, isTraced, stalls, newThreadStalls(stalls).add)
 	if err != nil {
 		return nil, err
 	}
 	return w, nil
 }
 
-// find sets the process to which the thread with the given ID belongs.
-func (w *Watcher) find(id int) error {
-	thread, err := procfs.NewProc(id)
+// findProcess sets w.process to the process that has the thread tid, and reads w.initialStat.
+func (w *Watcher) findProcess(tid int) error {
+	thread, err := procfs.NewProc(tid)
 	if err != nil {
 		return err
 	}
@@ -53,12 +53,12 @@ func (w *Watcher) find(id int) error {
 	if err != nil {
 		return err
 	}
-	w.first, err = w.process.Stat()
+	w.initialStat, err = w.process.Stat()
 	return err
 }
 
 // Name returns the name of the process, such as "java".
-func (w *Watcher) Name() string { return w.first.Comm }
+func (w *Watcher) Name() string { return w.initialStat.Comm }
 
 // Wait traces until the context ends or the process exits, and frees the Watcher. Call it once.
 func (w *Watcher) Wait(ctx context.Context) *Explanation {
@@ -79,6 +79,6 @@ func (w *Watcher) Wait(ctx context.Context) *Explanation {
 func (w *Watcher) exited() bool {
 	stat, err := w.process.Stat()
 	isZombie := stat.State == "Z" && stat.NumThreads <= 1
-	pidReused := stat.Starttime != w.first.Starttime
+	pidReused := stat.Starttime != w.initialStat.Starttime
 	return err != nil || isZombie || pidReused
 }

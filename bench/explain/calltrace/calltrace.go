@@ -28,7 +28,8 @@ const (
 	markCategory = "slow call"
 )
 
-// Offer connects to the lab, if the environment asks for that. It sends the trace in the background.
+// Offer connects to the lab if the environment has [Variable]. A goroutine then sends the trace
+// when the lab requests it.
 func Offer() error {
 	address := os.Getenv(Variable)
 	if address == "" {
@@ -42,7 +43,8 @@ func Offer() error {
 	return nil
 }
 
-// send serves one request. If it fails, the lab sees the connection end too early.
+// send waits for the lab's request, and sends the process ID and then the execution trace, until
+// the lab closes its side. On an error, send just closes the connection.
 func send(lab net.Conn) {
 	defer lab.Close()
 	if _, err := lab.Read(make([]byte, 1)); err != nil {
@@ -56,7 +58,8 @@ func send(lab net.Conn) {
 	_, _ = io.Copy(io.Discard, lab)
 }
 
-// Request is the lab's side of Offer. It returns once the trace can be read from the stream.
+// Request asks a store that has called Offer for its trace, and returns the store's process ID. It
+// waits until the first byte of the trace can be read from stream.
 func Request(store io.Writer, stream *bufio.Reader) (pid int, err error) {
 	if _, err := store.Write([]byte{0}); err != nil {
 		return 0, err
@@ -71,12 +74,12 @@ func Request(store io.Writer, stream *bufio.Reader) (pid int, err error) {
 // Enabled reports whether a trace is being sent.
 func Enabled() bool { return trace.IsEnabled() }
 
-// Mark notes a call that the calling goroutine has finished, if it was slow and a trace is being
-// sent. It is safe for concurrent use.
+// Mark logs a finished call of the current goroutine in the execution trace, if the call was slow
+// and tracing is on. Mark is safe for concurrent use.
 func Mark(operation string, start time.Time, took time.Duration) {
 	if took > Threshold && Enabled() {
-		from := originNs + int64(start.Sub(origin))
-		trace.Logf(context.Background(), markCategory, "%s %d %d", operation, from, from+int64(took))
+		startNs := originNs + int64(start.Sub(origin))
+		trace.Logf(context.Background(), markCategory, "%s %d %d", operation, startNs, startNs+int64(took))
 	}
 }
 
@@ -89,8 +92,10 @@ func ParseMark(category, message string) (operation string, from, to int64, ok b
 // origin and originNs are the same moment. Package time does not reveal its monotonic readings.
 var origin, originNs = readClocks()
 
-// readClocks keeps the quickest of a few readings, because the thread may be preempted during one.
-func readClocks() (at time.Time, ns int64) {
+// readClocks returns the same moment as a time.Time and in nanoseconds of CLOCK_MONOTONIC. It uses
+// the quickest of five attempts, because the thread may be preempted between reading the two
+// clocks.
+func readClocks() (goTime time.Time, monotonicNs int64) {
 	quickest := time.Hour
 	for range 5 {
 		var reading unix.Timespec
@@ -98,9 +103,9 @@ func readClocks() (at time.Time, ns int64) {
 		_ = unix.ClockGettime(unix.CLOCK_MONOTONIC, &reading) // this clock always exists
 		if took := time.Since(before); took < quickest {
 			quickest = took
-			at = before
-			ns = reading.Nano()
+			goTime = before
+			monotonicNs = reading.Nano()
 		}
 	}
-	return at, ns
+	return goTime, monotonicNs
 }

@@ -39,8 +39,8 @@ func ParseKinds(list string) ([]Kind, error) {
 	return kinds, nil
 }
 
-// start starts the profiler of kind k. The function that it returns stops the profiler, and completes
-// the profile in w.
+// start starts the profiler of kind k. The function that it returns stops the profiler, and
+// completes the profile in w.
 func (k Kind) start(w io.Writer) (stop func() error, err error) {
 	if k == Wall {
 		stop := fgprof.Start(w, fgprof.FormatPprof) // samples all goroutines 99 times per second
@@ -53,8 +53,8 @@ func (k Kind) start(w io.Writer) (stop func() error, err error) {
 	return stop, pprof.StartCPUProfile(w)
 }
 
-// stopWall stops the wall-clock profiler. If that has not taken a sample yet, fgprof v0.9.5 panics with
-// a division by zero. stopWall then writes an empty profile, as the CPU profiler does.
+// stopWall stops the wall-clock profiler. fgprof v0.9.5 panics with a division by zero if it has
+// not taken a sample yet. stopWall then writes an empty profile, as the CPU profiler does.
 func stopWall(stop func() error, w io.Writer) (err error) {
 	defer func() {
 		if recover() != nil {

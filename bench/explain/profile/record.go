@@ -16,7 +16,7 @@ func (k Kind) Path(dir string) string { return filepath.Join(dir, string(k)+".pp
 // which must exist.
 func Start(dir string, kinds []Kind) (finish func() error, err error) {
 	var running []recording
-	// The CPU profiler starts last and stops first, so that it misses the other one's setup.
+	// The CPU profiler starts last and stops first, to leave out the wall profiler's setup.
 	for _, kind := range []Kind{Wall, CPU} {
 		if !slices.Contains(kinds, kind) {
 			continue
@@ -24,21 +24,24 @@ func Start(dir string, kinds []Kind) (finish func() error, err error) {
 		r := recording{kind: kind, data: new(bytes.Buffer)}
 		r.stop, err = kind.start(r.data)
 		if err != nil {
-			for _, r := range running {
-				_ = r.stop() // the profile is discarded
+			for _, started := range running {
+				_ = started.stop() // the profile is discarded
 			}
 			return nil, fmt.Errorf("start %s profile: %w", kind, err)
 		}
 		running = append(running, r)
 	}
-	return func() (all error) {
-		for _, r := range slices.Backward(running) {
-			if err := r.finish(dir); err != nil {
-				all = errors.Join(all, fmt.Errorf("write %s profile: %w", r.kind, err))
-			}
+	return func() error { return finishAll(running, dir) }, nil
+}
+
+// finishAll stops the recordings in reverse order, and writes their profiles to dir.
+func finishAll(recordings []recording, dir string) (errs error) {
+	for _, r := range slices.Backward(recordings) {
+		if err := r.finish(dir); err != nil {
+			errs = errors.Join(errs, fmt.Errorf("write %s profile: %w", r.kind, err))
 		}
-		return all
-	}, nil
+	}
+	return errs
 }
 
 // recording is a profile that has been started.
