@@ -1,7 +1,6 @@
 package main
 
 import (
-	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -79,12 +78,15 @@ func (c console) run(ctx context.Context, args []string) error {
 	err = parsed.Run(c)
 	if errors.Is(err, audit.ErrNoStore) && strings.HasPrefix(parsed.Command(), "store ") {
 		dir := parsed.Selected().Positional[0].Target.String() // the first argument of every store command
-		return usage(cmp.Or(enginestore.MistakenForStore(dir), err))
+		if wrongKind := enginestore.MistakenForStore(dir); wrongKind != nil {
+			return usage(wrongKind)
+		}
+		return usage(err)
 	}
 	return err
 }
 
-// omitsCommand reports whether the arguments are those of the default command, without its name.
+// omitsCommand reports whether args has no subcommand, so that the default subcommand applies.
 func omitsCommand(args []string) bool {
 	if len(args) == 0 {
 		return true
@@ -112,8 +114,8 @@ func (c console) program() commandline.Program {
 	}
 }
 
-// text calls the given function and prints its output, wrapped at 80 columns.
-func (c console) text(write func(io.Writer) error) error {
+// printWrapped calls the given function and prints its output, wrapped at 80 columns.
+func (c console) printWrapped(write func(io.Writer) error) error {
 	var b strings.Builder
 	if err := write(&b); err != nil {
 		return err
@@ -125,8 +127,8 @@ func (c console) text(write func(io.Writer) error) error {
 // commandOf returns the loadgen command line with the given arguments, for showing to the user.
 func commandOf(words ...string) []string { return append([]string{"loadgen"}, words...) }
 
-// encode writes v as indented JSON.
-func encode(out io.Writer, v any) error {
+// writeJSON writes v as indented JSON.
+func writeJSON(out io.Writer, v any) error {
 	e := json.NewEncoder(out)
 	e.SetIndent("", "  ")
 	return e.Encode(v)

@@ -57,8 +57,10 @@ func (c *workloadCommand) check(logDir string) error {
 		return fmt.Errorf("%w; run this command as the broker's user", err)
 	}
 	if err := audit.CheckStore(c.Dir); err != nil {
-		return cmp.Or(enginestore.MistakenForStore(c.Dir),
-			fmt.Errorf("%s is not a store directory; give the broker's storePathRootDir, by default ~/store", c.Dir))
+		if wrongKind := enginestore.MistakenForStore(c.Dir); wrongKind != nil {
+			return wrongKind
+		}
+		return fmt.Errorf("%s is not a store directory; give the broker's storePathRootDir, by default ~/store", c.Dir)
 	}
 	if c.Output == "" {
 		return nil
@@ -76,7 +78,7 @@ func (c *workloadCommand) check(logDir string) error {
 
 // isInside reports whether file is in dir or in a subdirectory of dir. The file need not exist.
 func isInside(file, dir string) bool {
-	root, err := os.Stat(dir)
+	dirInfo, err := os.Stat(dir)
 	if err != nil {
 		return false
 	}
@@ -84,9 +86,9 @@ func isInside(file, dir string) bool {
 	if parent, err := filepath.EvalSymlinks(filepath.Dir(path)); err == nil {
 		path = filepath.Join(parent, filepath.Base(path))
 	}
-	for path != filepath.Dir(path) {
+	for path != filepath.Dir(path) { // each ancestor, up to the root
 		path = filepath.Dir(path)
-		if info, err := os.Stat(path); err == nil && os.SameFile(info, root) {
+		if info, err := os.Stat(path); err == nil && os.SameFile(info, dirInfo) {
 			return true
 		}
 	}

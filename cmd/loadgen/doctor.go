@@ -89,7 +89,7 @@ func (c *doctorCommand) checkMachine(ctx context.Context) ([]host.Finding, error
 
 func (c *doctorCommand) print(con console, findings []host.Finding) error {
 	if c.Format == "json" {
-		return encode(con.stdout, findings)
+		return writeJSON(con.stdout, findings)
 	}
 	var b strings.Builder
 	for _, f := range findings {

@@ -14,7 +14,7 @@ import (
 )
 
 // checkFile examines a broker.conf and prints the findings. It returns an error (exit code 1) if
-// a finding is not harmless.
+// any finding is a problem rather than a harmless mistake.
 func (c *doctorCommand) checkFile(con console) error {
 	version, err := brokerconf.ParseVersion(cmp.Or(c.RocketMQ, string(brokerconf.V5)))
 	if err != nil {
@@ -30,7 +30,7 @@ func (c *doctorCommand) checkFile(con console) error {
 	}
 	r := file.Examine(version, memory)
 	if c.Format == "json" {
-		err = encode(con.stdout, r)
+		err = writeJSON(con.stdout, r)
 	} else {
 		_, err = io.WriteString(con.stdout, c.describe(r))
 	}
@@ -71,13 +71,13 @@ func summary(r brokerconf.Report) string {
 		return fmt.Sprintf("No problem was found for RocketMQ %s.", r.RocketMQ)
 	}
 	var counts []string
-	n := 0
+	count := 0
 	for i, p := range problems { // sorted by consequence
-		n++
+		count++
 		lastOfItsKind := i+1 == len(problems) || problems[i+1].Consequence != p.Consequence
 		if lastOfItsKind {
-			counts = append(counts, fmt.Sprintf("%d %s", n, p.Consequence))
-			n = 0
+			counts = append(counts, fmt.Sprintf("%d %s", count, p.Consequence))
+			count = 0
 		}
 	}
 	return fmt.Sprintf("Problems with RocketMQ %s: %s.", r.RocketMQ, strings.Join(counts, ", "))
@@ -102,9 +102,9 @@ const maxListed = 40
 // harmless findings, and the settings that differ from their defaults or are in mainSettings.
 func (c *doctorCommand) describe(r brokerconf.Report) string {
 	var b strings.Builder
-	say(&b, "%s", summary(r))
+	writeParagraph(&b, "%s", summary(r))
 	if c.RocketMQ == "" {
-		say(&b, "(for a 4.x broker, add --rocketmq 4.9)")
+		writeParagraph(&b, "(for a 4.x broker, add --rocketmq 4.9)")
 	}
 	describeFindings(&b, r)
 	describeSettings(&b, r)
@@ -114,36 +114,43 @@ func (c *doctorCommand) describe(r brokerconf.Report) string {
 	return b.String()
 }
 
-// say writes a wrapped paragraph.
-func say(b *strings.Builder, format string, args ...any) {
+// writeParagraph writes a wrapped paragraph.
+func writeParagraph(b *strings.Builder, format string, args ...any) {
 	b.WriteString(report.Wrap(fmt.Sprintf(format, args...)) + "\n")
 }
 
+// describeFindings writes a paragraph for each of the first maxListed problems, and one line for
+// all harmless findings.
 func describeFindings(b *strings.Builder, r brokerconf.Report) {
 	problems := r.Problems()
 	for i, f := range problems {
 		if i == maxListed {
-			say(b, "\n%d more findings are not shown. Use --format json to see all findings.", len(problems)-i)
+			writeParagraph(b, "\n%d more findings are not shown. Use --format json to see all findings.",
+				len(problems)-i)
 			break
 		}
 		key := cmp.Or(f.Key, "unrecognized text")
-		say(b, "\nline %d, %s: %s\n  why:     %s\n  effect:  %s", f.Line, f.Consequence, key, f.Problem, f.Effect)
-		label := "fix: "
+		writeParagraph(b, "\nline %d, %s: %s\n  why:     %s\n  effect:  %s",
+			f.Line, f.Consequence, key, f.Problem, f.Effect)
+		adviceLabel := "fix: "
 		if f.Fix != "" {
 			fmt.Fprintf(b, "  fix:     %s\n", f.Fix) // not wrapped, so that it can be copied
-			label = "note:"
+			adviceLabel = "note:"
 		}
 		if f.Advice != "" {
-			say(b, "  %s    %s", label, f.Advice)
+			writeParagraph(b, "  %s    %s", adviceLabel, f.Advice)
 		}
 	}
 	if harmless := r.Findings[len(problems):]; len(harmless) > 0 {
-		say(b, "\nHarmless mistakes, which --format json explains: %s.", lineList(harmless))
+		writeParagraph(b, "\nHarmless mistakes, which --format json explains: %s.", lineList(harmless))
 	}
 }
 
+// describeSettings lists the changed settings and the mainSettings, each with the origin of its
+// value. Of the store paths that are merely derived from another setting, only the commit log's is
+// listed.
 func describeSettings(b *strings.Builder, r brokerconf.Report) {
-	say(b, "\nMain and changed settings (use --format json to list all settings):")
+	writeParagraph(b, "\nMain and changed settings (use --format json to list all settings):")
 	for _, s := range r.Settings {
 		changed := s.Value != s.Default
 		minorPath := strings.HasPrefix(s.Key, "storePath") && s.Key != "storePathCommitLog"
@@ -168,12 +175,12 @@ func (c *doctorCommand) describeLockedMemory(b *strings.Builder, r brokerconf.Re
 	locked, total := r.FormatMemory()
 	switch {
 	case c.Memory > 0:
-		say(b, "\nThe store locks at least %s of memory, and the broker has %s.", locked, total)
+		writeParagraph(b, "\nThe store locks at least %s of memory, and the broker has %s.", locked, total)
 	case r.MemoryBytes > 0:
-		say(b, "\nThe store locks at least %s of memory, and this machine has %s. "+
+		writeParagraph(b, "\nThe store locks at least %s of memory, and this machine has %s. "+
 			"If the broker runs on another machine, give that machine's memory size with --memory.", locked, total)
 	default:
-		say(b, "\nThe store locks at least %s of memory. "+
+		writeParagraph(b, "\nThe store locks at least %s of memory. "+
 			"To check that the broker has enough memory, give its memory size with --memory.", locked)
 	}
 }

@@ -30,6 +30,7 @@ func (e codedError) Unwrap() error { return e.error }
 
 var errInterrupted = codedError{exitInterrupted, errors.New("interrupted")}
 
+// usage marks err as a mistake in the command line or the input, which has the exit code 2.
 func usage(err error) error { return codedError{exitUsage, err} }
 
 // exitCode returns the process exit code for an error from a subcommand.

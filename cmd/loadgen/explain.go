@@ -52,7 +52,7 @@ func (c *explainCommand) Run(ctx context.Context, con console) error {
 		return err
 	}
 	title, traced := describeTraces(traces)
-	return errors.Join(err, c.answer(con, title, traced))
+	return errors.Join(err, c.saveAndPrint(con, title, traced))
 }
 
 // changesPlan reports whether a flag other than --duration says what to measure.
@@ -81,7 +81,8 @@ func (c *explainCommand) trace(ctx context.Context, step time.Duration, o study.
 	return study.Trace(ctx, spec, step, o)
 }
 
-// describeTraces names a study and its runs. The disk is part of the title if there is only one.
+// describeTraces returns the title of the report, and an entry for each traced run. The name of a
+// single disk is added to the title. With several disks, each entry gets the name of its disk.
 func describeTraces(traces study.Traces) (title string, traced []report.Traced) {
 	plan := traces.Plan
 	title = "study " + plan.Name
@@ -89,21 +90,22 @@ func describeTraces(traces study.Traces) (title string, traced []report.Traced) 
 		title += plan.Disks[0].Suffix()
 	}
 	for _, t := range traces.Runs {
-		one := report.Traced{Config: t.Run.Config, Explanation: t.Explanation, Run: t.Run}
+		entry := report.Traced{Config: t.Run.Config, Explanation: t.Explanation, Run: t.Run}
 		if len(plan.Disks) > 1 {
-			one.Config += plan.Disks[plan.DiskOf(t.Run)].Suffix()
+			entry.Config += plan.Disks[plan.DiskOf(t.Run)].Suffix()
 		}
 		if t.Run.Status != result.OK {
-			one.Failure = study.Outcome(t.Run)
+			entry.Failure = study.Outcome(t.Run)
 		} else if t.Err != nil {
-			one.Failure = t.Err.Error()
+			entry.Failure = t.Err.Error()
 		}
-		traced = append(traced, one)
+		traced = append(traced, entry)
 	}
 	return title, traced
 }
 
-// tracingFailure returns an error if a run failed as it would in a study, or has no explanation.
+// tracingFailure returns an error for the runs that are invalid or have no explanation. Stores that
+// cannot run on this machine are reported only if nothing else failed.
 func tracingFailure(traces study.Traces) error {
 	var failed, unavailable []error
 	for _, t := range traces.Runs {
@@ -123,7 +125,8 @@ func tracingFailure(traces study.Traces) error {
 	return errors.Join(unavailable...)
 }
 
-// watch explains the process of --pid. With a duration of 0, an interruption is its regular end.
+// watch traces the process of --pid for the given duration, and reports its stalls. With a duration
+// of 0, it traces until it is interrupted, and the interruption is not an error.
 func (c *explainCommand) watch(ctx context.Context, con console, duration time.Duration) error {
 	pid := *c.Pid
 	if c.Study != "" || c.Dir != "" || c.changesPlan() {
@@ -138,20 +141,20 @@ func (c *explainCommand) watch(ctx context.Context, con console, duration time.D
 	}
 	name := watcher.Name()
 	title := fmt.Sprintf("%s (pid %d)", name, pid)
-	watching := ctx
+	watchCtx := ctx
 	if duration > 0 {
 		var cancel context.CancelFunc
-		watching, cancel = context.WithTimeout(ctx, duration)
+		watchCtx, cancel = context.WithTimeout(ctx, duration)
 		defer cancel()
 	}
-	p := c.showWatching(con, title, duration)
-	explanation := watcher.Wait(watching)
-	p.close()
+	display := c.showWatching(con, title, duration)
+	explanation := watcher.Wait(watchCtx)
+	display.close()
 	if duration > 0 && ctx.Err() != nil {
 		err = errInterrupted
 	}
 	traced := []report.Traced{{Config: name, Explanation: explanation}}
-	return errors.Join(err, c.answer(con, title, traced))
+	return errors.Join(err, c.saveAndPrint(con, title, traced))
 }
 
 // showWatching starts the progress display of --pid. The caller must close it.
@@ -160,15 +163,16 @@ func (c *explainCommand) showWatching(con console, process string, duration time
 	p.note("watching %s; Ctrl-C prints the answer", process)
 	update := func() {
 		elapsed := time.Since(p.began)
-		p.at(int64(min(elapsed, duration)), "watched for %v", elapsed.Round(time.Second))
+		p.showDone(int64(min(elapsed, duration)), "watched for %v", elapsed.Round(time.Second))
 	}
 	update()
 	p.repeat(time.Second, update)
 	return p
 }
 
-// answer saves the report and prints the short answer. It does either even if the other fails.
-func (c *explainCommand) answer(con console, title string, traced []report.Traced) error {
+// saveAndPrint saves the report in a new directory, and prints the short answer. The answer is
+// printed even if the report cannot be saved.
+func (c *explainCommand) saveAndPrint(con console, title string, traced []report.Traced) error {
 	dir, saveErr := result.MakeDir(c.Out, time.Now(), "explain")
 	if saveErr == nil {
 		saveErr = report.SaveStalls(dir, title, traced)

@@ -21,9 +21,9 @@ type listCommand struct {
 // Run prints the list.
 func (c *listCommand) Run(con console) error {
 	if c.Options {
-		return con.text(printOptions)
+		return con.printWrapped(printOptions)
 	}
-	return con.text(printNames)
+	return con.printWrapped(printNames)
 }
 
 func printNames(out io.Writer) error {

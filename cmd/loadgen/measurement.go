@@ -30,10 +30,11 @@ type measurement struct {
 	gate *commandline.Gate // nil without --fail-if-worse
 }
 
-// perform calls start, which runs a study with the given options, and prints the result.
-func (m measurement) perform(ctx context.Context, start func(study.Options) (*result.Result, error)) error {
+// perform calls runStudy while showing its progress, and prints the result. If the study ends
+// early, perform prints the measurements so far, and the error says how to resume.
+func (m measurement) perform(ctx context.Context, runStudy func(study.Options) (*result.Result, error)) error {
 	display := newStudyDisplay(m.console, m.Quiet)
-	r, err := start(study.Options{
+	r, err := runStudy(study.Options{
 		Out:        m.Out,
 		Dir:        m.Dir,
 		Hold:       shortHold,
@@ -54,10 +55,10 @@ func (m measurement) perform(ctx context.Context, start func(study.Options) (*re
 		err = errInterrupted
 	}
 	switch {
-	case r == nil:
+	case r == nil: // nothing was measured
 		return err
 	case err == nil:
-		return errors.Join(failure(r), m.answer(r), m.checkGate(r))
+		return errors.Join(runFailure(r), m.saveAndPrint(r), m.checkGate(r))
 	}
 	err = errors.Join(err, m.showUnfinished(r))
 	return fmt.Errorf("%w; resume with: %s", err, m.resumeCommand(r))
@@ -85,7 +86,7 @@ func (m measurement) resumeCommand(r *result.Result) string {
 	return report.Quote(resume)
 }
 
-// checkPlan refuses a study that could never pass the gate.
+// checkPlan returns an error if --fail-if-worse is given and the plan could never pass that check.
 func (m measurement) checkPlan(plan result.Study) error {
 	if m.gate == nil {
 		return nil
@@ -93,14 +94,14 @@ func (m measurement) checkPlan(plan result.Study) error {
 	return m.gate.CheckPlan(plan)
 }
 
-// checkGate returns an error if there is a gate, and the result does not pass it.
+// checkGate returns an error if --fail-if-worse is given and the result does not pass that check.
 func (m measurement) checkGate(r *result.Result) error {
 	if m.gate == nil {
 		return nil
 	}
 	tables, err := compare.Analyze(r, "")
 	if err != nil {
-		return compare.ErrUndecided // answer gives the reason
+		return compare.ErrUndecided // saveAndPrint gives the reason
 	}
 	return m.gate.Conclude(m.stderr, m.gate.Study(tables))
 }
@@ -129,23 +130,25 @@ func (m measurement) confirm(ctx context.Context, description string) error {
 	}
 }
 
-// showFirstBlock returns a function for study.Options.Saved that prints a provisional table after
-// the first block. If that block is slow, it also prints the last table that fits in the first minute.
+// showFirstBlock returns a callback for study.Options.Saved that prints a provisional table after
+// the first block. If the block is slow, one table is also printed earlier: as soon as waiting for
+// another run would exceed firstTableWithin.
 func showFirstBlock(out report.Terminal, note func(string)) func(*result.Result, study.Progress) {
 	began := time.Now()
-	var shown, blockDone bool
-	return func(r *result.Result, at study.Progress) {
-		if blockDone || at.Done == at.Total {
+	var tableShown, blockDone bool
+	return func(r *result.Result, progress study.Progress) {
+		if blockDone || progress.Done == progress.Total {
 			return
 		}
 		runsPerBlock := 0
 		for _, d := range r.Study.Disks {
 			runsPerBlock += len(r.Study.On(d).Configs)
 		}
-		blockDone = at.Done%runsPerBlock == 0
-		nextRunEnds := time.Since(began) + at.LastRun*5/4 // with a margin
-		lastChance := !shown && nextRunEnds >= firstTableWithin
-		if !blockDone && !lastChance {
+		blockDone = progress.Done%runsPerBlock == 0
+		nextRunEnds := time.Since(began) + progress.LastRun*5/4 // with a margin
+		earlyTableDue := !tableShown && nextRunEnds >= firstTableWithin
+		tableDue := blockDone || earlyTableDue
+		if !tableDue {
 			return
 		}
 		tables, err := compare.Analyze(r, "")
@@ -157,12 +160,13 @@ func showFirstBlock(out report.Terminal, note func(string)) func(*result.Result,
 			return
 		}
 		note(strings.TrimRight(text.String(), "\n"))
-		shown = true
+		tableShown = true
 	}
 }
 
-// answer writes the HTML report to the result directory, and the short answer to standard output.
-func (m measurement) answer(r *result.Result) error {
+// saveAndPrint writes the HTML report to the result directory, and the short answer to standard
+// output.
+func (m measurement) saveAndPrint(r *result.Result) error {
 	tables, err := compare.Analyze(r, "")
 	if err != nil {
 		return err
@@ -194,10 +198,10 @@ func (m measurement) explainHint(r *result.Result) string {
 	return "Why was it slow? As root: " + report.Quote(command) + "\n"
 }
 
-// failure returns an error if a store failed or could not run. A store that was killed for memory or
-// hung during a step has only missed the objective, which is a result. That does not hold for a
-// running broker, whose silence may be the network's.
-func failure(r *result.Result) error {
+// runFailure returns an error if a store failed or could not run. A local store that ran out of
+// memory or hung during a step is not a failure: it has only missed the objective. For a
+// running broker, any status but OK is a failure, because the network may be the cause.
+func runFailure(r *result.Result) error {
 	var failed, unavailable []*result.Run
 	for _, run := range r.Runs {
 		brokerFailed := run.Store.Remote && run.Status != result.OK

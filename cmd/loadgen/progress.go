@@ -46,11 +46,11 @@ type position struct {
 	details func() []string
 }
 
-func (at *position) lines() []string {
-	if at.details == nil {
-		return []string{at.text}
+func (pos *position) lines() []string {
+	if pos.details == nil {
+		return []string{pos.text}
 	}
-	return append([]string{at.text}, at.details()...)
+	return append([]string{pos.text}, pos.details()...)
 }
 
 // newProgress starts a progress display. total is the amount of work, in any unit, or 0 for work
@@ -87,7 +87,7 @@ func (p *progress) startBar(total int64) {
 	p.bar = p.bars.New(total, mpb.BarStyle(),
 		mpb.BarRemoveOnComplete(),
 		mpb.PrependDecorators(decor.Elapsed(decor.ET_STYLE_MMSS), decor.Name(" ")),
-		mpb.AppendDecorators(decor.Any(func(decor.Statistics) string { return p.estimate(p.position.Load()) })),
+		mpb.AppendDecorators(decor.Any(func(decor.Statistics) string { return p.formatEstimate(p.position.Load()) })),
 		mpb.BarBtmExtender(p.statusRows()...),
 	)
 }
@@ -95,41 +95,44 @@ func (p *progress) startBar(total int64) {
 // statusRows returns a filler for each line below the bar, because mpb erases one line per filler.
 func (p *progress) statusRows() (rows []mpb.BarFiller) {
 	const mostRows = 8 // enough for the activity, the rate and each operation
-	var lines []string // of the current frame, whose rows mpb fills in order
-	for i := range mostRows {
-		rows = append(rows, mpb.BarFillerFunc(func(w io.Writer, _ decor.Statistics) error {
-			if i == 0 {
-				lines = p.position.Load().lines()
-			}
-			if i >= len(lines) {
-				return nil
-			}
-			width := min(report.TerminalOf(p.w).Columns, 80)
-			_, err := fmt.Fprintln(w, report.Shorten(lines[i], width))
-			return err
-		}))
+	var lines []string // of the current frame
+	writeRow := func(w io.Writer, row int) error {
+		if row == 0 { // mpb draws the rows in order, so a new frame begins
+			lines = p.position.Load().lines()
+		}
+		if row >= len(lines) {
+			return nil
+		}
+		width := min(report.TerminalOf(p.w).Columns, 80)
+		_, err := fmt.Fprintln(w, report.Shorten(lines[row], width))
+		return err
+	}
+	for row := range mostRows {
+		fill := func(w io.Writer, _ decor.Statistics) error { return writeRow(w, row) }
+		rows = append(rows, mpb.BarFillerFunc(fill))
 	}
 	return rows
 }
 
-// moveBar stops short of the total, at which the bar would vanish.
+// moveBar moves the bar to the current position. It stays below the total, because mpb removes a
+// bar that is complete.
 func (p *progress) moveBar() { p.bar.SetCurrent(min(p.position.Load().done, p.total-1)) }
 
-// estimate formats the share that is done, and the time left if that is known.
-func (p *progress) estimate(at *position) string {
-	text := fmt.Sprintf("%d %%", 100*at.done/max(p.total, 1))
-	if at.left > 0 {
-		text += fmt.Sprintf(", %s left", at.left.Round(time.Second))
+// formatEstimate formats the share that is done, and the time left if that is known.
+func (p *progress) formatEstimate(pos *position) string {
+	text := fmt.Sprintf("%d %%", 100*pos.done/max(p.total, 1))
+	if pos.left > 0 {
+		text += fmt.Sprintf(", %s left", pos.left.Round(time.Second))
 	}
 	return text
 }
 
-// withEstimate adds the estimate to a text, unless there is nothing to say yet.
-func (p *progress) withEstimate(text string, at *position) string {
-	if at.done == 0 && at.left == 0 {
+// withEstimate appends the percentage done and the time left to text, unless both are still zero.
+func (p *progress) withEstimate(text string, pos *position) string {
+	if pos.done == 0 && pos.left == 0 {
 		return text
 	}
-	return text + ", " + p.estimate(at)
+	return text + ", " + p.formatEstimate(pos)
 }
 
 // repeat calls f periodically on a new goroutine, until the display is closed.
@@ -155,36 +158,38 @@ func (p *progress) printStatusLine() {
 	if time.Since(p.lastLine) < p.every {
 		return
 	}
-	at := p.position.Load()
-	parts := at.lines()
-	parts[0] = p.withEstimate(parts[0], at)
+	pos := p.position.Load()
+	parts := pos.lines()
+	parts[0] = p.withEstimate(parts[0], pos)
 	for i, part := range parts {
-		parts[i] = strings.Join(strings.Fields(part), " ")
+		parts[i] = strings.Join(strings.Fields(part), " ") // remove the padding of columns
 	}
-	p.line(strings.Join(parts, "; "))
+	p.writeLine(strings.Join(parts, "; "))
 }
 
-// line writes one line of text. The caller must hold p.mu. Write errors are ignored, because there
-// is nowhere else to report them.
-func (p *progress) line(text string) {
+// writeLine writes one line of text. The caller must hold p.mu. Write errors are ignored, because
+// there is nowhere else to report them.
+func (p *progress) writeLine(text string) {
 	p.lastLine = time.Now()
 	_, _ = fmt.Fprintln(p.w, text)
 }
 
-// show sets the position. It never waits, even if the terminal does not take any output.
-func (p *progress) show(at position) { p.position.Store(&at) }
+// show sets the position to display. It never blocks, even if the terminal does.
+func (p *progress) show(pos position) { p.position.Store(&pos) }
 
-// at is like show, but estimates the remaining time for work that proceeds at a constant pace.
-func (p *progress) at(done int64, format string, args ...any) {
-	at := position{done: done, text: fmt.Sprintf(format, args...)}
+// showDone sets the amount of work done and the text to display. It estimates the remaining time
+// by assuming a constant pace.
+func (p *progress) showDone(done int64, format string, args ...any) {
+	pos := position{done: done, text: fmt.Sprintf(format, args...)}
 	if done > 0 {
-		at.left = time.Duration(float64(time.Since(p.began)) * float64(p.total-done) / float64(done))
+		elapsed := time.Since(p.began)
+		pos.left = time.Duration(float64(elapsed) * float64(p.total-done) / float64(done))
 	}
-	p.show(at)
+	p.show(pos)
 }
 
-// step prints the name of a step that begins, unless there is a bar.
-func (p *progress) step(name string) {
+// announceStep prints the name of a step that begins, unless there is a bar.
+func (p *progress) announceStep(name string) {
 	if p.bars == nil {
 		p.note("%s", p.withEstimate(name, p.position.Load()))
 	}
@@ -199,7 +204,7 @@ func (p *progress) note(format string, args ...any) {
 	case p.bars != nil:
 		_, _ = fmt.Fprintln(p.bars, text)
 	case p.w != nil:
-		p.line(text)
+		p.writeLine(text)
 	}
 }
 

@@ -54,7 +54,7 @@ func TestProgress_DrawsABarOnATerminal(t *testing.T) {
 	p := newProgress(program, false, 100, time.Hour)
 	p.began = p.began.Add(-time.Minute)
 	p.note("warning: %s", "the disk is slow")
-	p.at(50, "50 of 100: %s, block 3", strings.Repeat("name", 20))
+	p.showDone(50, "50 of 100: %s, block 3", strings.Repeat("name", 20))
 	var seen []byte
 	defer time.AfterFunc(time.Minute, func() { program.Close() }).Stop() // ends a hopeless read
 	shows := func(text string) bool { return bytes.Contains(seen, []byte(text)) }

@@ -13,7 +13,7 @@ func TestProgress_PrintsStatusLinesWithoutATerminal(t *testing.T) {
 		var b syncBuffer
 		synctest.Test(t, func(*testing.T) {
 			p := newProgress(&b, quiet, 10, time.Second)
-			p.at(0, "working")
+			p.showDone(0, "working")
 			time.Sleep(5500 * time.Millisecond)
 			p.close()
 		})

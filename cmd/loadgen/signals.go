@@ -21,21 +21,21 @@ func untilSignal() (ctx context.Context, stdout, stderr io.Writer) {
 	context.AfterFunc(ctx, stop) // a second Ctrl-C kills the process
 	// Keep handling these signals after the first one, because timeout(1) sends SIGTERM twice and
 	// closing a terminal sends SIGHUP twice.
-	repeated := []os.Signal{syscall.SIGTERM}
+	terminationSignals := []os.Signal{syscall.SIGTERM}
 	if !signal.Ignored(syscall.SIGHUP) { // ignored under nohup
-		repeated = append(repeated, syscall.SIGHUP)
+		terminationSignals = append(terminationSignals, syscall.SIGHUP)
 	}
-	ctx, _ = signal.NotifyContext(ctx, repeated...)
-	ctx, end := context.WithCancel(ctx)
+	ctx, _ = signal.NotifyContext(ctx, terminationSignals...)
+	ctx, cancel := context.WithCancel(ctx)
 	// Handle SIGPIPE so that a write to a closed pipe returns an error instead of killing the
 	// process.
 	signal.Notify(make(chan os.Signal, 1), syscall.SIGPIPE)
-	return ctx, output(os.Stdout, end), output(os.Stderr, end)
+	return ctx, watchForClosedPipe(os.Stdout, cancel), watchForClosedPipe(os.Stderr, cancel)
 }
 
-// output wraps an output file so that a write to a closed pipe calls the given function to stop the
-// program. A terminal is returned unwrapped.
-func output(f *os.File, end func()) io.Writer {
+// watchForClosedPipe wraps an output file so that a write to a closed pipe calls the given function
+// to stop the program. A terminal is returned unwrapped.
+func watchForClosedPipe(f *os.File, end func()) io.Writer {
 	if isTerminal(f) {
 		return f
 	}

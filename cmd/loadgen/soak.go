@@ -36,44 +36,45 @@ const soakRate = 50_000
 
 // Run performs the soak run and prints its summary. It keeps the store if a check fails.
 func (c *soakCommand) Run(ctx context.Context, con console) error {
-	o, err := c.options()
+	options, err := c.options()
 	if err != nil {
 		return usage(err)
 	}
 	if err := checkDir(c.Dir); err != nil {
 		return err
 	}
-	o.Plan.Dir, err = os.MkdirTemp(c.Dir, "soak-")
+	options.Plan.Dir, err = os.MkdirTemp(c.Dir, "soak-")
 	if err != nil {
 		return err
 	}
-	total := time.Duration(o.Lives()) * o.KillEvery
-	p := newProgress(con.stderr, c.Quiet, total.Milliseconds(), con.statusEvery)
-	var missing []result.Shortfall
-	o.Plan.MemoryLimit, missing = study.MemoryLimit(o.Plan.Workload, host.VolumeOf(c.Dir))
-	for _, m := range missing {
-		p.note("%s", m.Line())
+	total := time.Duration(options.Lives()) * options.KillEvery
+	display := newProgress(con.stderr, c.Quiet, total.Milliseconds(), con.statusEvery)
+	var shortfalls []result.Shortfall
+	options.Plan.MemoryLimit, shortfalls = study.MemoryLimit(options.Plan.Workload, host.VolumeOf(c.Dir))
+	for _, shortfall := range shortfalls {
+		display.note("%s", shortfall.Line())
 	}
-	p.at(0, "filling the log in %s", o.Plan.Dir)
-	o.Progress = func(done time.Duration, life int, step result.Step) {
+	display.showDone(0, "filling the log in %s", options.Plan.Dir)
+	options.Progress = func(done time.Duration, life int, step result.Step) {
 		if !step.Met {
-			p.note("after %v, in life %d, a step missed %q", done, life, step.Missed)
+			display.note("after %v, in life %d, a step missed %q", done, life, step.Missed)
 		}
 		p99 := step.Latency[result.Append].P99.Round(time.Microsecond)
-		p.at(done.Milliseconds(), "life %d of %d: %.0f appends/s, p99 %v", life, o.Lives(), step.Achieved, p99)
+		display.showDone(done.Milliseconds(), "life %d of %d: %.0f appends/s, p99 %v",
+			life, options.Lives(), step.Achieved, p99)
 	}
-	r, err := soak.Run(ctx, o)
-	p.close()
-	err = errors.Join(err, r.Text(con.stdout))
-	for _, m := range append(missing, r.NotInEffect...) {
-		fmt.Fprintln(con.stdout, m.Line())
+	outcome, err := soak.Run(ctx, options)
+	display.close()
+	err = errors.Join(err, outcome.Text(con.stdout))
+	for _, shortfall := range append(shortfalls, outcome.NotInEffect...) {
+		fmt.Fprintln(con.stdout, shortfall.Line())
 	}
-	if r.Failed() {
+	if outcome.Failed() {
 		failed := fmt.Errorf("a check failed; the store is kept in %s, "+
-			"so that you can inspect it with 'loadgen store verify'", o.Plan.Dir)
+			"so that you can inspect it with 'loadgen store verify'", options.Plan.Dir)
 		return errors.Join(failed, err)
 	}
-	return errors.Join(err, os.RemoveAll(o.Plan.Dir))
+	return errors.Join(err, os.RemoveAll(options.Plan.Dir))
 }
 
 // options validates the flags and converts them to the options of a soak run. It also checks that

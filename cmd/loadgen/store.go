@@ -21,8 +21,8 @@ type storeCommand struct {
 	Repair        storeRepairCommand        `cmd:"" help:"Rebuild the consume queues and the index from the commit log, without changing its records. The store must be closed."`
 }
 
-// timeOf formats a store timestamp, in milliseconds since the Unix epoch, as UTC.
-func timeOf(ms int64) string {
+// formatTime formats a store timestamp, in milliseconds since the Unix epoch, as UTC.
+func formatTime(ms int64) string {
 	if ms == 0 {
 		return "never"
 	}
@@ -42,8 +42,8 @@ func checkReadable(con console, dir string) error {
 	return err
 }
 
-// lines returns a function that writes its argument to out as one line of text or JSON.
-func lines(out io.Writer, format string) func(fmt.Stringer) error {
+// lineWriter returns a function that writes its argument to out as one line of text or JSON.
+func lineWriter(out io.Writer, format string) func(fmt.Stringer) error {
 	if format == "json" {
 		e := json.NewEncoder(out)
 		return func(s fmt.Stringer) error { return e.Encode(s) }

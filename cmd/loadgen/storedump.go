@@ -28,16 +28,16 @@ func (c *storeDumpCommand) Run(ctx context.Context, con console) error {
 		return err
 	}
 	out := bufio.NewWriter(con.stdout)
-	line := lines(out, c.Format)
+	writeLine := lineWriter(out, c.Format)
 	d := audit.Dump{From: c.From, Limit: c.Limit}
 	parts := []struct {
 		name string
 		dump func() error
 	}{
-		{"checkpoint", func() error { return d.Checkpoint(c.Dir, line) }},
-		{"records", func() error { return d.Records(ctx, c.Dir, line) }},
-		{"entries", func() error { return d.Entries(ctx, c.Dir, line) }},
-		{"index", func() error { return d.Index(c.Dir, line) }},
+		{"checkpoint", func() error { return d.Checkpoint(c.Dir, writeLine) }},
+		{"records", func() error { return d.Records(ctx, c.Dir, writeLine) }},
+		{"entries", func() error { return d.Entries(ctx, c.Dir, writeLine) }},
+		{"index", func() error { return d.Index(c.Dir, writeLine) }},
 	}
 	for _, part := range parts {
 		if !slices.Contains(c.What, part.name) {

@@ -42,15 +42,15 @@ func (c *storeChange) store(con console) engine.Offline {
 
 // print writes the result of a maintenance command as JSON or text. The text starts with one of two
 // verb phrases, such as "deleted" or, in a dry run, "would delete".
-func (c *storeChange) print(out io.Writer, result any, did, would, what string) error {
+func (c *storeChange) print(out io.Writer, result any, pastVerb, dryRunVerb, details string) error {
 	if c.Format == "json" {
-		return encode(out, result)
+		return writeJSON(out, result)
 	}
-	verb := did
+	verb := pastVerb
 	if c.DryRun {
-		verb = would
+		verb = dryRunVerb
 	}
-	_, err := fmt.Fprintf(out, "%s: %s\n", verb, what)
+	_, err := fmt.Fprintf(out, "%s: %s\n", verb, details)
 	return err
 }
 
@@ -84,12 +84,12 @@ func (c *storeDeleteExpiredCommand) Run(ctx context.Context, con console) error 
 	}
 	store := c.store(con)
 	store.Options.FileReserved = c.OlderThan
-	d, err := store.DeleteExpired(ctx)
-	if err != nil && d.Files == 0 {
+	deleted, err := store.DeleteExpired(ctx)
+	if err != nil && deleted.Files == 0 {
 		return asUsageError(err)
 	}
-	what := fmt.Sprintf("%d commit log files, %d bytes", d.Files, d.Bytes)
-	return errors.Join(err, c.print(con.stdout, d, "deleted", "would delete", what))
+	details := fmt.Sprintf("%d commit log files, %d bytes", deleted.Files, deleted.Bytes)
+	return errors.Join(err, c.print(con.stdout, deleted, "deleted", "would delete", details))
 }
 
 // storeDeleteTopicCommand deletes the consume queues of a topic.

@@ -29,37 +29,38 @@ func (c *storeQueryCommand) Run(ctx context.Context, con console) error {
 		return err
 	}
 	out := bufio.NewWriter(con.stdout)
-	write := lines(out, c.Format)
+	writeLine := lineWriter(out, c.Format)
 	found := false
-	var corrupt error
-	line := func(s fmt.Stringer) error {
+	var corruptErr error
+	onResult := func(s fmt.Stringer) error {
 		if _, isFault := s.(audit.FaultLine); isFault {
-			corrupt = errors.New("the store is corrupt, so messages may be missing; run `loadgen store verify`")
+			corruptErr = errors.New("the store is corrupt, so messages may be missing; run `loadgen store verify`")
 		}
 		found = true
-		return write(s)
+		return writeLine(s)
 	}
-	err := c.find(ctx, line)
+	err := c.find(ctx, onResult)
 	if err == nil && !found {
 		fmt.Fprintln(con.stderr, "no message found; `loadgen store stat` shows whether the queues or the index lag")
 	}
-	return errors.Join(err, corrupt, out.Flush())
+	return errors.Join(err, corruptErr, out.Flush())
 }
 
-// find runs the kind of query that the flags select.
-func (c *storeQueryCommand) find(ctx context.Context, line func(fmt.Stringer) error) error {
+// find queries by key, queue offset or time, as the flags select, and calls onResult for each
+// result.
+func (c *storeQueryCommand) find(ctx context.Context, onResult func(fmt.Stringer) error) error {
 	q := audit.Query{Topic: c.Topic, Limit: c.Limit}
 	switch {
 	case c.Key != nil:
-		return q.ByKey(ctx, c.Dir, *c.Key, line)
+		return q.ByKey(ctx, c.Dir, *c.Key, onResult)
 	case c.Offset != nil:
-		return q.ByOffset(ctx, c.Dir, c.Queue, *c.Offset, line)
+		return q.ByOffset(ctx, c.Dir, c.Queue, *c.Offset, onResult)
 	}
 	ms, err := parseTime(c.Time)
 	if err != nil {
 		return usage(err)
 	}
-	return q.ByTime(ctx, c.Dir, c.Queue, ms, line)
+	return q.ByTime(ctx, c.Dir, c.Queue, ms, onResult)
 }
 
 // parseTime parses epoch milliseconds or an RFC 3339 time, and returns epoch milliseconds.

@@ -32,16 +32,16 @@ func (c *storeStatCommand) Run(ctx context.Context, con console) error {
 		s.Queues = slices.DeleteFunc(s.Queues, func(q audit.QueueStat) bool { return q.Topic != c.Topic })
 	}
 	if c.Format == "json" {
-		return encode(con.stdout, s)
+		return writeJSON(con.stdout, s)
 	}
-	return con.text(func(w io.Writer) error { return printStat(w, s) })
+	return con.printWrapped(func(w io.Writer) error { return printStat(w, s) })
 }
 
 func printStat(out io.Writer, s *audit.Stat) error {
 	w := tabwriter.NewWriter(out, 0, 0, 2, ' ', 0)
 	log := s.CommitLog
 	fmt.Fprintf(w, "commit log\t%d files, %d bytes, offsets %d to %d, stored %s to %s\n",
-		log.Files, log.Bytes, log.Min, log.End, timeOf(log.FirstStoreMs), timeOf(log.LastStoreMs))
+		log.Files, log.Bytes, log.Min, log.End, formatTime(log.FirstStoreMs), formatTime(log.LastStoreMs))
 	fmt.Fprintf(w, "index\t%d files, %d bytes, %d items, last record at offset %d\n",
 		s.Index.Files, s.Index.Bytes, s.Index.Items, s.Index.End)
 	var lag int64
@@ -64,14 +64,14 @@ func printStat(out io.Writer, s *audit.Stat) error {
 	for _, q := range s.Queues {
 		queues = append(queues, []string{
 			fmt.Sprintf("%s/%d", q.Topic, q.QueueID), fmt.Sprint(q.Min), fmt.Sprint(q.Next), fmt.Sprint(q.Bytes),
-			secondOf(q.FirstStoreMs), secondOf(q.LastStoreMs),
+			formatTimeToSecond(q.FirstStoreMs), formatTimeToSecond(q.LastStoreMs),
 		})
 	}
 	report.Tabulate(out, "Queues", []string{"queue", "first", "next", "bytes", "first stored", "last stored"}, queues)
 	return nil
 }
 
-// secondOf is like timeOf but omits the milliseconds.
-func secondOf(ms int64) string {
-	return strings.Replace(timeOf(ms-ms%1000), ".000Z", "Z", 1)
+// formatTimeToSecond is like formatTime but omits the milliseconds.
+func formatTimeToSecond(ms int64) string {
+	return strings.Replace(formatTime(ms-ms%1000), ".000Z", "Z", 1)
 }

@@ -25,9 +25,9 @@ func (c *storeVerifyCommand) Run(ctx context.Context, con console) error {
 		return asUsageError(err)
 	}
 	if c.Format == "json" {
-		err = encode(con.stdout, r)
+		err = writeJSON(con.stdout, r)
 	} else {
-		err = con.text(func(w io.Writer) error { return printAudit(w, r) })
+		err = con.printWrapped(func(w io.Writer) error { return printAudit(w, r) })
 	}
 	if err != nil {
 		return err
@@ -49,7 +49,7 @@ func printAudit(out io.Writer, r *audit.Report) error {
 	w := tabwriter.NewWriter(out, 0, 0, 2, ' ', 0)
 	log := r.CommitLog
 	fmt.Fprintf(w, "commit log\t%d files, %d records (%d corrupt), offsets %d to %d, last record stored %s\n",
-		log.Files, log.Records, log.Corrupt, log.Min, log.End, timeOf(log.LastStoreMs))
+		log.Files, log.Records, log.Corrupt, log.Min, log.End, formatTime(log.LastStoreMs))
 	q := r.Queues
 	fmt.Fprintf(w, "consume queues\t%d queues, %d files, %d entries: %d live, %d expired, %d pre-fill; up to log offset %d\n",
 		q.Queues, q.Files, q.Entries, q.Live, q.Expired, q.Prefill, q.PhysicalEnd)
@@ -63,7 +63,7 @@ func printAudit(out io.Writer, r *audit.Report) error {
 	}
 	if c := r.State.Checkpoint; c != nil {
 		fmt.Fprintf(w, "checkpoint\tcommit log %s, consume queues %s, index %s\n",
-			timeOf(c.CommitLogMs), timeOf(c.ConsumeQueueMs), timeOf(c.IndexMs))
+			formatTime(c.CommitLogMs), formatTime(c.ConsumeQueueMs), formatTime(c.IndexMs))
 	}
 	for _, n := range r.Notes {
 		fmt.Fprintf(w, "note\t%s\n", n)

@@ -69,17 +69,17 @@ func isResult(path string) bool {
 
 // parseShard parses the flag --shard, in which "auto" stands for the task of a Slurm job array.
 func parseShard(text string) (study.Shard, error) {
-	if of, ok := strings.CutPrefix(text, "auto/"); ok {
-		id, err := strconv.Atoi(os.Getenv("SLURM_ARRAY_TASK_ID"))
+	if shardCount, ok := strings.CutPrefix(text, "auto/"); ok {
+		taskID, err := strconv.Atoi(os.Getenv("SLURM_ARRAY_TASK_ID"))
 		if err != nil {
 			return study.Shard{}, fmt.Errorf("--shard %s works only in a Slurm job array, which sets SLURM_ARRAY_TASK_ID",
 				text)
 		}
-		first, err := strconv.Atoi(os.Getenv("SLURM_ARRAY_TASK_MIN"))
+		firstTaskID, err := strconv.Atoi(os.Getenv("SLURM_ARRAY_TASK_MIN"))
 		if err != nil {
-			first = 1
+			firstTaskID = 1
 		}
-		text = fmt.Sprintf("%d/%s", id-first+1, of)
+		text = fmt.Sprintf("%d/%s", taskID-firstTaskID+1, shardCount)
 	}
 	shard, err := study.ParseShard(text)
 	if err != nil {

@@ -26,14 +26,15 @@ func newStudyDisplay(con console, quiet bool) *studyDisplay {
 }
 
 func (d *studyDisplay) open() {
-	d.progress = newProgress(d.console.stderr, d.quiet, whole, d.console.statusEvery)
+	d.progress = newProgress(d.console.stderr, d.quiet, studyBarTotal, d.console.statusEvery)
 }
 
-func (d *studyDisplay) show(at study.Progress) {
-	d.progress.show(positionOf(at, &d.live))
-	if at.Stage != d.stage {
-		d.stage = at.Stage
-		d.progress.step(d.stage)
+// show updates the display, and announces the stage if it has changed.
+func (d *studyDisplay) show(current study.Progress) {
+	d.progress.show(positionOf(current, &d.live))
+	if current.Stage != d.stage {
+		d.stage = current.Stage
+		d.progress.announceStep(d.stage)
 	}
 }
 
@@ -42,14 +43,19 @@ func (d *studyDisplay) note(line string) { d.progress.note("%s", line) }
 // close removes the bar. The display can be opened again.
 func (d *studyDisplay) close() { d.progress.close() }
 
-// whole is the total of a study's progress bar.
-const whole = 1000
+// studyBarTotal is the total of a study's progress bar.
+const studyBarTotal = 1000
 
-// positionOf describes the progress of a study. It leaves the percentiles to the display, because
-// the generator is waiting.
-func positionOf(at study.Progress, live *report.Live) position {
-	p := position{done: int64(whole * at.Share), left: at.Left, text: at.Stage + ": " + at.Activity}
-	run := at.Run
+// positionOf converts the progress of a study to a position of the display. The lines with
+// percentiles are computed later, on the display's goroutine, so that the load generator is not
+// delayed.
+func positionOf(current study.Progress, live *report.Live) position {
+	p := position{
+		done: int64(studyBarTotal * current.Share),
+		left: current.Left,
+		text: current.Stage + ": " + current.Activity,
+	}
+	run := current.Run
 	if run.Filled > 0 {
 		p.text += fmt.Sprintf(" (%.0f %% of the log)", 100*run.Filled)
 	}

@@ -40,8 +40,8 @@ func (c *tortureCommand) Run(ctx context.Context, con console) error {
 	if err != nil {
 		return usage(fmt.Errorf("--max-log: %w", err))
 	}
-	p := newProgress(con.stderr, c.Quiet, int64(c.Rounds), con.statusEvery)
-	r, err := torture.Run(ctx, torture.Options{
+	display := newProgress(con.stderr, c.Quiet, int64(c.Rounds), con.statusEvery)
+	outcome, err := torture.Run(ctx, torture.Options{
 		Dir:         c.Dir,
 		Seed:        c.Seed,
 		From:        c.From,
@@ -56,29 +56,29 @@ func (c *tortureCommand) Run(ctx context.Context, con console) error {
 		Command: func(ctx context.Context) *exec.Cmd {
 			return exec.CommandContext(ctx, program(), "torture-child")
 		},
-		Progress: func(done int, r torture.Round) {
-			p.at(int64(done), "round %d (%d of %d): %s", r.Number, done+1, c.Rounds, r)
+		Progress: func(done int, round torture.Round) {
+			display.showDone(int64(done), "round %d (%d of %d): %s", round.Number, done+1, c.Rounds, round)
 		},
 	})
-	p.close()
+	display.close()
 	if errors.Is(err, torture.ErrDirectory) {
 		return usage(err)
 	}
-	if r == nil {
+	if outcome == nil {
 		return err
 	}
 	if c.Format == "json" {
-		err = errors.Join(err, encode(con.stdout, r))
+		err = errors.Join(err, writeJSON(con.stdout, outcome))
 	} else {
-		err = errors.Join(err, con.text(r.Text))
+		err = errors.Join(err, con.printWrapped(outcome.Text))
 	}
 	switch {
 	case err != nil:
-		return fmt.Errorf("%w; resume with: %s", err, report.Quote(c.words(r.Next, c.Rounds)))
-	case len(r.Violations) > 0:
-		round := r.Violations[0].Round.Number
+		return fmt.Errorf("%w; resume with: %s", err, report.Quote(c.commandForRounds(outcome.Next, c.Rounds)))
+	case len(outcome.Violations) > 0:
+		round := outcome.Violations[0].Round.Number
 		return fmt.Errorf("round %d: data was lost or corrupted; to repeat the round: %s",
-			round, report.Quote(c.words(round, 1)))
+			round, report.Quote(c.commandForRounds(round, 1)))
 	}
 	return nil
 }
@@ -112,9 +112,9 @@ func (c *tortureCommand) maxLogBytes() (int64, error) {
 	return n, nil
 }
 
-// words returns the command line that executes the given rounds, with the flags that determine
-// their plan.
-func (c *tortureCommand) words(from, rounds int) []string {
+// commandForRounds returns the command line that executes the given rounds, with the flags that
+// determine their plan.
+func (c *tortureCommand) commandForRounds(from, rounds int) []string {
 	words := commandOf("torture", c.Dir, "--seed", strconv.FormatUint(c.Seed, 10), "--acks", strconv.Itoa(c.Acks),
 		"--from", strconv.Itoa(from), "--rounds", strconv.Itoa(rounds))
 	if c.MaxLog != "" {
