@@ -35,10 +35,10 @@ var logUnits = map[string]time.Duration{
 	"s":  time.Second,
 }
 
-// Run prints the comparison.
+// Run prints the comparison. With --fail-if-worse, it returns an error for a regression.
 func (c *compareCommand) Run(stdout io.Writer, parsed *kong.Context) error {
-	units, unitErr := c.perPath("--unit", c.Unit)
-	tags, tagErr := c.perPath("--tag", c.Tag)
+	units, unitErr := c.valuePerPath("--unit", c.Unit)
+	tags, tagErr := c.valuePerPath("--tag", c.Tag)
 	if err := errors.Join(unitErr, tagErr); err != nil {
 		return usageError{err}
 	}
@@ -54,28 +54,29 @@ func (c *compareCommand) Run(stdout io.Writer, parsed *kong.Context) error {
 		}
 		sources = append(sources, compare.Source{Path: path, Unit: unit, Tag: tags[i], From: c.From, To: c.To})
 	}
-	s, err := compare.Compare(sources...)
+	comparison, err := compare.Compare(sources...)
 	if err != nil {
 		return err
 	}
-	err = c.answer(stdout, s)
+	err = c.printAndSave(stdout, comparison)
 	if err != nil || c.FailIfWorse == nil {
 		return err
 	}
-	return c.FailIfWorse.Conclude(parsed.Stderr, c.FailIfWorse.Sources(s))
+	return c.FailIfWorse.Conclude(parsed.Stderr, c.FailIfWorse.Sources(comparison))
 }
 
-// answer prints the comparison, and writes the page if one is wanted.
-func (c *compareCommand) answer(stdout io.Writer, s *compare.Sources) error {
+// printAndSave prints the comparison. With --html, it also writes the HTML report, and prints the
+// report's path unless the output is JSON.
+func (c *compareCommand) printAndSave(stdout io.Writer, comparison *compare.Sources) error {
 	write := c.Terminal(stdout).SourcesText
 	if c.Format == "json" {
 		write = report.SourcesJSON
 	}
-	err := write(stdout, s)
+	err := write(stdout, comparison)
 	if err != nil || c.HTML == "" {
 		return err
 	}
-	err = report.WriteSourcesHTML(c.HTML, s)
+	err = report.WriteSourcesHTML(c.HTML, comparison)
 	if err != nil || c.Format == "json" {
 		return err
 	}
@@ -83,8 +84,8 @@ func (c *compareCommand) answer(stdout io.Writer, s *compare.Sources) error {
 	return err
 }
 
-// perPath returns the value of a flag for each path. A single value applies to all.
-func (c *compareCommand) perPath(flag string, values []string) ([]string, error) {
+// valuePerPath returns the value of a flag for each path. A single value applies to all.
+func (c *compareCommand) valuePerPath(flag string, values []string) ([]string, error) {
 	switch len(values) {
 	case 0:
 		return make([]string, len(c.Paths)), nil

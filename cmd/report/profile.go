@@ -58,7 +58,8 @@ type profileFlags struct {
 	err      error                     // set by Parse, which cannot return an error
 }
 
-// StringList defines a flag that holds one value.
+// StringList defines one of pprof's list flags, limited here to a single value. The flag diff_base
+// is not offered to the user, because the method sources sets it.
 func (f *profileFlags) StringList(name, value, usage string) *[]*string {
 	if name == "diff_base" {
 		f.diffBase = []*string{new(string)}
@@ -114,8 +115,8 @@ func (f *profileFlags) parseArgs() (runs []string, err error) {
 
 func (f *profileFlags) printUsage() {
 	fmt.Fprint(f.Output(), profileUsage)
-	f.VisitAll(func(g *flag.Flag) {
-		line := fmt.Sprintf("  -%-22s  %s\n", g.Name, strings.Join(strings.Fields(g.Usage), " "))
+	f.VisitAll(func(option *flag.Flag) {
+		line := fmt.Sprintf("  -%-22s  %s\n", option.Name, strings.Join(strings.Fields(option.Usage), " "))
 		fmt.Fprint(f.Output(), report.Wrap(line))
 	})
 }
@@ -148,12 +149,12 @@ func (f *profileFlags) load(kind string, runs []string) error {
 	return nil
 }
 
-// sources applies the default flags and returns the name of the profile to display. With two runs,
-// it sets diff_base to the first.
+// sources applies the default flags, and returns the name of the profile to display. With two
+// profiles, it returns B, and makes A the base that pprof subtracts.
 func (f *profileFlags) sources() []string {
 	hasPprofFlag := false
-	f.Visit(func(g *flag.Flag) {
-		if g.Name != "kind" {
+	f.Visit(func(option *flag.Flag) {
+		if option.Name != "kind" {
 			hasPprofFlag = true
 		}
 	})

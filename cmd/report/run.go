@@ -81,6 +81,8 @@ func (in input) tables() ([]*compare.Table, error) {
 	return in.analyze(r)
 }
 
+// analyze compares the configurations of r with the baseline. Any error but compare.ErrNothing is
+// due to an invalid --baseline, and becomes a usage error.
 func (in input) analyze(r *result.Result) ([]*compare.Table, error) {
 	tables, err := compare.Analyze(r, in.Baseline)
 	if err != nil && !errors.Is(err, compare.ErrNothing) {
@@ -95,32 +97,33 @@ type showCommand struct {
 	HTML string `name:"html" placeholder:"FILE" help:"Also write the HTML report to this file."`
 }
 
-// Run prints the short answer, followed by the partial runs.
+// Run prints the short answer, followed by the runs that did not finish. A result with only such
+// runs is not an error. With --html, Run also writes the HTML report.
 func (c *showCommand) Run(stdout io.Writer) error {
 	r, err := c.read()
 	if err != nil {
 		return err
 	}
 	out := c.Terminal(stdout)
-	partial := r.PartialRuns()
+	partialRuns := r.PartialRuns()
 	tables, err := c.analyze(r)
 	if err == nil {
 		err = out.Text(stdout, tables)
 	}
-	onlyPartial := errors.Is(err, compare.ErrNothing) && len(partial) > 0
+	onlyPartial := errors.Is(err, compare.ErrNothing) && len(partialRuns) > 0
 	if err != nil && !onlyPartial {
 		return err
 	}
-	if len(tables) > 0 && len(partial) > 0 {
+	if len(tables) > 0 && len(partialRuns) > 0 {
 		fmt.Fprintln(stdout)
 	}
-	if err := out.Partial(stdout, partial); err != nil {
+	if err := out.Partial(stdout, partialRuns); err != nil {
 		return err
 	}
 	if c.HTML == "" {
 		return nil
 	}
-	if err := report.WriteHTML(c.HTML, tables, partial...); err != nil {
+	if err := report.WriteHTML(c.HTML, tables, partialRuns...); err != nil {
 		return err
 	}
 	_, err = fmt.Fprintf(stdout, "\nreport: %s\n", c.HTML)
