@@ -33,7 +33,8 @@ func (g *Gate) UnmarshalText(text []byte) error {
 	return nil
 }
 
-// Conclude returns the error of the findings. If there is none, it tells w what the pass covers.
+// Conclude returns an error if the findings do not pass the gate. Otherwise it writes to w that
+// they passed, and what the check does not cover.
 func (g *Gate) Conclude(w io.Writer, f *compare.Findings) error {
 	if err := f.Err(); err != nil {
 		return err
