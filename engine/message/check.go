@@ -81,11 +81,11 @@ var defectNames = [...]string{
 	DefectLength:    "total size",
 }
 
-func (s Defect) String() string {
-	if s > 0 && int(s) < len(defectNames) {
-		return defectNames[s]
+func (d Defect) String() string {
+	if d > 0 && int(d) < len(defectNames) {
+		return defectNames[d]
 	}
-	return fmt.Sprintf("defect %d", int(s))
+	return fmt.Sprintf("defect %d", int(d))
 }
 
 // A CheckError reports why bytes are not a valid record.
@@ -113,7 +113,7 @@ func (e *CheckError) Error() string {
 	return fmt.Sprintf("invalid record: wrong %s: got %d, expected %d", where, e.Got, e.Want)
 }
 
-func bad(defect Defect, got, want int64) *CheckError {
+func newCheckError(defect Defect, got, want int64) *CheckError {
 	return &CheckError{Defect: defect, Got: got, Want: want}
 }
 
@@ -151,7 +151,7 @@ func (r *Record) check(b []byte, o CheckOptions) (size int, kind Kind, err error
 	}
 	if magic == MagicBlank {
 		if o.BlankSize > 0 && int64(size) != o.BlankSize {
-			return 0, KindInvalid, bad(DefectBlank, int64(size), o.BlankSize)
+			return 0, KindInvalid, newCheckError(DefectBlank, int64(size), o.BlankSize)
 		}
 		return 0, KindBlank, nil
 	}
@@ -163,7 +163,7 @@ func (r *Record) check(b []byte, o CheckOptions) (size int, kind Kind, err error
 	case fault != nil:
 		return 0, KindInvalid, fault
 	case end != size:
-		return size, KindInvalid, bad(DefectLength, int64(size), int64(end))
+		return size, KindInvalid, newCheckError(DefectLength, int64(size), int64(end))
 	}
 	return size, KindRecord, nil
 }
@@ -173,13 +173,13 @@ func (r *Record) check(b []byte, o CheckOptions) (size int, kind Kind, err error
 // *CheckError with DefectHeader or DefectBounds.
 func RecordSize(b []byte) (size int, magic uint32, err error) {
 	if len(b) < BlankBytes {
-		return 0, 0, bad(DefectHeader, int64(len(b)), BlankBytes)
+		return 0, 0, newCheckError(DefectHeader, int64(len(b)), BlankBytes)
 	}
-	stated, magic := PeekHeader(b)
-	if stated > int64(len(b)) {
-		return 0, 0, bad(DefectBounds, stated, int64(len(b)))
+	sizeField, magic := PeekHeader(b)
+	if sizeField > int64(len(b)) {
+		return 0, 0, newCheckError(DefectBounds, sizeField, int64(len(b)))
 	}
-	return int(stated), magic, nil
+	return int(sizeField), magic, nil
 }
 
 // PeekHeader returns the size and magic fields at the start of b without validating them, so the
@@ -213,23 +213,24 @@ func SizeLimit(b []byte) int64 {
 // b[end].
 func (r *Record) verify(b []byte, end int, o CheckOptions) *CheckError {
 	if o.Position && r.PhysicalOffset != o.PhysicalOffset {
-		return bad(DefectPosition, r.PhysicalOffset, o.PhysicalOffset)
+		return newCheckError(DefectPosition, r.PhysicalOffset, o.PhysicalOffset)
 	}
 	if o.Checksum == ChecksumNone {
 		return nil
 	}
-	recorded, hasRecordCRC := recordCRC(r.Properties)
+	storedCRC, hasRecordCRC := recordCRC(r.Properties)
+	useRecordCRC := o.Checksum == ChecksumRecord || (o.Checksum == ChecksumStrongest && hasRecordCRC)
 	switch {
-	case o.Checksum == ChecksumRecord, o.Checksum == ChecksumStrongest && hasRecordCRC:
+	case useRecordCRC:
 		if !hasRecordCRC || end != r.Size {
-			return bad(DefectRecordCRC, -1, 0)
+			return newCheckError(DefectRecordCRC, -1, 0)
 		}
-		if got := int64(Checksum32(b[:end-crcTailBytes])); got != recorded {
-			return bad(DefectRecordCRC, got, recorded)
+		if got := int64(Checksum32(b[:end-crcTailBytes])); got != storedCRC {
+			return newCheckError(DefectRecordCRC, got, storedCRC)
 		}
 	case len(r.Body) > 0:
 		if got := Checksum32(r.Body); got != r.BodyCRC {
-			return bad(DefectBodyCRC, int64(got), int64(r.BodyCRC))
+			return newCheckError(DefectBodyCRC, int64(got), int64(r.BodyCRC))
 		}
 	}
 	return nil

@@ -23,7 +23,8 @@ const (
 	crcTailPrefix = PropertyRecordCRC + "\x01"
 )
 
-// putRecordCRC writes the record CRC property to dst[0:crcTailBytes].
+// putRecordCRC writes the record CRC property to dst[0:crcTailBytes]. The value is in decimal,
+// least significant digit first.
 func putRecordCRC(dst []byte, crc uint32) {
 	dst = dst[:crcTailBytes]
 	copy(dst, crcTailPrefix)
@@ -43,6 +44,7 @@ func recordCRC(b []byte) (crc int64, ok bool) {
 	if string(tail[:crcNameBytes]) != crcTailPrefix || tail[crcTailBytes-1] != propertySeparator {
 		return 0, false
 	}
+	// The least significant digit is stored first.
 	for i := crcNameBytes + crcDigits - 1; i >= crcNameBytes; i-- {
 		if tail[i] < '0' || tail[i] > '9' {
 			return 0, false

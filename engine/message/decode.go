@@ -48,7 +48,7 @@ func DecodeInto(r *Record, b []byte) error {
 	}
 	end, fault := r.parse(b)
 	if fault == nil && end != r.Size {
-		fault = bad(DefectLength, int64(r.Size), int64(end))
+		fault = newCheckError(DefectLength, int64(r.Size), int64(end))
 	}
 	if fault != nil {
 		return fault
@@ -96,28 +96,28 @@ func readHost(b []byte, n int, v6 bool) (netip.AddrPort, int) {
 // differs from r.Size, the record is corrupt.
 func (r *Record) parse(b []byte) (end int, fault *CheckError) {
 	be := binary.BigEndian
-	stated, magic := PeekHeader(b)
-	size := int(stated)
+	sizeField, magic := PeekHeader(b)
+	size := int(sizeField)
 	r.Size = size
 	var known bool
 	r.Version, known = versionOf(magic)
 	if !known {
 		if magic == 0 && size == 0 {
-			return 0, bad(DefectUnwritten, 0, 0)
+			return 0, newCheckError(DefectUnwritten, 0, 0)
 		}
-		return 0, bad(DefectMagic, int64(magic), int64(MagicV1))
+		return 0, newCheckError(DefectMagic, int64(magic), int64(MagicV1))
 	}
 	// As in RocketMQ, every field must lie within b, and no length may exceed the record size.
 	if len(b) < offBornHost {
 		return 0, badField("head", len(b), offBornHost)
 	}
 	r.SysFlag = int32(be.Uint32(b[offSysFlag:]))
-	body := headBytes(r.SysFlag)
-	if len(b) < body {
-		return 0, badField("head", len(b), body)
+	bodyStart := headBytes(r.SysFlag)
+	if len(b) < bodyStart {
+		return 0, badField("head", len(b), bodyStart)
 	}
-	if size < body {
-		return 0, badField("total size", size, body)
+	if size < bodyStart {
+		return 0, badField("total size", size, bodyStart)
 	}
 	r.BodyCRC = be.Uint32(b[offBodyCRC:])
 	r.QueueID = int32(be.Uint32(b[offQueueID:]))
@@ -125,19 +125,19 @@ func (r *Record) parse(b []byte) (end int, fault *CheckError) {
 	r.QueueOffset = int64(be.Uint64(b[offQueueOffset:]))
 	r.PhysicalOffset = int64(be.Uint64(b[offPhysicalOffset:]))
 	r.BornTimestamp = int64(be.Uint64(b[offBornTimestamp:]))
-	n := offBornHost
-	r.BornHost, n = readHost(b, n, r.SysFlag&FlagBornHostV6 != 0)
-	r.StoreTimestamp = int64(be.Uint64(b[n:]))
-	r.StoreHost, n = readHost(b, n+8, r.SysFlag&FlagStoreHostV6 != 0)
-	r.ReconsumeTimes = int32(be.Uint32(b[n:]))
-	r.PreparedOffset = int64(be.Uint64(b[n+4:]))
+	pos := offBornHost
+	r.BornHost, pos = readHost(b, pos, r.SysFlag&FlagBornHostV6 != 0)
+	r.StoreTimestamp = int64(be.Uint64(b[pos:]))
+	r.StoreHost, pos = readHost(b, pos+8, r.SysFlag&FlagStoreHostV6 != 0)
+	r.ReconsumeTimes = int32(be.Uint32(b[pos:]))
+	r.PreparedOffset = int64(be.Uint64(b[pos+4:]))
 
-	bodyBytes := int(int32(be.Uint32(b[body-bodyLenBytes:])))
-	if room := min(len(b)-body, size); bodyBytes < 0 || bodyBytes > room {
+	bodyBytes := int(int32(be.Uint32(b[bodyStart-bodyLenBytes:])))
+	if room := min(len(b)-bodyStart, size); bodyBytes < 0 || bodyBytes > room {
 		return 0, badField("body length", bodyBytes, room)
 	}
-	end = body + bodyBytes
-	r.Body = b[body:end:end]
+	end = bodyStart + bodyBytes
+	r.Body = b[bodyStart:end:end]
 	r.Topic, end, fault = prefixedField(b, end, r.Version.topicLenBytes(), "topic length")
 	if fault != nil {
 		return 0, fault
@@ -146,22 +146,22 @@ func (r *Record) parse(b []byte) (end int, fault *CheckError) {
 	return end, fault
 }
 
-// prefixedField returns the variable-length field at b[n:], which has a length prefix of 1 or 2
-// bytes, and the offset at which the field ends.
-func prefixedField(b []byte, n, width int, field string) (p []byte, end int, fault *CheckError) {
-	if len(b)-n < width {
-		return nil, 0, badField(field, len(b)-n, width)
+// prefixedField returns the variable-length field at b[pos:], and the offset at which it ends. The
+// field begins with a signed length of 1 or 2 bytes. name identifies the field in errors.
+func prefixedField(b []byte, pos, prefixBytes int, name string) (value []byte, end int, fault *CheckError) {
+	if len(b)-pos < prefixBytes {
+		return nil, 0, badField(name, len(b)-pos, prefixBytes)
 	}
-	length := int(int8(b[n]))
-	if width == 2 {
-		length = int(int16(binary.BigEndian.Uint16(b[n:])))
+	length := int(int8(b[pos]))
+	if prefixBytes == 2 {
+		length = int(int16(binary.BigEndian.Uint16(b[pos:])))
 	}
-	n += width
-	if room := len(b) - n; length < 0 || length > room {
-		return nil, 0, badField(field, length, room)
+	pos += prefixBytes
+	if room := len(b) - pos; length < 0 || length > room {
+		return nil, 0, badField(name, length, room)
 	}
-	end = n + length
-	return b[n:end:end], end, nil
+	end = pos + length
+	return b[pos:end:end], end, nil
 }
 
 func badField(field string, got, want int) *CheckError {

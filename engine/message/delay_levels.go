@@ -22,21 +22,21 @@ const maxDelayDays = 10_000
 // ParseDelayLevels parses a list of delays separated by single spaces, such as "1s 5m 2h". Each
 // delay is an integer followed by s, m, h or d, and may be at most 10,000 days.
 func ParseDelayLevels(s string) (DelayLevels, error) {
-	units := map[byte]int64{'s': 1000, 'm': 60_000, 'h': 3_600_000, 'd': 86_400_000}
+	msPerUnit := map[byte]int64{'s': 1000, 'm': 60_000, 'h': 3_600_000, 'd': 86_400_000}
 	var levels DelayLevels
 	for i, word := range strings.Split(s, " ") {
 		if word == "" {
 			return nil, fmt.Errorf("delay level %d in %q is empty", i+1, s)
 		}
 		last := len(word) - 1
-		unit, known := units[word[last]]
-		n, err := strconv.ParseInt(word[:last], 10, 64)
-		wellFormed := known && err == nil && n >= 0
-		if !wellFormed || n > maxDelayDays*units['d']/unit {
+		unitMs, known := msPerUnit[word[last]]
+		count, err := strconv.ParseInt(word[:last], 10, 64)
+		wellFormed := known && err == nil && count >= 0
+		if !wellFormed || count > maxDelayDays*msPerUnit['d']/unitMs {
 			return nil, fmt.Errorf("delay level %d is %q; expected an integer followed by s, m, h or d, at most %dd",
 				i+1, word, maxDelayDays)
 		}
-		levels = append(levels, n*unit)
+		levels = append(levels, count*unitMs)
 	}
 	return levels, nil
 }

@@ -23,9 +23,9 @@ type Plan struct {
 	propertiesBytes int32 // value of the properties length field
 	dropCRC         bool  // the message carries an old record CRC, which Encode omits
 
-	appendCRC bool
-	separator bool   // Encode inserts a separator before the record CRC
-	headerCRC uint32 // CRC-32 of the size and magic fields
+	appendCRC    bool
+	addSeparator bool   // Encode inserts a separator before the record CRC
+	headerCRC    uint32 // CRC-32 of the size and magic fields
 }
 
 // Prepare validates a message and returns its plan. See [Plan.Prepare].
@@ -43,12 +43,12 @@ func Prepare(m *Message, l Limits) (Plan, error) {
 //
 // The error wraps [ErrIllegal], [ErrPropertiesTooLong] or [ErrRecordTooLarge]. After an error the
 // contents of p are undefined.
-func (p *Plan) Prepare(m *Message, l *Limits) error {
+func (p *Plan) Prepare(m *Message, limits *Limits) error {
 	*p = Plan{}
-	if err := checkMessage(m, l); err != nil {
+	if err := checkMessage(m, limits); err != nil {
 		return err
 	}
-	p.appendCRC = l.AppendCRC
+	p.appendCRC = limits.AppendCRC
 	p.Version = V1
 	if len(m.Topic) > maxTopicBytesV1 {
 		p.Version = V2
@@ -61,17 +61,17 @@ func (p *Plan) Prepare(m *Message, l *Limits) error {
 		p.SysFlag |= FlagStoreHostV6
 	}
 
-	found := m.Properties.special()
-	if found.innerNum {
+	special := m.Properties.special()
+	if special.innerNum {
 		return fmt.Errorf("%w: RocketMQ inner batches are not supported", ErrIllegal)
 	}
-	p.Delayed = found.delay
-	p.Timed = found.timed
-	p.NoWait = found.noWait
-	p.dropCRC = found.recordCRC
-	p.Light = found.light && m.goesToLightQueues()
+	p.Delayed = special.delay
+	p.Timed = special.timed
+	p.NoWait = special.noWait
+	p.dropCRC = special.recordCRC
+	p.Light = special.light && m.goesToLightQueues()
 	if p.Light {
-		if err := checkLight(m); err != nil {
+		if err := checkLightQueues(m); err != nil {
 			return err
 		}
 	}
@@ -79,11 +79,11 @@ func (p *Plan) Prepare(m *Message, l *Limits) error {
 	if err := p.planProperties(m.Properties); err != nil {
 		return err
 	}
-	if limit := min(l.maxBodyBytes()+recordHeadroomBytes, math.MaxInt32); p.Size > limit {
+	if limit := min(limits.maxBodyBytes()+recordHeadroomBytes, math.MaxInt32); p.Size > limit {
 		return fmt.Errorf("%w: the record would have %d bytes, but the limit is %d", ErrIllegal, p.Size, limit)
 	}
-	if l.MaxRecordBytes > 0 && p.Size > l.MaxRecordBytes {
-		return fmt.Errorf("%w: %d bytes, but the limit is %d", ErrRecordTooLarge, p.Size, l.MaxRecordBytes)
+	if limits.MaxRecordBytes > 0 && p.Size > limits.MaxRecordBytes {
+		return fmt.Errorf("%w: %d bytes, but the limit is %d", ErrRecordTooLarge, p.Size, limits.MaxRecordBytes)
 	}
 	p.BodyCRC = Checksum32(m.Body)
 	return nil
@@ -97,8 +97,8 @@ func (p *Plan) planProperties(properties Properties) error {
 	}
 	propertiesBytes := len(properties)
 	if p.appendCRC {
-		p.separator = properties.openEnded()
-		if p.separator {
+		p.addSeparator = properties.lacksFinalSeparator()
+		if p.addSeparator {
 			propertiesBytes++
 		}
 		propertiesBytes += crcTailBytes
@@ -155,7 +155,7 @@ func (p *Plan) Encode(dst []byte, m *Message, queueOffset, physicalOffset, store
 		n += copy(dst[n:], m.Properties)
 	}
 	if p.appendCRC {
-		if p.separator {
+		if p.addSeparator {
 			dst[n] = propertySeparator
 			n++
 		}

@@ -362,7 +362,7 @@ func TestEncode_RoundTrips(t *testing.T) {
 		if limits.AppendCRC {
 			tail := len(got.Properties) - crcTailBytes
 			got.Properties = got.Properties[:tail]
-			if want.Properties.openEnded() {
+			if want.Properties.lacksFinalSeparator() {
 				want.Properties = append(want.Properties[:len(want.Properties):len(want.Properties)], propertySeparator)
 			}
 		}

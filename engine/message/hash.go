@@ -34,7 +34,7 @@ func TagsIndexHash[T, K text](topic T, tags K) int32 {
 // nonNegative returns the absolute value of a hash taken as an int32, or 0 for math.MinInt32.
 func nonNegative(hash uint32) int32 {
 	h := int32(hash)
-	return max(h, -h, 0)
+	return max(h, -h, 0) // negating math.MinInt32 overflows and stays negative
 }
 
 // extendHash extends the Java string hash h with the UTF-16 code units of s.

@@ -31,20 +31,20 @@ type QueuePosition struct {
 // names. RocketMQ 4.9 also allows ordinary topics in the list. For those, the position has the
 // record's own queue id.
 func (r *Record) LightPositions() iter.Seq[QueuePosition] {
-	properties, id := r.Properties, r.QueueID // capturing r would move it to the heap
+	properties, queueID := r.Properties, r.QueueID // capturing r would move it to the heap
 	return func(yield func(QueuePosition) bool) {
 		names, _ := properties.Get(PropertyLightQueues)
 		offsets, _ := properties.Get(PropertyLightOffsets)
 		for name := range bytes.SplitSeq(names, []byte(lightSeparator)) {
-			var text []byte
-			text, offsets, _ = bytes.Cut(offsets, []byte(lightSeparator))
-			offset, err := strconv.ParseInt(string(text), 10, 64)
+			var offsetText []byte
+			offsetText, offsets, _ = bytes.Cut(offsets, []byte(lightSeparator))
+			offset, err := strconv.ParseInt(string(offsetText), 10, 64)
 			if err != nil || offset < 0 || checkName(string(name), maxTopicBytes) != nil {
 				continue
 			}
 			position := QueuePosition{Topic: name, QueueOffset: offset}
 			if !bytes.HasPrefix(name, []byte(LightTopicPrefix)) {
-				position.QueueID = id
+				position.QueueID = queueID
 			}
 			if !yield(position) {
 				return
@@ -61,20 +61,20 @@ func (r *Record) LightPositions() iter.Seq[QueuePosition] {
 // of an earlier message. The start of a record CRC followed by zeros is a torn write, and is not
 // removed.
 func (p Properties) WithoutPadding() Properties {
-	n := len(p) - crcTailBytes
-	if n <= 0 || p[n-1] != propertySeparator {
+	tailStart := len(p) - crcTailBytes
+	if tailStart <= 0 || p[tailStart-1] != propertySeparator {
 		return p
 	}
-	written := bytes.TrimRight(p[n:], "\x00")
+	written := bytes.TrimRight(p[tailStart:], "\x00")
 	name := written[:min(len(written), crcNameBytes)]
 	startsRecordCRC := len(name) > 0 && strings.HasPrefix(crcTailPrefix, string(name))
 	if startsRecordCRC {
 		return p
 	}
-	if _, light := p[:n].Get(PropertyLightOffsets); !light {
+	if _, hasLightQueues := p[:tailStart].Get(PropertyLightOffsets); !hasLightQueues {
 		return p
 	}
-	return p[:n:n]
+	return p[:tailStart:tailStart]
 }
 
 // UsesLightQueues reports whether messages of a topic are dispatched to the light message queues
@@ -116,14 +116,14 @@ func (m *Message) WithLightOffsets(offsets []int64, p *Plan) (*Message, error) {
 	if err != nil {
 		return nil, err
 	}
-	light := *m
-	light.Properties = properties
-	return &light, p.planProperties(properties)
+	withOffsets := *m
+	withOffsets.Properties = properties
+	return &withOffsets, p.planProperties(properties)
 }
 
-// checkLight checks that every light queue that a message lists has a valid name. A name without
-// LightTopicPrefix would permanently stop dispatch in RocketMQ 5.
-func checkLight(m *Message) error {
+// checkLightQueues checks that every light queue that a message lists has a valid name. A name
+// without LightTopicPrefix would permanently stop dispatch in RocketMQ 5.
+func checkLightQueues(m *Message) error {
 	for _, name := range m.LightQueues() {
 		if !strings.HasPrefix(name, LightTopicPrefix) {
 			return fmt.Errorf("%w: property %s lists topic %q, but light queue topics must begin with %s",

@@ -69,7 +69,7 @@ func (p Properties) Get(name string) (value []byte, ok bool) {
 	for rest := []byte(p); len(rest) > len(name)+1; { // room for the name, a separator and a value
 		var pair []byte
 		pair, rest = cutPair(rest)
-		if named(pair, name) && len(pair) > len(name)+1 {
+		if hasName(pair, name) && len(pair) > len(name)+1 {
 			value, ok = pair[len(name)+1:], true
 		}
 	}
@@ -110,30 +110,30 @@ type DispatchValues struct {
 
 // DispatchValues extracts the values in a single pass, which is faster than calling
 // [Properties.Get] for each.
-func (p Properties) DispatchValues() (w DispatchValues) {
+func (p Properties) DispatchValues() (values DispatchValues) {
 	for rest := []byte(p); len(rest) > 0; {
-		first := rest[0]
+		firstByte := rest[0]
 		var pair []byte
 		pair, rest = cutPair(rest)
-		var value *[]byte
+		var field *[]byte
 		var name string
-		switch first {
+		switch firstByte { // the four names differ in their first byte
 		case PropertyUniqueKey[0]:
-			value, name = &w.UniqueKey, PropertyUniqueKey
+			field, name = &values.UniqueKey, PropertyUniqueKey
 		case PropertyKeys[0]:
-			value, name = &w.Keys, PropertyKeys
+			field, name = &values.Keys, PropertyKeys
 		case PropertyTags[0]:
-			value, name = &w.Tags, PropertyTags
+			field, name = &values.Tags, PropertyTags
 		case PropertyLightOffsets[0]:
-			value, name = &w.Light, PropertyLightOffsets
+			field, name = &values.Light, PropertyLightOffsets
 		default:
 			continue
 		}
-		if named(pair, name) && len(pair) > len(name)+1 {
-			*value = pair[len(name)+1:]
+		if hasName(pair, name) && len(pair) > len(name)+1 {
+			*field = pair[len(name)+1:]
 		}
 	}
-	return w
+	return values
 }
 
 // Keys iterates over the space-separated keys in [PropertyKeys]. It skips empty keys but not
@@ -180,7 +180,7 @@ func AppendProperty(buffer []byte, name, value string) ([]byte, error) {
 	if err := checkProperty(name, value); err != nil {
 		return buffer, err
 	}
-	if Properties(buffer).openEnded() {
+	if Properties(buffer).lacksFinalSeparator() {
 		buffer = append(buffer, propertySeparator)
 	}
 	buffer = append(buffer, name...)
@@ -216,38 +216,39 @@ func (p Properties) Delete(name string) Properties {
 func (p Properties) copyWithout(dst []byte, name string) (n int) {
 	for rest := []byte(p); len(rest) > 0; {
 		pair, next := cutPair(rest)
-		if !named(pair, name) {
-			n += copy(dst[n:], rest[:len(rest)-len(next)])
+		if !hasName(pair, name) {
+			withSeparator := rest[:len(rest)-len(next)]
+			n += copy(dst[n:], withSeparator)
 		}
 		rest = next
 	}
 	return n
 }
 
-// specialProperties says which of the properties that affect how it is stored a message has.
+// specialProperties has a flag for each property that affects how a message is stored.
 type specialProperties struct{ innerNum, light, recordCRC, delay, timed, noWait bool }
 
-// special reports whether the message has any of the properties that affect how it is stored, such
-// as a delay level. It makes a single fast pass, because it runs for every message.
+// special finds the properties that affect how a message is stored, such as a delay level. It runs
+// for every message, so it makes a single pass and compares a name only if its first byte matches.
 func (p Properties) special() (found specialProperties) {
 	for rest := []byte(p); len(rest) > 0; {
 		switch rest[0] {
 		case propertyInnerNum[0]: // PropertyLightQueues has the same first byte
-			found.innerNum = found.innerNum || named(rest, propertyInnerNum)
-			found.light = found.light || named(rest, PropertyLightQueues)
+			found.innerNum = found.innerNum || hasName(rest, propertyInnerNum)
+			found.light = found.light || hasName(rest, PropertyLightQueues)
 		case PropertyRecordCRC[0]:
-			found.recordCRC = found.recordCRC || named(rest, PropertyRecordCRC)
+			found.recordCRC = found.recordCRC || hasName(rest, PropertyRecordCRC)
 		case PropertyDelay[0]:
-			found.delay = found.delay || named(rest, PropertyDelay)
+			found.delay = found.delay || hasName(rest, PropertyDelay)
 		case timerPrefix[0]: // TAGS has the same first byte
 			if bytes.HasPrefix(rest, []byte(timerPrefix)) {
 				found.timed = p.timed()
 			}
 		case PropertyWait[0]:
-			if named(rest, PropertyWait) {
-				pair, _ := cutPair(rest[len(PropertyWait)+1:])
-				if len(pair) > 0 {
-					found.noWait = string(pair) == "false"
+			if hasName(rest, PropertyWait) {
+				value, _ := cutPair(rest[len(PropertyWait)+1:])
+				if len(value) > 0 {
+					found.noWait = string(value) == "false"
 				}
 			}
 		}
@@ -267,8 +268,8 @@ func (p Properties) timed() bool {
 	return requested && !p.has(propertyTimerOut)
 }
 
-// openEnded reports whether the separator after the last property is missing.
-func (p Properties) openEnded() bool { return len(p) > 0 && p[len(p)-1] != propertySeparator }
+// lacksFinalSeparator reports whether the separator after the last property is missing.
+func (p Properties) lacksFinalSeparator() bool { return len(p) > 0 && p[len(p)-1] != propertySeparator }
 
 // cutPair splits b into its first name-value pair and the remaining bytes.
 func cutPair(b []byte) (pair, rest []byte) {
@@ -278,8 +279,8 @@ func cutPair(b []byte) (pair, rest []byte) {
 	return slices.Clip(b), nil
 }
 
-// named reports whether pair starts with a property of the given name.
-func named(pair []byte, name string) bool {
+// hasName reports whether pair starts with a property of the given name.
+func hasName(pair []byte, name string) bool {
 	return len(pair) > len(name) && pair[len(name)] == nameSeparator && string(pair[:len(name)]) == name
 }
 

@@ -21,12 +21,12 @@ func (r *Record) TagsCode(d DelayLevels) int64 {
 }
 
 // TagsCodeOf is like [Record.TagsCode] for a caller that has already extracted the tags.
-func (r *Record) TagsCodeOf(tags []byte, d DelayLevels) int64 {
+func (r *Record) TagsCodeOf(tags []byte, levels DelayLevels) int64 {
 	if r.Topic.Is(ScheduleTopic) {
-		if v, ok := r.Properties.Get(PropertyDelay); ok {
-			level, err := strconv.ParseInt(string(v), 10, 32)
-			if capped := d.Cap(int(level)); err == nil && capped > 0 {
-				return d.DeliverAtMs(capped, r.StoreTimestamp)
+		if delay, ok := r.Properties.Get(PropertyDelay); ok {
+			level, err := strconv.ParseInt(string(delay), 10, 32)
+			if capped := levels.Cap(int(level)); err == nil && capped > 0 {
+				return levels.DeliverAtMs(capped, r.StoreTimestamp)
 			}
 		}
 	}
@@ -37,10 +37,11 @@ func (r *Record) TagsCodeOf(tags []byte, d DelayLevels) int64 {
 // a delayed message, the code is the delivery time, which depends on a delay table that the record
 // does not store. Any whole number of seconds after the store time is therefore accepted.
 func (r *Record) IsTagsCode(code int64) bool {
-	soonest := r.TagsCode(DelayLevels{0}) // with a delay of zero
-	delayed := soonest != r.TagsCode(nil)
+	// Only the code of a delayed message depends on the delay levels.
+	zeroDelayCode := r.TagsCode(DelayLevels{0})
+	delayed := zeroDelayCode != r.TagsCode(nil)
 	if !delayed {
-		return code == soonest
+		return code == zeroDelayCode
 	}
-	return code >= soonest && (code-soonest)%1000 == 0
+	return code >= zeroDelayCode && (code-zeroDelayCode)%1000 == 0
 }

@@ -22,33 +22,33 @@ func checkMessage(m *Message, l *Limits) error {
 	if !utf8.Valid(m.Properties) {
 		return fmt.Errorf("%w: properties are not valid UTF-8", ErrIllegal)
 	}
-	// Inner batches need batch consume queues, which this store does not implement. A malformed
-	// delay level would make RocketMQ fail when it dispatches or recovers the record.
+	// Inner batches need batch consume queues, which this store does not implement.
 	if m.SysFlag&FlagInnerBatch != 0 {
 		return fmt.Errorf("%w: RocketMQ inner batches are not supported", ErrIllegal)
 	}
+	// A malformed delay level would make RocketMQ fail when it dispatches or recovers the record.
 	if m.Topic == ScheduleTopic {
-		v, ok := m.Properties.Get(PropertyDelay)
-		if _, err := strconv.ParseInt(string(v), 10, 32); ok && err != nil {
-			return fmt.Errorf("%w: delay level %q is not a number", ErrIllegal, v)
+		level, hasLevel := m.Properties.Get(PropertyDelay)
+		if _, err := strconv.ParseInt(string(level), 10, 32); hasLevel && err != nil {
+			return fmt.Errorf("%w: delay level %q is not a number", ErrIllegal, level)
 		}
 	}
 	return nil
 }
 
 func checkTopic(topic string) error {
-	longest := maxTopicBytesV1
+	maxBytes := maxTopicBytesV1
 	if strings.HasPrefix(topic, RetryTopicPrefix) {
-		longest = maxTopicBytes
+		maxBytes = maxTopicBytes
 	}
-	return checkName(topic, longest)
+	return checkName(topic, maxBytes)
 }
 
 // checkName checks that a topic is a valid directory name and does not exceed the given length in
 // bytes.
-func checkName(topic string, longest int) error {
-	if len(topic) > longest {
-		return fmt.Errorf("%w: the topic has %d bytes, but the limit is %d", ErrIllegal, len(topic), longest)
+func checkName(topic string, maxBytes int) error {
+	if len(topic) > maxBytes {
+		return fmt.Errorf("%w: the topic has %d bytes, but the limit is %d", ErrIllegal, len(topic), maxBytes)
 	}
 	usable := topic != "" && topic != "." && topic != ".."
 	var allBits byte
