@@ -52,17 +52,17 @@ type Deletion struct {
 // Rules 2 and 4 do not apply if another queue shows that the topic existed the whole time. Any
 // other missing queue is considered lost and is rebuilt.
 func FindDeletions(e Evidence) (found []Deletion, all storedir.DeletedTopics) {
-	topics := make(map[string][]commitlog.QueueKey)
+	queuesByTopic := make(map[string][]commitlog.QueueKey)
 	for key, span := range e.Log {
 		if span.To > 0 && e.deletable(key.Topic) {
-			topics[key.Topic] = append(topics[key.Topic], key)
+			queuesByTopic[key.Topic] = append(queuesByTopic[key.Topic], key)
 		}
 	}
-	anyQueue := e.anyQueueHasEntries()
-	for _, keys := range topics {
-		t := e.topic(keys)
+	anyEntries := e.anyQueueHasEntries()
+	for _, keys := range queuesByTopic {
+		topic := e.combineQueues(keys)
 		for _, key := range keys {
-			before, reason := e.deleted(key, t, anyQueue)
+			before, reason := e.deletedBefore(key, topic, anyEntries)
 			if before > e.Known[key.Topic].BeforeIn(key.ID) {
 				found = append(found, Deletion{key, before, reason})
 			}
@@ -101,9 +101,9 @@ func (e *Evidence) deletable(topic string) bool {
 // restarted reports whether a queue's offsets restart at 0 because of a deletion that has not been
 // recorded yet. This is rule 1 of FindDeletions.
 func (e *Evidence) restarted(key commitlog.QueueKey) bool {
-	span, queue := e.Log[key], e.Queues[key]
-	unrecorded := span.Earlier > e.Known[key.Topic].BeforeIn(key.ID)
-	entriesOnBothSides := queue.From < span.From && span.From < queue.To
+	records, entries := e.Log[key], e.Queues[key]
+	unrecorded := records.Earlier > e.Known[key.Topic].BeforeIn(key.ID)
+	entriesOnBothSides := entries.From < records.From && records.From < entries.To
 	return unrecorded && !entriesOnBothSides
 }
 
@@ -112,19 +112,19 @@ type topicEvidence struct {
 	// deletion is the log range in which the topic was last deleted, as inferred from restarted
 	// queue offsets. It is zero if there was no deletion.
 	deletion commitlog.Range
-	// existed is the log offset of the oldest record in any of the topic's queues. The topic has
-	// existed at least since then.
-	existed int64
+	// existedSince is the log offset of the oldest record in any of the topic's queues.
+	existedSince int64
 }
 
-// topic combines the evidence of a topic's queues. A deletion lies after the last record from
-// before a restart of queue offsets, and before the first record from after it.
-func (e *Evidence) topic(keys []commitlog.QueueKey) topicEvidence {
-	t := topicEvidence{existed: math.MaxInt64}
+// combineQueues combines the evidence of all queues of one topic. If queue offsets have restarted
+// at 0, it finds the log range in which the topic was deleted: after the last record with an old
+// queue offset, and before the first record with a new one.
+func (e *Evidence) combineQueues(keys []commitlog.QueueKey) topicEvidence {
+	topic := topicEvidence{existedSince: math.MaxInt64}
 	deletion := commitlog.Range{To: math.MaxInt64}
 	for _, key := range keys {
 		if queue := e.Queues[key]; queue.To > 0 {
-			t.existed = min(t.existed, queue.From)
+			topic.existedSince = min(topic.existedSince, queue.From)
 		}
 		if e.restarted(key) {
 			deletion.From = max(deletion.From, e.Log[key].Earlier)
@@ -135,42 +135,49 @@ func (e *Evidence) topic(keys []commitlog.QueueKey) topicEvidence {
 			deletion.To = min(deletion.To, span.From)
 		}
 	}
+	if deletion.From == 0 { // no queue has restarted
+		return topic
+	}
 	// If another queue continues across the restart, the topic was not deleted and only the
 	// restarted queue was lost.
-	continues := func(key commitlog.QueueKey) bool {
-		return e.Log[key].From < deletion.From && e.Log[key].To > deletion.To
+	for _, key := range keys {
+		if span := e.Log[key]; span.From < deletion.From && span.To > deletion.To {
+			return topic
+		}
 	}
-	if deletion.From > 0 && !slices.ContainsFunc(keys, continues) {
-		t.deletion = deletion
-	}
-	return t
+	topic.deletion = deletion
+	return topic
 }
 
-// deleted applies the rules of FindDeletions to one queue. It returns the log offset below which
-// the queue's records count as deleted, or 0 if none do.
-func (e *Evidence) deleted(key commitlog.QueueKey, t topicEvidence, anyQueue bool) (before int64, reason string) {
-	span := e.Log[key]
-	queue, hasDirectory := e.Queues[key]
+// deletedBefore applies the rules of FindDeletions to one queue. It returns the log offset below
+// which the queue's records count as deleted, or 0 if none do. anyEntries says whether any queue of
+// the store has entries.
+func (e *Evidence) deletedBefore(
+	key commitlog.QueueKey, topic topicEvidence, anyEntries bool,
+) (before int64, reason string) {
+	records := e.Log[key]
+	entries, hasDirectory := e.Queues[key]
 	if !e.Saved.Positions.Known { // RocketMQ was the last writer
-		removed := e.shutDownByRocketMQ() && !hasDirectory
-		topicSurvived := t.existed < span.To
+		directoryRemoved := e.shutDownByRocketMQ() && !hasDirectory
+		topicSurvived := topic.existedSince < records.To
 		// A queue that starts at 0 near the deletion could also belong to the new topic.
-		ofOldTopic := span.From < t.deletion.From || !span.FromZero || removed
-		lacksFirstEntries := span.From < queue.From && queue.From < span.To
-		removedOnPurpose := removed && anyQueue && !e.Listed[key.Topic]
+		ofOldTopic := records.From < topic.deletion.From || !records.FromZero || directoryRemoved
+		lacksFirstEntries := records.From < entries.From && entries.From < records.To
+		removedOnPurpose := directoryRemoved && anyEntries && !e.Listed[key.Topic]
 		switch {
-		case !topicSurvived && ofOldTopic && span.To <= t.deletion.To: // rule 2
-			return span.To, "the topic was deleted and then created again without this queue"
+		case !topicSurvived && ofOldTopic && records.To <= topic.deletion.To: // rule 2
+			return records.To, "the topic was deleted and then created again without this queue"
 		case e.unlisted(key.Topic) && !hasDirectory: // rule 3
-			return span.To, "the queue has no directory, and config/topics.json does not list the topic"
+			return records.To, "the queue has no directory, and config/topics.json does not list the topic"
 		case e.unlisted(key.Topic) && lacksFirstEntries: // rule 3
-			return queue.From, "the queue has no entries for these records, and config/topics.json does not list the topic"
+			return entries.From,
+				"the queue has no entries for these records, and config/topics.json does not list the topic"
 		case !topicSurvived && removedOnPurpose: // rule 4
-			return span.To, "the queue has no directory after a clean shutdown of RocketMQ"
+			return records.To, "the queue has no directory after a clean shutdown of RocketMQ"
 		}
 	}
 	if e.restarted(key) { // rule 1
-		return span.Earlier, "the queue offsets restart at 0"
+		return records.Earlier, "the queue offsets restart at 0"
 	}
 	return 0, ""
 }
@@ -178,10 +185,12 @@ func (e *Evidence) deleted(key commitlog.QueueKey, t topicEvidence, anyQueue boo
 // shutDownByRocketMQ reports whether RocketMQ, as the last writer, has shut down cleanly. That
 // always leaves times in the checkpoint. A broker killed soon after starting may leave none.
 func (e *Evidence) shutDownByRocketMQ() bool {
-	return e.Clean && max(e.Saved.CommitLogMs, e.Saved.ConsumeQueueMs) > 0
+	hasTimes := e.Saved.CommitLogMs > 0 || e.Saved.ConsumeQueueMs > 0
+	return e.Clean && hasTimes
 }
 
-// unlisted reports whether the broker's topic table omits a topic that it would list if it existed.
+// unlisted reports whether a topic is missing from the broker's topic table. It returns false if
+// the table proves nothing: if there is no table, if no broker has run, or for a light queue.
 func (e *Evidence) unlisted(topic string) bool {
 	if strings.HasPrefix(topic, message.LightTopicPrefix) { // the table never lists light queues
 		return false

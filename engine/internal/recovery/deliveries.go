@@ -12,26 +12,25 @@ import (
 // zero value is ready to use. It is safe for concurrent use.
 type Deliveries struct {
 	mu   sync.Mutex
-	done []delivered // unordered; guarded by mu
+	done []delivery // unordered; guarded by mu
 }
 
-// A delivered describes one completed delivery of a delayed message. The source field is the log
-// offset of the original in the schedule topic. The copy field is the log offset of the record
-// written to the destination topic.
-type delivered struct {
+// A delivery describes one completed delivery of a delayed message.
+type delivery struct {
 	level        int
-	copy, source int64
+	sourceOffset int64 // log offset of the original in the schedule topic
+	copyOffset   int64 // log offset of the record in the destination topic
 }
 
 // Visit notes rec if it is the delivered copy of a delayed message. It does not retain rec.
 func (d *Deliveries) Visit(rec *message.Record) {
-	level, ok := deliveredFrom(rec)
+	level, ok := deliveredLevel(rec)
 	if !ok {
 		return
 	}
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	d.done = append(d.done, delivered{level: level, copy: rec.PhysicalOffset, source: rec.PreparedOffset})
+	d.done = append(d.done, delivery{level: level, sourceOffset: rec.PreparedOffset, copyOffset: rec.PhysicalOffset})
 }
 
 // Sources returns the log offsets of the delayed messages that have been delivered, in ascending
@@ -41,13 +40,13 @@ func (d *Deliveries) Sources(end End) map[int][]int64 {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	sources := make(map[int][]int64)
-	for _, m := range d.done {
-		gap, ok := end.Skipped.At(m.copy)
-		skipped := ok && gap.Contains(m.copy)
-		if skipped || m.copy >= end.Offset {
+	for _, done := range d.done {
+		gap, ok := end.Skipped.At(done.copyOffset)
+		skipped := ok && gap.Contains(done.copyOffset)
+		if skipped || done.copyOffset >= end.Offset {
 			continue
 		}
-		sources[m.level] = append(sources[m.level], m.source)
+		sources[done.level] = append(sources[done.level], done.sourceOffset)
 	}
 	for _, offsets := range sources {
 		slices.Sort(offsets)
@@ -55,15 +54,16 @@ func (d *Deliveries) Sources(end End) map[int][]int64 {
 	return sources
 }
 
-// deliveredFrom reports whether rec was written by the delivery of a delayed message, and returns
+// deliveredLevel reports whether rec was written by the delivery of a delayed message, and returns
 // the delay level if so. Such a record keeps the properties of the original. Only the REAL_TOPIC
 // property may be missing, if there was no room for it.
-func deliveredFrom(rec *message.Record) (level int, ok bool) {
+func deliveredLevel(rec *message.Record) (level int, ok bool) {
 	delay, ok := rec.Properties.Get(message.PropertyDelay)
 	if !ok || rec.Topic.Is(message.ScheduleTopic) || !message.TransactionOf(rec.SysFlag).Queued() {
 		return 0, false
 	}
-	if real, ok := rec.Properties.Get(message.PropertyRealTopic); ok && string(real) != string(rec.Topic) {
+	realTopic, hasRealTopic := rec.Properties.Get(message.PropertyRealTopic)
+	if hasRealTopic && string(realTopic) != string(rec.Topic) {
 		return 0, false
 	}
 	level, err := strconv.Atoi(string(delay))

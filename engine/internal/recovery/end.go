@@ -50,56 +50,61 @@ var errMissingFiles = errors.New("the commit log files after this one are missin
 // was ever durable.
 //
 // Under the Reject policy, FindEnd returns a [*commitlog.CorruptionError] for a corrupt log.
-func FindEnd(scans []commitlog.FileScan, h commitlog.History, policy string) (End, error) {
-	e := End{Queues: make(map[commitlog.QueueKey]commitlog.Span)}
-	if len(scans) == 0 && h.Durable <= 0 {
-		return e, nil
+func FindEnd(scans []commitlog.FileScan, history commitlog.History, policy string) (End, error) {
+	end := End{Queues: make(map[commitlog.QueueKey]commitlog.Span)}
+	if len(scans) == 0 && history.Durable <= 0 {
+		return end, nil
 	}
 	if len(scans) == 0 {
-		lost := &commitlog.CorruptionError{File: h.Dir, NextValid: -1, Durable: h.Durable, Reason: errNoFiles}
+		lost := &commitlog.CorruptionError{
+			File:      history.Dir,
+			NextValid: -1,
+			Durable:   history.Durable,
+			Reason:    errNoFiles,
+		}
 		if policy == Reject {
-			return e, rejection(lost)
+			return end, rejection(lost)
 		}
-		e.Corruptions = append(e.Corruptions, lost)
-		return e, nil
+		end.Corruptions = append(end.Corruptions, lost)
+		return end, nil
 	}
-	e.Offset = scans[0].Base + scans[0].Omitted
-	runs := flatten(scans)
+	end.Offset = scans[0].Base + scans[0].Omitted
+	runs := validRuns(scans)
 	for len(runs) > 0 {
-		if r := runs[0]; r.From == e.Offset { // the run continues the log
+		if r := runs[0]; r.From == end.Offset { // the run continues the log
 			runs = runs[1:]
-			e.append(r)
+			end.append(r)
 			continue
 		}
-		if known, ok := h.Skipped.At(e.Offset); ok && known.Contains(e.Offset) {
-			e.Offset = known.To
-			e.Skipped = e.Skipped.Add(known)
-			runs = runsFrom(runs, e.Offset)
+		if skippedEarlier, ok := history.Skipped.At(end.Offset); ok && skippedEarlier.Contains(end.Offset) {
+			end.Offset = skippedEarlier.To
+			end.Skipped = end.Skipped.Add(skippedEarlier)
+			runs = runsFrom(runs, end.Offset)
 			continue
 		}
-		corruption := e.corruption(scans, runs, h)
+		corruption := end.corruptionAtEnd(scans, runs, history)
 		if corruption == nil { // a torn tail
-			return e, nil
+			return end, nil
 		}
-		e.Corruptions = append(e.Corruptions, corruption)
+		end.Corruptions = append(end.Corruptions, corruption)
 		switch policy {
 		case Skip:
-			to := corruption.NextValid
-			if to < 0 {
-				to = corruption.Durable
+			resumeAt := corruption.NextValid
+			if resumeAt < 0 {
+				resumeAt = corruption.Durable
 			}
-			if to < 0 { // no valid record follows the corruption
-				return e, nil
+			if resumeAt < 0 { // no valid record follows the corruption
+				return end, nil
 			}
-			e.skip(to)
-			runs = runsFrom(runs, to)
+			end.skip(resumeAt)
+			runs = runsFrom(runs, resumeAt)
 		case Truncate:
-			return e, nil
+			return end, nil
 		default:
-			return e, rejection(corruption)
+			return end, rejection(corruption)
 		}
 	}
-	return e.finish(scans, h, policy)
+	return end.checkTail(scans, history, policy)
 }
 
 // rejection returns the error with which the Reject policy reports corruption.
@@ -114,14 +119,14 @@ func rejection(c *commitlog.CorruptionError) error {
 		c, detail)
 }
 
-// finish decides whether the bytes after the last valid record are corrupt, and applies the
+// checkTail decides whether the bytes after the last valid record are corrupt, and applies the
 // corruption policy if they are.
-func (e End) finish(scans []commitlog.FileScan, h commitlog.History, policy string) (End, error) {
-	last := scans[len(scans)-1].End
-	if known, ok := h.Skipped.At(e.Offset); ok && known.Contains(e.Offset) {
-		e.skip(min(known.To, last))
+func (e End) checkTail(scans []commitlog.FileScan, history commitlog.History, policy string) (End, error) {
+	filesEnd := scans[len(scans)-1].End
+	if skippedEarlier, ok := history.Skipped.At(e.Offset); ok && skippedEarlier.Contains(e.Offset) {
+		e.skip(min(skippedEarlier.To, filesEnd))
 	}
-	corruption := e.corruption(scans, nil, h)
+	corruption := e.corruptionAtEnd(scans, nil, history)
 	if corruption == nil {
 		return e, nil
 	}
@@ -129,13 +134,15 @@ func (e End) finish(scans []commitlog.FileScan, h commitlog.History, policy stri
 		return e, rejection(corruption)
 	}
 	e.Corruptions = append(e.Corruptions, corruption)
-	if policy == Skip && e.Offset < min(corruption.Durable, last) {
-		e.skip(min(corruption.Durable, last))
+	durableEnd := min(corruption.Durable, filesEnd)
+	if policy == Skip && e.Offset < durableEnd {
+		e.skip(durableEnd)
 	}
 	return e, nil
 }
 
-// append advances the end of the log past r, a sequence of consecutive valid records.
+// append advances the end of the log past r, a sequence of consecutive valid records, and adds the
+// records to e.Queues and e.LatestMs.
 func (e *End) append(r positionedRun) {
 	if r.Records > 0 {
 		e.LatestMs = max(e.LatestMs, r.LatestMs)
@@ -166,18 +173,19 @@ func (e *End) stale(r commitlog.Run) bool {
 	return first.StoreMs < e.LatestMs || reusesOffset
 }
 
-// corruption returns an error describing the corrupt data at e.Offset, or nil if the log may
-// legitimately end there. The parameter "runs" holds the sequences of valid records found after
-// that offset.
-func (e *End) corruption(
-	scans []commitlog.FileScan, runs []positionedRun, h commitlog.History,
+// corruptionAtEnd returns an error that describes the corrupt data at e.Offset, or nil if the log
+// may end there. runs holds the valid records found after that offset. If the durable offset is
+// known, the log must reach it. Otherwise the data is corrupt only if a valid record follows, or if
+// the first file is not a log file.
+func (e *End) corruptionAtEnd(
+	scans []commitlog.FileScan, runs []positionedRun, history commitlog.History,
 ) *commitlog.CorruptionError {
-	durableKnown := h.Durable >= 0
-	if durableKnown && e.Offset >= h.Durable {
+	durableKnown := history.Durable >= 0
+	if durableKnown && e.Offset >= history.Durable {
 		return nil
 	}
-	nextValid := e.nextValid(runs, h)
-	foreignFile := h.Clean && e.Offset == scans[0].Base && isForeign(scans[0])
+	nextValid := e.nextValid(runs, history)
+	foreignFile := history.Clean && e.Offset == scans[0].Base && isForeign(scans[0])
 	if !durableKnown && nextValid < 0 && !foreignFile {
 		return nil
 	}
@@ -187,20 +195,21 @@ func (e *End) corruption(
 		Offset:    e.Offset,
 		Position:  e.Offset - file.Base,
 		NextValid: nextValid,
-		Durable:   h.Durable,
+		Durable:   history.Durable,
 		Reason:    reason,
 	}
 }
 
-// nextValid returns the offset of the first of the runs that shows that the log continued after
-// e.Offset, or -1 if there is none.
-func (e *End) nextValid(runs []positionedRun, h commitlog.History) int64 {
-	neverDurable := h.Durable < 0 && !h.Clean && h.DurableMs <= 0
+// nextValid returns the log offset of the first run of records that is durable, or at least not
+// left over from an earlier truncation. Such a run proves that the log continued after e.Offset.
+// The result is -1 if there is no such run, or if nothing was ever durable.
+func (e *End) nextValid(runs []positionedRun, history commitlog.History) int64 {
+	neverDurable := history.Durable < 0 && !history.Clean && history.DurableMs <= 0
 	if neverDurable {
 		return -1
 	}
 	for _, r := range runs {
-		durable := r.From < h.Durable && r.Records > 0
+		durable := r.From < history.Durable && r.Records > 0
 		if durable || !e.stale(r.Run) {
 			return r.From
 		}
@@ -208,8 +217,8 @@ func (e *End) nextValid(runs []positionedRun, h commitlog.History) int64 {
 	return -1
 }
 
-// locate returns the file that holds a log offset, or else the last one, and the reason why the
-// scan found no record there.
+// locate returns the scan of the file that holds a log offset, and the reason why no record was
+// found there. If no file holds the offset, it returns the last file and errMissingFiles.
 func locate(scans []commitlog.FileScan, offset int64) (file commitlog.FileScan, reason error) {
 	for _, scan := range scans {
 		if offset < scan.Base || offset >= scan.End {
@@ -229,12 +238,12 @@ func locate(scans []commitlog.FileScan, offset int64) (file commitlog.FileScan, 
 // isForeign reports whether a file starts with bytes that were never a record. After a clean
 // shutdown they cannot be a torn write, and truncating the log would erase a file that may belong
 // to another program.
-func isForeign(s commitlog.FileScan) bool {
-	var bad *message.CheckError
-	if len(s.Runs) == 0 || !errors.As(s.Runs[0].Reason, &bad) {
+func isForeign(scan commitlog.FileScan) bool {
+	var checkErr *message.CheckError
+	if len(scan.Runs) == 0 || !errors.As(scan.Runs[0].Reason, &checkErr) {
 		return false
 	}
-	return bad.Defect == message.DefectMagic || bad.Defect == message.DefectBounds
+	return checkErr.Defect == message.DefectMagic || checkErr.Defect == message.DefectBounds
 }
 
 // A positionedRun is a sequence of consecutive valid records, together with the log offset at which
@@ -244,10 +253,10 @@ type positionedRun struct {
 	after int64
 }
 
-// flatten returns the sequences of valid records from all scanned files, in log order. It omits an
-// empty sequence, which only reports a scan error, unless that sequence ends with end-of-file
-// padding.
-func flatten(scans []commitlog.FileScan) (runs []positionedRun) {
+// validRuns returns the runs of valid records from all scanned files, in log order. After a sealed
+// run, which ends with padding, the next record is expected in the next file. An unsealed run
+// without records only reports a scan error, and is omitted.
+func validRuns(scans []commitlog.FileScan) (runs []positionedRun) {
 	for _, s := range scans {
 		for _, r := range s.Runs {
 			switch {
@@ -270,13 +279,13 @@ func runsFrom(runs []positionedRun, offset int64) []positionedRun {
 	return runs
 }
 
-// Positions returns the checkpoint offsets p, lowered so that they claim nothing that recovery is
-// about to undo. Recovery truncates the log at e.Offset. The parameter "queues" is the log offset
-// from which it rebuilds the consume queues.
-func (e End) Positions(p storedir.Positions, queues int64) storedir.Positions {
+// Positions returns the checkpoint offsets p, lowered so that they stay true after recovery has
+// truncated the log at e.Offset and begun to rebuild the consume queues at the log offset
+// rebuildQueuesFrom.
+func (e End) Positions(p storedir.Positions, rebuildQueuesFrom int64) storedir.Positions {
 	p.LogDurable = min(p.LogDurable, e.Offset)
 	p.DelaysSaved = min(p.DelaysSaved, e.Offset)
-	if min(queues, e.Offset) < p.QueuesDurable {
+	if rebuildQueuesFrom < p.QueuesDurable || e.Offset < p.QueuesDurable {
 		p.QueuesDurable, p.QueuesSum = 0, 0
 	}
 	if e.Offset < p.Indexed {

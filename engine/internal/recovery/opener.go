@@ -70,7 +70,9 @@ type Opener struct {
 	diskFull   bool // before the scan
 	start      Start
 	deliveries Deliveries
-	inferred   storedir.DeletedTopics // all deleted topics if Inspect has detected a new one, or nil
+
+	// inferredDeletions holds all deleted topics if Inspect has detected a new one, or else nil.
+	inferredDeletions storedir.DeletedTopics
 }
 
 // A Report says what an Opener has found and done. See engine.Recovery for the fields.

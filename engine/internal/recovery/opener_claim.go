@@ -36,14 +36,15 @@ func (o *Opener) claim() error {
 	return o.Checkpoint.Open()
 }
 
-// makeRoom starts the clock of retention, and deletes expired files if the disk is full.
+// makeRoom initializes the cleaner's clock from the store times in the log, and deletes expired
+// files if the disk is full.
 func (o *Opener) makeRoom() error {
-	storeMs := []int64{o.End.LatestMs}
+	storeTimesMs := []int64{o.End.LatestMs}
 	for _, head := range o.found.Heads {
-		storeMs = append(storeMs, head.StoreMs)
+		storeTimesMs = append(storeTimesMs, head.StoreMs)
 	}
-	o.cleaner.StartClock(time.Now(), storeMs...)
-	limit, err := o.deletable()
+	o.cleaner.StartClock(time.Now(), storeTimesMs...)
+	limit, err := o.deletionLimit()
 	if err != nil {
 		return err
 	}
@@ -51,10 +52,10 @@ func (o *Opener) makeRoom() error {
 	return nil
 }
 
-// deletable returns the log offset below which recovery may delete expired files. It normally keeps
-// the records that the queues must be rebuilt from. On a full disk it keeps only the last record of
-// each such queue, from which the queue's next offset can be recovered.
-func (o *Opener) deletable() (int64, error) {
+// deletionLimit returns the log offset below which recovery may delete expired files. Normally, all
+// records from which the queues must be rebuilt are kept. On a full disk, only the last such record
+// of each queue must be kept, to recover its next offset. In that case the log is also synced.
+func (o *Opener) deletionLimit() (int64, error) {
 	limit := o.End.Offset
 	if o.Queues == nil {
 		return limit, nil

@@ -7,8 +7,8 @@ import (
 	"commitlab/engine/internal/storedir"
 )
 
-// findDeletions infers which topics RocketMQ has deleted, and sets o.inferred if any of them was
-// not known. It changes no file.
+// findDeletions infers which topics RocketMQ has deleted, and marks their queues for a rebuild. If
+// any deletion is new, it logs a warning and sets o.inferredDeletions. It changes no file.
 func (o *Opener) findDeletions() (err error) {
 	queues := o.Queues
 	if queues == nil { // check even without dispatch, because the next checkpoint destroys the evidence
@@ -28,16 +28,16 @@ func (o *Opener) findDeletions() (err error) {
 	if err != nil {
 		return err
 	}
-	found, all := FindDeletions(evidence)
-	for _, d := range found {
+	newDeletions, allDeletions := FindDeletions(evidence)
+	for _, d := range newDeletions {
 		o.cfg.Logger.Warn("detected a topic that RocketMQ has deleted; its old messages are not added to the consume queue",
 			"topic", d.Topic, "queue", d.ID, "beforeOffset", d.Before,
 			"evidence", d.Reason, "recordedIn", o.cfg.Dir.DeletedTopics())
 	}
-	if len(found) > 0 {
-		o.inferred = all
+	if len(newDeletions) > 0 {
+		o.inferredDeletions = allDeletions
 	}
-	o.discardDeleted(queues, all)
+	o.discardDeleted(queues, allDeletions)
 	return nil
 }
 
@@ -62,7 +62,8 @@ func (o *Opener) evidence(queues *consumequeue.Table) (Evidence, error) {
 	}, nil
 }
 
-// discardDeleted marks the queues that still have entries for deleted records to be rebuilt.
+// discardDeleted discards each queue that still has entries for deleted records. It moves the start
+// of dispatch back to the deletion, so that the queue is rebuilt from the later records.
 func (o *Opener) discardDeleted(queues *consumequeue.Table, deleted storedir.DeletedTopics) {
 	for _, q := range queues.All() {
 		deletedBefore := deleted[q.Topic].BeforeIn(q.ID)
@@ -77,20 +78,20 @@ func (o *Opener) discardDeleted(queues *consumequeue.Table, deleted storedir.Del
 
 // DeletedTopics returns the deleted topics, including those that Inspect has detected.
 func (o *Opener) DeletedTopics() storedir.DeletedTopics {
-	if o.inferred == nil && o.Dispatch != nil {
+	if o.inferredDeletions == nil && o.Dispatch != nil {
 		return o.Dispatch.Deletions()
 	}
-	return o.inferred
+	return o.inferredDeletions
 }
 
 // recordDeletions saves the list of topics that RocketMQ is inferred to have deleted. It must run
 // before Recover writes the abort marker and the checkpoint, because the inference depends on their
 // previous state. If the disk is full, the list is saved later by the cleaner.
 func (o *Opener) recordDeletions() error {
-	if o.inferred == nil {
+	if o.inferredDeletions == nil {
 		return nil
 	}
-	err := o.cfg.Dir.SaveDeletedTopics(o.inferred)
+	err := o.cfg.Dir.SaveDeletedTopics(o.inferredDeletions)
 	if o.Dispatch == nil {
 		return err
 	}
@@ -98,6 +99,6 @@ func (o *Opener) recordDeletions() error {
 	if !saved && !fsutil.IsDiskFull(err) {
 		return err
 	}
-	o.Dispatch.SetDeletions(o.inferred, saved)
+	o.Dispatch.SetDeletions(o.inferredDeletions, saved)
 	return nil
 }

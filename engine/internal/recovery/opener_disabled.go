@@ -24,11 +24,11 @@ func (o *Opener) checkDisabled() error {
 	if !o.mustTruncateDisabled() || o.cfg.LogOnly {
 		return nil
 	}
-	keys, err := o.openDisabledIndex()
+	keyIndex, err := o.openDisabledIndex()
 	if err != nil {
 		return err
 	}
-	if err := errors.Join(keys.Unavailable(), keys.Close()); err != nil {
+	if err := errors.Join(keyIndex.Unavailable(), keyIndex.Close()); err != nil {
 		return err
 	}
 	if o.Queues != nil {
@@ -73,18 +73,18 @@ func (o *Opener) truncateDisabledIndex(next *storedir.Checkpoint) error {
 	if !fsutil.MayExist(o.cfg.Dir.Index()) {
 		return nil
 	}
-	keys, err := o.openDisabledIndex()
+	keyIndex, err := o.openDisabledIndex()
 	if err != nil {
 		return err
 	}
-	if err := truncateIndex(keys, o.End.Offset); err != nil {
+	if err := truncateIndex(keyIndex, o.End.Offset); err != nil {
 		o.cfg.Logger.Warn("the index could not be truncated and was removed; the next Open with the index enabled rebuilds it from the commit log",
 			"err", err)
 	}
-	next.IndexMs = keys.DurableMs()
+	next.IndexMs = keyIndex.DurableMs()
 	// The last record may be only partly indexed.
 	next.Positions.Indexed, next.Positions.IndexEnd = 0, -1
-	return errors.Join(keys.Unavailable(), keys.Close())
+	return errors.Join(keyIndex.Unavailable(), keyIndex.Close())
 }
 
 // truncateDisabledQueues truncates and syncs the consume queues, if there are any.

@@ -36,8 +36,9 @@ func (o *Opener) loadLastState() error {
 	return err
 }
 
-// loadQueues loads the consume queues. Searching for their ends is faster than reading up to them,
-// but the result is used only if the checkpoint confirms it.
+// loadQueues loads the consume queues. If allowed, it finds the end of each queue by a fast search.
+// If the result disagrees with the checkpoint, it loads the queues again and reads each one to its
+// end.
 func (o *Opener) loadQueues() error {
 	options := o.queueOptions()
 	options.SearchEnd = o.cfg.SearchQueueEnds && o.Saved.Positions.Known
@@ -87,32 +88,33 @@ func (o *Opener) loadLog() (err error) {
 	return err
 }
 
-// loadIndex loads the key index, and finds out up to which record it has all keys.
+// loadIndex loads the key index. It notes in o.found the last indexed record, whether all keys of
+// that record are indexed, and whether the index is usable.
 func (o *Opener) loadIndex() (err error) {
-	// The index keeps the function below, which therefore must not refer to the Opener.
-	var keys *index.Set
+	// The index retains HasKeysBetween. Capture only local variables, so the Opener can be freed.
+	var keyIndex *index.Set
 	log := o.Log
 	withTags := o.cfg.Dispatch.IndexTags
 	options := o.indexOptions()
 	options.HasKeysBetween = func(from, to int64, first int32) bool { // detects a missing file
-		return dispatch.HasKeysBetween(log, keys, withTags, from, to, first)
+		return dispatch.HasKeysBetween(log, keyIndex, withTags, from, to, first)
 	}
-	keys, err = index.Load(o.cfg.Dir.Index(), options)
-	o.Index = keys
+	keyIndex, err = index.Load(o.cfg.Dir.Index(), options)
+	o.Index = keyIndex
 	if err != nil {
 		return err
 	}
-	o.Checkpoint.Index = keys
+	o.Checkpoint.Index = keyIndex
 
 	found := &o.found
-	found.IndexEnd, found.IndexComplete, err = keys.RecoverableEnd()
+	found.IndexEnd, found.IndexComplete, err = keyIndex.RecoverableEnd()
 	if err != nil {
 		return err
 	}
 	if !found.Clean || !found.IndexComplete {
-		found.IndexComplete = dispatch.KeepsAllKeys(log, keys, withTags, found.IndexEnd)
+		found.IndexComplete = dispatch.KeepsAllKeys(log, keyIndex, withTags, found.IndexEnd)
 	}
-	found.Index = keys.Unavailable() == nil
+	found.Index = keyIndex.Unavailable() == nil
 	return nil
 }
 
@@ -125,6 +127,7 @@ func (o *Opener) indexOptions() index.Options {
 	return options
 }
 
+// loadDispatcher creates the dispatcher, and quarantines the index if it is unusable.
 func (o *Opener) loadDispatcher() error {
 	cfg := o.cfg.Dispatch
 	cfg.Log = o.Log
@@ -145,8 +148,9 @@ func (o *Opener) loadDispatcher() error {
 	return nil
 }
 
-// loadDelayOffsets loads the delivery progress of delayed messages, and checks that it is not older
-// than the checkpoint.
+// loadDelayOffsets loads the delivery progress of delayed messages. It sets o.found.DelaysComplete
+// if the progress is at least as recent as the checkpoint. The offsets only grow, so comparing
+// their sums is enough.
 func (o *Opener) loadDelayOffsets() (err error) {
 	o.DelayOffsets, err = o.cfg.Dir.LoadDelayOffsets()
 	if err != nil {

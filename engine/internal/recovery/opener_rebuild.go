@@ -8,9 +8,8 @@ import (
 	"commitlab/engine/internal/service"
 )
 
-// rebuildAndFlush rebuilds the queues and the index, and flushes the
-// commit log at the same time. That is safe because nothing relies on either result until the next
-// checkpoint is saved.
+// rebuildAndFlush rebuilds the queues and the index, and flushes the commit log at the same time.
+// That is safe because nothing relies on either result until the next checkpoint is saved.
 func (o *Opener) rebuildAndFlush() error {
 	synced := make(chan error, 1)
 	go func() { synced <- o.Log.SyncRecovered() }()
@@ -50,17 +49,17 @@ func (o *Opener) raiseQueueOffsets() {
 
 // redispatch dispatches the part of the log that the queues and the index may be missing.
 func (o *Opener) redispatch() error {
-	first, end := o.Log.Min(), o.Log.Committed()
+	logStart, logEnd := o.Log.Min(), o.Log.Committed()
 	plan := dispatch.Plan{
-		From:       Clamp(first, o.start.Dispatch, end),
+		From:       Clamp(logStart, o.start.Dispatch, logEnd),
 		QueuesFrom: o.start.Queues,
 		Replicated: o.Replicated(),
-		Confirmed:  Clamp(first, o.Saved.ConfirmOffset, end),
+		Confirmed:  Clamp(logStart, o.Saved.ConfirmOffset, logEnd),
 	}
 	if plan.From == o.Saved.Positions.QueuesDurable {
 		plan.StoreMs = o.Saved.ConsumeQueueMs
 	}
-	logProgress := service.Progress(o.cfg.Logger, "dispatching the commit log", end-plan.From)
+	logProgress := service.Progress(o.cfg.Logger, "dispatching the commit log", logEnd-plan.From)
 	plan.Progress = func(bytes int64) error {
 		logProgress(bytes)
 		o.dropDispatched(bytes)
@@ -82,5 +81,6 @@ func (o *Opener) redispatch() error {
 func (o *Opener) dropDispatched(bytes int64) {
 	dispatched := o.Dispatch.Offset()
 	coldBefore := o.End.Offset - o.cfg.Log.ColdAfterBytes
-	o.Log.DropBehind(dispatched-bytes, min(dispatched, o.Log.Flushed(), coldBefore))
+	dropBefore := min(dispatched, o.Log.Flushed(), coldBefore)
+	o.Log.DropBehind(dispatched-bytes, dropBefore)
 }

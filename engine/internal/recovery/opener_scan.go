@@ -47,7 +47,8 @@ func (o *Opener) history() commitlog.History {
 	return h
 }
 
-// scan reads the log from the chosen start. It fails if a record uses an unsupported feature.
+// scan verifies the log from o.start on, and passes each record to o.deliveries and Config.Visit.
+// It fails if a record is an inner batch, which is not supported.
 func (o *Opener) scan() ([]commitlog.FileScan, error) {
 	var unsupported atomic.Pointer[storedir.UnsupportedError]
 	options := o.scanOptions()
@@ -71,15 +72,16 @@ func (o *Opener) scan() ([]commitlog.FileScan, error) {
 	return scans, nil
 }
 
+// scanOptions returns the options for verifying the log from o.start on.
 func (o *Opener) scanOptions() commitlog.ScanOptions {
-	files := int64(len(o.found.Heads) - o.start.File)
+	scanBytes := int64(len(o.found.Heads)-o.start.File) * o.cfg.Log.Files.FileBytes
 	options := commitlog.ScanOptions{
 		From:      o.start.File,
 		Offset:    o.start.Offset,
 		Workers:   o.cfg.Workers,
 		History:   o.history(),
 		Unchecked: o.cfg.DisableCRC,
-		Read:      service.Progress(o.cfg.Logger, "verifying the commit log", files*o.cfg.Log.Files.FileBytes),
+		Read:      service.Progress(o.cfg.Logger, "verifying the commit log", scanBytes),
 		// Light queue offsets are collected only in the cases that use them.
 		Light: o.Queues == nil || !o.Saved.Positions.Known || o.diskFull,
 	}

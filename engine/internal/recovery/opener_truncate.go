@@ -57,9 +57,9 @@ func (o *Opener) recordSkipped() error {
 	return o.Checkpoint.SaveSkipped(skipped)
 }
 
-// truncateLog sets the end of the log. After a crash, it also erases what follows, and only the
-// part below checkpointed counts as durable.
-func (o *Opener) truncateLog(checkpointed int64) error {
+// truncateLog sets the end of the log. After a crash, it also erases the bytes past the end, and
+// counts the log as durable only up to savedDurable, the offset in the checkpoint.
+func (o *Opener) truncateLog(savedDurable int64) error {
 	plan := commitlog.RecoveryPlan{
 		End:      o.End.Offset,
 		Durable:  o.End.Offset,
@@ -68,7 +68,7 @@ func (o *Opener) truncateLog(checkpointed int64) error {
 	}
 	if !o.found.Clean {
 		plan.Erase = true
-		plan.Durable = checkpointed
+		plan.Durable = savedDurable
 	}
 	return o.Log.ApplyRecovery(plan)
 }
@@ -86,13 +86,13 @@ func truncateQueues(queues *consumequeue.Table, end int64) error {
 
 // truncateIndex removes the index items that point past end, the end of the commit log. If that
 // fails, it empties the index.
-func truncateIndex(keys *index.Set, end int64) error {
-	err := keys.Recover()
+func truncateIndex(keyIndex *index.Set, end int64) error {
+	err := keyIndex.Recover()
 	if err == nil {
-		err = keys.Truncate(end)
+		err = keyIndex.Truncate(end)
 	}
 	if err != nil {
-		keys.Clear()
+		keyIndex.Clear()
 		return fmt.Errorf("truncate the index to commit log offset %d: %w", end, err)
 	}
 	return nil

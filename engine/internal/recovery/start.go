@@ -86,38 +86,39 @@ func (d *Directory) start() Start {
 	return Start{Dispatch: first, Queues: first, Reason: reason}
 }
 
-// startAtCheckpoint returns the earliest start that the log, the queues, the index or the delayed
-// messages need.
+// startAtCheckpoint returns where recovery starts according to the checkpoint. The log, the queues,
+// the index and the delivery progress are each complete up to some log offset. Verification starts
+// at the lowest of these offsets.
 func (d *Directory) startAtCheckpoint() Start {
-	first, end := d.Heads[0].Base, d.Heads[len(d.Heads)-1].End
+	logStart, logEnd := d.Heads[0].Base, d.Heads[len(d.Heads)-1].End
 	saved := d.Saved.Positions
 	start := Start{Offset: saved.LogDurable, Reason: "the log is known to be durable up to here"}
 	if d.Clean {
-		oldest := d.Heads[max(len(d.Heads)-NormalFiles, 0)]
-		start.Offset = max(oldest.Base, saved.LogDurable-normalBytes)
+		oldestFile := d.Heads[max(len(d.Heads)-NormalFiles, 0)]
+		start.Offset = max(oldestFile.Base, saved.LogDurable-normalBytes)
 		start.Reason = "after a clean shutdown, the end of the log is verified"
 	}
 
 	if d.QueuesComplete {
-		start.Queues = Clamp(first, saved.QueuesDurable, end)
+		start.Queues = Clamp(logStart, saved.QueuesDurable, logEnd)
 		start.lowerTo(start.Queues, "the consume queues are known to be durable up to here")
 	} else {
-		start.Queues = first
-		start.lowerTo(first, "a consume queue has lost entries")
+		start.Queues = logStart
+		start.lowerTo(logStart, "a consume queue has lost entries")
 	}
 
 	start.Dispatch = start.Queues
 	if d.Index {
-		indexed := Clamp(first, d.indexed(), end)
+		indexed := Clamp(logStart, d.indexedBefore(), logEnd)
 		start.Dispatch = min(start.Dispatch, indexed)
 		start.lowerTo(indexed, "the index ends here")
 	}
 
-	delays := first
+	deliveriesFrom := logStart
 	if d.DelaysComplete {
-		delays = Clamp(first, saved.DelaysSaved, end)
+		deliveriesFrom = Clamp(logStart, saved.DelaysSaved, logEnd)
 	}
-	start.lowerTo(delays, "the delivery progress of delayed messages was saved up to here")
+	start.lowerTo(deliveriesFrom, "the delivery progress of delayed messages was saved up to here")
 
 	for start.File < len(d.Heads)-1 && d.Heads[start.File].End <= start.Offset {
 		start.File++
@@ -133,15 +134,15 @@ func (s *Start) lowerTo(offset int64, reason string) {
 	}
 }
 
-// indexed returns the log offset below which the index has all keys. If the index still ends where
-// the checkpoint saw it end, the records from there to Positions.Indexed have no keys.
-func (d *Directory) indexed() int64 {
-	p := d.Saved.Positions
-	if !p.Known || d.IndexEnd != p.IndexEnd {
+// indexedBefore returns the log offset below which the index has all keys. If the index still ends
+// where the checkpoint saw it end, the records from there to Positions.Indexed have no keys.
+func (d *Directory) indexedBefore() int64 {
+	saved := d.Saved.Positions
+	if !saved.Known || d.IndexEnd != saved.IndexEnd {
 		return d.IndexEnd // -1 means that the whole log must be indexed
 	}
 	if d.IndexComplete || d.IndexEnd < 0 {
-		return p.Indexed
+		return saved.Indexed
 	}
 	return d.IndexEnd
 }
