@@ -15,14 +15,17 @@ type Lag struct {
 	saved    atomic.Int64 // value of synced before the last checkpoint; written by the Writer
 }
 
-// Start sets the end of the log after recovery.
+// Start initializes the Lag with the end of the log after recovery.
 func (l *Lag) Start(end int64) {
 	l.synced.Store(end)
 	l.saved.Store(end)
 }
 
-// Limit returns the log offset from which puts must wait. The checkpoint also lags by the dispatch
-// backlog, so a distance below the bound of that backlog counts as that bound.
+// Limit returns the log offset from which puts must wait for the checkpoint. It lies
+// MaxLagDistances sync distances after the last checkpoint.
 func (l *Lag) Limit(maxBacklog int64) int64 {
-	return l.saved.Load() + MaxLagDistances*max(l.distance.Load(), maxBacklog)
+	saved := l.saved.Load()
+	// The checkpoint also lags by the dispatch backlog, so allow at least that much.
+	distance := max(l.distance.Load(), maxBacklog)
+	return saved + MaxLagDistances*distance
 }

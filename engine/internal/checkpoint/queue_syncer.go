@@ -27,18 +27,18 @@ type SyncerConfig struct {
 // all queues whenever the log has grown by a certain distance. Recovery repeats all work since the
 // last such sync, which would otherwise grow with the write rate.
 type QueueSyncer struct {
-	cfg      SyncerConfig
-	next     time.Time // of the periodic run
-	syncedAt int64     // log offset of the last sync of all queues, even if it failed
-	distance int64     // bytes of log between two syncs of all queues
+	cfg          SyncerConfig
+	nextRun      time.Time // time of the next periodic run
+	syncedOffset int64     // log offset of the last sync of all queues, even if it failed
+	distance     int64     // bytes of log between two syncs of all queues
 }
 
 // NewQueueSyncer returns a QueueSyncer. The Writer must not be running yet.
 func NewQueueSyncer(cfg SyncerConfig) *QueueSyncer {
 	return &QueueSyncer{
-		cfg:      cfg,
-		next:     time.Now().Add(cfg.Interval),
-		syncedAt: cfg.Writer.saved.Positions.QueuesDurable, // recovery does not sync what it rebuilds
+		cfg:          cfg,
+		nextRun:      time.Now().Add(cfg.Interval),
+		syncedOffset: cfg.Writer.saved.Positions.QueuesDurable, // recovery does not sync what it rebuilds
 	}
 }
 
@@ -46,48 +46,51 @@ func NewQueueSyncer(cfg SyncerConfig) *QueueSyncer {
 func (q *QueueSyncer) Name() string { return "queue-flush" }
 
 // Idle implements service.Options.Idle.
-func (q *QueueSyncer) Idle() time.Duration { return min(q.cfg.UntilGrowth(), time.Until(q.next)) }
+func (q *QueueSyncer) Idle() time.Duration { return min(q.cfg.UntilGrowth(), time.Until(q.nextRun)) }
 
-// Step syncs what is due.
+// Step syncs all queues if the log has grown enough, and runs the flusher if its interval has
+// passed.
 func (q *QueueSyncer) Step(now time.Time) (int, error) {
-	defer q.publish()
+	defer q.publishSyncedOffset()
 	if err := q.syncAllIfGrown(); err != nil {
 		return 0, err
 	}
-	if now.Before(q.next) {
+	if now.Before(q.nextRun) {
 		return 0, nil
 	}
-	q.next = service.NextMultiple(now, q.cfg.Interval)
+	q.nextRun = service.NextMultiple(now, q.cfg.Interval)
 	return q.cfg.Flusher.Step(now)
 }
 
-// syncAllIfGrown syncs all queues if enough of the log has been dispatched since the last time.
+// syncAllIfGrown syncs all queues if q.distance bytes of the log have been dispatched since the
+// last such sync.
 func (q *QueueSyncer) syncAllIfGrown() error {
-	if durable := q.cfg.Flusher.Durable(); durable != nil {
-		q.syncedAt = max(q.syncedAt, durable.Offset)
+	if durable := q.cfg.Flusher.Durable(); durable != nil { // the flusher also syncs by itself
+		q.syncedOffset = max(q.syncedOffset, durable.Offset)
 	}
 	dispatched := q.cfg.Dispatch.Offset()
-	q.syncedAt = min(q.syncedAt, dispatched)
-	grown := dispatched - q.syncedAt
-	if grown < q.distance {
+	q.syncedOffset = min(q.syncedOffset, dispatched)
+	unsyncedBytes := dispatched - q.syncedOffset
+	if unsyncedBytes < q.distance {
 		return nil
 	}
 
 	// The distance is costly to compute, so it is updated only when the old one has been reached.
 	q.distance = max(commitlog.MostFlushBytes, q.cfg.Queues.SyncDistance())
 	q.cfg.Writer.Lag.distance.Store(q.distance)
-	if grown < q.distance {
+	if unsyncedBytes < q.distance {
 		return nil
 	}
-	q.syncedAt = dispatched
+	q.syncedOffset = dispatched
 	return q.cfg.Flusher.SyncAll()
 }
 
-// publish tells the Writer how far the syncs have come.
-func (q *QueueSyncer) publish() {
+// publishSyncedOffset passes syncedOffset to the checkpoint writer and wakes it, if the offset has
+// advanced.
+func (q *QueueSyncer) publishSyncedOffset() {
 	synced := &q.cfg.Writer.Lag.synced
-	if q.syncedAt > synced.Load() {
-		synced.Store(q.syncedAt)
+	if q.syncedOffset > synced.Load() {
+		synced.Store(q.syncedOffset)
 		q.cfg.WriterWaker.Wake()
 	}
 }

@@ -57,7 +57,8 @@ func (w *Writer) Name() string { return "checkpoint" }
 // NoteLogDurable records the flushed offset. The commit log calls it after each flush.
 func (w *Writer) NoteLogDurable(offset int64) error { return w.file.NoteLogDurable(offset) }
 
-// Step saves the checkpoint if it has changed.
+// Step saves the checkpoint if it has changed. It then advances Lag, even after an error, so that
+// puts that wait for the checkpoint can continue.
 func (w *Writer) Step(time.Time) (int, error) {
 	synced := w.Lag.synced.Load()
 	err := w.Update()
@@ -65,8 +66,9 @@ func (w *Writer) Step(time.Time) (int, error) {
 	return 0, err
 }
 
-// Update saves the current checkpoint. Before that it saves two lists that recovery also needs: the
-// corrupt log ranges to skip, and the log offsets at which the store time decreases.
+// Update saves the current checkpoint. First it saves two lists that recovery also needs: the
+// corrupt log ranges to skip, and the clock jumps (log offsets at which the store time decreases).
+// It also syncs the index if that is due.
 func (w *Writer) Update() error {
 	if len(w.unsavedSkipped) > 0 {
 		if err := w.SaveSkipped(w.unsavedSkipped); err != nil {
@@ -86,7 +88,7 @@ func (w *Writer) Update() error {
 			return err
 		}
 	}
-	w.syncIndex(next.Positions)
+	w.syncIndexIfDue(next.Positions)
 	return w.Save(next)
 }
 
@@ -96,9 +98,9 @@ func (w *Writer) Current() storedir.Checkpoint {
 	if ms := w.Log.DurableMs(); ms > 0 {
 		next.CommitLogMs = ms
 	}
-	p := &next.Positions
-	p.Known = true
-	p.LogDurable = w.Log.Flushed()
+	positions := &next.Positions
+	positions.Known = true
+	positions.LogDurable = w.Log.Flushed()
 	if w.Dispatch != nil {
 		next.Replicated = w.replicated
 		if w.replicated {
@@ -107,7 +109,7 @@ func (w *Writer) Current() storedir.Checkpoint {
 	}
 	if w.QueueFlush != nil {
 		if durable := w.QueueFlush.Durable(); durable != nil {
-			p.QueuesDurable, p.QueuesSum = durable.Offset, durable.Sum
+			positions.QueuesDurable, positions.QueuesSum = durable.Offset, durable.Sum
 			if durable.StoreMs > 0 {
 				next.ConsumeQueueMs = durable.StoreMs
 			}
@@ -116,12 +118,12 @@ func (w *Writer) Current() storedir.Checkpoint {
 	if w.Index != nil {
 		// Save the time even if it is 0, because rebuilt index files have the times of lost ones.
 		next.IndexMs = w.Index.DurableMs()
-		p.Indexed, p.IndexEnd = w.Dispatch.Indexed()
-		p.IndexSlotsSum = w.Index.SlotsSum()
+		positions.Indexed, positions.IndexEnd = w.Dispatch.Indexed()
+		positions.IndexSlotsSum = w.Index.SlotsSum()
 	}
 	if w.Delivery != nil {
 		if covered := w.Delivery.Covered(); covered != nil {
-			p.DelaysSaved, p.DelaysSum = covered.LogOffset, covered.Sum
+			positions.DelaysSaved, positions.DelaysSum = covered.LogOffset, covered.Sum
 		}
 	}
 	return next
@@ -164,11 +166,12 @@ func (w *Writer) SaveSkipped(skipped commitlog.Ranges) error {
 // indexSyncBytes is how much of the log recovery may have to read for lost index items.
 const indexSyncBytes = 128 << 20
 
-// syncIndex syncs the index items if losing them would be costly. Recovery would then read the log
-// from the last surviving key on, however old that is.
-func (w *Writer) syncIndex(p storedir.Positions) {
+// syncIndexIfDue syncs new index items once indexSyncBytes of the log have been indexed after the
+// last synced key. If the items were lost, recovery would have to read the log from that key on.
+func (w *Writer) syncIndexIfDue(p storedir.Positions) {
 	hasNewItems := w.Index != nil && p.IndexEnd >= w.indexSynced
-	if !hasNewItems || p.Indexed-w.indexSynced < indexSyncBytes {
+	unsyncedBytes := p.Indexed - w.indexSynced
+	if !hasNewItems || unsyncedBytes < indexSyncBytes {
 		return
 	}
 	// The checkpoint is valid without this sync, and the index reports lost writes itself.
