@@ -47,23 +47,27 @@ type Gate struct {
 	cfg Config
 	// maxUndispatched is the bound that the volume sets for the dispatch backlog, in bytes.
 	maxUndispatched int64
-	// freeTo is the log offset below which the backlog cannot exceed its bound. It spares most puts
-	// from reading watermarks that other CPUs write.
-	freeTo atomic.Int64
-	line   *waits.Line  // the waiting puts, of which the first one polls
-	cause  atomic.Int64 // the waits.Cause that has last held up a put
+	// noWaitBefore is the log offset below which no backlog can exceed its bound. It spares most
+	// puts from reading watermarks that other CPUs write.
+	noWaitBefore atomic.Int64
+	line         *waits.Line  // the waiting puts, of which the first one polls
+	cause        atomic.Int64 // the waits.Cause that has last held up a put
 }
 
 // NewGate returns a Gate for the given parts.
 func NewGate(cfg Config) *Gate {
-	bound := cmp.Or(cfg.VolumeBytes/undispatchedShare, math.MaxInt64)
-	return &Gate{cfg: cfg, maxUndispatched: bound, line: waits.NewLine()}
+	maxUndispatched := cfg.VolumeBytes / undispatchedShare
+	if maxUndispatched == 0 { // the size of the volume is unknown
+		maxUndispatched = math.MaxInt64
+	}
+	return &Gate{cfg: cfg, maxUndispatched: maxUndispatched, line: waits.NewLine()}
 }
 
 // Wait returns when a put may continue, or fails with segment.ErrOverloaded, dispatch.ErrStopped or
 // commitlog.ErrClosing.
 func (g *Gate) Wait(d *segment.Deadline) error {
-	if !g.line.Reserved() && !g.mustWait() {
+	mayPass := !g.line.Reserved() && !g.mustWait()
+	if mayPass {
 		return g.cfg.Dispatch.Failure()
 	}
 	began := time.Now()
@@ -72,15 +76,17 @@ func (g *Gate) Wait(d *segment.Deadline) error {
 	return cmp.Or(g.cfg.Dispatch.Failure(), err)
 }
 
-// waitInLine waits for the earlier puts, and then polls until there is no laggard.
+// waitInLine waits for the earlier puts to leave the line, and then polls until the background work
+// has caught up. The polling interval grows with the wait.
 func (g *Gate) waitInLine(d *segment.Deadline) error {
 	if !g.line.Join(d.Done()) {
 		return d.Err(g.lastCause())
 	}
 	defer g.line.Leave()
-	firstSince := time.Now()
+	pollingSince := time.Now()
 	for g.mustWait() {
-		interval := min(max(time.Since(firstSince)/pollShare, shortestPoll), longestPoll)
+		interval := time.Since(pollingSince) / pollShare
+		interval = min(max(interval, shortestPoll), longestPoll)
 		if err := g.pause(interval, d); err != nil {
 			return err
 		}
@@ -88,10 +94,11 @@ func (g *Gate) waitInLine(d *segment.Deadline) error {
 	return nil
 }
 
-// pause sleeps until the next poll. Any room that appears meanwhile is kept for the waiting puts.
+// pause sleeps until the next poll. It reserves the line, so that new puts cannot overtake the
+// waiting ones meanwhile.
 func (g *Gate) pause(interval time.Duration, d *segment.Deadline) error {
 	g.line.Reserve()
-	defer g.line.Reserve() // also for those that join during the pause
+	defer g.line.Reserve() // again, to cover the puts that join during the pause
 	select {
 	case <-time.After(interval):
 		return nil
@@ -102,9 +109,10 @@ func (g *Gate) pause(interval time.Duration, d *segment.Deadline) error {
 	}
 }
 
-// mustWait reports whether there is a laggard, and records it for lastCause.
+// mustWait reports whether puts must wait for background work, and records the cause for lastCause.
+// Puts do not wait if the log or dispatch has failed.
 func (g *Gate) mustWait() bool {
-	cause := g.laggard()
+	cause := g.waitCause()
 	if cause == waits.None || g.cfg.Log.Failure() != nil { // the append reports a failure
 		return false
 	}
@@ -117,28 +125,30 @@ func (g *Gate) mustWait() bool {
 
 func (g *Gate) lastCause() waits.Cause { return waits.Cause(g.cause.Load()) }
 
-// laggard returns what puts must wait for, or waits.None.
-func (g *Gate) laggard() waits.Cause {
+// waitCause returns the background work that puts must wait for, or waits.None. If all backlogs are
+// within their bounds, it caches in noWaitBefore how far the log may grow until the next check.
+func (g *Gate) waitCause() waits.Cause {
 	if g.cfg.Cleaner.MustWait() {
 		return waits.Retention
 	}
-	end := g.cfg.Log.Appended()
-	if end < g.freeTo.Load() {
+	logEnd := g.cfg.Log.Appended()
+	if logEnd < g.noWaitBefore.Load() {
 		return waits.None
 	}
-	room, cause := g.leastRoom(end)
+	room, cause := g.leastRoom(logEnd)
 	if room <= 0 {
 		return cause
 	}
-	g.freeTo.Store(end + room)
+	g.noWaitBefore.Store(logEnd + room)
 	return waits.None
 }
 
-// leastRoom returns by how many bytes the log may grow beyond end until a backlog reaches its
-// bound, and which backlog that is.
-func (g *Gate) leastRoom(end int64) (room int64, cause waits.Cause) {
+// leastRoom returns how many more bytes may be appended before the flush, dispatch or checkpoint
+// backlog reaches its bound, and which of the three reaches it first. If the checkpoint has no room
+// left, leastRoom also wakes the queue syncer.
+func (g *Gate) leastRoom(logEnd int64) (room int64, cause waits.Cause) {
 	bound := g.cfg.Log.MaxBacklog()
-	unflushed := end - g.cfg.Log.Flushed()
+	unflushed := logEnd - g.cfg.Log.Flushed()
 	room, cause = bound-unflushed, waits.FlushBacklog
 	dispatcher := g.cfg.Dispatch
 	if dispatcher == nil {
