@@ -26,7 +26,8 @@ type Prefetcher struct {
 	aheadBytes int64 // prefetched, but not decoded yet
 }
 
-// Advance starts loading the next records. It must be called for each of the entries in turn.
+// Advance prefetches records until about prefetchBytes are loaded ahead, and then counts the record
+// of current as decoded. Call it for each of the entries in turn.
 func (p *Prefetcher) Advance(log *commitlog.Log, entries *consumequeue.Entries, current consumequeue.Entry) {
 	for p.next < p.Limit && p.aheadBytes < prefetchBytes {
 		e := entries.At(p.next)
@@ -36,14 +37,14 @@ func (p *Prefetcher) Advance(log *commitlog.Log, entries *consumequeue.Entries, 
 			log.Prefetch(e.PhysicalOffset, prefetchEnd)
 			log.Prefetch(e.PhysicalOffset+int64(e.Size)-prefetchEnd, prefetchEnd)
 		}
-		p.aheadBytes += prefetched(e)
+		p.aheadBytes += prefetchSize(e)
 		p.next++
 	}
-	p.aheadBytes -= prefetched(current)
+	p.aheadBytes -= prefetchSize(current)
 }
 
-// prefetched returns the number of bytes that Advance loads for the queue entry e.
-func prefetched(e consumequeue.Entry) int64 {
+// prefetchSize returns the number of bytes that Advance loads for the queue entry e.
+func prefetchSize(e consumequeue.Entry) int64 {
 	if e.Size <= prefetchWhole {
 		return int64(e.Size)
 	}

@@ -1,7 +1,6 @@
 package logio
 
 import (
-	"cmp"
 	"errors"
 	"fmt"
 
@@ -20,8 +19,9 @@ func (r *Reader) Bounds(q *consumequeue.Queue) (first, next int64) {
 	return q.MinIn(r.log.Min()), q.Max()
 }
 
-// Queued is like At for the message at an offset of q, whose queue entry points to the log offset
-// physical. The error is ErrNotFound only if the message was deleted or lies in a skipped range.
+// Queued reads the message at a queue offset of q into rec, like At. physical is the log offset
+// from its queue entry. If another record or no record starts there, Queued reports corruption. The
+// error is ErrNotFound only if the message was deleted or lies in a skipped range.
 func (r *Reader) Queued(rec *message.Record, q consumequeue.NamedQueue, offset, physical int64) (segment.View, error) {
 	view, err := r.At(rec, physical, 0)
 	if err == nil && !IsAt(rec, q.Topic, q.ID, offset) {
@@ -32,7 +32,9 @@ func (r *Reader) Queued(rec *message.Record, q consumequeue.NamedQueue, offset, 
 		view.Release()
 	}
 	if errors.Is(err, commitlog.ErrNotFound) {
-		err = cmp.Or(r.checkAbsence(q, offset, physical), err)
+		if entryErr := r.checkAbsence(q, offset, physical); entryErr != nil {
+			err = entryErr
+		}
 	}
 	if err != nil {
 		return segment.View{}, err
@@ -58,42 +60,45 @@ func (r *Reader) checkAbsence(q consumequeue.NamedQueue, offset, physical int64)
 	return commitlog.Corruption(file, position, reason)
 }
 
-// Placeholders examines the consecutive placeholders around an offset of q, and returns the queue
-// offset after them. They represent messages that the log did not have when the queue was rebuilt.
-// That is corruption, unless their part of the log was deleted or has a skipped range.
+// Placeholders returns the queue offset after the consecutive placeholder entries at offset. A
+// placeholder stands for a message that was not in the log when the queue was rebuilt. Placeholders
+// also returns a corruption error, unless the messages were deleted or their part of the log has a
+// skipped range.
 func (r *Reader) Placeholders(q consumequeue.NamedQueue, offset int64) (next int64, err error) {
-	next, from, to, err := q.Gap(offset)
+	next, logFrom, logTo, err := q.Gap(offset)
 	if err != nil {
 		return offset, Unreadable(err)
 	}
-	if offset < q.Min() || from < r.log.Min() || r.log.Skipped().Overlap(from, to) {
+	deleted := offset < q.Min() || logFrom < r.log.Min()
+	if deleted || r.log.Skipped().Overlap(logFrom, logTo) {
 		return next, nil
 	}
 	file, position := q.Place(offset)
 	reason := fmt.Errorf("no record was found for the queue offsets [%d, %d), which should follow log offset %d",
-		offset, next, from)
+		offset, next, logFrom)
 	return next, commitlog.Corruption(file, position, reason)
 }
 
-// IsAt reports whether rec is the message at the given offset of a queue.
+// IsAt reports whether rec is the message at the given offset of a queue. For a light queue, it
+// checks only that rec lists the queue.
 func IsAt(rec *message.Record, topic string, queueID int32, offset int64) bool {
 	inOwnQueue := rec.QueueOffset == offset && rec.QueueID == queueID && rec.Topic.Is(topic)
-	return inOwnQueue || isLight(rec, topic, queueID)
+	return inOwnQueue || listsLightQueue(rec, topic, queueID)
 }
 
-// isLight reports whether a record lists the given queue as one of its light message queues
+// listsLightQueue reports whether a record lists the given queue as one of its light message queues
 // (RocketMQ's LMQ).
-func isLight(rec *message.Record, topic string, queueID int32) bool {
-	for place := range rec.LightPositions() {
-		if place.QueueID == queueID && place.Topic.Is(topic) {
+func listsLightQueue(rec *message.Record, topic string, queueID int32) bool {
+	for position := range rec.LightPositions() {
+		if position.QueueID == queueID && position.Topic.Is(topic) {
 			return true
 		}
 	}
 	return false
 }
 
-// IsMissing reports whether the queue entry e has been lost and reads as zeros. That happens if its
-// file was truncated, or if a process was killed while restoring it.
+// IsMissing reports whether the queue entry e reads as zeros although it has not been deleted. That
+// happens if its file was truncated, or if a process was killed while restoring the entry.
 func IsMissing(q *consumequeue.Queue, entries *consumequeue.Entries, offset int64, e consumequeue.Entry) bool {
 	return !e.Valid() && !entries.Revoked() && offset >= q.Min()
 }

@@ -36,7 +36,7 @@ func (w *Writer) Put(ctx context.Context, m *message.Message, plan *message.Plan
 	d := segment.Deadline{Context: ctx, Timeout: w.AppendTimeout, Counters: w.Waits}
 	defer d.Stop()
 	var pos commitlog.Position
-	err := w.write(&d, func() (err error) {
+	err := w.admitAndAppend(&d, func() (err error) {
 		pos, err = w.Log.Append(m, plan, &d)
 		return err
 	})
@@ -55,12 +55,13 @@ func (w *Writer) AppendBatch(
 ) error {
 	d := segment.Deadline{Context: ctx, Timeout: w.AppendTimeout, Counters: w.Waits}
 	defer d.Stop()
-	return w.write(&d, func() error { return w.Log.AppendBatch(batch, plans, positions, &d) })
+	return w.admitAndAppend(&d, func() error { return w.Log.AppendBatch(batch, plans, positions, &d) })
 }
 
-// write admits a put and calls its append function. Another program can fill the disk at any time.
-// If the append finds no space, write therefore tries again for as long as retention frees some.
-func (w *Writer) write(d *segment.Deadline, appendRecords func() error) error {
+// admitAndAppend waits until a put is admitted, and calls appendRecords. Another program can fill
+// the disk at any time. If the append finds no space, it is therefore retried for as long as
+// retention frees files.
+func (w *Writer) admitAndAppend(d *segment.Deadline, appendRecords func() error) error {
 	if err := w.admit(d); err != nil {
 		return err
 	}
@@ -83,7 +84,8 @@ func (w *Writer) write(d *segment.Deadline, appendRecords func() error) error {
 	}
 }
 
-// admit returns nil when a put may append, and otherwise the reason why it is rejected.
+// admit applies back-pressure: it waits until a put may append. It returns an error if the disk is
+// full or the wait fails.
 func (w *Writer) admit(d *segment.Deadline) error {
 	if err := w.Cleaner.Rejection(); err != nil {
 		return err
