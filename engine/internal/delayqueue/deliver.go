@@ -64,13 +64,14 @@ func (d *Queues) Deliver(level int, offset int64, entry schedule.Entry) error {
 	return err
 }
 
-// putUnlessDeleted delivers m, whose original is at the log offset source, to those of its
-// destinations that have not been deleted since.
-func (d *Queues) putUnlessDeleted(m *message.Message, source int64) error {
+// putUnlessDeleted delivers m, unless its topic was deleted after the original message was put at
+// the log offset originalOffset. Light queues that were deleted since then are removed from m.
+func (d *Queues) putUnlessDeleted(m *message.Message, originalOffset int64) error {
 	return d.Dispatch.WithDeletions(func(deleted storedir.DeletedTopics) error {
-		isDeleted := func(topic string) bool { return source < deleted[topic].Before }
-		// Deletions before the start of the log are forgotten, so an older message may be affected.
-		if isDeleted(m.Topic) || source < d.Log.Min() {
+		isDeleted := func(topic string) bool { return originalOffset < deleted[topic].Before }
+		// The store forgets deletions before the start of the log. If the original is that old, its
+		// topic may have been deleted too.
+		if isDeleted(m.Topic) || originalOffset < d.Log.Min() {
 			return nil
 		}
 		if len(deleted) > 0 {
@@ -80,7 +81,7 @@ func (d *Queues) putUnlessDeleted(m *message.Message, source int64) error {
 		if err != nil {
 			return err
 		}
-		d.last = pos
+		d.lastDelivered = pos
 		return nil
 	})
 }
@@ -114,11 +115,11 @@ func (d *Queues) putAgain(m *message.Message) (commitlog.Position, error) {
 	if !isRejected(err) {
 		return pos, err
 	}
-	reason := err
+	rejection := err
 	pos, err = d.putWithout(m, message.PropertyLightQueues)
 	if err == nil {
 		d.Logger.Warn("a delayed message was delivered to its main queue but not to its light message queues (LMQ)",
-			"topic", m.Topic, "queue", m.QueueID, "reason", reason)
+			"topic", m.Topic, "queue", m.QueueID, "reason", rejection)
 	}
 	return pos, err
 }

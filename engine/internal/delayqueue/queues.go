@@ -25,8 +25,8 @@ type Queues struct {
 	Delays   message.DelayLevels
 	Logger   *slog.Logger
 
-	saves int64              // number of calls to Save
-	last  commitlog.Position // the most recently delivered message
+	saves         int64 // number of calls to Save
+	lastDelivered commitlog.Position
 }
 
 // queueID returns the queue of the schedule topic in which the messages of a delay level wait.
@@ -54,7 +54,7 @@ func (d *Queues) Levels() []int {
 	return levels
 }
 
-// Bounds implements schedule.Store.
+// Bounds implements schedule.Store. It returns the range of readable offsets in a level's queue.
 func (d *Queues) Bounds(level int) (first, next int64) {
 	return d.Reader.Bounds(d.queue(level))
 }
@@ -66,7 +66,9 @@ func (d *Queues) End(level int) int64 {
 	return max(next, d.Log.NextQueueOffset(message.ScheduleTopic, queueID(level)))
 }
 
-// Entry implements schedule.Store.
+// Entry implements schedule.Store. It returns the log offset and the delivery time of a delayed
+// message. For a permanently lost message it returns lostEntry and true. It returns false if the
+// queue entry cannot be read.
 func (d *Queues) Entry(level int, offset int64) (schedule.Entry, bool) {
 	q := d.queue(level)
 	if q == nil {
@@ -79,7 +81,9 @@ func (d *Queues) Entry(level int, offset int64) (schedule.Entry, bool) {
 	if ext, extended := q.Extended(entry.TagsCode); extended {
 		entry.TagsCode = ext.TagsCode
 	}
-	if entry.TagsCode <= math.MaxInt32 { // a tag hash, not a time
+	// In these queues, the tags code normally holds the delivery time.
+	isTagHash := entry.TagsCode <= math.MaxInt32
+	if isTagHash {
 		entry.TagsCode = d.dueMs(entry)
 	}
 	return schedule.Entry{PhysicalOffset: entry.PhysicalOffset, DeliverAtMs: entry.TagsCode}, true
@@ -118,7 +122,8 @@ func (d *Queues) dueMs(entry consumequeue.Entry) int64 {
 	return rec.TagsCode(d.Delays)
 }
 
-// StoredMs implements schedule.Store.
+// StoredMs implements schedule.Store. It returns the store time of the entry's message, or 0 if the
+// message cannot be read.
 func (d *Queues) StoredMs(entry schedule.Entry) int64 {
 	var rec message.Record
 	view, err := d.Reader.At(&rec, entry.PhysicalOffset, 0)
@@ -129,12 +134,13 @@ func (d *Queues) StoredMs(entry schedule.Entry) int64 {
 	return rec.StoreTimestamp
 }
 
-// Sync implements schedule.Store.
+// Sync implements schedule.Store. With synchronous flush, it waits until the last delivered message
+// is on disk.
 func (d *Queues) Sync() error {
 	if !d.Writer.Durable {
 		return nil
 	}
-	return d.Writer.AwaitDurable(logio.NoContext, d.last)
+	return d.Writer.AwaitDurable(logio.NoContext, d.lastDelivered)
 }
 
 // Save implements schedule.Store. It flushes the delivered messages before it saves the progress,

@@ -8,9 +8,10 @@ import (
 	"commitlab/engine/message"
 )
 
-// WarnChangedLevels logs a warning for each delay level whose waiting messages were put with a
-// different delay than is now configured. The warning quotes option, the text of the levels.
-func (d *Queues) WarnChangedLevels(delivery *schedule.Service, option string) {
+// WarnChangedLevels logs a warning for each delay level whose first waiting message was put with a
+// different delay than is now configured. delayLevels is the value of the option, which the warning
+// quotes.
+func (d *Queues) WarnChangedLevels(delivery *schedule.Service, delayLevels string) {
 	for _, waiting := range delivery.Waiting(0, math.MaxInt64) {
 		var rec message.Record
 		view, err := d.Reader.At(&rec, waiting.First.PhysicalOffset, 0)
@@ -19,12 +20,13 @@ func (d *Queues) WarnChangedLevels(delivery *schedule.Service, option string) {
 		}
 		delayMs := waiting.First.DeliverAtMs - rec.StoreTimestamp
 		view.Release()
-		if waiting.Level <= len(d.Delays) && delayMs == d.Delays[waiting.Level-1] {
+		unchanged := waiting.Level <= len(d.Delays) && delayMs == d.Delays[waiting.Level-1]
+		if unchanged {
 			continue
 		}
 		d.Logger.Warn("delayed messages were put with different delayLevels than are configured now; they keep their original delivery time",
 			"level", waiting.Level, "messages", waiting.Messages,
-			"delay", time.Duration(delayMs)*time.Millisecond, "delayLevels", option)
+			"delay", time.Duration(delayMs)*time.Millisecond, "delayLevels", delayLevels)
 	}
 }
 
@@ -39,7 +41,8 @@ func (d *Queues) WarnTimers() {
 	if err != nil {
 		d.Logger.Warn("cannot read which timer messages RocketMQ has delivered", "err", err)
 	}
-	if pending := next - max(first, delivered); pending > 0 {
+	firstPending := max(first, delivered)
+	if pending := next - firstPending; pending > 0 {
 		d.Logger.Warn("the store contains timer messages (with an exact delivery time); this engine has no timer, so only RocketMQ 5 can deliver those that are still pending",
 			"topic", message.TimerTopic, "messages", pending)
 	}
