@@ -18,10 +18,10 @@ type Broker struct {
 
 // A backlog is the range of a queue that a consumer group of a RocketMQ broker has not read.
 type backlog struct {
-	reader string // "topic@group"
-	topic  string
-	queue  *consumequeue.Queue
-	from   int64 // queue offset of the first unread message that is still stored
+	topicAndGroup string // "topic@group"
+	topic         string
+	queue         *consumequeue.Queue
+	from          int64 // queue offset of the first unread message that is still stored
 }
 
 // LoadBroker finds the messages that the broker's consumer groups have not read, in a log that
@@ -32,17 +32,18 @@ func LoadBroker(dir storedir.Layout, queues *consumequeue.Table, logMin int64, l
 		logger.Warn("cannot check whether the broker's consumer groups have read the messages that are deleted",
 			"err", err)
 	}
-	br := &Broker{dir: dir, logger: logger}
-	for reader, byID := range offsets {
-		topic, _, _ := strings.Cut(reader, "@")
-		for id, offset := range byID {
+	broker := &Broker{dir: dir, logger: logger}
+	for topicAndGroup, offsetByQueue := range offsets {
+		topic, _, _ := strings.Cut(topicAndGroup, "@")
+		for id, offset := range offsetByQueue {
 			if q := queues.Get(topic, id); q != nil {
 				from := max(offset, q.MinIn(logMin))
-				br.backlogs = append(br.backlogs, backlog{reader: reader, topic: topic, queue: q, from: from})
+				unread := backlog{topicAndGroup: topicAndGroup, topic: topic, queue: q, from: from}
+				broker.backlogs = append(broker.backlogs, unread)
 			}
 		}
 	}
-	return br
+	return broker
 }
 
 // WarnUnreadBefore logs how many unread messages lie before a log offset. It advances
@@ -51,8 +52,8 @@ func (br *Broker) WarnUnreadBefore(logMin int64) {
 	br.warnUnread(func(b backlog) int64 { return b.queue.MinIn(logMin) })
 }
 
-// WarnDeletedTopic logs what the deletion of a topic means for the RocketMQ broker, if any, that
-// uses the store directory. Call it before the deletion.
+// WarnDeletedTopic logs a warning if the broker's consumer groups have unread messages in a topic,
+// and another if the broker's topic table lists the topic. Call it before deleting the topic.
 func (br *Broker) WarnDeletedTopic(topic string) {
 	br.warnUnread(func(b backlog) int64 {
 		if b.topic != topic {
@@ -66,13 +67,13 @@ func (br *Broker) WarnDeletedTopic(topic string) {
 	}
 }
 
-// warnUnread logs how many messages of the backlogs a deletion removes. The function deletedTo
-// returns the queue offset below which a backlog's messages are deleted.
+// warnUnread logs how many unread messages each consumer group loses in a deletion. deletedTo
+// returns the queue offset below which the messages of a backlog's queue are deleted.
 func (br *Broker) warnUnread(deletedTo func(backlog) int64) {
 	unread := make(map[string]int64)
 	for _, b := range br.backlogs {
-		if n := deletedTo(b) - b.from; n > 0 {
-			unread[b.reader] += n
+		if lost := deletedTo(b) - b.from; lost > 0 {
+			unread[b.topicAndGroup] += lost
 		}
 	}
 	if len(unread) > 0 {

@@ -41,9 +41,9 @@ type Inspection struct {
 
 // A waitingRecord is a delayed message that the saved delivery progress shows as undelivered.
 type waitingRecord struct {
-	offset int64 // commit log offset
-	level  int
-	timed  bool // a queue entry holds the delivery time
+	offset          int64 // commit log offset
+	level           int
+	hasDeliveryTime bool // a queue entry holds the delivery time
 }
 
 // NewInspection returns an Inspection that has seen no record yet.
@@ -60,24 +60,29 @@ func (in *Inspection) Visit(rec *message.Record) {
 	in.mu.Lock()
 	defer in.mu.Unlock()
 	in.waiting = append(in.waiting, waitingRecord{
-		offset: rec.PhysicalOffset,
-		level:  level,
-		timed:  rec.IsTagsCode(in.delays.DeliveryTimes[rec.PhysicalOffset]),
+		offset:          rec.PhysicalOffset,
+		level:           level,
+		hasDeliveryTime: rec.IsTagsCode(in.delays.DeliveryTimes[rec.PhysicalOffset]),
 	})
 }
 
-// Conclude takes over the results of opener.Inspect. It returns ErrDelayLevels if recovery would
-// have to guess a delivery time.
+// Conclude completes the inspection with the results of opener.Inspect. It forgets the delayed
+// messages that were delivered or that recovery will truncate. It returns ErrDelayLevels if
+// recovery would have to guess the delivery time of a remaining one.
 func (in *Inspection) Conclude(opener *recovery.Opener) error {
 	in.opener = opener
 	in.deleted = opener.DeletedTopics()
 	delivered := opener.Delivered()
-	in.waiting = slices.DeleteFunc(in.waiting, func(w waitingRecord) bool {
-		_, isDelivered := slices.BinarySearch(delivered[w.level], w.offset)
-		return isDelivered || w.offset >= opener.End.Offset
-	})
+	var stillWaiting []waitingRecord
 	for _, w := range in.waiting {
-		if !w.timed && !in.delays.LevelsGiven {
+		_, isDelivered := slices.BinarySearch(delivered[w.level], w.offset)
+		if !isDelivered && w.offset < opener.End.Offset {
+			stillWaiting = append(stillWaiting, w)
+		}
+	}
+	in.waiting = stillWaiting
+	for _, w := range in.waiting {
+		if !w.hasDeliveryTime && !in.delays.LevelsGiven {
 			return fmt.Errorf("%w: the delivery time of the delayed message at log offset %d is unknown, because its queue entry is lost",
 				ErrDelayLevels, w.offset)
 		}
@@ -97,21 +102,28 @@ func (in *Inspection) QueuesOf(topic string) int {
 		}
 	}
 	for key, span := range in.opener.End.Queues {
-		if key.Topic == topic && span.To > in.deleted[topic].BeforeIn(key.ID) {
+		hasLiveRecords := key.Topic == topic && span.To > in.deleted[topic].BeforeIn(key.ID)
+		if hasLiveRecords {
 			ids[key.ID] = true
 		}
 	}
 	return len(ids)
 }
 
-// AwaitsDelayed reports whether a delayed message waits for a topic or light queue.
+// AwaitsDelayed reports whether a delayed message has yet to be delivered to a topic or light
+// queue. It checks the messages in the delay queues, and then the ones that the log scan found.
 func (in *Inspection) AwaitsDelayed(topic string) bool {
 	for offset := range in.delays.DeliveryTimes {
 		if in.waitsFor(topic, offset) {
 			return true
 		}
 	}
-	return slices.ContainsFunc(in.waiting, func(w waitingRecord) bool { return in.waitsFor(topic, w.offset) })
+	for _, w := range in.waiting {
+		if in.waitsFor(topic, w.offset) {
+			return true
+		}
+	}
+	return false
 }
 
 // waitsFor reports whether the delayed message at a log offset has yet to be delivered to topic.
@@ -151,7 +163,9 @@ func (in *Inspection) Expired(policy retention.Policy, delivery *schedule.Servic
 	if in.opener.Replicated() {
 		state.Limit = min(end, in.opener.Saved.ConfirmOffset)
 	}
-	for _, w := range in.waiting { // some of these messages may not be in their queues yet
+	// state.Delayed is 1 + the log offset of the oldest undelivered message, or 0 if there is none.
+	// Include the scanned messages, which may not be in their queues yet.
+	for _, w := range in.waiting {
 		if state.Delayed == 0 || w.offset < state.Delayed {
 			state.Delayed = w.offset + 1
 		}

@@ -93,8 +93,8 @@ func removeQueues(dir storedir.Layout, queues []string) error {
 	return errors.Join(errs...)
 }
 
-// IndexHasTags reports whether the old index has items for tags. An unreadable index is a reason
-// for a repair, so it must not make the repair fail.
+// IndexHasTags reports whether the index in dir has items for tags. If the index is unreadable, it
+// only logs a warning, because a repair must be able to replace such an index.
 func IndexHasTags(ctx context.Context, dir storedir.Layout, logger *slog.Logger) bool {
 	found, err := audit.IndexHasTags(ctx, string(dir))
 	if err != nil && ctx.Err() == nil {
