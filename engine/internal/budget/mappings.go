@@ -37,24 +37,24 @@ type MappingNeed struct {
 // commit log, the consume queues and the index. It adds room for the log to grow to MaxLogBytes,
 // and for new files that are created before old ones are deleted. A directory that cannot be listed
 // counts as empty.
-func EstimateMappings(f StoreFiles) MappingNeed {
-	n := MappingNeed{Program: programMappings + int(openStores.mappings.Load())}
-	n.Log = countFiles(f.Dir.CommitLog())
-	if f.MaxLogBytes > 0 {
-		filesAtLimit := (f.MaxLogBytes + f.LogFileBytes - 1) / f.LogFileBytes
-		n.Log = max(n.Log, int(filesAtLimit))
+func EstimateMappings(store StoreFiles) MappingNeed {
+	need := MappingNeed{Program: programMappings + int(openStores.mappings.Load())}
+	need.Log = countFiles(store.Dir.CommitLog())
+	if store.MaxLogBytes > 0 {
+		filesAtLimit := (store.MaxLogBytes + store.LogFileBytes - 1) / store.LogFileBytes
+		need.Log = max(need.Log, int(filesAtLimit))
 	}
-	n.Ahead = 2 // the next log file, and one that is being deleted
-	if f.Queues != nil {
-		var queues int
-		n.Queues, queues = f.Queues.Files()
-		n.Ahead += queues
-		if f.Indexed {
-			n.Index = countFiles(f.Dir.Index())
-			n.Ahead++
+	need.Ahead = 2 // the next log file, and one that is being deleted
+	if store.Queues != nil {
+		var queueCount int
+		need.Queues, queueCount = store.Queues.Files()
+		need.Ahead += queueCount // one new file for each queue
+		if store.Indexed {
+			need.Index = countFiles(store.Dir.Index())
+			need.Ahead++
 		}
 	}
-	return n
+	return need
 }
 
 // countFiles returns the number of files in dir, not counting hidden files.

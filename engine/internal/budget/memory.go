@@ -33,8 +33,8 @@ type Memory struct {
 	QueuedLog int64 // the length of log whose queue entries stay in the page cache
 }
 
-// DivideMemory derives all shares from that of the log. Without direct reads, the kernel decides
-// what stays cached.
+// DivideMemory returns the size of each cache, given that logBytes of the log stay in the page
+// cache. Without direct reads only Log is set, because the kernel decides what stays cached.
 func DivideMemory(logBytes int64, directReads bool) Memory {
 	if !directReads {
 		return Memory{Log: logBytes}

@@ -33,18 +33,19 @@ func (s *Share) Release() {
 	openStores.mappings.Add(-s.mappings)
 }
 
-// UnflushedFiles returns the function that gives the number of log files that a store may leave
-// unflushed. Each holds a descriptor, and those of all stores together may take a sixteenth.
+// UnflushedFiles returns a function that reports how many log files one store may leave unflushed.
+// Each such file holds a descriptor. The open stores share a sixteenth of the process's descriptor
+// limit equally.
 func UnflushedFiles() func() int64 {
-	all := int64(fsutil.DescriptorLimit()) / 16
+	processLimit := int64(fsutil.DescriptorLimit()) / 16
 	return func() int64 {
 		stores := max(openStores.count.Load(), 1)
-		return max(all/stores, 1)
+		return max(processLimit/stores, 1)
 	}
 }
 
-// MostMappedQueues returns the largest number of mapped queues that the limits of the process
-// allow. Each needs a descriptor and at least one mapping, and together they may take a quarter.
+// MostMappedQueues returns how many queues the process may map. Each queue needs a descriptor and
+// at least one mapping, so the result is a quarter of the lower of these two system limits.
 func MostMappedQueues() int {
 	limit := fsutil.DescriptorLimit()
 	if mappings, err := fsutil.MapCountLimit(); err == nil {
