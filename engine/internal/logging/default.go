@@ -6,7 +6,8 @@ import (
 	"log/slog"
 )
 
-// Default returns the logger of a store whose options name none.
+// Default returns the logger to use if the options have none. It passes only warnings and errors to
+// slog.Default.
 func Default() *slog.Logger { return slog.New(warningsOnly{slog.Default().Handler()}) }
 
 // warningsOnly is a slog.Handler that drops the messages below the level of a warning.

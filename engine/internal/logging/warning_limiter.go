@@ -35,13 +35,14 @@ func NewWarningLimiter(h slog.Handler) *WarningLimiter {
 	return &WarningLimiter{Handler: h, seen: make(map[string]*repeats)}
 }
 
-// Handle implements slog.Handler.
+// Handle implements slog.Handler. It drops a warning that has exceeded its limit for the period,
+// and passes on all other messages.
 func (l *WarningLimiter) Handle(ctx context.Context, r slog.Record) error {
 	if r.Level != slog.LevelWarn {
 		return l.Handler.Handle(ctx, r)
 	}
-	omit, ended := l.count(r)
-	l.summarize(ended)
+	omit, endedPeriod := l.count(r)
+	l.logOmitted(endedPeriod)
 	if omit {
 		return nil
 	}
@@ -67,21 +68,21 @@ func (l *WarningLimiter) count(r slog.Record) (omit bool, ended *repeats) {
 	return omit, ended
 }
 
-// summarize logs the last omitted warning of a period, if any, with the number of omitted ones.
-func (l *WarningLimiter) summarize(ended *repeats) {
-	if ended != nil && ended.count > WarningBurst {
-		ended.last.AddAttrs(slog.Int("repeated", ended.count-WarningBurst))
-		_ = l.Handler.Handle(context.Background(), ended.last) // slog.Logger ignores it too
+// logOmitted logs the last omitted warning of a period, if any, with the number of omitted ones.
+func (l *WarningLimiter) logOmitted(period *repeats) {
+	if period != nil && period.count > WarningBurst {
+		period.last.AddAttrs(slog.Int("repeated", period.count-WarningBurst))
+		_ = l.Handler.Handle(context.Background(), period.last) // slog.Logger ignores it too
 	}
 }
 
-// Flush ends the period of all warnings.
+// Flush logs how often each warning has been omitted, and resets all counts.
 func (l *WarningLimiter) Flush() {
 	l.mu.Lock()
-	all := l.seen
+	periods := l.seen
 	l.seen = make(map[string]*repeats)
 	l.mu.Unlock()
-	for _, ended := range all {
-		l.summarize(ended)
+	for _, period := range periods {
+		l.logOmitted(period)
 	}
 }
