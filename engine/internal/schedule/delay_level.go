@@ -18,28 +18,31 @@ type level struct {
 	mu   sync.Mutex
 	runs []run // in queue order, never empty; guarded by mu and written only by Step
 	// delivered lists the commit log offsets of messages that were delivered before the store was
-	// opened, but that the saved progress still shows as waiting. searched is the queue offset up
-	// to which skipDelivered has looked for these messages. Only Step uses the two fields.
-	delivered []int64
-	searched  int64
-	// nextMs is the time before which the last call of deliver saw no further work; guarded by mu.
-	nextMs int64
+	// opened, but that the saved progress still shows as waiting. searchOffset is the queue offset
+	// up to which skipDelivered has looked for these messages. Only Step uses the two fields.
+	delivered    []int64
+	searchOffset int64
+	// nextWorkMs is the time at which deliver has more work, as of its last call; guarded by mu.
+	nextWorkMs int64
 }
 
 // A run is a range of consecutive undelivered messages in the queue of one delay level. Delivery
 // times never decrease within the range, so only its first message needs to be checked. A level
 // normally has a single range, which extends to the end of the queue.
 type run struct {
-	at, end int64 // queue offsets [at, end)
-	// ordered is the queue offset up to which the delivery times are known to be in ascending
-	// order. dueMs is the delivery time of the message just before that offset.
-	ordered, dueMs int64
-	// These two fields cache the store time of one message: read is its queue offset, and storedMs
-	// is the time.
-	read, storedMs int64
+	start, end int64 // queue offsets [start, end)
+
+	// sortedEnd is the queue offset up to which the delivery times are known to be in ascending
+	// order. lastDueMs is the delivery time of the message just before that offset.
+	sortedEnd, lastDueMs int64
+
+	// cachedStoredMs is the store time of the message at the queue offset cachedOffset.
+	cachedOffset, cachedStoredMs int64
 }
 
-func newRun(at, end int64) run { return run{at: at, end: end, ordered: at, read: -1} }
+func newRun(start, end int64) run {
+	return run{start: start, end: end, sortedEnd: start, cachedOffset: -1}
+}
 
 // openEnd is an end offset that means "up to the end of the queue, however far it grows".
 const openEnd = math.MaxInt64
@@ -49,8 +52,15 @@ const openEnd = math.MaxInt64
 // offsets of later messages that have also been delivered.
 func newLevel(store Store, number int, saved int64, delivered []int64) *level {
 	first, next := store.Bounds(number)
-	at := min(max(saved, first), store.End(number))
-	l := &level{store: store, number: number, runs: []run{newRun(at, openEnd)}, delivered: delivered, searched: at}
+	start := max(saved, first)            // retention may have deleted waiting messages
+	start = min(start, store.End(number)) // recovery may have truncated the queue
+	l := &level{
+		store:        store,
+		number:       number,
+		runs:         []run{newRun(start, openEnd)},
+		delivered:    delivered,
+		searchOffset: start,
+	}
 	l.skipDelivered(first, next)
 	return l
 }
@@ -60,44 +70,45 @@ func newLevel(store Store, number int, saved int64, delivered []int64) *level {
 //
 // It returns the queue offset that it reached. It stops early at a missing queue entry, which
 // recovery or a rebuild has yet to restore.
-func (l *level) skipDelivered(first, next int64) (known int64) {
-	l.searched = max(l.searched, first)
-	for ; l.searched < next && len(l.delivered) > 0; l.searched++ {
-		at := l.searched
-		e, ok := l.store.Entry(l.number, at)
+func (l *level) skipDelivered(first, next int64) (reached int64) {
+	l.searchOffset = max(l.searchOffset, first)
+	for ; l.searchOffset < next && len(l.delivered) > 0; l.searchOffset++ {
+		offset := l.searchOffset
+		entry, ok := l.store.Entry(l.number, offset)
 		if !ok {
-			return at
+			return offset
 		}
-		for len(l.delivered) > 0 && l.delivered[0] < e.PhysicalOffset { // before the saved offset
+		for len(l.delivered) > 0 && l.delivered[0] < entry.PhysicalOffset { // before the saved offset
 			l.delivered = l.delivered[1:]
 		}
-		if len(l.delivered) > 0 && l.delivered[0] == e.PhysicalOffset {
-			l.exclude(at)
+		if len(l.delivered) > 0 && l.delivered[0] == entry.PhysicalOffset {
+			l.exclude(offset)
 		}
 	}
 	return next
 }
 
-// exclude removes the message at a queue offset from the last run.
-func (l *level) exclude(at int64) {
+// exclude removes the message at a queue offset from the last run. Unless it is the run's first
+// message, this splits the run in two.
+func (l *level) exclude(offset int64) {
 	last := &l.runs[len(l.runs)-1]
-	rest := newRun(at+1, openEnd)
-	if last.at == at {
+	rest := newRun(offset+1, openEnd)
+	if last.start == offset {
 		*last = rest
 		return
 	}
-	last.end = at
+	last.end = offset
 	l.runs = append(l.runs, rest)
 }
 
 // offset returns the queue offset of the level's first undelivered message.
-func (l *level) offset() int64 { return l.runs[0].at }
+func (l *level) offset() int64 { return l.runs[0].start }
 
 // outOfOrder reports whether a message has been delivered while an earlier one in the same queue is
 // still waiting.
 func (l *level) outOfOrder() bool {
 	for i := 1; i < len(l.runs); i++ {
-		if l.runs[i-1].end != l.runs[i].at {
+		if l.runs[i-1].end != l.runs[i].start {
 			return true
 		}
 	}
@@ -106,71 +117,75 @@ func (l *level) outOfOrder() bool {
 
 // deliver delivers the due messages of one delay level and returns their number. If a delivery
 // fails, the messages that are queued after that one wait for the next call.
-func (l *level) deliver(nowMs int64) (worked int, err error) {
+func (l *level) deliver(nowMs int64) (total int, err error) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	first, next := l.store.Bounds(l.number)
 	next = l.skipDelivered(first, next)
-	l.nextMs = math.MaxInt64
+	l.nextWorkMs = math.MaxInt64
 	for i := 0; i < len(l.runs); i++ {
 		r := &l.runs[i]
-		r.at = min(max(r.at, first), r.end) // retention may have deleted waiting messages
+		if r.start < first { // retention has deleted waiting messages
+			r.start = first
+		}
+		r.start = min(r.start, r.end)
 		l.split(i, next)
 		r = &l.runs[i] // split may have moved the runs
-		n, failed := l.deliverRun(r, min(r.end, next), nowMs, stepDeliveries-worked)
-		worked += n
-		err = errors.Join(err, failed)
+		delivered, runErr := l.deliverRun(r, min(r.end, next), nowMs, stepDeliveries-total)
+		total += delivered
+		err = errors.Join(err, runErr)
 	}
-	l.runs = slices.DeleteFunc(l.runs, func(r run) bool { return r.at == r.end })
-	return worked, err
+	l.runs = slices.DeleteFunc(l.runs, func(r run) bool { return r.start == r.end })
+	return total, err
 }
 
 // splitEntries is the maximum number of queue entries that one call to split examines.
 const splitEntries = 1 << 16
 
-// split keeps the range of waiting messages l.runs[i] sorted by delivery time. If a message is due
-// earlier than the one before it, split divides the range in two at that message. The parameter
-// "next" is the end offset of the queue.
-func (l *level) split(i int, next int64) {
+// split keeps the run l.runs[i] sorted by delivery time. It examines up to splitEntries new
+// entries. If a message is due earlier than the one before it, split divides the run in two at that
+// message.
+func (l *level) split(i int, queueEnd int64) {
 	r := &l.runs[i]
-	if r.ordered < r.at {
-		r.ordered = r.at
-		r.dueMs = 0
+	if r.sortedEnd < r.start {
+		r.sortedEnd = r.start
+		r.lastDueMs = 0
 	}
-	end := min(r.end, next, r.ordered+splitEntries)
-	for ; r.ordered < end; r.ordered++ {
-		e, ok := l.store.Entry(l.number, r.ordered)
+	end := min(r.end, queueEnd, r.sortedEnd+splitEntries)
+	for ; r.sortedEnd < end; r.sortedEnd++ {
+		entry, ok := l.store.Entry(l.number, r.sortedEnd)
 		if !ok {
 			return
 		}
-		if e.DeliverAtMs < r.dueMs {
-			rest := newRun(r.ordered, r.end)
-			r.end = r.ordered
+		if entry.DeliverAtMs < r.lastDueMs {
+			rest := newRun(r.sortedEnd, r.end)
+			r.end = r.sortedEnd
 			l.runs = slices.Insert(l.runs, i+1, rest)
 			return
 		}
-		r.dueMs = e.DeliverAtMs
+		r.lastDueMs = entry.DeliverAtMs
 	}
-	if r.ordered < min(r.end, next) {
-		l.nextMs = 0 // entries remain to be examined, so the service must not sleep
+	if r.sortedEnd < min(r.end, queueEnd) {
+		l.nextWorkMs = 0 // entries remain to be examined, so the service must not sleep
 	}
 }
 
-// deliverRun delivers messages from the start of the range r for as long as they are due. It stops
-// at the queue offset end or after limit messages, and returns the number delivered.
-func (l *level) deliverRun(r *run, end, nowMs int64, limit int) (worked int, err error) {
-	for ; worked < limit && r.at < end; worked++ {
-		e, ok := l.store.Entry(l.number, r.at)
-		if !ok || !l.isDue(r, e, nowMs) {
-			l.nextMs = min(l.nextMs, e.DeliverAtMs)
-			return worked, nil // not due yet, or being deleted
+// deliverRun delivers messages from the start of r for as long as they are due, and returns their
+// number. It stops at the queue offset end or after limit messages. If a message is not due yet, it
+// lowers l.nextWorkMs to that message's delivery time.
+func (l *level) deliverRun(r *run, end, nowMs int64, limit int) (delivered int, err error) {
+	for ; delivered < limit && r.start < end; delivered++ {
+		entry, ok := l.store.Entry(l.number, r.start)
+		if !ok || !l.isDue(r, entry, nowMs) {
+			l.nextWorkMs = min(l.nextWorkMs, entry.DeliverAtMs)
+			return delivered, nil // not due yet, or being deleted
 		}
-		if err := l.store.Deliver(l.number, r.at, e); err != nil {
-			return worked, fmt.Errorf("queue offset %d: %w", r.at, err)
+		if err := l.store.Deliver(l.number, r.start, entry); err != nil {
+			return delivered, fmt.Errorf("queue offset %d: %w", r.start, err)
 		}
-		r.at++
+		r.start++
 	}
-	return worked, nil
+	return delivered, nil
 }
 
 // isDue reports whether e, the first message in the range r, must be delivered now.
@@ -186,28 +201,28 @@ const setBack = time.Minute
 // in the future. This happens when the system clock has been set back. The caller then delivers the
 // message at once, because it would otherwise wait longer than its delay.
 func (l *level) storedInFuture(r *run, e Entry, nowMs int64) bool {
-	if r.read != r.at {
-		r.read = r.at
-		r.storedMs = l.store.StoredMs(e)
+	if r.cachedOffset != r.start {
+		r.cachedOffset = r.start
+		r.cachedStoredMs = l.store.StoredMs(e)
 	}
-	return r.storedMs > nowMs+setBack.Milliseconds()
+	return r.cachedStoredMs > nowMs+setBack.Milliseconds()
 }
 
-// oldest returns a log offset from minPhysical on, before which the level has no undelivered
-// message. ok is false if it has none at all. If an entry cannot be read, its message may be
-// anywhere, so the result is minPhysical.
-func (l *level) oldest(minPhysical int64) (physical int64, ok bool) {
+// oldest returns the log offset of the level's oldest undelivered message that is still in the log.
+// ok is false if there is none. If a queue entry cannot be read, its message may be anywhere, so
+// the result is logStart.
+func (l *level) oldest(logStart int64) (physical int64, ok bool) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	first, next := l.store.Bounds(l.number)
 	for _, r := range l.runs {
-		for at := max(r.at, first); at < min(r.end, next); at++ {
-			e, ok := l.store.Entry(l.number, at)
+		for offset := max(r.start, first); offset < min(r.end, next); offset++ {
+			entry, ok := l.store.Entry(l.number, offset)
 			if !ok {
-				return minPhysical, true
+				return logStart, true
 			}
-			if e.PhysicalOffset >= minPhysical { // otherwise the message is lost or deleted
-				return e.PhysicalOffset, true
+			if entry.PhysicalOffset >= logStart { // otherwise the message is lost or deleted
+				return entry.PhysicalOffset, true
 			}
 		}
 	}
@@ -218,37 +233,43 @@ func (l *level) oldest(minPhysical int64) (physical int64, ok bool) {
 func (l *level) waiting(from, to int64) Waiting {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	w := Waiting{Level: l.number, DueMs: math.MaxInt64}
+	summary := Waiting{Level: l.number, DueMs: math.MaxInt64}
 	first, next := l.store.Bounds(l.number)
 	for _, r := range l.runs {
-		at, end := max(r.at, first), min(r.end, next)
-		at = l.search(at, end, from)
-		n := l.search(at, end, to) - at
-		if n <= 0 {
+		start, end := max(r.start, first), min(r.end, next)
+		start = l.search(start, end, from)
+		count := l.search(start, end, to) - start
+		if count <= 0 {
 			continue
 		}
-		e, _ := l.store.Entry(l.number, at)
-		if w.Messages == 0 {
-			w.First = e
+		entry, _ := l.store.Entry(l.number, start)
+		if summary.Messages == 0 {
+			summary.First = entry
 		}
-		w.Messages += n
-		w.DueMs = min(w.DueMs, e.DeliverAtMs)
+		summary.Messages += count
+		summary.DueMs = min(summary.DueMs, entry.DeliverAtMs)
 	}
-	return w
+	return summary
 }
 
-// search does a binary search of the queue offsets [at, end). It returns the first one whose
-// message has a commit log offset of at least physical, or end if there is none. The entry of a
-// lost message has no log offset, so the preceding entry is compared instead.
-func (l *level) search(at, end, physical int64) int64 {
-	reached := func(i int) bool {
-		for ; i >= 0; i-- {
-			if e, ok := l.store.Entry(l.number, at+int64(i)); ok && e.PhysicalOffset >= 0 {
-				return e.PhysicalOffset >= physical
-			}
+// search does a binary search of the queue offsets [start, end). It returns the first one whose
+// message has a commit log offset of at least physical, or end if there is none.
+func (l *level) search(start, end, physical int64) int64 {
+	count := int(max(end-start, 0))
+	index := sort.Search(count, func(i int) bool {
+		found, ok := l.lastLogOffset(start, start+int64(i))
+		return ok && found >= physical
+	})
+	return start + int64(index)
+}
+
+// lastLogOffset returns the log offset of the last message among the queue offsets [first, last].
+// It ignores unreadable entries and lost messages. ok is false if no message remains.
+func (l *level) lastLogOffset(first, last int64) (physical int64, ok bool) {
+	for offset := last; offset >= first; offset-- {
+		if entry, ok := l.store.Entry(l.number, offset); ok && entry.PhysicalOffset >= 0 {
+			return entry.PhysicalOffset, true
 		}
-		return false
 	}
-	entries := int(max(end-at, 0))
-	return at + int64(sort.Search(entries, reached))
+	return 0, false
 }

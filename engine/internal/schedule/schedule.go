@@ -82,8 +82,8 @@ type Service struct {
 // A coverage is the state from which [Service.Covered] computes its result.
 type coverage struct {
 	Covered
-	// current means that nothing has been delivered since, so LogOffset follows the end of the log.
-	current bool
+	// followsLogEnd means that all deliveries are saved, so LogOffset is the end of the log.
+	followsLogEnd bool
 }
 
 // Covered tells recovery where to start searching the commit log for deliveries of delayed
@@ -108,28 +108,29 @@ func New(store Store, levels []int, saved map[int]int64, delivered map[int][]int
 // updateOffset records in s.offsets the queue offset of a delay level's first undelivered message.
 // A level that has never had a message is left out of the map.
 func (s *Service) updateOffset(l *level) {
-	if at := l.offset(); at != s.offsets[l.number] {
-		s.offsets[l.number] = at
+	if offset := l.offset(); offset != s.offsets[l.number] {
+		s.offsets[l.number] = offset
 	}
 }
 
 // Name implements service.Service.
 func (s *Service) Name() string { return "schedule" }
 
-// Step delivers the messages that are due at now and returns their number. If a delivery fails,
-// that message and those after it wait for the next Step; other levels are not affected.
+// Step delivers the messages that are due at now and returns their number. It also saves the
+// delivery offsets periodically. If a delivery fails, that message and the later ones of its level
+// wait for the next Step.
 func (s *Service) Step(now time.Time) (worked int, err error) {
-	covered := s.Covered()
-	if covered != nil { // must not follow the log past the next delivery
+	// Freeze the result of Covered, because the saved progress will not include the new deliveries.
+	if covered := s.Covered(); covered != nil {
 		s.covered.Store(&coverage{Covered: *covered})
 	}
-	defer s.cover()
+	defer s.updateCovered()
 	for _, l := range s.levels {
-		n, failed := l.deliver(now.UnixMilli())
-		if failed != nil {
-			err = errors.Join(err, fmt.Errorf("deliver delayed messages of level %d: %w", l.number, failed))
+		delivered, levelErr := l.deliver(now.UnixMilli())
+		if levelErr != nil {
+			err = errors.Join(err, fmt.Errorf("deliver delayed messages of level %d: %w", l.number, levelErr))
 		}
-		worked += n
+		worked += delivered
 		s.updateOffset(l)
 	}
 	if worked > 0 {
@@ -144,21 +145,21 @@ func (s *Service) Step(now time.Time) (worked int, err error) {
 	return worked, err
 }
 
-// Idle returns the time until the first of the messages that the last Step saw is due.
+// Idle returns the time until the next message is due, as of the last Step, but at most an hour.
 func (s *Service) Idle() time.Duration {
-	nextMs := int64(math.MaxInt64)
+	nextWorkMs := int64(math.MaxInt64)
 	for _, l := range s.levels {
 		l.mu.Lock()
-		nextMs = min(nextMs, l.nextMs)
+		nextWorkMs = min(nextWorkMs, l.nextWorkMs)
 		l.mu.Unlock()
 	}
-	idleMs := min(nextMs-time.Now().UnixMilli(), time.Hour.Milliseconds())
+	idleMs := min(nextWorkMs-time.Now().UnixMilli(), time.Hour.Milliseconds())
 	return time.Duration(idleMs) * time.Millisecond
 }
 
 // Finish saves the delivery offsets. Call it after the last Step.
 func (s *Service) Finish() error {
-	defer s.cover()
+	defer s.updateCovered()
 	return s.save(time.Now().UnixMilli())
 }
 
@@ -170,7 +171,7 @@ func (s *Service) Covered() *Covered {
 	if c == nil {
 		return nil
 	}
-	if c.current {
+	if c.followsLogEnd {
 		return &Covered{LogOffset: logEnd, Sum: c.Sum}
 	}
 	return &c.Covered
@@ -181,12 +182,12 @@ func (s *Service) Covered() *Covered {
 // read, that is the whole log. Oldest is safe for concurrent use.
 func (s *Service) Oldest(minPhysical int64) (physical int64, ok bool) {
 	for _, l := range s.levels {
-		at, waits := l.oldest(minPhysical)
-		if !waits {
+		levelOldest, hasUndelivered := l.oldest(minPhysical)
+		if !hasUndelivered {
 			continue
 		}
-		if !ok || at < physical {
-			physical, ok = at, true
+		if !ok || levelOldest < physical {
+			physical, ok = levelOldest, true
 		}
 	}
 	return physical, ok
@@ -212,10 +213,9 @@ func (s *Service) Waiting(from, to int64) (all []Waiting) {
 	return all
 }
 
-// cover updates the value that the Covered method returns. If the saved progress file reflects
-// every delivery so far, the value moves to the end of the commit log. No delivery may be in
-// progress during the call.
-func (s *Service) cover() {
+// updateCovered makes Covered follow the end of the commit log, if the saved progress file reflects
+// every delivery so far. No delivery may be in progress during the call.
+func (s *Service) updateCovered() {
 	if !maps.Equal(s.offsets, s.saved) {
 		return
 	}
@@ -224,7 +224,7 @@ func (s *Service) cover() {
 			return
 		}
 	}
-	c := coverage{current: true}
+	c := coverage{followsLogEnd: true}
 	for _, offset := range s.saved {
 		c.Sum += offset
 	}
