@@ -111,7 +111,9 @@ func (l *Loop) Stop() {
 	<-l.done
 }
 
-// run alternates between waiting and working until the loop is stopped.
+// run alternates between waiting and working until the loop is stopped. A periodic loop, which has
+// no Options.Idle, normally runs at multiples of its interval. After a failure, or after a periodic
+// loop was woken early, the next wait is one whole interval.
 func (l *Loop) run() {
 	defer close(l.done)
 	if l.opt.Nice > 0 {
@@ -120,10 +122,10 @@ func (l *Loop) run() {
 		runtime.LockOSThread()
 		lowerPriority(l.opt.Nice)
 	}
-	ended := time.Now()
-	// The age of a loop counts from a whole tick, so that all loops have the same phase.
-	sinceTick := time.Duration(ended.UnixNano()) % tick
-	started := ended.Add(-sinceTick)
+	workEnded := time.Now()
+	// Every loop measures its age from a multiple of tick, so that their timers fire together.
+	sinceTick := time.Duration(workEnded.UnixNano()) % tick
+	origin := workEnded.Add(-sinceTick)
 	periodic := l.opt.Idle == nil
 	// aligned is true while the timer of a periodic loop is set to a multiple of the interval.
 	aligned := false
@@ -141,43 +143,45 @@ func (l *Loop) run() {
 		}
 		l.waker.idle.Store(false)
 		now := time.Now()
-		waited := now.Sub(ended)
-		if aligned && !woken { // so that the service sees whole intervals pass
-			late := now.Sub(started) % l.opt.Interval
+		waited := now.Sub(workEnded)
+		if aligned && !woken { // round down, so that the service sees whole intervals pass
+			late := now.Sub(origin) % l.opt.Interval
 			now = now.Add(-late)
 		}
 		worked := l.work(now, waited)
-		if worked == failed {
-			l.pause()
+		if worked == stepFailed {
+			l.pauseAfterError()
 		}
-		ended = time.Now()
+		workEnded = time.Now()
 		wokenEarly := woken && periodic
-		if worked == failed || wokenEarly {
+		if worked == stepFailed || wokenEarly {
 			aligned = false
 			timer.Reset(l.opt.Interval)
 		} else {
 			aligned = periodic
-			timer.Reset(l.nextWait(ended.Sub(started)))
+			timer.Reset(l.nextWait(workEnded.Sub(origin)))
 		}
 	}
 }
 
-// nextWait returns how long a loop of the given age waits for its next step. Long waits end at a
-// multiple of the interval or of tick, so that all loops wake the process together.
+// nextWait returns how long a loop that has run for the time age waits before its next step. A
+// periodic loop waits until the next multiple of its interval. An idle loop waits until it has
+// work, but at most until the next tick, and enables WakeIfIdle. A busy loop waits one interval.
 func (l *Loop) nextWait(age time.Duration) time.Duration {
 	if l.opt.Idle == nil {
 		return l.opt.Interval - age%l.opt.Interval
 	}
 	l.waker.idle.Store(true) // first, so that new work is either seen by Idle or wakes the loop
 	if idle := l.opt.Idle(); idle > l.opt.Interval {
-		return min(idle, tick-age%tick)
+		untilNextTick := tick - age%tick
+		return min(idle, untilNextTick)
 	}
 	l.waker.idle.Store(false)
 	return l.opt.Interval
 }
 
-// NextMultiple returns the first multiple of an interval after now. Services that keep their own
-// time use it to wake the process together with the others.
+// NextMultiple returns the first multiple of interval after now. A service that schedules its own
+// work uses it to run at the same moments as the other services, which saves wake-ups.
 func NextMultiple(now time.Time, interval time.Duration) time.Time {
 	return now.Add(interval - time.Duration(now.UnixNano())%interval) // keeps the monotonic reading
 }
@@ -186,16 +190,16 @@ func NextMultiple(now time.Time, interval time.Duration) time.Time {
 // loop has waited only briefly, it keeps polling for a short time before it gives up. It returns
 // the result of the last step.
 func (l *Loop) work(now time.Time, waited time.Duration) (worked int) {
-	polls := waited < 2*l.opt.Interval
+	shouldPoll := waited < 2*l.opt.Interval
 	var nextNap time.Duration // 0 until a step has found work
 	worked = l.step(now)
-	for worked != failed && !l.stopping() {
+	for worked != stepFailed && !l.stopping() {
 		switch {
 		case worked > 0:
-			if polls {
+			if shouldPoll {
 				nextNap = l.opt.Nap
 			}
-		case 0 < nextNap && nextNap < l.opt.Interval:
+		case 0 < nextNap && nextNap < l.opt.Interval: // no work, but more may arrive soon
 			nap(nextNap)
 			nextNap *= 2
 		default:
@@ -209,7 +213,7 @@ func (l *Loop) work(now time.Time, waited time.Duration) (worked int) {
 // errorPause is how long a loop waits before it retries a failed Step.
 const errorPause = 50 * time.Millisecond
 
-func (l *Loop) pause() {
+func (l *Loop) pauseAfterError() {
 	select {
 	case <-time.After(errorPause):
 	case <-l.stop:
@@ -225,11 +229,11 @@ func (l *Loop) stopping() bool {
 	}
 }
 
-// failed is the value that Loop.step returns when the service reports an error.
-const failed = -1
+// stepFailed is the value that Loop.step returns when the service reports an error.
+const stepFailed = -1
 
-// step calls the service's Step method once. It returns the amount of work done, or the constant
-// failed after an error.
+// step calls the service's Step method once, and returns the amount of work done. It passes an
+// error to Options.OnError and then returns stepFailed.
 func (l *Loop) step(now time.Time) int {
 	if l.opt.Before != nil {
 		l.opt.Before()
@@ -240,7 +244,7 @@ func (l *Loop) step(now time.Time) int {
 			panic("service " + l.svc.Name() + " failed and has no OnError handler: " + err.Error())
 		}
 		l.opt.OnError(l.svc.Name(), err)
-		return failed
+		return stepFailed
 	}
 	return worked
 }
@@ -249,12 +253,12 @@ func (l *Loop) step(now time.Time) int {
 // service's previous error, so that a persistent failure is logged once.
 func WarnOnce(logger *slog.Logger) func(name string, err error) {
 	var mu sync.Mutex
-	last := make(map[string]string)
+	lastError := make(map[string]string)
 	return func(name string, err error) {
 		mu.Lock()
 		defer mu.Unlock()
-		if text := err.Error(); last[name] != text {
-			last[name] = text
+		if text := err.Error(); lastError[name] != text {
+			lastError[name] = text
 			logger.Warn("background service failed and will retry", "service", name, "err", err)
 		}
 	}

@@ -14,13 +14,13 @@ const progressInterval = 5 * time.Second
 func Progress(logger *slog.Logger, message string, total int64) func(n int64) {
 	var mu sync.Mutex
 	var done int64
-	logged := time.Now()
+	lastLogged := time.Now()
 	return func(n int64) {
 		mu.Lock()
 		defer mu.Unlock()
 		done += n
-		if time.Since(logged) >= progressInterval {
-			logged = time.Now()
+		if time.Since(lastLogged) >= progressInterval {
+			lastLogged = time.Now()
 			logger.Info(message, "done", done, "of", total)
 		}
 	}
