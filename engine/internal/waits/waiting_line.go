@@ -29,7 +29,7 @@ func (l *Line) Reserved() bool { return l.reserved.Load() && l.length.Load() > 0
 // Join waits until the caller is first in the line. The caller must then call Leave. Join returns
 // false if done, which may be nil, is closed before that.
 func (l *Line) Join(done <-chan struct{}) bool {
-	before := l.reservations.Load()
+	reservationsAtJoin := l.reservations.Load()
 	l.length.Add(1)
 	select {
 	case l.first <- struct{}{}:
@@ -37,15 +37,16 @@ func (l *Line) Join(done <-chan struct{}) bool {
 		l.length.Add(-1)
 		return false
 	}
-	joinedAfterReservation := l.reservations.Load() == before
+	// If the caller joined after the last Reserve, all waiters that it covered have now left.
+	joinedAfterReservation := l.reservations.Load() == reservationsAtJoin
 	if joinedAfterReservation {
 		l.reserved.Store(false)
 	}
 	return true
 }
 
-// Reserve keeps newcomers from overtaking those who are in the line now. Only the first waiter may
-// call it.
+// Reserve keeps newcomers from overtaking the goroutines that are in the line now. Only the first
+// waiter may call it.
 func (l *Line) Reserve() {
 	l.reservations.Add(1)
 	l.reserved.Store(true)
