@@ -27,8 +27,8 @@ type BitMapFilter interface {
 	MatchBitMap(bits []byte) bool
 }
 
-// rejects reports whether filter, which may be nil, rejects a message by its queue entry.
-func rejects(filter Filter, q *consumequeue.Queue, tagsCode int64) bool {
+// rejectsEntry reports whether filter, which may be nil, rejects a message by its queue entry.
+func rejectsEntry(filter Filter, q *consumequeue.Queue, tagsCode int64) bool {
 	return filter != nil && !matchEntry(q, tagsCode, filter)
 }
 

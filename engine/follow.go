@@ -30,14 +30,14 @@ import (
 // first two are checked before each message. Any number of goroutines may follow the same queue.
 func (s *Store) Follow(ctx context.Context, topic string, queueID int32, from int64) iter.Seq2[StoredMessage, error] {
 	return func(yield func(StoredMessage, error) bool) {
-		if err := s.checkAssigned(ctx, topic, queueID, from); err != nil {
+		if err := s.checkStartOffset(ctx, topic, queueID, from); err != nil {
 			yield(StoredMessage{}, err)
 			return
 		}
-		var r GetResult
+		var result GetResult
 		offset := from
 		for {
-			messages, next, err := s.awaitBatch(ctx, &r, topic, queueID, offset)
+			messages, next, err := s.awaitBatch(ctx, &result, topic, queueID, offset)
 			if isCorruption(err) {
 				var corrupt StoredMessage
 				corrupt.QueueOffset = next - 1
@@ -61,9 +61,9 @@ func (s *Store) Follow(ctx context.Context, topic string, queueID int32, from in
 	}
 }
 
-// checkAssigned returns an error if Put has not assigned a queue offset and will not assign it
-// next.
-func (s *Store) checkAssigned(ctx context.Context, topic string, queueID int32, offset int64) error {
+// checkStartOffset returns ErrInvalidArgument if offset is greater than the queue offset that Put
+// will assign next.
+func (s *Store) checkStartOffset(ctx context.Context, topic string, queueID int32, offset int64) error {
 	if s.queues == nil || s.reader.IsClosing() {
 		return nil // Wait reports these states
 	}
@@ -84,8 +84,9 @@ func (s *Store) checkAssigned(ctx context.Context, topic string, queueID int32, 
 	return nil
 }
 
-// awaitBatch waits until the queue has reached offset, and returns copies of the messages there and
-// the offset at which to continue. The batch is empty if those messages have been deleted.
+// awaitBatch waits until the queue has a message at offset. It returns copies of the messages from
+// there on, and the offset at which to continue. The batch is empty if the messages have been
+// deleted. r is only a buffer that successive calls reuse.
 func (s *Store) awaitBatch(
 	ctx context.Context, r *GetResult, topic string, queueID int32, offset int64,
 ) (messages []StoredMessage, next int64, err error) {
@@ -103,5 +104,7 @@ func (s *Store) awaitBatch(
 	if errors.Is(err, ErrRevoked) {
 		return nil, offset, nil // the file was deleted, and the next Get skips it
 	}
-	return messages, max(offset, r.Next), err // Get goes back to 0 if the topic was just deleted
+	// If the topic was just deleted, Get has set r.Next to 0. Never move backward.
+	next = max(offset, r.Next)
+	return messages, next, err
 }

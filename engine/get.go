@@ -53,26 +53,26 @@ type GetResult struct {
 
 // readLimits limits the work of one Get call.
 type readLimits struct {
-	filterEntries int      // queue entries to examine, unless the caller's limit is higher
-	cached        transfer // for messages that are probably in memory
-	cold          transfer // for messages that are probably not; see ColdAfterBytes
+	filterEntries int        // queue entries to examine, unless the caller's limit is higher
+	cached        batchLimit // for messages that are probably in memory
+	cold          batchLimit // for messages that are probably not; see ColdAfterBytes
 }
 
-// A transfer is a limit on the number and total size of the messages that one Get call returns.
-type transfer struct {
+// A batchLimit limits the number and total size of the messages that one Get call returns.
+type batchLimit struct {
 	messages int
 	bytes    int64
 }
 
-func (t transfer) allows(messages int, bytes int64) bool {
+func (t batchLimit) allows(messages int, bytes int64) bool {
 	return messages <= t.messages && bytes <= t.bytes
 }
 
 // rocketMQReads holds RocketMQ's default read limits.
 var rocketMQReads = readLimits{
 	filterEntries: 800,
-	cached:        transfer{messages: 32, bytes: 256 << 10},
-	cold:          transfer{messages: 8, bytes: 64 << 10},
+	cached:        batchLimit{messages: 32, bytes: 256 << 10},
+	cold:          batchLimit{messages: 8, bytes: 64 << 10},
 }
 
 // Get reads up to limit messages from a queue, starting at a queue offset, and stores them in r. It
@@ -129,15 +129,16 @@ func (s *Store) Get(r *GetResult, topic string, queueID int32, offset int64, lim
 		r.Status, r.Next = OffsetOverflowBadly, r.Max
 	default:
 		queue := consumequeue.NamedQueue{Topic: topic, ID: queueID, Queue: q}
-		return s.scan(r, &getRequest{queue: queue, from: offset, limit: limit, filter: filter})
+		return s.readQueue(r, &getRequest{queue: queue, from: offset, limit: limit, filter: filter})
 	}
 	return nil
 }
 
-// skipDeleted makes r.Min exact. If r.Next is below it, it moves r.Next there and returns true.
+// skipDeleted updates r.Min and r.Max to the exact bounds of q. If the message at r.Next has been
+// deleted, it advances r.Next to r.Min, sets the status OffsetTooSmall and returns true.
 //
-// After a deletion, this searches the oldest entries of the queue on a disk that is busy freeing
-// the file. A reader of recent messages must not wait for that.
+// Do not call it for a reader of recent messages. After a deletion, finding the exact minimum reads
+// old queue entries from a disk that is busy freeing the file.
 func (s *Store) skipDeleted(r *GetResult, q *consumequeue.Queue) bool {
 	r.Min, r.Max = q.MinIn(s.log.Min()), q.Max()
 	if r.Next < r.Min {
@@ -158,10 +159,12 @@ type getRequest struct {
 	filter Filter // may be nil
 }
 
-// scan reads the requested messages into r, but stays within one consume queue file.
-func (s *Store) scan(r *GetResult, req *getRequest) error {
+// readQueue reads the requested messages into r, and sets r.Status and r.Next. It stays within one
+// consume queue file. A memory fault ends the result early, or gives ErrUnreadable if no message
+// has been read yet.
+func (s *Store) readQueue(r *GetResult, req *getRequest) error {
 	q := &req.queue
-	entries, err := s.entries(r, req)
+	entries, err := s.entriesToExamine(r, req)
 	// The entries may have been deleted after Get read the queue's bounds.
 	if errors.Is(err, consumequeue.ErrNotFound) && !s.reader.IsClosing() {
 		r.Status, r.Next = OffsetFoundNull, max(q.Min(), req.from)
@@ -189,37 +192,41 @@ func readError(q *consumequeue.Queue, offset int64, err error) error {
 	return fmt.Errorf("get from queue %s: read the message at queue offset %d: %w", q.Dir(), offset, err)
 }
 
-// readMessages adds the messages of entries, which start at r.Next, to r. After a memory fault, it
-// returns a bare *mmap.FaultError, and r.Next is the offset of the message that caused it.
+// readMessages adds to r the messages that entries point to, starting at r.Next. It reads old
+// records from the disk in one batch, and prefetches recent ones into the CPU cache. After a memory
+// fault, it returns an unwrapped *mmap.FaultError, and r.Next is the offset of the message that
+// caused the fault.
 func (s *Store) readMessages(r *GetResult, req *getRequest, entries *consumequeue.Entries) (err error) {
 	defer mmap.Recover(&err, mmap.GuardFaults())
 	if entries.Len() == 0 {
 		return nil
 	}
-	first := entries.At(0).PhysicalOffset
-	if first < s.log.Min() || s.log.IsOld(first) {
+	firstPhysical := entries.At(0).PhysicalOffset
+	if firstPhysical < s.log.Min() || s.log.IsOld(firstPhysical) {
 		if skipped := s.skipDeleted(r, req.queue.Queue); skipped {
 			return nil
 		}
 	}
 	var source recordSource
-	if s.log.Gathers(first) {
-		source.copies = s.gather(r, req, entries)
+	if s.log.Gathers(firstPhysical) {
+		source.copies = s.gatherOldRecords(r, req, entries)
 	} else if req.filter == nil { // a filter may reject most records without reading them
 		source.prefetcher.Limit = min(req.limit, s.reads.cached.messages, entries.Len())
 	}
-	return s.collect(r, req, entries, &source)
+	return s.addMessages(r, req, entries, &source)
 }
 
-// collect checks and filters one entry after the other, and adds its message to r.
-func (s *Store) collect(r *GetResult, req *getRequest, entries *consumequeue.Entries, source *recordSource) error {
+// addMessages adds the message of each entry to r, until a read limit is reached. It skips
+// placeholder entries, deleted messages and messages that the filter rejects. It stops at a missing
+// entry or a failed read.
+func (s *Store) addMessages(r *GetResult, req *getRequest, entries *consumequeue.Entries, source *recordSource) error {
 	q := req.queue.Queue
 	var placeholdersEnd int64 // queue offset before which placeholders have been checked
 	for i := range entries.Len() {
 		offset := req.from + int64(i)
 		r.Next = offset // before the entry is read, which may fault
 		entry := entries.At(i)
-		if !s.fits(r, entry, req.limit, source.hasCopy()) {
+		if !s.fitsReadLimits(r, entry, req.limit, source.hasCopy()) {
 			return nil
 		}
 		source.prefetcher.Advance(s.log, entries, entry)
@@ -229,11 +236,11 @@ func (s *Store) collect(r *GetResult, req *getRequest, entries *consumequeue.Ent
 		if entry.IsPrefill() && offset >= placeholdersEnd {
 			end, err := s.reader.Placeholders(req.queue, offset)
 			if err != nil {
-				return s.endBefore(r, req, end, err)
+				return s.endAtFailedRead(r, req, end, err)
 			}
 			placeholdersEnd = end
 		}
-		if entry.IsPrefill() || rejects(req.filter, q, entry.TagsCode) {
+		if entry.IsPrefill() || rejectsEntry(req.filter, q, entry.TagsCode) {
 			continue
 		}
 
@@ -243,23 +250,27 @@ func (s *Store) collect(r *GetResult, req *getRequest, entries *consumequeue.Ent
 			r.Status = Found
 			r.Bytes += int64(entry.Size)
 		case err == nil: // the filter has rejected the record
-		case !wasDeleted(entry, err) || s.reader.IsClosing():
-			return s.endBefore(r, req, offset+1, err)
-		case len(r.Messages) == 0:
-			r.Status = MessageWasRemoving
+		case wasDeleted(entry, err) && !s.reader.IsClosing():
+			if len(r.Messages) == 0 {
+				r.Status = MessageWasRemoving
+			}
+		default:
+			return s.endAtFailedRead(r, req, offset+1, err)
 		}
 	}
 	r.Next = req.from + int64(entries.Len())
 	return nil
 }
 
-// wasDeleted reports whether reading the message of an entry failed with err because it is deleted.
-// An invalid entry that is not missing belongs to a queue file that has just been deleted.
+// wasDeleted reports whether err, from reading the message of entry, means that the message was
+// deleted. The caller must have ruled out logio.IsMissing. An invalid entry then means that its
+// queue file has just been deleted.
 func wasDeleted(entry consumequeue.Entry, err error) bool {
 	return !entry.Valid() || errors.Is(err, ErrNotFound)
 }
 
-// endAtMissingEntry ends a Get because the queue entry at r.Next is lost, and has it rebuilt.
+// endAtMissingEntry ends a Get because the queue entry at r.Next is lost, and asks the dispatcher
+// to rebuild the queue. It returns an error only if r has no messages yet.
 func (s *Store) endAtMissingEntry(r *GetResult, q consumequeue.NamedQueue) error {
 	err := logio.Restore(s.dispatch, q.Topic, q.ID, r.Next)
 	if r.Status == Found { // the next call reports the error
@@ -268,10 +279,10 @@ func (s *Store) endAtMissingEntry(r *GetResult, q consumequeue.NamedQueue) error
 	return fmt.Errorf("get from queue %s: %w", q.Dir(), err)
 }
 
-// endBefore ends a Get because reading the message at r.Next
-// failed with err. It returns the error of Get. If it reports corruption, the reader continues at
-// the queue offset next.
-func (s *Store) endBefore(r *GetResult, req *getRequest, next int64, err error) error {
+// endAtFailedRead ends a Get because reading the message at r.Next failed with err, and returns the
+// error for Get to return. If that error reports corruption, r.Next is moved to the queue offset
+// afterCorruption.
+func (s *Store) endAtFailedRead(r *GetResult, req *getRequest, afterCorruption int64, err error) error {
 	q := req.queue
 	if s.reader.IsClosing() { // a read that fails because of Close must not skip the message
 		r.reset()
@@ -284,21 +295,23 @@ func (s *Store) endBefore(r *GetResult, req *getRequest, next int64, err error) 
 	}
 	err = readError(q.Queue, r.Next, err)
 	if isCorruption(err) {
-		r.Next = next
+		r.Next = afterCorruption
 	}
 	return err
 }
 
-// entries returns the queue entries that one Get examines. r has the bounds of the queue.
-func (s *Store) entries(r *GetResult, req *getRequest) (consumequeue.Entries, error) {
-	n := max(s.reads.filterEntries, req.limit)
+// entriesToExamine returns the queue entries that one Get examines. If they are probably old, it
+// reads them with ColdEntries, and without a filter reads only as many as Get can return. r.Min and
+// r.Max must be set.
+func (s *Store) entriesToExamine(r *GetResult, req *getRequest) (consumequeue.Entries, error) {
+	count := max(s.reads.filterEntries, req.limit)
 	if s.opt.ColdRead == ColdFault || !s.isProbablyOld(req.from, r.Min, r.Max) {
-		return req.queue.Entries(req.from, n)
+		return req.queue.Entries(req.from, count)
 	}
 	if req.filter == nil {
-		n = min(req.limit, s.reads.cached.messages)
+		count = min(req.limit, s.reads.cached.messages)
 	}
-	return req.queue.ColdEntries(req.from, n)
+	return req.queue.ColdEntries(req.from, count)
 }
 
 // isProbablyOld estimates, without reading it, whether the message at an offset of a queue is old.
@@ -310,16 +323,16 @@ func (s *Store) isProbablyOld(offset, first, next int64) bool {
 	return s.log.IsOld(logEnd - newerBytes)
 }
 
-// fits reports whether the message of entry e can be added to r within the read limits. The first
-// message always fits. Lower limits apply to messages that are probably not in memory.
-func (s *Store) fits(r *GetResult, e consumequeue.Entry, limit int, gathered bool) bool {
-	n := len(r.Messages)
-	if n == 0 {
+// fitsReadLimits reports whether the message of entry e can be added to r within the read limits.
+// The first message always fits. Lower limits apply to messages that are probably not in memory.
+func (s *Store) fitsReadLimits(r *GetResult, e consumequeue.Entry, limit int, alreadyRead bool) bool {
+	count := len(r.Messages)
+	if count == 0 {
 		return true
 	}
-	most := s.reads.cached
-	if !gathered && s.log.IsOld(e.PhysicalOffset) {
-		most = s.reads.cold
+	batch := s.reads.cached
+	if !alreadyRead && s.log.IsOld(e.PhysicalOffset) {
+		batch = s.reads.cold
 	}
-	return n < limit && most.allows(n+1, r.Bytes+int64(e.Size))
+	return count < limit && batch.allows(count+1, r.Bytes+int64(e.Size))
 }

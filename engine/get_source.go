@@ -10,24 +10,27 @@ import (
 
 // A recordSource supplies the records of one Get, in the order of their queue entries.
 type recordSource struct {
-	// copies are the old records that Store.gather has read, and that have not been used yet.
+	// copies are the old records that gatherOldRecords has read, and that have not been used yet.
 	copies []blockcache.Item
-	// held is the rest of the view that the result took last. Its records need no further view.
+	// held is the part of the log that the result's newest view covers. Reading a record in this
+	// span needs no new view.
 	held       logio.Span
 	prefetcher logio.Prefetcher
 }
 
-// hasCopy reports whether the next record is old, but needs no further read of the disk.
+// hasCopy reports whether gatherOldRecords has already copied the next record into memory.
 func (s *recordSource) hasCopy() bool { return len(s.copies) > 0 && s.copies[0].Bytes != nil }
 
-// add reads the message at a queue offset, and adds it to r unless the filter rejects it. The
-// errors are those of logio.Reader.Queued. The caller must guard against memory faults.
+// add reads the message with the given queue offset and physical offset, and adds it to r unless
+// the filter rejects it. It prefers bytes that r already holds (a copy or the newest view), and
+// otherwise takes a new view of the log. The errors are those of logio.Reader.Queued. The caller
+// must guard against memory faults.
 func (s *recordSource) add(
-	log *logio.Reader, r *Result, req *getRequest, offset, physical int64,
+	reader *logio.Reader, r *Result, req *getRequest, offset, physical int64,
 ) (kept bool, err error) {
 	span := s.held
 	if len(s.copies) > 0 && s.copies[0].Offset == physical {
-		span = log.Span(physical, s.copies[0].Bytes)
+		span = reader.Span(physical, s.copies[0].Bytes)
 		s.copies = s.copies[1:]
 	}
 	m := r.next()
@@ -36,7 +39,7 @@ func (s *recordSource) add(
 
 	var view segment.View
 	if !alreadyHeld {
-		view, err = log.Queued(&m.Record, req.queue, offset, physical)
+		view, err = reader.Queued(&m.Record, req.queue, offset, physical)
 		if err != nil {
 			m.dropBytes()
 			return false, err
@@ -51,7 +54,7 @@ func (s *recordSource) add(
 		r.keepShared()
 	} else {
 		r.keep(view)
-		s.held = log.Span(physical, view.Bytes())
+		s.held = reader.Span(physical, view.Bytes())
 	}
 	return true, nil
 }
@@ -67,45 +70,48 @@ type coldGet struct {
 	copies             []byte // of the gathered records
 }
 
-// gather reads the first old records among entries that the filter accepts, so that their waits for
-// the disk overlap. The copies belong to r. If the block cache supplies fewer records, gather
-// lowers req.limit to their number.
-func (s *Store) gather(r *GetResult, req *getRequest, entries *consumequeue.Entries) []blockcache.Item {
+// gatherOldRecords copies old records into a buffer that r owns, and returns them. It takes the
+// first of the entries that the filter accepts, and reads their records together so that the waits
+// for the disk overlap. If the block cache supplies fewer records than requested, req.limit is
+// lowered to their number.
+func (s *Store) gatherOldRecords(r *GetResult, req *getRequest, entries *consumequeue.Entries) []blockcache.Item {
 	r.acquire()
-	g := &r.lease.holder.cold
-	g.log = s.log
-	g.request = *req
-	g.lookAhead = s.reads.filterEntries
+	cold := &r.lease.holder.cold
+	cold.log = s.log
+	cold.request = *req
+	cold.lookAhead = s.reads.filterEntries
 
-	most := s.reads.cached
-	most.messages = min(most.messages, req.limit)
-	g.gathered, _ = g.appendOld(g.gathered[:0], entries, req.from, most)
-	fromDisk := countWithin(g.gathered, s.reads.cold)
+	batch := s.reads.cached
+	batch.messages = min(batch.messages, req.limit)
+	cold.gathered, _ = cold.appendOld(cold.gathered[:0], entries, req.from, batch)
+	maxFromDisk := countWithin(cold.gathered, s.reads.cold)
 	var supplied int
-	g.copies, supplied = s.log.Gather(req.queue.Queue, g, g.gathered, fromDisk, g.copies[:0])
-	if supplied < len(g.gathered) {
+	cold.copies, supplied = s.log.Gather(req.queue.Queue, cold, cold.gathered, maxFromDisk, cold.copies[:0])
+	if supplied < len(cold.gathered) {
 		req.limit = supplied
 	}
 
 	// The holder is pooled, and must not keep the store alive.
-	g.log = nil
-	g.request = getRequest{}
-	return g.gathered[:supplied]
+	cold.log = nil
+	cold.request = getRequest{}
+	return cold.gathered[:supplied]
 }
 
-// countWithin returns how many of the first records fit in a transfer. The first one always fits.
-func countWithin(records []blockcache.Item, most transfer) int {
+// countWithin returns how many leading records fit within limit. The first one always fits.
+func countWithin(records []blockcache.Item, limit batchLimit) int {
 	var bytes int64
 	for i, record := range records {
 		bytes += record.Size
-		if i > 0 && !most.allows(i+1, bytes) {
+		if i > 0 && !limit.allows(i+1, bytes) {
 			return i
 		}
 	}
 	return len(records)
 }
 
-// Upcoming implements blockcache.Consumer.
+// Upcoming implements blockcache.Consumer. It returns the old records that the consumer will read
+// next, starting at the queue offset from and up to about the given total size, and the queue
+// offset after them.
 func (g *coldGet) Upcoming(from, bytes int64) (records []blockcache.Item, next int64) {
 	from = max(from, g.request.from)
 	entries, err := g.request.queue.ColdEntries(from, g.lookAhead)
@@ -113,25 +119,26 @@ func (g *coldGet) Upcoming(from, bytes int64) (records []blockcache.Item, next i
 		return nil, from
 	}
 	defer entries.Release()
-	g.upcoming, next = g.appendOld(g.upcoming[:0], &entries, from, transfer{messages: entries.Len(), bytes: bytes})
+	limit := batchLimit{messages: entries.Len(), bytes: bytes}
+	g.upcoming, next = g.appendOld(g.upcoming[:0], &entries, from, limit)
 	return g.upcoming, next
 }
 
-// appendOld appends to items the wanted records among entries, which start at the queue offset
-// from. It stops at the first recent record or when the transfer is full, and returns that queue
-// offset.
+// appendOld appends to items the log offset and size of each record that g wants among entries. The
+// entries start at the queue offset from. It stops at the first recent record or at the limit, and
+// also returns the queue offset at which it stopped.
 func (g *coldGet) appendOld(
-	items []blockcache.Item, entries *consumequeue.Entries, from int64, most transfer,
+	items []blockcache.Item, entries *consumequeue.Entries, from int64, limit batchLimit,
 ) (_ []blockcache.Item, next int64) {
 	var bytes int64
 	i := 0
-	for ; i < entries.Len() && len(items) < most.messages; i++ {
+	for ; i < entries.Len() && len(items) < limit.messages; i++ {
 		entry := entries.At(i)
 		if !g.wants(entry) {
 			continue
 		}
 		bytes += int64(entry.Size)
-		full := bytes > most.bytes && len(items) > 0
+		full := bytes > limit.bytes && len(items) > 0
 		if full || !g.log.IsOld(entry.PhysicalOffset) {
 			break
 		}
@@ -142,8 +149,12 @@ func (g *coldGet) appendOld(
 
 // wants reports whether an entry points to a record that the filter may accept.
 func (g *coldGet) wants(e consumequeue.Entry) bool {
-	if !e.Valid() || e.IsPrefill() || g.log.Skipped().Overlap(e.PhysicalOffset, e.PhysicalOffset+1) {
+	if !e.Valid() || e.IsPrefill() {
 		return false
 	}
-	return !rejects(g.request.filter, g.request.queue.Queue, e.TagsCode)
+	inSkippedRange := g.log.Skipped().Overlap(e.PhysicalOffset, e.PhysicalOffset+1)
+	if inSkippedRange {
+		return false
+	}
+	return !rejectsEntry(g.request.filter, g.request.queue.Queue, e.TagsCode)
 }

@@ -1,7 +1,6 @@
 package engine
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -56,9 +55,9 @@ func (f Offline) DeleteTopic(ctx context.Context, topic string) (queues int, err
 	if isSystemTopic(topic) {
 		return 0, fmt.Errorf("%w: %s is a system topic", ErrTopic, topic)
 	}
-	check := func(s *Store, found *offline.Inspection) error {
-		queues = found.QueuesOf(topic)
-		if queues == 0 && !found.AwaitsDelayed(topic) {
+	check := func(s *Store, inspection *offline.Inspection) error {
+		queues = inspection.QueuesOf(topic)
+		if queues == 0 && !inspection.AwaitsDelayed(topic) {
 			return fmt.Errorf("%w: topic %s has no queues", ErrTopic, topic)
 		}
 		if f.DryRun {
@@ -77,13 +76,13 @@ func (f Offline) DeleteTopic(ctx context.Context, topic string) (queues int, err
 // DeleteExpired deletes all expired files, like [Store.DeleteExpired]. It deletes the oldest file
 // first, so an interruption leaves a valid store that has lost only expired files. If there is an
 // error, the result counts the files that were deleted before it.
-func (f Offline) DeleteExpired(ctx context.Context) (all Deleted, err error) {
+func (f Offline) DeleteExpired(ctx context.Context) (total Deleted, err error) {
 	f.Options.DisableCleanFileForcibly = true
 	f.Options.DeleteFileInterval = time.Millisecond
-	check := func(s *Store, found *offline.Inspection) error {
+	check := func(s *Store, inspection *offline.Inspection) error {
 		if f.DryRun {
-			all.Files, all.Bytes = found.Expired(s.cleaner.Policy, s.delivery)
-			s.loadBroker().WarnUnreadBefore(s.log.Min() + all.Bytes)
+			total.Files, total.Bytes = inspection.Expired(s.cleaner.Policy, s.delivery)
+			s.loadBroker().WarnUnreadBefore(s.log.Min() + total.Bytes)
 		}
 		return nil
 	}
@@ -92,8 +91,8 @@ func (f Offline) DeleteExpired(ctx context.Context) (all Deleted, err error) {
 		defer func() { broker.WarnUnreadBefore(s.log.Min()) }()
 		for ctx.Err() == nil {
 			deleted, err := s.DeleteExpired()
-			all.Files += deleted.Files
-			all.Bytes += deleted.Bytes
+			total.Files += deleted.Files
+			total.Bytes += deleted.Bytes
 			if deleted.Files == 0 || err != nil {
 				return err
 			}
@@ -101,7 +100,7 @@ func (f Offline) DeleteExpired(ctx context.Context) (all Deleted, err error) {
 		return ctx.Err()
 	}
 	err = f.run(func(j *offlineJob) error { return j.apply(ctx, check, change) })
-	return all, err
+	return total, err
 }
 
 func (s *Store) loadBroker() *offline.Broker {
@@ -115,9 +114,9 @@ type offlineJob struct {
 	delays offline.Delays
 }
 
-// run locks the store directory without writing to it, and calls the given function while it holds
-// the lock.
-func (f Offline) run(do func(*offlineJob) error) (err error) {
+// run locks the store directory, prepares a job, and calls operation while it holds the lock. If
+// the end of the log is corrupt, it adds advice to the error.
+func (f Offline) run(operation func(*offlineJob) error) (err error) {
 	if err := audit.CheckStore(f.Dir); err != nil {
 		return err
 	}
@@ -131,7 +130,7 @@ func (f Offline) run(do func(*offlineJob) error) (err error) {
 	if err := j.prepare(); err != nil {
 		return err
 	}
-	err = do(j)
+	err = operation(j)
 	if corrupt, ok := errors.AsType[*CorruptionError](err); ok && corrupt.NextValid < 0 {
 		return fmt.Errorf("%w; if the directory is a copy of a running store, or the loss of the last messages is acceptable, remove %s and try again",
 			err, lock.Dir.Checkpoint())
@@ -139,7 +138,8 @@ func (f Offline) run(do func(*offlineJob) error) (err error) {
 	return err
 }
 
-// prepare checks the directory, and reads what every operation needs to know about it.
+// prepare checks that the directory is writable, and finishes an interrupted repair unless this is
+// a dry run. It then adapts j.Options to offline use and loads j.delays.
 func (j *offlineJob) prepare() (err error) {
 	dir := j.lock.Dir
 	if err := dir.CheckWritable(); err != nil {
@@ -151,7 +151,8 @@ func (j *offlineJob) prepare() (err error) {
 		}
 	}
 	j.Options = j.Options.forOffline(dir)
-	// A repair would otherwise find this fault only in its copy of the file, and a dry run never.
+	// Fail early if this file is unreadable. A repair would report only its staged copy of the
+	// file, and a dry run would report nothing.
 	if _, err := dir.LoadDeletedTopics(); err != nil {
 		return err
 	}
@@ -182,7 +183,8 @@ func (o Options) forOffline(dir storedir.Layout) Options {
 // the store is not opened and nothing is written.
 type offlineCheck func(s *Store, found *offline.Inspection) error
 
-// apply checks the store. Unless this is a dry run, it then opens, changes and closes it.
+// apply loads the store and calls check. Unless this is a dry run, it then recovers the store,
+// calls change and closes the store.
 func (j *offlineJob) apply(ctx context.Context, check offlineCheck, change func(*Store) error) error {
 	if j.DryRun {
 		return j.examine(ctx, j.Options, check)
@@ -198,11 +200,15 @@ func (j *offlineJob) apply(ctx context.Context, check offlineCheck, change func(
 // errExamined stops an Open that was meant only to inspect the store, before its first write.
 var errExamined = errors.New("the store was inspected but not opened")
 
-// examine checks the store without writing anything.
+// examine loads the store and calls check, but stops before recovery writes anything.
 func (j *offlineJob) examine(ctx context.Context, o Options, check offlineCheck) error {
-	_, err := j.open(ctx, j.lock.Dir, o, func(s *Store, found *offline.Inspection) error {
-		return cmp.Or(check(s, found), errExamined)
-	})
+	checkAndStop := func(s *Store, inspection *offline.Inspection) error {
+		if err := check(s, inspection); err != nil {
+			return err
+		}
+		return errExamined
+	}
+	_, err := j.open(ctx, j.lock.Dir, o, checkAndStop)
 	if errors.Is(err, errExamined) {
 		return nil
 	}
@@ -227,7 +233,8 @@ type offlineOpen struct {
 	check      offlineCheck // may be nil
 }
 
-// approveOffline returns an error if an offline operation must end before its first write.
+// approveOffline concludes the inspection of an offline operation and runs its check. An error
+// stops the operation before its first write.
 func (s *Store) approveOffline(opener *recovery.Opener) error {
 	if err := s.offline.inspection.Conclude(opener); err != nil {
 		return err

@@ -48,22 +48,22 @@ func (f Offline) Repair(ctx context.Context) (r Repaired, err error) {
 
 // planRepair verifies the log, sets j.Options for the new files, and returns what a repair will
 // produce. It writes nothing.
-func (j *offlineJob) planRepair(ctx context.Context) (r Repaired, err error) {
+func (j *offlineJob) planRepair(ctx context.Context) (result Repaired, err error) {
 	logOnly := j.Options // the old queues and index may be corrupt or have other file sizes
 	logOnly.DisableDispatch = true
 	logOnly.IndexSlots, logOnly.IndexItems = 0, 0
-	err = j.examine(ctx, logOnly, func(s *Store, found *offline.Inspection) error {
+	err = j.examine(ctx, logOnly, func(s *Store, inspection *offline.Inspection) error {
 		j.inheritOptions(ctx, s.opt)
-		r = Repaired{Records: found.Records(), IndexTags: j.Options.IndexTags}
+		result = Repaired{Records: inspection.Records(), IndexTags: j.Options.IndexTags}
 		return ctx.Err()
 	})
 	if err != nil {
-		return r, err
+		return result, err
 	}
 	if _, err := j.Options.resolve(retention.Disk{}); err != nil {
-		return r, err
+		return result, err
 	}
-	return r, j.lock.Dir.CheckReplaceable()
+	return result, j.lock.Dir.CheckReplaceable()
 }
 
 // inheritOptions makes the new queues and index like the old ones, except for index options that

@@ -43,23 +43,23 @@ const (
 // described at [Store.Get], ErrUnreadable comes with [ErrDispatchBehind]. If dispatch cannot
 // continue at all, that error is [ErrDispatchStopped] instead.
 func (s *Store) OffsetByTime(topic string, queueID int32, timeMs int64, bound Bound) (int64, error) {
-	failed := func(err error) error { return fmt.Errorf("search queue %s/%d by time: %w", topic, queueID, err) }
+	wrapErr := func(err error) error { return fmt.Errorf("search queue %s/%d by time: %w", topic, queueID, err) }
 	if bound != Lower && bound != Upper {
-		return 0, failed(fmt.Errorf("%w: bound %d is neither Lower nor Upper", ErrInvalidArgument, bound))
+		return 0, wrapErr(fmt.Errorf("%w: bound %d is neither Lower nor Upper", ErrInvalidArgument, bound))
 	}
 	if s.queues == nil {
-		return 0, failed(ErrNoDispatch)
+		return 0, wrapErr(ErrNoDispatch)
 	}
-	incomplete := s.dispatch.CheckQueue(topic, queueID, math.MaxInt64)
+	incompleteErr := s.dispatch.CheckQueue(topic, queueID, math.MaxInt64)
 	q := s.queue(topic, queueID)
 	if q == nil {
-		return 0, s.reader.OrClosing(incomplete)
+		return 0, s.reader.OrClosing(incompleteErr)
 	}
-	_, end := s.reader.Bounds(q)
+	_, queueEnd := s.reader.Bounds(q)
 	times := storeTimes{reader: &s.reader, queue: consumequeue.NamedQueue{Topic: topic, ID: queueID, Queue: q}}
 	offset, err := s.searchByTime(&times, timeMs, bound)
 	if err != nil {
-		return 0, failed(err)
+		return 0, wrapErr(err)
 	}
 
 	// The answer is certain only if the message on the other side of the time is known too.
@@ -67,23 +67,25 @@ func (s *Store) OffsetByTime(topic string, queueID int32, timeMs int64, bound Bo
 	if bound == Upper {
 		neighbor = offset + 1
 	}
-	if incomplete != nil && max(offset, neighbor) >= end {
-		return offset, failed(incomplete)
+	dependsOnQueueEnd := offset >= queueEnd || neighbor >= queueEnd
+	if incompleteErr != nil && dependsOnQueueEnd {
+		return offset, wrapErr(incompleteErr)
 	}
 	if err := times.checkIntact(offset, neighbor); err != nil {
-		return offset, failed(err)
+		return offset, wrapErr(err)
 	}
 	return offset, nil
 }
 
-// searchByTime searches the intact messages of a queue. The error is ErrClosing or ErrUnreadable.
+// searchByTime returns the queue offset for a store time, considering only intact messages. It
+// quarantines the queue if entries are lost. The error is ErrClosing or ErrUnreadable.
 func (s *Store) searchByTime(times *storeTimes, timeMs int64, bound Bound) (int64, error) {
 	q := times.queue
 	offset, err := q.SearchByTime(consumequeue.TimeSearch{
 		Ms:        timeMs,
 		Bound:     consumequeue.Bound(bound),
 		Runs:      s.dispatch.ClockJumps(),
-		StoreTime: times.of,
+		StoreTime: times.readStoreTime,
 	})
 	if errors.Is(err, consumequeue.ErrLost) {
 		s.dispatch.QuarantineQueue(q.Topic, q.ID, err)
@@ -104,9 +106,10 @@ type storeTimes struct {
 	corrupt map[int64]error // the corrupt messages that the search has met, by queue offset
 }
 
-// of returns the store time of the message with the given queue offset and entry. It makes the
-// search pass over a message that is deleted or corrupt.
-func (t *storeTimes) of(offset int64, entry consumequeue.Entry) (ms int64, err error) {
+// readStoreTime returns the store time of the message with the given queue offset and entry. For a
+// deleted or corrupt message it returns consumequeue.ErrNotFound, which makes the search skip the
+// message. Corruption is also recorded in t.corrupt.
+func (t *storeTimes) readStoreTime(offset int64, entry consumequeue.Entry) (ms int64, err error) {
 	var rec message.Record
 	view, err := t.reader.Queued(&rec, t.queue, offset, entry.PhysicalOffset)
 	switch {

@@ -137,7 +137,7 @@ func (s *Store) loadAndRecover() error {
 	if err := opener.Recover(); err != nil {
 		return err
 	}
-	s.connectDelivery(opener) // again, because it knows only the queues that existed before
+	s.connectDelivery(opener) // again, because recovery may have created delay queues
 	s.warnDelayed()
 	if err := opener.Finish(); err != nil {
 		return err
@@ -170,7 +170,8 @@ func (s *Store) load(opener *recovery.Opener) error {
 func (s *Store) start() {
 	if s.queues != nil {
 		s.connectQueueFlusher()
-		// Recovery had to keep the records of unsynced queue entries, which can now be synced.
+		// Recovery could not delete records whose queue entries were unsynced. The flusher can now
+		// sync these entries, so try again to free space.
 		if !s.opt.manual && s.cleaner.DiskFull() {
 			s.cleaner.MakeRoom(time.Now(), s.cleaner.Limit())
 		}
@@ -182,8 +183,9 @@ func (s *Store) start() {
 	s.services.start()
 }
 
-// warnMappings logs a warning if the store's files need nearly as many memory mappings as the
-// system allows. It does nothing if the limit is unknown.
+// warnMappings estimates how many memory mappings the store needs, and adds them to the total of
+// the process. It logs a warning if the total is near the system's limit. It does nothing if the
+// limit is unknown.
 func (s *Store) warnMappings(queues *consumequeue.Table) {
 	readLimit := s.opt.mapCountLimit
 	if readLimit == nil {
@@ -208,7 +210,8 @@ func (s *Store) mappingNeed(queues *consumequeue.Table) budget.MappingNeed {
 	})
 }
 
-// warnDelayed logs warnings about delayed messages that will not arrive when the user may expect.
+// warnDelayed logs warnings about waiting messages that were put with other delay levels, and about
+// RocketMQ timer messages, which this store does not deliver.
 func (s *Store) warnDelayed() {
 	if s.dispatch == nil {
 		return

@@ -35,9 +35,11 @@ const (
 // the queues and the index shrink with those of the log, because they too are deleted only as a
 // whole. The retention options must be resolved.
 func (o *Options) fitFileSizes(volume retention.Disk) {
-	fitting := o.fittingLogFileBytes(volume)
-	o.CommitLogFileBytes = cmp.Or(o.CommitLogFileBytes, fitting)
-	timesSmaller := max(retention.StandardFileBytes/max(fitting, o.CommitLogFileBytes), 1)
+	defaultLogBytes := o.defaultLogFileBytes(volume)
+	o.CommitLogFileBytes = cmp.Or(o.CommitLogFileBytes, defaultLogBytes)
+	// A small log file that the user has chosen does not shrink the other files.
+	referenceBytes := max(defaultLogBytes, o.CommitLogFileBytes)
+	timesSmaller := max(retention.StandardFileBytes/referenceBytes, 1)
 
 	queueDivisor := min(timesSmaller, maxQueueDivisor)
 	entries := standardQueueEntries / queueDivisor
@@ -51,8 +53,10 @@ func (o *Options) fitFileSizes(volume retention.Disk) {
 	o.IndexItems = cmp.Or(o.IndexItems, slots*itemsPerSlot)
 }
 
-// fittingLogFileBytes returns the default size of a commit log file on a volume.
-func (o *Options) fittingLogFileBytes(volume retention.Disk) int64 {
+// defaultLogFileBytes returns the default size of a commit log file. It depends on the room for the
+// log, which both MaxLogBytes and the volume's free space limit. A tiny volume gets even smaller
+// files.
+func (o *Options) defaultLogFileBytes(volume retention.Disk) int64 {
 	room := cmp.Or(o.MaxLogBytes, math.MaxInt64)
 	if volume.Capacity > 0 {
 		leastRoom := volume.BytesAt(o.DiskWarningPercent) / leastVolumeShare
@@ -90,40 +94,40 @@ func (o Options) checkFileSize(volume retention.Disk) error {
 	return errors.Join(r.errs...)
 }
 
-// adoptFileSizes sets the file sizes that are zero to those of the existing files, which it
-// returns.
+// adoptFileSizes reads the sizes of the existing files in dir and returns them. It also copies them
+// to the size options that are zero.
 func (o *Options) adoptFileSizes(dir storedir.Layout) (storedir.Sizes, error) {
-	found, err := dir.Sizes(index.Layout{
+	existing, err := dir.Sizes(index.Layout{
 		Slots: cmp.Or(o.IndexSlots, index.DefaultSlots),
 		Items: cmp.Or(o.IndexItems, index.DefaultItems),
 	})
 	if err != nil {
-		return found, err
+		return existing, err
 	}
 	if !o.ConsumeQueueExt { // extension files will not be opened, so their size does not matter
-		found.ConsumeQueueExt = storedir.Size{}
+		existing.ConsumeQueueExt = storedir.Size{}
 	}
-	o.CommitLogFileBytes = cmp.Or(o.CommitLogFileBytes, found.CommitLog.Value)
-	o.ConsumeQueueFileBytes = cmp.Or(o.ConsumeQueueFileBytes, found.ConsumeQueue.Value)
-	o.ConsumeQueueExtFileBytes = cmp.Or(o.ConsumeQueueExtFileBytes, found.ConsumeQueueExt.Value)
-	o.IndexSlots = cmp.Or(o.IndexSlots, int(found.IndexSlots.Value))
-	o.IndexItems = cmp.Or(o.IndexItems, int(found.IndexItems.Value))
-	return found, nil
+	o.CommitLogFileBytes = cmp.Or(o.CommitLogFileBytes, existing.CommitLog.Value)
+	o.ConsumeQueueFileBytes = cmp.Or(o.ConsumeQueueFileBytes, existing.ConsumeQueue.Value)
+	o.ConsumeQueueExtFileBytes = cmp.Or(o.ConsumeQueueExtFileBytes, existing.ConsumeQueueExt.Value)
+	o.IndexSlots = cmp.Or(o.IndexSlots, int(existing.IndexSlots.Value))
+	o.IndexItems = cmp.Or(o.IndexItems, int(existing.IndexItems.Value))
+	return existing, nil
 }
 
 // matchFileSizes returns an ErrOption for each size that contradicts the existing files.
-func (o Options) matchFileSizes(found storedir.Sizes) error {
+func (o Options) matchFileSizes(sizes storedir.Sizes) error {
 	r := &resolver{}
-	match := func(name string, set int64, existing storedir.Size) {
-		if existing.Value != 0 && existing.Value != set {
+	check := func(name string, configured int64, existing storedir.Size) {
+		if existing.Value != 0 && existing.Value != configured {
 			const expected = "%d (to match the existing file %s), or 0 to detect the value from the existing files"
-			r.reject(name, set, fmt.Sprintf(expected, existing.Value, existing.Path))
+			r.reject(name, configured, fmt.Sprintf(expected, existing.Value, existing.Path))
 		}
 	}
-	match("commitLogFileBytes", o.CommitLogFileBytes, found.CommitLog)
-	match("consumeQueueFileBytes", o.ConsumeQueueFileBytes, found.ConsumeQueue)
-	match("consumeQueueExtFileBytes", o.ConsumeQueueExtFileBytes, found.ConsumeQueueExt)
-	match("indexSlots", int64(o.IndexSlots), found.IndexSlots)
-	match("indexItems", int64(o.IndexItems), found.IndexItems)
+	check("commitLogFileBytes", o.CommitLogFileBytes, sizes.CommitLog)
+	check("consumeQueueFileBytes", o.ConsumeQueueFileBytes, sizes.ConsumeQueue)
+	check("consumeQueueExtFileBytes", o.ConsumeQueueExtFileBytes, sizes.ConsumeQueueExt)
+	check("indexSlots", int64(o.IndexSlots), sizes.IndexSlots)
+	check("indexItems", int64(o.IndexItems), sizes.IndexItems)
 	return errors.Join(r.errs...)
 }

@@ -35,7 +35,8 @@ func (o Options) resolveNew(volume retention.Disk) (Options, error) {
 	return o, errors.Join(err, o.checkFileSize(volume))
 }
 
-// resolve is like resolveNew, but accepts log files that are too large for retention.
+// resolve fills in all defaults and validates the options. Unlike resolveNew, it accepts log files
+// that are too large for MaxLogBytes or the volume.
 func (o Options) resolve(volume retention.Disk) (Options, error) {
 	r := &resolver{}
 	o.resolveRetention(r)
@@ -59,6 +60,7 @@ func (o Options) resolve(volume retention.Disk) (Options, error) {
 // recordOverheadBytes is an upper bound on the size of a record without its body.
 const recordOverheadBytes = 64 << 10
 
+// resolveLog fills in and validates the options for writing and flushing the commit log.
 func (o *Options) resolveLog(r *resolver) {
 	inRange(r, "commitLogFileBytes", &o.CommitLogFileBytes, retention.StandardFileBytes, 4096, math.MaxInt32)
 	inRange(r, "maxBodyBytes", &o.MaxBodyBytes, message.DefaultMaxBodyBytes, 1, 1<<30)
@@ -74,13 +76,14 @@ func (o *Options) resolveLog(r *resolver) {
 	r.duration("flushThoroughInterval", &o.FlushThoroughInterval, 10*time.Second)
 	r.duration("putTimeout", &o.PutTimeout, 5*time.Second)
 
-	record := min(o.MaxBodyBytes+recordOverheadBytes, o.CommitLogFileBytes)
+	maxRecordBytes := min(o.MaxBodyBytes+recordOverheadBytes, o.CommitLogFileBytes)
 	inRange(r, "transientBuffers", &o.TransientBuffers, 4, 2, 1<<10)
-	inRange(r, "transientBufferBytes", &o.TransientBufferBytes, max(8<<20, record), record, 1<<31)
+	inRange(r, "transientBufferBytes", &o.TransientBufferBytes, max(8<<20, maxRecordBytes), maxRecordBytes, 1<<31)
 	r.duration("commitInterval", &o.CommitInterval, 200*time.Millisecond)
 }
 
-// resolveFiles must run after resolveLog, because its defaults depend on Flush and SyncPath.
+// resolveFiles fills in and validates the options for allocating, mapping and caching log files. It
+// must run after resolveLog, because its defaults depend on Flush and SyncPath.
 func (o *Options) resolveFiles(r *resolver) {
 	if o.Flush == FlushSync || o.SyncPath == SyncPwrite {
 		o.Advise = cmp.Or(o.Advise, AdviseNormal)
@@ -102,9 +105,10 @@ func (o *Options) resolveFiles(r *resolver) {
 	inRange(r, "coldAfterBytes", &o.ColdAfterBytes, cached, 1, 1<<50)
 }
 
-// defaultPopulateWindow returns the default of PopulateWindowBytes. A writer that was preempted
-// catches up in a burst and can overtake the narrowest window, so it is wider where possible. It
-// reaches at most into the next file, so small files get a narrow one.
+// defaultPopulateWindow returns the default of PopulateWindowBytes: 1/16 of the file size or of the
+// memory, whichever is less, but between 16 and 64 MiB. A wide window keeps ahead of a writer that
+// catches up in a burst. Small files get a narrow one, because the window cannot reach past the
+// next file.
 func defaultPopulateWindow(fileBytes, memoryBytes int64) int64 {
 	const narrowest, widest = 16 << 20, 64 << 20
 	window := min(fileBytes, memoryBytes) / 16
@@ -112,6 +116,8 @@ func defaultPopulateWindow(fileBytes, memoryBytes int64) int64 {
 	return min(max(window, narrowest), widest)
 }
 
+// resolveQueuesAndIndex fills in and validates the options of the consume queues, the delay levels
+// and the index.
 func (o *Options) resolveQueuesAndIndex(r *resolver) {
 	const entry = consumequeue.EntryBytes
 	inRange(r, "consumeQueueFileBytes", &o.ConsumeQueueFileBytes, standardQueueEntries*entry, entry, 1<<31-entry)
@@ -158,11 +164,11 @@ func (o Options) resolveFor(dir storedir.Layout) (Options, error) {
 	if err := o.checkSupported(dir); err != nil {
 		return o, err
 	}
-	found, err := o.adoptFileSizes(dir)
+	existing, err := o.adoptFileSizes(dir)
 	if err != nil {
 		return o, err
 	}
-	if found.CommitLog.Value == 0 {
+	if existing.CommitLog.Value == 0 { // there are no log files yet
 		o, err = o.resolveNew(retention.VolumeOf(dir))
 	} else {
 		o, err = o.resolve(retention.VolumeOf(dir))
@@ -170,11 +176,12 @@ func (o Options) resolveFor(dir storedir.Layout) (Options, error) {
 	if err != nil {
 		return o, err
 	}
-	return o, o.matchFileSizes(found)
+	return o, o.matchFileSizes(existing)
 }
 
-// checkSupported returns an *UnsupportedError if dir uses an unsupported RocketMQ feature. Log
-// files that seem to be elsewhere may instead be lost, which the options can accept.
+// checkSupported returns an *UnsupportedError if dir uses an unsupported RocketMQ feature. The
+// exception is a log that seems to be stored elsewhere. Its files may simply be lost, so it is
+// accepted if OnCorruption allows data loss.
 func (o Options) checkSupported(dir storedir.Layout) error {
 	unsupported, err := dir.Unsupported()
 	if err != nil {

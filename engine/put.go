@@ -55,9 +55,9 @@ func (r PutResult) End() int64 { return r.PhysicalOffset + int64(r.Size) }
 //
 // Put waits while too much of the log is unflushed or undispatched (32 to 128 MiB, depending on the
 // memory), for a checkpoint that lags far behind, and for retention when space is short.
-// If it cannot append in time, by default
-// within 5 s, it fails with [ErrOverloaded]; see Options.PutTimeout. Waiting puts are served about
-// in turn. Snapshot.PutWaits says what they have waited for.
+// If it cannot append in time, by default within 5 s, it fails with [ErrOverloaded]; see
+// Options.PutTimeout. Waiting puts are served roughly in order of arrival. Snapshot.PutWaits says
+// what they have waited for.
 //
 // If Put fails and the result's Size is 0, nothing was stored. If Size is not 0, the message was
 // appended but may not be on disk. The error is then [ErrFlushTimeout], [ErrSyncFailed], or
@@ -129,12 +129,12 @@ func (s *Store) putBatch(ctx context.Context, batch []message.Message) ([]PutRes
 		return nil, fmt.Errorf("put batch: %w: the batch is empty", ErrIllegalMessage)
 	}
 	plans := make([]message.Plan, len(batch))
-	wait := false
+	wantsFlush := false
 	for i := range batch {
 		if err := s.prepareInBatch(batch, i, &plans[i]); err != nil {
 			return nil, fmt.Errorf("put batch: %w", err)
 		}
-		wait = wait || !plans[i].NoWait
+		wantsFlush = wantsFlush || !plans[i].NoWait
 	}
 	if s.reader.IsClosing() {
 		return nil, fmt.Errorf("put batch: %w", ErrClosing)
@@ -149,7 +149,7 @@ func (s *Store) putBatch(ctx context.Context, batch []message.Message) ([]PutRes
 	for i, pos := range positions {
 		results[i] = PutResult(pos)
 	}
-	if s.writer.Durable && wait {
+	if s.writer.Durable && wantsFlush {
 		return results, s.writer.AwaitDurable(ctx, positions[len(positions)-1])
 	}
 	return results, nil

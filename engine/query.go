@@ -66,9 +66,9 @@ const queriesAtOnce = 16
 // begun. After these errors r has no messages.
 func (s *Store) Query(r *QueryResult, queries ...Query) (err error) {
 	r.IndexLastUpdateMs, r.IndexLastUpdateOffset = 0, -1
-	var version int64
-	if s.index != nil { // before the search, which must cover at least this much
-		version = s.dispatch.IndexVersion()
+	var indexVersion int64
+	if s.index != nil { // read first, so that the search covers at least this much of the log
+		indexVersion = s.dispatch.IndexVersion()
 		r.IndexLastUpdateMs, r.IndexLastUpdateOffset = s.index.EndMs(), s.index.EndPhysical()
 	}
 	// A lookup mostly waits for memory. Its first cache miss starts here, so that the bookkeeping
@@ -88,47 +88,51 @@ func (s *Store) Query(r *QueryResult, queries ...Query) (err error) {
 		return fmt.Errorf("query by key: %w", ErrNoDispatch)
 	}
 
-	var corrupt error      // the first corruption, which does not end the search
-	if len(queries) == 1 { // a single query gains nothing from interleaving
+	var firstCorruption error // does not end the search
+	if len(queries) == 1 {    // a single query gains nothing from interleaving
 		r.acquire()
 		cursor.PrefetchItem()
-		err = s.answer(&r.Result, &cursor, &queries[0], 0, &corrupt)
+		err = s.addMatches(&r.Result, &cursor, &queries[0], 0, &firstCorruption)
 		cursor.Release()
 	} else {
-		err = s.queryInGroups(&r.Result, queries, &corrupt)
+		err = s.queryInGroups(&r.Result, queries, &firstCorruption)
 	}
-	if err == nil && version != s.losslessIndex.Load() && answered(r.Messages) < len(queries) {
-		err = s.findLostKeys(&r.Result, version, &corrupt)
+	// A query that found nothing may have missed a corrupt record whose keys are unknown.
+	mayHaveLostKeys := err == nil && indexVersion != s.losslessIndex.Load()
+	if mayHaveLostKeys && countAnsweredQueries(r.Messages) < len(queries) {
+		err = s.findLostKeys(&r.Result, indexVersion, &firstCorruption)
 	}
 
-	// This error takes precedence, because the files of such an index may be deleted at any time.
-	if behind := s.dispatch.CheckIndex(version); behind != nil && !errors.Is(err, ErrClosing) {
-		return fmt.Errorf("query by key: %w", behind)
+	// An incomplete index takes precedence over err, because its files may be deleted at any time.
+	if behindErr := s.dispatch.CheckIndex(indexVersion); behindErr != nil && !errors.Is(err, ErrClosing) {
+		return fmt.Errorf("query by key: %w", behindErr)
 	}
 	if err != nil {
 		r.reset()
 		return err
 	}
-	return corrupt
+	return firstCorruption
 }
 
-// findLostKeys sets *corrupt if the index lists a corrupt record whose keys are unknown. If there
-// is none, it remembers that for this version of the index.
-func (s *Store) findLostKeys(r *Result, version int64, corrupt *error) error {
-	lost := Query{Key: dispatch.LostKey, Limit: 1}
-	cursor := s.search(&lost)
-	err := s.answer(r, &cursor, &lost, 0, corrupt)
+// findLostKeys searches the index for dispatch.LostKey, which marks corrupt records whose keys are
+// unknown, and reports such a record in *firstCorruption. If no corruption is known, it stores
+// version in s.losslessIndex, so that later queries skip this search.
+func (s *Store) findLostKeys(r *Result, version int64, firstCorruption *error) error {
+	query := Query{Key: dispatch.LostKey, Limit: 1}
+	cursor := s.search(&query)
+	err := s.addMatches(r, &cursor, &query, 0, firstCorruption)
 	cursor.Release()
-	if err == nil && *corrupt == nil {
+	if err == nil && *firstCorruption == nil {
 		s.losslessIndex.Store(version)
 	}
 	return err
 }
 
-// answered returns the number of queries that have found a message.
-func answered(found []StoredMessage) (n int) {
-	for i := range found {
-		if i == 0 || found[i].QueryIndex != found[i-1].QueryIndex {
+// countAnsweredQueries returns the number of queries that have found a message. The messages must
+// be grouped by query.
+func countAnsweredQueries(messages []StoredMessage) (n int) {
+	for i := range messages {
+		if i == 0 || messages[i].QueryIndex != messages[i-1].QueryIndex {
 			n++
 		}
 	}
@@ -136,10 +140,10 @@ func answered(found []StoredMessage) (n int) {
 }
 
 // queryInGroups runs any number of queries, queriesAtOnce at a time.
-func (s *Store) queryInGroups(r *Result, queries []Query, corrupt *error) error {
+func (s *Store) queryInGroups(r *Result, queries []Query, firstCorruption *error) error {
 	for first := 0; first < len(queries); first += queriesAtOnce {
 		end := min(first+queriesAtOnce, len(queries))
-		if err := s.queryAtOnce(r, queries[first:end], first, corrupt); err != nil {
+		if err := s.queryAtOnce(r, queries[first:end], first, firstCorruption); err != nil {
 			return err
 		}
 	}
@@ -147,9 +151,9 @@ func (s *Store) queryInGroups(r *Result, queries []Query, corrupt *error) error 
 }
 
 // queryAtOnce runs several key queries together, so that their CPU cache misses overlap. It
-// prefetches the index slots of all queries, then their index items, then their records. The
-// argument named first is the position of queries[0] among all queries of the call.
-func (s *Store) queryAtOnce(r *Result, queries []Query, first int, corrupt *error) (err error) {
+// prefetches the index slots of all queries, then their index items, then their records. firstIndex
+// is the QueryIndex of queries[0].
+func (s *Store) queryAtOnce(r *Result, queries []Query, firstIndex int, firstCorruption *error) (err error) {
 	var cursors [queriesAtOnce]index.Cursor
 	for i := range queries {
 		cursors[i] = s.search(&queries[i])
@@ -165,7 +169,7 @@ func (s *Store) queryAtOnce(r *Result, queries []Query, first int, corrupt *erro
 	}
 	for i := range queries {
 		if err == nil {
-			err = s.answer(r, &cursors[i], &queries[i], first+i, corrupt)
+			err = s.addMatches(r, &cursors[i], &queries[i], firstIndex+i, firstCorruption)
 		}
 		cursors[i].Release()
 	}
@@ -178,20 +182,22 @@ func (s *Store) search(q *Query) index.Cursor {
 	return s.index.Search(message.KeyHash(q.Topic, q.Key), beginMs, endMs)
 }
 
-// answer reads the records that the cursor points to, and adds those that match q to r. It
-// continues after corruption, and stores the error in *corrupt unless that already holds one.
-func (s *Store) answer(r *Result, cursor *index.Cursor, q *Query, queryIndex int, corrupt *error) error {
-	first := len(r.Messages)
-	oldest := int64(math.MaxInt64) // lowest log offset among the matches
-	for len(r.Messages)-first < q.Limit && cursor.Next() {
+// addMatches reads the records that the cursor points to, and adds up to q.Limit matches to r. It
+// skips deleted records, hash collisions and duplicates. An index item that points to no record or
+// to a wrong one counts as corruption. Corruption does not end the search, but is stored in
+// *firstCorruption if that is still nil.
+func (s *Store) addMatches(r *Result, cursor *index.Cursor, q *Query, queryIndex int, firstCorruption *error) error {
+	firstMatch := len(r.Messages)
+	lowestOffset := int64(math.MaxInt64) // lowest log offset among the matches
+	for len(r.Messages)-firstMatch < q.Limit && cursor.Next() {
 		m := r.next()
 		view, err := s.reader.At(&m.Record, cursor.Physical(), cursor.Reach())
 		if err != nil {
 			switch {
 			case errors.Is(err, ErrUnreadable):
-				return q.failed(err)
+				return q.wrapErr(err)
 			case isCorruption(err):
-				*corrupt = cmp.Or(*corrupt, q.failed(err))
+				*firstCorruption = cmp.Or(*firstCorruption, q.wrapErr(err))
 			case errors.Is(err, ErrNotFound) && !s.isDeletedOrSkipped(cursor.Physical()):
 				cursor.Reject("where no record starts")
 			}
@@ -207,30 +213,32 @@ func (s *Store) answer(r *Result, cursor *index.Cursor, q *Query, queryIndex int
 		}
 		// An intact index yields decreasing offsets, so the search for duplicates runs only if the
 		// index is corrupt.
-		if m.PhysicalOffset >= oldest && containsRecord(r.Messages[first:], m.PhysicalOffset) {
+		if m.PhysicalOffset >= lowestOffset && containsRecord(r.Messages[firstMatch:], m.PhysicalOffset) {
 			discard(m, view)
 			continue
 		}
-		oldest = min(oldest, m.PhysicalOffset)
+		lowestOffset = min(lowestOffset, m.PhysicalOffset)
 		m.QueryIndex = queryIndex
 		m.setBytes(&view)
 		r.keep(view)
 	}
-	return s.checkSearch(cursor, q, corrupt)
+	return s.checkSearch(cursor, q, firstCorruption)
 }
 
-// checkSearch reports, like answer, whether a search that has ended may have missed a match.
-func (s *Store) checkSearch(cursor *index.Cursor, q *Query, corrupt *error) error {
+// checkSearch returns an error if a finished search may have missed a match, because the store is
+// closing or the index was unreadable. Corruption of the index is instead stored in
+// *firstCorruption if that is still nil.
+func (s *Store) checkSearch(cursor *index.Cursor, q *Query, firstCorruption *error) error {
 	// During Close, a record may have been skipped although it is still in the log.
 	if s.reader.IsClosing() {
-		return q.failed(ErrClosing)
+		return q.wrapErr(ErrClosing)
 	}
 	if err := cursor.Err(); err != nil {
-		return q.failed(logio.Unreadable(err))
+		return q.wrapErr(logio.Unreadable(err))
 	}
 	if fault := cursor.Fault(); fault != nil {
 		err := commitlog.Corruption(fault.Path, fault.Position, fault.Reason)
-		*corrupt = cmp.Or(*corrupt, q.failed(err))
+		*firstCorruption = cmp.Or(*firstCorruption, q.wrapErr(err))
 	}
 	return nil
 }
@@ -243,7 +251,8 @@ func containsRecord(messages []StoredMessage, physical int64) bool {
 	return slices.ContainsFunc(messages, func(m StoredMessage) bool { return m.PhysicalOffset == physical })
 }
 
-func (q *Query) failed(err error) error {
+// wrapErr adds the query's topic to err. The query of findLostKeys has no topic.
+func (q *Query) wrapErr(err error) error {
 	return fmt.Errorf("query %s by key: %w", cmp.Or(q.Topic, "the records of unknown topic"), err)
 }
 

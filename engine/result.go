@@ -100,7 +100,7 @@ func (r *Result) free(h *holder) {
 // reset releases the messages of r and prepares it for another read.
 func (r *Result) reset() {
 	r.Release()
-	if r.reusableBy != r {
+	if r.reusableBy != r { // another copy of r may be using the array
 		r.Messages = nil
 	}
 	r.Messages = r.Messages[:0]
@@ -114,7 +114,8 @@ func (r *Result) reset() {
 func (r *Result) next() *StoredMessage {
 	n := len(r.Messages)
 	grown := append(r.Messages, StoredMessage{})
-	if n == cap(r.Messages) {
+	reallocated := n == cap(r.Messages)
+	if reallocated {
 		clear(r.Messages) // an earlier copy of r may still see the old array
 	}
 	r.Messages = grown[:n]
@@ -141,7 +142,8 @@ func (r *Result) keep(view segment.View) {
 	r.keepShared()
 }
 
-// keepShared is like keep for a message whose bytes r already owns.
+// keepShared extends r.Messages by the element that [Result.next] returned. r must already hold the
+// bytes of that message.
 func (r *Result) keepShared() {
 	r.Messages = r.Messages[:len(r.Messages)+1]
 	r.lease.holder.messages = r.Messages
@@ -221,21 +223,21 @@ func (h *holder) copy(messages []StoredMessage) ([]StoredMessage, error) {
 	copies := make([]StoredMessage, len(messages))
 	var err error
 	for i := range copies {
-		m, c := &messages[i], &copies[i]
+		original, clone := &messages[i], &copies[i]
 		err = mmap.Guard(func() error {
-			c.QueryIndex = m.QueryIndex
-			c.bytes = bytes.Clone(m.bytes)
-			return message.DecodeInto(&c.Record, c.bytes)
+			clone.QueryIndex = original.QueryIndex
+			clone.bytes = bytes.Clone(original.bytes)
+			return message.DecodeInto(&clone.Record, clone.bytes)
 		})
 		if err != nil {
-			err = fmt.Errorf("copy message at offset %d: %w: %w", m.PhysicalOffset, ErrUnreadable, err)
+			err = fmt.Errorf("copy message at offset %d: %w: %w", original.PhysicalOffset, ErrUnreadable, err)
 			break
 		}
 	}
 	// A file is marked as revoked before its bytes are replaced by zeros, so this check must come
 	// after the copy.
-	if revoked := h.checkRevoked(); revoked != nil {
-		return nil, revoked
+	if revokedErr := h.checkRevoked(); revokedErr != nil {
+		return nil, revokedErr
 	}
 	if err != nil {
 		return nil, err

@@ -214,7 +214,8 @@ func newWakers() wakers {
 	}
 }
 
-// queuesSynced wakes the other jobs whose progress decides where recovery starts.
+// queuesSynced is called after a sync of the queues. It wakes the delivery and checkpoint jobs to
+// save their progress too, so that a recovery can start later in the log.
 func (w wakers) queuesSynced() {
 	w.delivery.Wake()
 	w.checkpoint.Wake()
@@ -229,7 +230,8 @@ func dispatchNap(flush FlushMode) time.Duration {
 	return dispatch.Nap
 }
 
-// untilGrowth is the service.Options.Idle of the services that follow the log and the dispatcher.
+// untilGrowth returns 0 while the log grows or dispatch has work, and service.Forever otherwise. It
+// is the service.Options.Idle of the jobs that have work only after new appends.
 func (s *Store) untilGrowth() time.Duration {
 	if s.log.Growing() || s.dispatchPending() {
 		return 0
@@ -237,8 +239,9 @@ func (s *Store) untilGrowth() time.Duration {
 	return service.Forever
 }
 
-// untilDelivery is the service.Options.Idle of the delivery of delayed messages. Puts need not wake
-// it, because a new message cannot be due before the shortest delay has passed.
+// untilDelivery returns how long the delivery of delayed messages may sleep; see
+// service.Options.Idle. The sleep never exceeds the shortest delay, so puts need not wake the job
+// for a new message.
 func (s *Store) untilDelivery() time.Duration {
 	if s.dispatchPending() {
 		return 0
@@ -247,12 +250,12 @@ func (s *Store) untilDelivery() time.Duration {
 	return min(s.delivery.Idle(), shortestDelay)
 }
 
-// beforeDelivery applies back-pressure to the delivery of delayed messages. It cannot wait in each
-// put, because it then holds locks that the cleaner needs.
+// beforeDelivery applies back-pressure before each step of the delivery job. The job cannot wait in
+// its individual puts, because it then holds locks that the cleaner needs.
 func (s *Store) beforeDelivery() { _ = s.writer.Gate.Wait(nil) } // fails only during Close
 
-// dispatchPending reports whether the dispatcher has yet to reach the end of the log. What a
-// quarantined queue is missing does not count, because that may last indefinitely.
+// dispatchPending reports whether the dispatcher has yet to reach the end of the log. It ignores
+// the missing entries of quarantined queues, because a quarantine may last indefinitely.
 func (s *Store) dispatchPending() bool {
 	return s.dispatch != nil && s.dispatch.Next() < s.log.Appended()
 }

@@ -85,7 +85,7 @@ func (s *Store) Snapshot() Snapshot {
 }
 
 // failures returns the value of Snapshot.Failures.
-func (s *Store) failures(keys *IndexSnapshot) map[string]string {
+func (s *Store) failures(index *IndexSnapshot) map[string]string {
 	failures := make(map[string]string)
 	if err := s.log.Failure(); err != nil {
 		failures["commitlog"] = err.Error()
@@ -96,8 +96,8 @@ func (s *Store) failures(keys *IndexSnapshot) map[string]string {
 	if s.queues != nil && s.queues.Failure() != nil {
 		failures["consumequeue"] = s.queues.Failure().Error()
 	}
-	if keys != nil && keys.SyncFailed != "" {
-		failures["index"] = keys.SyncFailed
+	if index != nil && index.SyncFailed != "" {
+		failures["index"] = index.SyncFailed
 	}
 	if len(failures) == 0 {
 		return nil

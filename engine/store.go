@@ -101,6 +101,9 @@ func (s *Store) Close() error {
 	return s.closeErr
 }
 
+// close stops the background jobs, which flushes all data, and closes the files. If that succeeds,
+// it clears the abort marker to record a clean shutdown. Finally it unlocks the directory, unless
+// an offline operation owns the lock.
 func (s *Store) close() error {
 	close(s.closing)
 	s.reaper.Hurry()
@@ -170,9 +173,10 @@ func (s *Store) release() error {
 	return errors.Join(errs...)
 }
 
-// advanceModTimes makes the last changes visible to backup programs, during Close. The files of the
-// log, the queues and the index have advanced their own times. After a crash, however, it is not
-// known which of them the previous process changed.
+// advanceModTimes updates the modification times of files during Close, so that backup programs
+// notice the last changes. Normally only the config directory needs this, because the log, the
+// queues and the index update their own files. After a crash all subdirectories do, because it is
+// unknown which files the previous process changed.
 func (s *Store) advanceModTimes() {
 	dirs := []string{s.dir.Config()}
 	if !s.recovery.Clean && !s.isStaged() {

@@ -44,16 +44,17 @@ type Technique struct {
 func (s *Store) Techniques() (all []Technique) {
 	effects := s.optional.Effects()
 	for _, name := range slices.Sorted(maps.Keys(effects)) {
-		e := effects[name]
-		t := Technique{Name: name, InEffect: isInEffect(name, e), Worked: e.Worked, Failed: e.Failed}
-		if e.Failed > 0 {
-			t.Reason, t.Remedy = explain(name, e)
+		effect := effects[name]
+		t := Technique{Name: name, InEffect: isInEffect(name, effect), Worked: effect.Worked, Failed: effect.Failed}
+		if effect.Failed > 0 {
+			t.Reason, t.Remedy = explain(name, effect)
 		}
 		all = append(all, t)
 	}
 	return all
 }
 
+// isInEffect reports whether a technique has worked in most checks, or for mlock in all of them.
 func isInEffect(name string, e segment.Effect) bool {
 	if name == TechniqueMemoryLock {
 		return e.Failed == 0

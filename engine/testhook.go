@@ -54,8 +54,8 @@ func init() {
 			},
 			SetReadLimits: func(l testhook.ReadLimits) {
 				s.reads.filterEntries = l.FilterEntries
-				s.reads.cached = transfer{l.CachedMessages, l.CachedBytes}
-				s.reads.cold = transfer{l.ColdMessages, l.ColdBytes}
+				s.reads.cached = batchLimit{l.CachedMessages, l.CachedBytes}
+				s.reads.cold = batchLimit{l.ColdMessages, l.ColdBytes}
 			},
 		}
 	}

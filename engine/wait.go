@@ -21,18 +21,18 @@ func (s *Store) Wait(ctx context.Context, topic string, queueID int32, offset in
 	if s.queues == nil {
 		return fmt.Errorf("wait for queue %s/%d to reach offset %d: %w", topic, queueID, offset, ErrNoDispatch)
 	}
-	var failure error
+	var failure error // set if dispatch stops before the message arrives
 	arrivedOrFailed := func() bool {
-		stopped := s.dispatch.Failure() // first, because the message may arrive just before a failure
+		dispatchErr := s.dispatch.Failure() // first, because the message may arrive just before a failure
 		if s.hasArrived(topic, queueID, offset) {
 			return true
 		}
-		failure = stopped
+		failure = dispatchErr
 		return failure != nil
 	}
-	ended := s.waiters.Wait(ctx, s.closing, commitlog.QueueKey{Topic: topic, ID: queueID}, arrivedOrFailed)
+	conditionMet := s.waiters.Wait(ctx, s.closing, commitlog.QueueKey{Topic: topic, ID: queueID}, arrivedOrFailed)
 	err := s.reader.OrClosing(failure)
-	if !ended && ctx.Err() != nil {
+	if !conditionMet && ctx.Err() != nil {
 		err = context.Cause(ctx)
 	}
 	if err != nil {

@@ -223,9 +223,9 @@ func (s *Store) newDiskWatch() *retention.DiskWatch {
 	return retention.NewDiskWatch(s.opt.retentionPolicy(), usage, paths...)
 }
 
-// newCleaner connects a cleaner to the log, the queues and the index, which must be loaded.
+// newCleaner creates the cleaner for the log, the queues and the index, which must be loaded.
 func (s *Store) newCleaner() *retention.Cleaner {
-	var wholeFilesIn string
+	var wholeFilesIn string // the log directory, if each new file takes all its disk blocks at once
 	if s.opt.WarmUp || s.opt.MemoryLock {
 		wholeFilesIn = s.dir.CommitLog()
 	}
