@@ -170,7 +170,7 @@ func (s *Stat) scanTail(ctx context.Context, l *logWalk, from int64) error {
 	l.files = l.files[i:]
 	l.start = from - l.files[0].base
 	l.visit = func(rec *message.Record) error {
-		deleted := rec.PhysicalOffset < l.report.State.DeletedTopics[string(rec.Topic)].Before
+		deleted := rec.PhysicalOffset < l.report.State.DeletedTopics[string(rec.Topic)].BeforeIn(rec.QueueID)
 		if message.TransactionOf(rec.SysFlag).Queued() && !deleted {
 			s.countLag(rec)
 		}
