@@ -118,8 +118,9 @@ func faultLine(part Part, file string, position int64, format string, args ...an
 // A lineFunc receives one line of output.
 type lineFunc = func(fmt.Stringer) error
 
-// upTo wraps an output function so that it returns errLimit once d.Limit lines have been written.
-func (d Dump) upTo(line lineFunc) lineFunc {
+// withLimit wraps an output function so that it returns errLimit once d.Limit lines have been
+// written.
+func (d Dump) withLimit(line lineFunc) lineFunc {
 	shown := 0
 	return func(s fmt.Stringer) error {
 		if err := line(s); err != nil {
@@ -147,30 +148,19 @@ func ignoreLimit(err error) error {
 func (d Dump) Records(ctx context.Context, path string, line func(fmt.Stringer) error) error {
 	dir, unpin := pin(path)
 	defer unpin()
-	l, err := openLog(dir)
+	log, err := openLog(dir)
 	if err != nil {
 		return err
 	}
-	for len(l.files) > 0 && l.files[0].end() <= d.From {
-		l.files = l.files[1:]
+	for len(log.files) > 0 && log.files[0].end() <= d.From {
+		log.files = log.files[1:]
 	}
-	if err := l.startNear(d.From); err != nil {
+	if err := log.startNear(d.From); err != nil {
 		return err
 	}
-	show := d.upTo(line)
-	showFaults := func() error {
-		for _, f := range l.report.Faults {
-			f.Severity = "" // only a full Verify can determine the severity
-			if err := line(FaultLine{"fault", f}); err != nil {
-				return err
-			}
-		}
-		l.report.Faults = nil
-		clear(l.report.byPart) // so that the report's limit on listed faults is never reached
-		return nil
-	}
-	l.visit = func(rec *message.Record) error {
-		if err := showFaults(); err != nil {
+	show := d.withLimit(line)
+	log.visit = func(rec *message.Record) error {
+		if err := log.report.drainFaults(line); err != nil {
 			return err
 		}
 		if rec.PhysicalOffset < d.From {
@@ -178,30 +168,45 @@ func (d Dump) Records(ctx context.Context, path string, line func(fmt.Stringer) 
 		}
 		return show(recordLine(rec))
 	}
-	if err := ignoreLimit(l.run(ctx)); err != nil {
+	if err := ignoreLimit(log.run(ctx)); err != nil {
 		return err
 	}
-	return showFaults()
+	return log.report.drainFaults(line)
+}
+
+// drainFaults passes the faults found so far to the line function and removes them from the report.
+func (r *Report) drainFaults(line lineFunc) error {
+	for _, f := range r.Faults {
+		f.Severity = "" // only a full Verify can determine the severity
+		if err := line(FaultLine{"fault", f}); err != nil {
+			return err
+		}
+	}
+	r.Faults = nil
+	clear(r.byPart) // so that the report's limit on listed faults is never reached
+	return nil
 }
 
 // leadBytes is how far before a log offset the search for a record starts.
 const leadBytes = 8 << 20
 
-// startNear makes the scan start at a record shortly before a log offset in its first file. If it
-// finds none, the scan starts at the beginning of that file.
+// startNear makes the scan start at a record at most leadBytes before a log offset, which must not
+// lie past the first file. Without such a record, the scan starts at the beginning of the file.
 func (l *logWalk) startNear(offset int64) error {
 	if len(l.files) == 0 || offset-l.files[0].base <= leadBytes {
 		return nil
 	}
 	f := l.files[0]
-	start, err := l.search(f, offset-f.base-leadBytes)
+	searchFrom := offset - f.base - leadBytes
+	start, err := l.findRecordStart(f, searchFrom)
 	if err == nil && f.base+start <= offset {
 		l.start = start
 	}
 	return err
 }
 
-// openLog prepares to read the commit log of a store, with the ranges that the store skips.
+// openLog prepares to read the commit log of a store. It lists the log files, checks whether
+// RocketMQ keeps more of them in another directory, and loads the ranges that the store skips.
 func openLog(dir string) (*logWalk, error) {
 	l, err := newLogWalk(newReport(dir), dir)
 	if err != nil {
@@ -211,7 +216,7 @@ func openLog(dir string) (*logWalk, error) {
 	if err != nil {
 		return nil, err
 	}
-	l.partial = slices.ContainsFunc(unsupported, func(u *storedir.UnsupportedError) bool {
+	l.hasExternalFiles = slices.ContainsFunc(unsupported, func(u *storedir.UnsupportedError) bool {
 		return u.Feature == storedir.LogElsewhere
 	})
 	l.report.State.Skipped, err = storedir.Layout(dir).LoadSkipped()
@@ -251,12 +256,12 @@ func recordLine(rec *message.Record) RecordLine {
 func (d Dump) Entries(ctx context.Context, path string, line func(fmt.Stringer) error) error {
 	dir, unpin := pin(path)
 	defer unpin()
-	t, err := loadQueues(newReport(dir), dir)
+	queues, err := loadQueues(newReport(dir), dir)
 	if err != nil {
 		return err
 	}
-	show := d.upTo(line)
-	for _, q := range t.all {
+	show := d.withLimit(line)
+	for _, q := range queues.all {
 		if err := ctx.Err(); err != nil {
 			return err
 		}
@@ -276,11 +281,12 @@ func (d Dump) Entries(ctx context.Context, path string, line func(fmt.Stringer) 
 	return nil
 }
 
-// eachEntry calls visit for each non-empty entry from a queue offset on. Empty entries before such
-// an entry are lost, and are reported to the line function.
+// eachEntry calls visit for each non-empty entry, starting at the queue offset from. Empty entries
+// that precede a non-empty one have been lost. Each such gap is passed to line as a fault.
 func (q *queue) eachEntry(from int64, line lineFunc, visit func(offset int64, e consumequeue.Entry) error) error {
+	next := from // where the next entry is if there is no gap
 	for offset := range q.offsets() {
-		if offset < from {
+		if offset < next {
 			continue
 		}
 		e, err := q.read(offset)
@@ -290,15 +296,15 @@ func (q *queue) eachEntry(from int64, line lineFunc, visit func(offset int64, e 
 		if isEmpty(e) {
 			continue
 		}
-		if offset > from {
-			again, err := q.read(from)
+		if offset > next {
+			firstOfGap, err := q.read(next)
 			if err != nil {
 				return err
 			}
-			if !isEmpty(again) {
-				return nil // it was the end of the queue, and a running store has appended since
+			if !isEmpty(firstOfGap) {
+				return nil // the gap was the end of the queue, and a running store has appended since
 			}
-			lost := q.faultAt(from, "the entries at the queue offsets [%d, %d) are lost", from, offset)
+			lost := q.faultAt(next, "the entries at the queue offsets [%d, %d) are lost", next, offset)
 			if err := line(lost); err != nil {
 				return err
 			}
@@ -306,14 +312,14 @@ func (q *queue) eachEntry(from int64, line lineFunc, visit func(offset int64, e 
 		if err := visit(offset, e); err != nil {
 			return err
 		}
-		from = offset + 1
+		next = offset + 1
 	}
 	return nil
 }
 
 // faultAt returns a FaultLine for the entry at a queue offset.
 func (q *queue) faultAt(offset int64, format string, args ...any) FaultLine {
-	file, position := q.place(offset)
+	file, position := q.faultLocation(offset)
 	return faultLine(ConsumeQueue, file, position, format, args...)
 }
 
@@ -325,7 +331,7 @@ func (d Dump) Index(path string, line func(fmt.Stringer) error) error {
 	if err != nil {
 		return err
 	}
-	show := d.upTo(line)
+	show := d.withLimit(line)
 	for _, f := range files {
 		if f.Header.EndPhysical < d.From {
 			continue

@@ -24,8 +24,8 @@ func (f numberedFile) end() int64 { return f.base + f.size }
 // A chain is a list of commit log or consume queue files, sorted by their starting offsets.
 type chain []numberedFile
 
-// at returns the index of the file that contains the given offset, or -1 if there is none.
-func (c chain) at(offset int64) int {
+// indexOf returns the index of the file that contains the given offset, or -1 if there is none.
+func (c chain) indexOf(offset int64) int {
 	return slices.IndexFunc(c, func(f numberedFile) bool { return offset >= f.base && offset < f.end() })
 }
 
@@ -81,45 +81,46 @@ func (c chain) auditGaps(r *Report, part Part) {
 
 // auditSizes reports a fault for each file whose size or offset engine.Open would reject. A commit
 // log file must have the given size. Other files may be smaller, because they can be rebuilt.
-func (c chain) auditSizes(r *Report, part Part, size int64) {
+func (c chain) auditSizes(r *Report, part Part, wantSize int64) {
 	for i, f := range c {
-		tooShort := f.size < size && part == CommitLog
+		tooShort := f.size < wantSize && part == CommitLog
 		switch {
-		case f.size > size || tooShort:
-			r.fault(Fatal, part, f.name, 0, "the file has %d bytes, expected %d", f.size, size)
-		case c.isMisplaced(i, size):
+		case f.size > wantSize || tooShort:
+			r.fault(Fatal, part, f.name, 0, "the file has %d bytes, expected %d", f.size, wantSize)
+		case c.isMisplaced(i, wantSize):
 			r.fault(Fatal, part, f.name, 0,
 				"the file's starting offset does not fit after the previous file, %s: the distance is too large or is not a multiple of the file size (%d bytes)",
-				c[i-1].name, size)
+				c[i-1].name, wantSize)
 		}
 	}
 }
 
-// isMisplaced reports whether file i cannot follow the earlier files, given the size of a file.
-func (c chain) isMisplaced(i int, size int64) bool {
-	if i == 0 || size <= 0 {
+// isMisplaced reports whether file i starts at an impossible offset: one that is not a whole number
+// of files after the first file, or that implies too many missing files.
+func (c chain) isMisplaced(i int, fileBytes int64) bool {
+	if i == 0 || fileBytes <= 0 {
 		return false
 	}
-	aligned := (c[i].base-c[0].base)%size == 0
-	missingFiles := (c[i].base-c[i-1].base)/size - 1
+	aligned := (c[i].base-c[0].base)%fileBytes == 0
+	missingFiles := (c[i].base-c[i-1].base)/fileBytes - 1
 	return !aligned || missingFiles > segment.MaxMissing
 }
 
-// usualSize returns the most common size among the non-empty files. In a tie it returns the
+// mostCommonSize returns the most common size among the non-empty files. In a tie it returns the
 // largest.
-func (c chain) usualSize() (size int64) {
-	count := make(map[int64]int)
+func (c chain) mostCommonSize() (best int64) {
+	filesOfSize := make(map[int64]int)
 	for _, f := range c {
 		if f.size == 0 {
 			continue
 		}
-		count[f.size]++
-		winsTie := count[f.size] == count[size] && f.size > size
-		if count[f.size] > count[size] || winsTie {
-			size = f.size
+		filesOfSize[f.size]++
+		winsTie := filesOfSize[f.size] == filesOfSize[best] && f.size > best
+		if filesOfSize[f.size] > filesOfSize[best] || winsTie {
+			best = f.size
 		}
 	}
-	return size
+	return best
 }
 
 // A window is a read buffer that caches one part of one file at a time. It opens and closes the
@@ -133,19 +134,21 @@ type window struct {
 
 // view returns n bytes of f from the given byte position, or fewer at the end of the file. The
 // bytes are valid until the next call.
-func (w *window) view(f numberedFile, at, n int64) ([]byte, error) {
-	n = min(n, f.size-at)
-	cached := w.path == f.path && w.from <= at && at+n <= w.from+int64(len(w.buf))
+func (w *window) view(f numberedFile, position, n int64) ([]byte, error) {
+	n = min(n, f.size-position)
+	cached := w.path == f.path && w.from <= position && position+n <= w.from+int64(len(w.buf))
 	if !cached {
-		readBytes := min(max(n, w.chunk), f.size-at)
-		if err := w.fill(f, at, readBytes); err != nil {
+		readBytes := min(max(n, w.chunk), f.size-position)
+		if err := w.fill(f, position, readBytes); err != nil {
 			return nil, err
 		}
 	}
-	return w.buf[at-w.from:][:n:n], nil
+	start := position - w.from
+	return w.buf[start:][:n:n], nil
 }
 
-func (w *window) fill(f numberedFile, at, n int64) error {
+// fill replaces the buffer's contents with n bytes of f, starting at a byte position.
+func (w *window) fill(f numberedFile, position, n int64) error {
 	w.path = "" // invalidate the buffer in case the read fails
 	file, err := fsutil.Open(f.path)
 	if err != nil {
@@ -153,24 +156,24 @@ func (w *window) fill(f numberedFile, at, n int64) error {
 	}
 	defer file.Close()
 	w.buf = slices.Grow(w.buf[:0], int(n))[:n]
-	if _, err := file.ReadAt(w.buf, at); err != nil {
-		return fmt.Errorf("audit: read %d bytes at position %d of %s: %w", n, at, f.name, err)
+	if _, err := file.ReadAt(w.buf, position); err != nil {
+		return fmt.Errorf("audit: read %d bytes at position %d of %s: %w", n, position, f.name, err)
 	}
 	w.path = f.path
-	w.from = at
+	w.from = position
 	return nil
 }
 
-// written searches f, from the given byte position on, for a non-zero byte. It returns the position
-// of that byte, or the file size if there is none.
-func (w *window) written(f numberedFile, at int64) (int64, error) {
-	extents, err := dataExtents(f.path, at, f.size)
+// findNonZero searches f, from the given byte position on, for a non-zero byte. It returns the
+// position of that byte, or the file size if there is none.
+func (w *window) findNonZero(f numberedFile, from int64) (int64, error) {
+	extents, err := dataExtents(f.path, from, f.size)
 	if err != nil {
 		return 0, err
 	}
-	for _, e := range extents {
-		for at := e.From; at < e.To; at += w.chunk {
-			b, err := w.view(f, at, min(w.chunk, e.To-at))
+	for _, extent := range extents {
+		for at := extent.From; at < extent.To; at += w.chunk {
+			b, err := w.view(f, at, min(w.chunk, extent.To-at))
 			if err != nil {
 				return 0, err
 			}

@@ -23,8 +23,8 @@ const (
 	physicalOffsetEnd = physicalOffsetAt + 8
 )
 
-// statesOffset reports whether b starts with a record header that has the given physical offset.
-func statesOffset(b []byte, offset int64) bool {
+// headerHasOffset reports whether b starts with a record header that has the given physical offset.
+func headerHasOffset(b []byte, offset int64) bool {
 	return len(b) >= physicalOffsetEnd && int64(binary.BigEndian.Uint64(b[physicalOffsetAt:])) == offset
 }
 
@@ -39,13 +39,13 @@ type logWalk struct {
 	report *Report
 	start  int64 // position in the first file at which the scan begins; must start a record
 	limit  int64 // log offset at which the scan stops
-	// partial states that RocketMQ keeps some files of the log in other directories.
-	partial bool
+	// hasExternalFiles states that RocketMQ keeps some files of the log in other directories.
+	hasExternalFiles bool
 	// visit is called for each record that can be decoded and has the correct physical offset. The
 	// record is valid only until visit returns.
 	visit func(rec *message.Record) error
-	// next holds the queue offset after the latest record of each queue; see checkQueueOffset.
-	next commitlog.QueueMap[int64]
+	// nextQueueOffsets holds the queue offset after the latest record of each queue.
+	nextQueueOffsets commitlog.QueueMap[int64]
 
 	// The remaining fields collect what is needed to determine where the log ends; see findEnd.
 	history        commitlog.History
@@ -61,6 +61,8 @@ func (l *logWalk) fault(f numberedFile, at int64, format string, args ...any) {
 	l.report.add(fault, format, args...)
 }
 
+// newLogWalk lists the commit log files of the store at root and prepares a scan of them. It adds
+// their number, total size and first offset to the report.
 func newLogWalk(r *Report, root string) (*logWalk, error) {
 	files, err := listChain(r, CommitLog, root, "commitlog")
 	if err != nil {
@@ -90,36 +92,36 @@ func newLogWalk(r *Report, root string) (*logWalk, error) {
 // run scans the log and calls visit for each record. Corruption is added to the report. run returns
 // an error only if a read fails, ctx is canceled, or visit fails.
 func (l *logWalk) run(ctx context.Context) error {
-	i, at := 0, l.start // the file, and the position in it
-	for i < len(l.files) {
+	fileIndex, position := 0, l.start
+	for fileIndex < len(l.files) {
 		if err := ctx.Err(); err != nil {
 			return err
 		}
-		f := l.files[i]
-		if f.base+at >= l.limit {
+		f := l.files[fileIndex]
+		if f.base+position >= l.limit {
 			return nil
 		}
-		if at >= f.size {
-			i++
-			at = 0
+		if position >= f.size {
+			fileIndex++
+			position = 0
 			continue
 		}
-		if gap, ok := l.report.skipped(f.base + at); ok {
-			at = min(gap.To-f.base, f.size)
-			l.report.CommitLog.End = f.base + at
+		if gap, ok := l.report.skippedRangeAt(f.base + position); ok {
+			position = min(gap.To-f.base, f.size)
+			l.report.CommitLog.End = f.base + position
 			continue
 		}
-		next, fault, err := l.advance(f, at)
+		next, fault, err := l.scanNext(f, position)
 		if err != nil {
 			return err
 		}
 		switch {
 		case fault == nil:
-			at = next
+			position = next
 		case fault.Defect == message.DefectUnwritten:
-			i, at, err = l.passUnwritten(i, at)
+			fileIndex, position, err = l.skipUnwritten(fileIndex, position)
 		default:
-			at, err = l.passCorruption(f, at, next, fault)
+			position, err = l.skipCorruption(f, position, next, fault)
 		}
 		if err != nil {
 			return err
@@ -128,58 +130,61 @@ func (l *logWalk) run(ctx context.Context) error {
 	return nil
 }
 
-// passUnwritten returns the file and the position at which the scan continues after zeros in file
-// i. Any data after them is a fault. If there is none, the file index is len(l.files).
-func (l *logWalk) passUnwritten(i int, at int64) (file int, position int64, err error) {
-	file, position, err = l.nextWritten(i, at)
-	if err != nil || file == len(l.files) {
-		return file, 0, err
+// skipUnwritten handles zeros at a position in file i where a record was expected. If only zeros
+// follow, the log ends there, and nextFile is len(l.files). Otherwise it reports a fault and
+// returns the file index and the position at which the scan continues.
+func (l *logWalk) skipUnwritten(i int, at int64) (nextFile int, nextPosition int64, err error) {
+	nextFile, nextPosition, err = l.nextWritten(i, at)
+	if err != nil || nextFile == len(l.files) {
+		return nextFile, 0, err
 	}
 	f := l.files[i]
 	l.fault(f, at, "the log has unwritten space at offset %d, but more data follows at byte %d of %s",
-		f.base+at, position, l.files[file].name)
-	const leadingZeros = 3 // at most, in the size field with which a record starts
-	position, err = l.resume(l.files[file], max(position-leadingZeros, 0))
-	return file, position, err
+		f.base+at, nextPosition, l.files[nextFile].name)
+	// A record starts with its size, whose first three bytes may be zero.
+	const maxLeadingZeros = 3
+	searchFrom := max(nextPosition-maxLeadingZeros, 0)
+	nextPosition, err = l.resumePosition(l.files[nextFile], searchFrom)
+	return nextFile, nextPosition, err
 }
 
-// passCorruption reports the invalid record at a position in f. It returns the position, searchFrom
+// skipCorruption reports the invalid record at a position in f. It returns the position, searchFrom
 // or later, at which the scan continues.
-func (l *logWalk) passCorruption(f numberedFile, at, searchFrom int64, fault *message.CheckError) (int64, error) {
-	if at == 0 {
-		l.runAt(f, at).Reason = fault
+func (l *logWalk) skipCorruption(f numberedFile, at, searchFrom int64, fault *message.CheckError) (int64, error) {
+	if at == 0 { // findEnd needs to know why a file does not start with a record
+		l.runEndingAt(f, at).Reason = fault
 	}
-	resume, err := l.resume(f, searchFrom)
+	resumeAt, err := l.resumePosition(f, searchFrom)
 	if err != nil {
 		return 0, err
 	}
-	outcome := fmt.Sprintf("the scan resumes %d bytes later", resume-at)
-	if resume == f.size {
+	outcome := fmt.Sprintf("the scan resumes %d bytes later", resumeAt-at)
+	if resumeAt == f.size {
 		outcome = "the rest of the file has no readable record"
 	}
 	l.fault(f, at, "offset %d: %v; %s", f.base+at, fault, outcome)
-	return resume, nil
+	return resumeAt, nil
 }
 
-// advance reads the record or end-of-file padding at a position in f, and returns the position
+// scanNext reads the record or end-of-file padding at a position in f, and returns the position
 // after it. If the record is invalid, it returns the fault and the position from which to search
 // for the next record.
-func (l *logWalk) advance(f numberedFile, at int64) (next int64, fault *message.CheckError, err error) {
-	left := f.size - at
+func (l *logWalk) scanNext(f numberedFile, at int64) (next int64, fault *message.CheckError, err error) {
+	remainingBytes := f.size - at
 	head, err := l.src.view(f, at, message.BlankBytes)
 	if err != nil {
 		return 0, nil, err
 	}
 	if len(head) < message.BlankBytes {
 		l.report.note("%s has only %d bytes after its last record, too few for a blank record; RocketMQ's recovery would end the log there",
-			f.name, left)
+			f.name, remainingBytes)
 		l.seal(f, at)
 		return f.size, nil, nil
 	}
 	size, magic := message.PeekHeader(head)
 	if magic == message.MagicBlank {
-		if size != left {
-			return at + 1, &message.CheckError{Defect: message.DefectBlank, Got: size, Want: left}, nil
+		if size != remainingBytes {
+			return at + 1, &message.CheckError{Defect: message.DefectBlank, Got: size, Want: remainingBytes}, nil
 		}
 		l.seal(f, at)
 		return f.size, nil, nil
@@ -190,25 +195,25 @@ func (l *logWalk) advance(f numberedFile, at int64) (next int64, fault *message.
 	case magic != message.MagicV1 && magic != message.MagicV2:
 		fault = &message.CheckError{Defect: message.DefectMagic, Got: int64(magic), Want: int64(message.MagicV1)}
 		return at + 1, fault, nil
-	case size > left:
-		return at + 1, &message.CheckError{Defect: message.DefectBounds, Got: size, Want: left}, nil
+	case size > remainingBytes:
+		return at + 1, &message.CheckError{Defect: message.DefectBounds, Got: size, Want: remainingBytes}, nil
 	}
 	b, err := l.src.view(f, at, max(size, headBytes))
 	if err != nil {
 		return 0, nil, err
 	}
-	return l.record(f, at, b)
+	return l.scanRecord(f, at, b)
 }
 
-// record validates the record in b, which was read from the given position in f and has a valid
-// magic number. It passes a decodable record to l.visit. The results are the same as those of
-// logWalk.advance.
-func (l *logWalk) record(f numberedFile, at int64, b []byte) (next int64, fault *message.CheckError, err error) {
+// scanRecord checks the record in b, which was read from a position in f and has a valid magic
+// number. If the record can be decoded and its offset and size are right, it is counted and passed
+// to l.visit, even if its contents are corrupt. The results are those of scanNext.
+func (l *logWalk) scanRecord(f numberedFile, at int64, b []byte) (next int64, fault *message.CheckError, err error) {
 	offset := f.base + at
 	rec, decoded, fault := decodeAndCheck(b, offset)
 	if decoded && fault == nil {
 		l.addToRun(f, at, &rec)
-	} else if statesOffset(b, offset) {
+	} else if headerHasOffset(b, offset) { // a record was written here, but is corrupt
 		beforeCheckpoint := decoded && rec.StoreTimestamp < l.history.DurableMs
 		l.durableCorrupt[offset] = l.history.Clean || beforeCheckpoint
 	}
@@ -216,20 +221,20 @@ func (l *logWalk) record(f numberedFile, at int64, b []byte) (next int64, fault 
 		return at + 1, fault, nil
 	}
 	next = at + int64(rec.Size)
-	sum := &l.report.CommitLog
+	summary := &l.report.CommitLog
 	if fault != nil {
 		// The size field itself may be corrupt. Trust it only if it leads to a record boundary.
-		if isBoundary, err := l.boundary(f, next); err != nil || !isBoundary {
+		if isBoundary, err := l.isRecordBoundary(f, next); err != nil || !isBoundary {
 			return at + 1, fault, err
 		}
-		sum.Corrupt++
+		summary.Corrupt++
 	}
-	if sum.Records == 0 {
-		sum.FirstStoreMs = rec.StoreTimestamp
+	if summary.Records == 0 {
+		summary.FirstStoreMs = rec.StoreTimestamp
 	}
-	sum.Records++
-	sum.LastStoreMs = max(sum.LastStoreMs, rec.StoreTimestamp)
-	sum.End = f.base + next
+	summary.Records++
+	summary.LastStoreMs = max(summary.LastStoreMs, rec.StoreTimestamp)
+	summary.End = f.base + next
 	return next, fault, l.visit(&rec)
 }
 
@@ -238,16 +243,16 @@ func (l *logWalk) record(f numberedFile, at int64, b []byte) (next int64, fault 
 func decodeAndCheck(b []byte, offset int64) (rec message.Record, decoded bool, fault *message.CheckError) {
 	rec, err := message.Decode(b)
 	decoded = err == nil
-	o := message.CheckOptions{Position: true, PhysicalOffset: offset}
-	_, _, err = message.Check(b, o)
+	options := message.CheckOptions{Position: true, PhysicalOffset: offset}
+	_, _, err = message.Check(b, options)
 	if decoded && err == nil && bytes.Contains(rec.Properties, []byte(message.PropertyRecordCRC)) {
 		// engine.Open finds the record CRC by its position, even if the separator before it is
 		// corrupt. A CRC property that is malformed or misplaced is a fault too.
-		o.Checksum = message.ChecksumStrongest
+		options.Checksum = message.ChecksumStrongest
 		if _, ok := rec.Properties.Get(message.PropertyRecordCRC); ok {
-			o.Checksum = message.ChecksumRecord
+			options.Checksum = message.ChecksumRecord
 		}
-		_, _, err = message.Check(b, o)
+		_, _, err = message.Check(b, options)
 	}
 	if err != nil {
 		fault = err.(*message.CheckError)
@@ -259,32 +264,33 @@ func decodeAndCheck(b []byte, offset int64) (rec message.Record, decoded bool, f
 // its queue. No rebuild can make both readable through the queue. Records after another fault are
 // not checked, because they may lie past the end of the log.
 func (l *logWalk) checkQueueOffset(rec *message.Record) {
-	at := rec.PhysicalOffset
+	logOffset := rec.PhysicalOffset
 	queued := message.TransactionOf(rec.SysFlag).Queued()
-	deleted := at < l.report.State.DeletedTopics[string(rec.Topic)].BeforeIn(rec.QueueID)
-	if !queued || deleted || at > l.firstFault {
+	deleted := logOffset < l.report.State.DeletedTopics[string(rec.Topic)].BeforeIn(rec.QueueID)
+	if !queued || deleted || logOffset > l.firstFault {
 		return
 	}
-	next := l.next.OfBytes(rec.Topic, rec.QueueID)
-	if rec.QueueOffset < *next {
-		f := l.files[l.files.at(at)]
-		l.report.add(Fault{Part: CommitLog, File: f.name, Position: at - f.base, Severity: Fatal, offset: at},
+	nextInQueue := l.nextQueueOffsets.OfBytes(rec.Topic, rec.QueueID)
+	if rec.QueueOffset < *nextInQueue {
+		f := l.files[l.files.indexOf(logOffset)]
+		fault := Fault{Part: CommitLog, File: f.name, Position: logOffset - f.base, Severity: Fatal, offset: logOffset}
+		l.report.add(fault,
 			"the record at log offset %d has offset %d in queue %s/%d, but the previous record of that queue has offset %d",
-			at, rec.QueueOffset, rec.Topic, rec.QueueID, *next-1)
+			logOffset, rec.QueueOffset, rec.Topic, rec.QueueID, *nextInQueue-1)
 	}
-	*next = rec.QueueOffset + 1
+	*nextInQueue = rec.QueueOffset + 1
 }
 
-// at returns the record at a log offset. The record is valid until the next call. If there is none,
-// the string result describes what was found instead.
-func (l *logWalk) at(offset int64) (rec message.Record, missing string, err error) {
-	i := l.files.at(offset)
+// recordAt returns the record at a log offset. The record is valid until the next call. If there is
+// no record, foundInstead describes what the log holds at that offset.
+func (l *logWalk) recordAt(offset int64) (rec message.Record, foundInstead string, err error) {
+	i := l.files.indexOf(offset)
 	if i < 0 {
 		return rec, "a range that no log file covers", nil
 	}
 	f := l.files[i]
 	position := offset - f.base
-	if found, err := l.plausible(f, position); err != nil || !found {
+	if found, err := l.looksLikeRecord(f, position); err != nil || !found {
 		return rec, "bytes that are not a record", err
 	}
 	b, err := l.probe.view(f, position, message.BlankBytes)
@@ -295,8 +301,8 @@ func (l *logWalk) at(offset int64) (rec message.Record, missing string, err erro
 	if b, err = l.probe.view(f, position, size); err != nil {
 		return rec, "", err
 	}
-	rec, bad := message.Decode(b)
-	if bad != nil {
+	rec, decodeErr := message.Decode(b)
+	if decodeErr != nil {
 		return rec, "a blank or corrupt record", nil
 	}
 	return rec, "", nil
@@ -306,75 +312,76 @@ func (l *logWalk) at(offset int64) (rec message.Record, missing string, err erro
 // returns the file index and position of that byte. If there is none, the index is len(l.files).
 func (l *logWalk) nextWritten(i int, at int64) (file int, position int64, err error) {
 	for ; i < len(l.files); i++ {
-		p, err := l.src.written(l.files[i], at)
-		if err != nil || p < l.files[i].size {
-			return i, p, err
+		nonZeroAt, err := l.src.findNonZero(l.files[i], at)
+		if err != nil || nonZeroAt < l.files[i].size {
+			return i, nonZeroAt, err
 		}
 		at = 0
 	}
 	return i, 0, nil
 }
 
-// resume searches f, from the given position on, for the next place where a record or end-of-file
-// padding appears to start. It returns the file size if there is none.
-func (l *logWalk) resume(f numberedFile, at int64) (int64, error) {
-	if isBoundary, err := l.boundary(f, at); err != nil || isBoundary {
-		return at, err
+// resumePosition returns the position in f at which the scan can continue: the given position if it
+// is a record boundary, and otherwise the start of the next record, or the file size.
+func (l *logWalk) resumePosition(f numberedFile, from int64) (int64, error) {
+	if isBoundary, err := l.isRecordBoundary(f, from); err != nil || isBoundary {
+		return from, err
 	}
-	return l.search(f, at)
+	return l.findRecordStart(f, from)
 }
 
-// search is like resume, but does not stop if there are zeros at the given position.
-func (l *logWalk) search(f numberedFile, at int64) (int64, error) {
+// findRecordStart searches f byte by byte, from the given position on, for the header of a record
+// or blank record. It returns the header's position, or the file size if there is none.
+func (l *logWalk) findRecordStart(f numberedFile, at int64) (int64, error) {
 	extents, err := dataExtents(f.path, at, f.size)
 	if err != nil || len(extents) == 0 {
 		return f.size, err
 	}
 	dataEnd := extents[len(extents)-1].To
 	for from := at; from < dataEnd; {
-		b, err := l.src.view(f, from, logChunk)
+		chunk, err := l.src.view(f, from, logChunk)
 		if err != nil {
 			return 0, err
 		}
-		for i := 0; i+message.BlankBytes <= len(b); i++ {
-			_, magic := message.PeekHeader(b[i:])
+		for i := 0; i+message.BlankBytes <= len(chunk); i++ {
+			_, magic := message.PeekHeader(chunk[i:])
 			if magic != message.MagicV1 && magic != message.MagicV2 && magic != message.MagicBlank {
 				continue
 			}
-			p := from + int64(i)
-			if ok, err := l.plausible(f, p); err != nil || ok {
-				return p, err
+			candidate := from + int64(i)
+			if ok, err := l.looksLikeRecord(f, candidate); err != nil || ok {
+				return candidate, err
 			}
 		}
-		if from+int64(len(b)) == f.size {
+		if from+int64(len(chunk)) == f.size {
 			break
 		}
-		from += int64(len(b)) - message.BlankBytes + 1 // a header may span two reads
+		from += int64(len(chunk)) - message.BlankBytes + 1 // a header may span two reads
 	}
 	return f.size, nil
 }
 
-// plausible reports whether a record or blank record appears to start at a position in f, judging
-// by its magic number, size and physical offset.
-func (l *logWalk) plausible(f numberedFile, at int64) (bool, error) {
-	b, err := l.probe.view(f, at, physicalOffsetEnd)
-	if err != nil || len(b) < message.BlankBytes {
+// looksLikeRecord reports whether a record or blank record appears to start at a position in f,
+// judging by its magic number, size and physical offset.
+func (l *logWalk) looksLikeRecord(f numberedFile, at int64) (bool, error) {
+	header, err := l.probe.view(f, at, physicalOffsetEnd)
+	if err != nil || len(header) < message.BlankBytes {
 		return false, err
 	}
-	size, magic := message.PeekHeader(b)
+	size, magic := message.PeekHeader(header)
 	switch magic {
 	case message.MagicBlank:
 		return size == f.size-at, nil
 	case message.MagicV1, message.MagicV2:
 		sizeFits := size > physicalOffsetEnd && size <= f.size-at
-		return sizeFits && statesOffset(b, f.base+at), nil
+		return sizeFits && headerHasOffset(header, f.base+at), nil
 	}
 	return false, nil
 }
 
-// boundary reports whether a record can end at a position in f. That is so at the end of the file,
-// before unwritten space, and before another plausible record.
-func (l *logWalk) boundary(f numberedFile, at int64) (bool, error) {
+// isRecordBoundary reports whether a record can end at a position in f. That is so at the end of
+// the file, before unwritten space, and before another plausible record.
+func (l *logWalk) isRecordBoundary(f numberedFile, at int64) (bool, error) {
 	if at >= f.size {
 		return at == f.size, nil
 	}
@@ -385,5 +392,5 @@ func (l *logWalk) boundary(f numberedFile, at int64) (bool, error) {
 	if unwritten := bytes.Count(b, []byte{0}) == len(b); unwritten {
 		return true, nil
 	}
-	return l.plausible(f, at)
+	return l.looksLikeRecord(f, at)
 }

@@ -23,12 +23,13 @@ func (s *State) history() commitlog.History {
 	return h
 }
 
-// runAt returns the sequence of consecutive valid records that ends at the given position in f. If
-// none ends there, it starts a new, empty sequence.
-func (l *logWalk) runAt(f numberedFile, at int64) *commitlog.Run {
+// runEndingAt returns the sequence of consecutive valid records that ends at the given position in
+// f. If none ends there, it starts a new, empty sequence.
+func (l *logWalk) runEndingAt(f numberedFile, at int64) *commitlog.Run {
 	runs := l.runs[f.base]
-	if n := len(runs); n == 0 || runs[n-1].To != f.base+at {
-		runs = append(runs, commitlog.Run{From: f.base + at, To: f.base + at})
+	offset := f.base + at
+	if len(runs) == 0 || runs[len(runs)-1].To != offset {
+		runs = append(runs, commitlog.Run{From: offset, To: offset})
 		l.runs[f.base] = runs
 	}
 	return &runs[len(runs)-1]
@@ -42,7 +43,7 @@ func (l *logWalk) addToRun(f numberedFile, at int64, rec *message.Record) {
 		l.fault(f, at, "offset %d: %v", f.base+at, err)
 		return
 	}
-	run := l.runAt(f, at)
+	run := l.runEndingAt(f, at)
 	const trackLightQueues = true
 	run.Add(rec, trackLightQueues)
 	run.Sealed = end == f.size
@@ -51,7 +52,7 @@ func (l *logWalk) addToRun(f numberedFile, at int64, rec *message.Record) {
 // seal records that the rest of a file is padding. Like engine.Open, it ignores padding that
 // directly follows corruption.
 func (l *logWalk) seal(f numberedFile, at int64) {
-	if run := l.runAt(f, at); run.Records > 0 || at == 0 {
+	if run := l.runEndingAt(f, at); run.Records > 0 || at == 0 {
 		run.Sealed = true
 	}
 }
@@ -60,58 +61,59 @@ func (l *logWalk) seal(f numberedFile, at int64) {
 // the log's faults. The log and the queues must have been read already.
 func (l *logWalk) findEnd(queues *queueTable) recovery.End {
 	var scans []commitlog.FileScan
-	for _, f := range l.files {
-		if f.size > 0 {
-			scans = append(scans, commitlog.FileScan{Path: f.name, Base: f.base, End: f.end(), Runs: l.runs[f.base]})
+	for _, file := range l.files {
+		if file.size > 0 {
+			scan := commitlog.FileScan{Path: file.name, Base: file.base, End: file.end(), Runs: l.runs[file.base]}
+			scans = append(scans, scan)
 		}
 	}
 	end, _ := recovery.FindEnd(scans, l.history, recovery.Skip) // this mode never fails
-	r := l.report
+	report := l.report
 	fatalBelow := end.Offset // later faults lie in the part of the log that recovery removes
 	switch {
 	case len(end.Corruptions) > 0:
 		fatalBelow = noLimit
-		if d := end.Corruptions[0]; l.firstFault > d.Offset {
-			r.fault(Fatal, CommitLog, d.File, d.Position,
-				"there is no valid record at offset %d, although the log was durable beyond that offset", d.Offset)
+		if first := end.Corruptions[0]; l.firstFault > first.Offset { // the scan has not reported it
+			report.fault(Fatal, CommitLog, first.File, first.Position,
+				"there is no valid record at offset %d, although the log was durable beyond that offset", first.Offset)
 		}
-	case l.endsAtDurableRecord(end, queues):
+	case l.lostRecordAtEnd(end, queues):
 		fatalBelow = noLimit
-		r.fault(Fatal, CommitLog, "commitlog", 0,
+		report.fault(Fatal, CommitLog, "commitlog", 0,
 			"the record at offset %d was durable and is missing or corrupt; opening the store truncates the log there",
 			end.Offset)
 	}
 	if l.firstFault < fatalBelow {
-		r.Severity = Fatal
+		report.Severity = Fatal
 	}
-	for i, f := range r.Faults {
-		if f.Part == CommitLog && f.offset < fatalBelow {
-			r.Faults[i].Severity = Fatal
+	for i, fault := range report.Faults {
+		if fault.Part == CommitLog && fault.offset < fatalBelow {
+			report.Faults[i].Severity = Fatal
 		}
 	}
 	return end
 }
 
-// endsAtDurableRecord reports whether a log that RocketMQ wrote has lost a record at its end.
+// lostRecordAtEnd reports whether a log that RocketMQ wrote has lost a record at its end.
 //
 // RocketMQ does not save a durable offset. The record is known to have been durable if two
 // conditions hold: its remains or a queue entry show that it existed, and the shutdown was clean or
 // the checkpoint is newer than the record.
-func (l *logWalk) endsAtDurableRecord(end recovery.End, queues *queueTable) bool {
-	if l.history.Durable >= 0 {
+func (l *logWalk) lostRecordAtEnd(end recovery.End, queues *queueTable) bool {
+	if l.history.Durable >= 0 { // this engine wrote the checkpoint
 		return false
 	}
 	if l.durableCorrupt[end.Offset] {
 		return true
 	}
 	wasFlushed := l.history.Clean || end.LatestMs < l.history.DurableMs
-	return queues.pointsAt[end.Offset] && wasFlushed
+	return queues.danglingOffsets[end.Offset] && wasFlushed
 }
 
 // findDeletions returns the topic deletions by RocketMQ that engine.Open would infer; see
 // [recovery.FindDeletions].
 func (r *Report) findDeletions(end recovery.End, queues *queueTable) ([]recovery.Deletion, storedir.DeletedTopics) {
-	e := recovery.Evidence{
+	evidence := recovery.Evidence{
 		Clean:  !r.State.Abort,
 		Log:    end.Queues,
 		Listed: storedir.Layout(r.Dir).ListedTopics(),
@@ -119,10 +121,10 @@ func (r *Report) findDeletions(end recovery.End, queues *queueTable) ([]recovery
 		Queues: make(map[commitlog.QueueKey]commitlog.Range),
 	}
 	if c := r.State.Checkpoint; c != nil {
-		e.Saved = *c
+		evidence.Saved = *c
 	}
 	for _, q := range queues.all {
-		e.Queues[commitlog.QueueKey{Topic: q.topic, ID: q.id}] = q.covers
+		evidence.Queues[commitlog.QueueKey{Topic: q.topic, ID: q.id}] = q.logRange
 	}
-	return recovery.FindDeletions(e)
+	return recovery.FindDeletions(evidence)
 }

@@ -16,24 +16,25 @@ type Query struct {
 	Limit int // maximum number of messages; zero or less means no limit
 }
 
-// intactAt is like at, but also verifies the checksum of the body.
-func (l *logWalk) intactAt(offset int64) (rec message.Record, missing string, err error) {
-	rec, missing, err = l.at(offset)
-	if missing != "" && err == nil {
-		l.probe.path = "" // a running store may have written the record since the window was filled
-		rec, missing, err = l.at(offset)
+// intactRecordAt is like recordAt, but also verifies the checksum of the body. If it finds no
+// record, it reads the file again, because a running store may have just written the record.
+func (l *logWalk) intactRecordAt(offset int64) (rec message.Record, foundInstead string, err error) {
+	rec, foundInstead, err = l.recordAt(offset)
+	if foundInstead != "" && err == nil {
+		l.probe.path = "" // discard the buffered bytes
+		rec, foundInstead, err = l.recordAt(offset)
 	}
-	if len(rec.Body) > 0 && missing == "" && message.Checksum32(rec.Body) != rec.BodyCRC {
-		missing = "a record whose body does not match its checksum"
+	if len(rec.Body) > 0 && foundInstead == "" && message.Checksum32(rec.Body) != rec.BodyCRC {
+		foundInstead = "a record whose body does not match its checksum"
 	}
-	return rec, missing, err
+	return rec, foundInstead, err
 }
 
-// isOmitted reports whether the record at a log offset is absent for a reason other than new
-// corruption.
+// isOmitted reports whether queries silently omit the record at a log offset, because it is in a
+// skipped range, has expired, or is in a log file outside the store directory.
 func (l *logWalk) isOmitted(offset int64) bool {
-	_, skipped := l.report.skipped(offset)
+	_, skipped := l.report.skippedRangeAt(offset)
 	deleted := offset >= 0 && offset < l.report.CommitLog.Min
-	inAnotherDirectory := l.partial && l.files.at(offset) < 0
+	inAnotherDirectory := l.hasExternalFiles && l.files.indexOf(offset) < 0
 	return skipped || deleted || inAnotherDirectory
 }

@@ -16,7 +16,7 @@ import (
 func (q Query) ByKey(ctx context.Context, path, key string, line func(fmt.Stringer) error) error {
 	dir, unpin := pin(path)
 	defer unpin()
-	l, err := openLog(dir)
+	log, err := openLog(dir)
 	if err != nil {
 		return err
 	}
@@ -38,10 +38,10 @@ func (q Query) ByKey(ctx context.Context, path, key string, line func(fmt.String
 		topic:      q.Topic,
 		key:        key,
 		hash:       message.KeyHash(q.Topic, key),
-		log:        l,
+		log:        log,
 		unclean:    unclean,
 		seen:       make(map[int64]bool),
-		showRecord: Dump{Limit: q.Limit}.upTo(line),
+		showRecord: Dump{Limit: q.Limit}.withLimit(line),
 		showFault:  line,
 	}
 	for _, f := range slices.Backward(files) {
@@ -67,7 +67,7 @@ type keySearch struct {
 	showRecord, showFault lineFunc
 }
 
-// searchFile shows the matches in one index file.
+// searchFile finds the key's hash chain in one index file, and shows the matching records.
 func (s *keySearch) searchFile(ctx context.Context, f indexFile) error {
 	layout, ok, err := f.Layout(s.layout)
 	if err != nil {
@@ -84,44 +84,47 @@ func (s *keySearch) searchFile(ctx context.Context, f indexFile) error {
 	defer file.Close()
 
 	reader := index.Reader{File: file, Layout: layout}
-	var newest int
+	var chainHead int
 	slotsUnwritten := s.unclean && f.hasRoom(layout)
-	if slotsUnwritten {
-		newest, err = reader.FindSlot(layout.SlotOf(s.hash), f.items())
+	if slotsUnwritten { // search the items backward instead
+		chainHead, err = reader.FindSlot(layout.SlotOf(s.hash), f.itemCount())
 	} else {
-		newest, err = reader.Slot(layout.SlotOf(s.hash))
+		chainHead, err = reader.Slot(layout.SlotOf(s.hash))
 	}
 	if err != nil {
 		return fmt.Errorf("audit: read %s: %w", f.name, err)
 	}
-	return s.followChain(ctx, f.name, reader, newest)
+	return s.followChain(ctx, f.name, reader, chainHead)
 }
 
-// followChain shows the matches in the hash chain that begins with item n.
-func (s *keySearch) followChain(ctx context.Context, name string, reader index.Reader, n int) error {
+// followChain walks a hash chain from the given item to the oldest, and shows each matching record
+// and each fault.
+func (s *keySearch) followChain(ctx context.Context, fileName string, reader index.Reader, itemNumber int) error {
 	limit := s.layout.Items
-	for n != 0 && ctx.Err() == nil {
-		if n < 0 || n >= limit { // item numbers must decrease along a chain
-			return s.showFault(faultLine(Index, name, 0, "a hash chain has a corrupt link to item %d", n))
+	for itemNumber != 0 && ctx.Err() == nil {
+		if itemNumber < 0 || itemNumber >= limit { // item numbers must decrease along a chain
+			return s.showFault(faultLine(Index, fileName, 0, "a hash chain has a corrupt link to item %d", itemNumber))
 		}
-		item, err := reader.Item(n)
+		item, err := reader.Item(itemNumber)
 		if err != nil {
-			return fmt.Errorf("audit: read %s: %w", name, err)
+			return fmt.Errorf("audit: read %s: %w", fileName, err)
 		}
 		fault, err := s.showMatch(item)
 		if fault != "" {
-			err = s.showFault(faultLine(Index, name, reader.Position(n), "item %d %s", n, fault))
+			position := reader.Position(itemNumber)
+			err = s.showFault(faultLine(Index, fileName, position, "item %d %s", itemNumber, fault))
 		}
 		if err != nil {
 			return err
 		}
-		limit = n
-		n = int(item.Previous)
+		limit = itemNumber
+		itemNumber = int(item.Previous)
 	}
 	return ctx.Err()
 }
 
-// showMatch shows the record of an item if it has the key. If the item or the record is corrupt, it
+// showMatch reads the record that an index item points to, and shows the record if it has the
+// wanted topic and key and was not shown before. If the item or the record is corrupt, showMatch
 // returns a description of the fault instead.
 func (s *keySearch) showMatch(item index.Item) (fault string, err error) {
 	slot := s.layout.SlotOf(s.hash)
@@ -132,12 +135,12 @@ func (s *keySearch) showMatch(item index.Item) (fault string, err error) {
 		return "", nil
 	}
 	s.seen[item.Physical] = true
-	rec, missing, err := s.log.intactAt(item.Physical)
+	rec, foundInstead, err := s.log.intactRecordAt(item.Physical)
 	switch {
 	case err != nil:
 		return "", err
-	case missing != "":
-		return fmt.Sprintf("points to log offset %d, which holds %s", item.Physical, missing), nil
+	case foundInstead != "":
+		return fmt.Sprintf("points to log offset %d, which holds %s", item.Physical, foundInstead), nil
 	case !index.HasHash(&rec, item.Hash):
 		return fmt.Sprintf("points to log offset %d, whose record has no such key", item.Physical), nil
 	case rec.Topic.Is(s.topic) && rec.Properties.HasKey(s.key):

@@ -44,10 +44,11 @@ type queueStart struct {
 	jumps []int64
 }
 
-// search returns the queue offset of the start, by a binary search between each two jumps. Lost
+// search returns the queue offset at which the listing starts. Store times ascend only between two
+// clock jumps, so it does a binary search of each such section until one contains the start. Lost
 // entries and corrupt records can make the result too low, but not too high.
-func (s queueStart) search(l *logWalk, q *queue) (int64, error) {
-	begin, _, err := q.bounds(l.report.CommitLog.Min)
+func (s queueStart) search(log *logWalk, q *queue) (int64, error) {
+	begin, _, err := q.bounds(log.report.CommitLog.Min)
 	if err != nil {
 		return 0, err
 	}
@@ -57,10 +58,11 @@ func (s queueStart) search(l *logWalk, q *queue) (int64, error) {
 			return 0, err
 		}
 		begin, err = q.search(begin, end, func(offset int64, e consumequeue.Entry) (bool, error) {
-			rec, _, err := l.at(e.PhysicalOffset)
+			rec, _, err := log.recordAt(e.PhysicalOffset)
 			return s.reached(offset, &rec), err
 		})
-		if err != nil || begin < end {
+		found := begin < end
+		if err != nil || found {
 			return begin, err
 		}
 	}
@@ -69,11 +71,11 @@ func (s queueStart) search(l *logWalk, q *queue) (int64, error) {
 
 // list passes the messages of a queue to the line function, from the given start on.
 func (q Query) list(ctx context.Context, dir string, id int32, start queueStart, line lineFunc) error {
-	l, err := openLog(dir)
+	log, err := openLog(dir)
 	if err != nil {
 		return err
 	}
-	queues, err := loadQueues(l.report, dir)
+	queues, err := loadQueues(log.report, dir)
 	if err != nil {
 		return err
 	}
@@ -81,60 +83,64 @@ func (q Query) list(ctx context.Context, dir string, id int32, start queueStart,
 	if queue == nil {
 		return fmt.Errorf("audit: %s has no consume queue %s/%d", dir, q.Topic, id)
 	}
-	begin, err := start.search(l, queue)
+	begin, err := start.search(log, queue)
 	if err != nil {
 		return err
 	}
-	show := Dump{Limit: q.Limit}.upTo(line)
-	started := false
+	show := Dump{Limit: q.Limit}.withLimit(line)
+	shownAny := false
 	err = queue.eachEntry(begin, line, func(offset int64, e consumequeue.Entry) error {
 		if err := ctx.Err(); err != nil {
 			return err
 		}
-		rec, fault, err := l.queued(queue, offset, e, started)
+		rec, fault, err := log.recordOfEntry(queue, offset, e, shownAny)
 		switch {
 		case err != nil:
 			return err
-		case !started && !start.reached(offset, &rec):
+		case !shownAny && !start.reached(offset, &rec):
 			return nil
 		case fault != "":
 			return line(queue.faultAt(offset, "the entry at queue offset %d %s", offset, fault))
-		case rec.Size == 0: // it was deleted
+		case rec.Size == 0: // the message is deleted or skipped
 			return nil
 		}
-		started = true
+		shownAny = true
 		return show(recordLine(&rec))
 	})
 	return ignoreLimit(err)
 }
 
-// queued returns the record of the entry e at an offset of q, or a zero record if it was deleted.
-// If the entry or the record is corrupt, the string result describes the fault. The parameter
-// "live" states that an earlier message of the queue is still in the log, so that this one cannot
-// have expired.
-func (l *logWalk) queued(q *queue, offset int64, e consumequeue.Entry, live bool) (message.Record, string, error) {
+// recordOfEntry returns the record that the entry e, at an offset of q, points to. The record is
+// zero if the message is deleted or skipped. If the entry or the record is corrupt, the string
+// describes the fault.
+//
+// afterLive means that an earlier message of the queue is still in the log, so the message of e
+// cannot have expired.
+func (l *logWalk) recordOfEntry(
+	q *queue, offset int64, e consumequeue.Entry, afterLive bool,
+) (message.Record, string, error) {
 	if e.IsPrefill() {
 		var fault string
-		if live && len(l.report.State.Skipped) == 0 {
+		if afterLive && len(l.report.State.Skipped) == 0 {
 			fault = "is a placeholder for a message that was not found in the log"
 		}
 		return message.Record{}, fault, nil
 	}
-	pointsBackward := live && e.PhysicalOffset < l.report.CommitLog.Min
-	if l.isOmitted(e.PhysicalOffset) && !pointsBackward {
+	wronglyExpired := afterLive && e.PhysicalOffset < l.report.CommitLog.Min
+	if l.isOmitted(e.PhysicalOffset) && !wronglyExpired {
 		return message.Record{}, "", nil
 	}
-	rec, missing, err := l.intactAt(e.PhysicalOffset)
+	rec, foundInstead, err := l.intactRecordAt(e.PhysicalOffset)
 	if err != nil {
 		return message.Record{}, "", err
 	}
-	if missing == "" {
+	if foundInstead == "" {
 		if q.owns(&rec, offset) {
 			return rec, "", nil
 		}
-		missing = fmt.Sprintf("message %d of queue %s/%d", rec.QueueOffset, rec.Topic, rec.QueueID)
+		foundInstead = fmt.Sprintf("message %d of queue %s/%d", rec.QueueOffset, rec.Topic, rec.QueueID)
 	}
-	return message.Record{}, fmt.Sprintf("points to log offset %d, which holds %s", e.PhysicalOffset, missing), nil
+	return message.Record{}, fmt.Sprintf("points to log offset %d, which holds %s", e.PhysicalOffset, foundInstead), nil
 }
 
 // owns reports whether a record belongs at the given offset of the queue. In a light message queue
@@ -143,8 +149,8 @@ func (q *queue) owns(rec *message.Record, offset int64) bool {
 	if rec.QueueOffset == offset && rec.QueueID == q.id && rec.Topic.Is(q.topic) {
 		return true
 	}
-	for place := range rec.LightPositions() {
-		if place.QueueID == q.id && place.Topic.Is(q.topic) {
+	for light := range rec.LightPositions() {
+		if light.QueueID == q.id && light.Topic.Is(q.topic) {
 			return true
 		}
 	}

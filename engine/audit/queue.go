@@ -20,26 +20,26 @@ type queue struct {
 	topic        string
 	id           int32
 	dir          string // path relative to the store directory
-	listed       chain  // all files in the directory
-	files        chain  // same as listed, or nil if a file is misaligned
+	allFiles     chain  // all files in the directory
+	files        chain  // same as allFiles, or nil if a file is misaligned
 	first, limit int64  // range of queue offsets that the files cover
 	src          window
-	seen         [][]uint64      // for each file, a bitmap of the entries matched with a record
+	matched      [][]uint64      // for each file, a bitmap of the entries matched with a record
 	end          int64           // offset after the last entry, or first; set by queueWalk
-	covers       commitlog.Range // log range that the entries refer to; set by queueWalk
-	trusted      int64           // engine.Open does not verify entries below this offset
+	logRange     commitlog.Range // log range that the entries refer to; set by queueWalk
+	trustedBelow int64           // engine.Open does not verify entries below this offset
 
-	ext        chain // extension files; listed on first use
-	extSrc     window
-	extListed  bool
-	extMissing bool // a missing extension entry has been reported
+	extFiles    chain // extension files; listed on first use
+	extSrc      window
+	extListed   bool
+	extGapNoted bool // a missing extension entry has been reported
 }
 
-// offsets iterates over the queue offsets that the files cover, in ascending order. Of the empty
-// entries in a hole of a file, it yields only the first. It skips the gaps between files, which a
-// stray file can make arbitrarily large.
+// offsets iterates over the queue offsets that the files cover, in ascending order. In a hole of a
+// sparse file all entries are empty, so it yields only the first offset of each hole. It skips the
+// gaps between files, which a stray file can make arbitrarily large.
 func (q *queue) offsets() iter.Seq[int64] {
-	const size = consumequeue.EntryBytes
+	const entryBytes = consumequeue.EntryBytes
 	return func(yield func(int64) bool) {
 		var next int64
 		for _, f := range q.files {
@@ -48,10 +48,11 @@ func (q *queue) offsets() iter.Seq[int64] {
 				extents = []segment.Extent{{To: f.size}}
 			}
 			extents = slices.Insert(extents, 0, segment.Extent{}) // the file may start with a hole
-			for _, e := range extents {
-				next = max(next, (f.base+e.From)/size)
-				end := f.base + min(e.To+size, f.size) // includes the first entry of the next hole
-				for ; next*size < end; next++ {
+			for _, extent := range extents {
+				firstInExtent := (f.base + extent.From) / entryBytes
+				next = max(next, firstInExtent)
+				endByte := f.base + min(extent.To+entryBytes, f.size) // includes the first entry of the next hole
+				for ; next*entryBytes < endByte; next++ {
 					if !yield(next) {
 						return
 					}
@@ -61,30 +62,32 @@ func (q *queue) offsets() iter.Seq[int64] {
 	}
 }
 
-// seenBit returns the word of q.seen and the mask for a queue offset, which a file must cover.
-func (q *queue) seenBit(offset int64) (word *uint64, mask uint64) {
-	i := q.files.at(offset * consumequeue.EntryBytes)
+// matchedBit locates the bit for a queue offset in q.matched, and allocates the bitmap of the
+// offset's file on first use. A file must cover the offset.
+func (q *queue) matchedBit(offset int64) (word *uint64, mask uint64) {
+	i := q.files.indexOf(offset * consumequeue.EntryBytes)
 	f := q.files[i]
-	if q.seen[i] == nil {
-		q.seen[i] = make([]uint64, (f.size/consumequeue.EntryBytes+63)/64)
+	if q.matched[i] == nil {
+		entries := f.size / consumequeue.EntryBytes
+		q.matched[i] = make([]uint64, (entries+63)/64)
 	}
-	n := offset - f.base/consumequeue.EntryBytes
-	return &q.seen[i][n/64], 1 << (n % 64)
+	entryIndex := offset - f.base/consumequeue.EntryBytes
+	return &q.matched[i][entryIndex/64], 1 << (entryIndex % 64)
 }
 
-func (q *queue) mark(offset int64) {
-	word, mask := q.seenBit(offset)
+func (q *queue) setMatched(offset int64) {
+	word, mask := q.matchedBit(offset)
 	*word |= mask
 }
 
-func (q *queue) marked(offset int64) bool {
-	word, mask := q.seenBit(offset)
+func (q *queue) isMatched(offset int64) bool {
+	word, mask := q.matchedBit(offset)
 	return *word&mask != 0
 }
 
 // fileOf returns the file that covers a queue offset, and the entry's position in it.
 func (q *queue) fileOf(offset int64) (f numberedFile, position int64, ok bool) {
-	i := q.files.at(offset * consumequeue.EntryBytes)
+	i := q.files.indexOf(offset * consumequeue.EntryBytes)
 	if i < 0 || offset < q.first || offset >= q.limit {
 		return f, 0, false
 	}
@@ -92,9 +95,9 @@ func (q *queue) fileOf(offset int64) (f numberedFile, position int64, ok bool) {
 	return f, offset*consumequeue.EntryBytes - f.base, true
 }
 
-// place returns where a fault of the entry at a queue offset is reported: in its file if there is
-// one, and otherwise in the queue's directory.
-func (q *queue) place(offset int64) (name string, position int64) {
+// faultLocation returns the file name and byte position of the entry at a queue offset. If no file
+// covers the offset, it returns the queue's directory and 0.
+func (q *queue) faultLocation(offset int64) (name string, position int64) {
 	if f, position, ok := q.fileOf(offset); ok {
 		return f.name, position
 	}
@@ -116,14 +119,14 @@ func (q *queue) read(offset int64) (consumequeue.Entry, error) {
 
 func isEmpty(e consumequeue.Entry) bool { return e == consumequeue.Entry{} }
 
-// search does a binary search for the first queue offset in [from, to) whose entry has reached some
-// point. If there is none, it returns the end of that range.
-func (q *queue) search(from, to int64, reached func(int64, consumequeue.Entry) (bool, error)) (int64, error) {
+// search does a binary search for the first queue offset in [from, to) for which matches returns
+// true. If there is none, it returns the end of that range.
+func (q *queue) search(from, to int64, matches func(int64, consumequeue.Entry) (bool, error)) (int64, error) {
 	var failure error
 	n := sort.Search(int(to-from), func(i int) bool {
 		offset := from + int64(i)
 		e, readErr := q.read(offset)
-		ok, err := reached(offset, e)
+		ok, err := matches(offset, e)
 		failure = errors.Join(failure, readErr, err)
 		return ok || failure != nil
 	})
@@ -133,25 +136,25 @@ func (q *queue) search(from, to int64, reached func(int64, consumequeue.Entry) (
 // find returns the queue offset of the entry that points to the given log offset. It first checks
 // the queue offset in the parameter "guess", and then does a binary search. A nil queue has no
 // entries.
-func (q *queue) find(physical, guess int64) (offset int64, found bool, err error) {
+func (q *queue) find(logOffset, guess int64) (offset int64, found bool, err error) {
 	if q == nil {
 		return 0, false, nil
 	}
-	if found, err := q.pointsTo(guess, physical); found || err != nil {
+	if found, err := q.pointsTo(guess, logOffset); found || err != nil {
 		return guess, found, err
 	}
 	offset, err = q.search(q.first, q.limit, func(_ int64, e consumequeue.Entry) (bool, error) {
-		return isEmpty(e) || e.PhysicalOffset >= physical, nil
+		return isEmpty(e) || e.PhysicalOffset >= logOffset, nil
 	})
 	if err != nil {
 		return 0, false, err
 	}
-	found, err = q.pointsTo(offset, physical)
+	found, err = q.pointsTo(offset, logOffset)
 	return offset, found, err
 }
 
 // pointsTo reports whether the entry at a queue offset points to the given log offset.
-func (q *queue) pointsTo(offset, physical int64) (bool, error) {
-	e, err := q.read(offset)
-	return !isEmpty(e) && e.PhysicalOffset == physical, err
+func (q *queue) pointsTo(queueOffset, logOffset int64) (bool, error) {
+	e, err := q.read(queueOffset)
+	return !isEmpty(e) && e.PhysicalOffset == logOffset, err
 }

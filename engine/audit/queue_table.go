@@ -20,18 +20,18 @@ type queueTable struct {
 	all    []*queue                    // sorted by topic and queue id
 	report *Report
 	root   string
-	// pointsAt holds, for each queue that points past the end of the commit log, the log offset in
-	// its first such entry.
-	pointsAt map[int64]bool
+	// danglingOffsets holds, for each queue that points past the end of the commit log, the log
+	// offset in its first such entry.
+	danglingOffsets map[int64]bool
 }
 
 // loadQueues lists the files of all queues and checks their names and sizes.
 func loadQueues(r *Report, root string) (*queueTable, error) {
 	t := &queueTable{
-		byName:   make(map[string]map[int32]*queue),
-		report:   r,
-		root:     root,
-		pointsAt: make(map[int64]bool),
+		byName:          make(map[string]map[int32]*queue),
+		report:          r,
+		root:            root,
+		danglingOffsets: make(map[int64]bool),
 	}
 	topics, err := subdirectories(r, root, "consumequeue")
 	if err != nil {
@@ -39,12 +39,12 @@ func loadQueues(r *Report, root string) (*queueTable, error) {
 	}
 	for _, topic := range topics {
 		dir := filepath.Join("consumequeue", topic)
-		ids, err := subdirectories(r, root, dir)
+		queueDirs, err := subdirectories(r, root, dir)
 		if err != nil {
 			return nil, err
 		}
 		t.byName[topic] = make(map[int32]*queue)
-		for _, name := range ids {
+		for _, name := range queueDirs {
 			if err := t.load(topic, filepath.Join(dir, name)); err != nil {
 				return nil, err
 			}
@@ -56,16 +56,17 @@ func loadQueues(r *Report, root string) (*queueTable, error) {
 	r.Queues.Queues = len(t.all)
 	var files chain
 	for _, q := range t.all {
-		files = append(files, q.listed...)
+		files = append(files, q.allFiles...)
 	}
-	size := files.usualSize()
+	wantSize := files.mostCommonSize()
 	for _, q := range t.all {
-		q.listed.auditSizes(r, ConsumeQueue, size)
+		q.allFiles.auditSizes(r, ConsumeQueue, wantSize)
 	}
 	return t, nil
 }
 
-// load adds the queue in dir, a path relative to the store directory.
+// load lists the files of the queue in dir, a path relative to the store directory, and adds the
+// queue to the table. If a file is misaligned, the queue is treated as having no entries.
 func (t *queueTable) load(topic, dir string) error {
 	id, ok := consumequeue.ParseID(filepath.Base(dir))
 	if !ok {
@@ -77,11 +78,11 @@ func (t *queueTable) load(topic, dir string) error {
 		return err
 	}
 	t.report.Queues.Files += len(files)
-	q := &queue{topic: topic, id: id, dir: dir, listed: files, src: window{chunk: queueChunk}}
+	q := &queue{topic: topic, id: id, dir: dir, allFiles: files, src: window{chunk: queueChunk}}
 	aligned := t.checkAligned(files)
 	if aligned && len(files) > 0 {
 		q.files = files
-		q.seen = make([][]uint64, len(files))
+		q.matched = make([][]uint64, len(files))
 		q.first = files[0].base / consumequeue.EntryBytes
 		q.limit = files[len(files)-1].end() / consumequeue.EntryBytes
 		q.end = q.first
@@ -91,7 +92,8 @@ func (t *queueTable) load(topic, dir string) error {
 	return nil
 }
 
-// checkAligned reports a fault and returns false unless all files hold whole entries.
+// checkAligned reports whether all files start and end at an entry boundary. It adds a fault for
+// the first file that does not.
 func (t *queueTable) checkAligned(files chain) bool {
 	for _, f := range files {
 		var severity Severity
@@ -128,53 +130,54 @@ func subdirectories(r *Report, root, dir string) (names []string, err error) {
 	return names, nil
 }
 
-// record checks that a record has a matching entry in its consume queue, and in each light message
-// queue (RocketMQ's LMQ) that it lists.
-func (t *queueTable) record(rec *message.Record) error {
+// checkRecord checks that a record has a matching entry in its consume queue, and in each light
+// message queue (RocketMQ's LMQ) that it lists.
+func (t *queueTable) checkRecord(rec *message.Record) error {
 	if !message.TransactionOf(rec.SysFlag).Queued() {
 		return nil
 	}
-	own := message.QueuePosition{Topic: rec.Topic, QueueID: rec.QueueID, QueueOffset: rec.QueueOffset}
-	if err := t.compare(rec, own); err != nil {
+	ownPosition := message.QueuePosition{Topic: rec.Topic, QueueID: rec.QueueID, QueueOffset: rec.QueueOffset}
+	if err := t.checkPosition(rec, ownPosition); err != nil {
 		return err
 	}
 	for pos := range rec.LightPositions() {
 		// RocketMQ may store a light queue entry at a lower offset than the record lists, so search
 		// for the entry.
-		light := t.byName[string(pos.Topic)][pos.QueueID]
-		at, found, err := light.find(rec.PhysicalOffset, pos.QueueOffset)
+		lightQueue := t.byName[string(pos.Topic)][pos.QueueID]
+		actualOffset, found, err := lightQueue.find(rec.PhysicalOffset, pos.QueueOffset)
 		if err != nil {
 			return err
 		}
 		if found {
-			pos.QueueOffset = at
+			pos.QueueOffset = actualOffset
 		} else if !message.UsesLightQueues(rec.Topic) {
-			continue
+			continue // for this topic, the entry is optional
 		}
-		if err := t.compare(rec, pos); err != nil {
+		if err := t.checkPosition(rec, pos); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-// entryFault reports a fault in the entry at a queue offset. The text continues "the entry at queue
-// offset N".
-func (t *queueTable) entryFault(q *queue, offset int64, s Severity, format string, args ...any) {
-	name, position := q.place(offset)
-	t.report.fault(s, ConsumeQueue, name, position,
+// entryFault reports a fault in the entry at a queue offset. The formatted text is appended to "the
+// entry at queue offset N".
+func (t *queueTable) entryFault(q *queue, offset int64, severity Severity, format string, args ...any) {
+	name, position := q.faultLocation(offset)
+	t.report.fault(severity, ConsumeQueue, name, position,
 		"the entry at queue offset %d %s", offset, fmt.Sprintf(format, args...))
 }
 
-// compare checks that the queue entry at pos matches the record, and reports a fault if it does
-// not.
-func (t *queueTable) compare(rec *message.Record, pos message.QueuePosition) error {
+// checkPosition checks that the queue entry at pos matches the record. It reports a fault if the
+// entry is wrong, or if a required queue, file or entry is missing. It ignores records of deleted
+// topics.
+func (t *queueTable) checkPosition(rec *message.Record, pos message.QueuePosition) error {
 	topic := string(pos.Topic)
 	if rec.PhysicalOffset < t.report.State.DeletedTopics[topic].BeforeIn(pos.QueueID) {
 		return nil
 	}
 	// engine.Open repairs only the entries that the checkpoint does not record as durable.
-	severity := derivedSeverity(rec.PhysicalOffset >= t.report.State.positions().QueuesDurable)
+	severity := queueOrIndexSeverity(rec.PhysicalOffset >= t.report.State.positions().QueuesDurable)
 	q := t.byName[topic][pos.QueueID]
 	if q == nil {
 		if t.report.State.needsEntry(rec) {
@@ -201,93 +204,95 @@ func (t *queueTable) compare(rec *message.Record, pos message.QueuePosition) err
 
 // claim marks the entry at a queue offset as belonging to a record, and checks it. A wrong entry is
 // a fault of the given severity.
-func (t *queueTable) claim(q *queue, offset int64, rec *message.Record, s Severity) error {
+func (t *queueTable) claim(q *queue, offset int64, rec *message.Record, severity Severity) error {
 	got, err := q.read(offset)
 	if err != nil {
 		return err
 	}
-	if q.marked(offset) {
+	if q.isMatched(offset) {
 		if got.PhysicalOffset != rec.PhysicalOffset { // otherwise the record lists a light queue twice
 			t.entryFault(q, offset, Rebuildable,
 				"is claimed by two records; the second is at log offset %d", rec.PhysicalOffset)
 		}
 		return nil
 	}
-	q.mark(offset)
-	if s == Rebuildable {
-		q.trusted = max(q.trusted, offset+1)
+	q.setMatched(offset)
+	if severity == Rebuildable { // the entry is durable, so engine.Open does not verify it
+		q.trustedBelow = max(q.trustedBelow, offset+1)
 	}
 	if !isEmpty(got) {
-		return t.checkEntry(q, offset, got, rec, s)
+		return t.checkEntry(q, offset, got, rec, severity)
 	}
 	if t.report.State.needsEntry(rec) {
-		t.entryFault(q, offset, s, "is empty, but should point at the record at log offset %d", rec.PhysicalOffset)
+		t.entryFault(q, offset, severity,
+			"is empty, but should point at the record at log offset %d", rec.PhysicalOffset)
 	}
 	return nil
 }
 
-// checkEntry compares an entry and its extension with their record, and counts a matching entry.
+// checkEntry compares the queue entry got, and its extension entry if any, with their record. A
+// mismatch is a fault of severity s. A matching queue entry is counted as live.
 func (t *queueTable) checkEntry(q *queue, offset int64, got consumequeue.Entry, rec *message.Record, s Severity) error {
 	// RocketMQ 4.9 runs recovery before it loads its delay table, so the entries that it creates
 	// during recovery have no delivery time. Accept those too.
 	untimedCode := rec.TagsCode(nil)
 	want := consumequeue.Entry{PhysicalOffset: rec.PhysicalOffset, Size: int32(rec.Size), TagsCode: untimedCode}
-	extended := consumequeue.IsExtAddress(got.TagsCode)
-	regularCode := rec.IsTagsCode(got.TagsCode)
-	if extended || regularCode {
+	hasExtension := consumequeue.IsExtAddress(got.TagsCode)
+	hasExpectedCode := rec.IsTagsCode(got.TagsCode)
+	if hasExtension || hasExpectedCode {
 		want.TagsCode = got.TagsCode
 	}
-	sum := &t.report.Queues
+	summary := &t.report.Queues
 	switch {
 	case got != want:
 		t.entryFault(q, offset, s, "is %s, but its record requires %s", entryText(got), entryText(want))
 		return nil
-	case extended:
-		x, ok, err := t.extension(q, got.TagsCode)
+	case hasExtension:
+		ext, ok, err := t.readExtension(q, got.TagsCode)
 		if err != nil {
 			return err
 		}
-		codeMatches := rec.IsTagsCode(x.TagsCode) || x.TagsCode == untimedCode
-		matches := codeMatches && x.StoreTimestamp == rec.StoreTimestamp
+		codeMatches := rec.IsTagsCode(ext.TagsCode) || ext.TagsCode == untimedCode
+		matches := codeMatches && ext.StoreTimestamp == rec.StoreTimestamp
 		if ok && !matches {
 			t.entryFault(q, offset, s,
 				"has an extension entry with tags code %d and store time %d, but its record has tags code %d and store time %d",
-				x.TagsCode, x.StoreTimestamp, untimedCode, rec.StoreTimestamp)
+				ext.TagsCode, ext.StoreTimestamp, untimedCode, rec.StoreTimestamp)
 		}
-	case !regularCode:
-		sum.Untimed++
+	case !hasExpectedCode:
+		summary.Untimed++
 	}
-	sum.Live++
-	sum.PhysicalEnd = max(sum.PhysicalEnd, got.End())
+	summary.Live++
+	summary.PhysicalEnd = max(summary.PhysicalEnd, got.End())
 	return nil
 }
 
-// extension returns the entry at an address in a queue's extension files (ConsumeQueueExt). A
+// readExtension returns the entry at an address in a queue's extension files (ConsumeQueueExt). A
 // missing entry is not a fault, because readers then use the record itself. The report gets one
 // note per queue about missing entries.
-func (t *queueTable) extension(q *queue, address int64) (x consumequeue.ExtEntry, ok bool, err error) {
+func (t *queueTable) readExtension(q *queue, address int64) (entry consumequeue.ExtEntry, ok bool, err error) {
 	if !q.extListed {
 		dir := filepath.Join("consumequeue_ext", q.topic, strconv.Itoa(int(q.id)))
-		if q.ext, err = listChain(t.report, ConsumeQueue, t.root, dir); err != nil {
-			return x, false, err
+		if q.extFiles, err = listChain(t.report, ConsumeQueue, t.root, dir); err != nil {
+			return entry, false, err
 		}
 		q.extListed = true
 		q.extSrc.chunk = queueChunk
 	}
 	offset := consumequeue.ExtOffset(address)
-	if i := q.ext.at(offset); i >= 0 {
-		f := q.ext[i]
+	if i := q.extFiles.indexOf(offset); i >= 0 {
+		f := q.extFiles[i]
 		b, err := q.extSrc.view(f, offset-f.base, consumequeue.MaxExtEntryBytes)
 		if err != nil {
-			return x, false, err
+			return entry, false, err
 		}
-		x, ok = consumequeue.DecodeExt(b, f.end()-offset, nil)
+		entry, ok = consumequeue.DecodeExt(b, f.end()-offset, nil)
 	}
-	if !ok && !q.extMissing {
-		q.extMissing = true
+	if !ok && !q.extGapNoted {
+		q.extGapNoted = true
 		t.report.note("the extension files of %s are missing entries, starting at byte %d", q.dir, offset)
 	}
-	return x, ok, nil
+	return entry, ok, nil
 }
 
 func entryText(e consumequeue.Entry) string {

@@ -20,6 +20,8 @@ type queueWalk struct {
 	sawPastEnd bool // one points past the end of the log
 }
 
+// run visits every non-empty entry of the queue, and reports each gap of empty entries that is
+// followed by a non-empty one.
 func (w *queueWalk) run() error {
 	q := w.queue
 	firstEmpty := int64(-1) // queue offset at which the current gap begins
@@ -35,7 +37,7 @@ func (w *queueWalk) run() error {
 			continue
 		}
 		if firstEmpty >= 0 {
-			severity := derivedSeverity(w.mayBeTorn(firstEmpty))
+			severity := queueOrIndexSeverity(w.mayBeTorn(firstEmpty))
 			w.table.entryFault(q, offset, severity, "is in use, but the earlier entry at %d is empty", firstEmpty)
 			firstEmpty = -1
 		}
@@ -49,29 +51,30 @@ func (w *queueWalk) run() error {
 // mayBeTorn reports whether the entry at a queue offset was not durable when the store crashed.
 // engine.Open truncates the queue at the first such entry that is invalid.
 func (w *queueWalk) mayBeTorn(offset int64) bool {
-	return w.report.State.Abort && offset >= w.queue.trusted
+	return w.report.State.Abort && offset >= w.queue.trustedBelow
 }
 
-// visit counts and checks an entry that is not empty.
+// visit counts a non-empty entry and extends the queue's end and log range to include it. It checks
+// the entry unless the scan of the log has already matched it with a record.
 func (w *queueWalk) visit(offset int64, e consumequeue.Entry) error {
 	q := w.queue
 	w.report.Queues.Entries++
 	q.end = offset + 1
 	if e.IsMessage() {
-		if q.covers.To == 0 {
-			q.covers.From = e.PhysicalOffset
+		if q.logRange.To == 0 {
+			q.logRange.From = e.PhysicalOffset
 		}
-		q.covers.To = max(q.covers.To, e.End())
+		q.logRange.To = max(q.logRange.To, e.End())
 	}
 	switch {
-	case q.marked(offset):
+	case q.isMatched(offset):
 		w.sawMessage = true
 		w.sawLive = true
 	case e.IsPrefill():
 		w.report.Queues.Prefill++
-		// After an expired message, it stands for one that was deleted before its entry was
-		// durable.
-		afterUnexpired := w.sawMessage && q.covers.To >= w.report.CommitLog.Min
+		// A pre-fill entry may follow an expired message. It then replaces a message that was
+		// deleted before its entry was durable.
+		afterUnexpired := w.sawMessage && q.logRange.To >= w.report.CommitLog.Min
 		if afterUnexpired && len(w.report.State.Skipped) == 0 {
 			w.fault(offset, e, Rebuildable, "is a pre-fill entry but follows the entry of a message")
 		}
@@ -82,45 +85,47 @@ func (w *queueWalk) visit(offset int64, e consumequeue.Entry) error {
 	return nil
 }
 
-// checkUnclaimed reports a fault unless the record of an entry has expired or is skipped.
+// checkUnclaimed checks an entry that matched no record in the log. Such an entry is valid only if
+// it points into a skipped range, or has expired and precedes all live entries.
 func (w *queueWalk) checkUnclaimed(offset int64, e consumequeue.Entry) error {
 	q := w.queue
 	logMin, logEnd := w.report.CommitLog.Min, w.report.CommitLog.End
 	torn := w.mayBeTorn(offset)
-	_, skipped := w.report.skipped(e.PhysicalOffset)
+	_, skipped := w.report.skippedRangeAt(e.PhysicalOffset)
 	switch {
 	case !e.Valid():
-		w.fault(offset, e, derivedSeverity(torn), "has an invalid offset or size")
+		w.fault(offset, e, queueOrIndexSeverity(torn), "has an invalid offset or size")
 	case e.PhysicalOffset < logMin:
 		w.report.Queues.Expired++
 		if w.sawLive {
-			w.fault(offset, e, derivedSeverity(torn),
+			w.fault(offset, e, queueOrIndexSeverity(torn),
 				"points before the start of the log at %d, although an earlier entry points into the log", logMin)
 		}
 	case e.End() > logEnd:
 		if !w.sawPastEnd {
 			w.sawPastEnd = true
-			w.table.pointsAt[e.PhysicalOffset] = true
+			w.table.danglingOffsets[e.PhysicalOffset] = true
 		}
-		truncatedByOpen := offset >= q.trusted && e.PhysicalOffset >= logEnd
-		w.fault(offset, e, derivedSeverity(torn || truncatedByOpen), "points past the end of the log at %d", logEnd)
+		truncatedByOpen := offset >= q.trustedBelow && e.PhysicalOffset >= logEnd
+		w.fault(offset, e, queueOrIndexSeverity(torn || truncatedByOpen),
+			"points past the end of the log at %d", logEnd)
 	case !skipped:
-		what, err := w.log.describe(e.PhysicalOffset)
+		description, err := w.log.describe(e.PhysicalOffset)
 		if err != nil {
 			return err
 		}
 		// engine.Open rebuilds a queue that starts with deleted records, and truncates a queue when
 		// it truncates the log.
-		rebuiltByOpen := q.covers.From < w.report.State.DeletedTopics[q.topic].BeforeIn(q.id)
+		rebuiltByOpen := q.logRange.From < w.report.State.DeletedTopics[q.topic].BeforeIn(q.id)
 		truncatedByOpen := torn && e.PhysicalOffset >= w.log.firstFault
-		w.fault(offset, e, derivedSeverity(rebuiltByOpen || truncatedByOpen), "points at %s", what)
+		w.fault(offset, e, queueOrIndexSeverity(rebuiltByOpen || truncatedByOpen), "points at %s", description)
 	}
 	return nil
 }
 
 // fault is like queueTable.entryFault, but also shows the entry.
 func (w *queueWalk) fault(offset int64, e consumequeue.Entry, s Severity, format string, args ...any) {
-	name, position := w.queue.place(offset)
+	name, position := w.queue.faultLocation(offset)
 	w.report.fault(s, ConsumeQueue, name, position,
 		"the entry at queue offset %d, %s, %s", offset, entryText(e), fmt.Sprintf(format, args...))
 }
@@ -128,9 +133,9 @@ func (w *queueWalk) fault(offset int64, e consumequeue.Entry, s Severity, format
 // describe says what the log contains at an offset, for reporting a queue entry or index item that
 // matches no record.
 func (l *logWalk) describe(offset int64) (string, error) {
-	rec, missing, err := l.at(offset)
-	if missing != "" || err != nil {
-		return missing, err
+	rec, foundInstead, err := l.recordAt(offset)
+	if foundInstead != "" || err != nil {
+		return foundInstead, err
 	}
 	return fmt.Sprintf("a record of topic %s, queue %d, queue offset %d", rec.Topic, rec.QueueID, rec.QueueOffset), nil
 }

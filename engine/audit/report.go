@@ -42,10 +42,10 @@ const (
 
 var severities = []Severity{Recoverable, Rebuildable, Unchecked, Fatal}
 
-// derivedSeverity returns the severity of a fault in a consume queue or the index, depending on
-// whether engine.Open repairs the fault.
-func derivedSeverity(repaired bool) Severity {
-	if repaired {
+// queueOrIndexSeverity returns the severity of a fault in a consume queue or the index, depending
+// on whether engine.Open repairs the fault.
+func queueOrIndexSeverity(repairedByOpen bool) Severity {
+	if repairedByOpen {
 		return Recoverable
 	}
 	return Rebuildable
@@ -142,12 +142,13 @@ func (r *Report) fault(s Severity, part Part, file string, position int64, forma
 	r.add(Fault{Part: part, File: file, Position: position, Severity: s}, format, args...)
 }
 
-// add counts a fault, and lists it with the given text unless listLimit has been reached.
+// add counts a fault and updates the report's severity and its set of faulty queues. It lists the
+// fault with the given text, unless listLimit has been reached for that part of the store.
 func (r *Report) add(f Fault, format string, args ...any) {
 	r.FaultCount++
-	names := strings.Split(f.File, "/") // consumequeue/<topic>/<queue id>/…
-	if f.Part == ConsumeQueue && len(names) >= 3 {
-		r.faultyQueues[names[1]+"/"+names[2]] = true
+	pathParts := strings.Split(f.File, "/") // consumequeue/<topic>/<queue id>/…
+	if f.Part == ConsumeQueue && len(pathParts) >= 3 {
+		r.faultyQueues[pathParts[1]+"/"+pathParts[2]] = true
 	}
 	if slices.Index(severities, f.Severity) > slices.Index(severities, r.Severity) {
 		r.Severity = f.Severity

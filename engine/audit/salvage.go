@@ -17,21 +17,22 @@ import (
 // Unix time in milliseconds. An entry may hold a tag hash instead, so check each value with
 // [message.Record.IsTagsCode].
 func DeliveryTimes(dir string) (map[int64]int64, error) {
-	t, err := loadQueues(newReport(dir), dir)
+	queues, err := loadQueues(newReport(dir), dir)
 	if err != nil {
 		return nil, err
 	}
 	times := make(map[int64]int64)
-	for _, q := range t.byName[message.ScheduleTopic] {
+	for _, q := range queues.byName[message.ScheduleTopic] {
 		err := q.eachMessage(func(_ int64, e consumequeue.Entry) error {
 			if consumequeue.IsExtAddress(e.TagsCode) {
-				x, ok, err := t.extension(q, e.TagsCode)
+				ext, ok, err := queues.readExtension(q, e.TagsCode)
 				if !ok {
 					return err
 				}
-				e.TagsCode = x.TagsCode
+				e.TagsCode = ext.TagsCode
 			}
-			// A partly zeroed entry points at offset 0.
+			// Keep the first time for each log offset, because a later entry that is partly zeroed
+			// also points at offset 0.
 			if _, known := times[e.PhysicalOffset]; !known {
 				times[e.PhysicalOffset] = e.TagsCode
 			}
@@ -47,14 +48,16 @@ func DeliveryTimes(dir string) (map[int64]int64, error) {
 // LastExpired returns the last expired entry of each consume queue that has one. An entry is
 // expired if its record ends at or before logMin, the start of the commit log.
 func LastExpired(dir string, logMin int64) (entries []EntryLine, err error) {
-	t, err := loadQueues(newReport(dir), dir)
+	queues, err := loadQueues(newReport(dir), dir)
 	if err != nil || logMin == 0 {
 		return nil, err
 	}
-	for _, q := range t.all {
+	for _, q := range queues.all {
 		last := EntryLine{Topic: q.topic, QueueID: q.id}
 		err := q.eachMessage(func(offset int64, e consumequeue.Entry) error {
-			if e.PhysicalOffset >= last.End() && e.End() <= logMin {
+			inOrder := e.PhysicalOffset >= last.End()
+			expired := e.End() <= logMin
+			if inOrder && expired {
 				last.QueueOffset = offset
 				last.Entry = e
 			}
@@ -70,32 +73,32 @@ func LastExpired(dir string, logMin int64) (entries []EntryLine, err error) {
 	return entries, nil
 }
 
-// IndexHasTags reports whether the index has an item for the tags of a record, as RocketMQ writes
-// since 5.4. It reads the index and the records that it points to until it finds one.
+// IndexHasTags reports whether the index has an item for the tags of any record. RocketMQ writes
+// such items since 5.4. The search reads each item and its record, and stops at the first match.
 func IndexHasTags(ctx context.Context, dir string) (bool, error) {
 	r := newReport(dir)
-	l, err := newLogWalk(r, dir)
+	log, err := newLogWalk(r, dir)
 	if err != nil {
 		return false, err
 	}
-	w, err := loadIndex(r, dir, index.Layout{}, l)
+	items, err := loadIndex(r, dir, index.Layout{}, log)
 	if err != nil {
 		return false, err
 	}
 	for ctx.Err() == nil {
-		it, ok, err := w.peek()
+		item, ok, err := items.peek()
 		if !ok {
 			return false, err
 		}
-		rec, _, err := l.at(it.Physical)
+		rec, _, err := log.recordAt(item.Physical)
 		if err != nil {
 			return false, err
 		}
 		tags, ok := rec.Properties.Get(message.PropertyTags)
-		if ok && it.Hash == message.TagsIndexHash(rec.Topic, tags) {
+		if ok && item.Hash == message.TagsIndexHash(rec.Topic, tags) {
 			return true, nil
 		}
-		w.pass(it)
+		items.consume(item)
 	}
 	return false, ctx.Err()
 }

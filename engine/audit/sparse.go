@@ -7,25 +7,24 @@ import (
 	"commitlab/engine/internal/segment"
 )
 
-// dataExtents returns the parts of a file between the byte position at and its size that may hold
-// something other than zeros. They are listed before any is read, because read-ahead makes
-// unwritten blocks count as data.
-func dataExtents(path string, at, size int64) (extents []segment.Extent, err error) {
+// dataExtents returns the byte ranges of a file within [position, size) that are not holes. It
+// lists all ranges at once, because after a read, read-ahead makes unwritten blocks count as data.
+func dataExtents(path string, position, size int64) (extents []segment.Extent, err error) {
 	file, err := fsutil.Open(path)
 	if err != nil {
 		return nil, fmt.Errorf("audit: %w", err)
 	}
 	defer file.Close()
 	for {
-		from, err := fsutil.NextData(file, at, size)
-		if err != nil || from == size {
+		dataStart, err := fsutil.NextData(file, position, size)
+		if err != nil || dataStart == size {
 			return extents, err
 		}
-		at, err = fsutil.NextHole(file, from+1, size)
+		position, err = fsutil.NextHole(file, dataStart+1, size)
 		if err != nil {
 			return nil, err
 		}
-		extents = append(extents, segment.Extent{From: from, To: at})
+		extents = append(extents, segment.Extent{From: dataStart, To: position})
 	}
 }
 

@@ -58,42 +58,42 @@ type IndexStat struct {
 func ReadStat(ctx context.Context, path string) (*Stat, error) {
 	dir, unpin := pin(path)
 	defer unpin()
-	r := newReport(dir)
-	state, err := readState(r, dir, Options{EvenLocked: true})
+	report := newReport(dir)
+	state, err := readState(report, dir, Options{EvenLocked: true})
 	if err != nil {
 		return nil, err
 	}
-	r.State = state
-	s := &Stat{Queues: []QueueStat{}, State: state}
-	l, err := newLogWalk(r, dir)
+	report.State = state
+	stat := &Stat{Queues: []QueueStat{}, State: state}
+	log, err := newLogWalk(report, dir)
 	if err != nil {
 		return nil, err
 	}
-	queues, err := loadQueues(r, dir)
+	queues, err := loadQueues(report, dir)
 	if err != nil {
 		return nil, err
 	}
-	files, err := listIndex(r, dir)
+	indexFiles, err := listIndex(report, dir)
 	if err != nil {
 		return nil, err
 	}
-	for _, f := range files {
-		s.Index.Files++
-		s.Index.Bytes += f.Bytes
-		s.Index.Items += int64(f.items())
-		s.Index.End = max(s.Index.End, f.Header.EndPhysical)
+	for _, f := range indexFiles {
+		stat.Index.Files++
+		stat.Index.Bytes += f.Bytes
+		stat.Index.Items += int64(f.itemCount())
+		stat.Index.End = max(stat.Index.End, f.Header.EndPhysical)
 	}
-	s.CommitLog = r.CommitLog.LogStat
-	dispatched, err := s.addQueues(ctx, l, queues.all)
+	stat.CommitLog = report.CommitLog.LogStat
+	dispatchedEnd, err := stat.addQueues(ctx, log, queues.all)
 	if err != nil {
 		return nil, err
 	}
-	first, _, err := l.at(s.CommitLog.Min)
+	firstRecord, _, err := log.recordAt(stat.CommitLog.Min)
 	if err != nil {
 		return nil, err
 	}
-	s.CommitLog.FirstStoreMs = first.StoreTimestamp
-	return s, s.scanTail(ctx, l, dispatched)
+	stat.CommitLog.FirstStoreMs = firstRecord.StoreTimestamp
+	return stat, stat.scanTail(ctx, log, dispatchedEnd)
 }
 
 // addQueues summarizes the queues, and returns the log offset after the last record in any of them.
@@ -103,7 +103,7 @@ func (s *Stat) addQueues(ctx context.Context, l *logWalk, queues []*queue) (disp
 		if err := ctx.Err(); err != nil {
 			return 0, err
 		}
-		stat, end, err := l.statOf(q)
+		stat, end, err := l.summarizeQueue(q)
 		if err != nil {
 			return 0, err
 		}
@@ -114,22 +114,22 @@ func (s *Stat) addQueues(ctx context.Context, l *logWalk, queues []*queue) (disp
 	return dispatched, nil
 }
 
-// statOf summarizes one queue and returns the log offset after the queue's last record.
-func (l *logWalk) statOf(q *queue) (s QueueStat, end int64, err error) {
-	s = QueueStat{Topic: q.topic, QueueID: q.id}
+// summarizeQueue summarizes one queue and returns the log offset after the queue's last record.
+func (l *logWalk) summarizeQueue(q *queue) (stat QueueStat, logEnd int64, err error) {
+	stat = QueueStat{Topic: q.topic, QueueID: q.id}
 	for _, f := range q.files {
-		s.Bytes += f.size
+		stat.Bytes += f.size
 	}
-	s.Min, s.Next, err = q.bounds(l.report.CommitLog.Min)
-	if err != nil || s.Min == s.Next {
-		return s, 0, err
+	stat.Min, stat.Next, err = q.bounds(l.report.CommitLog.Min)
+	if err != nil || stat.Min == stat.Next {
+		return stat, 0, err
 	}
-	s.FirstStoreMs, _, err = l.timeAndEnd(q, s.Min)
+	stat.FirstStoreMs, _, err = l.timeAndEnd(q, stat.Min)
 	if err != nil {
-		return s, 0, err
+		return stat, 0, err
 	}
-	s.LastStoreMs, end, err = l.timeAndEnd(q, s.Next-1)
-	return s, end, err
+	stat.LastStoreMs, logEnd, err = l.timeAndEnd(q, stat.Next-1)
+	return stat, logEnd, err
 }
 
 // timeAndEnd returns the store time of the message at a queue offset, and the log offset after it.
@@ -138,7 +138,7 @@ func (l *logWalk) timeAndEnd(q *queue, offset int64) (storeMs, end int64, err er
 	if err != nil {
 		return 0, 0, err
 	}
-	rec, _, err := l.at(e.PhysicalOffset)
+	rec, _, err := l.recordAt(e.PhysicalOffset)
 	return rec.StoreTimestamp, e.End(), err
 }
 
@@ -162,7 +162,7 @@ func (q *queue) bounds(logMin int64) (first, next int64, err error) {
 // records the end of the log and the number of messages missing from each queue.
 func (s *Stat) scanTail(ctx context.Context, l *logWalk, from int64) error {
 	l.report.CommitLog.End = from
-	i := l.files.at(from)
+	i := l.files.indexOf(from)
 	if i < 0 {
 		s.CommitLog.End = from
 		return nil // the last record ends exactly at the end of its file
@@ -182,7 +182,8 @@ func (s *Stat) scanTail(ctx context.Context, l *logWalk, from int64) error {
 	return err
 }
 
-// countLag counts a record that is not in its queue yet. It lists the queue if that is new.
+// countLag adds one undispatched record to the lag of its queue. If s.Queues does not have that
+// queue yet, an empty one is inserted.
 func (s *Stat) countLag(rec *message.Record) {
 	i, known := slices.BinarySearchFunc(s.Queues, rec, func(q QueueStat, rec *message.Record) int {
 		return cmp.Or(cmp.Compare(q.Topic, string(rec.Topic)), cmp.Compare(q.QueueID, rec.QueueID))

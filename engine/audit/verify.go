@@ -37,7 +37,8 @@ var (
 	ErrOptions = errors.New("invalid audit option")
 )
 
-// pin returns a name for the store at path that keeps to it while it is read; see [fsutil.Pin].
+// pin returns a path that refers to the same store directory until unpin is called, even if the
+// directory is renamed or replaced; see [fsutil.Pin].
 func pin(path string) (dir string, unpin func()) {
 	layout, unpin := storedir.Pin(path)
 	return string(layout), unpin
@@ -102,35 +103,36 @@ func Verify(ctx context.Context, path string, o Options) (*Report, error) {
 			return nil, fmt.Errorf("%w: %w", ErrOptions, err)
 		}
 	}
-	r := newReport(dir)
+	report := newReport(dir)
 	var err error
-	if r.State, err = readState(r, dir, o); err != nil {
+	if report.State, err = readState(report, dir, o); err != nil {
 		return nil, err
 	}
-	if r.State.uses(storedir.DLedger) {
-		return r, nil // without the log, every queue entry and index item would seem wrong
+	if report.State.uses(storedir.DLedger) {
+		return report, nil // without the log, every queue entry and index item would seem wrong
 	}
-	again := r.clone()
-	found, all, err := r.audit(ctx, layout, o.LogEnd)
+	secondPass := report.clone()
+	newDeletions, deletedTopics, err := report.audit(ctx, layout, o.LogEnd)
 	if err != nil {
 		return nil, err
 	}
-	if len(found) == 0 {
-		r.Dir = path
-		return r, nil
+	if len(newDeletions) == 0 {
+		report.Dir = path
+		return report, nil
 	}
 	// Deletions can be inferred only after the whole log has been read, so check the store again
 	// with the deletions known.
-	again.State.DeletedTopics = all
-	if _, _, err := again.audit(ctx, layout, o.LogEnd); err != nil {
+	secondPass.State.DeletedTopics = deletedTopics
+	if _, _, err := secondPass.audit(ctx, layout, o.LogEnd); err != nil {
 		return nil, err
 	}
-	for _, d := range found {
-		again.note("the records of queue %s/%d before log offset %d belong to a topic that RocketMQ deleted (evidence: %s)",
+	for _, d := range newDeletions {
+		secondPass.note(
+			"the records of queue %s/%d before log offset %d belong to a topic that RocketMQ deleted (evidence: %s)",
 			d.Topic, d.ID, d.Before, d.Reason)
 	}
-	again.Dir = path
-	return again, nil
+	secondPass.Dir = path
+	return secondPass, nil
 }
 
 // audit checks the log, the queues and the index and adds the results to r. The caller must have
@@ -138,80 +140,82 @@ func Verify(ctx context.Context, path string, o Options) (*Report, error) {
 // topics.
 func (r *Report) audit(
 	ctx context.Context, layout index.Layout, logEnd *int64,
-) (found []recovery.Deletion, all storedir.DeletedTopics, err error) {
+) (newDeletions []recovery.Deletion, deletedTopics storedir.DeletedTopics, err error) {
 	dir := r.Dir
-	l, err := newLogWalk(r, dir)
+	log, err := newLogWalk(r, dir)
 	if err != nil {
 		return nil, nil, err
 	}
 	if logEnd != nil {
-		l.limit = *logEnd
+		log.limit = *logEnd
 	}
-	l.history = r.State.history()
-	l.files.auditSizes(r, CommitLog, max(l.files.usualSize(), storedir.LeastLogBytes))
+	log.history = r.State.history()
+	logFileBytes := max(log.files.mostCommonSize(), storedir.LeastLogBytes)
+	log.files.auditSizes(r, CommitLog, logFileBytes)
 	queues, err := loadQueues(r, dir)
 	if err != nil {
 		return nil, nil, err
 	}
-	items, err := loadIndex(r, dir, layout, l)
+	items, err := loadIndex(r, dir, layout, log)
 	if err != nil {
 		return nil, nil, err
 	}
-	l.visit = func(rec *message.Record) error {
-		l.checkQueueOffset(rec)
+	log.visit = func(rec *message.Record) error {
+		log.checkQueueOffset(rec)
 		if rec.SysFlag&message.FlagInnerBatch != 0 && !r.State.uses(storedir.InnerBatches) {
-			file := l.files[l.files.at(rec.PhysicalOffset)]
+			file := log.files[log.files.indexOf(rec.PhysicalOffset)]
 			u := &storedir.UnsupportedError{Feature: storedir.InnerBatches, Path: file.path}
 			r.State.Unsupported = append(r.State.Unsupported, u)
-			r.unsupported(u)
+			r.addUnsupported(u)
 		}
-		if err := queues.record(rec); err != nil {
+		if err := queues.checkRecord(rec); err != nil {
 			return err
 		}
-		return items.record(rec)
+		return items.checkRecord(rec)
 	}
-	if err := l.run(ctx); err != nil {
+	if err := log.run(ctx); err != nil {
 		return nil, nil, err
 	}
-	if err := errors.Join(queues.checkRemaining(l), items.checkRemaining()); err != nil {
+	if err := errors.Join(queues.checkRemaining(log), items.checkRemaining()); err != nil {
 		return nil, nil, err
 	}
 	r.auditState(queues)
-	end := l.findEnd(queues)
-	found, all = r.findDeletions(end, queues)
-	return found, all, nil
+	end := log.findEnd(queues)
+	newDeletions, deletedTopics = r.findDeletions(end, queues)
+	return newDeletions, deletedTopics, nil
 }
 
-// readState reads the store's lock, checkpoint and other metadata files.
-func readState(r *Report, dir string, o Options) (s State, err error) {
+// readState reads the store's lock, checkpoint and other metadata files, and adds their faults and
+// notes to r. It fails if the store is locked, unless o.EvenLocked is set.
+func readState(r *Report, dir string, o Options) (state State, err error) {
 	layout := storedir.Layout(dir)
 	if err := checkStore(dir); err != nil {
-		return s, err
+		return state, err
 	}
 	err = fsutil.CheckLock(layout.Lock())
 	var locked *fsutil.LockedError
 	switch {
 	case errors.As(err, &locked) && o.EvenLocked:
-		s.LockedBy = &locked.HolderPID
+		state.LockedBy = &locked.HolderPID
 		r.note("%v; concurrent writes may be reported as corruption", err)
 	case err != nil:
-		return s, fmt.Errorf("audit: %w", err)
+		return state, fmt.Errorf("audit: %w", err)
 	}
-	if s.Abort, err = layout.AbortMarker().Present(); err != nil {
-		return s, fmt.Errorf("audit: %w", err)
+	if state.Abort, err = layout.AbortMarker().Present(); err != nil {
+		return state, fmt.Errorf("audit: %w", err)
 	}
-	if s.Abort && locked == nil {
+	if state.Abort && locked == nil {
 		r.note("the abort marker exists, so the store was not shut down cleanly; opening it truncates any partly written records and adds missing queue entries and index items")
 	}
-	if s.Unsupported, err = layout.Unsupported(); err != nil {
-		return s, fmt.Errorf("audit: %w", err)
+	if state.Unsupported, err = layout.Unsupported(); err != nil {
+		return state, fmt.Errorf("audit: %w", err)
 	}
-	for _, u := range s.Unsupported {
-		r.unsupported(u)
+	for _, u := range state.Unsupported {
+		r.addUnsupported(u)
 	}
-	s.readCheckpoint(r, layout)
-	s.readConfig(r, layout)
-	return s, nil
+	state.readCheckpoint(r, layout)
+	state.readConfig(r, layout)
+	return state, nil
 }
 
 // readCheckpoint reads the checkpoint file. An unreadable file is a fault.
@@ -254,12 +258,12 @@ func (s *State) readConfig(r *Report, layout storedir.Layout) {
 	}
 }
 
-// unsupported reports a RocketMQ feature that makes engine.Open reject the directory.
-func (r *Report) unsupported(u *storedir.UnsupportedError) {
+// addUnsupported reports a RocketMQ feature that makes engine.Open reject the directory.
+func (r *Report) addUnsupported(u *storedir.UnsupportedError) {
 	name, _ := filepath.Rel(r.Dir, u.Path) // cannot fail, because Path begins with Dir
 	severity := Unchecked
 	switch u.Feature {
-	case storedir.PendingTimers: // they are ordinary records in an ordinary queue, which are checked
+	case storedir.PendingTimers: // timer messages are checked like any other record
 		r.note("only RocketMQ 5 can open this store, because it has %s; see %s", u.Feature, name)
 		return
 	case storedir.LogElsewhere: // cannot be distinguished from lost files
@@ -275,7 +279,8 @@ func (s *State) uses(feature storedir.Feature) bool {
 	return slices.ContainsFunc(s.Unsupported, func(u *storedir.UnsupportedError) bool { return u.Feature == feature })
 }
 
-// isConfirmed reports whether a record may be dispatched, as far as replication is concerned.
+// isConfirmed reports whether a record ends at or before the confirm offset, and so may be
+// dispatched. In a store that is not replicated, every record is confirmed.
 func (s *State) isConfirmed(rec *message.Record) bool {
 	c := s.Checkpoint
 	if c == nil || !c.Replicated {
@@ -284,7 +289,7 @@ func (s *State) isConfirmed(rec *message.Record) bool {
 	return rec.PhysicalOffset+int64(rec.Size) <= c.ConfirmOffset
 }
 
-// needsEntry reports whether it is a fault if Verify finds no queue entry for a record.
+// needsEntry reports whether a record must have an entry in the consume queue files.
 func (s *State) needsEntry(rec *message.Record) bool {
 	unsupportedQueues := s.uses(storedir.BatchQueues) || s.uses(storedir.RocksDBQueues)
 	return !unsupportedQueues && s.isConfirmed(rec)
@@ -298,8 +303,8 @@ func (s *State) positions() storedir.Positions {
 	return s.Checkpoint.Positions
 }
 
-// skipped returns the skipped range that contains a log offset, if any.
-func (r *Report) skipped(offset int64) (gap commitlog.Range, ok bool) {
+// skippedRangeAt returns the skipped range that contains a log offset, if any.
+func (r *Report) skippedRangeAt(offset int64) (gap commitlog.Range, ok bool) {
 	for _, gap := range r.State.Skipped {
 		if offset >= gap.From && offset < gap.To {
 			return gap, true
@@ -317,14 +322,14 @@ func (r *Report) auditState(queues *queueTable) {
 			c.CommitLogMs, c.ConsumeQueueMs, c.IndexMs)
 	}
 	for _, level := range slices.Sorted(maps.Keys(r.State.DelayOffset)) {
-		end := int64(0)
+		queueEnd := int64(0)
 		if q := queues.byName[message.ScheduleTopic][int32(level-1)]; q != nil {
-			end = q.end
+			queueEnd = q.end
 		}
-		if offset := r.State.DelayOffset[level]; offset < 0 || offset > end {
+		if deliveredTo := r.State.DelayOffset[level]; deliveredTo < 0 || deliveredTo > queueEnd {
 			r.fault(Recoverable, Root, "config/delayOffset.json", 0,
 				"delay level %d is recorded as delivered up to queue offset %d, but its queue ends at %d",
-				level, offset, end)
+				level, deliveredTo, queueEnd)
 		}
 	}
 }
