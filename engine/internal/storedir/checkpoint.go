@@ -42,7 +42,7 @@ type page struct {
 	QueuesOffset                  int64
 	_                             [positionsAt - 48]byte
 	Magic                         int64
-	TimesAgain                    [3]int64
+	TimesCopy                     [3]int64
 	QueuesDurable                 int64
 	QueuesSum                     uint64
 	Indexed, IndexEnd             int64
@@ -68,7 +68,7 @@ const (
 
 // encodePage returns the contents of the checkpoint file for c.
 func encodePage(c Checkpoint) []byte {
-	v := page{
+	fields := page{
 		Times:         [3]int64{c.CommitLogMs, c.ConsumeQueueMs, c.IndexMs},
 		MasterFlushed: c.MasterFlushedOffset,
 		Confirm:       c.ConfirmOffset,
@@ -76,16 +76,16 @@ func encodePage(c Checkpoint) []byte {
 		Replicated:    c.Replicated,
 	}
 	if p := c.Positions; p.Known {
-		v.Magic = positionsMagic
-		v.TimesAgain = v.Times
-		v.QueuesDurable, v.QueuesSum = p.QueuesDurable, p.QueuesSum
-		v.Indexed, v.IndexEnd = p.Indexed, p.IndexEnd
-		v.IndexSlotsSum = p.IndexSlotsSum
-		v.DelaysSaved, v.DelaysSum = p.DelaysSaved, p.DelaysSum
-		v.LogDurable, v.LogDurableInverse = p.LogDurable, ^p.LogDurable
+		fields.Magic = positionsMagic
+		fields.TimesCopy = fields.Times
+		fields.QueuesDurable, fields.QueuesSum = p.QueuesDurable, p.QueuesSum
+		fields.Indexed, fields.IndexEnd = p.Indexed, p.IndexEnd
+		fields.IndexSlotsSum = p.IndexSlotsSum
+		fields.DelaysSaved, fields.DelaysSum = p.DelaysSaved, p.DelaysSum
+		fields.LogDurable, fields.LogDurableInverse = p.LogDurable, ^p.LogDurable
 	}
 	b := make([]byte, checkpointBytes)
-	encode(b, v)
+	encode(b, fields)
 	if c.Positions.Known {
 		binary.BigEndian.PutUint64(b[sumAt:], uint64(crc32.ChecksumIEEE(b[positionsAt:sumAt])))
 	}
@@ -106,35 +106,35 @@ func decodePage(path string, b []byte) (Checkpoint, error) {
 		return Checkpoint{}, fmt.Errorf("checkpoint file %s has only %d bytes, expected %d",
 			path, len(b), checkpointBytes)
 	}
-	full := make([]byte, pageBytes)
-	copy(full, b)
-	var v page
-	if _, err := binary.Decode(full, binary.BigEndian, &v); err != nil {
-		panic(err) // full is too short
+	padded := make([]byte, pageBytes)
+	copy(padded, b)
+	var fields page
+	if _, err := binary.Decode(padded, binary.BigEndian, &fields); err != nil {
+		panic(err) // padded is too short
 	}
 	c := Checkpoint{
-		CommitLogMs:         v.Times[0],
-		ConsumeQueueMs:      v.Times[1],
-		IndexMs:             v.Times[2],
-		MasterFlushedOffset: v.MasterFlushed,
-		ConfirmOffset:       v.Confirm,
+		CommitLogMs:         fields.Times[0],
+		ConsumeQueueMs:      fields.Times[1],
+		IndexMs:             fields.Times[2],
+		MasterFlushedOffset: fields.MasterFlushed,
+		ConfirmOffset:       fields.Confirm,
 	}
-	sum := int64(crc32.ChecksumIEEE(full[positionsAt:sumAt]))
-	intact := v.Magic == positionsMagic && v.Sum == sum && v.LogDurableInverse == ^v.LogDurable
-	current := v.TimesAgain == v.Times
-	inRange := min(v.LogDurable, v.QueuesDurable, v.Indexed, v.DelaysSaved) >= 0
-	if intact && current && inRange {
-		c.Replicated = v.Replicated
+	sum := int64(crc32.ChecksumIEEE(padded[positionsAt:sumAt]))
+	intact := fields.Magic == positionsMagic && fields.Sum == sum && fields.LogDurableInverse == ^fields.LogDurable
+	upToDate := fields.TimesCopy == fields.Times
+	inRange := min(fields.LogDurable, fields.QueuesDurable, fields.Indexed, fields.DelaysSaved) >= 0
+	if intact && upToDate && inRange {
+		c.Replicated = fields.Replicated
 		c.Positions = Positions{
 			Known:         true,
-			LogDurable:    v.LogDurable,
-			QueuesDurable: v.QueuesDurable,
-			QueuesSum:     v.QueuesSum,
-			Indexed:       v.Indexed,
-			IndexEnd:      v.IndexEnd,
-			DelaysSaved:   v.DelaysSaved,
-			DelaysSum:     v.DelaysSum,
-			IndexSlotsSum: v.IndexSlotsSum,
+			LogDurable:    fields.LogDurable,
+			QueuesDurable: fields.QueuesDurable,
+			QueuesSum:     fields.QueuesSum,
+			Indexed:       fields.Indexed,
+			IndexEnd:      fields.IndexEnd,
+			DelaysSaved:   fields.DelaysSaved,
+			DelaysSum:     fields.DelaysSum,
+			IndexSlotsSum: fields.IndexSlotsSum,
 		}
 	}
 	return c, nil
@@ -215,27 +215,29 @@ func (l Layout) ReadCheckpoint() (Checkpoint, error) {
 		return Checkpoint{}, withRemedy(err, "the next Open cannot tell whether the end of the log was lost")
 	}
 	if c.Positions.Known && l.appendedAfterClose(c.Positions.LogDurable) {
+		// RocketMQ has used the store since, so the fields that only this engine writes are stale.
 		c.Positions = Positions{}
 		c.Replicated = false
 	}
 	return c, nil
 }
 
-// appendedAfterClose reports whether the store is closed, and yet has a record at the offset at
-// which this engine's checkpoint says that the log ends. RocketMQ has then used the directory
-// without changing the times, as version 5 does if it stores little and stops within seconds. An
-// unreadable file gives false; opening the log reports it.
-func (l Layout) appendedAfterClose(end int64) bool {
-	if open, err := l.AbortMarker().Present(); open || err != nil {
+// appendedAfterClose reports whether a cleanly closed store has a record at savedEnd, the end of
+// the log according to the checkpoint. Such a record shows that RocketMQ has appended without
+// updating the checkpoint's times, as version 5 does if it stores little and stops within seconds.
+//
+// If a file cannot be read, the result is false. Opening the log reports that error later.
+func (l Layout) appendedAfterClose(savedEnd int64) bool {
+	if unclean, err := l.AbortMarker().Present(); unclean || err != nil {
 		return false
 	}
 	files, _ := listNumbered(l.CommitLog())
-	i := slices.IndexFunc(files, func(f numberedFile) bool { return f.base <= end && end < f.end() })
+	i := slices.IndexFunc(files, func(f numberedFile) bool { return f.base <= savedEnd && savedEnd < f.end() })
 	if i < 0 {
 		return false
 	}
 	header := make([]byte, message.BlankBytes)
-	n, _ := fsutil.Peek(files[i].path, header, end-files[i].base)
+	n, _ := fsutil.Peek(files[i].path, header, savedEnd-files[i].base)
 	_, magic := message.PeekHeader(header[:n])
 	return magic == message.MagicV1 || magic == message.MagicV2 || magic == message.MagicBlank
 }

@@ -9,7 +9,7 @@ type clockJumpsFile struct {
 
 // ClockJumps returns the path of the file that lists the log offsets at which the clock was set
 // back.
-func (l Layout) ClockJumps() string { return l.config("clockSteps.json") }
+func (l Layout) ClockJumps() string { return l.configFile("clockSteps.json") }
 
 // LoadClockJumps returns, in ascending order, the log offsets of the records whose store time is
 // earlier than that of the preceding record. A missing file gives an empty list.
@@ -26,7 +26,7 @@ func (l Layout) LoadClockJumps() ([]int64, error) {
 // empty list removes the file.
 func (l Layout) SaveClockJumps(offsets []int64) error {
 	if len(offsets) == 0 {
-		return removeIfThere(l.ClockJumps())
+		return removeIfExists(l.ClockJumps())
 	}
 	return l.saveJSON(l.ClockJumps(), clockJumpsFile{offsets})
 }

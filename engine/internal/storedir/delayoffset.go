@@ -24,7 +24,7 @@ type delayOffsetFile struct {
 }
 
 // DelayOffset returns the path of the file that records the delivery progress of delayed messages.
-func (l Layout) DelayOffset() string { return l.config("delayOffset.json") }
+func (l Layout) DelayOffset() string { return l.configFile("delayOffset.json") }
 
 // LoadDelayOffsets reads the delivery progress of delayed messages. If the file cannot be read or
 // parsed, it uses the backup (.bak). If neither file exists, the result is empty.
@@ -37,20 +37,20 @@ func (l Layout) LoadDelayOffsets() (DelayOffsets, error) {
 	return offsets, nil
 }
 
-// SaveDelayOffsets durably replaces the delivery progress and keeps the previous file as a backup
-// (.bak), unless it is corrupt. counter is the number of saves so far, and nowMs is the current
-// Unix time in milliseconds.
-func (l Layout) SaveDelayOffsets(o DelayOffsets, counter, nowMs int64) error {
+// SaveDelayOffsets durably replaces the delivery progress. If the previous file is valid, it is
+// kept as a backup (.bak). counter is the number of saves so far, and nowMs is the current Unix
+// time in milliseconds.
+func (l Layout) SaveDelayOffsets(offsets DelayOffsets, counter, nowMs int64) error {
 	path := l.DelayOffset()
-	old, err := fsutil.ReadFile(path)
-	_, parseErr := parseOffsetTable[DelayOffsets](path, old)
+	previous, err := fsutil.ReadFile(path)
+	_, parseErr := parseOffsetTable[DelayOffsets](path, previous)
 	if err == nil && parseErr == nil {
-		err = l.replace(path+".bak", old)
+		err = l.replaceFile(path+".bak", previous)
 	}
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return fmt.Errorf("back up %s: %w", path, err)
 	}
-	f := delayOffsetFile{OffsetTable: o}
+	f := delayOffsetFile{OffsetTable: offsets}
 	f.DataVersion.Counter = counter
 	f.DataVersion.TimestampMs = nowMs
 	return l.saveJSON(path, f)

@@ -59,7 +59,7 @@ type deletedTopicsFile struct {
 }
 
 // DeletedTopics returns the path of the file that lists the deleted topics.
-func (l Layout) DeletedTopics() string { return l.config("deletedTopics.json") }
+func (l Layout) DeletedTopics() string { return l.configFile("deletedTopics.json") }
 
 // LoadDeletedTopics reads the list of deleted topics. A missing file gives an empty list.
 func (l Layout) LoadDeletedTopics() (DeletedTopics, error) {
@@ -73,7 +73,7 @@ func (l Layout) LoadDeletedTopics() (DeletedTopics, error) {
 // SaveDeletedTopics durably replaces the list of deleted topics. An empty list removes the file.
 func (l Layout) SaveDeletedTopics(topics DeletedTopics) error {
 	if len(topics) == 0 {
-		return removeIfThere(l.DeletedTopics())
+		return removeIfExists(l.DeletedTopics())
 	}
 	return l.saveJSON(l.DeletedTopics(), deletedTopicsFile{topics})
 }

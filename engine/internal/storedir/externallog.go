@@ -22,8 +22,8 @@ import (
 // The check is skipped if this engine wrote the checkpoint, because recovery then knows where the
 // log must end. The check cannot tell whether older log files are stored elsewhere or have expired.
 func (l Layout) findExternalLog() (string, error) {
-	saved, err := l.ReadCheckpoint()
-	if err == nil && saved.Positions.Known {
+	checkpoint, err := l.ReadCheckpoint()
+	if err == nil && checkpoint.Positions.Known {
 		return "", nil
 	}
 	files, err := listNumbered(l.CommitLog())
@@ -40,40 +40,41 @@ func (l Layout) findExternalLog() (string, error) {
 		}
 		last = f
 	}
-	path, err := l.pointsPast(last.end())
+	danglingFile, err := l.findFilePointingPast(last.end())
 	switch {
 	case err != nil:
 		return "", err
-	case len(files) == 0 && path == "" && saved.CommitLogMs > 0:
-		// RocketMQ never deletes its last log file.
+	case len(files) == 0 && danglingFile == "" && checkpoint.CommitLogMs > 0:
+		// The checkpoint shows that there was a log, and RocketMQ never deletes its last log file.
 		return l.Checkpoint(), nil
-	case len(files) > 0 && path != "":
-		if full, err := last.full(); !full {
+	case len(files) > 0 && danglingFile != "":
+		// The log can continue elsewhere only if its last file here is full.
+		if full, err := last.isFull(); !full {
 			return "", err
 		}
 	}
-	return path, nil
+	return danglingFile, nil
 }
 
-// pointsPast returns the path of a consume queue file or index file that refers to data past the
-// given commit log offset. It returns "" if there is none.
-func (l Layout) pointsPast(offset int64) (string, error) {
-	for files, err := range queues(l.ConsumeQueue()) {
+// findFilePointingPast returns the path of a consume queue file or index file that refers to data
+// past the given commit log offset. It returns "" if there is none.
+func (l Layout) findFilePointingPast(offset int64) (string, error) {
+	for files, err := range filesByQueue(l.ConsumeQueue()) {
 		if err != nil {
 			return "", err
 		}
 		for _, f := range slices.Backward(files) {
-			n, last, err := f.lastEntry()
+			entryCount, last, err := f.lastEntry()
 			if err != nil {
 				return "", err
 			}
-			if n == 0 {
+			if entryCount == 0 {
 				continue
 			}
 			if !last.IsPrefill() && last.End() > offset {
 				return f.path, nil
 			}
-			break
+			break // only the last entry of each queue matters
 		}
 	}
 	files, err := l.indexFiles()
@@ -85,9 +86,9 @@ func (l Layout) pointsPast(offset int64) (string, error) {
 	return "", err
 }
 
-// full reports whether a commit log file is filled to its end, which means that the log continues
+// isFull reports whether a commit log file is filled to its end, which means that the log continues
 // in another file.
-func (f numberedFile) full() (bool, error) {
+func (f numberedFile) isFull() (bool, error) {
 	file, err := fsutil.Open(f.path)
 	if err != nil {
 		return false, err

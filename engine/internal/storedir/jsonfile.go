@@ -10,8 +10,8 @@ import (
 	"commitlab/engine/fsutil"
 )
 
-// config returns the path of a file in the config directory.
-func (l Layout) config(name string) string { return filepath.Join(string(l), "config", name) }
+// configFile returns the path of a file in the config directory.
+func (l Layout) configFile(name string) string { return filepath.Join(string(l), "config", name) }
 
 // loadJSON decodes the JSON file at path into v. It leaves v unchanged if the file does not exist.
 func loadJSON(path string, v any) error {
@@ -28,8 +28,8 @@ func loadJSON(path string, v any) error {
 	return nil
 }
 
-// withRemedy adds the way out to the error of a file that the store cannot do without. consequence
-// says what happens if the file is removed.
+// withRemedy adds advice to the error from loading a metadata file: restore the file or remove it.
+// consequence says what happens if the file is removed.
 func withRemedy(err error, consequence string) error {
 	return fmt.Errorf("%w; if the file is corrupt, restore it or remove it, in which case %s", err, consequence)
 }
@@ -41,7 +41,7 @@ func (l Layout) saveJSON(path string, v any) error {
 		err = l.MakeConfig()
 	}
 	if err == nil {
-		err = l.replace(path, b)
+		err = l.replaceFile(path, b)
 	}
 	if err != nil {
 		return fmt.Errorf("save %s: %w", path, err)
@@ -49,8 +49,8 @@ func (l Layout) saveJSON(path string, v any) error {
 	return nil
 }
 
-// removeIfThere durably removes the file at path if it exists.
-func removeIfThere(path string) error {
+// removeIfExists durably removes the file at path if it exists.
+func removeIfExists(path string) error {
 	if err := fsutil.Remove(path); err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return fmt.Errorf("remove %s: %w", path, err)
 	}

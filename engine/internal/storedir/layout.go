@@ -12,8 +12,8 @@ import (
 // that directory. The path may be pinned, so the files must be accessed through package fsutil.
 type Layout string
 
-// Pin returns a layout that keeps to the directory that is now at path, and to its commit log
-// directory, until unpin is called; see [fsutil.Pin].
+// Pin opens the store directory at path and its commit log directory. Until unpin is called, the
+// layout refers to these two directories, even if they are renamed or replaced; see [fsutil.Pin].
 func Pin(path string) (l Layout, unpin func()) {
 	name, unpinRoot := fsutil.Pin(path)
 	l = Layout(name)
@@ -27,8 +27,8 @@ func Pin(path string) (l Layout, unpin func()) {
 	}
 }
 
-// Separable returns the commit log directory, and those of the store's other subdirectories that
-// are symbolic links.
+// Separable returns the subdirectories that need a pin and a lock of their own: the commit log
+// directory, and every other subdirectory that is a symbolic link.
 func (l Layout) Separable() []string {
 	var dirs []string
 	for _, dir := range l.Subdirectories() {
@@ -50,28 +50,28 @@ func (l Layout) Subdirectories() []string {
 }
 
 // CommitLog returns the directory of the commit log files.
-func (l Layout) CommitLog() string { return l.at("commitlog") }
+func (l Layout) CommitLog() string { return l.join("commitlog") }
 
 // ConsumeQueue returns the root directory of the consume queues.
-func (l Layout) ConsumeQueue() string { return l.at("consumequeue") }
+func (l Layout) ConsumeQueue() string { return l.join("consumequeue") }
 
 // ConsumeQueueExt returns the root directory of the consume queue extension files.
-func (l Layout) ConsumeQueueExt() string { return l.at("consumequeue_ext") }
+func (l Layout) ConsumeQueueExt() string { return l.join("consumequeue_ext") }
 
 // Index returns the directory of the index files.
-func (l Layout) Index() string { return l.at("index") }
+func (l Layout) Index() string { return l.join("index") }
 
 // Config returns the directory of the JSON files.
-func (l Layout) Config() string { return l.at("config") }
+func (l Layout) Config() string { return l.join("config") }
 
 // Abort returns the path of the abort marker.
-func (l Layout) Abort() string { return l.at("abort") }
+func (l Layout) Abort() string { return l.join("abort") }
 
 // Checkpoint returns the path of the checkpoint file.
-func (l Layout) Checkpoint() string { return l.at("checkpoint") }
+func (l Layout) Checkpoint() string { return l.join("checkpoint") }
 
 // Lock returns the path of the lock file.
-func (l Layout) Lock() string { return l.at("lock") }
+func (l Layout) Lock() string { return l.join("lock") }
 
 // MakeConfig durably creates the config directory if it does not exist.
 func (l Layout) MakeConfig() error {
@@ -85,4 +85,4 @@ func (l Layout) MakeConfig() error {
 	return err
 }
 
-func (l Layout) at(name string) string { return filepath.Join(string(l), name) }
+func (l Layout) join(name string) string { return filepath.Join(string(l), name) }

@@ -41,8 +41,9 @@ func (l *Locked) FinishRepair() error {
 // IsStaging reports whether dir is the staging directory, and not the locked directory itself.
 func (l *Locked) IsStaging(dir Layout) bool { return dir != l.Dir }
 
-// HoldSubdirectories pins and locks those existing subdirectories of dir that another store could
-// share or take the place of.
+// HoldSubdirectories pins and locks each existing directory in dir.Separable, to protect it from
+// being shared with another store or replaced. If dir is the staging directory of a repair, its
+// subdirectories are only pinned.
 func (l *Locked) HoldSubdirectories(dir Layout) error {
 	for _, subdir := range dir.Separable() {
 		unpin, err := fsutil.PinBelow(subdir)
@@ -62,8 +63,8 @@ func (l *Locked) HoldSubdirectories(dir Layout) error {
 	return nil
 }
 
-// UnpinSubdirectories must be called when the store closes, so that a repair can replace the
-// subdirectories. They stay locked.
+// UnpinSubdirectories releases the pins of HoldSubdirectories, but keeps the locks. It must be
+// called when the store closes, so that a repair can replace the subdirectories.
 func (l *Locked) UnpinSubdirectories() {
 	for _, unpin := range l.unpinSubdirs {
 		unpin()

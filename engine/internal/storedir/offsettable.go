@@ -18,7 +18,7 @@ type ConsumerOffsets map[string]map[int32]int64
 // LoadConsumerOffsets reads config/consumerOffset.json, which a RocketMQ broker writes, or else its
 // backup (.bak). If neither file exists, the result is empty.
 func (l Layout) LoadConsumerOffsets() (ConsumerOffsets, error) {
-	return loadOffsetTable[ConsumerOffsets](l.config("consumerOffset.json"))
+	return loadOffsetTable[ConsumerOffsets](l.configFile("consumerOffset.json"))
 }
 
 // loadOffsetTable reads the field offsetTable of a JSON file in RocketMQ's format. If the file
@@ -49,6 +49,7 @@ func loadOffsetTable[T ~map[K]V, K comparable, V any](path string) (T, error) {
 // RocketMQ's JSON library.
 var unquotedKey = regexp.MustCompile(`([{,]\s*)(-?\d+)(\s*:)`)
 
+// parseOffsetTable returns the field offsetTable of the JSON text b. path is used only in errors.
 func parseOffsetTable[T ~map[K]V, K comparable, V any](path string, b []byte) (T, error) {
 	var f struct {
 		OffsetTable T `json:"offsetTable"`

@@ -13,7 +13,7 @@ type QueueEnd struct {
 }
 
 // QueueEnds returns the path of the file that lists the ends of queues; see QueueEnd.
-func (l Layout) QueueEnds() string { return l.config("queueEnds.json") }
+func (l Layout) QueueEnds() string { return l.configFile("queueEnds.json") }
 
 // LoadQueueEnds returns the saved ends of queues. A missing file gives an empty list.
 func (l Layout) LoadQueueEnds() (ends []QueueEnd, err error) {
@@ -34,7 +34,7 @@ func (l Layout) LoadQueueEnds() (ends []QueueEnd, err error) {
 // SaveQueueEnds durably replaces the saved ends of queues. An empty list removes the file.
 func (l Layout) SaveQueueEnds(ends []QueueEnd) error {
 	if len(ends) == 0 {
-		return removeIfThere(l.QueueEnds())
+		return removeIfExists(l.QueueEnds())
 	}
 	return l.saveJSON(l.QueueEnds(), ends)
 }

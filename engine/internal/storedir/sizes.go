@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"iter"
 	"path/filepath"
-	"sort"
 
 	"commitlab/engine/fsutil"
 	"commitlab/engine/internal/consumequeue"
@@ -33,15 +32,16 @@ type Sizes struct {
 //
 // Sizes examines only a sample of the queues. It fails only if a read fails.
 func (l Layout) Sizes(guess index.Layout) (s Sizes, err error) {
-	log := func(yield func([]numberedFile, error) bool) { yield(listNumbered(l.CommitLog())) }
+	// largestFile takes a sequence of directories, and the log has only one.
+	logDirs := func(yield func([]numberedFile, error) bool) { yield(listNumbered(l.CommitLog())) }
 	isLogSize := func(size int64) bool { return size >= LeastLogBytes }
 	isQueueSize := func(size int64) bool { return size%consumequeue.EntryBytes == 0 }
 	anySize := func(int64) bool { return true }
 
 	var logErr, queueErr, extErr, indexErr error
-	s.CommitLog, logErr = largest(log, isLogSize)
-	s.ConsumeQueue, queueErr = largest(queues(l.ConsumeQueue()), isQueueSize)
-	s.ConsumeQueueExt, extErr = largest(queues(l.ConsumeQueueExt()), anySize)
+	s.CommitLog, logErr = largestFile(logDirs, isLogSize)
+	s.ConsumeQueue, queueErr = largestFile(filesByQueue(l.ConsumeQueue()), isQueueSize)
+	s.ConsumeQueueExt, extErr = largestFile(filesByQueue(l.ConsumeQueueExt()), anySize)
 	s.IndexSlots, s.IndexItems, indexErr = l.indexLayout(guess)
 	if err := cmp.Or(logErr, queueErr, extErr, indexErr); err != nil {
 		return Sizes{}, fmt.Errorf("determine the store's file sizes: %w", err)
@@ -52,27 +52,28 @@ func (l Layout) Sizes(guess index.Layout) (s Sizes, err error) {
 // LeastLogBytes is the smallest size of a commit log file. A smaller file has been truncated.
 const LeastLogBytes = 4096
 
-const sampleFiles = 16 // files that largest examines; loading rejects any larger file later
+const sampleFiles = 16 // files that largestFile examines; loading rejects a larger file later
 
-// largest returns the size and path of the largest file in dirs, ignoring sizes that valid rejects.
-// To save time, it reads no further directories once it has seen at least sampleFiles files.
-func largest(dirs iter.Seq2[[]numberedFile, error], valid func(size int64) bool) (s Size, err error) {
-	seen := 0
+// largestFile returns the size and path of the largest file in dirs, ignoring sizes that valid
+// rejects. To save time, it reads no further directories once it has seen at least sampleFiles
+// files.
+func largestFile(dirs iter.Seq2[[]numberedFile, error], valid func(size int64) bool) (largest Size, err error) {
+	filesSeen := 0
 	for files, err := range dirs {
 		if err != nil {
 			return Size{}, err
 		}
 		for _, f := range files {
-			if f.size > s.Value && valid(f.size) {
-				s = Size{f.size, f.path}
+			if f.size > largest.Value && valid(f.size) {
+				largest = Size{f.size, f.path}
 			}
 		}
-		seen += len(files)
-		if seen >= sampleFiles {
+		filesSeen += len(files)
+		if filesSeen >= sampleFiles {
 			break
 		}
 	}
-	return s, nil
+	return largest, nil
 }
 
 // indexLayout infers the number of hash slots and items per index file from the largest index file.
@@ -81,16 +82,17 @@ func (l Layout) indexLayout(guess index.Layout) (slots, items Size, err error) {
 	if len(files) == 0 {
 		return slots, items, err
 	}
-	f := bestIndexSample(files)
-	found, ok := guess, true
-	// After a crash, trust the size and not the contents.
+	sample := bestIndexSample(files)
+	layout, ok := guess, true
+	// After a crash the file's contents are unreliable, so accept a guess that fits its size.
 	unclean, _ := l.AbortMarker().Present()
-	if !unclean || f.Bytes != guess.FileBytes() {
-		found, ok, _ = f.Layout(guess) // as in indexFiles, ignore an unreadable file
+	acceptGuess := unclean && sample.Bytes == guess.FileBytes()
+	if !acceptGuess {
+		layout, ok, _ = sample.Layout(guess) // as in indexFiles, ignore an unreadable file
 	}
 	if ok {
-		slots = Size{int64(found.Slots), f.Path}
-		items = Size{int64(found.Items), f.Path}
+		slots = Size{int64(layout.Slots), sample.Path}
+		items = Size{int64(layout.Items), sample.Path}
 	}
 	return slots, items, nil
 }
@@ -136,7 +138,7 @@ func listNumbered(dir string) (files []numberedFile, err error) {
 			continue
 		}
 		info, err := e.Info()
-		if unlessMissing(err) != nil {
+		if ignoreMissing(err) != nil {
 			return nil, err
 		}
 		if err == nil && info.Size() > 0 {
@@ -146,8 +148,9 @@ func listNumbered(dir string) (files []numberedFile, err error) {
 	return files, err
 }
 
-// queues iterates over the queue directories root/<topic>/<queue id> and yields the files of each.
-func queues(root string) iter.Seq2[[]numberedFile, error] {
+// filesByQueue iterates over the queue directories root/<topic>/<queue id> and yields the files of
+// each.
+func filesByQueue(root string) iter.Seq2[[]numberedFile, error] {
 	return func(yield func([]numberedFile, error) bool) {
 		topics, err := readDir(root)
 		if err != nil {
@@ -156,9 +159,9 @@ func queues(root string) iter.Seq2[[]numberedFile, error] {
 		}
 		for _, topic := range topics {
 			topicDir := filepath.Join(root, topic.Name())
-			ids, err := readDir(topicDir)
-			for _, id := range ids {
-				if !yield(listNumbered(filepath.Join(topicDir, id.Name()))) {
+			queueDirs, err := readDir(topicDir)
+			for _, queueDir := range queueDirs {
+				if !yield(listNumbered(filepath.Join(topicDir, queueDir.Name()))) {
 					return
 				}
 			}
@@ -171,22 +174,27 @@ func queues(root string) iter.Seq2[[]numberedFile, error] {
 }
 
 // lastEntry returns the number of entries in a queue file, and the last of them.
-func (f numberedFile) lastEntry() (n int64, last consumequeue.Entry, err error) {
+func (f numberedFile) lastEntry() (count int64, last consumequeue.Entry, err error) {
 	file, err := fsutil.Open(f.path)
 	if err != nil {
-		return 0, last, unlessMissing(err)
+		return 0, last, ignoreMissing(err)
 	}
 	defer file.Close()
 	b := make([]byte, consumequeue.EntryBytes)
-	isUnused := func(i int) bool {
-		_, readErr := file.ReadAt(b, int64(i)*consumequeue.EntryBytes)
-		err = cmp.Or(err, readErr)
-		entry := consumequeue.DecodeEntry(b)
-		if entry.Size > 0 {
-			last = entry // later probes of the binary search are all after this one
+	// Do a binary search for the first unused entry.
+	low, high := int64(0), f.size/consumequeue.EntryBytes
+	for low < high {
+		middle := (low + high) / 2
+		_, readErr := file.ReadAt(b, middle*consumequeue.EntryBytes)
+		if err == nil {
+			err = readErr
 		}
-		return entry.Size <= 0
+		if entry := consumequeue.DecodeEntry(b); entry.Size > 0 {
+			last = entry
+			low = middle + 1
+		} else {
+			high = middle
+		}
 	}
-	n = int64(sort.Search(int(f.size/consumequeue.EntryBytes), isUnused))
-	return n, last, err
+	return low, last, err
 }

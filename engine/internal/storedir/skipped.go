@@ -13,7 +13,7 @@ type skippedFile struct {
 }
 
 // Skipped returns the path of the file that lists the skipped ranges.
-func (l Layout) Skipped() string { return l.config("skippedRanges.json") }
+func (l Layout) Skipped() string { return l.configFile("skippedRanges.json") }
 
 // LoadSkipped returns the skipped ranges in ascending order. A missing file gives an empty list.
 func (l Layout) LoadSkipped() (commitlog.Ranges, error) {
@@ -23,14 +23,14 @@ func (l Layout) LoadSkipped() (commitlog.Ranges, error) {
 		return nil, withRemedy(err, consequence)
 	}
 	var merged commitlog.Ranges
-	end := int64(0)
+	previousEnd := int64(0)
 	for _, r := range f.Ranges {
-		if r.From < end || r.To <= r.From {
+		if r.From < previousEnd || r.To <= r.From {
 			err := fmt.Errorf("load %s: range [%d, %d) is empty or out of order", l.Skipped(), r.From, r.To)
 			return nil, withRemedy(err, consequence)
 		}
 		merged = merged.Add(r)
-		end = r.To
+		previousEnd = r.To
 	}
 	return merged, nil
 }
@@ -38,7 +38,7 @@ func (l Layout) LoadSkipped() (commitlog.Ranges, error) {
 // SaveSkipped durably replaces the list of skipped ranges. An empty list removes the file.
 func (l Layout) SaveSkipped(ranges commitlog.Ranges) error {
 	if len(ranges) == 0 {
-		return removeIfThere(l.Skipped())
+		return removeIfExists(l.Skipped())
 	}
 	return l.saveJSON(l.Skipped(), skippedFile{ranges})
 }

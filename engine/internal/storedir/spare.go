@@ -7,17 +7,18 @@ import (
 	"commitlab/engine/fsutil"
 )
 
-// Freeing space first takes some: Open creates the abort marker, and a deletion is saved in
-// config/. The store therefore keeps spare files. On a disk without free blocks or inodes, one is
-// renamed and overwritten. Deleting it instead would let another writer take the space.
+// To free disk space, the store must first write files: Open creates the abort marker, and a
+// deletion is saved in config/. The store therefore keeps spare files. On a disk without free
+// blocks or inodes, a spare file is renamed and overwritten. Deleting the spare file instead would
+// let another writer take the space.
 const (
 	spareFiles = 8 // for the abort marker, the files in config/ and a temporary file
 	spareBytes = 16 << 10
 )
 
-// spare returns the path of a spare file, and whether that file is complete.
-func (l Layout) spare(i int) (path string, ready bool) {
-	path = l.config(".spare" + strconv.Itoa(i))
+// spareFile returns the path of a spare file, and whether that file is complete.
+func (l Layout) spareFile(i int) (path string, ready bool) {
+	path = l.configFile(".spare" + strconv.Itoa(i))
 	info, err := fsutil.Lstat(path)
 	return path, err == nil && info.Size() == spareBytes
 }
@@ -25,7 +26,7 @@ func (l Layout) spare(i int) (path string, ready bool) {
 // MakeSpares creates the missing spare files, as far as possible. The store works without them.
 func (l Layout) MakeSpares() {
 	for i := range spareFiles {
-		path, ready := l.spare(i)
+		path, ready := l.spareFile(i)
 		if ready {
 			continue
 		}
@@ -56,7 +57,7 @@ func makeSpare(path string) error {
 func (l Layout) withSpares(path string, write func() error) error {
 	err := write()
 	for i := 0; i < spareFiles && fsutil.IsDiskFull(err); i++ {
-		spare, ready := l.spare(i)
+		spare, ready := l.spareFile(i)
 		if !ready {
 			continue
 		}
@@ -67,9 +68,10 @@ func (l Layout) withSpares(path string, write func() error) error {
 	return err
 }
 
-// replace is like fsutil.ReplaceFile, but also works on a full disk if the data fits into the spare
-// files. Each failed attempt frees the blocks of one for the next.
-func (l Layout) replace(path string, data []byte) error {
+// replaceFile is like fsutil.ReplaceFile, but also works on a full disk if the data fits into the
+// spare files. Each retry gains the disk blocks of one more spare file. Afterwards, replaceFile
+// tries to recreate the spare files that it used.
+func (l Layout) replaceFile(path string, data []byte) error {
 	defer l.MakeSpares()
 	return l.withSpares(path+".tmp", func() error { return fsutil.ReplaceFile(path, data) })
 }

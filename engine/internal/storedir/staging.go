@@ -33,8 +33,8 @@ const (
 	commitName   = "commit.json"
 )
 
-// replaced lists the directories that a repair replaces.
-var replaced = []string{"consumequeue_ext", "consumequeue", "index"}
+// rebuiltDirs lists the directories that a repair replaces.
+var rebuiltDirs = []string{"consumequeue_ext", "consumequeue", "index"}
 
 // A stagingCommit is the format of commit.json.
 type stagingCommit struct {
@@ -48,18 +48,19 @@ type stagingCommit struct {
 }
 
 // Staging returns the layout of the repair's staging directory.
-func (l Layout) Staging() Layout { return Layout(l.at(stagingName)) }
+func (l Layout) Staging() Layout { return Layout(l.join(stagingName)) }
 
 // CheckReplaceable returns an error if a repair could not atomically replace the queue or index
 // directories. It changes nothing.
 func (l Layout) CheckReplaceable() error {
-	for _, name := range replaced {
-		err := walkResolved(l.at(name), func(path, _ string, e fs.DirEntry) error {
-			if e.Type()&fs.ModeSymlink == 0 && !fsutil.IsMountPoint(path) {
+	for _, name := range rebuiltDirs {
+		err := walkResolved(l.join(name), func(path, _ string, e fs.DirEntry) error {
+			isSymlink := e.Type()&fs.ModeSymlink != 0
+			if !isSymlink && !fsutil.IsMountPoint(path) {
 				return nil
 			}
 			return fmt.Errorf("%s is a mount point or a nested symbolic link, which cannot be replaced atomically; put all of %s into one ordinary directory (%[2]s may be a link to it)",
-				path, l.at(name))
+				path, l.join(name))
 		})
 		if err != nil {
 			return err
@@ -77,8 +78,8 @@ func (l Layout) Stage() error {
 	if err := errors.Join(mkdirErr, linkErr); err != nil {
 		return err
 	}
-	for _, name := range replaced {
-		if !isLink(l.at(name)) {
+	for _, name := range rebuiltDirs {
+		if !isLink(l.join(name)) {
 			continue
 		}
 		if err := l.stageLinked(name); err != nil {
@@ -86,17 +87,17 @@ func (l Layout) Stage() error {
 		}
 	}
 	for _, name := range []string{"abort", "checkpoint", "config", "consumequeue", "consumequeue_ext"} {
-		if err := copyTree(l.at(name), staging.at(name)); err != nil {
+		if err := copyTree(l.join(name), staging.join(name)); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-// stageLinked creates the replacement of a subdirectory that is a symbolic link, next to the link's
-// target.
+// stageLinked prepares the repair of a subdirectory that is a symbolic link. It creates an empty
+// directory next to the link's target, and links to the new directory from the staging directory.
 func (l Layout) stageLinked(name string) error {
-	link := l.at(name)
+	link := l.join(name)
 	target, err := fsutil.RealPath(link)
 	if err == nil {
 		target, err = filepath.Abs(target)
@@ -104,20 +105,21 @@ func (l Layout) stageLinked(name string) error {
 	if err != nil {
 		return err
 	}
+	// The two differ if target is the pinned name of another directory; see fsutil.Pin.
 	if fsutil.Inode(target) != fsutil.Inode(link+"/.") {
 		return fmt.Errorf("%s links to %s, but this process still has another store open under that path; close it first",
 			link, target)
 	}
-	staged := target + stagedSuffix
-	if _, err := fsutil.Lstat(staged); err == nil {
+	stagedDir := target + stagedSuffix
+	if _, err := fsutil.Lstat(stagedDir); err == nil {
 		return fmt.Errorf("%s already exists, but the repair needs that path for the new %s directory; remove it",
-			staged, name)
+			stagedDir, name)
 	}
-	// Link first, so a crash leaves no orphan.
-	if err := fsutil.Symlink(staged, l.Staging().at(name)); err != nil {
+	// Create the link first, so that a crash cannot leave a directory that nothing links to.
+	if err := fsutil.Symlink(stagedDir, l.Staging().join(name)); err != nil {
 		return err
 	}
-	return fsutil.Mkdir(staged)
+	return fsutil.Mkdir(stagedDir)
 }
 
 // copyTree copies a file or a directory, if it exists.
@@ -134,37 +136,37 @@ func copyTree(from, to string) error {
 // they replace, syncs them, and writes commit.json. The caller must then call FinishStaging.
 func (l Layout) CommitStaging() error {
 	commit := stagingCommit{Inodes: make(map[string]uint64)}
-	for _, name := range replaced {
-		staged, _ := l.stagedPaths(name)
-		commit.Inodes[name] = fsutil.Inode(staged)
+	for _, name := range rebuiltDirs {
+		stagedDir, _ := l.stagedPaths(name)
+		commit.Inodes[name] = fsutil.Inode(stagedDir)
 		if commit.Inodes[name] == 0 { // the repair has not built this directory
 			continue
 		}
-		err := walkResolved(staged, func(path, relative string, e fs.DirEntry) error {
-			like, err := predecessor(filepath.Join(l.at(name), relative), e)
+		err := walkResolved(stagedDir, func(path, relative string, e fs.DirEntry) error {
+			template, err := ownerTemplate(filepath.Join(l.join(name), relative), e)
 			if err != nil {
 				return err
 			}
-			return fsutil.SetOwner(path, like)
+			return fsutil.SetOwner(path, template)
 		})
-		if err = errors.Join(err, fsutil.SyncDir(filepath.Dir(staged))); err != nil {
+		if err = errors.Join(err, fsutil.SyncDir(filepath.Dir(stagedDir))); err != nil {
 			return err
 		}
 	}
 	var err error
-	if commit.Checkpoint, err = readIfThere(l.Checkpoint()); err != nil {
+	if commit.Checkpoint, err = readIfExists(l.Checkpoint()); err != nil {
 		return err
 	}
 	if err := fsutil.SyncDir(string(l)); err != nil {
 		return err
 	}
-	return l.Staging().saveJSON(l.Staging().at(commitName), commit)
+	return l.Staging().saveJSON(l.Staging().join(commitName), commit)
 }
 
-// predecessor chooses the file from which a repaired file e, to be installed at path, inherits its
-// owner and mode. It prefers the old file at path, then any other file in that directory. If there
-// is neither, it returns e itself.
-func predecessor(path string, e fs.DirEntry) (fs.FileInfo, error) {
+// ownerTemplate chooses the file from which a repaired file e, to be installed at path, inherits
+// its owner and mode. It prefers the old file at path, then any other file in that directory. If
+// there is neither, it returns e itself.
+func ownerTemplate(path string, e fs.DirEntry) (fs.FileInfo, error) {
 	if old, err := fsutil.Stat(path); err == nil && old.IsDir() == e.IsDir() {
 		return old, nil
 	}
@@ -181,7 +183,7 @@ func predecessor(path string, e fs.DirEntry) (fs.FileInfo, error) {
 
 // StagingCommitted reports whether a repair has been committed but not yet finished.
 func (l Layout) StagingCommitted() bool {
-	_, err := fsutil.Stat(l.Staging().at(commitName))
+	_, err := fsutil.Stat(l.Staging().join(commitName))
 	return err == nil
 }
 
@@ -195,13 +197,13 @@ func (l Layout) FinishStaging(syncDir func(dir string) error) error {
 	}
 	var swapErr error
 	if l.StagingCommitted() {
-		var undone bool
-		undone, swapErr = l.swap(syncDir)
-		if swapErr != nil && !undone {
+		var rolledBack bool
+		rolledBack, swapErr = l.swap(syncDir)
+		if swapErr != nil && !rolledBack {
 			return fmt.Errorf("cannot finish the repair staged in %s (it is retried when the store is next opened): %w",
 				staging, swapErr)
 		}
-		if err := errors.Join(fsutil.Unlink(staging.at(commitName)), syncDir(string(staging))); err != nil {
+		if err := errors.Join(fsutil.Unlink(staging.join(commitName)), syncDir(string(staging))); err != nil {
 			return errors.Join(swapErr, err)
 		}
 	}
@@ -215,7 +217,7 @@ func (l Layout) FinishStaging(syncDir func(dir string) error) error {
 // successful repair these are the old directories, which were swapped out. Otherwise they are the
 // unused new ones.
 func (l Layout) removeStaged() (err error) {
-	for _, name := range replaced {
+	for _, name := range rebuiltDirs {
 		staged, _ := l.stagedPaths(name)
 		// An interrupted fsutil.Exchange may leave the ".old" directory.
 		err = errors.Join(err, fsutil.RemoveAll(staged), fsutil.RemoveAll(staged+".old"))
@@ -223,49 +225,50 @@ func (l Layout) removeStaged() (err error) {
 	return err
 }
 
-// swap moves the committed files into place, ending with the checkpoint. It is safe to repeat after
-// a crash. If it fails, undone reports whether the old state was restored.
-func (l Layout) swap(syncDir func(dir string) error) (undone bool, err error) {
+// swap exchanges the store's directories with the rebuilt ones of a committed repair, and then
+// installs the repair's metadata files and checkpoint. It is safe to repeat after a crash. If it
+// fails, rolledBack reports whether the old state was restored.
+func (l Layout) swap(syncDir func(dir string) error) (rolledBack bool, err error) {
 	staging := l.Staging()
 	var commit stagingCommit
-	if err := loadJSON(staging.at(commitName), &commit); err != nil {
+	if err := loadJSON(staging.join(commitName), &commit); err != nil {
 		return false, err
 	}
-	checkpoint, err := readIfThere(l.Checkpoint())
+	checkpoint, err := readIfExists(l.Checkpoint())
 	if err != nil {
 		return false, err
 	}
 	if !bytes.Equal(checkpoint, commit.Checkpoint) {
-		return false, nil // see stagingCommit.Checkpoint
+		return false, nil // the swap is complete, or another program has used the store since
 	}
 	// A killed process may not have synced commit.json.
 	if err := syncDir(string(staging)); err != nil {
 		return false, err
 	}
-	var swapped []string
-	for _, name := range replaced {
-		staged, live := l.stagedPaths(name)
+	var swappedNames []string
+	for _, name := range rebuiltDirs {
+		stagedDir, liveDir := l.stagedPaths(name)
 		switch commit.Inodes[name] {
 		case 0: // the repair has not built this directory
 			continue
-		case fsutil.Inode(live): // it was swapped before a crash
-		case fsutil.Inode(staged):
-			if err := fsutil.Exchange(staged, live); err != nil {
-				undoErr := l.swapBack(swapped, syncDir)
+		case fsutil.Inode(liveDir): // it was swapped before a crash
+		case fsutil.Inode(stagedDir):
+			if err := fsutil.Exchange(stagedDir, liveDir); err != nil {
+				undoErr := l.swapBack(swappedNames, syncDir)
 				return undoErr == nil, errors.Join(err, undoErr)
 			}
 		default: // the store was copied, so inodes no longer identify the new directory
 			return false, nil
 		}
-		swapped = append(swapped, name)
-		if err := errors.Join(syncDir(filepath.Dir(live)), syncDir(filepath.Dir(staged))); err != nil {
+		swappedNames = append(swappedNames, name)
+		if err := errors.Join(syncDir(filepath.Dir(liveDir)), syncDir(filepath.Dir(stagedDir))); err != nil {
 			return false, err
 		}
 	}
-	err = l.adoptStagedFiles()
+	err = l.installMetadata()
 	if fsutil.IsDiskFull(err) { // removing the old directories makes room
 		removeErr := l.removeStaged()
-		err = errors.Join(removeErr, l.adoptStagedFiles())
+		err = errors.Join(removeErr, l.installMetadata())
 	}
 	return false, err
 }
@@ -279,15 +282,15 @@ func (l Layout) swapBack(names []string, syncDir func(dir string) error) (err er
 	return err
 }
 
-// adoptStagedFiles copies the metadata files of a repair from the staging directory into the store.
+// installMetadata copies the metadata files of a repair from the staging directory into the store.
 // It copies deletedTopics.json and clockSteps.json first and the checkpoint last. The checkpoint is
 // overwritten in place, which is atomic and needs no free space.
-func (l Layout) adoptStagedFiles() error {
+func (l Layout) installMetadata() error {
 	staging := l.Staging()
-	if err := l.adoptConfigFile(staging.DeletedTopics(), l.DeletedTopics()); err != nil {
+	if err := l.installConfigFile(staging.DeletedTopics(), l.DeletedTopics()); err != nil {
 		return err
 	}
-	if err := l.adoptConfigFile(staging.ClockJumps(), l.ClockJumps()); err != nil {
+	if err := l.installConfigFile(staging.ClockJumps(), l.ClockJumps()); err != nil {
 		return err
 	}
 	checkpoint, err := staging.ReadCheckpoint()
@@ -301,11 +304,11 @@ func (l Layout) adoptStagedFiles() error {
 	return errors.Join(file.Save(checkpoint), file.Close())
 }
 
-// adoptConfigFile makes a file in the config directory equal to its staged version. Either may be
-// missing.
-func (l Layout) adoptConfigFile(stagedPath, livePath string) error {
-	staged, stagedErr := readIfThere(stagedPath)
-	live, liveErr := readIfThere(livePath)
+// installConfigFile copies the file at stagedPath to livePath if the two differ. If there is no
+// staged file, it removes the live one.
+func (l Layout) installConfigFile(stagedPath, livePath string) error {
+	staged, stagedErr := readIfExists(stagedPath)
+	live, liveErr := readIfExists(livePath)
 	if err := errors.Join(stagedErr, liveErr); err != nil {
 		return err
 	}
@@ -313,7 +316,7 @@ func (l Layout) adoptConfigFile(stagedPath, livePath string) error {
 		return nil
 	}
 	if staged == nil {
-		return removeIfThere(livePath)
+		return removeIfExists(livePath)
 	}
 	return errors.Join(l.MakeConfig(), fsutil.ReplaceFile(livePath, staged))
 }
@@ -321,11 +324,11 @@ func (l Layout) adoptConfigFile(stagedPath, livePath string) error {
 // stagedPaths returns two paths for a directory that a repair replaces: where the new version is
 // built, and where the store's current version is.
 func (l Layout) stagedPaths(name string) (staged, live string) {
-	staged = l.Staging().at(name)
+	staged = l.Staging().join(name)
 	if target, err := fsutil.Readlink(staged); err == nil && strings.HasSuffix(target, stagedSuffix) {
 		return target, strings.TrimSuffix(target, stagedSuffix)
 	}
-	return staged, l.at(name)
+	return staged, l.join(name)
 }
 
 // walkResolved calls visit for root and everything under it, following root if it is a symbolic
@@ -338,32 +341,34 @@ func walkResolved(root string, visit func(path, relative string, e fs.DirEntry) 
 	if err != nil {
 		return err
 	}
-	var walk func(relative string, e fs.DirEntry) error
-	walk = func(relative string, e fs.DirEntry) error {
-		path := filepath.Join(root, relative)
-		err := visit(path, relative, e)
-		if err == fs.SkipDir {
-			return nil
-		}
-		if err != nil || !e.IsDir() {
-			return err
-		}
-		children, err := fsutil.List(path)
-		if err != nil {
-			return err
-		}
-		for _, child := range children {
-			if err := walk(filepath.Join(relative, child.Name()), child); err != nil {
-				return err
-			}
-		}
-		return nil
-	}
-	return walk("", fs.FileInfoToDirEntry(info))
+	return walkEntry(root, "", fs.FileInfoToDirEntry(info), visit)
 }
 
-// readIfThere returns the contents of a file, or nil if the file does not exist.
-func readIfThere(path string) ([]byte, error) {
+// walkEntry calls visit for the entry e at root/relative, and then for everything under e. If visit
+// returns fs.SkipDir for a directory, the contents of that directory are skipped.
+func walkEntry(root, relative string, e fs.DirEntry, visit func(path, relative string, e fs.DirEntry) error) error {
+	path := filepath.Join(root, relative)
+	err := visit(path, relative, e)
+	if err == fs.SkipDir {
+		return nil
+	}
+	if err != nil || !e.IsDir() {
+		return err
+	}
+	children, err := fsutil.List(path)
+	if err != nil {
+		return err
+	}
+	for _, child := range children {
+		if err := walkEntry(root, filepath.Join(relative, child.Name()), child, visit); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// readIfExists returns the contents of a file, or nil if the file does not exist.
+func readIfExists(path string) ([]byte, error) {
 	b, err := fsutil.ReadFile(path)
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil, nil

@@ -30,29 +30,29 @@ const (
 	timerDelayAt    = 24
 )
 
-// pendingTimer looks for a RocketMQ 5 timer message that has not been delivered. It returns the
+// findPendingTimer looks for a RocketMQ 5 timer message that has not been delivered. It returns the
 // path of a file that refers to one, or "" if there is none. This store would never deliver such a
 // message, and would delete it when its log file expires.
-func (l Layout) pendingTimer(string) (string, error) {
-	files, err := listNumbered(filepath.Join(l.ConsumeQueue(), message.TimerTopic, "0"))
-	if err != nil || len(files) == 0 {
+func (l Layout) findPendingTimer(string) (string, error) {
+	queueFiles, err := listNumbered(filepath.Join(l.ConsumeQueue(), message.TimerTopic, "0"))
+	if err != nil || len(queueFiles) == 0 {
 		return "", err
 	}
 	progress, err := l.readTimerProgress()
 	if err != nil {
 		return "", err
 	}
-	for _, f := range files {
-		n, _, err := f.lastEntry()
+	for _, f := range queueFiles {
+		entryCount, _, err := f.lastEntry()
 		if err != nil {
 			return "", err
 		}
-		queueEnd := f.base/consumequeue.EntryBytes + n
-		if n > 0 && queueEnd > progress.Entered {
+		queueEnd := f.base/consumequeue.EntryBytes + entryCount
+		if entryCount > 0 && queueEnd > progress.Entered { // a message is not in the timerlog yet
 			return f.path, nil
 		}
 	}
-	return l.dueTimer(progress)
+	return l.findPendingInTimerLog(progress)
 }
 
 // DeliveredTimers returns an offset in the queue of timer messages below which RocketMQ 5 has
@@ -62,7 +62,7 @@ func (l Layout) DeliveredTimers() (int64, error) {
 	if err != nil {
 		return 0, err
 	}
-	if path, err := l.dueTimer(progress); path != "" || err != nil {
+	if path, err := l.findPendingInTimerLog(progress); path != "" || err != nil {
 		return 0, err
 	}
 	return progress.Entered, nil
@@ -70,31 +70,33 @@ func (l Layout) DeliveredTimers() (int64, error) {
 
 // readTimerProgress reads config/timercheck.
 func (l Layout) readTimerProgress() (progress timerProgress, err error) {
-	check, err := fsutil.ReadFile(l.config("timercheck"))
-	if unlessMissing(err) != nil {
+	content, err := fsutil.ReadFile(l.configFile("timercheck"))
+	if ignoreMissing(err) != nil {
 		return progress, err
 	}
 	// A missing or short file means no progress.
-	_, _ = binary.Decode(check, binary.BigEndian, &progress)
+	_, _ = binary.Decode(content, binary.BigEndian, &progress)
 	return progress, nil
 }
 
-// dueTimer returns the path of a timerlog file with a timer that has not been delivered, or "".
-func (l Layout) dueTimer(progress timerProgress) (string, error) {
-	files, err := listNumbered(l.at("timerlog"))
+// findPendingInTimerLog returns the path of a timerlog file with a timer that has not been
+// delivered, or "".
+func (l Layout) findPendingInTimerLog(progress timerProgress) (string, error) {
+	files, err := listNumbered(l.join("timerlog"))
 	if err != nil {
 		return "", err
 	}
 	for _, f := range slices.Backward(files) {
-		if due, err := f.dueFrom(progress.DeliveredMs); due || err != nil {
+		if pending, err := f.hasTimerDueFrom(progress.DeliveredMs); pending || err != nil {
 			return f.path, err
 		}
 	}
 	return "", nil
 }
 
-// dueFrom reports whether a timerlog file has a timer that is due at or after the Unix time ms.
-func (f numberedFile) dueFrom(ms int64) (bool, error) {
+// hasTimerDueFrom reports whether a timerlog file has a timer that is due at or after the Unix time
+// ms.
+func (f numberedFile) hasTimerDueFrom(ms int64) (bool, error) {
 	file, err := fsutil.Open(f.path)
 	if err != nil {
 		return false, err
@@ -106,9 +108,9 @@ func (f numberedFile) dueFrom(ms int64) (bool, error) {
 		if _, err := io.ReadFull(r, entry); err != nil {
 			return false, err
 		}
-		written := int64(binary.BigEndian.Uint64(entry[timerWrittenAt:]))
-		delay := int32(binary.BigEndian.Uint32(entry[timerDelayAt:]))
-		if written > 0 && written+int64(delay) >= ms {
+		writtenMs := int64(binary.BigEndian.Uint64(entry[timerWrittenAt:]))
+		delayMs := int32(binary.BigEndian.Uint32(entry[timerDelayAt:]))
+		if writtenMs > 0 && writtenMs+int64(delayMs) >= ms {
 			return true, nil
 		}
 	}

@@ -19,7 +19,7 @@ func (l Layout) ListedTopics() map[string]bool {
 	if err != nil || slices.ContainsFunc(entries, fs.DirEntry.IsDir) {
 		return nil
 	}
-	err = loadJSON(l.config("topics.json"), &f)
+	err = loadJSON(l.configFile("topics.json"), &f)
 	if err != nil || len(f.Topics) == 0 {
 		return nil
 	}

@@ -6,7 +6,6 @@ import (
 	"io/fs"
 	"path/filepath"
 	"regexp"
-	"slices"
 	"syscall"
 
 	"commitlab/engine/fsutil"
@@ -64,43 +63,46 @@ var rules = []rule{
 	{pattern: "index"},
 	{pattern: "consumequeue_ext"},
 	{pattern: "commitlog"}, // also checked by findExternalLog
-	{"consumequeue", RocksDBQueues, file("CURRENT")},
+	{"consumequeue", RocksDBQueues, findFile("CURRENT")},
 
 	// The other files in config, and those in kvStore, are broker metadata such as topics, groups
 	// and consumer offsets. They refer to messages by queue offset, so they stay valid.
-	{"config", BatchQueues, topicAttribute("queue.type", "BatchCQ")},
-	{"config", Compaction, topicAttribute("cleanup.policy", "COMPACTION")},
-	{"config", TieredStorage, file("tieredStoreMetadata.json")},
+	{"config", BatchQueues, findTopicAttribute("queue.type", "BatchCQ")},
+	{"config", Compaction, findTopicAttribute("cleanup.policy", "COMPACTION")},
+	{"config", TieredStorage, findFile("tieredStoreMetadata.json")},
 	{pattern: "kvStore"},
 
 	// Every RocketMQ 5 broker creates these, even if it never uses them.
-	{"compaction", Compaction, dataExcept("position-checkpoint*")},
-	{"rocksdbstore", RocksDBMessages, dataExcept("CURRENT", "IDENTITY", "LOG*", "MANIFEST-*", "OPTIONS-*", "*.dbtmp")},
-	{"timerwheel*", PendingTimers, Layout.pendingTimer},
-	{pattern: "timerlog"}, // checked by pendingTimer
+	{"compaction", Compaction, findDataExcept("position-checkpoint*")},
+	{"rocksdbstore", RocksDBMessages, findDataExcept(
+		"CURRENT", "IDENTITY", "LOG*", "MANIFEST-*", "OPTIONS-*", "*.dbtmp",
+	)},
+	{"timerwheel*", PendingTimers, Layout.findPendingTimer},
+	{pattern: "timerlog"}, // checked by findPendingTimer
 	{pattern: "abort.bak"},
 
-	{"batchconsumequeue", BatchQueues, dataExcept()},
-	{"consumequeue_rocksdb", RocksDBQueues, dataExcept()},
-	{"dledger-*", DLedger, dataExcept()},
-	{"epochFileCheckpoint*", Controller, dataExcept()},
-	{"brokerIdentity*", Controller, dataExcept()},
-	{"tiered_index_file", TieredStorage, dataExcept()},
+	{"batchconsumequeue", BatchQueues, findDataExcept()},
+	{"consumequeue_rocksdb", RocksDBQueues, findDataExcept()},
+	{"dledger-*", DLedger, findDataExcept()},
+	{"epochFileCheckpoint*", Controller, findDataExcept()},
+	{"brokerIdentity*", Controller, findDataExcept()},
+	{"tiered_index_file", TieredStorage, findDataExcept()},
 
 	// These belong to the file system or to other tools. RocketMQ creates no hidden files.
 	{pattern: "lost+found"},
 	{pattern: ".*"},
 }
 
-// rulesFor returns the rules that apply to an entry of the root directory.
+// rulesFor returns the rules that apply to an entry of the root directory. For an unknown name, it
+// returns a rule that rejects the entry if it holds any data.
 func rulesFor(name string) (matching []rule) {
 	for _, r := range rules {
-		if matches(name, r.pattern) {
+		if matchesAny(name, r.pattern) {
 			matching = append(matching, r)
 		}
 	}
 	if len(matching) == 0 {
-		return []rule{{feature: Unknown, find: dataExcept()}}
+		return []rule{{feature: Unknown, find: findDataExcept()}}
 	}
 	return matching
 }
@@ -110,7 +112,7 @@ func rulesFor(name string) (matching []rule) {
 // directory has no unsupported features. It fails only if a read fails.
 func (l Layout) Unsupported() (found []*UnsupportedError, err error) {
 	seen := make(map[Feature]bool)
-	add := func(feature Feature, path string) {
+	addIfFound := func(feature Feature, path string) {
 		duplicate := seen[feature] && feature != Unknown
 		if path != "" && !duplicate {
 			seen[feature] = true
@@ -126,90 +128,96 @@ func (l Layout) Unsupported() (found []*UnsupportedError, err error) {
 			if r.find == nil {
 				continue
 			}
-			path, err := r.find(l, l.at(e.Name()))
+			path, err := r.find(l, l.join(e.Name()))
 			if err != nil {
 				return nil, fmt.Errorf("inspect store directory: %w", err)
 			}
-			add(r.feature, path)
+			addIfFound(r.feature, path)
 		}
 	}
-	// DLedger keeps its log elsewhere.
+	// DLedger always keeps its log in another directory, which needs no second report.
 	if !seen[DLedger] {
 		path, err := l.findExternalLog()
 		if err != nil {
 			return nil, fmt.Errorf("inspect store directory: %w", err)
 		}
-		add(LogElsewhere, path)
+		addIfFound(LogElsewhere, path)
 	}
 	return found, nil
 }
 
-func matches(name string, patterns ...string) bool {
-	return slices.ContainsFunc(patterns, func(pattern string) bool {
-		ok, _ := filepath.Match(pattern, name) // the patterns are well-formed
-		return ok
-	})
+func matchesAny(name string, patterns ...string) bool {
+	for _, pattern := range patterns {
+		if ok, _ := filepath.Match(pattern, name); ok { // the patterns are well-formed
+			return true
+		}
+	}
+	return false
 }
 
 // readDir lists a directory and follows symbolic links. A missing directory is empty.
 func readDir(dir string) ([]fs.DirEntry, error) {
 	entries, err := fsutil.ReadDir(dir)
-	return entries, unlessMissing(err)
+	return entries, ignoreMissing(err)
 }
 
-// unlessMissing returns nil if err means that a path does not exist or has a non-directory
+// ignoreMissing returns nil if err means that a path does not exist or has a non-directory
 // component, and err otherwise.
-func unlessMissing(err error) error {
+func ignoreMissing(err error) error {
 	if errors.Is(err, fs.ErrNotExist) || errors.Is(err, syscall.ENOTDIR) {
 		return nil
 	}
 	return err
 }
 
-// file returns a function for rule.find that looks for a file with the given name in a directory.
-func file(name string) func(Layout, string) (string, error) {
+// findFile returns a function for rule.find that looks for a file with the given name in a
+// directory.
+func findFile(name string) func(Layout, string) (string, error) {
 	return func(_ Layout, dir string) (string, error) {
 		path := filepath.Join(dir, name)
 		if info, err := fsutil.Stat(path); err != nil || info.IsDir() {
-			return "", unlessMissing(err)
+			return "", ignoreMissing(err)
 		}
 		return path, nil
 	}
 }
 
-// dataExcept returns a function for rule.find that searches a directory tree for any non-empty
+// findDataExcept returns a function for rule.find that searches a directory tree for any non-empty
 // file. Files whose names match one of the patterns are ignored.
-func dataExcept(patterns ...string) func(Layout, string) (string, error) {
-	var find func(Layout, string) (string, error)
-	find = func(l Layout, path string) (string, error) {
-		info, err := fsutil.Stat(path)
-		if err != nil || matches(info.Name(), patterns...) {
-			return "", unlessMissing(err)
-		}
-		if !info.IsDir() && info.Size() > 0 {
-			return path, nil
-		}
-		entries, err := readDir(path)
-		for _, e := range entries {
-			if found, err := find(l, filepath.Join(path, e.Name())); found != "" || err != nil {
-				return found, err
-			}
-		}
-		return "", err
-	}
-	return find
+func findDataExcept(patterns ...string) func(Layout, string) (string, error) {
+	return func(_ Layout, path string) (string, error) { return findNonEmptyFile(path, patterns) }
 }
 
-// topicAttribute returns a function for rule.find that checks whether any topic in
+// findNonEmptyFile returns the path of the first non-empty file at or under path, or "" if there is
+// none. It skips files and directories whose names match one of the ignored patterns.
+func findNonEmptyFile(path string, ignoredPatterns []string) (string, error) {
+	info, err := fsutil.Stat(path)
+	if err != nil || matchesAny(info.Name(), ignoredPatterns...) {
+		return "", ignoreMissing(err)
+	}
+	if !info.IsDir() && info.Size() > 0 {
+		return path, nil
+	}
+	entries, err := readDir(path)
+	for _, e := range entries {
+		found, err := findNonEmptyFile(filepath.Join(path, e.Name()), ignoredPatterns)
+		if found != "" || err != nil {
+			return found, err
+		}
+	}
+	return "", err
+}
+
+// findTopicAttribute returns a function for rule.find that checks whether any topic in
 // config/topics.json has the given attribute. Such a topic is unsupported even if it has no
 // messages yet, because this store would create its queues in a format that RocketMQ does not load
 // for it.
-func topicAttribute(name, value string) func(Layout, string) (string, error) {
+func findTopicAttribute(name, value string) func(Layout, string) (string, error) {
 	attribute := regexp.MustCompile(`"` + regexp.QuoteMeta(name) + `"\s*:\s*"` + value + `"`)
-	return func(_ Layout, config string) (string, error) {
-		path := filepath.Join(config, "topics.json")
+	return func(_ Layout, configDir string) (string, error) {
+		path := filepath.Join(configDir, "topics.json")
 		if b, err := fsutil.ReadFile(path); err != nil || !attribute.Match(b) {
-			return "", unlessMissing(err)
+			return "", ignoreMissing(err)
 		}
 		return path, nil
 	}

@@ -11,8 +11,8 @@ import (
 // such as a broken link, are left for Open to report.
 func (l Layout) CheckWritable() error {
 	paths := []string{string(l), l.Checkpoint(), l.CommitLog(), l.Config()}
-	for _, name := range replaced {
-		_ = walkResolved(l.at(name), func(path, _ string, e fs.DirEntry) error {
+	for _, name := range rebuiltDirs {
+		_ = walkResolved(l.join(name), func(path, _ string, e fs.DirEntry) error {
 			if e.IsDir() && e.Name() == "lost+found" {
 				return fs.SkipDir
 			}
