@@ -51,21 +51,22 @@ func CheckAcknowledged(s *Script, results, dump io.Reader) (messages int, err er
 	}
 }
 
-// checkPut checks that the messages of one put or batch are stored in a row, at the offset in its
-// result. It returns the number of messages before the first that is missing or different.
-func checkPut(messages []Message, r Result, records map[int64]recordLine) (intact int, err error) {
-	at := r.Offset
+// checkPut checks that the messages of one put or batch are stored consecutively, starting at
+// result.Offset. It returns the number of messages before the first missing or different one.
+func checkPut(messages []Message, result Result, records map[int64]recordLine) (intact int, err error) {
+	offset := result.Offset
 	for i := range messages {
-		got, ok := records[at]
+		got, ok := records[offset]
 		if !ok {
-			return i, fmt.Errorf("%w: message %d of operation %d: no record at offset %d", errLost, i, r.Number, at)
+			return i, fmt.Errorf("%w: message %d of operation %d: no record at offset %d",
+				errLost, i, result.Number, offset)
 		}
-		want := expected(&messages[i], got)
+		want := expectedRecord(&messages[i], got)
 		if diff := cmp.Diff(want, got, cmpopts.EquateComparable(Host{})); diff != "" {
 			return i, fmt.Errorf("%w: message %d of operation %d, record at offset %d (-want +got):\n%s",
-				errLost, i, r.Number, at, diff)
+				errLost, i, result.Number, offset, diff)
 		}
-		at += int64(got.Size)
+		offset += int64(got.Size)
 	}
 	return len(messages), nil
 }
@@ -89,11 +90,11 @@ func readRecords(dump io.Reader) (map[int64]recordLine, error) {
 // highestLevel is the number of delay levels in RocketMQ's default configuration.
 const highestLevel = 18
 
-// expected returns the record that a store should have written for message m. Fields that the store
-// assigns, such as offsets and the store time, are copied from the record that was actually found.
-// A delayed message is expected in the schedule topic, in the queue for its delay level.
-func expected(m *Message, got recordLine) recordLine {
-	e := m.encode()
+// expectedRecord returns the record that a store should have written for message m. Fields that the
+// store assigns, such as offsets and the store time, are copied from the record that was actually
+// found. A delayed message is expected in the schedule topic, in the queue for its delay level.
+func expectedRecord(m *Message, got recordLine) recordLine {
+	encoded := m.encode()
 	want := got
 	want.Topic = m.Topic
 	want.QueueID = m.QueueID
@@ -104,13 +105,13 @@ func expected(m *Message, got recordLine) recordLine {
 	want.StoreHost = m.StoreHost
 	want.ReconsumeTimes = m.ReconsumeTimes
 	want.PreparedOffset = m.PreparedOffset
-	want.BodyBytes = len(e.Body)
-	want.BodyCRC = crc32.ChecksumIEEE(e.Body) & 0x7fffffff
-	want.Properties = propertyMap(e.Properties)
-	if e.BornHost.Addr().Is6() {
+	want.BodyBytes = len(encoded.Body)
+	want.BodyCRC = crc32.ChecksumIEEE(encoded.Body) & 0x7fffffff
+	want.Properties = propertyMap(encoded.Properties)
+	if encoded.BornHost.Addr().Is6() {
 		want.SysFlag |= message.FlagBornHostV6
 	}
-	if e.StoreHost.Addr().Is6() {
+	if encoded.StoreHost.Addr().Is6() {
 		want.SysFlag |= message.FlagStoreHostV6
 	}
 	if _, light := want.Properties[message.PropertyLightQueues]; light {
@@ -120,7 +121,8 @@ func expected(m *Message, got recordLine) recordLine {
 		want.Properties[message.PropertyRecordCRC] = crc
 	}
 	level, err := strconv.Atoi(want.Properties[message.PropertyDelay])
-	if err != nil || level <= 0 || !message.TransactionOf(want.SysFlag).Queued() {
+	delayed := err == nil && level > 0 && message.TransactionOf(want.SysFlag).Queued()
+	if !delayed {
 		return want
 	}
 	level = min(level, highestLevel)

@@ -37,38 +37,39 @@ func (h Header) Options(o engine.Options) engine.Options {
 // Apply runs the test script's operations on the store in order, skipping those that the given
 // RocketMQ release does not support. It passes the result of every put or batch to the callback. A
 // script contains only valid operations, so Apply stops at the first error.
-func (s *Script) Apply(store *engine.Store, r Release, each func(Result) error) error {
-	for _, o := range s.supportedBy(r) {
-		if o.Kind == "delete" {
-			if err := store.DeleteTopic(o.Topic); err != nil {
-				return fmt.Errorf("operation %d: %w", o.Number, err)
+func (s *Script) Apply(store *engine.Store, release Release, onResult func(Result) error) error {
+	for _, op := range s.supportedBy(release) {
+		if op.Kind == "delete" {
+			if err := store.DeleteTopic(op.Topic); err != nil {
+				return fmt.Errorf("operation %d: %w", op.Number, err)
 			}
 			continue
 		}
-		result, err := o.apply(store)
+		result, err := op.apply(store)
 		if err != nil {
 			return fmt.Errorf("operation %d (%s to queue %s/%d): %w",
-				o.Number, o.Kind, o.Messages[0].Topic, o.Messages[0].QueueID, err)
+				op.Number, op.Kind, op.Messages[0].Topic, op.Messages[0].QueueID, err)
 		}
-		if err := each(result); err != nil {
+		if err := onResult(result); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
+// apply runs a put or batch operation on the store and sums up its results.
 func (o *Operation) apply(s *engine.Store) (Result, error) {
 	var batch []message.Message
 	for i := range o.Messages {
 		batch = append(batch, *o.Messages[i].encode())
 	}
-	var puts []engine.PutResult
+	var putResults []engine.PutResult
 	var err error
 	if o.Kind == "batch" {
-		puts, err = s.PutBatch(batch)
+		putResults, err = s.PutBatch(batch)
 	} else {
-		puts = make([]engine.PutResult, 1)
-		puts[0], err = s.Put(&batch[0])
+		putResults = make([]engine.PutResult, 1)
+		putResults[0], err = s.Put(&batch[0])
 	}
 	if err != nil {
 		return Result{}, err
@@ -77,11 +78,11 @@ func (o *Operation) apply(s *engine.Store) (Result, error) {
 		Kind:        "put",
 		Number:      o.Number,
 		Status:      "PUT_OK",
-		Messages:    len(puts),
-		Offset:      puts[0].PhysicalOffset,
-		QueueOffset: puts[0].QueueOffset,
+		Messages:    len(putResults),
+		Offset:      putResults[0].PhysicalOffset,
+		QueueOffset: putResults[0].QueueOffset,
 	}
-	for _, p := range puts {
+	for _, p := range putResults {
 		result.Bytes += int(p.Size)
 	}
 	return result, nil

@@ -34,7 +34,7 @@ func CompareBytes(a, b string) (BytesComparison, error) {
 		return BytesComparison{}, err
 	}
 	c := comparison{a: left, b: right}
-	for _, compare := range []func() error{c.log, c.blanks, c.queues} {
+	for _, compare := range []func() error{c.compareLogs, c.compareBlanks, c.compareQueues} {
 		if err := compare(); err != nil {
 			return c.BytesComparison, err
 		}
@@ -48,7 +48,8 @@ type comparison struct {
 	a, b *contents
 }
 
-func (c *comparison) log() error {
+// compareLogs compares the message records of the two commit logs, pair by pair.
+func (c *comparison) compareLogs() error {
 	if len(c.a.records) != len(c.b.records) {
 		return fmt.Errorf("%w: %d records in %s, %d in %s",
 			errDiffers, len(c.a.records), c.a.dir, len(c.b.records), c.b.dir)
@@ -56,7 +57,7 @@ func (c *comparison) log() error {
 	for i := range c.a.records {
 		c.Records++
 		x, y := &c.a.records[i], &c.b.records[i]
-		if err := c.record(x, y); err != nil {
+		if err := c.compareRecords(x, y); err != nil {
 			return fmt.Errorf("record %d (offset %d in store %s, offset %d in store %s): %w",
 				i, x.offset, c.a.dir, y.offset, c.b.dir, err)
 		}
@@ -64,18 +65,19 @@ func (c *comparison) log() error {
 	return nil
 }
 
-// blanks compares the blank records that pad the ends of commit log files. Their offsets may differ
-// only if some message records differ in size.
-func (c *comparison) blanks() error {
+// compareBlanks compares the blank records that pad the ends of commit log files. Their offsets may
+// differ only if some message records differ in size.
+func (c *comparison) compareBlanks() error {
 	c.Blanks = len(c.a.blanks)
-	if len(c.a.blanks) != len(c.b.blanks) && c.Sizes == 0 {
+	mayBeShifted := c.Sizes > 0
+	if len(c.a.blanks) != len(c.b.blanks) && !mayBeShifted {
 		return fmt.Errorf("%w: %d blank records in %s, %d in %s",
 			errDiffers, len(c.a.blanks), c.a.dir, len(c.b.blanks), c.b.dir)
 	}
 	for i := range min(len(c.a.blanks), len(c.b.blanks)) {
 		x, y := &c.a.blanks[i], &c.b.blanks[i]
 		switch {
-		case x.offset != y.offset && c.Sizes > 0: // shifted by an earlier record
+		case x.offset != y.offset && mayBeShifted: // an expected difference
 		case x.offset != y.offset:
 			return fmt.Errorf("end-of-file blank record %d: %w: it is at log offset %d in the first store and %d in the second",
 				i, errDiffers, x.offset, y.offset)
@@ -93,10 +95,11 @@ const (
 	bornHostAt       = 48
 )
 
-// masked returns a copy of the record's bytes without the fields that may differ between stores. It
-// zeroes the store timestamp. It zeroes the physical offset unless that is wrong, so that the error
-// still shows. With dropProperties, it also drops the properties and zeroes the record size.
-func (r *record) masked(dropProperties bool) []byte {
+// comparableBytes returns a copy of the record's bytes without the fields that may differ between
+// stores. It zeroes the store timestamp and a correct physical offset. A wrong physical offset is
+// kept, so that the comparison fails. With dropProperties, it also drops the properties and zeroes
+// the record size.
+func (r *record) comparableBytes(dropProperties bool) []byte {
 	const (
 		hostV4Bytes           = 4 + 4 // address and port
 		hostV6Bytes           = 16 + 4
@@ -119,22 +122,22 @@ func (r *record) masked(dropProperties bool) []byte {
 	return b
 }
 
-// record compares the corresponding commit log records of two stores. Their properties may be
-// encoded differently only for delayed messages and light message queues (LMQ). Their physical
+// compareRecords compares the corresponding commit log records of two stores. Their properties may
+// be encoded differently only for delayed messages and light message queues (LMQ). Their physical
 // offsets may differ only if an earlier pair of records differed in size.
-func (c *comparison) record(x, y *record) error {
-	_, light := x.Properties.Get(message.PropertyLightQueues)
-	mayBeRewritten := light || string(x.Topic) == message.ScheduleTopic
-	rewritten := mayBeRewritten && maps.Equal(propertyMap(x.Properties), propertyMap(y.Properties))
-	a, b := x.masked(rewritten), y.masked(rewritten)
+func (c *comparison) compareRecords(x, y *record) error {
+	_, inLightQueue := x.Properties.Get(message.PropertyLightQueues)
+	mayBeRewritten := inLightQueue || string(x.Topic) == message.ScheduleTopic
+	ignoreProperties := mayBeRewritten && maps.Equal(propertyMap(x.Properties), propertyMap(y.Properties))
+	a, b := x.comparableBytes(ignoreProperties), y.comparableBytes(ignoreProperties)
 	misplaced := x.PhysicalOffset != y.PhysicalOffset && c.Sizes == 0
 	if !bytes.Equal(a, b) || misplaced {
-		at := 0
-		for at < min(len(a), len(b))-1 && a[at] == b[at] {
-			at++
+		firstDiff := 0
+		for firstDiff < min(len(a), len(b))-1 && a[firstDiff] == b[firstDiff] {
+			firstDiff++
 		}
 		return fmt.Errorf("%w starting at byte %d of the record (physical offsets %d and %d): the first store has [% .32x], the second has [% .32x]",
-			errDiffers, at, x.PhysicalOffset, y.PhysicalOffset, a[at:], b[at:])
+			errDiffers, firstDiff, x.PhysicalOffset, y.PhysicalOffset, a[firstDiff:], b[firstDiff:])
 	}
 	if !bytes.Equal(x.Properties, y.Properties) {
 		c.RewrittenProperties++
@@ -145,22 +148,23 @@ func (c *comparison) record(x, y *record) error {
 	return nil
 }
 
-func (c *comparison) queues() error {
-	names := slices.Sorted(maps.Keys(c.a.queues))
-	if others := slices.Sorted(maps.Keys(c.b.queues)); !slices.Equal(names, others) {
+// compareQueues checks that both stores have the same queues, and compares their entries.
+func (c *comparison) compareQueues() error {
+	namesA := slices.Sorted(maps.Keys(c.a.queues))
+	if namesB := slices.Sorted(maps.Keys(c.b.queues)); !slices.Equal(namesA, namesB) {
 		return fmt.Errorf("%w: found the queues %q in store %s, but %q in store %s",
-			errDiffers, names, c.a.dir, others, c.b.dir)
+			errDiffers, namesA, c.a.dir, namesB, c.b.dir)
 	}
-	for _, name := range names {
+	for _, name := range namesA {
 		c.Queues++
-		x, y := c.a.queues[name], c.b.queues[name]
-		if len(x) != len(y) {
+		entriesA, entriesB := c.a.queues[name], c.b.queues[name]
+		if len(entriesA) != len(entriesB) {
 			return fmt.Errorf("queue %s: %w: %d entries in %s, %d in %s",
-				name, errDiffers, len(x), c.a.dir, len(y), c.b.dir)
+				name, errDiffers, len(entriesA), c.a.dir, len(entriesB), c.b.dir)
 		}
-		for i := range x {
+		for i := range entriesA {
 			c.Entries++
-			if err := c.entry(x[i], y[i]); err != nil {
+			if err := c.compareEntries(entriesA[i], entriesB[i]); err != nil {
 				return fmt.Errorf("entry %d of queue %s: %w", i, name, err)
 			}
 		}
@@ -168,26 +172,27 @@ func (c *comparison) queues() error {
 	return nil
 }
 
-// entry compares the two stores' queue entries at one queue offset. Each must point to the same
-// message in its own commit log.
-func (c *comparison) entry(x, y queueEntry) error {
-	i, okX := c.a.at[x.PhysicalOffset]
-	j, okY := c.b.at[y.PhysicalOffset]
-	if !okX || !okY || i != j {
+// compareEntries compares the two stores' queue entries at one queue offset. Each must point to the
+// same message in its own commit log.
+func (c *comparison) compareEntries(x, y queueEntry) error {
+	indexX, okX := c.a.recordIndex[x.PhysicalOffset]
+	indexY, okY := c.b.recordIndex[y.PhysicalOffset]
+	if !okX || !okY || indexX != indexY {
 		return fmt.Errorf("%w: one entry points to offset %d (record %d), the other to offset %d (record %d)",
-			errDiffers, x.PhysicalOffset, i, y.PhysicalOffset, j)
+			errDiffers, x.PhysicalOffset, indexX, y.PhysicalOffset, indexY)
 	}
-	left, right := &c.a.records[i], &c.b.records[j]
-	if int(x.Size) != left.Size || int(y.Size) != right.Size {
+	recordX, recordY := &c.a.records[indexX], &c.b.records[indexY]
+	if int(x.Size) != recordX.Size || int(y.Size) != recordY.Size {
 		return fmt.Errorf("%w: the two stores' queue entries give record sizes of %d and %d bytes, but the records have %d and %d bytes",
-			errDiffers, x.Size, y.Size, left.Size, right.Size)
+			errDiffers, x.Size, y.Size, recordX.Size, recordY.Size)
 	}
 	if x.TagsCode == y.TagsCode {
 		return nil
 	}
-	delay := x.TagsCode - left.StoreTimestamp
-	other := y.TagsCode - right.StoreTimestamp
-	if string(left.Topic) != message.ScheduleTopic || delay != other {
+	// The tags code of a delayed message is its delivery time, so only the delays must be equal.
+	delayX := x.TagsCode - recordX.StoreTimestamp
+	delayY := y.TagsCode - recordY.StoreTimestamp
+	if string(recordX.Topic) != message.ScheduleTopic || delayX != delayY {
 		return fmt.Errorf("%w: the queue entry's tags code is %#x in the first store and %#x in the second",
 			errDiffers, uint64(x.TagsCode), uint64(y.TagsCode))
 	}

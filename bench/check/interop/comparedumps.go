@@ -42,7 +42,7 @@ func CompareDumps(a, b io.Reader, r Release) (c DumpComparison, err error) {
 		case !hasLeft && !hasRight:
 			return c, nil
 		case hasBoth && bytes.Equal(left.Bytes(), right.Bytes()):
-		case hasBoth && r == V4 && untimed(left.Bytes(), right.Bytes()):
+		case hasBoth && r == V4 && differOnlyInDeliveryTime(left.Bytes(), right.Bytes()):
 			c.Untimed++
 		default:
 			// Text returns "" for a scanner that has reached the end of its input.
@@ -53,9 +53,9 @@ func CompareDumps(a, b io.Reader, r Release) (c DumpComparison, err error) {
 	}
 }
 
-// untimed reports whether two dump lines differ only because one is missing the delivery time of a
-// delayed message. Its queue entry then has a 32-bit tag hash in place of the time.
-func untimed(a, b []byte) bool {
+// differOnlyInDeliveryTime reports whether two dump lines describe the same delayed message, but
+// only one has the delivery time as its tags code. The other line then has a 32-bit tag hash.
+func differOnlyInDeliveryTime(a, b []byte) bool {
 	var x, y messageLine
 	if err := errors.Join(json.Unmarshal(a, &x), json.Unmarshal(b, &y)); err != nil {
 		return false
@@ -63,9 +63,10 @@ func untimed(a, b []byte) bool {
 	if x.Kind != "message" || x.Topic != message.ScheduleTopic {
 		return false
 	}
-	least, most := min(x.TagsCode, y.TagsCode), max(x.TagsCode, y.TagsCode)
-	x.TagsCode = y.TagsCode
-	return x == y && least <= math.MaxInt32 && most > math.MaxInt32
+	xHasTime := x.TagsCode > math.MaxInt32
+	yHasTime := y.TagsCode > math.MaxInt32
+	x.TagsCode = y.TagsCode // to compare all other fields
+	return x == y && xHasTime != yHasTime
 }
 
 func newScanner(r io.Reader) *bufio.Scanner {

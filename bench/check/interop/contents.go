@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
-	"slices"
 	"strconv"
 
 	"commitlab/engine/enginetest"
@@ -15,11 +14,11 @@ import (
 // contents holds the commit log records and consume queue entries of one store, read directly from
 // its files.
 type contents struct {
-	dir     string
-	records []record
-	blanks  []record
-	at      map[int64]int // maps a physical offset to an index in records
-	queues  map[string][]queueEntry
+	dir         string
+	records     []record
+	blanks      []record
+	recordIndex map[int64]int // maps a physical offset to an index in records
+	queues      map[string][]queueEntry
 }
 
 // A record is a decoded commit log record together with its log offset and raw bytes.
@@ -30,7 +29,7 @@ type record struct {
 }
 
 func readContents(dir string) (*contents, error) {
-	c := &contents{dir: dir, at: make(map[int64]int), queues: make(map[string][]queueEntry)}
+	c := &contents{dir: dir, recordIndex: make(map[int64]int), queues: make(map[string][]queueEntry)}
 	if err := c.readLog(enginetest.Layout(dir).CommitLog()); err != nil {
 		return nil, err
 	}
@@ -39,7 +38,7 @@ func readContents(dir string) (*contents, error) {
 
 // readFiles concatenates the files of a commit log or consume queue directory and returns the bytes
 // and the offset of the first file. Each file must be named by its offset, without gaps.
-func readFiles(dir string) (all []byte, base int64, err error) {
+func readFiles(dir string) (data []byte, base int64, err error) {
 	entries, err := os.ReadDir(dir) // in offset order, because all names have the same length
 	if err != nil {
 		return nil, 0, err
@@ -49,52 +48,59 @@ func readFiles(dir string) (all []byte, base int64, err error) {
 		if i == 0 {
 			base = offset
 		}
-		want := base + int64(len(all))
-		if err != nil || len(e.Name()) != 20 || offset != want {
+		wantOffset := base + int64(len(data))
+		if err != nil || len(e.Name()) != 20 || offset != wantOffset {
 			return nil, 0, fmt.Errorf("read %s: found %q, want a file named by the 20-digit offset %d",
-				dir, e.Name(), want)
+				dir, e.Name(), wantOffset)
 		}
 		b, err := os.ReadFile(filepath.Join(dir, e.Name()))
 		if err != nil {
 			return nil, 0, err
 		}
-		all = append(all, b...)
+		data = append(data, b...)
 	}
-	return all, base, nil
+	return data, base, nil
 }
 
 // readLog splits the commit log into message records and blank records. It stops where only zeros
 // remain.
 func (c *contents) readLog(dir string) error {
-	b, base, err := readFiles(dir)
+	log, base, err := readFiles(dir)
 	if err != nil {
 		return err
 	}
-	for at := 0; at < len(b); {
-		size, magic, err := message.RecordSize(b[at:])
-		if size == 0 && allZero(b[at:]) {
+	for position := 0; position < len(log); {
+		size, magic, err := message.RecordSize(log[position:])
+		if size == 0 && allZero(log[position:]) {
 			break
 		}
-		r := record{offset: base + int64(at)}
+		r := record{offset: base + int64(position)}
 		if err == nil && magic != message.MagicBlank {
-			r.Record, err = message.Decode(b[at : at+max(size, 0)])
+			r.Record, err = message.Decode(log[position : position+max(size, 0)])
 		}
 		if err != nil || size <= 0 {
 			return fmt.Errorf("%s: invalid record of %d bytes at offset %d: %v", dir, size, r.offset, err)
 		}
-		r.bytes = b[at : at+size]
+		r.bytes = log[position : position+size]
 		if magic == message.MagicBlank {
 			c.blanks = append(c.blanks, r)
 		} else {
-			c.at[r.offset] = len(c.records)
+			c.recordIndex[r.offset] = len(c.records)
 			c.records = append(c.records, r)
 		}
-		at += size
+		position += size
 	}
 	return nil
 }
 
-func allZero(b []byte) bool { return !slices.ContainsFunc(b, func(c byte) bool { return c != 0 }) }
+func allZero(b []byte) bool {
+	for _, c := range b {
+		if c != 0 {
+			return false
+		}
+	}
+	return true
+}
 
 // readQueues reads the entries of every nonempty consume queue.
 func (c *contents) readQueues(root string) error {

@@ -23,8 +23,8 @@ func WriteDump(s *engine.Store, r Release, w io.Writer) error {
 	buffered := bufio.NewWriter(w)
 	d := &dumper{store: s, release: r, out: json.NewEncoder(buffered), keys: make(map[topicKey]bool)}
 	d.out.SetEscapeHTML(false)
-	err := d.all()
-	return errors.Join(err, d.failed, buffered.Flush())
+	err := d.writeAll()
+	return errors.Join(err, d.writeErr, buffered.Flush())
 }
 
 type topicKey struct{ topic, key string }
@@ -35,76 +35,77 @@ const queryLimit = 1 << 20
 
 // A dumper writes the contents of one store as JSON lines.
 type dumper struct {
-	store   *engine.Store
-	release Release
-	out     *json.Encoder
-	failed  error             // first write error
-	keys    map[topicKey]bool // keys of all records seen so far
+	store    *engine.Store
+	release  Release
+	out      *json.Encoder
+	writeErr error             // first write error
+	keys     map[topicKey]bool // keys of all records seen so far
 }
 
 func (d *dumper) write(line any) {
-	if d.failed == nil {
-		d.failed = d.out.Encode(line)
+	if d.writeErr == nil {
+		d.writeErr = d.out.Encode(line)
 	}
 }
 
-// all writes the records, the queues and the keys.
-func (d *dumper) all() error {
-	if err := d.records(); err != nil {
+// writeAll writes the records, the queues and the keys.
+func (d *dumper) writeAll() error {
+	if err := d.writeRecords(); err != nil {
 		return err
 	}
 	for _, q := range d.store.Queues() {
-		if err := d.queue(q); err != nil {
+		if err := d.writeQueue(q); err != nil {
 			return err
 		}
 	}
-	return d.allKeys()
+	return d.writeKeys()
 }
 
-// records writes the offset range of the commit log, followed by one line per record.
-func (d *dumper) records() error {
+// writeRecords writes the offset range of the commit log, followed by one line per record.
+func (d *dumper) writeRecords() error {
 	log := d.store.Snapshot().CommitLog
 	d.write(logLine{Kind: "log", Min: log.MinOffset, End: log.AppendedOffset})
 	fileBytes := d.store.Options().CommitLogFileBytes
-	for at := log.MinOffset; at < log.AppendedOffset; {
-		view, err := d.store.At(at)
+	for offset := log.MinOffset; offset < log.AppendedOffset; {
+		view, err := d.store.At(offset)
 		if errors.Is(err, engine.ErrNotFound) { // a blank record pads the end of the file
-			at = (at/fileBytes + 1) * fileBytes
+			offset = (offset/fileBytes + 1) * fileBytes
 			continue
 		}
 		if err != nil {
 			return err
 		}
-		d.record(&view.StoredMessage)
-		at += int64(view.Size)
+		d.writeRecord(&view.StoredMessage)
+		offset += int64(view.Size)
 		view.Release()
 	}
 	return nil
 }
 
-func (d *dumper) record(v *engine.StoredMessage) {
+// writeRecord writes the line for one record, and remembers the record's keys for writeKeys.
+func (d *dumper) writeRecord(stored *engine.StoredMessage) {
 	line := recordLine{
 		Kind:           "record",
-		Offset:         v.PhysicalOffset,
-		Size:           v.Size,
-		Topic:          string(v.Topic),
-		QueueID:        v.QueueID,
-		QueueOffset:    v.QueueOffset,
-		Flag:           v.Flag,
-		SysFlag:        v.SysFlag,
-		BornMs:         v.BornTimestamp,
-		BornHost:       Host(v.BornHost),
-		StoreMs:        v.StoreTimestamp,
-		StoreHost:      Host(v.StoreHost),
-		ReconsumeTimes: v.ReconsumeTimes,
-		PreparedOffset: v.PreparedOffset,
-		BodyBytes:      len(v.Body),
-		BodyCRC:        v.BodyCRC,
-		Properties:     propertyMap(v.Properties),
-		MsgID:          message.OffsetID(v.StoreHost, v.PhysicalOffset),
-		SHA256:         recordSHA256(v),
+		Offset:         stored.PhysicalOffset,
+		Size:           stored.Size,
+		Topic:          string(stored.Topic),
+		QueueID:        stored.QueueID,
+		QueueOffset:    stored.QueueOffset,
+		Flag:           stored.Flag,
+		SysFlag:        stored.SysFlag,
+		BornMs:         stored.BornTimestamp,
+		BornHost:       Host(stored.BornHost),
+		StoreMs:        stored.StoreTimestamp,
+		StoreHost:      Host(stored.StoreHost),
+		ReconsumeTimes: stored.ReconsumeTimes,
+		PreparedOffset: stored.PreparedOffset,
+		BodyBytes:      len(stored.Body),
+		BodyCRC:        stored.BodyCRC,
+		Properties:     propertyMap(stored.Properties),
+		MsgID:          message.OffsetID(stored.StoreHost, stored.PhysicalOffset),
+		SHA256:         recordSHA256(stored),
 	}
-	for key := range v.Properties.Keys() {
+	for key := range stored.Properties.Keys() {
 		d.keys[topicKey{line.Topic, string(key)}] = true
 	}
 	if unique := line.Properties[message.PropertyUniqueKey]; unique != "" {
@@ -127,61 +128,61 @@ func recordSHA256(v *engine.StoredMessage) string {
 	return hex.EncodeToString(sum[:])
 }
 
-// queue writes the dump lines for one consume queue. They give its offset range, its entries, the
-// results of reads near its first and last offset, and the results of searches by store time.
-func (d *dumper) queue(q engine.QueueName) error {
+// writeQueue writes the dump lines for one consume queue. They give its offset range, its entries,
+// the results of reads near its first and last offset, and the results of searches by store time.
+func (d *dumper) writeQueue(q engine.QueueName) error {
 	first, next := d.store.QueueBounds(q.Topic, q.ID)
 	if next == 0 {
 		return nil
 	}
 	d.write(queueLine{queueHeader: headerOf("queue", q), Min: first, Max: next})
-	times, err := d.messages(q, first, next)
+	storeTimes, err := d.writeMessages(q, first, next)
 	if err != nil {
 		return err
 	}
-	if err := d.readsAtEnds(q, first, next); err != nil {
+	if err := d.writeReadsAtEnds(q, first, next); err != nil {
 		return err
 	}
-	if d.release == V4 || len(times) == 0 {
+	if d.release == V4 || len(storeTimes) == 0 {
 		return nil
 	}
-	return d.searchesByTime(q, times)
+	return d.writeSearchesByTime(q, storeTimes)
 }
 
 func headerOf(kind string, q engine.QueueName) queueHeader { return queueHeader{kind, q.Topic, q.ID} }
 
-// messages writes a line for each queue offset in [first, next), and returns the store times.
-func (d *dumper) messages(q engine.QueueName, first, next int64) (times []int64, err error) {
+// writeMessages writes a line for each queue offset in [first, next), and returns the store times.
+func (d *dumper) writeMessages(q engine.QueueName, first, next int64) (storeTimes []int64, err error) {
 	const messagesPerGet = 32
 	var got engine.GetResult
-	for at := first; at < next; {
+	for queueOffset := first; queueOffset < next; {
 		var codes tagsCodes
-		err := d.store.Get(&got, q.Topic, q.ID, at, messagesPerGet, &codes)
+		err := d.store.Get(&got, q.Topic, q.ID, queueOffset, messagesPerGet, &codes)
 		for i := range got.Messages {
-			v := &got.Messages[i]
+			stored := &got.Messages[i]
 			d.write(messageLine{
 				queueHeader: headerOf("message", q),
-				At:          at,
-				Offset:      v.PhysicalOffset,
-				Size:        int32(v.Size),
+				At:          queueOffset,
+				Offset:      stored.PhysicalOffset,
+				Size:        int32(stored.Size),
 				TagsCode:    codes[i],
-				SHA256:      recordSHA256(v),
+				SHA256:      recordSHA256(stored),
 			})
-			times = append(times, v.StoreTimestamp)
-			at++
+			storeTimes = append(storeTimes, stored.StoreTimestamp)
+			queueOffset++
 		}
-		complete := err == nil && len(got.Messages) > 0 && got.Next == at
+		complete := err == nil && len(got.Messages) > 0 && got.Next == queueOffset
 		got.Release()
 		if !complete {
 			return nil, fmt.Errorf("read queue %s/%d: unexpected status %s (read up to queue offset %d, next offset %d, error: %v)",
-				q.Topic, q.ID, got.Status, at, got.Next, err)
+				q.Topic, q.ID, got.Status, queueOffset, got.Next, err)
 		}
 	}
-	return times, nil
+	return storeTimes, nil
 }
 
-// readsAtEnds writes the results of reads at and just outside both ends of a queue.
-func (d *dumper) readsAtEnds(q engine.QueueName, first, next int64) error {
+// writeReadsAtEnds writes the results of reads at and just outside both ends of a queue.
+func (d *dumper) writeReadsAtEnds(q engine.QueueName, first, next int64) error {
 	var got engine.GetResult
 	for _, at := range []int64{first - 1, first, next - 1, next, next + 1} {
 		if at < 0 {
@@ -197,16 +198,17 @@ func (d *dumper) readsAtEnds(q engine.QueueName, first, next int64) error {
 	return nil
 }
 
-// searchesByTime writes the results of searches around the first, middle and last of the times.
-func (d *dumper) searchesByTime(q engine.QueueName, times []int64) error {
-	slices.Sort(times)
-	times = slices.Compact(times)
-	var searched []int64
-	for _, ms := range []int64{times[0], times[len(times)/2], times[len(times)-1]} {
-		searched = append(searched, ms-1, ms, ms+1)
+// writeSearchesByTime searches the queue for its first, middle and last store time, and for the
+// milliseconds just before and after each. It writes a line for each search.
+func (d *dumper) writeSearchesByTime(q engine.QueueName, storeTimes []int64) error {
+	slices.Sort(storeTimes)
+	storeTimes = slices.Compact(storeTimes)
+	var searchTimes []int64
+	for _, ms := range []int64{storeTimes[0], storeTimes[len(storeTimes)/2], storeTimes[len(storeTimes)-1]} {
+		searchTimes = append(searchTimes, ms-1, ms, ms+1)
 	}
-	slices.Sort(searched)
-	for _, ms := range slices.Compact(searched) {
+	slices.Sort(searchTimes)
+	for _, ms := range slices.Compact(searchTimes) {
 		lower, lowerErr := d.store.OffsetByTime(q.Topic, q.ID, ms, engine.Lower)
 		upper, err := d.store.OffsetByTime(q.Topic, q.ID, ms, engine.Upper)
 		if err := errors.Join(lowerErr, err); err != nil {
@@ -229,9 +231,9 @@ func (c *tagsCodes) MatchEntry(tagsCode int64) bool {
 // MatchRecord implements engine.Filter.
 func (c *tagsCodes) MatchRecord(*message.Record) bool { return true }
 
-// allKeys queries the index for every message key in the commit log and writes the log offsets that
-// each query returns.
-func (d *dumper) allKeys() error {
+// writeKeys queries the index for every message key in the commit log and writes the log offsets
+// that each query returns.
+func (d *dumper) writeKeys() error {
 	keys := slices.SortedFunc(maps.Keys(d.keys), func(x, y topicKey) int {
 		return cmp.Or(cmp.Compare(x.topic, y.topic), cmp.Compare(x.key, y.key))
 	})

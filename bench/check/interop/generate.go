@@ -42,7 +42,7 @@ func Generate(spec Spec) *Script {
 	if spec.Operations == 0 {
 		spec.Operations = 400
 	}
-	p := &Script{Header: Header{
+	script := &Script{Header: Header{
 		Kind:                  "script",
 		Seed:                  spec.Seed,
 		Operations:            spec.Operations,
@@ -53,13 +53,13 @@ func Generate(spec Spec) *Script {
 		DelayLevels:           spec.DelayLevels,
 	}}
 	if spec.Extension {
-		p.Header.ConsumeQueueExtFileBytes = extFileBytes
+		script.Header.ConsumeQueueExtFileBytes = extFileBytes
 	}
 	g := generator{spec: spec, rng: splitMix64(spec.Seed)}
 	for n := range spec.Operations {
-		p.Operations = append(p.Operations, g.operation(n))
+		script.Operations = append(script.Operations, g.operation(n))
 	}
-	return p
+	return script
 }
 
 // Steps returns a test script that fills and deletes topics, using commit log files of 16 KiB. Each
@@ -69,7 +69,7 @@ func Generate(spec Spec) *Script {
 //	TOPIC+LIGHT/QUEUES/COUNT  the same, and also add them to the light message queue LIGHT
 //	delete/TOPIC              delete the topic
 func Steps(steps ...string) (*Script, error) {
-	p := &Script{Header: Header{
+	script := &Script{Header: Header{
 		Kind:                  "script",
 		CommitLogFileBytes:    16 << 10,
 		ConsumeQueueFileBytes: queueFileBytes,
@@ -77,9 +77,9 @@ func Steps(steps ...string) (*Script, error) {
 		IndexItems:            indexItems,
 	}}
 	add := func(o Operation) {
-		o.Number = len(p.Operations)
+		o.Number = len(script.Operations)
 		o.Since = V4
-		p.Operations = append(p.Operations, o)
+		script.Operations = append(script.Operations, o)
 	}
 	host := Host(netip.MustParseAddrPort("10.0.0.1:10911"))
 	for _, step := range steps {
@@ -92,7 +92,7 @@ func Steps(steps ...string) (*Script, error) {
 		if _, err := fmt.Sscanf(numbers, "%d/%d", &queues, &count); err != nil || queues < 1 {
 			return nil, fmt.Errorf("%w: step %q, want TOPIC/QUEUES/COUNT or delete/TOPIC", errInvalidScript, step)
 		}
-		topic, light, _ := strings.Cut(topic, "+")
+		topic, lightQueue, _ := strings.Cut(topic, "+")
 		for i := range count {
 			m := Message{
 				Topic:      topic,
@@ -103,14 +103,14 @@ func Steps(steps ...string) (*Script, error) {
 				Properties: [][2]string{{message.PropertyKeys, "key-" + strconv.Itoa(i%5)}},
 				BodyBytes:  300,
 			}
-			if light != "" {
-				m.add(message.PropertyLightQueues, light)
+			if lightQueue != "" {
+				m.addProperty(message.PropertyLightQueues, lightQueue)
 			}
 			add(Operation{Kind: "put", Messages: []Message{m}})
 		}
 	}
-	p.Header.Operations = len(p.Operations)
-	return p, nil
+	script.Header.Operations = len(script.Operations)
+	return script, nil
 }
 
 // A generator produces the pseudo-random operations of a script.
@@ -129,6 +129,7 @@ func (g *generator) percent(n int) bool { return g.intN(100) < n }
 // pick returns a pseudo-random element of list.
 func pick[T any](g *generator, list ...T) T { return list[g.intN(len(list))] }
 
+// operation returns the n-th operation of the script: a batch, or a put of one kind of message.
 func (g *generator) operation(n int) Operation {
 	g.n = n
 	o := Operation{Kind: "put", Number: n, Since: V4}
@@ -143,8 +144,8 @@ func (g *generator) operation(n int) Operation {
 	case position == 11 || roll < 12:
 		o.Messages = []Message{g.transaction(message.TransactionPrepared)}
 	case position == 12 || roll < 14:
-		end := pick(g, message.TransactionCommit, message.TransactionCommit, message.TransactionRollback)
-		o.Messages = []Message{g.transaction(end)}
+		outcome := pick(g, message.TransactionCommit, message.TransactionCommit, message.TransactionRollback)
+		o.Messages = []Message{g.transaction(outcome)}
 	case position == 21 || roll < 16:
 		o.Messages = []Message{g.delayed()}
 	case position == 26 || roll < 24:
@@ -160,23 +161,24 @@ func (g *generator) operation(n int) Operation {
 	return o
 }
 
-// delayed returns a message with a long delay, unless the spec omits those.
+// delayed returns a message with a long delay. With Spec.NoRewritten, the message has no delay.
 func (g *generator) delayed() Message {
 	m := g.message()
 	if !g.spec.NoRewritten {
-		m.add(message.PropertyDelay, pick(g, "17", "18", "25"))
+		m.addProperty(message.PropertyDelay, pick(g, "17", "18", "25"))
 	}
 	return m
 }
 
-// forLightQueues returns a message that is also added to light queues, unless the spec omits those.
+// forLightQueues returns a message that is also added to light queues. With Spec.NoRewritten, the
+// message lists no light queues.
 func (g *generator) forLightQueues() Message {
 	m := g.message()
 	// RocketMQ 4.9 drops the WAIT property when it adds light queue offsets to a message, so omit it.
 	isWait := func(p [2]string) bool { return p[0] == message.PropertyWait }
 	m.Properties = slices.DeleteFunc(m.Properties, isWait)
 	if !g.spec.NoRewritten {
-		m.add(message.PropertyLightQueues, pick(g, "%LMQ%one", "%LMQ%two,%LMQ%one", "%LMQ%二"))
+		m.addProperty(message.PropertyLightQueues, pick(g, "%LMQ%one", "%LMQ%two,%LMQ%one", "%LMQ%二"))
 	}
 	return m
 }
@@ -221,6 +223,8 @@ func (g *generator) message() Message {
 	return m
 }
 
+// bodyBytes returns a random body size. Most bodies are small, and a few are empty, one byte long,
+// or an eighth to a quarter of a log file.
 func (g *generator) bodyBytes() int {
 	switch roll := g.intN(100); {
 	case roll < 3:
@@ -248,66 +252,66 @@ func (g *generator) host(v6Percent int) Host {
 
 // addProperties gives m a random selection of properties: a unique key, keys, tags and others.
 func (g *generator) addProperties(m *Message) {
-	unique := fmt.Sprintf("%016X%016X", g.spec.Seed, g.rng.next())
+	uniqueKey := fmt.Sprintf("%016X%016X", g.spec.Seed, g.rng.next())
 	if g.percent(80) {
-		m.add(message.PropertyUniqueKey, unique)
+		m.addProperty(message.PropertyUniqueKey, uniqueKey)
 	}
-	word := func() string { return "key-" + strconv.Itoa(g.intN(40)) }
+	randomKey := func() string { return "key-" + strconv.Itoa(g.intN(40)) }
 	switch roll := g.intN(100); {
 	case roll < 40:
-		m.add(message.PropertyKeys, word())
+		m.addProperty(message.PropertyKeys, randomKey())
 	case roll < 50:
-		m.add(message.PropertyKeys, word()+" "+word()+" "+word())
+		m.addProperty(message.PropertyKeys, randomKey()+" "+randomKey()+" "+randomKey())
 	case roll < 55:
-		same := word()
-		m.add(message.PropertyKeys, same+" "+same)
+		repeatedKey := randomKey()
+		m.addProperty(message.PropertyKeys, repeatedKey+" "+repeatedKey)
 	case roll < 60:
-		m.add(message.PropertyKeys, word()+"  "+word())
+		m.addProperty(message.PropertyKeys, randomKey()+"  "+randomKey())
 	case roll < 65:
-		m.add(message.PropertyKeys, pick(g, "Aa", "BB", "钥匙", "🔑"))
+		m.addProperty(message.PropertyKeys, pick(g, "Aa", "BB", "钥匙", "🔑"))
 	case roll < 68:
-		m.add(message.PropertyKeys, unique)
+		m.addProperty(message.PropertyKeys, uniqueKey)
 	}
 	switch roll := g.intN(100); {
 	case roll < 50:
-		m.add(message.PropertyTags, pick(g, "TagA", "TagB", "标签", "🏷"))
+		m.addProperty(message.PropertyTags, pick(g, "TagA", "TagB", "标签", "🏷"))
 	case roll < 55:
-		m.add(message.PropertyTags, "TagA||TagB")
+		m.addProperty(message.PropertyTags, "TagA||TagB")
 		m.SysFlag |= message.FlagMultiTags
 	case roll < 60:
-		m.add(message.PropertyTags, "") // readers ignore an empty value
+		m.addProperty(message.PropertyTags, "") // readers ignore an empty value
 	}
 	if g.percent(3) {
-		m.add(message.PropertyWait, pick(g, "true", "false"))
+		m.addProperty(message.PropertyWait, pick(g, "true", "false"))
 	}
 	if g.percent(5) {
-		m.add("user", "值 <&> \u2028")
+		m.addProperty("user", "值 <&> \u2028")
 	}
 	m.OpenEnded = g.percent(20)
 }
 
-func (m *Message) add(name, value string) {
+func (m *Message) addProperty(name, value string) {
 	m.Properties = append(m.Properties, [2]string{name, value})
 }
 
 // batch returns random messages that form a valid batch: they have the same topic, queue, hosts,
 // born timestamp and reconsume count.
 func (g *generator) batch() []Message {
-	list := make([]Message, 2+g.intN(5))
-	for i := range list {
-		list[i] = g.message()
+	messages := make([]Message, 2+g.intN(5))
+	for i := range messages {
+		messages[i] = g.message()
 		if i > 0 {
-			first := &list[0]
-			list[i].Topic = first.Topic
-			list[i].QueueID = first.QueueID
-			list[i].BornMs = first.BornMs
-			list[i].BornHost = first.BornHost
-			list[i].StoreHost = first.StoreHost
-			list[i].ReconsumeTimes = first.ReconsumeTimes
+			first := &messages[0]
+			messages[i].Topic = first.Topic
+			messages[i].QueueID = first.QueueID
+			messages[i].BornMs = first.BornMs
+			messages[i].BornHost = first.BornHost
+			messages[i].StoreHost = first.StoreHost
+			messages[i].ReconsumeTimes = first.ReconsumeTimes
 		}
-		list[i].SysFlag = 0
+		messages[i].SysFlag = 0
 	}
-	return list
+	return messages
 }
 
 // transaction returns a transactional message as a broker would store it. A prepared message goes
@@ -315,11 +319,11 @@ func (g *generator) batch() []Message {
 func (g *generator) transaction(t message.Transaction) Message {
 	m := g.message()
 	m.SysFlag |= int32(t)
-	m.add("TRAN_MSG", "true")
-	m.add("PGROUP", "producers")
+	m.addProperty("TRAN_MSG", "true")
+	m.addProperty("PGROUP", "producers")
 	if t == message.TransactionPrepared {
-		m.add(message.PropertyRealTopic, m.Topic)
-		m.add(message.PropertyRealQueue, strconv.Itoa(int(m.QueueID)))
+		m.addProperty(message.PropertyRealTopic, m.Topic)
+		m.addProperty(message.PropertyRealQueue, strconv.Itoa(int(m.QueueID)))
 		m.Topic = message.HalfTopic
 		m.QueueID = 0
 	} else {

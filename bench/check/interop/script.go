@@ -6,7 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"slices"
 )
 
 // A Release is a major version of RocketMQ.
@@ -94,5 +93,11 @@ func Read(r io.Reader) (*Script, error) {
 
 // supportedBy returns the operations of the script that RocketMQ release r can run.
 func (s *Script) supportedBy(r Release) []Operation {
-	return slices.DeleteFunc(slices.Clone(s.Operations), func(o Operation) bool { return o.Since > r })
+	var supported []Operation
+	for _, op := range s.Operations {
+		if op.Since <= r {
+			supported = append(supported, op)
+		}
+	}
+	return supported
 }

@@ -105,9 +105,9 @@ type storeDir struct {
 	Release    interop.Release `default:"v5" enum:"v4,v5" help:"RocketMQ release that the store must be compatible with."`
 }
 
-// open reads the test script, opens the store with the script's settings, passes both to the
+// withStore reads the test script, opens the store with the script's settings, passes both to the
 // callback, and closes the store.
-func (d storeDir) open(o engine.Options, use func(*interop.Script, *engine.Store) error) error {
+func (d storeDir) withStore(o engine.Options, use func(*interop.Script, *engine.Store) error) error {
 	script, err := d.read()
 	if err != nil {
 		return err
@@ -125,17 +125,18 @@ type apply struct {
 	Expire   bool   `help:"Keep the queue entries in memory, and delete the first log file after the last put."`
 }
 
-// Run applies the script to the store and prints the result of each put.
+// Run applies the script to the store and prints the result of each put. With --expire, it then
+// deletes the first log file. With --end=kill, it kills this process instead of closing the store.
 func (c *apply) Run() error {
-	var o engine.Options
+	var options engine.Options
 	if c.Expire {
-		o.MaxMappedQueues = 1
-		o.FlushIntervalConsumeQueue = time.Hour
+		options.MaxMappedQueues = 1
+		options.FlushIntervalConsumeQueue = time.Hour
 	}
-	return c.open(o, func(script *interop.Script, s *engine.Store) error {
+	return c.withStore(options, func(script *interop.Script, s *engine.Store) error {
 		out := bufio.NewWriter(os.Stdout)
-		e := json.NewEncoder(out)
-		err := script.Apply(s, c.Release, func(r interop.Result) error { return e.Encode(r) })
+		encoder := json.NewEncoder(out)
+		err := script.Apply(s, c.Release, func(r interop.Result) error { return encoder.Encode(r) })
 		if err == nil && c.Expire {
 			err = deleteFirstFile(s)
 		}
@@ -167,7 +168,7 @@ type dump struct {
 
 // Run writes a dump of the store to standard output.
 func (c *dump) Run() error {
-	return c.open(engine.Options{}, func(_ *interop.Script, s *engine.Store) error {
+	return c.withStore(engine.Options{}, func(_ *interop.Script, s *engine.Store) error {
 		return interop.WriteDump(s, c.Release, os.Stdout)
 	})
 }
