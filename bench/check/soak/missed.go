@@ -11,10 +11,10 @@ import (
 
 // misses describes the steps that missed the objective.
 type misses struct {
-	list        []miss
-	steps       int // including those that met the objective
-	excused     int
-	usualStolen time.Duration // the median of all steps
+	list         []miss
+	steps        int // including those that met the objective
+	excused      int
+	medianStolen time.Duration // the median of all steps
 }
 
 type miss struct {
@@ -23,36 +23,40 @@ type miss struct {
 	excused      bool
 }
 
-func (r *Report) misses() (all misses) {
-	var stolen []time.Duration
+// misses collects the steps that missed the objective. It marks a step as excused if CPU time
+// stolen by the hypervisor explains the miss.
+func (r *Report) misses() (missed misses) {
+	var stolenTimes []time.Duration
 	for i, l := range r.lives {
 		for j, step := range l.steps {
-			stolen = append(stolen, step.Usage.StolenCPU)
+			stolenTimes = append(stolenTimes, step.Usage.StolenCPU)
 			if !step.Met {
-				all.list = append(all.list, miss{Step: step, life: i + 1, number: j + 1})
+				missed.list = append(missed.list, miss{Step: step, life: i + 1, number: j + 1})
 			}
 		}
 	}
-	all.steps = len(stolen)
-	if all.steps > 0 {
-		slices.Sort(stolen)
-		all.usualStolen = stolen[all.steps/2]
+	missed.steps = len(stolenTimes)
+	if missed.steps > 0 {
+		slices.Sort(stolenTimes)
+		missed.medianStolen = stolenTimes[missed.steps/2]
 	}
-	for i, m := range all.list {
-		if excuses(m.Usage.StolenCPU-all.usualStolen, m.Step, r.options.Plan.Objective) {
-			all.list[i].excused = true
-			all.excused++
+	for i, m := range missed.list {
+		extraStolen := m.Usage.StolenCPU - missed.medianStolen
+		if explainedByStolenTime(extraStolen, m.Step, r.options.Plan.Objective) {
+			missed.list[i].excused = true
+			missed.excused++
 		}
 	}
-	return all
+	return missed
 }
 
-// excuses reports whether a step missed only latency limits, by no more than the CPU time that the
-// hypervisor stole beyond the usual. The generator's lateness is no excuse: a store can provoke it.
-func excuses(stolen time.Duration, s result.Step, o result.Objective) bool {
-	o.Put += stolen
-	o.EndToEnd += stolen
-	return stolen > 0 && len(o.Missed(&s)) == 0
+// explainedByStolenTime reports whether a step meets the objective once the latency limits are
+// raised by extraStolen, the CPU time that the hypervisor stole beyond the median. The limits are
+// not raised for a late generator, because the store itself can make the generator late.
+func explainedByStolenTime(extraStolen time.Duration, step result.Step, objective result.Objective) bool {
+	objective.Put += extraStolen
+	objective.EndToEnd += extraStolen
+	return extraStolen > 0 && len(objective.Missed(&step)) == 0
 }
 
 func (all misses) String() string {
@@ -66,7 +70,7 @@ func (all misses) writeTable(w io.Writer) {
 		return
 	}
 	fmt.Fprintf(w, "\nlife\tstep\tappend p99\tend-to-end p99\tlateness p99\tstolen (median %v)\tmissed\n",
-		all.usualStolen)
+		all.medianStolen)
 	for _, m := range all.list {
 		stolen := m.Usage.StolenCPU.String()
 		remark := m.FirstFailure

@@ -86,24 +86,24 @@ func (r *Report) messagesVerdict() verdict {
 }
 
 // leakVerdict checks that the use of a resource does not keep growing.
-func (r *Report) leakVerdict(of resource) verdict {
-	name := resourceNames[of]
-	if need := r.options.shortestLife(of); r.options.KillEvery < need {
-		return verdict{name, notEvaluated, fmt.Sprintf("this check needs at least %v between kills", need)}
+func (r *Report) leakVerdict(res resource) verdict {
+	name := resourceNames[res]
+	if minLife := r.options.shortestLife(res); r.options.KillEvery < minLife {
+		return verdict{name, notEvaluated, fmt.Sprintf("this check needs at least %v between kills", minLife)}
 	}
-	within, across := rise(of, r.lives)
+	withinLife, acrossLives := growth(res, r.lives)
 	evidence := fmt.Sprintf("minimum usage grew by %s within one process and by %s across restarts; the allowed growth is %s",
-		of.format(within), of.format(across), of.format(slack[of]))
-	return verdict{name, passedIf(max(within, across) <= slack[of]), evidence}
+		res.format(withinLife), res.format(acrossLives), res.format(allowedGrowth[res]))
+	return verdict{name, passedIf(max(withinLife, acrossLives) <= allowedGrowth[res]), evidence}
 }
 
 // diskVerdict checks that one kind of file never took more disk space than retention allows.
-func (r *Report) diskVerdict(of resource) verdict {
-	most := peak(of, r.lives...)
-	bound := r.options.diskBounds()[of]
+func (r *Report) diskVerdict(res resource) verdict {
+	peakBytes := peak(res, r.lives...)
+	limitBytes := r.options.diskBounds()[res]
 	evidence := fmt.Sprintf("the files used at most %s of disk space; the limit is %s",
-		of.format(most), of.format(bound))
-	return verdict{resourceNames[of], passedIf(most <= bound), evidence}
+		res.format(peakBytes), res.format(limitBytes))
+	return verdict{resourceNames[res], passedIf(peakBytes <= limitBytes), evidence}
 }
 
 func (r *Report) auditVerdict() verdict {
@@ -152,12 +152,13 @@ func (r *Report) writeResources(w io.Writer) {
 	}
 	for i, l := range r.lives {
 		fmt.Fprint(w, "\n", i+1)
-		for of := range resourceCount {
-			switch of {
+		for res := range resourceCount {
+			switch res {
 			case memory, descriptors, mappings:
-				fmt.Fprintf(w, "\t%s, %s", of.format(l.floor(of, secondQuarter)), of.format(l.floor(of, lastQuarter)))
+				early, late := l.minimumUse(res, secondQuarter), l.minimumUse(res, lastQuarter)
+				fmt.Fprintf(w, "\t%s, %s", res.format(early), res.format(late))
 			default:
-				fmt.Fprint(w, "\t", of.format(peak(of, l)))
+				fmt.Fprint(w, "\t", res.format(peak(res, l)))
 			}
 		}
 	}
@@ -165,28 +166,29 @@ func (r *Report) writeResources(w io.Writer) {
 
 // latencyRow returns the cells of a life's row in the table of latencies, separated by tabs.
 func (l life) latencyRow() string {
-	var puts, met int64
-	var p99, longest, endToEnd time.Duration
+	var puts, stepsMet int64
+	var putP99, putMax, endToEndP99 time.Duration
 	for _, step := range l.steps {
 		put := step.Latency[result.Append]
 		puts += put.Count
-		p99 = max(p99, put.P99)
-		longest = max(longest, put.Max)
-		endToEnd = max(endToEnd, step.Latency[result.EndToEnd].P99)
+		putP99 = max(putP99, put.P99)
+		putMax = max(putMax, put.Max)
+		endToEndP99 = max(endToEndP99, step.Latency[result.EndToEnd].P99)
 		if step.Met {
-			met++
+			stepsMet++
 		}
 	}
-	return fmt.Sprintf("%s\t%d of %d\t%s\t%s\t%s\t%s\t%s", chart.Count(puts), met, len(l.steps),
-		duration(p99), duration(longest), duration(endToEnd), duration(l.opening), chart.Count(l.readBack))
+	return fmt.Sprintf("%s\t%d of %d\t%s\t%s\t%s\t%s\t%s", chart.Count(puts), stepsMet, len(l.steps),
+		duration(putP99), duration(putMax), duration(endToEndP99), duration(l.reopenTime), chart.Count(l.readBack))
 }
 
+// writeConditions writes the workload, the machine, the commit and the start time of the run.
 func (r *Report) writeConditions(w io.Writer) {
 	o := r.options
 	load := o.Plan.Workload
-	h := r.host
-	commit := cmp.Or(h.Revision, "unknown")
-	if h.Modified {
+	machine := r.host
+	commit := cmp.Or(machine.Revision, "unknown")
+	if machine.Modified {
 		commit += " with uncommitted changes"
 	}
 	limit := "no memory limit"
@@ -198,7 +200,7 @@ func (r *Report) writeConditions(w io.Writer) {
 	fmt.Fprintf(w, "load\t%s messages/s on %d queues, log %s, %s\n",
 		chart.Count(int64(o.Plan.Steps[0].Offered)), load.Topics*load.Queues, human.Size(int64(load.Log)), limit)
 	fmt.Fprintf(w, "machine\t%d CPUs (%s), %s %s, %s, %s\n",
-		h.CPUs, h.CPUModel, h.OS, h.Kernel, h.Dir.FileSystem, h.GoVersion)
+		machine.CPUs, machine.CPUModel, machine.OS, machine.Kernel, machine.Dir.FileSystem, machine.GoVersion)
 	fmt.Fprintf(w, "commit\t%s\nstarted\t%s\n", commit, r.began.UTC().Format(time.RFC3339))
 }
 

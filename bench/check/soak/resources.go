@@ -33,13 +33,13 @@ var resourceNames = [resourceCount]string{"memory", "descriptors", "mappings", "
 // A sample holds an amount of each resource.
 type sample [resourceCount]int64
 
-// slack holds the tolerances of the leak check. A leak is reported if a process's minimum use of
-// memory, file descriptors or mappings grows by more than these amounts.
+// allowedGrowth holds the tolerances of the leak check. A leak is reported if a process's minimum
+// use of memory, file descriptors or mappings grows by more than these amounts.
 //
 // Some growth is normal, because a process never releases the asynchronous I/O contexts that it
 // creates, and these hold descriptors and mappings. The tolerances are still small enough that a run
 // with the default options detects a leak of one descriptor or mapping per log file or queue file.
-var slack = sample{memory: 16 << 20, descriptors: 32, mappings: 48}
+var allowedGrowth = sample{memory: 16 << 20, descriptors: 32, mappings: 48}
 
 func (r resource) format(n int64) string {
 	if r == descriptors || r == mappings {
@@ -49,33 +49,33 @@ func (r resource) format(n int64) string {
 }
 
 // sampleResources returns the current resource use of a process and its store.
-func sampleResources(pid int, dir string) (s sample, err error) {
+func sampleResources(pid int, dir string) (usage sample, err error) {
 	proc := filepath.Join("/proc", strconv.Itoa(pid))
 	smaps, smapsErr := os.ReadFile(filepath.Join(proc, "smaps"))
-	open, openErr := os.ReadDir(filepath.Join(proc, "fd"))
-	s[descriptors] = int64(len(open))
-	s[mappings], s[memory], err = readMappings(string(smaps))
+	openFiles, openErr := os.ReadDir(filepath.Join(proc, "fd"))
+	usage[descriptors] = int64(len(openFiles))
+	usage[mappings], usage[memory], err = readMappings(string(smaps))
 	errs := []error{smapsErr, openErr, err}
 	for r, name := range map[resource]string{logDisk: "commitlog", queueDisk: "consumequeue", indexDisk: "index"} {
-		s[r], err = fsutil.Allocated(filepath.Join(dir, name))
+		usage[r], err = fsutil.Allocated(filepath.Join(dir, name))
 		errs = append(errs, err)
 	}
-	return s, errors.Join(errs...)
+	return usage, errors.Join(errs...)
 }
 
-// readMappings returns the number of shared mappings in the text of /proc/PID/smaps, and the resident
-// anonymous memory. A store maps all its files as shared. Private mappings are not counted, because
-// Go keeps the stack of every thread that it ever needed, so their number follows the worst stall.
+// readMappings parses the text of /proc/PID/smaps. It returns the number of shared mappings and the
+// resident anonymous memory. A store maps all its files as shared. Private mappings are not
+// counted: they include thread stacks, which Go creates during a stall and never frees.
 //
-// The memory excludes the engine's cache of old records, which has a fixed size but may take any time
-// to fill. Unlike Go's heap, the cache is marked with MADV_NOHUGEPAGE.
-func readMappings(smaps string) (count, anonymousBytes int64, err error) {
-	var kib int64
+// The memory excludes the engine's cache of old records, which has a fixed size but may take any
+// time to fill. The cache is recognized by MADV_NOHUGEPAGE, which Go's heap does not have.
+func readMappings(smaps string) (sharedCount, anonymousBytes int64, err error) {
+	var anonymousKiB int64
 	for line := range strings.Lines(smaps) {
 		key, value, _ := strings.Cut(line, ":")
 		switch key {
 		case "Anonymous":
-			if _, err := fmt.Sscan(value, &kib); err != nil {
+			if _, err := fmt.Sscan(value, &anonymousKiB); err != nil {
 				return 0, 0, fmt.Errorf("read the line %q of smaps: %w", line, err)
 			}
 		case "VmFlags": // the last line of a mapping
@@ -83,13 +83,13 @@ func readMappings(smaps string) (count, anonymousBytes int64, err error) {
 			isShared := slices.Contains(flags, "ms")
 			isCache := slices.Contains(flags, "nh")
 			if isShared {
-				count++
+				sharedCount++
 			} else if !isCache {
-				anonymousBytes += kib << 10
+				anonymousBytes += anonymousKiB << 10
 			}
 		}
 	}
-	return count, anonymousBytes, nil
+	return sharedCount, anonymousBytes, nil
 }
 
 // The quarters of a life that the leak check compares.
@@ -98,12 +98,13 @@ const (
 	lastQuarter   = 4
 )
 
-// floor returns the minimum use of resource r during the given quarter (1 to 4) of a process's time
-// under load. It returns 0 if that quarter has no samples, which can happen if the process ended
-// early.
-func (l life) floor(r resource, quarter int) (least int64) {
+// minimumUse returns the minimum use of resource r during the given quarter (1 to 4) of a process's
+// time under load. It returns 0 if that quarter has no samples, which can happen if the process
+// ended early.
+func (l life) minimumUse(r resource, quarter int) (least int64) {
 	n := len(l.samples)
-	for i, s := range l.samples[n*(quarter-1)/4 : n*quarter/4] {
+	begin, end := n*(quarter-1)/4, n*quarter/4
+	for i, s := range l.samples[begin:end] {
 		if i == 0 || s[r] < least {
 			least = s[r]
 		}
@@ -121,18 +122,18 @@ func peak(r resource, lives ...life) (most int64) {
 	return most
 }
 
-// rise measures how much the use of resource r grew, in order to detect leaks. It divides the time
-// that each process spent under load into quarters, and compares the minimum use in two
+// growth measures how much the use of resource r grew, in order to detect leaks. It divides the
+// time that each process spent under load into quarters, and compares the minimum use in two
 // quarters. Quarter 1 is ignored, because caches and buffers are still filling.
 //
 // It returns two values:
 //   - within: the largest growth from quarter 2 to quarter 4 of the same process.
 //   - across: the largest growth from quarter 4 of the first process to quarter 4 of a later one.
-func rise(r resource, lives []life) (within, across int64) {
+func growth(r resource, lives []life) (within, across int64) {
 	for _, l := range lives {
-		atEnd := l.floor(r, lastQuarter)
-		within = max(within, atEnd-l.floor(r, secondQuarter))
-		across = max(across, atEnd-lives[0].floor(r, lastQuarter))
+		atEnd := l.minimumUse(r, lastQuarter)
+		within = max(within, atEnd-l.minimumUse(r, secondQuarter))
+		across = max(across, atEnd-lives[0].minimumUse(r, lastQuarter))
 	}
 	return within, across
 }
@@ -149,11 +150,11 @@ func rise(r resource, lives []life) (within, across int64) {
 func (o Options) shortestLife(r resource) time.Duration {
 	load := o.Plan.Workload
 	bytesPerSecond := o.Plan.Steps[0].Offered * load.RecordBytes()
-	seconds := float64(load.Log+load.File)/bytesPerSecond + o.Store.CleanInterval.Seconds()
+	increaseSeconds := float64(load.Log+load.File)/bytesPerSecond + o.Store.CleanInterval.Seconds()
 	if r == memory {
-		seconds = max(seconds, (2 * time.Minute).Seconds())
+		increaseSeconds = max(increaseSeconds, (2 * time.Minute).Seconds())
 	}
-	quarter := time.Duration(math.Ceil(seconds)) * time.Second
+	quarter := time.Duration(math.Ceil(increaseSeconds)) * time.Second
 	return 4 * quarter
 }
 

@@ -39,8 +39,8 @@ func (o Options) Lives() int { return int((o.Duration + o.KillEvery - 1) / o.Kil
 // usualStep is the duration of a step, unless a life is too short for one step in each quarter.
 const usualStep = 5 * time.Second
 
-// step returns the load of each step, and the number of steps in a life.
-func (o Options) step() (load result.Load, count int) {
+// stepPlan returns the load of each step, and the number of steps in a life.
+func (o Options) stepPlan() (load result.Load, count int) {
 	load = o.Plan.Steps[0]
 	count = max(int(o.KillEvery/usualStep), 4)
 	load.Duration = o.KillEvery / time.Duration(count)
@@ -72,9 +72,9 @@ type life struct {
 	steps   []result.Step
 	samples []sample // one from the start of each step
 
-	// These describe the next process, and are zero if it failed.
-	opening  time.Duration
-	readBack int64 // messages
+	// These fields describe the restart after the kill, and are zero if the restart failed.
+	reopenTime time.Duration
+	readBack   int64 // messages
 }
 
 // Run performs the soak run and does not delete the store afterwards. A failed check is recorded in
@@ -82,7 +82,7 @@ type life struct {
 // or if ctx is cancelled. In that case the report holds the measurements taken so far.
 func Run(ctx context.Context, o Options) (r *Report, err error) {
 	r = &Report{options: o, host: host.Collect(o.Plan.Dir), began: time.Now()}
-	load, _ := o.step()
+	load, _ := o.stepPlan()
 	o.Plan.Steps = []result.Load{load}
 	o.Plan.Interval = load.Duration
 	o.Plan.Record = func(*result.Run, result.Period) {} // only the summaries are used
@@ -91,7 +91,7 @@ func Run(ctx context.Context, o Options) (r *Report, err error) {
 		return r, err
 	}
 	for err == nil && len(r.lives) < o.Lives() {
-		err = r.live(ctx, session)
+		err = r.runLife(ctx, session)
 	}
 	run := session.Close(ctx, err)
 	r.NotInEffect = run.NotInEffect
@@ -106,30 +106,30 @@ func Run(ctx context.Context, o Options) (r *Report, err error) {
 	return r, err
 }
 
-// live adds one life to the report. It runs the steps, kills the store during the last one, opens
-// the store again and reads all its messages.
-func (r *Report) live(ctx context.Context, session *generator.Session) error {
+// runLife adds one life to the report. It runs the steps, kills the store during the last one,
+// opens the store again and reads all its messages.
+func (r *Report) runLife(ctx context.Context, session *generator.Session) error {
 	o := r.options
-	earlierLives := time.Duration(len(r.lives)) * o.KillEvery
+	timeBefore := time.Duration(len(r.lives)) * o.KillEvery
 	r.lives = append(r.lives, life{})
 	l := &r.lives[len(r.lives)-1]
-	load, count := o.step()
-	for n := 1; n <= count; n++ {
-		used, sampleErr := sampleResources(session.Pid(), o.Plan.Dir)
-		run := session.Step
-		if n == count {
-			run = session.StepAndKill
+	load, stepCount := o.stepPlan()
+	for n := 1; n <= stepCount; n++ {
+		usage, sampleErr := sampleResources(session.Pid(), o.Plan.Dir)
+		runStep := session.Step
+		if n == stepCount {
+			runStep = session.StepAndKill
 		}
 		// If the sample failed because the process has ended, the step gives the reason.
-		step, err := run(ctx, load)
+		step, err := runStep(ctx, load)
 		if err := errors.Join(err, sampleErr); err != nil {
 			return err
 		}
 		l.steps = append(l.steps, step)
-		l.samples = append(l.samples, used)
-		o.Progress(earlierLives+time.Duration(n)*load.Duration, len(r.lives), step)
+		l.samples = append(l.samples, usage)
+		o.Progress(timeBefore+time.Duration(n)*load.Duration, len(r.lives), step)
 	}
-	opening, err := session.Reopen(ctx)
+	reopenTime, err := session.Reopen(ctx)
 	if err != nil {
 		return fmt.Errorf("open the store after the kill: %w", err)
 	}
@@ -137,7 +137,7 @@ func (r *Report) live(ctx context.Context, session *generator.Session) error {
 	if err != nil {
 		return fmt.Errorf("read the store after the kill: %w", err)
 	}
-	l.opening = opening
+	l.reopenTime = reopenTime
 	l.readBack = messages
 	return nil
 }
