@@ -39,22 +39,22 @@ var errSmallLimit = errors.New("the commit log size limit is smaller than the da
 // limit. It returns errSmallLimit if records were deleted before they could be checked.
 func (c *checker) checkLogStart(maxLogBytes int64) error {
 	log := c.store.Snapshot().CommitLog
-	first := log.MinOffset
+	logStart := log.MinOffset
 	fileBytes := c.store.Options().CommitLogFileBytes
 	switch {
-	case first < c.ledger.Min || first%fileBytes != 0:
+	case logStart < c.ledger.Min || logStart%fileBytes != 0:
 		c.add("the commit log starts at offset %d, want a file boundary at or after its previous start, %d",
-			first, c.ledger.Min)
-	case first > c.ledger.Min && maxLogBytes == 0:
-		c.add("the commit log starts at offset %d, want %d", first, c.ledger.Min)
-	case first > c.ledger.Min && log.AppendedOffset-first < maxLogBytes/2:
+			logStart, c.ledger.Min)
+	case logStart > c.ledger.Min && maxLogBytes == 0:
+		c.add("the commit log starts at offset %d, want %d", logStart, c.ledger.Min)
+	case logStart > c.ledger.Min && log.AppendedOffset-logStart < maxLogBytes/2:
 		c.add("retention deleted too much: the commit log covers only [%d, %d), but maxLogBytes is %d",
-			first, log.AppendedOffset, maxLogBytes)
-	case first > max(c.ledger.Min, c.ledger.end()):
+			logStart, log.AppendedOffset, maxLogBytes)
+	case logStart > max(c.ledger.Min, c.ledger.end()):
 		return fmt.Errorf("%w: records from offset %d to %d were deleted before they were checked; use a limit above %d bytes",
-			errSmallLimit, c.ledger.end(), first, maxLogBytes)
+			errSmallLimit, c.ledger.end(), logStart, maxLogBytes)
 	}
-	c.ledger.Min = first
+	c.ledger.Min = logStart
 	return nil
 }
 
@@ -65,17 +65,17 @@ const deliveryTimeout = 20 * time.Second
 // nothing more. It returns the records added since the previous check of the store.
 func (c *checker) waitForDeliveries(ctx context.Context) (records []storedRecord, err error) {
 	deadline := time.Now().Add(deliveryTimeout)
-	next := c.ledger.end()
+	nextOffset := c.ledger.end()
 	for {
 		if err := c.waitForDispatch(ctx, deadline); err != nil {
 			return records, err
 		}
-		var more []storedRecord
-		more, next, err = c.walk(next)
+		var newRecords []storedRecord
+		newRecords, nextOffset, err = c.readLogFrom(nextOffset)
 		if err != nil {
 			return records, err
 		}
-		records = append(records, more...)
+		records = append(records, newRecords...)
 		undelivered := undeliveredOffsets(records)
 		if len(undelivered) == 0 { // Wait again, because the last delivery may not have been dispatched yet.
 			return records, c.waitForDispatch(ctx, deadline)
@@ -126,9 +126,9 @@ func (c *checker) waitForDispatch(ctx context.Context, deadline time.Time) error
 	}
 }
 
-// walk reads every record from the given offset to the end of the commit log and compares it with
-// the message that was put. It returns the records and the offset at which to continue.
-func (c *checker) walk(from int64) (records []storedRecord, next int64, err error) {
+// readLogFrom reads every record from the given offset to the end of the commit log and compares it
+// with the message that was put. It returns the records and the offset at which to continue.
+func (c *checker) readLogFrom(from int64) (records []storedRecord, next int64, err error) {
 	log := c.store.Snapshot().CommitLog
 	if err := log.CheckWatermarks(); err != nil {
 		c.add("%v", err)
@@ -137,18 +137,18 @@ func (c *checker) walk(from int64) (records []storedRecord, next int64, err erro
 		c.add("the commit log starts at offset %d, want %d", log.MinOffset, c.ledger.Min)
 	}
 	fileBytes := c.store.Options().CommitLogFileBytes
-	for at := from; at < log.CommittedOffset; {
-		r, err := c.read(at)
-		nextFile := (at/fileBytes + 1) * fileBytes
+	for offset := from; offset < log.CommittedOffset; {
+		r, err := c.read(offset)
+		nextFile := (offset/fileBytes + 1) * fileBytes
 		switch {
 		case err == nil:
 			records = append(records, r)
-			at = r.end()
-		case errors.Is(err, engine.ErrNotFound) && at%fileBytes != 0 && nextFile <= log.CommittedOffset:
-			at = nextFile // skip the blank record that pads the file
+			offset = r.end()
+		case errors.Is(err, engine.ErrNotFound) && offset%fileBytes != 0 && nextFile <= log.CommittedOffset:
+			offset = nextFile // skip the blank record that pads the file
 		default:
-			return records, at, fmt.Errorf("cannot read a record at offset %d of the commit log [%d, %d): %w",
-				at, log.MinOffset, log.CommittedOffset, err)
+			return records, offset, fmt.Errorf("cannot read a record at offset %d of the commit log [%d, %d): %w",
+				offset, log.MinOffset, log.CommittedOffset, err)
 		}
 	}
 	return records, log.CommittedOffset, nil
@@ -187,23 +187,26 @@ func (c *checker) recheck(i int) {
 	case got != want:
 		c.add("the record at log offset %d changed: got %+v, want %+v", want.Offset, got, want)
 	}
-	c.byKey(want)
+	c.checkKeys(want)
 }
 
-// byQueue checks that records can be read through their consume queues. It reads all expected
-// records from the given index onward, and a random sample of older ones.
-func (c *checker) byQueue(from int, rng *rand.Rand) {
-	live := c.ledger.firstLive()
-	for queue, indexes := range c.ledger.queues {
-		oldest, _ := slices.BinarySearch(indexes, live)
-		first, _ := slices.BinarySearch(indexes, max(from, live))
-		c.checkEntries(queue, indexes, oldest, first, len(indexes))
-		if first > oldest {
-			begin := oldest + rng.IntN(first-oldest)
-			c.checkEntries(queue, indexes, oldest, begin, min(first, begin+sampledEntries))
+// checkQueues checks that records can be read through their consume queues. It reads the ledger's
+// records from index firstNewRecord on, with and without a tag filter. It also reads a random
+// sample of the older records in each queue.
+func (c *checker) checkQueues(firstNewRecord int, rng *rand.Rand) {
+	firstLiveRecord := c.ledger.firstLive()
+	for queue, ledgerIndexes := range c.ledger.queues {
+		// A position in ledgerIndexes is a queue offset.
+		minOffset, _ := slices.BinarySearch(ledgerIndexes, firstLiveRecord)
+		firstNewOffset, _ := slices.BinarySearch(ledgerIndexes, max(firstNewRecord, firstLiveRecord))
+		c.checkEntries(queue, ledgerIndexes, minOffset, firstNewOffset, len(ledgerIndexes))
+		if firstNewOffset > minOffset {
+			sampleBegin := minOffset + rng.IntN(firstNewOffset-minOffset)
+			sampleEnd := min(firstNewOffset, sampleBegin+sampledEntries)
+			c.checkEntries(queue, ledgerIndexes, minOffset, sampleBegin, sampleEnd)
 		}
 		if queue.Topic != message.ScheduleTopic {
-			c.byTag(queue, indexes, first)
+			c.checkTagFilter(queue, ledgerIndexes, firstNewOffset)
 		}
 	}
 }
@@ -212,51 +215,51 @@ func (c *checker) byQueue(from int, rng *rand.Rand) {
 const sampledEntries = 20
 
 // checkEntries checks that reading the queue offsets [begin, end) returns the expected records in
-// order. indexes holds the position in the ledger of each record of the queue. The queue must report
-// oldest as its first offset and len(indexes) as its next.
-func (c *checker) checkEntries(queue engine.QueueName, indexes []int, oldest, begin, end int) {
-	for at := begin; at < end; {
+// order. ledgerIndexes maps each queue offset to a record in the ledger. The queue must report the
+// offset range [minOffset, len(ledgerIndexes)).
+func (c *checker) checkEntries(queue engine.QueueName, ledgerIndexes []int, minOffset, begin, end int) {
+	for offset := begin; offset < end; {
 		var result engine.GetResult
-		err := c.store.Get(&result, queue.Topic, queue.ID, int64(at), end-at, nil)
-		rightBounds := result.Min == int64(oldest) && result.Max == int64(len(indexes))
+		err := c.store.Get(&result, queue.Topic, queue.ID, int64(offset), end-offset, nil)
+		rightBounds := result.Min == int64(minOffset) && result.Max == int64(len(ledgerIndexes))
 		if err != nil || result.Status != engine.Found || !rightBounds {
 			c.add("read of queue %v at offset %d returned status %v, offset range %d to %d, error %v; want range %d to %d",
-				queue, at, result.Status, result.Min, result.Max, err, oldest, len(indexes))
+				queue, offset, result.Status, result.Min, result.Max, err, minOffset, len(ledgerIndexes))
 			result.Release()
 			return
 		}
 		for i := range result.Messages {
 			view := &result.Messages[i]
-			want := c.ledger.Records[indexes[at]]
-			if view.PhysicalOffset != want.Offset || view.QueueOffset != int64(at) {
+			want := c.ledger.Records[ledgerIndexes[offset]]
+			if view.PhysicalOffset != want.Offset || view.QueueOffset != int64(offset) {
 				c.add("reading queue %v at offset %d returned the record at log offset %d with queue offset %d, want the record at log offset %d",
-					queue, at, view.PhysicalOffset, view.QueueOffset, want.Offset)
+					queue, offset, view.PhysicalOffset, view.QueueOffset, want.Offset)
 			}
 			c.counts.ByQueue++
-			at++
+			offset++
 		}
-		if result.Next != int64(at) {
-			c.add("read of queue %v returned next offset %d, want %d", queue, result.Next, at)
+		if result.Next != int64(offset) {
+			c.add("read of queue %v returned next offset %d, want %d", queue, result.Next, offset)
 		}
 		result.Release()
 	}
 }
 
-// byTag reads a queue from offset begin with a tag filter, and checks that it returns exactly the
-// messages with that tag.
-func (c *checker) byTag(queue engine.QueueName, indexes []int, begin int) {
+// checkTagFilter reads a queue from offset begin with a tag filter, and checks that it returns
+// exactly the messages with that tag.
+func (c *checker) checkTagFilter(queue engine.QueueName, ledgerIndexes []int, begin int) {
 	tag := fmt.Sprintf("tag-%d", (int(queue.ID)+begin)%tags)
 	var want, got []int64
-	for _, i := range indexes[begin:] {
+	for _, i := range ledgerIndexes[begin:] {
 		r := c.ledger.Records[i]
 		value, _ := c.content.message(r.ID).Properties.Get(message.PropertyTags)
 		if string(value) == tag {
 			want = append(want, r.Offset)
 		}
 	}
-	for at := int64(begin); at < int64(len(indexes)); {
+	for at := int64(begin); at < int64(len(ledgerIndexes)); {
 		var result engine.GetResult
-		err := c.store.Get(&result, queue.Topic, queue.ID, at, len(indexes), engine.Tags(tag))
+		err := c.store.Get(&result, queue.Topic, queue.ID, at, len(ledgerIndexes), engine.Tags(tag))
 		for i := range result.Messages {
 			got = append(got, result.Messages[i].PhysicalOffset)
 		}
@@ -275,26 +278,26 @@ func (c *checker) byTag(queue engine.QueueName, indexes []int, begin int) {
 	}
 }
 
-// byKey checks that a query by the message's unique key returns only that message, and that a query
-// by each shared key returns it exactly once.
-func (c *checker) byKey(want storedRecord) {
+// checkKeys checks that a query by the message's unique key returns only that message, and that a
+// query by each shared key returns it exactly once.
+func (c *checker) checkKeys(want storedRecord) {
 	properties := c.content.message(want.ID).Properties
-	unique, _ := properties.Get(message.PropertyUniqueKey)
-	offsets := c.query(want, string(unique), 0, want.StoreMs+1)
+	uniqueKey, _ := properties.Get(message.PropertyUniqueKey)
+	offsets := c.queryOffsets(want, string(uniqueKey), 0, want.StoreMs+1)
 	if len(offsets) != 1 || offsets[0] != want.Offset {
 		c.add("%v at log offset %d: a query by its unique key returned the offsets %v, want only this message",
 			want.ID, want.Offset, offsets)
 	}
 	for key := range properties.Keys() {
-		times := 0
-		for _, offset := range c.query(want, string(key), want.StoreMs, want.StoreMs) {
+		matches := 0
+		for _, offset := range c.queryOffsets(want, string(key), want.StoreMs, want.StoreMs) {
 			if offset == want.Offset {
-				times++
+				matches++
 			}
 		}
-		if times != 1 {
+		if matches != 1 {
 			c.add("%v at log offset %d: a query by its key %s returned it %d times, want once",
-				want.ID, want.Offset, key, times)
+				want.ID, want.Offset, key, matches)
 		}
 	}
 }
@@ -303,7 +306,9 @@ func (c *checker) byKey(want storedRecord) {
 // all matches.
 const queryLimit = 100_000
 
-func (c *checker) query(want storedRecord, key string, beginMs, endMs int64) (offsets []int64) {
+// queryOffsets returns the log offsets of the messages in want's topic that have the key and were
+// stored in the given time range. A failed query is a violation.
+func (c *checker) queryOffsets(want storedRecord, key string, beginMs, endMs int64) (offsets []int64) {
 	var found engine.QueryResult
 	defer found.Release()
 	err := c.store.Query(&found, engine.Query{

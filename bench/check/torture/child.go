@@ -46,12 +46,12 @@ type childSpec struct {
 // planned crash occurs or its input is closed. It returns an error if it could not start or a
 // maintenance command failed.
 func Child(in io.Reader, out io.Writer) error {
-	var s childSpec
-	if err := json.NewDecoder(in).Decode(&s); err != nil {
+	var spec childSpec
+	if err := json.NewDecoder(in).Decode(&spec); err != nil {
 		return fmt.Errorf("torture child: read instructions from the parent process: %w", err)
 	}
-	if s.Command != nil {
-		if _, err := s.Command.execute(context.Background()); err != nil {
+	if spec.Command != nil {
+		if _, err := spec.Command.execute(context.Background()); err != nil {
 			return err
 		}
 		newReporter(out).report(event{Kind: closed})
@@ -61,22 +61,22 @@ func Child(in io.Reader, out io.Writer) error {
 		_, _ = io.Copy(io.Discard, in) // returns when the parent closes the pipe or the read fails
 		os.Exit(1)
 	}()
-	options, err := optionsOf(s.Set, s.Seed, s.MaxLogBytes, s.Session.Overrides)
+	options, err := optionsOf(spec.Set, spec.Seed, spec.MaxLogBytes, spec.Session.Overrides)
 	if err != nil {
 		return err
 	}
-	if s.Expiry {
-		expireQuickly(&options, s.Session)
+	if spec.Expiry {
+		expireQuickly(&options, spec.Session)
 	}
 	c := &child{
-		childSpec: s,
-		reporter:  newReporter(out),
-		options:   options,
-		content:   &content{seed: s.Seed, large: s.Large, expiry: s.Expiry},
-		crashDue:  make(chan struct{}),
-		moreAcked: make(chan struct{}),
-		resumed:   make(chan struct{}),
-		ended:     make(chan struct{}),
+		childSpec:   spec,
+		reporter:    newReporter(out),
+		options:     options,
+		content:     &content{seed: spec.Seed, large: spec.Large, expiry: spec.Expiry},
+		crashDue:    make(chan struct{}),
+		moreAcked:   make(chan struct{}),
+		resumed:     make(chan struct{}),
+		writersDone: make(chan struct{}),
 	}
 	if err := c.setUpDisk(); err != nil {
 		return fmt.Errorf("torture child: %w", err)
@@ -89,22 +89,22 @@ func Child(in io.Reader, out io.Writer) error {
 type child struct {
 	childSpec
 	*reporter
-	options engine.Options
-	content *content
-	faults  *mmaptest.Faults // injects faults into the store's disk calls
-	heap    *mmaptest.Heap   // simulated disk; nil if the page cache survives the session
-	noSpace atomic.Int64     // disk calls that failed with ENOSPC
-	first   *firstFile       // follows the allocation of the first log file; nil unless the round is large
-	cutter  *batchCutter
+	options       engine.Options
+	content       *content
+	faults        *mmaptest.Faults // injects faults into the store's disk calls
+	simulatedDisk *mmaptest.Heap   // nil if the page cache survives the session
+	noSpaceErrors atomic.Int64     // disk calls that failed with ENOSPC
+	firstLogFile  *firstFile       // nil unless the round is large
+	cutter        *batchCutter
 
-	starved   atomic.Bool // a put has failed for lack of a resource
-	acks      atomic.Int64
-	crashDue  chan struct{} // closed after Session.Acks acknowledged puts, to trigger the crash
-	moreAcked chan struct{} // closed after Session.MoreAcks further acknowledged puts
-	resumed   chan struct{} // closed when the store has recovered from Session.Shortage, if any
-	stopped   atomic.Bool   // tells the writers not to start another put
-	writers   sync.WaitGroup
-	ended     chan struct{} // closed when all writers have returned
+	starved     atomic.Bool // a put has failed for lack of a resource
+	acks        atomic.Int64
+	crashDue    chan struct{} // closed after Session.Acks acknowledged puts, to trigger the crash
+	moreAcked   chan struct{} // closed after Session.MoreAcks further acknowledged puts
+	resumed     chan struct{} // closed when the store has recovered from Session.Shortage, if any
+	stopped     atomic.Bool   // tells the writers not to start another put
+	writers     sync.WaitGroup
+	writersDone chan struct{} // closed when all writers have returned
 }
 
 // setUpDisk routes the store's disk calls through a fault injector. Depending on the planned crash,
@@ -112,12 +112,12 @@ type child struct {
 func (c *child) setUpDisk() error {
 	switch {
 	case !c.Session.keepsCache():
-		c.heap = mmaptest.NewHeap()
-		c.heap.LoseNames = true
-		if err := c.Image.load(c.heap); err != nil {
+		c.simulatedDisk = mmaptest.NewHeap()
+		c.simulatedDisk.LoseNames = true
+		if err := c.Image.load(c.simulatedDisk); err != nil {
 			return err
 		}
-		c.faults = c.heap.Faults
+		c.faults = c.simulatedDisk.Faults
 	case c.Record:
 		if err := c.Image.create(); err != nil {
 			return err
@@ -130,8 +130,8 @@ func (c *child) setUpDisk() error {
 	c.setRule(allowAll)
 	var disk enginetest.Disk = c.faults
 	if c.Large {
-		c.first = &firstFile{Disk: disk, reporter: c.reporter}
-		disk = c.first
+		c.firstLogFile = &firstFile{Disk: disk, reporter: c.reporter}
+		disk = c.firstLogFile
 	}
 	c.cutter = &batchCutter{
 		Mapper:  c.faults,
@@ -151,7 +151,7 @@ func (c *child) setRule(r mmaptest.Rule) {
 		if err := r(op, path); err != nil {
 			return err
 		}
-		if c.Fault == faultLie && c.heap != nil && isSync(op) {
+		if c.Fault == faultLie && c.simulatedDisk != nil && isSync(op) {
 			return mmaptest.ErrSkip
 		}
 		return nil
@@ -164,34 +164,34 @@ func (c *child) runSession() {
 	if c.Session.InOpen {
 		c.triggerCrash()
 	}
-	s, err := engine.Open(c.Image.Store, c.options)
+	store, err := engine.Open(c.Image.Store, c.options)
 	if err != nil {
 		c.violation("cannot open the store: %v", err)
 		return
 	}
-	c.report(event{Kind: opened, Committed: s.Snapshot().Recovery.EndOffset})
-	c.note("disk full while opening the store", c.noSpace.Load() > 0)
+	c.report(event{Kind: opened, Committed: store.Snapshot().Recovery.EndOffset})
+	c.noteIf("disk full while opening the store", c.noSpaceErrors.Load() > 0)
 	if c.Session.InOpen && c.Session.Ending == endDiskFull {
-		c.fillDisk(c.Session.NoSpaceCalls)
+		c.fillDisk(c.Session.NoSpaceCalls) // from now on, only a limited number of calls fail
 	}
-	go c.watch(s)
-	c.startReader(s)
-	c.startWriters(s)
-	c.endureShortage(s)
+	go c.reportWatermarks(store)
+	c.startReader(store)
+	c.startWriters(store)
+	c.runShortage(store)
 	select {
 	case <-c.crashDue:
-	case <-c.ended:
+	case <-c.writersDone:
 	}
-	closes := c.Session.Ending == endClose || c.Session.InClose
-	if closes {
+	closesStore := c.Session.Ending == endClose || c.Session.InClose
+	if closesStore {
 		c.stopped.Store(true)
-		<-c.ended
+		<-c.writersDone
 	}
 	if !c.Session.InOpen {
 		c.triggerCrash()
 	}
-	if closes {
-		if err := s.Close(); err != nil {
+	if closesStore {
+		if err := store.Close(); err != nil {
 			c.violation("cannot close the store: %v", err)
 			return
 		}
@@ -207,9 +207,9 @@ func (c *child) runSession() {
 const faultTimeout = 2 * time.Second
 
 // triggerCrash injects the planned fault, such as a power failure or a full disk. It starts a
-// goroutine that ends the process once the fault has occurred.
+// goroutine that ends the process once the fault has occurred or a timeout has expired.
 func (c *child) triggerCrash() {
-	var happened <-chan struct{} // closed when the fault has occurred
+	var crashNow <-chan struct{} // closed when the process should end
 	timeout := faultTimeout
 	crash := c.failPower
 	switch c.Session.Ending {
@@ -220,7 +220,7 @@ func (c *child) triggerCrash() {
 		crash = c.kill
 		if c.Session.killsInBatch() {
 			c.cutter.armed.Store(true)
-			happened = c.moreAcked
+			crashNow = c.moreAcked
 			timeout = batchTimeout
 		}
 	case endDiskFull:
@@ -229,28 +229,28 @@ func (c *child) triggerCrash() {
 			calls = math.MaxInt // keep the disk full until Open returns
 		}
 		c.fillDisk(calls)
-		happened = c.moreAcked
+		crashNow = c.moreAcked
 		timeout = sessionTimeout
 		crash = c.kill
 	case endSyncFail:
 		c.setRule(syncFails(c.Session.Calls))
-		happened = c.ended
+		crashNow = c.writersDone
 		if c.Session.KeepCache {
 			crash = c.kill
 		}
 	case endPower:
 		var rule mmaptest.Rule
-		rule, happened = powerOff(c.Session.Calls)
+		rule, crashNow = powerOff(c.Session.Calls)
 		c.setRule(rule)
 	}
-	var enough <-chan struct{}
-	if c.Large { // the store makes few disk calls for the amount that it writes
-		enough = c.moreAcked
+	var enoughWritten <-chan struct{}
+	if c.Large { // disk calls are rare in a large round, so also limit the number of puts
+		enoughWritten = c.moreAcked
 	}
 	go func() {
 		select {
-		case <-happened:
-		case <-enough:
+		case <-crashNow:
+		case <-enoughWritten:
 		case <-time.After(timeout):
 		}
 		crash()
@@ -260,10 +260,11 @@ func (c *child) triggerCrash() {
 // fillDisk simulates a full disk. The given number of upcoming disk calls that need space will fail
 // with ENOSPC.
 func (c *child) fillDisk(calls int) {
-	c.setRule(diskFull(calls, c.writesNeedSpace(), &c.noSpace))
+	c.setRule(diskFull(calls, c.writesNeedSpace(), &c.noSpaceErrors))
 }
 
-// writesNeedSpace reports whether the commit log gets its disk blocks from write calls.
+// writesNeedSpace reports whether a write call to the commit log can fail on a full disk, because
+// the log's files are sparse and are written with pwrite.
 func (c *child) writesNeedSpace() bool {
 	return c.options.Allocate == engine.AllocateSparse && c.options.SyncPath == engine.SyncPwrite
 }
@@ -274,9 +275,10 @@ func (c *child) kill() {
 	_ = syscall.Kill(os.Getpid(), syscall.SIGKILL)
 }
 
-// killInBatch is like kill, but counts for the summary and never returns.
+// killInBatch reports a kill within a batch for the summary, and kills the process. It never
+// returns.
 func (c *child) killInBatch() {
-	c.note("kill aimed at a batch", true)
+	c.noteIf("kill aimed at a batch", true)
 	c.kill()
 	select {}
 }
@@ -299,7 +301,7 @@ func (c *child) failPower() {
 	}
 	// A sync that was already under way may complete after the copy, and must not be reported.
 	c.reportLast(func() event {
-		if err := c.heap.CrashClone(c.Image.Store, c.Clone, rng); err != nil {
+		if err := c.simulatedDisk.CrashClone(c.Image.Store, c.Clone, rng); err != nil {
 			return event{Kind: violation, Text: fmt.Sprintf("cannot simulate the power failure: %v", err)}
 		}
 		return event{Kind: cloned}
@@ -310,8 +312,9 @@ func (c *child) failPower() {
 // watchInterval is how often a child polls the committed and flushed offsets of the commit log.
 const watchInterval = time.Millisecond
 
-// watch reports each change of the commit log's committed and flushed offsets to the parent.
-func (c *child) watch(s *engine.Store) {
+// reportWatermarks reports each change of the commit log's committed and flushed offsets to the
+// parent.
+func (c *child) reportWatermarks(s *engine.Store) {
 	var last event
 	for range time.Tick(watchInterval) {
 		log := s.Snapshot().CommitLog
@@ -325,16 +328,16 @@ func (c *child) watch(s *engine.Store) {
 	}
 }
 
-// countAcks adds n to the number of acknowledged puts. When the total reaches the planned number,
-// it signals that the crash should be triggered.
+// countAcks adds n to the number of acknowledged puts. It closes c.crashDue when the total reaches
+// Session.Acks, and c.moreAcked after Session.MoreAcks further puts.
 func (c *child) countAcks(n int) {
 	after := int(c.acks.Add(int64(n)))
 	before := after - n
-	reached := func(limit int) bool { return before < limit && limit <= after }
-	if reached(c.Session.Acks) {
+	justReached := func(limit int) bool { return before < limit && limit <= after }
+	if justReached(c.Session.Acks) {
 		close(c.crashDue)
 	}
-	if reached(c.Session.Acks + c.Session.MoreAcks) {
+	if justReached(c.Session.Acks + c.Session.MoreAcks) {
 		close(c.moreAcked)
 	}
 }

@@ -78,8 +78,9 @@ func (c commandSpec) execute(ctx context.Context) (int64, error) {
 	return calls.Load(), err
 }
 
-// startCommands checks that the parent of d holds nothing but d. Rounds that kill commands are
-// independent of each other, so there is nothing to resume. The results are like those of start.
+// startCommands is the counterpart of start for rounds that kill maintenance commands. It checks
+// that the parent of d holds nothing but d. Such rounds are independent of each other, so it
+// returns the requested round, at least 1, and an empty ledger.
 func (d directory) startCommands(seed uint64, round int) (int, *ledger, error) {
 	parent := filepath.Dir(string(d))
 	entries, _ := os.ReadDir(parent)
@@ -91,9 +92,9 @@ func (d directory) startCommands(seed uint64, round int) (int, *ledger, error) {
 	return max(round, 1), newLedger(seed), nil
 }
 
-// commandRound writes a new store, kills a maintenance command running on it, and checks the store.
-// If the command did not take effect, it is run again and must then succeed.
-func (r *run) commandRound(ctx context.Context, v *violations, round Round) error {
+// runCommandRound writes a new store, kills a maintenance command running on it, and checks the
+// store. If the command did not take effect, it is run again and must then succeed.
+func (r *run) runCommandRound(ctx context.Context, v *violations, round Round) error {
 	rng := rand.New(rand.NewPCG(r.Seed, uint64(round.Number)))
 	layout := enginetest.Layout(r.dir.store())
 	store, err := writeFixture(r.dir.store(), round.Command, rng)
@@ -101,41 +102,41 @@ func (r *run) commandRound(ctx context.Context, v *violations, round Round) erro
 		return err
 	}
 	r.summary.Acked += int64(len(store.messages))
-	c, err := r.planKill(ctx, v, round, rng)
+	command, err := r.planKill(ctx, v, round, rng)
 	if err != nil || v.found() {
 		return err
 	}
 
-	before := replacedInodes(layout)
-	h := &history{childSpec: childSpec{Command: &c}}
+	oldInodes := queueAndIndexInodes(layout)
+	h := &history{childSpec: childSpec{Command: &command}}
 	if err := runChild(ctx, v, h, r.content, r.Command); err != nil || v.found() {
 		return err
 	}
 	killed := !h.closed
 	phase := "finished before the kill"
 	if killed {
-		phase = phaseOf(layout, before)
+		phase = killPhase(layout, oldInodes)
 	}
-	r.summary.Kills[c.Name+": "+phase]++
+	r.summary.Kills[command.Name+": "+phase]++
 	if r.Fault == faultSwap && layout.StagingCommitted() {
 		if err := os.RemoveAll(string(layout.Staging())); err != nil {
 			return err
 		}
 	}
 
-	done, err := store.check(ctx, v, &r.summary.Checks)
+	tookEffect, err := store.check(ctx, v, &r.summary.Checks)
 	if err != nil {
 		return err
 	}
-	if killed && !done && !v.found() {
-		again := commandSpec{Name: c.Name, Store: c.Store}
-		if _, err := again.execute(ctx); err != nil && ctx.Err() == nil {
-			v.add("%s failed when run again after the kill: %v", c.Name, err)
+	if killed && !tookEffect && !v.found() {
+		retry := commandSpec{Name: command.Name, Store: command.Store}
+		if _, err := retry.execute(ctx); err != nil && ctx.Err() == nil {
+			v.add("%s failed when run again after the kill: %v", command.Name, err)
 		}
-		done, err = store.check(ctx, v, &r.summary.Checks)
+		tookEffect, err = store.check(ctx, v, &r.summary.Checks)
 	}
-	if err == nil && !done {
-		v.add("%s did not produce the expected final state (%s)", c.Name, phase)
+	if err == nil && !tookEffect {
+		v.add("%s did not produce the expected final state (%s)", command.Name, phase)
 	}
 	return err
 }
@@ -152,32 +153,33 @@ const (
 // store, to measure its duration and count its disk calls.
 func (r *run) planKill(ctx context.Context, v *violations, round Round, rng *rand.Rand) (commandSpec, error) {
 	mode := round.Number / len(commands) % killModes
-	c := commandSpec{Name: round.Command, Store: r.dir.clone()}
-	c.InSwap = round.Command == repair && mode == killInSwap
-	if err := copyTree(r.dir.store(), c.Store); err != nil {
-		return c, err
+	command := commandSpec{Name: round.Command, Store: r.dir.clone()}
+	command.InSwap = round.Command == repair && mode == killInSwap
+	if err := copyTree(r.dir.store(), command.Store); err != nil {
+		return command, err
 	}
 	began := time.Now()
-	calls, err := c.execute(ctx)
+	calls, err := command.execute(ctx)
 	if ctx.Err() != nil {
-		return c, ctx.Err()
+		return command, ctx.Err()
 	}
 	if err != nil || calls == 0 {
-		v.add("uninterrupted trial run of %s failed: %d disk calls, error %v", c.Name, calls, err)
-		return c, nil
+		v.add("uninterrupted trial run of %s failed: %d disk calls, error %v", command.Name, calls, err)
+		return command, nil
 	}
 
-	c.Store = r.dir.store()
+	command.Store = r.dir.store()
 	if mode == killAfterDelay {
-		c.After = 1 + time.Duration(rng.Int64N(int64(time.Since(began))))
+		trialTime := time.Since(began)
+		command.After = 1 + time.Duration(rng.Int64N(int64(trialTime)))
 	} else {
-		c.Call = 1 + rng.Int64N(calls)
+		command.Call = 1 + rng.Int64N(calls)
 	}
-	return c, nil
+	return command, nil
 }
 
-// replacedInodes returns the inodes of the directories that a repair replaces.
-func replacedInodes(l enginetest.Layout) (inodes []uint64) {
+// queueAndIndexInodes returns the inodes of the directories that a repair replaces.
+func queueAndIndexInodes(l enginetest.Layout) (inodes []uint64) {
 	for _, dir := range []string{l.ConsumeQueueExt(), l.ConsumeQueue(), l.Index()} {
 		if exists(dir) {
 			inodes = append(inodes, fsutil.Inode(dir))
@@ -186,13 +188,19 @@ func replacedInodes(l enginetest.Layout) (inodes []uint64) {
 	return inodes
 }
 
-// phaseOf describes when a command was killed, given the result of replacedInodes before it started.
-func phaseOf(l enginetest.Layout, before []uint64) string {
-	now := replacedInodes(l)
-	isOld := func(inode uint64) bool { return slices.Contains(before, inode) }
-	isNew := func(inode uint64) bool { return !isOld(inode) }
+// killPhase describes how far a command had got when it was killed. oldInodes identifies the queue
+// and index directories from before the command.
+func killPhase(l enginetest.Layout, oldInodes []uint64) string {
+	var hasOldDir, hasNewDir bool
+	for _, inode := range queueAndIndexInodes(l) {
+		if slices.Contains(oldInodes, inode) {
+			hasOldDir = true
+		} else {
+			hasNewDir = true
+		}
+	}
 	switch {
-	case l.StagingCommitted() && slices.ContainsFunc(now, isOld) && slices.ContainsFunc(now, isNew):
+	case l.StagingCommitted() && hasOldDir && hasNewDir:
 		return "killed during the directory swap"
 	case exists(l.Abort()) || exists(string(l.Staging())):
 		return "killed while changing the store"

@@ -29,12 +29,13 @@ func (v violations) listed() []string {
 	return v
 }
 
-// compare checks the store's new records, given in log order, against the puts that the crashed
-// child processes reported. It adds any failures to v. It returns, for each process, how many
-// acknowledged messages were lost.
+// compare checks the store's new records, given in log order, against the puts that the child
+// processes reported. Each record must have been put, be stored only once, and have the next offset
+// of its queue. Failures are added to v. The result is the number of acknowledged messages that
+// each process lost.
 func compare(v *violations, l *ledger, records []storedRecord, sessions []*history) (losses []int) {
 	byID := make(map[recordID]storedRecord)
-	next := make(map[engine.QueueName]int64)
+	nextQueueOffset := make(map[engine.QueueName]int64)
 	for _, r := range records {
 		id := recordID{r.ID, r.Kind}
 		if i, ok := l.byID[id]; ok {
@@ -48,33 +49,33 @@ func compare(v *violations, l *ledger, records []storedRecord, sessions []*histo
 		if r.Kind == delivered {
 			checkDelivery(v, r, byID, sessions)
 		}
-		if _, ok := next[r.Queue]; !ok {
-			next[r.Queue] = int64(len(l.queues[r.Queue]))
+		if _, ok := nextQueueOffset[r.Queue]; !ok {
+			nextQueueOffset[r.Queue] = int64(len(l.queues[r.Queue]))
 		}
-		if want := next[r.Queue]; r.QueueOffset != want {
+		if want := nextQueueOffset[r.Queue]; r.QueueOffset != want {
 			v.add("%v at log offset %d has queue offset %d in queue %v, want %d",
 				r.ID, r.Offset, r.QueueOffset, r.Queue, want)
 		}
-		next[r.Queue] = r.QueueOffset + 1
+		nextQueueOffset[r.Queue] = r.QueueOffset + 1
 	}
-	for i, h := range sessions {
-		later := sessions[i+1:]
-		lost := compareAcks(v, h, h.requiredAfter(later), byID)
+	for i, session := range sessions {
+		laterSessions := sessions[i+1:]
+		lost := compareAcks(v, session, session.requiredEndAfter(laterSessions), byID)
 		losses = append(losses, lost)
-		compareBatches(v, h.batches, h.losesCache(later), byID)
+		compareBatches(v, session.batches, session.losesCache(laterSessions), byID)
 	}
 	return losses
 }
 
 // checkWasPut checks that one of the sessions put the record, and that the put was not rejected.
 func checkWasPut(v *violations, r storedRecord, sessions []*history) {
-	round, number := sessionOf(r.ID.Worker)
-	if number >= len(sessions) || round != sessions[number].Round {
+	round, sessionIndex := sessionOf(r.ID.Worker)
+	if sessionIndex >= len(sessions) || round != sessions[sessionIndex].Round {
 		v.add("%v was put in test round %d, but first appeared in the store (at log offset %d) in a different round",
 			r.ID, round, r.Offset)
 		return
 	}
-	outcome, ok := sessions[number].puts[r.ID]
+	outcome, ok := sessions[sessionIndex].puts[r.ID]
 	switch {
 	case !ok:
 		v.add("%v is stored at log offset %d, but was never put", r.ID, r.Offset)
@@ -102,49 +103,49 @@ func checkDelivery(v *violations, r storedRecord, byID map[recordID]storedRecord
 // or if queue or index files were lost later. The queue entry may then have been rebuilt with
 // different delay levels.
 func dueMs(delayed storedRecord, sessions []*history) int64 {
-	_, number := sessionOf(delayed.ID.Worker)
-	if number >= len(sessions) || !sessions[number].closed {
+	_, sessionIndex := sessionOf(delayed.ID.Worker)
+	if sessionIndex >= len(sessions) || !sessions[sessionIndex].closed {
 		return 0
 	}
-	for _, later := range sessions[number+1:] {
+	for _, later := range sessions[sessionIndex+1:] {
 		if later.Session.FileLoss != "" {
 			return 0
 		}
 	}
 	level := int(delayed.Queue.ID) + 1
-	return delayed.StoreMs + sessions[number].Session.Overrides.delayMs(level)
+	return delayed.StoreMs + sessions[sessionIndex].Session.Overrides.delayMs(level)
 }
 
 // compareAcks checks that the messages acknowledged to one child process are stored at their
 // acknowledged positions. All messages up to the required log offset must be present. Later ones
 // may be lost, but no message may survive after a lost one.
-func compareAcks(v *violations, h *history, required int64, byID map[recordID]storedRecord) (lost int) {
+func compareAcks(v *violations, h *history, requiredEnd int64, byID map[recordID]storedRecord) (lost int) {
 	slices.SortFunc(h.acks, func(a, b put) int { return cmp.Compare(a.Offset, b.Offset) })
 	var firstLost *put
 	for i := range h.acks {
-		a := &h.acks[i]
-		r, ok := byID[recordID{a.ID, plain}]
-		if !ok {
-			r, ok = byID[recordID{a.ID, waiting}]
+		ack := &h.acks[i]
+		record, stored := byID[recordID{ack.ID, plain}]
+		if !stored {
+			record, stored = byID[recordID{ack.ID, waiting}]
 		}
 		switch {
-		case !ok:
+		case !stored:
 			if firstLost == nil {
-				firstLost = a
+				firstLost = ack
 			}
 			lost++
-			if a.end() <= required {
+			if ack.end() <= requiredEnd {
 				v.add("%v is lost: acknowledged at log offset %d with %d bytes, and everything up to offset %d had to survive",
-					a.ID, a.Offset, a.Size, required)
+					ack.ID, ack.Offset, ack.Size, requiredEnd)
 			}
-		case r.Offset != a.Offset:
-			v.add("%v was acknowledged at log offset %d, but is stored at %d", a.ID, a.Offset, r.Offset)
-		case r.Size != a.Size || r.QueueOffset != a.QueueOffset:
+		case record.Offset != ack.Offset:
+			v.add("%v was acknowledged at log offset %d, but is stored at %d", ack.ID, ack.Offset, record.Offset)
+		case record.Size != ack.Size || record.QueueOffset != ack.QueueOffset:
 			v.add("%v at log offset %d has size %d and queue offset %d, but was acknowledged with size %d and queue offset %d",
-				a.ID, a.Offset, r.Size, r.QueueOffset, a.Size, a.QueueOffset)
+				ack.ID, ack.Offset, record.Size, record.QueueOffset, ack.Size, ack.QueueOffset)
 		case firstLost != nil:
 			v.add("%v at log offset %d survived, but the earlier %v at log offset %d is missing",
-				a.ID, a.Offset, firstLost.ID, firstLost.Offset)
+				ack.ID, ack.Offset, firstLost.ID, firstLost.Offset)
 		}
 	}
 	return lost

@@ -89,7 +89,7 @@ func TestCompare_ReportsEachKindOfViolation(t *testing.T) {
 			return lost(r)
 		}, "message 1 of worker 64 is lost"},
 		"lost although its put waited for the sync": {func(_ *ledger, r []storedRecord, h *history) []storedRecord {
-			h.Session, h.waited = Session{Ending: endPower}, 200
+			h.Session, h.syncedPutEnd = Session{Ending: endPower}, 200
 			return lost(r)
 		}, "message 1 of worker 64 is lost"},
 		"gap": {func(_ *ledger, r []storedRecord, h *history) []storedRecord {
@@ -162,7 +162,7 @@ func TestCompare_RequiresRecoveredMessagesToSurvive(t *testing.T) {
 		h.Session = Session{Ending: endPower}
 		var v violations
 		powerFails := childSpec{Round: 2, Number: 1, Session: Session{Ending: endPower}}
-		compare(&v, l, records[:1], []*history{h, {childSpec: powerFails, recovered: recovered}})
+		compare(&v, l, records[:1], []*history{h, {childSpec: powerFails, recoveredEnd: recovered}})
 		if len(v) != want {
 			t.Errorf("recovered up to offset %d: got violations %q, want %d of them", recovered, v, want)
 		}

@@ -81,18 +81,19 @@ var (
 
 const bornTimestampMs = 1_700_000_000_000
 
-// ordinary generates the message with the given ID, without its traits.
-func (c *content) ordinary(id messageID) *message.Message {
-	var head [32]byte
+// baseMessage generates the message with the given ID, without the optional properties for a delay,
+// for not waiting and for padding.
+func (c *content) baseMessage(id messageID) *message.Message {
+	var head [32]byte // both the random seed and the start of the body
 	binary.BigEndian.PutUint64(head[:], c.seed)
 	binary.BigEndian.PutUint32(head[workerAt:], id.Worker)
 	binary.BigEndian.PutUint64(head[sequenceAt:], id.Sequence)
 	source := rand.NewChaCha8(head)
 	random := rand.New(source)
 
-	span := bodySizes[random.IntN(len(bodySizes))]
-	least, most := span[0], span[1]
-	body := make([]byte, least+random.IntN(most-least+1))
+	sizeRange := bodySizes[random.IntN(len(bodySizes))]
+	minBytes, maxBytes := sizeRange[0], sizeRange[1]
+	body := make([]byte, minBytes+random.IntN(maxBytes-minBytes+1))
 	binary.BigEndian.PutUint32(head[lengthAt:], uint32(len(body)*c.scale()))
 	copy(body, head[:bodyHeadBytes])
 	_, _ = source.Read(body[bodyHeadBytes:]) // never fails
@@ -184,7 +185,7 @@ var longProperty = property("padding", strings.Repeat("p", 1200))
 
 // message generates the message with the given ID. The caller owns the result.
 func (c *content) message(id messageID) *message.Message {
-	m := c.ordinary(id)
+	m := c.baseMessage(id)
 	t := c.traits(id)
 	if t.long {
 		m.Properties = append(m.Properties, longProperty...)
@@ -239,25 +240,25 @@ func (c *content) identify(rec *message.Record) (storedRecord, error) {
 		return r, fmt.Errorf("the record's body (%d bytes) matches no generated message", len(rec.Body))
 	}
 	r.ID = id
-	m := c.message(r.ID)
-	queue := engine.QueueName{Topic: m.Topic, ID: m.QueueID}
+	want := c.message(r.ID)
+	wantQueue := engine.QueueName{Topic: want.Topic, ID: want.QueueID}
 	if t := c.traits(r.ID); t.delay > 0 {
 		r.Kind = delivered
 		if r.Queue.Topic == message.ScheduleTopic {
 			r.Kind = waiting
-			queue = engine.QueueName{Topic: message.ScheduleTopic, ID: int32(t.delay - 1)}
+			wantQueue = engine.QueueName{Topic: message.ScheduleTopic, ID: int32(t.delay - 1)}
 		}
 	}
-	added, ok := bytes.CutPrefix(rec.Properties, m.Properties)
+	addedProperties, keepsProperties := bytes.CutPrefix(rec.Properties, want.Properties)
 	switch {
-	case r.Queue != queue:
-		return r, fmt.Errorf("%v is in queue %v, but was put to queue %v", r.ID, r.Queue, queue)
-	case !bytes.Equal(rec.Body, m.Body):
+	case r.Queue != wantQueue:
+		return r, fmt.Errorf("%v is in queue %v, but was put to queue %v", r.ID, r.Queue, wantQueue)
+	case !bytes.Equal(rec.Body, want.Body):
 		return r, fmt.Errorf("%v has a different body from the one that was put", r.ID)
-	case !ok:
-		return r, fmt.Errorf("%v has properties %q, but was put with %q", r.ID, rec.Properties, m.Properties)
+	case !keepsProperties:
+		return r, fmt.Errorf("%v has properties %q, but was put with %q", r.ID, rec.Properties, want.Properties)
 	}
-	for name := range message.Properties(added).All() {
+	for name := range message.Properties(addedProperties).All() {
 		if !storeMayAdd(string(name), r.Kind) {
 			return r, fmt.Errorf("%v has the unexpected property %s", r.ID, name)
 		}

@@ -31,52 +31,54 @@ const (
 	verifiedFiles = 3
 )
 
-// corrupt applies the round's corruption to the closed store, checks what readers get, and restores
-// the original bytes. It does nothing while the log has no old file, or if Open would read the place.
-func (r *run) corrupt(ctx context.Context, v *violations, round Round, o engine.Options) error {
+// checkCorruption corrupts a random old record of the closed store as the round plans. It then
+// opens the store, checks the reads of all records in that log file, and restores the original
+// bytes. It does nothing if the log has no old file yet, or if Open would read the corrupt range.
+func (r *run) checkCorruption(ctx context.Context, v *violations, round Round, o engine.Options) error {
 	fileBytes := o.CommitLogFileBytes
-	old := r.ledger.oldRecords(fileBytes)
-	if round.Corruption == "" || len(old) == 0 {
+	oldRecords := r.ledger.oldRecords(fileBytes)
+	if round.Corruption == "" || len(oldRecords) == 0 {
 		return nil
 	}
 	rng := rand.New(rand.NewPCG(r.Seed, uint64(round.Number)))
-	victim := old[rng.IntN(len(old))]
+	victim := oldRecords[rng.IntN(len(oldRecords))]
 	base := victim.Offset / fileBytes * fileBytes
 	path := logFile(r.dir.store(), base)
-	file, err := os.ReadFile(path)
+	fileData, err := os.ReadFile(path)
 	if err != nil {
 		return err
 	}
 	body := r.content.message(victim.ID).Body
-	at := victim.Offset - base
-	at += int64(bytes.Index(file[at:], body) + rng.IntN(len(body)))
-	changed := []byte{^file[at]}
+	recordStart := victim.Offset - base
+	bodyStart := recordStart + int64(bytes.Index(fileData[recordStart:], body))
+	position := bodyStart + int64(rng.IntN(len(body)))
+	corruptBytes := []byte{^fileData[position]}
 	if round.Corruption == blockZeroed {
-		at = at / blockBytes * blockBytes
-		changed = make([]byte, blockBytes)
+		position = position / blockBytes * blockBytes
+		corruptBytes = make([]byte, blockBytes)
 	}
-	original := file[at:][:len(changed)]
-	from := base + at
-	to := from + int64(len(changed))
-	if between, err := betweenIndexFiles(r.dir.store(), from, to); between || err != nil {
+	originalBytes := fileData[position:][:len(corruptBytes)]
+	from := base + position
+	to := from + int64(len(corruptBytes))
+	if readByOpen, err := betweenIndexFiles(r.dir.store(), from, to); readByOpen || err != nil {
 		return err
 	}
-	if err := overwrite(path, at, changed); err != nil {
+	if err := overwrite(path, position, corruptBytes); err != nil {
 		return err
 	}
 	r.summary.Disturbances[string(round.Corruption)]++
-	return r.open(ctx, v, o, func(c *checker) error {
-		for _, record := range old {
+	return r.checkWithTimeout(ctx, v, o, func(c *checker) error {
+		for _, record := range oldRecords {
 			if record.Offset/fileBytes == base/fileBytes {
 				overlaps := record.Offset < to && record.end() > from
 				c.checkNearCorruption(record, overlaps)
 			}
 		}
-		return overwrite(path, at, original) // before the audit
+		return overwrite(path, position, originalBytes) // before the audit
 	})
 }
 
-// oldRecords returns the remaining records in the files that Open does not verify.
+// oldRecords returns the unexpired records in the log files that are too old for Open to verify.
 func (l *ledger) oldRecords(fileBytes int64) []storedRecord {
 	live := l.Records[l.firstLive():]
 	firstVerifiedFile := l.end()/fileBytes - verifiedFiles
@@ -91,21 +93,21 @@ func (l *ledger) oldRecords(fileBytes int64) []storedRecord {
 // of one index file to the first of the next. Open reads those ranges to detect a missing index file,
 // and fails if it finds corruption there.
 func betweenIndexFiles(store string, from, to int64) (between bool, err error) {
-	var last int64
+	var previousEnd int64
 	err = audit.Dump{}.Index(store, func(line fmt.Stringer) error {
 		file := line.(audit.IndexLine)
-		if from < file.BeginPhysical && to > last {
+		if from < file.BeginPhysical && to > previousEnd {
 			between = true
 		}
-		last = file.EndPhysical
+		previousEnd = file.EndPhysical
 		return nil
 	})
 	return between, err
 }
 
-// checkNearCorruption reads a record of a corrupt file by queue, by log offset and by key. If the
-// record overlaps the corruption, either its body is intact or every read reports the corruption.
-// Otherwise it must be intact as a whole.
+// checkNearCorruption reads a record of a corrupt log file through its queue. A record that
+// overlaps the corruption must either have an intact body, or be reported as corrupt by Get, At and
+// Query. Any other record must be completely intact.
 func (c *checker) checkNearCorruption(want storedRecord, overlaps bool) {
 	var got engine.GetResult
 	defer got.Release()

@@ -21,14 +21,14 @@ func (d directory) image() image {
 	return image{Store: d.store(), Dir: filepath.Join(string(d), "image")}
 }
 
-// before returns the path of the snapshot taken before the given round of the crash test.
-func (d directory) before(round int) string {
+// snapshotPath returns the path of the snapshot taken before the given round of the crash test.
+func (d directory) snapshotPath(round int) string {
 	return filepath.Join(string(d), "before-"+strconv.Itoa(round))
 }
 
-// violation returns the path where the store is kept for inspection if it fails the check in the
-// given test round.
-func (d directory) violation(round int) string {
+// violationPath returns the path where the store is kept for inspection if it fails the check in
+// the given test round.
+func (d directory) violationPath(round int) string {
 	return filepath.Join(string(d), "violation-"+strconv.Itoa(round))
 }
 
@@ -54,15 +54,15 @@ func (d directory) start(seed uint64, round int) (int, *ledger, error) {
 		l := newLedger(seed)
 		return round, l, errors.Join(os.Mkdir(d.store(), 0o755), d.saveSnapshot(round, l))
 	}
-	last := d.lastSnapshot(entries)
+	lastRound := d.lastSnapshot(entries)
 	if round == 0 {
-		round = last
+		round = lastRound
 	}
-	if last == 0 || !exists(d.before(round)) {
+	if lastRound == 0 || !exists(d.snapshotPath(round)) {
 		return 0, nil, fmt.Errorf("%w: to start at round %d, %s must be empty or hold the snapshot \"before-%d\" from an earlier test",
 			ErrDirectory, round, d, round)
 	}
-	l, err := readLedger(filepath.Join(d.before(round), "ledger"))
+	l, err := readLedger(filepath.Join(d.snapshotPath(round), "ledger"))
 	switch {
 	case err != nil:
 		return 0, nil, err
@@ -70,9 +70,10 @@ func (d directory) start(seed uint64, round int) (int, *ledger, error) {
 		return 0, nil, fmt.Errorf("%w: the earlier test in %s used seed %d, but seed %d was requested",
 			ErrDirectory, d, l.Seed, seed)
 	}
+	// Restore the store from the snapshot, and discard the snapshot of the following round.
 	return round, l, errors.Join(
-		os.RemoveAll(d.before(round+1)),
-		copyTree(filepath.Join(d.before(round), "store"), d.store()),
+		os.RemoveAll(d.snapshotPath(round+1)),
+		copyTree(filepath.Join(d.snapshotPath(round), "store"), d.store()),
 	)
 }
 
@@ -81,7 +82,7 @@ func (d directory) lastSnapshot(entries []fs.DirEntry) (last int) {
 	for _, e := range entries {
 		var round int
 		_, err := fmt.Sscanf(e.Name(), "before-%d", &round)
-		if err == nil && e.Name() == filepath.Base(d.before(round)) { // not a partial one
+		if err == nil && e.Name() == filepath.Base(d.snapshotPath(round)) { // not a partial one
 			last = max(last, round)
 		}
 	}
@@ -91,11 +92,11 @@ func (d directory) lastSnapshot(entries []fs.DirEntry) (last int) {
 // saveSnapshot copies the store and the list of verified records before a test round, so that the
 // round can be repeated. Only this snapshot and the previous one are kept.
 func (d directory) saveSnapshot(round int, l *ledger) error {
-	partial := d.before(round) + ".partial"
+	partial := d.snapshotPath(round) + ".partial"
 	err := errors.Join(
 		os.RemoveAll(partial),
-		os.RemoveAll(d.before(round)),
-		os.RemoveAll(d.before(round-2)),
+		os.RemoveAll(d.snapshotPath(round)),
+		os.RemoveAll(d.snapshotPath(round-2)),
 		os.Mkdir(partial, 0o755),
 	)
 	if err != nil {
@@ -107,7 +108,7 @@ func (d directory) saveSnapshot(round int, l *ledger) error {
 	if err := l.write(filepath.Join(partial, "ledger")); err != nil {
 		return err
 	}
-	return os.Rename(partial, d.before(round))
+	return os.Rename(partial, d.snapshotPath(round))
 }
 
 // replaceWithClone replaces the store with the files that survived a simulated power failure. All
@@ -118,7 +119,7 @@ func (d directory) replaceWithClone() error {
 
 // keepFailedStore moves a store that failed its check to the directory violation-ROUND.
 func (d directory) keepFailedStore(round int) error {
-	err := errors.Join(os.RemoveAll(d.violation(round)), os.Rename(d.store(), d.violation(round)))
+	err := errors.Join(os.RemoveAll(d.violationPath(round)), os.Rename(d.store(), d.violationPath(round)))
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return fmt.Errorf("torture: %w", err)
 	}

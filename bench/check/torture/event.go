@@ -51,7 +51,7 @@ func (p put) end() int64 { return p.Offset + p.Size }
 type reporter struct {
 	mu    sync.Mutex
 	out   *json.Encoder // guarded by mu
-	noted sync.Map      // the conditions that note has reported
+	noted sync.Map      // the conditions that noteIf has reported
 }
 
 func newReporter(w io.Writer) *reporter { return &reporter{out: json.NewEncoder(w)} }
@@ -64,23 +64,24 @@ func (r *reporter) report(e event) {
 	_ = r.out.Encode(e)
 }
 
-// reportLast calls last and sends the event that it returns. From the start of that call, all other
-// reports block forever.
-func (r *reporter) reportLast(last func() event) {
+// reportLast calls makeEvent and sends the result as the final event of the process. It never
+// unlocks r.mu, so all other reports block from before that call until the process exits.
+func (r *reporter) reportLast(makeEvent func() event) {
 	r.mu.Lock()
-	_ = r.out.Encode(last())
+	_ = r.out.Encode(makeEvent())
 }
 
 func (r *reporter) violation(format string, args ...any) {
 	r.report(event{Kind: violation, Text: fmt.Sprintf(format, args...)})
 }
 
-// note reports a condition for the summary the first time that it occurs.
-func (r *reporter) note(condition string, occurred bool) {
+// noteIf reports a condition for the summary if occurred is true. Each condition is reported only
+// once.
+func (r *reporter) noteIf(condition string, occurred bool) {
 	if !occurred {
 		return
 	}
-	if _, again := r.noted.LoadOrStore(condition, true); !again {
+	if _, alreadyNoted := r.noted.LoadOrStore(condition, true); !alreadyNoted {
 		r.report(event{Kind: tested, Text: condition})
 	}
 }

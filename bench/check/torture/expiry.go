@@ -16,7 +16,10 @@ const (
 	expiryLogFiles = 2
 )
 
-// planExpiryRound is like planRound, without the faults from which only the log could restore a queue.
+// planExpiryRound returns the plan for a round in which retention deletes records almost at once.
+// Compared with planRound, the sessions put more messages with shorter pauses. There is no file
+// loss, shortage or corruption, because a queue cannot be rebuilt from records that are already
+// deleted.
 func planExpiryRound(seed uint64, number, acks int) Round {
 	r := planRound(seed, number, acks)
 	for i := range r.Sessions {
@@ -31,7 +34,8 @@ func planExpiryRound(seed uint64, number, acks int) Round {
 	return r
 }
 
-// expireQuickly adapts the options to an expiry round. Every other session never syncs all queues.
+// expireQuickly makes the log and the queue files very short. For half of the sessions, it also
+// turns off the periodic sync of all queues.
 func expireQuickly(o *engine.Options, s Session) {
 	o.MaxLogBytes = expiryLogFiles * o.CommitLogFileBytes
 	o.ConsumeQueueFileBytes = expiryQueueFileBytes
@@ -49,57 +53,58 @@ type queuePosition struct {
 	offset int64
 }
 
-// checkExpiry verifies that no queue has lost the offset of a message that had to survive, whether
-// or not it has been deleted, and that the remaining messages are at their offsets.
+// checkExpiry opens the store after an expiry round and checks each acknowledged message that had
+// to survive the crash. No two messages may share a queue offset, and a read at that offset must
+// return the message or report that it has expired.
 func (r *run) checkExpiry(ctx context.Context, v *violations, options engine.Options, sessions []*history) error {
 	if exists(r.dir.store() + "/config/queueEnds.json") {
 		r.summary.Disturbances["a queue lost its last record before it was synced"]++
 	}
 	options.ConsumeQueueFileBytes = expiryQueueFileBytes
-	return r.open(ctx, v, options, func(c *checker) error {
-		used := make(map[queuePosition]messageID)
+	return r.checkWithTimeout(ctx, v, options, func(c *checker) error {
+		messageAt := make(map[queuePosition]messageID)
 		snapshot := c.store.Snapshot()
 		logStart := snapshot.CommitLog.MinOffset
-		// This check has recovered the store too, like one more session.
-		later := append(slices.Clone(sessions), &history{recovered: snapshot.Recovery.EndOffset})
-		for i, h := range sessions {
-			required := h.requiredAfter(later[i+1:])
+		// Opening the store for this check ran recovery, so the check counts as a last session.
+		withCheck := append(slices.Clone(sessions), &history{recoveredEnd: snapshot.Recovery.EndOffset})
+		for i, session := range sessions {
+			requiredEnd := session.requiredEndAfter(withCheck[i+1:])
 			lost := 0
-			for _, a := range h.acks {
-				if a.end() > required {
+			for _, ack := range session.acks {
+				if ack.end() > requiredEnd {
 					lost++
 					continue
 				}
-				m := r.content.ordinary(a.ID)
-				at := queuePosition{engine.QueueName{Topic: m.Topic, ID: m.QueueID}, a.QueueOffset}
-				if other, ok := used[at]; ok {
-					v.add("%v and %v both got offset %d of queue %v", other, a.ID, at.offset, at.queue)
+				m := r.content.baseMessage(ack.ID)
+				position := queuePosition{engine.QueueName{Topic: m.Topic, ID: m.QueueID}, ack.QueueOffset}
+				if other, ok := messageAt[position]; ok {
+					v.add("%v and %v both got offset %d of queue %v", other, ack.ID, position.offset, position.queue)
 				}
-				used[at] = a.ID
-				c.checkStoredOrExpired(a, at, logStart)
-				if a.Offset < logStart {
+				messageAt[position] = ack.ID
+				c.checkStoredOrExpired(ack, position, logStart)
+				if ack.Offset < logStart {
 					r.summary.Deleted++
 				}
 			}
-			r.summary.count(h, lost)
+			r.summary.addSession(session, lost)
 		}
 		return nil
 	})
 }
 
 // checkStoredOrExpired reads the queue position of an acknowledged put. The read must return the
-// message or, if that lies before the start of the log, report that the offset is too small.
-func (c *checker) checkStoredOrExpired(a put, at queuePosition, logStart int64) {
+// message, or OffsetTooSmall if the message lies before the start of the log.
+func (c *checker) checkStoredOrExpired(ack put, at queuePosition, logStart int64) {
 	var got engine.GetResult
 	defer got.Release()
 	err := c.store.Get(&got, at.queue.Topic, at.queue.ID, at.offset, 1, nil)
 	c.counts.ByQueue++
-	ok := got.Status == engine.OffsetTooSmall
-	if a.Offset >= logStart {
-		ok = got.Status == engine.Found && got.Messages[0].PhysicalOffset == a.Offset
+	asExpected := got.Status == engine.OffsetTooSmall
+	if ack.Offset >= logStart {
+		asExpected = got.Status == engine.Found && got.Messages[0].PhysicalOffset == ack.Offset
 	}
-	if err != nil || !ok {
+	if err != nil || !asExpected {
 		c.add("%v at log offset %d has offset %d of queue %v, but a read there returned status %v, offset range %d to %d, error %v; the log starts at %d",
-			a.ID, a.Offset, at.offset, at.queue, got.Status, got.Min, got.Max, err, logStart)
+			ack.ID, ack.Offset, at.offset, at.queue, got.Status, got.Min, got.Max, err, logStart)
 	}
 }

@@ -15,29 +15,30 @@ func allowAll(mmaptest.Op, string) error { return nil }
 // powerOff returns a fault rule that simulates a power failure at the given disk call, counting
 // from 1. That call and all later ones block forever. The returned channel is closed when the power
 // fails.
-func powerOff(calls int) (r mmaptest.Rule, off <-chan struct{}) {
+func powerOff(failingCall int) (rule mmaptest.Rule, off <-chan struct{}) {
 	failed := make(chan struct{})
 	fail := sync.OnceFunc(func() { close(failed) })
 	var count atomic.Int64
-	return func(op mmaptest.Op, _ string) error {
-		if !op.MemoryOnly() && count.Add(1) >= int64(calls) {
+	rule = func(op mmaptest.Op, _ string) error {
+		if !op.MemoryOnly() && count.Add(1) >= int64(failingCall) {
 			fail()
 			select {}
 		}
 		return nil
-	}, failed
+	}
+	return rule, failed
 }
 
 // diskFull returns a fault rule that makes the given number of file allocations fail with ENOSPC.
 // It adds each failure to the given counter. If files are sparse, writes fail too, because a sparse
 // file gets its blocks when it is written.
-func diskFull(times int, sparse bool, failed *atomic.Int64) mmaptest.Rule {
+func diskFull(callsToFail int, sparse bool, failures *atomic.Int64) mmaptest.Rule {
 	var count atomic.Int64
 	return func(op mmaptest.Op, _ string) error {
 		fillsHole := sparse && op == mmaptest.OpWrite
 		needsSpace := op == mmaptest.OpAllocate || fillsHole
-		if needsSpace && count.Add(1) <= int64(times) {
-			failed.Add(1)
+		if needsSpace && count.Add(1) <= int64(callsToFail) {
+			failures.Add(1)
 			return syscall.ENOSPC
 		}
 		return nil
@@ -49,10 +50,10 @@ func isSync(op mmaptest.Op) bool { return op == mmaptest.OpSync || op == mmaptes
 
 // syncFails returns a fault rule that makes syncs of commit log files fail with EIO. The argument
 // is the number of the first sync to fail, counting from 1.
-func syncFails(calls int) mmaptest.Rule {
+func syncFails(firstFailingSync int) mmaptest.Rule {
 	var count atomic.Int64
 	return func(op mmaptest.Op, path string) error {
-		if isSync(op) && strings.Contains(path, "commitlog") && count.Add(1) >= int64(calls) {
+		if isSync(op) && strings.Contains(path, "commitlog") && count.Add(1) >= int64(firstFailingSync) {
 			return syscall.EIO
 		}
 		return nil

@@ -38,29 +38,29 @@ var fileLosses = []FileLoss{
 // loseFiles deletes or truncates index or consume queue files, both in the store and in the copy of
 // its synced data. It returns the number of files affected, which is zero if the store has no such
 // files yet, or if the chosen queue could not be rebuilt.
-func (i image) loseFiles(loss FileLoss, rng *rand.Rand) (files int, err error) {
+func (i image) loseFiles(loss FileLoss, rng *rand.Rand) (lostCount int, err error) {
 	dir := "consumequeue"
 	if strings.HasPrefix(string(loss), "index") {
 		dir = "index"
 	}
-	var all []string
+	var paths []string
 	err = filepath.WalkDir(filepath.Join(i.Store, dir), func(path string, e fs.DirEntry, err error) error {
 		if err == nil && e.Type().IsRegular() {
-			all = append(all, path)
+			paths = append(paths, path)
 		}
 		return err
 	})
-	if errors.Is(err, fs.ErrNotExist) || len(all) == 0 {
+	if errors.Is(err, fs.ErrNotExist) || len(paths) == 0 {
 		return 0, nil
 	}
 	if err != nil {
 		return 0, fmt.Errorf("torture: %s: %w", loss, err)
 	}
-	chosen := all[rng.IntN(len(all))]
+	chosen := paths[rng.IntN(len(paths))]
 	if dir == "consumequeue" && !i.rebuildable(filepath.Dir(chosen)) {
 		return 0, nil
 	}
-	for _, path := range all {
+	for _, path := range paths {
 		if !loss.affects(path, chosen) {
 			continue
 		}
@@ -72,9 +72,9 @@ func (i image) loseFiles(loss FileLoss, rng *rand.Rand) (files int, err error) {
 		if err != nil {
 			return 0, fmt.Errorf("torture: %s: %w", loss, err)
 		}
-		files++
+		lostCount++
 	}
-	return files, nil
+	return lostCount, nil
 }
 
 // affects reports whether the file at path is lost, given the file that was chosen at random.
@@ -124,12 +124,12 @@ func (i image) truncate(path string, rng *rand.Rand) error {
 		return err
 	}
 	size := rng.Int64N(max(info.Size(), 1))
-	durable, err := i.content(f)
+	copyPath, err := i.copyPath(f)
 	if err := errors.Join(err, f.Truncate(size)); err != nil {
 		return err
 	}
-	if info, err := os.Stat(durable); err == nil && info.Size() > size {
-		return os.Truncate(durable, size)
+	if info, err := os.Stat(copyPath); err == nil && info.Size() > size {
+		return os.Truncate(copyPath, size)
 	}
 	return nil
 }

@@ -10,7 +10,6 @@ import (
 	"math/rand/v2"
 	"os"
 	"path/filepath"
-	"slices"
 	"time"
 
 	"commitlab/engine"
@@ -57,25 +56,25 @@ func operatorOptions() engine.Options {
 // corrupts one queue entry and one index item.
 func writeFixture(dir, command string, rng *rand.Rand) (*fixture, error) {
 	f := &fixture{dir: dir, command: command}
-	o := operatorOptions()
-	o.CommitLogFileBytes = fixtureFileBytes
-	o.ConsumeQueueFileBytes = 400
-	o.ConsumeQueueExtFileBytes = 1000
-	o.IndexSlots = 50
-	o.IndexItems = 150
-	o.DelayLevels = "1h 2h"
-	o.AppendCRC = false
-	o.DisableDispatch = true
-	o.ConsumeQueueExt = rng.IntN(2) == 1
-	if err := errors.Join(os.RemoveAll(dir), f.put(o, rng, "old", "kept", topicToDelete)); err != nil {
+	options := operatorOptions()
+	options.CommitLogFileBytes = fixtureFileBytes
+	options.ConsumeQueueFileBytes = 400
+	options.ConsumeQueueExtFileBytes = 1000
+	options.IndexSlots = 50
+	options.IndexItems = 150
+	options.DelayLevels = "1h 2h"
+	options.AppendCRC = false
+	options.DisableDispatch = true
+	options.ConsumeQueueExt = rng.IntN(2) == 1
+	if err := errors.Join(os.RemoveAll(dir), f.put(options, rng, "old", "kept", topicToDelete)); err != nil {
 		return nil, err
 	}
 	// Nothing is dispatched yet, so the queues and the index will get the changed store times.
 	if err := f.backdate(); err != nil {
 		return nil, err
 	}
-	o.DisableDispatch = false
-	err := f.put(o, rng, "kept", topicToDelete, message.ScheduleTopic)
+	options.DisableDispatch = false
+	err := f.put(options, rng, "kept", topicToDelete, message.ScheduleTopic)
 	if err != nil {
 		return nil, err
 	}
@@ -84,7 +83,7 @@ func writeFixture(dir, command string, rng *rand.Rand) (*fixture, error) {
 		return nil, err
 	}
 	if command == repair {
-		return f, f.corrupt(o.IndexSlots)
+		return f, f.corrupt(options.IndexSlots)
 	}
 	return f, nil
 }
@@ -176,7 +175,7 @@ func overwrite(path string, at int64, b []byte) error {
 // check opens the store after a maintenance command was killed, and reports whether the command
 // took full effect. The test fails unless the store is in the state from either before or after the
 // command. For delete-expired, a partial deletion counts as the state before.
-func (f *fixture) check(ctx context.Context, v *violations, counts *Checks) (done bool, err error) {
+func (f *fixture) check(ctx context.Context, v *violations, counts *Checks) (tookEffect bool, err error) {
 	o := operatorOptions()
 	if exists(enginetest.Layout(f.dir).ConsumeQueueExt()) {
 		o.ConsumeQueueExt = true
@@ -187,14 +186,19 @@ func (f *fixture) check(ctx context.Context, v *violations, counts *Checks) (don
 		return false, nil
 	}
 	logMin := s.Snapshot().CommitLog.MinOffset
-	deleted := !slices.ContainsFunc(s.Queues(), func(q engine.QueueName) bool { return q.Topic == topicToDelete })
+	topicDeleted := true
+	for _, q := range s.Queues() {
+		if q.Topic == topicToDelete {
+			topicDeleted = false
+		}
+	}
 	lostFiles := logMin > 0 && f.command != deleteExpired
-	lostTopic := deleted && f.command != deleteTopic
+	lostTopic := topicDeleted && f.command != deleteTopic
 	if logMin > f.keepFrom || lostFiles || lostTopic {
 		v.add("the command deleted too much: the commit log starts at offset %d, unexpired files start at %d, topic %s deleted: %t",
-			logMin, f.keepFrom, topicToDelete, deleted)
+			logMin, f.keepFrom, topicToDelete, topicDeleted)
 	}
-	unindexed := f.read(v, counts, s, logMin, deleted)
+	unindexed := f.checkMessages(v, counts, s, logMin, topicDeleted)
 	if err := s.Close(); err != nil {
 		v.add("cannot close the store: %v", err)
 	}
@@ -209,10 +213,11 @@ func (f *fixture) check(ctx context.Context, v *violations, counts *Checks) (don
 		return false, err
 	}
 	counts.Audits++
-	corrupt := func(part audit.Part) bool {
-		return slices.ContainsFunc(report.Faults, func(f audit.Fault) bool { return f.Part == part })
+	hasFaultIn := make(map[audit.Part]bool)
+	for _, fault := range report.Faults {
+		hasFaultIn[fault.Part] = true
 	}
-	unrepaired := corrupt(audit.ConsumeQueue) && corrupt(audit.Index) && unindexed == 1
+	unrepaired := hasFaultIn[audit.ConsumeQueue] && hasFaultIn[audit.Index] && unindexed == 1
 	if f.command == repair && unrepaired {
 		return false, nil // the corruption from writeFixture is unchanged
 	}
@@ -220,7 +225,8 @@ func (f *fixture) check(ctx context.Context, v *violations, counts *Checks) (don
 		v.add("the killed command left the store partly changed: %d messages are not found by key; problems found by the file audit: %v",
 			unindexed, report.Faults)
 	}
-	return f.command == repair || deleted || logMin == f.keepFrom, nil
+	expiredFilesDeleted := logMin == f.keepFrom
+	return f.command == repair || topicDeleted || expiredFilesDeleted, nil
 }
 
 // checkDeliveryTimes checks that every delayed message is still due at its original time.
@@ -237,16 +243,18 @@ func (f *fixture) checkDeliveryTimes(v *violations) error {
 	return nil
 }
 
-// read checks that every message at or after the given log offset can be read from its queue. It
-// also checks the next offset of every queue. It returns the number of messages that a query by key
-// does not find.
-func (f *fixture) read(v *violations, counts *Checks, s *engine.Store, logMin int64, deleted bool) (unindexed int) {
-	next := make(map[engine.QueueName]int64)
+// checkMessages checks that every message at or after the given log offset can be read from its
+// queue. It also checks the next offset of every queue. It returns the number of messages that a
+// query by key does not find.
+func (f *fixture) checkMessages(
+	v *violations, counts *Checks, s *engine.Store, logMin int64, topicDeleted bool,
+) (unindexed int) {
+	nextOffsets := make(map[engine.QueueName]int64)
 	for _, m := range f.messages {
-		if deleted && m.Topic == topicToDelete {
+		if topicDeleted && m.Topic == topicToDelete {
 			continue
 		}
-		next[m.QueueName] = m.QueueOffset + 1
+		nextOffsets[m.QueueName] = m.QueueOffset + 1
 		if m.PhysicalOffset < logMin {
 			continue
 		}
@@ -269,7 +277,7 @@ func (f *fixture) read(v *violations, counts *Checks, s *engine.Store, logMin in
 		counts.ByQueue++
 		counts.ByKey++
 	}
-	for q, want := range next {
+	for q, want := range nextOffsets {
 		if _, got := s.QueueBounds(q.Topic, q.ID); got != want {
 			v.add("the next offset of queue %v is %d, want %d", q, got, want)
 		}

@@ -11,9 +11,9 @@ type history struct {
 	acks               []put
 	batches            [][]put  // every batch that was sent
 	conditions         []string // conditions that the child process has tested
-	waited             int64    // end offset of the last acknowledged put that waited for a sync
+	syncedPutEnd       int64    // end offset of the last acknowledged put that waited for a sync
 	committed, flushed int64    // last reported committed and flushed log offsets
-	recovered          int64    // end of the commit log after recovery, or -1 if Open never finished
+	recoveredEnd       int64    // end of the commit log after recovery, or -1 if Open never finished
 
 	closed, cloned, dying bool // whether these events were reported
 }
@@ -32,11 +32,11 @@ func (h *history) add(e event, c *content) {
 			}
 			h.acks = append(h.acks, p)
 			if !h.async && !c.traits(p.ID).noWait {
-				h.waited = max(h.waited, p.end())
+				h.syncedPutEnd = max(h.syncedPutEnd, p.end())
 			}
 		}
 	case opened:
-		h.recovered, h.committed, h.flushed = e.Committed, e.Committed, e.Committed
+		h.recoveredEnd, h.committed, h.flushed = e.Committed, e.Committed, e.Committed
 	case watermark:
 		h.committed = max(h.committed, e.Committed)
 		h.flushed = max(h.flushed, e.Flushed)
@@ -59,38 +59,38 @@ func (h *history) ackedEnd() (end int64) {
 	return end
 }
 
-// durable returns the log offset up to which every acknowledged message is known to be on disk.
-func (h *history) durable() int64 {
+// durableEnd returns the log offset up to which every acknowledged message is known to be on disk.
+func (h *history) durableEnd() int64 {
 	if h.closed {
 		return h.ackedEnd()
 	}
-	return max(h.waited, h.flushed)
+	return max(h.syncedPutEnd, h.flushed)
 }
 
-// required returns the log offset up to which every acknowledged message must survive the crash or
-// shutdown of this child process.
-func (h *history) required() int64 {
+// requiredEnd returns the log offset up to which every acknowledged message must survive the crash
+// or shutdown of this child process.
+func (h *history) requiredEnd() int64 {
 	switch {
-	case !h.Session.keepsCache():
-		return h.durable()
-	case h.buffers && !h.closed:
-		return max(h.waited, h.committed)
+	case !h.Session.keepsCache(): // a power failure loses the page cache
+		return h.durableEnd()
+	case h.buffers && !h.closed: // a kill loses the transient buffers
+		return max(h.syncedPutEnd, h.committed)
 	}
 	return h.ackedEnd()
 }
 
-// requiredAfter returns the log offset up to which this child process's acknowledged messages must
-// survive, given the processes that opened the store after it. Messages that a later process
+// requiredEndAfter returns the log offset up to which this child process's acknowledged messages
+// must survive, given the processes that opened the store after it. Messages that a later process
 // recovered must survive permanently. Unsynced messages may be lost if power fails before any
 // recovery completes.
-func (h *history) requiredAfter(later []*history) int64 {
-	required := h.required()
+func (h *history) requiredEndAfter(later []*history) int64 {
+	required := h.requiredEnd()
 	for _, next := range later {
-		if next.recovered >= 0 {
-			return max(required, next.recovered)
+		if next.recoveredEnd >= 0 {
+			return max(required, next.recoveredEnd)
 		}
 		if !next.Session.keepsCache() {
-			required = min(required, h.durable())
+			required = min(required, h.durableEnd())
 		}
 	}
 	return required
@@ -100,7 +100,7 @@ func (h *history) requiredAfter(later []*history) int64 {
 // of the later processes had recovered the store.
 func (h *history) losesCache(later []*history) bool {
 	for _, next := range later {
-		if next.recovered >= 0 {
+		if next.recoveredEnd >= 0 {
 			break
 		}
 		if !next.Session.keepsCache() {

@@ -24,8 +24,8 @@ type image struct {
 	Dir string `json:"dir"`
 }
 
-// content returns the path of the file that holds the synced data of f.
-func (i image) content(f *os.File) (string, error) {
+// copyPath returns the path of the file that holds the synced data of f.
+func (i image) copyPath(f *os.File) (string, error) {
 	info, err := f.Stat()
 	if err != nil {
 		return "", err
@@ -34,9 +34,9 @@ func (i image) content(f *os.File) (string, error) {
 	return filepath.Join(i.Dir, "content", strconv.FormatUint(inode, 10)), nil
 }
 
-// marker returns the path of the empty file which records that the directory entry for path is
+// markerPath returns the path of the empty file which records that the directory entry for path is
 // durable.
-func (i image) marker(path string) string {
+func (i image) markerPath(path string) string {
 	relative, err := filepath.Rel(i.Store, path)
 	if err != nil {
 		panic(err) // the store never uses paths outside its directory
@@ -53,10 +53,10 @@ func (i image) create() error {
 	if err := os.MkdirAll(filepath.Join(i.Dir, "content"), 0o755); err != nil {
 		return err
 	}
-	return i.files(func(path string, f *os.File) error {
-		durable, err := i.content(f)
+	return i.eachFile(func(path string, f *os.File) error {
+		copyPath, err := i.copyPath(f)
 		content, readErr := io.ReadAll(f)
-		return errors.Join(err, readErr, writeFile(durable, content), writeFile(i.marker(path), nil))
+		return errors.Join(err, readErr, writeFile(copyPath, content), writeFile(i.markerPath(path), nil))
 	})
 }
 
@@ -64,53 +64,59 @@ func writeFile(path string, content []byte) error {
 	return errors.Join(os.MkdirAll(filepath.Dir(path), 0o755), os.WriteFile(path, content, 0o644))
 }
 
-// load initializes the simulated disk h from the saved copy of the store's synced data. Only the
-// data and directory entries in that copy will count as durable.
-func (i image) load(h *mmaptest.Heap) error {
-	// loadFiles loads either the files whose directory entries are durable, or the others.
-	loadFiles := func(durableName bool) error {
-		return i.files(func(path string, f *os.File) error {
-			if i.hasDurableName(path) != durableName {
-				return nil
-			}
-			return i.loadFile(h, f)
-		})
+// load initializes the simulated disk from the saved copy of the store's synced data. Only the data
+// and directory entries in that copy will count as durable.
+func (i image) load(disk *mmaptest.Heap) error {
+	loadIfDurable := func(path string, f *os.File) error {
+		if i.hasDurableName(path) {
+			return i.loadFile(disk, f)
+		}
+		return nil
 	}
-	// SyncDir makes only the files loaded so far durable in their directories.
-	syncDir := func(path string, _ *os.File) error { return h.SyncDir(filepath.Dir(path)) }
-	return errors.Join(loadFiles(true), i.files(syncDir), loadFiles(false))
+	syncDir := func(path string, _ *os.File) error { return disk.SyncDir(filepath.Dir(path)) }
+	loadRemaining := func(path string, f *os.File) error {
+		if i.hasDurableName(path) {
+			return nil
+		}
+		return i.loadFile(disk, f)
+	}
+	// The order matters: SyncDir makes the names of all files loaded so far durable.
+	return errors.Join(i.eachFile(loadIfDurable), i.eachFile(syncDir), i.eachFile(loadRemaining))
 }
 
-func (i image) hasDurableName(path string) bool { return !exists(i.Dir) || exists(i.marker(path)) }
+// hasDurableName reports whether the directory entry for path has been synced. Without a copy of
+// the synced data, all entries count as synced.
+func (i image) hasDurableName(path string) bool { return !exists(i.Dir) || exists(i.markerPath(path)) }
 
-// loadFile makes the synced content of f durable on h, and leaves its current content unsynced.
-func (i image) loadFile(h *mmaptest.Heap, f *os.File) error {
+// loadFile registers f with the simulated disk. It writes the file's last synced data, syncs the
+// file, and then writes the current data back without a sync.
+func (i image) loadFile(disk *mmaptest.Heap, f *os.File) error {
 	if !exists(i.Dir) {
-		return h.SyncFile(f)
+		return disk.SyncFile(f)
 	}
-	durable, err := i.content(f)
+	copyPath, err := i.copyPath(f)
 	if err != nil {
 		return err
 	}
-	before, err := os.ReadFile(durable)
+	syncedData, err := os.ReadFile(copyPath)
 	if errors.Is(err, fs.ErrNotExist) {
-		return h.Fallocate(f, 0) // register the file without any durable data
+		return disk.Fallocate(f, 0) // register the file without any durable data
 	}
-	cached, readErr := io.ReadAll(f)
+	currentData, readErr := io.ReadAll(f)
 	if err := errors.Join(err, readErr); err != nil {
 		return err
 	}
-	write := func(content []byte) error {
+	setContent := func(content []byte) error {
 		_, err := f.WriteAt(content, 0)
 		return errors.Join(err, f.Truncate(int64(len(content))))
 	}
-	return errors.Join(write(before), h.SyncFile(f), write(cached))
+	return errors.Join(setContent(syncedData), disk.SyncFile(f), setContent(currentData))
 }
 
-// files calls the visit function for each store file that a simulated power failure can affect. It
-// skips files in the store's root and config directories, which are synced as soon as they are
+// eachFile calls the visit function for each store file that a simulated power failure can affect.
+// It skips files in the store's root and config directories, which are synced as soon as they are
 // written.
-func (i image) files(visit func(path string, f *os.File) error) error {
+func (i image) eachFile(visit func(path string, f *os.File) error) error {
 	return filepath.WalkDir(i.Store, func(path string, entry fs.DirEntry, err error) error {
 		if err != nil || entry.IsDir() {
 			return err

@@ -40,8 +40,8 @@ var largeSets = []optionSet{
 }
 
 // planLargeRound is like planRound for a large round. The first session ends anywhere in the first
-// log file or early in the second. With asynchronous flush, its writers sometimes rest just before
-// that, so that the crash finds them slow but still within huge pages.
+// log file or early in the second. With asynchronous flush, the writers sometimes pause shortly
+// before the crash. The store then crashes at a low write rate, while still writing to huge pages.
 func planLargeRound(seed uint64, number int) Round {
 	r := planWith(seed, number, largeSets, func(rng *rand.Rand, session int) int {
 		if session == 0 {
@@ -74,7 +74,7 @@ const (
 	firstStarved  = "no space to allocate blocks of the first log file"
 )
 
-// A firstFile is a Disk that follows how much of the first log file this process has allocated. The
+// A firstFile is a Disk that tracks how much of the first log file this process has allocated. The
 // store cannot rely on what an earlier process did, because a power failure may have undone it.
 type firstFile struct {
 	enginetest.Disk
@@ -88,7 +88,8 @@ func isFirstLogFile(f *os.File) bool {
 	return strings.HasSuffix(f.Name(), filepath.Join("commitlog", fileName(0)))
 }
 
-// Fallocate implements enginetest.Disk.
+// Fallocate implements enginetest.Disk. For the first log file, it also records the allocated size,
+// and notes a failed or extended allocation for the summary.
 func (d *firstFile) Fallocate(f *os.File, size int64) error {
 	err := d.Disk.Fallocate(f, size)
 	if !isFirstLogFile(f) {
@@ -97,10 +98,10 @@ func (d *firstFile) Fallocate(f *os.File, size int64) error {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	if err != nil {
-		d.note(firstStarved, true)
+		d.noteIf(firstStarved, true)
 		return err
 	}
-	d.note(firstExtended, 0 < d.allocated && d.allocated < size)
+	d.noteIf(firstExtended, 0 < d.allocated && d.allocated < size)
 	d.allocated = max(d.allocated, size)
 	return nil
 }

@@ -65,13 +65,13 @@ func readLedger(path string) (*ledger, error) {
 		return nil, fmt.Errorf("torture: %w", err)
 	}
 	defer f.Close()
-	var read ledger
-	if err := gob.NewDecoder(f).Decode(&read); err != nil {
+	var saved ledger
+	if err := gob.NewDecoder(f).Decode(&saved); err != nil {
 		return nil, fmt.Errorf("torture: read %s: %w", path, err)
 	}
-	l := newLedger(read.Seed)
-	l.Min = read.Min
-	l.add(read.Records)
+	l := newLedger(saved.Seed)
+	l.Min = saved.Min
+	l.add(saved.Records)
 	return l, nil
 }
 

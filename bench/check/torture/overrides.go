@@ -35,14 +35,14 @@ var (
 // for their delivery.
 func hasRealDelays(seed uint64, round int) bool { return (uint64(round)^seed)%4 == 0 }
 
-// delayLevelChoices returns the values of the delayLevels option that a round's child processes
-// choose from, and those that its check chooses from.
+// delayLevelChoices returns the possible values of the delayLevels option in a round, for the child
+// processes and for the check. The last value has too few levels for a child process.
 func delayLevelChoices(seed uint64, round int) (forSessions, forCheck []string) {
-	all := quickLevels
+	choices := quickLevels
 	if hasRealDelays(seed, round) {
-		all = slowLevels
+		choices = slowLevels
 	}
-	return all[:len(all)-1], all
+	return choices[:len(choices)-1], choices
 }
 
 // randomOverrides returns random values for the store options that the crash test varies.

@@ -28,9 +28,9 @@ const (
 func runChild(
 	ctx context.Context, v *violations, h *history, c *content, command func(context.Context) *exec.Cmd,
 ) error {
-	limited, cancel := context.WithTimeout(ctx, sessionTimeout)
+	childCtx, cancel := context.WithTimeout(ctx, sessionTimeout)
 	defer cancel()
-	cmd := command(limited)
+	cmd := command(childCtx)
 	cmd.Cancel = func() error { return cmd.Process.Signal(syscall.SIGQUIT) }
 	cmd.WaitDelay = stackTime
 	var stderr bytes.Buffer
@@ -58,23 +58,25 @@ func runChild(
 			}
 		})
 	}
-	inTime := limited.Err() == nil
+	timedOut := childCtx.Err() != nil
 	if err != nil {
 		cancel()
 	}
-	ended := cmd.Wait()
-	text := bytes.TrimSpace(stderr.Bytes())
-	text = text[max(0, len(text)-maxStacks):]
+	waitErr := cmd.Wait()
+	stderrTail := bytes.TrimSpace(stderr.Bytes())
+	if len(stderrTail) > maxStacks {
+		stderrTail = stderrTail[len(stderrTail)-maxStacks:]
+	}
 	switch {
 	case ctx.Err() != nil:
 		return ctx.Err()
 	case err != nil:
-		return fmt.Errorf("torture: communicate with the child process: %w: %s", err, text)
-	case v.found(): // the child was stopped because of it
-	case !inTime:
-		v.add("the child process did not end within %v: %s", sessionTimeout, text)
+		return fmt.Errorf("torture: communicate with the child process: %w: %s", err, stderrTail)
+	case v.found(): // the child was stopped at its first violation
+	case timedOut:
+		v.add("the child process did not end within %v: %s", sessionTimeout, stderrTail)
 	case !h.endedAsPlanned(cmd.ProcessState.Sys().(syscall.WaitStatus)):
-		v.add("child process %d of the round ended unexpectedly (%v); stderr: %s", h.Number+1, ended, text)
+		v.add("child process %d of the round ended unexpectedly (%v); stderr: %s", h.Number+1, waitErr, stderrTail)
 	}
 	return nil
 }
@@ -97,18 +99,18 @@ func readEvents(r io.Reader, handle func(event)) error {
 
 // endedAsPlanned reports whether the child process terminated in the planned way, judging by its
 // exit status and the events that it reported.
-func (h *history) endedAsPlanned(s syscall.WaitStatus) bool {
-	killed := s.Signaled() && s.Signal() == syscall.SIGKILL
-	succeeded := s.Exited() && s.ExitStatus() == 0
+func (h *history) endedAsPlanned(status syscall.WaitStatus) bool {
+	killed := status.Signaled() && status.Signal() == syscall.SIGKILL
+	succeeded := status.Exited() && status.ExitStatus() == 0
 	finished := succeeded && h.closed
 	switch {
-	case h.Command != nil: // it may finish before the kill
+	case h.Command != nil: // a maintenance command may finish before the kill
 		return killed || finished
 	case h.Session.Ending == endClose:
 		return finished
 	case h.Session.keepsCache():
 		return killed && h.dying
-	default:
+	default: // a simulated power failure
 		return succeeded && h.cloned
 	}
 }

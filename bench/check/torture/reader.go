@@ -18,51 +18,56 @@ const (
 // It runs only with the option sets that treat most of the log as old.
 type reader struct {
 	*child
-	store  *engine.Store
-	held   engine.View // a record of the oldest file
-	cached bool        // a block of that file was loaded
+	store       *engine.Store
+	heldRecord  engine.View // a record of the oldest file
+	blockCached bool        // a block of that file was loaded
 }
 
-// startReader reads the oldest file once, and then keeps reading until the crash is triggered.
+// startReader reads the oldest records once, and starts a goroutine that repeats the reads until
+// the crash is triggered. It does nothing if ColdAfterBytes is unset or the crash is planned for
+// Open.
 func (c *child) startReader(s *engine.Store) {
 	if c.options.ColdAfterBytes == 0 || c.Session.InOpen {
 		return
 	}
 	r := &reader{child: c, store: s}
-	r.pass()
+	r.readOldest()
 	go func() {
-		defer r.held.Release()
+		defer r.heldRecord.Release()
 		for {
 			select {
 			case <-c.crashDue:
 				return
 			case <-time.After(5 * time.Millisecond):
-				r.pass()
+				r.readOldest()
 			}
 		}
 	}()
 }
 
-// pass checks the held record if its file has been deleted, and reads the oldest messages of each
-// queue and the oldest file.
-func (r *reader) pass() {
+// readOldest reads the oldest messages of each queue and the oldest log file, and notes for the
+// summary which read paths the store used.
+//
+// First, if retention has deleted the file of the held record, it checks that the record is still
+// intact but can no longer be looked up, and releases the record.
+func (r *reader) readOldest() {
 	before := r.store.Snapshot().CommitLog
-	if r.held.Bytes() != nil && r.held.PhysicalOffset < before.MinOffset {
-		r.verify(&r.held.StoredMessage)
-		if v, err := r.store.At(r.held.PhysicalOffset); err == nil {
+	if r.heldRecord.Bytes() != nil && r.heldRecord.PhysicalOffset < before.MinOffset {
+		r.verify(&r.heldRecord.StoredMessage)
+		if v, err := r.store.At(r.heldRecord.PhysicalOffset); err == nil {
 			r.violation("the record at log offset %d can be read although the log starts at %d",
 				v.PhysicalOffset, before.MinOffset)
 		}
-		r.note(deletedCached, r.cached)
-		r.held.Release()
-		r.cached = false
+		r.noteIf(deletedCached, r.blockCached)
+		r.heldRecord.Release()
+		r.blockCached = false
 	}
 	r.readQueues()
-	r.scan(before.MinOffset)
+	r.scanFile(before.MinOffset)
 	after := r.store.Snapshot().CommitLog
-	r.cached = r.cached || after.DirectBlockBytes > before.DirectBlockBytes
-	r.note(readDirectly, after.DirectSmallBytes > 0)
-	r.note(readBlocks, after.DirectBlockBytes > 0)
+	r.blockCached = r.blockCached || after.DirectBlockBytes > before.DirectBlockBytes
+	r.noteIf(readDirectly, after.DirectSmallBytes > 0)
+	r.noteIf(readBlocks, after.DirectBlockBytes > 0)
 }
 
 // readQueues reads the oldest messages of each queue.
@@ -72,7 +77,7 @@ func (r *reader) readQueues() {
 	defer got.Release()
 	for _, q := range r.store.Queues() {
 		got.Next, _ = r.store.QueueBounds(q.Topic, q.ID)
-		for range 3 { // the later calls get records that the earlier ones have announced
+		for range 3 { // each Get prepares the block cache for the next one
 			_ = r.store.Get(&got, q.Topic, q.ID, got.Next, messagesPerGet, nil) // fails during a rebuild
 			for i := range got.Messages {
 				r.verify(&got.Messages[i])
@@ -81,29 +86,29 @@ func (r *reader) readQueues() {
 	}
 }
 
-// scan reads the file that starts at the given log offset. It holds the last record, unless it
-// holds one already.
-func (r *reader) scan(offset int64) {
+// scanFile verifies every record of the log file that starts at the given log offset. If the reader
+// holds no record yet, it keeps the last one as r.heldRecord.
+func (r *reader) scanFile(offset int64) {
 	var last engine.View
 	end := offset + r.options.CommitLogFileBytes
 	for offset < end {
-		short := r.isShort()
-		v, err := r.store.At(offset)
+		inShortage := r.shortagePending()
+		view, err := r.store.At(offset)
 		if err != nil {
-			starved := short && causedBy(err, r.Session.Shortage.Of)
+			starved := inShortage && isShortageError(err, r.Session.Shortage.Of)
 			expected := starved || errors.Is(err, engine.ErrNotFound) || errors.Is(err, engine.ErrClosing)
 			if !expected {
 				r.violation("cannot read the record at log offset %d: %v", offset, err)
 			}
 			break
 		}
-		r.verify(&v.StoredMessage)
+		r.verify(&view.StoredMessage)
 		last.Release()
-		last = v
-		offset += int64(v.Size)
+		last = view
+		offset += int64(view.Size)
 	}
-	if r.held.Bytes() == nil {
-		r.held = last
+	if r.heldRecord.Bytes() == nil {
+		r.heldRecord = last
 	} else {
 		last.Release()
 	}

@@ -23,7 +23,7 @@ type recorder struct {
 
 // Map implements mmap.Mapper.
 func (r *recorder) Map(f *os.File, length int64, p mmap.Prot) (mmap.Region, error) {
-	content, err := r.image.content(f)
+	copyPath, err := r.image.copyPath(f)
 	if err != nil {
 		return nil, err
 	}
@@ -31,7 +31,7 @@ func (r *recorder) Map(f *os.File, length int64, p mmap.Prot) (mmap.Region, erro
 	if err != nil {
 		return nil, err
 	}
-	return &recordedRegion{Region: region, recorder: r, content: content}, nil
+	return &recordedRegion{Region: region, recorder: r, copyPath: copyPath}, nil
 }
 
 // SyncFile implements enginetest.Disk.
@@ -48,12 +48,12 @@ func (r *recorder) recordFile(f *os.File) error {
 	if err != nil {
 		return err
 	}
-	durable, err := r.image.content(f)
-	bytes, readErr := io.ReadAll(io.NewSectionReader(f, 0, info.Size()))
-	return errors.Join(err, readErr, r.record(durable, bytes, 0, info.Size()))
+	copyPath, err := r.image.copyPath(f)
+	data, readErr := io.ReadAll(io.NewSectionReader(f, 0, info.Size()))
+	return errors.Join(err, readErr, r.record(copyPath, data, 0, info.Size()))
 }
 
-// SyncDir implements enginetest.Disk.
+// SyncDir implements enginetest.Disk. It also records the names of the files in dir as durable.
 func (r *recorder) SyncDir(dir string) error {
 	if err := r.OSDisk.SyncDir(dir); err != nil {
 		return err
@@ -61,14 +61,14 @@ func (r *recorder) SyncDir(dir string) error {
 	entries, err := os.ReadDir(dir)
 	for _, e := range entries {
 		if !e.IsDir() {
-			err = errors.Join(err, writeFile(r.image.marker(filepath.Join(dir, e.Name())), nil))
+			err = errors.Join(err, writeFile(r.image.markerPath(filepath.Join(dir, e.Name())), nil))
 		}
 	}
 	return err
 }
 
-// SyncFileSystem implements enginetest.Disk. It records only the files below dir, so it leaves out
-// the system call, which would sync those of every other process as well.
+// SyncFileSystem implements enginetest.Disk. It records everything under dir as durable. It does
+// not call syncfs, which would also sync the files of all other processes.
 func (r *recorder) SyncFileSystem(dir *os.File) error {
 	return filepath.WalkDir(dir.Name(), func(path string, e fs.DirEntry, err error) error {
 		if err == nil {
@@ -93,17 +93,18 @@ func (r *recorder) recordEntry(path string, e fs.DirEntry) error {
 	return errors.Join(r.recordFile(f), f.Close())
 }
 
-// Remove implements enginetest.Disk.
+// Remove implements enginetest.Disk. It also removes the file from the copy of the synced data,
+// because a new file may reuse the inode number.
 func (r *recorder) Remove(path string) error {
 	f, err := os.Open(path)
 	if err != nil {
 		return err
 	}
-	durable, err := r.image.content(f)
+	copyPath, err := r.image.copyPath(f)
 	if err := errors.Join(err, f.Close(), r.OSDisk.Remove(path)); err != nil {
 		return err
 	}
-	return errors.Join(os.RemoveAll(r.image.marker(path)), os.RemoveAll(durable)) // the inode may be reused
+	return errors.Join(os.RemoveAll(r.image.markerPath(path)), os.RemoveAll(copyPath))
 }
 
 // record updates one file in the copy of the store's durable data. It writes p at offset off and
@@ -124,7 +125,7 @@ func (r *recorder) record(path string, p []byte, off, size int64) error {
 type recordedRegion struct {
 	mmap.Region
 	recorder *recorder
-	content  string
+	copyPath string // the file that holds the synced data
 }
 
 func (r *recordedRegion) Sync(off, n int64) error {
@@ -143,7 +144,7 @@ func (r *recordedRegion) SyncData(off, n int64) error {
 
 func (r *recordedRegion) recordRange(off, n int64) error {
 	all := r.Bytes()
-	return r.recorder.record(r.content, all[off:off+n], off, int64(len(all)))
+	return r.recorder.record(r.copyPath, all[off:off+n], off, int64(len(all)))
 }
 
 var (

@@ -59,7 +59,7 @@ type Session struct {
 	// FileLoss, if not empty, selects index or consume queue files to delete or truncate before the
 	// child process opens the store.
 	FileLoss FileLoss `json:"fileLoss,omitempty"`
-	// Shortage passes before the crash is triggered.
+	// Shortage, if any, ends before the crash is triggered.
 	Shortage Shortage `json:"shortage,omitzero"`
 }
 
@@ -72,8 +72,8 @@ func (s Session) keepsCache() bool {
 	return s.Ending != endPower
 }
 
-// killsInBatch reports whether the kill waits for a batch instead of DelayUs; see batchCutter. Half
-// of the kills during puts do.
+// killsInBatch reports whether the process is killed while it appends a batch, instead of after
+// DelayUs; see batchCutter. That applies to half of the kills that occur during puts.
 func (s Session) killsInBatch() bool {
 	duringPuts := !s.InOpen && !s.InClose
 	return s.Ending == endKill && duringPuts && s.Seed%2 == 1
@@ -105,14 +105,14 @@ func planWith(seed uint64, number int, sets []optionSet, acks func(rng *rand.Ran
 	rng := rand.New(rand.NewPCG(seed, uint64(number)))
 	r := Round{Number: number, Set: sets[number%len(sets)].name}
 	sessionLevels, checkLevels := delayLevelChoices(seed, number)
-	sessions := 1
+	sessionCount := 1
 	switch rng.IntN(8) {
 	case 0:
-		sessions = 3
+		sessionCount = 3
 	case 1, 2:
-		sessions = 2
+		sessionCount = 2
 	}
-	for i := range sessions {
+	for i := range sessionCount {
 		ending := endings[number%len(endings)]
 		if i > 0 {
 			ending = endings[rng.IntN(2)] // kill or power failure, to interrupt recovery
@@ -122,7 +122,7 @@ func planWith(seed uint64, number int, sets []optionSet, acks func(rng *rand.Ran
 	}
 	r.Check = randomOverrides(rng, checkLevels)
 	for i, s := range r.Sessions {
-		realDisk := s.keepsCache() && i == sessions-1
+		realDisk := s.keepsCache() && i == sessionCount-1
 		r.Sessions[i].Shortage = planShortage(rng, s, realDisk)
 	}
 	if rng.IntN(2) == 0 {
@@ -153,13 +153,13 @@ func planSession(rng *rand.Rand, ending Ending, writers, acks int, delayLevels [
 	default:
 		s.PauseUs = logUniform(rng, 400)
 	}
-	when := rng.IntN(8)
+	roll := rng.IntN(8)
 	switch ending {
 	case endKill, endPower:
-		s.InOpen = when == 0
-		s.InClose = when == 1
+		s.InOpen = roll == 0
+		s.InClose = roll == 1
 	case endDiskFull:
-		s.InOpen = when < 4
+		s.InOpen = roll < 4
 	}
 	if s.InOpen {
 		s.DelayUs = logUniform(rng, 30_000)

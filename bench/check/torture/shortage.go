@@ -31,8 +31,8 @@ const (
 // deletedAfterShortage is a condition that appears in the summary.
 const deletedAfterShortage = "log file deleted during or after a shortage"
 
-// planShortage returns a shortage for half of the sessions that put messages. A session that
-// records or simulates its disk needs descriptors for that, so it is only ever short of space.
+// planShortage plans a shortage for half of the sessions that put messages. Descriptors are
+// withheld only with realDisk, because recording or simulating a disk itself needs descriptors.
 func planShortage(rng *rand.Rand, s Session, realDisk bool) Shortage {
 	if s.InOpen || rng.IntN(2) == 0 {
 		return Shortage{}
@@ -44,9 +44,9 @@ func planShortage(rng *rand.Rand, s Session, realDisk bool) Shortage {
 	return plan
 }
 
-// endureShortage causes the planned shortage while the writers run, ends it, and checks that the
+// runShortage causes the planned shortage while the writers run, ends it, and checks that the
 // store resumes all its work.
-func (c *child) endureShortage(s *engine.Store) {
+func (c *child) runShortage(s *engine.Store) {
 	defer close(c.resumed)
 	plan := c.Session.Shortage
 	if plan.Of == "" {
@@ -65,22 +65,23 @@ func (c *child) endureShortage(s *engine.Store) {
 		c.violation("%v after a shortage of %s ended: %v", resumeTimeout, plan.Of, err)
 		return
 	}
-	c.note("shortage of "+string(plan.Of), true)
-	c.note(deletedAfterShortage, s.Snapshot().CommitLog.MinOffset > logStart)
+	c.noteIf("shortage of "+string(plan.Of), true)
+	c.noteIf(deletedAfterShortage, s.Snapshot().CommitLog.MinOffset > logStart)
 }
 
 // causeShortage withholds the resource for the planned time.
 func (c *child) causeShortage(plan Shortage) error {
-	end, err := c.beginShortage(plan.Of)
+	endShortage, err := c.beginShortage(plan.Of)
 	if err != nil {
 		return err
 	}
-	// A large log has so much space in reserve that a short shortage would go unnoticed.
+	// A large log has allocated much space in advance, so first wait until a put fails or all
+	// planned puts are done.
 	for c.Large && !c.starved.Load() && c.acks.Load() < int64(c.Session.Acks) {
 		time.Sleep(shortPause)
 	}
 	time.Sleep(time.Duration(plan.Ms) * time.Millisecond)
-	return end()
+	return endShortage()
 }
 
 // waitUntilResumed polls checkResumed for up to resumeTimeout, and returns its last result.
@@ -103,10 +104,11 @@ const (
 	resumeTimeout = 20 * time.Second
 )
 
-// beginShortage withholds a resource from the store until end is called.
-func (c *child) beginShortage(of Resource) (end func() error, err error) {
-	if of == space {
-		c.setRule(c.noSpaceAtAll())
+// beginShortage simulates a full disk or lowers the limit on file descriptors to zero, depending on
+// the resource. The shortage lasts until end is called.
+func (c *child) beginShortage(resource Resource) (end func() error, err error) {
+	if resource == space {
+		c.setRule(c.filledDiskRule())
 		end = func() error {
 			c.setRule(allowAll)
 			return nil
@@ -121,17 +123,17 @@ func (c *child) beginShortage(of Resource) (end func() error, err error) {
 	return end, syscall.Setrlimit(syscall.RLIMIT_NOFILE, &syscall.Rlimit{Cur: 0, Max: limit.Max})
 }
 
-// noSpaceAtAll returns the fault rule for a disk that another program has filled. Besides
+// filledDiskRule returns the fault rule for a disk that another program has filled. Besides
 // allocations, the writes of queue entries fail, and so does syncfs, which also reports the errors
 // of that other program.
-func (c *child) noSpaceAtAll() mmaptest.Rule {
-	full := diskFull(math.MaxInt, c.writesNeedSpace(), &c.noSpace)
+func (c *child) filledDiskRule() mmaptest.Rule {
+	failAllocations := diskFull(math.MaxInt, c.writesNeedSpace(), &c.noSpaceErrors)
 	return func(op mmaptest.Op, path string) error {
 		writesQueue := op == mmaptest.OpWrite && strings.Contains(path, "consumequeue")
 		if op == mmaptest.OpSyncFS || writesQueue {
 			return syscall.ENOSPC
 		}
-		return full(op, path)
+		return failAllocations(op, path)
 	}
 }
 
@@ -158,8 +160,9 @@ func (c *child) checkResumed(s *engine.Store) error {
 	return nil
 }
 
-// isShort reports whether the planned shortage may still make calls fail.
-func (c *child) isShort() bool {
+// shortagePending reports whether a shortage is planned and the store has not recovered from it
+// yet. Calls to the store may fail during that time.
+func (c *child) shortagePending() bool {
 	select {
 	case <-c.resumed:
 		return false
@@ -168,9 +171,9 @@ func (c *child) isShort() bool {
 	}
 }
 
-// causedBy reports whether err is the error of a call that could not get the resource.
-func causedBy(err error, of Resource) bool {
-	if of == descriptors {
+// isShortageError reports whether err is the error of a call that could not get the resource.
+func isShortageError(err error, resource Resource) bool {
+	if resource == descriptors {
 		return errors.Is(err, syscall.EMFILE)
 	}
 	return errors.Is(err, engine.ErrDiskFull)

@@ -49,13 +49,13 @@ type Violation struct {
 	Store string   `json:"store"` // directory where the failed store is kept
 }
 
-// count adds the results of one child process, including the number of messages that its crash
+// addSession adds the results of one child process, including the number of messages that its crash
 // lost, to the summary.
-func (s *Summary) count(h *history, lost int) {
+func (s *Summary) addSession(h *history, lost int) {
 	s.Sessions[h.Session.Ending]++
 	s.Acked += int64(len(h.acks))
-	for _, last := range h.puts {
-		switch last {
+	for _, outcome := range h.puts {
+		switch outcome {
 		case uncertain, rejected:
 			s.FailedPuts[h.Session.Ending]++
 		case tooLarge:

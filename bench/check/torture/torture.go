@@ -79,16 +79,16 @@ func Run(ctx context.Context, o Options) (*Summary, error) {
 		path = filepath.Join(path, "expiry")
 	}
 	dir := directory(path)
-	from, ledger, err := prepare(dir, o.Seed, o.From)
+	firstRound, ledger, err := prepare(dir, o.Seed, o.From)
 	if err != nil {
 		return nil, err
 	}
-	s := &Summary{
+	summary := &Summary{
 		Schema:       Schema,
 		Dir:          o.Dir,
 		Seed:         o.Seed,
-		From:         from,
-		Next:         from,
+		From:         firstRound,
+		Next:         firstRound,
 		Sessions:     make(map[Ending]int),
 		FailedPuts:   make(map[Ending]int64),
 		Disturbances: make(map[string]int),
@@ -96,14 +96,14 @@ func Run(ctx context.Context, o Options) (*Summary, error) {
 		Kills:        make(map[string]int),
 		Lost:         make(map[string]int),
 	}
-	r := &run{Options: o, dir: dir, content: content, ledger: ledger, summary: s}
+	r := &run{Options: o, dir: dir, content: content, ledger: ledger, summary: summary}
 	start := time.Now()
-	err = r.rounds(ctx, start)
-	s.Seconds = time.Since(start).Seconds()
-	s.Deleted += r.ledger.firstLive()
-	s.Stored = len(r.ledger.Records) - r.ledger.firstLive()
-	s.LogBytes = r.ledger.end() - r.ledger.Min
-	return s, err
+	err = r.runRounds(ctx, start)
+	summary.Seconds = time.Since(start).Seconds()
+	summary.Deleted += r.ledger.firstLive()
+	summary.Stored = len(r.ledger.Records) - r.ledger.firstLive()
+	summary.LogBytes = r.ledger.end() - r.ledger.Min
+	return summary, err
 }
 
 // A run holds the state of one execution of the crash test.
@@ -115,30 +115,30 @@ type run struct {
 	summary *Summary
 }
 
-// rounds runs all crash-and-check rounds. At the end it verifies every record that the store should
-// still hold.
-func (r *run) rounds(ctx context.Context, start time.Time) error {
-	play := r.round
+// runRounds runs all crash-and-check rounds. At the end it verifies every record that the store
+// should still hold.
+func (r *run) runRounds(ctx context.Context, start time.Time) error {
+	runRound := r.runRound
 	if r.Commands {
-		play = r.commandRound
+		runRound = r.runCommandRound
 	}
-	var last Round
+	var round Round
 	for n := range r.Rounds {
 		timeIsUp := r.Duration != 0 && time.Since(start) >= r.Duration
 		if n > 0 && timeIsUp {
 			break
 		}
-		last = r.plan(r.summary.Next)
+		round = r.plan(r.summary.Next)
 		if r.Progress != nil {
-			r.Progress(n, last)
+			r.Progress(n, round)
 		}
 		var v violations
-		if err := play(ctx, &v, last); err != nil {
-			return fmt.Errorf("round %d: %w", last.Number, err)
+		if err := runRound(ctx, &v, round); err != nil {
+			return fmt.Errorf("round %d: %w", round.Number, err)
 		}
 		r.summary.Rounds++
 		if v.found() {
-			return r.recordViolation(v, last)
+			return r.recordViolation(v, round)
 		}
 		r.summary.Next++
 	}
@@ -146,10 +146,13 @@ func (r *run) rounds(ctx context.Context, start time.Time) error {
 		return nil
 	}
 	var v violations
-	if err := r.check(ctx, &v, last, nil); err != nil || !v.found() {
+	if err := r.check(ctx, &v, round, nil); err != nil {
 		return err
 	}
-	return r.recordViolation(v, last)
+	if v.found() {
+		return r.recordViolation(v, round)
+	}
+	return nil
 }
 
 // plan returns the plan for the round with the given number.
@@ -170,14 +173,15 @@ func (r *run) recordViolation(v violations, round Round) error {
 	r.summary.Violations = append(r.summary.Violations, Violation{
 		Round: round,
 		Texts: v.listed(),
-		Store: r.dir.violation(round.Number),
+		Store: r.dir.violationPath(round.Number),
 	})
 	return r.dir.keepFailedStore(round.Number)
 }
 
-// round runs one round of the crash test. It starts and crashes the planned child processes one
-// after another, and then checks the store.
-func (r *run) round(ctx context.Context, v *violations, round Round) error {
+// runRound runs one round of the crash test. It starts and crashes the planned child processes one
+// after another, checks the store, and tests any planned corruption. If all checks pass, it saves
+// the snapshot for the next round.
+func (r *run) runRound(ctx context.Context, v *violations, round Round) error {
 	options, err := optionsOf(round.Set, r.Seed, 0, round.Check)
 	if err != nil {
 		return err
@@ -188,13 +192,13 @@ func (r *run) round(ctx context.Context, v *violations, round Round) error {
 	var sessions []*history
 	for i := range round.Sessions {
 		h := &history{
-			childSpec: r.childSpec(round, i),
-			async:     options.Flush == engine.FlushAsync,
-			buffers:   options.SyncPath == engine.SyncPwrite,
-			puts:      make(map[messageID]eventKind),
-			recovered: -1,
+			childSpec:    r.childSpec(round, i),
+			async:        options.Flush == engine.FlushAsync,
+			buffers:      options.SyncPath == engine.SyncPwrite,
+			puts:         make(map[messageID]eventKind),
+			recoveredEnd: -1,
 		}
-		if err := r.session(ctx, v, h); err != nil || v.found() {
+		if err := r.runSession(ctx, v, h); err != nil || v.found() {
 			return err
 		}
 		sessions = append(sessions, h)
@@ -207,7 +211,7 @@ func (r *run) round(ctx context.Context, v *violations, round Round) error {
 	if err := r.check(ctx, v, round, sessions); err != nil || v.found() {
 		return err
 	}
-	if err := r.corrupt(ctx, v, round, options); err != nil || v.found() {
+	if err := r.checkCorruption(ctx, v, round, options); err != nil || v.found() {
 		return err
 	}
 	if r.Large || r.Expiry {
@@ -238,16 +242,16 @@ func (r *run) childSpec(round Round, i int) childSpec {
 	}
 }
 
-// session causes the planned loss of files, and runs one child process. Afterwards the store holds
-// what survived the end of that process.
-func (r *run) session(ctx context.Context, v *violations, h *history) error {
+// runSession causes the planned loss of files, and runs one child process. Afterwards the store
+// holds what survived the end of that process.
+func (r *run) runSession(ctx context.Context, v *violations, h *history) error {
 	if loss := h.Session.FileLoss; loss != "" {
 		rng := rand.New(rand.NewPCG(h.Session.Seed, 2))
-		files, err := r.dir.image().loseFiles(loss, rng)
+		lostCount, err := r.dir.image().loseFiles(loss, rng)
 		if err != nil {
 			return err
 		}
-		if files > 0 {
+		if lostCount > 0 {
 			h.conditions = append(h.conditions, string(loss))
 		}
 	}
@@ -278,7 +282,7 @@ func (r *run) check(ctx context.Context, v *violations, round Round, sessions []
 	if r.Expiry {
 		return r.checkExpiry(ctx, v, options, sessions)
 	}
-	return r.open(ctx, v, options, func(c *checker) error {
+	return r.checkWithTimeout(ctx, v, options, func(c *checker) error {
 		if err := c.checkLogStart(r.MaxLogBytes); err != nil {
 			return err
 		}
@@ -288,7 +292,7 @@ func (r *run) check(ctx context.Context, v *violations, round Round, sessions []
 		}
 		losses := compare(v, r.ledger, records, sessions)
 		for i, lost := range losses {
-			r.summary.count(sessions[i], lost)
+			r.summary.addSession(sessions[i], lost)
 		}
 		if v.found() {
 			return nil
@@ -298,18 +302,18 @@ func (r *run) check(ctx context.Context, v *violations, round Round, sessions []
 				r.summary.Delivered++
 			}
 		}
-		first := len(r.ledger.Records) // the records before this one are only sampled
+		firstToCheck := len(r.ledger.Records) // the records before this one are only sampled
 		r.ledger.add(records)
 		if len(sessions) == 0 {
-			first = 0
+			firstToCheck = 0
 		}
 		rng := rand.New(rand.NewPCG(r.Seed, uint64(round.Number)))
-		c.byQueue(first, rng)
-		for i := first; i < len(r.ledger.Records) && ctx.Err() == nil; i++ {
+		c.checkQueues(firstToCheck, rng)
+		for i := firstToCheck; i < len(r.ledger.Records) && ctx.Err() == nil; i++ {
 			c.recheck(i)
 		}
-		for range min(first, sampledRecords) {
-			c.recheck(rng.IntN(first))
+		for range min(firstToCheck, sampledRecords) {
+			c.recheck(rng.IntN(firstToCheck))
 		}
 		return ctx.Err()
 	})
@@ -319,9 +323,11 @@ func (r *run) check(ctx context.Context, v *violations, round Round, sessions []
 // normally takes seconds.
 const checkTimeout = 10 * time.Minute
 
-// open opens the store and runs the given check with a time limit. On timeout, the error includes
-// the stacks of all goroutines.
-func (r *run) open(ctx context.Context, v *violations, o engine.Options, check func(*checker) error) error {
+// checkWithTimeout opens the store and runs the given check with a time limit. On timeout, the
+// error includes the stacks of all goroutines.
+func (r *run) checkWithTimeout(
+	ctx context.Context, v *violations, o engine.Options, check func(*checker) error,
+) error {
 	done := make(chan error, 1)
 	go func() { done <- r.openAndCheck(ctx, v, o, check) }()
 	select {
@@ -371,18 +377,18 @@ func (r *run) openAndCheck(ctx context.Context, v *violations, o engine.Options,
 // dropLastRequired deliberately loses data, to prove that the crash test detects the loss. It
 // zeroes a commit log file, starting at the last message that must survive the crash.
 func dropLastRequired(store string, sessions []*history, fileBytes int64) error {
-	last := int64(-1)
+	lastOffset := int64(-1)
 	for _, h := range sessions {
-		for _, a := range h.acks {
-			if a.end() <= h.required() {
-				last = max(last, a.Offset)
+		for _, ack := range h.acks {
+			if ack.end() <= h.requiredEnd() {
+				lastOffset = max(lastOffset, ack.Offset)
 			}
 		}
 	}
-	if last < 0 {
+	if lastOffset < 0 {
 		return nil
 	}
-	pos := last % fileBytes
+	pos := lastOffset % fileBytes
 	zeros := make([]byte, fileBytes-pos)
-	return overwrite(logFile(store, last-pos), pos, zeros)
+	return overwrite(logFile(store, lastOffset-pos), pos, zeros)
 }

@@ -2,7 +2,6 @@ package torture
 
 import (
 	"errors"
-	"slices"
 	"time"
 
 	"commitlab/engine"
@@ -12,12 +11,12 @@ import (
 // startWriters starts the writer goroutines, which put messages until they are stopped.
 func (c *child) startWriters(s *engine.Store) {
 	for i := range c.Session.Writers {
-		w := &writer{child: c, store: s, worker: workerOf(c.Round, c.Number, i), used: make(map[uint64]bool)}
+		w := &writer{child: c, store: s, worker: workerOf(c.Round, c.Number, i), sentEarly: make(map[uint64]bool)}
 		c.writers.Go(w.run)
 	}
 	go func() {
 		c.writers.Wait()
-		close(c.ended)
+		close(c.writersDone)
 	}()
 }
 
@@ -28,8 +27,8 @@ type writer struct {
 	store        *engine.Store
 	worker       uint32
 	next         uint64
-	used         map[uint64]bool // upcoming sequence numbers that were already sent in a batch
-	short        bool            // the current put began before the store had recovered from a shortage
+	sentEarly    map[uint64]bool // upcoming sequence numbers that were already sent in a batch
+	inShortage   bool            // the current put began before the store had recovered from a shortage
 	rested       bool            // the writer has paused as Session.RestAfter plans
 	syncFailures int             // puts rejected because a sync failed
 }
@@ -42,13 +41,13 @@ const putsAfterSyncFailure = 3
 // sync.
 func (w *writer) run() {
 	for !w.stopped.Load() && w.syncFailures <= putsAfterSyncFailure {
-		for w.used[w.next] {
-			delete(w.used, w.next)
+		for w.sentEarly[w.next] {
+			delete(w.sentEarly, w.next)
 			w.next++
 		}
 		id := messageID{w.worker, w.next}
 		w.next++
-		w.short = w.isShort()
+		w.inShortage = w.shortagePending()
 		startsBatch := id.Sequence%9 == 4 && w.content.traits(id).delay == 0 // about one put in nine
 		if startsBatch {
 			w.putBatch(id)
@@ -62,7 +61,7 @@ func (w *writer) put(id messageID) {
 	puts := []put{{ID: id}}
 	w.report(event{Kind: sending, Puts: puts})
 	r, err := w.store.Put(w.content.message(id))
-	w.finished(puts, []engine.PutResult{r}, err)
+	w.handleResult(puts, []engine.PutResult{r}, err)
 }
 
 // These constants limit a batch. lookAhead is the number of upcoming messages that are searched for
@@ -73,48 +72,50 @@ const (
 	maxBatchBytes = 40 << 10
 )
 
-// putBatch puts the given message in one batch with upcoming messages for the same queue.
+// putBatch puts the given message in one batch with upcoming messages for the same queue. If a kill
+// within a batch is due, it first sets the kill point.
 func (w *writer) putBatch(first messageID) {
 	m := w.content.message(first)
 	batch := []message.Message{*m}
 	puts := []put{{ID: first}}
-	bytes := len(m.Body)
+	bodyBytes := len(m.Body)
 	for sequence := w.next; sequence < first.Sequence+lookAhead; sequence++ {
 		id := messageID{w.worker, sequence}
-		if w.used[sequence] || w.content.traits(id).delay != 0 {
+		if w.sentEarly[sequence] || w.content.traits(id).delay != 0 {
 			continue
 		}
-		other := w.content.message(id)
-		sameQueue := other.Topic == m.Topic && other.QueueID == m.QueueID
-		if sameQueue && bytes+len(other.Body) <= maxBatchBytes*w.content.scale() {
-			batch = append(batch, *other)
+		candidate := w.content.message(id)
+		sameQueue := candidate.Topic == m.Topic && candidate.QueueID == m.QueueID
+		if sameQueue && bodyBytes+len(candidate.Body) <= maxBatchBytes*w.content.scale() {
+			batch = append(batch, *candidate)
 			puts = append(puts, put{ID: id})
-			bytes += len(other.Body)
-			w.used[sequence] = true
+			bodyBytes += len(candidate.Body)
+			w.sentEarly[sequence] = true
 		}
 	}
 	w.report(event{Kind: sending, Puts: puts})
 	if w.cutter.armed.Load() {
 		offset := w.store.Snapshot().CommitLog.AppendedOffset
-		if err := w.cutter.aim(batch, offset, w.options.CommitLogFileBytes); err != nil {
+		if err := w.cutter.setKillPoint(batch, offset, w.options.CommitLogFileBytes); err != nil {
 			w.violation("cannot prepare a kill in the batch of %v: %v", first, err)
 		}
 	}
 	results, err := w.store.PutBatch(batch)
-	w.finished(puts, results, err)
+	w.handleResult(puts, results, err)
 }
 
-// finished reports the outcome of a put or batch to the parent process. It reports a test failure
-// if the injected faults and the store's options cannot explain that outcome.
-func (w *writer) finished(puts []put, results []engine.PutResult, err error) {
+// handleResult reports the outcome of a put or batch to the parent process. After a success, it
+// counts the messages and pauses the writer. An outcome that the injected faults and the store's
+// options cannot explain is a violation.
+func (w *writer) handleResult(puts []put, results []engine.PutResult, err error) {
 	e := event{Kind: rejected, Puts: puts}
-	if len(results) > 0 && results[0].Size > 0 {
+	if len(results) > 0 && results[0].Size > 0 { // the record was appended, even if the put failed
 		e.Kind = uncertain
 	}
 	if err == nil {
 		e.Kind = acked
-		if w.first != nil {
-			w.first.checkAllocated(results[len(results)-1])
+		if w.firstLogFile != nil {
+			w.firstLogFile.checkAllocated(results[len(results)-1])
 		}
 		for i, r := range results {
 			puts[i].Offset = r.PhysicalOffset
@@ -122,14 +123,14 @@ func (w *writer) finished(puts []put, results []engine.PutResult, err error) {
 			puts[i].Size = int64(r.Size)
 		}
 	}
-	large := w.tooLarge(puts)
-	if large && e.Kind == rejected {
+	oversized := w.hasOversizedBody(puts)
+	if oversized && e.Kind == rejected {
 		e.Kind = tooLarge
 	}
 	w.report(e)
 	switch {
-	case large && errors.Is(err, engine.ErrIllegalMessage): // as it should be
-	case large && err == nil:
+	case oversized && errors.Is(err, engine.ErrIllegalMessage): // correctly rejected
+	case oversized && err == nil:
 		w.violation("%v was accepted although its body exceeds maxBodyBytes (%d)",
 			puts[0].ID, w.Session.Overrides.MaxBodyBytes)
 	case err == nil && w.syncFailures > 0:
@@ -153,26 +154,33 @@ func (w *writer) isPlannedShortage(err error) bool {
 	if w.Session.Ending == endDiskFull && errors.Is(err, engine.ErrDiskFull) {
 		return true
 	}
-	return w.short && causedBy(err, w.Session.Shortage.Of)
+	return w.inShortage && isShortageError(err, w.Session.Shortage.Of)
 }
 
-// tooLarge reports whether any of the messages has a body larger than the store's current
+// hasOversizedBody reports whether any of the messages has a body larger than the store's current
 // maxBodyBytes option.
-func (w *writer) tooLarge(puts []put) bool {
+func (w *writer) hasOversizedBody(puts []put) bool {
 	limit := w.Session.Overrides.MaxBodyBytes
 	if limit >= largeBody {
 		return false
 	}
-	return slices.ContainsFunc(puts, func(p put) bool { return int64(len(w.content.message(p.ID).Body)) > limit })
+	for _, p := range puts {
+		body := w.content.message(p.ID).Body
+		if int64(len(body)) > limit {
+			return true
+		}
+	}
+	return false
 }
 
 // shortPause is how long a writer sleeps after finding the disk full. It is also the minimum pause
 // between puts once the crash has been triggered.
 const shortPause = 200 * time.Microsecond
 
-// pause sleeps between two puts. Writers slow down once the crash has been triggered, so that the
-// store does not grow much if the fault takes long to occur. Before that, they wait until the
-// store has recovered from any shortage.
+// pause sleeps between two puts, normally for Session.PauseUs, and once for restTime if the session
+// plans a rest. Once the puts before the crash are done, it first waits until the store has
+// recovered from any shortage. It then sleeps for at least shortPause, so that the store does not
+// grow much if the crash takes long to occur.
 func (w *writer) pause() {
 	pause := time.Duration(w.Session.PauseUs) * time.Microsecond
 	restIsDue := w.Session.RestAfter > 0 && w.acks.Load() >= int64(w.Session.RestAfter)
