@@ -50,10 +50,13 @@ func Evict(f *os.File, off, n int64) error {
 // asUnsupported makes EINVAL match errors.ErrUnsupported. Some file systems return EINVAL for a
 // valid call that they do not implement.
 func asUnsupported(err error) error {
-	if errors.Is(err, errors.ErrUnsupported) || !errors.Is(err, syscall.EINVAL) {
-		return err // EOPNOTSUPP and ENOSYS already match errors.ErrUnsupported
+	if errors.Is(err, errors.ErrUnsupported) { // includes EOPNOTSUPP and ENOSYS
+		return err
 	}
-	return fmt.Errorf("%w: %w", err, errors.ErrUnsupported)
+	if errors.Is(err, syscall.EINVAL) {
+		return fmt.Errorf("%w: %w", err, errors.ErrUnsupported)
+	}
+	return err
 }
 
 // statBlockBytes is the unit in which stat reports the disk space of a file.

@@ -27,17 +27,18 @@ func CopyFile(from, to string) (err error) {
 	defer func() { err = errors.Join(err, target.Close()) }()
 	const blockBytes = 64 << 10
 	block := make([]byte, min(info.Size(), blockBytes))
-	for at := int64(0); ; at += int64(len(block)) {
-		at, err = NextData(source, at, info.Size())
+	for offset := int64(0); ; offset += int64(len(block)) {
+		offset, err = NextData(source, offset, info.Size()) // skips holes
 		if err != nil {
 			return err
 		}
-		if at >= info.Size() {
+		if offset >= info.Size() {
 			return errors.Join(target.Truncate(info.Size()), target.Publish())
 		}
-		n, err := source.ReadAt(block, at)
+		n, err := source.ReadAt(block, offset)
 		if err == nil || err == io.EOF {
-			_, err = target.WriteAt(bytes.TrimRight(block[:n], "\x00"), at)
+			data := bytes.TrimRight(block[:n], "\x00") // unwritten bytes read as zeros
+			_, err = target.WriteAt(data, offset)
 		}
 		if err != nil {
 			return fmt.Errorf("fsutil: copy %s: %w", from, WithFreeSpace(to, err))

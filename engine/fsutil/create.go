@@ -21,7 +21,7 @@ type NewFile struct {
 func CreateNew(path string) (*NewFile, error) {
 	f, err := createUnnamed(path)
 	named := errors.Is(err, errors.ErrUnsupported)
-	if named {
+	if named { // fall back to an ordinary file
 		f, err = open(path, os.O_RDWR|os.O_CREATE|os.O_EXCL, 0o644)
 	} else if err != nil {
 		err = &os.PathError{Op: "create", Path: path, Err: err}

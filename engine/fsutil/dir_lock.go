@@ -65,7 +65,7 @@ func ReserveLock(path string) (*DirLock, error) {
 	f, err := open(path, os.O_RDWR, 0)
 	switch {
 	case errors.Is(err, fs.ErrNotExist):
-		err = CheckLock(path)
+		err = CheckLock(path) // the directory may be locked even without a lock file
 	case err != nil:
 		err = fmt.Errorf("fsutil: lock: %w", err)
 	default:
@@ -136,7 +136,8 @@ func (l *DirLock) Include(dir string) error {
 
 // Release releases the lock. Releasing an acquired lock twice returns os.ErrClosed.
 func (l *DirLock) Release() (err error) {
-	for _, dir := range l.dirs { // first, so that whoever gets the lock file finds them free
+	// Unlock the directories first, because the next holder of the lock file needs them.
+	for _, dir := range l.dirs {
 		err = errors.Join(err, unlock(dir))
 	}
 	if l.file != nil {
@@ -152,12 +153,11 @@ func (l *DirLock) Release() (err error) {
 // started shares the lock until it calls exec.
 func unlock(f *os.File) error { return errors.Join(setLock(f, unix.F_UNLCK), f.Close()) }
 
-// CheckLock returns a *LockedError if the lock with the lock file at path is held, and otherwise
-// nil. It neither takes the lock nor modifies the file, so the result may already be out of date
-// when it returns.
+// CheckLock returns a *LockedError if the lock file at path or its directory is locked. CheckLock
+// takes no lock and modifies nothing, so the result may already be out of date when it returns.
 func CheckLock(path string) error {
-	for _, path := range []string{path, filepath.Dir(path)} {
-		f, err := Open(path)
+	for _, fileOrDir := range []string{path, filepath.Dir(path)} {
+		f, err := Open(fileOrDir)
 		if errors.Is(err, fs.ErrNotExist) {
 			continue
 		}
@@ -171,13 +171,15 @@ func CheckLock(path string) error {
 	return nil
 }
 
-// setLock takes or releases a lock of the given kind on f. The kernel does not report who holds an
-// open file description lock, so the length of the locked range is the ID of this process.
-func setLock(f *os.File, kind int16) error {
-	lock := unix.Flock_t{Type: kind, Whence: io.SeekStart, Len: int64(os.Getpid())}
+// setLock locks or unlocks f without waiting. lockType is F_RDLCK, F_WRLCK or F_UNLCK. If a
+// conflicting lock is held, the error is a *LockedError.
+func setLock(f *os.File, lockType int16) error {
+	// The kernel does not report who holds an open file description lock. Store the process ID as
+	// the length of the locked range, where checkUnlocked can read it.
+	lock := unix.Flock_t{Type: lockType, Whence: io.SeekStart, Len: int64(os.Getpid())}
 	err := withDescriptor(f, func(fd int) error { return unix.FcntlFlock(uintptr(fd), setLockCommand, &lock) })
 	if errors.Is(err, unix.EAGAIN) || errors.Is(err, unix.EACCES) {
-		if err := checkUnlocked(f); err != nil {
+		if err := checkUnlocked(f); err != nil { // identifies the holder
 			return err
 		}
 		return &LockedError{Path: f.Name()} // the holder has just released it
@@ -188,7 +190,8 @@ func setLock(f *os.File, kind int16) error {
 	return nil
 }
 
-// checkUnlocked returns a *LockedError if the first byte of f is locked other than through f.
+// checkUnlocked returns a *LockedError if the first byte of the file is locked. A lock that was
+// taken through the descriptor f itself is ignored.
 func checkUnlocked(f *os.File) error {
 	lock := unix.Flock_t{Type: unix.F_WRLCK, Whence: io.SeekStart, Len: 1}
 	err := withDescriptor(f, func(fd int) error { return unix.FcntlFlock(uintptr(fd), getLockCommand, &lock) })
@@ -197,13 +200,13 @@ func checkUnlocked(f *os.File) error {
 		return fmt.Errorf("fsutil: check lock %s: %w", f.Name(), err)
 	case lock.Type == unix.F_UNLCK:
 		return nil
-	case lock.Pid == -1: // see setLock
+	case lock.Pid == -1: // an open file description lock; setLock stores the PID as its length
 		return &LockedError{Path: f.Name(), HolderPID: int(lock.Len)}
 	}
 	return &LockedError{Path: f.Name(), HolderPID: max(int(lock.Pid), 0)}
 }
 
-// writeLockContent makes lockContent the text of f, unless it is that already.
+// writeLockContent replaces the contents of f with lockContent, if they differ.
 func writeLockContent(f *os.File) error {
 	content, err := io.ReadAll(io.NewSectionReader(f, 0, int64(len(lockContent))+1))
 	if err != nil || string(content) == lockContent {

@@ -21,7 +21,7 @@ type DiskUsage struct {
 
 // Usage returns the capacity and free space of the file system that contains path.
 func Usage(path string) (DiskUsage, error) {
-	s, err := resolved(path, statfs)
+	s, err := queryOSPath(path, statfs)
 	if err != nil {
 		return DiskUsage{}, fmt.Errorf("fsutil: disk usage of %s: %w", path, err)
 	}
@@ -45,9 +45,9 @@ func (u DiskUsage) Ratio() (float64, error) {
 	if usable == 0 {
 		return 0, fmt.Errorf("fsutil: disk usage ratio: %w: all blocks are reserved for root", errNoSize)
 	}
-	high, low := bits.Mul64(used, 100)
-	percent, rest := bits.Div64(high, low, usable)
-	if rest > 0 {
+	high, low := bits.Mul64(used, 100) // 128 bits, to avoid overflow
+	percent, remainder := bits.Div64(high, low, usable)
+	if remainder > 0 {
 		percent++
 	}
 	return float64(percent) / 100, nil
@@ -64,8 +64,8 @@ func WithFreeSpace(path string, err error) error {
 	if !IsDiskFull(err) {
 		return err
 	}
-	usage, unknown := Usage(filepath.Dir(path))
-	if unknown != nil {
+	usage, usageErr := Usage(filepath.Dir(path))
+	if usageErr != nil {
 		return err
 	}
 	return fmt.Errorf("%w: %d bytes are free", err, usage.Available)
@@ -74,18 +74,14 @@ func WithFreeSpace(path string, err error) error {
 // Allocated returns the disk space used by the files under dir, in bytes. It includes allocated but
 // unwritten blocks and excludes holes. Files deleted during the call may or may not be counted.
 func Allocated(dir string) (bytes int64, err error) {
-	err = filepath.WalkDir(dir, func(path string, d fs.DirEntry, err error) error {
-		var info fs.FileInfo
-		if err == nil && !d.IsDir() {
-			info, err = d.Info()
+	err = filepath.WalkDir(dir, func(path string, entry fs.DirEntry, err error) error {
+		if err == nil && !entry.IsDir() {
+			var fileBytes int64
+			fileBytes, err = entryAllocatedBytes(entry)
+			bytes += fileBytes
 		}
-		if errors.Is(err, fs.ErrNotExist) {
+		if errors.Is(err, fs.ErrNotExist) { // deleted during the walk
 			return nil
-		}
-		if info != nil {
-			if stat, ok := info.Sys().(*syscall.Stat_t); ok {
-				bytes += stat.Blocks * statBlockBytes
-			}
 		}
 		return err
 	})
@@ -93,4 +89,17 @@ func Allocated(dir string) (bytes int64, err error) {
 		return 0, fmt.Errorf("fsutil: measure the disk space used by %s: %w", dir, err)
 	}
 	return bytes, nil
+}
+
+// entryAllocatedBytes returns the disk space that the file of a directory entry occupies.
+func entryAllocatedBytes(entry fs.DirEntry) (int64, error) {
+	info, err := entry.Info()
+	if err != nil {
+		return 0, err
+	}
+	stat, ok := info.Sys().(*syscall.Stat_t)
+	if !ok {
+		return 0, nil
+	}
+	return stat.Blocks * statBlockBytes, nil
 }

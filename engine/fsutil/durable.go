@@ -40,21 +40,22 @@ func ReplaceFile(path string, data []byte) error {
 	temporary := path + ".tmp"
 	if err := writeSynced(temporary, path, data); err != nil {
 		err = fmt.Errorf("fsutil: replace %s: write %d bytes: %w", path, len(data), WithFreeSpace(path, err))
-		return errors.Join(err, discard(temporary))
+		return errors.Join(err, unlinkIfExists(temporary))
 	}
 	if err := Rename(temporary, path); err != nil {
-		return errors.Join(fmt.Errorf("fsutil: replace %s: %w", path, err), discard(temporary))
+		return errors.Join(fmt.Errorf("fsutil: replace %s: %w", path, err), unlinkIfExists(temporary))
 	}
 	return SyncDir(filepath.Dir(path))
 }
 
-// writeSynced writes and syncs the temporary file that will replace the file at path.
-func writeSynced(temporary, path string, data []byte) error {
-	f, err := OpenFile(temporary, os.O_WRONLY|os.O_CREATE|syscall.O_NOFOLLOW)
+// writeSynced makes data the contents of the file at tempPath, and syncs that file. The file gets
+// the owner and mode of the one at finalPath, which it will replace.
+func writeSynced(tempPath, finalPath string, data []byte) error {
+	f, err := OpenFile(tempPath, os.O_WRONLY|os.O_CREATE|syscall.O_NOFOLLOW)
 	if err != nil {
 		return err
 	}
-	err = inheritFromReplaced(f, path)
+	err = inheritFromReplaced(f, finalPath)
 	if err == nil {
 		_, err = f.Write(data)
 	}
@@ -64,8 +65,8 @@ func writeSynced(temporary, path string, data []byte) error {
 	return errors.Join(err, f.Close())
 }
 
-// discard removes the temporary file of a failed ReplaceFile, if it exists.
-func discard(path string) error {
+// unlinkIfExists removes the temporary file of a failed ReplaceFile, if it exists.
+func unlinkIfExists(path string) error {
 	if err := Unlink(path); err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return err
 	}

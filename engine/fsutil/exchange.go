@@ -19,10 +19,11 @@ func Exchange(a, b string) error {
 	if _, err := Lstat(a); errors.Is(err, fs.ErrNotExist) {
 		return Rename(b, a)
 	}
-	err := onPair("exchange", a, b, func(a, b string) error { return asUnsupported(exchange(a, b)) })
+	err := withOSPaths("exchange", a, b, func(a, b string) error { return asUnsupported(exchange(a, b)) })
 	if !errors.Is(err, errors.ErrUnsupported) {
 		return err
 	}
+	// There is no atomic exchange, so swap through a temporary name.
 	if err := Rename(b, a+".old"); err != nil {
 		return err
 	}
@@ -49,9 +50,10 @@ func IsMountPoint(path string) bool {
 	if err != nil {
 		return false
 	}
-	if mounted, known := isMountRoot(path); known {
-		return mounted
+	if isMountPoint, known := isMountRoot(path); known {
+		return isMountPoint
 	}
+	// Fall back to comparing devices, which misses bind mounts within one file system.
 	var file, parent syscall.Stat_t
 	if syscall.Stat(path, &file) != nil || syscall.Stat(filepath.Dir(path), &parent) != nil {
 		return false

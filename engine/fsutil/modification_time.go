@@ -20,11 +20,11 @@ import (
 // The methods are safe for concurrent use. They ignore files that do not exist, and need the
 // permission of the file's owner.
 type ModTimes struct {
-	marker string
-	floor  int64 // Unix time of the marker at the start
+	markerPath string
+	floorUnix  int64 // Unix time of the marker at the start
 
-	mu     sync.Mutex
-	latest int64 // latest Unix time given to a file; guarded by mu
+	mu         sync.Mutex
+	latestUnix int64 // latest Unix time given to a file; guarded by mu
 }
 
 // maxLeadSeconds is the most by which a file's time is raised to match that of another. A greater
@@ -32,31 +32,34 @@ type ModTimes struct {
 const maxLeadSeconds = 60
 
 // NewModTimes returns a ModTimes with the given marker file. Call it before that file is written.
-func NewModTimes(marker string) *ModTimes {
-	m := &ModTimes{marker: marker}
-	if info, err := Stat(marker); err == nil { // a new store has none, and no earlier times
-		m.floor = info.ModTime().Unix()
+func NewModTimes(markerPath string) *ModTimes {
+	m := &ModTimes{markerPath: markerPath}
+	if info, err := Stat(markerPath); err == nil { // a new store has no marker file
+		m.floorUnix = info.ModTime().Unix()
 	}
 	return m
 }
 
 // Advance gives the file at path a time that it did not have before. Call it after the last write.
-func (m *ModTimes) Advance(path string) error { return m.advance(path, m.floor) }
+func (m *ModTimes) Advance(path string) error { return m.advance(path, m.floorUnix) }
 
-// AdvanceAll calls Advance for every file below dir. It follows symbolic links.
+// AdvanceAll calls Advance for every file below dir, following symbolic links. It continues after a
+// failure and returns the first error.
 func (m *ModTimes) AdvanceAll(dir string) error {
 	entries, err := ReadDir(dir)
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil
 	}
-	for _, e := range entries {
-		advance := m.Advance
-		if e.IsDir() {
-			advance = m.AdvanceAll
+	for _, entry := range entries {
+		path := filepath.Join(dir, entry.Name())
+		var entryErr error
+		if entry.IsDir() {
+			entryErr = m.AdvanceAll(path)
+		} else {
+			entryErr = m.Advance(path)
 		}
-		failed := advance(filepath.Join(dir, e.Name()))
 		if err == nil {
-			err = failed
+			err = entryErr
 		}
 	}
 	return err
@@ -65,27 +68,27 @@ func (m *ModTimes) AdvanceAll(dir string) error {
 // AdvanceMarker advances the time of the marker file to at least that of every other file.
 func (m *ModTimes) AdvanceMarker() error {
 	m.mu.Lock()
-	latest := m.latest
+	latestUnix := m.latestUnix
 	m.mu.Unlock()
-	return m.advance(m.marker, max(m.floor, latest-1))
+	return m.advance(m.markerPath, max(m.floorUnix, latestUnix-1)) // advance adds one second
 }
 
-// advance sets the time of a file to the second after its own time or the Unix time floor,
-// whichever is later.
-func (m *ModTimes) advance(path string, floor int64) error {
-	err := resolve(path, func(route string) error {
-		info, err := os.Stat(route)
+// advance raises the modification time of a file to floorUnix, and then adds one second. A floor
+// more than maxLeadSeconds after the file's time is ignored. So is a missing file.
+func (m *ModTimes) advance(path string, floorUnix int64) error {
+	err := withOSPath(path, func(osPath string) error {
+		info, err := os.Stat(osPath)
 		if err != nil {
 			return err
 		}
-		seconds := info.ModTime().Unix()
-		if floor-seconds <= maxLeadSeconds {
-			seconds = max(seconds, floor)
+		modTimeUnix := info.ModTime().Unix()
+		if floorUnix-modTimeUnix <= maxLeadSeconds {
+			modTimeUnix = max(modTimeUnix, floorUnix)
 		}
 		m.mu.Lock()
-		m.latest = max(m.latest, seconds+1)
+		m.latestUnix = max(m.latestUnix, modTimeUnix+1)
 		m.mu.Unlock()
-		return os.Chtimes(route, time.Time{}, time.Unix(seconds+1, 0))
+		return os.Chtimes(osPath, time.Time{}, time.Unix(modTimeUnix+1, 0))
 	})
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil

@@ -16,44 +16,44 @@ import (
 // directory without leaving files that the broker cannot open. A process that is not allowed to
 // change the owner keeps the file, and sets only the group if it is a member of that group.
 
-// SetOwner gives the file or directory at path the same owner, group and mode as the given
-// FileInfo. It fails if the process does not have permission.
-func SetOwner(path string, like fs.FileInfo) error {
+// SetOwner gives the file or directory at path the owner, group and mode of template, and syncs the
+// change. It fails if the process does not have permission.
+func SetOwner(path string, template fs.FileInfo) error {
 	f, err := open(path, os.O_RDONLY|syscall.O_NOFOLLOW, 0)
 	if err != nil {
 		return fmt.Errorf("fsutil: set owner: %w", err)
 	}
-	return errors.Join(setOwner(f, like, like.Mode()), f.Sync(), f.Close())
+	return errors.Join(setOwner(f, template, template.Mode()), f.Sync(), f.Close())
 }
 
-// setOwner sets the mode of f and gives it the owner and group of the given FileInfo. If the owner
-// cannot be changed, it still tries to set the group and mode.
-func setOwner(f *os.File, like fs.FileInfo, mode fs.FileMode) error {
+// setOwner sets the mode of f, and gives f the owner and group of template. If the owner cannot be
+// changed, setOwner still tries to set the group and mode.
+func setOwner(f *os.File, template fs.FileInfo, mode fs.FileMode) error {
 	info, err := f.Stat()
 	if err != nil {
 		return err
 	}
-	have, want := info.Sys().(*syscall.Stat_t), like.Sys().(*syscall.Stat_t)
+	have, want := info.Sys().(*syscall.Stat_t), template.Sys().(*syscall.Stat_t)
 	if have.Uid != want.Uid || have.Gid != want.Gid {
 		if err = f.Chown(int(want.Uid), int(want.Gid)); err != nil {
 			_ = f.Chown(-1, int(want.Gid)) // err already reports the failure
 		}
 	}
-	const bits = fs.ModePerm | fs.ModeSetgid | fs.ModeSticky
-	if info.Mode()&bits != mode&bits {
-		err = errors.Join(err, f.Chmod(mode&bits))
+	const modeMask = fs.ModePerm | fs.ModeSetgid | fs.ModeSticky
+	if info.Mode()&modeMask != mode&modeMask {
+		err = errors.Join(err, f.Chmod(mode&modeMask))
 	}
 	return err
 }
 
-// inheritFromReplaced gives the new file f the owner and mode of the file at path, which it is
-// going to replace. If there is no such file, it is like inheritFromDir.
+// inheritFromReplaced gives the new file f the owner and mode of the old file at path. If there is
+// no old file, f inherits from the directory instead.
 func inheritFromReplaced(f *os.File, path string) error {
-	old, err := Stat(path)
+	oldInfo, err := Stat(path)
 	if err != nil {
 		return inheritFromDir(f, path)
 	}
-	return ifPermitted(setOwner(f, old, old.Mode()))
+	return ignoreNotPermitted(setOwner(f, oldInfo, oldInfo.Mode()))
 }
 
 // inheritFromDir gives the new file f the owner and mode of the directory that contains path.
@@ -63,7 +63,7 @@ func inheritFromDir(f *os.File, path string) error {
 	if err != nil {
 		return err
 	}
-	return ifPermitted(setOwner(f, dir, inheritedMode(dir)&readWrite))
+	return ignoreNotPermitted(setOwner(f, dir, inheritedMode(dir)&readWrite))
 }
 
 // inheritedMode returns the mode for a new subdirectory of dir, which is normally the mode of dir
@@ -75,9 +75,10 @@ func inheritedMode(dir fs.FileInfo) fs.FileMode {
 	return dir.Mode()
 }
 
-// ifPermitted ignores the errors which mean that an owner or mode cannot be set: the process is
-// unprivileged, the ID is not mapped in its user namespace, or the file system has no owners.
-func ifPermitted(err error) error {
+// ignoreNotPermitted returns nil if err means that an owner or mode cannot be set: the process is
+// unprivileged, the ID is not mapped in its user namespace, or the file system has no owners. It
+// returns other errors unchanged.
+func ignoreNotPermitted(err error) error {
 	if errors.Is(err, fs.ErrPermission) || errors.Is(err, syscall.EINVAL) || errors.Is(err, errors.ErrUnsupported) {
 		return nil
 	}
@@ -87,8 +88,8 @@ func ifPermitted(err error) error {
 // CheckWritable returns an error if the mode of path or a read-only file system keeps the process
 // from reading and writing it. A missing path is not an error.
 func CheckWritable(path string) error {
-	err := resolve(path, func(route string) error {
-		return unix.Faccessat(unix.AT_FDCWD, route, unix.R_OK|unix.W_OK, unix.AT_EACCESS)
+	err := withOSPath(path, func(osPath string) error {
+		return unix.Faccessat(unix.AT_FDCWD, osPath, unix.R_OK|unix.W_OK, unix.AT_EACCESS)
 	})
 	if errors.Is(err, fs.ErrPermission) || errors.Is(err, syscall.EROFS) {
 		return fmt.Errorf("%s is not writable: %w", path, err)
@@ -104,21 +105,21 @@ func Mkdir(path string) error {
 		return err
 	}
 	mode := inheritedMode(parent)
-	if err := resolve(path, func(route string) error { return os.Mkdir(route, mode.Perm()) }); err != nil {
+	if err := withOSPath(path, func(osPath string) error { return os.Mkdir(osPath, mode.Perm()) }); err != nil {
 		return err
 	}
 	dir, err := open(path, directoryFlags|syscall.O_NOFOLLOW, 0)
 	if err != nil {
 		return err
 	}
-	return errors.Join(ifPermitted(setOwner(dir, parent, mode)), dir.Close())
+	return errors.Join(ignoreNotPermitted(setOwner(dir, parent, mode)), dir.Close())
 }
 
 // MkdirAll creates path and any missing parent directories with Mkdir. It creates nothing at or
 // above a pinned directory.
 func MkdirAll(path string) error {
-	if p, rest := findPin(path); p != nil && rest == "." {
-		return p.err
+	if pinned, relativePath := findPin(path); pinned != nil && relativePath == "." { // path is itself pinned
+		return pinned.err
 	}
 	err := Mkdir(path)
 	parent := filepath.Dir(path)
@@ -140,14 +141,15 @@ func MkdirAll(path string) error {
 // directory. os.O_EXCL is not supported; use CreateNew instead.
 func OpenFile(path string, flags int) (*os.File, error) {
 	f, err := open(path, flags&^os.O_CREATE, 0)
-	if flags&os.O_CREATE == 0 || !errors.Is(err, fs.ErrNotExist) {
+	mustCreate := flags&os.O_CREATE != 0 && errors.Is(err, fs.ErrNotExist)
+	if !mustCreate {
 		return f, err
 	}
-	created, err := CreateNew(path)
+	newFile, err := CreateNew(path)
 	if err == nil {
-		err = errors.Join(created.Publish(), created.Close())
+		err = errors.Join(newFile.Publish(), newFile.Close())
 	}
-	if err != nil && !errors.Is(err, fs.ErrExist) {
+	if err != nil && !errors.Is(err, fs.ErrExist) { // a concurrent call may have created the file
 		return nil, err
 	}
 	return open(path, flags&^os.O_CREATE, 0)

@@ -7,10 +7,9 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// Peek reads len(p) bytes at offset off from the file at path. If the file ends sooner, it returns
-// the number of bytes read and io.EOF. It makes only three system calls for up to a page. For more,
-// it also turns off the kernel's read-ahead, which would fill the page cache with several times as
-// many zeros if the file is sparse.
+// Peek reads len(p) bytes at offset off from the file at path. If the file ends sooner, Peek
+// returns the number of bytes read and io.EOF. A read of up to a page takes only three system
+// calls.
 func Peek(path string, p []byte, off int64) (n int, err error) {
 	fd, err := OpenDescriptor(path, unix.O_RDONLY, 0)
 	if err != nil {
@@ -18,17 +17,17 @@ func Peek(path string, p []byte, off int64) (n int, err error) {
 	}
 	defer unix.Close(fd) // the file was only read, so the error does not matter
 	if len(p) > os.Getpagesize() {
-		disableReadAhead(fd)
+		disableReadAhead(fd) // read-ahead in a sparse file would fill the page cache with zeros
 	}
 	for n < len(p) {
-		read, err := uninterrupted(func() (int, error) { return unix.Pread(fd, p[n:], off+int64(n)) })
+		bytesRead, err := retryInterruptedValue(func() (int, error) { return unix.Pread(fd, p[n:], off+int64(n)) })
 		if err != nil {
 			return n, &os.PathError{Op: "read", Path: path, Err: err}
 		}
-		if read == 0 {
+		if bytesRead == 0 {
 			return n, io.EOF
 		}
-		n += read
+		n += bytesRead
 	}
 	return n, nil
 }

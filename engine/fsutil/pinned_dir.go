@@ -20,11 +20,11 @@ import (
 // Names are used instead of handles so that a file has one string for system calls, errors and
 // reports alike.
 type pin struct {
-	name  string
-	dir   *os.File // nil if the directory could not be opened
-	err   error    // why dir is nil
-	route string   // a path by which the operating system reaches dir
-	users int      // guarded by pins.mu
+	name   string
+	dir    *os.File // nil if the directory could not be opened
+	err    error    // why dir is nil
+	osPath string   // a path by which the operating system reaches dir
+	users  int      // guarded by pins.mu
 }
 
 // pins holds the pins of this process by name.
@@ -46,32 +46,33 @@ var pins = struct {
 // use the location that it had when it was pinned.
 func Pin(path string) (name string, unpin func()) {
 	path = filepath.Clean(path)
-	absolute := path
-	fd, err := uninterrupted(func() (int, error) { return unix.Open(path, directoryFlags, 0) })
+	absolutePath := path
+	fd, err := retryInterruptedValue(func() (int, error) { return unix.Open(path, directoryFlags, 0) })
 	if !filepath.IsAbs(path) {
-		// Unlike $PWD, which filepath.Abs uses, this has no symbolic link that ".." could cancel.
+		// filepath.Abs uses $PWD, which may contain symbolic links. A ".." in path would then lead
+		// to the wrong directory.
 		wd, wdErr := syscall.Getwd()
-		absolute = filepath.Join(wd, path)
+		absolutePath = filepath.Join(wd, path)
 		if wdErr != nil && err == nil {
 			err = errors.Join(wdErr, unix.Close(fd))
 		}
 	}
 	p := &pin{err: err}
 	if err == nil {
-		p = newPin(os.NewFile(uintptr(fd), absolute), filepath.EvalSymlinks)
+		p = newPin(os.NewFile(uintptr(fd), absolutePath), filepath.EvalSymlinks)
 	}
 
 	pins.mu.Lock()
 	defer pins.mu.Unlock()
-	p.name = absolute
+	p.name = absolutePath
 	for n := 2; p.nameTaken(); n++ {
-		p.name = fmt.Sprintf("%s (%d)", absolute, n)
+		p.name = fmt.Sprintf("%s (%d)", absolutePath, n)
 	}
 	return p.name, p.register()
 }
 
-// PinBelow pins a subdirectory of a pinned directory under the name that it already has. This
-// matters if the subdirectory is a symbolic link or may be replaced.
+// PinBelow pins a subdirectory of a pinned directory, using the subdirectory's path as the name of
+// the pin. Use it for a subdirectory that is a symbolic link or may be replaced.
 func PinBelow(name string) (unpin func(), err error) {
 	dir, err := open(name, directoryFlags, 0)
 	if err != nil {
@@ -86,12 +87,12 @@ func PinBelow(name string) (unpin func(), err error) {
 
 const directoryFlags = unix.O_RDONLY | unix.O_DIRECTORY | unix.O_CLOEXEC
 
-// newPin returns a pin without a name for the open directory. Without /proc, it calls locate to
-// find the directory's present path.
-func newPin(dir *os.File, locate func(name string) (string, error)) *pin {
-	p := &pin{dir: dir, route: descriptorPath(dir)}
-	if _, err := os.Stat(p.route + "/."); err != nil {
-		p.route, p.err = locate(dir.Name())
+// newPin returns an unregistered pin for an open directory. The pin reaches the directory through
+// /proc/self/fd or, if /proc is not mounted, through the result of realPath.
+func newPin(dir *os.File, realPath func(name string) (string, error)) *pin {
+	p := &pin{dir: dir, osPath: descriptorPath(dir)}
+	if _, err := os.Stat(p.osPath + "/."); err != nil {
+		p.osPath, p.err = realPath(dir.Name())
 	}
 	return p
 }
@@ -101,16 +102,18 @@ func descriptorPath(f *os.File) string { return fmt.Sprintf("/proc/self/fd/%d", 
 // nameTaken reports whether another directory is pinned under p's name. The caller holds pins.mu.
 func (p *pin) nameTaken() bool {
 	other := pins.byName[p.name]
-	return other != nil && !other.sameAs(p)
+	return other != nil && !other.sameDirectory(p)
 }
 
-func (p *pin) sameAs(other *pin) bool {
+func (p *pin) sameDirectory(other *pin) bool {
 	a, errA := p.dir.Stat()
 	b, errB := other.dir.Stat()
 	return errA == nil && errB == nil && os.SameFile(a, b)
 }
 
-// register adds p to the table, or shares the pin that has its name. The caller holds pins.mu.
+// register adds p to the table of pins, and returns a function that releases it. If a pin with the
+// same name exists, p is closed and the existing pin gains a user instead. The caller holds
+// pins.mu.
 func (p *pin) register() (unpin func()) {
 	if existing := pins.byName[p.name]; existing != nil {
 		_ = p.dir.Close() // it was only read
@@ -129,9 +132,9 @@ func (p *pin) register() (unpin func()) {
 	})
 }
 
-// findPin returns the pin with the longest name that path begins with, and the rest of path. If
-// there is no such pin, it returns nil.
-func findPin(path string) (p *pin, rest string) {
+// findPin returns the pin of the innermost pinned directory that contains path, and the path
+// relative to that directory. If no pinned directory contains path, the pin is nil.
+func findPin(path string) (p *pin, relativePath string) {
 	pins.mu.RLock()
 	defer pins.mu.RUnlock()
 	if p := pins.byName[path]; p != nil {
@@ -139,7 +142,8 @@ func findPin(path string) (p *pin, rest string) {
 	}
 	for end := len(path); end > 0; {
 		end = strings.LastIndexByte(path[:end], '/')
-		if p := pins.byName[path[:max(end, 0)]]; p != nil {
+		ancestor := path[:max(end, 0)] // end is -1 if no slash is left
+		if p := pins.byName[ancestor]; p != nil {
 			return p, path[end+1:]
 		}
 	}
@@ -150,16 +154,17 @@ func findPin(path string) (p *pin, rest string) {
 // exec, and the caller must close it.
 func OpenDescriptor(path string, flags int, mode uint32) (fd int, err error) {
 	flags |= unix.O_CLOEXEC
-	p, rest := findPin(path)
+	pinned, relativePath := findPin(path)
 	switch {
-	case p == nil:
-		return uninterrupted(func() (int, error) { return unix.Open(path, flags, mode) })
-	case p.err != nil:
-		return -1, p.err
+	case pinned == nil:
+		return retryInterruptedValue(func() (int, error) { return unix.Open(path, flags, mode) })
+	case pinned.err != nil:
+		return -1, pinned.err
 	}
 	var openErr error
-	err = withDescriptor(p.dir, func(dir int) error {
-		fd, openErr = uninterrupted(func() (int, error) { return unix.Openat(dir, rest, flags, mode) })
+	err = withDescriptor(pinned.dir, func(dirFD int) error {
+		openAt := func() (int, error) { return unix.Openat(dirFD, relativePath, flags, mode) }
+		fd, openErr = retryInterruptedValue(openAt)
 		return nil
 	})
 	if err != nil {
@@ -168,33 +173,33 @@ func OpenDescriptor(path string, flags int, mode uint32) (fd int, err error) {
 	return fd, openErr
 }
 
-// resolved calls a function that knows nothing of pins, with a path by which the operating system
-// reaches the given one. If the call returns a *fs.PathError, it is made to show the given path.
-func resolved[T any](path string, call func(route string) (T, error)) (result T, err error) {
-	p, rest := findPin(path)
-	if p == nil {
+// queryOSPath translates a path that may be pinned into one that the operating system understands,
+// and passes that to call. A path in a *fs.PathError from call is translated back.
+func queryOSPath[T any](path string, call func(osPath string) (T, error)) (result T, err error) {
+	pinned, relativePath := findPin(path)
+	if pinned == nil {
 		return call(path)
 	}
-	unusable := p.err
-	if unusable == nil {
-		unusable = withDescriptor(p.dir, func(int) error { // keeps the route valid
-			result, err = call(p.route + "/" + rest)
+	pinErr := pinned.err
+	if pinErr == nil {
+		pinErr = withDescriptor(pinned.dir, func(int) error { // keeps the /proc path valid
+			result, err = call(pinned.osPath + "/" + relativePath)
 			return nil
 		})
 	}
-	if unusable != nil {
-		return result, &fs.PathError{Op: "open", Path: p.name, Err: unusable}
+	if pinErr != nil {
+		return result, &fs.PathError{Op: "open", Path: pinned.name, Err: pinErr}
 	}
-	if failed, ok := err.(*fs.PathError); ok {
-		if below, ok := strings.CutPrefix(failed.Path, p.route+"/"); ok {
-			failed.Path = filepath.Join(p.name, below)
+	if pathErr, ok := err.(*fs.PathError); ok {
+		if suffix, ok := strings.CutPrefix(pathErr.Path, pinned.osPath+"/"); ok {
+			pathErr.Path = filepath.Join(pinned.name, suffix)
 		}
 	}
 	return result, err
 }
 
-// resolve is like resolved, for a call that has no result.
-func resolve(path string, call func(route string) error) error {
-	_, err := resolved(path, func(route string) (struct{}, error) { return struct{}{}, call(route) })
+// withOSPath is like queryOSPath, for a call that returns only an error.
+func withOSPath(path string, call func(osPath string) error) error {
+	_, err := queryOSPath(path, func(osPath string) (struct{}, error) { return struct{}{}, call(osPath) })
 	return err
 }

@@ -24,47 +24,47 @@ func open(path string, flags int, mode uint32) (*os.File, error) {
 }
 
 // ReadFile is like os.ReadFile.
-func ReadFile(path string) ([]byte, error) { return resolved(path, os.ReadFile) }
+func ReadFile(path string) ([]byte, error) { return queryOSPath(path, os.ReadFile) }
 
 // Stat is like os.Stat.
-func Stat(path string) (fs.FileInfo, error) { return resolved(path, os.Stat) }
+func Stat(path string) (fs.FileInfo, error) { return queryOSPath(path, os.Stat) }
 
 // Lstat is like os.Lstat. A pinned directory is never reported as a symbolic link.
-func Lstat(path string) (fs.FileInfo, error) { return resolved(path, os.Lstat) }
+func Lstat(path string) (fs.FileInfo, error) { return queryOSPath(path, os.Lstat) }
 
 // List is like os.ReadDir. The Info method of an entry may be called only while the pin exists.
-func List(dir string) ([]fs.DirEntry, error) { return resolved(dir, os.ReadDir) }
+func List(dir string) ([]fs.DirEntry, error) { return queryOSPath(dir, os.ReadDir) }
 
 // Readlink is like os.Readlink.
-func Readlink(path string) (string, error) { return resolved(path, os.Readlink) }
+func Readlink(path string) (string, error) { return queryOSPath(path, os.Readlink) }
 
 // RealPath returns the path that a file has at the moment, without symbolic links. The result is
 // absolute if path is pinned, and is meant for the operating system or for [Pin].
-func RealPath(path string) (string, error) { return resolved(path, filepath.EvalSymlinks) }
+func RealPath(path string) (string, error) { return queryOSPath(path, filepath.EvalSymlinks) }
 
 // Unlink is like os.Remove. Unlike [Remove], it does not sync the directory.
-func Unlink(path string) error { return resolve(path, os.Remove) }
+func Unlink(path string) error { return withOSPath(path, os.Remove) }
 
 // RemoveAll is like os.RemoveAll.
-func RemoveAll(path string) error { return resolve(path, os.RemoveAll) }
+func RemoveAll(path string) error { return withOSPath(path, os.RemoveAll) }
 
 // Symlink is like os.Symlink.
 func Symlink(target, path string) error {
-	if err := resolve(path, func(route string) error { return unix.Symlink(target, route) }); err != nil {
+	if err := withOSPath(path, func(osPath string) error { return unix.Symlink(target, osPath) }); err != nil {
 		return &os.LinkError{Op: "symlink", Old: target, New: path, Err: err}
 	}
 	return nil
 }
 
 // Rename is like os.Rename. The change is durable after SyncDir.
-func Rename(from, to string) error { return onPair("rename", from, to, unix.Rename) }
+func Rename(from, to string) error { return withOSPaths("rename", from, to, unix.Rename) }
 
-// onPair makes a system call that takes two paths.
-func onPair(op, a, b string, call func(a, b string) error) error {
-	err := resolve(a, func(routeA string) error {
-		return retryInterrupted(func() error {
-			return resolve(b, func(routeB string) error { return call(routeA, routeB) })
-		})
+// withOSPaths is like withOSPath, for a system call that takes two paths. It retries on EINTR, and
+// reports a failure as an *os.LinkError with the operation op.
+func withOSPaths(op, a, b string, call func(a, b string) error) error {
+	err := withOSPath(a, func(osPathA string) error {
+		callWithB := func(osPathB string) error { return call(osPathA, osPathB) }
+		return retryInterrupted(func() error { return withOSPath(b, callWithB) })
 	})
 	if err != nil {
 		return &os.LinkError{Op: op, Old: a, New: b, Err: err}

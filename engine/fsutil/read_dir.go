@@ -43,10 +43,11 @@ type linkEntry struct {
 
 func (e linkEntry) Name() string { return e.name }
 
-// orBrokenLink turns the error of an access to path into ErrBrokenLink if path is a symbolic link.
-func orBrokenLink(path string, err error) error {
-	if target, notLink := Readlink(path); notLink == nil {
-		return fmt.Errorf("%w from %s to %s: %v", ErrBrokenLink, path, target, errors.Unwrap(err))
+// orBrokenLink explains a failed access to path. It returns ErrBrokenLink if path is a symbolic
+// link, and otherwise accessErr.
+func orBrokenLink(path string, accessErr error) error {
+	if target, readlinkErr := Readlink(path); readlinkErr == nil {
+		return fmt.Errorf("%w from %s to %s: %v", ErrBrokenLink, path, target, errors.Unwrap(accessErr))
 	}
-	return err
+	return accessErr
 }

@@ -21,22 +21,22 @@ func NextHole(f *os.File, off, size int64) (int64, error) {
 	return seek(f, off, size, seekHole, size)
 }
 
-// seek finds the next data or hole in f, using the given function to call lseek. If the file system
-// does not support the query, it returns the value of the parameter "unknown".
-func seek(f *os.File, off, size int64, ask func(fd int, off int64) (int64, error), unknown int64) (int64, error) {
+// seek returns the offset of the next data or hole in f, depending on whether lseek is seekData or
+// seekHole. If the file system does not support the query, seek returns fallback.
+func seek(f *os.File, off, size int64, lseek func(fd int, off int64) (int64, error), fallback int64) (int64, error) {
 	if off >= size {
 		return size, nil
 	}
 	next := off
 	err := withDescriptor(f, func(fd int) (err error) {
-		next, err = ask(fd, off)
+		next, err = lseek(fd, off)
 		return err
 	})
 	switch {
 	case errors.Is(err, syscall.ENXIO): // the rest of the file is a hole
 		return size, nil
 	case errors.Is(err, syscall.EINVAL), errors.Is(err, errors.ErrUnsupported):
-		return unknown, nil
+		return fallback, nil
 	case err != nil:
 		return 0, fmt.Errorf("fsutil: seek for data or holes in %s from offset %d: %w", f.Name(), off, err)
 	}

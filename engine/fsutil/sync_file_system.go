@@ -24,7 +24,7 @@ func SyncFileSystem(dir *os.File) error {
 // symbolic links.
 func DeviceAndSize(path string) (device uint64, size int64, err error) {
 	var stat unix.Stat_t
-	if err := resolve(path, func(route string) error { return unix.Stat(route, &stat) }); err != nil {
+	if err := withOSPath(path, func(osPath string) error { return unix.Stat(osPath, &stat) }); err != nil {
 		return 0, 0, &os.PathError{Op: "stat", Path: path, Err: err}
 	}
 	return uint64(stat.Dev), stat.Size, nil

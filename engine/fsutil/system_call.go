@@ -21,8 +21,8 @@ func withDescriptor(f *os.File, call func(fd int) error) error {
 	return errors.Join(err, callErr)
 }
 
-// uninterrupted repeats a system call until it returns something other than EINTR.
-func uninterrupted[T any](call func() (T, error)) (result T, err error) {
+// retryInterruptedValue repeats a system call until it returns something other than EINTR.
+func retryInterruptedValue[T any](call func() (T, error)) (result T, err error) {
 	for {
 		result, err = call()
 		if err != unix.EINTR {
@@ -31,7 +31,7 @@ func uninterrupted[T any](call func() (T, error)) (result T, err error) {
 	}
 }
 
-// retryInterrupted is like uninterrupted, for a call that has no result.
+// retryInterrupted is like retryInterruptedValue, for a call that has no result.
 func retryInterrupted(call func() error) error {
 	for {
 		if err := call(); err != unix.EINTR {

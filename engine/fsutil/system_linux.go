@@ -17,12 +17,15 @@ const setLockCommand, getLockCommand = unix.F_OFD_SETLK, unix.F_OFD_GETLK
 // fallocateCall is a variable so that tests can simulate a file system without fallocate.
 var fallocateCall = unix.Fallocate
 
+// fallocate allocates the first size bytes of a file. XFS wants free space for the whole range of a
+// call, even for blocks that the file already has. If the disk is reported full although the
+// missing blocks fit, fallocate therefore tries again in small increments.
 func fallocate(fd int, size int64) error {
 	err := fallocateCall(fd, 0, 0, size)
-	if !IsDiskFull(err) || !missingBlocksFit(fd, size) {
+	retryInIncrements := IsDiskFull(err) && missingBlocksFit(fd, size)
+	if !retryInIncrements {
 		return err
 	}
-	// The missing blocks fit, but XFS wants free space for the whole range of a call.
 	const increment = 1 << 20
 	for off := int64(0); off < size; off += increment {
 		if err := fallocateCall(fd, 0, off, min(increment, size-off)); err != nil {
@@ -32,15 +35,16 @@ func fallocate(fd int, size int64) error {
 	return nil
 }
 
-// missingBlocksFit reports whether the disk has room to give a file size bytes of blocks in all.
+// missingBlocksFit reports whether the disk has enough free space to grow the file's allocation to
+// size bytes.
 func missingBlocksFit(fd int, size int64) bool {
 	var file unix.Stat_t
 	var disk unix.Statfs_t
 	if unix.Fstat(fd, &file) != nil || unix.Fstatfs(fd, &disk) != nil {
 		return false
 	}
-	missing := size - file.Blocks*statBlockBytes
-	return missing <= int64(disk.Bavail)*int64(disk.Bsize)
+	missingBytes := size - file.Blocks*statBlockBytes
+	return missingBytes <= int64(disk.Bavail)*int64(disk.Bsize)
 }
 
 func punchHole(fd int, off, n int64) error {
@@ -49,10 +53,11 @@ func punchHole(fd int, off, n int64) error {
 
 // kernelAtLeast reports whether Linux is known to have the given version or a later one.
 func kernelAtLeast(wantMajor, wantMinor int) bool {
-	var name unix.Utsname
+	var uname unix.Utsname
 	var major, minor int
-	if unix.Uname(&name) == nil {
-		_, _ = fmt.Sscanf(unix.ByteSliceToString(name.Release[:]), "%d.%d", &major, &minor) // 0.0 is too old
+	if unix.Uname(&uname) == nil {
+		release := unix.ByteSliceToString(uname.Release[:])
+		_, _ = fmt.Sscanf(release, "%d.%d", &major, &minor) // an unknown version counts as 0.0
 	}
 	if major != wantMajor {
 		return major > wantMajor
@@ -97,8 +102,8 @@ func createUnnamed(path string) (*os.File, error) {
 
 // publish links the unnamed file f into its directory as f.Name().
 func publish(f *os.File) error {
-	return resolve(f.Name(), func(route string) error {
-		return unix.Linkat(unix.AT_FDCWD, descriptorPath(f), unix.AT_FDCWD, route, unix.AT_SYMLINK_FOLLOW)
+	return withOSPath(f.Name(), func(osPath string) error {
+		return unix.Linkat(unix.AT_FDCWD, descriptorPath(f), unix.AT_FDCWD, osPath, unix.AT_SYMLINK_FOLLOW)
 	})
 }
 
@@ -141,12 +146,12 @@ func exchange(a, b string) error {
 
 // isMountRoot asks statx whether path is a mount point, which also detects bind mounts. known is
 // false before Linux 5.8.
-func isMountRoot(path string) (mounted, known bool) {
-	var s unix.Statx_t
-	err := unix.Statx(unix.AT_FDCWD, path, 0, 0, &s)
-	mounted = s.Attributes&unix.STATX_ATTR_MOUNT_ROOT != 0
-	known = err == nil && s.Attributes_mask&unix.STATX_ATTR_MOUNT_ROOT != 0
-	return mounted, known
+func isMountRoot(path string) (isMountPoint, known bool) {
+	var stat unix.Statx_t
+	err := unix.Statx(unix.AT_FDCWD, path, 0, 0, &stat)
+	isMountPoint = stat.Attributes&unix.STATX_ATTR_MOUNT_ROOT != 0
+	known = err == nil && stat.Attributes_mask&unix.STATX_ATTR_MOUNT_ROOT != 0
+	return isMountPoint, known
 }
 
 // OpenUncached opens a file or directory for reading in a way that disturbs the page cache as
@@ -157,7 +162,7 @@ func isMountRoot(path string) (mounted, known bool) {
 func OpenUncached(path string) (f *os.File, direct bool, err error) {
 	const flags = os.O_RDONLY | unix.O_NONBLOCK // a named pipe must not block
 	f, err = open(path, flags|unix.O_NOATIME, 0)
-	if errors.Is(err, unix.EPERM) {
+	if errors.Is(err, unix.EPERM) { // O_NOATIME is only for the owner and root
 		f, err = open(path, flags, 0)
 	}
 	if err != nil {
@@ -165,18 +170,19 @@ func OpenUncached(path string) (f *os.File, direct bool, err error) {
 	}
 	err = withDescriptor(f, func(fd int) error {
 		disableReadAhead(fd)
-		set, err := unix.FcntlInt(uintptr(fd), unix.F_GETFL, 0)
+		statusFlags, err := unix.FcntlInt(uintptr(fd), unix.F_GETFL, 0)
 		if err == nil {
-			_, err = unix.FcntlInt(uintptr(fd), unix.F_SETFL, set|unix.O_DIRECT)
+			_, err = unix.FcntlInt(uintptr(fd), unix.F_SETFL, statusFlags|unix.O_DIRECT)
 		}
 		return err
 	})
-	return f, err == nil, nil
+	direct = err == nil // the file is still usable without O_DIRECT
+	return f, direct, nil
 }
 
-// WriteBack writes n bytes of a file to the disk, from an offset on, and waits for that. It does
-// not make them durable. It opens the file again, so that other descriptors still report a write
-// error.
+// WriteBack writes the dirty pages of [off, off+n) of a file to the disk and waits for the writes,
+// which does not make them durable. It uses its own descriptor, so that a write error is still
+// reported to the file's other descriptors.
 func WriteBack(path string, off, n int64) error {
 	file, err := OpenFile(path, os.O_RDONLY)
 	if err != nil {

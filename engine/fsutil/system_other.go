@@ -47,7 +47,7 @@ func MapCountLimit() (int, error) {
 
 func exchange(string, string) error { return errors.ErrUnsupported }
 
-func isMountRoot(string) (mounted, known bool) { return false, false }
+func isMountRoot(string) (isMountPoint, known bool) { return false, false }
 
 // OpenUncached opens a file or directory for reading. On this platform, reads do not bypass the
 // page cache, so the result direct is always false.

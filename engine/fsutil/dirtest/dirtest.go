@@ -25,30 +25,31 @@ func Checksum(t testing.TB, dir string) map[string]string {
 	if _, err := os.Lstat(dir); os.IsNotExist(err) {
 		return sums
 	}
-	if err := describe(sums, dir, ".", nil); err != nil {
+	if err := addFingerprints(sums, dir, ".", nil); err != nil {
 		t.Fatalf("checksum of %s: %v", dir, err)
 	}
 	return sums
 }
 
-// Unchanged runs f and fails the test for every path under dir that f created, removed or changed.
-func Unchanged(t testing.TB, dir string, f func()) {
+// Unchanged runs operation and fails the test for every path under dir that the operation created,
+// removed or changed.
+func Unchanged(t testing.TB, dir string, operation func()) {
 	t.Helper()
 	before := Checksum(t, dir)
-	f()
+	operation()
 	after := Checksum(t, dir)
-	all := maps.Clone(before)
-	maps.Copy(all, after)
-	for _, name := range slices.Sorted(maps.Keys(all)) {
+	allPaths := maps.Clone(before)
+	maps.Copy(allPaths, after)
+	for _, name := range slices.Sorted(maps.Keys(allPaths)) {
 		if before[name] != after[name] {
 			t.Errorf("%s changed: before %q, after %q", filepath.Join(dir, name), before[name], after[name])
 		}
 	}
 }
 
-// describe adds the fingerprints of the named file or directory tree to the sums map. The parents
-// argument lists the enclosing directories, to detect cycles of symbolic links.
-func describe(sums map[string]string, dir, name string, parents []fs.FileInfo) error {
+// addFingerprints adds the fingerprints of the named file or directory tree to the sums map. The
+// parents argument lists the enclosing directories, to detect cycles of symbolic links.
+func addFingerprints(sums map[string]string, dir, name string, parents []fs.FileInfo) error {
 	path := filepath.Join(dir, name)
 	if target, err := os.Readlink(path); err == nil {
 		sums[name] = "link to " + target + ": "
@@ -60,8 +61,8 @@ func describe(sums map[string]string, dir, name string, parents []fs.FileInfo) e
 		}
 		return err
 	}
-	owner := info.Sys().(*syscall.Stat_t)
-	sums[name] += fmt.Sprintf("%v %d:%d", info.Mode(), owner.Uid, owner.Gid)
+	stat := info.Sys().(*syscall.Stat_t)
+	sums[name] += fmt.Sprintf("%v %d:%d", info.Mode(), stat.Uid, stat.Gid)
 	isCycle := slices.ContainsFunc(parents, func(p fs.FileInfo) bool { return os.SameFile(p, info) })
 	switch {
 	case info.Mode().IsRegular():
@@ -71,7 +72,7 @@ func describe(sums map[string]string, dir, name string, parents []fs.FileInfo) e
 	case info.IsDir() && !isCycle:
 		entries, err := os.ReadDir(path)
 		for _, entry := range entries {
-			if err := describe(sums, dir, filepath.Join(name, entry.Name()), append(parents, info)); err != nil {
+			if err := addFingerprints(sums, dir, filepath.Join(name, entry.Name()), append(parents, info)); err != nil {
 				return err
 			}
 		}

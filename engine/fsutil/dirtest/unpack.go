@@ -19,22 +19,22 @@ func Unpack(t testing.TB, path string) string {
 		t.Fatal(err)
 	}
 	defer f.Close()
-	zipped, err := gzip.NewReader(f)
+	decompressor, err := gzip.NewReader(f)
 	if err != nil {
 		t.Fatal(err)
 	}
 	root := t.TempDir()
-	archive := tar.NewReader(zipped)
+	archive := tar.NewReader(decompressor)
 	for {
-		h, err := archive.Next()
+		header, err := archive.Next()
 		switch {
 		case err == io.EOF:
 			return root
 		case err != nil: // reported below
-		case h.FileInfo().IsDir():
-			err = os.MkdirAll(filepath.Join(root, h.Name), 0o755)
+		case header.FileInfo().IsDir():
+			err = os.MkdirAll(filepath.Join(root, header.Name), 0o755)
 		default:
-			err = writeSparse(filepath.Join(root, h.Name), archive, h.Size)
+			err = writeSparse(filepath.Join(root, header.Name), archive, header.Size)
 		}
 		if err != nil {
 			t.Fatalf("unpack %s: %v", path, err)
@@ -49,11 +49,11 @@ func writeSparse(path string, content io.Reader, size int64) error {
 		return err
 	}
 	var block, zeros [32 << 10]byte
-	for at := int64(0); at < size && err == nil; at += int64(len(block)) {
-		b := block[:min(int64(len(block)), size-at)]
-		_, err = io.ReadFull(content, b)
-		if err == nil && !bytes.Equal(b, zeros[:]) {
-			_, err = f.WriteAt(b, at)
+	for offset := int64(0); offset < size && err == nil; offset += int64(len(block)) {
+		chunk := block[:min(int64(len(block)), size-offset)]
+		_, err = io.ReadFull(content, chunk)
+		if err == nil && !bytes.Equal(chunk, zeros[:]) {
+			_, err = f.WriteAt(chunk, offset)
 		}
 	}
 	return errors.Join(err, f.Truncate(size), f.Close())
