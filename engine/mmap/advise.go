@@ -39,30 +39,31 @@ const (
 	PopulateWrite PopulateMode = "populate write"
 )
 
-func (r *region) Advise(off, n int64, a Advice) error {
-	return r.withRange("advise "+string(a), off, n, func(mem []byte) error {
-		number, known := adviceNumbers[a]
+func (r *region) Advise(off, n int64, advice Advice) error {
+	return r.withRange("advise "+string(advice), off, n, func(mem []byte) error {
+		adviceNumber, known := adviceNumbers[advice]
 		if !known {
 			return errors.ErrUnsupported
 		}
-		if a == DontNeed {
+		if advice == DontNeed { // keep the pages that are only partly in the range
 			mem = r.wholePages(off, n)
 			if len(mem) == 0 {
 				return nil
 			}
 		}
-		return retry(func() error { return unix.Madvise(mem, number) })
+		return retryInterrupted(func() error { return unix.Madvise(mem, adviceNumber) })
 	})
 }
 
-func (r *region) Populate(off, n int64, m PopulateMode) error {
-	return r.withRange(string(m), off, n, func(mem []byte) error {
-		if err := retry(func() error { return populate(mem, m) }); err != nil {
+func (r *region) Populate(off, n int64, mode PopulateMode) error {
+	return r.withRange(string(mode), off, n, func(mem []byte) error {
+		if err := retryInterrupted(func() error { return populate(mem, mode) }); err != nil {
 			return populateError(err)
 		}
 		if populateWorks.Load() {
 			return nil
 		}
+		// Some emulators ignore the call, so check the result until one call has worked.
 		if lastPageAbsent(mem) {
 			return fmt.Errorf("%w: madvise succeeded, but the pages are not in memory", errors.ErrUnsupported)
 		}
@@ -78,8 +79,7 @@ func lastPageAbsent(mem []byte) bool {
 	return err == nil && state[0]&residentBit == 0
 }
 
-// populateWorks says that a call has been seen to have an effect. Some emulators ignore all of
-// them.
+// populateWorks is true once a call of Populate has been seen to bring pages into memory.
 var populateWorks atomic.Bool
 
 // populateError marks EINVAL from madvise as errors.ErrUnsupported. The range has already been

@@ -20,14 +20,14 @@ import (
 //   - Reads that are submitted together share one notification of the device and few interrupts, so
 //     each takes a fraction of the CPU time.
 type aioContext struct {
-	id       uintptr
-	signal   *os.File // an eventfd that announces completed reads
-	signals  syscall.RawConn
-	signalFD uint32
-	requests [ConcurrentReads]aioRequest
-	pointers [ConcurrentReads]*aioRequest
-	events   [ConcurrentReads]aioEvent
-	vectors  []unix.Iovec // of all requests
+	id        uintptr
+	eventFile *os.File // an eventfd that announces completed reads
+	eventConn syscall.RawConn
+	eventFD   uint32
+	requests  [ConcurrentReads]aioRequest
+	pointers  [ConcurrentReads]*aioRequest
+	events    [ConcurrentReads]aioEvent
+	vectors   []unix.Iovec // of all requests
 }
 
 // An aioRequest is the kernel's struct iocb.
@@ -38,7 +38,7 @@ type aioRequest struct {
 	fd                     uint32
 	vectors, count, offset uint64
 	_                      uint64
-	flags, signalFD        uint32
+	flags, eventFD         uint32
 }
 
 // An aioEvent is the kernel's struct io_event.
@@ -60,8 +60,9 @@ var idleContexts struct {
 	failedAt time.Time // when the system last refused a new context
 }
 
-// takeContext returns an idle or new context, or nil if the system provides none. After a refusal,
-// for example by a seccomp filter or at fs.aio-max-nr, it does not ask again for a minute.
+// takeContext returns an idle AIO context or creates one. It returns nil if the creation fails.
+// After io_setup has failed, for example because of a seccomp filter or fs.aio-max-nr, no context
+// is created for a minute.
 func takeContext() *aioContext {
 	idleContexts.Lock()
 	defer idleContexts.Unlock()
@@ -77,9 +78,9 @@ func takeContext() *aioContext {
 	if err != nil {
 		return nil
 	}
-	c := &aioContext{signalFD: uint32(fd), signal: os.NewFile(uintptr(fd), "eventfd")}
+	c := &aioContext{eventFD: uint32(fd), eventFile: os.NewFile(uintptr(fd), "eventfd")}
 	if err := c.setUp(); err != nil {
-		_ = c.signal.Close() // nothing was written
+		_ = c.eventFile.Close() // nothing was written
 		idleContexts.failedAt = time.Now()
 		return nil
 	}
@@ -88,7 +89,7 @@ func takeContext() *aioContext {
 
 // setUp creates the kernel's context for c, which already has its eventfd.
 func (c *aioContext) setUp() (err error) {
-	c.signals, err = c.signal.SyscallConn()
+	c.eventConn, err = c.eventFile.SyscallConn()
 	if err != nil {
 		return err
 	}
@@ -101,74 +102,77 @@ func (c *aioContext) setUp() (err error) {
 
 // readConcurrently performs at most ConcurrentReads reads and returns the number of bytes that each
 // has read. That number is 0 or less for a read that failed or could not be submitted.
-func readConcurrently(fd int, reads []Read) (got [ConcurrentReads]int) {
+func readConcurrently(fd int, reads []Read) (bytesRead [ConcurrentReads]int) {
 	c := takeContext()
 	if c == nil {
-		return got
+		return bytesRead
 	}
-	var buffers runtime.Pinner
-	defer buffers.Unpin()
-	c.prepare(fd, reads, &buffers)
-	n, _, errno := unix.Syscall(unix.SYS_IO_SUBMIT, c.id, uintptr(len(reads)), uintptr(unsafe.Pointer(&c.pointers)))
+	var pinner runtime.Pinner
+	defer pinner.Unpin()
+	c.prepare(fd, reads, &pinner)
+	submitted, _, errno := unix.Syscall(unix.SYS_IO_SUBMIT,
+		c.id, uintptr(len(reads)), uintptr(unsafe.Pointer(&c.pointers)))
 	if errno == 0 {
-		completed := c.await(n)
+		completed := c.await(submitted)
 		if !completed {
 			_, _, _ = unix.Syscall(unix.SYS_IO_DESTROY, c.id, 0, 0) // waits until the buffers are unused
-			_ = c.signal.Close()
-			return got
+			_ = c.eventFile.Close()
+			return bytesRead
 		}
-		for _, e := range c.events[:n] {
-			got[e.data] = int(e.result)
+		for _, event := range c.events[:submitted] {
+			bytesRead[event.data] = int(event.result) // data is the index of the read
 		}
 	}
 	clear(c.vectors)
 	idleContexts.Lock()
 	defer idleContexts.Unlock()
 	idleContexts.all = append(idleContexts.all, c)
-	return got
+	return bytesRead
 }
 
 // prepare fills in one request for each read, and pins the buffers that the kernel will write to.
-func (c *aioContext) prepare(fd int, reads []Read, buffers *runtime.Pinner) {
+func (c *aioContext) prepare(fd int, reads []Read, pinner *runtime.Pinner) {
 	c.vectors = c.vectors[:0]
-	for _, r := range reads {
-		for _, p := range r.Buffers {
-			v := unix.Iovec{Base: unsafe.SliceData(p)}
-			v.SetLen(len(p))
-			buffers.Pin(v.Base)
-			c.vectors = append(c.vectors, v)
+	for _, read := range reads {
+		for _, buffer := range read.Buffers {
+			vector := unix.Iovec{Base: unsafe.SliceData(buffer)}
+			vector.SetLen(len(buffer))
+			pinner.Pin(vector.Base)
+			c.vectors = append(c.vectors, vector)
 		}
 	}
-	vectors := c.vectors
-	for i, r := range reads {
+	remainingVectors := c.vectors
+	for i, read := range reads {
 		c.requests[i] = aioRequest{
 			data:      uint64(i),
 			operation: aioReadVectors,
 			fd:        uint32(fd),
-			vectors:   uint64(uintptr(unsafe.Pointer(unsafe.SliceData(vectors)))),
-			count:     uint64(len(r.Buffers)),
-			offset:    uint64(r.Off),
+			vectors:   uint64(uintptr(unsafe.Pointer(unsafe.SliceData(remainingVectors)))),
+			count:     uint64(len(read.Buffers)),
+			offset:    uint64(read.Off),
 			flags:     aioNotify,
-			signalFD:  c.signalFD,
+			eventFD:   c.eventFD,
 		}
-		vectors = vectors[len(r.Buffers):]
+		remainingVectors = remainingVectors[len(read.Buffers):]
 		c.pointers[i] = &c.requests[i]
 	}
 }
 
-// await stores the events of n submitted reads in c.events, and reports whether it succeeded. Go's
-// poller is edge-triggered, so the eventfd's counter never has to be read.
+// await waits until n submitted reads have completed, and stores their events in c.events. It
+// returns false if the wait fails.
 func (c *aioContext) await(n uintptr) bool {
-	var done uintptr
-	err := c.signals.Read(func(uintptr) bool {
+	var eventCount uintptr
+	// Read repeats the callback each time the eventfd is signaled, until the callback returns true.
+	// Go's poller is edge-triggered, so the eventfd's counter never has to be read.
+	err := c.eventConn.Read(func(uintptr) bool {
 		var noWait unix.Timespec
-		more, _, errno := unix.Syscall6(unix.SYS_IO_GETEVENTS, c.id, 0, n-done,
-			uintptr(unsafe.Pointer(&c.events[done])), uintptr(unsafe.Pointer(&noWait)), 0)
+		newEvents, _, errno := unix.Syscall6(unix.SYS_IO_GETEVENTS, c.id, 0, n-eventCount,
+			uintptr(unsafe.Pointer(&c.events[eventCount])), uintptr(unsafe.Pointer(&noWait)), 0)
 		if errno == 0 {
-			done += more
+			eventCount += newEvents
 		}
 		failed := errno != 0 && errno != unix.EINTR
-		return done == n || failed
+		return eventCount == n || failed
 	})
-	return err == nil && done == n
+	return err == nil && eventCount == n
 }

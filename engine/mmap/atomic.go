@@ -21,6 +21,7 @@ func StoreUint32BE(b []byte, off int, v uint32) {
 	atomic.StoreUint32(word32(b, off), swap32(v))
 }
 
+// word32 returns a pointer to the four bytes at b[off]. It panics if they are not aligned.
 func word32(b []byte, off int) *uint32 {
 	p := unsafe.Pointer(unsafe.SliceData(b[off : off+4]))
 	if uintptr(p)%4 != 0 {

@@ -54,14 +54,16 @@ func (r *region) expectedBytes(read Read) int {
 
 // preadv performs a read with a blocking system call.
 func preadv(fd int, read Read) (n int, err error) {
-	err = retry(func() (err error) {
+	err = retryInterrupted(func() (err error) {
 		n, err = unix.Preadv(fd, read.Buffers, read.Off)
 		return err
 	})
 	return n, err
 }
 
-// readDirect performs between one and ConcurrentReads reads, and returns the number of bytes read.
+// readDirect opens path with O_DIRECT, performs between one and ConcurrentReads reads, and returns
+// the total number of bytes read. It submits the reads together, and repeats any incomplete one
+// with a blocking call.
 func (r *region) readDirect(path string, reads []Read) (total int, err error) {
 	err = r.withFile("read directly", reads[0].Off, int64(r.expectedBytes(reads[0])), func([]byte) error {
 		fd, err := openDirect(path)
@@ -69,20 +71,20 @@ func (r *region) readDirect(path string, reads []Read) (total int, err error) {
 			return err
 		}
 		defer unix.Close(fd)
-		got := readConcurrently(fd, reads)
+		bytesRead := readConcurrently(fd, reads)
 		for i, read := range reads {
 			want := r.expectedBytes(read)
-			if got[i] < want { // not submitted, or failed for a reason that preadv will report
-				got[i], err = preadv(fd, read)
+			if bytesRead[i] < want { // not submitted, or failed for a reason that preadv will report
+				bytesRead[i], err = preadv(fd, read)
 			}
-			total += max(got[i], 0)
-			if got[i] < want {
+			total += max(bytesRead[i], 0)
+			if bytesRead[i] < want {
 				return cmp.Or(err, io.ErrUnexpectedEOF)
 			}
 		}
 		return nil
 	})
-	if errors.Is(err, unix.EINVAL) {
+	if errors.Is(err, unix.EINVAL) { // the file system does not support direct I/O
 		err = fmt.Errorf("%w: %w", err, errors.ErrUnsupported)
 	}
 	return total, err

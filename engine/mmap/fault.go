@@ -67,27 +67,28 @@ func Guard(f func() error) (err error) {
 
 // faultOf returns a FaultError if the panic value is a fault within a live mapping, and nil
 // otherwise.
-func faultOf(cause any) *FaultError {
-	memory, ok := cause.(interface {
+func faultOf(panicValue any) *FaultError {
+	fault, ok := panicValue.(interface {
 		runtime.Error
 		Addr() uintptr
 	})
 	if !ok {
 		return nil
 	}
-	addr := memory.Addr()
-	for key := range live.Range { // a linear search is enough, because faults are rare
+	addr := fault.Addr()
+	for key := range liveRegions.Range { // a linear search is enough, because faults are rare
 		r := key.(*region)
-		end := uintptr(roundUpToPage(int64(len(r.mem))))
-		if addr-r.start() < end { // an address below start wraps around to a large number
-			return &FaultError{Addr: addr, File: r.name, Offset: int64(addr - r.start())}
+		mappedBytes := uintptr(roundUpToPage(int64(len(r.mem))))
+		offset := addr - r.start() // an address below start wraps around to a large number
+		if offset < mappedBytes {
+			return &FaultError{Addr: addr, File: r.name, Offset: int64(offset)}
 		}
 	}
 	return nil
 }
 
-// live is the registry of all current mappings. It is used to distinguish a storage failure inside
-// a mapping from an access through an invalid pointer.
-var live sync.Map // the keys are *region
+// liveRegions is the registry of all current mappings. It is used to distinguish a storage failure
+// inside a mapping from an access through an invalid pointer.
+var liveRegions sync.Map // the keys are *region
 
 func (r *region) start() uintptr { return uintptr(unsafe.Pointer(unsafe.SliceData(r.mem))) }

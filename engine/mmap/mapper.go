@@ -148,7 +148,7 @@ func (osMapper) Map(f *os.File, length int64, p Prot) (Region, error) {
 	if err := errors.Join(err, mapErr); err != nil {
 		return nil, fmt.Errorf("mmap: map %d bytes of %s: %w%s", length, f.Name(), err, mapHint(err))
 	}
-	live.Store(r, nil)
+	liveRegions.Store(r, nil)
 	return r, nil
 }
 
@@ -166,10 +166,11 @@ func Anonymous(length int64) (Region, error) {
 	if err != nil {
 		return nil, fmt.Errorf("mmap: map %d bytes of anonymous memory: %w%s", length, err, mapHint(err))
 	}
-	live.Store(r, nil)
+	liveRegions.Store(r, nil)
 	return r, nil
 }
 
+// checkLength returns ErrRange unless length is positive and fits in an int.
 func checkLength(length int64) error {
 	if length <= 0 || int64(int(length)) != length {
 		return fmt.Errorf("%w: invalid length %d", ErrRange, length)

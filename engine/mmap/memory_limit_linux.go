@@ -12,16 +12,15 @@ import (
 )
 
 // Memory returns the number of bytes of memory available to this process, or 0 if that is unknown.
-// limit is the source of the value: "machine" for physical memory, or the path of the cgroup file
-// with the lowest limit.
-func Memory() (bytes int64, limit string) {
+// source is "machine" for physical memory, or the path of the cgroup file with the lowest limit.
+func Memory() (bytes int64, source string) {
 	var info unix.Sysinfo_t
 	if err := unix.Sysinfo(&info); err != nil {
 		return 0, "unknown"
 	}
 	bytes = int64(info.Totalram) * int64(info.Unit)
-	if group, file := cgroupMemory("/"); file != "" && group < bytes {
-		return group, file
+	if cgroupLimit, limitFile := cgroupMemory("/"); limitFile != "" && cgroupLimit < bytes {
+		return cgroupLimit, limitFile
 	}
 	return bytes, "machine"
 }
@@ -39,18 +38,19 @@ func FreeMemory() func() int64 {
 	}
 }
 
-// cgroupFree returns the unused part of the limit in the given cgroup file, which may be "".
+// cgroupFree returns how many more bytes a cgroup may use under the memory limit in limitFile. It
+// returns math.MaxInt64 if no limit can be read, and 0 if the usage cannot be read.
 func cgroupFree(limitFile string) int64 {
 	limit, err := readNumber(limitFile)
 	if err != nil {
 		return math.MaxInt64
 	}
 	dir, name := filepath.Split(limitFile)
-	usage := "memory.current"
-	if name != "memory.max" {
-		usage = "memory.usage_in_bytes"
+	usageName := "memory.current"
+	if name != "memory.max" { // cgroup v1
+		usageName = "memory.usage_in_bytes"
 	}
-	used, err := readNumber(dir + usage)
+	used, err := readNumber(dir + usageName)
 	if err != nil {
 		return 0
 	}
@@ -68,50 +68,51 @@ func readNumber(path string) (int64, error) {
 // cgroupMemory returns the lowest memory limit among this process's cgroups (v1 and v2) and their
 // ancestors. It also returns the path of the file that sets the limit, or "" if there is no limit.
 // The parameter "root" is the directory that contains /proc and /sys.
-func cgroupMemory(root string) (least int64, file string) {
-	groups, _ := os.ReadFile(filepath.Join(root, "proc/self/cgroup"))
-	mounts, _ := os.ReadFile(filepath.Join(root, "proc/self/mountinfo"))
-	for line := range strings.Lines(string(mounts)) {
+func cgroupMemory(root string) (lowestLimit int64, limitFile string) {
+	procCgroup, _ := os.ReadFile(filepath.Join(root, "proc/self/cgroup"))
+	mountInfo, _ := os.ReadFile(filepath.Join(root, "proc/self/mountinfo"))
+	for line := range strings.Lines(string(mountInfo)) {
 		mount, ok := parseCgroupMount(line)
 		if !ok {
 			continue
 		}
-		for _, path := range mount.limitFiles(root, string(groups)) {
+		for _, path := range mount.limitFiles(root, string(procCgroup)) {
 			limit, err := readNumber(path)
 			if err != nil {
 				continue
 			}
-			if file == "" || limit < least {
-				least, file = limit, path
+			if limitFile == "" || limit < lowestLimit {
+				lowestLimit, limitFile = limit, path
 			}
 		}
 	}
-	return least, file
+	return lowestLimit, limitFile
 }
 
 // A cgroupMount is a mounted cgroup hierarchy that can limit memory.
 type cgroupMount struct {
-	group      string // the cgroup that appears at the mount point
-	point      string
+	rootCgroup string // the cgroup that appears at the mount point
+	mountPoint string
 	controller string // see cgroupOf
 	limitName  string // name of the file that holds a cgroup's limit
 }
 
-// parseCgroupMount parses a line of /proc/self/mountinfo. It returns false for any other mount.
+// parseCgroupMount parses a line of /proc/self/mountinfo. It returns false unless the line
+// describes a cgroup hierarchy that can limit memory.
 func parseCgroupMount(line string) (cgroupMount, bool) {
 	// ID parent device root point options… - type source options
 	before, after, _ := strings.Cut(line, " - ")
-	place, system := strings.Fields(before), strings.Fields(after)
-	if len(place) < 5 || len(system) < 3 {
+	mountFields, fsFields := strings.Fields(before), strings.Fields(after)
+	if len(mountFields) < 5 || len(fsFields) < 3 {
 		return cgroupMount{}, false
 	}
-	mount := cgroupMount{group: place[3], point: place[4]}
-	kind := system[0]
-	options := strings.Split(system[2], ",")
+	mount := cgroupMount{rootCgroup: mountFields[3], mountPoint: mountFields[4]}
+	fsType := fsFields[0]
+	options := strings.Split(fsFields[2], ",")
 	switch {
-	case kind == "cgroup2":
+	case fsType == "cgroup2":
 		mount.limitName = "memory.max"
-	case kind == "cgroup" && slices.Contains(options, "memory"):
+	case fsType == "cgroup" && slices.Contains(options, "memory"):
 		mount.controller = "memory"
 		mount.limitName = "memory.limit_in_bytes"
 	default:
@@ -120,14 +121,15 @@ func parseCgroupMount(line string) (cgroupMount, bool) {
 	return mount, true
 }
 
-// limitFiles returns the limit files of the process's cgroup and its ancestors, innermost first.
-// groups is the contents of /proc/self/cgroup.
-func (m cgroupMount) limitFiles(root, groups string) (paths []string) {
-	top := filepath.Join(root, m.point)
-	dir := filepath.Join(top, within(m.group, cgroupOf(groups, m.controller)))
+// limitFiles returns the paths of the limit files of the process's cgroup and its ancestors,
+// innermost first. procCgroup is the contents of /proc/self/cgroup.
+func (m cgroupMount) limitFiles(root, procCgroup string) (paths []string) {
+	mountDir := filepath.Join(root, m.mountPoint)
+	ownCgroup := cgroupOf(procCgroup, m.controller)
+	dir := filepath.Join(mountDir, relativeCgroupPath(m.rootCgroup, ownCgroup))
 	for {
 		paths = append(paths, filepath.Join(dir, m.limitName))
-		if len(dir) <= len(top) {
+		if len(dir) <= len(mountDir) {
 			return paths
 		}
 		dir = filepath.Dir(dir)
@@ -136,8 +138,8 @@ func (m cgroupMount) limitFiles(root, groups string) (paths []string) {
 
 // cgroupOf returns the cgroup path for a controller, given the contents of /proc/self/cgroup. An
 // empty controller selects the cgroup v2 hierarchy.
-func cgroupOf(groups, controller string) string {
-	for line := range strings.Lines(groups) {
+func cgroupOf(procCgroup, controller string) string {
+	for line := range strings.Lines(procCgroup) {
 		_, rest, _ := strings.Cut(strings.TrimSpace(line), ":") // ID:controllers:path
 		controllers, path, ok := strings.Cut(rest, ":")
 		if ok && slices.Contains(strings.Split(controllers, ","), controller) {
@@ -147,11 +149,11 @@ func cgroupOf(groups, controller string) string {
 	return "/"
 }
 
-// within returns the path of a cgroup relative to the root of the mounted cgroup file system. In a
-// container, the process's cgroup may appear to lie outside the mount. The root of the mount is
-// then the process's own cgroup.
-func within(mounted, group string) string {
-	if rel, err := filepath.Rel(mounted, group); err == nil && filepath.IsLocal(rel) {
+// relativeCgroupPath returns the path of cgroup relative to rootCgroup, the cgroup at the mount
+// point. It returns "." if cgroup appears to lie outside rootCgroup, which happens in a container
+// that has its own cgroup mounted.
+func relativeCgroupPath(rootCgroup, cgroup string) string {
+	if rel, err := filepath.Rel(rootCgroup, cgroup); err == nil && filepath.IsLocal(rel) {
 		return rel
 	}
 	return "."

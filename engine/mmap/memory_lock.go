@@ -9,7 +9,7 @@ import (
 
 func (r *region) Lock(off, n int64) error {
 	return r.withRange("lock", off, n, func(mem []byte) error {
-		if err := retry(func() error { return unix.Mlock(mem) }); err != nil {
+		if err := retryInterrupted(func() error { return unix.Mlock(mem) }); err != nil {
 			return fmt.Errorf("%w (RLIMIT_MEMLOCK %s)", err, LockLimit())
 		}
 		if locked, known := lockedBytes(); known && locked < int64(len(mem)) { // as in some sandboxes
@@ -21,7 +21,7 @@ func (r *region) Lock(off, n int64) error {
 
 func (r *region) Unlock(off, n int64) error {
 	return r.withRange("unlock", off, n, func(mem []byte) error {
-		return retry(func() error { return unix.Munlock(mem) })
+		return retryInterrupted(func() error { return unix.Munlock(mem) })
 	})
 }
 

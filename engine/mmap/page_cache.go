@@ -9,21 +9,24 @@ func (r *region) StartWriteback(off, n int64) error {
 // residentBit is set in the byte that mincore returns for a page that is in memory.
 const residentBit = 1
 
-func (r *region) Resident(off, n int64) (all bool, err error) {
-	all = true
+func (r *region) Resident(off, n int64) (allResident bool, err error) {
+	allResident = true
 	err = r.withRange("check residency", off, n, func(mem []byte) error {
-		var pages [512]byte
-		for all && len(mem) > 0 {
-			part := min(int64(len(mem)), int64(len(pages))*pageSize)
-			if err := mincore(mem[:part], pages[:]); err != nil {
+		var pageStates [512]byte
+		for allResident && len(mem) > 0 {
+			chunkBytes := min(int64(len(mem)), int64(len(pageStates))*pageSize)
+			if err := mincore(mem[:chunkBytes], pageStates[:]); err != nil {
 				return err
 			}
-			for _, state := range pages[:roundUpToPage(part)/pageSize] {
-				all = all && state&residentBit != 0
+			pageCount := roundUpToPage(chunkBytes) / pageSize
+			for _, state := range pageStates[:pageCount] {
+				if state&residentBit == 0 {
+					allResident = false
+				}
 			}
-			mem = mem[part:]
+			mem = mem[chunkBytes:]
 		}
 		return nil
 	})
-	return all && err == nil, err
+	return allResident && err == nil, err
 }

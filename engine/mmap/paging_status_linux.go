@@ -9,8 +9,8 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// CountFaults returns the number of page faults that a call takes, including those that a system
-// call takes for it, or 0 if that is unknown.
+// CountFaults runs call and returns the number of page faults that it caused, including faults
+// inside system calls. The result is 0 if the number is unknown.
 func CountFaults(call func()) int64 {
 	runtime.LockOSThread()
 	defer runtime.UnlockOSThread()
@@ -24,12 +24,14 @@ func CountFaults(call func()) int64 {
 	return int64(after.Minflt + after.Majflt - before.Minflt - before.Majflt)
 }
 
-// HugePagesEnabled reports whether the kernel has transparent huge pages, and does not have them
-// switched off for the machine or this process.
+// HugePagesEnabled reports whether transparent huge pages are enabled for both the machine and this
+// process.
 func HugePagesEnabled() bool {
 	mode, err := os.ReadFile("/sys/kernel/mm/transparent_hugepage/enabled")
-	disabled, _ := unix.PrctlRetInt(unix.PR_GET_THP_DISABLE, 0, 0, 0, 0)
-	return err == nil && !strings.Contains(string(mode), "[never]") && disabled != 1
+	enabledOnMachine := err == nil && !strings.Contains(string(mode), "[never]")
+	disableFlag, _ := unix.PrctlRetInt(unix.PR_GET_THP_DISABLE, 0, 0, 0, 0)
+	enabledInProcess := disableFlag != 1
+	return enabledOnMachine && enabledInProcess
 }
 
 // lockedBytes returns the memory that this process has locked, or false if that is unknown.

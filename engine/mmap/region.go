@@ -20,16 +20,16 @@ type region struct {
 
 	// mu is read-locked while a call uses the mapping and write-locked while the mapping is
 	// replaced or removed, so that a call never touches addresses that have been reused.
-	mu     sync.RWMutex
-	file   *os.File        // nil for anonymous memory; guarded by mu
-	conn   syscall.RawConn // keeps file's descriptor open during a call; guarded by mu
-	closed error           // nil, ErrReplaced or ErrUnmapped; guarded by mu
+	mu        sync.RWMutex
+	file      *os.File        // nil for anonymous memory; guarded by mu
+	conn      syscall.RawConn // keeps file's descriptor open during a call; guarded by mu
+	closedErr error           // nil, ErrReplaced or ErrUnmapped; guarded by mu
 }
 
 func (r *region) Bytes() []byte {
 	r.mu.RLock()
 	defer r.mu.RUnlock()
-	if r.closed == ErrUnmapped {
+	if r.closedErr == ErrUnmapped {
 		return nil
 	}
 	return r.mem
@@ -37,7 +37,7 @@ func (r *region) Bytes() []byte {
 
 func (r *region) Sync(off, n int64) error {
 	return r.withFile("sync", off, n, func(mem []byte) error {
-		return retry(func() error { return unix.Msync(mem, unix.MS_SYNC) })
+		return retryInterrupted(func() error { return unix.Msync(mem, unix.MS_SYNC) })
 	})
 }
 
@@ -75,15 +75,15 @@ func (r *region) ReplaceWithZeros() error {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	length := int64(len(r.mem))
-	if r.closed != nil {
-		return r.wrapError("replace", 0, length, r.closed)
+	if r.closedErr != nil {
+		return r.wrapError("replace", 0, length, r.closedErr)
 	}
 	flags := unix.MAP_FIXED | unix.MAP_PRIVATE | unix.MAP_ANON | unix.MAP_NORESERVE
 	_, err := unix.MmapPtr(-1, 0, unsafe.Pointer(unsafe.SliceData(r.mem)), uintptr(length), r.protection, flags)
 	if err != nil {
 		return r.wrapError("replace", 0, length, err)
 	}
-	r.closed = ErrReplaced
+	r.closedErr = ErrReplaced
 	return nil
 }
 
@@ -91,16 +91,16 @@ func (r *region) Unmap() error {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	length := int64(len(r.mem))
-	if r.closed == ErrUnmapped {
-		return r.wrapError("unmap", 0, length, r.closed)
+	if r.closedErr == ErrUnmapped {
+		return r.wrapError("unmap", 0, length, r.closedErr)
 	}
 	// Unregister first, because another mapping can reuse the address as soon as it is unmapped.
-	live.Delete(r)
+	liveRegions.Delete(r)
 	if err := unix.Munmap(r.mem); err != nil {
-		live.Store(r, nil)
+		liveRegions.Store(r, nil)
 		return r.wrapError("unmap", 0, length, err)
 	}
-	r.closed = ErrUnmapped
+	r.closedErr = ErrUnmapped
 	return nil
 }
 
@@ -120,8 +120,8 @@ func (r *region) withFile(op string, off, n int64, call func(mem []byte) error) 
 func (r *region) withRange(op string, off, n int64, call func(mem []byte) error) error {
 	r.mu.RLock()
 	defer r.mu.RUnlock()
-	if r.closed != nil {
-		return r.wrapError(op, off, n, r.closed)
+	if r.closedErr != nil {
+		return r.wrapError(op, off, n, r.closedErr)
 	}
 	length := int64(len(r.mem))
 	negative := off < 0 || n < 0
@@ -142,7 +142,7 @@ func (r *region) withRange(op string, off, n int64, call func(mem []byte) error)
 func (r *region) withDescriptor(call func(fd int) error) error {
 	var callErr error
 	err := r.conn.Control(func(fd uintptr) {
-		callErr = retry(func() error { return call(int(fd)) })
+		callErr = retryInterrupted(func() error { return call(int(fd)) })
 	})
 	if err != nil {
 		return os.ErrClosed // Control fails only if the file is closed
@@ -161,9 +161,9 @@ func pageStart(off int64) int64 { return off &^ (pageSize - 1) }
 
 func roundUpToPage(off int64) int64 { return pageStart(off + pageSize - 1) }
 
-// retry repeats a system call until it is not interrupted by a signal. EINTR is common because the
-// Go runtime uses signals to preempt goroutines.
-func retry(call func() error) error {
+// retryInterrupted repeats a system call until it is not interrupted by a signal. EINTR is common
+// because the Go runtime uses signals to preempt goroutines.
+func retryInterrupted(call func() error) error {
 	for {
 		if err := call(); err != unix.EINTR {
 			return err

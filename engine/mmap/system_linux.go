@@ -35,10 +35,11 @@ func startWriteback(fd int, off, n int64) error {
 	return unix.SyncFileRange(fd, off, n, unix.SYNC_FILE_RANGE_WRITE)
 }
 
-// mincore sets the lowest bit of one byte in resident for each page of mem that is in memory.
-func mincore(mem, resident []byte) error {
+// mincore fills pageStates with one byte per page of mem. The byte has residentBit set if the page
+// is in memory.
+func mincore(mem, pageStates []byte) error {
 	_, _, errno := unix.Syscall(unix.SYS_MINCORE,
-		uintptr(unsafe.Pointer(&mem[0])), uintptr(len(mem)), uintptr(unsafe.Pointer(&resident[0])))
+		uintptr(unsafe.Pointer(&mem[0])), uintptr(len(mem)), uintptr(unsafe.Pointer(&pageStates[0])))
 	if errno != 0 {
 		return errno
 	}

@@ -28,9 +28,9 @@ const SectorBytes = 512
 func (h *Heap) CrashClone(srcDir, dstDir string, rng *rand.Rand) error {
 	h.memory.mu.Lock()
 	defer h.memory.mu.Unlock()
-	c := crash{memory: h.memory, dst: dstDir, rng: rng, oldName: make(map[*file]bool)}
-	for _, known := range h.memory.files {
-		c.oldName[known] = h.LoseNames && c.loses()
+	c := crash{memory: h.memory, dst: dstDir, rng: rng, losesNameChange: make(map[*file]bool)}
+	for _, tracked := range h.memory.files {
+		c.losesNameChange[tracked] = h.LoseNames && c.losesChange()
 	}
 	src, err := filepath.Abs(srcDir)
 	if err == nil {
@@ -48,15 +48,15 @@ func (h *Heap) CrashClone(srcDir, dstDir string, rng *rand.Rand) error {
 
 // crash holds the state of one simulated power failure. memory.mu is held while it is in use.
 type crash struct {
-	memory   *memory
-	src, dst string
-	rng      *rand.Rand     // if nil, all unsynced changes are lost
-	oldName  map[*file]bool // files whose unsynced name changes are lost
+	memory          *memory
+	src, dst        string
+	rng             *rand.Rand     // if nil, all unsynced changes are lost
+	losesNameChange map[*file]bool // files whose unsynced name changes are lost
 }
 
-// loses reports whether one unsynced change is lost in the simulated crash. The choice is random if
-// the crash has a random source; otherwise every such change is lost.
-func (c *crash) loses() bool { return c.rng == nil || c.rng.IntN(2) == 0 }
+// losesChange reports whether one unsynced change is lost in the simulated crash. The choice is
+// random if the crash has a random source; otherwise every such change is lost.
+func (c *crash) losesChange() bool { return c.rng == nil || c.rng.IntN(2) == 0 }
 
 // clone is the WalkDir callback that copies one entry. It skips entries that were removed or
 // renamed after their directory was read, because files outside the Heap can change concurrently.
@@ -70,10 +70,11 @@ func (c *crash) clone(path string, entry fs.DirEntry, err error) error {
 	return err
 }
 
-// copy copies a file or directory to the simulated post-crash directory. It skips the entry if its
-// name was not synced and is lost in the crash.
+// copy copies a file or creates a directory in the clone. A tracked file gets only the contents
+// that survive the crash, and is skipped if the crash loses its name. An untracked file is copied
+// unchanged.
 func (c *crash) copy(path string, entry fs.DirEntry) error {
-	target, err := c.target(path)
+	target, err := c.pathInClone(path)
 	if err != nil {
 		return err
 	}
@@ -86,12 +87,12 @@ func (c *crash) copy(path string, entry fs.DirEntry) error {
 	case !info.Mode().IsRegular():
 		return fmt.Errorf("%s is neither a regular file nor a directory", path)
 	}
-	if known := c.memory.find(info); known != nil {
-		nameSynced := c.memory.names[filepath.Dir(path)][entry.Name()] == known
-		if c.oldName[known] && !nameSynced {
+	if tracked := c.memory.find(info); tracked != nil {
+		nameSynced := c.memory.syncedNames[filepath.Dir(path)][entry.Name()] == tracked
+		if c.losesNameChange[tracked] && !nameSynced {
 			return nil
 		}
-		return c.write(target, known)
+		return c.write(target, tracked)
 	}
 	content, err := os.ReadFile(path)
 	if err != nil {
@@ -103,17 +104,17 @@ func (c *crash) copy(path string, entry fs.DirEntry) error {
 // restoreNames recreates files under their old names if the simulated crash undoes their unsynced
 // removal or renaming.
 func (c *crash) restoreNames() error {
-	for _, dir := range slices.Sorted(maps.Keys(c.memory.names)) {
-		names := c.memory.names[dir]
-		for _, name := range slices.Sorted(maps.Keys(names)) {
-			target, err := c.target(filepath.Join(dir, name))
-			if err != nil || !c.oldName[names[name]] {
+	for _, dir := range slices.Sorted(maps.Keys(c.memory.syncedNames)) {
+		filesByName := c.memory.syncedNames[dir]
+		for _, name := range slices.Sorted(maps.Keys(filesByName)) {
+			target, err := c.pathInClone(filepath.Join(dir, name))
+			if err != nil || !c.losesNameChange[filesByName[name]] {
 				continue // outside src, or the change survived
 			}
 			if _, err := os.Stat(target); !errors.Is(err, fs.ErrNotExist) {
 				continue // the name is already in use in the clone
 			}
-			if err := c.write(target, names[name]); err != nil {
+			if err := c.write(target, filesByName[name]); err != nil {
 				return err
 			}
 		}
@@ -121,8 +122,8 @@ func (c *crash) restoreNames() error {
 	return nil
 }
 
-// target maps a path in the source directory to the corresponding path in the clone.
-func (c *crash) target(path string) (string, error) {
+// pathInClone maps a path in the source directory to the corresponding path in the clone.
+func (c *crash) pathInClone(path string) (string, error) {
 	relative, err := filepath.Rel(c.src, path)
 	if err == nil && !filepath.IsLocal(relative) {
 		err = fmt.Errorf("%s is not in %s", path, c.src)
@@ -131,34 +132,36 @@ func (c *crash) target(path string) (string, error) {
 }
 
 // write creates the file at the target path, with the contents that survive the simulated crash.
-func (c *crash) write(target string, known *file) error {
-	after, err := c.content(known)
+func (c *crash) write(targetPath string, tracked *file) error {
+	content, err := c.content(tracked)
 	if err != nil {
 		return err
 	}
-	return os.WriteFile(target, after, 0o644)
+	return os.WriteFile(targetPath, content, 0o644)
 }
 
 // content returns the bytes that a file holds after the simulated crash.
-func (c *crash) content(known *file) ([]byte, error) {
-	newest, err := known.content()
+func (c *crash) content(tracked *file) ([]byte, error) {
+	latestBytes, err := tracked.content()
 	if err != nil {
 		return nil, err
 	}
-	if !known.sized && c.loses() {
-		return nil, nil
+	if !tracked.lengthSynced && c.losesChange() {
+		return nil, nil // the unsynced length is lost, so the file is empty
 	}
-	after := make([]byte, len(newest))
-	copy(after, known.durable)
+	survivingBytes := make([]byte, len(latestBytes))
+	copy(survivingBytes, tracked.durable)
 	if c.rng == nil {
-		return after, nil
+		return survivingBytes, nil
 	}
-	copy(newest, known.live)
-	for start := 0; start < len(after); start += SectorBytes {
-		end := min(start+SectorBytes, len(after))
-		if !bytes.Equal(after[start:end], newest[start:end]) && !c.loses() {
-			copy(after[start:end], newest[start:end])
+	// Each sector with unsynced changes survives or is lost at random.
+	copy(latestBytes, tracked.live) // includes the writes through mappings
+	for start := 0; start < len(survivingBytes); start += SectorBytes {
+		end := min(start+SectorBytes, len(survivingBytes))
+		unsynced := !bytes.Equal(survivingBytes[start:end], latestBytes[start:end])
+		if unsynced && !c.losesChange() {
+			copy(survivingBytes[start:end], latestBytes[start:end])
 		}
 	}
-	return after, nil
+	return survivingBytes, nil
 }

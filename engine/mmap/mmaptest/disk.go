@@ -51,26 +51,26 @@ func (m *memory) syncPath(path string) error {
 	if err != nil {
 		return err
 	}
-	if known := m.find(info); known != nil {
-		return known.sync()
+	if tracked := m.find(info); tracked != nil {
+		return tracked.sync()
 	}
 	return nil
 }
 
 // WriteAt writes p to the page cache and to all mappings of f. The data is not durable until it is
-// synced. As with Map, the previous contents of a file that was not tracked count as durable.
+// synced. If f was not tracked yet, its previous contents count as durable.
 func (m *memory) WriteAt(f *os.File, p []byte, off int64) error {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	known, isNew, err := m.track(f)
+	tracked, isNew, err := m.track(f)
 	if err == nil && isNew {
-		err = known.sync()
+		err = tracked.sync()
 	}
 	if err != nil {
 		return err
 	}
-	if off < int64(len(known.live)) {
-		copy(known.live[off:], p)
+	if off < int64(len(tracked.live)) {
+		copy(tracked.live[off:], p)
 	}
 	_, err = f.WriteAt(p, off)
 	return err
@@ -79,9 +79,9 @@ func (m *memory) WriteAt(f *os.File, p []byte, off int64) error {
 // PunchHole zeroes a range of f in the page cache and in all mappings. The change is not durable
 // until it is synced.
 func (m *memory) PunchHole(f *os.File, off, n int64) error {
-	return m.onFile(f, func(known *file) error {
-		if live := int64(len(known.live)); off < live {
-			clear(known.live[off:min(off+n, live)])
+	return m.onFile(f, func(tracked *file) error {
+		if mappedBytes := int64(len(tracked.live)); off < mappedBytes {
+			clear(tracked.live[off:min(off+n, mappedBytes)])
 		}
 		_, err := f.WriteAt(make([]byte, n), off)
 		return err
@@ -106,15 +106,15 @@ func (m *memory) Remove(path string) error {
 func (m *memory) SyncDir(dir string) error {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	absolute, err := filepath.Abs(dir)
+	absoluteDir, err := filepath.Abs(dir)
 	if err != nil {
 		return err
 	}
-	entries, err := os.ReadDir(absolute)
+	entries, err := os.ReadDir(absoluteDir)
 	if err != nil {
 		return err
 	}
-	durable := make(map[string]*file)
+	filesByName := make(map[string]*file)
 	for _, entry := range entries {
 		info, err := entry.Info()
 		if errors.Is(err, fs.ErrNotExist) {
@@ -123,23 +123,23 @@ func (m *memory) SyncDir(dir string) error {
 		if err != nil {
 			return err
 		}
-		if known := m.find(info); known != nil {
-			durable[entry.Name()] = known
-			known.awaitsName = false
+		if tracked := m.find(info); tracked != nil {
+			filesByName[entry.Name()] = tracked
+			tracked.awaitsName = false
 		}
 	}
-	m.names[absolute] = durable
+	m.syncedNames[absoluteDir] = filesByName
 	return nil
 }
 
 // onFile passes the simulated state of f to the given function while holding mu. It creates that
 // state if f has not been seen before.
-func (m *memory) onFile(f *os.File, call func(known *file) error) error {
+func (m *memory) onFile(f *os.File, call func(tracked *file) error) error {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	known, _, err := m.track(f)
+	tracked, _, err := m.track(f)
 	if err != nil {
 		return err
 	}
-	return call(known)
+	return call(tracked)
 }

@@ -56,7 +56,10 @@ func (f *Faults) SetRule(r Rule) { f.rule.Store(&r) }
 func (f *Faults) Fail(err error, times int64, ops ...Op) {
 	var calls atomic.Int64
 	f.SetRule(func(op Op, _ string) error {
-		if slices.Contains(ops, op) && calls.Add(1) <= times {
+		if !slices.Contains(ops, op) {
+			return nil
+		}
+		if calls.Add(1) <= times {
 			return err
 		}
 		return nil
@@ -68,8 +71,8 @@ func (f *Faults) Fail(err error, times int64, ops ...Op) {
 func (f *Faults) call(e Event, do func() error) error {
 	f.Record(e)
 	var err error
-	if r := f.rule.Load(); r != nil && *r != nil {
-		err = (*r)(e.Op, e.Path)
+	if rule := f.rule.Load(); rule != nil && *rule != nil {
+		err = (*rule)(e.Op, e.Path)
 	}
 	if err == nil {
 		err = do()
@@ -139,6 +142,7 @@ type faultyRegion struct {
 	path   string
 }
 
+// call traces the operation op on a range of the region, and runs do if the current Rule allows it.
 func (r *faultyRegion) call(op Op, off, n int64, do func(off, n int64) error) error {
 	return r.faults.call(Event{op, r.path, off, n}, func() error { return do(off, n) })
 }

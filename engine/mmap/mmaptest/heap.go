@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"io"
 	"os"
-	"slices"
 	"sync"
 	"syscall"
 
@@ -25,16 +24,16 @@ type Heap struct {
 
 // NewHeap returns a Heap that does not track any files yet.
 func NewHeap() *Heap {
-	m := &memory{names: make(map[string]map[string]*file)}
+	m := &memory{syncedNames: make(map[string]map[string]*file)}
 	return &Heap{Faults: NewFaults(m, m), memory: m}
 }
 
 // memory implements the simulated disk and mappings of a Heap, without the tracing and fault
 // injection.
 type memory struct {
-	mu    sync.Mutex
-	files []*file                     // tracked files, oldest first; guarded by mu
-	names map[string]map[string]*file // synced entries of each directory; guarded by mu
+	mu          sync.Mutex
+	files       []*file                     // tracked files, oldest first; guarded by mu
+	syncedNames map[string]map[string]*file // synced entries of each directory; guarded by mu
 }
 
 // file holds the simulated state of one file, which is identified by its inode rather than its
@@ -45,13 +44,13 @@ type file struct {
 	// has no link at first, but is not deleted.
 	awaitsName bool
 
-	disk     *os.File    // private descriptor, which also prevents reuse of the inode
-	info     os.FileInfo // for os.SameFile
-	live     []byte      // mapped contents; nil while no Region is mapped
-	mappings int         // number of Regions not yet unmapped or replaced
-	exposed  bool        // readers of a replaced Region may still use live
-	durable  []byte      // synced contents; bytes past the end of the slice are zero
-	sized    bool        // whether the length of the file is durable
+	osFile          *os.File    // private descriptor, which also prevents reuse of the inode
+	info            os.FileInfo // for os.SameFile
+	live            []byte      // mapped contents; nil while no Region is mapped
+	mappings        int         // number of Regions not yet unmapped or replaced
+	hasStaleReaders bool        // readers of a replaced Region may still use live
+	durable         []byte      // synced contents; bytes past the end of the slice are zero
+	lengthSynced    bool        // whether the length of the file is durable
 }
 
 // Map simulates mmap.OS.Map with two limitations. A second mapping of a file cannot be longer than
@@ -67,75 +66,78 @@ func (m *memory) Map(f *os.File, length int64, p mmap.Prot) (mmap.Region, error)
 	if length <= 0 || info.Size() < length {
 		return nil, fmt.Errorf("map %d bytes: %w: the file has %d bytes", length, mmap.ErrRange, info.Size())
 	}
-	known, isNew, err := m.track(f)
-	if err == nil && isNew {
-		err = known.sync()
+	tracked, isNew, err := m.track(f)
+	if err == nil && isNew { // the existing contents count as durable
+		err = tracked.sync()
 	}
-	if err == nil && known.mappings == 0 {
-		known.live, err = known.content()
-		grown := max(0, len(known.live)-len(known.durable))
-		known.durable = append(known.durable, make([]byte, grown)...)
+	if err == nil && tracked.mappings == 0 { // the first mapping loads the file into memory
+		tracked.live, err = tracked.content()
+		addedBytes := max(0, len(tracked.live)-len(tracked.durable))
+		tracked.durable = append(tracked.durable, make([]byte, addedBytes)...)
 	}
 	if err != nil {
 		return nil, err
 	}
-	if int64(len(known.live)) < length {
+	if int64(len(tracked.live)) < length {
 		return nil, fmt.Errorf("map %d bytes: %w: the file is already mapped with a length of %d bytes",
-			length, errors.ErrUnsupported, len(known.live))
+			length, errors.ErrUnsupported, len(tracked.live))
 	}
-	known.mappings++
-	return &region{memory: m, file: known, bytes: known.live[:length:length], writable: p == mmap.ReadWrite}, nil
+	tracked.mappings++
+	return &region{memory: m, file: tracked, bytes: tracked.live[:length:length], writable: p == mmap.ReadWrite}, nil
 }
 
 // track returns the state of f, and starts tracking the file if necessary. A newly tracked file has
 // no durable contents. The caller holds mu.
-func (m *memory) track(f *os.File) (known *file, isNew bool, err error) {
+func (m *memory) track(f *os.File) (tracked *file, isNew bool, err error) {
 	info, err := f.Stat()
 	if err != nil {
 		return nil, false, err
 	}
-	if known := m.find(info); known != nil {
-		return known, false, nil
+	if tracked := m.find(info); tracked != nil {
+		return tracked, false, nil
 	}
-	m.forget()
+	m.forgetDeletedFiles()
 	fd, err := duplicate(f)
 	if err != nil {
 		return nil, false, err
 	}
-	known = &file{disk: os.NewFile(uintptr(fd), f.Name()), info: info}
-	known.awaitsName = info.Sys().(*syscall.Stat_t).Nlink == 0
-	m.files = append(m.files, known)
-	return known, true, nil
+	tracked = &file{osFile: os.NewFile(uintptr(fd), f.Name()), info: info}
+	tracked.awaitsName = info.Sys().(*syscall.Stat_t).Nlink == 0
+	m.files = append(m.files, tracked)
+	return tracked, true, nil
 }
 
 // find returns the tracked file that info describes, or nil. The caller holds mu.
 func (m *memory) find(info os.FileInfo) *file {
-	for _, known := range m.files {
-		if os.SameFile(known.info, info) {
-			return known
+	for _, tracked := range m.files {
+		if os.SameFile(tracked.info, info) {
+			return tracked
 		}
 	}
 	return nil
 }
 
-// forget stops tracking files that are deleted, are not mapped and cannot be restored by a
-// simulated crash. The caller holds mu.
-func (m *memory) forget() {
-	returning := make(map[*file]bool)
-	for _, names := range m.names {
-		for _, known := range names {
-			returning[known] = true
+// forgetDeletedFiles stops tracking files that are deleted, are not mapped and cannot be restored
+// by a simulated crash. The caller holds mu.
+func (m *memory) forgetDeletedFiles() {
+	hasSyncedName := make(map[*file]bool)
+	for _, filesByName := range m.syncedNames {
+		for _, tracked := range filesByName {
+			hasSyncedName[tracked] = true
 		}
 	}
-	m.files = slices.DeleteFunc(m.files, func(known *file) bool {
-		info, err := known.disk.Stat()
-		needed := known.mappings > 0 || returning[known] || known.awaitsName
-		if err != nil || needed || info.Sys().(*syscall.Stat_t).Nlink > 0 {
-			return false
+	var keptFiles []*file
+	for _, tracked := range m.files {
+		info, err := tracked.osFile.Stat()
+		deleted := err == nil && info.Sys().(*syscall.Stat_t).Nlink == 0
+		needed := tracked.mappings > 0 || hasSyncedName[tracked] || tracked.awaitsName
+		if deleted && !needed {
+			tracked.osFile.Close()
+		} else {
+			keptFiles = append(keptFiles, tracked)
 		}
-		known.disk.Close()
-		return true
-	})
+	}
+	m.files = keptFiles
 }
 
 // duplicate returns a copy of f's descriptor, which remains valid after f is closed.
@@ -146,7 +148,7 @@ func duplicate(f *os.File) (fd int, err error) {
 	}
 	var dupErr error
 	err = conn.Control(func(original uintptr) {
-		syscall.ForkLock.RLock()
+		syscall.ForkLock.RLock() // no child process may inherit the copy before CloseOnExec
 		defer syscall.ForkLock.RUnlock()
 		fd, dupErr = syscall.Dup(int(original))
 		if dupErr == nil {
@@ -158,12 +160,12 @@ func duplicate(f *os.File) (fd int, err error) {
 
 // content reads the real file, which represents the page cache.
 func (f *file) content() ([]byte, error) {
-	info, err := f.disk.Stat()
+	info, err := f.osFile.Stat()
 	if err != nil {
 		return nil, err
 	}
 	content := make([]byte, info.Size())
-	if _, err := f.disk.ReadAt(content, 0); err != nil && err != io.EOF {
+	if _, err := f.osFile.ReadAt(content, 0); err != nil && err != io.EOF {
 		return nil, err
 	}
 	return content, nil
@@ -173,7 +175,7 @@ func (f *file) content() ([]byte, error) {
 func (f *file) sync() (err error) {
 	f.durable, err = f.content()
 	if err == nil {
-		f.sized = true
+		f.lengthSynced = true
 	}
 	return err
 }

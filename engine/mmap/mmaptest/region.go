@@ -15,31 +15,32 @@ const unmappedByte = 0xDE
 // region is a simulated mapping of a file. Its mutable fields are guarded by memory.mu. Its errors
 // omit the operation and the file name, because the Faults wrapper adds them.
 type region struct {
-	memory   *memory
-	file     *file
-	bytes    []byte // the mapped part of file.live, or zeros after ReplaceWithZeros
-	writable bool
-	closed   error // nil, mmap.ErrReplaced or mmap.ErrUnmapped
+	memory    *memory
+	file      *file
+	bytes     []byte // the mapped part of file.live, or zeros after ReplaceWithZeros
+	writable  bool
+	closedErr error // nil, mmap.ErrReplaced or mmap.ErrUnmapped
 }
 
 func (r *region) Bytes() []byte {
 	r.memory.mu.Lock()
 	defer r.memory.mu.Unlock()
-	if r.closed == mmap.ErrUnmapped {
+	if r.closedErr == mmap.ErrUnmapped {
 		return nil
 	}
 	return r.bytes
 }
 
+// Sync copies a range of the mapping to the simulated page cache and to the durable image.
 func (r *region) Sync(off, n int64) error {
-	return r.do(off, n, func(live []byte) error {
+	return r.withRange(off, n, func(live []byte) error {
 		if r.writable {
-			if _, err := r.file.disk.WriteAt(live, off); err != nil {
+			if _, err := r.file.osFile.WriteAt(live, off); err != nil {
 				return err
 			}
 		}
 		copy(r.file.durable[off:off+n], live)
-		r.file.sized = true
+		r.file.lengthSynced = true
 		return nil
 	})
 }
@@ -47,8 +48,8 @@ func (r *region) Sync(off, n int64) error {
 func (r *region) SyncData(off, n int64) error { return r.Sync(off, n) }
 
 func (r *region) WriteAt(p []byte, off int64) (written int, err error) {
-	err = r.do(off, int64(len(p)), func(live []byte) (err error) {
-		written, err = r.file.disk.WriteAt(p, off)
+	err = r.withRange(off, int64(len(p)), func(live []byte) (err error) {
+		written, err = r.file.osFile.WriteAt(p, off)
 		copy(live, p[:written])
 		return err
 	})
@@ -57,7 +58,7 @@ func (r *region) WriteAt(p []byte, off int64) (written int, err error) {
 
 // ReadAt reads from the mapped memory, because a real mapping shares its pages with the page cache.
 func (r *region) ReadAt(p []byte, off int64) (read int, err error) {
-	err = r.do(off, int64(len(p)), func(live []byte) error {
+	err = r.withRange(off, int64(len(p)), func(live []byte) error {
 		read = copy(p, live)
 		return nil
 	})
@@ -65,8 +66,8 @@ func (r *region) ReadAt(p []byte, off int64) (read int, err error) {
 }
 
 func (r *region) ReadDirect(_ string, p []byte, off int64) (int, error) {
-	remaining := max(int64(len(r.Bytes()))-off, 0)
-	return r.ReadAt(p[:min(int64(len(p)), remaining)], off)
+	remainingBytes := max(int64(len(r.Bytes()))-off, 0)
+	return r.ReadAt(p[:min(int64(len(p)), remainingBytes)], off)
 }
 
 func (r *region) Gather(path string, reads []mmap.Read) error {
@@ -82,29 +83,29 @@ func (r *region) Gather(path string, reads []mmap.Read) error {
 }
 
 // StartWriteback does nothing, because it makes nothing durable.
-func (r *region) StartWriteback(off, n int64) error { return r.do(off, n, nothing) }
+func (r *region) StartWriteback(off, n int64) error { return r.withRange(off, n, noOp) }
 
 func (r *region) Resident(off, n int64) (bool, error) {
-	return false, r.do(off, n, func([]byte) error { return errors.ErrUnsupported })
+	return false, r.withRange(off, n, func([]byte) error { return errors.ErrUnsupported })
 }
 
 func (r *region) SetFile(*os.File) {}
 
-func (r *region) Advise(off, n int64, _ mmap.Advice) error         { return r.do(off, n, nothing) }
-func (r *region) Populate(off, n int64, _ mmap.PopulateMode) error { return r.do(off, n, nothing) }
-func (r *region) Lock(off, n int64) error                          { return r.do(off, n, nothing) }
-func (r *region) Unlock(off, n int64) error                        { return r.do(off, n, nothing) }
+func (r *region) Advise(off, n int64, _ mmap.Advice) error         { return r.withRange(off, n, noOp) }
+func (r *region) Populate(off, n int64, _ mmap.PopulateMode) error { return r.withRange(off, n, noOp) }
+func (r *region) Lock(off, n int64) error                          { return r.withRange(off, n, noOp) }
+func (r *region) Unlock(off, n int64) error                        { return r.withRange(off, n, noOp) }
 
-func nothing([]byte) error { return nil }
+func noOp([]byte) error { return nil }
 
 func (r *region) ReplaceWithZeros() error {
-	return r.do(0, 0, func([]byte) error {
-		r.file.exposed = true
+	return r.withRange(0, 0, func([]byte) error {
+		r.file.hasStaleReaders = true
 		if err := r.detach(); err != nil {
 			return err
 		}
 		r.bytes = make([]byte, len(r.bytes))
-		r.closed = mmap.ErrReplaced
+		r.closedErr = mmap.ErrReplaced
 		return nil
 	})
 }
@@ -112,15 +113,15 @@ func (r *region) ReplaceWithZeros() error {
 func (r *region) Unmap() error {
 	r.memory.mu.Lock()
 	defer r.memory.mu.Unlock()
-	if r.closed == mmap.ErrUnmapped {
-		return r.closed
+	if r.closedErr == mmap.ErrUnmapped {
+		return r.closedErr
 	}
-	if r.closed == nil {
+	if r.closedErr == nil {
 		if err := r.detach(); err != nil {
 			return err
 		}
 	}
-	r.closed = mmap.ErrUnmapped
+	r.closedErr = mmap.ErrUnmapped
 	return nil
 }
 
@@ -134,27 +135,28 @@ func (r *region) detach() error {
 		return nil
 	}
 	if r.writable {
-		if _, err := f.disk.WriteAt(f.live, 0); err != nil {
+		if _, err := f.osFile.WriteAt(f.live, 0); err != nil {
 			return err
 		}
 	}
-	if !f.exposed {
+	if !f.hasStaleReaders {
 		for i := range f.live {
 			f.live[i] = unmappedByte
 		}
 	}
 	f.mappings = 0
 	f.live = nil
-	f.exposed = false
+	f.hasStaleReaders = false
 	return nil
 }
 
-// do validates a byte range of the simulated mapping and passes its bytes to the given function.
-func (r *region) do(off, n int64, call func(live []byte) error) error {
+// withRange validates a byte range of the simulated mapping and passes its bytes to the given
+// function.
+func (r *region) withRange(off, n int64, call func(live []byte) error) error {
 	r.memory.mu.Lock()
 	defer r.memory.mu.Unlock()
-	if r.closed != nil {
-		return r.closed
+	if r.closedErr != nil {
+		return r.closedErr
 	}
 	length := int64(len(r.bytes))
 	negative := off < 0 || n < 0
