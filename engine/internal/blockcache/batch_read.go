@@ -14,48 +14,52 @@ type batch struct {
 
 // A request reads consecutive pages of a block.
 type request struct {
-	block *block
-	pages pageSet
-	fresh pageSet // those that were absent; the others only fill gaps
+	block       *block
+	pages       pageSet
+	absentPages pageSet // the request's other pages only fill gaps
 }
 
 // mostBatches is the number of batches in flight, which hides the latency of a slow disk.
 const mostBatches = 4
 
-// admits reports whether another batch may begin. A sync of the log is several requests in a row,
-// and each waits for the reads in flight. While puts wait for one, only one batch is therefore in
-// flight.
-func (c *Cache) admits() bool {
-	if c.batches == 0 {
+// canStartBatch reports whether another batch of reads may start. The limit is mostBatches in
+// flight, but only one while puts are waiting for the disk, because reads delay a sync of the log.
+func (c *Cache) canStartBatch() bool {
+	if c.batchesInFlight == 0 {
 		return true
 	}
-	return c.batches < mostBatches && !c.syncing()
+	return c.batchesInFlight < mostBatches && !c.putsWaiting()
 }
 
-// need queues the absent pages of b for reading. The caller holds mu, and calls submit afterwards.
-func (c *Cache) need(b *block, pages pageSet) {
-	settled := min(max(b.file.Settled()-b.pos, 0), BlockBytes)
-	pages = b.absent(pages) & pagesCovering(0, settled)
-	if b.needed == 0 && pages != 0 {
+// queuePages queues the given pages of b for reading. It skips pages that are in memory, being
+// read, or still being appended to. The caller holds mu, and calls submit afterwards.
+func (c *Cache) queuePages(b *block, pages pageSet) {
+	settledBytes := min(max(b.file.Settled()-b.pos, 0), BlockBytes)
+	pages = b.absent(pages) & pagesCovering(0, settledBytes)
+	alreadyQueued := b.needed != 0
+	if pages != 0 && !alreadyQueued {
 		c.queue = append(c.queue, b)
 	}
 	b.needed |= pages
 }
 
-// submit starts batches while there is room for them. Requests are planned only now, when most is
-// known about the wanted pages. The caller holds mu.
+// submit starts reading the queued pages in the background, in as many batches as may be in flight.
+// Requests are planned this late so that they can include recently announced pages. The caller
+// holds mu.
 func (c *Cache) submit() {
-	for len(c.queue) > 0 && c.admits() {
+	for len(c.queue) > 0 && c.canStartBatch() {
 		next := c.nextBatch()
 		if len(next.requests) > 0 {
-			c.batches++
+			c.batchesInFlight++
 			c.users++
-			go c.read(next)
+			go c.readBatch(next)
 		}
 	}
 }
 
-// nextBatch takes requests for one file from the front of the queue, which must not be empty.
+// nextBatch builds a batch of requests for the blocks at the front of the queue, which must not be
+// empty. A batch reads at most blockPages pages, all from one file. A block leaves the queue once
+// it has no needed pages left.
 func (c *Cache) nextBatch() *batch {
 	next := &batch{file: c.queue[0].file}
 	for len(c.queue) > 0 && len(next.requests) < mmap.ConcurrentReads {
@@ -63,11 +67,11 @@ func (c *Cache) nextBatch() *batch {
 		if b.file != next.file {
 			break
 		}
-		pages := c.plan(b)
+		pages := c.choosePages(b)
 		if len(next.frames)+pages.len() > blockPages {
 			break
 		}
-		if pages == 0 { // its readers must do without the cache
+		if pages == 0 { // give up on the block; its readers fall back to single reads
 			b.needed = 0
 			b.loaded.Broadcast()
 		} else {
@@ -81,15 +85,17 @@ func (c *Cache) nextBatch() *batch {
 	return next
 }
 
-// plan returns the pages of the next request for b, or none if its readers must do without the
-// cache. While memory is short, it leaves out the pages that are not both needed and wanted.
-func (c *Cache) plan(b *block) pageSet {
+// choosePages returns the pages that the next request for b should read. It returns the empty set
+// if the cache is closed or cannot spare the memory.
+func (c *Cache) choosePages(b *block) pageSet {
 	pages := planRequest(b.needed, b.absent(b.wanted))
-	if !c.memory.ample(pages.len()) {
-		if b.needed&b.wanted == 0 {
+	if !c.memory.canReadAhead(pages.len()) {
+		// Memory is short, so read only the queued pages that a reader has asked for.
+		essentialPages := b.needed & b.wanted
+		if essentialPages == 0 {
 			return 0
 		}
-		pages = planRequest(b.needed&b.wanted, 0)
+		pages = planRequest(essentialPages, 0)
 	}
 	if c.closed || !c.memory.canTake(pages.len()) {
 		return 0
@@ -98,58 +104,61 @@ func (c *Cache) plan(b *block) pageSet {
 }
 
 // addRequest adds a request for some pages of b to a batch, and reserves their frames.
-func (c *Cache) addRequest(to *batch, b *block, pages pageSet) {
-	r := request{block: b, pages: pages, fresh: b.absent(pages)}
-	b.loading |= r.fresh
+func (c *Cache) addRequest(batch *batch, b *block, pages pageSet) {
+	r := request{block: b, pages: pages, absentPages: b.absent(pages)}
+	b.loading |= r.absentPages
 	b.needed &^= pages
-	to.requests = append(to.requests, r)
+	batch.requests = append(batch.requests, r)
 	for range pages.len() {
-		to.frames = append(to.frames, c.memory.take())
+		batch.frames = append(batch.frames, c.memory.takeFrame())
 	}
 }
 
 // readsOf returns the reads that fill the frames of a batch. The caller need not hold mu, because
 // the memory's region does not change while the cache has users.
-func (c *Cache) readsOf(work *batch) []mmap.Read {
-	buffers := make([][]byte, len(work.frames))
-	for i, frame := range work.frames {
+func (c *Cache) readsOf(batch *batch) []mmap.Read {
+	buffers := make([][]byte, len(batch.frames))
+	for i, frame := range batch.frames {
 		buffers[i] = c.memory.frame(frame)
 	}
-	reads := make([]mmap.Read, len(work.requests))
-	for i, r := range work.requests {
-		n := r.pages.len()
-		reads[i] = mmap.Read{Buffers: buffers[:n], Off: r.block.pagePos(r.pages.first())}
-		buffers = buffers[n:]
+	reads := make([]mmap.Read, len(batch.requests))
+	for i, r := range batch.requests {
+		pageCount := r.pages.len()
+		reads[i] = mmap.Read{Buffers: buffers[:pageCount], Off: r.block.pagePos(r.pages.first())}
+		buffers = buffers[pageCount:]
 	}
 	return reads
 }
 
-// read performs a batch. If that fails, each reader gets the error from its own single read.
-func (c *Cache) read(work *batch) {
-	err := work.file.Gather(c.readsOf(work))
+// readBatch reads a batch from the disk, adds its pages to the cache, wakes the waiting readers and
+// starts further batches. A read error is dropped: the readers find their pages absent, and fall
+// back to single reads.
+func (c *Cache) readBatch(batch *batch) {
+	err := batch.file.Gather(c.readsOf(batch))
 	if err == nil {
-		c.loadedBytes.Add(int64(len(work.frames)) * pageBytes)
+		c.loadedBytes.Add(int64(len(batch.frames)) * pageBytes)
 	}
 
 	c.mu.Lock()
-	defer c.leave()
-	c.batches--
-	frames := work.frames
-	for _, r := range work.requests {
+	defer c.leave() // unlocks mu
+	c.batchesInFlight--
+	frames := batch.frames
+	for _, r := range batch.requests {
 		for page := range r.pages.all {
-			filled := err == nil && r.fresh.has(page)
-			c.memory.put(frames[0], r.block, page, filled)
+			filled := err == nil && r.absentPages.has(page)
+			c.memory.finishRead(frames[0], r.block, page, filled)
 			frames = frames[1:]
 		}
-		r.block.loading &^= r.fresh
+		r.block.loading &^= r.absentPages
 		r.block.loaded.Broadcast()
 		c.memory.update(r.block)
 	}
 	c.submit()
 }
 
-// await waits for the reads of the pages of e, which the caller wants, and appends its bytes to a
-// buffer like memory.appendTo. The caller holds mu.
+// await waits until no page of e is queued or being read, and then appends the bytes of e to
+// buffer. ok is false if a page could not be loaded. The caller holds mu, and has called
+// memory.want for e.
 func (c *Cache) await(buffer []byte, e extent) (_ []byte, ok bool) {
 	for b, pages := range c.memory.blocksOf(e) {
 		for pages&(b.needed|b.loading) != 0 {

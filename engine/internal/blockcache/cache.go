@@ -20,35 +20,41 @@ const (
 
 // A Cache reads old records of one log. All readers share it, and it is safe for concurrent use.
 type Cache struct {
-	find        func(offset int64) *segment.File // immutable
-	syncing     func() bool                      // immutable
+	findFile    func(offset int64) *segment.File // immutable
+	putsWaiting func() bool                      // immutable
 	now         func() time.Time                 // immutable
 	size        int64                            // immutable; bytes
 	singleSlots chan struct{}
 
 	loadedBytes, singleBytes atomic.Int64
 
-	mu      sync.Mutex // guards the following fields
-	memory  memory
-	streams streams
-	tally   tally
-	batches int      // in flight
-	queue   []*block // those with needed pages, oldest first
+	mu              sync.Mutex // guards the following fields
+	memory          memory
+	streams         streams
+	tally           tally
+	batchesInFlight int
+	queue           []*block // those with needed pages, oldest first
 
-	users  int         // calls and batches in progress
-	unused sync.Cond   // signals that users has become 0
-	used   bool        // since idle was set
-	idle   *time.Timer // nil while the cache is empty
-	closed bool
+	users     int         // calls and batches in progress
+	noUsers   sync.Cond   // signals that users has become 0
+	used      bool        // since idleTimer was set
+	idleTimer *time.Timer // nil while the cache is empty
+	closed    bool
 }
 
-// New returns a cache of at most the given size in bytes, which it takes only while it is in use.
-// The find function returns the file that holds a log offset, or nil. The syncing function reports
-// whether puts are waiting for the disk, and must not block.
-func New(size int64, find func(offset int64) *segment.File, syncing func() bool) *Cache {
-	c := &Cache{find: find, syncing: syncing, now: time.Now, size: size, singleSlots: make(chan struct{}, singleReads)}
-	c.memory = memory{mu: &c.mu, capacity: int(size / pageBytes)}
-	c.unused.L = &c.mu
+// New returns a cache that uses at most maxBytes of memory, and frees that memory when idle.
+// findFile returns the file that holds a log offset, or nil. putsWaiting reports whether puts are
+// waiting for the disk, and must not block.
+func New(maxBytes int64, findFile func(offset int64) *segment.File, putsWaiting func() bool) *Cache {
+	c := &Cache{
+		findFile:    findFile,
+		putsWaiting: putsWaiting,
+		now:         time.Now,
+		size:        maxBytes,
+		singleSlots: make(chan struct{}, singleReads),
+	}
+	c.memory = memory{mu: &c.mu, capacity: int(maxBytes / pageBytes)}
+	c.noUsers.L = &c.mu
 	c.reset()
 	return c
 }
@@ -58,43 +64,46 @@ func (c *Cache) reset() {
 	c.memory.reset()
 	c.streams = streams{memory: &c.memory, byQueue: make(map[any][]*stream)}
 	c.tally = tally{}
-	c.idle = nil
+	c.idleTimer = nil
 }
 
-// enter locks the cache and keeps it from being reset until leave. It fails if the cache is closed.
+// enter locks mu and registers the caller as a user, which prevents a reset until leave is called.
+// It starts the idle timer if necessary. If the cache is closed, enter returns false with mu
+// unlocked.
 func (c *Cache) enter() bool {
 	c.mu.Lock()
 	if c.closed {
 		c.mu.Unlock()
 		return false
 	}
-	if c.idle == nil {
-		c.idle = time.AfterFunc(idleTime, c.resetIfIdle)
+	if c.idleTimer == nil {
+		c.idleTimer = time.AfterFunc(idleTime, c.resetIfIdle)
 	}
 	c.users++
 	return true
 }
 
-// leave unlocks the cache.
+// leave unregisters a user of the cache and unlocks mu. The last user wakes a waiting Close.
 func (c *Cache) leave() {
 	c.used = true
 	c.users--
 	if c.users == 0 {
-		c.unused.Broadcast()
+		c.noUsers.Broadcast()
 	}
 	c.mu.Unlock()
 }
 
-// resetIfIdle runs every idleTime, and empties a cache that was not used since the last time.
+// resetIfIdle runs every idleTime. It empties the cache if nobody has used it since the previous
+// run. Otherwise it only closes idle streams and restarts the timer.
 func (c *Cache) resetIfIdle() {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	switch {
-	case c.closed:
+	case c.closed: // Close resets the cache
 	case c.used || c.users > 0:
 		c.used = false
 		c.streams.closeIfIdle(c.now())
-		c.idle.Reset(idleTime)
+		c.idleTimer.Reset(idleTime)
 	default:
 		c.reset()
 	}
@@ -106,10 +115,10 @@ func (c *Cache) Close() {
 	defer c.mu.Unlock()
 	c.closed = true
 	for c.users > 0 {
-		c.unused.Wait()
+		c.noUsers.Wait()
 	}
-	if c.idle != nil {
-		c.idle.Stop()
+	if c.idleTimer != nil {
+		c.idleTimer.Stop()
 	}
 	c.reset()
 }
@@ -117,10 +126,10 @@ func (c *Cache) Close() {
 // ReadBytes returns the number of bytes that have been read into the cache, and by single reads.
 func (c *Cache) ReadBytes() (loaded, single int64) { return c.loadedBytes.Load(), c.singleBytes.Load() }
 
-// extentOf returns the extent for a range of the log, and reports whether the cache can hold it.
-// The range comes from a file that may be corrupt.
+// extentOf converts a range of the log to a range of a file, and reports whether the cache can hold
+// that range. The arguments are validated, because they may come from a corrupt queue entry.
 func (c *Cache) extentOf(offset, size int64) (extent, bool) {
-	f := c.find(offset)
+	f := c.findFile(offset)
 	if f == nil || f.Destroying() {
 		return extent{}, false
 	}
@@ -134,14 +143,15 @@ func (c *Cache) extentOf(offset, size int64) (extent, bool) {
 // largestExtent returns the size of the largest range that is loaded for one read.
 func (c *Cache) largestExtent() int64 { return c.size / 8 }
 
-// misses reports whether a page of e is neither in memory nor on its way. The caller holds mu.
+// misses reports whether e has a page that is not in memory, being read or queued for reading. The
+// caller holds mu.
 func (c *Cache) misses(e extent) bool {
 	if e.size > 0 && c.memory.blocks[e.blockOffset()] == nil {
-		return true // without creating the block
+		return true // blocksOf would allocate the block
 	}
 	for b, pages := range c.memory.blocksOf(e) {
-		unqueued := b.absent(pages) &^ b.needed
-		if unqueued != 0 {
+		unqueuedPages := b.absent(pages) &^ b.needed
+		if unqueuedPages != 0 {
 			return true
 		}
 	}
@@ -154,28 +164,29 @@ const (
 	cacheHit  = false
 )
 
-// charge accounts for a read that was not announced, and queues the blocks that are then worth
-// loading. It reports whether one of them follows another such block. The caller holds mu.
+// charge adds the cost of an unannounced read of e to the blocks that e covers. A block whose reads
+// have become expensive enough is queued to be loaded whole. sequential is true if the block before
+// it was selected too, which suggests a scan. The caller holds mu.
 func (c *Cache) charge(e extent, miss bool) (sequential bool) {
 	for b, pages := range c.memory.blocksOf(e) {
-		roomBytes := int64(c.memory.room()) * pageBytes
+		roomBytes := int64(c.memory.availableFrames()) * pageBytes
 		worthLoading := c.tally.charge(b.offset(), pages, miss, roomBytes)
 		if !worthLoading {
 			continue
 		}
-		unqueued := b.absent(allPages) &^ b.needed
-		c.memory.guessed += unqueued.len()
-		c.need(b, allPages)
-		if previous := c.tally.accounts[b.offset()-BlockBytes]; previous.dense {
+		unqueuedPages := b.absent(allPages) &^ b.needed
+		c.memory.speculativePages += unqueuedPages.len()
+		c.queuePages(b, allPages)
+		if previousBlock := c.tally.accounts[b.offset()-BlockBytes]; previousBlock.dense {
 			sequential = true
 		}
 	}
 	return sequential
 }
 
-// needAll queues the absent pages of e. The caller holds mu.
-func (c *Cache) needAll(e extent) {
+// queueExtent queues the absent pages of e. The caller holds mu.
+func (c *Cache) queueExtent(e extent) {
 	for b, pages := range c.memory.blocksOf(e) {
-		c.need(b, pages)
+		c.queuePages(b, pages)
 	}
 }

@@ -117,7 +117,7 @@ func TestCache_ForgetsAbandonedStreamsWhileOnlyLookupsContinue(t *testing.T) {
 		c.Cached(0, func([]byte) int64 { return l.recordBytes })
 		c.resetIfIdle()
 		c.mu.Lock()
-		kept := c.memory.wanted > 0
+		kept := c.memory.wantedPages > 0
 		c.mu.Unlock()
 		if kept != wantKept {
 			t.Fatalf("the announced pages are kept: got %v, want %v", kept, wantKept)

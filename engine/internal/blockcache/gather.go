@@ -16,13 +16,14 @@ type Consumer interface {
 	Upcoming(from, bytes int64) (records []Item, next int64)
 }
 
-// Gather reads consecutive records of a queue, which any comparable value identifies. It appends
-// their copies to the given buffer and returns it, and the number of items that the caller should
-// consume now; see portion. At most fromDisk items, but at least one, are read from the disk.
+// Gather reads items, which are consecutive records of one queue, and sets their Bytes fields to
+// copies appended to the buffer copies. It returns the extended buffer and the number of items that
+// the caller should consume now; see itemsToServe. It reads at most maxFromDisk items from the
+// disk, but may always read one. queue is any comparable value that identifies the queue.
 //
-// Gather is only an optimization: it skips the items that it cannot read, or all of them if they
-// seem to be in the page cache, and the caller then reads those one by one.
-func (c *Cache) Gather(queue any, consumer Consumer, items []Item, fromDisk int, copies []byte) (_ []byte, n int) {
+// Gather is only an optimization. Bytes stays nil for an item that cannot be read, and for all
+// items if they seem to be in the page cache. The caller then reads such items one by one.
+func (c *Cache) Gather(queue any, consumer Consumer, items []Item, maxFromDisk int, copies []byte) (_ []byte, n int) {
 	if len(items) == 0 {
 		return copies, 0
 	}
@@ -32,34 +33,35 @@ func (c *Cache) Gather(queue any, consumer Consumer, items []Item, fromDisk int,
 	defer c.leave()
 	const usualItems = 32 // this many extents need no allocation
 	extents := c.appendExtents(make([]extent, 0, usualItems), items)
-	cached := slices.IndexFunc(extents, c.misses)
-	if cached < 0 {
-		cached = len(items)
-	} else if c.resident(extents[cached]) {
+	cachedItems := 0
+	for cachedItems < len(extents) && !c.misses(extents[cachedItems]) {
+		cachedItems++
+	}
+	if cachedItems < len(extents) && c.inPageCache(extents[cachedItems]) {
 		return copies, len(items)
 	}
-	n = portion(cached, fromDisk, c.memory.reserved, c.memory.capacity)
+	n = itemsToServe(cachedItems, maxFromDisk, c.memory.reservedFrames, c.memory.capacity)
 	items, extents = items[:n], extents[:n]
 
 	s := c.streams.take(queue, items[0].Offset)
-	last := items[len(items)-1].Offset
-	reading := c.startReads(s, extents, last)
+	lastOffset := items[len(items)-1].Offset
+	readBytes := c.startReads(s, extents, lastOffset)
 	defer func() { // the consumer may panic, in a filter or with a memory fault
 		for _, e := range extents {
 			c.memory.release(e)
 		}
 		c.streams.put(s, c.now())
 	}()
-	c.announce(s, consumer, last, reading)
+	c.announce(s, consumer, lastOffset, readBytes)
 
-	copies = slices.Grow(copies, int(reading)) // growing page by page would leave five times as much garbage
+	copies = slices.Grow(copies, int(readBytes)) // growing page by page would leave five times as much garbage
 	return c.copyItems(copies, items, extents), n
 }
 
 // appendExtents appends the extent of each item, or an empty one if the cache cannot hold the item.
 func (c *Cache) appendExtents(extents []extent, items []Item) []extent {
-	for _, it := range items {
-		e, ok := c.extentOf(it.Offset, it.Size)
+	for _, item := range items {
+		e, ok := c.extentOf(item.Offset, item.Size)
 		if !ok {
 			e = extent{}
 		}
@@ -69,27 +71,30 @@ func (c *Cache) appendExtents(extents []extent, items []Item) []extent {
 }
 
 // startReads marks the extents as wanted, starts to load them, and returns their total size. It
-// advances s past the last of them, whose log offset is given. The caller holds mu.
-func (c *Cache) startReads(s *stream, extents []extent, last int64) (bytes int64) {
-	announced := s.window > 0
+// advances s past lastOffset, the log offset of the last extent. If s has announced records before,
+// startReads also reads ahead. Otherwise it charges the misses to their blocks. The caller holds
+// mu.
+func (c *Cache) startReads(s *stream, extents []extent, lastOffset int64) (totalBytes int64) {
+	announced := s.windowBytes > 0
 	for _, e := range extents {
 		if !announced && c.misses(e) {
 			c.charge(e, cacheMiss)
 		}
 		c.memory.want(e)
-		c.needAll(e)
-		bytes += e.size
+		c.queueExtent(e)
+		totalBytes += e.size
 	}
-	c.streams.advance(s, last)
+	c.streams.advance(s, lastOffset)
 	if announced {
-		c.readAhead(s, last)
+		c.readAhead(s, lastOffset)
 	}
 	c.submit()
-	return bytes
+	return totalBytes
 }
 
-// copyItems waits for the extent of each item, appends its bytes to copies, and points the item at
-// them. It then releases and clears the extent. The caller holds mu.
+// copyItems waits until each extent is loaded, appends its bytes to copies, and sets the Bytes
+// field of the matching item. It releases the extents and returns the extended buffer. The caller
+// holds mu.
 func (c *Cache) copyItems(copies []byte, items []Item, extents []extent) []byte {
 	for i, e := range extents {
 		start := len(copies)
@@ -99,45 +104,49 @@ func (c *Cache) copyItems(copies []byte, items []Item, extents []extent) []byte 
 			items[i].Bytes = copies[start:]
 		}
 		c.memory.release(e)
-		extents[i] = extent{}
+		extents[i] = extent{} // so that Gather does not release it again
 	}
 	return copies
 }
 
-// resident reports whether e starts in the page cache. It releases mu meanwhile.
-func (c *Cache) resident(e extent) bool {
+// inPageCache reports whether the first page of e is in the kernel's page cache. The caller holds
+// mu, which is released during the system call.
+func (c *Cache) inPageCache(e extent) bool {
 	c.mu.Unlock()
 	defer c.mu.Lock()
 	resident, _ := e.file.Resident(e.pos, 1)
 	return resident
 }
 
-// announce adds the consumer's next records to s. The consumer is reading the given number of bytes
-// of records, up to the one at the log offset last. It releases mu meanwhile.
-func (c *Cache) announce(s *stream, consumer Consumer, last, reading int64) {
-	bytes := c.streams.widen(s, reading)
-	if bytes == 0 {
+// announce asks the consumer which records it will read next, and adds them to s. The consumer's
+// current read has readBytes bytes, and its last record starts at lastOffset. The caller holds mu,
+// which is released during the call to the consumer.
+func (c *Cache) announce(s *stream, consumer Consumer, lastOffset, readBytes int64) {
+	announceBytes := c.streams.resizeWindow(s, readBytes)
+	if announceBytes == 0 {
 		return
 	}
 	if len(s.records) == 0 {
-		bytes += reading // Upcoming starts with those
+		announceBytes += readBytes // Upcoming will start with the records of the current read
 	}
-	records := c.upcoming(s, consumer, bytes)
-	if len(records) == 0 { // probably the end of the old records
-		s.pause = len(s.records) / 2
+	records := c.upcoming(s, consumer, announceBytes)
+	if len(records) == 0 { // probably the end of the old records, so do not ask again soon
+		s.pauseRecords = len(s.records) / 2
 	}
 	if n := len(s.records); n > 0 {
-		last = s.records[n-1].offset() // a corrupt entry must not disturb the order
+		lastOffset = s.records[n-1].offset()
 	}
-	for _, it := range records {
-		if e, ok := c.extentOf(it.Offset, it.Size); ok && it.Offset > last {
+	for _, record := range records {
+		e, cacheable := c.extentOf(record.Offset, record.Size)
+		if cacheable && record.Offset > lastOffset { // a corrupt queue entry may be out of order
 			c.streams.announce(s, e)
-			last = it.Offset
+			lastOffset = record.Offset
 		}
 	}
 }
 
-// upcoming asks the consumer for the next records of s. It releases mu meanwhile.
+// upcoming asks the consumer for about the given number of bytes of records that s has yet to
+// announce. The caller holds mu, which is released during the call.
 func (c *Cache) upcoming(s *stream, consumer Consumer, bytes int64) (records []Item) {
 	c.mu.Unlock()
 	defer c.mu.Lock()
@@ -145,14 +154,15 @@ func (c *Cache) upcoming(s *stream, consumer Consumer, bytes int64) (records []I
 	return records
 }
 
-// readAhead queues the records of s that closely follow the log offset last. It leaves out the
-// second half of them, whose neighbours the other streams may not have announced yet.
-func (c *Cache) readAhead(s *stream, last int64) {
-	for ; s.ahead < len(s.records)/2; s.ahead++ {
-		next := s.records[s.ahead]
-		if next.offset() >= last+aheadBytes || !c.memory.ample(blockPages) {
+// readAhead queues the announced records of s that start within aheadBytes after lastOffset, while
+// memory allows. It stops halfway through s.records, because other streams may not yet have
+// announced the records that could share a request with the later half.
+func (c *Cache) readAhead(s *stream, lastOffset int64) {
+	for ; s.readAheadCount < len(s.records)/2; s.readAheadCount++ {
+		record := s.records[s.readAheadCount]
+		if record.offset() >= lastOffset+aheadBytes || !c.memory.canReadAhead(blockPages) {
 			return
 		}
-		c.needAll(next)
+		c.queueExtent(record)
 	}
 }

@@ -127,7 +127,7 @@ func audit(t *testing.T, c *Cache) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	for c.users > 0 {
-		c.unused.Wait()
+		c.noUsers.Wait()
 	}
 	for c.streams.byUse.Len() > 0 {
 		c.streams.close(c.streams.byUse.Front().Value.(*stream))
@@ -141,12 +141,12 @@ func audit(t *testing.T, c *Cache) {
 			t.Fatalf("the block at %d is still in use: %+v", b.pos, b)
 		}
 	}
-	stillWanted := m.wanted != 0 || m.wantedBlocks != 0 || m.reserved != 0
+	stillWanted := m.wantedPages != 0 || m.wantedBlocks != 0 || m.reservedFrames != 0
 	stillAnnounced := c.streams.records != 0 || c.streams.bytes != 0
-	framesMiscounted := present+len(m.free) != m.used || m.used > m.capacity
+	framesMiscounted := present+len(m.freeFrames) != m.touchedFrames || m.touchedFrames > m.capacity
 	if stillWanted || stillAnnounced || framesMiscounted {
 		t.Errorf("%d pages are wanted, %d reserved, %d present and %d free, of %d used and %d allowed; %d bytes are announced",
-			m.wanted, m.reserved, present, len(m.free), m.used, m.capacity, c.streams.bytes)
+			m.wantedPages, m.reservedFrames, present, len(m.freeFrames), m.touchedFrames, m.capacity, c.streams.bytes)
 	}
 }
 

@@ -26,8 +26,8 @@ func (e extent) blockPos() int64 { return e.pos &^ (BlockBytes - 1) }
 // blockOffset returns the log offset of the block in which e starts.
 func (e extent) blockOffset() int64 { return e.file.Base() + e.blockPos() }
 
-// within returns the part of e that lies in the file positions [pos, pos+n), counted from pos.
-func (e extent) within(pos, n int64) (from, to int64) {
+// overlap intersects e with the file positions [pos, pos+n). The result is relative to pos.
+func (e extent) overlap(pos, n int64) (from, to int64) {
 	return max(e.pos-pos, 0), min(e.pos+e.size-pos, n)
 }
 
@@ -38,7 +38,7 @@ type block struct {
 
 	wanted, present pageSet
 	needed, loading pageSet            // waiting for a request, and being read by one
-	wants           [blockPages]uint32 // number of extents that want each page
+	wantCounts      [blockPages]uint32 // number of extents that want each page
 	frames          [blockPages]int32  // where each present page is
 
 	replaceable bool      // the block is in memory.replaceable
@@ -53,7 +53,7 @@ func (b *block) pagePos(page int) int64 { return b.pos + int64(page)*pageBytes }
 // spare returns the pages that are in memory but not wanted.
 func (b *block) spare() pageSet { return b.present &^ b.wanted }
 
-// absent returns those of the given pages that are neither in memory nor on their way.
+// absent returns the subset of pages that is neither in memory nor being read.
 func (b *block) absent(pages pageSet) pageSet { return pages &^ (b.present | b.loading) }
 
 // A memory holds the pages of blocks in frames. A frame is free, holds a spare page, or is reserved
@@ -63,24 +63,26 @@ type memory struct {
 	capacity int         // frames
 	region   mmap.Region // nil until a frame is needed
 
-	blocks       map[int64]*block // by log offset
-	replaceable  []*block         // includes all blocks with spare pages, oldest first
-	free         []int32
-	used         int // frames that have ever been taken
-	reserved     int // frames
-	wanted       int // pages, present or not
-	wantedBlocks int // blocks with such pages
-	guessed      int // pages that were loaded for reads that nobody had announced
+	blocks           map[int64]*block // by log offset
+	replaceable      []*block         // includes all blocks with spare pages, oldest first
+	freeFrames       []int32
+	touchedFrames    int // frames that have ever been taken
+	reservedFrames   int
+	wantedPages      int // pages, present or not
+	wantedBlocks     int // blocks with such pages
+	speculativePages int // pages that were loaded for reads that nobody had announced
 }
 
-// room returns the number of frames that can be taken.
-func (m *memory) room() int { return m.capacity - m.reserved }
+// availableFrames returns the number of frames that can be taken.
+func (m *memory) availableFrames() int { return m.capacity - m.reservedFrames }
 
-// ample reports whether n frames may be taken for pages that no reader is waiting for.
-func (m *memory) ample(n int) bool { return m.room()-n >= m.capacity/8 }
+// canReadAhead reports whether n frames may be taken for pages that no reader is waiting for. An
+// eighth of all frames must remain available afterwards.
+func (m *memory) canReadAhead(n int) bool { return m.availableFrames()-n >= m.capacity/8 }
 
-// blocksOf iterates over the blocks of an extent and its pages in each. It creates and removes
-// blocks as necessary.
+// blocksOf yields each block that e overlaps, with the pages of that block that e covers. A missing
+// block is created first. After the loop body, the block is passed to update, which removes it if
+// it is unused.
 func (m *memory) blocksOf(e extent) iter.Seq2[*block, pageSet] {
 	return func(yield func(*block, pageSet) bool) {
 		for pos := e.blockPos(); pos < e.pos+e.size; pos += BlockBytes {
@@ -89,7 +91,7 @@ func (m *memory) blocksOf(e extent) iter.Seq2[*block, pageSet] {
 				b = &block{file: e.file, pos: pos, loaded: sync.Cond{L: m.mu}}
 				m.blocks[b.offset()] = b
 			}
-			more := yield(b, pagesCovering(e.within(pos, BlockBytes)))
+			more := yield(b, pagesCovering(e.overlap(pos, BlockBytes)))
 			m.update(b)
 			if !more {
 				return
@@ -98,8 +100,8 @@ func (m *memory) blocksOf(e extent) iter.Seq2[*block, pageSet] {
 	}
 }
 
-// update lists b as replaceable if it has spare pages, and removes it if it has no pages at all. It
-// must follow each change to the page sets of b.
+// update must be called after each change to the page sets of b. It adds a block with spare pages
+// to the list of replaceable blocks, and deletes a block whose page sets are all empty.
 func (m *memory) update(b *block) {
 	switch {
 	case b.replaceable: // already listed
@@ -111,58 +113,64 @@ func (m *memory) update(b *block) {
 	}
 }
 
-// want keeps the pages of e in memory, once they are there, until a call of release.
+// want adds a reference to each page of e, which protects the page from eviction until release is
+// called. It does not load the pages.
 func (m *memory) want(e extent) {
 	for b, pages := range m.blocksOf(e) {
 		if b.wanted == 0 {
 			m.wantedBlocks++
 		}
-		added := pages &^ b.wanted
-		m.wanted += added.len()
-		m.reserved += (added & b.present).len()
+		newlyWanted := pages &^ b.wanted
+		m.wantedPages += newlyWanted.len()
+		m.reservedFrames += (newlyWanted & b.present).len()
 		b.wanted |= pages
 		for page := range pages.all {
-			b.wants[page]++
+			b.wantCounts[page]++
 		}
 	}
 }
 
-// release undoes one call of want.
+// release drops the references that want added to the pages of e. A page without references may be
+// evicted.
 func (m *memory) release(e extent) {
 	for b, pages := range m.blocksOf(e) {
-		var unwanted pageSet
+		var unwantedPages pageSet
 		for page := range pages.all {
-			b.wants[page]--
-			if b.wants[page] == 0 {
-				unwanted |= 1 << page
+			b.wantCounts[page]--
+			if b.wantCounts[page] == 0 {
+				unwantedPages |= 1 << page
 			}
 		}
-		b.wanted &^= unwanted
+		b.wanted &^= unwantedPages
 		if b.wanted == 0 {
 			m.wantedBlocks--
 		}
-		m.wanted -= unwanted.len()
-		m.reserved -= (unwanted & b.present).len()
+		m.wantedPages -= unwantedPages.len()
+		m.reservedFrames -= (unwantedPages & b.present).len()
 	}
 }
 
 // appendTo appends the bytes of e to a buffer. If a page is not present, it returns the buffer
 // unchanged and false.
 func (m *memory) appendTo(buffer []byte, e extent) (_ []byte, ok bool) {
-	before := len(buffer)
+	originalLen := len(buffer)
 	for b, pages := range m.blocksOf(e) {
-		if pages&^b.present != 0 {
-			return buffer[:before], false
+		if missingPages := pages &^ b.present; missingPages != 0 {
+			return buffer[:originalLen], false
 		}
 		for page := range pages.all {
-			from, to := e.within(b.pagePos(page), pageBytes)
+			from, to := e.overlap(b.pagePos(page), pageBytes)
 			buffer = append(buffer, m.frame(b.frames[page])[from:to]...)
 		}
 	}
 	return buffer, true
 }
 
-func (m *memory) frame(i int32) []byte { return m.region.Bytes()[int64(i)*pageBytes:][:pageBytes] }
+// frame returns the bytes of the frame with index i.
+func (m *memory) frame(i int32) []byte {
+	start := int64(i) * pageBytes
+	return m.region.Bytes()[start : start+pageBytes]
+}
 
 // canTake reports whether n frames can be taken. It maps the memory on first use.
 func (m *memory) canTake(n int) bool {
@@ -175,23 +183,25 @@ func (m *memory) canTake(n int) bool {
 		_ = region.Advise(0, size, mmap.SmallPage) // only a hint; the first touch of a huge page is slow
 		m.region = region
 	}
-	return n <= m.room()
+	return n <= m.availableFrames()
 }
 
-// take reserves a frame, which canTake has promised.
-func (m *memory) take() int32 {
-	for len(m.free) == 0 {
-		spare := m.used - m.reserved
-		if m.used < m.capacity && spare < leastSpare+m.guessed {
-			m.free = append(m.free, int32(m.used))
-			m.used++
+// takeFrame reserves a frame and returns its index. The caller must have checked canTake. If the
+// free list is empty, takeFrame uses a new frame while the cache has few spare pages, and otherwise
+// evicts the oldest spare pages.
+func (m *memory) takeFrame() int32 {
+	for len(m.freeFrames) == 0 {
+		spareFrames := m.touchedFrames - m.reservedFrames
+		if m.touchedFrames < m.capacity && spareFrames < leastSpare+m.speculativePages {
+			m.freeFrames = append(m.freeFrames, int32(m.touchedFrames))
+			m.touchedFrames++
 		} else {
 			m.freeOldestSpare()
 		}
 	}
-	frame := m.free[len(m.free)-1]
-	m.free = m.free[:len(m.free)-1]
-	m.reserved++
+	frame := m.freeFrames[len(m.freeFrames)-1]
+	m.freeFrames = m.freeFrames[:len(m.freeFrames)-1]
+	m.reservedFrames++
 	return frame
 }
 
@@ -200,23 +210,25 @@ func (m *memory) freeOldestSpare() {
 	b := m.replaceable[0]
 	m.replaceable = m.replaceable[1:]
 	for page := range b.spare().all {
-		m.free = append(m.free, b.frames[page])
+		m.freeFrames = append(m.freeFrames, b.frames[page])
 	}
 	b.present &= b.wanted
 	b.replaceable = false
 	m.update(b)
 }
 
-// put ends the reservation by take. If the frame has been filled, it becomes a page of b.
-func (m *memory) put(frame int32, b *block, page int, filled bool) {
+// finishRead takes back a frame from takeFrame after a read. A filled frame becomes the given page
+// of b, and stays reserved if a reader wants that page. An unfilled frame returns to the free list.
+func (m *memory) finishRead(frame int32, b *block, page int, filled bool) {
 	if filled {
 		b.frames[page] = frame
 		b.present |= 1 << page
 	} else {
-		m.free = append(m.free, frame)
+		m.freeFrames = append(m.freeFrames, frame)
 	}
-	if !filled || b.wants[page] == 0 {
-		m.reserved--
+	staysReserved := filled && b.wantCounts[page] > 0
+	if !staysReserved {
+		m.reservedFrames--
 	}
 }
 

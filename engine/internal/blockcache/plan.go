@@ -22,7 +22,10 @@ type pageSet uint64
 const allPages pageSet = 1<<blockPages - 1
 
 // pageRange returns the pages [from, to).
-func pageRange(from, to int) pageSet { return (1<<(to-from) - 1) << from }
+func pageRange(from, to int) pageSet {
+	lowBits := pageSet(1)<<(to-from) - 1
+	return lowBits << from
+}
 
 // pagesCovering returns the pages that hold the bytes [from, to) of a block.
 func pagesCovering(from, to int64) pageSet {
@@ -33,9 +36,13 @@ func roundUpToPage(n int64) int64 { return (n + pageBytes - 1) &^ (pageBytes - 1
 
 func (s pageSet) has(page int) bool { return s&(1<<page) != 0 }
 
-func (s pageSet) len() int   { return bits.OnesCount64(uint64(s)) }
+func (s pageSet) len() int { return bits.OnesCount64(uint64(s)) }
+
+// first returns the lowest page number in s.
 func (s pageSet) first() int { return bits.TrailingZeros64(uint64(s)) }
-func (s pageSet) end() int   { return bits.Len64(uint64(s)) }
+
+// end returns the highest page number in s, plus one.
+func (s pageSet) end() int { return bits.Len64(uint64(s)) }
 
 // all iterates over the page numbers in ascending order.
 func (s pageSet) all(yield func(int) bool) {
@@ -47,39 +54,41 @@ func (s pageSet) all(yield func(int) bool) {
 	}
 }
 
-// planRequest returns the consecutive pages to read for the first of the needed pages, of which
-// there must be one. It includes further needed or wanted pages on both sides, up to the first gap
-// that costs more than a request.
+// planRequest returns the consecutive pages that one request should read. The range starts as the
+// first page of needed, which must not be empty. It grows in both directions over needed and wanted
+// pages, until reading a gap would cost more than a separate request.
 func planRequest(needed, wanted pageSet) pageSet {
-	const gap = requestBytes / pageBytes
+	const maxGapPages = requestBytes / pageBytes
 	wanted |= needed
 	from, to := needed.first(), needed.first()+1
-	after := wanted &^ pageRange(0, to)
-	for page := range after.all {
-		if page-to > gap {
+	laterPages := wanted &^ pageRange(0, to)
+	for page := range laterPages.all {
+		if page-to > maxGapPages {
 			break
 		}
 		to = page + 1
 	}
 	for {
-		before := wanted & pageRange(0, from)
-		if before == 0 || from-before.end() > gap {
+		earlierPages := wanted & pageRange(0, from)
+		if earlierPages == 0 || from-earlierPages.end() > maxGapPages {
 			break
 		}
-		from = before.end() - 1
+		from = earlierPages.end() - 1
 	}
 	return pageRange(from, to)
 }
 
-// portion returns how many of its next records a consumer gets, if the given number of them is
-// cached and it may read fromDisk of them. Consumers that take turns would drift apart in the log
-// until the range between them no longer fits in the cache. So those that lag get all that is
-// cached, and once an eighth of the frames is reserved, those that lead get as little as possible.
-func portion(cached, fromDisk, reserved, capacity int) int {
-	if reserved > capacity/8 {
-		return max(cached, 1)
+// itemsToServe returns how many records a consumer gets in one call. It always gets the cachedItems
+// that need no new read. It gets up to maxFromDisk in any case, but that allowance drops to one
+// when over an eighth of the frames are reserved.
+//
+// The rule slows the leading consumers, so that all stay close enough in the log to share the
+// cache.
+func itemsToServe(cachedItems, maxFromDisk, reservedFrames, totalFrames int) int {
+	if reservedFrames > totalFrames/8 {
+		return max(cachedItems, 1)
 	}
-	return max(cached, fromDisk)
+	return max(cachedItems, maxFromDisk)
 }
 
 // A tally decides when reads that were not announced justify loading their whole block: when they
@@ -87,7 +96,7 @@ func portion(cached, fromDisk, reserved, capacity int) int {
 // twice their minimum. The zero value is ready for use.
 type tally struct {
 	accounts map[int64]account // by the log offset of the block
-	missed   int64             // the cost of all reads in accounts that went to the disk
+	missCost int64             // the cost of all reads in accounts that went to the disk
 }
 
 type account struct {
@@ -95,27 +104,28 @@ type account struct {
 	dense bool  // it has been found worth loading
 }
 
-// charge adds a read of some pages to a block's account, and reports whether the block is worth
-// loading. A read that the cache has served counts too, so that a scan keeps reading ahead.
+// charge adds the cost of reading pages to a block's account, and reports whether the account now
+// exceeds the cost of loading the whole block. Cache hits count too, so that a scan keeps reading
+// ahead.
 //
-// The tally starts again whenever the misses have cost as much as filling the given room in the
-// cache. The blocks that it selects therefore fit in that room, and random reads of a large log
-// never add up.
-func (t *tally) charge(block int64, pages pageSet, miss bool, roomBytes int64) bool {
-	full := t.missed > roomBytes || int64(len(t.accounts)) > roomBytes/pageBytes
+// All accounts are cleared when the misses have cost more than roomBytes, the available cache
+// memory. The selected blocks therefore fit in the cache, and random reads of a large log select
+// none.
+func (t *tally) charge(blockOffset int64, pages pageSet, miss bool, roomBytes int64) bool {
+	full := t.missCost > roomBytes || int64(len(t.accounts)) > roomBytes/pageBytes
 	if t.accounts == nil || full {
 		*t = tally{accounts: make(map[int64]account)}
 	}
 	cost := requestBytes + int64(pages.len())*pageBytes
 	if miss {
-		t.missed += cost
+		t.missCost += cost
 	}
-	a := t.accounts[block]
-	a.cost += cost
-	worth := a.cost > requestBytes+BlockBytes
-	if worth {
-		a = account{dense: true}
+	blockAccount := t.accounts[blockOffset]
+	blockAccount.cost += cost
+	worthLoading := blockAccount.cost > requestBytes+BlockBytes
+	if worthLoading {
+		blockAccount = account{dense: true}
 	}
-	t.accounts[block] = a
-	return worth
+	t.accounts[blockOffset] = blockAccount
+	return worthLoading
 }

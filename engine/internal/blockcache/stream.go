@@ -28,17 +28,17 @@ const (
 // A stream is one consumer's progress through one queue. Consumers have no identity, so a read
 // belongs to the stream that has announced its first record.
 type stream struct {
-	queue   any
-	records []extent // announced and not yet read, in log order; never empty between calls
-	bytes   int64    // their total size
-	ahead   int      // how many of them have been read ahead
-	next    int64    // queue offset at which to continue announcing
-	pause   int      // number of records to read before announcing again
-	window  int64    // bytes to keep announced; 0 for a new stream
+	queue          any
+	records        []extent // announced and not yet read, in log order; never empty between calls
+	bytes          int64    // their total size
+	readAheadCount int      // how many of the records have been read ahead
+	next           int64    // queue offset at which to continue announcing
+	pauseRecords   int      // number of records to read before announcing again
+	windowBytes    int64    // bytes to keep announced; 0 for a new stream
 
-	place  *list.Element // in streams.byUse, while the stream is open
-	turn   int64         // streams.turn at the last use
-	usedAt time.Time
+	lruElement *list.Element // in streams.byUse, while the stream is open
+	turn       int64         // streams.turn at the last use
+	usedAt     time.Time
 }
 
 // streams holds the open streams, whose records are wanted in memory.
@@ -51,126 +51,137 @@ type streams struct {
 	turn    int64     // number of uses
 }
 
-// take removes and returns the stream of a queue that has announced the record at a log offset. It
-// prefers one whose next record that is. If there is none, it returns a new stream.
-func (all *streams) take(queue any, offset int64) *stream {
-	var found *stream
-	for _, s := range all.byQueue[queue] {
-		first, last := s.records[0].offset(), s.records[len(s.records)-1].offset()
-		if offset < first || offset > last {
+// take removes and returns the queue's stream whose announced records span a log offset. Of several
+// such streams, it picks the one that starts closest to the offset. If there is none, it returns a
+// new stream.
+func (set *streams) take(queue any, offset int64) *stream {
+	var closest *stream
+	for _, s := range set.byQueue[queue] {
+		firstOffset, lastOffset := s.records[0].offset(), s.records[len(s.records)-1].offset()
+		if offset < firstOffset || offset > lastOffset {
 			continue
 		}
-		if found == nil || first > found.records[0].offset() {
-			found = s
+		if closest == nil || firstOffset > closest.records[0].offset() {
+			closest = s
 		}
 	}
-	if found == nil {
+	if closest == nil {
 		return &stream{queue: queue}
 	}
-	all.remove(found)
-	return found
+	set.remove(closest)
+	return closest
 }
 
-func (all *streams) remove(s *stream) {
-	all.byUse.Remove(s.place)
-	all.byQueue[s.queue] = slices.DeleteFunc(all.byQueue[s.queue], func(other *stream) bool { return other == s })
-	if len(all.byQueue[s.queue]) == 0 { // the key would keep a deleted queue in memory
-		delete(all.byQueue, s.queue)
+func (set *streams) remove(s *stream) {
+	set.byUse.Remove(s.lruElement)
+	set.byQueue[s.queue] = slices.DeleteFunc(set.byQueue[s.queue], func(other *stream) bool { return other == s })
+	if len(set.byQueue[s.queue]) == 0 { // the key would keep a deleted queue in memory
+		delete(set.byQueue, s.queue)
 	}
 }
 
-// put opens a stream that take has returned, unless it has no records, and closes abandoned ones.
-func (all *streams) put(s *stream, now time.Time) {
-	all.turn++
+// put returns a stream to the set after take, as the most recently used one. A stream without
+// announced records is dropped instead. put also closes abandoned streams, and the queue's oldest
+// stream if the queue has too many.
+func (set *streams) put(s *stream, now time.Time) {
+	set.turn++
 	if len(s.records) > 0 {
-		if others := all.byQueue[s.queue]; len(others) == queueStreams {
-			all.close(others[0])
+		if sameQueue := set.byQueue[s.queue]; len(sameQueue) == queueStreams {
+			set.close(sameQueue[0])
 		}
-		s.place = all.byUse.PushBack(s)
-		s.turn = all.turn
+		s.lruElement = set.byUse.PushBack(s)
+		s.turn = set.turn
 		s.usedAt = now
-		all.byQueue[s.queue] = append(all.byQueue[s.queue], s)
+		set.byQueue[s.queue] = append(set.byQueue[s.queue], s)
 	}
-	for all.byUse.Len() > 0 && all.abandoned(all.oldest(), now) {
-		all.close(all.oldest())
+	for set.byUse.Len() > 0 && set.abandoned(set.leastRecentlyUsed(), now) {
+		set.close(set.leastRecentlyUsed())
 	}
 }
 
-// oldest and newest return the least and the most recently used stream. There must be one.
-func (all *streams) oldest() *stream { return all.byUse.Front().Value.(*stream) }
-func (all *streams) newest() *stream { return all.byUse.Back().Value.(*stream) }
+// leastRecentlyUsed and mostRecentlyUsed require at least one open stream.
+func (set *streams) leastRecentlyUsed() *stream { return set.byUse.Front().Value.(*stream) }
+func (set *streams) mostRecentlyUsed() *stream  { return set.byUse.Back().Value.(*stream) }
 
-// abandoned reports whether the consumer of s has probably stopped reading; see idleTurns.
-func (all *streams) abandoned(s *stream, now time.Time) bool {
-	missedTurns := all.turn - s.turn
-	if missedTurns <= idleTurns*int64(all.byUse.Len()) {
+// abandoned reports whether the consumer of s has probably stopped reading. The streams must have
+// been used over idleTurns times each, on average, since the last use of s. In addition, memory
+// must be short or idleTime must have passed.
+func (set *streams) abandoned(s *stream, now time.Time) bool {
+	missedTurns := set.turn - s.turn
+	if missedTurns <= idleTurns*int64(set.byUse.Len()) {
 		return false
 	}
-	return !all.memory.ample(blockPages) || now.Sub(s.usedAt) >= idleTime
+	memoryShort := !set.memory.canReadAhead(blockPages)
+	return memoryShort || now.Sub(s.usedAt) >= idleTime
 }
 
-// closeIfIdle closes all streams if none has been used for idleTime. They would otherwise keep
-// their pages from the reads that are not announced, because only put closes abandoned streams.
-func (all *streams) closeIfIdle(now time.Time) {
-	for all.byUse.Len() > 0 && now.Sub(all.newest().usedAt) >= idleTime {
-		all.close(all.oldest())
+// closeIfIdle closes all streams if none has been used for idleTime, which releases their pages. It
+// is needed because put, which normally closes abandoned streams, no longer runs once all consumers
+// have stopped.
+func (set *streams) closeIfIdle(now time.Time) {
+	for set.byUse.Len() > 0 && now.Sub(set.mostRecentlyUsed().usedAt) >= idleTime {
+		set.close(set.leastRecentlyUsed())
 	}
 }
 
 // close removes an open stream and releases all its records.
-func (all *streams) close(s *stream) {
-	all.remove(s)
-	all.advance(s, s.records[len(s.records)-1].offset())
+func (set *streams) close(s *stream) {
+	set.remove(s)
+	set.advance(s, s.records[len(s.records)-1].offset())
 }
 
 // advance removes the records of s up to and including the one at a log offset.
-func (all *streams) advance(s *stream, offset int64) {
+func (set *streams) advance(s *stream, offset int64) {
 	for len(s.records) > 0 && s.records[0].offset() <= offset {
 		e := s.records[0]
-		all.memory.release(e)
+		set.memory.release(e)
 		s.records = s.records[1:]
 		s.bytes -= e.size
-		s.ahead = max(s.ahead-1, 0)
-		s.pause = max(s.pause-1, 0)
-		all.records--
-		all.bytes -= e.size
+		s.readAheadCount = max(s.readAheadCount-1, 0)
+		s.pauseRecords = max(s.pauseRecords-1, 0)
+		set.records--
+		set.bytes -= e.size
 	}
 }
 
 // announce adds a record to the end of s, and marks its pages as wanted.
-func (all *streams) announce(s *stream, e extent) {
-	all.memory.want(e)
+func (set *streams) announce(s *stream, e extent) {
+	set.memory.want(e)
 	s.records = append(s.records, e)
 	s.bytes += e.size
-	all.records++
-	all.bytes += e.size
+	set.records++
+	set.bytes += e.size
 }
 
-// widen adjusts the window of a stream that is reading the given number of bytes, and returns the
-// number that it should announce now. No window exceeds an equal share of what the limits allow. To
-// announce in batches, widen returns 0 while less than a quarter of the window is missing.
-func (all *streams) widen(s *stream, reading int64) int64 {
-	memoryBytes := int64(all.memory.capacity) * pageBytes
-	s.window = min(max(2*s.window, firstWindow*reading), memoryBytes)
-	usage := all.usage()
-	if all.bytes > 0 {
-		bytesPerStream := float64(all.bytes) / float64(all.byUse.Len()+1)
-		share := int64(bytesPerStream/usage) + 1
-		s.window = min(s.window, share)
+// resizeWindow doubles the window of s, up to the stream's fair share of the cache, and returns how
+// many more bytes s should announce to fill the window. readBytes is the size of the current read.
+//
+// The result is 0 while s is paused or the streams have announced too much. It is also 0 while the
+// window is over three quarters full, so that records are announced in batches.
+func (set *streams) resizeWindow(s *stream, readBytes int64) int64 {
+	memoryBytes := int64(set.memory.capacity) * pageBytes
+	grownWindow := max(2*s.windowBytes, firstWindow*readBytes)
+	s.windowBytes = min(grownWindow, memoryBytes)
+	usage := set.usage()
+	if set.bytes > 0 {
+		bytesPerStream := float64(set.bytes) / float64(set.byUse.Len()+1) // take has removed s
+		fairShareBytes := int64(bytesPerStream/usage) + 1
+		s.windowBytes = min(s.windowBytes, fairShareBytes)
 	}
-	missing := s.window - s.bytes
-	if s.pause > 0 || missing < s.window/4 || usage > mostUsage {
+	missingBytes := s.windowBytes - s.bytes
+	if s.pauseRecords > 0 || missingBytes < s.windowBytes/4 || usage > mostUsage {
 		return 0
 	}
-	return missing
+	return missingBytes
 }
 
-// usage returns how much the streams have announced, as a fraction of the tightest limit.
-func (all *streams) usage() float64 {
-	frames := max(
-		float64(all.memory.wanted)/pagesPerFrame,
-		float64(all.records)/recordsPerFrame,
-		float64(all.memory.wantedBlocks)/blocksPerFrame,
+// usage returns how much the streams have announced, where 1 means that a limit is reached. Pages,
+// records and blocks each have a limit per frame, and the highest of the three ratios counts.
+func (set *streams) usage() float64 {
+	framesNeeded := max(
+		float64(set.memory.wantedPages)/pagesPerFrame,
+		float64(set.records)/recordsPerFrame,
+		float64(set.memory.wantedBlocks)/blocksPerFrame,
 	)
-	return frames / float64(all.memory.capacity)
+	return framesNeeded / float64(set.memory.capacity)
 }
