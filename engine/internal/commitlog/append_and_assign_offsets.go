@@ -55,12 +55,13 @@ func (l *Log) Append(m *message.Message, plan *message.Plan, d *segment.Deadline
 	return pos, err
 }
 
-// lockForAppend acquires the append lock. Unless the caller has a context, it fails at once if
-// another append has held the lock for too long. After a pause in the appends, it wakes the pulse.
+// lockForAppend acquires the append lock, and wakes the pulse service if it is asleep. If another
+// append has stalled while holding the lock, a caller without a context fails at once instead of
+// waiting.
 func (l *Log) lockForAppend(d *segment.Deadline) error {
 	if !l.lock.TryLock() {
 		hasContext := d != nil && d.Context != nil
-		if l.busy.Load() && !hasContext {
+		if l.appendStalled.Load() && !hasContext {
 			return fmt.Errorf("%w: another append has been stalled for more than %v",
 				ErrOverloaded, l.opt.AppendStallTimeout)
 		}
@@ -68,8 +69,8 @@ func (l *Log) lockForAppend(d *segment.Deadline) error {
 			return d.Err(waits.Lock)
 		}
 	}
-	if !l.pulsing.Load() {
-		l.pulsing.Store(true)
+	if !l.pulseAwake.Load() {
+		l.pulseAwake.Store(true)
 		l.services.Pulse.Waker.Wake()
 	}
 	return nil
@@ -84,7 +85,7 @@ func (l *Log) append(m *message.Message, plan *message.Plan, d *segment.Deadline
 	if err != nil {
 		return Position{}, err
 	}
-	dst, bypass, err := l.reserve(tail, size, d)
+	dst, bypassMapping, err := l.reserve(tail, size, d)
 	if err != nil {
 		return Position{}, err
 	}
@@ -93,20 +94,20 @@ func (l *Log) append(m *message.Message, plan *message.Plan, d *segment.Deadline
 		StoreTimestamp: time.Now().UnixMilli(),
 		Size:           int32(size),
 	}
-	next := l.offsets.Of(m.Topic, m.QueueID)
-	queued := message.TransactionOf(m.SysFlag).Queued()
+	nextQueueOffset := l.offsets.Of(m.Topic, m.QueueID)
+	queued := message.TransactionOf(m.SysFlag).Queued() // false for prepared and rolled-back messages
 	if queued {
-		pos.QueueOffset = *next
+		pos.QueueOffset = *nextQueueOffset
 	}
 	plan.Encode(dst, m, pos.QueueOffset, pos.PhysicalOffset, pos.StoreTimestamp)
-	if bypass {
+	if bypassMapping {
 		if err := writeRecords(tail, dst); err != nil {
 			return Position{}, err
 		}
 	}
 	tail.Publish(size)
 	if queued {
-		*next++
+		*nextQueueOffset++
 	}
 	l.noteAppended(tail, 1, size, pos.StoreTimestamp)
 	return pos, nil
@@ -134,9 +135,11 @@ func (l *Log) appendLight(m *message.Message, plan message.Plan, d *segment.Dead
 	return pos, nil
 }
 
-// reserve returns the place for the next size bytes of tail. If bypass is true, that is a buffer
-// which the caller must pass to writeRecords; see segment.Window.Bypass.
-func (l *Log) reserve(tail *segment.File, size int64, d *segment.Deadline) (dst []byte, bypass bool, err error) {
+// reserve allocates disk blocks for the next size bytes of tail, and returns the memory into which
+// to encode those bytes. Normally dst is part of the mapping or of a transient buffer. If
+// bypassMapping is true, dst is a scratch buffer that the caller must pass to writeRecords; see
+// segment.Window.Bypass.
+func (l *Log) reserve(tail *segment.File, size int64, d *segment.Deadline) (dst []byte, bypassMapping bool, err error) {
 	for !tail.Allocated(size) {
 		if err := l.allocate(tail, size, d); err != nil {
 			return nil, false, err
@@ -146,29 +149,29 @@ func (l *Log) reserve(tail *segment.File, size int64, d *segment.Deadline) (dst 
 	if err != nil || l.window == nil {
 		return dst, false, err
 	}
-	bypass = l.window.Bypass(tail.Base()+tail.Wrote(), size)
-	if !bypass || l.pool != nil {
+	bypassMapping = l.window.Bypass(tail.Base()+tail.Wrote(), size)
+	if !bypassMapping || l.pool != nil {
 		return dst, false, nil
 	}
-	l.buffer = slices.Grow(l.buffer[:0], len(dst)+pageBytes)
+	l.buffer = slices.Grow(l.buffer[:0], len(dst)+pageBytes) // writeRecords pads to a whole page
 	return l.buffer[:size], true, nil
 }
 
-// allocate waits for an allocation of disk blocks, and starts one for the next size bytes of tail
-// if none is in progress. It runs on its own goroutine, because a stalled disk blocks the system
-// call.
+// allocate allocates disk blocks for the next size bytes of tail. The system call runs on another
+// goroutine, so that the wait can end at the deadline. If an earlier append has left an allocation
+// running, allocate only waits for that one, and the caller must check again.
 func (l *Log) allocate(tail *segment.File, size int64, d *segment.Deadline) error {
 	defer d.Waited(waits.DiskBlocks, time.Now())
-	startedHere := l.allocating == nil
+	startedHere := l.allocationDone == nil
 	if startedHere {
 		pos := tail.Wrote()
 		done := make(chan error, 1)
-		l.allocating = done
+		l.allocationDone = done
 		go func() { done <- tail.Allocate(pos, pos+size) }()
 	}
 	select {
-	case err := <-l.allocating:
-		l.allocating = nil
+	case err := <-l.allocationDone:
+		l.allocationDone = nil
 		if !startedHere {
 			return nil // the error of an earlier append may be out of date, so the caller tries again
 		}
@@ -178,26 +181,26 @@ func (l *Log) allocate(tail *segment.File, size int64, d *segment.Deadline) erro
 	}
 }
 
-// writeRecords writes encoded records at the end of tail. As in message.Plan.Encode, the size and
-// the magic number come last, so that a killed process leaves no record that appears complete.
+// writeRecords writes encoded records at the end of tail with pwrite. The first record's size and
+// magic number are written last, so that a killed process leaves no record that appears complete.
 //
-// It fills the last page with zeros, for which records must have capacity. If that page was
-// prepared long ago and has been evicted since, the kernel would otherwise read it while the puts
-// wait.
+// The write is padded with zeros to the end of the page, because a partial write would make the
+// kernel read an evicted page first. records must have spare capacity for the padding.
 func writeRecords(tail *segment.File, records []byte) error {
-	const head = message.BlankBytes
+	const headerBytes = message.BlankBytes
 	pos := tail.Wrote()
-	n := int64(len(records))
-	pageEnd := min((pos+n+pageBytes-1)&^(pageBytes-1), tail.Size())
+	recordBytes := int64(len(records))
+	pageEnd := (pos + recordBytes + pageBytes - 1) &^ (pageBytes - 1) // rounded up
+	pageEnd = min(pageEnd, tail.Size())
 	records = records[:pageEnd-pos]
-	clear(records[n:])
+	clear(records[recordBytes:])
 	if err := tail.CheckLength(); err != nil {
 		return err
 	}
-	if err := tail.Write(records[head:], pos+head); err != nil {
+	if err := tail.Write(records[headerBytes:], pos+headerBytes); err != nil {
 		return err
 	}
-	return tail.Write(records[:head], pos)
+	return tail.Write(records[:headerBytes], pos)
 }
 
 // explainFault adds the underlying cause to the error if an append failed with a memory fault. The
@@ -213,12 +216,12 @@ func (l *Log) explainFault(err error, size int64) error {
 
 // noteAppended updates the counters and the last store time after an append of size bytes in total.
 // It wakes the reader if the records need no commit or flush first.
-func (l *Log) noteAppended(tail *segment.File, records, size, storeMs int64) {
+func (l *Log) noteAppended(tail *segment.File, recordCount, size, storeMs int64) {
 	firstInFile := tail.Wrote() == size
 	if firstInFile {
 		l.retired.firstMs.Store(tail.Base(), storeMs)
 	}
-	l.counts.appends.Add(records)
+	l.counts.appends.Add(recordCount)
 	l.counts.bytes.Add(size)
 	if l.storedMs.Load() != storeMs {
 		l.storedMs.Store(storeMs)

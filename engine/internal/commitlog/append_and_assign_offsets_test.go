@@ -17,7 +17,7 @@ import (
 // rejected as busy.
 func TestAppend_LeavesNoStateAfterFailure(t *testing.T) {
 	l, heap := newLog(t, nil)
-	p := &pulse{log: l, limit: l.opt.AppendStallTimeout}
+	p := &pulse{log: l, stallTimeout: l.opt.AppendStallTimeout}
 	for name, fail := range map[string]func() error{
 		"too large": func() error {
 			_, err := tryAppend(t, l, testFileBytes)
@@ -141,14 +141,14 @@ func TestRoll_DeletesTheNextFileIfSealingFails(t *testing.T) {
 func TestBusy_LastsAsLongAsASlowAppend(t *testing.T) {
 	l, _ := newLog(t, nil)
 	mustAppend(t, l, 10)
-	p := &pulse{log: l, limit: l.opt.AppendStallTimeout}
+	p := &pulse{log: l, stallTimeout: l.opt.AppendStallTimeout}
 	l.lock.Lock() // simulate a slow append
 	for _, beat := range []struct {
 		after time.Duration
 		busy  bool
 	}{{0, false}, {time.Millisecond, false}, {time.Second, false}, {time.Second + 1, true}} {
 		p.Step(start.Add(beat.after))
-		if got := l.busy.Load(); got != beat.busy {
+		if got := l.appendStalled.Load(); got != beat.busy {
 			t.Errorf("%v after it was seen first: busy %v, want %v", beat.after, got, beat.busy)
 		}
 	}
@@ -158,7 +158,7 @@ func TestBusy_LastsAsLongAsASlowAppend(t *testing.T) {
 	l.lock.Unlock()
 	mustAppend(t, l, 10) // succeeds immediately, even before the next pulse
 	p.Step(start.Add(3 * time.Second))
-	if l.busy.Load() {
+	if l.appendStalled.Load() {
 		t.Error("busy after the slow append is over")
 	}
 }
@@ -166,13 +166,13 @@ func TestBusy_LastsAsLongAsASlowAppend(t *testing.T) {
 // Many consecutive appends are not mistaken for one slow append.
 func TestBusy_IgnoresManyFastAppends(t *testing.T) {
 	l, _ := newLog(t, nil)
-	p := &pulse{log: l, limit: l.opt.AppendStallTimeout}
+	p := &pulse{log: l, stallTimeout: l.opt.AppendStallTimeout}
 	for i := range 20 {
 		mustAppend(t, l, 10)
 		l.lock.Lock()
 		p.Step(start.Add(time.Duration(i) * 900 * time.Millisecond))
 		l.lock.Unlock()
-		if l.busy.Load() {
+		if l.appendStalled.Load() {
 			t.Fatalf("busy at pulse %d, although appends make progress", i)
 		}
 	}

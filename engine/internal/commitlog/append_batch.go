@@ -18,60 +18,61 @@ func (l *Log) AppendBatch(batch []message.Message, plans []message.Plan, out []P
 		return err
 	}
 	defer l.lock.Unlock()
-	var total int64
+	var totalBytes int64
 	for i := range plans {
-		total += int64(plans[i].Size)
+		totalBytes += int64(plans[i].Size)
 	}
-	if l.pool != nil && total > l.opt.TransientBufferBytes {
+	if l.pool != nil && totalBytes > l.opt.TransientBufferBytes {
 		return fmt.Errorf("%w: the batch has %d bytes, but a transient buffer has %d",
-			ErrRecordTooLarge, total, l.opt.TransientBufferBytes)
+			ErrRecordTooLarge, totalBytes, l.opt.TransientBufferBytes)
 	}
-	if err := l.appendBatch(batch, plans, out, total, d); err != nil {
-		return l.explainFault(err, total)
+	if err := l.appendBatch(batch, plans, out, totalBytes, d); err != nil {
+		return l.explainFault(err, totalBytes)
 	}
 	return nil
 }
 
-// appendBatch writes a batch whose records have total bytes. The caller holds the append lock.
+// appendBatch assigns offsets to the messages, stores their positions in out, and writes their
+// records at the end of the log. The caller holds the append lock.
 func (l *Log) appendBatch(
-	batch []message.Message, plans []message.Plan, out []Position, total int64, d *segment.Deadline,
+	batch []message.Message, plans []message.Plan, out []Position, totalBytes int64, d *segment.Deadline,
 ) (err error) {
 	defer mmap.Recover(&err, mmap.GuardFaults())
-	tail, err := l.fileWithRoom(total, d)
+	tail, err := l.fileWithRoom(totalBytes, d)
 	if err != nil {
 		return err
 	}
-	all, bypass, err := l.reserve(tail, total, d)
+	dst, bypassMapping, err := l.reserve(tail, totalBytes, d)
 	if err != nil {
 		return err
 	}
-	if l.pool == nil { // otherwise the file gets only published bytes
-		l.unfinished = total
+	if l.pool == nil { // without transient buffers, a failure leaves records in the file to erase
+		l.unfinishedBytes = totalBytes
 	}
-	start := tail.Base() + tail.Wrote()
-	now := time.Now().UnixMilli()
-	next := l.offsets.Of(batch[0].Topic, batch[0].QueueID)
-	offset := start
+	offset := tail.Base() + tail.Wrote()
+	nowMs := time.Now().UnixMilli()
+	nextQueueOffset := l.offsets.Of(batch[0].Topic, batch[0].QueueID)
 	for i := range batch {
 		size := int32(plans[i].Size)
-		out[i] = Position{PhysicalOffset: offset, QueueOffset: *next + int64(i), StoreTimestamp: now, Size: size}
+		queueOffset := *nextQueueOffset + int64(i)
+		out[i] = Position{PhysicalOffset: offset, QueueOffset: queueOffset, StoreTimestamp: nowMs, Size: size}
 		offset = out[i].End()
 	}
-	encodeBatch(all, batch, plans, out)
-	if bypass {
-		if err := writeRecords(tail, all); err != nil {
+	encodeBatch(dst, batch, plans, out)
+	if bypassMapping {
+		if err := writeRecords(tail, dst); err != nil {
 			return err
 		}
 	}
-	tail.PublishBatch(total)
-	l.unfinished = 0
-	*next += int64(len(batch))
-	l.noteAppended(tail, int64(len(batch)), total, now)
+	tail.PublishBatch(totalBytes)
+	l.unfinishedBytes = 0
+	*nextQueueOffset += int64(len(batch))
+	l.noteAppended(tail, int64(len(batch)), totalBytes, nowMs)
 	return nil
 }
 
-// encodeBatch encodes the records of a batch into dst. It encodes the first record last, because
-// until that is complete, recovery ends the log before the batch.
+// encodeBatch encodes the records of a batch into dst. The first record is encoded last. Recovery
+// stops at an incomplete first record, so it never accepts only part of a batch.
 func encodeBatch(dst []byte, batch []message.Message, plans []message.Plan, positions []Position) {
 	start := positions[0].PhysicalOffset
 	encode := func(i int) {
@@ -89,14 +90,14 @@ func encodeBatch(dst []byte, batch []message.Message, plans []message.Plan, posi
 // append lock.
 func (l *Log) eraseUnfinished() error {
 	tail := l.queue.Last()
-	if err := tail.EraseUnpublished(l.unfinished); err != nil {
+	if err := tail.EraseUnpublished(l.unfinishedBytes); err != nil {
 		return fmt.Errorf("erase the records of a failed batch: %w", err)
 	}
 	l.syncMu.Lock() // the kernel reports a lost write only once, and no flush may miss it
 	defer l.syncMu.Unlock()
-	if err := tail.SyncTo(tail.Wrote() + l.unfinished); err != nil {
+	if err := tail.SyncTo(tail.Wrote() + l.unfinishedBytes); err != nil {
 		return l.syncFailed(err)
 	}
-	l.unfinished = 0
+	l.unfinishedBytes = 0
 	return nil
 }

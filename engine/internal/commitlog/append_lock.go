@@ -32,17 +32,20 @@ func newAppendLock() appendLock {
 	return appendLock{line: waits.NewLine(), wake: make(chan struct{}, 1)}
 }
 
-// take acquires the lock if it is free, regardless of who waits. The load spares a busy lock a
-// write.
-func (m *appendLock) take() bool { return !m.held.Load() && !m.held.Swap(true) }
+// acquireIfFree acquires the lock if it is free, even if other goroutines are waiting. Loading
+// before swapping avoids a write to the cache line of a held lock.
+func (m *appendLock) acquireIfFree() bool { return !m.held.Load() && !m.held.Swap(true) }
 
-// TryLock acquires the lock if that needs no wait.
-func (m *appendLock) TryLock() bool { return !m.starved.Load() && !m.line.Reserved() && m.take() }
+// TryLock acquires the lock if it is free and no waiting goroutine has priority.
+func (m *appendLock) TryLock() bool {
+	return !m.starved.Load() && !m.line.Reserved() && m.acquireIfFree()
+}
 
 // Lock acquires the lock, however long that takes.
 func (m *appendLock) Lock() { m.lockBy(nil) }
 
-// lockBy reports whether it has acquired the lock before a deadline.
+// lockBy acquires the lock, or returns false if the deadline passes first. It spins briefly, and
+// then joins the line of waiting goroutines.
 func (m *appendLock) lockBy(d *segment.Deadline) bool {
 	for i := 0; i < lockSpins && !m.line.Reserved(); i++ {
 		if m.TryLock() {
@@ -58,34 +61,36 @@ func (m *appendLock) lockBy(d *segment.Deadline) bool {
 	return m.lockAsFirst(began, d)
 }
 
-// lockAsFirst is lockBy for the first in the line, whose wait began at the given time.
-func (m *appendLock) lockAsFirst(began time.Time, d *segment.Deadline) bool {
+// lockAsFirst acquires the lock for the goroutine at the front of the line, sleeping between
+// attempts. It returns false if the deadline passes. Once starvedAfter has passed since waitStart,
+// new arrivals may no longer overtake this goroutine.
+func (m *appendLock) lockAsFirst(waitStart time.Time, d *segment.Deadline) bool {
 	defer m.starved.Store(false)
 	defer m.asleep.Store(false)
-	firstSince := time.Now()
+	becameFirstAt := time.Now()
 	for expired := false; !expired; {
-		m.asleep.Store(true)
-		if m.take() {
+		m.asleep.Store(true) // before the attempt, so that no Unlock is missed
+		if m.acquireIfFree() {
 			return true
 		}
-		m.starved.Store(time.Since(began) > starvedAfter)
+		m.starved.Store(time.Since(waitStart) > starvedAfter)
 		select {
 		case <-m.wake:
 		case <-d.Done():
 			expired = true
 		}
-		stalled := time.Since(firstSince) > starvedAfter
+		stalled := time.Since(becameFirstAt) > starvedAfter
 		if stalled {
-			m.line.Reserve()
+			m.line.Reserve() // give priority to all goroutines that are now in the line
 		}
 	}
 	return false
 }
 
-// Unlock releases the lock.
+// Unlock releases the lock, and wakes the first waiter if it is asleep.
 func (m *appendLock) Unlock() {
 	m.held.Store(false)
-	if m.takeSleeper() {
+	if m.claimWakeUp() {
 		select {
 		case m.wake <- struct{}{}:
 		default:
@@ -93,5 +98,6 @@ func (m *appendLock) Unlock() {
 	}
 }
 
-// takeSleeper reports whether the caller must wake the first waiter.
-func (m *appendLock) takeSleeper() bool { return m.asleep.Load() && m.asleep.Swap(false) }
+// claimWakeUp clears the asleep flag and reports whether it was set. If so, the caller must wake
+// the first waiter.
+func (m *appendLock) claimWakeUp() bool { return m.asleep.Load() && m.asleep.Swap(false) }

@@ -21,68 +21,71 @@ const (
 //
 // After an interval without an append, the pulse sleeps until the next append wakes it.
 type pulse struct {
-	log   *Log
-	limit time.Duration
+	log          *Log
+	stallTimeout time.Duration
 
 	grewTo int64 // appended offset at grewAt
 	grewAt time.Time
 
-	last  int64     // appended offset at the last Step
-	since time.Time // when the append lock was first seen held at that offset
+	lastOffset    int64     // appended offset at the last Step
+	lockHeldSince time.Time // when the append lock was first seen held at that offset
 }
 
 // Name implements service.Service.
 func (p *pulse) Name() string { return "pulse" }
 
-// Step does the periodic housekeeping once. It measures how long the append lock has been held with
-// the monotonic clock, so that a wall clock adjustment is not mistaken for a slow append.
+// Step checks whether an append has stalled while holding the append lock, wakes the flusher if a
+// flush is due, and wakes the services that follow the log's growth. Stalls are timed with the
+// monotonic clock, so a wall clock adjustment is not mistaken for one.
 func (p *pulse) Step(now time.Time) (int, error) {
 	l := p.log
 	lockWasFree := l.lock.TryLock()
 	end := l.Appended()
-	grew := end != p.last
+	grew := end != p.lastOffset
 	if lockWasFree {
-		l.pulsing.Store(grew)
+		l.pulseAwake.Store(grew) // without growth, sleep until the next append
 		l.lock.Unlock()
-		p.since = time.Time{}
+		p.lockHeldSince = time.Time{}
 	} else {
-		sameAppend := !p.since.IsZero() && !grew && l.pulsing.Load()
+		sameAppend := !p.lockHeldSince.IsZero() && !grew && l.pulseAwake.Load()
 		if !sameAppend {
-			p.since = now
+			p.lockHeldSince = now
 		}
 	}
-	stalled := !lockWasFree && now.Sub(p.since) > p.limit
-	l.busy.Store(stalled)
+	stalled := !lockWasFree && now.Sub(p.lockHeldSince) > p.stallTimeout
+	l.appendStalled.Store(stalled)
 	if grew && l.policy.due(l.flushState()) {
 		l.services.Flush.Waker.Wake()
 	}
-	p.last = end
+	p.lastOffset = end
 	p.announceGrowth(end, now)
 	return 0, nil
 }
 
-// idle implements service.Options.Idle.
+// idle implements service.Options.Idle. While there are no appends, the pulse sleeps until it is
+// woken.
 func (p *pulse) idle() time.Duration {
-	if !p.log.pulsing.Load() {
+	if !p.log.pulseAwake.Load() {
 		return service.Forever
 	}
 	return 0
 }
 
-// announceGrowth wakes other services if the log, which ends at the given offset, has entered a new
-// stride of the window or a new file.
-func (p *pulse) announceGrowth(at int64, now time.Time) {
+// announceGrowth wakes the services that follow the log's growth, each time logEnd enters a new
+// stride or file. It also updates Log.Growing, which stays true for growingFor after such a step.
+func (p *pulse) announceGrowth(logEnd int64, now time.Time) {
 	l := p.log
 	stride := min(segment.StrideBytes, l.opt.Files.FileBytes)
-	if at/stride == p.grewTo/stride {
+	sameStride := logEnd/stride == p.grewTo/stride
+	if sameStride {
 		l.growing.Store(now.Sub(p.grewAt) < growingFor)
 		return
 	}
-	p.grewTo = at
+	p.grewTo = logEnd
 	p.grewAt = now
 	l.growing.Store(true)
-	for _, w := range l.opt.Growth {
-		w.WakeIfIdle()
+	for _, waker := range l.opt.Growth {
+		waker.WakeIfIdle()
 	}
 	l.services.Prealloc.Waker.Wake()
 	l.services.Window.Waker.Wake()

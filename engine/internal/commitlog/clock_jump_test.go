@@ -31,7 +31,7 @@ func stepped(t testing.TB, now time.Time, by time.Duration) time.Time {
 func TestBusy_IgnoresWallClockJumps(t *testing.T) {
 	for _, by := range []time.Duration{5 * time.Second, -5 * time.Second} {
 		l, _ := newLog(t, nil)
-		p := &pulse{log: l, limit: l.opt.AppendStallTimeout}
+		p := &pulse{log: l, stallTimeout: l.opt.AppendStallTimeout}
 		mustAppend(t, l, 10)
 		began := time.Now() // has a monotonic reading, unlike start
 		l.lock.Lock()
@@ -42,7 +42,7 @@ func TestBusy_IgnoresWallClockJumps(t *testing.T) {
 		}{{0, 0, false}, {time.Millisecond, by, false}, {time.Second, by, false}, {time.Second + 1, by, true}} {
 			now := stepped(t, began.Add(beat.after), beat.by)
 			p.Step(now)
-			if got := l.busy.Load(); got != beat.busy {
+			if got := l.appendStalled.Load(); got != beat.busy {
 				t.Errorf("clock set by %v: %v after it was seen first: busy %v, want %v",
 					by, beat.after, got, beat.busy)
 			}

@@ -9,15 +9,15 @@ import (
 	"commitlab/engine/mmap"
 )
 
-// coldProbe returns the length of the first read for an uncached record whose size is not yet
+// firstReadBytes returns the length of the first read for an uncached record whose size is not yet
 // known. The read extends to the end of the page that holds the record's header. A longer record
 // needs a second read.
-func coldProbe(pos, readable int64) int64 {
+func firstReadBytes(pos, readableBytes int64) int64 {
 	n := pageBytes - pos%pageBytes
 	if n < message.BlankBytes { // the header continues on the next page
 		n += pageBytes
 	}
-	return min(n, readable)
+	return min(n, readableBytes)
 }
 
 // IsOld reports whether the record at a log offset has probably left the page cache.
@@ -35,49 +35,53 @@ func (l *Log) Gathers(offset int64) bool {
 func (l *Log) Gather(
 	queue any, consumer blockcache.Consumer, records []blockcache.Item, fromDisk int, copies []byte,
 ) (_ []byte, n int) {
-	return l.blocks.Gather(queue, consumer, records, fromDisk, copies)
+	return l.blockCache.Gather(queue, consumer, records, fromDisk, copies)
 }
 
-// coldView returns a view that starts with the record at byte pos of f, and covers at most the
-// given number of readable bytes. The record may be missing from the page cache, because it is old
-// or was written before the log was opened. The record and the first inMemory bytes of the view can
-// be read without waiting for the disk.
+// coldView returns a view of at most readableBytes that starts with the record at byte pos of f.
+// The record may be missing from the page cache. An old record is read with direct I/O if possible.
+// Otherwise its pages are loaded into the mapping, unless it is recent and seems to be cached.
+//
+// The record and the first residentBytes of the view can be read without waiting for the disk.
 func (l *Log) coldView(
-	f *segment.File, pos, likely, readable int64, old bool,
-) (view segment.View, inMemory int64, err error) {
-	if old && l.readsDirectly.Load() {
-		view, err = l.directView(f, pos, likely, readable)
+	f *segment.File, pos, sizeHint, readableBytes int64, isOld bool,
+) (view segment.View, residentBytes int64, err error) {
+	if isOld && l.readsDirectly.Load() {
+		view, err = l.directView(f, pos, sizeHint, readableBytes)
 		return view, 0, err
 	}
-	if !old && f.ProbablyResident(pos) {
-		view, err = f.View(pos, readable)
-		return view, segment.ResidencyBytes - pos%segment.ResidencyBytes, err
+	if !isOld && f.ProbablyResident(pos) {
+		view, err = f.View(pos, readableBytes)
+		residentBytes = segment.ResidencyBytes - pos%segment.ResidencyBytes // the rest of the checked range
+		return view, residentBytes, err
 	}
-	view, err = l.populatedView(f, pos, readable)
+	view, err = l.populatedView(f, pos, readableBytes)
 	return view, 0, err
 }
 
-// directView is like coldView, but does not bring the record into the page cache.
-func (l *Log) directView(f *segment.File, pos, likely, readable int64) (segment.View, error) {
-	if record := l.blocks.Cached(f.Base()+pos, recordSize); record != nil {
+// directView returns a view of the record at byte pos of f, and avoids adding it to the page cache.
+// It tries the block cache, then pages that are already in the page cache, and then a direct read.
+// If the direct read fails, it loads the record through the mapping.
+func (l *Log) directView(f *segment.File, pos, sizeHint, readableBytes int64) (segment.View, error) {
+	if record := l.blockCache.Cached(f.Base()+pos, recordSize); record != nil {
 		return segment.HeapView(record), nil
 	}
 	f.EndReadAhead()
-	if resident, _ := f.Resident(pos, min(pageBytes, readable)); resident {
-		return f.View(pos, readable)
+	if resident, _ := f.Resident(pos, min(pageBytes, readableBytes)); resident {
+		return f.View(pos, readableBytes)
 	}
-	record, err := l.blocks.Copy(f, pos, likely, readable, recordSize)
+	record, err := l.blockCache.Copy(f, pos, sizeHint, readableBytes, recordSize)
 	switch {
 	case err == nil, errors.Is(err, segment.ErrClosed):
 		return segment.HeapView(record), err
 	case errors.Is(err, segment.ErrStillWritten):
-		return f.View(pos, readable)
+		return f.View(pos, readableBytes)
 	case errors.Is(err, errors.ErrUnsupported):
 		l.readsDirectly.Store(false)
 	}
-	// The mapping needs no descriptor. If the disk has failed, reading it fails too.
+	// The mapping works even if the process is out of descriptors. A disk error will recur there.
 	l.opt.Files.Optional.Record("direct read", err, "old records are read through the page cache")
-	return l.populatedView(f, pos, readable)
+	return l.populatedView(f, pos, readableBytes)
 }
 
 // recordSize returns the size field of the record at the start of b, or 0 if none starts there
@@ -91,20 +95,21 @@ func recordSize(b []byte) int64 {
 	return size
 }
 
-// populatedView loads the pages of the record at pos and returns a view of the mapping. If they
-// cannot be loaded, the caller faults them in as usual.
-func (l *Log) populatedView(f *segment.File, pos, readable int64) (segment.View, error) {
-	view, err := f.View(pos, readable)
+// populatedView loads the pages of the record at pos and returns a view of the mapping. It loads
+// the header first, to learn the record's size. If loading fails, the caller faults the pages in as
+// usual.
+func (l *Log) populatedView(f *segment.File, pos, readableBytes int64) (segment.View, error) {
+	view, err := f.View(pos, readableBytes)
 	if err != nil {
 		return segment.View{}, err
 	}
-	probe := coldProbe(pos, readable)
-	loaded := l.loadPages(f, pos, probe)
+	probeBytes := firstReadBytes(pos, readableBytes)
+	loaded := l.loadPages(f, pos, probeBytes)
 	if !loaded {
 		return view, nil
 	}
-	if size, err := statedSize(&view, readable); err == nil && size > probe {
-		l.loadPages(f, pos+probe, size-probe)
+	if size, err := statedSize(&view, readableBytes); err == nil && size > probeBytes {
+		l.loadPages(f, pos+probeBytes, size-probeBytes)
 	}
 	return view, nil
 }
@@ -119,8 +124,9 @@ func (l *Log) loadPages(f *segment.File, pos, n int64) bool {
 // It does not validate the record, and fails only on a memory fault.
 func statedSize(view *segment.View, limit int64) (size int64, err error) {
 	defer mmap.Recover(&err, mmap.GuardFaults())
-	if n, _ := message.PeekHeader(view.Bytes()); n <= limit {
-		size = n
+	size, _ = message.PeekHeader(view.Bytes())
+	if size > limit {
+		return 0, nil
 	}
 	return size, nil
 }

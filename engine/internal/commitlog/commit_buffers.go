@@ -15,28 +15,28 @@ func (l *Log) commit() (int64, error) {
 	}
 	l.commitMu.Lock()
 	defer l.commitMu.Unlock()
-	var moved int64
+	var writtenBytes int64
 	for {
-		at := l.committed.Load()
-		f := l.queue.Find(at)
+		offset := l.committed.Load()
+		f := l.queue.Find(offset)
 		if f == nil {
-			return moved, nil
+			return writtenBytes, nil
 		}
 		n, err := f.Commit()
-		moved += n
+		writtenBytes += n
 		l.committed.Store(f.Base() + f.ReadPosition())
 		if !l.opt.SyncFlush {
 			l.opt.Reader.WakeIfIdle()
 		}
 		if err != nil {
 			l.pool.Fail(err)
-			return moved, fmt.Errorf("commit: %w", err)
+			return writtenBytes, fmt.Errorf("commit: %w", err)
 		}
-		if f.ReadPosition() < f.Size() {
-			if l.opt.SyncFlush && moved > 0 {
+		if f.ReadPosition() < f.Size() { // f is the last file with data
+			if l.opt.SyncFlush && writtenBytes > 0 {
 				l.zeroAhead(f)
 			}
-			return moved, nil
+			return writtenBytes, nil
 		}
 	}
 }
@@ -53,14 +53,17 @@ const (
 	zeroAheadBytes  = 1 << 20
 )
 
-// zeroAhead writes zeros after the committed data of f, if the unflushed group is small.
+// zeroAhead writes zeros after the committed data of f, so that the next syncs overwrite existing
+// blocks, which is faster. It does nothing if the current group commit is too large to gain from
+// that.
 func (l *Log) zeroAhead(f *segment.File) {
 	groupBytes := l.committed.Load() - l.flushed.Load()
 	if groupBytes > smallGroupBytes {
 		return
 	}
-	n := min(max(zeroAheadGroups*groupBytes, zeroAheadBytes/4), zeroAheadBytes)
-	err := f.ZeroAhead(n)
+	const minBytes = zeroAheadBytes / 4
+	wantedBytes := max(zeroAheadGroups*groupBytes, minBytes)
+	err := f.ZeroAhead(min(wantedBytes, zeroAheadBytes))
 	l.opt.Files.Optional.Record("zero ahead", err, "each sync also updates the file's metadata")
 }
 
@@ -81,8 +84,8 @@ const (
 // committer is the background service that periodically writes the transient buffers to the page
 // cache. It runs only with asynchronous flush.
 type committer struct {
-	log      *Log
-	thorough time.Time // time of the last commit that ignored commitLeastPages
+	log            *Log
+	lastThoroughAt time.Time // time of the last commit that ignored commitLeastPages
 }
 
 // Name implements service.Service.
@@ -92,11 +95,11 @@ func (c *committer) Name() string { return "commit" }
 // append is waiting for a buffer.
 func (c *committer) Step(now time.Time) (int, error) {
 	l := c.log
-	if now.Sub(c.thorough) >= commitThorough || l.pool.Starved() {
-		c.thorough = now
+	if now.Sub(c.lastThoroughAt) >= commitThorough || l.pool.Starved() {
+		c.lastThoroughAt = now
 	} else if pagesBetween(l.committed.Load(), l.Appended()) < commitLeastPages {
 		return 0, nil
 	}
-	moved, err := l.commit()
-	return int(moved), err
+	writtenBytes, err := l.commit()
+	return int(writtenBytes), err
 }

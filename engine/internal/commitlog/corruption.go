@@ -28,7 +28,7 @@ func Corruption(file string, position int64, reason error) *CorruptionError {
 func (l *Log) Corruption(offset int64, reason error) error {
 	f := l.queue.Find(offset)
 	if f == nil || f.Destroying() {
-		return l.outside(offset)
+		return l.outOfRangeError(offset)
 	}
 	err := Corruption(f.Path(), offset-f.Base(), reason)
 	err.Offset = offset
@@ -45,9 +45,9 @@ func (e *CorruptionError) Error() string {
 
 func (e *CorruptionError) Unwrap() error { return e.Reason }
 
-// IsInterior reports whether a log offset lies inside a record or in the padding of a file. That
-// distinguishes a wrong offset from corruption, if Record finds no valid record there. It reads
-// backward to the nearest record, and returns false if that fails.
+// IsInterior reports whether a log offset lies in the middle of a record or in the padding of a
+// file. When Record fails at such an offset, the offset is wrong and the log is not corrupt.
+// IsInterior searches backward for the nearest record, and returns false if the search fails.
 func (l *Log) IsInterior(offset int64) (interior bool) {
 	f := l.queue.Find(offset)
 	if f == nil {
@@ -59,30 +59,30 @@ func (l *Log) IsInterior(offset int64) (interior bool) {
 	}
 	defer view.Release()
 	defer mmap.Recover(&err, mmap.GuardFaults())
-	b := view.Bytes()
+	data := view.Bytes()
 	pos := offset - f.Base()
 	var rec message.Record
-	for at := min(pos, int64(len(b))); at >= 0; at-- {
-		if isPadding(b[at:], f.Size()-at) {
+	for start := min(pos, int64(len(data))); start >= 0; start-- {
+		if isPadding(data[start:], f.Size()-start) {
 			return true
 		}
-		recordStarts := recordSize(b[at:]) > 0 && Decode(&rec, b[at:], f.Base()+at, message.ChecksumNone) == nil
+		recordStarts := recordSize(data[start:]) > 0 &&
+			Decode(&rec, data[start:], f.Base()+start, message.ChecksumNone) == nil
 		if recordStarts {
-			end := at + int64(rec.Size)
+			end := start + int64(rec.Size)
 			if f.Size()-end < message.BlankBytes { // the rest is padding, too short for a blank record
 				end = f.Size()
 			}
-			return at < pos && pos < end
+			return start < pos && pos < end
 		}
 	}
 	return false
 }
 
-// isPadding reports whether b starts with a blank record that fills the rest of its file, whose
-// length is given.
-func isPadding(b []byte, rest int64) bool {
+// isPadding reports whether b starts with a blank record that extends to the end of its file.
+func isPadding(b []byte, bytesToFileEnd int64) bool {
 	size, magic := message.PeekHeader(b)
-	return magic == message.MagicBlank && size == rest
+	return magic == message.MagicBlank && size == bytesToFileEnd
 }
 
 // NextValid returns the log offset of the first record after the corrupt bytes at the given offset.
@@ -90,7 +90,7 @@ func isPadding(b []byte, rest int64) bool {
 func (l *Log) NextValid(offset, limit int64) (next int64, err error) {
 	f := l.queue.Find(offset)
 	if f == nil {
-		return 0, l.outside(offset)
+		return 0, l.outOfRangeError(offset)
 	}
 	view, err := f.View(0, f.ReadPosition())
 	if err != nil {
@@ -100,7 +100,7 @@ func (l *Log) NextValid(offset, limit int64) (next int64, err error) {
 	defer mmap.Recover(&err, mmap.GuardFaults())
 	options := &ScanOptions{History: History{Durable: limit}, Unchecked: true}
 	s := scanner{log: l, opt: options, file: f, data: view.Bytes()}
-	pos, found, err := s.resume(offset - f.Base())
+	pos, found, err := s.nextValidRecord(offset - f.Base())
 	if !found {
 		return min(f.End(), limit), err
 	}

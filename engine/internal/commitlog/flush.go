@@ -23,29 +23,31 @@ type syncCounts struct {
 // the checkpoint. Once a sync has failed, every later Flush fails too.
 func (l *Log) Flush() error { return l.flushTo(endOfLog) }
 
-// flushTo is like Flush, but leaves out the records after a point.
+// flushTo commits the transient buffers, syncs the log up to limit, and records the new durable
+// offset in the checkpoint.
 func (l *Log) flushTo(limit flushPoint) error {
 	l.syncMu.Lock()
 	defer l.syncMu.Unlock()
 	if err := l.Failure(); err != nil {
 		if l.pool != nil {
-			l.pool.Fail(err)
+			l.pool.Fail(err) // wakes the appends that wait for a buffer
 		}
 		return err
 	}
-	// Another flush may already have passed the limit.
-	durableMs := min(l.publishedMs(), max(limit.ms, l.DurableMs()))
+	publishedMs := l.publishedMs()
+	limitMs := max(limit.ms, l.DurableMs()) // another flush may already have passed the limit
+	durableMs := min(publishedMs, limitMs)
 	if _, err := l.commit(); err != nil {
 		return err
 	}
-	before := l.flushed.Load()
+	flushedBefore := l.flushed.Load()
 	err := l.syncFiles(limit.offset)
 	if err == nil {
 		l.durableMs.Store(durableMs)
 	}
-	after := l.flushed.Load()
-	if after != before && l.opt.Checkpoint != nil {
-		err = errors.Join(err, l.opt.Checkpoint.NoteLogDurable(after))
+	flushedAfter := l.flushed.Load()
+	if flushedAfter != flushedBefore && l.opt.Checkpoint != nil {
+		err = errors.Join(err, l.opt.Checkpoint.NoteLogDurable(flushedAfter))
 	}
 	return err
 }
@@ -53,25 +55,25 @@ func (l *Log) flushTo(limit flushPoint) error {
 // syncFiles syncs the committed data before the log offset limit, and advances the flushed offset
 // after each file. The caller holds syncMu.
 func (l *Log) syncFiles(limit int64) error {
-	end := min(l.Committed(), limit) // fixed, or a fast writer could keep the loop going forever
+	end := min(l.Committed(), limit) // read once, or a fast writer could keep the loop going forever
 	for l.flushed.Load() < end {
 		f := l.queue.Find(l.flushed.Load())
 		if f == nil {
 			break
 		}
 		began := time.Now()
-		n, err := f.SyncBefore(limit-f.Base(), l.opt.SyncPath)
+		syncedBytes, err := f.SyncBefore(limit-f.Base(), l.opt.SyncPath)
 		if err != nil {
 			return l.syncFailed(err)
 		}
-		if n > 0 {
+		if syncedBytes > 0 {
 			l.syncs.syncs.AddSince(began)
 		}
 		l.commitMu.Lock() // the sync may have covered a commit that has not been published yet
 		l.flushed.Store(f.Base() + f.Flushed())
 		l.commitMu.Unlock()
 		if l.opt.SyncFlush {
-			l.opt.Reader.Wake() // it does not poll
+			l.opt.Reader.Wake() // the reader sees only flushed records, and does not poll
 		}
 		if f.Flushed() < f.Size() {
 			break
@@ -83,12 +85,13 @@ func (l *Log) syncFiles(limit int64) error {
 // syncFailed returns the error to report for a failed sync. If data may be lost, it makes all later
 // appends and flushes fail. The caller holds syncMu.
 func (l *Log) syncFailed(err error) error {
-	if !segment.WritesLost(err) && !errors.Is(err, segment.ErrTruncated) {
+	dataMayBeLost := segment.WritesLost(err) || errors.Is(err, segment.ErrTruncated)
+	if !dataMayBeLost {
 		return err
 	}
 	l.opt.Logger.Error(ErrSyncFailed.Error(), "err", err)
 	failure := fmt.Errorf("%w: %w", ErrSyncFailed, err)
-	l.rejected.Store(&failure) // overrides ErrClosing, so that the final flush fails too
+	l.rejectErr.Store(&failure) // overrides ErrClosing, so that the final flush fails too
 	return failure
 }
 
@@ -105,68 +108,72 @@ func (l *Log) publishedMs() int64 {
 
 // flusher is the one background service that syncs the commit log. It applies the flushPolicy.
 type flusher struct {
-	log      *Log
-	next     time.Time // end of the flush interval
-	thorough time.Time // time of the last flush that ignored FlushLeastPages
+	log            *Log
+	nextFlushAt    time.Time // end of the flush interval
+	lastThoroughAt time.Time // time of the last flush that ignored FlushLeastPages
 }
 
 // Name implements service.Service.
 func (f *flusher) Name() string { return "flush" }
 
 // idle implements service.Options.Idle.
-func (f *flusher) idle() time.Duration { return time.Until(f.next) }
+func (f *flusher) idle() time.Duration { return time.Until(f.nextFlushAt) }
 
-// flushState returns the part of the state that does not depend on the time or on waiting appends.
+// flushState returns the log's offsets and file limit as input for the flush policy. The fields
+// about time and waiting appends are left zero.
 func (l *Log) flushState() flushState {
-	return flushState{flushed: l.Flushed(), appended: l.Appended(), mostFiles: l.opt.UnflushedFiles()}
+	return flushState{flushed: l.Flushed(), appended: l.Appended(), maxUnflushedFiles: l.opt.UnflushedFiles()}
 }
 
 // Step flushes the log if a flush is due. If appends were waiting for the flush, it returns their
 // number. Otherwise it returns the number of bytes flushed.
 func (f *flusher) Step(now time.Time) (int, error) {
 	l := f.log
-	if l.pool == nil { // otherwise see groupReady
-		l.group.gather()
+	if l.pool == nil { // with transient buffers, groupReady lets more writers join instead
+		l.group.yieldToWriters()
 	}
-	starved := l.pool != nil && l.pool.Starved()
-	if !l.groupReady() && !starved {
-		return 0, nil // the last writer to leave wakes the loop
+	outOfBuffers := l.pool != nil && l.pool.Starved()
+	if !l.groupReady() && !outOfBuffers {
+		return 0, nil // the last member of the previous group commit will wake the flusher
 	}
-	s := l.flushState()
+	state := l.flushState()
 	if l.opt.SyncFlush {
-		s.awaited = starved || l.group.waiting() > 0
+		state.awaited = outOfBuffers || l.group.waiting() > 0
 	}
-	s.sinceThorough = now.Sub(f.thorough)
-	if !now.Before(f.next) {
-		f.next = service.NextMultiple(now, l.opt.FlushInterval)
-		s.periodic = s.appended > s.flushed || l.DurableMs() <= l.storedMs.Load()
+	state.sinceThorough = now.Sub(f.lastThoroughAt)
+	if !now.Before(f.nextFlushAt) { // the flush interval has ended
+		f.nextFlushAt = service.NextMultiple(now, l.opt.FlushInterval)
+		state.periodic = state.appended > state.flushed || l.durableMsIsStale()
 	}
-	if !l.policy.due(s) {
+	if !l.policy.due(state) {
 		return 0, nil
 	}
-	if l.Failure() != nil && !s.awaited {
+	if l.Failure() != nil && !state.awaited {
 		return 0, nil // the failure has already been reported
 	}
-	return f.flush(s, now)
+	return f.flush(state, now)
 }
 
-// flush serves the waiting appends with a group commit or, if there are none, flushes the log in
-// the background. Its results are those of Step.
-func (f *flusher) flush(s flushState, now time.Time) (int, error) {
+// durableMsIsStale reports whether DurableMs has yet to pass the store time of the last record.
+func (l *Log) durableMsIsStale() bool { return l.DurableMs() <= l.storedMs.Load() }
+
+// flush performs a group commit if appends are waiting, and returns their number. Otherwise it
+// performs a background flush, and returns the number of bytes flushed.
+func (f *flusher) flush(state flushState, now time.Time) (int, error) {
 	l := f.log
-	members, err := l.group.sync(l.Flush)
-	if members > 0 {
+	servedAppends, err := l.group.sync(l.Flush)
+	if servedAppends > 0 {
 		l.syncs.groups.Add(1)
-		l.syncs.grouped.Add(int64(members))
-		f.next = now.Add(l.opt.FlushInterval)
-		return members, err
+		l.syncs.grouped.Add(int64(servedAppends))
+		f.nextFlushAt = now.Add(l.opt.FlushInterval)
+		return servedAppends, err
 	}
-	if s.sinceThorough >= l.policy.thorough {
-		f.thorough = now
+	if state.sinceThorough >= l.policy.thoroughInterval {
+		f.lastThoroughAt = now
 	}
 	limit := l.awaitEndOfHugePage()
 	err = l.flushTo(limit)
-	return int(l.Flushed() - s.flushed), err
+	return int(l.Flushed() - state.flushed), err
 }
 
 // WaitDurable blocks until the log is durable up to the given offset, which must already have been
@@ -178,21 +185,22 @@ func (l *Log) WaitDurable(end int64, d segment.Deadline) (err error) {
 		return nil
 	}
 	defer d.Waited(waits.Flush, time.Now())
-	r := l.group.join(d.Timeout)
+	groupCommit := l.group.join(d.Timeout)
 	if l.groupReady() {
 		l.services.Flush.Waker.Wake()
 	}
 	if d.Context != nil {
-		err = r.waitContext(d.Context)
+		err = groupCommit.waitContext(d.Context)
 	} else {
-		err = r.wait(d.Timeout)
+		err = groupCommit.wait(d.Timeout)
 	}
-	lastToLeave := r.leave()
-	if lastToLeave && l.pool != nil {
+	lastToLeave := groupCommit.leave()
+	if lastToLeave && l.pool != nil { // groupReady has just become true
 		l.services.Flush.Waker.Wake()
 	}
 	return err
 }
 
-// groupReady reports whether the next group commit may begin.
-func (l *Log) groupReady() bool { return l.pool == nil || l.group.dispersed() }
+// groupReady reports whether the next group commit may begin. With transient buffers, all members
+// of the previous one must have stopped waiting first.
+func (l *Log) groupReady() bool { return l.pool == nil || l.group.previousMembersLeft() }

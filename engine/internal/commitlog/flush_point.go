@@ -17,12 +17,12 @@ var endOfLog = flushPoint{math.MaxInt64, math.MaxInt64}
 // mostPageWait limits awaitEndOfHugePage if the flush interval is long.
 const mostPageWait = 100 * time.Millisecond
 
-// awaitEndOfHugePage waits until the writer has left its huge page, and returns the last point that
-// it saw in that page. A flush of the writer's page would write it twice. It would also cause a
-// page fault in the next append, which can wait for the file system's journal.
+// awaitEndOfHugePage waits until the writer has moved on to its next huge page, and returns a flush
+// point in the finished page. Flushing the writer's current page would write that page twice. It
+// would also cause a page fault in the next append, which can wait for the file system's journal.
 //
-// Huge pages are used only while the writer crosses one in an eighth of the flush interval. If it
-// takes longer, or if the disk lags, the result is endOfLog.
+// The result is endOfLog if no huge pages are in use, if the flush is urgent, or if the wait times
+// out. A writer that is fast enough for huge pages crosses one in an eighth of the flush interval.
 func (l *Log) awaitEndOfHugePage() flushPoint {
 	mapsHugePages := l.window != nil && l.window.HugePages() && l.pool == nil
 	diskLags := l.Committed()-l.Flushed() >= l.policy.bytes+strideBytes
@@ -30,25 +30,26 @@ func (l *Log) awaitEndOfHugePage() flushPoint {
 		return endOfLog
 	}
 	deadline := time.Now().Add(min(l.opt.FlushInterval/8, mostPageWait))
-	last := l.currentPoint()
+	lastInPage := l.currentPoint()
 	for time.Now().Before(deadline) {
 		time.Sleep(PulseInterval)
-		next := l.currentPoint()
-		if l.strideStart(next.offset) > last.offset {
-			return last
+		current := l.currentPoint()
+		if l.strideStart(current.offset) > lastInPage.offset {
+			return lastInPage
 		}
-		last = next
+		lastInPage = current
 	}
 	return endOfLog
 }
 
+// currentPoint returns the flush point at the end of the committed records.
 func (l *Log) currentPoint() flushPoint {
-	ms := l.publishedMs() // first, so that the offset covers it
+	ms := l.publishedMs() // read first, so that all older records lie before the offset
 	return flushPoint{l.Committed(), ms}
 }
 
 // strideStart returns the log offset at which the huge page that contains offset starts.
 func (l *Log) strideStart(offset int64) int64 {
-	pos := offset % l.opt.Files.FileBytes
-	return offset - pos%strideBytes
+	posInFile := offset % l.opt.Files.FileBytes
+	return offset - posInFile%strideBytes
 }

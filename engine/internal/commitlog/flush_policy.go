@@ -11,19 +11,20 @@ const (
 
 // A flushPolicy decides when the log is flushed. It performs no I/O and reads no clock.
 type flushPolicy struct {
-	bytes      int64 // flush at once when this much is unflushed
-	fileBytes  int64
-	leastPages int64 // the periodic flush needs this many, unless it is a thorough one
-	thorough   time.Duration
+	bytes            int64 // flush at once when this much is unflushed
+	fileBytes        int64
+	leastPages       int64 // the periodic flush needs this many, unless it is a thorough one
+	thoroughInterval time.Duration
 }
 
 func newFlushPolicy(o *Options) flushPolicy {
+	thresholdBytes := max(o.ColdAfterBytes/4, leastFlushBytes)
 	p := flushPolicy{
-		bytes:     min(max(o.ColdAfterBytes/4, leastFlushBytes), MostFlushBytes),
-		fileBytes: o.Files.FileBytes,
-		thorough:  o.FlushThoroughInterval,
+		bytes:            min(thresholdBytes, MostFlushBytes),
+		fileBytes:        o.Files.FileBytes,
+		thoroughInterval: o.FlushThoroughInterval,
 	}
-	if !o.SyncFlush { // otherwise readers see only flushed records
+	if !o.SyncFlush { // with SyncFlush, a minimum would hide the last records from readers
 		p.leastPages = int64(o.FlushLeastPages)
 	}
 	return p
@@ -32,35 +33,39 @@ func newFlushPolicy(o *Options) flushPolicy {
 // A flushState holds everything on which the decision to flush depends.
 type flushState struct {
 	appended, flushed int64 // log offsets
-	mostFiles         int64 // that may be unflushed, since each holds a descriptor
+	maxUnflushedFiles int64 // each unflushed file holds a descriptor
 	awaited           bool  // an append waits for the flush, or for the buffer that it frees
 	periodic          bool  // the flush interval has ended, and Log.DurableMs is not up to date
 	sinceThorough     time.Duration
 }
 
-// due reports whether the log must be flushed now.
+// due reports whether the log must be flushed now. A waiting append or too much unflushed data
+// causes a flush at once. A periodic flush needs leastPages unflushed pages, except once per
+// thorough interval.
 func (p flushPolicy) due(s flushState) bool {
-	mostUnflushed := min(p.bytes, s.mostFiles*p.fileBytes)
-	if s.awaited || s.appended-s.flushed >= mostUnflushed {
+	maxUnflushedBytes := min(p.bytes, s.maxUnflushedFiles*p.fileBytes)
+	if s.awaited || s.appended-s.flushed >= maxUnflushedBytes {
 		return true
 	}
 	if !s.periodic {
 		return false
 	}
-	return s.sinceThorough >= p.thorough || pagesBetween(s.flushed, s.appended) >= p.leastPages
+	return s.sinceThorough >= p.thoroughInterval || pagesBetween(s.flushed, s.appended) >= p.leastPages
 }
 
-// MaxBacklog returns the number of unflushed bytes above which puts should wait. Such data cannot
-// leave memory, so it is limited to what a PageCache keeps when memory is short, but it allows at
-// least for one flush in progress and for the next.
+// MaxBacklog returns the number of unflushed bytes above which puts should wait. Unflushed data
+// cannot leave memory, so the limit follows the log's share of the page cache.
 func (l *Log) MaxBacklog() int64 {
-	least, most := 2*l.policy.bytes, 4*l.policy.bytes
-	return min(max(l.opt.ColdAfterBytes/2, least), most)
+	cachedBytes := l.opt.ColdAfterBytes / 2 // what a PageCache keeps when memory is short
+	minBytes := 2 * l.policy.bytes          // one flush in progress, and the next
+	maxBytes := 4 * l.policy.bytes
+	return min(max(cachedBytes, minBytes), maxBytes)
 }
 
-// putsWaitForDisk reports whether reads of old data should leave the disk to a flush.
+// putsWaitForDisk reports whether puts are probably waiting for a flush, because flushes are
+// synchronous or the backlog is full. The block cache then issues fewer reads.
 func (l *Log) putsWaitForDisk() bool {
-	unflushed := l.Appended() - l.Flushed()
-	waitForSync := l.opt.SyncFlush && unflushed > 0
-	return waitForSync || unflushed >= l.MaxBacklog()
+	unflushedBytes := l.Appended() - l.Flushed()
+	waitForSync := l.opt.SyncFlush && unflushedBytes > 0
+	return waitForSync || unflushedBytes >= l.MaxBacklog()
 }

@@ -16,7 +16,7 @@ import (
 
 func TestAsyncFlush_WaitsForPagesOrTime(t *testing.T) {
 	l, _ := newLog(t, nil)
-	f := &flusher{log: l, thorough: start}
+	f := &flusher{log: l, lastThoroughAt: start}
 	step := func(after time.Duration) int {
 		t.Helper()
 		n, err := f.Step(start.Add(after))
@@ -53,7 +53,7 @@ func TestFlushPolicy_FlushesEarlyForMemoryAndDescriptors(t *testing.T) {
 		{1 << 40, 3, 3 * mib},
 	} {
 		p := newFlushPolicy(&Options{ColdAfterBytes: c.cached, Files: segment.Options{FileBytes: mib}})
-		if s := (flushState{appended: c.want, mostFiles: c.files}); !p.due(s) {
+		if s := (flushState{appended: c.want, maxUnflushedFiles: c.files}); !p.due(s) {
 			t.Errorf("%+v: no flush is due", c)
 		} else if s.flushed++; p.due(s) {
 			t.Errorf("%+v: a flush is due earlier", c)
@@ -63,7 +63,7 @@ func TestFlushPolicy_FlushesEarlyForMemoryAndDescriptors(t *testing.T) {
 
 func TestCommit_WaitsForPagesOrTime(t *testing.T) {
 	l, _ := newLog(t, func(o *Options) { o.SyncPath = segment.SyncPwrite })
-	c := &committer{log: l, thorough: start}
+	c := &committer{log: l, lastThoroughAt: start}
 	p := mustAppend(t, l, 10)
 	if n, err := c.Step(start.Add(199 * time.Millisecond)); n != 0 || err != nil || l.Committed() != 0 {
 		t.Errorf("too early: %d, %v, committed %d", n, err, l.Committed())
@@ -89,7 +89,7 @@ func TestCommit_WaitsForPagesOrTime(t *testing.T) {
 // One sync completes all waiting appends.
 func TestGroupSync_ServesAllWaitersWithOneSync(t *testing.T) {
 	l, heap := newLog(t, func(o *Options) { o.SyncFlush = true })
-	f := &flusher{log: l, thorough: start}
+	f := &flusher{log: l, lastThoroughAt: start}
 	var rounds []*round
 	for range 10 {
 		mustAppend(t, l, 100)
@@ -119,7 +119,7 @@ func TestGroupSync_ServesAllWaitersWithOneSync(t *testing.T) {
 // A sync waits until the writers that the previous one woke have run, so that they can share it.
 func TestGroupSync_WaitsForTheWritersOfThePreviousSync(t *testing.T) {
 	l, _ := newLog(t, func(o *Options) { o.SyncFlush, o.SyncPath = true, segment.SyncPwrite })
-	f := &flusher{log: l, thorough: start}
+	f := &flusher{log: l, lastThoroughAt: start}
 	put := func() *round {
 		mustAppend(t, l, 100)
 		return l.group.join(time.Hour)
@@ -172,7 +172,7 @@ func TestWaitDurable_NeedsNoPeriodicFlush(t *testing.T) {
 // Records that no append waits for are flushed periodically, as in asynchronous mode.
 func TestGroupSync_FlushesPeriodicallyWithoutWaiters(t *testing.T) {
 	l, _ := newLog(t, func(o *Options) { o.SyncFlush, o.FlushLeastPages = true, 2 })
-	f := &flusher{log: l, thorough: start, next: start.Add(l.opt.FlushInterval)}
+	f := &flusher{log: l, lastThoroughAt: start, nextFlushAt: start.Add(l.opt.FlushInterval)}
 	p := mustAppend(t, l, 5*testFileBytes/8)
 	if n, err := f.Step(start.Add(l.opt.FlushInterval - 1)); n != 0 || err != nil {
 		t.Errorf("too early after the last group: %d, %v", n, err)

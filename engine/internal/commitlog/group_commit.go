@@ -12,19 +12,19 @@ import (
 // A group implements group commit by collecting the appends that wait for the next sync. An append
 // joins only after it has written its record, so one sync covers all that joined before it began.
 type group struct {
-	mu   sync.Mutex
-	next *round // guarded by mu; nil while nobody waits
-	last *round // guarded by mu; set by close, and returned to all later callers
+	mu         sync.Mutex
+	next       *round // guarded by mu; nil while nobody waits
+	finalRound *round // guarded by mu; set by close, and returned to all later callers
 
-	taken atomic.Pointer[round] // the round whose sync began last
+	lastStarted atomic.Pointer[round] // the round whose sync began last
 }
 
 // A round is one group commit: a single sync and the appends that are waiting for it.
 type round struct {
-	members int           // guarded by group.mu until the round is taken
-	done    chan struct{} // closed when err is final
-	err     error
-	present atomic.Int64 // members that have not called leave
+	members      int           // guarded by group.mu until the round is taken
+	done         chan struct{} // closed when err is final
+	err          error
+	stillWaiting atomic.Int64 // members that have not called leave
 	// woken is closed when the sync finishes or the first waiter's timeout expires. Waiting appends
 	// block on this one channel, so they need not each create a timer.
 	woken chan struct{}
@@ -38,8 +38,8 @@ func newRound() *round { return &round{done: make(chan struct{}), woken: make(ch
 func (g *group) join(timeout time.Duration) *round {
 	g.mu.Lock()
 	defer g.mu.Unlock()
-	if g.last != nil {
-		return g.last
+	if g.finalRound != nil { // the log has had its final flush
+		return g.finalRound
 	}
 	if g.next == nil {
 		r := newRound()
@@ -47,20 +47,22 @@ func (g *group) join(timeout time.Duration) *round {
 		g.next = r
 	}
 	g.next.members++
-	g.next.present.Add(1)
+	g.next.stillWaiting.Add(1)
 	return g.next
 }
 
 // leave records that a member has stopped waiting, and reports whether it was the last one.
-func (r *round) leave() bool { return r.present.Add(-1) == 0 }
+func (r *round) leave() bool { return r.stillWaiting.Add(-1) == 0 }
 
-// dispersed reports whether all members of the previous group commit have stopped waiting. A sync
-// that begins only then also serves the next appends of those writers. Otherwise the writers split
-// into groups that take turns, and each sync costs the same but serves fewer of them. The delay is
-// only the time that it takes to run goroutines that are already runnable.
-func (g *group) dispersed() bool {
-	r := g.taken.Load()
-	return r == nil || r.present.Load() == 0
+// previousMembersLeft reports whether all members of the previous group commit have stopped
+// waiting.
+//
+// Delaying the next sync until then lets the same writers join it with their next appends.
+// Otherwise the writers would split into smaller groups that take turns. The delay is short,
+// because their goroutines are already runnable.
+func (g *group) previousMembersLeft() bool {
+	r := g.lastStarted.Load()
+	return r == nil || r.stillWaiting.Load() == 0
 }
 
 // waiting returns the number of appends that are waiting for the next sync.
@@ -77,7 +79,7 @@ func (g *group) waiting() int {
 // ErrFlushTimeout if the timeout expires first.
 func (r *round) wait(timeout time.Duration) error {
 	start := time.Now()
-	<-r.woken
+	<-r.woken // the sync has ended, or the first member has timed out
 	select {
 	case <-r.done:
 		return r.err
@@ -114,10 +116,9 @@ func (r *round) end(err error) {
 	}
 }
 
-// gather yields the CPU once before a sync of the mapping, so that the first writer to wake the
-// flusher does not get a sync to itself. As in RocketMQ, that sync does not wait for other writers.
-// Sleeping instead of yielding increased put latency at a fixed request rate.
-func (g *group) gather() {
+// yieldToWriters yields the CPU once if a group commit is pending, so that more writers can join
+// it. As in RocketMQ, there is no timed wait: sleeping here increased put latency.
+func (g *group) yieldToWriters() {
 	if g.waiting() > 0 {
 		runtime.Gosched()
 	}
@@ -133,7 +134,7 @@ func (g *group) sync(flush func() error) (members int, err error) {
 	if r == nil {
 		return 0, nil
 	}
-	g.taken.Store(r)
+	g.lastStarted.Store(r)
 	err = flush()
 	r.end(err)
 	return r.members, err
@@ -143,10 +144,10 @@ func (g *group) sync(flush func() error) (members int, err error) {
 func (g *group) close(err error) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
-	g.last = g.next
+	g.finalRound = g.next
 	g.next = nil
-	if g.last == nil {
-		g.last = newRound()
+	if g.finalRound == nil {
+		g.finalRound = newRound()
 	}
-	g.last.end(err)
+	g.finalRound.end(err)
 }

@@ -32,7 +32,7 @@ func TestGroupSync_IncludesRunnableAppenders(t *testing.T) {
 	syncs := 0
 	for served := 0; served < appenders*rounds; syncs++ {
 		<-joined.C()
-		g.gather()
+		g.yieldToWriters()
 		n, _ := g.sync(func() error { return nil })
 		served += n
 	}

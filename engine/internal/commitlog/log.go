@@ -39,25 +39,25 @@ var (
 
 // A Log is an open commit log.
 type Log struct {
-	opt      Options
-	policy   flushPolicy
-	queue    *segment.Queue
-	prealloc *segment.Prealloc
-	window   *segment.Window   // nil unless pages are prepared ahead of the writer
-	pool     *segment.Pool     // nil unless appends go to transient buffers
-	blocks   *blockcache.Cache // nil unless old records are read with direct I/O
-	largest  int64             // immutable; maximum size of one append in bytes
-	skipped  Ranges            // immutable after ApplyRecovery
-	busy     atomic.Bool       // an append has held the lock for too long; written by the pulse
-	growing  atomic.Bool       // see Growing; written by the pulse
-	pulsing  atomic.Bool       // the pulse is awake; written under lock
+	opt            Options
+	policy         flushPolicy
+	queue          *segment.Queue
+	prealloc       *segment.Prealloc
+	window         *segment.Window   // nil unless pages are prepared ahead of the writer
+	pool           *segment.Pool     // nil unless appends go to transient buffers
+	blockCache     *blockcache.Cache // nil unless old records are read with direct I/O
+	maxAppendBytes int64             // immutable; for a record or a batch
+	skipped        Ranges            // immutable after ApplyRecovery
+	appendStalled  atomic.Bool       // an append has held the lock for too long; written by the pulse
+	growing        atomic.Bool       // see Growing; written by the pulse
+	pulseAwake     atomic.Bool       // written under lock
 
 	lock appendLock
 	// The append lock guards the following four fields.
-	offsets    QueueMap[int64] // next queue offset of each consume queue
-	buffer     []byte          // see reserve
-	allocating chan error      // see allocate; nil if no allocation is in progress
-	unfinished int64           // size of a batch that was begun but not published; see eraseUnfinished
+	offsets         QueueMap[int64] // next queue offset of each consume queue
+	buffer          []byte          // see reserve
+	allocationDone  chan error      // see allocate; nil if no allocation is in progress
+	unfinishedBytes int64           // size of a batch that was begun but not published; see eraseUnfinished
 
 	counts   appendCounts // written under lock
 	storedMs atomic.Int64 // store time of the last published append; written under lock
@@ -73,7 +73,7 @@ type Log struct {
 
 	retired retired
 
-	rejected atomic.Pointer[error] // why appends are rejected; nil while they are accepted
+	rejectErr atomic.Pointer[error] // why appends are rejected; nil while they are accepted
 
 	syncMu    sync.Mutex   // serializes syncs; its holder never waits for the append lock
 	commitMu  sync.Mutex   // serializes commits, which continue during a sync; acquired after syncMu
@@ -104,18 +104,18 @@ func (l *Log) Services() Services { return l.services }
 // of the log with ApplyRecovery, which also creates dir if necessary, and call Start.
 func Open(dir string, o Options) (*Log, error) {
 	l := &Log{opt: o, skipped: o.Skipped, lock: newAppendLock(), policy: newFlushPolicy(&o)}
-	flush := &flusher{log: l, next: time.Now().Add(o.FlushInterval)}
-	beat := &pulse{log: l, limit: o.AppendStallTimeout}
+	flushService := &flusher{log: l, nextFlushAt: time.Now().Add(o.FlushInterval)}
+	pulseService := &pulse{log: l, stallTimeout: o.AppendStallTimeout}
 	l.services = Services{
 		Prealloc: Background{Waker: service.NewWaker()},
 		Window:   Background{Waker: service.NewWaker()},
 		Commit:   Background{Waker: service.NewWaker()},
-		Flush:    Background{Service: flush, Waker: service.NewWaker(), Idle: flush.idle},
-		Pulse:    Background{Service: beat, Waker: service.NewWaker(), Idle: beat.idle},
+		Flush:    Background{Service: flushService, Waker: service.NewWaker(), Idle: flushService.idle},
+		Pulse:    Background{Service: pulseService, Waker: service.NewWaker(), Idle: pulseService.idle},
 	}
 	l.opt.Files.DirectReads = new(waits.Counter)
 	l.storedMs.Store(time.Now().UnixMilli())
-	l.largest = o.Files.FileBytes - message.BlankBytes
+	l.maxAppendBytes = o.Files.FileBytes - message.BlankBytes
 	if o.SyncPath == segment.SyncPwrite {
 		if err := l.openPool(); err != nil {
 			return nil, err
@@ -127,10 +127,10 @@ func Open(dir string, o Options) (*Log, error) {
 	}
 	l.queue = queue
 	if o.ColdRead == segment.ColdDirect {
-		l.blocks = blockcache.New(o.ColdCacheBytes, queue.Find, l.putsWaitForDisk)
+		l.blockCache = blockcache.New(o.ColdCacheBytes, queue.Find, l.putsWaitForDisk)
 	}
-	inline := !o.Preallocate
-	l.prealloc = segment.NewPrealloc(dir, &l.opt.Files, inline, l.services.Prealloc.Waker.Wake)
+	createOnDemand := !o.Preallocate
+	l.prealloc = segment.NewPrealloc(dir, &l.opt.Files, createOnDemand, l.services.Prealloc.Waker.Wake)
 	l.services.Prealloc.Service = l.prealloc
 	if o.Files.Populate == segment.PopulateWindow || o.Files.WriteAdvice != "" {
 		l.window = segment.NewWindow(queue, l.prealloc, o.FlushInterval)
@@ -139,15 +139,15 @@ func Open(dir string, o Options) (*Log, error) {
 	return l, nil
 }
 
-// openPool allocates the transient buffers. With SyncFlush the flusher empties them, and otherwise
-// a committer does.
+// openPool allocates the transient buffers. With SyncFlush, the flush service writes them to the
+// file. Otherwise openPool adds a commit service to do so.
 func (l *Log) openPool() error {
-	emptier := l.services.Flush.Waker
+	commitWaker := l.services.Flush.Waker
 	if !l.opt.SyncFlush {
 		l.services.Commit.Service = &committer{log: l}
-		emptier = l.services.Commit.Waker
+		commitWaker = l.services.Commit.Waker
 	}
-	pool, err := segment.NewPool(l.opt.TransientBuffers, l.opt.TransientBufferBytes, &l.opt.Files, emptier.Wake)
+	pool, err := segment.NewPool(l.opt.TransientBuffers, l.opt.TransientBufferBytes, &l.opt.Files, commitWaker.Wake)
 	if err != nil {
 		return err
 	}
@@ -159,8 +159,8 @@ func (l *Log) openPool() error {
 // Start ends recovery and requests the next file. The caller then runs the Services.
 func (l *Log) Start() {
 	l.writtenFrom.Store(l.Committed())
-	l.readsDirectly.Store(l.blocks != nil)
-	if l.window != nil { // it must see the end of the log before the first append
+	l.readsDirectly.Store(l.blockCache != nil)
+	if l.window != nil { // the window must see the end of the log before the first append
 		_, _ = l.window.Step(time.Now()) // never fails
 	}
 	l.prealloc.RequestAfter(l.queue.Last())
@@ -206,12 +206,12 @@ func (l *Log) Growing() bool { return l.growing.Load() }
 func (l *Log) DurableMs() int64 { return l.durableMs.Load() }
 
 // reject makes all further appends fail with err, unless they are already being rejected.
-func (l *Log) reject(err error) { l.rejected.CompareAndSwap(nil, &err) }
+func (l *Log) reject(err error) { l.rejectErr.CompareAndSwap(nil, &err) }
 
 // Failure returns the error of a failed sync, after which the log rejects all appends, or nil.
 func (l *Log) Failure() error {
-	if r := l.rejected.Load(); r != nil && errors.Is(*r, ErrSyncFailed) {
-		return *r
+	if rejection := l.rejectErr.Load(); rejection != nil && errors.Is(*rejection, ErrSyncFailed) {
+		return *rejection
 	}
 	return nil
 }
@@ -221,14 +221,14 @@ func (l *Log) RejectAppends() {
 	l.lock.Lock()
 	defer l.lock.Unlock()
 	l.reject(ErrClosing)
-	if l.allocating != nil {
-		<-l.allocating // its append has given up
-		l.allocating = nil
+	if l.allocationDone != nil {
+		<-l.allocationDone // wait for the allocation that a timed-out append left running
+		l.allocationDone = nil
 	}
 }
 
-// StopPrealloc deletes the preallocated file, which the window must no longer hold, and prevents
-// the creation of another.
+// StopPrealloc deletes the preallocated file and prevents the creation of another. Stop the Window
+// service first, because it may hold that file.
 func (l *Log) StopPrealloc() error { return l.prealloc.Stop() }
 
 // Finish flushes the log, and ends all waits for a flush. The log remains readable until Close. If
@@ -241,7 +241,7 @@ func (l *Log) Finish() error {
 	}
 	l.lock.Lock()
 	defer l.lock.Unlock()
-	if l.unfinished > 0 { // recovery after a clean shutdown might not find those records
+	if l.unfinishedBytes > 0 { // recovery after a clean shutdown might not erase a failed batch
 		return l.eraseUnfinished()
 	}
 	return nil
@@ -250,8 +250,8 @@ func (l *Log) Finish() error {
 // Close unmaps all files of the log, which must be finished or never have been started. Views that
 // are still held remain valid until they are released.
 func (l *Log) Close() error {
-	if l.blocks != nil {
-		l.blocks.Close()
+	if l.blockCache != nil {
+		l.blockCache.Close()
 	}
 	l.queue.Close()
 	return l.closePool()

@@ -23,8 +23,8 @@ const (
 	advanceBytes = 8 * strideBytes
 )
 
-// wholeStrides rounds a file position down to the start of its stride.
-func wholeStrides(pos int64) int64 { return pos &^ (strideBytes - 1) }
+// roundDownToStride rounds a file position down to the start of its stride.
+func roundDownToStride(pos int64) int64 { return pos &^ (strideBytes - 1) }
 
 // A rangeCall is an optional system call on a range of a file.
 type rangeCall struct {
@@ -51,25 +51,25 @@ var startWriteback = rangeCall{
 // been dispatched, because the kernel would otherwise make room by evicting those two as well.
 type PageCache struct {
 	log *Log
-	// needed returns the log offset from which a reader in the store still needs the mapping.
-	needed               func() int64
-	free                 func() int64 // see mmap.FreeMemory
-	lent                 func() int64 // page cache that the consume queues and the index take
+	// neededFrom returns the log offset from which a reader in the store still needs the mapping.
+	neededFrom           func() int64
+	freeBytes            func() int64 // see mmap.FreeMemory
+	lentBytes            func() int64 // page cache that the consume queues and the index take
 	writtenBack, dropped int64        // log offsets
 	// droppedAhead is the log offset up to which data that is still needed has been dropped. Its
 	// reader loads it again, so dropped passes over it a second time.
 	droppedAhead int64
 }
 
-// PageCache returns the service that manages the page cache of a recovered log. The needed function
-// returns the offset from which the log has yet to be scanned, the free function the bytes of
-// free memory, and lent the bytes of page cache that the consume queues and the index take.
-func (l *Log) PageCache(needed, free, lent func() int64) *PageCache {
+// PageCache returns the service that manages the page cache of a recovered log. neededFrom returns
+// the offset from which the log has yet to be scanned. freeBytes returns the free memory. lentBytes
+// returns the page cache that the consume queues and the index take.
+func (l *Log) PageCache(neededFrom, freeBytes, lentBytes func() int64) *PageCache {
 	return &PageCache{
 		log:         l,
-		needed:      needed,
-		free:        free,
-		lent:        lent,
+		neededFrom:  neededFrom,
+		freeBytes:   freeBytes,
+		lentBytes:   lentBytes,
 		writtenBack: l.Committed(),
 		dropped:     l.Committed() - l.opt.ColdAfterBytes,
 	}
@@ -82,102 +82,108 @@ func (c *PageCache) Name() string { return "page-cache" }
 // It returns the number of bytes that it has handled.
 func (c *PageCache) Step(time.Time) (int, error) {
 	l := c.log
-	if l.rejected.Load() != nil {
+	if l.rejectErr.Load() != nil {
 		return 0, nil
 	}
 	c.writtenBack = max(c.writtenBack, l.Flushed())
-	worked := c.advance(&c.writtenBack, l.Committed(), startWriteback)
+	handledBytes := c.advance(&c.writtenBack, l.Committed(), startWriteback)
 	if l.readsDirectly.Load() { // otherwise old data can only be read through the page cache
-		worked += c.dropOld()
+		handledBytes += c.dropOld()
 	}
-	return worked, nil
+	return handledBytes, nil
 }
 
-// dropOld drops some old, flushed data from the page cache, and returns its size in bytes.
+// dropOld drops some old, flushed data from the page cache, and returns its size in bytes. It
+// normally stops at the offset that the dispatcher still has to read. If memory is short, it also
+// drops old data that lies more than neededBytes past that offset.
 func (c *PageCache) dropOld() int {
 	l := c.log
-	limit := min(c.keepFrom(), l.Flushed())
-	needed := c.needed()
+	dropLimit := min(c.keepFrom(), l.Flushed())
+	readerOffset := c.neededFrom()
 	if tail := l.queue.Last(); tail != nil && l.opt.Files.MemoryLock {
-		limit = min(limit, tail.Base()-tail.Size()) // the last two files may be locked
+		dropLimit = min(dropLimit, tail.Base()-tail.Size()) // the last two files may be locked
 	}
 	drop := rangeCall{name: "drop old pages", fallback: "the kernel reclaims them when memory is short", do: c.drop}
-	worked := c.advance(&c.dropped, min(limit, needed), drop)
-	readerLags := needed < limit-neededBytes
+	droppedBytes := c.advance(&c.dropped, min(dropLimit, readerOffset), drop)
+	readerLags := readerOffset < dropLimit-neededBytes
 	if readerLags && c.memoryShortfall() > 0 {
-		c.droppedAhead = max(c.droppedAhead, needed+neededBytes)
-		worked += c.advance(&c.droppedAhead, limit, drop)
+		c.droppedAhead = max(c.droppedAhead, readerOffset+neededBytes)
+		droppedBytes += c.advance(&c.droppedAhead, dropLimit, drop)
 	}
-	return worked
+	return droppedBytes
 }
 
-// keepFrom returns the log offset from which data should stay in the page cache.
+// keepFrom returns the log offset from which data should stay in the page cache. Normally the last
+// ColdAfterBytes of the log stay. While memory is short, the offset advances by the shortfall.
 func (c *PageCache) keepFrom() int64 {
-	end := c.log.Committed()
-	mostKept := c.log.opt.ColdAfterBytes
-	earliest := max(c.dropped, c.droppedAhead, c.log.Min(), end-mostKept)
+	logEnd := c.log.Committed()
+	maxKeptBytes := c.log.opt.ColdAfterBytes
+	normalStart := max(c.dropped, c.droppedAhead, c.log.Min(), logEnd-maxKeptBytes)
 
-	// While memory is short, the cached part shrinks by the missing amount, down to leastKept.
-	half := mostKept / 2
-	leastKept := max(half-c.lent(), min(half, neededBytes))
-	latest := end - leastKept
-	if earliest+strideBytes > latest {
-		return earliest
+	// Keep at least half, less what the queues and the index take, but enough for the dispatcher.
+	halfBytes := maxKeptBytes / 2
+	dispatcherBytes := min(halfBytes, neededBytes)
+	minKeptBytes := max(halfBytes-c.lentBytes(), dispatcherBytes)
+	latestStart := logEnd - minKeptBytes
+	if normalStart+strideBytes > latestStart { // not even one more stride can be dropped
+		return normalStart
 	}
-	return min(earliest+c.memoryShortfall(), latest)
+	return min(normalStart+c.memoryShortfall(), latestStart)
 }
 
 // memoryShortfall returns the number of bytes by which free memory is short, or 0.
 func (c *PageCache) memoryShortfall() int64 {
 	wantedFree := max(c.log.opt.ColdAfterBytes/8, leastFree)
-	return max(wantedFree-c.free(), 0)
+	return max(wantedFree-c.freeBytes(), 0)
 }
 
+// drop removes [pos, pos+n) of f from the page cache.
 func (c *PageCache) drop(f *segment.File, pos, n int64) error {
-	// This comes first, so that readers do not fault the pages back in.
+	// Mark the range as old first, so that readers do not fault the pages back in.
 	c.log.dropped.Store(max(c.log.dropped.Load(), f.Base()+pos+n))
 	f.EndReadAhead()
 	return f.Drop(pos, n)
 }
 
-// advance applies an optional system call to a few whole strides between the log offsets *from and
-// limit, and moves *from past them. It returns their size in bytes.
-func (c *PageCache) advance(from *int64, limit int64, call rangeCall) int {
-	*from = max(*from, c.log.Min())
-	f := c.log.queue.Find(*from)
+// advance applies call to the next part of the log between the offsets *cursor and limit. That part
+// lies in one file, and ends at a stride boundary or at the end of the file. advance moves *cursor
+// forward by at most advanceBytes, and returns the distance.
+func (c *PageCache) advance(cursor *int64, limit int64, call rangeCall) int {
+	*cursor = max(*cursor, c.log.Min())
+	f := c.log.queue.Find(*cursor)
 	if f == nil {
 		return 0
 	}
-	pos := *from - f.Base()
+	pos := *cursor - f.Base()
 	end := min(limit-f.Base(), f.Size(), pos+advanceBytes)
 	if end < f.Size() {
-		end = wholeStrides(end)
+		end = roundDownToStride(end)
 	}
 	if end <= pos {
 		return 0
 	}
-	first := wholeStrides(pos)
-	err := call.do(f, first, end-first)
+	alignedPos := roundDownToStride(pos)
+	err := call.do(f, alignedPos, end-alignedPos)
 	if !f.Destroying() {
 		c.log.opt.Files.Optional.Record(call.name, err, call.fallback)
 	}
-	*from = f.Base() + end
+	*cursor = f.Base() + end
 	return int(end - pos)
 }
 
-// DropBehind keeps a pass of recovery from filling memory, which would make the kernel evict the
-// consume queues that recovery needs next. The pass has just advanced from one log offset to
-// another. If it has completed any strides by that, they are dropped from the page cache, unless
-// old data can only be read through it. It is safe for concurrent use.
+// DropBehind drops from the page cache the strides that recovery has finished reading by advancing
+// over the log offsets [from, to). Recovery would otherwise fill memory, and the kernel would evict
+// the consume queues that are needed next. Without direct reads, DropBehind does nothing. It is
+// safe for concurrent use.
 func (l *Log) DropBehind(from, to int64) {
-	if l.blocks == nil {
+	if l.blockCache == nil {
 		return
 	}
 	for f := l.queue.Find(from); f != nil && f.Base() < to; f = l.queue.Find(f.End()) {
-		pos := wholeStrides(max(from-f.Base(), 0))
+		pos := roundDownToStride(max(from-f.Base(), 0))
 		end := f.Size()
 		if to < f.End() {
-			end = wholeStrides(to - f.Base())
+			end = roundDownToStride(to - f.Base())
 		}
 		if pos < end && !f.Missing() {
 			_ = f.Drop(pos, end-pos) // a failure only costs memory

@@ -32,40 +32,40 @@ const recentQueues = 256
 // cacheSlot returns a queue's index in the cache of recently used queues. For speed it hashes only
 // the queue ID and the last two bytes of the topic, which is enough to distinguish numbered topics.
 func cacheSlot[T ~string | ~[]byte](topic T, id int32) uint32 {
-	place := uint32(id)
+	hash := uint32(id)
 	if n := len(topic); n > 1 {
-		place += 29*uint32(topic[n-1]) + 11*uint32(topic[n-2])
+		hash += 29*uint32(topic[n-1]) + 11*uint32(topic[n-2])
 	}
-	return place % recentQueues
+	return hash % recentQueues
 }
 
 // Of returns a pointer to the value for a queue, and creates a zero value if there is none.
 func (m *QueueMap[V]) Of(topic string, id int32) *V {
-	r := &m.recent[cacheSlot(topic, id)]
-	if v := *r; v != nil && v.ID == id && v.Topic == topic {
-		return &v.value
+	slot := &m.recent[cacheSlot(topic, id)]
+	if entry := *slot; entry != nil && entry.ID == id && entry.Topic == topic {
+		return &entry.value
 	}
-	v := m.all[QueueKey{topic, id}]
-	if v == nil {
-		v = m.add(QueueKey{topic, id})
+	entry := m.all[QueueKey{topic, id}]
+	if entry == nil {
+		entry = m.add(QueueKey{topic, id})
 	}
-	*r = v
-	return &v.value
+	*slot = entry
+	return &entry.value
 }
 
 // OfBytes returns a pointer to the value for a queue, like the Of method, but takes the topic as a
 // byte slice. It copies the topic only when it adds a new queue.
 func (m *QueueMap[V]) OfBytes(topic []byte, id int32) *V {
-	r := &m.recent[cacheSlot(topic, id)]
-	if v := *r; v != nil && v.ID == id && v.Topic == string(topic) {
-		return &v.value
+	slot := &m.recent[cacheSlot(topic, id)]
+	if entry := *slot; entry != nil && entry.ID == id && entry.Topic == string(topic) {
+		return &entry.value
 	}
-	v := m.all[QueueKey{string(topic), id}] // converting inside the index does not allocate
-	if v == nil {
-		v = m.add(QueueKey{string(topic), id})
+	entry := m.all[QueueKey{string(topic), id}] // converting inside the index does not allocate
+	if entry == nil {
+		entry = m.add(QueueKey{string(topic), id})
 	}
-	*r = v
-	return &v.value
+	*slot = entry
+	return &entry.value
 }
 
 // Get returns the value for a queue, or the zero value if there is none.

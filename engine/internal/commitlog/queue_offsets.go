@@ -9,16 +9,16 @@ import (
 // QueueOffsets returns the end offset of the commit log and, by queue ID, the next offset of each
 // queue of a topic. Queues that have never received a message are omitted. It blocks appends while
 // it runs, so the results are consistent.
-func (l *Log) QueueOffsets(topic string) (end int64, next map[int32]int64) {
+func (l *Log) QueueOffsets(topic string) (logEnd int64, nextOffsets map[int32]int64) {
 	l.lock.Lock()
 	defer l.lock.Unlock()
-	next = make(map[int32]int64)
+	nextOffsets = make(map[int32]int64)
 	for key, offset := range l.offsets.All() {
 		if key.Topic == topic && offset > 0 {
-			next[key.ID] = offset
+			nextOffsets[key.ID] = offset
 		}
 	}
-	return l.Appended(), next
+	return l.Appended(), nextOffsets
 }
 
 // NextQueueOffset returns the queue offset that the next message in a queue will get. It blocks
@@ -42,9 +42,9 @@ func (l *Log) NextQueueOffsetContext(ctx context.Context, topic string, id int32
 // RaiseQueueOffset makes sure that the next message in a queue gets at least the given queue
 // offset. This is needed when the consume queue has entries for records that are no longer in the
 // log.
-func (l *Log) RaiseQueueOffset(topic string, id int32, next int64) {
+func (l *Log) RaiseQueueOffset(topic string, id int32, minOffset int64) {
 	l.lock.Lock()
 	defer l.lock.Unlock()
-	at := l.offsets.Of(topic, id)
-	*at = max(*at, next)
+	nextOffset := l.offsets.Of(topic, id)
+	*nextOffset = max(*nextOffset, minOffset)
 }

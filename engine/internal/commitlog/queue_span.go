@@ -14,29 +14,29 @@ type Span struct {
 	Earlier int64
 }
 
-// Then merges two summaries of the same queue's records. The argument must describe a later part of
-// the commit log than s.
-func (s Span) Then(next Span) Span {
-	// A record may list a light queue twice, so only a later record restarts the offsets.
-	restarts := next.FromZero && s.To > 0 && next.From >= s.To
+// Then merges s with a span of the same queue from a later part of the log. If the queue's offsets
+// restarted at 0, the result covers only the records since the restart.
+func (s Span) Then(later Span) Span {
+	// Queue offset 0 is a restart only in a new record: one record may list a light queue twice.
+	restarts := later.FromZero && s.To > 0 && later.From >= s.To
 	switch {
-	case next.Earlier > 0: // the offsets restarted within next
-		return next
+	case later.Earlier > 0: // the offsets restarted within the later span
+		return later
 	case restarts:
-		next.Earlier = s.To
-		return next
+		later.Earlier = s.To
+		return later
 	case s.To == 0: // s has no records
-		s.From = next.From
-		s.FromZero = next.FromZero
+		s.From = later.From
+		s.FromZero = later.FromZero
 	}
-	s.To = max(s.To, next.To)
-	s.Next = max(s.Next, next.Next)
+	s.To = max(s.To, later.To)
+	s.Next = max(s.Next, later.Next)
 	return s
 }
 
-// Add extends this sequence of consecutive valid records with one more record. If the light
-// argument is true, it also tracks the record's offsets in RocketMQ light message queues (LMQ).
-func (r *Run) Add(rec *message.Record, light bool) {
+// Add appends a valid record to the run, and to the span of the record's queue. With
+// trackLightQueues, it also updates the spans of the record's RocketMQ light message queues (LMQ).
+func (r *Run) Add(rec *message.Record, trackLightQueues bool) {
 	queued := message.TransactionOf(rec.SysFlag).Queued()
 	if r.Records == 0 {
 		r.First = RecordInfo{
@@ -54,25 +54,26 @@ func (r *Run) Add(rec *message.Record, light bool) {
 	if !queued {
 		return
 	}
-	one := Span{From: rec.PhysicalOffset, To: r.To, Next: rec.QueueOffset + 1, FromZero: rec.QueueOffset == 0}
-	span := r.Queues.OfBytes(rec.Topic, rec.QueueID)
-	*span = span.Then(one)
-	if light {
+	recordSpan := Span{From: rec.PhysicalOffset, To: r.To, Next: rec.QueueOffset + 1, FromZero: rec.QueueOffset == 0}
+	queueSpan := r.Queues.OfBytes(rec.Topic, rec.QueueID)
+	*queueSpan = queueSpan.Then(recordSpan)
+	if trackLightQueues {
 		r.addToLightQueues(rec)
 	}
 }
 
 // addToLightQueues adds rec, the last record of the run, to the spans of its light queues.
 func (r *Run) addToLightQueues(rec *message.Record) {
-	for place := range rec.LightPositions() {
-		one := Span{Next: place.QueueOffset + 1}
-		// In other records, the light queue offset may come from an earlier put.
+	for position := range rec.LightPositions() {
+		recordSpan := Span{Next: position.QueueOffset + 1}
+		// If the topic does not use light queues, the offset may be left over from an earlier put,
+		// so it only raises Next.
 		if message.UsesLightQueues(rec.Topic) {
-			one.From = rec.PhysicalOffset
-			one.To = r.To
-			one.FromZero = place.QueueOffset == 0
+			recordSpan.From = rec.PhysicalOffset
+			recordSpan.To = r.To
+			recordSpan.FromZero = position.QueueOffset == 0
 		}
-		span := r.Queues.OfBytes(place.Topic, place.QueueID)
-		*span = span.Then(one)
+		queueSpan := r.Queues.OfBytes(position.Topic, position.QueueID)
+		*queueSpan = queueSpan.Then(recordSpan)
 	}
 }

@@ -21,59 +21,59 @@ import (
 // The view starts with the record. It also covers the following records that are just as cheap to
 // read, so that the caller can pass them to Decode without taking another reference.
 //
-// The parameter "likely" is the expected record size in bytes, or 0 if unknown.
-// Records more than ColdAfterBytes before the end of the log are read as the ColdRead option
-// specifies. A successful call does not allocate, except for such records with ColdDirect.
-func (l *Log) Record(rec *message.Record, offset, likely int64) (segment.View, error) {
-	span := int64(math.MaxInt64) // how much the view may cover if the record is shorter
+// sizeHint is the expected record size in bytes, or 0 if unknown. Records more than ColdAfterBytes
+// before the end of the log are read as the ColdRead option specifies. A successful call does not
+// allocate, except for such records with ColdDirect.
+func (l *Log) Record(rec *message.Record, offset, sizeHint int64) (segment.View, error) {
+	maxViewBytes := int64(math.MaxInt64) // but the view always covers the whole record
 	if len(l.skipped) > 0 {
-		gap, ok := l.skipped.At(offset)
-		if ok && gap.Contains(offset) {
+		skippedRange, ok := l.skipped.At(offset)
+		if ok && skippedRange.Contains(offset) {
 			return segment.View{}, fmt.Errorf("%w: offset %d is in the corrupt range [%d, %d), which recovery skipped",
-				ErrNotFound, offset, gap.From, gap.To)
+				ErrNotFound, offset, skippedRange.From, skippedRange.To)
 		}
-		if ok {
-			span = gap.From - offset
+		if ok { // end the view before the next skipped range
+			maxViewBytes = skippedRange.From - offset
 		}
 	}
 	f := l.queue.Find(offset)
 	if f == nil {
-		return segment.View{}, l.outside(offset)
+		return segment.View{}, l.outOfRangeError(offset)
 	}
 	if f.Destroying() { // Min has advanced, although the file accepts readers until it is unlinked
 		return segment.View{}, fmt.Errorf("read offset %d: %w", offset, segment.ErrClosed)
 	}
 	pos := offset - f.Base()
-	prefetchRecord(f, pos, likely)
-	readable := f.ReadPosition() - pos
-	if readable <= 0 {
-		return segment.View{}, l.outside(offset)
+	prefetchRecord(f, pos, sizeHint)
+	readableBytes := f.ReadPosition() - pos
+	if readableBytes <= 0 {
+		return segment.View{}, l.outOfRangeError(offset)
 	}
 
 	var view segment.View
 	var err error
-	old := l.IsOld(offset)
-	mayBeUncached := old || offset < l.writtenFrom.Load()
+	isOld := l.IsOld(offset)
+	mayBeUncached := isOld || offset < l.writtenFrom.Load()
 	if mayBeUncached && l.opt.ColdRead != segment.ColdFault {
-		var inMemory int64
-		view, inMemory, err = l.coldView(f, pos, likely, readable, old)
-		span = min(span, inMemory)
+		var residentBytes int64
+		view, residentBytes, err = l.coldView(f, pos, sizeHint, readableBytes, isOld)
+		maxViewBytes = min(maxViewBytes, residentBytes)
 	} else {
-		view, err = f.View(pos, readable)
+		view, err = f.View(pos, readableBytes)
 	}
 	if errors.Is(err, segment.ErrClosed) {
 		return segment.View{}, fmt.Errorf("read offset %d: %w", offset, err)
 	}
 	if err != nil {
-		return segment.View{}, l.unreadable(offset, f, err)
+		return segment.View{}, l.noteFailedRead(offset, f, err)
 	}
 
 	if err := decodeGuarded(rec, view.Bytes(), offset, f.Size()-pos, l.ChecksumAt(offset)); err != nil {
 		view.Release()
 		return segment.View{}, l.decodeFailure(offset, f, err)
 	}
-	if span < int64(len(view.Bytes())) {
-		view.Clip(max(int(span), rec.Size))
+	if maxViewBytes < int64(len(view.Bytes())) {
+		view.Clip(max(int(maxViewBytes), rec.Size))
 	}
 	return view, nil
 }
@@ -82,7 +82,7 @@ func (l *Log) Record(rec *message.Record, offset, likely int64) (segment.View, e
 func (l *Log) decodeFailure(offset int64, f *segment.File, err error) error {
 	var fault *mmap.FaultError
 	if errors.As(err, &fault) {
-		return l.unreadable(offset, f, err)
+		return l.noteFailedRead(offset, f, err)
 	}
 	if err == errPadding {
 		return fmt.Errorf("%w: offset %d is %w", ErrNotFound, offset, err)
@@ -92,8 +92,8 @@ func (l *Log) decodeFailure(offset int64, f *segment.File, err error) error {
 
 var errPadding = errors.New("the padding at the end of a file")
 
-// outside returns the error for an offset that is not in the log.
-func (l *Log) outside(offset int64) error {
+// outOfRangeError returns the error for an offset that is not in the log.
+func (l *Log) outOfRangeError(offset int64) error {
 	return fmt.Errorf("%w: offset %d is outside the log's range [%d, %d)", ErrNotFound, offset, l.Min(), l.Committed())
 }
 
@@ -108,11 +108,11 @@ func (l *Log) ChecksumAt(offset int64) message.Checksum {
 }
 
 // Prefetch starts loading the record at the given log offset into the CPU cache, so that the caller
-// can do other work before reading it. The parameter "likely" is the expected record size in bytes.
-// Prefetch never blocks.
-func (l *Log) Prefetch(offset, likely int64) {
+// can do other work before reading it. sizeHint is the expected record size in bytes. Prefetch
+// never blocks.
+func (l *Log) Prefetch(offset, sizeHint int64) {
 	if f := l.queue.Find(offset); f != nil {
-		prefetchRecord(f, offset-f.Base(), likely)
+		prefetchRecord(f, offset-f.Base(), sizeHint)
 	}
 }
 
@@ -120,21 +120,20 @@ func (l *Log) Prefetch(offset, likely int64) {
 // rest of a longer record as it is read sequentially.
 const prefetchBytes = 2 << 10
 
-// prefetchRecord prefetches the record at byte pos of f into the CPU cache. The parameter "likely"
-// is the expected record size in bytes; a wrong value is harmless. Without prefetching, a reader
-// has two cache misses in a row: one for the header, and one for the topic and properties at the
-// end.
+// prefetchRecord prefetches the record at byte pos of f into the CPU cache. sizeHint is the
+// expected record size in bytes; a wrong value is harmless. Without prefetching, a reader has two
+// cache misses in a row: one for the header, and one for the topic and properties at the end.
 //
 // Prefetching only the start and end of the record made lookups 20 % slower, because callers
 // usually read the body too.
-func prefetchRecord(f *segment.File, pos, likely int64) {
-	if likely > 0 {
-		f.PrefetchLines(pos, min(likely, prefetchBytes))
+func prefetchRecord(f *segment.File, pos, sizeHint int64) {
+	if sizeHint > 0 {
+		f.PrefetchLines(pos, min(sizeHint, prefetchBytes))
 	}
 }
 
-// unreadable counts a failed read and wraps err in ErrUnreadable.
-func (l *Log) unreadable(offset int64, f *segment.File, err error) error {
+// noteFailedRead counts a failed read and wraps err in ErrUnreadable.
+func (l *Log) noteFailedRead(offset int64, f *segment.File, err error) error {
 	l.failedReads.Add(1)
 	return fmt.Errorf("%w: log offset %d (file %s, byte %d): %w", ErrUnreadable, offset, f.Path(), offset-f.Base(), err)
 }
@@ -158,19 +157,22 @@ func Decode(rec *message.Record, b []byte, offset int64, checksum message.Checks
 }
 
 // decodeGuarded is like Decode, but returns a memory fault as an error. It returns errPadding if b
-// starts with a blank record that fills the rest of the file, whose length is given.
-func decodeGuarded(rec *message.Record, b []byte, offset, rest int64, checksum message.Checksum) (err error) {
+// starts with a blank record that extends to the end of the file.
+func decodeGuarded(
+	rec *message.Record, b []byte, offset, bytesToFileEnd int64, checksum message.Checksum,
+) (err error) {
 	defer mmap.Recover(&err, mmap.GuardFaults())
 	err = Decode(rec, b, offset, checksum)
-	if err != nil && isPadding(b, rest) {
+	if err != nil && isPadding(b, bytesToFileEnd) {
 		return errPadding
 	}
 	return err
 }
 
-// Load reads ahead for a reader that scans the log from offset up to limit, and holds a view from
-// Readable at that offset. It returns the log offset from which the reader should call it again.
-func (l *Log) Load(ahead *segment.ReadAhead, offset, limit int64) (loaded int64) {
+// Load reads ahead for a reader that scans the log from offset up to limit. It returns the log
+// offset at which the reader should call Load again. The reader must hold a view that Readable
+// returned for offset.
+func (l *Log) Load(ahead *segment.ReadAhead, offset, limit int64) (loadedTo int64) {
 	f := l.queue.Find(offset)
 	if f == nil {
 		return limit
@@ -184,7 +186,7 @@ func (l *Log) Load(ahead *segment.ReadAhead, offset, limit int64) (loaded int64)
 func (l *Log) Readable(offset, limit int64) (view segment.View, fileEnd int64, err error) {
 	f := l.queue.Find(offset)
 	if f == nil {
-		return segment.View{}, 0, l.outside(offset)
+		return segment.View{}, 0, l.outOfRangeError(offset)
 	}
 	pos := offset - f.Base()
 	n := min(f.ReadPosition(), limit-f.Base()) - pos

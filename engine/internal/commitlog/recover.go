@@ -30,7 +30,7 @@ func (l *Log) Heads() ([]Head, error) {
 		if f.Missing() {
 			continue
 		}
-		storeMs, err := firstMs(f)
+		storeMs, err := readFirstStoreMs(f)
 		if err != nil {
 			return nil, fmt.Errorf("read the first record of %s: %w", f.Path(), err)
 		}
@@ -39,15 +39,15 @@ func (l *Log) Heads() ([]Head, error) {
 	return heads, nil
 }
 
-// firstMs returns the store time of the first record in f, or 0 if there is none.
-func firstMs(f *segment.File) (ms int64, err error) {
+// readFirstStoreMs returns the store time of the first record in f, or 0 if there is none.
+func readFirstStoreMs(f *segment.File) (ms int64, err error) {
 	view, err := f.View(0, f.ReadPosition())
 	if err != nil {
 		return 0, err
 	}
 	defer view.Release()
 	defer mmap.Recover(&err, mmap.GuardFaults())
-	// A page fault would read ahead, by up to several MiB in each file of the log.
+	// Request only the header and then the record. A page fault would read ahead by several MiB.
 	f.Request(0, message.BlankBytes)
 	f.Request(0, min(recordSize(view.Bytes()), f.Size()))
 	rec, decodeErr := message.Decode(view.Bytes())
@@ -76,26 +76,26 @@ type RecoveryPlan struct {
 
 // ApplyRecovery truncates the log as the plan specifies. It must be called before Start, with no
 // concurrent use of the log, and be followed by SyncRecovered.
-func (l *Log) ApplyRecovery(s RecoveryPlan) error {
-	files := l.queue.Files()
-	l.skipped = s.Skipped
-	l.committed.Store(s.End)
-	l.flushed.Store(min(s.Durable, s.End))
-	if s.ReadOnly {
-		l.queue.Limit(s.End)
+func (l *Log) ApplyRecovery(plan RecoveryPlan) error {
+	filesBefore := l.queue.Files()
+	l.skipped = plan.Skipped
+	l.committed.Store(plan.End)
+	l.flushed.Store(min(plan.Durable, plan.End))
+	if plan.ReadOnly {
+		l.queue.Limit(plan.End)
 		return nil
 	}
-	if err := l.queue.Truncate(s.End); err != nil {
-		return fmt.Errorf("truncate the commit log at offset %d: %w", s.End, err)
+	if err := l.queue.Truncate(plan.End); err != nil {
+		return fmt.Errorf("truncate the commit log at offset %d: %w", plan.End, err)
 	}
-	if len(files) == 0 {
+	if len(filesBefore) == 0 {
 		return l.queue.MakeDir()
 	}
-	if n := len(files) - len(l.queue.Files()); n > 0 {
-		l.opt.Logger.Info("removed commit log files past the end of the log", "files", n, "end", s.End)
+	if removedFiles := len(filesBefore) - len(l.queue.Files()); removedFiles > 0 {
+		l.opt.Logger.Info("removed commit log files past the end of the log", "files", removedFiles, "end", plan.End)
 	}
 	if tail := l.queue.Last(); tail != nil {
-		return tail.Erase(s.End-tail.Base(), s.Erase, &l.opt.Files)
+		return tail.Erase(plan.End-tail.Base(), plan.Erase, &l.opt.Files)
 	}
 	return nil
 }
@@ -115,7 +115,8 @@ func (l *Log) SyncRecovered() error {
 func (l *Log) SyncRange(from, to int64) error {
 	for _, f := range l.queue.Files() {
 		end := min(f.End(), to) // the zeros after the end need no sync
-		if end <= max(from, f.Base()) || f.Destroying() || f.Missing() {
+		start := max(f.Base(), from)
+		if end <= start || f.Destroying() || f.Missing() {
 			continue
 		}
 		if err := f.SyncTo(end - f.Base()); err != nil {

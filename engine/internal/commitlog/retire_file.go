@@ -3,7 +3,6 @@ package commitlog
 import (
 	"errors"
 	"fmt"
-	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -28,8 +27,8 @@ type FileState struct {
 
 // retired holds the commit log's bookkeeping for retention.
 type retired struct {
-	mu   sync.Mutex
-	held []*segment.File // guarded by mu; deleted files that are not yet unmapped and closed
+	mu           sync.Mutex
+	pendingFiles []*segment.File // guarded by mu; deleted files that are not yet unmapped and closed
 
 	// firstMs holds FileState.FirstMs by file offset. Appends add to it, so that a deletion need
 	// not read the disk.
@@ -61,7 +60,7 @@ func (l *Log) cachedFirstMs(f *segment.File) int64 {
 	if ms, ok := l.retired.firstMs.Load(f.Base()); ok {
 		return ms.(int64)
 	}
-	ms, err := firstMs(f)
+	ms, err := readFirstStoreMs(f)
 	if err != nil || ms == 0 {
 		return 0
 	}
@@ -95,18 +94,18 @@ func (l *Log) Retire(base int64, now time.Time) (retired bool, err error) {
 			base, ErrNotFound, l.Min(), l.Appended())
 	}
 	f := files[0]
-	done, err := f.Destroy(now, segment.Never)
+	freed, err := f.Destroy(now, segment.Never)
 	if err != nil {
 		err = fmt.Errorf("delete commit log file %s: %w", f.Path(), err)
-		if !done {
+		if !freed {
 			return false, err
 		}
 	}
 	l.queue.RemoveFirst(f)
 	l.retired.firstMs.Delete(base)
 	l.retired.files.Add(1)
-	if !done {
-		l.retired.held = append(l.retired.held, f)
+	if !freed { // Reap tracks the file until it is unmapped and closed
+		l.retired.pendingFiles = append(l.retired.pendingFiles, f)
 	}
 	return true, err
 }
@@ -116,7 +115,7 @@ func (l *Log) Retire(base int64, now time.Time) (retired bool, err error) {
 func (l *Log) Waiting() (files int) {
 	l.retired.mu.Lock()
 	defer l.retired.mu.Unlock()
-	for _, f := range l.retired.held {
+	for _, f := range l.retired.pendingFiles {
 		if f.Waiting() {
 			files++
 		}
@@ -127,17 +126,22 @@ func (l *Log) Waiting() (files int) {
 // Reap returns the number of deleted commit log files that readers still hold. If a file has been
 // held for longer than the grace period, Reap frees its disk space by replacing the readers' pages
 // with zeros.
-func (l *Log) Reap(now time.Time, grace time.Duration) (held int, err error) {
+func (l *Log) Reap(now time.Time, grace time.Duration) (heldFiles int, err error) {
 	l.retired.mu.Lock()
 	defer l.retired.mu.Unlock()
 	var errs []error
-	l.retired.held = slices.DeleteFunc(l.retired.held, func(f *segment.File) bool {
-		done, err := f.Destroy(now, grace)
+	var pendingFiles []*segment.File
+	for _, f := range l.retired.pendingFiles {
+		freed, err := f.Destroy(now, grace)
 		errs = append(errs, err)
-		if !done && f.Held() {
-			held++
+		if freed {
+			continue
 		}
-		return done
-	})
-	return held, errors.Join(errs...)
+		pendingFiles = append(pendingFiles, f)
+		if f.Held() {
+			heldFiles++
+		}
+	}
+	l.retired.pendingFiles = pendingFiles
+	return heldFiles, errors.Join(errs...)
 }

@@ -11,15 +11,17 @@ import (
 )
 
 // fileWithRoom returns the file in which to append a record of the given size. It rolls over to the
-// next file if the current one cannot hold both the record and the end-of-file marker.
+// next file if the current one cannot hold both the record and the end-of-file marker. Before that,
+// it checks that appends are accepted, and erases the records of a failed batch.
 func (l *Log) fileWithRoom(size int64, d *segment.Deadline) (*segment.File, error) {
-	if r := l.rejected.Load(); r != nil {
-		return nil, *r
+	if rejection := l.rejectErr.Load(); rejection != nil {
+		return nil, *rejection
 	}
-	if size > l.largest {
-		return nil, fmt.Errorf("%w: %d bytes; the file size allows at most %d", ErrRecordTooLarge, size, l.largest)
+	if size > l.maxAppendBytes {
+		return nil, fmt.Errorf("%w: %d bytes; the file size allows at most %d",
+			ErrRecordTooLarge, size, l.maxAppendBytes)
 	}
-	if l.unfinished > 0 {
+	if l.unfinishedBytes > 0 {
 		if err := l.eraseUnfinished(); err != nil {
 			return nil, err
 		}

@@ -31,8 +31,9 @@ type History struct {
 	Skipped Ranges
 }
 
-// covers reports whether a record with the given end offset and store time is known to be durable.
-func (h History) covers(end, storeMs int64) bool {
+// isDurable reports whether a record with the given end offset and store time is known to be
+// durable.
+func (h History) isDurable(end, storeMs int64) bool {
 	if h.Durable >= 0 {
 		return end <= h.Durable
 	}
@@ -107,10 +108,10 @@ func (l *Log) Scan(o ScanOptions) ([]FileScan, error) {
 	files := l.queue.Files()[o.From:]
 	scans := make([]FileScan, len(files))
 	errs := make([]error, len(files))
-	var taken atomic.Int64 // number of files that workers have begun
-	work := func() {
+	var startedFiles atomic.Int64
+	scanFiles := func() {
 		for {
-			i := int(taken.Add(1)) - 1
+			i := int(startedFiles.Add(1)) - 1
 			if i >= len(files) {
 				return
 			}
@@ -118,15 +119,16 @@ func (l *Log) Scan(o ScanOptions) ([]FileScan, error) {
 			scans[i], errs[i] = s.run()
 			if errs[i] != nil {
 				errs[i] = fmt.Errorf("recover %s: %w", files[i].Path(), errs[i])
-				taken.Store(int64(len(files))) // stop all workers
+				startedFiles.Store(int64(len(files))) // stop all workers
 			}
 		}
 	}
-	var group sync.WaitGroup
-	for range min(max(o.Workers, 1), len(files)) {
-		group.Go(work)
+	var workers sync.WaitGroup
+	workerCount := max(o.Workers, 1)
+	for range min(workerCount, len(files)) {
+		workers.Go(scanFiles)
 	}
-	group.Wait()
+	workers.Wait()
 	return scans, errors.Join(errs...)
 }
 
@@ -141,9 +143,9 @@ type scanner struct {
 	file *segment.File
 	data []byte
 
-	ahead segment.ReadAhead
-	read  int64          // position up to which progress has been reported
-	rec   message.Record // the current record
+	ahead       segment.ReadAhead
+	reportedPos int64          // position up to which progress has been reported
+	rec         message.Record // the current record
 }
 
 // run scans the file. After invalid data, it continues at the next valid record.
@@ -168,7 +170,7 @@ func (s *scanner) run() (scan FileScan, err error) {
 		if run.Sealed {
 			break
 		}
-		next, found, err := s.resume(run.To - s.file.Base())
+		next, found, err := s.nextValidRecord(run.To - s.file.Base())
 		if err != nil {
 			return FileScan{}, err
 		}
@@ -177,48 +179,49 @@ func (s *scanner) run() (scan FileScan, err error) {
 		}
 		pos = next
 	}
-	s.progress(s.file.Size())
+	s.reportProgress(s.file.Size())
 	return scan, nil
 }
 
-// firstToVerify returns the position of a valid record at or shortly before pos. It returns 0 if
-// the whole file is to be scanned, which includes the case of invalid data just before pos.
+// firstToVerify returns the position at which the scan starts: that of a valid record at or shortly
+// before pos. It returns 0, for the whole file, if pos is near the start, outside the file, in a
+// skipped range, or just after invalid data.
 func (s *scanner) firstToVerify(pos int64) int64 {
-	h := &s.opt.History
-	if pos < leastOmittedBytes || pos > s.file.Size() || h.Skipped.Overlap(s.opt.Offset, s.opt.Offset+1) {
+	history := &s.opt.History
+	if pos < leastOmittedBytes || pos > s.file.Size() || history.Skipped.Overlap(s.opt.Offset, s.opt.Offset+1) {
 		return 0
 	}
-	if !h.Clean && s.valid(pos) {
+	if !history.Clean && s.isValidRecord(pos) { // after a crash, pos is a record boundary
 		return pos
 	}
-	// A body may contain bytes that look like a record. The search therefore starts well before
-	// pos, and counts only if consecutive records lead from there to pos.
+	// Search backward in chunks for a record. A message body may look like a record, so a match
+	// counts only if consecutive records lead from the match to pos.
 	for to := pos; to > 0; to -= leastOmittedBytes {
 		from := max(to-leastOmittedBytes, 0)
 		s.ahead.Load(s.file, from, to-from, to)
-		first, found := s.search(from, to)
+		recordPos, found := s.search(from, to)
 		if found {
-			return s.lastBefore(first, pos)
+			return s.lastRecordBefore(recordPos, pos)
 		}
 	}
 	return 0
 }
 
-// lastBefore follows the records from the position first, and returns the position of the last one
-// that starts before limit. It returns 0 if it meets invalid data.
-func (s *scanner) lastBefore(first, limit int64) (last int64) {
-	for pos := first; pos < limit; pos += int64(s.rec.Size) {
+// lastRecordBefore follows consecutive records from start, and returns the position of the last one
+// that begins before limit. It returns 0 if it meets invalid data.
+func (s *scanner) lastRecordBefore(start, limit int64) (lastPos int64) {
+	for pos := start; pos < limit; pos += int64(s.rec.Size) {
 		s.load(pos)
-		kind, _ := message.CheckRecord(&s.rec, s.data[pos:], s.checks(pos))
+		kind, _ := message.CheckRecord(&s.rec, s.data[pos:], s.checkOptions(pos))
 		if kind == message.KindBlank {
 			break
 		}
 		if kind != message.KindRecord {
 			return 0
 		}
-		last = pos
+		lastPos = pos
 	}
-	return last
+	return lastPos
 }
 
 // leastOmittedBytes is the shortest beginning of a file that a scan omits. Verifying less takes
@@ -228,17 +231,18 @@ const leastOmittedBytes = 8 << 20
 // progressBytes is the number of bytes between progress reports during a scan.
 const progressBytes = 8 << 20
 
-// progress reports that the scan has reached pos, and drops verified data from the page cache.
-func (s *scanner) progress(pos int64) {
+// reportProgress reports that the scan has reached pos, and drops verified data from the page
+// cache.
+func (s *scanner) reportProgress(pos int64) {
 	if s.opt.Read != nil {
-		s.opt.Read(pos - s.read)
+		s.opt.Read(pos - s.reportedPos)
 	}
 	if s.opt.DropFrom > 0 {
-		from := max(s.file.Base()+s.read, s.opt.DropFrom)
+		from := max(s.file.Base()+s.reportedPos, s.opt.DropFrom)
 		to := min(s.file.Base()+pos, s.opt.History.Durable)
 		s.log.DropBehind(from, to)
 	}
-	s.read = pos
+	s.reportedPos = pos
 }
 
 // walk reads consecutive valid records, starting at byte pos of the file, and returns a summary of
@@ -247,20 +251,20 @@ func (s *scanner) walk(pos int64) Run {
 	base := s.file.Base()
 	run := Run{From: base + pos}
 	for {
-		if pos >= s.read+progressBytes {
-			s.progress(pos)
+		if pos >= s.reportedPos+progressBytes {
+			s.reportProgress(pos)
 		}
 		s.load(pos)
 		rec := &s.rec
-		kind, reason := message.CheckRecord(rec, s.data[pos:], s.checks(pos))
+		kind, reason := message.CheckRecord(rec, s.data[pos:], s.checkOptions(pos))
 		run.To = base + pos
 		if kind != message.KindRecord {
 			run.Sealed = kind == message.KindBlank
 			run.Reason = reason
 			break
 		}
-		next := pos + int64(rec.Size)
-		run.Reason = s.opt.History.Torn(rec, next)
+		recordEnd := pos + int64(rec.Size)
+		run.Reason = s.opt.History.Torn(rec, recordEnd)
 		if run.Reason != nil {
 			break
 		}
@@ -268,7 +272,7 @@ func (s *scanner) walk(pos int64) Run {
 		if s.opt.Visit != nil {
 			s.opt.Visit(rec)
 		}
-		pos = next
+		pos = recordEnd
 		if pos == int64(len(s.data)) {
 			run.To = base + pos
 			run.Sealed = true
@@ -278,31 +282,33 @@ func (s *scanner) walk(pos int64) Run {
 	return run
 }
 
-// load brings the record at pos into memory, and reads ahead of it.
+// load brings the record at pos into memory: first the header, which gives the size, and then the
+// whole record. It also reads ahead.
 func (s *scanner) load(pos int64) {
 	s.ahead.Load(s.file, pos, message.BlankBytes, math.MaxInt64)
 	s.ahead.Load(s.file, pos, recordSize(s.data[pos:]), math.MaxInt64)
 }
 
-// resume returns the file position of the first valid record after invalid data. The parameter
-// "bad" is the position at which the invalid data starts.
-func (s *scanner) resume(bad int64) (pos int64, found bool, err error) {
+// nextValidRecord returns the file position of the first valid record after the invalid data at
+// invalidPos. If an earlier recovery skipped that data, the search starts after the skipped range.
+// It ends at the durable offset, if that is known.
+func (s *scanner) nextValidRecord(invalidPos int64) (pos int64, found bool, err error) {
 	base := s.file.Base()
-	h := &s.opt.History
-	if gap, ok := h.Skipped.At(base + bad); ok && gap.Contains(base+bad) {
-		if gap.To >= s.file.End() {
+	history := &s.opt.History
+	if skippedRange, ok := history.Skipped.At(base + invalidPos); ok && skippedRange.Contains(base+invalidPos) {
+		if skippedRange.To >= s.file.End() {
 			return 0, false, nil
 		}
-		if s.valid(gap.To - base) {
-			return gap.To - base, true, nil
+		if s.isValidRecord(skippedRange.To - base) {
+			return skippedRange.To - base, true, nil
 		}
-		bad = gap.To - base
+		invalidPos = skippedRange.To - base
 	}
 	limit := int64(len(s.data))
-	if h.Durable >= 0 {
-		limit = min(limit, h.Durable-base)
+	if history.Durable >= 0 {
+		limit = min(limit, history.Durable-base)
 	}
-	return s.searchData(bad+1, limit)
+	return s.searchData(invalidPos+1, limit)
 }
 
 // searchData is like search, but reads ahead and skips the holes of the file.
@@ -333,29 +339,30 @@ var magicPrefix = binary.BigEndian.AppendUint32(nil, message.MagicV1)[:3]
 // search returns the position of the first valid record that starts in [from, to). It finds
 // candidates by their magic number.
 func (s *scanner) search(from, to int64) (pos int64, found bool) {
-	const magicAt = 4
-	end := min(to+magicAt+int64(len(magicPrefix))-1, int64(len(s.data)))
-	for pos = from; pos+magicAt < end; pos++ {
-		i := bytes.Index(s.data[pos+magicAt:end], magicPrefix)
+	const magicOffset = 4 // within a record
+	lastStart := to - 1
+	end := min(lastStart+magicOffset+int64(len(magicPrefix)), int64(len(s.data)))
+	for pos = from; pos+magicOffset < end; pos++ {
+		i := bytes.Index(s.data[pos+magicOffset:end], magicPrefix)
 		if i < 0 {
 			break
 		}
 		pos += int64(i)
-		if s.valid(pos) {
+		if s.isValidRecord(pos) {
 			return pos, true
 		}
 	}
 	return 0, false
 }
 
-// valid reports whether a valid record starts at pos.
-func (s *scanner) valid(pos int64) bool {
-	_, kind, _ := message.Check(s.data[pos:], s.checks(pos))
+// isValidRecord reports whether a valid record starts at pos.
+func (s *scanner) isValidRecord(pos int64) bool {
+	_, kind, _ := message.Check(s.data[pos:], s.checkOptions(pos))
 	return kind == message.KindRecord
 }
 
-// checks returns the options for validating the record at pos.
-func (s *scanner) checks(pos int64) message.CheckOptions {
+// checkOptions returns the options for validating the record at pos.
+func (s *scanner) checkOptions(pos int64) message.CheckOptions {
 	o := message.CheckOptions{
 		Checksum:       s.log.opt.checksum(),
 		Position:       true,

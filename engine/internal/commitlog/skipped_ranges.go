@@ -36,10 +36,10 @@ func (rs Ranges) Overlap(from, to int64) bool {
 
 // Add returns a copy of rs that includes r, with overlapping and adjacent ranges merged.
 func (rs Ranges) Add(r Range) Ranges {
-	all := append(slices.Clone(rs), r)
-	slices.SortFunc(all, func(a, b Range) int { return cmp.Compare(a.From, b.From) })
-	merged := all[:1]
-	for _, next := range all[1:] {
+	sorted := append(slices.Clone(rs), r)
+	slices.SortFunc(sorted, func(a, b Range) int { return cmp.Compare(a.From, b.From) })
+	merged := sorted[:1]
+	for _, next := range sorted[1:] {
 		if last := &merged[len(merged)-1]; next.From <= last.To {
 			last.To = max(last.To, next.To)
 			continue

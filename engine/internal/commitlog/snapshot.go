@@ -37,8 +37,8 @@ func (l *Log) Snapshot() Snapshot {
 		RetiredFiles:    l.retired.files.Load(),
 		FailedReads:     l.failedReads.Load(),
 	}
-	if l.blocks != nil {
-		s.DirectBlockBytes, s.DirectSmallBytes = l.blocks.ReadBytes()
+	if l.blockCache != nil {
+		s.DirectBlockBytes, s.DirectSmallBytes = l.blockCache.ReadBytes()
 	}
 	return s
 }

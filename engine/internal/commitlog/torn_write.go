@@ -14,7 +14,8 @@ var errTorn = errors.New("the record is incomplete: a disk sector of its topic o
 // Torn returns an error if a power failure left an otherwise valid record partly written. Records
 // that are known to be durable are not checked. end is the file position just past the record.
 func (h *History) Torn(rec *message.Record, end int64) error {
-	if !h.covers(rec.PhysicalOffset+int64(rec.Size), rec.StoreTimestamp) && torn(rec, end) {
+	durable := h.isDurable(rec.PhysicalOffset+int64(rec.Size), rec.StoreTimestamp)
+	if !durable && isTorn(rec, end) {
 		return errTorn
 	}
 	return nil
@@ -23,23 +24,26 @@ func (h *History) Torn(rec *message.Record, end int64) error {
 // sectorBytes is the size of the blocks that a disk writes atomically.
 const sectorBytes = 512
 
-// torn reports whether a disk sector of a record's topic or properties was never written, which
+// isTorn reports whether a disk sector of a record's topic or properties was never written, which
 // shows as zeros. The body checksum does not cover those fields, so it cannot detect this. end is
 // the file position just past the record.
-func torn(rec *message.Record, end int64) bool {
+func isTorn(rec *message.Record, end int64) bool {
 	const lengthBytes = 2 // the field between the topic and the properties
 	propertiesPos := end - int64(len(rec.Properties))
 	topicPos := propertiesPos - lengthBytes - int64(len(rec.Topic))
-	if emptySector(rec.Topic, topicPos) {
+	if hasZeroSector(rec.Topic, topicPos) {
 		return true
 	}
-	// Padding may be zeros. Finding it is slower, so that check comes second.
-	return emptySector(rec.Properties, propertiesPos) && emptySector(rec.Properties.WithoutPadding(), propertiesPos)
+	if !hasZeroSector(rec.Properties, propertiesPos) {
+		return false
+	}
+	// The zeros may be only padding. Removing the padding is slow, so it is done last.
+	return hasZeroSector(rec.Properties.WithoutPadding(), propertiesPos)
 }
 
-// emptySector splits b at disk sector boundaries and reports whether any piece is all zeros. pos is
-// the file position at which b starts.
-func emptySector(b []byte, pos int64) bool {
+// hasZeroSector splits b at disk sector boundaries and reports whether any piece is all zeros. pos
+// is the file position at which b starts.
+func hasZeroSector(b []byte, pos int64) bool {
 	for len(b) > 0 {
 		n := min(sectorBytes-pos%sectorBytes, int64(len(b)))
 		if len(bytes.TrimLeft(b[:n], "\x00")) == 0 {

@@ -15,7 +15,7 @@ const lightProperties = message.PropertyLightQueues + "\x01%LMQ%a\x02" + message
 func tornWithLast(properties string, n int) bool {
 	rec := message.Record{Topic: []byte("t"), Properties: bytes.Clone([]byte(properties))}
 	clear(rec.Properties[len(properties)-n:])
-	return torn(&rec, int64(sectorBytes+n))
+	return isTorn(&rec, int64(sectorBytes+n))
 }
 
 // apache/rocketmq#8350
