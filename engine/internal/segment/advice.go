@@ -16,17 +16,19 @@ func (f *File) advise(a Advice, o *Options) {
 	o.Optional.Record("madvise "+string(a), err, "the kernel's default paging behaviour applies")
 }
 
-// adviseWriting applies the madvise advice for a file that is about to be written.
+// adviseWriting applies the madvise advice for a file that is about to be written: WriteAdvice if
+// it is set, and otherwise the general Advise option.
 func (f *File) adviseWriting(o *Options) {
 	if o.WriteAdvice == "" {
 		f.advise(o.Advise, o)
 		return
 	}
-	if f.writing.Swap(true) {
+	alreadyAdvised := f.writing.Swap(true)
+	if alreadyAdvised {
 		return
 	}
-	if o.WriteAdvice == AdviseHugePage && !o.eager() {
-		f.advise(AdviseRandom, o) // until the Window finds the writer fast enough
+	if o.WriteAdvice == AdviseHugePage && !o.preparesWholeFile() {
+		f.advise(AdviseRandom, o) // the Window turns on huge pages once the writer is fast enough
 	} else {
 		f.advise(o.WriteAdvice, o)
 	}

@@ -23,57 +23,57 @@ func CreateWith(path string, base int64, head []byte, o *Options) (*File, error)
 	if err := o.checkRoom(filepath.Dir(path)); err != nil {
 		return nil, fmt.Errorf("create log file %s: %w", path, err)
 	}
-	f, err := fsutil.CreateNew(path)
+	diskFile, err := fsutil.CreateNew(path)
 	if err != nil {
 		return nil, fmt.Errorf("create log file: %w", err)
 	}
-	fail := func(err error) (*File, error) {
-		if f.Named() {
+	removeAndFail := func(err error) (*File, error) {
+		if diskFile.Named() {
 			err = errors.Join(err, o.Disk.Remove(path))
 		}
 		return nil, err
 	}
 	file := newFile(path, base, o)
-	if err := publish(f, file, head); err != nil {
-		return fail(errors.Join(fmt.Errorf("create log file %s: %w", path, err), f.Close()))
+	if err := publish(diskFile, file, head); err != nil {
+		return removeAndFail(errors.Join(fmt.Errorf("create log file %s: %w", path, err), diskFile.Close()))
 	}
-	if err := file.attach(f.File); err != nil {
-		return fail(err)
+	if err := file.mapFile(diskFile.File); err != nil {
+		return removeAndFail(err)
 	}
-	file.name.pending.Store(o.SyncLater)
+	file.name.needsSync.Store(o.SyncLater)
 	file.adviseWriting(o)
 	if err := file.warm(o); err != nil {
 		file.Shutdown()
-		return fail(err)
+		return removeAndFail(err)
 	}
 	return file, nil
 }
 
 // publish allocates disk space for a new file, writes its initial bytes and links it into its
 // directory. It syncs the file and the directory unless Options.SyncLater is set.
-func publish(f *fsutil.NewFile, file *File, head []byte) error {
+func publish(diskFile *fsutil.NewFile, file *File, head []byte) error {
 	o := file.opt
 	// The length is set first, so that a crash leaves either an empty file or one of full length.
-	err := f.Truncate(o.FileBytes)
+	err := diskFile.Truncate(o.FileBytes)
 	if err == nil && o.Allocate != Sparse {
-		err = file.allocate(f.File, 0, 0)
+		err = file.allocate(diskFile.File, 0, 0)
 	}
 	if err != nil {
 		return fmt.Errorf("allocate %d bytes: %w", o.FileBytes, err)
 	}
-	if _, err := f.WriteAt(head, 0); err != nil {
+	if _, err := diskFile.WriteAt(head, 0); err != nil {
 		return fmt.Errorf("write the first %d bytes: %w", len(head), err)
 	}
 	if o.SyncLater {
-		return f.Publish()
+		return diskFile.Publish()
 	}
-	if err := o.Disk.SyncFile(f.File); err != nil {
+	if err := o.Disk.SyncFile(diskFile.File); err != nil {
 		return fmt.Errorf("sync: %w", err)
 	}
-	if err := f.Publish(); err != nil {
+	if err := diskFile.Publish(); err != nil {
 		return err
 	}
-	return o.Disk.SyncDir(filepath.Dir(f.Name()))
+	return o.Disk.SyncDir(filepath.Dir(diskFile.Name()))
 }
 
 // Open maps an existing file of o.FileBytes bytes. The file is treated as completely written and
@@ -86,9 +86,10 @@ func Open(path string, base int64, o *Options) (*File, error) {
 	return f, nil
 }
 
-// warm touches and locks the pages of a new file, as the options specify.
+// warm touches and locks the pages of a new file, as the options specify. If huge pages were
+// requested, it also records whether the kernel provided them.
 func (f *File) warm(o *Options) (err error) {
-	wantsHugePages := o.eager() && o.WriteAdvice == AdviseHugePage
+	wantsHugePages := o.preparesWholeFile() && o.WriteAdvice == AdviseHugePage
 	o.Optional.checkHugePages(wantsHugePages, f.size, func() (touched bool) {
 		touched, err = f.touchAndLock(o)
 		return touched
@@ -116,11 +117,11 @@ func (f *File) touchAndLock(o *Options) (touched bool, err error) {
 // and the next, would take more than 90% of memory. The check is needed because the kernel would
 // kill a privileged process rather than fail its mlock call.
 func (f *File) lock() error {
-	memory, limit := mmap.Memory()
-	lockable := memory / 10 * 9
-	if memory > 0 && 2*f.size > lockable {
+	memoryBytes, limitSource := mmap.Memory()
+	lockableBytes := memoryBytes / 10 * 9
+	if memoryBytes > 0 && 2*f.size > lockableBytes {
 		return fmt.Errorf("two files of %d bytes do not fit into the memory limit of %d bytes (%s); use smaller files",
-			f.size, memory, limit)
+			f.size, memoryBytes, limitSource)
 	}
 	return f.region.Lock(0, f.size)
 }

@@ -23,7 +23,8 @@ type Deadline struct {
 	timer   *time.Timer
 }
 
-// Done returns a channel that is closed when the append must stop waiting.
+// Done returns a channel that is closed when the append must stop waiting. Without a Context, the
+// first call starts the timeout. A nil Deadline returns a nil channel, which blocks forever.
 func (d *Deadline) Done() <-chan struct{} {
 	switch {
 	case d == nil:

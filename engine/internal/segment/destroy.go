@@ -26,17 +26,17 @@ func (f *File) Destroy(now time.Time, grace time.Duration) (done bool, err error
 	t := &f.teardown
 	t.requestDestroy(now, grace)
 
-	unlinked, _, err := f.act(destroyCaller)
+	unlinked, _, err := f.runTeardownStep(destroyCaller) // unlinks, unless an earlier call did
 	ownerReleased := f.releaseOwner()
 	pagesReplaced := false
 	if err == nil {
-		pagesReplaced, _, err = f.act(destroyCaller) // only if the grace period has expired
+		pagesReplaced, _, err = f.runTeardownStep(destroyCaller) // only if the grace period has expired
 	}
 	acted := unlinked || pagesReplaced
 	if acted && !ownerReleased { // otherwise the last Release schedules the teardown
 		f.scheduleTeardown()
 	}
-	if err == nil { // last, because freeing the space need not wait for the disk
+	if err == nil { // sync last, because freeing the space need not wait for the disk
 		if err := f.syncRemoval(); err != nil {
 			return false, err
 		}
@@ -49,32 +49,33 @@ func (f *File) Destroy(now time.Time, grace time.Duration) (done bool, err error
 	return false, err
 }
 
-// requestDestroy records a call of Destroy. The first one retires the file, and a later one notes
-// whether the grace period has expired.
+// requestDestroy records a call of Destroy. If the file has yet to be marked for unlinking, it
+// moves to the retired state. Otherwise it is marked overdue once the grace period has expired.
 func (t *teardown) requestDestroy(now time.Time, grace time.Duration) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	first := t.begin(now)
-	heldAfterShutdown := first && t.state == unnamed
+	firstCall := t.markDestroying(now)
+	heldAfterShutdown := firstCall && t.state == unnamed
 	if t.state == serving || heldAfterShutdown {
 		t.state = retired
-	} else if now.Sub(t.first.now) >= grace {
+	} else if now.Sub(t.firstCall.now) >= grace {
 		t.overdue = true
 	}
 }
 
 // releaseOwner releases the owner's reference, and reports whether this was the first call. With
 // Options.CallerFrees, it also unmaps and closes a file that has no readers.
-func (f *File) releaseOwner() (first bool) {
-	callerFrees := f.opt.CallerFrees && f.opt.Reaper != nil && !f.shrinks()
+func (f *File) releaseOwner() (firstCall bool) {
+	callerFrees := f.opt.CallerFrees && f.opt.Reaper != nil && !f.freesGradually()
 	if !callerFrees || !f.Available() {
 		return f.life.shutdown()
 	}
-	f.teardown.setFreeing(true)
-	first = f.life.shutdown()
+	f.teardown.setFreeing(true) // keeps shutdown from passing the file to the Reaper
+	firstCall = f.life.shutdown()
 	f.teardown.setFreeing(false)
-	f.opt.Reaper.bytes.Add(f.tearDown())
-	return first
+	freedBytes := f.tearDown()
+	f.opt.Reaper.freedBytes.Add(freedBytes)
+	return firstCall
 }
 
 func (t *teardown) setFreeing(freeing bool) {
@@ -89,20 +90,20 @@ func (t *teardown) setFreeing(freeing bool) {
 func (f *File) Withdraw(now time.Time, grace time.Duration) (held bool) {
 	t := &f.teardown
 	t.mu.Lock()
-	t.begin(now)
-	withinGrace := now.Sub(t.first.now) < grace
+	t.markDestroying(now)
+	withinGrace := now.Sub(t.firstCall.now) < grace
 	t.mu.Unlock()
 	f.life.shutdown()
 	return withinGrace && f.Held()
 }
 
-// begin records the start of the file's destruction and reports whether this is the first call. The
-// caller holds mu.
-func (t *teardown) begin(now time.Time) (first bool) {
+// markDestroying records the start of the file's destruction and reports whether this is the first
+// call. The caller holds mu.
+func (t *teardown) markDestroying(now time.Time) (first bool) {
 	if t.destroyed.Load() {
 		return false
 	}
-	t.first = &destroyCall{now: now, began: time.Now()}
+	t.firstCall = &destroyCall{now: now, began: time.Now()}
 	t.destroyed.Store(true)
 	return true
 }
@@ -112,7 +113,9 @@ func (t *teardown) begin(now time.Time) (first bool) {
 func (f *File) Shutdown() {
 	f.AdvanceModTime()
 	f.teardown.mu.Lock()
-	f.teardown.state = max(f.teardown.state, unnamed)
+	if f.teardown.state < unnamed {
+		f.teardown.state = unnamed // skips the unlink step
+	}
 	f.teardown.mu.Unlock()
 	ownerReleased := f.life.shutdown()
 	if !ownerReleased { // otherwise the last Release schedules the teardown
@@ -136,11 +139,11 @@ func (f *File) Waiting() bool {
 
 // perform executes one cleanup action on the file, such as deleting, unmapping or closing it. It
 // returns the number of disk bytes freed.
-func (f *File) perform(due action) (freed int64, err error) {
+func (f *File) perform(step action) (freedBytes int64, err error) {
 	start := time.Now()
 	phase := PhaseClose
 	var paused time.Duration
-	switch due {
+	switch step {
 	case removeName:
 		phase = PhaseUnlink
 		err = f.removeName()
@@ -154,15 +157,15 @@ func (f *File) perform(due action) (freed int64, err error) {
 		}
 	case closeFile:
 		paused, err = f.closeAndFree()
-		freed = f.size
+		freedBytes = f.size
 	case forget:
 		return f.size, nil
 	}
-	if due.byCaller() && err != nil {
-		return 0, err
+	if step.runsInDestroy() && err != nil {
+		return 0, err // Destroy will retry, so the phase is not reported yet
 	}
 	f.observe(phase, start, paused)
-	return freed, err
+	return freedBytes, err
 }
 
 // replacePages revokes the views of the file and replaces their pages with zeros.
@@ -177,32 +180,33 @@ func (f *File) replacePages() error {
 
 // closeAndFree closes the file's descriptors, which frees the blocks of a deleted file. It returns
 // the time spent in the pauses of a gradual truncation.
-func (f *File) closeAndFree() (paused time.Duration, err error) {
+func (f *File) closeAndFree() (pauseTime time.Duration, err error) {
 	file := f.file.Swap(nil)
 	if file != nil {
 		if err = file.Close(); err != nil {
 			err = fmt.Errorf("close %s: %w", f.Path(), err)
 		}
 	}
-	paused, shrinkErr := f.shrink()
+	pauseTime, shrinkErr := f.shrink()
 	f.opt.Reaper.countFreed(f)
-	return paused, errors.Join(err, shrinkErr)
+	return pauseTime, errors.Join(err, shrinkErr)
 }
 
-// removeName removes the file from the log's directory.
+// removeName unlinks the file. A file that will be freed gradually is opened first, and its removal
+// is synced at once. For other files, the caller must call syncRemoval.
 func (f *File) removeName() error {
 	f.openForShrink()
 	if err := f.opt.Disk.Remove(f.Path()); err != nil && !errors.Is(err, os.ErrNotExist) {
 		return fmt.Errorf("remove %s: %w", f.Path(), err)
 	}
 	f.unsyncedRemoval.Store(true)
-	if f.teardown.shrinking != nil {
+	if f.teardown.shrinkFile != nil {
 		return f.syncRemoval() // a crash must not bring back a truncated file
 	}
 	return nil
 }
 
-// syncRemoval makes the work of removeName durable, unless it is so already.
+// syncRemoval syncs the directory if the file has been unlinked and the unlink is not durable yet.
 func (f *File) syncRemoval() error {
 	if f.unsyncedRemoval.Load() {
 		if err := f.opt.Disk.SyncDir(filepath.Dir(f.Path())); err != nil {

@@ -27,12 +27,11 @@ func (f *File) ReadDirect(p []byte, pos int64) (n int, err error) {
 	if min(pos+int64(len(p)), f.size) > f.Settled() {
 		return 0, ErrStillWritten
 	}
-	err = f.whileMapped(func() error {
-		return f.checkDirect(pos, func() (err error) {
-			n, err = f.region.ReadDirect(f.Path(), p, pos)
-			return err
-		})
-	})
+	read := func() (err error) {
+		n, err = f.region.ReadDirect(f.Path(), p, pos)
+		return err
+	}
+	err = f.whileMapped(func() error { return f.checkDirect(pos, read) })
 	deleted := errors.Is(err, fs.ErrNotExist) || errors.Is(err, mmap.ErrReplaced)
 	if deleted && f.Destroying() {
 		return 0, fmt.Errorf("%w: %w", ErrClosed, err)
@@ -45,7 +44,6 @@ func (f *File) Gather(reads []mmap.Read) error {
 	if len(reads) == 0 {
 		return nil
 	}
-	return f.whileMapped(func() error {
-		return f.checkDirect(reads[0].Off, func() error { return f.region.Gather(f.Path(), reads) })
-	})
+	read := func() error { return f.region.Gather(f.Path(), reads) }
+	return f.whileMapped(func() error { return f.checkDirect(reads[0].Off, read) })
 }

@@ -55,42 +55,44 @@ func (f *File) freeBytes() int64 { return freeDiskBytes(filepath.Dir(f.Path())) 
 // MemoryLock. They include a margin for the queues and the index.
 func RoomForWholeFile(size int64) int64 { return size + size/8 }
 
-// checkRoom fails if a new file in dir would take all its blocks at once, and the disk has too few.
-// Even an allocation that fails holds the last blocks for a moment, which quarantines the queues.
+// checkRoom returns ENOSPC if new files are allocated whole and the disk of dir has no room for
+// one. Simply trying is not safe: a failing allocation fills the disk for a moment, and consume
+// queues that cannot write during that moment are quarantined.
 func (o *Options) checkRoom(dir string) error {
-	if !o.eager() {
+	if !o.preparesWholeFile() {
 		return nil
 	}
-	needed := RoomForWholeFile(o.FileBytes)
-	free := freeDiskBytes(dir)
-	if free < needed {
-		return fmt.Errorf("%w: %d bytes are free, %d are needed", syscall.ENOSPC, free, needed)
+	neededBytes := RoomForWholeFile(o.FileBytes)
+	freeBytes := freeDiskBytes(dir)
+	if freeBytes < neededBytes {
+		return fmt.Errorf("%w: %d bytes are free, %d are needed", syscall.ENOSPC, freeBytes, neededBytes)
 	}
 	return nil
 }
 
-// allocationEnd returns the position up to which blocks are allocated when the file must hold end
-// bytes.
-//
-// In Fallocate mode, a log reserves as much ahead as it has stored. On a large disk, every file but
-// the first is therefore allocated as a whole, and a small store does not take two large files.
+// allocationEnd returns the position up to which to allocate blocks when the file must hold end
+// bytes. It adds a reserve for later appends, limited to a share of the free disk space.
 func (f *File) allocationEnd(end int64) int64 {
-	var ahead int64
+	var aheadBytes int64
 	switch {
-	case f.opt.Allocate == Incremental:
-		ahead = min(end, maxAheadBytes)
-		if ahead > pageBytes {
-			ahead = min(ahead, f.freeBytes()/incrementShare)
+	case f.opt.Allocate == Incremental: // double the allocation, up to a limit
+		aheadBytes = min(end, maxAheadBytes)
+		if aheadBytes > pageBytes {
+			aheadBytes = min(aheadBytes, f.freeBytes()/incrementShare)
 		}
-	case f.opt.eager():
+	case f.opt.preparesWholeFile():
 		return f.size
-	case !f.ZeroFills(): // zeros are written in small increments, because an append waits for them
-		wanted := max(f.base+end, leastReserveBytes-end)
-		allowed := f.freeBytes() / logShare
-		unwritten := end - f.Wrote()
-		ahead = min(wanted, allowed-unwritten)
+	case f.ZeroFills(): // no reserve, because an append waits while the zeros are written
+	default:
+		// Reserve as much as the log has stored. A small store then stays small, and on a large
+		// disk every file but the first is allocated whole.
+		wantedBytes := max(f.base+end, leastReserveBytes-end)
+		allowedBytes := f.freeBytes() / logShare
+		unwrittenBytes := end - f.Wrote()
+		aheadBytes = min(wantedBytes, allowedBytes-unwrittenBytes)
 	}
-	return f.opt.roundUpToBlocks(max(end+ahead, end, 1))
+	reserveEnd := end + max(aheadBytes, 0)
+	return f.opt.roundUpToBlocks(max(reserveEnd, 1)) // at least one block
 }
 
 // ZeroFills reports whether Allocate writes zeros instead of calling fallocate. It does if the file
@@ -110,7 +112,8 @@ func (f *File) Allocate(pos, end int64) error {
 // Allocated reports whether the next n bytes can be appended without a call of Allocate.
 func (f *File) Allocated(n int64) bool { return f.wrote.Load()+n <= f.allocated.Load() }
 
-// allocate is Allocate for a given descriptor.
+// allocate allocates disk blocks for [pos, end) through the given descriptor. It uses fallocate if
+// possible, and otherwise writes zeros; see ZeroFills.
 func (f *File) allocate(file *os.File, pos, end int64) error {
 	if f.gapTooLarge(file, pos) {
 		f.zeroFills.Store(true)
@@ -118,12 +121,13 @@ func (f *File) allocate(file *os.File, pos, end int64) error {
 	if err := f.fallocate(file, end); err != nil {
 		return err
 	}
-	if !f.ZeroFills() {
+	if !f.ZeroFills() { // fallocate has done the work
 		return nil
 	}
-	return f.extend(file, end, func(to int64) error {
+	writeAt := func(p []byte, at int64) error { return f.opt.Disk.WriteAt(file, p, at) }
+	return f.extendAllocation(file, end, func(to int64) error {
 		from := max(pos, f.allocated.Load())
-		return writeZeros(from, to, func(p []byte, at int64) error { return f.opt.Disk.WriteAt(file, p, at) })
+		return writeZeros(from, to, writeAt)
 	})
 }
 
@@ -133,8 +137,9 @@ func (f *File) gapTooLarge(file *os.File, pos int64) bool {
 	if f.opt.Allocate != Incremental || pos-f.allocated.Load() <= maxAheadBytes {
 		return false
 	}
-	occupied, err := fsutil.AllocatedBytes(file)
-	return err == nil && pos-occupied > f.freeBytes()/gapShare
+	occupiedBytes, err := fsutil.AllocatedBytes(file)
+	holeBytes := pos - occupiedBytes
+	return err == nil && holeBytes > f.freeBytes()/gapShare
 }
 
 // zeros is never modified.
@@ -151,58 +156,61 @@ func writeZeros(from, to int64, write func(p []byte, at int64) error) error {
 	return nil
 }
 
-// fallocate reserves blocks for at least end bytes without writing them, unless ZeroFills is or
-// becomes true.
+// fallocate reserves blocks for at least the first end bytes without writing them. If the file
+// system does not support the call, fallocate switches the file to ZeroFills and returns nil. It
+// does nothing for a file that is already in that mode.
 func (f *File) fallocate(file *os.File, end int64) error {
 	if f.ZeroFills() {
 		return nil
 	}
 	o := f.opt
-	err := f.extend(file, end, func(to int64) error { return o.Disk.Fallocate(file, to) })
+	err := f.extendAllocation(file, end, func(to int64) error { return o.Disk.Fallocate(file, to) })
 	creating := end == 0
 	if o.Allocate == Fallocate && creating {
 		o.Optional.checkReserved(file, f.allocated.Load(), err)
 	}
-	if !errors.Is(err, errors.ErrUnsupported) {
-		return err
+	if errors.Is(err, errors.ErrUnsupported) {
+		o.Optional.Record("fallocate", err, "files are filled with zeros as they grow")
+		f.zeroFills.Store(true)
+		return nil
 	}
-	o.Optional.Record("fallocate", err, "files are filled with zeros as they grow")
-	f.zeroFills.Store(true)
-	return nil
+	return err
 }
 
-// extend calls allocateTo for end bytes and a reserve, or without the reserve if the disk is full.
-func (f *File) extend(file *os.File, end int64, allocateTo func(int64) error) error {
+// extendAllocation calls allocateTo to allocate the first end bytes plus a reserve, and records the
+// new allocated position. If the disk is full, it tries again without the reserve.
+func (f *File) extendAllocation(file *os.File, end int64, allocateTo func(int64) error) error {
 	// Check first, because allocating would extend a truncated file and hide the loss.
 	if err := f.checkLength(file); err != nil {
 		return err
 	}
-	to := f.allocationEnd(end)
-	err := allocateTo(to)
-	least := f.opt.roundUpToBlocks(end)
-	canAskForLess := 0 < least && least < to
+	targetEnd := f.allocationEnd(end)
+	err := allocateTo(targetEnd)
+	minEnd := f.opt.roundUpToBlocks(end)
+	canAskForLess := 0 < minEnd && minEnd < targetEnd
 	if fsutil.IsDiskFull(err) && canAskForLess {
-		to = least
-		err = allocateTo(to)
+		targetEnd = minEnd
+		err = allocateTo(targetEnd)
 	}
 	if err != nil {
-		return fmt.Errorf("allocate blocks of %s up to byte %d: %w", f.Path(), to, err)
+		return fmt.Errorf("allocate blocks of %s up to byte %d: %w", f.Path(), targetEnd, err)
 	}
-	f.allocated.Store(to) // may undo a concurrent call that got further, which only repeats it
+	// A concurrent call may have allocated more. Lowering its position only repeats some work.
+	f.allocated.Store(targetEnd)
 	return nil
 }
 
-// allocateAhead reserves more blocks for a log file if the writer has used half of its reserve. It
-// reports whether the next file is due. It may run concurrently with an append.
-func (f *File) allocateAhead() (due bool, err error) {
+// allocateAhead reserves more blocks for a log file whose reserve is running low. It reports
+// whether it is time to create the next file. It may run concurrently with an append.
+func (f *File) allocateAhead() (nextFileDue bool, err error) {
 	allocated, wrote := f.allocated.Load(), f.Wrote()
-	unused := allocated - wrote
+	reserveBytes := allocated - wrote
 	logBytes := f.base + wrote
-	needsMore := allocated < f.size && unused <= logBytes
-	if needsMore && 2*unused <= f.freeBytes()/logShare {
-		err = f.whileMapped(func() error {
-			return f.withFile(func(file *os.File) error { return f.fallocate(file, max(allocated, wrote)) })
-		})
+	// The reserve is low if it exceeds neither the log's size nor half its share of the free space.
+	needsMore := allocated < f.size && reserveBytes <= logBytes
+	if needsMore && 2*reserveBytes <= f.freeBytes()/logShare {
+		growReserve := func(file *os.File) error { return f.fallocate(file, max(allocated, wrote)) }
+		err = f.whileMapped(func() error { return f.withFile(growReserve) })
 	}
 	fullyAllocated := f.allocated.Load() == f.size
 	halfZeroFilled := f.ZeroFills() && 2*wrote >= f.size
@@ -233,15 +241,16 @@ func (o *Options) roundUpToBlocks(end int64) int64 {
 // system cannot punch holes. It must not run concurrently with an append.
 func (f *File) Trim() error {
 	from := min(alignUp(f.Wrote(), pageBytes), f.size)
-	alreadyTrimmed := f.trimmed == from && f.allocated.Load() <= from
+	alreadyTrimmed := f.trimmedFrom == from && f.allocated.Load() <= from
 	if f.opt.Allocate != Incremental || from == f.size || alreadyTrimmed {
 		return nil
 	}
 	err := f.withFile(func(file *os.File) error { return f.opt.Disk.PunchHole(file, from, f.size-from) })
-	if err != nil && !errors.Is(err, errors.ErrUnsupported) && !fsutil.IsDiskFull(err) {
+	cannotPunch := errors.Is(err, errors.ErrUnsupported) || fsutil.IsDiskFull(err)
+	if err != nil && !cannotPunch {
 		return fmt.Errorf("free the blocks of %s after byte %d: %w", f.Path(), from, err)
 	}
-	f.trimmed = from
+	f.trimmedFrom = from
 	f.allocated.Store(min(f.allocated.Load(), from))
 	return nil
 }

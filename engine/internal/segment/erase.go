@@ -15,33 +15,32 @@ import (
 const zeroProbeBytes = 1 << 20
 
 // Erase durably zeroes the file from byte pos to its end, so that leftover data is never mistaken
-// for records. It does nothing if that range already appears to be zero. To decide, it checks the
-// whole range if the parameter "all" is true, and otherwise only the first zeroProbeBytes. It must
-// not run concurrently with other methods.
-func (f *File) Erase(pos int64, all bool, o *Options) error {
+// for records. It does nothing if the first zeroProbeBytes of the range are already zero or, with
+// checkAll, if the whole range is. It must not run concurrently with other methods.
+func (f *File) Erase(pos int64, checkAll bool, o *Options) error {
 	if pos >= f.size {
 		return nil
 	}
-	limit := f.size
-	if !all {
-		limit = min(pos+zeroProbeBytes, f.size)
+	checkEnd := f.size
+	if !checkAll {
+		checkEnd = min(pos+zeroProbeBytes, f.size)
 	}
 	if err := f.ensureOpen(); err != nil {
 		return err
 	}
-	stale, err := f.hasNonzero(pos, limit)
-	if err != nil || !stale {
+	hasStaleData, err := f.hasNonzero(pos, checkEnd)
+	if err != nil || !hasStaleData {
 		return err
 	}
 	f.changed.Store(true)
 	// Overwrite the partial page, then free the blocks of the whole pages after it.
-	edge := min(alignUp(pos, pageBytes), f.size)
-	if edge > pos {
-		if err := f.Write(zeros[:edge-pos], pos); err != nil {
+	pageBoundary := min(alignUp(pos, pageBytes), f.size)
+	if pageBoundary > pos {
+		if err := f.Write(zeros[:pageBoundary-pos], pos); err != nil {
 			return fmt.Errorf("erase %s from byte %d: %w", f.Path(), pos, err)
 		}
 	}
-	if err := f.eraseWhole(edge, o); err != nil {
+	if err := f.eraseWholePages(pageBoundary, o); err != nil {
 		return fmt.Errorf("erase %s from byte %d: %w", f.Path(), pos, err)
 	}
 	if err := f.withFile(func(*os.File) error { return asSyncError(f.region.SyncData(pos, f.size-pos)) }); err != nil {
@@ -55,35 +54,37 @@ func (f *File) Erase(pos int64, all bool, o *Options) error {
 // buffers. Only the appending goroutine may call it.
 func (f *File) EraseUnpublished(n int64) error {
 	pos := f.wrote.Load()
-	edge := min(nextPage(pos), pos+n)
-	if err := f.overwriteNonzero(pos, edge); err != nil {
+	// Erase the partial first page separately, so that the other writes are page-aligned.
+	firstPageEnd := min(nextPage(pos), pos+n)
+	if err := f.overwriteNonzero(pos, firstPageEnd); err != nil {
 		return err
 	}
-	return f.overwriteNonzero(edge, pos+n)
+	return f.overwriteNonzero(firstPageEnd, pos+n)
 }
 
-// eraseWhole zeroes the file from the given page-aligned position to its end, by punching a hole if
-// possible. Otherwise it overwrites only the pages that hold data, which needs no new blocks.
-func (f *File) eraseWhole(edge int64, o *Options) error {
-	if edge == f.size {
+// eraseWholePages zeroes the file from the given page-aligned position to its end, by punching a
+// hole if possible. Otherwise it overwrites only the pages that hold data, which needs no new
+// blocks.
+func (f *File) eraseWholePages(from int64, o *Options) error {
+	if from == f.size {
 		return nil
 	}
 	if o.Allocate != Sparse {
-		f.allocated.Store(min(f.allocated.Load(), edge))
+		f.allocated.Store(min(f.allocated.Load(), from))
 	}
-	err := f.withFile(func(file *os.File) error { return o.Disk.PunchHole(file, edge, f.size-edge) })
-	if !errors.Is(err, errors.ErrUnsupported) && !fsutil.IsDiskFull(err) {
-		return err
+	err := f.withFile(func(file *os.File) error { return o.Disk.PunchHole(file, from, f.size-from) })
+	if errors.Is(err, errors.ErrUnsupported) || fsutil.IsDiskFull(err) {
+		o.Optional.Record("punch hole", err, "stale data is overwritten with zeros")
+		return f.overwriteNonzero(from, f.size)
 	}
-	o.Optional.Record("punch hole", err, "stale data is overwritten with zeros")
-	return f.overwriteNonzero(edge, f.size)
+	return err
 }
 
 // hasNonzero reports whether [pos, limit) holds a byte that is not zero.
 func (f *File) hasNonzero(pos, limit int64) (bool, error) {
-	found := errors.New("stale data")
-	err := f.eachNonzero(pos, limit, func(int64, int) error { return found })
-	if err == found {
+	errFound := errors.New("stale data") // stops the iteration at the first nonzero page
+	err := f.eachNonzeroPage(pos, limit, func(int64, int) error { return errFound })
+	if err == errFound {
 		return true, nil
 	}
 	return false, err
@@ -91,21 +92,21 @@ func (f *File) hasNonzero(pos, limit int64) (bool, error) {
 
 // overwriteNonzero writes zeros to those pages of [pos, limit) that hold data.
 func (f *File) overwriteNonzero(pos, limit int64) error {
-	return f.eachNonzero(pos, limit, func(at int64, n int) error { return f.Write(zeros[:n], at) })
+	return f.eachNonzeroPage(pos, limit, func(at int64, n int) error { return f.Write(zeros[:n], at) })
 }
 
-// eachNonzero calls do for each page of [pos, limit) that is not all zeros, until do fails.
-func (f *File) eachNonzero(pos, limit int64, do func(at int64, n int) error) (err error) {
-	stored, err := f.DataExtents(pos, limit)
+// eachNonzeroPage calls do for each page of [pos, limit) that is not all zeros, until do fails.
+func (f *File) eachNonzeroPage(pos, limit int64, do func(at int64, n int) error) (err error) {
+	extents, err := f.DataExtents(pos, limit)
 	if err != nil {
 		return err
 	}
 	defer mmap.Recover(&err, mmap.GuardFaults())
-	var ahead ReadAhead
-	for _, e := range stored {
-		for at := e.From; at < e.To; at += pageBytes {
-			page := f.data[at:min(at+pageBytes, e.To)]
-			ahead.Load(f, at, int64(len(page)), e.To)
+	var readAhead ReadAhead
+	for _, extent := range extents {
+		for at := extent.From; at < extent.To; at += pageBytes {
+			page := f.data[at:min(at+pageBytes, extent.To)]
+			readAhead.Load(f, at, int64(len(page)), extent.To)
 			if bytes.Equal(page, zeros[:len(page)]) {
 				continue
 			}
@@ -123,32 +124,34 @@ type Extent struct{ From, To int64 }
 // DataExtents returns the parts of the range [pos, limit) that may contain data, in ascending
 // order. It omits holes and blocks that were never written. Call it before reading the file,
 // because the kernel also reports unwritten pages as data once they are cached.
-func (f *File) DataExtents(pos, limit int64) (parts []Extent, err error) {
+func (f *File) DataExtents(pos, limit int64) (extents []Extent, err error) {
 	if err := f.ensureOpen(); err != nil {
 		return nil, err
 	}
 	for pos < limit {
-		from, err := f.NextData(pos)
+		dataStart, err := f.NextData(pos)
 		if err != nil {
 			return nil, err
 		}
-		if from >= limit {
+		if dataStart >= limit {
 			break
 		}
+		var holeStart int64
 		err = f.withFile(func(file *os.File) (err error) {
-			pos, err = f.opt.Disk.NextHole(file, from, f.size)
+			holeStart, err = f.opt.Disk.NextHole(file, dataStart, f.size)
 			return err
 		})
 		if err != nil {
 			return nil, err
 		}
-		if pos <= from {
+		if holeStart <= dataStart {
 			return nil, fmt.Errorf("segment: the file system reports both data and a hole in %s at byte %d",
-				f.Path(), from)
+				f.Path(), dataStart)
 		}
-		parts = append(parts, Extent{from, min(pos, limit)})
+		extents = append(extents, Extent{dataStart, min(holeStart, limit)})
+		pos = holeStart
 	}
-	return parts, nil
+	return extents, nil
 }
 
 // NextData returns the first position at or after pos that may contain data, or the file size if

@@ -47,19 +47,19 @@ type File struct {
 	file     atomic.Pointer[os.File] // nil before opening and after closeDescriptor
 	reopenMu sync.Mutex              // held while withFile has the file open temporarily
 
-	stage   *stage          // nil if appends write directly to the mapping
-	unnamed *fsutil.NewFile // placeholder for a missing file, once opened; changed only by recovery
+	stage       *stage          // nil if appends write directly to the mapping
+	placeholder *fsutil.NewFile // stands in for a missing file, once opened; changed only by recovery
 
 	name nameState
 	life lifetime
 
 	seenResident []atomic.Bool // see ProbablyResident
 
-	// allocated is the file position up to which disk blocks are allocated. trimmed is the position
-	// from which Trim last freed blocks. Only the appending goroutine uses these two fields, except
-	// that a Prealloc raises allocated.
-	allocated atomic.Int64
-	trimmed   int64
+	// allocated is the file position up to which disk blocks are allocated. trimmedFrom is the
+	// position from which Trim last freed blocks. Only the appending goroutine uses these two
+	// fields, except that a Prealloc raises allocated.
+	allocated   atomic.Int64
+	trimmedFrom int64
 
 	wrote     atomic.Int64 // written by the appender only
 	committed atomic.Int64 // written by Commit only; unused without transient buffers
@@ -191,7 +191,7 @@ func (f *File) Seal() {
 // View returns a view of [pos, pos+n) that holds a reference to the file until it is released. It
 // fails if the range extends past the read position, or the file is closed or cannot be opened.
 func (f *File) View(pos, n int64) (View, error) {
-	if err := f.readable(pos, n); err != nil {
+	if err := f.checkReadable(pos, n); err != nil {
 		return View{}, err
 	}
 	if !f.life.hold() {
@@ -215,8 +215,8 @@ func (f *File) PrefetchLines(pos, n int64) {
 	}
 }
 
-// readable returns an error if [pos, pos+n) does not lie before the read position.
-func (f *File) readable(pos, n int64) error {
+// checkReadable returns an error unless [pos, pos+n) lies before the read position.
+func (f *File) checkReadable(pos, n int64) error {
 	end := f.ReadPosition()
 	negative := pos < 0 || n < 0
 	if negative || n > end || pos > end-n {

@@ -16,10 +16,12 @@ func (f *File) CheckLength() error {
 	return f.withFile(f.checkLength)
 }
 
-// checkLength is CheckLength for a given descriptor, whose position it changes.
+// checkLength returns ErrTruncated if file is shorter than f.size. It moves the descriptor's
+// offset.
 //
-// Note: fstat would also query the modification time. Since Linux 6.13, the next write then gets an
-// exact time, which changes the inode. On ext4 without a journal, every sync would write it too.
+// It uses lseek because fstat also queries the modification time. Since Linux 6.13, such a query
+// makes the next write update the inode. On ext4 without a journal, every sync would then write the
+// inode too.
 func (f *File) checkLength(file *os.File) error {
 	length, err := file.Seek(0, io.SeekEnd)
 	if err != nil {
@@ -36,21 +38,22 @@ func (f *File) checkLength(file *os.File) error {
 // while its descriptor is still open. Only the appender may call it.
 func (f *File) RestoreLength() error { return f.withFileAs(os.O_RDWR|os.O_CREATE, f.lengthen) }
 
-// lengthen gives a truncated file its full length. It first removes a partial entry, which could
-// look valid once it is padded with zeros. In a file that was loaded short, nothing may ever
-// overwrite that entry, so its removal is synced.
+// lengthen extends a truncated file to its full length. It first removes a partial entry at the
+// end, which could look valid once it is padded with zeros.
 func (f *File) lengthen(file *os.File) error {
 	info, err := file.Stat()
 	if err != nil || info.Size() >= f.size {
 		return err
 	}
-	f.name.pending.Store(true)
+	f.name.needsSync.Store(true)
 	f.allocated.Store(0)
-	partialEntry := info.Size() % max(f.opt.EntryBytes, 1)
-	if err := file.Truncate(info.Size() - partialEntry); err != nil {
+	partialEntryBytes := info.Size() % max(f.opt.EntryBytes, 1)
+	if err := file.Truncate(info.Size() - partialEntryBytes); err != nil {
 		return err
 	}
 	if f.short.Load() {
+		// The file was already short when it was loaded. The partial entry may never be
+		// overwritten, so its removal must be durable.
 		if err := f.opt.Disk.SyncFile(file); err != nil {
 			return asSyncError(err)
 		}
@@ -58,6 +61,6 @@ func (f *File) lengthen(file *os.File) error {
 	if err := file.Truncate(f.size); err != nil {
 		return err
 	}
-	f.short.Store(false) // only now, because a reader may be opening the file
+	f.short.Store(false) // cleared last, because a reader may be opening the file
 	return nil
 }

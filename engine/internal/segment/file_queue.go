@@ -21,8 +21,8 @@ type Queue struct {
 
 	files atomic.Pointer[[]*File] // replaced as a whole under mu
 	mu    sync.Mutex
-	// unfinished is the path of an empty last file, left by a crash while it was being created.
-	unfinished string // guarded by mu
+	// unfinishedPath is the path of an empty last file, left by a crash while it was being created.
+	unfinishedPath string // guarded by mu
 
 	logger *slog.Logger // immutable
 }
@@ -116,36 +116,39 @@ func (q *Queue) Add(f *File) {
 
 // removeUnfinished deletes the empty last file that LoadQueue found, if any. The caller holds mu.
 func (q *Queue) removeUnfinished() error {
-	if q.unfinished == "" {
+	if q.unfinishedPath == "" {
 		return nil
 	}
-	q.logger.Warn("removing an empty last log file, left by a crash while it was being created", "file", q.unfinished)
-	if err := errors.Join(q.opt.Disk.Remove(q.unfinished), q.opt.Disk.SyncDir(q.dir)); err != nil {
+	q.logger.Warn("removing an empty last log file, left by a crash while it was being created",
+		"file", q.unfinishedPath)
+	if err := errors.Join(q.opt.Disk.Remove(q.unfinishedPath), q.opt.Disk.SyncDir(q.dir)); err != nil {
 		return fmt.Errorf("remove empty last log file: %w", err)
 	}
-	q.unfinished = ""
+	q.unfinishedPath = ""
 	return nil
 }
 
 // Create creates the file that starts at the log offset base and appends it to the queue.
 func (q *Queue) Create(base int64) (*File, error) { return q.create(base, Create) }
 
-// create finishes the last file, makes the next one with the given function, and adds it.
-func (q *Queue) create(base int64, create func(string, int64, *Options) (*File, error)) (*File, error) {
-	if last := q.Last(); last != nil {
-		if err := last.SyncName(); err != nil {
+// create makes the file that starts at the log offset base with createFile, and adds it to the
+// queue. It first makes the previous file's name durable, so that a crash leaves no gap.
+func (q *Queue) create(base int64, createFile func(string, int64, *Options) (*File, error)) (*File, error) {
+	if lastFile := q.Last(); lastFile != nil {
+		if err := lastFile.SyncName(); err != nil {
 			return nil, err
 		}
-		if last.Opened() { // do not wait for its sync, because recovery fills many files before that
-			last.closeDescriptor()
+		// Close the descriptor before the data is synced: recovery fills many files between syncs.
+		if lastFile.Opened() {
+			lastFile.closeDescriptor()
 		}
 	}
-	f, err := create(filepath.Join(q.dir, FileName(base)), base, q.opt)
+	f, err := createFile(filepath.Join(q.dir, FileName(base)), base, q.opt)
 	if err != nil {
 		return nil, err
 	}
 	f.shareDir(q.dir)
-	f.name.first = len(q.Files()) == 0
+	f.name.firstInQueue = len(q.Files()) == 0
 	q.Add(f)
 	return f, nil
 }
@@ -169,33 +172,34 @@ func (q *Queue) Truncate(end int64) error {
 	if err := q.removeUnfinished(); err != nil {
 		return err
 	}
-	keep, err := destroyAfter(q.Files(), end)
+	keptFiles, err := destroyAfter(q.Files(), end)
 	if err != nil {
 		return err
 	}
-	for _, f := range keep {
+	for _, f := range keptFiles {
 		if err := f.recoverTo(min(end-f.base, f.size)); err != nil {
 			return err
 		}
 	}
-	if n := len(keep); n > 0 {
-		if err := keep[n-1].reopenDescriptor(); err != nil {
+	if n := len(keptFiles); n > 0 {
+		if err := keptFiles[n-1].reopenDescriptor(); err != nil {
 			return err
 		}
 	}
-	q.files.Store(&keep)
+	q.files.Store(&keptFiles)
 	return nil
 }
 
-// destroyAfter deletes the files past the log offset end, newest first, and returns the others.
-func destroyAfter(files []*File, end int64) (keep []*File, err error) {
+// destroyAfter deletes the files that start after the log offset end, newest first, and returns the
+// remaining files. It also drops the placeholder of a missing file that starts exactly at end.
+func destroyAfter(files []*File, end int64) (keptFiles []*File, err error) {
 	for len(files) > 0 {
-		last := files[len(files)-1]
-		emptyPlaceholder := last.missing && last.base == end
-		if last.base <= end && !emptyPlaceholder {
+		lastFile := files[len(files)-1]
+		emptyPlaceholder := lastFile.missing && lastFile.base == end
+		if lastFile.base <= end && !emptyPlaceholder {
 			break
 		}
-		if _, err := last.Destroy(time.Now(), 0); err != nil {
+		if _, err := lastFile.Destroy(time.Now(), 0); err != nil {
 			return nil, err
 		}
 		files = files[:len(files)-1]
@@ -203,7 +207,8 @@ func destroyAfter(files []*File, end int64) (keep []*File, err error) {
 	return files, nil
 }
 
-// recoverTo makes the file exist at its full length, with data up to byte pos.
+// recoverTo sets the file's positions to pos. It also creates the file on disk if it is missing,
+// and extends it if it is too short.
 func (f *File) recoverTo(pos int64) error {
 	if f.missing {
 		if err := f.publishPlaceholder(); err != nil {
@@ -224,16 +229,16 @@ func (f *File) recoverTo(pos int64) error {
 func (q *Queue) Limit(end int64) {
 	q.mu.Lock()
 	defer q.mu.Unlock()
-	var keep []*File
+	var keptFiles []*File
 	for _, f := range q.Files() {
 		if f.base > end {
 			f.Shutdown()
 			continue
 		}
 		f.setPositions(min(end-f.base, f.size))
-		keep = append(keep, f)
+		keptFiles = append(keptFiles, f)
 	}
-	q.files.Store(&keep)
+	q.files.Store(&keptFiles)
 }
 
 // MarkUnsynced marks the data from the given log offset onward as not durable, so that the next

@@ -23,15 +23,15 @@ import (
 // middle of the log get placeholders; see File.Missing.
 func LoadQueue(dir string, o *Options, logger *slog.Logger) (*Queue, error) {
 	q := NewQueue(dir, o, logger)
-	found, err := list(dir, logger)
+	entries, err := listLogFiles(dir, logger)
 	if err != nil && !errors.Is(err, os.ErrNotExist) {
 		return nil, fmt.Errorf("open log directory: %w", err)
 	}
-	if n := len(found); n > 0 && found[n-1].size == 0 {
-		q.unfinished = found[n-1].path
-		found = found[:n-1]
+	if n := len(entries); n > 0 && entries[n-1].size == 0 {
+		q.unfinishedPath = entries[n-1].path
+		entries = entries[:n-1]
 	}
-	files, err := q.filesFor(found)
+	files, err := q.filesFor(entries)
 	if err != nil {
 		return nil, err
 	}
@@ -44,26 +44,26 @@ func LoadQueue(dir string, o *Options, logger *slog.Logger) (*Queue, error) {
 	return q, nil
 }
 
-// filesFor checks the sizes and names of the files found in the directory. It returns them
-// unopened, with placeholders for those that are missing between them.
-func (q *Queue) filesFor(found []entry) ([]*File, error) {
+// filesFor checks the sizes and offsets of the directory entries, and returns an unopened File for
+// each. Gaps between the entries are filled with placeholders.
+func (q *Queue) filesFor(entries []entry) ([]*File, error) {
 	o := q.opt
-	files := make([]*File, 0, len(found))
-	for _, e := range found {
+	files := make([]*File, 0, len(entries))
+	for _, e := range entries {
 		acceptedShort := o.Lazy && e.size < o.FileBytes
 		if e.size != o.FileBytes && !acceptedShort {
-			return nil, wrongSize(e.path, e.size, o.FileBytes)
+			return nil, wrongSizeError(e.path, e.size, o.FileBytes)
 		}
 		if n := len(files); n > 0 {
-			missing, err := q.placeholders(files[n-1].End(), e.base)
+			placeholders, err := q.placeholders(files[n-1].End(), e.base)
 			if err != nil {
 				return nil, err
 			}
-			files = append(files, missing...)
+			files = append(files, placeholders...)
 		}
 		f := existingFile(e.path, e.base, o)
 		f.shareDir(q.dir)
-		f.name.first = len(files) == 0
+		f.name.firstInQueue = len(files) == 0
 		if acceptedShort {
 			f.short.Store(true)
 			q.logger.Warn("file is shorter than the configured size and may have been truncated; "+
@@ -105,7 +105,7 @@ func openAll(files []*File) error {
 			}
 			return err
 		}
-		if i < len(files)-1 {
+		if i < len(files)-1 { // only the last file is appended to
 			f.closeDescriptor()
 		}
 	}
@@ -119,14 +119,14 @@ type entry struct {
 	size int64
 }
 
-// list returns the log files of dir in ascending order of offset.
-func list(dir string, logger *slog.Logger) ([]entry, error) {
-	names, err := fsutil.ReadDir(dir)
+// listLogFiles returns the log files of dir in ascending order of offset.
+func listLogFiles(dir string, logger *slog.Logger) ([]entry, error) {
+	dirEntries, err := fsutil.ReadDir(dir)
 	if err != nil {
 		return nil, fmt.Errorf("list log directory: %w", err)
 	}
-	var found []entry
-	for _, e := range names { // sorted by name, and therefore by offset
+	var logFiles []entry
+	for _, e := range dirEntries { // sorted by name, and therefore by offset
 		path := filepath.Join(dir, e.Name())
 		base, ok := ParseFileName(e.Name())
 		if !ok || !e.Type().IsRegular() {
@@ -140,13 +140,13 @@ func list(dir string, logger *slog.Logger) ([]entry, error) {
 		if err != nil {
 			return nil, fmt.Errorf("list log directory: %w", err)
 		}
-		found = append(found, entry{path: path, base: base, size: info.Size()})
+		logFiles = append(logFiles, entry{path: path, base: base, size: info.Size()})
 	}
-	return found, nil
+	return logFiles, nil
 }
 
-// wrongSize returns the error for a file that does not have the size of the others.
-func wrongSize(path string, size, want int64) error {
+// wrongSizeError returns the error for a file that does not have the size of the others.
+func wrongSizeError(path string, size, want int64) error {
 	remedy := "truncate it to that size"
 	if size < want {
 		remedy = "extend it with zeros to that size and set the option onCorruption to skip"

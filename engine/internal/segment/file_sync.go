@@ -10,10 +10,10 @@ import (
 
 // Sync makes the data before the read position durable and returns the number of bytes newly
 // synced. The flushed position advances only on success; see WritesLost. Calls must not overlap.
-func (f *File) Sync(path SyncPath) (int64, error) { return f.SyncBefore(f.size, path) }
+func (f *File) Sync(method SyncPath) (int64, error) { return f.SyncBefore(f.size, method) }
 
-// SyncBefore is like Sync, but leaves out the data from byte pos on.
-func (f *File) SyncBefore(pos int64, path SyncPath) (int64, error) {
+// SyncBefore is like Sync, but syncs only the data before byte pos.
+func (f *File) SyncBefore(pos int64, method SyncPath) (int64, error) {
 	from, to := f.flushed.Load(), min(pos, f.ReadPosition())
 	if from >= to {
 		return 0, nil
@@ -25,11 +25,11 @@ func (f *File) SyncBefore(pos int64, path SyncPath) (int64, error) {
 	if err := f.ensureOpen(); err != nil {
 		return 0, err
 	}
-	if err := f.syncRange(from, to, path); err != nil {
-		return 0, fmt.Errorf("sync (%s) bytes [%d, %d) of %s: %w", path, from, to, f.Path(), err)
+	if err := f.syncRange(from, to, method); err != nil {
+		return 0, fmt.Errorf("sync (%s) bytes [%d, %d) of %s: %w", method, from, to, f.Path(), err)
 	}
 	f.setFlushed(to)
-	if to == f.size {
+	if to == f.size { // the file is full and durable
 		f.endWriting()
 		f.closeDescriptor()
 	}
@@ -37,8 +37,8 @@ func (f *File) SyncBefore(pos int64, path SyncPath) (int64, error) {
 }
 
 // syncRange makes the bytes [from, to) of an open file durable, together with its name.
-func (f *File) syncRange(from, to int64, path SyncPath) (err error) {
-	if path == SyncMsync {
+func (f *File) syncRange(from, to int64, method SyncPath) (err error) {
+	if method == SyncMsync {
 		err = asSyncError(f.region.Sync(from, to-from))
 	} else {
 		err = f.withFile(func(*os.File) error { return asSyncError(f.region.SyncData(from, to-from)) })
@@ -80,7 +80,8 @@ func (f *File) syncTo(pos int64, sync func(r mmap.Region, off, n int64) error) e
 	return nil
 }
 
-// setFlushed records that the file was synced up to byte pos.
+// setFlushed records that the file was synced up to byte pos. If the whole file is now synced, it
+// also advances the modification time.
 func (f *File) setFlushed(pos int64) {
 	f.changed.Store(true)
 	if pos == f.size {

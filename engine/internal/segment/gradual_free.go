@@ -23,54 +23,61 @@ const (
 	shrinkPause = 2
 )
 
-// pieceBytes returns how much of size to free in one call, given the least bytes per second.
-func pieceBytes(size int64, leastRate float64) int64 {
-	return int64(min(max(shrinkBytes, leastRate/piecesPerSecond), float64(size)))
+// pieceBytes returns how many bytes the next truncation should free. A piece has shrinkBytes, or
+// more if minBytesPerSecond would otherwise need more than piecesPerSecond truncations.
+func pieceBytes(remainingBytes int64, minBytesPerSecond float64) int64 {
+	wantedBytes := max(shrinkBytes, minBytesPerSecond/piecesPerSecond)
+	return int64(min(wantedBytes, float64(remainingBytes)))
 }
 
-// pauseAfter returns the pause after freeing a piece of the given size, which took the time cost.
-func pauseAfter(piece int64, cost time.Duration, leastRate float64) time.Duration {
-	allowed := float64(piece) / leastRate * float64(time.Second)
-	spare := allowed - float64(cost)
-	return time.Duration(min(max(spare, 0), float64(shrinkPause*cost)))
+// pauseAfter returns how long to pause after a truncation that freed freedBytes in the time
+// elapsed. The pause is shrinkPause times elapsed, or shorter if needed to maintain
+// minBytesPerSecond.
+func pauseAfter(freedBytes int64, elapsed time.Duration, minBytesPerSecond float64) time.Duration {
+	budgetNs := float64(freedBytes) / minBytesPerSecond * float64(time.Second)
+	spareNs := max(budgetNs-float64(elapsed), 0)
+	maxPauseNs := float64(shrinkPause * elapsed)
+	return time.Duration(min(spareNs, maxPauseNs))
 }
 
-// shrinks reports whether f is to be freed gradually.
-func (f *File) shrinks() bool {
+// freesGradually reports whether f is to be freed gradually.
+func (f *File) freesGradually() bool {
 	return f.opt.Reaper != nil && f.opt.Reaper.opt.Gradual && f.size > mostFreedAtOnce
 }
 
-// openForShrink opens a file that is about to be unlinked, if it is to be freed gradually. If that
-// fails, the file is freed at once.
+// openForShrink opens the descriptor through which shrink will truncate the file after the unlink.
+// It applies only to files that are freed gradually. If the open fails, the file is freed all at
+// once.
 func (f *File) openForShrink() {
 	t := &f.teardown
-	if f.shrinks() && f.Opened() && t.shrinking == nil {
-		t.shrinking, _ = fsutil.OpenFile(f.Path(), os.O_RDWR)
+	if f.freesGradually() && f.Opened() && t.shrinkFile == nil {
+		t.shrinkFile, _ = fsutil.OpenFile(f.Path(), os.O_RDWR)
 	}
 }
 
 // shrink frees the blocks of a file that is no longer mapped, and closes the descriptor from
 // openForShrink. It never truncates a file that still has a name, such as a hard link or the target
 // of a symbolic link. It returns the time spent in pauses.
-func (f *File) shrink() (paused time.Duration, err error) {
+func (f *File) shrink() (pauseTime time.Duration, err error) {
 	t := &f.teardown
-	file := t.shrinking
+	file := t.shrinkFile
 	if file == nil {
 		return 0, nil
 	}
-	t.shrinking = nil
+	t.shrinkFile = nil
 	info, err := file.Stat()
 	unlinked := err == nil && info.Sys().(*syscall.Stat_t).Nlink == 0
 	if unlinked {
-		paused = f.truncateGradually(file)
+		pauseTime = f.truncateGradually(file)
 	}
-	return paused, file.Close()
+	return pauseTime, file.Close()
 }
 
 // truncateGradually truncates file piece by piece, and returns the time spent in pauses. It stops
-// early if there is no time or a call fails. Closing the file then frees the rest.
-func (f *File) truncateGradually(file *os.File) (paused time.Duration) {
-	var owed time.Duration // the sum of all pauses, so that a late timer shortens the next ones
+// early if the Reaper wants the space at once or a truncation fails. Closing the file then frees
+// the rest.
+func (f *File) truncateGradually(file *os.File) (actualPause time.Duration) {
+	var plannedPause time.Duration // a running total, so that oversleeping shortens later pauses
 	for size := f.size; size > 0; {
 		rate := f.opt.Reaper.rateFor(f)
 		if math.IsInf(rate, 1) {
@@ -83,28 +90,31 @@ func (f *File) truncateGradually(file *os.File) (paused time.Duration) {
 			break
 		}
 		end := time.Now()
-		owed += pauseAfter(piece, end.Sub(start), rate)
-		if owed > paused {
-			time.Sleep(owed - paused)
-			paused += time.Since(end)
+		plannedPause += pauseAfter(piece, end.Sub(start), rate)
+		if plannedPause > actualPause {
+			time.Sleep(plannedPause - actualPause)
+			actualPause += time.Since(end)
 		}
 	}
-	return paused
+	return actualPause
 }
 
-// rateFor returns the least bytes per second at which f must be freed. That is infinite after
-// Hurry, and unless Step is working on f.
+// rateFor returns the minimum rate, in bytes per second, at which f must be freed. Only the file
+// that Step is working on may be freed slowly. For other files, and after Hurry, the rate is
+// infinite.
 func (r *Reaper) rateFor(f *File) float64 {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	if r.hurried || len(r.queue) == 0 || r.queue[0] != f {
+	inProgress := len(r.queue) > 0 && r.queue[0] == f
+	if r.hurried || !inProgress {
 		return math.Inf(1)
 	}
 	return r.leastRate
 }
 
-// SetLeastRate sets the speed, in bytes per second, below which pauses must not slow the freeing of
-// files. It may be infinite, and applies from the next piece on.
+// SetLeastRate sets the minimum rate, in bytes per second, at which files are freed gradually.
+// Pauses are shortened to maintain it. The rate may be infinite, and applies from the next piece
+// on.
 func (r *Reaper) SetLeastRate(rate float64) {
 	r.mu.Lock()
 	defer r.mu.Unlock()

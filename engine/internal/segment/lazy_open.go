@@ -20,7 +20,7 @@ import (
 // is treated as completely written and flushed.
 func existingFile(path string, base int64, o *Options) *File {
 	f := newFile(path, base, o)
-	f.name.pending.Store(o.SyncLater && o.Unclean)
+	f.name.needsSync.Store(o.SyncLater && o.Unclean)
 	f.setPositions(f.size)
 	return f
 }
@@ -38,7 +38,7 @@ func (f *File) EnsureOpen() error {
 		return ErrClosed
 	}
 	defer f.life.release()
-	return f.firstUse()
+	return f.openOnce()
 }
 
 // ensureOpen is like EnsureOpen, for a caller that holds a reference or has exclusive access.
@@ -46,11 +46,11 @@ func (f *File) ensureOpen() error {
 	if f.opened.Load() {
 		return nil
 	}
-	return f.firstUse()
+	return f.openOnce()
 }
 
-// firstUse opens and maps the file, unless another goroutine has just done so.
-func (f *File) firstUse() error {
+// openOnce opens and maps the file, unless another goroutine has just done so.
+func (f *File) openOnce() error {
 	f.teardown.mu.Lock()
 	defer f.teardown.mu.Unlock()
 	switch {
@@ -82,7 +82,7 @@ func (f *File) open() error {
 			return errors.Join(fmt.Errorf("extend a log file to its full length: %w", err), file.Close())
 		}
 	}
-	if err := f.attach(file); err != nil {
+	if err := f.mapFile(file); err != nil {
 		return err
 	}
 	if f.Full() {
@@ -96,8 +96,8 @@ func (f *File) open() error {
 	return nil
 }
 
-// attach maps an open file of full length. It takes ownership of the descriptor, even on failure.
-func (f *File) attach(file *os.File) error {
+// mapFile maps an open file of full length. It takes ownership of the descriptor, even on failure.
+func (f *File) mapFile(file *os.File) error {
 	region, err := f.opt.Mapper.Map(file, f.size, mmap.ReadWrite)
 	if err != nil {
 		return errors.Join(fmt.Errorf("map %s (%d bytes): %w", f.Path(), f.size, err), file.Close())

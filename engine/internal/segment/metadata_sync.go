@@ -11,11 +11,11 @@ import (
 
 // nameState tracks the deferred metadata sync of a file created with Options.SyncLater.
 type nameState struct {
-	pending atomic.Bool // the blocks, length and name are not durable yet
-	first   bool        // immutable; the file's directory may be new and unsynced too
+	needsSync    atomic.Bool // the blocks, length and name are not durable yet
+	firstInQueue bool        // immutable; the file's directory may be new and unsynced too
 
-	mu   sync.Mutex            // held during the syncs
-	lost atomic.Pointer[error] // first failed fsync; stored under mu before pending is cleared
+	mu      sync.Mutex            // held during the syncs
+	syncErr atomic.Pointer[error] // first failed fsync; stored under mu before needsSync is cleared
 }
 
 // SyncName performs the metadata sync that Options.SyncLater deferred when the file was created. It
@@ -31,17 +31,18 @@ func (f *File) SyncName() error {
 	return nil
 }
 
-// NameSynced reports whether SyncName has nothing to do.
-func (f *File) NameSynced() bool { return !f.name.pending.Load() }
+// NameSynced reports whether the file's blocks, length and directory entry are durable.
+func (f *File) NameSynced() bool { return !f.name.needsSync.Load() }
 
-// syncName is like SyncName, but returns ErrClosed for a closed file.
+// syncName syncs the file and its directory, if Options.SyncLater deferred those syncs. It returns
+// ErrClosed for a closed file.
 func (f *File) syncName() error {
-	if !f.name.pending.Load() {
+	if !f.name.needsSync.Load() {
 		return nil
 	}
 	f.name.mu.Lock()
 	defer f.name.mu.Unlock()
-	if !f.name.pending.Load() {
+	if !f.name.needsSync.Load() {
 		return nil
 	}
 	if !f.life.hold() {
@@ -53,7 +54,7 @@ func (f *File) syncName() error {
 	}
 	if err := f.withFile(func(file *os.File) error { return asSyncError(f.opt.Disk.SyncFile(file)) }); err != nil {
 		if WritesLost(err) {
-			f.name.lost.CompareAndSwap(nil, &err)
+			f.name.syncErr.CompareAndSwap(nil, &err) // later data syncs must fail too
 		}
 		return err
 	}
@@ -63,17 +64,18 @@ func (f *File) syncName() error {
 		}
 		return err
 	}
-	f.name.pending.Store(false)
+	f.name.needsSync.Store(false)
 	return nil
 }
 
-// syncDirectories syncs the file's directory and, if that may be new too, its parent.
+// syncDirectories syncs the file's directory. For the first file of a queue, the directory may
+// itself be new, so its parent is synced too.
 func (f *File) syncDirectories() error {
 	dir := filepath.Dir(f.Path())
 	if err := f.opt.syncDir(dir); err != nil {
 		return err
 	}
-	if f.name.first {
+	if f.name.firstInQueue {
 		return f.opt.syncDir(filepath.Dir(dir))
 	}
 	return nil
@@ -86,8 +88,8 @@ func (f *File) endSync() error {
 	if err := f.syncName(); err != nil {
 		return err
 	}
-	if lost := f.name.lost.Load(); lost != nil {
-		return fmt.Errorf("an earlier sync of the file's metadata failed: %w", *lost)
+	if earlierErr := f.name.syncErr.Load(); earlierErr != nil {
+		return fmt.Errorf("an earlier sync of the file's metadata failed: %w", *earlierErr)
 	}
 	return nil
 }

@@ -26,12 +26,12 @@ func (f *File) openPlaceholder() error {
 	if err != nil {
 		return fmt.Errorf("create an empty file in place of the missing %s: %w", f.Path(), err)
 	}
-	f.unnamed = file
+	f.placeholder = file
 	if err := file.Truncate(f.size); err != nil {
 		err = fmt.Errorf("create an empty file in place of the missing %s: %w", f.Path(), err)
 		return errors.Join(err, file.Close())
 	}
-	return f.attach(file.File)
+	return f.mapFile(file.File)
 }
 
 // publishPlaceholder durably creates a missing log file on disk, by linking the empty file that has
@@ -39,15 +39,15 @@ func (f *File) openPlaceholder() error {
 func (f *File) publishPlaceholder() error {
 	err := f.ensureOpen()
 	if err == nil {
-		err = f.unnamed.Publish()
+		err = f.placeholder.Publish()
 	}
 	if err == nil {
-		err = errors.Join(f.opt.Disk.SyncFile(f.unnamed.File), f.opt.Disk.SyncDir(filepath.Dir(f.Path())))
+		err = errors.Join(f.opt.Disk.SyncFile(f.placeholder.File), f.opt.Disk.SyncDir(filepath.Dir(f.Path())))
 	}
 	if err != nil {
 		return fmt.Errorf("replace the missing log file %s with an empty one: %w", f.Path(), err)
 	}
 	f.missing = false
-	f.unnamed = nil
+	f.placeholder = nil
 	return nil
 }

@@ -1,8 +1,8 @@
 package segment
 
-// AdvanceModTime makes the changes to the file visible to backup programs; see fsutil.ModTimes. It
-// does nothing unless the file was synced or written with a system call since the last call. It
-// runs by itself when appends have filled the file and are durable, and at Shutdown.
+// AdvanceModTime advances the file's modification time, so that backup programs notice a change;
+// see fsutil.ModTimes. It acts only if the file was synced, or written with a system call, since
+// the last call. Shutdown and the final sync of a full file call it automatically.
 func (f *File) AdvanceModTime() {
 	changed := f.changed.Swap(false)
 	if changed && f.opt.ModTimes != nil && !f.Destroying() {

@@ -96,7 +96,8 @@ type Options struct {
 	Prefetch bool
 	// WriteAdvice is the madvise hint for a file that is being written. If set, it overrides the
 	// Advise field. Once the file is full and durable, the kernel's default applies. AdviseHugePage
-	// takes effect only while a Window finds the writer fast enough, unless the files are eager.
+	// takes effect only while a Window finds the writer fast enough, unless WarmUp or MemoryLock is
+	// set.
 	WriteAdvice Advice
 	// SyncLater defers syncing the metadata of a new file or directory until the file's first Sync,
 	// so that the writer does not wait for the disk. Use it for files that can be rebuilt.
@@ -132,6 +133,6 @@ type Options struct {
 	DirectReads *waits.Counter
 }
 
-// eager reports whether all pages of a file are prepared when it is created, whatever the write
-// rate.
-func (o *Options) eager() bool { return o.WarmUp || o.MemoryLock }
+// preparesWholeFile reports whether all pages of a file are prepared when it is created, whatever
+// the write rate.
+func (o *Options) preparesWholeFile() bool { return o.WarmUp || o.MemoryLock }

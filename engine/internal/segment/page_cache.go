@@ -24,17 +24,17 @@ func (f *File) Resident(pos, n int64) (resident bool, err error) {
 	return resident, err
 }
 
-// ProbablyResident reports whether the data around byte pos was in the page cache at some time
-// since the file was opened or evicted. It makes no system call once it has returned true for that
-// range. If the system cannot tell, it returns true.
+// ProbablyResident reports whether the range of ResidencyBytes that contains pos has been seen in
+// the page cache. A true result is remembered until Evict, which saves further system calls. If the
+// check fails, the range counts as resident.
 func (f *File) ProbablyResident(pos int64) bool {
-	seen := &f.seenResident[pos/ResidencyBytes]
-	if !seen.Load() {
-		first := alignDown(pos, ResidencyBytes)
-		resident, err := f.Resident(first, min(ResidencyBytes, f.ReadPosition()-first))
-		seen.Store(resident || err != nil)
+	seenResident := &f.seenResident[pos/ResidencyBytes]
+	if !seenResident.Load() {
+		rangeStart := alignDown(pos, ResidencyBytes)
+		resident, err := f.Resident(rangeStart, min(ResidencyBytes, f.ReadPosition()-rangeStart))
+		seenResident.Store(resident || err != nil)
 	}
-	return seen.Load()
+	return seenResident.Load()
 }
 
 // ResidencyBytes is the size of the ranges for which ProbablyResident remembers its answer.
@@ -42,9 +42,8 @@ const ResidencyBytes = 2 << 20
 
 // StartWriteback starts writing [pos, pos+n) to the disk without waiting for it.
 func (f *File) StartWriteback(pos, n int64) error {
-	return f.whileMapped(func() error {
-		return f.withFile(func(*os.File) error { return f.region.StartWriteback(pos, n) })
-	})
+	startWriteback := func(*os.File) error { return f.region.StartWriteback(pos, n) }
+	return f.whileMapped(func() error { return f.withFile(startWriteback) })
 }
 
 // Drop removes the pages of [pos, pos+n) from the page cache, except those that are dirty or
@@ -59,7 +58,8 @@ func (f *File) Drop(pos, n int64) error {
 	})
 }
 
-// whileMapped calls do while it holds a reference to the open file.
+// whileMapped maps the file if necessary, and keeps it mapped while do runs. It returns ErrClosed
+// if the file has been shut down.
 func (f *File) whileMapped(do func() error) error {
 	if !f.life.hold() {
 		return ErrClosed

@@ -24,9 +24,10 @@ type pageSize struct {
 	bypassTo   atomic.Int64 // see Window.Bypass
 }
 
-// choose selects the size for a write rate, and reports whether it has changed.
+// choose selects huge or small pages for the write rate, and reports whether the choice has
+// changed. Separate thresholds for switching on and off keep the choice stable.
 func (p *pageSize) choose(rate *writeRate) (changed bool) {
-	if rate.slow() {
+	if rate.slow() { // a slow writer uses pwrite for the remaining huge pages; see Window.Bypass
 		p.bypassTo.Store(p.hugeTo)
 	} else {
 		p.bypassTo.Store(0)
@@ -47,50 +48,50 @@ func (p *pageSize) choose(rate *writeRate) (changed bool) {
 // use.
 func (w *Window) HugePages() bool { return w.pages.hugeNow.Load() }
 
-// Bypass reports whether size bytes at the given log offset should be written with pwrite instead
-// of through the mapping. That is so if the writer is slow, but still within the huge pages that
-// were made while it was fast. A store through the mapping would make every flush write a whole
-// huge page, whereas the file system knows which blocks a pwrite has changed.
+// Bypass reports whether size bytes at a log offset should be written with pwrite instead of
+// through the mapping. It returns true for a writer that has slowed down but is still within huge
+// pages. Writing through the mapping would make every flush write a whole huge page, whereas pwrite
+// dirties only the changed blocks.
 //
-// A pwrite into a huge page is too slow for a burst, which Step notices only after a stride or two,
-// so Bypass measures the rate itself. It never blocks. Only the writer may call it, once per write.
+// pwrite is too slow for a burst, and Step notices a burst late, so Bypass measures the write rate
+// itself. It never blocks. Only the writer may call it, once per write.
 func (w *Window) Bypass(offset, size int64) bool {
 	if offset >= w.pages.bypassTo.Load() {
 		return false
 	}
-	w.bypassed.observe(w.bypassed.offset+size, time.Now())
-	return w.bypassed.slow()
+	w.bypassRate.observe(w.bypassRate.offset+size, time.Now())
+	return w.bypassRate.slow()
 }
 
-// advise applies the advice for writing to the file being written and the next one. It reports
-// whether they get small pages because the writer is too slow for huge ones.
-func (w *Window) advise(tail *File) (small bool) {
+// advise chooses the page size, and applies the madvise advice for writing to tail and the next
+// file. It returns true if huge pages are configured but the writer is too slow for them.
+func (w *Window) advise(tail *File) (smallPages bool) {
 	o := w.queue.opt
-	adaptive := o.WriteAdvice == AdviseHugePage && !o.eager()
-	if adaptive {
+	sizeFollowsRate := o.WriteAdvice == AdviseHugePage && !o.preparesWholeFile()
+	if sizeFollowsRate {
 		changed := w.pages.choose(&w.writer)
 		if changed {
-			w.advised = 0 // advise all files again
+			w.advisedTo = 0 // advise all files again
 		}
 	}
-	w.eachFile(max(w.advised, tail.base), math.MaxInt64, func(f *File, _, _ int64) {
+	w.eachFile(max(w.advisedTo, tail.base), math.MaxInt64, func(f *File, _, _ int64) {
 		f.adviseWriting(o)
-		if adaptive {
+		if sizeFollowsRate {
 			f.advisePages(w.pages.huge)
 		}
-		w.advised = f.End()
+		w.advisedTo = f.End()
 	})
-	return adaptive && !w.pages.huge
+	return sizeFollowsRate && !w.pages.huge
 }
 
-// requestSmall brings small pages into the page cache, up to a log offset. Read-ahead is off,
-// because it could allocate huge pages too. An explicit request allocates only small, clean ones,
-// and costs less than one fault per page.
-func (w *Window) requestSmall(to int64) {
-	w.eachFile(max(w.requested, w.ahead), to, func(f *File, pos, n int64) {
-		for at, piece := range w.pieces(f, pos, n) {
-			f.Request(at, at+piece)
+// requestSmallPages brings the pages ahead of the writer into the page cache, up to endOffset. It
+// replaces the kernel's read-ahead, which is off because it could allocate huge pages. An explicit
+// request allocates only small, clean pages, and is cheaper than a fault for each.
+func (w *Window) requestSmallPages(endOffset int64) {
+	w.eachFile(max(w.requestedTo, w.populatedTo), endOffset, func(f *File, pos, n int64) {
+		for piecePos, pieceLen := range w.pieces(f, pos, n) {
+			f.Request(piecePos, piecePos+pieceLen)
 		}
-		w.requested = f.base + pos + n
+		w.requestedTo = f.base + pos + n
 	})
 }

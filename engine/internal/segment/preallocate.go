@@ -18,7 +18,7 @@ var ErrPreallocStopped = errors.New("segment: preallocation is stopped")
 // this delay, Prealloc.Take returns the previous error immediately.
 const retryAfter = 100 * time.Millisecond
 
-// noFile is the value of Prealloc.want while no file is requested.
+// noFile is the value of Prealloc.wantedBase while no file is requested.
 const noFile = -1
 
 // Prealloc is the background service that creates the next file of a queue while the current one is
@@ -30,57 +30,59 @@ type Prealloc struct {
 	inline bool
 	wake   func()
 
-	mu      sync.Mutex
-	want    int64         // guarded by mu; log offset of the file to create, or noFile
-	partial *File         // guarded by mu; the file before want, until the next one is due
-	ready   *File         // guarded by mu; created and not yet taken
-	failed  error         // guarded by mu; error of the last attempt
-	freed   int64         // guarded by mu; Reaper.FreedFiles before the last attempt
-	retryAt time.Time     // guarded by mu; earliest time of the next attempt
-	rolled  []*File       // guarded by mu; full files still to be unlocked
-	change  chan struct{} // guarded by mu; closed and replaced when ready or failed changes
-	stopped bool          // guarded by mu
+	mu             sync.Mutex
+	wantedBase     int64         // guarded by mu; log offset of the file to create, or noFile
+	growingTail    *File         // guarded by mu; the current file, until the next is due
+	readyFile      *File         // guarded by mu; created and not yet taken
+	createErr      error         // guarded by mu; error of the last attempt
+	freedAtAttempt int64         // guarded by mu; Reaper.FreedFiles before the last attempt
+	retryAt        time.Time     // guarded by mu; earliest time of the next attempt
+	filesToUnlock  []*File       // guarded by mu; full files still to be unlocked
+	attemptDone    chan struct{} // guarded by mu; closed and replaced by wakeWaiters
+	stopped        bool          // guarded by mu
 }
 
 // NewPrealloc returns a Prealloc that creates log files in dir. It calls the wake function when
 // there is background work for Step. If inline is true, files are created on demand instead and
 // wake is never called.
 func NewPrealloc(dir string, o *Options, inline bool, wake func()) *Prealloc {
-	return &Prealloc{dir: dir, opt: o, inline: inline, wake: wake, want: noFile, change: make(chan struct{})}
+	return &Prealloc{dir: dir, opt: o, inline: inline, wake: wake, wantedBase: noFile, attemptDone: make(chan struct{})}
 }
 
 // Name implements service.Service.
 func (p *Prealloc) Name() string { return "prealloc" }
 
-// Step creates the requested file, if any, and unlocks the pages of files that have become full. It
-// returns the number of files created or unlocked.
+// Step reserves more blocks for the current file, unlocks the pages of files that have become full,
+// and creates the next file if it is due. It returns the number of files unlocked or created.
 func (p *Prealloc) Step(now time.Time) (int, error) {
 	if err := p.allocateAhead(); err != nil {
 		return 0, err
 	}
 	p.mu.Lock()
-	rolled := p.rolled
-	p.rolled = nil
-	base := p.want
-	due := p.needsFile() && !p.stopped && !now.Before(p.retryAt)
+	fullFiles := p.filesToUnlock
+	p.filesToUnlock = nil
+	base := p.wantedBase
+	shouldCreate := p.needsFile() && !p.stopped && !now.Before(p.retryAt)
 	p.mu.Unlock()
-	for _, f := range rolled {
+	for _, f := range fullFiles {
 		f.unlock(p.opt)
 	}
-	if !due {
-		return len(rolled), nil
+	if !shouldCreate {
+		return len(fullFiles), nil
 	}
-	created, err := p.createNext(base, now)
-	return len(rolled) + created, err
+	createdFiles, err := p.createNext(base, now)
+	return len(fullFiles) + createdFiles, err
 }
 
 // needsFile reports whether a requested file is due and not yet created. The caller holds mu.
-func (p *Prealloc) needsFile() bool { return p.want != noFile && p.partial == nil && p.ready == nil }
+func (p *Prealloc) needsFile() bool {
+	return p.wantedBase != noFile && p.growingTail == nil && p.readyFile == nil
+}
 
-// createNext creates the file at the log offset base, and passes it or the error to Take. It
-// returns the number of files that have become ready, which is 0 or 1.
-func (p *Prealloc) createNext(base int64, now time.Time) (created int, err error) {
-	freed := p.opt.Reaper.FreedFiles()
+// createNext creates the file at the log offset base, stores the result for Take, and wakes the
+// waiting appender. It returns 1 if a file has become ready, and otherwise 0.
+func (p *Prealloc) createNext(base int64, now time.Time) (createdFiles int, err error) {
+	freedFiles := p.opt.Reaper.FreedFiles()
 	file, err := Create(filepath.Join(p.dir, FileName(base)), base, p.opt)
 
 	p.mu.Lock()
@@ -91,10 +93,10 @@ func (p *Prealloc) createNext(base int64, now time.Time) (created int, err error
 		}
 		return 0, err
 	}
-	p.ready = file
-	p.failed = err
-	p.freed = freed
-	p.announce()
+	p.readyFile = file
+	p.createErr = err
+	p.freedAtAttempt = freedFiles
+	p.wakeWaiters()
 	if err != nil {
 		p.retryAt = now.Add(retryAfter)
 		return 0, err
@@ -102,51 +104,52 @@ func (p *Prealloc) createNext(base int64, now time.Time) (created int, err error
 	return 1, nil
 }
 
-// allocateAhead keeps the blocks of a partly allocated file ahead of its writer.
+// allocateAhead reserves more blocks for the file that is being written, as long as the creation of
+// the next file is postponed. It ends the postponement once the next file is due.
 func (p *Prealloc) allocateAhead() error {
 	p.mu.Lock()
-	f := p.partial
+	f := p.growingTail
 	p.mu.Unlock()
 	if f == nil {
 		return nil
 	}
-	due, err := f.allocateAhead()
+	nextFileDue, err := f.allocateAhead()
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	if due && !f.justBegun() && p.partial == f {
-		p.partial = nil
+	if nextFileDue && !f.justBegun() && p.growingTail == f {
+		p.growingTail = nil
 	}
 	return err
 }
 
-// justBegun reports whether the writer is in the first stride of a file that has many. A log of
-// limited size deletes its oldest file then, which would wait for the syncs that create the next
-// one.
+// justBegun reports whether the log has just rolled over to f: the file is large, and the writer is
+// still in its first stride. The next file is not created during that time, because its syncs would
+// delay the deletion of the oldest file, which often follows a roll.
 func (f *File) justBegun() bool {
 	const manyStrides = 8
 	return f.base > 0 && f.size >= manyStrides*StrideBytes && f.Wrote() < StrideBytes
 }
 
-// announce wakes all goroutines waiting in Take. The caller holds mu.
-func (p *Prealloc) announce() {
-	close(p.change)
-	p.change = make(chan struct{})
+// wakeWaiters wakes all goroutines waiting in Take. The caller holds mu.
+func (p *Prealloc) wakeWaiters() {
+	close(p.attemptDone)
+	p.attemptDone = make(chan struct{})
 }
 
-// RequestAfter starts creating the file after tail in the background, for a later Take. If tail is
-// nil, that is the first file. The next file waits while tail has just been begun or is only partly
-// allocated, so Step must be called as tail grows.
+// RequestAfter asks the background service to create the file after tail, or the first file if tail
+// is nil. The creation is postponed while tail.justBegun is true or tail is only partly allocated,
+// so Step must be called as tail grows.
 func (p *Prealloc) RequestAfter(tail *File) {
 	if p.inline {
 		return
 	}
 	p.mu.Lock()
-	p.want = 0
-	p.partial = nil
+	p.wantedBase = 0
+	p.growingTail = nil
 	if tail != nil {
-		p.want = tail.End()
+		p.wantedBase = tail.End()
 		if tail.allocated.Load() < tail.size || tail.justBegun() {
-			p.partial = tail
+			p.growingTail = tail
 		}
 	}
 	p.mu.Unlock()
@@ -157,37 +160,41 @@ func (p *Prealloc) RequestAfter(tail *File) {
 func (p *Prealloc) Idle() bool {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	return !p.needsFile() || p.failed != nil
+	return !p.needsFile() || p.createErr != nil
 }
 
-// peek returns the file that the next Take will return, or nil if it has not been created yet.
-func (p *Prealloc) peek() *File {
+// peekReady returns the file that the next Take will return, or nil if it has not been created yet.
+func (p *Prealloc) peekReady() *File {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	return p.ready
+	return p.readyFile
 }
 
-// Reserved returns the disk space that tail, which may be nil, and the next file hold for appends.
-func (p *Prealloc) Reserved(tail *File) int64 { return tail.unusedBytes() + p.peek().unusedBytes() }
+// Reserved returns the bytes of disk space that are allocated but not yet written in tail and in
+// the next file. tail may be nil.
+func (p *Prealloc) Reserved(tail *File) int64 {
+	return tail.unusedBytes() + p.peekReady().unusedBytes()
+}
 
-// Take returns the file that starts at the log offset base. If the file cannot be created, Take
-// returns the error instead of waiting; a later call tries again.
+// Take returns the file that starts at the log offset base. It waits for the background service to
+// create the file or, in inline mode, creates the file itself. If the creation fails, Take returns
+// the error, and a later call tries again.
 func (p *Prealloc) Take(base int64, d *Deadline) (*File, error) {
 	if p.inline {
 		defer d.Waited(waits.NextFile, time.Now())
 		return Create(filepath.Join(p.dir, FileName(base)), base, p.opt)
 	}
-	asked := false
+	alreadyRequested := false
 	for {
-		file, change, err := p.takeOrRequest(base, asked)
+		file, attemptDone, err := p.takeOrRequest(base, alreadyRequested)
 		if file != nil || err != nil {
 			return file, err
 		}
-		asked = true
+		alreadyRequested = true
 		began := time.Now()
 		p.wake()
 		select {
-		case <-change:
+		case <-attemptDone:
 			d.Waited(waits.NextFile, began)
 		case <-d.Done():
 			d.Waited(waits.NextFile, began)
@@ -196,34 +203,36 @@ func (p *Prealloc) Take(base int64, d *Deadline) (*File, error) {
 	}
 }
 
-// takeOrRequest returns the file at the log offset base, or the error of a recent attempt to create
-// it. If there is neither, it requests an attempt and returns a channel that is closed after it.
-// asked says that the caller has requested one before, whose error then always counts as recent.
-func (p *Prealloc) takeOrRequest(base int64, asked bool) (file *File, change <-chan struct{}, err error) {
+// takeOrRequest returns one of three results: the file at the log offset base if it is ready, the
+// error of a recent attempt to create the file, or a channel that is closed after a new attempt. If
+// the caller has alreadyRequested an attempt, the last error always counts as recent.
+func (p *Prealloc) takeOrRequest(
+	base int64, alreadyRequested bool,
+) (file *File, attemptDone <-chan struct{}, err error) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if p.stopped {
 		return nil, nil, ErrPreallocStopped
 	}
-	if file := p.ready; file != nil {
+	if file := p.readyFile; file != nil {
 		if file.Base() != base {
 			return nil, nil, fmt.Errorf("segment: the preallocated file starts at log offset %d, expected %d",
 				file.Base(), base)
 		}
-		p.ready = nil
-		p.want = noFile
+		p.readyFile = nil
+		p.wantedBase = noFile
 		return file, nil, nil
 	}
-	p.want = base
-	p.partial = nil
-	recent := asked || time.Now().Before(p.retryAt)
-	spaceFreedSince := fsutil.IsDiskFull(p.failed) && p.opt.Reaper.FreedFiles() > p.freed
-	if p.failed != nil && recent && !spaceFreedSince {
-		return nil, nil, p.failed
+	p.wantedBase = base
+	p.growingTail = nil
+	attemptIsRecent := alreadyRequested || time.Now().Before(p.retryAt)
+	spaceFreedSince := fsutil.IsDiskFull(p.createErr) && p.opt.Reaper.FreedFiles() > p.freedAtAttempt
+	if p.createErr != nil && attemptIsRecent && !spaceFreedSince {
+		return nil, nil, p.createErr
 	}
-	p.failed = nil
+	p.createErr = nil
 	p.retryAt = time.Time{}
-	return nil, p.change, nil
+	return nil, p.attemptDone, nil
 }
 
 // Rolled tells the Prealloc that the log has moved on from the full file f. If the file is locked
@@ -237,7 +246,7 @@ func (p *Prealloc) Rolled(f *File) {
 		return
 	}
 	p.mu.Lock()
-	p.rolled = append(p.rolled, f)
+	p.filesToUnlock = append(p.filesToUnlock, f)
 	p.mu.Unlock()
 	p.wake()
 }
@@ -246,10 +255,10 @@ func (p *Prealloc) Rolled(f *File) {
 func (p *Prealloc) Stop() error {
 	p.mu.Lock()
 	p.stopped = true
-	p.partial = nil
-	ready := p.ready
-	p.ready = nil
-	p.announce()
+	p.growingTail = nil
+	ready := p.readyFile
+	p.readyFile = nil
+	p.wakeWaiters()
 	p.mu.Unlock()
 	if ready == nil {
 		return nil

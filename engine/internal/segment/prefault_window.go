@@ -26,7 +26,7 @@ const (
 // faults, and it chooses their size. Populated pages are dirty, so the kernel writes them to the
 // disk if the writer does not reach them soon. A slow writer therefore gets none.
 //
-//	        writer           ahead        writer+distance
+//	        writer        populatedTo     writer+sizeBytes
 //	─────────┼─────────────────┼────────────────┼──────
 //	 written │    populated    │   next strides   │
 type Window struct {
@@ -35,19 +35,19 @@ type Window struct {
 	writer writeRate
 	pages  pageSize
 
-	bypassed writeRate // belongs to the writer; see Bypass
+	bypassRate writeRate // belongs to the writer; see Bypass
 
-	distance int64 // how far ahead of the writer to populate
+	sizeBytes int64 // how far ahead of the writer to populate
 	// These are log offsets.
-	ahead     int64 // end of the populated strides
-	advised   int64 // end of the files that have the advice for writing
-	requested int64 // end of the small pages that have been requested
+	populatedTo int64 // end of the populated strides
+	advisedTo   int64 // end of the files that have the advice for writing
+	requestedTo int64 // end of the small pages that have been requested
 }
 
-// NewWindow returns a Window for a queue that is flushed at the given interval. It continues into
-// the file that p has ready.
-func NewWindow(queue *Queue, p *Prealloc, flushEvery time.Duration) *Window {
-	return &Window{queue: queue, next: p.peek, pages: pageSize{flushEvery: flushEvery}}
+// NewWindow returns a Window for a queue that is flushed at the given interval. Near the end of a
+// file, the window extends into the next file if prealloc has already created it.
+func NewWindow(queue *Queue, prealloc *Prealloc, flushEvery time.Duration) *Window {
+	return &Window{queue: queue, next: prealloc.peekReady, pages: pageSize{flushEvery: flushEvery}}
 }
 
 // Name implements service.Service.
@@ -62,84 +62,87 @@ func (w *Window) Step(now time.Time) (int, error) {
 		return 0, nil
 	}
 	wrote := tail.Wrote()
-	writerStride := tail.base + alignDown(wrote, StrideBytes)
-	w.follow(tail.base+wrote, now)
-	w.ahead = max(w.ahead, writerStride)
+	writerStrideStart := tail.base + alignDown(wrote, StrideBytes)
+	w.followWriter(tail.base+wrote, now)
+	w.populatedTo = max(w.populatedTo, writerStrideStart)
 	smallPages := w.advise(tail)
 	if smallPages {
-		w.distance = min(w.distance, smallWindowBytes)
-		w.requestSmall(writerStride + max(alignDown(w.distance, StrideBytes), leastWindowBytes))
+		w.sizeBytes = min(w.sizeBytes, smallWindowBytes)
+		requestBytes := max(alignDown(w.sizeBytes, StrideBytes), leastWindowBytes)
+		w.requestSmallPages(writerStrideStart + requestBytes)
 	}
-	// The writer and an earlier request may have brought in small pages already.
-	expectHugePage := w.pages.huge && w.ahead > writerStride && w.ahead >= w.requested
-	n := w.populate(expectHugePage)
-	if w.pages.huge {
-		populatedTo := min(w.ahead, w.end())
-		w.pages.hugeTo = max(w.pages.hugeTo, populatedTo, writerStride+StrideBytes)
+	// A stride gets no huge page if the writer or an earlier request has put small pages in it.
+	expectHugePage := w.pages.huge && w.populatedTo > writerStrideStart && w.populatedTo >= w.requestedTo
+	populatedBytes := w.populate(expectHugePage)
+	if w.pages.huge { // record how far huge pages may reach, for Bypass
+		populatedTo := min(w.populatedTo, w.end())
+		w.pages.hugeTo = max(w.pages.hugeTo, populatedTo, writerStrideStart+StrideBytes)
 	}
-	return int(n), nil
+	return int(populatedBytes), nil
 }
 
 // end returns the log offset at which the window ends.
-func (w *Window) end() int64 { return w.writer.offset + w.distance }
+func (w *Window) end() int64 { return w.writer.offset + w.sizeBytes }
 
-// follow updates the write rate and the size of the window for a writer at the given log offset.
-func (w *Window) follow(offset int64, now time.Time) {
+// followWriter updates the write rate and the size of the window for a writer at the given log
+// offset.
+func (w *Window) followWriter(writerOffset int64, now time.Time) {
 	o := w.queue.opt
-	if w.writer.seenAt.IsZero() { // an earlier process may have left huge pages in the page cache
-		w.writer = writeRate{offset: offset, seenAt: now}
-		w.pages.hugeTo = min(offset+o.PopulateWindowBytes, w.queue.Last().End())
+	if w.writer.seenAt.IsZero() { // the first call
+		w.writer = writeRate{offset: writerOffset, seenAt: now}
+		// An earlier process may have left huge pages in the page cache.
+		w.pages.hugeTo = min(writerOffset+o.PopulateWindowBytes, w.queue.Last().End())
 	}
-	w.writer.observe(offset, now)
+	w.writer.observe(writerOffset, now)
 	if o.Populate != PopulateWindow || w.writer.slow() {
-		w.distance = 0
+		w.sizeBytes = 0
 		return
 	}
-	wanted := int64(w.writer.perSecond*windowTime.Seconds()) + leastWindowBytes
-	diskAllows := freeDiskBytes(w.queue.dir) / logShare // dirty pages take disk space
-	w.distance = min(wanted, o.PopulateWindowBytes, diskAllows)
+	wantedBytes := int64(w.writer.perSecond*windowTime.Seconds()) + leastWindowBytes
+	diskLimitBytes := freeDiskBytes(w.queue.dir) / logShare // dirty pages take disk space
+	w.sizeBytes = min(wantedBytes, o.PopulateWindowBytes, diskLimitBytes)
 }
 
-// populate prefaults the next stride if it is within the window, and returns its size. huge says
-// that it should get a huge page. After a failure, the writer takes the remaining faults of that
-// file itself.
-func (w *Window) populate(huge bool) int64 {
+// populate prefaults the next stride if it lies within the window, and returns the number of bytes
+// prefaulted. With expectHugePage, it also records whether the kernel provided a huge page. After a
+// failure, it skips the rest of the file.
+func (w *Window) populate(expectHugePage bool) int64 {
 	o := w.queue.opt
-	f := w.find(w.ahead)
-	if f == nil || w.distance == 0 {
+	f := w.find(w.populatedTo)
+	if f == nil || w.sizeBytes == 0 {
 		return 0
 	}
-	from := w.ahead - f.base
-	n := min(StrideBytes, f.size-from)
-	if w.ahead+n > w.end() {
+	from := w.populatedTo - f.base
+	strideLen := min(StrideBytes, f.size-from)
+	if w.populatedTo+strideLen > w.end() {
 		return 0
 	}
 	if !f.life.hold() {
 		return 0
 	}
 	defer f.life.release()
-	for pos, piece := range w.pieces(f, from, n) {
-		populated := o.Optional.checkHugePages(huge, piece, func() bool { return f.populate(pos, piece, o) })
+	for pos, pieceLen := range w.pieces(f, from, strideLen) {
+		prefault := func() bool { return f.populate(pos, pieceLen, o) }
+		populated := o.Optional.checkHugePages(expectHugePage, pieceLen, prefault)
 		if !populated {
-			w.ahead = f.End()
+			w.populatedTo = f.End()
 			return 0
 		}
 	}
-	w.ahead += n
-	return n
+	w.populatedTo += strideLen
+	return strideLen
 }
 
-// pieces yields n bytes of f, from pos, as positions and lengths. A stride of small pages takes the
-// kernel milliseconds, during which a thread that is woken on the same CPU may have to wait. The
-// pieces are therefore short and have pauses between them, unless the writer is near, or so slow
-// that strides are rare.
+// pieces splits [pos, pos+n) of f into short pieces, yields the position and length of each, and
+// sleeps between them. Once shouldPauseAt is false, it yields the rest as one piece. The pauses let
+// other threads run, because preparing a stride of small pages occupies a CPU for milliseconds.
 func (w *Window) pieces(f *File, pos, n int64) iter.Seq2[int64, int64] {
 	const (
 		pieceBytes = 128 << 10
 		pause      = 50 * time.Microsecond
 	)
 	return func(yield func(pos, n int64) bool) {
-		for n > pieceBytes && w.pausesAt(f.base+pos) {
+		for n > pieceBytes && w.shouldPauseAt(f.base+pos) {
 			if !yield(pos, pieceBytes) {
 				return
 			}
@@ -151,8 +154,10 @@ func (w *Window) pieces(f *File, pos, n int64) iter.Seq2[int64, int64] {
 	}
 }
 
-// pausesAt reports whether the pages at a log offset should be prepared in short pieces.
-func (w *Window) pausesAt(offset int64) bool {
+// shouldPauseAt reports whether the pages at a log offset should be prepared in short pieces with
+// pauses. Huge pages cannot be split, and a slow writer needs pages too rarely to matter.
+// Otherwise, there is time to pause if the offset is well ahead of the writer.
+func (w *Window) shouldPauseAt(offset int64) bool {
 	if w.pages.huge || w.writer.slow() {
 		return false
 	}
@@ -160,8 +165,8 @@ func (w *Window) pausesAt(offset int64) bool {
 	if tail == nil {
 		return false
 	}
-	lead := offset - (tail.base + tail.Wrote())
-	return lead >= max(StrideBytes, w.distance/3)
+	bytesAheadOfWriter := offset - (tail.base + tail.Wrote())
+	return bytesAheadOfWriter >= max(StrideBytes, w.sizeBytes/3)
 }
 
 // find returns the file that contains a log offset, even if the writer has not reached it, or nil.
@@ -172,7 +177,9 @@ func (w *Window) find(offset int64) *File {
 	return w.queue.Find(offset)
 }
 
-// eachFile calls do for each file's part of the log offsets [from, to), while holding that file.
+// eachFile calls do for each file that overlaps the log offsets [from, to), with the position and
+// length of the overlap. It holds a reference to the file during the call, and stops at a file that
+// is closed or does not exist yet.
 func (w *Window) eachFile(from, to int64, do func(f *File, pos, n int64)) {
 	for from < to {
 		f := w.find(from)

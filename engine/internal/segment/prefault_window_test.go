@@ -65,8 +65,8 @@ func TestWindow_StaysAheadOfTheWriter(t *testing.T) {
 		t.Errorf("overtaken: %d bytes", n)
 	}
 	f.Publish(StrideBytes)
-	if n := w.drain(t, start); n != StrideBytes || w.ahead != f.Size() {
-		t.Errorf("at the end of the file: %d bytes, to %d of %d", n, w.ahead, f.Size())
+	if n := w.drain(t, start); n != StrideBytes || w.populatedTo != f.Size() {
+		t.Errorf("at the end of the file: %d bytes, to %d of %d", n, w.populatedTo, f.Size())
 	}
 	f.Publish(2 * StrideBytes)
 	if n := w.drain(t, start); n != 0 {
@@ -130,7 +130,7 @@ func TestWindow_FollowsTheWriteRate(t *testing.T) {
 			now = now.Add(time.Second * StrideBytes / time.Duration(c.rate))
 			w.drain(t, now)
 		}
-		if ahead := (w.ahead - w.writer.offset) / StrideBytes; ahead != c.ahead || w.pages.huge != c.huge {
+		if ahead := (w.populatedTo - w.writer.offset) / StrideBytes; ahead != c.ahead || w.pages.huge != c.huge {
 			t.Errorf("%+v: %d strides are populated, huge pages %v", c, ahead, w.pages.huge)
 		}
 	}

@@ -20,36 +20,36 @@ const (
 //
 // The zero value is ready for use. The reader may jump to another position or file at any time.
 type ReadAhead struct {
-	from, to  int64 // log offsets of the range that was loaded last
-	requested int64 // log offset up to which the data after that range has been requested
+	from, to    int64 // log offsets of the range that was loaded last
+	requestedTo int64 // log offset up to which the data after that range has been requested
 }
 
-// Load brings at least [pos, pos+n) of f into memory, for a reader that will continue up to the
-// position end, which may lie beyond the file. It returns the position up to which the reader need
-// not call it again. It makes no system call for a range that it has just loaded, or if little is
-// left before end.
+// Load brings at least [pos, pos+n) of f into memory, and starts reading the following data in the
+// background. The reader will continue up to scanEnd, which may lie beyond the file. Load returns
+// the position at which the reader should call it again. It does nothing if the range has just been
+// loaded, or if scanEnd is near.
 //
 // The caller must hold a View of f. Load is only an optimization: if it fails, the reader faults
 // the pages in, and gets any error that way.
-func (a *ReadAhead) Load(f *File, pos, n, end int64) (loaded int64) {
+func (a *ReadAhead) Load(f *File, pos, n, scanEnd int64) (loadedTo int64) {
 	offset := f.base + pos
 	alreadyLoaded := a.from <= offset && offset+n <= a.to
 	if alreadyLoaded {
 		return a.to - f.base
 	}
-	if end-pos < leastScanBytes {
-		return end
+	if scanEnd-pos < leastScanBytes {
+		return scanEnd
 	}
-	end = min(end, f.size)
-	loadTo := min(pos+max(n, readAheadBytes), end)
+	scanEnd = min(scanEnd, f.size)
+	loadTo := min(pos+max(n, readAheadBytes), scanEnd)
 	requestFrom := pos
-	requestTo := min(loadTo+readAheadBytes, end)
-	if a.from <= offset && offset < a.requested { // continue the previous request
-		requestFrom = min(a.requested-f.base, requestTo)
+	requestTo := min(loadTo+readAheadBytes, scanEnd)
+	if a.from <= offset && offset < a.requestedTo { // continue the previous request
+		requestFrom = min(a.requestedTo-f.base, requestTo)
 	}
 	f.Request(requestFrom, requestTo)
 	_ = f.LoadPages(pos, loadTo-pos)
-	*a = ReadAhead{from: offset, to: f.base + loadTo, requested: f.base + requestTo}
+	*a = ReadAhead{from: offset, to: f.base + loadTo, requestedTo: f.base + requestTo}
 	return loadTo
 }
 
@@ -59,8 +59,8 @@ func (f *File) Request(pos, end int64) {
 	if resident, _ := f.region.Resident(pos, end-pos); resident {
 		return
 	}
-	// Each call asks for more than is sure to be read, so that requests are as large as the device
-	// allows. The kernel skips the pages that an earlier call has requested.
+	// The kernel may shorten a request to as little as leastWillNeedBytes, depending on the device.
+	// The requests therefore overlap. The kernel skips pages that were already requested.
 	for ; pos < end; pos += leastWillNeedBytes {
 		_ = f.region.Advise(pos, min(readAheadBytes, end-pos), mmap.WillNeed)
 	}

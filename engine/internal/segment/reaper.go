@@ -29,8 +29,8 @@ type Reaper struct {
 	leastRate float64 // guarded by mu; see SetLeastRate
 	hurried   bool    // guarded by mu
 
-	bytes atomic.Int64 // disk bytes freed so far
-	files atomic.Int64 // see FreedFiles
+	freedBytes atomic.Int64 // see FreedBytes
+	freedFiles atomic.Int64 // see FreedFiles
 }
 
 // NewReaper returns a Reaper with an empty backlog.
@@ -48,28 +48,29 @@ func (r *Reaper) Backlog() int {
 }
 
 // FreedBytes returns the total disk space that the Reaper has freed, in bytes.
-func (r *Reaper) FreedBytes() int64 { return r.bytes.Load() }
+func (r *Reaper) FreedBytes() int64 { return r.freedBytes.Load() }
 
-// FreedFiles returns the number of deleted files with data whose space has been freed. An empty
-// file does not count, because it only returns what a failed roll has taken. r may be nil.
+// FreedFiles returns the number of deleted files whose disk space has been freed. Empty files are
+// not counted: they come from a failed roll, so deleting them gains no space. r may be nil.
 func (r *Reaper) FreedFiles() int64 {
 	if r == nil {
 		return 0
 	}
-	return r.files.Load()
+	return r.freedFiles.Load()
 }
 
-// countFreed records that the descriptors of f have been closed. r may be nil.
+// countFreed adds f, which has just been closed, to FreedFiles if it was deleted and held data. r
+// may be nil.
 func (r *Reaper) countFreed(f *File) {
 	if r != nil && f.Destroying() && f.Wrote() > 0 {
-		r.files.Add(1)
+		r.freedFiles.Add(1)
 	}
 }
 
-// give hands a deleted file to the Reaper, to be unmapped and closed in the background. The calling
-// goroutine does that work itself if the Reaper is nil or stopped, or if the mode is
+// submit hands a deleted file to the Reaper, to be unmapped and closed in the background. The
+// calling goroutine does that work itself if the Reaper is nil or stopped, or if the mode is
 // DestroyBlocking.
-func (r *Reaper) give(f *File) {
+func (r *Reaper) submit(f *File) {
 	if r == nil {
 		f.tearDown()
 		return
@@ -81,7 +82,7 @@ func (r *Reaper) give(f *File) {
 	}
 	r.mu.Unlock()
 	if inline {
-		r.bytes.Add(f.tearDown())
+		r.freedBytes.Add(f.tearDown())
 		return
 	}
 	r.opt.Wake()
@@ -98,11 +99,11 @@ func (r *Reaper) Step(time.Time) (int, error) {
 	f := r.queue[0]
 	r.mu.Unlock()
 
-	acted, freed, _ := f.act(reaperOrLastReader)
-	r.bytes.Add(freed)
+	acted, freedBytes, _ := f.runTeardownStep(reaperOrLastReader)
+	r.freedBytes.Add(freedBytes)
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	if !acted {
+	if !acted { // no action is left for the Reaper, so move on to the next file
 		r.queue[0] = nil
 		r.queue = r.queue[1:]
 	}
@@ -113,11 +114,11 @@ func (r *Reaper) Step(time.Time) (int, error) {
 // Step.
 func (r *Reaper) Drain() {
 	r.mu.Lock()
-	left := r.queue
+	files := r.queue
 	r.queue = nil
 	r.mu.Unlock()
-	for _, f := range left {
-		r.bytes.Add(f.tearDown())
+	for _, f := range files {
+		r.freedBytes.Add(f.tearDown())
 	}
 }
 

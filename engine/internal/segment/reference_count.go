@@ -36,13 +36,14 @@ func (l *lifetime) hold() bool {
 	}
 }
 
-// release releases a reference. It panics if there are more releases than references.
+// release releases a reference, and runs cleanup if that was the last reference to a file that is
+// shut down. It panics if there are more releases than references.
 func (l *lifetime) release() {
-	s := l.state.Add(-oneReference)
+	state := l.state.Add(-oneReference)
 	switch {
-	case s == closedBit:
+	case state == closedBit:
 		l.cleanup()
-	case s < closedBit:
+	case state < closedBit:
 		panic("segment: a file reference was released more often than it was acquired")
 	}
 }
@@ -51,12 +52,12 @@ func (l *lifetime) release() {
 // the first call.
 func (l *lifetime) shutdown() bool {
 	for {
-		s := l.state.Load()
-		if s&closedBit != 0 {
+		state := l.state.Load()
+		if state&closedBit != 0 {
 			return false
 		}
-		if l.state.CompareAndSwap(s, (s|closedBit)-oneReference) {
-			if s == oneReference {
+		if l.state.CompareAndSwap(state, (state|closedBit)-oneReference) {
+			if state == oneReference { // the owner held the only reference
 				l.cleanup()
 			}
 			return true

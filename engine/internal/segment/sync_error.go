@@ -27,11 +27,12 @@ func asSyncError(err error) error {
 	return syncError{err}
 }
 
-// syncDir syncs a directory. A failure to open the directory does not count for WritesLost.
+// syncDir syncs a directory. If the sync itself fails, WritesLost is true for the error. If the
+// directory cannot be opened, WritesLost is false.
 func (o *Options) syncDir(dir string) error {
 	err := o.Disk.SyncDir(dir)
-	unreachable := errors.Is(err, fs.ErrNotExist) || errors.Is(err, syscall.ENOTDIR) || errors.Is(err, fs.ErrPermission)
-	if unreachable || fsutil.IsShortage(err) {
+	cannotOpen := errors.Is(err, fs.ErrNotExist) || errors.Is(err, syscall.ENOTDIR) || errors.Is(err, fs.ErrPermission)
+	if cannotOpen || fsutil.IsShortage(err) {
 		return err
 	}
 	return asSyncError(err)

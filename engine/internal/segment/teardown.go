@@ -35,9 +35,9 @@ const (
 	forget              // no system call, because the file was never opened
 )
 
-// byCaller reports whether this cleanup action runs on the goroutine that calls Destroy. All other
-// actions are left to the Reaper, the background service that unmaps and closes files.
-func (a action) byCaller() bool { return a == removeName || a == replacePages }
+// runsInDestroy reports whether this cleanup action runs on the goroutine that calls Destroy. All
+// other actions are left to the Reaper, the background service that unmaps and closes files.
+func (a action) runsInDestroy() bool { return a == removeName || a == replacePages }
 
 // An actor is the role in which a goroutine performs teardown actions.
 type actor int
@@ -60,19 +60,19 @@ type conditions struct {
 // nextAction returns the next action needed to release a file in state s, and the state that the
 // action leads to. The action is the constant nothing if the file is fully released, or if it must
 // first wait for Destroy or for its last reader.
-func nextAction(s state, by conditions) (due action, to state) {
+func nextAction(s state, file conditions) (step action, nextState state) {
 	switch {
 	case s == retired:
 		return removeName, unnamed
-	case s == unnamed && by.idle && !by.opened:
+	case s == unnamed && file.idle && !file.opened:
 		return forget, closed
-	case s == unnamed && by.idle:
+	case s == unnamed && file.idle:
 		return unmap, unmapped
-	case s == unnamed && by.overdue && by.opened:
+	case s == unnamed && file.overdue && file.opened:
 		return replacePages, revoked
 	case s == revoked:
 		return closeFile, emptied
-	case s == emptied && by.idle:
+	case s == emptied && file.idle:
 		return unmap, closed
 	case s == unmapped:
 		return closeFile, closed
@@ -84,16 +84,16 @@ func nextAction(s state, by conditions) (due action, to state) {
 // goroutine at a time may perform a cleanup action, such as unmapping, and it does not hold mu
 // meanwhile. mu is also held while a file is opened on first use.
 type teardown struct {
-	shrinking *os.File    // used only by the action in progress; see openForShrink
-	destroyed atomic.Bool // Destroy or Withdraw was called
+	shrinkFile *os.File    // used only by the action in progress; see openForShrink
+	destroyed  atomic.Bool // Destroy or Withdraw was called
 
-	mu      sync.Mutex
-	state   state        // guarded by mu
-	acting  bool         // guarded by mu; an action is in progress
-	overdue bool         // guarded by mu; the grace period has expired
-	freeing bool         // guarded by mu; Destroy is about to tear the file down
-	first   *destroyCall // set once, under mu and before destroyed
-	err     error        // guarded by mu; errors from unmapping and closing
+	mu        sync.Mutex
+	state     state        // guarded by mu
+	acting    bool         // guarded by mu; an action is in progress
+	overdue   bool         // guarded by mu; the grace period has expired
+	freeing   bool         // guarded by mu; Destroy is about to tear the file down
+	firstCall *destroyCall // set once, under mu and before destroyed
+	err       error        // guarded by mu; errors from unmapping and closing
 }
 
 // A destroyCall records when the deletion of a file was first requested, by a call to Destroy or
@@ -103,53 +103,54 @@ type destroyCall struct {
 	began time.Time // the real time
 }
 
-// due returns the file's next teardown action and the resulting state. The caller holds the
-// teardown mutex.
-func (f *File) due() (due action, to state) {
+// nextTeardownStep returns the file's next teardown action and the resulting state. The caller
+// holds the teardown mutex.
+func (f *File) nextTeardownStep() (step action, nextState state) {
 	t := &f.teardown
 	return nextAction(t.state, conditions{idle: f.life.idle(), opened: f.opened.Load(), overdue: t.overdue})
 }
 
-// act performs the next action needed to release the file, such as deleting or unmapping it. It
-// reports whether it acted and how many disk bytes were freed. It does nothing while another action
-// is in progress, or if the next action belongs to the other actor.
-func (f *File) act(who actor) (acted bool, freed int64, err error) {
-	asCaller := who == destroyCaller
+// runTeardownStep performs the next action needed to release the file, such as deleting or
+// unmapping it. It reports whether it acted and how many disk bytes were freed. It does nothing
+// while another action is in progress, or if the next action belongs to the other actor.
+func (f *File) runTeardownStep(role actor) (acted bool, freedBytes int64, err error) {
+	isDestroyCaller := role == destroyCaller
 	t := &f.teardown
 	t.mu.Lock()
-	due, to := f.due()
-	if due == nothing || t.acting || due.byCaller() != asCaller {
+	step, nextState := f.nextTeardownStep()
+	forOtherRole := step.runsInDestroy() != isDestroyCaller
+	if step == nothing || t.acting || forOtherRole {
 		t.mu.Unlock()
 		return false, 0, nil
 	}
 	t.acting = true
 	t.mu.Unlock()
 
-	freed, err = f.perform(due)
+	freedBytes, err = f.perform(step)
 	t.mu.Lock()
 	t.acting = false
-	if asCaller && err != nil {
+	if isDestroyCaller && err != nil { // keep the state, so that the next Destroy retries
 		t.mu.Unlock()
 		return true, 0, err
 	}
-	t.err = errors.Join(t.err, err)
-	t.state = to
+	t.err = errors.Join(t.err, err) // unmapping and closing are not retried
+	t.state = nextState
 	t.mu.Unlock()
-	if to == closed && f.teardown.destroyed.Load() {
-		f.observe(PhaseTotal, t.first.began, 0)
+	if nextState == closed && f.teardown.destroyed.Load() {
+		f.observe(PhaseTotal, t.firstCall.began, 0)
 	}
-	return true, freed, nil
+	return true, freedBytes, nil
 }
 
 // tearDown unmaps and closes the file, as far as its remaining readers allow. It returns the number
 // of disk bytes freed.
-func (f *File) tearDown() (freed int64) {
+func (f *File) tearDown() (freedBytes int64) {
 	for {
-		acted, n, _ := f.act(reaperOrLastReader)
+		acted, n, _ := f.runTeardownStep(reaperOrLastReader)
 		if !acted {
-			return freed
+			return freedBytes
 		}
-		freed += n
+		freedBytes += n
 	}
 }
 
@@ -158,26 +159,27 @@ func (f *File) tearDown() (freed int64) {
 // immediately.
 func (f *File) scheduleTeardown() {
 	f.teardown.mu.Lock()
-	due, _ := f.due()
-	freeing := f.teardown.freeing
+	step, _ := f.nextTeardownStep()
+	destroyWillFree := f.teardown.freeing
 	f.teardown.mu.Unlock()
-	if due == nothing || due.byCaller() || freeing {
+	if step == nothing || step.runsInDestroy() || destroyWillFree {
 		return
 	}
 	if f.Destroying() {
-		f.opt.Reaper.give(f)
+		f.opt.Reaper.submit(f)
 	} else {
 		f.tearDown()
 	}
 }
 
-// lastRelease runs once, when the last reference is released, possibly on a reader's goroutine.
+// lastRelease returns the file's transient buffers to the pool and schedules its teardown. It runs
+// once, when the last reference is released, possibly on a reader's goroutine.
 func (f *File) lastRelease() {
 	if f.stage != nil {
 		f.stage.drop()
 	}
 	if f.teardown.destroyed.Load() {
-		f.observe(PhaseWait, f.teardown.first.began, 0)
+		f.observe(PhaseWait, f.teardown.firstCall.began, 0)
 	}
 	f.scheduleTeardown()
 }

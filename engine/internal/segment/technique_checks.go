@@ -1,7 +1,6 @@
 package segment
 
 import (
-	"cmp"
 	"errors"
 	"maps"
 	"os"
@@ -36,17 +35,20 @@ func (o *OptionalCalls) observe(technique string, err error) {
 	if o.effects == nil {
 		o.effects = make(map[string]Effect)
 	}
-	e := o.effects[technique]
+	effect := o.effects[technique]
 	if err == nil {
-		e.Worked++
+		effect.Worked++
 	} else {
-		e.Failed++
-		e.Err = cmp.Or(e.Err, err)
+		effect.Failed++
+		if effect.Err == nil {
+			effect.Err = err
+		}
 	}
-	o.effects[technique] = e
+	o.effects[technique] = effect
 }
 
-// Effects returns the checks of each technique that has been used.
+// Effects returns, for each technique that has been used, how often it worked and how often it
+// failed.
 func (o *OptionalCalls) Effects() map[string]Effect {
 	o.mu.Lock()
 	defer o.mu.Unlock()
@@ -62,42 +64,45 @@ func (o *OptionalCalls) observeEffect(technique string, worked bool) {
 	}
 }
 
-// checkHugePages calls touch, which faults in n new bytes and reports whether it could. If huge
-// pages were asked for, the number of faults shows whether they were mapped.
-func (o *OptionalCalls) checkHugePages(asked bool, n int64, touch func() bool) (touched bool) {
-	if !asked || n < hugePageBytes {
+// checkHugePages calls touch, which faults in n new bytes, and returns its result. With expectHuge,
+// it also records whether the kernel used huge pages, which take far fewer faults than small pages.
+func (o *OptionalCalls) checkHugePages(expectHuge bool, n int64, touch func() bool) (touched bool) {
+	if !expectHuge || n < hugePageBytes {
 		return touch()
 	}
 	faults := mmap.CountFaults(func() { touched = touch() })
 	if touched && faults > 0 { // without a fault, nothing is known
-		smallPages := n / int64(os.Getpagesize())
-		o.observeEffect(HugePages, 2*faults < smallPages)
+		smallPageCount := n / int64(os.Getpagesize())
+		gotHugePages := 2*faults < smallPageCount
+		o.observeEffect(HugePages, gotHugePages)
 	}
 	return touched
 }
 
-// checkReserved records whether an allocation with the result err gave f its first n bytes. Some
-// file systems, such as ZFS, only pretend to. A full disk says nothing about the technique.
-func (o *OptionalCalls) checkReserved(f *os.File, n int64, err error) {
-	if errors.Is(err, errors.ErrUnsupported) {
-		o.observe(ReservedBlocks, err)
+// checkReserved records whether fallocate has really reserved wantBytes for f. Some file systems,
+// such as ZFS, report success without reserving anything. An unsupported call counts as a failure.
+// Other errors, such as a full disk, are not recorded.
+func (o *OptionalCalls) checkReserved(f *os.File, wantBytes int64, fallocateErr error) {
+	if errors.Is(fallocateErr, errors.ErrUnsupported) {
+		o.observe(ReservedBlocks, fallocateErr)
 		return
 	}
-	allocated, statErr := fsutil.AllocatedBytes(f)
-	if err == nil && statErr == nil {
-		o.observeEffect(ReservedBlocks, allocated >= n)
+	allocatedBytes, statErr := fsutil.AllocatedBytes(f)
+	if fallocateErr == nil && statErr == nil {
+		o.observeEffect(ReservedBlocks, allocatedBytes >= wantBytes)
 	}
 }
 
-// checkDirect calls and times read, which reads the page at pos with direct I/O. Some file systems
-// serve that through the page cache, so it checks that the first few uncached pages stay uncached.
+// checkDirect calls read, a direct read at byte pos, and records its duration. For the first few
+// uncached pages, it also records whether the page is still uncached afterwards, because some file
+// systems serve direct reads through the page cache.
 func (f *File) checkDirect(pos int64, read func() error) error {
-	const checks = 8
+	const maxChecks = 8
 	o := f.opt.Optional
-	uncached := false
-	if o.directChecks.Load() < checks {
+	wasUncached := false
+	if o.directChecks.Load() < maxChecks {
 		resident, err := f.region.Resident(pos, 1)
-		uncached = err == nil && !resident
+		wasUncached = err == nil && !resident
 	}
 	began := time.Now()
 	err := read()
@@ -106,9 +111,9 @@ func (f *File) checkDirect(pos int64, read func() error) error {
 		return err
 	}
 	f.opt.DirectReads.AddSince(began)
-	if err == nil && uncached {
+	if err == nil && wasUncached {
 		o.directChecks.Add(1)
-		resident, _ := f.region.Resident(pos, 1) // it has just worked
+		resident, _ := f.region.Resident(pos, 1) // the same call succeeded above
 		o.observeEffect(DirectIO, !resident)
 	}
 	return err

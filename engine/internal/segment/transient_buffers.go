@@ -18,9 +18,9 @@ var ErrBuffersClosed = errors.New("segment: transient buffer pool is closed")
 // A Pool holds equally sized transient buffers. Appends are collected in these buffers, and become
 // visible to readers only when a commit writes them to the file. A Pool is safe for concurrent use.
 type Pool struct {
-	bytes int64 // immutable; size of one buffer
-	free  chan []byte
-	done  chan struct{}
+	bufferBytes int64 // immutable; size of one buffer
+	free        chan []byte
+	done        chan struct{}
 	// onEmpty is called when an append has to wait for a buffer, to trigger a commit.
 	onEmpty func()
 	waiting atomic.Int64 // number of appends waiting now
@@ -38,11 +38,11 @@ type Pool struct {
 // append has to wait for a buffer, and must not block.
 func NewPool(count int, size int64, o *Options, onEmpty func()) (*Pool, error) {
 	p := &Pool{
-		bytes:   size,
-		free:    make(chan []byte, count),
-		done:    make(chan struct{}),
-		onEmpty: onEmpty,
-		failure: make(chan struct{}),
+		bufferBytes: size,
+		free:        make(chan []byte, count),
+		done:        make(chan struct{}),
+		onEmpty:     onEmpty,
+		failure:     make(chan struct{}),
 	}
 	for range count {
 		region, err := mmap.Anonymous(size)
@@ -95,7 +95,7 @@ func (p *Pool) borrow(d *Deadline) ([]byte, error) {
 	}
 	defer d.Waited(waits.Buffer, time.Now())
 	p.mu.Lock()
-	failure := p.failure
+	commitFailed := p.failure
 	p.mu.Unlock()
 	p.waiting.Add(1)
 	defer p.waiting.Add(-1)
@@ -107,7 +107,7 @@ func (p *Pool) borrow(d *Deadline) ([]byte, error) {
 		return nil, ErrBuffersClosed
 	case <-d.Done():
 		return nil, d.Err(waits.Buffer)
-	case <-failure:
+	case <-commitFailed:
 		p.mu.Lock()
 		defer p.mu.Unlock()
 		return nil, fmt.Errorf("cannot write the transient buffers to the file: %w", p.err)
@@ -120,10 +120,10 @@ func (p *Pool) giveBack(b []byte) { p.free <- b }
 // kept in a list of buffers borrowed from a Pool. Appends add data at the end of the list, and
 // Commit removes it from the front.
 type stage struct {
-	pool   *Pool
-	tail   *chunk // owned by the appender
-	sealed atomic.Bool
-	zeroed int64 // owned by the committer; file position up to which ZeroAhead has written
+	pool     *Pool
+	tail     *chunk // owned by the appender
+	sealed   atomic.Bool
+	zeroedTo int64 // owned by the committer; file position up to which ZeroAhead has written
 
 	batchEnd atomic.Int64 // written by the appender; file position at which the last batch ends
 
@@ -149,7 +149,7 @@ func newStage(p *Pool) *stage { return &stage{pool: p} }
 // limits the number of uncommitted chunks.
 func (s *stage) reserve(pos, n int64, d *Deadline) ([]byte, error) {
 	if c := s.tail; c != nil {
-		if used := c.used.Load(); used+n <= s.pool.bytes {
+		if used := c.used.Load(); used+n <= s.pool.bufferBytes {
 			return c.buf[used : used+n : used+n], nil
 		}
 	}
@@ -158,7 +158,7 @@ func (s *stage) reserve(pos, n int64, d *Deadline) ([]byte, error) {
 		return nil, err
 	}
 	c := &chunk{base: pos, buf: buf, borrowed: buf}
-	if n > s.pool.bytes {
+	if n > s.pool.bufferBytes {
 		c.buf = make([]byte, n)
 	}
 	s.mu.Lock()
@@ -174,24 +174,24 @@ func (s *stage) publish(n int64) { s.tail.used.Add(n) }
 // visible to readers.
 func (s *stage) commit(f *File) error {
 	for {
-		sealed := s.sealed.Load() // load before used, which is final once sealed is set
-		c, last := s.oldestChunk()
-		if c == nil {
+		sealed := s.sealed.Load() // load first: once the file is sealed, no chunk grows
+		oldest, isLast := s.oldestChunk()
+		if oldest == nil {
 			if sealed {
 				f.committed.Store(f.size)
 			}
 			return nil
 		}
-		if err := s.commitChunk(f, c); err != nil {
+		if err := s.commitChunk(f, oldest); err != nil {
 			return err
 		}
-		if last && !sealed {
-			return nil // the appender is still filling it
+		if isLast && !sealed {
+			return nil // the appender is still filling this chunk
 		}
 		s.mu.Lock()
 		s.chunks = s.chunks[1:]
 		s.mu.Unlock()
-		s.pool.giveBack(c.borrowed)
+		s.pool.giveBack(oldest.borrowed)
 	}
 }
 
@@ -227,15 +227,16 @@ const headBytes = 8
 
 // write writes published records at the file position pos.
 //
-// A kill can end a write call at any page. If the records may include a batch, their head is
-// therefore written last. The first call writes zeros in its place, because an earlier commit that
-// failed may have left it in the file.
+// Killing the process can interrupt a write at any page, but a batch must appear whole or not at
+// all. Records that may include a batch therefore take two writes: first everything with the first
+// header zeroed, and then that header. The zeros erase any header that a failed commit has left.
 func (s *stage) write(f *File, records []byte, pos int64) error {
-	if s.batchEnd.Load() > pos {
-		head := [headBytes]byte(records)
+	mayIncludeBatch := s.batchEnd.Load() > pos
+	if mayIncludeBatch {
+		savedHeader := [headBytes]byte(records)
 		clear(records[:headBytes])
 		_, err := f.region.WriteAt(records, pos)
-		copy(records, head[:])
+		copy(records, savedHeader[:])
 		if err != nil {
 			return err
 		}
@@ -256,23 +257,24 @@ func (s *stage) drop() {
 	s.chunks, s.tail = nil, nil
 }
 
-// ZeroAhead writes zeros to about n bytes after the committed data, unless that data still ends
-// within the zeros of an earlier call. The file must have transient buffers. Calls must not overlap
-// with each other or with Commit.
+// ZeroAhead writes about n bytes of zeros after the committed data. It does nothing until the zeros
+// of the previous call have been used up. The file must have transient buffers. Calls must not
+// overlap with each other or with Commit.
 func (f *File) ZeroAhead(n int64) error {
 	from := f.committed.Load()
 	to := min(alignDown(from+n, pageBytes), f.size)
-	if from < f.stage.zeroed || from >= to {
+	if from < f.stage.zeroedTo || from >= to {
 		return nil
 	}
-	f.stage.zeroed = to // also after a failure, which is not worth repeating
+	f.stage.zeroedTo = to // set first, so that a failed write is not repeated
+	writeAt := func(p []byte, at int64) error {
+		_, err := f.region.WriteAt(p, at)
+		return err
+	}
 	return f.whileMapped(func() error {
 		if err := f.CheckLength(); err != nil {
 			return err
 		}
-		return writeZeros(from, to, func(p []byte, at int64) error {
-			_, err := f.region.WriteAt(p, at)
-			return err
-		})
+		return writeZeros(from, to, writeAt)
 	})
 }

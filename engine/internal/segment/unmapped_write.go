@@ -16,19 +16,21 @@ import (
 // CreateUnmapped is like Create, but leaves the new file closed. It requires Options.SyncLater.
 func (q *Queue) CreateUnmapped(base int64) (*File, error) { return q.create(base, createUnmapped) }
 
+// createUnmapped creates a file of full length at path, and closes it without mapping or syncing
+// it.
 func createUnmapped(path string, base int64, o *Options) (*File, error) {
-	f, err := fsutil.CreateNew(path)
+	diskFile, err := fsutil.CreateNew(path)
 	if err != nil {
 		return nil, fmt.Errorf("create log file: %w", err)
 	}
 	file := newFile(path, base, o)
-	if err := errors.Join(publish(f, file, nil), f.Close()); err != nil {
-		if f.Named() {
+	if err := errors.Join(publish(diskFile, file, nil), diskFile.Close()); err != nil {
+		if diskFile.Named() {
 			err = errors.Join(err, o.Disk.Remove(path))
 		}
 		return nil, fmt.Errorf("create log file %s: %w", path, err)
 	}
-	file.name.pending.Store(true)
+	file.name.needsSync.Store(true)
 	return file, nil
 }
 
@@ -59,24 +61,24 @@ func (f *File) Overwrite(p []byte, pos int64) error {
 	return nil
 }
 
-// MarkSynced records that the file's name and its data before byte pos are durable, because the
-// given device's file system was synced after they were written. It returns false and records
-// nothing if the file is on another device or is no longer intact; the caller must then call Sync.
-func (f *File) MarkSynced(pos int64, device uint64) bool {
+// MarkSynced records that the file's name and its data before byte pos are durable. Call it after
+// syncing the whole file system of syncedDevice. It returns false and records nothing if the file
+// is on another device, is truncated or has had a failed sync. The caller must then call Sync.
+func (f *File) MarkSynced(pos int64, syncedDevice uint64) bool {
 	fileDevice, size, err := fsutil.DeviceAndSize(f.Path())
-	if err != nil || fileDevice != device || size < f.size {
+	if err != nil || fileDevice != syncedDevice || size < f.size {
 		return false
 	}
-	if f.name.pending.Load() {
+	if f.name.needsSync.Load() {
 		dirDevice, _, err := fsutil.DeviceAndSize(filepath.Dir(f.Path()))
-		if err != nil || dirDevice != device {
+		if err != nil || dirDevice != syncedDevice {
 			return false
 		}
 	}
-	if f.name.lost.Load() != nil {
+	if f.name.syncErr.Load() != nil {
 		return false
 	}
-	f.name.pending.Store(false)
+	f.name.needsSync.Store(false)
 	f.setFlushed(pos)
 	return true
 }
@@ -90,8 +92,8 @@ func (f *File) Unmap() error {
 	if !f.opened.Load() || f.teardown.state != serving || f.missing {
 		return nil
 	}
-	// A reader takes its reference first and checks opened second, and this does the reverse. So
-	// either the reader is seen here, or it sees a closed file and waits for the mutex to open it.
+	// A reader takes its reference and then checks opened. Unmap clears opened and then checks the
+	// references. So either Unmap sees the reader, or the reader waits for the mutex and reopens.
 	f.opened.Store(false)
 	if !f.life.onlyOwner() {
 		f.opened.Store(true)

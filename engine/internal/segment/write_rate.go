@@ -20,15 +20,17 @@ type writeRate struct {
 	perSecond float64 // bytes
 }
 
-// observe updates the average for a writer at the given log offset.
+// observe updates the exponential moving average for a writer that has reached the given log
+// offset.
 func (r *writeRate) observe(offset int64, now time.Time) {
-	appended := float64(offset - r.offset)
+	appendedBytes := float64(offset - r.offset)
 	if elapsed := now.Sub(r.seenAt).Seconds(); elapsed > 0 {
-		weight := -math.Expm1(-elapsed / averageTime.Seconds()) // of the new sample, from 0 to 1
-		r.perSecond += weight * (appended/elapsed - r.perSecond)
+		// The new sample's weight, 1 - e^(-elapsed/averageTime), grows with the time it covers.
+		weight := -math.Expm1(-elapsed / averageTime.Seconds())
+		r.perSecond += weight * (appendedBytes/elapsed - r.perSecond)
 		r.seenAt = now
-	} else {
-		r.perSecond += appended / averageTime.Seconds()
+	} else { // the limit of the formula above as elapsed approaches 0
+		r.perSecond += appendedBytes / averageTime.Seconds()
 	}
 	r.offset = offset
 }
