@@ -41,27 +41,29 @@ type intervalSum struct {
 	lines int
 }
 
-// encode returns the next lines of the log.
+// encode returns a log line for each interval that has values. From the time combineFrom on, it
+// also sums the intervals of each metric, and writes each complete sum as a #Combined comment.
 func (e *intervalEncoder) encode(intervals []Interval) (text []byte) {
-	for _, in := range intervals {
-		if in.Values.Count() == 0 {
+	for _, interval := range intervals {
+		if interval.Values.Count() == 0 {
 			continue
 		}
-		// Deletions are few, and each is shown with its own length.
-		if in.Start >= combineFrom && in.Metric != Destroy {
-			sum := e.sumOf(in.Metric)
-			if sum.endsBefore(in) {
+		// Deletions are not summed: they are few, and the report shows the length of each.
+		if interval.Start >= combineFrom && interval.Metric != Destroy {
+			sum := e.sumOf(interval.Metric)
+			if sum.endsBefore(interval) {
 				text = fmt.Appendf(text, "%s%d %d ", combinedComment, sum.lines, sum.Peak)
 				text = appendInterval(text, &e.histograms, sum.Interval)
-				sum.lines = 0
+				sum.lines = 0 // starts a new sum
 			}
-			sum.add(in)
+			sum.add(interval)
 		}
-		text = appendInterval(text, &e.histograms, in)
+		text = appendInterval(text, &e.histograms, interval)
 	}
 	return text
 }
 
+// sumOf returns the running sum of a metric, which it creates on first use.
 func (e *intervalEncoder) sumOf(m Metric) *intervalSum {
 	if e.sums == nil {
 		e.sums = map[Metric]*intervalSum{}
@@ -72,14 +74,19 @@ func (e *intervalEncoder) sumOf(m Metric) *intervalSum {
 	return e.sums[m]
 }
 
+// endsBefore reports whether next must start a new sum, because it belongs to another step or would
+// make s cover too much time.
 func (s *intervalSum) endsBefore(next Interval) bool {
 	if s.lines == 0 {
 		return false
 	}
-	tooLong := next.End-s.Start > s.Start/timeResolution
+	maxLength := s.Start / timeResolution
+	tooLong := next.End-s.Start > maxLength
 	return next.Step != s.Step || tooLong
 }
 
+// add merges an interval into the sum, and keeps track of the time of the maximum. If s.lines is 0,
+// the interval starts a new sum.
 func (s *intervalSum) add(in Interval) {
 	if s.lines == 0 {
 		s.Step, s.Start = in.Step, in.Start
@@ -93,24 +100,25 @@ func (s *intervalSum) add(in Interval) {
 	s.lines++
 }
 
-// cutCombined splits a comment with a sum. Any other line is returned as rest, with 0 lines.
-func cutCombined(line []byte) (lines int, peak time.Duration, rest []byte) {
+// cutCombined splits a comment "#Combined: LINES PEAK_NS REST" into its three parts. Any other line
+// is returned whole as rest, with a lineCount of 0.
+func cutCombined(line []byte) (lineCount int, peak time.Duration, rest []byte) {
 	rest, found := bytes.CutPrefix(line, []byte(combinedComment))
 	if !found {
 		return 0, 0, line
 	}
 	linesField, rest, _ := bytes.Cut(rest, []byte(" "))
 	peakField, rest, _ := bytes.Cut(rest, []byte(" "))
-	lines, linesErr := strconv.Atoi(string(linesField))
+	lineCount, linesErr := strconv.Atoi(string(linesField))
 	peakNs, peakErr := strconv.ParseInt(string(peakField), 10, 64)
-	if linesErr != nil || peakErr != nil || lines < 1 {
+	if linesErr != nil || peakErr != nil || lineCount < 1 {
 		return 0, 0, line
 	}
-	return lines, time.Duration(peakNs), rest
+	return lineCount, time.Duration(peakNs), rest
 }
 
-// readCondensed returns the text of a log in which the sums have replaced their lines, and the size
-// and checksum of the whole file.
+// readCondensed returns the text of a log in which each #Combined comment has replaced the lines
+// that it sums. The size and the checksum are those of the unchanged file.
 func readCondensed(path string) (text []byte, size int, crc uint32, err error) {
 	f, err := os.Open(path)
 	if err != nil {
@@ -141,12 +149,15 @@ type condenser struct {
 
 var emptyLine = []byte("\n")
 
+// add takes the next line of a log. An intact #Combined comment replaces the earlier lines that it
+// sums. Any other line is appended. If it is an interval, its index is kept, so that a later sum
+// can replace it.
 func (c *condenser) add(line []byte) {
-	count, _, rest := cutCombined(line)
+	summedLines, _, rest := cutCombined(line)
 	tag, _, _ := bytes.Cut(rest, []byte(","))
-	isSum := count > 0
+	isSum := summedLines > 0
 	if isSum && !isTorn(line) {
-		c.replace(string(tag), count, line)
+		c.replace(string(tag), summedLines, line)
 		c.lines = append(c.lines, emptyLine)
 		return
 	}
@@ -156,21 +167,23 @@ func (c *condenser) add(line []byte) {
 	c.lines = append(c.lines, line)
 }
 
-// replace puts a sum in place of the last count lines of its tag, unless some of them are lost.
+// replace puts a sum in place of the last count lines of a tag: the first of them becomes the sum,
+// and the others become empty. It does nothing if the tag has fewer lines.
 func (c *condenser) replace(tag string, count int, sum []byte) {
 	indexes := c.replaceable[tag]
 	if count > len(indexes) {
 		return
 	}
-	replaced := indexes[len(indexes)-count:]
-	c.lines[replaced[0]] = sum
-	for _, i := range replaced[1:] {
+	summedIndexes := indexes[len(indexes)-count:]
+	c.lines[summedIndexes[0]] = sum
+	for _, i := range summedIndexes[1:] {
 		c.lines[i] = emptyLine
 	}
 	c.replaceable[tag] = indexes[:0]
 }
 
-// isTorn reports whether a kill or a power failure has left only a part of a line.
+// isTorn reports whether a line was only partly written. A kill can leave a line without its
+// newline, and a power failure can leave zero bytes.
 func isTorn(line []byte) bool {
-	return !bytes.HasSuffix(line, emptyLine) || bytes.IndexByte(line, 0) >= 0
+	return !bytes.HasSuffix(line, []byte("\n")) || bytes.IndexByte(line, 0) >= 0
 }

@@ -53,7 +53,7 @@ func Create(parent string, s Study) (*Dir, error) {
 	if err != nil {
 		return nil, fmt.Errorf("create the result directory: %w", err)
 	}
-	d, err := lock(path)
+	d, err := lockDir(path)
 	if err != nil {
 		return nil, err
 	}
@@ -86,7 +86,7 @@ func Resume(path string) (*Dir, *Result, error) {
 	if hasSummaries(path) {
 		return nil, nil, fmt.Errorf("cannot resume %s: it has only the summaries of its runs; start a new study", path)
 	}
-	d, err := lock(path)
+	d, err := lockDir(path)
 	if err != nil {
 		return nil, nil, err
 	}
@@ -98,7 +98,8 @@ func Resume(path string) (*Dir, *Result, error) {
 	return d, r, nil
 }
 
-func lock(path string) (*Dir, error) {
+// lockDir opens a result directory with an exclusive flock. It fails if another study has the lock.
+func lockDir(path string) (*Dir, error) {
 	f, err := os.Open(path)
 	if err != nil {
 		return nil, fmt.Errorf("open the result directory: %w", err)
@@ -114,18 +115,17 @@ func lock(path string) (*Dir, error) {
 // Path returns the path of the directory.
 func (d *Dir) Path() string { return d.path }
 
-// RunDir returns the directory for the files of one run, given the Key of its disk. It does not
-// create it; Record does.
-func (d *Dir) RunDir(config, disk string, block int) string {
-	return filepath.Join(d.path, runsDir, cell(config, disk), strconv.Itoa(block))
+// RunDir returns the path of the directory for the files of one run. Record creates the directory.
+func (d *Dir) RunDir(config, diskKey string, block int) string {
+	return filepath.Join(d.path, runsDir, configDirName(config, diskKey), strconv.Itoa(block))
 }
 
-// cell returns the name of the directory for the runs of a configuration on a disk.
-func cell(config, disk string) string {
-	if disk == "" {
+// configDirName returns the name of the directory for the runs of a configuration on a disk.
+func configDirName(config, diskKey string) string {
+	if diskKey == "" {
 		return config
 	}
-	return config + "@" + strings.ReplaceAll(disk, "/", "_")
+	return config + "@" + strings.ReplaceAll(diskKey, "/", "_")
 }
 
 // Save stores a whole run at once; see Record.

@@ -44,12 +44,13 @@ type Condition struct {
 	TryRate  float64  `json:"try_rate,omitempty"`
 }
 
-// Has reports whether a configuration runs on d.
+// Has reports whether a configuration runs on d. All do, unless d has a condition.
 func (d Disk) Has(config string) bool {
 	return d.Condition.Name == "" || slices.Contains(d.Condition.Configs, config)
 }
 
-// On returns the study as it applies to one of its disks.
+// On returns the study as it applies to one of its disks. If the disk has a condition, the copy has
+// that condition's workload, pressure and trial rate, and only its configurations.
 func (s Study) On(d Disk) Study {
 	if d.Condition.Name == "" {
 		return s

@@ -31,21 +31,21 @@ var ErrTornLog = errors.New("the last line is incomplete")
 // of the line, and wraps ErrTornLog if only an incomplete last line cannot be parsed.
 func ScanLog(text []byte, unit time.Duration, visit func(LogLine) error) error {
 	var decoder hist.Decoder
-	number := 0
+	lineNumber := 0
 	for raw := range bytes.Lines(text) {
-		number++
+		lineNumber++
 		line := bytes.TrimSpace(raw)
 		if !isInterval(line) {
 			continue
 		}
-		l, err := parseLogLine(&decoder, line, unit)
+		parsed, err := parseLogLine(&decoder, line, unit)
 		if err == nil {
-			err = visit(l)
+			err = visit(parsed)
 		} else if !bytes.HasSuffix(raw, []byte("\n")) {
 			err = fmt.Errorf("%w: %w", ErrTornLog, err)
 		}
 		if err != nil {
-			return fmt.Errorf("line %d: %w", number, err)
+			return fmt.Errorf("line %d: %w", lineNumber, err)
 		}
 	}
 	return nil
@@ -57,6 +57,8 @@ func isInterval(line []byte) bool {
 	return len(line) > 0 && line[0] != '#' && !bytes.HasPrefix(line, []byte(`"StartTimestamp"`))
 }
 
+// parseLogLine parses "[Tag=TAG,]START,LENGTH,MAX,HISTOGRAM". START and LENGTH are in seconds, and
+// the values of the histogram are multiples of unit.
 func parseLogLine(decoder *hist.Decoder, line []byte, unit time.Duration) (l LogLine, err error) {
 	if rest, tagged := bytes.CutPrefix(line, []byte("Tag=")); tagged {
 		var tag []byte
@@ -74,15 +76,15 @@ func parseLogLine(decoder *hist.Decoder, line []byte, unit time.Duration) (l Log
 			return l, fmt.Errorf("field %d is %.20q, want a number", i+1, fields[i])
 		}
 	}
-	l.Start = scaled(numbers[0], time.Second)
-	l.End = l.Start + scaled(numbers[1], time.Second)
+	l.Start = toDuration(numbers[0], time.Second)
+	l.End = l.Start + toDuration(numbers[1], time.Second)
 	l.max = numbers[2]
 	l.Values, l.Resolution, err = decoder.Decode(fields[3], unit)
 	return l, err
 }
 
-func scaled(x float64, unit time.Duration) time.Duration {
-	return time.Duration(math.Round(x * float64(unit)))
+func toDuration(amount float64, unit time.Duration) time.Duration {
+	return time.Duration(math.Round(amount * float64(unit)))
 }
 
 // These comments of a log identify it as the lab's, and record the load of each step.
@@ -126,7 +128,8 @@ func ReadLogHeader(text []byte) (h LogHeader) {
 		}
 	}
 	if h.Own {
-		// A torn comment only ends the scan.
+		// The log is partial if its last period belongs to a step without a recorded outcome.
+		// An error from a torn comment is ignored, so the last intact period decides.
 		_ = scanComments(text, periodComment, func(p Period) { h.Partial = p.Step >= len(h.Steps) })
 	}
 	return h
@@ -157,7 +160,7 @@ func encodeHeader(r *Run) []byte {
 `, float64(r.Started.UnixMilli())/1e3, r.Started.UTC().Format(time.UnixDate))
 }
 
-// encodeSteps returns the comments for the steps from an index on.
+// encodeSteps returns a comment line with the load and the outcome of each of steps[from:].
 func encodeSteps(steps []Step, from int) (text []byte) {
 	format := strings.ReplaceAll(stepComment, "%f", "%.1f")
 	for i, s := range steps[from:] {
@@ -176,19 +179,19 @@ func appendInterval(text []byte, encoder *hist.Encoder, i Interval) []byte {
 // decodeLog returns the intervals and sums in the text that readCondensed returns.
 func decodeLog(text []byte) (intervals []Interval, err error) {
 	var decoder hist.Decoder
-	number := 0
+	lineNumber := 0
 	for raw := range bytes.Lines(text) {
-		number++
+		lineNumber++
 		_, peak, line := cutCombined(bytes.TrimSpace(raw))
 		if !isInterval(line) {
 			continue
 		}
-		in, err := decodeInterval(&decoder, line)
+		interval, err := decodeInterval(&decoder, line)
 		if err != nil {
-			return nil, fmt.Errorf("line %d: %w", number, err)
+			return nil, fmt.Errorf("line %d: %w", lineNumber, err)
 		}
-		in.Peak = peak
-		intervals = append(intervals, in)
+		interval.Peak = peak
+		intervals = append(intervals, interval)
 	}
 	return intervals, nil
 }
@@ -199,7 +202,7 @@ func decodeInterval(decoder *hist.Decoder, line []byte) (Interval, error) {
 	if err != nil {
 		return Interval{}, err
 	}
-	if !l.Values.SetMax(int64(scaled(l.max, time.Millisecond))) {
+	if !l.Values.SetMax(int64(toDuration(l.max, time.Millisecond))) {
 		return Interval{}, fmt.Errorf("the maximum of %g ms does not match the histogram", l.max)
 	}
 	step, metric, err := ParseTag(l.Tag)

@@ -67,8 +67,8 @@ type Interval struct {
 	Peak time.Duration
 }
 
-// MaxAt returns the middle of the recorded interval in which the longest operation ended. Read
-// combines the intervals of a long run, which loses neither a value nor this time.
+// MaxAt returns about when the longest operation ended, which is the middle of the interval. If i
+// combines several recorded intervals, it is the middle of the one with that operation.
 func (i Interval) MaxAt() time.Duration {
 	if i.Peak != 0 {
 		return i.Peak

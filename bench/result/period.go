@@ -35,7 +35,7 @@ func (r *Run) Add(p Period) {
 	r.Deletions = append(r.Deletions, p.Deletions...)
 }
 
-// DropLog releases all that grows with the duration of r, and sets LogMissing.
+// DropLog frees the data that grows with the duration of a run, and sets LogMissing.
 func (r *Run) DropLog() {
 	r.Intervals, r.Samples, r.Rolls, r.Deletions = nil, nil, nil, nil
 	r.LogMissing = true
@@ -56,54 +56,58 @@ func encodeComment(prefix string, v any) ([]byte, error) {
 	return fmt.Appendf(nil, "%s%s\n", prefix, text), err
 }
 
-// scanComments calls visit with the value of each comment of a log that has the prefix.
+// scanComments decodes the JSON in each line of a log that starts with the prefix, and calls visit
+// with the value. It stops at the first line that cannot be decoded.
 func scanComments[T any](log []byte, prefix string, visit func(T)) error {
-	number := 0
+	lineNumber := 0
 	for line := range bytes.Lines(log) {
-		number++
+		lineNumber++
 		text, found := bytes.CutPrefix(line, []byte(prefix))
 		if !found {
 			continue
 		}
 		var v T
 		if err := json.Unmarshal(text, &v); err != nil {
-			return fmt.Errorf("line %d: %w", number, err)
+			return fmt.Errorf("line %d: %w", lineNumber, err)
 		}
 		visit(v)
 	}
 	return nil
 }
 
-// addLog adds the content of its log to r. An interrupted run also gets its missing steps.
+// addLog adds the intervals and periods of a log to r. For an interrupted run, it also adds the
+// operations that were still waiting, and rebuilds the missing steps from the totals of their
+// periods.
 func (r *Run) addLog(log []byte) (err error) {
 	r.Intervals, err = decodeLog(log)
 	if err != nil {
 		return err
 	}
-	var last Period
-	steps := map[int]Step{}
+	var lastPeriod Period
+	stepTotals := map[int]Step{}
 	err = scanComments(log, periodComment, func(p Period) {
 		r.Add(p)
-		step := steps[p.Step]
+		step := stepTotals[p.Step]
 		step.Offered = p.Offered
 		step.Duration += p.End - p.Start
 		step.Usage.Messages += p.Messages
 		step.Usage.Unknown = step.Usage.Unknown.Or(p.Unknown)
-		steps[p.Step] = step
-		last = p
+		stepTotals[p.Step] = step
+		lastPeriod = p
 	})
 	if err != nil || r.Status != Interrupted {
 		return err
 	}
-	r.addWaiting(last)
-	return r.addMissingSteps(steps)
+	r.addWaiting(lastPeriod)
+	return r.addMissingSteps(stepTotals)
 }
 
-// addMissingSteps completes the steps of an interrupted run. steps holds the sums of its periods,
-// by the index of their step.
-func (r *Run) addMissingSteps(steps map[int]Step) error {
-	for i := len(r.Steps); steps[i].Duration > 0; i++ {
-		step := steps[i]
+// addMissingSteps appends the steps that an interrupted run measured, but that are not in r.Steps.
+// stepTotals holds the totals of the run's periods by step index. It is an error if an interval
+// still has no step afterwards.
+func (r *Run) addMissingSteps(stepTotals map[int]Step) error {
+	for i := len(r.Steps); stepTotals[i].Duration > 0; i++ {
+		step := stepTotals[i]
 		step.Achieved = float64(step.Usage.Messages) / step.Duration.Seconds()
 		step.Latency = r.summarize(i)
 		r.Steps = append(r.Steps, step)
@@ -116,15 +120,17 @@ func (r *Run) addMissingSteps(steps map[int]Step) error {
 	return nil
 }
 
-// addWaiting records the oldest operations that never got an answer. Otherwise a run that was
-// stopped because its store froze would not show the freeze.
-func (r *Run) addWaiting(last Period) {
+// addWaiting records, for each metric, how long the oldest unanswered operation had waited when the
+// run ended. Otherwise a run that was stopped because its store froze would not show the freeze.
+func (r *Run) addWaiting(lastPeriod Period) {
 	for _, m := range Metrics {
-		if waited := last.Waiting[m]; waited > 0 {
+		if waited := lastPeriod.Waiting[m]; waited > 0 {
 			var d hist.Dist
 			d.Record(int64(waited), 1)
-			in := Interval{Step: last.Step, Metric: m, Start: last.Start, End: last.End, Values: d.Clone()}
-			r.Intervals = append(r.Intervals, in)
+			waiting := Interval{
+				Step: lastPeriod.Step, Metric: m, Start: lastPeriod.Start, End: lastPeriod.End, Values: d.Clone(),
+			}
+			r.Intervals = append(r.Intervals, waiting)
 		}
 	}
 }

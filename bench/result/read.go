@@ -22,29 +22,29 @@ import (
 // Shards need no correction for their machines, because runs are compared only within a block.
 func Read(paths ...string) (*Result, error) {
 	r := &Result{Dirs: paths}
-	owners := map[int]string{} // the directory of each block
+	dirOfBlock := map[int]string{}
 	for i, path := range paths {
-		s, err := ReadStudy(path)
+		study, err := ReadStudy(path)
 		if err != nil {
 			return nil, err
 		}
 		if i == 0 {
-			r.Study = s
-		} else if err := r.Study.join(s); err != nil {
+			r.Study = study
+		} else if err := r.Study.mergeShard(study); err != nil {
 			return nil, fmt.Errorf("cannot combine %s with %s: %w", path, paths[0], err)
 		}
-		runs, err := readRuns(path, &s, func(*Run) bool { return true })
+		runs, err := readRuns(path, &study, func(*Run) bool { return true })
 		if err != nil {
 			return nil, err
 		}
 		for _, run := range runs {
-			if owner, ok := owners[run.Block]; ok {
+			if otherDir, ok := dirOfBlock[run.Block]; ok {
 				return nil, fmt.Errorf("cannot combine %s with %s: both hold block %d, which would count twice",
-					path, owner, run.Block)
+					path, otherDir, run.Block)
 			}
 		}
 		for _, run := range runs {
-			owners[run.Block] = path
+			dirOfBlock[run.Block] = path
 		}
 		r.Runs = append(r.Runs, runs...)
 	}
@@ -60,10 +60,11 @@ func ReadStudy(dir string) (s Study, err error) {
 		err = fmt.Errorf("%s is not a result directory: %w", dir, err)
 		return s, cmp.Or(textfile.Mistaken(dir, textfile.ResultDir), err)
 	}
-	// The other fields of another schema may not parse, so the schema is checked first.
+	// The fields of another schema may have other types, so a wrong schema takes precedence over
+	// every error except invalid JSON.
 	err = json.Unmarshal(text, &s)
-	_, corrupt := errors.AsType[*json.SyntaxError](err)
-	if !corrupt && s.Schema != Schema {
+	_, invalidJSON := errors.AsType[*json.SyntaxError](err)
+	if !invalidJSON && s.Schema != Schema {
 		err = fmt.Errorf("got the schema %q, want %q: the result is from another version of loadgen", s.Schema, Schema)
 	}
 	if err := cmp.Or(err, s.check()); err != nil {
@@ -72,27 +73,28 @@ func ReadStudy(dir string) (s Study, err error) {
 	return s, nil
 }
 
-// join adds another shard of the same study to s.
-func (s *Study) join(other Study) error {
-	differs := ""
+// mergeShard returns an error unless other is a shard of the same study as s. It then adds the
+// notes of other to s, and clears s.Shard.
+func (s *Study) mergeShard(other Study) error {
+	differingPart := ""
 	switch {
 	case s.Seed != other.Seed:
-		differs = "seed"
+		differingPart = "seed"
 	case s.Blocks != other.Blocks:
-		differs = "number of blocks"
+		differingPart = "number of blocks"
 	case !reflect.DeepEqual(s.Configs, other.Configs):
-		differs = "configurations"
+		differingPart = "configurations"
 	case !bytes.Equal(s.Workload.Definition, other.Workload.Definition):
-		differs = "workload"
+		differingPart = "workload"
 	case s.Pressure != other.Pressure:
-		differs = "pressure"
+		differingPart = "pressure"
 	case !reflect.DeepEqual(s.Disks, other.Disks) || s.Hold != other.Hold:
-		differs = "disks, conditions or steps"
+		differingPart = "disks, conditions or steps"
 	case s.Objective != other.Objective:
-		differs = "objective"
+		differingPart = "objective"
 	}
-	if differs != "" {
-		return fmt.Errorf("they differ in their %s, so they are not shards of one study", differs)
+	if differingPart != "" {
+		return fmt.Errorf("they differ in their %s, so they are not shards of one study", differingPart)
 	}
 	s.Shard = ""
 	s.AddNotes(other)
@@ -124,7 +126,7 @@ func readRuns(dir string, s *Study, wanted func(*Run) bool) (runs []*Run, err er
 	}
 	for _, d := range s.Disks {
 		for _, c := range s.Configs {
-			found, err := readCell(dir, c.Name, d.Key(), wanted)
+			found, err := readConfigRuns(dir, c.Name, d.Key(), wanted)
 			if err != nil {
 				return nil, err
 			}
@@ -134,10 +136,10 @@ func readRuns(dir string, s *Study, wanted func(*Run) bool) (runs []*Run, err er
 	return runs, nil
 }
 
-// readCell returns the wanted runs of one configuration on one disk.
-func readCell(dir, config, disk string, wanted func(*Run) bool) (runs []*Run, err error) {
-	name := cell(config, disk)
-	parent := filepath.Join(dir, runsDir, name)
+// readConfigRuns returns the wanted runs of one configuration on one disk.
+func readConfigRuns(dir, config, diskKey string, wanted func(*Run) bool) (runs []*Run, err error) {
+	configDir := configDirName(config, diskKey)
+	parent := filepath.Join(dir, runsDir, configDir)
 	entries, err := os.ReadDir(parent)
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return nil, err
@@ -147,10 +149,10 @@ func readCell(dir, config, disk string, wanted func(*Run) bool) (runs []*Run, er
 		if err != nil {
 			continue // not a run, such as a file of a file manager
 		}
-		if !wanted(&Run{Config: config, Disk: disk, Block: block}) {
+		if !wanted(&Run{Config: config, Disk: diskKey, Block: block}) {
 			continue
 		}
-		run, err := readRun(filepath.Join(parent, e.Name()), name, block)
+		run, err := readRun(filepath.Join(parent, e.Name()), configDir, block)
 		if err != nil {
 			return nil, err
 		}
@@ -161,12 +163,14 @@ func readCell(dir, config, disk string, wanted func(*Run) bool) (runs []*Run, er
 	return runs, nil
 }
 
-// readRun returns nil if the run in dir has neither finished nor measured anything.
-func readRun(dir, name string, block int) (*Run, error) {
+// readRun reads the run in dir, and checks that it belongs to the given configDirName and block.
+// Without run.json, the run is read from its log as unfinished. If such a run has measured nothing,
+// the result is nil.
+func readRun(dir, configDir string, block int) (*Run, error) {
 	path := filepath.Join(dir, runFile)
 	text, err := os.ReadFile(path)
 	if errors.Is(err, fs.ErrNotExist) {
-		return readUnfinished(filepath.Join(dir, LogFile), name, block)
+		return readUnfinished(filepath.Join(dir, LogFile), configDir, block)
 	} else if err != nil {
 		return nil, err
 	}
@@ -174,8 +178,9 @@ func readRun(dir, name string, block int) (*Run, error) {
 	if err := json.Unmarshal(text, &stored); err != nil {
 		return nil, fmt.Errorf("read %s: the file is truncated or corrupt: %w", path, err)
 	}
-	if got := cell(stored.Config, stored.diskKey()); got != name || stored.Block != block {
-		return nil, fmt.Errorf("read %s: got block %d of %q, want block %d of %q", path, stored.Block, got, block, name)
+	if got := configDirName(stored.Config, stored.diskKey()); got != configDir || stored.Block != block {
+		return nil, fmt.Errorf("read %s: got block %d of %q, want block %d of %q",
+			path, stored.Block, got, block, configDir)
 	}
 	if err := stored.readLog(filepath.Join(dir, LogFile)); err != nil {
 		return nil, err
@@ -183,7 +188,8 @@ func readRun(dir, name string, block int) (*Run, error) {
 	return &stored.Run, nil
 }
 
-// readLog verifies the log of a finished run, and adds its content. The log may be missing.
+// readLog checks the size and checksum of a finished run's log, and adds the log's content to r. A
+// missing log only sets r.LogMissing.
 func (r *storedRun) readLog(path string) error {
 	text, size, crc, err := readCondensed(path)
 	if errors.Is(err, fs.ErrNotExist) {
@@ -203,9 +209,10 @@ func (r *storedRun) readLog(path string) error {
 	return nil
 }
 
-// readUnfinished reads a run of which there is only the log. It returns nil if that has no
+// readUnfinished rebuilds an interrupted run from the intact lines of its log, and checks that it
+// belongs to the given configDirName and block. It returns nil if the log is missing or has no
 // interval.
-func readUnfinished(path, name string, block int) (run *Run, err error) {
+func readUnfinished(path, configDir string, block int) (run *Run, err error) {
 	text, _, _, err := readCondensed(path)
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return nil, err
@@ -224,8 +231,8 @@ func readUnfinished(path, name string, block int) (run *Run, err error) {
 		return nil, fmt.Errorf("read %s: %w", path, err)
 	case run == nil || !run.Partial():
 		return nil, nil
-	case cell(run.Config, run.diskKey()) != name || run.Block != block:
-		return nil, fmt.Errorf("read %s: the log is not that of block %d of %q", path, block, name)
+	case configDirName(run.Config, run.diskKey()) != configDir || run.Block != block:
+		return nil, fmt.Errorf("read %s: the log is not that of block %d of %q", path, block, configDir)
 	}
 	return run, nil
 }

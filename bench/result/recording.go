@@ -23,10 +23,10 @@ type Recording struct {
 	err   error // of the first write that failed
 }
 
-// Record begins a run in place of any earlier attempt, given the Key of its disk. Other files in
-// the run's directory are kept. The caller must call Close.
-func (d *Dir) Record(config, disk string, block int) (*Recording, error) {
-	dir := d.RunDir(config, disk, block)
+// Record creates the log of a run, after deleting the log and the run.json of any earlier attempt.
+// Other files in the run's directory are kept. The caller must call Close.
+func (d *Dir) Record(config, diskKey string, block int) (*Recording, error) {
+	dir := d.RunDir(config, diskKey, block)
 	if err := os.MkdirAll(dir, 0o777); err != nil {
 		return nil, fmt.Errorf("record a run: %w", err)
 	}
@@ -43,25 +43,26 @@ func (d *Dir) Record(config, disk string, block int) (*Recording, error) {
 	return &Recording{dir: dir, log: log}, nil
 }
 
-// Add appends a period of a run, of which soFar is the record up to now. The period then survives
-// the death of the process. It is not synced, because that would disturb a store on the same
-// volume. After an error, nothing more is written.
-func (w *Recording) Add(soFar *Run, p Period) error {
-	first := w.bytes == 0
-	w.describe(soFar)
-	if first {
-		w.comment(runComment, soFar)
+// Add appends a period to the log, so that it survives the death of the process. The first call
+// also stores runSoFar, from which an interrupted run is read. The log is not synced, because that
+// would disturb a store on the same volume. After an error, nothing more is written.
+func (w *Recording) Add(runSoFar *Run, p Period) error {
+	isFirstPeriod := w.bytes == 0
+	w.writeNewSteps(runSoFar)
+	if isFirstPeriod {
+		w.writeComment(runComment, runSoFar)
 	}
-	w.comment(periodComment, p)
+	w.writeComment(periodComment, p)
 	w.write(w.encoder.encode(p.Intervals))
 	return w.err
 }
 
-// Finish adds the intervals, samples and rolls that r itself holds, and stores the run durably.
+// Finish appends the intervals, samples and rolls of r to the log, and syncs the log. It then
+// writes run.json, which marks the run as finished.
 func (w *Recording) Finish(r *Run) error {
-	w.describe(r)
+	w.writeNewSteps(r)
 	if len(r.Samples) > 0 || len(r.Rolls) > 0 {
-		w.comment(periodComment, Period{Samples: r.Samples, Rolls: r.Rolls})
+		w.writeComment(periodComment, Period{Samples: r.Samples, Rolls: r.Rolls})
 	}
 	w.write(w.encoder.encode(r.Intervals))
 	if err := cmp.Or(w.err, w.log.Sync()); err != nil {
@@ -73,8 +74,9 @@ func (w *Recording) Finish(r *Run) error {
 // Close closes the log.
 func (w *Recording) Close() error { return w.log.Close() }
 
-// describe writes the header and the outcomes of the steps, unless they are already in the log.
-func (w *Recording) describe(r *Run) {
+// writeNewSteps writes the outcomes of the steps that are not yet in the log. An empty log gets the
+// whole header, which includes those outcomes.
+func (w *Recording) writeNewSteps(r *Run) {
 	if w.bytes == 0 {
 		w.write(encodeHeader(r))
 	} else {
@@ -83,12 +85,14 @@ func (w *Recording) describe(r *Run) {
 	w.steps = len(r.Steps)
 }
 
-func (w *Recording) comment(prefix string, v any) {
+// writeComment writes a line with the prefix and v as JSON. The first error is kept in w.err.
+func (w *Recording) writeComment(prefix string, v any) {
 	line, err := encodeComment(prefix, v)
 	w.err = cmp.Or(w.err, err)
 	w.write(line)
 }
 
+// write appends text to the log and updates the size and checksum, unless w has already failed.
 func (w *Recording) write(text []byte) {
 	if w.err != nil || len(text) == 0 {
 		return

@@ -10,14 +10,15 @@ import (
 // words, such as TIMEOUT_CLEAN_QUEUE; bench/BROKER-BUSY.md explains them.
 type Rejections map[string]int64
 
-// Add counts n puts. Beyond 16 reasons, it counts new ones as "other".
+// Add counts n puts that were rejected for a reason. Once r has 16 reasons, any new reason is
+// counted as "other".
 func (r *Rejections) Add(reason string, n int64) {
-	const mostReasons = 16
+	const maxReasons = 16
 	if *r == nil {
 		*r = Rejections{}
 	}
 	_, known := (*r)[reason]
-	if !known && len(*r) >= mostReasons {
+	if !known && len(*r) >= maxReasons {
 		reason = "other"
 	}
 	(*r)[reason] += n

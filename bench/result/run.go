@@ -45,20 +45,21 @@ type Run struct {
 	LogMissing bool `json:"-"`
 }
 
-// Valid reports whether the steps of the run are evaluated.
+// Valid reports whether the run has steps that can be evaluated. A run whose store ran out of
+// memory or hung is valid: only its last step has failed.
 func (r *Run) Valid() bool {
-	evaluated := r.Status == OK || r.Status == OutOfMemory || r.Status == Hung
-	return evaluated && len(r.Steps) > 0
+	usableStatus := r.Status == OK || r.Status == OutOfMemory || r.Status == Hung
+	return usableStatus && len(r.Steps) > 0
 }
 
 // Merged returns a new distribution with all values of a metric in one step, given by its index in
 // Steps, or in all steps if step is -1.
 func (r *Run) Merged(step int, m Metric) *hist.Dist {
 	sum := new(hist.Dist)
-	for _, i := range r.Intervals {
-		inStep := step == -1 || i.Step == step
-		if inStep && i.Metric == m {
-			sum.Add(i.Values)
+	for _, interval := range r.Intervals {
+		inStep := step == -1 || interval.Step == step
+		if inStep && interval.Metric == m {
+			sum.Add(interval.Values)
 		}
 	}
 	return sum
@@ -97,7 +98,8 @@ type Store struct {
 // OptionalOperations lists the operations that a store may declare as unsupported.
 var OptionalOperations = []Metric{Dispatch, Lookup, Destroy}
 
-// Supports reports whether the store has all operations that a metric needs.
+// Supports reports whether the store has all operations that a metric needs. For example,
+// "lookup.service" needs lookup, and "lookup.deleting" needs both lookup and destroy.
 func (s *Store) Supports(m Metric) bool {
 	operation, variant, _ := strings.Cut(string(m), ".")
 	if variant == "deleting" && slices.Contains(s.Unsupported, Destroy) {

@@ -31,7 +31,12 @@ func (s Shortfall) Line() string {
 // RanWithout reports whether the store of a run reported that any of the techniques was not in
 // effect.
 func (r *Run) RanWithout(techniques ...string) bool {
-	return slices.ContainsFunc(r.NotInEffect, func(s Shortfall) bool { return slices.Contains(techniques, s.What) })
+	for _, shortfall := range r.NotInEffect {
+		if slices.Contains(techniques, shortfall.What) {
+			return true
+		}
+	}
+	return false
 }
 
 // Unknown says which counters could not be read. Their fields are 0, which means nothing.
@@ -59,8 +64,9 @@ func (u Unknown) Shortfalls() (all []Shortfall) {
 	return all
 }
 
-// Marshal encodes the struct v as JSON, with null for those of the listed keys that are unknown.
-func (u Unknown) Marshal(v any, cpu, disk, stalls []string) ([]byte, error) {
+// Marshal encodes the struct v as JSON. For each kind of counter that u marks as unknown, it sets
+// the keys in the matching list to null.
+func (u Unknown) Marshal(v any, cpuKeys, diskKeys, stallKeys []string) ([]byte, error) {
 	text, err := json.Marshal(v)
 	if err != nil || u == (Unknown{}) {
 		return text, err
@@ -75,13 +81,13 @@ func (u Unknown) Marshal(v any, cpu, disk, stalls []string) ([]byte, error) {
 		}
 	}
 	if u.CPU {
-		setNull(cpu)
+		setNull(cpuKeys)
 	}
 	if u.Disk {
-		setNull(disk)
+		setNull(diskKeys)
 	}
 	if u.Stalls {
-		setNull(stalls)
+		setNull(stallKeys)
 	}
 	return json.Marshal(fields)
 }

@@ -57,9 +57,10 @@ type Backlog struct {
 	Undeleted    int64 `json:"undeleted,omitempty"` // files that are due
 }
 
-// Bracket returns the highest hold that met the objective, and the lowest step above it that
-// failed. If no hold met it, failed is the last step, because a search then only descends. Either
-// may be nil.
+// Bracket returns the steps on either side of a run's highest sustainable rate. held is the hold
+// with the highest rate that met the objective, and failed is the failed step with the next higher
+// rate. If no hold met the objective, the search only lowered the rate, so failed is the last step,
+// provided that it failed. Either result may be nil.
 func Bracket(steps []Step) (held, failed *Step) {
 	held = highestHeld(steps)
 	if held != nil {
@@ -72,6 +73,7 @@ func Bracket(steps []Step) (held, failed *Step) {
 	return nil, &steps[last]
 }
 
+// highestHeld returns the hold with the highest rate that met the objective, or nil.
 func highestHeld(steps []Step) (highest *Step) {
 	for i, s := range steps {
 		if !s.Hold || !s.Met {
@@ -84,6 +86,8 @@ func highestHeld(steps []Step) (highest *Step) {
 	return highest
 }
 
+// lowestFailedAbove returns the failed step with the lowest offered rate above rate, or nil. Of
+// several such steps, it returns the last.
 func lowestFailedAbove(steps []Step, rate float64) (lowest *Step) {
 	for i, s := range steps {
 		if s.Met || s.Offered <= rate {

@@ -65,7 +65,7 @@ func (s *Study) check() error {
 		if err := checkName("configuration", c.Name); err != nil {
 			return err
 		}
-		if s.ConfigIndex(c.Name) < i {
+		if firstIndex := s.ConfigIndex(c.Name); firstIndex < i {
 			return fmt.Errorf("two configurations have the name %q", c.Name)
 		}
 	}
@@ -82,6 +82,7 @@ func (s *Study) DiskOf(r *Run) int {
 	return slices.IndexFunc(s.Disks, func(d Disk) bool { return d.Key() == r.diskKey() })
 }
 
+// diskKey returns the [Disk.Key] of the disk on which r ran.
 func (r *Run) diskKey() string { return cmp.Or(r.Condition, r.Disk) }
 
 func checkName(kind, name string) error {
@@ -137,5 +138,11 @@ type Result struct {
 
 // PartialRuns returns the runs that are Partial.
 func (r *Result) PartialRuns() []*Run {
-	return slices.DeleteFunc(slices.Clone(r.Runs), func(run *Run) bool { return !run.Partial() })
+	var partial []*Run
+	for _, run := range r.Runs {
+		if run.Partial() {
+			partial = append(partial, run)
+		}
+	}
+	return partial
 }

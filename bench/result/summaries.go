@@ -40,18 +40,19 @@ func readSummaries(dir string, s *Study) (runs []*Run, err error) {
 	return runs, nil
 }
 
-// insertSummary adds the run in a line to a sorted list. After an error, the list is unchanged.
+// insertSummary parses one line of the summariesFile, and inserts its run into runs, which is
+// sorted by compareRuns. After an error, runs is returned unchanged.
 func (s *Study) insertSummary(runs []*Run, line []byte) ([]*Run, error) {
 	run := &Run{LogMissing: true}
 	if err := json.Unmarshal(line, run); err != nil {
 		return runs, fmt.Errorf("want one run as JSON: %w", err)
 	}
-	name := cell(run.Config, run.diskKey())
+	name := configDirName(run.Config, run.diskKey())
 	if s.ConfigIndex(run.Config) < 0 || s.DiskOf(run) < 0 {
 		return runs, fmt.Errorf("got a run of %q, which is not in %s", name, StudyFile)
 	}
-	i, repeated := slices.BinarySearchFunc(runs, run, s.compareRuns)
-	if repeated {
+	i, isDuplicate := slices.BinarySearchFunc(runs, run, s.compareRuns)
+	if isDuplicate {
 		return runs, fmt.Errorf("block %d of %q appears twice", run.Block, name)
 	}
 	return slices.Insert(runs, i, run), nil

@@ -35,22 +35,25 @@ func (s *Study) CheckTechniques() error {
 	return errors.Join(errs...)
 }
 
+// checkTechnique returns an error if c declares a technique that is incomplete, or that has no
+// other configuration to be compared with.
 func (s *Study) checkTechnique(c Config) error {
 	t := c.Technique
 	if t == nil {
 		return nil
 	}
-	runsAlone := func(d Disk) bool { return d.Has(c.Name) && !d.Has(t.Other()) }
+	runsWithoutOther := func(d Disk) bool { return d.Has(c.Name) && !d.Has(t.Other()) }
+	hasExactlyOneOther := (t.AddedTo != "") != (t.RemovedFrom != "")
 	switch {
 	case t.Name == "":
 		return errors.New("the name is missing")
 	case !slices.Contains(Metrics, t.Helps):
 		return fmt.Errorf("helps: got %q, want one of %v", t.Helps, Metrics)
-	case (t.AddedTo == "") == (t.RemovedFrom == ""):
+	case !hasExactlyOneOther:
 		return errors.New("want either addedTo or removedFrom")
 	case t.Other() == c.Name || s.ConfigIndex(t.Other()) < 0:
 		return fmt.Errorf("it is compared with %q, want another configuration of the study", t.Other())
-	case slices.ContainsFunc(s.Disks, runsAlone):
+	case slices.ContainsFunc(s.Disks, runsWithoutOther):
 		return fmt.Errorf("it is compared with %q, which does not run in all of its conditions", t.Other())
 	}
 	return nil

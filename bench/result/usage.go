@@ -51,7 +51,7 @@ type Usage struct {
 
 // MarshalJSON writes null for the counters that are unknown.
 func (u Usage) MarshalJSON() ([]byte, error) {
-	type fields Usage
+	type fields Usage // without this method, which would otherwise call itself
 	return u.Unknown.Marshal(fields(u),
 		[]string{"idle_cpu_ns", "stolen_cpu_ns", "total_cpu_ns"},
 		[]string{"reads", "writes", "read_bytes", "written_bytes", "device_busy_ns"},

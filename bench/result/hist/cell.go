@@ -19,20 +19,23 @@ const (
 	cellCount     = (bucketCount + 1) << halfBits
 )
 
-// cellOf returns the index of the histogram bucket that holds ns, which must not be negative.
-// The values above HighestNs share its bucket.
+// cellOf returns the index of the histogram bucket that holds ns, which must not be negative. All
+// values above HighestNs fall into the bucket of HighestNs.
 func cellOf(ns int64) int {
-	v := uint64(min(ns, HighestNs))
-	shift := uint(bits.Len64(v|subBucketMask)) - subBucketBits
-	return int(shift<<halfBits) + int(v>>shift)
+	value := uint64(min(ns, HighestNs))
+	widthLog2 := uint(bits.Len64(value|subBucketMask)) - subBucketBits
+	widthsFromZero := int(value >> widthLog2)
+	// Each doubling of the width adds 1<<halfBits buckets.
+	return int(widthLog2<<halfBits) + widthsFromZero
 }
 
 // upperEnd returns the largest value that falls into the given histogram bucket.
 func upperEnd(cell int) int64 {
-	if cell <= subBucketMask {
+	if cell <= subBucketMask { // these buckets are 1 ns wide
 		return int64(cell)
 	}
-	shift := uint(cell>>halfBits) - 1
-	first := int64(cell) - int64(shift)<<halfBits
-	return (first+1)<<shift - 1
+	widthLog2 := uint(cell>>halfBits) - 1
+	widthsFromZero := int64(cell) - int64(widthLog2)<<halfBits
+	nextBucketStart := (widthsFromZero + 1) << widthLog2
+	return nextBucketStart - 1
 }

@@ -28,6 +28,7 @@ const beforeFirst = -1
 
 // next advances to the next non-empty bucket and reports whether there is one.
 func (c *cursor) next() bool {
+	// A writable histogram has a plain array, in which empty buckets must be skipped.
 	for i, n := range c.all {
 		if n > 0 {
 			c.cell += i + 1
@@ -36,6 +37,7 @@ func (c *cursor) next() bool {
 			return true
 		}
 	}
+	// A compact histogram has two varints for each non-empty bucket.
 	if len(c.packed) == 0 {
 		return false
 	}
@@ -48,20 +50,21 @@ func (c *cursor) next() bool {
 }
 
 // pack encodes the histogram compactly. Each non-empty bucket becomes two varints: its distance
-// from the previous non-empty bucket, and its count. It allocates once.
+// from the previous non-empty bucket, and its count. A first pass only computes the size, so that
+// the result is allocated once.
 func (d *Dist) pack() []byte {
 	var scratch [2 * binary.MaxVarintLen64]byte
 	size := 0
-	previous := beforeFirst
+	previousCell := beforeFirst
 	for c := d.cursor(); c.next(); {
-		size += len(c.appendTo(scratch[:0], previous))
-		previous = c.cell
+		size += len(c.appendTo(scratch[:0], previousCell))
+		previousCell = c.cell
 	}
 	packed := make([]byte, 0, size)
-	previous = beforeFirst
+	previousCell = beforeFirst
 	for c := d.cursor(); c.next(); {
-		packed = c.appendTo(packed, previous)
-		previous = c.cell
+		packed = c.appendTo(packed, previousCell)
+		previousCell = c.cell
 	}
 	return packed
 }

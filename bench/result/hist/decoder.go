@@ -54,41 +54,42 @@ var errTruncated = errors.New("the encoded histogram is truncated or corrupt")
 // clone. It holds each value at the upper end of its original bucket, which is what HdrHistogram
 // reports for a percentile.
 func (d *Decoder) Decode(encoded []byte, unit time.Duration) (*Dist, Resolution, error) {
-	plain, double, err := d.decompress(encoded)
+	plain, isDoubleHistogram, err := d.decompress(encoded)
 	if err != nil {
 		return nil, Resolution{}, err
 	}
-	l, counts, err := readHeader(plain)
+	header, counts, err := readHeader(plain)
 	if err != nil {
 		return nil, Resolution{}, err
 	}
 	unitNs := float64(unit)
-	if double {
-		unitNs *= l.scale
+	if isDoubleHistogram {
+		unitNs *= header.scale
 	}
-	return l.decodeCounts(counts, unitNs)
+	return header.decodeCounts(counts, unitNs)
 }
 
 // decodeCounts converts the buckets of an encoded histogram to the cells of a Dist.
 func (l layout) decodeCounts(counts []byte, unitNs float64) (*Dist, Resolution, error) {
-	source := l.buckets(unitNs)
+	sourceBuckets := l.buckets(unitNs)
 	p := packer{dist: new(Dist), previous: beforeFirst}
 	for index := int64(0); len(counts) > 0; index++ {
-		n, size := l.count(counts)
-		counts = counts[size:]
-		isEmptyRun := l.wordBytes == 0 && n < 0 && n > -maxCells // of -n buckets
+		n, bytesRead := l.decodeCount(counts)
+		counts = counts[bytesRead:]
+		// In the varint encoding, a negative count stands for -n empty buckets.
+		isEmptyRun := l.wordBytes == 0 && n < 0 && n > -maxCells
 		if isEmptyRun {
-			index += -n - 1
+			index += -n - 1 // the loop itself skips one more
 			n = 0
 		}
-		validCount := size > 0 && n >= 0 && n <= MaxCount-p.dist.count
+		validCount := bytesRead > 0 && n >= 0 && n <= MaxCount-p.dist.count
 		if !validCount || index >= maxCells {
 			return nil, Resolution{}, errTruncated
 		}
 		if n == 0 {
 			continue
 		}
-		ns := source.upperEnd(index)
+		ns := sourceBuckets.upperEnd(index)
 		inRange := ns >= 0 && ns < math.MaxInt64 // false for NaN
 		if !inRange {
 			return nil, Resolution{}, fmt.Errorf("the histogram has a value of %g ns, want 0 to 292 years", ns)
@@ -99,7 +100,7 @@ func (l layout) decodeCounts(counts []byte, unitNs float64) (*Dist, Resolution, 
 	if p.dist.count == 0 {
 		return p.dist, Resolution{}, nil
 	}
-	return p.dist, source.resolution(), nil
+	return p.dist, sourceBuckets.resolution(), nil
 }
 
 // buckets describes the buckets of an encoded histogram. The first 2*perDoubling have the smallest
@@ -110,12 +111,14 @@ type buckets struct {
 	unitNs      float64
 }
 
+// buckets derives the widths of an encoded histogram's buckets from its significant digits and its
+// lowest value. unitNs is the length of one unit of its values.
 func (l layout) buckets(unitNs float64) buckets {
 	// HdrHistogram needs this many buckets of the smallest width, rounded up to a power of two.
-	needed := uint(2 * math.Pow10(int(l.digits)))
-	narrowest := int64(1) << bits.Len(needed-1)
+	minCount := uint(2 * math.Pow10(int(l.digits)))
+	narrowestCount := int64(1) << bits.Len(minCount-1)
 	lowestLog2 := bits.Len64(max(l.lowest, 1)) - 1
-	return buckets{perDoubling: narrowest / 2, smallestNs: math.Ldexp(unitNs, lowestLog2), unitNs: unitNs}
+	return buckets{perDoubling: narrowestCount / 2, smallestNs: math.Ldexp(unitNs, lowestLog2), unitNs: unitNs}
 }
 
 // upperEnd returns the largest value in a bucket, in nanoseconds.
@@ -160,16 +163,16 @@ func (p *packer) flush() {
 	p.pending.n = 0
 }
 
-// decompress returns the plain layer of a histogram, which is valid until the next call, and
-// whether it belongs to a DoubleHistogram.
-func (d *Decoder) decompress(encoded []byte) (plain []byte, double bool, err error) {
+// decompress decodes a histogram from base64 and decompresses it. plain is valid until the next
+// call. isDouble reports whether the histogram is an HdrHistogram DoubleHistogram.
+func (d *Decoder) decompress(encoded []byte) (plain []byte, isDouble bool, err error) {
 	d.binary, err = base64.StdEncoding.AppendDecode(d.binary[:0], encoded)
 	if err != nil {
 		return nil, false, fmt.Errorf("%w: %w", errTruncated, err)
 	}
 	b := d.binary
-	double = len(b) >= doubleHeader && binary.BigEndian.Uint32(b) == doubleCookie
-	if double {
+	isDouble = len(b) >= doubleHeader && binary.BigEndian.Uint32(b) == doubleCookie
+	if isDouble {
 		b = b[doubleHeader:]
 	}
 	if len(b) < compressedHeader {
@@ -183,7 +186,7 @@ func (d *Decoder) decompress(encoded []byte) (plain []byte, double bool, err err
 	if err := d.inflateToPlain(b[compressedHeader:]); err != nil {
 		return nil, false, fmt.Errorf("%w: %w", errTruncated, err)
 	}
-	return d.plain.Bytes(), double, nil
+	return d.plain.Bytes(), isDouble, nil
 }
 
 // inflateToPlain decompresses a zlib stream into d.plain.
@@ -210,29 +213,30 @@ type layout struct {
 	wordBytes int // 0 for varints
 }
 
-// readHeader splits the plain layer into its layout and its counts.
-func readHeader(b []byte) (l layout, counts []byte, err error) {
+// readHeader parses and validates the header of a decompressed histogram. It also returns the
+// encoded counts that follow the header.
+func readHeader(plain []byte) (l layout, counts []byte, err error) {
 	be := binary.BigEndian
-	if len(b) < plainHeaderV0 {
+	if len(plain) < plainHeaderV0 {
 		return l, nil, errTruncated
 	}
-	cookie := be.Uint32(b) &^ wordBits
-	l.wordBytes = int(be.Uint32(b)&wordBits) >> 4
+	cookie := be.Uint32(plain) &^ wordBits
+	l.wordBytes = int(be.Uint32(plain)&wordBits) >> 4
 	switch cookie {
 	case plainV0:
-		l.digits = be.Uint32(b[digitsAtV0:])
-		l.lowest = be.Uint64(b[lowestAtV0:])
+		l.digits = be.Uint32(plain[digitsAtV0:])
+		l.lowest = be.Uint64(plain[lowestAtV0:])
 		l.scale = 1
-		counts = b[plainHeaderV0:]
+		counts = plain[plainHeaderV0:]
 	case plainV1, plainV2:
-		length := int(be.Uint32(b[lengthAt:]))
-		if len(b)-plainHeader < length {
+		length := int(be.Uint32(plain[lengthAt:]))
+		if len(plain)-plainHeader < length {
 			return l, nil, errTruncated
 		}
-		l.digits = be.Uint32(b[digitsAt:])
-		l.lowest = be.Uint64(b[lowestAt:])
-		l.scale = math.Float64frombits(be.Uint64(b[scaleAt:]))
-		counts = b[plainHeader:][:length]
+		l.digits = be.Uint32(plain[digitsAt:])
+		l.lowest = be.Uint64(plain[lowestAt:])
+		l.scale = math.Float64frombits(be.Uint64(plain[scaleAt:]))
+		counts = plain[plainHeader:][:length]
 	default:
 		return l, nil, fmt.Errorf("the decompressed histogram has the magic number %#x, want one such as %#x",
 			cookie, plainV2)
@@ -241,15 +245,16 @@ func readHeader(b []byte) (l layout, counts []byte, err error) {
 	case l.digits > maxDigits:
 		return l, nil, fmt.Errorf("the histogram has %d significant digits, want at most %d", l.digits, maxDigits)
 	case cookie == plainV2:
-		l.wordBytes = 0
+		l.wordBytes = 0 // V2 always uses varints
 	case l.wordBytes != 2 && l.wordBytes != 4 && l.wordBytes != 8:
 		return l, nil, fmt.Errorf("the histogram has counts of %d bytes, want 2, 4 or 8", l.wordBytes)
 	}
 	return l, counts, nil
 }
 
-// count decodes the first count in b. size is the number of bytes read, or 0 if b is truncated.
-func (l layout) count(b []byte) (n int64, size int) {
+// decodeCount decodes the first count in b. size is the number of bytes read, or 0 if b is
+// truncated.
+func (l layout) decodeCount(b []byte) (n int64, size int) {
 	if l.wordBytes == 0 {
 		n, size = binary.Varint(b) // HdrHistogram's varints differ only far above MaxCount
 		return n, max(size, 0)
@@ -257,7 +262,7 @@ func (l layout) count(b []byte) (n int64, size int) {
 	if len(b) < l.wordBytes {
 		return 0, 0
 	}
-	for _, c := range b[:l.wordBytes] {
+	for _, c := range b[:l.wordBytes] { // a big-endian integer of fixed size
 		n = n<<8 | int64(c)
 	}
 	return n, l.wordBytes

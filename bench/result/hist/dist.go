@@ -25,8 +25,8 @@ func (d *Dist) Count() int64 {
 // Max returns the highest value in nanoseconds. d must not be empty.
 func (d *Dist) Max() int64 { return d.max }
 
-// SumAbove returns the sum of the values above a limit, in nanoseconds. Each is rounded up to the
-// end of its bucket.
+// SumAbove returns the sum of the values above a limit, in nanoseconds. Each value is rounded up to
+// the end of its bucket. Values in the same bucket as the limit are left out.
 func (d *Dist) SumAbove(limit int64) (sum int64) {
 	if d.Count() == 0 {
 		return 0
@@ -45,7 +45,7 @@ func (d *Dist) Record(ns, n int64) {
 	if n <= 0 {
 		return
 	}
-	d.grow()
+	d.makeWritable()
 	ns = max(ns, 0)
 	d.max = max(d.max, ns)
 	d.addCell(cellOf(ns), n)
@@ -58,9 +58,9 @@ func (d *Dist) addCell(cell int, n int64) {
 	d.top = max(d.top, cell+1)
 }
 
-// grow makes the histogram writable. It allocates the full array of buckets if necessary, and
-// expands any compactly stored values into it.
-func (d *Dist) grow() {
+// makeWritable allocates the full array of buckets if d has none yet, and expands any compactly
+// stored values into that array.
+func (d *Dist) makeWritable() {
 	if d.cell != nil {
 		return
 	}
@@ -78,7 +78,7 @@ func (d *Dist) Add(o *Dist) {
 	if o.Count() == 0 {
 		return
 	}
-	d.grow()
+	d.makeWritable()
 	for c := o.cursor(); c.next(); {
 		d.addCell(c.cell, c.n)
 	}
@@ -127,14 +127,15 @@ func (d *Dist) Ascend() func(percent float64) (ns int64) {
 	c := d.cursor()
 	var seen int64 // number of values up to and including the current cell
 	return func(percent float64) int64 {
-		exact := min(max(percent, 0), 100) / 100 * float64(d.count)
+		share := min(max(percent, 0), 100) / 100
+		fractionalRank := share * float64(d.count)
 		// Rounding may push the product just above a whole number, which must not increase the
 		// rank.
-		rank := max(int64(math.Ceil(exact-1e-14*exact)), 1)
+		rank := max(int64(math.Ceil(fractionalRank-1e-14*fractionalRank)), 1)
 		for seen < rank && c.next() {
 			seen += c.n
 		}
-		if c.cell == cellOf(HighestNs) {
+		if c.cell == cellOf(HighestNs) { // this cell also holds all values above the range
 			return d.max
 		}
 		return min(upperEnd(c.cell), d.max)

@@ -63,32 +63,35 @@ func (e *Encoder) Encode(d *Dist) []byte {
 	return e.text
 }
 
-// encodePlain returns the plain layer: the header and the counts.
+// encodePlain returns the uncompressed V2 encoding of d: a header, followed by the counts as
+// varints. The result is valid until the next call.
 func (e *Encoder) encodePlain(d *Dist) []byte {
 	be := binary.BigEndian
-	b := append(e.plain[:0], make([]byte, plainHeader)...)
-	next := 0
+	plain := append(e.plain[:0], make([]byte, plainHeader)...)
+	nextCell := 0
 	for c := d.cursor(); c.next(); {
-		if c.cell > next {
-			b = binary.AppendVarint(b, int64(next-c.cell)) // a negative count is a run of empty cells
+		if c.cell > nextCell {
+			emptyCells := int64(c.cell - nextCell)
+			plain = binary.AppendVarint(plain, -emptyCells) // a negative count skips that many cells
 		}
-		b = binary.AppendVarint(b, c.n)
-		next = c.cell + 1
+		plain = binary.AppendVarint(plain, c.n)
+		nextCell = c.cell + 1
 	}
-	if next == 0 {
-		b = append(b, 0) // an empty histogram still encodes its first cell
+	if nextCell == 0 {
+		plain = append(plain, 0) // an empty histogram still encodes its first cell
 	}
-	be.PutUint32(b, plainV2|varintWords)
-	be.PutUint32(b[lengthAt:], uint32(len(b)-plainHeader))
-	be.PutUint32(b[digitsAt:], significantDigits)
-	be.PutUint64(b[lowestAt:], lowestNs)
-	be.PutUint64(b[highestAt:], HighestNs)
-	be.PutUint64(b[scaleAt:], math.Float64bits(1))
-	e.plain = b
-	return b
+	be.PutUint32(plain, plainV2|varintWords)
+	be.PutUint32(plain[lengthAt:], uint32(len(plain)-plainHeader))
+	be.PutUint32(plain[digitsAt:], significantDigits)
+	be.PutUint64(plain[lowestAt:], lowestNs)
+	be.PutUint64(plain[highestAt:], HighestNs)
+	be.PutUint64(plain[scaleAt:], math.Float64bits(1))
+	e.plain = plain
+	return plain
 }
 
-// compress wraps the plain layer in the compressed one.
+// compress returns plain as a zlib stream, preceded by a header with the cookie and the length. The
+// result is valid until the next call.
 func (e *Encoder) compress(plain []byte) []byte {
 	if e.deflate == nil {
 		e.deflate, _ = zlib.NewWriterLevel(nil, zlib.BestSpeed) // fails only for an invalid level
@@ -98,8 +101,8 @@ func (e *Encoder) compress(plain []byte) []byte {
 	e.deflate.Reset(&e.binary)
 	_, _ = e.deflate.Write(plain) // writing to a bytes.Buffer cannot fail
 	_ = e.deflate.Close()
-	b := e.binary.Bytes()
-	binary.BigEndian.PutUint32(b, compressedV2|varintWords)
-	binary.BigEndian.PutUint32(b[lengthAt:], uint32(len(b)-compressedHeader))
-	return b
+	compressed := e.binary.Bytes()
+	binary.BigEndian.PutUint32(compressed, compressedV2|varintWords)
+	binary.BigEndian.PutUint32(compressed[lengthAt:], uint32(len(compressed)-compressedHeader))
+	return compressed
 }
