@@ -18,13 +18,14 @@ var ErrNothing = errors.New("nothing to compare")
 // that is the first. If no run is valid, the error wraps ErrNothing and gives the reason. The only
 // other error is an unknown baseline.
 func Analyze(r *result.Result, baseline string) (tables []*Table, err error) {
-	names, err := baselineFirst(r.Study.Configs, baseline)
+	configNames, err := baselineFirst(r.Study.Configs, baseline)
 	if err != nil {
 		return nil, err
 	}
 	runs := slices.Clone(r.Runs)
 	slices.SortStableFunc(runs, func(a, b *result.Run) int {
-		return cmp.Or(a.Block-b.Block, slices.Index(names, a.Config)-slices.Index(names, b.Config))
+		configOrder := slices.Index(configNames, a.Config) - slices.Index(configNames, b.Config)
+		return cmp.Or(a.Block-b.Block, configOrder)
 	})
 	if err := checkAnyValid(runs); err != nil {
 		return nil, err
@@ -35,9 +36,9 @@ func Analyze(r *result.Result, baseline string) (tables []*Table, err error) {
 		runs = withoutIntervals(runs)
 	}
 	for i, d := range r.Study.Disks {
-		onDisk := filter(runs, func(run *result.Run) bool { return r.Study.DiskOf(run) == i })
+		runsOnDisk := filter(runs, func(run *result.Run) bool { return r.Study.DiskOf(run) == i })
 		t := &Table{Dirs: r.Dirs, Study: r.Study.On(d), Disk: d, WithoutLogs: withoutLogs}
-		t.evaluate(names, onDisk)
+		t.evaluate(configNames, runsOnDisk)
 		if i > 0 && t.Searched() {
 			t.compareDisks(tables[0])
 		}
@@ -97,7 +98,7 @@ func filter[T any](values []T, wanted func(T) bool) (kept []T) {
 // evaluate fills in t from the runs on its disk, with one row for each of the configurations.
 func (t *Table) evaluate(configs []string, runs []*result.Run) {
 	t.DiskLimit = diskLimit(t.Disk, t.Study.Workload)
-	t.listRuns(runs)
+	t.tallyRuns(runs)
 	t.addShortfalls(runs)
 	for _, name := range configs {
 		if t.Disk.Has(name) {
@@ -123,8 +124,10 @@ func (t *Table) comparesRateOf(row int) bool {
 // config returns the configuration with a name, which must exist.
 func (t *Table) config(name string) result.Config { return t.Study.Configs[t.Study.ConfigIndex(name)] }
 
-// compareConfigs compares the latencies of the configurations that declare no technique. In a
-// condition, the last of them is compared with each of the others.
+// compareConfigs compares the latencies of the configurations that declare no technique. If the
+// table belongs to a condition, the last of them is compared with each of the others in turn.
+// Otherwise they form one comparison. A lone configuration is shown only if the study has no
+// techniques.
 func (t *Table) compareConfigs() {
 	var sides []Side
 	for _, row := range t.Rows {
@@ -144,8 +147,9 @@ func (t *Table) compareConfigs() {
 	}
 }
 
-// addLatencies compares sides in the latencies of the study, and in that which a technique should
-// help, unless that is nil. It does nothing if no side has a valid run.
+// addLatencies appends a comparison of the sides at their commonLoad to t.Latencies. If technique
+// is not nil, the comparison is named after it, and includes the metric that it should improve.
+// Nothing is added if the sides have no load in common.
 func (t *Table) addLatencies(technique *result.Technique, sides []Side) {
 	load, ok := commonLoad(sides)
 	if !ok {
@@ -160,20 +164,20 @@ func (t *Table) addLatencies(technique *result.Technique, sides []Side) {
 		Load:        load,
 		Workload:    t.Study.Workload,
 		Disk:        t.Disk,
-		MemoryBytes: memoryLimit(runs),
+		MemoryBytes: lowestMemoryLimit(runs),
 		Paired:      true,
 	}
-	further := t.Study.Latencies
+	extraMetrics := t.Study.Latencies
 	if technique != nil {
 		c.Subject = technique.Name
-		further = append([]result.Metric{technique.Helps}, further...)
+		extraMetrics = append([]result.Metric{technique.Helps}, extraMetrics...)
 	}
-	c.evaluate(sides, statisticsWith(further...), Operations)
+	c.evaluate(sides, statisticsWith(extraMetrics...), Operations)
 	t.Latencies = append(t.Latencies, c)
 }
 
-// memoryLimit returns the lowest limit of runs, which must not be empty.
-func memoryLimit(runs []*result.Run) int64 {
+// lowestMemoryLimit returns the lowest memory limit of one or more runs, or 0 if any had no limit.
+func lowestMemoryLimit(runs []*result.Run) int64 {
 	lowest := runs[0].MemoryLimitBytes
 	for _, run := range runs {
 		lowest = min(lowest, run.MemoryLimitBytes)
@@ -189,16 +193,16 @@ func (t *Table) compareDisks(other *Table) {
 	}
 }
 
-// listRuns counts the complete blocks, and collects the failures and the notes of the runs.
-func (t *Table) listRuns(runs []*result.Run) {
-	finished := map[int]int{}
+// tallyRuns counts the complete blocks, and collects the failures and the notes of the runs.
+func (t *Table) tallyRuns(runs []*result.Run) {
+	finishedPerBlock := map[int]int{}
 	for _, run := range runs {
 		if run.Status != result.OK {
 			t.Failures = append(t.Failures, Failure{run.Config, run.Block, run.Status, run.Error, run.Valid()})
 		}
 		if run.Status != result.Interrupted {
-			finished[run.Block]++
-			if finished[run.Block] == len(t.Study.Configs) {
+			finishedPerBlock[run.Block]++
+			if finishedPerBlock[run.Block] == len(t.Study.Configs) {
 				t.Blocks++
 			}
 		}

@@ -50,18 +50,18 @@ type Limit struct {
 }
 
 // limitOf returns what limited a failing step of a run. The model is nil for the real disk.
-func limitOf(model *result.DiskModel, run *result.Run, s *result.Step) Limit {
+func limitOf(model *result.DiskModel, run *result.Run, step *result.Step) Limit {
 	var limit Limit
-	last := s == &run.Steps[len(run.Steps)-1]
+	isLastStep := step == &run.Steps[len(run.Steps)-1]
 	switch {
-	case last && run.Status == result.OutOfMemory:
+	case isLastStep && run.Status == result.OutOfMemory:
 		limit = limitedBy(Memory, "killed at the memory limit")
-	case last && run.Status == result.Hung:
+	case isLastStep && run.Status == result.Hung:
 		limit = limitedBy(CannotTell, "the store stopped replying")
 	default:
-		limit = limitFromCounters(model, run.Store, s)
+		limit = limitFromCounters(model, run.Store, step)
 	}
-	limit.Missed = s.Missed
+	limit.Missed = step.Missed
 	return limit
 }
 
@@ -69,22 +69,25 @@ func limitedBy(r Resource, evidence string, args ...any) Limit {
 	return Limit{Resource: r, Evidence: fmt.Sprintf(evidence, args...)}
 }
 
-// limitFromCounters returns the first resource that the counters of a step show as saturated.
+// limitFromCounters returns the first resource that the counters of a step show as saturated. It
+// checks the emulated disk, memory, the generator, the CPUs and the real disk, in that order. The
+// model is nil for the real disk.
 func limitFromCounters(model *result.DiskModel, store result.Store, s *result.Step) Limit {
 	u := s.Usage
 	cost := costOf(s)
-	generator := share(u.GeneratorCPU, u.Elapsed)
-	occupied := share(u.Emulated.Occupied, u.Elapsed)
+	generatorBusy := share(u.GeneratorCPU, u.Elapsed)
+	diskOccupied := share(u.Emulated.Occupied, u.Elapsed)
 	switch {
-	case model != nil && occupied >= fullDisk:
-		requests := float64(u.Emulated.Requests) / u.Elapsed.Seconds()
-		mebibytes := float64(u.Emulated.Bytes) / (1 << 20) / u.Elapsed.Seconds()
-		return limitedBy(scarcest(*model, u.Emulated), "disk %.0f %% occupied at %.0f requests/s and %.0f MiB/s",
-			100*occupied, requests, mebibytes)
+	case model != nil && diskOccupied >= fullDisk:
+		requestRate := float64(u.Emulated.Requests) / u.Elapsed.Seconds()
+		mibPerSecond := float64(u.Emulated.Bytes) / (1 << 20) / u.Elapsed.Seconds()
+		return limitedBy(diskBottleneck(*model, u.Emulated),
+			"disk %.0f %% occupied at %.0f requests/s and %.0f MiB/s",
+			100*diskOccupied, requestRate, mibPerSecond)
 	case !u.Unknown.Stalls && cost.MemoryStall >= highMemoryStall:
 		return limitedBy(Memory, "waiting for memory %.0f %% of the time", 100*cost.MemoryStall)
-	case generator >= busyGenerator:
-		return limitedBy(Generator, "the generator used %.0f %% of a CPU", 100*generator)
+	case generatorBusy >= busyGenerator:
+		return limitedBy(Generator, "the generator used %.0f %% of a CPU", 100*generatorBusy)
 	case store.Remote:
 		return limitedBy(CannotTell, "the lab does not see the broker's CPUs and disk")
 	case u.Unknown.Stalls: // reclaiming memory keeps the CPUs and the disk busy too
@@ -92,21 +95,21 @@ func limitFromCounters(model *result.DiskModel, store result.Store, s *result.St
 	case u.Unknown.CPU:
 		return limitedBy(CannotTell, "the use of the CPUs is unknown")
 	case cost.CPUBusy >= busyCPUs:
-		return limitedBy(CPU, "CPUs %.0f %% busy (%s)", 100*cost.CPUBusy, cpuUsers(model, u))
+		return limitedBy(CPU, "CPUs %.0f %% busy (%s)", 100*cost.CPUBusy, describeCPUShares(model, u))
 	case model != nil:
-		return limitedBy(CannotTell, "CPUs %.0f %% busy, disk %.0f %% occupied", 100*cost.CPUBusy, 100*occupied)
+		return limitedBy(CannotTell, "CPUs %.0f %% busy, disk %.0f %% occupied", 100*cost.CPUBusy, 100*diskOccupied)
 	}
 	return realDiskLimit(u, cost)
 }
 
-// cpuUsers says which share of the CPUs each process used.
-func cpuUsers(model *result.DiskModel, u result.Usage) string {
+// describeCPUShares says which share of the CPUs each process used.
+func describeCPUShares(model *result.DiskModel, u result.Usage) string {
 	percent := func(used time.Duration) float64 { return 100 * share(used, u.TotalCPU) }
-	users := fmt.Sprintf("store %.0f %%, generator %.0f %%", percent(u.StoreCPU), percent(u.GeneratorCPU))
+	text := fmt.Sprintf("store %.0f %%, generator %.0f %%", percent(u.StoreCPU), percent(u.GeneratorCPU))
 	if model != nil {
-		users += fmt.Sprintf(", emulator %.0f %%", percent(u.Emulated.CPU))
+		text += fmt.Sprintf(", emulator %.0f %%", percent(u.Emulated.CPU))
 	}
-	return users
+	return text
 }
 
 // realDiskLimit decides whether the real disk limited a step in which the CPUs had time to spare.
@@ -126,30 +129,33 @@ func realDiskLimit(u result.Usage, c Cost) Limit {
 	return limitedBy(DiskRequests, "disk %.0f %% busy at %.0f requests/s", 100*c.DeviceBusy, requests/seconds)
 }
 
-// majorityLimit combines the limits of the runs of one configuration, which must not be empty.
+// majorityLimit returns the limit on which more than half of the runs agree, with the criteria that
+// those runs missed. Without a majority, it returns CannotTell with the criteria of all runs. knees
+// has one element for each run, and must not be empty.
 func majorityLimit(knees []knee) Limit {
 	var resources []Resource
 	for _, k := range knees {
 		resources = append(resources, k.limit.Resource)
 	}
-	resources = byFrequency(resources)
-	counted := filter(knees, func(k knee) bool { return k.limit.Resource == resources[0] })
-	limit := counted[len(counted)/2].limit
-	isMajority := 2*len(counted) > len(knees)
+	resources = distinctByFrequency(resources)
+	kneesUsed := filter(knees, func(k knee) bool { return k.limit.Resource == resources[0] })
+	limit := kneesUsed[len(kneesUsed)/2].limit // one run provides the evidence
+	isMajority := 2*len(kneesUsed) > len(knees)
 	if !isMajority {
 		limit = limitedBy(CannotTell, "the runs disagree: %s, %s", resources[0], resources[1])
-		counted = knees
+		kneesUsed = knees
 	}
 	var missed []result.Criterion
-	for _, k := range counted {
+	for _, k := range kneesUsed {
 		missed = append(missed, k.limit.Missed...)
 	}
-	limit.Missed = byFrequency(missed)
+	limit.Missed = distinctByFrequency(missed)
 	return limit
 }
 
-// byFrequency returns the distinct values, the most frequent first, and on a tie the earlier.
-func byFrequency[T comparable](values []T) (distinct []T) {
+// distinctByFrequency returns the distinct values, the most frequent first. Equally frequent values
+// keep the order in which they first appear.
+func distinctByFrequency[T comparable](values []T) (distinct []T) {
 	count := map[T]int{}
 	for _, v := range values {
 		count[v]++

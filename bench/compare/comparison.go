@@ -64,11 +64,11 @@ type Distribution struct {
 	Sides  []Latency
 }
 
-// evaluate is the lab's only comparison of latencies. It adds the sides under c.Load, a row for
-// each statistic, and the distributions of the plotted metrics.
+// evaluate fills in c with the results of the sides under c.Load, a row for each statistic, and the
+// distributions of the plotted metrics. Every comparison of latencies goes through it.
 func (c *Comparison) evaluate(sides []Side, statistics []Statistic, plotted []result.Metric) {
 	for _, s := range sides {
-		c.Sides = append(c.Sides, s.under(c.Load))
+		c.Sides = append(c.Sides, s.summarizeAt(c.Load))
 	}
 	for _, statistic := range statistics {
 		c.Rows = append(c.Rows, c.newRow(statistic))
@@ -86,11 +86,11 @@ func (c *Comparison) evaluate(sides []Side, statistics []Statistic, plotted []re
 func (c *Comparison) newDistribution(m result.Metric) Distribution {
 	d := Distribution{Metric: m}
 	for _, s := range c.Sides {
-		var runs []*hist.Dist
+		var runDists []*hist.Dist
 		for _, run := range s.runs {
-			runs = append(runs, run.Merged(stepAt(run, c.Load), m))
+			runDists = append(runDists, run.Merged(stepIndex(run, c.Load), m))
 		}
-		d.Sides = append(d.Sides, newLatency(runs))
+		d.Sides = append(d.Sides, newLatency(runDists))
 	}
 	return d
 }
@@ -115,16 +115,18 @@ func (c *Comparison) newRow(statistic Statistic) LatencyRow {
 	return row
 }
 
-// newCell returns the value of a statistic under a load, without a ratio or verdict.
+// newCell returns the median of a statistic under a load, without a ratio or verdict. If the
+// generator's own delay is more than half of a response time, the cell also has that delay.
 func (s Side) newCell(load result.Load, statistic Statistic) Cell {
 	samples, count := s.samples(load, statistic)
 	if count == 0 {
 		return Cell{Unmeasured: s.unmeasured(statistic.Metric), Unsupported: !s.Supports(statistic.Metric)}
 	}
 	cell := Cell{Count: count, Value: median(samples)}
-	lateness, _ := s.samples(load, Statistic{result.Lateness, statistic.Percentile})
-	if slices.Contains(responseTimes, statistic.Metric) && 2*median(lateness) > cell.Value {
-		cell.Lateness = median(lateness)
+	latenessSamples, _ := s.samples(load, Statistic{result.Lateness, statistic.Percentile})
+	lateness := median(latenessSamples)
+	if slices.Contains(responseTimes, statistic.Metric) && 2*lateness > cell.Value {
+		cell.Lateness = lateness
 	}
 	return cell
 }

@@ -29,14 +29,15 @@ type Cost struct {
 
 // MarshalJSON writes null for the values that are unknown.
 func (c Cost) MarshalJSON() ([]byte, error) {
-	type fields Cost
+	type fields Cost // without this method, which would otherwise call itself
 	return c.Unknown.Marshal(fields(c),
 		[]string{"cpu_busy"},
 		[]string{"reads", "writes", "read_bytes", "written_bytes", "device_busy"},
 		[]string{"cpu_stall", "memory_stall", "io_stall"})
 }
 
-// costOf returns the resources that the steps used together.
+// costOf sums the usage of the steps, and converts it to amounts per message and shares of the
+// time.
 func costOf(steps ...*result.Step) Cost {
 	var sum result.Usage
 	for _, s := range steps {
@@ -66,14 +67,14 @@ func costOf(steps ...*result.Step) Cost {
 		MemoryStall: share(sum.MemoryStall, sum.Elapsed),
 		IOStall:     share(sum.IOStall, sum.Elapsed),
 	}
-	if n := float64(sum.Messages); n > 0 {
-		c.StoreCPU = sum.StoreCPU / time.Duration(n)
-		c.GeneratorCPU = sum.GeneratorCPU / time.Duration(n)
-		c.EmulatorCPU = sum.Emulated.CPU / time.Duration(n)
-		c.Reads = float64(sum.Reads) / n
-		c.Writes = float64(sum.Writes) / n
-		c.ReadBytes = float64(sum.ReadBytes) / n
-		c.WrittenBytes = float64(sum.WrittenBytes) / n
+	if messages := float64(sum.Messages); messages > 0 {
+		c.StoreCPU = sum.StoreCPU / time.Duration(messages)
+		c.GeneratorCPU = sum.GeneratorCPU / time.Duration(messages)
+		c.EmulatorCPU = sum.Emulated.CPU / time.Duration(messages)
+		c.Reads = float64(sum.Reads) / messages
+		c.Writes = float64(sum.Writes) / messages
+		c.ReadBytes = float64(sum.ReadBytes) / messages
+		c.WrittenBytes = float64(sum.WrittenBytes) / messages
 	}
 	return c
 }

@@ -15,24 +15,29 @@ type Counters struct {
 	StolenCPU   *float64 // share of the CPU time that the hypervisor took, from 0 to 1
 }
 
+// counters returns the median of each counter under a load, over the runs in which it is known.
 func (s Side) counters(load result.Load) Counters {
-	var reads, faults, stolen []float64
+	var readRates, faultRates, stolenShares []float64
 	for _, run := range s.runs {
-		u := run.Steps[stepAt(run, load)].Usage
-		if u.Elapsed == 0 { // a log without its run
+		u := run.Steps[stepIndex(run, load)].Usage
+		if u.Elapsed == 0 { // a run that was read from a bare log has no counters
 			continue
 		}
 		if !u.Unknown.Disk {
-			reads = append(reads, float64(u.ReadBytes)/u.Elapsed.Seconds())
+			readRates = append(readRates, float64(u.ReadBytes)/u.Elapsed.Seconds())
 		}
 		if u.MajorFaults != nil {
-			faults = append(faults, float64(*u.MajorFaults)/u.Elapsed.Seconds())
+			faultRates = append(faultRates, float64(*u.MajorFaults)/u.Elapsed.Seconds())
 		}
 		if !u.Unknown.CPU {
-			stolen = append(stolen, share(u.StolenCPU, u.TotalCPU))
+			stolenShares = append(stolenShares, share(u.StolenCPU, u.TotalCPU))
 		}
 	}
-	return Counters{DiskReads: medianOrNil(reads), MajorFaults: medianOrNil(faults), StolenCPU: medianOrNil(stolen)}
+	return Counters{
+		DiskReads:   medianOrNil(readRates),
+		MajorFaults: medianOrNil(faultRates),
+		StolenCPU:   medianOrNil(stolenShares),
+	}
 }
 
 func medianOrNil(values []float64) *float64 {
@@ -57,17 +62,18 @@ const (
 	someStolen = 0.01 // the least that can decide a p99
 )
 
-// Disturbance returns what disturbed the side with the given index.
+// Disturbance returns what disturbed the side with the given index. Stolen CPU time is the cause if
+// there was much of it, or enough to explain why the generator was late.
 func (c *Comparison) Disturbance(side int) Disturbance {
-	late := slices.ContainsFunc(c.Rows, func(row LatencyRow) bool { return row.Cells[side].Lateness > 0 })
-	var stolen float64
-	if known := c.Sides[side].Counters.StolenCPU; known != nil {
-		stolen = *known
+	generatorLate := slices.ContainsFunc(c.Rows, func(row LatencyRow) bool { return row.Cells[side].Lateness > 0 })
+	var stolenShare float64
+	if measured := c.Sides[side].Counters.StolenCPU; measured != nil {
+		stolenShare = *measured
 	}
 	switch {
-	case stolen >= muchStolen, late && stolen >= someStolen:
+	case stolenShare >= muchStolen, generatorLate && stolenShare >= someStolen:
 		return StolenTime
-	case late:
+	case generatorLate:
 		return LateGenerator
 	}
 	return Undisturbed

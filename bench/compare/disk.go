@@ -1,7 +1,6 @@
 package compare
 
 import (
-	"cmp"
 	"fmt"
 	"math"
 	"strings"
@@ -22,18 +21,19 @@ func diskLimit(d result.Disk, w result.Workload) (limit float64) {
 	if d.Model == nil {
 		return 0
 	}
-	var catchUp float64
+	var catchUpRate float64
 	for _, s := range d.Steps {
-		catchUp = max(catchUp, s.CatchUpOffered)
+		catchUpRate = max(catchUpRate, s.CatchUpOffered)
 	}
-	write := sequential(*d.Model, w.MessageBytes)
+	writeCost := sequentialCost(*d.Model, w.MessageBytes)
 	const longestGap = 1e6 // records; each trial is about an eighth longer than the one before
 	for gap := 0.0; gap < longestGap; gap += 1 + math.Floor(gap/8) {
-		var read diskTime // for all groups together, per byte of bodies that each reads
+		var readCost diskTime // for all groups together, per byte of bodies that each reads
 		for _, share := range w.LaggingShares {
-			read = read.plus(scattered(*d.Model, w.RecordBytes, share, gap), 1/w.BodyBytes)
+			readCost = readCost.plus(scatteredCost(*d.Model, w.RecordBytes, share, gap), 1/w.BodyBytes)
 		}
-		limit = max(limit, write.fitsAlongside(read, catchUp))
+		appendRate := writeCost.maxRateAlongside(readCost, catchUpRate)
+		limit = max(limit, appendRate)
 	}
 	return limit
 }
@@ -41,6 +41,8 @@ func diskLimit(d result.Disk, w result.Workload) (limit float64) {
 // A diskTime is how many seconds some work takes from each of the two budgets of a disk.
 type diskTime struct{ requests, transfer float64 }
 
+// requestTime returns the seconds of the IOPS budget that one request uses, or 0 if IOPS are
+// unlimited.
 func requestTime(m result.DiskModel) float64 {
 	if m.IOPS == 0 {
 		return 0
@@ -48,21 +50,26 @@ func requestTime(m result.DiskModel) float64 {
 	return 1 / m.IOPS
 }
 
-// sequential returns the cost of bytes that are part of the largest requests.
-func sequential(m result.DiskModel, bytes float64) diskTime {
-	return diskTime{bytes / result.RequestBytes * requestTime(m), bytes / m.BytesPerSecond}
+// sequentialCost returns the disk time for transferring bytes in requests of the maximum size.
+func sequentialCost(m result.DiskModel, bytes float64) diskTime {
+	requests := bytes / result.RequestBytes
+	return diskTime{requests: requests * requestTime(m), transfer: bytes / m.BytesPerSecond}
 }
 
-// scattered returns the mean cost of a record for a reader that wants a random share of all
-// records, and continues a request past fewer than gap unwanted ones.
-func scattered(m result.DiskModel, recordBytes, share, gap float64) diskTime {
+// scatteredCost returns the mean disk time per wanted record, for a reader that wants a random
+// share of all records. The reader reads through fewer than gap unwanted records in a row, and
+// skips more by starting a new request.
+func scatteredCost(m result.DiskModel, recordBytes, share, gap float64) diskTime {
 	// The number of unwanted records before a wanted one has a geometric distribution. If it is at
 	// least gap, a new request starts, and those records are skipped.
-	starts := math.Pow(1-share, gap)
-	skipped := starts * (gap + (1-share)/share)
-	// A request seldom starts at a block, so it spans one more on average.
-	t := sequential(m, recordBytes*(1/share-skipped)+starts*blockBytes)
-	return diskTime{max(t.requests, starts*requestTime(m)), t.transfer + starts*m.Seek.Seconds()}
+	newRequestChance := math.Pow(1-share, gap)
+	recordsSkipped := newRequestChance * (gap + (1-share)/share)
+	recordsRead := 1/share - recordsSkipped
+	// A request seldom starts at a block boundary, so it reads one extra block on average.
+	cost := sequentialCost(m, recordBytes*recordsRead+newRequestChance*blockBytes)
+	cost.requests = max(cost.requests, newRequestChance*requestTime(m))
+	cost.transfer += newRequestChance * m.Seek.Seconds()
+	return cost
 }
 
 // plus adds n times other to t.
@@ -70,34 +77,38 @@ func (t diskTime) plus(other diskTime, n float64) diskTime {
 	return diskTime{t.requests + n*other.requests, t.transfer + n*other.transfer}
 }
 
-// fitsAlongside returns how often t fits into a second in which other is done n times. It is
-// negative if that alone is too much.
-func (t diskTime) fitsAlongside(other diskTime, n float64) float64 {
-	return min((1-n*other.requests)/t.requests, (1-n*other.transfer)/t.transfer)
+// maxRateAlongside returns how many times per second a disk can do the work t, while it also does
+// the other work otherRate times per second. The result is negative if the other work alone
+// overloads the disk.
+func (t diskTime) maxRateAlongside(other diskTime, otherRate float64) float64 {
+	spareRequestTime := 1 - otherRate*other.requests
+	spareTransferTime := 1 - otherRate*other.transfer
+	return min(spareRequestTime/t.requests, spareTransferTime/t.transfer)
 }
 
-// scarcest returns the budget of an emulated disk that was used most. Seeks count as requests.
-func scarcest(m result.DiskModel, u result.DiskUsage) Resource {
-	transfer := float64(u.Bytes) / m.BytesPerSecond
-	requests := float64(u.Requests) * requestTime(m)
-	mostlySeeking := m.Seek > 0 && transfer < u.Occupied.Seconds()/2
-	if requests > transfer || mostlySeeking {
+// diskBottleneck returns whether an emulated disk was limited more by requests or by throughput.
+// Seeks count as requests.
+func diskBottleneck(m result.DiskModel, u result.DiskUsage) Resource {
+	transferSeconds := float64(u.Bytes) / m.BytesPerSecond
+	requestSeconds := float64(u.Requests) * requestTime(m)
+	mostlySeeking := m.Seek > 0 && transferSeconds < u.Occupied.Seconds()/2
+	if requestSeconds > transferSeconds || mostlySeeking {
 		return DiskRequests
 	}
 	return DiskThroughput
 }
 
-// mostLate is the share by which the emulator may lengthen the response times of its model.
+// maxEmulatorDelay is the share by which the emulator may exceed the response times of its model.
 // With CPU time to spare, it stays below 0.15; at 0.4, fio measured a sixth fewer IOPS.
-const mostLate = 0.3
+const maxEmulatorDelay = 0.3
 
 // noteLateEmulator lists the configurations with runs in which the emulator did not keep up.
 func (t *Table) noteLateEmulator() {
 	var affected []string
 	for _, row := range t.Rows {
-		late := filter(row.Runs, emulatorWasLate)
-		if len(late) > 0 {
-			affected = append(affected, fmt.Sprintf("%s %d of %d", row.Config, len(late), len(row.Runs)))
+		lateRuns := filter(row.Runs, emulatorWasLate)
+		if len(lateRuns) > 0 {
+			affected = append(affected, fmt.Sprintf("%s %d of %d", row.Config, len(lateRuns), len(row.Runs)))
 		}
 	}
 	if len(affected) > 0 {
@@ -106,12 +117,16 @@ func (t *Table) noteLateEmulator() {
 	}
 }
 
-// emulatorWasLate checks the steps on either side of a run's highest rate, or else its last step.
+// emulatorWasLate reports whether the disk emulator was too slow in a step that decides a run's
+// result: the highest hold that met the objective, or the failed step above it. Without such a
+// failed step, the last step is checked instead.
 func emulatorWasLate(r RunRate) bool {
-	late := func(s *result.Step) bool {
-		return s != nil && float64(s.Usage.Emulated.Late) > mostLate*float64(s.Usage.Emulated.Modelled)
+	wasLate := func(s *result.Step) bool {
+		return s != nil && float64(s.Usage.Emulated.Late) > maxEmulatorDelay*float64(s.Usage.Emulated.Modelled)
 	}
-	held, failed := result.Bracket(r.Run.Steps)
-	last := &r.Run.Steps[len(r.Run.Steps)-1]
-	return late(held) || late(cmp.Or(failed, last))
+	held, upperStep := result.Bracket(r.Run.Steps)
+	if upperStep == nil {
+		upperStep = &r.Run.Steps[len(r.Run.Steps)-1]
+	}
+	return wasLate(held) || wasLate(upperStep)
 }

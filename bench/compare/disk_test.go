@@ -57,7 +57,7 @@ func TestScattered_AgreesWithASimulatedReader(t *testing.T) {
 			requests, bytes = requests+1, bytes+blockBytes
 		}
 	}
-	got := scattered(volume, recordBytes, share, gap)
+	got := scatteredCost(volume, recordBytes, share, gap)
 	want := diskTime{requests / wanted / volume.IOPS, bytes / wanted / volume.BytesPerSecond}
 	if math.Abs(got.requests/want.requests-1) > 0.02 || math.Abs(got.transfer/want.transfer-1) > 0.02 {
 		t.Errorf("got %+v, want %+v", got, want)

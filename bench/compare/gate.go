@@ -64,7 +64,7 @@ func (g Gate) Study(tables []*Table) *Findings {
 
 // Sources checks the latencies of results or logs.
 func (g Gate) Sources(s *Sources) *Findings {
-	f := &Findings{gate: g, undecided: slices.Clone(s.gaps)}
+	f := &Findings{gate: g, undecided: slices.Clone(s.missingData)}
 	for _, c := range s.Comparisons {
 		f.checkLatencies(c)
 		f.checkHigherLoads(c)
@@ -121,18 +121,21 @@ func (f *Findings) addUndecided(name, reason string) {
 	f.undecided = result.AppendNew(f.undecided, name+": "+reason)
 }
 
-func (f *Findings) exceeds(factor float64) bool { return factor > 1+f.gate.Percent/100 }
+// exceedsLimit reports whether a slowdown by factor is more than the gate allows.
+func (f *Findings) exceedsLimit(factor float64) bool { return factor > 1+f.gate.Percent/100 }
 
-// label distinguishes a side from those of other comparisons.
+// label returns the name of a side together with the subject and the disk of the comparison.
 func (c *Comparison) label(side Side) string {
 	return strings.TrimSpace(side.Name+" "+c.Subject) + c.Disk.Suffix()
 }
 
+// checkLatencies checks the latencies of each side against those of the baseline. A side with
+// failed appends is also recorded as undecided.
 func (f *Findings) checkLatencies(c *Comparison) {
-	rejected := func(run *result.Run) bool { return run.Steps[stepAt(run, c.Load)].FailedPuts > 0 }
+	hasFailedPuts := func(run *result.Run) bool { return run.Steps[stepIndex(run, c.Load)].FailedPuts > 0 }
 	for i := 1; i < len(c.Sides); i++ {
 		side := c.Sides[i]
-		if slices.ContainsFunc(side.runs, rejected) {
+		if slices.ContainsFunc(side.runs, hasFailedPuts) {
 			f.addUndecided(c.label(side), "appends failed, so it did less work")
 		}
 		for _, row := range c.Rows {
@@ -144,20 +147,22 @@ func (f *Findings) checkLatencies(c *Comparison) {
 	}
 }
 
-// checkHigherLoads finds a side that failed at a much lower rate than the baseline. The latencies
-// do not show that, because they are compared at a load that all sustained.
+// checkHigherLoads records a side as undecided if the baseline sustained a much higher rate. The
+// latencies do not show such a regression, because they are compared at a load that all sides
+// sustained.
 func (f *Findings) checkHigherLoads(c *Comparison) {
 	baseline := c.Sides[0]
 	for _, side := range c.Sides[1:] {
-		sustained := max(side.highestSustained(), c.Load.Offered)
-		if sustained > 0 && f.exceeds(baseline.highestSustained()/sustained) {
+		sideRate := max(side.highestSustained(), c.Load.Offered)
+		if sideRate > 0 && f.exceedsLimit(baseline.highestSustained()/sideRate) {
 			f.addUndecided(c.label(side), fmt.Sprintf("only %s sustained %.0f appends/s; compare them at that --rate",
 				baseline.Name, baseline.highestSustained()))
 		}
 	}
 }
 
-// highestSustained returns the highest append rate of a short step that s sustained, or 0.
+// highestSustained returns the highest append rate that s sustained in a step other than a hold, or
+// 0.
 func (s Side) highestSustained() (rate float64) {
 	for _, run := range s.runs {
 		for _, step := range run.Steps {
@@ -169,6 +174,8 @@ func (s Side) highestSustained() (rate float64) {
 	return rate
 }
 
+// checkCell records the outcome for one latency of one side. A latency that a store cannot provide,
+// or that neither side measured, is only a caveat.
 func (f *Findings) checkCell(name string, baseline, cell Cell) {
 	switch {
 	case baseline.unavailable() || cell.unavailable() || baseline.Count+cell.Count == 0:
@@ -182,14 +189,16 @@ func (f *Findings) checkCell(name string, baseline, cell Cell) {
 	}
 }
 
-// checkRate checks the highest rate of a row. It inverts the ratio, because less is worse there.
+// checkRate records the outcome for the highest rate of a row. A lower rate is worse, so the ratio
+// is inverted for checkFactor. If a side held no rate, there is no ratio, and the verdict alone
+// decides.
 func (f *Findings) checkRate(name string, row Row) {
-	r := row.Ratio
+	ratio := row.Ratio
 	switch {
-	case r != nil && r.Bound == Below && !f.exceeds(1/r.Value):
+	case ratio != nil && ratio.Bound == Below && !f.exceedsLimit(1/ratio.Value):
 		f.addUndecided(name, "the ratio is only an upper bound")
-	case r != nil:
-		f.checkFactor(name, Ratio{Value: 1 / r.Value, High: 1 / r.Low, Bound: r.Bound}, row.Verdict)
+	case ratio != nil:
+		f.checkFactor(name, Ratio{Value: 1 / ratio.Value, High: 1 / ratio.Low, Bound: ratio.Bound}, row.Verdict)
 	case row.Verdict == Worse:
 		f.worse = append(f.worse, name+": no rate was held")
 	case row.Verdict == Better:
@@ -199,18 +208,20 @@ func (f *Findings) checkRate(name string, row Row) {
 	}
 }
 
-// checkFactor checks a ratio in which more is worse.
+// checkFactor records a slowdown factor as undecided, worse or passed. A pass gets a caveat if the
+// confidence interval reaches beyond the gate's limit.
 func (f *Findings) checkFactor(name string, factor Ratio, verdict Verdict) {
+	hasVerdict := slices.Contains([]Verdict{Better, Worse, Same, Inconclusive}, verdict)
 	switch {
-	case !slices.Contains([]Verdict{Better, Worse, Same, Inconclusive}, verdict):
+	case !hasVerdict:
 		f.addUndecided(name, string(verdict))
 	case factor.Bound == Unknown:
 		f.addUndecided(name, "the values give no ratio")
-	case verdict == Worse && f.exceeds(factor.Value):
+	case verdict == Worse && f.exceedsLimit(factor.Value):
 		f.worse = append(f.worse, fmt.Sprintf("%s: %.2f× worse", name, factor.Value))
 	default:
 		f.Passed++
-		if f.exceeds(factor.High) {
+		if f.exceedsLimit(factor.High) {
 			f.Caveats = append(f.Caveats, fmt.Sprintf("%s: up to %.2f× worse is not ruled out", name, factor.High))
 		}
 	}

@@ -22,25 +22,26 @@ const Untagged = "untagged"
 // they are not independent samples.
 type log struct {
 	result.LogHeader
-	path       string
-	prefix     string                // of its tags, such as "tuned/" in the directory of that configuration
-	tags       map[string]*hist.Dist // none is empty
-	resolution hist.Resolution
-	incomplete bool // see Table.ranWithout; set in the first log of a source
+	path             string
+	prefix           string                // of its tags, such as "tuned/" in the directory of that configuration
+	tags             map[string]*hist.Dist // none is empty
+	resolution       hist.Resolution
+	missingTechnique bool // see Table.ranWithout; set in the first log of a source
 }
 
 // hasOnlyTags reports whether l is the log of another tool or of a benchmark, and so has no steps.
 func (l log) hasOnlyTags() bool { return !l.Own || l.prefix != "" }
 
-// readLogs returns the logs of a source that have values in the selected time, at least one. It
-// leaves out those of partial runs.
+// readLogs returns the logs of a source. It leaves out, with a note, the logs of unfinished runs
+// and those without values in the selected time. It is an error if no log remains.
 func (s *Sources) readLogs(source Source) (logs []log, err error) {
 	files, err := logFiles(source.Path)
 	if err != nil {
 		return nil, err
 	}
-	nested := len(files) == 0
-	if nested {
+	// The Go benchmarks keep their logs one level deeper, in a directory for each configuration.
+	fromBenchmarks := len(files) == 0
+	if fromBenchmarks {
 		files, err = benchmarkLogs(source.Path)
 		if err != nil {
 			return nil, err
@@ -48,7 +49,7 @@ func (s *Sources) readLogs(source Source) (logs []log, err error) {
 	}
 	for _, path := range files {
 		l, err := s.readLog(path, source)
-		if nested {
+		if fromBenchmarks {
 			l.prefix = filepath.Base(filepath.Dir(path)) + "/"
 		}
 		switch {
@@ -58,12 +59,12 @@ func (s *Sources) readLogs(source Source) (logs []log, err error) {
 			return nil, fmt.Errorf("%w: the run of %s has not finished", ErrNothing, path)
 		case l.Partial:
 			s.note("%s is left out, because its run has not finished.", path)
-			s.gaps = append(s.gaps, path+": partial")
+			s.missingData = append(s.missingData, path+": partial")
 		case len(l.tags) > 0:
 			logs = append(logs, l)
 		default:
 			s.note("%s has no values to compare.", path)
-			s.gaps = append(s.gaps, path+": no values")
+			s.missingData = append(s.missingData, path+": no values")
 		}
 	}
 	if len(logs) == 0 {
@@ -79,26 +80,27 @@ func noLogsError(source Source, files []string) error {
 			"and without --tag, --from and --to; or choose a configuration in %s",
 			source.Path, filepath.Join(source.Path, "runs"))
 	}
-	where := ""
+	timeSuffix := ""
 	if source.From > 0 || source.To > 0 {
-		where = " in the selected time"
+		timeSuffix = " in the selected time"
 	}
-	err := fmt.Errorf("%w: %s has no HdrHistogram log with values%s", ErrNothing, source.Path, where)
+	err := fmt.Errorf("%w: %s has no HdrHistogram log with values%s", ErrNothing, source.Path, timeSuffix)
 	return cmp.Or(textfile.Mistaken(source.Path, textfile.IntervalLog), err)
 }
 
-// logFiles returns path itself or, if it is a directory, the logs in it and in its runs.
+// logFiles returns path itself if it is a file. For a directory, it returns the logs directly in
+// it, and the latency.hlog of each subdirectory.
 func logFiles(path string) (files []string, err error) {
 	if info, err := os.Stat(path); err != nil || !info.IsDir() {
 		return []string{path}, err
 	}
 	entries, err := os.ReadDir(path)
 	for _, e := range entries {
-		file := filepath.Join(path, e.Name())
-		if isLogName(file) {
-			files = append(files, file)
-		} else if _, err := os.Stat(filepath.Join(file, result.LogFile)); err == nil {
-			files = append(files, filepath.Join(file, result.LogFile))
+		entryPath := filepath.Join(path, e.Name())
+		if isLogName(entryPath) {
+			files = append(files, entryPath)
+		} else if _, err := os.Stat(filepath.Join(entryPath, result.LogFile)); err == nil {
+			files = append(files, filepath.Join(entryPath, result.LogFile))
 		}
 	}
 	return files, err
@@ -118,36 +120,37 @@ func benchmarkLogs(dir string) (files []string, err error) {
 
 func isLogName(name string) bool { return strings.HasSuffix(strings.TrimSuffix(name, ".gz"), ".hlog") }
 
-// readLog merges the lines of each tag in the time that the source selects.
+// readLog reads one log and merges the intervals of each tag, within the time that the source
+// selects. An incomplete last line is skipped with a note, unless it is the only interval.
 func (s *Sources) readLog(path string, source Source) (log, error) {
 	text, err := textfile.ReadFile(path)
 	if err != nil {
 		return log{}, err
 	}
 	l := log{LogHeader: result.ReadLogHeader(text), path: path, tags: map[string]*hist.Dist{}}
-	if l.Nanoseconds { // a unit is meant for the logs of other tools
+	if l.Nanoseconds { // the unit that the log declares overrides the user's
 		source.Unit = time.Nanosecond
 	}
-	var origin *time.Duration // the start of the first line
+	var firstStart *time.Duration // the start of the first line
 	err = result.ScanLog(text, cmp.Or(source.Unit, time.Nanosecond), func(line result.LogLine) error {
-		if origin == nil {
-			origin = &line.Start
+		if firstStart == nil {
+			firstStart = &line.Start
 		}
-		elapsed := max(line.Start-*origin, 0)
+		elapsed := max(line.Start-*firstStart, 0)
 		if !source.selects(elapsed) || line.Values.Count() == 0 {
 			return nil
 		}
 		return l.add(line)
 	})
-	if errors.Is(err, result.ErrTornLog) && origin != nil {
+	if errors.Is(err, result.ErrTornLog) && firstStart != nil {
 		s.note("The last line of %s is incomplete, so that interval is missing.", path)
-		s.gaps = append(s.gaps, path+": incomplete")
+		s.missingData = append(s.missingData, path+": incomplete")
 	} else if err != nil {
 		err = fmt.Errorf("read %s as an HdrHistogram interval log: %w", path, err)
 		return l, cmp.Or(textfile.Mistaken(path, textfile.IntervalLog), err)
 	}
 	for tag, sum := range l.tags {
-		l.tags[tag] = sum.Clone() // which is compact
+		l.tags[tag] = sum.Clone() // a clone uses less memory
 	}
 	return l, nil
 }

@@ -15,49 +15,52 @@ const tagMetric result.Metric = ""
 
 var tagStatistics = []Statistic{{tagMetric, 50}, {tagMetric, 99}, {tagMetric, 99.9}, {tagMetric, 100}}
 
-// compareLogs compares sources that are interval logs.
+// compareLogs compares sources that are interval logs. If all logs come from the lab's runs and no
+// tag is selected, they are compared by their steps. Otherwise they are compared by tag.
 func (s *Sources) compareLogs(sources []Source) error {
-	var sides [][]log
+	var logsBySource [][]log
 	bySteps := true
 	for i, source := range sources {
 		logs, err := s.readLogs(source)
 		if err != nil {
 			return err
 		}
+		// A log does not say whether a technique was missing, but the result around it does.
 		if _, _, inResult := result.Locate(source.Path); inResult {
 			configs, err := s.readResult(i)
 			if err != nil {
 				return err
 			}
 			for _, g := range configs {
-				logs[0].incomplete = g.incomplete
+				logs[0].missingTechnique = g.missingTechnique
 			}
 		}
-		sides = append(sides, logs)
+		logsBySource = append(logsBySource, logs)
 		if source.Tag != "" || slices.ContainsFunc(logs, log.hasOnlyTags) {
 			bySteps = false
 		}
 	}
 	if bySteps {
-		return s.compareSteps(sides)
+		return s.compareSteps(logsBySource)
 	}
-	return s.compareTags(sources, sides)
+	return s.compareTags(sources, logsBySource)
 }
 
 // compareTags compares each tag that the logs of all sources have.
-func (s *Sources) compareTags(sources []Source, sides [][]log) error {
+func (s *Sources) compareTags(sources []Source, logsBySource [][]log) error {
 	var groups []map[string]group
-	for i, logs := range sides {
+	for i, logs := range logsBySource {
 		tags, err := s.groupByTag(sources[i], logs)
 		if err != nil {
 			return err
 		}
 		groups = append(groups, tags)
 	}
-	return s.match(groups, byTag, s.addTag)
+	return s.compareMatching(groups, byTag, s.addTag)
 }
 
-// addTag compares the values of one tag.
+// addTag adds the comparison of one tag, given its group in each source. Only the p99 keeps its
+// verdict.
 func (s *Sources) addTag(subject string, matched []group) error {
 	c := &Comparison{Subject: subject}
 	c.evaluate(sidesOf(matched), tagStatistics, []result.Metric{tagMetric})
@@ -73,11 +76,12 @@ func (s *Sources) addTag(subject string, matched []group) error {
 	return nil
 }
 
-// compareSteps compares logs that the lab wrote, as the runs that they record.
-func (s *Sources) compareSteps(sides [][]log) error {
+// compareSteps converts each log that the lab wrote back to a run, and compares the runs at a load
+// that all sources have.
+func (s *Sources) compareSteps(logsBySource [][]log) error {
 	var groups []group
-	for i, logs := range sides {
-		g := group{Side: Side{Name: s.Names[i], incomplete: logs[0].incomplete}}
+	for i, logs := range logsBySource {
+		g := group{Side: Side{Name: s.Names[i], missingTechnique: logs[0].missingTechnique}}
 		for _, l := range logs {
 			run, err := l.asRun()
 			if err != nil {
@@ -88,7 +92,7 @@ func (s *Sources) compareSteps(sides [][]log) error {
 		groups = append(groups, g)
 	}
 	s.note("Logs do not record the workload, disk or machine. Compare the result directories to check those.")
-	return s.addRuns(&Comparison{}, groups, Statistics)
+	return s.addAtCommonLoad(&Comparison{}, groups, Statistics)
 }
 
 // asRun returns the run that a log of the lab records.
@@ -120,24 +124,25 @@ func addValues(run *result.Run, step int, m result.Metric, values *hist.Dist) {
 	run.Intervals = append(run.Intervals, result.Interval{Step: step, Metric: m, Values: values})
 }
 
-// groupByTag returns a group for each selected tag. Its runs have one step, and one metric without
-// a name.
+// groupByTag returns a group for each tag in the logs, or only for source.Tag if that is set. Each
+// log that has the tag becomes a run with one step, whose values are stored under tagMetric.
+// Caveats about the logs are added to the notes.
 func (s *Sources) groupByTag(source Source, logs []log) (map[string]group, error) {
 	groups := map[string]group{}
-	prefixOf := map[string]string{} // by tag
-	logCount := map[string]int{}    // by prefix
+	prefixByTag := map[string]string{}
+	logsPerPrefix := map[string]int{}
 	for _, l := range logs {
-		logCount[l.prefix]++
+		logsPerPrefix[l.prefix]++
 		s.noteAssumptions(source, l)
 		for tag, values := range l.tags {
 			run := &result.Run{Steps: []result.Step{{Met: true}}}
 			addValues(run, 0, tagMetric, values)
 			tag = l.prefix + tag
-			prefixOf[tag] = l.prefix
+			prefixByTag[tag] = l.prefix
 			g := groups[tag]
 			g.runs = append(g.runs, run)
 			g.resolution = g.resolution.Coarser(l.resolution)
-			g.incomplete = logs[0].incomplete
+			g.missingTechnique = logs[0].missingTechnique
 			groups[tag] = g
 		}
 	}
@@ -148,12 +153,13 @@ func (s *Sources) groupByTag(source Source, logs []log) (map[string]group, error
 		return nil, fmt.Errorf("%w: %s has no tag %q, only %s", ErrNothing, source.Path, source.Tag, tags)
 	}
 	for _, tag := range sortedKeys(groups) {
-		s.noteTagProblems(source, tag, groups[tag].runs, logCount[prefixOf[tag]])
+		s.noteTagProblems(source, tag, groups[tag].runs, logsPerPrefix[prefixByTag[tag]])
 	}
 	return groups, nil
 }
 
-// noteAssumptions says what is taken on trust when a log is compared by its tags.
+// noteAssumptions adds a note if the unit of a log had to be assumed, or if the log records loads,
+// which a comparison by tag ignores.
 func (s *Sources) noteAssumptions(source Source, l log) {
 	if source.Unit == 0 && !l.Nanoseconds {
 		s.note("Logs do not record their unit, so nanoseconds are assumed; --unit sets it.")

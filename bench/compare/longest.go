@@ -28,14 +28,15 @@ type Stall struct {
 	At time.Duration
 }
 
-// longest returns the longest operation of one kind under a load. Its Length is 0 if there was
-// none.
-func (s Side) longest(load result.Load, m result.Metric) (longest Stall) {
+// longestAt returns the longest operation of one kind under a load. Its Length is 0 if there
+// was none.
+func (s Side) longestAt(load result.Load, m result.Metric) (longest Stall) {
 	for i, run := range s.runs {
-		step := stepAt(run, load)
+		step := stepIndex(run, load)
 		length := run.Steps[step].Latency[m].Max
 		if length > longest.Length {
-			longest = Stall{Metric: m, Length: length, Run: cmp.Or(run.Block, i+1), At: TimeOfMax(run, step, m)}
+			runNumber := cmp.Or(run.Block, i+1) // a run from a bare log has no block
+			longest = Stall{Metric: m, Length: length, Run: runNumber, At: TimeOfMax(run, step, m)}
 		}
 	}
 	return longest
@@ -43,27 +44,28 @@ func (s Side) longest(load result.Load, m result.Metric) (longest Stall) {
 
 // TimeOfMax returns the middle of the interval that holds a step's longest operation, or 0.
 func TimeOfMax(run *result.Run, step int, m result.Metric) (at time.Duration) {
-	var longest int64
-	for _, in := range run.Intervals {
-		if in.Step != step || in.Metric != m {
+	var longestNs int64
+	for _, interval := range run.Intervals {
+		if interval.Step != step || interval.Metric != m {
 			continue
 		}
-		if ns, _ := in.Values.Percentile(100); ns > longest {
-			longest = ns
-			at = in.MaxAt()
+		if ns, _ := interval.Values.Percentile(100); ns > longestNs {
+			longestNs = ns
+			at = interval.MaxAt()
 		}
 	}
 	return at
 }
 
-// hiddenStalls returns the stalls that the percentiles of the four operations do not show.
+// hiddenStalls returns the longest operation of each of the four kinds, if it exceeds the
+// stallLimit. The percentiles in the table would not show such a stall.
 func (s Side) hiddenStalls(load result.Load) (stalls []Stall) {
 	for _, statistic := range Statistics {
 		if !slices.Contains(Operations, statistic.Metric) {
 			continue
 		}
 		samples, _ := s.samples(load, statistic)
-		longest := s.longest(load, statistic.Metric)
+		longest := s.longestAt(load, statistic.Metric)
 		if longest.Length > stallLimit(samples) {
 			stalls = append(stalls, longest)
 		}

@@ -15,12 +15,15 @@ var (
 	byTag    = grouping{"tag", "--tag"}
 )
 
-// match calls add for each name that all sources have, and notes the others. groups holds the
-// groups of each source by name. Those that were compared are removed from it.
-func (s *Sources) match(groups []map[string]group, by grouping, add func(subject string, matched []group) error) error {
+// compareMatching finds the configurations or tags that all sources have. For each, it calls add
+// with one group from every source. The other groups are listed in a note. groups[i] holds the
+// groups of source i by name; the matched ones are deleted from it.
+func (s *Sources) compareMatching(
+	groups []map[string]group, by grouping, add func(subject string, matched []group) error,
+) error {
 	common := s.commonNames(groups)
 	if len(common) == 0 {
-		return s.nothingInCommon(groups, by)
+		return s.nothingInCommonError(groups, by)
 	}
 	for _, names := range common {
 		var matched []group
@@ -30,7 +33,7 @@ func (s *Sources) match(groups []map[string]group, by grouping, add func(subject
 			matched = append(matched, g)
 			delete(groups[i], name)
 		}
-		subject := strings.Join(byFrequency(names), " and ")
+		subject := strings.Join(distinctByFrequency(names), " and ")
 		if by == byConfig && slices.Equal(names, s.Names) {
 			subject = "" // it would repeat the names of the sides
 		}
@@ -38,43 +41,44 @@ func (s *Sources) match(groups []map[string]group, by grouping, add func(subject
 			return err
 		}
 	}
-	for i, rest := range groups {
-		if len(rest) > 0 {
-			names := strings.Join(sortedKeys(rest), ", ")
+	for i, unmatched := range groups {
+		if len(unmatched) > 0 {
+			names := strings.Join(sortedKeys(unmatched), ", ")
 			s.note("Not compared, because not all have the %s: %s in %s.", by.noun, names, s.Names[i])
 		}
 	}
 	return nil
 }
 
-// commonNames returns, for each comparison, the name of its group in each source. Those names are
-// equal, unless each source has only one group. A group of the baseline without a match is a gap.
+// commonNames returns the groups to compare: for each comparison, one name from every source. If
+// every source has a single group, those groups are compared whatever their names. Otherwise groups
+// are matched by name, and each baseline group without a match is added to s.missingData.
 func (s *Sources) commonNames(groups []map[string]group) (common [][]string) {
-	var onlyNames []string
-	sourceCount := map[string]int{}
+	var soleNames []string          // from the sources that have a single group
+	sourceCount := map[string]int{} // how many sources have each name
 	for _, source := range groups {
 		for name := range source {
 			sourceCount[name]++
 			if len(source) == 1 {
-				onlyNames = append(onlyNames, name)
+				soleNames = append(soleNames, name)
 			}
 		}
 	}
-	if len(onlyNames) == len(groups) {
-		return [][]string{onlyNames}
+	if len(soleNames) == len(groups) {
+		return [][]string{soleNames}
 	}
 	for _, name := range sortedKeys(groups[0]) {
 		if sourceCount[name] == len(groups) {
 			common = append(common, slices.Repeat([]string{name}, len(groups)))
 		} else {
-			s.gaps = append(s.gaps, name+": the baseline has it, but another side does not")
+			s.missingData = append(s.missingData, name+": the baseline has it, but another side does not")
 		}
 	}
 	return common
 }
 
-// nothingInCommon returns an error that lists the groups of each source.
-func (s *Sources) nothingInCommon(groups []map[string]group, by grouping) error {
+// nothingInCommonError returns an error that lists the groups of each source.
+func (s *Sources) nothingInCommonError(groups []map[string]group, by grouping) error {
 	var contents []string
 	for i, source := range groups {
 		contents = append(contents, s.Paths[i]+" has "+strings.Join(sortedKeys(source), ", "))

@@ -8,8 +8,8 @@ import (
 	"commitlab/bench/result"
 )
 
-// MedianRun returns the median run by the highest rate if there is one, and else by the append p99.
-// The row must have runs.
+// MedianRun returns the middle run when the runs are ordered by their highest rate, and then by the
+// append p99 of their first step. The row must have runs.
 func (r *Row) MedianRun() *result.Run {
 	p99 := func(run RunRate) time.Duration { return run.Run.Steps[0].Latency[result.Append].P99 }
 	runs := slices.SortedStableFunc(slices.Values(r.Runs), func(a, b RunRate) int {
@@ -18,18 +18,18 @@ func (r *Row) MedianRun() *result.Run {
 	return runs[(len(runs)-1)/2].Run
 }
 
-// WorstRun returns the run with the longest append, dispatch or lookup. Deletions may be slow on
-// purpose, so one counts only if it has stalled. The row must have runs.
+// WorstRun returns the run with the longest single operation. Deletions may be slow on purpose, so
+// a deletion is considered only if it exceeds the stallLimit. The row must have runs.
 func (r *Row) WorstRun() *result.Run {
-	var destroys []sample
+	var destroyMedians []sample
 	for _, run := range r.Runs {
 		for _, step := range run.Run.Steps {
 			if l := step.Latency[result.Destroy]; l.Count > 0 {
-				destroys = append(destroys, sample{run.Block, float64(l.P50)})
+				destroyMedians = append(destroyMedians, sample{run.Block, float64(l.P50)})
 			}
 		}
 	}
-	destroyLimit := stallLimit(destroys)
+	destroyLimit := stallLimit(destroyMedians)
 	worst := slices.MaxFunc(r.Runs, func(a, b RunRate) int {
 		return cmp.Compare(longestOperation(a.Run, destroyLimit), longestOperation(b.Run, destroyLimit))
 	})

@@ -8,7 +8,7 @@ import (
 	"commitlab/bench/result"
 )
 
-// addNotes collects what a reader of the table must know.
+// addNotes sets t.Notes to the notes of the study, followed by caveats about its runs.
 func (t *Table) addNotes(runs []*result.Run) {
 	t.Notes = slices.Clone(t.Study.Notes)
 	if t.Blocks < t.Study.Blocks {
@@ -37,16 +37,17 @@ func (t *Table) note(format string, args ...any) {
 
 // busyNote says how many runs were disturbed by other work, or returns "" if that is negligible.
 func busyNote(runs []*result.Run) string {
-	busy := len(filter(runs, func(run *result.Run) bool { return run.Busy }))
-	oneOfMany := busy == 1 && len(runs) >= stat.MinRuns
-	if busy == 0 || oneOfMany {
+	busyRuns := len(filter(runs, func(run *result.Run) bool { return run.Busy }))
+	oneOfMany := busyRuns == 1 && len(runs) >= stat.MinRuns
+	if busyRuns == 0 || oneOfMany {
 		return ""
 	}
 	return fmt.Sprintf("The machine was busy with other work in %d of %d runs; repeat them when it is idle.",
-		busy, len(runs))
+		busyRuns, len(runs))
 }
 
-// noteUnknownBacklogs lists the stores that may have held a rate only by falling behind.
+// noteUnknownBacklogs adds a note for each store that does not report its backlog. Such a store may
+// have held a rate only by falling behind.
 func (t *Table) noteUnknownBacklogs() {
 	for _, row := range t.Rows {
 		if len(row.Runs) == 0 || row.Store.ReportsBacklog {

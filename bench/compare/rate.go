@@ -45,7 +45,8 @@ type knee struct {
 // latter counts as exact. A search that runs out of time can leave more.
 const widestGap = 1.25
 
-// findKnee evaluates a run that searched for its highest rate. The model is nil for the real disk.
+// findKnee returns the highest rate that a run held, how precisely that rate is known, and the
+// resource that limited it. The model is nil for the real disk.
 func findKnee(model *result.DiskModel, run *result.Run) knee {
 	k := knee{rate: Rate{Bound: AtLeast}, limit: Limit{Resource: NotReached}}
 	held, failed := result.Bracket(run.Steps)
@@ -57,11 +58,11 @@ func findKnee(model *result.DiskModel, run *result.Run) knee {
 	}
 	switch {
 	case failed == nil || k.limit.Resource == Generator: // the store might have done more
-	case held == nil:
+	case held == nil: // even the lowest rate failed
 		k.rate = Rate{failed.Offered, Below}
-	case failed.Offered <= widestGap*held.Offered:
+	case failed.Offered <= widestGap*held.Offered: // the search converged
 		k.rate.Bound = Exact
-	default:
+	default: // the search ended early, with the true rate between the two steps
 		k.span = span{held.Offered, failed.Offered}
 		return k
 	}
@@ -69,8 +70,9 @@ func findKnee(model *result.DiskModel, run *result.Run) knee {
 	return k
 }
 
-// medianRate returns the median of the rates of several runs, which must not be empty. It is exact
-// if the bounds among them cannot change it.
+// medianRate returns the median of the rates of one or more runs. Some rates may be only bounds, so
+// the true median lies between the median of their lower ends and that of their upper ends. If the
+// two are equal, the result is exact. Otherwise it is the one closer to the median of the values.
 func medianRate(rates []Rate) Rate {
 	var values, lows, highs []float64
 	for _, r := range rates {

@@ -67,8 +67,8 @@ func logRatio(a, b span) (low, high float64) {
 	return low, high
 }
 
-// pairedRatio compares b[i] with a[i], which come from the same block. It returns nil if they are
-// empty.
+// pairedRatio estimates the ratio b/a from the pairs a[i] and b[i], each of which comes from one
+// block. It returns nil if there are no pairs.
 func pairedRatio(a, b []span) *Ratio {
 	if len(a) == 0 {
 		return nil
@@ -80,8 +80,10 @@ func pairedRatio(a, b []span) *Ratio {
 	return newRatio(stat.Sign(lows, Confidence), stat.Sign(highs, Confidence), len(a))
 }
 
-// newRatio combines the estimates from the lower and from the upper ends of n log ratios. Both
-// estimators are monotonic, so the true values would give a result between the two.
+// newRatio builds a Ratio from n log ratios that are each known only as a range. lower is the
+// estimate from the lower ends of those ranges, and upper from the upper ends, so the true estimate
+// lies between them. If they agree, the Ratio is exact. Otherwise it is a bound, or Unknown if both
+// are infinite.
 func newRatio(lower, upper stat.Estimate, n int) *Ratio {
 	r := &Ratio{Value: 1, Bound: Unknown, Low: math.Exp(lower.Low), High: math.Exp(upper.High), N: n}
 	hasLower := !math.IsInf(lower.Center, 0)
@@ -99,7 +101,8 @@ func newRatio(lower, upper stat.Estimate, n int) *Ratio {
 	return r
 }
 
-// pairByBlock divides b by a. It returns nil if no block has both.
+// pairByBlock estimates the ratio b/a from the samples that share a block. It returns nil if none
+// do.
 func pairByBlock(a, b []sample) *Ratio {
 	var divisors, dividends []span
 	for _, s := range b {
@@ -116,20 +119,20 @@ func pairByBlock(a, b []sample) *Ratio {
 // ratio is Unknown if any value is 0 or beyond the range of the histograms.
 func unpairedRatio(a, b []sample, resolution hist.Resolution) *Ratio {
 	n := min(len(a), len(b))
-	var logs [2][]float64
-	rounding := 1.0
+	var logarithms [2][]float64
+	roundingFactor := 1.0
 	for side, samples := range [][]sample{a, b} {
 		for _, s := range samples {
 			if s.ns == 0 || s.ns > hist.HighestNs {
 				return &Ratio{Value: 1, Bound: Unknown, High: math.Inf(1), N: n}
 			}
-			logs[side] = append(logs[side], math.Log(s.ns))
-			rounding = max(rounding, 1+resolution.At(s.ns))
+			logarithms[side] = append(logarithms[side], math.Log(s.ns))
+			roundingFactor = max(roundingFactor, 1+resolution.At(s.ns))
 		}
 	}
-	e := stat.RankSum(logs[0], logs[1], Confidence)
-	r := newRatio(e, e, n)
-	r.Low /= rounding
-	r.High *= rounding
+	estimate := stat.RankSum(logarithms[0], logarithms[1], Confidence)
+	r := newRatio(estimate, estimate, n)
+	r.Low /= roundingFactor
+	r.High *= roundingFactor
 	return r
 }

@@ -32,13 +32,13 @@ type Row struct {
 	// Steps has one element for each of Disk.Steps, even if no run reached it.
 	Steps []Step `json:"steps"`
 
-	objective  result.Objective
-	incomplete bool // see Table.ranWithout
+	objective        result.Objective
+	missingTechnique bool // see Table.ranWithout
 }
 
 // side returns the valid runs of r, for comparing latencies.
 func (r *Row) side() Side {
-	s := Side{Name: r.Config, Objective: r.objective, incomplete: r.incomplete}
+	s := Side{Name: r.Config, Objective: r.objective, missingTechnique: r.missingTechnique}
 	for _, run := range r.Runs {
 		s.runs = append(s.runs, run.Run)
 	}
@@ -54,7 +54,8 @@ type RunRate struct {
 	span span // in which the true rate lies
 }
 
-// reached reports whether the run began a step of Disk.Steps.
+// reached reports whether the run began the step with the given index in Disk.Steps. A run that
+// stopped its steps early may have a hold at that index instead.
 func (r RunRate) reached(step int) bool { return step < len(r.Run.Steps) && !r.Run.Steps[step].Hold }
 
 // A Step holds the results of all valid runs of one configuration under one load.
@@ -94,11 +95,11 @@ func (l Latency) TooFew(percent float64) bool {
 }
 
 // newRow evaluates the valid runs of one configuration, without comparing them with others.
-func (t *Table) newRow(config string, all []*result.Run) Row {
-	row := Row{Config: config, objective: t.Study.Objective, incomplete: t.ranWithout(config)}
+func (t *Table) newRow(config string, allRuns []*result.Run) Row {
+	row := Row{Config: config, objective: t.Study.Objective, missingTechnique: t.ranWithout(config)}
 	var rates []Rate
 	var knees []knee
-	for _, run := range all {
+	for _, run := range allRuns {
 		if run.Config != config || !run.Valid() {
 			continue
 		}
@@ -121,39 +122,41 @@ func (t *Table) newRow(config string, all []*result.Run) Row {
 	return row
 }
 
-// mergeLatencies returns the distributions of those metrics that have values in a step.
+// mergeLatencies returns the distribution of each metric in a step, merged over all runs. Metrics
+// without values are left out.
 func (r *Row) mergeLatencies(step int) map[result.Metric]Latency {
 	merged := map[result.Metric]Latency{}
 	for _, m := range result.Metrics {
-		var runs []*hist.Dist
+		var runDists []*hist.Dist
 		for _, run := range r.Runs {
 			if run.reached(step) {
-				runs = append(runs, run.Run.Merged(step, m))
+				runDists = append(runDists, run.Run.Merged(step, m))
 			}
 		}
-		if l := newLatency(runs); l.Count > 0 {
+		if l := newLatency(runDists); l.Count > 0 {
 			merged[m] = l
 		}
 	}
 	return merged
 }
 
-// newLatency merges the distributions of several runs, of which some may be empty.
-func newLatency(runs []*hist.Dist) (l Latency) {
-	var sum hist.Dist
-	for _, d := range runs {
+// newLatency merges the distributions of several runs, and records the lowest and the highest of
+// their p99s. Empty distributions are skipped.
+func newLatency(runDists []*hist.Dist) (l Latency) {
+	var merged hist.Dist
+	for _, d := range runDists {
 		if d.Count() == 0 {
 			continue
 		}
 		p99 := result.Summarize(d).P99
-		if sum.Count() == 0 {
+		if merged.Count() == 0 { // the first run with values
 			l.LowestP99 = p99
 		}
 		l.LowestP99 = min(l.LowestP99, p99)
 		l.HighestP99 = max(l.HighestP99, p99)
-		sum.Add(d)
+		merged.Add(d)
 	}
-	l.Values = sum.Clone()
+	l.Values = merged.Clone()
 	l.Summary = result.Summarize(l.Values)
 	return l
 }
@@ -182,7 +185,7 @@ func (r *Row) mergeStep(index int, load result.Load) Step {
 	if merged.Reached == 0 {
 		return merged
 	}
-	merged.Missed = byFrequency(merged.Missed)
+	merged.Missed = distinctByFrequency(merged.Missed)
 	merged.Achieved = stat.Median(achieved)
 	merged.CatchUpAchieved = stat.Median(catchUp)
 	merged.Latency = r.mergeLatencies(index)

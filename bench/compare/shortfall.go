@@ -6,42 +6,47 @@ import (
 	"commitlab/bench/result"
 )
 
-// addShortfall adds a shortfall to the table, or its configurations to an earlier one of its kind.
+// addShortfall adds s to t.NotInEffect. If an entry with the same What exists, only the
+// configurations of s are added to that entry.
 func (t *Table) addShortfall(s result.Shortfall) {
 	i := slices.IndexFunc(t.NotInEffect, func(other result.Shortfall) bool { return other.What == s.What })
 	if i < 0 {
 		t.NotInEffect = append(t.NotInEffect, s)
 		return
 	}
-	known := &t.NotInEffect[i]
-	known.Configs = result.AppendNew(slices.Clip(known.Configs), s.Configs...)
+	existing := &t.NotInEffect[i]
+	existing.Configs = result.AppendNew(slices.Clip(existing.Configs), s.Configs...)
 }
 
 // addShortfalls collects what the plan, the stores and the counters say was not in effect.
 func (t *Table) addShortfalls(runs []*result.Run) {
-	all := slices.Clone(t.Study.NotInEffect)
-	var unknown result.Unknown
+	shortfalls := slices.Clone(t.Study.NotInEffect)
+	var unknownCounters result.Unknown
 	for _, run := range runs {
 		for _, s := range run.NotInEffect {
 			s.Configs = []string{run.Config}
-			all = append(all, s)
+			shortfalls = append(shortfalls, s)
 		}
-		for _, s := range run.Steps {
-			if !run.Store.Remote { // no remedy would help
-				unknown = unknown.Or(s.Usage.Unknown)
-			}
+		if run.Store.Remote { // the user can do nothing about its unknown counters
+			continue
+		}
+		for _, step := range run.Steps {
+			unknownCounters = unknownCounters.Or(step.Usage.Unknown)
 		}
 	}
-	for _, s := range append(all, unknown.Shortfalls()...) {
+	for _, s := range append(shortfalls, unknownCounters.Shortfalls()...) {
 		t.addShortfall(s)
 	}
 }
 
-// ranWithout reports whether a configuration ran without one of the techniques that define it, or
-// without one of the further ones.
-func (t *Table) ranWithout(config string, further ...string) bool {
-	needs := slices.Concat(t.config(config).Needs, further)
-	return slices.ContainsFunc(t.NotInEffect, func(s result.Shortfall) bool {
-		return slices.Contains(s.Configs, config) && slices.Contains(needs, s.What)
-	})
+// ranWithout reports whether a configuration ran without a technique that is listed in its Needs or
+// in extraNeeds.
+func (t *Table) ranWithout(config string, extraNeeds ...string) bool {
+	needs := slices.Concat(t.config(config).Needs, extraNeeds)
+	for _, shortfall := range t.NotInEffect {
+		if slices.Contains(shortfall.Configs, config) && slices.Contains(needs, shortfall.What) {
+			return true
+		}
+	}
+	return false
 }

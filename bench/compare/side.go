@@ -23,9 +23,9 @@ type Side struct {
 	Stalls        []Stall       // those that the percentiles hide, at most one for each operation
 	Counters      Counters
 
-	runs       []*result.Run // valid ones
-	resolution hist.Resolution
-	incomplete bool // see Table.ranWithout
+	runs             []*result.Run // valid ones
+	resolution       hist.Resolution
+	missingTechnique bool // see Table.ranWithout
 }
 
 // Supports reports whether the store has all operations that a metric needs.
@@ -40,12 +40,17 @@ func (s Side) Supports(m result.Metric) bool {
 
 // unmeasured reports whether a metric cannot be observed from outside the store.
 func (s Side) unmeasured(m result.Metric) bool {
-	return slices.ContainsFunc(s.runs, func(run *result.Run) bool { return slices.Contains(run.Store.Unmeasured, m) })
+	for _, run := range s.runs {
+		if slices.Contains(run.Store.Unmeasured, m) {
+			return true
+		}
+	}
+	return false
 }
 
-// stepAt returns the index of the first step of a run that has the rates of a load, or -1.
-// It skips the holds, whose rates differ from run to run.
-func stepAt(run *result.Run, load result.Load) int {
+// stepIndex returns the index of the first step of a run that has the rates of a load, or -1. It
+// skips the holds, whose rates differ from run to run.
+func stepIndex(run *result.Run, load result.Load) int {
 	return slices.IndexFunc(run.Steps, func(s result.Step) bool {
 		return !s.Hold && s.Offered == load.Offered && s.CatchUpOffered == load.CatchUpOffered
 	})
@@ -58,17 +63,17 @@ func commonLoad(sides []Side) (load result.Load, ok bool) {
 	if len(sides) == 0 {
 		return result.Load{}, false
 	}
-	reached := sides[0].loads()
-	sustained := reached
+	reachedByAll := sides[0].loads()
+	sustainedByAll := reachedByAll
 	for _, side := range sides {
-		reached = filter(reached, side.reached)
-		sustained = filter(sustained, side.sustained)
+		reachedByAll = filter(reachedByAll, side.reached)
+		sustainedByAll = filter(sustainedByAll, side.sustained)
 	}
 	switch {
-	case len(sustained) > 0:
-		return sustained[len(sustained)-1], true
-	case len(reached) > 0:
-		return reached[0], true
+	case len(sustainedByAll) > 0:
+		return sustainedByAll[len(sustainedByAll)-1], true
+	case len(reachedByAll) > 0:
+		return reachedByAll[0], true
 	}
 	return result.Load{}, false
 }
@@ -88,43 +93,44 @@ func (s Side) loads() (loads []result.Load) {
 
 // runsAt returns the runs that have a step with a load.
 func (s Side) runsAt(load result.Load) []*result.Run {
-	return filter(s.runs, func(run *result.Run) bool { return stepAt(run, load) >= 0 })
+	return filter(s.runs, func(run *result.Run) bool { return stepIndex(run, load) >= 0 })
 }
 
 func (s Side) reached(load result.Load) bool { return len(s.runsAt(load)) > 0 }
 
-// sustained reports whether most runs met the objective under a load, and failed no hold at or
-// below its rate.
+// sustained reports whether more than half of the runs sustained a load. Such a run met the
+// objective under the load, and failed no hold at the same or a lower rate.
 func (s Side) sustained(load result.Load) bool {
-	failedHold := func(step result.Step) bool { return step.Hold && !step.Met && step.Offered <= load.Offered }
-	good := 0
+	isFailedHold := func(step result.Step) bool { return step.Hold && !step.Met && step.Offered <= load.Offered }
+	sustainingRuns := 0
 	for _, run := range s.runsAt(load) {
-		met := run.Steps[stepAt(run, load)].Met
-		if met && !slices.ContainsFunc(run.Steps, failedHold) {
-			good++
+		met := run.Steps[stepIndex(run, load)].Met
+		if met && !slices.ContainsFunc(run.Steps, isFailedHold) {
+			sustainingRuns++
 		}
 	}
-	return 2*good > len(s.runs)
+	return 2*sustainingRuns > len(s.runs)
 }
 
-// under returns s with only the runs that reached a load, and with their outcome there.
-func (s Side) under(load result.Load) Side {
+// summarizeAt returns a copy of s that has only the runs that reached a load. It fills in the
+// exported results, such as Met and Stalls, from their steps with that load.
+func (s Side) summarizeAt(load result.Load) Side {
 	s.runs = s.runsAt(load)
 	s.Runs = len(s.runs)
-	var achieved []float64
+	var achievedRates []float64
 	for _, run := range s.runs {
-		step := &run.Steps[stepAt(run, load)]
+		step := &run.Steps[stepIndex(run, load)]
 		if step.Met {
 			s.Met++
 		}
 		s.Missed = append(s.Missed, step.Missed...)
-		achieved = append(achieved, step.Achieved)
+		achievedRates = append(achievedRates, step.Achieved)
 	}
 	if s.Runs > 0 {
-		s.Missed = byFrequency(s.Missed)
-		s.Achieved = stat.Median(achieved)
+		s.Missed = distinctByFrequency(s.Missed)
+		s.Achieved = stat.Median(achievedRates)
 	}
-	s.LongestAppend = s.longest(load, result.Append).Length
+	s.LongestAppend = s.longestAt(load, result.Append).Length
 	s.Stalls = s.hiddenStalls(load)
 	s.Counters = s.counters(load)
 	return s
@@ -136,19 +142,20 @@ type sample struct {
 	ns    float64
 }
 
-// samples returns a sample for each run that has values, and the number of those values.
-func (s Side) samples(load result.Load, statistic Statistic) (samples []sample, count int64) {
+// samples returns the value of a statistic in each run that measured it under a load, and the total
+// number of operations measured in those runs.
+func (s Side) samples(load result.Load, statistic Statistic) (samples []sample, operations int64) {
 	for _, run := range s.runs {
-		summary := run.Steps[stepAt(run, load)].Latency[statistic.Metric]
+		summary := run.Steps[stepIndex(run, load)].Latency[statistic.Metric]
 		if summary.Count > 0 {
 			samples = append(samples, sample{run.Block, float64(summary.At(statistic.Percentile))})
-			count += summary.Count
+			operations += summary.Count
 		}
 	}
-	return samples, count
+	return samples, operations
 }
 
-// median returns 0 if there are no samples.
+// median returns the median of the samples, or 0 if there are none.
 func median(samples []sample) time.Duration {
 	if len(samples) == 0 {
 		return 0

@@ -47,7 +47,7 @@ type Sources struct {
 	// Notes say what else a reader must know, such as what was not compared, one sentence each.
 	Notes []string
 
-	gaps []string // failed runs and missing measurements, with which no Gate passes
+	missingData []string // failed runs and missing measurements, with which no Gate passes
 }
 
 func (s *Sources) note(format string, args ...any) {
@@ -88,10 +88,10 @@ func Compare(sources ...Source) (*Sources, error) {
 // distinctNames returns the base names of paths, or letters if those are equal or too long for a
 // table.
 func distinctNames(paths []string) (names []string) {
-	const longest = 24
+	const maxNameLength = 24
 	for _, path := range paths {
 		name, _, _ := strings.Cut(filepath.Base(path), ".hlog")
-		if len(name) > longest || slices.Contains(names, name) {
+		if len(name) > maxNameLength || slices.Contains(names, name) {
 			return letterNames(len(paths))
 		}
 		names = append(names, name)
@@ -109,23 +109,24 @@ func letterNames(n int) (names []string) {
 	return names
 }
 
-// readResult returns the configurations of the i-th source, which must be in a result, and notes
-// what qualifies them.
+// readResult analyzes the i-th source, which must be a result or a part of one. It returns a group
+// for each configuration and disk with valid runs. Failed runs are added to s.missingData, and
+// shortfalls and a busy machine to the notes.
 func (s *Sources) readResult(i int) (map[string]group, error) {
-	root, holds, _ := result.Locate(s.Paths[i])
+	root, containsRun, _ := result.Locate(s.Paths[i])
 	r, err := result.Read(root)
 	if err != nil {
 		return nil, err
 	}
-	r.Runs = filter(r.Runs, holds)
+	r.Runs = filter(r.Runs, containsRun)
 	tables, err := Analyze(r, "")
 	if err != nil {
 		return nil, fmt.Errorf("%s: %w", s.Paths[i], err)
 	}
-	found := map[string]group{}
+	groupsByName := map[string]group{}
 	for _, t := range tables {
 		for _, line := range t.failedRuns() {
-			s.gaps = append(s.gaps, s.Names[i]+", "+line)
+			s.missingData = append(s.missingData, s.Names[i]+", "+line)
 		}
 		for _, missing := range t.NotInEffect {
 			s.note("%s: %s", s.Names[i], missing.Line())
@@ -138,28 +139,30 @@ func (s *Sources) readResult(i int) (map[string]group, error) {
 			if len(tables) > 1 {
 				name += t.Disk.Suffix()
 			}
-			found[name] = group{row.side(), t}
+			groupsByName[name] = group{row.side(), t}
 		}
 	}
 	if note := busyNote(r.Runs); note != "" {
 		s.note("%s: %s", s.Names[i], note)
 	}
-	return found, nil
+	return groupsByName, nil
 }
 
+// compareResults compares each configuration that all of the results have.
 func (s *Sources) compareResults() error {
 	var groups []map[string]group
 	for i := range s.Paths {
-		found, err := s.readResult(i)
+		groupsByName, err := s.readResult(i)
 		if err != nil {
 			return err
 		}
-		groups = append(groups, found)
+		groups = append(groups, groupsByName)
 	}
-	return s.match(groups, byConfig, s.addConfig)
+	return s.compareMatching(groups, byConfig, s.addConfig)
 }
 
-// addConfig compares the runs of one configuration in several results.
+// addConfig adds the comparison of one configuration, given its group in each result, and lists how
+// their conditions differ. Runs are paired only if every group shares a block with the baseline.
 func (s *Sources) addConfig(subject string, matched []group) error {
 	baseline := matched[0]
 	c := &Comparison{Subject: subject, Paired: true}
@@ -169,7 +172,7 @@ func (s *Sources) addConfig(subject string, matched []group) error {
 			c.Paired = false
 		}
 	}
-	return s.addRuns(c, matched, statisticsWith(baseline.table.Study.Latencies...))
+	return s.addAtCommonLoad(c, matched, statisticsWith(baseline.table.Study.Latencies...))
 }
 
 // sharesBlock reports whether g and other have runs in the same block of one study.
@@ -192,12 +195,13 @@ func sidesOf(groups []group) (sides []Side) {
 	return sides
 }
 
-// addRuns evaluates c for runs of the lab, at the load that the groups have in common, and adds it.
-func (s *Sources) addRuns(c *Comparison, groups []group, statistics []Statistic) error {
+// addAtCommonLoad fills in c with the statistics of the groups at their commonLoad, and appends c
+// to s.Comparisons. It is an error if the groups have no load in common.
+func (s *Sources) addAtCommonLoad(c *Comparison, groups []group, statistics []Statistic) error {
 	sides := sidesOf(groups)
 	load, ok := commonLoad(sides)
 	if !ok {
-		return s.unequalLoads(c.Subject, sides)
+		return s.unequalLoadsError(c.Subject, sides)
 	}
 	c.Load = load
 	c.evaluate(sides, statistics, Operations)
@@ -205,8 +209,8 @@ func (s *Sources) addRuns(c *Comparison, groups []group, statistics []Statistic)
 	return nil
 }
 
-// unequalLoads returns an error that lists the loads of each side.
-func (s *Sources) unequalLoads(subject string, sides []Side) error {
+// unequalLoadsError returns an error that lists the loads of each side.
+func (s *Sources) unequalLoadsError(subject string, sides []Side) error {
 	var loads []string
 	for i, side := range sides {
 		name := s.Paths[i]
@@ -220,15 +224,15 @@ func (s *Sources) unequalLoads(subject string, sides []Side) error {
 }
 
 func (s Side) describeLoads() string {
-	var puts, catchUps []string
+	var appendRates, catchUpRates []string
 	for _, run := range s.runs {
 		for _, step := range run.Steps {
-			puts = append(puts, fmt.Sprintf("%.0f", step.Offered))
-			catchUps = append(catchUps, fmt.Sprint(step.CatchUpOffered/1e6))
+			appendRates = append(appendRates, fmt.Sprintf("%.0f", step.Offered))
+			catchUpRates = append(catchUpRates, fmt.Sprint(step.CatchUpOffered/1e6))
 		}
 	}
 	return fmt.Sprintf("%s appends/s with a catch-up of %s MB/s",
-		strings.Join(byFrequency(puts), ", "), strings.Join(byFrequency(catchUps), ", "))
+		strings.Join(distinctByFrequency(appendRates), ", "), strings.Join(distinctByFrequency(catchUpRates), ", "))
 }
 
 // addDifferences adds the conditions in which a group of the i-th source differs from the baseline.
@@ -238,12 +242,12 @@ func (s *Sources) addDifferences(i int, baseline, other group) {
 			what, cmp.Or(inBaseline, "none"), s.Names[0], cmp.Or(inOther, "none"), s.Names[i])
 		s.Differences = result.AppendNew(s.Differences, sentence)
 	}
-	a, b := baseline.conditions(), other.conditions()
-	both := maps.Clone(a)
-	maps.Copy(both, b)
-	for _, name := range sortedKeys(both) {
-		if a[name] != b[name] {
-			add(name, a[name], b[name])
+	baselineConditions, otherConditions := baseline.conditions(), other.conditions()
+	allConditions := maps.Clone(baselineConditions)
+	maps.Copy(allConditions, otherConditions)
+	for _, name := range sortedKeys(allConditions) {
+		if baselineConditions[name] != otherConditions[name] {
+			add(name, baselineConditions[name], otherConditions[name])
 		}
 	}
 	for _, d := range baseline.table.Study.Machine.Diff(other.table.Study.Machine) {
@@ -251,28 +255,28 @@ func (s *Sources) addDifferences(i int, baseline, other group) {
 	}
 }
 
-// conditions returns everything by name that may change a latency, except the store, the machine
-// and the rates.
+// conditions returns the settings of g's study that can affect a latency, by name. It leaves out
+// the store, the machine and the rates.
 func (g group) conditions() map[string]string {
 	t := g.table
-	all := map[string]string{
+	settings := map[string]string{
 		"pressure":      t.Study.Pressure,
 		"disk":          t.Disk.String(),
 		"step duration": t.Disk.Steps[0].Duration.String(),
 	}
-	if memoryLimit(g.runs) != 0 {
-		all["memory limit"] = "applied"
+	if lowestMemoryLimit(g.runs) != 0 {
+		settings["memory limit"] = "applied"
 	}
 	var fields map[string]json.RawMessage
-	_ = json.Unmarshal(t.Study.Workload.Definition, &fields) // a result without one has no fields
+	_ = json.Unmarshal(t.Study.Workload.Definition, &fields) // the definition may be missing
 	for _, ignored := range []string{"name", "notes", "rate", "peak", "steps", "duration"} {
 		delete(fields, ignored)
 	}
 	for name, value := range fields {
 		var text bytes.Buffer
 		if err := json.Compact(&text, value); err == nil {
-			all["workload "+name] = strings.ReplaceAll(text.String(), `"`, "")
+			settings["workload "+name] = strings.ReplaceAll(text.String(), `"`, "")
 		}
 	}
-	return all
+	return settings
 }

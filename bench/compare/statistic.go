@@ -26,15 +26,17 @@ var Statistics = []Statistic{
 // Operations lists the four latencies that the lab is about, in the order of display.
 var Operations = []result.Metric{result.Append, result.Dispatch, result.Lookup, result.Destroy}
 
-// statisticsWith returns Statistics, followed by the p99 of those metrics that it does not have.
+// statisticsWith returns Statistics, followed by the p99 of each given metric that is not yet in
+// the list.
 func statisticsWith(metrics ...result.Metric) []Statistic {
-	all := slices.Clone(Statistics)
+	statistics := slices.Clone(Statistics)
 	for _, m := range metrics {
-		if !slices.ContainsFunc(all, func(s Statistic) bool { return s.Metric == m }) {
-			all = append(all, Statistic{m, 99})
+		listed := slices.ContainsFunc(statistics, func(s Statistic) bool { return s.Metric == m })
+		if !listed {
+			statistics = append(statistics, Statistic{m, 99})
 		}
 	}
-	return all
+	return statistics
 }
 
 // MinValues returns how many values an estimate needs. That is enough for about four above the
@@ -51,6 +53,6 @@ func (s Statistic) MinValues() int64 {
 	return int64(math.Ceil(100 * valuesAbove / (100 - s.Percentile)))
 }
 
-// getsVerdict is false for all but the p99 of a tag in a log. One verdict for each tag keeps the
-// false ones rare.
-func (s Statistic) getsVerdict() bool { return s.Metric != "" || s.Percentile == 99 }
+// getsVerdict reports whether a comparison of s has a verdict. All of the lab's own metrics do.
+// When logs are compared by tag, only the p99 does, which keeps false verdicts rare.
+func (s Statistic) getsVerdict() bool { return s.Metric != tagMetric || s.Percentile == 99 }

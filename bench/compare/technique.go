@@ -8,21 +8,23 @@ import (
 
 // addTechniques compares the latencies with and without each technique.
 func (t *Table) addTechniques() {
-	sideOf := func(config string) Side {
-		i := slices.IndexFunc(t.Rows, func(r Row) bool { return r.Config == config })
-		return t.Rows[i].side()
-	}
 	for _, c := range t.Study.Configs {
 		if c.Technique == nil {
 			continue
 		}
-		with, without := sideOf(c.Name), sideOf(c.Technique.Other())
-		if c.Technique.RemovedFrom != "" {
+		with, without := t.sideOf(c.Name), t.sideOf(c.Technique.Other())
+		if c.Technique.RemovedFrom != "" { // c is the configuration without the technique
 			with, without = without, with
 		}
-		with.incomplete = t.ranWithout(with.Name, c.Technique.Needs)
+		with.missingTechnique = t.ranWithout(with.Name, c.Technique.Needs)
 		t.addLatencies(c.Technique, []Side{without, with})
 	}
+}
+
+// sideOf returns the valid runs of a configuration, which must have a row in t.
+func (t *Table) sideOf(config string) Side {
+	i := slices.IndexFunc(t.Rows, func(r Row) bool { return r.Config == config })
+	return t.Rows[i].side()
 }
 
 // An Effect is what a technique gains where it should help, and what it costs by default.
@@ -35,12 +37,13 @@ type Effect struct {
 	Cost *LatencyRow
 }
 
-// Effects returns the effect of each technique that has been measured where it should help, given
-// the tables of a study with conditions.
+// Effects returns the gain and the cost of each technique, given one table for each condition of a
+// study. The gain is taken from the last condition in which the technique runs.
 func Effects(tables []*Table) (effects []Effect) {
 	for i, t := range tables {
+		laterTables := tables[i+1:]
 		for _, c := range t.Latencies {
-			if c.Technique != nil && !runsInAny(c.Technique, tables[i+1:]) {
+			if c.Technique != nil && !runsInAny(c.Technique, laterTables) {
 				effects = append(effects, newEffect(c, tables[0]))
 			}
 		}
@@ -61,11 +64,11 @@ func runsInAny(technique *result.Technique, tables []*Table) bool {
 }
 
 // newEffect takes a technique's gain from a comparison, and its cost from the first condition.
-func newEffect(intended *Comparison, first *Table) Effect {
+func newEffect(intended *Comparison, firstCondition *Table) Effect {
 	technique := intended.Technique
-	helped := slices.IndexFunc(intended.Rows, func(r LatencyRow) bool { return r.Metric == technique.Helps })
-	e := Effect{Intended: intended, Gain: intended.Rows[helped]}
-	for _, c := range first.Latencies {
+	gainIndex := slices.IndexFunc(intended.Rows, func(r LatencyRow) bool { return r.Metric == technique.Helps })
+	e := Effect{Intended: intended, Gain: intended.Rows[gainIndex]}
+	for _, c := range firstCondition.Latencies {
 		if c.Technique == technique {
 			e.Cost = worstRow(c)
 		}
@@ -73,16 +76,17 @@ func newEffect(intended *Comparison, first *Table) Effect {
 	return e
 }
 
-// worstRow returns the row with the highest ratio among those in which the second side is worse, or
-// else among all that have a verdict. An inconclusive row may still hide a large cost.
+// worstRow returns the row in which the second side has its highest latency ratio. If any row has
+// the verdict Worse, only such rows are considered. Otherwise all rows with a verdict are, because
+// an inconclusive row may hide a large cost. It returns nil if no row has a verdict.
 func worstRow(c *Comparison) (worst *LatencyRow) {
-	verdicts := []Verdict{Better, Same, Inconclusive}
+	eligibleVerdicts := []Verdict{Better, Same, Inconclusive}
 	if slices.ContainsFunc(c.Rows, func(r LatencyRow) bool { return r.Cells[1].Verdict == Worse }) {
-		verdicts = []Verdict{Worse}
+		eligibleVerdicts = []Verdict{Worse}
 	}
 	for _, row := range c.Rows {
 		cell := row.Cells[1]
-		if !slices.Contains(verdicts, cell.Verdict) {
+		if !slices.Contains(eligibleVerdicts, cell.Verdict) {
 			continue
 		}
 		if worst == nil || cell.Ratio.Value > worst.Cells[1].Ratio.Value {

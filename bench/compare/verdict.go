@@ -24,18 +24,20 @@ const (
 	sameWithin      = 0.10
 )
 
-// verdict is the lab's only rule for conclusions. above is the verdict for a ratio above 1, and
-// below that for a ratio below 1.
-func (r Ratio) verdict(above, below Verdict) Verdict {
+// verdict returns ifAbove or ifBelow if the confidence interval lies wholly above or below 1, and
+// the estimate differs from 1 by more than leastDifference. Otherwise it returns Same if the whole
+// interval is close to 1. All verdicts of the lab follow this rule.
+func (r Ratio) verdict(ifAbove, ifBelow Verdict) Verdict {
+	// A Value that is only a bound supports a verdict in only one direction.
 	atLeastValue := r.Bound == Exact || r.Bound == AtLeast
 	atMostValue := r.Bound == Exact || r.Bound == Below
 	switch {
 	case r.N < stat.MinRuns:
 		return TooFewRuns
 	case r.Low > 1 && r.Value > 1+leastDifference && atLeastValue:
-		return above
+		return ifAbove
 	case r.High < 1 && r.Value < 1-leastDifference && atMostValue:
-		return below
+		return ifBelow
 	case r.Low >= 1-sameWithin && r.High <= 1+sameWithin:
 		return Same
 	}
@@ -60,7 +62,7 @@ func (c *Comparison) compareLatency(side Side, statistic Statistic) (*Ratio, Ver
 	switch {
 	case ratio == nil:
 		return nil, ""
-	case side.incomplete || baseline.incomplete:
+	case side.missingTechnique || baseline.missingTechnique:
 		return ratio, NoVerdict
 	case min(count, baselineCount) < statistic.MinValues():
 		return ratio, TooFewValues
@@ -68,24 +70,24 @@ func (c *Comparison) compareLatency(side Side, statistic Statistic) (*Ratio, Ver
 	return ratio, ratio.verdict(Worse, Better)
 }
 
-// compareRates divides the highest rate of r by that of another row. The results are nil and empty
-// if no block has both. If either held no rate there is only a verdict, because the ratio would
-// just tell how far that search had descended.
+// compareRates divides the highest rate of r by that of another row, block by block. The results
+// are nil and empty if the rows share no block. If either row held no rate, only the verdict is
+// returned, because the ratio would only show at which rate the search gave up.
 func (r *Row) compareRates(other *Row) (*Ratio, Verdict) {
-	var others, own []span
+	var otherRates, ownRates []span
 	for _, run := range r.Runs {
 		i := slices.IndexFunc(other.Runs, func(o RunRate) bool { return o.Block == run.Block })
 		if i >= 0 {
-			others = append(others, other.Runs[i].span)
-			own = append(own, run.span)
+			otherRates = append(otherRates, other.Runs[i].span)
+			ownRates = append(ownRates, run.span)
 		}
 	}
-	ratio := pairedRatio(others, own)
+	ratio := pairedRatio(otherRates, ownRates)
 	if ratio == nil {
 		return nil, ""
 	}
 	verdict := ratio.verdict(Better, Worse)
-	if r.incomplete || other.incomplete {
+	if r.missingTechnique || other.missingTechnique {
 		verdict = NoVerdict
 	}
 	if r.Highest.Bound == Below || other.Highest.Bound == Below {

@@ -13,15 +13,17 @@ const MinRuns = 6
 // for the requested level, Low and High are infinite.
 type Estimate struct{ Center, Low, High float64 }
 
-// estimate sorts the candidates, and trims as many from each end as the level allows. distribution
-// is the symmetric distribution of the test statistic, from 0 to len(candidates).
+// estimate returns the median of the candidates with its confidence interval. For the interval, it
+// sorts them in place, and trims as many from each end as the confidence level allows. distribution
+// holds the symmetric probabilities of the test statistic, from 0 to len(candidates).
 func estimate(candidates, distribution []float64, confidence float64) Estimate {
 	slices.Sort(candidates)
 	e := Estimate{Median(candidates), math.Inf(-1), math.Inf(1)}
-	tail := 0.0
-	for k, p := range distribution {
-		tail += p
-		if 1-2*tail < confidence {
+	tailProbability := 0.0
+	for k, probability := range distribution {
+		tailProbability += probability
+		coverage := 1 - 2*tailProbability
+		if coverage < confidence {
 			break
 		}
 		e.Low, e.High = candidates[k], candidates[len(candidates)-1-k]
@@ -35,5 +37,6 @@ func Median(x []float64) float64 {
 		return math.NaN()
 	}
 	x = slices.Sorted(slices.Values(x))
-	return x[(len(x)-1)/2]/2 + x[len(x)/2]/2
+	lowerMiddle, upperMiddle := x[(len(x)-1)/2], x[len(x)/2] // the same for an odd length
+	return lowerMiddle/2 + upperMiddle/2
 }

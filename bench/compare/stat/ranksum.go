@@ -16,23 +16,24 @@ func RankSum(a, b []float64, confidence float64) Estimate {
 // rankSumDistribution returns the probability of each value of the Mann–Whitney U statistic, for
 // samples of sizes na and nb from the same distribution.
 func rankSumDistribution(na, nb int) []float64 {
-	// After round i, p[j] is the distribution for the sizes i and j. The largest value belongs
-	// either to the first sample, where it adds j to U, or to the second.
-	p := make([][]float64, nb+1)
-	for j := range p {
-		p[j] = []float64{1}
+	// After round i, distributions[j] is that for samples of sizes i and j.
+	distributions := make([][]float64, nb+1)
+	for j := range distributions {
+		distributions[j] = []float64{1}
 	}
 	for i := 1; i <= na; i++ {
 		for j := 1; j <= nb; j++ {
 			next := make([]float64, i*j+1)
-			for u, w := range p[j] {
-				next[u+j] += w * float64(i) / float64(i+j)
+			// Either the largest value is in the first sample, and adds j to U,
+			for u, probability := range distributions[j] {
+				next[u+j] += probability * float64(i) / float64(i+j)
 			}
-			for u, w := range p[j-1] {
-				next[u] += w * float64(j) / float64(i+j)
+			// or it is in the second sample, and adds nothing.
+			for u, probability := range distributions[j-1] {
+				next[u] += probability * float64(j) / float64(i+j)
 			}
-			p[j] = next
+			distributions[j] = next
 		}
 	}
-	return p[nb]
+	return distributions[nb]
 }

@@ -8,7 +8,9 @@ import "slices"
 // At 0.95, the interval is the whole range of six to eight differences. From nine on, it leaves out
 // the lowest and the highest, so that one outlier cannot widen it.
 func Sign(d []float64, confidence float64) Estimate {
-	binomial := make([]float64, len(d)+1) // of the number of positive differences
+	// binomial[k] becomes the probability of k positive differences, if both signs are equally
+	// likely. Each round adds one difference, as in Pascal's triangle.
+	binomial := make([]float64, len(d)+1)
 	binomial[0] = 1
 	for n := range d {
 		for k := n; k >= 0; k-- {
