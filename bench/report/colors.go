@@ -8,34 +8,35 @@ import (
 	"commitlab/bench/report/chart"
 )
 
-// reserved lists the configurations that have the first colors to themselves.
-var reserved = []string{"plain", "locked", "tuned", "rocketmq"}
+// reservedNames lists the configurations that have the first colors to themselves.
+var reservedNames = []string{"plain", "locked", "tuned", "rocketmq"}
 
-// colorsOf returns the class of each name. A name decides its color, so that a configuration looks
-// the same in every report. Only if two names in a report get the same color does the later one in
-// the alphabet move to a free one.
+// colorsOf returns the CSS color class of each name. The color depends on the name, so that a
+// configuration looks the same in every report. If two names would get the same color, the later
+// one in the alphabet gets a free color instead.
 func colorsOf(names []string) map[string]string {
 	classes := map[string]string{}
-	taken := map[int]bool{}
+	usedColors := map[int]bool{}
 	for _, name := range slices.Sorted(slices.Values(names)) {
-		color := slices.Index(reserved, name)
+		color := slices.Index(reservedNames, name)
 		if color < 0 {
-			color = freeColor(name, taken)
+			color = freeColor(name, usedColors)
 		}
 		classes[name] = chart.Class(color)
-		taken[color] = true
+		usedColors[color] = true
 	}
 	return classes
 }
 
-// freeColor returns the first color that is neither reserved nor taken, starting at the hash of a
-// name. If there is none, it continues past chart.Colors.
+// freeColor returns the index of a color that is neither reserved nor taken. The search starts at
+// the hash of the name and wraps around. If all colors are taken, it returns the first free index
+// from chart.Colors on.
 func freeColor(name string, taken map[int]bool) int {
-	shared := chart.Colors - len(reserved)
+	unreservedCount := chart.Colors - len(reservedNames)
 	hash := int(crc32.ChecksumIEEE([]byte(name)) >> 1) // positive in 32 bits too
-	first := hash % shared
-	for i := range shared {
-		color := len(reserved) + (first+i)%shared
+	startOffset := hash % unreservedCount
+	for i := range unreservedCount {
+		color := len(reservedNames) + (startOffset+i)%unreservedCount
 		if !taken[color] {
 			return color
 		}

@@ -35,7 +35,7 @@ func details(t *compare.Table) []detail {
 		{
 			Title:       "All latencies",
 			Explanation: "All runs of a step together, so one slow run can lift a value. " + fewNote,
-			Grid:        allLatencies(t),
+			Grid:        allLatenciesGrid(t),
 		},
 		{
 			Title: "The lab",
@@ -57,10 +57,10 @@ func stepsGrid(t *compare.Table) *grid {
 		"appends achieved", "catch-up offered", "catch-up achieved", "failed appends",
 		"runs", "<met", "<missed", "<rejections",
 	}
-	return perStep(t, names, func(s compare.Step) []string {
+	return perStepGrid(t, names, func(s compare.Step) []string {
 		return []string{
 			rate(s.Achieved), byteRate(s.CatchUpOffered), byteRate(s.CatchUpAchieved), chart.Count(s.FailedPuts),
-			fmt.Sprint(s.Reached), met(s), criteriaList(s.Missed), rejections(s.Rejections),
+			fmt.Sprint(s.Reached), formatMet(s), criteriaList(s.Missed), formatRejections(s.Rejections),
 		}
 	})
 }
@@ -73,20 +73,20 @@ func resourcesGrid(t *compare.Table) *grid {
 		"CPUs busy",
 		"CPU stall", "memory stall", "I/O stall",
 	}
-	return perStep(t, names, func(s compare.Step) []string {
+	return perStepGrid(t, names, func(s compare.Step) []string {
 		c := s.Cost
-		disk := unlessUnknown(c.Unknown.Disk,
+		disk := maskIfUnknown(c.Unknown.Disk,
 			human.Size(int64(c.ReadBytes)), human.Size(int64(c.WrittenBytes)),
 			chart.Significant(1000*c.Reads, 3), chart.Significant(1000*c.Writes, 3),
 			percent(c.DeviceBusy))
-		cpus := unlessUnknown(c.Unknown.CPU, percent(c.CPUBusy))
-		stalls := unlessUnknown(c.Unknown.Stalls, percent(c.CPUStall), percent(c.MemoryStall), percent(c.IOStall))
+		cpus := maskIfUnknown(c.Unknown.CPU, percent(c.CPUBusy))
+		stalls := maskIfUnknown(c.Unknown.Stalls, percent(c.CPUStall), percent(c.MemoryStall), percent(c.IOStall))
 		return slices.Concat([]string{duration(c.StoreCPU)}, disk, cpus, stalls)
 	})
 }
 
-// unlessUnknown returns the texts, or "unknown" for each of them.
-func unlessUnknown(unknown bool, texts ...string) []string {
+// maskIfUnknown replaces each text with "unknown" if unknown is true.
+func maskIfUnknown(unknown bool, texts ...string) []string {
 	if unknown {
 		return slices.Repeat([]string{"unknown"}, len(texts))
 	}
@@ -96,7 +96,7 @@ func unlessUnknown(unknown bool, texts ...string) []string {
 // overheadGrid has the delay and the CPU time that the lab itself added to each step.
 func overheadGrid(t *compare.Table) *grid {
 	names := []string{"lateness p50", "lateness p99", "lateness max", "append p99", "generator CPU", "emulator CPU"}
-	return perStep(t, names, func(s compare.Step) []string {
+	return perStepGrid(t, names, func(s compare.Step) []string {
 		lateness := s.Latency[result.Lateness]
 		emulator := chart.NoData
 		if t.Disk.Model != nil {
@@ -111,30 +111,32 @@ func overheadGrid(t *compare.Table) *grid {
 
 func percent(share float64) string { return fmt.Sprintf("%.0f %%", 100*share) }
 
-// perStep returns a grid with a row for each step that each configuration reached.
-func perStep(t *compare.Table, names []string, texts func(compare.Step) []string) *grid {
-	g := newGrid(append([]string{"<configuration", "offered"}, names...)...)
+// perStepGrid returns a grid with a row for each step that each configuration reached. A row has
+// the configuration, the offered load, and the texts that cellsOf returns for columnNames.
+func perStepGrid(t *compare.Table, columnNames []string, cellsOf func(compare.Step) []string) *grid {
+	g := newGrid(append([]string{"<configuration", "offered"}, columnNames...)...)
 	for i, row := range t.Rows {
 		for _, s := range row.Steps {
 			if s.Reached > 0 {
-				g.addConfig(t, i, append([]string{offered(t, s.Load)}, texts(s)...)...)
+				g.addConfig(t, i, append([]string{formatOffered(t, s.Load)}, cellsOf(s)...)...)
 			}
 		}
 	}
 	return g
 }
 
-// allLatencies has every metric at the steps at which latencies are compared.
-func allLatencies(t *compare.Table) *grid {
+// allLatenciesGrid has every metric at the steps at which latencies are compared.
+func allLatenciesGrid(t *compare.Table) *grid {
 	g := newGrid("<configuration", "offered", "<metric", "p50", "p99", "p99.9", "max", "count")
 	for step, load := range t.Disk.Steps {
-		if !slices.ContainsFunc(t.Latencies, func(c *compare.Comparison) bool { return c.Load == load }) {
+		isCompared := slices.ContainsFunc(t.Latencies, func(c *compare.Comparison) bool { return c.Load == load })
+		if !isCompared {
 			continue
 		}
 		for _, m := range result.Metrics {
 			for i, row := range t.Rows {
 				if l := row.Steps[step].Latency[m]; l.Count > 0 {
-					g.addConfig(t, i, offered(t, load), metricName(m),
+					g.addConfig(t, i, formatOffered(t, load), metricName(m),
 						percentile(l, 50), p99(l), percentile(l, 99.9), percentile(l, 100), chart.Count(l.Count))
 				}
 			}
@@ -143,7 +145,8 @@ func allLatencies(t *compare.Table) *grid {
 	return g
 }
 
-// runGrid has the values from which the medians and ratios are computed.
+// runGrid has a row with the values of each valid run, and a row with the error of each excluded
+// run.
 func runGrid(t *compare.Table) *grid {
 	g := newGrid(runColumns(t)...)
 	for i, row := range t.Rows {
@@ -152,20 +155,21 @@ func runGrid(t *compare.Table) *grid {
 		}
 		for _, f := range t.Failures {
 			if f.Config == row.Config && !f.Valid {
-				g.addConfig(t, i, fmt.Sprint(f.Block), joinKnown("excluded", string(f.Status), f.Error))
+				g.addConfig(t, i, fmt.Sprint(f.Block), joinNonEmpty("excluded", string(f.Status), f.Error))
 			}
 		}
 	}
 	return g
 }
 
-// runColumns returns the names of the columns of a runGrid.
+// runColumns returns the names of the columns of a runGrid. A study with one step shows the
+// latencies of each run, and a search shows its highest rate and holds.
 func runColumns(t *compare.Table) []string {
 	names := []string{"<configuration", "block", "<status", "memory limit"}
 	switch {
 	case !t.Ladder():
 		for _, s := range compare.Statistics {
-			names = append(names, shortName(s))
+			names = append(names, statisticName(s))
 		}
 	case t.Searched():
 		names = append(names, "highest rate", "<holds")
@@ -173,17 +177,17 @@ func runColumns(t *compare.Table) []string {
 	return names
 }
 
-// runTexts returns the values of a run for the runColumns after the first.
+// runTexts returns a run's cells in a runGrid. They match runColumns, without the configuration.
 func runTexts(t *compare.Table, r compare.RunRate) []string {
-	status := joinKnown(string(r.Run.Status), r.Run.Error)
+	status := joinNonEmpty(string(r.Run.Status), r.Run.Error)
 	if r.Run.Busy {
 		status += ", busy machine"
 	}
-	limit := "none"
+	memoryLimit := "none"
 	if r.Run.MemoryLimitBytes > 0 {
-		limit = human.Size(r.Run.MemoryLimitBytes)
+		memoryLimit = human.Size(r.Run.MemoryLimitBytes)
 	}
-	texts := []string{fmt.Sprint(r.Block), status, limit}
+	texts := []string{fmt.Sprint(r.Block), status, memoryLimit}
 	switch {
 	case !t.Ladder():
 		for _, s := range compare.Statistics {
@@ -191,7 +195,7 @@ func runTexts(t *compare.Table, r compare.RunRate) []string {
 			texts = append(texts, cellValue(s, compare.Cell{Count: l.Count, Value: l.At(s.Percentile)}))
 		}
 	case t.Searched():
-		texts = append(texts, highestRate(r.Highest), strings.Join(holds(r.Run), "; "))
+		texts = append(texts, highestRate(r.Highest), strings.Join(describeHolds(r.Run), "; "))
 	}
 	return texts
 }
@@ -199,8 +203,8 @@ func runTexts(t *compare.Table, r compare.RunRate) []string {
 // A fact is a name with its value or meaning.
 type fact struct{ Name, Value string }
 
-// facts says when, where, with which build and with which settings a study ran.
-func facts(t *compare.Table) []fact {
+// studyFacts says when, where, with which build and with which settings a study ran.
+func studyFacts(t *compare.Table) []fact {
 	s := t.Study
 	m := s.Machine
 	revision := m.Revision
@@ -211,13 +215,13 @@ func facts(t *compare.Table) []fact {
 		{"Command", s.Command},
 		{"Started", s.Started.UTC().Format(time.DateTime) + " UTC"},
 		{"Seed", fmt.Sprint(s.Seed)},
-		{"Machine", joinKnown(human.Count(m.CPUs, "CPU"), m.CPUModel, memory(m), m.Virtualisation)},
-		{"System", joinKnown(m.OS, m.Arch, m.Kernel)},
+		{"Machine", joinNonEmpty(human.Count(m.CPUs, "CPU"), m.CPUModel, formatMemory(m), m.Virtualisation)},
+		{"System", joinNonEmpty(m.OS, m.Arch, m.Kernel)},
 		{"Real disk", describeVolume(m.Dir)},
-		{"Build", joinKnown(m.GoVersion, revision)},
+		{"Build", joinNonEmpty(m.GoVersion, revision)},
 	}
 	for _, row := range t.Rows {
-		store := joinKnown(row.Store.Name, row.Store.Durability, settings(row.Store.Settings))
+		store := joinNonEmpty(row.Store.Name, row.Store.Durability, formatSettings(row.Store.Settings))
 		all = append(all, fact{row.Config, store})
 	}
 	return slices.DeleteFunc(all, func(f fact) bool { return f.Value == "" })

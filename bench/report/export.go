@@ -1,7 +1,6 @@
 package report
 
 import (
-	"cmp"
 	"encoding/csv"
 	"encoding/json"
 	"fmt"
@@ -66,7 +65,8 @@ type jsonLatency struct {
 	Unsupported bool `json:"unsupported,omitempty"`
 }
 
-func jsonLatencies(c *compare.Comparison) (all []jsonLatency) {
+// jsonLatencies returns an entry for each cell of a comparison. Only exact ratios are included.
+func jsonLatencies(c *compare.Comparison) (latencies []jsonLatency) {
 	for _, row := range c.Rows {
 		for i, cell := range row.Cells {
 			l := jsonLatency{
@@ -93,10 +93,10 @@ func jsonLatencies(c *compare.Comparison) (all []jsonLatency) {
 					l.High = r.High
 				}
 			}
-			all = append(all, l)
+			latencies = append(latencies, l)
 		}
 	}
-	return all
+	return latencies
 }
 
 // newSingleRun returns nil if the study has several disks, configurations or runs.
@@ -170,10 +170,11 @@ func exportCSV(w io.Writer, tables []*compare.Table) error {
 	return csv.NewWriter(w).WriteAll(records)
 }
 
+// csvRecords returns a record for each step and metric in which a configuration has values.
 func csvRecords(d result.Disk, row compare.Row) (records [][]string) {
 	highest := ""
 	if row.Highest.Bound != "" {
-		highest = number(row.Highest.Value)
+		highest = plainNumber(row.Highest.Value)
 	}
 	for i, s := range row.Steps {
 		for _, m := range result.Metrics {
@@ -183,7 +184,8 @@ func csvRecords(d result.Disk, row compare.Row) (records [][]string) {
 			}
 			record := []string{
 				row.Config, d.String(), highest, string(row.Highest.Bound), strconv.Itoa(i + 1),
-				number(s.Offered), number(s.Achieved), number(s.CatchUpOffered), number(s.CatchUpAchieved),
+				plainNumber(s.Offered), plainNumber(s.Achieved),
+				plainNumber(s.CatchUpOffered), plainNumber(s.CatchUpAchieved),
 				strconv.Itoa(s.Reached), strconv.Itoa(s.Met),
 				string(m),
 			}
@@ -196,8 +198,10 @@ func csvRecords(d result.Disk, row compare.Row) (records [][]string) {
 	return records
 }
 
-// number formats a rate for programs, with at most one decimal.
-func number(v float64) string { return strings.TrimSuffix(strconv.FormatFloat(v, 'f', 1, 64), ".0") }
+// plainNumber formats a rate for programs, with at most one decimal.
+func plainNumber(v float64) string {
+	return strings.TrimSuffix(strconv.FormatFloat(v, 'f', 1, 64), ".0")
+}
 
 // exportBench writes lines such as these, which benchstat -col /config compares:
 //
@@ -224,6 +228,8 @@ func exportBench(w io.Writer, tables []*compare.Table) error {
 	return err
 }
 
+// writeBenchmarks writes the benchmark lines of each run of a configuration: its highest rate, if
+// it has one, and each step before the holds.
 func writeBenchmarks(b *strings.Builder, row compare.Row) {
 	config := strings.NewReplacer(" ", "_", "/", "_").Replace(oneLine(row.Config))
 	for _, r := range row.Runs {
@@ -231,21 +237,21 @@ func writeBenchmarks(b *strings.Builder, row compare.Row) {
 			if bound != compare.Exact {
 				fmt.Fprintf(b, "# the next rate is a bound (%s)\n", bound)
 			}
-			fmt.Fprintf(b, "BenchmarkHighestRate/config=%s 1 %s msgs/s\n", config, number(r.Highest.Value))
+			fmt.Fprintf(b, "BenchmarkHighestRate/config=%s 1 %s msgs/s\n", config, plainNumber(r.Highest.Value))
 		}
 		for i, s := range r.Run.Steps {
 			if s.Hold {
 				break
 			}
 			fmt.Fprintf(b, "BenchmarkStep/config=%s/step=%d/offered=%s 1 %s\n",
-				config, i+1, number(s.Offered), benchmarkValues(s))
+				config, i+1, plainNumber(s.Offered), benchmarkValues(s))
 		}
 	}
 }
 
 // benchmarkValues returns the rate and the latencies of a step, each followed by its unit.
 func benchmarkValues(s result.Step) string {
-	text := number(s.Achieved) + " msgs/s"
+	text := plainNumber(s.Achieved) + " msgs/s"
 	endToEnd := compare.Statistic{Metric: result.EndToEnd, Percentile: 99}
 	for _, statistic := range append(slices.Clone(compare.Statistics), endToEnd) {
 		if l := s.Latency[statistic.Metric]; l.Count > 0 {
@@ -256,29 +262,34 @@ func benchmarkValues(s result.Step) string {
 	return text
 }
 
+// exportSVG writes one SVG file with the percentile plots of each comparison, followed by the load
+// plots of each disk that has several steps.
 func exportSVG(w io.Writer, tables []*compare.Table) error {
 	conditions := fmt.Sprintf("Workload %s; %s. ", tables[0].Study.Workload.Name, describeMethod(tables))
 	if tables[0].WithoutLogs {
 		return errNoLogs
 	}
-	var figures, ladders []chart.Figure
-	title := ""
+	var figures, loadFigures []chart.Figure
+	fileTitle := ""
 	for _, t := range tables {
 		for _, c := range t.Latencies {
 			f := latencyFigure(c, configColors(t))
-			title = cmp.Or(title, latencyTitle(c)) // the first is that of the whole file
-			if latencyTitle(c) != title {
+			if fileTitle == "" {
+				fileTitle = latencyTitle(c)
+			}
+			if latencyTitle(c) != fileTitle {
 				f.Title = latencyTitle(c)
 			}
 			figures = append(figures, f)
 		}
 		if t.Ladder() {
 			f := loadFigure(t)
-			f.Title = question(t)
-			ladders = append(ladders, f)
+			f.Title = ratesTitle(t)
+			loadFigures = append(loadFigures, f)
 		}
 	}
-	_, err := io.WriteString(w, chart.Standalone(title, conditions+latencyCaption, append(figures, ladders...)...))
+	figures = append(figures, loadFigures...)
+	_, err := io.WriteString(w, chart.Standalone(fileTitle, conditions+latencyCaption, figures...))
 	return err
 }
 
@@ -286,13 +297,14 @@ func exportSVG(w io.Writer, tables []*compare.Table) error {
 func loadFigure(t *compare.Table) (f chart.Figure) {
 	f.Panels = loadPlots(t)
 	for _, row := range t.Rows {
-		answer := ""
+		suffix := ""
 		if len(row.Runs) == 0 {
-			answer = ": no valid run"
+			suffix = ": no valid run"
 		} else if t.Searched() {
-			answer = ": " + highestRate(row.Highest)
+			suffix = ": " + highestRate(row.Highest)
 		}
-		f.Legend = append(f.Legend, chart.Key{Name: onDisk(row.Config, t) + answer, Class: configColors(t)[row.Config]})
+		name := withDiskName(row.Config, t) + suffix
+		f.Legend = append(f.Legend, chart.Key{Name: name, Class: configColors(t)[row.Config]})
 	}
 	return f
 }

@@ -72,7 +72,7 @@ func (g *grid) widths() []int {
 	widths := make([]int, len(g.Columns))
 	for _, row := range g.withHeader() {
 		for i, c := range row {
-			widths[i] = max(widths[i], columns(c.Text))
+			widths[i] = max(widths[i], textWidth(c.Text))
 		}
 	}
 	return widths
@@ -87,8 +87,9 @@ func (g *grid) width() int {
 	return total
 }
 
-// groups returns the indexes of the columns that belong together.
-func (g *grid) groups() (groups [][]int) {
+// columnGroups returns the indexes of the columns in groups. A group is a column together with the
+// unnamed columns that follow it.
+func (g *grid) columnGroups() (groups [][]int) {
 	for i, c := range g.Columns {
 		if i == 0 || c.Name != "" {
 			groups = append(groups, nil)
@@ -99,26 +100,27 @@ func (g *grid) groups() (groups [][]int) {
 	return groups
 }
 
-// split distributes the columns over as few grids as fit a width. A part is wider only if it has a
-// single group of columns after the repeated ones.
+// split divides a wide grid into parts that each fit a width. Every part starts with the first
+// g.repeated groups of columns. It then has at least one more group, even if that exceeds the
+// width.
 func (g *grid) split(width int) (parts []*grid) {
-	groups := g.groups()
-	repeated := slices.Concat(groups[:g.repeated]...)
-	current := repeated
+	groups := g.columnGroups()
+	leadingColumns := slices.Concat(groups[:g.repeated]...)
+	partColumns := leadingColumns
 	for _, group := range groups[g.repeated:] {
-		hasOwnColumns := len(current) > len(repeated)
-		extended := g.only(slices.Concat(current, group))
-		if hasOwnColumns && extended.width() > width {
-			parts = append(parts, g.only(current))
-			current = repeated
+		hasOwnColumns := len(partColumns) > len(leadingColumns)
+		extendedPart := g.selectColumns(slices.Concat(partColumns, group))
+		if hasOwnColumns && extendedPart.width() > width {
+			parts = append(parts, g.selectColumns(partColumns))
+			partColumns = leadingColumns
 		}
-		current = slices.Concat(current, group)
+		partColumns = slices.Concat(partColumns, group)
 	}
-	return append(parts, g.only(current))
+	return append(parts, g.selectColumns(partColumns))
 }
 
-// only returns a grid with the columns that have the given indexes.
-func (g *grid) only(indexes []int) *grid {
+// selectColumns returns a grid with the columns that have the given indexes.
+func (g *grid) selectColumns(indexes []int) *grid {
 	part := &grid{Rows: make([][]cell, len(g.Rows))}
 	for _, i := range indexes {
 		part.Columns = append(part.Columns, g.Columns[i])
@@ -131,11 +133,12 @@ func (g *grid) only(indexes []int) *grid {
 
 // Shorten replaces the middle of a text that is wider than width with an ellipsis.
 func Shorten(text string, width int) string {
-	r := []rune(text)
-	if len(r) <= width {
+	runes := []rune(text)
+	if len(runes) <= width {
 		return text
 	}
-	return string(r[:width/2]) + "…" + string(r[len(r)-(width-1)/2:])
+	headLength, tailLength := width/2, (width-1)/2 // one column remains for the ellipsis
+	return string(runes[:headLength]) + "…" + string(runes[len(runes)-tailLength:])
 }
 
 // Tabulate writes a title and a table whose first column is text and whose others are numbers.
@@ -145,5 +148,5 @@ func Tabulate(w io.Writer, title string, header []string, rows [][]string) error
 	for _, row := range rows {
 		g.add(row...)
 	}
-	return writeSections(w, append([]string{title}, Terminal{}.aligned(g)...))
+	return writeSections(w, append([]string{title}, Terminal{}.alignedLines(g)...))
 }

@@ -48,19 +48,19 @@ type percentileFile struct {
 
 // percentileFiles returns a file for each plotted distribution that has values.
 func percentileFiles(t *compare.Table) (files []percentileFile) {
-	safe := strings.NewReplacer(" ", "-", "/", "_")
+	sanitizer := strings.NewReplacer(" ", "-", "/", "_")
 	for _, c := range t.Latencies {
-		load := ""
+		loadSuffix := ""
 		if t.Ladder() {
-			load = fmt.Sprintf(" at %.0f", c.Load.Offered)
+			loadSuffix = fmt.Sprintf(" at %.0f", c.Load.Offered)
 		}
 		for _, d := range c.Distributions {
 			for i, l := range d.Sides {
 				if l.Count == 0 {
 					continue
 				}
-				name := fmt.Sprintf("%s%s.%s.hgrm", onDisk(c.Sides[i].Name, t), load, d.Metric)
-				files = append(files, percentileFile{safe.Replace(name), l.Values})
+				name := fmt.Sprintf("%s%s.%s.hgrm", withDiskName(c.Sides[i].Name, t), loadSuffix, d.Metric)
+				files = append(files, percentileFile{sanitizer.Replace(name), l.Values})
 			}
 		}
 	}
@@ -69,6 +69,8 @@ func percentileFiles(t *compare.Table) (files []percentileFile) {
 
 var errNoLogs = errors.New("the distributions are not known, because latency.hlog is missing from the result")
 
+// writePercentileTable writes d as an .hgrm file. The hdrhistogram package prints the table, so d
+// is first converted by encoding and decoding it.
 func writePercentileTable(path string, d *hist.Dist) error {
 	const linesPerHalving = 5 // as in HdrHistogram's own tools
 	var text bytes.Buffer

@@ -95,20 +95,20 @@ func WriteHTML(path string, tables []*compare.Table, partial ...*result.Run) err
 	first := tables[0]
 	p := page{
 		Name:     first.Study.Name,
-		Overview: newOverview(tables, hideIntervals), // they are in the sections below it
+		Overview: newOverview(tables, hideIntervals), // the later sections show the intervals
 		Before:   []string{describeWorkload(first), describeMethod(tables)},
 		Warnings: append(shortfallLines(tables), warnings(tables)...),
-		Configs:  configurations(tables),
+		Configs:  describeConfigs(tables),
 		Partial:  partialSections(partial),
-		Facts:    facts(first),
+		Facts:    studyFacts(first),
 	}
 	for _, t := range tables {
 		for _, c := range t.Latencies {
 			p.addLatencies(c, configColors(t))
 		}
-		s := diskSection{On: onDisk("", t), Details: details(t), RunNotes: t.RunNotes}
+		s := diskSection{On: withDiskName("", t), Details: details(t), RunNotes: t.RunNotes}
 		if !t.WithoutLogs {
-			s.Time = timelines(t)
+			s.Time = timelineGroups(t)
 		}
 		if t.Ladder() {
 			s.Rates = newRatesSection(t)
@@ -120,15 +120,15 @@ func WriteHTML(path string, tables []*compare.Table, partial ...*result.Run) err
 
 func newRatesSection(t *compare.Table) *ratesSection {
 	s := &ratesSection{
-		Question: keepUnits(question(t)),
+		Question: keepUnits(ratesTitle(t)),
 		Disk:     diskTitle(t),
 		Answer:   metGrid(t),
 		Figure:   figure{Caption: ratesCaption},
-		Peak:     againstPeak(t),
-		Evidence: evidence(t),
+		Peak:     peakComparisons(t),
+		Evidence: limitEvidence(t),
 	}
 	if t.Searched() {
-		s.Answer = answerGrid(t, showIntervals)
+		s.Answer = highestRatesGrid(t, showIntervals)
 		s.Figure.Caption += marksCaption
 	}
 	hasRuns := slices.ContainsFunc(t.Rows, func(row compare.Row) bool { return len(row.Runs) > 0 })
@@ -145,13 +145,13 @@ const (
 		"▼ marks the highest rate (the median of the runs), and ▶ a lower bound for it."
 )
 
-// write refuses to replace a file that is not a page, which may be a log whose name followed
-// --html.
+// write renders the page to path. It refuses to replace a non-empty file without an HTML extension,
+// because the user may have put the name of a log after --html by mistake.
 func (p page) write(path string) error {
 	info, err := os.Stat(path)
 	hasContent := err == nil && info.Mode().IsRegular() && info.Size() > 0
-	isPage := strings.HasPrefix(strings.ToLower(filepath.Ext(path)), ".htm")
-	if hasContent && !isPage {
+	hasHTMLName := strings.HasPrefix(strings.ToLower(filepath.Ext(path)), ".htm")
+	if hasContent && !hasHTMLName {
 		return fmt.Errorf("write %s: the file exists and its name does not end in .html, so it was not replaced", path)
 	}
 	var b bytes.Buffer

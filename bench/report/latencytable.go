@@ -12,16 +12,17 @@ import (
 	"commitlab/bench/result"
 )
 
-// latencyTitle says under which load and pressure latencies are compared.
+// latencyTitle returns the heading of a comparison, with its subject, load and disk. It adds the
+// sizes of the log and the memory if the log does not fit in memory.
 func latencyTitle(c *compare.Comparison) string {
-	if c.Load == (result.Load{}) {
+	if c.Load == (result.Load{}) { // logs that are compared by tag have no load
 		return "Latency of " + oneLine(c.Subject)
 	}
-	title := "Latency at " + chart.PerSecond(c.Load.Offered) + " appends/s"
+	title := "Latency"
 	if c.Subject != "" {
-		title = oneLine(c.Subject) + ": latency" + strings.TrimPrefix(title, "Latency")
+		title = oneLine(c.Subject) + ": latency"
 	}
-	title += c.Disk.Suffix()
+	title += " at " + chart.PerSecond(c.Load.Offered) + " appends/s" + c.Disk.Suffix()
 	if c.MemoryBytes > 0 && c.MemoryBytes < c.Workload.LogBytes {
 		title += fmt.Sprintf(", with %s of log and %s of memory",
 			human.Size(c.Workload.LogBytes), human.Size(c.MemoryBytes))
@@ -29,16 +30,16 @@ func latencyTitle(c *compare.Comparison) string {
 	return title
 }
 
-// rowName returns a name such as "append p99".
+// rowName returns the statisticName. For destroy, it adds the size of the deleted files.
 func rowName(c *compare.Comparison, s compare.Statistic) string {
 	if s.Metric == result.Destroy && c.Workload.FileBytes > 0 {
-		return shortName(s) + " (" + human.Size(c.Workload.FileBytes) + ")"
+		return statisticName(s) + " (" + human.Size(c.Workload.FileBytes) + ")"
 	}
-	return shortName(s)
+	return statisticName(s)
 }
 
-// shortName is like rowName, without the size of a deleted file.
-func shortName(s compare.Statistic) string {
+// statisticName returns a name such as "append p99" or "max".
+func statisticName(s compare.Statistic) string {
 	switch {
 	case s.Percentile == 100:
 		return "max"
@@ -52,7 +53,8 @@ func shortName(s compare.Statistic) string {
 	return strings.TrimSpace(fmt.Sprintf("%s p%v", metricName(s.Metric), s.Percentile))
 }
 
-// cellValue formats the median of the runs.
+// cellValue formats the latency of a cell, or says why it has none. A latency that rests on too few
+// values gets the fewMark.
 func cellValue(s compare.Statistic, cell compare.Cell) string {
 	switch {
 	case cell.Unsupported:
@@ -72,7 +74,7 @@ var serviceLegend = fact{"service", "time inside the store's call, without the t
 
 // nameCell returns a cell with the short name of a statistic, and any legend that it needs.
 func nameCell(s compare.Statistic) cell {
-	name := cell{Text: shortName(s)}
+	name := cell{Text: statisticName(s)}
 	if strings.HasSuffix(string(s.Metric), ".service") {
 		name.Legend = []fact{serviceLegend}
 	}
@@ -81,8 +83,9 @@ func nameCell(s compare.Statistic) cell {
 
 func sideName(s compare.Side) string { return Shorten(oneLine(s.Name), 32) }
 
-// isMain reports whether a statistic belongs to the first group of rows.
-func isMain(s compare.Statistic) bool {
+// isMainRow reports whether a statistic belongs to the first group of rows: it is one of the four
+// operations, or that of a log's tag, which has no metric.
+func isMainRow(s compare.Statistic) bool {
 	return s.Metric == "" || slices.Contains(compare.Operations, s.Metric)
 }
 
@@ -94,21 +97,21 @@ func latencyGrid(c *compare.Comparison, withIntervals bool) *grid {
 		names = append(names, sideName(s), "<")
 	}
 	g := newGrid(names...)
-	g.repeated = 2
+	g.repeated = 2 // the row names and the baseline
 	for _, row := range c.Rows {
-		if isMain(row.Statistic) {
+		if isMainRow(row.Statistic) {
 			g.addLatency(c, row, withIntervals)
 		}
 	}
-	if c.Load == (result.Load{}) { // no study says how much was measured
+	if c.Load == (result.Load{}) { // logs that are compared by tag only get their counts added
 		g.addValues(c, "count", func(i int) string { return chart.Count(c.Rows[0].Cells[i].Count) })
 		g.addValues(c, "logs", func(i int) string { return fmt.Sprint(c.Sides[i].Runs) })
 		return g
 	}
-	g.add()
+	g.add() // an empty row separates the groups
 	g.addValues(c, "longest append", func(i int) string { return longestAppend(c.Sides[i]) })
 	for _, row := range c.Rows {
-		if !isMain(row.Statistic) {
+		if !isMainRow(row.Statistic) {
 			g.addLatency(c, row, withIntervals)
 		}
 	}
@@ -126,7 +129,8 @@ func longestAppend(s compare.Side) string {
 // atOnceText stands for a dispatch latency of 0.
 const atOnceText = "at once"
 
-// addLatency appends a row with verdicts to a latencyGrid.
+// addLatency appends a row to a latencyGrid: the name of the statistic, and the value of each side.
+// Every value except the baseline's is followed by its verdict.
 func (g *grid) addLatency(c *compare.Comparison, row compare.LatencyRow, withIntervals bool) {
 	name := nameCell(row.Statistic)
 	name.Text = rowName(c, row.Statistic)
@@ -162,21 +166,26 @@ type counterRow struct {
 
 // counterRows returns the counters that are known for any side. Stolen time is among them only if
 // it disturbed a side.
-func counterRows(c *compare.Comparison) []counterRow {
-	megabytes := func(bytes float64) string { return fmt.Sprintf("%.0f MB/s", bytes/1e6) }
-	events := func(n float64) string { return chart.Count(int64(math.Round(n))) + "/s" }
-	rows := []counterRow{
-		{"disk reads", megabytes, func(c compare.Counters) *float64 { return c.DiskReads }},
-		{"major page faults", events, func(c compare.Counters) *float64 { return c.MajorFaults }},
+func counterRows(c *compare.Comparison) (knownRows []counterRow) {
+	formatMBs := func(bytes float64) string { return fmt.Sprintf("%.0f MB/s", bytes/1e6) }
+	formatRate := func(n float64) string { return chart.Count(int64(math.Round(n))) + "/s" }
+	candidates := []counterRow{
+		{"disk reads", formatMBs, func(v compare.Counters) *float64 { return v.DiskReads }},
+		{"major page faults", formatRate, func(v compare.Counters) *float64 { return v.MajorFaults }},
 	}
-	if len(disturbed(c, compare.StolenTime)) > 0 {
-		stolen := func(c compare.Counters) *float64 { return c.StolenCPU }
-		rows = append(rows, counterRow{"CPU stolen by host", percent, stolen})
+	if len(disturbedSides(c, compare.StolenTime)) > 0 {
+		stolen := func(v compare.Counters) *float64 { return v.StolenCPU }
+		candidates = append(candidates, counterRow{"CPU stolen by host", percent, stolen})
 	}
-	return slices.DeleteFunc(rows, func(row counterRow) bool {
-		known := func(s compare.Side) bool { return row.value(s.Counters) != nil }
-		return !slices.ContainsFunc(c.Sides, known)
-	})
+	for _, row := range candidates {
+		for _, side := range c.Sides {
+			if row.value(side.Counters) != nil {
+				knownRows = append(knownRows, row)
+				break
+			}
+		}
+	}
+	return knownRows
 }
 
 // addCounters appends the group of the counters to a latencyGrid.
@@ -199,8 +208,9 @@ func (g *grid) addCounters(c *compare.Comparison) {
 // run.
 func howCompared(c *compare.Comparison) string {
 	const medians = "Each run has its own percentiles; the table shows their median."
+	hasSeveralRuns := slices.ContainsFunc(c.Sides, func(s compare.Side) bool { return s.Runs > 1 })
 	switch {
-	case !slices.ContainsFunc(c.Sides, func(s compare.Side) bool { return s.Runs > 1 }):
+	case !hasSeveralRuns:
 		return ""
 	case len(c.Sides) == 1:
 		return medians

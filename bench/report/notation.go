@@ -32,7 +32,7 @@ func (s scale) format(r *compare.Ratio, v compare.Verdict, withInterval bool) ce
 	if v == compare.Better || v == compare.Worse {
 		c.Class = string(v)
 	}
-	known := r != nil && r.Bound != compare.Unknown && v != compare.NoVerdict
+	hasRatio := r != nil && r.Bound != compare.Unknown && v != compare.NoVerdict
 	switch {
 	case v == compare.Inconclusive:
 		c.Text = unclearMark
@@ -40,14 +40,14 @@ func (s scale) format(r *compare.Ratio, v compare.Verdict, withInterval bool) ce
 	case v == compare.Same:
 		c.Text = "same"
 		c.Legend = []fact{{"same", "equal within 10 %"}}
-	case !known: // the verdict stands alone
+	case !hasRatio: // the text remains the name of the verdict
 	case v == compare.Better || v == compare.Worse:
 		c.Text = s.estimate(r)
-	default:
+	default: // a ratio without a verdict
 		c.Text = "(" + s.estimate(r) + ")"
 		c.Legend = []fact{{"( )", "only an estimate: " + whyNoVerdict(v)}}
 	}
-	if withInterval && known && r.N >= compare.MinRuns {
+	if withInterval && hasRatio && r.N >= compare.MinRuns {
 		c.Text += " [" + s.interval(r) + "]"
 		c.Legend = append(c.Legend, fact{"[ ]", "95 % confidence interval"})
 	}
@@ -63,43 +63,45 @@ func whyNoVerdict(v compare.Verdict) string {
 
 // estimate formats a ratio with its bound, such as "at least 2.2× higher".
 func (s scale) estimate(r *compare.Ratio) string {
-	awayFromOne := compare.AtLeast
+	// A ratio below 1 is shown inverted, so there an upper bound reads as "at least".
+	atLeastBound := compare.AtLeast
 	if r.Value < 1 {
-		awayFromOne = compare.Below
+		atLeastBound = compare.Below
 	}
 	switch r.Bound {
 	case compare.Exact:
-		return s.times(r.Value)
-	case awayFromOne:
-		return "at least " + s.times(r.Value)
+		return s.formatRatio(r.Value)
+	case atLeastBound:
+		return "at least " + s.formatRatio(r.Value)
 	}
-	return "at most " + s.times(r.Value)
+	return "at most " + s.formatRatio(r.Value)
 }
 
-// interval formats a confidence interval. It names the directions only if its ends differ in them.
+// interval formats a confidence interval as "2.0–3.0×", or as "1.2× faster to 1.5× slower" if
+// it includes 1.
 func (s scale) interval(r *compare.Ratio) string {
 	switch {
 	case r.Low > 1:
-		return factor(r.Low) + "–" + factor(r.High) + "×"
+		return formatFactor(r.Low) + "–" + formatFactor(r.High) + "×"
 	case r.High < 1:
-		return factor(1/r.High) + "–" + factor(1/r.Low) + "×"
+		return formatFactor(1/r.High) + "–" + formatFactor(1/r.Low) + "×"
 	}
-	return s.times(r.Low) + " to " + s.times(r.High)
+	return s.formatRatio(r.Low) + " to " + s.formatRatio(r.High)
 }
 
-// times formats 0.25 as "4.0× faster", and 4 as "4.0× slower".
-func (s scale) times(ratio float64) string {
+// formatRatio formats 0.25 as "4.0× faster", and 4 as "4.0× slower".
+func (s scale) formatRatio(ratio float64) string {
 	switch {
 	case ratio == 1:
 		return "equal"
 	case ratio < 1:
-		return factor(1/ratio) + "× " + s.below
+		return formatFactor(1/ratio) + "× " + s.below
 	}
-	return factor(ratio) + "× " + s.above
+	return formatFactor(ratio) + "× " + s.above
 }
 
-// factor formats a number of at least 1 with two digits, or with three if two would give 1.0.
-func factor(v float64) string {
+// formatFactor formats a number of at least 1 with two digits, or with three if two would give 1.0.
+func formatFactor(v float64) string {
 	switch {
 	case math.IsInf(v, 1):
 		return "∞"

@@ -12,20 +12,20 @@ import (
 	"commitlab/bench/result"
 )
 
-// latencyNotes returns what qualifies the values of a comparison, one sentence each.
+// latencyNotes returns the caveats of a comparison, one sentence each.
 func latencyNotes(c *compare.Comparison) (notes []string) {
 	for _, row := range c.Rows {
-		if note := fewValues(c, row); note != "" {
+		if note := tooFewValuesNote(c, row); note != "" {
 			notes = append(notes, note)
 		}
 	}
-	notes = append(notes, unequalWork(c)...)
-	notes = append(notes, stallsAndMisses(c)...)
-	if len(disturbed(c, compare.StolenTime)) > 0 {
+	notes = append(notes, unequalWorkNotes(c)...)
+	notes = append(notes, stallAndMissNotes(c)...)
+	if len(disturbedSides(c, compare.StolenTime)) > 0 {
 		notes = append(notes, stolenNote)
 	}
-	if late := disturbed(c, compare.LateGenerator); len(late) > 0 {
-		notes = append(notes, strings.Join(late, ", ")+": "+lateNote)
+	if lateSides := disturbedSides(c, compare.LateGenerator); len(lateSides) > 0 {
+		notes = append(notes, strings.Join(lateSides, ", ")+": "+lateNote)
 	}
 	return notes
 }
@@ -36,26 +36,27 @@ const (
 	lateNote = "The load generator's own delay is over half of a p99, so the store may be faster than shown."
 )
 
-// unequalWork returns a sentence for each side that was spared an operation which another has.
-func unequalWork(c *compare.Comparison) (notes []string) {
+// unequalWorkNotes returns a sentence for each side that does not support an operation which
+// another side performed.
+func unequalWorkNotes(c *compare.Comparison) (notes []string) {
 	for _, side := range c.Sides {
-		var spared []string
+		var missingOperations []string
 		for _, m := range result.OptionalOperations {
-			has := func(other compare.Side) bool { return other.Runs > 0 && other.Supports(m) }
-			if !side.Supports(m) && slices.ContainsFunc(c.Sides, has) {
-				spared = append(spared, metricName(m))
+			supportsOperation := func(other compare.Side) bool { return other.Runs > 0 && other.Supports(m) }
+			if !side.Supports(m) && slices.ContainsFunc(c.Sides, supportsOperation) {
+				missingOperations = append(missingOperations, metricName(m))
 			}
 		}
-		if len(spared) > 0 {
+		if len(missingOperations) > 0 {
 			notes = append(notes, fmt.Sprintf("The stores did unequal work: %s has no %s.",
-				sideName(side), strings.Join(spared, " and no ")))
+				sideName(side), strings.Join(missingOperations, " and no ")))
 		}
 	}
 	return notes
 }
 
-// disturbed returns the names of the sides that suffered a disturbance.
-func disturbed(c *compare.Comparison, d compare.Disturbance) (names []string) {
+// disturbedSides returns the names of the sides that suffered a disturbance.
+func disturbedSides(c *compare.Comparison, d compare.Disturbance) (names []string) {
 	for i, s := range c.Sides {
 		if c.Disturbance(i) == d {
 			names = append(names, sideName(s))
@@ -64,17 +65,17 @@ func disturbed(c *compare.Comparison, d compare.Disturbance) (names []string) {
 	return names
 }
 
-// stallsAndMisses returns a sentence for each stall, and for each side that missed the objective in
-// at least half of its runs.
-func stallsAndMisses(c *compare.Comparison) (notes []string) {
+// stallAndMissNotes returns a sentence for each stall, and for each side that missed the objective
+// in at least half of its runs.
+func stallAndMissNotes(c *compare.Comparison) (notes []string) {
 	for _, s := range c.Sides {
 		for _, stall := range s.Stalls {
-			when := "in"
+			when := fmt.Sprintf("in run %d", stall.Run)
 			if stall.At > 0 {
-				when = "about " + chart.Elapsed(stall.At) + " into"
+				when = fmt.Sprintf("about %s into run %d", chart.Elapsed(stall.At), stall.Run)
 			}
-			notes = append(notes, fmt.Sprintf("%s: one %s took %s, %s run %d.",
-				sideName(s), metricName(stall.Metric), duration(stall.Length), when, stall.Run))
+			notes = append(notes, fmt.Sprintf("%s: one %s took %s, %s.",
+				sideName(s), metricName(stall.Metric), duration(stall.Length), when))
 		}
 		if s.Runs > 0 && 2*s.Met <= s.Runs {
 			limits := missedLimits(s.Objective, s.Missed)
@@ -106,40 +107,45 @@ func missedLimits(o result.Objective, missed []result.Criterion) string {
 	return " (" + strings.Join(limits, ", ") + ")"
 }
 
-// fewValues says what would give a row enough values, or returns "" if it has them.
-func fewValues(c *compare.Comparison, row compare.LatencyRow) string {
-	fewest := row.MinValues()
+// tooFewValuesNote returns a footnote if a side has too few values for the percentile of a row,
+// with advice on how to get more. Otherwise it returns "".
+func tooFewValuesNote(c *compare.Comparison, row compare.LatencyRow) string {
+	lowestCount := row.MinValues()
 	for i, cell := range row.Cells {
-		if !cell.Unmeasured && !cell.Unsupported && c.Sides[i].Runs > 0 {
-			fewest = min(fewest, cell.Count)
+		unavailable := cell.Unmeasured || cell.Unsupported
+		if !unavailable && c.Sides[i].Runs > 0 {
+			lowestCount = min(lowestCount, cell.Count)
 		}
 	}
-	if fewest == row.MinValues() {
+	if lowestCount == row.MinValues() {
 		return ""
 	}
 	return fmt.Sprintf("%s %s has %s of the %s values that it needs; %s.", fewMark, rowName(c, row.Statistic),
-		chart.Count(fewest), chart.Count(row.MinValues()), howToGetMore(c, row.Statistic, fewest))
+		chart.Count(lowestCount), chart.Count(row.MinValues()), howToGetMore(c, row.Statistic, lowestCount))
 }
 
-// howToGetMore returns the remedy for a statistic that has only count values.
+// howToGetMore returns advice for a statistic that has only count values. If there are some values,
+// it suggests a duration that would give enough. If there are none, the advice depends on the
+// metric.
 func howToGetMore(c *compare.Comparison, s compare.Statistic, count int64) string {
-	const general = "longer or more runs would provide them"
+	const generalAdvice = "longer or more runs would provide them"
 	const margin = 1.1
-	seconds := c.Load.Duration.Seconds()
+	stepSeconds := c.Load.Duration.Seconds()
 	switch {
-	case seconds == 0:
-		return general
+	case stepSeconds == 0: // logs do not record the duration
+		return generalAdvice
 	case count > 0:
-		return fmt.Sprintf("use --duration %.0fs", math.Ceil(margin*seconds*float64(s.MinValues())/float64(count)))
+		neededSeconds := margin * stepSeconds * float64(s.MinValues()) / float64(count)
+		return fmt.Sprintf("use --duration %.0fs", math.Ceil(neededSeconds))
 	case s.Metric == result.Lookup || s.Metric == result.LookupService:
 		return "use --lookups"
 	case s.Metric == result.LookupDeleting:
 		return "raise --lookups or --duration"
 	case s.Metric == result.EndToEnd:
 		return "add a group without lag to the workload"
-	case c.Workload.FileBytes > 0 && c.Workload.RecordBytes > 0:
+	case c.Workload.FileBytes > 0 && c.Workload.RecordBytes > 0: // presumably no file was deleted
 		secondsPerFile := float64(c.Workload.FileBytes) / c.Workload.RecordBytes / c.Load.Offered
 		return fmt.Sprintf("a file is deleted every %.1f s, so raise --duration or --rate", secondsPerFile)
 	}
-	return general
+	return generalAdvice
 }

@@ -21,7 +21,8 @@ func writeFile(path string, data []byte) error {
 	}
 	info, err := os.Stat(target)
 	if err == nil && !info.Mode().IsRegular() {
-		err = os.WriteFile(target, data, 0o666) // write-only, so that it ends with the reader of a pipe
+		// WriteFile opens write-only, so writing to a pipe fails once its reader has exited.
+		err = os.WriteFile(target, data, 0o666)
 	} else {
 		err = fsutil.ReplaceFile(target, data)
 	}

@@ -20,7 +20,9 @@ type overview struct {
 	Conditions []string // say what each one is
 }
 
-// newOverview returns nil unless the study has conditions, and compares configurations in them.
+// newOverview returns the table of techniques or, if there are none, the table that compares
+// configurations in each condition. It returns nil if the study has no conditions, or if both
+// tables are empty.
 func newOverview(tables []*compare.Table, withIntervals bool) *overview {
 	if tables[0].Disk.Condition.Name == "" {
 		return nil
@@ -37,27 +39,28 @@ func newOverview(tables []*compare.Table, withIntervals bool) *overview {
 	return o
 }
 
-// overviewNotes returns what qualifies the comparisons in all conditions.
+// overviewNotes returns the caveats of the comparisons in all conditions. Stolen CPU time and a
+// late generator get one note each, which lists the affected conditions.
 func overviewNotes(tables []*compare.Table) (notes []string) {
-	var stolenIn, lateIn []string
+	var stolenConditions, lateConditions []string
 	for _, t := range tables {
 		name := t.Disk.Condition.Name
 		for _, c := range t.Latencies {
-			notes = result.AppendNew(notes, unequalWork(c)...)
-			notes = result.AppendNew(notes, prefixed("In "+name+", ", stallsAndMisses(c))...)
-			if len(disturbed(c, compare.StolenTime)) > 0 {
-				stolenIn = result.AppendNew(stolenIn, name)
+			notes = result.AppendNew(notes, unequalWorkNotes(c)...)
+			notes = result.AppendNew(notes, prefixed("In "+name+", ", stallAndMissNotes(c))...)
+			if len(disturbedSides(c, compare.StolenTime)) > 0 {
+				stolenConditions = result.AppendNew(stolenConditions, name)
 			}
-			if len(disturbed(c, compare.LateGenerator)) > 0 {
-				lateIn = result.AppendNew(lateIn, name)
+			if len(disturbedSides(c, compare.LateGenerator)) > 0 {
+				lateConditions = result.AppendNew(lateConditions, name)
 			}
 		}
 	}
-	if len(stolenIn) > 0 {
-		notes = append(notes, "In "+strings.Join(stolenIn, ", ")+": "+stolenNote)
+	if len(stolenConditions) > 0 {
+		notes = append(notes, "In "+strings.Join(stolenConditions, ", ")+": "+stolenNote)
 	}
-	if len(lateIn) > 0 {
-		notes = append(notes, "In "+strings.Join(lateIn, ", ")+": "+lateNote)
+	if len(lateConditions) > 0 {
+		notes = append(notes, "In "+strings.Join(lateConditions, ", ")+": "+lateNote)
 	}
 	return notes
 }
@@ -67,14 +70,14 @@ func describeConditions(tables []*compare.Table) []string {
 	var conditions, workloads []string
 	for _, t := range tables {
 		load := t.Disk.Steps[0]
-		setup := joinKnown(t.Study.Workload.Name, t.Disk.Name, t.Study.Pressure)
+		setup := joinNonEmpty(t.Study.Workload.Name, t.Disk.Name, t.Study.Pressure)
 		conditions = append(conditions, fmt.Sprintf("%s: %s appends/s for %s, workload %s",
 			t.Disk.Condition.Name, chart.PerSecond(load.Offered), chart.RoundDuration(float64(load.Duration)), setup))
 		workloads = result.AppendNew(workloads, describeWorkload(t))
 	}
 	runs := human.Count(completeBlocks(tables), "run")
-	last := fmt.Sprintf("%s of each; machine: %s", runs, describeMachine(tables[0].Study.Machine))
-	return slices.Concat(conditions, workloads, []string{last})
+	machineLine := fmt.Sprintf("%s of each; machine: %s", runs, describeMachine(tables[0].Study.Machine))
+	return slices.Concat(conditions, workloads, []string{machineLine})
 }
 
 // techniquesOverview has a row for each technique, with its gain and its cost.
@@ -86,13 +89,13 @@ func techniquesOverview(tables []*compare.Table, withIntervals bool) *overview {
 		var cost cell
 		if e.Cost != nil {
 			costName = nameCell(e.Cost.Statistic)
-			cost = secondVerdict(*e.Cost, withIntervals)
+			cost = verdictCell(*e.Cost, withIntervals)
 		}
 		g.Rows = append(g.Rows, []cell{
 			{Text: oneLine(e.Intended.Subject)},
 			{Text: e.Intended.Disk.Condition.Name},
 			nameCell(e.Gain.Statistic),
-			secondVerdict(e.Gain, withIntervals),
+			verdictCell(e.Gain, withIntervals),
 			costName,
 			cost,
 			longestAppends(e.Intended),
@@ -103,47 +106,48 @@ func techniquesOverview(tables []*compare.Table, withIntervals bool) *overview {
 
 // statisticsOrder returns the indexes of compare.Statistics, with the four operations first.
 func statisticsOrder() []int {
-	var main, further []int
+	var mainIndexes, otherIndexes []int
 	for i, s := range compare.Statistics {
-		if isMain(s) {
-			main = append(main, i)
+		if isMainRow(s) {
+			mainIndexes = append(mainIndexes, i)
 		} else {
-			further = append(further, i)
+			otherIndexes = append(otherIndexes, i)
 		}
 	}
-	return slices.Concat(main, further)
+	return slices.Concat(mainIndexes, otherIndexes)
 }
 
-// matrixOverview compares one configuration with each of the others, in each condition.
+// matrixOverview has a row of verdicts for each condition and baseline. All rows must compare the
+// same configuration with their baseline; otherwise the grid is empty.
 func matrixOverview(tables []*compare.Table, withIntervals bool) *overview {
 	order := statisticsOrder()
 	names := []string{"<condition"}
 	for _, i := range order {
-		names = append(names, "<"+shortName(compare.Statistics[i]))
+		names = append(names, "<"+statisticName(compare.Statistics[i]))
 	}
 	g := newGrid(append(names, "<longest append")...)
-	var subjects []string
+	var comparedConfigs []string
 	for _, t := range tables {
 		for _, c := range t.Latencies {
 			if len(c.Sides) < 2 || c.Technique != nil {
 				continue
 			}
-			subjects = result.AppendNew(subjects, c.Sides[1].Name)
+			comparedConfigs = result.AppendNew(comparedConfigs, c.Sides[1].Name)
 			cells := []cell{{Text: t.Disk.Condition.Name + ", vs " + c.Sides[0].Name, Legend: []fact{serviceLegend}}}
 			for _, i := range order {
-				cells = append(cells, secondVerdict(c.Rows[i], withIntervals))
+				cells = append(cells, verdictCell(c.Rows[i], withIntervals))
 			}
 			g.Rows = append(g.Rows, append(cells, longestAppends(c)))
 		}
 	}
-	if len(subjects) != 1 { // one title would not describe all rows
+	if len(comparedConfigs) != 1 { // one title would not describe all rows
 		return &overview{Grid: new(grid)}
 	}
-	return &overview{Title: "Latency of " + subjects[0] + " in each condition", Grid: g}
+	return &overview{Title: "Latency of " + comparedConfigs[0] + " in each condition", Grid: g}
 }
 
-// secondVerdict compares the second side of a row with the first.
-func secondVerdict(row compare.LatencyRow, withInterval bool) cell {
+// verdictCell formats the verdict of a row's second side against its first.
+func verdictCell(row compare.LatencyRow, withInterval bool) cell {
 	second := row.Cells[1]
 	return latencyScale.format(second.Ratio, cmp.Or(second.Verdict, compare.NoVerdict), withInterval)
 }

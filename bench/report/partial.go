@@ -45,10 +45,10 @@ func partialSections(runs []*result.Run) (sections []partialSection) {
 }
 
 func partialTitle(run *result.Run) string {
-	last := slices.MaxFunc(run.Intervals, func(a, b result.Interval) int { return cmp.Compare(a.End, b.End) })
-	measured := last.End.Round(time.Second / 10)
+	latest := slices.MaxFunc(run.Intervals, func(a, b result.Interval) int { return cmp.Compare(a.End, b.End) })
+	elapsed := latest.End.Round(time.Second / 10)
 	return fmt.Sprintf("Partial run: %s, block %d, the first %v",
-		joinKnown(run.Config, run.Disk, run.Condition), run.Block, measured)
+		joinNonEmpty(run.Config, run.Disk, run.Condition), run.Block, elapsed)
 }
 
 func partialNote(run *result.Run) string {
@@ -57,21 +57,22 @@ func partialNote(run *result.Run) string {
 		len(run.Steps), rate(last.Achieved), rate(last.Offered))
 }
 
+// partialGrid returns a row for each operation that was measured in the last step of a run.
 func partialGrid(run *result.Run) *grid {
-	const leastForP99 = 100
+	const minCountForP99 = 100
 	g := newGrid("<operation", "count", "p50", "p99", "max", "max at")
-	last := len(run.Steps) - 1
+	lastStep := len(run.Steps) - 1
 	for _, m := range compare.Operations {
-		s := run.Steps[last].Latency[m]
+		s := run.Steps[lastStep].Latency[m]
 		if s.Count == 0 {
 			continue
 		}
-		tail := ""
-		if s.Count >= leastForP99 {
-			tail = duration(s.P99)
+		p99Text := ""
+		if s.Count >= minCountForP99 {
+			p99Text = duration(s.P99)
 		}
-		at := compare.TimeOfMax(run, last, m)
-		g.add(metricName(m), chart.Count(s.Count), duration(s.P50), tail, duration(s.Max), chart.Elapsed(at))
+		maxAt := compare.TimeOfMax(run, lastStep, m)
+		g.add(metricName(m), chart.Count(s.Count), duration(s.P50), p99Text, duration(s.Max), chart.Elapsed(maxAt))
 	}
 	return g
 }

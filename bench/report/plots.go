@@ -16,15 +16,15 @@ import (
 // loadPlots returns the main chart: the two latencies of the objective against the offered load.
 func loadPlots(t *compare.Table) []chart.Plot {
 	// Without a tailing group, the objective applies to the dispatch latency.
-	second := result.Dispatch
+	deliveryMetric := result.Dispatch
 	for _, row := range t.Rows {
 		if slices.ContainsFunc(row.Steps, func(s compare.Step) bool { return s.Latency[result.EndToEnd].Count > 0 }) {
-			second = result.EndToEnd
+			deliveryMetric = result.EndToEnd
 		}
 	}
 	return chart.AlignPlots(
 		loadPlot(t, "Append p99", result.Append, t.Study.Objective.Put),
-		loadPlot(t, metricTitles[second]+" p99", second, t.Study.Objective.EndToEnd),
+		loadPlot(t, metricTitles[deliveryMetric]+" p99", deliveryMetric, t.Study.Objective.EndToEnd),
 	)
 }
 
@@ -36,9 +36,10 @@ var metricTitles = map[result.Metric]string{
 	result.EndToEnd: "End-to-end",
 }
 
+// loadPlot plots the p99 of a metric against the offered load, with a curve for each configuration.
 func loadPlot(t *compare.Table, title string, m result.Metric, objective time.Duration) chart.Plot {
 	p := chart.Plot{
-		Title:     onDisk(title, t),
+		Title:     withDiskName(title, t),
 		Axis:      chart.Load,
 		XLabel:    "offered load, messages per second",
 		Objective: float64(objective),
@@ -72,7 +73,7 @@ func loadSeries(t *compare.Table, row compare.Row, m result.Metric) chart.Series
 			Low:       float64(l.LowestP99),
 			High:      float64(l.HighestP99),
 			Uncertain: s.Reached < len(row.Runs) || l.TooFew(99),
-			Tip:       fmt.Sprintf("%s at %s: p99 %s (%s)", row.Config, offered(t, s.Load), p99(l), runs),
+			Tip:       fmt.Sprintf("%s at %s: p99 %s (%s)", row.Config, formatOffered(t, s.Load), p99(l), runs),
 		})
 	}
 	slices.SortStableFunc(series.Points, func(a, b chart.Point) int { return cmp.Compare(a.X, b.X) })
@@ -101,20 +102,23 @@ func latencyFigure(c *compare.Comparison, colors map[string]string) (f chart.Fig
 
 const latencyCaption = "All runs together. A curve is dotted where it has too few values, and ends at the maximum."
 
-// percentilePoints samples a distribution up to its maximum.
+// percentilePoints returns the curve of a distribution for a chart.Percentile axis. The points are
+// evenly spaced on that logarithmic axis, and the last is the maximum. The p99 and the maximum get
+// tooltips.
 func percentilePoints(name string, l compare.Latency) (points []chart.Point) {
-	const perDecade = 10
-	const p99Point = 2 * perDecade
-	at := l.Values.Ascend()
-	n := float64(l.Count)
-	for i := 1.0; math.Pow(10, i/perDecade) < n; i++ {
-		oneIn := math.Pow(10, i/perDecade) // see chart.Percentile
+	const pointsPerDecade = 10
+	const p99Point = 2 * pointsPerDecade
+	latencyAt := l.Values.Ascend()
+	count := float64(l.Count)
+	for i := 1.0; math.Pow(10, i/pointsPerDecade) < count; i++ {
+		oneIn := math.Pow(10, i/pointsPerDecade) // one in this many operations took longer
 		percent := 100 - 100/oneIn
-		p := chart.Point{X: oneIn, Y: float64(at(percent)), Uncertain: l.TooFew(percent)}
+		p := chart.Point{X: oneIn, Y: float64(latencyAt(percent)), Uncertain: l.TooFew(percent)}
 		if i == p99Point {
 			p.Tip = name + ": p99 of all runs " + p99(l)
 		}
 		points = append(points, p)
 	}
-	return append(points, chart.Point{X: n, Y: float64(l.Max), Uncertain: true, Tip: name + ": max " + duration(l.Max)})
+	maximum := chart.Point{X: count, Y: float64(l.Max), Uncertain: true, Tip: name + ": max " + duration(l.Max)}
+	return append(points, maximum)
 }

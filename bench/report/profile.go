@@ -17,9 +17,9 @@ import (
 // integers, so the cost of a single message would be lost to rounding.
 const profileMessages = 1e6
 
-// leastSamples is the size of a profile that can be read. A function with a twentieth of the time
+// minSamples is the size of a profile that can be read. A function with a twentieth of the time
 // then has 25 samples, whose standard error is a fifth of that.
-const leastSamples = 500
+const minSamples = 500
 
 // runProfile reads a profile and scales it to the cost of one million messages, so that the
 // profiles of runs with different lengths and loads can be subtracted. Its comments, which pprof
@@ -56,9 +56,9 @@ func runProfile(name, path string, kind profile.Kind) (*pprof.Profile, error) {
 		"Values are per 1,000,000 messages: 1 s means 1 µs per message",
 		fmt.Sprintf("%s: %s, %d messages in %s", name, run.Config, messages, human.Count(len(run.Steps), "step")),
 	}
-	if samples < leastSamples {
+	if samples < minSamples {
 		const warning = "warning: %s has only %d of the %d samples that it needs; use a longer --duration"
-		p.Comments = append(p.Comments, fmt.Sprintf(warning, name, samples, leastSamples))
+		p.Comments = append(p.Comments, fmt.Sprintf(warning, name, samples, minSamples))
 	}
 	return p, nil
 }

@@ -13,8 +13,9 @@ import (
 	"commitlab/bench/internal/textfile"
 )
 
-// Profile reads a pprof file, the stalls in a directory of [SaveStalls], or a profiled run. Only
-// the last uses kind, and is scaled to one million messages. The name, such as "A", appears in the
+// Profile reads the profile at path, which is a pprof file, a directory of [SaveStalls], or the
+// directory of a profiled run. For a run, kind selects the profile, and the values are scaled to
+// one million messages. For a directory, name (such as "A") identifies it in the profile's
 // comments.
 func Profile(name, path string, kind profile.Kind) (p *pprof.Profile, scaled bool, err error) {
 	info, err := os.Stat(path)

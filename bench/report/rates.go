@@ -16,19 +16,19 @@ func (g *grid) addConfig(t *compare.Table, i int, texts ...string) []cell {
 	return row
 }
 
-// answerGrid has the highest rate and the limit of each configuration. It compares the rate with
-// that of the baseline, and with that on the study's first disk.
-func answerGrid(t *compare.Table, withIntervals bool) *grid {
-	compared := len(t.Rows) > 1
-	laterDisk := slices.ContainsFunc(t.Rows, func(row compare.Row) bool { return row.DiskVerdict != "" })
+// highestRatesGrid has the highest rate and the limit of each configuration. It compares the rate
+// with that of the baseline, and with that on the study's first disk.
+func highestRatesGrid(t *compare.Table, withIntervals bool) *grid {
+	comparesConfigs := len(t.Rows) > 1
+	comparesDisks := slices.ContainsFunc(t.Rows, func(row compare.Row) bool { return row.DiskVerdict != "" })
 	names := []string{"<configuration", "highest rate"}
-	if compared {
+	if comparesConfigs {
 		names = append(names, "<")
 	}
 	if t.DiskLimit > 0 {
 		names = append(names, "of limit")
 	}
-	if laterDisk {
+	if comparesDisks {
 		names = append(names, "<vs disk "+t.Study.Disks[0].String())
 	}
 	g := newGrid(append(names, "<limited by")...)
@@ -38,26 +38,28 @@ func answerGrid(t *compare.Table, withIntervals bool) *grid {
 			continue
 		}
 		cells := []cell{{Text: highestRate(row.Highest)}}
-		if compared {
+		if comparesConfigs {
 			cells = append(cells, rateScale.format(row.Ratio, row.Verdict, withIntervals))
 		}
 		if t.DiskLimit > 0 {
 			cells = append(cells, cell{Text: shareOf(row.Highest, t.DiskLimit)})
 		}
-		if laterDisk {
+		if comparesDisks {
 			cells = append(cells, rateScale.format(row.DiskRatio, row.DiskVerdict, withIntervals))
 		}
 		cells = append(cells, cell{Text: string(row.Limit.Resource)})
-		added := g.addConfig(t, i)
-		copy(added[1:], cells)
+		gridRow := g.addConfig(t, i)
+		copy(gridRow[1:], cells)
 	}
 	return g
 }
 
-// metGrid says which steps each configuration met.
+// metGrid says in which steps each configuration met the objective, and lists the two criteria that
+// it missed most often.
 func metGrid(t *compare.Table) *grid {
-	return perStep(t, []string{"achieved", "<met", "<missed"}, func(s compare.Step) []string {
-		return []string{rate(s.Achieved), met(s), criteriaList(s.Missed[:min(len(s.Missed), 2)])}
+	return perStepGrid(t, []string{"achieved", "<met", "<missed"}, func(s compare.Step) []string {
+		topCriteria := s.Missed[:min(len(s.Missed), 2)]
+		return []string{rate(s.Achieved), formatMet(s), criteriaList(topCriteria)}
 	})
 }
 
@@ -68,7 +70,7 @@ func shareOf(r compare.Rate, whole float64) string {
 	case compare.AtLeast:
 		return "≥ " + percent(share)
 	case compare.Below:
-		return "< " + percent(max(share, 0.01))
+		return "< " + percent(max(share, 0.01)) // avoids "< 0 %"
 	}
 	return percent(share)
 }
@@ -80,7 +82,7 @@ func diskTitle(t *compare.Table) string {
 		return ""
 	}
 	if m == nil {
-		return "On the real disk (" + joinKnown(t.Study.Machine.Dir.Device, t.Study.Machine.Dir.FileSystem) + ")"
+		return "On the real disk (" + joinNonEmpty(t.Study.Machine.Dir.Device, t.Study.Machine.Dir.FileSystem) + ")"
 	}
 	var iops, seek string
 	if m.IOPS > 0 {
@@ -94,6 +96,6 @@ func diskTitle(t *compare.Table) string {
 		limit = "; the disk's limit is " + highestRate(compare.Rate{Value: t.DiskLimit, Bound: compare.Exact})
 	}
 	throughput := strconv.FormatFloat(m.BytesPerSecond/(1<<20), 'g', 4, 64) + " MiB/s"
-	model := joinKnown(iops, throughput, m.Latency.String(), seek, m.FileSystem)
+	model := joinNonEmpty(iops, throughput, m.Latency.String(), seek, m.FileSystem)
 	return fmt.Sprintf("On emulated %s (%s)%s", t.Disk, model, limit)
 }

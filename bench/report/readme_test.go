@@ -62,7 +62,7 @@ func TestReferences_CanBeOpened(t *testing.T) {
 	for _, path := range plans {
 		whole := part{reference: strings.TrimPrefix(filepath.Dir(path), references)}
 		text := render(t, wide.Text, whole.tables(t))
-		if !strings.Contains(text, shortName(compare.Statistics[0])) {
+		if !strings.Contains(text, statisticName(compare.Statistics[0])) {
 			t.Errorf("%s gives no latencies:\n%s", path, text)
 		}
 	}
@@ -108,7 +108,7 @@ func mainTable(withIntervals bool) func(*testing.T, []*compare.Table) string {
 			return markdown(o.Grid)
 		}
 		if tables[0].Searched() {
-			return markdown(answerGrid(tables[0], withIntervals))
+			return markdown(highestRatesGrid(tables[0], withIntervals))
 		}
 		return markdown(latencyGrid(tables[0].Latencies[0], withIntervals))
 	}

@@ -29,7 +29,7 @@ func describeMethod(tables []*compare.Table) string {
 	}
 	machine := t.Study.Machine
 	if diskTitle(t) != "" {
-		machine.Dir.FileSystem = "" // the title has it
+		machine.Dir.FileSystem = "" // the disk's title already shows the file system
 	}
 	text := fmt.Sprintf("%s, %s; machine: %s", runs, describeLength(t), describeMachine(machine))
 	if t.Study.Pressure != "" {
@@ -39,7 +39,7 @@ func describeMethod(tables []*compare.Table) string {
 }
 
 func describeMachine(m host.Facts) string {
-	return joinKnown(human.Count(m.CPUs, "CPU"), memory(m), m.Dir.FileSystem)
+	return joinNonEmpty(human.Count(m.CPUs, "CPU"), formatMemory(m), m.Dir.FileSystem)
 }
 
 // describeVolume lists what is known of a disk and its file system.
@@ -51,7 +51,7 @@ func describeVolume(v host.Volume) string {
 	if v.Journal != "" {
 		journal = "journal: " + v.Journal
 	}
-	return joinKnown(v.Device, v.DeviceModel, readAhead, v.FileSystem, journal, v.MountOptions)
+	return joinNonEmpty(v.Device, v.DeviceModel, readAhead, v.FileSystem, journal, v.MountOptions)
 }
 
 // describeLength returns text such as "2.5 s long" or "in steps of 1.5 s".
@@ -60,38 +60,39 @@ func describeLength(t *compare.Table) string {
 	for _, s := range t.Disk.Steps {
 		lengths = append(lengths, s.Duration)
 	}
-	length := chart.RoundDuration(float64(slices.Min(lengths)))
-	if longest := slices.Max(lengths); longest != slices.Min(lengths) {
-		length += " to " + chart.RoundDuration(float64(longest))
+	shortest, longest := slices.Min(lengths), slices.Max(lengths)
+	text := chart.RoundDuration(float64(shortest))
+	if longest != shortest {
+		text += " to " + chart.RoundDuration(float64(longest))
 	}
 	if t.Ladder() {
-		length = "in steps of " + length
+		text = "in steps of " + text
 	} else {
-		length += " long"
+		text += " long"
 	}
 	if t.Searched() {
-		length += " and holds of at least " + chart.RoundDuration(float64(t.Study.Hold))
+		text += " and holds of at least " + chart.RoundDuration(float64(t.Study.Hold))
 	}
-	return length
+	return text
 }
 
-// configurations says in a few words what each configuration is. It omits those that only add or
-// remove a technique, which their comparison names.
-func configurations(tables []*compare.Table) (all []fact) {
+// describeConfigs says in a few words what each configuration is. It omits a configuration that
+// only adds or removes a technique, because the title of its comparison already says so.
+func describeConfigs(tables []*compare.Table) (descriptions []fact) {
 	for _, t := range tables {
 		for _, c := range t.Study.Configs {
 			text := describeConfig(c)
 			saysMoreThanName := text != "" && text != c.Name
 			if saysMoreThanName && c.Technique == nil {
-				all = result.AppendNew(all, fact{c.Name, text})
+				descriptions = result.AppendNew(descriptions, fact{c.Name, text})
 			}
 		}
 	}
-	return all
+	return descriptions
 }
 
 func describeConfig(c result.Config) string {
-	const mostSettings = 3
+	const maxSettings = 3
 	text := cmp.Or(c.Doc, c.Base)
 	if c.Target != "" {
 		text = "the running broker at " + c.Target
@@ -99,16 +100,16 @@ func describeConfig(c result.Config) string {
 		text = "the program " + Shorten(oneLine(Quote(c.Command)), 56)
 	}
 	switch {
-	case len(c.Set) > mostSettings:
+	case len(c.Set) > maxSettings:
 		text += "; " + human.Count(len(c.Set), "setting") + " changed"
 	case len(c.Set) > 0:
-		text += "; changed: " + settings(c.Set)
+		text += "; changed: " + formatSettings(c.Set)
 	}
 	return text
 }
 
-// settings formats a map as KEY=VALUE words, in the order of the keys.
-func settings(set map[string]string) string {
+// formatSettings formats a map as KEY=VALUE words, in the order of the keys.
+func formatSettings(set map[string]string) string {
 	var words []string
 	for _, key := range slices.Sorted(maps.Keys(set)) {
 		words = append(words, key+"="+set[key])
@@ -120,7 +121,7 @@ func describeWorkload(t *compare.Table) string {
 	return fmt.Sprintf("Workload %s: %s", t.Study.Workload.Name, t.Study.Workload.Summary)
 }
 
-func memory(m host.Facts) string {
+func formatMemory(m host.Facts) string {
 	if m.MemoryBytes == 0 {
 		return ""
 	}

@@ -24,13 +24,14 @@ func (out Terminal) SourcesText(w io.Writer, s *compare.Sources) error {
 	return writeSections(w, a.sections...)
 }
 
-// SourcesJSON writes the same as JSON. Its list of latencies has the form of that in Export.
+// SourcesJSON writes a comparison of results or logs as JSON. Its latencies have the same form as
+// in [Export].
 func SourcesJSON(w io.Writer, s *compare.Sources) error {
 	var latencies []jsonLatency
 	notes := []string{}
 	for _, c := range s.Comparisons {
 		for _, l := range jsonLatencies(c) {
-			l.Disk = "" // the sources may differ in it
+			l.Disk = "" // the sources may have used different disks
 			latencies = append(latencies, l)
 		}
 		notes = append(notes, latencyNotes(c)...)
@@ -44,8 +45,8 @@ func SourcesJSON(w io.Writer, s *compare.Sources) error {
 	})
 }
 
-// WriteSourcesHTML writes the same as a page, with the distributions. If that fails, an existing
-// file is unchanged.
+// WriteSourcesHTML writes a comparison of results or logs as a page, with plots of the
+// distributions. After an error, an existing file is unchanged.
 func WriteSourcesHTML(path string, s *compare.Sources) error {
 	p := page{
 		Name:     "Comparison",

@@ -33,34 +33,35 @@ var (
 // stalls, and how complete the traces are.
 func (out Terminal) Stalls(w io.Writer, traced []Traced) error {
 	a := &answer{Terminal: out}
-	measured := explained(traced)
-	groups := causeGroups(measured)
+	usableTraces := withExplanation(traced)
+	groups := causeGroups(usableTraces)
 	if len(groups) > 0 {
 		a.addProse(causesTitle)
-		a.addTable(causesGrid(measured, groups))
+		a.addTable(causesGrid(usableTraces, groups))
 	}
-	listed := 10
-	if len(measured) > 1 {
-		listed = 5
+	stallsPerTrace := 10
+	if len(usableTraces) > 1 {
+		stallsPerTrace = 5
 	}
-	for _, t := range measured {
-		a.addLongest(t, notableStalls(t.Explanation, listed))
+	for _, t := range usableTraces {
+		a.addLongestStalls(t, notableStalls(t.Explanation, stallsPerTrace))
 	}
-	if shares := namedShares(measured); len(shares) > 0 {
+	if shares := namedShares(usableTraces); len(shares) > 0 {
 		title := a.prose("Share of the slow calls' time that has a named cause")
 		a.sections = append(a.sections, append(title, a.definitions(shares)...))
 	}
 	a.addProse(traceNotes(traced)...)
-	a.addProse(slices.Concat(traceConditions(measured), causesLegend(groups))...)
+	a.addProse(slices.Concat(traceConditions(usableTraces), causesLegend(groups))...)
 	return writeSections(w, a.sections...)
 }
 
-// explained returns the traces that have an explanation.
-func explained(traced []Traced) []Traced {
+// withExplanation returns the traces that have an explanation.
+func withExplanation(traced []Traced) []Traced {
 	return slices.DeleteFunc(slices.Clone(traced), func(t Traced) bool { return t.Explanation == nil })
 }
 
-// causesGrid has a column for each trace. A single trace leaves room for its totals and maxima.
+// causesGrid has a row for each cause, and a column with the loss per second of each trace. A
+// single trace also gets columns for the total and the longest stall.
 func causesGrid(traced []Traced, groups []causeGroup) *grid {
 	const widestCause = 32
 	g := newGrid("<where", "<cause", "per second", "total", "longest")
@@ -82,7 +83,7 @@ func causesGrid(traced []Traced, groups []causeGroup) *grid {
 				texts = append(texts, duration(r.losses[0].total), r.losses[0].longestText())
 			}
 			g.add(texts...)
-			operation = ""
+			operation = "" // only the first row of a group shows it
 		}
 	}
 	return g
@@ -99,35 +100,38 @@ func causesLegend(groups []causeGroup) []string {
 	return []string{overlap, "What each cause means, and what to try: bench/README.md#causes"}
 }
 
-// notableStalls returns up to n stalls, longest first. The longest of each operation, and of each
-// thread with a long stall, has priority. No operation gets more than half of the places, and
-// destroy gets only one, because every deletion is slow.
+// notableStalls selects up to n stalls, and returns them longest first. It prefers the longest
+// stall of each operation, and of each thread with a long stall. Further stalls fill the list, up
+// to n/2 for one operation or thread. Destroy gets no further stalls, because every deletion is
+// slow.
 func notableStalls(e *explain.Explanation, n int) []explain.Stall {
-	var first, others []explain.Stall
+	var preferred, others []explain.Stall
 	counts := map[string]int{}
 	for _, s := range distinctStalls(longestFirst(e.Longest)) {
 		counts[s.Operation]++
-		rank := counts[s.Operation]
+		rankInOperation := counts[s.Operation]
 		important := s.Duration >= longStall || slices.Contains(storeOperations, s.Operation)
 		switch {
-		case rank == 1 && important:
-			first = append(first, s)
-		case rank <= n/2 && s.Operation != explain.Destroy:
+		case rankInOperation == 1 && important:
+			preferred = append(preferred, s)
+		case rankInOperation <= n/2 && s.Operation != explain.Destroy:
 			others = append(others, s)
 		}
 	}
-	all := append(first, others...)
-	return longestFirst(all[:min(n, len(all))])
+	candidates := append(preferred, others...)
+	return longestFirst(candidates[:min(n, len(candidates))])
 }
 
-// distinctStalls leaves out a thread's stall if an earlier one in the list has the same cause at
-// the same time. One stop of the machine would otherwise fill the list.
+// distinctStalls leaves out a thread's stall if it overlaps an earlier stall in the list that has
+// the same cause. One pause of the machine would otherwise fill the list. The stalls of the store's
+// operations are all kept.
 func distinctStalls(stalls []explain.Stall) (distinct []explain.Stall) {
 	for _, s := range stalls {
-		same := func(o explain.Stall) bool {
-			return o.Cause == s.Cause && o.At < s.At+s.Duration && s.At < o.At+o.Duration
+		isSameEvent := func(o explain.Stall) bool {
+			overlaps := o.At < s.At+s.Duration && s.At < o.At+o.Duration
+			return overlaps && o.Cause == s.Cause
 		}
-		if slices.Contains(storeOperations, s.Operation) || !slices.ContainsFunc(distinct, same) {
+		if slices.Contains(storeOperations, s.Operation) || !slices.ContainsFunc(distinct, isSameEvent) {
 			distinct = append(distinct, s)
 		}
 	}
@@ -139,33 +143,35 @@ func longestFirst(stalls []explain.Stall) []explain.Stall {
 	return slices.SortedStableFunc(slices.Values(stalls), longer)
 }
 
-// addLongest lists stalls. A cause wraps within its column, or starts a line if that is too narrow.
-func (a *answer) addLongest(t Traced, stalls []explain.Stall) {
-	const narrowestCause = 20
+// addLongestStalls adds a list with the time, operation, length and cause of each stall. The cause
+// wraps within the last column. If that column would be too narrow, the whole entry wraps as prose.
+func (a *answer) addLongestStalls(t Traced, stalls []explain.Stall) {
+	const minCauseWidth = 20
 	if len(stalls) == 0 {
 		return
 	}
 	g := newGrid("", "", "<", "") // the first column indents the list
 	for _, s := range stalls {
-		g.add("", t.when(s), printable(s.Operation), duration(s.Duration))
+		g.add("", t.formatStart(s), printable(s.Operation), duration(s.Duration))
 	}
 	indent := g.width() + gap
 	lines := a.prose(t.longestTitle())
-	for i, start := range a.aligned(g)[1:] {
+	causeWidth := a.Columns - indent
+	for i, prefix := range a.alignedLines(g)[1:] { // skips the header
 		cause := causeOf(stalls[i])
-		if a.Columns-indent < narrowestCause {
-			lines = append(lines, a.prose(start+": "+cause)...)
+		if causeWidth < minCauseWidth {
+			lines = append(lines, a.prose(prefix+": "+cause)...)
 			continue
 		}
-		for _, part := range wrapLines(cause, a.Columns-indent) {
-			lines = append(lines, pad(start, indent, alignLeft)+Shorten(part, a.Columns-indent))
-			start = ""
+		for _, part := range wrapLines(cause, causeWidth) {
+			lines = append(lines, pad(prefix, indent, alignLeft)+Shorten(part, causeWidth))
+			prefix = ""
 		}
 	}
 	a.sections = append(a.sections, lines)
 }
 
-func causeOf(s explain.Stall) string { return printable(joinKnown(string(s.Cause), s.Detail)) }
+func causeOf(s explain.Stall) string { return printable(joinNonEmpty(string(s.Cause), s.Detail)) }
 
 func (t Traced) name() string { return printable(t.Config) }
 
@@ -177,22 +183,25 @@ func (t Traced) longestTitle() string {
 	return title
 }
 
-// when formats the start of a stall. A wall-clock time stays in the zone that longestTitle gives,
-// even if daylight saving time began or ended during the trace.
-func (t Traced) when(s explain.Stall) string {
+// formatStart formats the start of a stall: as the time into the run, or as a wall-clock time for a
+// watched process. The latter keeps the UTC offset of the start of the trace, even if daylight
+// saving time began or ended since.
+func (t Traced) formatStart(s explain.Stall) string {
 	if t.Run != nil {
-		return chart.Elapsed(t.elapsed(s))
+		return chart.Elapsed(t.startOffset(s))
 	}
 	start := t.Explanation.Start
 	return start.Add(s.At).In(time.FixedZone(start.Zone())).Format(wallClock)
 }
 
-// elapsed returns the start of a stall since the first step of the run, or since the watch began.
-func (t Traced) elapsed(s explain.Stall) time.Duration {
+// startOffset returns the start of a stall since the first step of the run, or since the watch
+// began.
+func (t Traced) startOffset(s explain.Stall) time.Duration {
 	if t.Run == nil || t.Run.Started.IsZero() {
 		return s.At
 	}
-	return max(t.Explanation.Start.Add(s.At).Sub(t.Run.Started), 0)
+	stallStart := t.Explanation.Start.Add(s.At)
+	return max(stallStart.Sub(t.Run.Started), 0)
 }
 
 // namedShares says for each trace how much of each operation's slow calls has a named cause.
@@ -244,18 +253,20 @@ func traceNotes(traced []Traced) (notes []string) {
 // traceConditions says what was traced. Runs of the same length and load share a sentence.
 func traceConditions(traced []Traced) (sentences []string) {
 	var conditions []string
-	names := map[string][]string{}
+	namesByCondition := map[string][]string{}
 	for _, t := range traced {
 		c := t.condition()
 		conditions = result.AppendNew(conditions, c)
-		names[c] = append(names[c], t.name())
+		namesByCondition[c] = append(namesByCondition[c], t.name())
 	}
 	for _, c := range conditions {
-		sentences = append(sentences, fmt.Sprintf("Traced %s for %s.", strings.Join(names[c], ", "), c))
+		sentences = append(sentences, fmt.Sprintf("Traced %s for %s.", strings.Join(namesByCondition[c], ", "), c))
 	}
 	return sentences
 }
 
+// condition returns the length of a trace, followed by the load of its run or, for a watched
+// process, by its start time.
 func (t Traced) condition() string {
 	length := chart.Elapsed(t.Explanation.Duration)
 	switch {

@@ -133,7 +133,7 @@ func TestStalls_FitTheTerminal(t *testing.T) {
 	for _, width := range []int{40, 60, 80} {
 		text := stallsText(t, width, tracedRuns()...) + stallsText(t, width, watchedBroker())
 		for line := range strings.SplitSeq(text, "\n") {
-			if columns(line) > width {
+			if textWidth(line) > width {
 				t.Errorf("wider than %d columns: %s", width, line)
 			}
 		}

@@ -36,16 +36,16 @@ func SaveStalls(dir, title string, traced []Traced) error {
 	}
 	save(textfile.StallsFile, func(w io.Writer) error { return StallsJSON(w, traced) })
 	save(PageFile, func(w io.Writer) error { return StallsHTML(w, title, traced) })
-	taken := map[string]bool{}
-	for _, t := range explained(traced) {
+	usedNames := map[string]bool{}
+	for _, t := range withExplanation(traced) {
 		if t.Explanation.Profile == nil {
 			continue
 		}
 		name := unsafeInFileName.ReplaceAllString(t.name(), "_")
-		for taken[name] {
+		for usedNames[name] {
 			name += "_"
 		}
-		taken[name] = true
+		usedNames[name] = true
 		save(name+stallsProfileSuffix, t.Explanation.Profile.Write)
 	}
 	return errors.Join(errs...)
@@ -81,7 +81,7 @@ func StallsJSON(w io.Writer, traced []Traced) error {
 	for _, t := range traced {
 		configs = append(configs, newJSONTrace(t))
 	}
-	for _, t := range explained(traced) {
+	for _, t := range withExplanation(traced) {
 		for _, total := range t.Explanation.Totals {
 			stalls = append(stalls, jsonTotal{t.Config, total})
 		}

@@ -45,21 +45,21 @@ type traceSection struct {
 // StallsHTML writes one page that needs no other file. It has the causes as bars, and the longest
 // stalls of each trace over time.
 func StallsHTML(w io.Writer, title string, traced []Traced) error {
-	measured := explained(traced)
-	groups := causeGroups(measured)
+	usableTraces := withExplanation(traced)
+	groups := causeGroups(usableTraces)
 	p := &stallsPage{
 		Title:  causesTitle,
-		Before: slices.Concat([]string{title}, traceConditions(measured), causesLegend(groups)),
+		Before: slices.Concat([]string{title}, traceConditions(usableTraces), causesLegend(groups)),
 		Notes:  traceNotes(traced),
-		Shares: namedShares(measured),
+		Shares: namedShares(usableTraces),
 	}
 	var names []string
-	for _, t := range measured {
+	for _, t := range usableTraces {
 		names = append(names, t.name())
 	}
 	colors := colorsOf(names)
 	var timelines []*chart.Timeline
-	for _, t := range measured {
+	for _, t := range usableTraces {
 		p.Legend = append(p.Legend, chart.Key{Name: t.name(), Class: colors[t.name()]})
 		section := newTraceSection(t, colors[t.name()])
 		p.Traces = append(p.Traces, section)
@@ -72,14 +72,15 @@ func StallsHTML(w io.Writer, title string, traced []Traced) error {
 	return pageTemplate.Execute(w, page{Name: title, Stalls: p})
 }
 
-// barScale returns the loss per second that fills a bar. An operation has its own scale, because
-// many concurrent lookups would dwarf the appends. The other groups share the scale of the whole
-// page.
+// barScale returns the loss per second that a full-length bar of a group stands for. For an
+// operation of the store, that is the highest loss in its own group, because many concurrent
+// lookups would dwarf the appends. For other groups, it is the highest loss in all groups.
 func barScale(group causeGroup, all []causeGroup) (highest float64) {
+	sameScale := all
 	if slices.Contains(storeOperations, group.operation) {
-		all = []causeGroup{group}
+		sameScale = []causeGroup{group}
 	}
-	for _, g := range all {
+	for _, g := range sameScale {
 		for _, r := range g.rows {
 			for _, l := range r.losses {
 				highest = max(highest, l.perSecond)
@@ -89,14 +90,16 @@ func barScale(group causeGroup, all []causeGroup) (highest float64) {
 	return highest
 }
 
-func newOperationBars(group causeGroup, highest float64, traces []chart.Key) operationBars {
+// newOperationBars returns a bar for each cause in a group and each trace. fullBarLoss is the loss
+// per second that a bar of full length stands for.
+func newOperationBars(group causeGroup, fullBarLoss float64, traces []chart.Key) operationBars {
 	o := operationBars{Name: group.operation}
 	for _, r := range group.rows {
 		cause := causeBars{Name: r.label}
 		for i, l := range r.losses {
 			b := bar{Class: traces[i].Class, Text: l.rate(), Tip: traces[i].Name}
 			if l.total > 0 {
-				b.Share = l.perSecond / highest
+				b.Share = l.perSecond / fullBarLoss
 				b.Tip += fmt.Sprintf(": total %s, longest %s", duration(l.total), l.longestText())
 			}
 			cause.Bars = append(cause.Bars, b)
@@ -106,9 +109,11 @@ func newOperationBars(group causeGroup, highest float64, traces []chart.Key) ope
 	return o
 }
 
+// newTraceSection returns the timeline of a trace and the tables of its stalls. If the trace has a
+// run, the lanes of that run follow the lane of the stalls.
 func newTraceSection(t Traced, class string) traceSection {
-	const numbered = 12
-	notable := notableStalls(t.Explanation, numbered)
+	const maxNotable = 12
+	notable := notableStalls(t.Explanation, maxNotable)
 	timeline := &chart.Timeline{Length: t.Explanation.Duration}
 	if t.Run != nil {
 		timeline = newTimeline(t.Run)
@@ -124,10 +129,13 @@ func newTraceSection(t Traced, class string) traceSection {
 	}
 }
 
+// stallsLane returns a lane with the longest stalls of a trace, and a numbered pin on each notable
+// one.
 func stallsLane(t Traced, notable []explain.Stall) chart.Lane {
 	lane := chart.Lane{Name: "Longest stalls", WhyEmpty: "none", Layers: make([][]chart.Span, 1)}
 	for _, s := range longestFirst(t.Explanation.Longest) {
-		span := chart.Span{From: t.elapsed(s), To: t.elapsed(s) + s.Duration, Value: float64(s.Duration)}
+		start := t.startOffset(s)
+		span := chart.Span{From: start, To: start + s.Duration, Value: float64(s.Duration)}
 		lane.Layers[0] = append(lane.Layers[0], span)
 		if span.Value > lane.Peak {
 			lane.Peak, lane.PeakAt = span.Value, span.From
@@ -135,10 +143,11 @@ func stallsLane(t Traced, notable []explain.Stall) chart.Lane {
 	}
 	for _, s := range notable {
 		lane.Pins = append(lane.Pins, chart.Pin{
-			At:    t.elapsed(s),
+			At:    t.startOffset(s),
 			Value: float64(s.Duration),
-			Label: numberOf(s, notable),
-			Tip:   fmt.Sprintf("%s, %s, %s: %s", t.when(s), printable(s.Operation), duration(s.Duration), causeOf(s)),
+			Label: stallNumber(s, notable),
+			Tip: fmt.Sprintf("%s, %s, %s: %s",
+				t.formatStart(s), printable(s.Operation), duration(s.Duration), causeOf(s)),
 		})
 	}
 	return lane
@@ -147,14 +156,14 @@ func stallsLane(t Traced, notable []explain.Stall) chart.Lane {
 func stallsGrid(t Traced, stalls, notable []explain.Stall) *grid {
 	g := newGrid("#", "start", "<where", "length", "<cause")
 	for _, s := range stalls {
-		g.add(numberOf(s, notable), t.when(s), printable(s.Operation), duration(s.Duration), causeOf(s))
+		g.add(stallNumber(s, notable), t.formatStart(s), printable(s.Operation), duration(s.Duration), causeOf(s))
 	}
 	return g
 }
 
-// numberOf returns the number that links a notable stall in the chart to the table, and otherwise
-// "".
-func numberOf(s explain.Stall, notable []explain.Stall) string {
+// stallNumber returns the position of s in notable, from 1, or "" if s is not notable. The chart
+// and the table show the same number.
+func stallNumber(s explain.Stall, notable []explain.Stall) string {
 	i := slices.Index(notable, s)
 	if i < 0 {
 		return ""

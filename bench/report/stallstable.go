@@ -18,9 +18,9 @@ const (
 	// longStall is the length from which one stall is shown, however little it adds to the total.
 	longStall = 100 * time.Millisecond
 	// A cause is folded if it lost less than this share of what its operation's largest cause lost.
-	smallNamed, smallUnnamed = 0.1, 0.05
-	// mostThreads is the number of threads of one trace that are shown even without a long stall.
-	mostThreads = 8
+	smallNamedShare, smallUnnamedShare = 0.1, 0.05
+	// maxThreads is the number of threads of one trace that are shown even without a long stall.
+	maxThreads = 8
 )
 
 var storeOperations = []string{explain.Append, explain.Dispatch, explain.Lookup, explain.Destroy}
@@ -60,7 +60,7 @@ func (l loss) rate() string {
 	return chart.Count(int64(math.Round(l.perSecond))) + " ms"
 }
 
-// longestText formats the longest stall, which is unknown for a mere remainder.
+// longestText formats the longest stall, or returns NoData if the loss has no individual stall.
 func (l loss) longestText() string {
 	if l.longest == 0 {
 		return chart.NoData
@@ -76,108 +76,116 @@ func (r causeRow) overall() (sum loss) {
 	return sum
 }
 
-// causeGroups returns the table of causes, with the small rows folded. No time is left out. Every
-// trace must have an explanation.
+// causeGroups returns the groups of the table of causes, in this order: the store's operations, the
+// notable threads, one sum of all other threads, and the machine. Small causes are summed, so no
+// time is left out. Every trace must have an explanation.
 func causeGroups(traced []Traced) (groups []causeGroup) {
-	rows := causeRows(traced)
-	add := func(operation string) {
-		if len(rows[operation]) > 0 {
-			groups = append(groups, causeGroup{printable(operation), foldCauses(rows[operation])})
+	remainingRows := causeRows(traced)
+	moveToGroups := func(operation string) {
+		if len(remainingRows[operation]) > 0 {
+			groups = append(groups, causeGroup{printable(operation), foldCauses(remainingRows[operation])})
 		}
-		delete(rows, operation)
+		delete(remainingRows, operation)
 	}
 	for _, operation := range slices.Concat(storeOperations, notableThreads(traced)) {
-		add(operation)
+		moveToGroups(operation)
 	}
-	var rest []causeRow
-	for thread, causes := range rows {
+	var minorThreads []causeRow
+	for thread, causes := range remainingRows {
 		if thread != explain.Machine {
-			rest = append(rest, sumRows(thread, causes))
+			minorThreads = append(minorThreads, sumRows(thread, causes))
 		}
 	}
-	if len(rest) > 0 {
-		sortRows(rest) // a sum of floats depends on their order
-		sum := sumRows("all causes", rest)
-		groups = append(groups, causeGroup{human.Count(len(rest), "more thread"), []causeRow{sum}})
+	if len(minorThreads) > 0 {
+		sortRows(minorThreads) // a sum of floats depends on their order
+		sum := sumRows("all causes", minorThreads)
+		groups = append(groups, causeGroup{human.Count(len(minorThreads), "more thread"), []causeRow{sum}})
 	}
-	add(explain.Machine)
+	moveToGroups(explain.Machine)
 	return groups
 }
 
-// causeRows returns the rows of each operation and thread.
+// causeRows returns, for each operation or thread, one row per cause. A row holds the time that
+// each trace lost to that cause.
 func causeRows(traced []Traced) map[string][]causeRow {
-	all := map[string][]causeRow{}
-	for i, t := range traced {
-		seconds := max(t.Explanation.Duration, explain.Threshold).Seconds()
+	rowsByOperation := map[string][]causeRow{}
+	for traceIndex, t := range traced {
+		traceSeconds := max(t.Explanation.Duration, explain.Threshold).Seconds()
 		for _, total := range t.Explanation.Totals {
 			label := string(total.Cause)
 			if total.Function != "" {
 				label += ": " + printable(total.Function)
 			}
-			rows := all[total.Operation]
-			at := slices.IndexFunc(rows, func(r causeRow) bool { return r.label == label })
-			if at < 0 {
-				at = len(rows)
+			rows := rowsByOperation[total.Operation]
+			rowIndex := slices.IndexFunc(rows, func(r causeRow) bool { return r.label == label })
+			if rowIndex < 0 {
+				rowIndex = len(rows)
 				rows = append(rows, causeRow{label, total.Cause, make([]loss, len(traced))})
 			}
-			lost := loss{total.Total, total.Longest, 1000 * total.Total.Seconds() / seconds}
-			rows[at].losses[i] = rows[at].losses[i].plus(lost)
-			all[total.Operation] = rows
+			msPerSecond := 1000 * total.Total.Seconds() / traceSeconds
+			lost := loss{total: total.Total, longest: total.Longest, perSecond: msPerSecond}
+			rows[rowIndex].losses[traceIndex] = rows[rowIndex].losses[traceIndex].plus(lost)
+			rowsByOperation[total.Operation] = rows
 		}
 	}
-	return all
+	return rowsByOperation
 }
 
-// notableThreads returns the threads that lost the most time in a trace, or had a long stall.
-func notableThreads(traced []Traced) (all []string) {
+// notableThreads returns the first maxThreads threads in the totals of each trace, which lost the
+// most time, and any other thread with a long stall. A name appears once for each such trace.
+func notableThreads(traced []Traced) (notable []string) {
 	for _, t := range traced {
-		var threads []string
+		var notableInTrace []string
 		for _, total := range t.Explanation.Totals {
 			name := total.Operation
 			isThread := name != explain.Machine && !slices.Contains(storeOperations, name)
-			if !isThread || slices.Contains(threads, name) {
+			if !isThread || slices.Contains(notableInTrace, name) {
 				continue
 			}
-			if len(threads) < mostThreads || total.Longest >= longStall {
-				threads = append(threads, name)
+			if len(notableInTrace) < maxThreads || total.Longest >= longStall {
+				notableInTrace = append(notableInTrace, name)
 			}
 		}
-		all = append(all, threads...)
+		notable = append(notable, notableInTrace...)
 	}
-	return all
+	return notable
 }
 
-// foldCauses sorts the rows of one operation, and sums those that are small in every trace. Unknown
-// functions are summed first, because together they may not be small.
+// foldCauses sorts the rows of one operation, and replaces those that are small in every trace with
+// their sum. The small rows of the cause "other" are summed first, because together they may be
+// large enough for a row of their own.
 func foldCauses(rows []causeRow) []causeRow {
-	largest := make([]time.Duration, len(rows[0].losses))
+	largestPerTrace := make([]time.Duration, len(rows[0].losses))
 	for _, r := range rows {
 		for i, l := range r.losses {
-			largest[i] = max(largest[i], l.total)
+			largestPerTrace[i] = max(largestPerTrace[i], l.total)
 		}
 	}
-	small := func(r causeRow) bool { return r.isSmall(largest) }
-	rows = foldRows(rows, "other: %d functions", func(r causeRow) bool { return r.cause == explain.Other && small(r) })
+	isSmall := func(r causeRow) bool { return r.isSmall(largestPerTrace) }
+	isSmallOther := func(r causeRow) bool { return r.cause == explain.Other && isSmall(r) }
+	rows = foldRows(rows, "other: %d functions", isSmallOther)
 	sortRows(rows)
-	return foldRows(rows, "%d smaller causes", small)
+	return foldRows(rows, "%d smaller causes", isSmall)
 }
 
-func (r causeRow) isSmall(largest []time.Duration) bool {
-	share := smallNamed
+// isSmall reports whether, in every trace, r has no long stall and lost only a small share of the
+// time that the largest cause lost.
+func (r causeRow) isSmall(largestPerTrace []time.Duration) bool {
+	maxShare := smallNamedShare
 	if r.cause == explain.Other || r.cause == explain.NotExplained {
-		share = smallUnnamed
+		maxShare = smallUnnamedShare
 	}
 	for i, l := range r.losses {
-		if l.longest >= longStall || float64(l.total) > share*float64(largest[i]) {
+		if l.longest >= longStall || float64(l.total) > maxShare*float64(largestPerTrace[i]) {
 			return false
 		}
 	}
 	return true
 }
 
-// foldRows replaces the selected rows with their sum, if there are several. The format of the label
-// takes their number.
-func foldRows(rows []causeRow, label string, selected func(causeRow) bool) []causeRow {
+// foldRows replaces the selected rows with their sum, if there are several. labelFormat has a %d
+// for the number of those rows.
+func foldRows(rows []causeRow, labelFormat string, selected func(causeRow) bool) []causeRow {
 	var kept, folded []causeRow
 	for _, r := range rows {
 		if selected(r) {
@@ -189,7 +197,7 @@ func foldRows(rows []causeRow, label string, selected func(causeRow) bool) []cau
 	if len(folded) < 2 {
 		return rows
 	}
-	return append(kept, sumRows(fmt.Sprintf(label, len(folded)), folded))
+	return append(kept, sumRows(fmt.Sprintf(labelFormat, len(folded)), folded))
 }
 
 func sumRows(label string, rows []causeRow) causeRow {
@@ -202,6 +210,7 @@ func sumRows(label string, rows []causeRow) causeRow {
 	return sum
 }
 
+// sortRows puts the largest loss per second first, and orders equal losses by label.
 func sortRows(rows []causeRow) {
 	slices.SortFunc(rows, func(a, b causeRow) int {
 		return cmp.Or(cmp.Compare(b.overall().perSecond, a.overall().perSecond), cmp.Compare(a.label, b.label))

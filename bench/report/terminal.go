@@ -34,7 +34,7 @@ func TerminalOf(w io.Writer) Terminal {
 	return out
 }
 
-// prose returns the lines of several sentences, each of which starts a new line.
+// prose wraps sentences to the terminal's width. Each starts a new line; empty ones are skipped.
 func (out Terminal) prose(sentences ...string) (lines []string) {
 	for _, s := range sentences {
 		if s != "" {
@@ -44,18 +44,19 @@ func (out Terminal) prose(sentences ...string) (lines []string) {
 	return lines
 }
 
-// definitions returns a list of terms, with their meanings aligned.
+// definitions returns a list of terms, with their meanings aligned in a second column. If the names
+// would take more than a third of the width, each term is written as "name: meaning" instead.
 func (out Terminal) definitions(terms []fact) (lines []string) {
-	width := 0
+	nameWidth := 0
 	for _, f := range terms {
-		width = max(width, columns(f.Name))
+		nameWidth = max(nameWidth, textWidth(f.Name))
 	}
 	for _, f := range terms {
-		if width+gap > out.Columns/3 {
+		if nameWidth+gap > out.Columns/3 {
 			lines = append(lines, out.prose(Shorten(f.Name, out.Columns-1)+": "+f.Value)...)
 			continue
 		}
-		line := pad(f.Name, width+gap, alignLeft) + oneLine(f.Value)
+		line := pad(f.Name, nameWidth+gap, alignLeft) + oneLine(f.Value)
 		lines = append(lines, strings.Split(wrap(line, out.Columns), "\n")...)
 	}
 	return lines
@@ -67,60 +68,63 @@ func (out Terminal) table(g *grid) []string {
 	var sections [][]string
 	for _, part := range g.split(out.Columns) {
 		if part.width() > out.Columns {
-			return out.lists(g)
+			return out.rowsAsLists(g)
 		}
-		sections = append(sections, out.aligned(part))
+		sections = append(sections, out.alignedLines(part))
 	}
 	return joinSections(sections...)
 }
 
-// aligned returns the header and the rows of a grid, however wide they are.
-func (out Terminal) aligned(g *grid) (lines []string) {
+// alignedLines returns the header and the rows of a grid, however wide they are.
+func (out Terminal) alignedLines(g *grid) (lines []string) {
 	widths := g.widths()
 	for _, row := range g.withHeader() {
 		var texts []string
 		for i, c := range row {
-			texts = append(texts, out.highlight(pad(c.Text, widths[i], g.Columns[i].Left), c))
+			padded := pad(c.Text, widths[i], g.Columns[i].Left)
+			texts = append(texts, out.highlight(padded, c))
 		}
-		lines = append(lines, strings.TrimRight(strings.Join(texts, strings.Repeat(" ", gap)), " "))
+		line := strings.Join(texts, strings.Repeat(" ", gap))
+		lines = append(lines, strings.TrimRight(line, " "))
 	}
 	return lines
 }
 
-// lists returns each row of a grid as a heading, followed by one line for each named column.
-func (out Terminal) lists(g *grid) (lines []string) {
+// rowsAsLists lays out a grid for a narrow terminal. The first cell of each row becomes a heading.
+// Each further group of columns becomes a line with its name, its value and any verdict.
+func (out Terminal) rowsAsLists(g *grid) (lines []string) {
 	nameWidth, valueWidth := g.listWidths()
 	nameWidth = min(nameWidth, out.Columns/2)
 	for _, row := range g.Rows {
 		lines = append(lines, Shorten(row[0].Text, out.Columns))
-		for _, group := range g.groups()[1:] {
-			first, last := group[0], group[len(group)-1]
-			if row[first].Text == "" {
+		for _, group := range g.columnGroups()[1:] {
+			valueColumn, verdictColumn := group[0], group[len(group)-1]
+			if row[valueColumn].Text == "" {
 				continue
 			}
-			name := pad(Shorten(g.Columns[first].Name, max(nameWidth, 1)), nameWidth, alignLeft)
-			line := "  " + name + "  " + pad(row[first].Text, valueWidth, g.Columns[first].Left)
-			if last != first {
-				line += "  " + row[last].Text
+			name := pad(Shorten(g.Columns[valueColumn].Name, max(nameWidth, 1)), nameWidth, alignLeft)
+			line := "  " + name + "  " + pad(row[valueColumn].Text, valueWidth, g.Columns[valueColumn].Left)
+			if verdictColumn != valueColumn {
+				line += "  " + row[verdictColumn].Text
 			}
 			line = wrap(strings.TrimRight(line, " "), out.Columns)
-			lines = append(lines, strings.Split(out.highlight(line, row[last]), "\n")...)
+			lines = append(lines, strings.Split(out.highlight(line, row[verdictColumn]), "\n")...)
 		}
 	}
 	return lines
 }
 
-// listWidths returns the widths of the longest name and of the longest number after the first
-// column.
-func (g *grid) listWidths() (name, number int) {
+// listWidths returns the widths of the longest column name and of the widest right-aligned column.
+// The first column is ignored.
+func (g *grid) listWidths() (nameWidth, numberWidth int) {
 	widths := g.widths()
 	for i := 1; i < len(g.Columns); i++ {
-		name = max(name, columns(g.Columns[i].Name))
+		nameWidth = max(nameWidth, textWidth(g.Columns[i].Name))
 		if !g.Columns[i].Left {
-			number = max(number, widths[i])
+			numberWidth = max(numberWidth, widths[i])
 		}
 	}
-	return name, number
+	return nameWidth, numberWidth
 }
 
 // ansiColors holds the escape sequence for each class of cells that has a color.
@@ -141,7 +145,7 @@ const alignLeft = true
 
 // pad fills text with spaces up to a width, so that it is aligned to the left or to the right.
 func pad(text string, width int, left bool) string {
-	padding := strings.Repeat(" ", max(width-columns(text), 0))
+	padding := strings.Repeat(" ", max(width-textWidth(text), 0))
 	if left {
 		return text + padding
 	}

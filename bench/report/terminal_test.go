@@ -31,7 +31,7 @@ func TestText_FitsTheTerminalAndKeepsEveryValue(t *testing.T) {
 		for _, out := range []Terminal{{Columns: 80}, {Columns: 50}, {Columns: 50, Intervals: true}} {
 			text := render(t, out.Text, tables)
 			for line := range strings.SplitSeq(text+render(t, out.Provisional, tables), "\n") {
-				tooLong := columns(line) > out.Columns && len(strings.Fields(line)) > 1
+				tooLong := textWidth(line) > out.Columns && len(strings.Fields(line)) > 1
 				if tooLong || strings.Contains(line, "\x1b") {
 					t.Errorf("%s on %+v has the line %q", name, out, line)
 				}

@@ -51,7 +51,7 @@ func (out Terminal) Text(w io.Writer, tables []*compare.Table) error {
 		conditions = a.addDisks(tables)
 	}
 	a.addProse(slices.Concat(shortfallLines(tables), prefixed("note: ", warnings(tables)))...)
-	a.addDefinitions(slices.Concat(configurations(tables), a.legend))
+	a.addDefinitions(slices.Concat(describeConfigs(tables), a.legend))
 	a.addProse(conditions...)
 	return writeSections(w, a.sections...)
 }
@@ -61,7 +61,7 @@ func (out Terminal) Text(w io.Writer, tables []*compare.Table) error {
 func (a *answer) addDisks(tables []*compare.Table) (conditions []string) {
 	conditions = []string{describeWorkload(tables[0]), describeMethod(tables)}
 	if tables[0].Ladder() {
-		a.addProse(question(tables[0]))
+		a.addProse(ratesTitle(tables[0]))
 	}
 	for _, t := range tables {
 		a.addRates(t)
@@ -74,17 +74,20 @@ func (a *answer) addDisks(tables []*compare.Table) (conditions []string) {
 	return conditions
 }
 
-// addRates adds the description of a disk, and the highest rates or the steps on it.
+// addRates adds the description of a disk, and then the highest rates if the study searched for
+// them. A single configuration also gets the details of its steps, and a single run its holds. A
+// study of several steps with neither a search nor details gets a table of the steps that met the
+// objective.
 func (a *answer) addRates(t *compare.Table) {
 	a.addProse(diskTitle(t))
-	detailed := len(t.Rows) == 1 && !t.WithoutLogs // a single configuration leaves room for its steps
+	showStepDetails := len(t.Rows) == 1 && !t.WithoutLogs // a single configuration leaves room for its steps
 	if t.Searched() {
-		a.addTable(answerGrid(t, a.Intervals))
-		a.addProse(slices.Concat(againstPeak(t), evidence(t))...)
-	} else if t.Ladder() && !detailed {
+		a.addTable(highestRatesGrid(t, a.Intervals))
+		a.addProse(slices.Concat(peakComparisons(t), limitEvidence(t))...)
+	} else if t.Ladder() && !showStepDetails {
 		a.addTable(metGrid(t))
 	}
-	if !detailed {
+	if !showStepDetails {
 		return
 	}
 	row := t.Rows[0]
@@ -92,11 +95,12 @@ func (a *answer) addRates(t *compare.Table) {
 		a.addSteps(t, row)
 	}
 	if len(row.Runs) == 1 {
-		a.addProse(holds(row.Runs[0].Run)...)
+		a.addProse(describeHolds(row.Runs[0].Run)...)
 	}
 }
 
-// Provisional writes the main values of a study that is still running.
+// Provisional writes the main values of a study that is still running: the overview if it has
+// conditions, the highest rates if it searches for them, and otherwise the latencies.
 func (out Terminal) Provisional(w io.Writer, tables []*compare.Table) error {
 	a := &answer{Terminal: out}
 	blocks := human.Count(tables[0].Study.Blocks, "block")
@@ -127,36 +131,37 @@ func provisionalRates(tables []*compare.Table) *grid {
 	for _, t := range tables {
 		for _, row := range t.Rows {
 			if len(row.Runs) > 0 {
-				g.add(onDisk(row.Config, t), highestRate(row.Highest), string(row.Limit.Resource))
+				g.add(withDiskName(row.Config, t), highestRate(row.Highest), string(row.Limit.Resource))
 			}
 		}
 	}
 	return g
 }
 
-// addSteps adds a row for each step that a configuration reached. Of a long list it keeps the end,
-// where a ladder has its limit.
+// addSteps adds a table with a row for each step that a configuration reached. If there are too
+// many steps, it keeps the last ones, which are closest to the store's limit.
 func (a *answer) addSteps(t *compare.Table, row compare.Row) {
-	const mostSteps = 14
+	const maxSteps = 14
 	g := newGrid("offered", "achieved", "append", "dispatch", "lookup", "end-to-end", "<met")
 	for _, s := range row.Steps {
 		if s.Reached == 0 {
 			continue
 		}
-		texts := []string{offered(t, s.Load), rate(s.Achieved)}
+		texts := []string{formatOffered(t, s.Load), rate(s.Achieved)}
 		for _, m := range []result.Metric{result.Append, result.Dispatch, result.Lookup, result.EndToEnd} {
-			texts = append(texts, p99Of(row, m, s.Latency[m]))
+			texts = append(texts, p99OrReason(row, m, s.Latency[m]))
 		}
 		g.add(append(texts, stepOutcome(s))...)
 	}
 	title := "Rate and p99 latencies of each step"
-	if omitted := len(g.Rows) - mostSteps; omitted > 0 {
+	if omitted := len(g.Rows) - maxSteps; omitted > 0 {
 		g.Rows = g.Rows[omitted:]
 		title += fmt.Sprintf(" (the HTML report has %d more)", omitted)
 	}
 	a.addProse(title)
 	a.addTable(g)
-	if slices.ContainsFunc(slices.Concat(g.Rows...), func(c cell) bool { return strings.HasSuffix(c.Text, fewMark) }) {
+	hasFewMark := func(c cell) bool { return strings.HasSuffix(c.Text, fewMark) }
+	if slices.ContainsFunc(slices.Concat(g.Rows...), hasFewMark) {
 		a.addProse(fewNote)
 	}
 }
@@ -165,10 +170,10 @@ func (a *answer) addSteps(t *compare.Table, row compare.Row) {
 func stepOutcome(s compare.Step) string {
 	const widestReason = 21
 	if reasons := s.Rejections.Reasons(); len(reasons) > 0 {
-		return met(s) + ": " + Shorten(oneLine(reasons[0]), widestReason)
+		return formatMet(s) + ": " + Shorten(oneLine(reasons[0]), widestReason)
 	}
 	if len(s.Missed) > 0 {
-		return met(s) + ": " + s.Missed[0].String()
+		return formatMet(s) + ": " + s.Missed[0].String()
 	}
-	return met(s)
+	return formatMet(s)
 }

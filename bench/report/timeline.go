@@ -10,9 +10,9 @@ import (
 	"commitlab/bench/result"
 )
 
-// timelines returns the notable runs of a table over time, on the same scales. Each configuration
-// is a group, unless all have only one such run.
-func timelines(t *compare.Table) (groups [][]*chart.Timeline) {
+// timelineGroups returns the timelines of a table's notable runs, on the same scales, in one group
+// for each configuration. If every configuration has just one timeline, they form a single group.
+func timelineGroups(t *compare.Table) (groups [][]*chart.Timeline) {
 	for _, row := range t.Rows {
 		if len(row.Runs) > 0 {
 			groups = append(groups, notableTimelines(t, &row))
@@ -26,11 +26,12 @@ func timelines(t *compare.Table) (groups [][]*chart.Timeline) {
 	return groups
 }
 
-// notableTimelines returns the median run, the worst, and any other whose stall the answer lists.
+// notableTimelines returns the timelines of a configuration's median run, of its worst run, and of
+// any other run with a reported stall.
 func notableTimelines(t *compare.Table, row *compare.Row) (group []*chart.Timeline) {
-	add := func(run *result.Run, role string) {
+	add := func(run *result.Run, titleSuffix string) {
 		timeline := newTimeline(run)
-		timeline.Title = fmt.Sprintf("%s, run %d%s", Shorten(row.Config, 24), run.Block, role)
+		timeline.Title = fmt.Sprintf("%s, run %d%s", Shorten(row.Config, 24), run.Block, titleSuffix)
 		timeline.Class = configColors(t)[row.Config]
 		group = append(group, timeline)
 	}
@@ -66,19 +67,20 @@ func newTimeline(run *result.Run) *chart.Timeline {
 	return t
 }
 
-// stepSpans returns the time that each step of a run took, with its offered rate.
+// stepSpans returns the period that each step of a run covered, with its offered rate. Steps
+// without intervals are left out.
 func stepSpans(run *result.Run) []chart.Span {
 	spans := make([]chart.Span, len(run.Steps))
-	for _, in := range run.Intervals {
-		if in.Step >= len(spans) { // the run ended within this step
+	for _, interval := range run.Intervals {
+		if interval.Step >= len(spans) { // the run ended within this step
 			continue
 		}
-		span := &spans[in.Step]
-		if span.To == 0 {
-			span.From = in.Start
-			span.Value = run.Steps[in.Step].Offered
+		span := &spans[interval.Step]
+		if span.To == 0 { // the step's first interval
+			span.From = interval.Start
+			span.Value = run.Steps[interval.Step].Offered
 		}
-		span.To = max(span.To, in.End)
+		span.To = max(span.To, interval.End)
 	}
 	return slices.DeleteFunc(spans, func(s chart.Span) bool { return s.To == 0 })
 }
@@ -86,14 +88,15 @@ func stepSpans(run *result.Run) []chart.Span {
 // deletionSpans returns the period of each deletion. A run records only the end, so the length is
 // that of the longest deletion that ended in the same interval.
 func deletionSpans(run *result.Run) (spans []chart.Span) {
-	longest := latencyLane(run, result.Destroy).Layers[0]
-	for _, at := range run.Deletions {
-		for len(longest) > 0 && longest[0].To < at {
-			longest = longest[1:]
+	intervalMaxima := latencyLane(run, result.Destroy).Layers[0]
+	for _, endedAt := range run.Deletions {
+		// Both lists are in order of time. Skip the intervals before this deletion's end.
+		for len(intervalMaxima) > 0 && intervalMaxima[0].To < endedAt {
+			intervalMaxima = intervalMaxima[1:]
 		}
-		span := chart.Span{From: at, To: at}
-		if len(longest) > 0 && longest[0].From <= at {
-			span.From -= time.Duration(longest[0].Value)
+		span := chart.Span{From: endedAt, To: endedAt}
+		if len(intervalMaxima) > 0 && intervalMaxima[0].From <= endedAt {
+			span.From -= time.Duration(intervalMaxima[0].Value)
 		}
 		spans = append(spans, span)
 	}
@@ -126,10 +129,14 @@ func latencyLane(run *result.Run, m result.Metric) chart.Lane {
 
 // machineLanes returns the disk traffic and the stolen time. Unknown counters get no values.
 func machineLanes(run *result.Run) []chart.Lane {
-	diskUnknown := slices.ContainsFunc(run.Steps, func(s result.Step) bool { return s.Usage.Unknown.Disk })
-	diskKnown := !diskUnknown && !run.Store.Remote
+	diskKnown := !run.Store.Remote
+	for _, step := range run.Steps {
+		if step.Usage.Unknown.Disk {
+			diskKnown = false
+		}
+	}
 	var reads, writes, stolen []chart.Span
-	for _, s := range joinShort(run.Samples) {
+	for _, s := range mergeShortSamples(run.Samples) {
 		span := func(value float64) chart.Span { return chart.Span{From: s.Start, To: s.End, Value: value} }
 		seconds := (s.End - s.Start).Seconds()
 		if diskKnown && seconds > 0 {
@@ -147,12 +154,13 @@ func machineLanes(run *result.Run) []chart.Lane {
 	}
 }
 
-// joinShort adds each very short sample, as at the end of a step, to the one before it. The kernel
-// counts whole requests and ticks, so one of them would give such a sample an absurd rate.
-func joinShort(samples []result.Sample) (joined []result.Sample) {
-	const shortest = 50 * time.Millisecond
+// mergeShortSamples merges each very short sample, as at the end of a step, into the previous
+// sample. The kernel counts whole requests and ticks, so a single request or tick would give a
+// short sample an absurd rate.
+func mergeShortSamples(samples []result.Sample) (joined []result.Sample) {
+	const minLength = 50 * time.Millisecond
 	for _, s := range samples {
-		if len(joined) == 0 || s.End-s.Start >= shortest {
+		if len(joined) == 0 || s.End-s.Start >= minLength {
 			joined = append(joined, s)
 			continue
 		}
@@ -166,12 +174,14 @@ func joinShort(samples []result.Sample) (joined []result.Sample) {
 	return joined
 }
 
+// backlogLane shows the store's total backlog. Each value covers the time since the previous sample
+// of its step.
 func backlogLane(run *result.Run) chart.Lane {
 	var spans []chart.Span
 	for _, step := range run.Steps {
 		for i, b := range step.Backlog {
 			bytes := b.Unanswered + b.Unflushed + b.Undispatched + b.Undeleted
-			previous := step.Backlog[max(i-1, 0)]
+			previous := step.Backlog[max(i-1, 0)] // the first sample covers only an instant
 			spans = append(spans, chart.Span{From: previous.At, To: b.At, Value: float64(bytes) / 1e6})
 		}
 	}

@@ -14,14 +14,15 @@ import (
 func warnings(tables []*compare.Table) (sentences []string) {
 	var notes []string
 	for _, t := range tables {
-		sentences = slices.Concat(sentences, failures(t), firstRejections(t))
+		sentences = slices.Concat(sentences, describeFailures(t), firstRejections(t))
 		notes = result.AppendNew(notes, t.Notes...)
 	}
 	return append(sentences, notes...)
 }
 
-// failures returns one sentence for each way in which runs failed.
-func failures(t *compare.Table) (sentences []string) {
+// describeFailures returns one sentence for each configuration and failure status, with the number
+// of such runs and the error of the first.
+func describeFailures(t *compare.Table) (sentences []string) {
 	const widestError = 240
 	type kind struct {
 		config string
@@ -42,7 +43,7 @@ func failures(t *compare.Table) (sentences []string) {
 			runs += ", excluded"
 		}
 		reason := Shorten(oneLine(f.Error), widestError)
-		sentences = append(sentences, fmt.Sprintf("%s: %s (%s): %s", onDisk(f.Config, t), f.Status, runs, reason))
+		sentences = append(sentences, fmt.Sprintf("%s: %s (%s): %s", withDiskName(f.Config, t), f.Status, runs, reason))
 	}
 	return sentences
 }
@@ -54,7 +55,7 @@ func firstRejections(t *compare.Table) (sentences []string) {
 		for _, s := range row.Steps {
 			if len(s.Rejections) > 0 {
 				sentences = append(sentences, fmt.Sprintf("%s first rejected appends at %s: %s",
-					onDisk(row.Config, t), offered(t, s.Load), rejections(s.Rejections)))
+					withDiskName(row.Config, t), formatOffered(t, s.Load), formatRejections(s.Rejections)))
 				break
 			}
 		}
@@ -62,22 +63,30 @@ func firstRejections(t *compare.Table) (sentences []string) {
 	return sentences
 }
 
-// notInEffect returns what was asked for but was not in effect. A shortfall that several disks
-// share appears once.
+// notInEffect returns the distinct shortfalls of the tables. If a shortfall affects only some of
+// the disks, its reason is extended with the name of the disk.
 func notInEffect(tables []*compare.Table) []result.Shortfall {
-	all := []result.Shortfall{}
+	distinct := []result.Shortfall{}
 	for _, t := range tables {
 		for _, s := range t.NotInEffect {
-			unaffected := func(other *compare.Table) bool { return !hasShortfall(other.NotInEffect, s) }
-			if slices.ContainsFunc(tables, unaffected) {
-				s.Reason += " (" + strings.TrimSpace(onDisk("", t)) + ")"
+			if !allHaveShortfall(tables, s) {
+				s.Reason += " (" + strings.TrimSpace(withDiskName("", t)) + ")"
 			}
-			if !hasShortfall(all, s) {
-				all = append(all, s)
+			if !hasShortfall(distinct, s) {
+				distinct = append(distinct, s)
 			}
 		}
 	}
-	return all
+	return distinct
+}
+
+func allHaveShortfall(tables []*compare.Table, s result.Shortfall) bool {
+	for _, t := range tables {
+		if !hasShortfall(t.NotInEffect, s) {
+			return false
+		}
+	}
+	return true
 }
 
 func hasShortfall(list []result.Shortfall, s result.Shortfall) bool {

@@ -19,8 +19,9 @@ const (
 	fewNote = fewMark + " too few values to estimate this percentile"
 )
 
-// question says what a study with several steps answers.
-func question(t *compare.Table) string {
+// ratesTitle returns the heading for the rates of a study with several steps. It states the
+// objective.
+func ratesTitle(t *compare.Table) string {
 	o := t.Study.Objective
 	subject := "Steps"
 	if t.Searched() {
@@ -46,8 +47,8 @@ func highestRate(r compare.Rate) string {
 	case r.Value == 0:
 		return "none"
 	}
-	unit := math.Pow(10, math.Floor(math.Log10(r.Value))-2)
-	text := rate(math.Round(r.Value/unit) * unit)
+	thirdDigitUnit := math.Pow(10, math.Floor(math.Log10(r.Value))-2)
+	text := rate(math.Round(r.Value/thirdDigitUnit) * thirdDigitUnit)
 	if r.Bound == compare.Exact {
 		return text
 	}
@@ -63,32 +64,37 @@ func percentile(l compare.Latency, percent float64) string {
 
 func p99(l compare.Latency) string { return percentile(l, 99) }
 
-// offered formats the append rate of a step, and its catch-up rate if the steps differ in that.
-func offered(t *compare.Table, load result.Load) string {
-	if slices.ContainsFunc(t.Disk.Steps, func(l result.Load) bool { return l.CatchUpOffered != load.CatchUpOffered }) {
-		return rate(load.Offered) + ", " + byteRate(load.CatchUpOffered)
+// formatOffered formats the append rate of a load. It adds the catch-up rate if the steps of the
+// table have different catch-up rates.
+func formatOffered(t *compare.Table, load result.Load) string {
+	for _, other := range t.Disk.Steps {
+		if other.CatchUpOffered != load.CatchUpOffered {
+			return rate(load.Offered) + ", " + byteRate(load.CatchUpOffered)
+		}
 	}
 	return rate(load.Offered)
 }
 
-// holds lists the holds of a run in their order, each with its outcome.
-func holds(run *result.Run) (all []string) {
+// describeHolds lists the holds of a run in their order, each with its outcome.
+func describeHolds(run *result.Run) (lines []string) {
 	for _, s := range run.Steps {
 		if !s.Hold {
 			continue
 		}
 		if s.Met {
-			all = append(all, fmt.Sprintf("%s held for %s", rate(s.Offered), duration(s.Duration)))
+			lines = append(lines, fmt.Sprintf("%s held for %s", rate(s.Offered), duration(s.Duration)))
 		} else {
-			reasons := joinKnown(criteriaList(s.Missed), rejections(s.Rejections))
-			all = append(all, fmt.Sprintf("%s failed after %s (%s)", rate(s.Offered), duration(s.Duration), reasons))
+			reasons := joinNonEmpty(criteriaList(s.Missed), formatRejections(s.Rejections))
+			lines = append(lines, fmt.Sprintf("%s failed after %s (%s)",
+				rate(s.Offered), duration(s.Duration), reasons))
 		}
 	}
-	return all
+	return lines
 }
 
-// againstPeak says how far each highest rate is from the peak rate of the workload, if it has one.
-func againstPeak(t *compare.Table) (sentences []string) {
+// peakComparisons returns a sentence for each configuration that gives its highest rate as a share
+// of the workload's peak rate. It returns nil if the workload has no peak rate.
+func peakComparisons(t *compare.Table) (sentences []string) {
 	peak := t.Study.Workload.Peak
 	for _, row := range t.Rows {
 		if peak > 0 && row.Highest.Value > 0 {
@@ -99,8 +105,8 @@ func againstPeak(t *compare.Table) (sentences []string) {
 	return sentences
 }
 
-// met says in how many runs a step met the objective.
-func met(s compare.Step) string {
+// formatMet says in how many runs a step met the objective.
+func formatMet(s compare.Step) string {
 	switch s.Met {
 	case 0:
 		return "no"
@@ -118,19 +124,21 @@ func criteriaList(criteria []result.Criterion) string {
 	return strings.Join(names, ", ")
 }
 
-// evidence says, for each configuration that reached a limit, how that showed.
-func evidence(t *compare.Table) (sentences []string) {
+// limitEvidence returns a sentence for each configuration that reached its limit, with the two
+// criteria that it missed most often and the evidence for its bottleneck.
+func limitEvidence(t *compare.Table) (sentences []string) {
 	for _, row := range t.Rows {
 		if l := row.Limit; l.Evidence != "" {
-			missed := missedLimits(t.Study.Objective, l.Missed[:min(len(l.Missed), 2)])
+			topCriteria := l.Missed[:min(len(l.Missed), 2)]
+			missed := missedLimits(t.Study.Objective, topCriteria)
 			sentences = append(sentences, fmt.Sprintf("%s missed the objective%s: %s", row.Config, missed, l.Evidence))
 		}
 	}
 	return sentences
 }
 
-// rejections lists the reasons of failed appends with their numbers.
-func rejections(r result.Rejections) string {
+// formatRejections lists the reasons of failed appends with their numbers.
+func formatRejections(r result.Rejections) string {
 	var parts []string
 	for _, reason := range r.Reasons() {
 		parts = append(parts, chart.Count(r[reason])+" "+Shorten(oneLine(reason), 60))
@@ -144,8 +152,8 @@ const notMeasured = "not measured"
 // notSupported stands for a metric of an operation that a store does not have.
 const notSupported = "not supported"
 
-// p99Of is like p99 for the latency l of a metric in a row.
-func p99Of(row compare.Row, m result.Metric, l compare.Latency) string {
+// p99OrReason formats the p99 of l, or says why the store of a row cannot provide the metric m.
+func p99OrReason(row compare.Row, m result.Metric, l compare.Latency) string {
 	if !row.Store.Supports(m) {
 		return notSupported
 	}
@@ -155,23 +163,24 @@ func p99Of(row compare.Row, m result.Metric, l compare.Latency) string {
 	return p99(l)
 }
 
-// onDisk adds the disk to the name of a configuration, unless the study has only the real disk.
-func onDisk(config string, t *compare.Table) string {
+// withDiskName appends words such as " on gp3" to text, unless the study has only the real disk.
+func withDiskName(text string, t *compare.Table) string {
 	switch {
 	case t.Disk.Suffix() != "":
-		return config + t.Disk.Suffix()
+		return text + t.Disk.Suffix()
 	case len(t.Study.Disks) > 1:
-		return config + " on the real disk"
+		return text + " on the real disk"
 	}
-	return config
+	return text
 }
 
-// joinKnown joins the parts that are not empty with commas.
-func joinKnown(parts ...string) string {
+// joinNonEmpty joins the parts that are not empty with commas.
+func joinNonEmpty(parts ...string) string {
 	return strings.Join(slices.DeleteFunc(parts, func(s string) bool { return s == "" }), ", ")
 }
 
-// oneLine replaces line breaks and other control characters, which a store may have written.
+// oneLine replaces each run of white space and control characters with one space, and trims the
+// ends. Text from a store may contain such characters.
 func oneLine(s string) string {
 	isSeparator := func(r rune) bool { return unicode.IsSpace(r) || unicode.IsControl(r) }
 	return strings.Join(strings.FieldsFunc(s, isSeparator), " ")

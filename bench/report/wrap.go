@@ -18,30 +18,35 @@ const lineWidth = 80
 // Do not wrap text that is meant to be copied or searched, such as a command or an error.
 func Wrap(text string) string { return wrap(text, lineWidth) }
 
+// wrap is like Wrap, for any width.
 func wrap(text string, width int) string {
 	lines := strings.Split(text, "\n")
 	for i, line := range lines {
-		if columns(line) <= width {
+		if textWidth(line) <= width {
 			continue
 		}
 		start, indent := hangingIndent(line, width)
-		lines[i] = line[:start] + strings.Join(wrapLines(line[start:], width-indent), "\n"+strings.Repeat(" ", indent))
+		pieces := wrapLines(line[start:], width-indent)
+		lineBreak := "\n" + strings.Repeat(" ", indent)
+		lines[i] = line[:start] + strings.Join(pieces, lineBreak)
 	}
 	return strings.Join(lines, "\n")
 }
 
-// hangingIndent returns the index of the byte at which the text to wrap starts, and the indentation
-// of its continuation lines. That text is the last column, if it starts in the left half.
+// hangingIndent returns the byte index at which the text to wrap starts, and the indentation of its
+// continuation lines. If the line has columns, separated by two spaces, and the last column starts
+// in the left half, only that column is wrapped. Otherwise the whole line is, with two more spaces
+// of indentation.
 func hangingIndent(line string, width int) (start, indent int) {
-	leading := len(line) - len(strings.TrimLeft(line, " "))
-	if separator := strings.LastIndex(line, "  "); separator >= leading {
-		start = separator + gap
-		indent = columns(line[:start])
+	leadingSpaces := len(line) - len(strings.TrimLeft(line, " "))
+	if lastGap := strings.LastIndex(line, "  "); lastGap >= leadingSpaces {
+		start = lastGap + gap
+		indent = textWidth(line[:start])
 		if indent <= width/2 {
 			return start, indent
 		}
 	}
-	return leading, leading + 2
+	return leadingSpaces, leadingSpaces + 2
 }
 
 // wrapLines splits text at spaces into lines of at most width columns, unless a word is longer.
@@ -56,5 +61,5 @@ func keepUnits(text string) string { return numberAndUnit.ReplaceAllString(text,
 // numberAndUnit matches the space between a number and its unit, where a line must not break.
 var numberAndUnit = regexp.MustCompile(`([0-9]) (%|(?:[nµm]?s|[KMGT]?i?B)\b)`)
 
-// columns returns the width of s on a terminal.
-func columns(s string) int { return utf8.RuneCountInString(s) }
+// textWidth returns the width of s on a terminal.
+func textWidth(s string) int { return utf8.RuneCountInString(s) }

@@ -23,40 +23,42 @@ type label struct {
 }
 
 // layout returns the function that maps the values in e to pixels, and the labels of the axis.
-func (a Axis) layout(e extent) (at func(float64) float64, labels []label) {
+func (a Axis) layout(e extent) (toPixel func(float64) float64, labels []label) {
 	if a == Percentile {
 		return percentileLayout(e)
 	}
 	return loadLayout(e)
 }
 
-// percentileLayout labels the percentiles 50, 90, 99, 99.9 and so on.
-func percentileLayout(e extent) (at func(float64) float64, labels []label) {
+// percentileLayout returns the pixel mapping of a Percentile axis, with labels at 50, 90, 99, 99.9
+// and so on. A value n on that axis means that one in n operations took longer.
+func percentileLayout(e extent) (toPixel func(float64) float64, labels []label) {
 	const margin = 1.5
-	s := logScale{1, max(e.max, 10) * margin, left, right}
+	scale := logScale{1, max(e.max, 10) * margin, left, right}
 	labels = []label{{2, "50"}}
-	for nines := 1; math.Pow10(nines) <= s.max; nines++ {
+	for nines := 1; math.Pow10(nines) <= scale.max; nines++ {
 		oneIn := math.Pow10(nines)
 		decimals := max(nines-2, 0)
 		labels = append(labels, label{oneIn, strconv.FormatFloat(100-100/oneIn, 'f', decimals, 64)})
 	}
-	return s.at, labels
+	return scale.at, labels
 }
 
-// loadLayout labels round rates. A range of less than a factor of ten gets finer ones.
-func loadLayout(e extent) (at func(float64) float64, labels []label) {
+// loadLayout returns the pixel mapping of a Load axis, with labels at round rates. The labels are
+// denser if the axis spans less than a factor of ten.
+func loadLayout(e extent) (toPixel func(float64) float64, labels []label) {
 	const margin = 1.15
-	s := logScale{e.min / margin, e.max * margin, left, right}
+	scale := logScale{e.min / margin, e.max * margin, left, right}
 	multiples := []float64{1, 2, 5}
-	if s.max/s.min < 10 {
+	if scale.max/scale.min < 10 {
 		multiples = []float64{1, 1.2, 1.5, 2, 2.5, 3, 4, 5, 6, 8}
 	}
-	for power := math.Pow(10, math.Floor(math.Log10(s.min))); power <= s.max; power *= 10 {
+	for power := math.Pow(10, math.Floor(math.Log10(scale.min))); power <= scale.max; power *= 10 {
 		for _, m := range multiples {
-			if v := m * power; s.min <= v && v <= s.max {
+			if v := m * power; scale.min <= v && v <= scale.max {
 				labels = append(labels, label{v, Short(v)})
 			}
 		}
 	}
-	return s.at, labels
+	return scale.at, labels
 }

@@ -102,6 +102,7 @@ func path(ps []point) string {
 	return "M" + pairs[0] + "L" + strings.Join(pairs[1:], " ")
 }
 
+// px formats a coordinate with at most one decimal.
 func px(v float64) string {
 	s := strconv.FormatFloat(v, 'f', 1, 64)
 	s = strings.TrimSuffix(s, ".0")

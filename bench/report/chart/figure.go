@@ -19,18 +19,18 @@ type Key struct{ Name, Class string }
 func Standalone(title, caption string, figures ...Figure) string {
 	body := new(canvas)
 	y := 44.0 // below the title
-	widestRow := 1
+	panelColumns := 1
 	for _, f := range figures {
 		y = f.draw(body, y)
-		widestRow = max(widestRow, min(len(f.Panels), panelsPerRow))
+		panelColumns = max(panelColumns, min(len(f.Panels), panelsPerRow))
 	}
-	w, h := panelX(widestRow), y+margin
-	c := newCanvas("chart", title, w, h)
+	totalWidth, totalHeight := panelX(panelColumns), y+margin
+	c := newCanvas("chart", title, totalWidth, totalHeight)
 	c.add("<style>%s</style>", CSS)
-	c.rect("background", 0, 0, w, h)
+	c.rect("background", 0, 0, totalWidth, totalHeight)
 	c.text("heading", margin, 28, start, title)
 	c.b.WriteString(body.b.String())
-	c.text("", margin, h-14, start, caption)
+	c.text("", margin, totalHeight-14, start, caption)
 	return c.close()
 }
 

@@ -43,6 +43,7 @@ const (
 	latencyHeight = 72
 )
 
+// height returns the height of the lane in pixels. With an empty scale, there is only the heading.
 func (l Lane) height() float64 {
 	switch {
 	case l.scale.empty():
@@ -53,49 +54,54 @@ func (l Lane) height() float64 {
 	return laneHeading + latencyHeight
 }
 
-// draw draws the lane downwards from the pixel position from.
-func (l Lane) draw(c *canvas, axis timeAxis, from float64) {
-	ceiling, base := from+laneHeading, from+l.height()
-	c.text("name", timeLeft, ceiling-7, start, l.Name)
-	c.text("", right, ceiling-7, end, l.summary())
-	c.line("edge", timeLeft, base, right, base)
+// draw draws the lane downwards from the pixel position topY. A lane with a Unit shows a single
+// layer. A lane of latencies shows all of its layers, its peak and its pins.
+func (l Lane) draw(c *canvas, axis timeAxis, topY float64) {
+	ceilingY, baseY := topY+laneHeading, topY+l.height()
+	c.text("name", timeLeft, ceilingY-7, start, l.Name)
+	c.text("", right, ceilingY-7, end, l.summary())
+	c.line("edge", timeLeft, baseY, right, baseY)
 	if l.scale.empty() {
 		return
 	}
-	y, labels := l.layout(ceiling, base)
+	toY, labels := l.layout(ceilingY, baseY)
 	for _, tick := range labels {
-		c.line("grid", timeLeft, y(tick.value), right, y(tick.value))
-		c.text("", timeLeft-8, y(tick.value)+4, end, tick.text)
+		c.line("grid", timeLeft, toY(tick.value), right, toY(tick.value))
+		c.text("", timeLeft-8, toY(tick.value)+4, end, tick.text)
 	}
 	if l.Unit != "" {
-		axis.drawSkyline(c, "amount", l.Layers[0], base, y)
+		axis.drawBars(c, "amount", l.Layers[0], baseY, toY)
 		return
 	}
 	for i, layer := range l.Layers {
-		axis.drawSkyline(c, fmt.Sprint("layer", i), layer, base, y)
+		axis.drawBars(c, fmt.Sprint("layer", i), layer, baseY, toY)
 	}
 	if l.Peak > 0 {
-		c.dot("marker", axis.at(l.PeakAt), y(l.Peak), 2.5, l.Name+": "+l.summary())
+		c.dot("marker", axis.at(l.PeakAt), toY(l.Peak), 2.5, l.Name+": "+l.summary())
 	}
-	l.drawPins(c, axis, y)
+	l.drawPins(c, axis, toY)
 }
 
-func (l Lane) drawPins(c *canvas, axis timeAxis, y func(float64) float64) {
-	const room = 2*letterWidth + 2 // for a label, in both directions
+// drawPins draws a dot for each pin, and then each label that does not overlap an earlier label.
+func (l Lane) drawPins(c *canvas, axis timeAxis, toY func(float64) float64) {
+	const labelSize = 2*letterWidth + 2 // both width and height
 	for _, pin := range l.Pins {
-		c.dot("marker", axis.at(pin.At), y(pin.Value), 2.5, pin.Tip)
+		c.dot("marker", axis.at(pin.At), toY(pin.Value), 2.5, pin.Tip)
 	}
-	var placed []point
+	var drawnLabels []point
 	for _, pin := range l.Pins {
-		at := point{min(axis.at(pin.At)+4, width-room), y(pin.Value) + 12}
-		covers := func(p point) bool { return math.Abs(p.x-at.x) < room && math.Abs(p.y-at.y) < room }
-		if !slices.ContainsFunc(placed, covers) {
-			c.text("strong", at.x, at.y, start, pin.Label)
-			placed = append(placed, at)
+		position := point{min(axis.at(pin.At)+4, width-labelSize), toY(pin.Value) + 12}
+		overlaps := func(p point) bool {
+			return math.Abs(p.x-position.x) < labelSize && math.Abs(p.y-position.y) < labelSize
+		}
+		if !slices.ContainsFunc(drawnLabels, overlaps) {
+			c.text("strong", position.x, position.y, start, pin.Label)
+			drawnLabels = append(drawnLabels, position)
 		}
 	}
 }
 
+// summary returns the text for the lane's heading: the peak with its time, or why there is none.
 func (l Lane) summary() string {
 	switch {
 	case len(l.Layers[0]) == 0:
@@ -108,21 +114,22 @@ func (l Lane) summary() string {
 	return fmt.Sprintf("max %s at %s", Duration(l.Peak), Elapsed(l.PeakAt))
 }
 
-// layout returns the function that maps values to pixels, and the labels of the vertical axis.
-func (l Lane) layout(ceiling, base float64) (y func(float64) float64, labels []label) {
+// layout returns the function that maps values to pixels, and the labels of the vertical axis. The
+// axis is linear for a lane with a Unit, and logarithmic for latencies.
+func (l Lane) layout(ceiling, base float64) (toY func(float64) float64, labels []label) {
 	if l.Unit != "" {
-		high := roundUp(max(l.scale.max, 1))
-		y = func(v float64) float64 { return base - v/high*(base-ceiling) }
-		return y, []label{{high, Short(high) + " " + l.Unit}}
+		axisMax := roundUp(max(l.scale.max, 1))
+		toY = func(v float64) float64 { return base - v/axisMax*(base-ceiling) }
+		return toY, []label{{axisMax, Short(axisMax) + " " + l.Unit}}
 	}
 	// The scale starts below the lowest value, which would otherwise have no height.
-	high := math.Ceil(math.Log10(l.scale.max))
-	low := min(math.Log10(l.scale.min/2), high-1)
-	const mostGaps = 3.6 // between labels
-	decadesPerLabel := math.Ceil((high - low) / mostGaps)
-	for power := high; power >= max(low, 0); power -= decadesPerLabel {
-		ns := math.Pow(10, power)
+	highExponent := math.Ceil(math.Log10(l.scale.max))
+	lowExponent := min(math.Log10(l.scale.min/2), highExponent-1) // spans at least one decade
+	const maxGaps = 3.6                                           // between labels
+	decadesPerLabel := math.Ceil((highExponent - lowExponent) / maxGaps)
+	for exponent := highExponent; exponent >= max(lowExponent, 0); exponent -= decadesPerLabel {
+		ns := math.Pow(10, exponent)
 		labels = append(labels, label{ns, RoundDuration(ns)})
 	}
-	return logScale{math.Pow(10, low), math.Pow(10, high), base, ceiling}.at, labels
+	return logScale{math.Pow(10, lowExponent), math.Pow(10, highExponent), base, ceiling}.at, labels
 }

@@ -62,59 +62,60 @@ const (
 func (p Plot) SVG() string {
 	c := newCanvas("chart", p.Title+" against "+p.XLabel, width, height)
 	c.text("heading", 0, 17, start, p.Title)
-	xs, ys := newExtent(), newExtent()
-	p.extend(&xs, &ys)
-	if ys.empty() {
+	xRange, yRange := newExtent(), newExtent()
+	p.extendRanges(&xRange, &yRange)
+	if yRange.empty() {
 		c.text("", width/2, height/2, middle, "not measured")
 		return c.close()
 	}
 	const headroom = 1.5 // above the objective, for its label
 	for _, peer := range p.peers {
-		peer.extend(&xs, &ys)
-		ys.add(peer.Objective * headroom)
+		peer.extendRanges(&xRange, &yRange)
+		yRange.add(peer.Objective * headroom)
 	}
-	ys.add(p.Objective * headroom)
-	low, high := ys.rounded()
-	y := logScale{low, high, bottom, top}
-	x, labels := p.Axis.layout(xs)
+	yRange.add(p.Objective * headroom)
+	low, high := yRange.rounded()
+	yScale := logScale{low, high, bottom, top}
+	toX, labels := p.Axis.layout(xRange)
 
-	p.drawAxes(c, x, labels, y)
-	p.drawSeries(c, x, y)
+	p.drawAxes(c, toX, labels, yScale)
+	p.drawSeries(c, toX, yScale)
 	if p.DiskLimit > 0 {
-		drawDiskLimit(c, x(p.DiskLimit))
+		drawDiskLimit(c, toX(p.DiskLimit))
 	}
 	return c.close()
 }
 
-func (p Plot) drawAxes(c *canvas, x func(float64) float64, labels []label, y logScale) {
-	for _, ns := range y.ticks() {
-		c.line("grid", left, y.at(ns), right, y.at(ns))
-		c.text("", left-8, y.at(ns)+4, end, RoundDuration(ns))
+// drawAxes draws the labeled grid lines of the latencies, and the horizontal axis.
+func (p Plot) drawAxes(c *canvas, toX func(float64) float64, xLabels []label, yScale logScale) {
+	for _, ns := range yScale.ticks() {
+		c.line("grid", left, yScale.at(ns), right, yScale.at(ns))
+		c.text("", left-8, yScale.at(ns)+4, end, RoundDuration(ns))
 	}
 	c.line("edge", left, bottom, right, bottom)
 	var row labelRow
-	for _, l := range labels {
-		c.line("edge", x(l.value), bottom, x(l.value), bottom+5)
-		row.place(c, x(l.value), bottom+22, l.text)
+	for _, l := range xLabels {
+		c.line("edge", toX(l.value), bottom, toX(l.value), bottom+5)
+		row.place(c, toX(l.value), bottom+22, l.text)
 	}
 	c.text("", (left+right)/2, height-6, middle, p.XLabel)
 }
 
 // drawSeries draws, from back to front, the bands, the objective, the curves and the objective's
 // label.
-func (p Plot) drawSeries(c *canvas, x func(float64) float64, y logScale) {
+func (p Plot) drawSeries(c *canvas, toX func(float64) float64, yScale logScale) {
 	for _, s := range p.Series {
-		s.drawBand(c, x, y.at)
+		s.drawBand(c, toX, yScale.at)
 	}
 	if p.Objective > 0 {
-		c.line("objective", left, y.at(p.Objective), right, y.at(p.Objective))
+		c.line("objective", left, yScale.at(p.Objective), right, yScale.at(p.Objective))
 	}
 	for _, s := range p.Series {
-		s.drawCurve(c, x, y.at)
-		s.drawMark(c, x)
+		s.drawCurve(c, toX, yScale.at)
+		s.drawMark(c, toX)
 	}
 	if p.Objective > 0 {
-		c.text("strong", left+4, y.at(p.Objective)-6, start, "objective "+RoundDuration(p.Objective))
+		c.text("strong", left+4, yScale.at(p.Objective)-6, start, "objective "+RoundDuration(p.Objective))
 	}
 }
 
@@ -129,76 +130,82 @@ func drawDiskLimit(c *canvas, x float64) {
 	}
 }
 
-// extend adds the positions to xs and the latencies to ys.
-func (p Plot) extend(xs, ys *extent) {
-	xs.add(p.DiskLimit)
+// extendRanges widens the two ranges to cover the points, bands, marks and disk limit of p.
+func (p Plot) extendRanges(xRange, yRange *extent) {
+	xRange.add(p.DiskLimit)
 	for _, s := range p.Series {
-		xs.add(s.Mark.X)
+		xRange.add(s.Mark.X)
 		for _, q := range s.Points {
-			xs.add(q.X)
-			ys.add(q.Y)
-			ys.add(q.Low)
-			ys.add(q.High)
+			xRange.add(q.X)
+			yRange.add(q.Y)
+			yRange.add(q.Low)
+			yRange.add(q.High)
 		}
 	}
 }
 
-func (s Series) drawBand(c *canvas, x, y func(float64) float64) {
+// drawBand shades the area between the Low and High values of the points.
+func (s Series) drawBand(c *canvas, toX, toY func(float64) float64) {
 	var upper, lower []point
 	for _, p := range s.Points {
 		if p.High > 0 {
-			upper = append(upper, point{x(p.X), y(p.High)})
-			lower = append(lower, point{x(p.X), y(p.Low)})
+			upper = append(upper, point{toX(p.X), toY(p.High)})
+			lower = append(lower, point{toX(p.X), toY(p.Low)})
 		}
 	}
 	c.area("band "+s.Class, upper, lower)
 }
 
-func (s Series) drawCurve(c *canvas, x, y func(float64) float64) {
-	class := func(kind string, p Point) string {
+// drawCurve connects the points, and draws a marker on each that has a tooltip. Uncertain points
+// have their own style, so the curve is drawn in segments of equal style.
+func (s Series) drawCurve(c *canvas, toX, toY func(float64) float64) {
+	classOf := func(kind string, p Point) string {
 		if p.Uncertain {
 			kind += " uncertain"
 		}
 		return kind + " " + s.Class
 	}
-	var line []point
+	var segment []point
 	for i, p := range s.Points {
-		line = append(line, point{x(p.X), y(p.Y)})
+		segment = append(segment, point{toX(p.X), toY(p.Y)})
 		styleEnds := i+1 == len(s.Points) || s.Points[i+1].Uncertain != p.Uncertain
 		if styleEnds {
-			c.polyline(class("curve", p), line)
-			line = line[len(line)-1:]
+			c.polyline(classOf("curve", p), segment)
+			segment = segment[len(segment)-1:] // the next segment starts where this one ends
 		}
 	}
 	for _, p := range s.Points {
 		if p.Tip != "" {
-			c.dot(class("marker", p), x(p.X), y(p.Y), 3.5, p.Tip)
+			c.dot(classOf("marker", p), toX(p.X), toY(p.Y), 3.5, p.Tip)
 		}
 	}
 }
 
-func (s Series) drawMark(c *canvas, x func(float64) float64) {
+// drawMark draws s.Mark as a vertical line with a triangle on top. The triangle points right for a
+// lower bound, and otherwise down.
+func (s Series) drawMark(c *canvas, toX func(float64) float64) {
 	if s.Mark.X == 0 {
 		return
 	}
 	const size = 11
-	at := x(s.Mark.X)
-	c.line("mark "+s.Class, at, top, at, bottom)
+	markX := toX(s.Mark.X)
+	c.line("mark "+s.Class, markX, top, markX, bottom)
 	if s.Mark.AtLeast {
-		c.triangle("marker "+s.Class, at+size, top, -size, 0, s.Mark.Tip)
+		c.triangle("marker "+s.Class, markX+size, top, -size, 0, s.Mark.Tip)
 	} else {
-		c.triangle("marker "+s.Class, at, top+size/2, 0, -size, s.Mark.Tip)
+		c.triangle("marker "+s.Class, markX, top+size/2, 0, -size, s.Mark.Tip)
 	}
 }
 
 // A labelRow draws centered labels from left to right, and omits those that have no room.
-type labelRow struct{ used float64 }
+type labelRow struct{ nextFreeX float64 }
 
+// place draws text centered on x, unless it would overlap the previous label.
 func (r *labelRow) place(c *canvas, x, y float64, text string) {
-	half := float64(utf8.RuneCountInString(text)) * letterWidth / 2
-	x = min(x, width-half)
-	if x-half >= r.used {
+	halfWidth := float64(utf8.RuneCountInString(text)) * letterWidth / 2
+	x = min(x, width-halfWidth) // keeps the label inside the chart
+	if x-halfWidth >= r.nextFreeX {
 		c.text("", x, y, middle, text)
-		r.used = x + half + letterWidth/2
+		r.nextFreeX = x + halfWidth + letterWidth/2
 	}
 }

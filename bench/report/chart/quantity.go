@@ -41,6 +41,7 @@ func Duration(ns float64) string {
 	return durationDigits(ns, u) + " " + u.name
 }
 
+// durationDigits formats ns in the unit u, without the unit's name. Nanoseconds get no decimals.
 func durationDigits(ns float64, u unit) string {
 	if u.nanos == 1 {
 		return strconv.FormatFloat(math.Round(ns), 'f', 0, 64)
@@ -57,11 +58,13 @@ func Significant(v float64, n int) string {
 	if v == 0 {
 		return "0"
 	}
+	// Round first, because rounding can add a digit before the point, as from 9.996 to 10.0.
 	rounded, err := strconv.ParseFloat(strconv.FormatFloat(v, 'e', n-1, 64), 64)
 	if err != nil {
 		return NoData
 	}
-	decimals := n - 1 - int(math.Floor(math.Log10(math.Abs(rounded))))
+	exponent := int(math.Floor(math.Log10(math.Abs(rounded))))
+	decimals := n - 1 - exponent
 	return strconv.FormatFloat(v, 'f', max(decimals, 0), 64)
 }
 

@@ -26,15 +26,15 @@ func (s logScale) ticks() []float64 {
 	if s.max/s.min < 101 {
 		multiples = []float64{1, 2, 5}
 	}
-	var out []float64
-	for p := math.Floor(math.Log10(s.min)); p <= math.Ceil(math.Log10(s.max)); p++ {
+	var values []float64
+	for exponent := math.Floor(math.Log10(s.min)); exponent <= math.Ceil(math.Log10(s.max)); exponent++ {
 		for _, m := range multiples {
-			if v := m * math.Pow(10, p); v >= s.min*0.999 && v <= s.max*1.001 {
-				out = append(out, v)
+			if v := m * math.Pow(10, exponent); v >= s.min*0.999 && v <= s.max*1.001 {
+				values = append(values, v)
 			}
 		}
 	}
-	return out
+	return values
 }
 
 // extent tracks the range of the positive, finite values that are added to it.

@@ -28,7 +28,7 @@ type Span struct {
 // scale. It must be called before they are drawn.
 func AlignTimelines(timelines ...*Timeline) {
 	length := time.Millisecond
-	scales := map[string]*extent{}
+	scaleByUnit := map[string]*extent{}
 	for _, t := range timelines {
 		length = max(length, t.Length)
 		for _, step := range t.Steps {
@@ -36,11 +36,12 @@ func AlignTimelines(timelines ...*Timeline) {
 		}
 		for i := range t.Lanes {
 			lane := &t.Lanes[i]
-			if scales[lane.Unit] == nil {
-				scales[lane.Unit] = new(newExtent())
+			if scaleByUnit[lane.Unit] == nil {
+				scaleByUnit[lane.Unit] = new(newExtent())
 			}
-			lane.scale = scales[lane.Unit]
-			length = max(length, lane.extendScale())
+			lane.scale = scaleByUnit[lane.Unit]
+			laneEnd := lane.extendScale()
+			length = max(length, laneEnd)
 		}
 	}
 	for _, t := range timelines {
@@ -88,18 +89,20 @@ func (t *Timeline) SVG() string {
 // These are the pixel positions of the rows above the lanes.
 const stepsY, rollsY, deletionsY = 42.0, 61.0, 80.0
 
-// drawLoad draws the steps, the rolls and the deletions.
+// drawLoad labels each step with its rate and shades every second step. Below the labels, it draws
+// a row for the log's file rolls and one for the deletions.
 func (t *Timeline) drawLoad(c *canvas, axis timeAxis, axisY float64) {
 	c.text("", timeLeft-8, stepsY, end, "load")
 	var row labelRow
 	for i, step := range t.Steps {
-		from, to := axis.at(step.From), axis.at(step.To)
+		fromX, toX := axis.at(step.From), axis.at(step.To)
 		if i%2 == 1 {
-			c.rect("period", from, stepsY-14, to-from, axisY-stepsY+14)
+			c.rect("period", fromX, stepsY-14, toX-fromX, axisY-stepsY+14)
 		}
 		text := Short(step.Value) + "/s"
-		if to-from >= float64(len(text)-2)*letterWidth {
-			row.place(c, (from+to)/2, stepsY, text)
+		minStepWidth := float64(len(text)-2) * letterWidth // a label may overhang by two letters
+		if toX-fromX >= minStepWidth {
+			row.place(c, (fromX+toX)/2, stepsY, text)
 		}
 	}
 	axis.drawEvents(c, "rolls", t.Rolls, rollsY, axisY)
@@ -122,42 +125,44 @@ func (a timeAxis) at(t time.Duration) float64 {
 	return timeLeft + share*(right-timeLeft)
 }
 
-// drawSkyline fills the columns from base up to the highest of their spans. y returns the pixel
-// position of a value. Every span gets at least one column, however short it is.
-func (a timeAxis) drawSkyline(c *canvas, class string, spans []Span, base float64, y func(float64) float64) {
-	column := func(t time.Duration) int { return int(math.Round((a.at(t) - timeLeft) / columnWidth)) }
+// drawBars draws spans as adjacent bars that rise from the pixel position base. Each column of the
+// axis shows the highest span in its period. toY returns the pixel position of a value.
+func (a timeAxis) drawBars(c *canvas, class string, spans []Span, base float64, toY func(float64) float64) {
+	columnAt := func(t time.Duration) int { return int(math.Round((a.at(t) - timeLeft) / columnWidth)) }
 	var heights [columns + 1]float64 // the last stays 0 and closes the outline
 	for _, span := range spans {
 		if span.To < 0 || span.From > a.length {
 			continue
 		}
-		first := min(column(span.From), columns-1)
-		for i := first; i < max(column(span.To), first+1); i++ {
-			heights[i] = max(heights[i], base-y(span.Value))
+		firstColumn := min(columnAt(span.From), columns-1)
+		endColumn := max(columnAt(span.To), firstColumn+1) // even the shortest span gets a column
+		for i := firstColumn; i < endColumn; i++ {
+			heights[i] = max(heights[i], base-toY(span.Value))
 		}
 	}
+	// One path outlines all bars, with a step wherever the height changes.
 	fmt.Fprintf(&c.b, `<path class="%s" d="M%s %s`, class, px(timeLeft), px(base))
-	previous := 0.0
+	previousHeight := 0.0
 	for i, h := range heights {
-		if h != previous {
+		if h != previousHeight {
 			fmt.Fprintf(&c.b, "H%sV%s", px(timeLeft+float64(i)*columnWidth), px(base-h))
 		}
-		previous = h
+		previousHeight = h
 	}
 	c.b.WriteString("z\"/>\n")
 }
 
-// drawEvents draws a row of events at y. They continue behind the lanes down to axisY, unless they
-// are too many to tell apart.
+// drawEvents draws a labeled row at y with a short bar for each event. If the events are few, their
+// bars also extend down to axisY, in the background of the lanes.
 func (a timeAxis) drawEvents(c *canvas, name string, events []Span, y, axisY float64) {
 	c.text("", timeLeft-8, y, end, name)
 	if len(events) == 0 {
 		c.text("", timeLeft, y, start, "none recorded")
 		return
 	}
-	a.drawSkyline(c, name, events, y, func(float64) float64 { return y - 10 })
+	a.drawBars(c, name, events, y, func(float64) float64 { return y - 10 })
 	if len(events) <= columns/20 {
-		a.drawSkyline(c, name+" behind", events, axisY, func(float64) float64 { return y })
+		a.drawBars(c, name+" behind", events, axisY, func(float64) float64 { return y })
 	}
 }
 
@@ -171,8 +176,8 @@ func (a timeAxis) ticks() (labels []label) {
 		u = unit{float64(time.Minute), "min"}
 	}
 	length := float64(a.length) / u.nanos
-	const mostGaps = 6.5 // between labels
-	gap := roundUp(length / mostGaps)
+	const maxGaps = 6.5 // between labels
+	gap := roundUp(length / maxGaps)
 	for i := 0.0; i*gap <= length; i++ {
 		labels = append(labels, label{i * gap * u.nanos, Short(i*gap) + " " + u.name})
 	}
