@@ -80,10 +80,10 @@ func (t *Timer) writeLog() error {
 	return t.appendTo(path)
 }
 
-// appendTo adds the histogram to the interval log at path, which it creates if necessary.
+// appendTo adds the histogram to the interval log at path. A missing log is created, with a header.
 func (t *Timer) appendTo(path string) error {
-	old, err := os.ReadFile(path)
-	text := bytes.NewBuffer(old)
+	existing, err := os.ReadFile(path)
+	text := bytes.NewBuffer(existing)
 	w := hdrhistogram.NewHistogramLogWriter(text)
 	if errors.Is(err, os.ErrNotExist) {
 		err = errors.Join(

@@ -17,7 +17,7 @@ func RunWriters(b *testing.B, writers int, put func(n int) error) {
 	start := time.Now()
 	var group sync.WaitGroup
 	for range writers {
-		group.Go(func() { loop.write(put) })
+		group.Go(func() { loop.runWriter(put) })
 	}
 	group.Wait()
 	Check(b, loop.failure)
@@ -37,29 +37,32 @@ type sharedLoop struct {
 	failure error
 }
 
-// write takes turns and times their calls of put, until the loop ends.
-func (l *sharedLoop) write(put func(n int) error) {
+// runWriter is the body of one writer. It repeatedly claims a range of call numbers, and times put
+// for each of them, until the benchmark ends or a call fails.
+func (l *sharedLoop) runWriter(put func(n int) error) {
 	var err error
-	took := make([]time.Duration, 0, mostTurnCalls)
+	durations := make([]time.Duration, 0, maxCallsPerTurn)
 	for {
-		from, to := l.nextTurn(took, err)
+		from, to := l.nextTurn(durations, err)
 		if from == to {
 			return
 		}
-		took = took[:0]
+		durations = durations[:0]
 		for n := from; n < to && err == nil; n++ {
 			start := time.Now()
 			err = put(n)
-			took = append(took, time.Since(start))
+			durations = append(durations, time.Since(start))
 		}
 	}
 }
 
-// nextTurn records a writer's last calls, and returns the numbers [from, to) of its next ones.
-func (l *sharedLoop) nextTurn(took []time.Duration, err error) (from, to int) {
+// nextTurn records the durations and the error of a writer's last calls, and returns the numbers
+// [from, to) of its next calls. The range is empty once the benchmark has ended or any writer has
+// failed.
+func (l *sharedLoop) nextTurn(durations []time.Duration, err error) (from, to int) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	for _, d := range took {
+	for _, d := range durations {
 		err = cmp.Or(err, l.timer.histogram.RecordValue(int64(d)))
 	}
 	l.failure = cmp.Or(l.failure, err)
@@ -68,7 +71,7 @@ func (l *sharedLoop) nextTurn(took []time.Duration, err error) (from, to int) {
 	if l.done || l.failure != nil {
 		return from, from
 	}
-	for range turnCalls(l.started / l.writers) {
+	for range callsPerTurn(l.started / l.writers) {
 		if !l.b.Loop() {
 			l.done = true
 			break
@@ -78,9 +81,9 @@ func (l *sharedLoop) nextTurn(took []time.Duration, err error) (from, to int) {
 	return from, l.started
 }
 
-const mostTurnCalls = 256
+const maxCallsPerTurn = 256
 
-// turnCalls returns how many calls a writer takes on at once, given how many each has made so far.
-// With single calls, fast writers would wait for the benchmark's lock instead of the log's. A turn
-// is only a small part of the run, so that all writers finish at about the same time.
-func turnCalls(made int) int { return min(1+made/100, mostTurnCalls) }
+// callsPerTurn returns how many calls a writer takes on at once, given how many each has made so
+// far. With single calls, fast writers would wait for the benchmark's lock instead of the log's. A
+// turn is only a small part of the run, so that all writers finish at about the same time.
+func callsPerTurn(callsMade int) int { return min(1+callsMade/100, maxCallsPerTurn) }

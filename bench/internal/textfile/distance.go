@@ -4,7 +4,8 @@ package textfile
 // that turn a into b. If more than limit edits are needed, it returns some number above limit.
 // The time grows exponentially with limit.
 func Distance(a, b string, limit int) int {
-	if max(len(a)-len(b), len(b)-len(a)) > limit {
+	lengthDifference := max(len(a)-len(b), len(b)-len(a))
+	if lengthDifference > limit {
 		return limit + 1
 	}
 	for a != "" && b != "" && a[0] == b[0] {
@@ -16,13 +17,14 @@ func Distance(a, b string, limit int) int {
 	if limit == 0 {
 		return 1
 	}
-	deleted := Distance(a[1:], b, limit-1)
-	inserted := Distance(a, b[1:], limit-1)
-	replaced := Distance(a[1:], b[1:], limit-1)
-	d := min(deleted, inserted, replaced)
-	swapped := min(len(a), len(b)) > 1 && a[0] == b[1] && a[1] == b[0]
-	if swapped {
-		d = min(d, Distance(a[2:], b[2:], limit-1))
+	// The first bytes differ. Try each edit there, and count the edits that remain.
+	afterDelete := Distance(a[1:], b, limit-1)
+	afterInsert := Distance(a, b[1:], limit-1)
+	afterReplace := Distance(a[1:], b[1:], limit-1)
+	remainingEdits := min(afterDelete, afterInsert, afterReplace)
+	canSwap := min(len(a), len(b)) > 1 && a[0] == b[1] && a[1] == b[0]
+	if canSwap {
+		remainingEdits = min(remainingEdits, Distance(a[2:], b[2:], limit-1))
 	}
-	return 1 + d
+	return 1 + remainingEdits
 }

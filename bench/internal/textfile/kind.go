@@ -94,6 +94,7 @@ func Mistaken(path string, want Kind) error {
 		got = want // the parser's error is more precise
 	}
 	if got == want || got == "" {
+		// The content is right or unknown, so only its compression can be the mistake.
 		mayBeCompressed := want == IntervalLog || want == Profile
 		if !compressed || mayBeCompressed {
 			return nil
@@ -106,37 +107,46 @@ func Mistaken(path string, want Kind) error {
 	return fmt.Errorf("%s looks like %s, not %s", path, got, want)
 }
 
-// kindOf returns the kind of a directory or of a file's decompressed content, or "" if it is unknown.
+// kindOf returns the kind of a directory or of a file's decompressed content, or "" if unknown.
 func kindOf(path string) (kind Kind, compressed bool) {
-	is := func(name string, test func(os.FileMode) bool) bool {
-		info, err := os.Stat(filepath.Join(path, name))
-		return err == nil && test(info.Mode())
-	}
 	switch {
-	case is("study.json", os.FileMode.IsRegular):
+	case isRegularFile(filepath.Join(path, "study.json")):
 		return ResultDir, false
-	case is(StallsFile, os.FileMode.IsRegular):
+	case isRegularFile(filepath.Join(path, StallsFile)):
 		return explainDir, false
-	case is("commitlog", os.FileMode.IsDir):
+	case isDir(filepath.Join(path, "commitlog")):
 		return StoreDir, false
-	case !is("", os.FileMode.IsRegular):
+	case !isRegularFile(filepath.Clean(path)):
 		return "", false
 	}
-	head, compressed, _ := read(path, 64<<10) // the start of a truncated file is enough
-	if bytes.IndexByte(head, 0) < 0 {
+	head, compressed, _ := readText(path, 64<<10) // the start of a truncated file is enough
+	isText := bytes.IndexByte(head, 0) < 0
+	if isText {
 		return kindOfText(string(head)), compressed
 	}
+	const pprofFirstBytes = "\x0a\x48\x5a\x60" // the protobuf tags with which a profile can start
 	switch {
 	case !compressed:
 		return binaryData, false
-	case strings.IndexByte("\x0a\x48\x5a\x60", head[0]) >= 0: // the protobuf fields that come first
+	case strings.IndexByte(pprofFirstBytes, head[0]) >= 0:
 		return Profile, true
 	}
 	return gzipData, true
 }
 
-// kindOfText returns the kind of the first marker in the text or, without one, of most of its lines.
-func kindOfText(text string) (kind Kind) {
+func isRegularFile(path string) bool {
+	info, err := os.Stat(path)
+	return err == nil && info.Mode().IsRegular()
+}
+
+func isDir(path string) bool {
+	info, err := os.Stat(path)
+	return err == nil && info.IsDir()
+}
+
+// kindOfText returns the kind of the first of the markers that matches. If none does, it classifies
+// each line by typicalLines, and returns the most frequent kind, or "" if no line matches.
+func kindOfText(text string) (mostFrequent Kind) {
 	for _, p := range markers {
 		if p.MatchString(text) {
 			return p.kind
@@ -147,12 +157,12 @@ func kindOfText(text string) (kind Kind) {
 		for _, p := range typicalLines {
 			if p.MatchString(strings.TrimSpace(line)) {
 				counts[p.kind]++
-				if counts[p.kind] > counts[kind] {
-					kind = p.kind
+				if counts[p.kind] > counts[mostFrequent] {
+					mostFrequent = p.kind
 				}
 				break
 			}
 		}
 	}
-	return kind
+	return mostFrequent
 }

@@ -27,7 +27,7 @@ const maxBytes = 1 << 30
 // ReadFile returns the text of a file as NewReader does, after decompressing it if it is gzip data.
 // A text of more than 1 GiB is an error.
 func ReadFile(path string) ([]byte, error) {
-	text, compressed, err := read(path, maxBytes+1)
+	text, compressed, err := readText(path, maxBytes+1)
 	switch {
 	case err != nil && compressed:
 		return nil, fmt.Errorf("read %s: the gzip data is truncated or corrupt: %w", path, err)
@@ -39,8 +39,9 @@ func ReadFile(path string) ([]byte, error) {
 	return text, nil
 }
 
-// read returns at most limit bytes of a file's text. With an error, it returns the text so far.
-func read(path string, limit int64) (text []byte, compressed bool, err error) {
+// readText returns at most limit bytes of a file's text, decompressed if the file is gzip data, and
+// without a byte order mark. With an error, it returns the text read so far.
+func readText(path string, limit int64) (text []byte, compressed bool, err error) {
 	f, err := os.Open(path)
 	if err != nil {
 		return nil, false, err
