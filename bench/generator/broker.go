@@ -24,7 +24,8 @@ const (
 	brokerPause = 20 * time.Millisecond
 )
 
-// connect makes the broker at an address the store of the session.
+// connect connects to the broker at an address and makes it the session's store. It also raises the
+// limit on the puts in flight, and records which metrics cannot be measured on this broker.
 func (s *Session) connect(ctx context.Context, address string) error {
 	w := &s.plan.Workload
 	broker, err := remoting.Connect(ctx, remoting.Options{
@@ -41,11 +42,12 @@ func (s *Session) connect(ctx context.Context, address string) error {
 		return err
 	}
 	putBytes := w.Batch * int(w.RecordBytes())
-	s.producer.maxBytes = max(min(maxBrokerPuts*putBytes, maxBrokerPutBytes), 2*putBytes)
+	limitBytes := min(maxBrokerPuts*putBytes, maxBrokerPutBytes)
+	s.producer.maxInFlightBytes = max(limitBytes, 2*putBytes) // allow two puts, however large
 
 	store := &s.run.Store
 	store.Unmeasured = []result.Metric{result.Dispatch, result.AppendService, result.LookupService}
-	if s.process == nil {
+	if s.process == nil { // the broker was already running
 		store.Name = "RocketMQ broker at " + address
 		store.Remote = true
 		store.Unmeasured = append(store.Unmeasured, result.Destroy, result.DestroyService)
@@ -55,19 +57,20 @@ func (s *Session) connect(ctx context.Context, address string) error {
 		}
 	}
 	if !broker.Indexed {
-		s.leaveOut(result.Lookup)
+		s.markUnsupported(result.Lookup)
 		s.note("There were no lookups, because the broker has messageIndexEnable=false.")
 	}
 	return nil
 }
 
-// sawReadable notes that a queue reaches at least to the offset end, where no event says so.
-func (s *Session) sawReadable(queue int, end int64, now time.Duration) error {
-	return s.arrived(&target.Frame{Queue: uint32(queue), Offset: end}, now)
+// markVisible records that a queue's messages below the offset end can be read. It takes the place
+// of the event OpArrived for stores that do not send that event.
+func (s *Session) markVisible(queue int, end int64, now time.Duration) error {
+	return s.handleArrived(&target.Frame{Queue: uint32(queue), Offset: end}, now)
 }
 
-// findDelayed reads the end of each queue of a broker in which delayed messages are missing,
-// because no group may be waiting for them.
+// findDelayed polls a broker for delayed messages, whose delivery goes unnoticed if no group reads
+// their queue. It sends a get to each queue with acknowledged messages that are not yet visible.
 func (s *Session) findDelayed(now time.Duration) {
 	if !s.isBroker || now < s.findDelayedAt || !s.idle() {
 		return

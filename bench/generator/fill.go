@@ -12,25 +12,29 @@ import (
 	"commitlab/bench/target"
 )
 
-// fill writes the workload's log as fast as the dispatcher and the disk follow. The store does that
-// under its memory limit, so the page cache ends up as in a store that has been running for long.
+// fill appends messages until the log has the workload's size, as fast as the dispatcher and the
+// disk allow. The memory limit already applies, so the page cache ends up as in a store that has
+// been running for a long time.
 func (s *Session) fill(ctx context.Context) error {
 	began := s.now()
-	size := int64(s.plan.Workload.Log)
+	logBytes := int64(s.plan.Workload.Log)
 	s.producer.begin(new(result.Step), began)
 	s.producer.acceptedAt = began
 	// Dirty pages cannot be reclaimed, so the fill writes one part while the disk takes the
 	// previous one. Smaller parts would be slower, because each sync rewrites the whole hash table
 	// of an index.
-	part := cmp.Or(s.plan.MemoryLimit/3, size)
+	partBytes := s.plan.MemoryLimit / 3
+	if partBytes == 0 { // no memory limit
+		partBytes = logBytes
+	}
 	var syncing sync.WaitGroup
 	defer syncing.Wait()
-	for s.retention.logEnd < size {
-		goal := min(s.retention.logEnd+part, size)
+	for s.retention.logEnd < logBytes {
+		partEnd := min(s.retention.logEnd+partBytes, logBytes)
 		err := s.loop(ctx, func(now time.Duration) (time.Duration, bool) {
-			next := s.producer.fill(now, goal)
-			reachedGoal := next == never && s.idle()
-			return next, reachedGoal || s.checkFill() != nil
+			next := s.producer.fill(now, partEnd)
+			partWritten := next == never && s.idle()
+			return next, partWritten || s.checkFill() != nil
 		})
 		err = cmp.Or(err, s.checkFill())
 		if err != nil {
@@ -43,7 +47,8 @@ func (s *Session) fill(ctx context.Context) error {
 	return nil
 }
 
-// checkFill returns an error if the fill would never end.
+// checkFill returns an error if the fill would never end: an append has failed, the store has been
+// busy for the whole timeout, or the log grows far less than the acknowledged messages require.
 func (s *Session) checkFill() error {
 	p := &s.producer
 	switch {
@@ -53,8 +58,8 @@ func (s *Session) checkFill() error {
 		return fmt.Errorf("every append was rejected for %v: %s", s.plan.Timeout, p.step.FirstFailure)
 	}
 	w := &s.plan.Workload
-	leastStoredBytes := float64(s.ledger.acknowledged-int64(w.Batch)) * float64(w.Size.Min())
-	if leastStoredBytes > 2*float64(s.retention.logEnd+maxPutBytes) {
+	minStoredBytes := float64(s.ledger.acknowledged-int64(w.Batch)) * float64(w.Size.Min())
+	if minStoredBytes > 2*float64(s.retention.logEnd+maxPutBytes) {
 		return fmt.Errorf("%w: %d messages are acknowledged, but their positions reach only %d",
 			target.ErrProtocol, s.ledger.acknowledged, s.retention.logEnd)
 	}

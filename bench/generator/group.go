@@ -23,22 +23,22 @@ type group struct {
 	meanBytes float64 // of a body
 	checking  bool    // the group reads everything once, and discovers the ends of the queues by itself
 
-	next     []int64 // by queue: the offset of the next get
-	unread   []int64 // by queue: how close to the end a lagging group gets, in messages
-	claimed  []bool  // the queue is in ready or has a get in flight
-	ready    ring
-	inFlight int
-	expected int   // bytes of the replies to a tailing group's gets in flight
-	received int64 // messages
+	nextOffsets        []int64 // by queue: the offset of the next get
+	minLags            []int64 // by queue: how close to the end a lagging group gets, in messages
+	getScheduled       []bool  // the queue is in ready or has a get in flight
+	ready              ring
+	inFlight           int
+	expectedReplyBytes int   // bytes of the replies to a tailing group's gets in flight
+	received           int64 // messages
 
 	// These are used only if the group polls.
-	awaited       []int64 // by queue: the offset that the group must reach
-	awaitedQueues int     // number of queues in which it has not reached that offset
+	awaitedOffsets []int64 // by queue: the offset that the group must reach
+	awaitedQueues  int     // number of queues in which it has not reached that offset
 
-	load      result.Load
-	start     time.Duration // of the step
-	bytes     int64         // of the bodies received in this step
-	lastBytes int64         // of the bodies in the last reply
+	load           result.Load
+	start          time.Duration // of the step
+	receivedBytes  int64         // of the bodies received in this step
+	lastReplyBytes int64         // of the bodies in the last reply
 }
 
 const (
@@ -61,14 +61,14 @@ func newGroup(s *Session, spec workload.Group) *group {
 		tags = append(tags, s.messages.TagName(tag))
 	}
 	return &group{
-		Session:   s,
-		Group:     spec,
-		filter:    bytes.Join(tags, []byte("||")),
-		meanBytes: s.plan.Workload.Size.Mean(),
-		next:      make([]int64, queues),
-		unread:    make([]int64, queues),
-		claimed:   make([]bool, queues),
-		ready:     ring{items: make([]int, queues)},
+		Session:      s,
+		Group:        spec,
+		filter:       bytes.Join(tags, []byte("||")),
+		meanBytes:    s.plan.Workload.Size.Mean(),
+		nextOffsets:  make([]int64, queues),
+		minLags:      make([]int64, queues),
+		getScheduled: make([]bool, queues),
+		ready:        ring{items: make([]int, queues)},
 	}
 }
 
@@ -78,11 +78,11 @@ func (s *Session) startGroups() {
 	for i, spec := range s.plan.Workload.Groups {
 		g := newGroup(s, spec)
 		g.number = int64(i)
-		g.awaited = make([]int64, len(g.next))
-		for queue := range g.next {
-			g.next[queue] = s.ledger.queues[queue].visible
-			if g.polls() {
-				g.claim(queue)
+		g.awaitedOffsets = make([]int64, len(g.nextOffsets))
+		for queue := range g.nextOffsets {
+			g.nextOffsets[queue] = s.ledger.queues[queue].visible
+			if g.longPolls() {
+				g.scheduleGet(queue)
 			}
 		}
 		s.groups = append(s.groups, g)
@@ -93,149 +93,160 @@ func (s *Session) startGroups() {
 func newCheckingGroup(s *Session) *group {
 	g := newGroup(s, workload.Group{Name: "check", Topics: s.plan.Workload.Topics, Lag: workload.Lag{Oldest: true}})
 	g.checking = true
-	for queue := range g.next {
-		g.claim(queue)
+	for queue := range g.nextOffsets {
+		g.scheduleGet(queue)
 	}
 	return g
 }
 
 func (g *group) tailing() bool { return g.Lag.IsZero() }
 
-// polls reports whether the group always has a get in flight for each queue.
-func (g *group) polls() bool { return g.isBroker && g.tailing() }
+// longPolls reports whether the group uses long polling, which keeps a get in flight for each
+// queue.
+func (g *group) longPolls() bool { return g.isBroker && g.tailing() }
 
 // subscribesTo reports whether the queue belongs to one of the group's topics.
-func (g *group) subscribesTo(queue int) bool { return queue < len(g.next) }
+func (g *group) subscribesTo(queue int) bool { return queue < len(g.nextOffsets) }
 
-// await tells a group that polls where a message has been acknowledged. The end of the queue would
-// not do, because a broker does not answer for messages that the filter rejects.
-func (g *group) await(queue int, offset int64, sequence uint64) {
-	if !g.polls() || !g.subscribesTo(queue) {
+// expectMessage records that a long-polling group must read a newly acknowledged message before the
+// session is idle. It ignores messages that the group's filter rejects, because a broker does not
+// answer a long poll for them.
+func (g *group) expectMessage(queue int, offset int64, sequence uint64) {
+	if !g.longPolls() || !g.subscribesTo(queue) {
 		return
 	}
-	covered := offset < max(g.next[queue], g.awaited[queue])
-	if covered || !g.accepts(sequence) {
+	alreadyReadOrAwaited := offset < max(g.nextOffsets[queue], g.awaitedOffsets[queue])
+	if alreadyReadOrAwaited || !g.accepts(sequence) {
 		return
 	}
-	if g.awaited[queue] <= g.next[queue] {
+	wasCaughtUp := g.awaitedOffsets[queue] <= g.nextOffsets[queue]
+	if wasCaughtUp {
 		g.awaitedQueues++
 	}
-	g.awaited[queue] = offset + 1
+	g.awaitedOffsets[queue] = offset + 1
 }
 
 // begin starts a step.
 func (g *group) begin(load result.Load, start time.Duration) {
 	g.load = load
 	g.start = start
-	g.bytes = 0
+	g.receivedBytes = 0
 }
 
-// wake tells the group that a message has arrived.
+// wake schedules a get for a queue in which a message has arrived, if the group tails that queue
+// and has not scheduled one already.
 func (g *group) wake(queue int) {
 	if !g.tailing() || !g.subscribesTo(queue) {
 		return
 	}
-	hasUnread := g.next[queue] < g.ledger.queues[queue].visible
-	if hasUnread && !g.claimed[queue] {
-		g.claim(queue)
+	hasUnread := g.nextOffsets[queue] < g.ledger.queues[queue].visible
+	if hasUnread && !g.getScheduled[queue] {
+		g.scheduleGet(queue)
 	}
 }
 
-// claim makes a queue ready for a get.
-func (g *group) claim(queue int) {
-	g.claimed[queue] = true
+// scheduleGet adds a queue to the list of queues that are ready for a get.
+func (g *group) scheduleGet(queue int) {
+	g.getScheduled[queue] = true
 	g.ready.push(queue)
 }
 
-// act sends the gets that are due.
+// act sends the gets that are due, and returns the next due time. A tailing group reads its ready
+// queues at once. A lagging group paces its gets to the step's catch-up rate.
 func (g *group) act(now time.Duration) (next time.Duration) {
-	if g.polls() {
-		g.fetch(len(g.next))
+	if g.longPolls() {
+		g.sendGets(len(g.nextOffsets))
 		return never
 	}
 	if g.tailing() {
-		g.fetch(maxTailGets)
+		g.sendGets(maxTailGets)
 		return never
 	}
 	if g.load.CatchUpOffered == 0 {
 		return never
 	}
 	if g.ready.len() == 0 && g.inFlight == 0 {
-		g.fallBehind()
+		g.rewindToLag()
 	}
 	for g.inFlight < maxLagGets && g.ready.len() > 0 {
-		requestedBytes := float64(g.bytes + int64(g.inFlight)*g.lastBytes)
+		// Assume that each get in flight returns as many bytes as the last reply.
+		requestedBytes := float64(g.receivedBytes + int64(g.inFlight)*g.lastReplyBytes)
 		due := g.start + time.Duration(requestedBytes/g.load.CatchUpOffered*float64(time.Second))
 		if due > now {
 			return due
 		}
-		g.fetch(g.inFlight + 1)
+		g.sendGets(g.inFlight + 1) // one more get
 	}
 	return never
 }
 
-// fallBehind moves a lagging group back to its lag. Traffic is spread evenly over the log, so a
-// share of the log is the same share of each queue.
-func (g *group) fallBehind() {
-	share := 1.0
+// rewindToLag moves a lagging group back in every queue, so that it has its configured lag again.
+// Traffic is spread evenly over the log, so a share of the log is the same share of each queue.
+func (g *group) rewindToLag() {
+	lagShare := 1.0
 	if !g.Lag.Oldest {
 		lagMessages := time.Duration(g.Lag.Time).Seconds() * g.load.Offered
 		lagBytes := float64(g.Lag.Bytes) + lagMessages*g.plan.Workload.RecordBytes()
-		share = min(lagBytes/float64(g.retention.logEnd-g.retention.deletable), 1)
+		retainedBytes := float64(g.retention.logEnd - g.retention.deletableBelow)
+		lagShare = min(lagBytes/retainedBytes, 1)
 	}
-	for queue := range g.next {
-		q := g.retained(queue)
-		lag := int64(math.Ceil(share * float64(q.visible-q.first)))
-		g.next[queue] = q.visible - lag
-		g.unread[queue] = lag / 3
+	for queue := range g.nextOffsets {
+		q := g.retainedQueue(queue)
+		lag := int64(math.Ceil(lagShare * float64(q.visible-q.first)))
+		g.nextOffsets[queue] = q.visible - lag
+		g.minLags[queue] = lag / 3
 		if lag > 0 {
-			g.claim(queue)
+			g.scheduleGet(queue)
 		}
 	}
 }
 
-// fetch sends gets until the given number is in flight, or no queue is ready.
-func (g *group) fetch(limit int) {
-	for g.inFlight < limit && g.expected < maxTailBytes && g.ready.len() > 0 {
+// sendGets sends gets for the ready queues, until maxInFlight gets are in flight or their expected
+// replies reach maxTailBytes.
+func (g *group) sendGets(maxInFlight int) {
+	for g.inFlight < maxInFlight && g.expectedReplyBytes < maxTailBytes && g.ready.len() > 0 {
 		g.sendGet(g.ready.pop())
 	}
 }
 
-// sendGet asks for the next messages of a queue.
+// sendGet asks for the next messages of a queue. A lagging group first skips deleted messages. A
+// tailing group estimates the size of the reply, except for a long poll, whose size is unknown.
 func (g *group) sendGet(queue int) {
 	get := target.Frame{Op: target.OpGet, Count: getMessages, Position: g.number, Payload: g.filter}
 	replyBytes := 0
 	if !g.tailing() {
 		get.Flags = target.Old
-		g.next[queue] = max(g.next[queue], g.oldestToRead(queue))
-	} else if !g.polls() {
-		messages := min(g.ledger.queues[queue].visible-g.next[queue], getMessages)
+		g.nextOffsets[queue] = max(g.nextOffsets[queue], g.oldestToRead(queue))
+	} else if !g.longPolls() {
+		messages := min(g.ledger.queues[queue].visible-g.nextOffsets[queue], getMessages)
 		replyBytes = min(int(float64(messages)*g.meanBytes), getBytes)
 	}
-	get.Offset = g.next[queue]
+	get.Offset = g.nextOffsets[queue]
 	g.send(&get, request{queue: queue, offset: get.Offset, group: g, bytes: replyBytes})
-	g.expected += replyBytes
+	g.expectedReplyBytes += replyBytes
 	g.inFlight++
 }
 
-// oldestToRead returns the lowest offset that a lagging group asks for. It leaves out the very
-// first record of the log. If that is deleted during the get, RocketMQ returns the first record of
-// the oldest remaining file in its place.
+// oldestToRead returns the lowest offset that a lagging group asks for. Only the checking group
+// reads the record at log position 0: if that record is deleted during the get, RocketMQ returns
+// the first record of the oldest remaining file in its place.
 func (g *group) oldestToRead(queue int) int64 {
-	q := g.retained(queue)
-	startsLog := q.at(q.first).position == 1 // stored plus one
+	q := g.retainedQueue(queue)
+	startsLog := q.at(q.first).positionPlus1 == 1
 	if startsLog && !g.checking {
 		return q.first + 1
 	}
 	return q.first
 }
 
-// answered handles the reply to a get. A get that fails or makes no progress is repeated.
-func (g *group) answered(r *request, reply *target.Frame, now time.Duration) error {
+// handleReply verifies the reply to a get, advances the group, and schedules another get if the
+// queue has more to read. The checking group reads until a successful get makes no progress, and
+// records that offset as the end of the queue.
+func (g *group) handleReply(r *request, reply *target.Frame, now time.Duration) error {
 	g.inFlight--
-	g.expected -= r.bytes
+	g.expectedReplyBytes -= r.bytes
 	if reply.Failed() {
-		g.refusal = string(reply.Payload)
+		g.lastRefusal = string(reply.Payload)
 	} else if err := g.check(r, reply, now); err != nil {
 		return fmt.Errorf("group %s: %w (a get at offset %d returned %d messages and the next offset %d)",
 			g.Name, err, r.offset, reply.Count, reply.Offset)
@@ -243,11 +254,11 @@ func (g *group) answered(r *request, reply *target.Frame, now time.Duration) err
 	advanced := !reply.Failed() && reply.Offset > r.offset
 	if advanced {
 		g.advance(r.queue, r.offset, reply.Offset)
-		g.moved = now
+		g.lastProgressAt = now
 	}
 
 	q := &g.ledger.queues[r.queue]
-	readAgain := g.polls() || g.next[r.queue] < q.visible-g.unread[r.queue]
+	readAgain := g.longPolls() || g.nextOffsets[r.queue] < q.visible-g.minLags[r.queue]
 	if g.checking {
 		readAgain = advanced || reply.Failed()
 		if !readAgain { // after a restart, no event says where the queue ends
@@ -255,7 +266,7 @@ func (g *group) answered(r *request, reply *target.Frame, now time.Duration) err
 			q.visible = reply.Offset
 		}
 	}
-	g.claimed[r.queue] = readAgain
+	g.getScheduled[r.queue] = readAgain
 	if readAgain {
 		g.ready.push(r.queue)
 	}
@@ -264,41 +275,43 @@ func (g *group) answered(r *request, reply *target.Frame, now time.Duration) err
 
 // advance notes that the group has read a range of offsets of a queue.
 func (g *group) advance(queue int, from, to int64) {
-	if g.polls() && from < g.awaited[queue] && g.awaited[queue] <= to {
+	reachedAwaitedOffset := g.longPolls() && from < g.awaitedOffsets[queue] && g.awaitedOffsets[queue] <= to
+	if reachedAwaitedOffset {
 		g.awaitedQueues--
 	}
 	q := &g.ledger.queues[queue]
 	q.read = max(q.read, to)
-	g.next[queue] = to
+	g.nextOffsets[queue] = to
 }
 
-// check verifies the records of a reply, and that the store had a reason to leave out the others.
+// check verifies and consumes the records in the reply to a get. Every offset that the reply skips
+// must belong to a message that was deleted or filtered out.
 func (g *group) check(r *request, reply *target.Frame, now time.Duration) error {
 	if err := g.checkOffset(r.queue, reply.Offset); err != nil {
 		return err
 	}
-	offset := r.offset
-	bytesBefore := g.bytes
+	nextOffset := r.offset
+	bytesBefore := g.receivedBytes
 	for payload := reply.Payload; len(payload) > 0; {
 		record, rest, err := target.CutRecord(payload)
 		if err != nil {
 			return err
 		}
-		if record.Offset < offset || record.Offset >= reply.Offset {
+		if record.Offset < nextOffset || record.Offset >= reply.Offset {
 			return fmt.Errorf("%w: queue %s: got offset %d, want one from %d to %d",
-				errWrong, g.queueName(r.queue), record.Offset, offset, reply.Offset-1)
+				errWrong, g.queueName(r.queue), record.Offset, nextOffset, reply.Offset-1)
 		}
-		if err := g.checkSkipped(r.queue, offset, record.Offset); err != nil {
+		if err := g.checkSkipped(r.queue, nextOffset, record.Offset); err != nil {
 			return err
 		}
 		if err := g.consume(r.queue, record, now); err != nil {
 			return err
 		}
-		offset = record.Offset + 1
+		nextOffset = record.Offset + 1
 		payload = rest
 	}
-	g.lastBytes = g.bytes - bytesBefore
-	return g.checkSkipped(r.queue, offset, reply.Offset)
+	g.lastReplyBytes = g.receivedBytes - bytesBefore
+	return g.checkSkipped(r.queue, nextOffset, reply.Offset)
 }
 
 // consume checks a record against the ledger, counts it and records its end-to-end latency.
@@ -311,14 +324,14 @@ func (g *group) consume(queue int, record target.Record, now time.Duration) erro
 		return fmt.Errorf("%w: offset %d of queue %s: message %d was sent to another queue or does not match the filter",
 			errWrong, record.Offset, g.queueName(queue), sequence)
 	}
-	if err := g.place(queue, record.Offset, entry{sequence: sequence + 1}); err != nil {
+	if err := g.recordEntry(queue, record.Offset, entry{sequencePlus1: sequence + 1}); err != nil {
 		return err
 	}
 	if g.tailing() && !g.messages.Delayed(sequence) {
 		g.recorder.record(endToEnd, now-due)
 	}
 	g.received++
-	g.bytes += int64(len(record.Body))
+	g.receivedBytes += int64(len(record.Body))
 	return nil
 }
 
@@ -333,14 +346,14 @@ func (g *group) checkSkipped(queue int, from, to int64) error {
 	if from >= to {
 		return nil
 	}
-	q := g.retained(queue)
+	q := g.retainedQueue(queue)
 	for offset := max(from, q.first); offset < to; offset++ {
 		e := q.at(offset)
-		deleted := e.position > 0 && e.position <= g.retention.deletable
-		mayBeFiltered := g.Tags > 0 && (e.sequence == 0 || !g.accepts(e.sequence-1))
+		deleted := e.positionPlus1 > 0 && e.positionPlus1 <= g.retention.deletableBelow
+		mayBeFiltered := g.Tags > 0 && (e.sequencePlus1 == 0 || !g.accepts(e.sequencePlus1-1))
 		if !deleted && !mayBeFiltered {
 			return fmt.Errorf("%w: the message at offset %d of queue %s is missing; its position is %d, and deletions end at %d",
-				errWrong, offset, g.queueName(queue), e.position-1, g.retention.deletable)
+				errWrong, offset, g.queueName(queue), e.positionPlus1-1, g.retention.deletableBelow)
 		}
 	}
 	return nil

@@ -14,7 +14,8 @@ import (
 	"commitlab/bench/target"
 )
 
-// launch starts the store's process and waits until the store is open.
+// launch starts the store's process and waits until the store is open. If the store is a broker,
+// launch connects to it. For a broker that is already running, it only connects.
 func (s *Session) launch(ctx context.Context) error {
 	if address := s.plan.Program.Address; address != "" {
 		return s.connect(ctx, address)
@@ -31,12 +32,12 @@ func (s *Session) launch(ctx context.Context) error {
 	if err := s.loop(ctx, untilAnswered); err != nil {
 		return fmt.Errorf("open the store: %w", err)
 	}
-	if s.address != "" {
-		if err := s.connect(ctx, s.address); err != nil {
+	if s.brokerAddress != "" {
+		if err := s.connect(ctx, s.brokerAddress); err != nil {
 			return err
 		}
 	}
-	return s.grantOwnMemory()
+	return s.addAnonMemoryToLimit()
 }
 
 // setup returns the content of the request to open the store.
@@ -80,37 +81,44 @@ func (s *Session) startProcess() (err error) {
 	return nil
 }
 
-// opened handles the reply to the request to open the store.
-func (s *Session) opened(reply *target.Frame) error {
+// handleOpenReply handles the reply to OpOpen. It records the store's description and capabilities.
+func (s *Session) handleOpenReply(reply *target.Frame) error {
 	if reply.Failed() {
 		return errors.New(string(reply.Payload))
 	}
-	var o target.Opened
-	if err := json.Unmarshal(reply.Payload, &o); err != nil {
+	var info target.Opened
+	if err := json.Unmarshal(reply.Payload, &info); err != nil {
 		return fmt.Errorf("%w: want a JSON object, got %.80q", target.ErrProtocol, reply.Payload)
 	}
-	s.run.Store = result.Store{Name: o.Store, Durability: o.Durability, Settings: o.Settings, ReportsBacklog: o.Backlog}
-	s.address = o.Address
-	s.hasStatus = o.Status
-	for _, name := range o.Unsupported {
+	s.run.Store = result.Store{
+		Name:           info.Store,
+		Durability:     info.Durability,
+		Settings:       info.Settings,
+		ReportsBacklog: info.Backlog,
+	}
+	s.brokerAddress = info.Address
+	s.hasStatus = info.Status
+	for _, name := range info.Unsupported {
 		if !slices.Contains(result.OptionalOperations, result.Metric(name)) {
 			return fmt.Errorf("%w: got %q as unsupported, want one of %v",
 				target.ErrProtocol, name, result.OptionalOperations)
 		}
-		s.leaveOut(result.Metric(name))
+		s.markUnsupported(result.Metric(name))
 	}
 	return nil
 }
 
-// leaveOut records that the store does not have an operation, so that it is never asked for it.
-func (s *Session) leaveOut(operation result.Metric) {
+// markUnsupported records that the store does not support an operation, which the generator then
+// omits.
+func (s *Session) markUnsupported(operation result.Metric) {
 	s.run.Store.Unsupported = result.AppendNew(s.run.Store.Unsupported, operation)
 	if operation == result.Lookup {
 		s.plan.Workload.Lookups = 0
 	}
 }
 
-// askStatus asks the store what is not in effect, if it can say that, and waits for the answer.
+// askStatus asks the store which of its techniques are not in effect, and waits for the reply. It
+// does nothing if the store does not support OpStatus.
 func (s *Session) askStatus(ctx context.Context) error {
 	if !s.hasStatus {
 		return nil
@@ -120,31 +128,31 @@ func (s *Session) askStatus(ctx context.Context) error {
 	return s.loop(ctx, func(time.Duration) (time.Duration, bool) { return never, !s.awaitsStatus })
 }
 
-// gotStatus handles the reply to askStatus.
-func (s *Session) gotStatus(reply *target.Frame) error {
-	var missing []result.Shortfall
+// handleStatusReply handles the reply to OpStatus. It adds each new shortfall to the run.
+func (s *Session) handleStatusReply(reply *target.Frame) error {
+	var shortfalls []result.Shortfall
 	s.awaitsStatus = false
-	if reply.Failed() || json.Unmarshal(reply.Payload, &missing) != nil {
+	if reply.Failed() || json.Unmarshal(reply.Payload, &shortfalls) != nil {
 		return fmt.Errorf("%w: want a JSON list as the status, got %.80q", target.ErrProtocol, reply.Payload)
 	}
-	for _, m := range missing {
-		if !s.run.RanWithout(m.What) {
-			s.run.NotInEffect = append(s.run.NotInEffect, m)
+	for _, shortfall := range shortfalls {
+		if !s.run.RanWithout(shortfall.What) {
+			s.run.NotInEffect = append(s.run.NotInEffect, shortfall)
 		}
 	}
 	return nil
 }
 
-// grantOwnMemory raises the memory limit by what the process itself uses now, if its program asks
-// for that.
-func (s *Session) grantOwnMemory() error {
+// addAnonMemoryToLimit sets the cgroup's limit to the plan's limit plus the store's current
+// anonymous memory, such as a JVM's heap. It applies only to programs that set StartupBytes.
+func (s *Session) addAnonMemoryToLimit() error {
 	if s.cgroup == nil || s.plan.Program.StartupBytes == 0 {
 		return nil
 	}
-	own, err := s.cgroup.AnonBytes()
+	anonBytes, err := s.cgroup.AnonBytes()
 	if err != nil {
 		return err
 	}
-	s.run.MemoryLimitBytes = s.plan.MemoryLimit + own
+	s.run.MemoryLimitBytes = s.plan.MemoryLimit + anonBytes
 	return s.cgroup.SetLimit(s.run.MemoryLimitBytes)
 }

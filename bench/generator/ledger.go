@@ -37,8 +37,8 @@ const chunkEntries = int64(len(chunk{}))
 
 // An entry identifies a message. Its fields are stored plus one, so that zero means unknown.
 type entry struct {
-	sequence uint64
-	position int64 // in the log; unknown until the put is acknowledged
+	sequencePlus1 uint64
+	positionPlus1 int64 // in the log; unknown until the put is acknowledged
 }
 
 type waitingPut struct {
@@ -59,9 +59,9 @@ func (q *queue) at(offset int64) entry {
 	return q.chunks[i][offset%chunkEntries]
 }
 
-// place records that a message is at an offset. A consumer may see a message before its put is
-// acknowledged, so either of them may come first, and the other must agree.
-func (s *Session) place(queue int, offset int64, e entry) error {
+// recordEntry records in the ledger which message is at an offset. Both the reply to the put and
+// the replies to gets report this, in any order. It is an error if they report different messages.
+func (s *Session) recordEntry(queue int, offset int64, e entry) error {
 	q := &s.ledger.queues[queue]
 	if err := s.checkOffset(queue, offset); err != nil {
 		return err
@@ -73,17 +73,17 @@ func (s *Session) place(queue int, offset int64, e entry) error {
 	for int64(len(q.chunks)) <= i {
 		q.chunks = append(q.chunks, new(chunk))
 	}
-	known := &q.chunks[i][offset%chunkEntries]
-	if known.sequence != 0 && known.sequence != e.sequence {
+	recorded := &q.chunks[i][offset%chunkEntries]
+	if recorded.sequencePlus1 != 0 && recorded.sequencePlus1 != e.sequencePlus1 {
 		return fmt.Errorf("%w: offset %d of queue %s has message %d, but had message %d before",
-			errWrong, offset, s.queueName(queue), e.sequence-1, known.sequence-1)
+			errWrong, offset, s.queueName(queue), e.sequencePlus1-1, recorded.sequencePlus1-1)
 	}
-	known.sequence = e.sequence
-	known.position = max(e.position, known.position)
+	recorded.sequencePlus1 = e.sequencePlus1
+	recorded.positionPlus1 = max(e.positionPlus1, recorded.positionPlus1)
 	return nil
 }
 
-// checkOffset returns an error if no queue can have reached an offset.
+// checkOffset returns an error if an offset is negative or exceeds the number of messages sent.
 func (s *Session) checkOffset(queue int, offset int64) error {
 	if offset < 0 || offset > int64(s.producer.sequence) {
 		return fmt.Errorf("%w: queue %s has the offset %d, but only %d messages were sent",
@@ -92,32 +92,35 @@ func (s *Session) checkOffset(queue int, offset int64) error {
 	return nil
 }
 
-// retained returns a queue after forgetting the messages that the store has been asked to delete.
-func (s *Session) retained(queue int) *queue {
+// retainedQueue returns the ledger of a queue. It first drops the entries of the messages that the
+// store has been asked to delete.
+func (s *Session) retainedQueue(queue int) *queue {
 	q := &s.ledger.queues[queue]
-	q.forgetBefore(s.retention.deletable)
+	q.forgetBefore(s.retention.deletableBelow)
 	return q
 }
 
-// forgetBefore forgets the visible messages before a position in the log. One file can hold
-// millions, and visiting each would delay the load.
+// forgetBefore drops the entries of the visible messages before the log position limit. It uses a
+// binary search, because one file can hold millions of messages and a scan would delay the load.
 func (q *queue) forgetBefore(limit int64) {
-	for limit > 0 && q.first < q.visible && q.at(q.first).position <= limit {
+	for limit > 0 && q.first < q.visible && q.at(q.first).positionPlus1 <= limit {
 		// An unknown position can only end the search too early, and the loop then continues.
-		next := q.first + 1
-		next += int64(sort.Search(int(q.visible-next), func(i int) bool {
-			position := q.at(next + int64(i)).position
-			return position == 0 || position > limit
-		}))
-		passed := min(q.chunkIndex(next), int64(len(q.chunks)))
-		clear(q.chunks[:passed])
-		q.chunks = q.chunks[passed:]
-		q.first = next
+		from := q.first + 1
+		keptIndex := sort.Search(int(q.visible-from), func(i int) bool {
+			e := q.at(from + int64(i))
+			return e.positionPlus1 == 0 || e.positionPlus1 > limit
+		})
+		firstKept := from + int64(keptIndex)
+		droppedChunks := min(q.chunkIndex(firstKept), int64(len(q.chunks)))
+		clear(q.chunks[:droppedChunks])
+		q.chunks = q.chunks[droppedChunks:]
+		q.first = firstKept
 	}
 }
 
-// arrived handles the event that messages can be read.
-func (s *Session) arrived(event *target.Frame, now time.Duration) error {
+// handleArrived handles the event that a queue can be read up to event.Offset. It updates the
+// ledger, records the dispatch latencies and wakes the groups.
+func (s *Session) handleArrived(event *target.Frame, now time.Duration) error {
 	if int(event.Queue) >= len(s.ledger.queues) {
 		return fmt.Errorf("%w: a message arrived in queue %d, but there are only %d",
 			target.ErrProtocol, event.Queue, len(s.ledger.queues))
@@ -129,7 +132,7 @@ func (s *Session) arrived(event *target.Frame, now time.Duration) error {
 	if event.Offset <= q.visible {
 		return nil
 	}
-	s.moved = now
+	s.lastProgressAt = now
 	s.ledger.visible += event.Offset - q.visible
 	q.visible = event.Offset
 	q.arrivedNs = event.TimeNs
@@ -143,21 +146,21 @@ func (s *Session) arrived(event *target.Frame, now time.Duration) error {
 // recordDispatched removes the waiting puts that are now visible, and records their dispatch
 // latency.
 func (s *Session) recordDispatched(q *queue) {
-	n := 0
-	for n < len(q.waiting) && q.waiting[n].end <= q.visible {
-		s.recorder.record(dispatch, time.Duration(q.arrivedNs-q.waiting[n].returnedNs))
-		n++
+	dispatchedPuts := 0
+	for dispatchedPuts < len(q.waiting) && q.waiting[dispatchedPuts].end <= q.visible {
+		s.recorder.record(dispatch, time.Duration(q.arrivedNs-q.waiting[dispatchedPuts].returnedNs))
+		dispatchedPuts++
 	}
-	s.ledger.undispatched -= n
-	if n == len(q.waiting) {
+	s.ledger.undispatched -= dispatchedPuts
+	if dispatchedPuts == len(q.waiting) {
 		q.waiting = q.waiting[:0] // keeps the capacity
 	} else {
-		q.waiting = q.waiting[n:]
+		q.waiting = q.waiting[dispatchedPuts:]
 	}
 }
 
-// wait adds a put to those that wait for dispatch, which are sorted by offset.
-func (q *queue) wait(p waitingPut) {
+// addWaiting inserts a put into q.waiting, which is sorted by offset.
+func (q *queue) addWaiting(p waitingPut) {
 	q.waiting = append(q.waiting, p)
 	for i := len(q.waiting) - 1; i > 0 && q.waiting[i-1].end > p.end; i-- {
 		q.waiting[i-1], q.waiting[i] = p, q.waiting[i-1]

@@ -13,9 +13,9 @@ func TestQueue_ForgetsExactlyTheDeletedMessages(t *testing.T) {
 				q.chunks = append(q.chunks, new(chunk))
 			}
 			e := &q.chunks[offset/chunkEntries][offset%chunkEntries]
-			e.sequence = uint64(offset + 1)
+			e.sequencePlus1 = uint64(offset + 1)
 			if acknowledged(offset) {
-				e.position = offset + 1
+				e.positionPlus1 = offset + 1
 			}
 		}
 		want := min(limit, visible)
@@ -23,7 +23,7 @@ func TestQueue_ForgetsExactlyTheDeletedMessages(t *testing.T) {
 			want++
 		}
 		q.forgetBefore(limit)
-		if q.first != want || q.at(want).sequence != uint64(want+1) {
+		if q.first != want || q.at(want).sequencePlus1 != uint64(want+1) {
 			t.Fatalf("limit %d: the first offset is %d with %+v, want %d", limit, q.first, q.at(q.first), want)
 		}
 	}
@@ -31,7 +31,7 @@ func TestQueue_ForgetsExactlyTheDeletedMessages(t *testing.T) {
 
 func TestGroup_OnlyACheckReadsTheFirstRecordOfTheLog(t *testing.T) {
 	s := new(Session)
-	s.ledger.queues = []queue{{chunks: []*chunk{{{position: 1}}}}, {chunks: []*chunk{{{position: 500}}}}}
+	s.ledger.queues = []queue{{chunks: []*chunk{{{positionPlus1: 1}}}}, {chunks: []*chunk{{{positionPlus1: 500}}}}}
 	lagging, checking := &group{Session: s}, &group{Session: s, checking: true}
 	got := [...]int64{lagging.oldestToRead(0), lagging.oldestToRead(1), checking.oldestToRead(0)}
 	if want := [...]int64{1, 0, 0}; got != want {

@@ -21,13 +21,13 @@ type lookups struct {
 // maxLookups bounds the queries in flight.
 const maxLookups = 256
 
-// act sends the queries that are due, as far as there is room.
+// act sends the queries that are due, up to maxLookups in flight, and returns the next due time.
 func (l *lookups) act(now time.Duration) (next time.Duration) {
 	for ; l.schedule.due() <= now; l.schedule.next++ {
 		if l.inFlight == maxLookups {
 			return never
 		}
-		r, ok := l.choose()
+		r, ok := l.chooseMessage()
 		if !ok {
 			return now + time.Millisecond
 		}
@@ -39,19 +39,21 @@ func (l *lookups) act(now time.Duration) (next time.Duration) {
 	return l.schedule.due()
 }
 
-// choose picks an acknowledged, visible message. It may fail if there are only a few.
-func (l *lookups) choose() (r request, ok bool) {
+// chooseMessage returns a request for a random message that is acknowledged and visible. It may
+// fail if there are only a few such messages.
+func (l *lookups) chooseMessage() (r request, ok bool) {
 	const tries = 100
 	for range tries {
-		r.queue = l.messages.Queue(l.rng.Uint64()) // as often as the queue gets a message
-		q := l.retained(r.queue)
+		r.queue = l.messages.Queue(l.rng.Uint64()) // weighted by the queues' traffic
+		q := l.retainedQueue(r.queue)
 		if q.first >= q.visible {
 			continue
 		}
 		r.offset = q.first + l.rng.Int64N(q.visible-q.first)
-		if e := q.at(r.offset); e.position > 0 {
-			r.sequence = e.sequence - 1
-			// A broker indexes a message after its queue has it, and before it dispatches the next.
+		if e := q.at(r.offset); e.positionPlus1 > 0 {
+			r.sequence = e.sequencePlus1 - 1
+			// A broker makes a message visible before indexing it. The message is certain to be in
+			// the index only once the next message has been read.
 			r.indexed = !l.isBroker || r.offset+1 < q.read
 			return r, true
 		}
@@ -59,12 +61,13 @@ func (l *lookups) choose() (r request, ok bool) {
 	return r, false
 }
 
-// answered handles the reply to a query.
-func (l *lookups) answered(r *request, reply *target.Frame, now time.Duration) error {
+// handleReply records the latency of a query and verifies its reply. The message may be missing
+// only if it was not yet certain to be indexed, or has been deleted since the query was sent.
+func (l *lookups) handleReply(r *request, reply *target.Frame, now time.Duration) error {
 	l.inFlight--
-	l.moved = now
+	l.lastProgressAt = now
 	l.recorder.record(lookupResponse, now-r.due)
-	if l.retention.deletedSince(r.due) {
+	if l.retention.wasDeletingSince(r.due) {
 		l.recorder.record(lookupDeleting, now-r.due)
 	}
 	if !l.isBroker {
@@ -73,7 +76,7 @@ func (l *lookups) answered(r *request, reply *target.Frame, now time.Duration) e
 	if !r.indexed && len(reply.Payload) == 0 {
 		return nil
 	}
-	deletedMeanwhile := r.offset < l.retained(r.queue).first
+	deletedMeanwhile := r.offset < l.retainedQueue(r.queue).first
 	notFound := len(reply.Payload) == 0 || reply.Failed()
 	if deletedMeanwhile && notFound {
 		return nil

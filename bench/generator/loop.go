@@ -17,12 +17,12 @@ const maxWait = 50 * time.Millisecond
 
 func (s *Session) now() time.Duration { return time.Since(s.origin) }
 
-// loop alternates between calling act and handling the store's frames, until act is done. The
-// function act sends the requests that are due, and returns when it wants to be called at the
-// latest.
+// loop alternates between calling act and handling the store's frames, until act reports done. The
+// callback sends the requests that are due, and returns the next due time. The loop fails if the
+// store has work but makes no progress for the plan's timeout.
 func (s *Session) loop(ctx context.Context, act func(now time.Duration) (next time.Duration, done bool)) error {
 	receive := s.receive
-	s.moved = s.now()
+	s.lastProgressAt = s.now()
 	for ctx.Err() == nil {
 		now := s.now()
 		s.recorder.advance(now)
@@ -32,9 +32,9 @@ func (s *Session) loop(ctx context.Context, act func(now time.Duration) (next ti
 			return nil
 		}
 		if s.idle() && !s.retention.deleting() {
-			s.moved = now
-		} else if now-s.moved > s.plan.Timeout {
-			return s.hung()
+			s.lastProgressAt = now
+		} else if now-s.lastProgressAt > s.plan.Timeout {
+			return s.hungError()
 		}
 		if err := s.store.Exchange(min(next-s.now(), maxWait), receive); err != nil {
 			return err
@@ -49,7 +49,7 @@ func (s *Session) loop(ctx context.Context, act func(now time.Duration) (next ti
 func (s *Session) idle() bool {
 	inFlight := s.requests.inFlight
 	for _, g := range s.groups {
-		if g.polls() {
+		if g.longPolls() {
 			inFlight -= g.inFlight
 		}
 		hasUnread := g.ready.len() > 0 || g.awaitedQueues > 0
@@ -60,12 +60,12 @@ func (s *Session) idle() bool {
 	return inFlight == 0 && s.ledger.undispatched == 0
 }
 
-// hung returns the error for a store that has made no progress within the timeout.
-func (s *Session) hung() error {
+// hungError returns the error for a store that has made no progress within the timeout.
+func (s *Session) hungError() error {
 	err := fmt.Errorf("%w: no progress for %v, with %d requests unanswered and %d appends not dispatched",
 		errHung, s.plan.Timeout, s.requests.inFlight, s.ledger.undispatched)
-	if s.refusal != "" {
-		err = fmt.Errorf("%w; its last error was: %s", err, s.refusal)
+	if s.lastRefusal != "" {
+		err = fmt.Errorf("%w; its last error was: %s", err, s.lastRefusal)
 	}
 	return err
 }
@@ -105,11 +105,11 @@ func (t *requests) newID() uint32 {
 // send gives a frame an ID and sends it.
 func (s *Session) send(f *target.Frame, r request) {
 	f.ID = s.requests.newID()
-	s.resend(f, r)
+	s.sendWithID(f, r)
 }
 
-// resend sends a frame with an ID that has not been freed.
-func (s *Session) resend(f *target.Frame, r request) {
+// sendWithID sends a frame under the ID that it already has, and records the request as in flight.
+func (s *Session) sendWithID(f *target.Frame, r request) {
 	r.op = f.Op
 	f.Queue = uint32(r.queue)
 	s.requests.byID[f.ID] = r
@@ -122,9 +122,9 @@ func (s *Session) receive(f *target.Frame, at time.Time) error {
 	now := at.Sub(s.origin)
 	switch f.Op {
 	case target.OpArrived:
-		return s.arrived(f, now)
+		return s.handleArrived(f, now)
 	case target.OpDestroyed:
-		s.retention.destroyed(f, now)
+		s.retention.handleDestroyed(f, now)
 		return nil
 	}
 	return s.receiveReply(f, now)
@@ -132,42 +132,42 @@ func (s *Session) receive(f *target.Frame, at time.Time) error {
 
 // receiveReply finds the request that a frame answers, and passes both to the actor that sent it.
 func (s *Session) receiveReply(f *target.Frame, now time.Duration) error {
-	t := &s.requests
-	if int(f.ID) >= len(t.byID) || t.byID[f.ID].op != f.Op {
+	table := &s.requests
+	if int(f.ID) >= len(table.byID) || table.byID[f.ID].op != f.Op {
 		return fmt.Errorf("%w: got a reply to %v with ID %d, but no such request is unanswered",
 			target.ErrProtocol, f.Op, f.ID)
 	}
-	r := t.byID[f.ID]
-	t.byID[f.ID] = request{}
-	t.inFlight--
-	if f.Op == target.OpHold { // the release uses the same ID
-		s.retention.held(f, now)
+	r := table.byID[f.ID]
+	table.byID[f.ID] = request{}
+	table.inFlight--
+	if f.Op == target.OpHold { // do not free the ID, because the release needs it
+		s.retention.handleHoldReply(f, now)
 		return nil
 	}
-	t.free = append(t.free, f.ID)
+	table.free = append(table.free, f.ID)
 	switch f.Op {
 	case target.OpOpen:
-		return s.opened(f)
+		return s.handleOpenReply(f)
 	case target.OpPut:
-		return s.producer.answered(&r, f, now)
+		return s.producer.handleReply(&r, f, now)
 	case target.OpGet:
 		if s.isBroker {
-			if err := s.sawReadable(r.queue, f.Offset, now); err != nil {
+			if err := s.markVisible(r.queue, f.Offset, now); err != nil {
 				return err
 			}
 			if r.group == nil { // sent by findDelayed
 				return nil
 			}
 		}
-		return r.group.answered(&r, f, now)
+		return r.group.handleReply(&r, f, now)
 	case target.OpQuery:
-		return s.lookups.answered(&r, f, now)
+		return s.lookups.handleReply(&r, f, now)
 	case target.OpStatus:
-		return s.gotStatus(f)
+		return s.handleStatusReply(f)
 	case target.OpBacklog:
-		return s.backlog.answered(f, now)
+		return s.backlog.handleReply(f, now)
 	case target.OpDelete:
-		s.retention.answered(f, now)
+		s.retention.handleReply(f, now)
 	}
 	return nil
 }

@@ -22,12 +22,12 @@ type producer struct {
 	acceptedAt time.Duration // of the last put that succeeded
 	busyAt     time.Duration // of the last put that found the store busy
 	failure    string        // of the last put that failed for another reason
-	// backOff is taken from the bytes that the fill keeps in flight. A put that finds the store
-	// busy adds its size, and one that succeeds removes a part of that.
-	backOff int
+	// backOffBytes is taken from the bytes that the fill keeps in flight. A put that finds the
+	// store busy adds its size, and one that succeeds removes a part of that.
+	backOffBytes int
 
-	inFlightBytes, maxBytes int
-	key, body, payload      []byte
+	inFlightBytes, maxInFlightBytes int
+	key, body, payload              []byte
 }
 
 // maxPutBytes bounds the puts in flight, and so the memory that the store needs to queue them.
@@ -38,7 +38,7 @@ func newProducer(s *Session) producer {
 	w := &s.plan.Workload
 	// However large the puts are, each worker of the store must have one to do and one waiting.
 	leastBytes := 2 * w.Producers * w.Batch * int(w.Size.Mean())
-	return producer{Session: s, body: make([]byte, w.Size.Max()), maxBytes: max(maxPutBytes, leastBytes)}
+	return producer{Session: s, body: make([]byte, w.Size.Max()), maxInFlightBytes: max(maxPutBytes, leastBytes)}
 }
 
 // begin schedules the puts of a step.
@@ -50,12 +50,13 @@ func (p *producer) begin(step *result.Step, start time.Duration) {
 	p.noticed = p.schedule
 }
 
-// act sends the puts that are due, as far as there is room.
+// act sends the puts that are due, up to the limit on the bytes in flight, and returns the next due
+// time. It also records how late the generator noticed each due put, even one that must wait.
 func (p *producer) act(now time.Duration) (next time.Duration) {
 	for ; p.noticed.due() <= now; p.noticed.next++ {
 		p.recorder.record(lateness, now-p.noticed.due())
 	}
-	for ; p.schedule.due() <= now && p.inFlightBytes < p.maxBytes; p.schedule.next++ {
+	for ; p.schedule.due() <= now && p.inFlightBytes < p.maxInFlightBytes; p.schedule.next++ {
 		flags := target.Flags(0)
 		if p.messages.Delayed(p.sequence) {
 			flags = target.Delayed
@@ -65,19 +66,21 @@ func (p *producer) act(now time.Duration) (next time.Duration) {
 	return p.noticed.due()
 }
 
-// fill sends puts that do not wait for the disk, until those in flight will take the log to the
-// position goal. It stays within a few MiB of the dispatcher.
+// fill sends puts with the flag NoWait until enough are in flight to extend the log to the position
+// goal. It pauses if the store keeps reporting that it is busy, or if the dispatcher lags by
+// several MiB.
 func (p *producer) fill(now time.Duration, goal int64) (next time.Duration) {
 	w := &p.plan.Workload
-	room := p.maxFillBytes() - p.backOff
-	if room == 0 && now < p.busyAt+brokerPause {
+	windowBytes := p.maxFillBytes() - p.backOffBytes
+	if windowBytes == 0 && now < p.busyAt+brokerPause {
 		return p.busyAt + brokerPause
 	}
 	undispatchedBytes := float64(p.ledger.undispatched*w.Batch) * w.RecordBytes()
 	if undispatchedBytes >= 4*maxPutBytes {
 		return never
 	}
-	for p.retention.logEnd+int64(p.inFlightBytes) < goal && p.inFlightBytes < max(room, 1) {
+	windowBytes = max(windowBytes, 1) // always allow one put
+	for p.retention.logEnd+int64(p.inFlightBytes) < goal && p.inFlightBytes < windowBytes {
 		p.put(now, target.NoWait)
 	}
 	return never
@@ -87,7 +90,7 @@ func (p *producer) maxFillBytes() int {
 	if p.isBroker {
 		return maxBrokerFillBytes
 	}
-	return p.maxBytes
+	return p.maxInFlightBytes
 }
 
 // put sends the next batch of messages.
@@ -111,21 +114,22 @@ func (p *producer) put(due time.Duration, flags target.Flags) {
 	p.send(&target.Frame{Op: target.OpPut, Flags: flags, Count: uint16(p.plan.Workload.Batch), Payload: p.payload}, r)
 }
 
-// answered handles the reply to a put.
-func (p *producer) answered(r *request, reply *target.Frame, now time.Duration) error {
+// handleReply handles the reply to a put. It records the latency, and then either counts the
+// failure or enters the messages in the ledger.
+func (p *producer) handleReply(r *request, reply *target.Frame, now time.Duration) error {
 	p.inFlightBytes -= r.bytes
-	p.moved = now
+	p.lastProgressAt = now
 	p.recordLatency(r, reply, now)
 
-	q := p.retained(r.queue)
+	q := p.retainedQueue(r.queue)
 	count := int64(p.plan.Workload.Batch)
 	if reply.Failed() {
-		p.failed(r, reply, now)
+		p.countFailure(r, reply, now)
 		q.uncertain += count
 		return nil
 	}
 	p.acceptedAt = now
-	p.backOff = max(p.backOff-r.bytes/16, 0)
+	p.backOffBytes = max(p.backOffBytes-r.bytes/16, 0) // recover slowly after a busy period
 	if err := p.checkPosition(reply.Position); err != nil {
 		return err
 	}
@@ -133,10 +137,10 @@ func (p *producer) answered(r *request, reply *target.Frame, now time.Duration) 
 	p.ledger.acknowledged += count
 	p.recorder.period.Messages += count
 	p.extendLog(reply.Position, now)
-	if r.delayed { // it gets its offset later
+	if r.delayed { // a delayed message has no queue offset yet
 		return nil
 	}
-	if err := p.placeBatch(r, reply); err != nil {
+	if err := p.recordBatch(r, reply); err != nil {
 		return fmt.Errorf("the reply to a put: %w", err)
 	}
 	return p.awaitDispatch(r.queue, waitingPut{end: reply.Offset + count, returnedNs: reply.TimeNs, answered: now})
@@ -148,66 +152,71 @@ func (p *producer) recordLatency(r *request, reply *target.Frame, now time.Durat
 	if !p.isBroker {
 		p.recorder.record(appendService, time.Duration(reply.ServiceNs))
 	}
-	if p.retention.deletedSince(r.due) {
+	if p.retention.wasDeletingSince(r.due) {
 		p.recorder.record(appendDeleting, now-r.due)
 	} else {
 		p.recorder.record(appendOther, now-r.due)
 	}
 }
 
-// checkPosition returns an error if the messages sent cannot have taken the log that far.
+// checkPosition returns an error if the log position of a put is implausibly high for the number of
+// messages sent.
 func (p *producer) checkPosition(position int64) error {
 	w := &p.plan.Workload
-	mostSentBytes := float64(p.sequence) * (w.RecordBytes() + float64(len(p.body)))
-	if float64(position) > 4*mostSentBytes+float64(w.Log) {
+	maxRecordBytes := w.RecordBytes() + float64(len(p.body)) // p.body fits the largest body
+	maxSentBytes := float64(p.sequence) * maxRecordBytes
+	if float64(position) > 4*maxSentBytes+float64(w.Log) {
 		return fmt.Errorf("%w: a put has the position %d, but only %d messages were sent",
 			errWrong, position, p.sequence)
 	}
 	return nil
 }
 
-// extendLog notes that the log has reached a position, which may be in a new file.
+// extendLog advances the known end of the log to a position, and records a roll if the position is
+// in a new file. It records no rolls for a remote broker, whose file size is unknown.
 func (p *producer) extendLog(position int64, now time.Duration) {
-	fileBytes := int64(p.plan.Workload.File) // not known of a running broker
+	fileBytes := int64(p.plan.Workload.File)
 	if !p.run.Store.Remote && position/fileBytes > p.retention.logEnd/fileBytes {
-		p.recorder.rolled(now)
+		p.recorder.recordRoll(now)
 	}
 	p.retention.logEnd = max(p.retention.logEnd, position)
 }
 
-// placeBatch enters the messages of an acknowledged put in the ledger, and tells the groups.
-func (p *producer) placeBatch(r *request, reply *target.Frame) error {
+// recordBatch enters the messages of an acknowledged put in the ledger, and tells the groups.
+func (p *producer) recordBatch(r *request, reply *target.Frame) error {
 	for i := range p.plan.Workload.Batch {
 		offset := reply.Offset + int64(i)
 		sequence := r.sequence + uint64(i)
-		if err := p.place(r.queue, offset, entry{sequence: sequence + 1, position: reply.Position + 1}); err != nil {
+		e := entry{sequencePlus1: sequence + 1, positionPlus1: reply.Position + 1}
+		if err := p.recordEntry(r.queue, offset, e); err != nil {
 			return err
 		}
 		for _, g := range p.groups {
-			g.await(r.queue, offset, sequence)
+			g.expectMessage(r.queue, offset, sequence)
 		}
 	}
 	return nil
 }
 
-// awaitDispatch lets an acknowledged put wait for the event that its messages can be read. If the
-// store sends no such events, they count as readable at once.
+// awaitDispatch adds an acknowledged put to the puts that wait for the event OpArrived. If the
+// store sends no such events, the put's messages count as visible at once.
 func (p *producer) awaitDispatch(queue int, put waitingPut) error {
 	if p.isBroker || !p.run.Store.Supports(result.Dispatch) {
-		return p.sawReadable(queue, put.end, put.answered)
+		return p.markVisible(queue, put.end, put.answered)
 	}
 	q := &p.ledger.queues[queue]
-	if put.end <= q.visible { // the event has overtaken the reply
+	if put.end <= q.visible { // the event came before the reply, so the latency is known
 		p.recorder.record(dispatch, time.Duration(q.arrivedNs-put.returnedNs))
 	} else {
-		q.wait(put)
+		q.addWaiting(put)
 		p.ledger.undispatched++
 	}
 	return nil
 }
 
-// failed counts a put that has failed.
-func (p *producer) failed(r *request, reply *target.Frame, now time.Duration) {
+// countFailure counts a failed put in the step. If the store was only busy, the fill backs off. Any
+// other failure is kept in p.failure, which ends the fill.
+func (p *producer) countFailure(r *request, reply *target.Frame, now time.Duration) {
 	text := string(reply.Payload)
 	reason, _, _ := strings.Cut(text, ":")
 	p.step.FailedPuts++
@@ -215,7 +224,7 @@ func (p *producer) failed(r *request, reply *target.Frame, now time.Duration) {
 	p.step.FirstFailure = cmp.Or(p.step.FirstFailure, text)
 	if reply.Flags&target.Busy != 0 {
 		p.busyAt = now
-		p.backOff = min(p.backOff+r.bytes, p.maxFillBytes())
+		p.backOffBytes = min(p.backOffBytes+r.bytes, p.maxFillBytes())
 	} else {
 		p.failure = text
 	}

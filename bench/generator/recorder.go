@@ -42,13 +42,14 @@ var metrics = [...]result.Metric{
 
 // The recorder collects durations in intervals. It discards them until the first step begins.
 type recorder struct {
-	publish func(result.Period)     // takes each interval that has ended; nil during the warm-up
-	period  result.Period           // the events of the current interval
-	whole   [len(metrics)]hist.Dist // the values of the current step
-	current [len(metrics)]hist.Dist // the values of the current interval
-	// slow counts the values of the current step that clearly exceed the limit of their metric.
-	slow   [len(metrics)]int64
-	limits [len(metrics)]time.Duration
+	publish        func(result.Period)     // takes each interval that has ended; nil during the warm-up
+	period         result.Period           // the events of the current interval
+	stepValues     [len(metrics)]hist.Dist // the values of the current step
+	intervalValues [len(metrics)]hist.Dist // the values of the current interval
+	// slowCounts counts the values of the current step that clearly exceed the limit of their
+	// metric.
+	slowCounts [len(metrics)]int64
+	limits     [len(metrics)]time.Duration
 
 	step          int
 	origin        time.Duration // start of the first step
@@ -58,46 +59,47 @@ type recorder struct {
 // started reports whether the first step has begun.
 func (r *recorder) started() bool { return r.length > 0 }
 
-// record adds a latency to the current interval and the current step.
+// record adds a latency to the current interval and the current step, and counts it as slow if it
+// exceeds the metric's limit.
 func (r *recorder) record(m metric, d time.Duration) {
 	if !r.started() {
 		return
 	}
-	r.current[m].Record(int64(d), 1)
-	r.whole[m].Record(int64(d), 1)
-	if d-d/100 > r.limits[m] { // even after the rounding of a histogram
-		r.slow[m]++
+	r.intervalValues[m].Record(int64(d), 1)
+	r.stepValues[m].Record(int64(d), 1)
+	if d-d/100 > r.limits[m] { // the margin of 1 % covers a histogram's rounding
+		r.slowCounts[m]++
 	}
 }
 
-// rolled notes that the log has moved on to a new file.
-func (r *recorder) rolled(now time.Duration) {
+// recordRoll notes that the log has moved on to a new file.
+func (r *recorder) recordRoll(now time.Duration) {
 	if r.started() {
 		r.period.Rolls = append(r.period.Rolls, now-r.origin)
 	}
 }
 
-// deleted notes that the space of a file has become free.
-func (r *recorder) deleted(now time.Duration) {
+// recordDeletion notes that the space of a file has become free.
+func (r *recorder) recordDeletion(now time.Duration) {
 	if r.started() {
 		r.period.Deletions = append(r.period.Deletions, now-r.origin)
 	}
 }
 
 // beginStep starts a step whose intervals have the given length.
-func (r *recorder) beginStep(step int, now, length time.Duration, o result.Objective) {
-	clear(r.slow[:])
-	r.limits[appendResponse] = o.Put
-	r.limits[dispatch] = o.EndToEnd
-	r.limits[endToEnd] = o.EndToEnd
+func (r *recorder) beginStep(step int, now, length time.Duration, objective result.Objective) {
+	clear(r.slowCounts[:])
+	r.limits[appendResponse] = objective.Put
+	r.limits[dispatch] = objective.EndToEnd
+	r.limits[endToEnd] = objective.EndToEnd
 	if !r.started() {
 		r.origin = now
 	}
 	r.step = step
 	r.start, r.length = now, length
-	for m := range r.whole {
-		r.whole[m].Reset()
-		r.whole[m].Add(&r.current[m])
+	for m := range r.stepValues {
+		r.stepValues[m].Reset()
+		r.stepValues[m].Add(&r.intervalValues[m]) // values recorded between two steps count toward the new one
 	}
 }
 
@@ -113,11 +115,12 @@ func (r *recorder) endInterval(now time.Duration) {
 	p := r.period
 	p.Step = r.step
 	p.Start, p.End = r.start-r.origin, now-r.origin
-	for m := range r.current {
-		if d := &r.current[m]; d.Count() > 0 {
-			in := result.Interval{Step: p.Step, Metric: metrics[m], Start: p.Start, End: p.End, Values: d.Clone()}
-			p.Intervals = append(p.Intervals, in)
-			d.Reset()
+	for m := range r.intervalValues {
+		if values := &r.intervalValues[m]; values.Count() > 0 {
+			p.Intervals = append(p.Intervals, result.Interval{
+				Step: p.Step, Metric: metrics[m], Start: p.Start, End: p.End, Values: values.Clone(),
+			})
+			values.Reset()
 		}
 	}
 	r.start = now
@@ -131,9 +134,9 @@ func (r *recorder) endInterval(now time.Duration) {
 func (r *recorder) summarize(now time.Duration) map[result.Metric]result.Summary {
 	r.endInterval(now)
 	summaries := make(map[result.Metric]result.Summary)
-	for m := range r.whole {
-		if d := &r.whole[m]; d.Count() > 0 {
-			summaries[metrics[m]] = result.Summarize(d)
+	for m := range r.stepValues {
+		if values := &r.stepValues[m]; values.Count() > 0 {
+			summaries[metrics[m]] = result.Summarize(values)
 		}
 	}
 	return summaries

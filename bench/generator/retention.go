@@ -13,87 +13,90 @@ import (
 type retention struct {
 	*Session
 	logStart, logEnd int64 // as the store has reported them
-	due              int64 // the log below this position is due for deletion
-	deletable        int64 // the store has been asked to delete the log below this position
+	dueBelow         int64 // the log below this position is due for deletion
+	deletableBelow   int64 // the store has been asked to delete the log below this position
 
-	asking      bool                    // a request is in flight
-	retryAt     time.Duration           // after a refusal
-	pending     map[int64]time.Duration // by position, the due time of each file that is not yet destroyed
-	destroyedAt time.Duration
+	awaitsReply  bool                    // a request is in flight
+	retryAt      time.Duration           // after a refusal
+	pendingFiles map[int64]time.Duration // by position, the due time of each file that is not yet destroyed
+	destroyedAt  time.Duration
 
 	readers []reader
 	holds   int
 }
 
-// retryDelete is the pause after a store has refused to delete a file, for example because it is
+// retryPause is the pause after a store has refused to delete a file, for example because it is
 // being read. It is short compared with a deletion.
-const retryDelete = 2 * time.Millisecond
+const retryPause = 2 * time.Millisecond
 
 func newRetention(s *Session) retention {
-	return retention{Session: s, pending: make(map[int64]time.Duration)}
+	return retention{Session: s, pendingFiles: make(map[int64]time.Duration)}
 }
 
 // act notes the files that have become due, and asks for the deletion of the oldest. A file is due
 // when the log outgrows its size, even if the store is still deleting an earlier one.
 func (r *retention) act(now time.Duration) (next time.Duration) {
-	if r.run.Store.Remote || !r.run.Store.Supports(result.Destroy) { // its own retention applies
-		// Only the size of the log is remembered, so that the ledger does not grow for ever.
-		r.deletable = max(r.logEnd-int64(r.plan.Workload.Log), 0)
+	if r.run.Store.Remote || !r.run.Store.Supports(result.Destroy) {
+		// The generator deletes nothing here. It still lets the ledger forget old messages, so that
+		// the ledger does not grow for ever.
+		r.deletableBelow = max(r.logEnd-int64(r.plan.Workload.Log), 0)
 		return never
 	}
 	w := &r.plan.Workload
-	for ; r.logEnd-r.due > int64(w.Log); r.due += int64(w.File) {
-		r.pending[r.due] = now
+	for r.logEnd-r.dueBelow > int64(w.Log) {
+		r.pendingFiles[r.dueBelow] = now
+		r.dueBelow += int64(w.File)
 	}
-	if r.asking || r.logStart >= r.due {
+	if r.awaitsReply || r.logStart >= r.dueBelow {
 		return never
 	}
-	if r.logStart >= r.deletable {
-		r.deletable = r.logStart + int64(w.File)
+	previousDeleteSucceeded := r.logStart >= r.deletableBelow
+	if previousDeleteSucceeded {
+		r.deletableBelow = r.logStart + int64(w.File)
 	} else if now < r.retryAt {
 		return r.retryAt
 	}
-	r.asking = true
-	r.send(&target.Frame{Op: target.OpDelete, Position: r.deletable}, request{})
+	r.awaitsReply = true
+	r.send(&target.Frame{Op: target.OpDelete, Position: r.deletableBelow}, request{})
 	return never
 }
 
-// answered handles the reply to a request for a deletion.
-func (r *retention) answered(reply *target.Frame, now time.Duration) {
-	r.asking = false
-	r.retryAt = now + retryDelete
+// handleReply handles the reply to a request for a deletion.
+func (r *retention) handleReply(reply *target.Frame, now time.Duration) {
+	r.awaitsReply = false
+	r.retryAt = now + retryPause
 	if reply.Failed() {
-		r.refusal = string(reply.Payload)
+		r.lastRefusal = string(reply.Payload)
 	} else if reply.Position > r.logStart {
 		r.logStart = reply.Position
-		r.moved = now
+		r.lastProgressAt = now
 	}
 }
 
-// destroyed handles the event that the space of a file is free.
-func (r *retention) destroyed(event *target.Frame, now time.Duration) {
-	if due, ok := r.pending[event.Position]; ok {
-		delete(r.pending, event.Position)
+// handleDestroyed handles the event that the space of a file is free.
+func (r *retention) handleDestroyed(event *target.Frame, now time.Duration) {
+	if due, ok := r.pendingFiles[event.Position]; ok {
+		delete(r.pendingFiles, event.Position)
 		r.destroyedAt = now
-		r.moved = now
-		r.recorder.deleted(now)
+		r.lastProgressAt = now
+		r.recorder.recordDeletion(now)
 		r.recorder.record(destroyResponse, now-due)
 		r.recorder.record(destroyService, time.Duration(event.ServiceNs))
 	}
 }
 
-func (r *retention) deleting() bool { return len(r.pending) > 0 }
+func (r *retention) deleting() bool { return len(r.pendingFiles) > 0 }
 
-// deletedSince reports whether a deletion has been in progress at any time since t.
-func (r *retention) deletedSince(t time.Duration) bool { return r.deleting() || r.destroyedAt > t }
+// wasDeletingSince reports whether a deletion has been in progress at any time since t.
+func (r *retention) wasDeletingSince(t time.Duration) bool { return r.deleting() || r.destroyedAt > t }
 
-// forget drops what was outstanding in a store that was killed. If that store did not delete the
-// last file that it was asked to, the next deletion takes two requests.
+// forget drops the outstanding deletions and holds after the store was killed. It assumes that the
+// last requested deletion succeeded; otherwise the next deletion takes two requests.
 func (r *retention) forget() {
-	r.logStart = max(r.logStart, r.deletable)
-	r.due = r.logStart
-	clear(r.pending)
-	r.asking = false
+	r.logStart = max(r.logStart, r.deletableBelow)
+	r.dueBelow = r.logStart
+	clear(r.pendingFiles)
+	r.awaitsReply = false
 	clear(r.readers)
 }
 
@@ -112,7 +115,7 @@ const (
 	holding
 )
 
-// startReaders spreads the first holds over the time of one hold.
+// startReaders creates the readers that hold records, with start times spread evenly over HoldFor.
 func (r *retention) startReaders() {
 	p := r.plan.Pressure
 	now := r.now()
@@ -131,7 +134,7 @@ func (r *retention) actReaders(now time.Duration) (next time.Duration) {
 			r.release(reader)
 		}
 		if reader.state == resting && reader.due <= now {
-			hold := target.Frame{Op: target.OpHold, Position: r.deletable}
+			hold := target.Frame{Op: target.OpHold, Position: r.deletableBelow}
 			r.send(&hold, request{})
 			reader.state = taking
 			reader.id = hold.ID
@@ -144,7 +147,7 @@ func (r *retention) actReaders(now time.Duration) (next time.Duration) {
 }
 
 func (r *retention) release(reader *reader) {
-	r.resend(&target.Frame{Op: target.OpRelease, ID: reader.id}, request{})
+	r.sendWithID(&target.Frame{Op: target.OpRelease, ID: reader.id}, request{})
 	reader.state = resting
 }
 
@@ -156,8 +159,9 @@ func (r *retention) releaseReaders() {
 	}
 }
 
-// held handles the reply to a hold. A hold fails if its file was deleted in the meantime.
-func (r *retention) held(reply *target.Frame, now time.Duration) {
+// handleHoldReply handles the reply to a hold. A hold fails if its file was deleted in the
+// meantime.
+func (r *retention) handleHoldReply(reply *target.Frame, now time.Duration) {
 	for i := range r.readers {
 		reader := &r.readers[i]
 		if reader.state != taking || reader.id != reply.ID {
@@ -165,7 +169,7 @@ func (r *retention) held(reply *target.Frame, now time.Duration) {
 		}
 		if reply.Failed() {
 			reader.state = resting
-			reader.due = now + retryDelete
+			reader.due = now + retryPause
 			r.requests.free = append(r.requests.free, reply.ID)
 		} else {
 			reader.state = holding
@@ -175,7 +179,8 @@ func (r *retention) held(reply *target.Frame, now time.Duration) {
 	}
 }
 
-// describeReaders says what the readers did, if there are any.
+// describeReaders returns a note for the run on the readers that held records, or nil without
+// readers.
 func (r *retention) describeReaders() []string {
 	if len(r.readers) == 0 {
 		return nil

@@ -46,7 +46,7 @@ type Plan struct {
 	// Record, if not nil, gets each period after the warm-up, with a shallow copy of the run so
 	// far. The run then does not keep its periods. Record is called on another goroutine, and may
 	// be slow.
-	Record func(soFar *result.Run, p result.Period)
+	Record func(runSoFar *result.Run, p result.Period)
 }
 
 // Run executes a plan. Failures and interruptions are reported in the status of the run, which
@@ -68,15 +68,16 @@ func Run(ctx context.Context, plan Plan) *result.Run {
 	return s.Close(ctx, err)
 }
 
-// runSteps performs the plan's steps, as far as Run describes.
+// runSteps performs the plan's steps. On a ladder of rising load or on a remote broker, it stops
+// early once the store is past its capacity.
 func (s *Session) runSteps(ctx context.Context) error {
-	endsAtKnee := isLadder(s.plan.Steps) || s.run.Store.Remote
+	mayStopEarly := isLadder(s.plan.Steps) || s.run.Store.Remote
 	for _, load := range s.plan.Steps {
 		s.progress(fmt.Sprintf("%.0f appends/s", load.Offered))
 		if _, err := s.Step(ctx, load); err != nil {
 			return err
 		}
-		if endsAtKnee && s.pastKnee() {
+		if mayStopEarly && s.pastCapacity() {
 			break
 		}
 	}
@@ -86,9 +87,9 @@ func (s *Session) runSteps(ctx context.Context) error {
 // isLadder reports whether each step offers more load than the one before.
 func isLadder(steps []result.Load) bool {
 	for i := 1; i < len(steps); i++ {
-		a, b := steps[i-1], steps[i]
-		falls := b.Offered < a.Offered || b.CatchUpOffered < a.CatchUpOffered
-		same := b.Offered+b.CatchUpOffered == a.Offered+a.CatchUpOffered
+		previous, step := steps[i-1], steps[i]
+		falls := step.Offered < previous.Offered || step.CatchUpOffered < previous.CatchUpOffered
+		same := step.Offered+step.CatchUpOffered == previous.Offered+previous.CatchUpOffered
 		if falls || same {
 			return false
 		}
@@ -96,9 +97,10 @@ func isLadder(steps []result.Load) bool {
 	return true
 }
 
-// pastKnee reports whether a higher load is certain enough to fail. One failed step may be bad
-// luck, unless most of its operations were too slow: a short stall does not move the median.
-func (s *Session) pastKnee() bool {
+// pastCapacity reports whether the steps so far show that a higher load would fail: two in a row
+// have failed, or even the median latency of the last one is too high. A single failure may come
+// from a short stall, and suffices only on a remote broker.
+func (s *Session) pastCapacity() bool {
 	steps := s.run.Steps
 	limit := s.plan.Objective
 	last := &steps[len(steps)-1]
@@ -158,32 +160,33 @@ func Pilot(ctx context.Context, plan Plan) (rate float64, run *result.Run) {
 			return rate, s.Close(ctx, err)
 		}
 		rate = updateEstimate(rate, s.run.Steps)
-		if s.pastKnee() {
+		if s.pastCapacity() {
 			return rate, s.Close(ctx, nil)
 		}
 		load.Offered *= 2
 	}
 }
 
-// updateEstimate returns the pilot's estimate after the last of the steps, given the one before it.
-func updateEstimate(rate float64, steps []result.Step) float64 {
+// updateEstimate returns the pilot's new estimate of the highest rate, given the steps so far and
+// the estimate before the last step.
+func updateEstimate(estimate float64, steps []result.Step) float64 {
 	last := steps[len(steps)-1]
 	sustained := min(last.Achieved, last.Dispatched)
 	switch {
 	case last.Met || len(steps) == 1:
 		return sustained
-	case steps[len(steps)-2].Met: // the knee is between the last two steps
-		return max(rate, math.Sqrt(rate*sustained))
-	case len(steps) == 2: // one stall can take most of the first step
-		return max(rate, sustained/2)
+	case steps[len(steps)-2].Met: // the limit is between the last two steps: take the geometric mean
+		return max(estimate, math.Sqrt(estimate*sustained))
+	case len(steps) == 2: // both steps failed, and a stall may have made the first estimate too low
+		return max(estimate, sustained/2)
 	}
-	return rate
+	return estimate
 }
 
 const (
 	// These bound the ratio of the rates of two consecutive steps. Far past its knee a store may
 	// collapse, so a wider gap would say little about where the knee is.
-	leastFactor, mostFactor = 1.5, 2.0
+	minFactor, maxFactor = 1.5, 2.0
 	// A ladder starts this far below the lowest estimate, to show the latency before the knee. The
 	// short steps of the pilot can overestimate the rate by a factor of two.
 	ladderBelow = 4.0
@@ -201,10 +204,12 @@ func Ladder(estimates []float64) (rates []float64) {
 	if len(estimates) == 0 {
 		return nil
 	}
-	low, high := slices.Min(estimates)/ladderBelow, slices.Max(estimates)
-	factor := math.Pow(high/low, 1.0/(ladderSteps-1))
-	factor = min(max(factor, leastFactor), mostFactor)
-	for rate := low; rate < high*math.Pow(factor, ladderReserve); rate *= factor {
+	firstRate := slices.Min(estimates) / ladderBelow
+	highestEstimate := slices.Max(estimates)
+	factor := math.Pow(highestEstimate/firstRate, 1.0/(ladderSteps-1))
+	factor = min(max(factor, minFactor), maxFactor)
+	rateLimit := highestEstimate * math.Pow(factor, ladderReserve)
+	for rate := firstRate; rate < rateLimit; rate *= factor {
 		rates = append(rates, roundTo(rate, 2))
 	}
 	return rates

@@ -30,6 +30,6 @@ func (s *schedule) due() time.Duration {
 	if s.done() {
 		return never
 	}
-	after := time.Duration(float64(s.next) * float64(time.Second) / s.perSecond)
-	return s.start + after.Truncate(s.grid)
+	sinceStart := time.Duration(float64(s.next) * float64(time.Second) / s.perSecond)
+	return s.start + sinceStart.Truncate(s.grid)
 }

@@ -16,16 +16,17 @@ const LeastHold = 20 * time.Second
 // SearchTime returns the time for all holds of a run, given the least duration of one.
 func SearchTime(hold time.Duration) time.Duration { return hold * 15 / 2 }
 
-// holdTime returns how long a rate must be held: until three times the memory limit is written, but
-// from one to three times p.Hold.
+// holdTime returns how long a rate must be held: the time to write three times the memory limit,
+// but at least p.Hold and at most 3 * p.Hold.
 func (p *Plan) holdTime(rate float64) time.Duration {
 	seconds := 3 * float64(p.MemoryLimit) / (rate * p.Workload.RecordBytes())
 	seconds = min(seconds, 3*p.Hold.Seconds())
 	return max(time.Duration(seconds*float64(time.Second)), p.Hold)
 }
 
-// search follows the ladder. It holds one rate after another, each from a settled store, until the
-// highest is known or there is no time for another whole hold.
+// search looks for the highest sustainable rate after the plan's steps. It performs holds, which
+// are long steps at one rate, and lets the store clear its backlog before each. It ends when the
+// rate is found or there is no time for another whole hold.
 func (s *Session) search(ctx context.Context) error {
 	s.searchEnds = never
 	load := s.plan.Steps[0]
@@ -43,7 +44,7 @@ func (s *Session) search(ctx context.Context) error {
 			return err
 		}
 		now := s.now()
-		s.searchEnds = min(s.searchEnds, now+SearchTime(s.plan.Hold))
+		s.searchEnds = min(s.searchEnds, now+SearchTime(s.plan.Hold)) // set by the first hold
 		load.Duration = s.plan.holdTime(load.Offered)
 		if now+load.Duration > s.searchEnds {
 			return nil
@@ -55,13 +56,14 @@ func (s *Session) search(ctx context.Context) error {
 	}
 }
 
-// watchHold ends a hold once it cannot meet the objective, which saves time and spares the store a
-// long overload. It leaves the counters time to show the cause.
-func (s *Session) watchHold(step *result.Step, start, now time.Duration) {
-	if now < s.watchAt {
+// endHoldIfFailed checks once a second whether a hold can still meet the objective, and otherwise
+// ends it early to avoid a long overload. A hold runs for at least a tenth of plan.Hold, so that
+// the usage counters can show the bottleneck.
+func (s *Session) endHoldIfFailed(step *result.Step, start, now time.Duration) {
+	if now < s.holdCheckAt {
 		return
 	}
-	s.watchAt = now + time.Second
+	s.holdCheckAt = now + time.Second
 	elapsed := now - start
 	mayEnd := elapsed > s.plan.Hold/10 && elapsed < step.Duration
 	if mayEnd && s.cannotMeetObjective(step) {
@@ -75,11 +77,11 @@ func (s *Session) watchHold(step *result.Step, start, now time.Duration) {
 // cannotMeetObjective reports whether a put of the current step has failed, or whether more than
 // 1 % of all the operations that the step will have are already too slow.
 func (s *Session) cannotMeetObjective(step *result.Step) bool {
-	slow := &s.recorder.slow
-	puts := s.producer.schedule.end
-	mostReads := puts * int64(s.plan.Workload.Batch*len(s.groups))
-	slowPuts := max(slow[appendResponse], slow[dispatch])
-	return step.FailedPuts > 0 || 100*slowPuts > puts || 100*slow[endToEnd] > mostReads
+	slowCounts := &s.recorder.slowCounts
+	plannedPuts := s.producer.schedule.end
+	maxReads := plannedPuts * int64(s.plan.Workload.Batch*len(s.groups))
+	slowPuts := max(slowCounts[appendResponse], slowCounts[dispatch])
+	return step.FailedPuts > 0 || 100*slowPuts > plannedPuts || 100*slowCounts[endToEnd] > maxReads
 }
 
 // These are ratios of rates.
@@ -92,25 +94,27 @@ const (
 
 // nextHold returns the rate to hold after the given steps, or 0 if the search is complete.
 func nextHold(steps []result.Step) float64 {
-	up := 1.0
+	riseFactor := 1.0
 	for _, s := range steps {
 		if s.Hold && s.Met {
-			up *= rise
+			riseFactor *= rise
 		}
 	}
 	var rate float64
-	held, failed := result.Bracket(steps)
+	passed, failed := result.Bracket(steps)
 	switch {
-	case !steps[len(steps)-1].Hold:
+	case !steps[len(steps)-1].Hold: // there has been no hold yet
 		rate = firstHold(steps)
-	case held == nil:
-		rate = min(fall*failed.Offered, max(margin*throughput(*failed), failed.Offered/2))
-	case failed == nil:
-		rate = held.Offered * up
-	case !failed.Hold: // one stall is enough to fail a short step, so its rate gets a hold
-		return min(roundTo(held.Offered*up, 3), failed.Offered)
-	case failed.Offered > resolution*held.Offered:
-		rate = min(held.Offered*up, math.Sqrt(held.Offered*failed.Offered))
+	case passed == nil: // every hold has failed: go down, by half at most
+		nearThroughput := max(margin*throughput(*failed), failed.Offered/2)
+		rate = min(fall*failed.Offered, nearThroughput)
+	case failed == nil: // no higher rate has failed: go up
+		rate = passed.Offered * riseFactor
+	case !failed.Hold: // only a short step has failed, perhaps by one stall: go up to its rate
+		return min(roundTo(passed.Offered*riseFactor, 3), failed.Offered)
+	case failed.Offered > resolution*passed.Offered: // the gap is still wide: bisect it
+		midpoint := math.Sqrt(passed.Offered * failed.Offered)
+		rate = min(passed.Offered*riseFactor, midpoint)
 	default:
 		return 0
 	}
@@ -120,19 +124,21 @@ func nextHold(steps []result.Step) float64 {
 // firstHold returns a rate near the highest step of a ladder that met the objective, but below the
 // highest throughput of any step.
 func firstHold(ladder []result.Step) float64 {
-	met := ladder[0].Offered / 2
-	most := ladder[0].Offered / 20
+	// The initial values are lower bounds, for a store that failed every step.
+	highestPassedRate := ladder[0].Offered / 2
+	highestThroughput := ladder[0].Offered / 20
 	for _, s := range ladder {
-		most = max(most, throughput(s))
+		highestThroughput = max(highestThroughput, throughput(s))
 		if s.Met {
-			met = max(met, s.Offered)
+			highestPassedRate = max(highestPassedRate, s.Offered)
 		}
 	}
-	return min(rise*met, margin*most)
+	return min(rise*highestPassedRate, margin*highestThroughput)
 }
 
-// throughput returns the rate at which messages were acknowledged, dispatched and flushed in a
-// step.
+// throughput returns the lowest of the rates at which a step's messages were acknowledged,
+// dispatched and flushed. The flush rate is estimated from the backlog samples, if there are
+// enough.
 func throughput(s result.Step) float64 {
 	rate := min(s.Achieved, s.Dispatched)
 	if len(s.Backlog) < 2 || s.Usage.StoredBytes == 0 {
@@ -140,8 +146,8 @@ func throughput(s result.Step) float64 {
 	}
 	first := s.Backlog[0]
 	last := s.Backlog[len(s.Backlog)-1]
-	flushed := (last.LogEnd - last.Unflushed) - (first.LogEnd - first.Unflushed)
-	flushedMessages := float64(flushed) / float64(s.Usage.StoredBytes) * float64(s.Usage.Messages)
+	flushedBytes := (last.LogEnd - last.Unflushed) - (first.LogEnd - first.Unflushed)
+	flushedMessages := float64(flushedBytes) / float64(s.Usage.StoredBytes) * float64(s.Usage.Messages)
 	return min(rate, flushedMessages/(last.At-first.At).Seconds())
 }
 

@@ -25,18 +25,18 @@ type Session struct {
 	origin   time.Time // all times of a session are durations since then
 	run      result.Run
 
-	store        store           // nil while none runs
-	process      *target.Process // of the store; nil for a broker that was already running
-	isBroker     bool            // see broker.go
-	address      string          // at which the process is a broker, or ""
-	log          io.Writer
-	cgroup       *machine.Cgroup // nil without a memory limit
-	meter        *machine.Meter
-	stopPressure func() ([]string, error)
+	store         store           // nil while none runs
+	process       *target.Process // of the store; nil for a broker that was already running
+	isBroker      bool            // see broker.go
+	brokerAddress string          // at which the process is a broker, or ""
+	log           io.Writer
+	cgroup        *machine.Cgroup // nil without a memory limit
+	meter         *machine.Meter
+	stopPressure  func() ([]string, error)
 
-	requests requests
-	moved    time.Duration // when the store last made progress, or had nothing to do
-	refusal  string        // the last reason why the store refused a read or a deletion
+	requests       requests
+	lastProgressAt time.Duration // when the store last made progress, or had nothing to do
+	lastRefusal    string        // the last reason why the store refused a read or a deletion
 
 	ledger    ledger
 	recorder  recorder
@@ -52,7 +52,7 @@ type Session struct {
 	kept   result.Run // the periods if the plan has no Record; owned by stream until that is closed
 
 	searchEnds    time.Duration // 0 until the search begins
-	watchAt       time.Duration // when watchHold is due
+	holdCheckAt   time.Duration // when endHoldIfFailed is due
 	findDelayedAt time.Duration // when findDelayed is due
 	hasStatus     bool          // the store answers requests for its status
 	awaitsStatus  bool          // such a request is in flight
@@ -62,7 +62,7 @@ type Session struct {
 type store interface {
 	Send(*target.Frame)
 	Exchange(wait time.Duration, receive func(*target.Frame, time.Time) error) error
-	Stop(patience time.Duration) error
+	Stop(timeout time.Duration) error
 }
 
 // Every store gets these numbers of workers for reading.
@@ -138,10 +138,10 @@ func open(ctx context.Context, plan Plan) (s *Session, err error) {
 	if err := s.fill(ctx); err != nil {
 		return s, fmt.Errorf("fill the log: %w", err)
 	}
-	return s, s.grantOwnMemory()
+	return s, s.addAnonMemoryToLimit()
 }
 
-// note adds the notes that the run does not have yet.
+// note adds notes to the run, skipping duplicates.
 func (s *Session) note(notes ...string) {
 	for _, note := range notes {
 		if !slices.Contains(s.run.Notes, note) {
@@ -150,7 +150,8 @@ func (s *Session) note(notes ...string) {
 	}
 }
 
-// warmUp starts the consumers and the pressure, and runs a short step whose results are discarded.
+// warmUp starts the consumers and runs a short step whose results are discarded. It then prepares
+// the measurement: it starts the pressure, calls the plan's Ready, and starts recording.
 func (s *Session) warmUp(ctx context.Context, load result.Load) (err error) {
 	s.progress("warming up")
 	s.startGroups()
@@ -164,7 +165,7 @@ func (s *Session) warmUp(ctx context.Context, load result.Load) (err error) {
 	if err != nil {
 		return fmt.Errorf("warm up: %w", err)
 	}
-	if err := cmp.Or(s.grantOwnMemory(), s.askStatus(ctx)); err != nil {
+	if err := cmp.Or(s.addAnonMemoryToLimit(), s.askStatus(ctx)); err != nil {
 		return err
 	}
 	s.stopPressure, err = s.plan.Pressure.Start(s.plan.Dir, s.cgroup)
@@ -218,7 +219,7 @@ func (s *Session) Close(ctx context.Context, err error) *result.Run {
 	if s.store != nil {
 		err = s.stopStore(err)
 	}
-	killed := s.cgroup != nil && s.cgroup.Killed()
+	killedForMemory := s.cgroup != nil && s.cgroup.Killed()
 	if s.cgroup != nil {
 		err = cmp.Or(err, s.cgroup.Remove())
 	}
@@ -228,19 +229,19 @@ func (s *Session) Close(ctx context.Context, err error) *result.Run {
 	if s.stream != nil {
 		s.stream.close()
 	}
-	return s.finishRun(err, killed)
+	return s.finishRun(err, killedForMemory)
 }
 
-// stopStore stops the store, without waiting for it if the session has ended with the error cause.
-// The result includes cause.
-func (s *Session) stopStore(cause error) error {
-	if cause == nil {
+// stopStore stops the store gracefully if sessionErr is nil, and otherwise at once. It returns
+// sessionErr combined with any error from stopping.
+func (s *Session) stopStore(sessionErr error) error {
+	if sessionErr == nil {
 		return s.store.Stop(s.plan.Timeout)
 	}
 	if err := s.store.Stop(0); err != nil {
-		return fmt.Errorf("%w; %v", cause, err)
+		return fmt.Errorf("%w; %v", sessionErr, err)
 	}
-	return cause
+	return sessionErr
 }
 
 // finishRun completes the record of a run that has ended with err, which may be nil.
@@ -258,7 +259,7 @@ func (s *Session) finishRun(err error, killedForMemory bool) *result.Run {
 	if err != nil {
 		s.run.Error = err.Error()
 	}
-	return new(s.run) // a pointer into s would keep the ledger alive
+	return new(s.run) // a copy, because a pointer into s would keep the ledger alive
 }
 
 var (

@@ -19,7 +19,7 @@ func (s *Session) Step(ctx context.Context, load result.Load) (result.Step, erro
 	return s.perform(ctx, &result.Step{Load: load})
 }
 
-// perform is like Step, for a step that may be a hold.
+// perform implements Step. It takes a result.Step to fill in, so that the caller can set step.Hold.
 func (s *Session) perform(ctx context.Context, step *result.Step) (result.Step, error) {
 	err := s.offer(ctx, step)
 	if err == nil {
@@ -30,7 +30,7 @@ func (s *Session) perform(ctx context.Context, step *result.Step) (result.Step, 
 		return *step, err
 	}
 	if err != nil {
-		step.Unfinished += max(s.abandon(s.now()), 1)
+		step.Unfinished += max(s.abandon(s.now()), 1) // at least one, so that the step fails
 	}
 	return s.evaluate(step), err
 }
@@ -84,13 +84,15 @@ func (s *Session) offer(ctx context.Context, step *result.Step) error {
 	s.beginStep(step, start)
 	err := s.loop(ctx, func(now time.Duration) (next time.Duration, done bool) {
 		if step.Hold {
-			s.watchHold(step, start, now)
+			s.endHoldIfFailed(step, start, now)
 		}
 		end := start + step.Duration
-		return min(end, s.act(now, duringStep)), now >= end
+		next = s.act(now, duringStep)
+		return min(next, end), now >= end
 	})
 	after := s.readTotals()
-	s.measure(step, before, after, max(s.now()-start, step.Duration))
+	elapsed := max(s.now()-start, step.Duration)
+	s.measure(step, before, after, elapsed)
 	return err
 }
 
@@ -100,9 +102,10 @@ func (s *Session) beginStep(step *result.Step, start time.Duration) {
 	if len(s.run.Steps) == 0 {
 		s.run.Started = s.origin.Add(start).UTC()
 	}
-	interval := cmp.Or(s.plan.Interval, min(load.Duration/6, time.Second))
+	defaultInterval := min(load.Duration/6, time.Second)
+	interval := cmp.Or(s.plan.Interval, defaultInterval)
 	s.recorder.beginStep(len(s.run.Steps), start, interval, s.plan.Objective)
-	s.backlog = backlog{Session: s, every: max(sampleEvery, load.Duration/mostSamples)}
+	s.backlog = backlog{Session: s, every: max(sampleEvery, load.Duration/maxSamples)}
 	s.watch.stepEnds = start + load.Duration
 	s.producer.begin(step, start)
 	s.lookups.schedule = newSchedule(start, load.Duration, s.plan.Workload.Lookups, 0)
@@ -131,7 +134,7 @@ func (s *Session) readTotals() totals {
 func (s *Session) measure(step *result.Step, before, after totals, elapsed time.Duration) {
 	step.Backlog = s.backlog.samples
 	step.Usage = after.machine.Since(before.machine)
-	if s.run.Store.Remote { // the other counters are not the broker's
+	if s.run.Store.Remote { // this machine's counters say nothing about a remote broker
 		step.Usage = result.Usage{
 			Elapsed:      step.Usage.Elapsed,
 			GeneratorCPU: step.Usage.GeneratorCPU,
@@ -144,14 +147,14 @@ func (s *Session) measure(step *result.Step, before, after totals, elapsed time.
 	seconds := elapsed.Seconds()
 	step.Achieved = float64(step.Usage.Messages) / seconds
 	step.Dispatched = float64(after.dispatched-before.dispatched) / seconds
-	var catchUp []float64
+	var catchUpRates []float64
 	for _, g := range s.groups {
 		if !g.tailing() {
-			catchUp = append(catchUp, float64(g.bytes)/seconds)
+			catchUpRates = append(catchUpRates, float64(g.receivedBytes)/seconds)
 		}
 	}
-	if len(catchUp) > 0 {
-		step.CatchUpAchieved = slices.Min(catchUp)
+	if len(catchUpRates) > 0 {
+		step.CatchUpAchieved = slices.Min(catchUpRates)
 	}
 }
 
@@ -178,12 +181,12 @@ func (s *Session) act(now time.Duration, when phase) time.Duration {
 	return next
 }
 
-// drain completes the operations of a step that has ended. If the store is so overloaded that some
-// have not even been sent after as long again, those are recorded as unfinished.
+// drain completes the operations of a step that has ended. Operations that are still unsent after
+// another step duration (at least a second) are dropped and counted as unfinished.
 func (s *Session) drain(ctx context.Context, step *result.Step) error {
-	giveUp := s.now() + max(step.Duration, time.Second)
+	sendDeadline := s.now() + max(step.Duration, time.Second)
 	return s.loop(ctx, func(now time.Duration) (time.Duration, bool) {
-		if now > giveUp {
+		if now > sendDeadline {
 			step.Unfinished += s.abandonUnsent(now)
 		}
 		next := s.act(now, afterStep)
@@ -192,8 +195,8 @@ func (s *Session) drain(ctx context.Context, step *result.Step) error {
 	})
 }
 
-// abandonUnsent records the operations that are due but have not been sent, with the time that they
-// have waited, and returns their number.
+// abandonUnsent drops the puts and lookups that are due but unsent, and returns their number. It
+// records the time that each has waited as its latency.
 func (s *Session) abandonUnsent(now time.Duration) (n int64) {
 	schedules := map[metric]*schedule{appendResponse: &s.producer.schedule, lookupResponse: &s.lookups.schedule}
 	for metric, schedule := range schedules {
@@ -205,7 +208,8 @@ func (s *Session) abandonUnsent(now time.Duration) (n int64) {
 	return n
 }
 
-// abandon is like abandonUnsent, and includes the operations in flight.
+// abandon records the time that each unfinished put, lookup and deletion has waited as its latency.
+// It returns the number of these puts and lookups, whether sent or not.
 func (s *Session) abandon(now time.Duration) int64 {
 	n := s.abandonUnsent(now)
 	metricOf := map[target.Op]metric{target.OpPut: appendResponse, target.OpQuery: lookupResponse}
@@ -215,13 +219,14 @@ func (s *Session) abandon(now time.Duration) int64 {
 			n++
 		}
 	}
-	for _, due := range s.retention.pending {
+	for _, due := range s.retention.pendingFiles {
 		s.recorder.record(destroyResponse, now-due)
 	}
 	return n
 }
 
-// evaluate completes a step and adds it to the run.
+// evaluate summarizes a step's latencies, decides whether it met the objective, and adds it to the
+// run.
 func (s *Session) evaluate(step *result.Step) result.Step {
 	step.Latency = s.recorder.summarize(s.now())
 	step.Missed = s.plan.Objective.Missed(step)
@@ -262,7 +267,8 @@ func (s *Session) settle(ctx context.Context) error {
 	return s.checkCounts()
 }
 
-// checkCounts returns an error if a queue has lost messages, or has more than it can have got.
+// checkCounts returns an error if a queue has fewer messages than were acknowledged, or more than
+// the acknowledged and the uncertain puts together explain.
 func (s *Session) checkCounts() error {
 	for i := range s.ledger.queues {
 		if q := &s.ledger.queues[i]; q.visible < q.acknowledged || q.visible > q.acknowledged+q.uncertain {
@@ -279,7 +285,7 @@ func (s *Session) ReadAll(ctx context.Context) (messages int64, err error) {
 	g := newCheckingGroup(s)
 	s.groups = []*group{g}
 	err = s.loop(ctx, func(now time.Duration) (time.Duration, bool) {
-		g.fetch(oldWorkers)
+		g.sendGets(oldWorkers)
 		return never, s.requests.inFlight == 0
 	})
 	if err == nil {

@@ -17,39 +17,46 @@ type stream struct {
 }
 
 type endedPeriod struct {
-	soFar  *result.Run
-	period *result.Period
+	runSoFar *result.Run
+	period   *result.Period
 }
 
 // maxQueuedPeriods lets the recording of a long run stall for an hour before the generator waits.
 const maxQueuedPeriods = 3600
 
-// newStream starts a stream, which must be closed.
+// newStream starts a stream that samples the meter for each period and then calls record. The
+// stream must be closed.
 func newStream(meter *machine.Meter, record func(*result.Run, result.Period)) *stream {
 	s := &stream{ended: make(chan endedPeriod, maxQueuedPeriods)}
 	sampled := make(chan endedPeriod, maxQueuedPeriods)
 	before := meter.Read(0)
 	s.done.Go(func() {
 		defer close(sampled)
-		var start time.Duration
-		for e := range s.ended {
-			after := meter.Read(0)
-			if !e.soFar.Store.Remote { // the counters are not the broker's
-				used := after.Since(before)
-				e.period.Unknown = used.Unknown
-				e.period.Samples = []result.Sample{newSample(start, e.period.End, used)}
-			}
-			before = after
-			start = e.period.End
-			sampled <- e
-		}
+		s.addSamples(meter, before, sampled)
 	})
 	s.done.Go(func() {
 		for e := range sampled {
-			record(e.soFar, *e.period)
+			record(e.runSoFar, *e.period)
 		}
 	})
 	return s
+}
+
+// addSamples adds the machine's usage to each period from s.ended, and forwards the period to out.
+// The argument before is the meter's reading at the start of the first period.
+func (s *stream) addSamples(meter *machine.Meter, before machine.Counters, out chan<- endedPeriod) {
+	var start time.Duration
+	for e := range s.ended {
+		after := meter.Read(0)
+		if !e.runSoFar.Store.Remote { // this machine's counters say nothing about a remote broker
+			usage := after.Since(before)
+			e.period.Unknown = usage.Unknown
+			e.period.Samples = []result.Sample{newSample(start, e.period.End, usage)}
+		}
+		before = after
+		start = e.period.End
+		out <- e
+	}
 }
 
 func newSample(start, end time.Duration, u result.Usage) result.Sample {

@@ -38,7 +38,7 @@ type watch struct {
 	recent       []result.Interval
 }
 
-// takeSnapshot calls the plan's Watch if that is due.
+// takeSnapshot passes the run's progress to the plan's Watch, at most once per snapshotEvery.
 func (s *Session) takeSnapshot(now time.Duration) {
 	w := &s.watch
 	if s.plan.Watch == nil || w.fillBegan == 0 || now-w.at < snapshotEvery {
@@ -47,21 +47,22 @@ func (s *Session) takeSnapshot(now time.Duration) {
 	var snapshot Snapshot
 	stepLeft := max(w.stepEnds-now, 0)
 	switch {
-	case w.stepEnds == 0:
+	case w.stepEnds == 0: // the fill
 		snapshot = s.fillSnapshot(now - w.fillBegan)
 	case s.stream == nil: // the warm-up
-		snapshot.Left = stepLeft + s.plan.timeFrom(0)
-	default:
+		snapshot.Left = stepLeft + s.plan.durationFromStep(0)
+	default: // a measured step
 		snapshot = Snapshot{
-			Left:      stepLeft + s.plan.timeFrom(s.recorder.step+1),
+			Left:      stepLeft + s.plan.durationFromStep(s.recorder.step+1),
 			Measuring: true,
 			Achieved:  float64(s.ledger.acknowledged-w.acknowledged) / (now - w.at).Seconds(),
 			Recent:    slices.Clone(w.recent),
-			Waiting:   s.waiting(now),
+			Waiting:   s.longestWaits(now),
 		}
 	}
-	if s.searchEnds > 0 {
-		snapshot.Left = min(max(s.searchEnds-now, 0), SearchTime(s.plan.Hold))
+	if s.searchEnds > 0 { // the search has begun
+		searchLeft := max(s.searchEnds-now, 0)
+		snapshot.Left = min(searchLeft, SearchTime(s.plan.Hold))
 	}
 	w.at = now
 	w.acknowledged = s.ledger.acknowledged
@@ -76,11 +77,11 @@ func (s *Session) fillSnapshot(elapsed time.Duration) Snapshot {
 		return Snapshot{Filled: filled}
 	}
 	fillLeft := time.Duration(float64(elapsed) * (1 - filled) / filled)
-	return Snapshot{Filled: filled, Left: fillLeft + s.plan.warmUpTime(s.plan.Steps[0]) + s.plan.timeFrom(0)}
+	return Snapshot{Filled: filled, Left: fillLeft + s.plan.warmUpTime(s.plan.Steps[0]) + s.plan.durationFromStep(0)}
 }
 
-// timeFrom returns the time for the steps from an index on, and for the holds.
-func (p *Plan) timeFrom(step int) time.Duration {
+// durationFromStep returns the planned duration of p.Steps[step:] and of the search that follows.
+func (p *Plan) durationFromStep(step int) time.Duration {
 	sum := SearchTime(p.Hold)
 	for _, load := range p.Steps[min(step, len(p.Steps)):] {
 		sum += load.Duration
@@ -92,28 +93,28 @@ func (p *Plan) warmUpTime(load result.Load) time.Duration {
 	return min(load.Duration/5, time.Second) + p.Program.WarmUp
 }
 
-// waiting returns how long the oldest unanswered operation of each kind has waited. A frozen store
-// shows only here, because a latency is recorded when the answer comes.
-func (s *Session) waiting(now time.Duration) map[result.Metric]time.Duration {
+// longestWaits returns how long the oldest unanswered operation of each kind has waited. A frozen
+// store shows only here, because a latency is recorded when the answer comes.
+func (s *Session) longestWaits(now time.Duration) map[result.Metric]time.Duration {
 	var longest [len(metrics)]time.Duration
-	note := func(m metric, since time.Duration) { longest[m] = max(longest[m], now-since) }
+	keepLongest := func(m metric, since time.Duration) { longest[m] = max(longest[m], now-since) }
 	for i := range s.requests.byID {
 		r := &s.requests.byID[i]
 		switch r.op {
 		case target.OpPut:
-			note(appendResponse, r.due)
+			keepLongest(appendResponse, r.due)
 		case target.OpQuery:
-			note(lookupResponse, r.due)
+			keepLongest(lookupResponse, r.due)
 		}
 	}
 	for i := range s.ledger.queues {
 		if puts := s.ledger.queues[i].waiting; len(puts) > 0 {
-			note(dispatch, puts[0].answered)
+			keepLongest(dispatch, puts[0].answered)
 		}
 	}
-	for _, due := range s.retention.pending {
+	for _, due := range s.retention.pendingFiles {
 		if due >= s.recorder.origin { // not in the warm-up
-			note(destroyResponse, due)
+			keepLongest(destroyResponse, due)
 		}
 	}
 	waiting := map[result.Metric]time.Duration{}
@@ -135,13 +136,15 @@ func (s *Session) startStream() {
 	s.recorder.publish = s.publish
 }
 
-// publish completes a period that has just ended, and passes it on.
+// publish adds the offered rate and the current waits to a period that has just ended. It keeps the
+// period's intervals for snapshots, and sends the period to the stream with a copy of the run.
 func (s *Session) publish(p result.Period) {
 	p.Offered = s.producer.step.Offered
-	p.Waiting = s.waiting(s.recorder.origin + p.End)
+	p.Waiting = s.longestWaits(s.recorder.origin + p.End)
 	isOld := func(in result.Interval) bool { return in.End <= p.End-recentTime }
-	s.watch.recent = append(slices.DeleteFunc(s.watch.recent, isOld), p.Intervals...)
-	soFar := s.run
-	soFar.Steps = slices.Clone(soFar.Steps) // settle changes the last one
-	s.stream.ended <- endedPeriod{&soFar, &p}
+	s.watch.recent = slices.DeleteFunc(s.watch.recent, isOld)
+	s.watch.recent = append(s.watch.recent, p.Intervals...)
+	runSoFar := s.run
+	runSoFar.Steps = slices.Clone(runSoFar.Steps) // settle changes the last one
+	s.stream.ended <- endedPeriod{&runSoFar, &p}
 }
