@@ -39,18 +39,18 @@ var (
 const cgroupPrefix = "commitlab-store-"
 
 // CanLimitMemory returns nil if NewCgroup works, and otherwise a result.Shortfall. If this process
-// may not create cgroups where it is, it tries to move to a scope of the user's systemd instance,
-// where it stays. Neither this process nor the new cgroups ever leave a unit that has limits. Only
-// the first call does any work.
+// may not create cgroups, it tries to move itself permanently into a scope of the user's systemd
+// instance. It does not move if that would escape the limits of its current unit. The result of the
+// first call is cached.
 func CanLimitMemory() error {
 	err := canLimitMemory()
-	if _, explained := err.(result.Shortfall); err == nil || explained {
+	if _, isShortfall := err.(result.Shortfall); err == nil || isShortfall {
 		return err
 	}
-	return noLimit(err.Error(), "run as root, outside any container")
+	return memoryLimitShortfall(err.Error(), "run as root, outside any container")
 }
 
-func noLimit(reason, remedy string) error {
+func memoryLimitShortfall(reason, remedy string) error {
 	return result.Shortfall{What: "memory limit", Reason: reason, Remedy: remedy}
 }
 
@@ -104,8 +104,9 @@ func NewCgroup(limitBytes int64) (*Cgroup, error) {
 	return createCgroup(limitBytes)
 }
 
+// createCgroup removes abandoned cgroups, and creates one with a memory limit and no swap.
 func createCgroup(limitBytes int64) (*Cgroup, error) {
-	parent, names, err := cgroupParent()
+	parent, version, err := cgroupParent()
 	if err != nil {
 		return nil, err
 	}
@@ -113,15 +114,15 @@ func createCgroup(limitBytes int64) (*Cgroup, error) {
 	dir, err := newLockedDir(parent)
 	switch {
 	case errors.Is(err, syscall.EROFS):
-		return nil, noLimit("the cgroups are mounted read-only", "run outside this container or sandbox")
-	case errors.Is(err, os.ErrPermission) && names == version2:
-		return nil, noLimit("no cgroup is delegated to this user", "run from a login session, or as root")
+		return nil, memoryLimitShortfall("the cgroups are mounted read-only", "run outside this container or sandbox")
+	case errors.Is(err, os.ErrPermission) && version == version2:
+		return nil, memoryLimitShortfall("no cgroup is delegated to this user", "run from a login session, or as root")
 	case errors.Is(err, os.ErrPermission):
-		return nil, noLimit("this user may not create cgroups of version 1", "run as root")
+		return nil, memoryLimitShortfall("this user may not create cgroups of version 1", "run as root")
 	case err != nil:
 		return nil, fmt.Errorf("create a cgroup: %w", err)
 	}
-	c := &Cgroup{names, dir}
+	c := &Cgroup{version, dir}
 	err = c.write(c.swap, 0)
 	if errors.Is(err, os.ErrNotExist) { // the kernel does not account for swap
 		err = nil
@@ -137,11 +138,11 @@ func createCgroup(limitBytes int64) (*Cgroup, error) {
 // cgroup is in use. Unlike a process ID, it means the same in every PID namespace.
 func newLockedDir(parent string) (*os.File, error) {
 	// Keep removeAbandoned away from the directory until it is locked.
-	guard, err := Lock(parent, syscall.LOCK_SH)
+	lockedParent, err := Lock(parent, syscall.LOCK_SH)
 	if err != nil {
 		return nil, err
 	}
-	defer guard.Close()
+	defer lockedParent.Close()
 	path, err := os.MkdirTemp(parent, cgroupPrefix)
 	if err != nil {
 		return nil, err
@@ -149,16 +150,16 @@ func newLockedDir(parent string) (*os.File, error) {
 	return Lock(path, syscall.LOCK_EX)
 }
 
-// removeAbandoned removes the cgroups that nobody has locked. After a failure, the next call tries
-// again.
+// removeAbandoned removes the lab's cgroups under parent that no process has locked. It ignores
+// errors, because the next call tries again.
 func removeAbandoned(parent string) {
-	guard, err := Lock(parent, syscall.LOCK_EX)
+	lockedParent, err := Lock(parent, syscall.LOCK_EX)
 	if err != nil {
 		return
 	}
-	defer guard.Close()
-	entries, _ := guard.Readdirnames(0)
-	for _, name := range entries {
+	defer lockedParent.Close()
+	names, _ := lockedParent.Readdirnames(0)
+	for _, name := range names {
 		if !strings.HasPrefix(name, cgroupPrefix) {
 			continue
 		}
@@ -211,14 +212,14 @@ func (c *Cgroup) Killed() bool {
 // Remove kills the processes that are still in the cgroup, waits for them and removes the cgroup.
 func (c *Cgroup) Remove() error {
 	defer c.dir.Close()
-	const patience = 30 * time.Second // a dying process may have to wait for the disk
+	const timeout = 30 * time.Second // a dying process may have to wait for the disk
 	start := time.Now()
 	for {
 		err := syscall.Rmdir(c.dir.Name())
 		if err == nil || err == syscall.ENOENT {
 			return nil
 		}
-		if err != syscall.EBUSY || time.Since(start) > patience {
+		if err != syscall.EBUSY || time.Since(start) > timeout {
 			return fmt.Errorf("remove the cgroup %s: %w", c.dir.Name(), err)
 		}
 		c.killProcesses()

@@ -45,7 +45,8 @@ func init() {
 	}
 }
 
-// compete is the main function of a competitor. It does not return.
+// compete is the main function of a competitor. It waits for one byte on standard input, and runs
+// work until the input ends. It then prints the amount of work per second, and exits.
 func compete(work func(stopped *atomic.Bool) (amount float64, err error)) {
 	var stopped atomic.Bool
 	_, _ = os.Stdin.Read(make([]byte, 1))
@@ -73,7 +74,8 @@ func spin(stopped *atomic.Bool) (float64, error) {
 	return time.Duration(after.Utime.Nano() - before.Utime.Nano()).Seconds(), err
 }
 
-// startCompetitor starts a competitor in cgroup, with file as its descriptor 3. Both may be nil.
+// startCompetitor starts a copy of this program in the given role. The process joins cgroup and
+// inherits file as descriptor 3; cgroup and file may each be nil.
 func startCompetitor(role string, cgroup *Cgroup, file *os.File, arguments ...string) (*competitor, error) {
 	program, err := os.Executable()
 	if err != nil {
@@ -96,7 +98,7 @@ func startCompetitor(role string, cgroup *Cgroup, file *os.File, arguments ...st
 		err = cgroup.write(procsFile, int64(c.cmd.Process.Pid))
 	}
 	if err == nil {
-		_, err = c.input.Write([]byte{0})
+		_, err = c.input.Write([]byte{0}) // the signal to start working
 	}
 	if err != nil {
 		_, stopErr := c.stop()
@@ -105,7 +107,7 @@ func startCompetitor(role string, cgroup *Cgroup, file *os.File, arguments ...st
 	return c, nil
 }
 
-// stop ends the process and returns how much it did per second.
+// stop ends the process and returns the rate that it reports: bytes or CPU seconds per second.
 func (c *competitor) stop() (float64, error) {
 	c.input.Close()
 	if err := c.cmd.Wait(); err != nil {

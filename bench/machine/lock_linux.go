@@ -18,14 +18,14 @@ func CanLock(fileBytes int64) error {
 		limit.Cur = limit.Max
 		_ = unix.Setrlimit(unix.RLIMIT_MEMLOCK, &limit) // the probe shows the result
 	}
-	// The limit does not apply to a process with CAP_IPC_LOCK, so only trying tells. Pages that
-	// cannot be accessed take no memory.
+	// The limit does not apply to a process with CAP_IPC_LOCK, so try to lock a mapping. With
+	// PROT_NONE, the mapping takes no memory.
 	probe, err := unix.Mmap(-1, 0, int(2*fileBytes), unix.PROT_NONE, unix.MAP_PRIVATE|unix.MAP_ANON|unix.MAP_LOCKED)
 	if err == nil {
 		return unix.Munmap(probe)
 	}
 	if err != unix.EAGAIN && err != unix.EPERM {
-		return nil // the store will report what it finds
+		return nil // not caused by the limit; the store reports it if its own mlock fails
 	}
 	return result.Shortfall{
 		What:   "mlock",
@@ -44,7 +44,7 @@ func lockRemedy(limitBytes uint64) string {
 		remedy = "grant CAP_IPC_LOCK"
 	}
 	const mib = 1 << 20
-	if fileMiB := limitBytes / 2 / mib; fileMiB > 0 {
+	if fileMiB := limitBytes / 2 / mib; fileMiB > 0 { // two files must fit
 		remedy += ", or use " + human.Size(fileMiB*mib) + " log files"
 	}
 	return remedy

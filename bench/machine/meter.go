@@ -16,7 +16,7 @@ type Meter struct {
 	emulated func() result.DiskUsage
 }
 
-// NewMeter returns a meter for a store in dir. If that is on an emulated disk, emulated returns the
+// NewMeter returns a meter for a store in dir. If dir is on an emulated disk, emulated returns the
 // disk's usage so far; otherwise it is nil.
 func NewMeter(dir string, emulated func() result.DiskUsage) *Meter {
 	return &Meter{device: host.VolumeOf(dir).Device, quota: host.CPUQuota(), emulated: emulated}
@@ -43,46 +43,50 @@ func (m *Meter) Read(storePid int) Counters {
 // Unknown returns the counters that could not be read.
 func (c Counters) Unknown() result.Unknown { return c.total.Unknown }
 
-// Since returns what was used between an earlier reading and c, except for Messages and
-// StoredBytes. A dead store has used no CPU time.
+// Since returns the usage between an earlier reading and c. It does not set Messages and
+// StoredBytes. A time or an I/O counter that went backwards, as for a store that has died, gives 0.
 func (c Counters) Since(before Counters) result.Usage {
-	a, b := c.total, before.total
+	end, start := c.total, before.total
 	u := result.Usage{
 		Elapsed:      c.at.Sub(before.at),
-		Unknown:      a.Unknown.Or(b.Unknown),
-		StoreCPU:     max(a.StoreCPU-b.StoreCPU, 0),
-		GeneratorCPU: max(a.GeneratorCPU-b.GeneratorCPU, 0),
-		Reads:        max(a.Reads-b.Reads, 0),
-		Writes:       max(a.Writes-b.Writes, 0),
-		ReadBytes:    max(a.ReadBytes-b.ReadBytes, 0),
-		WrittenBytes: max(a.WrittenBytes-b.WrittenBytes, 0),
-		DeviceBusy:   max(a.DeviceBusy-b.DeviceBusy, 0),
-		CPUStall:     max(a.CPUStall-b.CPUStall, 0),
-		MemoryStall:  max(a.MemoryStall-b.MemoryStall, 0),
-		IOStall:      max(a.IOStall-b.IOStall, 0),
+		Unknown:      end.Unknown.Or(start.Unknown),
+		StoreCPU:     max(end.StoreCPU-start.StoreCPU, 0),
+		GeneratorCPU: max(end.GeneratorCPU-start.GeneratorCPU, 0),
+		Reads:        max(end.Reads-start.Reads, 0),
+		Writes:       max(end.Writes-start.Writes, 0),
+		ReadBytes:    max(end.ReadBytes-start.ReadBytes, 0),
+		WrittenBytes: max(end.WrittenBytes-start.WrittenBytes, 0),
+		DeviceBusy:   max(end.DeviceBusy-start.DeviceBusy, 0),
+		CPUStall:     max(end.CPUStall-start.CPUStall, 0),
+		MemoryStall:  max(end.MemoryStall-start.MemoryStall, 0),
+		IOStall:      max(end.IOStall-start.IOStall, 0),
 		Emulated: result.DiskUsage{
-			CPU:      max(a.Emulated.CPU-b.Emulated.CPU, 0),
-			Requests: max(a.Emulated.Requests-b.Emulated.Requests, 0),
-			Bytes:    max(a.Emulated.Bytes-b.Emulated.Bytes, 0),
-			Occupied: max(a.Emulated.Occupied-b.Emulated.Occupied, 0),
-			Modelled: max(a.Emulated.Modelled-b.Emulated.Modelled, 0),
-			Late:     max(a.Emulated.Late-b.Emulated.Late, 0),
+			CPU:      max(end.Emulated.CPU-start.Emulated.CPU, 0),
+			Requests: max(end.Emulated.Requests-start.Emulated.Requests, 0),
+			Bytes:    max(end.Emulated.Bytes-start.Emulated.Bytes, 0),
+			Occupied: max(end.Emulated.Occupied-start.Emulated.Occupied, 0),
+			Modelled: max(end.Emulated.Modelled-start.Emulated.Modelled, 0),
+			Late:     max(end.Emulated.Late-start.Emulated.Late, 0),
 		},
 	}
-	if a.MajorFaults != nil && b.MajorFaults != nil {
-		u.MajorFaults = new(*a.MajorFaults - *b.MajorFaults)
+	if end.MajorFaults != nil && start.MajorFaults != nil {
+		u.MajorFaults = new(*end.MajorFaults - *start.MajorFaults)
 	}
 	if u.Unknown.CPU { // without the idle time, a total would suggest busy CPUs
 		return u
 	}
 	u.TotalCPU = u.Elapsed * time.Duration(runtime.NumCPU())
-	unused := u.TotalCPU - u.StoreCPU - u.GeneratorCPU // the kernel only estimates the idle time
-	if allowed := time.Duration(c.quotaCPUs * float64(u.Elapsed)); allowed > 0 && allowed < u.TotalCPU {
+	labCPU := u.StoreCPU + u.GeneratorCPU
+	maxIdle := u.TotalCPU - labCPU // the kernel only estimates the idle time
+	if quota := time.Duration(c.quotaCPUs * float64(u.Elapsed)); quota > 0 && quota < u.TotalCPU {
 		// An idle CPU is of no use once the quota is spent.
-		u.TotalCPU = allowed
-		unused = allowed - max(c.quotaUsed-before.quotaUsed, u.StoreCPU+u.GeneratorCPU)
+		u.TotalCPU = quota
+		quotaUsed := max(c.quotaUsed-before.quotaUsed, labCPU)
+		maxIdle = quota - quotaUsed
 	}
-	u.IdleCPU = max(min(a.IdleCPU-b.IdleCPU, unused), 0)
-	u.StolenCPU = max(min(a.StolenCPU-b.StolenCPU, u.TotalCPU-u.IdleCPU), 0)
+	idle := min(end.IdleCPU-start.IdleCPU, maxIdle)
+	u.IdleCPU = max(idle, 0)
+	stolen := min(end.StolenCPU-start.StolenCPU, u.TotalCPU-u.IdleCPU)
+	u.StolenCPU = max(stolen, 0)
 	return u
 }

@@ -13,6 +13,7 @@ import (
 	"commitlab/bench/result"
 )
 
+// read sets the CPU, stall and device counters in c.total, and marks unreadable ones as unknown.
 func (m *Meter) read(c *Counters, storePid int) {
 	u := &c.total
 	u.GeneratorCPU = processCPU(os.Getpid())
@@ -22,11 +23,12 @@ func (m *Meter) read(c *Counters, storePid int) {
 	}
 	u.IdleCPU, u.StolenCPU = unusedCPU()
 	u.Unknown.CPU = u.IdleCPU == 0
-	stalls := map[string]*time.Duration{"cpu": &u.CPUStall, "memory": &u.MemoryStall, "io": &u.IOStall}
-	for resource, total := range stalls {
-		var known bool
-		*total, known = stall(resource)
-		u.Unknown.Stalls = u.Unknown.Stalls || !known
+	var cpuKnown, memoryKnown, ioKnown bool
+	u.CPUStall, cpuKnown = stallTime("cpu")
+	u.MemoryStall, memoryKnown = stallTime("memory")
+	u.IOStall, ioKnown = stallTime("io")
+	if !cpuKnown || !memoryKnown || !ioKnown {
+		u.Unknown.Stalls = true
 	}
 	m.readDevice(u)
 }
@@ -47,15 +49,15 @@ func (m *Meter) readDevice(u *result.Usage) {
 	if u.Unknown.Disk {
 		return
 	}
-	u.Reads = field(stat, reads)
-	u.ReadBytes = field(stat, readSectors) * sectorBytes
-	u.Writes = field(stat, writes)
-	u.WrittenBytes = field(stat, writtenSectors) * sectorBytes
-	u.DeviceBusy = time.Duration(field(stat, busyMs)) * time.Millisecond
+	u.Reads = numberAt(stat, reads)
+	u.ReadBytes = numberAt(stat, readSectors) * sectorBytes
+	u.Writes = numberAt(stat, writes)
+	u.WrittenBytes = numberAt(stat, writtenSectors) * sectorBytes
+	u.DeviceBusy = time.Duration(numberAt(stat, busyMs)) * time.Millisecond
 }
 
-// field returns the number at an index of words, or 0 if there is none.
-func field(words []string, i int) int64 {
+// numberAt returns the number at an index of words, or 0 if there is none.
+func numberAt(words []string, i int) int64 {
 	if i >= len(words) {
 		return 0
 	}
@@ -64,11 +66,12 @@ func field(words []string, i int) int64 {
 }
 
 // processCPU returns the CPU time of all threads of a process, or 0 if it does not exist. It reads
-// the clock that clock_getcpuclockid(3) names, because /proc counts only in steps of 10 ms.
+// the process's CPU clock, because /proc counts only in steps of 10 ms.
 func processCPU(pid int) time.Duration {
 	const schedulerClock = 2
+	clockID := int32(^pid<<3 | schedulerClock) // as clock_getcpuclockid(3) computes it
 	var t unix.Timespec
-	if unix.ClockGettime(int32(^pid<<3|schedulerClock), &t) != nil {
+	if unix.ClockGettime(clockID, &t) != nil {
 		return 0
 	}
 	return time.Duration(t.Nano())
@@ -91,12 +94,12 @@ func majorFaults(pid int) *int64 {
 // unusedCPU returns the idle time, including waits for I/O, and the stolen time of the CPUs in this
 // process's affinity mask.
 func unusedCPU() (idle, stolen time.Duration) {
-	var allowed unix.CPUSet
+	var affinity unix.CPUSet
 	stat, err := os.ReadFile("/proc/stat")
 	if err != nil {
 		return 0, 0
 	}
-	if err := unix.SchedGetaffinity(os.Getpid(), &allowed); err != nil {
+	if err := unix.SchedGetaffinity(os.Getpid(), &affinity); err != nil {
 		return 0, 0
 	}
 	const tick = 10 * time.Millisecond
@@ -106,19 +109,19 @@ func unusedCPU() (idle, stolen time.Duration) {
 			break
 		}
 		words := strings.Fields(line)
-		if cpu, err := strconv.Atoi(words[0][len("cpu"):]); err == nil && allowed.IsSet(cpu) {
-			idle += time.Duration(field(words, idleField)+field(words, ioWaitField)) * tick
-			stolen += time.Duration(field(words, stealField)) * tick
+		if cpu, err := strconv.Atoi(words[0][len("cpu"):]); err == nil && affinity.IsSet(cpu) {
+			idle += time.Duration(numberAt(words, idleField)+numberAt(words, ioWaitField)) * tick
+			stolen += time.Duration(numberAt(words, stealField)) * tick
 		}
 	}
 	return idle, stolen
 }
 
-// stall returns the total time in which some task has waited for a resource.
-func stall(resource string) (total time.Duration, known bool) {
+// stallTime returns the total time in which some task has waited for a resource.
+func stallTime(resource string) (total time.Duration, known bool) {
 	for _, word := range host.ReadWords("/proc/pressure/" + resource) {
-		if total, ok := strings.CutPrefix(word, "total="); ok { // the line "some" comes first
-			microseconds, err := strconv.ParseInt(total, 10, 64)
+		if digits, ok := strings.CutPrefix(word, "total="); ok { // the line "some" comes first
+			microseconds, err := strconv.ParseInt(digits, 10, 64)
 			return time.Duration(microseconds) * time.Microsecond, err == nil
 		}
 	}

@@ -20,13 +20,14 @@ const (
 )
 
 // startNeighbour starts a page writer or a page reader with a fixed rate. Its file takes at most a
-// quarter of the free disk space, and is unlinked, so that the space is freed when it exits.
+// quarter of the free disk space, and is unlinked, so the space is freed when the process exits.
 func startNeighbour(role, dir string, bytesPerSecond int64, cgroup *Cgroup) (*competitor, error) {
 	usage, err := fsutil.Usage(dir)
 	if err != nil {
 		return nil, fmt.Errorf("start a %s: %w", role, err)
 	}
-	fileBytes := int64(min(maxNeighbourFile, usage.Available/4)) &^ (neighbourBlock - 1)
+	fileBytes := int64(min(maxNeighbourFile, usage.Available/4))
+	fileBytes -= fileBytes % neighbourBlock
 	if fileBytes == 0 {
 		return nil, fmt.Errorf("start a %s: %s has %s free, want at least %s",
 			role, dir, human.Size(usage.Available), human.Size(4*neighbourBlock))
@@ -51,31 +52,34 @@ func randomBlock() []byte {
 	return block
 }
 
-// fillUncached gives a file contents that are only on the disk.
+// fillUncached fills a file with random data, syncs it and evicts it from the page cache.
 func fillUncached(file *os.File, size int64) error {
 	block := randomBlock()
-	for at := int64(0); at < size; at += neighbourBlock {
-		if _, err := file.WriteAt(block, at); err != nil {
+	for offset := int64(0); offset < size; offset += neighbourBlock {
+		if _, err := file.WriteAt(block, offset); err != nil {
 			return err
 		}
 	}
 	return errors.Join(file.Sync(), fsutil.Evict(file, 0, size))
 }
 
-// writePages is the work of the page writer. It truncates the file whenever that is full.
+// writePages runs in the page writer. It fills its file repeatedly, and truncates it between
+// passes.
 func writePages(stopped *atomic.Bool) (float64, error) {
 	truncate := func(file *os.File, _ int64) error { return file.Truncate(0) }
 	return passOverFile(stopped, (*os.File).WriteAt, truncate)
 }
 
-// readPages is the work of the page reader. Every pass reads the disk, as if the file were endless.
+// readPages runs in the page reader. It reads its file repeatedly, and evicts the file from the
+// page cache between passes, so that every pass reads the disk.
 func readPages(stopped *atomic.Bool) (float64, error) {
 	evict := func(file *os.File, size int64) error { return fsutil.Evict(file, 0, size) }
 	return passOverFile(stopped, (*os.File).ReadAt, evict)
 }
 
-// passOverFile transfers one block of a neighbour's file after the other, at its rate, and calls
-// rewind between two passes. It returns the number of bytes transferred.
+// passOverFile reads or writes the inherited file block by block until stopped, and calls rewind
+// between two passes. The rate and the file size come from the command line. It returns the number
+// of bytes transferred.
 func passOverFile(
 	stopped *atomic.Bool,
 	transfer func(*os.File, []byte, int64) (int, error),
@@ -89,17 +93,17 @@ func passOverFile(
 	file := os.NewFile(3, "its file") // see startCompetitor
 	block := randomBlock()
 	start := time.Now()
-	var at int64
+	var offset int64
 	for !stopped.Load() && err == nil {
 		switch {
-		case bytes > time.Since(start).Seconds()*bytesPerSecond:
+		case bytes > time.Since(start).Seconds()*bytesPerSecond: // ahead of the rate
 			time.Sleep(5 * time.Millisecond)
-		case at == fileBytes:
-			at = 0
+		case offset == fileBytes:
+			offset = 0
 			err = rewind(file, fileBytes)
 		default:
-			_, err = transfer(file, block, at)
-			at += neighbourBlock
+			_, err = transfer(file, block, offset)
+			offset += neighbourBlock
 			bytes += neighbourBlock
 		}
 	}

@@ -85,19 +85,19 @@ func ParsePressure(text string) (Pressure, error) {
 	return p, errors.Join(errs...)
 }
 
-// parseItem applies one item of a list, whose earlier items had the names in seen.
-func (p *Pressure) parseItem(name, argument string, seen []string) error {
-	var names []string
+// parseItem parses one item "name=argument" into p. It rejects a name that is in earlierNames.
+func (p *Pressure) parseItem(name, argument string, earlierNames []string) error {
+	var validNames []string
 	for _, k := range Kinds {
-		names = append(names, k.Name)
+		validNames = append(validNames, k.Name)
 	}
-	i := slices.Index(names, name)
+	i := slices.Index(validNames, name)
 	switch {
 	case name == "memory-limit": // a kind in version 0.2
 		return errors.New("memory-limit is no longer a pressure; use --memory, or memory in the workload")
 	case i < 0:
-		return fmt.Errorf("unknown kind of pressure %q; use one of %s", name, strings.Join(names, ", "))
-	case slices.Contains(seen, name):
+		return fmt.Errorf("unknown kind of pressure %q; use one of %s", name, strings.Join(validNames, ", "))
+	case slices.Contains(earlierNames, name):
 		return fmt.Errorf("pressure %s is listed twice", name)
 	}
 	if err := Kinds[i].parse(p, argument); err != nil {
@@ -106,6 +106,7 @@ func (p *Pressure) parseItem(name, argument string, seen []string) error {
 	return nil
 }
 
+// parseHeldReaders parses "COUNT" or "COUNT/DURATION". The error describes the valid arguments.
 func (p *Pressure) parseHeldReaders(argument string) (err error) {
 	count, hold, _ := strings.Cut(argument, "/")
 	p.HoldFor, err = time.ParseDuration(cmp.Or(hold, "2s"))
@@ -119,6 +120,7 @@ func (p *Pressure) parseHeldReaders(argument string) (err error) {
 func (p *Pressure) parsePageWriter(argument string) error { return parseRate(&p.PageWriter, argument) }
 func (p *Pressure) parsePageReader(argument string) error { return parseRate(&p.PageReader, argument) }
 
+// parseRate parses bytes per second into rate. The error describes the valid arguments.
 func parseRate(rate *int64, text string) (err error) {
 	*rate, err = workload.ParseByteRate(text)
 	if err != nil || *rate < 64<<10 {
@@ -137,6 +139,7 @@ func (p *Pressure) parseCPUHogs(argument string) (err error) {
 	return err
 }
 
+// parseCount parses an integer within inclusive bounds. The error describes the valid arguments.
 func parseCount(text string, least, most int) (int, error) {
 	n, err := strconv.Atoi(text)
 	if err != nil || n < least || n > most {
@@ -148,22 +151,23 @@ func parseCount(text string, least, most int) (int, error) {
 // String returns p in the form that ParsePressure accepts.
 func (p Pressure) String() string {
 	var items []string
-	add := func(set bool, format string, arguments ...any) {
-		if set {
+	addIf := func(enabled bool, format string, arguments ...any) {
+		if enabled {
 			items = append(items, fmt.Sprintf(format, arguments...))
 		}
 	}
-	add(p.HeldReaders > 0, "held-readers=%d/%v", p.HeldReaders, p.HoldFor)
-	add(p.PageWriter > 0, "page-writer=%v/s", workload.Bytes(p.PageWriter))
-	add(p.PageReader > 0, "page-reader=%v/s", workload.Bytes(p.PageReader))
-	add(p.OpenFiles > 0, "open-files=%d", p.OpenFiles)
-	add(p.CPUHogs > 0, "cpu-hog=%d", p.CPUHogs)
+	addIf(p.HeldReaders > 0, "held-readers=%d/%v", p.HeldReaders, p.HoldFor)
+	addIf(p.PageWriter > 0, "page-writer=%v/s", workload.Bytes(p.PageWriter))
+	addIf(p.PageReader > 0, "page-reader=%v/s", workload.Bytes(p.PageReader))
+	addIf(p.OpenFiles > 0, "open-files=%d", p.OpenFiles)
+	addIf(p.CPUHogs > 0, "cpu-hog=%d", p.CPUHogs)
 	return strings.Join(items, ",")
 }
 
-// Start starts the page reader and the page writer, which have their files in dir and join cgroup
-// unless that is nil, and the CPU hogs. The caller must call stop once, before it removes the
-// cgroup. The notes say what the processes did, and stop's error says which of them ended early.
+// Start starts the page reader, the page writer and the CPU hogs. The reader and the writer keep
+// their files in dir, and join cgroup if it is not nil. The caller must call stop once, before
+// removing the cgroup. stop returns notes on the rates reached, and an error for each process that
+// ended early.
 func (p Pressure) Start(dir string, cgroup *Cgroup) (stop func() (notes []string, err error), err error) {
 	c := &competition{rates: map[string]int64{pageReader: p.PageReader, pageWriter: p.PageWriter}}
 	if err := c.start(dir, cgroup, p.CPUHogs); err != nil {
@@ -200,7 +204,7 @@ func (c *competition) start(dir string, cgroup *Cgroup, hogs int) error {
 	return nil
 }
 
-// stop ends the processes that have started, and says what they did.
+// stop ends the processes, and returns notes that compare their rates with the requested ones.
 func (c *competition) stop() (notes []string, err error) {
 	for _, n := range c.neighbours {
 		rate, stopErr := n.stop()

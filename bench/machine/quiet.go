@@ -25,17 +25,17 @@ func WaitQuiet(ctx context.Context, dir string, limit time.Duration) (quiet bool
 	meter := NewMeter(dir, nil)
 	for ctx.Err() == nil {
 		before := meter.Read(0)
-		late := lateWakeUps(100 * time.Millisecond)
-		if isQuiet(meter.Read(0).Since(before), late) {
+		overslept := measureOversleep(100 * time.Millisecond)
+		if isQuiet(meter.Read(0).Since(before), overslept) {
 			return true
 		}
 	}
 	return false
 }
 
-// lateWakeUps takes short naps for a period, and returns the total delay of those that ended later
-// than the timer's resolution explains.
-func lateWakeUps(period time.Duration) (late time.Duration) {
+// measureOversleep sleeps repeatedly for a period, and returns the total time overslept. It ignores
+// delays within the timer's resolution.
+func measureOversleep(period time.Duration) (late time.Duration) {
 	const nap, resolution = 2 * time.Millisecond, 2 * time.Millisecond
 	for start := time.Now(); time.Since(start) < period; {
 		before := time.Now()
@@ -47,12 +47,14 @@ func lateWakeUps(period time.Duration) (late time.Duration) {
 	return late
 }
 
-// isQuiet evaluates a period. It tolerates a tenth of the CPUs, but at least a third of one,
-// because idle time is counted in steps of 10 ms.
-func isQuiet(u result.Usage, late time.Duration) bool {
-	cpusIdle := u.TotalCPU-u.IdleCPU <= max(u.TotalCPU/10, u.Elapsed/3)
+// isQuiet reports whether the CPUs and the device were nearly idle in a period, and sleeps ended on
+// time.
+func isQuiet(u result.Usage, overslept time.Duration) bool {
+	// Tolerate at least a third of one CPU, because idle time is counted in steps of 10 ms.
+	toleratedCPU := max(u.TotalCPU/10, u.Elapsed/3)
+	cpusIdle := u.TotalCPU-u.IdleCPU <= toleratedCPU
 	deviceIdle := u.DeviceBusy <= u.Elapsed/10
-	onTime := late <= u.Elapsed/20
+	onTime := overslept <= u.Elapsed/20
 	return cpusIdle && deviceIdle && onTime
 }
 
@@ -61,12 +63,12 @@ func isQuiet(u result.Usage, late time.Duration) bool {
 // count, because a store can provoke it. The result is false if p has processes of its own, which
 // cannot be distinguished from other work.
 func (p Pressure) Disturbed(steps []result.Step) bool {
-	var other, total time.Duration
+	var otherCPU, totalCPU time.Duration
 	for _, s := range steps {
 		u := s.Usage
-		other += u.TotalCPU - u.IdleCPU - u.StolenCPU - u.StoreCPU - u.GeneratorCPU - u.Emulated.CPU
-		total += u.TotalCPU
+		otherCPU += u.TotalCPU - u.IdleCPU - u.StolenCPU - u.StoreCPU - u.GeneratorCPU - u.Emulated.CPU
+		totalCPU += u.TotalCPU
 	}
 	hasProcesses := p.CPUHogs != 0 || p.PageWriter != 0 || p.PageReader != 0
-	return !hasProcesses && total > 0 && other > total/5
+	return !hasProcesses && totalCPU > 0 && otherCPU > totalCPU/5
 }
