@@ -20,33 +20,33 @@ func Check(m result.DiskModel, memoryBytes int64) error {
 		return errors.New("an emulated disk needs root, to create a loop device and mount it")
 	}
 	var errs []error
-	need := func(what string, err error) {
+	reportIfMissing := func(what string, err error) {
 		if err != nil {
 			errs = append(errs, fmt.Errorf("an emulated disk needs %s: %w", what, err))
 		}
 	}
-	need("FUSE", canOpen(fuseDevice))
-	need("loop devices", canOpen(loopControl))
-	need("to write to "+runDir, unix.Access(runDir, unix.W_OK))
-	need("to write to /sys", unix.Access("/sys/block", unix.W_OK))
+	reportIfMissing("FUSE", canOpen(fuseDevice))
+	reportIfMissing("loop devices", canOpen(loopControl))
+	reportIfMissing("to write to "+runDir, unix.Access(runDir, unix.W_OK))
+	reportIfMissing("to write to /sys", unix.Access("/sys/block", unix.W_OK))
 
 	fd, err := unix.Fsopen(m.FileSystem, unix.FSOPEN_CLOEXEC) // also loads the kernel's module
 	switch err {
 	case nil:
 		unix.Close(fd)
 	case unix.EPERM:
-		need("the right to mount (CAP_SYS_ADMIN)", err)
+		reportIfMissing("the right to mount (CAP_SYS_ADMIN)", err)
 	default:
-		need("Linux 5.8 or later with support for "+m.FileSystem, err)
+		reportIfMissing("Linux 5.8 or later with support for "+m.FileSystem, err)
 	}
 	_, err = exec.LookPath("mkfs." + m.FileSystem)
-	need("the package "+fileSystems[m.FileSystem].tools, err)
+	reportIfMissing("the package "+fileSystems[m.FileSystem].tools, err)
 
 	_, available, err := host.Memory()
 	if err == nil && available < memoryBytes {
 		err = fmt.Errorf("only %s are available", human.Size(available))
 	}
-	need(human.Size(memoryBytes)+" of memory for its data and the store", err)
+	reportIfMissing(human.Size(memoryBytes)+" of memory for its data and the store", err)
 	return errors.Join(errs...)
 }
 

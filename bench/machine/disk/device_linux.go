@@ -36,14 +36,15 @@ func (d device) sysDir() string     { return "/sys/block/" + d.name() }
 func (d device) dir() string        { return filepath.Join(runDir, dirPrefix+strconv.Itoa(int(d))) }
 func (d device) mountPoint() string { return filepath.Join(d.dir(), "mount") }
 
-// newDevice creates a device. The caller must remove it, and then close the lock.
+// newDevice creates a loop device with the first free number. The caller must remove the device,
+// and then close the lock.
 func newDevice() (d device, lock *os.File, err error) {
 	// Keep RemoveAbandoned away from the directory until it is locked.
-	guard, err := machine.Lock(runDir, unix.LOCK_SH)
+	runDirLock, err := machine.Lock(runDir, unix.LOCK_SH)
 	if err != nil {
 		return 0, nil, err
 	}
-	defer guard.Close()
+	defer runDirLock.Close()
 	for d = firstDevice; ; d++ {
 		lock, err = d.create()
 		if !errors.Is(err, os.ErrExist) {
@@ -52,7 +53,8 @@ func newDevice() (d device, lock *os.File, err error) {
 	}
 }
 
-// create returns os.ErrExist if the number is taken.
+// create creates and locks the device's directory, and adds the loop device to the kernel. The
+// error wraps os.ErrExist if the device's number is taken.
 func (d device) create() (lock *os.File, err error) {
 	if err := os.Mkdir(d.dir(), 0o755); err != nil {
 		return nil, err
@@ -95,10 +97,10 @@ func (d device) open() (*os.File, error) {
 	return os.OpenFile(d.node(), os.O_RDWR, 0)
 }
 
-// attach makes a file the content of the device, until the returned file is closed and the device
-// is not mounted.
+// attach sets the backing file of the loop device, and returns the open device. The kernel detaches
+// the backing file once the device is both closed and unmounted.
 func (d device) attach(backingFD int) (*os.File, error) {
-	// Older kernels take the size from their cache, where a FUSE file has 0 until someone asks.
+	// Older kernels use the cached file size, which is 0 for a FUSE file until the first stat.
 	if err := unix.Fstat(backingFD, new(unix.Stat_t)); err != nil {
 		return nil, fmt.Errorf("read the size of the emulator's file: %w", err)
 	}
@@ -115,7 +117,8 @@ func (d device) attach(backingFD int) (*os.File, error) {
 	return loop, nil
 }
 
-// configureQueue replaces the settings that differ between distributions, or from a real disk's.
+// configureQueue configures the device's request queue in sysfs, so that the device behaves like a
+// real disk, and the same on every distribution.
 func (d device) configureQueue(rotational bool) error {
 	rotates := "0"
 	if rotational {
@@ -143,8 +146,8 @@ func (d device) configureQueue(rotational bool) error {
 	return nil
 }
 
-// unmount unmounts the file system, if there is one. If it is in use, the kernel finishes the job
-// when the last user has gone.
+// unmount lazily unmounts the device's file system: if files are still open, the kernel completes
+// the unmount when they are closed. It is not an error if nothing is mounted.
 func (d device) unmount() error {
 	err := unix.Unmount(d.mountPoint(), unix.MNT_DETACH|unix.UMOUNT_NOFOLLOW)
 	if err != nil && err != unix.EINVAL && err != unix.ENOENT {
@@ -159,14 +162,14 @@ func (d device) remove() error {
 	if err := d.unmount(); err != nil {
 		return err
 	}
-	const patience = 5 * time.Second // for udev, or for a store that is dying
+	const timeout = 5 * time.Second // for udev, or for a store that is dying
 	start := time.Now()
 	for {
 		err := d.control(unix.LOOP_CTL_REMOVE)
 		if err == nil || err == unix.ENODEV {
 			break
 		}
-		if err != unix.EBUSY || time.Since(start) > patience {
+		if err != unix.EBUSY || time.Since(start) > timeout {
 			return fmt.Errorf("remove the emulated disk %s: %w", d.node(), err)
 		}
 		time.Sleep(5 * time.Millisecond)
@@ -186,11 +189,11 @@ func RemoveAbandoned() error {
 	if len(dirs) == 0 || os.Geteuid() != 0 {
 		return nil
 	}
-	guard, err := machine.Lock(runDir, unix.LOCK_EX)
+	runDirLock, err := machine.Lock(runDir, unix.LOCK_EX)
 	if err != nil {
 		return err
 	}
-	defer guard.Close()
+	defer runDirLock.Close()
 	var errs []error
 	for _, dir := range dirs {
 		number, err := strconv.Atoi(strings.TrimPrefix(filepath.Base(dir), dirPrefix))

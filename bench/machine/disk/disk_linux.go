@@ -44,13 +44,13 @@ func Mount(ctx context.Context, command []string, m result.DiskModel, capacityBy
 		}
 		return nil, errors.Join(fmt.Errorf("emulate a disk: %w", err), d.Close())
 	}
-	d.shared.limited.Store(true)
+	d.shared.throttled.Store(true)
 	return d, nil
 }
 
 // mount connects the emulator, its file, the loop device and the file system, in that order.
 func (d *Disk) mount(ctx context.Context, command []string, m result.DiskModel, capacityBytes int64) error {
-	memory, err := d.share(m, capacityBytes)
+	memory, err := d.createSharedMemory(m, capacityBytes)
 	if err != nil {
 		return err
 	}
@@ -83,8 +83,9 @@ func (d *Disk) mount(ctx context.Context, command []string, m result.DiskModel, 
 	return d.mountFileSystem(ctx, loop, m)
 }
 
-// share sets d.shared, and returns the file that holds it.
-func (d *Disk) share(m result.DiskModel, capacityBytes int64) (*os.File, error) {
+// createSharedMemory creates the memory that is shared with the emulator, maps it as d.shared, and
+// writes the disk's parameters to it. It returns the memory's file, for the emulator to inherit.
+func (d *Disk) createSharedMemory(m result.DiskModel, capacityBytes int64) (*os.File, error) {
 	fd, err := unix.MemfdCreate("disk", unix.MFD_CLOEXEC)
 	if err != nil {
 		return nil, fmt.Errorf("create shared memory: %w", err)
@@ -119,29 +120,32 @@ func (d *Disk) start(command []string, connection, memory *os.File) (err error) 
 		return err
 	}
 	d.emulator = cmd
-	// A real disk does not wait for a CPU. If this is not allowed, Usage shows the effect.
+	// Give the emulator the highest priority, because a real disk does not wait for a CPU. If the
+	// call fails, any resulting delays appear in DiskUsage.Late.
 	_ = unix.Setpriority(unix.PRIO_PGRP, cmd.Process.Pid, -20)
 	return nil
 }
 
+// mountFileSystem formats the loop device, mounts it and creates the data directory.
 func (d *Disk) mountFileSystem(ctx context.Context, loop *os.File, m result.DiskModel) error {
-	name := m.FileSystem
+	fsType := m.FileSystem
 	fs := fileSystems[m.FileSystem]
-	// If mkfs outlives this process, the device's name could come to mean another disk.
-	mkfs := exec.CommandContext(ctx, "mkfs."+name, fs.mkfsOptions...)
+	mkfs := exec.CommandContext(ctx, "mkfs."+fsType, fs.mkfsOptions...)
 	if m.SmallFolios { // with this feature ext4 uses no large folios, even if nothing is encrypted
 		mkfs.Args = append(mkfs.Args, "-O", "encrypt")
 	}
+	// Pass the device as a descriptor. If mkfs outlives this process, another disk may reuse the
+	// device's name.
 	mkfs.Args = append(mkfs.Args, "/proc/self/fd/3")
 	mkfs.ExtraFiles = []*os.File{loop}
 	if out, err := mkfs.CombinedOutput(); err != nil {
-		return fmt.Errorf("mkfs.%s on %s: %w: %s", name, d.device.node(), err, bytes.TrimSpace(out))
+		return fmt.Errorf("mkfs.%s on %s: %w: %s", fsType, d.device.node(), err, bytes.TrimSpace(out))
 	}
 	if err := os.Mkdir(d.device.mountPoint(), 0o755); err != nil {
 		return err
 	}
-	if err := unix.Mount(d.device.node(), d.device.mountPoint(), name, 0, fs.mountOptions); err != nil {
-		return fmt.Errorf("mount %s as %s: %w", d.device.node(), name, err)
+	if err := unix.Mount(d.device.node(), d.device.mountPoint(), fsType, 0, fs.mountOptions); err != nil {
+		return fmt.Errorf("mount %s as %s: %w", d.device.node(), fsType, err)
 	}
 	return os.Mkdir(d.Dir(), 0o755)
 }
@@ -153,8 +157,8 @@ func (d *Disk) Dir() string { return filepath.Join(d.device.mountPoint(), "data"
 // emulator's CPU time since it started. It never blocks.
 func (d *Disk) Usage() result.DiskUsage { return d.shared.usage() }
 
-// Close removes the disk with its files, which nobody may have open any more. It returns an error
-// if the emulator has died, in which case the disk has failed all requests since.
+// Close removes the disk with its files, all of which must be closed. It returns an error if the
+// emulator died earlier, which made all later I/O fail.
 func (d *Disk) Close() error {
 	defer d.lock.Close()
 	var errs []error
@@ -169,11 +173,11 @@ func (d *Disk) Close() error {
 
 // stopEmulator unmounts the file system, and waits for the emulator to exit.
 func (d *Disk) stopEmulator() error {
-	d.shared.limited.Store(false)
+	d.shared.throttled.Store(false)
 	_ = os.RemoveAll(d.Dir()) // only so that unmounting does not write the dirty pages
 	// Unmount while the device works, or the kernel logs I/O errors.
 	unmountErr := d.device.unmount()
-	d.shared.released.Store(true)
+	d.shared.parentRemovesDevice.Store(true)
 	d.stdin.Close()
 	err := d.emulator.Wait()
 	if err == nil {

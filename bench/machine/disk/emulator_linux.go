@@ -21,8 +21,8 @@ const (
 	sharedFD     = 4
 )
 
-// Serve is the main function of the process that Mount starts. It returns when standard input ends.
-// If that is because the parent has died, it first removes the disk.
+// Serve is the main function of the emulator process, which Mount starts. It returns when standard
+// input ends. If the parent died without closing the disk, Serve removes the device.
 func Serve() error {
 	// If a signal goes to all processes, the parent still needs the disk to shut down.
 	signal.Ignore(unix.SIGINT, unix.SIGTERM, unix.SIGHUP)
@@ -31,9 +31,9 @@ func Serve() error {
 		return err
 	}
 	err = emulate(s)
-	unix.Close(connectionFD) // fails all further requests, so that nothing below can wait for one
-	_, _ = io.Copy(io.Discard, os.Stdin)
-	if !s.released.Load() {
+	unix.Close(connectionFD)             // fails all further requests, so that nothing below can wait for one
+	_, _ = io.Copy(io.Discard, os.Stdin) // wait until the parent closes the disk or dies
+	if !s.parentRemovesDevice.Load() {
 		err = errors.Join(err, s.device.remove())
 	}
 	return err
@@ -45,21 +45,21 @@ func Serve() error {
 // Note: go-fuse's server would block a goroutine for each request, and Go's timers fire up to a
 // millisecond late in an idle process.
 type emulator struct {
-	shared   *shared
-	data     []byte
-	schedule schedule
-	start    time.Time // of the schedule's times
-	pending  []answer  // in the order of their due times
-	spare    [][]byte  // buffers for requests
+	shared       *shared
+	data         []byte
+	schedule     schedule
+	start        time.Time // of the schedule's times
+	pending      []answer  // in the order of their due times
+	spareBuffers [][]byte  // buffers for requests
 }
 
 // An answer is the reply to a read or a write that is not complete yet.
 type answer struct {
-	unique uint64
-	body   []byte
-	due    time.Duration
-	used   result.DiskUsage
-	write  write // unless it has been applied
+	requestID uint64
+	body      []byte
+	due       time.Duration
+	used      result.DiskUsage
+	write     write // unless it has been applied
 }
 
 // A write is data that is still in the buffer of its request.
@@ -71,16 +71,18 @@ type write struct {
 	payload, buffer []byte
 }
 
-// apply copies a write to the disk's data, and frees its buffer.
-func (e *emulator) apply(w *write) {
+// applyWrite copies a write to the disk's data, and recycles its buffer. It does nothing if w is
+// empty or has been applied already.
+func (e *emulator) applyWrite(w *write) {
 	if w.buffer != nil {
 		copy(e.data[w.offset:], w.payload)
-		e.spare = append(e.spare, w.buffer)
+		e.spareBuffers = append(e.spareBuffers, w.buffer)
 		*w = write{}
 	}
 }
 
-// emulate answers requests until standard input or the connection ends.
+// emulate allocates the disk's data, tunes its thread for precise timing, and answers requests
+// until standard input or the FUSE connection ends.
 func emulate(s *shared) error {
 	const flags = unix.MAP_PRIVATE | unix.MAP_ANON | unix.MAP_NORESERVE
 	data, err := unix.Mmap(-1, 0, int(s.capacityBytes), unix.PROT_READ|unix.PROT_WRITE, flags)
@@ -90,7 +92,8 @@ func emulate(s *shared) error {
 	if err := unix.SetNonblock(connectionFD, true); err != nil {
 		return fmt.Errorf("use the FUSE connection: %w", err)
 	}
-	// The emulator works without the following, where the kernel refuses them.
+	// The following tuning is optional, so its errors are ignored.
+	//
 	// In a virtual machine, the first write to a huge page took about 5 ms. The faults of small
 	// pages cost no more in total, and fit into the latency of each request.
 	_ = unix.Madvise(data, unix.MADV_NOHUGEPAGE)
@@ -104,18 +107,19 @@ func emulate(s *shared) error {
 	err = e.run()
 	// Close lifts the limits and detaches the device. A read in progress then gets ECONNABORTED.
 	detached := errors.Is(err, unix.ENODEV) || errors.Is(err, unix.ECONNABORTED)
-	if detached && !s.limited.Load() {
+	if detached && !s.throttled.Load() {
 		return nil
 	}
 	return err
 }
 
-// run alternates between sending the answers that are due and waiting for a request.
+// run alternates between sending the answers that are due and waiting for a request, until standard
+// input ends. It also publishes the emulator's CPU time.
 func (e *emulator) run() error {
 	events := []unix.PollFd{{Fd: connectionFD, Events: unix.POLLIN}, {Fd: int32(unix.Stdin), Events: unix.POLLIN}}
 	connection, stdin := &events[0], &events[1]
 	for {
-		timeout, err := e.answerDue()
+		timeout, err := e.sendDueAnswers()
 		if err != nil {
 			return err
 		}
@@ -138,20 +142,20 @@ func (e *emulator) run() error {
 	}
 }
 
-// answerDue sends the answers that are due. It returns the time until the next one, or nil if none
-// is pending.
-func (e *emulator) answerDue() (*unix.Timespec, error) {
+// sendDueAnswers sends the answers that are due, which is all of them if throttling is off. It
+// returns the time until the next answer is due, or nil if none is pending.
+func (e *emulator) sendDueAnswers() (*unix.Timespec, error) {
 	for ; len(e.pending) > 0; e.pending = e.pending[1:] {
-		e.apply(&e.pending[0].write)
+		e.applyWrite(&e.pending[0].write)
 		a := e.pending[0]
-		if e.shared.limited.Load() {
+		if e.shared.throttled.Load() {
 			a.used.Late = time.Since(e.start) - a.due
-			if a.used.Late < 0 {
-				return new(unix.NsecToTimespec(int64(-a.used.Late))), nil
+			if untilDue := -a.used.Late; untilDue > 0 {
+				return new(unix.NsecToTimespec(int64(untilDue))), nil
 			}
-			e.shared.count(a.used)
+			e.shared.addUsage(a.used)
 		}
-		if err := reply(a.unique, 0, a.body); err != nil {
+		if err := reply(a.requestID, 0, a.body); err != nil {
 			return nil, err
 		}
 	}
@@ -161,10 +165,10 @@ func (e *emulator) answerDue() (*unix.Timespec, error) {
 // receive reads and handles one request.
 func (e *emulator) receive() error {
 	now := time.Since(e.start)
-	if len(e.spare) == 0 {
-		e.spare = append(e.spare, make([]byte, result.RequestBytes+4096)) // a write and its headers
+	if len(e.spareBuffers) == 0 {
+		e.spareBuffers = append(e.spareBuffers, make([]byte, result.RequestBytes+4096)) // a write and its headers
 	}
-	buffer := e.spare[len(e.spare)-1]
+	buffer := e.spareBuffers[len(e.spareBuffers)-1]
 	n, err := unix.Read(connectionFD, buffer)
 	if err == unix.EAGAIN || err == unix.EINTR { // the request was withdrawn
 		return nil
@@ -177,13 +181,14 @@ func (e *emulator) receive() error {
 	switch header.Opcode {
 	case opRead:
 		in, _ := decode[fuse.ReadIn](request)
-		return e.complete(answer{unique: header.Unique, body: e.data[in.Offset:][:in.Size]}, now, in.Offset, in.Size)
+		a := answer{requestID: header.Unique, body: e.data[in.Offset:][:in.Size]}
+		return e.scheduleAnswer(a, now, in.Offset, in.Size)
 	case opWrite:
 		in, payload := decode[fuse.WriteIn](request)
-		e.spare = e.spare[:len(e.spare)-1]
-		a := answer{unique: header.Unique, body: encode(&fuse.WriteOut{Size: in.Size})}
+		e.spareBuffers = e.spareBuffers[:len(e.spareBuffers)-1] // the write keeps the buffer
+		a := answer{requestID: header.Unique, body: encode(&fuse.WriteOut{Size: in.Size})}
 		a.write = write{in.Offset, payload, buffer}
-		return e.complete(a, now, in.Offset, in.Size)
+		return e.scheduleAnswer(a, now, in.Offset, in.Size)
 	case opInit:
 		return reply(header.Unique, 0, encode(&initOut))
 	case opGetattr:
@@ -199,11 +204,12 @@ func (e *emulator) receive() error {
 	}
 }
 
-// complete answers a read or a write when the model says so, or at once if it does not apply.
-func (e *emulator) complete(a answer, arrival time.Duration, offset uint64, bytes uint32) error {
-	if !e.shared.limited.Load() {
-		e.apply(&a.write)
-		return reply(a.unique, 0, a.body)
+// scheduleAnswer queues the answer to a read or a write until the time that the disk model
+// computes. If throttling is off, it answers at once.
+func (e *emulator) scheduleAnswer(a answer, arrival time.Duration, offset uint64, bytes uint32) error {
+	if !e.shared.throttled.Load() {
+		e.applyWrite(&a.write)
+		return reply(a.requestID, 0, a.body)
 	}
 	a.due, a.used = e.schedule.add(arrival, int64(offset), int64(bytes))
 	e.pending = append(e.pending, a)

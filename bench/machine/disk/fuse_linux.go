@@ -29,6 +29,7 @@ func mountFUSE() (connection *os.File, mountFD int, err error) {
 	return os.NewFile(uintptr(fd), fuseDevice), mountFD, nil
 }
 
+// mountConnection creates a mount without a mount point for the FUSE connection fd.
 func mountConnection(fd int) (mountFD int, err error) {
 	config, err := unix.Fsopen("fuse", unix.FSOPEN_CLOEXEC)
 	if err != nil {
@@ -45,7 +46,7 @@ func mountConnection(fd int) (mountFD int, err error) {
 			return 0, fmt.Errorf("%s=%s: %w", key, value, err)
 		}
 	}
-	// The kernel's own threads use the file too. Nobody else can, because it has no path.
+	// Kernel threads need access to the file. Other users cannot reach it, because it has no path.
 	if err := unix.FsconfigSetFlag(config, "allow_other"); err != nil {
 		return 0, err
 	}
@@ -79,17 +80,17 @@ var initOut = fuse.InitOut{
 }
 
 // reply answers a request with a body, or with an error number.
-func reply(unique uint64, errno unix.Errno, body []byte) error {
-	header := fuse.OutHeader{Unique: unique, Status: -int32(errno)}
+func reply(requestID uint64, errno unix.Errno, body []byte) error {
+	header := fuse.OutHeader{Unique: requestID, Status: -int32(errno)}
 	header.Length = uint32(int(unsafe.Sizeof(header)) + len(body))
 	_, err := unix.Writev(connectionFD, [][]byte{encode(&header), body})
-	if err != nil && err != unix.ENOENT { // the kernel no longer waits for the answer
+	if err != nil && err != unix.ENOENT { // ENOENT: the kernel no longer waits for the answer
 		return fmt.Errorf("answer a FUSE request: %w", err)
 	}
 	return nil
 }
 
-// encode returns the memory of a message.
+// encode returns the bytes of a FUSE struct, without copying them.
 func encode[T any](message *T) []byte {
 	return unsafe.Slice((*byte)(unsafe.Pointer(message)), unsafe.Sizeof(*message))
 }

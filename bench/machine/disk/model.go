@@ -53,16 +53,16 @@ func Parse(text string) (result.DiskModel, error) {
 		m = named
 		items = items[1:]
 	}
-	var seen []string
+	var seenKeys []string
 	var errs []error
 	for _, item := range items {
 		key, value, _ := strings.Cut(strings.TrimSpace(item), "=")
-		if slices.Contains(seen, key) {
+		if slices.Contains(seenKeys, key) {
 			errs = append(errs, fmt.Errorf("disk %s: %s is listed twice", text, key))
 		} else if err := set(&m, key, value); err != nil {
 			errs = append(errs, fmt.Errorf("disk %s: got %q, want %w", text, item, err))
 		}
-		seen = append(seen, key)
+		seenKeys = append(seenKeys, key)
 	}
 	if m.SmallFolios && m.FileSystem != "ext4" {
 		errs = append(errs, fmt.Errorf("disk %s: folios=small needs fs=ext4", text))
@@ -89,7 +89,7 @@ func modelNamed(name string) (result.DiskModel, error) {
 		name, strings.Join(names, ", "), exampleSettings)
 }
 
-// set applies one setting, or returns an error that names the valid ones. The bounds keep the time
+// set parses one setting into m. The error describes the valid values. Their bounds keep the time
 // of one request within a second.
 func set(m *result.DiskModel, key, value string) (err error) {
 	switch key {
@@ -106,7 +106,7 @@ func set(m *result.DiskModel, key, value string) (err error) {
 		}
 		m.BytesPerSecond = float64(n)
 	case "latency":
-		// The emulator itself needs about as long as the lower bound.
+		// The lower bound is about the emulator's own overhead per request.
 		m.Latency, err = time.ParseDuration(value)
 		if err != nil || m.Latency < 100*time.Microsecond || m.Latency > time.Second {
 			return errors.New("a time from 100us to 1s, as in latency=1ms")

@@ -13,31 +13,35 @@ import (
 // side, so that small requests can use the IOPS that large ones leave. The latency starts with a
 // request's turn and does not hold up the next one. An idle disk saves up no capacity.
 type schedule struct {
-	model                   result.DiskModel
-	requestsFree, bytesFree time.Duration // when each queue is empty
-	nextOffset              int64         // where the previous request ended
+	model                       result.DiskModel
+	iopsFreeAt, bandwidthFreeAt time.Duration // when each queue is empty
+	nextOffset                  int64         // where the previous request ended
 }
 
-// add returns the time at which a request that arrives now is complete, and what it uses. Requests
-// complete in the order of their arrival.
+// add schedules a request that arrives now, and returns its completion time and its disk usage. The
+// request waits in two queues at once, one for the IOPS limit and one for the bandwidth limit.
+// Requests complete in the order of their arrival.
 func (s *schedule) add(now time.Duration, offset, bytes int64) (done time.Duration, used result.DiskUsage) {
 	requests := (bytes + result.RequestBytes - 1) / result.RequestBytes
-	var requestsTime time.Duration
+	var iopsTime time.Duration
 	if s.model.IOPS > 0 {
-		requestsTime = seconds(float64(requests) / s.model.IOPS)
+		iopsTime = seconds(float64(requests) / s.model.IOPS)
 	}
-	bytesTime := seconds(float64(bytes) / s.model.BytesPerSecond)
+	transferTime := seconds(float64(bytes) / s.model.BytesPerSecond)
 	if offset != s.nextOffset {
-		bytesTime += s.model.Seek
+		transferTime += s.model.Seek
 	}
 	s.nextOffset = offset + bytes
 
-	requestsTurn, bytesTurn := max(now, s.requestsFree), max(now, s.bytesFree)
-	s.requestsFree, s.bytesFree = requestsTurn+requestsTime, bytesTurn+bytesTime
-	turn := max(requestsTurn, bytesTurn)
-	free := max(s.requestsFree, s.bytesFree)
-	done = max(turn+s.model.Latency, free)
-	return done, result.DiskUsage{Requests: requests, Bytes: bytes, Occupied: free - turn, Modelled: done - now}
+	iopsStart := max(now, s.iopsFreeAt)
+	s.iopsFreeAt = iopsStart + iopsTime
+	transferStart := max(now, s.bandwidthFreeAt)
+	s.bandwidthFreeAt = transferStart + transferTime
+
+	start := max(iopsStart, transferStart)
+	freeAt := max(s.iopsFreeAt, s.bandwidthFreeAt)
+	done = max(start+s.model.Latency, freeAt)
+	return done, result.DiskUsage{Requests: requests, Bytes: bytes, Occupied: freeAt - start, Modelled: done - now}
 }
 
 func seconds(s float64) time.Duration { return time.Duration(s * float64(time.Second)) }

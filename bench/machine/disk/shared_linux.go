@@ -21,8 +21,8 @@ type shared struct {
 	latency, seek        time.Duration
 
 	// The parent writes these at any time.
-	limited  atomic.Bool // whether the model applies
-	released atomic.Bool // whether the parent removes the device
+	throttled           atomic.Bool // whether the model applies
+	parentRemovesDevice atomic.Bool // whether the parent removes the device
 
 	// The emulator writes the fields of a result.DiskUsage.
 	cpu, requests, bytes, occupied, modelled, late atomic.Int64
@@ -51,8 +51,8 @@ func (s *shared) model() result.DiskModel {
 	return result.DiskModel{IOPS: s.iops, BytesPerSecond: s.bytesPerSecond, Latency: s.latency, Seek: s.seek}
 }
 
-// count adds what one request used.
-func (s *shared) count(u result.DiskUsage) {
+// addUsage adds the usage of one request to the totals.
+func (s *shared) addUsage(u result.DiskUsage) {
 	s.requests.Add(u.Requests)
 	s.bytes.Add(u.Bytes)
 	s.occupied.Add(int64(u.Occupied))
