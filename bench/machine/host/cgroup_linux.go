@@ -10,9 +10,9 @@ import (
 
 // CPUQuota returns the CPU quota of this process.
 func CPUQuota() Quota {
-	s, ok := new(Facts).source()
+	s, ok := new(Facts).newSource()
 	if ok {
-		s.cgroup()
+		s.readCgroupLimits()
 	}
 	return Quota{s.Cgroup.CPUs, s.quotaDir}
 }
@@ -31,16 +31,16 @@ func OwnCgroups() ([]procfs.Cgroup, []*procfs.MountInfo, error) {
 	return groups, mounts, err
 }
 
-// cgroup reads the limits of the process's cgroup and all of its ancestors, and keeps the tightest
-// of each.
-func (s *source) cgroup() {
+// readCgroupLimits reads the CPU and memory limits of the process's cgroup and its ancestors, and
+// keeps the tightest of each. It also caps AvailableBytes at the memory left under the limit.
+func (s *source) readCgroupLimits() {
 	groups, mounts, err := OwnCgroups()
-	if !s.try("cgroup", err) {
+	if !s.succeeded("cgroup", err) {
 		return
 	}
 	limits := cgroupReader{mounts: mounts}
 	for _, g := range groups {
-		limits.group(g)
+		limits.readGroup(g)
 	}
 	s.Cgroup = limits.CgroupLimits
 	s.quotaDir = limits.quotaDir
@@ -49,99 +49,102 @@ func (s *source) cgroup() {
 	}
 	if s.Cgroup.MemoryBytes > 0 {
 		// Report at least one byte, because 0 means unknown.
-		s.AvailableBytes = min(s.AvailableBytes, max(limits.room, 1))
+		s.AvailableBytes = min(s.AvailableBytes, max(limits.availableBytes, 1))
 	}
 }
 
 type cgroupReader struct {
 	CgroupLimits
-	room     uint64 // bytes left under the tightest memory limit, if there is one
-	quotaDir string // the cgroup with the tightest CPU limit
-	mounts   []*procfs.MountInfo
+	availableBytes uint64 // bytes left under the tightest memory limit, if there is one
+	quotaDir       string // the cgroup with the tightest CPU limit
+	mounts         []*procfs.MountInfo
 }
 
-// group reads the limits of the cgroup given by one line of /proc/self/cgroup.
-func (c *cgroupReader) group(g procfs.Cgroup) {
+// readGroup reads the limits of the cgroup given by one line of /proc/self/cgroup.
+func (c *cgroupReader) readGroup(g procfs.Cgroup) {
 	v2 := len(g.Controllers) == 0
 	for _, m := range c.mounts {
 		switch {
 		case v2 && m.FSType == "cgroup2":
 			c.walk(m, g.Path, func(dir string) {
-				c.cpus(dir, ReadWords(dir, "cpu.max"))
-				c.memory(dir, "memory.max", "memory.current", "")
+				c.recordCPULimit(dir, ReadWords(dir, "cpu.max"))
+				c.recordMemoryLimit(dir, "memory.max", "memory.current", "")
 			})
-		case !v2 && m.FSType == "cgroup" && has(m.SuperOptions, g.Controllers[0]):
+		case !v2 && m.FSType == "cgroup" && hasKey(m.SuperOptions, g.Controllers[0]):
 			c.walk(m, g.Path, func(dir string) {
-				c.cpus(dir, append(ReadWords(dir, "cpu.cfs_quota_us"), ReadWords(dir, "cpu.cfs_period_us")...))
-				c.memory(dir, "memory.limit_in_bytes", "memory.usage_in_bytes", "total_")
+				quota := ReadWords(dir, "cpu.cfs_quota_us")
+				period := ReadWords(dir, "cpu.cfs_period_us")
+				c.recordCPULimit(dir, append(quota, period...))
+				c.recordMemoryLimit(dir, "memory.limit_in_bytes", "memory.usage_in_bytes", "total_")
 			})
 		}
 	}
 }
 
-func has(options map[string]string, name string) bool {
+func hasKey(options map[string]string, name string) bool {
 	_, ok := options[name]
 	return ok
 }
 
-// walk calls f for the directory of a cgroup and for each ancestor up to the mount point. If the
-// cgroup is outside the mount's root, it visits only the mount point, which is where a container
-// sees its own cgroup.
-func (c *cgroupReader) walk(m *procfs.MountInfo, group string, f func(dir string)) {
+// walk calls visit for the directory of a cgroup and for each ancestor up to the mount point. If
+// the cgroup is outside the mount's root, it visits only the mount point, where a container sees
+// its own cgroup. It also records the cgroup version; version 1 wins if both are mounted.
+func (c *cgroupReader) walk(m *procfs.MountInfo, cgroupPath string, visit func(dir string)) {
 	if m.FSType == "cgroup" {
 		c.Version = 1
 	} else if c.Version == 0 {
 		c.Version = 2
 	}
 	dir := m.MountPoint
-	if rel, err := filepath.Rel(m.Root, group); err == nil && !strings.HasPrefix(rel, "..") {
+	if rel, err := filepath.Rel(m.Root, cgroupPath); err == nil && !strings.HasPrefix(rel, "..") {
 		dir = filepath.Join(m.MountPoint, rel)
 	}
 	for {
-		f(dir)
-		if dir == m.MountPoint || len(dir) <= len(m.MountPoint) {
+		visit(dir)
+		if len(dir) <= len(m.MountPoint) {
 			return
 		}
 		dir = filepath.Dir(dir)
 	}
 }
 
-// cpus records a CPU limit, given as a quota and a period. A quota of "max" or -1 means no limit.
-func (c *cgroupReader) cpus(dir string, words []string) {
-	if len(words) != 2 {
+// recordCPULimit records the CPU limit of the cgroup in dir if it is the tightest so far. A quota
+// of "max" or -1 means no limit.
+func (c *cgroupReader) recordCPULimit(dir string, quotaAndPeriod []string) {
+	if len(quotaAndPeriod) != 2 {
 		return
 	}
-	quota, err := strconv.ParseFloat(words[0], 64)
+	quota, err := strconv.ParseFloat(quotaAndPeriod[0], 64)
 	if err != nil || quota <= 0 {
 		return
 	}
-	period, err := strconv.ParseFloat(words[1], 64)
+	period, err := strconv.ParseFloat(quotaAndPeriod[1], 64)
 	if err != nil || period <= 0 {
 		return
 	}
-	if n := quota / period; c.CPUs == 0 || n < c.CPUs {
-		c.CPUs = n
+	if limit := quota / period; c.CPUs == 0 || limit < c.CPUs {
+		c.CPUs = limit
 		c.quotaDir = dir
 	}
 }
 
-// memory records the memory limit of the cgroup in dir, and how much of it is still available. Page
-// cache counts as available, because the kernel can reclaim it. The names of the files and the
-// prefix of the keys in memory.stat depend on the version of the controller.
-func (c *cgroupReader) memory(dir, limitFile, usageFile, keyPrefix string) {
-	limit := number(ReadWords(dir, limitFile))
+// recordMemoryLimit records the memory limit of the cgroup in dir, and how much of it is still
+// available. Page cache counts as available, because the kernel can reclaim it. The names of the
+// files and the prefix of the keys in memory.stat depend on the version of the controller.
+func (c *cgroupReader) recordMemoryLimit(dir, limitFile, usageFile, keyPrefix string) {
+	limit := parseSingleNumber(ReadWords(dir, limitFile))
 	if limit == 0 {
 		return
 	}
-	used := number(ReadWords(dir, usageFile))
+	used := parseSingleNumber(ReadWords(dir, usageFile))
 	stat := ReadWords(dir, "memory.stat")
 	cache := ValueOf(stat, keyPrefix+"inactive_file") + ValueOf(stat, keyPrefix+"active_file")
-	taken := used - min(cache, used)
-	room := limit - min(taken, limit)
+	unreclaimable := used - min(cache, used)
+	availableBytes := limit - min(unreclaimable, limit)
 
 	isFirstLimit := c.MemoryBytes == 0
-	if isFirstLimit || room < c.room {
-		c.room = room
+	if isFirstLimit || availableBytes < c.availableBytes {
+		c.availableBytes = availableBytes
 	}
 	if isFirstLimit || limit < c.MemoryBytes {
 		c.MemoryBytes = limit

@@ -39,13 +39,13 @@ const gib = 1 << 30
 // skipped.
 func Check(f Facts) []Finding {
 	c := findings{Facts: f}
-	c.cpu()
-	c.virtualMachine()
-	c.memory()
-	c.limits()
-	c.volume()
-	c.durability()
-	c.program()
+	c.checkCPU()
+	c.checkVirtualMachine()
+	c.checkMemory()
+	c.checkLimits()
+	c.checkVolume()
+	c.checkDurability()
+	c.checkProgram()
 	slices.SortStableFunc(c.list, func(a, b Finding) int { return cmp.Compare(b.Severity, a.Severity) })
 	return c.list
 }
@@ -60,62 +60,62 @@ func (c *findings) add(s Severity, what, why, advice string) {
 	c.list = append(c.list, Finding{Severity: s, What: what, Why: why, Advice: advice})
 }
 
-// when adds a finding if it applies.
-func (c *findings) when(applies bool, s Severity, what, why, advice string) {
+// addIf adds a finding if it applies.
+func (c *findings) addIf(applies bool, s Severity, what, why, advice string) {
 	if applies {
 		c.add(s, what, why, advice)
 	}
 }
 
-func (c *findings) cpu() {
-	c.when(c.CPUs < 4, Warning, fmt.Sprintf("this process can use only %d CPUs", c.CPUs),
+func (c *findings) checkCPU() {
+	c.addIf(c.CPUs < 4, Warning, fmt.Sprintf("this process can use only %d CPUs", c.CPUs),
 		"the load generator, the store's background services and kernel writeback compete for the CPUs, which increases latency",
 		"use a machine with at least 4 CPUs")
 	quota := c.Cgroup.CPUs
-	c.when(quota > 0 && quota < float64(c.CPUs), Warning,
+	c.addIf(quota > 0 && quota < float64(c.CPUs), Warning,
 		fmt.Sprintf("the cgroup's CPU quota is %.3g of %d CPUs", quota, c.CPUs),
 		"a cgroup that has used up its CPU quota is paused for up to 100 ms, and these pauses will dominate tail latency",
 		"remove the CPU quota, or restrict the CPUs with taskset instead")
-	c.when(c.Governor != "" && c.Governor != "performance", Warning, "the CPU frequency governor is "+c.Governor,
+	c.addIf(c.Governor != "" && c.Governor != "performance", Warning, "the CPU frequency governor is "+c.Governor,
 		"the CPU frequency depends on the load, so operations take longer at a low rate than at the maximum rate",
 		"cpupower frequency-set -g performance")
 	fastClocks := []string{"", "tsc", "kvm-clock", "arch_sys_counter", "hyperv_clocksource_tsc_page"}
-	c.when(!slices.Contains(fastClocks, c.Clocksource), Warning, "the kernel's clock source is "+c.Clocksource,
+	c.addIf(!slices.Contains(fastClocks, c.Clocksource), Warning, "the kernel's clock source is "+c.Clocksource,
 		"reading this clock requires a system call or a device access, and the benchmark reads it twice per operation",
 		"if the kernel offers tsc: echo tsc > /sys/devices/system/clocksource/clocksource0/current_clocksource")
 }
 
-func (c *findings) virtualMachine() {
-	c.when(c.Virtualisation != "", Note, "virtualised environment: "+c.Virtualisation,
+func (c *findings) checkVirtualMachine() {
+	c.addIf(c.Virtualisation != "", Note, "virtualised environment: "+c.Virtualisation,
 		"CPUs and memory are shared with the host, "+
 			"so page fault costs and absolute latencies drift from hour to hour, "+
 			"and hardware performance counters are unavailable",
 		"compare only configurations that ran interleaved in the same study")
-	c.when(c.FreePageReporting, Warning,
+	c.addIf(c.FreePageReporting, Warning,
 		"this virtual machine returns free memory to the hypervisor (free page reporting)",
 		"touching a page that has been free for a few seconds costs up to ten times as much as usual, which slows down writes to new files",
 		"disable free page reporting in the hypervisor, or compare only configurations that ran in the same study")
-	c.when(c.StealFraction > 0.01, Warning,
+	c.addIf(c.StealFraction > 0.01, Warning,
 		fmt.Sprintf("the hypervisor has stolen %.1f %% of the busy CPU time", 100*c.StealFraction),
 		"the hypervisor pauses this virtual machine at unpredictable times; the load generator's lateness shows for how long",
 		"use a dedicated machine, or repeat the benchmark more often (more blocks)")
 }
 
-func (c *findings) memory() {
+func (c *findings) checkMemory() {
 	available := c.AvailableBytes
-	c.when(available > 0 && available < 4*gib, Warning, "available memory is only "+human.Size(available),
+	c.addIf(available > 0 && available < 4*gib, Warning, "available memory is only "+human.Size(available),
 		"a workload needs as much memory as its limit, and an emulated disk keeps its data in memory too",
 		"free up memory, raise any memory limit of the cgroup, or use a workload with a smaller log and less memory")
 	swappiness, err := strconv.ParseUint(c.Swappiness, 10, 64)
-	c.when(err == nil && swappiness > 10 && c.SwapBytes > 0, Warning,
+	c.addIf(err == nil && swappiness > 10 && c.SwapBytes > 0, Warning,
 		fmt.Sprintf("swap is enabled with swappiness %d", swappiness),
 		"a full page cache can push the benchmark's own memory into swap, and reading it back causes stalls",
 		"sysctl vm.swappiness=1, or swapoff -a")
 	dirty, ok := c.dirtyLimit()
-	c.when(ok && dirty < gib, Warning, "the kernel throttles writers at "+human.Size(dirty)+" of dirty pages",
+	c.addIf(ok && dirty < gib, Warning, "the kernel throttles writers at "+human.Size(dirty)+" of dirty pages",
 		"writers wait for the disk once they reach this limit, so a step at a high rate measures the disk rather than the store",
 		"sysctl vm.dirty_ratio=40 (or vm.dirty_bytes)")
-	c.when(c.THP == "always", Note, "transparent huge pages are enabled for all memory",
+	c.addIf(c.THP == "always", Note, "transparent huge pages are enabled for all memory",
 		"the kernel compacts the benchmark's heap and merges it into huge pages in the background",
 		"echo madvise > /sys/kernel/mm/transparent_hugepage/enabled")
 }
@@ -133,23 +133,23 @@ func (c *findings) dirtyLimit() (bytes uint64, ok bool) {
 	return c.AvailableBytes / 100 * n, true
 }
 
-func (c *findings) limits() {
-	c.when(c.AddressBytes > 0 && c.AddressBytes < 8*gib, Warning, "RLIMIT_AS is "+human.Size(c.AddressBytes),
+func (c *findings) checkLimits() {
+	c.addIf(c.AddressBytes > 0 && c.AddressBytes < 8*gib, Warning, "RLIMIT_AS is "+human.Size(c.AddressBytes),
 		"the store maps every commit log file, including the preallocated next one, and the run fails if the address space runs out",
 		"run ulimit -v unlimited, or use a workload with a smaller log")
-	c.when(c.MaxMapCount > 0 && c.MaxMapCount < 65530, Warning, fmt.Sprintf("vm.max_map_count is %d", c.MaxMapCount),
+	c.addIf(c.MaxMapCount > 0 && c.MaxMapCount < 65530, Warning, fmt.Sprintf("vm.max_map_count is %d", c.MaxMapCount),
 		"in RocketMQ, each consume queue file needs its own memory mapping, so a store with many queues fails with ENOMEM",
 		"sysctl vm.max_map_count=262144")
-	c.when(c.OpenFiles < 4096, Warning, fmt.Sprintf("the process is limited to %d open files", c.OpenFiles),
+	c.addIf(c.OpenFiles < 4096, Warning, fmt.Sprintf("the process is limited to %d open files", c.OpenFiles),
 		"RocketMQ keeps all its files open, so a large store can reach the open file limit",
 		"ulimit -n 65536")
 }
 
-func (c *findings) program() {
-	c.when(c.GOMAXPROCS == 1, Warning, "GOMAXPROCS is 1",
+func (c *findings) checkProgram() {
+	c.addIf(c.GOMAXPROCS == 1, Warning, "GOMAXPROCS is 1",
 		"with GOMAXPROCS=1, any goroutine of the load generator delays all others, which adds to every response time",
 		"unset GOMAXPROCS")
-	c.when(c.Modified, Note, "the program was built with uncommitted changes",
+	c.addIf(c.Modified, Note, "the program was built with uncommitted changes",
 		"the Git revision recorded in the results does not match the code that was measured",
 		"commit your changes before a run whose results you want to keep")
 }

@@ -15,15 +15,15 @@ var remoteFileSystems = []string{
 	"fuse", "fuseblk", "vboxsf", "drvfs",
 }
 
-func (c *findings) volume() {
-	c.fileSystem()
-	c.disk()
-	c.mountOptions()
+func (c *findings) checkVolume() {
+	c.checkFileSystem()
+	c.checkDisk()
+	c.checkMountOptions()
 }
 
-func (c *findings) fileSystem() {
+func (c *findings) checkFileSystem() {
 	v := c.Dir
-	c.when(v.ReadOnly, Problem, v.Path+" is not writable",
+	c.addIf(v.ReadOnly, Problem, v.Path+" is not writable",
 		"benchmarks must be able to create store files in this directory",
 		"choose another directory with --dir")
 	switch v.FileSystem {
@@ -41,7 +41,7 @@ func (c *findings) fileSystem() {
 			"shared mappings and syncs behave differently on network and user-space file systems than on a local disk",
 			"choose a directory on a local disk with --dir")
 	}
-	c.when(mayCompress(v), Warning, v.FileSystem+" may compress or deduplicate data",
+	c.addIf(mayCompress(v), Warning, v.FileSystem+" may compress or deduplicate data",
 		"disk throughput then depends on the data, and generated message bodies are incompressible by default, unlike real ones",
 		"give the compression ratio of your messages in the workload file, as in compressible: 2:1, or choose another directory with --dir")
 }
@@ -49,50 +49,50 @@ func (c *findings) fileSystem() {
 // mayCompress reports whether the type or the options of a file system let it compress data.
 func mayCompress(v Volume) bool {
 	for _, name := range []string{"compress", "compress-force", "compression", "compress_algorithm"} {
-		disabled := option(v.MountOptions, name+"=no") || option(v.MountOptions, name+"=none")
-		if option(v.MountOptions, name) && !disabled {
+		disabled := hasOption(v.MountOptions, name+"=no") || hasOption(v.MountOptions, name+"=none")
+		if hasOption(v.MountOptions, name) && !disabled {
 			return true
 		}
 	}
 	return slices.Contains([]string{"zfs", "bcachefs", "squashfs"}, v.FileSystem)
 }
 
-func (c *findings) disk() {
+func (c *findings) checkDisk() {
 	v := c.Dir
-	c.when(v.Rotational == "yes" && c.Virtualisation == "", Warning, "disk "+v.Device+" is a rotating hard disk",
+	c.addIf(v.Rotational == "yes" && c.Virtualisation == "", Warning, "disk "+v.Device+" is a rotating hard disk",
 		"each sync waits for a rotation of the disk, so the results do not apply to SSDs",
 		"choose a directory on an SSD with --dir")
 	if v.TotalBytes > 0 {
-		share := float64(v.AvailableBytes) / float64(v.TotalBytes)
+		freeShare := float64(v.AvailableBytes) / float64(v.TotalBytes)
 		switch {
 		case v.AvailableBytes < 4*gib:
 			c.add(Problem, "only "+human.Size(v.AvailableBytes)+" of disk space is available",
 				"a run may use only half of the free space, so only the smaller workloads fit",
 				"free up disk space, choose another directory with --dir, or use a workload with a smaller log")
-		case share < 0.10:
-			c.add(Warning, fmt.Sprintf("the disk is %.0f %% full", 100*(1-share)),
+		case freeShare < 0.10:
+			c.add(Warning, fmt.Sprintf("the disk is %.0f %% full", 100*(1-freeShare)),
 				"on a nearly full disk, block allocation is slower and more fragmented, and the store rejects puts above 90 % usage",
 				"free up disk space, or choose another directory with --dir")
 		}
 	}
-	c.when(v.ReadAheadKiB > maxReadAheadKiB, Warning,
+	c.addIf(v.ReadAheadKiB > maxReadAheadKiB, Warning,
 		fmt.Sprintf("disk %s has a read-ahead of %d KiB", v.Device, v.ReadAheadKiB),
 		"a page fault in a mapped file fills the whole read-ahead range at once, which blocks that CPU for "+
 			"several milliseconds and causes latency spikes unless the store turns read-ahead off",
 		fmt.Sprintf("echo 128 > /sys/block/%s/queue/read_ahead_kb, or compare with --set advise=random", v.Device))
 }
 
-func (c *findings) mountOptions() {
+func (c *findings) checkMountOptions() {
 	v := c.Dir
-	c.when(option(v.MountOptions, "discard"), Warning, "the file system is mounted with discard",
+	c.addIf(hasOption(v.MountOptions, "discard"), Warning, "the file system is mounted with discard",
 		"deleting a file waits while the disk discards its blocks, which stalls concurrent durable appends",
 		"mount without discard and run fstrim periodically; results for file deletion apply only to the mount options with which they were measured")
 	for _, o := range []string{"sync", "dirsync"} {
-		c.when(option(v.MountOptions, o), Warning, "the file system is mounted with "+o,
+		c.addIf(hasOption(v.MountOptions, o), Warning, "the file system is mounted with "+o,
 			"every write waits for the disk, regardless of the store's flush setting",
 			"mount the file system without "+o)
 	}
-	c.when(option(v.MountOptions, "dax"), Note, "the file system is mounted with dax",
+	c.addIf(hasOption(v.MountOptions, "dax"), Note, "the file system is mounted with dax",
 		"mapped files bypass the page cache, so there is no cache to warm up and no writeback",
 		"")
 }
@@ -101,27 +101,27 @@ func (c *findings) mountOptions() {
 // zero-fill the whole read-ahead range, and at this size that takes well under a millisecond.
 const maxReadAheadKiB = 1024
 
-// durability adds findings about file system settings that change the cost or the guarantees of a
-// sync.
-func (c *findings) durability() {
+// checkDurability adds findings about file system settings that change the cost or the guarantees
+// of a sync.
+func (c *findings) checkDurability() {
 	v := c.Dir
 	inMemory := v.FileSystem == "tmpfs" || v.FileSystem == "ramfs"
-	c.when(v.Journal == "no" && !inMemory, Warning, v.FileSystem+" is used without a journal",
+	c.addIf(v.Journal == "no" && !inMemory, Warning, v.FileSystem+" is used without a journal",
 		"without a journal, a sync is cheaper than on most machines, and the file system may need repair after a crash",
 		"measure durable writes on a journaling file system")
 	for _, o := range []string{"nobarrier", "barrier=0"} {
-		c.when(option(v.MountOptions, o), Warning, "the file system is mounted with "+o,
+		c.addIf(hasOption(v.MountOptions, o), Warning, "the file system is mounted with "+o,
 			"a sync returns while the data is still in the disk's volatile cache, so durable writes appear faster than they really are",
 			"mount the file system with write barriers enabled")
 	}
-	c.when(option(v.MountOptions, "data=journal"), Warning, "the file system is mounted with data=journal",
+	c.addIf(hasOption(v.MountOptions, "data=journal"), Warning, "the file system is mounted with data=journal",
 		"all data is written twice, first to the journal and then to the file",
 		"mount the file system with data=ordered")
 }
 
-// option reports whether a comma-separated list of mount options contains name, with or without a
-// value.
-func option(options, name string) bool {
+// hasOption reports whether a comma-separated list of mount options contains name, with or without
+// a value.
+func hasOption(options, name string) bool {
 	for o := range strings.SplitSeq(options, ",") {
 		if o == name || strings.HasPrefix(o, name+"=") {
 			return true

@@ -30,10 +30,10 @@ func Collect(dir string) Facts {
 	var err error
 	f.Hostname, err = os.Hostname()
 	if err != nil {
-		f.unknown("hostname", err)
+		f.recordUnknown("hostname", err)
 	}
-	f.revision()
-	f.system(nearest(dir))
+	f.readRevision()
+	f.readSystem(nearestExistingDir(dir))
 	slices.Sort(f.Unknown)
 	return f
 }
@@ -43,7 +43,7 @@ func Collect(dir string) Facts {
 // without swapping.
 func Memory() (total, available int64, err error) {
 	var f Facts
-	f.memory()
+	f.readMemory()
 	if f.MemoryBytes == 0 || f.AvailableBytes == 0 {
 		return 0, 0, fmt.Errorf("cannot determine the available memory: %s", strings.Join(f.Unknown, "; "))
 	}
@@ -54,32 +54,32 @@ func Memory() (total, available int64, err error) {
 	return total, int64(f.AvailableBytes), nil
 }
 
-// unknown records that a property of the machine could not be read, and why.
-func (f *Facts) unknown(what string, err error) {
+// recordUnknown records that a property of the machine could not be read, and why.
+func (f *Facts) recordUnknown(what string, err error) {
 	f.Unknown = append(f.Unknown, fmt.Sprintf("%s: %v", what, err))
 }
 
-// nearest returns dir if it exists, and otherwise its nearest existing parent.
-func nearest(dir string) string {
+// nearestExistingDir returns dir if it exists, and otherwise its nearest existing parent.
+func nearestExistingDir(dir string) string {
 	abs, err := filepath.Abs(dir)
 	if err != nil {
 		return dir
 	}
 	for {
-		if i, err := os.Stat(abs); err == nil && i.IsDir() {
+		if info, err := os.Stat(abs); err == nil && info.IsDir() {
 			return abs
 		}
-		up := filepath.Dir(abs)
-		if up == abs {
+		parent := filepath.Dir(abs)
+		if parent == abs {
 			return abs
 		}
-		abs = up
+		abs = parent
 	}
 }
 
-// revision records the Git commit that the program was built from. Binaries built by "go run" and
-// "go test" do not contain it, so it falls back to the checkout in the working directory.
-func (f *Facts) revision() {
+// readRevision records the Git commit that the program was built from. Binaries built by "go run"
+// and "go test" do not contain it, so it falls back to the checkout in the working directory.
+func (f *Facts) readRevision() {
 	if info, ok := debug.ReadBuildInfo(); ok {
 		for _, s := range info.Settings {
 			switch s.Key {
@@ -93,12 +93,13 @@ func (f *Facts) revision() {
 	if f.Revision != "" {
 		return
 	}
-	if err := f.checkoutRevision(); err != nil {
-		f.unknown("revision", err)
+	if err := f.readCheckoutRevision(); err != nil {
+		f.recordUnknown("revision", err)
 	}
 }
 
-func (f *Facts) checkoutRevision() error {
+// readCheckoutRevision sets Revision and Modified from the Git checkout in the working directory.
+func (f *Facts) readCheckoutRevision() error {
 	git := func(args ...string) (string, error) {
 		out, err := exec.Command("git", args...).Output()
 		if err != nil {
@@ -106,14 +107,14 @@ func (f *Facts) checkoutRevision() error {
 		}
 		return strings.TrimSpace(string(out)), nil
 	}
-	top, err := git("rev-parse", "--show-toplevel")
+	rootDir, err := git("rev-parse", "--show-toplevel")
 	if err != nil {
 		return err
 	}
 	// The working directory may belong to some other project.
-	module, err := os.ReadFile(filepath.Join(top, "go.mod"))
-	if err != nil || !strings.HasPrefix(string(module), "module commitlab\n") {
-		return fmt.Errorf("the working directory is in %s, which is not a checkout of commitlab", top)
+	goMod, err := os.ReadFile(filepath.Join(rootDir, "go.mod"))
+	if err != nil || !strings.HasPrefix(string(goMod), "module commitlab\n") {
+		return fmt.Errorf("the working directory is in %s, which is not a checkout of commitlab", rootDir)
 	}
 	f.Revision, err = git("rev-parse", "HEAD")
 	if err != nil {

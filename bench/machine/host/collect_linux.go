@@ -11,36 +11,37 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// system collects facts about the machine, the process's limits and the volume that holds dir,
+// readSystem collects facts about the machine, the process's limits and the volume that holds dir,
 // using /proc, /sys and system calls.
-func (f *Facts) system(dir string) {
-	s, ok := f.source()
+func (f *Facts) readSystem(dir string) {
+	s, ok := f.newSource()
 	if !ok {
 		return
 	}
-	s.kernel()
-	s.cpu()
-	s.memory()
-	s.settings()
-	s.limits()
-	s.cgroup()
-	s.volume(dir)
+	s.readKernel()
+	s.readCPU()
+	s.readMemory()
+	s.readVMSettings()
+	s.readRlimits()
+	s.readCgroupLimits()
+	s.readVolume(dir)
 	f.Virtualisation = s.virtualisation()
 }
 
-// memory collects only the facts about memory and cgroup limits.
-func (f *Facts) memory() {
-	if s, ok := f.source(); ok {
-		s.memory()
-		s.cgroup()
+// readMemory collects only the facts about memory and cgroup limits.
+func (f *Facts) readMemory() {
+	if s, ok := f.newSource(); ok {
+		s.readMemory()
+		s.readCgroupLimits()
 	}
 }
 
-func (f *Facts) source() (s source, ok bool) {
+// newSource returns a source that fills in f, and reports whether /proc is available.
+func (f *Facts) newSource() (s source, ok bool) {
 	s = source{Facts: f, procRoot: procfs.DefaultMountPoint, sysRoot: "/sys"}
 	var err error
 	s.proc, err = procfs.NewFS(s.procRoot)
-	return s, s.try("proc", err)
+	return s, s.succeeded("proc", err)
 }
 
 // source reads facts from /proc and /sys. Tests point it at fake directory trees.
@@ -48,20 +49,20 @@ type source struct {
 	*Facts
 	proc              procfs.FS
 	procRoot, sysRoot string
-	quotaDir          string // set by cgroup
+	quotaDir          string // set by readCgroupLimits
 }
 
-// try reports whether err is nil. Otherwise it adds the error to the list of machine properties
-// that could not be read (Facts.Unknown).
-func (s *source) try(what string, err error) bool {
+// succeeded reports whether err is nil. Otherwise it adds the error to the list of machine
+// properties that could not be read (Facts.Unknown).
+func (s *source) succeeded(what string, err error) bool {
 	if err != nil {
-		s.unknown(what, err)
+		s.recordUnknown(what, err)
 	}
 	return err == nil
 }
 
-// sys returns the trimmed contents of a file under /sys, or "" if it cannot be read.
-func (s *source) sys(path ...string) string {
+// readSysFile returns the trimmed contents of a file under /sys, or "" if it cannot be read.
+func (s *source) readSysFile(path ...string) string {
 	b, err := os.ReadFile(filepath.Join(append([]string{s.sysRoot}, path...)...))
 	if err != nil {
 		return ""
@@ -72,76 +73,78 @@ func (s *source) sys(path ...string) string {
 // sysctl returns the value of a kernel setting, or "" if it cannot be read.
 func (s *source) sysctl(name string) string {
 	v, err := s.proc.SysctlStrings(name)
-	s.try(name, err)
+	if err != nil {
+		s.recordUnknown(name, err)
+	}
 	return strings.Join(v, " ")
 }
 
-// selected returns the bracketed choice in a list such as "always [madvise] never". If there are no
-// brackets, it returns the whole text.
-func selected(list string) string {
-	_, choice, _ := strings.Cut(list, "[")
-	if choice, _, ok := strings.Cut(choice, "]"); ok {
+// bracketedChoice returns the bracketed choice in a list such as "always [madvise] never". If there
+// are no brackets, it returns the whole text.
+func bracketedChoice(list string) string {
+	_, afterBracket, _ := strings.Cut(list, "[")
+	if choice, _, ok := strings.Cut(afterBracket, "]"); ok {
 		return choice
 	}
 	return list
 }
 
-func (s *source) kernel() {
+func (s *source) readKernel() {
 	var u unix.Utsname
-	if s.try("kernel", unix.Uname(&u)) {
+	if s.succeeded("kernel", unix.Uname(&u)) {
 		s.Kernel = unix.ByteSliceToString(u.Release[:])
 	}
 }
 
-func (s *source) cpu() {
-	if cpus, err := s.proc.CPUInfo(); s.try("cpu", err) && len(cpus) > 0 {
+func (s *source) readCPU() {
+	if cpus, err := s.proc.CPUInfo(); s.succeeded("cpu", err) && len(cpus) > 0 {
 		s.CPUModel = cpus[0].ModelName
 		s.CPUsOnline = len(cpus)
 	}
-	s.Governor = s.sys("devices/system/cpu/cpu0/cpufreq/scaling_governor")
-	s.Clocksource = s.sys("devices/system/clocksource/clocksource0/current_clocksource")
-	if stat, err := s.proc.Stat(); s.try("steal", err) {
+	s.Governor = s.readSysFile("devices/system/cpu/cpu0/cpufreq/scaling_governor")
+	s.Clocksource = s.readSysFile("devices/system/clocksource/clocksource0/current_clocksource")
+	if stat, err := s.proc.Stat(); s.succeeded("steal", err) {
 		t := stat.CPUTotal
-		if wanted := t.User + t.Nice + t.System + t.IRQ + t.SoftIRQ + t.Steal; wanted > 0 {
-			s.StealFraction = t.Steal / wanted
+		if nonIdleTime := t.User + t.Nice + t.System + t.IRQ + t.SoftIRQ + t.Steal; nonIdleTime > 0 {
+			s.StealFraction = t.Steal / nonIdleTime
 		}
 	}
 }
 
-func (s *source) memory() {
+func (s *source) readMemory() {
 	m, err := s.proc.Meminfo()
-	if !s.try("memory", err) {
+	if !s.succeeded("memory", err) {
 		return
 	}
-	value := func(p *uint64) uint64 {
+	valueOrZero := func(p *uint64) uint64 {
 		if p == nil {
 			return 0
 		}
 		return *p
 	}
-	s.MemoryBytes = value(m.MemTotalBytes)
-	s.AvailableBytes = value(m.MemAvailableBytes)
-	s.SwapBytes = value(m.SwapTotalBytes)
-	s.THP = selected(s.sys("kernel/mm/transparent_hugepage/enabled"))
+	s.MemoryBytes = valueOrZero(m.MemTotalBytes)
+	s.AvailableBytes = valueOrZero(m.MemAvailableBytes)
+	s.SwapBytes = valueOrZero(m.SwapTotalBytes)
+	s.THP = bracketedChoice(s.readSysFile("kernel/mm/transparent_hugepage/enabled"))
 	s.FreePageReporting = s.freePageReporting()
-	s.THPShmem = selected(s.sys("kernel/mm/transparent_hugepage/shmem_enabled"))
+	s.THPShmem = bracketedChoice(s.readSysFile("kernel/mm/transparent_hugepage/shmem_enabled"))
 }
 
 // freePageReporting reports whether the virtio balloon device has negotiated free page reporting
 // with the hypervisor. This is feature bit 5 (Virtual I/O Device specification 1.2, section 5.5.3).
 func (s *source) freePageReporting() bool {
-	const reporting = 5
-	found, _ := filepath.Glob(filepath.Join(s.sysRoot, "bus/virtio/drivers/virtio_balloon/virtio*"))
-	for _, device := range found {
-		b, err := os.ReadFile(filepath.Join(device, "features"))
-		if err == nil && len(b) > reporting && b[reporting] == '1' {
+	const reportingBit = 5
+	devices, _ := filepath.Glob(filepath.Join(s.sysRoot, "bus/virtio/drivers/virtio_balloon/virtio*"))
+	for _, device := range devices {
+		featureBits, err := os.ReadFile(filepath.Join(device, "features"))
+		if err == nil && len(featureBits) > reportingBit && featureBits[reportingBit] == '1' {
 			return true
 		}
 	}
 	return false
 }
 
-func (s *source) settings() {
+func (s *source) readVMSettings() {
 	s.DirtyRatio = s.sysctl("vm.dirty_ratio")
 	s.DirtyBackgroundRatio = s.sysctl("vm.dirty_background_ratio")
 	s.DirtyBytes = s.sysctl("vm.dirty_bytes")
@@ -152,8 +155,8 @@ func (s *source) settings() {
 	s.MaxMapCount, _ = strconv.ParseUint(s.sysctl("vm.max_map_count"), 10, 64)
 }
 
-func (s *source) limits() {
-	for _, l := range []struct {
+func (s *source) readRlimits() {
+	rlimits := []struct {
 		name     string
 		resource int
 		value    *uint64
@@ -161,10 +164,11 @@ func (s *source) limits() {
 		{"memlock", unix.RLIMIT_MEMLOCK, &s.MemlockBytes},
 		{"open files", unix.RLIMIT_NOFILE, &s.OpenFiles},
 		{"address space", unix.RLIMIT_AS, &s.AddressBytes},
-	} {
-		var r unix.Rlimit
-		if s.try(l.name, unix.Getrlimit(l.resource, &r)) {
-			*l.value = r.Cur
+	}
+	for _, limit := range rlimits {
+		var rlimit unix.Rlimit
+		if s.succeeded(limit.name, unix.Getrlimit(limit.resource, &rlimit)) {
+			*limit.value = rlimit.Cur
 		}
 	}
 	if s.AddressBytes == unix.RLIM_INFINITY {
@@ -175,23 +179,23 @@ func (s *source) limits() {
 // virtualisation describes the virtual machine and the container that the program runs in. It
 // returns "" if it detects neither.
 func (s *source) virtualisation() string {
-	var in []string
-	if v := s.sys("hypervisor/type"); v != "" {
-		in = append(in, v)
-	} else if s.hypervisorBit() {
-		in = append(in, strings.TrimSpace("virtual machine "+s.sys("class/dmi/id/sys_vendor")))
+	var layers []string
+	if v := s.readSysFile("hypervisor/type"); v != "" {
+		layers = append(layers, v)
+	} else if s.hasHypervisorFlag() {
+		layers = append(layers, strings.TrimSpace("virtual machine "+s.readSysFile("class/dmi/id/sys_vendor")))
 	}
 	if v := os.Getenv("container"); v != "" {
-		in = append(in, "container "+v)
+		layers = append(layers, "container "+v)
 	} else if exists("/.dockerenv") {
-		in = append(in, "container docker")
+		layers = append(layers, "container docker")
 	} else if exists("/run/.containerenv") {
-		in = append(in, "container podman")
+		layers = append(layers, "container podman")
 	}
-	return strings.Join(in, ", ")
+	return strings.Join(layers, ", ")
 }
 
-func (s *source) hypervisorBit() bool {
+func (s *source) hasHypervisorFlag() bool {
 	cpus, err := s.proc.CPUInfo()
 	return err == nil && len(cpus) > 0 && slices.Contains(cpus[0].Flags, "hypervisor")
 }

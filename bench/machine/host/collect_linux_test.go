@@ -117,10 +117,10 @@ func TestCollect_ParsesProcAndSys(t *testing.T) {
 	}
 	var f Facts
 	s := source{Facts: &f, proc: fs, procRoot: proc, sysRoot: sys}
-	s.cpu()
-	s.memory()
-	s.settings()
-	s.device("259:2")
+	s.readCPU()
+	s.readMemory()
+	s.readVMSettings()
+	s.readDevice("259:2")
 	f.Dir.FileSystem, f.Dir.Source = "ext4", "/dev/nvme0n1p2"
 	f.Dir.Journal = s.journal()
 
@@ -148,7 +148,7 @@ func TestCollect_ParsesProcAndSys(t *testing.T) {
 	if got := s.journal(); got != "" {
 		t.Errorf("journal of an unknown device is %q, want not known", got)
 	}
-	if !s.hypervisorBit() {
+	if !s.hasHypervisorFlag() {
 		t.Error("the hypervisor bit of the CPU was not seen")
 	}
 }
@@ -228,7 +228,7 @@ func TestCgroup_TightestLimitApplies(t *testing.T) {
 	} {
 		r := cgroupReader{mounts: c.mounts}
 		for _, g := range c.groups {
-			r.group(g)
+			r.readGroup(g)
 		}
 		if r.CgroupLimits != c.want {
 			t.Errorf("%s: %+v, want %+v", c.name, r.CgroupLimits, c.want)
@@ -256,9 +256,9 @@ func TestCgroup_LimitsAvailableMemory(t *testing.T) {
 			})}, procfs.Cgroup{Controllers: []string{"memory"}, Path: "/"}},
 	} {
 		r := cgroupReader{mounts: []*procfs.MountInfo{c.mount}}
-		r.group(c.group)
-		if r.MemoryBytes != 900 || r.room != 600 {
-			t.Errorf("%s: a limit of %d with room for %d; want 900, 600", c.name, r.MemoryBytes, r.room)
+		r.readGroup(c.group)
+		if r.MemoryBytes != 900 || r.availableBytes != 600 {
+			t.Errorf("%s: a limit of %d with room for %d; want 900, 600", c.name, r.MemoryBytes, r.availableBytes)
 		}
 	}
 }

@@ -6,12 +6,12 @@ import (
 	"errors"
 )
 
-// system records that machine facts are unavailable on systems other than Linux.
-func (f *Facts) system(string) {
-	f.unknown("machine", errors.ErrUnsupported)
+// readSystem records that machine facts are unavailable on systems other than Linux.
+func (f *Facts) readSystem(string) {
+	f.recordUnknown("machine", errors.ErrUnsupported)
 }
 
-func (f *Facts) memory() { f.system("") }
+func (f *Facts) readMemory() { f.readSystem("") }
 
 // CPUQuota returns no limit on systems other than Linux.
 func CPUQuota() Quota { return Quota{} }

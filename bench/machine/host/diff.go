@@ -25,42 +25,43 @@ var volatile = map[string]bool{
 // Diff returns the facts that differ between f and g, sorted by name. It ignores facts that change
 // constantly, such as free memory.
 func (f Facts) Diff(g Facts) []Difference {
-	a, b := f.flat(), g.flat()
-	names := maps.Clone(a)
-	maps.Copy(names, b)
-	var list []Difference
-	for _, name := range slices.Sorted(maps.Keys(names)) {
+	a, b := f.byJSONName(), g.byJSONName()
+	union := maps.Clone(a)
+	maps.Copy(union, b)
+	var differences []Difference
+	for _, name := range slices.Sorted(maps.Keys(union)) {
 		if !volatile[name] && a[name] != b[name] {
-			list = append(list, Difference{name, a[name], b[name]})
+			differences = append(differences, Difference{name, a[name], b[name]})
 		}
 	}
-	return list
+	return differences
 }
 
-// flat returns all facts keyed by their JSON names. Nested fields have dotted names, such as
+// byJSONName returns all facts keyed by their JSON names. Nested fields have dotted names, such as
 // "dir.file_system".
-func (f Facts) flat() map[string]string {
-	b, err := json.Marshal(f)
+func (f Facts) byJSONName() map[string]string {
+	encoded, err := json.Marshal(f)
 	if err != nil {
 		panic(fmt.Sprintf("host: cannot encode the machine facts as JSON: %v", err))
 	}
-	numbers := json.NewDecoder(bytes.NewReader(b))
-	numbers.UseNumber() // keep numbers exactly as formatted
+	decoder := json.NewDecoder(bytes.NewReader(encoded))
+	decoder.UseNumber() // keep numbers exactly as formatted
 	var object map[string]any
-	if err := numbers.Decode(&object); err != nil {
+	if err := decoder.Decode(&object); err != nil {
 		panic(fmt.Sprintf("host: cannot decode the machine facts as a JSON object: %v", err))
 	}
-	all := make(map[string]string)
-	flatten("", object, all)
-	return all
+	valuesByName := make(map[string]string)
+	flatten("", object, valuesByName)
+	return valuesByName
 }
 
-func flatten(prefix string, object map[string]any, all map[string]string) {
+// flatten adds the values of a JSON object to out. Values of nested objects get dotted names.
+func flatten(prefix string, object map[string]any, out map[string]string) {
 	for name, value := range object {
 		if inner, ok := value.(map[string]any); ok {
-			flatten(prefix+name+".", inner, all)
+			flatten(prefix+name+".", inner, out)
 		} else {
-			all[prefix+name] = fmt.Sprint(value)
+			out[prefix+name] = fmt.Sprint(value)
 		}
 	}
 }

@@ -16,5 +16,5 @@ func (q Quota) Used() time.Duration {
 	if microseconds := ValueOf(ReadWords(q.dir, "cpu.stat"), "usage_usec"); microseconds > 0 {
 		return time.Duration(microseconds) * time.Microsecond
 	}
-	return time.Duration(number(ReadWords(q.dir, "cpuacct.usage"))) // cgroup version 1
+	return time.Duration(parseSingleNumber(ReadWords(q.dir, "cpuacct.usage"))) // cgroup version 1
 }

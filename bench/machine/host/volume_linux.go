@@ -18,42 +18,42 @@ import (
 // VolumeOf returns the part of Collect's facts that describes the volume under dir.
 func VolumeOf(dir string) Volume {
 	f := Facts{Dir: Volume{Path: dir}}
-	if s, ok := f.source(); ok {
-		s.volume(nearest(dir))
+	if s, ok := f.newSource(); ok {
+		s.readVolume(nearestExistingDir(dir))
 	}
 	return f.Dir
 }
 
-// volume collects facts about the file system and the block device that hold dir.
-func (s *source) volume(dir string) {
+// readVolume collects facts about the file system and the block device that hold dir.
+func (s *source) readVolume(dir string) {
 	var st unix.Stat_t
 	if err := unix.Stat(dir, &st); err != nil {
-		s.unknown("volume", fmt.Errorf("stat %s: %w", dir, err))
+		s.recordUnknown("volume", fmt.Errorf("stat %s: %w", dir, err))
 		return
 	}
-	if usage, err := fsutil.Usage(dir); s.try("volume", err) {
+	if usage, err := fsutil.Usage(dir); s.succeeded("volume", err) {
 		s.Dir.TotalBytes = usage.Total
 		s.Dir.AvailableBytes = usage.Available
 	}
 	s.Dir.ReadOnly = unix.Access(dir, unix.W_OK) != nil
 	mounts, err := procfs.GetMounts()
-	if !s.try("volume", err) {
+	if !s.succeeded("volume", err) {
 		return
 	}
 	m := mountOf(mounts, deviceNumber(uint64(st.Dev)), dir)
 	if m == nil {
-		s.unknown("volume", fmt.Errorf("cannot find the mount that contains %s", dir))
+		s.recordUnknown("volume", fmt.Errorf("cannot find the mount that contains %s", dir))
 		return
 	}
 	s.Dir.FileSystem = m.FSType
 	s.Dir.MountPoint = m.MountPoint
 	s.Dir.Source = m.Source
 	s.Dir.MountOptions = mountOptions(m)
-	s.device(m.MajorMinorVer)
-	if s.Dir.Device == "" { // btrfs gives its mounts numbers of their own
+	s.readDevice(m.MajorMinorVer)
+	if s.Dir.Device == "" { // a btrfs mount has a virtual device number, so try the mount's source
 		err := unix.Stat(m.Source, &st)
 		if err == nil && st.Mode&unix.S_IFMT == unix.S_IFBLK {
-			s.device(deviceNumber(uint64(st.Rdev)))
+			s.readDevice(deviceNumber(uint64(st.Rdev)))
 		}
 	}
 	s.Dir.Journal = s.journal()
@@ -65,60 +65,67 @@ func deviceNumber(dev uint64) string { return fmt.Sprintf("%d:%d", unix.Major(de
 // number. If none matches, as on btrfs and overlay, it returns the deepest mount with any number.
 // Among mounts at the same path the last one wins, because it hides the others.
 func mountOf(mounts []*procfs.MountInfo, number, dir string) *procfs.MountInfo {
-	var best *procfs.MountInfo
-	for _, byNumber := range []bool{true, false} {
-		for _, m := range mounts {
-			otherDevice := byNumber && m.MajorMinorVer != number
-			if otherDevice || !below(dir, m.MountPoint) {
-				continue
-			}
-			if best == nil || len(m.MountPoint) >= len(best.MountPoint) {
-				best = m
-			}
+	var deepest, deepestOnDevice *procfs.MountInfo
+	for _, m := range mounts {
+		if !isWithin(dir, m.MountPoint) {
+			continue
 		}
-		if best != nil {
-			return best
+		deepest = deeperMount(deepest, m)
+		if m.MajorMinorVer == number {
+			deepestOnDevice = deeperMount(deepestOnDevice, m)
 		}
 	}
-	return nil
+	if deepestOnDevice != nil {
+		return deepestOnDevice
+	}
+	return deepest
 }
 
-func below(path, dir string) bool {
+// deeperMount returns the mount with the longer path. It returns later if the lengths are equal or
+// earlier is nil.
+func deeperMount(earlier, later *procfs.MountInfo) *procfs.MountInfo {
+	if earlier == nil || len(later.MountPoint) >= len(earlier.MountPoint) {
+		return later
+	}
+	return earlier
+}
+
+func isWithin(path, dir string) bool {
 	return dir == "/" || path == dir || strings.HasPrefix(path, dir+"/")
 }
 
 // mountOptions returns the per-mount and per-file-system options as one sorted, comma-separated
 // list.
 func mountOptions(m *procfs.MountInfo) string {
-	all := make(map[string]bool)
+	optionSet := make(map[string]bool)
 	for _, options := range []map[string]string{m.Options, m.SuperOptions} {
 		for name, value := range options {
 			if value != "" {
 				name += "=" + value
 			}
-			all[name] = true
+			optionSet[name] = true
 		}
 	}
-	return strings.Join(slices.Sorted(maps.Keys(all)), ",")
+	return strings.Join(slices.Sorted(maps.Keys(optionSet)), ",")
 }
 
-// device collects facts about the block device with the given major:minor number. It does nothing
-// for a file system without a device, such as tmpfs or overlay.
-func (s *source) device(number string) {
-	link, err := filepath.EvalSymlinks(filepath.Join(s.sysRoot, "dev/block", number))
+// readDevice collects facts about the block device with the given major:minor number. It does
+// nothing for a file system without a device, such as tmpfs or overlay.
+func (s *source) readDevice(number string) {
+	deviceDir, err := filepath.EvalSymlinks(filepath.Join(s.sysRoot, "dev/block", number))
 	if err != nil {
 		return
 	}
-	if _, err := os.Stat(filepath.Join(link, "partition")); err == nil {
-		link = filepath.Dir(link) // the settings belong to the whole disk, not the partition
+	if _, err := os.Stat(filepath.Join(deviceDir, "partition")); err == nil {
+		deviceDir = filepath.Dir(deviceDir) // the settings belong to the whole disk, not the partition
 	}
-	name := filepath.Base(link)
+	name := filepath.Base(deviceDir)
 	s.Dir.Device = name
-	s.Dir.DeviceModel = s.sys("block", name, "device/model")
-	s.Dir.Rotational = map[string]string{"0": "no", "1": "yes"}[s.sys("block", name, "queue/rotational")]
-	s.Dir.Scheduler = selected(s.sys("block", name, "queue/scheduler"))
-	s.Dir.WriteCache = s.sys("block", name, "queue/write_cache")
-	s.Dir.ReadAheadKiB, _ = strconv.ParseUint(s.sys("block", name, "queue/read_ahead_kb"), 10, 64)
+	s.Dir.DeviceModel = s.readSysFile("block", name, "device/model")
+	s.Dir.Rotational = map[string]string{"0": "no", "1": "yes"}[s.readSysFile("block", name, "queue/rotational")]
+	s.Dir.Scheduler = bracketedChoice(s.readSysFile("block", name, "queue/scheduler"))
+	s.Dir.WriteCache = s.readSysFile("block", name, "queue/write_cache")
+	s.Dir.ReadAheadKiB, _ = strconv.ParseUint(s.readSysFile("block", name, "queue/read_ahead_kb"), 10, 64)
 }
 
 // journal returns "yes" if the file system has a journal or is copy-on-write, "no" if it has
@@ -134,15 +141,15 @@ func (s *source) journal() string {
 		if !exists(filepath.Join(s.procRoot, "fs/ext4")) {
 			return "" // /proc/fs is hidden, as in some containers
 		}
-		source, err := filepath.EvalSymlinks(s.Dir.Source)
+		devicePath, err := filepath.EvalSymlinks(s.Dir.Source)
 		if err != nil {
-			source = s.Dir.Source
+			devicePath = s.Dir.Source
 		}
-		found, _ := filepath.Glob(filepath.Join(s.procRoot, "fs/jbd2", filepath.Base(source)+"-*"))
-		if len(found) > 0 {
+		journals, _ := filepath.Glob(filepath.Join(s.procRoot, "fs/jbd2", filepath.Base(devicePath)+"-*"))
+		if len(journals) > 0 {
 			return "yes"
 		}
-		if exists(filepath.Join(s.procRoot, "fs/ext4", filepath.Base(source))) {
+		if exists(filepath.Join(s.procRoot, "fs/ext4", filepath.Base(devicePath))) {
 			return "no"
 		}
 	}

@@ -14,9 +14,9 @@ func ReadWords(path ...string) []string {
 	return strings.Fields(string(text))
 }
 
-// number parses the contents of a file that holds a single number. It returns 0 for any other
-// contents.
-func number(words []string) uint64 {
+// parseSingleNumber parses the contents of a file that holds a single number. It returns 0 for any
+// other contents.
+func parseSingleNumber(words []string) uint64 {
 	if len(words) != 1 {
 		return 0
 	}
@@ -31,7 +31,7 @@ func number(words []string) uint64 {
 // memory.stat. It returns 0 if the key is missing.
 func ValueOf(words []string, name string) uint64 {
 	if i := slices.Index(words, name); i >= 0 && i+1 < len(words) {
-		return number(words[i+1 : i+2])
+		return parseSingleNumber(words[i+1 : i+2])
 	}
 	return 0
 }
