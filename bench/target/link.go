@@ -35,30 +35,30 @@ func NewLink(in, out *os.File) (*Link, error) {
 	return l, nil
 }
 
-// Wait writes as many requests as the links take, and waits at most for the given time until one of
-// them has received something or can take more.
-func Wait(wait time.Duration, links ...*Link) error {
-	polled := make([]unix.PollFd, 0, 8)
+// Wait writes the unsent requests of each link without blocking. It then waits until a link is
+// readable, a link with unsent requests is writable, or the timeout expires.
+func Wait(timeout time.Duration, links ...*Link) error {
+	pollFds := make([]unix.PollFd, 0, 8)
 	for _, l := range links {
-		polled = append(polled, unix.PollFd{Fd: int32(l.readFd), Events: unix.POLLIN})
+		pollFds = append(pollFds, unix.PollFd{Fd: int32(l.readFd), Events: unix.POLLIN})
 	}
 	for _, l := range links {
 		l.write()
 		if len(l.Unsent) > 0 {
-			polled = append(polled, unix.PollFd{Fd: int32(l.writeFd), Events: unix.POLLOUT})
+			pollFds = append(pollFds, unix.PollFd{Fd: int32(l.writeFd), Events: unix.POLLOUT})
 		}
 	}
-	if _, err := poll(polled, max(wait, 0)); err != nil && err != unix.EINTR {
+	if _, err := poll(pollFds, max(timeout, 0)); err != nil && err != unix.EINTR {
 		return fmt.Errorf("wait for the store: %w", err)
 	}
 	for i, l := range links {
-		l.readable = polled[i].Revents != 0
+		l.readable = pollFds[i].Revents != 0
 	}
 	return nil
 }
 
-// write writes what the link takes. If the other side has closed it, the requests are dropped, and
-// the store shows as ended or hung.
+// write writes as much of l.Unsent as possible without blocking. If the store has closed its input,
+// the requests are dropped; the generator later finds that the store has exited or hangs.
 func (l *Link) write() {
 	if len(l.Unsent) == 0 {
 		return
@@ -74,16 +74,16 @@ func (l *Link) write() {
 	}
 }
 
-// Read reads what Wait has found, and calls handle for each frame. Its arguments are the bytes from
-// the start of that frame on, and the time at which they were read. It must return the size of the
-// frame. A size above len(b) means that the frame is incomplete and has not been handled.
-//
-// Read returns the error of handle, or io.EOF if the link was closed or reset.
+// Read reads from the link if the last Wait found it readable, and calls handle for each frame. The
+// callback gets the bytes from the start of the frame on and the time of the read, and returns the
+// frame's size. A size above len(b) means that the frame is incomplete; it is then kept for the
+// next Read. Read returns the error of handle, or io.EOF if the link was closed or reset.
 func (l *Link) Read(handle func(b []byte, at time.Time) (size int, err error)) error {
 	if !l.readable {
 		return nil
 	}
-	n, err := unix.Read(l.readFd, l.received[len(l.received):cap(l.received)])
+	freeSpace := l.received[len(l.received):cap(l.received)]
+	n, err := unix.Read(l.readFd, freeSpace)
 	switch {
 	case err == unix.EAGAIN || err == unix.EINTR:
 		return nil

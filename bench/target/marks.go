@@ -15,8 +15,8 @@ type marks struct {
 }
 
 type markedQueue struct {
-	arrived int64 // the offset below which all messages can be read
-	waiting []waitingMessage
+	readableBelow int64 // the offset below which all messages can be read
+	waiting       []waitingMessage
 }
 
 // A waitingMessage has been appended, but not yet dispatched.
@@ -25,8 +25,9 @@ type waitingMessage struct {
 	since  time.Time
 }
 
-// answered is called by the goroutine that has handled a request.
-func (m *marks) answered(request, reply *Frame, start time.Time) {
+// markCall marks a finished lookup or append in the trace, and starts timing the dispatch of an
+// appended message. It must run on the goroutine that handled the request.
+func (m *marks) markCall(request, reply *Frame, start time.Time) {
 	took := time.Duration(reply.ServiceNs)
 	switch request.Op {
 	case OpQuery:
@@ -34,21 +35,24 @@ func (m *marks) answered(request, reply *Frame, start time.Time) {
 	case OpPut:
 		calltrace.Mark("append", start, took)
 		if request.Flags&Delayed == 0 && !reply.Failed() {
-			m.appended(request.Queue, waitingMessage{reply.Offset, start.Add(took)})
+			m.addWaiting(request.Queue, waitingMessage{reply.Offset, start.Add(took)})
 		}
 	}
 }
 
-func (m *marks) appended(queue uint32, message waitingMessage) {
+// addWaiting records that a message waits for dispatch. It skips a message that is already
+// dispatched, or whose queue has had no arrival yet.
+func (m *marks) addWaiting(queue uint32, message waitingMessage) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	if q := m.queues[queue]; q != nil && message.offset >= q.arrived {
+	if q := m.queues[queue]; q != nil && message.offset >= q.readableBelow {
 		q.waiting = append(q.waiting, message)
 	}
 }
 
-// arrived is called by the dispatcher, which is charged with the wait of the oldest message.
-func (m *marks) arrived(queue uint32, end int64, now time.Time) {
+// markDispatch removes a queue's waiting messages below the offset end, and marks their longest
+// wait as a dispatch in the trace. It must run on the dispatcher's goroutine.
+func (m *marks) markDispatch(queue uint32, end int64, now time.Time) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	q := m.queues[queue]
@@ -56,11 +60,11 @@ func (m *marks) arrived(queue uint32, end int64, now time.Time) {
 		q = new(markedQueue)
 		m.queues[queue] = q
 	}
-	q.arrived = end
-	var longest time.Duration
+	q.readableBelow = end
+	var longestWait time.Duration
 	for len(q.waiting) > 0 && q.waiting[0].offset < end {
-		longest = max(longest, now.Sub(q.waiting[0].since))
+		longestWait = max(longestWait, now.Sub(q.waiting[0].since))
 		q.waiting = q.waiting[1:]
 	}
-	calltrace.Mark("dispatch", now.Add(-longest), longest)
+	calltrace.Mark("dispatch", now.Add(-longestWait), longestWait)
 }

@@ -46,17 +46,17 @@ func Start(program Program, limits Limits, log io.Writer) (*Process, error) {
 	if _, err := exec.LookPath(program.Command[0]); err != nil {
 		return nil, fmt.Errorf("%w: %w", ErrUnavailable, err)
 	}
-	stdin, in, err := os.Pipe()
+	childStdin, toChild, err := os.Pipe()
 	if err != nil {
 		return nil, err
 	}
-	defer stdin.Close()
-	out, stdout, err := os.Pipe()
+	defer childStdin.Close()
+	fromChild, childStdout, err := os.Pipe()
 	if err != nil {
-		return nil, errors.Join(err, in.Close())
+		return nil, errors.Join(err, toChild.Close())
 	}
-	defer stdout.Close()
-	link, err := NewLink(in, out)
+	defer childStdout.Close()
+	link, err := NewLink(toChild, fromChild)
 	if err != nil {
 		return nil, err
 	}
@@ -66,8 +66,8 @@ func Start(program Program, limits Limits, log io.Writer) (*Process, error) {
 	shellArgs := []string{"-c", applyLimits, "sh", limits.Cgroup, strconv.Itoa(limits.OpenFiles)}
 	p.cmd = exec.Command("/bin/sh", append(shellArgs, program.Command...)...)
 	p.cmd.Env = append(os.Environ(), program.Env...)
-	p.cmd.Stdin = stdin
-	p.cmd.Stdout = stdout
+	p.cmd.Stdin = childStdin
+	p.cmd.Stdout = childStdout
 	p.cmd.Stderr = io.MultiWriter(&p.stderr, log)
 	p.cmd.SysProcAttr = childAttributes()
 	p.cmd.WaitDelay = time.Second
@@ -85,13 +85,13 @@ func Start(program Program, limits Limits, log io.Writer) (*Process, error) {
 // Pid returns the ID of the process.
 func (p *Process) Pid() int { return p.cmd.Process.Pid }
 
-// Send adds a request to those that the next Exchange writes.
+// Send buffers a request, which the next Exchange writes.
 func (p *Process) Send(f *Frame) { p.Link.Unsent = f.Append(p.Link.Unsent) }
 
-// Exchange writes as many requests as the pipe takes, and waits at most for the given time until
-// the store has sent something or can take more. It then calls receive for each whole frame, with
-// the time at which it was read. The frame is valid only during the call. Exchange returns the
-// error of receive, or one that wraps ErrExited or ErrProtocol.
+// Exchange writes the buffered requests and waits for the store, as Wait does. It then calls
+// receive for each complete frame, with the time at which the frame was read. The frame is valid
+// only during the call. Exchange returns the error of receive, or one that wraps ErrExited or
+// ErrProtocol.
 func (p *Process) Exchange(wait time.Duration, receive func(*Frame, time.Time) error) error {
 	if err := Wait(wait, p.Link); err != nil {
 		return err
@@ -99,7 +99,8 @@ func (p *Process) Exchange(wait time.Duration, receive func(*Frame, time.Time) e
 	return p.Receive(receive)
 }
 
-// Receive is the part of Exchange that follows Wait.
+// Receive reads the store's output after a call of Wait, and calls receive for each complete frame.
+// It returns the same errors as Exchange.
 func (p *Process) Receive(receive func(*Frame, time.Time) error) error {
 	err := p.Link.Read(func(b []byte, at time.Time) (int, error) {
 		size, err := p.frame.Decode(b)
@@ -109,18 +110,19 @@ func (p *Process) Receive(receive func(*Frame, time.Time) error) error {
 		return size, err
 	})
 	if err == io.EOF {
-		return p.exit()
+		return p.exitError()
 	}
 	return err
 }
 
-// exit describes a store that has closed its output.
-func (p *Process) exit() error {
+// exitError returns the error for a store that has closed its output. It waits briefly for the
+// process to end, so that the error can include the exit status.
+func (p *Process) exitError() error {
 	select {
 	case <-p.exited:
-		return fmt.Errorf("%w (%v)%s", ErrExited, p.cmd.ProcessState, p.stderr.reason())
+		return fmt.Errorf("%w (%v)%s", ErrExited, p.cmd.ProcessState, p.stderr.errorSuffix())
 	case <-time.After(2 * p.cmd.WaitDelay):
-		return fmt.Errorf("%w (it closed its output)%s", ErrExited, p.stderr.reason())
+		return fmt.Errorf("%w (it closed its output)%s", ErrExited, p.stderr.errorSuffix())
 	}
 }
 
@@ -130,20 +132,20 @@ func (p *Process) Kill() {
 	_ = syscall.Kill(-p.Pid(), syscall.SIGKILL) // fails if the group is empty
 }
 
-// Stop ends the store's input, waits at most for the given time until it exits, and kills its
-// process group. With a time of 0, it kills the store at once. Otherwise it returns an error unless
-// the store exited by itself with code 0.
-func (p *Process) Stop(patience time.Duration) (err error) {
-	if patience > 0 {
+// Stop closes the store's input, waits up to timeout for the store to exit, and then kills its
+// process group. It returns an error unless the store exited by itself with code 0. With a timeout
+// of 0, Stop kills the store at once and returns nil.
+func (p *Process) Stop(timeout time.Duration) (err error) {
+	if timeout > 0 {
 		_ = p.Link.in.Close()
 		go io.Copy(io.Discard, p.Link.out) // so that the last replies cannot block the store
 		select {
 		case <-p.exited:
 			if !p.cmd.ProcessState.Success() {
-				err = p.exit()
+				err = p.exitError()
 			}
-		case <-time.After(patience):
-			err = fmt.Errorf("the store did not exit within %v after its input ended", patience)
+		case <-time.After(timeout):
+			err = fmt.Errorf("the store did not exit within %v after its input ended", timeout)
 		}
 	}
 	p.Kill()
@@ -164,26 +166,29 @@ func (t *stderrTail) Write(b []byte) (int, error) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	t.text = append(t.text, b...)
-	t.text = t.text[max(0, len(t.text)-limit):]
+	if excess := len(t.text) - limit; excess > 0 {
+		t.text = t.text[excess:]
+	}
 	return len(b), nil
 }
 
-// reason returns the first line of a Go or Java crash, or else the last line, after a colon. It is
-// empty if the store has written nothing.
-func (t *stderrTail) reason() string {
+// errorSuffix returns a suffix ": LINE" for an error message. LINE is the first line of a Go or
+// Java crash, or else the last line of standard error. The suffix is empty if the store wrote
+// nothing.
+func (t *stderrTail) errorSuffix() string {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	var last, crash []byte
+	var lastLine, crashLine []byte
 	for line := range bytes.Lines(bytes.TrimSpace(t.text)) {
-		last = bytes.TrimSpace(line)
+		lastLine = bytes.TrimSpace(line)
 		for _, prefix := range []string{"panic:", "fatal error:", "Exception in thread"} {
-			if crash == nil && bytes.HasPrefix(line, []byte(prefix)) {
-				crash = last
+			if crashLine == nil && bytes.HasPrefix(line, []byte(prefix)) {
+				crashLine = lastLine
 			}
 		}
 	}
-	if last == nil {
+	if lastLine == nil {
 		return ""
 	}
-	return fmt.Sprintf(": %.300s", cmp.Or(string(crash), string(last)))
+	return fmt.Sprintf(": %.300s", cmp.Or(string(crashLine), string(lastLine)))
 }

@@ -11,7 +11,8 @@ func childAttributes() *syscall.SysProcAttr {
 	return &syscall.SysProcAttr{Setpgid: true, Pdeathsig: syscall.SIGKILL}
 }
 
-// enlargePipe saves wake-ups under load. A pipe of the default size works too.
+// enlargePipe grows a pipe's buffer to pipeBytes, which saves wake-ups under load. It ignores
+// errors, because the default size works too.
 func enlargePipe(fd int) { _, _ = unix.FcntlInt(uintptr(fd), unix.F_SETPIPE_SZ, pipeBytes) }
 
 func poll(fds []unix.PollFd, wait time.Duration) (int, error) {

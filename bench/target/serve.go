@@ -32,7 +32,7 @@ func Serve(in io.Reader, out io.Writer, open func(Setup, *Events) (Store, Opened
 	if err := calltrace.Offer(); err != nil {
 		return err
 	}
-	requests := bufio.NewReaderSize(polled(in), 256<<10)
+	requests := bufio.NewReaderSize(nonBlockingReader(in), 256<<10)
 	events := newEvents(out)
 	defer events.close()
 	first, err := readRequest(requests)
@@ -61,10 +61,10 @@ func Serve(in io.Reader, out io.Writer, open func(Setup, *Events) (Store, Opened
 	return errors.Join(err, store.Close())
 }
 
-// polled returns a reader that waits for a pipe in Go's poller. The thread that has read some
-// requests can then handle them itself. After a blocking read, they would wait until another thread
-// has woken.
-func polled(in io.Reader) io.Reader {
+// nonBlockingReader returns a non-blocking duplicate of in if in is standard input and a pipe.
+// Otherwise it returns in. A non-blocking read waits in Go's poller, which leaves the thread free
+// to run the workers. With a blocking read, the workers would wait for another thread to wake up.
+func nonBlockingReader(in io.Reader) io.Reader {
 	file, ok := in.(*os.File)
 	if !ok || file != os.Stdin {
 		return in
@@ -88,27 +88,13 @@ const maxQueued = 1 << 15
 // serveRequests gives each request to the pool of workers for its kind, until the input ends.
 func serveRequests(in *bufio.Reader, setup Setup, store Store, events *Events) error {
 	var workers sync.WaitGroup
-	pool := func(size int) chan<- *request {
-		queue := make(chan *request, maxQueued)
-		for range max(size, 1) {
-			handle := store.Worker()
-			workers.Go(func() {
-				var reply Frame
-				for r := range queue {
-					_ = events.answer(&r.Frame, &reply, handle) // the reply has the error
-					spareRequests.Put(r)
-				}
-			})
-		}
-		return queue
-	}
-	puts := pool(setup.PutWorkers)
-	tails := pool(setup.TailWorkers)
-	old := pool(setup.OldWorkers)
+	puts := startWorkers(setup.PutWorkers, store, events, &workers)
+	tailingGets := startWorkers(setup.TailWorkers, store, events, &workers)
+	otherRequests := startWorkers(setup.OldWorkers, store, events, &workers)
 	defer func() {
 		close(puts)
-		close(tails)
-		close(old)
+		close(tailingGets)
+		close(otherRequests)
 		workers.Wait()
 	}()
 	for {
@@ -121,11 +107,28 @@ func serveRequests(in *bufio.Reader, setup Setup, store Store, events *Events) e
 		case r.Op == OpPut:
 			puts <- r
 		case r.Op == OpGet && r.Flags&Old == 0:
-			tails <- r
+			tailingGets <- r
 		default:
-			old <- r
+			otherRequests <- r
 		}
 	}
+}
+
+// startWorkers starts count workers, but at least one, and returns their queue of requests. The
+// workers exit when the queue is closed.
+func startWorkers(count int, store Store, events *Events, workers *sync.WaitGroup) chan<- *request {
+	queue := make(chan *request, maxQueued)
+	for range max(count, 1) {
+		handle := store.Worker()
+		workers.Go(func() {
+			var reply Frame
+			for r := range queue {
+				_ = events.answer(&r.Frame, &reply, handle) // the reply has the error
+				spareRequests.Put(r)
+			}
+		})
+	}
+	return queue
 }
 
 // A request is a frame together with the memory that its payload points into.
@@ -173,6 +176,7 @@ type Events struct {
 	closed  bool   // guarded by mu
 }
 
+// newEvents returns an Events, and starts the goroutine that writes its pending frames to out.
 func newEvents(out io.Writer) *Events {
 	e := &Events{origin: time.Now(), wake: make(chan struct{}, 1), done: make(chan struct{})}
 	e.marks.queues = make(map[uint32]*markedQueue)
@@ -181,7 +185,7 @@ func newEvents(out io.Writer) *Events {
 		var frames []byte
 		for range e.wake {
 			e.mu.Lock()
-			frames, e.pending = e.pending, frames[:0]
+			frames, e.pending = e.pending, frames[:0] // swap the two buffers
 			e.mu.Unlock()
 			_, _ = out.Write(frames) // if the generator has exited, the input ends too
 		}
@@ -194,7 +198,7 @@ func (e *Events) Arrived(queue uint32, end int64) {
 	now := e.now()
 	e.send(&Frame{Op: OpArrived, Queue: queue, Offset: end, TimeNs: now})
 	if calltrace.Enabled() {
-		e.marks.arrived(queue, end, e.origin.Add(time.Duration(now)))
+		e.marks.markDispatch(queue, end, e.origin.Add(time.Duration(now)))
 	}
 }
 
@@ -222,12 +226,13 @@ func (e *Events) answer(request, reply *Frame, handle func(request, reply *Frame
 		reply.Flags |= Busy
 	}
 	if calltrace.Enabled() {
-		e.marks.answered(request, reply, e.origin.Add(time.Duration(start)))
+		e.marks.markCall(request, reply, e.origin.Add(time.Duration(start)))
 	}
 	e.send(reply)
 	return err
 }
 
+// send queues a frame for the writing goroutine. After close, it discards the frame.
 func (e *Events) send(f *Frame) {
 	e.mu.Lock()
 	defer e.mu.Unlock()
