@@ -235,8 +235,8 @@ func TestExamine_AcceptsEveryDefault(t *testing.T) {
 	for _, v := range versions {
 		defaults := make(map[string]string)
 		for key, k := range v.keys() {
-			if k.standard != "" {
-				defaults[key] = k.standard
+			if k.defaultValue != "" {
+				defaults[key] = k.defaultValue
 			}
 		}
 		if findings := parse(t, string(parse(t, "").With(defaults))).Examine(v, 0).Findings; len(findings) > 0 {
@@ -313,7 +313,7 @@ func TestExamine_NeverShowsASecret(t *testing.T) {
 }
 
 func TestBroker_HasChangesButNoText(t *testing.T) {
-	threads := V5.keys()["sendMessageThreadPoolNums"].standard // another machine has another default
+	threads := V5.keys()["sendMessageThreadPoolNums"].defaultValue // another machine has another default
 	got := parse(t, "storePathRootDir=/srv\nhaMasterAddress=a:1\nnamesrvAddr=a:1\nbrokerName=a\nfileReservedTime=072\n"+
 		"flushIntervalCommitLog=+0200\nwarmMapedFileEnable=TRUE\ndeleteWhen=03\nmessageDelayLevel=/srv\nmaxIndexNum=x\n"+
 		"waitTimeMillsInSendQueue=400\nserverWorkerThreads=8\nslaveReadEnable=true \nuserCacheMaxNum=1\n"+
@@ -345,22 +345,22 @@ func checkInvariants(t *testing.T, data []byte) {
 		return
 	}
 	edited := parse(t, string(f.With(someChanges)))
-	for key, e := range edited.last {
+	for key, e := range edited.lastEntry {
 		want, ok := someChanges[key]
 		if !ok {
-			want, ok = f.last[key].value, f.last[key].line > 0
+			want, ok = f.lastEntry[key].value, f.lastEntry[key].line > 0
 		}
 		if !ok || e.value != want {
 			t.Errorf("%q: after the edit, %q is %q, want %q", data, key, e.value, want)
 		}
 	}
-	for key := range f.last {
-		if edited.last[key].line == 0 {
+	for key := range f.lastEntry {
+		if edited.lastEntry[key].line == 0 {
 			t.Errorf("%q: the edit lost %q", data, key)
 		}
 	}
 	for key := range someChanges {
-		if edited.last[key].line == 0 {
+		if edited.lastEntry[key].line == 0 {
 			t.Errorf("%q: the edit did not set %q", data, key)
 		}
 	}
@@ -373,7 +373,7 @@ func checkInvariants(t *testing.T, data []byte) {
 				k := v.keys()[e.key]
 				value, ok := k.parse(v, e.value)
 				if !readsAsIntended(e, k, value, ok) {
-					problem := (&checker{v: v}).whyMisread(e, k)
+					problem := (&checker{version: v}).whyMisread(e, k)
 					t.Errorf("%q: the fix %q is wrong too: %s", data, finding.Fix, problem)
 				}
 			}

@@ -35,7 +35,8 @@ func (r Report) FormatMemory() (locked, total string) {
 	return human.Size(r.LockedBytes), human.Size(r.MemoryBytes)
 }
 
-// Problems returns the findings that are not harmless. They are the start of r.Findings.
+// Problems returns the findings that are not harmless. It relies on r.Findings being sorted with
+// the harmless ones last.
 func (r Report) Problems() []Finding {
 	if i := slices.IndexFunc(r.Findings, func(f Finding) bool { return f.Consequence == Harmless }); i >= 0 {
 		return r.Findings[:i]
@@ -47,14 +48,14 @@ func (r Report) Problems() []Finding {
 // the settings that the broker would use. If memoryBytes is positive, Examine also checks that the
 // store locks less memory than that.
 func (f *File) Examine(v Version, memoryBytes int64) Report {
-	c := checker{File: f, v: v, used: f.resolve(v)}
+	c := checker{File: f, version: v, used: f.resolve(v)}
 	c.Report = Report{RocketMQ: v, MemoryBytes: memoryBytes, Findings: []Finding{}}
 	c.applyBrokerRules()
 	for _, e := range f.entries {
 		if k, ok := v.keys()[e.key]; ok {
 			c.checkSetting(e, k)
 		} else {
-			c.checkKey(e)
+			c.checkUnknownKey(e)
 		}
 		c.checkContinuation(e)
 	}
@@ -66,9 +67,9 @@ func (f *File) Examine(v Version, memoryBytes int64) Report {
 		return cmp.Or(byConsequence, a.Line-b.Line)
 	})
 	for _, key := range slices.Sorted(maps.Keys(c.used)) {
-		s := Setting{Key: key, Value: c.show(key), Default: v.keys()[key].standard}
-		if f.sets(v, key) {
-			s.Line = f.last[key].line
+		s := Setting{Key: key, Value: c.printableValue(key), Default: v.keys()[key].defaultValue}
+		if f.setsValidValue(v, key) {
+			s.Line = f.lastEntry[key].line
 		}
 		c.Settings = append(c.Settings, s)
 	}
@@ -79,8 +80,8 @@ func (f *File) Examine(v Version, memoryBytes int64) Report {
 type checker struct {
 	*File
 	Report
-	v    Version
-	used values
+	version Version
+	used    values
 }
 
 // dledger is the key that turns on DLedger, RocketMQ's Raft-based replacement for the commit log.
@@ -92,21 +93,22 @@ const dledger = "enableDLegerCommitLog"
 // background services.
 func (c *checker) applyBrokerRules() {
 	set := func(key string, n int64) { c.used[key] = strconv.FormatInt(n, 10) }
-	if c.used.on("writeWithoutMmap") || c.used.on(dledger) {
+	if c.used.isTrue("writeWithoutMmap") || c.used.isTrue(dledger) {
 		c.used["warmMapedFileEnable"] = "false"
 	}
-	if c.used.on(dledger) {
+	if c.used.isTrue(dledger) {
 		c.used["flushDiskType"] = "ASYNC_FLUSH"
 		set("brokerId", -1) // until a leader is elected
-	} else if c.used["brokerRole"] != "SLAVE" && !c.used.on("enableControllerMode") {
+	} else if c.used["brokerRole"] != "SLAVE" && !c.used.isTrue("enableControllerMode") {
 		set("brokerId", 0)
 	}
-	if c.v == V4 || !c.sets(c.v, "haListenPort") || c.used.number("haListenPort") <= 0 {
+	if c.version == V4 || !c.setsValidValue(c.version, "haListenPort") || c.used.number("haListenPort") <= 0 {
 		set("haListenPort", c.used.number("listenPort")+1)
 	}
-	if c.v != V4 {
-		set("diskSpaceWarningLevelRatio", min(max(c.used.number("diskSpaceWarningLevelRatio"), 35), 90))
-		set("diskSpaceCleanForciblyRatio", min(max(c.used.number("diskSpaceCleanForciblyRatio"), 30), 85))
+	if c.version != V4 {
+		limitTo := func(key string, low, high int64) { set(key, min(max(c.used.number(key), low), high)) }
+		limitTo("diskSpaceWarningLevelRatio", 35, 90)
+		limitTo("diskSpaceCleanForciblyRatio", 30, 85)
 	}
 }
 
@@ -120,8 +122,8 @@ var adjustments = map[string]string{
 	"timerPrecisionMs":            "the value is rounded to 100, 200, 500 or 1000",
 }
 
-// needs lists the settings that matter only if another setting has a certain value.
-var needs = []struct {
+// prerequisites lists the settings that matter only if another setting has a certain value.
+var prerequisites = []struct {
 	key, value string
 	dependents []string
 }{
@@ -147,10 +149,11 @@ func (c *checker) add(e entry, f Finding) {
 	c.Findings = append(c.Findings, f)
 }
 
-// firstSet returns the entry of the first of the keys that the file has a line for.
-func (c *checker) firstSet(keys ...string) entry {
+// firstEntryOf tries the keys in order, and returns the entry of the first one that appears in the
+// file. It returns the zero entry if none appears.
+func (c *checker) firstEntryOf(keys ...string) entry {
 	for _, key := range keys {
-		if e, ok := c.last[key]; ok {
+		if e, ok := c.lastEntry[key]; ok {
 			return e
 		}
 	}
@@ -159,32 +162,32 @@ func (c *checker) firstSet(keys ...string) entry {
 
 var oneWord = regexp.MustCompile(`^[!-~]{0,200}$`)
 
-// show returns the value that RocketMQ uses for key, in a form that is safe to print. A string
-// value can accidentally include other text, such as a password on the next line. If the value may
-// contain such text or be a secret itself, show returns "(see line N)" instead.
-func (c *checker) show(key string) string {
+// printableValue returns the value that RocketMQ uses for key, in a form that is safe to print. A
+// string value can accidentally include other text, such as a password on the next line. If the
+// value may contain such text or be a secret itself, show returns "(see line N)" instead.
+func (c *checker) printableValue(key string) string {
 	value := c.used[key]
-	e := c.last[key]
+	e := c.lastEntry[key]
 	if e.line == 0 && strings.HasPrefix(key, "storePath") && value != "" {
-		e = c.last["storePathRootDir"] // the path is derived from it
+		e = c.lastEntry["storePathRootDir"] // an unset path is derived from the root directory
 	}
-	k := c.v.keys()[key]
-	if k.kind != "string" || value == k.standard {
+	k := c.version.keys()[key]
+	if k.kind != "string" || value == k.defaultValue {
 		return value
 	}
 	isOneWord := !e.continued && oneWord.MatchString(value)
-	hasNoOtherText := isOneWord || matchesFormat(key, value)
-	if hasNoOtherText && !k.secret {
+	wellFormed := isOneWord || matchesFormat(key, value)
+	if wellFormed && !k.secret {
 		return value
 	}
 	return fmt.Sprintf("(see line %d)", e.line)
 }
 
-// uses returns a sentence of the form "RocketMQ uses key=value". For some keys, the sentence also
-// states the consequence of that value.
-func (c *checker) uses(key string) string {
-	text := fmt.Sprintf("RocketMQ uses %s=%s", key, c.show(key))
-	if c.used[key] == c.v.keys()[key].standard {
+// describeUsedValue returns a sentence of the form "RocketMQ uses key=value". For some keys, the
+// sentence also states the consequence of that value.
+func (c *checker) describeUsedValue(key string) string {
+	text := fmt.Sprintf("RocketMQ uses %s=%s", key, c.printableValue(key))
+	if c.used[key] == c.version.keys()[key].defaultValue {
 		switch {
 		case c.used[key] == "":
 			return "RocketMQ uses the default of " + key
@@ -194,7 +197,7 @@ func (c *checker) uses(key string) string {
 		text += ", the default"
 	}
 	switch {
-	case key == "flushDiskType" && c.used[key] == "ASYNC_FLUSH" && !c.used.on(dledger):
+	case key == "flushDiskType" && c.used[key] == "ASYNC_FLUSH" && !c.used.isTrue(dledger):
 		text += ", so a power failure can lose acknowledged messages"
 	case key == "fileReservedTime":
 		text += ", so messages expire after " + c.used[key] + " hours"
@@ -204,28 +207,28 @@ func (c *checker) uses(key string) string {
 
 // checkSetting checks a line that sets a known key, and adds a finding if there is a problem.
 func (c *checker) checkSetting(e entry, k keyInfo) {
-	if last := c.last[e.key]; last.line != e.line {
+	if last := c.lastEntry[e.key]; last.line != e.line {
 		c.add(e, c.repeatedKey(e, last, k))
 		return
 	}
-	value, parsed := k.parse(c.v, e.value)
+	value, parsed := k.parse(c.version, e.value)
 	if !readsAsIntended(e, k, value, parsed) {
 		c.add(e, c.misreadValue(e, k, parsed))
 		return
 	}
 	if f, ok := c.ineffectiveValue(e.key, k, value); ok {
 		c.add(e, f)
-	} else if value != k.standard {
-		c.checkNeeds(e)
+	} else if value != k.defaultValue {
+		c.checkPrerequisites(e)
 	}
 }
 
-// repeatedKey returns the finding for an entry whose key is set again by the entry last.
-func (c *checker) repeatedKey(e, last entry, k keyInfo) Finding {
-	f := Finding{Consequence: Harmless, Effect: c.uses(e.key), Advice: "delete one of the two lines"}
-	f.Problem = fmt.Sprintf("line %d sets the key again, and only the last line counts", last.line)
-	if last.value != e.value {
-		intended := c.correct(new(Finding), e.key, k, e)
+// repeatedKey returns the finding for the entry e, which a later entry with the same key overrides.
+func (c *checker) repeatedKey(e, override entry, k keyInfo) Finding {
+	f := Finding{Consequence: Harmless, Effect: c.describeUsedValue(e.key), Advice: "delete one of the two lines"}
+	f.Problem = fmt.Sprintf("line %d sets the key again, and only the last line counts", override.line)
+	if override.value != e.value {
+		intended := c.suggestFix(new(Finding), e.key, k, e) // the fix itself is discarded
 		f.Consequence = c.consequence(e.key, intended)
 	}
 	return f
@@ -233,8 +236,8 @@ func (c *checker) repeatedKey(e, last entry, k keyInfo) Finding {
 
 // misreadValue returns the finding for an entry whose value RocketMQ does not read as intended.
 func (c *checker) misreadValue(e entry, k keyInfo, parsed bool) Finding {
-	f := Finding{Problem: c.whyMisread(e, k), Effect: c.uses(e.key)}
-	intended := c.correct(&f, e.key, k, e)
+	f := Finding{Problem: c.whyMisread(e, k), Effect: c.describeUsedValue(e.key)}
+	intended := c.suggestFix(&f, e.key, k, e)
 	f.Consequence = c.consequence(e.key, intended)
 	switch {
 	case !parsed:
@@ -251,49 +254,51 @@ func (c *checker) misreadValue(e entry, k keyInfo, parsed bool) Finding {
 // cannot use it.
 func (c *checker) ineffectiveValue(key string, k keyInfo, value string) (f Finding, found bool) {
 	used := c.used[key]
-	replaced := value != used
-	dledgerLine := c.last[dledger].line
-	f = Finding{Consequence: Other, Effect: c.uses(key)}
+	isOverridden := value != used
+	dledgerLine := c.lastEntry[dledger].line
+	f = Finding{Consequence: Other, Effect: c.describeUsedValue(key)}
 	switch {
-	case key == "transientStorePoolEnable" && replaced:
-		by := c.used.poolDisabledBy(c.v)
+	case key == "transientStorePoolEnable" && isOverridden:
+		causeKey := c.used.poolDisabledBy(c.version)
 		f.Consequence = Performance
-		f.Problem = fmt.Sprintf("%s=%s in line %d disables the transient store pool", by, c.used[by], c.last[by].line)
+		f.Problem = fmt.Sprintf("%s=%s in line %d disables the transient store pool",
+			causeKey, c.used[causeKey], c.lastEntry[causeKey].line)
 		f.Fix = key + "=false"
-	case key == "transientStorePoolEnable" && used == "true" && c.used.on(dledger):
+	case key == "transientStorePoolEnable" && used == "true" && c.used.isTrue(dledger):
 		f.Consequence = Performance
 		f.Problem = fmt.Sprintf("line %d enables DLedger, and DLedger does not use the transient store pool",
 			dledgerLine)
 		f.Effect = "the pool takes its memory, but no message passes through it"
 		f.Fix = key + "=false"
-	case key == "flushDiskType" && replaced:
+	case key == "flushDiskType" && isOverridden:
 		f.Consequence = DataLoss
 		f.Problem = fmt.Sprintf("line %d enables DLedger, and DLedger always flushes asynchronously", dledgerLine)
 		f.Effect = "an acknowledged message has reached most of the replicas, but perhaps none of their disks"
 		f.Advice = "delete the line; synchronous flush needs a broker without DLedger"
-	case key == "warmMapedFileEnable" && replaced:
-		by := "writeWithoutMmap"
-		if c.used.on(dledger) {
-			by = dledger
+	case key == "warmMapedFileEnable" && isOverridden:
+		causeKey := "writeWithoutMmap"
+		if c.used.isTrue(dledger) {
+			causeKey = dledger
 		}
 		f.Consequence = Performance
-		f.Problem = fmt.Sprintf("%s=true in line %d disables the warm-up of new commit log files", by, c.last[by].line)
+		f.Problem = fmt.Sprintf("%s=true in line %d disables the warm-up of new commit log files",
+			causeKey, c.lastEntry[causeKey].line)
 		f.Fix = key + "=false"
-	case key == "haListenPort" && c.v == V4 && replaced:
+	case key == "haListenPort" && c.version == V4 && isOverridden:
 		f.Problem = "RocketMQ 4.9 always uses listenPort + 1"
 		f.Advice = "delete the line"
-	case key == "brokerId" && replaced && !c.used.on(dledger):
+	case key == "brokerId" && isOverridden && !c.used.isTrue(dledger):
 		f.Problem = "the broker is a master, and a master always has the ID 0"
 		f.Advice = "for a slave, set brokerRole=SLAVE; otherwise delete the line"
-	case key == "aclEnable" && c.v != V4 && used == "true":
+	case key == "aclEnable" && c.version != V4 && used == "true":
 		f.Problem = "RocketMQ 5.5 still has this key, but no longer the access control that it enabled"
 		f.Effect = "the line keeps no client out"
 		f.Advice = "delete the line, and use authenticationEnabled and authorizationEnabled"
 	case strings.HasPrefix(key, "mappedFileSize") && c.used.number(key) <= 0:
 		f.Problem = "the size in use is not positive"
 		f.Effect = "the store cannot create these files"
-		f.Fix = key + "=" + k.standard
-	case adjustments[key] != "" && replaced:
+		f.Fix = key + "=" + k.defaultValue
+	case adjustments[key] != "" && isOverridden:
 		f.Consequence = Harmless
 		if strings.HasPrefix(key, "diskSpace") {
 			f.Consequence = c.consequence(key, value)
@@ -306,20 +311,22 @@ func (c *checker) ineffectiveValue(key string, k keyInfo, value string) (f Findi
 	return f, true
 }
 
-// checkNeeds adds a finding if an entry has no effect because of another setting; see needs.
-func (c *checker) checkNeeds(e entry) {
-	for _, n := range needs {
-		other, known := c.used[n.key]
-		if !known || other == n.value || !slices.Contains(n.dependents, e.key) {
+// checkPrerequisites adds a finding if an entry has no effect because a setting that it depends on
+// has the wrong value.
+func (c *checker) checkPrerequisites(e entry) {
+	for _, required := range prerequisites {
+		actual, known := c.used[required.key]
+		applies := known && slices.Contains(required.dependents, e.key)
+		if !applies || actual == required.value {
 			continue
 		}
 		f := Finding{
 			Consequence: Harmless,
-			Problem:     fmt.Sprintf("this setting takes effect only if %s=%s", n.key, n.value),
-			Effect:      fmt.Sprintf("the line changes nothing, because RocketMQ uses %s=%s", n.key, other),
-			Advice:      "delete the line, or check " + n.key,
+			Problem:     fmt.Sprintf("this setting takes effect only if %s=%s", required.key, required.value),
+			Effect:      fmt.Sprintf("the line changes nothing, because RocketMQ uses %s=%s", required.key, actual),
+			Advice:      "delete the line, or check " + required.key,
 		}
-		if n.key == dledger { // the author seems to expect replicas
+		if required.key == dledger { // the author seems to expect replicas
 			f.Consequence = Other
 		}
 		c.add(e, f)
@@ -330,19 +337,19 @@ func (c *checker) checkNeeds(e entry) {
 // checkContinuation reports settings that are lost because the previous line ends with a
 // backslash. RocketMQ reads such a setting as a continuation of the value of entry e.
 func (c *checker) checkContinuation(e entry) {
-	_, offset := cutLine(c.data, e.start)
-	for number := e.line + 1; offset < e.end; number++ {
+	_, offset := cutLine(c.data, e.start) // skip the entry's first line
+	for lineNumber := e.line + 1; offset < e.end; lineNumber++ {
 		var line string
 		line, offset = cutLine(c.data, offset)
 		key, value, _ := strings.Cut(line, "=")
 		key = strings.TrimSpace(key)
 		if _, ok := c.used[key]; ok {
-			c.add(entry{key: key, line: number}, Finding{
+			c.add(entry{key: key, line: lineNumber}, Finding{
 				Consequence: c.consequence(key, strings.TrimSpace(value)),
 				Problem: fmt.Sprintf("line %d ends with a backslash, so RocketMQ reads this line as part of the previous setting's value",
-					number-1),
-				Effect: c.uses(key),
-				Advice: fmt.Sprintf("remove the backslash at the end of line %d", number-1),
+					lineNumber-1),
+				Effect: c.describeUsedValue(key),
+				Advice: fmt.Sprintf("remove the backslash at the end of line %d", lineNumber-1),
 			})
 		}
 	}

@@ -33,9 +33,9 @@ const maxBytes = 1 << 20
 
 // File is a parsed broker.conf. It is immutable.
 type File struct {
-	data    []byte
-	entries []entry
-	last    map[string]entry // the last entry for each key, which is the entry that RocketMQ uses
+	data      []byte
+	entries   []entry
+	lastEntry map[string]entry // the last entry for each key, which is the entry that RocketMQ uses
 }
 
 // entry is one key with its value. If a line ends with a backslash, the entry continues on the next
@@ -61,13 +61,14 @@ func Load(path string) (*File, error) {
 		return nil, cmp.Or(textfile.Mistaken(path, textfile.BrokerConf), err)
 	}
 	// Java accepts almost any text as properties, so a successful Parse proves nothing.
-	ours, others := countKeys(data)
-	if ours < others {
+	keyLines, otherLines := countKeys(data)
+	if keyLines < otherLines {
 		if err := textfile.Mistaken(path, textfile.BrokerConf); err != nil {
 			return nil, err
 		}
 	}
-	if ours == 0 && others > 3 && bytes.IndexByte(data, 0) < 0 {
+	isText := bytes.IndexByte(data, 0) < 0 // Parse has a better error for binary files
+	if keyLines == 0 && otherLines > 3 && isText {
 		return nil, fmt.Errorf("%s has no key of RocketMQ; want a broker.conf with lines such as brokerName=broker-a",
 			path)
 	}
@@ -82,19 +83,19 @@ var leadingKey = regexp.MustCompile(`^\x{feff}?([\w.-]+)`)
 
 // countKeys counts the lines in the first 64 KiB of data that start with a key of RocketMQ, even a
 // misspelled one, and the other lines that are not comments.
-func countKeys(data []byte) (ours, others int) {
+func countKeys(data []byte) (keyLines, otherLines int) {
 	for offset := 0; offset < min(len(data), 64<<10); {
 		var line string
 		line, offset = cutLine(data, offset)
 		line = strings.TrimSpace(line)
-		m := leadingKey.FindStringSubmatch(line)
-		if m != nil && !strings.Contains(m[1], ".") && nearestKey(m[1]) != "" {
-			ours++
+		match := leadingKey.FindStringSubmatch(line)
+		if match != nil && !strings.Contains(match[1], ".") && nearestKey(match[1]) != "" {
+			keyLines++
 		} else if !isEmptyOrComment(line) {
-			others++
+			otherLines++
 		}
 	}
-	return ours, others
+	return keyLines, otherLines
 }
 
 // isEmptyOrComment reports whether Java skips a line. The line must have no indentation.
@@ -118,9 +119,9 @@ func Parse(data []byte) (*File, error) {
 	if err != nil {
 		return nil, err
 	}
-	f := &File{data: bytes.Clone(data), entries: entries, last: make(map[string]entry)}
+	f := &File{data: bytes.Clone(data), entries: entries, lastEntry: make(map[string]entry)}
 	for _, e := range entries {
-		f.last[e.key] = e
+		f.lastEntry[e.key] = e
 	}
 	return f, nil
 }
@@ -128,19 +129,19 @@ func Parse(data []byte) (*File, error) {
 // parseEntries skips the comments in data, joins continued lines and decodes them.
 func parseEntries(data []byte) (entries []entry, err error) {
 	var (
-		e    entry
-		join strings.Builder // the lines of e so far
+		e           entry
+		joinedLines strings.Builder // the lines of e so far
 	)
-	for number, offset := 1, 0; offset < len(data); number++ {
+	for lineNumber, offset := 1, 0; offset < len(data); lineNumber++ {
 		line, next := cutLine(data, offset)
 		end := offset + len(line)
 		line = strings.TrimLeft(line, blanks)
 		offset = next
-		if join.Len() == 0 {
+		if joinedLines.Len() == 0 { // no entry is being continued
 			if isEmptyOrComment(line) {
 				continue
 			}
-			e = entry{line: number, start: end - len(line)}
+			e = entry{line: lineNumber, start: end - len(line)}
 		} else {
 			e.continued = true
 		}
@@ -150,13 +151,13 @@ func parseEntries(data []byte) (entries []entry, err error) {
 		if endsWithBackslash {
 			line = line[:len(line)-1]
 		}
-		join.WriteString(line)
-		text := join.String()
+		joinedLines.WriteString(line)
+		text := joinedLines.String()
 		continues := endsWithBackslash && offset < len(data)
 		if text == "" || continues {
 			continue
 		}
-		join.Reset()
+		joinedLines.Reset()
 		if !e.decode(text) {
 			return nil, fmt.Errorf(`line %d: \u is not followed by four hexadecimal digits, so the broker does not start; in a path, write / instead of \`,
 				e.line)
@@ -209,30 +210,38 @@ func (e *entry) decode(text string) bool {
 // \uXXXX. It returns false if a \u sequence is malformed. The text must not end with an unpaired
 // backslash.
 func unescape(text string) (string, bool) {
-	units := make([]uint16, 0, len(text))
+	utf16Units := make([]uint16, 0, len(text))
 	for i := 0; i < len(text); i++ {
-		c := uint16(text[i])
-		if c == '\\' {
-			i++
-			c = uint16(text[i])
-			if control := strings.IndexByte("tnrf", text[i]); control >= 0 {
-				c = uint16("\t\n\r\f"[control])
-			} else if c == 'u' {
-				const digits = 4
-				if i+digits >= len(text) {
-					return "", false
-				}
-				n, err := strconv.ParseUint(text[i+1:][:digits], 16, 16)
-				if err != nil {
-					return "", false
-				}
-				c = uint16(n)
-				i += digits
-			}
+		if text[i] != '\\' {
+			utf16Units = append(utf16Units, uint16(text[i]))
+			continue
 		}
-		units = append(units, c)
+		i++
+		unit := uint16(text[i]) // any character not listed below stands for itself
+		switch text[i] {
+		case 't':
+			unit = '\t'
+		case 'n':
+			unit = '\n'
+		case 'r':
+			unit = '\r'
+		case 'f':
+			unit = '\f'
+		case 'u':
+			const digits = 4
+			if i+digits >= len(text) {
+				return "", false
+			}
+			n, err := strconv.ParseUint(text[i+1:][:digits], 16, 16)
+			if err != nil {
+				return "", false
+			}
+			unit = uint16(n)
+			i += digits
+		}
+		utf16Units = append(utf16Units, unit)
 	}
-	return string(utf16.Decode(units)), true
+	return string(utf16.Decode(utf16Units)), true
 }
 
 // escape encodes a value for a Java properties file. It is the inverse of unescape.

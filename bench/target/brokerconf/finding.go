@@ -49,23 +49,23 @@ var (
 		`readAhead|mmap|fileSize|epoll|semaphore|fastFail|polling|inMemory|asyncSend`)
 )
 
-// consequence returns what follows from a line that was meant to give key the value "intended",
-// which is empty if it cannot be guessed.
+// consequence classifies the harm if the broker uses its effective value for key instead of the
+// intended one. The argument intended is empty if that value could not be guessed.
 func (c *checker) consequence(key, intended string) Consequence {
 	used := c.used[key]
 	if intended != "" {
-		intended, _ = c.v.keys()[key].parse(c.v, intended)
+		intended, _ = c.version.keys()[key].parse(c.version, intended)
 		if intended == used {
 			return Harmless
 		}
 	}
-	wanted, err := strconv.ParseInt(intended, 10, 64)
-	lowerThanWanted := err != nil || c.used.number(key) < wanted
-	unsafe, hasUnsafe := unsafeValues[key]
+	intendedNumber, err := strconv.ParseInt(intended, 10, 64)
+	mayBeTooLow := err != nil || c.used.number(key) < intendedNumber
+	unsafeValue, hasUnsafe := unsafeValues[key]
 	switch {
-	case hasUnsafe && used == unsafe:
+	case hasUnsafe && used == unsafeValue:
 		return DataLoss
-	case saferIfHigher.MatchString(key) && lowerThanWanted:
+	case saferIfHigher.MatchString(key) && mayBeTooLow:
 		return DataLoss
 	case performanceKey.MatchString(key):
 		return Performance

@@ -95,7 +95,7 @@ func TestJava_ReadsTheSameSettings(t *testing.T) {
 					if text, ok := want[key]; ok && k.kind == "double" {
 						want[key], _ = k.parse(v, text) // Java prints exponents
 					}
-					if got[key] == k.standard {
+					if got[key] == k.defaultValue {
 						delete(got, key)
 					}
 				}

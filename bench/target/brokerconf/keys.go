@@ -50,11 +50,11 @@ type table map[string]keyInfo
 
 // keyInfo holds the type and the default value of a setting.
 type keyInfo struct {
-	part     string // what reads it: store, broker (with its network layer) or extension
-	kind     string // int, long, double, boolean, string, or an enumeration's constants with commas
-	standard string // the default; empty if it comes from the host's name, address or environment
-	numbered bool   // an enumeration that also accepts the index of a constant
-	secret   bool   // free text that may hold a password, so it is neither checked nor shown
+	part         string // what reads it: store, broker (with its network layer) or extension
+	kind         string // int, long, double, boolean, string, or an enumeration's constants with commas
+	defaultValue string // the default; empty if it comes from the host's name, address or environment
+	acceptsIndex bool   // an enumeration that also accepts the index of a constant
+	secret       bool   // free text that may hold a password, so it is neither checked nor shown
 }
 
 func (v Version) keys() table { return tables()[v] }
@@ -83,11 +83,11 @@ func parseTable(text string) table {
 	for line := range strings.Lines(text) {
 		fields := append(strings.Split(strings.TrimSpace(line), "\t"), "") // the default may be missing
 		key := fields[0]
-		k := keyInfo{part: fields[1], kind: fields[2], standard: fields[3]}
-		k.numbered = key == "metricsExporterType" || key == "tieredStorageLevel"
+		k := keyInfo{part: fields[1], kind: fields[2], defaultValue: fields[3]}
+		k.acceptsIndex = key == "metricsExporterType" || key == "tieredStorageLevel"
 		k.secret = k.kind == "string" && k.part != "store" && !publicText.MatchString(key)
 		if n, ok := cpuDefaults[key]; ok {
-			k.standard = strconv.Itoa(n)
+			k.defaultValue = strconv.Itoa(n)
 		}
 		t[key] = k
 	}
@@ -113,8 +113,9 @@ func (k keyInfo) parse(v Version, text string) (string, bool) {
 	case "double":
 		return parseDouble(javaTrim(text))
 	}
+	// The setting is a string or an enumeration.
 	constants := strings.Split(k.kind, ",")
-	if n, err := strconv.ParseInt(strings.Map(asciiDigit, text), 10, 32); err == nil && k.numbered {
+	if n, err := strconv.ParseInt(strings.Map(asciiDigit, text), 10, 32); err == nil && k.acceptsIndex {
 		if n < 0 || int(n) >= len(constants) {
 			n = 0
 		}
@@ -159,6 +160,7 @@ func asciiDigit(r rune) rune {
 	if r > 0xffff || !unicode.IsDigit(r) {
 		return r
 	}
+	// Unicode keeps digits in runs from 0 to 9, and several runs may be adjacent.
 	zero := r
 	for unicode.IsDigit(zero - 1) {
 		zero--

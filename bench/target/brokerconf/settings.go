@@ -16,30 +16,31 @@ func (s values) number(key string) int64 {
 	return n
 }
 
-func (s values) on(key string) bool { return s[key] == "true" }
+func (s values) isTrue(key string) bool { return s[key] == "true" }
 
 // resolve returns the value of every setting after a broker has read the file, as the getters of
 // RocketMQ's configuration classes would report it. If another setting disables the transient pool,
 // transientStorePoolEnable is false in the result.
 func (f *File) resolve(v Version) values {
-	s := make(values)
+	settings := make(values)
 	for key, k := range v.keys() {
-		s[key] = k.standard
-		if e, ok := f.last[key]; ok {
+		settings[key] = k.defaultValue
+		if e, ok := f.lastEntry[key]; ok {
 			if value, ok := k.parse(v, e.value); ok {
-				s[key] = clamp(v, key, value)
+				settings[key] = clamp(v, key, value)
 			}
 		}
 	}
+	// By default, these paths are under storePathRootDir.
 	for _, key := range []string{"storePathCommitLog", "storePathEpochFile", "storePathBrokerIdentity"} {
-		if _, set := f.last[key]; !set && s[key] != "" {
-			s[key] = s["storePathRootDir"] + strings.TrimPrefix(s[key], "~/store")
+		if _, inFile := f.lastEntry[key]; !inFile && settings[key] != "" {
+			settings[key] = settings["storePathRootDir"] + strings.TrimPrefix(settings[key], "~/store")
 		}
 	}
-	if s.poolDisabledBy(v) != "" {
-		s["transientStorePoolEnable"] = "false"
+	if settings.poolDisabledBy(v) != "" {
+		settings["transientStorePoolEnable"] = "false"
 	}
-	return s
+	return settings
 }
 
 // clamp limits or rounds value in the same way as RocketMQ's Java setter and getter for key. The
@@ -77,9 +78,9 @@ func (s values) poolDisabledBy(v Version) string {
 	switch {
 	case v == V4 && s["flushDiskType"] == "SYNC_FLUSH":
 		return "flushDiskType"
-	case s["brokerRole"] == "SLAVE" && !s.on("enableControllerMode"):
+	case s["brokerRole"] == "SLAVE" && !s.isTrue("enableControllerMode"):
 		return "brokerRole"
-	case s.on("writeWithoutMmap"):
+	case s.isTrue("writeWithoutMmap"):
 		return "writeWithoutMmap"
 	}
 	return ""
@@ -110,22 +111,22 @@ func (f *File) Broker(v Version) map[string]string {
 	changed := make(map[string]string)
 	for key, value := range f.resolve(v) {
 		k := v.keys()[key]
-		isStoreSyntax := k.part == "store" && matchesFormat(key, value)
-		isFreeText := k.kind == "string" && !isStoreSyntax
+		isFormattedStoreValue := k.part == "store" && matchesFormat(key, value)
+		isFreeText := k.kind == "string" && !isFormattedStoreValue
 		if k.part == "extension" || isFreeText {
 			continue
 		}
-		replacesCPUDefault := cpuDefaults[key] > 0 && f.sets(v, key)
-		if value != k.standard || replacesCPUDefault {
+		replacesCPUDefault := cpuDefaults[key] > 0 && f.setsValidValue(v, key)
+		if value != k.defaultValue || replacesCPUDefault {
 			changed[key] = value
 		}
 	}
 	return changed
 }
 
-// sets reports whether the file gives key a value that a broker of version v can parse.
-func (f *File) sets(v Version, key string) bool {
-	e, present := f.last[key]
+// setsValidValue reports whether the file gives key a value that a broker of version v can parse.
+func (f *File) setsValidValue(v Version, key string) bool {
+	e, present := f.lastEntry[key]
 	k, known := v.keys()[key]
 	_, ok := k.parse(v, e.value)
 	return present && known && ok

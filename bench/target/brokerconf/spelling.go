@@ -30,27 +30,28 @@ var (
 	keyLike          = regexp.MustCompile(`^[a-z]{2,}(\.?[A-Za-z]+\d?){0,12}$`)
 )
 
-// checkKey checks a line whose key RocketMQ does not know, and adds a finding unless the line does
-// no more than a comment would.
-func (c *checker) checkKey(e entry) {
-	key, marked := strings.CutPrefix(e.key, byteOrderMark)
-	if marked && isEmptyOrComment(key) {
+// checkUnknownKey adds a finding for an entry whose key RocketMQ does not know. The finding gives
+// the likely cause and, if the key resembles a real one, the corrected line.
+func (c *checker) checkUnknownKey(e entry) {
+	key, hasBOM := strings.CutPrefix(e.key, byteOrderMark)
+	if hasBOM && isEmptyOrComment(key) {
 		return // the mark hides only a comment or an empty line
 	}
 	if e.key == "rmqAddressServerDomain" || e.key == "rmqAddressServerSubGroup" {
 		return // the start-up code reads these two itself, without a configuration class
 	}
-	plain := isASCII(key)
+	keyIsASCII := isASCII(key)
 	if m := foreignSeparator.FindStringSubmatch(key); m != nil && e.value == "" {
+		// A separator such as a full-width = has made the value a part of the key.
 		key = m[1]
 		e.value = m[2]
 		e.rawValue = m[2]
 	}
-	meant := nearestKey(key)
-	k, known := c.v.keys()[meant]
-	f := Finding{Key: printable(key, e.value), Consequence: Other, Effect: "the line is ignored"}
-	if meant != "" && f.Key == "" {
-		f.Key = meant
+	intendedKey := nearestKey(key)
+	k, inThisVersion := c.version.keys()[intendedKey]
+	f := Finding{Key: printableKey(key, e.value), Consequence: Other, Effect: "the line is ignored"}
+	if intendedKey != "" && f.Key == "" {
+		f.Key = intendedKey
 	}
 	meantAsComment := e.value == "" || startsLikeComment(key)
 	switch {
@@ -61,32 +62,33 @@ func (c *checker) checkKey(e entry) {
 		if path.Clean(javaTrim(e.value)) == path.Join(c.used["storePathRootDir"], fixedPaths[key]) {
 			f.Consequence = Harmless
 		}
-	case meant == "" && meantAsComment:
+	case intendedKey == "" && meantAsComment:
 		f.Consequence = Harmless
 		f.Problem = "the line is not a setting"
 		f.Advice = "start a comment with #"
-	case meant == "":
+	case intendedKey == "":
 		f.Problem = "neither RocketMQ 4.9 nor 5 has such a key"
 		f.Advice = "delete the line, unless a plug-in of yours reads it"
-	case !known:
-		c.explainOtherVersion(&f, meant, e.value)
-	case marked:
+	case !inThisVersion:
+		c.explainOtherVersion(&f, intendedKey, e.value)
+	case hasBOM:
 		f.Problem = "the file's byte order mark is read as part of the key"
 		f.Advice = "save the file as UTF-8 without a byte order mark"
-	case !plain:
+	case !keyIsASCII:
 		f.Problem = "the line has an invisible or full-width character in or after the key"
 	case strings.HasPrefix(key, "mapedFileSize"):
-		f.Problem = "only old releases read this key; it was renamed to " + meant
+		f.Problem = "only old releases read this key; it was renamed to " + intendedKey
 	default:
-		f.Problem = "RocketMQ has no such key; it is spelled " + meant
+		f.Problem = "RocketMQ has no such key; it is spelled " + intendedKey
 	}
-	if known {
-		f.Effect += "; " + c.uses(meant)
-		intended := c.correct(&f, meant, k, e)
-		f.Consequence = c.consequence(meant, intended)
-		if f.Fix != "" && c.last[meant].line != 0 && !marked {
+	if inThisVersion {
+		f.Effect += "; " + c.describeUsedValue(intendedKey)
+		intendedValue := c.suggestFix(&f, intendedKey, k, e)
+		f.Consequence = c.consequence(intendedKey, intendedValue)
+		existingLine := c.lastEntry[intendedKey].line
+		if f.Fix != "" && existingLine != 0 && !hasBOM {
 			f.Fix = ""
-			f.Advice = fmt.Sprintf("delete the line, because line %d already sets %s", c.last[meant].line, meant)
+			f.Advice = fmt.Sprintf("delete the line, because line %d already sets %s", existingLine, intendedKey)
 		}
 	}
 	c.add(entry{line: e.line}, f)
@@ -95,12 +97,12 @@ func (c *checker) checkKey(e entry) {
 // explainOtherVersion completes the finding for a key that only the other version of RocketMQ has.
 func (c *checker) explainOtherVersion(f *Finding, key, value string) {
 	other := V4
-	if c.v == V4 {
+	if c.version == V4 {
 		other = V5
 	}
-	f.Problem = fmt.Sprintf("RocketMQ %s has no such key; %s exists only in RocketMQ %s", c.v, key, other)
+	f.Problem = fmt.Sprintf("RocketMQ %s has no such key; %s exists only in RocketMQ %s", c.version, key, other)
 	f.Advice = "delete the line, or check the version given with --rocketmq"
-	if value == other.keys()[key].standard {
+	if value == other.keys()[key].defaultValue {
 		f.Consequence = Harmless
 	} else if performanceKey.MatchString(key) {
 		f.Consequence = Performance
@@ -112,16 +114,17 @@ func startsLikeComment(key string) bool {
 	return strings.HasPrefix(key, "/") || strings.HasPrefix(key, ";")
 }
 
-// printable returns key if it is safe to print. It returns "" if the line does not look like a
+// printableKey returns key if it is safe to print. It returns "" if the line does not look like a
 // setting, because such a line may be part of a secret, such as a password.
-func printable(key, value string) string {
-	if len(key) <= 64 && keyLike.MatchString(key) && strings.Trim(value, "=") != "" {
+func printableKey(key, value string) string {
+	hasValue := strings.Trim(value, "=") != "" // = alone may be the padding of Base64
+	if len(key) <= 64 && keyLike.MatchString(key) && hasValue {
 		return key
 	}
 	return ""
 }
 
-type spelling struct{ key, normal string }
+type spelling struct{ key, normalized string }
 
 // spellings returns the keys of both RocketMQ versions in alphabetical order.
 var spellings = sync.OnceValue(func() (all []spelling) {
@@ -139,20 +142,20 @@ func nearestKey(key string) string {
 	if startsLikeComment(key) || len(key) > 100 {
 		return "" // meant as a comment, or not a key at all
 	}
-	normal := normalize(key)
+	normalized := normalize(key)
 	nearest := ""
-	limit := 2 // edits; a short key is allowed fewer
-	if len(normal) < 14 {
-		limit = 1
+	maxEdits := 2 // a short key is allowed fewer
+	if len(normalized) < 14 {
+		maxEdits = 1
 	}
-	for _, s := range spellings() {
-		if s.key == key {
+	for _, candidate := range spellings() {
+		if candidate.key == key {
 			return key
 		}
-		d := textfile.Distance(normal, s.normal, limit)
-		firstAtLimit := d == limit && nearest == ""
-		if d < limit || firstAtLimit {
-			nearest, limit = s.key, d
+		edits := textfile.Distance(normalized, candidate.normalized, maxEdits)
+		firstAtLimit := edits == maxEdits && nearest == ""
+		if edits < maxEdits || firstAtLimit {
+			nearest, maxEdits = candidate.key, edits // a later candidate must be closer
 		}
 	}
 	return nearest

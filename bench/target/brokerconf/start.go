@@ -16,10 +16,11 @@ var mustBePositive = regexp.MustCompile(`^(` +
 	`\w*(ThreadPoolNums|PoolQueueCapacity)|` +
 	`(server|client)WorkerThreads|cleanResourceInterval|flushConsumerOffsetInterval)$`)
 
-// noStart reports that the broker does not start. It blames the first of the keys that the file
-// sets. If that line is misread, the existing finding has the cause and the fix, so it is kept.
-func (c *checker) noStart(problem, advice string, keys ...string) {
-	e := c.firstSet(keys...)
+// addNoStart reports that the broker does not start, at the line of the first of the keys that
+// appears in the file. If that line already has a harmful finding, which gives the cause and the
+// fix, that finding is changed to NoStart instead.
+func (c *checker) addNoStart(problem, advice string, keys ...string) {
+	e := c.firstEntryOf(keys...)
 	for i, f := range c.Findings {
 		if f.Line == e.line && f.Consequence != Harmless && f.Consequence != NoStart {
 			c.Findings[i].Consequence = NoStart
@@ -30,28 +31,30 @@ func (c *checker) noStart(problem, advice string, keys ...string) {
 	c.add(e, Finding{Consequence: NoStart, Problem: problem, Effect: "the broker does not start", Advice: advice})
 }
 
+// checkStart adds a finding for each setting that keeps the broker from starting.
 func (c *checker) checkStart() {
 	c.checkPositive()
-	controller := c.used.on("enableControllerMode")
-	id := c.resolve(c.v).number("brokerId") // the broker checks it before DLedger replaces it
-	if c.used["brokerRole"] == "SLAVE" && !controller && id <= 0 {
-		c.noStart("a slave needs a brokerId above 0",
+	controllerMode := c.used.isTrue("enableControllerMode")
+	// The broker checks the ID from the file, before DLedger overrides it.
+	id := c.resolve(c.version).number("brokerId")
+	if c.used["brokerRole"] == "SLAVE" && !controllerMode && id <= 0 {
+		c.addNoStart("a slave needs a brokerId above 0",
 			"set brokerId=1, or another number that no other slave of this master has", "brokerId", "brokerRole")
 	}
-	if controller && c.used.on(dledger) {
-		c.noStart("controller mode and DLedger exclude each other",
+	if controllerMode && c.used.isTrue(dledger) {
+		c.addNoStart("controller mode and DLedger exclude each other",
 			"keep either enableControllerMode or "+dledger, "enableControllerMode")
 	}
 	if !textFormats["messageDelayLevel"].MatchString(c.used["messageDelayLevel"]) {
-		c.noStart("it cannot parse the delays", "delete the line", "messageDelayLevel")
+		c.addNoStart("it cannot parse the delays", "delete the line", "messageDelayLevel")
 	}
 	low, high := c.used.number("writeBufferLowWaterMark"), c.used.number("writeBufferHighWaterMark")
 	if high > 0 && high < low {
-		c.noStart("the high water mark is below the low one",
+		c.addNoStart("the high water mark is below the low one",
 			"raise it above writeBufferLowWaterMark", "writeBufferHighWaterMark")
 	}
 	if strings.ContainsAny(c.used["bindAddress"], " \t#\"'") {
-		c.noStart("the value is not an address", "give one IP address of the broker's machine", "bindAddress")
+		c.addNoStart("the value is not an address", "give one IP address of the broker's machine", "bindAddress")
 	}
 	c.checkNameServers()
 	c.checkPorts()
@@ -60,15 +63,15 @@ func (c *checker) checkStart() {
 // checkPositive checks the numbers of threads, the capacities of queues and the periods of tasks.
 func (c *checker) checkPositive() {
 	for _, e := range c.entries {
-		k, known := c.v.keys()[e.key]
-		if !known || c.last[e.key].line != e.line {
+		k, known := c.version.keys()[e.key]
+		if !known || c.lastEntry[e.key].line != e.line {
 			continue
 		}
 		n := c.used.number(e.key)
 		notPositive := n <= 0 && mustBePositive.MatchString(e.key)
 		negativeSelectors := n < 0 && e.key == "serverSelectorThreads"
 		if notPositive || negativeSelectors {
-			c.noStart("the value is not positive", "delete the line to get the default, "+k.standard, e.key)
+			c.addNoStart("the value is not positive", "delete the line to get the default, "+k.defaultValue, e.key)
 		}
 	}
 }
@@ -77,13 +80,14 @@ func (c *checker) checkPositive() {
 func (c *checker) checkNameServers() {
 	const key = "namesrvAddr"
 	list := c.used[key]
-	parsedIfEmpty := c.v == V4 && c.last[key].line > 0
-	if list == "" && !parsedIfEmpty {
+	// RocketMQ 4.9 parses even an empty list if the file has a line for it.
+	brokerParsesList := list != "" || (c.version == V4 && c.lastEntry[key].line > 0)
+	if !brokerParsesList {
 		return
 	}
 	for address := range strings.SplitSeq(strings.TrimRight(list, ";"), ";") {
 		if _, ok := portOf(address); !ok {
-			c.noStart("an address does not end with a port number", "set namesrvAddr to "+expectedByKey[key], key)
+			c.addNoStart("an address does not end with a port number", "set namesrvAddr to "+expectedByKey[key], key)
 			return
 		}
 	}
@@ -99,30 +103,30 @@ func portOf(address string) (port int64, ok bool) {
 // channel, and the port for replicas.
 func (c *checker) checkPorts() {
 	const maxPort = 65535
-	listen := c.used.number("listenPort")
-	replicas := c.used.number("haListenPort")
-	key := "haListenPort" // the setting to blame
-	if c.used.on(dledger) {
+	listenPort := c.used.number("listenPort")
+	replicaPort := c.used.number("haListenPort")
+	blamedKey := "haListenPort"
+	if c.used.isTrue(dledger) {
 		var ok bool
-		replicas, ok = c.dledgerPort()
+		replicaPort, ok = c.dledgerPort()
 		if !ok {
-			c.noStart("DLedger needs a dLegerSelfId such as n0, and an address for it in dLegerPeers",
+			c.addNoStart("DLedger needs a dLegerSelfId such as n0, and an address for it in dLegerPeers",
 				"write, for example, dLegerSelfId=n0 and dLegerPeers=n0-host0:40911;n1-host1:40911;n2-host2:40911",
 				"dLegerSelfId", dledger)
 			return
 		}
-		key = "dLegerPeers"
+		blamedKey = "dLegerPeers"
 	}
 	switch {
-	case listen < 0 || listen > maxPort || replicas > maxPort:
-		followsListenPort := c.v == V4 || replicas == listen+1
-		if followsListenPort || replicas <= maxPort {
-			key = "listenPort"
+	case listenPort < 0 || listenPort > maxPort || replicaPort > maxPort:
+		followsListenPort := c.version == V4 || replicaPort == listenPort+1
+		if followsListenPort || replicaPort <= maxPort {
+			blamedKey = "listenPort"
 		}
-		c.noStart("a port is outside the range up to 65535", "choose a port between 1026 and 65534", key)
-	case replicas == listen || replicas == listen-2:
-		c.noStart(fmt.Sprintf("replicas and clients would both use port %d", replicas),
-			"give the replicas a port other than listenPort and listenPort - 2", key)
+		c.addNoStart("a port is outside the range up to 65535", "choose a port between 1026 and 65534", blamedKey)
+	case replicaPort == listenPort || replicaPort == listenPort-2:
+		c.addNoStart(fmt.Sprintf("replicas and clients would both use port %d", replicaPort),
+			"give the replicas a port other than listenPort and listenPort - 2", blamedKey)
 	}
 }
 

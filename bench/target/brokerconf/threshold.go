@@ -14,18 +14,19 @@ func (c *checker) checkThresholds() {
 	c.checkSyncMaster()
 }
 
-// checkSendWait checks that a send can wait for as long as the file allows.
+// checkSendWait adds a finding if the page cache's busy timeout rejects queued sends before they
+// have waited for waitTimeMillsInSendQueue.
 func (c *checker) checkSendWait() {
-	wait := c.used.number("waitTimeMillsInSendQueue")
-	busy := c.used.number("osPageCacheBusyTimeOutMills")
-	if wait > busy && c.used.on("brokerFastFailureEnable") {
-		c.add(c.firstSet("waitTimeMillsInSendQueue", "osPageCacheBusyTimeOutMills"), Finding{
+	queueWaitMs := c.used.number("waitTimeMillsInSendQueue")
+	busyTimeoutMs := c.used.number("osPageCacheBusyTimeOutMills")
+	if queueWaitMs > busyTimeoutMs && c.used.isTrue("brokerFastFailureEnable") {
+		c.add(c.firstEntryOf("waitTimeMillsInSendQueue", "osPageCacheBusyTimeOutMills"), Finding{
 			Consequence: Performance,
 			Problem: fmt.Sprintf("a send may wait %d ms in the queue, but osPageCacheBusyTimeOutMills is only %d",
-				wait, busy),
+				queueWaitMs, busyTimeoutMs),
 			Effect: fmt.Sprintf("once a put has stalled for %d ms, the broker rejects all waiting sends with PCBUSY_CLEAN_QUEUE",
-				busy),
-			Fix:    fmt.Sprint("osPageCacheBusyTimeOutMills=", wait),
+				busyTimeoutMs),
+			Fix:    fmt.Sprint("osPageCacheBusyTimeOutMills=", queueWaitMs),
 			Advice: "this only turns rejections into waiting, and a client gives up after 3 s by default",
 		})
 	}
@@ -34,7 +35,7 @@ func (c *checker) checkSendWait() {
 // checkMessageSize checks that the network server accepts the largest message.
 func (c *checker) checkMessageSize() {
 	if c.used.number("maxMessageSize") > maxFrameBytes {
-		c.add(c.last["maxMessageSize"], Finding{
+		c.add(c.lastEntry["maxMessageSize"], Finding{
 			Consequence: Other,
 			Problem:     "by default, the network server accepts no request above 16 MiB",
 			Effect:      "the broker closes the connection of a client that sends a larger message",
@@ -45,12 +46,12 @@ func (c *checker) checkMessageSize() {
 
 // checkSyncMaster checks that a synchronous master waits for a slave.
 func (c *checker) checkSyncMaster() {
-	roleIsElected := c.used.on("enableControllerMode") || c.used.on(dledger)
-	if c.v == V4 || roleIsElected {
+	roleIsElected := c.used.isTrue("enableControllerMode") || c.used.isTrue(dledger)
+	if c.version == V4 || roleIsElected {
 		return
 	}
 	if c.used["brokerRole"] == "SYNC_MASTER" && c.used.number("inSyncReplicas") == 1 {
-		c.add(c.last["brokerRole"], Finding{
+		c.add(c.lastEntry["brokerRole"], Finding{
 			Consequence: DataLoss,
 			Problem:     "RocketMQ 5 waits for inSyncReplicas copies of a message, which is 1 and counts the master's own",
 			Effect:      "the master waits for no slave, so its failure can lose acknowledged messages",
@@ -63,39 +64,39 @@ func (c *checker) checkSyncMaster() {
 // checkDiskRatios checks that the broker's three responses to a filling disk come in the right
 // order: it deletes expired files, then unexpired ones, and finally it refuses sends.
 func (c *checker) checkDiskRatios() {
-	expired := c.used.number("diskMaxUsedSpaceRatio")
-	forced := int64(85)
-	full := int64(90)
-	if c.v != V4 { // 4.9 has no keys for these two
-		forced = c.used.number("diskSpaceCleanForciblyRatio")
-		full = c.used.number("diskSpaceWarningLevelRatio")
+	expirePercent := c.used.number("diskMaxUsedSpaceRatio")
+	forcePercent := int64(85)
+	refusePercent := int64(90)
+	if c.version != V4 { // 4.9 has no keys for these two
+		forcePercent = c.used.number("diskSpaceCleanForciblyRatio")
+		refusePercent = c.used.number("diskSpaceWarningLevelRatio")
 	}
-	forces := c.used.on("cleanFileForciblyEnable")
-	fix := fmt.Sprint("diskMaxUsedSpaceRatio=", min(forced, full)-10)
+	deletesByForce := c.used.isTrue("cleanFileForciblyEnable")
+	fix := fmt.Sprint("diskMaxUsedSpaceRatio=", min(forcePercent, refusePercent)-10)
 	switch {
-	case forces && expired >= forced:
-		c.add(c.firstSet("diskMaxUsedSpaceRatio", "diskSpaceCleanForciblyRatio"), Finding{
+	case deletesByForce && expirePercent >= forcePercent:
+		c.add(c.firstEntryOf("diskMaxUsedSpaceRatio", "diskSpaceCleanForciblyRatio"), Finding{
 			Consequence: DataLoss,
 			Fix:         fix,
 			Problem: fmt.Sprintf("expired files are to be deleted when the disk is %d%% full, but above %d%% the broker already deletes by force",
-				expired, forced),
+				expirePercent, forcePercent),
 			Effect: "the first deletion on a filling disk can include messages that have not expired, even unread ones",
 		})
-	case expired >= full:
-		c.add(c.firstSet("diskMaxUsedSpaceRatio", "diskSpaceWarningLevelRatio"), Finding{
+	case expirePercent >= refusePercent:
+		c.add(c.firstEntryOf("diskMaxUsedSpaceRatio", "diskSpaceWarningLevelRatio"), Finding{
 			Consequence: Other,
 			Fix:         fix,
 			Problem: fmt.Sprintf("expired files are to be deleted when the disk is %d%% full, but above %d%% the broker already refuses sends",
-				expired, full),
+				expirePercent, refusePercent),
 			Effect: "a filling disk makes sends fail although deleting expired files would have made room",
 		})
-	case forces && forced > full:
-		c.add(c.last["diskSpaceWarningLevelRatio"], Finding{
+	case deletesByForce && forcePercent > refusePercent:
+		c.add(c.lastEntry["diskSpaceWarningLevelRatio"], Finding{
 			Consequence: DataLoss,
-			Fix:         fmt.Sprint("diskSpaceWarningLevelRatio=", forced+5),
+			Fix:         fmt.Sprint("diskSpaceWarningLevelRatio=", forcePercent+5),
 			Problem: fmt.Sprintf("above %d%% the broker refuses sends and deletes by force, without waiting for diskSpaceCleanForciblyRatio=%d",
-				full, forced),
-			Effect: fmt.Sprintf("messages that have not expired are deleted when the disk is %d%% full", full),
+				refusePercent, forcePercent),
+			Effect: fmt.Sprintf("messages that have not expired are deleted when the disk is %d%% full", refusePercent),
 		})
 	}
 }

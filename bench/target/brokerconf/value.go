@@ -26,7 +26,7 @@ func readsAsIntended(e entry, k keyInfo, value string, parsed bool) bool {
 	case textFormats[e.key] != nil:
 		return matchesFormat(e.key, value)
 	case k.kind == "string":
-		hasExtraText := value != javaTrim(value) || trailingComment.MatchString(value) || quoted(value)
+		hasExtraText := value != javaTrim(value) || trailingComment.MatchString(value) || startsWithQuote(value)
 		garbled := losesBackslash(e.rawValue) || !isASCII(e.rawValue)
 		return !hasExtraText && !garbled
 	}
@@ -37,13 +37,13 @@ func readsAsIntended(e entry, k keyInfo, value string, parsed bool) bool {
 func (c *checker) whyMisread(e entry, k keyInfo) string {
 	trimmed := javaTrim(e.value)
 	isFreeText := k.kind == "string" && textFormats[e.key] == nil
-	validIfTrimmed := isFreeText || c.valid(e.key, k, trimmed)
+	validIfTrimmed := isFreeText || c.isValidValue(e.key, k, trimmed)
 	switch {
 	case trimmed == "":
 		return "the value is empty"
 	case trailingComment.MatchString(e.value), k.kind != "string" && strings.Contains(e.value, "#"):
 		return "a comment must be on a line of its own; here it is part of the value"
-	case quoted(e.value):
+	case startsWithQuote(e.value):
 		return "the quotation marks are part of the value"
 	case !isASCII(e.rawValue):
 		return "the value has characters outside ASCII, and RocketMQ reads the file as ISO 8859-1"
@@ -56,16 +56,18 @@ func (c *checker) whyMisread(e entry, k keyInfo) string {
 	case k.kind == "int" && isWholeNumber(e.value):
 		return "the number does not fit in 32 bits"
 	}
-	return "the value is not " + expected(e.key, k)
+	return "the value is not " + describeValidValues(e.key, k)
 }
 
 // isWholeNumber reports whether text is a finite number without a fraction or an exponent.
 func isWholeNumber(text string) bool {
 	_, err := strconv.ParseFloat(text, 64)
-	return err == nil && !strings.ContainsAny(text, ".eEnN")
+	return err == nil && !strings.ContainsAny(text, ".eEnN") // n excludes Inf and NaN
 }
 
-func quoted(text string) bool { return strings.HasPrefix(text, `"`) || strings.HasPrefix(text, "'") }
+func startsWithQuote(text string) bool {
+	return strings.HasPrefix(text, `"`) || strings.HasPrefix(text, "'")
+}
 
 func isASCII(text string) bool {
 	return !strings.ContainsFunc(text, func(r rune) bool { return r > 0x7f })
@@ -78,12 +80,12 @@ func losesBackslash(raw string) bool {
 	return strings.Contains(deliberateEscape.ReplaceAllString(raw, ""), `\`)
 }
 
-// valid reports whether text is a correct value for the key.
-func (c *checker) valid(key string, k keyInfo, text string) bool {
+// isValidValue reports whether text is a correct value for the key.
+func (c *checker) isValidValue(key string, k keyInfo, text string) bool {
 	if format := textFormats[key]; format != nil {
 		return format.MatchString(text)
 	}
-	value, ok := k.parse(c.v, text)
+	value, ok := k.parse(c.version, text)
 	switch k.kind {
 	case "boolean":
 		return strings.EqualFold(text, value)
@@ -93,9 +95,15 @@ func (c *checker) valid(key string, k keyInfo, text string) bool {
 	return ok
 }
 
-// expected returns a description of the valid values for key, such as "true or false".
-func expected(key string, k keyInfo) string {
-	return cmp.Or(expectedByKey[key], expectedByKind[k.kind], "one of "+strings.ReplaceAll(k.kind, ",", ", "))
+// describeValidValues returns a description of the valid values for key, such as "true or false".
+func describeValidValues(key string, k keyInfo) string {
+	if description, ok := expectedByKey[key]; ok {
+		return description
+	}
+	if description, ok := expectedByKind[k.kind]; ok {
+		return description
+	}
+	return "one of " + strings.ReplaceAll(k.kind, ",", ", ") // an enumeration
 }
 
 var expectedByKey = map[string]string{
@@ -113,34 +121,34 @@ var expectedByKind = map[string]string{
 	"string":  `plain ASCII text, with \uXXXX for other characters and / in paths`,
 }
 
-// correct suggests a fix for the faulty broker.conf entry e. It guesses the intended value, stores
-// the corrected line in f.Fix, and returns the value. If it cannot guess a valid value, it stores a
-// description of the valid values in f.Advice and returns "".
-func (c *checker) correct(f *Finding, key string, k keyInfo, e entry) string {
+// suggestFix suggests a fix for the faulty broker.conf entry e. It guesses the intended value,
+// stores the corrected line in f.Fix, and returns the value. If it cannot guess a valid value, it
+// stores a description of the valid values in f.Advice and returns "".
+func (c *checker) suggestFix(f *Finding, key string, k keyInfo, e entry) string {
 	if k.secret {
 		f.Advice = cmp.Or(f.Advice, "write the key as "+key)
 		return ""
 	}
-	text := guessValue(key, k, bareValue(e, k))
-	mayHaveOtherText := e.continued && k.kind == "string"
-	if mayHaveOtherText || !c.valid(key, k, text) {
-		f.Advice = fmt.Sprintf("set %s to %s", key, expected(key, k))
+	guess := guessValue(key, k, bareValue(e, k))
+	mayIncludeNextLine := e.continued && k.kind == "string"
+	if mayIncludeNextLine || !c.isValidValue(key, k, guess) {
+		f.Advice = fmt.Sprintf("set %s to %s", key, describeValidValues(key, k))
 		return ""
 	}
 	var note string
 	switch {
-	case key == "mappedFileSizeConsumeQueue" && text == "300000": // as in many guides
-		text = k.standard
-		note = "the size is in bytes, and 300000 entries take " + k.standard
-	case text == c.used[key]: // the fix changes nothing, so it needs no warning
+	case key == "mappedFileSizeConsumeQueue" && guess == "300000": // as in many guides
+		guess = k.defaultValue
+		note = "the size is in bytes, and 300000 entries take " + k.defaultValue
+	case guess == c.used[key]: // the fix changes nothing, so it needs no warning
 	case strings.HasPrefix(key, "storePath"):
 		note = "if the broker already has messages, stop it and move its files to the new path first; otherwise it will not find them"
 	case strings.HasPrefix(key, "mappedFileSize"):
 		note = "only for a new store: RocketMQ cannot load existing files of another size, so otherwise delete the line"
 	}
-	f.Fix = key + "=" + escape(text)
+	f.Fix = key + "=" + escape(guess)
 	f.Advice = strings.Trim(f.Advice+"; "+note, "; ")
-	return text
+	return guess
 }
 
 // bareValue returns the value of an entry without a comment, quotes and stray punctuation, and with
@@ -169,7 +177,8 @@ func guessValue(key string, k keyInfo, text string) string {
 	case "string":
 		return fixSeparators(key, text)
 	}
-	// A constant must match exactly, because SYNC and ASYNC differ by one letter.
+	// For an enumeration, ignore case, punctuation and a missing _FLUSH. Do not correct typos,
+	// because SYNC and ASYNC differ by one letter.
 	for constant := range strings.SplitSeq(k.kind, ",") {
 		if n := normalize(text); n == normalize(constant) || n+"flush" == normalize(constant) {
 			text = constant
@@ -231,20 +240,22 @@ func guessNumber(key, text string) string {
 		strings.HasSuffix(key, "Interval"), strings.HasSuffix(key, "Timeout"), strings.Contains(key, "Mills"):
 		units["ms"], units["s"] = 1, 1000
 	}
-	return multiply(text, units)
+	return evaluateProduct(text, units)
 }
 
-// multiply evaluates a product of numbers with units, such as "4*1k", and rounds it up. It returns
-// text if that is no such product, or is too large to be exact.
-func multiply(text string, units map[string]float64) string {
+// evaluateProduct evaluates a product of numbers with units, such as "4*1k", and rounds it up. It
+// returns text unchanged if it cannot be parsed, or if the product is too large for an exact
+// float64.
+func evaluateProduct(text string, units map[string]float64) string {
 	product := 1.0
-	for factor := range strings.SplitSeq(strings.NewReplacer(",", "", "_", "").Replace(text), "*") {
-		m := numberWithUnit.FindStringSubmatch(strings.TrimSpace(factor))
-		if m == nil || units[m[2]] == 0 {
+	withoutSeparators := strings.NewReplacer(",", "", "_", "").Replace(text)
+	for factor := range strings.SplitSeq(withoutSeparators, "*") {
+		match := numberWithUnit.FindStringSubmatch(strings.TrimSpace(factor))
+		if match == nil || units[match[2]] == 0 {
 			return text
 		}
-		x, _ := strconv.ParseFloat(m[1], 64)
-		product *= x * units[m[2]]
+		number, _ := strconv.ParseFloat(match[1], 64)
+		product *= number * units[match[2]]
 	}
 	if product >= 1<<53 {
 		return text
