@@ -20,7 +20,8 @@ type deletionTimer struct {
 	work map[int64]time.Duration // guarded by mu; by the file's position
 }
 
-// add implements engine.Options.OnDestroy.
+// add adds one phase of a log file's deletion to the work for that file. After the last phase, it
+// passes the sum to t.done. It implements engine.Options.OnDestroy.
 func (t *deletionTimer) add(phase engine.DestroyPhase) {
 	position, err := strconv.ParseInt(filepath.Base(phase.Path), 10, 64)
 	if err != nil || filepath.Base(filepath.Dir(phase.Path)) != "commitlog" {
@@ -29,8 +30,8 @@ func (t *deletionTimer) add(phase engine.DestroyPhase) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	switch phase.Name {
-	case engine.PhaseWait:
-	case engine.PhaseTotal:
+	case engine.PhaseWait: // waiting is not work
+	case engine.PhaseTotal: // the deletion is complete
 		t.done(position, t.work[position])
 		delete(t.work, position)
 	default:

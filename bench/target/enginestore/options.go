@@ -36,16 +36,19 @@ var fields = func() (all []field) {
 	return all
 }()
 
-func (f field) in(o *engine.Options) reflect.Value { return reflect.ValueOf(o).Elem().Field(f.index) }
+func (f field) valueIn(o *engine.Options) reflect.Value {
+	return reflect.ValueOf(o).Elem().Field(f.index)
+}
 
 var durationType = reflect.TypeFor[time.Duration]()
 
-// set parses a value. It leaves ranges and enumerated values to engine.Options.Resolve.
+// set parses value according to the field's type, and stores it in o. Ranges and enumerated values
+// are checked later, by engine.Options.Resolve.
 func (f field) set(o *engine.Options, value string) error {
 	var n int64
 	var err error
 	var want string
-	v := f.in(o)
+	v := f.valueIn(o)
 	switch {
 	case v.Kind() == reflect.String:
 		v.SetString(value)
@@ -55,7 +58,10 @@ func (f field) set(o *engine.Options, value string) error {
 		if !on && value != "off" && value != "false" {
 			return fmt.Errorf("option %s: got %q, want on or off", f.name, value)
 		}
-		v.SetBool(on != f.inverted)
+		if f.inverted { // a field DisableX
+			on = !on
+		}
+		v.SetBool(on)
 		return nil
 	case v.Type() == durationType:
 		var d time.Duration
@@ -76,13 +82,13 @@ func (f field) set(o *engine.Options, value string) error {
 	return nil
 }
 
-// renamed maps the names that options had in version 0.2 to their current ones.
-var renamed = map[string]string{
+// currentNames maps the names that options had in version 0.2 to their current ones.
+var currentNames = map[string]string{
 	"syncFlushTimeout":     "putTimeout",
 	"pageCacheBusyTimeout": "appendStallTimeout",
 }
 
-// apply changes the options that settings names. The error lists every invalid setting.
+// apply sets options in o from a map of names to values. The error lists every invalid setting.
 func apply(o *engine.Options, settings map[string]string) error {
 	var errs []error
 	for _, name := range slices.Sorted(maps.Keys(settings)) {
@@ -91,13 +97,14 @@ func apply(o *engine.Options, settings map[string]string) error {
 	return errors.Join(errs...)
 }
 
+// applyOne sets the option with the given name, or explains why no such option can be set.
 func applyOne(o *engine.Options, name, value string) error {
 	for _, f := range fields {
 		if f.name == name {
 			return f.set(o, value)
 		}
 	}
-	if current, ok := renamed[name]; ok {
+	if current, ok := currentNames[name]; ok {
 		return fmt.Errorf("option %s is now called %s", name, current)
 	}
 	if reason, ok := reserved[name]; ok {
@@ -110,12 +117,12 @@ func applyOne(o *engine.Options, name, value string) error {
 func settingsOf(o engine.Options) map[string]string {
 	settings := make(map[string]string)
 	for _, f := range fields {
-		v := f.in(&o)
+		v := f.valueIn(&o)
 		switch {
-		case v.IsZero():
+		case v.IsZero(): // omitted
 		case v.Kind() != reflect.Bool:
 			settings[f.name] = fmt.Sprint(v.Interface())
-		case f.inverted:
+		case f.inverted: // a field DisableX is true
 			settings[f.name] = "off"
 		default:
 			settings[f.name] = "on"
@@ -134,16 +141,16 @@ type Option struct {
 // Options describes all settings, in the order of the fields of engine.Options.
 func Options() (all []Option) {
 	for _, f := range fields {
-		all = append(all, Option{Name: f.name, Doc: optionDocs[f.name], Takes: f.accepted()})
+		all = append(all, Option{Name: f.name, Doc: optionDocs[f.name], Takes: f.acceptedValues()})
 	}
 	return all
 }
 
-// accepted describes the values that an option accepts. It sets an invalid value and quotes the
-// engine's error, so that the ranges are defined in only one place.
-func (f field) accepted() string {
+// acceptedValues describes the values that an option accepts. It sets an invalid value and quotes
+// the engine's error, so that the ranges are defined in only one place.
+func (f field) acceptedValues() string {
 	var o engine.Options
-	v := f.in(&o)
+	v := f.valueIn(&o)
 	switch {
 	case v.Kind() == reflect.Bool:
 		return "on, off"

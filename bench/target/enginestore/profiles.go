@@ -18,8 +18,9 @@ const (
 	profileSignal        = syscall.SIGUSR1
 )
 
-// WithProfiles returns a program that records profiles from the call of ready until its input ends.
-// It then writes them to dir, which must exist; see profile.Kind.Path. p must come from Program.
+// WithProfiles returns a copy of p that records profiles, and a function ready that signals the
+// running store to start recording. When the store's input ends, the store writes the profiles to
+// dir, which must exist; see profile.Kind.Path. p must come from Program.
 func WithProfiles(p target.Program, dir string, kinds []profile.Kind) (_ target.Program, ready func(pid int)) {
 	var names []string
 	for _, k := range kinds {
@@ -31,8 +32,9 @@ func WithProfiles(p target.Program, dir string, kinds []profile.Kind) (_ target.
 	}
 }
 
-// awaitProfiles prepares the profiles that the environment asks for. The function that it returns
-// writes them, if the signal has started them.
+// awaitProfiles starts a goroutine that waits for profileSignal and then records the profiles
+// listed in the environment. The function finish ends the goroutine, and writes any recorded
+// profiles.
 func awaitProfiles() (finish func() error, err error) {
 	kinds, err := profile.ParseKinds(os.Getenv(profileKindsVariable))
 	if err != nil {

@@ -11,16 +11,17 @@ import (
 	"commitlab/engine"
 )
 
-// Program returns the program for one of configs.All, with the options in set changed; see Options.
-// The executable must call Serve if its argument is "serve". The error lists every invalid setting.
-func Program(executable, config string, set map[string]string) (target.Program, error) {
-	var names []string
+// Program returns the program for one of configs.All, with the given overrides of its options; see
+// Options. The executable must call Serve if its argument is "serve". The error lists every invalid
+// setting.
+func Program(executable, config string, overrides map[string]string) (target.Program, error) {
+	var validNames []string
 	for _, c := range configs.All {
 		if c.Name != config {
-			names = append(names, c.Name)
+			validNames = append(validNames, c.Name)
 			continue
 		}
-		if err := apply(&c.Options, set); err != nil {
+		if err := apply(&c.Options, overrides); err != nil {
 			return target.Program{}, err
 		}
 		if _, err := c.Options.Resolve(); err != nil {
@@ -29,7 +30,7 @@ func Program(executable, config string, set map[string]string) (target.Program, 
 		return target.Program{Command: []string{executable, "serve"}, Settings: settingsOf(c.Options)}, nil
 	}
 	return target.Program{}, fmt.Errorf("the engine has no configuration %q; want one of %s",
-		config, strings.Join(names, ", "))
+		config, strings.Join(validNames, ", "))
 }
 
 // OptionsOf returns the resolved options of a program that Program returned, before the workload

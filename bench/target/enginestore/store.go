@@ -22,11 +22,11 @@ func Serve(in io.Reader, out io.Writer) error { return target.Serve(in, out, ope
 type store struct {
 	engine         *engine.Store
 	topics         []string
-	queues         uint32 // per topic
+	queuesPerTopic uint32
 	finishProfiles func() error
 
 	mu         sync.Mutex
-	held       map[uint32]engine.View      // guarded by mu; by the ID of the request
+	heldViews  map[uint32]engine.View      // guarded by mu; by the ID of the request
 	techniques map[string]engine.Technique // guarded by mu; as of the last status, or nil before it
 }
 
@@ -34,7 +34,7 @@ type store struct {
 const forever = 10 * 365 * 24 * time.Hour
 
 func open(setup target.Setup, events *target.Events) (target.Store, target.Opened, error) {
-	s := &store{queues: uint32(setup.Queues), held: make(map[uint32]engine.View)}
+	s := &store{queuesPerTopic: uint32(setup.Queues), heldViews: make(map[uint32]engine.View)}
 	for i := range setup.Topics {
 		s.topics = append(s.topics, "topic-"+strconv.Itoa(i))
 	}
@@ -55,9 +55,9 @@ func open(setup target.Setup, events *target.Events) (target.Store, target.Opene
 
 // options returns the engine's options for a setup, with callbacks that send the events.
 func (s *store) options(setup target.Setup, events *target.Events) (engine.Options, error) {
-	firstQueues := make(map[string]uint32)
+	firstQueueByTopic := make(map[string]uint32)
 	for i, topic := range s.topics {
-		firstQueues[topic] = uint32(i) * s.queues
+		firstQueueByTopic[topic] = uint32(i) * s.queuesPerTopic
 	}
 	deletions := &deletionTimer{done: events.Destroyed, work: make(map[int64]time.Duration)}
 	o := engine.Options{
@@ -67,7 +67,8 @@ func (s *store) options(setup target.Setup, events *target.Events) (engine.Optio
 		DisableCleanFileForcibly: true,
 		OnDestroy:                deletions.add,
 		OnArrived: func(topic message.Topic, queueID int32, offset int64) {
-			if first, ok := firstQueues[string(topic)]; ok { // otherwise a delayed message that is not due
+			// Ignore the internal topic in which delayed messages wait.
+			if first, ok := firstQueueByTopic[string(topic)]; ok {
 				events.Arrived(first+uint32(queueID), offset+1)
 			}
 		},
@@ -107,38 +108,40 @@ func durability(o engine.Options) string {
 	return fmt.Sprintf("survives a crash of the process; flushed every %v", o.FlushInterval)
 }
 
-// status returns the techniques that are not in effect, as JSON. Those that depend on the write
-// rate are evaluated for the time since the previous call, because the fill is faster than the
-// steps.
+// status returns the techniques that are not in effect, as JSON. Huge pages and prefaulting can
+// fail at the high write rate of the fill. They are therefore evaluated only for the time since the
+// previous call, and count as in effect in the first call.
 func (s *store) status() ([]byte, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	missing := []result.Shortfall{}
-	now := map[string]engine.Technique{}
+	shortfalls := []result.Shortfall{}
+	currentTechniques := map[string]engine.Technique{}
 	for _, t := range s.engine.Techniques() {
-		now[t.Name] = t
+		currentTechniques[t.Name] = t
 		dependsOnRate := t.Name == engine.TechniqueHugePages || t.Name == engine.TechniquePrefaulting
 		if dependsOnRate {
 			before := s.techniques[t.Name]
 			mostlyWorked := t.Failed-before.Failed <= t.Worked-before.Worked
-			t.InEffect = s.techniques == nil || mostlyWorked
+			isFirstCall := s.techniques == nil
+			t.InEffect = isFirstCall || mostlyWorked
 		}
 		if !t.InEffect {
-			missing = append(missing, result.Shortfall{What: t.Name, Reason: t.Reason, Remedy: t.Remedy})
+			shortfalls = append(shortfalls, result.Shortfall{What: t.Name, Reason: t.Reason, Remedy: t.Remedy})
 		}
 	}
-	s.techniques = now
-	return json.Marshal(missing)
+	s.techniques = currentTechniques
+	return json.Marshal(shortfalls)
 }
 
 func (s *store) Close() error {
 	err := s.finishProfiles()
-	for _, view := range s.held {
+	for _, view := range s.heldViews {
 		view.Release()
 	}
 	return errors.Join(err, s.engine.Close())
 }
 
+// hold keeps a view of the record at a log position, until release is called with the same ID.
 func (s *store) hold(id uint32, position int64) error {
 	view, err := s.engine.At(position)
 	if err != nil {
@@ -146,14 +149,14 @@ func (s *store) hold(id uint32, position int64) error {
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.held[id] = view
+	s.heldViews[id] = view
 	return nil
 }
 
 func (s *store) release(id uint32) error {
 	s.mu.Lock()
-	view, ok := s.held[id]
-	delete(s.held, id)
+	view, ok := s.heldViews[id]
+	delete(s.heldViews, id)
 	s.mu.Unlock()
 	if !ok {
 		return fmt.Errorf("no record is held with the ID %d", id)

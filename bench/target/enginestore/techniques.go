@@ -12,29 +12,30 @@ import (
 // MemoryLock is the name under which a store reports that it could not lock its files.
 const MemoryLock = engine.TechniqueMemoryLock
 
-// Needs returns the techniques that define a built-in configuration with the settings in set:
-// mlock, and whatever the settings turn on. The defaults that make up tuned are not among them. It
-// returns nil if the arguments are not valid for Program.
-func Needs(config string, set map[string]string) (techniques []string) {
-	p, err := Program("", config, set)
+// Needs returns the techniques that a built-in configuration explicitly asks for: mlock if it is
+// enabled, and each technique that the overrides select. Techniques that are only on by default are
+// omitted. It returns nil if the arguments are not valid for Program.
+func Needs(config string, overrides map[string]string) (techniques []string) {
+	p, err := Program("", config, overrides)
 	if err != nil {
 		return nil
 	}
-	add := func(asked bool, technique string) {
+	addIf := func(asked bool, technique string) {
 		if asked {
 			techniques = append(techniques, technique)
 		}
 	}
-	add(p.Settings["memoryLock"] == "on", MemoryLock)
-	add(set["advise"] == string(engine.AdviseHugePage), engine.TechniqueHugePages)
-	add(set["populate"] == string(engine.PopulateWindow), engine.TechniquePrefaulting)
-	add(set["allocate"] == string(engine.AllocateFallocate), engine.TechniqueReservedBlocks)
-	add(set["coldRead"] == string(engine.ColdDirect), engine.TechniqueDirectIO)
+	addIf(p.Settings["memoryLock"] == "on", MemoryLock)
+	addIf(overrides["advise"] == string(engine.AdviseHugePage), engine.TechniqueHugePages)
+	addIf(overrides["populate"] == string(engine.PopulateWindow), engine.TechniquePrefaulting)
+	addIf(overrides["allocate"] == string(engine.AllocateFallocate), engine.TechniqueReservedBlocks)
+	addIf(overrides["coldRead"] == string(engine.ColdDirect), engine.TechniqueDirectIO)
 	return techniques
 }
 
-// Probe writes a small store in the empty directory dir, which the caller must remove. It returns
-// which of huge pages and reserved blocks the file system does not provide.
+// Probe tests whether the file system provides huge pages and reserved blocks, and returns a
+// shortfall for each that is missing. It writes a small store in the empty directory dir, which the
+// caller must remove.
 func Probe(dir string) (missing []result.Shortfall, err error) {
 	store, err := engine.Open(dir, engine.Options{
 		CommitLogFileBytes: 8 << 20,

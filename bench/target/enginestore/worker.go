@@ -16,10 +16,10 @@ import (
 // A worker handles the requests of one goroutine. It reuses its memory for each of them.
 type worker struct {
 	*store
-	batch   []message.Message
-	got     engine.GetResult
-	found   engine.QueryResult
-	filters map[string]engine.Filter // by the payload of a get
+	batch       []message.Message
+	getResult   engine.GetResult
+	queryResult engine.QueryResult
+	filters     map[string]engine.Filter // by the payload of a get
 }
 
 func (s *store) Worker() func(request, reply *target.Frame) error {
@@ -28,22 +28,23 @@ func (s *store) Worker() func(request, reply *target.Frame) error {
 }
 
 func (w *worker) handle(request, reply *target.Frame) (err error) {
-	if int(request.Queue) >= len(w.topics)*int(w.queues) {
+	if int(request.Queue) >= len(w.topics)*int(w.queuesPerTopic) {
 		return fmt.Errorf("%w: got queue %d, want one below %d",
-			target.ErrProtocol, request.Queue, len(w.topics)*int(w.queues))
+			target.ErrProtocol, request.Queue, len(w.topics)*int(w.queuesPerTopic))
 	}
-	topic := w.topics[request.Queue/w.queues]
-	queueID := int32(request.Queue % w.queues)
+	topic := w.topics[request.Queue/w.queuesPerTopic]
+	queueID := int32(request.Queue % w.queuesPerTopic)
 	switch request.Op {
 	case target.OpPut:
 		return w.put(topic, queueID, request, reply)
 	case target.OpGet:
-		err = w.engine.Get(&w.got, topic, queueID, request.Offset, int(request.Count), w.filter(request.Payload))
-		reply.Offset = w.got.Next
-		moveRecords(reply, &w.got.Result)
+		filter := w.filter(request.Payload)
+		err = w.engine.Get(&w.getResult, topic, queueID, request.Offset, int(request.Count), filter)
+		reply.Offset = w.getResult.Next
+		moveRecords(reply, &w.getResult.Result)
 	case target.OpQuery:
-		err = w.engine.Query(&w.found, engine.Query{Topic: topic, Key: borrow(request.Payload), Limit: 1})
-		moveRecords(reply, &w.found.Result)
+		err = w.engine.Query(&w.queryResult, engine.Query{Topic: topic, Key: unsafeString(request.Payload), Limit: 1})
+		moveRecords(reply, &w.queryResult.Result)
 	case target.OpHold:
 		err = w.hold(request.ID, request.Position)
 	case target.OpRelease:
@@ -61,10 +62,12 @@ func (w *worker) handle(request, reply *target.Frame) (err error) {
 	return err
 }
 
+// put decodes and appends the messages of a request. The reply gets the queue offset and the log
+// position of the first message.
 func (w *worker) put(topic string, queueID int32, request, reply *target.Frame) (err error) {
 	w.batch = slices.Grow(w.batch[:0], int(request.Count))[:request.Count]
 	rest := request.Payload
-	born := time.Now().UnixMilli()
+	bornMs := time.Now().UnixMilli()
 	for i := range w.batch {
 		var m target.Message
 		m, rest, err = target.CutMessage(rest)
@@ -78,7 +81,7 @@ func (w *worker) put(topic string, queueID int32, request, reply *target.Frame) 
 		w.batch[i] = message.Message{
 			Topic:         topic,
 			QueueID:       queueID,
-			BornTimestamp: born,
+			BornTimestamp: bornMs,
 			Properties:    properties,
 			Body:          m.Body,
 		}
@@ -87,10 +90,10 @@ func (w *worker) put(topic string, queueID int32, request, reply *target.Frame) 
 	if len(w.batch) == 1 {
 		first, err = w.engine.Put(&w.batch[0])
 	} else {
-		var all []engine.PutResult
-		all, err = w.engine.PutBatch(w.batch)
+		var results []engine.PutResult
+		results, err = w.engine.PutBatch(w.batch)
 		if err == nil {
-			first = all[0]
+			first = results[0]
 		}
 	}
 	reply.Offset = first.QueueOffset
@@ -98,7 +101,7 @@ func (w *worker) put(topic string, queueID int32, request, reply *target.Frame) 
 	return markBusy(err)
 }
 
-// markBusy adds target.ErrBusy to the error of a put that only ran out of time.
+// markBusy adds target.ErrBusy to an overload or a flush timeout, after which a put may be retried.
 func markBusy(err error) error {
 	if errors.Is(err, engine.ErrOverloaded) || errors.Is(err, engine.ErrFlushTimeout) {
 		return fmt.Errorf("%w: %w", err, target.ErrBusy)
@@ -108,15 +111,15 @@ func markBusy(err error) error {
 
 // appendProperties appends the properties that RocketMQ's client would give a message.
 func appendProperties(p message.Properties, m target.Message, flags target.Flags) (_ message.Properties, err error) {
-	add := func(wanted bool, name, value string) {
+	addIf := func(wanted bool, name, value string) {
 		if wanted && err == nil {
 			p, err = message.AppendProperty(p, name, value)
 		}
 	}
-	add(len(m.Key) > 0, message.PropertyUniqueKey, borrow(m.Key))
-	add(len(m.Tag) > 0, message.PropertyTags, borrow(m.Tag))
-	add(flags&target.NoWait != 0, message.PropertyWait, "false")
-	add(flags&target.Delayed != 0, message.PropertyDelay, "1")
+	addIf(len(m.Key) > 0, message.PropertyUniqueKey, unsafeString(m.Key))
+	addIf(len(m.Tag) > 0, message.PropertyTags, unsafeString(m.Tag))
+	addIf(flags&target.NoWait != 0, message.PropertyWait, "false")
+	addIf(flags&target.Delayed != 0, message.PropertyDelay, "1")
 	return p, err
 }
 
@@ -139,5 +142,5 @@ func moveRecords(reply *target.Frame, r *engine.Result) {
 	r.Release()
 }
 
-// borrow returns b as a string without a copy, for a call that does not keep it.
-func borrow(b []byte) string { return unsafe.String(unsafe.SliceData(b), len(b)) }
+// unsafeString returns b as a string without a copy. The string is valid only until b changes.
+func unsafeString(b []byte) string { return unsafe.String(unsafe.SliceData(b), len(b)) }
