@@ -13,8 +13,8 @@ import (
 	"time"
 )
 
-// create reads the broker's settings, and creates the topics and groups.
-func (c *Broker) create(ctx context.Context) error {
+// createTopicsAndGroups reads the broker's settings, and creates the topics and groups.
+func (c *Broker) createTopicsAndGroups(ctx context.Context) error {
 	conn, err := c.dial(ctx)
 	if err != nil {
 		return err
@@ -24,7 +24,7 @@ func (c *Broker) create(ctx context.Context) error {
 	defer stopWatching()
 
 	r := adminRequest(codeGetConfig)
-	config, err := c.ask(conn, r.end(nil))
+	config, err := c.callAdmin(conn, r.end(nil))
 	if err != nil {
 		return fmt.Errorf("read its settings: %w (want a broker's listenPort; name servers, proxies, TLS and authentication are not supported)",
 			err)
@@ -37,29 +37,29 @@ func (c *Broker) create(ctx context.Context) error {
 	for _, topic := range c.topics {
 		const readAndWrite = 6
 		r := adminRequest(codeCreateTopic)
-		r.text("topic", topic)
-		r.text("defaultTopic", topic)
-		r.number("readQueueNums", int64(c.Queues))
-		r.number("writeQueueNums", int64(c.Queues))
-		r.number("perm", readAndWrite)
-		r.text("topicFilterType", "SINGLE_TAG")
-		r.text("order", "false")
-		if _, err := c.ask(conn, r.end(nil)); err != nil {
+		r.addText("topic", topic)
+		r.addText("defaultTopic", topic)
+		r.addNumber("readQueueNums", int64(c.Queues))
+		r.addNumber("writeQueueNums", int64(c.Queues))
+		r.addNumber("perm", readAndWrite)
+		r.addText("topicFilterType", "SINGLE_TAG")
+		r.addText("order", "false")
+		if _, err := c.callAdmin(conn, r.end(nil)); err != nil {
 			return fmt.Errorf("create the topic %s: %w", topic, err)
 		}
 	}
 	for _, group := range c.groups {
 		r := adminRequest(codeCreateGroup)
-		if _, err := c.ask(conn, r.end(fmt.Appendf(nil, `{"groupName":%q}`, group))); err != nil {
+		if _, err := c.callAdmin(conn, r.end(fmt.Appendf(nil, `{"groupName":%q}`, group))); err != nil {
 			return fmt.Errorf("create the consumer group %s: %w", group, err)
 		}
 	}
 	return nil
 }
 
-// remove removes the topics and groups. It has its own connection, because the others may be
-// broken.
-func (c *Broker) remove() error {
+// deleteTopicsAndGroups deletes the client's topics and groups from the broker. It opens a new
+// connection, because the existing ones may be broken.
+func (c *Broker) deleteTopicsAndGroups() error {
 	conn, err := c.dial(context.Background())
 	if err != nil {
 		return err
@@ -67,35 +67,37 @@ func (c *Broker) remove() error {
 	defer conn.Close()
 	for _, topic := range c.topics {
 		r := adminRequest(codeDeleteTopic)
-		r.text("topic", topic)
-		if _, err := c.ask(conn, r.end(nil)); err != nil {
+		r.addText("topic", topic)
+		if _, err := c.callAdmin(conn, r.end(nil)); err != nil {
 			return err
 		}
 	}
 	for _, group := range c.groups {
 		r := adminRequest(codeDeleteGroup)
-		r.text("groupName", group)
-		r.text("cleanOffset", "true")
-		if _, err := c.ask(conn, r.end(nil)); err != nil {
+		r.addText("groupName", group)
+		r.addText("cleanOffset", "true")
+		if _, err := c.callAdmin(conn, r.end(nil)); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-// adminRequest begins a request for ask. It needs no ID, because no other is in flight.
-func adminRequest(code int) request { return begin(nil, code, 0, 0) }
+// adminRequest begins an administrative request. Its ID is 0, because such requests are sent one at
+// a time.
+func adminRequest(code int) request { return beginRequest(nil, code, 0, 0) }
 
 func (c *Broker) dial(ctx context.Context) (*net.TCPConn, error) {
 	conn, err := (&net.Dialer{Timeout: c.Timeout}).DialContext(ctx, "tcp", c.Address)
 	if err != nil {
-		return nil, errors.New(err.Error()) // a timeout must not pass for the end of ctx
+		// Keep only the text, so that callers do not mistake a dial timeout for the expiry of ctx.
+		return nil, errors.New(err.Error())
 	}
 	return conn.(*net.TCPConn), nil
 }
 
-// ask sends a request and returns the body of its response, which must be a success.
-func (c *Broker) ask(conn net.Conn, request []byte) ([]byte, error) {
+// callAdmin sends a request and returns the body of its response, which must be a success.
+func (c *Broker) callAdmin(conn net.Conn, request []byte) ([]byte, error) {
 	_ = conn.SetDeadline(time.Now().Add(c.Timeout)) // if the connection is closed, Write fails too
 	r, err := roundTrip(conn, request)
 	switch {
@@ -104,7 +106,7 @@ func (c *Broker) ask(conn net.Conn, request []byte) ([]byte, error) {
 	case err == io.EOF || err == io.ErrUnexpectedEOF || errors.Is(err, syscall.ECONNRESET):
 		return nil, errors.New("the connection was closed or reset")
 	case err == nil && r.Code != codeSuccess:
-		return nil, fmt.Errorf("%.200s", r.failure())
+		return nil, fmt.Errorf("%.200s", r.failureText())
 	}
 	return r.body, err
 }
@@ -115,6 +117,7 @@ func roundTrip(conn net.Conn, request []byte) (r response, err error) {
 		return r, err
 	}
 	var received []byte
+	// The first pass reads the prefix, which gives the full size. The second reads the rest.
 	for size := prefixBytes; size > len(received); {
 		missing := make([]byte, size-len(received))
 		if _, err := io.ReadFull(conn, missing); err != nil {

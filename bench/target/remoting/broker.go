@@ -36,11 +36,11 @@ type Broker struct {
 	topics, groups []string
 	created        bool           // some of them may exist
 	links          []*target.Link // the connections, followed by the pipes of the process
-	keptAlive      time.Time
+	lastKeepAlive  time.Time
 
-	calls    []call // by ID
-	inFlight int
-	stored   int64 // bytes of the acknowledged puts
+	calls       []call // by ID
+	inFlight    int
+	storedBytes int64 // bytes of the acknowledged puts
 
 	response          response
 	reply             target.Frame
@@ -49,17 +49,17 @@ type Broker struct {
 
 // These are the indexes of the connections in Broker.links.
 const (
-	producing = iota
-	tailing
-	reading
-	connections
+	producerLink = iota
+	tailingLink
+	oldDataLink
+	connectionCount
 )
 
-// Connect creates the topics and groups, and opens the connections. It always returns a Broker,
-// which owns the process and must be stopped. Without a process, the error wraps
-// target.ErrUnavailable.
+// Connect creates the topics and groups, and opens the connections. Even after an error it returns
+// a Broker, which owns o.Process and must be stopped. If o.Process is nil, a failure to connect
+// wraps target.ErrUnavailable.
 func Connect(ctx context.Context, o Options) (*Broker, error) {
-	c := &Broker{Options: o, keptAlive: time.Now()}
+	c := &Broker{Options: o, lastKeepAlive: time.Now()}
 	c.prefix = NamePrefix + rand.Text()[:8] + "-"
 	for i := range o.Topics {
 		c.topics = append(c.topics, c.prefix+strconv.Itoa(i))
@@ -67,8 +67,8 @@ func Connect(ctx context.Context, o Options) (*Broker, error) {
 	for i := range max(o.Groups, 1) {
 		c.groups = append(c.groups, c.prefix+strconv.Itoa(i))
 	}
-	err := c.create(ctx)
-	for err == nil && len(c.links) < connections {
+	err := c.createTopicsAndGroups(ctx)
+	for err == nil && len(c.links) < connectionCount {
 		err = c.addLink(ctx)
 	}
 	switch {
@@ -84,13 +84,14 @@ func Connect(ctx context.Context, o Options) (*Broker, error) {
 	return c, nil
 }
 
+// addLink opens a connection to the broker and appends it to c.links.
 func (c *Broker) addLink(ctx context.Context) error {
 	conn, err := c.dial(ctx)
 	if err != nil {
 		return err
 	}
 	defer conn.Close()
-	socket, err := conn.File()
+	socket, err := conn.File() // a duplicate, which stays open
 	if err != nil {
 		return err
 	}
@@ -101,23 +102,24 @@ func (c *Broker) addLink(ctx context.Context) error {
 	return err
 }
 
-// Send adds a request to those that the next Exchange writes. A get names its group in its
-// Position. Without a process, only puts, gets and queries are allowed.
+// Send buffers a request, which the next Exchange writes. Puts, gets and queries are translated to
+// RocketMQ's protocol; the Position of a get is the number of its consumer group. All other
+// requests go to c.Process, which must then be set.
 func (c *Broker) Send(f *target.Frame) {
 	sent := call{op: f.Op, queue: f.Queue}
 	switch f.Op {
 	case target.OpPut:
-		l := c.links[producing]
+		l := c.links[producerLink]
 		l.Unsent = c.appendSend(l.Unsent, f)
 		sent.bytes = len(f.Payload)
 	case target.OpGet:
-		l := c.links[reading]
+		l := c.links[oldDataLink]
 		if f.Flags&target.Old == 0 {
-			l = c.links[tailing]
+			l = c.links[tailingLink]
 		}
 		l.Unsent = c.appendPull(l.Unsent, f)
 	case target.OpQuery:
-		l := c.links[reading]
+		l := c.links[oldDataLink]
 		l.Unsent = c.appendQuery(l.Unsent, f)
 		sent.key = string(f.Payload)
 	default:
@@ -131,37 +133,42 @@ func (c *Broker) Send(f *target.Frame) {
 	c.inFlight++
 }
 
-// Exchange is like that of a target.Process. A broker sends no events that messages have arrived,
-// and its replies have no times. Without a process, the position of a put counts only this client's
-// bytes.
+// Exchange writes the buffered requests, waits for responses and calls receive for each, like
+// target.Process.Exchange. A broker sends no OpArrived events, and its replies have no times. If
+// c.Process is nil, the position of a put counts only this client's bytes.
 func (c *Broker) Exchange(wait time.Duration, receive func(*target.Frame, time.Time) error) error {
 	c.keepAlive()
 	err := target.Wait(wait, c.links...)
-	for i := 0; err == nil && i < connections; i++ {
-		err = c.links[i].Read(func(b []byte, at time.Time) (int, error) {
-			size, err := c.response.decode(b)
-			if err != nil || size > len(b) {
-				return size, err
-			}
-			if c.response.Flag&flagResponse == 0 { // a request of the broker, which is ignored
-				return size, nil
-			}
-			if err := c.translateResponse(); err != nil {
-				return 0, err
-			}
-			return size, receive(&c.reply, at)
-		})
+	for i := 0; err == nil && i < connectionCount; i++ {
+		err = c.readResponses(c.links[i], receive)
 	}
 	switch {
 	case err == io.EOF:
-		return c.lost()
+		return c.connectionLostError()
 	case err == nil && c.Process != nil:
 		return c.Process.Receive(receive)
 	}
 	return err
 }
 
-// translateResponse sets c.reply from c.response.
+// readResponses reads from a connection, and passes each complete response to receive as a frame.
+func (c *Broker) readResponses(link *target.Link, receive func(*target.Frame, time.Time) error) error {
+	return link.Read(func(b []byte, at time.Time) (int, error) {
+		size, err := c.response.decode(b)
+		if err != nil || size > len(b) {
+			return size, err
+		}
+		if c.response.Flag&flagResponse == 0 { // a request from the broker, which is ignored
+			return size, nil
+		}
+		if err := c.translateResponse(); err != nil {
+			return 0, err
+		}
+		return size, receive(&c.reply, at)
+	})
+}
+
+// translateResponse converts c.response to the frame c.reply, and marks its request as answered.
 func (c *Broker) translateResponse() error {
 	id := c.response.ID
 	if int(id) >= len(c.calls) || c.calls[id].op == 0 {
@@ -171,30 +178,33 @@ func (c *Broker) translateResponse() error {
 	c.calls[id] = call{}
 	c.inFlight--
 	err := sent.translate(&c.response, &c.reply)
-	if c.Process == nil && !c.reply.Failed() { // others share the log
-		c.reply.Position = c.stored
-		c.stored += int64(sent.bytes)
+	if c.Process == nil && !c.reply.Failed() {
+		// Other clients may write to a remote broker's log, so count only this client's bytes.
+		c.reply.Position = c.storedBytes
+		c.storedBytes += int64(sent.bytes)
 	}
 	return err
 }
 
-// keepAlive uses each connection from time to time. A broker closes one that is idle for two
-// minutes.
+// keepAlive queues a one-way request on each connection every 20 seconds, because a broker closes a
+// connection that is idle for two minutes.
 func (c *Broker) keepAlive() {
-	if time.Since(c.keptAlive) < 20*time.Second {
+	if time.Since(c.lastKeepAlive) < 20*time.Second {
 		return
 	}
-	c.keptAlive = time.Now()
-	for _, l := range c.links[:connections] {
-		r := begin(l.Unsent, codeMaxOffset, 0, flagOneWay)
-		r.text("topic", c.topics[0])
-		r.number("queueId", 0)
+	c.lastKeepAlive = time.Now()
+	for _, l := range c.links[:connectionCount] {
+		r := beginRequest(l.Unsent, codeMaxOffset, 0, flagOneWay)
+		r.addText("topic", c.topics[0])
+		r.addNumber("queueId", 0)
 		l.Unsent = r.end(nil)
 	}
 }
 
-// lost describes a connection that has ended. If the broker's process is ending, that is the cause.
-func (c *Broker) lost() error {
+// connectionLostError returns the error for a connection that the broker has closed. If the lab
+// started the broker, it first waits about two seconds for the process to exit, and reports an exit
+// instead.
+func (c *Broker) connectionLostError() error {
 	start := time.Now()
 	for c.Process != nil && time.Since(start) < 2*time.Second {
 		if err := c.Process.Exchange(time.Second, discard); err != nil {
@@ -207,26 +217,26 @@ func (c *Broker) lost() error {
 
 func discard(*target.Frame, time.Time) error { return nil }
 
-// Stop closes the connections. It stops the process as target.Process.Stop does, if there is one,
-// and otherwise removes the topics and groups, whatever the patience.
-func (c *Broker) Stop(patience time.Duration) error {
-	// A pull that the broker still holds would create its group again.
+// Stop closes the connections. If the lab started the broker, Stop then calls target.Process.Stop
+// with the timeout. Otherwise it deletes the client's topics and groups, and ignores the timeout.
+func (c *Broker) Stop(timeout time.Duration) error {
+	// Wait for the requests in flight, because a pending pull would recreate its deleted group.
 	start := time.Now()
 	for c.Process == nil && c.inFlight > 0 && time.Since(start) < c.Timeout {
 		if err := c.Exchange(100*time.Millisecond, discard); err != nil {
 			break
 		}
 	}
-	for _, l := range c.links[:min(len(c.links), connections)] {
+	for _, l := range c.links[:min(len(c.links), connectionCount)] {
 		l.Close()
 	}
 	switch {
 	case c.Process != nil:
-		return c.Process.Stop(patience)
+		return c.Process.Stop(timeout)
 	case !c.created:
 		return nil
 	}
-	if err := c.remove(); err != nil {
+	if err := c.deleteTopicsAndGroups(); err != nil {
 		return fmt.Errorf("the topics and groups %s* may be left on the broker: %w", c.prefix, err)
 	}
 	return nil

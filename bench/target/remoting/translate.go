@@ -52,19 +52,21 @@ func (c *Broker) encodeMessages(put *target.Frame) (code int, properties, body [
 // appendSend appends the request for a put to b. RocketMQ names its fields with single letters.
 func (c *Broker) appendSend(b []byte, put *target.Frame) []byte {
 	code, properties, body := c.encodeMessages(put)
-	topic, queue := c.locate(put)
-	r := begin(b, code, put.ID, 0)
-	r.text("a", c.groups[0]) // the producer's group
-	r.text("b", topic)
-	r.text("c", topic) // the template for a missing topic; with this one, a late send creates nothing
-	r.number("d", int64(c.Queues))
-	r.number("e", queue)
-	r.number("f", 0) // system flag
-	r.number("g", time.Now().UnixMilli())
-	r.number("h", 0) // user flag
-	r.text("i", string(properties))
+	topic, queue := c.topicAndQueue(put)
+	r := beginRequest(b, code, put.ID, 0)
+	r.addText("a", c.groups[0]) // the producer's group
+	r.addText("b", topic)
+	// The broker creates a missing topic from the template in c. With the topic as its own
+	// template, a late send cannot recreate a deleted topic.
+	r.addText("c", topic)
+	r.addNumber("d", int64(c.Queues))
+	r.addNumber("e", queue)
+	r.addNumber("f", 0) // system flag
+	r.addNumber("g", time.Now().UnixMilli())
+	r.addNumber("h", 0) // user flag
+	r.addText("i", string(properties))
 	if code == codeSendBatch {
-		r.text("m", "true")
+		r.addText("m", "true")
 	}
 	return r.end(body)
 }
@@ -74,37 +76,37 @@ func (c *Broker) appendPull(b []byte, get *target.Frame) []byte {
 	const commit, suspend, subscription = 1, 2, 4
 	flag := int64(commit | subscription)
 	if get.Flags&target.Old == 0 {
-		flag |= suspend
+		flag |= suspend // a tailing group uses long polling
 	}
-	topic, queue := c.locate(get)
-	r := begin(b, codePull, get.ID, 0)
-	r.text("consumerGroup", c.groups[get.Position])
-	r.text("topic", topic)
-	r.number("queueId", queue)
-	r.number("queueOffset", get.Offset)
-	r.number("commitOffset", get.Offset)
-	r.number("maxMsgNums", int64(get.Count))
-	r.number("sysFlag", flag)
-	r.number("suspendTimeoutMillis", longPoll.Milliseconds())
-	r.text("subscription", cmp.Or(string(get.Payload), "*"))
-	r.text("expressionType", "TAG")
-	r.number("subVersion", 0)
+	topic, queue := c.topicAndQueue(get)
+	r := beginRequest(b, codePull, get.ID, 0)
+	r.addText("consumerGroup", c.groups[get.Position])
+	r.addText("topic", topic)
+	r.addNumber("queueId", queue)
+	r.addNumber("queueOffset", get.Offset)
+	r.addNumber("commitOffset", get.Offset)
+	r.addNumber("maxMsgNums", int64(get.Count))
+	r.addNumber("sysFlag", flag)
+	r.addNumber("suspendTimeoutMillis", longPoll.Milliseconds())
+	r.addText("subscription", cmp.Or(string(get.Payload), "*"))
+	r.addText("expressionType", "TAG")
+	r.addNumber("subVersion", 0)
 	return r.end(nil)
 }
 
 // appendQuery appends the request for a query to b.
 func (c *Broker) appendQuery(b []byte, query *target.Frame) []byte {
-	topic, _ := c.locate(query)
-	r := begin(b, codeQuery, query.ID, 0)
-	r.text("topic", topic)
-	r.text("key", string(query.Payload))
-	r.number("maxNum", 32) // the index compares only hashes, so there may be other messages
-	r.number("beginTimestamp", 0)
-	r.number("endTimestamp", math.MaxInt64)
+	topic, _ := c.topicAndQueue(query)
+	r := beginRequest(b, codeQuery, query.ID, 0)
+	r.addText("topic", topic)
+	r.addText("key", string(query.Payload))
+	r.addNumber("maxNum", 32) // the index compares only hashes, so there may be other messages
+	r.addNumber("beginTimestamp", 0)
+	r.addNumber("endTimestamp", math.MaxInt64)
 	return r.end(nil)
 }
 
-func (c *Broker) locate(f *target.Frame) (topic string, queue int64) {
+func (c *Broker) topicAndQueue(f *target.Frame) (topic string, queue int64) {
 	return c.topics[int(f.Queue)/c.Queues], int64(int(f.Queue) % c.Queues)
 }
 
@@ -122,8 +124,8 @@ var (
 	queryAnswers = []int{codeSuccess, codeQueryNotFound}
 )
 
-// translate sets reply to the frame that a response to the call stands for. It reuses the memory of
-// the payload.
+// translate converts the broker's response to the call into the frame reply. It reuses the memory
+// of reply.Payload.
 func (c call) translate(r *response, reply *target.Frame) (err error) {
 	*reply = target.Frame{Op: c.op, Queue: c.queue, ID: r.ID, Payload: reply.Payload[:0]}
 	switch {
@@ -137,7 +139,7 @@ func (c call) translate(r *response, reply *target.Frame) (err error) {
 		err = addRecords(reply, r.body, c.key)
 	default:
 		reply.Flags = target.Failed
-		reply.Payload = append(reply.Payload, r.failure()...)
+		reply.Payload = append(reply.Payload, r.failureText()...)
 		if r.busy() {
 			reply.Flags |= target.Busy
 		}
@@ -145,16 +147,16 @@ func (c call) translate(r *response, reply *target.Frame) (err error) {
 	return err
 }
 
-// addRecords adds the records in a response's body to a reply. With a key, it adds only the first
-// that has this key.
+// addRecords adds the records in a response's body to a reply. If key is not empty, it adds only
+// the first record whose topic or properties contain the key.
 func addRecords(reply *target.Frame, body []byte, key string) error {
 	for len(body) > 0 {
-		record, trailer, rest, err := cutRecord(body)
+		record, topicAndProperties, rest, err := cutRecord(body)
 		if err != nil {
 			return err
 		}
 		body = rest
-		if !bytes.Contains(trailer, []byte(key)) {
+		if !bytes.Contains(topicAndProperties, []byte(key)) {
 			continue
 		}
 		reply.Payload = record.Append(reply.Payload)

@@ -71,14 +71,14 @@ const (
 	flagOneWay
 )
 
-// A request is appended to a buffer piece by piece: begin, the fields, and end.
+// A request is appended to a buffer piece by piece: beginRequest, the fields, and end.
 type request struct {
 	b     []byte
 	start int // of the request in b
 }
 
-// begin starts a request at the end of b.
-func begin(b []byte, code int, id uint32, flag int) request {
+// beginRequest starts a request at the end of b.
+func beginRequest(b []byte, code int, id uint32, flag int) request {
 	const clientVersion = "413" // 5.0.0
 	start := len(b)
 	b = append(b, make([]byte, prefixBytes)...)
@@ -99,8 +99,8 @@ func (r *request) beginField(name string) {
 	r.b = append(r.b, `":"`...)
 }
 
-// text adds a field. The value must be ASCII without quotes or backslashes.
-func (r *request) text(name, value string) {
+// addText adds a field. The value must be ASCII without quotes or backslashes.
+func (r *request) addText(name, value string) {
 	const hexDigits = "0123456789abcdef"
 	r.beginField(name)
 	for i := range len(value) {
@@ -114,19 +114,20 @@ func (r *request) text(name, value string) {
 	r.b = append(r.b, `",`...)
 }
 
-// number adds a field. RocketMQ expects numbers as strings.
-func (r *request) number(name string, value int64) {
+// addNumber adds a field. RocketMQ expects numbers as strings.
+func (r *request) addNumber(name string, value int64) {
 	r.beginField(name)
 	r.b = strconv.AppendInt(r.b, value, 10)
 	r.b = append(r.b, `",`...)
 }
 
-// end completes the request and returns the buffer.
+// end closes the JSON header, fills in the two lengths in the prefix, appends the body and returns
+// the buffer.
 func (r *request) end(body []byte) []byte {
 	b := append(bytes.TrimSuffix(r.b, []byte(",")), "}}"...)
-	header := len(b) - r.start - prefixBytes
-	be.PutUint32(b[r.start:], uint32(prefixBytes-lengthBytes+header+len(body)))
-	be.PutUint32(b[r.start+lengthBytes:], uint32(header))
+	headerBytes := len(b) - r.start - prefixBytes
+	be.PutUint32(b[r.start:], uint32(prefixBytes-lengthBytes+headerBytes+len(body)))
+	be.PutUint32(b[r.start+lengthBytes:], uint32(headerBytes))
 	return append(b, body...)
 }
 
@@ -144,8 +145,8 @@ type response struct {
 	body []byte
 }
 
-// decode sets r to the response at the start of b, and returns its size. If that exceeds len(b),
-// the response is incomplete and r is not valid. The body points into b. The error wraps
+// decode sets r to the response at the start of b, and returns its size. If the size exceeds
+// len(b), the response is incomplete and r is not valid. The body points into b. The error wraps
 // target.ErrProtocol.
 func (r *response) decode(b []byte) (size int, err error) {
 	if len(b) < prefixBytes {
@@ -153,8 +154,8 @@ func (r *response) decode(b []byte) (size int, err error) {
 	}
 	length := be.Uint32(b)
 	format := b[lengthBytes]
-	header := be.Uint32(b[lengthBytes:]) & 0xffffff
-	headerFits := prefixBytes-lengthBytes+header <= length
+	headerBytes := be.Uint32(b[lengthBytes:]) & 0xffffff
+	headerFits := prefixBytes-lengthBytes+headerBytes <= length
 	switch {
 	case length > target.MaxPayloadBytes || !headerFits || format > binaryFormat:
 		return 0, fmt.Errorf("%w: want a response of a RocketMQ broker, got the bytes %q",
@@ -167,16 +168,16 @@ func (r *response) decode(b []byte) (size int, err error) {
 	if size > len(b) {
 		return size, nil
 	}
-	*r = response{body: b[prefixBytes+header : size]}
-	if err := json.Unmarshal(b[prefixBytes:prefixBytes+header], r); err != nil {
+	*r = response{body: b[prefixBytes+headerBytes : size]}
+	if err := json.Unmarshal(b[prefixBytes:prefixBytes+headerBytes], r); err != nil {
 		return 0, fmt.Errorf("%w: the header of a response: %w", target.ErrProtocol, err)
 	}
 	return size, nil
 }
 
-// failure describes a failed request as "REASON: remark". The reason is the word in brackets at the
-// start of the remark, such as TIMEOUT_CLEAN_QUEUE, or else the name of the code.
-func (r *response) failure() string {
+// failureText describes a failed request as "REASON: remark". The reason is the word in brackets at
+// the start of the remark, such as TIMEOUT_CLEAN_QUEUE, or else the name of the code.
+func (r *response) failureText() string {
 	if rest, ok := strings.CutPrefix(r.Remark, "["); ok {
 		if reason, remark, ok := strings.Cut(rest, "]"); ok {
 			return reason + ": " + remark
@@ -189,17 +190,19 @@ func (r *response) failure() string {
 	return strings.TrimSuffix(reason+": "+r.Remark, ": ")
 }
 
-// busy reports whether a failed send may succeed later. If the next log file is late, only the
-// remark says so.
+// busy reports whether a failed send may succeed later. It also checks the remark, because the
+// broker has no specific code for a log file that was not created in time.
 func (r *response) busy() bool {
 	return r.Code == codeSystemBusy || r.Code == codeFlushTimeout || strings.Contains(r.Remark, "busy")
 }
 
-// position returns where the first message of a send is in the log. Its ID ends with that number.
+// position returns the log position of the first message of a send. The position is the last 16
+// hexadecimal digits of the message's ID.
 func (r *response) position() (int64, error) {
 	const digits = 16
 	id, _, _ := strings.Cut(r.Fields.MessageIDs, ",")
-	position, err := strconv.ParseUint(id[max(len(id)-digits, 0):], 16, 63)
+	positionAt := max(len(id)-digits, 0)
+	position, err := strconv.ParseUint(id[positionAt:], 16, 63)
 	if err != nil {
 		return 0, fmt.Errorf("%w: a send returned the message ID %.80q, want hexadecimal digits",
 			target.ErrProtocol, id)
@@ -207,7 +210,7 @@ func (r *response) position() (int64, error) {
 	return int64(position), nil
 }
 
-// appendProperty appends one of a message's properties to the others.
+// appendProperty appends a message property to b, in RocketMQ's encoding.
 func appendProperty(b []byte, name string, value []byte) []byte {
 	const endOfName, endOfValue = 1, 2
 	b = append(b, name...)
@@ -218,8 +221,9 @@ func appendProperty(b []byte, name string, value []byte) []byte {
 
 // appendBatched appends a message to the body of a batch.
 func appendBatched(b, body, properties []byte) []byte {
-	const unused = 12 // magic number, checksum and flag
-	b = be.AppendUint32(b, uint32(4+unused+4+len(body)+2+len(properties)))
+	const unused = 12              // magic number, checksum and flag
+	const lengthFields = 4 + 4 + 2 // of the whole message, the body and the properties
+	b = be.AppendUint32(b, uint32(lengthFields+unused+len(body)+len(properties)))
 	b = append(b, make([]byte, unused)...)
 	b = be.AppendUint32(b, uint32(len(body)))
 	b = append(b, body...)
