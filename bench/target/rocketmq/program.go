@@ -49,23 +49,23 @@ const WarmUp = 8 * time.Second
 // flight. MaxDirectMemorySize allocates nothing; it only allows a large transient pool.
 const defaultJVM = "-Xms512m -Xmx512m -XX:+UseG1GC -XX:+AlwaysPreTouch -XX:MaxDirectMemorySize=64g"
 
-// Program returns the program for one of Configs. It first builds it with Maven if necessary, which
-// may take minutes. If that is not possible, the error wraps target.ErrUnavailable.
+// Program returns the program for one of Configs. If necessary, it first runs a Maven build, which
+// may take minutes. If the build fails, the error wraps target.ErrUnavailable.
 //
-// The setting "jvm" replaces the JVM's flags. The others are keys of broker.conf, which for the
-// store alone must be the store's. It refuses to open if one is unknown or would have no effect.
-// Those that start with mappedFileSize may have a unit, as in 64MiB.
-func Program(ctx context.Context, config string, set map[string]string) (target.Program, error) {
+// The setting "jvm" replaces the JVM's flags. All other settings are keys of broker.conf; a store
+// without a broker accepts only the store's keys. The store refuses to open if a key is unknown or
+// would have no effect. The values of the mappedFileSize keys may have a unit, as in 64MiB.
+func Program(ctx context.Context, config string, overrides map[string]string) (target.Program, error) {
 	i := slices.IndexFunc(Configs, func(c Config) bool { return c.Name == config })
 	if i < 0 {
 		return target.Program{}, fmt.Errorf("RocketMQ has no configuration %q; see loadgen list", config)
 	}
-	settings, err := brokerSettings(config, set)
+	settings, err := brokerSettings(config, overrides)
 	if err != nil {
 		return target.Program{}, err
 	}
-	jvm := cmp.Or(set["jvm"], defaultJVM)
-	startup, err := startupBytes(jvm, settings)
+	jvmFlags := cmp.Or(overrides["jvm"], defaultJVM)
+	startup, err := startupBytes(jvmFlags, settings)
 	if err != nil {
 		return target.Program{}, err
 	}
@@ -75,16 +75,17 @@ func Program(ctx context.Context, config string, set map[string]string) (target.
 	}
 	return target.Program{
 		Command:      []string{script, Configs[i].generation, Configs[i].command},
-		Env:          []string{"JAVA_OPTIONS=" + jvm},
+		Env:          []string{"JAVA_OPTIONS=" + jvmFlags},
 		Settings:     settings,
 		StartupBytes: startup,
 		WarmUp:       WarmUp,
 	}, nil
 }
 
-// brokerSettings returns those of the settings that are keys of broker.conf, with sizes in bytes.
-func brokerSettings(config string, set map[string]string) (map[string]string, error) {
-	settings := maps.Clone(set)
+// brokerSettings returns the overrides without "jvm", and with file sizes converted to bytes. For a
+// whole broker, it rejects the keys that the lab sets itself.
+func brokerSettings(config string, overrides map[string]string) (map[string]string, error) {
+	settings := maps.Clone(overrides)
 	delete(settings, "jvm")
 	for name, value := range settings {
 		if config == Broker && Replaced(name) {
@@ -104,13 +105,14 @@ func brokerSettings(config string, set map[string]string) (map[string]string, er
 // ReplacedKinds says in words what Replaced matches.
 const ReplacedKinds = "paths, addresses, replication, authentication, retention, log file size and delay levels"
 
-var replaced = regexp.MustCompile(`(?i:path|addr|ip[12]$|rocketmqHome|plugin|^metrics|^acl|^authenti|^authori|usetls|` +
+var replacedKeyPattern = regexp.MustCompile(`(?i:path|addr|ip[12]$|rocketmqHome|plugin|` +
+	`^metrics|^acl|^authenti|^authori|usetls|` +
 	`dleger|controller|replica|slaveActing|duplicationEnable|allAckInSync)|Port$|` +
 	`^(brokerRole|brokerId|fileReservedTime|deleteWhen|cleanFileForciblyEnable|mappedFileSizeCommitLog|messageDelayLevel)$`)
 
-// Replaced reports whether the lab's broker has its own value for a key of broker.conf. That keeps
-// the broker in its directory and away from other machines, and leaves deletions to the generator.
-func Replaced(key string) bool { return replaced.MatchString(key) }
+// Replaced reports whether the lab overrides a key of broker.conf. The overrides keep the broker in
+// its directory and away from other machines, and leave deletions to the generator.
+func Replaced(key string) bool { return replacedKeyPattern.MatchString(key) }
 
 // build builds the Java program unless that has been done, and returns the path of its run.sh.
 func build(ctx context.Context, generation string) (script string, err error) {
@@ -143,16 +145,19 @@ func startupBytes(jvm string, settings map[string]string) (int64, error) {
 		largestFile    = 2 << 30   // each buffer of the transient pool has the size of a log file
 		defaultBuffers = 5
 	)
-	flag := maxHeap.FindStringSubmatch(jvm)
-	if flag == nil {
+	heapFlag := maxHeap.FindStringSubmatch(jvm)
+	if heapFlag == nil {
 		return 0, fmt.Errorf("setting jvm: got %q, want flags that include the size of the heap, such as -Xmx1g", jvm)
 	}
-	heap, _ := strconv.ParseInt(flag[1], 10, 64) // the JVM rejects a number that is out of range
+	heap, _ := strconv.ParseInt(heapFlag[1], 10, 64) // the JVM rejects a number that is out of range
 	unitBytes := map[string]int64{"": 1, "k": 1 << 10, "m": 1 << 20, "g": 1 << 30}
-	total := heap*unitBytes[strings.ToLower(flag[2])] + outsideHeap
+	total := heap*unitBytes[strings.ToLower(heapFlag[2])] + outsideHeap
 	if settings["transientStorePoolEnable"] == "true" {
 		buffers, _ := strconv.ParseInt(settings["transientStorePoolSize"], 10, 32) // the store rejects a bad value
-		total += cmp.Or(max(buffers, 0), defaultBuffers) * largestFile
+		if buffers <= 0 {
+			buffers = defaultBuffers
+		}
+		total += buffers * largestFile
 	}
 	return total, nil
 }

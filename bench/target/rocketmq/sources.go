@@ -34,18 +34,18 @@ func unpackSources() (string, error) {
 	if err := os.MkdirAll(filepath.Dir(dir), 0o777); err != nil {
 		return "", err
 	}
-	partial, err := os.MkdirTemp(filepath.Dir(dir), "partial-")
+	tempDir, err := os.MkdirTemp(filepath.Dir(dir), "partial-")
 	if err != nil {
 		return "", err
 	}
-	defer os.RemoveAll(partial)
-	if err := os.CopyFS(partial, sources); err != nil {
+	defer os.RemoveAll(tempDir)
+	if err := os.CopyFS(tempDir, sources); err != nil {
 		return "", err
 	}
-	if err := os.Chmod(filepath.Join(partial, "run.sh"), 0o755); err != nil {
+	if err := os.Chmod(filepath.Join(tempDir, "run.sh"), 0o755); err != nil {
 		return "", err
 	}
-	if err := os.Rename(partial, dir); err != nil && !os.IsExist(err) { // another process may be faster
+	if err := os.Rename(tempDir, dir); err != nil && !os.IsExist(err) { // another process may be faster
 		return "", err
 	}
 	return dir, nil
