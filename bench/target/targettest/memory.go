@@ -54,6 +54,8 @@ type arrival struct {
 	due   time.Time
 }
 
+// open creates the in-memory store, and starts a dispatcher that sends the arrival events with the
+// configured rate and delay. It rejects all settings.
 func (s Store) open(setup target.Setup, events *target.Events) (target.Store, target.Opened, error) {
 	for name := range setup.Settings {
 		return nil, target.Opened{}, fmt.Errorf("unknown setting %q", name)
@@ -80,9 +82,9 @@ func (s Store) open(setup target.Setup, events *target.Events) (target.Store, ta
 // A pace limits the rate of calls.
 type pace struct{ next time.Time }
 
-// wait makes up for late wake-ups, but saves up no more than 10 ms of idle time. Calls may be
-// early by the time ahead.
-func (p *pace) wait(perSecond float64, ahead time.Duration) {
+// wait sleeps as needed to limit its calls to perSecond; 0 means no limit. Calls may run ahead of
+// that schedule by maxLead. After a delay, they catch up on at most 10 ms.
+func (p *pace) wait(perSecond float64, maxLead time.Duration) {
 	if perSecond == 0 {
 		return
 	}
@@ -90,7 +92,7 @@ func (p *pace) wait(perSecond float64, ahead time.Duration) {
 		p.next = earliest
 	}
 	p.next = p.next.Add(time.Duration(float64(time.Second) / perSecond))
-	time.Sleep(time.Until(p.next) - ahead)
+	time.Sleep(time.Until(p.next) - maxLead)
 }
 
 func (m *memory) Close() error { return nil }
@@ -132,8 +134,9 @@ func (m *memory) admit(bodyBytes int) (fault string) {
 	m.putBytes = bodyBytes
 	m.putPace.wait(m.PutsPerSecond, m.Buffer)
 	if m.StallEvery > 0 {
-		if left := m.StallEvery - time.Since(m.firstPut)%m.StallEvery; left < m.Stall {
-			time.Sleep(left)
+		leftInCycle := m.StallEvery - time.Since(m.firstPut)%m.StallEvery
+		if leftInCycle < m.Stall { // each cycle ends with a stall
+			time.Sleep(leftInCycle)
 		}
 	}
 	if m.puts == m.FaultAt {
@@ -142,6 +145,8 @@ func (m *memory) admit(bodyBytes int) (fault string) {
 	return ""
 }
 
+// put stores the messages of a request; delayed messages are stored 50 ms later. During the fill,
+// only BusyPuts applies. Later puts get the configured rate limit, delays and fault.
 func (m *memory) put(request, reply *target.Frame) (err error) {
 	fault := ""
 	filling := request.Flags&target.NoWait != 0
@@ -201,11 +206,12 @@ func injectPutFault(fault string) error {
 	return nil
 }
 
-// append stores a batch, and returns the offset and position of its first message.
-func (m *memory) append(number uint32, batch []target.Message, fault string, filling bool) (offset, position int64) {
+// append injects the fault, if any, stores a batch and announces its arrival. It returns the offset
+// and position of the first message.
+func (m *memory) append(queueID uint32, batch []target.Message, fault string, filling bool) (offset, position int64) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	q := &m.queues[number]
+	q := &m.queues[queueID]
 	offset = q.end()
 	position = m.end
 	switch fault {
@@ -218,7 +224,7 @@ func (m *memory) append(number uint32, batch []target.Message, fault string, fil
 	case Repeat:
 		batch = append(batch, batch[0])
 	case Overshoot:
-		m.events.Arrived(number, 1<<62)
+		m.events.Arrived(queueID, 1<<62)
 	case Unindex:
 		m.unindexed = true
 	}
@@ -228,9 +234,9 @@ func (m *memory) append(number uint32, batch []target.Message, fault string, fil
 	}
 	dispatchesAtOnce := m.DispatchPerSecond == 0 && m.DispatchDelay == 0
 	if filling || dispatchesAtOnce {
-		m.events.Arrived(number, q.end())
+		m.events.Arrived(queueID, q.end())
 	} else {
-		m.arrivals <- arrival{number, q.end(), time.Now().Add(m.DispatchDelay)}
+		m.arrivals <- arrival{queueID, q.end(), time.Now().Add(m.DispatchDelay)}
 	}
 	return offset, position
 }
@@ -243,8 +249,8 @@ func (m *memory) get(request, reply *target.Frame) {
 	reply.Offset = max(request.Offset, q.first)
 	for reply.Offset < q.end() && reply.Count < request.Count {
 		r := q.records[reply.Offset-q.first]
-		isItsTag := func(tag []byte) bool { return bytes.Equal(tag, r.Tag) }
-		accepted := len(request.Payload) == 0 || slices.ContainsFunc(tags, isItsTag)
+		equalsRecordTag := func(tag []byte) bool { return bytes.Equal(tag, r.Tag) }
+		accepted := len(request.Payload) == 0 || slices.ContainsFunc(tags, equalsRecordTag)
 		if r.Body != nil && accepted {
 			reply.Payload = target.Record{Offset: reply.Offset, Body: r.Body}.Append(reply.Payload)
 			reply.Count++
@@ -269,7 +275,7 @@ func (m *memory) query(request, reply *target.Frame) {
 func (m *memory) deleteOldest() int64 {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	deleted := m.start
+	filePosition := m.start
 	m.start += m.setup.FileBytes
 	for i := range m.queues {
 		q := &m.queues[i]
@@ -279,6 +285,6 @@ func (m *memory) deleteOldest() int64 {
 			q.first++
 		}
 	}
-	time.AfterFunc(m.DestroyDelay, func() { m.events.Destroyed(deleted, m.DestroyDelay) })
+	time.AfterFunc(m.DestroyDelay, func() { m.events.Destroyed(filePosition, m.DestroyDelay) })
 	return m.start
 }
