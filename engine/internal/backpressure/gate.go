@@ -147,14 +147,13 @@ func (g *Gate) waitCause() waits.Cause {
 // backlog reaches its bound, and which of the three reaches it first. If the checkpoint has no room
 // left, leastRoom also wakes the queue syncer.
 func (g *Gate) leastRoom(logEnd int64) (room int64, cause waits.Cause) {
-	bound := g.cfg.Log.MaxBacklog()
-	unflushed := logEnd - g.cfg.Log.Flushed()
-	room, cause = bound-unflushed, waits.FlushBacklog
+	room, cause = g.cfg.Log.FlushRoom(logEnd), waits.FlushBacklog
 	dispatcher := g.cfg.Dispatch
 	if dispatcher == nil {
 		return room, cause
 	}
 
+	bound := g.cfg.Log.MaxBacklog()
 	dispatchRoom := min(bound, g.maxUndispatched) - dispatcher.Backlog()
 	if dispatchRoom < room {
 		room, cause = dispatchRoom, waits.DispatchBacklog

@@ -62,6 +62,16 @@ func (l *Log) MaxBacklog() int64 {
 	return min(max(cachedBytes, minBytes), maxBytes)
 }
 
+// FlushRoom returns how many bytes may be appended after the log offset end before puts should wait
+// for a flush. The bound is MaxBacklog, or less if the files are so small that the unflushed ones
+// would hold too many descriptors.
+func (l *Log) FlushRoom(end int64) int64 {
+	maxFiles := 2 * l.opt.UnflushedFiles() // one flush in progress, and the next
+	bound := min(l.MaxBacklog(), maxFiles*l.policy.fileBytes)
+	unflushed := end - l.Flushed()
+	return bound - unflushed
+}
+
 // putsWaitForDisk reports whether puts are probably waiting for a flush, because flushes are
 // synchronous or the backlog is full. The block cache then issues fewer reads.
 func (l *Log) putsWaitForDisk() bool {

@@ -1,16 +1,18 @@
 package scenario
 
 import (
+	"context"
+	"errors"
 	"fmt"
-	"os"
 	"sync"
 	"testing"
 	"time"
 
-	"golang.org/x/sys/unix"
-
 	. "commitlab/engine"
+	"commitlab/engine/internal/segment"
 	"commitlab/engine/message"
+	"commitlab/engine/mmap"
+	"commitlab/engine/mmap/mmaptest"
 )
 
 // Undispatched log files used to hold all file descriptors of the process, which blocked the
@@ -18,17 +20,8 @@ import (
 // available descriptors.
 func TestDispatch_WorksWithMoreLogFilesThanDescriptors(t *testing.T) {
 	skipIfShort(t)
-	open, err := os.ReadDir("/proc/self/fd")
-	var before unix.Rlimit
-	if err != nil || unix.Getrlimit(unix.RLIMIT_NOFILE, &before) != nil {
-		t.Skip("cannot count the open file descriptors")
-	}
-	limit := before
-	limit.Cur = uint64(len(open) + 60)
-	if err := unix.Setrlimit(unix.RLIMIT_NOFILE, &limit); err != nil {
-		t.Fatal(err)
-	}
-	defer unix.Setrlimit(unix.RLIMIT_NOFILE, &before)
+	restoreLimit := limitDescriptors(t, 60)
+	defer restoreLimit()
 
 	blocked := make(chan struct{})
 	unblock := sync.OnceFunc(func() { close(blocked) })
@@ -52,4 +45,24 @@ func TestDispatch_WorksWithMoreLogFilesThanDescriptors(t *testing.T) {
 	if got := queryAll(t, s, "t0", "key-0"); len(got) != 1 {
 		t.Errorf("found %d messages after the next start, want 1", len(got))
 	}
+}
+
+// A log file holds a descriptor until it is flushed.
+func TestPut_WaitsBeforeUnflushedFilesUseUpTheDescriptors(t *testing.T) {
+	restoreLimit := limitDescriptors(t, 60)
+	defer restoreLimit()
+
+	disk := mmaptest.NewFaults(segment.OSDisk{}, mmap.OS)
+	s := openStore(t, t.TempDir(), small(withMapper(Options{CommitLogFileBytes: 4096}, disk)))
+	resume := stall(disk, isSync)
+	defer resume()
+	m := newMessage("t", 0, text("fills a file", 3000))
+	for s.Snapshot().PutWaits.FlushBacklog.Count == 0 {
+		_, err := putBriefly(s, m)
+		if err != nil && !errors.Is(err, context.DeadlineExceeded) {
+			t.Fatal(err)
+		}
+	}
+	resume()
+	put(t, s, m)
 }
