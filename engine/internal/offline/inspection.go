@@ -73,7 +73,7 @@ func (in *Inspection) Conclude(opener *recovery.Opener) error {
 	in.opener = opener
 	in.deleted = opener.DeletedTopics()
 	delivered := opener.Delivered()
-	var stillWaiting []waitingRecord
+	stillWaiting := in.waiting[:0] // filters in place, because the list can be long
 	for _, w := range in.waiting {
 		_, isDelivered := slices.BinarySearch(delivered[w.level], w.offset)
 		if !isDelivered && w.offset < opener.End.Offset {
