@@ -341,7 +341,8 @@ func (r *run) checkWithTimeout(
 }
 
 // openAndCheck opens the store, runs the given check function, closes the store and audits its
-// files. Errors from the store are recorded as test failures in v.
+// files. Errors from the store are recorded as test failures in v. An error is returned only if the
+// check itself was impossible: ctx ended, the log size limit is too small, or the audit cannot run.
 func (r *run) openAndCheck(ctx context.Context, v *violations, o engine.Options, check func(*checker) error) error {
 	s, err := engine.Open(r.dir.store(), o)
 	if err != nil {
