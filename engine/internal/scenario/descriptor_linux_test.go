@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"os"
 	"sync"
 	"testing"
 	"time"
@@ -20,7 +21,7 @@ import (
 // available descriptors.
 func TestDispatch_WorksWithMoreLogFilesThanDescriptors(t *testing.T) {
 	skipIfShort(t)
-	restoreLimit := limitDescriptors(t, 60)
+	restoreLimit := limitDescriptors(t, descriptorsInUse(t)+60)
 	defer restoreLimit()
 
 	blocked := make(chan struct{})
@@ -49,7 +50,7 @@ func TestDispatch_WorksWithMoreLogFilesThanDescriptors(t *testing.T) {
 
 // A log file holds a descriptor until it is flushed.
 func TestPut_WaitsBeforeUnflushedFilesUseUpTheDescriptors(t *testing.T) {
-	restoreLimit := limitDescriptors(t, 60)
+	restoreLimit := limitDescriptors(t, descriptorsInUse(t)+60)
 	defer restoreLimit()
 
 	disk := mmaptest.NewFaults(segment.OSDisk{}, mmap.OS)
@@ -65,4 +66,13 @@ func TestPut_WaitsBeforeUnflushedFilesUseUpTheDescriptors(t *testing.T) {
 	}
 	resume()
 	put(t, s, m)
+}
+
+// descriptorsInUse counts the open descriptors of the process, including those of other tests.
+func descriptorsInUse(t *testing.T) uint64 {
+	t.Helper()
+	open, err := os.ReadDir("/proc/self/fd")
+	noErrors(t, err)
+	t.Logf("%d descriptors are in use", len(open))
+	return uint64(len(open))
 }
