@@ -2,7 +2,8 @@ package segment
 
 import "commitlab/engine/mmap"
 
-// advise applies madvise advice to the whole file. It skips AdviseNormal, which is the default.
+// advise applies madvise advice to the whole file. It skips unset advice and AdviseNormal, which is
+// the default. A failure is only recorded, because advice is a hint.
 func (f *File) advise(a Advice, o *Options) {
 	if a == "" || a == AdviseNormal {
 		return
@@ -46,7 +47,8 @@ func (f *File) advisePages(huge bool) {
 // endWriting restores the default madvise advice once a file is no longer being written. It ignores
 // errors, because advice is only a hint and the file may already have been unmapped.
 func (f *File) endWriting() {
-	if f.writing.Swap(false) {
+	wasWriting := f.writing.Swap(false)
+	if wasWriting {
 		_ = f.region.Advise(0, f.size, mmap.SmallPage)
 		_ = f.region.Advise(0, f.size, mmap.Normal)
 	}

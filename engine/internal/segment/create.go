@@ -28,7 +28,7 @@ func CreateWith(path string, base int64, head []byte, o *Options) (*File, error)
 		return nil, fmt.Errorf("create log file: %w", err)
 	}
 	removeAndFail := func(err error) (*File, error) {
-		if diskFile.Named() {
+		if diskFile.Named() { // an unnamed file disappears when it is closed
 			err = errors.Join(err, o.Disk.Remove(path))
 		}
 		return nil, err
@@ -54,12 +54,14 @@ func CreateWith(path string, base int64, head []byte, o *Options) (*File, error)
 func publish(diskFile *fsutil.NewFile, file *File, head []byte) error {
 	o := file.opt
 	// The length is set first, so that a crash leaves either an empty file or one of full length.
-	err := diskFile.Truncate(o.FileBytes)
-	if err == nil && o.Allocate != Sparse {
-		err = file.allocate(diskFile.File, 0, 0)
-	}
-	if err != nil {
+	if err := diskFile.Truncate(o.FileBytes); err != nil {
 		return fmt.Errorf("allocate %d bytes: %w", o.FileBytes, err)
+	}
+	if o.Allocate != Sparse {
+		// The range is empty, so only the reserve for later appends is allocated.
+		if err := file.allocate(diskFile.File, 0, 0); err != nil {
+			return fmt.Errorf("allocate %d bytes: %w", o.FileBytes, err)
+		}
 	}
 	if _, err := diskFile.WriteAt(head, 0); err != nil {
 		return fmt.Errorf("write the first %d bytes: %w", len(head), err)
@@ -98,6 +100,7 @@ func (f *File) warm(o *Options) (err error) {
 }
 
 // touchAndLock applies WarmUp and MemoryLock, and reports whether either has faulted the pages in.
+// A failure to lock is only recorded, because the file works without the lock.
 func (f *File) touchAndLock(o *Options) (touched bool, err error) {
 	if o.WarmUp {
 		if err := f.touchPages(); err != nil {
@@ -119,7 +122,8 @@ func (f *File) touchAndLock(o *Options) (touched bool, err error) {
 func (f *File) lock() error {
 	memoryBytes, limitSource := mmap.Memory()
 	lockableBytes := memoryBytes / 10 * 9
-	if memoryBytes > 0 && 2*f.size > lockableBytes {
+	limitKnown := memoryBytes > 0
+	if limitKnown && 2*f.size > lockableBytes {
 		return fmt.Errorf("two files of %d bytes do not fit into the memory limit of %d bytes (%s); use smaller files",
 			f.size, memoryBytes, limitSource)
 	}

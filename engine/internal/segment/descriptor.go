@@ -32,7 +32,7 @@ func (f *File) withFileAs(flags int, do func(*os.File) error) error {
 		return err
 	}
 	if f.opt.CloseFullFiles && f.Opened() {
-		f.region.SetFile(file)
+		f.region.SetFile(file) // the region still refers to a closed descriptor
 	}
 	return errors.Join(do(file), file.Close())
 }

@@ -13,6 +13,9 @@ import (
 // for as long as they like.
 const Never = time.Duration(math.MaxInt64)
 
+// noGrace is the grace period for a file that has no readers to wait for.
+const noGrace time.Duration = 0
+
 // Destroy deletes the file and rejects new references to it. The mapping and the disk blocks are
 // released after the last reader has finished. The done result reports whether that has happened.
 //
@@ -26,27 +29,36 @@ func (f *File) Destroy(now time.Time, grace time.Duration) (done bool, err error
 	t := &f.teardown
 	t.requestDestroy(now, grace)
 
-	unlinked, _, err := f.runTeardownStep(destroyCaller) // unlinks, unless an earlier call did
-	ownerReleased := f.releaseOwner()
-	pagesReplaced := false
-	if err == nil {
-		pagesReplaced, _, err = f.runTeardownStep(destroyCaller) // only if the grace period has expired
-	}
-	acted := unlinked || pagesReplaced
-	if acted && !ownerReleased { // otherwise the last Release schedules the teardown
-		f.scheduleTeardown()
-	}
-	if err == nil { // sync last, because freeing the space need not wait for the disk
+	stepErr := f.unlinkAndRelease()
+	if stepErr == nil { // sync last, because freeing the space need not wait for the disk
 		if err := f.syncRemoval(); err != nil {
 			return false, err
 		}
 	}
+	// Check the state even after a failure: a concurrent call may have finished the teardown.
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	if t.state == closed {
-		return true, errors.Join(err, t.err)
+		return true, errors.Join(stepErr, t.err)
 	}
-	return false, err
+	return false, stepErr
+}
+
+// unlinkAndRelease unlinks the file, releases the owner's reference, replaces the pages of overdue
+// readers, and schedules the rest of the teardown. A failed unlink skips only the replacement, so
+// new readers are rejected in any case.
+func (f *File) unlinkAndRelease() error {
+	triedUnlink, _, err := f.runTeardownStep(destroyCaller) // unlinks, unless an earlier call did
+	ownerReleased := f.releaseOwner()
+	triedReplace := false
+	if err == nil {
+		triedReplace, _, err = f.runTeardownStep(destroyCaller) // only if the grace period has expired
+	}
+	acted := triedUnlink || triedReplace
+	if acted && !ownerReleased { // otherwise the last Release schedules the teardown
+		f.scheduleTeardown()
+	}
+	return err
 }
 
 // requestDestroy records a call of Destroy. If the file has yet to be marked for unlinking, it
@@ -55,7 +67,7 @@ func (t *teardown) requestDestroy(now time.Time, grace time.Duration) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	firstCall := t.markDestroying(now)
-	heldAfterShutdown := firstCall && t.state == unnamed
+	heldAfterShutdown := firstCall && t.state == unnamed // Shutdown skipped the unlink
 	if t.state == serving || heldAfterShutdown {
 		t.state = retired
 	} else if now.Sub(t.firstCall.now) >= grace {
@@ -113,7 +125,7 @@ func (t *teardown) markDestroying(now time.Time) (first bool) {
 func (f *File) Shutdown() {
 	f.AdvanceModTime()
 	f.teardown.mu.Lock()
-	if f.teardown.state < unnamed {
+	if f.teardown.state == serving || f.teardown.state == retired {
 		f.teardown.state = unnamed // skips the unlink step
 	}
 	f.teardown.mu.Unlock()
@@ -138,10 +150,10 @@ func (f *File) Waiting() bool {
 }
 
 // perform executes one cleanup action on the file, such as deleting, unmapping or closing it. It
-// returns the number of disk bytes freed.
+// reports the duration to the observer, and returns the number of disk bytes freed.
 func (f *File) perform(step action) (freedBytes int64, err error) {
 	start := time.Now()
-	phase := PhaseClose
+	var phase string
 	var paused time.Duration
 	switch step {
 	case removeName:
@@ -156,9 +168,10 @@ func (f *File) perform(step action) (freedBytes int64, err error) {
 			err = fmt.Errorf("unmap %s: %w", f.Path(), err)
 		}
 	case closeFile:
+		phase = PhaseClose
 		paused, err = f.closeAndFree()
 		freedBytes = f.size
-	case forget:
+	case forget: // the file was never opened, so there is no system call to time
 		return f.size, nil
 	}
 	if step.runsInDestroy() && err != nil {
@@ -181,15 +194,15 @@ func (f *File) replacePages() error {
 // closeAndFree closes the file's descriptors, which frees the blocks of a deleted file. It returns
 // the time spent in the pauses of a gradual truncation.
 func (f *File) closeAndFree() (pauseTime time.Duration, err error) {
-	file := f.file.Swap(nil)
-	if file != nil {
-		if err = file.Close(); err != nil {
-			err = fmt.Errorf("close %s: %w", f.Path(), err)
+	var closeErr error // must not keep shrink from closing its own descriptor
+	if file := f.file.Swap(nil); file != nil {
+		if err := file.Close(); err != nil {
+			closeErr = fmt.Errorf("close %s: %w", f.Path(), err)
 		}
 	}
 	pauseTime, shrinkErr := f.shrink()
 	f.opt.Reaper.countFreed(f)
-	return pauseTime, errors.Join(err, shrinkErr)
+	return pauseTime, errors.Join(closeErr, shrinkErr)
 }
 
 // removeName unlinks the file. A file that will be freed gradually is opened first, and its removal
@@ -216,6 +229,9 @@ func (f *File) syncRemoval() error {
 	}
 	return nil
 }
+
+// noPause is the pause time of a phase that includes no gradual truncation of its own.
+const noPause time.Duration = 0
 
 // observe reports a completed phase of the file's destruction to ReaperOptions.Observe.
 func (f *File) observe(phase string, start time.Time, paused time.Duration) {

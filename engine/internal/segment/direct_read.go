@@ -15,6 +15,7 @@ var ErrStillWritten = errors.New("segment: the range is still being written")
 // Settled returns the position before which the file's pages will no longer change.
 func (f *File) Settled() int64 {
 	if end := f.ReadPosition(); end < f.size {
+		// The page that contains end is still being filled.
 		return alignDown(end, mmap.DirectAlignment)
 	}
 	return f.size

@@ -53,7 +53,10 @@ func (f *File) freeBytes() int64 { return freeDiskBytes(filepath.Dir(f.Path())) 
 
 // RoomForWholeFile returns the free bytes that a new file of the given size needs with WarmUp or
 // MemoryLock. They include a margin for the queues and the index.
-func RoomForWholeFile(size int64) int64 { return size + size/8 }
+func RoomForWholeFile(size int64) int64 {
+	marginBytes := size / 8
+	return size + marginBytes
+}
 
 // checkRoom returns ENOSPC if new files are allocated whole and the disk of dir has no room for
 // one. Simply trying is not safe: a failing allocation fills the disk for a moment, and consume
@@ -77,7 +80,7 @@ func (f *File) allocationEnd(end int64) int64 {
 	switch {
 	case f.opt.Allocate == Incremental: // double the allocation, up to a limit
 		aheadBytes = min(end, maxAheadBytes)
-		if aheadBytes > pageBytes {
+		if aheadBytes > pageBytes { // a single page is allowed however full the disk is
 			aheadBytes = min(aheadBytes, f.freeBytes()/incrementShare)
 		}
 	case f.opt.preparesWholeFile():
@@ -86,9 +89,11 @@ func (f *File) allocationEnd(end int64) int64 {
 	default:
 		// Reserve as much as the log has stored. A small store then stays small, and on a large
 		// disk every file but the first is allocated whole.
-		wantedBytes := max(f.base+end, leastReserveBytes-end)
+		logBytes := f.base + end
+		shortOfMinimumBytes := leastReserveBytes - end
+		wantedBytes := max(logBytes, shortOfMinimumBytes)
 		allowedBytes := f.freeBytes() / logShare
-		unwrittenBytes := end - f.Wrote()
+		unwrittenBytes := end - f.Wrote() // these count towards the share too
 		aheadBytes = min(wantedBytes, allowedBytes-unwrittenBytes)
 	}
 	reserveEnd := end + max(aheadBytes, 0)
@@ -118,6 +123,7 @@ func (f *File) allocate(file *os.File, pos, end int64) error {
 	if f.gapTooLarge(file, pos) {
 		f.zeroFills.Store(true)
 	}
+	// This call does nothing if ZeroFills is set, and sets it if fallocate is unsupported.
 	if err := f.fallocate(file, end); err != nil {
 		return err
 	}
@@ -134,12 +140,18 @@ func (f *File) allocate(file *os.File, pos, end int64) error {
 // gapTooLarge reports whether allocating the holes before byte pos of an Incremental file would
 // take too much of the free disk space.
 func (f *File) gapTooLarge(file *os.File, pos int64) bool {
-	if f.opt.Allocate != Incremental || pos-f.allocated.Load() <= maxAheadBytes {
+	if f.opt.Allocate != Incremental {
+		return false
+	}
+	if gapBytes := pos - f.allocated.Load(); gapBytes <= maxAheadBytes {
 		return false
 	}
 	occupiedBytes, err := fsutil.AllocatedBytes(file)
+	if err != nil {
+		return false // the size of the holes is unknown
+	}
 	holeBytes := pos - occupiedBytes
-	return err == nil && holeBytes > f.freeBytes()/gapShare
+	return holeBytes > f.freeBytes()/gapShare
 }
 
 // zeros is never modified.
@@ -165,8 +177,9 @@ func (f *File) fallocate(file *os.File, end int64) error {
 	}
 	o := f.opt
 	err := f.extendAllocation(file, end, func(to int64) error { return o.Disk.Fallocate(file, to) })
-	creating := end == 0
+	creating := end == 0 // a new file asks only for its reserve
 	if o.Allocate == Fallocate && creating {
+		// Records the outcome, once per file.
 		o.Optional.checkReserved(file, f.allocated.Load(), err)
 	}
 	if errors.Is(err, errors.ErrUnsupported) {
@@ -187,7 +200,7 @@ func (f *File) extendAllocation(file *os.File, end int64, allocateTo func(int64)
 	targetEnd := f.allocationEnd(end)
 	err := allocateTo(targetEnd)
 	minEnd := f.opt.roundUpToBlocks(end)
-	canAskForLess := 0 < minEnd && minEnd < targetEnd
+	canAskForLess := 0 < minEnd && minEnd < targetEnd // minEnd is 0 for a new file
 	if fsutil.IsDiskFull(err) && canAskForLess {
 		targetEnd = minEnd
 		err = allocateTo(targetEnd)
@@ -201,7 +214,8 @@ func (f *File) extendAllocation(file *os.File, end int64, allocateTo func(int64)
 }
 
 // allocateAhead reserves more blocks for a log file whose reserve is running low. It reports
-// whether it is time to create the next file. It may run concurrently with an append.
+// whether it is time to create the next file, even if the reservation fails. It may run
+// concurrently with an append.
 func (f *File) allocateAhead() (nextFileDue bool, err error) {
 	allocated, wrote := f.allocated.Load(), f.Wrote()
 	reserveBytes := allocated - wrote
@@ -209,6 +223,7 @@ func (f *File) allocateAhead() (nextFileDue bool, err error) {
 	// The reserve is low if it exceeds neither the log's size nor half its share of the free space.
 	needsMore := allocated < f.size && reserveBytes <= logBytes
 	if needsMore && 2*reserveBytes <= f.freeBytes()/logShare {
+		// fallocate adds a new reserve after the position that it is given.
 		growReserve := func(file *os.File) error { return f.fallocate(file, max(allocated, wrote)) }
 		err = f.whileMapped(func() error { return f.withFile(growReserve) })
 	}

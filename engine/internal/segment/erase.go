@@ -29,8 +29,11 @@ func (f *File) Erase(pos int64, checkAll bool, o *Options) error {
 		return err
 	}
 	hasStaleData, err := f.hasNonzero(pos, checkEnd)
-	if err != nil || !hasStaleData {
+	if err != nil {
 		return err
+	}
+	if !hasStaleData {
+		return nil
 	}
 	f.changed.Store(true)
 	// Overwrite the partial page, then free the blocks of the whole pages after it.
@@ -43,7 +46,8 @@ func (f *File) Erase(pos int64, checkAll bool, o *Options) error {
 	if err := f.eraseWholePages(pageBoundary, o); err != nil {
 		return fmt.Errorf("erase %s from byte %d: %w", f.Path(), pos, err)
 	}
-	if err := f.withFile(func(*os.File) error { return asSyncError(f.region.SyncData(pos, f.size-pos)) }); err != nil {
+	syncErased := func(*os.File) error { return asSyncError(f.region.SyncData(pos, f.size-pos)) }
+	if err := f.withFile(syncErased); err != nil {
 		return fmt.Errorf("sync %s after erasing from byte %d: %w", f.Path(), pos, err)
 	}
 	return nil
@@ -69,7 +73,7 @@ func (f *File) eraseWholePages(from int64, o *Options) error {
 	if from == f.size {
 		return nil
 	}
-	if o.Allocate != Sparse {
+	if o.Allocate != Sparse { // later appends must allocate the freed blocks again
 		f.allocated.Store(min(f.allocated.Load(), from))
 	}
 	err := f.withFile(func(file *os.File) error { return o.Disk.PunchHole(file, from, f.size-from) })
@@ -101,7 +105,7 @@ func (f *File) eachNonzeroPage(pos, limit int64, do func(at int64, n int) error)
 	if err != nil {
 		return err
 	}
-	defer mmap.Recover(&err, mmap.GuardFaults())
+	defer mmap.Recover(&err, mmap.GuardFaults()) // an unreadable page becomes an error
 	var readAhead ReadAhead
 	for _, extent := range extents {
 		for at := extent.From; at < extent.To; at += pageBytes {

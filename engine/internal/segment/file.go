@@ -73,7 +73,7 @@ type File struct {
 func newFile(path string, base int64, o *Options) *File {
 	f := &File{location: path, base: base, size: o.FileBytes, opt: o}
 	if o.Allocate == Sparse {
-		f.allocated.Store(f.size)
+		f.allocated.Store(f.size) // so that appends never allocate blocks
 	}
 	f.seenResident = make([]atomic.Bool, f.size/ResidencyBytes+1)
 	f.life.init(f.lastRelease)
@@ -120,7 +120,7 @@ func (f *File) Flushed() int64 { return f.flushed.Load() }
 
 // ReadPosition returns the position in the file up to which data may be read.
 func (f *File) ReadPosition() int64 {
-	if f.stage == nil {
+	if f.stage == nil { // without transient buffers, appends are readable at once
 		return f.wrote.Load()
 	}
 	return f.committed.Load()
@@ -219,7 +219,8 @@ func (f *File) PrefetchLines(pos, n int64) {
 func (f *File) checkReadable(pos, n int64) error {
 	end := f.ReadPosition()
 	negative := pos < 0 || n < 0
-	if negative || n > end || pos > end-n {
+	pastEnd := n > end || pos > end-n // avoids pos+n, which could overflow
+	if negative || pastEnd {
 		return fmt.Errorf("segment: cannot read at byte %d (length %d) of %s: the readable data ends at byte %d",
 			pos, n, f.Path(), end)
 	}
@@ -236,7 +237,7 @@ func (f *File) ReadAt(p []byte, pos int64) (n int, err error) {
 	if err := f.ensureOpen(); err != nil {
 		return 0, err
 	}
-	err = f.withFile(func(*os.File) (err error) {
+	err = f.withFile(func(*os.File) (err error) { // the region needs an open descriptor
 		n, err = f.region.ReadAt(p, pos)
 		return err
 	})
@@ -251,7 +252,7 @@ func (f *File) Write(p []byte, pos int64) error {
 		return err
 	}
 	f.changed.Store(true)
-	err := f.withFile(func(*os.File) error {
+	err := f.withFile(func(*os.File) error { // the region needs an open descriptor
 		_, err := f.region.WriteAt(p, pos)
 		return err
 	})
@@ -273,7 +274,7 @@ func (f *File) Commit() (int64, error) {
 	defer f.life.release()
 	before := f.committed.Load()
 	err := f.stage.commit(f)
-	return f.committed.Load() - before, err
+	return f.committed.Load() - before, err // a failed commit may have written a part
 }
 
 // DiagnoseFault finds out why an append of n bytes through the mapping caused a memory fault. It

@@ -42,12 +42,16 @@ func (f *File) RestoreLength() error { return f.withFileAs(os.O_RDWR|os.O_CREATE
 // end, which could look valid once it is padded with zeros.
 func (f *File) lengthen(file *os.File) error {
 	info, err := file.Stat()
-	if err != nil || info.Size() >= f.size {
+	if err != nil {
 		return err
 	}
-	f.name.needsSync.Store(true)
-	f.allocated.Store(0)
-	partialEntryBytes := info.Size() % max(f.opt.EntryBytes, 1)
+	if info.Size() >= f.size {
+		return nil
+	}
+	f.name.needsSync.Store(true)           // the new length must become durable
+	f.allocated.Store(0)                   // the truncation has freed blocks
+	entryBytes := max(f.opt.EntryBytes, 1) // the option is 0 if entries have no fixed size
+	partialEntryBytes := info.Size() % entryBytes
 	if err := file.Truncate(info.Size() - partialEntryBytes); err != nil {
 		return err
 	}

@@ -20,7 +20,7 @@ const (
 // ParseFileName returns the log offset encoded in a file name. ok is false unless the name consists
 // of 20 decimal digits and the offset is at most maxBase.
 func ParseFileName(name string) (base int64, ok bool) {
-	if len(name) != fileNameDigits || name[0] < '0' { // reject a sign
+	if len(name) != fileNameDigits || name[0] < '0' { // ParseInt would accept '+' and '-'
 		return 0, false
 	}
 	base, err := strconv.ParseInt(name, 10, 64)

@@ -52,11 +52,13 @@ func (q *Queue) MakeDir() error {
 	if len(q.Files()) > 0 {
 		return nil
 	}
-	err := fsutil.MkdirAll(q.dir)
-	if err == nil && !q.opt.SyncLater {
-		err = q.opt.Disk.SyncDir(filepath.Dir(q.dir))
+	if err := fsutil.MkdirAll(q.dir); err != nil {
+		return fmt.Errorf("create log directory: %w", err)
 	}
-	if err != nil {
+	if q.opt.SyncLater {
+		return nil
+	}
+	if err := q.opt.Disk.SyncDir(filepath.Dir(q.dir)); err != nil {
 		return fmt.Errorf("create log directory: %w", err)
 	}
 	return nil
@@ -177,11 +179,12 @@ func (q *Queue) Truncate(end int64) error {
 		return err
 	}
 	for _, f := range keptFiles {
-		if err := f.recoverTo(min(end-f.base, f.size)); err != nil {
+		keptBytes := min(end-f.base, f.size)
+		if err := f.recoverTo(keptBytes); err != nil {
 			return err
 		}
 	}
-	if n := len(keptFiles); n > 0 {
+	if n := len(keptFiles); n > 0 { // appends resume in the last file
 		if err := keptFiles[n-1].reopenDescriptor(); err != nil {
 			return err
 		}
@@ -199,7 +202,7 @@ func destroyAfter(files []*File, end int64) (keptFiles []*File, err error) {
 		if lastFile.base <= end && !emptyPlaceholder {
 			break
 		}
-		if _, err := lastFile.Destroy(time.Now(), 0); err != nil {
+		if _, err := lastFile.Destroy(time.Now(), noGrace); err != nil {
 			return nil, err
 		}
 		files = files[:len(files)-1]
@@ -235,7 +238,8 @@ func (q *Queue) Limit(end int64) {
 			f.Shutdown()
 			continue
 		}
-		f.setPositions(min(end-f.base, f.size))
+		keptBytes := min(end-f.base, f.size)
+		f.setPositions(keptBytes)
 		keptFiles = append(keptFiles, f)
 	}
 	q.files.Store(&keptFiles)

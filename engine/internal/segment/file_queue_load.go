@@ -24,7 +24,7 @@ import (
 func LoadQueue(dir string, o *Options, logger *slog.Logger) (*Queue, error) {
 	q := NewQueue(dir, o, logger)
 	entries, err := listLogFiles(dir, logger)
-	if err != nil && !errors.Is(err, os.ErrNotExist) {
+	if err != nil && !errors.Is(err, os.ErrNotExist) { // a missing directory is an empty queue
 		return nil, fmt.Errorf("open log directory: %w", err)
 	}
 	if n := len(entries); n > 0 && entries[n-1].size == 0 {
@@ -75,6 +75,7 @@ func (q *Queue) filesFor(entries []entry) ([]*File, error) {
 }
 
 // placeholders returns a placeholder for each missing file in the log offsets [from, to).
+// It fails unless the range is a whole number of files, at most MaxMissing.
 func (q *Queue) placeholders(from, to int64) ([]*File, error) {
 	size := q.opt.FileBytes
 	gap := to - from
@@ -120,6 +121,7 @@ type entry struct {
 }
 
 // listLogFiles returns the log files of dir in ascending order of offset.
+// It skips other entries with a warning.
 func listLogFiles(dir string, logger *slog.Logger) ([]entry, error) {
 	dirEntries, err := fsutil.ReadDir(dir)
 	if err != nil {

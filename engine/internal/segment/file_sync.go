@@ -63,18 +63,19 @@ func (f *File) SyncAll() error { return f.syncTo(f.size, mmap.Region.SyncData) }
 func (f *File) SyncTo(pos int64) error { return f.syncTo(pos, mmap.Region.Sync) }
 
 // syncTo syncs the first pos bytes of the file with the given function. It then syncs the file's
-// directory entry, if that is not durable yet.
+// directory entry, if that is not durable yet. A file that is closed meanwhile is not an error.
 func (f *File) syncTo(pos int64, sync func(r mmap.Region, off, n int64) error) error {
-	err := f.ensureOpen()
-	if err != nil {
+	if err := f.ensureOpen(); err != nil {
 		return err
 	}
 	f.changed.Store(true)
-	err = f.withFile(func(*os.File) error { return asSyncError(sync(f.region, 0, pos)) })
-	if err == nil {
-		err = f.endSync()
+	syncDataAndName := func() error {
+		if err := f.withFile(func(*os.File) error { return asSyncError(sync(f.region, 0, pos)) }); err != nil {
+			return err
+		}
+		return f.endSync()
 	}
-	if err != nil && !errors.Is(err, ErrClosed) {
+	if err := syncDataAndName(); err != nil && !errors.Is(err, ErrClosed) {
 		return fmt.Errorf("sync %s up to byte %d: %w", f.Path(), pos, err)
 	}
 	return nil

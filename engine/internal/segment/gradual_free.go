@@ -61,12 +61,15 @@ func (f *File) openForShrink() {
 func (f *File) shrink() (pauseTime time.Duration, err error) {
 	t := &f.teardown
 	file := t.shrinkFile
-	if file == nil {
+	if file == nil { // the file is not freed gradually
 		return 0, nil
 	}
 	t.shrinkFile = nil
 	info, err := file.Stat()
-	unlinked := err == nil && info.Sys().(*syscall.Stat_t).Nlink == 0
+	if err != nil { // the file may still have a name, so only close it
+		return 0, file.Close()
+	}
+	unlinked := info.Sys().(*syscall.Stat_t).Nlink == 0
 	if unlinked {
 		pauseTime = f.truncateGradually(file)
 	}
@@ -80,7 +83,8 @@ func (f *File) truncateGradually(file *os.File) (actualPause time.Duration) {
 	var plannedPause time.Duration // a running total, so that oversleeping shortens later pauses
 	for size := f.size; size > 0; {
 		rate := f.opt.Reaper.rateFor(f)
-		if math.IsInf(rate, 1) {
+		wantedAtOnce := math.IsInf(rate, 1)
+		if wantedAtOnce {
 			break
 		}
 		piece := pieceBytes(size, rate)

@@ -20,7 +20,7 @@ import (
 // is treated as completely written and flushed.
 func existingFile(path string, base int64, o *Options) *File {
 	f := newFile(path, base, o)
-	f.name.needsSync.Store(o.SyncLater && o.Unclean)
+	f.name.needsSync.Store(o.SyncLater && o.Unclean) // a crash may have prevented the deferred sync
 	f.setPositions(f.size)
 	return f
 }
@@ -62,7 +62,8 @@ func (f *File) openOnce() error {
 	return f.open()
 }
 
-// open opens and maps the file. No other goroutine may use the file until open returns.
+// open opens the file, extends it if it is too short, maps it and applies the madvise advice. It
+// returns ErrClosed if the file is being deleted. No other goroutine may use the file meanwhile.
 func (f *File) open() error {
 	if f.missing {
 		return f.openPlaceholder()
@@ -87,7 +88,7 @@ func (f *File) open() error {
 	}
 	if f.Full() {
 		f.advise(f.opt.Advise, f.opt)
-		if f.opt.Lazy {
+		if f.opt.Lazy { // otherwise openAll decides which descriptors to close
 			f.closeDescriptor()
 		}
 	} else {
@@ -121,7 +122,7 @@ func (f *File) Peek(p []byte, pos int64) (int, error) {
 	if f.opened.Load() {
 		return f.ReadAt(p, pos)
 	}
-	if f.missing {
+	if f.missing { // a missing file reads as zeros
 		clear(p)
 		return len(p), nil
 	}

@@ -42,7 +42,7 @@ func (f *File) syncName() error {
 	}
 	f.name.mu.Lock()
 	defer f.name.mu.Unlock()
-	if !f.name.needsSync.Load() {
+	if !f.name.needsSync.Load() { // another goroutine has synced meanwhile
 		return nil
 	}
 	if !f.life.hold() {

@@ -37,15 +37,19 @@ func (f *File) openPlaceholder() error {
 // publishPlaceholder durably creates a missing log file on disk, by linking the empty file that has
 // stood in for it into the directory.
 func (f *File) publishPlaceholder() error {
-	err := f.ensureOpen()
-	if err == nil {
-		err = f.placeholder.Publish()
-	}
-	if err == nil {
-		err = errors.Join(f.opt.Disk.SyncFile(f.placeholder.File), f.opt.Disk.SyncDir(filepath.Dir(f.Path())))
-	}
-	if err != nil {
+	fail := func(err error) error {
 		return fmt.Errorf("replace the missing log file %s with an empty one: %w", f.Path(), err)
+	}
+	if err := f.ensureOpen(); err != nil {
+		return fail(err)
+	}
+	if err := f.placeholder.Publish(); err != nil {
+		return fail(err)
+	}
+	fileErr := f.opt.Disk.SyncFile(f.placeholder.File)
+	dirErr := f.opt.Disk.SyncDir(filepath.Dir(f.Path()))
+	if err := errors.Join(fileErr, dirErr); err != nil {
+		return fail(err)
 	}
 	f.missing = false
 	f.placeholder = nil

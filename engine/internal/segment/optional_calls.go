@@ -35,7 +35,7 @@ func (o *OptionalCalls) Record(call string, err error, fallback string) bool {
 		o.failures = make(map[string]int64)
 	}
 	if err == nil {
-		if _, seen := o.outcomes[call]; !seen {
+		if _, seen := o.outcomes[call]; !seen { // a success must not hide an earlier failure
 			o.outcomes[call] = "ok"
 		}
 		return true

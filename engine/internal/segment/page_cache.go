@@ -31,7 +31,8 @@ func (f *File) ProbablyResident(pos int64) bool {
 	seenResident := &f.seenResident[pos/ResidencyBytes]
 	if !seenResident.Load() {
 		rangeStart := alignDown(pos, ResidencyBytes)
-		resident, err := f.Resident(rangeStart, min(ResidencyBytes, f.ReadPosition()-rangeStart))
+		readableBytes := min(ResidencyBytes, f.ReadPosition()-rangeStart)
+		resident, err := f.Resident(rangeStart, readableBytes)
 		seenResident.Store(resident || err != nil)
 	}
 	return seenResident.Load()

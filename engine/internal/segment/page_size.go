@@ -26,11 +26,12 @@ type pageSize struct {
 
 // choose selects huge or small pages for the write rate, and reports whether the choice has
 // changed. Separate thresholds for switching on and off keep the choice stable.
+// It also sets the log offset up to which writes bypass the mapping.
 func (p *pageSize) choose(rate *writeRate) (changed bool) {
 	if rate.slow() { // a slow writer uses pwrite for the remaining huge pages; see Window.Bypass
 		p.bypassTo.Store(p.hugeTo)
 	} else {
-		p.bypassTo.Store(0)
+		p.bypassTo.Store(0) // every write goes through the mapping
 	}
 	interval := min(p.flushEvery, kernelWritebackTime)
 	pagesPerFlush := rate.perSecond * interval.Seconds() / hugePageBytes
@@ -59,7 +60,8 @@ func (w *Window) Bypass(offset, size int64) bool {
 	if offset >= w.pages.bypassTo.Load() {
 		return false
 	}
-	w.bypassRate.observe(w.bypassRate.offset+size, time.Now())
+	totalBytes := w.bypassRate.offset + size // this rate counts only the writes that get here
+	w.bypassRate.observe(totalBytes, time.Now())
 	return w.bypassRate.slow()
 }
 
@@ -74,7 +76,8 @@ func (w *Window) advise(tail *File) (smallPages bool) {
 			w.advisedTo = 0 // advise all files again
 		}
 	}
-	w.eachFile(max(w.advisedTo, tail.base), math.MaxInt64, func(f *File, _, _ int64) {
+	const throughLastFile = math.MaxInt64
+	w.eachFile(max(w.advisedTo, tail.base), throughLastFile, func(f *File, _, _ int64) {
 		f.adviseWriting(o)
 		if sizeFollowsRate {
 			f.advisePages(w.pages.huge)

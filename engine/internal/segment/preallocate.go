@@ -82,15 +82,16 @@ func (p *Prealloc) needsFile() bool {
 // createNext creates the file at the log offset base, stores the result for Take, and wakes the
 // waiting appender. It returns 1 if a file has become ready, and otherwise 0.
 func (p *Prealloc) createNext(base int64, now time.Time) (createdFiles int, err error) {
-	freedFiles := p.opt.Reaper.FreedFiles()
+	freedFiles := p.opt.Reaper.FreedFiles() // lets Take retry early if space is freed from now on
 	file, err := Create(filepath.Join(p.dir, FileName(base)), base, p.opt)
 
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if p.stopped { // Stop was called while the file was being created
-		if file != nil {
-			_, err = file.Destroy(now, 0)
+		if err != nil {
+			return 0, err
 		}
+		_, err = file.Destroy(now, noGrace)
 		return 0, err
 	}
 	p.readyFile = file
@@ -110,13 +111,14 @@ func (p *Prealloc) allocateAhead() error {
 	p.mu.Lock()
 	f := p.growingTail
 	p.mu.Unlock()
-	if f == nil {
+	if f == nil { // nothing is postponed
 		return nil
 	}
-	nextFileDue, err := f.allocateAhead()
+	nextFileDue, err := f.allocateAhead() // nextFileDue is valid even after an error
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	if nextFileDue && !f.justBegun() && p.growingTail == f {
+	stillPostponed := p.growingTail == f // may have changed while mu was released
+	if nextFileDue && !f.justBegun() && stillPostponed {
 		p.growingTail = nil
 	}
 	return err
@@ -127,7 +129,9 @@ func (p *Prealloc) allocateAhead() error {
 // delay the deletion of the oldest file, which often follows a roll.
 func (f *File) justBegun() bool {
 	const manyStrides = 8
-	return f.base > 0 && f.size >= manyStrides*StrideBytes && f.Wrote() < StrideBytes
+	followsRoll := f.base > 0
+	large := f.size >= manyStrides*StrideBytes
+	return followsRoll && large && f.Wrote() < StrideBytes
 }
 
 // wakeWaiters wakes all goroutines waiting in Take. The caller holds mu.
@@ -144,12 +148,12 @@ func (p *Prealloc) RequestAfter(tail *File) {
 		return
 	}
 	p.mu.Lock()
-	p.wantedBase = 0
+	p.wantedBase = 0 // the first file
 	p.growingTail = nil
 	if tail != nil {
 		p.wantedBase = tail.End()
 		if tail.allocated.Load() < tail.size || tail.justBegun() {
-			p.growingTail = tail
+			p.growingTail = tail // postpones the creation
 		}
 	}
 	p.mu.Unlock()
@@ -187,8 +191,11 @@ func (p *Prealloc) Take(base int64, d *Deadline) (*File, error) {
 	alreadyRequested := false
 	for {
 		file, attemptDone, err := p.takeOrRequest(base, alreadyRequested)
-		if file != nil || err != nil {
-			return file, err
+		if err != nil {
+			return nil, err
+		}
+		if file != nil {
+			return file, nil
 		}
 		alreadyRequested = true
 		began := time.Now()
@@ -224,12 +231,13 @@ func (p *Prealloc) takeOrRequest(
 		return file, nil, nil
 	}
 	p.wantedBase = base
-	p.growingTail = nil
+	p.growingTail = nil // the file is needed now, so stop postponing it
 	attemptIsRecent := alreadyRequested || time.Now().Before(p.retryAt)
 	spaceFreedSince := fsutil.IsDiskFull(p.createErr) && p.opt.Reaper.FreedFiles() > p.freedAtAttempt
 	if p.createErr != nil && attemptIsRecent && !spaceFreedSince {
 		return nil, nil, p.createErr
 	}
+	// Let the next Step try at once.
 	p.createErr = nil
 	p.retryAt = time.Time{}
 	return nil, p.attemptDone, nil
@@ -263,6 +271,6 @@ func (p *Prealloc) Stop() error {
 	if ready == nil {
 		return nil
 	}
-	_, err := ready.Destroy(time.Now(), 0)
+	_, err := ready.Destroy(time.Now(), noGrace)
 	return err
 }

@@ -58,7 +58,7 @@ func (w *Window) Name() string { return "window" }
 func (w *Window) Step(now time.Time) (int, error) {
 	tail := w.queue.Last()
 	if tail == nil || !tail.Opened() { // a read-only log can end in a missing file
-		w.writer.seenAt = now
+		w.writer.seenAt = now // the write rate is measured from here
 		return 0, nil
 	}
 	wrote := tail.Wrote()
@@ -95,7 +95,7 @@ func (w *Window) followWriter(writerOffset int64, now time.Time) {
 	}
 	w.writer.observe(writerOffset, now)
 	if o.Populate != PopulateWindow || w.writer.slow() {
-		w.sizeBytes = 0
+		w.sizeBytes = 0 // populate nothing
 		return
 	}
 	wantedBytes := int64(w.writer.perSecond*windowTime.Seconds()) + leastWindowBytes
@@ -117,7 +117,7 @@ func (w *Window) populate(expectHugePage bool) int64 {
 	if w.populatedTo+strideLen > w.end() {
 		return 0
 	}
-	if !f.life.hold() {
+	if !f.life.hold() { // the file is closed
 		return 0
 	}
 	defer f.life.release()
@@ -166,7 +166,8 @@ func (w *Window) shouldPauseAt(offset int64) bool {
 		return false
 	}
 	bytesAheadOfWriter := offset - (tail.base + tail.Wrote())
-	return bytesAheadOfWriter >= max(StrideBytes, w.sizeBytes/3)
+	wellAheadBytes := max(StrideBytes, w.sizeBytes/3)
+	return bytesAheadOfWriter >= wellAheadBytes
 }
 
 // find returns the file that contains a log offset, even if the writer has not reached it, or nil.
@@ -186,7 +187,8 @@ func (w *Window) eachFile(from, to int64, do func(f *File, pos, n int64)) {
 		if f == nil || !f.life.hold() {
 			return
 		}
-		do(f, from-f.base, min(to, f.End())-from)
+		overlapBytes := min(to, f.End()) - from
+		do(f, from-f.base, overlapBytes)
 		f.life.release()
 		from = f.End()
 	}

@@ -54,7 +54,7 @@ func (a *ReadAhead) Load(f *File, pos, n, scanEnd int64) (loadedTo int64) {
 }
 
 // Request starts to read [pos, end) into the page cache, unless all of it is there. The caller
-// must hold a View of f.
+// must hold a View of f. Errors are ignored, because the pages can still be faulted in.
 func (f *File) Request(pos, end int64) {
 	if resident, _ := f.region.Resident(pos, end-pos); resident {
 		return

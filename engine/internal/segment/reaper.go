@@ -99,12 +99,12 @@ func (r *Reaper) Step(time.Time) (int, error) {
 	f := r.queue[0]
 	r.mu.Unlock()
 
-	acted, freedBytes, _ := f.runTeardownStep(reaperOrLastReader)
+	acted, freedBytes, _ := f.runTeardownStep(reaperOrLastReader) // errors are saved for Destroy
 	r.freedBytes.Add(freedBytes)
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	if !acted { // no action is left for the Reaper, so move on to the next file
-		r.queue[0] = nil
+		r.queue[0] = nil // lets the File be garbage collected
 		r.queue = r.queue[1:]
 	}
 	return 1, nil

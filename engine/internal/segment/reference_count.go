@@ -41,9 +41,9 @@ func (l *lifetime) hold() bool {
 func (l *lifetime) release() {
 	state := l.state.Add(-oneReference)
 	switch {
-	case state == closedBit:
+	case state == closedBit: // shut down, and no references are left
 		l.cleanup()
-	case state < closedBit:
+	case state < closedBit: // a negative count, or the owner's reference was taken
 		panic("segment: a file reference was released more often than it was acquired")
 	}
 }
@@ -56,7 +56,8 @@ func (l *lifetime) shutdown() bool {
 		if state&closedBit != 0 {
 			return false
 		}
-		if l.state.CompareAndSwap(state, (state|closedBit)-oneReference) {
+		closedWithoutOwner := (state | closedBit) - oneReference
+		if l.state.CompareAndSwap(state, closedWithoutOwner) {
 			if state == oneReference { // the owner held the only reference
 				l.cleanup()
 			}

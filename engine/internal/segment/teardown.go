@@ -133,11 +133,11 @@ func (f *File) runTeardownStep(role actor) (acted bool, freedBytes int64, err er
 		t.mu.Unlock()
 		return true, 0, err
 	}
-	t.err = errors.Join(t.err, err) // unmapping and closing are not retried
+	t.err = errors.Join(t.err, err) // unmapping and closing are not retried; Destroy reports this
 	t.state = nextState
 	t.mu.Unlock()
 	if nextState == closed && f.teardown.destroyed.Load() {
-		f.observe(PhaseTotal, t.firstCall.began, 0)
+		f.observe(PhaseTotal, t.firstCall.began, noPause)
 	}
 	return true, freedBytes, nil
 }
@@ -146,7 +146,7 @@ func (f *File) runTeardownStep(role actor) (acted bool, freedBytes int64, err er
 // of disk bytes freed.
 func (f *File) tearDown() (freedBytes int64) {
 	for {
-		acted, n, _ := f.runTeardownStep(reaperOrLastReader)
+		acted, n, _ := f.runTeardownStep(reaperOrLastReader) // errors are saved for Destroy
 		if !acted {
 			return freedBytes
 		}
@@ -179,7 +179,7 @@ func (f *File) lastRelease() {
 		f.stage.drop()
 	}
 	if f.teardown.destroyed.Load() {
-		f.observe(PhaseWait, f.teardown.firstCall.began, 0)
+		f.observe(PhaseWait, f.teardown.firstCall.began, noPause)
 	}
 	f.scheduleTeardown()
 }

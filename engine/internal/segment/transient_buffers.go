@@ -87,6 +87,7 @@ func (p *Pool) Close() error {
 }
 
 // borrow returns a free buffer. If there is none, it asks for a commit and waits.
+// The wait fails if the pool is closed, the deadline expires or the commit fails.
 func (p *Pool) borrow(d *Deadline) ([]byte, error) {
 	select {
 	case b := <-p.free:
@@ -95,6 +96,7 @@ func (p *Pool) borrow(d *Deadline) ([]byte, error) {
 	}
 	defer d.Waited(waits.Buffer, time.Now())
 	p.mu.Lock()
+	// Read before asking for the commit, so that its failure is not missed.
 	commitFailed := p.failure
 	p.mu.Unlock()
 	p.waiting.Add(1)
@@ -171,14 +173,14 @@ func (s *stage) reserve(pos, n int64, d *Deadline) ([]byte, error) {
 func (s *stage) publish(n int64) { s.tail.used.Add(n) }
 
 // commit writes all completed appends from the write buffers to the file f, which makes them
-// visible to readers.
+// visible to readers. It returns each finished buffer to the pool.
 func (s *stage) commit(f *File) error {
 	for {
 		sealed := s.sealed.Load() // load first: once the file is sealed, no chunk grows
 		oldest, isLast := s.oldestChunk()
 		if oldest == nil {
 			if sealed {
-				f.committed.Store(f.size)
+				f.committed.Store(f.size) // includes the unused bytes that Seal skipped
 			}
 			return nil
 		}
@@ -212,10 +214,12 @@ func (s *stage) commitChunk(f *File, c *chunk) error {
 	if end <= pos {
 		return nil
 	}
+	// pwrite would extend a truncated file and hide the loss.
 	if err := f.CheckLength(); err != nil {
 		return err
 	}
-	if err := s.write(f, c.buf[pos-c.base:end-c.base], pos); err != nil {
+	uncommitted := c.buf[pos-c.base : end-c.base]
+	if err := s.write(f, uncommitted, pos); err != nil {
 		return fmt.Errorf("write %d bytes at position %d of %s: %w", end-pos, pos, f.Path(), err)
 	}
 	f.committed.Store(end)
@@ -236,7 +240,7 @@ func (s *stage) write(f *File, records []byte, pos int64) error {
 		savedHeader := [headBytes]byte(records)
 		clear(records[:headBytes])
 		_, err := f.region.WriteAt(records, pos)
-		copy(records, savedHeader[:])
+		copy(records, savedHeader[:]) // even after an error, because the next commit retries
 		if err != nil {
 			return err
 		}

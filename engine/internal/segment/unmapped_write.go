@@ -24,8 +24,10 @@ func createUnmapped(path string, base int64, o *Options) (*File, error) {
 		return nil, fmt.Errorf("create log file: %w", err)
 	}
 	file := newFile(path, base, o)
-	if err := errors.Join(publish(diskFile, file, nil), diskFile.Close()); err != nil {
-		if diskFile.Named() {
+	publishErr := publish(diskFile, file, nil) // no initial bytes
+	closeErr := diskFile.Close()
+	if err := errors.Join(publishErr, closeErr); err != nil {
+		if diskFile.Named() { // an unnamed file has disappeared with its descriptor
 			err = errors.Join(err, o.Disk.Remove(path))
 		}
 		return nil, fmt.Errorf("create log file %s: %w", path, err)
@@ -69,7 +71,7 @@ func (f *File) MarkSynced(pos int64, syncedDevice uint64) bool {
 	if err != nil || fileDevice != syncedDevice || size < f.size {
 		return false
 	}
-	if f.name.needsSync.Load() {
+	if f.name.needsSync.Load() { // the name is durable only if the directory was synced too
 		dirDevice, _, err := fsutil.DeviceAndSize(filepath.Dir(f.Path()))
 		if err != nil || dirDevice != syncedDevice {
 			return false
@@ -104,7 +106,7 @@ func (f *File) Unmap() error {
 		return fmt.Errorf("unmap %s: %w", f.Path(), err)
 	}
 	f.region, f.data = nil, nil
-	f.writing.Store(false)
+	f.writing.Store(false) // the next mapping needs the advice for writing again
 	file := f.file.Swap(nil)
 	if file != nil {
 		return file.Close()

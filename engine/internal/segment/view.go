@@ -48,14 +48,14 @@ func (v *View) Touch() (err error) {
 }
 
 // Touch reads one byte from every page of b to fault the pages in. It must not be inlined, or the
-// compiler could remove the reads.
+// compiler could remove the reads. The result exists only to keep them, too.
 //
 //go:noinline
 func Touch(b []byte) (sum byte) {
 	for i := 0; i < len(b); i += pageBytes {
 		sum ^= b[i]
 	}
-	if n := len(b); n > 0 {
+	if n := len(b); n > 0 { // the loop can miss the last page if b is not page-aligned
 		sum ^= b[n-1]
 	}
 	return sum
