@@ -50,9 +50,9 @@ func (l *Log) Append(m *message.Message, plan *message.Plan, d *segment.Deadline
 		pos, err = l.append(m, plan, d)
 	}
 	if err != nil {
-		err = l.explainFault(err, int64(plan.Size))
+		return pos, l.explainFault(err, int64(plan.Size))
 	}
-	return pos, err
+	return pos, nil
 }
 
 // lockForAppend acquires the append lock, and wakes the pulse service if it is asleep. If another
@@ -80,7 +80,7 @@ func (l *Log) lockForAppend(d *segment.Deadline) error {
 // The caller holds the append lock.
 func (l *Log) append(m *message.Message, plan *message.Plan, d *segment.Deadline) (pos Position, err error) {
 	size := int64(plan.Size)
-	defer mmap.Recover(&err, mmap.GuardFaults())
+	defer mmap.Recover(&err, mmap.GuardFaults()) // a memory fault becomes the error
 	tail, err := l.fileWithRoom(size, d)
 	if err != nil {
 		return Position{}, err
@@ -109,17 +109,19 @@ func (l *Log) append(m *message.Message, plan *message.Plan, d *segment.Deadline
 	if queued {
 		*nextQueueOffset++
 	}
-	l.noteAppended(tail, 1, size, pos.StoreTimestamp)
+	const recordCount = 1
+	l.noteAppended(tail, recordCount, size, pos.StoreTimestamp)
 	return pos, nil
 }
 
 // appendLight appends a message that is also sent to RocketMQ light message queues (LMQ). It
 // assigns the message's offset in each of those queues and stores the offsets in the record.
 func (l *Log) appendLight(m *message.Message, plan message.Plan, d *segment.Deadline) (Position, error) {
+	const queueID = 0 // each light queue is a topic with a single queue
 	topics := m.LightQueues()
 	offsets := make([]int64, len(topics))
 	for i, topic := range topics {
-		offsets[i] = *l.offsets.Of(topic, 0)
+		offsets[i] = *l.offsets.Of(topic, queueID)
 	}
 	m, err := m.WithLightOffsets(offsets, &plan)
 	if err != nil {
@@ -130,7 +132,7 @@ func (l *Log) appendLight(m *message.Message, plan message.Plan, d *segment.Dead
 		return Position{}, err
 	}
 	for i, topic := range topics {
-		*l.offsets.Of(topic, 0) = offsets[i] + 1
+		*l.offsets.Of(topic, queueID) = offsets[i] + 1
 	}
 	return pos, nil
 }
@@ -140,17 +142,20 @@ func (l *Log) appendLight(m *message.Message, plan message.Plan, d *segment.Dead
 // bypassMapping is true, dst is a scratch buffer that the caller must pass to writeRecords; see
 // segment.Window.Bypass.
 func (l *Log) reserve(tail *segment.File, size int64, d *segment.Deadline) (dst []byte, bypassMapping bool, err error) {
-	for !tail.Allocated(size) {
+	for !tail.Allocated(size) { // allocate may only finish the work of an earlier append
 		if err := l.allocate(tail, size, d); err != nil {
 			return nil, false, err
 		}
 	}
 	dst, err = tail.ReserveBy(size, d)
-	if err != nil || l.window == nil {
-		return dst, false, err
+	if err != nil {
+		return nil, false, err
+	}
+	if l.window == nil { // only the window can ask for a bypass
+		return dst, false, nil
 	}
 	bypassMapping = l.window.Bypass(tail.Base()+tail.Wrote(), size)
-	if !bypassMapping || l.pool != nil {
+	if !bypassMapping || l.pool != nil { // transient buffers are written with pwrite anyway
 		return dst, false, nil
 	}
 	l.buffer = slices.Grow(l.buffer[:0], len(dst)+pageBytes) // writeRecords pads to a whole page
@@ -194,6 +199,7 @@ func writeRecords(tail *segment.File, records []byte) error {
 	pageEnd = min(pageEnd, tail.Size())
 	records = records[:pageEnd-pos]
 	clear(records[recordBytes:])
+	// pwrite would extend a truncated file and hide the loss.
 	if err := tail.CheckLength(); err != nil {
 		return err
 	}
@@ -208,22 +214,23 @@ func writeRecords(tail *segment.File, records []byte) error {
 // in bytes. Other errors are returned unchanged.
 func (l *Log) explainFault(err error, size int64) error {
 	var fault *mmap.FaultError
-	if errors.As(err, &fault) {
-		err = errors.Join(err, l.queue.Last().DiagnoseFault(max(size, message.BlankBytes)))
+	if !errors.As(err, &fault) {
+		return err
 	}
-	return err
+	touchedBytes := max(size, message.BlankBytes) // the append may have been writing a blank record
+	return errors.Join(err, l.queue.Last().DiagnoseFault(touchedBytes))
 }
 
 // noteAppended updates the counters and the last store time after an append of size bytes in total.
 // It wakes the reader if the records need no commit or flush first.
 func (l *Log) noteAppended(tail *segment.File, recordCount, size, storeMs int64) {
 	firstInFile := tail.Wrote() == size
-	if firstInFile {
+	if firstInFile { // retention needs the first store time of each file
 		l.retired.firstMs.Store(tail.Base(), storeMs)
 	}
 	l.counts.appends.Add(recordCount)
 	l.counts.bytes.Add(size)
-	if l.storedMs.Load() != storeMs {
+	if l.storedMs.Load() != storeMs { // an atomic load is cheaper than a store
 		l.storedMs.Store(storeMs)
 	}
 	if l.pool == nil && !l.opt.SyncFlush {

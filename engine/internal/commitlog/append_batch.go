@@ -37,7 +37,7 @@ func (l *Log) AppendBatch(batch []message.Message, plans []message.Plan, out []P
 func (l *Log) appendBatch(
 	batch []message.Message, plans []message.Plan, out []Position, totalBytes int64, d *segment.Deadline,
 ) (err error) {
-	defer mmap.Recover(&err, mmap.GuardFaults())
+	defer mmap.Recover(&err, mmap.GuardFaults()) // a memory fault becomes the error
 	tail, err := l.fileWithRoom(totalBytes, d)
 	if err != nil {
 		return err
@@ -65,7 +65,7 @@ func (l *Log) appendBatch(
 		}
 	}
 	tail.PublishBatch(totalBytes)
-	l.unfinishedBytes = 0
+	l.unfinishedBytes = 0 // the batch is complete, so there is nothing to erase
 	*nextQueueOffset += int64(len(batch))
 	l.noteAppended(tail, int64(len(batch)), totalBytes, nowMs)
 	return nil

@@ -47,6 +47,7 @@ func (m *appendLock) Lock() { m.lockBy(nil) }
 // lockBy acquires the lock, or returns false if the deadline passes first. It spins briefly, and
 // then joins the line of waiting goroutines.
 func (m *appendLock) lockBy(d *segment.Deadline) bool {
+	// Spinning is useless while the lock is reserved for the goroutines in the line.
 	for i := 0; i < lockSpins && !m.line.Reserved(); i++ {
 		if m.TryLock() {
 			return true
@@ -77,7 +78,7 @@ func (m *appendLock) lockAsFirst(waitStart time.Time, d *segment.Deadline) bool 
 		select {
 		case <-m.wake:
 		case <-d.Done():
-			expired = true
+			expired = true // return only after the check below, which helps the remaining waiters
 		}
 		stalled := time.Since(becameFirstAt) > starvedAfter
 		if stalled {
@@ -93,7 +94,7 @@ func (m *appendLock) Unlock() {
 	if m.claimWakeUp() {
 		select {
 		case m.wake <- struct{}{}:
-		default:
+		default: // a wake-up is already pending
 		}
 	}
 }

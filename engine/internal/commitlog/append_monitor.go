@@ -39,21 +39,7 @@ func (p *pulse) Name() string { return "pulse" }
 // monotonic clock, so a wall clock adjustment is not mistaken for one.
 func (p *pulse) Step(now time.Time) (int, error) {
 	l := p.log
-	lockWasFree := l.lock.TryLock()
-	end := l.Appended()
-	grew := end != p.lastOffset
-	if lockWasFree {
-		l.pulseAwake.Store(grew) // without growth, sleep until the next append
-		l.lock.Unlock()
-		p.lockHeldSince = time.Time{}
-	} else {
-		sameAppend := !p.lockHeldSince.IsZero() && !grew && l.pulseAwake.Load()
-		if !sameAppend {
-			p.lockHeldSince = now
-		}
-	}
-	stalled := !lockWasFree && now.Sub(p.lockHeldSince) > p.stallTimeout
-	l.appendStalled.Store(stalled)
+	end, grew := p.checkForStall(now)
 	if grew && l.policy.due(l.flushState()) {
 		l.services.Flush.Waker.Wake()
 	}
@@ -62,13 +48,37 @@ func (p *pulse) Step(now time.Time) (int, error) {
 	return 0, nil
 }
 
+// checkForStall sets Log.appendStalled if one append has held the lock for more than stallTimeout,
+// and clears it otherwise. It puts the pulse to sleep if the log is idle. It returns the end of the
+// log, and whether that has moved since the last Step.
+func (p *pulse) checkForStall(now time.Time) (end int64, grew bool) {
+	l := p.log
+	lockWasFree := l.lock.TryLock()
+	end = l.Appended()
+	grew = end != p.lastOffset
+	if lockWasFree {
+		l.pulseAwake.Store(grew) // without growth, sleep until the next append
+		l.lock.Unlock()
+		p.lockHeldSince = time.Time{}
+		l.appendStalled.Store(false)
+		return end, grew
+	}
+	heldAtLastStep := !p.lockHeldSince.IsZero()
+	sameAppend := heldAtLastStep && !grew && l.pulseAwake.Load() // any append sets pulseAwake
+	if !sameAppend {
+		p.lockHeldSince = now
+	}
+	l.appendStalled.Store(now.Sub(p.lockHeldSince) > p.stallTimeout)
+	return end, grew
+}
+
 // idle implements service.Options.Idle. While there are no appends, the pulse sleeps until it is
 // woken.
 func (p *pulse) idle() time.Duration {
 	if !p.log.pulseAwake.Load() {
 		return service.Forever
 	}
-	return 0
+	return 0 // keep the regular interval
 }
 
 // announceGrowth wakes the services that follow the log's growth, each time logEnd enters a new

@@ -43,6 +43,7 @@ func (l *Log) Gather(
 // Otherwise its pages are loaded into the mapping, unless it is recent and seems to be cached.
 //
 // The record and the first residentBytes of the view can be read without waiting for the disk.
+// residentBytes is 0 if that is known only for the record.
 func (l *Log) coldView(
 	f *segment.File, pos, sizeHint, readableBytes int64, isOld bool,
 ) (view segment.View, residentBytes int64, err error) {
@@ -67,14 +68,17 @@ func (l *Log) directView(f *segment.File, pos, sizeHint, readableBytes int64) (s
 		return segment.HeapView(record), nil
 	}
 	f.EndReadAhead()
+	// If the check fails, the page counts as uncached.
 	if resident, _ := f.Resident(pos, min(pageBytes, readableBytes)); resident {
 		return f.View(pos, readableBytes)
 	}
 	record, err := l.blockCache.Copy(f, pos, sizeHint, readableBytes, recordSize)
 	switch {
-	case err == nil, errors.Is(err, segment.ErrClosed):
-		return segment.HeapView(record), err
-	case errors.Is(err, segment.ErrStillWritten):
+	case err == nil:
+		return segment.HeapView(record), nil
+	case errors.Is(err, segment.ErrClosed):
+		return segment.View{}, err
+	case errors.Is(err, segment.ErrStillWritten): // such pages are in the page cache
 		return f.View(pos, readableBytes)
 	case errors.Is(err, errors.ErrUnsupported):
 		l.readsDirectly.Store(false)
@@ -108,7 +112,11 @@ func (l *Log) populatedView(f *segment.File, pos, readableBytes int64) (segment.
 	if !loaded {
 		return view, nil
 	}
-	if size, err := statedSize(&view, readableBytes); err == nil && size > probeBytes {
+	size, err := statedSize(&view, readableBytes)
+	if err != nil {
+		return view, nil // the caller meets the same memory fault when it decodes the record
+	}
+	if size > probeBytes {
 		l.loadPages(f, pos+probeBytes, size-probeBytes)
 	}
 	return view, nil

@@ -8,9 +8,10 @@ import (
 )
 
 // commit writes all appended data from the transient buffers to the page cache and returns the
-// number of bytes written.
+// number of bytes written. With SyncFlush, it then prepares the following blocks for the next sync.
+// Otherwise it wakes the reader, which need not wait for a flush.
 func (l *Log) commit() (int64, error) {
-	if l.pool == nil {
+	if l.pool == nil { // appends go directly to the page cache
 		return 0, nil
 	}
 	l.commitMu.Lock()
@@ -19,17 +20,18 @@ func (l *Log) commit() (int64, error) {
 	for {
 		offset := l.committed.Load()
 		f := l.queue.Find(offset)
-		if f == nil {
+		if f == nil { // all files are committed
 			return writtenBytes, nil
 		}
 		n, err := f.Commit()
+		// Publish the progress before checking err: a failed commit may have written a part.
 		writtenBytes += n
 		l.committed.Store(f.Base() + f.ReadPosition())
 		if !l.opt.SyncFlush {
 			l.opt.Reader.WakeIfIdle()
 		}
 		if err != nil {
-			l.pool.Fail(err)
+			l.pool.Fail(err) // wakes the appends that wait for a buffer
 			return writtenBytes, fmt.Errorf("commit: %w", err)
 		}
 		if f.ReadPosition() < f.Size() { // f is the last file with data
@@ -92,10 +94,11 @@ type committer struct {
 func (c *committer) Name() string { return "commit" }
 
 // Step commits the transient buffers if enough pages are pending, enough time has passed, or an
-// append is waiting for a buffer.
+// append is waiting for a buffer. It returns the number of bytes written.
 func (c *committer) Step(now time.Time) (int, error) {
 	l := c.log
-	if now.Sub(c.lastThoroughAt) >= commitThorough || l.pool.Starved() {
+	thorough := now.Sub(c.lastThoroughAt) >= commitThorough || l.pool.Starved()
+	if thorough { // commit however little is pending
 		c.lastThoroughAt = now
 	} else if pagesBetween(l.committed.Load(), l.Appended()) < commitLeastPages {
 		return 0, nil

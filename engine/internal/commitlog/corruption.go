@@ -20,7 +20,15 @@ type CorruptionError struct {
 
 // Corruption returns the error of a read that found corrupt bytes in a queue or index file.
 func Corruption(file string, position int64, reason error) *CorruptionError {
-	return &CorruptionError{File: file, Offset: -1, Position: position, NextValid: -1, Durable: -1, Reason: reason}
+	const none = -1 // the log offsets do not apply to such a file
+	return &CorruptionError{
+		File:      file,
+		Offset:    none,
+		Position:  position,
+		NextValid: none,
+		Durable:   none,
+		Reason:    reason,
+	}
 }
 
 // Corruption returns the error of a read that found corrupt bytes at a log offset. If their file
@@ -36,7 +44,7 @@ func (l *Log) Corruption(offset int64, reason error) error {
 }
 
 func (e *CorruptionError) Error() string {
-	if e.Offset < 0 {
+	if e.Offset < 0 { // not a log file
 		return fmt.Sprintf("%s is corrupt at byte %d: %v", e.File, e.Position, e.Reason)
 	}
 	return fmt.Sprintf("commit log is corrupt in %s at byte %d (log offset %d): %v",
@@ -58,7 +66,8 @@ func (l *Log) IsInterior(offset int64) (interior bool) {
 		return false
 	}
 	defer view.Release()
-	defer mmap.Recover(&err, mmap.GuardFaults())
+	var ignoredFault error // after a memory fault, the result is false
+	defer mmap.Recover(&ignoredFault, mmap.GuardFaults())
 	data := view.Bytes()
 	pos := offset - f.Base()
 	var rec message.Record
@@ -98,11 +107,16 @@ func (l *Log) NextValid(offset, limit int64) (next int64, err error) {
 	}
 	defer view.Release()
 	defer mmap.Recover(&err, mmap.GuardFaults())
+	// A scanner searches only up to the durable offset, so pass limit as that.
 	options := &ScanOptions{History: History{Durable: limit}, Unchecked: true}
 	s := scanner{log: l, opt: options, file: f, data: view.Bytes()}
 	pos, found, err := s.nextValidRecord(offset - f.Base())
+	searchEnd := min(f.End(), limit)
+	if err != nil {
+		return searchEnd, err
+	}
 	if !found {
-		return min(f.End(), limit), err
+		return searchEnd, nil
 	}
 	return f.Base() + pos, nil
 }

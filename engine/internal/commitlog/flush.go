@@ -34,22 +34,30 @@ func (l *Log) flushTo(limit flushPoint) error {
 		}
 		return err
 	}
+	// Compute the new DurableMs before the commit, so that the flush covers all older records.
 	publishedMs := l.publishedMs()
 	limitMs := max(limit.ms, l.DurableMs()) // another flush may already have passed the limit
 	durableMs := min(publishedMs, limitMs)
 	if _, err := l.commit(); err != nil {
 		return err
 	}
+	return l.syncAndCheckpoint(limit.offset, durableMs)
+}
+
+// syncAndCheckpoint syncs the log up to the offset limit, and on success stores durableMs. It
+// records any progress in the checkpoint, even after a failure, because the earlier files may have
+// been synced. The caller holds syncMu.
+func (l *Log) syncAndCheckpoint(limit, durableMs int64) error {
 	flushedBefore := l.flushed.Load()
-	err := l.syncFiles(limit.offset)
-	if err == nil {
+	syncErr := l.syncFiles(limit)
+	if syncErr == nil {
 		l.durableMs.Store(durableMs)
 	}
 	flushedAfter := l.flushed.Load()
-	if flushedAfter != flushedBefore && l.opt.Checkpoint != nil {
-		err = errors.Join(err, l.opt.Checkpoint.NoteLogDurable(flushedAfter))
+	if flushedAfter == flushedBefore || l.opt.Checkpoint == nil {
+		return syncErr
 	}
-	return err
+	return errors.Join(syncErr, l.opt.Checkpoint.NoteLogDurable(flushedAfter))
 }
 
 // syncFiles syncs the committed data before the log offset limit, and advances the flushed offset
@@ -75,7 +83,7 @@ func (l *Log) syncFiles(limit int64) error {
 		if l.opt.SyncFlush {
 			l.opt.Reader.Wake() // the reader sees only flushed records, and does not poll
 		}
-		if f.Flushed() < f.Size() {
+		if f.Flushed() < f.Size() { // the data to sync ends in this file
 			break
 		}
 	}
@@ -162,18 +170,19 @@ func (l *Log) durableMsIsStale() bool { return l.DurableMs() <= l.storedMs.Load(
 func (f *flusher) flush(state flushState, now time.Time) (int, error) {
 	l := f.log
 	servedAppends, err := l.group.sync(l.Flush)
-	if servedAppends > 0 {
+	if servedAppends > 0 { // otherwise nothing was flushed, and err is nil
 		l.syncs.groups.Add(1)
 		l.syncs.grouped.Add(int64(servedAppends))
 		f.nextFlushAt = now.Add(l.opt.FlushInterval)
 		return servedAppends, err
 	}
 	if state.sinceThorough >= l.policy.thoroughInterval {
-		f.lastThoroughAt = now
+		f.lastThoroughAt = now // this flush did not need a minimum number of pages
 	}
 	limit := l.awaitEndOfHugePage()
 	err = l.flushTo(limit)
-	return int(l.Flushed() - state.flushed), err
+	flushedBytes := l.Flushed() - state.flushed // a failed flush may have synced a part
+	return int(flushedBytes), err
 }
 
 // WaitDurable blocks until the log is durable up to the given offset, which must already have been
@@ -194,6 +203,7 @@ func (l *Log) WaitDurable(end int64, d segment.Deadline) (err error) {
 	} else {
 		err = groupCommit.wait(d.Timeout)
 	}
+	// Leave even after an error, or the next group commit could not begin.
 	lastToLeave := groupCommit.leave()
 	if lastToLeave && l.pool != nil { // groupReady has just become true
 		l.services.Flush.Waker.Wake()

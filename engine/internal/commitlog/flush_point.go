@@ -26,15 +26,18 @@ const mostPageWait = 100 * time.Millisecond
 func (l *Log) awaitEndOfHugePage() flushPoint {
 	mapsHugePages := l.window != nil && l.window.HugePages() && l.pool == nil
 	diskLags := l.Committed()-l.Flushed() >= l.policy.bytes+strideBytes
-	if !mapsHugePages || l.opt.SyncFlush || diskLags {
+	urgent := l.opt.SyncFlush || diskLags
+	if !mapsHugePages || urgent {
 		return endOfLog
 	}
-	deadline := time.Now().Add(min(l.opt.FlushInterval/8, mostPageWait))
+	timePerPage := l.opt.FlushInterval / 8
+	deadline := time.Now().Add(min(timePerPage, mostPageWait))
 	lastInPage := l.currentPoint()
 	for time.Now().Before(deadline) {
 		time.Sleep(PulseInterval)
 		current := l.currentPoint()
-		if l.strideStart(current.offset) > lastInPage.offset {
+		leftPage := l.strideStart(current.offset) > lastInPage.offset
+		if leftPage {
 			return lastInPage
 		}
 		lastInPage = current

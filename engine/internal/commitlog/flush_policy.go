@@ -17,6 +17,8 @@ type flushPolicy struct {
 	thoroughInterval time.Duration
 }
 
+// newFlushPolicy derives the policy from the options. It flushes when a quarter of the cached log
+// is unflushed, within fixed limits, because only flushed data can leave the page cache.
 func newFlushPolicy(o *Options) flushPolicy {
 	thresholdBytes := max(o.ColdAfterBytes/4, leastFlushBytes)
 	p := flushPolicy{

@@ -41,7 +41,7 @@ func (g *group) join(timeout time.Duration) *round {
 	if g.finalRound != nil { // the log has had its final flush
 		return g.finalRound
 	}
-	if g.next == nil {
+	if g.next == nil { // the first member starts the round and its shared timeout
 		r := newRound()
 		r.timer = time.AfterFunc(timeout, func() { close(r.woken) })
 		g.next = r
@@ -146,7 +146,7 @@ func (g *group) close(err error) {
 	defer g.mu.Unlock()
 	g.finalRound = g.next
 	g.next = nil
-	if g.finalRound == nil {
+	if g.finalRound == nil { // nobody is waiting, but later callers need the result
 		g.finalRound = newRound()
 	}
 	g.finalRound.end(err)

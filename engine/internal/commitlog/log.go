@@ -114,8 +114,8 @@ func Open(dir string, o Options) (*Log, error) {
 		Pulse:    Background{Service: pulseService, Waker: service.NewWaker(), Idle: pulseService.idle},
 	}
 	l.opt.Files.DirectReads = new(waits.Counter)
-	l.storedMs.Store(time.Now().UnixMilli())
-	l.maxAppendBytes = o.Files.FileBytes - message.BlankBytes
+	l.storedMs.Store(time.Now().UnixMilli())                  // stands in until the first append
+	l.maxAppendBytes = o.Files.FileBytes - message.BlankBytes // each file ends with a blank record
 	if o.SyncPath == segment.SyncPwrite {
 		if err := l.openPool(); err != nil {
 			return nil, err
@@ -232,10 +232,11 @@ func (l *Log) RejectAppends() {
 func (l *Log) StopPrealloc() error { return l.prealloc.Stop() }
 
 // Finish flushes the log, and ends all waits for a flush. The log remains readable until Close. If
-// the flush fails, the error describes the data that is not durable.
+// the flush fails, the error describes the data that is not durable. Otherwise Finish also erases
+// the records of a failed batch.
 func (l *Log) Finish() error {
 	err := l.Flush()
-	l.group.close(err)
+	l.group.close(err) // the waiting appends get the result, whether success or failure
 	if err != nil {
 		return fmt.Errorf("final flush: %w", err)
 	}

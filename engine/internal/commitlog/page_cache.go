@@ -82,10 +82,10 @@ func (c *PageCache) Name() string { return "page-cache" }
 // It returns the number of bytes that it has handled.
 func (c *PageCache) Step(time.Time) (int, error) {
 	l := c.log
-	if l.rejectErr.Load() != nil {
+	if l.rejectErr.Load() != nil { // the log is closing, or a sync has failed
 		return 0, nil
 	}
-	c.writtenBack = max(c.writtenBack, l.Flushed())
+	c.writtenBack = max(c.writtenBack, l.Flushed()) // flushed data needs no writeback
 	handledBytes := c.advance(&c.writtenBack, l.Committed(), startWriteback)
 	if l.readsDirectly.Load() { // otherwise old data can only be read through the page cache
 		handledBytes += c.dropOld()
@@ -131,7 +131,8 @@ func (c *PageCache) keepFrom() int64 {
 	return min(normalStart+c.memoryShortfall(), latestStart)
 }
 
-// memoryShortfall returns the number of bytes by which free memory is short, or 0.
+// memoryShortfall returns the number of bytes by which free memory is short, or 0. The target is
+// an eighth of the log's share of the page cache, and at least leastFree.
 func (c *PageCache) memoryShortfall() int64 {
 	wantedFree := max(c.log.opt.ColdAfterBytes/8, leastFree)
 	return max(wantedFree-c.freeBytes(), 0)
@@ -149,7 +150,7 @@ func (c *PageCache) drop(f *segment.File, pos, n int64) error {
 // lies in one file, and ends at a stride boundary or at the end of the file. advance moves *cursor
 // forward by at most advanceBytes, and returns the distance.
 func (c *PageCache) advance(cursor *int64, limit int64, call rangeCall) int {
-	*cursor = max(*cursor, c.log.Min())
+	*cursor = max(*cursor, c.log.Min()) // skip deleted files
 	f := c.log.queue.Find(*cursor)
 	if f == nil {
 		return 0
@@ -164,6 +165,7 @@ func (c *PageCache) advance(cursor *int64, limit int64, call rangeCall) int {
 	}
 	alignedPos := roundDownToStride(pos)
 	err := call.do(f, alignedPos, end-alignedPos)
+	// The call is optional, so a failure is only recorded. It is expected if f is being deleted.
 	if !f.Destroying() {
 		c.log.opt.Files.Optional.Record(call.name, err, call.fallback)
 	}
@@ -197,9 +199,10 @@ func (l *Log) Evict() error {
 	if err := l.Flush(); err != nil {
 		return err
 	}
+	// Readers must no longer assume that earlier records are cached.
 	l.writtenFrom.Store(l.Committed())
 	for _, f := range l.queue.Files() {
-		if err := f.Evict(); err != nil && !f.Destroying() {
+		if err := f.Evict(); err != nil && !f.Destroying() { // a deleted file needs no eviction
 			return err
 		}
 	}

@@ -34,7 +34,7 @@ const recentQueues = 256
 func cacheSlot[T ~string | ~[]byte](topic T, id int32) uint32 {
 	hash := uint32(id)
 	if n := len(topic); n > 1 {
-		hash += 29*uint32(topic[n-1]) + 11*uint32(topic[n-2])
+		hash += 29*uint32(topic[n-1]) + 11*uint32(topic[n-2]) // small primes spread the topics
 	}
 	return hash % recentQueues
 }
@@ -102,5 +102,5 @@ func (m *QueueMap[V]) All() iter.Seq2[QueueKey, V] {
 // DropTopic removes all queues of a topic from the map.
 func (m *QueueMap[V]) DropTopic(topic string) {
 	maps.DeleteFunc(m.all, func(key QueueKey, _ *queueValue[V]) bool { return key.Topic == topic })
-	clear(m.recent[:])
+	clear(m.recent[:]) // the cache may point to removed queues
 }

@@ -17,15 +17,16 @@ type Span struct {
 // Then merges s with a span of the same queue from a later part of the log. If the queue's offsets
 // restarted at 0, the result covers only the records since the restart.
 func (s Span) Then(later Span) Span {
+	hasRecords := s.To > 0
 	// Queue offset 0 is a restart only in a new record: one record may list a light queue twice.
-	restarts := later.FromZero && s.To > 0 && later.From >= s.To
+	restarts := later.FromZero && hasRecords && later.From >= s.To
 	switch {
 	case later.Earlier > 0: // the offsets restarted within the later span
 		return later
 	case restarts:
 		later.Earlier = s.To
 		return later
-	case s.To == 0: // s has no records
+	case !hasRecords:
 		s.From = later.From
 		s.FromZero = later.FromZero
 	}
@@ -51,7 +52,7 @@ func (r *Run) Add(rec *message.Record, trackLightQueues bool) {
 	r.Records++
 	r.To = rec.PhysicalOffset + int64(rec.Size)
 	r.LatestMs = max(r.LatestMs, rec.StoreTimestamp)
-	if !queued {
+	if !queued { // prepared and rolled-back messages belong to no queue
 		return
 	}
 	recordSpan := Span{From: rec.PhysicalOffset, To: r.To, Next: rec.QueueOffset + 1, FromZero: rec.QueueOffset == 0}

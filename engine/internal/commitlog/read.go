@@ -25,7 +25,7 @@ import (
 // before the end of the log are read as the ColdRead option specifies. A successful call does not
 // allocate, except for such records with ColdDirect.
 func (l *Log) Record(rec *message.Record, offset, sizeHint int64) (segment.View, error) {
-	maxViewBytes := int64(math.MaxInt64) // but the view always covers the whole record
+	maxViewBytes := int64(math.MaxInt64) // no limit so far
 	if len(l.skipped) > 0 {
 		skippedRange, ok := l.skipped.At(offset)
 		if ok && skippedRange.Contains(offset) {
@@ -68,12 +68,13 @@ func (l *Log) Record(rec *message.Record, offset, sizeHint int64) (segment.View,
 		return segment.View{}, l.noteFailedRead(offset, f, err)
 	}
 
-	if err := decodeGuarded(rec, view.Bytes(), offset, f.Size()-pos, l.ChecksumAt(offset)); err != nil {
+	bytesToFileEnd := f.Size() - pos
+	if err := decodeGuarded(rec, view.Bytes(), offset, bytesToFileEnd, l.ChecksumAt(offset)); err != nil {
 		view.Release()
 		return segment.View{}, l.decodeFailure(offset, f, err)
 	}
 	if maxViewBytes < int64(len(view.Bytes())) {
-		view.Clip(max(int(maxViewBytes), rec.Size))
+		view.Clip(max(int(maxViewBytes), rec.Size)) // the view always covers the whole record
 	}
 	return view, nil
 }
@@ -175,9 +176,10 @@ func decodeGuarded(
 func (l *Log) Load(ahead *segment.ReadAhead, offset, limit int64) (loadedTo int64) {
 	f := l.queue.Find(offset)
 	if f == nil {
-		return limit
+		return limit // nothing to load, so the reader need not call again
 	}
-	return f.Base() + ahead.Load(f, offset-f.Base(), 1, limit-f.Base())
+	const minBytes = 1 // ReadAhead chooses how much more to load
+	return f.Base() + ahead.Load(f, offset-f.Base(), minBytes, limit-f.Base())
 }
 
 // Readable returns a view of the committed log data in the range [offset, limit), cut off at the
@@ -189,8 +191,8 @@ func (l *Log) Readable(offset, limit int64) (view segment.View, fileEnd int64, e
 		return segment.View{}, 0, l.outOfRangeError(offset)
 	}
 	pos := offset - f.Base()
-	n := min(f.ReadPosition(), limit-f.Base()) - pos
-	view, err = f.View(pos, max(n, 0))
+	endPos := min(f.ReadPosition(), limit-f.Base())
+	view, err = f.View(pos, max(endPos-pos, 0))
 	if err != nil {
 		return segment.View{}, 0, fmt.Errorf("read from offset %d: %w", offset, err)
 	}

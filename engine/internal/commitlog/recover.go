@@ -52,7 +52,7 @@ func readFirstStoreMs(f *segment.File) (ms int64, err error) {
 	f.Request(0, min(recordSize(view.Bytes()), f.Size()))
 	rec, decodeErr := message.Decode(view.Bytes())
 	if decodeErr != nil || rec.PhysicalOffset != f.Base() {
-		return 0, nil
+		return 0, nil // invalid or stale bytes count as no record
 	}
 	return rec.StoreTimestamp, nil
 }
@@ -75,7 +75,8 @@ type RecoveryPlan struct {
 }
 
 // ApplyRecovery truncates the log as the plan specifies. It must be called before Start, with no
-// concurrent use of the log, and be followed by SyncRecovered.
+// concurrent use of the log, and be followed by SyncRecovered. Unless the plan is read-only, it
+// deletes the files after the new end and erases the rest of the last file.
 func (l *Log) ApplyRecovery(plan RecoveryPlan) error {
 	filesBefore := l.queue.Files()
 	l.skipped = plan.Skipped
@@ -88,7 +89,7 @@ func (l *Log) ApplyRecovery(plan RecoveryPlan) error {
 	if err := l.queue.Truncate(plan.End); err != nil {
 		return fmt.Errorf("truncate the commit log at offset %d: %w", plan.End, err)
 	}
-	if len(filesBefore) == 0 {
+	if len(filesBefore) == 0 { // a new log, whose directory may not exist
 		return l.queue.MakeDir()
 	}
 	if removedFiles := len(filesBefore) - len(l.queue.Files()); removedFiles > 0 {

@@ -38,7 +38,7 @@ type retired struct {
 }
 
 // FileStates returns the state of the oldest commit log files, in order, and at most limit of them.
-// Each file costs a system call.
+// Each file costs a system call. A time that cannot be read is left 0.
 func (l *Log) FileStates(limit int) []FileState {
 	l.retired.mu.Lock()
 	defer l.retired.mu.Unlock()
@@ -55,7 +55,8 @@ func (l *Log) FileStates(limit int) []FileState {
 	return states
 }
 
-// cachedFirstMs returns FileState.FirstMs for f. It reads the file only if the time is not known.
+// cachedFirstMs returns the store time of the first record in f, or 0 if none can be read. It
+// caches only a time that it has found, so after a 0 the next call reads the file again.
 func (l *Log) cachedFirstMs(f *segment.File) int64 {
 	if ms, ok := l.retired.firstMs.Load(f.Base()); ok {
 		return ms.(int64)
@@ -97,7 +98,7 @@ func (l *Log) Retire(base int64, now time.Time) (retired bool, err error) {
 	freed, err := f.Destroy(now, segment.Never)
 	if err != nil {
 		err = fmt.Errorf("delete commit log file %s: %w", f.Path(), err)
-		if !freed {
+		if !freed { // the unlink or its sync failed; any other error is returned after the removal
 			return false, err
 		}
 	}
@@ -132,7 +133,8 @@ func (l *Log) Reap(now time.Time, grace time.Duration) (heldFiles int, err error
 	var errs []error
 	var pendingFiles []*segment.File
 	for _, f := range l.retired.pendingFiles {
-		freed, err := f.Destroy(now, grace)
+		freed, err := f.Destroy(now, grace) // a repeated call enforces the grace period
+		// One failure must not hold up the other files; Join ignores nil.
 		errs = append(errs, err)
 		if freed {
 			continue

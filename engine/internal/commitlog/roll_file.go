@@ -35,6 +35,7 @@ func (l *Log) fileWithRoom(size int64, d *segment.Deadline) (*segment.File, erro
 
 // roll ends the current file with a blank record and switches to the next file. It obtains the next
 // file first, so that on failure the current file is unchanged and can still take smaller records.
+// tail is nil if the log has no file yet.
 func (l *Log) roll(tail *segment.File, d *segment.Deadline) (*segment.File, error) {
 	var base int64
 	if tail != nil {
@@ -47,15 +48,17 @@ func (l *Log) roll(tail *segment.File, d *segment.Deadline) (*segment.File, erro
 		}
 	}
 	next, err := l.prealloc.Take(base, d)
+	if errors.Is(err, segment.ErrPreallocStopped) {
+		return nil, ErrClosing
+	}
 	if err != nil {
-		if errors.Is(err, segment.ErrPreallocStopped) {
-			return nil, ErrClosing
-		}
 		return nil, fmt.Errorf("create the next commit log file: %w", err)
 	}
 	if needsSeal {
 		if err := seal(tail); err != nil {
-			_, destroyErr := next.Destroy(time.Now(), 0)
+			// Delete the unused file, so that the next roll can create it again.
+			const noGrace = 0 // it has no readers
+			_, destroyErr := next.Destroy(time.Now(), noGrace)
 			return nil, errors.Join(err, destroyErr)
 		}
 	}
@@ -76,7 +79,8 @@ func seal(tail *segment.File) (err error) {
 	if err != nil {
 		return err
 	}
-	message.PutBlank(blank, int(tail.Size()-tail.Wrote()))
+	bytesToFileEnd := tail.Size() - tail.Wrote()
+	message.PutBlank(blank, int(bytesToFileEnd))
 	tail.Publish(message.BlankBytes)
 	tail.Seal()
 	return nil

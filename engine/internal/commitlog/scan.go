@@ -31,10 +31,13 @@ type History struct {
 	Skipped Ranges
 }
 
+// knowsDurableOffset reports whether the Durable field holds an offset.
+func (h History) knowsDurableOffset() bool { return h.Durable >= 0 }
+
 // isDurable reports whether a record with the given end offset and store time is known to be
 // durable.
 func (h History) isDurable(end, storeMs int64) bool {
-	if h.Durable >= 0 {
+	if h.knowsDurableOffset() {
 		return end <= h.Durable
 	}
 	return h.Clean || storeMs < h.DurableMs
@@ -111,7 +114,7 @@ func (l *Log) Scan(o ScanOptions) ([]FileScan, error) {
 	var startedFiles atomic.Int64
 	scanFiles := func() {
 		for {
-			i := int(startedFiles.Add(1)) - 1
+			i := int(startedFiles.Add(1)) - 1 // claim the next file
 			if i >= len(files) {
 				return
 			}
@@ -160,14 +163,14 @@ func (s *scanner) run() (scan FileScan, err error) {
 		return FileScan{}, err
 	}
 	defer view.Release()
-	defer mmap.Recover(&err, mmap.GuardFaults())
+	defer mmap.Recover(&err, mmap.GuardFaults()) // an unreadable page becomes an error
 	s.data = view.Bytes()
 	scan.Omitted = s.firstToVerify(s.opt.Offset - scan.Base)
 	pos := scan.Omitted
 	for {
 		run := s.walk(pos)
 		scan.Runs = append(scan.Runs, run)
-		if run.Sealed {
+		if run.Sealed { // the records reach the end of the file
 			break
 		}
 		next, found, err := s.nextValidRecord(run.To - s.file.Base())
@@ -188,7 +191,9 @@ func (s *scanner) run() (scan FileScan, err error) {
 // skipped range, or just after invalid data.
 func (s *scanner) firstToVerify(pos int64) int64 {
 	history := &s.opt.History
-	if pos < leastOmittedBytes || pos > s.file.Size() || history.Skipped.Overlap(s.opt.Offset, s.opt.Offset+1) {
+	// Offset is pos as a log offset.
+	inSkippedRange := history.Skipped.Overlap(s.opt.Offset, s.opt.Offset+1)
+	if pos < leastOmittedBytes || pos > s.file.Size() || inSkippedRange {
 		return 0
 	}
 	if !history.Clean && s.isValidRecord(pos) { // after a crash, pos is a record boundary
@@ -212,7 +217,9 @@ func (s *scanner) firstToVerify(pos int64) int64 {
 func (s *scanner) lastRecordBefore(start, limit int64) (lastPos int64) {
 	for pos := start; pos < limit; pos += int64(s.rec.Size) {
 		s.load(pos)
+		// This sets s.rec; kind shows a failure.
 		kind, _ := message.CheckRecord(&s.rec, s.data[pos:], s.checkOptions(pos))
+		// The end of the file's records.
 		if kind == message.KindBlank {
 			break
 		}
@@ -237,16 +244,17 @@ func (s *scanner) reportProgress(pos int64) {
 	if s.opt.Read != nil {
 		s.opt.Read(pos - s.reportedPos)
 	}
-	if s.opt.DropFrom > 0 {
+	if s.opt.DropFrom > 0 { // otherwise dropping is off
 		from := max(s.file.Base()+s.reportedPos, s.opt.DropFrom)
-		to := min(s.file.Base()+pos, s.opt.History.Durable)
+		to := min(s.file.Base()+pos, s.opt.History.Durable) // dirty pages cannot be dropped
 		s.log.DropBehind(from, to)
 	}
 	s.reportedPos = pos
 }
 
 // walk reads consecutive valid records, starting at byte pos of the file, and returns a summary of
-// them.
+// them. It stops at a blank record, invalid data, a torn record or the end of the file. It also
+// reports progress, and passes each record to ScanOptions.Visit.
 func (s *scanner) walk(pos int64) Run {
 	base := s.file.Base()
 	run := Run{From: base + pos}
@@ -285,8 +293,12 @@ func (s *scanner) walk(pos int64) Run {
 // load brings the record at pos into memory: first the header, which gives the size, and then the
 // whole record. It also reads ahead.
 func (s *scanner) load(pos int64) {
-	s.ahead.Load(s.file, pos, message.BlankBytes, math.MaxInt64)
-	s.ahead.Load(s.file, pos, recordSize(s.data[pos:]), math.MaxInt64)
+	const (
+		headerBytes = message.BlankBytes
+		noScanEnd   = math.MaxInt64 // read ahead as far as the end of the file
+	)
+	s.ahead.Load(s.file, pos, headerBytes, noScanEnd)
+	s.ahead.Load(s.file, pos, recordSize(s.data[pos:]), noScanEnd)
 }
 
 // nextValidRecord returns the file position of the first valid record after the invalid data at
@@ -295,17 +307,19 @@ func (s *scanner) load(pos int64) {
 func (s *scanner) nextValidRecord(invalidPos int64) (pos int64, found bool, err error) {
 	base := s.file.Base()
 	history := &s.opt.History
-	if skippedRange, ok := history.Skipped.At(base + invalidPos); ok && skippedRange.Contains(base+invalidPos) {
+	invalidOffset := base + invalidPos
+	if skippedRange, ok := history.Skipped.At(invalidOffset); ok && skippedRange.Contains(invalidOffset) {
 		if skippedRange.To >= s.file.End() {
 			return 0, false, nil
 		}
-		if s.isValidRecord(skippedRange.To - base) {
-			return skippedRange.To - base, true, nil
+		resumePos := skippedRange.To - base
+		if s.isValidRecord(resumePos) {
+			return resumePos, true, nil
 		}
-		invalidPos = skippedRange.To - base
+		invalidPos = resumePos
 	}
 	limit := int64(len(s.data))
-	if history.Durable >= 0 {
+	if history.knowsDurableOffset() {
 		limit = min(limit, history.Durable-base)
 	}
 	return s.searchData(invalidPos+1, limit)
@@ -315,8 +329,11 @@ func (s *scanner) nextValidRecord(invalidPos int64) (pos int64, found bool, err 
 func (s *scanner) searchData(from, limit int64) (pos int64, found bool, err error) {
 	for from < limit {
 		from, err = s.file.NextData(from)
-		if err != nil || from >= limit {
+		if err != nil {
 			return 0, false, err
+		}
+		if from >= limit { // the rest is a hole
+			break
 		}
 		to := min(from+searchBytes, limit)
 		s.ahead.Load(s.file, from, to-from, limit)
@@ -341,7 +358,8 @@ var magicPrefix = binary.BigEndian.AppendUint32(nil, message.MagicV1)[:3]
 func (s *scanner) search(from, to int64) (pos int64, found bool) {
 	const magicOffset = 4 // within a record
 	lastStart := to - 1
-	end := min(lastStart+magicOffset+int64(len(magicPrefix)), int64(len(s.data)))
+	lastMagicEnd := lastStart + magicOffset + int64(len(magicPrefix))
+	end := min(lastMagicEnd, int64(len(s.data)))
 	for pos = from; pos+magicOffset < end; pos++ {
 		i := bytes.Index(s.data[pos+magicOffset:end], magicPrefix)
 		if i < 0 {

@@ -45,8 +45,10 @@ func isTorn(rec *message.Record, end int64) bool {
 // is the file position at which b starts.
 func hasZeroSector(b []byte, pos int64) bool {
 	for len(b) > 0 {
-		n := min(sectorBytes-pos%sectorBytes, int64(len(b)))
-		if len(bytes.TrimLeft(b[:n], "\x00")) == 0 {
+		bytesToSectorEnd := sectorBytes - pos%sectorBytes
+		n := min(bytesToSectorEnd, int64(len(b)))
+		allZeros := len(bytes.TrimLeft(b[:n], "\x00")) == 0
+		if allZeros {
 			return true
 		}
 		b = b[n:]
