@@ -36,8 +36,8 @@ func (c *Cache) canStartBatch() bool {
 func (c *Cache) queuePages(b *block, pages pageSet) {
 	settledBytes := min(max(b.file.Settled()-b.pos, 0), BlockBytes)
 	pages = b.absent(pages) & pagesCovering(0, settledBytes)
-	alreadyQueued := b.needed != 0
-	if pages != 0 && !alreadyQueued {
+	alreadyQueued := b.needed != noPages
+	if pages != noPages && !alreadyQueued {
 		c.queue = append(c.queue, b)
 	}
 	b.needed |= pages
@@ -51,7 +51,7 @@ func (c *Cache) submit() {
 		next := c.nextBatch()
 		if len(next.requests) > 0 {
 			c.batchesInFlight++
-			c.users++
+			c.users++ // until readBatch calls leave
 			go c.readBatch(next)
 		}
 	}
@@ -71,13 +71,13 @@ func (c *Cache) nextBatch() *batch {
 		if len(next.frames)+pages.len() > blockPages {
 			break
 		}
-		if pages == 0 { // give up on the block; its readers fall back to single reads
-			b.needed = 0
+		if pages == noPages { // give up on the block; its readers fall back to single reads
+			b.needed = noPages
 			b.loaded.Broadcast()
 		} else {
 			c.addRequest(next, b, pages)
 		}
-		if b.needed == 0 {
+		if b.needed == noPages {
 			c.queue = c.queue[1:]
 			c.memory.update(b)
 		}
@@ -92,13 +92,13 @@ func (c *Cache) choosePages(b *block) pageSet {
 	if !c.memory.canReadAhead(pages.len()) {
 		// Memory is short, so read only the queued pages that a reader has asked for.
 		essentialPages := b.needed & b.wanted
-		if essentialPages == 0 {
-			return 0
+		if essentialPages == noPages {
+			return noPages
 		}
-		pages = planRequest(essentialPages, 0)
+		pages = planRequest(essentialPages, noPages)
 	}
 	if c.closed || !c.memory.canTake(pages.len()) {
-		return 0
+		return noPages
 	}
 	return pages
 }
@@ -135,7 +135,8 @@ func (c *Cache) readsOf(batch *batch) []mmap.Read {
 // back to single reads.
 func (c *Cache) readBatch(batch *batch) {
 	err := batch.file.Gather(c.readsOf(batch))
-	if err == nil {
+	succeeded := err == nil
+	if succeeded {
 		c.loadedBytes.Add(int64(len(batch.frames)) * pageBytes)
 	}
 
@@ -145,7 +146,8 @@ func (c *Cache) readBatch(batch *batch) {
 	frames := batch.frames
 	for _, r := range batch.requests {
 		for page := range r.pages.all {
-			filled := err == nil && r.absentPages.has(page)
+			// The other pages were read only to bridge gaps.
+			filled := succeeded && r.absentPages.has(page)
 			c.memory.finishRead(frames[0], r.block, page, filled)
 			frames = frames[1:]
 		}
@@ -161,7 +163,7 @@ func (c *Cache) readBatch(batch *batch) {
 // memory.want for e.
 func (c *Cache) await(buffer []byte, e extent) (_ []byte, ok bool) {
 	for b, pages := range c.memory.blocksOf(e) {
-		for pages&(b.needed|b.loading) != 0 {
+		for pages&(b.needed|b.loading) != noPages {
 			b.loaded.Wait()
 		}
 	}

@@ -137,7 +137,8 @@ func (c *Cache) extentOf(offset, size int64) (extent, bool) {
 		return extent{}, false
 	}
 	pos := offset - f.Base()
-	return extent{f, pos, size}, pos+size <= f.Settled()
+	settled := pos+size <= f.Settled() // later pages may still change
+	return extent{f, pos, size}, settled
 }
 
 // largestExtent returns the size of the largest range that is loaded for one read.
@@ -151,7 +152,7 @@ func (c *Cache) misses(e extent) bool {
 	}
 	for b, pages := range c.memory.blocksOf(e) {
 		unqueuedPages := b.absent(pages) &^ b.needed
-		if unqueuedPages != 0 {
+		if unqueuedPages != noPages {
 			return true
 		}
 	}
@@ -175,6 +176,7 @@ func (c *Cache) charge(e extent, miss bool) (sequential bool) {
 			continue
 		}
 		unqueuedPages := b.absent(allPages) &^ b.needed
+		// This lets the memory keep that many more spare pages.
 		c.memory.speculativePages += unqueuedPages.len()
 		c.queuePages(b, allPages)
 		if previousBlock := c.tally.accounts[b.offset()-BlockBytes]; previousBlock.dense {

@@ -27,16 +27,14 @@ func (c *Cache) Gather(queue any, consumer Consumer, items []Item, maxFromDisk i
 	if len(items) == 0 {
 		return copies, 0
 	}
-	if !c.enter() {
+	if !c.enter() { // the cache is closed
 		return copies, len(items)
 	}
 	defer c.leave()
 	const usualItems = 32 // this many extents need no allocation
 	extents := c.appendExtents(make([]extent, 0, usualItems), items)
-	cachedItems := 0
-	for cachedItems < len(extents) && !c.misses(extents[cachedItems]) {
-		cachedItems++
-	}
+	cachedItems := c.countLeadingHits(extents)
+	// Check only the first miss.
 	if cachedItems < len(extents) && c.inPageCache(extents[cachedItems]) {
 		return copies, len(items)
 	}
@@ -58,6 +56,17 @@ func (c *Cache) Gather(queue any, consumer Consumer, items []Item, maxFromDisk i
 	return c.copyItems(copies, items, extents), n
 }
 
+// countLeadingHits returns the number of extents before the first one that needs a new read. The
+// caller holds mu.
+func (c *Cache) countLeadingHits(extents []extent) int {
+	for i, e := range extents {
+		if c.misses(e) {
+			return i
+		}
+	}
+	return len(extents)
+}
+
 // appendExtents appends the extent of each item, or an empty one if the cache cannot hold the item.
 func (c *Cache) appendExtents(extents []extent, items []Item) []extent {
 	for _, item := range items {
@@ -75,7 +84,7 @@ func (c *Cache) appendExtents(extents []extent, items []Item) []extent {
 // startReads also reads ahead. Otherwise it charges the misses to their blocks. The caller holds
 // mu.
 func (c *Cache) startReads(s *stream, extents []extent, lastOffset int64) (totalBytes int64) {
-	announced := s.windowBytes > 0
+	announced := s.windowBytes > 0 // a new stream has no window yet
 	for _, e := range extents {
 		if !announced && c.misses(e) {
 			c.charge(e, cacheMiss)
@@ -100,7 +109,7 @@ func (c *Cache) copyItems(copies []byte, items []Item, extents []extent) []byte 
 		start := len(copies)
 		var ok bool
 		copies, ok = c.await(copies, e)
-		if ok && e.size > 0 {
+		if ok && e.size > 0 { // an empty extent stands for an item that the cache cannot hold
 			items[i].Bytes = copies[start:]
 		}
 		c.memory.release(e)
@@ -114,7 +123,7 @@ func (c *Cache) copyItems(copies []byte, items []Item, extents []extent) []byte 
 func (c *Cache) inPageCache(e extent) bool {
 	c.mu.Unlock()
 	defer c.mu.Lock()
-	resident, _ := e.file.Resident(e.pos, 1)
+	resident, _ := e.file.Resident(e.pos, 1) // a failed check counts as not resident
 	return resident
 }
 
@@ -123,7 +132,7 @@ func (c *Cache) inPageCache(e extent) bool {
 // which is released during the call to the consumer.
 func (c *Cache) announce(s *stream, consumer Consumer, lastOffset, readBytes int64) {
 	announceBytes := c.streams.resizeWindow(s, readBytes)
-	if announceBytes == 0 {
+	if announceBytes == 0 { // it is not yet time to announce more
 		return
 	}
 	if len(s.records) == 0 {
@@ -131,9 +140,9 @@ func (c *Cache) announce(s *stream, consumer Consumer, lastOffset, readBytes int
 	}
 	records := c.upcoming(s, consumer, announceBytes)
 	if len(records) == 0 { // probably the end of the old records, so do not ask again soon
-		s.pauseRecords = len(s.records) / 2
+		s.pauseRecords = len(s.records) / 2 // wait until half of the announced records are read
 	}
-	if n := len(s.records); n > 0 {
+	if n := len(s.records); n > 0 { // new records must follow those already announced
 		lastOffset = s.records[n-1].offset()
 	}
 	for _, record := range records {

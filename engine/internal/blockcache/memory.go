@@ -105,10 +105,10 @@ func (m *memory) blocksOf(e extent) iter.Seq2[*block, pageSet] {
 func (m *memory) update(b *block) {
 	switch {
 	case b.replaceable: // already listed
-	case b.spare() != 0:
+	case b.spare() != noPages:
 		b.replaceable = true
 		m.replaceable = append(m.replaceable, b)
-	case b.wanted|b.needed|b.loading == 0:
+	case b.wanted|b.needed|b.loading == noPages:
 		delete(m.blocks, b.offset())
 	}
 }
@@ -117,12 +117,12 @@ func (m *memory) update(b *block) {
 // called. It does not load the pages.
 func (m *memory) want(e extent) {
 	for b, pages := range m.blocksOf(e) {
-		if b.wanted == 0 {
+		if b.wanted == noPages {
 			m.wantedBlocks++
 		}
 		newlyWanted := pages &^ b.wanted
 		m.wantedPages += newlyWanted.len()
-		m.reservedFrames += (newlyWanted & b.present).len()
+		m.reservedFrames += (newlyWanted & b.present).len() // these frames are no longer spare
 		b.wanted |= pages
 		for page := range pages.all {
 			b.wantCounts[page]++
@@ -142,11 +142,11 @@ func (m *memory) release(e extent) {
 			}
 		}
 		b.wanted &^= unwantedPages
-		if b.wanted == 0 {
+		if b.wanted == noPages {
 			m.wantedBlocks--
 		}
 		m.wantedPages -= unwantedPages.len()
-		m.reservedFrames -= (unwantedPages & b.present).len()
+		m.reservedFrames -= (unwantedPages & b.present).len() // these frames become spare
 	}
 }
 
@@ -155,7 +155,7 @@ func (m *memory) release(e extent) {
 func (m *memory) appendTo(buffer []byte, e extent) (_ []byte, ok bool) {
 	originalLen := len(buffer)
 	for b, pages := range m.blocksOf(e) {
-		if missingPages := pages &^ b.present; missingPages != 0 {
+		if missingPages := pages &^ b.present; missingPages != noPages {
 			return buffer[:originalLen], false
 		}
 		for page := range pages.all {
@@ -192,11 +192,13 @@ func (m *memory) canTake(n int) bool {
 func (m *memory) takeFrame() int32 {
 	for len(m.freeFrames) == 0 {
 		spareFrames := m.touchedFrames - m.reservedFrames
-		if m.touchedFrames < m.capacity && spareFrames < leastSpare+m.speculativePages {
+		fewSpare := spareFrames < leastSpare+m.speculativePages
+		hasNewFrame := m.touchedFrames < m.capacity
+		if hasNewFrame && fewSpare {
 			m.freeFrames = append(m.freeFrames, int32(m.touchedFrames))
 			m.touchedFrames++
 		} else {
-			m.freeOldestSpare()
+			m.freeOldestSpare() // may free nothing, if the block's pages are wanted again
 		}
 	}
 	frame := m.freeFrames[len(m.freeFrames)-1]
@@ -212,7 +214,7 @@ func (m *memory) freeOldestSpare() {
 	for page := range b.spare().all {
 		m.freeFrames = append(m.freeFrames, b.frames[page])
 	}
-	b.present &= b.wanted
+	b.present &^= b.spare()
 	b.replaceable = false
 	m.update(b)
 }

@@ -19,7 +19,10 @@ const (
 // A pageSet has one bit for each page of a block.
 type pageSet uint64
 
-const allPages pageSet = 1<<blockPages - 1
+const (
+	noPages  pageSet = 0
+	allPages pageSet = 1<<blockPages - 1
+)
 
 // pageRange returns the pages [from, to).
 func pageRange(from, to int) pageSet {
@@ -46,7 +49,7 @@ func (s pageSet) end() int { return bits.Len64(uint64(s)) }
 
 // all iterates over the page numbers in ascending order.
 func (s pageSet) all(yield func(int) bool) {
-	for s != 0 {
+	for s != noPages {
 		if !yield(s.first()) {
 			return
 		}
@@ -63,17 +66,18 @@ func planRequest(needed, wanted pageSet) pageSet {
 	from, to := needed.first(), needed.first()+1
 	laterPages := wanted &^ pageRange(0, to)
 	for page := range laterPages.all {
-		if page-to > maxGapPages {
+		if gapPages := page - to; gapPages > maxGapPages {
 			break
 		}
 		to = page + 1
 	}
 	for {
 		earlierPages := wanted & pageRange(0, from)
-		if earlierPages == 0 || from-earlierPages.end() > maxGapPages {
+		gapPages := from - earlierPages.end()
+		if earlierPages == noPages || gapPages > maxGapPages {
 			break
 		}
-		from = earlierPages.end() - 1
+		from = earlierPages.end() - 1 // the nearest earlier page
 	}
 	return pageRange(from, to)
 }
@@ -112,19 +116,22 @@ type account struct {
 // memory. The selected blocks therefore fit in the cache, and random reads of a large log select
 // none.
 func (t *tally) charge(blockOffset int64, pages pageSet, miss bool, roomBytes int64) bool {
-	full := t.missCost > roomBytes || int64(len(t.accounts)) > roomBytes/pageBytes
+	// Hits add accounts but no missCost.
+	tooManyAccounts := int64(len(t.accounts)) > roomBytes/pageBytes
+	full := t.missCost > roomBytes || tooManyAccounts
 	if t.accounts == nil || full {
 		*t = tally{accounts: make(map[int64]account)}
 	}
-	cost := requestBytes + int64(pages.len())*pageBytes
+	cost := requestBytes + int64(pages.len())*pageBytes // a fixed cost per request, plus the bytes
 	if miss {
 		t.missCost += cost
 	}
 	blockAccount := t.accounts[blockOffset]
 	blockAccount.cost += cost
-	worthLoading := blockAccount.cost > requestBytes+BlockBytes
+	const wholeBlockCost = requestBytes + BlockBytes
+	worthLoading := blockAccount.cost > wholeBlockCost
 	if worthLoading {
-		blockAccount = account{dense: true}
+		blockAccount = account{dense: true} // the cost starts again from 0
 	}
 	t.accounts[blockOffset] = blockAccount
 	return worthLoading

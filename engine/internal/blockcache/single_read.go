@@ -21,19 +21,20 @@ func (c *Cache) Cached(offset int64, sizeOf SizeFunc) []byte {
 	if !ok {
 		return nil
 	}
-	if !c.enter() {
+	if !c.enter() { // the cache is closed
 		return nil
 	}
 	defer c.leave()
 	if c.misses(headExtent) {
 		return nil
 	}
+	// The size is 0 for an unreadable or invalid head, which extentOf rejects.
 	size := sizeOf(c.fetch(headExtent))
 	recordExtent, ok := c.extentOf(offset, size)
 	if !ok {
 		return nil
 	}
-	c.chargeSingle(recordExtent, cacheHit)
+	c.chargeSingle(recordExtent, cacheHit) // hits count too, so that a scan keeps reading ahead
 	return c.fetch(recordExtent)
 }
 
@@ -75,7 +76,9 @@ var scratch = sync.Pool{New: func() any { return new(mmap.Aligned(mostSingleByte
 // segment.File.ReadDirect.
 func (c *Cache) Copy(f *segment.File, pos, sizeHint, readableBytes int64, sizeOf SizeFunc) ([]byte, error) {
 	if c.enter() {
-		c.chargeSingle(extent{f, pos, 1}, cacheMiss)
+		// Count the miss, so that a block with many is loaded. The record's size is not known yet.
+		firstByte := extent{file: f, pos: pos, size: 1}
+		c.chargeSingle(firstByte, cacheMiss)
 		c.leave()
 	}
 	c.singleSlots <- struct{}{} // limits the number of concurrent reads
@@ -83,22 +86,38 @@ func (c *Cache) Copy(f *segment.File, pos, sizeHint, readableBytes int64, sizeOf
 	scratchBuffer := scratch.Get().(*[]byte)
 	defer scratch.Put(scratchBuffer)
 
-	data, err := c.readSingle(f, pos, readableBytes, (*scratchBuffer)[:firstReadBytes(f, pos, sizeHint)])
+	firstBuffer := (*scratchBuffer)[:firstReadBytes(f, pos, sizeHint)]
+	return c.readRecord(f, pos, readableBytes, sizeOf, firstBuffer)
+}
+
+// readRecord reads the record at pos into firstBuffer, and again into a larger buffer if it is
+// longer. If the bytes read are not a whole record, it returns them all. The result never refers to
+// firstBuffer.
+//
+// A read error matters only if the record is incomplete: a read that fails because the file was
+// truncated may still hold the whole record.
+func (c *Cache) readRecord(
+	f *segment.File, pos, readableBytes int64, sizeOf SizeFunc, firstBuffer []byte,
+) ([]byte, error) {
+	data, err := c.readSingle(f, pos, readableBytes, firstBuffer)
 	size := sizeOf(data)
-	longerThanRead := int64(len(data)) < size && size <= readableBytes
-	if err == nil && longerThanRead {
-		buffer := mmap.Aligned(int(roundUpToPage(pos%pageBytes + size)))
+	isRecord := size > 0
+	if isRecord && size <= int64(len(data)) {
+		return append([]byte(nil), data[:size]...), nil
+	}
+	if err != nil {
+		return nil, err
+	}
+	if isRecord && size <= readableBytes { // the record is longer than the first read
+		posInPage := pos % pageBytes
+		buffer := mmap.Aligned(int(roundUpToPage(posInPage + size)))
 		data, err = c.readSingle(f, pos, readableBytes, buffer)
-		if int64(len(data)) >= size {
+		if size <= int64(len(data)) {
 			return data[:size:size], nil
 		}
-	}
-	// A read that fails because the file was truncated may still hold the whole record.
-	complete := 0 < size && size <= int64(len(data))
-	if complete {
-		data = data[:size]
-	} else if err != nil {
-		return nil, err
+		if err != nil {
+			return nil, err
+		}
 	}
 	return append([]byte(nil), data...), nil
 }
@@ -116,6 +135,7 @@ func firstReadBytes(f *segment.File, pos, sizeHint int64) int64 {
 
 // readSingle fills an aligned buffer with one direct read, starting at the page that contains pos.
 // It returns the part of the buffer that starts at pos, limited to readableBytes.
+// After an error, it also returns the bytes that were read.
 func (c *Cache) readSingle(f *segment.File, pos, readableBytes int64, buffer []byte) ([]byte, error) {
 	posInPage := pos % pageBytes
 	n, err := f.ReadDirect(buffer, pos-posInPage)

@@ -72,6 +72,7 @@ func (set *streams) take(queue any, offset int64) *stream {
 	return closest
 }
 
+// remove takes an open stream out of the set, without releasing its records.
 func (set *streams) remove(s *stream) {
 	set.byUse.Remove(s.lruElement)
 	set.byQueue[s.queue] = slices.DeleteFunc(set.byQueue[s.queue], func(other *stream) bool { return other == s })
@@ -127,10 +128,12 @@ func (set *streams) closeIfIdle(now time.Time) {
 // close removes an open stream and releases all its records.
 func (set *streams) close(s *stream) {
 	set.remove(s)
-	set.advance(s, s.records[len(s.records)-1].offset())
+	lastRecord := s.records[len(s.records)-1]
+	set.advance(s, lastRecord.offset())
 }
 
-// advance removes the records of s up to and including the one at a log offset.
+// advance removes the records of s up to and including the one at a log offset, and releases
+// their pages.
 func (set *streams) advance(s *stream, offset int64) {
 	for len(s.records) > 0 && s.records[0].offset() <= offset {
 		e := s.records[0]
@@ -162,14 +165,16 @@ func (set *streams) resizeWindow(s *stream, readBytes int64) int64 {
 	memoryBytes := int64(set.memory.capacity) * pageBytes
 	grownWindow := max(2*s.windowBytes, firstWindow*readBytes)
 	s.windowBytes = min(grownWindow, memoryBytes)
-	usage := set.usage()
+	usage := set.usage() // 1 means that the streams together are at the limit
 	if set.bytes > 0 {
 		bytesPerStream := float64(set.bytes) / float64(set.byUse.Len()+1) // take has removed s
+		// Never 0, which would mark a new stream.
 		fairShareBytes := int64(bytesPerStream/usage) + 1
 		s.windowBytes = min(s.windowBytes, fairShareBytes)
 	}
 	missingBytes := s.windowBytes - s.bytes
-	if s.pauseRecords > 0 || missingBytes < s.windowBytes/4 || usage > mostUsage {
+	nearlyFull := missingBytes < s.windowBytes/4
+	if s.pauseRecords > 0 || usage > mostUsage || nearlyFull {
 		return 0
 	}
 	return missingBytes
