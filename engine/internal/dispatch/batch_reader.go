@@ -2,6 +2,7 @@ package dispatch
 
 import (
 	"errors"
+	"math"
 
 	"commitlab/engine/internal/commitlog"
 	"commitlab/engine/internal/consumequeue"
@@ -36,8 +37,11 @@ type batch struct {
 
 func newBatch(records int) *batch { return &batch{storage: make([]job, records)} }
 
+// readNothing reports whether the read did not advance: it failed, or the batch is incomplete.
+func (b *batch) readNothing() bool { return b.next == b.from }
+
 // incomplete reports whether nothing was read because the first record extends past the limit.
-func (b *batch) incomplete() bool { return b.err == nil && b.next == b.from }
+func (b *batch) incomplete() bool { return b.err == nil && b.readNothing() }
 
 // A batchReader reads batches from the commit log. It decodes the records and computes their queue
 // entries and key hashes, so the dispatcher only has to write them. It modifies no files and is
@@ -68,6 +72,9 @@ type batchReader struct {
 	readAhead  *segment.ReadAhead                      // nil if the reader does not scan the log
 }
 
+// skipQueues is the queuesFrom of a batchReader that needs neither queues nor queue entries.
+const skipQueues = math.MaxInt64
+
 // maxCachedQueues limits the size of batchReader.queueCache. Once the cache holds
 // this many queues, the reader bypasses it and uses the queue table directly. With so many queues,
 // few lookups would hit a recently used entry, and the cache would only duplicate the table.
@@ -94,8 +101,8 @@ func (r *batchReader) read(b *batch, from, limit int64) {
 }
 
 // fill decodes the records in [b.from, limit) into b.jobs and advances b.next past them. If the
-// range starts with skipped corrupt data or end-of-file padding, it only advances b.next. The
-// caller must release b.view.
+// range starts with skipped corrupt data or end-of-file padding, it only advances b.next. If the
+// first record extends past limit, it reads nothing. The caller must release b.view.
 func (r *batchReader) fill(b *batch, limit int64) (err error) {
 	if skipped, ok := r.log.Skipped().At(b.from); ok {
 		if skipped.Contains(b.from) {
@@ -133,7 +140,14 @@ func (r *batchReader) fill(b *batch, limit int64) (err error) {
 		}
 		return nil
 	}
-	b.jobs, err = r.decode(view.Bytes(), b.from, loadedTo, b.storage)
+	return r.decodeBatch(b, loadedTo)
+}
+
+// decodeBatch decodes the records of b.view that start before the log offset loadedTo, and advances
+// b.next past them. Only an invalid first record is an error. A later one just ends the batch, and
+// the next read reports it.
+func (r *batchReader) decodeBatch(b *batch, loadedTo int64) (err error) {
+	b.jobs, err = r.decode(b.view.Bytes(), b.from, loadedTo, b.storage)
 	if len(b.jobs) == 0 {
 		if err == nil {
 			err = errNoRecord
@@ -172,7 +186,7 @@ func (r *batchReader) decode(data []byte, offset, end int64, jobs []job) ([]job,
 			return jobs[:n], &message.CheckError{Defect: message.DefectPosition, Got: got, Want: offset}
 		}
 		size := job.record.Size
-		prefetchRecord(data, fetchAhead*size, size)
+		prefetchRecord(data, fetchAhead*size, size) // assumes that the next records have this size
 		r.prepare(job)
 		data = data[size:]
 		offset += int64(size)
@@ -210,6 +224,7 @@ func (r *batchReader) prepare(job *job) {
 			Size:           int32(rec.Size),
 			TagsCode:       rec.TagsCodeOf(properties.Tags, r.delays),
 		}
+		// The tags code of a delayed message is its delivery time, which may be overridden.
 		if len(r.deliveryTimes) > 0 && rec.IsTagsCode(r.deliveryTimes[rec.PhysicalOffset]) {
 			job.entry.TagsCode = r.deliveryTimes[rec.PhysicalOffset]
 		}
@@ -227,8 +242,8 @@ func (r *batchReader) prepare(job *job) {
 	if r.indexTags {
 		keys.Tags = properties.Tags
 	}
-	keys.Unprepare()
-	if rec.PhysicalOffset >= r.indexFrom {
+	keys.Unprepare()                       // jobs are reused, so it may hold the hashes of another record
+	if rec.PhysicalOffset >= r.indexFrom { // earlier records are already indexed
 		r.index.Prepare(keys)
 	}
 }

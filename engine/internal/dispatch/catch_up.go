@@ -41,7 +41,7 @@ func (d *Dispatcher) catchUp(now time.Time) (records int) {
 	if p.replayedTo >= d.nextOffset.Load() {
 		p.unfilled = p.work(p.unfilled, d.fill)
 	}
-	if len(p.active) > 0 && len(p.unfilled) > 0 {
+	if unfinished := len(p.active) > 0 && len(p.unfilled) > 0; unfinished {
 		return max(records, 1)
 	}
 	qt.endPass(now.Add(time.Since(began))) // a slow step must not use up the pause
@@ -76,14 +76,15 @@ func (d *Dispatcher) replayLog(p *pass) (records int) {
 		if d.log.IsOld(d.batch.next) {
 			d.log.DropBehind(p.replayedTo, min(d.batch.next, d.log.Flushed()))
 		}
-		records += max(len(d.batch.jobs), 1)
+		records += max(len(d.batch.jobs), 1) // padding or a skipped range counts as one record
 		p.replayedTo = d.batch.next
 	}
 	return records
 }
 
 // skipCorruption returns the log offset, at most limit, of the next valid record after corrupt
-// bytes. If the index is being rebuilt, it also lists the corrupt bytes under LostKey.
+// bytes. If the index is being rebuilt, it also lists the corrupt bytes under LostKey. If the log
+// cannot be searched, it returns the offset of the corrupt bytes and the error.
 //
 // Without skipping, one corrupt record would keep a queue in quarantine, and stop retention. The
 // queue entries of skipped records become placeholders, which readers report as corruption.
@@ -92,9 +93,10 @@ func (d *Dispatcher) skipCorruption(corrupt *commitlog.CorruptionError, limit in
 		return corrupt.Offset, err
 	}
 	indexMember := d.quarantine.pass.active[indexKey]
-	if indexMember != nil && indexMember.missingFrom < next && corrupt.Offset > d.index.EndPhysical() {
-		storeMs := d.index.EndMs()
-		if storeMs == 0 { // the index is empty
+	indexNeedsRange := indexMember != nil && indexMember.missingFrom < next && corrupt.Offset > d.index.EndPhysical()
+	if indexNeedsRange {
+		storeMs := d.index.EndMs() // a substitute, because the real store time is unreadable
+		if storeMs == 0 {          // the index is empty
 			storeMs = d.storeMs.Load()
 		}
 		if err := d.index.Put(message.KeyHash("", LostKey), corrupt.Offset, storeMs); err != nil {
@@ -147,6 +149,7 @@ func (d *Dispatcher) examineIndex(m *member) {
 // log offset from which the queue's records must be replayed. A failure also counts as done.
 func (d *Dispatcher) examineQueue(m *member) (done bool) {
 	qt := d.quarantine
+	// These defaults apply to a queue that does not exist yet, and so has nothing to inspect.
 	intactTo := m.missingFrom
 	lostEntries := false
 	if queue := d.queues.Get(m.key.Topic, m.key.ID); queue != nil {
@@ -190,7 +193,7 @@ func (d *Dispatcher) replay(b *batch) (err error) {
 	for i := range b.jobs {
 		d.replayRecord(&b.jobs[i])
 	}
-	if b.next == b.from { // nothing was read
+	if b.readNothing() {
 		if b.err != nil {
 			return b.err
 		}
@@ -200,7 +203,8 @@ func (d *Dispatcher) replay(b *batch) (err error) {
 	return nil
 }
 
-// replayRecord writes a record to each member of the pass that is missing it.
+// replayRecord writes a record to the index, its queue and its light queues, but only to those that
+// are in the current pass and are missing it. A failed write takes that member out of the pass.
 func (d *Dispatcher) replayRecord(job *job) {
 	rec := &job.record
 	p := d.quarantine.pass
@@ -251,7 +255,7 @@ func (d *Dispatcher) fill(m *member) (done bool) {
 		done = true
 	}
 	if err != nil {
-		d.quarantine.fail(m, d.log.Min(), err)
+		d.quarantine.fail(m, d.log.Min(), err) // the next pass replays the whole log
 		return true
 	}
 	return done
@@ -266,7 +270,7 @@ func (d *Dispatcher) fillHole(m *member, queue *consumequeue.Queue, hole consume
 			"commit log offset %d; the next attempt searches the whole log", hole.From, m.missingFrom)
 	}
 	filled, err := queue.Fill(hole)
-	if filled > 0 {
+	if filled > 0 { // even a failed Fill may have written some
 		m.filled = true
 		d.logger.Warn("messages are missing from both the consume queue and the commit log",
 			"topic", m.key.Topic, "queue", m.key.ID, "from", hole.From, "to", hole.To, "messages", filled)
@@ -276,14 +280,29 @@ func (d *Dispatcher) fillHole(m *member, queue *consumequeue.Queue, hole consume
 
 // finishFilling fills the expired entries of a queue, and moves its start past new placeholders.
 func (d *Dispatcher) finishFilling(m *member, queue *consumequeue.Queue) error {
-	err := queue.FillExpired()
-	if err == nil && m.filled {
-		_, err = queue.CorrectMin(d.log.Min())
+	if err := queue.FillExpired(); err != nil {
+		return err
 	}
+	if !m.filled {
+		return nil
+	}
+	_, err := queue.CorrectMin(d.log.Min())
 	return err
 }
 
-// repairHoles finds the consume queues that have lost entries and repairs them before it returns.
+// checkNoHoles returns an error if a queue has lost entries or cannot be read.
+func checkNoHoles(q *consumequeue.Queue) error {
+	holes, err := q.Holes(consumequeue.Hole{To: q.Max()})
+	if err != nil {
+		return err
+	}
+	if len(holes) > 0 {
+		return errors.New("the consume queue has lost entries")
+	}
+	return nil
+}
+
+// repairHoles quarantines the consume queues that have lost entries, and runs a whole repair pass.
 // Unless checkAllQueues is set, it checks only the queues whose first entry is unreadable.
 func (d *Dispatcher) repairHoles(checkAllQueues bool) {
 	d.mu.Lock()
@@ -294,11 +313,7 @@ func (d *Dispatcher) repairHoles(checkAllQueues bool) {
 		if looksIntact && !checkAllQueues {
 			continue
 		}
-		holes, err := q.Holes(consumequeue.Hole{To: q.Max()})
-		if err == nil && len(holes) > 0 {
-			err = errors.New("the consume queue has lost entries")
-		}
-		if err != nil {
+		if err := checkNoHoles(q.Queue); err != nil {
 			d.quarantine.add(commitlog.QueueKey{Topic: q.Topic, ID: q.ID}, d.log.Min(), err)
 		}
 	}

@@ -32,11 +32,12 @@ type clockJumps struct {
 // the list.
 func loadClockJumps(dir storedir.Layout, logger *slog.Logger) (c *clockJumps, complete bool) {
 	offsets, err := dir.LoadClockJumps()
-	if err != nil {
+	complete = err == nil
+	if !complete {
 		logger.Warn("cannot read the saved list of clock jumps (places where store times decrease); rebuilding it from the commit log",
 			"err", err)
 	}
-	return &clockJumps{dir: dir, logger: logger, offsets: offsets, unsaved: err != nil}, err == nil
+	return &clockJumps{dir: dir, logger: logger, offsets: offsets, unsaved: !complete}, complete
 }
 
 // list returns the log offsets at which the store time decreases, in ascending order. The caller
@@ -88,7 +89,7 @@ func (c *clockJumps) save(logMin int64) error {
 	err := c.dir.SaveClockJumps(offsets)
 	if err != nil {
 		c.mu.Lock()
-		c.unsaved = true
+		c.unsaved = true // so that the next call retries
 		c.mu.Unlock()
 	}
 	return err

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
-	"math"
 
 	"commitlab/engine/internal/commitlog"
 	"commitlab/engine/internal/consumequeue"
@@ -28,18 +27,21 @@ func (d *Dispatcher) recoveryErr() error {
 		return nil
 	}
 	// With replication, only the records that were already in a queue count as readable.
-	replicated := d.confirmed.Load() != math.MaxInt64
+	replicated := d.confirmed.Load() != notReplicated
 	if dispatchedTo < d.queuedAtOpen || !replicated {
 		return errRecovering
 	}
 	return nil
 }
 
+// indexIncomplete is the version of an index that may be missing keys.
+const indexIncomplete = 0
+
 // IndexVersion returns 0 while the index may be missing keys of readable messages. Otherwise it
 // returns a number that changes with each repair of the index.
 func (d *Dispatcher) IndexVersion() int64 {
 	if d.recoveryErr() != nil || d.Failure() != nil {
-		return 0
+		return indexIncomplete
 	}
 	return d.quarantine.indexVersion.Load()
 }
@@ -47,12 +49,13 @@ func (d *Dispatcher) IndexVersion() int64 {
 // CheckIndex returns an error wrapping ErrBehind unless the index has been complete ever since
 // IndexVersion returned the given version.
 func (d *Dispatcher) CheckIndex(version int64) error {
-	if version != 0 && version == d.quarantine.indexVersion.Load() {
+	if version != indexIncomplete && version == d.quarantine.indexVersion.Load() {
 		return nil
 	}
 	if err := d.Failure(); err != nil {
 		return err
 	}
+	// If the index is neither quarantined nor recovering now, it has been repaired in the meantime.
 	reason := cmp.Or(d.IndexErr(), d.recoveryErr(), errRepaired)
 	return fmt.Errorf("%w: the index may be missing keys: %v", ErrBehind, reason)
 }
@@ -63,11 +66,11 @@ func (d *Dispatcher) CheckIndex(version int64) error {
 // that of Failure instead.
 func (d *Dispatcher) CheckQueue(topic string, id int32, offset int64) error {
 	failure := d.Failure()
-	reason := cmp.Or(failure, d.recoveryErr())
+	reason := cmp.Or(failure, d.recoveryErr()) // the first fault that affects all queues, if any
 	if reason == nil && !d.quarantine.hasQueues() {
 		return nil
 	}
-	var queueEnd int64
+	var queueEnd int64 // 0 if the queue does not exist
 	if q := d.queues.Get(topic, id); q != nil {
 		queueEnd = q.Max()
 	}
@@ -82,6 +85,7 @@ func (d *Dispatcher) CheckQueue(topic string, id int32, offset int64) error {
 	if reason == nil {
 		return nil
 	}
+	// Messages that were deleted with their topic are not missing.
 	if d.log.NextQueueOffset(topic, id) <= max(queueEnd, d.waiters.DeletedBefore(topic, id)) {
 		return nil // the log has no further message for this queue
 	}

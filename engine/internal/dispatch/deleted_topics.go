@@ -39,7 +39,7 @@ func (d *Dispatcher) DeleteTopic(topic string) error {
 
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	d.fence = nil
+	d.fence = nil // whether or not the deletion was saved
 	if err != nil {
 		return err
 	}
@@ -74,8 +74,8 @@ func (d *Dispatcher) RemoveQueues(topic string) error {
 	err := d.queues.Remove(topic, time.Now())
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	d.deletions.Add(1)
-	d.quarantine.hurry()
+	d.deletions.Add(1)   // failed removals count too
+	d.quarantine.hurry() // new records of the topic may be waiting for the removal
 	return err
 }
 

@@ -25,6 +25,7 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
+	"math"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -38,6 +39,9 @@ import (
 	"commitlab/engine/message"
 	"commitlab/engine/mmap"
 )
+
+// notReplicated is the confirmed offset of a log without replication. It holds no record back.
+const notReplicated = math.MaxInt64
 
 // stepBytes limits how many bytes of the commit log one Step dispatches.
 const stepBytes = 1 << 20
@@ -213,7 +217,8 @@ func (d *Dispatcher) Step(now time.Time) (records int, err error) {
 	return records, err
 }
 
-// dispatchRange dispatches up to stepBytes of the log range [from, limit). The caller holds mu.
+// dispatchRange dispatches up to stepBytes of the log range [from, limit), and returns the number
+// of records. Each batch sets or clears the result of Failure. The caller holds mu.
 func (d *Dispatcher) dispatchRange(from, limit int64) (records int, err error) {
 	d.endRecoveryIfDone()
 	// New messages must not be dispatched in recovery mode, which replaces conflicting entries.
@@ -224,7 +229,7 @@ func (d *Dispatcher) dispatchRange(from, limit int64) (records int, err error) {
 	for at := from; at < stepEnd; at = d.nextOffset.Load() {
 		d.read(d.batch, at, limit)
 		if d.batch.incomplete() {
-			d.updateFailure(nil)
+			d.updateFailure(nil) // not a failure: the next record only extends past limit
 			break
 		}
 		batchRecords, err := d.dispatchBatch(d.batch)
@@ -357,7 +362,8 @@ func (d *Dispatcher) Finish() error {
 	for _, topic := range d.queues.Detached() { // their new records are waiting
 		_ = d.RemoveQueues(topic) // the next Open removes what is left
 	}
-	_, _ = d.queues.Sync(consumequeue.Everything, d.QuarantineAfterSync) // detects truncated files
+	// This sync only serves to quarantine queues with truncated files, so its result is ignored.
+	_, _ = d.queues.Sync(consumequeue.Everything, d.QuarantineAfterSync)
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	d.quarantine.hurry()

@@ -16,7 +16,7 @@ func (d *Dispatcher) dispatch(job *job) error {
 	rec := &job.record
 	// Update the index first, so that a message that is visible in its queue can also be found by
 	// key.
-	if d.index != nil && !d.quarantine.has(nil, indexKey.ID) {
+	if d.index != nil && !d.quarantine.hasIndex() {
 		if err := d.index.Add(&job.keys); err != nil {
 			d.quarantine.add(indexKey, rec.PhysicalOffset, err)
 		}
@@ -67,7 +67,8 @@ func (d *Dispatcher) enqueueAndAnnounce(job *job) error {
 func (d *Dispatcher) repairing() bool { return d.recovering || d.replaying }
 
 // dispatchLight adds a record to each light message queue (RocketMQ's LMQ) that its properties
-// list.
+// list. It skips a quarantined queue, and quarantines one that fails. It returns an error only if
+// the disk is full during recovery.
 func (d *Dispatcher) dispatchLight(job *job) error {
 	for position := range job.record.LightPositions() {
 		if d.quarantine.has(position.Topic, position.QueueID) {
@@ -84,10 +85,12 @@ func (d *Dispatcher) dispatchLight(job *job) error {
 	return nil
 }
 
-// enqueueLight adds a record to one light message queue (RocketMQ's LMQ).
+// enqueueLight adds a record to one light message queue (RocketMQ's LMQ), through a copy of the job
+// that is addressed to that queue. It does nothing if the queue was deleted after the record was
+// written, or does not need the entry.
 func (d *Dispatcher) enqueueLight(job *job, position message.QueuePosition) (err error) {
 	lightJob := *job
-	lightJob.extended = false
+	lightJob.extended = false // light queues have no extension files
 	lightJob.record.Topic = position.Topic
 	lightJob.record.QueueID = position.QueueID
 	if d.isDeleted(&lightJob.record) {
@@ -177,28 +180,32 @@ func (d *Dispatcher) resolveRejection(job *job, rejection error) error {
 	var conflict *consumequeue.ConflictError
 	var gap *consumequeue.GapError
 	switch {
-	// The topic has been deleted, so the retry must look up or create the new queue.
 	case errors.Is(rejection, consumequeue.ErrClosed) && !d.recovering:
+		// The topic has been deleted, so the retry must look up or create the new queue.
 		d.queueCache.DropTopic(string(rec.Topic))
 		job.queue = nil
 		return nil
-		// The queue has a different entry at this offset.
 	case errors.As(rejection, &conflict) && d.repairing():
-		if job.accepts(conflict.Have) {
-			job.entry = conflict.Have
-			return nil
-		}
-		// If only the tags code is wrong, keep the later entries. They may hold delivery times that
-		// cannot be recovered from the log.
-		if d.replaying || conflict.Have.SameRecord(job.entry) {
-			return job.queue.Replace(rec.QueueOffset, job.entry)
-		}
-		return job.queue.TruncateAt(rec.QueueOffset)
-		// The queue ends before this offset.
-	case errors.As(rejection, &gap) && d.repairing():
+		return d.resolveConflict(job, conflict.Have)
+	case errors.As(rejection, &gap) && d.repairing(): // the queue ends before this offset
 		return d.skipTo(job.queue, rec.QueueOffset)
 	}
 	return rejection
+}
+
+// resolveConflict prepares the retry of a job whose queue has a different entry at the record's
+// queue offset. It adopts that entry, replaces it, or truncates the queue there.
+func (d *Dispatcher) resolveConflict(job *job, existing consumequeue.Entry) error {
+	if job.accepts(existing) {
+		job.entry = existing
+		return nil
+	}
+	onlyTagsCodeDiffers := existing.SameRecord(job.entry)
+	if d.replaying || onlyTagsCodeDiffers {
+		// Keep the later entries. They may hold delivery times that the log cannot supply.
+		return job.queue.Replace(job.record.QueueOffset, job.entry)
+	}
+	return job.queue.TruncateAt(job.record.QueueOffset)
 }
 
 // skipTo advances a queue toward an offset, past messages that have expired or were truncated from
@@ -217,6 +224,7 @@ func (d *Dispatcher) skipTo(queue *consumequeue.Queue, offset int64) error {
 // changed since it was written.
 func (j *job) accepts(e consumequeue.Entry) bool {
 	tagsCode := e.TagsCode
+	// The field may instead be the address of an extension entry, which then holds the tags code.
 	if ext, ok := j.queue.Extended(tagsCode); ok && ext.StoreTimestamp == j.record.StoreTimestamp {
 		tagsCode = ext.TagsCode
 	}

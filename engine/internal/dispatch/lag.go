@@ -38,7 +38,7 @@ func (d *Dispatcher) firstRecordAgeMs(at, end int64, now time.Time) int64 {
 		if len(b.jobs) > 0 {
 			return max(now.UnixMilli()-b.jobs[0].record.StoreTimestamp, 1)
 		}
-		if b.next == at {
+		if b.readNothing() {
 			break
 		}
 		at = b.next // past padding or a skipped range

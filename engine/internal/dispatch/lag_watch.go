@@ -26,14 +26,15 @@ func NewLagWatch(d *Dispatcher, logger *slog.Logger) *LagWatch {
 func (w *LagWatch) Name() string { return "lag-watch" }
 
 // Step measures the lag, and logs when it reaches LagWarning or falls below it again.
-func (w *LagWatch) Step(now time.Time) (int, error) {
+func (w *LagWatch) Step(now time.Time) (workDone int, err error) {
+	const maxExamples = 1
 	lag := w.dispatcher.Lag(now)
 	lagging := lag.Ms >= LagWarning.Milliseconds()
 	switch {
 	case lagging && !w.warned:
 		w.logger.Warn("consume queues lag far behind the commit log; new messages are stored but cannot be read from their queues yet",
 			"messages", lag.Messages, "bytes", lag.Bytes, "oldestMs", lag.Ms,
-			"quarantined", w.dispatcher.Quarantined(1))
+			"quarantined", w.dispatcher.Quarantined(maxExamples))
 	case !lagging && w.warned:
 		w.logger.Info("consume queues have caught up with the commit log", "bytes", lag.Bytes, "oldestMs", lag.Ms)
 	}

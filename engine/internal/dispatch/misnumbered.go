@@ -2,7 +2,6 @@ package dispatch
 
 import (
 	"errors"
-	"math"
 
 	"commitlab/engine/internal/consumequeue"
 	"commitlab/engine/internal/segment"
@@ -35,9 +34,11 @@ func (d *Dispatcher) isMisnumbered(job *job, rejection error) bool {
 const minRecordBytes = 64
 
 // hasSamePosition reports whether the record at a log offset has the queue and queue offset of rec.
+// An unreadable record gives false.
 func (d *Dispatcher) hasSamePosition(offset int64, rec *message.Record) bool {
 	var other message.Record
-	view, err := d.log.Record(&other, offset, 0)
+	const unknownSize = 0
+	view, err := d.log.Record(&other, offset, unknownSize)
 	defer view.Release()
 	return err == nil && sameQueue(&other, rec) && other.QueueOffset == rec.QueueOffset
 }
@@ -46,17 +47,17 @@ func (d *Dispatcher) hasSamePosition(offset int64, rec *message.Record) bool {
 // whether its queue offset directly follows that of rec. It returns false if there is no such
 // record or the log cannot be read.
 func (d *Dispatcher) isContinued(rec *message.Record) bool {
-	reader := batchReader{log: d.log, queuesFrom: math.MaxInt64, readAhead: new(segment.ReadAhead)}
+	reader := batchReader{log: d.log, queuesFrom: skipQueues, readAhead: new(segment.ReadAhead)}
 	b := newBatch(rebuildRecords)
-	var fault error
 	defer b.view.Release()
-	defer mmap.Recover(&fault, mmap.GuardFaults())
+	var ignoredFault error // after a memory fault in the mapped log, the result is false
+	defer mmap.Recover(&ignoredFault, mmap.GuardFaults())
 	end := d.log.Committed()
 	for at := rec.PhysicalOffset + int64(rec.Size); at < end; at = b.next {
-		b.view.Release()
+		b.view.Release() // of the previous batch
 		reader.read(b, at, end)
-		if b.next == at {
-			break
+		if b.readNothing() {
+			return false
 		}
 		for i := range b.jobs {
 			next := &b.jobs[i].record

@@ -1,7 +1,6 @@
 package dispatch
 
 import (
-	"math"
 	"slices"
 
 	"commitlab/engine/internal/commitlog"
@@ -23,7 +22,7 @@ const (
 // file is unlikely to be missing. If it meets newly corrupt data, it assumes that the data held
 // keys.
 func HasKeysBetween(log *commitlog.Log, set *index.Set, indexTags bool, from, to int64, firstHash int32) bool {
-	reader := batchReader{log: log, index: set, indexTags: indexTags, queuesFrom: math.MaxInt64}
+	reader := batchReader{log: log, index: set, indexTags: indexTags, queuesFrom: skipQueues}
 	reader.readAhead = new(segment.ReadAhead)
 	hasUnindexedKeys := func(j job) bool { return j.record.PhysicalOffset != from && j.keys.HasKeys() }
 	at := max(from, log.Min())
@@ -36,17 +35,17 @@ func HasKeysBetween(log *commitlog.Log, set *index.Set, indexTags bool, from, to
 		if found {
 			return true
 		}
-		if b.next == at {
-			return b.err != nil
+		if b.readNothing() {
+			return b.err != nil // unreadable data is assumed to hold keys
 		}
 		at = b.next
 	}
-	if to < log.Min() {
+	if to < log.Min() { // the later file's first record has expired
 		return false
 	}
 	// A missing file may also have held only the first keys of the later file's first record.
 	b := newBatch(1)
-	reader.readAhead = nil
+	reader.readAhead = nil             // not needed for a single record
 	reader.read(b, to, log.Appended()) // nothing is committed until recovery has truncated the log
 	defer b.view.Release()
 	return len(b.jobs) > 0 && !b.jobs[0].keys.BeginsWith(firstHash)
@@ -58,9 +57,9 @@ func KeepsAllKeys(log *commitlog.Log, set *index.Set, indexTags bool, lastIndexe
 	if lastIndexed < log.Min() || log.Skipped().Overlap(lastIndexed, lastIndexed+1) {
 		return true
 	}
-	reader := batchReader{log: log, index: set, indexTags: indexTags, queuesFrom: math.MaxInt64}
+	reader := batchReader{log: log, index: set, indexTags: indexTags, queuesFrom: skipQueues}
 	b := newBatch(1)
-	reader.read(b, lastIndexed, log.Appended())
+	reader.read(b, lastIndexed, log.Appended()) // nothing is committed yet at this stage of recovery
 	defer b.view.Release()
 	return len(b.jobs) > 0 && set.KeepsAllKeys(&b.jobs[0].keys)
 }

@@ -30,6 +30,9 @@ type member struct {
 	inspection *consumequeue.Inspection // nil until a pass has found the queue
 }
 
+// allQueuesComplete is the value of quarantine.completeBelow while no queue is quarantined.
+const allQueuesComplete = math.MaxInt64
+
 // indexKey represents the index in the map of quarantined queues.
 var indexKey = commitlog.QueueKey{ID: -1}
 
@@ -56,15 +59,15 @@ type quarantine struct {
 	// The remaining fields summarize the quarantined set and can be read without a lock. They are
 	// updated by summarize.
 	count         atomic.Int64 // number of members
-	completeBelow atomic.Int64 // lowest log offset that a queue may be missing, or MaxInt64
+	completeBelow atomic.Int64 // lowest log offset that a queue may be missing, or allQueuesComplete
 	// indexVersion is 0 while the index is a member, and otherwise 1 plus indexRepairs.
 	indexVersion atomic.Int64
 }
 
 func newQuarantine(logger *slog.Logger, waker *service.Waker) *quarantine {
 	qt := &quarantine{logger: logger, waker: waker, members: make(map[commitlog.QueueKey]*member)}
-	qt.completeBelow.Store(math.MaxInt64)
-	qt.indexVersion.Store(1)
+	qt.completeBelow.Store(allQueuesComplete)
+	qt.indexVersion.Store(1) // complete, and never repaired
 	return qt
 }
 
@@ -74,7 +77,7 @@ func (qt *quarantine) change(f func()) {
 	qt.mu.Lock()
 	defer qt.mu.Unlock()
 	f()
-	completeBelow := int64(math.MaxInt64)
+	completeBelow := int64(allQueuesComplete)
 	for key, m := range qt.members {
 		if key != indexKey {
 			completeBelow = min(completeBelow, m.missingFrom)
@@ -84,16 +87,16 @@ func (qt *quarantine) change(f func()) {
 }
 
 // summarize updates the fields that are read without a lock. completeBelow is the lowest log offset
-// that a queue may be missing, or math.MaxInt64 if no queue is quarantined. The caller holds mu.
+// that a queue may be missing, or allQueuesComplete. The caller holds mu.
 func (qt *quarantine) summarize(completeBelow int64) {
-	if completeBelow == math.MaxInt64 {
+	if completeBelow == allQueuesComplete {
 		qt.missed.Store(0)
 	}
 	qt.count.Store(int64(len(qt.members)))
 	qt.completeBelow.Store(completeBelow)
 	if qt.members[indexKey] != nil {
-		qt.indexVersion.Store(0)
-	} else if qt.indexVersion.Load() == 0 { // the index has just been released
+		qt.indexVersion.Store(indexIncomplete)
+	} else if qt.indexVersion.Load() == indexIncomplete { // the index has just been released
 		qt.indexRepairs++
 		qt.indexVersion.Store(1 + qt.indexRepairs)
 	}
@@ -114,14 +117,17 @@ func (qt *quarantine) set(m *member, missingFrom int64, reason error) {
 	qt.summarize(completeBelow)
 }
 
-// has reports whether a queue or the index is quarantined. The caller holds Dispatcher.mu.
+// has reports whether a queue is quarantined. The caller holds Dispatcher.mu.
 func (qt *quarantine) has(topic []byte, id int32) bool {
 	// A key literal avoids copying the topic.
 	return qt.count.Load() > 0 && qt.members[commitlog.QueueKey{Topic: string(topic), ID: id}] != nil
 }
 
+// hasIndex reports whether the index is quarantined. The caller holds Dispatcher.mu.
+func (qt *quarantine) hasIndex() bool { return qt.count.Load() > 0 && qt.members[indexKey] != nil }
+
 // hasQueues reports whether any queue is quarantined. It takes no lock.
-func (qt *quarantine) hasQueues() bool { return qt.completeBelow.Load() != math.MaxInt64 }
+func (qt *quarantine) hasQueues() bool { return qt.completeBelow.Load() != allQueuesComplete }
 
 // add quarantines a queue or the index, unless it is already quarantined. missingFrom is the log
 // offset of the record that could not be written to it.
@@ -135,7 +141,7 @@ func (qt *quarantine) add(key commitlog.QueueKey, missingFrom int64, reason erro
 	}
 	// Log only the first queue, because a full disk can fail thousands of them.
 	firstOfKind := key == indexKey || !qt.hasQueues()
-	if firstOfKind && !errors.Is(reason, consumequeue.ErrDeleting) {
+	if firstOfKind && !errors.Is(reason, consumequeue.ErrDeleting) { // a deletion is not a fault
 		qt.logger.Warn("the "+kind+" cannot be written and is quarantined; other queues are not affected, and the write is retried every second",
 			"topic", key.Topic, "queue", key.ID, "offset", missingFrom, "err", reason)
 	}
@@ -177,7 +183,8 @@ func (qt *quarantine) reason(key commitlog.QueueKey) error {
 	return nil
 }
 
-// reasons returns the error text for up to limit quarantined queues; see Dispatcher.Quarantined.
+// reasons returns the error text for up to limit members, or nil if there are none. The index takes
+// priority and has the key "index". Queues have the key "topic/id".
 func (qt *quarantine) reasons(limit int) map[string]string {
 	qt.mu.Lock()
 	defer qt.mu.Unlock()

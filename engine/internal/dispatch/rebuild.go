@@ -2,7 +2,6 @@ package dispatch
 
 import (
 	"errors"
-	"math"
 	"sync"
 
 	"commitlab/engine/fsutil"
@@ -33,7 +32,7 @@ func (d *Dispatcher) Rebuild(p Plan) error {
 	d.queuesFrom = p.QueuesFrom
 	d.recovering = true
 	d.recoveryEnd = end
-	d.confirmed.Store(math.MaxInt64)
+	d.confirmed.Store(notReplicated)
 	if p.Replicated {
 		d.confirmed.Store(p.Confirmed)
 	}
@@ -80,6 +79,7 @@ const (
 )
 
 // run dispatches from the current dispatch offset to r.end, while a second goroutine reads the log.
+// After the first error, it stops that goroutine, drains its batches and returns the error.
 func (r *rebuild) run() (err error) {
 	d := r.dispatch
 	d.mu.Lock()
@@ -140,18 +140,17 @@ func (r *rebuild) read(b *batch, from int64) {
 
 // store dispatches a batch and reports the progress.
 func (r *rebuild) store(b *batch) error {
-	_, err := r.dispatch.dispatchBatch(b)
-	if err == nil {
-		err = r.progress(b.next - b.from)
+	if _, err := r.dispatch.dispatchBatch(b); err != nil {
+		return err
 	}
-	return err
+	return r.progress(b.next - b.from)
 }
 
 // endRecoveryIfDone leaves recovery mode if all records that were in the log at Open have been
 // dispatched. Except during Rebuild, the caller must hold mu.
 func (d *Dispatcher) endRecoveryIfDone() {
 	if d.recovering && d.nextOffset.Load() >= d.recoveryEnd {
-		d.queuesFrom = 0
+		d.queuesFrom = 0 // no record counts as already queued any more
 		d.recovering = false
 	}
 }

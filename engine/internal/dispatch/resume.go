@@ -39,7 +39,9 @@ func (d *Dispatcher) resumeQueueOffsets() {
 	}
 	for topic, deletion := range d.deleted {
 		for id, nextOffset := range deletion.Next {
-			if q := d.queues.Get(topic, id); q == nil || q.MaxPhysical() == 0 {
+			q := d.queues.Get(topic, id)
+			hasNewMessages := q != nil && q.MaxPhysical() != 0
+			if !hasNewMessages {
 				d.log.RaiseQueueOffset(topic, id, nextOffset)
 				d.waiters.markDeleted(topic, id, nextOffset)
 			}
@@ -56,6 +58,7 @@ func (d *Dispatcher) raiseLightOffsets() (err error) {
 		d.read(d.batch, at, d.recoveryEnd)
 		for i := range d.batch.jobs {
 			job := &d.batch.jobs[i]
+			// Earlier records were dispatched, and only a quarantined queue is missing them.
 			if job.record.PhysicalOffset >= d.nextOffset.Load() {
 				d.backlogAtOpen++
 			}
@@ -66,8 +69,8 @@ func (d *Dispatcher) raiseLightOffsets() (err error) {
 			}
 		}
 		d.batch.view.Release()
-		if d.batch.next == at {
-			return d.batch.err
+		if d.batch.readNothing() {
+			return d.batch.err // nil if the next record only extends past recoveryEnd
 		}
 	}
 	return nil
