@@ -20,6 +20,7 @@ type usage struct {
 }
 
 // limitsMappings reports whether the number of mapped queues is limited.
+// With extension files, all queues stay mapped.
 func (o *Options) limitsMappings() bool { return o.MaxMapped > 0 && o.ExtRoot == "" }
 
 // process counts, for all tables together, what needs descriptors and mappings.
@@ -33,7 +34,8 @@ var process struct {
 func (o *Options) countMapped(delta int64) (withinLimits bool) {
 	inTable := o.usage.mapped.Add(delta)
 	inProcess := process.mapped.Add(delta)
-	processHasRoom := o.MaxMappedInProcess == 0 || inProcess <= int64(o.MaxMappedInProcess)
+	const unlimited = 0
+	processHasRoom := o.MaxMappedInProcess == unlimited || inProcess <= int64(o.MaxMappedInProcess)
 	return inTable <= int64(o.MaxMapped) && processHasRoom
 }
 
@@ -57,6 +59,7 @@ func (t *Table) newQueue(topic string, id int32) *Queue {
 	if reserved := o.reserveMapping(); !reserved {
 		q.buffered.Store(true)
 		o.usage.buffered.Add(1)
+		// A mapped queue gets its file list from load, which a new buffered queue skips.
 		q.files = segment.NewQueue(q.dir, &o.Files, o.Logger)
 	}
 	return q

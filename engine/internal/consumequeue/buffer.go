@@ -107,7 +107,7 @@ func (q *Queue) writeBuffer() error {
 		return nil
 	}
 	err := missingAsTruncated(q.drain())
-	return errors.Join(err, q.unmap())
+	return errors.Join(err, q.unmap()) // a buffered queue keeps no file open, even after an error
 }
 
 // drain appends the entries in the buffer to the queue's files, and removes them from the buffer.
@@ -158,6 +158,7 @@ func (q *Queue) discardBuffer() {
 // the directories and records that the root directory needs a sync.
 func (q *Queue) createUnmapped(base int64) (*segment.File, error) {
 	if len(q.files.Files()) == 0 {
+		// Deferred, so that no sync clears the flag before the directory exists.
 		defer q.opt.usage.rootUnsynced.Store(true)
 		if err := fsutil.MkdirAll(q.dir); err != nil {
 			return nil, err
@@ -211,7 +212,7 @@ func (q *Queue) beginRewrite() error {
 		return nil
 	}
 	q.rewrites++
-	defer q.buffer.clearCachedEntries()
+	defer q.buffer.clearCachedEntries() // deferred, because drain caches the last entry
 	return q.drain()
 }
 
@@ -223,7 +224,7 @@ func (q *Queue) unmap() (err error) {
 	}
 	for _, f := range q.files.Files() {
 		if f.Opened() {
-			q.buffer.clearCachedEntries()
+			q.buffer.clearCachedEntries() // writes through the mapping did not update them
 			err = errors.Join(err, f.Unmap())
 		}
 	}

@@ -49,7 +49,7 @@ func (c *cursor) at(offset int64) (Entry, error) {
 	}
 	pos := offset*EntryBytes - f.Base()
 	from, to := pageAround(pos, f.ReadPosition())
-	c.entries = nil
+	c.entries = nil // even a failed read may overwrite the page
 	if err := readFile(f, c.page[:to-from], from); err != nil {
 		return Entry{}, err
 	}

@@ -17,6 +17,8 @@ import (
 // keeps the file with the last expired entry, so that recovery can tell expired files from lost
 // ones.
 //
+// It also frees the unused blocks of a fully expired queue, and deletes unneeded extension files.
+//
 // A file that readers still hold is unlinked and counted. Its space is freed when the last reader
 // releases it, or forcibly by Reap.
 func (q *Queue) DeleteBefore(minPhysical int64, now time.Time) (deleted int, err error) {
@@ -29,10 +31,10 @@ func (q *Queue) DeleteBefore(minPhysical int64, now time.Time) (deleted int, err
 	}
 	lastExpired := q.min.Load() - 1
 	deleted, err = q.held.dropBelow(q.files, lastExpired*EntryBytes, now)
-	if err == nil {
-		err = q.trim()
-	}
 	if err != nil {
+		return deleted, fmt.Errorf("delete files of consume queue %s: %w", q.dir, err)
+	}
+	if err := q.trim(); err != nil {
 		return deleted, fmt.Errorf("delete files of consume queue %s: %w", q.dir, err)
 	}
 	if deleted > 0 {
@@ -100,8 +102,8 @@ func (h *heldFiles) drop(list *segment.Queue, f *segment.File, now time.Time) (r
 	if files := list.Files(); len(files) == 0 || files[0] != f {
 		return true, nil // another call has already removed f
 	}
-	freed, err := f.Destroy(now, segment.Never)
-	if err != nil && !freed {
+	freed, err := f.Destroy(now, segment.Never) // never take the file from its readers here
+	if unlinkFailed := err != nil && !freed; unlinkFailed {
 		return false, err
 	}
 	list.RemoveFirst(f)
@@ -121,7 +123,7 @@ func (h *heldFiles) dropBelow(list *segment.Queue, end int64, now time.Time) (de
 			break
 		}
 		removed, err := h.drop(list, f, now)
-		if removed {
+		if removed { // possible even with an error
 			deleted++
 		}
 		if err != nil {
@@ -144,7 +146,8 @@ func (h *heldFiles) dropAll(list *segment.Queue, now time.Time) error {
 	return errors.Join(errs...)
 }
 
-// reap implements [Queue.Reap] for these files.
+// reap frees the files that readers have released or have held for gracePeriod, and returns the
+// number still held. It continues after an error.
 func (h *heldFiles) reap(now time.Time, gracePeriod time.Duration) (held int, err error) {
 	h.mu.Lock()
 	defer h.mu.Unlock()

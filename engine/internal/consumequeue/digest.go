@@ -52,6 +52,7 @@ func (q *Queue) prepareSearch(files []*segment.File, lastOffset int64) bool {
 		if q.opt.limitsMappings() {
 			continue // the cursor needs no mapping
 		}
+		// A closed file is no obstacle, because the search treats its entries as not found.
 		if err := f.EnsureOpen(); err != nil && !errors.Is(err, segment.ErrClosed) {
 			return false
 		}
@@ -59,8 +60,8 @@ func (q *Queue) prepareSearch(files []*segment.File, lastOffset int64) bool {
 	return true
 }
 
-// searchEndBelow finds the result of EndBelow among the queue offsets [first, last). The record of
-// the entry at last must end past logEnd.
+// searchEndBelow returns the queue offset after the last entry in [first, last) whose record ends
+// at or before logEnd. The record of the entry at last must end past logEnd.
 func (q *Queue) searchEndBelow(logEnd, first, last int64) int64 {
 	c := q.cursor()
 	defer c.close()
@@ -69,7 +70,7 @@ func (q *Queue) searchEndBelow(logEnd, first, last int64) int64 {
 	for offset := last - 1; offset >= oldestRecent; offset-- {
 		e, err := c.at(offset)
 		if err != nil || !e.IsMessage() {
-			break
+			break // the binary search handles such entries
 		}
 		if e.End() <= logEnd {
 			return offset + 1
@@ -88,7 +89,7 @@ func (q *Queue) searchEndBelow(logEnd, first, last int64) int64 {
 		return lastBelow + 1
 	}
 	// No record ends at or before logEnd.
-	if first == 0 {
+	if first == 0 { // no file has been deleted, so the queue was still empty
 		return 0
 	}
 	return q.firstMessage(first, last+1) // assume that the earlier files have expired

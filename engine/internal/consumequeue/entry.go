@@ -31,6 +31,7 @@ func (e Entry) End() int64 { return e.PhysicalOffset + int64(e.Size) }
 // Valid reports whether the entry is well-formed, either as a message or as a pre-fill entry. An
 // all-zero entry is not valid.
 func (e Entry) Valid() bool {
+	// The last condition keeps End from overflowing.
 	return e.PhysicalOffset >= 0 && e.Size > 0 && e.PhysicalOffset <= math.MaxInt64-int64(e.Size)
 }
 
@@ -47,7 +48,7 @@ func (e Entry) SameRecord(other Entry) bool {
 
 // EncodeEntry writes e to the first EntryBytes bytes of dst.
 func EncodeEntry(dst []byte, e Entry) {
-	_ = dst[EntryBytes-1]
+	_ = dst[EntryBytes-1] // one bounds check for all fields
 	binary.BigEndian.PutUint64(dst[atPhysicalOffset:], uint64(e.PhysicalOffset))
 	binary.BigEndian.PutUint32(dst[atSize:], uint32(e.Size))
 	binary.BigEndian.PutUint64(dst[atTagsCode:], uint64(e.TagsCode))
@@ -55,7 +56,7 @@ func EncodeEntry(dst []byte, e Entry) {
 
 // DecodeEntry decodes the first EntryBytes bytes of b without validating them.
 func DecodeEntry(b []byte) Entry {
-	_ = b[EntryBytes-1]
+	_ = b[EntryBytes-1] // one bounds check for all fields
 	return Entry{
 		PhysicalOffset: int64(binary.BigEndian.Uint64(b[atPhysicalOffset:])),
 		Size:           int32(binary.BigEndian.Uint32(b[atSize:])),

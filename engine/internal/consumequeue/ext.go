@@ -59,7 +59,7 @@ func (x *extFiles) recover() error {
 	if len(files) == 0 {
 		return x.truncate(0)
 	}
-	end := files[0].Base()
+	end := files[0].Base() // if no file has an entry
 	for i := len(files) - 1; i >= 0; i-- {
 		usedBytes, err := scanExt(files[i])
 		if err != nil {
@@ -164,6 +164,7 @@ func (x *extFiles) fileWithSpace(size int64) (*segment.File, error) {
 		return nil, fmt.Errorf("consume queue extension: %w", err)
 	}
 	if !last.Full() {
+		// The mask converts the negative marker to its unsigned 16-bit form.
 		encodeMarker := func(b []byte) { binary.BigEndian.PutUint16(b, extEndMarker&0xFFFF) }
 		if err := x.store(last, extEndMarkerBytes, encodeMarker); err != nil {
 			return nil, err
@@ -209,7 +210,7 @@ func (x *extFiles) Get(address int64, buf []byte) (e ExtEntry, ok bool) {
 	}
 	defer view.Release()
 	e, ok, err = decodeMappedExt(view.Bytes(), f.Size()-pos, buf)
-	return e, ok && err == nil
+	return e, ok && err == nil // an unreadable entry counts as lost
 }
 
 // decodeMappedExt calls DecodeExt on mapped memory and converts a memory fault into an error.

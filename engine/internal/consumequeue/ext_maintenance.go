@@ -59,6 +59,7 @@ func (x *extFiles) Reap(now time.Time, gracePeriod time.Duration) (held int, err
 // them. The caller must not retry after an error for which segment.WritesLost is true.
 func (x *extFiles) Sync() error {
 	for _, f := range unsyncedFiles(x.files) {
+		// A file that was deleted or closed meanwhile is skipped.
 		if _, err := f.Sync(segment.SyncMsync); err != nil && !errors.Is(err, segment.ErrClosed) {
 			return fmt.Errorf("consume queue extension: %w", err)
 		}

@@ -98,7 +98,7 @@ func (f *Flusher) Step(now time.Time) (_ int, err error) {
 	if t.opt.limitsMappings() {
 		t.syncMu.Lock()
 		defer t.syncMu.Unlock()
-		err = errors.Join(err, t.rebalance(unmapIdle))
+		err = errors.Join(err, t.rebalance(unmapIdle)) // even if the sync has failed
 	}
 	return 0, err
 }
@@ -123,9 +123,9 @@ func (f *Flusher) SyncAll() error {
 	return f.syncAll()
 }
 
-// syncAll implements SyncAll. The caller must hold mu.
+// syncAll syncs all queues and publishes how much of them is durable. The caller must hold mu.
 func (f *Flusher) syncAll() error {
-	d := f.opt.Dispatched()
+	d := f.opt.Dispatched() // before the sync, which may miss entries that are added later
 	f.offset = d.Offset
 	if _, err := f.table.Sync(Everything, f.opt.Truncated); err != nil {
 		return err

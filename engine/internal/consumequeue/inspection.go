@@ -62,6 +62,7 @@ func (in *Inspection) Step() (done bool, err error) {
 }
 
 // restore gives a file its full length, and creates it if it is missing.
+// If the file has lost entries, the search for them starts again.
 func (in *Inspection) restore(f *segment.File) error {
 	q := in.queue
 	q.lockFiles()
@@ -69,7 +70,7 @@ func (in *Inspection) restore(f *segment.File) error {
 	if q.closed {
 		return ErrClosed
 	}
-	q.rewrites++
+	q.rewrites++ // a concurrent sync of the file system may miss this change
 	q.buffer.clearCachedEntries()
 	if err := fsutil.MkdirAll(q.dir); err != nil {
 		return err
@@ -133,6 +134,7 @@ func (in *Inspection) ReplayFrom() int64 {
 	if !in.HasHoles() {
 		return in.queue.MaxPhysical()
 	}
+	// If no message precedes the hole, the zero entry gives offset 0: the whole log is replayed.
 	_, lastIntact, _ := in.queue.lastMessage(in.holes[0].From)
 	return lastIntact.End()
 }

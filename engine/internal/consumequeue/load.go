@@ -57,7 +57,7 @@ func LoadTable(root string, o Options) (*Table, error) {
 		t.insert(q)
 	}
 	t.sorted = queues
-	t.added = nil
+	t.added = nil // insert has listed the queues as unsorted, but listQueues has sorted them
 	return t, nil
 }
 
@@ -95,14 +95,17 @@ func (q *Queue) lostOldestFiles(minPhysical int64) bool {
 }
 
 // Settle makes the loaded queues writable by durably truncating each one at its end. It creates the
-// root directory if it is missing.
+// root directory if it is missing. If queues may be buffered, it also opens that directory, for
+// syncs of the whole file system.
 func (t *Table) Settle() error {
 	err := fsutil.MkdirAll(t.root)
-	if err == nil && t.opt.limitsMappings() && t.rootDir == nil {
-		t.rootDir, err = fsutil.Open(t.root)
-	}
 	if err != nil {
 		return fmt.Errorf("open consume queues: %w", err)
+	}
+	if t.opt.limitsMappings() && t.rootDir == nil {
+		if t.rootDir, err = fsutil.Open(t.root); err != nil {
+			return fmt.Errorf("open consume queues: %w", err)
+		}
 	}
 	if !t.opt.Clean && t.opt.limitsMappings() { // a buffered queue may have created a topic directory
 		t.opt.usage.rootUnsynced.Store(true)
@@ -111,7 +114,7 @@ func (t *Table) Settle() error {
 }
 
 // listQueues returns the names of the queues under root, sorted by topic and queue id, without
-// loading them.
+// loading them. A missing root has no queues. After an error, the list is incomplete.
 func listQueues(root string, logger *slog.Logger) (queues []NamedQueue, err error) {
 	topicDirs, err := fsutil.ReadDir(root)
 	if err != nil && !errors.Is(err, os.ErrNotExist) {
@@ -129,14 +132,15 @@ func listQueues(root string, logger *slog.Logger) (queues []NamedQueue, err erro
 	return queues, err
 }
 
-// listTopic returns the names of the queues in one topic directory.
+// listTopic returns the names of the queues in one topic directory, and warns about anything else
+// that it finds. If reading the directory fails partway, it returns the names so far and the error.
 func listTopic(root string, topic os.DirEntry, logger *slog.Logger) (queues []NamedQueue, err error) {
 	dir := filepath.Join(root, topic.Name())
 	if !topic.IsDir() {
 		logger.Warn("ignoring a file in the consume queue directory that is not a topic directory", "path", dir)
 		return nil, nil
 	}
-	entries, err := fsutil.ReadDir(dir)
+	entries, readErr := fsutil.ReadDir(dir)
 	for _, e := range entries {
 		id, ok := ParseID(e.Name())
 		if !ok || !e.IsDir() {
@@ -146,7 +150,7 @@ func listTopic(root string, topic os.DirEntry, logger *slog.Logger) (queues []Na
 		}
 		queues = append(queues, NamedQueue{Topic: topic.Name(), ID: id})
 	}
-	return queues, err
+	return queues, readErr
 }
 
 // ParseID returns the queue id in the name of a queue's directory. ok is false unless the name is
@@ -187,7 +191,7 @@ func eachWithWorkers[T any](workers int, items []T, f func(*T) error) error {
 	for n := range min(workers, len(items)) {
 		if n > 0 { // the first worker is always allowed
 			extraWorkers := process.workers.Add(1)
-			defer process.workers.Add(-1)
+			defer process.workers.Add(-1) // on return, when all workers have finished
 			if extraWorkers > int64(fsutil.DescriptorLimit()/descriptorsPerWorker) {
 				break
 			}

@@ -128,11 +128,11 @@ func eachPaced[T any](t *Table, items []T, f func(*T) error) error {
 				time.Sleep(paceSlice)
 				lastPause = time.Now()
 			}
-			runItem(&items[0])
+			_ = runItem(&items[0])
 			items = items[1:]
 		}
 	}
-	eachParallel(items, runItem)
+	_ = eachParallel(items, runItem) // the remaining items; their errors go to firstErr
 	if err := firstErr.Load(); err != nil {
 		return *err
 	}

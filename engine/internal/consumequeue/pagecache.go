@@ -13,7 +13,8 @@ func (t *Table) CacheBytes() int64 { return t.opt.usage.buffered.Load() * 2 * pa
 // syncedBytes that Sync has just made durable, and leaves earlier entries to the kernel. The caller
 // must hold syncMu.
 func (q *Queue) dropOld(syncedBytes int64) {
-	if q.opt.CachedLogBytes == 0 || syncedBytes == 0 || q.buffered.Load() {
+	leftToKernel := q.opt.CachedLogBytes == 0
+	if leftToKernel || syncedBytes == 0 || q.buffered.Load() {
 		return
 	}
 	if q.droppedTo == 0 { // the first call
@@ -25,13 +26,14 @@ func (q *Queue) dropOld(syncedBytes int64) {
 		if f == nil {
 			return
 		}
-		from := (q.droppedTo - f.Base()) / dropBytes * dropBytes
+		posInFile := q.droppedTo - f.Base()
+		from := posInFile - posInFile%dropBytes
 		to := min(from+dropBytes, f.Size())
 		// The range is dropped only if the dropBytes after it are old too.
 		laterOffset := (f.Base() + to + dropBytes) / EntryBytes
 		laterEntry, ok := q.Read(max(laterOffset, q.Min()))
 		isOld := ok && q.MaxPhysical()-laterEntry.PhysicalOffset > q.opt.CachedLogBytes
-		if !isOld || f.Flushed() < to {
+		if !isOld || f.Flushed() < to { // unsynced pages cannot be dropped
 			return
 		}
 		if f.Opened() {

@@ -17,7 +17,8 @@ import (
 // the same entry if it points to the same record.
 func (q *Queue) Put(offset int64, e Entry) error { return q.put(offset, e, nil) }
 
-// put implements Put and, if ext is not nil, PutExtended.
+// put appends the entry for a queue offset. If the queue is already past that offset, it only
+// compares the entry with the existing one. ext is the data for the extension files, or nil.
 func (q *Queue) put(offset int64, e Entry, ext *ExtEntry) error {
 	if !e.IsMessage() || offset < 0 || offset > maxQueueOffset {
 		return fmt.Errorf("%w: cannot put the entry %+v at queue offset %d in %s", errInvalid, e, offset, q.dir)
@@ -31,7 +32,7 @@ func (q *Queue) put(offset int64, e Entry, ext *ExtEntry) error {
 	switch {
 	case offset < nextOffset: // the entry has been put before
 		return q.compare(offset, e, ext)
-	case offset > nextOffset && q.maxPhysical.Load() > 0:
+	case offset > nextOffset && q.maxPhysical.Load() > 0: // a queue with entries must have no gap
 		return &GapError{Dir: q.dir, QueueOffset: offset, Max: nextOffset}
 	case offset > nextOffset: // an empty queue starts at any offset
 		q.writeMu.Lock()
@@ -57,6 +58,7 @@ func (q *Queue) put(offset int64, e Entry, ext *ExtEntry) error {
 }
 
 // putMapped stores the entry at offset Max through the mapping.
+// If ext is not nil, it goes to the extension files, and its address replaces the tags code.
 func (q *Queue) putMapped(offset int64, e Entry, ext *ExtEntry) error {
 	f, err := q.fileForAppend(offset)
 	if err != nil {
@@ -120,7 +122,7 @@ func (q *Queue) readSequential(offset int64) (Entry, error) {
 		}
 		batch, err := q.spanOf(offset, end, asCopy)
 		if err != nil || batch.Len() == 0 {
-			return q.at(offset)
+			return q.at(offset) // reading ahead is optional; a lasting error is reported here
 		}
 		q.ahead = &readAhead{offset, batch.view.Bytes()} // a copy, which needs no release
 	}
@@ -182,7 +184,7 @@ func (q *Queue) Skip(offset int64) error {
 		next += placeholders
 		q.max.Store(next)
 		if !hasMessages {
-			q.raiseMin(next)
+			q.raiseMin(next) // a queue of only placeholders must still look empty
 		}
 	}
 	return nil
@@ -203,6 +205,7 @@ func (q *Queue) Reset(offset int64) error {
 	if err := q.reset(offset); err != nil {
 		return err
 	}
+	// Create the first file now: its name and placeholders preserve the offset across a restart.
 	f, err := q.fileForAppend(offset)
 	if err != nil {
 		return err
@@ -216,7 +219,7 @@ func (q *Queue) Reset(offset int64) error {
 // reset deletes all files of the queue and sets Min and Max to offset.
 func (q *Queue) reset(offset int64) error {
 	q.raiseMin(q.max.Load()) // readers now see an empty queue
-	q.rewrites++
+	q.rewrites++             // a concurrent sync of the file system may miss this change
 	q.ahead = nil
 	if err := q.held.dropAll(q.files, time.Now()); err != nil {
 		return fmt.Errorf("reset consume queue %s: %w", q.dir, err)
@@ -279,7 +282,7 @@ func (q *Queue) store(f *segment.File, e Entry, n int64) error {
 	return nil
 }
 
-// encodeCopies fills b with copies of e.
+// encodeCopies fills the mapped memory b with copies of e, and returns a memory fault as an error.
 func encodeCopies(b []byte, e Entry) (err error) {
 	defer mmap.Recover(&err, mmap.GuardFaults())
 	for ; len(b) >= EntryBytes; b = b[EntryBytes:] {

@@ -107,7 +107,7 @@ type Queue struct {
 // read-only until its settle method is called.
 func (q *Queue) load() (err error) {
 	if q.files, err = segment.OpenQueue(q.dir, &q.opt.Files, q.opt.Logger); err != nil {
-		q.markClosed()
+		q.markClosed() // instead of Close, because there are no files to close
 		return fmt.Errorf("open consume queue: %w", err)
 	}
 	if err := q.recover(); err != nil {
@@ -178,7 +178,7 @@ func (q *Queue) Destroy(now time.Time) error {
 	if err := q.destroyExt(now); err != nil {
 		return err
 	}
-	q.raiseMin(q.max.Load())
+	q.raiseMin(q.max.Load()) // readers now see an empty queue
 	q.discardBuffer()
 	if err := q.held.dropAll(q.files, now); err != nil {
 		return fmt.Errorf("destroy consume queue %s: %w", q.dir, err)

@@ -34,8 +34,11 @@ func (q *Queue) useExt() *extFiles {
 	}
 	q.ext.mu.Lock()
 	defer q.ext.mu.Unlock()
-	if x := q.ext.open.Load(); x != nil || q.extDisabled {
+	if x := q.ext.open.Load(); x != nil { // another goroutine has opened it meanwhile
 		return x
+	}
+	if q.extDisabled {
+		return nil
 	}
 	x, err := q.openExt()
 	if fsutil.IsShortage(err) || fsutil.IsDiskFull(err) {
@@ -58,6 +61,7 @@ func (q *Queue) openExt() (*extFiles, error) {
 	o.Files.Allocate = segment.Sparse
 	o.Files.Lazy = false
 	o.Files.CloseFullFiles = false // nothing rebuilds a removed file, so it must stay usable
+	// If the queue has no address, highestAddress is 0, and resume discards all entries.
 	_, highestAddress, _, err := q.addressBounds()
 	if err != nil {
 		return nil, err
@@ -123,21 +127,28 @@ func (q *Queue) Extended(tagsCode int64) (ExtEntry, bool) {
 }
 
 // trimExt deletes the extension files that no live queue entry refers to.
+// It does nothing if no live entry has an address, or the extension is disabled or unavailable.
 func (q *Queue) trimExt(now time.Time) error {
 	if q.opt.ExtRoot == "" {
 		return nil
 	}
-	lowestAddress, _, ok, err := q.addressBounds()
-	if !ok || err != nil {
+	lowestAddress, _, hasAddresses, err := q.addressBounds()
+	if err != nil {
 		return err
 	}
-	if x := q.useExt(); x != nil {
-		_, err = x.DeleteBefore(lowestAddress, now)
+	if !hasAddresses {
+		return nil
 	}
+	x := q.useExt()
+	if x == nil {
+		return nil
+	}
+	_, err = x.DeleteBefore(lowestAddress, now)
 	return err
 }
 
 // destroyExt deletes the extension's files, even if the extension has not been opened yet.
+// It also removes the topic's extension directory if that is then empty.
 func (q *Queue) destroyExt(now time.Time) error {
 	x := q.useExt()
 	if x == nil {
@@ -152,7 +163,9 @@ func (q *Queue) destroyExt(now time.Time) error {
 // highest address that the queue refers to. If the entry at lastAddress is lost, it deletes all
 // files and continues in a new one at a higher address, so that no address is ever used twice.
 func (x *extFiles) resume(lastAddress int64) error {
-	if _, ok := x.Get(lastAddress, nil); ok || !IsExtAddress(lastAddress) {
+	_, found := x.Get(lastAddress, nil)
+	lastEntryLost := IsExtAddress(lastAddress) && !found
+	if !lastEntryLost {
 		return x.TruncateAfter(lastAddress)
 	}
 	x.mu.Lock()

@@ -38,6 +38,7 @@ func (q *Queue) at(offset int64) (Entry, error) {
 }
 
 // locate returns the entry at an offset below Max if it is in memory, and otherwise its file.
+// The file is nil in the first case. It returns ErrNotFound if the file has been deleted.
 func (q *Queue) locate(offset int64) (Entry, *segment.File, error) {
 	if b := q.unwrittenFrom(offset); b != nil {
 		return DecodeEntry(b), nil, nil
@@ -46,7 +47,7 @@ func (q *Queue) locate(offset int64) (Entry, *segment.File, error) {
 	if f == nil || !f.Available() {
 		return Entry{}, nil, ErrNotFound
 	}
-	if !f.Opened() {
+	if !f.Opened() { // the cached entries may be stale while the file is mapped
 		if e, ok := q.buffer.cachedEntry(offset); ok {
 			return e, nil, nil
 		}
@@ -66,8 +67,10 @@ const (
 func viewOf(f *segment.File, pos, n int64, copied bool) (segment.View, error) {
 	if copied && n >= 0 {
 		b := make([]byte, n)
-		return segment.HeapView(b), readFile(f, b, pos)
+		err := readFile(f, b, pos)
+		return segment.HeapView(b), err
 	}
+	// A closed file and a negative n are left to View, which rejects both.
 	if err := f.EnsureOpen(); err != nil && !errors.Is(err, segment.ErrClosed) {
 		return segment.View{}, fmt.Errorf("consume queue: %w", err)
 	}
@@ -108,7 +111,8 @@ func (q *Queue) ColdEntries(from int64, limit int) (Entries, error) {
 	return q.entries(from, limit, asCopy)
 }
 
-// entries implements Entries and ColdEntries. A copy is at most a page long.
+// entries returns up to limit entries from a queue offset on, or ErrNotFound if there are none. If
+// copied is set, they are a copy of at most one page. Otherwise they are a view of the mapping.
 func (q *Queue) entries(from int64, limit int, copied bool) (Entries, error) {
 	end := q.max.Load()
 	if from < q.min.Load() || from >= end || limit <= 0 {
@@ -170,7 +174,8 @@ func (q *Queue) spanOf(from, to int64, copied bool) (Entries, error) {
 	}
 	if !copied {
 		n := int64(len(view.Bytes()))
-		new(segment.ReadAhead).Load(f, pos, n, pos+n)
+		readAheadLimit := pos + n // load only the pages of the view
+		new(segment.ReadAhead).Load(f, pos, n, readAheadLimit)
 	}
 	if err := view.Touch(); err != nil {
 		view.Release()
@@ -186,8 +191,9 @@ func (q *Queue) CheckLength(offset int64) error {
 	if f == nil {
 		return nil
 	}
-	readWithoutOpening := f.Available() && q.opt.limitsMappings()
-	if f.Opened() || readWithoutOpening {
+	// Check only a file that a read may have used, either through its mapping or with pread.
+	usesPread := f.Available() && q.opt.limitsMappings()
+	if f.Opened() || usesPread {
 		return missingAsTruncated(f.CheckLength())
 	}
 	return nil
@@ -226,7 +232,8 @@ func (e *Entries) Revoked() bool { return e.view.Revoked() }
 func (e *Entries) Release() { e.view.Release() }
 
 // lastMessage returns the last entry before the given queue offset that refers to a message. It
-// skips invalid entries and placeholders.
+// skips invalid entries and placeholders. It returns a zero entry and false if there is no such
+// message, or if it first reaches a deleted or unreadable file.
 func (q *Queue) lastMessage(below int64) (offset int64, e Entry, ok bool) {
 	c := q.cursor()
 	defer c.close()
@@ -263,14 +270,15 @@ func (q *Queue) firstMessage(from, to int64) int64 {
 	return c.firstMessage(from, to)
 }
 
-// firstMessage implements [Queue.firstMessage].
+// firstMessage returns the first queue offset in [from, to) whose entry is not a placeholder. It
+// returns the end of that range if there is none, or if a file cannot be read.
 func (c *cursor) firstMessage(from, to int64) int64 {
 	q := c.q
 	if from >= to {
 		return to
 	}
 	if e, err := c.at(from); err == nil && e.IsMessage() {
-		return from
+		return from // fast path that touches only one page
 	}
 	for from < to {
 		entries, err := q.span(from, to)

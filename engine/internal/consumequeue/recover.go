@@ -2,14 +2,13 @@ package consumequeue
 
 import (
 	"fmt"
-	"math"
 	"slices"
 
 	"commitlab/engine/internal/segment"
 )
 
-// recover finds the end of the queue without changing any file. It must not run concurrently with
-// other methods.
+// recover finds the first and last message of the queue and sets its bounds, without changing any
+// file. It must not run concurrently with other methods.
 //
 // After a clean shutdown, it scans only the last file in use. After a crash, it scans every file
 // that may have entries for records at or past Options.Durable, because a power failure may have
@@ -39,7 +38,7 @@ func (q *Queue) recover() error {
 	if result.first.ok() {
 		q.min.Store(result.first.offset)
 	} else {
-		q.min.Store(end)
+		q.min.Store(end) // the queue has no messages
 	}
 	return nil
 }
@@ -54,7 +53,7 @@ func (q *Queue) scanForEnd(files []*segment.File) (result scanState, skippedFile
 	}
 	durable := q.opt.Durable
 	if q.opt.Clean {
-		durable = math.MaxInt64
+		durable = allDurable
 	}
 	startFile, err := lastTrustedFile(files, durable)
 	if err != nil {
@@ -63,13 +62,16 @@ func (q *Queue) scanForEnd(files []*segment.File) (result scanState, skippedFile
 	if firstBroken >= 0 {
 		startFile = 0 // scan everything, because recoverBounds would extend or create the broken file
 	}
-	var skipBelow int64
+	var skipBelow int64 // log offset; 0 makes the scan read every entry
 	if q.opt.SearchEnd && q.opt.limitsMappings() {
 		skipBelow = durable
 	}
 	result, err = scan(files, startFile, skipBelow, q.opt.Logger)
-	if err != nil || startFile == 0 {
+	if err != nil {
 		return result, false, err
+	}
+	if startFile == 0 {
+		return result, false, nil
 	}
 	firstEntry, err := peekEntry(files[0])
 	result.first = message{offset: files[0].Base() / EntryBytes, entry: firstEntry}
@@ -84,8 +86,9 @@ func (q *Queue) recoverBounds(start, end int64) error {
 			return err
 		}
 	}
-	q.min.Store(start)
+	q.min.Store(start) // setBounds searches for the first message from here
 	q.setBounds(end)
+	// In a queue without a readable first message, firstPhysical stays 0.
 	if e, err := q.at(q.min.Load()); err == nil {
 		q.firstPhysical = e.PhysicalOffset
 	}
@@ -95,6 +98,7 @@ func (q *Queue) recoverBounds(start, end int64) error {
 // settle makes a loaded queue writable by durably deleting the files after its end. The rest of the
 // last file is zeroed later, by eraseStale. After an unclean shutdown, settle also marks
 // entries that may exist only in the page cache as needing a sync.
+// A queue that Discard has marked is emptied instead.
 func (q *Queue) settle() error {
 	if q.discard {
 		return q.reset(0)
@@ -104,7 +108,8 @@ func (q *Queue) settle() error {
 		return fmt.Errorf("truncate consume queue %s at byte %d: %w", q.dir, end, err)
 	}
 	if !q.opt.Clean {
-		q.files.MarkUnsynced(q.EndBelow(q.opt.Durable) * EntryBytes)
+		firstUnsynced := q.EndBelow(q.opt.Durable)
+		q.files.MarkUnsynced(firstUnsynced * EntryBytes)
 	}
 	return nil
 }
@@ -123,11 +128,7 @@ func (q *Queue) eraseStale() error {
 	if err := lastFile.EnsureOpen(); err != nil {
 		return fmt.Errorf("consume queue: %w", err)
 	}
-	err := lastFile.Erase(lastFile.Wrote(), checkWholeRange, &q.opt.Files)
-	if err == nil && q.eraseErr != nil { // the failed attempt may have left zeros that are not durable
-		err = lastFile.SyncAll()
-	}
-	if err != nil {
+	if err := q.eraseUnwritten(lastFile); err != nil {
 		err = fmt.Errorf("erase stale entries after the end of consume queue %s: %w", q.dir, err)
 		if !segment.WritesLost(q.eraseErr) { // never replace a permanent error
 			q.eraseErr = err
@@ -138,11 +139,22 @@ func (q *Queue) eraseStale() error {
 	return nil
 }
 
+// eraseUnwritten durably zeroes f from its write position on.
+func (q *Queue) eraseUnwritten(f *segment.File) error {
+	if err := f.Erase(f.Wrote(), checkWholeRange, &q.opt.Files); err != nil {
+		return err
+	}
+	if q.eraseErr != nil { // an earlier, failed attempt may have left zeros that are not durable
+		return f.SyncAll()
+	}
+	return nil
+}
+
 // setBounds makes the queue end at the given queue offset. It recomputes the results of Min and
 // MaxPhysical from the remaining entries.
 func (q *Queue) setBounds(end int64) {
 	q.max.Store(end)
-	_, lastEntry, _ := q.lastMessage(end)
+	_, lastEntry, _ := q.lastMessage(end) // without a message, the zero entry makes MaxPhysical 0
 	q.maxPhysical.Store(lastEntry.End())
 	searchFrom := min(q.min.Load(), end)
 	q.min.Store(q.firstMessage(searchFrom, end))
@@ -165,7 +177,7 @@ func (q *Queue) TruncateTo(logEnd int64) error {
 	newEnd := q.max.Load()
 	for { // walk backward to the last message that ends within the log
 		offset, e, ok := q.lastMessage(newEnd)
-		if !ok {
+		if !ok { // no message remains
 			return q.truncate(newEnd)
 		}
 		if e.End() <= logEnd {
@@ -192,8 +204,8 @@ func (q *Queue) TruncateAt(offset int64) error {
 	return q.truncate(offset)
 }
 
-// truncate truncates the queue at a queue offset. The files must be open, and the caller must have
-// called beginRewrite.
+// truncate truncates the queue at a queue offset, and durably zeroes the rest of its last file. The
+// files must be open, and the caller must have called beginRewrite.
 func (q *Queue) truncate(offset int64) error {
 	files := q.files.Files()
 	if len(files) == 0 || offset*EntryBytes < files[0].Base() {
@@ -204,7 +216,7 @@ func (q *Queue) truncate(offset int64) error {
 		return fmt.Errorf("truncate consume queue %s at offset %d: %w", q.dir, offset, err)
 	}
 	lastFile := q.files.Last()
-	q.closeExt()
+	q.closeExt() // reopening the extension discards the data of the removed entries
 	q.setBounds(offset)
 	if err := lastFile.Erase(offset*EntryBytes-lastFile.Base(), checkWholeRange, &q.opt.Files); err != nil {
 		return fmt.Errorf("truncate consume queue %s at offset %d: %w", q.dir, offset, err)

@@ -59,6 +59,7 @@ func (t *Table) Detach(topic string) {
 	delete(t.queues, topic)
 	t.added = slices.DeleteFunc(t.added, ofTopic)
 	t.mu.Unlock()
+	// Clone, because callers of All may still use the old slice.
 	t.sorted = slices.DeleteFunc(slices.Clone(t.sorted), ofTopic)
 	if queues != nil {
 		t.removals[topic] = &removal{queues: queues}
@@ -83,7 +84,7 @@ func (t *Table) Remove(topic string, now time.Time) error {
 	}
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	if r.queues == nil {
+	if r.queues == nil { // another call has removed or closed them
 		return nil
 	}
 	var errs []error
@@ -94,18 +95,19 @@ func (t *Table) Remove(topic string, now time.Time) error {
 		r.failed.Store(true)
 		return err
 	}
-	err := removeDirIfEmpty(filepath.Join(t.root, topic), t.opt.Files.Disk)
+	// The queues are deleted, so the removal is completed even if the directory remains.
+	dirErr := removeDirIfEmpty(filepath.Join(t.root, topic), t.opt.Files.Disk)
 
 	t.changeMu.Lock()
 	defer t.changeMu.Unlock()
 	for _, q := range r.queues {
-		if q.held.count() > 0 {
+		if q.held.count() > 0 { // readers still hold files, which Reap frees later
 			t.deleted = append(t.deleted, q)
 		}
 	}
 	r.queues = nil
 	delete(t.removals, topic)
-	return err
+	return dirErr
 }
 
 // FinishDeletions retries the removals that failed. It never affects a queue that was created after

@@ -1,6 +1,7 @@
 package consumequeue
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 )
@@ -23,7 +24,7 @@ func (q *Queue) Replace(offset int64, e Entry) error {
 	EncodeEntry(encoded[:], e)
 	write := f.Write
 	if q.buffered.Load() && !f.Short() && !f.Missing() {
-		write = f.Overwrite
+		write = f.Overwrite // needs no mapping, but cannot restore a truncated or missing file
 	}
 	if err := write(encoded[:], offset*EntryBytes-f.Base()); err != nil {
 		return fmt.Errorf("replace entry %d of consume queue %s: %w", offset, q.dir, err)
@@ -66,17 +67,15 @@ func (q *Queue) Holes(searchRange Hole) (holes []Hole, err error) {
 // fails if a file has been truncated again.
 func (q *Queue) Fill(h Hole) (filled int, err error) {
 	for offset := h.From; offset < h.To; offset++ {
-		e, err := q.at(offset)
-		intact := err == nil && e.Valid()
-		deleted := errors.Is(err, ErrNotFound) && offset < q.min.Load()
+		e, readErr := q.at(offset)
+		intact := readErr == nil && e.Valid()
+		deleted := errors.Is(readErr, ErrNotFound) && offset < q.min.Load()
 		if intact || deleted {
 			continue
 		}
+		// An entry in a truncated file also looks invalid, but the log may still have its record.
 		lengthErr := q.CheckLength(offset)
-		if err == nil {
-			err = lengthErr
-		}
-		if err != nil {
+		if err := cmp.Or(readErr, lengthErr); err != nil {
 			return filled, fmt.Errorf("fill entry %d of consume queue %s: %w", offset, q.dir, err)
 		}
 		if err := q.Replace(offset, prefill); err != nil {
@@ -90,10 +89,12 @@ func (q *Queue) Fill(h Hole) (filled int, err error) {
 // FillExpired writes placeholders over lost entries that expired before they were synced. No reader
 // needs these entries, but Sync rejects a file with a hole, because recovery would take the hole
 // for the end of the queue.
-func (q *Queue) FillExpired() (err error) {
-	if files := unsyncedFiles(q.files); len(files) > 0 {
-		firstUnsynced := (files[0].Base() + files[0].Flushed()) / EntryBytes
-		_, err = q.Fill(Hole{From: firstUnsynced, To: q.min.Load()})
+func (q *Queue) FillExpired() error {
+	files := unsyncedFiles(q.files)
+	if len(files) == 0 {
+		return nil
 	}
+	firstUnsynced := (files[0].Base() + files[0].Flushed()) / EntryBytes
+	_, err := q.Fill(Hole{From: firstUnsynced, To: q.min.Load()})
 	return err
 }

@@ -30,6 +30,9 @@ type message struct {
 // ok reports whether m is a real message, as opposed to an invalid or pre-fill entry.
 func (m message) ok() bool { return m.entry.IsMessage() }
 
+// allDurable is the durable log offset after a clean shutdown, when every entry is durable.
+const allDurable = math.MaxInt64
+
 // lastTrustedFile returns the index of the file at which recovery must start scanning a queue. This
 // is the last file whose first entry is known to be durable, or 0 if there is none. An entry is
 // durable if its record ends at or before durableLogEnd.
@@ -41,7 +44,7 @@ func lastTrustedFile(files []*segment.File, durableLogEnd int64) (int, error) {
 		}
 		// A pre-fill entry shows that the file is in use, but not that earlier files are durable.
 		trusted := e.IsMessage() && e.End() <= durableLogEnd
-		if durableLogEnd == math.MaxInt64 { // everything is durable
+		if durableLogEnd == allDurable {
 			trusted = e.Valid()
 		}
 		if trusted {
@@ -59,7 +62,7 @@ func scan(files []*segment.File, startFile int, skipBelow int64, logger *slog.Lo
 		if err := s.walk(f, skipBelow); err != nil {
 			return s, err
 		}
-		if s.end == f.End() {
+		if s.end == f.End() { // the whole file is valid
 			continue
 		}
 		laterFiles := files[startFile+i+1:]
@@ -97,7 +100,7 @@ func (s *scanState) walk(f *segment.File, skipBelow int64) error {
 	buf := pieces.Get().(*[pieceBytes]byte)
 	defer pieces.Put(buf)
 	s.end = f.Base()
-	s.restIsZero = true
+	s.restIsZero = true // if all entries are valid, there is no rest
 	readBytes := int64(firstPieceBytes)
 	shouldSkip := s.logEnd < skipBelow
 	if shouldSkip {
@@ -120,7 +123,7 @@ func (s *scanState) walk(f *segment.File, skipBelow int64) error {
 				return err
 			}
 			shouldSkip = false
-			readBytes = searchPieceBytes
+			readBytes = searchPieceBytes // the search stops about a page before its target
 		}
 	}
 	return nil
@@ -138,10 +141,11 @@ func (s *scanState) skip(f *segment.File, logOffset int64) error {
 		if err := peek(f, twoEntries[:], mid-f.Base()); err != nil {
 			return err
 		}
-		probe := *s
+		probe := *s // a trial copy of the scan, kept only if both entries can be skipped
 		probe.end = mid
 		rejected := probe.accept(twoEntries[:])
-		endsWithMessage := probe.last.offset == mid/EntryBytes+1
+		secondOffset := mid/EntryBytes + 1
+		endsWithMessage := probe.last.offset == secondOffset
 		if len(rejected) == 0 && endsWithMessage && probe.logEnd <= logOffset {
 			*s = probe
 		} else {
@@ -188,6 +192,6 @@ func peek(f *segment.File, p []byte, pos int64) error {
 		return fmt.Errorf("read consume queue entries (byte position %d, length %d) from %s: got %d bytes: %w",
 			pos, len(p), f.Path(), n, err)
 	}
-	clear(p[n/EntryBytes*EntryBytes:])
+	clear(p[wholeEntries(int64(n)):])
 	return nil
 }

@@ -29,6 +29,7 @@ type TimeSearch struct {
 }
 
 // run returns the log range [from, to) of the sorted part with index i.
+// The first part starts at 0, and the last part ends at math.MaxInt64.
 func (s *TimeSearch) run(i int) (from, to int64) {
 	to = math.MaxInt64
 	if i > 0 {
@@ -79,15 +80,16 @@ func (q *Queue) SearchByTime(s TimeSearch) (int64, error) {
 
 // searchRun does a binary search by time over the queue offsets [lo, hi). It considers only records
 // in the log range [logFrom, logTo), in which store times never decrease.
+// found is false if no record in that range satisfies s.Bound.
 func (q *Queue) searchRun(lo, hi, logFrom, logTo int64, s *TimeSearch) (offset int64, found bool, err error) {
 	inRun := func(e Entry) bool { return e.Valid() && logFrom <= e.PhysicalOffset && e.PhysicalOffset < logTo }
 	c := q.cursor()
 	defer c.close()
-	lastBefore, firstAfter, err := c.search(lo, hi, func(offset int64, e Entry) (bool, error) {
+	isBefore := func(offset int64, e Entry) (bool, error) {
 		if !e.Valid() {
 			return false, ErrLost
 		}
-		if !inRun(e) {
+		if !inRun(e) { // steer the search toward the run
 			return e.PhysicalOffset < logFrom, nil
 		}
 		ms, err := s.StoreTime(offset, e)
@@ -95,11 +97,15 @@ func (q *Queue) searchRun(lo, hi, logFrom, logTo int64, s *TimeSearch) (offset i
 			return false, err
 		}
 		return s.isBefore(ms), nil
-	})
-	if s.Bound == Upper {
-		return lastBefore.offset, inRun(lastBefore.entry), err
 	}
-	return firstAfter.offset, inRun(firstAfter.entry), err
+	lastBefore, firstAfter, err := c.search(lo, hi, isBefore)
+	if err != nil {
+		return 0, false, err
+	}
+	if s.Bound == Upper {
+		return lastBefore.offset, inRun(lastBefore.entry), nil
+	}
+	return firstAfter.offset, inRun(firstAfter.entry), nil
 }
 
 // MinIn returns the queue offset of the first unexpired entry, given that the commit log starts at
@@ -143,7 +149,8 @@ func (q *Queue) firstUnexpired(lo, hi, minPhysical int64) (int64, error) {
 		return 0, err
 	}
 	// Entries between lastExpired and firstLive may be lost ones whose records still exist.
-	return c.firstMessage(max(lastExpired+1, lo), firstLive), nil
+	afterExpired := max(lastExpired+1, lo) // lastExpired is -1 if nothing has expired
+	return c.firstMessage(afterExpired, firstLive), nil
 }
 
 // searchExpired returns the queue offsets in [lo, hi) of the last entry that points below
@@ -160,19 +167,26 @@ func (c *cursor) searchExpired(lo, hi, minPhysical int64) (lastExpired, firstLiv
 	}
 	for {
 		expired, live, err := c.search(lo, hi, isExpired)
-		if err != nil || expired.offset < 0 {
-			return expired.offset, live.offset, err
+		if err != nil {
+			return 0, 0, err
+		}
+		if noneExpired := expired.offset < 0; noneExpired {
+			return expired.offset, live.offset, nil
 		}
 		previous, err := c.messageBefore(expired.offset)
-		if err != nil || previous.PhysicalOffset <= expired.entry.PhysicalOffset {
-			return expired.offset, live.offset, err
+		if err != nil {
+			return 0, 0, err
+		}
+		if inLogOrder := previous.PhysicalOffset <= expired.entry.PhysicalOffset; inLogOrder {
+			return expired.offset, live.offset, nil
 		}
 		hi = expired.offset
 	}
 }
 
 // messageBefore returns the entry of the last message before a queue offset, even if it has
-// expired. It returns the zero Entry if there is none.
+// expired. It returns the zero Entry if it first reaches the start of the queue, a deleted file or
+// an expired placeholder.
 func (c *cursor) messageBefore(offset int64) (Entry, error) {
 	for at := offset - 1; at >= 0; at-- {
 		e, err := c.at(at)
@@ -180,8 +194,11 @@ func (c *cursor) messageBefore(offset int64) (Entry, error) {
 		if errors.Is(err, ErrNotFound) || expiredPlaceholder {
 			break
 		}
-		if err != nil || e.IsMessage() {
-			return e, err
+		if err != nil {
+			return Entry{}, err
+		}
+		if e.IsMessage() {
+			return e, nil
 		}
 	}
 	return Entry{}, nil
@@ -206,7 +223,7 @@ func (q *Queue) Gap(offset int64) (next, from, to int64, err error) {
 		if e.IsMessage() {
 			return next, previous.End(), e.PhysicalOffset, nil
 		}
-		if !e.IsPrefill() {
+		if !e.IsPrefill() { // the entry is lost, or its file has been deleted
 			break
 		}
 	}
@@ -243,28 +260,35 @@ func (c *cursor) search(lo, hi int64, predicate entryPredicate) (lastTrue, first
 	return lastTrue, firstFalse, nil
 }
 
-// probe applies the predicate to the first entry in [from, to) that search does not skip, and
-// returns that entry and the result. If all are skipped, the returned offset is the end of the
-// range.
+// probe applies the predicate to the first entry in [from, to) that is not expired, deleted or a
+// placeholder, and returns that entry and the result. If all entries are skipped, the returned
+// offset is the end of the range.
 func (c *cursor) probe(from, to int64, predicate entryPredicate) (probed message, isTrue bool, err error) {
 	for offset := from; offset < to; offset++ {
 		e, err := c.at(offset)
-		placeholder := err == nil && e.IsPrefill()
-		if offset < c.q.min.Load() || placeholder {
+		expired := offset < c.q.min.Load() // checked after the read, during which it may expire
+		if expired || errors.Is(err, ErrNotFound) {
 			continue
 		}
-		if err == nil {
-			isTrue, err = predicate(offset, e)
+		if err != nil {
+			return message{}, false, err
 		}
-		if !errors.Is(err, ErrNotFound) {
-			return message{offset: offset, entry: e}, isTrue, err
+		if e.IsPrefill() {
+			continue
 		}
+		isTrue, err = predicate(offset, e)
+		if errors.Is(err, ErrNotFound) { // the predicate asks to skip the entry
+			continue
+		}
+		return message{offset: offset, entry: e}, isTrue, err
 	}
 	return message{offset: to}, false, nil
 }
 
 // addressBounds returns the lowest and highest extension file address that the unexpired entries
 // refer to. Extension data outside that range can be deleted. It fails if a file cannot be opened.
+//
+// ok is false if no such entry has an address.
 //
 // Addresses increase along the queue, but a power failure may have left the last one half written.
 // The greater of the last two is therefore taken as the highest.
@@ -297,7 +321,10 @@ func (q *Queue) addressBounds() (lowest, highest int64, ok bool, err error) {
 // addressAt returns the extension address in the entry at a queue offset, if it has one.
 func (q *Queue) addressAt(offset int64) (address int64, ok bool, err error) {
 	e, err := q.at(offset)
-	if err != nil && !errors.Is(err, ErrNotFound) {
+	if errors.Is(err, ErrNotFound) { // the entry's file has been deleted
+		return 0, false, nil
+	}
+	if err != nil {
 		return 0, false, fmt.Errorf("read extension addresses in consume queue %s: %w", q.dir, err)
 	}
 	return e.TagsCode, IsExtAddress(e.TagsCode), nil

@@ -1,7 +1,6 @@
 package consumequeue
 
 import (
-	"cmp"
 	"errors"
 	"fmt"
 	"slices"
@@ -30,7 +29,7 @@ func (q *Queue) Sync(leastPages int) (synced int64, err error) {
 		return 0, q.syncErr
 	}
 	synced, err = q.sync(leastPages)
-	if !segment.WritesLost(err) {
+	if !segment.WritesLost(err) { // success, or an error that allows a retry
 		return synced, err
 	}
 	failure := fmt.Errorf("%w: %w", errSyncFailed, err)
@@ -42,16 +41,17 @@ func (q *Queue) Sync(leastPages int) (synced int64, err error) {
 	return synced, failure
 }
 
-// sync implements Sync. The caller must hold syncMu.
+// sync syncs each file that is full or has leastPages dirty pages, and then drops old entries from
+// the page cache. A sync of Everything first erases stale entries. The caller must hold syncMu.
 func (q *Queue) sync(leastPages int) (syncedBytes int64, err error) {
 	if q.buffered.Load() {
-		defer func() {
+		defer func() { // syncing opens files, which a buffered queue must not keep open
 			q.writeMu.Lock()
 			defer q.writeMu.Unlock()
 			err = errors.Join(err, q.unmap())
 		}()
 	}
-	if leastPages <= 0 {
+	if leastPages <= Everything {
 		if err := q.finishErase(); err != nil {
 			return 0, err
 		}
@@ -86,10 +86,13 @@ func (q *Queue) sync(leastPages int) (syncedBytes int64, err error) {
 // succeeds. After the file system has reported a write error, checkIntact therefore reads the
 // entries back.
 func (q *Queue) checkIntact(f *segment.File) error {
-	lengthErr := missingAsTruncated(f.CheckLength())
+	lengthErr := missingAsTruncated(f.CheckLength()) // first, because opening may extend the file
 	openErr := f.EnsureOpen()
-	if err := cmp.Or(lengthErr, openErr); err != nil {
-		return err
+	if lengthErr != nil { // takes priority, because it triggers the repair
+		return lengthErr
+	}
+	if openErr != nil {
+		return openErr
 	}
 	if !q.opt.usage.writeFailed.Load() {
 		return nil

@@ -29,7 +29,7 @@ func (t *Table) Sync(leastPages int, truncated func(q NamedQueue, err error)) (s
 		return err
 	}
 
-	everything := leastPages <= 0
+	everything := leastPages <= Everything
 	dirty, clean, buffered := t.groupForSync(leastPages)
 	// Write the buffers. The files of buffered queues are synced only in a sync of everything.
 	writeErr := eachPaced(t, buffered, func(q **NamedQueue) error {
@@ -41,6 +41,7 @@ func (t *Table) Sync(leastPages int, truncated func(q NamedQueue, err error)) (s
 			bufferedToSync = append(bufferedToSync, q)
 		}
 	}
+	// After a write error in the file system, only separate syncs show which queues it affected.
 	if t.tooManyToSync(bufferedToSync) && !t.opt.usage.writeFailed.Load() {
 		synced, bufferedToSync = t.syncTogether(bufferedToSync)
 	}
@@ -75,7 +76,7 @@ func (t *Table) groupForSync(leastPages int) (dirty, clean, buffered []*NamedQue
 		switch {
 		case q.buffered.Load():
 			_, entries := q.buffer.unwritten()
-			if leastPages <= 0 || len(entries) >= queueBufferBytes {
+			if leastPages <= Everything || len(entries) >= queueBufferBytes {
 				buffered = append(buffered, q)
 			}
 		case q.syncDue(leastPages):
@@ -94,7 +95,7 @@ func (t *Table) syncRoot() error {
 		return nil
 	}
 	if err := t.opt.Files.Disk.SyncDir(t.root); err != nil {
-		t.opt.usage.rootUnsynced.Store(true)
+		t.opt.usage.rootUnsynced.Store(true) // so that the next call retries
 		return fmt.Errorf("sync the consume queue directory: %w", err)
 	}
 	return nil
@@ -122,7 +123,7 @@ func (t *Table) Recoverable(logStart int64) bool {
 			return false
 		}
 	}
-	return !t.opt.usage.rootUnsynced.Load()
+	return !t.opt.usage.rootUnsynced.Load() // a crash could otherwise lose a whole topic directory
 }
 
 // maxSeparateSyncs is the number of queues that a slow disk can sync in a few seconds.
@@ -151,7 +152,7 @@ func (t *Table) tooManyToSync(queues []*NamedQueue) bool {
 func (t *Table) syncTogether(queues []*NamedQueue) (synced int64, stillUnsynced []*NamedQueue) {
 	device, _, err := fsutil.DeviceAndSize(t.root)
 	if err != nil {
-		return 0, queues
+		return 0, queues // without the device, it is unknown which files the sync would cover
 	}
 	type state struct {
 		*NamedQueue

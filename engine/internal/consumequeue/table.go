@@ -88,7 +88,7 @@ func (t *Table) GetOrCreate(topic string, id int32) (*Queue, error) {
 	}
 	t.changeMu.Lock()
 	defer t.changeMu.Unlock()
-	if q := t.Get(topic, id); q != nil {
+	if q := t.Get(topic, id); q != nil { // created while this call waited for the lock
 		return q, nil
 	}
 	if t.closed {
@@ -112,23 +112,28 @@ func (t *Table) GetOrCreate(topic string, id int32) (*Queue, error) {
 }
 
 // createMapped creates the directories of a new mapped queue, loads it, and makes it writable.
+// After an error, the queue is closed.
 func (t *Table) createMapped(q *Queue) error {
-	err := fsutil.Mkdir(filepath.Dir(q.dir))
-	if err == nil {
-		err = t.opt.Files.Disk.SyncDir(t.root) // load syncs the topic directory
-	}
-	if err != nil && !errors.Is(err, os.ErrExist) {
+	if err := t.createTopicDir(q); err != nil && !errors.Is(err, os.ErrExist) {
 		q.markClosed()
 		return fmt.Errorf("create consume queue: %w", err)
 	}
 	if err := q.load(); err != nil {
-		return err
+		return err // load has closed the queue
 	}
 	if err := q.settle(); err != nil {
 		q.Close()
 		return err
 	}
 	return nil
+}
+
+// createTopicDir durably creates the directory of a queue's topic, or returns os.ErrExist.
+func (t *Table) createTopicDir(q *Queue) error {
+	if err := fsutil.Mkdir(filepath.Dir(q.dir)); err != nil {
+		return err
+	}
+	return t.opt.Files.Disk.SyncDir(t.root) // load syncs the topic directory
 }
 
 // All returns the current queues, sorted by topic and queue id. The caller must not modify the
@@ -179,6 +184,7 @@ func (t *Table) TruncateTo(physical int64) error {
 }
 
 // Reap calls [Queue.Reap] on all queues, including those of deleted topics.
+// It returns the number of files that readers still hold, and forgets deleted queues without any.
 func (t *Table) Reap(now time.Time, gracePeriod time.Duration) (held int, err error) {
 	var errs []error
 	for _, q := range t.All() {
