@@ -40,7 +40,7 @@ func (s *Set) Prepare(r *Record) {
 func HasHash(rec *message.Record, hash int32) bool {
 	properties := rec.Properties.DispatchValues()
 	keys := Record{Topic: rec.Topic, UniqueKey: properties.UniqueKey, Keys: properties.Keys, Tags: properties.Tags}
-	var buf [8]int32
+	var buf [8]int32 // avoids an allocation for the usual number of keys
 	return slices.Contains(keys.appendHashes(buf[:0]), hash)
 }
 
@@ -156,7 +156,7 @@ func (s *Set) Put(hash int32, physical, storeMs int64) error {
 	if err != nil {
 		return err
 	}
-	var previousFileEndMs int64
+	var previousFileEndMs int64 // 0 if f is the only file
 	if files := s.Files(); len(files) > 1 {
 		previousFileEndMs = files[len(files)-2].endMs.Load()
 	}
@@ -165,7 +165,7 @@ func (s *Set) Put(hash int32, physical, storeMs int64) error {
 	}
 	s.lastIndexed = physical
 	if f.full.Load() && s.opt.Wake != nil {
-		s.opt.Wake()
+		s.opt.Wake() // the background service syncs the full file
 	}
 	return nil
 }

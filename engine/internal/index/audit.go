@@ -26,7 +26,7 @@ func (l Layout) Audit(b []byte, unfinished bool, fault func(item int, what strin
 			faultf("hash slot %d points at item %d, expected %d", slot, got, want)
 		}
 	}
-	if h.Count <= 1 {
+	if h.Count <= emptyCount { // the remaining checks compare the header with the items
 		return
 	}
 	if first := l.Item(b, 1).Physical; first != h.BeginPhysical {
@@ -36,7 +36,7 @@ func (l Layout) Audit(b []byte, unfinished bool, fault func(item int, what strin
 		faultf("the index header gives the last log offset as %d, but the last item has %d",
 			h.EndPhysical, expected.physical)
 	}
-	if h.UsedSlots != usedSlots && h.UsedSlots != h.Count-1 {
+	if h.UsedSlots != usedSlots && int(h.UsedSlots) != h.items() {
 		faultf("the index header gives %d used slots, but %d are in use", h.UsedSlots, usedSlots)
 	}
 }
@@ -68,7 +68,7 @@ func (l Layout) auditItems(b []byte, h Header, fault func(int, string)) (expecte
 		if item.Previous != expected.itemInSlot[slot] {
 			faultf(n, "links to previous item %d, expected %d", item.Previous, expected.itemInSlot[slot])
 		}
-		if expected.itemInSlot[slot] == 0 {
+		if expected.itemInSlot[slot] == noItem {
 			usedSlots++
 		}
 		expected.itemInSlot[slot] = int32(n)

@@ -27,7 +27,7 @@ type Cursor struct {
 
 	file     *File
 	view     segment.View // holds the mapping of file
-	next     int32        // next item to examine; 0 to move to the next file
+	next     int32        // next item to examine; noItem to move to the next file
 	physical int64        // log offset of the candidate; -1 before the first
 	reach    int64        // result of Reach
 	peeked   bool         // the next call of Next returns the same candidate
@@ -39,7 +39,8 @@ type Cursor struct {
 // Search returns a Cursor over the records that have a key with the given hash (see
 // message.KeyHash) and whose store time may lie in [beginMs, endMs].
 func (s *Set) Search(hash int32, beginMs, endMs int64) Cursor {
-	return Cursor{set: s, hash: hash, beginMs: beginMs, endMs: endMs, files: *s.files.Load(), physical: -1}
+	const noCandidate = -1
+	return Cursor{set: s, hash: hash, beginMs: beginMs, endMs: endMs, files: *s.files.Load(), physical: noCandidate}
 }
 
 // PrefetchSlot starts loading the key's hash slot in the newest file into the CPU cache. It does
@@ -54,10 +55,10 @@ func (c *Cursor) PrefetchSlot() {
 // CPU cache.
 func (c *Cursor) PrefetchItem() {
 	defer mmap.Recover(&c.err, mmap.GuardFaults())
-	if c.next == 0 {
+	if c.next == noItem {
 		c.moveToOlderFile()
 	}
-	if c.next != 0 {
+	if c.next != noItem {
 		// Prefetch the following item too, because reachOf reads it.
 		c.file.seg.PrefetchLines(int64(c.file.layout.itemPosition(int(c.next))), 2*ItemBytes)
 	}
@@ -83,10 +84,10 @@ func (c *Cursor) Next() (ok bool) {
 	}
 	defer mmap.Recover(&c.err, mmap.GuardFaults())
 	for {
-		if c.next == 0 {
+		if c.next == noItem {
 			c.moveToOlderFile()
 		}
-		if c.next == 0 {
+		if c.next == noItem { // no file is left
 			return false
 		}
 		if found := c.visit(c.next); found {
@@ -108,7 +109,7 @@ func (c *Cursor) visit(n int32) (found bool) {
 	item := decodeItem(encoded)
 
 	c.next = item.Previous
-	if c.next < 0 || c.next >= n {
+	if c.next < 0 || c.next >= n { // a link must lead to an older item
 		c.abandonChain(position, fmt.Errorf("item %d links to item %d", n, c.next))
 	}
 	if item.Hash != c.hash {
@@ -118,7 +119,7 @@ func (c *Cursor) visit(n int32) (found bool) {
 	earliest, latest := f.storeTimeBounds(n, item.Seconds)
 	tooOld := latest < c.beginMs
 	if tooOld && f.ordered.Load() {
-		c.next = 0 // the rest of the chain is even older
+		c.next = noItem // the rest of the chain is even older
 	}
 	if tooOld || earliest > c.endMs {
 		return false
@@ -133,8 +134,8 @@ func (c *Cursor) visit(n int32) (found bool) {
 
 	c.item = n
 	c.physical = item.Physical
-	c.reach = 0
-	if !cold { // for a cold item, the estimate could cause a disk read
+	c.reach = 0 // unknown
+	if !cold {  // for a cold item, the estimate could cause a disk read
 		c.reach = c.reachOf(n, item.Physical)
 	}
 	return true
@@ -144,7 +145,7 @@ func (c *Cursor) visit(n int32) (found bool) {
 func (c *Cursor) checkBelongsInChain(n int32, item Item) {
 	layout := c.file.layout
 	slot := layout.SlotOf(c.hash)
-	zeroed := n > 1 && item == Item{}
+	zeroed := n > 1 && item == Item{} // the first item may be all zeros and still be valid
 	if zeroed || layout.SlotOf(item.Hash) != slot {
 		reason := fmt.Errorf("item %d with hash %d does not belong in the chain of slot %d", n, item.Hash, slot)
 		c.report(layout.itemPosition(int(n)), reason)
@@ -163,7 +164,7 @@ func (c *Cursor) reachOf(n int32, recordOffset int64) int64 {
 	items := c.view.Bytes()[c.file.layout.itemPosition(int(n)):]
 	newerItems := c.file.count.Load() - 1 - n
 	for range min(reachItems, newerItems) {
-		if len(items) < 2*ItemBytes {
+		if len(items) < 2*ItemBytes { // the file has no item after the current one
 			break
 		}
 		items = items[ItemBytes:]
@@ -175,7 +176,7 @@ func (c *Cursor) reachOf(n int32, recordOffset int64) int64 {
 }
 
 // moveToOlderFile moves the cursor to the next older index file that has items in the key's hash
-// slot. If no such file remains, c.next stays 0.
+// slot. If no such file remains, c.next stays noItem.
 func (c *Cursor) moveToOlderFile() {
 	for len(c.files) > 0 {
 		f := c.files[len(c.files)-1]
@@ -195,7 +196,7 @@ func (c *Cursor) moveToOlderFile() {
 		if c.next < 0 || c.next >= f.count.Load() {
 			c.abandonChain(f.layout.slotPosition(slot), fmt.Errorf("slot %d links to item %d", slot, c.next))
 		}
-		if c.next != 0 {
+		if c.next != noItem {
 			return
 		}
 	}
@@ -222,7 +223,7 @@ func (c *Cursor) Reject(description string) {
 // abandonChain abandons the current file's chain at a corrupt link. Older items in that chain will
 // not be found.
 func (c *Cursor) abandonChain(position int, reason error) {
-	c.next = 0
+	c.next = noItem
 	c.report(position, fmt.Errorf("corrupt link: %w", reason))
 }
 
@@ -258,6 +259,6 @@ func (c *Cursor) Err() error {
 func (c *Cursor) Release() {
 	c.view.Release()
 	c.files = nil
-	c.next = 0
+	c.next = noItem
 	c.peeked = false
 }

@@ -66,13 +66,13 @@ func newFile(layout Layout, seg *segment.File, h Header) (*File, error) {
 
 // cacheHeader caches the fields of the index file header h in memory.
 func (f *File) cacheHeader(h Header) {
-	count := max(h.Count, 1)
+	count := max(h.Count, emptyCount) // an empty file may also have a count of 0
 	f.beginMs.Store(h.BeginMs)
 	f.endMs.Store(h.EndMs)
 	f.beginPhysical.Store(h.BeginPhysical)
 	f.endPhysical.Store(h.EndPhysical)
 	f.usedSlots = h.UsedSlots
-	f.ordered.Store(count == 1) // the order of existing items is unknown
+	f.ordered.Store(count == emptyCount) // the order of existing items is unknown
 	f.full.Store(int(count) >= f.layout.Items)
 	f.count.Store(count)
 }
@@ -106,14 +106,11 @@ func (f *File) put(hash int32, physical, storeMs, previousFileEndMs int64) (err 
 	}
 	// The slots are normally kept in memory. They must be in the file once it is full, and also
 	// while it ends no later than the previous file, because RocketMQ would trust it after a crash.
-	fillsFile := n+1 == f.layout.Items
+	fillsFile := n == f.layout.capacity()
 	if storeMs <= previousFileEndMs || fillsFile {
 		err = f.storeSlots()
 	} else {
-		err = f.loadSlots()
-		if err == nil && f.seg.ZeroFills() {
-			err = f.slotTable.Load().allocate(f, f.layout.SlotOf(hash))
-		}
+		err = f.loadSlotsFor(hash)
 	}
 	if err != nil {
 		return err
@@ -121,6 +118,18 @@ func (f *File) put(hash int32, physical, storeMs, previousFileEndMs int64) (err 
 	defer mmap.Recover(&err, mmap.GuardFaults())
 	f.writeItem(f.mapped[position:], Item{Hash: hash, Physical: physical}, storeMs)
 	return nil
+}
+
+// loadSlotsFor moves the slots into memory. If the file reserves disk blocks by writing zeros, it
+// also reserves those for the slot of hash, so that the slot can be written back on a full disk.
+func (f *File) loadSlotsFor(hash int32) error {
+	if err := f.loadSlots(); err != nil {
+		return err
+	}
+	if !f.seg.ZeroFills() {
+		return nil
+	}
+	return f.slotTable.Load().allocate(f, f.layout.SlotOf(hash))
 }
 
 // writeItem encodes a new item into dst, links it into its hash chain and updates the header.
@@ -134,7 +143,7 @@ func (f *File) writeItem(dst []byte, item Item, storeMs int64) {
 		item.Previous = int32(mmap.LoadUint32BE(f.mapped, f.layout.slotPosition(slot)))
 	}
 	if item.Previous < 0 || item.Previous >= n { // the slot is corrupt
-		item.Previous = 0
+		item.Previous = noItem
 	}
 	if n == 1 { // the first item sets the begin fields of the header
 		f.beginMs.Store(storeMs)
@@ -163,19 +172,21 @@ func (f *File) writeItem(dst []byte, item Item, storeMs int64) {
 // advanceHeader updates the header's used slots, end offset and end time for item n, which has just
 // been linked. It marks the file as full if no further item fits.
 func (f *File) advanceHeader(n int32, item Item, storeMs int64) {
-	if item.Previous == 0 {
+	if item.Previous == noItem { // the slot was empty
 		f.usedSlots++
 		binary.BigEndian.PutUint32(f.mapped[usedSlotsAt:], uint32(f.usedSlots))
 	}
-	if f.endPhysical.Load() != item.Physical || n == 1 {
+	// After the first item, a field is written only if its value changes.
+	isFirst := n == 1
+	if f.endPhysical.Load() != item.Physical || isFirst {
 		f.endPhysical.Store(item.Physical)
 		binary.BigEndian.PutUint64(f.mapped[endPhysicalAt:], uint64(item.Physical))
 	}
-	if f.endMs.Load() != storeMs || n == 1 {
+	if f.endMs.Load() != storeMs || isFirst {
 		f.endMs.Store(storeMs)
 		binary.BigEndian.PutUint64(f.mapped[endTimeAt:], uint64(storeMs))
 	}
-	if int(n)+1 == f.layout.Items {
+	if int(n) == f.layout.capacity() {
 		f.full.Store(true)
 	}
 }
@@ -183,7 +194,7 @@ func (f *File) advanceHeader(n int32, item Item, storeMs int64) {
 // outsideTimeRange reports whether the file is known to have no item with a store time in [beginMs,
 // endMs].
 func (f *File) outsideTimeRange(beginMs, endMs int64) bool {
-	if !f.ordered.Load() {
+	if !f.ordered.Load() { // items may then lie outside the header's times
 		return false
 	}
 	return endMs < f.beginMs.Load() || beginMs > f.endMs.Load()
@@ -192,20 +203,18 @@ func (f *File) outsideTimeRange(beginMs, endMs int64) bool {
 // storeTimeBounds returns the earliest and latest possible store time of index item n, in Unix
 // milliseconds. An item stores only whole seconds since the file's begin time.
 //
-// An item with 0 seconds has no lower bound if the clock may have been set back. Both bounds are
-// unknown if the header's times are inconsistent. The first item's lower bound is always the begin
-// time, because RocketMQ counts that item's seconds from the previous file.
+// An unknown bound is math.MinInt64 or math.MaxInt64.
 func (f *File) storeTimeBounds(n, seconds int32) (earliest, latest int64) {
 	beginMs := f.beginMs.Load()
-	if beginMs <= 0 || seconds < 0 || f.endMs.Load() < beginMs {
+	if beginMs <= 0 || seconds < 0 || f.endMs.Load() < beginMs { // the times are inconsistent
 		return math.MinInt64, math.MaxInt64
 	}
 	earliest = beginMs + int64(seconds)*1000
-	latest = earliest + 999
+	latest = earliest + 999 // the last millisecond of that second
 	switch {
-	case n == 1:
+	case n == 1: // RocketMQ counts the first item's seconds from the previous file
 		earliest = beginMs
-	case seconds == 0 && !f.ordered.Load():
+	case seconds == 0 && !f.ordered.Load(): // the clock may have been set back to before beginMs
 		earliest = math.MinInt64
 	case seconds == math.MaxInt32: // the value may have been clamped
 		latest = math.MaxInt64

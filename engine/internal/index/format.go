@@ -17,6 +17,15 @@ const (
 	DefaultItems = 20_000_000
 )
 
+// Items are numbered from 1, so that 0 can mean "none".
+const (
+	noItem     = 0 // the item number in an empty slot, and at the end of a hash chain
+	emptyCount = 1 // Header.Count, the number of the next item, in a file without items
+)
+
+// noBase is the base offset given to package segment. Index files are not parts of one byte stream.
+const noBase = 0
+
 // Offsets of the fields in the file header.
 const (
 	beginTimeAt     = 0
@@ -67,6 +76,12 @@ func (l Layout) SlotOf(hash int32) int { return int(uint32(hash) % uint32(l.Slot
 func (l Layout) slotPosition(slot int) int { return HeaderBytes + SlotBytes*slot }
 func (l Layout) itemPosition(n int) int    { return HeaderBytes + SlotBytes*l.Slots + ItemBytes*n }
 
+// slotsEnd returns the position in the file at which the slots end and the items begin.
+func (l Layout) slotsEnd() int64 { return int64(l.itemPosition(0)) }
+
+// capacity returns the number of items in a full file. Item 0 is never used.
+func (l Layout) capacity() int { return l.Items - 1 }
+
 // Slot returns the number of the newest item in a slot, given the file contents b. The value is not
 // validated.
 func (l Layout) Slot(b []byte, slot int) int32 {
@@ -85,6 +100,9 @@ type Header struct {
 	UsedSlots     int32 `json:"usedSlots"`     // RocketMQ before 4.8 counts items instead
 	Count         int32 `json:"count"`         // number of the next item; 0 or 1 if empty
 }
+
+// items returns the number of items in the file, which is also the number of the last one.
+func (h *Header) items() int { return int(h.Count) - 1 }
 
 // DecodeHeader decodes the header at the start of b. It panics if b is shorter than HeaderBytes.
 func DecodeHeader(b []byte) (h Header) {
@@ -109,7 +127,7 @@ type Item struct {
 }
 
 func decodeItem(b []byte) Item {
-	_ = b[ItemBytes-1]
+	_ = b[ItemBytes-1] // one bounds check for all fields
 	return Item{
 		Hash:     int32(binary.BigEndian.Uint32(b[hashAt:])),
 		Physical: int64(binary.BigEndian.Uint64(b[physicalAt:])),
@@ -119,7 +137,7 @@ func decodeItem(b []byte) Item {
 }
 
 func encodeItem(b []byte, it Item) {
-	_ = b[ItemBytes-1]
+	_ = b[ItemBytes-1] // one bounds check for all fields
 	binary.BigEndian.PutUint32(b[hashAt:], uint32(it.Hash))
 	binary.BigEndian.PutUint64(b[physicalAt:], uint64(it.Physical))
 	binary.BigEndian.PutUint32(b[secondsAt:], uint32(it.Seconds))
@@ -127,7 +145,7 @@ func encodeItem(b []byte, it Item) {
 }
 
 // secondsBetween returns the value of an item's Seconds field: the whole seconds from beginMs to
-// storeMs, clamped to [0, math.MaxInt32].
+// storeMs, clamped to [0, math.MaxInt32]. It returns 0 if beginMs is unknown (not positive).
 func secondsBetween(beginMs, storeMs int64) int32 {
 	if beginMs <= 0 || storeMs <= beginMs {
 		return 0

@@ -59,15 +59,17 @@ func (e Listed) Layout(guess Layout) (layout Layout, ok bool, err error) {
 func (e Listed) searchLayout(b []byte, guess Layout) (best Layout, ok bool) {
 	reader := bytes.NewReader(b)
 	for slotCount := 1; HeaderBytes+slotCount*SlotBytes < len(b); slotCount++ {
-		layout := Layout{Slots: slotCount, Items: (len(b) - HeaderBytes - slotCount*SlotBytes) / ItemBytes}
+		bytesForItems := len(b) - HeaderBytes - slotCount*SlotBytes
+		layout := Layout{Slots: slotCount, Items: bytesForItems / ItemBytes}
 		if layout.FileBytes() != int64(len(b)) || !e.itemCountFits(layout) {
 			continue
 		}
-		if last := layout.Item(b, int(e.Header.Count)-1); last.Physical != e.Header.EndPhysical {
+		if last := layout.Item(b, e.Header.items()); last.Physical != e.Header.EndPhysical {
 			continue // this cheap test rules out most layouts
 		}
 		score := e.agreement(layout, reader)
-		unfinished := score == perfectScore-1 && e.unfinishedIn(layout, reader)
+		failsOneCheck := score == perfectScore-1 // as an unfinished file does, whose slots are stale
+		unfinished := failsOneCheck && e.unfinishedIn(layout, reader)
 		consistent := score == perfectScore || unfinished
 		// If the guess has the right size too, the file may only be corrupt. Check every item then.
 		if consistent && guess.FileBytes() == e.Bytes {
@@ -87,12 +89,12 @@ func (e Listed) searchLayout(b []byte, guess Layout) (best Layout, ok bool) {
 // itemCountFits reports whether the item count in the file's header is at least one and fits the
 // given layout.
 func (e Listed) itemCountFits(l Layout) bool {
-	return e.Header.Count >= 2 && int(e.Header.Count) <= l.Items
+	return e.Header.Count > emptyCount && int(e.Header.Count) <= l.Items
 }
 
 // unfinishedIn reports whether the file looks partly filled when read with the given layout: it is
 // not full, item 0 is zero, and item 1 has the header's begin offset. The slots are not checked,
-// because the writer of such a file keeps them in memory.
+// because the writer of such a file keeps them in memory. An unreadable file gives false.
 func (e Listed) unfinishedIn(l Layout, file io.ReaderAt) bool {
 	var b [2 * ItemBytes]byte
 	_, err := file.ReadAt(b[:], int64(l.itemPosition(0)))
@@ -108,7 +110,7 @@ func (e Listed) unfinishedIn(l Layout, file io.ReaderAt) bool {
 const perfectScore = 4
 
 // agreement scores how well a candidate layout fits an index file, from 0 to 4. It returns 0 if the
-// file cannot be read. Each of these checks is worth one point:
+// item count does not fit or the file cannot be read. Each of these checks is worth one point:
 //
 //	the first item has the header's begin offset
 //	the first item has no predecessor in its hash chain
@@ -119,7 +121,7 @@ func (e Listed) agreement(l Layout, file io.ReaderAt) (score int) {
 		return 0
 	}
 	r := Reader{File: file, Layout: l}
-	lastNumber := int(e.Header.Count) - 1
+	lastNumber := e.Header.items()
 	first, err := r.Item(1)
 	if err != nil {
 		return 0
@@ -128,15 +130,15 @@ func (e Listed) agreement(l Layout, file io.ReaderAt) (score int) {
 	if err != nil {
 		return 0
 	}
-	newestInSlot := 0
-	if last.Hash >= 0 {
+	newestInSlot := noItem
+	if last.Hash >= 0 { // a negative hash is invalid, and fails the last check
 		if newestInSlot, err = r.Slot(l.SlotOf(last.Hash)); err != nil {
 			return 0
 		}
 	}
 	for _, passed := range [...]bool{
 		first.Physical == e.Header.BeginPhysical,
-		first.Previous == 0,
+		first.Previous == noItem,
 		last.Physical == e.Header.EndPhysical,
 		newestInSlot == lastNumber,
 	} {

@@ -14,6 +14,9 @@ import (
 
 // load opens the non-empty index files and returns them ordered by commit log offset. Sorting by
 // name would not be reliable, because the names are local times.
+//
+// It also records the greatest name in s.lastName. A missing directory has no files. With an error,
+// it returns the files opened so far, which the caller must close.
 func (s *Set) load() (files []*File, err error) {
 	listedFiles, otherPaths, err := List(s.dir)
 	if err != nil && !errors.Is(err, os.ErrNotExist) {
@@ -30,7 +33,7 @@ func (s *Set) load() (files []*File, err error) {
 		s.lastName = filepath.Base(listed.Path)
 	}
 	for _, listed := range s.dropLost(listedFiles) {
-		seg, err := segment.Open(listed.Path, 0, &s.opt.Files)
+		seg, err := segment.Open(listed.Path, noBase, &s.opt.Files)
 		if err != nil {
 			return files, fmt.Errorf("index: %w", err)
 		}
@@ -55,7 +58,7 @@ type Listed struct {
 }
 
 // Empty reports whether the file has no items.
-func (e Listed) Empty() bool { return e.Header.Count == 0 || e.Header.Count == 1 }
+func (e Listed) Empty() bool { return e.Header.Count == 0 || e.Header.Count == emptyCount }
 
 // List returns the index files in dir, sorted by name, and the paths of all other directory
 // entries.
@@ -91,12 +94,15 @@ func readListed(path string) (listed Listed, err error) {
 		return listed, err
 	}
 	listed = Listed{Path: path, Bytes: info.Size()}
-	if listed.Bytes >= HeaderBytes {
-		head := make([]byte, HeaderBytes)
-		_, err = f.ReadAt(head, 0)
-		listed.Header = DecodeHeader(head)
+	if listed.Bytes < HeaderBytes {
+		return listed, nil // the header stays zero, so the file counts as empty
 	}
-	return listed, err
+	head := make([]byte, HeaderBytes)
+	if _, err := f.ReadAt(head, 0); err != nil {
+		return listed, err
+	}
+	listed.Header = DecodeHeader(head)
+	return listed, nil
 }
 
 // dropLost returns the usable index files and marks the others for Recover to delete. Empty and
@@ -114,7 +120,7 @@ func (s *Set) dropLost(files []Listed) (usable []Listed) {
 		}
 	}
 	usable = slices.Clone(files)
-	for i, f := range slices.Backward(files) {
+	for i, f := range slices.Backward(files) { // newest first, the order in which they must be deleted
 		if isTruncated(f) {
 			s.logger.Warn("an index file is too short, because it was truncated or created with another layout; rebuilding the index from this file on",
 				"file", f.Path, "bytes", f.Bytes, "expected", s.layout.FileBytes())

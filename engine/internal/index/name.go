@@ -42,7 +42,7 @@ func nextName(lastName string, now time.Time) (string, error) {
 	if len(name) == nameDigits && name > lastName {
 		return name, nil
 	}
-	if len(lastName) != nameDigits {
+	if len(lastName) != nameDigits { // there is no earlier name to continue from
 		return "", fmt.Errorf("index: the time %v cannot be formatted as a 17-digit file name", now)
 	}
 	t, err := parseName(lastName)

@@ -49,13 +49,13 @@ func (f *File) liveBytes(logStart int64) int64 {
 // The slots of full files may take half of the budget. They are a twentieth of a default file, but
 // get a fifth of its reads. The newest items take the rest.
 func (s *Set) trimCache() {
-	if s.opt.CachedBytes == 0 {
+	if s.opt.CachedBytes == 0 { // caching is left to the kernel
 		return
 	}
 	files := s.Files()
 	budget := s.opt.CachedBytes + s.BorrowedBytes()
 	budgetLeft := budget
-	slotBytes := int64(s.layout.itemPosition(0))
+	slotBytes := s.layout.slotsEnd()
 	for _, f := range slices.Backward(files) {
 		f.checkInherited()
 		if !f.durable.Load() { // its slots are in a slotTable, or dirty
@@ -74,7 +74,7 @@ func (s *Set) trimCache() {
 
 // itemRange returns the positions in the file at which its items begin and end.
 func (f *File) itemRange() (begin, end int64) {
-	return int64(f.layout.itemPosition(0)), int64(f.layout.itemPosition(int(f.count.Load())))
+	return f.layout.slotsEnd(), int64(f.layout.itemPosition(int(f.count.Load())))
 }
 
 // checkInherited checks, once, whether the items of a file that existed before Load are in the page
@@ -86,7 +86,10 @@ func (f *File) checkInherited() {
 	f.inherited = false
 	begin, end := f.itemRange()
 	resident, err := f.seg.Resident(begin, end-begin)
-	if err == nil && !resident {
+	if err != nil {
+		return // the marks are only an optimization
+	}
+	if !resident {
 		f.coldBefore.Store(end)
 		f.slotsAreCold.Store(true)
 	}
@@ -99,12 +102,12 @@ func (f *File) evictSlots() {
 	}
 	f.slotsEvicted = true
 	f.slotsAreCold.Store(true)
-	_ = f.seg.Drop(0, int64(f.layout.itemPosition(0)))
+	_ = f.seg.Drop(0, f.layout.slotsEnd()) // a failure only costs memory
 }
 
 // trimItems drops all but the newest keepBytes of items from the page cache, and returns how much
 // of that allowance the file uses. If the file is not durable, it also starts the writeback of new
-// items, so that a later call can drop them.
+// items, so that a later call can drop them. Failures are ignored, because they only cost memory.
 func (f *File) trimItems(keepBytes int64) (keptBytes int64) {
 	dropFrom, itemsEnd := f.itemRange()
 	keptBytes = min(keepBytes, itemsEnd-dropFrom)
@@ -118,7 +121,7 @@ func (f *File) trimItems(keepBytes int64) (keptBytes int64) {
 		}
 	}
 	dropTo := min(itemsEnd-keepBytes, cleanEnd)
-	if dropTo < f.seg.Size() {
+	if dropTo < f.seg.Size() { // only the end of the file may be unaligned
 		dropTo = wholeStrides(dropTo)
 	}
 	if dropTo > max(f.droppedTo, dropFrom) {

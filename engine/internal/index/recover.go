@@ -32,11 +32,11 @@ func (s *Set) Recover() error {
 	trustedCount := s.countTrustedFiles(files)
 	for i, plan := range plans {
 		f := files[i]
-		f.durable.Store(f.full.Load() || i < len(files)-1)
+		f.durable.Store(f.full.Load() || i < len(files)-1) // all but a last file that is still being filled
 		if plan.headerAgrees {
 			continue
 		}
-		if i < trustedCount {
+		if i < trustedCount { // in the other files, a crash explains the repair
 			s.logger.Warn("the header or a slot of an index file contradicts its items; repairing the file",
 				"file", f.Path())
 		}
@@ -45,7 +45,7 @@ func (s *Set) Recover() error {
 		}
 		f.durable.Store(f.full.Load())
 	}
-	if err := s.deleteFrom(len(plans)); err != nil {
+	if err := s.deleteFrom(len(plans)); err != nil { // files without a plan cannot be kept
 		return err
 	}
 	return s.settle()
@@ -58,15 +58,18 @@ func (s *Set) Recover() error {
 // is false if the last file is full, because further keys may have been in a file that was lost.
 func (s *Set) RecoverableEnd() (end int64, hasAllKeys bool, err error) {
 	plans, err := s.planRecovery()
+	if err != nil {
+		return -1, false, err
+	}
 	end = -1
-	for _, plan := range plans {
+	for _, plan := range plans { // the last file that keeps any items decides
 		if plan.items > 0 {
 			end = plan.endPhysical
-			hasRoom := plan.items < s.layout.Items-1
+			hasRoom := plan.items < s.layout.capacity()
 			hasAllKeys = plan.headerAgrees && hasRoom
 		}
 	}
-	return end, hasAllKeys, err
+	return end, hasAllKeys, nil
 }
 
 // KeepsAllKeys reports whether Recover will keep an item for each key of r, which must be the
@@ -102,6 +105,7 @@ type recoveryPlan struct {
 // lost item or a missing file is dropped, because the index must have no gap. If two files cover
 // overlapping log ranges, the whole index is dropped.
 //
+// It returns one plan for each file that is kept, oldest first.
 // The result is cached, so that large files are scanned only once.
 func (s *Set) planRecovery() (plans []recoveryPlan, err error) {
 	if s.recoveryPlans != nil {
@@ -117,7 +121,7 @@ func (s *Set) planRecovery() (plans []recoveryPlan, err error) {
 		}
 	}
 	trustedCount := s.countTrustedFiles(files)
-	previousEnd := int64(-1)
+	previousEnd := int64(-1) // no record is indexed before the first file
 	for i, f := range files {
 		plan, err := f.planRecovery(i < trustedCount, s.opt.SlotsSum)
 		if err != nil {
@@ -173,7 +177,7 @@ func countDurableFiles(files []*File, durableMs int64) int {
 func (f *File) planRecovery(trusted bool, slotsSum uint32) (plan recoveryPlan, err error) {
 	defer mmap.Recover(&err, mmap.GuardFaults())
 	h := DecodeHeader(f.mapped)
-	itemCount := int(h.Count) - 1
+	itemCount := h.items()
 	if trusted && itemCount > 0 && itemCount < f.layout.Items {
 		first, last := f.layout.Item(f.mapped, 1), f.layout.Item(f.mapped, itemCount)
 		if !h.timesAgree(last) {
@@ -193,10 +197,12 @@ func (f *File) planRecovery(trusted bool, slotsSum uint32) (plan recoveryPlan, e
 			}, nil
 		}
 	}
+	// Scan the items, except those that the slots saved before a crash show to be durable.
 	if !trusted {
 		plan.savedItems = f.savedItems(slotsSum)
 	}
-	plan.items = f.itemsBelow(plan.savedItems, math.MaxInt64)
+	const noLimit = math.MaxInt64
+	plan.items = f.itemsBelow(plan.savedItems, noLimit)
 	if plan.items < plan.savedItems { // the file is corrupt
 		plan.savedItems = 0
 	}
@@ -211,7 +217,7 @@ func (f *File) planRecovery(trusted bool, slotsSum uint32) (plan recoveryPlan, e
 // in its last item. This is the only way to detect a corrupt begin time, on which all item times
 // depend.
 func (h *Header) timesAgree(last Item) bool {
-	if h.Count == 2 { // RocketMQ counts the first item's seconds from the previous file
+	if h.items() == 1 { // RocketMQ counts the first item's seconds from the previous file
 		return h.BeginMs == h.EndMs
 	}
 	return last.Seconds == secondsBetween(h.BeginMs, h.EndMs)
@@ -220,7 +226,7 @@ func (h *Header) timesAgree(last Item) bool {
 // confirms reports whether item n is the last one, and has the log offset and time that the header
 // gives for it.
 func (h *Header) confirms(n int, item Item) bool {
-	return n == int(h.Count)-1 && item.Physical == h.EndPhysical && h.timesAgree(item)
+	return n == h.items() && item.Physical == h.EndPhysical && h.timesAgree(item)
 }
 
 // checkWholeRange makes segment.File.Erase look for stale data up to the end of the file.
@@ -236,21 +242,25 @@ func (s *Set) repair(f *File, savedItems, keepItems int) error {
 		return err
 	}
 	itemsBefore := f.Len()
-	h, changed, err := f.rebuild(savedItems, keepItems+1)
-	if err == nil {
-		err = f.seg.Erase(int64(f.layout.itemPosition(int(h.Count))), checkWholeRange, &s.opt.Files)
-	}
-	droppedItems := max(itemsBefore+1-int(h.Count), 0)
-	changed = changed || droppedItems > 0
-	needsSync := changed || int(h.Count) == f.layout.Items
-	if err == nil && needsSync {
-		err = f.seg.SyncAll()
-	}
+	nextItem := keepItems + 1
+	h, changed, err := f.rebuild(savedItems, nextItem)
 	if err != nil {
 		return fmt.Errorf("index: repair %s: %w", f.Path(), err)
 	}
+	itemsEnd := int64(f.layout.itemPosition(int(h.Count)))
+	if err := f.seg.Erase(itemsEnd, checkWholeRange, &s.opt.Files); err != nil {
+		return fmt.Errorf("index: repair %s: %w", f.Path(), err)
+	}
+	droppedItems := max(itemsBefore-h.items(), 0)
+	changed = changed || droppedItems > 0
+	full := h.items() == f.layout.capacity()
+	if changed || full {
+		if err := f.seg.SyncAll(); err != nil {
+			return fmt.Errorf("index: repair %s: %w", f.Path(), err)
+		}
+	}
 	f.cacheHeader(h)
-	f.ordered.Store(h.Count == 1)
+	f.ordered.Store(h.Count == emptyCount) // the order of the kept items' times is unknown
 	if changed {
 		s.logger.Info("repaired an index file", "file", f.Path(), "items", f.Len(), "dropped", droppedItems)
 	}
@@ -319,7 +329,7 @@ func (f *File) relink(table *slotTable, from, to int) (slotsNewlyUsed int32, cha
 			encodeItem(encoded, item)
 			changed = true
 		}
-		if previous == 0 {
+		if previous == noItem {
 			slotsNewlyUsed++
 		}
 	}
@@ -361,7 +371,7 @@ func (f *File) shortenedHeader(old Header, count int) Header {
 // The first savedItems items are assumed to be intact.
 func (f *File) itemsBelow(savedItems int, limit int64) int {
 	h := DecodeHeader(f.mapped)
-	if h.BeginMs <= 0 {
+	if h.BeginMs <= 0 { // without a begin time, no item's time is known
 		return 0
 	}
 	count := min(int(h.Count), f.layout.Items)
@@ -437,14 +447,14 @@ func (s *Set) Truncate(limit int64) error {
 		if err := s.repair(f, savedItems, keepItems); err != nil {
 			return err
 		}
-		f.durable.Store(false)
+		f.durable.Store(false) // the shortened file will be written again
 		break
 	}
 	return s.settle()
 }
 
 // settle deletes the last file if recovery left it empty, and recomputes the set's end offset and
-// durable time.
+// durable time. It does so even if the deletion fails, because the file has still left the set.
 func (s *Set) settle() error {
 	var err error
 	if files := s.Files(); len(files) > 0 && files[len(files)-1].Len() == 0 {
@@ -459,13 +469,14 @@ func (s *Set) settle() error {
 // in between leaves no gap.
 func (s *Set) deleteFrom(i int) error {
 	files := s.Files()
-	s.setFiles(files[:i:i])
+	s.setFiles(files[:i:i]) // no spare capacity, because searches may still use the old slice
+	const noGracePeriod = 0
 	var errs []error
 	for _, f := range slices.Backward(files[i:]) {
 		s.logger.Info("removing an index file that cannot be kept; records that are still in the log will be indexed again",
 			"file", f.Path(), "items", f.Len())
 		f.releaseView()
-		_, err := f.seg.Destroy(s.opt.Now(), 0)
+		_, err := f.seg.Destroy(s.opt.Now(), noGracePeriod)
 		errs = append(errs, err)
 	}
 	return errors.Join(errs...)

@@ -43,7 +43,7 @@ func (s *Set) saveSlots(f *File) (err error) {
 	if f.newestItemInSlot(snapshot.mapped, f.layout.SlotOf(lastItem.Hash)) < snapshot.items {
 		snapshot.items-- // the writer has not linked the last item yet
 	}
-	if err := s.sync(f); err != nil {
+	if err := s.sync(f); err != nil { // the items must be durable before the slots that cover them
 		return err
 	}
 	// Write in pieces, so that a sync of the log waits for one piece at most.
@@ -114,20 +114,21 @@ func (s slotsSnapshot) write(piece []byte, firstSlot int) error {
 // savedItems returns the number of items that the slots in the file cover, if those slots have the
 // given checksum. Otherwise it returns 0.
 func (f *File) savedItems(sum uint32) int {
-	if sum == 0 {
+	if sum == 0 { // no slots were saved
 		return 0
 	}
 	slots := make([]byte, f.layout.Slots*SlotBytes)
 	_, err := f.seg.ReadAt(slots, HeaderBytes)
 	if err != nil {
-		return 0
+		return 0 // recovery then reads all items
 	}
-	return SavedItems(f.Path(), slots, min(f.Len(), f.layout.Items-1), sum)
+	itemCount := min(f.Len(), f.layout.capacity()) // the header's count may be corrupt
+	return SavedItems(f.Path(), slots, itemCount, sum)
 }
 
 // SavedItems returns how many items of an index file recovery keeps without reading them: those
 // that the file's slots cover. It returns 0 if the slots do not match the checksum from the
-// checkpoint, or refer to an item past itemCount.
+// checkpoint, or refer to an item past itemCount. A checksum of 0 means that no slots were saved.
 func SavedItems(path string, slots []byte, itemCount int, checksum uint32) int {
 	if checksum == 0 || crc32.Update(nameSum(path), crc32.IEEETable, slots) != checksum {
 		return 0
@@ -142,7 +143,7 @@ func SavedItems(path string, slots []byte, itemCount int, checksum uint32) int {
 // countSlots returns the number of slots in use, and the highest item number in them.
 func countSlots(slots []byte) (usedSlots int32, highestItem int) {
 	for at := 0; at < len(slots); at += SlotBytes {
-		if n := binary.BigEndian.Uint32(slots[at:]); n != 0 {
+		if n := binary.BigEndian.Uint32(slots[at:]); n != noItem {
 			usedSlots++
 			highestItem = max(highestItem, int(n))
 		}

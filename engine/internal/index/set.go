@@ -127,7 +127,7 @@ func Load(dir string, o Options) (*Set, error) {
 			return nil, err
 		}
 		files = nil
-		s.lostPaths = nil
+		s.lostPaths = nil // after an incomplete load, Recover deletes nothing
 		s.openErr.Store(&err)
 	}
 	s.setFiles(files)
@@ -175,7 +175,7 @@ func (s *Set) roll() (*File, error) {
 	s.rolls.Add(1)
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.setFiles(append(slices.Clip(s.Files()), f))
+	s.setFiles(append(slices.Clip(s.Files()), f)) // Clip forces a copy: searches share the old slice
 	return f, nil
 }
 
@@ -197,7 +197,7 @@ func (s *Set) create(now time.Time) (*File, error) {
 	h := s.nextHeader()
 	head := make([]byte, HeaderBytes)
 	encodeHeader(head, h)
-	seg, err := segment.CreateWith(filepath.Join(s.dir, name), 0, head, &s.opt.Files)
+	seg, err := segment.CreateWith(filepath.Join(s.dir, name), noBase, head, &s.opt.Files)
 	if err != nil {
 		return nil, err
 	}
@@ -209,7 +209,7 @@ func (s *Set) create(now time.Time) (*File, error) {
 // preset to the end of the previous file. After a crash, RocketMQ resumes indexing from the end
 // offset in the last file's header, so a zero header would make it index the whole log again.
 func (s *Set) nextHeader() Header {
-	h := Header{Count: 1}
+	h := Header{Count: emptyCount}
 	if files := s.Files(); len(files) > 0 {
 		previous := files[len(files)-1].Header()
 		h.BeginMs, h.EndMs = previous.EndMs, previous.EndMs
@@ -274,7 +274,7 @@ func (s *Set) warnCorrupt(f *File, position int, reason error) {
 // valid. If Close fails, unsynced items may be lost, and the caller must treat the shutdown as
 // unclean.
 func (s *Set) Close() error {
-	err := s.Sync()
+	syncErr := s.Sync() // the files are closed even if it fails
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	for _, f := range s.Files() {
@@ -284,5 +284,5 @@ func (s *Set) Close() error {
 		f.seg.Shutdown()
 	}
 	s.setFiles(nil)
-	return err
+	return syncErr
 }

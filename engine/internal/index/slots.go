@@ -23,7 +23,7 @@ func (f *File) loadSlots() error {
 	if err != nil {
 		return err
 	}
-	if f.Len() > 0 {
+	if f.Len() > 0 { // an empty file's slots are all zero, like the new table
 		if err := t.readFrom(f); err != nil {
 			return errors.Join(fmt.Errorf("index: read slots: %w", err), t.release())
 		}

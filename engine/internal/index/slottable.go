@@ -101,15 +101,21 @@ func (t *slotTable) storeTo(f *File) (changed bool, err error) {
 			continue
 		}
 		changed = true
-		for at := from; at < to; at += SlotBytes {
-			slot := at / SlotBytes
-			want := binary.BigEndian.Uint32(t.encoded[at:])
-			if f.layout.Slot(f.mapped, slot) != int32(want) {
-				mmap.StoreUint32BE(f.mapped, f.layout.slotPosition(slot), want)
-			}
-		}
+		t.storeRangeTo(f, from, to)
 	}
 	return changed, nil
+}
+
+// storeRangeTo stores the slots in the table's bytes [from, to) in the mapping of f, where they
+// differ. It may cause a memory fault.
+func (t *slotTable) storeRangeTo(f *File, from, to int) {
+	for at := from; at < to; at += SlotBytes {
+		slot := at / SlotBytes
+		want := binary.BigEndian.Uint32(t.encoded[at:])
+		if f.layout.Slot(f.mapped, slot) != int32(want) {
+			mmap.StoreUint32BE(f.mapped, f.layout.slotPosition(slot), want)
+		}
+	}
 }
 
 // readFrom copies the slots of f into an empty table, and drops them from the page cache.
@@ -118,7 +124,7 @@ func (t *slotTable) readFrom(f *File) error {
 	if err != nil {
 		return err
 	}
-	for _, e := range extents {
+	for _, e := range extents { // the holes between them are zero, like the empty table
 		if _, err := f.seg.ReadAt(t.encoded[e.From-HeaderBytes:e.To-HeaderBytes], e.From); err != nil {
 			return err
 		}

@@ -19,20 +19,25 @@ func (s *Set) Name() string { return "index-sync" }
 func (s *Set) Step(time.Time) (int, error) {
 	s.trimCache()
 	filesSynced, err := s.syncOldestFull()
-	f := s.lastNonEmptyFile()
-	if err != nil || f == nil {
+	if err != nil {
 		return filesSynced, err
+	}
+	f := s.lastNonEmptyFile()
+	if f == nil {
+		return filesSynced, nil
 	}
 	// Sync the directory entry early. Otherwise the writer would have to do so before it creates
 	// the next file, and would wait until all slots are on disk.
 	if f.Len() > s.layout.Items/2 {
-		err = f.seg.SyncName()
+		if err := f.seg.SyncName(); err != nil {
+			return filesSynced, err
+		}
 	}
-	if err == nil && !f.full.Load() && f.Len()-f.itemsAtLastSave >= saveSlotsItems {
-		f.itemsAtLastSave = f.Len()
-		err = s.saveSlots(f)
+	if !f.full.Load() && f.Len()-f.itemsAtLastSave >= saveSlotsItems {
+		f.itemsAtLastSave = f.Len() // a failed attempt counts too
+		return filesSynced, s.saveSlots(f)
 	}
-	return filesSynced, err
+	return filesSynced, nil
 }
 
 // Sync makes all index files durable, including the one still being filled. It must not run
@@ -100,19 +105,14 @@ func (s *Set) sync(f *File) error {
 	if err := s.syncErr.Load(); err != nil {
 		return *err
 	}
-	wasFull := f.full.Load()
-	view, err := f.seg.View(0, 0)
+	wasFull := f.full.Load()      // before the sync, which may miss items that are added meanwhile
+	view, err := f.seg.View(0, 0) // an empty view, only to keep the file open
 	if err != nil {
 		return nil // the file has been deleted
 	}
 	defer view.Release()
-	if wasFull {
-		err = f.syncSlots()
-	}
-	if err == nil {
-		err = f.seg.SyncAll()
-	}
-	if err != nil && f.seg.Available() {
+	err = f.syncContents(wasFull)
+	if err != nil && f.seg.Available() { // the error does not matter if the file was deleted meanwhile
 		err = fmt.Errorf("index: %w", err)
 		if segment.WritesLost(err) {
 			s.syncErr.Store(&err)
@@ -131,9 +131,21 @@ func (s *Set) sync(f *File) error {
 	return nil
 }
 
+// syncContents syncs the whole file. A full file has just had its slots written, so they are first
+// synced in pieces.
+func (f *File) syncContents(full bool) error {
+	if full {
+		if err := f.syncSlots(); err != nil {
+			return err
+		}
+	}
+	return f.seg.SyncAll()
+}
+
 // syncSlots syncs the slots in pieces, so that a sync of the log waits for one piece at most.
+// It leaves the last piece to the caller's sync of the whole file.
 func (f *File) syncSlots() error {
-	slotsEnd := int64(f.layout.itemPosition(0))
+	slotsEnd := f.layout.slotsEnd()
 	for to := int64(strideBytes); to < slotsEnd; to += strideBytes {
 		if err := f.seg.SyncTo(to); err != nil {
 			return err
