@@ -78,7 +78,7 @@ func (e *intervalEncoder) sumOf(m Metric) *intervalSum {
 // make s cover too much time.
 func (s *intervalSum) endsBefore(next Interval) bool {
 	if s.lines == 0 {
-		return false
+		return false // s is empty, so next becomes its first interval
 	}
 	maxLength := s.Start / timeResolution
 	tooLong := next.End-s.Start > maxLength
@@ -127,17 +127,19 @@ func readCondensed(path string) (text []byte, size int, crc uint32, err error) {
 	defer f.Close()
 	log := bufio.NewReaderSize(f, 256<<10)
 	c := condenser{replaceable: map[string][]int{}}
-	for err == nil {
-		var line []byte
-		line, err = log.ReadBytes('\n')
+	for {
+		line, err := log.ReadBytes('\n')
+		atEnd := err == io.EOF // line still holds any text after the last newline
+		if err != nil && !atEnd {
+			return nil, 0, 0, err
+		}
 		size += len(line)
 		crc = crc32.Update(crc, crc32.IEEETable, line)
 		c.add(line)
+		if atEnd {
+			return bytes.Join(c.lines, nil), size, crc, nil
+		}
 	}
-	if err != io.EOF {
-		return nil, 0, 0, err
-	}
-	return bytes.Join(c.lines, nil), size, crc, nil
 }
 
 // A condenser collects the lines of a log. A sum takes the place of the first of its lines, which
@@ -158,7 +160,7 @@ func (c *condenser) add(line []byte) {
 	isSum := summedLines > 0
 	if isSum && !isTorn(line) {
 		c.replace(string(tag), summedLines, line)
-		c.lines = append(c.lines, emptyLine)
+		c.lines = append(c.lines, emptyLine) // keeps the numbers of the later lines
 		return
 	}
 	if !isSum && bytes.HasPrefix(tag, []byte("Tag=")) {
@@ -179,7 +181,7 @@ func (c *condenser) replace(tag string, count int, sum []byte) {
 	for _, i := range summedIndexes[1:] {
 		c.lines[i] = emptyLine
 	}
-	c.replaceable[tag] = indexes[:0]
+	c.replaceable[tag] = indexes[:0] // the next sum can replace only later lines
 }
 
 // isTorn reports whether a line was only partly written. A kill can leave a line without its

@@ -73,7 +73,9 @@ func MakeDir(parent string, at time.Time, name string) (string, error) {
 	}
 	path := filepath.Join(parent, name)
 	for n := 2; ; n++ {
-		if err := os.Mkdir(path, 0o777); !errors.Is(err, fs.ErrExist) {
+		err := os.Mkdir(path, 0o777)
+		nameTaken := errors.Is(err, fs.ErrExist)
+		if !nameTaken {
 			return path, err
 		}
 		path = filepath.Join(parent, fmt.Sprintf("%s-%d", name, n))
@@ -104,7 +106,7 @@ func lockDir(path string) (*Dir, error) {
 	if err != nil {
 		return nil, fmt.Errorf("open the result directory: %w", err)
 	}
-	// Some network file systems cannot lock a directory. That is no reason to refuse a study.
+	// Other errors are ignored, because some network file systems cannot lock a directory.
 	if err := unix.Flock(int(f.Fd()), unix.LOCK_EX|unix.LOCK_NB); errors.Is(err, unix.EWOULDBLOCK) {
 		inUse := fmt.Errorf("the result directory %s is in use by a study that is still running", path)
 		return nil, errors.Join(inUse, f.Close())
@@ -122,7 +124,7 @@ func (d *Dir) RunDir(config, diskKey string, block int) string {
 
 // configDirName returns the name of the directory for the runs of a configuration on a disk.
 func configDirName(config, diskKey string) string {
-	if diskKey == "" {
+	if diskKey == "" { // the real disk
 		return config
 	}
 	return config + "@" + strings.ReplaceAll(diskKey, "/", "_")

@@ -39,12 +39,13 @@ func ScanLog(text []byte, unit time.Duration, visit func(LogLine) error) error {
 			continue
 		}
 		parsed, err := parseLogLine(&decoder, line, unit)
-		if err == nil {
-			err = visit(parsed)
-		} else if !bytes.HasSuffix(raw, []byte("\n")) {
-			err = fmt.Errorf("%w: %w", ErrTornLog, err)
-		}
 		if err != nil {
+			if !bytes.HasSuffix(raw, []byte("\n")) {
+				err = fmt.Errorf("%w: %w", ErrTornLog, err)
+			}
+			return fmt.Errorf("line %d: %w", lineNumber, err)
+		}
+		if err := visit(parsed); err != nil {
 			return fmt.Errorf("line %d: %w", lineNumber, err)
 		}
 	}
@@ -114,6 +115,7 @@ func ReadLogHeader(text []byte) (h LogHeader) {
 		if !bytes.HasPrefix(raw, []byte("#")) {
 			continue
 		}
+		// ownComment and stepComment end in exactly one newline, so the line must too.
 		line := strings.TrimSpace(string(raw)) + "\n"
 		if line == ownComment {
 			h.Own = true
@@ -123,7 +125,8 @@ func ReadLogHeader(text []byte) (h LogHeader) {
 			h.Nanoseconds = true
 		}
 		number, step, err := parseStepComment(line)
-		if err == nil && number == len(h.Steps)+1 {
+		isNextStep := err == nil && number == len(h.Steps)+1
+		if isNextStep {
 			h.Steps = append(h.Steps, step)
 		}
 	}
@@ -141,7 +144,8 @@ func parseStepComment(line string) (number int, s Step, err error) {
 	return number, s, err
 }
 
-// ParseTag returns the index in Run.Steps and the metric of a tag such as step3.append.
+// ParseTag returns the index in Run.Steps and the metric of a tag such as step3.append. Tags count
+// the steps from 1, so that example has the index 2.
 func ParseTag(tag string) (step int, m Metric, err error) {
 	number, metric, _ := strings.Cut(strings.TrimPrefix(tag, "step"), ".")
 	step, err = strconv.Atoi(number)
@@ -162,9 +166,11 @@ func encodeHeader(r *Run) []byte {
 
 // encodeSteps returns a comment line with the load and the outcome of each of steps[from:].
 func encodeSteps(steps []Step, from int) (text []byte) {
+	// stepComment has no precision, because Sscanf, which also uses it, accepts none.
 	format := strings.ReplaceAll(stepComment, "%f", "%.1f")
 	for i, s := range steps[from:] {
-		text = fmt.Appendf(text, format, from+i+1, s.Offered, s.CatchUpOffered, s.Achieved, s.Met)
+		stepNumber := from + i + 1
+		text = fmt.Appendf(text, format, stepNumber, s.Offered, s.CatchUpOffered, s.Achieved, s.Met)
 	}
 	return text
 }
@@ -190,7 +196,7 @@ func decodeLog(text []byte) (intervals []Interval, err error) {
 		if err != nil {
 			return nil, fmt.Errorf("line %d: %w", lineNumber, err)
 		}
-		interval.Peak = peak
+		interval.Peak = peak // 0 unless the line is a sum
 		intervals = append(intervals, interval)
 	}
 	return intervals, nil
@@ -202,7 +208,8 @@ func decodeInterval(decoder *hist.Decoder, line []byte) (Interval, error) {
 	if err != nil {
 		return Interval{}, err
 	}
-	if !l.Values.SetMax(int64(toDuration(l.max, time.Millisecond))) {
+	exactMax := toDuration(l.max, time.Millisecond) // the histogram has only a rounded maximum
+	if !l.Values.SetMax(int64(exactMax)) {
 		return Interval{}, fmt.Errorf("the maximum of %g ms does not match the histogram", l.max)
 	}
 	step, metric, err := ParseTag(l.Tag)

@@ -70,7 +70,7 @@ type Interval struct {
 // MaxAt returns about when the longest operation ended, which is the middle of the interval. If i
 // combines several recorded intervals, it is the middle of the one with that operation.
 func (i Interval) MaxAt() time.Duration {
-	if i.Peak != 0 {
+	if i.Peak != 0 { // only a combined interval has a Peak
 		return i.Peak
 	}
 	return (i.Start + i.End) / 2

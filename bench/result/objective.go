@@ -56,6 +56,7 @@ func (o Objective) Missed(s *Step) (missed []Criterion) {
 		}
 	}
 	check(PutLatency, s.Latency[Append].P99 <= o.Put)
+	// A workload without a tailing group has only the dispatch latency.
 	check(EndToEndLatency, max(s.Latency[EndToEnd].P99, s.Latency[Dispatch].P99) <= o.EndToEnd)
 	check(NoFailedPut, s.FailedPuts == 0)
 	check(PutRate, s.Achieved >= RateShare*s.Offered)

@@ -26,7 +26,7 @@ func ReadPart(path string) (*Result, error) {
 	if len(runs) == 0 {
 		return nil, fmt.Errorf("%s holds no recorded run", path)
 	}
-	study.narrowTo(runs[0])
+	study.narrowTo(runs[0]) // all runs of a part share their configuration and disk
 	study.Blocks = len(runs)
 	return &Result{Dirs: []string{root}, Study: study, Runs: runs}, nil
 }
@@ -38,8 +38,8 @@ func (s *Study) narrowTo(run *Run) {
 	s.Configs = slices.DeleteFunc(s.Configs, func(c Config) bool { return c.Name != run.Config })
 	s.Configs[0].Technique = nil // the configuration to compare it with has been removed
 	s.NotInEffect = slices.DeleteFunc(s.NotInEffect, func(missing Shortfall) bool {
-		appliesToRun := len(missing.Configs) == 0 || slices.Contains(missing.Configs, run.Config)
-		return !appliesToRun
+		concernsAll := len(missing.Configs) == 0
+		return !concernsAll && !slices.Contains(missing.Configs, run.Config)
 	})
 }
 
@@ -69,7 +69,8 @@ func IsWhole(path string) bool {
 const logDepth = 4
 
 // findRoot returns the nearest directory at or above path that has a study.json, and the elements
-// of the path below that directory.
+// of the path below that directory. found is false if the path cannot be resolved, or if there is
+// no such directory within logDepth levels.
 func findRoot(path string) (root string, subpath []string, found bool) {
 	root, err := filepath.Abs(path)
 	if err != nil {

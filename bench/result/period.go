@@ -95,8 +95,11 @@ func (r *Run) addLog(log []byte) (err error) {
 		stepTotals[p.Step] = step
 		lastPeriod = p
 	})
-	if err != nil || r.Status != Interrupted {
+	if err != nil {
 		return err
+	}
+	if r.Status != Interrupted {
+		return nil
 	}
 	r.addWaiting(lastPeriod)
 	return r.addMissingSteps(stepTotals)
@@ -106,6 +109,7 @@ func (r *Run) addLog(log []byte) (err error) {
 // stepTotals holds the totals of the run's periods by step index. It is an error if an interval
 // still has no step afterwards.
 func (r *Run) addMissingSteps(stepTotals map[int]Step) error {
+	// The loop ends at the first step without periods, for which the map returns zeros.
 	for i := len(r.Steps); stepTotals[i].Duration > 0; i++ {
 		step := stepTotals[i]
 		step.Achieved = float64(step.Usage.Messages) / step.Duration.Seconds()

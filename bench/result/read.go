@@ -43,6 +43,7 @@ func Read(paths ...string) (*Result, error) {
 					path, otherDir, run.Block)
 			}
 		}
+		// This is a second loop because the runs of one directory may share a block.
 		for _, run := range runs {
 			dirOfBlock[run.Block] = path
 		}
@@ -57,20 +58,30 @@ func ReadStudy(dir string) (s Study, err error) {
 	path := filepath.Join(dir, StudyFile)
 	text, err := os.ReadFile(path)
 	if err != nil {
-		err = fmt.Errorf("%s is not a result directory: %w", dir, err)
-		return s, cmp.Or(textfile.Mistaken(dir, textfile.ResultDir), err)
+		if wrongKind := textfile.Mistaken(dir, textfile.ResultDir); wrongKind != nil {
+			return s, wrongKind // says what dir is instead
+		}
+		return s, fmt.Errorf("%s is not a result directory: %w", dir, err)
 	}
-	// The fields of another schema may have other types, so a wrong schema takes precedence over
-	// every error except invalid JSON.
-	err = json.Unmarshal(text, &s)
-	_, invalidJSON := errors.AsType[*json.SyntaxError](err)
-	if !invalidJSON && s.Schema != Schema {
-		err = fmt.Errorf("got the schema %q, want %q: the result is from another version of loadgen", s.Schema, Schema)
-	}
-	if err := cmp.Or(err, s.check()); err != nil {
+	if err := s.decode(text); err != nil {
 		return s, fmt.Errorf("read %s: %w", path, err)
 	}
 	return s, nil
+}
+
+// decode fills in s from the text of study.json, and validates it.
+func (s *Study) decode(text []byte) error {
+	err := json.Unmarshal(text, s)
+	_, invalidJSON := errors.AsType[*json.SyntaxError](err)
+	switch {
+	case invalidJSON:
+		return err
+	case s.Schema != Schema: // checked before other errors, since it explains a field of a wrong type
+		return fmt.Errorf("got the schema %q, want %q: the result is from another version of loadgen", s.Schema, Schema)
+	case err != nil:
+		return err
+	}
+	return s.check()
 }
 
 // mergeShard returns an error unless other is a shard of the same study as s. It then adds the
@@ -117,12 +128,16 @@ func AppendNew[T any](list []T, more ...T) []T {
 	return list
 }
 
-// readRuns returns the runs in a result directory, by disk and configuration.
-// wanted selects them by their configuration, disk and block.
+// readRuns returns the runs in a result directory, by disk and configuration. wanted selects them
+// by their configuration, disk and block. They come from the summariesFile if there is one, and
+// otherwise from the directories of the runs.
 func readRuns(dir string, s *Study, wanted func(*Run) bool) (runs []*Run, err error) {
 	if hasSummaries(dir) {
 		runs, err = readSummaries(dir, s)
-		return slices.DeleteFunc(runs, func(run *Run) bool { return !wanted(run) }), err
+		if err != nil {
+			return nil, err
+		}
+		return slices.DeleteFunc(runs, func(run *Run) bool { return !wanted(run) }), nil
 	}
 	for _, d := range s.Disks {
 		for _, c := range s.Configs {
@@ -136,7 +151,8 @@ func readRuns(dir string, s *Study, wanted func(*Run) bool) (runs []*Run, err er
 	return runs, nil
 }
 
-// readConfigRuns returns the wanted runs of one configuration on one disk.
+// readConfigRuns returns the wanted runs of one configuration on one disk. A configuration without
+// a directory has no runs, which is not an error.
 func readConfigRuns(dir, config, diskKey string, wanted func(*Run) bool) (runs []*Run, err error) {
 	configDir := configDirName(config, diskKey)
 	parent := filepath.Join(dir, runsDir, configDir)
@@ -156,7 +172,7 @@ func readConfigRuns(dir, config, diskKey string, wanted func(*Run) bool) (runs [
 		if err != nil {
 			return nil, err
 		}
-		if run != nil {
+		if run != nil { // nil is an unfinished run that has measured nothing
 			runs = append(runs, run)
 		}
 	}
@@ -214,25 +230,37 @@ func (r *storedRun) readLog(path string) error {
 // interval.
 func readUnfinished(path, configDir string, block int) (run *Run, err error) {
 	text, _, _, err := readCondensed(path)
-	if err != nil && !errors.Is(err, fs.ErrNotExist) {
+	if errors.Is(err, fs.ErrNotExist) {
+		return nil, nil
+	}
+	if err != nil {
 		return nil, err
 	}
-	// A power failure can leave zeros, and a kill can leave a part of a line.
-	text, _, _ = bytes.Cut(text, []byte{0})
-	text = text[:bytes.LastIndexByte(text, '\n')+1]
-	err = scanComments(text, runComment, func(r Run) { run = &r })
-	if err == nil && run != nil {
-		run.Status = Interrupted
-		run.Error = "it was killed or is still running"
-		err = run.addLog(text)
-	}
-	switch {
-	case err != nil:
+	text = intactLines(text)
+	if err := scanComments(text, runComment, func(r Run) { run = &r }); err != nil {
 		return nil, fmt.Errorf("read %s: %w", path, err)
-	case run == nil || !run.Partial():
+	}
+	if run == nil { // the log ends before its first period
 		return nil, nil
-	case configDirName(run.Config, run.diskKey()) != configDir || run.Block != block:
+	}
+	run.Status = Interrupted
+	run.Error = "it was killed or is still running"
+	if err := run.addLog(text); err != nil {
+		return nil, fmt.Errorf("read %s: %w", path, err)
+	}
+	if len(run.Intervals) == 0 {
+		return nil, nil
+	}
+	if configDirName(run.Config, run.diskKey()) != configDir || run.Block != block {
 		return nil, fmt.Errorf("read %s: the log is not that of block %d of %q", path, block, configDir)
 	}
 	return run, nil
+}
+
+// intactLines returns the complete lines before the first zero byte of a log. A power failure can
+// leave zeros, and a kill can leave a part of a line.
+func intactLines(log []byte) []byte {
+	beforeZeros, _, _ := bytes.Cut(log, []byte{0})
+	lastLineEnd := bytes.LastIndexByte(beforeZeros, '\n') + 1
+	return beforeZeros[:lastLineEnd]
 }

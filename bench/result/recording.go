@@ -57,14 +57,15 @@ func (w *Recording) Add(runSoFar *Run, p Period) error {
 	return w.err
 }
 
-// Finish appends the intervals, samples and rolls of r to the log, and syncs the log. It then
-// writes run.json, which marks the run as finished.
+// Finish appends the new steps, samples, rolls and intervals of r to the log, and syncs the log. It
+// then writes run.json, which marks the run as finished.
 func (w *Recording) Finish(r *Run) error {
 	w.writeNewSteps(r)
 	if len(r.Samples) > 0 || len(r.Rolls) > 0 {
 		w.writeComment(periodComment, Period{Samples: r.Samples, Rolls: r.Rolls})
 	}
 	w.write(w.encoder.encode(r.Intervals))
+	// The writes keep their first error in w.err. It takes precedence over an error of the sync.
 	if err := cmp.Or(w.err, w.log.Sync()); err != nil {
 		return fmt.Errorf("save a run: %w", err)
 	}
@@ -89,7 +90,7 @@ func (w *Recording) writeNewSteps(r *Run) {
 func (w *Recording) writeComment(prefix string, v any) {
 	line, err := encodeComment(prefix, v)
 	w.err = cmp.Or(w.err, err)
-	w.write(line)
+	w.write(line) // does nothing after an error
 }
 
 // write appends text to the log and updates the size and checksum, unless w has already failed.

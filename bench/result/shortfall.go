@@ -68,8 +68,11 @@ func (u Unknown) Shortfalls() (all []Shortfall) {
 // the keys in the matching list to null.
 func (u Unknown) Marshal(v any, cpuKeys, diskKeys, stallKeys []string) ([]byte, error) {
 	text, err := json.Marshal(v)
-	if err != nil || u == (Unknown{}) {
-		return text, err
+	if err != nil {
+		return nil, err
+	}
+	if allKnown := u == (Unknown{}); allKnown {
+		return text, nil
 	}
 	var fields map[string]json.RawMessage
 	if err := json.Unmarshal(text, &fields); err != nil {

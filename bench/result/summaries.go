@@ -32,9 +32,10 @@ func readSummaries(dir string, s *Study) (runs []*Run, err error) {
 		return nil, err
 	}
 	for line := range bytes.Lines(text) {
+		lineNumber := len(runs) + 1 // each line adds one run
 		runs, err = s.insertSummary(runs, line)
 		if err != nil {
-			return nil, fmt.Errorf("read %s: line %d: %w", path, len(runs)+1, err)
+			return nil, fmt.Errorf("read %s: line %d: %w", path, lineNumber, err)
 		}
 	}
 	return runs, nil

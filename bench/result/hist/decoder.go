@@ -69,7 +69,8 @@ func (d *Decoder) Decode(encoded []byte, unit time.Duration) (*Dist, Resolution,
 	return header.decodeCounts(counts, unitNs)
 }
 
-// decodeCounts converts the buckets of an encoded histogram to the cells of a Dist.
+// decodeCounts converts the buckets of an encoded histogram to the cells of a Dist. It also returns
+// the resolution of those buckets. unitNs is the length of one unit of the encoded values.
 func (l layout) decodeCounts(counts []byte, unitNs float64) (*Dist, Resolution, error) {
 	sourceBuckets := l.buckets(unitNs)
 	p := packer{dist: new(Dist), previous: beforeFirst}
@@ -77,7 +78,7 @@ func (l layout) decodeCounts(counts []byte, unitNs float64) (*Dist, Resolution, 
 		n, bytesRead := l.decodeCount(counts)
 		counts = counts[bytesRead:]
 		// In the varint encoding, a negative count stands for -n empty buckets.
-		isEmptyRun := l.wordBytes == 0 && n < 0 && n > -maxCells
+		isEmptyRun := l.wordBytes == varintCounts && n < 0 && n > -maxCells
 		if isEmptyRun {
 			index += -n - 1 // the loop itself skips one more
 			n = 0
@@ -98,7 +99,7 @@ func (l layout) decodeCounts(counts []byte, unitNs float64) (*Dist, Resolution, 
 	}
 	p.flush()
 	if p.dist.count == 0 {
-		return p.dist, Resolution{}, nil
+		return p.dist, Resolution{}, nil // no value was rounded
 	}
 	return p.dist, sourceBuckets.resolution(), nil
 }
@@ -123,10 +124,12 @@ func (l layout) buckets(unitNs float64) buckets {
 
 // upperEnd returns the largest value in a bucket, in nanoseconds.
 func (b buckets) upperEnd(index int64) float64 {
+	// The first two groups of perDoubling buckets both have the smallest width.
 	doublings := max(index/b.perDoubling-1, 0)
 	width := math.Ldexp(b.smallestNs, int(doublings))
 	widthsFromZero := index - doublings*b.perDoubling + 1
-	return width*float64(widthsFromZero) - b.unitNs
+	nextBucketStart := width * float64(widthsFromZero)
+	return nextBucketStart - b.unitNs
 }
 
 func (b buckets) resolution() Resolution {
@@ -141,7 +144,7 @@ type packer struct {
 	pending  filledCell // not packed yet, because further values may fall into it
 }
 
-// add records n values of ns nanoseconds.
+// add records n values of ns nanoseconds. ns must not be less than in the previous call.
 func (p *packer) add(ns, n int64) {
 	cell := cellOf(ns)
 	if cell != p.pending.cell {
@@ -189,7 +192,8 @@ func (d *Decoder) decompress(encoded []byte) (plain []byte, isDouble bool, err e
 	return d.plain.Bytes(), isDouble, nil
 }
 
-// inflateToPlain decompresses a zlib stream into d.plain.
+// inflateToPlain decompresses a zlib stream into d.plain. It reuses the zlib reader of earlier
+// calls, and stops at the size of the largest valid histogram.
 func (d *Decoder) inflateToPlain(compressed []byte) (err error) {
 	d.source.Reset(compressed)
 	if d.inflate == nil {
@@ -201,7 +205,8 @@ func (d *Decoder) inflateToPlain(compressed []byte) (err error) {
 		return err
 	}
 	d.plain.Reset()
-	_, err = d.plain.ReadFrom(io.LimitReader(d.inflate, plainHeader+maxVarintBytes*maxCells))
+	const maxPlainBytes = plainHeader + maxVarintBytes*maxCells
+	_, err = d.plain.ReadFrom(io.LimitReader(d.inflate, maxPlainBytes))
 	return err
 }
 
@@ -210,8 +215,11 @@ type layout struct {
 	digits    uint32
 	lowest    uint64
 	scale     float64
-	wordBytes int // 0 for varints
+	wordBytes int // the size of each count, or varintCounts
 }
+
+// varintCounts is the wordBytes of a histogram whose counts have no fixed size.
+const varintCounts = 0
 
 // readHeader parses and validates the header of a decompressed histogram. It also returns the
 // encoded counts that follow the header.
@@ -221,12 +229,12 @@ func readHeader(plain []byte) (l layout, counts []byte, err error) {
 		return l, nil, errTruncated
 	}
 	cookie := be.Uint32(plain) &^ wordBits
-	l.wordBytes = int(be.Uint32(plain)&wordBits) >> 4
+	l.wordBytes = int(be.Uint32(plain)&wordBits) >> wordShift
 	switch cookie {
 	case plainV0:
 		l.digits = be.Uint32(plain[digitsAtV0:])
 		l.lowest = be.Uint64(plain[lowestAtV0:])
-		l.scale = 1
+		l.scale = 1 // V0 has no such field
 		counts = plain[plainHeaderV0:]
 	case plainV1, plainV2:
 		length := int(be.Uint32(plain[lengthAt:]))
@@ -245,7 +253,7 @@ func readHeader(plain []byte) (l layout, counts []byte, err error) {
 	case l.digits > maxDigits:
 		return l, nil, fmt.Errorf("the histogram has %d significant digits, want at most %d", l.digits, maxDigits)
 	case cookie == plainV2:
-		l.wordBytes = 0 // V2 always uses varints
+		l.wordBytes = varintCounts // V2 has no other kind
 	case l.wordBytes != 2 && l.wordBytes != 4 && l.wordBytes != 8:
 		return l, nil, fmt.Errorf("the histogram has counts of %d bytes, want 2, 4 or 8", l.wordBytes)
 	}
@@ -255,9 +263,9 @@ func readHeader(plain []byte) (l layout, counts []byte, err error) {
 // decodeCount decodes the first count in b. size is the number of bytes read, or 0 if b is
 // truncated.
 func (l layout) decodeCount(b []byte) (n int64, size int) {
-	if l.wordBytes == 0 {
+	if l.wordBytes == varintCounts {
 		n, size = binary.Varint(b) // HdrHistogram's varints differ only far above MaxCount
-		return n, max(size, 0)
+		return n, max(size, 0)     // Varint reports an overflow as a negative size
 	}
 	if len(b) < l.wordBytes {
 		return 0, 0

@@ -131,7 +131,8 @@ func (d *Dist) Ascend() func(percent float64) (ns int64) {
 		fractionalRank := share * float64(d.count)
 		// Rounding may push the product just above a whole number, which must not increase the
 		// rank.
-		rank := max(int64(math.Ceil(fractionalRank-1e-14*fractionalRank)), 1)
+		const roundingError = 1e-14
+		rank := max(int64(math.Ceil(fractionalRank-roundingError*fractionalRank)), 1)
 		for seen < rank && c.next() {
 			seen += c.n
 		}

@@ -16,6 +16,7 @@ const (
 	plainV2, compressedV2 = 0x1c849303, 0x1c849304
 
 	wordBits    = 0xf0
+	wordShift   = 4    // the position of wordBits
 	varintWords = 0x10 // the word size of V2
 
 	// The plain layer starts with a header of these sizes.
