@@ -39,6 +39,7 @@ func Analyze(r *result.Result, baseline string) (tables []*Table, err error) {
 		runsOnDisk := filter(runs, func(run *result.Run) bool { return r.Study.DiskOf(run) == i })
 		t := &Table{Dirs: r.Dirs, Study: r.Study.On(d), Disk: d, WithoutLogs: withoutLogs}
 		t.evaluate(configNames, runsOnDisk)
+		// The highest rates on each further disk are compared with those on the first.
 		if i > 0 && t.Searched() {
 			t.compareDisks(tables[0])
 		}
@@ -47,7 +48,8 @@ func Analyze(r *result.Result, baseline string) (tables []*Table, err error) {
 	return tables, nil
 }
 
-// baselineFirst returns the names of the configurations, with the baseline moved to the front.
+// baselineFirst returns the names of the configurations, with the baseline moved to the front. An
+// empty baseline keeps the order.
 func baselineFirst(configs []result.Config, baseline string) (names []string, err error) {
 	for _, c := range configs {
 		names = append(names, c.Name)
@@ -95,7 +97,8 @@ func filter[T any](values []T, wanted func(T) bool) (kept []T) {
 	return kept
 }
 
-// evaluate fills in t from the runs on its disk, with one row for each of the configurations.
+// evaluate fills in t from the runs on its disk. It adds a row for each configuration that runs
+// there, compares their highest rates and their latencies, and adds the notes.
 func (t *Table) evaluate(configs []string, runs []*result.Run) {
 	t.DiskLimit = diskLimit(t.Disk, t.Study.Workload)
 	t.tallyRuns(runs)
@@ -107,8 +110,8 @@ func (t *Table) evaluate(configs []string, runs []*result.Run) {
 	}
 	for i := range t.Rows {
 		if t.comparesRateOf(i) {
-			row := &t.Rows[i]
-			row.Ratio, row.Verdict = row.compareRates(&t.Rows[0])
+			row, baseline := &t.Rows[i], &t.Rows[0]
+			row.Ratio, row.Verdict = row.compareRates(baseline)
 		}
 	}
 	t.compareConfigs()
@@ -117,6 +120,7 @@ func (t *Table) evaluate(configs []string, runs []*result.Run) {
 }
 
 // comparesRateOf reports whether the highest rate in a row is compared with that of the baseline.
+// Row 0 is the baseline itself, and a technique is evaluated only by its latencies.
 func (t *Table) comparesRateOf(row int) bool {
 	return row > 0 && t.Searched() && t.config(t.Rows[row].Config).Technique == nil
 }
@@ -124,10 +128,9 @@ func (t *Table) comparesRateOf(row int) bool {
 // config returns the configuration with a name, which must exist.
 func (t *Table) config(name string) result.Config { return t.Study.Configs[t.Study.ConfigIndex(name)] }
 
-// compareConfigs compares the latencies of the configurations that declare no technique. If the
-// table belongs to a condition, the last of them is compared with each of the others in turn.
-// Otherwise they form one comparison. A lone configuration is shown only if the study has no
-// techniques.
+// compareConfigs compares the latencies of the configurations that declare no technique. A lone one
+// is left out if the study has techniques. Normally they all form one comparison. In a condition,
+// the last of them is compared with each of the others in turn.
 func (t *Table) compareConfigs() {
 	var sides []Side
 	for _, row := range t.Rows {
@@ -136,14 +139,18 @@ func (t *Table) compareConfigs() {
 		}
 	}
 	hasTechniques := slices.ContainsFunc(t.Study.Configs, func(c result.Config) bool { return c.Technique != nil })
-	switch {
-	case len(sides) > 1 && t.Disk.Condition.Name != "":
-		last := len(sides) - 1
-		for _, other := range sides[:last] {
-			t.addLatencies(nil, []Side{other, sides[last]})
-		}
-	case len(sides) > 1 || !hasTechniques:
-		t.addLatencies(nil, sides)
+	if len(sides) <= 1 && hasTechniques {
+		return
+	}
+	var noTechnique *result.Technique
+	inCondition := t.Disk.Condition.Name != ""
+	if len(sides) <= 1 || !inCondition {
+		t.addLatencies(noTechnique, sides)
+		return
+	}
+	last := len(sides) - 1
+	for _, other := range sides[:last] {
+		t.addLatencies(noTechnique, []Side{other, sides[last]})
 	}
 }
 
@@ -193,7 +200,8 @@ func (t *Table) compareDisks(other *Table) {
 	}
 }
 
-// tallyRuns counts the complete blocks, and collects the failures and the notes of the runs.
+// tallyRuns collects the failures of the runs, counts the blocks in which every configuration has
+// finished, and collects the notes of the runs.
 func (t *Table) tallyRuns(runs []*result.Run) {
 	finishedPerBlock := map[int]int{}
 	for _, run := range runs {

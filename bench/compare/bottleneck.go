@@ -71,7 +71,8 @@ func limitedBy(r Resource, evidence string, args ...any) Limit {
 
 // limitFromCounters returns the first resource that the counters of a step show as saturated. It
 // checks the emulated disk, memory, the generator, the CPUs and the real disk, in that order. The
-// model is nil for the real disk.
+// model is nil for the real disk. The result is CannotTell if no resource is saturated, or if a
+// counter that is needed is unknown.
 func limitFromCounters(model *result.DiskModel, store result.Store, s *result.Step) Limit {
 	u := s.Usage
 	cost := costOf(s)
@@ -96,13 +97,14 @@ func limitFromCounters(model *result.DiskModel, store result.Store, s *result.St
 		return limitedBy(CannotTell, "the use of the CPUs is unknown")
 	case cost.CPUBusy >= busyCPUs:
 		return limitedBy(CPU, "CPUs %.0f %% busy (%s)", 100*cost.CPUBusy, describeCPUShares(model, u))
-	case model != nil:
+	case model != nil: // neither the CPUs nor the emulated disk were saturated
 		return limitedBy(CannotTell, "CPUs %.0f %% busy, disk %.0f %% occupied", 100*cost.CPUBusy, 100*diskOccupied)
 	}
 	return realDiskLimit(u, cost)
 }
 
-// describeCPUShares says which share of the CPUs each process used.
+// describeCPUShares says which share of the CPUs each process used. The model is nil for the real
+// disk, which has no emulator.
 func describeCPUShares(model *result.DiskModel, u result.Usage) string {
 	percent := func(used time.Duration) float64 { return 100 * share(used, u.TotalCPU) }
 	text := fmt.Sprintf("store %.0f %%, generator %.0f %%", percent(u.StoreCPU), percent(u.GeneratorCPU))
@@ -112,7 +114,9 @@ func describeCPUShares(model *result.DiskModel, u result.Usage) string {
 	return text
 }
 
-// realDiskLimit decides whether the real disk limited a step in which the CPUs had time to spare.
+// realDiskLimit decides whether the real disk limited a step in which the CPUs had time to spare. A
+// saturated disk is limited by its throughput if the mean request is large, and otherwise by the
+// number of requests.
 func realDiskLimit(u result.Usage, c Cost) Limit {
 	requests := float64(u.Reads + u.Writes)
 	bytes := float64(u.ReadBytes + u.WrittenBytes)
@@ -138,11 +142,12 @@ func majorityLimit(knees []knee) Limit {
 		resources = append(resources, k.limit.Resource)
 	}
 	resources = distinctByFrequency(resources)
-	kneesUsed := filter(knees, func(k knee) bool { return k.limit.Resource == resources[0] })
+	mostFrequent := resources[0]
+	kneesUsed := filter(knees, func(k knee) bool { return k.limit.Resource == mostFrequent })
 	limit := kneesUsed[len(kneesUsed)/2].limit // one run provides the evidence
 	isMajority := 2*len(kneesUsed) > len(knees)
 	if !isMajority {
-		limit = limitedBy(CannotTell, "the runs disagree: %s, %s", resources[0], resources[1])
+		limit = limitedBy(CannotTell, "the runs disagree: %s, %s", mostFrequent, resources[1])
 		kneesUsed = knees
 	}
 	var missed []result.Criterion

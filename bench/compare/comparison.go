@@ -83,6 +83,7 @@ func (c *Comparison) evaluate(sides []Side, statistics []Statistic, plotted []re
 	}
 }
 
+// newDistribution merges the values of a metric under c.Load over the runs of each side.
 func (c *Comparison) newDistribution(m result.Metric) Distribution {
 	d := Distribution{Metric: m}
 	for _, s := range c.Sides {
@@ -103,6 +104,7 @@ var responseTimes = []result.Metric{
 	result.Append, result.AppendDeleting, result.AppendOther, result.EndToEnd, result.Lookup, result.LookupDeleting,
 }
 
+// newRow returns a cell for each side. All but the first, the baseline, get a ratio and a verdict.
 func (c *Comparison) newRow(statistic Statistic) LatencyRow {
 	row := LatencyRow{Statistic: statistic}
 	for i, side := range c.Sides {
@@ -119,7 +121,7 @@ func (c *Comparison) newRow(statistic Statistic) LatencyRow {
 // generator's own delay is more than half of a response time, the cell also has that delay.
 func (s Side) newCell(load result.Load, statistic Statistic) Cell {
 	samples, count := s.samples(load, statistic)
-	if count == 0 {
+	if count == 0 { // the cell can only say why it has no value
 		return Cell{Unmeasured: s.unmeasured(statistic.Metric), Unsupported: !s.Supports(statistic.Metric)}
 	}
 	cell := Cell{Count: count, Value: median(samples)}

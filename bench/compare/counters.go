@@ -63,7 +63,8 @@ const (
 )
 
 // Disturbance returns what disturbed the side with the given index. Stolen CPU time is the cause if
-// there was much of it, or enough to explain why the generator was late.
+// there was much of it, or enough to explain why the generator was late. Otherwise a late generator
+// is itself the cause.
 func (c *Comparison) Disturbance(side int) Disturbance {
 	generatorLate := slices.ContainsFunc(c.Rows, func(row LatencyRow) bool { return row.Cells[side].Lateness > 0 })
 	var stolenShare float64

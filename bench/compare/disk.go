@@ -19,7 +19,7 @@ const blockBytes = 4 << 10
 // request for each record, and one pass over the log.
 func diskLimit(d result.Disk, w result.Workload) (limit float64) {
 	if d.Model == nil {
-		return 0
+		return 0 // the limits of the real disk are unknown
 	}
 	var catchUpRate float64
 	for _, s := range d.Steps {
@@ -28,14 +28,22 @@ func diskLimit(d result.Disk, w result.Workload) (limit float64) {
 	writeCost := sequentialCost(*d.Model, w.MessageBytes)
 	const longestGap = 1e6 // records; each trial is about an eighth longer than the one before
 	for gap := 0.0; gap < longestGap; gap += 1 + math.Floor(gap/8) {
-		var readCost diskTime // for all groups together, per byte of bodies that each reads
-		for _, share := range w.LaggingShares {
-			readCost = readCost.plus(scatteredCost(*d.Model, w.RecordBytes, share, gap), 1/w.BodyBytes)
-		}
+		readCost := catchUpCost(*d.Model, w, gap)
 		appendRate := writeCost.maxRateAlongside(readCost, catchUpRate)
 		limit = max(limit, appendRate)
 	}
 	return limit
+}
+
+// catchUpCost returns the disk time in which every lagging group reads one byte of message bodies.
+// A group skips gap or more unwanted records in a row, and reads through fewer.
+func catchUpCost(m result.DiskModel, w result.Workload, gap float64) (total diskTime) {
+	recordsPerBodyByte := 1 / w.BodyBytes
+	for _, share := range w.LaggingShares {
+		costPerRecord := scatteredCost(m, w.RecordBytes, share, gap)
+		total = total.plus(costPerRecord, recordsPerBodyByte)
+	}
+	return total
 }
 
 // A diskTime is how many seconds some work takes from each of the two budgets of a disk.
@@ -63,10 +71,14 @@ func scatteredCost(m result.DiskModel, recordBytes, share, gap float64) diskTime
 	// The number of unwanted records before a wanted one has a geometric distribution. If it is at
 	// least gap, a new request starts, and those records are skipped.
 	newRequestChance := math.Pow(1-share, gap)
-	recordsSkipped := newRequestChance * (gap + (1-share)/share)
-	recordsRead := 1/share - recordsSkipped
+	meanUnwanted := (1 - share) / share
+	meanSkipLength := gap + meanUnwanted
+	recordsSkipped := newRequestChance * meanSkipLength
+	recordsPerWanted := 1 / share
+	recordsRead := recordsPerWanted - recordsSkipped
 	// A request seldom starts at a block boundary, so it reads one extra block on average.
 	cost := sequentialCost(m, recordBytes*recordsRead+newRequestChance*blockBytes)
+	// Either the maximum size of a request or the skips decide how many requests are needed.
 	cost.requests = max(cost.requests, newRequestChance*requestTime(m))
 	cost.transfer += newRequestChance * m.Seek.Seconds()
 	return cost

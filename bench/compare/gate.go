@@ -31,7 +31,7 @@ func (Gate) CheckPlan(plan result.Study) error {
 		return fmt.Errorf("%w: a shard has only some of the blocks; omit --shard", ErrUndecided)
 	}
 	for _, missing := range plan.NotInEffect {
-		if len(missing.Configs) > 0 {
+		if len(missing.Configs) > 0 { // otherwise it concerns the machine, and so all sides alike
 			return fmt.Errorf("%w: %s", ErrUndecided, missing.Line())
 		}
 	}
@@ -45,7 +45,7 @@ func (g Gate) Study(tables []*Table) *Findings {
 		f.undecided = append(f.undecided, t.failedRuns()...)
 		for _, c := range t.Latencies {
 			f.checkLatencies(c)
-			if !t.Searched() {
+			if !t.Searched() { // after a search, checkRate covers the higher loads
 				f.checkHigherLoads(c)
 			}
 		}
@@ -62,7 +62,8 @@ func (g Gate) Study(tables []*Table) *Findings {
 	return f
 }
 
-// Sources checks the latencies of results or logs.
+// Sources checks the latencies of results or logs. It does not check their highest rates, and adds
+// a caveat if the baseline has one.
 func (g Gate) Sources(s *Sources) *Findings {
 	f := &Findings{gate: g, undecided: slices.Clone(s.missingData)}
 	for _, c := range s.Comparisons {
@@ -133,13 +134,14 @@ func (c *Comparison) label(side Side) string {
 // failed appends is also recorded as undecided.
 func (f *Findings) checkLatencies(c *Comparison) {
 	hasFailedPuts := func(run *result.Run) bool { return run.Steps[stepIndex(run, c.Load)].FailedPuts > 0 }
-	for i := 1; i < len(c.Sides); i++ {
+	for i := 1; i < len(c.Sides); i++ { // side 0 is the baseline
 		side := c.Sides[i]
 		if slices.ContainsFunc(side.runs, hasFailedPuts) {
 			f.addUndecided(c.label(side), "appends failed, so it did less work")
 		}
 		for _, row := range c.Rows {
 			if row.getsVerdict() {
+				// The metric is empty if logs are compared by tag, which leaves a leading space.
 				statistic := strings.TrimSpace(fmt.Sprintf("%s p%v", row.Metric, row.Percentile))
 				f.checkCell(c.label(side)+", "+statistic, row.Cells[0], row.Cells[i])
 			}
@@ -154,7 +156,10 @@ func (f *Findings) checkHigherLoads(c *Comparison) {
 	baseline := c.Sides[0]
 	for _, side := range c.Sides[1:] {
 		sideRate := max(side.highestSustained(), c.Load.Offered)
-		if sideRate > 0 && f.exceedsLimit(baseline.highestSustained()/sideRate) {
+		if sideRate <= 0 { // logs that are compared by tag have no rates
+			continue
+		}
+		if f.exceedsLimit(baseline.highestSustained() / sideRate) {
 			f.addUndecided(c.label(side), fmt.Sprintf("only %s sustained %.0f appends/s; compare them at that --rate",
 				baseline.Name, baseline.highestSustained()))
 		}
@@ -182,30 +187,35 @@ func (f *Findings) checkCell(name string, baseline, cell Cell) {
 		f.Caveats = append(f.Caveats, name+": not compared")
 	case cell.Ratio == nil:
 		f.addUndecided(name, "one side has no values")
-	case cell.Value == 0 && cell.Verdict == Inconclusive: // has no ratio, but cannot be slower
+	case cell.Value == 0 && cell.Verdict == Inconclusive: // a latency of 0 cannot be slower
 		f.Passed++
 	default:
 		f.checkFactor(name, *cell.Ratio, cell.Verdict)
 	}
 }
 
-// checkRate records the outcome for the highest rate of a row. A lower rate is worse, so the ratio
-// is inverted for checkFactor. If a side held no rate, there is no ratio, and the verdict alone
-// decides.
+// checkRate records the outcome for the highest rate of a row. If a side held no rate, there is no
+// ratio, and the verdict alone decides. Otherwise the inverse of the ratio is checked, because a
+// lower rate is worse.
 func (f *Findings) checkRate(name string, row Row) {
 	ratio := row.Ratio
-	switch {
-	case ratio != nil && ratio.Bound == Below && !f.exceedsLimit(1/ratio.Value):
-		f.addUndecided(name, "the ratio is only an upper bound")
-	case ratio != nil:
-		f.checkFactor(name, Ratio{Value: 1 / ratio.Value, High: 1 / ratio.Low, Bound: ratio.Bound}, row.Verdict)
-	case row.Verdict == Worse:
-		f.worse = append(f.worse, name+": no rate was held")
-	case row.Verdict == Better:
-		f.Passed++
-	default:
-		f.addUndecided(name, "no rates to compare")
+	if ratio == nil {
+		switch row.Verdict {
+		case Worse:
+			f.worse = append(f.worse, name+": no rate was held")
+		case Better: // it was the baseline that held no rate
+			f.Passed++
+		default:
+			f.addUndecided(name, "no rates to compare")
+		}
+		return
 	}
+	slowdown := Ratio{Value: 1 / ratio.Value, High: 1 / ratio.Low, Bound: ratio.Bound}
+	if ratio.Bound == Below && !f.exceedsLimit(slowdown.Value) { // the true one may be larger
+		f.addUndecided(name, "the ratio is only an upper bound")
+		return
+	}
+	f.checkFactor(name, slowdown, row.Verdict)
 }
 
 // checkFactor records a slowdown factor as undecided, worse or passed. A pass gets a caveat if the
@@ -214,7 +224,7 @@ func (f *Findings) checkFactor(name string, factor Ratio, verdict Verdict) {
 	hasVerdict := slices.Contains([]Verdict{Better, Worse, Same, Inconclusive}, verdict)
 	switch {
 	case !hasVerdict:
-		f.addUndecided(name, string(verdict))
+		f.addUndecided(name, string(verdict)) // a reason, such as "too few runs"
 	case factor.Bound == Unknown:
 		f.addUndecided(name, "the values give no ratio")
 	case verdict == Worse && f.exceedsLimit(factor.Value):

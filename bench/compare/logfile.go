@@ -49,22 +49,23 @@ func (s *Sources) readLogs(source Source) (logs []log, err error) {
 	}
 	for _, path := range files {
 		l, err := s.readLog(path, source)
+		if err != nil {
+			return nil, err
+		}
 		if fromBenchmarks {
 			l.prefix = filepath.Base(filepath.Dir(path)) + "/"
 		}
 		switch {
-		case err != nil:
-			return nil, err
 		case l.Partial && len(files) == 1:
 			return nil, fmt.Errorf("%w: the run of %s has not finished", ErrNothing, path)
 		case l.Partial:
 			s.note("%s is left out, because its run has not finished.", path)
 			s.missingData = append(s.missingData, path+": partial")
-		case len(l.tags) > 0:
-			logs = append(logs, l)
-		default:
+		case len(l.tags) == 0:
 			s.note("%s has no values to compare.", path)
 			s.missingData = append(s.missingData, path+": no values")
+		default:
+			logs = append(logs, l)
 		}
 	}
 	if len(logs) == 0 {
@@ -80,42 +81,55 @@ func noLogsError(source Source, files []string) error {
 			"and without --tag, --from and --to; or choose a configuration in %s",
 			source.Path, filepath.Join(source.Path, "runs"))
 	}
+	if wrongKind := textfile.Mistaken(source.Path, textfile.IntervalLog); wrongKind != nil {
+		return wrongKind // says what the path is instead
+	}
 	timeSuffix := ""
 	if source.From > 0 || source.To > 0 {
 		timeSuffix = " in the selected time"
 	}
-	err := fmt.Errorf("%w: %s has no HdrHistogram log with values%s", ErrNothing, source.Path, timeSuffix)
-	return cmp.Or(textfile.Mistaken(source.Path, textfile.IntervalLog), err)
+	return fmt.Errorf("%w: %s has no HdrHistogram log with values%s", ErrNothing, source.Path, timeSuffix)
 }
 
 // logFiles returns path itself if it is a file. For a directory, it returns the logs directly in
 // it, and the latency.hlog of each subdirectory.
 func logFiles(path string) (files []string, err error) {
-	if info, err := os.Stat(path); err != nil || !info.IsDir() {
-		return []string{path}, err
+	info, err := os.Stat(path)
+	if err != nil {
+		return nil, err
+	}
+	if !info.IsDir() {
+		return []string{path}, nil
 	}
 	entries, err := os.ReadDir(path)
+	if err != nil {
+		return nil, err
+	}
 	for _, e := range entries {
 		entryPath := filepath.Join(path, e.Name())
+		runLog := filepath.Join(entryPath, result.LogFile)
 		if isLogName(entryPath) {
 			files = append(files, entryPath)
-		} else if _, err := os.Stat(filepath.Join(entryPath, result.LogFile)); err == nil {
-			files = append(files, filepath.Join(entryPath, result.LogFile))
+		} else if _, err := os.Stat(runLog); err == nil {
+			files = append(files, runLog)
 		}
 	}
-	return files, err
+	return files, nil
 }
 
 // benchmarkLogs returns the logs of go test -bench -hlog, which has a directory for each
 // configuration.
 func benchmarkLogs(dir string) (files []string, err error) {
 	names, err := fs.Glob(os.DirFS(dir), "*/*")
+	if err != nil {
+		return nil, err
+	}
 	for _, name := range names {
 		if isLogName(name) {
 			files = append(files, filepath.Join(dir, name))
 		}
 	}
-	return files, err
+	return files, nil
 }
 
 func isLogName(name string) bool { return strings.HasSuffix(strings.TrimSuffix(name, ".gz"), ".hlog") }
@@ -131,12 +145,12 @@ func (s *Sources) readLog(path string, source Source) (log, error) {
 	if l.Nanoseconds { // the unit that the log declares overrides the user's
 		source.Unit = time.Nanosecond
 	}
-	var firstStart *time.Duration // the start of the first line
+	var firstStart *time.Duration // nil until an interval has been read
 	err = result.ScanLog(text, cmp.Or(source.Unit, time.Nanosecond), func(line result.LogLine) error {
 		if firstStart == nil {
 			firstStart = &line.Start
 		}
-		elapsed := max(line.Start-*firstStart, 0)
+		elapsed := max(line.Start-*firstStart, 0) // a later line may start before the first
 		if !source.selects(elapsed) || line.Values.Count() == 0 {
 			return nil
 		}
@@ -146,8 +160,10 @@ func (s *Sources) readLog(path string, source Source) (log, error) {
 		s.note("The last line of %s is incomplete, so that interval is missing.", path)
 		s.missingData = append(s.missingData, path+": incomplete")
 	} else if err != nil {
-		err = fmt.Errorf("read %s as an HdrHistogram interval log: %w", path, err)
-		return l, cmp.Or(textfile.Mistaken(path, textfile.IntervalLog), err)
+		if wrongKind := textfile.Mistaken(path, textfile.IntervalLog); wrongKind != nil {
+			return l, wrongKind // says what the file is instead
+		}
+		return l, fmt.Errorf("read %s as an HdrHistogram interval log: %w", path, err)
 	}
 	for tag, sum := range l.tags {
 		l.tags[tag] = sum.Clone() // a clone uses less memory
@@ -155,7 +171,8 @@ func (s *Sources) readLog(path string, source Source) (log, error) {
 	return l, nil
 }
 
-// add merges the values of a line into those of its tag.
+// add merges the values of a line into those of its tag. It fails if the tag then has too many
+// values. The log keeps the coarsest resolution of its lines.
 func (l *log) add(line result.LogLine) error {
 	tag := cmp.Or(line.Tag, Untagged)
 	if l.tags[tag] == nil {

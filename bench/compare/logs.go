@@ -31,6 +31,7 @@ func (s *Sources) compareLogs(sources []Source) error {
 			if err != nil {
 				return err
 			}
+			// The logs belong to one configuration. The first log holds the flag for all of them.
 			for _, g := range configs {
 				logs[0].missingTechnique = g.missingTechnique
 			}
@@ -60,7 +61,7 @@ func (s *Sources) compareTags(sources []Source, logsBySource [][]log) error {
 }
 
 // addTag adds the comparison of one tag, given its group in each source. Only the p99 keeps its
-// verdict.
+// verdict. It never fails; compareMatching requires the error result.
 func (s *Sources) addTag(subject string, matched []group) error {
 	c := &Comparison{Subject: subject}
 	c.evaluate(sidesOf(matched), tagStatistics, []result.Metric{tagMetric})
@@ -81,6 +82,7 @@ func (s *Sources) addTag(subject string, matched []group) error {
 func (s *Sources) compareSteps(logsBySource [][]log) error {
 	var groups []group
 	for i, logs := range logsBySource {
+		// The first log holds missingTechnique for the whole source.
 		g := group{Side: Side{Name: s.Names[i], missingTechnique: logs[0].missingTechnique}}
 		for _, l := range logs {
 			run, err := l.asRun()
@@ -130,7 +132,7 @@ func addValues(run *result.Run, step int, m result.Metric, values *hist.Dist) {
 func (s *Sources) groupByTag(source Source, logs []log) (map[string]group, error) {
 	groups := map[string]group{}
 	prefixByTag := map[string]string{}
-	logsPerPrefix := map[string]int{}
+	logsPerPrefix := map[string]int{} // a prefix is the configuration of a benchmark, or empty
 	for _, l := range logs {
 		logsPerPrefix[l.prefix]++
 		s.noteAssumptions(source, l)
@@ -142,15 +144,17 @@ func (s *Sources) groupByTag(source Source, logs []log) (map[string]group, error
 			g := groups[tag]
 			g.runs = append(g.runs, run)
 			g.resolution = g.resolution.Coarser(l.resolution)
-			g.missingTechnique = logs[0].missingTechnique
+			g.missingTechnique = logs[0].missingTechnique // set only in the first log
 			groups[tag] = g
 		}
 	}
-	if g, ok := groups[source.Tag]; ok {
-		groups = map[string]group{source.Tag: g}
-	} else if source.Tag != "" {
-		tags := strings.Join(sortedKeys(groups), ", ")
-		return nil, fmt.Errorf("%w: %s has no tag %q, only %s", ErrNothing, source.Path, source.Tag, tags)
+	if source.Tag != "" {
+		selected, ok := groups[source.Tag]
+		if !ok {
+			tags := strings.Join(sortedKeys(groups), ", ")
+			return nil, fmt.Errorf("%w: %s has no tag %q, only %s", ErrNothing, source.Path, source.Tag, tags)
+		}
+		groups = map[string]group{source.Tag: selected}
 	}
 	for _, tag := range sortedKeys(groups) {
 		s.noteTagProblems(source, tag, groups[tag].runs, logsPerPrefix[prefixByTag[tag]])

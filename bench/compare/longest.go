@@ -42,7 +42,8 @@ func (s Side) longestAt(load result.Load, m result.Metric) (longest Stall) {
 	return longest
 }
 
-// TimeOfMax returns the middle of the interval that holds a step's longest operation, or 0.
+// TimeOfMax returns the middle of the interval that holds a step's longest operation. It returns 0
+// if the run has no intervals of that step and metric.
 func TimeOfMax(run *result.Run, step int, m result.Metric) (at time.Duration) {
 	var longestNs int64
 	for _, interval := range run.Intervals {

@@ -33,6 +33,7 @@ func (s *Sources) compareMatching(
 			matched = append(matched, g)
 			delete(groups[i], name)
 		}
+		// The names can differ if each source has a single group.
 		subject := strings.Join(distinctByFrequency(names), " and ")
 		if by == byConfig && slices.Equal(names, s.Names) {
 			subject = "" // it would repeat the names of the sides

@@ -29,7 +29,7 @@ func (r *Row) WorstRun() *result.Run {
 			}
 		}
 	}
-	destroyLimit := stallLimit(destroyMedians)
+	destroyLimit := stallLimit(destroyMedians) // relative to the usual length of a deletion
 	worst := slices.MaxFunc(r.Runs, func(a, b RunRate) int {
 		return cmp.Compare(longestOperation(a.Run, destroyLimit), longestOperation(b.Run, destroyLimit))
 	})

@@ -35,7 +35,8 @@ func (t *Table) note(format string, args ...any) {
 	t.Notes = append(t.Notes, fmt.Sprintf(format, args...))
 }
 
-// busyNote says how many runs were disturbed by other work, or returns "" if that is negligible.
+// busyNote says how many runs were disturbed by other work. It returns "" if none was, or only one
+// of many.
 func busyNote(runs []*result.Run) string {
 	busyRuns := len(filter(runs, func(run *result.Run) bool { return run.Busy }))
 	oneOfMany := busyRuns == 1 && len(runs) >= stat.MinRuns

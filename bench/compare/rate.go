@@ -57,7 +57,8 @@ func findKnee(model *result.DiskModel, run *result.Run) knee {
 		k.limit = limitOf(model, run, failed)
 	}
 	switch {
-	case failed == nil || k.limit.Resource == Generator: // the store might have done more
+	case failed == nil || k.limit.Resource == Generator:
+		// The store might have done more, so the rate remains a lower bound.
 	case held == nil: // even the lowest rate failed
 		k.rate = Rate{failed.Offered, Below}
 	case failed.Offered <= widestGap*held.Offered: // the search converged
@@ -82,7 +83,7 @@ func medianRate(rates []Rate) Rate {
 	}
 	value, low, high := stat.Median(values), stat.Median(lows), stat.Median(highs)
 	switch {
-	case high == 0:
+	case high == 0: // both ends are 0, but no rate was held, so the result is not Exact
 		return Rate{0, Below}
 	case low == high:
 		return Rate{low, Exact}

@@ -42,7 +42,7 @@ func (r Ratio) MarshalJSON() ([]byte, error) {
 	if r.Bound != Unknown {
 		known.Value = &r.Value
 	}
-	if r.Low > 0 {
+	if r.Low > 0 { // 0 marks an open lower end
 		known.Low = &r.Low
 	}
 	if !math.IsInf(r.High, 1) {
@@ -54,8 +54,8 @@ func (r Ratio) MarshalJSON() ([]byte, error) {
 // A span is the range in which a measured value lies. Its ends may be 0 and +Inf.
 type span struct{ low, high float64 }
 
-// logRatio returns the range of ln(b/a). The lower end is never +Inf, and the upper never -Inf, so
-// that medians of either are defined.
+// logRatio returns the range of ln(b/a). An end that is NaN, or infinite in the wrong direction, is
+// left open instead. Otherwise a median of such ends could add +Inf to -Inf.
 func logRatio(a, b span) (low, high float64) {
 	low, high = math.Log(b.low/a.high), math.Log(b.high/a.low)
 	if math.IsNaN(low) || math.IsInf(low, 1) {
@@ -85,6 +85,7 @@ func pairedRatio(a, b []span) *Ratio {
 // lies between them. If they agree, the Ratio is exact. Otherwise it is a bound, or Unknown if both
 // are infinite.
 func newRatio(lower, upper stat.Estimate, n int) *Ratio {
+	// The Value of an Unknown ratio is only a placeholder.
 	r := &Ratio{Value: 1, Bound: Unknown, Low: math.Exp(lower.Low), High: math.Exp(upper.High), N: n}
 	hasLower := !math.IsInf(lower.Center, 0)
 	hasUpper := !math.IsInf(upper.Center, 0)
@@ -131,7 +132,7 @@ func unpairedRatio(a, b []sample, resolution hist.Resolution) *Ratio {
 		}
 	}
 	estimate := stat.RankSum(logarithms[0], logarithms[1], Confidence)
-	r := newRatio(estimate, estimate, n)
+	r := newRatio(estimate, estimate, n) // the samples are single values, so both ends agree
 	r.Low /= roundingFactor
 	r.High *= roundingFactor
 	return r

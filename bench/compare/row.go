@@ -104,7 +104,7 @@ func (t *Table) newRow(config string, allRuns []*result.Run) Row {
 			continue
 		}
 		row.Store = run.Store
-		var k knee
+		var k knee // stays zero if the study did not search for the highest rate
 		if t.Searched() {
 			k = findKnee(t.Disk.Model, run)
 		}
@@ -156,12 +156,13 @@ func newLatency(runDists []*hist.Dist) (l Latency) {
 		l.HighestP99 = max(l.HighestP99, p99)
 		merged.Add(d)
 	}
-	l.Values = merged.Clone()
+	l.Values = merged.Clone() // a clone uses less memory
 	l.Summary = result.Summarize(l.Values)
 	return l
 }
 
-// mergeStep combines the runs that reached the step with the given index.
+// mergeStep combines the runs that reached the step with the given index. Rates become medians,
+// counts are summed, and latencies are merged.
 func (r *Row) mergeStep(index int, load result.Load) Step {
 	merged := Step{Load: load}
 	var steps []*result.Step

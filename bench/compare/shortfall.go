@@ -15,6 +15,7 @@ func (t *Table) addShortfall(s result.Shortfall) {
 		return
 	}
 	existing := &t.NotInEffect[i]
+	// Clip forces a copy on append, because the entry may share its slice with the study.
 	existing.Configs = result.AppendNew(slices.Clip(existing.Configs), s.Configs...)
 }
 

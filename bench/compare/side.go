@@ -63,7 +63,7 @@ func commonLoad(sides []Side) (load result.Load, ok bool) {
 	if len(sides) == 0 {
 		return result.Load{}, false
 	}
-	reachedByAll := sides[0].loads()
+	reachedByAll := sides[0].loads() // in ascending order
 	sustainedByAll := reachedByAll
 	for _, side := range sides {
 		reachedByAll = filter(reachedByAll, side.reached)

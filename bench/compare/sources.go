@@ -86,11 +86,11 @@ func Compare(sources ...Source) (*Sources, error) {
 }
 
 // distinctNames returns the base names of paths, or letters if those are equal or too long for a
-// table.
+// table. The names omit the extension of a log.
 func distinctNames(paths []string) (names []string) {
 	const maxNameLength = 24
 	for _, path := range paths {
-		name, _, _ := strings.Cut(filepath.Base(path), ".hlog")
+		name, _, _ := strings.Cut(filepath.Base(path), ".hlog") // also removes ".hlog.gz"
 		if len(name) > maxNameLength || slices.Contains(names, name) {
 			return letterNames(len(paths))
 		}
@@ -99,7 +99,7 @@ func distinctNames(paths []string) (names []string) {
 	return names
 }
 
-// letterNames returns n names: A to Z, then AA to ZZ, and so on.
+// letterNames returns n names: A to Z, then AA, BB and so on.
 func letterNames(n int) (names []string) {
 	const letters = 26
 	for i := range n {
@@ -119,7 +119,8 @@ func (s *Sources) readResult(i int) (map[string]group, error) {
 		return nil, err
 	}
 	r.Runs = filter(r.Runs, containsRun)
-	tables, err := Analyze(r, "")
+	const defaultBaseline = ""
+	tables, err := Analyze(r, defaultBaseline)
 	if err != nil {
 		return nil, fmt.Errorf("%s: %w", s.Paths[i], err)
 	}
@@ -167,7 +168,8 @@ func (s *Sources) addConfig(subject string, matched []group) error {
 	baseline := matched[0]
 	c := &Comparison{Subject: subject, Paired: true}
 	for i, g := range matched[1:] {
-		s.addDifferences(i+1, baseline, g)
+		sourceIndex := i + 1
+		s.addDifferences(sourceIndex, baseline, g)
 		if !g.sharesBlock(baseline) {
 			c.Paired = false
 		}
@@ -223,6 +225,7 @@ func (s *Sources) unequalLoadsError(subject string, sides []Side) error {
 		ErrNothing, strings.Join(loads, ", and "))
 }
 
+// describeLoads lists the distinct append rates and catch-up rates of all steps of s.
 func (s Side) describeLoads() string {
 	var appendRates, catchUpRates []string
 	for _, run := range s.runs {
@@ -267,16 +270,23 @@ func (g group) conditions() map[string]string {
 	if lowestMemoryLimit(g.runs) != 0 {
 		settings["memory limit"] = "applied"
 	}
+	maps.Copy(settings, workloadSettings(t.Study.Workload))
+	return settings
+}
+
+// workloadSettings returns the fields of a workload's definition as text, under keys such as
+// "workload queues". It leaves out the fields that only describe the workload or set its steps.
+func workloadSettings(w result.Workload) map[string]string {
 	var fields map[string]json.RawMessage
-	_ = json.Unmarshal(t.Study.Workload.Definition, &fields) // the definition may be missing
+	_ = json.Unmarshal(w.Definition, &fields) // a missing definition gives no settings
 	for _, ignored := range []string{"name", "notes", "rate", "peak", "steps", "duration"} {
 		delete(fields, ignored)
 	}
+	settings := map[string]string{}
 	for name, value := range fields {
 		var text bytes.Buffer
-		if err := json.Compact(&text, value); err == nil {
-			settings["workload "+name] = strings.ReplaceAll(text.String(), `"`, "")
-		}
+		_ = json.Compact(&text, value) // cannot fail, because Unmarshal has validated the value
+		settings["workload "+name] = strings.ReplaceAll(text.String(), `"`, "")
 	}
 	return settings
 }

@@ -39,9 +39,9 @@ func statisticsWith(metrics ...result.Metric) []Statistic {
 	return statistics
 }
 
-// MinValues returns how many values an estimate needs. That is enough for about four above the
-// percentile: 440 for p99 and 4,400 for p99.9. A median needs six, the fewest that give it a 95 %
-// interval, so one deletion in each of six blocks is enough.
+// MinValues returns how many values an estimate needs. A median needs six, the fewest that give it
+// a 95 % interval. The maximum needs one. Any other percentile needs enough for about four values
+// above it: 440 for p99 and 4,400 for p99.9.
 func (s Statistic) MinValues() int64 {
 	if s.Percentile == 50 {
 		return 6

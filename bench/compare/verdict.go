@@ -24,9 +24,9 @@ const (
 	sameWithin      = 0.10
 )
 
-// verdict returns ifAbove or ifBelow if the confidence interval lies wholly above or below 1, and
-// the estimate differs from 1 by more than leastDifference. Otherwise it returns Same if the whole
-// interval is close to 1. All verdicts of the lab follow this rule.
+// verdict applies the rule that all verdicts of the lab follow. Given enough runs, it returns
+// ifAbove or ifBelow if the confidence interval lies wholly above or below 1, and the estimate
+// differs from 1 by more than leastDifference. It returns Same if the whole interval is close to 1.
 func (r Ratio) verdict(ifAbove, ifBelow Verdict) Verdict {
 	// A Value that is only a bound supports a verdict in only one direction.
 	atLeastValue := r.Bound == Exact || r.Bound == AtLeast
@@ -60,14 +60,14 @@ func (c *Comparison) compareLatency(side Side, statistic Statistic) (*Ratio, Ver
 		ratio = unpairedRatio(baselineSamples, samples, baseline.resolution.Coarser(side.resolution))
 	}
 	switch {
-	case ratio == nil:
+	case ratio == nil: // the sides share no block
 		return nil, ""
 	case side.missingTechnique || baseline.missingTechnique:
 		return ratio, NoVerdict
 	case min(count, baselineCount) < statistic.MinValues():
 		return ratio, TooFewValues
 	}
-	return ratio, ratio.verdict(Worse, Better)
+	return ratio, ratio.verdict(Worse, Better) // a ratio above 1 is worse
 }
 
 // compareRates divides the highest rate of r by that of another row, block by block. The results
@@ -86,11 +86,12 @@ func (r *Row) compareRates(other *Row) (*Ratio, Verdict) {
 	if ratio == nil {
 		return nil, ""
 	}
-	verdict := ratio.verdict(Better, Worse)
+	verdict := ratio.verdict(Better, Worse) // a ratio above 1 is better
 	if r.missingTechnique || other.missingTechnique {
 		verdict = NoVerdict
 	}
-	if r.Highest.Bound == Below || other.Highest.Bound == Below {
+	eitherHeldNoRate := r.Highest.Bound == Below || other.Highest.Bound == Below
+	if eitherHeldNoRate {
 		return nil, verdict
 	}
 	return ratio, verdict

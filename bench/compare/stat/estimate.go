@@ -18,7 +18,8 @@ type Estimate struct{ Center, Low, High float64 }
 // holds the symmetric probabilities of the test statistic, from 0 to len(candidates).
 func estimate(candidates, distribution []float64, confidence float64) Estimate {
 	slices.Sort(candidates)
-	e := Estimate{Median(candidates), math.Inf(-1), math.Inf(1)}
+	// The interval stays infinite if even the whole range does not reach the confidence level.
+	e := Estimate{Center: Median(candidates), Low: math.Inf(-1), High: math.Inf(1)}
 	tailProbability := 0.0
 	for k, probability := range distribution {
 		tailProbability += probability

@@ -19,11 +19,11 @@ func rankSumDistribution(na, nb int) []float64 {
 	// After round i, distributions[j] is that for samples of sizes i and j.
 	distributions := make([][]float64, nb+1)
 	for j := range distributions {
-		distributions[j] = []float64{1}
+		distributions[j] = []float64{1} // if a sample is empty, U is always 0
 	}
 	for i := 1; i <= na; i++ {
 		for j := 1; j <= nb; j++ {
-			next := make([]float64, i*j+1)
+			next := make([]float64, i*j+1) // U ranges from 0 to i*j
 			// Either the largest value is in the first sample, and adds j to U,
 			for u, probability := range distributions[j] {
 				next[u+j] += probability * float64(i) / float64(i+j)
