@@ -19,7 +19,7 @@ func colorsOf(names []string) map[string]string {
 	usedColors := map[int]bool{}
 	for _, name := range slices.Sorted(slices.Values(names)) {
 		color := slices.Index(reservedNames, name)
-		if color < 0 {
+		if color < 0 { // the name has no reserved color
 			color = freeColor(name, usedColors)
 		}
 		classes[name] = chart.Class(color)
@@ -33,7 +33,7 @@ func colorsOf(names []string) map[string]string {
 // from chart.Colors on.
 func freeColor(name string, taken map[int]bool) int {
 	unreservedCount := chart.Colors - len(reservedNames)
-	hash := int(crc32.ChecksumIEEE([]byte(name)) >> 1) // positive in 32 bits too
+	hash := int(crc32.ChecksumIEEE([]byte(name)) >> 1) // the shift keeps a 32-bit int positive
 	startOffset := hash % unreservedCount
 	for i := range unreservedCount {
 		color := len(reservedNames) + (startOffset+i)%unreservedCount

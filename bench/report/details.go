@@ -18,6 +18,7 @@ type detail struct {
 	Grid               *grid
 }
 
+// details returns the sections of a disk's page that are closed at first.
 func details(t *compare.Table) []detail {
 	return []detail{
 		{
@@ -65,7 +66,8 @@ func stepsGrid(t *compare.Table) *grid {
 	})
 }
 
-// resourcesGrid has the cost of each step.
+// resourcesGrid has the cost of each step. CPU time and bytes are per message, and requests per
+// 1,000 messages.
 func resourcesGrid(t *compare.Table) *grid {
 	names := []string{
 		"store CPU",
@@ -99,7 +101,7 @@ func overheadGrid(t *compare.Table) *grid {
 	return perStepGrid(t, names, func(s compare.Step) []string {
 		lateness := s.Latency[result.Lateness]
 		emulator := chart.NoData
-		if t.Disk.Model != nil {
+		if t.Disk.Model != nil { // the disk is emulated
 			emulator = duration(s.Cost.EmulatorCPU)
 		}
 		return []string{
@@ -203,7 +205,8 @@ func runTexts(t *compare.Table, r compare.RunRate) []string {
 // A fact is a name with its value or meaning.
 type fact struct{ Name, Value string }
 
-// studyFacts says when, where, with which build and with which settings a study ran.
+// studyFacts says when, where, with which build and with which settings a study ran. Facts without
+// a value are left out.
 func studyFacts(t *compare.Table) []fact {
 	s := t.Study
 	m := s.Machine

@@ -89,7 +89,7 @@ func jsonLatencies(c *compare.Comparison) (latencies []jsonLatency) {
 				l.Baseline = c.Sides[0].Name
 				l.Ratio = r.Value
 				l.Low = r.Low
-				if !math.IsInf(r.High, 1) {
+				if !math.IsInf(r.High, 1) { // JSON has no infinity, so an open end is omitted
 					l.High = r.High
 				}
 			}
@@ -99,15 +99,16 @@ func jsonLatencies(c *compare.Comparison) (latencies []jsonLatency) {
 	return latencies
 }
 
-// newSingleRun returns nil if the study has several disks, configurations or runs.
+// newSingleRun returns the steps of a study's only run, and its highest rate if it searched for
+// one. It returns nil if the study has several disks, configurations or valid runs.
 func newSingleRun(tables []*compare.Table) *singleRun {
 	t := tables[0]
 	runs := t.Rows[0].Runs
 	if len(tables) > 1 || len(t.Rows) > 1 || len(runs) > 1 {
 		return nil
 	}
-	if len(runs) == 0 {
-		return &singleRun{Steps: []result.Step{}}
+	if len(runs) == 0 { // the run is not valid
+		return &singleRun{Steps: []result.Step{}} // encodes as [] rather than null
 	}
 	run := runs[0]
 	single := &singleRun{Steps: run.Run.Steps}
@@ -129,6 +130,8 @@ type jsonStudy struct {
 	Tables []*compare.Table `json:"tables"`
 }
 
+// exportJSON writes a study with the latencies and notes of all its tables. The lists start empty
+// rather than nil, so that they never encode as null.
 func exportJSON(w io.Writer, tables []*compare.Table) error {
 	s := jsonStudy{
 		Latencies:   []jsonLatency{},
@@ -173,7 +176,7 @@ func exportCSV(w io.Writer, tables []*compare.Table) error {
 // csvRecords returns a record for each step and metric in which a configuration has values.
 func csvRecords(d result.Disk, row compare.Row) (records [][]string) {
 	highest := ""
-	if row.Highest.Bound != "" {
+	if row.Highest.Bound != "" { // without a bound, there is no highest rate
 		highest = plainNumber(row.Highest.Value)
 	}
 	for i, s := range row.Steps {
@@ -229,11 +232,13 @@ func exportBench(w io.Writer, tables []*compare.Table) error {
 }
 
 // writeBenchmarks writes the benchmark lines of each run of a configuration: its highest rate, if
-// it has one, and each step before the holds.
+// it has one, and each step before the holds. The 1 in each line is the iteration count that the
+// format requires.
 func writeBenchmarks(b *strings.Builder, row compare.Row) {
+	// In a benchmark line, a space would end the name and a slash would divide it.
 	config := strings.NewReplacer(" ", "_", "/", "_").Replace(oneLine(row.Config))
 	for _, r := range row.Runs {
-		if bound := r.Highest.Bound; bound != "" {
+		if bound := r.Highest.Bound; bound != "" { // without a bound, there is no highest rate
 			if bound != compare.Exact {
 				fmt.Fprintf(b, "# the next rate is a bound (%s)\n", bound)
 			}
@@ -263,7 +268,8 @@ func benchmarkValues(s result.Step) string {
 }
 
 // exportSVG writes one SVG file with the percentile plots of each comparison, followed by the load
-// plots of each disk that has several steps.
+// plots of each disk that has several steps. The first comparison gives the file its title. A later
+// one shows its own title only if that differs.
 func exportSVG(w io.Writer, tables []*compare.Table) error {
 	conditions := fmt.Sprintf("Workload %s; %s. ", tables[0].Study.Workload.Name, describeMethod(tables))
 	if tables[0].WithoutLogs {

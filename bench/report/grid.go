@@ -27,9 +27,12 @@ type cell struct {
 	Legend []fact // explains the marks and terms in Text
 }
 
+// unnamedColumn is the argument of newGrid for a left-aligned column without a heading.
+const unnamedColumn = "<"
+
 // newGrid returns a grid with the named columns. The prefix "<" aligns a column to the left.
 func newGrid(names ...string) *grid {
-	g := &grid{repeated: 1}
+	g := &grid{repeated: 1} // if the grid is split, every part has the first column
 	for _, name := range names {
 		name, left := strings.CutPrefix(name, "<")
 		g.Columns = append(g.Columns, column{name, left})
@@ -46,6 +49,9 @@ func (g *grid) add(texts ...string) []cell {
 	g.Rows = append(g.Rows, row)
 	return row
 }
+
+// addSeparator appends an empty row, which separates two groups of rows.
+func (g *grid) addSeparator() { g.add() }
 
 // gap is the number of spaces between two columns.
 const gap = 2
@@ -92,7 +98,7 @@ func (g *grid) width() int {
 func (g *grid) columnGroups() (groups [][]int) {
 	for i, c := range g.Columns {
 		if i == 0 || c.Name != "" {
-			groups = append(groups, nil)
+			groups = append(groups, nil) // starts a new group
 		}
 		last := len(groups) - 1
 		groups[last] = append(groups[last], i)

@@ -33,7 +33,7 @@ func WritePercentileTables(dir string, tables []*compare.Table) (paths []string,
 				continue
 			}
 			if err := writePercentileTable(path, file.values); err != nil {
-				return paths, err
+				return paths, err // the files written so far
 			}
 			paths = append(paths, path)
 		}
@@ -46,7 +46,8 @@ type percentileFile struct {
 	values *hist.Dist
 }
 
-// percentileFiles returns a file for each plotted distribution that has values.
+// percentileFiles returns a file for each plotted distribution that has values. Its name has the
+// configuration, the disk, the load if there are several, and the metric.
 func percentileFiles(t *compare.Table) (files []percentileFile) {
 	sanitizer := strings.NewReplacer(" ", "-", "/", "_")
 	for _, c := range t.Latencies {
@@ -75,10 +76,10 @@ func writePercentileTable(path string, d *hist.Dist) error {
 	const linesPerHalving = 5 // as in HdrHistogram's own tools
 	var text bytes.Buffer
 	h, err := hdrhistogram.Decode(new(hist.Encoder).Encode(d))
-	if err == nil {
-		_, err = h.PercentilesPrint(&text, linesPerHalving, float64(time.Millisecond))
-	}
 	if err != nil {
+		return fmt.Errorf("write %s: %w", path, err)
+	}
+	if _, err := h.PercentilesPrint(&text, linesPerHalving, float64(time.Millisecond)); err != nil {
 		return fmt.Errorf("write %s: %w", path, err)
 	}
 	return writeFile(path, text.Bytes())

@@ -106,7 +106,7 @@ func WriteHTML(path string, tables []*compare.Table, partial ...*result.Run) err
 		for _, c := range t.Latencies {
 			p.addLatencies(c, configColors(t))
 		}
-		s := diskSection{On: withDiskName("", t), Details: details(t), RunNotes: t.RunNotes}
+		s := diskSection{On: diskSuffix(t), Details: details(t), RunNotes: t.RunNotes}
 		if !t.WithoutLogs {
 			s.Time = timelineGroups(t)
 		}
@@ -118,6 +118,8 @@ func WriteHTML(path string, tables []*compare.Table, partial ...*result.Run) err
 	return p.write(path)
 }
 
+// newRatesSection shows which steps met the objective or, after a search, the highest rates. It has
+// a chart only if there are valid runs with logs.
 func newRatesSection(t *compare.Table) *ratesSection {
 	s := &ratesSection{
 		Question: keepUnits(ratesTitle(t)),

@@ -23,7 +23,8 @@ func latencyTitle(c *compare.Comparison) string {
 		title = oneLine(c.Subject) + ": latency"
 	}
 	title += " at " + chart.PerSecond(c.Load.Offered) + " appends/s" + c.Disk.Suffix()
-	if c.MemoryBytes > 0 && c.MemoryBytes < c.Workload.LogBytes {
+	hasMemoryLimit := c.MemoryBytes > 0
+	if hasMemoryLimit && c.MemoryBytes < c.Workload.LogBytes {
 		title += fmt.Sprintf(", with %s of log and %s of memory",
 			human.Size(c.Workload.LogBytes), human.Size(c.MemoryBytes))
 	}
@@ -50,6 +51,7 @@ func statisticName(s compare.Statistic) string {
 	case s.Metric == result.AppendOther:
 		return fmt.Sprintf("append p%v at other times", s.Percentile)
 	}
+	// The metric is empty if logs are compared by tag, which leaves a leading space.
 	return strings.TrimSpace(fmt.Sprintf("%s p%v", metricName(s.Metric), s.Percentile))
 }
 
@@ -92,9 +94,9 @@ func isMainRow(s compare.Statistic) bool {
 // latencyGrid has three groups of rows: the four operations, further latencies, and counters. Each
 // side has a column of values, and each but the baseline also has one of verdicts.
 func latencyGrid(c *compare.Comparison, withIntervals bool) *grid {
-	names := []string{"<", sideName(c.Sides[0])}
+	names := []string{unnamedColumn, sideName(c.Sides[0])}
 	for _, s := range c.Sides[1:] {
-		names = append(names, sideName(s), "<")
+		names = append(names, sideName(s), unnamedColumn)
 	}
 	g := newGrid(names...)
 	g.repeated = 2 // the row names and the baseline
@@ -108,7 +110,7 @@ func latencyGrid(c *compare.Comparison, withIntervals bool) *grid {
 		g.addValues(c, "logs", func(i int) string { return fmt.Sprint(c.Sides[i].Runs) })
 		return g
 	}
-	g.add() // an empty row separates the groups
+	g.addSeparator()
 	g.addValues(c, "longest append", func(i int) string { return longestAppend(c.Sides[i]) })
 	for _, row := range c.Rows {
 		if !isMainRow(row.Statistic) {
@@ -137,7 +139,8 @@ func (g *grid) addLatency(c *compare.Comparison, row compare.LatencyRow, withInt
 	cells := []cell{name}
 	for i, value := range row.Cells {
 		shown := cell{Text: cellValue(row.Statistic, value)}
-		if row.Metric == result.Dispatch && value.Count > 0 && value.Value == 0 {
+		dispatchedAtOnce := row.Metric == result.Dispatch && value.Count > 0 && value.Value == 0
+		if dispatchedAtOnce {
 			shown = cell{Text: atOnceText, Legend: []fact{{atOnceText, "readable before the append returned"}}}
 		}
 		cells = append(cells, shown)
@@ -150,9 +153,9 @@ func (g *grid) addLatency(c *compare.Comparison, row compare.LatencyRow, withInt
 
 // addValues appends a row without verdicts to a latencyGrid.
 func (g *grid) addValues(c *compare.Comparison, name string, value func(side int) string) {
-	texts := []string{name, value(0)}
+	texts := []string{name, value(0)} // the baseline has no column of verdicts
 	for i := 1; i < len(c.Sides); i++ {
-		texts = append(texts, value(i), "")
+		texts = append(texts, value(i), "") // the verdict stays empty
 	}
 	g.add(texts...)
 }
@@ -192,7 +195,7 @@ func counterRows(c *compare.Comparison) (knownRows []counterRow) {
 func (g *grid) addCounters(c *compare.Comparison) {
 	rows := counterRows(c)
 	if len(rows) > 0 {
-		g.add()
+		g.addSeparator()
 	}
 	for _, row := range rows {
 		g.addValues(c, row.name, func(side int) string {

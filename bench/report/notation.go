@@ -25,12 +25,13 @@ const (
 	hideIntervals = false
 )
 
-// format writes a verdict of package compare as "4.3× faster", "same" or "~". An estimate without a
-// verdict is in parentheses. r may be nil.
+// format returns the cell for a verdict: "~", "same", or a factor such as "4.3× faster". A factor
+// without a verdict is in parentheses. withInterval adds the confidence interval, if there is one.
+// r is nil if there is no ratio.
 func (s scale) format(r *compare.Ratio, v compare.Verdict, withInterval bool) cell {
 	c := cell{Text: string(v)}
 	if v == compare.Better || v == compare.Worse {
-		c.Class = string(v)
+		c.Class = string(v) // colors the cell
 	}
 	hasRatio := r != nil && r.Bound != compare.Unknown && v != compare.NoVerdict
 	switch {
@@ -83,7 +84,7 @@ func (s scale) interval(r *compare.Ratio) string {
 	switch {
 	case r.Low > 1:
 		return formatFactor(r.Low) + "–" + formatFactor(r.High) + "×"
-	case r.High < 1:
+	case r.High < 1: // ratios below 1 are shown inverted, which swaps the ends
 		return formatFactor(1/r.High) + "–" + formatFactor(1/r.Low) + "×"
 	}
 	return s.formatRatio(r.Low) + " to " + s.formatRatio(r.High)

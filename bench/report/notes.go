@@ -71,16 +71,17 @@ func stallAndMissNotes(c *compare.Comparison) (notes []string) {
 	for _, s := range c.Sides {
 		for _, stall := range s.Stalls {
 			when := fmt.Sprintf("in run %d", stall.Run)
-			if stall.At > 0 {
+			if stall.At > 0 { // 0 means that the time is unknown
 				when = fmt.Sprintf("about %s into run %d", chart.Elapsed(stall.At), stall.Run)
 			}
 			notes = append(notes, fmt.Sprintf("%s: one %s took %s, %s.",
 				sideName(s), metricName(stall.Metric), duration(stall.Length), when))
 		}
-		if s.Runs > 0 && 2*s.Met <= s.Runs {
+		missedRuns := s.Runs - s.Met
+		if s.Runs > 0 && missedRuns >= s.Met {
 			limits := missedLimits(s.Objective, s.Missed)
 			notes = append(notes, fmt.Sprintf("%s achieved %s, and missed the objective in %d of %s%s.",
-				sideName(s), rate(s.Achieved), s.Runs-s.Met, human.Count(s.Runs, "run"), limits))
+				sideName(s), rate(s.Achieved), missedRuns, human.Count(s.Runs, "run"), limits))
 		}
 	}
 	return notes
@@ -117,7 +118,7 @@ func tooFewValuesNote(c *compare.Comparison, row compare.LatencyRow) string {
 			lowestCount = min(lowestCount, cell.Count)
 		}
 	}
-	if lowestCount == row.MinValues() {
+	if lowestCount == row.MinValues() { // no side has fewer than it needs
 		return ""
 	}
 	return fmt.Sprintf("%s %s has %s of the %s values that it needs; %s.", fewMark, rowName(c, row.Statistic),

@@ -15,12 +15,13 @@ import (
 func writeFile(path string, data []byte) error {
 	target, err := filepath.EvalSymlinks(path)
 	if errors.Is(err, fs.ErrNotExist) {
-		target = path
+		target = path // a new file
 	} else if err != nil {
 		return fmt.Errorf("write %s: %w", path, err)
 	}
 	info, err := os.Stat(target)
-	if err == nil && !info.Mode().IsRegular() {
+	isSpecialFile := err == nil && !info.Mode().IsRegular()
+	if isSpecialFile {
 		// WriteFile opens write-only, so writing to a pipe fails once its reader has exited.
 		err = os.WriteFile(target, data, 0o666)
 	} else {

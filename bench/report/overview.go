@@ -83,11 +83,11 @@ func describeConditions(tables []*compare.Table) []string {
 // techniquesOverview has a row for each technique, with its gain and its cost.
 func techniquesOverview(tables []*compare.Table, withIntervals bool) *overview {
 	g := newGrid("<technique", "<condition", "<should help", "<effect",
-		"<worst effect in "+tables[0].Disk.Condition.Name, "<", "<longest append")
+		"<worst effect in "+tables[0].Disk.Condition.Name, unnamedColumn, "<longest append")
 	for _, e := range compare.Effects(tables) {
 		costName := cell{Text: string(compare.NoVerdict)}
 		var cost cell
-		if e.Cost != nil {
+		if e.Cost != nil { // nil if no latency has a verdict in the first condition
 			costName = nameCell(e.Cost.Statistic)
 			cost = verdictCell(*e.Cost, withIntervals)
 		}
@@ -132,8 +132,9 @@ func matrixOverview(tables []*compare.Table, withIntervals bool) *overview {
 			if len(c.Sides) < 2 || c.Technique != nil {
 				continue
 			}
-			comparedConfigs = result.AppendNew(comparedConfigs, c.Sides[1].Name)
-			cells := []cell{{Text: t.Disk.Condition.Name + ", vs " + c.Sides[0].Name, Legend: []fact{serviceLegend}}}
+			baseline, compared := c.Sides[0], c.Sides[1]
+			comparedConfigs = result.AppendNew(comparedConfigs, compared.Name)
+			cells := []cell{{Text: t.Disk.Condition.Name + ", vs " + baseline.Name, Legend: []fact{serviceLegend}}}
 			for _, i := range order {
 				cells = append(cells, verdictCell(c.Rows[i], withIntervals))
 			}

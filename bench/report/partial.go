@@ -38,7 +38,7 @@ func partialSections(runs []*result.Run) (sections []partialSection) {
 		timeline := newTimeline(run)
 		timeline.Title = fmt.Sprintf("%s, run %d: partial", Shorten(run.Config, 24), run.Block)
 		timeline.Class = colorsOf([]string{run.Config})[run.Config]
-		chart.AlignTimelines(timeline)
+		chart.AlignTimelines(timeline) // sets the scales, which even a single timeline needs
 		sections = append(sections, partialSection{partialTitle(run), partialNote(run), partialGrid(run), timeline})
 	}
 	return sections

@@ -54,7 +54,7 @@ func loadPlot(t *compare.Table, title string, m result.Metric, objective time.Du
 // loadSeries returns a configuration's p99 in each step, with a mark at its highest rate.
 func loadSeries(t *compare.Table, row compare.Row, m result.Metric) chart.Series {
 	series := chart.Series{Class: configColors(t)[row.Config]}
-	if row.Highest.Bound != compare.Below {
+	if row.Highest.Bound != compare.Below { // Below means that no rate was held
 		series.Mark = chart.Mark{
 			X:       row.Highest.Value,
 			AtLeast: row.Highest.Bound == compare.AtLeast,
@@ -86,7 +86,7 @@ func latencyFigure(c *compare.Comparison, colors map[string]string) (f chart.Fig
 		f.Legend = append(f.Legend, chart.Key{Name: s.Name, Class: colors[s.Name]})
 	}
 	for _, d := range c.Distributions {
-		title := cmp.Or(metricTitles[d.Metric], Shorten(c.Subject, 40))
+		title := cmp.Or(metricTitles[d.Metric], Shorten(c.Subject, 40)) // a log's tag has no metric
 		p := chart.Plot{Title: title, Axis: chart.Percentile, XLabel: "percentile"}
 		for i, l := range d.Sides {
 			if l.Count > 0 {
@@ -107,7 +107,7 @@ const latencyCaption = "All runs together. A curve is dotted where it has too fe
 // tooltips.
 func percentilePoints(name string, l compare.Latency) (points []chart.Point) {
 	const pointsPerDecade = 10
-	const p99Point = 2 * pointsPerDecade
+	const p99Point = 2 * pointsPerDecade // p99 is one in 100, or two decades
 	latencyAt := l.Values.Ascend()
 	count := float64(l.Count)
 	for i := 1.0; math.Pow(10, i/pointsPerDecade) < count; i++ {

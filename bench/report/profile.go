@@ -49,7 +49,7 @@ func runProfile(name, path string, kind profile.Kind) (*pprof.Profile, error) {
 	if messages <= 0 {
 		return nil, fmt.Errorf("profile %s: the run stored no message; %s", file, alternative)
 	}
-	samples := sampleCount(p, kind)
+	samples := sampleCount(p, kind) // before the values and the duration change
 	p.Scale(profileMessages / float64(messages))
 	p.DurationNanos = 0 // otherwise pprof prints the samples as a share of the duration
 	p.Comments = []string{
@@ -64,13 +64,13 @@ func runProfile(name, path string, kind profile.Kind) (*pprof.Profile, error) {
 }
 
 // sampleCount returns how often the profiler has fired. The wall profiler records every goroutine
-// each time, so its values would overstate that.
+// each time, so its count is derived from the duration instead of the samples.
 func sampleCount(p *pprof.Profile, kind profile.Kind) (n int64) {
 	if kind == profile.Wall && p.Period > 0 {
 		return p.DurationNanos / p.Period
 	}
 	for _, s := range p.Sample {
-		n += s.Value[0]
+		n += s.Value[0] // the first value is the count
 	}
 	return n
 }

@@ -1,7 +1,6 @@
 package report
 
 import (
-	"cmp"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -26,13 +25,17 @@ func Profile(name, path string, kind profile.Kind) (p *pprof.Profile, scaled boo
 		p, err = readProfile(path)
 		return p, false, err
 	}
-	if _, err := os.Stat(filepath.Join(path, textfile.StallsFile)); err == nil {
+	_, err = os.Stat(filepath.Join(path, textfile.StallsFile))
+	if isStallsDir := err == nil; isStallsDir {
 		p, err = stallsProfile(name, path)
 		return p, false, err
 	}
 	p, err = runProfile(name, path, kind)
 	if err != nil {
-		return nil, false, cmp.Or(textfile.Mistaken(path, textfile.ResultDir), err)
+		if wrongKind := textfile.Mistaken(path, textfile.ResultDir); wrongKind != nil {
+			return nil, false, wrongKind // says what the directory is instead
+		}
+		return nil, false, err
 	}
 	return p, true, nil
 }
@@ -44,12 +47,16 @@ func readProfile(path string) (*pprof.Profile, error) {
 	}
 	p, err := pprof.ParseData(data)
 	if err != nil {
-		return nil, cmp.Or(textfile.Mistaken(path, textfile.Profile), fmt.Errorf("profile %s: %w", path, err))
+		if wrongKind := textfile.Mistaken(path, textfile.Profile); wrongKind != nil {
+			return nil, wrongKind // says what the file is instead
+		}
+		return nil, fmt.Errorf("profile %s: %w", path, err)
 	}
 	return p, nil
 }
 
 // stallsProfile merges the profiles of all configurations in dir, and adds the label "config".
+// name, such as "A", identifies the result in its comments.
 func stallsProfile(name, dir string) (*pprof.Profile, error) {
 	entries, err := os.ReadDir(dir)
 	if err != nil {

@@ -16,16 +16,18 @@ func (g *grid) addConfig(t *compare.Table, i int, texts ...string) []cell {
 	return row
 }
 
-// highestRatesGrid has the highest rate and the limit of each configuration. It compares the rate
-// with that of the baseline, and with that on the study's first disk.
+// highestRatesGrid has the highest rate of each configuration, and the resource that limited it.
+// Where they apply, further columns compare the rate with the baseline, with the disk's limit, and
+// with the study's first disk.
 func highestRatesGrid(t *compare.Table, withIntervals bool) *grid {
 	comparesConfigs := len(t.Rows) > 1
+	hasDiskLimit := t.DiskLimit > 0
 	comparesDisks := slices.ContainsFunc(t.Rows, func(row compare.Row) bool { return row.DiskVerdict != "" })
 	names := []string{"<configuration", "highest rate"}
 	if comparesConfigs {
-		names = append(names, "<")
+		names = append(names, unnamedColumn) // for the verdict
 	}
-	if t.DiskLimit > 0 {
+	if hasDiskLimit {
 		names = append(names, "of limit")
 	}
 	if comparesDisks {
@@ -41,7 +43,7 @@ func highestRatesGrid(t *compare.Table, withIntervals bool) *grid {
 		if comparesConfigs {
 			cells = append(cells, rateScale.format(row.Ratio, row.Verdict, withIntervals))
 		}
-		if t.DiskLimit > 0 {
+		if hasDiskLimit {
 			cells = append(cells, cell{Text: shareOf(row.Highest, t.DiskLimit)})
 		}
 		if comparesDisks {
@@ -49,7 +51,7 @@ func highestRatesGrid(t *compare.Table, withIntervals bool) *grid {
 		}
 		cells = append(cells, cell{Text: string(row.Limit.Resource)})
 		gridRow := g.addConfig(t, i)
-		copy(gridRow[1:], cells)
+		copy(gridRow[1:], cells) // after the name of the configuration
 	}
 	return g
 }
@@ -78,14 +80,15 @@ func shareOf(r compare.Rate, whole float64) string {
 // diskTitle describes the disk of a table. It is empty if the study has only the real disk.
 func diskTitle(t *compare.Table) string {
 	m := t.Disk.Model
-	if m == nil && len(t.Study.Disks) == 1 {
+	isRealDisk := m == nil
+	if isRealDisk && len(t.Study.Disks) == 1 {
 		return ""
 	}
-	if m == nil {
+	if isRealDisk {
 		return "On the real disk (" + joinNonEmpty(t.Study.Machine.Dir.Device, t.Study.Machine.Dir.FileSystem) + ")"
 	}
 	var iops, seek string
-	if m.IOPS > 0 {
+	if m.IOPS > 0 { // 0 means unlimited
 		iops = chart.PerSecond(m.IOPS) + " IOPS"
 	}
 	if m.Seek > 0 {
@@ -95,7 +98,8 @@ func diskTitle(t *compare.Table) string {
 	if t.DiskLimit > 0 {
 		limit = "; the disk's limit is " + highestRate(compare.Rate{Value: t.DiskLimit, Bound: compare.Exact})
 	}
-	throughput := strconv.FormatFloat(m.BytesPerSecond/(1<<20), 'g', 4, 64) + " MiB/s"
+	mibPerSecond := m.BytesPerSecond / (1 << 20)
+	throughput := strconv.FormatFloat(mibPerSecond, 'g', 4, 64) + " MiB/s"
 	model := joinNonEmpty(iops, throughput, m.Latency.String(), seek, m.FileSystem)
 	return fmt.Sprintf("On emulated %s (%s)%s", t.Disk, model, limit)
 }

@@ -91,13 +91,15 @@ func describeConfigs(tables []*compare.Table) (descriptions []fact) {
 	return descriptions
 }
 
+// describeConfig says which store a configuration runs, and which settings it changes. If those are
+// many, it gives only their number.
 func describeConfig(c result.Config) string {
-	const maxSettings = 3
+	const maxSettings, widestCommand = 3, 56
 	text := cmp.Or(c.Doc, c.Base)
 	if c.Target != "" {
 		text = "the running broker at " + c.Target
 	} else if len(c.Command) > 0 {
-		text = "the program " + Shorten(oneLine(Quote(c.Command)), 56)
+		text = "the program " + Shorten(oneLine(Quote(c.Command)), widestCommand)
 	}
 	switch {
 	case len(c.Set) > maxSettings:
@@ -122,7 +124,7 @@ func describeWorkload(t *compare.Table) string {
 }
 
 func formatMemory(m host.Facts) string {
-	if m.MemoryBytes == 0 {
+	if m.MemoryBytes == 0 { // unknown
 		return ""
 	}
 	return human.Size(m.MemoryBytes)

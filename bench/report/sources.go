@@ -28,7 +28,7 @@ func (out Terminal) SourcesText(w io.Writer, s *compare.Sources) error {
 // in [Export].
 func SourcesJSON(w io.Writer, s *compare.Sources) error {
 	var latencies []jsonLatency
-	notes := []string{}
+	notes := []string{} // encodes as [] rather than null
 	for _, c := range s.Comparisons {
 		for _, l := range jsonLatencies(c) {
 			l.Disk = "" // the sources may have used different disks
@@ -39,7 +39,7 @@ func SourcesJSON(w io.Writer, s *compare.Sources) error {
 	return writeJSON(w, map[string]any{
 		"names":       s.Names,
 		"paths":       s.Paths,
-		"differences": append([]string{}, s.Differences...),
+		"differences": append([]string{}, s.Differences...), // never null either
 		"latencies":   latencies,
 		"notes":       append(notes, s.Notes...),
 	})

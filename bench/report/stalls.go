@@ -64,10 +64,11 @@ func withExplanation(traced []Traced) []Traced {
 // single trace also gets columns for the total and the longest stall.
 func causesGrid(traced []Traced, groups []causeGroup) *grid {
 	const widestCause = 32
-	g := newGrid("<where", "<cause", "per second", "total", "longest")
-	g.repeated = 2
-	if len(traced) > 1 {
-		g.Columns = g.Columns[:g.repeated]
+	g := newGrid("<where", "<cause")
+	g.repeated = len(g.Columns) // if the grid is split, every part has these two
+	if len(traced) <= 1 {
+		g.Columns = append(g.Columns, column{Name: "per second"}, column{Name: "total"}, column{Name: "longest"})
+	} else {
 		for _, t := range traced {
 			g.Columns = append(g.Columns, column{Name: t.name()})
 		}
@@ -89,12 +90,13 @@ func causesGrid(traced []Traced, groups []causeGroup) *grid {
 	return g
 }
 
+// causesLegend returns the sentences that explain the table of causes, or nil if that is empty.
 func causesLegend(groups []causeGroup) []string {
 	if len(groups) == 0 {
 		return nil
 	}
 	overlap := "Concurrent stalls add up."
-	if groups[len(groups)-1].operation == explain.Machine {
+	if groups[len(groups)-1].operation == explain.Machine { // that group, if any, is the last
 		overlap += ` Those of "machine" overlap with the other rows.`
 	}
 	return []string{overlap, "What each cause means, and what to try: bench/README.md#causes"}
@@ -150,9 +152,10 @@ func (a *answer) addLongestStalls(t Traced, stalls []explain.Stall) {
 	if len(stalls) == 0 {
 		return
 	}
-	g := newGrid("", "", "<", "") // the first column indents the list
+	const rightAligned, leftAligned = "", "<" // columns without headings
+	g := newGrid(rightAligned, rightAligned, leftAligned, rightAligned)
 	for _, s := range stalls {
-		g.add("", t.formatStart(s), printable(s.Operation), duration(s.Duration))
+		g.add("", t.formatStart(s), printable(s.Operation), duration(s.Duration)) // the empty cell indents
 	}
 	indent := g.width() + gap
 	lines := a.prose(t.longestTitle())
@@ -165,7 +168,7 @@ func (a *answer) addLongestStalls(t Traced, stalls []explain.Stall) {
 		}
 		for _, part := range wrapLines(cause, causeWidth) {
 			lines = append(lines, pad(prefix, indent, alignLeft)+Shorten(part, causeWidth))
-			prefix = ""
+			prefix = "" // only the first line of a stall shows it
 		}
 	}
 	a.sections = append(a.sections, lines)
@@ -177,7 +180,7 @@ func (t Traced) name() string { return printable(t.Config) }
 
 func (t Traced) longestTitle() string {
 	title := "Longest stalls of " + t.name()
-	if t.Run == nil {
+	if t.Run == nil { // a watched process has wall-clock times, which need a time zone
 		title += ", with their start in " + t.Explanation.Start.Format("MST (-07:00)")
 	}
 	return title
@@ -194,8 +197,8 @@ func (t Traced) formatStart(s explain.Stall) string {
 	return start.Add(s.At).In(time.FixedZone(start.Zone())).Format(wallClock)
 }
 
-// startOffset returns the start of a stall since the first step of the run, or since the watch
-// began.
+// startOffset returns the start of a stall, counted from the first step of the run. An earlier
+// stall gets 0. Without a run that has started, it counts from the start of the trace.
 func (t Traced) startOffset(s explain.Stall) time.Duration {
 	if t.Run == nil || t.Run.Started.IsZero() {
 		return s.At
@@ -221,7 +224,8 @@ func namedShares(traced []Traced) (all []fact) {
 	return all
 }
 
-// traceNotes says which traces are empty, incomplete or missing.
+// traceNotes returns the caveats of each trace: its failure, the techniques that were not in
+// effect, and whether it is empty or incomplete.
 func traceNotes(traced []Traced) (notes []string) {
 	for _, t := range traced {
 		add := func(note string) { notes = append(notes, t.name()+": "+note) }
@@ -234,7 +238,7 @@ func traceNotes(traced []Traced) (notes []string) {
 			}
 		}
 		e := t.Explanation
-		if e == nil {
+		if e == nil { // the failure says why
 			continue
 		}
 		if len(e.Totals) == 0 {
@@ -265,8 +269,8 @@ func traceConditions(traced []Traced) (sentences []string) {
 	return sentences
 }
 
-// condition returns the length of a trace, followed by the load of its run or, for a watched
-// process, by its start time.
+// condition returns the length of a trace. It adds the start time for a watched process, which has
+// no run, and otherwise the load or the number of steps.
 func (t Traced) condition() string {
 	length := chart.Elapsed(t.Explanation.Duration)
 	switch {

@@ -28,11 +28,13 @@ func SaveStalls(dir, title string, traced []Traced) error {
 	var errs []error
 	save := func(name string, write func(io.Writer) error) {
 		var b bytes.Buffer
-		err := write(&b)
-		if err == nil {
-			err = writeFile(filepath.Join(dir, name), b.Bytes())
+		if err := write(&b); err != nil {
+			errs = append(errs, err)
+			return
 		}
-		errs = append(errs, err)
+		if err := writeFile(filepath.Join(dir, name), b.Bytes()); err != nil {
+			errs = append(errs, err)
+		}
 	}
 	save(textfile.StallsFile, func(w io.Writer) error { return StallsJSON(w, traced) })
 	save(PageFile, func(w io.Writer) error { return StallsHTML(w, title, traced) })
@@ -42,7 +44,7 @@ func SaveStalls(dir, title string, traced []Traced) error {
 			continue
 		}
 		name := unsafeInFileName.ReplaceAllString(t.name(), "_")
-		for usedNames[name] {
+		for usedNames[name] { // the replacement can make two names equal
 			name += "_"
 		}
 		usedNames[name] = true
@@ -77,7 +79,7 @@ type jsonStall struct {
 // StallsJSON writes an object with two lists. "stalls" has every total, without folding, and
 // "configs" has the rest of each trace, with the record of its run.
 func StallsJSON(w io.Writer, traced []Traced) error {
-	stalls, configs := []jsonTotal{}, []jsonTrace{}
+	stalls, configs := []jsonTotal{}, []jsonTrace{} // encode as [] rather than null
 	for _, t := range traced {
 		configs = append(configs, newJSONTrace(t))
 	}
@@ -92,6 +94,8 @@ func StallsJSON(w io.Writer, traced []Traced) error {
 	}{stalls, configs})
 }
 
+// newJSONTrace converts a trace for the export. One without an explanation has only its name, its
+// failure and its run. Longest is never nil, so that it does not encode as null.
 func newJSONTrace(t Traced) jsonTrace {
 	j := jsonTrace{Config: t.Config, Failure: t.Failure, Run: t.Run, Longest: []jsonStall{}}
 	e := t.Explanation

@@ -153,6 +153,7 @@ func stallsLane(t Traced, notable []explain.Stall) chart.Lane {
 	return lane
 }
 
+// stallsGrid has a row for each of the stalls. Only the notable ones get a number.
 func stallsGrid(t Traced, stalls, notable []explain.Stall) *grid {
 	g := newGrid("#", "start", "<where", "length", "<cause")
 	for _, s := range stalls {

@@ -54,7 +54,7 @@ func (l loss) rate() string {
 		return chart.NoData
 	case l.perSecond < 0.1:
 		return "<0.1 ms"
-	case l.perSecond < 9.95:
+	case l.perSecond < 9.95: // would not round to 10.0
 		return fmt.Sprintf("%.1f ms", l.perSecond)
 	}
 	return chart.Count(int64(math.Round(l.perSecond))) + " ms"
@@ -110,7 +110,7 @@ func causeGroups(traced []Traced) (groups []causeGroup) {
 func causeRows(traced []Traced) map[string][]causeRow {
 	rowsByOperation := map[string][]causeRow{}
 	for traceIndex, t := range traced {
-		traceSeconds := max(t.Explanation.Duration, explain.Threshold).Seconds()
+		traceSeconds := max(t.Explanation.Duration, explain.Threshold).Seconds() // never divide by 0
 		for _, total := range t.Explanation.Totals {
 			label := string(total.Cause)
 			if total.Function != "" {
@@ -200,6 +200,8 @@ func foldRows(rows []causeRow, labelFormat string, selected func(causeRow) bool)
 	return append(kept, sumRows(fmt.Sprintf(labelFormat, len(folded)), folded))
 }
 
+// sumRows returns a row with each trace's total loss in one or more rows. It mixes causes, so its
+// own cause is Other.
 func sumRows(label string, rows []causeRow) causeRow {
 	sum := causeRow{label, explain.Other, make([]loss, len(rows[0].losses))}
 	for _, r := range rows {

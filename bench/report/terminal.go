@@ -17,7 +17,8 @@ type Terminal struct {
 }
 
 // TerminalOf returns the layout that suits w. A file or pipe gets no color, and the width in
-// $COLUMNS or else 80 columns. $NO_COLOR turns color off on a terminal too.
+// $COLUMNS or else 80 columns. $NO_COLOR turns color off on a terminal too. A terminal's own width
+// overrides $COLUMNS.
 func TerminalOf(w io.Writer) Terminal {
 	out := Terminal{Columns: lineWidth}
 	if width, err := strconv.Atoi(os.Getenv("COLUMNS")); err == nil && width > 0 {
@@ -53,7 +54,8 @@ func (out Terminal) definitions(terms []fact) (lines []string) {
 	}
 	for _, f := range terms {
 		if nameWidth+gap > out.Columns/3 {
-			lines = append(lines, out.prose(Shorten(f.Name, out.Columns-1)+": "+f.Value)...)
+			name := Shorten(f.Name, out.Columns-len(":"))
+			lines = append(lines, out.prose(name+": "+f.Value)...)
 			continue
 		}
 		line := pad(f.Name, nameWidth+gap, alignLeft) + oneLine(f.Value)
@@ -102,9 +104,10 @@ func (out Terminal) rowsAsLists(g *grid) (lines []string) {
 			if row[valueColumn].Text == "" {
 				continue
 			}
-			name := pad(Shorten(g.Columns[valueColumn].Name, max(nameWidth, 1)), nameWidth, alignLeft)
+			name := Shorten(g.Columns[valueColumn].Name, max(nameWidth, 1)) // the ellipsis needs 1
+			name = pad(name, nameWidth, alignLeft)
 			line := "  " + name + "  " + pad(row[valueColumn].Text, valueWidth, g.Columns[valueColumn].Left)
-			if verdictColumn != valueColumn {
+			if verdictColumn != valueColumn { // a group of one column has no verdict
 				line += "  " + row[verdictColumn].Text
 			}
 			line = wrap(strings.TrimRight(line, " "), out.Columns)

@@ -36,9 +36,9 @@ func (a *answer) addLatencies(c *compare.Comparison) {
 	a.addTable(latencyGrid(c, a.Intervals))
 }
 
-// Text writes the short answer. For each disk, that is the comparison of the latencies, preceded by
-// the highest rates or the outcomes of several steps. The legend and the conditions follow. A study
-// with several conditions has one table for all of them.
+// Text writes the short answer. A study with conditions has one overview for all of them. Any other
+// study has the rates and latencies of each disk. The warnings, the legend and a description of the
+// setup follow.
 func (out Terminal) Text(w io.Writer, tables []*compare.Table) error {
 	a := &answer{Terminal: out}
 	var conditions []string
@@ -74,10 +74,9 @@ func (a *answer) addDisks(tables []*compare.Table) (conditions []string) {
 	return conditions
 }
 
-// addRates adds the description of a disk, and then the highest rates if the study searched for
-// them. A single configuration also gets the details of its steps, and a single run its holds. A
-// study of several steps with neither a search nor details gets a table of the steps that met the
-// objective.
+// addRates adds the description of a disk. It then adds the highest rates if the study searched for
+// them, or else which steps met the objective, unless their details follow. Only a single
+// configuration gets those details, and only a single run gets its holds.
 func (a *answer) addRates(t *compare.Table) {
 	a.addProse(diskTitle(t))
 	showStepDetails := len(t.Rows) == 1 && !t.WithoutLogs // a single configuration leaves room for its steps
@@ -166,7 +165,8 @@ func (a *answer) addSteps(t *compare.Table, row compare.Row) {
 	}
 }
 
-// stepOutcome says whether a step met the objective, and gives the main reason if it did not.
+// stepOutcome says whether a step met the objective. If it did not, it adds the most frequent
+// reason for rejected appends, or else the criterion that was missed most often.
 func stepOutcome(s compare.Step) string {
 	const widestReason = 21
 	if reasons := s.Rejections.Reasons(); len(reasons) > 0 {

@@ -20,7 +20,8 @@ func timelineGroups(t *compare.Table) (groups [][]*chart.Timeline) {
 	}
 	all := slices.Concat(groups...)
 	chart.AlignTimelines(all...)
-	if len(all) > 1 && len(all) == len(groups) {
+	oneEach := len(all) == len(groups)
+	if oneEach && len(all) > 1 {
 		return [][]*chart.Timeline{all}
 	}
 	return groups
@@ -53,6 +54,8 @@ func notableTimelines(t *compare.Table, row *compare.Row) (group []*chart.Timeli
 	return group
 }
 
+// newTimeline returns the steps, deletions and rolls of a run, with lanes for its latencies, the
+// machine's counters and the backlog.
 func newTimeline(run *result.Run) *chart.Timeline {
 	t := &chart.Timeline{Steps: stepSpans(run), Deletions: deletionSpans(run)}
 	for _, at := range run.Rolls {
@@ -103,7 +106,8 @@ func deletionSpans(run *result.Run) (spans []chart.Span) {
 	return spans
 }
 
-// latencyLane returns the maximum, the p99 and the median of each interval.
+// latencyLane returns the maximum, the p99 and the median of each interval. These are its three
+// layers. The lane also has the overall maximum, or the reason why the store provides no values.
 func latencyLane(run *result.Run, m result.Metric) chart.Lane {
 	lane := chart.Lane{Name: metricTitles[m], Layers: make([][]chart.Span, 3)}
 	switch {
@@ -129,7 +133,7 @@ func latencyLane(run *result.Run, m result.Metric) chart.Lane {
 
 // machineLanes returns the disk traffic and the stolen time. Unknown counters get no values.
 func machineLanes(run *result.Run) []chart.Lane {
-	diskKnown := !run.Store.Remote
+	diskKnown := !run.Store.Remote // the lab does not see a remote broker's disk
 	for _, step := range run.Steps {
 		if step.Usage.Unknown.Disk {
 			diskKnown = false
@@ -143,7 +147,7 @@ func machineLanes(run *result.Run) []chart.Lane {
 			reads = append(reads, span(float64(s.ReadBytes)/1e6/seconds))
 			writes = append(writes, span(float64(s.WrittenBytes)/1e6/seconds))
 		}
-		if s.TotalCPU > 0 {
+		if s.TotalCPU > 0 { // 0 if the CPU times are unknown
 			stolen = append(stolen, span(100*float64(s.StolenCPU)/float64(s.TotalCPU)))
 		}
 	}
@@ -188,6 +192,7 @@ func backlogLane(run *result.Run) chart.Lane {
 	return linearLane("Backlog", "MB", spans)
 }
 
+// linearLane returns a lane with one layer, whose peak is in the middle of the highest span.
 func linearLane(name, unit string, spans []chart.Span) chart.Lane {
 	lane := chart.Lane{Name: name, Unit: unit, Layers: [][]chart.Span{spans}}
 	for _, s := range spans {

@@ -66,11 +66,11 @@ func firstRejections(t *compare.Table) (sentences []string) {
 // notInEffect returns the distinct shortfalls of the tables. If a shortfall affects only some of
 // the disks, its reason is extended with the name of the disk.
 func notInEffect(tables []*compare.Table) []result.Shortfall {
-	distinct := []result.Shortfall{}
+	distinct := []result.Shortfall{} // encodes in JSON as [] rather than null
 	for _, t := range tables {
 		for _, s := range t.NotInEffect {
 			if !allHaveShortfall(tables, s) {
-				s.Reason += " (" + strings.TrimSpace(withDiskName("", t)) + ")"
+				s.Reason += " (" + strings.TrimSpace(diskSuffix(t)) + ")"
 			}
 			if !hasShortfall(distinct, s) {
 				distinct = append(distinct, s)

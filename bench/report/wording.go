@@ -42,7 +42,7 @@ func byteRate(perSecond float64) string { return chart.Significant(perSecond/1e6
 // highestRate formats a rate with three significant digits and its bound.
 func highestRate(r compare.Rate) string {
 	switch {
-	case r.Value == 0 && r.Bound == compare.AtLeast:
+	case r.Value == 0 && r.Bound == compare.AtLeast: // "at least 0" says nothing
 		return "unknown"
 	case r.Value == 0:
 		return "none"
@@ -128,7 +128,7 @@ func criteriaList(criteria []result.Criterion) string {
 // criteria that it missed most often and the evidence for its bottleneck.
 func limitEvidence(t *compare.Table) (sentences []string) {
 	for _, row := range t.Rows {
-		if l := row.Limit; l.Evidence != "" {
+		if l := row.Limit; l.Evidence != "" { // empty if no limit was reached
 			topCriteria := l.Missed[:min(len(l.Missed), 2)]
 			missed := missedLimits(t.Study.Objective, topCriteria)
 			sentences = append(sentences, fmt.Sprintf("%s missed the objective%s: %s", row.Config, missed, l.Evidence))
@@ -163,15 +163,17 @@ func p99OrReason(row compare.Row, m result.Metric, l compare.Latency) string {
 	return p99(l)
 }
 
-// withDiskName appends words such as " on gp3" to text, unless the study has only the real disk.
-func withDiskName(text string, t *compare.Table) string {
+func withDiskName(text string, t *compare.Table) string { return text + diskSuffix(t) }
+
+// diskSuffix returns words such as " on gp3", or "" if the study has only the real disk.
+func diskSuffix(t *compare.Table) string {
 	switch {
 	case t.Disk.Suffix() != "":
-		return text + t.Disk.Suffix()
+		return t.Disk.Suffix()
 	case len(t.Study.Disks) > 1:
-		return text + " on the real disk"
+		return " on the real disk"
 	}
-	return text
+	return ""
 }
 
 // joinNonEmpty joins the parts that are not empty with commas.

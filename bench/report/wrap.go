@@ -39,7 +39,9 @@ func wrap(text string, width int) string {
 // of indentation.
 func hangingIndent(line string, width int) (start, indent int) {
 	leadingSpaces := len(line) - len(strings.TrimLeft(line, " "))
-	if lastGap := strings.LastIndex(line, "  "); lastGap >= leadingSpaces {
+	lastGap := strings.LastIndex(line, "  ")
+	hasColumns := lastGap >= leadingSpaces // the indentation does not count as a gap
+	if hasColumns {
 		start = lastGap + gap
 		indent = textWidth(line[:start])
 		if indent <= width/2 {
@@ -50,6 +52,7 @@ func hangingIndent(line string, width int) (start, indent int) {
 }
 
 // wrapLines splits text at spaces into lines of at most width columns, unless a word is longer.
+// No-break spaces keep each number with its unit, and become ordinary spaces again afterwards.
 func wrapLines(text string, width int) []string {
 	wrapped := wordwrap.WrapString(keepUnits(text), uint(max(width, 1)))
 	return strings.Split(strings.ReplaceAll(wrapped, "\u00a0", " "), "\n")

@@ -34,12 +34,14 @@ func (a Axis) layout(e extent) (toPixel func(float64) float64, labels []label) {
 // and so on. A value n on that axis means that one in n operations took longer.
 func percentileLayout(e extent) (toPixel func(float64) float64, labels []label) {
 	const margin = 1.5
-	scale := logScale{1, max(e.max, 10) * margin, left, right}
-	labels = []label{{2, "50"}}
+	const p0, p50, p90 = 1, 2, 10 // as values on the axis
+	scale := logScale{p0, max(e.max, p90) * margin, left, right}
+	labels = []label{{p50, "50"}}
 	for nines := 1; math.Pow10(nines) <= scale.max; nines++ {
 		oneIn := math.Pow10(nines)
-		decimals := max(nines-2, 0)
-		labels = append(labels, label{oneIn, strconv.FormatFloat(100-100/oneIn, 'f', decimals, 64)})
+		percentile := 100 - 100/oneIn
+		decimals := max(nines-2, 0) // two of the nines precede the decimal point
+		labels = append(labels, label{oneIn, strconv.FormatFloat(percentile, 'f', decimals, 64)})
 	}
 	return scale.at, labels
 }
@@ -53,7 +55,7 @@ func loadLayout(e extent) (toPixel func(float64) float64, labels []label) {
 	if scale.max/scale.min < 10 {
 		multiples = []float64{1, 1.2, 1.5, 2, 2.5, 3, 4, 5, 6, 8}
 	}
-	for power := math.Pow(10, math.Floor(math.Log10(scale.min))); power <= scale.max; power *= 10 {
+	for power := floorPowerOfTen(scale.min); power <= scale.max; power *= 10 {
 		for _, m := range multiples {
 			if v := m * power; scale.min <= v && v <= scale.max {
 				labels = append(labels, label{v, Short(v)})

@@ -22,6 +22,18 @@ const (
 	end    anchor = "end"
 )
 
+// plainText is the CSS class of a text without emphasis.
+const plainText = ""
+
+// These are distances in pixels.
+const (
+	headingY        = 17 // from the top of a chart to the baseline of its heading
+	labelGap        = 8  // between a vertical axis and its labels
+	halfTextHeight  = 4  // from the middle of a text to its baseline
+	tickLength      = 5
+	tickLabelOffset = 22 // from a horizontal axis to the baseline of its labels
+)
+
 // newCanvas starts a chart. Screen readers present the label in place of the drawing.
 func newCanvas(class, label string, width, height float64) *canvas {
 	c := new(canvas)
@@ -59,7 +71,7 @@ func (c *canvas) dot(class string, x, y, radius float64, tip string) {
 }
 
 // triangle draws a marker that points at (x, y), with a tooltip. Its base is centered on
-// (x+dx, y+dy).
+// (x+dx, y+dy). Either dx or dy must be 0.
 func (c *canvas) triangle(class string, x, y, dx, dy float64, tip string) {
 	const halfBase = 0.6 // as a share of the height
 	corners := []point{

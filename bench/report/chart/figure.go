@@ -17,8 +17,10 @@ type Key struct{ Name, Class string }
 // Standalone returns a complete SVG file with a title, a caption, and figures one below the other.
 // Their panels are in rows of two.
 func Standalone(title, caption string, figures ...Figure) string {
+	const titleY, figuresY, captionInset = 28.0, 44.0, 14.0
+	// The figures are drawn first, on their own canvas, because the <svg> tag needs their size.
 	body := new(canvas)
-	y := 44.0 // below the title
+	y := figuresY
 	panelColumns := 1
 	for _, f := range figures {
 		y = f.draw(body, y)
@@ -28,9 +30,9 @@ func Standalone(title, caption string, figures ...Figure) string {
 	c := newCanvas("chart", title, totalWidth, totalHeight)
 	c.add("<style>%s</style>", CSS)
 	c.rect("background", 0, 0, totalWidth, totalHeight)
-	c.text("heading", margin, 28, start, title)
+	c.text("heading", margin, titleY, start, title)
 	c.b.WriteString(body.b.String())
-	c.text("", margin, totalHeight-14, start, caption)
+	c.text(plainText, margin, totalHeight-captionInset, start, caption)
 	return c.close()
 }
 
@@ -42,16 +44,19 @@ const (
 // panelX returns the pixel position of the left edge of the i-th panel in a row.
 func panelX(i int) float64 { return margin + float64(i)*(width+margin) }
 
-// draw draws the figure downwards from the pixel position y, and returns the position below it.
+// draw draws the title, the legend and the panels downwards from the pixel position y. It returns
+// the position below them.
 func (f Figure) draw(c *canvas, y float64) float64 {
-	const lineHeight, spacing = 22.0, 6.0
+	const lineHeight, titleHeight, spacing = 22.0, 12.0, 6.0
 	if f.Title != "" {
-		c.text("heading", margin, y+12, start, f.Title)
+		c.text("heading", margin, y+titleHeight, start, f.Title)
 		y += lineHeight + spacing
 	}
 	for _, key := range f.Legend {
-		c.line("curve "+key.Class, margin, y+4, margin+24, y+4)
-		c.text("strong", margin+32, y+8, start, key.Name)
+		const sampleEndX = margin + 24 // a short sample of the curve precedes the name
+		middleY := y + halfTextHeight
+		c.line("curve "+key.Class, margin, middleY, sampleEndX, middleY)
+		c.text("strong", sampleEndX+labelGap, middleY+halfTextHeight, start, key.Name)
 		y += lineHeight
 	}
 	y += spacing

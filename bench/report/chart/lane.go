@@ -43,23 +43,31 @@ const (
 	latencyHeight = 72
 )
 
+// markerRadius is that of a peak or a pin, in pixels.
+const markerRadius = 2.5
+
+// isLinear reports whether the lane shows an amount on a linear scale, rather than latencies.
+func (l Lane) isLinear() bool { return l.Unit != "" }
+
 // height returns the height of the lane in pixels. With an empty scale, there is only the heading.
 func (l Lane) height() float64 {
 	switch {
 	case l.scale.empty():
 		return laneHeading
-	case l.Unit != "":
+	case l.isLinear():
 		return laneHeading + linearHeight
 	}
 	return laneHeading + latencyHeight
 }
 
-// draw draws the lane downwards from the pixel position topY. A lane with a Unit shows a single
-// layer. A lane of latencies shows all of its layers, its peak and its pins.
+// draw draws the lane downwards from the pixel position topY, starting with its heading and grid. A
+// linear lane then shows its single layer. A lane of latencies shows all of its layers, its peak
+// and its pins.
 func (l Lane) draw(c *canvas, axis timeAxis, topY float64) {
 	ceilingY, baseY := topY+laneHeading, topY+l.height()
-	c.text("name", timeLeft, ceilingY-7, start, l.Name)
-	c.text("", right, ceilingY-7, end, l.summary())
+	nameY := ceilingY - 7
+	c.text("name", timeLeft, nameY, start, l.Name)
+	c.text(plainText, right, nameY, end, l.summary())
 	c.line("edge", timeLeft, baseY, right, baseY)
 	if l.scale.empty() {
 		return
@@ -67,9 +75,9 @@ func (l Lane) draw(c *canvas, axis timeAxis, topY float64) {
 	toY, labels := l.layout(ceilingY, baseY)
 	for _, tick := range labels {
 		c.line("grid", timeLeft, toY(tick.value), right, toY(tick.value))
-		c.text("", timeLeft-8, toY(tick.value)+4, end, tick.text)
+		c.text(plainText, timeLeft-labelGap, toY(tick.value)+halfTextHeight, end, tick.text)
 	}
-	if l.Unit != "" {
+	if l.isLinear() {
 		axis.drawBars(c, "amount", l.Layers[0], baseY, toY)
 		return
 	}
@@ -77,7 +85,7 @@ func (l Lane) draw(c *canvas, axis timeAxis, topY float64) {
 		axis.drawBars(c, fmt.Sprint("layer", i), layer, baseY, toY)
 	}
 	if l.Peak > 0 {
-		c.dot("marker", axis.at(l.PeakAt), toY(l.Peak), 2.5, l.Name+": "+l.summary())
+		c.dot("marker", axis.at(l.PeakAt), toY(l.Peak), markerRadius, l.Name+": "+l.summary())
 	}
 	l.drawPins(c, axis, toY)
 }
@@ -86,11 +94,13 @@ func (l Lane) draw(c *canvas, axis timeAxis, topY float64) {
 func (l Lane) drawPins(c *canvas, axis timeAxis, toY func(float64) float64) {
 	const labelSize = 2*letterWidth + 2 // both width and height
 	for _, pin := range l.Pins {
-		c.dot("marker", axis.at(pin.At), toY(pin.Value), 2.5, pin.Tip)
+		c.dot("marker", axis.at(pin.At), toY(pin.Value), markerRadius, pin.Tip)
 	}
 	var drawnLabels []point
 	for _, pin := range l.Pins {
-		position := point{min(axis.at(pin.At)+4, width-labelSize), toY(pin.Value) + 12}
+		const rightOfDot, belowDot = 4, 12
+		const maxX = width - labelSize // keeps the label inside the chart
+		position := point{min(axis.at(pin.At)+rightOfDot, maxX), toY(pin.Value) + belowDot}
 		overlaps := func(p point) bool {
 			return math.Abs(p.x-position.x) < labelSize && math.Abs(p.y-position.y) < labelSize
 		}
@@ -108,28 +118,37 @@ func (l Lane) summary() string {
 		return cmp.Or(l.WhyEmpty, "no values")
 	case l.Peak == 0:
 		return "always 0"
-	case l.Unit != "":
+	case l.isLinear():
 		return fmt.Sprintf("max %s %s at %s", Significant(l.Peak, 2), l.Unit, Elapsed(l.PeakAt))
 	}
 	return fmt.Sprintf("max %s at %s", Duration(l.Peak), Elapsed(l.PeakAt))
 }
 
-// layout returns the function that maps values to pixels, and the labels of the vertical axis. The
-// axis is linear for a lane with a Unit, and logarithmic for latencies.
-func (l Lane) layout(ceiling, base float64) (toY func(float64) float64, labels []label) {
-	if l.Unit != "" {
-		axisMax := roundUp(max(l.scale.max, 1))
-		toY = func(v float64) float64 { return base - v/axisMax*(base-ceiling) }
-		return toY, []label{{axisMax, Short(axisMax) + " " + l.Unit}}
+// layout returns the function that maps values to pixels, and the labels of the vertical axis,
+// which rises from baseY to ceilingY.
+func (l Lane) layout(ceilingY, baseY float64) (toY func(float64) float64, labels []label) {
+	if !l.isLinear() {
+		return l.latencyLayout(ceilingY, baseY)
 	}
-	// The scale starts below the lowest value, which would otherwise have no height.
+	axisMax := roundUp(max(l.scale.max, 1))
+	toY = func(v float64) float64 { return baseY - v/axisMax*(baseY-ceilingY) }
+	return toY, []label{{axisMax, Short(axisMax) + " " + l.Unit}}
+}
+
+// latencyLayout returns the pixel mapping of a logarithmic axis of nanoseconds, with labels at a
+// few powers of ten.
+func (l Lane) latencyLayout(ceilingY, baseY float64) (toY func(float64) float64, labels []label) {
+	const maxGaps = 3.6 // between labels
 	highExponent := math.Ceil(math.Log10(l.scale.max))
-	lowExponent := min(math.Log10(l.scale.min/2), highExponent-1) // spans at least one decade
-	const maxGaps = 3.6                                           // between labels
+	// The scale starts below the lowest value, which would otherwise have no height.
+	lowExponent := math.Log10(l.scale.min / 2)
+	lowExponent = min(lowExponent, highExponent-1) // spans at least one decade
 	decadesPerLabel := math.Ceil((highExponent - lowExponent) / maxGaps)
-	for exponent := highExponent; exponent >= max(lowExponent, 0); exponent -= decadesPerLabel {
+	lowestLabeled := max(lowExponent, 0) // no label is below 1 ns
+	for exponent := highExponent; exponent >= lowestLabeled; exponent -= decadesPerLabel {
 		ns := math.Pow(10, exponent)
 		labels = append(labels, label{ns, RoundDuration(ns)})
 	}
-	return logScale{math.Pow(10, lowExponent), math.Pow(10, highExponent), base, ceiling}.at, labels
+	scale := logScale{math.Pow(10, lowExponent), math.Pow(10, highExponent), baseY, ceilingY}
+	return scale.at, labels
 }

@@ -58,14 +58,15 @@ const (
 	letterWidth = 10.5
 )
 
-// SVG returns the plot as an <svg> element.
+// SVG returns the plot as an <svg> element. A plot without values only says so. Otherwise its axes
+// cover its own values and objective, and those of the plots that it is aligned with.
 func (p Plot) SVG() string {
 	c := newCanvas("chart", p.Title+" against "+p.XLabel, width, height)
-	c.text("heading", 0, 17, start, p.Title)
+	c.text("heading", 0, headingY, start, p.Title)
 	xRange, yRange := newExtent(), newExtent()
 	p.extendRanges(&xRange, &yRange)
 	if yRange.empty() {
-		c.text("", width/2, height/2, middle, "not measured")
+		c.text(plainText, width/2, height/2, middle, "not measured")
 		return c.close()
 	}
 	const headroom = 1.5 // above the objective, for its label
@@ -90,19 +91,19 @@ func (p Plot) SVG() string {
 func (p Plot) drawAxes(c *canvas, toX func(float64) float64, xLabels []label, yScale logScale) {
 	for _, ns := range yScale.ticks() {
 		c.line("grid", left, yScale.at(ns), right, yScale.at(ns))
-		c.text("", left-8, yScale.at(ns)+4, end, RoundDuration(ns))
+		c.text(plainText, left-labelGap, yScale.at(ns)+halfTextHeight, end, RoundDuration(ns))
 	}
 	c.line("edge", left, bottom, right, bottom)
 	var row labelRow
 	for _, l := range xLabels {
-		c.line("edge", toX(l.value), bottom, toX(l.value), bottom+5)
-		row.place(c, toX(l.value), bottom+22, l.text)
+		c.line("edge", toX(l.value), bottom, toX(l.value), bottom+tickLength)
+		row.place(c, toX(l.value), bottom+tickLabelOffset, l.text)
 	}
-	c.text("", (left+right)/2, height-6, middle, p.XLabel)
+	c.text(plainText, (left+right)/2, height-6, middle, p.XLabel)
 }
 
 // drawSeries draws, from back to front, the bands, the objective, the curves and the objective's
-// label.
+// label. An objective of 0 means that there is none.
 func (p Plot) drawSeries(c *canvas, toX func(float64) float64, yScale logScale) {
 	for _, s := range p.Series {
 		s.drawBand(c, toX, yScale.at)
@@ -122,11 +123,12 @@ func (p Plot) drawSeries(c *canvas, toX func(float64) float64, yScale logScale) 
 // drawDiskLimit draws a vertical line, with its label on the side that has more room.
 func drawDiskLimit(c *canvas, x float64) {
 	const text = "disk's limit"
-	c.line("objective", x, top-14, x, bottom)
+	const lineTopY, textY, textGap = top - 14, bottom - 8, 6
+	c.line("objective", x, lineTopY, x, bottom)
 	if x > (left+right)/2 {
-		c.text("strong", x-6, bottom-8, end, text)
+		c.text("strong", x-textGap, textY, end, text)
 	} else {
-		c.text("strong", x+6, bottom-8, start, text)
+		c.text("strong", x+textGap, textY, start, text)
 	}
 }
 
@@ -148,7 +150,7 @@ func (p Plot) extendRanges(xRange, yRange *extent) {
 func (s Series) drawBand(c *canvas, toX, toY func(float64) float64) {
 	var upper, lower []point
 	for _, p := range s.Points {
-		if p.High > 0 {
+		if p.High > 0 { // 0 means that the point has no band
 			upper = append(upper, point{toX(p.X), toY(p.High)})
 			lower = append(lower, point{toX(p.X), toY(p.Low)})
 		}
@@ -184,7 +186,7 @@ func (s Series) drawCurve(c *canvas, toX, toY func(float64) float64) {
 // drawMark draws s.Mark as a vertical line with a triangle on top. The triangle points right for a
 // lower bound, and otherwise down.
 func (s Series) drawMark(c *canvas, toX func(float64) float64) {
-	if s.Mark.X == 0 {
+	if s.Mark.X == 0 { // the series has no mark
 		return
 	}
 	const size = 11
@@ -205,7 +207,7 @@ func (r *labelRow) place(c *canvas, x, y float64, text string) {
 	halfWidth := float64(utf8.RuneCountInString(text)) * letterWidth / 2
 	x = min(x, width-halfWidth) // keeps the label inside the chart
 	if x-halfWidth >= r.nextFreeX {
-		c.text("", x, y, middle, text)
+		c.text(plainText, x, y, middle, text)
 		r.nextFreeX = x + halfWidth + letterWidth/2
 	}
 }

@@ -22,9 +22,10 @@ var units = []unit{{1, "ns"}, {1e3, "µs"}, {1e6, "ms"}, {1e9, "s"}}
 // unitFor chooses the time unit for displaying a duration in nanoseconds, so that the rounded value
 // is from 1 to 999. For example, 999.9 ns is shown as 1.00 µs and not as 1000 ns.
 func unitFor(ns float64) unit {
+	const roundsToOne = 0.9995 // with three significant digits
 	best := units[0]
 	for _, u := range units[1:] {
-		if ns >= 0.9995*u.nanos {
+		if ns >= roundsToOne*u.nanos {
 			best = u
 		}
 	}
@@ -50,7 +51,7 @@ func durationDigits(ns float64, u unit) string {
 }
 
 // Significant formats v with n significant digits and no exponent. All digits before the decimal
-// point are kept, even if there are more than n.
+// point are kept, even if there are more than n. It returns [NoData] if v is not finite.
 func Significant(v float64, n int) string {
 	if math.IsNaN(v) || math.IsInf(v, 0) {
 		return NoData
@@ -60,7 +61,7 @@ func Significant(v float64, n int) string {
 	}
 	// Round first, because rounding can add a digit before the point, as from 9.996 to 10.0.
 	rounded, err := strconv.ParseFloat(strconv.FormatFloat(v, 'e', n-1, 64), 64)
-	if err != nil {
+	if err != nil { // rounding went beyond the largest float64
 		return NoData
 	}
 	exponent := int(math.Floor(math.Log10(math.Abs(rounded))))
@@ -71,6 +72,7 @@ func Significant(v float64, n int) string {
 // Count formats an integer with commas as thousands separators.
 func Count(n int64) string {
 	digits := strconv.FormatInt(n, 10)
+	// Insert commas from the right, but none directly after a minus sign.
 	for i := len(digits) - 3; i > 0 && digits[i-1] != '-'; i -= 3 {
 		digits = digits[:i] + "," + digits[i:]
 	}
@@ -92,9 +94,10 @@ func PerSecond(r float64) string {
 // Short formats a number with at most three significant digits and the suffix k or M, such as "50k"
 // or "1.25M".
 func Short(v float64) string {
+	const roundsToThousand = 999.5 // with three significant digits
 	suffix := ""
 	for _, s := range []string{"k", "M"} {
-		if v >= 999.5 {
+		if v >= roundsToThousand {
 			v /= 1000
 			suffix = s
 		}
@@ -103,7 +106,7 @@ func Short(v float64) string {
 }
 
 // RoundDuration is like [Duration] but omits trailing zeros, for a value that was chosen and not
-// measured, such as "50 ms".
+// measured, such as "50 ms". Whole hours, and whole minutes from two on, are shown in those units.
 func RoundDuration(ns float64) string {
 	switch d := time.Duration(ns); {
 	case d >= time.Hour && d%time.Hour == 0:

@@ -2,8 +2,6 @@ package chart
 
 import "math"
 
-// The comparisons in this file are slightly generous, such as 9.99 for 10, to allow for rounding.
-
 // logScale maps values to pixel positions logarithmically. The positions may decrease as the values
 // increase, as on a vertical axis.
 type logScale struct {
@@ -23,13 +21,16 @@ func (s logScale) at(v float64) float64 {
 // of 2 and 5 if the scale spans at most two decades.
 func (s logScale) ticks() []float64 {
 	multiples := []float64{1}
-	if s.max/s.min < 101 {
+	const twoDecades = 101 // just above 100, to allow for rounding errors
+	if s.max/s.min < twoDecades {
 		multiples = []float64{1, 2, 5}
 	}
 	var values []float64
 	for exponent := math.Floor(math.Log10(s.min)); exponent <= math.Ceil(math.Log10(s.max)); exponent++ {
 		for _, m := range multiples {
-			if v := m * math.Pow(10, exponent); v >= s.min*0.999 && v <= s.max*1.001 {
+			v := m * math.Pow(10, exponent)
+			inScale := v >= s.min*0.999 && v <= s.max*1.001 // allows for rounding errors
+			if inScale {
 				values = append(values, v)
 			}
 		}
@@ -40,6 +41,7 @@ func (s logScale) ticks() []float64 {
 // extent tracks the range of the positive, finite values that are added to it.
 type extent struct{ min, max float64 }
 
+// newExtent returns an empty extent, whose limits the first added value replaces.
 func newExtent() extent { return extent{math.Inf(1), math.Inf(-1)} }
 
 func (e *extent) add(v float64) {
@@ -54,17 +56,22 @@ func (e extent) empty() bool { return e.min > e.max }
 // result spans at least a factor of ten.
 func (e extent) rounded() (low, high float64) {
 	low, high = roundDown(e.min), roundUp(e.max)
-	for high/low < 9.99 {
+	const oneDecade = 9.99 // just below 10, to allow for rounding errors
+	for high/low < oneDecade {
+		// Moving a round limit outwards by 1 % makes it round to the next one.
 		low, high = roundDown(low*0.99), roundUp(high*1.01)
 	}
 	return low, high
 }
 
+// floorPowerOfTen returns the highest power of ten at or below v.
+func floorPowerOfTen(v float64) float64 { return math.Pow(10, math.Floor(math.Log10(v))) }
+
 // roundDown returns the nearest value at or below v that is 1, 2 or 5 times a power of ten.
 func roundDown(v float64) float64 {
-	power := math.Pow(10, math.Floor(math.Log10(v)))
+	power := floorPowerOfTen(v)
 	for _, m := range []float64{5, 2} {
-		if v >= m*power*0.9999 {
+		if v >= m*power*0.9999 { // allows for rounding errors
 			return m * power
 		}
 	}
@@ -73,9 +80,9 @@ func roundDown(v float64) float64 {
 
 // roundUp returns the nearest value at or above v that is 1, 2 or 5 times a power of ten.
 func roundUp(v float64) float64 {
-	power := math.Pow(10, math.Floor(math.Log10(v)))
+	power := floorPowerOfTen(v)
 	for _, m := range []float64{1, 2, 5} {
-		if v <= m*power*1.0001 {
+		if v <= m*power*1.0001 { // allows for rounding errors
 			return m * power
 		}
 	}

@@ -27,7 +27,7 @@ type Span struct {
 // AlignTimelines gives timelines the same axis of time, and their lanes of the same unit the same
 // scale. It must be called before they are drawn.
 func AlignTimelines(timelines ...*Timeline) {
-	length := time.Millisecond
+	length := time.Millisecond // never 0, because positions are divided by it
 	scaleByUnit := map[string]*extent{}
 	for _, t := range timelines {
 		length = max(length, t.Length)
@@ -61,20 +61,23 @@ func (l *Lane) extendScale() (last time.Duration) {
 	return last
 }
 
-// SVG returns the timeline as an <svg> element. Its size does not depend on the length of the run.
+// SVG returns the timeline as an <svg> element. From top to bottom, it has the title, the load if
+// there is one, the lanes and the axis of time. Its size does not depend on the length of the run.
 func (t *Timeline) SVG() string {
-	lanesY := 24.0
-	if len(t.Steps) > 0 {
-		lanesY = deletionsY + 4
+	const belowTitleY, belowLoadY, axisLabelsHeight = 24.0, deletionsY + 4, 28
+	hasLoad := len(t.Steps) > 0
+	lanesY := belowTitleY
+	if hasLoad {
+		lanesY = belowLoadY
 	}
 	axis := timeAxis{t.Length}
 	axisY := lanesY
 	for _, lane := range t.Lanes {
 		axisY += lane.height()
 	}
-	c := newCanvas("chart timeline "+t.Class, t.Title+" over time", width, axisY+28)
-	c.text("heading", 0, 17, start, t.Title)
-	if len(t.Steps) > 0 {
+	c := newCanvas("chart timeline "+t.Class, t.Title+" over time", width, axisY+axisLabelsHeight)
+	c.text("heading", 0, headingY, start, t.Title)
+	if hasLoad {
 		t.drawLoad(c, axis, axisY)
 	}
 	y := lanesY
@@ -92,12 +95,13 @@ const stepsY, rollsY, deletionsY = 42.0, 61.0, 80.0
 // drawLoad labels each step with its rate and shades every second step. Below the labels, it draws
 // a row for the log's file rolls and one for the deletions.
 func (t *Timeline) drawLoad(c *canvas, axis timeAxis, axisY float64) {
-	c.text("", timeLeft-8, stepsY, end, "load")
+	c.text(plainText, timeLeft-labelGap, stepsY, end, "load")
 	var row labelRow
 	for i, step := range t.Steps {
 		fromX, toX := axis.at(step.From), axis.at(step.To)
 		if i%2 == 1 {
-			c.rect("period", fromX, stepsY-14, toX-fromX, axisY-stepsY+14)
+			const shadeTopY = stepsY - 14 // above the label
+			c.rect("period", fromX, shadeTopY, toX-fromX, axisY-shadeTopY)
 		}
 		text := Short(step.Value) + "/s"
 		minStepWidth := float64(len(text)-2) * letterWidth // a label may overhang by two letters
@@ -131,7 +135,7 @@ func (a timeAxis) drawBars(c *canvas, class string, spans []Span, base float64, 
 	columnAt := func(t time.Duration) int { return int(math.Round((a.at(t) - timeLeft) / columnWidth)) }
 	var heights [columns + 1]float64 // the last stays 0 and closes the outline
 	for _, span := range spans {
-		if span.To < 0 || span.From > a.length {
+		if span.To < 0 || span.From > a.length { // outside the axis
 			continue
 		}
 		firstColumn := min(columnAt(span.From), columns-1)
@@ -155,13 +159,14 @@ func (a timeAxis) drawBars(c *canvas, class string, spans []Span, base float64, 
 // drawEvents draws a labeled row at y with a short bar for each event. If the events are few, their
 // bars also extend down to axisY, in the background of the lanes.
 func (a timeAxis) drawEvents(c *canvas, name string, events []Span, y, axisY float64) {
-	c.text("", timeLeft-8, y, end, name)
+	c.text(plainText, timeLeft-labelGap, y, end, name)
 	if len(events) == 0 {
-		c.text("", timeLeft, y, start, "none recorded")
+		c.text(plainText, timeLeft, y, start, "none recorded")
 		return
 	}
-	a.drawBars(c, name, events, y, func(float64) float64 { return y - 10 })
-	if len(events) <= columns/20 {
+	const barHeight, fewEvents = 10, columns / 20
+	a.drawBars(c, name, events, y, func(float64) float64 { return y - barHeight })
+	if len(events) <= fewEvents {
 		a.drawBars(c, name+" behind", events, axisY, func(float64) float64 { return y })
 	}
 }
@@ -179,7 +184,8 @@ func (a timeAxis) ticks() (labels []label) {
 	const maxGaps = 6.5 // between labels
 	gap := roundUp(length / maxGaps)
 	for i := 0.0; i*gap <= length; i++ {
-		labels = append(labels, label{i * gap * u.nanos, Short(i*gap) + " " + u.name})
+		timeInUnits := i * gap
+		labels = append(labels, label{timeInUnits * u.nanos, Short(timeInUnits) + " " + u.name})
 	}
 	return labels
 }
@@ -188,7 +194,7 @@ func (a timeAxis) drawLabels(c *canvas, y float64) {
 	var row labelRow
 	for _, l := range a.ticks() {
 		x := a.at(time.Duration(l.value))
-		c.line("edge", x, y, x, y+5)
-		row.place(c, x, y+22, l.text)
+		c.line("edge", x, y, x, y+tickLength)
+		row.place(c, x, y+tickLabelOffset, l.text)
 	}
 }
