@@ -23,7 +23,8 @@ func compareBatches(v *violations, batches [][]put, powerFailed bool, byID map[r
 			if !ok {
 				continue
 			}
-			contiguous := storedCount == i && r.Offset == previousEnd
+			allEarlierStored := storedCount == i
+			contiguous := allEarlierStored && r.Offset == previousEnd
 			if i > 0 && !contiguous {
 				v.add("%v at log offset %d does not follow the earlier messages of its batch", r.ID, r.Offset)
 			}
@@ -59,10 +60,14 @@ type batchCutter struct {
 // Map implements mmap.Mapper. It wraps and remembers the mappings of commit log files.
 func (c *batchCutter) Map(f *os.File, length int64, p mmap.Prot) (mmap.Region, error) {
 	region, err := c.Mapper.Map(f, length, p)
+	if err != nil {
+		return region, err
+	}
+	// The name of a commit log file is the log offset at which it starts.
 	base, nameErr := strconv.ParseInt(filepath.Base(f.Name()), 10, 64)
 	isLog := nameErr == nil && filepath.Base(filepath.Dir(f.Name())) == "commitlog"
-	if err != nil || !isLog {
-		return region, err
+	if !isLog {
+		return region, nil
 	}
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -73,33 +78,47 @@ func (c *batchCutter) Map(f *os.File, length int64, p mmap.Prot) (mmap.Region, e
 // setKillPoint arranges for the process to die while it appends a batch at a log offset. The kill
 // point is the last page boundary in the batch, and the mapping is write-protected from there on.
 //
-// It does nothing if the batch starts a new file, if the batch has no page boundary after its first
-// record, or if the file already has a kill point.
+// If the batch is unsuitable, it does nothing, so that a later batch can be tried.
 func (c *batchCutter) setKillPoint(batch []message.Message, offset, fileBytes int64) error {
-	batchStart := offset % fileBytes
-	batchEnd := batchStart
-	var firstRecordEnd int64
-	for i := range batch {
-		plan, err := message.Prepare(&batch[i], message.Limits{})
-		if err != nil {
-			return err
-		}
-		batchEnd += int64(plan.Size)
-		if i == 0 {
-			firstRecordEnd = batchEnd
-		}
+	firstRecordBytes, batchBytes, err := encodedSizes(batch)
+	if err != nil {
+		return err
 	}
+	batchStart := offset % fileBytes
+	batchEnd := batchStart + batchBytes
+	fileStart := offset - batchStart
 	killPoint := batchEnd - batchEnd%int64(os.Getpagesize())
 
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	file := c.files[offset-batchStart]
-	fits := file != nil && batchStart > 0 && batchEnd < fileBytes
-	if !fits || killPoint <= firstRecordEnd || file.killPoint.Load() > 0 {
+	file := c.files[fileStart]
+	switch {
+	case file == nil: // the file is not mapped
+		return nil
+	case batchStart == 0 || batchEnd >= fileBytes: // the batch starts a new file
+		return nil
+	case killPoint <= batchStart+firstRecordBytes: // no page boundary follows the first record
+		return nil
+	case file.killPoint.Load() > 0: // the file already has a kill point
 		return nil
 	}
 	file.killPoint.Store(killPoint)
 	return mmap.WriteProtect(file.Bytes()[killPoint:])
+}
+
+// encodedSizes returns the bytes that the first record and the whole batch take in the commit log.
+func encodedSizes(batch []message.Message) (first, total int64, err error) {
+	for i := range batch {
+		plan, err := message.Prepare(&batch[i], message.Limits{})
+		if err != nil {
+			return 0, 0, err
+		}
+		if i == 0 {
+			first = int64(plan.Size)
+		}
+		total += int64(plan.Size)
+	}
+	return first, total, nil
 }
 
 // A cuttableFile is the mapping of a commit log file in which a batchCutter can set a kill point.
@@ -112,9 +131,11 @@ type cuttableFile struct {
 
 // WriteAt writes to the file, but kills the process if the append has reached the kill point.
 func (f *cuttableFile) WriteAt(p []byte, off int64) (int, error) {
-	killPoint := f.killPoint.Load()
+	killPoint := f.killPoint.Load() // 0 if none is set
 	switch {
-	case killPoint > 0 && !f.cutter.buffers: // appends use the mapping, so this is the cleanup
+	case killPoint > 0 && !f.cutter.buffers:
+		// Without transient buffers, appends use the mapping. A write call therefore means that
+		// an append has faulted at the kill point, and that the store is trying to clean up.
 		f.cutter.kill()
 	case off < killPoint && killPoint < off+int64(len(p)): // this write crosses the kill point
 		_, _ = f.Region.WriteAt(p[:killPoint-off], off) // a failed or short write is fine too

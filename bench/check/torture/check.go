@@ -41,16 +41,18 @@ func (c *checker) checkLogStart(maxLogBytes int64) error {
 	log := c.store.Snapshot().CommitLog
 	logStart := log.MinOffset
 	fileBytes := c.store.Options().CommitLogFileBytes
+	filesDeleted := logStart > c.ledger.Min
+	leastKeptBytes := maxLogBytes / 2
 	switch {
 	case logStart < c.ledger.Min || logStart%fileBytes != 0:
 		c.add("the commit log starts at offset %d, want a file boundary at or after its previous start, %d",
 			logStart, c.ledger.Min)
-	case logStart > c.ledger.Min && maxLogBytes == 0:
+	case filesDeleted && maxLogBytes == 0:
 		c.add("the commit log starts at offset %d, want %d", logStart, c.ledger.Min)
-	case logStart > c.ledger.Min && log.AppendedOffset-logStart < maxLogBytes/2:
+	case filesDeleted && log.AppendedOffset-logStart < leastKeptBytes:
 		c.add("retention deleted too much: the commit log covers only [%d, %d), but maxLogBytes is %d",
 			logStart, log.AppendedOffset, maxLogBytes)
-	case logStart > max(c.ledger.Min, c.ledger.end()):
+	case filesDeleted && logStart > c.ledger.end():
 		return fmt.Errorf("%w: records from offset %d to %d were deleted before they were checked; use a limit above %d bytes",
 			errSmallLimit, c.ledger.end(), logStart, maxLogBytes)
 	}
@@ -62,7 +64,8 @@ func (c *checker) checkLogStart(maxLogBytes int64) error {
 const deliveryTimeout = 20 * time.Second
 
 // waitForDeliveries waits until the store has delivered every delayed message and therefore appends
-// nothing more. It returns the records added since the previous check of the store.
+// nothing more. It returns the records added since the previous check of the store. A message that
+// is not delivered in time is a violation, not an error.
 func (c *checker) waitForDeliveries(ctx context.Context) (records []storedRecord, err error) {
 	deadline := time.Now().Add(deliveryTimeout)
 	nextOffset := c.ledger.end()
@@ -127,7 +130,8 @@ func (c *checker) waitForDispatch(ctx context.Context, deadline time.Time) error
 }
 
 // readLogFrom reads every record from the given offset to the end of the commit log and compares it
-// with the message that was put. It returns the records and the offset at which to continue.
+// with the message that was put. It returns the records and the offset at which to continue. It
+// first checks that the log's offsets are consistent and that its start has not moved.
 func (c *checker) readLogFrom(from int64) (records []storedRecord, next int64, err error) {
 	log := c.store.Snapshot().CommitLog
 	if err := log.CheckWatermarks(); err != nil {
@@ -138,13 +142,14 @@ func (c *checker) readLogFrom(from int64) (records []storedRecord, next int64, e
 	}
 	fileBytes := c.store.Options().CommitLogFileBytes
 	for offset := from; offset < log.CommittedOffset; {
-		r, err := c.read(offset)
 		nextFile := (offset/fileBytes + 1) * fileBytes
+		insideFullFile := offset%fileBytes != 0 && nextFile <= log.CommittedOffset
+		r, err := c.read(offset)
 		switch {
 		case err == nil:
 			records = append(records, r)
 			offset = r.end()
-		case errors.Is(err, engine.ErrNotFound) && offset%fileBytes != 0 && nextFile <= log.CommittedOffset:
+		case errors.Is(err, engine.ErrNotFound) && insideFullFile:
 			offset = nextFile // skip the blank record that pads the file
 		default:
 			return records, offset, fmt.Errorf("cannot read a record at offset %d of the commit log [%d, %d): %w",
@@ -248,7 +253,7 @@ func (c *checker) checkEntries(queue engine.QueueName, ledgerIndexes []int, minO
 // checkTagFilter reads a queue from offset begin with a tag filter, and checks that it returns
 // exactly the messages with that tag.
 func (c *checker) checkTagFilter(queue engine.QueueName, ledgerIndexes []int, begin int) {
-	tag := fmt.Sprintf("tag-%d", (int(queue.ID)+begin)%tags)
+	tag := fmt.Sprintf("tag-%d", (int(queue.ID)+begin)%tags) // any tag will do; this varies it
 	var want, got []int64
 	for _, i := range ledgerIndexes[begin:] {
 		r := c.ledger.Records[i]
@@ -282,8 +287,9 @@ func (c *checker) checkTagFilter(queue engine.QueueName, ledgerIndexes []int, be
 // query by each shared key returns it exactly once.
 func (c *checker) checkKeys(want storedRecord) {
 	properties := c.content.message(want.ID).Properties
-	uniqueKey, _ := properties.Get(message.PropertyUniqueKey)
-	offsets := c.queryOffsets(want, string(uniqueKey), 0, want.StoreMs+1)
+	uniqueKey, _ := properties.Get(message.PropertyUniqueKey) // every generated message has one
+	const earliestMs = 0
+	offsets := c.queryOffsets(want, string(uniqueKey), earliestMs, want.StoreMs+1)
 	if len(offsets) != 1 || offsets[0] != want.Offset {
 		c.add("%v at log offset %d: a query by its unique key returned the offsets %v, want only this message",
 			want.ID, want.Offset, offsets)

@@ -108,7 +108,9 @@ type child struct {
 }
 
 // setUpDisk routes the store's disk calls through a fault injector. Depending on the planned crash,
-// the calls then reach a simulated disk, a recorder of synced data, or the operating system.
+// the calls then reach a simulated disk, a recorder of synced data, or the operating system. It
+// also installs the wrappers that track allocations in a large round and that kill the process
+// within a batch.
 func (c *child) setUpDisk() error {
 	switch {
 	case !c.Session.keepsCache():
@@ -187,7 +189,7 @@ func (c *child) runSession() {
 		c.stopped.Store(true)
 		<-c.writersDone
 	}
-	if !c.Session.InOpen {
+	if !c.Session.InOpen { // otherwise it was triggered before Open
 		c.triggerCrash()
 	}
 	if closesStore {
@@ -209,16 +211,16 @@ const faultTimeout = 2 * time.Second
 // triggerCrash injects the planned fault, such as a power failure or a full disk. It starts a
 // goroutine that ends the process once the fault has occurred or a timeout has expired.
 func (c *child) triggerCrash() {
-	var crashNow <-chan struct{} // closed when the process should end
+	var crashNow <-chan struct{} // closed when the process should end; nil waits for the timeout
 	timeout := faultTimeout
 	crash := c.failPower
 	switch c.Session.Ending {
-	case endClose:
+	case endClose: // a clean shutdown has no fault
 		return
 	case endKill:
 		timeout = time.Duration(c.Session.DelayUs) * time.Microsecond
 		crash = c.kill
-		if c.Session.killsInBatch() {
+		if c.Session.killsInBatch() { // the cutter kills; the goroutine below is only a fallback
 			c.cutter.armed.Store(true)
 			crashNow = c.moreAcked
 			timeout = batchTimeout
@@ -234,7 +236,7 @@ func (c *child) triggerCrash() {
 		crash = c.kill
 	case endSyncFail:
 		c.setRule(syncFails(c.Session.Calls))
-		crashNow = c.writersDone
+		crashNow = c.writersDone // the writers give up after the failed sync
 		if c.Session.KeepCache {
 			crash = c.kill
 		}
@@ -278,7 +280,7 @@ func (c *child) kill() {
 // killInBatch reports a kill within a batch for the summary, and kills the process. It never
 // returns.
 func (c *child) killInBatch() {
-	c.noteIf("kill aimed at a batch", true)
+	c.note("kill aimed at a batch")
 	c.kill()
 	select {}
 }
@@ -291,13 +293,13 @@ const settleTime = 20 * time.Millisecond
 // failPower simulates a power failure. It blocks all further disk calls, writes the surviving files
 // to a separate directory, and exits the process.
 func (c *child) failPower() {
-	rule, _ := powerOff(1)
+	rule, _ := powerOff(1) // from the next disk call on
 	c.setRule(rule)
 	c.stopped.Store(true)
 	time.Sleep(settleTime)
-	var rng *rand.Rand
+	var rng *rand.Rand // chooses the unsynced data that survives; with nil, none does
 	if !c.Session.SyncedOnly {
-		rng = rand.New(rand.NewPCG(c.Session.Seed, 1))
+		rng = rand.New(rand.NewPCG(c.Session.Seed, powerFailureStream))
 	}
 	// A sync that was already under way may complete after the copy, and must not be reported.
 	c.reportLast(func() event {
@@ -313,7 +315,7 @@ func (c *child) failPower() {
 const watchInterval = time.Millisecond
 
 // reportWatermarks reports each change of the commit log's committed and flushed offsets to the
-// parent.
+// parent. Inconsistent offsets are a violation. It runs until the process ends.
 func (c *child) reportWatermarks(s *engine.Store) {
 	var last event
 	for range time.Tick(watchInterval) {

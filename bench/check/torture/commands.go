@@ -47,13 +47,13 @@ type commandSpec struct {
 func (c commandSpec) execute(ctx context.Context) (int64, error) {
 	kill := func() {
 		_ = syscall.Kill(os.Getpid(), syscall.SIGKILL)
-		select {}
+		select {} // until the signal takes effect
 	}
 	var calls atomic.Int64
 	faults := mmaptest.NewFaults(enginetest.OSDisk{}, mmap.OS)
 	faults.SetRule(func(mmaptest.Op, string) error {
 		if c.InSwap && !enginetest.Layout(c.Store).StagingCommitted() {
-			return nil
+			return nil // counting has not started yet
 		}
 		if calls.Add(1) == c.Call {
 			kill()
@@ -83,7 +83,7 @@ func (c commandSpec) execute(ctx context.Context) (int64, error) {
 // returns the requested round, at least 1, and an empty ledger.
 func (d directory) startCommands(seed uint64, round int) (int, *ledger, error) {
 	parent := filepath.Dir(string(d))
-	entries, _ := os.ReadDir(parent)
+	entries, _ := os.ReadDir(parent) // the parent may not exist yet
 	holdsOnlyD := len(entries) == 1 && exists(string(d))
 	if len(entries) > 0 && !holdsOnlyD {
 		return 0, nil, fmt.Errorf("%w: %s must be empty or come from an earlier crash test with --commands",
@@ -118,6 +118,7 @@ func (r *run) runCommandRound(ctx context.Context, v *violations, round Round) e
 		phase = killPhase(layout, oldInodes)
 	}
 	r.summary.Kills[command.Name+": "+phase]++
+	// This deliberate defect makes the swap impossible to complete. The check must detect it.
 	if r.Fault == faultSwap && layout.StagingCommitted() {
 		if err := os.RemoveAll(string(layout.Staging())); err != nil {
 			return err
@@ -134,11 +135,14 @@ func (r *run) runCommandRound(ctx context.Context, v *violations, round Round) e
 			v.add("%s failed when run again after the kill: %v", command.Name, err)
 		}
 		tookEffect, err = store.check(ctx, v, &r.summary.Checks)
+		if err != nil {
+			return err
+		}
 	}
-	if err == nil && !tookEffect {
+	if !tookEffect {
 		v.add("%s did not produce the expected final state (%s)", command.Name, phase)
 	}
-	return err
+	return nil
 }
 
 // The ways to choose the moment at which a command is killed. Each command uses them in turn.
@@ -150,9 +154,11 @@ const (
 )
 
 // planKill chooses when to kill the round's command. It first runs the command on a copy of the
-// store, to measure its duration and count its disk calls.
+// store, to measure its duration and count its disk calls. A failure of that trial is added to v,
+// and is not returned as an error.
 func (r *run) planKill(ctx context.Context, v *violations, round Round, rng *rand.Rand) (commandSpec, error) {
-	mode := round.Number / len(commands) % killModes
+	cycle := round.Number / len(commands) // each cycle runs every command once
+	mode := cycle % killModes
 	command := commandSpec{Name: round.Command, Store: r.dir.clone()}
 	command.InSwap = round.Command == repair && mode == killInSwap
 	if err := copyTree(r.dir.store(), command.Store); err != nil {
@@ -171,9 +177,9 @@ func (r *run) planKill(ctx context.Context, v *violations, round Round, rng *ran
 	command.Store = r.dir.store()
 	if mode == killAfterDelay {
 		trialTime := time.Since(began)
-		command.After = 1 + time.Duration(rng.Int64N(int64(trialTime)))
+		command.After = 1 + time.Duration(rng.Int64N(int64(trialTime))) // 0 would mean no kill
 	} else {
-		command.Call = 1 + rng.Int64N(calls)
+		command.Call = 1 + rng.Int64N(calls) // calls are counted from 1
 	}
 	return command, nil
 }

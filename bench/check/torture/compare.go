@@ -49,7 +49,7 @@ func compare(v *violations, l *ledger, records []storedRecord, sessions []*histo
 		if r.Kind == delivered {
 			checkDelivery(v, r, byID, sessions)
 		}
-		if _, ok := nextQueueOffset[r.Queue]; !ok {
+		if _, ok := nextQueueOffset[r.Queue]; !ok { // the queue continues where the ledger ends
 			nextQueueOffset[r.Queue] = int64(len(l.queues[r.Queue]))
 		}
 		if want := nextQueueOffset[r.Queue]; r.QueueOffset != want {
@@ -93,7 +93,8 @@ func checkDelivery(v *violations, r storedRecord, byID map[recordID]storedRecord
 			r.ID, r.Offset, r.Source)
 		return
 	}
-	if early := dueMs(source, sessions) - r.StoreMs; early > 0 {
+	due := dueMs(source, sessions) // 0 if unknown, so that no delivery is early
+	if early := due - r.StoreMs; early > 0 {
 		v.add("%v at log offset %d was delivered %d ms early", r.ID, r.Offset, early)
 	}
 }
@@ -112,20 +113,20 @@ func dueMs(delayed storedRecord, sessions []*history) int64 {
 			return 0
 		}
 	}
-	level := int(delayed.Queue.ID) + 1
+	level := int(delayed.Queue.ID) + 1 // queue 0 of the schedule topic holds level 1
 	return delayed.StoreMs + sessions[sessionIndex].Session.Overrides.delayMs(level)
 }
 
 // compareAcks checks that the messages acknowledged to one child process are stored at their
 // acknowledged positions. All messages up to the required log offset must be present. Later ones
-// may be lost, but no message may survive after a lost one.
+// may be lost, but no message may survive after a lost one. It returns the number of lost messages.
 func compareAcks(v *violations, h *history, requiredEnd int64, byID map[recordID]storedRecord) (lost int) {
 	slices.SortFunc(h.acks, func(a, b put) int { return cmp.Compare(a.Offset, b.Offset) })
 	var firstLost *put
 	for i := range h.acks {
 		ack := &h.acks[i]
 		record, stored := byID[recordID{ack.ID, plain}]
-		if !stored {
+		if !stored { // it may be a delayed message
 			record, stored = byID[recordID{ack.ID, waiting}]
 		}
 		switch {

@@ -102,7 +102,7 @@ func (c *content) baseMessage(id messageID) *message.Message {
 	topic := topicName(random.IntN(topics))
 	properties := randomProperties(random)
 	queue := random.Int32N(queues)
-	if c.expiry {
+	if c.expiry { // many queues, most of which are rarely written
 		queue = int32(logUniform(random, expiryQueues))
 	}
 	return &message.Message{
@@ -116,6 +116,8 @@ func (c *content) baseMessage(id messageID) *message.Message {
 	}
 }
 
+// topicName returns the name of the topic with the given index. From firstLongTopic on, it is a
+// retry topic whose name is padded to longTopicBytes.
 func topicName(index int) string {
 	name := "topic-" + strconv.Itoa(index)
 	if index < firstLongTopic {
@@ -163,7 +165,7 @@ type traits struct {
 }
 
 // traits derives the traits of a message from its ID. One message in 32 is delayed, one in 8 does
-// not wait, and one in 8 is long.
+// not wait, and one in 8 is long. Expiry rounds have no delayed messages.
 func (c *content) traits(id messageID) (t traits) {
 	hash := rand.NewPCG(c.seed^uint64(id.Worker)<<32, id.Sequence).Uint64()
 	random := binary.LittleEndian.AppendUint64(nil, hash) // a byte for each choice
@@ -171,7 +173,7 @@ func (c *content) traits(id messageID) (t traits) {
 	if random[0]%32 == 0 && !c.expiry {
 		t.delay = 1
 		if hasRealDelays(c.seed, round) {
-			t.delay += int(random[1] % 2)
+			t.delay += int(random[1] % 2) // level 1 or 2
 		}
 	}
 	t.noWait = random[2]%8 == 0
@@ -246,6 +248,7 @@ func (c *content) identify(rec *message.Record) (storedRecord, error) {
 		r.Kind = delivered
 		if r.Queue.Topic == message.ScheduleTopic {
 			r.Kind = waiting
+			// The schedule topic has one queue per delay level, and level 1 is queue 0.
 			wantQueue = engine.QueueName{Topic: message.ScheduleTopic, ID: int32(t.delay - 1)}
 		}
 	}
@@ -272,7 +275,7 @@ func storeMayAdd(name string, k kind) bool {
 	case message.PropertyRecordCRC:
 		return true
 	case message.PropertyRealTopic, message.PropertyRealQueue:
-		return k != plain
+		return k != plain // only a delayed message needs to record its destination
 	}
 	return false
 }

@@ -42,26 +42,25 @@ func (r *run) checkCorruption(ctx context.Context, v *violations, round Round, o
 	}
 	rng := rand.New(rand.NewPCG(r.Seed, uint64(round.Number)))
 	victim := oldRecords[rng.IntN(len(oldRecords))]
-	base := victim.Offset / fileBytes * fileBytes
-	path := logFile(r.dir.store(), base)
+	fileStart := victim.Offset - victim.Offset%fileBytes
+	path := logFile(r.dir.store(), fileStart)
 	fileData, err := os.ReadFile(path)
 	if err != nil {
 		return err
 	}
 	body := r.content.message(victim.ID).Body
-	recordStart := victim.Offset - base
+	recordStart := victim.Offset - fileStart
 	bodyStart := recordStart + int64(bytes.Index(fileData[recordStart:], body))
-	position := bodyStart + int64(rng.IntN(len(body)))
-	corruptBytes := []byte{^fileData[position]}
-	if round.Corruption == blockZeroed {
-		position = position / blockBytes * blockBytes
-		corruptBytes = make([]byte, blockBytes)
-	}
+	position, corruptBytes := round.Corruption.patch(fileData, bodyStart+int64(rng.IntN(len(body))))
 	originalBytes := fileData[position:][:len(corruptBytes)]
-	from := base + position
+	from := fileStart + position
 	to := from + int64(len(corruptBytes))
-	if readByOpen, err := betweenIndexFiles(r.dir.store(), from, to); readByOpen || err != nil {
+	readByOpen, err := betweenIndexFiles(r.dir.store(), from, to)
+	if err != nil {
 		return err
+	}
+	if readByOpen {
+		return nil
 	}
 	if err := overwrite(path, position, corruptBytes); err != nil {
 		return err
@@ -69,13 +68,25 @@ func (r *run) checkCorruption(ctx context.Context, v *violations, round Round, o
 	r.summary.Disturbances[string(round.Corruption)]++
 	return r.checkWithTimeout(ctx, v, o, func(c *checker) error {
 		for _, record := range oldRecords {
-			if record.Offset/fileBytes == base/fileBytes {
+			inSameFile := record.Offset/fileBytes == victim.Offset/fileBytes
+			if inSameFile {
 				overlaps := record.Offset < to && record.end() > from
 				c.checkNearCorruption(record, overlaps)
 			}
 		}
-		return overwrite(path, position, originalBytes) // before the audit
+		// Restore the bytes now, because checkWithTimeout audits the files next.
+		return overwrite(path, position, originalBytes)
 	})
+}
+
+// patch returns what to write where in a file in order to corrupt the byte at target: zeros over
+// its whole block, or else the inverted byte.
+func (c Corruption) patch(fileData []byte, target int64) (position int64, data []byte) {
+	if c == blockZeroed {
+		blockStart := target - target%blockBytes
+		return blockStart, make([]byte, blockBytes)
+	}
+	return target, []byte{^fileData[target]}
 }
 
 // oldRecords returns the unexpired records in the log files that are too old for Open to verify.
@@ -93,7 +104,7 @@ func (l *ledger) oldRecords(fileBytes int64) []storedRecord {
 // of one index file to the first of the next. Open reads those ranges to detect a missing index file,
 // and fails if it finds corruption there.
 func betweenIndexFiles(store string, from, to int64) (between bool, err error) {
-	var previousEnd int64
+	var previousEnd int64 // the range before the first index file starts at log offset 0
 	err = audit.Dump{}.Index(store, func(line fmt.Stringer) error {
 		file := line.(audit.IndexLine)
 		if from < file.BeginPhysical && to > previousEnd {
@@ -114,18 +125,11 @@ func (c *checker) checkNearCorruption(want storedRecord, overlaps bool) {
 	err := c.store.Get(&got, want.Queue.Topic, want.Queue.ID, want.QueueOffset, 1, nil)
 	m := c.content.message(want.ID)
 	switch {
-	case got.Next != want.QueueOffset+1:
+	case got.Next != want.QueueOffset+1: // Get must advance even past a corrupt record
 		c.add("%v at queue offset %d: Get returned the next offset %d and error %v",
 			want.ID, want.QueueOffset, got.Next, err)
 	case overlaps && isCorruption(err):
-		view, err := c.store.At(want.Offset)
-		view.Release()
-		c.wantCorruption(want, "At", err)
-		var found engine.QueryResult
-		defer found.Release()
-		key, _ := m.Properties.Get(message.PropertyUniqueKey)
-		err = c.store.Query(&found, engine.Query{Topic: want.Queue.Topic, Key: string(key), Limit: 1})
-		c.wantCorruption(want, "Query", err)
+		c.checkLookupsReportCorruption(want, m.Properties)
 	case err != nil || len(got.Messages) != 1:
 		c.add("%v at log offset %d (corrupt: %t): Get returned status %v and error %v",
 			want.ID, want.Offset, overlaps, got.Status, err)
@@ -138,6 +142,20 @@ func (c *checker) checkNearCorruption(want storedRecord, overlaps bool) {
 	}
 }
 
+// checkLookupsReportCorruption checks that At and Query both report the record as corrupt.
+func (c *checker) checkLookupsReportCorruption(record storedRecord, properties message.Properties) {
+	view, err := c.store.At(record.Offset)
+	view.Release()
+	c.wantCorruption(record, "At", err)
+
+	var found engine.QueryResult
+	defer found.Release()
+	key, _ := properties.Get(message.PropertyUniqueKey) // every generated message has one
+	err = c.store.Query(&found, engine.Query{Topic: record.Queue.Topic, Key: string(key), Limit: 1})
+	c.wantCorruption(record, "Query", err)
+}
+
+// wantCorruption adds a violation unless err, which the named method returned, reports corruption.
 func (c *checker) wantCorruption(record storedRecord, method string, err error) {
 	if !isCorruption(err) {
 		c.add("%v at log offset %d is corrupt, but %s returned the error %v", record.ID, record.Offset, method, err)

@@ -54,7 +54,13 @@ func (d directory) start(seed uint64, round int) (int, *ledger, error) {
 		l := newLedger(seed)
 		return round, l, errors.Join(os.Mkdir(d.store(), 0o755), d.saveSnapshot(round, l))
 	}
-	lastRound := d.lastSnapshot(entries)
+	return d.resume(seed, round, d.lastSnapshot(entries))
+}
+
+// resume restores an earlier test to its state before the given round, where 0 means lastRound.
+// lastRound is the highest round that has a snapshot, or 0 if none has. It returns the round number
+// and the records verified so far.
+func (d directory) resume(seed uint64, round, lastRound int) (int, *ledger, error) {
 	if round == 0 {
 		round = lastRound
 	}
@@ -81,8 +87,12 @@ func (d directory) start(seed uint64, round int) (int, *ledger, error) {
 func (d directory) lastSnapshot(entries []fs.DirEntry) (last int) {
 	for _, e := range entries {
 		var round int
-		_, err := fmt.Sscanf(e.Name(), "before-%d", &round)
-		if err == nil && e.Name() == filepath.Base(d.snapshotPath(round)) { // not a partial one
+		if _, err := fmt.Sscanf(e.Name(), "before-%d", &round); err != nil {
+			continue // not a snapshot
+		}
+		// Sscanf also accepts the name of an incomplete snapshot, which ends in ".partial".
+		complete := e.Name() == filepath.Base(d.snapshotPath(round))
+		if complete {
 			last = max(last, round)
 		}
 	}
@@ -92,7 +102,7 @@ func (d directory) lastSnapshot(entries []fs.DirEntry) (last int) {
 // saveSnapshot copies the store and the list of verified records before a test round, so that the
 // round can be repeated. Only this snapshot and the previous one are kept.
 func (d directory) saveSnapshot(round int, l *ledger) error {
-	partial := d.snapshotPath(round) + ".partial"
+	partial := d.snapshotPath(round) + ".partial" // renamed once it is complete
 	err := errors.Join(
 		os.RemoveAll(partial),
 		os.RemoveAll(d.snapshotPath(round)),
@@ -117,7 +127,8 @@ func (d directory) replaceWithClone() error {
 	return errors.Join(os.RemoveAll(d.store()), os.RemoveAll(d.image().Dir), os.Rename(d.clone(), d.store()))
 }
 
-// keepFailedStore moves a store that failed its check to the directory violation-ROUND.
+// keepFailedStore moves a store that failed its check to the directory violation-ROUND. It is not
+// an error if the store does not exist.
 func (d directory) keepFailedStore(round int) error {
 	err := errors.Join(os.RemoveAll(d.violationPath(round)), os.Rename(d.store(), d.violationPath(round)))
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {

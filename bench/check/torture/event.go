@@ -51,7 +51,7 @@ func (p put) end() int64 { return p.Offset + p.Size }
 type reporter struct {
 	mu    sync.Mutex
 	out   *json.Encoder // guarded by mu
-	noted sync.Map      // the conditions that noteIf has reported
+	noted sync.Map      // the conditions that note has reported
 }
 
 func newReporter(w io.Writer) *reporter { return &reporter{out: json.NewEncoder(w)} }
@@ -68,19 +68,22 @@ func (r *reporter) report(e event) {
 // unlocks r.mu, so all other reports block from before that call until the process exits.
 func (r *reporter) reportLast(makeEvent func() event) {
 	r.mu.Lock()
-	_ = r.out.Encode(makeEvent())
+	_ = r.out.Encode(makeEvent()) // an error means that the parent has stopped reading
 }
 
 func (r *reporter) violation(format string, args ...any) {
 	r.report(event{Kind: violation, Text: fmt.Sprintf(format, args...)})
 }
 
-// noteIf reports a condition for the summary if occurred is true. Each condition is reported only
-// once.
+// noteIf reports a condition for the summary if occurred is true.
 func (r *reporter) noteIf(condition string, occurred bool) {
-	if !occurred {
-		return
+	if occurred {
+		r.note(condition)
 	}
+}
+
+// note reports a condition for the summary, unless it has been reported before.
+func (r *reporter) note(condition string) {
 	if _, alreadyNoted := r.noted.LoadOrStore(condition, true); !alreadyNoted {
 		r.report(event{Kind: tested, Text: condition})
 	}

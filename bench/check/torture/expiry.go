@@ -26,7 +26,7 @@ func planExpiryRound(seed uint64, number, acks int) Round {
 		s := &r.Sessions[i]
 		s.FileLoss = ""
 		s.Shortage = Shortage{}
-		s.Overrides.MaxBodyBytes = largeBody
+		s.Overrides.MaxBodyBytes = largeBody // no message is rejected for its size
 		s.Acks = s.Acks + acks/2
 		s.PauseUs = min(s.PauseUs, 400)
 	}
@@ -55,7 +55,8 @@ type queuePosition struct {
 
 // checkExpiry opens the store after an expiry round and checks each acknowledged message that had
 // to survive the crash. No two messages may share a queue offset, and a read at that offset must
-// return the message or report that it has expired.
+// return the message or report that it has expired. It also counts the expired and the possibly
+// lost messages for the summary.
 func (r *run) checkExpiry(ctx context.Context, v *violations, options engine.Options, sessions []*history) error {
 	if exists(r.dir.store() + "/config/queueEnds.json") {
 		r.summary.Disturbances["a queue lost its last record before it was synced"]++
@@ -72,7 +73,7 @@ func (r *run) checkExpiry(ctx context.Context, v *violations, options engine.Opt
 			lost := 0
 			for _, ack := range session.acks {
 				if ack.end() > requiredEnd {
-					lost++
+					lost++ // the crash was allowed to lose it, so it is not checked
 					continue
 				}
 				m := r.content.baseMessage(ack.ID)
@@ -99,8 +100,10 @@ func (c *checker) checkStoredOrExpired(ack put, at queuePosition, logStart int64
 	defer got.Release()
 	err := c.store.Get(&got, at.queue.Topic, at.queue.ID, at.offset, 1, nil)
 	c.counts.ByQueue++
-	asExpected := got.Status == engine.OffsetTooSmall
-	if ack.Offset >= logStart {
+	var asExpected bool
+	if expired := ack.Offset < logStart; expired {
+		asExpected = got.Status == engine.OffsetTooSmall
+	} else {
 		asExpected = got.Status == engine.Found && got.Messages[0].PhysicalOffset == ack.Offset
 	}
 	if err != nil || !asExpected {

@@ -43,13 +43,7 @@ func (i image) loseFiles(loss FileLoss, rng *rand.Rand) (lostCount int, err erro
 	if strings.HasPrefix(string(loss), "index") {
 		dir = "index"
 	}
-	var paths []string
-	err = filepath.WalkDir(filepath.Join(i.Store, dir), func(path string, e fs.DirEntry, err error) error {
-		if err == nil && e.Type().IsRegular() {
-			paths = append(paths, path)
-		}
-		return err
-	})
+	paths, err := regularFiles(filepath.Join(i.Store, dir))
 	if errors.Is(err, fs.ErrNotExist) || len(paths) == 0 {
 		return 0, nil
 	}
@@ -67,7 +61,7 @@ func (i image) loseFiles(loss FileLoss, rng *rand.Rand) (lostCount int, err erro
 		if loss == indexFileTruncated || loss == queueFileTruncated {
 			err = i.truncate(path, rng)
 		} else {
-			err = (&recorder{image: i}).Remove(path)
+			err = (&recorder{image: i}).Remove(path) // also removes the synced copy
 		}
 		if err != nil {
 			return 0, fmt.Errorf("torture: %s: %w", loss, err)
@@ -75,6 +69,20 @@ func (i image) loseFiles(loss FileLoss, rng *rand.Rand) (lostCount int, err erro
 		lostCount++
 	}
 	return lostCount, nil
+}
+
+// regularFiles returns the paths of the regular files in dir and its subdirectories.
+func regularFiles(dir string) (paths []string, err error) {
+	err = filepath.WalkDir(dir, func(path string, e fs.DirEntry, walkErr error) error {
+		if walkErr != nil {
+			return walkErr
+		}
+		if e.Type().IsRegular() {
+			paths = append(paths, path)
+		}
+		return nil
+	})
+	return paths, err
 }
 
 // affects reports whether the file at path is lost, given the file that was chosen at random.
@@ -91,13 +99,13 @@ func (l FileLoss) affects(path, chosen string) bool {
 // rebuildable reports whether the consume queue in dir can be rebuilt from the commit log. A
 // rebuild needs at least one of the queue's messages in the log. If all those messages have
 // expired, the queue's next offset is recorded only in the queue files, so no store could recover
-// from the loss of these files.
+// from the loss of these files. Files and directories that cannot be read count as empty.
 func (i image) rebuildable(dir string) bool {
 	logFiles, _ := os.ReadDir(filepath.Join(i.Store, "commitlog"))
 	if len(logFiles) == 0 {
 		return false
 	}
-	logStart, _ := strconv.ParseUint(logFiles[0].Name(), 10, 64)
+	logStart, _ := strconv.ParseUint(logFiles[0].Name(), 10, 64) // a file's name is its offset
 	files, _ := os.ReadDir(dir)
 	for _, f := range files {
 		entries, _ := os.ReadFile(filepath.Join(dir, f.Name()))
@@ -108,7 +116,8 @@ func (i image) rebuildable(dir string) bool {
 			}
 		}
 	}
-	return logStart == 0
+	nothingExpired := logStart == 0
+	return nothingExpired
 }
 
 // truncate shortens a store file to a random length. It also shortens the saved copy of the file's
@@ -123,12 +132,16 @@ func (i image) truncate(path string, rng *rand.Rand) error {
 	if err != nil {
 		return err
 	}
-	size := rng.Int64N(max(info.Size(), 1))
+	size := rng.Int64N(max(info.Size(), 1)) // Int64N(0) would panic
 	copyPath, err := i.copyPath(f)
 	if err := errors.Join(err, f.Truncate(size)); err != nil {
 		return err
 	}
-	if info, err := os.Stat(copyPath); err == nil && info.Size() > size {
+	copyInfo, err := os.Stat(copyPath)
+	if err != nil {
+		return nil // the file has no synced copy
+	}
+	if copyInfo.Size() > size {
 		return os.Truncate(copyPath, size)
 	}
 	return nil

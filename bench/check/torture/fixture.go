@@ -48,12 +48,13 @@ func operatorOptions() engine.Options {
 	o := enginetest.Manual(engine.Options{Logger: slog.New(slog.DiscardHandler)})
 	o = enginetest.WithoutPreallocation(o)
 	o.FileReserved = fixtureRetention
+	// Disk usage must not cause any deletion.
 	o.DiskMaxUsedPercent, o.DiskCleanForciblyPercent, o.DiskWarningPercent = 100, 100, 100
 	return o
 }
 
-// writeFixture replaces dir with a new store of random messages. If the command is repair, it also
-// corrupts one queue entry and one index item.
+// writeFixture replaces dir with a new store of random messages: first expired ones, then recent
+// and delayed ones. If the command is repair, it also corrupts one queue entry and one index item.
 func writeFixture(dir, command string, rng *rand.Rand) (*fixture, error) {
 	f := &fixture{dir: dir, command: command}
 	options := operatorOptions()
@@ -63,7 +64,7 @@ func writeFixture(dir, command string, rng *rand.Rand) (*fixture, error) {
 	options.IndexSlots = 50
 	options.IndexItems = 150
 	options.DelayLevels = "1h 2h"
-	options.AppendCRC = false
+	options.AppendCRC = false // backdate changes records without updating a checksum
 	options.DisableDispatch = true
 	options.ConsumeQueueExt = rng.IntN(2) == 1
 	if err := errors.Join(os.RemoveAll(dir), f.put(options, rng, "old", "kept", topicToDelete)); err != nil {
@@ -88,7 +89,8 @@ func writeFixture(dir, command string, rng *rand.Rand) (*fixture, error) {
 	return f, nil
 }
 
-// backdate changes the store time of all messages so far, so that they have expired.
+// backdate changes the store time of all messages so far, so that they have expired. It sets
+// f.keepFrom to the start of the last log file.
 func (f *fixture) backdate() error {
 	for _, m := range f.messages {
 		expiredMs := time.Now().Add(-2 * fixtureRetention).UnixMilli()
@@ -149,6 +151,7 @@ func (f *fixture) putOne(s *engine.Store, queue engine.QueueName, rng *rand.Rand
 		return err
 	}
 	if queue.Topic == message.ScheduleTopic {
+		// The store itself moves a message with delay level n+1 to queue n of the schedule topic.
 		m.Topic = "kept"
 		m.Properties, err = m.Properties.Set(message.PropertyDelay, fmt.Sprint(queue.ID+1))
 		if err != nil {
@@ -186,18 +189,8 @@ func (f *fixture) check(ctx context.Context, v *violations, counts *Checks) (too
 		return false, nil
 	}
 	logMin := s.Snapshot().CommitLog.MinOffset
-	topicDeleted := true
-	for _, q := range s.Queues() {
-		if q.Topic == topicToDelete {
-			topicDeleted = false
-		}
-	}
-	lostFiles := logMin > 0 && f.command != deleteExpired
-	lostTopic := topicDeleted && f.command != deleteTopic
-	if logMin > f.keepFrom || lostFiles || lostTopic {
-		v.add("the command deleted too much: the commit log starts at offset %d, unexpired files start at %d, topic %s deleted: %t",
-			logMin, f.keepFrom, topicToDelete, topicDeleted)
-	}
+	topicDeleted := !hasTopic(s, topicToDelete)
+	f.checkDeletions(v, logMin, topicDeleted)
 	unindexed := f.checkMessages(v, counts, s, logMin, topicDeleted)
 	if err := s.Close(); err != nil {
 		v.add("cannot close the store: %v", err)
@@ -217,9 +210,10 @@ func (f *fixture) check(ctx context.Context, v *violations, counts *Checks) (too
 	for _, fault := range report.Faults {
 		hasFaultIn[fault.Part] = true
 	}
+	// For a repair, writeFixture has corrupted one queue entry and the index item of one message.
 	unrepaired := hasFaultIn[audit.ConsumeQueue] && hasFaultIn[audit.Index] && unindexed == 1
 	if f.command == repair && unrepaired {
-		return false, nil // the corruption from writeFixture is unchanged
+		return false, nil
 	}
 	if !report.Clean() || unindexed > 0 {
 		v.add("the killed command left the store partly changed: %d messages are not found by key; problems found by the file audit: %v",
@@ -227,6 +221,29 @@ func (f *fixture) check(ctx context.Context, v *violations, counts *Checks) (too
 	}
 	expiredFilesDeleted := logMin == f.keepFrom
 	return f.command == repair || topicDeleted || expiredFilesDeleted, nil
+}
+
+// hasTopic reports whether the store has a queue of the topic.
+func hasTopic(s *engine.Store, topic string) bool {
+	for _, q := range s.Queues() {
+		if q.Topic == topic {
+			return true
+		}
+	}
+	return false
+}
+
+// checkDeletions checks that only delete-expired has deleted log files, and only expired ones, and
+// that only delete-topic has deleted the topic. logMin is the offset at which the log now starts.
+func (f *fixture) checkDeletions(v *violations, logMin int64, topicDeleted bool) {
+	lostFiles := logMin > 0 && f.command != deleteExpired
+	lostUnexpired := logMin > f.keepFrom
+	lostTopic := topicDeleted && f.command != deleteTopic
+	if lostFiles || lostUnexpired || lostTopic {
+		v.add("the command deleted too much: "+
+			"the commit log starts at offset %d, unexpired files start at %d, topic %s deleted: %t",
+			logMin, f.keepFrom, topicToDelete, topicDeleted)
+	}
 }
 
 // checkDeliveryTimes checks that every delayed message is still due at its original time.
@@ -254,7 +271,7 @@ func (f *fixture) checkMessages(
 		if topicDeleted && m.Topic == topicToDelete {
 			continue
 		}
-		nextOffsets[m.QueueName] = m.QueueOffset + 1
+		nextOffsets[m.QueueName] = m.QueueOffset + 1 // expired messages count too
 		if m.PhysicalOffset < logMin {
 			continue
 		}

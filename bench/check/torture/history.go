@@ -13,10 +13,16 @@ type history struct {
 	conditions         []string // conditions that the child process has tested
 	syncedPutEnd       int64    // end offset of the last acknowledged put that waited for a sync
 	committed, flushed int64    // last reported committed and flushed log offsets
-	recoveredEnd       int64    // end of the commit log after recovery, or -1 if Open never finished
+	recoveredEnd       int64    // end of the commit log after recovery, or notRecovered
 
 	closed, cloned, dying bool // whether these events were reported
 }
+
+// notRecovered is the recoveredEnd of a process in which Open never finished.
+const notRecovered = -1
+
+// recovered reports whether the process finished opening the store.
+func (h *history) recovered() bool { return h.recoveredEnd > notRecovered }
 
 // add updates the history with one event from the child process.
 func (h *history) add(e event, c *content) {
@@ -31,11 +37,12 @@ func (h *history) add(e event, c *content) {
 				continue
 			}
 			h.acks = append(h.acks, p)
-			if !h.async && !c.traits(p.ID).noWait {
+			waitedForSync := !h.async && !c.traits(p.ID).noWait
+			if waitedForSync {
 				h.syncedPutEnd = max(h.syncedPutEnd, p.end())
 			}
 		}
-	case opened:
+	case opened: // everything that was recovered is committed and flushed
 		h.recoveredEnd, h.committed, h.flushed = e.Committed, e.Committed, e.Committed
 	case watermark:
 		h.committed = max(h.committed, e.Committed)
@@ -61,7 +68,7 @@ func (h *history) ackedEnd() (end int64) {
 
 // durableEnd returns the log offset up to which every acknowledged message is known to be on disk.
 func (h *history) durableEnd() int64 {
-	if h.closed {
+	if h.closed { // Close syncs everything
 		return h.ackedEnd()
 	}
 	return max(h.syncedPutEnd, h.flushed)
@@ -86,7 +93,7 @@ func (h *history) requiredEnd() int64 {
 func (h *history) requiredEndAfter(later []*history) int64 {
 	required := h.requiredEnd()
 	for _, next := range later {
-		if next.recoveredEnd >= 0 {
+		if next.recovered() {
 			return max(required, next.recoveredEnd)
 		}
 		if !next.Session.keepsCache() {
@@ -99,13 +106,16 @@ func (h *history) requiredEndAfter(later []*history) int64 {
 // losesCache reports whether power failed during this child process, or afterwards but before one
 // of the later processes had recovered the store.
 func (h *history) losesCache(later []*history) bool {
+	if !h.Session.keepsCache() {
+		return true
+	}
 	for _, next := range later {
-		if next.recoveredEnd >= 0 {
+		if next.recovered() {
 			break
 		}
 		if !next.Session.keepsCache() {
 			return true
 		}
 	}
-	return !h.Session.keepsCache()
+	return false
 }

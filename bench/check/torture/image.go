@@ -91,19 +91,19 @@ func (i image) hasDurableName(path string) bool { return !exists(i.Dir) || exist
 // loadFile registers f with the simulated disk. It writes the file's last synced data, syncs the
 // file, and then writes the current data back without a sync.
 func (i image) loadFile(disk *mmaptest.Heap, f *os.File) error {
-	if !exists(i.Dir) {
+	if !exists(i.Dir) { // without an image, the current data counts as synced
 		return disk.SyncFile(f)
 	}
 	copyPath, err := i.copyPath(f)
 	if err != nil {
 		return err
 	}
-	syncedData, err := os.ReadFile(copyPath)
-	if errors.Is(err, fs.ErrNotExist) {
+	syncedData, syncedErr := os.ReadFile(copyPath)
+	if errors.Is(syncedErr, fs.ErrNotExist) {
 		return disk.Fallocate(f, 0) // register the file without any durable data
 	}
-	currentData, readErr := io.ReadAll(f)
-	if err := errors.Join(err, readErr); err != nil {
+	currentData, currentErr := io.ReadAll(f)
+	if err := errors.Join(syncedErr, currentErr); err != nil {
 		return err
 	}
 	setContent := func(content []byte) error {
@@ -118,8 +118,11 @@ func (i image) loadFile(disk *mmaptest.Heap, f *os.File) error {
 // written.
 func (i image) eachFile(visit func(path string, f *os.File) error) error {
 	return filepath.WalkDir(i.Store, func(path string, entry fs.DirEntry, err error) error {
-		if err != nil || entry.IsDir() {
+		if err != nil {
 			return err
+		}
+		if entry.IsDir() {
+			return nil
 		}
 		dir := filepath.Dir(path)
 		if dir == i.Store || dir == filepath.Join(i.Store, "config") {

@@ -49,7 +49,7 @@ func planLargeRound(seed uint64, number int) Round {
 		}
 		return logUniform(rng, largeAcks/2)
 	})
-	r.Corruption = "" // needs more log files
+	r.Corruption = "" // none, because it needs more log files than a large round writes
 	r.Check.MaxBodyBytes = largeBody * largeScale
 	for i := range r.Sessions {
 		r.Sessions[i].Overrides.MaxBodyBytes = r.Check.MaxBodyBytes
@@ -57,7 +57,8 @@ func planLargeRound(seed uint64, number int) Round {
 	first := &r.Sessions[0]
 	mayRest := !first.InOpen && strings.HasPrefix(r.Set, "async")
 	if mayRest && first.Seed%3 == 0 {
-		first.RestAfter = max(first.Acks-2*maxWriters, 0)
+		const acksAfterRest = 2 * maxWriters
+		first.RestAfter = max(first.Acks-acksAfterRest, 0) // 0 means no rest
 	}
 	return r
 }
@@ -91,14 +92,14 @@ func isFirstLogFile(f *os.File) bool {
 // Fallocate implements enginetest.Disk. For the first log file, it also records the allocated size,
 // and notes a failed or extended allocation for the summary.
 func (d *firstFile) Fallocate(f *os.File, size int64) error {
-	err := d.Disk.Fallocate(f, size)
 	if !isFirstLogFile(f) {
-		return err
+		return d.Disk.Fallocate(f, size)
 	}
+	err := d.Disk.Fallocate(f, size)
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	if err != nil {
-		d.noteIf(firstStarved, true)
+		d.note(firstStarved)
 		return err
 	}
 	d.noteIf(firstExtended, 0 < d.allocated && d.allocated < size)
@@ -106,7 +107,8 @@ func (d *firstFile) Fallocate(f *os.File, size int64) error {
 	return nil
 }
 
-// PunchHole implements enginetest.Disk.
+// PunchHole implements enginetest.Disk. In the first log file, only the bytes before the hole still
+// count as allocated.
 func (d *firstFile) PunchHole(f *os.File, off, n int64) error {
 	if isFirstLogFile(f) {
 		d.mu.Lock()
@@ -120,7 +122,9 @@ func (d *firstFile) PunchHole(f *os.File, off, n int64) error {
 func (d *firstFile) checkAllocated(r engine.PutResult) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	if end := r.PhysicalOffset + int64(r.Size); end <= largeFileBytes && end > d.allocated {
+	end := r.PhysicalOffset + int64(r.Size)
+	inFirstFile := end <= largeFileBytes
+	if inFirstFile && end > d.allocated {
 		d.violation("a record ends at log offset %d, but only %d bytes of its file are allocated", end, d.allocated)
 	}
 }

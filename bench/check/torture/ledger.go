@@ -71,7 +71,7 @@ func readLedger(path string) (*ledger, error) {
 	}
 	l := newLedger(saved.Seed)
 	l.Min = saved.Min
-	l.add(saved.Records)
+	l.add(saved.Records) // rebuilds the maps, which are not saved
 	return l, nil
 }
 

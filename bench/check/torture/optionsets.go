@@ -51,6 +51,9 @@ var optionSets = []optionSet{
 	}},
 }
 
+// noLogLimit is the value of maxLogBytes with which the store deletes no log files.
+const noLogLimit = 0
+
 // optionsOf returns the engine options for the named option set. File sizes are small, so that the
 // store rolls over to new files often. They depend only on the seed, because they cannot change
 // once the store exists. If maxLogBytes is positive, the store deletes its oldest commit log files
@@ -67,7 +70,8 @@ func optionsOf(name string, seed uint64, maxLogBytes int64, overrides Overrides)
 	o.ConsumeQueueFileBytes = queueEntryBytes * int64(100+seed%50)
 	o.ConsumeQueueExtFileBytes = 3000 + int64(seed%50)
 	o.IndexItems = 2000 + int(seed%1000)
-	if o.CommitLogFileBytes == largeFileBytes {
+	isLargeSet := o.CommitLogFileBytes == largeFileBytes
+	if isLargeSet {
 		o.IndexSlots = 500_000 // many pages, of which the keys leave some unused
 	} else {
 		o.IndexSlots = 500

@@ -73,5 +73,6 @@ func (o Overrides) delayMs(level int) int64 {
 	if err != nil {
 		panic(err) // the delay levels are constants of this package
 	}
+	// For a message stored at time 0, the delivery time equals the delay.
 	return table.DeliverAtMs(table.Cap(level), 0)
 }

@@ -31,7 +31,7 @@ func runChild(
 	childCtx, cancel := context.WithTimeout(ctx, sessionTimeout)
 	defer cancel()
 	cmd := command(childCtx)
-	cmd.Cancel = func() error { return cmd.Process.Signal(syscall.SIGQUIT) }
+	cmd.Cancel = func() error { return cmd.Process.Signal(syscall.SIGQUIT) } // prints the stacks
 	cmd.WaitDelay = stackTime
 	var stderr bytes.Buffer
 	cmd.Stderr = &stderr
@@ -47,20 +47,13 @@ func runChild(
 	if err := cmd.Start(); err != nil {
 		return err
 	}
-	err = json.NewEncoder(stdin).Encode(h.childSpec)
-	if err == nil {
-		err = readEvents(stdout, func(e event) {
-			if e.Kind == violation {
-				v.add("%s", e.Text)
-				cancel() // stop the child at its first violation
-			} else {
-				h.add(e, c)
-			}
-		})
-	}
+	pipeErr := h.exchange(stdin, stdout, c, func(text string) {
+		v.add("%s", text)
+		cancel() // stop the child at its first violation
+	})
 	timedOut := childCtx.Err() != nil
-	if err != nil {
-		cancel()
+	if pipeErr != nil {
+		cancel() // the error is returned below, once the child's stderr is complete
 	}
 	waitErr := cmd.Wait()
 	stderrTail := bytes.TrimSpace(stderr.Bytes())
@@ -70,8 +63,8 @@ func runChild(
 	switch {
 	case ctx.Err() != nil:
 		return ctx.Err()
-	case err != nil:
-		return fmt.Errorf("torture: communicate with the child process: %w: %s", err, stderrTail)
+	case pipeErr != nil:
+		return fmt.Errorf("torture: communicate with the child process: %w: %s", pipeErr, stderrTail)
 	case v.found(): // the child was stopped at its first violation
 	case timedOut:
 		v.add("the child process did not end within %v: %s", sessionTimeout, stderrTail)
@@ -79,6 +72,21 @@ func runChild(
 		v.add("child process %d of the round ended unexpectedly (%v); stderr: %s", h.Number+1, waitErr, stderrTail)
 	}
 	return nil
+}
+
+// exchange sends a child process its instructions, and adds its events to h until its output ends.
+// Violations are passed to onViolation instead.
+func (h *history) exchange(stdin io.Writer, stdout io.Reader, c *content, onViolation func(text string)) error {
+	if err := json.NewEncoder(stdin).Encode(h.childSpec); err != nil {
+		return err
+	}
+	return readEvents(stdout, func(e event) {
+		if e.Kind == violation {
+			onViolation(e.Text)
+		} else {
+			h.add(e, c)
+		}
+	})
 }
 
 // readEvents calls handle for each event until the child's output ends, possibly within an event.

@@ -47,21 +47,9 @@ func (c *child) startReader(s *engine.Store) {
 
 // readOldest reads the oldest messages of each queue and the oldest log file, and notes for the
 // summary which read paths the store used.
-//
-// First, if retention has deleted the file of the held record, it checks that the record is still
-// intact but can no longer be looked up, and releases the record.
 func (r *reader) readOldest() {
 	before := r.store.Snapshot().CommitLog
-	if r.heldRecord.Bytes() != nil && r.heldRecord.PhysicalOffset < before.MinOffset {
-		r.verify(&r.heldRecord.StoredMessage)
-		if v, err := r.store.At(r.heldRecord.PhysicalOffset); err == nil {
-			r.violation("the record at log offset %d can be read although the log starts at %d",
-				v.PhysicalOffset, before.MinOffset)
-		}
-		r.noteIf(deletedCached, r.blockCached)
-		r.heldRecord.Release()
-		r.blockCached = false
-	}
+	r.releaseIfDeleted(before.MinOffset)
 	r.readQueues()
 	r.scanFile(before.MinOffset)
 	after := r.store.Snapshot().CommitLog
@@ -70,15 +58,35 @@ func (r *reader) readOldest() {
 	r.noteIf(readBlocks, after.DirectBlockBytes > 0)
 }
 
+// holdsRecord reports whether r.heldRecord is set.
+func (r *reader) holdsRecord() bool { return r.heldRecord.Bytes() != nil }
+
+// releaseIfDeleted releases the held record if retention has deleted its file. It first checks that
+// the record is still intact, but can no longer be looked up.
+func (r *reader) releaseIfDeleted(logStart int64) {
+	if !r.holdsRecord() || r.heldRecord.PhysicalOffset >= logStart {
+		return
+	}
+	r.verify(&r.heldRecord.StoredMessage)
+	if v, err := r.store.At(r.heldRecord.PhysicalOffset); err == nil {
+		r.violation("the record at log offset %d can be read although the log starts at %d", v.PhysicalOffset, logStart)
+	}
+	r.noteIf(deletedCached, r.blockCached)
+	r.heldRecord.Release()
+	r.blockCached = false
+}
+
 // readQueues reads the oldest messages of each queue.
 func (r *reader) readQueues() {
 	const messagesPerGet = 8
 	var got engine.GetResult
 	defer got.Release()
 	for _, q := range r.store.Queues() {
-		got.Next, _ = r.store.QueueBounds(q.Topic, q.ID)
-		for range 3 { // each Get prepares the block cache for the next one
-			_ = r.store.Get(&got, q.Topic, q.ID, got.Next, messagesPerGet, nil) // fails during a rebuild
+		got.Next, _ = r.store.QueueBounds(q.Topic, q.ID) // start at the queue's first offset
+		// Read several times, because each Get prepares the block cache for the next one.
+		for range 3 {
+			// Get may fail while the queue is rebuilt. Only the returned messages are checked.
+			_ = r.store.Get(&got, q.Topic, q.ID, got.Next, messagesPerGet, nil)
 			for i := range got.Messages {
 				r.verify(&got.Messages[i])
 			}
@@ -92,7 +100,7 @@ func (r *reader) scanFile(offset int64) {
 	var last engine.View
 	end := offset + r.options.CommitLogFileBytes
 	for offset < end {
-		inShortage := r.shortagePending()
+		inShortage := r.shortagePending() // checked first, because it may end during the read
 		view, err := r.store.At(offset)
 		if err != nil {
 			starved := inShortage && isShortageError(err, r.Session.Shortage.Of)
@@ -107,7 +115,7 @@ func (r *reader) scanFile(offset int64) {
 		last = view
 		offset += int64(view.Size)
 	}
-	if r.heldRecord.Bytes() == nil {
+	if !r.holdsRecord() {
 		r.heldRecord = last
 	} else {
 		last.Release()

@@ -21,7 +21,7 @@ type recorder struct {
 	mu    sync.Mutex // serializes writes to the image
 }
 
-// Map implements mmap.Mapper.
+// Map implements mmap.Mapper. The returned region records each range that it syncs.
 func (r *recorder) Map(f *os.File, length int64, p mmap.Prot) (mmap.Region, error) {
 	copyPath, err := r.image.copyPath(f)
 	if err != nil {
@@ -34,7 +34,7 @@ func (r *recorder) Map(f *os.File, length int64, p mmap.Prot) (mmap.Region, erro
 	return &recordedRegion{Region: region, recorder: r, copyPath: copyPath}, nil
 }
 
-// SyncFile implements enginetest.Disk.
+// SyncFile implements enginetest.Disk. It also records the content of f as durable.
 func (r *recorder) SyncFile(f *os.File) error {
 	if err := r.OSDisk.SyncFile(f); err != nil {
 		return err
@@ -58,26 +58,31 @@ func (r *recorder) SyncDir(dir string) error {
 	if err := r.OSDisk.SyncDir(dir); err != nil {
 		return err
 	}
-	entries, err := os.ReadDir(dir)
+	entries, readErr := os.ReadDir(dir)
+	errs := []error{readErr} // the entries read before an error are still recorded
 	for _, e := range entries {
 		if !e.IsDir() {
-			err = errors.Join(err, writeFile(r.image.markerPath(filepath.Join(dir, e.Name())), nil))
+			marker := r.image.markerPath(filepath.Join(dir, e.Name()))
+			errs = append(errs, writeFile(marker, nil))
 		}
 	}
-	return err
+	return errors.Join(errs...)
 }
 
 // SyncFileSystem implements enginetest.Disk. It records everything under dir as durable. It does
 // not call syncfs, which would also sync the files of all other processes.
 func (r *recorder) SyncFileSystem(dir *os.File) error {
-	return filepath.WalkDir(dir.Name(), func(path string, e fs.DirEntry, err error) error {
-		if err == nil {
-			err = r.recordEntry(path, e)
-		}
-		if errors.Is(err, fs.ErrNotExist) { // deleted during the walk
+	ignoreDeleted := func(err error) error { // the store may delete files during the walk
+		if errors.Is(err, fs.ErrNotExist) {
 			return nil
 		}
 		return err
+	}
+	return filepath.WalkDir(dir.Name(), func(path string, e fs.DirEntry, err error) error {
+		if err != nil {
+			return ignoreDeleted(err)
+		}
+		return ignoreDeleted(r.recordEntry(path, e))
 	})
 }
 
@@ -96,12 +101,14 @@ func (r *recorder) recordEntry(path string, e fs.DirEntry) error {
 // Remove implements enginetest.Disk. It also removes the file from the copy of the synced data,
 // because a new file may reuse the inode number.
 func (r *recorder) Remove(path string) error {
-	f, err := os.Open(path)
+	f, err := os.Open(path) // only to find the copy, which is named by inode number
 	if err != nil {
 		return err
 	}
-	copyPath, err := r.image.copyPath(f)
-	if err := errors.Join(err, f.Close(), r.OSDisk.Remove(path)); err != nil {
+	copyPath, statErr := r.image.copyPath(f)
+	closeErr := f.Close()
+	removeErr := r.OSDisk.Remove(path)
+	if err := errors.Join(statErr, closeErr, removeErr); err != nil {
 		return err
 	}
 	return errors.Join(os.RemoveAll(r.image.markerPath(path)), os.RemoveAll(copyPath))

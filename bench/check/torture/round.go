@@ -63,6 +63,12 @@ type Session struct {
 	Shortage Shortage `json:"shortage,omitzero"`
 }
 
+// Each use of Session.Seed has its own stream of random numbers.
+const (
+	powerFailureStream = 1
+	fileLossStream     = 2
+)
+
 // keepsCache reports whether the page cache survives the planned end of the child process. It does
 // unless a power failure is simulated.
 func (s Session) keepsCache() bool {
@@ -106,7 +112,7 @@ func planWith(seed uint64, number int, sets []optionSet, acks func(rng *rand.Ran
 	r := Round{Number: number, Set: sets[number%len(sets)].name}
 	sessionLevels, checkLevels := delayLevelChoices(seed, number)
 	sessionCount := 1
-	switch rng.IntN(8) {
+	switch rng.IntN(8) { // of eight rounds, one has three sessions and two have two
 	case 0:
 		sessionCount = 3
 	case 1, 2:
@@ -122,6 +128,7 @@ func planWith(seed uint64, number int, sets []optionSet, acks func(rng *rand.Ran
 	}
 	r.Check = randomOverrides(rng, checkLevels)
 	for i, s := range r.Sessions {
+		// The disk is simulated for a power failure, and recorded if another session follows.
 		realDisk := s.keepsCache() && i == sessionCount-1
 		r.Sessions[i].Shortage = planShortage(rng, s, realDisk)
 	}
@@ -145,15 +152,8 @@ func planSession(rng *rand.Rand, ending Ending, writers, acks int, delayLevels [
 		Calls:        logUniform(rng, 40),
 		DelayUs:      logUniform(rng, 3_000),
 	}
-	switch rng.IntN(6) {
-	case 0, 1: // no pause between puts
-	case 2: // slow enough for the store to write checkpoints
-		sessionUs := (1000 + rng.IntN(1500)) * 1000
-		s.PauseUs = min(sessionUs*s.Writers/s.Acks, 50_000)
-	default:
-		s.PauseUs = logUniform(rng, 400)
-	}
-	roll := rng.IntN(8)
+	s.PauseUs = planPauseUs(rng, writers, acks)
+	roll := rng.IntN(8) // decides whether the crash occurs in Open, in Close or during the puts
 	switch ending {
 	case endKill, endPower:
 		s.InOpen = roll == 0
@@ -172,14 +172,29 @@ func planSession(rng *rand.Rand, ending Ending, writers, acks int, delayLevels [
 	return s
 }
 
+// planPauseUs returns a random value for Session.PauseUs: no pause, a long one or a short one.
+func planPauseUs(rng *rand.Rand, writers, acks int) int {
+	const maxLongPauseUs, maxShortPauseUs = 50_000, 400
+	switch rng.IntN(6) {
+	case 0, 1:
+		return 0
+	case 2: // spread the puts over 1 to 2.5 s, so that the store has time to write checkpoints
+		sessionUs := (1000 + rng.IntN(1500)) * 1000
+		return min(sessionUs*writers/acks, maxLongPauseUs)
+	default:
+		return logUniform(rng, maxShortPauseUs)
+	}
+}
+
 // logUniform returns a random number between 1 and limit, with each order of magnitude equally
 // likely.
 func logUniform(rng *rand.Rand, limit int) int {
 	return int(math.Exp(rng.Float64() * math.Log(float64(limit))))
 }
 
-// String describes a round of the crash test for progress output. It names the store configuration
-// and says how each child process terminates.
+// String describes a round of the crash test for progress output. It names the maintenance command,
+// if there is one. Otherwise it lists the store configuration, how each child process terminates,
+// and any corruption that follows.
 func (r Round) String() string {
 	if r.Command != "" {
 		return r.Command
@@ -194,7 +209,8 @@ func (r Round) String() string {
 	return r.Set + ": " + strings.Join(sessions, ", then ")
 }
 
-// String describes how and when the child process is planned to terminate.
+// String describes the session in the order of its events: any file loss, any shortage, and how and
+// when the child process terminates.
 func (s Session) String() string {
 	text := string(s.Ending)
 	if s.Ending == endSyncFail && !s.KeepCache {
@@ -207,7 +223,7 @@ func (s Session) String() string {
 		text = string(s.FileLoss) + ", " + text
 	}
 	switch {
-	case s.InOpen:
+	case s.InOpen: // there are no puts to mention yet
 		return text + " while opening the store"
 	case s.InClose:
 		text += " while closing the store"

@@ -49,7 +49,7 @@ func planShortage(rng *rand.Rand, s Session, realDisk bool) Shortage {
 func (c *child) runShortage(s *engine.Store) {
 	defer close(c.resumed)
 	plan := c.Session.Shortage
-	if plan.Of == "" {
+	if plan.Of == "" { // no shortage is planned
 		return
 	}
 	for c.acks.Load() < int64(plan.AfterAcks) {
@@ -60,12 +60,12 @@ func (c *child) runShortage(s *engine.Store) {
 		c.violation("cannot cause a shortage of %s: %v", plan.Of, err)
 		return
 	}
-	time.Sleep(retryDelay)
+	time.Sleep(retryDelay) // the store repeats its last error for a while before it tries again
 	if err := c.waitUntilResumed(s); err != nil {
 		c.violation("%v after a shortage of %s ended: %v", resumeTimeout, plan.Of, err)
 		return
 	}
-	c.noteIf("shortage of "+string(plan.Of), true)
+	c.note("shortage of " + string(plan.Of))
 	c.noteIf(deletedAfterShortage, s.Snapshot().CommitLog.MinOffset > logStart)
 }
 
@@ -127,7 +127,8 @@ func (c *child) beginShortage(resource Resource) (end func() error, err error) {
 // allocations, the writes of queue entries fail, and so does syncfs, which also reports the errors
 // of that other program.
 func (c *child) filledDiskRule() mmaptest.Rule {
-	failAllocations := diskFull(math.MaxInt, c.writesNeedSpace(), &c.noSpaceErrors)
+	const allCalls = math.MaxInt
+	failAllocations := diskFull(allCalls, c.writesNeedSpace(), &c.noSpaceErrors)
 	return func(op mmaptest.Op, path string) error {
 		writesQueue := op == mmaptest.OpWrite && strings.Contains(path, "consumequeue")
 		if op == mmaptest.OpSyncFS || writesQueue {
@@ -137,7 +138,8 @@ func (c *child) filledDiskRule() mmaptest.Rule {
 	}
 }
 
-// checkResumed returns an error unless puts, flush, dispatch and retention have all caught up.
+// checkResumed returns an error unless the planned puts are acknowledged, a flush succeeds, nothing
+// is quarantined, and dispatch and retention have caught up.
 func (c *child) checkResumed(s *engine.Store) error {
 	if acks := c.acks.Load(); acks < int64(c.Session.Acks) {
 		return fmt.Errorf("only %d of %d puts are acknowledged", acks, c.Session.Acks)

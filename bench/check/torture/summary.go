@@ -77,7 +77,7 @@ func (s *Summary) Text(out io.Writer) error {
 	w := tabwriter.NewWriter(out, 0, 0, 2, ' ', 0)
 	fmt.Fprintf(w, "Ran rounds %d to %d with seed %d in %.0f s.\n\n", s.From, s.From+s.Rounds-1, s.Seed, s.Seconds)
 	fmt.Fprintf(w, "Messages acknowledged:\t%d\n", s.Acked)
-	if len(s.Sessions) > 0 {
+	if len(s.Sessions) > 0 { // rounds that kill maintenance commands have no sessions
 		fmt.Fprintf(w, "Delayed messages delivered:\t%d\n", s.Delivered)
 		fmt.Fprintf(w, "Expected put errors:\t%d on a full disk, %d after a failed sync\n",
 			s.FailedPuts[endDiskFull], s.FailedPuts[endSyncFail])

@@ -92,16 +92,18 @@ func Run(ctx context.Context, o Options) (*Summary, error) {
 		Sessions:     make(map[Ending]int),
 		FailedPuts:   make(map[Ending]int64),
 		Disturbances: make(map[string]int),
-		Violations:   []Violation{},
+		Violations:   []Violation{}, // [] instead of null in JSON
 		Kills:        make(map[string]int),
 		Lost:         make(map[string]int),
 	}
 	r := &run{Options: o, dir: dir, content: content, ledger: ledger, summary: summary}
 	start := time.Now()
+	// Even after an error, the summary describes the completed rounds.
 	err = r.runRounds(ctx, start)
 	summary.Seconds = time.Since(start).Seconds()
-	summary.Deleted += r.ledger.firstLive()
-	summary.Stored = len(r.ledger.Records) - r.ledger.firstLive()
+	deletedRecords := r.ledger.firstLive()
+	summary.Deleted += deletedRecords
+	summary.Stored = len(r.ledger.Records) - deletedRecords
 	summary.LogBytes = r.ledger.end() - r.ledger.Min
 	return summary, err
 }
@@ -115,8 +117,9 @@ type run struct {
 	summary *Summary
 }
 
-// runRounds runs all crash-and-check rounds. At the end it verifies every record that the store
-// should still hold.
+// runRounds runs crash-and-check rounds until all are done, the time is up, or one finds a
+// violation. If the rounds shared one store and all passed, it then verifies every record that the
+// store should still hold.
 func (r *run) runRounds(ctx context.Context, start time.Time) error {
 	runRound := r.runRound
 	if r.Commands {
@@ -125,7 +128,7 @@ func (r *run) runRounds(ctx context.Context, start time.Time) error {
 	var round Round
 	for n := range r.Rounds {
 		timeIsUp := r.Duration != 0 && time.Since(start) >= r.Duration
-		if n > 0 && timeIsUp {
+		if n > 0 && timeIsUp { // the first round always runs
 			break
 		}
 		round = r.plan(r.summary.Next)
@@ -146,7 +149,7 @@ func (r *run) runRounds(ctx context.Context, start time.Time) error {
 		return nil
 	}
 	var v violations
-	if err := r.check(ctx, &v, round, nil); err != nil {
+	if err := r.check(ctx, &v, round, nil); err != nil { // without sessions, it checks all records
 		return err
 	}
 	if v.found() {
@@ -182,10 +185,11 @@ func (r *run) recordViolation(v violations, round Round) error {
 // after another, checks the store, and tests any planned corruption. If all checks pass, it saves
 // the snapshot for the next round.
 func (r *run) runRound(ctx context.Context, v *violations, round Round) error {
-	options, err := optionsOf(round.Set, r.Seed, 0, round.Check)
+	options, err := optionsOf(round.Set, r.Seed, noLogLimit, round.Check)
 	if err != nil {
 		return err
 	}
+	// A round starts without an image, which means that the whole store is durable.
 	if err := os.RemoveAll(r.dir.image().Dir); err != nil {
 		return err
 	}
@@ -196,7 +200,7 @@ func (r *run) runRound(ctx context.Context, v *violations, round Round) error {
 			async:        options.Flush == engine.FlushAsync,
 			buffers:      options.SyncPath == engine.SyncPwrite,
 			puts:         make(map[messageID]eventKind),
-			recoveredEnd: -1,
+			recoveredEnd: notRecovered,
 		}
 		if err := r.runSession(ctx, v, h); err != nil || v.found() {
 			return err
@@ -214,7 +218,7 @@ func (r *run) runRound(ctx context.Context, v *violations, round Round) error {
 	if err := r.checkCorruption(ctx, v, round, options); err != nil || v.found() {
 		return err
 	}
-	if r.Large || r.Expiry {
+	if r.Large || r.Expiry { // each of these rounds starts with an empty store
 		if err := r.discardStore(); err != nil {
 			return err
 		}
@@ -237,8 +241,9 @@ func (r *run) childSpec(round Round, i int) childSpec {
 		Expiry:      r.Expiry,
 		Image:       r.dir.image(),
 		Clone:       r.dir.clone(),
-		Record:      session.keepsCache() && !isLast,
-		Fault:       r.Fault,
+		// A later session may simulate a power failure.
+		Record: session.keepsCache() && !isLast,
+		Fault:  r.Fault,
 	}
 }
 
@@ -246,7 +251,7 @@ func (r *run) childSpec(round Round, i int) childSpec {
 // holds what survived the end of that process.
 func (r *run) runSession(ctx context.Context, v *violations, h *history) error {
 	if loss := h.Session.FileLoss; loss != "" {
-		rng := rand.New(rand.NewPCG(h.Session.Seed, 2))
+		rng := rand.New(rand.NewPCG(h.Session.Seed, fileLossStream))
 		lostCount, err := r.dir.image().loseFiles(loss, rng)
 		if err != nil {
 			return err
@@ -261,7 +266,7 @@ func (r *run) runSession(ctx context.Context, v *violations, h *history) error {
 	if err := runChild(ctx, v, h, r.content, r.Command); err != nil {
 		return err
 	}
-	if h.cloned {
+	if h.cloned { // power failed, and the clone holds the surviving files
 		return r.dir.replaceWithClone()
 	}
 	return nil
@@ -273,9 +278,9 @@ const sampledRecords = 300
 
 // check opens the store and verifies the records that the given child processes wrote, plus a
 // sample of older records. If no child processes are given, it verifies every record that the store
-// should hold.
+// should hold. Failures are added to v, new records to the ledger, and counts to the summary.
 func (r *run) check(ctx context.Context, v *violations, round Round, sessions []*history) error {
-	options, err := optionsOf(round.Set, r.Seed, 0, round.Check)
+	options, err := optionsOf(round.Set, r.Seed, noLogLimit, round.Check)
 	if err != nil {
 		return err
 	}
@@ -307,16 +312,21 @@ func (r *run) check(ctx context.Context, v *violations, round Round, sessions []
 		if len(sessions) == 0 {
 			firstToCheck = 0
 		}
-		rng := rand.New(rand.NewPCG(r.Seed, uint64(round.Number)))
-		c.checkQueues(firstToCheck, rng)
-		for i := firstToCheck; i < len(r.ledger.Records) && ctx.Err() == nil; i++ {
-			c.recheck(i)
-		}
-		for range min(firstToCheck, sampledRecords) {
-			c.recheck(rng.IntN(firstToCheck))
-		}
+		c.checkReads(ctx, firstToCheck, rand.New(rand.NewPCG(r.Seed, uint64(round.Number))))
 		return ctx.Err()
 	})
+}
+
+// checkReads reads the ledger's records from index first on by queue, by log offset and by key. It
+// also reads a random sample of the earlier records.
+func (c *checker) checkReads(ctx context.Context, first int, rng *rand.Rand) {
+	c.checkQueues(first, rng)
+	for i := first; i < len(c.ledger.Records) && ctx.Err() == nil; i++ {
+		c.recheck(i)
+	}
+	for range min(first, sampledRecords) {
+		c.recheck(rng.IntN(first))
+	}
 }
 
 // checkTimeout limits the time for checking a store, so that a hung store fails the test. A check
@@ -334,9 +344,10 @@ func (r *run) checkWithTimeout(
 	case err := <-done:
 		return err
 	case <-time.After(checkTimeout):
+		const allGoroutines = true
 		stacks := make([]byte, 64<<10)
 		return fmt.Errorf("check of store %s did not finish within %v; goroutine stacks: %s",
-			r.dir.store(), checkTimeout, stacks[:runtime.Stack(stacks, true)])
+			r.dir.store(), checkTimeout, stacks[:runtime.Stack(stacks, allGoroutines)])
 	}
 }
 
@@ -361,6 +372,11 @@ func (r *run) openAndCheck(ctx context.Context, v *violations, o engine.Options,
 		v.add("%v", err)
 		return nil
 	}
+	return r.auditFiles(ctx, v, o)
+}
+
+// auditFiles verifies the files of the closed store, and adds each problem to v.
+func (r *run) auditFiles(ctx context.Context, v *violations, o engine.Options) error {
 	report, err := audit.Verify(ctx, r.dir.store(), audit.Options{IndexSlots: o.IndexSlots, IndexItems: o.IndexItems})
 	if err != nil {
 		return err
@@ -386,10 +402,11 @@ func dropLastRequired(store string, sessions []*history, fileBytes int64) error 
 			}
 		}
 	}
-	if lastOffset < 0 {
+	if lastOffset < 0 { // no message has to survive
 		return nil
 	}
 	pos := lastOffset % fileBytes
+	fileStart := lastOffset - pos
 	zeros := make([]byte, fileBytes-pos)
-	return overwrite(logFile(store, lastOffset-pos), pos, zeros)
+	return overwrite(logFile(store, fileStart), pos, zeros)
 }

@@ -41,14 +41,15 @@ const putsAfterSyncFailure = 3
 // sync.
 func (w *writer) run() {
 	for !w.stopped.Load() && w.syncFailures <= putsAfterSyncFailure {
-		for w.sentEarly[w.next] {
+		for w.sentEarly[w.next] { // skip the messages that an earlier batch has sent
 			delete(w.sentEarly, w.next)
 			w.next++
 		}
 		id := messageID{w.worker, w.next}
 		w.next++
 		w.inShortage = w.shortagePending()
-		startsBatch := id.Sequence%9 == 4 && w.content.traits(id).delay == 0 // about one put in nine
+		// Every ninth message starts a batch, except that delayed messages are always put alone.
+		startsBatch := id.Sequence%9 == 4 && w.content.traits(id).delay == 0
 		if startsBatch {
 			w.putBatch(id)
 		} else {
@@ -72,12 +73,12 @@ const (
 	maxBatchBytes = 40 << 10
 )
 
-// putBatch puts the given message in one batch with upcoming messages for the same queue. If a kill
-// within a batch is due, it first sets the kill point.
-func (w *writer) putBatch(first messageID) {
+// collectBatch returns the given message followed by upcoming undelayed messages for the same
+// queue, within the size limit of a batch. It marks the upcoming messages as sent early.
+func (w *writer) collectBatch(first messageID) (batch []message.Message, puts []put) {
 	m := w.content.message(first)
-	batch := []message.Message{*m}
-	puts := []put{{ID: first}}
+	batch = []message.Message{*m}
+	puts = []put{{ID: first}}
 	bodyBytes := len(m.Body)
 	for sequence := w.next; sequence < first.Sequence+lookAhead; sequence++ {
 		id := messageID{w.worker, sequence}
@@ -93,6 +94,13 @@ func (w *writer) putBatch(first messageID) {
 			w.sentEarly[sequence] = true
 		}
 	}
+	return batch, puts
+}
+
+// putBatch puts the given message in one batch with upcoming messages for the same queue. If a kill
+// within a batch is due, it first sets the kill point.
+func (w *writer) putBatch(first messageID) {
+	batch, puts := w.collectBatch(first)
 	w.report(event{Kind: sending, Puts: puts})
 	if w.cutter.armed.Load() {
 		offset := w.store.Snapshot().CommitLog.AppendedOffset
@@ -108,26 +116,11 @@ func (w *writer) putBatch(first messageID) {
 // counts the messages and pauses the writer. An outcome that the injected faults and the store's
 // options cannot explain is a violation.
 func (w *writer) handleResult(puts []put, results []engine.PutResult, err error) {
-	e := event{Kind: rejected, Puts: puts}
-	if len(results) > 0 && results[0].Size > 0 { // the record was appended, even if the put failed
-		e.Kind = uncertain
-	}
 	if err == nil {
-		e.Kind = acked
-		if w.firstLogFile != nil {
-			w.firstLogFile.checkAllocated(results[len(results)-1])
-		}
-		for i, r := range results {
-			puts[i].Offset = r.PhysicalOffset
-			puts[i].QueueOffset = r.QueueOffset
-			puts[i].Size = int64(r.Size)
-		}
+		w.recordPositions(puts, results)
 	}
 	oversized := w.hasOversizedBody(puts)
-	if oversized && e.Kind == rejected {
-		e.Kind = tooLarge
-	}
-	w.report(e)
+	w.report(event{Kind: putOutcome(results, oversized, err), Puts: puts})
 	switch {
 	case oversized && errors.Is(err, engine.ErrIllegalMessage): // correctly rejected
 	case oversized && err == nil:
@@ -149,6 +142,33 @@ func (w *writer) handleResult(puts []put, results []engine.PutResult, err error)
 	}
 }
 
+// recordPositions copies the offsets and sizes of successful puts from their results. In a large
+// round, it first checks that the log file has disk blocks for the last record.
+func (w *writer) recordPositions(puts []put, results []engine.PutResult) {
+	if w.firstLogFile != nil {
+		w.firstLogFile.checkAllocated(results[len(results)-1])
+	}
+	for i, r := range results {
+		puts[i].Offset = r.PhysicalOffset
+		puts[i].QueueOffset = r.QueueOffset
+		puts[i].Size = int64(r.Size)
+	}
+}
+
+// putOutcome classifies a put or batch by the results and the error that the store returned.
+func putOutcome(results []engine.PutResult, oversized bool, err error) eventKind {
+	appended := len(results) > 0 && results[0].Size > 0
+	switch {
+	case err == nil:
+		return acked
+	case appended: // the put failed, but its record is in the log
+		return uncertain
+	case oversized:
+		return tooLarge
+	}
+	return rejected
+}
+
 // isPlannedShortage reports whether a put failed for lack of a resource that the session withholds.
 func (w *writer) isPlannedShortage(err error) bool {
 	if w.Session.Ending == endDiskFull && errors.Is(err, engine.ErrDiskFull) {
@@ -161,7 +181,7 @@ func (w *writer) isPlannedShortage(err error) bool {
 // maxBodyBytes option.
 func (w *writer) hasOversizedBody(puts []put) bool {
 	limit := w.Session.Overrides.MaxBodyBytes
-	if limit >= largeBody {
+	if limit >= largeBody { // such a limit is chosen so that every body fits
 		return false
 	}
 	for _, p := range puts {
