@@ -106,7 +106,7 @@ func expectedRecord(m *Message, got recordLine) recordLine {
 	want.ReconsumeTimes = m.ReconsumeTimes
 	want.PreparedOffset = m.PreparedOffset
 	want.BodyBytes = len(encoded.Body)
-	want.BodyCRC = crc32.ChecksumIEEE(encoded.Body) & 0x7fffffff
+	want.BodyCRC = crc32.ChecksumIEEE(encoded.Body) & 0x7fffffff // stored without the sign bit
 	want.Properties = propertyMap(encoded.Properties)
 	if encoded.BornHost.Addr().Is6() {
 		want.SysFlag |= message.FlagBornHostV6
@@ -114,13 +114,14 @@ func expectedRecord(m *Message, got recordLine) recordLine {
 	if encoded.StoreHost.Addr().Is6() {
 		want.SysFlag |= message.FlagStoreHostV6
 	}
+	// The store assigns the offsets in the light queues.
 	if _, light := want.Properties[message.PropertyLightQueues]; light {
 		want.Properties[message.PropertyLightOffsets] = got.Properties[message.PropertyLightOffsets]
 	}
 	if crc, ok := got.Properties[message.PropertyRecordCRC]; ok { // added if appendCRC is enabled
 		want.Properties[message.PropertyRecordCRC] = crc
 	}
-	level, err := strconv.Atoi(want.Properties[message.PropertyDelay])
+	level, err := strconv.Atoi(want.Properties[message.PropertyDelay]) // fails if there is no delay
 	delayed := err == nil && level > 0 && message.TransactionOf(want.SysFlag).Queued()
 	if !delayed {
 		return want
@@ -130,6 +131,6 @@ func expectedRecord(m *Message, got recordLine) recordLine {
 	want.Properties[message.PropertyRealTopic] = want.Topic
 	want.Properties[message.PropertyRealQueue] = strconv.Itoa(int(want.QueueID))
 	want.Topic = message.ScheduleTopic
-	want.QueueID = int32(level - 1)
+	want.QueueID = int32(level - 1) // level 1 uses queue 0
 	return want
 }

@@ -65,11 +65,11 @@ func (c *comparison) compareLogs() error {
 	return nil
 }
 
-// compareBlanks compares the blank records that pad the ends of commit log files. Their offsets may
-// differ only if some message records differ in size.
+// compareBlanks compares the blank records that pad the ends of commit log files. Their number and
+// their offsets may differ only if some message records differ in size.
 func (c *comparison) compareBlanks() error {
 	c.Blanks = len(c.a.blanks)
-	mayBeShifted := c.Sizes > 0
+	mayBeShifted := c.Sizes > 0 // c.Sizes counts the records that differ in size
 	if len(c.a.blanks) != len(c.b.blanks) && !mayBeShifted {
 		return fmt.Errorf("%w: %d blank records in %s, %d in %s",
 			errDiffers, len(c.a.blanks), c.a.dir, len(c.b.blanks), c.b.dir)
@@ -103,6 +103,8 @@ func (r *record) comparableBytes(dropProperties bool) []byte {
 	const (
 		hostV4Bytes           = 4 + 4 // address and port
 		hostV6Bytes           = 16 + 4
+		timestampBytes        = 8
+		offsetBytes           = 8
 		sizeBytes             = 4
 		propertiesLengthBytes = 2
 	)
@@ -111,9 +113,9 @@ func (r *record) comparableBytes(dropProperties bool) []byte {
 	if r.SysFlag&message.FlagBornHostV6 != 0 {
 		storeTimestampAt = bornHostAt + hostV6Bytes
 	}
-	clear(b[storeTimestampAt:][:8])
+	clear(b[storeTimestampAt:][:timestampBytes])
 	if r.PhysicalOffset == r.offset {
-		clear(b[physicalOffsetAt:][:8])
+		clear(b[physicalOffsetAt:][:offsetBytes])
 	}
 	if dropProperties {
 		clear(b[:sizeBytes])
@@ -124,18 +126,17 @@ func (r *record) comparableBytes(dropProperties bool) []byte {
 
 // compareRecords compares the corresponding commit log records of two stores. Their properties may
 // be encoded differently only for delayed messages and light message queues (LMQ). Their physical
-// offsets may differ only if an earlier pair of records differed in size.
+// offsets may differ only if an earlier pair of records differed in size. Accepted differences in
+// the properties and the size are counted in c.
 func (c *comparison) compareRecords(x, y *record) error {
 	_, inLightQueue := x.Properties.Get(message.PropertyLightQueues)
 	mayBeRewritten := inLightQueue || string(x.Topic) == message.ScheduleTopic
 	ignoreProperties := mayBeRewritten && maps.Equal(propertyMap(x.Properties), propertyMap(y.Properties))
 	a, b := x.comparableBytes(ignoreProperties), y.comparableBytes(ignoreProperties)
-	misplaced := x.PhysicalOffset != y.PhysicalOffset && c.Sizes == 0
+	earlierSizesEqual := c.Sizes == 0
+	misplaced := x.PhysicalOffset != y.PhysicalOffset && earlierSizesEqual
 	if !bytes.Equal(a, b) || misplaced {
-		firstDiff := 0
-		for firstDiff < min(len(a), len(b))-1 && a[firstDiff] == b[firstDiff] {
-			firstDiff++
-		}
+		firstDiff := firstDifference(a, b)
 		return fmt.Errorf("%w starting at byte %d of the record (physical offsets %d and %d): the first store has [% .32x], the second has [% .32x]",
 			errDiffers, firstDiff, x.PhysicalOffset, y.PhysicalOffset, a[firstDiff:], b[firstDiff:])
 	}
@@ -146,6 +147,17 @@ func (c *comparison) compareRecords(x, y *record) error {
 		c.Sizes++
 	}
 	return nil
+}
+
+// firstDifference returns the index of the first byte in which a and b differ. If there is none, it
+// returns the last index that both have, so that an error message still has a byte to show.
+func firstDifference(a, b []byte) int {
+	last := min(len(a), len(b)) - 1
+	i := 0
+	for i < last && a[i] == b[i] {
+		i++
+	}
+	return i
 }
 
 // compareQueues checks that both stores have the same queues, and compares their entries.
@@ -173,7 +185,8 @@ func (c *comparison) compareQueues() error {
 }
 
 // compareEntries compares the two stores' queue entries at one queue offset. Each must point to the
-// same message in its own commit log.
+// same message in its own commit log, and give that record's size. The tags codes must be equal,
+// except for delayed messages.
 func (c *comparison) compareEntries(x, y queueEntry) error {
 	indexX, okX := c.a.recordIndex[x.PhysicalOffset]
 	indexY, okY := c.b.recordIndex[y.PhysicalOffset]

@@ -41,7 +41,7 @@ func CompareDumps(a, b io.Reader, r Release) (c DumpComparison, err error) {
 		switch {
 		case !hasLeft && !hasRight:
 			return c, nil
-		case hasBoth && bytes.Equal(left.Bytes(), right.Bytes()):
+		case hasBoth && bytes.Equal(left.Bytes(), right.Bytes()): // the lines match
 		case hasBoth && r == V4 && differOnlyInDeliveryTime(left.Bytes(), right.Bytes()):
 			c.Untimed++
 		default:
@@ -58,7 +58,7 @@ func CompareDumps(a, b io.Reader, r Release) (c DumpComparison, err error) {
 func differOnlyInDeliveryTime(a, b []byte) bool {
 	var x, y messageLine
 	if err := errors.Join(json.Unmarshal(a, &x), json.Unmarshal(b, &y)); err != nil {
-		return false
+		return false // at least one is not a message line
 	}
 	if x.Kind != "message" || x.Topic != message.ScheduleTopic {
 		return false

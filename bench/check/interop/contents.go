@@ -44,12 +44,13 @@ func readFiles(dir string) (data []byte, base int64, err error) {
 		return nil, 0, err
 	}
 	for i, e := range entries {
-		offset, err := strconv.ParseInt(e.Name(), 10, 64)
+		offset, parseErr := strconv.ParseInt(e.Name(), 10, 64)
+		validName := parseErr == nil && len(e.Name()) == 20
 		if i == 0 {
 			base = offset
 		}
 		wantOffset := base + int64(len(data))
-		if err != nil || len(e.Name()) != 20 || offset != wantOffset {
+		if !validName || offset != wantOffset {
 			return nil, 0, fmt.Errorf("read %s: found %q, want a file named by the 20-digit offset %d",
 				dir, e.Name(), wantOffset)
 		}
@@ -69,20 +70,14 @@ func (c *contents) readLog(dir string) error {
 	if err != nil {
 		return err
 	}
-	for position := 0; position < len(log); {
-		size, magic, err := message.RecordSize(log[position:])
-		if size == 0 && allZero(log[position:]) {
-			break
-		}
-		r := record{offset: base + int64(position)}
-		if err == nil && magic != message.MagicBlank {
-			r.Record, err = message.Decode(log[position : position+max(size, 0)])
-		}
+	for position := 0; !allZero(log[position:]); {
+		decoded, size, isBlank, err := decodeFirst(log[position:])
+		r := record{Record: decoded, offset: base + int64(position)}
 		if err != nil || size <= 0 {
 			return fmt.Errorf("%s: invalid record of %d bytes at offset %d: %v", dir, size, r.offset, err)
 		}
 		r.bytes = log[position : position+size]
-		if magic == message.MagicBlank {
+		if isBlank {
 			c.blanks = append(c.blanks, r)
 		} else {
 			c.recordIndex[r.offset] = len(c.records)
@@ -91,6 +86,20 @@ func (c *contents) readLog(dir string) error {
 		position += size
 	}
 	return nil
+}
+
+// decodeFirst decodes the message record or blank record at the start of b. A blank record has only
+// a size. In a corrupt log, the size may be zero or negative.
+func decodeFirst(b []byte) (r message.Record, size int, isBlank bool, err error) {
+	size, magic, err := message.RecordSize(b)
+	if err != nil {
+		return r, size, false, err
+	}
+	if magic == message.MagicBlank {
+		return r, size, true, nil
+	}
+	r, err = message.Decode(b[:max(size, 0)])
+	return r, size, false, err
 }
 
 func allZero(b []byte) bool {
@@ -104,7 +113,7 @@ func allZero(b []byte) bool {
 
 // readQueues reads the entries of every nonempty consume queue.
 func (c *contents) readQueues(root string) error {
-	dirs, err := filepath.Glob(filepath.Join(root, "*", "*"))
+	dirs, err := filepath.Glob(filepath.Join(root, "*", "*")) // TOPIC/QUEUE
 	if err != nil {
 		return err
 	}
@@ -117,6 +126,7 @@ func (c *contents) readQueues(root string) error {
 		if err != nil {
 			return err
 		}
+		// The entries end where the unused part of the last file begins, which is all zeros.
 		for ; len(b) >= entryBytes && !allZero(b[:entryBytes]); b = b[entryBytes:] {
 			c.queues[name] = append(c.queues[name], decodeEntry(b))
 		}

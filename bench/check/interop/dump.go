@@ -42,6 +42,7 @@ type dumper struct {
 	keys     map[topicKey]bool // keys of all records seen so far
 }
 
+// write writes one JSON line. It keeps the first error in d.writeErr, and then writes nothing more.
 func (d *dumper) write(line any) {
 	if d.writeErr == nil {
 		d.writeErr = d.out.Encode(line)
@@ -69,7 +70,7 @@ func (d *dumper) writeRecords() error {
 	for offset := log.MinOffset; offset < log.AppendedOffset; {
 		view, err := d.store.At(offset)
 		if errors.Is(err, engine.ErrNotFound) { // a blank record pads the end of the file
-			offset = (offset/fileBytes + 1) * fileBytes
+			offset = (offset/fileBytes + 1) * fileBytes // the start of the next file
 			continue
 		}
 		if err != nil {
@@ -132,7 +133,7 @@ func recordSHA256(v *engine.StoredMessage) string {
 // the results of reads near its first and last offset, and the results of searches by store time.
 func (d *dumper) writeQueue(q engine.QueueName) error {
 	first, next := d.store.QueueBounds(q.Topic, q.ID)
-	if next == 0 {
+	if next == 0 { // it never held a message; RocketMQ does not list such queues consistently
 		return nil
 	}
 	d.write(queueLine{queueHeader: headerOf("queue", q), Min: first, Max: next})
@@ -143,6 +144,7 @@ func (d *dumper) writeQueue(q engine.QueueName) error {
 	if err := d.writeReadsAtEnds(q, first, next); err != nil {
 		return err
 	}
+	// A search by time in RocketMQ 4 returns the nearest message, so it cannot be compared.
 	if d.release == V4 || len(storeTimes) == 0 {
 		return nil
 	}
@@ -156,7 +158,7 @@ func (d *dumper) writeMessages(q engine.QueueName, first, next int64) (storeTime
 	const messagesPerGet = 32
 	var got engine.GetResult
 	for queueOffset := first; queueOffset < next; {
-		var codes tagsCodes
+		var codes tagsCodes // a filter that accepts all entries and collects their tags codes
 		err := d.store.Get(&got, q.Topic, q.ID, queueOffset, messagesPerGet, &codes)
 		for i := range got.Messages {
 			stored := &got.Messages[i]
@@ -171,6 +173,7 @@ func (d *dumper) writeMessages(q engine.QueueName, first, next int64) (storeTime
 			storeTimes = append(storeTimes, stored.StoreTimestamp)
 			queueOffset++
 		}
+		// The read must succeed, make progress, and skip no entry.
 		complete := err == nil && len(got.Messages) > 0 && got.Next == queueOffset
 		got.Release()
 		if !complete {
@@ -210,8 +213,8 @@ func (d *dumper) writeSearchesByTime(q engine.QueueName, storeTimes []int64) err
 	slices.Sort(searchTimes)
 	for _, ms := range slices.Compact(searchTimes) {
 		lower, lowerErr := d.store.OffsetByTime(q.Topic, q.ID, ms, engine.Lower)
-		upper, err := d.store.OffsetByTime(q.Topic, q.ID, ms, engine.Upper)
-		if err := errors.Join(lowerErr, err); err != nil {
+		upper, upperErr := d.store.OffsetByTime(q.Topic, q.ID, ms, engine.Upper)
+		if err := errors.Join(lowerErr, upperErr); err != nil {
 			return err
 		}
 		d.write(timeLine{queueHeader: headerOf("time", q), Ms: ms, Lower: lower, Upper: upper})
@@ -243,6 +246,7 @@ func (d *dumper) writeKeys() error {
 		if err != nil {
 			return fmt.Errorf("query key %q in topic %s: %w", k.key, k.topic, err)
 		}
+		// Offsets is not nil, so that JSON shows [] instead of null if nothing is found.
 		line := keyLine{Kind: "key", Topic: k.topic, Key: k.key, Offsets: []int64{}}
 		for i := range found.Messages {
 			line.Offsets = append(line.Offsets, found.Messages[i].PhysicalOffset)

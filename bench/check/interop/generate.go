@@ -165,6 +165,7 @@ func (g *generator) operation(n int) Operation {
 func (g *generator) delayed() Message {
 	m := g.message()
 	if !g.spec.NoRewritten {
+		// The two highest default levels, and one that the store must lower to the highest.
 		m.addProperty(message.PropertyDelay, pick(g, "17", "18", "25"))
 	}
 	return m
@@ -186,6 +187,7 @@ func (g *generator) forLightQueues() Message {
 // withLongTopic returns a message whose topic just fits the 127 bytes of the version 1 format.
 func (g *generator) withLongTopic() Message {
 	m := g.message()
+	// The second topic has 42 characters of 3 bytes each.
 	m.Topic = pick(g, strings.Repeat("long-topic-", 12)[:127], strings.Repeat("长", 42))
 	return m
 }
@@ -193,22 +195,23 @@ func (g *generator) withLongTopic() Message {
 // withLongRetryTopic returns a message whose topic needs the version 2 format.
 func (g *generator) withLongRetryTopic() Message {
 	m := g.message()
-	groupBytes := pick(g, 121, 160, 247)
+	groupBytes := pick(g, 121, 160, 247) // with the prefix: 128, 167 or 254 bytes
 	m.Topic = message.RetryTopicPrefix + strings.Repeat("retry-of-a-group-", 15)[:groupBytes]
 	return m
 }
 
 // message returns a random message that is neither delayed nor part of a transaction.
 func (g *generator) message() Message {
+	const bornV6Percent, storeV6Percent = 25, 10
 	m := Message{
-		Topic:      pick(g, "AaTopic", "BBTopic", "订单"),
+		Topic:      pick(g, "AaTopic", "BBTopic", "订单"), // the first two have the same Java hash
 		QueueID:    int32(g.intN(2)),
 		BornMs:     firstBornMs + int64(g.n),
-		BornHost:   g.host(25),
-		StoreHost:  g.host(10),
-		BodySeed:   int64(g.rng.next() >> 1),
+		BornHost:   g.host(bornV6Percent),
+		StoreHost:  g.host(storeV6Percent),
+		BodySeed:   int64(g.rng.next() >> 1), // not negative
 		BodyBytes:  g.bodyBytes(),
-		Properties: [][2]string{},
+		Properties: [][2]string{}, // [] instead of null in JSON
 	}
 	if g.percent(30) {
 		m.Flag = int32(g.rng.next())
@@ -217,7 +220,8 @@ func (g *generator) message() Message {
 		m.ReconsumeTimes = int32(g.intN(16))
 	}
 	if g.percent(3) { // only the flags are set, because stores never decompress bodies
-		m.SysFlag |= message.FlagCompressed | pick[int32](g, 0, 0x100, 0x200, 0x300)
+		compressionType := pick[int32](g, 0, 0x100, 0x200, 0x300)
+		m.SysFlag |= message.FlagCompressed | compressionType
 	}
 	g.addProperties(&m)
 	return m
@@ -265,9 +269,9 @@ func (g *generator) addProperties(m *Message) {
 	case roll < 55:
 		repeatedKey := randomKey()
 		m.addProperty(message.PropertyKeys, repeatedKey+" "+repeatedKey)
-	case roll < 60:
+	case roll < 60: // two spaces, with an empty key between them
 		m.addProperty(message.PropertyKeys, randomKey()+"  "+randomKey())
-	case roll < 65:
+	case roll < 65: // keys with the same Java hash, and keys outside ASCII
 		m.addProperty(message.PropertyKeys, pick(g, "Aa", "BB", "钥匙", "🔑"))
 	case roll < 68:
 		m.addProperty(message.PropertyKeys, uniqueKey)
@@ -285,7 +289,7 @@ func (g *generator) addProperties(m *Message) {
 		m.addProperty(message.PropertyWait, pick(g, "true", "false"))
 	}
 	if g.percent(5) {
-		m.addProperty("user", "值 <&> \u2028")
+		m.addProperty("user", "值 <&> \u2028") // characters that JSON encoders may escape
 	}
 	m.OpenEnded = g.percent(20)
 }
@@ -294,8 +298,8 @@ func (m *Message) addProperty(name, value string) {
 	m.Properties = append(m.Properties, [2]string{name, value})
 }
 
-// batch returns random messages that form a valid batch: they have the same topic, queue, hosts,
-// born timestamp and reconsume count.
+// batch returns two to six random messages that form a valid batch: they have the same topic,
+// queue, hosts, born timestamp and reconsume count, and no system flags.
 func (g *generator) batch() []Message {
 	messages := make([]Message, 2+g.intN(5))
 	for i := range messages {
@@ -327,7 +331,7 @@ func (g *generator) transaction(t message.Transaction) Message {
 		m.Topic = message.HalfTopic
 		m.QueueID = 0
 	} else {
-		m.PreparedOffset = int64(g.intN(1 << 20))
+		m.PreparedOffset = int64(g.intN(1 << 20)) // arbitrary
 	}
 	return m
 }

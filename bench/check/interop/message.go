@@ -51,10 +51,11 @@ func (h *Host) UnmarshalText(text []byte) error {
 func (m *Message) encode() *message.Message {
 	var properties message.Properties
 	for _, pair := range m.Properties {
+		// The byte 1 ends a name, and the byte 2 ends a value.
 		properties = append(properties, pair[0]+"\x01"+pair[1]+"\x02"...)
 	}
 	if m.OpenEnded && len(properties) > 0 {
-		properties = properties[:len(properties)-1]
+		properties = properties[:len(properties)-1] // drop the last separator
 	}
 	return &message.Message{
 		Topic:          m.Topic,

@@ -55,11 +55,12 @@ func (s *Script) Write(w io.Writer) error {
 	out := bufio.NewWriter(w)
 	e := json.NewEncoder(out)
 	e.SetEscapeHTML(false)
-	err := e.Encode(s.Header)
+	errs := []error{e.Encode(s.Header)}
 	for i := range s.Operations {
-		err = errors.Join(err, e.Encode(&s.Operations[i]))
+		errs = append(errs, e.Encode(&s.Operations[i]))
 	}
-	return errors.Join(err, out.Flush())
+	errs = append(errs, out.Flush())
+	return errors.Join(errs...)
 }
 
 var errInvalidScript = errors.New("invalid script")
@@ -95,7 +96,7 @@ func Read(r io.Reader) (*Script, error) {
 func (s *Script) supportedBy(r Release) []Operation {
 	var supported []Operation
 	for _, op := range s.Operations {
-		if op.Since <= r {
+		if op.Since <= r { // the names of the releases sort by age
 			supported = append(supported, op)
 		}
 	}

@@ -129,20 +129,19 @@ type apply struct {
 // deletes the first log file. With --end=kill, it kills this process instead of closing the store.
 func (c *apply) Run() error {
 	var options engine.Options
-	if c.Expire {
+	if c.Expire { // keep the queue entries in memory
 		options.MaxMappedQueues = 1
 		options.FlushIntervalConsumeQueue = time.Hour
 	}
 	return c.withStore(options, func(script *interop.Script, s *engine.Store) error {
 		out := bufio.NewWriter(os.Stdout)
-		encoder := json.NewEncoder(out)
-		err := script.Apply(s, c.Release, func(r interop.Result) error { return encoder.Encode(r) })
-		if err == nil && c.Expire {
-			err = deleteFirstFile(s)
-		}
-		err = errors.Join(err, out.Flush())
-		if err != nil || c.End == "close" {
+		applyErr := c.applyAndExpire(script, s, json.NewEncoder(out))
+		flushErr := out.Flush() // print the results so far even after an error
+		if err := errors.Join(applyErr, flushErr); err != nil {
 			return err
+		}
+		if c.End == "close" {
+			return nil // withStore closes the store
 		}
 		if err := syscall.Kill(os.Getpid(), syscall.SIGKILL); err != nil {
 			return err
@@ -151,13 +150,30 @@ func (c *apply) Run() error {
 	})
 }
 
-// deleteFirstFile retries until the store has deleted the first file of its commit log.
+// applyAndExpire runs the script and writes the result of each put to out. With --expire, it then
+// deletes the first log file.
+func (c *apply) applyAndExpire(script *interop.Script, s *engine.Store, out *json.Encoder) error {
+	if err := script.Apply(s, c.Release, func(r interop.Result) error { return out.Encode(r) }); err != nil {
+		return err
+	}
+	if c.Expire {
+		return deleteFirstFile(s)
+	}
+	return nil
+}
+
+// deleteFirstFile retries until the store has deleted the first file of its commit log. The store
+// keeps the file, without an error, until it is flushed and dispatched.
 func deleteFirstFile(s *engine.Store) error {
+	const noLimit = math.MaxInt64
 	for {
-		logStart, err := s.DeleteOldest(math.MaxInt64)
+		logStart, err := s.DeleteOldest(noLimit)
 		time.Sleep(time.Millisecond)
-		if err != nil || logStart != 0 {
+		if err != nil {
 			return err
+		}
+		if logStart != 0 { // the first file started at offset 0
+			return nil
 		}
 	}
 }
