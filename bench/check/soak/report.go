@@ -54,11 +54,13 @@ func (r *Report) Failed() bool {
 	return slices.ContainsFunc(r.verdicts(), func(v verdict) bool { return v.outcome == failed })
 }
 
+// verdicts returns the outcome of each check. A run that failed or was stopped early gets a single
+// verdict that says so.
 func (r *Report) verdicts() []verdict {
 	switch {
 	case r.failure != nil:
 		return []verdict{{"run", failed, r.failure.Error()}}
-	case r.audit == nil:
+	case r.audit == nil: // the audit is the last step of a run
 		return []verdict{{"run", notEvaluated, "it was stopped before its end"}}
 	}
 	return []verdict{
@@ -144,7 +146,8 @@ func (r *Report) Text(out io.Writer) error {
 	return w.Flush()
 }
 
-// writeResources writes a table with a row for each life and a column for each resource.
+// writeResources writes a table with a row for each life and a column for each resource. A resource
+// that can leak shows its minimum use early and late in the life. Disk space shows its peak.
 func (r *Report) writeResources(w io.Writer) {
 	fmt.Fprint(w, "\nlife")
 	for _, name := range resourceNames {
@@ -164,7 +167,8 @@ func (r *Report) writeResources(w io.Writer) {
 	}
 }
 
-// latencyRow returns the cells of a life's row in the table of latencies, separated by tabs.
+// latencyRow returns the cells of a life's row in the table of latencies, separated by tabs. Each
+// latency is that of the worst step.
 func (l life) latencyRow() string {
 	var puts, stepsMet int64
 	var putP99, putMax, endToEndP99 time.Duration

@@ -48,7 +48,8 @@ func (r resource) format(n int64) string {
 	return human.Size(n)
 }
 
-// sampleResources returns the current resource use of a process and its store.
+// sampleResources returns the current resource use of a process and its store. It tries every
+// source and returns all their errors together. The sample is then incomplete.
 func sampleResources(pid int, dir string) (usage sample, err error) {
 	proc := filepath.Join("/proc", strconv.Itoa(pid))
 	smaps, smapsErr := os.ReadFile(filepath.Join(proc, "smaps"))
@@ -80,8 +81,8 @@ func readMappings(smaps string) (sharedCount, anonymousBytes int64, err error) {
 			}
 		case "VmFlags": // the last line of a mapping
 			flags := strings.Fields(value)
-			isShared := slices.Contains(flags, "ms")
-			isCache := slices.Contains(flags, "nh")
+			isShared := slices.Contains(flags, "ms") // "may share"
+			isCache := slices.Contains(flags, "nh")  // "no huge pages"
 			if isShared {
 				sharedCount++
 			} else if !isCache {
@@ -150,7 +151,8 @@ func growth(r resource, lives []life) (within, across int64) {
 func (o Options) shortestLife(r resource) time.Duration {
 	load := o.Plan.Workload
 	bytesPerSecond := o.Plan.Steps[0].Offered * load.RecordBytes()
-	increaseSeconds := float64(load.Log+load.File)/bytesPerSecond + o.Store.CleanInterval.Seconds()
+	logTurnoverSeconds := float64(load.Log+load.File) / bytesPerSecond
+	increaseSeconds := logTurnoverSeconds + o.Store.CleanInterval.Seconds()
 	if r == memory {
 		increaseSeconds = max(increaseSeconds, (2 * time.Minute).Seconds())
 	}

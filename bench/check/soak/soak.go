@@ -42,7 +42,7 @@ const usualStep = 5 * time.Second
 // stepPlan returns the load of each step, and the number of steps in a life.
 func (o Options) stepPlan() (load result.Load, count int) {
 	load = o.Plan.Steps[0]
-	count = max(int(o.KillEvery/usualStep), 4)
+	count = max(int(o.KillEvery/usualStep), 4) // the leak check needs a step in each quarter
 	load.Duration = o.KillEvery / time.Duration(count)
 	return load, count
 }
@@ -90,10 +90,11 @@ func Run(ctx context.Context, o Options) (r *Report, err error) {
 	if err != nil {
 		return r, err
 	}
-	for err == nil && len(r.lives) < o.Lives() {
-		err = r.runLife(ctx, session)
+	var lifeErr error
+	for lifeErr == nil && len(r.lives) < o.Lives() {
+		lifeErr = r.runLife(ctx, session)
 	}
-	run := session.Close(ctx, err)
+	run := session.Close(ctx, lifeErr) // turns lifeErr into the status of the run
 	r.NotInEffect = run.NotInEffect
 	switch {
 	case ctx.Err() != nil:
@@ -111,7 +112,7 @@ func Run(ctx context.Context, o Options) (r *Report, err error) {
 func (r *Report) runLife(ctx context.Context, session *generator.Session) error {
 	o := r.options
 	timeBefore := time.Duration(len(r.lives)) * o.KillEvery
-	r.lives = append(r.lives, life{})
+	r.lives = append(r.lives, life{}) // added first, so that a life that fails is reported too
 	l := &r.lives[len(r.lives)-1]
 	load, stepCount := o.stepPlan()
 	for n := 1; n <= stepCount; n++ {
