@@ -60,6 +60,8 @@ func run(ctx context.Context, args []string, stdin io.Reader, stdout, stderr io.
 	return console{stdin, stdout, stderr, statusEvery}.run(ctx, args)
 }
 
+// run parses args and executes the subcommand, by default study. If a store command is given
+// something other than a store, the result is a usage error.
 func (c console) run(ctx context.Context, args []string) error {
 	if omitsCommand(args) {
 		args = append([]string{"study"}, args...)
@@ -74,10 +76,11 @@ func (c console) run(ctx context.Context, args []string) error {
 	if err := checkSystem(runtime.GOOS); err != nil {
 		return err
 	}
-	parsed.BindTo(ctx, (*context.Context)(nil))
+	parsed.BindTo(ctx, (*context.Context)(nil)) // kong passes ctx to the Run methods
 	err = parsed.Run(c)
 	if errors.Is(err, audit.ErrNoStore) && strings.HasPrefix(parsed.Command(), "store ") {
 		dir := parsed.Selected().Positional[0].Target.String() // the first argument of every store command
+		// If possible, say what dir is instead, and which command reads it.
 		if wrongKind := enginestore.MistakenForStore(dir); wrongKind != nil {
 			return usage(wrongKind)
 		}

@@ -23,7 +23,8 @@ type workloadCommand struct {
 	Output    string `short:"o" placeholder:"FILE" help:"Write the workload to this new file instead of standard output."`
 }
 
-// Run samples the store and writes the workload file.
+// Run samples the store and prints the workload. With --output, it writes the workload to that file
+// instead, and prints what to do next.
 func (c *workloadCommand) Run(ctx context.Context, con console) error {
 	logDir := cmp.Or(c.CommitLog, filepath.Join(c.Dir, "commitlog"))
 	if err := c.check(logDir); err != nil {
@@ -53,10 +54,12 @@ func (c *workloadCommand) Run(ctx context.Context, con console) error {
 // check validates the arguments. c.Dir must be a store directory. The output file, if one is given,
 // must not exist yet and must be outside the store directory and the commit log directory, logDir.
 func (c *workloadCommand) check(logDir string) error {
+	// Check the permission first, or an unreadable store would be reported as not being a store.
 	if _, err := os.ReadDir(c.Dir); errors.Is(err, fs.ErrPermission) {
 		return fmt.Errorf("%w; run this command as the broker's user", err)
 	}
 	if err := audit.CheckStore(c.Dir); err != nil {
+		// If possible, say what c.Dir is instead, and which command reads it.
 		if wrongKind := enginestore.MistakenForStore(c.Dir); wrongKind != nil {
 			return wrongKind
 		}
@@ -76,13 +79,15 @@ func (c *workloadCommand) check(logDir string) error {
 	return nil
 }
 
-// isInside reports whether file is in dir or in a subdirectory of dir. The file need not exist.
+// isInside reports whether file is in dir or in a subdirectory of dir. The file need not exist. A
+// directory that cannot be inspected counts as not containing it.
 func isInside(file, dir string) bool {
 	dirInfo, err := os.Stat(dir)
 	if err != nil {
 		return false
 	}
-	path, _ := filepath.Abs(file)
+	path, _ := filepath.Abs(file) // fails only without a working directory; nothing matches then
+	// Resolve symbolic links if possible. Only the parent is resolved, as the file may be missing.
 	if parent, err := filepath.EvalSymlinks(filepath.Dir(path)); err == nil {
 		path = filepath.Join(parent, filepath.Base(path))
 	}

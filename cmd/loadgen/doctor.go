@@ -29,8 +29,8 @@ type doctorCommand struct {
 // quietWithin is how long doctor waits for the machine to become quiet.
 const quietWithin = time.Second
 
-// Run prints the findings, most severe first. It returns an error (exit code 1) if a finding would
-// make benchmark runs fail.
+// Run checks the broker.conf if one is given, and otherwise the machine. It prints the findings,
+// and returns an error (exit code 1) if any of them is a problem rather than a warning.
 func (c *doctorCommand) Run(ctx context.Context, con console) error {
 	if c.File != "" {
 		return c.checkFile(con)
@@ -67,6 +67,7 @@ func (c *doctorCommand) checkMachine(ctx context.Context) ([]host.Finding, error
 	if err := ctx.Err(); err != nil {
 		return nil, err
 	}
+	// Shortfalls writes a small store to see which techniques work here. Its failure is a finding.
 	missing, err := study.Shortfalls(c.Dir)
 	if err != nil {
 		findings = append(findings, host.Finding{

@@ -25,7 +25,7 @@ func (c *doctorCommand) checkFile(con console) error {
 		return usage(err)
 	}
 	memory := int64(c.Memory)
-	if memory == 0 {
+	if memory == 0 { // --memory is not given
 		memory, _, _ = host.Memory() // if it is unknown, the output says that it was not checked
 	}
 	r := file.Examine(version, memory)
@@ -43,7 +43,8 @@ func (c *doctorCommand) checkFile(con console) error {
 	return nil
 }
 
-// lineList returns the lines of the findings in ascending order, as in "lines 2, 5".
+// lineList returns the lines of the findings in ascending order, as in "lines 2, 5". It lists each
+// line once, and at most maxListed of them.
 func lineList(findings []brokerconf.Finding) string {
 	var lines []int
 	for _, f := range findings {
@@ -99,7 +100,8 @@ var mainSettings = []string{
 const maxListed = 40
 
 // describe formats the report as text. The text has a summary, the problems, one line for the
-// harmless findings, and the settings that differ from their defaults or are in mainSettings.
+// harmless findings, and the settings that differ from their defaults or are in mainSettings. It
+// ends with the memory that the store locks, if any.
 func (c *doctorCommand) describe(r brokerconf.Report) string {
 	var b strings.Builder
 	writeParagraph(&b, "%s", summary(r))
@@ -132,7 +134,7 @@ func describeFindings(b *strings.Builder, r brokerconf.Report) {
 		key := cmp.Or(f.Key, "unrecognized text")
 		writeParagraph(b, "\nline %d, %s: %s\n  why:     %s\n  effect:  %s",
 			f.Line, f.Consequence, key, f.Problem, f.Effect)
-		adviceLabel := "fix: "
+		adviceLabel := "fix: " // the advice serves as the fix, unless there is a line to copy
 		if f.Fix != "" {
 			fmt.Fprintf(b, "  fix:     %s\n", f.Fix) // not wrapped, so that it can be copied
 			adviceLabel = "note:"
@@ -141,6 +143,7 @@ func describeFindings(b *strings.Builder, r brokerconf.Report) {
 			writeParagraph(b, "  %s    %s", adviceLabel, f.Advice)
 		}
 	}
+	// r.Findings holds the problems first, and then the harmless findings.
 	if harmless := r.Findings[len(problems):]; len(harmless) > 0 {
 		writeParagraph(b, "\nHarmless mistakes, which --format json explains: %s.", lineList(harmless))
 	}
@@ -154,11 +157,12 @@ func describeSettings(b *strings.Builder, r brokerconf.Report) {
 	for _, s := range r.Settings {
 		changed := s.Value != s.Default
 		minorPath := strings.HasPrefix(s.Key, "storePath") && s.Key != "storePathCommitLog"
+		setInFile := s.Line > 0
 		var origin string
 		switch {
-		case changed && s.Line > 0 && s.Default == "":
+		case changed && setInFile && s.Default == "":
 			origin = fmt.Sprintf("line %d", s.Line)
-		case changed && s.Line > 0:
+		case changed && setInFile:
 			origin = fmt.Sprintf("line %d, default %s", s.Line, s.Default)
 		case changed && !minorPath:
 			origin = "derived from another setting"
@@ -171,6 +175,8 @@ func describeSettings(b *strings.Builder, r brokerconf.Report) {
 	}
 }
 
+// describeLockedMemory compares the memory that the store locks with --memory or, without that
+// flag, with this machine's memory. If neither is known, it asks for the flag.
 func (c *doctorCommand) describeLockedMemory(b *strings.Builder, r brokerconf.Report) {
 	locked, total := r.FormatMemory()
 	switch {

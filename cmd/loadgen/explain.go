@@ -24,7 +24,8 @@ type explainCommand struct {
 	outputFlags
 }
 
-// Run traces the study or the process, and prints the answer.
+// Run traces the study or the process, and prints the answer. If only some runs were explained, it
+// prints those and also returns the error.
 func (c *explainCommand) Run(ctx context.Context, con console) error {
 	duration, err := c.duration()
 	if err != nil {
@@ -42,13 +43,13 @@ func (c *explainCommand) Run(ctx context.Context, con console) error {
 		Note:       display.note,
 	})
 	display.close()
-	if errors.Is(err, context.Canceled) {
+	switch {
+	case errors.Is(err, context.Canceled):
 		err = errInterrupted
-	}
-	if err == nil {
+	case err == nil: // the study ran to its end, but single runs may have failed
 		err = tracingFailure(traces)
 	}
-	if !traces.Explained() {
+	if !traces.Explained() { // there is nothing to print
 		return err
 	}
 	title, traced := describeTraces(traces)
@@ -71,7 +72,8 @@ func (c *explainCommand) trace(ctx context.Context, step time.Duration, o study.
 		}
 		return study.TraceResult(ctx, c.Study, step, o)
 	}
-	spec, err := study.Load(cmp.Or(c.Study, study.Builtin[0]))
+	defaultStudy := study.Builtin[0]
+	spec, err := study.Load(cmp.Or(c.Study, defaultStudy))
 	if err != nil {
 		return study.Traces{}, usage(err)
 	}
@@ -113,7 +115,7 @@ func tracingFailure(traces study.Traces) error {
 		switch {
 		case t.Run.Status == result.Unavailable:
 			unavailable = append(unavailable, codedError{exitUnavailable, outcome})
-		case t.Run.Valid() && t.Err != nil:
+		case t.Run.Valid() && t.Err != nil: // the store worked, but the tracer failed
 			failed = append(failed, fmt.Errorf("trace %s: %w", t.Run.Config, t.Err))
 		case !t.Run.Valid() || t.Explanation == nil:
 			failed = append(failed, outcome)
@@ -150,14 +152,16 @@ func (c *explainCommand) watch(ctx context.Context, con console, duration time.D
 	display := c.showWatching(con, title, duration)
 	explanation := watcher.Wait(watchCtx)
 	display.close()
+	var interruptErr error // the stalls so far are still reported
 	if duration > 0 && ctx.Err() != nil {
-		err = errInterrupted
+		interruptErr = errInterrupted
 	}
 	traced := []report.Traced{{Config: name, Explanation: explanation}}
-	return errors.Join(err, c.saveAndPrint(con, title, traced))
+	return errors.Join(interruptErr, c.saveAndPrint(con, title, traced))
 }
 
-// showWatching starts the progress display of --pid. The caller must close it.
+// showWatching starts the progress display of --pid. The caller must close it. A duration of 0
+// means no end, so there is no bar.
 func (c *explainCommand) showWatching(con console, process string, duration time.Duration) *progress {
 	p := newProgress(con.stderr, c.Quiet, int64(duration), con.statusEvery)
 	p.note("watching %s; Ctrl-C prints the answer", process)
@@ -170,13 +174,19 @@ func (c *explainCommand) showWatching(con console, process string, duration time
 	return p
 }
 
+// save writes the report to a new directory under --out, and returns that directory.
+func (c *explainCommand) save(title string, traced []report.Traced) (dir string, err error) {
+	dir, err = result.MakeDir(c.Out, time.Now(), "explain")
+	if err != nil {
+		return "", err
+	}
+	return dir, report.SaveStalls(dir, title, traced)
+}
+
 // saveAndPrint saves the report in a new directory, and prints the short answer. The answer is
 // printed even if the report cannot be saved.
 func (c *explainCommand) saveAndPrint(con console, title string, traced []report.Traced) error {
-	dir, saveErr := result.MakeDir(c.Out, time.Now(), "explain")
-	if saveErr == nil {
-		saveErr = report.SaveStalls(dir, title, traced)
-	}
+	dir, saveErr := c.save(title, traced)
 	if saveErr != nil {
 		saveErr = fmt.Errorf("the report was not saved: %w; choose another directory with --out", saveErr)
 	}

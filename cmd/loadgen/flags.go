@@ -46,11 +46,7 @@ func (f *planFlags) apply(s *study.Spec) error {
 		check("--seed", s.SetSeed(*f.Seed))
 	}
 	if f.Workload != "" {
-		w, err := workload.Load(f.Workload)
-		check("--workload", err)
-		if err == nil {
-			s.Workload = w
-		}
+		check("--workload", f.applyWorkload(s))
 	}
 	check("--log-size", checkNotZero(f.LogSize))
 	check("--file-size", checkNotZero(f.FileSize))
@@ -71,15 +67,11 @@ func (f *planFlags) apply(s *study.Spec) error {
 	}
 	check("--set", s.Vary(f.Set))
 	if f.Rate != "" {
-		rates, err := workload.ParseRates(f.Rate)
-		check("--rate", err)
-		if err == nil {
-			s.SetRates(rates)
-		}
+		check("--rate", f.applyRate(s))
 	}
 	duration, err := f.duration()
 	check("--duration", err)
-	if duration > 0 {
+	if duration > 0 { // 0 if the flag is absent or invalid
 		s.SetDuration(workload.Duration(duration))
 	}
 	s.Objective, err = study.ParseObjective(f.Objective, s.Objective)
@@ -89,6 +81,26 @@ func (f *planFlags) apply(s *study.Spec) error {
 		check("--pressure", err)
 	}
 	return errors.Join(errs...)
+}
+
+// applyWorkload replaces the workload of s with that of --workload.
+func (f *planFlags) applyWorkload(s *study.Spec) error {
+	w, err := workload.Load(f.Workload)
+	if err != nil {
+		return err
+	}
+	s.Workload = w
+	return nil
+}
+
+// applyRate replaces the rates of s with those of --rate.
+func (f *planFlags) applyRate(s *study.Spec) error {
+	rates, err := workload.ParseRates(f.Rate)
+	if err != nil {
+		return err
+	}
+	s.SetRates(rates)
+	return nil
 }
 
 // duration returns the value of --duration, or 0 if it is not given.

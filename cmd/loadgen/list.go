@@ -26,6 +26,7 @@ func (c *listCommand) Run(con console) error {
 	return con.printWrapped(printNames)
 }
 
+// printNames lists the built-in studies, workloads, configurations, disks and kinds of pressure.
 func printNames(out io.Writer) error {
 	w := tabwriter.NewWriter(out, 0, 0, 2, ' ', 0)
 	fmt.Fprintln(w, "Studies (loadgen study NAME)")

@@ -53,7 +53,7 @@ import (
 )
 
 func main() {
-	runtime.MemProfileRate = 0 // the table of sampled stacks can grow for hours
+	runtime.MemProfileRate = 0 // off, because its table of sampled stacks can grow for hours
 	ctx, stdout, stderr := untilSignal()
 	err := run(ctx, os.Args[1:], os.Stdin, stdout, stderr)
 	if err != nil && !errors.Is(err, errNoReader) {

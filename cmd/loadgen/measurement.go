@@ -18,6 +18,9 @@ import (
 // firstTableWithin is the time by which a study should have shown a provisional table.
 const firstTableWithin = time.Minute
 
+// defaultBaseline makes compare.Analyze use the first configuration as the baseline.
+const defaultBaseline = ""
+
 // shortHold is set only by tests; see study.Options.Hold.
 var shortHold time.Duration
 
@@ -54,21 +57,23 @@ func (m measurement) perform(ctx context.Context, runStudy func(study.Options) (
 	if errors.Is(err, context.Canceled) {
 		err = errInterrupted
 	}
-	switch {
-	case r == nil: // nothing was measured
+	if r == nil { // nothing was measured
 		return err
-	case err == nil:
-		return errors.Join(runFailure(r), m.saveAndPrint(r), m.checkGate(r))
 	}
-	err = errors.Join(err, m.showUnfinished(r))
-	return fmt.Errorf("%w; resume with: %s", err, m.resumeCommand(r))
+	if err != nil {
+		printErr := m.showUnfinished(r)
+		return fmt.Errorf("%w; resume with: %s", errors.Join(err, printErr), m.resumeCommand(r))
+	}
+	// Even if some runs failed, the result is printed and checked for regressions.
+	return errors.Join(runFailure(r), m.saveAndPrint(r), m.checkGate(r))
 }
 
 // showUnfinished prints what a study measured before it ended early.
 func (m measurement) showUnfinished(r *result.Result) error {
 	out := m.Terminal(m.stderr)
 	var printErr error
-	if tables, err := compare.Analyze(r, ""); err == nil {
+	// Analyze fails if no run is valid yet. Only the partial runs are shown then.
+	if tables, err := compare.Analyze(r, defaultBaseline); err == nil {
 		printErr = out.Provisional(m.stderr, tables)
 	}
 	return errors.Join(printErr, out.Partial(m.stderr, r.PartialRuns()))
@@ -99,7 +104,7 @@ func (m measurement) checkGate(r *result.Result) error {
 	if m.gate == nil {
 		return nil
 	}
-	tables, err := compare.Analyze(r, "")
+	tables, err := compare.Analyze(r, defaultBaseline)
 	if err != nil {
 		return compare.ErrUndecided // saveAndPrint gives the reason
 	}
@@ -113,7 +118,7 @@ func (m measurement) confirm(ctx context.Context, description string) error {
 		return nil
 	}
 	fmt.Fprint(m.stderr, "Continue? [y/N] ")
-	answered := make(chan string, 1)
+	answered := make(chan string, 1) // a read cannot be canceled, so it gets a goroutine
 	go func() {
 		var answer string
 		_, _ = fmt.Fscanln(m.stdin, &answer) // no answer means no
@@ -137,7 +142,8 @@ func showFirstBlock(out report.Terminal, note func(string)) func(*result.Result,
 	began := time.Now()
 	var tableShown, blockDone bool
 	return func(r *result.Result, progress study.Progress) {
-		if blockDone || progress.Done == progress.Total {
+		studyDone := progress.Done == progress.Total // the final table follows anyway
+		if blockDone || studyDone {
 			return
 		}
 		runsPerBlock := 0
@@ -151,13 +157,13 @@ func showFirstBlock(out report.Terminal, note func(string)) func(*result.Result,
 		if !tableDue {
 			return
 		}
-		tables, err := compare.Analyze(r, "")
+		tables, err := compare.Analyze(r, defaultBaseline)
 		if err != nil {
 			return // there is no valid run, and each failure has been reported
 		}
 		var text strings.Builder
 		if err := out.Provisional(&text, tables); err != nil {
-			return
+			return // the study can continue without this table
 		}
 		note(strings.TrimRight(text.String(), "\n"))
 		tableShown = true
@@ -165,9 +171,10 @@ func showFirstBlock(out report.Terminal, note func(string)) func(*result.Result,
 }
 
 // saveAndPrint writes the HTML report to the result directory, and the short answer to standard
-// output.
+// output. The answer is printed even if the report cannot be written. Text output ends with the
+// report's path and a hint about loadgen explain.
 func (m measurement) saveAndPrint(r *result.Result) error {
-	tables, err := compare.Analyze(r, "")
+	tables, err := compare.Analyze(r, defaultBaseline)
 	if err != nil {
 		return err
 	}
@@ -176,7 +183,8 @@ func (m measurement) saveAndPrint(r *result.Result) error {
 	if m.Format == "json" {
 		return errors.Join(pageErr, report.Export(m.stdout, "json", tables))
 	}
-	if err := errors.Join(pageErr, m.Terminal(m.stdout).Text(m.stdout, tables)); err != nil {
+	printErr := m.Terminal(m.stdout).Text(m.stdout, tables)
+	if err := errors.Join(pageErr, printErr); err != nil {
 		return err
 	}
 	_, err = fmt.Fprintf(m.stdout, "\nreport: %s\n%s", page, m.explainHint(r))

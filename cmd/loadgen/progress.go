@@ -60,7 +60,7 @@ func newProgress(w io.Writer, quiet bool, total int64, every time.Duration) *pro
 	p := &progress{every: every, total: total, began: time.Now(), stop: make(chan struct{})}
 	p.position.Store(new(position))
 	switch {
-	case quiet:
+	case quiet: // p.w stays nil, so nothing is written
 		return p
 	case isTerminal(w) && total > 0:
 		p.w = w
@@ -70,7 +70,8 @@ func newProgress(w io.Writer, quiet bool, total int64, every time.Duration) *pro
 		p.w = w
 		p.lastLine = time.Now()
 		if every > 0 {
-			p.repeat(max(every/10, time.Millisecond), p.printStatusLine)
+			pollPeriod := max(every/10, time.Millisecond) // the silence can begin at any time
+			p.repeat(pollPeriod, p.printStatusLine)
 		}
 	}
 	return p
@@ -82,6 +83,8 @@ func isTerminal(w io.Writer) bool {
 	return ok && term.IsTerminal(int(f.Fd())) && os.Getenv("TERM") != "dumb"
 }
 
+// startBar draws a bar with the elapsed time on its left, the estimate on its right, and the status
+// lines below it.
 func (p *progress) startBar(total int64) {
 	p.bars = mpb.New(mpb.WithOutput(p.w), mpb.WithWidth(24))
 	p.bar = p.bars.New(total, mpb.BarStyle(),
@@ -160,7 +163,7 @@ func (p *progress) printStatusLine() {
 	}
 	pos := p.position.Load()
 	parts := pos.lines()
-	parts[0] = p.withEstimate(parts[0], pos)
+	parts[0] = p.withEstimate(parts[0], pos) // the activity; the other parts are its details
 	for i, part := range parts {
 		parts[i] = strings.Join(strings.Fields(part), " ") // remove the padding of columns
 	}
@@ -195,7 +198,8 @@ func (p *progress) announceStep(name string) {
 	}
 }
 
-// note prints a message that the progress bar does not overwrite.
+// note prints a message that the progress bar does not overwrite. With --quiet, p.w is nil and it
+// prints nothing. Write errors are ignored, because there is nowhere else to report them.
 func (p *progress) note(format string, args ...any) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -213,7 +217,8 @@ func (p *progress) close() {
 	close(p.stop)
 	p.done.Wait()
 	if p.bar != nil {
-		p.bar.Abort(true)
+		const eraseBar = true
+		p.bar.Abort(eraseBar)
 		p.bars.Wait()
 	}
 }

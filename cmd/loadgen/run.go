@@ -36,14 +36,15 @@ func (c *runCommand) Run(ctx context.Context, con console, parsed *kong.Context)
 	if err != nil {
 		return err
 	}
-	profiles, err := profile.ParseKinds(c.Profile)
-	if err != nil {
-		err = fmt.Errorf("--profile: %w", err)
+	profiles, profileErr := profile.ParseKinds(c.Profile)
+	if profileErr != nil {
+		profileErr = fmt.Errorf("--profile: %w", profileErr)
 	}
-	if err := errors.Join(c.apply(&spec), err); err != nil {
+	planErr := c.apply(&spec)
+	if err := errors.Join(planErr, profileErr); err != nil { // report all invalid flags at once
 		return usage(err)
 	}
-	if len(spec.Configs) > 1 {
+	if len(spec.Configs) > 1 { // --set KEY=a,b creates a configuration for each value
 		return usage(errors.New(`--set: run takes one value; use loadgen study to compare several, or \, for a comma`))
 	}
 	m := measurement{console: con, outputFlags: c.outputFlags, args: parsed.Args}

@@ -63,18 +63,19 @@ func (c *soakCommand) Run(ctx context.Context, con console) error {
 		display.showDone(done.Milliseconds(), "life %d of %d: %.0f appends/s, p99 %v",
 			life, options.Lives(), step.Achieved, p99)
 	}
-	outcome, err := soak.Run(ctx, options)
+	outcome, runErr := soak.Run(ctx, options)
 	display.close()
-	err = errors.Join(err, outcome.Text(con.stdout))
+	// Even after an error, outcome holds the measurements so far.
+	printErr := outcome.Text(con.stdout)
 	for _, shortfall := range append(shortfalls, outcome.NotInEffect...) {
 		fmt.Fprintln(con.stdout, shortfall.Line())
 	}
 	if outcome.Failed() {
 		failed := fmt.Errorf("a check failed; the store is kept in %s, "+
 			"so that you can inspect it with 'loadgen store verify'", options.Plan.Dir)
-		return errors.Join(failed, err)
+		return errors.Join(failed, runErr, printErr)
 	}
-	return errors.Join(err, os.RemoveAll(options.Plan.Dir))
+	return errors.Join(runErr, printErr, os.RemoveAll(options.Plan.Dir))
 }
 
 // options validates the flags and converts them to the options of a soak run. It also checks that
@@ -94,7 +95,8 @@ func (c *soakCommand) options() (o soak.Options, err error) {
 	if err != nil {
 		return o, err
 	}
-	o.Plan = generator.Plan{Workload: load, Seed: 1, Steps: load.Loads([]float64{soakRate})}
+	defaultRates := []float64{soakRate} // used only if the workload has no rate
+	o.Plan = generator.Plan{Workload: load, Seed: 1, Steps: load.Loads(defaultRates)}
 	o.Plan.Objective, err = study.ParseObjective(c.Objective, result.DefaultObjective)
 	if err != nil {
 		return o, fmt.Errorf("--objective: %w", err)
@@ -117,16 +119,24 @@ func (c *soakCommand) options() (o soak.Options, err error) {
 // loadWorkload returns the workload, with the rate of --rate if that is given.
 func (c *soakCommand) loadWorkload() (workload.Spec, error) {
 	load, err := workload.Load(c.Workload)
-	if err != nil || c.Rate == "" {
+	if err != nil {
 		return load, err
 	}
-	load.Steps = nil
-	load.Rate, err = workload.ParseRates(c.Rate)
-	if err == nil {
-		load, err = load.Resolve()
+	if c.Rate == "" {
+		return load, nil
 	}
-	if err != nil || load.NeedsLadder() {
-		return load, errors.Join(fmt.Errorf("--rate: got %q, want one fixed rate, such as 50k", c.Rate), err)
+	invalidRate := fmt.Errorf("--rate: got %q, want one fixed rate, such as 50k", c.Rate)
+	load.Steps = nil // they would take precedence over the rate
+	load.Rate, err = workload.ParseRates(c.Rate)
+	if err != nil {
+		return load, errors.Join(invalidRate, err)
+	}
+	load, err = load.Resolve()
+	if err != nil {
+		return load, errors.Join(invalidRate, err)
+	}
+	if load.NeedsLadder() { // --rate asks for a search instead of a fixed rate
+		return load, invalidRate
 	}
 	return load, nil
 }

@@ -35,7 +35,7 @@ func checkReadable(con console, dir string) error {
 	if err := audit.CheckStore(dir); err != nil {
 		return usage(err)
 	}
-	unsupported, err := audit.Unsupported(dir)
+	unsupported, err := audit.Unsupported(dir) // any parts found are listed even after an error
 	for _, u := range unsupported {
 		fmt.Fprintf(con.stderr, "skipped: %v\n", u)
 	}

@@ -44,7 +44,7 @@ func (c *storeDumpCommand) Run(ctx context.Context, con console) error {
 			continue
 		}
 		if err := part.dump(); err != nil {
-			return errors.Join(err, out.Flush())
+			return errors.Join(err, out.Flush()) // still print the lines before the error
 		}
 	}
 	return out.Flush()

@@ -31,7 +31,7 @@ func (c *storeQueryCommand) Run(ctx context.Context, con console) error {
 	out := bufio.NewWriter(con.stdout)
 	writeLine := lineWriter(out, c.Format)
 	found := false
-	var corruptErr error
+	var corruptErr error // returned at the end, so that a fault does not stop the query
 	onResult := func(s fmt.Stringer) error {
 		if _, isFault := s.(audit.FaultLine); isFault {
 			corruptErr = errors.New("the store is corrupt, so messages may be missing; run `loadgen store verify`")
@@ -39,11 +39,13 @@ func (c *storeQueryCommand) Run(ctx context.Context, con console) error {
 		found = true
 		return writeLine(s)
 	}
-	err := c.find(ctx, onResult)
-	if err == nil && !found {
+	if err := c.find(ctx, onResult); err != nil {
+		return errors.Join(err, corruptErr, out.Flush()) // still print the results so far
+	}
+	if !found {
 		fmt.Fprintln(con.stderr, "no message found; `loadgen store stat` shows whether the queues or the index lag")
 	}
-	return errors.Join(err, corruptErr, out.Flush())
+	return errors.Join(corruptErr, out.Flush())
 }
 
 // find queries by key, queue offset or time, as the flags select, and calls onResult for each

@@ -37,6 +37,7 @@ func (c *storeStatCommand) Run(ctx context.Context, con console) error {
 	return con.printWrapped(func(w io.Writer) error { return printStat(w, s) })
 }
 
+// printStat prints the totals and the state of a store, followed by a table of its queues.
 func printStat(out io.Writer, s *audit.Stat) error {
 	w := tabwriter.NewWriter(out, 0, 0, 2, ' ', 0)
 	log := s.CommitLog

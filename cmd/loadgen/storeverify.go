@@ -45,6 +45,8 @@ func (c *storeVerifyCommand) Run(ctx context.Context, con console) error {
 	return nil
 }
 
+// printAudit prints the totals for each part of a store, the notes and the faults. A last line says
+// if the store is clean, or if opening it will repair the faults.
 func printAudit(out io.Writer, r *audit.Report) error {
 	w := tabwriter.NewWriter(out, 0, 0, 2, ' ', 0)
 	log := r.CommitLog

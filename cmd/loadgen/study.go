@@ -28,7 +28,8 @@ type studyCommand struct {
 	outputFlags
 }
 
-// Run executes the study and prints its answer.
+// Run resumes the study if the argument is a result directory, and otherwise starts it with the
+// changes that the flags give. It prints the study's answer.
 func (c *studyCommand) Run(ctx context.Context, con console, parsed *kong.Context) error {
 	m := measurement{console: con, outputFlags: c.outputFlags, args: parsed.Args, gate: c.FailIfWorse}
 	if isResult(c.Study) {
@@ -43,6 +44,7 @@ func (c *studyCommand) Run(ctx context.Context, con console, parsed *kong.Contex
 	if err != nil {
 		return usage(err)
 	}
+	// Collect the errors, so that all invalid flags are reported at once.
 	shard, shardErr := parseShard(c.Shard)
 	var blocksErr error
 	if c.Blocks != nil {
@@ -77,9 +79,10 @@ func parseShard(text string) (study.Shard, error) {
 		}
 		firstTaskID, err := strconv.Atoi(os.Getenv("SLURM_ARRAY_TASK_MIN"))
 		if err != nil {
-			firstTaskID = 1
+			firstTaskID = 1 // without the variable, assume that tasks are numbered like shards
 		}
-		text = fmt.Sprintf("%d/%s", taskID-firstTaskID+1, shardCount)
+		shardNumber := taskID - firstTaskID + 1 // from 1
+		text = fmt.Sprintf("%d/%s", shardNumber, shardCount)
 	}
 	shard, err := study.ParseShard(text)
 	if err != nil {

@@ -64,18 +64,25 @@ func (c *tortureCommand) Run(ctx context.Context, con console) error {
 	if errors.Is(err, torture.ErrDirectory) {
 		return usage(err)
 	}
-	if outcome == nil {
+	if outcome == nil { // the test could not start
 		return err
 	}
+	return c.conclude(con, outcome, err)
+}
+
+// conclude prints the summary, even if runErr ended the test early. After an error or a violation,
+// it returns an error that says how to resume the test or to repeat the failed round.
+func (c *tortureCommand) conclude(con console, outcome *torture.Summary, runErr error) error {
+	var printErr error
 	if c.Format == "json" {
-		err = errors.Join(err, writeJSON(con.stdout, outcome))
+		printErr = writeJSON(con.stdout, outcome)
 	} else {
-		err = errors.Join(err, con.printWrapped(outcome.Text))
+		printErr = con.printWrapped(outcome.Text)
 	}
-	switch {
-	case err != nil:
+	if err := errors.Join(runErr, printErr); err != nil {
 		return fmt.Errorf("%w; resume with: %s", err, report.Quote(c.commandForRounds(outcome.Next, c.Rounds)))
-	case len(outcome.Violations) > 0:
+	}
+	if len(outcome.Violations) > 0 {
 		round := outcome.Violations[0].Round.Number
 		return fmt.Errorf("round %d: data was lost or corrupted; to repeat the round: %s",
 			round, report.Quote(c.commandForRounds(round, 1)))
@@ -105,7 +112,7 @@ func (c *tortureCommand) maxLogBytes() (int64, error) {
 	if err != nil {
 		return 0, err
 	}
-	if n > 0 && n < torture.LeastMaxLogBytes {
+	if n > 0 && n < torture.LeastMaxLogBytes { // 0 means no limit
 		return 0, fmt.Errorf("got %s, want at least the size of four commit log files, %d bytes",
 			c.MaxLog, torture.LeastMaxLogBytes)
 	}
