@@ -42,13 +42,13 @@ func (c *compareCommand) Run(stdout io.Writer, parsed *kong.Context) error {
 	if err := errors.Join(unitErr, tagErr); err != nil {
 		return usageError{err}
 	}
-	emptyRange := c.To != 0 && c.To <= c.From
+	emptyRange := c.To != 0 && c.To <= c.From // without --to, c.To is 0
 	if c.From < 0 || emptyRange {
 		return usageError{fmt.Errorf("got --from %v and --to %v, want 0 ≤ from < to", c.From, c.To)}
 	}
 	var sources []compare.Source
 	for i, path := range c.Paths {
-		unit, known := logUnits[units[i]]
+		unit, known := logUnits[units[i]] // without --unit, the name is "" and the unit is 0
 		if !known && units[i] != "" {
 			return usageError{fmt.Errorf("--unit: got %q, want ns, us, ms or s", units[i])}
 		}
@@ -58,9 +58,11 @@ func (c *compareCommand) Run(stdout io.Writer, parsed *kong.Context) error {
 	if err != nil {
 		return err
 	}
-	err = c.printAndSave(stdout, comparison)
-	if err != nil || c.FailIfWorse == nil {
+	if err := c.printAndSave(stdout, comparison); err != nil {
 		return err
+	}
+	if c.FailIfWorse == nil {
+		return nil
 	}
 	return c.FailIfWorse.Conclude(parsed.Stderr, c.FailIfWorse.Sources(comparison))
 }
@@ -72,19 +74,24 @@ func (c *compareCommand) printAndSave(stdout io.Writer, comparison *compare.Sour
 	if c.Format == "json" {
 		write = report.SourcesJSON
 	}
-	err := write(stdout, comparison)
-	if err != nil || c.HTML == "" {
+	if err := write(stdout, comparison); err != nil {
 		return err
 	}
-	err = report.WriteSourcesHTML(c.HTML, comparison)
-	if err != nil || c.Format == "json" {
+	if c.HTML == "" {
+		return nil
+	}
+	if err := report.WriteSourcesHTML(c.HTML, comparison); err != nil {
 		return err
 	}
-	_, err = fmt.Fprintf(stdout, "\nreport: %s\n", c.HTML)
+	if c.Format == "json" {
+		return nil
+	}
+	_, err := fmt.Fprintf(stdout, "\nreport: %s\n", c.HTML)
 	return err
 }
 
-// valuePerPath returns the value of a flag for each path. A single value applies to all.
+// valuePerPath returns the value of a flag for each path. Without the flag, all values are empty. A
+// single value applies to all paths.
 func (c *compareCommand) valuePerPath(flag string, values []string) ([]string, error) {
 	switch len(values) {
 	case 0:

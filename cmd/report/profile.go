@@ -26,6 +26,8 @@ func (c *profileCommand) Run(stdout io.Writer) error {
 	f := &profileFlags{FlagSet: flag.NewFlagSet("report profile", flag.ContinueOnError), args: c.Args}
 	f.SetOutput(stdout)
 	err := driver.PProf(&driver.Options{Flagset: f, Fetch: f})
+	// pprof calls f.Parse, which cannot return an error and leaves it in f.err. That error comes
+	// first, because it is the cause of pprof's.
 	switch {
 	case errors.Is(f.err, flag.ErrHelp):
 		return nil
@@ -75,7 +77,8 @@ func (f *profileFlags) ExtraUsage() string { return "" }
 func (f *profileFlags) AddExtraUsage(string) {}
 
 // Parse parses the flags, which may appear before, between or after the run directories, and loads
-// the profiles.
+// the profiles. It returns the name of the profile to display. pprof's interface has no error
+// result, so after a failure or a request for help, Parse sets f.err and returns nil.
 func (f *profileFlags) Parse(func()) []string {
 	kind := f.String("kind", "cpu", "Kind of profile: cpu or wall")
 	runs, err := f.parseArgs()
@@ -108,6 +111,7 @@ func (f *profileFlags) parseArgs() (runs []string, err error) {
 		if f.NArg() == 0 {
 			return runs, nil
 		}
+		// Package flag stops at the first argument that is not a flag. Take it, and continue.
 		runs = append(runs, f.Arg(0))
 		rest = f.Args()[1:]
 	}
@@ -121,20 +125,19 @@ func (f *profileFlags) printUsage() {
 	})
 }
 
-// load reads the profiles of one or two runs.
+// load reads the profiles of one or two runs into f.profiles, under the names A and B. Of two
+// profiles, either both or neither must be scaled per message.
 func (f *profileFlags) load(kind string, runs []string) error {
 	if len(runs) != 1 && len(runs) != 2 {
 		return usageError{fmt.Errorf("report profile: got %d runs; specify one run, or two to compare", len(runs))}
 	}
-	switch profile.Kind(kind) {
-	case profile.CPU, profile.Wall:
-	default:
+	if k := profile.Kind(kind); k != profile.CPU && k != profile.Wall {
 		return usageError{fmt.Errorf("report profile: unknown --kind %q; use cpu or wall", kind)}
 	}
 	f.profiles = map[string]*pprof.Profile{}
 	var scaled []bool
 	for i, run := range runs {
-		name := string(rune('A' + i))
+		name := []string{"A", "B"}[i]
 		p, isScaled, err := report.Profile(name, run, profile.Kind(kind))
 		if err != nil {
 			return err
@@ -150,7 +153,8 @@ func (f *profileFlags) load(kind string, runs []string) error {
 }
 
 // sources applies the default flags, and returns the name of the profile to display. With two
-// profiles, it returns B, and makes A the base that pprof subtracts.
+// profiles, it returns B, and makes A the base that pprof subtracts. After a failure, it sets f.err
+// and returns nil.
 func (f *profileFlags) sources() []string {
 	hasPprofFlag := false
 	f.Visit(func(option *flag.Flag) {

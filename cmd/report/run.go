@@ -53,10 +53,10 @@ func run(args []string, stdout, stderr io.Writer) error {
 	if err != nil {
 		return usageError{err}
 	}
-	if parsed == nil {
+	if parsed == nil { // the help or the version was printed
 		return nil
 	}
-	parsed.BindTo(stdout, (*io.Writer)(nil))
+	parsed.BindTo(stdout, (*io.Writer)(nil)) // kong passes stdout to the Run methods
 	return parsed.Run()
 }
 
@@ -66,6 +66,7 @@ type input struct {
 	Baseline string   `placeholder:"NAME" help:"Compare the other configurations with this one. The default is the first."`
 }
 
+// read reads the results. A single path may also name a configuration or a run within a result.
 func (in input) read() (*result.Result, error) {
 	if len(in.Results) == 1 {
 		return result.ReadPart(in.Results[0])
@@ -107,12 +108,14 @@ func (c *showCommand) Run(stdout io.Writer) error {
 	out := c.Terminal(stdout)
 	partialRuns := r.PartialRuns()
 	tables, err := c.analyze(r)
-	if err == nil {
-		err = out.Text(stdout, tables)
-	}
-	onlyPartial := errors.Is(err, compare.ErrNothing) && len(partialRuns) > 0
-	if err != nil && !onlyPartial {
+	switch {
+	case errors.Is(err, compare.ErrNothing) && len(partialRuns) > 0: // only unfinished runs to show
+	case err != nil:
 		return err
+	default:
+		if err := out.Text(stdout, tables); err != nil {
+			return err
+		}
 	}
 	if len(tables) > 0 && len(partialRuns) > 0 {
 		fmt.Fprintln(stdout)
@@ -148,6 +151,7 @@ func (c *exportCommand) Run(stdout io.Writer) error {
 	if c.Format != "hgrm" {
 		return report.Export(stdout, c.Format, tables)
 	}
+	// The files that were written are listed even after an error.
 	paths, err := report.WritePercentileTables(cmp.Or(c.Out, filepath.Join(c.Results[0], "hgrm")), tables)
 	for _, path := range paths {
 		fmt.Fprintln(stdout, path)
