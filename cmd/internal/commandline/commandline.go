@@ -52,7 +52,7 @@ func (p Program) Parser() (*kong.Kong, error) {
 		kong.Name(p.Name),
 		kong.Description(p.Description),
 		kong.Writers(p.Stdout, p.Stderr),
-		kong.Exit(func(int) { panic(errDone) }),
+		kong.Exit(func(int) { panic(errDone) }), // Parse recovers, so the process does not exit
 	)
 }
 
@@ -74,7 +74,7 @@ func (version) BeforeApply(app *kong.Kong) error {
 	}
 	_, err := fmt.Fprintf(app.Stdout, "%s %s\ncommit %s\n%s %s/%s\n",
 		app.Model.Name, Release, commit, facts.GoVersion, facts.OS, facts.Arch)
-	app.Exit(0)
+	app.Exit(0) // stops the parsing, so that no command runs; see Program.Parse
 	return err
 }
 
