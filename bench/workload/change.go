@@ -27,7 +27,7 @@ func (c Change) Apply(s, original Spec) Spec {
 		// Summary shows the other fields, but not this one.
 		s.Notes = append(slices.Clone(s.Notes), fmt.Sprintf("the log files have %v each", s.File))
 	}
-	if c.Size != nil && s.Size.String() == original.Size.String() {
+	if c.Size != nil && s.Size.String() == original.Size.String() { // Sizes has no ==
 		s.Size = *c.Size
 	}
 	if c.Lookups != nil && s.Lookups == original.Lookups {

@@ -28,7 +28,7 @@ func (p *problems) add(format string, args ...any) { *p = append(*p, fmt.Errorf(
 
 // checkRange adds a problem if got is NaN or outside the range [least, most].
 func (p *problems) checkRange(name string, got, least, most float64) {
-	if !(got >= least && got <= most) {
+	if !(got >= least && got <= most) { // negated, because every comparison with NaN is false
 		p.add("%s: got %s, want %s to %s", name, formatNumber(got), formatNumber(least), formatNumber(most))
 	}
 }
@@ -55,7 +55,7 @@ func (s Spec) check() error {
 	if s.Log/2 < s.File {
 		p.add("log: got %v, want at least two files of %v; raise log, or set a smaller file", s.Log, s.File)
 	}
-	if s.Memory > 0 && s.Memory < MinMemoryBytes {
+	if s.Memory > 0 && s.Memory < MinMemoryBytes { // 0 means no limit
 		p.add("memory: got %v, want at least %v", s.Memory, Bytes(MinMemoryBytes))
 	}
 	s.checkSteps(&p)
@@ -74,7 +74,7 @@ func (s Spec) checkSteps(p *problems) {
 		p.add("catchUp: no group has a lag, so there is nothing to catch up on")
 	}
 	isLadder := len(s.Steps) == 0
-	loads := s.Loads(nil)
+	loads := s.Loads(nil) // empty if the rates are left to a pilot run
 	for i, load := range loads {
 		switch {
 		case load.Offered == 0:
@@ -96,8 +96,9 @@ func (s Spec) checkGroups(p *problems) {
 		p.checkRange(prefix+"topics", float64(g.Topics), 1, float64(s.Topics))
 		p.checkRange(prefix+"tags", float64(g.Tags), 0, float64(s.Tags))
 		lagBytes := float64(g.Lag.Bytes)
-		if loads := s.Loads(nil); len(loads) > 0 {
-			lagBytes += time.Duration(g.Lag.Time).Seconds() * loads[0].Offered * s.RecordBytes()
+		if loads := s.Loads(nil); len(loads) > 0 { // otherwise only a pilot run will find the rate
+			lagMessages := time.Duration(g.Lag.Time).Seconds() * loads[0].Offered
+			lagBytes += lagMessages * s.RecordBytes()
 		}
 		if lagBytes > float64(s.Log) {
 			p.add("%slag: it is %s of log, but only %v are retained; raise log or use oldest",
@@ -136,7 +137,7 @@ func (s Spec) DiskBytes() float64 {
 func (s Spec) Fits(facts host.Facts) error {
 	var unmetNeeds []string
 	require := func(amount float64, limit uint64, format string, args ...any) {
-		if limit > 0 && amount > float64(limit) {
+		if limit > 0 && amount > float64(limit) { // 0 means unknown
 			unmetNeeds = append(unmetNeeds, fmt.Sprintf(format, args...))
 		}
 	}
@@ -150,7 +151,9 @@ func (s Spec) Fits(facts host.Facts) error {
 		formatSize(memoryBytes), human.Size(facts.AvailableBytes))
 	openFiles := min(queues, openQueues) + programFiles // a full file needs no descriptor
 	require(openFiles, facts.OpenFiles, "%.0f open files, but the limit is %d (ulimit -n)", openFiles, facts.OpenFiles)
-	mappings := openFiles + float64(s.Log)/float64(s.File) + messages/entriesPerFile
+	logFiles := float64(s.Log) / float64(s.File)
+	fullQueueFiles := messages / entriesPerFile
+	mappings := openFiles + logFiles + fullQueueFiles
 	require(mappings, facts.MaxMapCount, "%.0f memory mappings, but the limit is %d (vm.max_map_count)",
 		mappings, facts.MaxMapCount)
 	if len(unmetNeeds) > 0 {

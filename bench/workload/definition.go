@@ -22,7 +22,7 @@ func (d *Definition) UnmarshalYAML(decode func(any) error) error {
 
 // Resolve reads the base and returns the resolved workload. A relative path starts at dir.
 func (d *Definition) Resolve(dir string) (Spec, error) {
-	s, err := d.inherit(dir, nil)
+	s, err := d.inherit(dir, nil) // no file is being loaded yet
 	if err != nil {
 		return Spec{}, err
 	}
@@ -39,7 +39,7 @@ func (d *Definition) inherit(dir string, openPaths []string) (Spec, error) {
 	if err != nil {
 		return Spec{}, fmt.Errorf("base: %w", err)
 	}
-	var givenFields map[string]any
+	var givenFields map[string]any // unlike d.own, it distinguishes an empty field from an omitted one
 	if err := d.decode(&givenFields); err != nil {
 		return Spec{}, err
 	}
@@ -49,7 +49,7 @@ func (d *Definition) inherit(dir string, openPaths []string) (Spec, error) {
 	if givenFields["rate"] != nil {
 		base.Steps = nil
 	}
-	if len(d.own.Steps) > 0 && len(base.Rate) > 1 {
+	if len(d.own.Steps) > 0 && len(base.Rate) > 1 { // steps can inherit one rate, but not a ladder
 		base.Rate = nil
 	}
 	if givenFields["groups"] != nil && !d.own.hasLaggingGroup() {
@@ -57,6 +57,6 @@ func (d *Definition) inherit(dir string, openPaths []string) (Spec, error) {
 	}
 
 	merged := definitionFields{Spec: base}
-	err = d.decode(&merged)
+	err = d.decode(&merged) // overwrites only the fields that the YAML has
 	return merged.Spec, err
 }

@@ -19,14 +19,14 @@ import (
 // The lagging group advances through the log at 10 MB/s, whatever share of it the group reads.
 func Draw(seed uint64) (Spec, error) {
 	rng := rand.New(rand.NewPCG(seed, 0))
-	queuesLog2 := 4 + rng.IntN(9)
+	queuesLog2 := 4 + rng.IntN(9)           // 16 to 4,096 queues
 	maxPerTopicLog2 := min(queuesLog2-4, 4) // at least 16 topics, with at most 16 queues each
 	queuesPerTopic := 1 << rng.IntN(maxPerTopicLog2+1)
 	topics := (1 << queuesLog2) / queuesPerTopic
-	memory := Bytes(3+rng.IntN(6)) * 64 << 20
-	bodyBytes := 64 * int(math.Round(math.Exp2(1+9*rng.Float64())))
+	memory := Bytes(3+rng.IntN(6)) * 64 << 20                       // 3 to 8 times 64 MiB
+	bodyBytes := 64 * int(math.Round(math.Exp2(1+9*rng.Float64()))) // 2 to 1,024 times 64 B
 	skew := rng.IntN(2)
-	laggingTopics := topics >> rng.IntN(5)
+	laggingTopics := topics >> rng.IntN(5) // divided by 1 to 16
 	s := Spec{
 		Name:     fmt.Sprintf("drawn-%d", seed),
 		Topics:   topics,
@@ -44,10 +44,12 @@ func Draw(seed uint64) (Spec, error) {
 		// Each producer waits for its sync, so use enough producers to keep about 2 MiB in flight.
 		// With far fewer, the number of producers would limit the rate, and not the store.
 		s.Sync = true
-		s.Producers = min(max(2<<20/bodyBytes, SyncProducers), 2048)
+		const bytesInFlight, mostProducers = 2 << 20, 2048
+		s.Producers = min(max(bytesInFlight/bodyBytes, SyncProducers), mostProducers)
 	}
+	// CatchUp counts only the bodies that the group reads, and not the log that it passes.
 	const logRate = 10e6
 	bodyRate := logRate * s.LaggingShares()[0] * s.Size.Mean() / s.RecordBytes()
-	s.CatchUp = Bytes(math.Round(bodyRate/1e3) * 1e3)
+	s.CatchUp = Bytes(math.Round(bodyRate/1e3) * 1e3) // in whole kB
 	return s.Resolve()
 }

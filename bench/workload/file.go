@@ -1,7 +1,6 @@
 package workload
 
 import (
-	"cmp"
 	"embed"
 	"errors"
 	"fmt"
@@ -29,7 +28,7 @@ var Builtin = []struct{ Name, Doc string }{
 // Load returns the resolved workload with a built-in name, or the one in a file. The file may have
 // this project's format or that of the OpenMessaging Benchmark.
 func Load(nameOrPath string) (Spec, error) {
-	s, err := loadFields(nameOrPath, ".", nil)
+	s, err := loadFields(nameOrPath, ".", nil) // no other file is being loaded
 	if err != nil {
 		return Spec{}, err
 	}
@@ -40,8 +39,9 @@ func Load(nameOrPath string) (Spec, error) {
 	return s, nil
 }
 
-// loadFields is like Load, but fills in no defaults. A relative path starts at dir. To detect a
-// cycle of base workloads, openPaths lists the files that are already being loaded.
+// loadFields reads a built-in workload or a workload file, without filling in defaults. A relative
+// path starts at dir. To detect a cycle of base workloads, openPaths lists the files that are
+// already being loaded.
 func loadFields(nameOrPath, dir string, openPaths []string) (Spec, error) {
 	var builtinNames []string
 	for _, b := range Builtin {
@@ -63,18 +63,26 @@ func loadFields(nameOrPath, dir string, openPaths []string) (Spec, error) {
 		return Spec{}, fmt.Errorf("workload %q is neither a file nor a built-in workload%s",
 			nameOrPath, Suggestion(filepath.Base(nameOrPath), builtinNames))
 	}
-	var s Spec
-	if err == nil {
-		s, err = parseFields(text, filepath.Dir(path), append(openPaths, path))
-	}
 	if err != nil {
-		if wrongKind := textfile.Mistaken(path, textfile.Workload); wrongKind != nil {
-			return Spec{}, wrongKind
-		}
-		return Spec{}, fmt.Errorf("workload file %s: %w", path, err)
+		return Spec{}, fileError(path, err)
 	}
-	s.Name = cmp.Or(s.Name, strings.TrimSuffix(filepath.Base(path), filepath.Ext(path)))
+	s, err := parseFields(text, filepath.Dir(path), append(openPaths, path))
+	if err != nil {
+		return Spec{}, fileError(path, err)
+	}
+	if s.Name == "" { // name the workload after its file
+		s.Name = strings.TrimSuffix(filepath.Base(path), filepath.Ext(path))
+	}
 	return s, nil
+}
+
+// fileError explains why the workload file at path could not be loaded. If it is another kind of
+// file, the result says that instead of err.
+func fileError(path string, err error) error {
+	if wrongKind := textfile.Mistaken(path, textfile.Workload); wrongKind != nil {
+		return wrongKind
+	}
+	return fmt.Errorf("workload file %s: %w", path, err)
 }
 
 // parseFields parses a workload file in this project's format or in that of the OpenMessaging

@@ -30,7 +30,7 @@ func (s Spec) Messages(seed uint64) *Messages {
 	if s.Skew > 0 {
 		sum := 0.0
 		for i := range s.Topics {
-			sum += math.Pow(float64(i+1), -s.Skew)
+			sum += math.Pow(float64(i+1), -s.Skew) // the Zipf weight of topic i
 			m.cumulativeWeights = append(m.cumulativeWeights, sum)
 		}
 	}

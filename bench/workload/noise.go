@@ -48,6 +48,8 @@ type noise struct {
 	randomPerSpan  int    // random bytes at the start of each span; spanBytes if incompressible
 }
 
+// newNoise fills the two random tables from seed. For a compression ratio of n, 1/n of each span of
+// a body will be random. A ratio of 0 counts as 1.
 func newNoise(seed uint64, ratio Ratio) noise {
 	tables := make([]byte, 2*tableBytes)
 	state := seed
@@ -66,7 +68,7 @@ func newNoise(seed uint64, ratio Ratio) noise {
 // that hash selects. If bodies are to be compressible, only the start of each span is random, and
 // the rest of the span is zero.
 func (n *noise) fill(body []byte, hash uint64) {
-	bits := mix(hash ^ 0xfe)
+	bits := mix(hash ^ 0xfe) // the constant is an arbitrary salt
 	offsetA, offsetB := int(bits%tableBytes), int(bits>>32%tableBytes)
 	if n.randomPerSpan == spanBytes { // incompressible
 		n.xorTables(body, offsetA, offsetB)
@@ -87,7 +89,7 @@ func (n *noise) fill(body []byte, hash uint64) {
 func (n *noise) xorTables(dst []byte, a, b int) (nextA, nextB int) {
 	for len(dst) > 0 {
 		endA := min(a+len(dst), tableBytes)
-		written := subtle.XORBytes(dst, n.tableA[a:endA], n.tableB[b:])
+		written := subtle.XORBytes(dst, n.tableA[a:endA], n.tableB[b:]) // stops at the end of the shorter input
 		dst = dst[written:]
 		a, b = a+written, (b+written)%tableBytes
 		if a == tableBytes {
@@ -113,7 +115,7 @@ func mix(x uint64) uint64 {
 func appendUniqueKey(dst []byte, hash uint64) []byte {
 	var raw [16]byte
 	binary.BigEndian.PutUint64(raw[:8], hash)
-	binary.BigEndian.PutUint64(raw[8:], mix(hash^0xff))
+	binary.BigEndian.PutUint64(raw[8:], mix(hash^0xff)) // the constant is an arbitrary salt
 	// A table is used because changing the case of random digits mispredicts many branches.
 	const digits = "0123456789ABCDEF"
 	var key [2 * len(raw)]byte

@@ -59,9 +59,8 @@ func parseOpenMessaging(text []byte) (Spec, error) {
 	if err := DecodeYAML(text, &file); err != nil {
 		return Spec{}, err
 	}
-	sizes, sizeWasRaised, err := file.bodySizes()
-	err = errors.Join(err, file.check())
-	if err != nil {
+	sizes, sizeWasRaised, sizesErr := file.bodySizes()
+	if err := errors.Join(sizesErr, file.check()); err != nil { // report all problems at once
 		return Spec{}, err
 	}
 	s := Spec{
@@ -80,7 +79,7 @@ func parseOpenMessaging(text []byte) (Spec, error) {
 	}
 	if file.Rate > 0 && file.Rate < unlimitedRate {
 		s.Rate = Rates{{PerSecond: file.Rate}}
-	} else {
+	} else { // the file asks for the highest rate, and so does an empty s.Rate
 		s.Duration /= 10
 		note("producerRate %.0f runs as a ladder of rates, each for a tenth of the time", file.Rate)
 	}
@@ -98,7 +97,8 @@ func parseOpenMessaging(text []byte) (Spec, error) {
 		s.Log = lag + max(lag/4, 1<<30) // so that retention does not overtake the groups at once
 		s.CatchUp = defaultCatchUp
 		if len(s.Rate) > 0 {
-			s.CatchUp = max(s.CatchUp, Bytes(2*file.Rate*sizes.Mean())) // so that the backlog shrinks
+			appendedBytesPerSecond := file.Rate * sizes.Mean()
+			s.CatchUp = max(s.CatchUp, Bytes(2*appendedBytesPerSecond)) // so that the backlog shrinks
 		}
 		note("the backlog is written before the run and read at %v/s, so there is no end-to-end latency", s.CatchUp)
 	}
@@ -129,11 +129,12 @@ func (o openMessaging) ignoredFields() (ignored []string) {
 	return ignored
 }
 
+// check returns an error for every field that is out of range.
 func (o openMessaging) check() error {
 	var p problems
 	p.checkRange("topics", float64(o.Topics), 1, maxQueues)
 	p.checkRange("partitionsPerTopic", float64(o.Partitions), 1, maxQueues)
-	if len(o.Sizes) == 0 {
+	if len(o.Sizes) == 0 { // a distribution of sizes overrides messageSize
 		p.checkRange("messageSize", float64(o.Size), 1, maxBodyBytes)
 	}
 	p.checkRange("randomBytesRatio", o.RandomShare, 0, 1)
@@ -148,13 +149,13 @@ func (o openMessaging) check() error {
 // bodySizes returns the body sizes, and whether any was raised to MinBodyBytes. As in the
 // benchmark, a range of messageSizeDistribution stands for its midpoint, and its units are binary.
 func (o openMessaging) bodySizes() (sizes Sizes, raised bool, err error) {
-	var parts []string
+	var parts []string // SIZExWEIGHT, for ParseSizes
 	add := func(size int, weight uint32) {
 		raised = raised || size < MinBodyBytes
 		size = min(max(size, MinBodyBytes), maxBodyBytes)
 		parts = append(parts, fmt.Sprintf("%dx%d", size, weight))
 	}
-	if len(o.Sizes) == 0 {
+	if len(o.Sizes) == 0 { // no distribution, so all bodies have one size
 		add(o.Size, 1)
 	}
 	toBinaryUnits := strings.NewReplacer("KB", "KiB", "MB", "MiB", " ", "")
@@ -167,8 +168,9 @@ func (o openMessaging) bodySizes() (sizes Sizes, raised bool, err error) {
 			return Sizes{}, false, fmt.Errorf("messageSizeDistribution: got %q, want a range such as 256-1KB, up to %dMB",
 				sizeRange, maxBodyBytes>>20)
 		}
-		if o.Sizes[sizeRange] > 0 {
-			add(int(low+high)/2, o.Sizes[sizeRange])
+		if weight := o.Sizes[sizeRange]; weight > 0 {
+			midpoint := int(low+high) / 2
+			add(midpoint, weight)
 		}
 	}
 	if len(parts) == 0 {

@@ -37,6 +37,7 @@ func (r *Rate) UnmarshalText(text []byte) error {
 		*r = Rate{PerSecond: n}
 		return nil
 	}
+	// It is no count, so try bytes. The suffix is optional here, but ParseByteRate requires it.
 	n, err := ParseByteRate(amount + "/s")
 	if errors.Is(err, errBits) {
 		return fmt.Errorf("got %q, want a rate in bytes (B, not b for bits) such as 50MB/s", text)
@@ -51,13 +52,14 @@ func (r *Rate) UnmarshalText(text []byte) error {
 
 // parseCount parses a finite number, which may end with k or K for thousands or M for millions.
 func parseCount(text string) (float64, error) {
+	// Rewrite the suffix as an exponent: 1.5k becomes 1.5e3.
 	if number, ok := strings.CutSuffix(strings.ToLower(text), "k"); ok {
 		text = strings.TrimSpace(number) + "e3"
 	} else if number, ok := strings.CutSuffix(text, "M"); ok {
 		text = strings.TrimSpace(number) + "e6"
 	}
 	n, err := strconv.ParseFloat(text, 64)
-	if math.IsInf(n, 0) || math.IsNaN(n) {
+	if math.IsInf(n, 0) || math.IsNaN(n) { // ParseFloat accepts "inf" and "nan"
 		return 0, strconv.ErrRange
 	}
 	return n, err

@@ -45,14 +45,14 @@ func ParseSizes(text string) (Sizes, error) {
 		s.total += r.weight
 		s.max = max(s.max, r.high)
 	}
-	if s.total > math.MaxUint32 {
+	if s.total > math.MaxUint32 { // pick selects a range with 32 random bits
 		return Sizes{}, fmt.Errorf("body sizes %q: the weights add up to %d, but the maximum is %d",
 			text, s.total, uint32(math.MaxUint32))
 	}
 	return s, nil
 }
 
-// parseRange parses SIZE or LOW-HIGH, optionally followed by xWEIGHT.
+// parseRange parses SIZE or LOW-HIGH, optionally followed by xWEIGHT. The default weight is 1.
 func parseRange(text string) (r sizeRange, err error) {
 	r.weight = 1
 	bounds := text
@@ -107,7 +107,7 @@ func (s Sizes) String() string {
 		if r.high != r.low {
 			b.WriteString("-" + strconv.Itoa(r.high))
 		}
-		if r.weight != 1 {
+		if r.weight != 1 { // 1 is the default
 			b.WriteString("x" + strconv.FormatUint(r.weight, 10))
 		}
 	}
@@ -120,10 +120,11 @@ func (s Sizes) MarshalText() ([]byte, error) { return []byte(s.String()), nil }
 // UnmarshalText parses a distribution of body sizes; see ParseSizes.
 func (s *Sizes) UnmarshalText(text []byte) error {
 	parsed, err := ParseSizes(string(text))
-	if err == nil {
-		*s = parsed
+	if err != nil {
+		return err
 	}
-	return err
+	*s = parsed
+	return nil
 }
 
 // Max returns the largest possible body size in bytes.

@@ -115,10 +115,12 @@ func (l Lag) MarshalText() ([]byte, error) {
 	return l.Bytes.MarshalText()
 }
 
-// UnmarshalText parses "oldest", a size or a duration.
+// UnmarshalText parses "oldest", a duration or a size. It tries them in that order, so 5m means
+// five minutes.
 func (l *Lag) UnmarshalText(text []byte) error {
-	*l = Lag{Oldest: string(text) == "oldest"}
-	if l.Oldest {
+	*l = Lag{}
+	if string(text) == "oldest" {
+		l.Oldest = true
 		return nil
 	}
 	if err := l.Time.UnmarshalText(text); err == nil {
@@ -145,13 +147,14 @@ func (s Spec) Resolve() (Spec, error) {
 	s.Batch = cmp.Or(s.Batch, 1)
 	if s.Sync {
 		s.Producers = cmp.Or(s.Producers, SyncProducers)
+	} else {
+		s.Producers = cmp.Or(s.Producers, 1)
 	}
-	s.Producers = cmp.Or(s.Producers, 1)
 	s.Arrivals = cmp.Or(s.Arrivals, Duration(time.Millisecond))
 	s.Duration = cmp.Or(s.Duration, Duration(1500*time.Millisecond))
 	s.File = cmp.Or(s.File, 256<<20)
 	s.Log = cmp.Or(s.Log, 4*s.File)
-	s.Groups = slices.Clone(s.Groups)
+	s.Groups = slices.Clone(s.Groups) // leave the caller's groups unchanged
 	for i := range s.Groups {
 		g := &s.Groups[i]
 		g.Name = cmp.Or(g.Name, "group-"+strconv.Itoa(i+1))
@@ -186,7 +189,7 @@ func (s Spec) Summary() string {
 		}
 	}
 	laggingText := human.Count(len(s.Groups)-tailingGroups, "consumer group") + " catching up"
-	if len(s.Steps) == 0 {
+	if len(s.Steps) == 0 { // otherwise each step may have its own rate
 		laggingText += " at " + s.CatchUp.String() + "/s"
 	}
 	addIf(s.Batch > 1, "batches of "+strconv.Itoa(s.Batch))
@@ -216,7 +219,7 @@ func (s Spec) LaggingShares() (shares []float64) {
 			continue
 		}
 		share := s.weightOfFirstTopics(g.Topics) / s.weightOfFirstTopics(s.Topics)
-		if g.Tags > 0 {
+		if g.Tags > 0 { // 0 means no tag filter
 			share *= float64(g.Tags) / float64(s.Tags)
 		}
 		shares = append(shares, share)

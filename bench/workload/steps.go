@@ -41,11 +41,11 @@ func (s Spec) Loads(ladder []float64) []result.Load {
 // loadOf converts a step to a load. Fields that the step omits are taken from s.
 func (s Spec) loadOf(step Step) result.Load {
 	if step.Rate == (Rate{}) && len(s.Rate) > 0 {
-		step.Rate = s.Rate[0]
+		step.Rate = s.Rate[0] // a workload with steps has at most one rate
 	}
 	load := result.Load{Duration: time.Duration(cmp.Or(step.Duration, s.Duration)), Offered: step.Rate.PerSecond}
 	if step.Rate.InBytes {
-		load.Offered /= s.Size.Mean()
+		load.Offered /= s.Size.Mean() // to messages per second
 	}
 	if s.hasLaggingGroup() {
 		load.CatchUpOffered = float64(s.CatchUp)

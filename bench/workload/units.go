@@ -57,10 +57,11 @@ func (b Bytes) MarshalText() ([]byte, error) { return []byte(b.String()), nil }
 // UnmarshalText parses a size in the syntax of ParseBytes.
 func (b *Bytes) UnmarshalText(text []byte) error {
 	n, err := ParseBytes(string(text))
-	if err == nil {
-		*b = Bytes(n)
+	if err != nil {
+		return err
 	}
-	return err
+	*b = Bytes(n)
+	return nil
 }
 
 // byteUnits lists the units in which a size is printed.
@@ -97,10 +98,10 @@ func ParseBytes(text string) (int64, error) {
 		return 0, sizeSyntaxError(text)
 	}
 	base := int64(1024)
-	if binaryMark == "" && unit != "" {
+	if binaryMark == "" && unit != "" { // kB, but not KiB, Ki or K
 		base = 1000
 	}
-	size, _ := new(big.Rat).SetString(number) // exact, unlike a float64
+	size, _ := new(big.Rat).SetString(number) // exact, unlike a float64; sizeSyntax has validated it
 	exponent := slices.Index([]string{"", "k", "m", "g", "t"}, prefix)
 	for range exponent {
 		size.Mul(size, big.NewRat(base, 1))
@@ -120,10 +121,12 @@ func sizeSyntaxError(text string) error {
 // kb and mb are errors too, because they often mean bits.
 func ParseByteRate(text string) (int64, error) {
 	size := perSecondSuffix.ReplaceAllString(text, "")
+	normalized := size + "/s" // bitUnit knows only this spelling, not "/sec" or "ps"
+	hasSuffix := size != text
 	switch {
-	case bitUnit.MatchString(size + "/s"):
+	case bitUnit.MatchString(normalized):
 		return 0, fmt.Errorf("got %q: %w", text, errBits)
-	case size == text: // "/s" is missing
+	case !hasSuffix:
 		return 0, fmt.Errorf("%q is not a rate such as 50MB/s", text)
 	}
 	return ParseBytes(size)

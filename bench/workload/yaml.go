@@ -28,11 +28,15 @@ func ReadFile(path string) ([]byte, error) {
 		return nil, err
 	}
 	defer f.Close()
+	// One byte more than the limit reveals a file that is too large.
 	text, err := io.ReadAll(io.LimitReader(textfile.NewReader(f), maxFileBytes+1))
-	if err == nil && len(text) > maxFileBytes {
-		err = fmt.Errorf("%s is too large: it has more than %d bytes", path, maxFileBytes)
+	if err != nil {
+		return text, err
 	}
-	return text, err
+	if len(text) > maxFileBytes {
+		return text, fmt.Errorf("%s is too large: it has more than %d bytes", path, maxFileBytes)
+	}
+	return text, nil
 }
 
 // DecodeYAML decodes one YAML document into the value that v points to. The error lists every
@@ -46,10 +50,11 @@ func ReadFile(path string) ([]byte, error) {
 // The library only parses the text. Its decoder would truncate fractions silently, omit the line of
 // some errors, and take an overridden key for a duplicate.
 func DecodeYAML(data []byte, v any) error {
-	file, err := parser.ParseBytes(data, 0)
+	file, err := parser.ParseBytes(data, 0) // the default mode, which drops comments
 	if err != nil {
 		return err
 	}
+	// The parser also returns empty documents, and one for a directive such as %YAML.
 	docs := slices.DeleteFunc(file.Docs, func(d *ast.DocumentNode) bool {
 		return d.Body == nil || d.Body.Type() == ast.DirectiveType
 	})
@@ -63,8 +68,11 @@ func DecodeYAML(data []byte, v any) error {
 	if err != nil {
 		return err
 	}
-	return root.decode(reflect.ValueOf(v).Elem(), "the document", "")
+	return root.decode(reflect.ValueOf(v).Elem(), "the document", noCheck)
 }
+
+// noCheck stands for the "check" tag of a value that is not a struct field.
+const noCheck = ""
 
 // A node is a YAML value whose aliases and merge keys have been resolved.
 type node struct {
@@ -90,8 +98,9 @@ type anchors map[string]*node
 
 // resolve converts a value from the parser to a node. It records each anchor (&name) in a, and
 // replaces each alias (*name) with the anchor's node.
-func (a anchors) resolve(source ast.Node) (n *node, err error) {
-	n = &node{kind: scalar, line: source.GetToken().Position.Line, text: source.GetToken().Value}
+func (a anchors) resolve(source ast.Node) (*node, error) {
+	// n is a scalar unless a case below changes it.
+	n := &node{kind: scalar, line: source.GetToken().Position.Line, text: source.GetToken().Value}
 	switch s := source.(type) {
 	case *ast.NullNode:
 		n.kind = null
@@ -102,8 +111,9 @@ func (a anchors) resolve(source ast.Node) (n *node, err error) {
 	case *ast.MappingKeyNode:
 		return a.resolve(s.Value)
 	case *ast.AnchorNode:
-		n, err = a.resolve(s.Value)
-		a[s.Name.GetToken().Value] = n
+		anchored, err := a.resolve(s.Value)
+		a[s.Name.GetToken().Value] = anchored
+		return anchored, err
 	case *ast.AliasNode:
 		name := s.Value.GetToken().Value
 		if a[name] == nil {
@@ -113,27 +123,38 @@ func (a anchors) resolve(source ast.Node) (n *node, err error) {
 	case *ast.SequenceNode:
 		n.kind = list
 		n.items = make([]*node, len(s.Values))
-		for i := 0; i < len(s.Values) && err == nil; i++ {
-			n.items[i], err = a.resolve(s.Values[i])
+		for i, value := range s.Values {
+			item, err := a.resolve(value)
+			if err != nil {
+				return nil, err
+			}
+			n.items[i] = item
 		}
 	case *ast.MappingNode:
-		err = a.resolveMapping(n, s.Values)
-	case *ast.MappingValueNode:
-		err = a.resolveMapping(n, []*ast.MappingValueNode{s})
+		if err := a.resolveMapping(n, s.Values); err != nil {
+			return nil, err
+		}
+	case *ast.MappingValueNode: // a mapping with one entry
+		if err := a.resolveMapping(n, []*ast.MappingValueNode{s}); err != nil {
+			return nil, err
+		}
 	}
-	if err != nil {
+	if err := n.computeSize(); err != nil {
 		return nil, err
 	}
+	return n, nil
+}
 
-	// Limit the expanded size, which nested aliases can make grow exponentially.
-	n.size = 0
+// computeSize sets n.size from the sizes of its items. Nested aliases can make the size grow
+// exponentially, so it fails if n has more values than the largest allowed file has bytes.
+func (n *node) computeSize() error {
 	for _, item := range n.items {
 		n.size += 1 + item.size
 		if n.size > maxFileBytes {
-			return nil, fmt.Errorf("line %d: aliases expand to more than %d values", n.line, maxFileBytes)
+			return fmt.Errorf("line %d: aliases expand to more than %d values", n.line, maxFileBytes)
 		}
 	}
-	return n, nil
+	return nil
 }
 
 // resolveMapping makes n a mapping with the given entries. The entries that a merge key (<<)
@@ -151,16 +172,16 @@ func (a anchors) resolveMapping(n *node, entries []*ast.MappingValueNode) error 
 	var mergeSources []*node
 	for _, entry := range entries { // the parser has rejected duplicate keys
 		key, keyErr := a.resolve(entry.Key)
-		value, err := a.resolve(entry.Value)
-		err = errors.Join(keyErr, err)
+		value, valueErr := a.resolve(entry.Value)
+		if keyErr != nil || valueErr != nil {
+			return errors.Join(keyErr, valueErr)
+		}
 		switch {
-		case err != nil:
-			return err
 		case !entry.Key.IsMergeKey():
 			addIfNew(key, value)
-		case value.kind == list:
+		case value.kind == list: // <<: [*a, *b]
 			mergeSources = append(mergeSources, value.items...)
-		default:
+		default: // <<: *a
 			mergeSources = append(mergeSources, value)
 		}
 	}
@@ -193,7 +214,7 @@ func (n *node) decode(v reflect.Value, name, check string) error {
 	if v.Kind() == reflect.Interface { // the node's kind decides the type
 		value := reflect.New(untyped[n.kind]).Elem()
 		err := n.decode(value, name, check)
-		v.Set(value)
+		v.Set(value) // even after an error, to keep the valid items
 		return err
 	}
 	if want := n.requiredKind(v); n.kind != want {
@@ -203,7 +224,7 @@ func (n *node) decode(v reflect.Value, name, check string) error {
 }
 
 // requiredKind returns the kind that n must have to be stored in v. A slice that has a text form
-// takes both a list and a scalar.
+// takes both a list and a scalar. Any other type with a text form takes only a scalar.
 func (n *node) requiredKind(v reflect.Value) nodeKind {
 	_, hasTextForm := v.Addr().Interface().(encoding.TextUnmarshaler)
 	switch v.Kind() {
@@ -221,7 +242,7 @@ func (n *node) requiredKind(v reflect.Value) nodeKind {
 }
 
 // decodeContent stores a scalar, a list or a mapping in v. The caller, decode, has checked that the
-// kind of n suits the type of v.
+// kind of n suits the type of v. It continues after an invalid item, to report all errors at once.
 func (n *node) decodeContent(v reflect.Value, name, check string) error {
 	var errs []error
 	switch {
@@ -232,14 +253,16 @@ func (n *node) decodeContent(v reflect.Value, name, check string) error {
 	case n.kind == list:
 		v.Set(reflect.MakeSlice(v.Type(), len(n.items), len(n.items)))
 		for i, item := range n.items {
-			errs = append(errs, item.decode(v.Index(i), name, ""))
+			errs = append(errs, item.decode(v.Index(i), name, noCheck))
 		}
 	case v.Kind() == reflect.Map:
 		v.Set(reflect.MakeMap(v.Type()))
 		for i, key := range n.keys {
 			mapKey := reflect.New(v.Type().Key()).Elem()
 			mapValue := reflect.New(v.Type().Elem()).Elem()
-			errs = append(errs, key.decode(mapKey, name, ""), n.items[i].decode(mapValue, key.text, ""))
+			keyErr := key.decode(mapKey, name, noCheck)
+			valueErr := n.items[i].decode(mapValue, key.text, noCheck)
+			errs = append(errs, keyErr, valueErr)
 			v.SetMapIndex(mapKey, mapValue)
 		}
 	default: // v is a struct
@@ -272,7 +295,8 @@ func (n *node) decodeField(v reflect.Value, key *node) error {
 	return fmt.Errorf("line %d: unknown field %q%s", key.line, key.text, Suggestion(key.text, knownNames))
 }
 
-// decodeScalar stores text in v, according to the options in the struct tag check.
+// decodeScalar stores text in v, according to the options in the struct tag check. With "rate",
+// text may end in a suffix such as "/s". With "positive", zero is an error.
 func decodeScalar(text string, v reflect.Value, check string) error {
 	isRate := strings.Contains(check, "rate")
 	if isRate {
@@ -287,10 +311,15 @@ func decodeScalar(text string, v reflect.Value, check string) error {
 	return nil
 }
 
-// parseScalar parses text according to the type of v, and sets v.
+// parseScalar parses text according to the type of v, and sets v. If isRate is set, text is an
+// amount per second without its "/s". After an error, the value of v is meaningless.
 func parseScalar(text string, v reflect.Value, isRate bool) error {
-	var expectedForm string
-	var err error
+	explainError := func(err error, expectedForm string) error {
+		if err != nil {
+			return fmt.Errorf("got %q, want %s", text, expectedForm)
+		}
+		return nil
+	}
 	unmarshaler, hasTextForm := v.Addr().Interface().(encoding.TextUnmarshaler)
 	switch {
 	case isRate && v.Type() == reflect.TypeFor[Bytes]():
@@ -299,38 +328,31 @@ func parseScalar(text string, v reflect.Value, isRate bool) error {
 			return err
 		}
 		v.SetInt(n)
+		return nil
 	case hasTextForm:
 		return unmarshaler.UnmarshalText([]byte(text))
 	case v.Kind() == reflect.String:
 		v.SetString(text)
+		return nil
 	case v.Kind() == reflect.Bool:
-		var b bool
-		b, err = strconv.ParseBool(text)
+		b, err := strconv.ParseBool(text)
 		v.SetBool(b)
-		expectedForm = "true or false"
+		return explainError(err, "true or false")
 	case v.CanInt():
-		var i int64
-		i, err = strconv.ParseInt(text, 0, v.Type().Bits())
+		i, err := strconv.ParseInt(text, 0, v.Type().Bits())
 		v.SetInt(i)
-		expectedForm = "a whole number"
+		return explainError(err, "a whole number")
 	case v.CanUint():
-		var i uint64
-		i, err = strconv.ParseUint(text, 0, v.Type().Bits())
+		i, err := strconv.ParseUint(text, 0, v.Type().Bits())
 		v.SetUint(i)
-		expectedForm = "a whole number of 0 or more"
+		return explainError(err, "a whole number of 0 or more")
 	case isRate:
-		var f float64
-		f, err = parseCount(text)
+		f, err := parseCount(text)
 		v.SetFloat(f)
-		expectedForm = "a number per second such as 500 or 50k"
+		return explainError(err, "a number per second such as 500 or 50k")
 	default:
-		var f float64
-		f, err = strconv.ParseFloat(text, 64)
+		f, err := strconv.ParseFloat(text, 64)
 		v.SetFloat(f)
-		expectedForm = "a number"
+		return explainError(err, "a number")
 	}
-	if err != nil {
-		return fmt.Errorf("got %q, want %s", text, expectedForm)
-	}
-	return nil
 }

@@ -62,7 +62,7 @@ func (w *writer) field(name string, value any) { fmt.Fprintf(w, "%s: %v\n", name
 
 // formatNumber formats a value with three significant digits and no exponent.
 func formatNumber(f float64) string {
-	rounded, _ := strconv.ParseFloat(strconv.FormatFloat(f, 'g', 3, 64), 64)
+	rounded, _ := strconv.ParseFloat(strconv.FormatFloat(f, 'g', 3, 64), 64) // FormatFloat's output always parses
 	return strconv.FormatFloat(rounded, 'f', -1, 64)
 }
 
@@ -77,6 +77,7 @@ func formatSize(n workload.Bytes) string {
 	return strconv.FormatInt(int64(n), 10)
 }
 
+// roundDuration rounds d for display: to milliseconds if it is short, and otherwise to seconds.
 func roundDuration(d time.Duration) time.Duration {
 	if d < 10*time.Second {
 		return d.Round(time.Millisecond)
@@ -84,7 +85,7 @@ func roundDuration(d time.Duration) time.Duration {
 	return d.Round(time.Second)
 }
 
-// workloadFile returns the text of the workload file.
+// workloadFile returns the text of the workload file, or an error if that workload is invalid.
 func (s *shape) workloadFile() ([]byte, error) {
 	w := &writer{shape: s}
 	w.section("The shape of a store's traffic, written by loadgen workload. This file holds no names, " +
@@ -127,13 +128,15 @@ func (w *writer) writeSizes() {
 	if len(parts) == 1 { // a single size needs no weight
 		parts[0], _, _ = strings.Cut(parts[0], "x")
 	}
-	spec.Size, _ = workload.ParseSizes(strings.Join(parts, ",")) // countContent has limited the sizes
+	// This cannot fail, because the sample holds only sizes within the valid range.
+	spec.Size, _ = workload.ParseSizes(strings.Join(parts, ","))
 	w.section("Stored bodies have %.0f bytes on average; similar sizes are merged into SIZExWEIGHT. "+
 		"With its topic and properties, a record has %d bytes in the store and about %.0f in the run.",
 		spec.Size.Mean(), sample.bytes/sample.records, spec.RecordBytes())
 	w.field("size", spec.Size)
 }
 
+// writeBatch writes the number of messages per put, and says whether it could be measured.
 func (w *writer) writeBatch() {
 	batch, known := w.sample.estimateBatch()
 	w.load.Batch = min(batch, maxBatch)
@@ -177,8 +180,9 @@ func (w *writer) writeRate() {
 	if w.load.Delayed == 0 { // the run sends the deliveries of delayed messages as ordinary messages
 		messagesPerByte = float64(sample.records) / float64(sample.bytes)
 	}
-	rate := max(byteRates.typical*messagesPerByte, 1)
-	peak := formatNumber(max(byteRates.peak*messagesPerByte, 1))
+	const minRate = 1 // message per second
+	rate := max(byteRates.typical*messagesPerByte, minRate)
+	peak := formatNumber(max(byteRates.peak*messagesPerByte, minRate))
 	w.section("Messages per second, from the growth of the log and the mean record size:")
 	w.comment("  typical  %s (%s MB/s); half of the log was written at this rate or faster",
 		formatNumber(byteRates.typical*messagesPerByte), formatNumber(byteRates.typical/1e6))
@@ -239,7 +243,8 @@ func (w *writer) writeLog() {
 	spec := &w.load
 	storedBytes := w.log.end - w.log.first
 	spec.Log = roundDownToMiB(workload.Bytes(min(max(storedBytes, minLog), maxLog)))
-	maxFile := spec.Log / 8
+	const minFilesInLog = 8
+	maxFile := spec.Log / minFilesInLog
 	fileBytes := max(workload.Bytes(w.log.fileBytes), minFile)
 	spec.File = roundDownToMiB(min(fileBytes, maxFile))
 	const memoryPerQueue = 16 << 10
@@ -262,16 +267,14 @@ func (w *writer) writeLog() {
 // groups that were found in the store.
 type runGroup struct {
 	group
-	merged int
+	merged int // number of the store's groups that it represents
 }
 
 // add merges g into r. The lag becomes the mean of both, weighted by their shares.
+// The result is expired if all merged groups are, and unknown if any of them is.
 func (r *runGroup) add(g group) {
-	if r.merged == 0 {
-		r.expired = g.expired
-	} else {
-		r.expired = r.expired && g.expired
-	}
+	allExpiredSoFar := r.merged == 0 || r.expired
+	r.expired = allExpiredSoFar && g.expired
 	r.unknown = r.unknown || g.unknown
 	r.lag = (r.lag*r.share + g.lag*g.share) / (r.share + g.share)
 	r.share += g.share
@@ -309,7 +312,7 @@ func (s *shape) mergeGroups(busiest float64) (merged []runGroup) {
 				current = runGroup{}
 			}
 		}
-		if current.merged > 0 {
+		if current.merged > 0 { // the remainder, which is below minShare
 			merged = append(merged, current)
 		}
 	}
@@ -326,7 +329,7 @@ func (w *writer) writeGroups() {
 			"If your broker is busy when consumers catch up, add this group:\n  - %s",
 			w.groupsNote+"No offset was found for a topic that is in use. ", laggingGroup)
 		w.WriteString("groups:\n  - name: assumed\n")
-		spec.Groups = []workload.Group{{}}
+		spec.Groups = []workload.Group{{}} // by default, a group reads all topics and has no lag
 		return
 	}
 	topicShares := zipfShares(spec.Topics, spec.Skew)
@@ -351,7 +354,8 @@ func (w *writer) writeGroups() {
 		w.comment("NOT MEASURED: how fast a lagging group reads, and whether it still runs. "+
 			"Together they are assumed to read %s MB/s. Delete any group that is no longer in use.",
 			formatNumber(catchUpRate/1e6))
-		w.field("catchUp", fmt.Sprintf("%dMB/s", int(catchUpRate/1e6)/laggingCount))
+		megabytesPerGroup := int(catchUpRate/1e6) / laggingCount
+		w.field("catchUp", fmt.Sprintf("%dMB/s", megabytesPerGroup))
 	} else {
 		w.comment("No group lags at the moment. If your broker is busy when consumers catch up, add this group:\n  - %s",
 			laggingGroup)
@@ -367,6 +371,7 @@ func (w *writer) writeGroups() {
 func topicCountForShare(share float64, topicShares []float64) int {
 	topics := 1
 	sum := topicShares[0]
+	// The next topic brings the sum closer to share if more than half of that topic fits.
 	for topics < len(topicShares) && sum+topicShares[topics]/2 < share {
 		sum += topicShares[topics]
 		topics++
@@ -397,6 +402,7 @@ func (w *writer) writeGroup(number int, g runGroup, topics int) {
 	w.load.Groups = append(w.load.Groups, specGroup)
 }
 
+// describeLag says in words whether g lags, and by how much.
 func (s *shape) describeLag(g group) string {
 	switch {
 	case g.lag > 0 && g.expired:
@@ -405,12 +411,13 @@ func (s *shape) describeLag(g group) string {
 		lagTime := time.Duration(g.lag / s.rates.typical * float64(time.Second))
 		return fmt.Sprintf("lags by %s, which producers write in %s at their typical rate",
 			human.Size(int64(g.lag)), roundDuration(lagTime))
-	case g.unknown:
+	case g.unknown: // its lag could not be measured
 		return "assumed to keep up"
 	}
 	return "keeps up"
 }
 
+// writeTags writes the number of distinct tags, with a comment on the store's tags and keys.
 func (w *writer) writeTags() {
 	s := w.sample
 	spec := &w.load

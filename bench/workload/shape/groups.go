@@ -40,7 +40,10 @@ var bareKey = regexp.MustCompile(`([{,]\s*)(-?\d+)\s*:`)
 // readOffsets reads the consumer offsets from config/consumerOffset.json. That file is briefly
 // missing or incomplete while the broker rewrites it. If the file cannot be read, readOffsets uses
 // the backup copy (.bak), as the broker does.
+// If both fail, the result has no offsets, and its note gives the reason.
 func readOffsets(r *reader, dir string) offsets {
+	const unreadable = "cannot be read by this user"
+	malformed := fmt.Sprintf("is malformed or larger than %d MiB", maxOffsetsBytes>>20)
 	problem := "does not exist"
 	file := filepath.Join(dir, "config", "consumerOffset.json")
 	for _, path := range []string{file, file + ".bak"} {
@@ -48,18 +51,23 @@ func readOffsets(r *reader, dir string) offsets {
 		if os.IsNotExist(err) {
 			continue
 		}
-		var text []byte
-		if err == nil && info.Size() <= maxOffsetsBytes {
-			text, err = r.read(path, 0, info.Size())
-		}
 		if err != nil {
-			problem = "cannot be read by this user"
+			problem = unreadable
+			continue
+		}
+		if info.Size() > maxOffsetsBytes {
+			problem = malformed
+			continue
+		}
+		text, err := r.read(path, 0, info.Size())
+		if err != nil {
+			problem = unreadable
 			continue
 		}
 		o := offsets{saved: info.ModTime()}
-		text = bareKey.ReplaceAll(text, []byte(`$1"$2":`))
+		text = bareKey.ReplaceAll(text, []byte(`$1"$2":`)) // RocketMQ omits the quotes of integer keys
 		if err := json.Unmarshal(text, &o); err != nil {
-			problem = fmt.Sprintf("is malformed or larger than %d MiB", maxOffsetsBytes>>20)
+			problem = malformed
 			continue
 		}
 		if strings.HasSuffix(path, ".bak") {
@@ -93,6 +101,7 @@ type position struct {
 
 // findGroups sets s.groups from the saved consumer offsets, starting with the group that reads the
 // most messages.
+// Topics that are not in the sample are ignored.
 func (s *shape) findGroups(saved offsets) {
 	byName := map[string]*group{}
 	for _, key := range slices.Sorted(maps.Keys(saved.Table)) {
@@ -108,8 +117,9 @@ func (s *shape) findGroups(saved offsets) {
 			byName[groupName] = g
 		}
 		g.topics++
+		sharePerQueue := s.sample.share(topicStats.messages) / float64(len(offsetByQueue))
 		for _, id := range slices.Sorted(maps.Keys(offsetByQueue)) {
-			g.share += s.sample.share(topicStats.messages) / float64(len(offsetByQueue))
+			g.share += sharePerQueue
 			dir := filepath.Join(s.queueDir, filepath.Base(topic), strconv.Itoa(int(id)))
 			g.positions = append(g.positions, position{dir: dir, offset: offsetByQueue[id], cumulativeShare: g.share})
 		}
@@ -121,6 +131,7 @@ func (s *shape) findGroups(saved offsets) {
 }
 
 // measureGroups finds the consumer groups and estimates the lag of each.
+// Groups beyond the first maxGroups are marked as unknown. Caveats are added to s.groupsNote.
 func (s *shape) measureGroups(r *reader, consumerOffsets offsets, growth timeline) error {
 	s.findGroups(consumerOffsets)
 	if len(s.groups) > maxGroups {
@@ -139,7 +150,8 @@ func (s *shape) measureGroups(r *reader, consumerOffsets offsets, growth timelin
 			"offsets in RocksDB instead. ",
 			roundDuration(offsetsAge))
 	case offsetsAge > 0:
-		logEnd = growth.offsetAt(growth[len(growth)-1].ms - offsetsAge.Milliseconds())
+		savedAtMs := growth[len(growth)-1].ms - offsetsAge.Milliseconds()
+		logEnd = growth.offsetAt(savedAtMs)
 	}
 	for i := range s.groups {
 		if i >= maxGroups {
@@ -168,6 +180,7 @@ func (s *shape) measureLag(r *reader, g *group, end float64) error {
 	logOffsets := map[int]int64{} // a cache, by index in g.positions
 	var validProbes, expiredProbes int
 	for probe := 0; probe < probes && r.beforeDeadline(lagDeadline); probe++ {
+		// Divide the group's traffic into equal parts, and probe the middle of each.
 		index := g.positionAt(g.share * (float64(probe) + 0.5) / float64(probes))
 		offset, ok := logOffsets[index]
 		if !ok {
@@ -178,7 +191,7 @@ func (s *shape) measureLag(r *reader, g *group, end float64) error {
 			}
 			logOffsets[index] = offset
 		}
-		if offset < 0 { // unknown
+		if offset < 0 { // unknownOffset, or a corrupt queue entry
 			continue
 		}
 		validProbes++
@@ -191,6 +204,9 @@ func (s *shape) measureLag(r *reader, g *group, end float64) error {
 	g.lag /= float64(max(validProbes, 1))
 	g.unknown = validProbes == 0
 	g.expired = validProbes > 0 && expiredProbes == validProbes
+
+	// Clients report their offsets only once per commitInterval, so even a group that keeps up
+	// appears to lag. Ignore that much lag, but at most 2 % of the log.
 	bytesPerCommit := commitInterval.Seconds() * s.rates.typical
 	logBytes := float64(s.log.end - s.log.first)
 	negligibleLag := min(bytesPerCommit, logBytes/50)
@@ -200,28 +216,39 @@ func (s *shape) measureLag(r *reader, g *group, end float64) error {
 	return nil
 }
 
-// offsetOf returns the commit log offset of the message at queue position p. It returns 0 if the
-// queue file has been deleted, the end of the log if the message has not been written yet, and -1
-// if the offset cannot be determined.
+// These stand in for the log offset of a message whose queue entry cannot be read.
+const (
+	unknownOffset = -1
+	expiredOffset = 0 // before the start of any log from which files have been deleted
+)
+
+// offsetOf returns the commit log offset of the message at queue position p. It returns
+// unknownOffset if the queue has no files or p is invalid, expiredOffset if the queue file has been
+// deleted, and the end of the log if the message has not been written yet.
 func (l *commitLog) offsetOf(p position) (int64, error) {
+	const maxQueueOffset = 1 << 56 // keeps entryStart from overflowing
 	fileStarts, err := l.listNumericNames(p.dir)
-	if len(fileStarts) == 0 || p.offset < 0 || p.offset > 1<<56 {
-		return -1, err
+	// After a listing that failed halfway, continue with the files that it found.
+	if len(fileStarts) == 0 || p.offset < 0 || p.offset > maxQueueOffset {
+		return unknownOffset, err
 	}
 	entryStart := p.offset * entryBytes
 	i := sort.Search(len(fileStarts), func(i int) bool { return fileStarts[i] > entryStart }) - 1
-	if i < 0 {
-		return 0, nil
+	if i < 0 { // the entry is before the oldest file
+		return expiredOffset, nil
 	}
 	entry, err := l.read(filePath(p.dir, fileStarts[i]), entryStart-fileStarts[i], entryBytes)
-	const sizeField = 8
+	if err != nil {
+		return unknownOffset, err
+	}
+	const sizeField = 8 // an entry starts with the log offset, followed by the record's size
 	missing := len(entry) < entryBytes
 	isLastFile := i == len(fileStarts)-1
 	switch {
 	case missing && !isLastFile: // deleted since the listing
-		return 0, err
+		return expiredOffset, nil
 	case missing || binary.BigEndian.Uint32(entry[sizeField:]) == 0: // not written yet
-		return l.end, err
+		return l.end, nil
 	}
 	return int64(binary.BigEndian.Uint64(entry)), nil
 }

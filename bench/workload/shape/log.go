@@ -56,12 +56,17 @@ func openLog(r *reader, dir string) (*commitLog, error) {
 			"specify that directory with --commit-log; brokers in DLedger mode are not supported",
 			ErrNoTraffic, dir)
 	}
+	// The log ends in the newest file that holds a record.
 	for _, fileStart := range slices.Backward(fileStarts) {
 		info, err := os.Stat(filePath(dir, fileStart))
-		if ignoreMissing(err) != nil {
+		if isMissing(err) { // deleted since the listing
+			continue
+		}
+		if err != nil {
 			return nil, err
 		}
-		isLogFile := err == nil && info.Size() != 0 && (fileStart-fileStarts[0])%info.Size() == 0
+		// All log files have the same size, so each starts a multiple of it after the first.
+		isLogFile := info.Size() != 0 && (fileStart-fileStarts[0])%info.Size() == 0
 		if !isLogFile || !r.beforeDeadline(sampleDeadline) {
 			continue
 		}
@@ -69,7 +74,7 @@ func openLog(r *reader, dir string) (*commitLog, error) {
 		if err := l.findEnd(fileStart + l.fileBytes); err != nil {
 			return nil, err
 		}
-		if l.end > fileStart {
+		if l.end > fileStart { // findEnd found a record
 			return l, nil
 		}
 	}
@@ -78,13 +83,15 @@ func openLog(r *reader, dir string) (*commitLog, error) {
 
 // findEnd uses a binary search to find the last complete record between l.end and limit, and sets
 // l.end to the end of that record.
+// At the deadline, it settles for the last record found so far.
 func (l *commitLog) findEnd(limit int64) error {
 	probeStart := l.end
 	for l.end < limit && l.beforeDeadline(sampleDeadline) {
 		if limit-l.end <= windowBytes {
 			probeStart = l.end // one window covers the rest
 		}
-		if err := l.advanceEnd(probeStart, min(limit, probeStart+usualRecordBytes), limit); err != nil {
+		probeEnd := min(limit, probeStart+usualRecordBytes) // if this range is written, a record starts in it
+		if err := l.advanceEnd(probeStart, probeEnd, limit); err != nil {
 			return err
 		}
 		if l.end <= probeStart { // no record was found, so the log ends before the probe
@@ -104,8 +111,11 @@ func (l *commitLog) advanceEnd(from, to, limit int64) error {
 			l.end = rec.PhysicalOffset + int64(rec.Size)
 			l.last = pointOf(rec)
 		})
-		if err != nil || l.end > from {
+		if err != nil {
 			return err
+		}
+		if l.end > from { // the window contained a record
+			return nil
 		}
 	}
 	return nil
@@ -116,9 +126,9 @@ func (l *commitLog) advanceEnd(from, to, limit int64) error {
 // offset and checksum that are stored in the record.
 func (l *commitLog) scan(from, to int64, visit func(*message.Record)) error {
 	for from < to {
-		base := from - (from-l.first)%l.fileBytes
-		stop := min(to, base+l.fileBytes)
-		if err := l.scanFile(base, from, stop, visit); err != nil {
+		fileStart := from - (from-l.first)%l.fileBytes
+		stop := min(to, fileStart+l.fileBytes)
+		if err := l.scanFile(fileStart, from, stop, visit); err != nil {
 			return err
 		}
 		from = stop
@@ -137,9 +147,13 @@ func (l *commitLog) scanFile(base, from, to int64, visit func(*message.Record)) 
 	var rec message.Record
 	for i := 0; i+magicField < len(data); {
 		skip := bytes.Index(data[i+magicField:], magicPrefix)
-		i += skip
+		if skip < 0 {
+			break
+		}
+		i += skip // a record may start here
 		logOffset := from + int64(i)
-		if skip < 0 || logOffset >= to || i+positionField+8 > len(data) {
+		headerIsTruncated := i+positionField+8 > len(data)
+		if logOffset >= to || headerIsTruncated {
 			break
 		}
 		size, _ := message.PeekHeader(data[i:])
@@ -155,6 +169,7 @@ func (l *commitLog) scanFile(base, from, to int64, visit func(*message.Record)) 
 				return err
 			}
 		}
+		// A corrupt or half-written record is skipped, whatever is wrong with it.
 		if kind, _ := message.CheckRecord(&rec, recordBytes, message.CheckOptions{}); kind == message.KindRecord {
 			visit(&rec)
 		}
@@ -171,21 +186,22 @@ func (l *commitLog) scanFile(base, from, to int64, visit func(*message.Record)) 
 // byte, so large and small records are equally likely to be counted.
 func (l *commitLog) sample(windows int) (*sample, error) {
 	s := newSample()
-	s.points = append(s.points, l.last)
+	s.points = append(s.points, l.last) // the windows may miss the end of the log
 	logBytes := l.end - l.first
 	partBytes := (logBytes + int64(windows) - 1) / int64(windows) // rounded up
 	partBytes = max(partBytes, windowBytes)
-	random := rand.New(rand.NewPCG(1, 1))
+	random := rand.New(rand.NewPCG(1, 1)) // a fixed seed makes the sample repeatable
 	// In bit-reversed order, the windows are evenly spread even if the deadline ends the loop.
 	indexBits := bits.Len(uint(windows - 1))
 	for i := uint(0); i < 1<<indexBits && l.beforeDeadline(sampleDeadline); i++ {
 		part := int64(bits.Reverse(i) >> (bits.UintSize - indexBits))
-		from := l.first + part*partBytes + random.Int64N(partBytes-windowBytes+1)
+		offsetInPart := random.Int64N(partBytes - windowBytes + 1)
+		from := l.first + part*partBytes + offsetInPart
 		to := min(from+windowBytes, l.end)
 		if err := l.scan(from, to, s.add); err != nil {
 			return nil, err
 		}
-		s.endWindow(max(to-from, 0))
+		s.endWindow(max(to-from, 0)) // a window past the end of the log is empty
 	}
 	return s, nil
 }

@@ -41,7 +41,7 @@ func (t timeline) sorted() timeline {
 }
 
 // offsetAt returns the offset that the log had reached at the given time, by linear interpolation
-// between the two nearest points.
+// between the two nearest points. Outside the timeline, it returns the first or last offset.
 func (t timeline) offsetAt(ms int64) float64 {
 	i := sort.Search(len(t), func(i int) bool { return t[i].ms >= ms })
 	if i == 0 {
@@ -51,8 +51,12 @@ func (t timeline) offsetAt(ms int64) float64 {
 		return float64(t[i-1].offset)
 	}
 	a, b := t[i-1], t[i]
-	return float64(a.offset) + float64(b.offset-a.offset)*float64(ms-a.ms)/float64(b.ms-a.ms)
+	bytesSinceA := float64(b.offset-a.offset) * float64(ms-a.ms) / float64(b.ms-a.ms)
+	return float64(a.offset) + bytesSinceA
 }
+
+// rateIntervalMs is the time over which a write rate is averaged.
+const rateIntervalMs = 1000
 
 // A stretch is the range of the commit log between two sampled records, with its write rate.
 type stretch struct {
@@ -64,8 +68,8 @@ type stretch struct {
 // starting with the range that has the highest write rate. The timeline must be sorted by offset.
 func (t timeline) stretches() (all []stretch) {
 	firstMs, lastMs := t[0].ms, t[len(t)-1].ms
-	widthMs := min(1000, lastMs-firstMs)
-	if widthMs <= 0 {
+	widthMs := min(rateIntervalMs, lastMs-firstMs)
+	if widthMs <= 0 { // no time has passed, so there is no rate
 		return nil
 	}
 	for i := 1; i < len(t); i++ {
@@ -73,7 +77,8 @@ func (t timeline) stretches() (all []stretch) {
 		startMs := (t[i-1].ms + t[i].ms - widthMs) / 2
 		startMs = min(max(startMs, firstMs), lastMs-widthMs)
 		writtenBytes := t.offsetAt(startMs+widthMs) - t.offsetAt(startMs)
-		all = append(all, stretch{from: t[i-1], to: t[i], rate: writtenBytes * 1000 / float64(widthMs)})
+		bytesPerSec := writtenBytes * 1000 / float64(widthMs)
+		all = append(all, stretch{from: t[i-1], to: t[i], rate: bytesPerSec})
 	}
 	slices.SortStableFunc(all, func(a, b stretch) int { return cmp.Compare(b.rate, a.rate) })
 	return all
@@ -81,19 +86,22 @@ func (t timeline) stretches() (all []stretch) {
 
 // refinePeaks adds points to a timeline to measure the peak write rate more precisely, and returns
 // the sorted result. In a large log the sampled points are far apart, so the average rate between
-// two points can hide a short peak. refine reads additional records in the long gaps that have the
-// highest write rates.
+// two points can hide a short peak. refinePeaks reads additional records in the long gaps that have
+// the highest write rates.
 func (l *commitLog) refinePeaks(points timeline) (timeline, error) {
 	const maxGaps, partsPerGap = 16, 16
 	var longGaps []stretch // highest rate first
 	for _, gap := range points.sorted().stretches() {
-		if gap.to.ms-gap.from.ms >= 2000 && gap.to.offset-gap.from.offset >= partsPerGap*windowBytes {
+		canHidePeak := gap.to.ms-gap.from.ms >= 2*rateIntervalMs
+		hasRoomForWindows := gap.to.offset-gap.from.offset >= partsPerGap*windowBytes
+		if canHidePeak && hasRoomForWindows {
 			longGaps = append(longGaps, gap)
 		}
 	}
 	for _, gap := range longGaps[:min(len(longGaps), maxGaps)] {
+		partBytes := (gap.to.offset - gap.from.offset) / partsPerGap
 		for i := int64(1); i < partsPerGap && l.beforeDeadline(peakDeadline); i++ {
-			from := gap.from.offset + (gap.to.offset-gap.from.offset)/partsPerGap*i
+			from := gap.from.offset + i*partBytes
 			found := false
 			err := l.scan(from, from+windowBytes, func(rec *message.Record) {
 				if !found { // only the first record of the window
@@ -122,8 +130,8 @@ type rates struct {
 // written at the typical rate or faster.
 func (t timeline) rates() (r rates) {
 	fastestFirst := t.stretches()
-	if len(fastestFirst) == 0 {
-		return r
+	if len(fastestFirst) == 0 { // the timeline spans no time
+		return rates{}
 	}
 	totalBytes := t[len(t)-1].offset - t[0].offset
 	r.span = time.Duration(t[len(t)-1].ms-t[0].ms) * time.Millisecond
@@ -147,8 +155,9 @@ func (t timeline) rates() (r rates) {
 // that interval and the first point after it, so the result is the time between these two points.
 func (t timeline) resolutionAt(s stretch) time.Duration {
 	middleMs := (s.from.ms + s.to.ms) / 2
-	firstInside := sort.Search(len(t), func(i int) bool { return t[i].ms > middleMs-500 })
+	firstInside := sort.Search(len(t), func(i int) bool { return t[i].ms > middleMs-rateIntervalMs/2 })
 	before := max(firstInside-1, 0)
-	after := sort.Search(len(t)-1, func(i int) bool { return t[i].ms >= middleMs+500 })
+	last := len(t) - 1 // the result of the search if no earlier point matches
+	after := sort.Search(last, func(i int) bool { return t[i].ms >= middleMs+rateIntervalMs/2 })
 	return time.Duration(t[after].ms-t[before].ms) * time.Millisecond
 }

@@ -35,7 +35,7 @@ type reader struct {
 func (r *reader) beforeDeadline(deadline time.Duration) bool { return time.Since(r.start) < deadline }
 
 // throttle sleeps before a read of n bytes, for as long as is needed to keep the read rate within
-// readsPerSecond and bytesPerSecond.
+// readsPerSecond and bytesPerSecond. It fails if the reader's context has been canceled.
 func (r *reader) throttle(n int64) error {
 	time.Sleep(time.Until(r.next))
 	r.next = time.Now().Add(max(time.Second/readsPerSecond, time.Duration(n)*time.Second/bytesPerSecond))
@@ -43,8 +43,9 @@ func (r *reader) throttle(n int64) error {
 }
 
 // read returns up to n bytes of a file, starting at the given offset. The returned slice is valid
-// only until the next call of read.
+// only until the next call of read. A missing file reads as empty.
 func (r *reader) read(path string, offset, n int64) ([]byte, error) {
+	// Direct I/O needs an aligned range, so read more than requested and trim the result.
 	const align = mmap.DirectAlignment
 	padding := offset % align
 	alignedLength := (padding + n + align - 1) / align * align
@@ -63,7 +64,8 @@ func (r *reader) read(path string, offset, n int64) ([]byte, error) {
 	// After a short read at the end of the file, ReadAt retries at an unaligned position, which
 	// direct I/O rejects. An error after an unaligned number of bytes therefore means EOF.
 	got, err := f.ReadAt(r.buf[:alignedLength], offset-padding)
-	if err != nil && err != io.EOF && got%align == 0 {
+	reachedEOF := err == io.EOF || got%align != 0
+	if err != nil && !reachedEOF {
 		return nil, err
 	}
 	start := min(padding, int64(got))
@@ -71,9 +73,9 @@ func (r *reader) read(path string, offset, n int64) ([]byte, error) {
 	return r.buf[start:end], nil
 }
 
-// listNames lists a directory in no particular order.
+// listNames lists a directory in no particular order. A missing directory counts as empty.
 func (r *reader) listNames(path string) ([]string, error) {
-	if err := r.throttle(0); err != nil {
+	if err := r.throttle(0); err != nil { // a listing counts as one read of no bytes
 		return nil, err
 	}
 	f, _, err := fsutil.OpenUncached(path)
@@ -85,27 +87,35 @@ func (r *reader) listNames(path string) ([]string, error) {
 	}
 	defer f.Close()
 	names, err := f.Readdirnames(maxNames)
-	return names, ignoreMissing(err)
+	return names, ignoreMissing(err) // an empty directory gives io.EOF
 }
 
 // listNumericNames lists a directory and returns the numeric file names in ascending order. In a
 // store, such a name is either the start offset of a commit log or consume queue file, or a queue
-// ID.
-func (r *reader) listNumericNames(path string) (numbers []int64, err error) {
-	names, err := r.listNames(path)
+// ID. If the listing fails, it returns the error together with the numbers found until then.
+func (r *reader) listNumericNames(path string) (numbers []int64, listErr error) {
+	const maxBits = 62 // so that adding a file size cannot overflow an int64
+	names, listErr := r.listNames(path)
 	for _, name := range names {
-		if n, err := strconv.ParseUint(name, 10, 62); err == nil {
-			numbers = append(numbers, int64(n))
+		n, err := strconv.ParseUint(name, 10, maxBits)
+		if err != nil { // not a numeric name
+			continue
 		}
+		numbers = append(numbers, int64(n))
 	}
 	slices.Sort(numbers)
-	return numbers, err
+	return numbers, listErr
+}
+
+// isMissing reports whether err means that a path does not exist.
+func isMissing(err error) bool {
+	return errors.Is(err, fs.ErrNotExist) || errors.Is(err, syscall.ENOTDIR)
 }
 
 // ignoreMissing returns nil if err is io.EOF or means that a path does not exist. Any other error
 // is returned unchanged.
 func ignoreMissing(err error) error {
-	if err == io.EOF || errors.Is(err, fs.ErrNotExist) || errors.Is(err, syscall.ENOTDIR) {
+	if err == io.EOF || isMissing(err) {
 		return nil
 	}
 	return err

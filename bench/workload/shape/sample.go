@@ -75,6 +75,8 @@ func isDelivery(rec *message.Record) bool {
 	if _, timed := rec.Properties.Get("TIMER_DEQUEUE_MS"); timed {
 		return true
 	}
+	// A message that has waited in a system topic still names its real topic in a property. That is
+	// also true of a transactional message, which is not a delayed one.
 	destination, _ := rec.Properties.Get(message.PropertyRealTopic)
 	return bytes.Equal(destination, rec.Topic) && message.TransactionOf(rec.SysFlag) == message.TransactionNone
 }
@@ -84,7 +86,8 @@ func isDelayed(topic string) bool {
 	return topic == message.ScheduleTopic || topic == message.TimerTopic
 }
 
-// add counts the next record of the current window.
+// add counts the next record of the current window. The broker's delivery of a delayed message
+// counts as a record, but not as another message.
 func (s *sample) add(rec *message.Record) {
 	if s.latest == (point{}) { // the first record of the window
 		s.points = append(s.points, pointOf(rec))
@@ -118,8 +121,9 @@ func (s *sample) countPut(rec *message.Record) {
 
 // countContent counts the size, the tag and the keys of a message.
 func (s *sample) countContent(rec *message.Record) {
+	// Limit the size to what a workload can send.
 	size := min(max(len(rec.Body), workload.MinBodyBytes), message.DefaultMaxBodyBytes)
-	class := &s.sizes[bits.Len(uint(size))]
+	class := &s.sizes[bits.Len(uint(size))] // one class per power of two
 	class.count++
 	class.bytes += int64(size)
 	values := rec.Properties.DispatchValues()
@@ -136,6 +140,7 @@ func (s *sample) countContent(rec *message.Record) {
 }
 
 // countTopic counts a message for the topic and the queue to which its producer sent it.
+// A message for a system topic is counted only in s.system.
 func (s *sample) countTopic(rec *message.Record) {
 	name := string(rec.Topic)
 	waitsInBroker := isDelayed(name) || name == message.HalfTopic
@@ -148,7 +153,7 @@ func (s *sample) countTopic(rec *message.Record) {
 	}
 	t := s.topics[name]
 	if t == nil {
-		t = &topic{queues: map[int32]int64{}, lastWindow: -1}
+		t = &topic{queues: map[int32]int64{}, lastWindow: -1} // not seen in any window yet
 		s.topics[name] = t
 	}
 	t.messages++
@@ -171,7 +176,7 @@ func (s *sample) endPut() {
 // endWindow finishes the current window, and adds its last record to the timeline.
 func (s *sample) endWindow(coveredBytes int64) {
 	s.endPut()
-	if s.latest != (point{}) {
+	if s.latest != (point{}) { // the window had a record
 		s.points = append(s.points, s.latest)
 	}
 	s.windows++
@@ -187,12 +192,12 @@ func (s *sample) share(n int64) float64 { return float64(n) / float64(s.messages
 // batch. The estimate is the median batch size over all sampled messages.
 //
 // If a few queues get most of the traffic, single messages often look like a batch by chance. In
-// that case, batch does not trust an estimate above 1, and returns size 1 with known set to false.
+// that case, an estimate above 1 is not trusted, and it returns size 1 with known set to false.
 func (s *sample) estimateBatch() (size int, known bool) {
 	var messagesSoFar int64
 	for _, size = range slices.Sorted(maps.Keys(s.batches)) {
 		messagesSoFar += s.batches[size]
-		if 2*messagesSoFar >= s.messages {
+		if 2*messagesSoFar >= s.messages { // size is the median
 			break
 		}
 	}
@@ -218,9 +223,11 @@ func (s *sample) estimateBatch() (size int, known bool) {
 func (s *sample) estimateSkew(topics, batch int) float64 {
 	var sameTopicChance float64
 	for _, t := range s.topics {
+		// Pairs within one batch always have the same topic, so they say nothing about the skew.
 		inOtherBatches := max(t.messages-int64(batch), 0)
 		sameTopicChance += s.share(t.messages) * s.share(inOtherBatches)
 	}
+	// Search the multiples of step. Testing halfway to the next one rounds to the nearest.
 	const step, steps = 0.05, 200
 	i := sort.Search(steps, func(i int) bool {
 		var expected float64
@@ -262,13 +269,15 @@ func (s *shape) topicNames(r *reader) ([]string, error) {
 		}
 	}
 	// If many topics were seen only once, the sample has missed others.
-	if s.sample.covered < s.log.end-s.log.first && seenOnce > len(names)/20 {
+	isPartialSample := s.sample.covered < s.log.end-s.log.first
+	manySeenOnce := seenOnce > len(names)/20 // more than 5 %
+	if isPartialSample && manySeenOnce {
 		dirNames, err := r.listNames(s.queueDir)
 		if err != nil {
 			return nil, err
 		}
 		dirNames = slices.DeleteFunc(dirNames, isSystem)
-		isRocksDB := slices.Contains(dirNames, "CURRENT")
+		isRocksDB := slices.Contains(dirNames, "CURRENT") // then the names are database files, not topics
 		if len(dirNames) > len(names) && !isRocksDB {
 			names = slices.Sorted(slices.Values(dirNames))
 		}
@@ -292,13 +301,14 @@ func (s *shape) countQueues(r *reader) error {
 		if err != nil {
 			return err
 		}
+		// The directory may be missing. A topic has at least one queue, and all that were sampled.
 		sampledQueues := 1
 		if t := s.sample.topics[name]; t != nil {
 			sampledQueues = max(sampledQueues, len(t.queues))
 		}
 		queues += max(len(queueIDs), sampledQueues)
 		listedTopics++
-		if !r.beforeDeadline(queueDeadline) {
+		if !r.beforeDeadline(queueDeadline) { // checked last, so that at least one topic is listed
 			break
 		}
 	}
