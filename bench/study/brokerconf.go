@@ -27,7 +27,8 @@ func confSettings(c Config, w workload.Spec) (settings map[string]string, notes 
 	if err != nil {
 		return nil, nil, err
 	}
-	if len(file.Examine(brokerconf.V5, 0).Problems()) > 0 {
+	const unknownMemory = 0
+	if len(file.Examine(brokerconf.V5, unknownMemory).Problems()) > 0 {
 		note("some lines do not work as written; see loadgen doctor %s", c.Conf)
 	}
 	// An override can enable or disable a setting of the file.
@@ -46,8 +47,8 @@ func confSettings(c Config, w workload.Spec) (settings map[string]string, notes 
 	if len(replacedKeys) > 0 {
 		note("the lab has its own values for %s", strings.Join(replacedKeys, ", "))
 	}
-	maps.Copy(settings, c.Set)
-	flushType := settings["flushDiskType"]
+	maps.Copy(settings, c.Set)             // explicit overrides apply even to keys that were left out above
+	flushType := settings["flushDiskType"] // "" leaves the choice to the workload
 	brokerSyncs := flushType == "SYNC_FLUSH"
 	switch {
 	case flushType == "" && w.Sync:

@@ -39,6 +39,7 @@ func (s *Spec) setConditions(conditions []condition, dir string) error {
 		} else if slices.Contains(names, c.Name) {
 			errs = append(errs, fmt.Errorf("%s is listed twice", c.Name))
 		}
+		// Keep even an invalid condition, so that references to it cause no further errors.
 		s.conditions = append(s.conditions, c)
 		names = append(names, c.Name)
 	}
@@ -55,19 +56,19 @@ func (s *Spec) setConditions(conditions []condition, dir string) error {
 // withCondition returns a copy of s with the overrides of the condition c, and with only the
 // configurations that run in c.
 func (s Spec) withCondition(c condition) Spec {
-	s.conditions = nil
+	s.conditions = nil // the copy is planned like a study without conditions
 	s.Pressure = cmp.Or(c.pressure, s.Pressure)
 	if c.Disk != "" {
 		s.Disks = []string{c.Disk}
 	}
 	if c.Workload != (workloadField{}) {
-		if c.workload.NeedsLadder() {
+		if c.workload.NeedsLadder() { // it has no rates, so it inherits those of the study
 			c.workload.Rate = s.Workload.Rate
 		}
 		s.Workload = c.workload
 	}
 	if c.TryRate > 0 {
-		s.SetRates(nil)
+		s.SetRates(nil) // TryRate applies only to a workload without rates
 		s.TryRate = c.TryRate
 	}
 	var configs []Config
@@ -85,7 +86,7 @@ func (s Spec) withCondition(c condition) Spec {
 // of plan.Disks, so that list is replaced. A condition without configurations is left out.
 func (s Spec) planConditions(plan *result.Study, o Options) error {
 	plan.Disks = nil
-	plan.Hold = 0
+	plan.Hold = 0 // a condition has one rate, so there is no search for the highest
 	plan.Blocks = cmp.Or(s.Blocks, latencyBlocks)
 	for _, c := range s.conditions {
 		variant := s.withCondition(c)
@@ -96,7 +97,8 @@ func (s Spec) planConditions(plan *result.Study, o Options) error {
 		if err != nil {
 			return fmt.Errorf("condition %s: %w", c.Name, err)
 		}
-		severalRates := variantPlan.Hold > 0 || len(variant.Workload.Loads(nil)) > 1
+		searchesForRate := variantPlan.Hold > 0
+		severalRates := searchesForRate || len(variant.Workload.Loads(nil)) > 1
 		if severalRates || len(variantPlan.Disks) > 1 {
 			return fmt.Errorf("condition %s: got several disks or rates, want one of each", c.Name)
 		}
@@ -132,9 +134,10 @@ func setupsOf(plan result.Study) (setups []setup, err error) {
 	for i, d := range plan.Disks {
 		diskPlan := plan.On(d)
 		s := setup{Disk: &plan.Disks[i], tryRate: diskPlan.TryRate}
-		s.pressure, err = machine.ParsePressure(diskPlan.Pressure)
+		var pressureErr error
+		s.pressure, pressureErr = machine.ParsePressure(diskPlan.Pressure)
 		workloadErr := json.Unmarshal(diskPlan.Workload.Definition, &s.workload)
-		if err := errors.Join(err, workloadErr); err != nil {
+		if err := errors.Join(pressureErr, workloadErr); err != nil {
 			return nil, err
 		}
 		setups = append(setups, s)

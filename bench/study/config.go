@@ -45,7 +45,8 @@ type Command []string
 
 // UnmarshalYAML decodes a list of strings or a single string. An empty command is an error.
 func (c *Command) UnmarshalYAML(decode func(any) error) error {
-	if err := decode((*[]string)(c)); err != nil {
+	asList := (*[]string)(c)               // this type has no UnmarshalYAML, so decode does not recurse
+	if err := decode(asList); err != nil { // not a list, so try a string
 		var line string
 		if err := decode(&line); err != nil {
 			return err
@@ -120,7 +121,7 @@ func (s *Spec) configNamed(word string) Config {
 	if mayBeFile && !isBase(word) {
 		return configOfFile(word)
 	}
-	return Config{Name: word, Base: word}
+	return Config{Name: word, Base: word} // Program reports it if no such base exists
 }
 
 // With returns a copy of c with additional settings of the form key=value. Each setting is also
@@ -199,17 +200,20 @@ func (c Config) resolve(w workload.Spec) (resolved result.Config, notes []string
 		note := c.Name + ": the broker's own memory, flush mode and retention apply, not the workload's"
 		return resolved, []string{note}, c.checkTarget()
 	}
+	// A bad broker.conf is reported last, because the caller's other checks need all fields.
+	var confErr error
 	if c.Conf != "" {
-		resolved.Set, notes, err = confSettings(c, w)
+		resolved.Set, notes, confErr = confSettings(c, w)
 	}
 	if base, err := findBase(resolved.Base); err == nil { // Program reports an unknown base
 		resolved.Doc = base.Doc
 	}
 	resolved.Needs = requiredTechniques(resolved)
-	return resolved, notes, err
+	return resolved, notes, confErr
 }
 
-// check returns an error if the fields of c contradict each other or the workload.
+// check returns an error if the name of c is invalid, or if its fields contradict each other or
+// the workload.
 func (c Config) check(w workload.Spec) error {
 	if err := checkName(c.Name); err != nil {
 		return err
@@ -232,7 +236,7 @@ func (c Config) check(w workload.Spec) error {
 // which serves the engine. The first call for a version of RocketMQ builds it, which takes about a
 // minute. The error wraps [target.ErrUnavailable] if the store cannot run on this machine.
 func Program(ctx context.Context, executable string, c result.Config) (target.Program, error) {
-	if c.Target != "" {
+	if c.Target != "" { // a running broker, which needs no starting
 		return target.Program{Address: c.Target, WarmUp: rocketmq.WarmUp}, nil
 	}
 	if len(c.Command) > 0 {
@@ -248,7 +252,8 @@ func Program(ctx context.Context, executable string, c result.Config) (target.Pr
 	return rocketmq.Program(ctx, c.Base, c.Set)
 }
 
-// commandProgram returns the program of a configuration that has a command.
+// commandProgram returns the program of a configuration that has a command. If c has a base, the
+// command receives the engine's settings for that base, and otherwise only c.Set.
 func commandProgram(c result.Config) (target.Program, error) {
 	if _, err := exec.LookPath(c.Command[0]); err != nil {
 		return target.Program{}, err
@@ -260,7 +265,7 @@ func commandProgram(c result.Config) (target.Program, error) {
 	if err != nil {
 		return target.Program{}, fmt.Errorf("command with the settings of %s: %w", c.Base, err)
 	}
-	program.Command = c.Command
+	program.Command = c.Command // keep the settings, but not loadgen's arguments
 	return program, nil
 }
 
@@ -271,6 +276,7 @@ const maxNameBytes = 200
 
 func safeName(name string) string { return unsafeInName.ReplaceAllString(name, "_") }
 
+// checkName returns an error unless name is safe to use as the name of a directory.
 func checkName(name string) error {
 	if name == "" || len(name) > maxNameBytes || name != safeName(name) {
 		return fmt.Errorf("name: got %q, want 1 to %d letters, digits and _.+=-, without a dot or dash at the start",

@@ -33,7 +33,7 @@ func (r *runner) announceCost(finished []*result.Run) {
 	if c.duration < longStudy {
 		return
 	}
-	space := "almost no"
+	space := "almost no" // if all disks are emulated, and so in memory
 	if c.diskBytes > 0 {
 		space = human.Size(c.diskBytes) + " of"
 	}

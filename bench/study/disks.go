@@ -17,21 +17,21 @@ var ErrNoDisk = errors.New("cannot emulate the disk")
 // parseDisks returns the disks with the given names, without steps. The default is the real disk.
 func parseDisks(names []string) (disks []result.Disk, err error) {
 	if len(names) == 0 {
-		return []result.Disk{{}}, nil
+		return []result.Disk{{}}, nil // the zero Disk is the real one
 	}
 	for i, name := range names {
 		if slices.Contains(names[:i], name) {
 			return nil, fmt.Errorf("the disk %s is listed twice", name)
 		}
-		var d result.Disk
-		if name != result.RealDisk {
-			model, err := disk.Parse(name)
-			if err != nil {
-				return nil, fmt.Errorf("disk: %w", err)
-			}
-			d = result.Disk{Name: name, Model: &model}
+		if name == result.RealDisk {
+			disks = append(disks, result.Disk{})
+			continue
 		}
-		disks = append(disks, d)
+		model, err := disk.Parse(name)
+		if err != nil {
+			return nil, fmt.Errorf("disk: %w", err)
+		}
+		disks = append(disks, result.Disk{Name: name, Model: &model})
 	}
 	return disks, nil
 }
@@ -57,7 +57,7 @@ func (r *runner) checkDisks() error {
 			}
 			continue
 		}
-		memoryBytes := d.capacityBytes() + int64(d.workload.Memory)
+		memoryBytes := d.capacityBytes() + int64(d.workload.Memory) // the emulator keeps its data in memory
 		if err := disk.Check(*d.Model, memoryBytes); err != nil {
 			return fmt.Errorf("%w %s: %w", ErrNoDisk, d, err)
 		}
@@ -77,7 +77,7 @@ func (r *runner) runOnDisk(
 		volume.FileSystem = setup.Model.FileSystem
 	}
 	if plan.Program.Address == "" { // not a running broker
-		plan.MemoryLimit, _ = MemoryLimit(setup.workload, volume)
+		plan.MemoryLimit, _ = MemoryLimit(setup.workload, volume) // the study's plan already lists any shortfall
 	}
 	if isRealDisk(*setup.Disk) {
 		dir, err := newStoreDir(r.Dir)
@@ -88,6 +88,7 @@ func (r *runner) runOnDisk(
 		run := drive(plan)
 		return run, dir.remove()
 	}
+	// The errors below include ctx.Err(), so that callers can recognize an interrupted study.
 	emulated, err := disk.Mount(ctx, []string{r.Executable, "emulate-disk"}, *setup.Model, setup.capacityBytes())
 	if err != nil {
 		return nil, errors.Join(ctx.Err(), fmt.Errorf("start the disk %s: %w", setup, err))

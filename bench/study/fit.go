@@ -31,7 +31,7 @@ func (s *Spec) enableFitting() error {
 		return errors.New("want a workload with a single rate and no steps")
 	}
 	s.unfitted = &w
-	s.SetDisks(s.Disks)
+	s.SetDisks(s.Disks) // fits the load, now that s.unfitted is set
 	return nil
 }
 
@@ -39,7 +39,7 @@ func (s *Spec) enableFitting() error {
 // that every emulated disk can carry. Later changes to the workload are not fitted again.
 func (s *Spec) SetDisks(names []string) {
 	s.Disks = names
-	if s.unfitted == nil {
+	if s.unfitted == nil { // the study file does not have fitDisks
 		return
 	}
 	s.Workload = *s.unfitted
@@ -58,7 +58,7 @@ func fitToDisk(w workload.Spec, model result.DiskModel) workload.Spec {
 	for writeTraffic(w).utilization(model) > mostWriteShare {
 		rate := w.Rate[0]
 		rate.PerSecond /= 2
-		w.Rate = workload.Rates{rate}
+		w.Rate = workload.Rates{rate} // a new slice, because the caller shares the old one
 		w.Duration *= 2
 	}
 	for totalTraffic(w).utilization(model) > mostTotalShare {
@@ -71,6 +71,7 @@ func fitToDisk(w workload.Spec, model result.DiskModel) workload.Spec {
 // traffic is what a disk has to serve in a second.
 type traffic struct{ bytes, requests, seeks float64 }
 
+// writeTraffic estimates the disk traffic of the appends of w, which must have a single rate.
 func writeTraffic(w workload.Spec) traffic {
 	bytes := w.Loads(nil)[0].Offered * w.MessageBytes()
 	return traffic{bytes: bytes, requests: bytes / result.RequestBytes}
@@ -88,7 +89,8 @@ func totalTraffic(w workload.Spec) traffic {
 		recordReads += readsPerGroup
 		t.bytes += readsPerGroup * w.RecordBytes() / share // includes the records that the group skips
 	}
-	t.requests += recordReads * (1 + w.RecordBytes()/pageBytes)
+	pagesPerRecord := 1 + w.RecordBytes()/pageBytes // on average, because records are not aligned
+	t.requests += recordReads * pagesPerRecord
 	t.seeks = recordReads
 	return t
 }
@@ -97,7 +99,7 @@ func totalTraffic(w workload.Spec) traffic {
 // Above 1, the disk falls behind.
 func (t traffic) utilization(m result.DiskModel) float64 {
 	share := t.bytes/m.BytesPerSecond + t.seeks*m.Seek.Seconds()
-	if m.IOPS > 0 {
+	if m.IOPS > 0 { // 0 means no limit
 		share = max(share, t.requests/m.IOPS)
 	}
 	return share

@@ -28,18 +28,22 @@ func (f *forecast) endRun(now time.Time, completed bool) {
 // assumes that each run takes the mean time of the completed runs. Until a run has
 // completed, it uses runEnds, the expected end of the current run, which is zero if unknown.
 func (f *forecast) estimate(now, runEnds time.Time) (share float64, left time.Duration) {
-	if f.total == 0 {
+	if f.total == 0 { // the measured runs have not begun
 		return 0, 0
 	}
 	elapsed := now.Sub(f.began)
-	perRun := runEnds.Sub(f.began)
-	if f.completed > 0 {
+	var perRun time.Duration
+	switch {
+	case f.completed > 0:
 		perRun = f.spent / time.Duration(f.completed)
-	} else if runEnds.IsZero() {
+	case !runEnds.IsZero():
+		perRun = runEnds.Sub(f.began)
+	default: // the duration of a run is unknown, so only count the runs
 		return 1 - float64(f.pending)/float64(f.total), 0
 	}
 	leftOfCurrentRun := max(perRun-elapsed, 0)
-	left = leftOfCurrentRun + time.Duration(f.pending-1)*perRun
+	laterRuns := f.pending - 1
+	left = leftOfCurrentRun + time.Duration(laterRuns)*perRun
 	runsLeft := float64(left) / float64(perRun)
 	return 1 - runsLeft/float64(f.total), left
 }

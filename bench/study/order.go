@@ -41,10 +41,11 @@ func balancedOrder(rng *rand.Rand, n, blocks int) [][]int {
 // ordering is appended.
 func williams(n int) [][]int {
 	firstRow := make([]int, n) // 0, 1, n-1, 2, n-2, …
-	for i := range n {
-		firstRow[i] = (i + 1) / 2
-		if i%2 == 0 {
-			firstRow[i] = (n - i/2) % n
+	for i := 1; i < n; i++ {
+		if i%2 == 1 {
+			firstRow[i] = (i + 1) / 2 // counts up from 1
+		} else {
+			firstRow[i] = n - i/2 // counts down from n-1
 		}
 	}
 	rows := make([][]int, 0, 2*n)
@@ -55,7 +56,7 @@ func williams(n int) [][]int {
 		}
 		rows = append(rows, row)
 	}
-	if n%2 == 0 || n == 1 {
+	if n%2 == 0 || n == 1 { // a single item is its own reverse
 		return rows
 	}
 	for shift := range n {

@@ -21,7 +21,7 @@ func (r *runner) chooseSteps(ctx context.Context) error {
 		if err != nil {
 			return err
 		}
-		setup.Steps = setup.workload.Loads(ladder)
+		setup.Steps = setup.workload.Loads(ladder) // this changes r.plan, to whose disk setup points
 	}
 	return nil
 }
@@ -45,7 +45,7 @@ func (r *runner) chooseRates(ctx context.Context, setup setup) ([]float64, error
 // failures do not lower the rate; the measured runs will record them.
 func (r *runner) confirmRate(ctx context.Context, setup setup) ([]float64, error) {
 	rate := setup.tryRate
-	lowestRate := setup.tryRate / 4
+	lowestRate := setup.tryRate / 4 // halved twice
 	for _, s := range r.stores {
 		if s.unavailable != nil || !setup.Has(s.name) {
 			continue
@@ -69,6 +69,7 @@ func (r *runner) confirmRate(ctx context.Context, setup setup) ([]float64, error
 const pilotBlock = 0
 
 // missesObjective runs a store at one rate, and reports whether it clearly missed the objective.
+// It fails if ctx was canceled, because an interrupted run proves nothing.
 func (r *runner) missesObjective(ctx context.Context, s store, d setup, rate float64) (missed bool, err error) {
 	_, err = r.execute(ctx, s, d, pilotBlock, func(p generator.Plan) (run *result.Run) {
 		p.Steps = d.workload.Loads([]float64{rate})
@@ -94,7 +95,8 @@ func (r *runner) pilot(ctx context.Context, setup setup) ([]float64, error) {
 		}
 		var rate float64
 		run, err := r.execute(ctx, s, setup, pilotBlock, func(p generator.Plan) (run *result.Run) {
-			p.Steps = setup.workload.Loads([]float64{1})[:1] // only supplies the catch-up rate
+			const unusedRate = 1 // the step only supplies the catch-up rate
+			p.Steps = setup.workload.Loads([]float64{unusedRate})[:1]
 			rate, run = generator.Pilot(ctx, p)
 			return run
 		})

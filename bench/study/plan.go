@@ -55,7 +55,10 @@ func (s Spec) plan(facts host.Facts, o Options) (result.Study, error) {
 	checkLocking(&p)
 	err = errors.Join(workloadErr, disksErr, checkName(s.Name), CheckBlocks(p.Blocks), machineErr,
 		o.Shard.check(p.Blocks), configsErr, p.CheckTechniques())
-	if err == nil && len(s.conditions) > 0 {
+	if err != nil {
+		return p, err
+	}
+	if len(s.conditions) > 0 {
 		err = s.planConditions(&p, o)
 	}
 	return p, err
@@ -68,7 +71,7 @@ func (s Spec) planRates(p *result.Study, w workload.Spec, o Options) {
 	if w.NeedsLadder() {
 		p.TryRate = s.TryRate
 		if s.TryRate == 0 {
-			p.Hold = cmp.Or(o.Hold, generator.LeastHold)
+			p.Hold = cmp.Or(o.Hold, generator.LeastHold) // a Hold above 0 enables the search
 		}
 	}
 	oneRate := p.TryRate > 0 || len(w.Loads(nil)) == 1
@@ -81,7 +84,7 @@ func (s Spec) planRates(p *result.Study, w workload.Spec, o Options) {
 
 // describeWorkload returns the form of a workload that is stored with the results.
 func describeWorkload(w workload.Spec) (result.Workload, error) {
-	definition, err := json.Marshal(w)
+	definition, err := json.Marshal(w) // if this fails, the other fields are still filled in
 	return result.Workload{
 		Name:          w.Name,
 		Summary:       w.Summary(),
@@ -107,15 +110,16 @@ func (s Spec) planMachine(p *result.Study, w workload.Spec) error {
 		const notDurable = "synchronous appends are not durable on %s; choose a directory on a disk with --dir"
 		p.Notes = append(p.Notes, fmt.Sprintf(notDurable, facts.Dir.FileSystem))
 	}
-	missing, err := checkFit(w, facts)
+	missing, fitErr := checkFit(w, facts)
 	startsStores := slices.ContainsFunc(s.Configs, func(c Config) bool { return c.Target == "" })
-	if startsStores {
+	if startsStores { // the memory limit never applies to a running broker
 		p.NotInEffect = missing
 	}
-	return err
+	return fitErr
 }
 
-// planConfigs adds the resolved configurations and their notes to p.
+// planConfigs adds the resolved configurations and their notes to p. It reports all invalid
+// or duplicate configurations at once, and adds them too, so that the plan's other checks see them.
 func (s Spec) planConfigs(p *result.Study, w workload.Spec) error {
 	if len(s.Configs) == 0 {
 		return errors.New("configs: got none, want at least one configuration")
@@ -139,7 +143,7 @@ func (s Spec) planConfigs(p *result.Study, w workload.Spec) error {
 // the workload's memory limit, missing says why.
 func checkFit(w workload.Spec, facts host.Facts) (missing []result.Shortfall, err error) {
 	limit, missing := MemoryLimit(w, facts.Dir)
-	w.Memory = workload.Bytes(limit)
+	w.Memory = workload.Bytes(limit) // check only the limit that will be in effect
 	return missing, w.Fits(facts)
 }
 
@@ -147,7 +151,7 @@ func checkFit(w workload.Spec, facts host.Facts) (missing []result.Shortfall, er
 // checks again that the workloads fit, and that memory can be limited and locked.
 func adaptPlanToMachine(p result.Study, facts host.Facts) (result.Study, error) {
 	p.Machine = facts
-	p.NotInEffect = nil
+	p.NotInEffect = nil // these were the shortfalls of the earlier machine
 	setups, err := setupsOf(p)
 	if err != nil {
 		return p, err

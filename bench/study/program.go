@@ -6,10 +6,11 @@ import (
 	"path/filepath"
 )
 
-// configOfFile returns the configuration for the path of a program or of a broker.conf.
+// configOfFile returns the configuration for the path of a program or of a broker.conf. Any file
+// that cannot be identified as a program is taken as a broker.conf, whose loading reports errors.
 func configOfFile(path string) Config {
 	name := safeName(filepath.Base(path))
-	absolute, err := filepath.Abs(path)
+	absolute, err := filepath.Abs(path) // so that a bare name is not searched in $PATH
 	if err != nil || !isProgram(path) {
 		return Config{Name: name, Conf: path}
 	}

@@ -48,8 +48,8 @@ func resume(ctx context.Context, path string, facts host.Facts, o Options) (*res
 // findResumable returns the path of the latest result in o.Out that has the same plan, shard and
 // machine as plan. It returns "" if there is none.
 func (o Options) findResumable(plan result.Study) string {
-	entries, _ := os.ReadDir(o.Out) // a missing directory has no results
-	for _, e := range slices.Backward(entries) {
+	entries, _ := os.ReadDir(o.Out)              // a missing directory has no results
+	for _, e := range slices.Backward(entries) { // newest first, because the names start with the time
 		if !strings.Contains(e.Name(), "-"+plan.Name) {
 			continue
 		}
@@ -95,9 +95,13 @@ func checkLinks(dir string) error {
 		if errors.Is(err, fs.ErrNotExist) { // a running study has just renamed it
 			return nil
 		}
-		if err != nil || e.Type() != fs.ModeSymlink {
+		if err != nil {
 			return err
 		}
+		if e.Type() != fs.ModeSymlink {
+			return nil
+		}
+		// root.Stat follows the link, and fails if it leads out of root.
 		if _, err := root.Stat(name); err != nil {
 			return fmt.Errorf("the symbolic link %s does not point to a file inside the result directory: %w",
 				name, err)

@@ -82,7 +82,8 @@ func Run(ctx context.Context, s Spec, o Options) (*result.Result, error) {
 	if err := o.checkOut(); err != nil {
 		return nil, err
 	}
-	r.announceCost(nil)
+	var finished []*result.Run // none, because the study is new
+	r.announceCost(finished)
 	if err := r.chooseSteps(ctx); err != nil {
 		return nil, err
 	}
@@ -91,7 +92,7 @@ func Run(ctx context.Context, s Spec, o Options) (*result.Result, error) {
 		return nil, err
 	}
 	defer dir.Close()
-	return r.runBlocks(ctx, dir, nil)
+	return r.runBlocks(ctx, dir, finished)
 }
 
 // checkOut returns an error unless o.Out is writable. It creates the directory if necessary.
@@ -115,7 +116,7 @@ func (o Options) prepareMachine() host.Facts {
 	// Both checks are called for their side effects. CanLimitMemory removes stale cgroups, and may
 	// move this process to a cgroup with other limits. MemoryLimit reports its error later.
 	_ = machine.CanLimitMemory()
-	_ = machine.CanLock(1) // raises the limit on locked memory
+	_ = machine.CanLock(1) // raises the limit on locked memory, whatever the size
 	if err := disk.RemoveAbandoned(); err != nil {
 		o.note("could not remove the emulated disks of killed runs: %v", err)
 	}
@@ -136,8 +137,10 @@ func checksum(path string) (string, error) {
 	}
 	defer f.Close()
 	sum := crc32.NewIEEE()
-	_, err = io.Copy(sum, f)
-	return fmt.Sprintf("%08x", sum.Sum32()), err
+	if _, err := io.Copy(sum, f); err != nil {
+		return "", err
+	}
+	return fmt.Sprintf("%08x", sum.Sum32()), nil
 }
 
 func (o Options) note(format string, args ...any) {

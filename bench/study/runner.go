@@ -89,17 +89,17 @@ func newRunner(ctx context.Context, plan result.Study, o Options) (*runner, erro
 func (r *runner) prepareStores(ctx context.Context) error {
 	var invalidErrs, unavailableErrs []error
 	for _, c := range r.plan.Configs {
-		base, err := findBase(c.Base)
-		isRocketMQ := err == nil && !base.Engine
-		isOtherStore := isRocketMQ || c.Base == ""
+		base, baseErr := findBase(c.Base) // Program reports an unknown base below
+		isRocketMQ := baseErr == nil && !base.Engine
+		isOtherStore := isRocketMQ || c.Base == "" // a custom program or a running broker has no base
 		if len(r.Profiles) > 0 && isOtherStore {
 			return InputError{fmt.Errorf("configuration %s: only this module's engine can be profiled", c.Name)}
 		}
 		if isRocketMQ {
 			r.setActivity(c.Name, "building, which takes about a minute the first time")
 		}
-		s := store{name: c.Name}
-		s.program, err = Program(ctx, r.Executable, c)
+		program, err := Program(ctx, r.Executable, c)
+		s := store{name: c.Name, program: program}
 		switch {
 		case ctx.Err() != nil:
 			return ctx.Err()
@@ -123,6 +123,10 @@ func (r *runner) prepareStores(ctx context.Context) error {
 	return nil
 }
 
+// firstBlock is the number of a study's first block. Profiled and traced runs use it too, and so
+// get the same messages.
+const firstBlock = 1
+
 // A scheduledRun is the place of one run in a study.
 type scheduledRun struct{ block, disk, config int }
 
@@ -132,13 +136,14 @@ func (r *runner) schedule() (runs []scheduledRun) {
 	configOrder := balancedOrder(rng, len(r.plan.Configs), r.plan.Blocks)
 	diskOrder := balancedOrder(rng, len(r.plan.Disks), r.plan.Blocks)
 	for i := range r.plan.Blocks {
-		if !r.Shard.hasBlock(i + 1) {
+		block := firstBlock + i
+		if !r.Shard.hasBlock(block) {
 			continue
 		}
 		for _, disk := range diskOrder[i] {
 			for _, config := range configOrder[i] {
 				if r.setups[disk].Has(r.plan.Configs[config].Name) {
-					runs = append(runs, scheduledRun{block: i + 1, disk: disk, config: config})
+					runs = append(runs, scheduledRun{block: block, disk: disk, config: config})
 				}
 			}
 		}
@@ -154,13 +159,13 @@ func (r *runner) runBlocks(ctx context.Context, dir *result.Dir, finished []*res
 	for _, run := range finished {
 		run.DropLog()
 	}
-	err := r.runMissing(ctx, dir, res)
+	runErr := r.runMissing(ctx, dir, res) // even after an error, the runs so far are returned
 	stored, readErr := result.Read(dir.Path())
 	if readErr != nil {
-		return res, errors.Join(err, readErr)
+		return res, errors.Join(runErr, readErr)
 	}
 	res.Runs = stored.Runs
-	return res, err
+	return res, runErr
 }
 
 // runMissing performs the runs that are missing from res, saves them in dir, and inserts them into
@@ -169,7 +174,7 @@ func (r *runner) runMissing(ctx context.Context, dir *result.Dir, res *result.Re
 	r.progress.Done = len(res.Runs)
 	totalRuns := r.progress.Total
 	if len(r.Profiles) > 0 {
-		totalRuns += len(r.stores)
+		totalRuns += len(r.stores) // one profiled run each
 	}
 	r.forecast = forecast{total: totalRuns, pending: totalRuns - len(res.Runs), began: time.Now()}
 	r.note("writing results to %s", dir.Path())
@@ -183,10 +188,11 @@ func (r *runner) runMissing(ctx context.Context, dir *result.Dir, res *result.Re
 		}
 		r.progress.Stage = fmt.Sprintf("block %d of %d", scheduled.block, r.plan.Blocks)
 		run, err := r.measure(ctx, r.stores[scheduled.config], r.setups[scheduled.disk], scheduled.block, dir)
-		if run == nil {
+		if run == nil { // it failed without a result
 			return err
 		}
-		run.DropLog()
+		// A run that took place belongs in res, even if an error now ends the study.
+		run.DropLog() // to save memory; the log is in dir
 		r.forecast.endRun(time.Now(), run.Status == result.OK)
 		r.noteFailure(run, res.Runs)
 		res.Runs = slices.Insert(res.Runs, insertAt, run)
@@ -208,7 +214,8 @@ func (r *runner) compareToScheduled(run *result.Run, scheduled scheduledRun) int
 	return cmp.Or(run.Block-scheduled.block, r.plan.DiskOf(run)-scheduled.disk, configIndex-scheduled.config)
 }
 
-// measure performs one run and saves it in dir. The run is nil only if there is an error.
+// measure performs one run and saves it in dir. A store that is unavailable is recorded as such.
+// The run is nil only if there is an error. If cleaning up or saving fails, both are returned.
 func (r *runner) measure(ctx context.Context, s store, setup setup, block int, dir *result.Dir) (*result.Run, error) {
 	if s.unavailable != nil {
 		run := s.unavailableRun()
@@ -241,8 +248,8 @@ func (r *runner) measure(ctx context.Context, s store, setup setup, block int, d
 	return run, errors.Join(err, recording.Finish(run))
 }
 
-// recordProfiles runs each store once more with the profilers of r.Profiles, and writes the
-// profiles under resultDir. It does nothing if r.Profiles is empty.
+// recordProfiles runs each store once more on the first disk, with the profilers of r.Profiles,
+// and writes the profiles under resultDir. It does nothing if r.Profiles is empty.
 func (r *runner) recordProfiles(ctx context.Context, resultDir string) error {
 	if len(r.Profiles) == 0 {
 		return nil
@@ -256,7 +263,7 @@ func (r *runner) recordProfiles(ctx context.Context, resultDir string) error {
 		if err := os.MkdirAll(dir, 0o777); err != nil {
 			return err
 		}
-		run, err := r.execute(ctx, s, r.setups[0], 1, func(p generator.Plan) *result.Run {
+		run, err := r.execute(ctx, s, r.setups[0], firstBlock, func(p generator.Plan) *result.Run {
 			p.Log = filepath.Join(dir, logFile)
 			p.Record = func(*result.Run, result.Period) {} // its intervals are not evaluated
 			p.Program, p.Ready = enginestore.WithProfiles(p.Program, dir, r.Profiles)
@@ -287,7 +294,7 @@ func (r *runner) execute(ctx context.Context, s store, d setup, block int, drive
 	// A longer run disturbs the machine for longer, so wait for up to a fifth of the last run.
 	maxWait := min(max(r.progress.LastRun/5, 200*time.Millisecond), 20*time.Second)
 	name := s.name + d.Suffix()
-	r.runEnds = time.Time{}
+	r.runEnds = time.Time{} // unknown until the new run reports its progress
 	r.setActivity(name, "waiting for a quiet machine")
 	quiet := machine.WaitQuiet(ctx, r.Dir, maxWait)
 
@@ -303,6 +310,7 @@ func (r *runner) execute(ctx context.Context, s store, d setup, block int, drive
 		Watch:     r.reportProgress,
 	}
 	run, err := r.runOnDisk(ctx, d, plan, drive)
+	// Unless the run was interrupted, record whether other activity may have disturbed it.
 	if run != nil && ctx.Err() == nil {
 		run.Busy = !quiet || d.pressure.Disturbed(run.Steps)
 	}
@@ -338,7 +346,7 @@ func (r *runner) setActivity(config, doing string) {
 // run, and calls r.Progress.
 func (r *runner) reportProgress(snapshot generator.Snapshot) {
 	now := time.Now()
-	if snapshot.Left > 0 {
+	if snapshot.Left > 0 { // 0 means unknown, so the last estimate is kept
 		r.runEnds = now.Add(snapshot.Left)
 	}
 	r.progress.Run = snapshot

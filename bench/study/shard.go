@@ -38,7 +38,7 @@ func ParseShard(text string) (Shard, error) {
 
 // String returns the text that ParseShard accepts.
 func (s Shard) String() string {
-	if s.Of == 0 {
+	if s.Of == 0 { // the whole study
 		return ""
 	}
 	return fmt.Sprintf("%d/%d", s.Number, s.Of)
@@ -52,6 +52,7 @@ func (s Shard) check(blocks int) error {
 	return nil
 }
 
+// hasBlock reports whether s runs a block, counted from 1. The zero Shard runs all blocks.
 func (s Shard) hasBlock(block int) bool { return s.Of == 0 || (block-1)%s.Of == s.Number-1 }
 
 // ladderPath returns the path of the file in which the shards of a plan share their rates for a
@@ -63,9 +64,9 @@ func ladderPath(out string, plan result.Study, d result.Disk) string {
 
 // shareLadder returns the ladder in the file at path. If there is none, it calls pilot and
 // publishes the result, unless another process has done so in the meantime.
-func shareLadder(path string, pilot func() ([]float64, error)) (ladder []float64, err error) {
+func shareLadder(path string, pilot func() ([]float64, error)) ([]float64, error) {
 	if _, err := os.Stat(path); errors.Is(err, fs.ErrNotExist) {
-		ladder, err = pilot()
+		ladder, err := pilot()
 		if err != nil {
 			return nil, err
 		}
@@ -73,15 +74,26 @@ func shareLadder(path string, pilot func() ([]float64, error)) (ladder []float64
 			return nil, fmt.Errorf("publish the ladder for the other shards: %w", err)
 		}
 	}
-	data, err := os.ReadFile(path)
-	if err == nil {
-		err = json.Unmarshal(data, &ladder)
-	}
-	if err == nil && len(ladder) == 0 {
-		err = errors.New("it has no rates")
-	}
+	// Read the file even after a pilot, because another shard may have published its ladder first.
+	ladder, err := readLadder(path)
 	if err != nil {
 		return nil, fmt.Errorf("read the ladder of the shards from %s: %w", path, err)
+	}
+	return ladder, nil
+}
+
+// readLadder returns the rates in the JSON file at path. An empty list is an error.
+func readLadder(path string) ([]float64, error) {
+	data, err := os.ReadFile(path)
+	if err != nil {
+		return nil, err
+	}
+	var ladder []float64
+	if err := json.Unmarshal(data, &ladder); err != nil {
+		return nil, err
+	}
+	if len(ladder) == 0 {
+		return nil, errors.New("it has no rates")
 	}
 	return ladder, nil
 }
@@ -95,6 +107,7 @@ func publishLadder(path string, ladder []float64) error {
 		return err
 	}
 	defer os.Remove(f.Name())
+	// All three calls run in this order, so the file is closed even if writing fails.
 	if err := errors.Join(json.NewEncoder(f).Encode(ladder), f.Sync(), f.Close()); err != nil {
 		return err
 	}

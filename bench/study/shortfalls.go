@@ -59,15 +59,17 @@ func checkLocking(p *result.Study) {
 	if missing == nil || !slices.ContainsFunc(p.Configs, needsLock) {
 		return
 	}
+	shortfall := missing[0] // there is at most one
 	for _, c := range p.Configs {
 		if needsLock(c) {
-			missing[0].Configs = append(missing[0].Configs, c.Name)
+			shortfall.Configs = append(shortfall.Configs, c.Name)
 		}
 	}
-	p.NotInEffect = append(p.NotInEffect, missing...)
+	p.NotInEffect = append(p.NotInEffect, shortfall)
 	reducedPlan := *p
 	reducedPlan.Configs = slices.DeleteFunc(slices.Clone(p.Configs), needsLock)
-	if len(reducedPlan.Configs) > 1 && reducedPlan.CheckTechniques() == nil {
+	stillComparable := len(reducedPlan.Configs) > 1 && reducedPlan.CheckTechniques() == nil
+	if stillComparable {
 		*p = reducedPlan
 	}
 }
@@ -83,7 +85,9 @@ func Shortfalls(root string) ([]result.Shortfall, error) {
 	volume := host.VolumeOf(root)
 	_, memory := MemoryLimit(w, volume)
 	locking := shortfallsIn(machine.CanLock(int64(w.File)))
-	counters := machine.NewMeter(root, nil).Read(0).Unknown().Shortfalls()
+	// Take one reading, with the real disk, to see which counters are missing.
+	const noStorePID = 0
+	counters := machine.NewMeter(root, nil).Read(noStorePID).Unknown().Shortfalls()
 	all := slices.Concat(memory, locking, counters)
 	if volume.ReadOnly || !isDir(root) {
 		return all, nil
@@ -92,6 +96,7 @@ func Shortfalls(root string) ([]result.Shortfall, error) {
 	if err != nil {
 		return all, err
 	}
-	missing, err := enginestore.Probe(dir.filesPath())
-	return append(all, missing...), errors.Join(err, dir.remove())
+	missing, probeErr := enginestore.Probe(dir.filesPath())
+	removeErr := dir.remove()
+	return append(all, missing...), errors.Join(probeErr, removeErr)
 }

@@ -67,14 +67,14 @@ func (s *Spec) SetSeed(seed uint64) (err error) {
 func (s *Spec) SetRates(rates workload.Rates) {
 	s.Workload.Rate = rates
 	s.Workload.Steps = nil
-	s.TryRate = 0
+	s.TryRate = 0 // it would take the place of the ladder
 }
 
-// SetDuration sets the duration of every step.
+// SetDuration sets the duration of every step, in the study and in its conditions.
 func (s *Spec) SetDuration(d workload.Duration) {
 	set := func(w *workload.Spec) {
 		w.Duration = d
-		w.Steps = slices.Clone(w.Steps)
+		w.Steps = slices.Clone(w.Steps) // copies of the workload share the slice
 		for i := range w.Steps {
 			w.Steps[i].Duration = d
 		}
@@ -91,7 +91,7 @@ func (s *Spec) ChangeWorkload(change workload.Change) {
 	for i, c := range s.conditions {
 		s.conditions[i].workload = change.Apply(c.workload, s.Workload)
 	}
-	s.Workload = change.Apply(s.Workload, s.Workload)
+	s.Workload = change.Apply(s.Workload, s.Workload) // last, because the loop needs the original
 }
 
 // ParseObjective parses text such as "append=20ms,end-to-end=100ms". A limit that the text omits
@@ -107,7 +107,7 @@ func ParseObjective(text string, o result.Objective) (result.Objective, error) {
 	}
 	for part := range strings.SplitSeq(text, ",") {
 		name, value, _ := strings.Cut(part, "=")
-		limit := limits[strings.TrimSpace(name)]
+		limit := limits[strings.TrimSpace(name)] // points into o; nil for an unknown name
 		d, err := time.ParseDuration(strings.TrimSpace(value))
 		if limit == nil || err != nil || d <= 0 {
 			return o, fmt.Errorf("got %q, want positive limits for the p99, such as append=20ms,end-to-end=100ms", part)

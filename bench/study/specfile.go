@@ -54,7 +54,8 @@ func (w *workloadField) UnmarshalYAML(decode func(any) error) error {
 	return decode(w.inline)
 }
 
-// load returns the resolved workload. A relative path starts at dir.
+// load returns the resolved workload. An empty field selects DefaultWorkload. A relative path
+// starts at dir.
 func (w workloadField) load(dir string) (workload.Spec, error) {
 	if w.inline != nil {
 		s, err := w.inline.Resolve(dir)
@@ -62,7 +63,7 @@ func (w workloadField) load(dir string) (workload.Spec, error) {
 		return s, err
 	}
 	source := cmp.Or(w.source, DefaultWorkload)
-	if isPath(source) || isFile(resolvePath(dir, source)) {
+	if isPath(source) || isFile(resolvePath(dir, source)) { // otherwise it is a built-in name
 		source = resolvePath(dir, source)
 	}
 	return workload.Load(source)
@@ -74,30 +75,40 @@ var builtin embed.FS
 // Builtin lists the names of the built-in studies, starting with the default.
 var Builtin = []string{"quick", "production", "capacity", "rocketmq", "techniques", "conditions", "drawn"}
 
-// Load returns a built-in study, or reads a study file.
+// Load returns a built-in study, or reads a study file. The study's default name is that of its
+// file.
 func Load(nameOrPath string) (Spec, error) {
 	data, err := builtin.ReadFile("builtin/" + nameOrPath + ".yaml")
-	if err != nil {
+	if err != nil { // not built in
 		data, err = workload.ReadFile(nameOrPath)
 	}
 	if errors.Is(err, fs.ErrNotExist) {
 		names := strings.Join(Builtin, ", ")
 		return Spec{}, fmt.Errorf("%s is neither a study file nor a built-in study (%s)", nameOrPath, names)
 	}
-	// For a file of the wrong kind, such as a workload, textfile.Mistaken gives a better error.
 	if err != nil {
-		return Spec{}, cmp.Or(textfile.Mistaken(nameOrPath, textfile.Study), err)
+		return Spec{}, clarifyError(nameOrPath, err)
 	}
 	s, err := parse(data, filepath.Dir(nameOrPath))
 	if err != nil {
-		return Spec{}, cmp.Or(textfile.Mistaken(nameOrPath, textfile.Study), fmt.Errorf("%s: %w", nameOrPath, err))
+		return Spec{}, clarifyError(nameOrPath, fmt.Errorf("%s: %w", nameOrPath, err))
 	}
 	stem := strings.TrimSuffix(filepath.Base(nameOrPath), filepath.Ext(nameOrPath))
 	s.Name = cmp.Or(s.Name, safeName(stem))
 	return s, nil
 }
 
-// parse decodes a study file that is in the directory dir.
+// clarifyError returns err, the reason why the study file at path could not be loaded. If it is
+// another kind of file, such as a workload, the result says that instead.
+func clarifyError(path string, err error) error {
+	if wrongKind := textfile.Mistaken(path, textfile.Study); wrongKind != nil {
+		return wrongKind
+	}
+	return err
+}
+
+// parse decodes a study file that is in the directory dir, and loads its workloads. The error lists
+// every invalid field.
 func parse(data []byte, dir string) (Spec, error) {
 	var f studyFile
 	if err := workload.DecodeYAML(data, &f); err != nil {
@@ -134,19 +145,20 @@ func parse(data []byte, dir string) (Spec, error) {
 	for i := range s.Configs {
 		check("configs", s.Configs[i].resolvePaths(dir))
 	}
-	var err error
+	var workloadErr error
 	if s.drawn {
-		err = s.SetSeed(f.Seed)
+		workloadErr = s.SetSeed(f.Seed) // draws the workload
 	} else {
-		s.Workload, err = f.Workload.load(dir)
+		s.Workload, workloadErr = f.Workload.load(dir)
 	}
-	check("workload", err)
+	check("workload", workloadErr)
 	if f.Rate != nil {
 		s.SetRates(*f.Rate)
 	}
-	if f.FitDisks && err == nil {
+	if f.FitDisks && workloadErr == nil { // only a valid workload can be fitted
 		check("fitDisks", s.enableFitting())
 	}
+	var err error
 	s.Objective, err = ParseObjective(f.Objective, result.DefaultObjective)
 	check("objective", err)
 	s.Pressure, err = machine.ParsePressure(f.Pressure)

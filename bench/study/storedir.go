@@ -71,19 +71,20 @@ func (d *storeDir) filesPath() string { return filepath.Join(d.path, storeFiles)
 // remove deletes the store directory, which also drops its files from the page cache. The lock file
 // is deleted last, so that a later run can find and clean up a partly deleted store.
 func (d *storeDir) remove() error {
-	err := os.RemoveAll(d.filesPath())
-	if err == nil {
-		err = os.RemoveAll(d.path)
+	removeErr := os.RemoveAll(d.filesPath())
+	if removeErr == nil { // otherwise the lock file must be kept
+		removeErr = os.RemoveAll(d.path)
 	}
-	err = errors.Join(err, d.lock.Release())
-	if err != nil {
+	releaseErr := d.lock.Release()
+	if err := errors.Join(removeErr, releaseErr); err != nil {
 		return fmt.Errorf("remove the run's store: %w", err)
 	}
 	return nil
 }
 
 // staleStores returns the store directories left by killed runs in root and in its immediate
-// subdirectories. It does not follow symbolic links out of root.
+// subdirectories. It does not follow symbolic links out of root. If root cannot be opened, as
+// before the first run, it finds none.
 func staleStores(root string) []string {
 	rootDir, err := os.OpenRoot(root)
 	if err != nil {
@@ -114,10 +115,11 @@ func isStale(path string) bool {
 	if err != nil || !lock.Mode().IsRegular() {
 		return false
 	}
-	return fsutil.CheckLock(lockPath) == nil
+	return fsutil.CheckLock(lockPath) == nil // CheckLock fails if a process holds the lock
 }
 
-// RemoveStaleStores deletes the directories that staleStores finds and returns their paths.
+// RemoveStaleStores deletes the directories that killed runs left under root, and returns their
+// paths. It continues after a failure, and returns all errors.
 func RemoveStaleStores(root string) (removed []string, err error) {
 	var errs []error
 	for _, path := range staleStores(root) {

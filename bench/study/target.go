@@ -36,12 +36,14 @@ func (c Config) checkTarget() error {
 	return nil
 }
 
-// confirmTargets asks for permission to load each running broker of the plan.
+// confirmTargets asks for permission to load each running broker of the plan. It fails without
+// asking if the plan needs control over the broker's machine, or if there is no way to ask.
 func (r *runner) confirmTargets() error {
+	// Only the real disk without a condition has an empty key.
 	hasDisksOrConditions := slices.ContainsFunc(r.plan.Disks, func(d result.Disk) bool { return d.Key() != "" })
 	for _, c := range r.plan.Configs {
 		switch {
-		case c.Target == "":
+		case c.Target == "": // not a running broker
 			continue
 		case r.plan.Pressure != "" || hasDisksOrConditions:
 			return InputError{fmt.Errorf(
@@ -58,18 +60,18 @@ func (r *runner) confirmTargets() error {
 
 // describeLoad says what the study will do to the broker at an address.
 func (r *runner) describeLoad(address string) string {
-	w := &r.setups[0].workload
+	w := &r.setups[0].workload // a study of a running broker has only one setup
 	runs := r.plan.Blocks
 	steps := r.plan.Disks[0].Steps
-	if len(steps) == 0 {
+	if len(steps) == 0 { // only a resumed plan has its steps already
 		steps = w.Loads(nil)
 	}
 	var rates []string
 	for _, step := range steps {
 		rates = append(rates, fmt.Sprintf("%.0f/s for %v", step.Offered, step.Duration))
 	}
-	if len(steps) == 0 {
-		runs++ // the pilot
+	if len(steps) == 0 { // the workload gives no rates, so a pilot run will find them
+		runs++
 		rates = []string{"rates that rise until the broker is too slow or rejects messages"}
 	}
 	var text strings.Builder
@@ -81,7 +83,7 @@ func (r *runner) describeLoad(address string) string {
 		w.Topics, max(len(w.Groups), 1), remoting.NamePrefix)
 	line("  - writes %s of messages as fast as the broker takes them,", human.Size(int64(w.Log)))
 	line("  - warms up, offers %s, and stops at the first step that fails,", strings.Join(rates, ", "))
-	if r.plan.Hold > 0 {
+	if r.plan.Hold > 0 { // the runs search for the highest rate
 		line("  - then holds rates below and above that one for up to %v, some of which will overload the broker,",
 			generator.SearchTime(r.plan.Hold))
 	}

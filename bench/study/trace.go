@@ -89,7 +89,7 @@ func tracePlan(ctx context.Context, plan result.Study, stepDuration time.Duratio
 	plannedSearch := plan.Hold > 0
 	plan.Blocks = 1
 	plan.Shard = ""
-	plan.Hold = 0
+	plan.Hold = 0 // disables the search
 	r, err := newRunner(ctx, plan, o)
 	if err != nil {
 		return Traces{}, err
@@ -106,7 +106,7 @@ func tracePlan(ctx context.Context, plan result.Study, stepDuration time.Duratio
 	for _, setup := range r.setups {
 		setup.Steps = tracedSteps(setup.Steps, stepDuration)
 	}
-	r.announceCost(nil)
+	r.announceCost(nil) // no run is finished yet
 	runs, err := r.traceAll(ctx)
 	return Traces{Plan: r.plan, Runs: runs}, err
 }
@@ -118,16 +118,19 @@ func tracedSteps(steps []result.Load, stepDuration time.Duration) []result.Load 
 	for _, step := range steps {
 		total += step.Duration
 	}
-	factor := max(leastTrace.Seconds()/total.Seconds(), 1)
+	factor := max(leastTrace.Seconds()/total.Seconds(), 1) // never shorten the steps
 	steps = slices.Clone(steps)
 	for i, step := range steps {
-		stretched := time.Duration(float64(step.Duration) * factor)
-		steps[i].Duration = cmp.Or(stepDuration, stretched)
+		if stepDuration != 0 {
+			steps[i].Duration = stepDuration
+		} else {
+			steps[i].Duration = time.Duration(float64(step.Duration) * factor)
+		}
 	}
 	return steps
 }
 
-// traceAll traces each store on each of its disks.
+// traceAll traces each store on each of its disks. After an error, it returns the runs so far.
 func (r *runner) traceAll(ctx context.Context) (runs []TracedRun, err error) {
 	total := r.progress.Total
 	r.forecast = forecast{total: total, pending: total, began: time.Now()}
@@ -138,8 +141,8 @@ func (r *runner) traceAll(ctx context.Context) (runs []TracedRun, err error) {
 			}
 			r.progress.Stage = fmt.Sprintf("trace %d of %d", len(runs)+1, total)
 			traced, err := r.trace(ctx, s, d)
-			if traced.Run != nil {
-				d.labelRun(traced.Run, s, 1)
+			if traced.Run != nil { // keep a run that took place, even with an error
+				d.labelRun(traced.Run, s, firstBlock)
 				runs = append(runs, traced)
 			}
 			if err := errors.Join(err, ctx.Err()); err != nil {
@@ -163,8 +166,8 @@ func (r *runner) trace(ctx context.Context, s store, setup setup) (TracedRun, er
 	}
 	defer session.Close()
 	traceStarted := false
-	run, err := r.execute(ctx, s, setup, 1, func(p generator.Plan) *result.Run {
-		p.Program.Env = append(slices.Clip(p.Program.Env), session.Env())
+	run, runErr := r.execute(ctx, s, setup, firstBlock, func(p generator.Plan) *result.Run {
+		p.Program.Env = append(slices.Clip(p.Program.Env), session.Env()) // Clip makes append copy the shared slice
 		p.Ready = func(pid int) {
 			traceStarted = true
 			session.Start(pid)
@@ -173,14 +176,15 @@ func (r *runner) trace(ctx context.Context, s store, setup setup) (TracedRun, er
 		return generator.Run(ctx, p)
 	})
 	traced := TracedRun{Run: run}
-	if run == nil || !traceStarted {
-		return traced, err
+	if run == nil || !traceStarted { // there is no trace to analyze
+		return traced, runErr
 	}
+	// The run took place, so runErr can only be from the cleanup, and the trace is usable.
 	for _, missing := range run.NotInEffect {
 		missing.Configs = []string{s.name}
 		r.note("%s", missing.Line())
 	}
 	r.setActivity(s.name+setup.Suffix(), "analyzing the trace")
 	traced.Explanation, traced.Err = session.Explain(run)
-	return traced, err
+	return traced, runErr
 }

@@ -49,7 +49,7 @@ func alternatives(setting string) ([]string, error) {
 	}
 	var choices []string
 	for value := range strings.SplitSeq(list, ",") {
-		if value == "" && list != "" {
+		if value == "" && list != "" { // KEY= alone is allowed, and sets an empty value
 			return nil, fmt.Errorf("got %q, want a value on both sides of each comma", setting)
 		}
 		choices = append(choices, key+"="+strings.ReplaceAll(value, commaPlaceholder, ","))
