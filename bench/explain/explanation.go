@@ -88,5 +88,6 @@ func (e *Explanation) NamedShare(operation string) (float64, bool) {
 			named += t.Total
 		}
 	}
+	// Traced stalls can add up to more than the time that the store has measured.
 	return min(float64(named)/float64(measured), 1), true
 }

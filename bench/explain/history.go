@@ -55,7 +55,7 @@ func (g *goroutine) beginPhase(next phase, waker trace.GoID) {
 		current.to = next.from
 		current.waker = waker
 		if current.state == trace.GoRunnable {
-			current.tid = next.tid
+			current.tid = next.tid // only now is it known which thread it was waiting for
 		}
 	}
 	g.phases = appendRecent(g.phases, next)
@@ -71,7 +71,7 @@ func (h *history) split(g *goroutine, whole period, holdersLeft int, emit func(s
 			h.splitRunnable(ph, part, emit)
 		case trace.GoWaiting:
 			h.splitWaiting(ph, part, holdersLeft, emit)
-		default:
+		default: // running or in a system call
 			h.splitOnThread(ph, part, emit)
 		}
 	})
@@ -111,8 +111,9 @@ func (h *history) splitRunnable(ph phase, whole period, emit func(span)) {
 // attributed to whatever stalled the lock's holder: if one append waits for the journal, so do the
 // appends queued after it. Any other wait is emitted as a single span.
 func (h *history) splitWaiting(ph phase, whole period, holdersLeft int, emit func(span)) {
-	holder := h.goroutines[ph.waker]
-	if ph.site.cause != StoreLock || holder == nil || holdersLeft == 0 {
+	holder := h.goroutines[ph.waker] // a lock's holder wakes the waiter when it unlocks
+	canFollowHolder := holder != nil && holdersLeft > 0
+	if ph.site.cause != StoreLock || !canFollowHolder {
 		emit(span{whole, ph.site})
 		return
 	}
@@ -141,7 +142,7 @@ func partition[T interface{ bounds() period }](items []T, rest period, onGap fun
 	first := sort.Search(len(items), func(i int) bool { return items[i].bounds().to > rest.from })
 	for _, item := range items[first:] {
 		part := item.bounds().clippedTo(rest)
-		if part.from >= rest.to {
+		if part.from >= rest.to { // this item and all later ones begin after rest
 			break
 		}
 		if part.length() <= 0 {
@@ -159,7 +160,7 @@ func partition[T interface{ bounds() period }](items []T, rest period, onGap fun
 }
 
 // appendRecent appends an item. If the slice has grown to a quarter more than historyLength, it is
-// first trimmed to its last historyLength items.
+// first trimmed to its last historyLength items. That margin makes the copying rare.
 func appendRecent[T any](items []T, item T) []T {
 	if len(items) >= historyLength+historyLength/4 {
 		items = append(items[:0], items[len(items)-historyLength:]...)

@@ -54,14 +54,16 @@ func subscriptions(t tracepoints, userStacks bool) []subscription {
 		return subscription{
 			kind:        unix.PERF_TYPE_TRACEPOINT,
 			config:      uint64(id),
-			period:      1,
+			period:      1, // record every event
 			excludeBits: excludeBits | alwaysExcluded,
 			filter:      filter,
 		}
 	}
 	blockedFilter := fmt.Sprint("prev_state & ", taskBlocked)
 	sleepingFilter := fmt.Sprint("prev_state & ", taskSleeping&^taskBlocked)
+	// A preempted thread has no state bits, or only the preemption flag above them.
 	preemptedFilter := fmt.Sprint("prev_state == 0 || prev_state > ", taskSleeping)
+	const allStacks, noFilter = 0, ""
 	return []subscription{
 		{
 			kind:        unix.PERF_TYPE_SOFTWARE,
@@ -69,14 +71,15 @@ func subscriptions(t tracepoints, userStacks bool) []subscription {
 			period:      tickPeriod,
 			excludeBits: alwaysExcluded,
 		},
-		tracepoint(t.switchID, blockedFilter, 0),
+		tracepoint(t.switchID, blockedFilter, allStacks),
 		tracepoint(t.switchID, sleepingFilter, noKernelStack|noUserStack),
 		tracepoint(t.switchID, preemptedFilter, noKernelStack),
-		tracepoint(t.wakingID, "", noKernelStack|noUserStack),
+		tracepoint(t.wakingID, noFilter, noKernelStack|noUserStack),
 	}
 }
 
-// openPerfEvents starts the events. The error wraps ErrUnavailable.
+// openPerfEvents starts to record clock ticks and scheduler events on all CPUs, with user-space
+// stacks if userStacks is set. The error wraps ErrUnavailable, and tells the user what is needed.
 func openPerfEvents(userStacks bool) (*perfEvents, error) {
 	points, err := readTracepoints()
 	if err != nil {
@@ -118,7 +121,7 @@ func (p *perfEvents) open(points tracepoints, wanted []subscription) error {
 		if err != nil {
 			return fmt.Errorf("map the buffer of CPU %d: %w", cpu, err)
 		}
-		r.event.cpu = len(p.rings)
+		r.event.cpu = len(p.rings) // an index, because the numbers of the online CPUs can have gaps
 		p.rings = append(p.rings, r)
 	}
 	for _, fd := range p.descriptors {
@@ -132,7 +135,8 @@ func (p *perfEvents) open(points tracepoints, wanted []subscription) error {
 	return nil
 }
 
-// subscribe opens one event on one CPU, without enabling it.
+// subscribe opens one event on one CPU, without enabling it. It adds the descriptor to
+// p.descriptors, and sets the subscription's filter, if any.
 func (p *perfEvents) subscribe(s subscription, cpu int) error {
 	attr := unix.PerfEventAttr{
 		Type:        s.kind,
@@ -152,7 +156,7 @@ func (p *perfEvents) subscribe(s subscription, cpu int) error {
 	if s.filter == "" {
 		return nil
 	}
-	text := []byte(s.filter + "\x00")
+	text := []byte(s.filter + "\x00") // a C string
 	_, _, errno := unix.Syscall(unix.SYS_IOCTL, uintptr(fd), unix.PERF_EVENT_IOC_SET_FILTER,
 		uintptr(unsafe.Pointer(&text[0])))
 	if errno != 0 {
@@ -164,7 +168,7 @@ func (p *perfEvents) subscribe(s subscription, cpu int) error {
 // read merges the events of all CPUs up to the time until, and adds them to timeline in order. If
 // any buffer is full, all unread events are discarded instead.
 func (p *perfEvents) read(until int64, timeline *timeline) {
-	var ready byTime
+	var ready byTime // the rings that have an event; ready[0] has the earliest
 	for _, r := range p.rings {
 		if r.full() {
 			p.discardAll(timeline)
@@ -177,7 +181,7 @@ func (p *perfEvents) read(until int64, timeline *timeline) {
 	heap.Init(&ready)
 	for len(ready) > 0 && ready[0].event.at <= until {
 		r := ready[0]
-		p.lost += r.event.lost
+		p.lost += r.event.lost // 0 unless the event reports a loss
 		timeline.add(&r.event)
 		r.advance()
 		if r.peek() {
@@ -201,6 +205,7 @@ func (p *perfEvents) discardAll(timeline *timeline) {
 	timeline.add(&event{kind: eventsLost})
 }
 
+// close stops the events and frees their buffers. It ignores errors, which cannot affect the trace.
 func (p *perfEvents) close() {
 	for _, fd := range p.descriptors {
 		_ = unix.IoctlSetInt(fd, unix.PERF_EVENT_IOC_DISABLE, 0) // at once, because closing takes a while

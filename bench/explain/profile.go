@@ -30,7 +30,7 @@ func newProfile(samples map[sampleKey]int64, start time.Time, duration time.Dura
 			Value: []int64{lostNs},
 			Label: map[string][]string{"operation": {key.operation}, "cause": {string(key.cause)}},
 		}
-		if key.site != nil {
+		if key.site != nil { // nil if the tally was full and dropped the stack
 			for _, function := range withoutScheduler(key.site.stack) {
 				sample.Location = append(sample.Location, locationOf(function))
 			}
@@ -44,7 +44,7 @@ func newProfile(samples map[sampleKey]int64, start time.Time, duration time.Dura
 
 // addLocation adds a function with the given name to p, and returns a new location in it.
 func addLocation(p *profile.Profile, name string) *profile.Location {
-	id := uint64(len(p.Location) + 1)
+	id := uint64(len(p.Location) + 1) // pprof reserves the ID 0
 	function := &profile.Function{ID: id, Name: name}
 	location := &profile.Location{ID: id, Mapping: p.Mapping[0], Line: []profile.Line{{Function: function}}}
 	p.Function = append(p.Function, function)

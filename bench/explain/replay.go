@@ -70,9 +70,9 @@ func splitSlowCalls(goTrace, spans *spool, t *tracer) error {
 
 // add processes the next event of the execution trace.
 func (r *replay) add(e *trace.Event) error {
-	at := int64(e.Time()) + r.offset
+	at := int64(e.Time()) + r.offset // in CLOCK_MONOTONIC, like the kernel's spans
 	switch e.Kind() {
-	case trace.EventSync:
+	case trace.EventSync: // a new generation (section) of the trace begins
 		if clocks := e.Sync().ClockSnapshot; clocks != nil {
 			r.offset = int64(clocks.Mono) - int64(clocks.Trace)
 		}
@@ -90,7 +90,8 @@ func (r *replay) add(e *trace.Event) error {
 	return nil
 }
 
-// transition begins a new phase of the goroutine whose state changes.
+// transition begins a new phase of the goroutine whose state changes. If the goroutine has exited,
+// its last slow call is counted, and the goroutine is forgotten.
 func (r *replay) transition(e *trace.Event, at int64) {
 	change := e.StateTransition()
 	if change.Resource.Kind != trace.ResourceGoroutine {
@@ -106,6 +107,7 @@ func (r *replay) transition(e *trace.Event, at int64) {
 		g = new(goroutine)
 		r.goroutines[id] = g
 	}
+	// The phase is open-ended until the goroutine's next transition.
 	next := phase{period: period{at, forever}, state: newState, tid: uint32(e.Thread())}
 	if newState == trace.GoWaiting || newState == trace.GoSyscall {
 		next.site = r.siteOf(change)
@@ -130,7 +132,7 @@ func (r *replay) siteOf(change trace.StateTransition) *site {
 		for frame := range change.Stack.Frames() {
 			names = append(names, frame.Func)
 		}
-		r.stackSites[change.Stack] = r.goSites.intern(parked, names, "")
+		r.stackSites[change.Stack] = r.goSites.intern(parked, names, noCPUUser)
 	}
 	return r.stackSites[change.Stack]
 }
@@ -142,7 +144,7 @@ func (r *replay) markPause(e *trace.Event, at int64) {
 	}
 	if e.Kind() == trace.EventRangeBegin {
 		r.pauseStart = at
-	} else if r.pauseStart != 0 {
+	} else if r.pauseStart != 0 { // 0 if the pause began before the trace
 		pause := span{period{r.pauseStart, at}.clippedTo(r.traced), gcSite}
 		r.pauses = appendRecent(r.pauses, pause)
 		r.tally.addToMachine(pause)
@@ -154,14 +156,15 @@ func (r *replay) markPause(e *trace.Event, at int64) {
 // several messages wait for the dispatcher.
 func (r *replay) addCall(id trace.GoID, operation string, call period) error {
 	g := r.goroutines[id]
-	if g == nil {
+	if g == nil { // without its history, the call cannot be split
 		return nil
 	}
 	extendsLastCall := call.from < g.callEnd && operation == g.operation
 	if !extendsLastCall || len(g.call) >= maxParts {
 		r.finishCall(g)
 	}
-	call = call.clippedTo(r.traced).clippedTo(period{g.callEnd, forever}) // count an overlap only once
+	notYetCounted := period{g.callEnd, forever}
+	call = call.clippedTo(r.traced).clippedTo(notYetCounted)
 	if call.length() <= 0 {
 		return nil
 	}
@@ -197,7 +200,7 @@ func (r *replay) finishCalls() {
 func (r *replay) readSpans(until int64) error {
 	for r.spansUntil < until {
 		tid, s, err := readSpan(r.spans, r.spanSites)
-		if err == io.EOF {
+		if err == io.EOF { // the trace ended before that time
 			return nil
 		}
 		if err != nil {

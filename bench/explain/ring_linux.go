@@ -43,7 +43,8 @@ type ring struct {
 	wrapped    []byte // a copy of a record that crosses the end of data
 }
 
-// ringBytes returns the size of each CPU's buffer, which must be a power of two.
+// ringBytes returns the size of each CPU's buffer, which must be a power of two. It is the largest
+// size between minBytes and maxBytes that fits the budget, or else minBytes.
 func ringBytes(cpus int) int {
 	const (
 		minBytes    = 512 << 10
@@ -60,7 +61,7 @@ func ringBytes(cpus int) int {
 // mapRing maps a ring buffer for the first perf event in descriptors, and redirects the other
 // events to that buffer. All events must belong to one CPU.
 func mapRing(descriptors []int, size int, points tracepoints) (*ring, error) {
-	page := os.Getpagesize()
+	page := os.Getpagesize() // one control page precedes the data
 	mapping, err := unix.Mmap(descriptors[0], 0, page+size, unix.PROT_READ|unix.PROT_WRITE, unix.MAP_SHARED)
 	if err != nil {
 		return nil, err
@@ -79,7 +80,8 @@ func mapRing(descriptors []int, size int, points tracepoints) (*ring, error) {
 func (r *ring) full() bool {
 	const largestRecord = 4 << 10
 	r.head = atomic.LoadUint64(&r.control.Data_head)
-	return r.head-r.tail+largestRecord > uint64(len(r.data))
+	unreadBytes := r.head - r.tail
+	return unreadBytes+largestRecord > uint64(len(r.data))
 }
 
 // discard drops all unread events, and returns their number.
@@ -107,18 +109,19 @@ func (r *ring) peek() bool {
 	record := r.data[r.tail%uint64(len(r.data)):]
 	r.size = uint64(native.Uint16(record[sizeAt:]))
 	if wrappedBytes := int(r.size) - len(record); wrappedBytes > 0 {
+		// The record continues at the start of the buffer, so join its two parts.
 		r.wrapped = append(r.wrapped[:0], record...)
 		r.wrapped = append(r.wrapped, r.data[:wrappedBytes]...)
 		record = r.wrapped
 	}
 	r.event.lost = 0
-	switch native.Uint32(record) {
+	switch recordType := native.Uint32(record); recordType {
 	case unix.PERF_RECORD_SAMPLE:
 		r.decodeSample(record[:r.size])
 	case unix.PERF_RECORD_LOST:
 		r.event.kind = eventsLost
 		r.event.lost = native.Uint64(record[lostCountAt:])
-	default:
+	default: // only PERF_RECORD_THROTTLE and PERF_RECORD_UNTHROTTLE remain
 		r.event.kind = clockThrottled
 	}
 	return true
@@ -149,7 +152,7 @@ func (r *ring) decodeSample(record []byte) {
 		e.prev = task{native.Uint32(raw[layout.prevPid:]), taskName(raw[layout.prevComm:])}
 		e.next = task{native.Uint32(raw[layout.nextPid:]), taskName(raw[layout.nextComm:])}
 		e.prevState = stateOf(native.Uint64(raw[layout.prevState:]))
-	default:
+	default: // a clock sample has only padding in place of a tracepoint record
 		e.kind = ticked
 	}
 }
@@ -158,7 +161,7 @@ func (r *ring) decodeSample(record []byte) {
 // thread that has exited.
 func stateOf(bits uint64) state {
 	switch {
-	case bits&taskSleeping == 0:
+	case bits&taskSleeping == 0: // preempted
 		return runnable
 	case bits&taskBlocked != 0:
 		return blocked
@@ -167,5 +170,5 @@ func stateOf(bits uint64) state {
 	case bits&taskDead != 0:
 		return unknown
 	}
-	return idle
+	return idle // in an interruptible sleep
 }

@@ -114,7 +114,7 @@ var engineOperations = []label{
 
 // causeOf returns the cause of the first rule that matches a stack, or else the fallback.
 func causeOf(stack []string, rules []rule, fallback Cause) Cause {
-	waiter := []string{waitingFunction(stack)}
+	waiter := []string{waitingFunction(stack)} // a stack of one frame, for the condition r.at
 	for _, r := range rules {
 		if stackMatches(stack, r.in) && stackMatches(stack, r.and) && stackMatches(waiter, r.at) {
 			return r.cause
@@ -188,10 +188,17 @@ func matchesPattern(function, pattern string) bool {
 		return function == pattern
 	}
 	nameRest, ok := strings.CutPrefix(function, prefix)
-	for ok && strings.Contains(patternRest, "*") {
+	if !ok {
+		return false
+	}
+	// Each text between two wildcards must follow in order, and the last text must end the name.
+	for strings.Contains(patternRest, "*") {
 		var middle string
 		middle, patternRest, _ = strings.Cut(patternRest, "*")
 		_, nameRest, ok = strings.Cut(nameRest, middle)
+		if !ok {
+			return false
+		}
 	}
-	return ok && strings.HasSuffix(nameRest, patternRest)
+	return strings.HasSuffix(nameRest, patternRest)
 }

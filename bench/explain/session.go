@@ -2,7 +2,6 @@ package explain
 
 import (
 	"bufio"
-	"cmp"
 	"crypto/rand"
 	"errors"
 	"fmt"
@@ -46,6 +45,8 @@ func NewSession(dir string) (*Session, error) {
 	return s, nil
 }
 
+// open reads the kernel's symbols, creates the spools in dir, and listens for the store. After an
+// error, the caller must call Close.
 func (s *Session) open(dir string) (err error) {
 	s.symbols, err = newSymbols()
 	if err != nil {
@@ -59,6 +60,7 @@ func (s *Session) open(dir string) (err error) {
 	if err != nil {
 		return err
 	}
+	// The @ makes the socket abstract, so it leaves no file behind.
 	s.listener, err = net.ListenUnix("unix", &net.UnixAddr{Name: "@commitlab-" + rand.Text()})
 	return err
 }
@@ -77,12 +79,15 @@ func (s *Session) start(pid int) error {
 	if err != nil {
 		return fmt.Errorf("start the store's execution trace: %w", err)
 	}
-	mainProcess, err := procfs.NewProc(cmp.Or(mainPID, pid))
+	if mainPID == 0 { // no Go trace, so assume that the process that was started is the store
+		mainPID = pid
+	}
+	mainProcess, err := procfs.NewProc(mainPID)
 	if err != nil {
 		return err
 	}
 	stalls := newTally()
-	stalls.aliases = map[string]string{"ReputMessageSer": Dispatch} // RocketMQ's dispatcher
+	stalls.aliases = map[string]string{"ReputMessageSer": Dispatch} // RocketMQ's dispatcher, cut to 15 bytes
 	threads := newThreadStalls(stalls)
 	emit := func(t *thread, sp span) {
 		hasGoTrace := s.store != nil
@@ -90,7 +95,8 @@ func (s *Session) start(pid int) error {
 		if threadEnded {
 			s.threadGroups[threadGroup(t.name)] = true
 		}
-		// Go's trace explains the calls of the store, but not the time in the pipe.
+		// Go's trace explains the calls of the store, but not the time in the pipe. The end of a
+		// thread is always passed on, because it completes the thread's last stall.
 		if !hasGoTrace || sp.site.operation == Pipe || threadEnded {
 			threads.add(t, sp)
 		}
@@ -119,9 +125,11 @@ func (s *Session) saveSpan(t *thread, sp span, stalls *tally) {
 // startGoTrace requests the store's execution trace, and copies it to s.goTrace in the background.
 // It returns the ID of the sending process, or 0 and no error if no store has connected.
 func (s *Session) startGoTrace() (pid int, err error) {
-	_ = s.listener.SetDeadline(time.Now().Add(100 * time.Millisecond)) // a store connects before it opens
+	// A store connects before it opens, so a short wait is enough. SetDeadline fails only on a
+	// closed socket, on which the next call fails too.
+	_ = s.listener.SetDeadline(time.Now().Add(100 * time.Millisecond))
 	s.store, err = s.listener.AcceptUnix()
-	if err != nil {
+	if err != nil { // nobody has connected, so this store offers no Go trace
 		return 0, nil
 	}
 	stream := bufio.NewReader(s.store)
@@ -130,7 +138,7 @@ func (s *Session) startGoTrace() (pid int, err error) {
 	if err != nil {
 		return 0, err
 	}
-	_ = s.store.SetDeadline(time.Time{})
+	_ = s.store.SetDeadline(time.Time{}) // no deadline, because the trace lasts for the whole run
 	s.copyDone = make(chan error, 1)
 	go func() {
 		_, err := io.Copy(s.goTrace, stream)
@@ -143,19 +151,19 @@ func (s *Session) startGoTrace() (pid int, err error) {
 // processGroupFilter returns a function that reports whether a process is in the given process
 // group. The whole group is traced, because a script may have started the store.
 func processGroupFilter(group int) func(pid uint32) bool {
-	cache := map[uint32]bool{0: false} // the idle threads
+	cache := map[uint32]bool{0: false} // PID 0 is the idle threads, but Getpgid(0) means this process
 	return func(pid uint32) bool {
 		isMember, ok := cache[pid]
 		if !ok {
 			pgid, err := syscall.Getpgid(int(pid))
-			isMember = err == nil && pgid == group
+			isMember = err == nil && pgid == group // an error means that the process has exited
 			cache[pid] = isMember
 		}
 		return isMember
 	}
 }
 
-// Stop ends the trace, if it runs. The store must not have been closed.
+// Stop ends the trace, if it runs. The store must not have been closed. Explain reports any error.
 func (s *Session) Stop() {
 	if s.stopped {
 		return
@@ -164,8 +172,8 @@ func (s *Session) Stop() {
 	if s.tracer != nil {
 		s.tracer.stop()
 	}
-	if s.copyDone != nil {
-		_ = s.store.CloseWrite() // fails if the store was killed
+	if s.copyDone != nil { // the store is sending a Go trace
+		_ = s.store.CloseWrite() // asks it to end that trace; fails if the store was killed
 		_ = s.store.SetDeadline(time.Now().Add(storeTimeout))
 		if err := <-s.copyDone; err != nil {
 			s.err = fmt.Errorf("save the store's execution trace: %w", err)
@@ -184,15 +192,16 @@ func (s *Session) Explain(run *result.Run) (*Explanation, error) {
 		return nil, errors.New("the run ended before the trace began")
 	case s.store != nil: // the store has sent a Go execution trace
 		err := splitSlowCalls(s.goTrace, s.spans, s.tracer)
-		if err != nil && run.Status == result.OK { // a killed store leaves an incomplete trace
+		// After a failed run, use what could be read, because a killed store leaves half a trace.
+		if err != nil && run.Status == result.OK {
 			return nil, fmt.Errorf("evaluate the store's execution trace: %w", err)
 		}
-		if run.Status == result.Hung { // a call that never returned has no mark
+		if run.Status == result.Hung { // Go's trace omits calls that never returned, so add them
 			for _, sp := range s.blockedSpans {
 				s.tracer.tally.addCall(sp.site.operation, []span{sp})
 			}
 		}
-	default:
+	default: // there is only the kernel's trace
 		s.compareWithServiceTimes(run)
 	}
 	return s.tracer.explanation(), nil
@@ -210,7 +219,7 @@ func (s *Session) compareWithServiceTimes(run *result.Run) {
 	}
 	explainedTime := t.lostByOperation()
 	for _, interval := range run.Intervals {
-		operation := operations[interval.Metric]
+		operation := operations[interval.Metric] // "" for other metrics, which matches no thread group
 		if s.threadGroups[operation] {
 			t.slowCalls[operation] += time.Duration(interval.Values.SumAbove(int64(Threshold)))
 		}
@@ -222,7 +231,8 @@ func (s *Session) compareWithServiceTimes(run *result.Run) {
 	}
 }
 
-// Close stops the trace, and frees its files.
+// Close stops the trace, and frees its files. It also works on a partly opened Session. Errors are
+// ignored, because the files are temporary.
 func (s *Session) Close() {
 	s.Stop()
 	if s.store != nil {

@@ -46,9 +46,11 @@ type siteTable struct {
 
 func newSiteTable() *siteTable { return &siteTable{byHash: make(map[uint64]*site)} }
 
+// noCPUUser is the cpuUser of a site that is no wait for a CPU, or whose CPU's user is unknown.
+const noCPUUser = ""
+
 // intern returns the site for a state and a stack, and creates the site if it is new. The caller
-// may reuse stack. For a runnable thread, cpuUser says what occupied the CPU, or is "" if
-// unknown.
+// may reuse stack. For a runnable thread, cpuUser says what occupied the CPU.
 func (t *siteTable) intern(st state, stack []string, cpuUser string) *site {
 	key := t.key(st, stack, cpuUser)
 	if known := t.byHash[key]; known != nil {
@@ -57,28 +59,30 @@ func (t *siteTable) intern(st state, stack []string, cpuUser string) *site {
 	s := classify(st, stack)
 	if len(t.byID) < maxSites {
 		s.stack = slices.Clone(stack)
-		if cpuUser != "" {
+		if cpuUser != noCPUUser {
 			s.detail = "used by " + cpuUser
-			s.stack = slices.Insert(s.stack, 0, "[CPU "+s.detail+"]")
+			s.stack = slices.Insert(s.stack, 0, "[CPU "+s.detail+"]") // a pseudo-frame for the profile
 		}
 	} else {
 		// The table is full. Drop the stack, and share one site per classification.
-		key = t.key(st, []string{string(s.cause), s.function, s.detail, s.operation}, "")
+		key = t.key(st, []string{string(s.cause), s.function, s.detail, s.operation}, noCPUUser)
+		if shared := t.byHash[key]; shared != nil {
+			return shared
+		}
 	}
-	if t.byHash[key] == nil {
-		s.id = uint32(len(t.byID))
-		t.byID = append(t.byID, s)
-		t.byHash[key] = s
-	}
-	return t.byHash[key]
+	s.id = uint32(len(t.byID))
+	t.byID = append(t.byID, s)
+	t.byHash[key] = s
+	return s
 }
 
+// key returns the hash that identifies a site in t.byHash.
 func (t *siteTable) key(st state, stack []string, cpuUser string) uint64 {
 	t.hash.Reset()
 	t.hash.WriteByte(byte(st))
 	t.hash.WriteString(cpuUser)
 	for _, function := range stack {
-		t.hash.WriteByte(0)
+		t.hash.WriteByte(0) // separates the names
 		t.hash.WriteString(function)
 	}
 	return t.hash.Sum64()
@@ -102,15 +106,17 @@ func classify(st state, stack []string) *site {
 		s.cause = Signal
 	case stolen, overslept:
 		s.cause = Hypervisor
-	case frozen:
+	case frozen: // a physical CPU has missed its ticks for an unknown reason
 		s.cause = Other
 		s.function = "no clock interrupt"
 	}
-	if s.cause == Other {
+	// These two causes say little by themselves, so add the function that waits.
+	switch s.cause {
+	case Other:
 		s.function = cmp.Or(s.function, waitingFunction(stack), "no stack")
-	}
-	if s.cause == Other || s.cause == StoreLock {
-		s.detail = "in " + cmp.Or(s.function, waitingFunction(stack))
+		s.detail = "in " + s.function
+	case StoreLock:
+		s.detail = "in " + waitingFunction(stack)
 	}
 	return s
 }

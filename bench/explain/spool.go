@@ -15,6 +15,8 @@ type spool struct {
 	file          *os.File
 }
 
+// newSpool creates a spool in dir. The file is unlinked at once, so that it disappears when it is
+// closed, even if this process is killed.
 func newSpool(dir string) (*spool, error) {
 	file, err := os.CreateTemp(dir, "trace-")
 	if err != nil {
@@ -31,16 +33,19 @@ func (s *spool) rewind() (*bufio.Reader, error) {
 	if err := s.Flush(); err != nil {
 		return nil, err
 	}
-	_, err := s.file.Seek(0, io.SeekStart)
-	return bufio.NewReaderSize(s.file, 64<<10), err
+	if _, err := s.file.Seek(0, io.SeekStart); err != nil {
+		return nil, err
+	}
+	return bufio.NewReaderSize(s.file, 64<<10), nil
 }
 
+// writeSpan appends a span of the thread tid as four varints.
 func (s *spool) writeSpan(tid uint32, sp span) {
 	record := s.AvailableBuffer()
 	for _, n := range [...]int64{int64(tid), int64(sp.site.id), sp.from, sp.length()} {
 		record = binary.AppendVarint(record, n)
 	}
-	_, _ = s.Write(record)
+	_, _ = s.Write(record) // the writer keeps an error, and rewind reports it
 }
 
 // readSpan reads what writeSpan wrote. It returns io.EOF after the last span.

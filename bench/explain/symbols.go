@@ -50,7 +50,7 @@ func (s *symbols) appendNames(names []string, chain []uint64) []string {
 
 // name returns the function that contains an address, or "" if that is unknown.
 func (s *symbols) name(pc uint64) string {
-	inKernel := pc>>63 == 1
+	inKernel := pc>>63 == 1 // the upper half of the address space
 	if inKernel {
 		next := sort.Search(len(s.kernel), func(i int) bool { return s.kernel[i].address > pc })
 		if next > 0 {
@@ -64,7 +64,7 @@ func (s *symbols) name(pc uint64) string {
 	return ""
 }
 
-// readKernelSymbols returns the functions of the kernel and its modules.
+// readKernelSymbols returns the functions of the kernel and its modules, sorted by address.
 func readKernelSymbols() ([]kernelSymbol, error) {
 	file, err := os.Open("/proc/kallsyms")
 	if err != nil {
@@ -75,20 +75,26 @@ func readKernelSymbols() ([]kernelSymbol, error) {
 	lines := bufio.NewScanner(file)
 	for lines.Scan() {
 		fields := strings.Fields(lines.Text()) // address, type, name
-		isFunction := len(fields) >= 3 && strings.ContainsAny(fields[1], "tTwW")
-		if !isFunction || strings.HasPrefix(fields[2], "__pfx_") { // padding
+		const functionTypes = "tTwW"           // text and weak symbols
+		isFunction := len(fields) >= 3 && strings.ContainsAny(fields[1], functionTypes)
+		if !isFunction || strings.HasPrefix(fields[2], "__pfx_") { // __pfx_ is the padding before a function
 			continue
 		}
 		address, err := strconv.ParseUint(fields[0], 16, 64)
-		if err == nil && address != 0 {
-			all = append(all, kernelSymbol{address, strings.Clone(kernelName(fields[2]))})
+		if err != nil || address == 0 { // an unprivileged user sees every address as 0
+			continue
 		}
+		name := strings.Clone(kernelName(fields[2])) // so that the rest of the line can be freed
+		all = append(all, kernelSymbol{address, name})
 	}
 	if len(all) == 0 {
 		return nil, errors.New("/proc/kallsyms hides the addresses")
 	}
+	if err := lines.Err(); err != nil {
+		return nil, err
+	}
 	slices.SortStableFunc(all, func(a, b kernelSymbol) int { return cmp.Compare(a.address, b.address) })
-	return all, lines.Err()
+	return all, nil
 }
 
 // kernelName removes what a compiler or the linker adds to a name, such as ".isra.0".
@@ -105,6 +111,7 @@ func (s *symbols) readGoSymbols(process procfs.Proc) {
 		return
 	}
 	defer program.Close()
+	// Go's table of functions can have the second name in a position-independent program.
 	table := cmp.Or(program.Section(".gopclntab"), program.Section(".data.rel.ro.gopclntab"))
 	if table == nil || program.Section(".text") == nil {
 		return
@@ -114,9 +121,11 @@ func (s *symbols) readGoSymbols(process procfs.Proc) {
 		return
 	}
 	s.goBias, err = loadBias(process, program)
-	if err == nil {
-		s.goCode, _ = gosym.NewTable(nil, gosym.NewLineTable(data, goTextStart(program)))
+	if err != nil {
+		return
 	}
+	lineTable := gosym.NewLineTable(data, goTextStart(program))
+	s.goCode, _ = gosym.NewTable(nil, lineTable) // needs no symbol table; returns nil on an error
 }
 
 // goTextStart returns the address of the first Go function. An external linker puts C code before
@@ -128,12 +137,12 @@ func goTextStart(program *elf.File) uint64 {
 			return symbol.Value
 		}
 	}
-	return program.Section(".text").Addr
+	return program.Section(".text").Addr // without symbols, assume that no C code comes first
 }
 
 // loadBias returns the distance between a program's addresses in memory and in its file.
 func loadBias(process procfs.Proc, program *elf.File) (uint64, error) {
-	if program.Type != elf.ET_DYN {
+	if program.Type != elf.ET_DYN { // only a position-independent program is moved
 		return 0, nil
 	}
 	path, err := process.Executable()
@@ -152,7 +161,7 @@ func loadBias(process procfs.Proc, program *elf.File) (uint64, error) {
 	return uint64(mappings[firstMapping].StartAddr) - program.Progs[firstSegment].Vaddr, nil
 }
 
-// userPart returns a call chain without the kernel's frames.
+// userPart returns a call chain without the kernel's frames, or nil if it has only those.
 func userPart(chain []uint64) []uint64 {
 	const userMarker = 1<<64 - 512 // PERF_CONTEXT_USER
 	if start := slices.Index(chain, userMarker); start >= 0 {

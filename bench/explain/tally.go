@@ -54,10 +54,12 @@ func newTally() *tally {
 	}
 }
 
-// add counts one stall, which consists of at least one span.
+// add counts one stall, which consists of at least one span. An operation that has an alias is
+// counted under that. Beyond maxOperations, all new operations share one name.
 func (t *tally) add(operation string, parts []span) {
 	operation = cmp.Or(t.aliases[operation], operation)
-	if len(t.longest) >= maxOperations && t.longest[operation] == nil {
+	isNew := t.longest[operation] == nil
+	if isNew && len(t.longest) >= maxOperations {
 		operation = "more threads"
 	}
 	for _, s := range parts {
@@ -107,7 +109,7 @@ func (t *tally) addTime(operation string, site *site, lostNs int64) {
 
 	sample := sampleKey{key, site}
 	if len(t.samples) >= maxSamples && t.samples[sample] == 0 {
-		sample.site = nil // the profile is full, so omit the stack
+		sample.site = nil // the profile has no room for a new stack, so omit it
 	}
 	t.samples[sample] += lostNs
 }
@@ -164,7 +166,7 @@ func (t *tally) lostByOperation() map[string]time.Duration {
 // fill sets e.Totals, e.Longest, e.SlowCalls and e.Profile, in the order that Explanation
 // documents.
 func (t *tally) fill(e *Explanation) {
-	e.Totals, e.Longest = []Total{}, []Stall{}
+	e.Totals, e.Longest = []Total{}, []Stall{} // so that JSON has [] and not null
 	for _, total := range t.totals {
 		e.Totals = append(e.Totals, *total)
 	}

@@ -32,7 +32,8 @@ func newThreadStalls(to *tally) *threadStalls {
 }
 
 // add processes the next span of a thread. A wait extends the thread's current stall or starts a
-// new stall. Sleep ends the stall, and work on a CPU is ignored.
+// new stall. Sleep or the thread's end finishes the stall, and work on a CPU is ignored. The spans
+// of a JVM's GC and VM threads are also used to track its pauses.
 func (ts *threadStalls) add(t *thread, s span) {
 	if pausesJVM(t.name) {
 		ts.extendPause(s)
@@ -48,7 +49,7 @@ func (ts *threadStalls) add(t *thread, s span) {
 		delete(ts.current, t)
 	case s.site.isAsleep():
 		ts.finish(t, stall)
-	case !s.site.isWork():
+	case !s.site.isWork(): // a wait
 		if stall.endsBefore(s) {
 			ts.finish(t, stall)
 		}
@@ -85,12 +86,13 @@ func (ts *threadStalls) finish(t *thread, stall *threadStall) {
 		}
 		ts.tally.add(operation, stall.parts)
 	}
-	*stall = threadStall{parts: stall.parts[:0]}
+	*stall = threadStall{parts: stall.parts[:0]} // reuses the slice
 }
 
 // pausesJVM reports whether name belongs to a HotSpot thread that runs during stop-the-world
 // pauses. Such a thread reveals a pause, whereas the paused Java threads just look idle.
 func pausesJVM(name taskName) bool {
+	// A name ends with a NUL byte, so the second prefix matches only that exact name.
 	return bytes.HasPrefix(name[:], []byte("GC Thread#")) || bytes.HasPrefix(name[:], []byte("VM Thread\x00"))
 }
 
@@ -109,6 +111,7 @@ func (ts *threadStalls) extendPause(s span) {
 	}
 }
 
+// finishPause counts the JVM's current pause, unless it is empty or short, and clears it.
 func (ts *threadStalls) finishPause() {
 	ts.tally.addToMachine(span{ts.pause, gcSite})
 	ts.pause = period{}
@@ -117,8 +120,15 @@ func (ts *threadStalls) finishPause() {
 // threadGroup returns a thread's name without its number, so that a pool has one row.
 func threadGroup(name taskName) string {
 	full := name.String()
-	if strings.HasPrefix(full, "kworker/") {
+	if strings.HasPrefix(full, "kworker/") { // such as kworker/u8:2, whose suffix also has letters
 		return "kworker"
 	}
-	return cmp.Or(strings.TrimRight(full, "0123456789-_#/: "), full, "unnamed thread")
+	if full == "" {
+		return "unnamed thread"
+	}
+	withoutNumber := strings.TrimRight(full, "0123456789-_#/: ")
+	if withoutNumber == "" { // the name is only a number
+		return full
+	}
+	return withoutNumber
 }

@@ -13,6 +13,8 @@ const (
 	tickSlack = 200_000
 	// shortestSpan is the duration below which a span is not worth its processing.
 	shortestSpan = 10_000
+	// noTick is the value of cpu.lastTick while ticks cannot be expected.
+	noTick = 0
 	// idleTask is the ID of what an idle CPU runs.
 	idleTask = 0
 )
@@ -85,7 +87,7 @@ type thread struct {
 type cpu struct {
 	current             task
 	currentSince        int64
-	lastEvent, lastTick int64    // lastTick is 0 while ticks cannot be expected
+	lastEvent, lastTick int64    // lastTick may be noTick
 	ticksWhenIdle       bool     // not every kernel samples an idle CPU
 	stops               []period // the latest in which the CPU did not run
 	sampled             task     // the thread of the last tick
@@ -115,9 +117,9 @@ func (l *timeline) add(e *event) {
 	c := &l.cpus[e.cpu]
 	switch e.kind {
 	case eventsLost:
-		l.end(c.lastEvent)
+		l.end(c.lastEvent) // the threads' states are no longer known, so start afresh
 	case clockThrottled:
-		c.lastTick = 0
+		c.lastTick = noTick // so that the missing ticks do not look like a stopped CPU
 	case woken:
 		c.detectStop(e.at)
 		l.wake(e, c)
@@ -142,7 +144,7 @@ func (c *cpu) detectStop(now int64) {
 		tickDue = c.lastEvent + tickPeriod
 	}
 	isSampled := c.current.id != idleTask || c.ticksWhenIdle
-	tickExpected := c.lastTick != 0 && isSampled
+	tickExpected := c.lastTick != noTick && isSampled
 	if tickExpected && now-tickDue > tickSlack {
 		c.stops = append(lastN(c.stops, keptStops), period{tickDue, now})
 	}
@@ -161,7 +163,7 @@ func (l *timeline) endProvisional(e *event, c *cpu) {
 	id := provisionalID(e.tid)
 	t := l.threads[id]
 	if t != nil {
-		l.changeState(t, unknown, c.currentSince, c)
+		l.changeState(t, unknown, c.currentSince, c) // the wait ended when it got this CPU
 		l.remove(id)
 	}
 }
@@ -170,14 +172,15 @@ func (l *timeline) endProvisional(e *event, c *cpu) {
 // the CPU would have been woken earlier, so it has overslept.
 func (l *timeline) wake(e *event, c *cpu) {
 	t := l.threads[e.next.id]
-	if t == nil {
+	if t == nil { // not a traced thread
 		return
 	}
 	if t.state == running || t.state == runnable {
-		t.wokenEarly = true
+		t.wokenEarly = true // it is still on its way to sleep; switchIn handles this
 		return
 	}
-	if t.state == idle && l.stopped == stolen && len(c.stops) > 0 {
+	hypervisorStoppedCPU := l.stopped == stolen && len(c.stops) > 0
+	if t.state == idle && hypervisorStoppedCPU {
 		lastStop := c.stops[len(c.stops)-1]
 		justResumed := e.at-lastStop.to < tickSlack
 		if justResumed {
@@ -193,7 +196,7 @@ func (l *timeline) tick(e *event, c *cpu) {
 	c.lastTick = e.at
 	c.sampled = c.current
 	if c.current.id == idleTask && e.pid == idleTask {
-		c.ticksWhenIdle = true
+		c.ticksWhenIdle = true // not every kernel samples an idle CPU, but this one does
 	}
 	c.sampledChain = c.sampledChain[:0]
 	t := l.threads[c.current.id]
@@ -242,7 +245,7 @@ func (l *timeline) switchIn(e *event, c *cpu) {
 		t.state = runnable
 	}
 	l.changeState(t, running, e.at, c)
-	t.chain = t.chain[:0]
+	t.chain = t.chain[:0] // its stack is unknown until the next tick
 	t.wokenEarly = false
 }
 
@@ -263,17 +266,18 @@ func (l *timeline) changeState(t *thread, next state, now int64, c *cpu) {
 	}
 	l.emitSpan(t, t.state, remaining, c)
 	t.state = next
-	t.since = max(now, t.since)
-	t.stack = nil
+	t.since = max(now, t.since) // now may be backdated to before the current span
+	t.stack = nil               // a stack from /proc applies only to the thread's first span
 }
 
 // emitSpan resolves the stack of t, and emits the period p as a span in the state st. Very short
-// periods and unknown states are skipped.
+// periods and unknown states are skipped. A long wait for a CPU also records what used that CPU,
+// if a tick sampled it during the wait.
 func (l *timeline) emitSpan(t *thread, st state, p period, c *cpu) {
 	if st == unknown || p.length() < shortestSpan {
 		return
 	}
-	var cpuUser string // what used the CPU for which the thread waited
+	cpuUser := noCPUUser
 	waitedForCPU := st == runnable && p.length() > tickPeriod
 	cpuUserSampled := c.lastTick > p.from && c.sampled.id != idleTask
 	if waitedForCPU && cpuUserSampled {
@@ -284,7 +288,7 @@ func (l *timeline) emitSpan(t *thread, st state, p period, c *cpu) {
 	if st != blocked && st != running {
 		chain = userPart(chain) // kernel frames do not explain the other states
 	}
-	l.names = append(l.names[:0], t.stack...)
+	l.names = append(l.names[:0], t.stack...) // t.stack is empty unless the wait began before the trace
 	l.names = l.symbols.appendNames(l.names, chain)
 	l.emit(t, span{p, l.sites.intern(st, l.names, cpuUser)})
 }
@@ -294,7 +298,7 @@ func (l *timeline) emitSpan(t *thread, st state, p period, c *cpu) {
 func (l *timeline) end(now int64) {
 	for id, t := range l.threads {
 		if t.state != running {
-			l.changeState(t, unknown, now, new(cpu))
+			l.changeState(t, unknown, now, new(cpu)) // its CPU is unknown, so assume one without stops
 		}
 		l.remove(id)
 	}
@@ -304,6 +308,6 @@ func (l *timeline) end(now int64) {
 // remove emits an empty span with the state unknown, which marks the end of a thread, and forgets
 // the thread.
 func (l *timeline) remove(id uint32) {
-	l.emit(l.threads[id], span{site: l.sites.intern(unknown, nil, "")})
+	l.emit(l.threads[id], span{site: l.sites.intern(unknown, nil, noCPUUser)})
 	delete(l.threads, id)
 }

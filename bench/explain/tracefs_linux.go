@@ -37,9 +37,11 @@ func readTracepoints() (tracepoints, error) {
 		return tracepoints{}, err
 	}
 	defer unix.Close(mountFD)
-	return readTracepointsIn(fmt.Sprintf("/proc/self/fd/%d", mountFD))
+	return readTracepointsIn(fmt.Sprintf("/proc/self/fd/%d", mountFD)) // the only path to a detached mount
 }
 
+// readTracepointsIn reads the IDs and field offsets of sched_switch and sched_waking from the
+// tracefs that is mounted at root.
 func readTracepointsIn(root string) (t tracepoints, err error) {
 	err = readFormat(root+"/events/sched/sched_switch/format", map[string]*int{
 		"ID":         &t.switchID,
@@ -65,7 +67,9 @@ func readFormat(path string, destinations map[string]*int) error {
 		return err
 	}
 	for name, destination := range destinations {
-		match := regexp.MustCompile(`\b` + name + `(?:: |(?:\[\w+\])?;\s+offset:)(\d+)`).FindSubmatch(format)
+		const afterID, afterField = `: `, `(?:\[\w+\])?;\s+offset:`
+		pattern := `\b` + name + `(?:` + afterID + `|` + afterField + `)(\d+)`
+		match := regexp.MustCompile(pattern).FindSubmatch(format)
 		if match == nil {
 			return fmt.Errorf("%s has no field %s", path, name)
 		}

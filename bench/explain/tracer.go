@@ -16,6 +16,7 @@ const readInterval = 10 * time.Millisecond
 
 // Check reports whether this user can trace on this machine. The error wraps [ErrUnavailable].
 func Check() error {
+	// Try the two steps that need privileges, and discard their results.
 	const userStacks = false
 	events, err := openPerfEvents(userStacks)
 	if err != nil {
@@ -53,11 +54,12 @@ func startTracer(
 	symbolTable *symbols, main procfs.Proc, isTraced func(pid uint32) bool, stalls *tally, emit func(*thread, span),
 ) (*tracer, error) {
 	symbolTable.readGoSymbols(main)
+	// If a CPU misses its ticks, the hypervisor is blamed, provided that there is one.
 	stoppedState := frozen
 	if isVirtual() {
 		stoppedState = stolen
 	}
-	userStacks := symbolTable.goCode != nil
+	userStacks := symbolTable.goCode != nil // only a Go program's addresses can be resolved
 	events, err := openPerfEvents(userStacks)
 	if err != nil {
 		return nil, err
@@ -84,6 +86,7 @@ func startTracer(
 	return t, nil
 }
 
+// run feeds the kernel's events to the timeline periodically, until stop sends the end time.
 func (t *tracer) run() {
 	defer close(t.done)
 	defer t.events.close()
@@ -92,6 +95,7 @@ func (t *tracer) run() {
 	for {
 		select {
 		case <-ticker.C:
+			// Leave the newest events, because another CPU may still report earlier ones.
 			t.events.read(monotonicNanos()-int64(readInterval), &t.timeline)
 		case end := <-t.stopAt:
 			t.events.read(end, &t.timeline)
@@ -101,6 +105,7 @@ func (t *tracer) run() {
 	}
 }
 
+// stop ends the trace now, and waits until the remaining events have been processed.
 func (t *tracer) stop() {
 	t.traced.to = monotonicNanos()
 	t.stopAt <- t.traced.to
@@ -126,20 +131,20 @@ func monotonicNanos() int64 {
 func existingThreads(pid int) map[uint32]*thread {
 	const hostNamespace = "pid:[4026531836]" // PROC_PID_INIT_INO
 	threads := make(map[uint32]*thread)
-	namespace, _ := os.Readlink("/proc/self/ns/pid")
-	procThreads, _ := procfs.AllThreads(pid) // none if the process has just ended
+	namespace, _ := os.Readlink("/proc/self/ns/pid") // if this fails, assume a container
+	procThreads, _ := procfs.AllThreads(pid)         // none if the process has just ended
 	for _, p := range procThreads {
 		stat, err := p.Stat()
-		if err != nil {
+		if err != nil { // the thread has just ended
 			continue
 		}
 		t := &thread{tid: uint32(p.PID)}
 		copy(t.name[:], stat.Comm)
 		switch stat.State {
-		case "D":
+		case "D": // uninterruptible sleep
 			t.state = blocked
 			t.stack = kernelStack(p.PID)
-		case "T", "t":
+		case "T", "t": // stopped by a signal or by a debugger
 			t.state = signaled
 		}
 		if namespace == hostNamespace {
@@ -153,8 +158,8 @@ func existingThreads(pid int) map[uint32]*thread {
 
 // kernelStack returns the stack of a blocked thread, if this user may read it.
 func kernelStack(tid int) (stack []string) {
-	text, _ := os.ReadFile(fmt.Sprintf("/proc/%d/stack", tid))
-	for line := range strings.Lines(string(text)) { // such as "[<0>] filemap_fault+0x5c/0x90"
+	text, _ := os.ReadFile(fmt.Sprintf("/proc/%d/stack", tid)) // an error gives an empty stack
+	for line := range strings.Lines(string(text)) {            // such as "[<0>] filemap_fault+0x5c/0x90"
 		_, symbol, _ := strings.Cut(line, " ")
 		symbol, _, _ = strings.Cut(symbol, "+")
 		stack = append(stack, kernelName(symbol))
@@ -172,6 +177,6 @@ func isVirtual() bool {
 	if stat, err := proc.Stat(); err == nil && stat.CPUTotal.Steal > 0 {
 		return true
 	}
-	info, _ := os.ReadFile("/proc/cpuinfo")
+	info, _ := os.ReadFile("/proc/cpuinfo") // an unreadable file shows no flag
 	return strings.Contains(string(info), " hypervisor")
 }

@@ -76,9 +76,13 @@ func (w *Watcher) Wait(ctx context.Context) *Explanation {
 	return e
 }
 
+// exited reports whether the watched process has ended.
 func (w *Watcher) exited() bool {
 	stat, err := w.process.Stat()
-	isZombie := stat.State == "Z" && stat.NumThreads <= 1
+	if err != nil { // it is no longer in /proc
+		return true
+	}
+	isZombie := stat.State == "Z" && stat.NumThreads <= 1 // other threads can outlive the main one
 	pidReused := stat.Starttime != w.initialStat.Starttime
-	return err != nil || isZombie || pidReused
+	return isZombie || pidReused
 }

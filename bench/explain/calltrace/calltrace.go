@@ -55,13 +55,13 @@ func send(lab net.Conn) {
 		return
 	}
 	defer trace.Stop()
-	_, _ = io.Copy(io.Discard, lab)
+	_, _ = io.Copy(io.Discard, lab) // blocks until the lab closes its side or the connection fails
 }
 
 // Request asks a store that has called Offer for its trace, and returns the store's process ID. It
 // waits until the first byte of the trace can be read from stream.
 func Request(store io.Writer, stream *bufio.Reader) (pid int, err error) {
-	if _, err := store.Write([]byte{0}); err != nil {
+	if _, err := store.Write([]byte{0}); err != nil { // any one byte is the request
 		return 0, err
 	}
 	if _, err := fmt.Fscanln(stream, &pid); err != nil {
@@ -84,6 +84,7 @@ func Mark(operation string, start time.Time, took time.Duration) {
 }
 
 // ParseMark decodes a log event that Mark wrote. The times are nanoseconds of CLOCK_MONOTONIC.
+// For any other event, ok is false and the other results are meaningless.
 func ParseMark(category, message string) (operation string, from, to int64, ok bool) {
 	_, err := fmt.Sscan(message, &operation, &from, &to)
 	return operation, from, to, category == markCategory && err == nil
@@ -96,7 +97,7 @@ var origin, originNs = readClocks()
 // the quickest of five attempts, because the thread may be preempted between reading the two
 // clocks.
 func readClocks() (goTime time.Time, monotonicNs int64) {
-	quickest := time.Hour
+	quickest := time.Hour // longer than any attempt
 	for range 5 {
 		var reading unix.Timespec
 		before := time.Now()

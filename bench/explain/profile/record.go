@@ -51,7 +51,7 @@ type recording struct {
 	stop func() error
 }
 
-// finish stops the profile and writes it to dir.
+// finish stops the profile and writes it to dir, even if stopping fails.
 func (r recording) finish(dir string) error {
 	stopErr := r.stop()
 	writeErr := os.WriteFile(r.kind.Path(dir), r.data.Bytes(), 0o666)
