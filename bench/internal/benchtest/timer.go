@@ -83,18 +83,25 @@ func (t *Timer) writeLog() error {
 // appendTo adds the histogram to the interval log at path. A missing log is created, with a header.
 func (t *Timer) appendTo(path string) error {
 	existing, err := os.ReadFile(path)
+	isNew := errors.Is(err, os.ErrNotExist)
+	if err != nil && !isNew {
+		return fmt.Errorf("write %s: %w", path, err)
+	}
 	text := bytes.NewBuffer(existing)
 	w := hdrhistogram.NewHistogramLogWriter(text)
-	if errors.Is(err, os.ErrNotExist) {
-		err = errors.Join(
+	if isNew {
+		err := errors.Join(
 			os.MkdirAll(filepath.Dir(path), 0o777),
 			w.OutputLogFormatVersion(),
 			w.OutputComment(result.UnitComment),
 			w.OutputStartTime(t.created.UnixMilli()),
 			w.OutputLegend(),
 		)
+		if err != nil {
+			return fmt.Errorf("write %s: %w", path, err)
+		}
 	}
-	if err := errors.Join(err, w.OutputIntervalHistogram(t.histogram)); err != nil {
+	if err := w.OutputIntervalHistogram(t.histogram); err != nil {
 		return fmt.Errorf("write %s: %w", path, err)
 	}
 	return os.WriteFile(path, text.Bytes(), 0o666)

@@ -1,7 +1,6 @@
 package benchtest
 
 import (
-	"cmp"
 	"sync"
 	"testing"
 	"time"
@@ -43,6 +42,7 @@ func (l *sharedLoop) runWriter(put func(n int) error) {
 	var err error
 	durations := make([]time.Duration, 0, maxCallsPerTurn)
 	for {
+		// Hand in the results of the previous turn. After an error, the new range is empty.
 		from, to := l.nextTurn(durations, err)
 		if from == to {
 			return
@@ -62,16 +62,17 @@ func (l *sharedLoop) runWriter(put func(n int) error) {
 func (l *sharedLoop) nextTurn(durations []time.Duration, err error) (from, to int) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
+	l.keepFirstFailure(err)
 	for _, d := range durations {
-		err = cmp.Or(err, l.timer.histogram.RecordValue(int64(d)))
+		l.keepFirstFailure(l.timer.histogram.RecordValue(int64(d)))
 	}
-	l.failure = cmp.Or(l.failure, err)
 
 	from = l.started
 	if l.done || l.failure != nil {
 		return from, from
 	}
-	for range callsPerTurn(l.started / l.writers) {
+	callsPerWriter := l.started / l.writers
+	for range callsPerTurn(callsPerWriter) {
 		if !l.b.Loop() {
 			l.done = true
 			break
@@ -79,6 +80,14 @@ func (l *sharedLoop) nextTurn(durations []time.Duration, err error) (from, to in
 		l.started++
 	}
 	return from, l.started
+}
+
+// keepFirstFailure stores err, which may be nil, unless there was a failure before. The caller
+// holds l.mu.
+func (l *sharedLoop) keepFirstFailure(err error) {
+	if l.failure == nil {
+		l.failure = err
+	}
 }
 
 const maxCallsPerTurn = 256

@@ -21,7 +21,8 @@ func Size[T int | int64 | uint64](n T) string {
 		size /= 1024
 		unit = u
 	}
-	return strconv.FormatFloat(math.Round(size*10)/10, 'f', -1, 64) + " " + unit
+	roundedToTenths := math.Round(size*10) / 10
+	return strconv.FormatFloat(roundedToTenths, 'f', -1, 64) + " " + unit
 }
 
 // Count formats a number with a noun whose plural is regular, such as "1 CPU" or "64 queues".

@@ -12,10 +12,10 @@ func Distance(a, b string, limit int) int {
 		a, b = a[1:], b[1:]
 	}
 	if a == "" || b == "" {
-		return len(a) + len(b)
+		return len(a) + len(b) // one edit for each byte of the other string
 	}
-	if limit == 0 {
-		return 1
+	if limit == 0 { // the strings differ, but no edit is left
+		return limit + 1
 	}
 	// The first bytes differ. Try each edit there, and count the edits that remain.
 	afterDelete := Distance(a[1:], b, limit-1)

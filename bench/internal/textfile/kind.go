@@ -119,8 +119,10 @@ func kindOf(path string) (kind Kind, compressed bool) {
 	case !isRegularFile(filepath.Clean(path)):
 		return "", false
 	}
-	head, compressed, _ := readText(path, 64<<10) // the start of a truncated file is enough
-	isText := bytes.IndexByte(head, 0) < 0
+	// After an error, classify what was read. The start of a truncated file is enough.
+	const headBytes = 64 << 10
+	head, compressed, _ := readText(path, headBytes)
+	isText := bytes.IndexByte(head, 0) < 0 // text has no NUL bytes
 	if isText {
 		return kindOfText(string(head)), compressed
 	}

@@ -27,7 +27,7 @@ const maxBytes = 1 << 30
 // ReadFile returns the text of a file as NewReader does, after decompressing it if it is gzip data.
 // A text of more than 1 GiB is an error.
 func ReadFile(path string) ([]byte, error) {
-	text, compressed, err := readText(path, maxBytes+1)
+	text, compressed, err := readText(path, maxBytes+1) // the extra byte reveals a longer text
 	switch {
 	case err != nil && compressed:
 		return nil, fmt.Errorf("read %s: the gzip data is truncated or corrupt: %w", path, err)
@@ -50,7 +50,7 @@ func readText(path string, limit int64) (text []byte, compressed bool, err error
 	buffered := bufio.NewReader(f)
 	var r io.Reader = buffered
 	const gzipMagic = "\x1f\x8b"
-	magic, _ := buffered.Peek(len(gzipMagic))
+	magic, _ := buffered.Peek(len(gzipMagic)) // a file that is too short or unreadable is not gzip data
 	compressed = string(magic) == gzipMagic
 	if compressed {
 		r, err = gzip.NewReader(buffered)
