@@ -26,7 +26,7 @@ const (
 )
 
 // act takes a sample if one is due. If the store reports its own backlog, act sends a request
-// instead, and the sample is taken when the reply arrives.
+// instead, and the sample is taken when the reply arrives. It returns the next due time.
 func (b *backlog) act(now time.Duration) (next time.Duration) {
 	if b.awaitsReply {
 		return never
@@ -37,7 +37,7 @@ func (b *backlog) act(now time.Duration) (next time.Duration) {
 			b.awaitsReply = true
 			b.send(&target.Frame{Op: target.OpBacklog}, request{})
 		} else {
-			b.sample(0, 0, now)
+			b.sample(0, 0, now) // the store reports no unflushed or undispatched bytes
 		}
 	}
 	return b.due
@@ -49,7 +49,8 @@ func (b *backlog) handleReply(reply *target.Frame, now time.Duration) error {
 	if reply.Failed() {
 		return fmt.Errorf("%w: the request for the backlog failed: %s", target.ErrProtocol, reply.Payload)
 	}
-	b.sample(reply.Position, reply.Offset, now)
+	unflushed, undispatched := reply.Position, reply.Offset // as the protocol defines for OpBacklog
+	b.sample(unflushed, undispatched, now)
 	return nil
 }
 
@@ -59,7 +60,7 @@ func (b *backlog) sample(unflushed, undispatched int64, now time.Duration) {
 	w := &b.plan.Workload
 	p := &b.producer
 	putBytes := int64(w.Batch) * int64(w.RecordBytes())
-	unsentPuts := max(p.noticed.next-p.schedule.next, 0)
+	unsentPuts := max(p.noticed.next-p.schedule.next, 0) // due, but held back
 	b.samples = append(b.samples, result.Backlog{
 		At:           now - b.recorder.origin,
 		LogEnd:       b.retention.logEnd,
@@ -75,7 +76,7 @@ func (b *backlog) awaitEmpty(ctx context.Context) error {
 	const negligibleBytes = 64 << 10 // RocketMQ delays the flush of its last few pages
 	deadline := b.now() + b.plan.Timeout
 	b.samples = nil
-	b.due = 0
+	b.due = 0 // take the first sample at once
 	b.every = sampleEvery
 	return b.loop(ctx, func(now time.Duration) (next time.Duration, done bool) {
 		if len(b.samples) > 0 && !b.awaitsReply {
@@ -109,7 +110,7 @@ func keptGrowing(step *result.Step, fileBytes int64) bool {
 // deletions and stalls cause temporary peaks, so it compares the minimums of two windows: the last
 // third of the step, and the third that starts half a step earlier.
 func backlogGrowth(step *result.Step, partOf func(result.Backlog) int64) int64 {
-	var earlyMin, lateMin int64 = math.MaxInt64, math.MaxInt64
+	var earlyMin, lateMin int64 = math.MaxInt64, math.MaxInt64 // until a window has a sample
 	for _, sample := range step.Backlog {
 		elapsed := sample.At - step.Backlog[0].At
 		if elapsed >= step.Duration*2/3 {

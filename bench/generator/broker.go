@@ -36,7 +36,7 @@ func (s *Session) connect(ctx context.Context, address string) error {
 		Process: s.process,
 		Timeout: min(s.plan.Timeout, 10*time.Second),
 	})
-	s.store = broker
+	s.store = broker // even after an error, so that Close stops the broker's process
 	s.isBroker = true
 	if err != nil {
 		return err
@@ -70,15 +70,17 @@ func (s *Session) markVisible(queue int, end int64, now time.Duration) error {
 }
 
 // findDelayed polls a broker for delayed messages, whose delivery goes unnoticed if no group reads
-// their queue. It sends a get to each queue with acknowledged messages that are not yet visible.
+// their queue. It sends a get to each queue with acknowledged messages that are not yet visible. It
+// polls only while the session is idle, and at most once per brokerPause.
 func (s *Session) findDelayed(now time.Duration) {
+	const maxMessages = 1024
 	if !s.isBroker || now < s.findDelayedAt || !s.idle() {
 		return
 	}
 	s.findDelayedAt = now + brokerPause
 	for i := range s.ledger.queues {
 		if q := &s.ledger.queues[i]; q.visible < q.acknowledged {
-			get := target.Frame{Op: target.OpGet, Flags: target.Old, Count: 1024, Offset: q.visible}
+			get := target.Frame{Op: target.OpGet, Flags: target.Old, Count: maxMessages, Offset: q.visible}
 			s.send(&get, request{queue: i})
 		}
 	}

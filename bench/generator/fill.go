@@ -1,7 +1,6 @@
 package generator
 
 import (
-	"cmp"
 	"context"
 	"fmt"
 	"sync"
@@ -18,7 +17,7 @@ import (
 func (s *Session) fill(ctx context.Context) error {
 	began := s.now()
 	logBytes := int64(s.plan.Workload.Log)
-	s.producer.begin(new(result.Step), began)
+	s.producer.begin(new(result.Step), began) // an empty step: the fill has no schedule
 	s.producer.acceptedAt = began
 	// Dirty pages cannot be reclaimed, so the fill writes one part while the disk takes the
 	// previous one. Smaller parts would be slower, because each sync rewrites the whole hash table
@@ -31,13 +30,7 @@ func (s *Session) fill(ctx context.Context) error {
 	defer syncing.Wait()
 	for s.retention.logEnd < logBytes {
 		partEnd := min(s.retention.logEnd+partBytes, logBytes)
-		err := s.loop(ctx, func(now time.Duration) (time.Duration, bool) {
-			next := s.producer.fill(now, partEnd)
-			partWritten := next == never && s.idle()
-			return next, partWritten || s.checkFill() != nil
-		})
-		err = cmp.Or(err, s.checkFill())
-		if err != nil {
+		if err := s.fillTo(ctx, partEnd); err != nil {
 			return err
 		}
 		syncing.Wait()
@@ -45,6 +38,20 @@ func (s *Session) fill(ctx context.Context) error {
 	}
 	s.fillRate = float64(s.ledger.acknowledged) / (s.now() - began).Seconds()
 	return nil
+}
+
+// fillTo appends messages until the log reaches the position end and the store is idle. It stops
+// early with the error of checkFill, if there is one.
+func (s *Session) fillTo(ctx context.Context, end int64) error {
+	err := s.loop(ctx, func(now time.Duration) (next time.Duration, done bool) {
+		next = s.producer.fill(now, end)
+		written := next == never && s.idle()
+		return next, written || s.checkFill() != nil
+	})
+	if err != nil {
+		return err
+	}
+	return s.checkFill()
 }
 
 // checkFill returns an error if the fill would never end: an append has failed, the store has been
@@ -58,8 +65,10 @@ func (s *Session) checkFill() error {
 		return fmt.Errorf("every append was rejected for %v: %s", s.plan.Timeout, p.step.FirstFailure)
 	}
 	w := &s.plan.Workload
+	// logEnd is the position at which the last batch starts, so that batch does not count.
 	minStoredBytes := float64(s.ledger.acknowledged-int64(w.Batch)) * float64(w.Size.Min())
-	if minStoredBytes > 2*float64(s.retention.logEnd+maxPutBytes) {
+	logBytesWithMargin := 2 * float64(s.retention.logEnd+maxPutBytes)
+	if minStoredBytes > logBytesWithMargin {
 		return fmt.Errorf("%w: %d messages are acknowledged, but their positions reach only %d",
 			target.ErrProtocol, s.ledger.acknowledged, s.retention.logEnd)
 	}

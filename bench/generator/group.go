@@ -54,6 +54,8 @@ const (
 	getBytes = 256 << 10
 )
 
+// newGroup returns a group that subscribes to the first spec.Topics topics and filters for the
+// first spec.Tags tags. It starts at offset 0 of each queue, with no get scheduled.
 func newGroup(s *Session, spec workload.Group) *group {
 	queues := spec.Topics * s.plan.Workload.Queues
 	var tags [][]byte
@@ -72,7 +74,8 @@ func newGroup(s *Session, spec workload.Group) *group {
 	}
 }
 
-// startGroups creates the workload's groups at the ends of their queues.
+// startGroups creates the workload's groups at the ends of their queues. A long-polling group
+// schedules its gets at once, without waiting for a message to arrive.
 func (s *Session) startGroups() {
 	s.groups = nil
 	for i, spec := range s.plan.Workload.Groups {
@@ -155,17 +158,17 @@ func (g *group) scheduleGet(queue int) {
 // queues at once. A lagging group paces its gets to the step's catch-up rate.
 func (g *group) act(now time.Duration) (next time.Duration) {
 	if g.longPolls() {
-		g.sendGets(len(g.nextOffsets))
+		g.sendGets(len(g.nextOffsets)) // one for each queue
 		return never
 	}
 	if g.tailing() {
 		g.sendGets(maxTailGets)
 		return never
 	}
-	if g.load.CatchUpOffered == 0 {
+	if g.load.CatchUpOffered == 0 { // lagging groups pause in this step
 		return never
 	}
-	if g.ready.len() == 0 && g.inFlight == 0 {
+	if nothingLeftToRead := g.ready.len() == 0 && g.inFlight == 0; nothingLeftToRead {
 		g.rewindToLag()
 	}
 	for g.inFlight < maxLagGets && g.ready.len() > 0 {
@@ -183,7 +186,7 @@ func (g *group) act(now time.Duration) (next time.Duration) {
 // rewindToLag moves a lagging group back in every queue, so that it has its configured lag again.
 // Traffic is spread evenly over the log, so a share of the log is the same share of each queue.
 func (g *group) rewindToLag() {
-	lagShare := 1.0
+	lagShare := 1.0 // the whole retained log
 	if !g.Lag.Oldest {
 		lagMessages := time.Duration(g.Lag.Time).Seconds() * g.load.Offered
 		lagBytes := float64(g.Lag.Bytes) + lagMessages*g.plan.Workload.RecordBytes()
@@ -194,7 +197,7 @@ func (g *group) rewindToLag() {
 		q := g.retainedQueue(queue)
 		lag := int64(math.Ceil(lagShare * float64(q.visible-q.first)))
 		g.nextOffsets[queue] = q.visible - lag
-		g.minLags[queue] = lag / 3
+		g.minLags[queue] = lag / 3 // stop there, before the group reaches the page cache
 		if lag > 0 {
 			g.scheduleGet(queue)
 		}
@@ -212,6 +215,7 @@ func (g *group) sendGets(maxInFlight int) {
 // sendGet asks for the next messages of a queue. A lagging group first skips deleted messages. A
 // tailing group estimates the size of the reply, except for a long poll, whose size is unknown.
 func (g *group) sendGet(queue int) {
+	// In a get, the field Position carries the number of the group.
 	get := target.Frame{Op: target.OpGet, Count: getMessages, Position: g.number, Payload: g.filter}
 	replyBytes := 0
 	if !g.tailing() {
@@ -232,7 +236,7 @@ func (g *group) sendGet(queue int) {
 // the first record of the oldest remaining file in its place.
 func (g *group) oldestToRead(queue int) int64 {
 	q := g.retainedQueue(queue)
-	startsLog := q.at(q.first).positionPlus1 == 1
+	startsLog := q.at(q.first).position() == 0
 	if startsLog && !g.checking {
 		return q.first + 1
 	}
@@ -240,8 +244,7 @@ func (g *group) oldestToRead(queue int) int64 {
 }
 
 // handleReply verifies the reply to a get, advances the group, and schedules another get if the
-// queue has more to read. The checking group reads until a successful get makes no progress, and
-// records that offset as the end of the queue.
+// queue has more to read. A get that the store has refused is not an error; it is repeated.
 func (g *group) handleReply(r *request, reply *target.Frame, now time.Duration) error {
 	g.inFlight--
 	g.expectedReplyBytes -= r.bytes
@@ -258,13 +261,16 @@ func (g *group) handleReply(r *request, reply *target.Frame, now time.Duration) 
 	}
 
 	q := &g.ledger.queues[r.queue]
-	readAgain := g.longPolls() || g.nextOffsets[r.queue] < q.visible-g.minLags[r.queue]
-	if g.checking {
-		readAgain = advanced || reply.Failed()
-		if !readAgain { // after a restart, no event says where the queue ends
-			g.ledger.visible += reply.Offset - q.visible
-			q.visible = reply.Offset
-		}
+	var readAgain bool
+	switch {
+	case !g.checking:
+		stopOffset := q.visible - g.minLags[r.queue]
+		readAgain = g.longPolls() || g.nextOffsets[r.queue] < stopOffset
+	case advanced || reply.Failed(): // the checking group has not found the end of the queue yet
+		readAgain = true
+	default: // it has found the end, which no event reports after a restart
+		g.ledger.visible += reply.Offset - q.visible
+		q.visible = reply.Offset
 	}
 	g.getScheduled[r.queue] = readAgain
 	if readAgain {
@@ -273,7 +279,8 @@ func (g *group) handleReply(r *request, reply *target.Frame, now time.Duration) 
 	return nil
 }
 
-// advance notes that the group has read a range of offsets of a queue.
+// advance notes that the group has read a range of offsets of a queue. If a long-polling group
+// thereby reaches its awaited offset, the queue no longer counts as awaited.
 func (g *group) advance(queue int, from, to int64) {
 	reachedAwaitedOffset := g.longPolls() && from < g.awaitedOffsets[queue] && g.awaitedOffsets[queue] <= to
 	if reachedAwaitedOffset {
@@ -314,7 +321,8 @@ func (g *group) check(r *request, reply *target.Frame, now time.Duration) error 
 	return g.checkSkipped(r.queue, nextOffset, reply.Offset)
 }
 
-// consume checks a record against the ledger, counts it and records its end-to-end latency.
+// consume verifies a record, enters it in the ledger and counts it. A tailing group also records
+// the end-to-end latency, unless the message was delayed on purpose.
 func (g *group) consume(queue int, record target.Record, now time.Duration) error {
 	sequence, due, err := workload.ReadBody(record.Body)
 	if err != nil {
@@ -335,7 +343,7 @@ func (g *group) consume(queue int, record target.Record, now time.Duration) erro
 	return nil
 }
 
-// accepts reports whether a message matches the group's filter.
+// accepts reports whether a message matches the group's filter. A group without tags has no filter.
 func (g *group) accepts(sequence uint64) bool {
 	return g.Tags == 0 || g.messages.Tag(sequence) < g.Tags
 }
@@ -349,11 +357,11 @@ func (g *group) checkSkipped(queue int, from, to int64) error {
 	q := g.retainedQueue(queue)
 	for offset := max(from, q.first); offset < to; offset++ {
 		e := q.at(offset)
-		deleted := e.positionPlus1 > 0 && e.positionPlus1 <= g.retention.deletableBelow
-		mayBeFiltered := g.Tags > 0 && (e.sequencePlus1 == 0 || !g.accepts(e.sequencePlus1-1))
+		deleted := e.hasPosition() && e.position() < g.retention.deletableBelow
+		mayBeFiltered := g.Tags > 0 && (!e.hasSequence() || !g.accepts(e.sequence()))
 		if !deleted && !mayBeFiltered {
 			return fmt.Errorf("%w: the message at offset %d of queue %s is missing; its position is %d, and deletions end at %d",
-				errWrong, offset, g.queueName(queue), e.positionPlus1-1, g.retention.deletableBelow)
+				errWrong, offset, g.queueName(queue), e.position(), g.retention.deletableBelow)
 		}
 	}
 	return nil

@@ -15,7 +15,8 @@ import (
 )
 
 // launch starts the store's process and waits until the store is open. If the store is a broker,
-// launch connects to it. For a broker that is already running, it only connects.
+// launch connects to it. For a broker that is already running, it only connects. After starting a
+// process, it also adjusts the memory limit to the memory that the open store uses.
 func (s *Session) launch(ctx context.Context) error {
 	if address := s.plan.Program.Address; address != "" {
 		return s.connect(ctx, address)
@@ -32,7 +33,7 @@ func (s *Session) launch(ctx context.Context) error {
 	if err := s.loop(ctx, untilAnswered); err != nil {
 		return fmt.Errorf("open the store: %w", err)
 	}
-	if s.brokerAddress != "" {
+	if s.brokerAddress != "" { // set by the reply to OpOpen
 		if err := s.connect(ctx, s.brokerAddress); err != nil {
 			return err
 		}
@@ -123,7 +124,7 @@ func (s *Session) askStatus(ctx context.Context) error {
 	if !s.hasStatus {
 		return nil
 	}
-	s.awaitsStatus = true
+	s.awaitsStatus = true // until handleStatusReply clears it
 	s.send(&target.Frame{Op: target.OpStatus}, request{})
 	return s.loop(ctx, func(time.Duration) (time.Duration, bool) { return never, !s.awaitsStatus })
 }

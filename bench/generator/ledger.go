@@ -41,6 +41,16 @@ type entry struct {
 	positionPlus1 int64 // in the log; unknown until the put is acknowledged
 }
 
+func (e entry) hasSequence() bool { return e.sequencePlus1 != 0 }
+
+func (e entry) hasPosition() bool { return e.positionPlus1 > 0 }
+
+// sequence returns the sequence number of the message, which must be known.
+func (e entry) sequence() uint64 { return e.sequencePlus1 - 1 }
+
+// position returns the log position of the message, or -1 if it is unknown.
+func (e entry) position() int64 { return e.positionPlus1 - 1 }
+
 type waitingPut struct {
 	end        int64         // offset after its last message
 	returnedNs int64         // on the store's clock
@@ -66,7 +76,7 @@ func (s *Session) recordEntry(queue int, offset int64, e entry) error {
 	if err := s.checkOffset(queue, offset); err != nil {
 		return err
 	}
-	if offset < q.first {
+	if offset < q.first { // the ledger has already forgotten this part of the queue
 		return nil
 	}
 	i := q.chunkIndex(offset)
@@ -74,11 +84,12 @@ func (s *Session) recordEntry(queue int, offset int64, e entry) error {
 		q.chunks = append(q.chunks, new(chunk))
 	}
 	recorded := &q.chunks[i][offset%chunkEntries]
-	if recorded.sequencePlus1 != 0 && recorded.sequencePlus1 != e.sequencePlus1 {
+	if recorded.hasSequence() && recorded.sequence() != e.sequence() {
 		return fmt.Errorf("%w: offset %d of queue %s has message %d, but had message %d before",
-			errWrong, offset, s.queueName(queue), e.sequencePlus1-1, recorded.sequencePlus1-1)
+			errWrong, offset, s.queueName(queue), e.sequence(), recorded.sequence())
 	}
 	recorded.sequencePlus1 = e.sequencePlus1
+	// A get reports no position (0), which must not replace the position from the put.
 	recorded.positionPlus1 = max(e.positionPlus1, recorded.positionPlus1)
 	return nil
 }
@@ -103,8 +114,12 @@ func (s *Session) retainedQueue(queue int) *queue {
 // forgetBefore drops the entries of the visible messages before the log position limit. It uses a
 // binary search, because one file can hold millions of messages and a scan would delay the load.
 func (q *queue) forgetBefore(limit int64) {
-	for limit > 0 && q.first < q.visible && q.at(q.first).positionPlus1 <= limit {
-		// An unknown position can only end the search too early, and the loop then continues.
+	if limit <= 0 { // nothing has been deleted yet
+		return
+	}
+	for q.first < q.visible && q.at(q.first).position() < limit {
+		// The search may stop too early, at an entry whose position is unknown. That position reads
+		// as -1, so the next iteration drops the entry and searches again.
 		from := q.first + 1
 		keptIndex := sort.Search(int(q.visible-from), func(i int) bool {
 			e := q.at(from + int64(i))
@@ -112,7 +127,7 @@ func (q *queue) forgetBefore(limit int64) {
 		})
 		firstKept := from + int64(keptIndex)
 		droppedChunks := min(q.chunkIndex(firstKept), int64(len(q.chunks)))
-		clear(q.chunks[:droppedChunks])
+		clear(q.chunks[:droppedChunks]) // lets the garbage collector free them
 		q.chunks = q.chunks[droppedChunks:]
 		q.first = firstKept
 	}
@@ -129,7 +144,7 @@ func (s *Session) handleArrived(event *target.Frame, now time.Duration) error {
 	if err := s.checkOffset(int(event.Queue), event.Offset); err != nil {
 		return err
 	}
-	if event.Offset <= q.visible {
+	if event.Offset <= q.visible { // already known
 		return nil
 	}
 	s.lastProgressAt = now

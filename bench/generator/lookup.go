@@ -25,11 +25,11 @@ const maxLookups = 256
 func (l *lookups) act(now time.Duration) (next time.Duration) {
 	for ; l.schedule.due() <= now; l.schedule.next++ {
 		if l.inFlight == maxLookups {
-			return never
+			return never // until a reply arrives
 		}
 		r, ok := l.chooseMessage()
 		if !ok {
-			return now + time.Millisecond
+			return now + time.Millisecond // too few messages so far; try again soon
 		}
 		r.due = l.schedule.due()
 		l.key = l.messages.AppendKey(l.key[:0], r.sequence)
@@ -50,8 +50,8 @@ func (l *lookups) chooseMessage() (r request, ok bool) {
 			continue
 		}
 		r.offset = q.first + l.rng.Int64N(q.visible-q.first)
-		if e := q.at(r.offset); e.positionPlus1 > 0 {
-			r.sequence = e.sequencePlus1 - 1
+		if e := q.at(r.offset); e.hasPosition() { // the put is acknowledged
+			r.sequence = e.sequence()
 			// A broker makes a message visible before indexing it. The message is certain to be in
 			// the index only once the next message has been read.
 			r.indexed = !l.isBroker || r.offset+1 < q.read
@@ -70,7 +70,7 @@ func (l *lookups) handleReply(r *request, reply *target.Frame, now time.Duration
 	if l.retention.wasDeletingSince(r.due) {
 		l.recorder.record(lookupDeleting, now-r.due)
 	}
-	if !l.isBroker {
+	if !l.isBroker { // a broker reports no service time
 		l.recorder.record(lookupService, time.Duration(reply.ServiceNs))
 	}
 	if !r.indexed && len(reply.Payload) == 0 {
@@ -102,8 +102,11 @@ func checkFound(want uint64, reply *target.Frame) error {
 		return err
 	}
 	got, _, err := workload.ReadBody(record.Body)
-	if err == nil && got != want {
-		err = fmt.Errorf("got message %d, want message %d", got, want)
+	if err != nil {
+		return err
 	}
-	return err
+	if got != want {
+		return fmt.Errorf("got message %d, want message %d", got, want)
+	}
+	return nil
 }

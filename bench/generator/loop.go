@@ -21,7 +21,7 @@ func (s *Session) now() time.Duration { return time.Since(s.origin) }
 // callback sends the requests that are due, and returns the next due time. The loop fails if the
 // store has work but makes no progress for the plan's timeout.
 func (s *Session) loop(ctx context.Context, act func(now time.Duration) (next time.Duration, done bool)) error {
-	receive := s.receive
+	receive := s.receive // allocate the method value once, outside the loop
 	s.lastProgressAt = s.now()
 	for ctx.Err() == nil {
 		now := s.now()
@@ -32,7 +32,7 @@ func (s *Session) loop(ctx context.Context, act func(now time.Duration) (next ti
 			return nil
 		}
 		if s.idle() && !s.retention.deleting() {
-			s.lastProgressAt = now
+			s.lastProgressAt = now // the timeout does not run while the store has no work
 		} else if now-s.lastProgressAt > s.plan.Timeout {
 			return s.hungError()
 		}
@@ -151,7 +151,7 @@ func (s *Session) receiveReply(f *target.Frame, now time.Duration) error {
 	case target.OpPut:
 		return s.producer.handleReply(&r, f, now)
 	case target.OpGet:
-		if s.isBroker {
+		if s.isBroker { // it sends no OpArrived, so the reply shows how far the queue is visible
 			if err := s.markVisible(r.queue, f.Offset, now); err != nil {
 				return err
 			}

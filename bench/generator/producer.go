@@ -68,15 +68,18 @@ func (p *producer) act(now time.Duration) (next time.Duration) {
 
 // fill sends puts with the flag NoWait until enough are in flight to extend the log to the position
 // goal. It pauses if the store keeps reporting that it is busy, or if the dispatcher lags by
-// several MiB.
+// several MiB. It returns the time at which to call it again, or never to wait for the store's next
+// frame.
 func (p *producer) fill(now time.Duration, goal int64) (next time.Duration) {
 	w := &p.plan.Workload
 	windowBytes := p.maxFillBytes() - p.backOffBytes
-	if windowBytes == 0 && now < p.busyAt+brokerPause {
+	fullyBackedOff := windowBytes == 0
+	if fullyBackedOff && now < p.busyAt+brokerPause {
 		return p.busyAt + brokerPause
 	}
+	const maxUndispatchedBytes = 4 * maxPutBytes
 	undispatchedBytes := float64(p.ledger.undispatched*w.Batch) * w.RecordBytes()
-	if undispatchedBytes >= 4*maxPutBytes {
+	if undispatchedBytes >= maxUndispatchedBytes {
 		return never
 	}
 	windowBytes = max(windowBytes, 1) // always allow one put
@@ -125,7 +128,7 @@ func (p *producer) handleReply(r *request, reply *target.Frame, now time.Duratio
 	count := int64(p.plan.Workload.Batch)
 	if reply.Failed() {
 		p.countFailure(r, reply, now)
-		q.uncertain += count
+		q.uncertain += count // the store may have kept the messages despite the failure
 		return nil
 	}
 	p.acceptedAt = now
@@ -146,10 +149,11 @@ func (p *producer) handleReply(r *request, reply *target.Frame, now time.Duratio
 	return p.awaitDispatch(r.queue, waitingPut{end: reply.Offset + count, returnedNs: reply.TimeNs, answered: now})
 }
 
-// recordLatency records the response time and the service time of a put.
+// recordLatency records the response time and the service time of a put. It also records the
+// response time separately by whether the put overlapped a deletion.
 func (p *producer) recordLatency(r *request, reply *target.Frame, now time.Duration) {
 	p.recorder.record(appendResponse, now-r.due)
-	if !p.isBroker {
+	if !p.isBroker { // a broker reports no service time
 		p.recorder.record(appendService, time.Duration(reply.ServiceNs))
 	}
 	if p.retention.wasDeletingSince(r.due) {
@@ -165,7 +169,9 @@ func (p *producer) checkPosition(position int64) error {
 	w := &p.plan.Workload
 	maxRecordBytes := w.RecordBytes() + float64(len(p.body)) // p.body fits the largest body
 	maxSentBytes := float64(p.sequence) * maxRecordBytes
-	if float64(position) > 4*maxSentBytes+float64(w.Log) {
+	const safetyFactor = 4
+	maxPlausiblePosition := safetyFactor*maxSentBytes + float64(w.Log)
+	if float64(position) > maxPlausiblePosition {
 		return fmt.Errorf("%w: a put has the position %d, but only %d messages were sent",
 			errWrong, position, p.sequence)
 	}

@@ -60,7 +60,7 @@ type recorder struct {
 func (r *recorder) started() bool { return r.length > 0 }
 
 // record adds a latency to the current interval and the current step, and counts it as slow if it
-// exceeds the metric's limit.
+// exceeds the metric's limit. Before the first step, it discards the latency.
 func (r *recorder) record(m metric, d time.Duration) {
 	if !r.started() {
 		return
@@ -86,7 +86,8 @@ func (r *recorder) recordDeletion(now time.Duration) {
 	}
 }
 
-// beginStep starts a step whose intervals have the given length.
+// beginStep starts a step whose intervals have the given length. The objective sets the limits
+// above which a latency counts as slow. The first step also sets the origin of all recorded times.
 func (r *recorder) beginStep(step int, now, length time.Duration, objective result.Objective) {
 	clear(r.slowCounts[:])
 	r.limits[appendResponse] = objective.Put
@@ -125,7 +126,7 @@ func (r *recorder) endInterval(now time.Duration) {
 	}
 	r.start = now
 	r.period = result.Period{}
-	if r.publish != nil {
+	if r.publish != nil { // nil during the warm-up
 		r.publish(p)
 	}
 }

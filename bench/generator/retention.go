@@ -34,7 +34,8 @@ func newRetention(s *Session) retention {
 }
 
 // act notes the files that have become due, and asks for the deletion of the oldest. A file is due
-// when the log outgrows its size, even if the store is still deleting an earlier one.
+// when the log outgrows its size, even if the store is still deleting an earlier one. It returns
+// the time of the retry after a refusal, and otherwise never.
 func (r *retention) act(now time.Duration) (next time.Duration) {
 	if r.run.Store.Remote || !r.run.Store.Supports(result.Destroy) {
 		// The generator deletes nothing here. It still lets the ledger forget old messages, so that
@@ -47,7 +48,8 @@ func (r *retention) act(now time.Duration) (next time.Duration) {
 		r.pendingFiles[r.dueBelow] = now
 		r.dueBelow += int64(w.File)
 	}
-	if r.awaitsReply || r.logStart >= r.dueBelow {
+	nothingDue := r.logStart >= r.dueBelow
+	if r.awaitsReply || nothingDue {
 		return never
 	}
 	previousDeleteSucceeded := r.logStart >= r.deletableBelow
@@ -61,10 +63,11 @@ func (r *retention) act(now time.Duration) (next time.Duration) {
 	return never
 }
 
-// handleReply handles the reply to a request for a deletion.
+// handleReply handles the reply to a request for a deletion. A successful reply holds the new start
+// of the log.
 func (r *retention) handleReply(reply *target.Frame, now time.Duration) {
 	r.awaitsReply = false
-	r.retryAt = now + retryPause
+	r.retryAt = now + retryPause // used only if the file was not deleted
 	if reply.Failed() {
 		r.lastRefusal = string(reply.Payload)
 	} else if reply.Position > r.logStart {
@@ -73,7 +76,8 @@ func (r *retention) handleReply(reply *target.Frame, now time.Duration) {
 	}
 }
 
-// handleDestroyed handles the event that the space of a file is free.
+// handleDestroyed handles the event that the space of a file is free. It records the latency of the
+// deletion, and ignores files that were not due.
 func (r *retention) handleDestroyed(event *target.Frame, now time.Duration) {
 	if due, ok := r.pendingFiles[event.Position]; ok {
 		delete(r.pendingFiles, event.Position)
@@ -125,7 +129,8 @@ func (r *retention) startReaders() {
 	}
 }
 
-// actReaders sends the holds and releases that are due.
+// actReaders sends the releases and holds that are due, and returns the next due time. A reader
+// that releases its record takes the next one at once.
 func (r *retention) actReaders(now time.Duration) (next time.Duration) {
 	next = never
 	for i := range r.readers {
@@ -139,7 +144,7 @@ func (r *retention) actReaders(now time.Duration) (next time.Duration) {
 			reader.state = taking
 			reader.id = hold.ID
 		}
-		if reader.state != taking {
+		if reader.state != taking { // otherwise the reply to the hold sets the due time
 			next = min(next, reader.due)
 		}
 	}
@@ -159,8 +164,8 @@ func (r *retention) releaseReaders() {
 	}
 }
 
-// handleHoldReply handles the reply to a hold. A hold fails if its file was deleted in the
-// meantime.
+// handleHoldReply updates the reader that sent a hold. If the hold failed, because its file was
+// deleted in the meantime, the reader tries again soon. Otherwise it holds the record for HoldFor.
 func (r *retention) handleHoldReply(reply *target.Frame, now time.Duration) {
 	for i := range r.readers {
 		reader := &r.readers[i]
@@ -170,7 +175,7 @@ func (r *retention) handleHoldReply(reply *target.Frame, now time.Duration) {
 		if reply.Failed() {
 			reader.state = resting
 			reader.due = now + retryPause
-			r.requests.free = append(r.requests.free, reply.ID)
+			r.requests.free = append(r.requests.free, reply.ID) // no release will need this ID
 		} else {
 			reader.state = holding
 			reader.due = now + r.plan.Pressure.HoldFor

@@ -97,9 +97,9 @@ func isLadder(steps []result.Load) bool {
 	return true
 }
 
-// pastCapacity reports whether the steps so far show that a higher load would fail: two in a row
-// have failed, or even the median latency of the last one is too high. A single failure may come
-// from a short stall, and suffices only on a remote broker.
+// pastCapacity reports whether the steps so far show that a higher load would fail. On a remote
+// broker, one failed step suffices. Elsewhere a single failure may come from a short stall, so the
+// last step must have too high a median latency, or be the second failure in a row.
 func (s *Session) pastCapacity() bool {
 	steps := s.run.Steps
 	limit := s.plan.Objective
@@ -121,7 +121,7 @@ func Misses(ctx context.Context, plan Plan) (missed bool, run *result.Run) {
 	load := plan.Steps[0]
 	load.Duration = min(load.Duration, time.Second)
 	plan.Steps = []result.Load{load}
-	s, err := start(ctx, plan)
+	s, err := start(ctx, plan) // an error skips the steps, and Close turns it into the run's status
 	var step result.Step
 	for err == nil && !step.Met && len(s.run.Steps) < tries {
 		step, err = s.Step(ctx, load)
@@ -210,7 +210,8 @@ func Ladder(estimates []float64) (rates []float64) {
 	factor = min(max(factor, minFactor), maxFactor)
 	rateLimit := highestEstimate * math.Pow(factor, ladderReserve)
 	for rate := firstRate; rate < rateLimit; rate *= factor {
-		rates = append(rates, roundTo(rate, 2))
+		const significantDigits = 2
+		rates = append(rates, roundTo(rate, significantDigits))
 	}
 	return rates
 }

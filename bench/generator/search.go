@@ -28,11 +28,11 @@ func (p *Plan) holdTime(rate float64) time.Duration {
 // are long steps at one rate, and lets the store clear its backlog before each. It ends when the
 // rate is found or there is no time for another whole hold.
 func (s *Session) search(ctx context.Context) error {
-	s.searchEnds = never
+	s.searchEnds = never // the search has begun, but its time counts only from the first hold
 	load := s.plan.Steps[0]
 	for {
 		load.Offered = nextHold(s.run.Steps)
-		if load.Offered == 0 {
+		if load.Offered == 0 { // the rate is found
 			return nil
 		}
 		s.progress("settling")
@@ -81,7 +81,9 @@ func (s *Session) cannotMeetObjective(step *result.Step) bool {
 	plannedPuts := s.producer.schedule.end
 	maxReads := plannedPuts * int64(s.plan.Workload.Batch*len(s.groups))
 	slowPuts := max(slowCounts[appendResponse], slowCounts[dispatch])
-	return step.FailedPuts > 0 || 100*slowPuts > plannedPuts || 100*slowCounts[endToEnd] > maxReads
+	overOnePercent := func(part, total int64) bool { return 100*part > total }
+	return step.FailedPuts > 0 || overOnePercent(slowPuts, plannedPuts) ||
+		overOnePercent(slowCounts[endToEnd], maxReads)
 }
 
 // These are ratios of rates.
@@ -94,7 +96,8 @@ const (
 
 // nextHold returns the rate to hold after the given steps, or 0 if the search is complete.
 func nextHold(steps []result.Step) float64 {
-	riseFactor := 1.0
+	const significantDigits = 3
+	riseFactor := 1.0 // grows with each hold that has passed
 	for _, s := range steps {
 		if s.Hold && s.Met {
 			riseFactor *= rise
@@ -111,14 +114,14 @@ func nextHold(steps []result.Step) float64 {
 	case failed == nil: // no higher rate has failed: go up
 		rate = passed.Offered * riseFactor
 	case !failed.Hold: // only a short step has failed, perhaps by one stall: go up to its rate
-		return min(roundTo(passed.Offered*riseFactor, 3), failed.Offered)
+		return min(roundTo(passed.Offered*riseFactor, significantDigits), failed.Offered)
 	case failed.Offered > resolution*passed.Offered: // the gap is still wide: bisect it
 		midpoint := math.Sqrt(passed.Offered * failed.Offered)
 		rate = min(passed.Offered*riseFactor, midpoint)
-	default:
+	default: // the gap is within the resolution
 		return 0
 	}
-	return roundTo(rate, 3)
+	return roundTo(rate, significantDigits)
 }
 
 // firstHold returns a rate near the highest step of a ladder that met the objective, but below the
@@ -153,6 +156,7 @@ func throughput(s result.Step) float64 {
 
 // roundTo rounds a positive rate to a number of significant digits.
 func roundTo(rate, digits float64) float64 {
-	unit := math.Pow(10, math.Floor(math.Log10(rate))+1-digits)
+	integerDigits := math.Floor(math.Log10(rate)) + 1
+	unit := math.Pow(10, integerDigits-digits)
 	return math.Round(rate/unit) * unit
 }

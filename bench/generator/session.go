@@ -76,6 +76,8 @@ const (
 func Start(ctx context.Context, plan Plan) (*Session, error) {
 	s, err := start(ctx, plan)
 	if err != nil {
+		// Close may know more about a failure, such as a kill for memory. An interruption keeps its
+		// original error, so that errors.Is recognizes it.
 		if run := s.Close(ctx, err); run.Status != result.Interrupted {
 			err = errors.New(run.Error)
 		}
@@ -87,10 +89,10 @@ func Start(ctx context.Context, plan Plan) (*Session, error) {
 // start is like Start, but always returns a session that must be closed.
 func start(ctx context.Context, plan Plan) (*Session, error) {
 	s, err := open(ctx, plan)
-	if err == nil {
-		err = s.warmUp(ctx, plan.Steps[0])
+	if err != nil {
+		return s, err
 	}
-	return s, err
+	return s, s.warmUp(ctx, plan.Steps[0])
 }
 
 // newSession returns a session that has no store yet.
@@ -155,16 +157,10 @@ func (s *Session) note(notes ...string) {
 func (s *Session) warmUp(ctx context.Context, load result.Load) (err error) {
 	s.progress("warming up")
 	s.startGroups()
-	load.Duration = s.plan.warmUpTime(load)
-	_, err = s.Step(ctx, load)
-	if err == nil {
-		err = s.finishDeletions(ctx)
-	}
-	s.run.Steps = nil
-	s.recorder = recorder{}
-	if err != nil {
+	if err := s.warmUpStep(ctx, load); err != nil {
 		return fmt.Errorf("warm up: %w", err)
 	}
+	// Both calls always run, and the first error is returned.
 	if err := cmp.Or(s.addAnonMemoryToLimit(), s.askStatus(ctx)); err != nil {
 		return err
 	}
@@ -178,6 +174,20 @@ func (s *Session) warmUp(ctx context.Context, load result.Load) (err error) {
 	}
 	s.startStream()
 	return nil
+}
+
+// warmUpStep offers a load for the warm-up time and waits for the deletions that it causes. It
+// discards the step's results, even after an error.
+func (s *Session) warmUpStep(ctx context.Context, load result.Load) error {
+	defer func() {
+		s.run.Steps = nil
+		s.recorder = recorder{}
+	}()
+	load.Duration = s.plan.warmUpTime(load)
+	if _, err := s.Step(ctx, load); err != nil {
+		return err
+	}
+	return s.finishDeletions(ctx)
 }
 
 func (s *Session) progress(doing string) {
@@ -206,11 +216,9 @@ func (s *Session) Reopen(ctx context.Context) (opening time.Duration, err error)
 // the session, if any. Without one, Close first checks that the store has every message once.
 func (s *Session) Close(ctx context.Context, err error) *result.Run {
 	if err == nil && s.store != nil {
-		err = s.settle(ctx)
-		if err == nil {
-			err = s.askStatus(ctx)
-		}
+		err = s.finalChecks(ctx)
 	}
+	// Release every resource even after an error, and keep the first error.
 	if s.stopPressure != nil {
 		notes, stopErr := s.stopPressure()
 		s.note(append(notes, s.retention.describeReaders()...)...)
@@ -232,6 +240,14 @@ func (s *Session) Close(ctx context.Context, err error) *result.Run {
 	return s.finishRun(err, killedForMemory)
 }
 
+// finalChecks checks that the store has every message once, and asks for its final status.
+func (s *Session) finalChecks(ctx context.Context) error {
+	if err := s.settle(ctx); err != nil {
+		return err
+	}
+	return s.askStatus(ctx)
+}
+
 // stopStore stops the store gracefully if sessionErr is nil, and otherwise at once. It returns
 // sessionErr combined with any error from stopping.
 func (s *Session) stopStore(sessionErr error) error {
@@ -244,7 +260,8 @@ func (s *Session) stopStore(sessionErr error) error {
 	return sessionErr
 }
 
-// finishRun completes the record of a run that has ended with err, which may be nil.
+// finishRun completes the record of a run that has ended with err, which may be nil. A crash is
+// reported as OutOfMemory if the kernel killed the store for memory.
 func (s *Session) finishRun(err error, killedForMemory bool) *result.Run {
 	s.run.Intervals = s.kept.Intervals
 	s.run.Samples = s.kept.Samples

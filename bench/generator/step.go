@@ -25,11 +25,11 @@ func (s *Session) perform(ctx context.Context, step *result.Step) (result.Step, 
 	if err == nil {
 		err = s.drain(ctx, step)
 	}
-	if status(err) == result.Interrupted {
+	if status(err) == result.Interrupted { // keep the intervals, but do not evaluate the step
 		s.recorder.endInterval(s.now())
 		return *step, err
 	}
-	if err != nil {
+	if err != nil { // after any other error, the step is still evaluated
 		step.Unfinished += max(s.abandon(s.now()), 1) // at least one, so that the step fails
 	}
 	return s.evaluate(step), err
@@ -38,6 +38,7 @@ func (s *Session) perform(ctx context.Context, step *result.Step) (result.Step, 
 // StepAndKill is like Step, but kills the store with SIGKILL at the end of the step, under load.
 // The operations in flight at that moment are not recorded. Call Reopen next.
 func (s *Session) StepAndKill(ctx context.Context, load result.Load) (result.Step, error) {
+	// Ask now, because the status of this process is lost with the kill.
 	if err := s.askStatus(ctx); err != nil {
 		return result.Step{}, err
 	}
@@ -51,7 +52,7 @@ func (s *Session) StepAndKill(ctx context.Context, load result.Load) (result.Ste
 	for err == nil {
 		err = s.store.Exchange(maxWait, s.receive)
 	}
-	if !errors.Is(err, target.ErrExited) {
+	if !errors.Is(err, target.ErrExited) { // ErrExited is the expected end of the replies
 		return *step, err
 	}
 	_ = s.store.Stop(0) // cannot fail
@@ -59,7 +60,8 @@ func (s *Session) StepAndKill(ctx context.Context, load result.Load) (result.Ste
 	return s.evaluate(step), nil
 }
 
-// forgetStore drops a store that was killed, and everything that was in flight to it.
+// forgetStore drops a store that was killed, and everything that was in flight to it. The
+// unanswered puts become uncertain, because the store may have kept them.
 func (s *Session) forgetStore() {
 	for _, r := range s.requests.byID {
 		if r.op == target.OpPut {
@@ -90,6 +92,7 @@ func (s *Session) offer(ctx context.Context, step *result.Step) error {
 		next = s.act(now, duringStep)
 		return min(next, end), now >= end
 	})
+	// Measure even after an error, because a failed step is recorded too.
 	after := s.readTotals()
 	elapsed := max(s.now()-start, step.Duration)
 	s.measure(step, before, after, elapsed)
@@ -99,7 +102,7 @@ func (s *Session) offer(ctx context.Context, step *result.Step) error {
 // beginStep prepares the recorder and the actors for a step.
 func (s *Session) beginStep(step *result.Step, start time.Duration) {
 	load := step.Load
-	if len(s.run.Steps) == 0 {
+	if len(s.run.Steps) == 0 { // the run starts with its first step
 		s.run.Started = s.origin.Add(start).UTC()
 	}
 	defaultInterval := min(load.Duration/6, time.Second)
@@ -108,7 +111,8 @@ func (s *Session) beginStep(step *result.Step, start time.Duration) {
 	s.backlog = backlog{Session: s, every: max(sampleEvery, load.Duration/maxSamples)}
 	s.watch.stepEnds = start + load.Duration
 	s.producer.begin(step, start)
-	s.lookups.schedule = newSchedule(start, load.Duration, s.plan.Workload.Lookups, 0)
+	const noGrid = 0 // lookups are evenly spaced
+	s.lookups.schedule = newSchedule(start, load.Duration, s.plan.Workload.Lookups, noGrid)
 	for _, g := range s.groups {
 		g.begin(load, start)
 	}
@@ -130,7 +134,8 @@ func (s *Session) readTotals() totals {
 	}
 }
 
-// measure sets the backlog, the usage and the achieved rates of a step.
+// measure sets the backlog, the usage and the achieved rates of a step. The catch-up rate is that
+// of the slowest lagging group.
 func (s *Session) measure(step *result.Step, before, after totals, elapsed time.Duration) {
 	step.Backlog = s.backlog.samples
 	step.Usage = after.machine.Since(before.machine)
@@ -226,7 +231,7 @@ func (s *Session) abandon(now time.Duration) int64 {
 }
 
 // evaluate summarizes a step's latencies, decides whether it met the objective, and adds it to the
-// run.
+// run. A hold also fails if its backlog kept growing.
 func (s *Session) evaluate(step *result.Step) result.Step {
 	step.Latency = s.recorder.summarize(s.now())
 	step.Missed = s.plan.Objective.Missed(step)
@@ -258,6 +263,7 @@ func (s *Session) settle(ctx context.Context) error {
 		awaitsDelayed := s.ledger.visible < s.ledger.acknowledged && now <= deadline
 		return next, s.idle() && !s.retention.deleting() && !awaitsDelayed
 	})
+	// Even after an error, add the latencies recorded meanwhile to the last step.
 	if last := len(s.run.Steps) - 1; last >= 0 {
 		s.run.Steps[last].Latency = s.recorder.summarize(s.now())
 	}
@@ -288,15 +294,21 @@ func (s *Session) ReadAll(ctx context.Context) (messages int64, err error) {
 		g.sendGets(oldWorkers)
 		return never, s.requests.inFlight == 0
 	})
-	if err == nil {
-		err = s.checkCounts()
+	defer s.resumeAtQueueEnds() // only after checkCounts, because it overwrites the counts
+	if err != nil {
+		return g.received, err
 	}
-	for i := range s.ledger.queues { // the uncertain messages that were found must survive from now on
+	return g.received, s.checkCounts()
+}
+
+// resumeAtQueueEnds restarts the groups after ReadAll. It counts every visible message as
+// acknowledged, because the uncertain messages that were found must survive from now on.
+func (s *Session) resumeAtQueueEnds() {
+	for i := range s.ledger.queues {
 		q := &s.ledger.queues[i]
 		q.acknowledged = q.visible
 		q.uncertain = 0
 	}
 	s.ledger.acknowledged = s.ledger.visible
 	s.startGroups()
-	return g.received, err
 }

@@ -24,12 +24,15 @@ type endedPeriod struct {
 // maxQueuedPeriods lets the recording of a long run stall for an hour before the generator waits.
 const maxQueuedPeriods = 3600
 
+// noProcess is the process ID with which a meter omits the counters of the store's process.
+const noProcess = 0
+
 // newStream starts a stream that samples the meter for each period and then calls record. The
 // stream must be closed.
 func newStream(meter *machine.Meter, record func(*result.Run, result.Period)) *stream {
 	s := &stream{ended: make(chan endedPeriod, maxQueuedPeriods)}
 	sampled := make(chan endedPeriod, maxQueuedPeriods)
-	before := meter.Read(0)
+	before := meter.Read(noProcess)
 	s.done.Go(func() {
 		defer close(sampled)
 		s.addSamples(meter, before, sampled)
@@ -47,7 +50,7 @@ func newStream(meter *machine.Meter, record func(*result.Run, result.Period)) *s
 func (s *stream) addSamples(meter *machine.Meter, before machine.Counters, out chan<- endedPeriod) {
 	var start time.Duration
 	for e := range s.ended {
-		after := meter.Read(0)
+		after := meter.Read(noProcess)
 		if !e.runSoFar.Store.Remote { // this machine's counters say nothing about a remote broker
 			usage := after.Since(before)
 			e.period.Unknown = usage.Unknown

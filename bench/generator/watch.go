@@ -41,7 +41,8 @@ type watch struct {
 // takeSnapshot passes the run's progress to the plan's Watch, at most once per snapshotEvery.
 func (s *Session) takeSnapshot(now time.Duration) {
 	w := &s.watch
-	if s.plan.Watch == nil || w.fillBegan == 0 || now-w.at < snapshotEvery {
+	beforeFill := w.fillBegan == 0
+	if s.plan.Watch == nil || beforeFill || now-w.at < snapshotEvery {
 		return
 	}
 	var snapshot Snapshot
@@ -69,7 +70,8 @@ func (s *Session) takeSnapshot(now time.Duration) {
 	s.plan.Watch(snapshot)
 }
 
-// fillSnapshot returns the snapshot of a run that has been filling its log for the given time.
+// fillSnapshot returns the snapshot of a run that has been filling its log for the given time. It
+// estimates the time left only once enough of the log is filled.
 func (s *Session) fillSnapshot(elapsed time.Duration) Snapshot {
 	const leastForEstimate = 0.1
 	filled := min(float64(s.retention.logEnd)/float64(s.plan.Workload.Log), 1)
@@ -89,6 +91,8 @@ func (p *Plan) durationFromStep(step int) time.Duration {
 	return sum
 }
 
+// warmUpTime returns a fifth of the load's duration, at most a second, plus the warm-up time that
+// the store's program asks for.
 func (p *Plan) warmUpTime(load result.Load) time.Duration {
 	return min(load.Duration/5, time.Second) + p.Program.WarmUp
 }
