@@ -74,8 +74,10 @@ func MustRun(t testing.TB, plan generator.Plan) *result.Run {
 	if plan.Workload.Delayed == 0 { // otherwise the files are needed for longer than the step
 		metrics = append(metrics, result.Destroy)
 	}
+	const allSteps = -1
 	for _, m := range metrics {
-		if run.Merged(-1, m).Count() == 0 && !slices.Contains(run.Store.Unmeasured, m) && run.Store.Supports(m) {
+		measurable := run.Store.Supports(m) && !slices.Contains(run.Store.Unmeasured, m)
+		if measurable && run.Merged(allSteps, m).Count() == 0 {
 			t.Fatalf("the run has no %s latency", m)
 		}
 	}
