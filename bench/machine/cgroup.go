@@ -54,13 +54,18 @@ func memoryLimitShortfall(reason, remedy string) error {
 	return result.Shortfall{What: "memory limit", Reason: reason, Remedy: remedy}
 }
 
+// canLimitMemory tries to create a cgroup. If that fails, it moves this process into a scope of the
+// user's systemd instance, and tries again for about a second.
 var canLimitMemory = sync.OnceValue(func() error {
 	err := tryCgroup()
-	if err == nil || unitHasLimits() {
+	if err == nil {
+		return nil
+	}
+	if unitHasLimits() { // moving would escape them
 		return err
 	}
 	if scopeErr := enterUserScope(); scopeErr != nil {
-		return err
+		return err // the scope was only a fallback, so report the original failure
 	}
 	for range 50 { // systemd moves the process asynchronously
 		err = tryCgroup()
@@ -74,7 +79,8 @@ var canLimitMemory = sync.OnceValue(func() error {
 
 // tryCgroup creates a cgroup and lets a process join it, which needs a permission of its own.
 func tryCgroup() error {
-	c, err := createCgroup(1 << 30)
+	const ampleBytes = 1 << 30
+	c, err := createCgroup(ampleBytes)
 	if err != nil {
 		return err
 	}
@@ -91,8 +97,11 @@ func enterUserScope() error {
 	pid := strconv.Itoa(os.Getpid())
 	return exec.Command("busctl", "--user", "--timeout=2", "call",
 		"org.freedesktop.systemd1", "/org/freedesktop/systemd1", "org.freedesktop.systemd1.Manager",
-		"StartTransientUnit", "ssa(sv)a(sa(sv))", "loadgen-"+pid+".scope", "fail",
-		"2", "PIDs", "au", "1", pid, "Delegate", "b", "true", "0").Run()
+		"StartTransientUnit", "ssa(sv)a(sa(sv))", // the method and its D-Bus signature
+		"loadgen-"+pid+".scope", "fail", // the unit's name and the job mode
+		"2", "PIDs", "au", "1", pid, "Delegate", "b", "true", // two properties
+		"0", // no auxiliary units
+	).Run()
 }
 
 // NewCgroup creates an empty cgroup, which the caller must Remove. It first removes the cgroups of
@@ -123,15 +132,20 @@ func createCgroup(limitBytes int64) (*Cgroup, error) {
 		return nil, fmt.Errorf("create a cgroup: %w", err)
 	}
 	c := &Cgroup{version, dir}
-	err = c.write(c.swap, 0)
-	if errors.Is(err, os.ErrNotExist) { // the kernel does not account for swap
-		err = nil
-	}
-	err = errors.Join(err, c.SetLimit(limitBytes))
-	if err != nil {
+	if err := errors.Join(c.forbidSwap(), c.SetLimit(limitBytes)); err != nil {
 		return nil, errors.Join(err, c.Remove())
 	}
 	return c, nil
+}
+
+// forbidSwap keeps the cgroup's processes from swapping. It does nothing if the kernel does not
+// account for swap, in which case the control file is missing.
+func (c *Cgroup) forbidSwap() error {
+	err := c.write(c.swap, 0)
+	if errors.Is(err, os.ErrNotExist) {
+		return nil
+	}
+	return err
 }
 
 // newLockedDir creates and locks a cgroup's directory. The lock tells other processes that the
@@ -163,9 +177,11 @@ func removeAbandoned(parent string) {
 		if !strings.HasPrefix(name, cgroupPrefix) {
 			continue
 		}
-		if dir, err := Lock(filepath.Join(parent, name), syscall.LOCK_EX|syscall.LOCK_NB); err == nil {
-			_ = (&Cgroup{dir: dir}).Remove()
+		dir, err := Lock(filepath.Join(parent, name), syscall.LOCK_EX|syscall.LOCK_NB)
+		if err != nil { // in use, or already removed
+			continue
 		}
+		_ = (&Cgroup{dir: dir}).Remove() // also closes dir
 	}
 }
 
@@ -200,7 +216,10 @@ func (c *Cgroup) SetLimit(bytes int64) error {
 // AnonBytes returns the anonymous memory of the cgroup's processes, such as heaps and stacks.
 func (c *Cgroup) AnonBytes() (int64, error) {
 	text, err := os.ReadFile(c.path("memory.stat"))
-	return int64(host.ValueOf(strings.Fields(string(text)), c.anon)), err
+	if err != nil {
+		return 0, err
+	}
+	return int64(host.ValueOf(strings.Fields(string(text)), c.anon)), nil
 }
 
 // Killed reports whether the kernel has killed a process of the cgroup for lack of memory. Call it
@@ -222,7 +241,7 @@ func (c *Cgroup) Remove() error {
 		if err != syscall.EBUSY || time.Since(start) > timeout {
 			return fmt.Errorf("remove the cgroup %s: %w", c.dir.Name(), err)
 		}
-		c.killProcesses()
+		c.killProcesses() // EBUSY means that the cgroup still has processes
 		time.Sleep(5 * time.Millisecond)
 	}
 }

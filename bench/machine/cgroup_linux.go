@@ -55,7 +55,7 @@ func hasUnsharedLimits(mount *procfs.MountInfo, path string) bool {
 	userSlice := fmt.Sprintf("/user.slice/user-%d.slice/", os.Getuid())
 	for {
 		containsUserSlice := strings.HasPrefix(userSlice, strings.TrimSuffix(path, "/")+"/")
-		if containsUserSlice {
+		if containsUserSlice { // true at the root at the latest
 			return false
 		}
 		relPath, err := filepath.Rel(mount.Root, path)
@@ -71,6 +71,7 @@ func hasUnsharedLimits(mount *procfs.MountInfo, path string) bool {
 // sibling, because only the root cgroup may have both processes and children with the memory
 // controller. A sibling would escape the current cgroup's limits, so such limits are an error.
 func cgroupParentOf(groups []procfs.Cgroup, mounts []*procfs.MountInfo) (string, controller, error) {
+	// An unusable mount only updates failure, because a later one may still be usable.
 	failure := errors.New("no cgroup memory controller is mounted")
 	for _, g := range groups {
 		for _, m := range mounts {
@@ -83,12 +84,14 @@ func cgroupParentOf(groups []procfs.Cgroup, mounts []*procfs.MountInfo) (string,
 			switch {
 			case m.FSType == "cgroup" && hasMemory && slices.Contains(g.Controllers, "memory"):
 				return filepath.Join(m.MountPoint, relPath), version1, nil
+			// The entry of version 2 lists no controllers.
 			case m.FSType == "cgroup2" && len(g.Controllers) == 0:
 				parent := filepath.Join(m.MountPoint, filepath.Dir(relPath))
+				isRoot := relPath == "." // then the new cgroup is a child, within the limits
 				switch {
 				case !slices.Contains(host.ReadWords(parent, "cgroup.subtree_control"), "memory"):
 					failure = fmt.Errorf("the memory controller is not enabled below %s", parent)
-				case relPath != "." && hasLimits(filepath.Join(m.MountPoint, relPath)):
+				case !isRoot && hasLimits(filepath.Join(m.MountPoint, relPath)):
 					failure = memoryLimitShortfall("the store would escape the limits of this unit",
 						"put those on a slice instead")
 				default:

@@ -34,6 +34,7 @@ const (
 	pageReader = "page reader"
 )
 
+// init turns this process into a competitor, and never returns, if the environment gives it a role.
 func init() {
 	switch os.Getenv(roleVariable) {
 	case cpuHog:
@@ -49,7 +50,7 @@ func init() {
 // work until the input ends. It then prints the amount of work per second, and exits.
 func compete(work func(stopped *atomic.Bool) (amount float64, err error)) {
 	var stopped atomic.Bool
-	_, _ = os.Stdin.Read(make([]byte, 1))
+	_, _ = os.Stdin.Read(make([]byte, 1)) // if the input has ended, the work stops at once
 	go func() {
 		_, _ = io.Copy(io.Discard, os.Stdin)
 		stopped.Store(true)
@@ -67,11 +68,15 @@ func compete(work func(stopped *atomic.Bool) (amount float64, err error)) {
 // spin keeps a CPU busy, and returns the seconds of CPU time that it got.
 func spin(stopped *atomic.Bool) (float64, error) {
 	var before, after syscall.Rusage
-	err := syscall.Getrusage(syscall.RUSAGE_SELF, &before)
+	if err := syscall.Getrusage(syscall.RUSAGE_SELF, &before); err != nil {
+		return 0, err
+	}
 	for !stopped.Load() {
 	}
-	err = errors.Join(err, syscall.Getrusage(syscall.RUSAGE_SELF, &after))
-	return time.Duration(after.Utime.Nano() - before.Utime.Nano()).Seconds(), err
+	if err := syscall.Getrusage(syscall.RUSAGE_SELF, &after); err != nil {
+		return 0, err
+	}
+	return time.Duration(after.Utime.Nano() - before.Utime.Nano()).Seconds(), nil
 }
 
 // startCompetitor starts a copy of this program in the given role. The process joins cgroup and
@@ -88,23 +93,29 @@ func startCompetitor(role string, cgroup *Cgroup, file *os.File, arguments ...st
 	c.cmd.ExtraFiles = []*os.File{file}
 	c.cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true} // Ctrl-C is for the parent to handle
 	c.input, err = c.cmd.StdinPipe()
-	if err == nil {
-		err = c.cmd.Start()
-	}
 	if err != nil {
 		return nil, fmt.Errorf("start a %s: %w", role, err)
 	}
-	if cgroup != nil {
-		err = cgroup.write(procsFile, int64(c.cmd.Process.Pid))
+	if err := c.cmd.Start(); err != nil {
+		return nil, fmt.Errorf("start a %s: %w", role, err)
 	}
-	if err == nil {
-		_, err = c.input.Write([]byte{0}) // the signal to start working
-	}
-	if err != nil {
+	if err := c.beginWork(cgroup); err != nil {
 		_, stopErr := c.stop()
 		return nil, errors.Join(fmt.Errorf("start a %s: %w", role, err), stopErr)
 	}
 	return c, nil
+}
+
+// beginWork moves the process into cgroup, unless that is nil, and then sends the byte that tells
+// it to start working.
+func (c *competitor) beginWork(cgroup *Cgroup) error {
+	if cgroup != nil {
+		if err := cgroup.write(procsFile, int64(c.cmd.Process.Pid)); err != nil {
+			return err
+		}
+	}
+	_, err := c.input.Write([]byte{0})
+	return err
 }
 
 // stop ends the process and returns the rate that it reports: bytes or CPU seconds per second.

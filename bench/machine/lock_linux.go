@@ -37,6 +37,7 @@ func CanLock(fileBytes int64) error {
 // lockRemedy says what this user can do about a limit on locked memory that is too low.
 func lockRemedy(limitBytes uint64) string {
 	remedy := "run as root"
+	// systemd sets the first variable for every service, and the second only for a user's session.
 	isSystemService := os.Getenv("INVOCATION_ID") != "" && os.Getenv("XDG_RUNTIME_DIR") == ""
 	if isSystemService {
 		remedy = "raise LimitMEMLOCK"

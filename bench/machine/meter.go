@@ -69,24 +69,30 @@ func (c Counters) Since(before Counters) result.Usage {
 			Late:     max(end.Emulated.Late-start.Emulated.Late, 0),
 		},
 	}
-	if end.MajorFaults != nil && start.MajorFaults != nil {
+	if end.MajorFaults != nil && start.MajorFaults != nil { // nil without a store's process
 		u.MajorFaults = new(*end.MajorFaults - *start.MajorFaults)
 	}
-	if u.Unknown.CPU { // without the idle time, a total would suggest busy CPUs
-		return u
+	if !u.Unknown.CPU { // without the idle time, a total would suggest busy CPUs
+		c.setCPUTotals(&u, before)
 	}
+	return u
+}
+
+// setCPUTotals sets the total, idle and stolen CPU time in u, which is the usage between the
+// readings before and c. It caps the idle and the stolen time, so that they fit in the total.
+func (c Counters) setCPUTotals(u *result.Usage, before Counters) {
+	end, start := c.total, before.total
 	u.TotalCPU = u.Elapsed * time.Duration(runtime.NumCPU())
 	labCPU := u.StoreCPU + u.GeneratorCPU
 	maxIdle := u.TotalCPU - labCPU // the kernel only estimates the idle time
 	if quota := time.Duration(c.quotaCPUs * float64(u.Elapsed)); quota > 0 && quota < u.TotalCPU {
 		// An idle CPU is of no use once the quota is spent.
 		u.TotalCPU = quota
-		quotaUsed := max(c.quotaUsed-before.quotaUsed, labCPU)
+		quotaUsed := max(c.quotaUsed-before.quotaUsed, labCPU) // the counter is 0 if it is unknown
 		maxIdle = quota - quotaUsed
 	}
 	idle := min(end.IdleCPU-start.IdleCPU, maxIdle)
 	u.IdleCPU = max(idle, 0)
 	stolen := min(end.StolenCPU-start.StolenCPU, u.TotalCPU-u.IdleCPU)
 	u.StolenCPU = max(stolen, 0)
-	return u
 }

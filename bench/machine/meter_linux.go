@@ -17,12 +17,12 @@ import (
 func (m *Meter) read(c *Counters, storePid int) {
 	u := &c.total
 	u.GeneratorCPU = processCPU(os.Getpid())
-	if storePid > 0 {
+	if storePid > 0 { // 0 if there is no store
 		u.StoreCPU = processCPU(storePid)
 		u.MajorFaults = majorFaults(storePid)
 	}
 	u.IdleCPU, u.StolenCPU = unusedCPU()
-	u.Unknown.CPU = u.IdleCPU == 0
+	u.Unknown.CPU = u.IdleCPU == 0 // unusedCPU returns 0 if it fails
 	var cpuKnown, memoryKnown, ioKnown bool
 	u.CPUStall, cpuKnown = stallTime("cpu")
 	u.MemoryStall, memoryKnown = stallTime("memory")
@@ -33,7 +33,7 @@ func (m *Meter) read(c *Counters, storePid int) {
 	m.readDevice(u)
 }
 
-// readDevice sets the counters of the block device in u.
+// readDevice sets the counters of the block device in u, or marks them as unknown.
 func (m *Meter) readDevice(u *result.Usage) {
 	// The kernel's Documentation/block/stat.rst describes the fields.
 	const (
@@ -92,7 +92,7 @@ func majorFaults(pid int) *int64 {
 }
 
 // unusedCPU returns the idle time, including waits for I/O, and the stolen time of the CPUs in this
-// process's affinity mask.
+// process's affinity mask. Both are 0 if they cannot be read.
 func unusedCPU() (idle, stolen time.Duration) {
 	var affinity unix.CPUSet
 	stat, err := os.ReadFile("/proc/stat")
@@ -105,11 +105,15 @@ func unusedCPU() (idle, stolen time.Duration) {
 	const tick = 10 * time.Millisecond
 	const idleField, ioWaitField, stealField = 4, 5, 8
 	for line := range strings.Lines(string(stat)) {
-		if !strings.HasPrefix(line, "cpu") {
+		if !strings.HasPrefix(line, "cpu") { // the lines of the CPUs come first
 			break
 		}
 		words := strings.Fields(line)
-		if cpu, err := strconv.Atoi(words[0][len("cpu"):]); err == nil && affinity.IsSet(cpu) {
+		cpu, err := strconv.Atoi(strings.TrimPrefix(words[0], "cpu"))
+		if err != nil { // the line without a number is the sum of all CPUs
+			continue
+		}
+		if affinity.IsSet(cpu) {
 			idle += time.Duration(numberAt(words, idleField)+numberAt(words, ioWaitField)) * tick
 			stolen += time.Duration(numberAt(words, stealField)) * tick
 		}

@@ -33,15 +33,17 @@ func startNeighbour(role, dir string, bytesPerSecond int64, cgroup *Cgroup) (*co
 			role, dir, human.Size(usage.Available), human.Size(4*neighbourBlock))
 	}
 	file, err := os.CreateTemp(dir, "neighbour-")
-	if err == nil {
-		defer file.Close()
-		err = os.Remove(file.Name())
-	}
-	if err == nil && role == pageReader {
-		err = fillUncached(file, fileBytes)
-	}
 	if err != nil {
 		return nil, fmt.Errorf("start a %s: %w", role, err)
+	}
+	defer file.Close()
+	if err := os.Remove(file.Name()); err != nil {
+		return nil, fmt.Errorf("start a %s: %w", role, err)
+	}
+	if role == pageReader {
+		if err := fillUncached(file, fileBytes); err != nil {
+			return nil, fmt.Errorf("start a %s: %w", role, err)
+		}
 	}
 	return startCompetitor(role, cgroup, file, fmt.Sprint(bytesPerSecond), fmt.Sprint(fileBytes))
 }
@@ -90,11 +92,12 @@ func passOverFile(
 	if _, err := fmt.Sscan(strings.Join(os.Args[1:], " "), &bytesPerSecond, &fileBytes); err != nil {
 		return 0, err
 	}
-	file := os.NewFile(3, "its file") // see startCompetitor
+	const inheritedFD = 3
+	file := os.NewFile(inheritedFD, "its file") // the name appears in errors
 	block := randomBlock()
 	start := time.Now()
 	var offset int64
-	for !stopped.Load() && err == nil {
+	for !stopped.Load() {
 		switch {
 		case bytes > time.Since(start).Seconds()*bytesPerSecond: // ahead of the rate
 			time.Sleep(5 * time.Millisecond)
@@ -106,6 +109,9 @@ func passOverFile(
 			offset += neighbourBlock
 			bytes += neighbourBlock
 		}
+		if err != nil {
+			return bytes, err
+		}
 	}
-	return bytes, err
+	return bytes, nil
 }

@@ -183,6 +183,8 @@ type competition struct {
 	neighbours, hogs []*competitor
 }
 
+// start starts each neighbour that has a rate, and then the CPU hogs. After an error, the caller
+// must still stop the processes that have started.
 func (c *competition) start(dir string, cgroup *Cgroup, hogs int) error {
 	for _, role := range []string{pageReader, pageWriter} {
 		if c.rates[role] == 0 {
@@ -195,7 +197,7 @@ func (c *competition) start(dir string, cgroup *Cgroup, hogs int) error {
 		c.neighbours = append(c.neighbours, n)
 	}
 	for range hogs {
-		hog, err := startCompetitor(cpuHog, nil, nil)
+		hog, err := startCompetitor(cpuHog, nil, nil) // no cgroup and no file
 		if err != nil {
 			return err
 		}
@@ -204,7 +206,9 @@ func (c *competition) start(dir string, cgroup *Cgroup, hogs int) error {
 	return nil
 }
 
-// stop ends the processes, and returns notes that compare their rates with the requested ones.
+// stop ends the processes, and returns notes that compare their rates with the requested ones. It
+// stops all of them even if some have failed, and joins their errors. A failed neighbour gets no
+// note, and the hogs get one only if no process has failed.
 func (c *competition) stop() (notes []string, err error) {
 	for _, n := range c.neighbours {
 		rate, stopErr := n.stop()

@@ -14,7 +14,7 @@ func WaitQuiet(ctx context.Context, dir string, limit time.Duration) (quiet bool
 	ctx, cancel := context.WithTimeout(ctx, limit)
 	defer cancel()
 	synced := make(chan struct{})
-	go func() {
+	go func() { // a sync cannot be interrupted, and may outlast the limit
 		SyncFileSystem(dir)
 		close(synced)
 	}()
@@ -22,11 +22,12 @@ func WaitQuiet(ctx context.Context, dir string, limit time.Duration) (quiet bool
 	case <-synced:
 	case <-ctx.Done():
 	}
+	const noStore = 0
 	meter := NewMeter(dir, nil)
 	for ctx.Err() == nil {
-		before := meter.Read(0)
+		before := meter.Read(noStore)
 		overslept := measureOversleep(100 * time.Millisecond)
-		if isQuiet(meter.Read(0).Since(before), overslept) {
+		if isQuiet(meter.Read(noStore).Since(before), overslept) {
 			return true
 		}
 	}
