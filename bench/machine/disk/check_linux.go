@@ -42,12 +42,20 @@ func Check(m result.DiskModel, memoryBytes int64) error {
 	_, err = exec.LookPath("mkfs." + m.FileSystem)
 	reportIfMissing("the package "+fileSystems[m.FileSystem].tools, err)
 
-	_, available, err := host.Memory()
-	if err == nil && available < memoryBytes {
-		err = fmt.Errorf("only %s are available", human.Size(available))
-	}
-	reportIfMissing(human.Size(memoryBytes)+" of memory for its data and the store", err)
+	reportIfMissing(human.Size(memoryBytes)+" of memory for its data and the store", canAllocate(memoryBytes))
 	return errors.Join(errs...)
+}
+
+// canAllocate returns an error unless the given amount of memory is available.
+func canAllocate(bytes int64) error {
+	_, available, err := host.Memory()
+	if err != nil {
+		return err
+	}
+	if available < bytes {
+		return fmt.Errorf("only %s are available", human.Size(available))
+	}
+	return nil
 }
 
 func canOpen(path string) error {

@@ -47,9 +47,10 @@ func newDevice() (d device, lock *os.File, err error) {
 	defer runDirLock.Close()
 	for d = firstDevice; ; d++ {
 		lock, err = d.create()
-		if !errors.Is(err, os.ErrExist) {
-			return d, lock, err
+		if errors.Is(err, os.ErrExist) { // the number is taken
+			continue
 		}
+		return d, lock, err
 	}
 }
 
@@ -59,15 +60,18 @@ func (d device) create() (lock *os.File, err error) {
 	if err := os.Mkdir(d.dir(), 0o755); err != nil {
 		return nil, err
 	}
-	lock, err = machine.Lock(d.dir(), unix.LOCK_EX)
-	if err == nil {
-		err = d.control(unix.LOOP_CTL_ADD)
-		if err == nil {
-			return lock, nil
-		}
-		lock.Close()
+	removeDirAfter := func(cause error) error {
+		return errors.Join(fmt.Errorf("create %s: %w", d.node(), cause), os.Remove(d.dir()))
 	}
-	return nil, errors.Join(fmt.Errorf("create %s: %w", d.node(), err), os.Remove(d.dir()))
+	lock, err = machine.Lock(d.dir(), unix.LOCK_EX)
+	if err != nil {
+		return nil, removeDirAfter(err)
+	}
+	if err := d.control(unix.LOOP_CTL_ADD); err != nil {
+		lock.Close()
+		return nil, removeDirAfter(err)
+	}
+	return lock, nil
 }
 
 // control asks the kernel to add or remove the device.
@@ -87,10 +91,10 @@ func (d device) open() (*os.File, error) {
 		return nil, err
 	}
 	var major, minor uint32
-	_, err = fmt.Sscanf(string(numbers), "%d:%d", &major, &minor)
-	if err == nil {
-		err = unix.Mknod(d.node(), unix.S_IFBLK|0o600, int(unix.Mkdev(major, minor)))
+	if _, err := fmt.Sscanf(string(numbers), "%d:%d", &major, &minor); err != nil {
+		return nil, fmt.Errorf("create the node %s: %w", d.node(), err)
 	}
+	err = unix.Mknod(d.node(), unix.S_IFBLK|0o600, int(unix.Mkdev(major, minor)))
 	if err != nil && err != unix.EEXIST {
 		return nil, fmt.Errorf("create the node %s: %w", d.node(), err)
 	}
@@ -108,7 +112,8 @@ func (d device) attach(backingFD int) (*os.File, error) {
 	if err != nil {
 		return nil, err
 	}
-	config := unix.LoopConfig{Fd: uint32(backingFD), Size: 512}
+	const sectorBytes = 512
+	config := unix.LoopConfig{Fd: uint32(backingFD), Size: sectorBytes}
 	config.Info.Flags = unix.LO_FLAGS_AUTOCLEAR | unix.LO_FLAGS_DIRECT_IO
 	if err := unix.IoctlLoopConfigure(int(loop.Fd()), &config); err != nil {
 		loop.Close()
@@ -135,7 +140,8 @@ func (d device) configureQueue(rotational bool) error {
 	}
 	queue := filepath.Join(d.sysDir(), "queue")
 	if _, err := os.ReadFile(filepath.Join(queue, "wbt_lat_usec")); err == nil {
-		// The kernel throttles write-back. Let it choose the target for this kind of disk.
+		// The file is readable only if the kernel throttles write-back. The value -1 lets the
+		// kernel choose the target latency for this kind of disk.
 		settings = append(settings, setting{"wbt_lat_usec", "-1"})
 	}
 	for _, s := range settings {
@@ -150,7 +156,8 @@ func (d device) configureQueue(rotational bool) error {
 // the unmount when they are closed. It is not an error if nothing is mounted.
 func (d device) unmount() error {
 	err := unix.Unmount(d.mountPoint(), unix.MNT_DETACH|unix.UMOUNT_NOFOLLOW)
-	if err != nil && err != unix.EINVAL && err != unix.ENOENT {
+	notMounted := err == unix.EINVAL || err == unix.ENOENT
+	if err != nil && !notMounted {
 		return fmt.Errorf("unmount %s: %w", d.mountPoint(), err)
 	}
 	return nil
@@ -166,7 +173,7 @@ func (d device) remove() error {
 	start := time.Now()
 	for {
 		err := d.control(unix.LOOP_CTL_REMOVE)
-		if err == nil || err == unix.ENODEV {
+		if err == nil || err == unix.ENODEV { // removed, now or earlier
 			break
 		}
 		if err != unix.EBUSY || time.Since(start) > timeout {
@@ -189,6 +196,7 @@ func RemoveAbandoned() error {
 	if len(dirs) == 0 || os.Geteuid() != 0 {
 		return nil
 	}
+	// Exclude newDevice, whose directory looks abandoned until it is locked.
 	runDirLock, err := machine.Lock(runDir, unix.LOCK_EX)
 	if err != nil {
 		return err
@@ -197,13 +205,15 @@ func RemoveAbandoned() error {
 	var errs []error
 	for _, dir := range dirs {
 		number, err := strconv.Atoi(strings.TrimPrefix(filepath.Base(dir), dirPrefix))
-		if err != nil {
+		if err != nil { // not the directory of a device
 			continue
 		}
-		if lock, err := machine.Lock(dir, unix.LOCK_EX|unix.LOCK_NB); err == nil {
-			errs = append(errs, device(number).remove())
-			lock.Close()
+		lock, err := machine.Lock(dir, unix.LOCK_EX|unix.LOCK_NB)
+		if err != nil { // in use, or already removed
+			continue
 		}
+		errs = append(errs, device(number).remove())
+		lock.Close()
 	}
 	return errors.Join(errs...)
 }

@@ -40,11 +40,11 @@ func Mount(ctx context.Context, command []string, m result.DiskModel, capacityBy
 	d := &Disk{device: device, lock: lock}
 	if err := d.mount(ctx, command, m, capacityBytes); err != nil {
 		if ctx.Err() != nil {
-			err = ctx.Err() // the signal may also have ended a child
+			err = ctx.Err() // report the interruption, not the failure that it has caused
 		}
 		return nil, errors.Join(fmt.Errorf("emulate a disk: %w", err), d.Close())
 	}
-	d.shared.throttled.Store(true)
+	d.shared.throttled.Store(true) // only now, so that mkfs runs at full speed
 	return d, nil
 }
 
@@ -66,6 +66,7 @@ func (d *Disk) mount(ctx context.Context, command []string, m result.DiskModel, 
 		return err
 	}
 
+	// The root of the FUSE mount is the emulator's file. It has no path except through /proc.
 	backingFD, err := unix.Open(fmt.Sprintf("/proc/self/fd/%d", mountFD), unix.O_RDWR|unix.O_DIRECT|unix.O_CLOEXEC, 0)
 	if err != nil {
 		return fmt.Errorf("open the emulator's file: %w", err)
@@ -91,10 +92,11 @@ func (d *Disk) createSharedMemory(m result.DiskModel, capacityBytes int64) (*os.
 		return nil, fmt.Errorf("create shared memory: %w", err)
 	}
 	memory := os.NewFile(uintptr(fd), "shared memory")
-	err = memory.Truncate(int64(sharedBytes))
-	if err == nil {
-		d.shared, err = mapShared(fd)
+	if err := memory.Truncate(int64(sharedBytes)); err != nil {
+		memory.Close()
+		return nil, err
 	}
+	d.shared, err = mapShared(fd)
 	if err != nil {
 		memory.Close()
 		return nil, err
@@ -109,7 +111,9 @@ func (d *Disk) createSharedMemory(m result.DiskModel, capacityBytes int64) (*os.
 // reach it.
 func (d *Disk) start(command []string, connection, memory *os.File) (err error) {
 	cmd := exec.Command(command[0], command[1:]...)
-	cmd.ExtraFiles = []*os.File{connection, memory, d.lock} // connectionFD, sharedFD
+	// The first two become connectionFD and sharedFD. With the third, the device stays locked for
+	// as long as the emulator lives.
+	cmd.ExtraFiles = []*os.File{connection, memory, d.lock}
 	cmd.Stderr = &d.stderr
 	cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true}
 	d.stdin, err = cmd.StdinPipe()
@@ -137,7 +141,7 @@ func (d *Disk) mountFileSystem(ctx context.Context, loop *os.File, m result.Disk
 	// Pass the device as a descriptor. If mkfs outlives this process, another disk may reuse the
 	// device's name.
 	mkfs.Args = append(mkfs.Args, "/proc/self/fd/3")
-	mkfs.ExtraFiles = []*os.File{loop}
+	mkfs.ExtraFiles = []*os.File{loop} // becomes descriptor 3
 	if out, err := mkfs.CombinedOutput(); err != nil {
 		return fmt.Errorf("mkfs.%s on %s: %w: %s", fsType, d.device.node(), err, bytes.TrimSpace(out))
 	}
@@ -171,14 +175,15 @@ func (d *Disk) Close() error {
 	return errors.Join(append(errs, d.device.remove())...)
 }
 
-// stopEmulator unmounts the file system, and waits for the emulator to exit.
+// stopEmulator unmounts the file system, and waits for the emulator to exit. It stops the emulator
+// even if unmounting fails, and reports both errors.
 func (d *Disk) stopEmulator() error {
-	d.shared.throttled.Store(false)
-	_ = os.RemoveAll(d.Dir()) // only so that unmounting does not write the dirty pages
+	d.shared.throttled.Store(false) // clean up at full speed
+	_ = os.RemoveAll(d.Dir())       // only so that unmounting does not write the dirty pages
 	// Unmount while the device works, or the kernel logs I/O errors.
 	unmountErr := d.device.unmount()
 	d.shared.parentRemovesDevice.Store(true)
-	d.stdin.Close()
+	d.stdin.Close() // tells the emulator to exit
 	err := d.emulator.Wait()
 	if err == nil {
 		return unmountErr

@@ -30,6 +30,7 @@ func Serve() error {
 	if err != nil {
 		return err
 	}
+	// The clean-up below is needed even if the emulation fails.
 	err = emulate(s)
 	unix.Close(connectionFD)             // fails all further requests, so that nothing below can wait for one
 	_, _ = io.Copy(io.Discard, os.Stdin) // wait until the parent closes the disk or dies
@@ -98,6 +99,7 @@ func emulate(s *shared) error {
 	// pages cost no more in total, and fit into the latency of each request.
 	_ = unix.Madvise(data, unix.MADV_NOHUGEPAGE)
 	runtime.LockOSThread() // prctl applies to one thread
+	// Let timers fire at most 1 ns late.
 	_ = unix.Prctl(unix.PR_SET_TIMERSLACK, 1, 0, 0, 0)
 	_ = unix.Prctl(unix.PR_SET_IO_FLUSHER, 1, 0, 0, 0) // reclaim must not wait for this disk
 
@@ -129,10 +131,10 @@ func (e *emulator) run() error {
 
 		_, err = unix.Ppoll(events, timeout, nil)
 		switch {
-		case err == unix.EINTR:
+		case err == unix.EINTR: // poll again
 		case err != nil:
 			return fmt.Errorf("wait for a FUSE request: %w", err)
-		case stdin.Revents != 0:
+		case stdin.Revents != 0: // the parent writes nothing, so the input has ended
 			return nil
 		case connection.Revents != 0:
 			if err := e.receive(); err != nil {
@@ -146,23 +148,27 @@ func (e *emulator) run() error {
 // returns the time until the next answer is due, or nil if none is pending.
 func (e *emulator) sendDueAnswers() (*unix.Timespec, error) {
 	for ; len(e.pending) > 0; e.pending = e.pending[1:] {
+		// Apply the next write even if it is not due yet, so that the copy does not delay its
+		// answer.
 		e.applyWrite(&e.pending[0].write)
 		a := e.pending[0]
 		if e.shared.throttled.Load() {
-			a.used.Late = time.Since(e.start) - a.due
-			if untilDue := -a.used.Late; untilDue > 0 {
+			untilDue := a.due - time.Since(e.start)
+			if untilDue > 0 {
 				return new(unix.NsecToTimespec(int64(untilDue))), nil
 			}
+			a.used.Late = -untilDue
 			e.shared.addUsage(a.used)
 		}
-		if err := reply(a.requestID, 0, a.body); err != nil {
+		if err := reply(a.requestID, noError, a.body); err != nil {
 			return nil, err
 		}
 	}
 	return nil, nil
 }
 
-// receive reads and handles one request.
+// receive reads one FUSE request. It schedules the answer to a read or a write, and answers other
+// requests at once.
 func (e *emulator) receive() error {
 	now := time.Since(e.start)
 	if len(e.spareBuffers) == 0 {
@@ -190,13 +196,13 @@ func (e *emulator) receive() error {
 		a.write = write{in.Offset, payload, buffer}
 		return e.scheduleAnswer(a, now, in.Offset, in.Size)
 	case opInit:
-		return reply(header.Unique, 0, encode(&initOut))
+		return reply(header.Unique, noError, encode(&initOut))
 	case opGetattr:
 		attr := fuse.Attr{Ino: fuse.FUSE_ROOT_ID, Mode: unix.S_IFREG | 0o600, Nlink: 1, Size: uint64(len(e.data))}
-		return reply(header.Unique, 0, encode(&fuse.AttrOut{Attr: attr}))
+		return reply(header.Unique, noError, encode(&fuse.AttrOut{Attr: attr}))
 	case opOpen:
 		const flags = fuse.FOPEN_DIRECT_IO | fuse.FOPEN_PARALLEL_DIRECT_WRITES
-		return reply(header.Unique, 0, encode(&fuse.OpenOut{OpenFlags: flags}))
+		return reply(header.Unique, noError, encode(&fuse.OpenOut{OpenFlags: flags}))
 	case opForget, opBatchForget, opInterrupt: // these have no answer
 		return nil
 	default:
@@ -209,7 +215,7 @@ func (e *emulator) receive() error {
 func (e *emulator) scheduleAnswer(a answer, arrival time.Duration, offset uint64, bytes uint32) error {
 	if !e.shared.throttled.Load() {
 		e.applyWrite(&a.write)
-		return reply(a.requestID, 0, a.body)
+		return reply(a.requestID, noError, a.body)
 	}
 	a.due, a.used = e.schedule.add(arrival, int64(offset), int64(bytes))
 	e.pending = append(e.pending, a)

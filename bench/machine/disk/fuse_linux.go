@@ -79,9 +79,12 @@ var initOut = fuse.InitOut{
 	MaxPages: 256, MaxBackground: 1024, CongestionThreshold: 1024,
 }
 
+// noError is the error number of a successful answer.
+const noError unix.Errno = 0
+
 // reply answers a request with a body, or with an error number.
 func reply(requestID uint64, errno unix.Errno, body []byte) error {
-	header := fuse.OutHeader{Unique: requestID, Status: -int32(errno)}
+	header := fuse.OutHeader{Unique: requestID, Status: -int32(errno)} // FUSE expects it negated
 	header.Length = uint32(int(unsafe.Sizeof(header)) + len(body))
 	_, err := unix.Writev(connectionFD, [][]byte{encode(&header), body})
 	if err != nil && err != unix.ENOENT { // ENOENT: the kernel no longer waits for the answer

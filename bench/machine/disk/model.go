@@ -68,7 +68,7 @@ func Parse(text string) (result.DiskModel, error) {
 		errs = append(errs, fmt.Errorf("disk %s: folios=small needs fs=ext4", text))
 	}
 	incomplete := m.BytesPerSecond == 0 || m.Latency == 0
-	if incomplete && len(errs) == 0 {
+	if incomplete && len(errs) == 0 { // otherwise an invalid item may be the cause
 		return m, fmt.Errorf("disk %s: want a rate and a latency, as in %s, or a model to start from, as in gp3,%[1]s",
 			text, exampleSettings)
 	}

@@ -22,9 +22,10 @@ type schedule struct {
 // request waits in two queues at once, one for the IOPS limit and one for the bandwidth limit.
 // Requests complete in the order of their arrival.
 func (s *schedule) add(now time.Duration, offset, bytes int64) (done time.Duration, used result.DiskUsage) {
+	// A large request counts as several.
 	requests := (bytes + result.RequestBytes - 1) / result.RequestBytes
 	var iopsTime time.Duration
-	if s.model.IOPS > 0 {
+	if s.model.IOPS > 0 { // 0 means no limit
 		iopsTime = seconds(float64(requests) / s.model.IOPS)
 	}
 	transferTime := seconds(float64(bytes) / s.model.BytesPerSecond)
