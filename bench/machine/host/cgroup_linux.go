@@ -8,7 +8,7 @@ import (
 	"github.com/prometheus/procfs"
 )
 
-// CPUQuota returns the CPU quota of this process.
+// CPUQuota returns the CPU quota of this process. Without /proc, it reports no limit.
 func CPUQuota() Quota {
 	s, ok := new(Facts).newSource()
 	if ok {
@@ -62,13 +62,14 @@ type cgroupReader struct {
 
 // readGroup reads the limits of the cgroup given by one line of /proc/self/cgroup.
 func (c *cgroupReader) readGroup(g procfs.Cgroup) {
-	v2 := len(g.Controllers) == 0
+	v2 := len(g.Controllers) == 0 // only the lines of version 1 list controllers
 	for _, m := range c.mounts {
 		switch {
 		case v2 && m.FSType == "cgroup2":
 			c.walk(m, g.Path, func(dir string) {
 				c.recordCPULimit(dir, ReadWords(dir, "cpu.max"))
-				c.recordMemoryLimit(dir, "memory.max", "memory.current", "")
+				const noKeyPrefix = ""
+				c.recordMemoryLimit(dir, "memory.max", "memory.current", noKeyPrefix)
 			})
 		case !v2 && m.FSType == "cgroup" && hasKey(m.SuperOptions, g.Controllers[0]):
 			c.walk(m, g.Path, func(dir string) {
@@ -111,7 +112,7 @@ func (c *cgroupReader) walk(m *procfs.MountInfo, cgroupPath string, visit func(d
 // recordCPULimit records the CPU limit of the cgroup in dir if it is the tightest so far. A quota
 // of "max" or -1 means no limit.
 func (c *cgroupReader) recordCPULimit(dir string, quotaAndPeriod []string) {
-	if len(quotaAndPeriod) != 2 {
+	if len(quotaAndPeriod) != 2 { // the cgroup has no CPU controller
 		return
 	}
 	quota, err := strconv.ParseFloat(quotaAndPeriod[0], 64)
@@ -122,7 +123,8 @@ func (c *cgroupReader) recordCPULimit(dir string, quotaAndPeriod []string) {
 	if err != nil || period <= 0 {
 		return
 	}
-	if limit := quota / period; c.CPUs == 0 || limit < c.CPUs {
+	isFirstLimit := c.CPUs == 0
+	if limit := quota / period; isFirstLimit || limit < c.CPUs {
 		c.CPUs = limit
 		c.quotaDir = dir
 	}
@@ -133,12 +135,13 @@ func (c *cgroupReader) recordCPULimit(dir string, quotaAndPeriod []string) {
 // files and the prefix of the keys in memory.stat depend on the version of the controller.
 func (c *cgroupReader) recordMemoryLimit(dir, limitFile, usageFile, keyPrefix string) {
 	limit := parseSingleNumber(ReadWords(dir, limitFile))
-	if limit == 0 {
+	if limit == 0 { // no limit: the file is missing or says "max"
 		return
 	}
 	used := parseSingleNumber(ReadWords(dir, usageFile))
 	stat := ReadWords(dir, "memory.stat")
 	cache := ValueOf(stat, keyPrefix+"inactive_file") + ValueOf(stat, keyPrefix+"active_file")
+	// The calls of min keep the unsigned differences from wrapping around.
 	unreclaimable := used - min(cache, used)
 	availableBytes := limit - min(unreclaimable, limit)
 

@@ -67,6 +67,8 @@ func (c *findings) addIf(applies bool, s Severity, what, why, advice string) {
 	}
 }
 
+// checkCPU warns about too few CPUs, a CPU quota, frequency scaling and a slow clock. A fact that
+// is 0 or "" is unknown or not set, and gives no warning.
 func (c *findings) checkCPU() {
 	c.addIf(c.CPUs < 4, Warning, fmt.Sprintf("this process can use only %d CPUs", c.CPUs),
 		"the load generator, the store's background services and kernel writeback compete for the CPUs, which increases latency",
@@ -85,6 +87,7 @@ func (c *findings) checkCPU() {
 		"if the kernel offers tsc: echo tsc > /sys/devices/system/clocksource/clocksource0/current_clocksource")
 }
 
+// checkVirtualMachine reports virtualisation, free page reporting and stolen CPU time.
 func (c *findings) checkVirtualMachine() {
 	c.addIf(c.Virtualisation != "", Note, "virtualised environment: "+c.Virtualisation,
 		"CPUs and memory are shared with the host, "+
@@ -101,6 +104,8 @@ func (c *findings) checkVirtualMachine() {
 		"use a dedicated machine, or repeat the benchmark more often (more blocks)")
 }
 
+// checkMemory checks the available memory, swapping, the limit on dirty pages and transparent huge
+// pages. It skips values that are unknown, which are 0 or cannot be parsed.
 func (c *findings) checkMemory() {
 	available := c.AvailableBytes
 	c.addIf(available > 0 && available < 4*gib, Warning, "available memory is only "+human.Size(available),
@@ -122,6 +127,7 @@ func (c *findings) checkMemory() {
 
 // dirtyLimit returns the amount of dirty page cache at which the kernel throttles writers.
 // vm.dirty_bytes takes precedence over vm.dirty_ratio, which is a percentage of available memory.
+// The result ok is false if the limit is unknown.
 func (c *findings) dirtyLimit() (bytes uint64, ok bool) {
 	if n, err := strconv.ParseUint(c.DirtyBytes, 10, 64); err == nil && n > 0 {
 		return n, true
@@ -133,11 +139,15 @@ func (c *findings) dirtyLimit() (bytes uint64, ok bool) {
 	return c.AvailableBytes / 100 * n, true
 }
 
+// checkLimits warns about low limits on the address space, on mappings and on open files. For the
+// first two, 0 means unlimited or unknown.
 func (c *findings) checkLimits() {
 	c.addIf(c.AddressBytes > 0 && c.AddressBytes < 8*gib, Warning, "RLIMIT_AS is "+human.Size(c.AddressBytes),
 		"the store maps every commit log file, including the preallocated next one, and the run fails if the address space runs out",
 		"run ulimit -v unlimited, or use a workload with a smaller log")
-	c.addIf(c.MaxMapCount > 0 && c.MaxMapCount < 65530, Warning, fmt.Sprintf("vm.max_map_count is %d", c.MaxMapCount),
+	const kernelDefaultMapCount = 65530
+	c.addIf(c.MaxMapCount > 0 && c.MaxMapCount < kernelDefaultMapCount, Warning,
+		fmt.Sprintf("vm.max_map_count is %d", c.MaxMapCount),
 		"in RocketMQ, each consume queue file needs its own memory mapping, so a store with many queues fails with ENOMEM",
 		"sysctl vm.max_map_count=262144")
 	c.addIf(c.OpenFiles < 4096, Warning, fmt.Sprintf("the process is limited to %d open files", c.OpenFiles),

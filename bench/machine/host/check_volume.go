@@ -21,6 +21,8 @@ func (c *findings) checkVolume() {
 	c.checkMountOptions()
 }
 
+// checkFileSystem reports a store directory that is read-only, or whose file system is in memory,
+// an overlay, remote or compressing.
 func (c *findings) checkFileSystem() {
 	v := c.Dir
 	c.addIf(v.ReadOnly, Problem, v.Path+" is not writable",
@@ -57,12 +59,14 @@ func mayCompress(v Volume) bool {
 	return slices.Contains([]string{"zfs", "bcachefs", "squashfs"}, v.FileSystem)
 }
 
+// checkDisk reports a rotating disk, too little free space and a large read-ahead.
 func (c *findings) checkDisk() {
 	v := c.Dir
+	// A virtual disk often claims to rotate even if it is on an SSD.
 	c.addIf(v.Rotational == "yes" && c.Virtualisation == "", Warning, "disk "+v.Device+" is a rotating hard disk",
 		"each sync waits for a rotation of the disk, so the results do not apply to SSDs",
 		"choose a directory on an SSD with --dir")
-	if v.TotalBytes > 0 {
+	if v.TotalBytes > 0 { // 0 means unknown
 		freeShare := float64(v.AvailableBytes) / float64(v.TotalBytes)
 		switch {
 		case v.AvailableBytes < 4*gib:
@@ -94,7 +98,7 @@ func (c *findings) checkMountOptions() {
 	}
 	c.addIf(hasOption(v.MountOptions, "dax"), Note, "the file system is mounted with dax",
 		"mapped files bypass the page cache, so there is no cache to warm up and no writeback",
-		"")
+		"") // no advice
 }
 
 // maxReadAheadKiB is the largest disk read-ahead setting that produces no warning. A page fault may

@@ -44,7 +44,7 @@ func Collect(dir string) Facts {
 func Memory() (total, available int64, err error) {
 	var f Facts
 	f.readMemory()
-	if f.MemoryBytes == 0 || f.AvailableBytes == 0 {
+	if f.MemoryBytes == 0 || f.AvailableBytes == 0 { // 0 means unknown
 		return 0, 0, fmt.Errorf("cannot determine the available memory: %s", strings.Join(f.Unknown, "; "))
 	}
 	total = int64(f.MemoryBytes)
@@ -70,7 +70,7 @@ func nearestExistingDir(dir string) string {
 			return abs
 		}
 		parent := filepath.Dir(abs)
-		if parent == abs {
+		if parent == abs { // the root
 			return abs
 		}
 		abs = parent
@@ -121,6 +121,9 @@ func (f *Facts) readCheckoutRevision() error {
 		return err
 	}
 	changes, err := git("status", "--porcelain", "--untracked-files=no")
+	if err != nil {
+		return err
+	}
 	f.Modified = changes != ""
-	return err
+	return nil
 }

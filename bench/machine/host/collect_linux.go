@@ -96,6 +96,8 @@ func (s *source) readKernel() {
 	}
 }
 
+// readCPU collects the CPUs' model, number and governor, the clock source, and the share of the
+// non-idle time since boot that the hypervisor has stolen.
 func (s *source) readCPU() {
 	if cpus, err := s.proc.CPUInfo(); s.succeeded("cpu", err) && len(cpus) > 0 {
 		s.CPUModel = cpus[0].ModelName
@@ -111,6 +113,8 @@ func (s *source) readCPU() {
 	}
 }
 
+// readMemory collects the sizes of memory and swap, and the settings for huge pages and free page
+// reporting.
 func (s *source) readMemory() {
 	m, err := s.proc.Meminfo()
 	if !s.succeeded("memory", err) {
@@ -134,6 +138,7 @@ func (s *source) readMemory() {
 // with the hypervisor. This is feature bit 5 (Virtual I/O Device specification 1.2, section 5.5.3).
 func (s *source) freePageReporting() bool {
 	const reportingBit = 5
+	// Glob fails only for an invalid pattern.
 	devices, _ := filepath.Glob(filepath.Join(s.sysRoot, "bus/virtio/drivers/virtio_balloon/virtio*"))
 	for _, device := range devices {
 		featureBits, err := os.ReadFile(filepath.Join(device, "features"))
@@ -152,9 +157,10 @@ func (s *source) readVMSettings() {
 	s.DirtyExpireCs = s.sysctl("vm.dirty_expire_centisecs")
 	s.DirtyWritebackCs = s.sysctl("vm.dirty_writeback_centisecs")
 	s.Swappiness = s.sysctl("vm.swappiness")
-	s.MaxMapCount, _ = strconv.ParseUint(s.sysctl("vm.max_map_count"), 10, 64)
+	s.MaxMapCount, _ = strconv.ParseUint(s.sysctl("vm.max_map_count"), 10, 64) // 0 if unknown
 }
 
+// readRlimits collects this process's soft limits on locked memory, open files and address space.
 func (s *source) readRlimits() {
 	rlimits := []struct {
 		name     string
@@ -172,7 +178,7 @@ func (s *source) readRlimits() {
 		}
 	}
 	if s.AddressBytes == unix.RLIM_INFINITY {
-		s.AddressBytes = 0
+		s.AddressBytes = 0 // in this field, 0 means unlimited
 	}
 }
 

@@ -3,7 +3,6 @@ package host
 import (
 	"fmt"
 	"maps"
-	"os"
 	"path/filepath"
 	"slices"
 	"strconv"
@@ -116,7 +115,7 @@ func (s *source) readDevice(number string) {
 	if err != nil {
 		return
 	}
-	if _, err := os.Stat(filepath.Join(deviceDir, "partition")); err == nil {
+	if exists(filepath.Join(deviceDir, "partition")) {
 		deviceDir = filepath.Dir(deviceDir) // the settings belong to the whole disk, not the partition
 	}
 	name := filepath.Base(deviceDir)
@@ -125,12 +124,12 @@ func (s *source) readDevice(number string) {
 	s.Dir.Rotational = map[string]string{"0": "no", "1": "yes"}[s.readSysFile("block", name, "queue/rotational")]
 	s.Dir.Scheduler = bracketedChoice(s.readSysFile("block", name, "queue/scheduler"))
 	s.Dir.WriteCache = s.readSysFile("block", name, "queue/write_cache")
+	// An unreadable file gives 0, which means unknown.
 	s.Dir.ReadAheadKiB, _ = strconv.ParseUint(s.readSysFile("block", name, "queue/read_ahead_kb"), 10, 64)
 }
 
 // journal returns "yes" if the file system has a journal or is copy-on-write, "no" if it has
-// neither protection, and "" if that is unknown. For ext3 and ext4 it checks whether /proc/fs/jbd2
-// lists the partition.
+// neither protection, and "" if that is unknown.
 func (s *source) journal() string {
 	switch s.Dir.FileSystem {
 	case "xfs", "btrfs", "f2fs", "zfs", "bcachefs":
@@ -138,20 +137,29 @@ func (s *source) journal() string {
 	case "ext2", "tmpfs", "ramfs", "vfat", "exfat":
 		return "no"
 	case "ext3", "ext4":
-		if !exists(filepath.Join(s.procRoot, "fs/ext4")) {
-			return "" // /proc/fs is hidden, as in some containers
-		}
-		devicePath, err := filepath.EvalSymlinks(s.Dir.Source)
-		if err != nil {
-			devicePath = s.Dir.Source
-		}
-		journals, _ := filepath.Glob(filepath.Join(s.procRoot, "fs/jbd2", filepath.Base(devicePath)+"-*"))
-		if len(journals) > 0 {
-			return "yes"
-		}
-		if exists(filepath.Join(s.procRoot, "fs/ext4", filepath.Base(devicePath))) {
-			return "no"
-		}
+		return s.extJournal()
+	}
+	return ""
+}
+
+// extJournal returns "yes" if an ext3 or ext4 partition has a journal, which /proc/fs/jbd2 then
+// lists. It returns "no" if only /proc/fs/ext4 lists the partition, and "" (unknown) otherwise.
+func (s *source) extJournal() string {
+	if !exists(filepath.Join(s.procRoot, "fs/ext4")) {
+		return "" // /proc/fs is hidden, as in some containers
+	}
+	devicePath, err := filepath.EvalSymlinks(s.Dir.Source)
+	if err != nil { // the node may be missing from /dev; use the name in the mount table
+		devicePath = s.Dir.Source
+	}
+	partition := filepath.Base(devicePath)
+	// A name that makes the pattern invalid counts as not listed.
+	journals, _ := filepath.Glob(filepath.Join(s.procRoot, "fs/jbd2", partition+"-*"))
+	if len(journals) > 0 {
+		return "yes"
+	}
+	if exists(filepath.Join(s.procRoot, "fs/ext4", partition)) {
+		return "no"
 	}
 	return ""
 }
