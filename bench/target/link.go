@@ -38,6 +38,7 @@ func NewLink(in, out *os.File) (*Link, error) {
 // Wait writes the unsent requests of each link without blocking. It then waits until a link is
 // readable, a link with unsent requests is writable, or the timeout expires.
 func Wait(timeout time.Duration, links ...*Link) error {
+	// The read ends come first, so that pollFds[i] belongs to links[i].
 	pollFds := make([]unix.PollFd, 0, 8)
 	for _, l := range links {
 		pollFds = append(pollFds, unix.PollFd{Fd: int32(l.readFd), Events: unix.POLLIN})
@@ -64,7 +65,7 @@ func (l *Link) write() {
 		return
 	}
 	n, err := unix.Write(l.writeFd, l.Unsent[l.sent:])
-	l.sent += max(n, 0)
+	l.sent += max(n, 0) // n is -1 after an error such as EAGAIN; the next Wait tries again
 	if err == unix.EPIPE {
 		l.sent = len(l.Unsent)
 	}
@@ -85,7 +86,7 @@ func (l *Link) Read(handle func(b []byte, at time.Time) (size int, err error)) e
 	freeSpace := l.received[len(l.received):cap(l.received)]
 	n, err := unix.Read(l.readFd, freeSpace)
 	switch {
-	case err == unix.EAGAIN || err == unix.EINTR:
+	case err == unix.EAGAIN || err == unix.EINTR: // nothing to read yet
 		return nil
 	case n == 0 || err == unix.ECONNRESET:
 		return io.EOF

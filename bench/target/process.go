@@ -50,7 +50,7 @@ func Start(program Program, limits Limits, log io.Writer) (*Process, error) {
 	if err != nil {
 		return nil, err
 	}
-	defer childStdin.Close()
+	defer childStdin.Close() // the child gets its own copies of its two ends
 	fromChild, childStdout, err := os.Pipe()
 	if err != nil {
 		return nil, errors.Join(err, toChild.Close())
@@ -70,7 +70,7 @@ func Start(program Program, limits Limits, log io.Writer) (*Process, error) {
 	p.cmd.Stdout = childStdout
 	p.cmd.Stderr = io.MultiWriter(&p.stderr, log)
 	p.cmd.SysProcAttr = childAttributes()
-	p.cmd.WaitDelay = time.Second
+	p.cmd.WaitDelay = time.Second // in case a grandchild keeps standard error open
 	if err := p.cmd.Start(); err != nil {
 		link.Close()
 		return nil, err
@@ -104,10 +104,13 @@ func (p *Process) Exchange(wait time.Duration, receive func(*Frame, time.Time) e
 func (p *Process) Receive(receive func(*Frame, time.Time) error) error {
 	err := p.Link.Read(func(b []byte, at time.Time) (int, error) {
 		size, err := p.frame.Decode(b)
-		if err == nil && size <= len(b) {
-			err = receive(&p.frame, at)
+		if err != nil {
+			return size, err
 		}
-		return size, err
+		if size > len(b) { // the frame is incomplete
+			return size, nil
+		}
+		return size, receive(&p.frame, at)
 	})
 	if err == io.EOF {
 		return p.exitError()
@@ -148,7 +151,7 @@ func (p *Process) Stop(timeout time.Duration) (err error) {
 			err = fmt.Errorf("the store did not exit within %v after its input ended", timeout)
 		}
 	}
-	p.Kill()
+	p.Kill() // even after a clean exit, for any children of the store
 	<-p.exited
 	p.Link.Close()
 	return err

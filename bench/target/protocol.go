@@ -121,7 +121,7 @@ func (f *Frame) Append(b []byte) []byte {
 func (f *Frame) Decode(b []byte) (size int, err error) {
 	const lengthAndOpBytes = 5
 	if len(b) < lengthAndOpBytes {
-		return HeaderBytes, nil
+		return HeaderBytes, nil // incomplete; a frame has at least this size
 	}
 	length := be.Uint32(b)
 	op := Op(b[4])
@@ -164,9 +164,10 @@ func (m Message) Append(b []byte) []byte {
 func CutMessage(payload []byte) (m Message, rest []byte, err error) {
 	const keyAt = 6 // after the three lengths
 	if len(payload) >= keyAt {
-		tagAt := keyAt + int(payload[0])
-		bodyAt := tagAt + int(payload[1])
-		end := bodyAt + int(be.Uint32(payload[2:]))
+		keyBytes, tagBytes, bodyBytes := int(payload[0]), int(payload[1]), int(be.Uint32(payload[2:]))
+		tagAt := keyAt + keyBytes
+		bodyAt := tagAt + tagBytes
+		end := bodyAt + bodyBytes
 		if end <= len(payload) {
 			m = Message{Key: payload[keyAt:tagAt], Tag: payload[tagAt:bodyAt], Body: payload[bodyAt:end]}
 			return m, payload[end:], nil

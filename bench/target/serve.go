@@ -29,7 +29,7 @@ type Store interface {
 // Serve runs a store until its input ends. It calls open for the first request, and gives the other
 // requests to the workers that the Setup asks for. It times each call, and closes the store.
 func Serve(in io.Reader, out io.Writer, open func(Setup, *Events) (Store, Opened, error)) error {
-	if err := calltrace.Offer(); err != nil {
+	if err := calltrace.Offer(); err != nil { // lets "loadgen explain" trace this process
 		return err
 	}
 	requests := bufio.NewReaderSize(nonBlockingReader(in), 256<<10)
@@ -41,6 +41,7 @@ func Serve(in io.Reader, out io.Writer, open func(Setup, *Events) (Store, Opened
 	}
 	var setup Setup
 	var store Store
+	// Open the store inside answer, so that the generator gets a reply even if that fails.
 	err = events.answer(&first.Frame, new(Frame), func(request, reply *Frame) error {
 		err := json.Unmarshal(request.Payload, &setup)
 		if err != nil || request.Op != OpOpen {
@@ -149,14 +150,14 @@ func readRequest(in *bufio.Reader) (*request, error) {
 		return nil, err
 	}
 	r := spareRequests.Get().(*request)
-	size, err := r.Decode(header)
+	size, err := r.Decode(header) // only to learn the size of the whole frame
 	if err != nil {
 		return nil, err
 	}
 	if cap(r.encoded) < size {
 		r.encoded = make([]byte, size)
 	}
-	if _, err := io.ReadFull(in, r.encoded[:size]); err != nil {
+	if _, err := io.ReadFull(in, r.encoded[:size]); err != nil { // includes the peeked header
 		return nil, err
 	}
 	_, err = r.Decode(r.encoded[:size])
