@@ -49,7 +49,8 @@ func (r Report) Problems() []Finding {
 // store locks less memory than that.
 func (f *File) Examine(v Version, memoryBytes int64) Report {
 	c := checker{File: f, version: v, used: f.resolve(v)}
-	c.Report = Report{RocketMQ: v, MemoryBytes: memoryBytes, Findings: []Finding{}}
+	c.Report = Report{RocketMQ: v, MemoryBytes: memoryBytes}
+	c.Findings = []Finding{} // so that JSON has [] instead of null
 	c.applyBrokerRules()
 	for _, e := range f.entries {
 		if k, ok := v.keys()[e.key]; ok {
@@ -66,14 +67,21 @@ func (f *File) Examine(v Version, memoryBytes int64) Report {
 		byConsequence := slices.Index(consequences, a.Consequence) - slices.Index(consequences, b.Consequence)
 		return cmp.Or(byConsequence, a.Line-b.Line)
 	})
-	for _, key := range slices.Sorted(maps.Keys(c.used)) {
-		s := Setting{Key: key, Value: c.printableValue(key), Default: v.keys()[key].defaultValue}
-		if f.setsValidValue(v, key) {
-			s.Line = f.lastEntry[key].line
-		}
-		c.Settings = append(c.Settings, s)
-	}
+	c.Settings = c.usedSettings()
 	return c.Report
+}
+
+// usedSettings returns all settings with the values that the broker uses, sorted by key. A setting
+// has a line number only if the file gives it a valid value.
+func (c *checker) usedSettings() (settings []Setting) {
+	for _, key := range slices.Sorted(maps.Keys(c.used)) {
+		s := Setting{Key: key, Value: c.printableValue(key), Default: c.version.keys()[key].defaultValue}
+		if c.setsValidValue(c.version, key) {
+			s.Line = c.lastEntry[key].line
+		}
+		settings = append(settings, s)
+	}
+	return settings
 }
 
 // A checker builds the report of one file.
@@ -100,9 +108,10 @@ func (c *checker) applyBrokerRules() {
 		c.used["flushDiskType"] = "ASYNC_FLUSH"
 		set("brokerId", -1) // until a leader is elected
 	} else if c.used["brokerRole"] != "SLAVE" && !c.used.isTrue("enableControllerMode") {
-		set("brokerId", 0)
+		set("brokerId", 0) // the ID of a master
 	}
-	if c.version == V4 || !c.setsValidValue(c.version, "haListenPort") || c.used.number("haListenPort") <= 0 {
+	fileSetsHAPort := c.setsValidValue(c.version, "haListenPort") && c.used.number("haListenPort") > 0
+	if c.version == V4 || !fileSetsHAPort { // 4.9 ignores the port in the file
 		set("haListenPort", c.used.number("listenPort")+1)
 	}
 	if c.version != V4 {
@@ -164,11 +173,11 @@ var oneWord = regexp.MustCompile(`^[!-~]{0,200}$`)
 
 // printableValue returns the value that RocketMQ uses for key, in a form that is safe to print. A
 // string value can accidentally include other text, such as a password on the next line. If the
-// value may contain such text or be a secret itself, show returns "(see line N)" instead.
+// value may contain such text or be a secret itself, it returns "(see line N)" instead.
 func (c *checker) printableValue(key string) string {
 	value := c.used[key]
-	e := c.lastEntry[key]
-	if e.line == 0 && strings.HasPrefix(key, "storePath") && value != "" {
+	e, inFile := c.lastEntry[key]
+	if !inFile && strings.HasPrefix(key, "storePath") && value != "" {
 		e = c.lastEntry["storePathRootDir"] // an unset path is derived from the root directory
 	}
 	k := c.version.keys()[key]
@@ -183,13 +192,13 @@ func (c *checker) printableValue(key string) string {
 	return fmt.Sprintf("(see line %d)", e.line)
 }
 
-// describeUsedValue returns a sentence of the form "RocketMQ uses key=value". For some keys, the
-// sentence also states the consequence of that value.
+// describeUsedValue returns a sentence of the form "RocketMQ uses key=value". The sentence also
+// says if that value is the default and, for some keys, what its consequence is.
 func (c *checker) describeUsedValue(key string) string {
 	text := fmt.Sprintf("RocketMQ uses %s=%s", key, c.printableValue(key))
 	if c.used[key] == c.version.keys()[key].defaultValue {
 		switch {
-		case c.used[key] == "":
+		case c.used[key] == "": // such a default may depend on the broker's host
 			return "RocketMQ uses the default of " + key
 		case cpuDefaults[key] > 0:
 			return fmt.Sprintf("%s, the default for %d CPUs", text, runtime.NumCPU())
@@ -205,7 +214,9 @@ func (c *checker) describeUsedValue(key string) string {
 	return text
 }
 
-// checkSetting checks a line that sets a known key, and adds a finding if there is a problem.
+// checkSetting checks a line that sets a known key, and adds a finding if there is a problem. It
+// reports only the first of these: a repeated key, a misread value, a value without effect, and a
+// missing prerequisite of a value that is not the default.
 func (c *checker) checkSetting(e entry, k keyInfo) {
 	if last := c.lastEntry[e.key]; last.line != e.line {
 		c.add(e, c.repeatedKey(e, last, k))
@@ -224,6 +235,7 @@ func (c *checker) checkSetting(e entry, k keyInfo) {
 }
 
 // repeatedKey returns the finding for the entry e, which a later entry with the same key overrides.
+// The finding is harmless if both have the same value.
 func (c *checker) repeatedKey(e, override entry, k keyInfo) Finding {
 	f := Finding{Consequence: Harmless, Effect: c.describeUsedValue(e.key), Advice: "delete one of the two lines"}
 	f.Problem = fmt.Sprintf("line %d sets the key again, and only the last line counts", override.line)
@@ -234,7 +246,8 @@ func (c *checker) repeatedKey(e, override entry, k keyInfo) Finding {
 	return f
 }
 
-// misreadValue returns the finding for an entry whose value RocketMQ does not read as intended.
+// misreadValue returns the finding for an entry whose value RocketMQ does not read as intended. The
+// argument parsed says whether RocketMQ can convert the value to the key's type at all.
 func (c *checker) misreadValue(e entry, k keyInfo, parsed bool) Finding {
 	f := Finding{Problem: c.whyMisread(e, k), Effect: c.describeUsedValue(e.key)}
 	intended := c.suggestFix(&f, e.key, k, e)
@@ -343,7 +356,7 @@ func (c *checker) checkContinuation(e entry) {
 		line, offset = cutLine(c.data, offset)
 		key, value, _ := strings.Cut(line, "=")
 		key = strings.TrimSpace(key)
-		if _, ok := c.used[key]; ok {
+		if _, isSetting := c.used[key]; isSetting {
 			c.add(entry{key: key, line: lineNumber}, Finding{
 				Consequence: c.consequence(key, strings.TrimSpace(value)),
 				Problem: fmt.Sprintf("line %d ends with a backslash, so RocketMQ reads this line as part of the previous setting's value",

@@ -56,8 +56,10 @@ func Load(path string) (*File, error) {
 		return nil, err
 	}
 	defer in.Close()
+	// Read one byte more, so that Parse notices a file that is too large.
 	data, err := io.ReadAll(io.LimitReader(in, maxBytes+1))
 	if err != nil {
+		// Prefer an error that says what the path is, for example a store's directory.
 		return nil, cmp.Or(textfile.Mistaken(path, textfile.BrokerConf), err)
 	}
 	// Java accepts almost any text as properties, so a successful Parse proves nothing.
@@ -68,7 +70,8 @@ func Load(path string) (*File, error) {
 		}
 	}
 	isText := bytes.IndexByte(data, 0) < 0 // Parse has a better error for binary files
-	if keyLines == 0 && otherLines > 3 && isText {
+	const maxLinesWithoutKey = 3
+	if keyLines == 0 && otherLines > maxLinesWithoutKey && isText {
 		return nil, fmt.Errorf("%s has no key of RocketMQ; want a broker.conf with lines such as brokerName=broker-a",
 			path)
 	}
@@ -89,7 +92,9 @@ func countKeys(data []byte) (keyLines, otherLines int) {
 		line, offset = cutLine(data, offset)
 		line = strings.TrimSpace(line)
 		match := leadingKey.FindStringSubmatch(line)
-		if match != nil && !strings.Contains(match[1], ".") && nearestKey(match[1]) != "" {
+		// No key of RocketMQ has a dot, but nearestKey would ignore one.
+		startsWithKey := match != nil && !strings.Contains(match[1], ".") && nearestKey(match[1]) != ""
+		if startsWithKey {
 			keyLines++
 		} else if !isEmptyOrComment(line) {
 			otherLines++
@@ -154,7 +159,7 @@ func parseEntries(data []byte) (entries []entry, err error) {
 		joinedLines.WriteString(line)
 		text := joinedLines.String()
 		continues := endsWithBackslash && offset < len(data)
-		if text == "" || continues {
+		if text == "" || continues { // text is empty after a line with only a backslash
 			continue
 		}
 		joinedLines.Reset()
@@ -194,6 +199,7 @@ func (e *entry) decode(text string) bool {
 		}
 		keyEnd++
 	}
+	// The separator consists of blanks and at most one = or :.
 	rest := strings.TrimLeft(text[keyEnd:], blanks)
 	if strings.HasPrefix(rest, "=") || strings.HasPrefix(rest, ":") {
 		rest = strings.TrimLeft(rest[1:], blanks)

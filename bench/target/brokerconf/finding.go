@@ -54,12 +54,14 @@ var (
 func (c *checker) consequence(key, intended string) Consequence {
 	used := c.used[key]
 	if intended != "" {
+		// Compare the canonical forms; whether the value is valid is not checked here.
 		intended, _ = c.version.keys()[key].parse(c.version, intended)
 		if intended == used {
 			return Harmless
 		}
 	}
 	intendedNumber, err := strconv.ParseInt(intended, 10, 64)
+	// Assume the worst if the intended number is unknown.
 	mayBeTooLow := err != nil || c.used.number(key) < intendedNumber
 	unsafeValue, hasUnsafe := unsafeValues[key]
 	switch {

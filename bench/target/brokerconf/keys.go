@@ -117,11 +117,11 @@ func (k keyInfo) parse(v Version, text string) (string, bool) {
 	constants := strings.Split(k.kind, ",")
 	if n, err := strconv.ParseInt(strings.Map(asciiDigit, text), 10, 32); err == nil && k.acceptsIndex {
 		if n < 0 || int(n) >= len(constants) {
-			n = 0
+			n = 0 // an index out of range selects the first constant
 		}
 		return constants[n], true
 	}
-	if v != V4 {
+	if v != V4 { // 4.9 keeps the white space around a value
 		text = javaTrim(text)
 	}
 	return text, k.kind == "string" || slices.Contains(constants, text)
@@ -144,7 +144,7 @@ func parseDouble(text string) (string, bool) {
 	}
 	text = strconv.FormatFloat(x, 'f', -1, 64)
 	if !strings.Contains(text, ".") {
-		text += ".0"
+		text += ".0" // as Java prints a whole number
 	}
 	return text, true
 }
@@ -157,7 +157,8 @@ func javaTrim(text string) string {
 // asciiDigit converts a Unicode digit, such as a full-width digit, to ASCII, because Java accepts
 // such digits in an integer. It returns other characters unchanged.
 func asciiDigit(r rune) rune {
-	if r > 0xffff || !unicode.IsDigit(r) {
+	const maxJavaChar = 0xffff
+	if r > maxJavaChar || !unicode.IsDigit(r) {
 		return r
 	}
 	// Unicode keeps digits in runs from 0 to 9, and several runs may be adjacent.

@@ -13,7 +13,7 @@ func (c *checker) checkMemory() {
 	var buffers, warmedFiles int64
 	var parts []string
 	fileBytes := max(c.used.number("mappedFileSizeCommitLog"), 0)
-	blamedKey := "warmMapedFileEnable"
+	blamedKey := "warmMapedFileEnable" // the finding appears at the line of this key
 	if c.used.isTrue("transientStorePoolEnable") {
 		buffers = max(c.used.number("transientStorePoolSize"), 0)
 		blamedKey = "transientStorePoolEnable"
@@ -24,7 +24,8 @@ func (c *checker) checkMemory() {
 		parts = append(parts, "at least 2 warmed files")
 	}
 	c.LockedBytes = (buffers + warmedFiles) * fileBytes
-	if c.MemoryBytes <= 0 || c.LockedBytes < c.MemoryBytes {
+	memoryUnknown := c.MemoryBytes <= 0
+	if memoryUnknown || c.LockedBytes < c.MemoryBytes {
 		return
 	}
 	f := Finding{
@@ -39,8 +40,8 @@ func (c *checker) checkMemory() {
 		f.Effect = "the broker does not start, because it fills the pool's buffers first"
 	}
 	if buffers > 0 {
-		capacity := c.MemoryBytes / 2 / fileBytes
-		suggestSmallerPool(&f, buffers, warmedFiles, capacity)
+		filesInHalfOfMemory := c.MemoryBytes / 2 / fileBytes
+		suggestSmallerPool(&f, buffers, warmedFiles, filesInHalfOfMemory)
 		if _, ok := c.lastEntry["transientStorePoolSize"]; ok {
 			blamedKey = "transientStorePoolSize"
 		}

@@ -11,6 +11,7 @@ import (
 // form, for example "true" instead of "TRUE", and "72" instead of "072".
 type values map[string]string
 
+// number returns the value of an integer setting, or 0 if this version has no such key.
 func (s values) number(key string) int64 {
 	n, _ := strconv.ParseInt(s[key], 10, 64)
 	return n
@@ -31,7 +32,8 @@ func (f *File) resolve(v Version) values {
 			}
 		}
 	}
-	// By default, these paths are under storePathRootDir.
+	// By default, these paths are under storePathRootDir, whose own default is ~/store. A path is
+	// empty if this version has no such key.
 	for _, key := range []string{"storePathCommitLog", "storePathEpochFile", "storePathBrokerIdentity"} {
 		if _, inFile := f.lastEntry[key]; !inFile && settings[key] != "" {
 			settings[key] = settings["storePathRootDir"] + strings.TrimPrefix(settings[key], "~/store")
@@ -46,12 +48,14 @@ func (f *File) resolve(v Version) values {
 // clamp limits or rounds value in the same way as RocketMQ's Java setter and getter for key. The
 // value must be in canonical form.
 func clamp(v Version, key, value string) string {
-	n, _ := strconv.ParseInt(value, 10, 64)
+	const queueEntryBytes = 20
+	n, _ := strconv.ParseInt(value, 10, 64) // cannot fail for the keys below, which are integers
 	switch {
 	case key == "diskMaxUsedSpaceRatio":
 		n = min(max(n, 10), 95)
 	case key == "mappedFileSizeConsumeQueue":
-		n = int64(int32(math.Ceil(float64(n)/20)) * 20) // overflows as in Java
+		entries := int32(math.Ceil(float64(n) / queueEntryBytes))
+		n = int64(entries * queueEntryBytes) // overflows as in Java
 	case key == "haListenPort" && v != V4:
 		n = max(n, 0)
 	case key == "timerPrecisionMs":

@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"unicode"
 
 	"commitlab/bench/internal/textfile"
 )
@@ -47,7 +48,7 @@ func (c *checker) checkUnknownKey(e entry) {
 		e.value = m[2]
 		e.rawValue = m[2]
 	}
-	intendedKey := nearestKey(key)
+	intendedKey := nearestKey(key) // empty if no key is similar
 	k, inThisVersion := c.version.keys()[intendedKey]
 	f := Finding{Key: printableKey(key, e.value), Consequence: Other, Effect: "the line is ignored"}
 	if intendedKey != "" && f.Key == "" {
@@ -82,16 +83,23 @@ func (c *checker) checkUnknownKey(e entry) {
 		f.Problem = "RocketMQ has no such key; it is spelled " + intendedKey
 	}
 	if inThisVersion {
-		f.Effect += "; " + c.describeUsedValue(intendedKey)
-		intendedValue := c.suggestFix(&f, intendedKey, k, e)
-		f.Consequence = c.consequence(intendedKey, intendedValue)
-		existingLine := c.lastEntry[intendedKey].line
-		if f.Fix != "" && existingLine != 0 && !hasBOM {
-			f.Fix = ""
-			f.Advice = fmt.Sprintf("delete the line, because line %d already sets %s", existingLine, intendedKey)
-		}
+		c.suggestKey(&f, intendedKey, k, e)
 	}
-	c.add(entry{line: e.line}, f)
+	c.add(entry{line: e.line}, f) // without e.key, which may not be safe to print
+}
+
+// suggestKey completes the finding for an entry that was meant to set intendedKey. It suggests the
+// corrected line, or deleting the line if another one already sets that key. After a byte order
+// mark, it always keeps the correction.
+func (c *checker) suggestKey(f *Finding, intendedKey string, k keyInfo, e entry) {
+	f.Effect += "; " + c.describeUsedValue(intendedKey)
+	intendedValue := c.suggestFix(f, intendedKey, k, e)
+	f.Consequence = c.consequence(intendedKey, intendedValue)
+	existing, alreadySet := c.lastEntry[intendedKey]
+	if f.Fix != "" && alreadySet && !strings.HasPrefix(e.key, byteOrderMark) {
+		f.Fix = ""
+		f.Advice = fmt.Sprintf("delete the line, because line %d already sets %s", existing.line, intendedKey)
+	}
 }
 
 // explainOtherVersion completes the finding for a key that only the other version of RocketMQ has.
@@ -144,8 +152,8 @@ func nearestKey(key string) string {
 	}
 	normalized := normalize(key)
 	nearest := ""
-	maxEdits := 2 // a short key is allowed fewer
-	if len(normalized) < 14 {
+	maxEdits := 2
+	if isShort := len(normalized) < 14; isShort {
 		maxEdits = 1
 	}
 	for _, candidate := range spellings() {
@@ -165,8 +173,8 @@ func nearestKey(key string) string {
 // characters.
 func normalize(text string) string {
 	return strings.ToLower(strings.Map(func(r rune) rune {
-		if r > 0x7f || strings.ContainsRune("_-. ", r) {
-			return -1
+		if r > unicode.MaxASCII || strings.ContainsRune("_-. ", r) {
+			return -1 // drops the character
 		}
 		return r
 	}, text))

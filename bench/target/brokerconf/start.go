@@ -60,11 +60,13 @@ func (c *checker) checkStart() {
 	c.checkPorts()
 }
 
-// checkPositive checks the numbers of threads, the capacities of queues and the periods of tasks.
+// checkPositive adds a finding for each number of threads, queue capacity or task period that is
+// not positive. Only serverSelectorThreads may be 0.
 func (c *checker) checkPositive() {
 	for _, e := range c.entries {
 		k, known := c.version.keys()[e.key]
-		if !known || c.lastEntry[e.key].line != e.line {
+		overriddenLater := c.lastEntry[e.key].line != e.line
+		if !known || overriddenLater {
 			continue
 		}
 		n := c.used.number(e.key)
@@ -119,6 +121,7 @@ func (c *checker) checkPorts() {
 	}
 	switch {
 	case listenPort < 0 || listenPort > maxPort || replicaPort > maxPort:
+		// Blame the replicas' port only if it is out of range and was chosen independently.
 		followsListenPort := c.version == V4 || replicaPort == listenPort+1
 		if followsListenPort || replicaPort <= maxPort {
 			blamedKey = "listenPort"

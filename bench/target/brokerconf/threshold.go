@@ -44,7 +44,8 @@ func (c *checker) checkMessageSize() {
 	}
 }
 
-// checkSyncMaster checks that a synchronous master waits for a slave.
+// checkSyncMaster checks that a synchronous master waits for a slave. The check applies only to
+// RocketMQ 5 with a fixed role.
 func (c *checker) checkSyncMaster() {
 	roleIsElected := c.used.isTrue("enableControllerMode") || c.used.isTrue(dledger)
 	if c.version == V4 || roleIsElected {
@@ -72,7 +73,8 @@ func (c *checker) checkDiskRatios() {
 		refusePercent = c.used.number("diskSpaceWarningLevelRatio")
 	}
 	deletesByForce := c.used.isTrue("cleanFileForciblyEnable")
-	fix := fmt.Sprint("diskMaxUsedSpaceRatio=", min(forcePercent, refusePercent)-10)
+	const expireGap, refuseGap = 10, 5 // the fixes keep the distances between RocketMQ's defaults
+	fix := fmt.Sprint("diskMaxUsedSpaceRatio=", min(forcePercent, refusePercent)-expireGap)
 	switch {
 	case deletesByForce && expirePercent >= forcePercent:
 		c.add(c.firstEntryOf("diskMaxUsedSpaceRatio", "diskSpaceCleanForciblyRatio"), Finding{
@@ -93,7 +95,7 @@ func (c *checker) checkDiskRatios() {
 	case deletesByForce && forcePercent > refusePercent:
 		c.add(c.lastEntry["diskSpaceWarningLevelRatio"], Finding{
 			Consequence: DataLoss,
-			Fix:         fmt.Sprint("diskSpaceWarningLevelRatio=", forcePercent+5),
+			Fix:         fmt.Sprint("diskSpaceWarningLevelRatio=", forcePercent+refuseGap),
 			Problem: fmt.Sprintf("above %d%% the broker refuses sends and deletes by force, without waiting for diskSpaceCleanForciblyRatio=%d",
 				refusePercent, forcePercent),
 			Effect: fmt.Sprintf("messages that have not expired are deleted when the disk is %d%% full", refusePercent),

@@ -19,10 +19,10 @@ var trailingComment = regexp.MustCompile(`(?s)(^|\s+)(#|//\s|!).*|\s+//.*`)
 // arguments value and parsed are the results of k.parse.
 func readsAsIntended(e entry, k keyInfo, value string, parsed bool) bool {
 	switch {
-	case k.secret:
+	case k.secret: // the text of a secret is not examined
 		return parsed
 	case k.kind == "boolean":
-		return strings.EqualFold(e.value, value)
+		return strings.EqualFold(e.value, value) // any text parses, and a typo becomes "false"
 	case textFormats[e.key] != nil:
 		return matchesFormat(e.key, value)
 	case k.kind == "string":
@@ -88,7 +88,7 @@ func (c *checker) isValidValue(key string, k keyInfo, text string) bool {
 	value, ok := k.parse(c.version, text)
 	switch k.kind {
 	case "boolean":
-		return strings.EqualFold(text, value)
+		return strings.EqualFold(text, value) // any text parses, and a typo becomes "false"
 	case "string":
 		return text != "" && oneWord.MatchString(text)
 	}
@@ -123,7 +123,8 @@ var expectedByKind = map[string]string{
 
 // suggestFix suggests a fix for the faulty broker.conf entry e. It guesses the intended value,
 // stores the corrected line in f.Fix, and returns the value. If it cannot guess a valid value, it
-// stores a description of the valid values in f.Advice and returns "".
+// stores a description of the valid values in f.Advice and returns "". It never guesses a secret,
+// because the fix would print it.
 func (c *checker) suggestFix(f *Finding, key string, k keyInfo, e entry) string {
 	if k.secret {
 		f.Advice = cmp.Or(f.Advice, "write the key as "+key)
@@ -147,7 +148,7 @@ func (c *checker) suggestFix(f *Finding, key string, k keyInfo, e entry) string 
 		note = "only for a new store: RocketMQ cannot load existing files of another size, so otherwise delete the line"
 	}
 	f.Fix = key + "=" + escape(guess)
-	f.Advice = strings.Trim(f.Advice+"; "+note, "; ")
+	f.Advice = strings.Trim(f.Advice+"; "+note, "; ") // either part may be empty
 	return guess
 }
 
@@ -225,9 +226,10 @@ func guessNumber(key, text string) string {
 	units := map[string]float64{"": 1, "l": 1} // l is Java's suffix for a long
 	switch {
 	case key == "fileReservedTime":
-		units["h"], units["d"] = 1, 24
+		units["h"], units["d"] = 1, 24 // the value is in hours
 	case strings.HasSuffix(key, "Ratio"):
 		if x, err := strconv.ParseFloat(text, 64); err == nil && x > 0 && x < 1 {
+			// The text is a fraction, but RocketMQ expects a percentage.
 			return strconv.Itoa(int(math.Round(100 * x)))
 		}
 		text = strings.TrimSuffix(text, "%")
@@ -251,13 +253,19 @@ func evaluateProduct(text string, units map[string]float64) string {
 	withoutSeparators := strings.NewReplacer(",", "", "_", "").Replace(text)
 	for factor := range strings.SplitSeq(withoutSeparators, "*") {
 		match := numberWithUnit.FindStringSubmatch(strings.TrimSpace(factor))
-		if match == nil || units[match[2]] == 0 {
+		if match == nil {
 			return text
 		}
-		number, _ := strconv.ParseFloat(match[1], 64)
-		product *= number * units[match[2]]
+		digits, unit := match[1], match[2]
+		multiplier, known := units[unit]
+		if !known {
+			return text
+		}
+		number, _ := strconv.ParseFloat(digits, 64) // an overflow gives infinity
+		product *= number * multiplier
 	}
-	if product >= 1<<53 {
+	const exactFloatLimit = 1 << 53
+	if product >= exactFloatLimit {
 		return text
 	}
 	return strconv.FormatFloat(math.Ceil(product), 'f', 0, 64)
