@@ -45,41 +45,43 @@ var durationType = reflect.TypeFor[time.Duration]()
 // set parses value according to the field's type, and stores it in o. Ranges and enumerated values
 // are checked later, by engine.Options.Resolve.
 func (f field) set(o *engine.Options, value string) error {
-	var n int64
-	var err error
-	var want string
 	v := f.valueIn(o)
 	switch {
 	case v.Kind() == reflect.String:
 		v.SetString(value)
-		return nil
 	case v.Kind() == reflect.Bool:
 		on := value == "on" || value == "true"
 		if !on && value != "off" && value != "false" {
-			return fmt.Errorf("option %s: got %q, want on or off", f.name, value)
+			return f.invalidValue(value, "on or off")
 		}
 		if f.inverted { // a field DisableX
 			on = !on
 		}
 		v.SetBool(on)
-		return nil
 	case v.Type() == durationType:
-		var d time.Duration
-		d, err = time.ParseDuration(value)
-		n = int64(d)
-		want = "a duration with a unit, such as 500ms or 10s"
+		d, err := time.ParseDuration(value)
+		if err != nil {
+			return f.invalidValue(value, "a duration with a unit, such as 500ms or 10s")
+		}
+		v.SetInt(int64(d))
 	case strings.HasSuffix(f.name, "Bytes"):
-		n, err = workload.ParseBytes(value)
-		want = "bytes (B, not b for bits) such as 1048576, 64KiB or 1GiB"
+		n, err := workload.ParseBytes(value)
+		if err != nil {
+			return f.invalidValue(value, "bytes (B, not b for bits) such as 1048576, 64KiB or 1GiB")
+		}
+		v.SetInt(n)
 	default:
-		n, err = strconv.ParseInt(value, 10, 64)
-		want = "a whole number"
+		n, err := strconv.ParseInt(value, 10, 64)
+		if err != nil {
+			return f.invalidValue(value, "a whole number")
+		}
+		v.SetInt(n)
 	}
-	if err != nil {
-		return fmt.Errorf("option %s: got %q, want %s", f.name, value, want)
-	}
-	v.SetInt(n)
 	return nil
+}
+
+func (f field) invalidValue(got, want string) error {
+	return fmt.Errorf("option %s: got %q, want %s", f.name, got, want)
 }
 
 // currentNames maps the names that options had in version 0.2 to their current ones.
@@ -155,7 +157,7 @@ func (f field) acceptedValues() string {
 	case v.Kind() == reflect.Bool:
 		return "on, off"
 	case v.CanInt():
-		v.SetInt(math.MinInt32)
+		v.SetInt(math.MinInt32) // below the range of every option
 	default:
 		v.SetString("?")
 	}

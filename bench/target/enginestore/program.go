@@ -24,6 +24,7 @@ func Program(executable, config string, overrides map[string]string) (target.Pro
 		if err := apply(&c.Options, overrides); err != nil {
 			return target.Program{}, err
 		}
+		// Only validate the options; the store resolves them itself.
 		if _, err := c.Options.Resolve(); err != nil {
 			return target.Program{}, err
 		}

@@ -33,6 +33,7 @@ type store struct {
 // forever is a retention time that no run reaches.
 const forever = 10 * 365 * 24 * time.Hour
 
+// open opens the engine for a setup, and prepares to record profiles on request.
 func open(setup target.Setup, events *target.Events) (target.Store, target.Opened, error) {
 	s := &store{queuesPerTopic: uint32(setup.Queues), heldViews: make(map[uint32]engine.View)}
 	for i := range setup.Topics {
@@ -53,7 +54,8 @@ func open(setup target.Setup, events *target.Events) (target.Store, target.Opene
 	return s, describe(s.engine.Options()), nil
 }
 
-// options returns the engine's options for a setup, with callbacks that send the events.
+// options returns the engine's options for a setup, with callbacks that send the events. Deletion
+// by age and by force is turned off, because the generator decides when files are deleted.
 func (s *store) options(setup target.Setup, events *target.Events) (engine.Options, error) {
 	firstQueueByTopic := make(map[string]uint32)
 	for i, topic := range s.topics {
@@ -69,7 +71,8 @@ func (s *store) options(setup target.Setup, events *target.Events) (engine.Optio
 		OnArrived: func(topic message.Topic, queueID int32, offset int64) {
 			// Ignore the internal topic in which delayed messages wait.
 			if first, ok := firstQueueByTopic[string(topic)]; ok {
-				events.Arrived(first+uint32(queueID), offset+1)
+				queueEnd := offset + 1
+				events.Arrived(first+uint32(queueID), queueEnd)
 			}
 		},
 	}
@@ -114,7 +117,7 @@ func durability(o engine.Options) string {
 func (s *store) status() ([]byte, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	shortfalls := []result.Shortfall{}
+	shortfalls := []result.Shortfall{} // so that JSON has [] instead of null
 	currentTechniques := map[string]engine.Technique{}
 	for _, t := range s.engine.Techniques() {
 		currentTechniques[t.Name] = t
@@ -133,6 +136,8 @@ func (s *store) status() ([]byte, error) {
 	return json.Marshal(shortfalls)
 }
 
+// Close writes the profiles, releases the held records and closes the engine, even if the profiles
+// could not be written.
 func (s *store) Close() error {
 	err := s.finishProfiles()
 	for _, view := range s.heldViews {

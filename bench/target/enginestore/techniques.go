@@ -16,7 +16,7 @@ const MemoryLock = engine.TechniqueMemoryLock
 // enabled, and each technique that the overrides select. Techniques that are only on by default are
 // omitted. It returns nil if the arguments are not valid for Program.
 func Needs(config string, overrides map[string]string) (techniques []string) {
-	p, err := Program("", config, overrides)
+	p, err := Program("", config, overrides) // no executable, because only the settings are needed
 	if err != nil {
 		return nil
 	}
@@ -46,11 +46,12 @@ func Probe(dir string) (missing []result.Shortfall, err error) {
 	if err != nil {
 		return nil, err
 	}
-	_, err = store.Put(&message.Message{Topic: "probe", Body: []byte{0}}) // waits for the first file
+	// The put waits for the first file. The shortfalls are returned even if it fails.
+	_, putErr := store.Put(&message.Message{Topic: "probe", Body: []byte{0}})
 	for _, t := range store.Techniques() {
 		if !t.InEffect {
 			missing = append(missing, result.Shortfall{What: t.Name, Reason: t.Reason, Remedy: t.Remedy})
 		}
 	}
-	return missing, errors.Join(err, store.Close())
+	return missing, errors.Join(putErr, store.Close())
 }

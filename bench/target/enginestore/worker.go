@@ -23,10 +23,12 @@ type worker struct {
 }
 
 func (s *store) Worker() func(request, reply *target.Frame) error {
+	// An empty expression means no filter.
 	w := &worker{store: s, filters: map[string]engine.Filter{"": nil}}
 	return w.handle
 }
 
+// handle passes a request to the engine and fills in the reply.
 func (w *worker) handle(request, reply *target.Frame) (err error) {
 	if int(request.Queue) >= len(w.topics)*int(w.queuesPerTopic) {
 		return fmt.Errorf("%w: got queue %d, want one below %d",
@@ -53,7 +55,7 @@ func (w *worker) handle(request, reply *target.Frame) (err error) {
 		reply.Position, err = w.engine.DeleteOldest(request.Position)
 	case target.OpBacklog:
 		log := w.engine.Snapshot().CommitLog
-		reply.Position = max(log.AppendedOffset-log.FlushedOffset, 0)
+		reply.Position = max(log.AppendedOffset-log.FlushedOffset, 0) // the unflushed bytes
 	case target.OpStatus:
 		reply.Payload, err = w.status()
 	default:
@@ -86,19 +88,23 @@ func (w *worker) put(topic string, queueID int32, request, reply *target.Frame) 
 			Body:          m.Body,
 		}
 	}
-	var first engine.PutResult
-	if len(w.batch) == 1 {
-		first, err = w.engine.Put(&w.batch[0])
-	} else {
-		var results []engine.PutResult
-		results, err = w.engine.PutBatch(w.batch)
-		if err == nil {
-			first = results[0]
-		}
-	}
+	first, err := w.putBatch()
+	// Fill in the reply even after an error: a put whose flush timed out has been appended.
 	reply.Offset = first.QueueOffset
 	reply.Position = first.PhysicalOffset
 	return markBusy(err)
+}
+
+// putBatch appends the messages in w.batch, and returns the result for the first one.
+func (w *worker) putBatch() (engine.PutResult, error) {
+	if len(w.batch) == 1 {
+		return w.engine.Put(&w.batch[0])
+	}
+	results, err := w.engine.PutBatch(w.batch)
+	if err != nil {
+		return engine.PutResult{}, err
+	}
+	return results[0], nil
 }
 
 // markBusy adds target.ErrBusy to an overload or a flush timeout, after which a put may be retried.
@@ -112,14 +118,14 @@ func markBusy(err error) error {
 // appendProperties appends the properties that RocketMQ's client would give a message.
 func appendProperties(p message.Properties, m target.Message, flags target.Flags) (_ message.Properties, err error) {
 	addIf := func(wanted bool, name, value string) {
-		if wanted && err == nil {
+		if wanted && err == nil { // add nothing after the first error
 			p, err = message.AppendProperty(p, name, value)
 		}
 	}
 	addIf(len(m.Key) > 0, message.PropertyUniqueKey, unsafeString(m.Key))
 	addIf(len(m.Tag) > 0, message.PropertyTags, unsafeString(m.Tag))
 	addIf(flags&target.NoWait != 0, message.PropertyWait, "false")
-	addIf(flags&target.Delayed != 0, message.PropertyDelay, "1")
+	addIf(flags&target.Delayed != 0, message.PropertyDelay, "1") // delay level 1: one second
 	return p, err
 }
 
