@@ -64,6 +64,8 @@ func (s *store) Worker() func(request, reply *target.Frame) error {
 	}
 }
 
+// put appends the messages of a request. The reply gets the queue offset and the log position of
+// the first one.
 func (s *store) put(request, reply *target.Frame) error {
 	if request.Flags&target.Delayed != 0 {
 		return errors.New("this store has no delayed messages")
@@ -88,6 +90,8 @@ func (s *store) put(request, reply *target.Frame) error {
 	return nil
 }
 
+// get reads up to request.Count messages that have one of the tags in the request's payload. An
+// empty payload accepts every tag. The reply gets the offset at which the next get starts.
 func (s *store) get(request, reply *target.Frame) error {
 	s.mu.Lock()
 	queue := s.queues[request.Queue]
