@@ -20,7 +20,7 @@ func (c *Broker) createTopicsAndGroups(ctx context.Context) error {
 		return err
 	}
 	defer conn.Close()
-	stopWatching := context.AfterFunc(ctx, func() { _ = conn.Close() })
+	stopWatching := context.AfterFunc(ctx, func() { _ = conn.Close() }) // interrupts a blocked call
 	defer stopWatching()
 
 	r := adminRequest(codeGetConfig)
@@ -33,7 +33,7 @@ func (c *Broker) createTopicsAndGroups(ctx context.Context) error {
 	c.Sync = slices.Contains(settings, "flushDiskType=SYNC_FLUSH")
 	c.Indexed = !slices.Contains(settings, "messageIndexEnable=false")
 
-	c.created = true
+	c.created = true // set first, so that Stop also cleans up after a partial failure
 	for _, topic := range c.topics {
 		const readAndWrite = 6
 		r := adminRequest(codeCreateTopic)
@@ -85,7 +85,7 @@ func (c *Broker) deleteTopicsAndGroups() error {
 
 // adminRequest begins an administrative request. Its ID is 0, because such requests are sent one at
 // a time.
-func adminRequest(code int) request { return beginRequest(nil, code, 0, 0) }
+func adminRequest(code int) request { return beginRequest(nil, code, 0, noFlags) }
 
 func (c *Broker) dial(ctx context.Context) (*net.TCPConn, error) {
 	conn, err := (&net.Dialer{Timeout: c.Timeout}).DialContext(ctx, "tcp", c.Address)
@@ -105,10 +105,12 @@ func (c *Broker) callAdmin(conn net.Conn, request []byte) ([]byte, error) {
 		return nil, fmt.Errorf("no response within %v", c.Timeout)
 	case err == io.EOF || err == io.ErrUnexpectedEOF || errors.Is(err, syscall.ECONNRESET):
 		return nil, errors.New("the connection was closed or reset")
-	case err == nil && r.Code != codeSuccess:
+	case err != nil:
+		return r.body, err
+	case r.Code != codeSuccess:
 		return nil, fmt.Errorf("%.200s", r.failureText())
 	}
-	return r.body, err
+	return r.body, nil
 }
 
 // roundTrip writes a request, and reads exactly one response.

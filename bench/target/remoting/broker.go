@@ -64,24 +64,35 @@ func Connect(ctx context.Context, o Options) (*Broker, error) {
 	for i := range o.Topics {
 		c.topics = append(c.topics, c.prefix+strconv.Itoa(i))
 	}
-	for i := range max(o.Groups, 1) {
+	for i := range max(o.Groups, 1) { // the producer uses the first group's name
 		c.groups = append(c.groups, c.prefix+strconv.Itoa(i))
 	}
-	err := c.createTopicsAndGroups(ctx)
-	for err == nil && len(c.links) < connectionCount {
-		err = c.addLink(ctx)
-	}
+	err := c.setUp(ctx)
 	switch {
-	case ctx.Err() != nil:
+	case ctx.Err() != nil: // err may be only a result of the interruption
 		return c, ctx.Err()
 	case err != nil && c.Process == nil:
 		return c, fmt.Errorf("%w: the broker at %s: %w", target.ErrUnavailable, c.Address, err)
 	case err != nil:
 		return c, fmt.Errorf("the broker at %s: %w", c.Address, err)
-	case c.Process != nil:
+	}
+	if c.Process != nil { // Exchange must also wait for the process's pipes
 		c.links = append(c.links, c.Process.Link)
 	}
 	return c, nil
+}
+
+// setUp creates the topics and groups, and opens the connections.
+func (c *Broker) setUp(ctx context.Context) error {
+	if err := c.createTopicsAndGroups(ctx); err != nil {
+		return err
+	}
+	for range connectionCount {
+		if err := c.addLink(ctx); err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 // addLink opens a connection to the broker and appends it to c.links.
@@ -96,10 +107,11 @@ func (c *Broker) addLink(ctx context.Context) error {
 		return err
 	}
 	link, err := target.NewLink(socket, socket)
-	if err == nil {
-		c.links = append(c.links, link)
+	if err != nil {
+		return err
 	}
-	return err
+	c.links = append(c.links, link)
+	return nil
 }
 
 // Send buffers a request, which the next Exchange writes. Puts, gets and queries are translated to
@@ -138,25 +150,33 @@ func (c *Broker) Send(f *target.Frame) {
 // c.Process is nil, the position of a put counts only this client's bytes.
 func (c *Broker) Exchange(wait time.Duration, receive func(*target.Frame, time.Time) error) error {
 	c.keepAlive()
-	err := target.Wait(wait, c.links...)
-	for i := 0; err == nil && i < connectionCount; i++ {
-		err = c.readResponses(c.links[i], receive)
+	if err := target.Wait(wait, c.links...); err != nil {
+		return err
 	}
-	switch {
-	case err == io.EOF:
-		return c.connectionLostError()
-	case err == nil && c.Process != nil:
-		return c.Process.Receive(receive)
+	for _, link := range c.links[:connectionCount] {
+		err := c.readResponses(link, receive)
+		if err == io.EOF {
+			return c.connectionLostError()
+		}
+		if err != nil {
+			return err
+		}
 	}
-	return err
+	if c.Process == nil {
+		return nil
+	}
+	return c.Process.Receive(receive)
 }
 
 // readResponses reads from a connection, and passes each complete response to receive as a frame.
 func (c *Broker) readResponses(link *target.Link, receive func(*target.Frame, time.Time) error) error {
 	return link.Read(func(b []byte, at time.Time) (int, error) {
 		size, err := c.response.decode(b)
-		if err != nil || size > len(b) {
+		if err != nil {
 			return size, err
+		}
+		if size > len(b) { // the response is incomplete
+			return size, nil
 		}
 		if c.response.Flag&flagResponse == 0 { // a request from the broker, which is ignored
 			return size, nil
@@ -171,12 +191,15 @@ func (c *Broker) readResponses(link *target.Link, receive func(*target.Frame, ti
 // translateResponse converts c.response to the frame c.reply, and marks its request as answered.
 func (c *Broker) translateResponse() error {
 	id := c.response.ID
-	if int(id) >= len(c.calls) || c.calls[id].op == 0 {
+	isUnanswered := int(id) < len(c.calls) && c.calls[id].op != 0
+	if !isUnanswered {
 		return fmt.Errorf("%w: got a response with ID %d, but no such request is unanswered", target.ErrProtocol, id)
 	}
 	sent := c.calls[id]
 	c.calls[id] = call{}
 	c.inFlight--
+	// An error is returned only at the end, because the broker has stored a put even if its
+	// response is malformed.
 	err := sent.translate(&c.response, &c.reply)
 	if c.Process == nil && !c.reply.Failed() {
 		// Other clients may write to a remote broker's log, so count only this client's bytes.
@@ -194,6 +217,7 @@ func (c *Broker) keepAlive() {
 	}
 	c.lastKeepAlive = time.Now()
 	for _, l := range c.links[:connectionCount] {
+		// Any harmless request will do. It gets no response, so its ID (0) does not matter.
 		r := beginRequest(l.Unsent, codeMaxOffset, 0, flagOneWay)
 		r.addText("topic", c.topics[0])
 		r.addNumber("queueId", 0)
@@ -224,10 +248,10 @@ func (c *Broker) Stop(timeout time.Duration) error {
 	start := time.Now()
 	for c.Process == nil && c.inFlight > 0 && time.Since(start) < c.Timeout {
 		if err := c.Exchange(100*time.Millisecond, discard); err != nil {
-			break
+			break // stop waiting, but still clean up
 		}
 	}
-	for _, l := range c.links[:min(len(c.links), connectionCount)] {
+	for _, l := range c.links[:min(len(c.links), connectionCount)] { // fewer if Connect failed
 		l.Close()
 	}
 	switch {

@@ -18,24 +18,13 @@ const longPoll = time.Second
 // batch, the key and the tag of each message are part of the body. The results are valid until the
 // next call.
 func (c *Broker) encodeMessages(put *target.Frame) (code int, properties, body []byte) {
-	code = codeSend
-	properties = c.properties[:0]
-	body = c.batch[:0]
-	for rest := put.Payload; len(rest) > 0; {
-		var m target.Message
-		m, rest, _ = target.CutMessage(rest) // the generator has encoded it
-		properties = appendProperty(properties[:0], "UNIQ_KEY", m.Key)
-		if len(m.Tag) > 0 {
-			properties = appendProperty(properties, "TAGS", m.Tag)
-		}
-		if put.Count == 1 {
-			body = m.Body
-		} else {
-			body = appendBatched(body, m.Body, properties)
-			code = codeSendBatch
-			properties = properties[:0]
-			c.batch = body
-		}
+	if put.Count == 1 {
+		m, _, _ := target.CutMessage(put.Payload) // cannot fail: the generator has encoded it
+		code, body = codeSend, m.Body
+		properties = appendKeyAndTag(c.properties[:0], m)
+	} else {
+		code, body = codeSendBatch, c.encodeBatch(put.Payload)
+		properties = c.properties[:0]
 	}
 	if put.Flags&target.NoWait != 0 {
 		properties = appendProperty(properties, "WAIT", []byte("false"))
@@ -43,30 +32,52 @@ func (c *Broker) encodeMessages(put *target.Frame) (code int, properties, body [
 		properties = appendProperty(properties, "WAIT", []byte("true"))
 	}
 	if put.Flags&target.Delayed != 0 {
-		properties = appendProperty(properties, "DELAY", []byte("1"))
+		properties = appendProperty(properties, "DELAY", []byte("1")) // the shortest delay level
 	}
-	c.properties = properties
+	c.properties = properties // reuse the memory in the next call
 	return code, properties, body
+}
+
+// encodeBatch converts the payload of a put to the body of a batch, which is valid until the next
+// call. It uses c.properties as scratch space.
+func (c *Broker) encodeBatch(payload []byte) []byte {
+	c.batch = c.batch[:0]
+	for len(payload) > 0 {
+		m, rest, _ := target.CutMessage(payload) // cannot fail: the generator has encoded it
+		c.properties = appendKeyAndTag(c.properties[:0], m)
+		c.batch = appendBatched(c.batch, m.Body, c.properties)
+		payload = rest
+	}
+	return c.batch
+}
+
+// appendKeyAndTag appends the properties for the key of a message, and for its tag if it has one.
+func appendKeyAndTag(properties []byte, m target.Message) []byte {
+	properties = appendProperty(properties, "UNIQ_KEY", m.Key)
+	if len(m.Tag) > 0 {
+		properties = appendProperty(properties, "TAGS", m.Tag)
+	}
+	return properties
 }
 
 // appendSend appends the request for a put to b. RocketMQ names its fields with single letters.
 func (c *Broker) appendSend(b []byte, put *target.Frame) []byte {
 	code, properties, body := c.encodeMessages(put)
 	topic, queue := c.topicAndQueue(put)
-	r := beginRequest(b, code, put.ID, 0)
+	r := beginRequest(b, code, put.ID, noFlags)
 	r.addText("a", c.groups[0]) // the producer's group
 	r.addText("b", topic)
-	// The broker creates a missing topic from the template in c. With the topic as its own
+	// The broker creates a missing topic from the template in "c". With the topic as its own
 	// template, a late send cannot recreate a deleted topic.
 	r.addText("c", topic)
-	r.addNumber("d", int64(c.Queues))
+	r.addNumber("d", int64(c.Queues)) // queues of a topic that is created in that way
 	r.addNumber("e", queue)
-	r.addNumber("f", 0) // system flag
-	r.addNumber("g", time.Now().UnixMilli())
-	r.addNumber("h", 0) // user flag
+	r.addNumber("f", 0)                      // system flag
+	r.addNumber("g", time.Now().UnixMilli()) // born timestamp
+	r.addNumber("h", 0)                      // user flag
 	r.addText("i", string(properties))
 	if code == codeSendBatch {
-		r.addText("m", "true")
+		r.addText("m", "true") // the body is a batch
 	}
 	return r.end(body)
 }
@@ -79,8 +90,8 @@ func (c *Broker) appendPull(b []byte, get *target.Frame) []byte {
 		flag |= suspend // a tailing group uses long polling
 	}
 	topic, queue := c.topicAndQueue(get)
-	r := beginRequest(b, codePull, get.ID, 0)
-	r.addText("consumerGroup", c.groups[get.Position])
+	r := beginRequest(b, codePull, get.ID, noFlags)
+	r.addText("consumerGroup", c.groups[get.Position]) // Position is the group's number
 	r.addText("topic", topic)
 	r.addNumber("queueId", queue)
 	r.addNumber("queueOffset", get.Offset)
@@ -88,7 +99,7 @@ func (c *Broker) appendPull(b []byte, get *target.Frame) []byte {
 	r.addNumber("maxMsgNums", int64(get.Count))
 	r.addNumber("sysFlag", flag)
 	r.addNumber("suspendTimeoutMillis", longPoll.Milliseconds())
-	r.addText("subscription", cmp.Or(string(get.Payload), "*"))
+	r.addText("subscription", cmp.Or(string(get.Payload), "*")) // * accepts every tag
 	r.addText("expressionType", "TAG")
 	r.addNumber("subVersion", 0)
 	return r.end(nil)
@@ -97,11 +108,11 @@ func (c *Broker) appendPull(b []byte, get *target.Frame) []byte {
 // appendQuery appends the request for a query to b.
 func (c *Broker) appendQuery(b []byte, query *target.Frame) []byte {
 	topic, _ := c.topicAndQueue(query)
-	r := beginRequest(b, codeQuery, query.ID, 0)
+	r := beginRequest(b, codeQuery, query.ID, noFlags)
 	r.addText("topic", topic)
 	r.addText("key", string(query.Payload))
-	r.addNumber("maxNum", 32) // the index compares only hashes, so there may be other messages
-	r.addNumber("beginTimestamp", 0)
+	r.addNumber("maxNum", 32)        // the index compares only hashes, so other messages may match
+	r.addNumber("beginTimestamp", 0) // search the whole time range
 	r.addNumber("endTimestamp", math.MaxInt64)
 	return r.end(nil)
 }
@@ -134,10 +145,10 @@ func (c call) translate(r *response, reply *target.Frame) (err error) {
 		reply.Position, err = r.position()
 	case c.op == target.OpGet && slices.Contains(pullAnswers, r.Code):
 		reply.Offset = r.Fields.NextOffset
-		err = addRecords(reply, r.body, "")
+		err = addRecords(reply, r.body, "") // no key: add every record
 	case c.op == target.OpQuery && slices.Contains(queryAnswers, r.Code):
 		err = addRecords(reply, r.body, c.key)
-	default:
+	default: // any other code is a failure
 		reply.Flags = target.Failed
 		reply.Payload = append(reply.Payload, r.failureText()...)
 		if r.busy() {
@@ -156,7 +167,7 @@ func addRecords(reply *target.Frame, body []byte, key string) error {
 			return err
 		}
 		body = rest
-		if !bytes.Contains(topicAndProperties, []byte(key)) {
+		if key != "" && !bytes.Contains(topicAndProperties, []byte(key)) {
 			continue
 		}
 		reply.Payload = record.Append(reply.Payload)

@@ -71,6 +71,9 @@ const (
 	flagOneWay
 )
 
+// noFlags is the flag of a request that expects a response.
+const noFlags = 0
+
 // A request is appended to a buffer piece by piece: beginRequest, the fields, and end.
 type request struct {
 	b     []byte
@@ -81,7 +84,7 @@ type request struct {
 func beginRequest(b []byte, code int, id uint32, flag int) request {
 	const clientVersion = "413" // 5.0.0
 	start := len(b)
-	b = append(b, make([]byte, prefixBytes)...)
+	b = append(b, make([]byte, prefixBytes)...) // request.end fills in the lengths
 	b = append(b, `{"language":"GO","version":`+clientVersion+`,"code":`...)
 	b = strconv.AppendInt(b, int64(code), 10)
 	b = append(b, `,"opaque":`...)
@@ -104,7 +107,7 @@ func (r *request) addText(name, value string) {
 	const hexDigits = "0123456789abcdef"
 	r.beginField(name)
 	for i := range len(value) {
-		if c := value[i]; c < ' ' {
+		if c := value[i]; c < ' ' { // JSON requires an escape for a control character
 			r.b = append(r.b, `\u00`...)
 			r.b = append(r.b, hexDigits[c>>4], hexDigits[c&15])
 		} else {
@@ -126,8 +129,9 @@ func (r *request) addNumber(name string, value int64) {
 func (r *request) end(body []byte) []byte {
 	b := append(bytes.TrimSuffix(r.b, []byte(",")), "}}"...)
 	headerBytes := len(b) - r.start - prefixBytes
-	be.PutUint32(b[r.start:], uint32(prefixBytes-lengthBytes+headerBytes+len(body)))
-	be.PutUint32(b[r.start+lengthBytes:], uint32(headerBytes))
+	bytesAfterLength := prefixBytes - lengthBytes + headerBytes + len(body)
+	be.PutUint32(b[r.start:], uint32(bytesAfterLength))
+	be.PutUint32(b[r.start+lengthBytes:], uint32(headerBytes)) // the top byte is 0, for JSON
 	return append(b, body...)
 }
 
@@ -150,11 +154,11 @@ type response struct {
 // target.ErrProtocol.
 func (r *response) decode(b []byte) (size int, err error) {
 	if len(b) < prefixBytes {
-		return prefixBytes, nil
+		return prefixBytes, nil // incomplete; a response has at least this size
 	}
 	length := be.Uint32(b)
 	format := b[lengthBytes]
-	headerBytes := be.Uint32(b[lengthBytes:]) & 0xffffff
+	headerBytes := be.Uint32(b[lengthBytes:]) & 0xffffff // the three bytes after the format
 	headerFits := prefixBytes-lengthBytes+headerBytes <= length
 	switch {
 	case length > target.MaxPayloadBytes || !headerFits || format > binaryFormat:
@@ -187,7 +191,7 @@ func (r *response) failureText() string {
 	if !ok {
 		reason = "code " + strconv.Itoa(r.Code)
 	}
-	return strings.TrimSuffix(reason+": "+r.Remark, ": ")
+	return strings.TrimSuffix(reason+": "+r.Remark, ": ") // the remark may be empty
 }
 
 // busy reports whether a failed send may succeed later. It also checks the remark, because the
@@ -202,7 +206,7 @@ func (r *response) position() (int64, error) {
 	const digits = 16
 	id, _, _ := strings.Cut(r.Fields.MessageIDs, ",")
 	positionAt := max(len(id)-digits, 0)
-	position, err := strconv.ParseUint(id[positionAt:], 16, 63)
+	position, err := strconv.ParseUint(id[positionAt:], 16, 63) // 63 bits, to fit in an int64
 	if err != nil {
 		return 0, fmt.Errorf("%w: a send returned the message ID %.80q, want hexadecimal digits",
 			target.ErrProtocol, id)
