@@ -114,7 +114,8 @@ var replacedKeyPattern = regexp.MustCompile(`(?i:path|addr|ip[12]$|rocketmqHome|
 // its directory and away from other machines, and leave deletions to the generator.
 func Replaced(key string) bool { return replacedKeyPattern.MatchString(key) }
 
-// build builds the Java program unless that has been done, and returns the path of its run.sh.
+// build builds the Java program unless that has been done, and returns the path of its run.sh. If
+// the build fails, the error quotes the last line of its output.
 func build(ctx context.Context, generation string) (script string, err error) {
 	dir, err := unpackSources()
 	if err != nil {
@@ -122,9 +123,9 @@ func build(ctx context.Context, generation string) (script string, err error) {
 	}
 	script = filepath.Join(dir, "run.sh")
 	cmd := exec.CommandContext(ctx, script, generation, "build")
-	cmd.WaitDelay = time.Second
+	cmd.WaitDelay = time.Second // in case a child of the script keeps its output open
 	output, err := cmd.CombinedOutput()
-	if ctx.Err() != nil {
+	if ctx.Err() != nil { // an interruption is not a failure of the build
 		return "", context.Cause(ctx)
 	}
 	if err != nil {
@@ -149,11 +150,13 @@ func startupBytes(jvm string, settings map[string]string) (int64, error) {
 	if heapFlag == nil {
 		return 0, fmt.Errorf("setting jvm: got %q, want flags that include the size of the heap, such as -Xmx1g", jvm)
 	}
-	heap, _ := strconv.ParseInt(heapFlag[1], 10, 64) // the JVM rejects a number that is out of range
+	digits, unit := heapFlag[1], strings.ToLower(heapFlag[2])
+	heap, _ := strconv.ParseInt(digits, 10, 64) // the JVM rejects a number that is out of range
 	unitBytes := map[string]int64{"": 1, "k": 1 << 10, "m": 1 << 20, "g": 1 << 30}
-	total := heap*unitBytes[strings.ToLower(heapFlag[2])] + outsideHeap
+	total := heap*unitBytes[unit] + outsideHeap
 	if settings["transientStorePoolEnable"] == "true" {
-		buffers, _ := strconv.ParseInt(settings["transientStorePoolSize"], 10, 32) // the store rejects a bad value
+		// A missing or malformed value gives 0. The store later rejects a bad value itself.
+		buffers, _ := strconv.ParseInt(settings["transientStorePoolSize"], 10, 32)
 		if buffers <= 0 {
 			buffers = defaultBuffers
 		}

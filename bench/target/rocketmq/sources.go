@@ -34,6 +34,7 @@ func unpackSources() (string, error) {
 	if err := os.MkdirAll(filepath.Dir(dir), 0o777); err != nil {
 		return "", err
 	}
+	// Unpack under another name and then rename, so that dir is never incomplete.
 	tempDir, err := os.MkdirTemp(filepath.Dir(dir), "partial-")
 	if err != nil {
 		return "", err
@@ -59,8 +60,11 @@ func sourcesChecksum() ([]byte, error) {
 			return err
 		}
 		content, err := sources.ReadFile(path)
+		if err != nil {
+			return err
+		}
 		fmt.Fprintf(sum, "%s %d\n%s", path, len(content), content)
-		return err
+		return nil
 	})
 	return sum.Sum(nil), err
 }
