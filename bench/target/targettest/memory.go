@@ -57,10 +57,10 @@ type arrival struct {
 // open creates the in-memory store, and starts a dispatcher that sends the arrival events with the
 // configured rate and delay. It rejects all settings.
 func (s Store) open(setup target.Setup, events *target.Events) (target.Store, target.Opened, error) {
-	for name := range setup.Settings {
+	for name := range setup.Settings { // any one of them is enough for the error
 		return nil, target.Opened{}, fmt.Errorf("unknown setting %q", name)
 	}
-	s.PutsPerSecond *= math.Exp(s.Noise * rand.NormFloat64())
+	s.PutsPerSecond *= math.Exp(s.Noise * rand.NormFloat64()) // a log-normal random factor
 	m := &memory{
 		Store:    s,
 		setup:    setup,
@@ -71,7 +71,8 @@ func (s Store) open(setup target.Setup, events *target.Events) (target.Store, ta
 	go func() {
 		var p pace
 		for a := range m.arrivals {
-			p.wait(s.DispatchPerSecond, 0)
+			const noLead = 0
+			p.wait(s.DispatchPerSecond, noLead)
 			time.Sleep(time.Until(a.due))
 			events.Arrived(a.queue, a.end)
 		}
@@ -99,6 +100,7 @@ func (m *memory) Close() error { return nil }
 
 func (m *memory) Worker() func(request, reply *target.Frame) error { return m.handle }
 
+// handle answers a request. Operations that are not listed, such as holds, succeed without effect.
 func (m *memory) handle(request, reply *target.Frame) error {
 	switch request.Op {
 	case target.OpPut:
@@ -123,7 +125,8 @@ func (m *memory) bufferedBytes() int64 {
 	return int64(ahead.Seconds()*m.PutsPerSecond) * int64(m.putBytes)
 }
 
-// admit delays a put according to the store's capacity and stalls, and returns the fault to inject.
+// admit delays a put according to the store's capacity and stalls. It returns the fault to inject,
+// or "" for none.
 func (m *memory) admit(bodyBytes int) (fault string) {
 	m.putMu.Lock()
 	defer m.putMu.Unlock()
@@ -216,7 +219,7 @@ func (m *memory) append(queueID uint32, batch []target.Message, fault string, fi
 	position = m.end
 	switch fault {
 	case Lose:
-		batch[0].Body = nil
+		batch[0].Body = nil // get skips such a record
 	case Change:
 		batch[0].Body[len(batch[0].Body)-1]++
 	case Swap:
@@ -224,7 +227,7 @@ func (m *memory) append(queueID uint32, batch []target.Message, fault string, fi
 	case Repeat:
 		batch = append(batch, batch[0])
 	case Overshoot:
-		m.events.Arrived(queueID, 1<<62)
+		m.events.Arrived(queueID, 1<<62) // far more messages than exist
 	case Unindex:
 		m.unindexed = true
 	}
@@ -241,6 +244,8 @@ func (m *memory) append(queueID uint32, batch []target.Message, fault string, fi
 	return offset, position
 }
 
+// get reads up to request.Count messages that have one of the tags in the request's payload. An
+// empty payload accepts every tag. The reply gets the offset at which the next get starts.
 func (m *memory) get(request, reply *target.Frame) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -251,7 +256,8 @@ func (m *memory) get(request, reply *target.Frame) {
 		r := q.records[reply.Offset-q.first]
 		equalsRecordTag := func(tag []byte) bool { return bytes.Equal(tag, r.Tag) }
 		accepted := len(request.Payload) == 0 || slices.ContainsFunc(tags, equalsRecordTag)
-		if r.Body != nil && accepted {
+		lost := r.Body == nil // by the fault Lose
+		if accepted && !lost {
 			reply.Payload = target.Record{Offset: reply.Offset, Body: r.Body}.Append(reply.Payload)
 			reply.Count++
 		}
@@ -259,6 +265,7 @@ func (m *memory) get(request, reply *target.Frame) {
 	}
 }
 
+// query looks up the key in the request's payload. After the fault Unindex, it finds nothing.
 func (m *memory) query(request, reply *target.Frame) {
 	time.Sleep(m.LookupDelay)
 	m.mu.Lock()
@@ -271,7 +278,8 @@ func (m *memory) query(request, reply *target.Frame) {
 	}
 }
 
-// deleteOldest deletes the records of the oldest file, and returns the new start of the log.
+// deleteOldest deletes the records of the oldest file, and returns the new start of the log. The
+// event Destroyed follows after DestroyDelay.
 func (m *memory) deleteOldest() int64 {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -280,7 +288,7 @@ func (m *memory) deleteOldest() int64 {
 	for i := range m.queues {
 		q := &m.queues[i]
 		for len(q.records) > 0 && q.records[0].position < m.start {
-			q.records[0] = record{}
+			q.records[0] = record{} // lets the garbage collector free the body
 			q.records = q.records[1:]
 			q.first++
 		}

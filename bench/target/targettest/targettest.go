@@ -68,14 +68,18 @@ func Main() {
 	if len(os.Args) != 3 || os.Args[1] != argument {
 		return
 	}
-	var s Store
-	err := json.Unmarshal([]byte(os.Args[2]), &s)
-	if err == nil {
-		err = target.Serve(os.Stdin, os.Stdout, s.open)
-	}
-	if err != nil {
+	if err := serve(os.Args[2]); err != nil {
 		fmt.Fprintln(os.Stderr, err)
 		os.Exit(1)
 	}
 	os.Exit(0)
+}
+
+// serve runs a Store, given as JSON, on standard input and output.
+func serve(behaviour string) error {
+	var s Store
+	if err := json.Unmarshal([]byte(behaviour), &s); err != nil {
+		return err
+	}
+	return target.Serve(os.Stdin, os.Stdout, s.open)
 }
