@@ -86,8 +86,9 @@ type IndexLine struct {
 }
 
 func (l IndexLine) String() string {
+	items := max(l.Count-1, 0) // Count includes the unused item 0
 	return fmt.Sprintf("index file=%s items=%d usedSlots=%d firstLogOffset=%d lastLogOffset=%d firstStored=%s lastStored=%s",
-		filepath.Base(l.File), max(l.Count-1, 0), l.UsedSlots,
+		filepath.Base(l.File), items, l.UsedSlots,
 		l.BeginPhysical, l.EndPhysical, timeText(l.BeginMs), timeText(l.EndMs))
 }
 
@@ -119,7 +120,7 @@ func faultLine(part Part, file string, position int64, format string, args ...an
 type lineFunc = func(fmt.Stringer) error
 
 // withLimit wraps an output function so that it returns errLimit once d.Limit lines have been
-// written.
+// written. A limit of zero or less is never reached.
 func (d Dump) withLimit(line lineFunc) lineFunc {
 	shown := 0
 	return func(s fmt.Stringer) error {
@@ -160,6 +161,7 @@ func (d Dump) Records(ctx context.Context, path string, line func(fmt.Stringer) 
 	}
 	show := d.withLimit(line)
 	log.visit = func(rec *message.Record) error {
+		// To keep the output in log order, first show the faults that precede this record.
 		if err := log.report.drainFaults(line); err != nil {
 			return err
 		}
@@ -171,7 +173,7 @@ func (d Dump) Records(ctx context.Context, path string, line func(fmt.Stringer) 
 	if err := ignoreLimit(log.run(ctx)); err != nil {
 		return err
 	}
-	return log.report.drainFaults(line)
+	return log.report.drainFaults(line) // those after the last record
 }
 
 // drainFaults passes the faults found so far to the line function and removes them from the report.
@@ -199,10 +201,13 @@ func (l *logWalk) startNear(offset int64) error {
 	f := l.files[0]
 	searchFrom := offset - f.base - leadBytes
 	start, err := l.findRecordStart(f, searchFrom)
-	if err == nil && f.base+start <= offset {
+	if err != nil {
+		return err
+	}
+	if f.base+start <= offset {
 		l.start = start
 	}
-	return err
+	return nil
 }
 
 // openLog prepares to read the commit log of a store. It lists the log files, checks whether
@@ -297,7 +302,7 @@ func (q *queue) eachEntry(from int64, line lineFunc, visit func(offset int64, e 
 			continue
 		}
 		if offset > next {
-			firstOfGap, err := q.read(next)
+			firstOfGap, err := q.read(next) // read it again, in case it has been written since
 			if err != nil {
 				return err
 			}

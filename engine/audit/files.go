@@ -98,7 +98,7 @@ func (c chain) auditSizes(r *Report, part Part, wantSize int64) {
 // isMisplaced reports whether file i starts at an impossible offset: one that is not a whole number
 // of files after the first file, or that implies too many missing files.
 func (c chain) isMisplaced(i int, fileBytes int64) bool {
-	if i == 0 || fileBytes <= 0 {
+	if i == 0 || fileBytes <= 0 { // no earlier file, or no known size, to compare with
 		return false
 	}
 	aligned := (c[i].base-c[0].base)%fileBytes == 0
@@ -107,7 +107,7 @@ func (c chain) isMisplaced(i int, fileBytes int64) bool {
 }
 
 // mostCommonSize returns the most common size among the non-empty files. In a tie it returns the
-// largest.
+// largest. It returns 0 if there is no such file.
 func (c chain) mostCommonSize() (best int64) {
 	filesOfSize := make(map[int64]int)
 	for _, f := range c {

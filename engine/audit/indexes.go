@@ -22,10 +22,11 @@ type indexFile struct {
 func (f *indexFile) itemCount() int { return max(int(f.Header.Count)-1, 0) }
 
 // hasRoom reports whether another item fits in the file, given the file's layout.
+// layout.Items includes the unused item 0.
 func (f *indexFile) hasRoom(layout index.Layout) bool { return f.itemCount() < layout.Items-1 }
 
 // listIndex returns the store's index files in log order. It omits files that are shorter than a
-// header, and reports them as faults.
+// header, and reports them as faults. A missing index directory counts as empty.
 func listIndex(r *Report, root string) (files []indexFile, err error) {
 	entries, strayPaths, err := index.List(filepath.Join(root, "index"))
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
@@ -63,8 +64,11 @@ type indexWalk struct {
 	itemNumber int     // number of the current item in files[0]
 	lastOffset int64   // log offset in the last item read
 	keyHashes  []int32 // hashes of the current record's keys
-	tagsHash   int32   // hash of the current record's tags; -1 if it has none
+	tagsHash   int32   // hash of the current record's tags; noTagsHash if it has none
 }
+
+// noTagsHash is the tags hash of a record without tags. Real hashes are never negative.
+const noTagsHash = -1
 
 // loadIndex lists the index files, checks their sizes, and returns a walk over the files that have
 // items. Pass a zero layout to infer the layout from the files.
@@ -106,7 +110,8 @@ func (w *indexWalk) fileWasUnsynced() bool {
 	}
 	f := &w.files[0]
 	beingFilled := len(w.files) == 1 && f.hasRoom(w.layout)
-	return state.Checkpoint == nil || f.Header.EndMs > state.Checkpoint.IndexMs || beingFilled
+	checkpointed := state.Checkpoint != nil && f.Header.EndMs <= state.Checkpoint.IndexMs
+	return beingFilled || !checkpointed
 }
 
 // loadFile reads files[0] and checks its structure. A file whose layout cannot be determined is
@@ -122,7 +127,7 @@ func (w *indexWalk) loadFile() error {
 		if err != nil {
 			return fmt.Errorf("audit: %w", err)
 		}
-		if ok {
+		if ok { // otherwise try the layout of the previous file
 			w.layout = layout
 		}
 	}
@@ -135,7 +140,7 @@ func (w *indexWalk) loadFile() error {
 	}
 	w.report.Index.FileSlots, w.report.Index.FileItems = w.layout.Slots, w.layout.Items
 	w.content = content
-	w.itemNumber = 1
+	w.itemNumber = 1 // item 0 is unused
 	w.checkStructure(f)
 	return nil
 }
@@ -168,7 +173,7 @@ func (w *indexWalk) peek() (item index.Item, ok bool, err error) {
 			if err := w.loadFile(); err != nil {
 				return item, false, err
 			}
-			continue
+			continue // loadFile may have skipped the file
 		}
 		if w.itemNumber > w.files[0].itemCount() {
 			w.files = w.files[1:]
@@ -179,7 +184,7 @@ func (w *indexWalk) peek() (item index.Item, ok bool, err error) {
 		if w.lastOffset <= item.Physical && item.Physical <= w.upperBound() {
 			return item, true, nil
 		}
-		zeroed := item.Physical == 0
+		zeroed := item.Physical == 0 // a crash can leave an item unwritten
 		w.fault(w.severity(zeroed),
 			"the item points to log offset %d, which is out of order with the neighboring items", item.Physical)
 		w.advance()
@@ -232,11 +237,11 @@ func (w *indexWalk) checkRecord(rec *message.Record) error {
 	for key := range rec.Properties.Keys() {
 		w.keyHashes = append(w.keyHashes, message.KeyHash(rec.Topic, key))
 	}
-	w.tagsHash = -1
+	w.tagsHash = noTagsHash
 	if tags, ok := rec.Properties.Get(message.PropertyTags); ok {
 		w.tagsHash = message.TagsIndexHash(rec.Topic, tags)
 	}
-	if len(w.keyHashes) == 0 && w.tagsHash < 0 {
+	if len(w.keyHashes) == 0 && w.tagsHash == noTagsHash {
 		return nil
 	}
 	w.report.Index.Keys += int64(len(w.keyHashes))
@@ -274,6 +279,7 @@ func (w *indexWalk) matchItems(rec *message.Record) error {
 		}
 		w.consume(item)
 	}
+	// Keys may be missing if the store has no index at all, or the record is not yet confirmed.
 	if len(missingHashes) > 0 && w.hasItems && w.report.State.isConfirmed(rec) {
 		w.report.fault(queueOrIndexSeverity(w.openAddsKeys(rec)), Index, "index", 0,
 			"the index is missing %d of the %d keys of the record at offset %d",
@@ -302,6 +308,7 @@ func (w *indexWalk) consume(item index.Item) {
 // with a record. Such an item is a fault unless its record has expired or is in a skipped corrupt
 // range. Pass noLimit to check all remaining items.
 func (w *indexWalk) checkUnmatched(below int64) error {
+	logFullyScanned := below == noLimit // only then is the end of the log known
 	for {
 		item, ok, err := w.peek()
 		if err != nil {
@@ -314,7 +321,7 @@ func (w *indexWalk) checkUnmatched(below int64) error {
 		switch {
 		case item.Physical < w.report.CommitLog.Min:
 			w.report.Index.Expired++
-		case below == noLimit && item.Physical >= w.report.CommitLog.End:
+		case logFullyScanned && item.Physical >= w.report.CommitLog.End:
 			w.fault(queueOrIndexSeverity(w.fileWasUnsynced()),
 				"the item points to log offset %d, but the log ends at offset %d",
 				item.Physical, w.report.CommitLog.End)
@@ -334,6 +341,7 @@ func (w *indexWalk) checkUnmatched(below int64) error {
 }
 
 // checkRemaining checks the index items that remain after the last record has been matched.
+// It adds a note if records have keys but the store has no index.
 func (w *indexWalk) checkRemaining() error {
 	if err := w.checkUnmatched(noLimit); err != nil {
 		return err

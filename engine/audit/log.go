@@ -74,7 +74,7 @@ func newLogWalk(r *Report, root string) (*logWalk, error) {
 		probe:          window{chunk: probeChunk},
 		report:         r,
 		limit:          noLimit,
-		history:        commitlog.History{Durable: noLimit},
+		history:        commitlog.History{Durable: noLimit}, // no record counts as torn
 		runs:           make(map[int64][]commitlog.Run),
 		firstFault:     noLimit,
 		durableCorrupt: make(map[int64]bool),
@@ -91,6 +91,7 @@ func newLogWalk(r *Report, root string) (*logWalk, error) {
 
 // run scans the log and calls visit for each record. Corruption is added to the report. run returns
 // an error only if a read fails, ctx is canceled, or visit fails.
+// Ranges that the store skips are passed over, and the scan stops at l.limit.
 func (l *logWalk) run(ctx context.Context) error {
 	fileIndex, position := 0, l.start
 	for fileIndex < len(l.files) {
@@ -135,8 +136,11 @@ func (l *logWalk) run(ctx context.Context) error {
 // returns the file index and the position at which the scan continues.
 func (l *logWalk) skipUnwritten(i int, at int64) (nextFile int, nextPosition int64, err error) {
 	nextFile, nextPosition, err = l.nextWritten(i, at)
-	if err != nil || nextFile == len(l.files) {
+	if err != nil {
 		return nextFile, 0, err
+	}
+	if nextFile == len(l.files) {
+		return nextFile, 0, nil
 	}
 	f := l.files[i]
 	l.fault(f, at, "the log has unwritten space at offset %d, but more data follows at byte %d of %s",
@@ -182,21 +186,20 @@ func (l *logWalk) scanNext(f numberedFile, at int64) (next int64, fault *message
 		return f.size, nil, nil
 	}
 	size, magic := message.PeekHeader(head)
-	if magic == message.MagicBlank {
-		if size != remainingBytes {
-			return at + 1, &message.CheckError{Defect: message.DefectBlank, Got: size, Want: remainingBytes}, nil
-		}
+	searchFrom := at + 1 // the size in an invalid header cannot be trusted
+	switch {
+	case magic == message.MagicBlank && size == remainingBytes:
 		l.seal(f, at)
 		return f.size, nil, nil
-	}
-	switch {
+	case magic == message.MagicBlank:
+		return searchFrom, &message.CheckError{Defect: message.DefectBlank, Got: size, Want: remainingBytes}, nil
 	case size == 0 && magic == 0:
 		return at, &message.CheckError{Defect: message.DefectUnwritten}, nil
 	case magic != message.MagicV1 && magic != message.MagicV2:
 		fault = &message.CheckError{Defect: message.DefectMagic, Got: int64(magic), Want: int64(message.MagicV1)}
-		return at + 1, fault, nil
+		return searchFrom, fault, nil
 	case size > remainingBytes:
-		return at + 1, &message.CheckError{Defect: message.DefectBounds, Got: size, Want: remainingBytes}, nil
+		return searchFrom, &message.CheckError{Defect: message.DefectBounds, Got: size, Want: remainingBytes}, nil
 	}
 	b, err := l.src.view(f, at, max(size, headBytes))
 	if err != nil {
@@ -207,7 +210,8 @@ func (l *logWalk) scanNext(f numberedFile, at int64) (next int64, fault *message
 
 // scanRecord checks the record in b, which was read from a position in f and has a valid magic
 // number. If the record can be decoded and its offset and size are right, it is counted and passed
-// to l.visit, even if its contents are corrupt. The results are those of scanNext.
+// to l.visit, even if its contents are corrupt. next is then the position after the record.
+// Otherwise it is the next byte, from which the caller searches for another record.
 func (l *logWalk) scanRecord(f numberedFile, at int64, b []byte) (next int64, fault *message.CheckError, err error) {
 	offset := f.base + at
 	rec, decoded, fault := decodeAndCheck(b, offset)
@@ -221,43 +225,49 @@ func (l *logWalk) scanRecord(f numberedFile, at int64, b []byte) (next int64, fa
 		return at + 1, fault, nil
 	}
 	next = at + int64(rec.Size)
-	summary := &l.report.CommitLog
 	if fault != nil {
 		// The size field itself may be corrupt. Trust it only if it leads to a record boundary.
 		if isBoundary, err := l.isRecordBoundary(f, next); err != nil || !isBoundary {
 			return at + 1, fault, err
 		}
-		summary.Corrupt++
+		l.report.CommitLog.Corrupt++
 	}
+	l.countRecord(&rec)
+	return next, fault, l.visit(&rec)
+}
+
+// countRecord adds the latest record of the scan to the report's summary of the log.
+func (l *logWalk) countRecord(rec *message.Record) {
+	summary := &l.report.CommitLog
 	if summary.Records == 0 {
 		summary.FirstStoreMs = rec.StoreTimestamp
 	}
 	summary.Records++
 	summary.LastStoreMs = max(summary.LastStoreMs, rec.StoreTimestamp)
-	summary.End = f.base + next
-	return next, fault, l.visit(&rec)
+	summary.End = rec.PhysicalOffset + int64(rec.Size)
 }
 
 // decodeAndCheck decodes the record in b, which is at the given log offset, and checks its position
 // and its checksums. A record with a fault may still be decoded.
 func decodeAndCheck(b []byte, offset int64) (rec message.Record, decoded bool, fault *message.CheckError) {
-	rec, err := message.Decode(b)
-	decoded = err == nil
+	rec, decodeErr := message.Decode(b)
+	decoded = decodeErr == nil // if not, Check describes the defect
 	options := message.CheckOptions{Position: true, PhysicalOffset: offset}
-	_, _, err = message.Check(b, options)
-	if decoded && err == nil && bytes.Contains(rec.Properties, []byte(message.PropertyRecordCRC)) {
+	if _, _, err := message.Check(b, options); err != nil {
+		return rec, decoded, err.(*message.CheckError)
+	}
+	if decoded && bytes.Contains(rec.Properties, []byte(message.PropertyRecordCRC)) {
 		// engine.Open finds the record CRC by its position, even if the separator before it is
 		// corrupt. A CRC property that is malformed or misplaced is a fault too.
 		options.Checksum = message.ChecksumStrongest
 		if _, ok := rec.Properties.Get(message.PropertyRecordCRC); ok {
 			options.Checksum = message.ChecksumRecord
 		}
-		_, _, err = message.Check(b, options)
+		if _, _, err := message.Check(b, options); err != nil {
+			return rec, decoded, err.(*message.CheckError)
+		}
 	}
-	if err != nil {
-		fault = err.(*message.CheckError)
-	}
-	return rec, decoded, fault
+	return rec, decoded, nil
 }
 
 // checkQueueOffset reports a record whose queue offset is not above that of the previous record of
@@ -313,10 +323,11 @@ func (l *logWalk) recordAt(offset int64) (rec message.Record, foundInstead strin
 func (l *logWalk) nextWritten(i int, at int64) (file int, position int64, err error) {
 	for ; i < len(l.files); i++ {
 		nonZeroAt, err := l.src.findNonZero(l.files[i], at)
-		if err != nil || nonZeroAt < l.files[i].size {
+		found := nonZeroAt < l.files[i].size
+		if err != nil || found {
 			return i, nonZeroAt, err
 		}
-		at = 0
+		at = 0 // search the later files from their start
 	}
 	return i, 0, nil
 }
@@ -337,7 +348,7 @@ func (l *logWalk) findRecordStart(f numberedFile, at int64) (int64, error) {
 	if err != nil || len(extents) == 0 {
 		return f.size, err
 	}
-	dataEnd := extents[len(extents)-1].To
+	dataEnd := extents[len(extents)-1].To // the rest of the file is a hole
 	for from := at; from < dataEnd; {
 		chunk, err := l.src.view(f, from, logChunk)
 		if err != nil {
@@ -356,7 +367,8 @@ func (l *logWalk) findRecordStart(f numberedFile, at int64) (int64, error) {
 		if from+int64(len(chunk)) == f.size {
 			break
 		}
-		from += int64(len(chunk)) - message.BlankBytes + 1 // a header may span two reads
+		const overlap = message.BlankBytes - 1 // a header may span two reads
+		from += int64(len(chunk)) - overlap
 	}
 	return f.size, nil
 }
@@ -371,7 +383,7 @@ func (l *logWalk) looksLikeRecord(f numberedFile, at int64) (bool, error) {
 	size, magic := message.PeekHeader(header)
 	switch magic {
 	case message.MagicBlank:
-		return size == f.size-at, nil
+		return size == f.size-at, nil // a blank record fills the rest of its file
 	case message.MagicV1, message.MagicV2:
 		sizeFits := size > physicalOffsetEnd && size <= f.size-at
 		return sizeFits && headerHasOffset(header, f.base+at), nil

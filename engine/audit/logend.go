@@ -10,7 +10,8 @@ import (
 // history returns the information about the last shutdown that engine.Open would use to find the
 // end of the commit log.
 func (s *State) history() commitlog.History {
-	h := commitlog.History{Dir: "commitlog", Clean: !s.Abort, Durable: -1}
+	const unknownOffset = -1
+	h := commitlog.History{Dir: "commitlog", Clean: !s.Abort, Durable: unknownOffset}
 	if c := s.Checkpoint; c != nil {
 		h.DurableMs = c.CommitLogMs
 		if c.Positions.Known {
@@ -52,7 +53,9 @@ func (l *logWalk) addToRun(f numberedFile, at int64, rec *message.Record) {
 // seal records that the rest of a file is padding. Like engine.Open, it ignores padding that
 // directly follows corruption.
 func (l *logWalk) seal(f numberedFile, at int64) {
-	if run := l.runEndingAt(f, at); run.Records > 0 || at == 0 {
+	run := l.runEndingAt(f, at)
+	followsCorruption := at != 0 && run.Records == 0
+	if !followsCorruption {
 		run.Sealed = true
 	}
 }
@@ -72,6 +75,7 @@ func (l *logWalk) findEnd(queues *queueTable) recovery.End {
 	fatalBelow := end.Offset // later faults lie in the part of the log that recovery removes
 	switch {
 	case len(end.Corruptions) > 0:
+		// Durable records are lost, so every fault is fatal.
 		fatalBelow = noLimit
 		if first := end.Corruptions[0]; l.firstFault > first.Offset { // the scan has not reported it
 			report.fault(Fatal, CommitLog, first.File, first.Position,
@@ -83,6 +87,14 @@ func (l *logWalk) findEnd(queues *queueTable) recovery.End {
 			"the record at offset %d was durable and is missing or corrupt; opening the store truncates the log there",
 			end.Offset)
 	}
+	l.markFaultsFatal(fatalBelow)
+	return end
+}
+
+// markFaultsFatal raises the commit log faults before the log offset fatalBelow to Fatal. If there
+// are any, it raises the severity of the report too.
+func (l *logWalk) markFaultsFatal(fatalBelow int64) {
+	report := l.report
 	if l.firstFault < fatalBelow {
 		report.Severity = Fatal
 	}
@@ -91,7 +103,6 @@ func (l *logWalk) findEnd(queues *queueTable) recovery.End {
 			report.Faults[i].Severity = Fatal
 		}
 	}
-	return end
 }
 
 // lostRecordAtEnd reports whether a log that RocketMQ wrote has lost a record at its end.

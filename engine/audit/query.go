@@ -18,23 +18,30 @@ type Query struct {
 
 // intactRecordAt is like recordAt, but also verifies the checksum of the body. If it finds no
 // record, it reads the file again, because a running store may have just written the record.
+// foundInstead is empty for an intact record, and otherwise describes what is at the offset.
 func (l *logWalk) intactRecordAt(offset int64) (rec message.Record, foundInstead string, err error) {
 	rec, foundInstead, err = l.recordAt(offset)
-	if foundInstead != "" && err == nil {
+	if err != nil {
+		return rec, foundInstead, err
+	}
+	if foundInstead != "" {
 		l.probe.path = "" // discard the buffered bytes
 		rec, foundInstead, err = l.recordAt(offset)
 	}
-	if len(rec.Body) > 0 && foundInstead == "" && message.Checksum32(rec.Body) != rec.BodyCRC {
-		foundInstead = "a record whose body does not match its checksum"
+	if err != nil || foundInstead != "" {
+		return rec, foundInstead, err
 	}
-	return rec, foundInstead, err
+	if len(rec.Body) > 0 && message.Checksum32(rec.Body) != rec.BodyCRC {
+		return rec, "a record whose body does not match its checksum", nil
+	}
+	return rec, "", nil
 }
 
 // isOmitted reports whether queries silently omit the record at a log offset, because it is in a
 // skipped range, has expired, or is in a log file outside the store directory.
 func (l *logWalk) isOmitted(offset int64) bool {
 	_, skipped := l.report.skippedRangeAt(offset)
-	deleted := offset >= 0 && offset < l.report.CommitLog.Min
+	expired := offset >= 0 && offset < l.report.CommitLog.Min // a negative offset is corrupt
 	inAnotherDirectory := l.hasExternalFiles && l.files.indexOf(offset) < 0
-	return skipped || deleted || inAnotherDirectory
+	return skipped || expired || inAnotherDirectory
 }

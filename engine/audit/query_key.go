@@ -12,7 +12,7 @@ import (
 )
 
 // ByKey finds the messages that have the given key, newest first, and passes a [RecordLine] for
-// each to the line function.
+// each to the line function. It passes a [FaultLine] for each corrupt index file, item or record.
 func (q Query) ByKey(ctx context.Context, path, key string, line func(fmt.Stringer) error) error {
 	dir, unpin := pin(path)
 	defer unpin()
@@ -69,7 +69,7 @@ type keySearch struct {
 
 // searchFile finds the key's hash chain in one index file, and shows the matching records.
 func (s *keySearch) searchFile(ctx context.Context, f indexFile) error {
-	layout, ok, err := f.Layout(s.layout)
+	layout, ok, err := f.Layout(s.layout) // the previous file's layout is the first guess
 	if err != nil {
 		return fmt.Errorf("audit: %w", err)
 	}
@@ -85,6 +85,7 @@ func (s *keySearch) searchFile(ctx context.Context, f indexFile) error {
 
 	reader := index.Reader{File: file, Layout: layout}
 	var chainHead int
+	// In an open or crashed store, the slots of the file being filled may lag behind its items.
 	slotsUnwritten := s.unclean && f.hasRoom(layout)
 	if slotsUnwritten { // search the items backward instead
 		chainHead, err = reader.FindSlot(layout.SlotOf(s.hash), f.itemCount())
@@ -100,8 +101,9 @@ func (s *keySearch) searchFile(ctx context.Context, f indexFile) error {
 // followChain walks a hash chain from the given item to the oldest, and shows each matching record
 // and each fault.
 func (s *keySearch) followChain(ctx context.Context, fileName string, reader index.Reader, itemNumber int) error {
+	const endOfChain = 0
 	limit := s.layout.Items
-	for itemNumber != 0 && ctx.Err() == nil {
+	for itemNumber != endOfChain && ctx.Err() == nil {
 		if itemNumber < 0 || itemNumber >= limit { // item numbers must decrease along a chain
 			return s.showFault(faultLine(Index, fileName, 0, "a hash chain has a corrupt link to item %d", itemNumber))
 		}
@@ -110,12 +112,14 @@ func (s *keySearch) followChain(ctx context.Context, fileName string, reader ind
 			return fmt.Errorf("audit: read %s: %w", fileName, err)
 		}
 		fault, err := s.showMatch(item)
-		if fault != "" {
-			position := reader.Position(itemNumber)
-			err = s.showFault(faultLine(Index, fileName, position, "item %d %s", itemNumber, fault))
-		}
 		if err != nil {
 			return err
+		}
+		if fault != "" {
+			position := reader.Position(itemNumber)
+			if err := s.showFault(faultLine(Index, fileName, position, "item %d %s", itemNumber, fault)); err != nil {
+				return err
+			}
 		}
 		limit = itemNumber
 		itemNumber = int(item.Previous)

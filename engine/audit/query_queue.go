@@ -31,7 +31,8 @@ func (q Query) ByTime(ctx context.Context, path string, id int32, ms int64, line
 		return fmt.Errorf("audit: %w", err)
 	}
 	reached := func(_ int64, rec *message.Record) bool {
-		return rec.Size == 0 || rec.StoreTimestamp >= ms // an unreadable record could be the answer
+		unreadable := rec.Size == 0 // its time is unknown, so it could be the first match
+		return unreadable || rec.StoreTimestamp >= ms
 	}
 	return q.list(ctx, dir, id, queueStart{reached: reached, jumps: jumps}, line)
 }
@@ -52,8 +53,9 @@ func (s queueStart) search(log *logWalk, q *queue) (int64, error) {
 	if err != nil {
 		return 0, err
 	}
-	for _, jump := range append(s.jumps, noLimit) {
-		end, _, err := q.bounds(jump)
+	sectionEnds := append(s.jumps, noLimit) // log offsets; the last section is open-ended
+	for _, sectionEnd := range sectionEnds {
+		end, _, err := q.bounds(sectionEnd)
 		if err != nil {
 			return 0, err
 		}
@@ -66,7 +68,7 @@ func (s queueStart) search(log *logWalk, q *queue) (int64, error) {
 			return begin, err
 		}
 	}
-	return begin, nil
+	return begin, nil // the end of the queue: no message has reached the start
 }
 
 // list passes the messages of a queue to the line function, from the given start on.
@@ -97,7 +99,7 @@ func (q Query) list(ctx context.Context, dir string, id int32, start queueStart,
 		switch {
 		case err != nil:
 			return err
-		case !shownAny && !start.reached(offset, &rec):
+		case !shownAny && !start.reached(offset, &rec): // corruption made the search start too early
 			return nil
 		case fault != "":
 			return line(queue.faultAt(offset, "the entry at queue offset %d %s", offset, fault))
@@ -120,11 +122,11 @@ func (l *logWalk) recordOfEntry(
 	q *queue, offset int64, e consumequeue.Entry, afterLive bool,
 ) (message.Record, string, error) {
 	if e.IsPrefill() {
-		var fault string
-		if afterLive && len(l.report.State.Skipped) == 0 {
-			fault = "is a placeholder for a message that was not found in the log"
+		mayBeSkipped := len(l.report.State.Skipped) > 0
+		if afterLive && !mayBeSkipped {
+			return message.Record{}, "is a placeholder for a message that was not found in the log", nil
 		}
-		return message.Record{}, fault, nil
+		return message.Record{}, "", nil
 	}
 	wronglyExpired := afterLive && e.PhysicalOffset < l.report.CommitLog.Min
 	if l.isOmitted(e.PhysicalOffset) && !wronglyExpired {
@@ -134,7 +136,7 @@ func (l *logWalk) recordOfEntry(
 	if err != nil {
 		return message.Record{}, "", err
 	}
-	if foundInstead == "" {
+	if intact := foundInstead == ""; intact {
 		if q.owns(&rec, offset) {
 			return rec, "", nil
 		}

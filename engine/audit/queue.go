@@ -41,13 +41,14 @@ type queue struct {
 func (q *queue) offsets() iter.Seq[int64] {
 	const entryBytes = consumequeue.EntryBytes
 	return func(yield func(int64) bool) {
-		var next int64
+		var next int64 // never decreases, so that no offset is yielded twice
 		for _, f := range q.files {
 			extents, err := dataExtents(f.path, 0, f.size)
-			if err != nil { // reading the entries reports the error
+			if err != nil { // assume no holes; reading the entries reports the error
 				extents = []segment.Extent{{To: f.size}}
 			}
-			extents = slices.Insert(extents, 0, segment.Extent{}) // the file may start with a hole
+			// An empty extent at position 0 yields the first entry, even if that is in a hole.
+			extents = slices.Insert(extents, 0, segment.Extent{})
 			for _, extent := range extents {
 				firstInExtent := (f.base + extent.From) / entryBytes
 				next = max(next, firstInExtent)
@@ -65,14 +66,15 @@ func (q *queue) offsets() iter.Seq[int64] {
 // matchedBit locates the bit for a queue offset in q.matched, and allocates the bitmap of the
 // offset's file on first use. A file must cover the offset.
 func (q *queue) matchedBit(offset int64) (word *uint64, mask uint64) {
+	const wordBits = 64
 	i := q.files.indexOf(offset * consumequeue.EntryBytes)
 	f := q.files[i]
 	if q.matched[i] == nil {
 		entries := f.size / consumequeue.EntryBytes
-		q.matched[i] = make([]uint64, (entries+63)/64)
+		q.matched[i] = make([]uint64, (entries+wordBits-1)/wordBits)
 	}
 	entryIndex := offset - f.base/consumequeue.EntryBytes
-	return &q.matched[i][entryIndex/64], 1 << (entryIndex % 64)
+	return &q.matched[i][entryIndex/wordBits], 1 << (entryIndex % wordBits)
 }
 
 func (q *queue) setMatched(offset int64) {
@@ -122,7 +124,7 @@ func isEmpty(e consumequeue.Entry) bool { return e == consumequeue.Entry{} }
 // search does a binary search for the first queue offset in [from, to) for which matches returns
 // true. If there is none, it returns the end of that range.
 func (q *queue) search(from, to int64, matches func(int64, consumequeue.Entry) (bool, error)) (int64, error) {
-	var failure error
+	var failure error // sort.Search cannot be aborted, so collect the errors until it ends
 	n := sort.Search(int(to-from), func(i int) bool {
 		offset := from + int64(i)
 		e, readErr := q.read(offset)
@@ -144,7 +146,7 @@ func (q *queue) find(logOffset, guess int64) (offset int64, found bool, err erro
 		return guess, found, err
 	}
 	offset, err = q.search(q.first, q.limit, func(_ int64, e consumequeue.Entry) (bool, error) {
-		return isEmpty(e) || e.PhysicalOffset >= logOffset, nil
+		return isEmpty(e) || e.PhysicalOffset >= logOffset, nil // empty entries come last
 	})
 	if err != nil {
 		return 0, false, err

@@ -54,15 +54,20 @@ func loadQueues(r *Report, root string) (*queueTable, error) {
 		return cmp.Or(cmp.Compare(a.topic, b.topic), cmp.Compare(a.id, b.id))
 	})
 	r.Queues.Queues = len(t.all)
+	t.auditFileSizes()
+	return t, nil
+}
+
+// auditFileSizes checks the files of each queue against the most common size in all queues.
+func (t *queueTable) auditFileSizes() {
 	var files chain
 	for _, q := range t.all {
 		files = append(files, q.allFiles...)
 	}
 	wantSize := files.mostCommonSize()
 	for _, q := range t.all {
-		q.allFiles.auditSizes(r, ConsumeQueue, wantSize)
+		q.allFiles.auditSizes(t.report, ConsumeQueue, wantSize)
 	}
-	return t, nil
 }
 
 // load lists the files of the queue in dir, a path relative to the store directory, and adds the
@@ -85,7 +90,7 @@ func (t *queueTable) load(topic, dir string) error {
 		q.matched = make([][]uint64, len(files))
 		q.first = files[0].base / consumequeue.EntryBytes
 		q.limit = files[len(files)-1].end() / consumequeue.EntryBytes
-		q.end = q.first
+		q.end = q.first // queueWalk advances it
 	}
 	t.byName[topic][q.id] = q
 	t.all = append(t.all, q)
@@ -143,7 +148,7 @@ func (t *queueTable) checkRecord(rec *message.Record) error {
 	for pos := range rec.LightPositions() {
 		// RocketMQ may store a light queue entry at a lower offset than the record lists, so search
 		// for the entry.
-		lightQueue := t.byName[string(pos.Topic)][pos.QueueID]
+		lightQueue := t.byName[string(pos.Topic)][pos.QueueID] // may be nil, which find accepts
 		actualOffset, found, err := lightQueue.find(rec.PhysicalOffset, pos.QueueOffset)
 		if err != nil {
 			return err
@@ -203,7 +208,7 @@ func (t *queueTable) checkPosition(rec *message.Record, pos message.QueuePositio
 }
 
 // claim marks the entry at a queue offset as belonging to a record, and checks it. A wrong entry is
-// a fault of the given severity.
+// a fault of the given severity. An entry that two records claim is always a Rebuildable fault.
 func (t *queueTable) claim(q *queue, offset int64, rec *message.Record, severity Severity) error {
 	got, err := q.read(offset)
 	if err != nil {
@@ -235,12 +240,12 @@ func (t *queueTable) claim(q *queue, offset int64, rec *message.Record, severity
 func (t *queueTable) checkEntry(q *queue, offset int64, got consumequeue.Entry, rec *message.Record, s Severity) error {
 	// RocketMQ 4.9 runs recovery before it loads its delay table, so the entries that it creates
 	// during recovery have no delivery time. Accept those too.
-	untimedCode := rec.TagsCode(nil)
+	untimedCode := rec.TagsCode(nil) // nil: without a delay table
 	want := consumequeue.Entry{PhysicalOffset: rec.PhysicalOffset, Size: int32(rec.Size), TagsCode: untimedCode}
 	hasExtension := consumequeue.IsExtAddress(got.TagsCode)
 	hasExpectedCode := rec.IsTagsCode(got.TagsCode)
 	if hasExtension || hasExpectedCode {
-		want.TagsCode = got.TagsCode
+		want.TagsCode = got.TagsCode // accept it; an extension entry is checked below
 	}
 	summary := &t.report.Queues
 	switch {
@@ -259,7 +264,7 @@ func (t *queueTable) checkEntry(q *queue, offset int64, got consumequeue.Entry, 
 				"has an extension entry with tags code %d and store time %d, but its record has tags code %d and store time %d",
 				ext.TagsCode, ext.StoreTimestamp, untimedCode, rec.StoreTimestamp)
 		}
-	case !hasExpectedCode:
+	case !hasExpectedCode: // the entry has untimedCode
 		summary.Untimed++
 	}
 	summary.Live++

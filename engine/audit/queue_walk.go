@@ -24,22 +24,23 @@ type queueWalk struct {
 // followed by a non-empty one.
 func (w *queueWalk) run() error {
 	q := w.queue
-	firstEmpty := int64(-1) // queue offset at which the current gap begins
+	const noGap int64 = -1
+	firstEmpty := noGap // queue offset at which the current gap begins
 	for offset := range q.offsets() {
 		e, err := q.read(offset)
 		if err != nil {
 			return err
 		}
 		if isEmpty(e) {
-			if firstEmpty < 0 {
+			if firstEmpty == noGap {
 				firstEmpty = offset
 			}
 			continue
 		}
-		if firstEmpty >= 0 {
+		if firstEmpty != noGap {
 			severity := queueOrIndexSeverity(w.mayBeTorn(firstEmpty))
 			w.table.entryFault(q, offset, severity, "is in use, but the earlier entry at %d is empty", firstEmpty)
-			firstEmpty = -1
+			firstEmpty = noGap
 		}
 		if err := w.visit(offset, e); err != nil {
 			return err
@@ -61,7 +62,7 @@ func (w *queueWalk) visit(offset int64, e consumequeue.Entry) error {
 	w.report.Queues.Entries++
 	q.end = offset + 1
 	if e.IsMessage() {
-		if q.logRange.To == 0 {
+		if isFirstMessage := q.logRange.To == 0; isFirstMessage {
 			q.logRange.From = e.PhysicalOffset
 		}
 		q.logRange.To = max(q.logRange.To, e.End())
@@ -75,7 +76,8 @@ func (w *queueWalk) visit(offset int64, e consumequeue.Entry) error {
 		// A pre-fill entry may follow an expired message. It then replaces a message that was
 		// deleted before its entry was durable.
 		afterUnexpired := w.sawMessage && q.logRange.To >= w.report.CommitLog.Min
-		if afterUnexpired && len(w.report.State.Skipped) == 0 {
+		mayReplaceSkipped := len(w.report.State.Skipped) > 0
+		if afterUnexpired && !mayReplaceSkipped {
 			w.fault(offset, e, Rebuildable, "is a pre-fill entry but follows the entry of a message")
 		}
 	default:
@@ -86,7 +88,7 @@ func (w *queueWalk) visit(offset int64, e consumequeue.Entry) error {
 }
 
 // checkUnclaimed checks an entry that matched no record in the log. Such an entry is valid only if
-// it points into a skipped range, or has expired and precedes all live entries.
+// it has expired and precedes all live entries, or points into a skipped range.
 func (w *queueWalk) checkUnclaimed(offset int64, e consumequeue.Entry) error {
 	q := w.queue
 	logMin, logEnd := w.report.CommitLog.Min, w.report.CommitLog.End
@@ -102,7 +104,7 @@ func (w *queueWalk) checkUnclaimed(offset int64, e consumequeue.Entry) error {
 				"points before the start of the log at %d, although an earlier entry points into the log", logMin)
 		}
 	case e.End() > logEnd:
-		if !w.sawPastEnd {
+		if !w.sawPastEnd { // findEnd uses the first such entry as evidence of a lost record
 			w.sawPastEnd = true
 			w.table.danglingOffsets[e.PhysicalOffset] = true
 		}

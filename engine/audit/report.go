@@ -80,6 +80,7 @@ type Report struct {
 	faultyQueues map[string]bool
 }
 
+// newReport returns an empty report. Its slices are not nil, so that JSON shows [] instead of null.
 func newReport(dir string) *Report {
 	return &Report{
 		Dir:          dir,
@@ -148,7 +149,8 @@ func (r *Report) add(f Fault, format string, args ...any) {
 	r.FaultCount++
 	pathParts := strings.Split(f.File, "/") // consumequeue/<topic>/<queue id>/…
 	if f.Part == ConsumeQueue && len(pathParts) >= 3 {
-		r.faultyQueues[pathParts[1]+"/"+pathParts[2]] = true
+		topic, queueID := pathParts[1], pathParts[2]
+		r.faultyQueues[topic+"/"+queueID] = true
 	}
 	if slices.Index(severities, f.Severity) > slices.Index(severities, r.Severity) {
 		r.Severity = f.Severity
@@ -160,6 +162,7 @@ func (r *Report) add(f Fault, format string, args ...any) {
 	}
 }
 
+// note adds a note to the report, unless it already has listLimit notes.
 func (r *Report) note(format string, args ...any) {
 	if len(r.Notes) < listLimit {
 		r.Notes = append(r.Notes, fmt.Sprintf(format, args...))

@@ -26,8 +26,11 @@ func DeliveryTimes(dir string) (map[int64]int64, error) {
 		err := q.eachMessage(func(_ int64, e consumequeue.Entry) error {
 			if consumequeue.IsExtAddress(e.TagsCode) {
 				ext, ok, err := queues.readExtension(q, e.TagsCode)
-				if !ok {
+				if err != nil {
 					return err
+				}
+				if !ok {
+					return nil // the delivery time was lost with the extension entry
 				}
 				e.TagsCode = ext.TagsCode
 			}
@@ -49,13 +52,16 @@ func DeliveryTimes(dir string) (map[int64]int64, error) {
 // expired if its record ends at or before logMin, the start of the commit log.
 func LastExpired(dir string, logMin int64) (entries []EntryLine, err error) {
 	queues, err := loadQueues(newReport(dir), dir)
-	if err != nil || logMin == 0 {
+	if err != nil {
 		return nil, err
+	}
+	if logMin == 0 { // nothing has expired yet
+		return nil, nil
 	}
 	for _, q := range queues.all {
 		last := EntryLine{Topic: q.topic, QueueID: q.id}
 		err := q.eachMessage(func(offset int64, e consumequeue.Entry) error {
-			inOrder := e.PhysicalOffset >= last.End()
+			inOrder := e.PhysicalOffset >= last.End() // otherwise the entry is corrupt
 			expired := e.End() <= logMin
 			if inOrder && expired {
 				last.QueueOffset = offset
@@ -66,7 +72,7 @@ func LastExpired(dir string, logMin int64) (entries []EntryLine, err error) {
 		if err != nil {
 			return nil, err
 		}
-		if last.Valid() {
+		if last.Valid() { // the queue has an expired entry
 			entries = append(entries, last)
 		}
 	}
@@ -81,16 +87,19 @@ func IndexHasTags(ctx context.Context, dir string) (bool, error) {
 	if err != nil {
 		return false, err
 	}
-	items, err := loadIndex(r, dir, index.Layout{}, log)
+	items, err := loadIndex(r, dir, index.Layout{}, log) // a zero layout is inferred
 	if err != nil {
 		return false, err
 	}
 	for ctx.Err() == nil {
 		item, ok, err := items.peek()
-		if !ok {
+		if err != nil {
 			return false, err
 		}
-		rec, _, err := log.recordAt(item.Physical)
+		if !ok { // no more items
+			return false, nil
+		}
+		rec, _, err := log.recordAt(item.Physical) // a missing record is zero, and has no tags
 		if err != nil {
 			return false, err
 		}
@@ -107,10 +116,13 @@ func IndexHasTags(ctx context.Context, dir string) (bool, error) {
 func (q *queue) eachMessage(visit func(offset int64, e consumequeue.Entry) error) error {
 	for offset := range q.offsets() {
 		e, err := q.read(offset)
-		if err == nil && e.IsMessage() {
-			err = visit(offset, e)
-		}
 		if err != nil {
+			return err
+		}
+		if !e.IsMessage() {
+			continue
+		}
+		if err := visit(offset, e); err != nil {
 			return err
 		}
 	}

@@ -17,8 +17,11 @@ func dataExtents(path string, position, size int64) (extents []segment.Extent, e
 	defer file.Close()
 	for {
 		dataStart, err := fsutil.NextData(file, position, size)
-		if err != nil || dataStart == size {
+		if err != nil {
 			return extents, err
+		}
+		if dataStart == size { // no more data
+			return extents, nil
 		}
 		position, err = fsutil.NextHole(file, dataStart+1, size)
 		if err != nil {

@@ -64,7 +64,7 @@ func ReadStat(ctx context.Context, path string) (*Stat, error) {
 		return nil, err
 	}
 	report.State = state
-	stat := &Stat{Queues: []QueueStat{}, State: state}
+	stat := &Stat{Queues: []QueueStat{}, State: state} // JSON shows [] rather than null
 	log, err := newLogWalk(report, dir)
 	if err != nil {
 		return nil, err
@@ -88,7 +88,7 @@ func ReadStat(ctx context.Context, path string) (*Stat, error) {
 	if err != nil {
 		return nil, err
 	}
-	firstRecord, _, err := log.recordAt(stat.CommitLog.Min)
+	firstRecord, _, err := log.recordAt(stat.CommitLog.Min) // zero if there is none
 	if err != nil {
 		return nil, err
 	}
@@ -97,6 +97,7 @@ func ReadStat(ctx context.Context, path string) (*Stat, error) {
 }
 
 // addQueues summarizes the queues, and returns the log offset after the last record in any of them.
+// If all are empty, it returns the start of the log. It also updates the log's last store time.
 func (s *Stat) addQueues(ctx context.Context, l *logWalk, queues []*queue) (dispatched int64, err error) {
 	dispatched = s.CommitLog.Min
 	for _, q := range queues {
@@ -115,14 +116,18 @@ func (s *Stat) addQueues(ctx context.Context, l *logWalk, queues []*queue) (disp
 }
 
 // summarizeQueue summarizes one queue and returns the log offset after the queue's last record.
+// That offset is 0 if the queue has no unexpired message.
 func (l *logWalk) summarizeQueue(q *queue) (stat QueueStat, logEnd int64, err error) {
 	stat = QueueStat{Topic: q.topic, QueueID: q.id}
 	for _, f := range q.files {
 		stat.Bytes += f.size
 	}
 	stat.Min, stat.Next, err = q.bounds(l.report.CommitLog.Min)
-	if err != nil || stat.Min == stat.Next {
+	if err != nil {
 		return stat, 0, err
+	}
+	if stat.Min == stat.Next {
+		return stat, 0, nil
 	}
 	stat.FirstStoreMs, _, err = l.timeAndEnd(q, stat.Min)
 	if err != nil {
@@ -133,6 +138,7 @@ func (l *logWalk) summarizeQueue(q *queue) (stat QueueStat, logEnd int64, err er
 }
 
 // timeAndEnd returns the store time of the message at a queue offset, and the log offset after it.
+// The time is 0 if the log has no readable record there.
 func (l *logWalk) timeAndEnd(q *queue, offset int64) (storeMs, end int64, err error) {
 	e, err := q.read(offset)
 	if err != nil {
@@ -147,7 +153,7 @@ func (l *logWalk) timeAndEnd(q *queue, offset int64) (storeMs, end int64, err er
 func (q *queue) bounds(logMin int64) (first, next int64, err error) {
 	first, err = q.search(q.first, q.limit, func(_ int64, e consumequeue.Entry) (bool, error) {
 		unexpired := !e.IsPrefill() && e.PhysicalOffset >= logMin
-		return unexpired || isEmpty(e), nil
+		return unexpired || isEmpty(e), nil // empty entries follow the last message
 	})
 	if err != nil {
 		return 0, 0, err
@@ -161,7 +167,7 @@ func (q *queue) bounds(logMin int64) (first, next int64, err error) {
 // scanTail scans the undispatched part of the commit log, which starts at the given offset. It
 // records the end of the log and the number of messages missing from each queue.
 func (s *Stat) scanTail(ctx context.Context, l *logWalk, from int64) error {
-	l.report.CommitLog.End = from
+	l.report.CommitLog.End = from // the scan advances it
 	i := l.files.indexOf(from)
 	if i < 0 {
 		s.CommitLog.End = from
@@ -176,7 +182,7 @@ func (s *Stat) scanTail(ctx context.Context, l *logWalk, from int64) error {
 		}
 		return nil
 	}
-	err := l.run(ctx)
+	err := l.run(ctx) // keep the partial results even if the scan fails
 	s.CommitLog.End = l.report.CommitLog.End
 	s.CommitLog.LastStoreMs = max(s.CommitLog.LastStoreMs, l.report.CommitLog.LastStoreMs)
 	return err

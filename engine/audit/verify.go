@@ -61,6 +61,7 @@ func CheckStore(path string) error {
 	return checkStore(dir)
 }
 
+// checkStore is CheckStore for a pinned directory. A path that Stat fails on counts as missing.
 func checkStore(dir string) error {
 	log, logErr := fsutil.Stat(storedir.Layout(dir).CommitLog())
 	checkpoint, checkpointErr := fsutil.Stat(storedir.Layout(dir).Checkpoint())
@@ -98,7 +99,7 @@ func Verify(ctx context.Context, path string, o Options) (*Report, error) {
 	dir, unpin := pin(path)
 	defer unpin()
 	layout := index.Layout{Slots: o.IndexSlots, Items: o.IndexItems}
-	if layout != (index.Layout{}) {
+	if layout != (index.Layout{}) { // a zero layout is inferred from the files
 		if err := layout.Check(); err != nil {
 			return nil, fmt.Errorf("%w: %w", ErrOptions, err)
 		}
@@ -111,13 +112,13 @@ func Verify(ctx context.Context, path string, o Options) (*Report, error) {
 	if report.State.uses(storedir.DLedger) {
 		return report, nil // without the log, every queue entry and index item would seem wrong
 	}
-	secondPass := report.clone()
+	secondPass := report.clone() // copied now, so that it has no faults of the first pass
 	newDeletions, deletedTopics, err := report.audit(ctx, layout, o.LogEnd)
 	if err != nil {
 		return nil, err
 	}
 	if len(newDeletions) == 0 {
-		report.Dir = path
+		report.Dir = path // show the caller's path instead of the pinned one
 		return report, nil
 	}
 	// Deletions can be inferred only after the whole log has been read, so check the store again
@@ -137,7 +138,7 @@ func Verify(ctx context.Context, path string, o Options) (*Report, error) {
 
 // audit checks the log, the queues and the index and adds the results to r. The caller must have
 // set r.State. It returns the topic deletions that it newly inferred, and the full list of deleted
-// topics.
+// topics. If logEnd is not nil, the log is ignored from that offset on.
 func (r *Report) audit(
 	ctx context.Context, layout index.Layout, logEnd *int64,
 ) (newDeletions []recovery.Deletion, deletedTopics storedir.DeletedTopics, err error) {
@@ -162,12 +163,7 @@ func (r *Report) audit(
 	}
 	log.visit = func(rec *message.Record) error {
 		log.checkQueueOffset(rec)
-		if rec.SysFlag&message.FlagInnerBatch != 0 && !r.State.uses(storedir.InnerBatches) {
-			file := log.files[log.files.indexOf(rec.PhysicalOffset)]
-			u := &storedir.UnsupportedError{Feature: storedir.InnerBatches, Path: file.path}
-			r.State.Unsupported = append(r.State.Unsupported, u)
-			r.addUnsupported(u)
-		}
+		r.checkInnerBatch(rec, log.files)
 		if err := queues.checkRecord(rec); err != nil {
 			return err
 		}
@@ -183,6 +179,18 @@ func (r *Report) audit(
 	end := log.findEnd(queues)
 	newDeletions, deletedTopics = r.findDeletions(end, queues)
 	return newDeletions, deletedTopics, nil
+}
+
+// checkInnerBatch reports the first record that is an inner batch, an unsupported RocketMQ feature.
+func (r *Report) checkInnerBatch(rec *message.Record, logFiles chain) {
+	isInnerBatch := rec.SysFlag&message.FlagInnerBatch != 0
+	if !isInnerBatch || r.State.uses(storedir.InnerBatches) {
+		return
+	}
+	file := logFiles[logFiles.indexOf(rec.PhysicalOffset)]
+	u := &storedir.UnsupportedError{Feature: storedir.InnerBatches, Path: file.path}
+	r.State.Unsupported = append(r.State.Unsupported, u)
+	r.addUnsupported(u)
 }
 
 // readState reads the store's lock, checkpoint and other metadata files, and adds their faults and
@@ -204,7 +212,7 @@ func readState(r *Report, dir string, o Options) (state State, err error) {
 	if state.Abort, err = layout.AbortMarker().Present(); err != nil {
 		return state, fmt.Errorf("audit: %w", err)
 	}
-	if state.Abort && locked == nil {
+	if state.Abort && locked == nil { // an open store always has the marker
 		r.note("the abort marker exists, so the store was not shut down cleanly; opening it truncates any partly written records and adds missing queue entries and index items")
 	}
 	if state.Unsupported, err = layout.Unsupported(); err != nil {
@@ -218,7 +226,8 @@ func readState(r *Report, dir string, o Options) (state State, err error) {
 	return state, nil
 }
 
-// readCheckpoint reads the checkpoint file. An unreadable file is a fault.
+// readCheckpoint reads the checkpoint file into s. An unreadable file is a fault. A missing file or
+// a replicated log gets a note.
 func (s *State) readCheckpoint(r *Report, layout storedir.Layout) {
 	c, err := layout.ReadCheckpoint()
 	switch {
@@ -250,6 +259,7 @@ func (s *State) readConfig(r *Report, layout storedir.Layout) {
 	if s.DeletedTopics, err = layout.LoadDeletedTopics(); err != nil {
 		r.fault(Fatal, Root, "config/deletedTopics.json", 0, "%v", err)
 	}
+	// The audit does not use the last two files. It only checks that they can be read.
 	if _, err := layout.LoadQueueEnds(); err != nil {
 		r.fault(Fatal, Root, "config/queueEnds.json", 0, "%v", err)
 	}
@@ -322,8 +332,9 @@ func (r *Report) auditState(queues *queueTable) {
 			c.CommitLogMs, c.ConsumeQueueMs, c.IndexMs)
 	}
 	for _, level := range slices.Sorted(maps.Keys(r.State.DelayOffset)) {
-		queueEnd := int64(0)
-		if q := queues.byName[message.ScheduleTopic][int32(level-1)]; q != nil {
+		queueID := int32(level - 1) // levels start at 1
+		queueEnd := int64(0)        // a missing queue counts as empty
+		if q := queues.byName[message.ScheduleTopic][queueID]; q != nil {
 			queueEnd = q.end
 		}
 		if deliveredTo := r.State.DelayOffset[level]; deliveredTo < 0 || deliveredTo > queueEnd {
