@@ -32,6 +32,7 @@ func (a AbortMarker) Present() (bool, error) {
 // Set durably creates the marker. If the disk is full, it creates an empty marker.
 func (a AbortMarker) Set() error { return a.dir.withSpares(a.dir.Abort(), a.create) }
 
+// create durably writes the marker with the process id in it, or empty if the disk is full.
 func (a AbortMarker) create() error {
 	f, err := fsutil.OpenFile(a.dir.Abort(), os.O_WRONLY|os.O_CREATE|os.O_TRUNC)
 	if err != nil {
@@ -39,7 +40,7 @@ func (a AbortMarker) create() error {
 	}
 	_, writeErr := f.WriteString(strconv.Itoa(os.Getpid()))
 	if fsutil.IsDiskFull(writeErr) {
-		writeErr = f.Truncate(0)
+		writeErr = f.Truncate(0) // only the marker's existence matters
 	}
 	if err := errors.Join(writeErr, f.Sync(), f.Close(), fsutil.SyncDir(string(a.dir))); err != nil {
 		return fmt.Errorf("set abort marker: %w", err)

@@ -86,7 +86,7 @@ func encodePage(c Checkpoint) []byte {
 	}
 	b := make([]byte, checkpointBytes)
 	encode(b, fields)
-	if c.Positions.Known {
+	if c.Positions.Known { // the checksum covers the encoded bytes, so it is added last
 		binary.BigEndian.PutUint64(b[sumAt:], uint64(crc32.ChecksumIEEE(b[positionsAt:sumAt])))
 	}
 	return b
@@ -106,7 +106,7 @@ func decodePage(path string, b []byte) (Checkpoint, error) {
 		return Checkpoint{}, fmt.Errorf("checkpoint file %s has only %d bytes, expected %d",
 			path, len(b), checkpointBytes)
 	}
-	padded := make([]byte, pageBytes)
+	padded := make([]byte, pageBytes) // the fields that a short file lacks read as zero
 	copy(padded, b)
 	var fields page
 	if _, err := binary.Decode(padded, binary.BigEndian, &fields); err != nil {
@@ -178,10 +178,10 @@ func (l Layout) OpenCheckpoint() (*CheckpointFile, Checkpoint, error) {
 	}
 	file := &CheckpointFile{f: f}
 	c, err := l.ReadCheckpoint()
-	if err == nil {
-		err = file.initIfEmpty()
-	}
 	if err != nil {
+		return nil, Checkpoint{}, errors.Join(err, f.Close())
+	}
+	if err := file.initIfEmpty(); err != nil {
 		return nil, Checkpoint{}, errors.Join(err, f.Close())
 	}
 	return file, c, nil
@@ -190,12 +190,15 @@ func (l Layout) OpenCheckpoint() (*CheckpointFile, Checkpoint, error) {
 // initIfEmpty durably writes a zero checkpoint to an empty file, unless the disk is full.
 func (c *CheckpointFile) initIfEmpty() error {
 	info, err := c.f.Stat()
-	if err != nil || info.Size() > 0 {
+	if err != nil {
 		return err
+	}
+	if info.Size() > 0 {
+		return nil
 	}
 	err = c.Save(Checkpoint{})
 	if fsutil.IsDiskFull(err) {
-		err = nil
+		err = nil // an empty file also reads as a zero checkpoint
 	}
 	return errors.Join(err, fsutil.SyncDir(filepath.Dir(c.f.Name())))
 }
@@ -231,7 +234,10 @@ func (l Layout) appendedAfterClose(savedEnd int64) bool {
 	if unclean, err := l.AbortMarker().Present(); unclean || err != nil {
 		return false
 	}
-	files, _ := listNumbered(l.CommitLog())
+	files, err := listNumbered(l.CommitLog())
+	if err != nil {
+		return false
+	}
 	i := slices.IndexFunc(files, func(f numberedFile) bool { return f.base <= savedEnd && savedEnd < f.end() })
 	if i < 0 {
 		return false
@@ -266,7 +272,7 @@ func (c *CheckpointFile) NoteLogDurable(offset int64) error {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	var b [replicatedAt - logDurableAt]byte
-	encode(b[:], [2]int64{offset, ^offset})
+	encode(b[:], [2]int64{offset, ^offset}) // the inverted copy serves as a checksum
 	if _, err := c.f.WriteAt(b[:], logDurableAt); err != nil && !fsutil.IsDiskFull(err) {
 		return fmt.Errorf("write checkpoint: %w", err)
 	}

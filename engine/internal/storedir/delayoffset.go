@@ -42,16 +42,24 @@ func (l Layout) LoadDelayOffsets() (DelayOffsets, error) {
 // time in milliseconds.
 func (l Layout) SaveDelayOffsets(offsets DelayOffsets, counter, nowMs int64) error {
 	path := l.DelayOffset()
-	previous, err := fsutil.ReadFile(path)
-	_, parseErr := parseOffsetTable[DelayOffsets](path, previous)
-	if err == nil && parseErr == nil {
-		err = l.replaceFile(path+".bak", previous)
-	}
-	if err != nil && !errors.Is(err, fs.ErrNotExist) {
+	err := l.backUpDelayOffsets(path)
+	if err != nil && !errors.Is(err, fs.ErrNotExist) { // the first save has no previous file
 		return fmt.Errorf("back up %s: %w", path, err)
 	}
 	f := delayOffsetFile{OffsetTable: offsets}
 	f.DataVersion.Counter = counter
 	f.DataVersion.TimestampMs = nowMs
 	return l.saveJSON(path, f)
+}
+
+// backUpDelayOffsets copies the file at path to its backup (.bak), unless the file is corrupt.
+func (l Layout) backUpDelayOffsets(path string) error {
+	content, err := fsutil.ReadFile(path)
+	if err != nil {
+		return err
+	}
+	if _, err := parseOffsetTable[DelayOffsets](path, content); err != nil {
+		return nil // keep the older backup, which may be the only valid copy
+	}
+	return l.replaceFile(path+".bak", content)
 }

@@ -22,21 +22,22 @@ import (
 // The check is skipped if this engine wrote the checkpoint, because recovery then knows where the
 // log must end. The check cannot tell whether older log files are stored elsewhere or have expired.
 func (l Layout) findExternalLog() (string, error) {
-	checkpoint, err := l.ReadCheckpoint()
-	if err == nil && checkpoint.Positions.Known {
+	checkpoint, _ := l.ReadCheckpoint() // zero if missing or unreadable, which gives no evidence
+	if checkpoint.Positions.Known {
 		return "", nil
 	}
 	files, err := listNumbered(l.CommitLog())
 	if err != nil {
 		return "", err
 	}
-	var last numberedFile
+	var last numberedFile // stays zero if there are no files, so the log ends at offset 0
 	for i, f := range files {
 		if i > 0 && last.end() < f.base {
 			if last.size != f.size {
 				return "", nil // a file has the wrong size; opening the log reports that
 			}
-			return filepath.Join(l.CommitLog(), segment.FileName(last.end())), nil
+			missingFile := filepath.Join(l.CommitLog(), segment.FileName(last.end()))
+			return missingFile, nil
 		}
 		last = f
 	}
@@ -49,8 +50,12 @@ func (l Layout) findExternalLog() (string, error) {
 		return l.Checkpoint(), nil
 	case len(files) > 0 && danglingFile != "":
 		// The log can continue elsewhere only if its last file here is full.
-		if full, err := last.isFull(); !full {
+		full, err := last.isFull()
+		if err != nil {
 			return "", err
+		}
+		if !full {
+			return "", nil
 		}
 	}
 	return danglingFile, nil
@@ -78,12 +83,15 @@ func (l Layout) findFilePointingPast(offset int64) (string, error) {
 		}
 	}
 	files, err := l.indexFiles()
+	if err != nil {
+		return "", err
+	}
 	for _, f := range files {
-		if !f.Empty() && f.Header.EndPhysical >= offset {
+		if !f.Empty() && f.Header.EndPhysical >= offset { // EndPhysical is where the last record starts
 			return f.Path, nil
 		}
 	}
-	return "", err
+	return "", nil
 }
 
 // isFull reports whether a commit log file is filled to its end, which means that the log continues

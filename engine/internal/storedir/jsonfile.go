@@ -19,10 +19,10 @@ func loadJSON(path string, v any) error {
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil
 	}
-	if err == nil {
-		err = json.Unmarshal(b, v)
-	}
 	if err != nil {
+		return fmt.Errorf("load %s: %w", path, err)
+	}
+	if err := json.Unmarshal(b, v); err != nil {
 		return fmt.Errorf("load %s: %w", path, err)
 	}
 	return nil
@@ -35,15 +35,16 @@ func withRemedy(err error, consequence string) error {
 }
 
 // saveJSON durably replaces the file at path with the JSON encoding of v.
+// It creates the config directory if necessary.
 func (l Layout) saveJSON(path string, v any) error {
 	b, err := json.MarshalIndent(v, "", "\t")
-	if err == nil {
-		err = l.MakeConfig()
-	}
-	if err == nil {
-		err = l.replaceFile(path, b)
-	}
 	if err != nil {
+		return fmt.Errorf("save %s: %w", path, err)
+	}
+	if err := l.MakeConfig(); err != nil {
+		return fmt.Errorf("save %s: %w", path, err)
+	}
+	if err := l.replaceFile(path, b); err != nil {
 		return fmt.Errorf("save %s: %w", path, err)
 	}
 	return nil

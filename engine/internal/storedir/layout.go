@@ -76,13 +76,13 @@ func (l Layout) Lock() string { return l.join("lock") }
 // MakeConfig durably creates the config directory if it does not exist.
 func (l Layout) MakeConfig() error {
 	err := fsutil.Mkdir(l.Config())
-	if err == nil {
-		return fsutil.SyncDir(string(l))
-	}
 	if errors.Is(err, fs.ErrExist) {
 		return nil
 	}
-	return err
+	if err != nil {
+		return err
+	}
+	return fsutil.SyncDir(string(l))
 }
 
 func (l Layout) join(name string) string { return filepath.Join(string(l), name) }

@@ -22,7 +22,7 @@ func (l Layout) Make() error {
 	var parents []string // parents of the new directories, which must be synced
 	for dir := root; dir != filepath.Dir(dir); dir = filepath.Dir(dir) {
 		if _, err := os.Stat(dir); err == nil {
-			break
+			break // this directory exists, and so do all above it
 		}
 		parents = append(parents, filepath.Dir(dir))
 	}

@@ -77,15 +77,19 @@ func largestFile(dirs iter.Seq2[[]numberedFile, error], valid func(size int64) b
 }
 
 // indexLayout infers the number of hash slots and items per index file from the largest index file.
+// The layout "guess" is tried first. Both results are zero if no file shows the layout.
 func (l Layout) indexLayout(guess index.Layout) (slots, items Size, err error) {
 	files, err := l.indexFiles()
+	if err != nil {
+		return Size{}, Size{}, err
+	}
 	if len(files) == 0 {
-		return slots, items, err
+		return Size{}, Size{}, nil
 	}
 	sample := bestIndexSample(files)
 	layout, ok := guess, true
 	// After a crash the file's contents are unreliable, so accept a guess that fits its size.
-	unclean, _ := l.AbortMarker().Present()
+	unclean, _ := l.AbortMarker().Present() // false on error, so the file is inspected
 	acceptGuess := unclean && sample.Bytes == guess.FileBytes()
 	if !acceptGuess {
 		layout, ok, _ = sample.Layout(guess) // as in indexFiles, ignore an unreadable file
@@ -100,7 +104,7 @@ func (l Layout) indexLayout(guess index.Layout) (slots, items Size, err error) {
 // bestIndexSample returns the largest of the files. Among equally large ones it prefers the oldest
 // with items, which is the least likely to be incomplete after a crash.
 func bestIndexSample(files []index.Listed) index.Listed {
-	hasItems := func(f index.Listed) bool { return f.Header.Count > 1 }
+	hasItems := func(f index.Listed) bool { return f.Header.Count > 1 } // Count includes the unused item 0
 	best := files[0]
 	for _, f := range files[1:] {
 		winsTie := f.Bytes == best.Bytes && hasItems(f) && !hasItems(best)
@@ -130,22 +134,29 @@ type numberedFile struct {
 func (f numberedFile) end() int64 { return f.base + f.size }
 
 // listNumbered returns the non-empty numbered files in dir, sorted by offset.
+// A missing directory has none.
 func listNumbered(dir string) (files []numberedFile, err error) {
 	entries, err := readDir(dir)
+	if err != nil {
+		return nil, err
+	}
 	for _, e := range entries {
 		base, ok := segment.ParseFileName(e.Name())
 		if !ok || e.IsDir() {
 			continue
 		}
 		info, err := e.Info()
-		if ignoreMissing(err) != nil {
+		if isMissing(err) {
+			continue // deleted since the directory was read
+		}
+		if err != nil {
 			return nil, err
 		}
-		if err == nil && info.Size() > 0 {
+		if info.Size() > 0 {
 			files = append(files, numberedFile{filepath.Join(dir, e.Name()), base, info.Size()})
 		}
 	}
-	return files, err
+	return files, nil
 }
 
 // filesByQueue iterates over the queue directories root/<topic>/<queue id> and yields the files of
@@ -160,20 +171,21 @@ func filesByQueue(root string) iter.Seq2[[]numberedFile, error] {
 		for _, topic := range topics {
 			topicDir := filepath.Join(root, topic.Name())
 			queueDirs, err := readDir(topicDir)
+			if err != nil {
+				yield(nil, err)
+				return
+			}
 			for _, queueDir := range queueDirs {
 				if !yield(listNumbered(filepath.Join(topicDir, queueDir.Name()))) {
 					return
 				}
-			}
-			if err != nil {
-				yield(nil, err)
-				return
 			}
 		}
 	}
 }
 
 // lastEntry returns the number of entries in a queue file, and the last of them.
+// A file that has been deleted since it was listed has no entries.
 func (f numberedFile) lastEntry() (count int64, last consumequeue.Entry, err error) {
 	file, err := fsutil.Open(f.path)
 	if err != nil {
@@ -185,9 +197,8 @@ func (f numberedFile) lastEntry() (count int64, last consumequeue.Entry, err err
 	low, high := int64(0), f.size/consumequeue.EntryBytes
 	for low < high {
 		middle := (low + high) / 2
-		_, readErr := file.ReadAt(b, middle*consumequeue.EntryBytes)
-		if err == nil {
-			err = readErr
+		if _, err := file.ReadAt(b, middle*consumequeue.EntryBytes); err != nil {
+			return 0, last, err
 		}
 		if entry := consumequeue.DecodeEntry(b); entry.Size > 0 {
 			last = entry
@@ -196,5 +207,5 @@ func (f numberedFile) lastEntry() (count int64, last consumequeue.Entry, err err
 			high = middle
 		}
 	}
-	return low, last, err
+	return low, last, nil
 }

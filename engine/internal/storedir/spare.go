@@ -39,17 +39,17 @@ func (l Layout) MakeSpares() {
 	}
 }
 
+// makeSpare creates a spare file. It writes zeros so that the file occupies disk blocks.
 func makeSpare(path string) error {
 	_ = fsutil.Unlink(path) // a crash may have left an incomplete file
 	f, err := fsutil.CreateNew(path)
 	if err != nil {
 		return err
 	}
-	_, err = f.Write(make([]byte, spareBytes))
-	if err == nil {
-		err = f.Publish()
+	if _, err := f.Write(make([]byte, spareBytes)); err != nil {
+		return errors.Join(err, f.Close())
 	}
-	return errors.Join(err, f.Close())
+	return errors.Join(f.Publish(), f.Close())
 }
 
 // withSpares calls write, which creates the file at path. As long as that fails because the disk is
@@ -61,9 +61,10 @@ func (l Layout) withSpares(path string, write func() error) error {
 		if !ready {
 			continue
 		}
-		if renameErr := fsutil.Rename(spare, path); renameErr == nil {
-			err = write()
+		if renameErr := fsutil.Rename(spare, path); renameErr != nil {
+			continue // try the next spare file; err still reports the full disk
 		}
+		err = write()
 	}
 	return err
 }
@@ -73,5 +74,6 @@ func (l Layout) withSpares(path string, write func() error) error {
 // tries to recreate the spare files that it used.
 func (l Layout) replaceFile(path string, data []byte) error {
 	defer l.MakeSpares()
-	return l.withSpares(path+".tmp", func() error { return fsutil.ReplaceFile(path, data) })
+	temporary := path + ".tmp" // the file that fsutil.ReplaceFile writes first
+	return l.withSpares(temporary, func() error { return fsutil.ReplaceFile(path, data) })
 }

@@ -86,6 +86,7 @@ func (l Layout) Stage() error {
 			return err
 		}
 	}
+	// The index is not copied, because the repair builds it from scratch.
 	for _, name := range []string{"abort", "checkpoint", "config", "consumequeue", "consumequeue_ext"} {
 		if err := copyTree(l.join(name), staging.join(name)); err != nil {
 			return err
@@ -99,14 +100,15 @@ func (l Layout) Stage() error {
 func (l Layout) stageLinked(name string) error {
 	link := l.join(name)
 	target, err := fsutil.RealPath(link)
-	if err == nil {
-		target, err = filepath.Abs(target)
+	if err != nil {
+		return err
 	}
+	target, err = filepath.Abs(target)
 	if err != nil {
 		return err
 	}
 	// The two differ if target is the pinned name of another directory; see fsutil.Pin.
-	if fsutil.Inode(target) != fsutil.Inode(link+"/.") {
+	if fsutil.Inode(target) != fsutil.Inode(link+"/.") { // "/." makes Inode follow the link
 		return fmt.Errorf("%s links to %s, but this process still has another store open under that path; close it first",
 			link, target)
 	}
@@ -195,7 +197,7 @@ func (l Layout) FinishStaging(syncDir func(dir string) error) error {
 	if _, err := fsutil.Lstat(string(staging)); errors.Is(err, fs.ErrNotExist) {
 		return nil
 	}
-	var swapErr error
+	var swapErr error // after a rollback, it is returned once the staged files are removed
 	if l.StagingCommitted() {
 		var rolledBack bool
 		rolledBack, swapErr = l.swap(syncDir)
@@ -203,6 +205,7 @@ func (l Layout) FinishStaging(syncDir func(dir string) error) error {
 			return fmt.Errorf("cannot finish the repair staged in %s (it is retried when the store is next opened): %w",
 				staging, swapErr)
 		}
+		// Remove commit.json first, so that a crash cannot leave a committed repair without files.
 		if err := errors.Join(fsutil.Unlink(staging.join(commitName)), syncDir(string(staging))); err != nil {
 			return errors.Join(swapErr, err)
 		}
@@ -273,7 +276,7 @@ func (l Layout) swap(syncDir func(dir string) error) (rolledBack bool, err error
 	return false, err
 }
 
-// swapBack restores the old versions of the named directories.
+// swapBack restores the old versions of the named directories. It continues after a failure.
 func (l Layout) swapBack(names []string, syncDir func(dir string) error) (err error) {
 	for _, name := range names {
 		staged, live := l.stagedPaths(name)
@@ -325,6 +328,7 @@ func (l Layout) installConfigFile(stagedPath, livePath string) error {
 // built, and where the store's current version is.
 func (l Layout) stagedPaths(name string) (staged, live string) {
 	staged = l.Staging().join(name)
+	// If the live directory is a symbolic link, stageLinked has put the new one next to its target.
 	if target, err := fsutil.Readlink(staged); err == nil && strings.HasSuffix(target, stagedSuffix) {
 		return target, strings.TrimSuffix(target, stagedSuffix)
 	}
@@ -334,6 +338,7 @@ func (l Layout) stagedPaths(name string) (staged, live string) {
 // walkResolved calls visit for root and everything under it, following root if it is a symbolic
 // link. It does nothing if root does not exist.
 func walkResolved(root string, visit func(path, relative string, e fs.DirEntry) error) error {
+	// Lstat, unlike Stat, distinguishes a missing root from a broken link, which is an error.
 	if _, err := fsutil.Lstat(root); errors.Is(err, fs.ErrNotExist) {
 		return nil
 	}

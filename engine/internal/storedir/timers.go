@@ -33,10 +33,14 @@ const (
 // findPendingTimer looks for a RocketMQ 5 timer message that has not been delivered. It returns the
 // path of a file that refers to one, or "" if there is none. This store would never deliver such a
 // message, and would delete it when its log file expires.
+// The unused parameter gives it the signature of rule.find.
 func (l Layout) findPendingTimer(string) (string, error) {
 	queueFiles, err := listNumbered(filepath.Join(l.ConsumeQueue(), message.TimerTopic, "0"))
-	if err != nil || len(queueFiles) == 0 {
+	if err != nil {
 		return "", err
+	}
+	if len(queueFiles) == 0 {
+		return "", nil
 	}
 	progress, err := l.readTimerProgress()
 	if err != nil {
@@ -62,8 +66,12 @@ func (l Layout) DeliveredTimers() (int64, error) {
 	if err != nil {
 		return 0, err
 	}
-	if path, err := l.findPendingInTimerLog(progress); path != "" || err != nil {
+	pendingFile, err := l.findPendingInTimerLog(progress)
+	if err != nil {
 		return 0, err
+	}
+	if pendingFile != "" {
+		return 0, nil
 	}
 	return progress.Entered, nil
 }
@@ -71,7 +79,7 @@ func (l Layout) DeliveredTimers() (int64, error) {
 // readTimerProgress reads config/timercheck.
 func (l Layout) readTimerProgress() (progress timerProgress, err error) {
 	content, err := fsutil.ReadFile(l.configFile("timercheck"))
-	if ignoreMissing(err) != nil {
+	if err != nil && !isMissing(err) {
 		return progress, err
 	}
 	// A missing or short file means no progress.
@@ -110,7 +118,9 @@ func (f numberedFile) hasTimerDueFrom(ms int64) (bool, error) {
 		}
 		writtenMs := int64(binary.BigEndian.Uint64(entry[timerWrittenAt:]))
 		delayMs := int32(binary.BigEndian.Uint32(entry[timerDelayAt:]))
-		if writtenMs > 0 && writtenMs+int64(delayMs) >= ms {
+		inUse := writtenMs > 0
+		dueMs := writtenMs + int64(delayMs)
+		if inUse && dueMs >= ms {
 			return true, nil
 		}
 	}

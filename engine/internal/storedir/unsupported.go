@@ -113,7 +113,7 @@ func rulesFor(name string) (matching []rule) {
 func (l Layout) Unsupported() (found []*UnsupportedError, err error) {
 	seen := make(map[Feature]bool)
 	addIfFound := func(feature Feature, path string) {
-		duplicate := seen[feature] && feature != Unknown
+		duplicate := seen[feature] && feature != Unknown // every unknown entry is listed
 		if path != "" && !duplicate {
 			seen[feature] = true
 			found = append(found, &UnsupportedError{feature, path})
@@ -125,7 +125,7 @@ func (l Layout) Unsupported() (found []*UnsupportedError, err error) {
 	}
 	for _, e := range entries {
 		for _, r := range rulesFor(e.Name()) {
-			if r.find == nil {
+			if r.find == nil { // the entry is always accepted
 				continue
 			}
 			path, err := r.find(l, l.join(e.Name()))
@@ -161,22 +161,30 @@ func readDir(dir string) ([]fs.DirEntry, error) {
 	return entries, ignoreMissing(err)
 }
 
-// ignoreMissing returns nil if err means that a path does not exist or has a non-directory
-// component, and err otherwise.
+// isMissing reports whether err means that a path does not exist or has a non-directory component.
+func isMissing(err error) bool {
+	return errors.Is(err, fs.ErrNotExist) || errors.Is(err, syscall.ENOTDIR)
+}
+
+// ignoreMissing returns nil if err means that a path is missing, and err otherwise.
 func ignoreMissing(err error) error {
-	if errors.Is(err, fs.ErrNotExist) || errors.Is(err, syscall.ENOTDIR) {
+	if isMissing(err) {
 		return nil
 	}
 	return err
 }
 
 // findFile returns a function for rule.find that looks for a file with the given name in a
-// directory.
+// directory. That function returns the file's path, or "" if there is no such file.
 func findFile(name string) func(Layout, string) (string, error) {
 	return func(_ Layout, dir string) (string, error) {
 		path := filepath.Join(dir, name)
-		if info, err := fsutil.Stat(path); err != nil || info.IsDir() {
+		info, err := fsutil.Stat(path)
+		if err != nil {
 			return "", ignoreMissing(err)
+		}
+		if info.IsDir() {
+			return "", nil
 		}
 		return path, nil
 	}
@@ -192,20 +200,26 @@ func findDataExcept(patterns ...string) func(Layout, string) (string, error) {
 // none. It skips files and directories whose names match one of the ignored patterns.
 func findNonEmptyFile(path string, ignoredPatterns []string) (string, error) {
 	info, err := fsutil.Stat(path)
-	if err != nil || matchesAny(info.Name(), ignoredPatterns...) {
+	if err != nil {
 		return "", ignoreMissing(err)
+	}
+	if matchesAny(info.Name(), ignoredPatterns...) {
+		return "", nil
 	}
 	if !info.IsDir() && info.Size() > 0 {
 		return path, nil
 	}
-	entries, err := readDir(path)
+	entries, err := readDir(path) // no entries if path is an empty file
+	if err != nil {
+		return "", err
+	}
 	for _, e := range entries {
 		found, err := findNonEmptyFile(filepath.Join(path, e.Name()), ignoredPatterns)
 		if found != "" || err != nil {
 			return found, err
 		}
 	}
-	return "", err
+	return "", nil
 }
 
 // findTopicAttribute returns a function for rule.find that checks whether any topic in
@@ -216,8 +230,12 @@ func findTopicAttribute(name, value string) func(Layout, string) (string, error)
 	attribute := regexp.MustCompile(`"` + regexp.QuoteMeta(name) + `"\s*:\s*"` + value + `"`)
 	return func(_ Layout, configDir string) (string, error) {
 		path := filepath.Join(configDir, "topics.json")
-		if b, err := fsutil.ReadFile(path); err != nil || !attribute.Match(b) {
+		content, err := fsutil.ReadFile(path)
+		if err != nil {
 			return "", ignoreMissing(err)
+		}
+		if !attribute.Match(content) {
+			return "", nil
 		}
 		return path, nil
 	}

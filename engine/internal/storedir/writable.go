@@ -14,7 +14,7 @@ func (l Layout) CheckWritable() error {
 	for _, name := range rebuiltDirs {
 		_ = walkResolved(l.join(name), func(path, _ string, e fs.DirEntry) error {
 			if e.IsDir() && e.Name() == "lost+found" {
-				return fs.SkipDir
+				return fs.SkipDir // it belongs to the file system, not to the store
 			}
 			if e.IsDir() {
 				paths = append(paths, path)
