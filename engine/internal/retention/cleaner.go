@@ -91,8 +91,9 @@ type Cleaner struct {
 // NewCleaner returns a Cleaner whose first pass is due.
 func NewCleaner(config Config) *Cleaner {
 	c := &Cleaner{Config: config, began: time.Now()}
-	// Until Start, and with Manual, puts have nothing to wait for.
-	c.decision.Store(&Decision{ReviewAt: math.MaxInt64, WaitAt: math.MaxInt64, Reject: true})
+	// Until Start, and with Manual, puts have nothing to wait for. They fail if a disk is full.
+	const never = math.MaxInt64
+	c.decision.Store(&Decision{ReviewAt: never, WaitAt: never, Reject: true})
 	return c
 }
 
@@ -111,7 +112,7 @@ func (c *Cleaner) Name() string { return "clean" }
 // Tick returns how often Step must be called unless the Cleaner is idle.
 func (c *Cleaner) Tick() time.Duration { return min(c.Interval, c.Pause) }
 
-// Idle implements service.Options.Idle.
+// Idle returns for how long the Cleaner will have no work; see service.Options.Idle.
 func (c *Cleaner) Idle() time.Duration {
 	c.Lock()
 	defer c.Unlock()
@@ -140,18 +141,20 @@ func (c *Cleaner) Step(now time.Time) (again int, err error) {
 		return 0, nil
 	}
 	state, decision := c.decide(now)
+	// A failed flush does not end the step. Its error is returned with the result.
+	var flushErr error
 	if decision.Urgent && c.Log.Flushed() < state.Files[0].End { // only a flushed file can be deleted
-		err = c.Log.Flush()
-		c.obstructed = err != nil
+		flushErr = c.Log.Flush()
+		c.obstructed = flushErr != nil
 		state, decision = c.decide(now)
 	}
 	deleteNow := decision.Urgent && decision.Delete != nil
 	if !deleteNow && now.Before(c.Schedule.ResumeAt) {
-		return 0, err
+		return 0, flushErr
 	}
 	if c.Schedule.Left == 0 { // between passes
 		if !deleteNow && !passDue {
-			return 0, errors.Join(err, c.cleanQueues(now))
+			return 0, errors.Join(flushErr, c.cleanQueues(now))
 		}
 		c.Schedule = Schedule{PassAt: now.Add(c.Interval), Left: c.Policy.Batch}
 	}
@@ -160,7 +163,7 @@ func (c *Cleaner) Step(now time.Time) (again int, err error) {
 		c.Schedule.ResumeAt = now // the files of the queues and the index are urgent too
 		again = 1
 	}
-	return again, errors.Join(err, passErr)
+	return again, errors.Join(flushErr, passErr)
 }
 
 // continuePass deletes the given file, if there is one, and schedules a pause. If nothing was
@@ -174,7 +177,7 @@ func (c *Cleaner) continuePass(state State, file *Deletion) (deleted bool, err e
 		c.Schedule.Left = 0
 		err = errors.Join(err, c.finishPass(state.Now), c.finishTopicDeletions(state.Now))
 	}
-	if errors.Is(err, commitlog.ErrClosing) {
+	if errors.Is(err, commitlog.ErrClosing) { // being interrupted by Close is not a failure
 		return false, nil
 	}
 	return deleted, err
@@ -190,7 +193,7 @@ func (c *Cleaner) decide(now time.Time) (State, Decision) {
 	}
 	decision := c.Policy.Decide(state)
 	c.Reaper.SetLeastRate(decision.FreeRate)
-	if !c.Manual {
+	if !c.Manual { // with Manual, puts must not wait for a deletion that may never be requested
 		c.decision.Store(&decision)
 		c.unsettled = decision.Urgent || state.Full || state.Freeing
 	}
@@ -223,7 +226,8 @@ func (c *Cleaner) observe(now time.Time) State {
 		Limit:      c.Limit(),
 		Delayed:    OldestDelayed(c.Delivery, c.Log.Min()),
 	}
-	freedTo := c.Log.Min() - int64(state.Backlog)*c.Policy.FileBytes
+	backlogBytes := int64(state.Backlog) * c.Policy.FileBytes // deleted, but not freed yet
+	freedTo := c.Log.Min() - backlogBytes
 	if freedTo > c.freedTo {
 		c.freedAt = state.Appended
 	}
@@ -287,11 +291,13 @@ func (c *Cleaner) closing() bool {
 // End waits for any deletion in progress, during Close. If a log file was about to be deleted but
 // readers still held it, End deletes it now, because the queues and the index no longer point to
 // it.
-func (c *Cleaner) End() (err error) {
+func (c *Cleaner) End() error {
 	c.Lock()
 	defer c.Unlock()
-	if c.readersBlock {
-		_, err = c.Log.Retire(c.Log.FileStates(1)[0].Base, time.Now())
+	if !c.readersBlock {
+		return nil
 	}
+	oldestFile := c.Log.FileStates(1)[0]
+	_, err := c.Log.Retire(oldestFile.Base, time.Now())
 	return err
 }

@@ -22,7 +22,7 @@ const (
 )
 
 // apply deletes the file that a decision has selected, and then decides again. If the file is nil,
-// it logs why files are kept. The caller holds the lock.
+// it clears the record of earlier failures and logs why files are kept. The caller holds the lock.
 func (c *Cleaner) apply(state State, file *Deletion) (deleted bool, err error) {
 	if file == nil {
 		c.obstructed = false
@@ -37,7 +37,7 @@ func (c *Cleaner) apply(state State, file *Deletion) (deleted bool, err error) {
 	if deleted {
 		c.reportDeleted(*file)
 	}
-	c.decide(state.Now)
+	c.decide(state.Now) // also after a failure, so that puts stop waiting for this deletion
 	return deleted, err
 }
 
@@ -51,7 +51,7 @@ func (c *Cleaner) retire(state State, file Deletion) (retired bool, err error) {
 	}
 	if !file.DeletePending { // the first attempt
 		preserved, err := c.preserveOffsets(file, state)
-		if !preserved {
+		if err != nil || !preserved {
 			return false, err
 		}
 		c.reportLostDelayed(file)
@@ -75,7 +75,7 @@ func (c *Cleaner) retire(state State, file Deletion) (retired bool, err error) {
 		c.Logger.Warn("a deleted commit log file could not be unmapped or closed; "+
 			"its space may stay in use until the process ends", "err", err)
 	}
-	c.failedAt = time.Time{}
+	c.failedAt = time.Time{} // no failure delays the next deletion
 	return true, nil
 }
 
@@ -89,7 +89,7 @@ func (c *Cleaner) preserveOffsets(file Deletion, state State) (ok bool, err erro
 	if state.Request == NoRequest && state.Now.Before(c.retrySyncAt) {
 		return false, nil // too soon after the last failure
 	}
-	if c.OnDestroy != nil {
+	if c.OnDestroy != nil { // report the duration of this call as a phase of the deletion
 		defer func(start time.Time) {
 			c.OnDestroy(segment.DestroyPhase{
 				Path:     file.Path,
@@ -100,30 +100,29 @@ func (c *Cleaner) preserveOffsets(file Deletion, state State) (ok bool, err erro
 			})
 		}(time.Now())
 	}
-	err = c.Ends.preserve(file.End)
-	if err == nil {
-		c.stallReason.Store(nil)
-		return true, nil
+	if err := c.Ends.preserve(file.End); err != nil {
+		c.retrySyncAt = state.Now.Add(min(c.Interval, retrySyncInterval))
+		err = fmt.Errorf("keep %s, because the next offset of a consume queue cannot be saved without it: %w",
+			file.Path, err)
+		c.stallReason.Store(new(err.Error()))
+		return false, err
 	}
-	c.retrySyncAt = state.Now.Add(min(c.Interval, retrySyncInterval))
-	err = fmt.Errorf("keep %s, because the next offset of a consume queue cannot be saved without it: %w",
-		file.Path, err)
-	c.stallReason.Store(new(err.Error()))
-	return false, err
+	c.stallReason.Store(nil)
+	return true, nil
 }
 
 // finishPass ends a cleaning pass. It deletes the index and queue files that point to deleted
-// records, and reclaims deleted files that readers have held for too long. The caller holds the
-// lock.
+// records, and reclaims deleted files that readers have held for too long. It counts those that are
+// still held. A failed step does not stop the others. The caller holds the lock.
 func (c *Cleaner) finishPass(now time.Time) error {
 	if c.closing() {
 		return commitlog.ErrClosing
 	}
 	heldFiles, err := c.Log.Reap(now, c.Grace)
-	if c.readersBlock {
-		heldFiles++
-	}
 	errs := []error{err}
+	if c.readersBlock {
+		heldFiles++ // the oldest log file, whose deletion waits for its readers
+	}
 	if c.Queues != nil {
 		errs = append(errs, c.cleanIndexAndQueues(c.Log.Min(), now))
 		heldQueueFiles, err := c.Queues.Reap(now, c.Grace)

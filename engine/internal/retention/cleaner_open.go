@@ -11,7 +11,7 @@ func (c *Cleaner) StartClock(now time.Time, storeMs ...int64) {
 			newestMs = max(newestMs, ms)
 		}
 	}
-	if newestMs == 0 {
+	if newestMs == 0 { // no usable store time, so the wall clock is trusted
 		return
 	}
 	c.Lock()
@@ -29,7 +29,7 @@ func (c *Cleaner) MakeRoom(now time.Time, limit int64) {
 	c.Lock()
 	defer c.Unlock()
 	policy := c.Policy
-	policy.CleanFileForcibly = false
+	policy.CleanFileForcibly = false // a full disk alone is no reason to delete a file here
 	for {
 		state := c.observe(now)
 		// Recovery may not have set the end of the log yet, but it is not before the limit.
@@ -51,7 +51,7 @@ func (c *Cleaner) MakeRoom(now time.Time, limit int64) {
 			return
 		}
 		c.reportDeleted(*file)
-		c.Reaper.Drain()
+		c.Reaper.Drain() // free the file now, so that the next measurement shows the space
 	}
 }
 

@@ -5,8 +5,11 @@ import "commitlab/engine/internal/segment"
 // MustWait reports whether a put must wait for retention. Every put must call it, because it also
 // wakes the Cleaner when the next decision is due. It never blocks.
 func (c *Cleaner) MustWait() bool {
-	if !c.needsReview() || c.Rejection() != nil {
+	if !c.needsReview() {
 		return false
+	}
+	if c.Rejection() != nil {
+		return false // the put fails instead of waiting
 	}
 	c.Waker.Wake()
 	return c.Log.Appended() >= c.decision.Load().WaitAt || c.outOfSpace()
@@ -47,7 +50,7 @@ func (c *Cleaner) ReportNoSpace() {
 // A large file may not fit even though the real usage is below all configured thresholds.
 func (c *Cleaner) markExhausted(disks []Disk) {
 	for i, disk := range disks {
-		if disk.Path != c.WholeFilesIn {
+		if disk.Path != c.WholeFilesIn { // another disk, or log files take their blocks gradually
 			continue
 		}
 		// The measurement counts the unused end of the last file as free.

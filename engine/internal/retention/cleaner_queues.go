@@ -18,14 +18,16 @@ type pendingQueues struct {
 
 // cleanIndexAndQueues deletes the index files whose records have all been deleted, and starts doing
 // the same for the consume queues. The caller holds the lock.
-func (c *Cleaner) cleanIndexAndQueues(logStart int64, now time.Time) (err error) {
+func (c *Cleaner) cleanIndexAndQueues(logStart int64, now time.Time) error {
+	var indexErr error // does not stop the cleaning of the queues
 	if c.Index != nil {
-		_, err = c.Index.DeleteBefore(logStart, now, c.Grace)
+		_, indexErr = c.Index.DeleteBefore(logStart, now, c.Grace)
 	}
-	if len(c.pending.queues) == 0 && logStart != c.cleanedBelow {
+	previousRoundDone := len(c.pending.queues) == 0
+	if previousRoundDone && logStart != c.cleanedBelow {
 		c.pending = pendingQueues{queues: c.Queues.All(), logStart: logStart}
 	}
-	return errors.Join(err, c.cleanQueues(now))
+	return errors.Join(indexErr, c.cleanQueues(now))
 }
 
 // maxCleanTime is how long one call of cleanQueues may delay the next deletion of a log file.
@@ -33,7 +35,8 @@ const maxCleanTime = 20 * time.Millisecond
 
 // cleanQueues deletes consume queue files whose records have all been deleted. One call deletes
 // files from at most policy.Batch queues, so that cleaning thousands of queues does not monopolize
-// the disk. The caller holds the lock.
+// the disk. It also stops after maxCleanTime. The remaining queues are cleaned after a pause.
+// The caller holds the lock.
 func (c *Cleaner) cleanQueues(now time.Time) error {
 	pending := &c.pending
 	if len(pending.queues) == 0 || c.closing() {
@@ -62,24 +65,32 @@ func (c *Cleaner) cleanQueues(now time.Time) error {
 	}
 	if len(pending.queues) > 0 {
 		c.Schedule.ResumeAt = now.Add(c.Pause)
-	} else if !pending.failed {
+	} else if !pending.failed { // after a failure, the next pass checks all queues again
 		c.cleanedBelow = pending.logStart
 	}
 	return errors.Join(errs...)
 }
 
-// finishTopicDeletions retries failed topic deletions. It also forgets deleted topics that have no
-// records left in the log. DeleteExpired does not call it, so a topic that cannot be removed never
+// finishTopicDeletions forgets deleted topics that have no records left in the log, and retries
+// failed topic deletions. DeleteExpired does not call it, so a topic that cannot be removed never
 // makes DeleteExpired fail. The caller holds the lock.
 func (c *Cleaner) finishTopicDeletions(now time.Time) error {
 	if c.Queues == nil || c.closing() {
 		return nil
 	}
-	err := c.Ends.Prune() // first, or recovery could restore the queues of a forgotten topic
-	if err == nil {
-		err = c.Dispatch.PruneDeletions()
+	forgetErr := c.forgetDeletedTopics()
+	retryErr := c.Queues.FinishDeletions(now)
+	return errors.Join(forgetErr, retryErr)
+}
+
+// forgetDeletedTopics forgets the deleted topics that have no records left in the log. The caller
+// holds the lock.
+func (c *Cleaner) forgetDeletedTopics() error {
+	// Prune the saved queue ends first, or recovery could restore the queues of a forgotten topic.
+	if err := c.Ends.Prune(); err != nil {
+		return err
 	}
-	return errors.Join(err, c.Queues.FinishDeletions(now))
+	return c.Dispatch.PruneDeletions()
 }
 
 // DeleteTopic deletes the queues of a topic. It takes the cleaner's lock so that it never runs

@@ -11,11 +11,13 @@ import (
 const manualBatches = 20
 
 // DeleteExpired deletes expired commit log files at any hour, with their queue and index files. It
-// returns the number of commit log files.
+// returns the number of commit log files. It pauses after each, and stops after manualBatches
+// batches.
 func (c *Cleaner) DeleteExpired() (filesDeleted int, err error) {
+	const noOffsetLimit = math.MaxInt64
 	for filesDeleted < manualBatches*c.Policy.Batch {
 		c.Lock()
-		deleted, err := c.deleteOnRequest(Expired, math.MaxInt64)
+		deleted, err := c.deleteOnRequest(Expired, noOffsetLimit)
 		c.Unlock()
 		if err != nil {
 			return filesDeleted, err
@@ -48,15 +50,17 @@ func (c *Cleaner) sleep() {
 
 // DeleteOldest deletes the oldest commit log file, whatever its age, if it ends at or before the
 // log offset limit. It returns the offset at which the oldest file on disk then starts.
+// That offset is valid even if there is an error.
 func (c *Cleaner) DeleteOldest(limit int64) (start int64, err error) {
 	c.Lock()
 	defer c.Unlock()
 	deleted, err := c.deleteOnRequest(Oldest, limit)
-	if deleted {
+	if deleted { // err is nil, so nothing is overwritten
 		err = c.finishPass(time.Now())
 	}
 	if c.readersBlock { // the file has left the log, but is still on disk
-		return c.Log.FileStates(1)[0].Base, err
+		oldestFile := c.Log.FileStates(1)[0]
+		return oldestFile.Base, err
 	}
 	return c.Log.Min(), err
 }

@@ -43,7 +43,7 @@ func (c *Cleaner) reportKept(state State) {
 func (c *Cleaner) keptForDelayed(state State) []Deletion {
 	ignoringDelayed := c.Policy
 	ignoringDelayed.KeepDelayed = false
-	ignoringDelayed.Batch = math.MaxInt
+	ignoringDelayed.Batch = math.MaxInt // plan all due files, not only one batch
 	if len(c.Policy.Plan(state)) > 0 || len(ignoringDelayed.Plan(state)) == 0 {
 		return nil
 	}
@@ -84,13 +84,13 @@ func (c *Cleaner) warnFilling(disk Disk) {
 // during which the store was closed or idle does not count toward a file's age. The caller holds
 // the lock.
 func (c *Cleaner) reportIdle(state State) {
-	if !c.wasIdle || state.Ahead == 0 {
+	if !c.wasIdle || state.Ahead == 0 { // Ahead is the time that does not count yet
 		return
 	}
 	trustedNow := state.Now.Add(-state.Ahead)
 	state.Ahead = 0 // find the files that would be due if that time counted
 	if keptFiles := c.Policy.Plan(state); len(keptFiles) > 0 {
-		c.wasIdle = false
+		c.wasIdle = false // log only once
 		c.Logger.Info("commit log files that expired while the store was closed or idle are kept for the first hour after it was opened, as a precaution against a wrong system time",
 			"firstFile", keptFiles[0].Path, "now", state.Now, "untilThen", trustedNow)
 	}

@@ -32,7 +32,7 @@ const (
 // The other arguments are as for [Clock.At].
 func (c *Clock) Start(lastStoreTime, wall time.Time, elapsed time.Duration) (jumped bool) {
 	c.running = true
-	c.wall = wall.Round(0)
+	c.wall = wall.Round(0) // drops the monotonic reading
 	c.elapsed = elapsed
 	c.jumpedAt = elapsed
 	if idle := c.wall.Sub(lastStoreTime); idle > jumpThreshold {
@@ -44,6 +44,7 @@ func (c *Clock) Start(lastStoreTime, wall time.Time, elapsed time.Duration) (jum
 // At returns the current time to use for computing file ages. It also reports whether the wall
 // clock has jumped forward since the last call. The parameter "wall" is the wall clock time, and
 // the elapsed argument is a reading of a monotonic clock.
+// The result excludes a forward jump until that jump has lasted for settleTime.
 func (c *Clock) At(wall time.Time, elapsed time.Duration) (now time.Time, jumped bool) {
 	wall = wall.Round(0) // drops the monotonic reading
 	if c.running {

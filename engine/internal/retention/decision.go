@@ -77,6 +77,7 @@ func (p Policy) Decide(s State) Decision {
 	diskRoom, diskStep := p.diskRoom(s.Disks, d.Relief)
 	allowedGrowth := min(logRoom, diskStep)
 	d.WaitAt = s.Appended + allowedGrowth
+	// Decide again halfway to WaitAt, after one file, or at the size limit, whichever comes first.
 	d.ReviewAt = s.Appended + min(allowedGrowth/2, p.FileBytes)
 	if bytesUntilOversize > 0 {
 		d.ReviewAt = min(d.ReviewAt, s.Appended+bytesUntilOversize)
@@ -87,7 +88,7 @@ func (p Policy) Decide(s State) Decision {
 
 // oldestDue returns the oldest file if it is due, even if it has yet to be flushed and dispatched.
 func (p Policy) oldestDue(s State) (oldest Deletion, due bool) {
-	if len(s.Files) < LeastFiles {
+	if len(s.Files) < LeastFiles { // the last file is always kept
 		return oldest, false
 	}
 	return p.due(s, 0)
@@ -100,12 +101,13 @@ func (p Policy) bytesUntilOversize(s State) int64 {
 	if len(s.Files) > 0 {
 		logBytes = s.Appended - s.Files[0].Base
 	}
-	return p.logSizeLimit() + 1 - logBytes
+	smallestOversize := p.logSizeLimit() + 1
+	return smallestOversize - logBytes
 }
 
 // logSizeLimit returns the log size above which the oldest file is deleted. This is normally
 // MaxLogBytes. With very large files it is higher, so that at least three quarters of MaxLogBytes
-// remain after a deletion.
+// remain after a deletion. A MaxLogBytes of 0 means no limit.
 func (p Policy) logSizeLimit() int64 {
 	if p.MaxLogBytes == 0 || p.MaxLogBytes > unlimited {
 		return unlimited
@@ -134,6 +136,7 @@ func (p Policy) diskRoom(disks []Disk, spaceComing bool) (room, allowedGrowth in
 			return 0, 0
 		}
 		room = min(room, bytesLeft)
+		// Leave space for queue entries and index items, but always allow a small step.
 		minGrowth := max(disk.Capacity/stepsPerDisk, 1)
 		growthOnDisk := max(bytesLeft/maxAmplification, minGrowth)
 		allowedGrowth = min(allowedGrowth, growthOnDisk)
@@ -146,7 +149,7 @@ func (p Policy) diskRoom(disks []Disk, spaceComing bool) (room, allowedGrowth in
 // log has used half of its room if that is sooner.
 func freeRate(backlogBytes, roomBytes int64, growthRate float64) float64 {
 	if roomBytes == 0 {
-		return math.Inf(1)
+		return math.Inf(1) // no room is left, so free the files as fast as possible
 	}
 	secondsToFree := freeWithin.Seconds()
 	if growthRate > 0 {

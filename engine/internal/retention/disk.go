@@ -22,6 +22,7 @@ func NewDisk(path string, usage fsutil.DiskUsage) (Disk, error) {
 	if err != nil {
 		return Disk{}, err
 	}
+	// Cap both values, so that they and their sum fit in an int64.
 	used := int64(min(usage.Total-usage.Free, unlimited))
 	available := int64(min(usage.Available, unlimited))
 	return Disk{Path: path, Percent: int(math.Round(ratio * 100)), Used: used, Capacity: used + available}, nil

@@ -44,7 +44,7 @@ func NewDiskWatch(p Policy, usage func(path string) (fsutil.DiskUsage, error), p
 // Name implements service.Service.
 func (d *DiskWatch) Name() string { return "disk-watch" }
 
-// Step measures the disks once.
+// Step measures the disks once. It returns 0, because no work is left for an immediate next step.
 func (d *DiskWatch) Step(time.Time) (int, error) {
 	_, err := d.measure()
 	return 0, err
@@ -57,11 +57,7 @@ func (d *DiskWatch) measure() (disks []Disk, err error) {
 	defer d.mu.Unlock()
 	var errs []error
 	for _, path := range d.paths {
-		var disk Disk
-		usage, err := d.usage(path)
-		if err == nil {
-			disk, err = NewDisk(path, usage)
-		}
+		disk, err := d.measurePath(path)
 		if err != nil {
 			errs = append(errs, fmt.Errorf("measure disk usage of %s: %w", path, err))
 			continue
@@ -69,10 +65,19 @@ func (d *DiskWatch) measure() (disks []Disk, err error) {
 		disks = append(disks, disk)
 	}
 	d.evaluate(disks)
-	if len(disks) > 0 {
+	if len(disks) > 0 { // otherwise keep the last known usage
 		d.percent.Store(int64(Fullest(disks).Percent))
 	}
 	return disks, errors.Join(errs...)
+}
+
+// measurePath returns the usage of the disk that holds path.
+func (d *DiskWatch) measurePath(path string) (Disk, error) {
+	usage, err := d.usage(path)
+	if err != nil {
+		return Disk{}, err
+	}
+	return NewDisk(path, usage)
 }
 
 // Percent returns the last measured usage of the fullest disk.

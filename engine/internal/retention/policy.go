@@ -104,7 +104,7 @@ func (p Policy) due(s State, i int) (Deletion, bool) {
 	}
 	fullestDisk := Fullest(s.Disks)
 	diskCritical := fullestDisk.Percent > p.DiskCleanForciblyPercent && !s.Freeing
-	holdsDelayed := s.Delayed > 0 && file.End >= s.Delayed
+	holdsDelayed := s.Delayed > 0 && file.End >= s.Delayed // Delayed is a log offset plus one, or 0
 	if p.KeepDelayed && holdsDelayed && !diskCritical {
 		return file, false
 	}
@@ -122,6 +122,7 @@ func (p Policy) due(s State, i int) (Deletion, bool) {
 	if age := trustedNow.Sub(newestStoreTime); age >= p.FileReserved {
 		file.Reason = fmt.Sprintf("expired: the newest record is %v old, fileReserved is %v",
 			age.Truncate(time.Millisecond), p.FileReserved)
+		// An expired file is deleted only on request, in the set hours, or if the disk fills up.
 		if s.Request == Expired || p.Hours.Contains(s.Now) {
 			return file, true
 		}
@@ -153,7 +154,7 @@ const implausible = 24 * time.Hour
 // any older file.
 func newestRecordTime(files []commitlog.FileState, i int, now time.Time) (newest time.Time, warning string) {
 	maxPlausibleMs := now.Add(implausible).UnixMilli()
-	estimateMs := int64(0)
+	estimateMs := int64(0) // 0 means unknown, as it does in FirstMs
 	for _, f := range files[i+1:] {
 		if f.FirstMs > 0 && f.FirstMs <= maxPlausibleMs {
 			estimateMs = f.FirstMs

@@ -61,16 +61,17 @@ func (q *QueueEnds) preserve(logStart int64) error {
 	if logStart <= q.durableBelow {
 		return nil
 	}
-	err := q.save(logStart)
-	if err == nil {
+	saveErr := q.save(logStart)
+	if saveErr == nil {
 		return nil
 	}
 	// A full disk may have no room for the file, whereas mapped queues have their blocks.
-	err = errors.Join(err, q.Flusher.SyncAll())
-	if q.queues.Recoverable(logStart) {
-		return q.log.Flush()
+	syncErr := q.Flusher.SyncAll()
+	if !q.queues.Recoverable(logStart) {
+		return errors.Join(saveErr, syncErr)
 	}
-	return err
+	// Despite any error, each queue is durable or has a later record. Make those records durable.
+	return q.log.Flush()
 }
 
 // refreshDurable sets q.durableBelow to the log offset that the last sync of all queues covered.
@@ -84,7 +85,7 @@ func (q *QueueEnds) refreshDurable() {
 // not durable and have no record past logStart. The other queues can be recovered from their later
 // records, so save also flushes the log if necessary.
 func (q *QueueEnds) save(logStart int64) error {
-	ends := slices.Clone(q.unrestored)
+	ends := slices.Clone(q.unrestored) // Open could not write these to their queues, so keep them
 	q.refreshDurable()
 	if logStart > q.durableBelow {
 		var maxLogEnd int64

@@ -16,7 +16,7 @@ func VolumeOf(dir storedir.Layout) Disk {
 		usage, err := fsutil.Usage(path)
 		isRoot := path == filepath.Dir(path)
 		if err == nil || isRoot {
-			volume, _ := NewDisk(path, usage)
+			volume, _ := NewDisk(path, usage) // zero if the measurement failed or is inconsistent
 			return volume
 		}
 	}
@@ -28,13 +28,18 @@ func VolumeOf(dir storedir.Layout) Disk {
 func UsageWithoutReserve(log *commitlog.Log, dir storedir.Layout, path string) (fsutil.DiskUsage, error) {
 	reservedBefore := log.Reserved() // it may grow or shrink during the measurement
 	usage, err := fsutil.Usage(path)
+	if err != nil {
+		return usage, err
+	}
+	// A path that cannot be examined gives device 0, which matches no real device.
 	device, _, _ := fsutil.DeviceAndSize(path)
 	logDevice, _, _ := fsutil.DeviceAndSize(dir.CommitLog())
 	if device == logDevice {
 		reserved := uint64(max(reservedBefore, log.Reserved()))
-		reserved = min(reserved, usage.Available, usage.Total-usage.Free)
+		used := usage.Total - usage.Free
+		reserved = min(reserved, usage.Available, used)
 		usage.Free += reserved
 		usage.Available += reserved
 	}
-	return usage, err
+	return usage, nil
 }
