@@ -55,6 +55,8 @@ func (r *region) Advise(off, n int64, advice Advice) error {
 	})
 }
 
+// Populate faults in the pages of a range in advance. If the system lacks the call or silently
+// ignores it, the error wraps errors.ErrUnsupported.
 func (r *region) Populate(off, n int64, mode PopulateMode) error {
 	return r.withRange(string(mode), off, n, func(mem []byte) error {
 		if err := retryInterrupted(func() error { return populate(mem, mode) }); err != nil {
@@ -75,7 +77,8 @@ func (r *region) Populate(off, n int64, mode PopulateMode) error {
 // lastPageAbsent reports whether the last page of mem is known not to be in memory.
 func lastPageAbsent(mem []byte) bool {
 	var state [1]byte
-	err := mincore(mem[pageStart(int64(len(mem)-1)):], state[:])
+	lastPage := mem[pageStart(int64(len(mem)-1)):]
+	err := mincore(lastPage, state[:])
 	return err == nil && state[0]&residentBit == 0
 }
 

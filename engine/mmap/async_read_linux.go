@@ -104,7 +104,7 @@ func (c *aioContext) setUp() (err error) {
 // has read. That number is 0 or less for a read that failed or could not be submitted.
 func readConcurrently(fd int, reads []Read) (bytesRead [ConcurrentReads]int) {
 	c := takeContext()
-	if c == nil {
+	if c == nil { // asynchronous I/O is not available
 		return bytesRead
 	}
 	var pinner runtime.Pinner
@@ -114,7 +114,7 @@ func readConcurrently(fd int, reads []Read) (bytesRead [ConcurrentReads]int) {
 		c.id, uintptr(len(reads)), uintptr(unsafe.Pointer(&c.pointers)))
 	if errno == 0 {
 		completed := c.await(submitted)
-		if !completed {
+		if !completed { // reads may still be in flight, so the context cannot be reused
 			_, _, _ = unix.Syscall(unix.SYS_IO_DESTROY, c.id, 0, 0) // waits until the buffers are unused
 			_ = c.eventFile.Close()
 			return bytesRead
@@ -123,11 +123,16 @@ func readConcurrently(fd int, reads []Read) (bytesRead [ConcurrentReads]int) {
 			bytesRead[event.data] = int(event.result) // data is the index of the read
 		}
 	}
-	clear(c.vectors)
+	c.release()
+	return bytesRead
+}
+
+// release returns c to the idle contexts.
+func (c *aioContext) release() {
+	clear(c.vectors) // an idle context must not keep the buffers alive
 	idleContexts.Lock()
 	defer idleContexts.Unlock()
 	idleContexts.all = append(idleContexts.all, c)
-	return bytesRead
 }
 
 // prepare fills in one request for each read, and pins the buffers that the kernel will write to.
@@ -141,10 +146,11 @@ func (c *aioContext) prepare(fd int, reads []Read, pinner *runtime.Pinner) {
 			c.vectors = append(c.vectors, vector)
 		}
 	}
+	// Take the addresses of the vectors only now, because append may have moved them.
 	remainingVectors := c.vectors
 	for i, read := range reads {
 		c.requests[i] = aioRequest{
-			data:      uint64(i),
+			data:      uint64(i), // comes back in the completion event
 			operation: aioReadVectors,
 			fd:        uint32(fd),
 			vectors:   uint64(uintptr(unsafe.Pointer(unsafe.SliceData(remainingVectors)))),
@@ -165,8 +171,9 @@ func (c *aioContext) await(n uintptr) bool {
 	// Read repeats the callback each time the eventfd is signaled, until the callback returns true.
 	// Go's poller is edge-triggered, so the eventfd's counter never has to be read.
 	err := c.eventConn.Read(func(uintptr) bool {
+		const minEvents = 0
 		var noWait unix.Timespec
-		newEvents, _, errno := unix.Syscall6(unix.SYS_IO_GETEVENTS, c.id, 0, n-eventCount,
+		newEvents, _, errno := unix.Syscall6(unix.SYS_IO_GETEVENTS, c.id, minEvents, n-eventCount,
 			uintptr(unsafe.Pointer(&c.events[eventCount])), uintptr(unsafe.Pointer(&noWait)), 0)
 		if errno == 0 {
 			eventCount += newEvents

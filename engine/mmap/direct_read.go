@@ -1,7 +1,6 @@
 package mmap
 
 import (
-	"cmp"
 	"errors"
 	"fmt"
 	"io"
@@ -65,6 +64,7 @@ func preadv(fd int, read Read) (n int, err error) {
 // the total number of bytes read. It submits the reads together, and repeats any incomplete one
 // with a blocking call.
 func (r *region) readDirect(path string, reads []Read) (total int, err error) {
+	// withFile takes one range to validate and to name in errors, so it gets the first read's.
 	err = r.withFile("read directly", reads[0].Off, int64(r.expectedBytes(reads[0])), func([]byte) error {
 		fd, err := openDirect(path)
 		if err != nil {
@@ -77,10 +77,14 @@ func (r *region) readDirect(path string, reads []Read) (total int, err error) {
 			if bytesRead[i] < want { // not submitted, or failed for a reason that preadv will report
 				bytesRead[i], err = preadv(fd, read)
 			}
-			total += max(bytesRead[i], 0)
-			if bytesRead[i] < want {
-				return cmp.Or(err, io.ErrUnexpectedEOF)
+			total += max(bytesRead[i], 0) // a failed read has a negative count
+			if bytesRead[i] >= want {
+				continue
 			}
+			if err != nil {
+				return err
+			}
+			return io.ErrUnexpectedEOF
 		}
 		return nil
 	})

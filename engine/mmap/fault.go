@@ -91,4 +91,7 @@ func faultOf(panicValue any) *FaultError {
 // inside a mapping from an access through an invalid pointer.
 var liveRegions sync.Map // the keys are *region
 
+// register adds r to liveRegions, so that a fault in r is reported as a FaultError.
+func (r *region) register() { liveRegions.Store(r, nil) }
+
 func (r *region) start() uintptr { return uintptr(unsafe.Pointer(unsafe.SliceData(r.mem))) }

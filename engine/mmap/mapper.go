@@ -124,6 +124,7 @@ var OS Mapper = osMapper{}
 
 type osMapper struct{}
 
+// Map creates a shared mapping of the first length bytes of f, which must be at least that long.
 func (osMapper) Map(f *os.File, length int64, p Prot) (Region, error) {
 	if err := checkLength(length); err != nil {
 		return nil, fmt.Errorf("mmap: map %s: %w", f.Name(), err)
@@ -148,9 +149,12 @@ func (osMapper) Map(f *os.File, length int64, p Prot) (Region, error) {
 	if err := errors.Join(err, mapErr); err != nil {
 		return nil, fmt.Errorf("mmap: map %d bytes of %s: %w%s", length, f.Name(), err, mapHint(err))
 	}
-	liveRegions.Store(r, nil)
+	r.register()
 	return r, nil
 }
+
+// noFile is the descriptor that mmap takes for anonymous memory.
+const noFile = -1
 
 // Anonymous maps length bytes of private, zeroed memory outside the Go heap. It is meant for
 // buffers that are locked in memory or should not count toward garbage collection. On the returned
@@ -162,11 +166,11 @@ func Anonymous(length int64) (Region, error) {
 	}
 	r := &region{name: "anonymous memory", protection: protection(ReadWrite)}
 	var err error
-	r.mem, err = unix.Mmap(-1, 0, int(length), r.protection, unix.MAP_PRIVATE|unix.MAP_ANON)
+	r.mem, err = unix.Mmap(noFile, 0, int(length), r.protection, unix.MAP_PRIVATE|unix.MAP_ANON)
 	if err != nil {
 		return nil, fmt.Errorf("mmap: map %d bytes of anonymous memory: %w%s", length, err, mapHint(err))
 	}
-	liveRegions.Store(r, nil)
+	r.register()
 	return r, nil
 }
 

@@ -69,6 +69,7 @@ func readNumber(path string) (int64, error) {
 // ancestors. It also returns the path of the file that sets the limit, or "" if there is no limit.
 // The parameter "root" is the directory that contains /proc and /sys.
 func cgroupMemory(root string) (lowestLimit int64, limitFile string) {
+	// A file that cannot be read counts as empty.
 	procCgroup, _ := os.ReadFile(filepath.Join(root, "proc/self/cgroup"))
 	mountInfo, _ := os.ReadFile(filepath.Join(root, "proc/self/mountinfo"))
 	for line := range strings.Lines(string(mountInfo)) {
@@ -79,7 +80,7 @@ func cgroupMemory(root string) (lowestLimit int64, limitFile string) {
 		for _, path := range mount.limitFiles(root, string(procCgroup)) {
 			limit, err := readNumber(path)
 			if err != nil {
-				continue
+				continue // no limit here: the file is missing, or contains "max"
 			}
 			if limitFile == "" || limit < lowestLimit {
 				lowestLimit, limitFile = limit, path
@@ -129,7 +130,7 @@ func (m cgroupMount) limitFiles(root, procCgroup string) (paths []string) {
 	dir := filepath.Join(mountDir, relativeCgroupPath(m.rootCgroup, ownCgroup))
 	for {
 		paths = append(paths, filepath.Join(dir, m.limitName))
-		if len(dir) <= len(mountDir) {
+		if len(dir) <= len(mountDir) { // the top of the hierarchy
 			return paths
 		}
 		dir = filepath.Dir(dir)
@@ -137,7 +138,7 @@ func (m cgroupMount) limitFiles(root, procCgroup string) (paths []string) {
 }
 
 // cgroupOf returns the cgroup path for a controller, given the contents of /proc/self/cgroup. An
-// empty controller selects the cgroup v2 hierarchy.
+// empty controller selects the cgroup v2 hierarchy. An unlisted controller gives the root, "/".
 func cgroupOf(procCgroup, controller string) string {
 	for line := range strings.Lines(procCgroup) {
 		_, rest, _ := strings.Cut(strings.TrimSpace(line), ":") // ID:controllers:path

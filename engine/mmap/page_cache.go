@@ -9,6 +9,8 @@ func (r *region) StartWriteback(off, n int64) error {
 // residentBit is set in the byte that mincore returns for a page that is in memory.
 const residentBit = 1
 
+// Resident reports whether all pages of a range are in memory. It checks them in chunks, so that a
+// buffer of fixed size is enough.
 func (r *region) Resident(off, n int64) (allResident bool, err error) {
 	allResident = true
 	err = r.withRange("check residency", off, n, func(mem []byte) error {
@@ -28,5 +30,8 @@ func (r *region) Resident(off, n int64) (allResident bool, err error) {
 		}
 		return nil
 	})
-	return allResident && err == nil, err
+	if err != nil {
+		return false, err
+	}
+	return allResident, nil
 }

@@ -26,6 +26,7 @@ type region struct {
 	closedErr error           // nil, ErrReplaced or ErrUnmapped; guarded by mu
 }
 
+// Bytes returns the whole mapping, or nil after Unmap.
 func (r *region) Bytes() []byte {
 	r.mu.RLock()
 	defer r.mu.RUnlock()
@@ -71,6 +72,8 @@ func (r *region) SetFile(f *os.File) {
 	}
 }
 
+// ReplaceWithZeros detaches the mapping from its file. It maps zero pages over the same addresses
+// (MAP_FIXED), so that concurrent readers do not fault.
 func (r *region) ReplaceWithZeros() error {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -79,7 +82,7 @@ func (r *region) ReplaceWithZeros() error {
 		return r.wrapError("replace", 0, length, r.closedErr)
 	}
 	flags := unix.MAP_FIXED | unix.MAP_PRIVATE | unix.MAP_ANON | unix.MAP_NORESERVE
-	_, err := unix.MmapPtr(-1, 0, unsafe.Pointer(unsafe.SliceData(r.mem)), uintptr(length), r.protection, flags)
+	_, err := unix.MmapPtr(noFile, 0, unsafe.Pointer(unsafe.SliceData(r.mem)), uintptr(length), r.protection, flags)
 	if err != nil {
 		return r.wrapError("replace", 0, length, err)
 	}
@@ -87,6 +90,7 @@ func (r *region) ReplaceWithZeros() error {
 	return nil
 }
 
+// Unmap removes the mapping, even one that ReplaceWithZeros has detached from its file.
 func (r *region) Unmap() error {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -97,7 +101,7 @@ func (r *region) Unmap() error {
 	// Unregister first, because another mapping can reuse the address as soon as it is unmapped.
 	liveRegions.Delete(r)
 	if err := unix.Munmap(r.mem); err != nil {
-		liveRegions.Store(r, nil)
+		r.register() // it is still mapped
 		return r.wrapError("unmap", 0, length, err)
 	}
 	r.closedErr = ErrUnmapped
@@ -116,7 +120,7 @@ func (r *region) withFile(op string, off, n int64, call func(mem []byte) error) 
 
 // withRange validates the range [off,off+n) and passes its bytes to the given function. The mapping
 // cannot change meanwhile. The start of the range is rounded down to a page boundary, as the kernel
-// requires.
+// requires. For an empty range the function is not called. op names the operation in errors.
 func (r *region) withRange(op string, off, n int64, call func(mem []byte) error) error {
 	r.mu.RLock()
 	defer r.mu.RUnlock()

@@ -32,15 +32,7 @@ func (h *Heap) CrashClone(srcDir, dstDir string, rng *rand.Rand) error {
 	for _, tracked := range h.memory.files {
 		c.losesNameChange[tracked] = h.LoseNames && c.losesChange()
 	}
-	src, err := filepath.Abs(srcDir)
-	if err == nil {
-		c.src = src
-		err = filepath.WalkDir(src, c.clone)
-	}
-	if err == nil {
-		err = c.restoreNames()
-	}
-	if err != nil {
+	if err := c.cloneTree(srcDir); err != nil {
 		return fmt.Errorf("mmaptest: simulate a crash of %s: %w", srcDir, err)
 	}
 	return nil
@@ -54,6 +46,19 @@ type crash struct {
 	losesNameChange map[*file]bool // files whose unsynced name changes are lost
 }
 
+// cloneTree copies what survives of srcDir, including files whose removal the crash undoes.
+func (c *crash) cloneTree(srcDir string) error {
+	src, err := filepath.Abs(srcDir)
+	if err != nil {
+		return err
+	}
+	c.src = src
+	if err := filepath.WalkDir(src, c.clone); err != nil {
+		return err
+	}
+	return c.restoreNames()
+}
+
 // losesChange reports whether one unsynced change is lost in the simulated crash. The choice is
 // random if the crash has a random source; otherwise every such change is lost.
 func (c *crash) losesChange() bool { return c.rng == nil || c.rng.IntN(2) == 0 }
@@ -64,7 +69,7 @@ func (c *crash) clone(path string, entry fs.DirEntry, err error) error {
 	if err == nil {
 		err = c.copy(path, entry)
 	}
-	if errors.Is(err, fs.ErrNotExist) && path != c.src {
+	if errors.Is(err, fs.ErrNotExist) && path != c.src { // the source directory itself must exist
 		return nil
 	}
 	return err
@@ -125,10 +130,13 @@ func (c *crash) restoreNames() error {
 // pathInClone maps a path in the source directory to the corresponding path in the clone.
 func (c *crash) pathInClone(path string) (string, error) {
 	relative, err := filepath.Rel(c.src, path)
-	if err == nil && !filepath.IsLocal(relative) {
-		err = fmt.Errorf("%s is not in %s", path, c.src)
+	if err != nil {
+		return "", err
 	}
-	return filepath.Join(c.dst, relative), err
+	if !filepath.IsLocal(relative) {
+		return "", fmt.Errorf("%s is not in %s", path, c.src)
+	}
+	return filepath.Join(c.dst, relative), nil
 }
 
 // write creates the file at the target path, with the contents that survive the simulated crash.
@@ -151,7 +159,7 @@ func (c *crash) content(tracked *file) ([]byte, error) {
 	}
 	survivingBytes := make([]byte, len(latestBytes))
 	copy(survivingBytes, tracked.durable)
-	if c.rng == nil {
+	if c.rng == nil { // all unsynced changes are lost
 		return survivingBytes, nil
 	}
 	// Each sector with unsynced changes survives or is lost at random.

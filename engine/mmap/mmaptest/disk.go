@@ -31,9 +31,11 @@ func (m *memory) SyncFile(f *os.File) error { return m.onFile(f, (*file).sync) }
 // leaves the rest of the file system alone.
 func (m *memory) SyncFileSystem(dir *os.File) error {
 	return filepath.WalkDir(dir.Name(), func(path string, entry fs.DirEntry, err error) error {
-		if err == nil && entry.IsDir() {
+		switch {
+		case err != nil: // the walk could not read this entry
+		case entry.IsDir():
 			err = m.SyncDir(path)
-		} else if err == nil {
+		default:
 			err = m.syncPath(path)
 		}
 		if errors.Is(err, fs.ErrNotExist) { // deleted during the walk
@@ -62,10 +64,7 @@ func (m *memory) syncPath(path string) error {
 func (m *memory) WriteAt(f *os.File, p []byte, off int64) error {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	tracked, isNew, err := m.track(f)
-	if err == nil && isNew {
-		err = tracked.sync()
-	}
+	tracked, err := m.trackAsDurable(f)
 	if err != nil {
 		return err
 	}
@@ -118,7 +117,7 @@ func (m *memory) SyncDir(dir string) error {
 	for _, entry := range entries {
 		info, err := entry.Info()
 		if errors.Is(err, fs.ErrNotExist) {
-			continue
+			continue // deleted since the directory was read
 		}
 		if err != nil {
 			return err

@@ -70,18 +70,22 @@ func (f *Faults) Fail(err error, times int64, ops ...Op) {
 // allows it. Errors are prefixed with a description of the event.
 func (f *Faults) call(e Event, do func() error) error {
 	f.Record(e)
-	var err error
-	if rule := f.rule.Load(); rule != nil && *rule != nil {
-		err = (*rule)(e.Op, e.Path)
-	}
-	if err == nil {
-		err = do()
-	}
-	skipped := err == ErrSkip && e.Op != OpMap
+	err := f.doIfAllowed(e, do)
+	skipped := err == ErrSkip && e.Op != OpMap // a skipped Map would have no Region to return
 	if err == nil || skipped {
 		return nil
 	}
 	return fmt.Errorf("mmaptest: %s: %w", e, err)
+}
+
+// doIfAllowed calls do, unless the current Rule returns an error for the event e.
+func (f *Faults) doIfAllowed(e Event, do func() error) error {
+	if rule := f.rule.Load(); rule != nil && *rule != nil { // SetRule may store a nil Rule
+		if err := (*rule)(e.Op, e.Path); err != nil {
+			return err
+		}
+	}
+	return do()
 }
 
 // Map implements mmap.Mapper.

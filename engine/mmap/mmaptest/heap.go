@@ -66,17 +66,18 @@ func (m *memory) Map(f *os.File, length int64, p mmap.Prot) (mmap.Region, error)
 	if length <= 0 || info.Size() < length {
 		return nil, fmt.Errorf("map %d bytes: %w: the file has %d bytes", length, mmap.ErrRange, info.Size())
 	}
-	tracked, isNew, err := m.track(f)
-	if err == nil && isNew { // the existing contents count as durable
-		err = tracked.sync()
-	}
-	if err == nil && tracked.mappings == 0 { // the first mapping loads the file into memory
-		tracked.live, err = tracked.content()
-		addedBytes := max(0, len(tracked.live)-len(tracked.durable))
-		tracked.durable = append(tracked.durable, make([]byte, addedBytes)...)
-	}
+	tracked, err := m.trackAsDurable(f)
 	if err != nil {
 		return nil, err
+	}
+	if tracked.mappings == 0 { // the first mapping loads the file into memory
+		tracked.live, err = tracked.content()
+		if err != nil {
+			return nil, err
+		}
+		// Pad the durable image with zeros, so that Sync can copy any mapped range into it.
+		addedBytes := max(0, len(tracked.live)-len(tracked.durable))
+		tracked.durable = append(tracked.durable, make([]byte, addedBytes)...)
 	}
 	if int64(len(tracked.live)) < length {
 		return nil, fmt.Errorf("map %d bytes: %w: the file is already mapped with a length of %d bytes",
@@ -102,9 +103,22 @@ func (m *memory) track(f *os.File) (tracked *file, isNew bool, err error) {
 		return nil, false, err
 	}
 	tracked = &file{osFile: os.NewFile(uintptr(fd), f.Name()), info: info}
-	tracked.awaitsName = info.Sys().(*syscall.Stat_t).Nlink == 0
+	tracked.awaitsName = info.Sys().(*syscall.Stat_t).Nlink == 0 // created with O_TMPFILE
 	m.files = append(m.files, tracked)
 	return tracked, true, nil
+}
+
+// trackAsDurable returns the state of f. If f was not tracked yet, its existing contents count as
+// durable. The caller holds mu.
+func (m *memory) trackAsDurable(f *os.File) (*file, error) {
+	tracked, isNew, err := m.track(f)
+	if err != nil {
+		return nil, err
+	}
+	if isNew {
+		return tracked, tracked.sync()
+	}
+	return tracked, nil
 }
 
 // find returns the tracked file that info describes, or nil. The caller holds mu.
@@ -174,8 +188,9 @@ func (f *file) content() ([]byte, error) {
 // sync copies the file's page cache contents to its durable image.
 func (f *file) sync() (err error) {
 	f.durable, err = f.content()
-	if err == nil {
-		f.lengthSynced = true
+	if err != nil {
+		return err
 	}
-	return err
+	f.lengthSynced = true
+	return nil
 }

@@ -65,6 +65,7 @@ func (r *region) ReadAt(p []byte, off int64) (read int, err error) {
 	return read, err
 }
 
+// ReadDirect is like ReadAt, except that p may extend past the end of the mapping.
 func (r *region) ReadDirect(_ string, p []byte, off int64) (int, error) {
 	remainingBytes := max(int64(len(r.Bytes()))-off, 0)
 	return r.ReadAt(p[:min(int64(len(p)), remainingBytes)], off)
@@ -85,6 +86,7 @@ func (r *region) Gather(path string, reads []mmap.Read) error {
 // StartWriteback does nothing, because it makes nothing durable.
 func (r *region) StartWriteback(off, n int64) error { return r.withRange(off, n, noOp) }
 
+// Resident always fails, because the simulation does not know which pages are in memory.
 func (r *region) Resident(off, n int64) (bool, error) {
 	return false, r.withRange(off, n, func([]byte) error { return errors.ErrUnsupported })
 }
@@ -99,6 +101,7 @@ func (r *region) Unlock(off, n int64) error                        { return r.wi
 func noOp([]byte) error { return nil }
 
 func (r *region) ReplaceWithZeros() error {
+	// With an empty range, withRange only takes the lock and checks that r is still mapped.
 	return r.withRange(0, 0, func([]byte) error {
 		r.file.hasStaleReaders = true
 		if err := r.detach(); err != nil {
@@ -116,7 +119,7 @@ func (r *region) Unmap() error {
 	if r.closedErr == mmap.ErrUnmapped {
 		return r.closedErr
 	}
-	if r.closedErr == nil {
+	if r.closedErr == nil { // otherwise ReplaceWithZeros has already detached it
 		if err := r.detach(); err != nil {
 			return err
 		}
