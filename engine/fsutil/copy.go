@@ -11,7 +11,7 @@ import (
 
 // CopyFile copies a file to a path that must not exist. The copy is sparse and is not synced.
 func CopyFile(from, to string) (err error) {
-	source, err := open(from, os.O_RDONLY|syscall.O_NONBLOCK, 0)
+	source, err := open(from, os.O_RDONLY|syscall.O_NONBLOCK, 0) // a named pipe must not block
 	if err != nil {
 		return err
 	}
@@ -32,16 +32,22 @@ func CopyFile(from, to string) (err error) {
 		if err != nil {
 			return err
 		}
-		if offset >= info.Size() {
+		if offset >= info.Size() { // done; Truncate adds any zeros at the end, which were skipped
 			return errors.Join(target.Truncate(info.Size()), target.Publish())
 		}
-		n, err := source.ReadAt(block, offset)
-		if err == nil || err == io.EOF {
-			data := bytes.TrimRight(block[:n], "\x00") // unwritten bytes read as zeros
-			_, err = target.WriteAt(data, offset)
-		}
-		if err != nil {
+		if err := copyBlock(source, target.File, block, offset); err != nil {
 			return fmt.Errorf("fsutil: copy %s: %w", from, WithFreeSpace(to, err))
 		}
 	}
+}
+
+// copyBlock copies up to len(buffer) bytes at an offset of source to the same offset of target. It
+// omits trailing zeros, because unwritten bytes read as zeros anyway.
+func copyBlock(source, target *os.File, buffer []byte, offset int64) error {
+	n, err := source.ReadAt(buffer, offset)
+	if err != nil && err != io.EOF {
+		return err
+	}
+	_, err = target.WriteAt(bytes.TrimRight(buffer[:n], "\x00"), offset)
+	return err
 }

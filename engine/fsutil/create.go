@@ -23,11 +23,11 @@ func CreateNew(path string) (*NewFile, error) {
 	named := errors.Is(err, errors.ErrUnsupported)
 	if named { // fall back to an ordinary file
 		f, err = open(path, os.O_RDWR|os.O_CREATE|os.O_EXCL, 0o644)
+		if err != nil {
+			return nil, err
+		}
 	} else if err != nil {
-		err = &os.PathError{Op: "create", Path: path, Err: err}
-	}
-	if err != nil {
-		return nil, err
+		return nil, &os.PathError{Op: "create", Path: path, Err: err}
 	}
 	if err := inheritFromDir(f, path); err != nil {
 		if named {

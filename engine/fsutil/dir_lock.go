@@ -62,31 +62,35 @@ func AcquireLock(path string) (*DirLock, error) {
 // the store has not changed since ReserveLock.
 func ReserveLock(path string) (*DirLock, error) {
 	l := &DirLock{path: path, dirs: make(map[string]*os.File)}
-	f, err := open(path, os.O_RDWR, 0)
-	switch {
-	case errors.Is(err, fs.ErrNotExist):
-		err = CheckLock(path) // the directory may be locked even without a lock file
-	case err != nil:
-		err = fmt.Errorf("fsutil: lock: %w", err)
-	default:
-		l.file = f
-		err = setLock(f, unix.F_WRLCK)
-		if err == nil {
-			err = l.Include(filepath.Dir(path))
-		}
-	}
-	if err != nil {
+	if err := l.reserve(); err != nil {
 		return nil, errors.Join(err, l.Release())
 	}
 	return l, nil
 }
 
+// reserve locks the lock file and its directory. If the file does not exist, it only checks that
+// nobody holds the lock. The caller must call Release even if reserve fails.
+func (l *DirLock) reserve() error {
+	f, err := open(l.path, os.O_RDWR, 0)
+	if errors.Is(err, fs.ErrNotExist) {
+		return CheckLock(l.path) // the directory may be locked even without a lock file
+	}
+	if err != nil {
+		return fmt.Errorf("fsutil: lock: %w", err)
+	}
+	l.file = f
+	if err := setLock(f, unix.F_WRLCK); err != nil {
+		return err
+	}
+	return l.Include(filepath.Dir(l.path))
+}
+
 // Claim completes the acquisition that ReserveLock began, by creating and writing the lock file.
 // The caller must call Release even if Claim fails.
 func (l *DirLock) Claim() error {
-	if l.file == nil {
+	if l.file == nil { // ReserveLock found no lock file
 		err := l.create()
-		if errors.Is(err, fs.ErrExist) {
+		if errors.Is(err, fs.ErrExist) { // someone else has opened the store since
 			return &LockedError{Path: l.path}
 		}
 		if err != nil {
@@ -100,6 +104,7 @@ func (l *DirLock) Claim() error {
 }
 
 // create creates the lock file and locks it before linking it into the directory.
+// It then locks the directory too.
 func (l *DirLock) create() error {
 	f, err := CreateNew(l.path)
 	if err != nil {
@@ -203,14 +208,19 @@ func checkUnlocked(f *os.File) error {
 	case lock.Pid == -1: // an open file description lock; setLock stores the PID as its length
 		return &LockedError{Path: f.Name(), HolderPID: int(lock.Len)}
 	}
+	// A POSIX lock, such as RocketMQ's. A HolderPID of 0 means that the holder is unknown.
 	return &LockedError{Path: f.Name(), HolderPID: max(int(lock.Pid), 0)}
 }
 
 // writeLockContent replaces the contents of f with lockContent, if they differ.
 func writeLockContent(f *os.File) error {
-	content, err := io.ReadAll(io.NewSectionReader(f, 0, int64(len(lockContent))+1))
-	if err != nil || string(content) == lockContent {
+	const readBytes = int64(len(lockContent)) + 1 // the extra byte reveals a longer file
+	content, err := io.ReadAll(io.NewSectionReader(f, 0, readBytes))
+	if err != nil {
 		return err
+	}
+	if string(content) == lockContent {
+		return nil
 	}
 	if err := f.Truncate(0); err != nil {
 		return err

@@ -65,7 +65,7 @@ func WithFreeSpace(path string, err error) error {
 		return err
 	}
 	usage, usageErr := Usage(filepath.Dir(path))
-	if usageErr != nil {
+	if usageErr != nil { // the free space is only a detail, so report the original error
 		return err
 	}
 	return fmt.Errorf("%w: %d bytes are free", err, usage.Available)
@@ -75,15 +75,18 @@ func WithFreeSpace(path string, err error) error {
 // unwritten blocks and excludes holes. Files deleted during the call may or may not be counted.
 func Allocated(dir string) (bytes int64, err error) {
 	err = filepath.WalkDir(dir, func(path string, entry fs.DirEntry, err error) error {
-		if err == nil && !entry.IsDir() {
-			var fileBytes int64
-			fileBytes, err = entryAllocatedBytes(entry)
-			bytes += fileBytes
+		if err != nil {
+			return ignoreNotExist(err)
 		}
-		if errors.Is(err, fs.ErrNotExist) { // deleted during the walk
+		if entry.IsDir() {
 			return nil
 		}
-		return err
+		fileBytes, err := entryAllocatedBytes(entry)
+		if err != nil {
+			return ignoreNotExist(err)
+		}
+		bytes += fileBytes
+		return nil
 	})
 	if err != nil {
 		return 0, fmt.Errorf("fsutil: measure the disk space used by %s: %w", dir, err)
@@ -98,7 +101,7 @@ func entryAllocatedBytes(entry fs.DirEntry) (int64, error) {
 		return 0, err
 	}
 	stat, ok := info.Sys().(*syscall.Stat_t)
-	if !ok {
+	if !ok { // the system reports no block count
 		return 0, nil
 	}
 	return stat.Blocks * statBlockBytes, nil

@@ -3,7 +3,6 @@ package fsutil
 import (
 	"errors"
 	"fmt"
-	"io/fs"
 	"os"
 	"path/filepath"
 	"syscall"
@@ -55,20 +54,17 @@ func writeSynced(tempPath, finalPath string, data []byte) error {
 	if err != nil {
 		return err
 	}
-	err = inheritFromReplaced(f, finalPath)
-	if err == nil {
-		_, err = f.Write(data)
+	if err := inheritFromReplaced(f, finalPath); err != nil {
+		return errors.Join(err, f.Close())
 	}
-	if err == nil {
-		err = errors.Join(f.Truncate(int64(len(data))), f.Sync())
+	if _, err := f.Write(data); err != nil {
+		return errors.Join(err, f.Close())
 	}
-	return errors.Join(err, f.Close())
+	// Truncate only after the write, which can then reuse the file's blocks on a full disk.
+	return errors.Join(f.Truncate(int64(len(data))), f.Sync(), f.Close())
 }
 
 // unlinkIfExists removes the temporary file of a failed ReplaceFile, if it exists.
 func unlinkIfExists(path string) error {
-	if err := Unlink(path); err != nil && !errors.Is(err, fs.ErrNotExist) {
-		return err
-	}
-	return nil
+	return ignoreNotExist(Unlink(path))
 }

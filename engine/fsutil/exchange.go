@@ -28,7 +28,7 @@ func Exchange(a, b string) error {
 		return err
 	}
 	if err := Rename(a, b); err != nil {
-		return errors.Join(err, Rename(a+".old", b))
+		return errors.Join(err, Rename(a+".old", b)) // undo the first rename
 	}
 	return Rename(a+".old", a)
 }
@@ -44,7 +44,7 @@ func Inode(path string) uint64 {
 }
 
 // IsMountPoint reports whether a file system is mounted at path, following symbolic links. A mount
-// point cannot be renamed.
+// point cannot be renamed. The result is false if path cannot be examined.
 func IsMountPoint(path string) bool {
 	path, err := RealPath(path)
 	if err != nil {

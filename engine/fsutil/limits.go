@@ -7,6 +7,7 @@ import (
 )
 
 // DescriptorLimit returns the number of file descriptors that the process may have (RLIMIT_NOFILE).
+// It returns math.MaxInt32 if the limit is unknown or higher than that.
 func DescriptorLimit() int {
 	var limit syscall.Rlimit
 	if syscall.Getrlimit(syscall.RLIMIT_NOFILE, &limit) != nil {

@@ -1,8 +1,6 @@
 package fsutil
 
 import (
-	"errors"
-	"io/fs"
 	"os"
 	"path/filepath"
 	"sync"
@@ -47,9 +45,10 @@ func (m *ModTimes) Advance(path string) error { return m.advance(path, m.floorUn
 // failure and returns the first error.
 func (m *ModTimes) AdvanceAll(dir string) error {
 	entries, err := ReadDir(dir)
-	if errors.Is(err, fs.ErrNotExist) {
-		return nil
+	if err != nil {
+		return ignoreNotExist(err)
 	}
+	var firstErr error
 	for _, entry := range entries {
 		path := filepath.Join(dir, entry.Name())
 		var entryErr error
@@ -58,11 +57,11 @@ func (m *ModTimes) AdvanceAll(dir string) error {
 		} else {
 			entryErr = m.Advance(path)
 		}
-		if err == nil {
-			err = entryErr
+		if firstErr == nil {
+			firstErr = entryErr
 		}
 	}
-	return err
+	return firstErr
 }
 
 // AdvanceMarker advances the time of the marker file to at least that of every other file.
@@ -85,13 +84,12 @@ func (m *ModTimes) advance(path string, floorUnix int64) error {
 		if floorUnix-modTimeUnix <= maxLeadSeconds {
 			modTimeUnix = max(modTimeUnix, floorUnix)
 		}
+		advancedUnix := modTimeUnix + 1
 		m.mu.Lock()
-		m.latestUnix = max(m.latestUnix, modTimeUnix+1)
+		m.latestUnix = max(m.latestUnix, advancedUnix) // for AdvanceMarker
 		m.mu.Unlock()
-		return os.Chtimes(osPath, time.Time{}, time.Unix(modTimeUnix+1, 0))
+		var keepAccessTime time.Time
+		return os.Chtimes(osPath, keepAccessTime, time.Unix(advancedUnix, 0))
 	})
-	if errors.Is(err, fs.ErrNotExist) {
-		return nil
-	}
-	return err
+	return ignoreNotExist(err)
 }

@@ -36,7 +36,8 @@ func setOwner(f *os.File, template fs.FileInfo, mode fs.FileMode) error {
 	have, want := info.Sys().(*syscall.Stat_t), template.Sys().(*syscall.Stat_t)
 	if have.Uid != want.Uid || have.Gid != want.Gid {
 		if err = f.Chown(int(want.Uid), int(want.Gid)); err != nil {
-			_ = f.Chown(-1, int(want.Gid)) // err already reports the failure
+			const keepOwner = -1
+			_ = f.Chown(keepOwner, int(want.Gid)) // err already reports the failure
 		}
 	}
 	const modeMask = fs.ModePerm | fs.ModeSetgid | fs.ModeSticky
@@ -70,7 +71,8 @@ func inheritFromDir(f *os.File, path string) error {
 // itself. If dir is sticky, like /tmp, other users do not get write permission.
 func inheritedMode(dir fs.FileInfo) fs.FileMode {
 	if dir.Mode()&fs.ModeSticky != 0 {
-		return dir.Mode() &^ (fs.ModeSticky | 0o022)
+		const groupAndOtherWrite = 0o022
+		return dir.Mode() &^ (fs.ModeSticky | groupAndOtherWrite)
 	}
 	return dir.Mode()
 }
@@ -86,7 +88,7 @@ func ignoreNotPermitted(err error) error {
 }
 
 // CheckWritable returns an error if the mode of path or a read-only file system keeps the process
-// from reading and writing it. A missing path is not an error.
+// from reading and writing it. Other failures, such as a missing path, are ignored.
 func CheckWritable(path string) error {
 	err := withOSPath(path, func(osPath string) error {
 		return unix.Faccessat(unix.AT_FDCWD, osPath, unix.R_OK|unix.W_OK, unix.AT_EACCESS)
@@ -119,22 +121,39 @@ func Mkdir(path string) error {
 // above a pinned directory.
 func MkdirAll(path string) error {
 	if pinned, relativePath := findPin(path); pinned != nil && relativePath == "." { // path is itself pinned
-		return pinned.err
+		return pinned.err // nil if the directory could be opened
 	}
-	err := Mkdir(path)
-	parent := filepath.Dir(path)
-	if errors.Is(err, fs.ErrNotExist) && parent != path {
-		err = MkdirAll(parent)
-		if err == nil {
-			err = Mkdir(path)
-		}
-	}
+	err := mkdirWithParents(path)
+	// An existing path is an error only if it is not a directory.
 	info, statErr := Stat(path)
 	isDir := statErr == nil && info.IsDir()
 	if isDir && errors.Is(err, fs.ErrExist) {
 		return nil
 	}
 	return err
+}
+
+// mkdirWithParents calls Mkdir. If the parent is missing, it creates the parent and tries again.
+func mkdirWithParents(path string) error {
+	err := Mkdir(path)
+	parent := filepath.Dir(path)
+	parentMissing := errors.Is(err, fs.ErrNotExist) && parent != path
+	if !parentMissing {
+		return err
+	}
+	if err := MkdirAll(parent); err != nil {
+		return err
+	}
+	return Mkdir(path)
+}
+
+// createEmpty creates an empty file with the owner and mode of its directory.
+func createEmpty(path string) error {
+	f, err := CreateNew(path)
+	if err != nil {
+		return err
+	}
+	return errors.Join(f.Publish(), f.Close())
 }
 
 // OpenFile is like os.OpenFile, except that a newly created file inherits the owner and mode of its
@@ -145,10 +164,7 @@ func OpenFile(path string, flags int) (*os.File, error) {
 	if !mustCreate {
 		return f, err
 	}
-	newFile, err := CreateNew(path)
-	if err == nil {
-		err = errors.Join(newFile.Publish(), newFile.Close())
-	}
+	err = createEmpty(path)
 	if err != nil && !errors.Is(err, fs.ErrExist) { // a concurrent call may have created the file
 		return nil, err
 	}

@@ -57,7 +57,7 @@ func Pin(path string) (name string, unpin func()) {
 			err = errors.Join(wdErr, unix.Close(fd))
 		}
 	}
-	p := &pin{err: err}
+	p := &pin{err: err} // a failed pin is registered too, so that each use reports the error
 	if err == nil {
 		p = newPin(os.NewFile(uintptr(fd), absolutePath), filepath.EvalSymlinks)
 	}
@@ -105,6 +105,7 @@ func (p *pin) nameTaken() bool {
 	return other != nil && !other.sameDirectory(p)
 }
 
+// sameDirectory reports whether both pins are open and refer to the same directory.
 func (p *pin) sameDirectory(other *pin) bool {
 	a, errA := p.dir.Stat()
 	b, errB := other.dir.Stat()
@@ -161,7 +162,7 @@ func OpenDescriptor(path string, flags int, mode uint32) (fd int, err error) {
 	case pinned.err != nil:
 		return -1, pinned.err
 	}
-	var openErr error
+	var openErr error // kept apart, because withDescriptor would wrap the errno
 	err = withDescriptor(pinned.dir, func(dirFD int) error {
 		openAt := func() (int, error) { return unix.Openat(dirFD, relativePath, flags, mode) }
 		fd, openErr = retryInterruptedValue(openAt)
@@ -180,13 +181,13 @@ func queryOSPath[T any](path string, call func(osPath string) (T, error)) (resul
 	if pinned == nil {
 		return call(path)
 	}
-	pinErr := pinned.err
-	if pinErr == nil {
-		pinErr = withDescriptor(pinned.dir, func(int) error { // keeps the /proc path valid
-			result, err = call(pinned.osPath + "/" + relativePath)
-			return nil
-		})
+	if pinned.err != nil {
+		return result, &fs.PathError{Op: "open", Path: pinned.name, Err: pinned.err}
 	}
+	pinErr := withDescriptor(pinned.dir, func(int) error { // keeps the /proc path valid
+		result, err = call(pinned.osPath + "/" + relativePath)
+		return nil // err is handled below
+	})
 	if pinErr != nil {
 		return result, &fs.PathError{Op: "open", Path: pinned.name, Err: pinErr}
 	}

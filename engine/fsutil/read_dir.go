@@ -24,13 +24,13 @@ func ReadDir(dir string) ([]fs.DirEntry, error) {
 		}
 		path := filepath.Join(dir, e.Name())
 		info, err := Stat(path)
-		if err == nil {
-			entries[i] = linkEntry{fs.FileInfoToDirEntry(info), e.Name()}
-			continue
+		if err != nil {
+			if err := orBrokenLink(path, err); errors.Is(err, ErrBrokenLink) {
+				return nil, err
+			}
+			continue // the link itself is unreadable or was just deleted, so keep its entry
 		}
-		if err := orBrokenLink(path, err); errors.Is(err, ErrBrokenLink) {
-			return nil, err
-		}
+		entries[i] = linkEntry{fs.FileInfoToDirEntry(info), e.Name()}
 	}
 	return entries, nil
 }
@@ -47,6 +47,7 @@ func (e linkEntry) Name() string { return e.name }
 // link, and otherwise accessErr.
 func orBrokenLink(path string, accessErr error) error {
 	if target, readlinkErr := Readlink(path); readlinkErr == nil {
+		// The cause is not wrapped, so that the error does not match fs.ErrNotExist.
 		return fmt.Errorf("%w from %s to %s: %v", ErrBrokenLink, path, target, errors.Unwrap(accessErr))
 	}
 	return accessErr

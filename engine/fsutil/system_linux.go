@@ -21,14 +21,15 @@ var fallocateCall = unix.Fallocate
 // call, even for blocks that the file already has. If the disk is reported full although the
 // missing blocks fit, fallocate therefore tries again in small increments.
 func fallocate(fd int, size int64) error {
-	err := fallocateCall(fd, 0, 0, size)
+	const defaultMode = 0 // allocate, and extend the file if necessary
+	err := fallocateCall(fd, defaultMode, 0, size)
 	retryInIncrements := IsDiskFull(err) && missingBlocksFit(fd, size)
 	if !retryInIncrements {
 		return err
 	}
 	const increment = 1 << 20
 	for off := int64(0); off < size; off += increment {
-		if err := fallocateCall(fd, 0, off, min(increment, size-off)); err != nil {
+		if err := fallocateCall(fd, defaultMode, off, min(increment, size-off)); err != nil {
 			return err
 		}
 	}
@@ -36,7 +37,7 @@ func fallocate(fd int, size int64) error {
 }
 
 // missingBlocksFit reports whether the disk has enough free space to grow the file's allocation to
-// size bytes.
+// size bytes. It returns false if that cannot be determined.
 func missingBlocksFit(fd int, size int64) bool {
 	var file unix.Stat_t
 	var disk unix.Statfs_t
@@ -85,6 +86,7 @@ func disableReadAhead(fd int) {
 }
 
 // createUnnamed creates an unnamed file (O_TMPFILE) in the directory of path.
+// The error matches errors.ErrUnsupported if the system cannot create or later link such a file.
 func createUnnamed(path string) (*os.File, error) {
 	fd, err := OpenDescriptor(filepath.Dir(path), unix.O_TMPFILE|unix.O_RDWR, 0o644)
 	switch {
@@ -171,9 +173,10 @@ func OpenUncached(path string) (f *os.File, direct bool, err error) {
 	err = withDescriptor(f, func(fd int) error {
 		disableReadAhead(fd)
 		statusFlags, err := unix.FcntlInt(uintptr(fd), unix.F_GETFL, 0)
-		if err == nil {
-			_, err = unix.FcntlInt(uintptr(fd), unix.F_SETFL, statusFlags|unix.O_DIRECT)
+		if err != nil {
+			return err
 		}
+		_, err = unix.FcntlInt(uintptr(fd), unix.F_SETFL, statusFlags|unix.O_DIRECT)
 		return err
 	})
 	direct = err == nil // the file is still usable without O_DIRECT

@@ -71,12 +71,14 @@ func addFingerprints(sums map[string]string, dir, name string, parents []fs.File
 		return err
 	case info.IsDir() && !isCycle:
 		entries, err := os.ReadDir(path)
+		if err != nil {
+			return err
+		}
 		for _, entry := range entries {
 			if err := addFingerprints(sums, dir, filepath.Join(name, entry.Name()), append(parents, info)); err != nil {
 				return err
 			}
 		}
-		return err
 	}
 	return nil
 }
@@ -98,7 +100,8 @@ func hashFile(path string) ([]byte, error) {
 			hash.Write(block[:n])
 		}
 		if err == io.EOF || err == io.ErrUnexpectedEOF {
-			return hash.Sum(nil)[:12], nil
+			const fingerprintBytes = 12
+			return hash.Sum(nil)[:fingerprintBytes], nil
 		}
 		if err != nil {
 			return nil, err

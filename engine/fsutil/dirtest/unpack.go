@@ -48,13 +48,24 @@ func writeSparse(path string, content io.Reader, size int64) error {
 	if err != nil {
 		return err
 	}
+	copyErr := copyNonZeroBlocks(f, content, size)
+	return errors.Join(copyErr, f.Truncate(size), f.Close()) // Truncate adds any hole at the end
+}
+
+// copyNonZeroBlocks copies size bytes from content to f, and skips whole blocks of zeros.
+func copyNonZeroBlocks(f *os.File, content io.Reader, size int64) error {
 	var block, zeros [32 << 10]byte
-	for offset := int64(0); offset < size && err == nil; offset += int64(len(block)) {
+	for offset := int64(0); offset < size; offset += int64(len(block)) {
 		chunk := block[:min(int64(len(block)), size-offset)]
-		_, err = io.ReadFull(content, chunk)
-		if err == nil && !bytes.Equal(chunk, zeros[:]) {
-			_, err = f.WriteAt(chunk, offset)
+		if _, err := io.ReadFull(content, chunk); err != nil {
+			return err
+		}
+		if bytes.Equal(chunk, zeros[:]) {
+			continue
+		}
+		if _, err := f.WriteAt(chunk, offset); err != nil {
+			return err
 		}
 	}
-	return errors.Join(err, f.Truncate(size), f.Close())
+	return nil
 }
