@@ -23,8 +23,11 @@ func (r *Reader) Bounds(q *consumequeue.Queue) (first, next int64) {
 // from its queue entry. If another record or no record starts there, Queued reports corruption. The
 // error is ErrNotFound only if the message was deleted or lies in a skipped range.
 func (r *Reader) Queued(rec *message.Record, q consumequeue.NamedQueue, offset, physical int64) (segment.View, error) {
-	view, err := r.At(rec, physical, 0)
-	if err == nil && !IsAt(rec, q.Topic, q.ID, offset) {
+	view, err := r.At(rec, physical, UnknownSize)
+	if err == nil && IsAt(rec, q.Topic, q.ID, offset) {
+		return view, nil
+	}
+	if err == nil { // a valid record, but of another message
 		mismatch := fmt.Errorf("entry %d of queue %s/%d points here, but the record is message %d of queue %s/%d",
 			offset, q.Topic, q.ID, rec.QueueOffset, rec.Topic, rec.QueueID)
 		err = r.log.Corruption(physical, mismatch) // ErrNotFound if the file is being deleted
@@ -33,13 +36,10 @@ func (r *Reader) Queued(rec *message.Record, q consumequeue.NamedQueue, offset, 
 	}
 	if errors.Is(err, commitlog.ErrNotFound) {
 		if entryErr := r.checkAbsence(q, offset, physical); entryErr != nil {
-			err = entryErr
+			return segment.View{}, entryErr
 		}
 	}
-	if err != nil {
-		return segment.View{}, err
-	}
-	return view, nil
+	return segment.View{}, err
 }
 
 // checkAbsence is called for a queue entry whose record is not in the log. It returns nil if the
@@ -48,7 +48,7 @@ func (r *Reader) checkAbsence(q consumequeue.NamedQueue, offset, physical int64)
 	if offset < q.Min() || r.IsSkipped(physical) {
 		return nil
 	}
-	first, err := q.CorrectMin(r.log.Min())
+	first, err := q.CorrectMin(r.log.Min()) // q.Min may not reflect the latest deletion yet
 	if err != nil {
 		return Unreadable(err)
 	}

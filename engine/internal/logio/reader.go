@@ -39,8 +39,11 @@ func (r *Reader) OrClosing(err error) error {
 	return err
 }
 
+// UnknownSize tells Reader.At that the caller has no estimate of the record's size.
+const UnknownSize = 0
+
 // At reads the record at a log offset into rec. It returns a view that starts with the record's
-// bytes, which the caller must release. likelyBytes is the expected size, or 0 if it is unknown.
+// bytes, which the caller must release. likelyBytes is the expected size, or UnknownSize.
 func (r *Reader) At(rec *message.Record, offset, likelyBytes int64) (segment.View, error) {
 	view, err := r.log.Record(rec, offset, likelyBytes)
 	if err == nil {

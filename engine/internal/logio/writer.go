@@ -44,9 +44,9 @@ func (w *Writer) Put(ctx context.Context, m *message.Message, plan *message.Plan
 		return commitlog.Position{}, fmt.Errorf("put: %w", err)
 	}
 	if w.Durable && !plan.NoWait {
-		err = w.AwaitDurable(ctx, pos)
+		return pos, w.AwaitDurable(ctx, pos) // the message is stored even if the wait fails
 	}
-	return pos, err
+	return pos, nil
 }
 
 // AppendBatch appends prepared messages and fills in their positions. It does not wait for a flush.
@@ -71,14 +71,15 @@ func (w *Writer) admitAndAppend(d *segment.Deadline, appendRecords func() error)
 		if err == nil {
 			return nil
 		}
-		if !fsutil.IsDiskFull(err) || w.Gate == nil {
+		mayWaitForSpace := w.Gate != nil
+		if !fsutil.IsDiskFull(err) || !mayWaitForSpace {
 			return Classify(err)
 		}
 		w.Cleaner.ReportNoSpace()
-		if err := w.Gate.Wait(d); err != nil {
-			return err
+		if waitErr := w.Gate.Wait(d); waitErr != nil {
+			return waitErr
 		}
-		if w.Cleaner.Reaper.FreedFiles() == freedBefore {
+		if w.Cleaner.Reaper.FreedFiles() == freedBefore { // a retry would find no more space
 			return Classify(err)
 		}
 	}
@@ -90,7 +91,7 @@ func (w *Writer) admit(d *segment.Deadline) error {
 	if err := w.Cleaner.Rejection(); err != nil {
 		return err
 	}
-	if w.Gate == nil {
+	if w.Gate == nil { // the caller has already waited
 		return nil
 	}
 	if err := w.Gate.Wait(d); err != nil {
