@@ -1,6 +1,10 @@
 package engine
 
-import "fmt"
+import (
+	"fmt"
+
+	"commitlab/engine/internal/logio"
+)
 
 // A View holds the single message that [Store.At] returns. The message's bytes point into the
 // mapped commit log file and are valid until the view is released. The rules of [Result] for copies
@@ -50,9 +54,9 @@ func (s *Store) At(offset int64) (v View, err error) {
 	if s.reader.IsClosing() {
 		return View{}, fmt.Errorf("read commit log: %w", ErrClosing)
 	}
-	view, err := s.reader.At(&v.Record, offset, 0)
+	view, err := s.reader.At(&v.Record, offset, logio.UnknownSize)
 	if err != nil {
-		if isCorruption(err) && s.log.IsInterior(offset) {
+		if isCorruption(err) && s.log.IsInterior(offset) { // the offset is wrong, not the log
 			err = fmt.Errorf("read commit log: %w: offset %d is inside a record or the padding of a file",
 				ErrNotFound, offset)
 		}

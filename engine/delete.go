@@ -25,10 +25,11 @@ type Deleted struct {
 // when their disk space is freed.
 func (s *Store) DeleteExpired() (Deleted, error) {
 	files, err := s.cleaner.DeleteExpired()
-	if err != nil {
-		err = fmt.Errorf("delete expired files: %w", err)
+	deleted := Deleted{Files: files, Bytes: int64(files) * s.opt.CommitLogFileBytes}
+	if err != nil { // some files may have been deleted before it
+		return deleted, fmt.Errorf("delete expired files: %w", err)
 	}
-	return Deleted{Files: files, Bytes: int64(files) * s.opt.CommitLogFileBytes}, err
+	return deleted, nil
 }
 
 // DeleteOldest deletes the oldest commit log file now, whatever its age, if it ends at or before

@@ -70,6 +70,6 @@ func (f TagFilter) MatchEntry(tagsCode int64) bool {
 
 // MatchRecord implements [Filter].
 func (f TagFilter) MatchRecord(rec *message.Record) bool {
-	tags, _ := rec.Properties.Get(message.PropertyTags)
+	tags, _ := rec.Properties.Get(message.PropertyTags) // a missing property counts as ""
 	return slices.Contains(f.tags, string(tags))
 }

@@ -40,7 +40,7 @@ func (s *Store) Follow(ctx context.Context, topic string, queueID int32, from in
 			messages, next, err := s.awaitBatch(ctx, &result, topic, queueID, offset)
 			if isCorruption(err) {
 				var corrupt StoredMessage
-				corrupt.QueueOffset = next - 1
+				corrupt.QueueOffset = next - 1 // next is just past the corrupt message
 				if !yield(corrupt, err) {
 					return
 				}
@@ -67,7 +67,7 @@ func (s *Store) checkStartOffset(ctx context.Context, topic string, queueID int3
 	if s.queues == nil || s.reader.IsClosing() {
 		return nil // Wait reports these states
 	}
-	if offset <= 0 {
+	if offset <= 0 { // never past the end, even of a queue that does not exist
 		return nil
 	}
 	if q := s.queue(topic, queueID); q != nil && offset <= q.Max() {
@@ -98,7 +98,7 @@ func (s *Store) awaitBatch(
 		return nil, 0, err
 	}
 	if err := s.Get(r, topic, queueID, offset, s.reads.cached.messages, nil); err != nil {
-		return nil, r.Next, err
+		return nil, r.Next, err // after corruption, the caller can continue at r.Next
 	}
 	messages, err = r.CopyAndRelease()
 	if errors.Is(err, ErrRevoked) {

@@ -101,7 +101,7 @@ var rocketMQReads = readLimits{
 // [ErrNoDispatch] and [ErrClosing]. After an error r has no messages.
 func (s *Store) Get(r *GetResult, topic string, queueID int32, offset int64, limit int, filter Filter) error {
 	r.reset()
-	*r = GetResult{Result: r.Result, Next: offset}
+	*r = GetResult{Result: r.Result, Next: offset} // keeps the memory of r.Result for reuse
 	if limit < 1 {
 		return fmt.Errorf("get from queue %s/%d: %w", topic, queueID, limitError(limit))
 	}
@@ -119,7 +119,7 @@ func (s *Store) Get(r *GetResult, topic string, queueID int32, offset int64, lim
 		r.Min, r.Max = q.Min(), q.Max()
 	}
 	switch {
-	case r.Max == 0:
+	case r.Max == 0: // the queue does not exist, or has never had a message
 		r.Status, r.Next = NoMessageInQueue, 0
 	case offset < r.Min:
 		s.skipDeleted(r, q)
@@ -176,10 +176,10 @@ func (s *Store) readQueue(r *GetResult, req *getRequest) error {
 	}
 	defer entries.Release()
 
-	r.Status = NoMatchedMessage
+	r.Status = NoMatchedMessage // until readMessages finds one
 	err = s.readMessages(r, req, &entries)
 	if _, faulted := err.(*mmap.FaultError); !faulted {
-		return err
+		return err // nil, or an error that is already wrapped
 	}
 	r.next().dropBytes()   // the message that was being read
 	if r.Status == Found { // the next call reports the fault
@@ -202,7 +202,8 @@ func (s *Store) readMessages(r *GetResult, req *getRequest, entries *consumequeu
 		return nil
 	}
 	firstPhysical := entries.At(0).PhysicalOffset
-	if firstPhysical < s.log.Min() || s.log.IsOld(firstPhysical) {
+	mayBeDeleted := firstPhysical < s.log.Min() || s.log.IsOld(firstPhysical)
+	if mayBeDeleted {
 		if skipped := s.skipDeleted(r, req.queue.Queue); skipped {
 			return nil
 		}
@@ -233,14 +234,15 @@ func (s *Store) addMessages(r *GetResult, req *getRequest, entries *consumequeue
 		if logio.IsMissing(q, entries, offset, entry) {
 			return s.endAtMissingEntry(r, req.queue)
 		}
-		if entry.IsPrefill() && offset >= placeholdersEnd {
+		isPlaceholder := entry.IsPrefill()
+		if isPlaceholder && offset >= placeholdersEnd { // the first of a series: check them all
 			end, err := s.reader.Placeholders(req.queue, offset)
 			if err != nil {
 				return s.endAtFailedRead(r, req, end, err)
 			}
 			placeholdersEnd = end
 		}
-		if entry.IsPrefill() || rejectsEntry(req.filter, q, entry.TagsCode) {
+		if isPlaceholder || rejectsEntry(req.filter, q, entry.TagsCode) {
 			continue
 		}
 
@@ -300,9 +302,9 @@ func (s *Store) endAtFailedRead(r *GetResult, req *getRequest, afterCorruption i
 	return err
 }
 
-// entriesToExamine returns the queue entries that one Get examines. If they are probably old, it
-// reads them with ColdEntries, and without a filter reads only as many as Get can return. r.Min and
-// r.Max must be set.
+// entriesToExamine returns the queue entries that one Get examines. If direct reads are enabled and
+// the entries are probably old, it reads them with ColdEntries. Without a filter, it then reads
+// only as many as Get can return. r.Min and r.Max must be set.
 func (s *Store) entriesToExamine(r *GetResult, req *getRequest) (consumequeue.Entries, error) {
 	count := max(s.reads.filterEntries, req.limit)
 	if s.opt.ColdRead == ColdFault || !s.isProbablyOld(req.from, r.Min, r.Max) {

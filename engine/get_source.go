@@ -37,7 +37,7 @@ func (s *recordSource) add(
 	m.bytes = span.Read(&m.Record, physical)
 	alreadyHeld := m.bytes != nil && logio.IsAt(&m.Record, req.queue.Topic, req.queue.ID, offset)
 
-	var view segment.View
+	var view segment.View // stays empty if the bytes are already held
 	if !alreadyHeld {
 		view, err = reader.Queued(&m.Record, req.queue, offset, physical)
 		if err != nil {

@@ -60,7 +60,7 @@ func (f Offline) DeleteTopic(ctx context.Context, topic string) (queues int, err
 		if queues == 0 && !inspection.AwaitsDelayed(topic) {
 			return fmt.Errorf("%w: topic %s has no queues", ErrTopic, topic)
 		}
-		if f.DryRun {
+		if f.DryRun { // change is not called, so warn here
 			s.loadBroker().WarnDeletedTopic(topic)
 		}
 		return nil
@@ -77,8 +77,8 @@ func (f Offline) DeleteTopic(ctx context.Context, topic string) (queues int, err
 // first, so an interruption leaves a valid store that has lost only expired files. If there is an
 // error, the result counts the files that were deleted before it.
 func (f Offline) DeleteExpired(ctx context.Context) (total Deleted, err error) {
-	f.Options.DisableCleanFileForcibly = true
-	f.Options.DeleteFileInterval = time.Millisecond
+	f.Options.DisableCleanFileForcibly = true       // keep unexpired files even on a full disk
+	f.Options.DeleteFileInterval = time.Millisecond // the minimum; 0 would select the default
 	check := func(s *Store, inspection *offline.Inspection) error {
 		if f.DryRun {
 			total.Files, total.Bytes = inspection.Expired(s.cleaner.Policy, s.delivery)
@@ -89,7 +89,7 @@ func (f Offline) DeleteExpired(ctx context.Context) (total Deleted, err error) {
 	change := func(s *Store) error {
 		broker := s.loadBroker()
 		defer func() { broker.WarnUnreadBefore(s.log.Min()) }()
-		for ctx.Err() == nil {
+		for ctx.Err() == nil { // one call deletes only a limited number of files
 			deleted, err := s.DeleteExpired()
 			total.Files += deleted.Files
 			total.Bytes += deleted.Bytes
@@ -131,7 +131,8 @@ func (f Offline) run(operation func(*offlineJob) error) (err error) {
 		return err
 	}
 	err = operation(j)
-	if corrupt, ok := errors.AsType[*CorruptionError](err); ok && corrupt.NextValid < 0 {
+	corrupt, isCorrupt := errors.AsType[*CorruptionError](err)
+	if isCorrupt && corrupt.NextValid < 0 { // no valid record follows the corruption
 		return fmt.Errorf("%w; if the directory is a copy of a running store, or the loss of the last messages is acceptable, remove %s and try again",
 			err, lock.Dir.Checkpoint())
 	}
@@ -167,7 +168,7 @@ func (j *offlineJob) prepare() (err error) {
 
 // forOffline returns the options with which an offline operation opens the store in dir.
 func (o Options) forOffline(dir storedir.Layout) Options {
-	o.manual = true
+	o.manual = true // no automatic deletion or delivery
 	o.disablePreallocate = true
 	o.DisableDispatch = false
 	o.Populate = PopulateNone

@@ -51,7 +51,7 @@ func (f Offline) Repair(ctx context.Context) (r Repaired, err error) {
 func (j *offlineJob) planRepair(ctx context.Context) (result Repaired, err error) {
 	logOnly := j.Options // the old queues and index may be corrupt or have other file sizes
 	logOnly.DisableDispatch = true
-	logOnly.IndexSlots, logOnly.IndexItems = 0, 0
+	logOnly.IndexSlots, logOnly.IndexItems = 0, 0 // 0 takes them from the existing files
 	err = j.examine(ctx, logOnly, func(s *Store, inspection *offline.Inspection) error {
 		j.inheritOptions(ctx, s.opt)
 		result = Repaired{Records: inspection.Records(), IndexTags: j.Options.IndexTags}
@@ -60,6 +60,7 @@ func (j *offlineJob) planRepair(ctx context.Context) (result Repaired, err error
 	if err != nil {
 		return result, err
 	}
+	// Only validate the new options. That does not need the size of the volume.
 	if _, err := j.Options.resolve(retention.Disk{}); err != nil {
 		return result, err
 	}
@@ -85,14 +86,20 @@ func (j *offlineJob) repair(ctx context.Context) error {
 	if err := repair.Run(ctx); err != nil {
 		return err
 	}
-	s, err := j.open(context.WithoutCancel(ctx), j.lock.Dir, j.Options, nil)
-	if err == nil {
-		err = s.Close()
-	}
-	if err != nil {
+	// The files have been replaced, so it is too late to cancel.
+	if err := j.openAndClose(context.WithoutCancel(ctx)); err != nil {
 		return fmt.Errorf("the consume queues and the index were replaced, but opening and closing the store afterwards failed: %w", err)
 	}
 	return nil
+}
+
+// openAndClose recovers the store by opening it, and leaves it shut down cleanly.
+func (j *offlineJob) openAndClose(ctx context.Context) error {
+	s, err := j.open(ctx, j.lock.Dir, j.Options, nil)
+	if err != nil {
+		return err
+	}
+	return s.Close()
 }
 
 // build rebuilds the queues and the index in the repair's staging directory, by opening it as a
@@ -105,11 +112,13 @@ func (j *offlineJob) build(ctx context.Context, staging storedir.Layout) (*audit
 	if err != nil {
 		return nil, err
 	}
-	err = offline.KeepNextOffsets(j.lock.Dir, s.log.Min(), s.dispatch)
-	if err := errors.Join(err, s.dispatch.IndexErr(), s.Close()); err != nil {
+	offsetsErr := offline.KeepNextOffsets(j.lock.Dir, s.log.Min(), s.dispatch)
+	indexErr := s.dispatch.IndexErr()
+	closeErr := s.Close() // even after an error
+	if err := errors.Join(offsetsErr, indexErr, closeErr); err != nil {
 		return nil, err
 	}
-	if s.indexIncomplete {
+	if s.indexIncomplete { // Close only logs this
 		return nil, errors.New("the new index could not be written completely")
 	}
 	path, err := fsutil.RealPath(string(staging))

@@ -50,6 +50,8 @@ func (s *Store) OffsetByTime(topic string, queueID int32, timeMs int64, bound Bo
 	if s.queues == nil {
 		return 0, wrapErr(ErrNoDispatch)
 	}
+	// Checking the highest possible offset shows whether entries are missing at the end of the
+	// queue. That error is returned only if the answer depends on them.
 	incompleteErr := s.dispatch.CheckQueue(topic, queueID, math.MaxInt64)
 	q := s.queue(topic, queueID)
 	if q == nil {
@@ -93,7 +95,7 @@ func (s *Store) searchByTime(times *storeTimes, timeMs int64, bound Bound) (int6
 	if s.reader.IsClosing() { // the search may have skipped records whose files were being closed
 		return 0, ErrClosing
 	}
-	if err != nil && !errors.Is(err, ErrUnreadable) {
+	if err != nil && !errors.Is(err, ErrUnreadable) { // do not wrap it twice
 		return 0, logio.Unreadable(err)
 	}
 	return offset, err
@@ -130,6 +132,8 @@ func (t *storeTimes) readStoreTime(offset int64, entry consumequeue.Entry) (ms i
 
 // checkIntact returns an error if the message that a search has found, or its neighbor, is corrupt.
 func (t *storeTimes) checkIntact(found, neighbor int64) error {
+	// A placeholder entry may stand for a corrupt message. Read's second result is of no use here:
+	// it is false both for a placeholder and for a neighbor outside the queue.
 	if entry, _ := t.queue.Read(neighbor); entry.IsPrefill() {
 		if _, err := t.reader.Placeholders(t.queue, neighbor); err != nil {
 			return err

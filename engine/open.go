@@ -72,7 +72,7 @@ func makeAndLock(path string, o Options) (*storedir.Locked, error) {
 }
 
 // openLocked opens a store like Open, for a caller that already holds the directory lock.
-// Store.Close releases the lock, except in an offline operation.
+// Store.Close releases the lock, except in an offline operation. For Open, offline is nil.
 func openLocked(dir storedir.Layout, o Options, lock *storedir.Locked, offline *offlineOpen) (*Store, error) {
 	opt, err := o.resolveFor(dir)
 	if err != nil {
@@ -109,7 +109,7 @@ func newStore(dir storedir.Layout, opt Options, lock *storedir.Locked, offline *
 		wakers:   newWakers(),
 		closing:  make(chan struct{}),
 	}
-	s.opt.Logger = slog.New(s.warnings)
+	s.opt.Logger = slog.New(s.warnings) // limits repeated warnings; s.logger is the original
 	s.opt.modTimes = lock.ModTimes
 	s.optional = segment.NewOptionalCalls(s.opt.Logger)
 	s.reaper = s.newReaper()
@@ -188,7 +188,7 @@ func (s *Store) start() {
 // limit is unknown.
 func (s *Store) warnMappings(queues *consumequeue.Table) {
 	readLimit := s.opt.mapCountLimit
-	if readLimit == nil {
+	if readLimit == nil { // only tests set it
 		readLimit = fsutil.MapCountLimit
 	}
 	limit, err := readLimit()
@@ -217,7 +217,8 @@ func (s *Store) warnDelayed() {
 		return
 	}
 	queues := s.newDelayQueues()
-	if s.offline == nil || s.offline.delays.LevelsGiven {
+	levelsKnown := s.offline == nil || s.offline.delays.LevelsGiven // offline, there is no default
+	if levelsKnown {
 		queues.WarnChangedLevels(s.delivery, s.opt.DelayLevels)
 	}
 	if !s.isStaged() { // a repair opens the store itself afterwards
@@ -226,7 +227,7 @@ func (s *Store) warnDelayed() {
 }
 
 // logSettings logs the settings for retention and memory, and warns if the existing files are too
-// large for them.
+// large for them. An offline operation adds no messages, so it gets no warning.
 func (s *Store) logSettings() {
 	o := &s.opt
 	if err := o.checkFileSize(retention.VolumeOf(s.dir)); err != nil && s.offline == nil {

@@ -57,15 +57,17 @@ func (o *Options) fitFileSizes(volume retention.Disk) {
 // log, which both MaxLogBytes and the volume's free space limit. A tiny volume gets even smaller
 // files.
 func (o *Options) defaultLogFileBytes(volume retention.Disk) int64 {
-	room := cmp.Or(o.MaxLogBytes, math.MaxInt64)
-	if volume.Capacity > 0 {
+	room := cmp.Or(o.MaxLogBytes, math.MaxInt64) // 0 means no limit
+	volumeKnown := volume.Capacity > 0
+	if volumeKnown {
+		// However full the volume is today, expect to get a small share of it.
 		leastRoom := volume.BytesAt(o.DiskWarningPercent) / leastVolumeShare
 		volumeRoom := max(volume.RoomBelow(o.DiskWarningPercent), leastRoom)
 		room = min(room, volumeRoom)
 	}
 	recordBytes := cmp.Or(o.MaxBodyBytes, message.DefaultMaxBodyBytes) + recordOverheadBytes
 	fileBytes := retention.DefaultFileBytes(room, recordBytes)
-	if volume.Capacity > 0 && volume.Capacity < tinyVolumeBytes {
+	if volumeKnown && volume.Capacity < tinyVolumeBytes {
 		largest := max(volume.Capacity/tinyVolumeFiles, storedir.LeastLogBytes)
 		for fileBytes > largest {
 			fileBytes /= 2
@@ -75,7 +77,8 @@ func (o *Options) defaultLogFileBytes(volume retention.Disk) int64 {
 }
 
 // checkFileSize returns an ErrOption if the commit log files are too large for MaxLogBytes or for
-// the volume. The options must be resolved.
+// the volume. A MaxLogBytes of 0 (no limit) and a volume of 0 bytes (unknown) are not checked. The
+// options must be resolved.
 func (o Options) checkFileSize(volume retention.Disk) error {
 	r := &resolver{}
 	needed := retention.LeastFiles * o.CommitLogFileBytes
@@ -119,7 +122,8 @@ func (o *Options) adoptFileSizes(dir storedir.Layout) (storedir.Sizes, error) {
 func (o Options) matchFileSizes(sizes storedir.Sizes) error {
 	r := &resolver{}
 	check := func(name string, configured int64, existing storedir.Size) {
-		if existing.Value != 0 && existing.Value != configured {
+		hasFiles := existing.Value != 0
+		if hasFiles && existing.Value != configured {
 			const expected = "%d (to match the existing file %s), or 0 to detect the value from the existing files"
 			r.reject(name, configured, fmt.Sprintf(expected, existing.Value, existing.Path))
 		}

@@ -32,7 +32,7 @@ func (o Options) Resolve() (Options, error) { return o.resolveNew(retention.Disk
 // resolveNew is Resolve for a new store on a volume, which is zero if it is unknown.
 func (o Options) resolveNew(volume retention.Disk) (Options, error) {
 	o, err := o.resolve(volume)
-	return o, errors.Join(err, o.checkFileSize(volume))
+	return o, errors.Join(err, o.checkFileSize(volume)) // report all invalid options at once
 }
 
 // resolve fills in all defaults and validates the options. Unlike resolveNew, it accepts log files
@@ -62,12 +62,13 @@ const recordOverheadBytes = 64 << 10
 
 // resolveLog fills in and validates the options for writing and flushing the commit log.
 func (o *Options) resolveLog(r *resolver) {
+	// The numbers of inRange are the default, the minimum and the maximum.
 	inRange(r, "commitLogFileBytes", &o.CommitLogFileBytes, retention.StandardFileBytes, 4096, math.MaxInt32)
 	inRange(r, "maxBodyBytes", &o.MaxBodyBytes, message.DefaultMaxBodyBytes, 1, 1<<30)
 	r.duration("appendStallTimeout", &o.AppendStallTimeout, time.Second)
 
 	oneOf(r, "flush", &o.Flush, FlushAsync, FlushSync)
-	if o.Flush == FlushSync {
+	if o.Flush == FlushSync { // has another default than the one that oneOf sets below
 		o.SyncPath = cmp.Or(o.SyncPath, SyncPwrite)
 	}
 	oneOf(r, "syncPath", &o.SyncPath, SyncMsync, SyncPwrite)
@@ -85,6 +86,7 @@ func (o *Options) resolveLog(r *resolver) {
 // resolveFiles fills in and validates the options for allocating, mapping and caching log files. It
 // must run after resolveLog, because its defaults depend on Flush and SyncPath.
 func (o *Options) resolveFiles(r *resolver) {
+	// These two defaults take precedence over that of oneOf, which is the first value listed.
 	if o.Flush == FlushSync || o.SyncPath == SyncPwrite {
 		o.Advise = cmp.Or(o.Advise, AdviseNormal)
 	}
@@ -141,13 +143,15 @@ func (o *Options) resolveQueuesAndIndex(r *resolver) {
 	inRange(r, "indexItems", &o.IndexItems, index.DefaultItems, leastItems, mostItems)
 }
 
+// resolveRetention fills in and validates the options for deleting old files. The numbers of
+// inRange are the default, the minimum and the maximum.
 func (o *Options) resolveRetention(r *resolver) {
 	r.duration("fileReserved", &o.FileReserved, 72*time.Hour)
-	o.DeleteWhen = cmp.Or(o.DeleteWhen, "04")
+	o.DeleteWhen = cmp.Or(o.DeleteWhen, "04") // the hour from 4 a.m.
 	if _, err := retention.ParseHours(o.DeleteWhen); err != nil {
 		r.reject("deleteWhen", o.DeleteWhen, err.Error())
 	}
-	inRange(r, "maxLogBytes", &o.MaxLogBytes, 0, 0, math.MaxInt64)
+	inRange(r, "maxLogBytes", &o.MaxLogBytes, 0, 0, math.MaxInt64) // 0 means no limit
 	inRange(r, "diskMaxUsedPercent", &o.DiskMaxUsedPercent, 75, 1, 100)
 	inRange(r, "diskCleanForciblyPercent", &o.DiskCleanForciblyPercent, 85, 1, 100)
 	inRange(r, "diskWarningPercent", &o.DiskWarningPercent, 90, 1, 100)
@@ -170,7 +174,7 @@ func (o Options) resolveFor(dir storedir.Layout) (Options, error) {
 	}
 	if existing.CommitLog.Value == 0 { // there are no log files yet
 		o, err = o.resolveNew(retention.VolumeOf(dir))
-	} else {
+	} else { // existing files are accepted even if they are too large for the limits
 		o, err = o.resolve(retention.VolumeOf(dir))
 	}
 	if err != nil {

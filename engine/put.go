@@ -74,14 +74,18 @@ func (s *Store) PutContext(ctx context.Context, m *message.Message) (PutResult, 
 	return s.put(ctx, m)
 }
 
+// put implements Put and PutContext.
 func (s *Store) put(ctx context.Context, m *message.Message) (PutResult, error) {
 	var plan message.Plan
 	m, err := s.prepare(m, &plan)
-	if err := s.reader.OrClosing(err); err != nil {
+	if s.reader.IsClosing() { // takes precedence over an invalid message
+		return PutResult{}, fmt.Errorf("put: %w", ErrClosing)
+	}
+	if err != nil {
 		return PutResult{}, fmt.Errorf("put: %w", err)
 	}
 	pos, err := s.writer.Put(ctx, m, &plan)
-	return PutResult(pos), err
+	return PutResult(pos), err // pos is also set if only the flush has failed
 }
 
 // prepare validates m and plans its record. It returns the message to append: m itself, or for a
@@ -97,7 +101,7 @@ func (s *Store) prepare(m *message.Message, plan *message.Plan) (*message.Messag
 	if err != nil {
 		return nil, err
 	}
-	return delayed, plan.Prepare(delayed, &s.writer.Limits)
+	return delayed, plan.Prepare(delayed, &s.writer.Limits) // again, for the changed message
 }
 
 // PutBatch appends messages next to each other in the commit log, either all of them or none, and
@@ -124,6 +128,8 @@ func (s *Store) PutBatchContext(ctx context.Context, batch []message.Message) ([
 	return s.putBatch(ctx, batch)
 }
 
+// putBatch implements PutBatch and PutBatchContext. It validates all messages, appends them, and
+// waits for the flush if necessary. If only that wait fails, it returns the results with the error.
 func (s *Store) putBatch(ctx context.Context, batch []message.Message) ([]PutResult, error) {
 	if len(batch) == 0 {
 		return nil, fmt.Errorf("put batch: %w: the batch is empty", ErrIllegalMessage)

@@ -65,7 +65,7 @@ const queriesAtOnce = 16
 // be read from the disk, [ErrNoDispatch] if the index is disabled, and [ErrClosing] once Close has
 // begun. After these errors r has no messages.
 func (s *Store) Query(r *QueryResult, queries ...Query) (err error) {
-	r.IndexLastUpdateMs, r.IndexLastUpdateOffset = 0, -1
+	r.IndexLastUpdateMs, r.IndexLastUpdateOffset = 0, -1 // as for an empty index
 	var indexVersion int64
 	if s.index != nil { // read first, so that the search covers at least this much of the log
 		indexVersion = s.dispatch.IndexVersion()
@@ -168,7 +168,7 @@ func (s *Store) queryAtOnce(r *Result, queries []Query, firstIndex int, firstCor
 		}
 	}
 	for i := range queries {
-		if err == nil {
+		if err == nil { // after an error, the loop continues only to release the cursors
 			err = s.addMatches(r, &cursors[i], &queries[i], firstIndex+i, firstCorruption)
 		}
 		cursors[i].Release()
@@ -178,6 +178,7 @@ func (s *Store) queryAtOnce(r *Result, queries []Query, firstIndex int, firstCor
 
 // search returns a cursor over the index items that may match q.
 func (s *Store) search(q *Query) index.Cursor {
+	// In a Query, a time of 0 means no bound.
 	beginMs, endMs := cmp.Or(q.BeginMs, math.MinInt64), cmp.Or(q.EndMs, math.MaxInt64)
 	return s.index.Search(message.KeyHash(q.Topic, q.Key), beginMs, endMs)
 }
@@ -199,11 +200,14 @@ func (s *Store) addMatches(r *Result, cursor *index.Cursor, q *Query, queryIndex
 			case isCorruption(err):
 				*firstCorruption = cmp.Or(*firstCorruption, q.wrapErr(err))
 			case errors.Is(err, ErrNotFound) && !s.isDeletedOrSkipped(cursor.Physical()):
-				cursor.Reject("where no record starts")
+				cursor.Reject("where no record starts") // checkSearch reports it as corruption
+			default: // the record was deleted or skipped, or checkSearch reports ErrClosing
 			}
 			continue
 		}
 		if !q.matches(m) {
+			// A record with the key's hash is a collision or outside the time range, and a revoked
+			// one reads as zeros. Any other mismatch means that the index item is wrong.
 			hasHash := index.HasHash(&m.Record, message.KeyHash(q.Topic, q.Key))
 			if !hasHash && !view.Revoked() {
 				cursor.Reject("but that record has no such key")

@@ -72,7 +72,7 @@ func (r *Result) Release() {
 // [Result.Revoked]), [ErrUnreadable] if the disk failed, and [ErrInvalidArgument] if the messages
 // of r were already released.
 func (r *Result) CopyAndRelease() ([]StoredMessage, error) {
-	if r.lease.holder == nil {
+	if r.lease.holder == nil { // no message has been read into r
 		return nil, nil
 	}
 	h := r.lease.end()
@@ -120,7 +120,7 @@ func (r *Result) next() *StoredMessage {
 	}
 	r.Messages = grown[:n]
 	if h := r.lease.holder; h != nil {
-		h.messages = r.Messages
+		h.messages = r.Messages // the array may have moved
 	}
 	return &grown[n]
 }
@@ -128,7 +128,7 @@ func (r *Result) next() *StoredMessage {
 // acquire gives r a lease for its file references, unless it already has one.
 func (r *Result) acquire() {
 	if r.lease.holder == nil {
-		r.reusableBy = nil
+		r.reusableBy = nil // no copy of r may reuse r.Messages until the release
 		r.lease = newLease()
 		r.lease.holder.messages = r.Messages
 	}
@@ -220,27 +220,29 @@ func (h *holder) checkRevoked() error {
 
 // copy returns deep copies of messages, whose bytes h must still hold.
 func (h *holder) copy(messages []StoredMessage) ([]StoredMessage, error) {
+	copies, err := cloneMessages(messages)
+	// A file is marked as revoked before its bytes are replaced by zeros, so this check must come
+	// after the copy. It takes precedence over err, which the zeros may have caused.
+	if revokedErr := h.checkRevoked(); revokedErr != nil {
+		return nil, revokedErr
+	}
+	return copies, err
+}
+
+// cloneMessages copies the record of each message and decodes it again, so that the slices of the
+// clone point into the copy. A memory fault or an invalid record gives ErrUnreadable.
+func cloneMessages(messages []StoredMessage) ([]StoredMessage, error) {
 	copies := make([]StoredMessage, len(messages))
-	var err error
 	for i := range copies {
 		original, clone := &messages[i], &copies[i]
-		err = mmap.Guard(func() error {
+		err := mmap.Guard(func() error {
 			clone.QueryIndex = original.QueryIndex
 			clone.bytes = bytes.Clone(original.bytes)
 			return message.DecodeInto(&clone.Record, clone.bytes)
 		})
 		if err != nil {
-			err = fmt.Errorf("copy message at offset %d: %w: %w", original.PhysicalOffset, ErrUnreadable, err)
-			break
+			return nil, fmt.Errorf("copy message at offset %d: %w: %w", original.PhysicalOffset, ErrUnreadable, err)
 		}
-	}
-	// A file is marked as revoked before its bytes are replaced by zeros, so this check must come
-	// after the copy.
-	if revokedErr := h.checkRevoked(); revokedErr != nil {
-		return nil, revokedErr
-	}
-	if err != nil {
-		return nil, err
 	}
 	return copies, nil
 }

@@ -252,7 +252,10 @@ func (s *Store) untilDelivery() time.Duration {
 
 // beforeDelivery applies back-pressure before each step of the delivery job. The job cannot wait in
 // its individual puts, because it then holds locks that the cleaner needs.
-func (s *Store) beforeDelivery() { _ = s.writer.Gate.Wait(nil) } // fails only during Close
+func (s *Store) beforeDelivery() {
+	// Without a deadline (nil), the wait fails only during Close or after dispatch has stopped.
+	_ = s.writer.Gate.Wait(nil)
+}
 
 // dispatchPending reports whether the dispatcher has yet to reach the end of the log. It ignores
 // the missing entries of quarantined queues, because a quarantine may last indefinitely.
@@ -264,7 +267,7 @@ func (s *Store) dispatchPending() bool {
 // repair of a quarantined queue does not count, because it loads and drops old data by itself.
 func (s *Store) neededFrom() int64 {
 	if s.dispatch == nil {
-		return math.MaxInt64
+		return math.MaxInt64 // no part of the log is needed
 	}
 	return s.dispatch.Next()
 }
@@ -281,7 +284,7 @@ func (s *Store) lentCacheBytes() (n int64) {
 	return n
 }
 
-// rejectAppends makes all further puts fail, during Close.
+// rejectAppends makes all further puts fail, during Close. Its result exists only to fit job.halt.
 func (s *Store) rejectAppends() error {
 	s.log.RejectAppends()
 	return nil

@@ -76,7 +76,7 @@ func (s *Store) Snapshot() Snapshot {
 	}
 	snap.Retention = s.retentionSnapshot()
 	snap.CommitLog = CommitLogSnapshot(s.log.Snapshot())
-	snap.Recovery.Skipped = slices.Clone(snap.Recovery.Skipped)
+	snap.Recovery.Skipped = slices.Clone(snap.Recovery.Skipped) // the caller may change it
 	snap.Failures = s.failures(snap.Index)
 	snap.PutWaits = putWaits(s.writer.Waits)
 	snap.LogSyncs = Timing(s.log.Syncs())
@@ -84,7 +84,8 @@ func (s *Store) Snapshot() Snapshot {
 	return snap
 }
 
-// failures returns the value of Snapshot.Failures.
+// failures returns the reason for each part of the store that has failed, or nil if none has. index
+// is nil if the index is disabled.
 func (s *Store) failures(index *IndexSnapshot) map[string]string {
 	failures := make(map[string]string)
 	if err := s.log.Failure(); err != nil {

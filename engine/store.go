@@ -68,6 +68,7 @@ type Store struct {
 // Options returns the store's options, with all defaults filled in.
 func (s *Store) Options() Options {
 	o := s.opt
+	// Undo what newStore has set up for this store alone, so that o can be passed to Open again.
 	o.Logger = s.logger
 	o.modTimes = nil
 	return o
@@ -110,10 +111,11 @@ func (s *Store) close() error {
 	if s.queues != nil {
 		s.queues.Hurry()
 	}
-	err := s.services.stop()
-	err = errors.Join(err, s.release())
+	// An error does not end the shutdown: the files and the lock must be released in any case.
+	stopErr := s.services.stop()
+	err := errors.Join(stopErr, s.release())
 	s.advanceModTimes()
-	if err == nil && !s.indexIncomplete {
+	if clean := err == nil && !s.indexIncomplete; clean {
 		err = s.dir.AbortMarker().Clear()
 		s.dir.MakeSpares()
 	}
@@ -127,7 +129,7 @@ func (s *Store) close() error {
 	return nil
 }
 
-// finishQueues syncs the consume queues during Close.
+// finishQueues syncs the consume queues during Close, and then prunes their saved end offsets.
 func (s *Store) finishQueues() error {
 	if err := s.queueFlush.SyncAll(); err != nil {
 		return err
@@ -158,7 +160,7 @@ func (s *Store) release() error {
 	s.share.Release()
 	var errs []error
 	if s.index != nil {
-		s.warnIndexIncomplete(s.index.Close())
+		s.warnIndexIncomplete(s.index.Close()) // not an error: the next Open completes the index
 	}
 	if s.queues != nil {
 		s.queues.Close()

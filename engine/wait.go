@@ -31,6 +31,7 @@ func (s *Store) Wait(ctx context.Context, topic string, queueID int32, offset in
 		return failure != nil
 	}
 	conditionMet := s.waiters.Wait(ctx, s.closing, commitlog.QueueKey{Topic: topic, ID: queueID}, arrivedOrFailed)
+	// If several errors apply, the context's comes first, then ErrClosing, then that of dispatch.
 	err := s.reader.OrClosing(failure)
 	if !conditionMet && ctx.Err() != nil {
 		err = context.Cause(ctx)

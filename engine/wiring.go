@@ -136,7 +136,7 @@ func (s *Store) queueOptions() consumequeue.Options {
 	}
 	options.Files.FileBytes = s.opt.ConsumeQueueFileBytes
 	options.Files.CloseFullFiles = true
-	if s.opt.MaxMappedQueues != AllQueues {
+	if s.opt.MaxMappedQueues != AllQueues { // otherwise MaxMapped stays 0, which means no limit
 		options.MaxMapped = s.opt.MaxMappedQueues
 	}
 	if s.opt.ConsumeQueueExt {
@@ -148,7 +148,7 @@ func (s *Store) queueOptions() consumequeue.Options {
 
 func (s *Store) indexOptions() index.Options {
 	files := s.opt.derivedFiles(s.optional, s.reaper)
-	files.WriteAdvice = ""
+	files.WriteAdvice = "" // unlike a queue file, the current file gets no separate advice
 	memory := s.opt.memoryBudget()
 	return index.Options{
 		Slots:            s.opt.IndexSlots,
@@ -211,7 +211,7 @@ func (s *Store) newReaper() *segment.Reaper {
 // newDiskWatch returns the service that measures the disks of the log and the consume queues.
 func (s *Store) newDiskWatch() *retention.DiskWatch {
 	usage := s.opt.diskUsage
-	if usage == nil {
+	if usage == nil { // only tests set it
 		usage = func(path string) (fsutil.DiskUsage, error) {
 			return retention.UsageWithoutReserve(s.log, s.dir, path)
 		}
@@ -297,7 +297,7 @@ func (s *Store) newDelivery(saved storedir.DelayOffsets, delivered map[int][]int
 
 func (s *Store) newDelayQueues() *delayqueue.Queues {
 	writer := s.writer
-	writer.Gate = nil // see beforeDelivery
+	writer.Gate = nil // delivery waits for back-pressure in beforeDelivery, not in each put
 	return &delayqueue.Queues{
 		Dir:      s.dir,
 		Log:      s.log,
