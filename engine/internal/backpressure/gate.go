@@ -5,7 +5,6 @@
 package backpressure
 
 import (
-	"cmp"
 	"math"
 	"sync/atomic"
 	"time"
@@ -68,18 +67,21 @@ func NewGate(cfg Config) *Gate {
 func (g *Gate) Wait(d *segment.Deadline) error {
 	mayPass := !g.line.Reserved() && !g.mustWait()
 	if mayPass {
-		return g.cfg.Dispatch.Failure()
+		return g.cfg.Dispatch.Failure() // nil unless dispatch has stopped
 	}
 	began := time.Now()
 	err := g.waitInLine(d)
 	d.Waited(g.lastCause(), began)
-	return cmp.Or(g.cfg.Dispatch.Failure(), err)
+	if failure := g.cfg.Dispatch.Failure(); failure != nil { // takes precedence over err
+		return failure
+	}
+	return err
 }
 
 // waitInLine waits for the earlier puts to leave the line, and then polls until the background work
 // has caught up. The polling interval grows with the wait.
 func (g *Gate) waitInLine(d *segment.Deadline) error {
-	if !g.line.Join(d.Done()) {
+	if !g.line.Join(d.Done()) { // the deadline came before this put's turn
 		return d.Err(g.lastCause())
 	}
 	defer g.line.Leave()
@@ -149,7 +151,7 @@ func (g *Gate) waitCause() waits.Cause {
 func (g *Gate) leastRoom(logEnd int64) (room int64, cause waits.Cause) {
 	room, cause = g.cfg.Log.FlushRoom(logEnd), waits.FlushBacklog
 	dispatcher := g.cfg.Dispatch
-	if dispatcher == nil {
+	if dispatcher == nil { // dispatch is disabled, so only the flush can lag
 		return room, cause
 	}
 
