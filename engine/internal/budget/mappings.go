@@ -41,7 +41,7 @@ func EstimateMappings(store StoreFiles) MappingNeed {
 	need := MappingNeed{Program: programMappings + int(openStores.mappings.Load())}
 	need.Log = countFiles(store.Dir.CommitLog())
 	if store.MaxLogBytes > 0 {
-		filesAtLimit := (store.MaxLogBytes + store.LogFileBytes - 1) / store.LogFileBytes
+		filesAtLimit := (store.MaxLogBytes + store.LogFileBytes - 1) / store.LogFileBytes // rounded up
 		need.Log = max(need.Log, int(filesAtLimit))
 	}
 	need.Ahead = 2 // the next log file, and one that is being deleted
@@ -51,7 +51,7 @@ func EstimateMappings(store StoreFiles) MappingNeed {
 		need.Ahead += queueCount // one new file for each queue
 		if store.Indexed {
 			need.Index = countFiles(store.Dir.Index())
-			need.Ahead++
+			need.Ahead++ // the next index file
 		}
 	}
 	return need
@@ -59,7 +59,7 @@ func EstimateMappings(store StoreFiles) MappingNeed {
 
 // countFiles returns the number of files in dir, not counting hidden files.
 func countFiles(dir string) (files int) {
-	entries, _ := fsutil.List(dir)
+	entries, _ := fsutil.List(dir) // for an estimate, an unreadable directory counts as empty
 	for _, e := range entries {
 		if !e.IsDir() && !strings.HasPrefix(e.Name(), ".") {
 			files++

@@ -13,11 +13,16 @@ const (
 // CachedLogBytes returns how much of the log fits in the page cache, given the bytes of memory and
 // whether old records are read with direct I/O.
 func CachedLogBytes(memory int64, directReads bool) int64 {
+	const (
+		percentOfTotal     = 40 // as in RocketMQ
+		percentOfAvailable = 80 // higher, because old records then bypass the page cache
+	)
 	if !directReads {
-		return memory / 100 * 40 // as in RocketMQ
+		return memory / 100 * percentOfTotal
 	}
-	available := max(memory-fixedMemoryBytes, memory/4)
-	return available / 100 * 80
+	leastAvailable := memory / 4 // applies if the fixed needs would take nearly everything
+	available := max(memory-fixedMemoryBytes, leastAvailable)
+	return available / 100 * percentOfAvailable
 }
 
 // A Memory divides the memory among the caches of a store, in bytes. A share of 0 is left to the

@@ -48,7 +48,7 @@ func UnflushedFiles() func() int64 {
 // at least one mapping, so the result is a quarter of the lower of these two system limits.
 func MostMappedQueues() int {
 	limit := fsutil.DescriptorLimit()
-	if mappings, err := fsutil.MapCountLimit(); err == nil {
+	if mappings, err := fsutil.MapCountLimit(); err == nil { // an unknown limit is ignored
 		limit = min(limit, mappings)
 	}
 	return max(limit/4, 1)
