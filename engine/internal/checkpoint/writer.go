@@ -60,7 +60,7 @@ func (w *Writer) NoteLogDurable(offset int64) error { return w.file.NoteLogDurab
 // Step saves the checkpoint if it has changed. It then advances Lag, even after an error, so that
 // puts that wait for the checkpoint can continue.
 func (w *Writer) Step(time.Time) (int, error) {
-	synced := w.Lag.synced.Load()
+	synced := w.Lag.synced.Load() // read first, so that the checkpoint covers this sync
 	err := w.Update()
 	w.Lag.saved.Store(synced)
 	return 0, err
@@ -92,7 +92,8 @@ func (w *Writer) Update() error {
 	return w.Save(next)
 }
 
-// Current returns a checkpoint that describes the data currently on disk.
+// Current returns a checkpoint that describes the data currently on disk. A part of the store that
+// is disabled (nil), or has no progress to report yet (nil or time 0), keeps its saved values.
 func (w *Writer) Current() storedir.Checkpoint {
 	next := w.saved
 	if ms := w.Log.DurableMs(); ms > 0 {
@@ -157,10 +158,11 @@ func (w *Writer) SaveSkipped(skipped commitlog.Ranges) error {
 		w.unsavedSkipped = skipped
 		return nil
 	}
-	if err == nil {
-		w.unsavedSkipped = nil
+	if err != nil {
+		return err
 	}
-	return err
+	w.unsavedSkipped = nil
+	return nil
 }
 
 // indexSyncBytes is how much of the log recovery may have to read for lost index items.
@@ -174,10 +176,10 @@ func (w *Writer) syncIndexIfDue(p storedir.Positions) {
 	if !hasNewItems || unsyncedBytes < indexSyncBytes {
 		return
 	}
-	// The checkpoint is valid without this sync, and the index reports lost writes itself.
-	if err := w.Index.SyncItems(); err == nil {
-		w.indexSynced = p.IndexEnd + 1
+	if err := w.Index.SyncItems(); err != nil {
+		return // the checkpoint is valid without this sync, and the index reports lost writes
 	}
+	w.indexSynced = p.IndexEnd + 1 // just past the start of the last record with keys
 }
 
 // Close closes the checkpoint file if it is open. It saves nothing.
