@@ -55,7 +55,7 @@ func (d *Queues) Deliver(level int, offset int64, entry schedule.Entry) error {
 		return skip(err)
 	}
 	if err := d.Dispatch.Failure(); err != nil {
-		return err // back-pressure no longer limits the deliveries
+		return err // stop, because after this failure no back-pressure would limit the deliveries
 	}
 	err = d.putUnlessDeleted(&m, entry.PhysicalOffset)
 	if errors.Is(err, message.ErrIllegal) {
@@ -108,32 +108,33 @@ func dropLightQueues(m *message.Message, drop func(topic string) bool) {
 // (REAL_TOPIC and REAL_QID), and then the property that lists its light message queues (LMQ). It
 // also drops that list if it is invalid, which RocketMQ 4.9 does not check.
 func (d *Queues) putAgain(m *message.Message) (commitlog.Position, error) {
-	pos, err := d.putWithout(m)
+	pos, err := d.putWithout(m) // the first attempt keeps all properties
 	if isRejected(err) {
 		pos, err = d.putWithout(m, message.PropertyRealTopic, message.PropertyRealQueue)
 	}
-	if !isRejected(err) {
+	if !isRejected(err) { // delivered, or failed for a reason other than the message
 		return pos, err
 	}
 	rejection := err
 	pos, err = d.putWithout(m, message.PropertyLightQueues)
-	if err == nil {
-		d.Logger.Warn("a delayed message was delivered to its main queue but not to its light message queues (LMQ)",
-			"topic", m.Topic, "queue", m.QueueID, "reason", rejection)
+	if err != nil {
+		return pos, err
 	}
-	return pos, err
+	d.Logger.Warn("a delayed message was delivered to its main queue but not to its light message queues (LMQ)",
+		"topic", m.Topic, "queue", m.QueueID, "reason", rejection)
+	return pos, nil
 }
 
 // putWithout deletes the given properties from m and appends it.
 func (d *Queues) putWithout(m *message.Message, properties ...string) (commitlog.Position, error) {
 	deleteProperties(m, properties...)
 	limits := d.Writer.Limits
-	limits.MaxBodyBytes = math.MaxInt32
+	limits.MaxBodyBytes = math.MaxInt32 // no limit: the body was accepted when it was first put
 	plan, err := message.Prepare(m, limits)
 	if err != nil {
 		return commitlog.Position{}, err
 	}
-	plan.NoWait = true
+	plan.NoWait = true // Sync waits once for the flush of many deliveries
 	return d.Writer.Put(logio.NoContext, m, &plan)
 }
 

@@ -76,7 +76,7 @@ func (d *Queues) Entry(level int, offset int64) (schedule.Entry, bool) {
 	}
 	entry, ok := q.Read(offset)
 	if !ok {
-		return lostEntry, d.isLost(q, level, offset)
+		return lostEntry, d.isLost(q, level, offset) // false if it may become readable later
 	}
 	if ext, extended := q.Extended(entry.TagsCode); extended {
 		entry.TagsCode = ext.TagsCode
@@ -98,12 +98,13 @@ var lostEntry = schedule.Entry{PhysicalOffset: -1}
 // log and returns false.
 func (d *Queues) isLost(q *consumequeue.Queue, level int, offset int64) bool {
 	entries, err := q.Entries(offset, 1)
-	if err != nil {
+	if err != nil { // an unreadable entry does not prove a loss
 		d.Dispatch.QuarantineIfTruncated(q, message.ScheduleTopic, queueID(level), offset)
 		return false
 	}
 	defer entries.Release()
 	if logio.IsMissing(q, &entries, offset, entries.At(0)) {
+		// The result of Restore is not a failure, but the error that a consumer would be given.
 		_ = logio.Restore(d.Dispatch, message.ScheduleTopic, queueID(level), offset)
 	}
 	return entries.At(0).IsPrefill()
@@ -114,9 +115,9 @@ func (d *Queues) isLost(q *consumequeue.Queue, level int, offset int64) bool {
 // levels, and then delivers the messages immediately.
 func (d *Queues) dueMs(entry consumequeue.Entry) int64 {
 	var rec message.Record
-	view, err := d.Reader.At(&rec, entry.PhysicalOffset, 0)
+	view, err := d.Reader.At(&rec, entry.PhysicalOffset, logio.UnknownSize)
 	if err != nil {
-		return entry.TagsCode
+		return entry.TagsCode // as a time, it has long passed, so Deliver handles the error now
 	}
 	defer view.Release()
 	return rec.TagsCode(d.Delays)
@@ -126,7 +127,7 @@ func (d *Queues) dueMs(entry consumequeue.Entry) int64 {
 // message cannot be read.
 func (d *Queues) StoredMs(entry schedule.Entry) int64 {
 	var rec message.Record
-	view, err := d.Reader.At(&rec, entry.PhysicalOffset, 0)
+	view, err := d.Reader.At(&rec, entry.PhysicalOffset, logio.UnknownSize)
 	if err != nil {
 		return 0
 	}

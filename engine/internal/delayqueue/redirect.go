@@ -13,11 +13,12 @@ var ErrNoTimer = errors.New("exact delivery times (TIMER_* properties) are not s
 
 // Redirect addresses a delayed message to the schedule topic. It returns a copy of m whose
 // properties name the real topic and queue. A delay level that is too high is lowered to the
-// highest one. A message without a delay level, or in an uncommitted transaction, is returned
-// unchanged.
+// highest one. A message is returned unchanged if it is in an uncommitted transaction, is already
+// addressed to the schedule topic, or has no delay level.
 //
 // If timed is true, m also asks for an exact delivery time, which is not supported. As in RocketMQ,
-// a delay level takes precedence over that time. Without a level, such a message is rejected.
+// a delay level takes precedence over that time. Without a level, such a message is rejected,
+// unless it is already addressed to the topic of RocketMQ's timer.
 func Redirect(m *message.Message, levels message.DelayLevels, timed bool) (*message.Message, error) {
 	requested, err := requestedLevel(m)
 	if err != nil {
@@ -27,7 +28,7 @@ func Redirect(m *message.Message, levels message.DelayLevels, timed bool) (*mess
 		return m, nil
 	}
 	level := levels.Cap(requested)
-	if level <= 0 {
+	if level <= 0 { // no delay
 		if timed && m.Topic != message.TimerTopic {
 			return nil, ErrNoTimer
 		}
@@ -75,7 +76,7 @@ func restoreDestination(m *message.Message) error {
 	if !ok {
 		return errors.New("no " + message.PropertyRealTopic)
 	}
-	queue, _ := m.Properties.Get(message.PropertyRealQueue)
+	queue, _ := m.Properties.Get(message.PropertyRealQueue) // if it is missing, ParseInt fails
 	id, err := strconv.ParseInt(string(queue), 10, 32)
 	if err != nil {
 		return err

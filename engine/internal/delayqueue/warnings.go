@@ -4,6 +4,7 @@ import (
 	"math"
 	"time"
 
+	"commitlab/engine/internal/logio"
 	"commitlab/engine/internal/schedule"
 	"commitlab/engine/message"
 )
@@ -12,9 +13,9 @@ import (
 // different delay than is now configured. delayLevels is the value of the option, which the warning
 // quotes.
 func (d *Queues) WarnChangedLevels(delivery *schedule.Service, delayLevels string) {
-	for _, waiting := range delivery.Waiting(0, math.MaxInt64) {
+	for _, waiting := range delivery.Waiting(0, math.MaxInt64) { // in the whole log
 		var rec message.Record
-		view, err := d.Reader.At(&rec, waiting.First.PhysicalOffset, 0)
+		view, err := d.Reader.At(&rec, waiting.First.PhysicalOffset, logio.UnknownSize)
 		if err != nil {
 			continue // delivery reports the error when the message is due
 		}
@@ -33,12 +34,13 @@ func (d *Queues) WarnChangedLevels(delivery *schedule.Service, delayLevels strin
 // WarnTimers logs a warning if the store has RocketMQ timer messages that may not have been
 // delivered. This store does not deliver them.
 func (d *Queues) WarnTimers() {
-	first, next := d.Reader.Bounds(d.Table.Get(message.TimerTopic, 0))
-	if first == next {
+	const timerQueueID = 0
+	first, next := d.Reader.Bounds(d.Table.Get(message.TimerTopic, timerQueueID))
+	if first == next { // the queue is empty or does not exist
 		return
 	}
 	delivered, err := d.Dir.DeliveredTimers()
-	if err != nil {
+	if err != nil { // continue, and count all messages as pending
 		d.Logger.Warn("cannot read which timer messages RocketMQ has delivered", "err", err)
 	}
 	firstPending := max(first, delivered)
