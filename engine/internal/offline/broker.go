@@ -28,7 +28,7 @@ type backlog struct {
 // starts at logMin. Call it before the deletion.
 func LoadBroker(dir storedir.Layout, queues *consumequeue.Table, logMin int64, logger *slog.Logger) *Broker {
 	offsets, err := dir.LoadConsumerOffsets()
-	if err != nil {
+	if err != nil { // not fatal, because the offsets are used only for warnings
 		logger.Warn("cannot check whether the broker's consumer groups have read the messages that are deleted",
 			"err", err)
 	}
@@ -57,7 +57,7 @@ func (br *Broker) WarnUnreadBefore(logMin int64) {
 func (br *Broker) WarnDeletedTopic(topic string) {
 	br.warnUnread(func(b backlog) int64 {
 		if b.topic != topic {
-			return 0
+			return 0 // no message of another topic is deleted
 		}
 		return b.queue.Max()
 	})

@@ -10,6 +10,7 @@ import (
 
 	"commitlab/engine/internal/commitlog"
 	"commitlab/engine/internal/delayqueue"
+	"commitlab/engine/internal/logio"
 	"commitlab/engine/internal/recovery"
 	"commitlab/engine/internal/retention"
 	"commitlab/engine/internal/schedule"
@@ -129,13 +130,14 @@ func (in *Inspection) AwaitsDelayed(topic string) bool {
 // waitsFor reports whether the delayed message at a log offset has yet to be delivered to topic.
 func (in *Inspection) waitsFor(topic string, offset int64) bool {
 	var rec message.Record
-	view, err := in.opener.Log.Record(&rec, offset, 0)
-	if err != nil {
+	view, err := in.opener.Log.Record(&rec, offset, logio.UnknownSize)
+	if err != nil { // a deleted or unreadable message has no known destination
 		return false
 	}
 	defer view.Release()
 	delivered := rec.QueueOffset < in.opener.DelayOffsets[delayqueue.LevelOf(rec.QueueID)]
-	if delivered || offset < in.deleted[topic].Before {
+	topicDeletedSince := offset < in.deleted[topic].Before
+	if delivered || topicDeletedSince {
 		return false
 	}
 	m := rec.Message()
@@ -143,6 +145,7 @@ func (in *Inspection) waitsFor(topic string, offset int64) bool {
 	if string(destination) == topic {
 		return true
 	}
+	// An empty topic must not match, because LightQueues returns one empty name if there are none.
 	return topic != "" && slices.Contains(m.LightQueues(), topic)
 }
 
@@ -151,16 +154,17 @@ func (in *Inspection) waitsFor(topic string, offset int64) bool {
 func (in *Inspection) Expired(policy retention.Policy, delivery *schedule.Service) (files int, bytes int64) {
 	log := in.opener.Log
 	end := in.opener.End.Offset
+	const allFiles = math.MaxInt
 	isPastEnd := func(f commitlog.FileState) bool { return f.Base > end }
 	state := retention.State{
 		Now:      time.Now(),
 		Request:  retention.Expired,
 		Limit:    end,
 		Appended: end,
-		Files:    slices.DeleteFunc(log.FileStates(math.MaxInt), isPastEnd),
+		Files:    slices.DeleteFunc(log.FileStates(allFiles), isPastEnd),
 		Delayed:  retention.OldestDelayed(delivery, log.Min()),
 	}
-	if in.opener.Replicated() {
+	if in.opener.Replicated() { // unconfirmed records are kept
 		state.Limit = min(end, in.opener.Saved.ConfirmOffset)
 	}
 	// state.Delayed is 1 + the log offset of the oldest undelivered message, or 0 if there is none.
@@ -171,7 +175,7 @@ func (in *Inspection) Expired(policy retention.Policy, delivery *schedule.Servic
 		}
 	}
 
-	policy.Batch = len(state.Files)
+	policy.Batch = len(state.Files) // plan all deletions in a single pass
 	for _, f := range policy.Plan(state) {
 		files++
 		bytes += f.End - f.Base

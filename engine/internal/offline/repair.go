@@ -25,10 +25,10 @@ type Repair struct {
 // file that Run had to create is removed again.
 func (r Repair) Run(ctx context.Context) error {
 	dir := r.Lock.Dir
-	if fsutil.MayExist(dir.Lock()) {
+	if fsutil.MayExist(dir.Lock()) { // no lock file to create or to remove
 		return r.replace(ctx)
 	}
-	if err := r.Lock.Claim(); err != nil {
+	if err := r.Lock.Claim(); err != nil { // creates the lock file
 		return err
 	}
 	err := r.replace(ctx)
@@ -80,7 +80,7 @@ func (r Repair) buildVerified(ctx context.Context) error {
 			return fmt.Errorf("the rebuilt store does not pass verification: %v", fault)
 		}
 	}
-	return ctx.Err()
+	return ctx.Err() // the last chance to cancel before the swap
 }
 
 // removeQueues removes the directories of some queues, and those of their extension files.
@@ -97,7 +97,7 @@ func removeQueues(dir storedir.Layout, queues []string) error {
 // only logs a warning, because a repair must be able to replace such an index.
 func IndexHasTags(ctx context.Context, dir storedir.Layout, logger *slog.Logger) bool {
 	found, err := audit.IndexHasTags(ctx, string(dir))
-	if err != nil && ctx.Err() == nil {
+	if err != nil && ctx.Err() == nil { // the caller reports a cancellation
 		logger.Warn("cannot read the old index, so the new one has no items for tags", "err", err)
 	}
 	return found
