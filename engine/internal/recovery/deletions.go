@@ -54,7 +54,8 @@ type Deletion struct {
 func FindDeletions(e Evidence) (found []Deletion, all storedir.DeletedTopics) {
 	queuesByTopic := make(map[string][]commitlog.QueueKey)
 	for key, span := range e.Log {
-		if span.To > 0 && e.deletable(key.Topic) {
+		hasRecords := span.To > 0
+		if hasRecords && e.deletable(key.Topic) {
 			queuesByTopic[key.Topic] = append(queuesByTopic[key.Topic], key)
 		}
 	}
@@ -63,7 +64,8 @@ func FindDeletions(e Evidence) (found []Deletion, all storedir.DeletedTopics) {
 		topic := e.combineQueues(keys)
 		for _, key := range keys {
 			before, reason := e.deletedBefore(key, topic, anyEntries)
-			if before > e.Known[key.Topic].BeforeIn(key.ID) {
+			recordedBefore := e.Known[key.Topic].BeforeIn(key.ID)
+			if before > recordedBefore {
 				found = append(found, Deletion{key, before, reason})
 			}
 		}
@@ -93,7 +95,7 @@ func (e *Evidence) anyQueueHasEntries() bool {
 // evidence about such queues from the log.
 func (e *Evidence) deletable(topic string) bool {
 	if strings.HasPrefix(topic, message.LightTopicPrefix) {
-		return !e.Saved.Positions.Known
+		return e.lastWrittenByRocketMQ()
 	}
 	return topic != message.ScheduleTopic && !strings.HasPrefix(strings.ToLower(topic), "rmq_sys_")
 }
@@ -116,18 +118,26 @@ type topicEvidence struct {
 	existedSince int64
 }
 
-// combineQueues combines the evidence of all queues of one topic. If queue offsets have restarted
-// at 0, it finds the log range in which the topic was deleted: after the last record with an old
-// queue offset, and before the first record with a new one.
+// combineQueues combines the evidence of all queues of one topic.
 func (e *Evidence) combineQueues(keys []commitlog.QueueKey) topicEvidence {
-	topic := topicEvidence{existedSince: math.MaxInt64}
-	deletion := commitlog.Range{To: math.MaxInt64}
+	existedSince := int64(math.MaxInt64) // after every record, if no queue has entries
 	for _, key := range keys {
-		if queue := e.Queues[key]; queue.To > 0 {
-			topic.existedSince = min(topic.existedSince, queue.From)
+		entries := e.Queues[key]
+		if hasEntries := entries.To > 0; hasEntries {
+			existedSince = min(existedSince, entries.From)
 		}
+	}
+	return topicEvidence{deletion: e.lastDeletion(keys), existedSince: existedSince}
+}
+
+// lastDeletion returns the log range in which the topic with the given queues was last deleted. It
+// lies after the last record with an old queue offset, and before the first record whose queue
+// offset has restarted at 0. The zero Range means that the queues show no deletion.
+func (e *Evidence) lastDeletion(keys []commitlog.QueueKey) commitlog.Range {
+	deletion := commitlog.Range{From: 0, To: math.MaxInt64} // the whole log, narrowed below
+	for _, key := range keys {
 		if e.restarted(key) {
-			deletion.From = max(deletion.From, e.Log[key].Earlier)
+			deletion.From = max(deletion.From, e.Log[key].Earlier) // end of its old records
 		}
 	}
 	for _, key := range keys {
@@ -136,28 +146,27 @@ func (e *Evidence) combineQueues(keys []commitlog.QueueKey) topicEvidence {
 		}
 	}
 	if deletion.From == 0 { // no queue has restarted
-		return topic
+		return commitlog.Range{}
 	}
 	// If another queue continues across the restart, the topic was not deleted and only the
 	// restarted queue was lost.
 	for _, key := range keys {
 		if span := e.Log[key]; span.From < deletion.From && span.To > deletion.To {
-			return topic
+			return commitlog.Range{}
 		}
 	}
-	topic.deletion = deletion
-	return topic
+	return deletion
 }
 
 // deletedBefore applies the rules of FindDeletions to one queue. It returns the log offset below
 // which the queue's records count as deleted, or 0 if none do. anyEntries says whether any queue of
-// the store has entries.
+// the store has entries. Rule 1 is tried last, because the others cover more of the records.
 func (e *Evidence) deletedBefore(
 	key commitlog.QueueKey, topic topicEvidence, anyEntries bool,
 ) (before int64, reason string) {
 	records := e.Log[key]
 	entries, hasDirectory := e.Queues[key]
-	if !e.Saved.Positions.Known { // RocketMQ was the last writer
+	if e.lastWrittenByRocketMQ() {
 		directoryRemoved := e.shutDownByRocketMQ() && !hasDirectory
 		topicSurvived := topic.existedSince < records.To
 		// A queue that starts at 0 near the deletion could also belong to the new topic.
@@ -181,6 +190,10 @@ func (e *Evidence) deletedBefore(
 	}
 	return 0, ""
 }
+
+// lastWrittenByRocketMQ reports whether the checkpoint is missing the log offsets that only this
+// engine saves.
+func (e *Evidence) lastWrittenByRocketMQ() bool { return !e.Saved.Positions.Known }
 
 // shutDownByRocketMQ reports whether RocketMQ, as the last writer, has shut down cleanly. That
 // always leaves times in the checkpoint. A broker killed soon after starting may leave none.

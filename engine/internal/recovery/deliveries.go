@@ -67,5 +67,5 @@ func deliveredLevel(rec *message.Record) (level int, ok bool) {
 		return 0, false
 	}
 	level, err := strconv.Atoi(string(delay))
-	return level, err == nil && level > 0
+	return level, err == nil && level > 0 // any other value does not delay a message
 }

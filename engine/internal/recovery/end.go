@@ -16,6 +16,9 @@ const (
 	Truncate = "truncate" // end the log before the range
 )
 
+// noOffset stands for the log offset of a record that does not exist, or for an unknown offset.
+const noOffset = -1
+
 // An End describes where the commit log ends and which parts of it are corrupt.
 type End struct {
 	// Offset is the end of the log. Recovery erases everything after it.
@@ -52,23 +55,10 @@ var errMissingFiles = errors.New("the commit log files after this one are missin
 // Under the Reject policy, FindEnd returns a [*commitlog.CorruptionError] for a corrupt log.
 func FindEnd(scans []commitlog.FileScan, history commitlog.History, policy string) (End, error) {
 	end := End{Queues: make(map[commitlog.QueueKey]commitlog.Span)}
-	if len(scans) == 0 && history.Durable <= 0 {
-		return end, nil
-	}
 	if len(scans) == 0 {
-		lost := &commitlog.CorruptionError{
-			File:      history.Dir,
-			NextValid: -1,
-			Durable:   history.Durable,
-			Reason:    errNoFiles,
-		}
-		if policy == Reject {
-			return end, rejection(lost)
-		}
-		end.Corruptions = append(end.Corruptions, lost)
-		return end, nil
+		return end.checkNoFiles(history, policy)
 	}
-	end.Offset = scans[0].Base + scans[0].Omitted
+	end.Offset = scans[0].Base + scans[0].Omitted // where the verification began
 	runs := validRuns(scans)
 	for len(runs) > 0 {
 		if r := runs[0]; r.From == end.Offset { // the run continues the log
@@ -90,43 +80,67 @@ func FindEnd(scans []commitlog.FileScan, history commitlog.History, policy strin
 		switch policy {
 		case Skip:
 			resumeAt := corruption.NextValid
-			if resumeAt < 0 {
+			if resumeAt < 0 { // no valid record follows, so skip the rest of the durable part
 				resumeAt = corruption.Durable
 			}
-			if resumeAt < 0 { // no valid record follows the corruption
+			if resumeAt < 0 { // the durable part is unknown, so there is nowhere to resume
 				return end, nil
 			}
 			end.skip(resumeAt)
 			runs = runsFrom(runs, resumeAt)
 		case Truncate:
 			return end, nil
-		default:
+		default: // Reject
 			return end, rejection(corruption)
 		}
 	}
 	return end.checkTail(scans, history, policy)
 }
 
+// checkNoFiles applies the corruption policy to a log without files. Such a log is corrupt only if
+// it is known to have had durable records.
+func (e End) checkNoFiles(history commitlog.History, policy string) (End, error) {
+	hadRecords := history.Durable > 0
+	if !hadRecords {
+		return e, nil
+	}
+	lost := &commitlog.CorruptionError{
+		File:      history.Dir,
+		NextValid: noOffset,
+		Durable:   history.Durable,
+		Reason:    errNoFiles,
+	}
+	if policy == Reject {
+		return e, rejection(lost)
+	}
+	e.Corruptions = append(e.Corruptions, lost)
+	return e, nil
+}
+
 // rejection returns the error with which the Reject policy reports corruption.
 func rejection(c *commitlog.CorruptionError) error {
-	detail := fmt.Sprintf("a valid record follows at log offset %d", c.NextValid)
-	if c.NextValid < 0 && c.Durable < 0 {
-		detail = "the file has no valid record, and the store did not crash"
-	} else if c.NextValid < 0 {
+	recordFollows, durableKnown := c.NextValid >= 0, c.Durable >= 0
+	var detail string
+	switch {
+	case recordFollows:
+		detail = fmt.Sprintf("a valid record follows at log offset %d", c.NextValid)
+	case durableKnown:
 		detail = fmt.Sprintf("no valid record follows, but the log was durable up to log offset %d", c.Durable)
+	default:
+		detail = "the file has no valid record, and the store did not crash"
 	}
 	return fmt.Errorf("%w; %s, so the log was not truncated and nothing was changed (to open it anyway, set the option onCorruption to skip or truncate)",
 		c, detail)
 }
 
 // checkTail decides whether the bytes after the last valid record are corrupt, and applies the
-// corruption policy if they are.
+// corruption policy if they are. A range that an earlier recovery skipped is skipped again first.
 func (e End) checkTail(scans []commitlog.FileScan, history commitlog.History, policy string) (End, error) {
 	filesEnd := scans[len(scans)-1].End
 	if skippedEarlier, ok := history.Skipped.At(e.Offset); ok && skippedEarlier.Contains(e.Offset) {
 		e.skip(min(skippedEarlier.To, filesEnd))
 	}
-	corruption := e.corruptionAtEnd(scans, nil, history)
+	corruption := e.corruptionAtEnd(scans, nil, history) // nil: no valid records are left
 	if corruption == nil {
 		return e, nil
 	}
@@ -186,7 +200,7 @@ func (e *End) corruptionAtEnd(
 	}
 	nextValid := e.nextValid(runs, history)
 	foreignFile := history.Clean && e.Offset == scans[0].Base && isForeign(scans[0])
-	if !durableKnown && nextValid < 0 && !foreignFile {
+	if !durableKnown && nextValid == noOffset && !foreignFile {
 		return nil
 	}
 	file, reason := locate(scans, e.Offset)
@@ -202,11 +216,12 @@ func (e *End) corruptionAtEnd(
 
 // nextValid returns the log offset of the first run of records that is durable, or at least not
 // left over from an earlier truncation. Such a run proves that the log continued after e.Offset.
-// The result is -1 if there is no such run, or if nothing was ever durable.
+// The result is noOffset if there is no such run, or if nothing was ever durable.
 func (e *End) nextValid(runs []positionedRun, history commitlog.History) int64 {
-	neverDurable := history.Durable < 0 && !history.Clean && history.DurableMs <= 0
+	checkpointIsBlank := history.Durable < 0 && history.DurableMs <= 0 // neither offset nor time
+	neverDurable := checkpointIsBlank && !history.Clean
 	if neverDurable {
-		return -1
+		return noOffset
 	}
 	for _, r := range runs {
 		durable := r.From < history.Durable && r.Records > 0
@@ -214,7 +229,7 @@ func (e *End) nextValid(runs []positionedRun, history commitlog.History) int64 {
 			return r.From
 		}
 	}
-	return -1
+	return noOffset
 }
 
 // locate returns the scan of the file that holds a log offset, and the reason why no record was
@@ -286,12 +301,13 @@ func (e End) Positions(p storedir.Positions, rebuildQueuesFrom int64) storedir.P
 	p.LogDurable = min(p.LogDurable, e.Offset)
 	p.DelaysSaved = min(p.DelaysSaved, e.Offset)
 	if rebuildQueuesFrom < p.QueuesDurable || e.Offset < p.QueuesDurable {
+		// The sum is valid only for the old offset, so no entry counts as durable any more.
 		p.QueuesDurable, p.QueuesSum = 0, 0
 	}
 	if e.Offset < p.Indexed {
 		p.Indexed = e.Offset
 		if e.Offset <= p.IndexEnd { // the last indexed record is truncated
-			p.Indexed, p.IndexEnd = 0, -1
+			p.Indexed, p.IndexEnd = 0, noOffset // nothing is known to be indexed
 		}
 	}
 	return p

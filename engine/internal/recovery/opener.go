@@ -94,7 +94,8 @@ type Report struct {
 // NewOpener returns an Opener that has not touched the directory yet.
 func NewOpener(cfg Config) *Opener { return &Opener{cfg: cfg} }
 
-// Load opens the consume queues, the commit log and the index without changing them.
+// Load opens the consume queues, the commit log and the index without changing them. It also
+// creates the dispatcher and reads the delivery progress. Without dispatch, it opens only the log.
 func (o *Opener) Load() error {
 	if err := o.cfg.Lock.HoldSubdirectories(o.cfg.Dir); err != nil {
 		return err
@@ -115,7 +116,7 @@ func (o *Opener) Load() error {
 		return nil
 	}
 
-	if o.Queues.DiscardIncomplete(o.Log.Min()) {
+	if lostFiles := o.Queues.DiscardIncomplete(o.Log.Min()); lostFiles {
 		o.found.QueuesComplete = false
 	}
 	if !o.cfg.DisableIndex {
@@ -154,7 +155,7 @@ func (o *Opener) Recover() error {
 	if err := o.claim(); err != nil {
 		return err
 	}
-	if !o.cfg.Manual {
+	if !o.cfg.Manual { // in manual mode, expired files are kept
 		if err := o.makeRoom(); err != nil {
 			return err
 		}
@@ -172,7 +173,7 @@ func (o *Opener) Recover() error {
 	return o.rebuildAndFlush()
 }
 
-// Finish saves the first checkpoint of the recovered store.
+// Finish creates any missing spare files, and saves the first checkpoint of the recovered store.
 func (o *Opener) Finish() error {
 	o.cfg.Dir.MakeSpares()
 	return o.Checkpoint.Save(o.Checkpoint.Current())

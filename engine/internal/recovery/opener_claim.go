@@ -7,11 +7,12 @@ import (
 )
 
 // claim makes the first changes to a store directory, after Inspect has found it acceptable. It
-// creates any missing subdirectories, the lock file and the checkpoint file. Their directory
-// entries are synced later, when the abort marker is created.
+// creates the lock file, removes the remains of an interrupted repair, and creates any missing
+// subdirectories and the checkpoint file. The directory entries are synced later, when the abort
+// marker is created.
 func (o *Opener) claim() error {
 	dir := o.cfg.Dir
-	if !o.isStaged() {
+	if !o.isStaged() { // a repair's staging directory shares the lock of the real store
 		if err := o.cfg.Lock.Claim(); err != nil {
 			return err
 		}
@@ -57,7 +58,7 @@ func (o *Opener) makeRoom() error {
 // of each queue must be kept, to recover its next offset. In that case the log is also synced.
 func (o *Opener) deletionLimit() (int64, error) {
 	limit := o.End.Offset
-	if o.Queues == nil {
+	if o.Queues == nil { // dispatch is disabled, so nothing is rebuilt
 		return limit, nil
 	}
 	rebuildFrom := min(limit, o.start.Queues)
@@ -66,7 +67,8 @@ func (o *Opener) deletionLimit() (int64, error) {
 	}
 	for _, span := range o.End.Queues {
 		if span.To > rebuildFrom {
-			limit = min(limit, span.To-1)
+			inLastRecord := span.To - 1
+			limit = min(limit, inLastRecord)
 		}
 	}
 	// The records that are kept must be durable before the others are deleted.

@@ -12,7 +12,8 @@ import (
 func (o *Opener) findDeletions() (err error) {
 	queues := o.Queues
 	if queues == nil { // check even without dispatch, because the next checkpoint destroys the evidence
-		if o.Saved.Positions.Known || !fsutil.MayExist(o.cfg.Dir.ConsumeQueue()) {
+		lastWrittenByRocketMQ := !o.Saved.Positions.Known
+		if !lastWrittenByRocketMQ || !fsutil.MayExist(o.cfg.Dir.ConsumeQueue()) {
 			return nil
 		}
 		queues, err = o.openDisabledQueues()
@@ -67,7 +68,8 @@ func (o *Opener) evidence(queues *consumequeue.Table) (Evidence, error) {
 func (o *Opener) discardDeleted(queues *consumequeue.Table, deleted storedir.DeletedTopics) {
 	for _, q := range queues.All() {
 		deletedBefore := deleted[q.Topic].BeforeIn(q.ID)
-		if q.MaxPhysical() > 0 && q.FirstPhysical() < deletedBefore {
+		hasEntries := q.MaxPhysical() > 0
+		if hasEntries && q.FirstPhysical() < deletedBefore {
 			q.Discard()
 			rebuildFrom := Clamp(o.Log.Min(), deletedBefore, o.End.Offset)
 			o.start.Queues = min(o.start.Queues, rebuildFrom)
@@ -78,10 +80,13 @@ func (o *Opener) discardDeleted(queues *consumequeue.Table, deleted storedir.Del
 
 // DeletedTopics returns the deleted topics, including those that Inspect has detected.
 func (o *Opener) DeletedTopics() storedir.DeletedTopics {
-	if o.inferredDeletions == nil && o.Dispatch != nil {
-		return o.Dispatch.Deletions()
+	if o.inferredDeletions != nil { // includes the recorded deletions
+		return o.inferredDeletions
 	}
-	return o.inferredDeletions
+	if o.Dispatch == nil { // only the dispatcher keeps the recorded deletions in memory
+		return nil
+	}
+	return o.Dispatch.Deletions()
 }
 
 // recordDeletions saves the list of topics that RocketMQ is inferred to have deleted. It must run
@@ -92,7 +97,7 @@ func (o *Opener) recordDeletions() error {
 		return nil
 	}
 	err := o.cfg.Dir.SaveDeletedTopics(o.inferredDeletions)
-	if o.Dispatch == nil {
+	if o.Dispatch == nil { // only the dispatcher can keep the list for a later save
 		return err
 	}
 	saved := err == nil

@@ -31,7 +31,7 @@ func (o *Opener) checkDisabled() error {
 	if err := errors.Join(keyIndex.Unavailable(), keyIndex.Close()); err != nil {
 		return err
 	}
-	if o.Queues != nil {
+	if o.Queues != nil { // only the index is disabled
 		return nil
 	}
 	queues, err := o.openDisabledQueues()
@@ -39,7 +39,7 @@ func (o *Opener) checkDisabled() error {
 		return err
 	}
 	queues.Close()
-	_, err = o.cfg.Dir.LoadDeletedTopics()
+	_, err = o.cfg.Dir.LoadDeletedTopics() // this list is truncated with the queues
 	return err
 }
 
@@ -55,7 +55,7 @@ func (o *Opener) truncateDisabled(next *storedir.Checkpoint) error {
 	if err := o.truncateDisabledIndex(next); err != nil {
 		return err
 	}
-	if o.Queues != nil {
+	if o.Queues != nil { // only the index is disabled
 		return nil
 	}
 	deleted, err := o.cfg.Dir.LoadDeletedTopics()
@@ -82,8 +82,8 @@ func (o *Opener) truncateDisabledIndex(next *storedir.Checkpoint) error {
 			"err", err)
 	}
 	next.IndexMs = keyIndex.DurableMs()
-	// The last record may be only partly indexed.
-	next.Positions.Indexed, next.Positions.IndexEnd = 0, -1
+	// The last record may be only partly indexed, so the checkpoint must not count any as indexed.
+	next.Positions.Indexed, next.Positions.IndexEnd = 0, noOffset
 	return errors.Join(keyIndex.Unavailable(), keyIndex.Close())
 }
 
@@ -100,7 +100,9 @@ func (o *Opener) truncateDisabledQueues() error {
 	if err := truncateQueues(queues, o.End.Offset); err != nil {
 		return err
 	}
-	_, err = queues.Sync(0, func(consumequeue.NamedQueue, error) {})
+	const leastPages = 0                                      // sync all entries, however few
+	skipQuarantine := func(consumequeue.NamedQueue, error) {} // that would need a dispatcher
+	_, err = queues.Sync(leastPages, skipQuarantine)
 	return err
 }
 

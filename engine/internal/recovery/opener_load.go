@@ -12,7 +12,7 @@ import (
 )
 
 // loadLastState reads what the last process left: the abort marker, the checkpoint and the list of
-// skipped ranges.
+// skipped ranges. It also creates the checkpoint writer, and initializes o.found.
 func (o *Opener) loadLastState() error {
 	dir := o.cfg.Dir
 	aborted, err := dir.AbortMarker().Present()
@@ -20,7 +20,7 @@ func (o *Opener) loadLastState() error {
 		return err
 	}
 	o.Saved, err = dir.ReadCheckpoint()
-	if err != nil && !errors.Is(err, os.ErrNotExist) {
+	if err != nil && !errors.Is(err, os.ErrNotExist) { // a new store has no checkpoint
 		return err
 	}
 	o.Checkpoint = checkpoint.NewWriter(dir, o.Saved, o.Replicated())
@@ -30,7 +30,7 @@ func (o *Opener) loadLastState() error {
 		Saved:    o.Saved,
 		Rule:     o.cfg.Rule,
 		Dispatch: !o.cfg.DisableDispatch,
-		IndexEnd: -1,
+		IndexEnd: noOffset, // until loadIndex finds an indexed record
 	}
 	o.skipped, err = dir.LoadSkipped()
 	return err
@@ -75,6 +75,7 @@ func (o *Opener) queueOptions() consumequeue.Options {
 	return options
 }
 
+// loadLog opens the commit log, connects it with the checkpoint, and reads the head of each file.
 func (o *Opener) loadLog() (err error) {
 	options := o.cfg.Log
 	options.Checkpoint = o.Checkpoint
@@ -100,7 +101,7 @@ func (o *Opener) loadIndex() (err error) {
 		return dispatch.HasKeysBetween(log, keyIndex, withTags, from, to, first)
 	}
 	keyIndex, err = index.Load(o.cfg.Dir.Index(), options)
-	o.Index = keyIndex
+	o.Index = keyIndex // even after an error, so that the caller closes whatever was opened
 	if err != nil {
 		return err
 	}
@@ -111,6 +112,8 @@ func (o *Opener) loadIndex() (err error) {
 	if err != nil {
 		return err
 	}
+	// The index alone can prove that the record is complete only after a clean shutdown. Without
+	// that proof, compare it with the record in the log.
 	if !found.Clean || !found.IndexComplete {
 		found.IndexComplete = dispatch.KeepsAllKeys(log, keyIndex, withTags, found.IndexEnd)
 	}

@@ -57,6 +57,7 @@ func (o *Opener) redispatch() error {
 		Confirmed:  Clamp(logStart, o.Saved.ConfirmOffset, logEnd),
 	}
 	if plan.From == o.Saved.Positions.QueuesDurable {
+		// The checkpoint has the store time of the preceding record, which reveals a clock jump.
 		plan.StoreMs = o.Saved.ConsumeQueueMs
 	}
 	logProgress := service.Progress(o.cfg.Logger, "dispatching the commit log", logEnd-plan.From)

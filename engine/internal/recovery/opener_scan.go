@@ -11,7 +11,7 @@ import (
 	"commitlab/engine/message"
 )
 
-// findEnd verifies the commit log from the chosen start, and sets o.End.
+// findEnd verifies the commit log from the chosen start, sets o.End, and reports any corruption.
 func (o *Opener) findEnd() error {
 	scans, err := o.scan()
 	if err != nil {
@@ -37,7 +37,7 @@ func (o *Opener) history() commitlog.History {
 	h := commitlog.History{
 		Dir:       o.cfg.Dir.CommitLog(),
 		Clean:     o.found.Clean,
-		Durable:   -1,
+		Durable:   noOffset, // unless this engine wrote the checkpoint
 		DurableMs: o.Saved.CommitLogMs,
 		Skipped:   o.skipped,
 	}
@@ -74,7 +74,8 @@ func (o *Opener) scan() ([]commitlog.FileScan, error) {
 
 // scanOptions returns the options for verifying the log from o.start on.
 func (o *Opener) scanOptions() commitlog.ScanOptions {
-	scanBytes := int64(len(o.found.Heads)-o.start.File) * o.cfg.Log.Files.FileBytes
+	scanFiles := len(o.found.Heads) - o.start.File
+	scanBytes := int64(scanFiles) * o.cfg.Log.Files.FileBytes
 	options := commitlog.ScanOptions{
 		From:      o.start.File,
 		Offset:    o.start.Offset,
@@ -82,7 +83,8 @@ func (o *Opener) scanOptions() commitlog.ScanOptions {
 		History:   o.history(),
 		Unchecked: o.cfg.DisableCRC,
 		Read:      service.Progress(o.cfg.Logger, "verifying the commit log", scanBytes),
-		// Light queue offsets are collected only in the cases that use them.
+		// Light queue offsets are needed only to continue them without dispatch, to detect
+		// deletions by RocketMQ, and to choose the files to delete on a full disk.
 		Light: o.Queues == nil || !o.Saved.Positions.Known || o.diskFull,
 	}
 	if !o.found.Clean && o.Dispatch != nil { // what the rebuild reads first stays in the page cache

@@ -32,14 +32,14 @@ func (o *Opener) truncate() error {
 	}
 	if o.Index != nil {
 		if err := truncateIndex(o.Index, o.End.Offset); err != nil {
-			o.Dispatch.QuarantineIndex(o.Log.Min(), err)
+			o.Dispatch.QuarantineIndex(o.Log.Min(), err) // not fatal: it is rebuilt from the log
 		}
 		next.IndexMs = o.Index.DurableMs()
 	}
 	if err := o.truncateDisabled(&next); err != nil {
 		return err
 	}
-	return o.Checkpoint.Save(next)
+	return o.Checkpoint.Save(next) // again, with the state of the truncated index
 }
 
 // recordSkipped sets o.Report.Skipped to the old and new corrupt ranges that are still in the log,
@@ -87,13 +87,15 @@ func truncateQueues(queues *consumequeue.Table, end int64) error {
 // truncateIndex removes the index items that point past end, the end of the commit log. If that
 // fails, it empties the index.
 func truncateIndex(keyIndex *index.Set, end int64) error {
-	err := keyIndex.Recover()
-	if err == nil {
-		err = keyIndex.Truncate(end)
-	}
-	if err != nil {
+	clearAndFail := func(err error) error {
 		keyIndex.Clear()
 		return fmt.Errorf("truncate the index to commit log offset %d: %w", end, err)
+	}
+	if err := keyIndex.Recover(); err != nil {
+		return clearAndFail(err)
+	}
+	if err := keyIndex.Truncate(end); err != nil {
+		return clearAndFail(err)
 	}
 	return nil
 }

@@ -53,7 +53,7 @@ func FindStart(d Directory) Start {
 	for i, h := range d.Heads[:start.File] {
 		if h.Missing {
 			start.File = i
-			start.Offset = 0
+			start.Offset = 0 // omit no part of the files from here on
 			start.Reason = "a commit log file is missing"
 			break
 		}
@@ -120,6 +120,7 @@ func (d *Directory) startAtCheckpoint() Start {
 	}
 	start.lowerTo(deliveriesFrom, "the delivery progress of delayed messages was saved up to here")
 
+	// Find the file that holds start.Offset, or else the last file.
 	for start.File < len(d.Heads)-1 && d.Heads[start.File].End <= start.Offset {
 		start.File++
 	}
@@ -141,10 +142,11 @@ func (d *Directory) indexedBefore() int64 {
 	if !saved.Known || d.IndexEnd != saved.IndexEnd {
 		return d.IndexEnd // -1 means that the whole log must be indexed
 	}
-	if d.IndexComplete || d.IndexEnd < 0 {
+	indexIsEmpty := d.IndexEnd < 0
+	if d.IndexComplete || indexIsEmpty {
 		return saved.Indexed
 	}
-	return d.IndexEnd
+	return d.IndexEnd // some keys of this last record may be missing
 }
 
 // Clamp returns offset, or the nearest offset in [first, end].
