@@ -41,11 +41,15 @@ type run struct {
 }
 
 func newRun(start, end int64) run {
-	return run{start: start, end: end, sortedEnd: start, cachedOffset: -1}
+	const nothingCached = -1 // matches no queue offset
+	return run{start: start, end: end, sortedEnd: start, cachedOffset: nothingCached}
 }
 
 // openEnd is an end offset that means "up to the end of the queue, however far it grows".
 const openEnd = math.MaxInt64
+
+// neverMs is later than any real time. A search for the earliest time starts with it.
+const neverMs int64 = math.MaxInt64
 
 // newLevel returns the delivery state of one delay level. The parameter "saved" is the queue offset
 // before which all messages have been delivered. The parameter "delivered" lists the commit log
@@ -78,7 +82,8 @@ func (l *level) skipDelivered(first, next int64) (reached int64) {
 		if !ok {
 			return offset
 		}
-		for len(l.delivered) > 0 && l.delivered[0] < entry.PhysicalOffset { // before the saved offset
+		// Both lists ascend, so deliveries before this entry cannot match any later one.
+		for len(l.delivered) > 0 && l.delivered[0] < entry.PhysicalOffset {
 			l.delivered = l.delivered[1:]
 		}
 		if len(l.delivered) > 0 && l.delivered[0] == entry.PhysicalOffset {
@@ -116,24 +121,24 @@ func (l *level) outOfOrder() bool {
 }
 
 // deliver delivers the due messages of one delay level and returns their number. If a delivery
-// fails, the messages that are queued after that one wait for the next call.
+// fails, the later messages of the same run wait for the next call.
 func (l *level) deliver(nowMs int64) (total int, err error) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	first, next := l.store.Bounds(l.number)
 	next = l.skipDelivered(first, next)
-	l.nextWorkMs = math.MaxInt64
-	for i := 0; i < len(l.runs); i++ {
+	l.nextWorkMs = neverMs             // split and deliverRun lower it
+	for i := 0; i < len(l.runs); i++ { // split may add runs
 		r := &l.runs[i]
 		if r.start < first { // retention has deleted waiting messages
 			r.start = first
 		}
-		r.start = min(r.start, r.end)
+		r.start = min(r.start, r.end) // a completely deleted run becomes empty
 		l.split(i, next)
 		r = &l.runs[i] // split may have moved the runs
 		delivered, runErr := l.deliverRun(r, min(r.end, next), nowMs, stepDeliveries-total)
 		total += delivered
-		err = errors.Join(err, runErr)
+		err = errors.Join(err, runErr) // the other runs are still delivered
 	}
 	l.runs = slices.DeleteFunc(l.runs, func(r run) bool { return r.start == r.end })
 	return total, err
@@ -147,14 +152,14 @@ const splitEntries = 1 << 16
 // message.
 func (l *level) split(i int, queueEnd int64) {
 	r := &l.runs[i]
-	if r.sortedEnd < r.start {
+	if r.sortedEnd < r.start { // all examined messages have left the run, so start again
 		r.sortedEnd = r.start
 		r.lastDueMs = 0
 	}
 	end := min(r.end, queueEnd, r.sortedEnd+splitEntries)
 	for ; r.sortedEnd < end; r.sortedEnd++ {
 		entry, ok := l.store.Entry(l.number, r.sortedEnd)
-		if !ok {
+		if !ok { // unreadable; the next call tries again
 			return
 		}
 		if entry.DeliverAtMs < r.lastDueMs {
@@ -233,7 +238,7 @@ func (l *level) oldest(logStart int64) (physical int64, ok bool) {
 func (l *level) waiting(from, to int64) Waiting {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	summary := Waiting{Level: l.number, DueMs: math.MaxInt64}
+	summary := Waiting{Level: l.number, DueMs: neverMs}
 	first, next := l.store.Bounds(l.number)
 	for _, r := range l.runs {
 		start, end := max(r.start, first), min(r.end, next)
@@ -242,6 +247,8 @@ func (l *level) waiting(from, to int64) Waiting {
 		if count <= 0 {
 			continue
 		}
+		// A run's first message is due first. search has just read it, and a summary that is only
+		// for reports can ignore a failure to read it again.
 		entry, _ := l.store.Entry(l.number, start)
 		if summary.Messages == 0 {
 			summary.First = entry
@@ -257,6 +264,7 @@ func (l *level) waiting(from, to int64) Waiting {
 func (l *level) search(start, end, physical int64) int64 {
 	count := int(max(end-start, 0))
 	index := sort.Search(count, func(i int) bool {
+		// An unreadable or lost message counts like its predecessor, which keeps the order.
 		found, ok := l.lastLogOffset(start, start+int64(i))
 		return ok && found >= physical
 	})
@@ -267,7 +275,9 @@ func (l *level) search(start, end, physical int64) int64 {
 // It ignores unreadable entries and lost messages. ok is false if no message remains.
 func (l *level) lastLogOffset(first, last int64) (physical int64, ok bool) {
 	for offset := last; offset >= first; offset-- {
-		if entry, ok := l.store.Entry(l.number, offset); ok && entry.PhysicalOffset >= 0 {
+		entry, readable := l.store.Entry(l.number, offset)
+		lost := entry.PhysicalOffset < 0
+		if readable && !lost {
 			return entry.PhysicalOffset, true
 		}
 	}

@@ -20,7 +20,6 @@ import (
 	"errors"
 	"fmt"
 	"maps"
-	"math"
 	"sync/atomic"
 	"time"
 )
@@ -108,7 +107,7 @@ func New(store Store, levels []int, saved map[int]int64, delivered map[int][]int
 // updateOffset records in s.offsets the queue offset of a delay level's first undelivered message.
 // A level that has never had a message is left out of the map.
 func (s *Service) updateOffset(l *level) {
-	if offset := l.offset(); offset != s.offsets[l.number] {
+	if offset := l.offset(); offset != s.offsets[l.number] { // a missing level reads as 0
 		s.offsets[l.number] = offset
 	}
 }
@@ -118,7 +117,7 @@ func (s *Service) Name() string { return "schedule" }
 
 // Step delivers the messages that are due at now and returns their number. It also saves the
 // delivery offsets periodically. If a delivery fails, that message and the later ones of its level
-// wait for the next Step.
+// wait for the next Step. No error ends the Step early; all are returned together.
 func (s *Service) Step(now time.Time) (worked int, err error) {
 	// Freeze the result of Covered, because the saved progress will not include the new deliveries.
 	if covered := s.Covered(); covered != nil {
@@ -147,7 +146,7 @@ func (s *Service) Step(now time.Time) (worked int, err error) {
 
 // Idle returns the time until the next message is due, as of the last Step, but at most an hour.
 func (s *Service) Idle() time.Duration {
-	nextWorkMs := int64(math.MaxInt64)
+	nextWorkMs := neverMs
 	for _, l := range s.levels {
 		l.mu.Lock()
 		nextWorkMs = min(nextWorkMs, l.nextWorkMs)
