@@ -86,7 +86,7 @@ func New(svc Service, opt Options) *Loop {
 	if l.waker == nil {
 		l.waker = NewWaker()
 	}
-	if opt.Interval == 0 {
+	if opt.Interval == 0 { // the service runs only when it is woken, and once per tick
 		l.opt.Interval = tick
 		l.opt.Idle = func() time.Duration { return Forever }
 	}
@@ -190,7 +190,8 @@ func NextMultiple(now time.Time, interval time.Duration) time.Time {
 // loop has waited only briefly, it keeps polling for a short time before it gives up. It returns
 // the result of the last step.
 func (l *Loop) work(now time.Time, waited time.Duration) (worked int) {
-	shouldPoll := waited < 2*l.opt.Interval
+	allNaps := 2 * l.opt.Interval // an upper bound, because the naps double up to Interval
+	shouldPoll := waited < allNaps
 	var nextNap time.Duration // 0 until a step has found work
 	worked = l.step(now)
 	for worked != stepFailed && !l.stopping() {
@@ -202,7 +203,7 @@ func (l *Loop) work(now time.Time, waited time.Duration) (worked int) {
 		case 0 < nextNap && nextNap < l.opt.Interval: // no work, but more may arrive soon
 			nap(nextNap)
 			nextNap *= 2
-		default:
+		default: // no work, and polling is off or has ended
 			return worked
 		}
 		worked = l.step(time.Now())

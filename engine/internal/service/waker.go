@@ -26,7 +26,7 @@ func (w *Waker) WakeIfIdle() {
 	if !w.idle.Load() {
 		return
 	}
-	wasIdle := w.idle.Swap(false)
+	wasIdle := w.idle.Swap(false) // of several concurrent callers, only one wakes the loop
 	if wasIdle {
 		w.Wake()
 	}
