@@ -140,9 +140,11 @@ func CheckRecord(rec *Record, b []byte, o CheckOptions) (kind Kind, err error) {
 	return kind, err
 }
 
-// check implements Check, and leaves the decoded record in r.
+// check implements Check, and leaves the decoded record in r. The size is 0 for a blank record and
+// for invalid bytes, unless the record can be skipped.
 func (r *Record) check(b []byte, o CheckOptions) (size int, kind Kind, err error) {
-	if o.BlankSize > 0 && o.BlankSize < BlankBytes { // too few bytes remain for a blank record
+	knowsFileEnd := o.BlankSize > 0
+	if knowsFileEnd && o.BlankSize < BlankBytes { // too few bytes remain for a blank record
 		return 0, KindBlank, nil
 	}
 	size, magic, err := RecordSize(b)
@@ -150,19 +152,19 @@ func (r *Record) check(b []byte, o CheckOptions) (size int, kind Kind, err error
 		return 0, KindInvalid, err
 	}
 	if magic == MagicBlank {
-		if o.BlankSize > 0 && int64(size) != o.BlankSize {
+		if knowsFileEnd && int64(size) != o.BlankSize {
 			return 0, KindInvalid, newCheckError(DefectBlank, int64(size), o.BlankSize)
 		}
 		return 0, KindBlank, nil
 	}
 	end, fault := r.parse(b)
-	if fault == nil {
-		fault = r.verify(b, end, o)
-	}
-	switch {
-	case fault != nil:
+	if fault != nil {
 		return 0, KindInvalid, fault
-	case end != size:
+	}
+	if fault := r.verify(b, end, o); fault != nil {
+		return 0, KindInvalid, fault
+	}
+	if end != size { // all other checks have passed, so a reader may use the size to skip it
 		return size, KindInvalid, newCheckError(DefectLength, int64(size), int64(end))
 	}
 	return size, KindRecord, nil
@@ -222,13 +224,14 @@ func (r *Record) verify(b []byte, end int, o CheckOptions) *CheckError {
 	useRecordCRC := o.Checksum == ChecksumRecord || (o.Checksum == ChecksumStrongest && hasRecordCRC)
 	switch {
 	case useRecordCRC:
-		if !hasRecordCRC || end != r.Size {
-			return newCheckError(DefectRecordCRC, -1, 0)
+		if !hasRecordCRC || end != r.Size { // the CRC must be at the very end of the record
+			const gotNoCRC, wantAny = -1, 0
+			return newCheckError(DefectRecordCRC, gotNoCRC, wantAny)
 		}
 		if got := int64(Checksum32(b[:end-crcTailBytes])); got != storedCRC {
 			return newCheckError(DefectRecordCRC, got, storedCRC)
 		}
-	case len(r.Body) > 0:
+	case len(r.Body) > 0: // as in RocketMQ, the CRC of an empty body is not verified
 		if got := Checksum32(r.Body); got != r.BodyCRC {
 			return newCheckError(DefectBodyCRC, int64(got), int64(r.BodyCRC))
 		}

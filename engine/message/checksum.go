@@ -57,6 +57,7 @@ func recordCRC(b []byte) (crc int64, ok bool) {
 // headerCRC returns the CRC-32 of a record's size and magic fields, which Encode writes last. It
 // does not call hash/crc32, because that would make the 8 bytes escape to the heap.
 func headerCRC(size, magic uint32) uint32 {
+	// This is the standard table-driven CRC-32, over the bytes in big-endian order.
 	crc := ^uint32(0)
 	header := uint64(size)<<32 | uint64(magic)
 	for shift := 56; shift >= 0; shift -= 8 {

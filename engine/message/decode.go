@@ -47,11 +47,11 @@ func DecodeInto(r *Record, b []byte) error {
 		return err
 	}
 	end, fault := r.parse(b)
-	if fault == nil && end != r.Size {
-		fault = newCheckError(DefectLength, int64(r.Size), int64(end))
-	}
 	if fault != nil {
 		return fault
+	}
+	if end != r.Size {
+		return newCheckError(DefectLength, int64(r.Size), int64(end))
 	}
 	return nil
 }
@@ -128,9 +128,9 @@ func (r *Record) parse(b []byte) (end int, fault *CheckError) {
 	pos := offBornHost
 	r.BornHost, pos = readHost(b, pos, r.SysFlag&FlagBornHostV6 != 0)
 	r.StoreTimestamp = int64(be.Uint64(b[pos:]))
-	r.StoreHost, pos = readHost(b, pos+8, r.SysFlag&FlagStoreHostV6 != 0)
+	r.StoreHost, pos = readHost(b, pos+timestampBytes, r.SysFlag&FlagStoreHostV6 != 0)
 	r.ReconsumeTimes = int32(be.Uint32(b[pos:]))
-	r.PreparedOffset = int64(be.Uint64(b[pos+4:]))
+	r.PreparedOffset = int64(be.Uint64(b[pos+reconsumeTimesBytes:]))
 
 	bodyBytes := int(int32(be.Uint32(b[bodyStart-bodyLenBytes:])))
 	if room := min(len(b)-bodyStart, size); bodyBytes < 0 || bodyBytes > room {

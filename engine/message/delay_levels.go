@@ -23,6 +23,7 @@ const maxDelayDays = 10_000
 // delay is an integer followed by s, m, h or d, and may be at most 10,000 days.
 func ParseDelayLevels(s string) (DelayLevels, error) {
 	msPerUnit := map[byte]int64{'s': 1000, 'm': 60_000, 'h': 3_600_000, 'd': 86_400_000}
+	maxDelayMs := maxDelayDays * msPerUnit['d']
 	var levels DelayLevels
 	for i, word := range strings.Split(s, " ") {
 		if word == "" {
@@ -32,7 +33,7 @@ func ParseDelayLevels(s string) (DelayLevels, error) {
 		unitMs, known := msPerUnit[word[last]]
 		count, err := strconv.ParseInt(word[:last], 10, 64)
 		wellFormed := known && err == nil && count >= 0
-		if !wellFormed || count > maxDelayDays*msPerUnit['d']/unitMs {
+		if !wellFormed || count > maxDelayMs/unitMs { // count*unitMs could overflow
 			return nil, fmt.Errorf("delay level %d is %q; expected an integer followed by s, m, h or d, at most %dd",
 				i+1, word, maxDelayDays)
 		}

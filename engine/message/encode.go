@@ -107,9 +107,9 @@ func (p *Plan) planProperties(properties Properties) error {
 		return fmt.Errorf("%w: %d bytes, but the limit is %d",
 			ErrPropertiesTooLong, propertiesBytes, maxPropertiesBytes)
 	}
-	p.Size += propertiesBytes - int(p.propertiesBytes)
+	p.Size += propertiesBytes - int(p.propertiesBytes) // replaces the length from an earlier call
 	p.propertiesBytes = int32(propertiesBytes)
-	if p.appendCRC {
+	if p.appendCRC { // the record CRC covers the size, which has just changed
 		p.headerCRC = headerCRC(uint32(p.Size), p.Version.magic())
 	}
 	return nil
@@ -137,12 +137,12 @@ func (p *Plan) Encode(dst []byte, m *Message, queueOffset, physicalOffset, store
 	n := offBornHost
 	n += putHost(dst[n:], m.BornHost)
 	be.PutUint64(dst[n:], uint64(storeTimestampMs))
-	n += 8
+	n += timestampBytes
 	n += putHost(dst[n:], m.StoreHost)
 	afterHosts := dst[n : n+afterHostsBytes]
 	be.PutUint32(afterHosts, uint32(m.ReconsumeTimes))
-	be.PutUint64(afterHosts[4:], uint64(m.PreparedOffset))
-	be.PutUint32(afterHosts[12:], uint32(len(m.Body)))
+	be.PutUint64(afterHosts[reconsumeTimesBytes:], uint64(m.PreparedOffset))
+	be.PutUint32(afterHosts[reconsumeTimesBytes+logOffsetBytes:], uint32(len(m.Body)))
 	n += afterHostsBytes
 
 	n += copy(dst[n:], m.Body)
@@ -159,6 +159,7 @@ func (p *Plan) Encode(dst []byte, m *Message, queueOffset, physicalOffset, store
 			dst[n] = propertySeparator
 			n++
 		}
+		// The header is not written yet, so continue from its precomputed CRC.
 		crc := crc32.Update(p.headerCRC, crc32.IEEETable, dst[offBodyCRC:n])
 		putRecordCRC(dst[n:], crc&crcMask)
 		n += crcTailBytes
@@ -166,6 +167,7 @@ func (p *Plan) Encode(dst []byte, m *Message, queueOffset, physicalOffset, store
 	if n != p.Size {
 		panic("message: the message was modified between Prepare and Encode")
 	}
+	// The header comes last, so that a partly written record is never valid.
 	be.PutUint32(dst[offMagic:], p.Version.magic())
 	be.PutUint32(dst[offSize:], uint32(p.Size))
 	return n
@@ -201,7 +203,7 @@ func putHost(dst []byte, a netip.AddrPort) int {
 		dst = dst[:hostBytes6]
 		ip := a.Addr().As16()
 		copy(dst, ip[:])
-		be.PutUint32(dst[16:], uint32(a.Port()))
+		be.PutUint32(dst[len(ip):], uint32(a.Port()))
 		return hostBytes6
 	}
 	dst = dst[:hostBytes4]
@@ -210,6 +212,6 @@ func putHost(dst []byte, a netip.AddrPort) int {
 		ip = a.Addr().As4()
 	}
 	copy(dst, ip[:])
-	be.PutUint32(dst[4:], uint32(a.Port()))
+	be.PutUint32(dst[len(ip):], uint32(a.Port()))
 	return hostBytes4
 }

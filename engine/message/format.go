@@ -46,11 +46,13 @@ const (
 
 	// afterHostsBytes is the combined width of the fields between the store host and the body:
 	// reconsume times, prepared offset and body length.
-	afterHostsBytes = 4 + 8 + bodyLenBytes
+	afterHostsBytes = reconsumeTimesBytes + logOffsetBytes + bodyLenBytes
 
-	timestampBytes     = 8
-	bodyLenBytes       = 4
-	propertiesLenBytes = 2
+	timestampBytes      = 8
+	reconsumeTimesBytes = 4
+	logOffsetBytes      = 8
+	bodyLenBytes        = 4
+	propertiesLenBytes  = 2
 )
 
 // Maximum lengths of the topic and the properties, in bytes.

@@ -59,10 +59,10 @@ func extendHash[T text](h uint32, s T) uint32 {
 			i++
 			continue
 		}
-		var char [utf8.UTFMax]byte
+		var char [utf8.UTFMax]byte // DecodeRune needs bytes, but s may be a string
 		n := copy(char[:], s[i:])
 		r, size := utf8.DecodeRune(char[:n])
-		if utf16.RuneLen(r) == 2 {
+		if utf16.RuneLen(r) == 2 { // a surrogate pair
 			high, low := utf16.EncodeRune(r)
 			h = 31*h + uint32(high)
 			h = 31*h + uint32(low)

@@ -42,7 +42,7 @@ func (r *Record) LightPositions() iter.Seq[QueuePosition] {
 			if err != nil || offset < 0 || checkName(string(name), maxTopicBytes) != nil {
 				continue
 			}
-			position := QueuePosition{Topic: name, QueueOffset: offset}
+			position := QueuePosition{Topic: name, QueueOffset: offset} // a light queue has id 0
 			if !bytes.HasPrefix(name, []byte(LightTopicPrefix)) {
 				position.QueueID = queueID
 			}

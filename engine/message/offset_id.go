@@ -10,8 +10,8 @@ import (
 // or 16 bytes), its port (4 bytes) and the physical offset (8 bytes) in upper-case hexadecimal, so
 // it has 32 or 56 characters.
 func OffsetID(storeHost netip.AddrPort, physicalOffset int64) string {
-	var raw [hostBytes6 + 8]byte
+	var raw [hostBytes6 + logOffsetBytes]byte
 	n := putHost(raw[:], storeHost)
 	binary.BigEndian.PutUint64(raw[n:], uint64(physicalOffset))
-	return fmt.Sprintf("%X", raw[:n+8])
+	return fmt.Sprintf("%X", raw[:n+logOffsetBytes])
 }

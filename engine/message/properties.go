@@ -63,14 +63,14 @@ type Properties []byte
 // points into p and is never empty if ok is true.
 func (p Properties) Get(name string) (value []byte, ok bool) {
 	if name == "" || strings.IndexByte(name, nameSeparator) >= 0 {
-		// A name containing 0x02 cannot match anyway.
-		return nil, false
+		return nil, false // no valid property has such a name
 	}
-	for rest := []byte(p); len(rest) > len(name)+1; { // room for the name, a separator and a value
+	valueStart := len(name) + 1 // after the name and its separator
+	for rest := []byte(p); len(rest) > valueStart; {
 		var pair []byte
 		pair, rest = cutPair(rest)
-		if hasName(pair, name) && len(pair) > len(name)+1 {
-			value, ok = pair[len(name)+1:], true
+		if hasName(pair, name) && len(pair) > valueStart {
+			value, ok = pair[valueStart:], true // continue, because the last duplicate applies
 		}
 	}
 	return value, ok
@@ -90,7 +90,7 @@ func (p Properties) All() iter.Seq2[[]byte, []byte] {
 			var pair []byte
 			pair, rest = cutPair(rest)
 			name, value, _ := bytes.Cut(pair, []byte{nameSeparator})
-			if len(name) == 0 || len(value) == 0 {
+			if len(name) == 0 || len(value) == 0 { // a malformed pair counts as absent
 				continue
 			}
 			if !yield(slices.Clip(name), value) {
@@ -129,8 +129,9 @@ func (p Properties) DispatchValues() (values DispatchValues) {
 		default:
 			continue
 		}
-		if hasName(pair, name) && len(pair) > len(name)+1 {
-			*field = pair[len(name)+1:]
+		valueStart := len(name) + 1 // after the name and its separator
+		if hasName(pair, name) && len(pair) > valueStart {
+			*field = pair[valueStart:]
 		}
 	}
 	return values
@@ -165,7 +166,7 @@ func (p Properties) HasKey(key string) bool {
 // Append adds a property without checking whether the name already exists. It fails with
 // [ErrProperty] if the name or the value is empty or contains the separator byte 0x01 or 0x02.
 func (p Properties) Append(name, value string) (Properties, error) {
-	const mostSeparators = 3
+	const mostSeparators = 3 // one each after p, the name and the value
 	buffer := make([]byte, 0, len(p)+len(name)+len(value)+mostSeparators)
 	buffer, err := AppendProperty(append(buffer, p...), name, value)
 	if err != nil {
@@ -192,7 +193,7 @@ func AppendProperty(buffer []byte, name, value string) ([]byte, error) {
 // Set adds a property, replacing any existing property with that name. It fails with [ErrProperty]
 // if the name or the value is empty or contains the separator byte 0x01 or 0x02.
 func (p Properties) Set(name, value string) (Properties, error) {
-	if err := checkProperty(name, value); err != nil {
+	if err := checkProperty(name, value); err != nil { // first, so that an error deletes nothing
 		return p, err
 	}
 	return p.Delete(name).Append(name, value)
@@ -247,7 +248,7 @@ func (p Properties) special() (found specialProperties) {
 		case PropertyWait[0]:
 			if hasName(rest, PropertyWait) {
 				value, _ := cutPair(rest[len(PropertyWait)+1:])
-				if len(value) > 0 {
+				if len(value) > 0 { // an empty property counts as absent
 					found.noWait = string(value) == "false"
 				}
 			}

@@ -23,25 +23,38 @@ func (r *Record) TagsCode(d DelayLevels) int64 {
 // TagsCodeOf is like [Record.TagsCode] for a caller that has already extracted the tags.
 func (r *Record) TagsCodeOf(tags []byte, levels DelayLevels) int64 {
 	if r.Topic.Is(ScheduleTopic) {
-		if delay, ok := r.Properties.Get(PropertyDelay); ok {
-			level, err := strconv.ParseInt(string(delay), 10, 32)
-			if capped := levels.Cap(int(level)); err == nil && capped > 0 {
-				return levels.DeliverAtMs(capped, r.StoreTimestamp)
-			}
+		if level := levels.Cap(r.delayLevel()); level > 0 {
+			return levels.DeliverAtMs(level, r.StoreTimestamp)
 		}
 	}
 	return int64(StringHash(tags))
+}
+
+// delayLevel returns the record's delay level, or 0 (no delay) if it is missing or not a number.
+func (r *Record) delayLevel() int {
+	delay, ok := r.Properties.Get(PropertyDelay)
+	if !ok {
+		return 0
+	}
+	level, err := strconv.ParseInt(string(delay), 10, 32)
+	if err != nil {
+		return 0
+	}
+	return int(level)
 }
 
 // IsTagsCode reports whether the given tags code is valid for the record's consume queue entry. For
 // a delayed message, the code is the delivery time, which depends on a delay table that the record
 // does not store. Any whole number of seconds after the store time is therefore accepted.
 func (r *Record) IsTagsCode(code int64) bool {
-	// Only the code of a delayed message depends on the delay levels.
+	// With one level of 0 ms, the code of a delayed message is its store time. Without levels, it
+	// is the hash of its tags. Any other message has the same code in both cases.
 	zeroDelayCode := r.TagsCode(DelayLevels{0})
 	delayed := zeroDelayCode != r.TagsCode(nil)
 	if !delayed {
 		return code == zeroDelayCode
 	}
-	return code >= zeroDelayCode && (code-zeroDelayCode)%1000 == 0
+	const msPerSecond = 1000
+	delayMs := code - zeroDelayCode
+	return code >= zeroDelayCode && delayMs%msPerSecond == 0
 }

@@ -36,6 +36,7 @@ func checkMessage(m *Message, l *Limits) error {
 	return nil
 }
 
+// checkTopic checks the name of a topic. Only a retry topic may exceed the V1 format's length.
 func checkTopic(topic string) error {
 	maxBytes := maxTopicBytesV1
 	if strings.HasPrefix(topic, RetryTopicPrefix) {
@@ -51,7 +52,7 @@ func checkName(topic string, maxBytes int) error {
 		return fmt.Errorf("%w: the topic has %d bytes, but the limit is %d", ErrIllegal, len(topic), maxBytes)
 	}
 	usable := topic != "" && topic != "." && topic != ".."
-	var allBits byte
+	var allBits byte            // the OR of all bytes; its top bit shows whether any is not ASCII
 	for i := range len(topic) { // a single pass, because this runs for every message
 		c := topic[i]
 		allBits |= c
