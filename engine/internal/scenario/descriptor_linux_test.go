@@ -21,7 +21,7 @@ import (
 // available descriptors.
 func TestDispatch_WorksWithMoreLogFilesThanDescriptors(t *testing.T) {
 	skipIfShort(t)
-	restoreLimit := limitDescriptors(t, descriptorsInUse(t)+60)
+	spare, restoreLimit := leaveFewDescriptors(t)
 	defer restoreLimit()
 
 	blocked := make(chan struct{})
@@ -30,7 +30,7 @@ func TestDispatch_WorksWithMoreLogFilesThanDescriptors(t *testing.T) {
 	o := small(Options{CommitLogFileBytes: 4096, FlushInterval: time.Millisecond})
 	o.OnArrived = func(message.Topic, int32, int64) { <-blocked }
 	s := openUnaudited(t, t.TempDir(), o, "the limit is lifted when the test ends")
-	for i := range 400 {
+	for i := range spare + 340 { // each message fills a file
 		m := keyedMessage(fmt.Sprint("t", i%20), "", fmt.Sprint("key-", i), text(body(i), 3000))
 		put(t, s, m)
 	}
@@ -50,7 +50,7 @@ func TestDispatch_WorksWithMoreLogFilesThanDescriptors(t *testing.T) {
 
 // A log file holds a descriptor until it is flushed.
 func TestPut_WaitsBeforeUnflushedFilesUseUpTheDescriptors(t *testing.T) {
-	restoreLimit := limitDescriptors(t, descriptorsInUse(t)+60)
+	_, restoreLimit := leaveFewDescriptors(t)
 	defer restoreLimit()
 
 	disk := mmaptest.NewFaults(segment.OSDisk{}, mmap.OS)
@@ -68,11 +68,13 @@ func TestPut_WaitsBeforeUnflushedFilesUseUpTheDescriptors(t *testing.T) {
 	put(t, s, m)
 }
 
-// descriptorsInUse counts the open descriptors of the process, including those of other tests.
-func descriptorsInUse(t *testing.T) uint64 {
+// leaveFewDescriptors lowers the limit on descriptors, and returns how many more can be opened.
+// A store expects to get a share of the limit, so that number grows with the descriptors that other
+// tests hold.
+func leaveFewDescriptors(t *testing.T) (spare int, restore func()) {
 	t.Helper()
 	open, err := os.ReadDir("/proc/self/fd")
 	noErrors(t, err)
-	t.Logf("%d descriptors are in use", len(open))
-	return uint64(len(open))
+	spare = 60 + len(open)/4
+	return spare, limitDescriptors(t, uint64(len(open)+spare))
 }
