@@ -33,7 +33,8 @@ prepare() {
   fi
   cd "$checkout"
   [ -z "$(git status --porcelain)" ] || { echo "$checkout has been modified; see git status there" >&2; exit 2; }
-  go build -o results/bin/ ./cmd/loadgen ./cmd/report
+  # The results record the commit, even if GOFLAGS says otherwise.
+  go build -buildvcs=true -o results/bin/ ./cmd/loadgen ./cmd/report
   PATH=$checkout/results/bin:$PATH
 }
 
