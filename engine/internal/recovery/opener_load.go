@@ -101,7 +101,7 @@ func (o *Opener) loadIndex() (err error) {
 		return dispatch.HasKeysBetween(log, keyIndex, withTags, from, to, first)
 	}
 	keyIndex, err = index.Load(o.cfg.Dir.Index(), options)
-	o.Index = keyIndex // even after an error, so that the caller closes whatever was opened
+	o.Index = keyIndex
 	if err != nil {
 		return err
 	}

@@ -116,8 +116,8 @@ func (s *Service) updateOffset(l *level) {
 func (s *Service) Name() string { return "schedule" }
 
 // Step delivers the messages that are due at now and returns their number. It also saves the
-// delivery offsets periodically. If a delivery fails, that message and the later ones of its level
-// wait for the next Step. No error ends the Step early; all are returned together.
+// delivery offsets periodically. If a delivery fails, that message waits for the next Step. No
+// error ends the Step early; all are returned together.
 func (s *Service) Step(now time.Time) (worked int, err error) {
 	// Freeze the result of Covered, because the saved progress will not include the new deliveries.
 	if covered := s.Covered(); covered != nil {
