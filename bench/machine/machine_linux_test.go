@@ -153,6 +153,37 @@ func fillsTheCache(t *testing.T, p Pressure) {
 	}
 }
 
+func TestPressure_PageWriterReachesTheDiskEvenWithAmpleMemory(t *testing.T) {
+	dir := t.TempDir()
+	if host.VolumeOf(dir).FileSystem == "tmpfs" {
+		t.Skip("files on tmpfs have no disk")
+	}
+	if !exists("/proc/self/io") {
+		t.Skip("needs the kernel's I/O accounting")
+	}
+	file, err := os.Create(filepath.Join(dir, "neighbour"))
+	must(t, err)
+	defer file.Close()
+	const bytesPerSecond, fileBytes = 50 << 20, 1 << 20
+	writer, err := startCompetitor(pageWriter, nil, file, fmt.Sprint(bytesPerSecond), fmt.Sprint(fileBytes))
+	must(t, err)
+	defer writer.stop()
+	process, err := procfs.NewProc(writer.cmd.Process.Pid)
+	must(t, err)
+
+	// The kernel counts a page when it becomes dirty, and counts it as cancelled if it is then
+	// discarded instead of written.
+	var counters procfs.ProcIO
+	eventually(t, "the file has become dirty three times", func() bool {
+		counters, err = process.IO()
+		must(t, err)
+		return counters.WriteBytes >= 3*fileBytes
+	})
+	if counters.CancelledWriteBytes > 0 {
+		t.Errorf("%d of %d bytes never reached the disk", counters.CancelledWriteBytes, counters.WriteBytes)
+	}
+}
+
 func TestPressure_ReportsAPageWriterThatDied(t *testing.T) {
 	c := newCgroup(t, 1<<30)
 	stop, err := Pressure{PageWriter: 1e6}.Start(t.TempDir(), c)

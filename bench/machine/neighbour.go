@@ -62,14 +62,19 @@ func fillUncached(file *os.File, size int64) error {
 			return err
 		}
 	}
+	return syncAndEvict(file, size)
+}
+
+// syncAndEvict writes a file to the disk, and then evicts it from the page cache.
+func syncAndEvict(file *os.File, size int64) error {
 	return errors.Join(file.Sync(), fsutil.Evict(file, 0, size))
 }
 
-// writePages runs in the page writer. It fills its file repeatedly, and truncates it between
-// passes.
+// writePages runs in the page writer. It overwrites its file repeatedly, and syncs it between
+// passes. Without the sync, the data would reach the disk only if the store left too little memory,
+// so the stores would not face the same load.
 func writePages(stopped *atomic.Bool) (float64, error) {
-	truncate := func(file *os.File, _ int64) error { return file.Truncate(0) }
-	return passOverFile(stopped, (*os.File).WriteAt, truncate)
+	return passOverFile(stopped, (*os.File).WriteAt, syncAndEvict)
 }
 
 // readPages runs in the page reader. It reads its file repeatedly, and evicts the file from the
