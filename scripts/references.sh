@@ -19,7 +19,7 @@
 # READMEs.
 set -euo pipefail
 
-all_parts="quick explanation production production-gp3 journal mlock techniques capacity benchmarks profiles soak"
+all_parts="quick explanation production production-gp3 writer journal mlock techniques capacity benchmarks profiles soak"
 flamegraph=${FLAMEGRAPH:-/usr/share/perl5/Devel/NYTProf/flamegraph.pl}
 
 # prepare makes the checkout and builds the commands in it. All parts run in that directory, so that
@@ -53,6 +53,7 @@ measure() {
     explanation) loadgen explain "${out[@]}" ;;
     production) loadgen study production --config $stores --blocks 6 "${out[@]}" ;;
     production-gp3) loadgen study production --config $stores --blocks 6 --disk gp3 "${out[@]}" ;;
+    writer) loadgen study production --pressure page-writer=100MB/s --blocks 6 "${out[@]}" ;;
     journal) loadgen explain production --config plain --disk gp3 --disk gp3,fs=xfs "${out[@]}" ;;
     mlock) loadgen study production --config plain,locked --blocks 6 --memory 16GiB --log-size 20GiB "${out[@]}" ;;
     capacity) loadgen study rocketmq --disk gp3 "${out[@]}" ;;
