@@ -47,7 +47,7 @@ var knownCauses = map[string]knownCause{
 	"pread":            {want: explain.Read, program: readColdFile, dir: slowExt4},
 	"direct-write":     {want: explain.Write, program: writeDirectly, dir: slowExt4},
 	"journal-ext4":     {want: explain.Journal, program: changeInode, dir: slowExt4, disturb: commitJournal},
-	"journal-xfs":      {want: explain.Journal, program: createLinks, dir: slowXFS},
+	"journal-xfs":      {want: explain.Journal, program: allocateDurably, dir: slowXFS},
 	"writeback":        {want: explain.Writeback, program: truncateDuringWriteback, dir: slowExt4},
 	"dirty-pages":      {want: explain.DirtyThrottle, program: appendPages, dir: slowExt4, disturb: limitDirtyPages},
 	"mmap-lock":        {want: explain.MmapLock, program: protectDuringPopulate},

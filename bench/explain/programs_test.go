@@ -7,8 +7,6 @@ import (
 	"io"
 	"os"
 	"runtime"
-	"strconv"
-	"strings"
 	"time"
 
 	"golang.org/x/sys/unix"
@@ -165,13 +163,15 @@ func changeInode() func() {
 	}
 }
 
-// createLinks produces metadata faster than a slow disk takes it.
-func createLinks() func() {
-	target := strings.Repeat("x", 1000)
-	count := 0
+// allocateDurably extends a file that is open with O_SYNC. That writes no data, so XFS waits only
+// for its journal.
+func allocateDurably() func() {
+	check(unix.Close(syncedFile())) // loads the metadata that an allocation needs
+	fd := must(unix.Open("file", unix.O_RDWR|unix.O_SYNC, 0))
+	size := int64(len(page))
 	return func() {
-		count++
-		check(os.Symlink(target, strconv.Itoa(count)))
+		size += int64(len(page))
+		check(unix.Fallocate(fd, 0, 0, size))
 	}
 }
 
