@@ -157,6 +157,9 @@ func TestDiskWatch_RecoversAndIgnoresFailedMeasurements(t *testing.T) {
 		DiskCleanForciblyPercent: 85,
 		DiskWarningPercent:       90,
 	}, disk.usage))
+	// The queue and the index get one file each. Their old files would be deleted after those of the
+	// log, and puts would then wait again for a moment, instead of being rejected.
+	o.ConsumeQueueFileBytes, o.IndexItems = 200_000, 20_000
 	o.Logger = log.logger()
 	s := openStore(t, scratch(t), o)
 	for i := range 200 {
