@@ -32,10 +32,17 @@ var readmes = map[string][]part{
 		{marker: "quick", reference: "quick", show: terminalOutput},
 	},
 	"../../results/README.md": {
-		{marker: "quick", reference: "quick", show: mainTable(showIntervals)},
-		{marker: "techniques", reference: "techniques", show: mainTable(hideIntervals)},
+		{marker: "production", reference: "production", columns: []string{"plain", "tuned"}, show: detailedTable},
+		{marker: "random", reference: "production", columns: []string{"plain", "random"}, show: detailedTable},
+		{marker: "rocketmq", reference: "production", columns: []string{"rocketmq", "tuned"}, show: detailedTable},
+		{marker: "writer", reference: "writer", columns: []string{"plain", "tuned"}, show: detailedTable},
+		{marker: "quick", reference: "quick", show: detailedTable},
+		{marker: "techniques", reference: "techniques", show: briefTable},
+		{marker: "capacity", reference: "capacity", baseline: "plain", show: briefTable},
 	},
 }
+
+var detailedTable, briefTable = mainTable(showIntervals), mainTable(hideIntervals)
 
 func TestReadme_ShowsTheReferences(t *testing.T) {
 	wantFile(t, references+"quick/latency.svg", export(t, "svg", part{reference: "quick"}.tables(t)))
