@@ -55,8 +55,8 @@ func (r *region) Advise(off, n int64, advice Advice) error {
 	})
 }
 
-// Populate faults in the pages of a range in advance. If the system lacks the call or silently
-// ignores it, the error wraps errors.ErrUnsupported.
+// Populate faults in the pages of a range in advance. If the call is unavailable or has no
+// effect, the error wraps errors.ErrUnsupported.
 func (r *region) Populate(off, n int64, mode PopulateMode) error {
 	return r.withRange(string(mode), off, n, func(mem []byte) error {
 		if err := retryInterrupted(func() error { return populate(mem, mode) }); err != nil {

@@ -106,7 +106,7 @@ func decodePage(path string, b []byte) (Checkpoint, error) {
 		return Checkpoint{}, fmt.Errorf("checkpoint file %s has only %d bytes, expected %d",
 			path, len(b), checkpointBytes)
 	}
-	padded := make([]byte, pageBytes) // the fields that a short file lacks read as zero
+	padded := make([]byte, pageBytes) // the missing fields of a short file read as zero
 	copy(padded, b)
 	var fields page
 	if _, err := binary.Decode(padded, binary.BigEndian, &fields); err != nil {
