@@ -15,7 +15,7 @@ type Deleted struct {
 	Bytes int64 `json:"bytes"`
 }
 
-// DeleteExpired deletes the commit log files that are older than Options.FileReserved now,
+// DeleteExpired immediately deletes the commit log files that are older than Options.FileReserved,
 // regardless of Options.DeleteWhen. It also deletes the consume queue and index files that point
 // only to those files.
 //

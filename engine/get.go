@@ -302,9 +302,9 @@ func (s *Store) endAtFailedRead(r *GetResult, req *getRequest, afterCorruption i
 	return err
 }
 
-// entriesToExamine returns the queue entries that one Get examines. If direct reads are enabled and
-// the entries are probably old, it reads them with ColdEntries. Without a filter, it then reads
-// only as many as Get can return. r.Min and r.Max must be set.
+// entriesToExamine returns the queue entries that one Get examines. r.Min and r.Max must be set.
+// Entries that are probably old are read with ColdEntries, except with the option ColdFault. That
+// read may go to the disk, so without a filter it takes only as many entries as Get can return.
 func (s *Store) entriesToExamine(r *GetResult, req *getRequest) (consumequeue.Entries, error) {
 	count := max(s.reads.filterEntries, req.limit)
 	if s.opt.ColdRead == ColdFault || !s.isProbablyOld(req.from, r.Min, r.Max) {

@@ -70,10 +70,10 @@ type coldGet struct {
 	copies             []byte // of the gathered records
 }
 
-// gatherOldRecords copies old records into a buffer that r owns, and returns them. It takes the
-// first of the entries that the filter accepts, and reads their records together so that the waits
-// for the disk overlap. If the block cache supplies fewer records than requested, req.limit is
-// lowered to their number.
+// gatherOldRecords copies old records into a buffer that r owns, and returns them. It selects
+// up to one batch of the entries that the filter accepts. Their records are read together, so that
+// the waits for the disk overlap. If the block cache supplies fewer records than requested,
+// req.limit is lowered to their number.
 func (s *Store) gatherOldRecords(r *GetResult, req *getRequest, entries *consumequeue.Entries) []blockcache.Item {
 	r.acquire()
 	cold := &r.lease.holder.cold

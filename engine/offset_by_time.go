@@ -64,7 +64,8 @@ func (s *Store) OffsetByTime(topic string, queueID int32, timeMs int64, bound Bo
 		return 0, wrapErr(err)
 	}
 
-	// The answer is certain only if the message on the other side of the time is known too.
+	// timeMs lies between the store times of the message at offset and of its neighbor. If either
+	// message is missing or corrupt, the answer may be wrong.
 	neighbor := offset - 1
 	if bound == Upper {
 		neighbor = offset + 1

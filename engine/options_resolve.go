@@ -68,7 +68,7 @@ func (o *Options) resolveLog(r *resolver) {
 	r.duration("appendStallTimeout", &o.AppendStallTimeout, time.Second)
 
 	oneOf(r, "flush", &o.Flush, FlushAsync, FlushSync)
-	if o.Flush == FlushSync { // has another default than the one that oneOf sets below
+	if o.Flush == FlushSync { // takes precedence over oneOf's default, SyncMsync
 		o.SyncPath = cmp.Or(o.SyncPath, SyncPwrite)
 	}
 	oneOf(r, "syncPath", &o.SyncPath, SyncMsync, SyncPwrite)
@@ -121,9 +121,11 @@ func defaultPopulateWindow(fileBytes, memoryBytes int64) int64 {
 // resolveQueuesAndIndex fills in and validates the options of the consume queues, the delay levels
 // and the index.
 func (o *Options) resolveQueuesAndIndex(r *resolver) {
-	const entry = consumequeue.EntryBytes
-	inRange(r, "consumeQueueFileBytes", &o.ConsumeQueueFileBytes, standardQueueEntries*entry, entry, 1<<31-entry)
-	o.ConsumeQueueFileBytes = (o.ConsumeQueueFileBytes + entry - 1) / entry * entry // round up
+	const entryBytes = consumequeue.EntryBytes
+	inRange(r, "consumeQueueFileBytes", &o.ConsumeQueueFileBytes, standardQueueEntries*entryBytes,
+		entryBytes, 1<<31-entryBytes)
+	// Round up to a whole number of entries.
+	o.ConsumeQueueFileBytes = (o.ConsumeQueueFileBytes + entryBytes - 1) / entryBytes * entryBytes
 	inRange(r, "consumeQueueExtFileBytes", &o.ConsumeQueueExtFileBytes, standardExtFileBytes,
 		consumequeue.MinExtFileBytes, math.MaxInt32)
 	r.duration("flushIntervalConsumeQueue", &o.FlushIntervalConsumeQueue, time.Second)
@@ -135,11 +137,11 @@ func (o *Options) resolveQueuesAndIndex(r *resolver) {
 		r.reject("delayLevels", o.DelayLevels, expected+err.Error())
 	}
 
-	const room = math.MaxInt32 - index.HeaderBytes // an index file must be smaller than 2 GiB
+	const roomBytes = math.MaxInt32 - index.HeaderBytes // an index file must be smaller than 2 GiB
 	const leastItems = 2
-	const mostSlots = (room - leastItems*index.ItemBytes) / index.SlotBytes
+	const mostSlots = (roomBytes - leastItems*index.ItemBytes) / index.SlotBytes
 	inRange(r, "indexSlots", &o.IndexSlots, index.DefaultSlots, 1, mostSlots)
-	mostItems := (room - o.IndexSlots*index.SlotBytes) / index.ItemBytes
+	mostItems := (roomBytes - o.IndexSlots*index.SlotBytes) / index.ItemBytes
 	inRange(r, "indexItems", &o.IndexItems, index.DefaultItems, leastItems, mostItems)
 }
 

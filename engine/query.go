@@ -103,7 +103,8 @@ func (s *Store) Query(r *QueryResult, queries ...Query) (err error) {
 		err = s.findLostKeys(&r.Result, indexVersion, &firstCorruption)
 	}
 
-	// An incomplete index takes precedence over err, because its files may be deleted at any time.
+	// The files of an incomplete index may be deleted at any time, which may have caused err.
+	// behindErr therefore takes precedence, unless the store is closing.
 	if behindErr := s.dispatch.CheckIndex(indexVersion); behindErr != nil && !errors.Is(err, ErrClosing) {
 		return fmt.Errorf("query by key: %w", behindErr)
 	}

@@ -116,7 +116,9 @@ func (r *Result) next() *StoredMessage {
 	grown := append(r.Messages, StoredMessage{})
 	reallocated := n == cap(r.Messages)
 	if reallocated {
-		clear(r.Messages) // an earlier copy of r may still see the old array
+		// An earlier copy of r may still see the old array, but Release drops only the byte slices
+		// in the new one. Clear the old array, so that it never points into an unmapped file.
+		clear(r.Messages)
 	}
 	r.Messages = grown[:n]
 	if h := r.lease.holder; h != nil {

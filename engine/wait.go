@@ -23,7 +23,9 @@ func (s *Store) Wait(ctx context.Context, topic string, queueID int32, offset in
 	}
 	var failure error // set if dispatch stops before the message arrives
 	arrivedOrFailed := func() bool {
-		dispatchErr := s.dispatch.Failure() // first, because the message may arrive just before a failure
+		// Read the failure first. In the other order, a message that arrives just before dispatch
+		// fails could be missed.
+		dispatchErr := s.dispatch.Failure()
 		if s.hasArrived(topic, queueID, offset) {
 			return true
 		}

@@ -194,18 +194,18 @@ const leadBytes = 8 << 20
 
 // startNear makes the scan start at a record at most leadBytes before a log offset, which must not
 // lie past the first file. Without such a record, the scan starts at the beginning of the file.
-func (l *logWalk) startNear(offset int64) error {
-	if len(l.files) == 0 || offset-l.files[0].base <= leadBytes {
+func (l *logWalk) startNear(logOffset int64) error {
+	if len(l.files) == 0 || logOffset-l.files[0].base <= leadBytes {
 		return nil
 	}
 	f := l.files[0]
-	searchFrom := offset - f.base - leadBytes
-	start, err := l.findRecordStart(f, searchFrom)
+	searchPosition := logOffset - f.base - leadBytes
+	startPosition, err := l.findRecordStart(f, searchPosition)
 	if err != nil {
 		return err
 	}
-	if f.base+start <= offset {
-		l.start = start
+	if f.base+startPosition <= logOffset {
+		l.start = startPosition
 	}
 	return nil
 }

@@ -330,8 +330,8 @@ func (w *indexWalk) checkUnmatched(below int64) error {
 			if err != nil {
 				return err
 			}
-			// Recovery either truncates the log and the index at the log's first fault, or that
-			// fault is fatal anyway.
+			// An item after the log's first fault may be recoverable. Either recovery truncates
+			// the log and the index there, or that fault makes the report fatal anyway.
 			afterLogFault := item.Physical >= w.log.firstFault
 			w.fault(w.severity(afterLogFault),
 				"expected a record with keys at log offset %d, but found %s", item.Physical, description)

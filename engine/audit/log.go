@@ -131,21 +131,22 @@ func (l *logWalk) run(ctx context.Context) error {
 	return nil
 }
 
-// skipUnwritten handles zeros at a position in file i where a record was expected. If only zeros
+// skipUnwritten handles zeros at a position in a file where a record was expected. If only zeros
 // follow, the log ends there, and nextFile is len(l.files). Otherwise it reports a fault and
 // returns the file index and the position at which the scan continues.
-func (l *logWalk) skipUnwritten(i int, at int64) (nextFile int, nextPosition int64, err error) {
-	nextFile, nextPosition, err = l.nextWritten(i, at)
+func (l *logWalk) skipUnwritten(fileIndex int, position int64) (nextFile int, nextPosition int64, err error) {
+	nextFile, nextPosition, err = l.nextWritten(fileIndex, position)
 	if err != nil {
 		return nextFile, 0, err
 	}
 	if nextFile == len(l.files) {
 		return nextFile, 0, nil
 	}
-	f := l.files[i]
-	l.fault(f, at, "the log has unwritten space at offset %d, but more data follows at byte %d of %s",
-		f.base+at, nextPosition, l.files[nextFile].name)
-	// A record starts with its size, whose first three bytes may be zero.
+	f := l.files[fileIndex]
+	l.fault(f, position, "the log has unwritten space at offset %d, but more data follows at byte %d of %s",
+		f.base+position, nextPosition, l.files[nextFile].name)
+	// nextPosition is that of the first non-zero byte. The record may start earlier, because it
+	// begins with its size, whose first three bytes may be zero.
 	const maxLeadingZeros = 3
 	searchFrom := max(nextPosition-maxLeadingZeros, 0)
 	nextPosition, err = l.resumePosition(l.files[nextFile], searchFrom)
@@ -213,15 +214,15 @@ func (l *logWalk) scanNext(f numberedFile, at int64) (next int64, fault *message
 // to l.visit, even if its contents are corrupt. next is then the position after the record.
 // Otherwise it is the next byte, from which the caller searches for another record.
 func (l *logWalk) scanRecord(f numberedFile, at int64, b []byte) (next int64, fault *message.CheckError, err error) {
-	offset := f.base + at
-	rec, decoded, fault := decodeAndCheck(b, offset)
+	logOffset := f.base + at
+	rec, decoded, fault := decodeAndCheck(b, logOffset)
 	if decoded && fault == nil {
 		l.addToRun(f, at, &rec)
-	} else if headerHasOffset(b, offset) { // a record was written here, but is corrupt
+	} else if headerHasOffset(b, logOffset) { // a record was written here, but is corrupt
 		beforeCheckpoint := decoded && rec.StoreTimestamp < l.history.DurableMs
-		l.durableCorrupt[offset] = l.history.Clean || beforeCheckpoint
+		l.durableCorrupt[logOffset] = l.history.Clean || beforeCheckpoint
 	}
-	if !decoded || rec.PhysicalOffset != offset {
+	if !decoded || rec.PhysicalOffset != logOffset {
 		return at + 1, fault, nil
 	}
 	next = at + int64(rec.Size)
@@ -343,14 +344,14 @@ func (l *logWalk) resumePosition(f numberedFile, from int64) (int64, error) {
 
 // findRecordStart searches f byte by byte, from the given position on, for the header of a record
 // or blank record. It returns the header's position, or the file size if there is none.
-func (l *logWalk) findRecordStart(f numberedFile, at int64) (int64, error) {
-	extents, err := dataExtents(f.path, at, f.size)
+func (l *logWalk) findRecordStart(f numberedFile, position int64) (int64, error) {
+	extents, err := dataExtents(f.path, position, f.size)
 	if err != nil || len(extents) == 0 {
 		return f.size, err
 	}
 	dataEnd := extents[len(extents)-1].To // the rest of the file is a hole
-	for from := at; from < dataEnd; {
-		chunk, err := l.src.view(f, from, logChunk)
+	for chunkPosition := position; chunkPosition < dataEnd; {
+		chunk, err := l.src.view(f, chunkPosition, logChunk)
 		if err != nil {
 			return 0, err
 		}
@@ -359,16 +360,16 @@ func (l *logWalk) findRecordStart(f numberedFile, at int64) (int64, error) {
 			if magic != message.MagicV1 && magic != message.MagicV2 && magic != message.MagicBlank {
 				continue
 			}
-			candidate := from + int64(i)
+			candidate := chunkPosition + int64(i)
 			if ok, err := l.looksLikeRecord(f, candidate); err != nil || ok {
 				return candidate, err
 			}
 		}
-		if from+int64(len(chunk)) == f.size {
+		if chunkPosition+int64(len(chunk)) == f.size {
 			break
 		}
 		const overlap = message.BlankBytes - 1 // a header may span two reads
-		from += int64(len(chunk)) - overlap
+		chunkPosition += int64(len(chunk)) - overlap
 	}
 	return f.size, nil
 }

@@ -49,26 +49,26 @@ type queueStart struct {
 // clock jumps, so it does a binary search of each such section until one contains the start. Lost
 // entries and corrupt records can make the result too low, but not too high.
 func (s queueStart) search(log *logWalk, q *queue) (int64, error) {
-	begin, _, err := q.bounds(log.report.CommitLog.Min)
+	beginInQueue, _, err := q.bounds(log.report.CommitLog.Min)
 	if err != nil {
 		return 0, err
 	}
-	sectionEnds := append(s.jumps, noLimit) // log offsets; the last section is open-ended
-	for _, sectionEnd := range sectionEnds {
-		end, _, err := q.bounds(sectionEnd)
+	sectionLogEnds := append(s.jumps, noLimit) // the last section is open-ended
+	for _, sectionLogEnd := range sectionLogEnds {
+		endInQueue, _, err := q.bounds(sectionLogEnd)
 		if err != nil {
 			return 0, err
 		}
-		begin, err = q.search(begin, end, func(offset int64, e consumequeue.Entry) (bool, error) {
+		beginInQueue, err = q.search(beginInQueue, endInQueue, func(offset int64, e consumequeue.Entry) (bool, error) {
 			rec, _, err := log.recordAt(e.PhysicalOffset)
 			return s.reached(offset, &rec), err
 		})
-		found := begin < end
+		found := beginInQueue < endInQueue
 		if err != nil || found {
-			return begin, err
+			return beginInQueue, err
 		}
 	}
-	return begin, nil // the end of the queue: no message has reached the start
+	return beginInQueue, nil // the end of the queue: no message has reached the start
 }
 
 // list passes the messages of a queue to the line function, from the given start on.

@@ -41,7 +41,7 @@ type queue struct {
 func (q *queue) offsets() iter.Seq[int64] {
 	const entryBytes = consumequeue.EntryBytes
 	return func(yield func(int64) bool) {
-		var next int64 // never decreases, so that no offset is yielded twice
+		var nextOffset int64 // never decreases, so that no offset is yielded twice
 		for _, f := range q.files {
 			extents, err := dataExtents(f.path, 0, f.size)
 			if err != nil { // assume no holes; reading the entries reports the error
@@ -50,11 +50,12 @@ func (q *queue) offsets() iter.Seq[int64] {
 			// An empty extent at position 0 yields the first entry, even if that is in a hole.
 			extents = slices.Insert(extents, 0, segment.Extent{})
 			for _, extent := range extents {
-				firstInExtent := (f.base + extent.From) / entryBytes
-				next = max(next, firstInExtent)
-				endByte := f.base + min(extent.To+entryBytes, f.size) // includes the first entry of the next hole
-				for ; next*entryBytes < endByte; next++ {
-					if !yield(next) {
+				firstOffset := (f.base + extent.From) / entryBytes
+				nextOffset = max(nextOffset, firstOffset)
+				// Go one entry past the extent, to include the first entry of the next hole.
+				endByteInQueue := f.base + min(extent.To+entryBytes, f.size)
+				for ; nextOffset*entryBytes < endByteInQueue; nextOffset++ {
+					if !yield(nextOffset) {
 						return
 					}
 				}

@@ -49,8 +49,8 @@ type IndexStat struct {
 	End   int64 `json:"end"` // log offset of the last indexed record
 }
 
-// ReadStat summarizes the store in dir without verifying it. It reads only the ends of the log, the
-// queues and the index, plus any records that are not yet in a queue, so it is fast even for a
+// ReadStat summarizes the store at path without verifying it. It reads only the ends of the log,
+// the queues and the index, plus any records that are not yet in a queue, so it is fast even for a
 // large store.
 //
 // The store may be open in another process. The values may then be from slightly different moments.

@@ -12,13 +12,13 @@ import (
 // blocks if the file system reports them. Unwritten blocks count as data once they have been read
 // into the page cache. NextData changes the file offset of f.
 func NextData(f *os.File, off, size int64) (int64, error) {
-	return seek(f, off, size, seekData, off)
+	return seek(f, off, size, seekData, off) // without SEEK_DATA, assume that there is data at off
 }
 
 // NextHole returns the offset of the first hole in f at or after off (SEEK_HOLE), or size if there
 // is none. It changes the file offset of f.
 func NextHole(f *os.File, off, size int64) (int64, error) {
-	return seek(f, off, size, seekHole, size)
+	return seek(f, off, size, seekHole, size) // without SEEK_HOLE, assume that there is no hole
 }
 
 // seek returns the offset of the next data or hole in f, depending on whether lseek is seekData or

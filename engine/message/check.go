@@ -157,15 +157,15 @@ func (r *Record) check(b []byte, o CheckOptions) (size int, kind Kind, err error
 		}
 		return 0, KindBlank, nil
 	}
-	end, fault := r.parse(b)
+	lastFieldEnd, fault := r.parse(b)
 	if fault != nil {
 		return 0, KindInvalid, fault
 	}
-	if fault := r.verify(b, end, o); fault != nil {
+	if fault := r.verify(b, lastFieldEnd, o); fault != nil {
 		return 0, KindInvalid, fault
 	}
-	if end != size { // all other checks have passed, so a reader may use the size to skip it
-		return size, KindInvalid, newCheckError(DefectLength, int64(size), int64(end))
+	if lastFieldEnd != size { // all other checks have passed, so a reader may skip size bytes
+		return size, KindInvalid, newCheckError(DefectLength, int64(size), int64(lastFieldEnd))
 	}
 	return size, KindRecord, nil
 }

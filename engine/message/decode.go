@@ -77,18 +77,19 @@ func (r *Record) Message() Message {
 	}
 }
 
-// readHost decodes the address and port at b[n:] and returns the offset of the next field. The port
-// occupies 4 bytes on disk, of which only the low 16 bits are used.
-func readHost(b []byte, n int, v6 bool) (netip.AddrPort, int) {
+// readHost decodes the address and port at b[pos:] and returns the offset of the next field.
+// The port occupies 4 bytes on disk, of which only the low 16 bits are used.
+func readHost(b []byte, pos int, v6 bool) (netip.AddrPort, int) {
+	const portBytes = 4
 	var addr netip.Addr
 	if v6 {
-		addr = netip.AddrFrom16([16]byte(b[n : n+16]))
-		n += 16
+		addr = netip.AddrFrom16([16]byte(b[pos : pos+16]))
+		pos += 16
 	} else {
-		addr = netip.AddrFrom4([4]byte(b[n : n+4]))
-		n += 4
+		addr = netip.AddrFrom4([4]byte(b[pos : pos+4]))
+		pos += 4
 	}
-	return netip.AddrPortFrom(addr, uint16(binary.BigEndian.Uint32(b[n:]))), n + 4
+	return netip.AddrPortFrom(addr, uint16(binary.BigEndian.Uint32(b[pos:]))), pos + portBytes
 }
 
 // parse decodes the record at the start of b into r. The caller must already have checked the

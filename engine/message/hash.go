@@ -40,7 +40,7 @@ func nonNegative(hash uint32) int32 {
 // extendHash extends the Java string hash h with the UTF-16 code units of s.
 func extendHash[T text](h uint32, s T) uint32 {
 	const (
-		pow8         = 31 * 31 * 31 * 31 * 31 * 31 * 31 * 31 % (1 << 32)
+		pow8         = 31 * 31 * 31 * 31 * 31 * 31 * 31 * 31 % (1 << 32) // eight steps of 31*h
 		nonASCIIBits = 0x8080808080808080
 	)
 	for i := 0; i < len(s); {

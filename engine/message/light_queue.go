@@ -65,9 +65,9 @@ func (p Properties) WithoutPadding() Properties {
 	if tailStart <= 0 || p[tailStart-1] != propertySeparator {
 		return p
 	}
-	written := bytes.TrimRight(p[tailStart:], "\x00")
-	name := written[:min(len(written), crcNameBytes)]
-	startsRecordCRC := len(name) > 0 && strings.HasPrefix(crcTailPrefix, string(name))
+	tailWithoutZeros := bytes.TrimRight(p[tailStart:], "\x00")
+	tailPrefix := tailWithoutZeros[:min(len(tailWithoutZeros), crcNameBytes)]
+	startsRecordCRC := len(tailPrefix) > 0 && strings.HasPrefix(crcTailPrefix, string(tailPrefix))
 	if startsRecordCRC {
 		return p
 	}

@@ -166,8 +166,8 @@ const (
 )
 
 // charge adds the cost of an unannounced read of e to the blocks that e covers. A block whose reads
-// have become expensive enough is queued to be loaded whole. sequential is true if the block before
-// it was selected too, which suggests a scan. The caller holds mu.
+// have made it worth loading is queued as a whole. sequential is true if the block before such a
+// block was also found worth loading, which suggests a scan. The caller holds mu.
 func (c *Cache) charge(e extent, miss bool) (sequential bool) {
 	for b, pages := range c.memory.blocksOf(e) {
 		roomBytes := int64(c.memory.availableFrames()) * pageBytes
@@ -176,7 +176,7 @@ func (c *Cache) charge(e extent, miss bool) (sequential bool) {
 			continue
 		}
 		unqueuedPages := b.absent(allPages) &^ b.needed
-		// This lets the memory keep that many more spare pages.
+		// No reader has announced these pages, so let the memory keep that many more spare ones.
 		c.memory.speculativePages += unqueuedPages.len()
 		c.queuePages(b, allPages)
 		if previousBlock := c.tally.accounts[b.offset()-BlockBytes]; previousBlock.dense {

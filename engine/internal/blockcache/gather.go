@@ -34,7 +34,7 @@ func (c *Cache) Gather(queue any, consumer Consumer, items []Item, maxFromDisk i
 	const usualItems = 32 // this many extents need no allocation
 	extents := c.appendExtents(make([]extent, 0, usualItems), items)
 	cachedItems := c.countLeadingHits(extents)
-	// Check only the first miss.
+	// If the first miss is in the page cache, the other items are assumed to be there too.
 	if cachedItems < len(extents) && c.inPageCache(extents[cachedItems]) {
 		return copies, len(items)
 	}

@@ -116,7 +116,7 @@ type account struct {
 // memory. The selected blocks therefore fit in the cache, and random reads of a large log select
 // none.
 func (t *tally) charge(blockOffset int64, pages pageSet, miss bool, roomBytes int64) bool {
-	// Hits add accounts but no missCost.
+	// Hits add accounts but no missCost, so the number of accounts needs its own limit.
 	tooManyAccounts := int64(len(t.accounts)) > roomBytes/pageBytes
 	full := t.missCost > roomBytes || tooManyAccounts
 	if t.accounts == nil || full {

@@ -168,7 +168,8 @@ func (set *streams) resizeWindow(s *stream, readBytes int64) int64 {
 	usage := set.usage() // 1 means that the streams together are at the limit
 	if set.bytes > 0 {
 		bytesPerStream := float64(set.bytes) / float64(set.byUse.Len()+1) // take has removed s
-		// Never 0, which would mark a new stream.
+		// Dividing by usage gives the average size at which the streams would reach the limit.
+		// Adding 1 avoids a window of 0, which would mark a new stream.
 		fairShareBytes := int64(bytesPerStream/usage) + 1
 		s.windowBytes = min(s.windowBytes, fairShareBytes)
 	}

@@ -192,12 +192,12 @@ func (l *Log) allocate(tail *segment.File, size int64, d *segment.Deadline) erro
 // The write is padded with zeros to the end of the page, because a partial write would make the
 // kernel read an evicted page first. records must have spare capacity for the padding.
 func writeRecords(tail *segment.File, records []byte) error {
-	const headerBytes = message.BlankBytes
+	const headerBytes = message.BlankBytes // the size and the magic number
 	pos := tail.Wrote()
 	recordBytes := int64(len(records))
-	pageEnd := (pos + recordBytes + pageBytes - 1) &^ (pageBytes - 1) // rounded up
-	pageEnd = min(pageEnd, tail.Size())
-	records = records[:pageEnd-pos]
+	paddedEndPos := (pos + recordBytes + pageBytes - 1) &^ (pageBytes - 1) // rounded up to a page
+	paddedEndPos = min(paddedEndPos, tail.Size())
+	records = records[:paddedEndPos-pos]
 	clear(records[recordBytes:])
 	// pwrite would extend a truncated file and hide the loss.
 	if err := tail.CheckLength(); err != nil {

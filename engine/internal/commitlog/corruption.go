@@ -69,20 +69,20 @@ func (l *Log) IsInterior(offset int64) (interior bool) {
 	var ignoredFault error // after a memory fault, the result is false
 	defer mmap.Recover(&ignoredFault, mmap.GuardFaults())
 	data := view.Bytes()
-	pos := offset - f.Base()
+	targetPos := offset - f.Base()
 	var rec message.Record
-	for start := min(pos, int64(len(data))); start >= 0; start-- {
-		if isPadding(data[start:], f.Size()-start) {
+	for startPos := min(targetPos, int64(len(data))); startPos >= 0; startPos-- {
+		if isPadding(data[startPos:], f.Size()-startPos) {
 			return true
 		}
-		recordStarts := recordSize(data[start:]) > 0 &&
-			Decode(&rec, data[start:], f.Base()+start, message.ChecksumNone) == nil
+		recordStarts := recordSize(data[startPos:]) > 0 &&
+			Decode(&rec, data[startPos:], f.Base()+startPos, message.ChecksumNone) == nil
 		if recordStarts {
-			end := start + int64(rec.Size)
-			if f.Size()-end < message.BlankBytes { // the rest is padding, too short for a blank record
-				end = f.Size()
+			endPos := startPos + int64(rec.Size)
+			if f.Size()-endPos < message.BlankBytes { // the rest is padding without a blank record
+				endPos = f.Size()
 			}
-			return start < pos && pos < end
+			return startPos < targetPos && targetPos < endPos
 		}
 	}
 	return false

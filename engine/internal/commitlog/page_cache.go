@@ -120,7 +120,8 @@ func (c *PageCache) keepFrom() int64 {
 	maxKeptBytes := c.log.opt.ColdAfterBytes
 	normalStart := max(c.dropped, c.droppedAhead, c.log.Min(), logEnd-maxKeptBytes)
 
-	// Keep at least half, less what the queues and the index take, but enough for the dispatcher.
+	// However short memory is, half of maxKeptBytes stays, less what the queues and the index take.
+	// They cannot take the part that the dispatcher needs.
 	halfBytes := maxKeptBytes / 2
 	dispatcherBytes := min(halfBytes, neededBytes)
 	minKeptBytes := max(halfBytes-c.lentBytes(), dispatcherBytes)
@@ -146,31 +147,31 @@ func (c *PageCache) drop(f *segment.File, pos, n int64) error {
 	return f.Drop(pos, n)
 }
 
-// advance applies call to the next part of the log between the offsets *cursor and limit. That part
-// lies in one file, and ends at a stride boundary or at the end of the file. advance moves *cursor
-// forward by at most advanceBytes, and returns the distance.
-func (c *PageCache) advance(cursor *int64, limit int64, call rangeCall) int {
-	*cursor = max(*cursor, c.log.Min()) // skip deleted files
-	f := c.log.queue.Find(*cursor)
+// advance applies call to the next part of the log between *cursorOffset and limitOffset. That part
+// lies in one file, and ends at a stride boundary or at the end of the file. advance moves
+// *cursorOffset forward by at most advanceBytes, and returns the distance.
+func (c *PageCache) advance(cursorOffset *int64, limitOffset int64, call rangeCall) int {
+	*cursorOffset = max(*cursorOffset, c.log.Min()) // skip deleted files
+	f := c.log.queue.Find(*cursorOffset)
 	if f == nil {
 		return 0
 	}
-	pos := *cursor - f.Base()
-	end := min(limit-f.Base(), f.Size(), pos+advanceBytes)
-	if end < f.Size() {
-		end = roundDownToStride(end)
+	startPos := *cursorOffset - f.Base()
+	endPos := min(limitOffset-f.Base(), f.Size(), startPos+advanceBytes)
+	if endPos < f.Size() {
+		endPos = roundDownToStride(endPos)
 	}
-	if end <= pos {
+	if endPos <= startPos {
 		return 0
 	}
-	alignedPos := roundDownToStride(pos)
-	err := call.do(f, alignedPos, end-alignedPos)
+	alignedPos := roundDownToStride(startPos)
+	err := call.do(f, alignedPos, endPos-alignedPos)
 	// The call is optional, so a failure is only recorded. It is expected if f is being deleted.
 	if !f.Destroying() {
 		c.log.opt.Files.Optional.Record(call.name, err, call.fallback)
 	}
-	*cursor = f.Base() + end
-	return int(end - pos)
+	*cursorOffset = f.Base() + endPos
+	return int(endPos - startPos)
 }
 
 // DropBehind drops from the page cache the strides that recovery has finished reading by advancing

@@ -191,7 +191,7 @@ func (s *scanner) run() (scan FileScan, err error) {
 // skipped range, or just after invalid data.
 func (s *scanner) firstToVerify(pos int64) int64 {
 	history := &s.opt.History
-	// Offset is pos as a log offset.
+	// The skipped ranges hold log offsets, and s.opt.Offset is the log offset of pos.
 	inSkippedRange := history.Skipped.Overlap(s.opt.Offset, s.opt.Offset+1)
 	if pos < leastOmittedBytes || pos > s.file.Size() || inSkippedRange {
 		return 0
@@ -217,10 +217,9 @@ func (s *scanner) firstToVerify(pos int64) int64 {
 func (s *scanner) lastRecordBefore(start, limit int64) (lastPos int64) {
 	for pos := start; pos < limit; pos += int64(s.rec.Size) {
 		s.load(pos)
-		// This sets s.rec; kind shows a failure.
+		// CheckRecord fills s.rec, whose size advances the loop. kind is enough to detect an error.
 		kind, _ := message.CheckRecord(&s.rec, s.data[pos:], s.checkOptions(pos))
-		// The end of the file's records.
-		if kind == message.KindBlank {
+		if kind == message.KindBlank { // the end of the file's records
 			break
 		}
 		if kind != message.KindRecord {
@@ -356,16 +355,16 @@ var magicPrefix = binary.BigEndian.AppendUint32(nil, message.MagicV1)[:3]
 // search returns the position of the first valid record that starts in [from, to). It finds
 // candidates by their magic number.
 func (s *scanner) search(from, to int64) (pos int64, found bool) {
-	const magicOffset = 4 // within a record
+	const bytesBeforeMagic = 4 // the record's size field
 	lastStart := to - 1
-	lastMagicEnd := lastStart + magicOffset + int64(len(magicPrefix))
-	end := min(lastMagicEnd, int64(len(s.data)))
-	for pos = from; pos+magicOffset < end; pos++ {
-		i := bytes.Index(s.data[pos+magicOffset:end], magicPrefix)
-		if i < 0 {
+	lastMagicEnd := lastStart + bytesBeforeMagic + int64(len(magicPrefix))
+	searchEndPos := min(lastMagicEnd, int64(len(s.data)))
+	for pos = from; pos+bytesBeforeMagic < searchEndPos; pos++ {
+		bytesToCandidate := bytes.Index(s.data[pos+bytesBeforeMagic:searchEndPos], magicPrefix)
+		if bytesToCandidate < 0 {
 			break
 		}
-		pos += int64(i)
+		pos += int64(bytesToCandidate)
 		if s.isValidRecord(pos) {
 			return pos, true
 		}

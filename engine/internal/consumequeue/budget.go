@@ -86,8 +86,8 @@ func (q *Queue) markUsed() {
 }
 
 // rebalance maps the buffered queues that are in use, as far as the limit allows. If unmapIdle is
-// set, it also turns the queues that have not been used since the last such call into buffered
-// ones. The caller must hold syncMu.
+// set, it also turns idle mapped queues into buffered ones. A queue is idle if it has not been used
+// since the previous call with unmapIdle. The caller must hold syncMu.
 func (t *Table) rebalance(unmapIdle bool) (err error) {
 	for _, q := range t.All() {
 		if !q.mayBuffer {

@@ -47,26 +47,26 @@ func (c *cursor) at(offset int64) (Entry, error) {
 	if f == nil { // the entry is in memory or does not exist
 		return e, err
 	}
-	pos := offset*EntryBytes - f.Base()
-	from, to := pageAround(pos, f.ReadPosition())
+	entryPos := offset*EntryBytes - f.Base() // in bytes from the start of f
+	fromPos, toPos := pageAround(entryPos, f.ReadPosition())
 	c.entries = nil // even a failed read may overwrite the page
-	if err := readFile(f, c.page[:to-from], from); err != nil {
+	if err := readFile(f, c.page[:toPos-fromPos], fromPos); err != nil {
 		return Entry{}, err
 	}
-	c.from = (f.Base() + from) / EntryBytes
-	c.entries = c.page[:to-from]
-	return DecodeEntry(c.entries[pos-from:]), nil
+	c.from = (f.Base() + fromPos) / EntryBytes
+	c.entries = c.page[:toPos-fromPos]
+	return DecodeEntry(c.entries[entryPos-fromPos:]), nil
 }
 
-// pageAround returns the byte range of the entries that lie entirely in the same page as the entry
-// at pos, and before fileEnd. It includes the entry at pos even if that crosses the end of the
-// page, and is never longer than a page.
-func pageAround(pos, fileEnd int64) (from, to int64) {
-	pageStart := pos - pos%pageBytes
-	pageEnd := min(pageStart+pageBytes, fileEnd)
-	from = pos - wholeEntries(pos-pageStart)
-	to = max(wholeEntries(pageEnd), pos+EntryBytes)
-	if maxBytes := wholeEntries(pageBytes); to-from > maxBytes {
+// pageAround returns the file positions [from, to) of the entries that lie entirely in the same
+// page as entryPos, and before readableEnd. The range includes the entry at entryPos even if that
+// crosses the end of the page. It is never longer than a page.
+func pageAround(entryPos, readableEnd int64) (from, to int64) {
+	pageStart := entryPos - entryPos%pageBytes
+	pageEnd := min(pageStart+pageBytes, readableEnd)
+	from = entryPos - wholeEntries(entryPos-pageStart)
+	to = max(wholeEntries(pageEnd), entryPos+EntryBytes)
+	if maxBytes := wholeEntries(pageBytes); to-from > maxBytes { // the entry crosses pageEnd
 		from = to - maxBytes
 	}
 	return from, to

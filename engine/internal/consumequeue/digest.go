@@ -77,7 +77,7 @@ func (q *Queue) searchEndBelow(logEnd, first, last int64) int64 {
 		}
 	}
 	// Find the first entry that ends past logEnd. A placeholder counts as the message before it.
-	n := sort.Search(int(last-first), func(i int) bool {
+	entriesBelow := sort.Search(int(last-first), func(i int) bool {
 		offset := first + int64(i)
 		if e, err := c.at(offset); err == nil && e.IsMessage() {
 			return e.End() > logEnd
@@ -85,7 +85,7 @@ func (q *Queue) searchEndBelow(logEnd, first, last int64) int64 {
 		_, previous, ok := q.lastMessage(offset)
 		return ok && previous.End() > logEnd
 	})
-	if lastBelow, _, ok := q.lastMessage(first + int64(n)); ok {
+	if lastBelow, _, ok := q.lastMessage(first + int64(entriesBelow)); ok {
 		return lastBelow + 1
 	}
 	// No record ends at or before logEnd.

@@ -122,7 +122,7 @@ func (x *extFiles) truncateAndErase(end int64) error {
 }
 
 // Put appends a copy of an extension entry and returns its address, which the caller stores in the
-// queue entry in place of the tags code. After an error the files are unchanged.
+// queue entry in place of the tags code. After an error, no entry has been added.
 func (x *extFiles) Put(e ExtEntry) (address int64, err error) {
 	size := e.size()
 	fileBytes := x.opt.Files.FileBytes

@@ -9,9 +9,9 @@ const dropBytes = 128 << 10
 func (t *Table) CacheBytes() int64 { return t.opt.usage.buffered.Load() * 2 * pageBytes }
 
 // dropOld removes old entries of a mapped queue from the page cache, dropBytes at a time, so that
-// the queues cannot fill memory; see Options.CachedLogBytes. The first call starts at the
-// syncedBytes that Sync has just made durable, and leaves earlier entries to the kernel. The caller
-// must hold syncMu.
+// the queues cannot fill memory; see Options.CachedLogBytes. syncedBytes is how much Sync has just
+// made durable. The first call starts that far before the end of the queue, and leaves earlier
+// entries to the kernel. The caller must hold syncMu.
 func (q *Queue) dropOld(syncedBytes int64) {
 	leftToKernel := q.opt.CachedLogBytes == 0
 	if leftToKernel || syncedBytes == 0 || q.buffered.Load() {
@@ -27,18 +27,18 @@ func (q *Queue) dropOld(syncedBytes int64) {
 			return
 		}
 		posInFile := q.droppedTo - f.Base()
-		from := posInFile - posInFile%dropBytes
-		to := min(from+dropBytes, f.Size())
+		fromPos := posInFile - posInFile%dropBytes
+		toPos := min(fromPos+dropBytes, f.Size())
 		// The range is dropped only if the dropBytes after it are old too.
-		laterOffset := (f.Base() + to + dropBytes) / EntryBytes
-		laterEntry, ok := q.Read(max(laterOffset, q.Min()))
+		laterQueueOffset := (f.Base() + toPos + dropBytes) / EntryBytes
+		laterEntry, ok := q.Read(max(laterQueueOffset, q.Min()))
 		isOld := ok && q.MaxPhysical()-laterEntry.PhysicalOffset > q.opt.CachedLogBytes
-		if !isOld || f.Flushed() < to { // unsynced pages cannot be dropped
+		if !isOld || f.Flushed() < toPos { // unsynced pages cannot be dropped
 			return
 		}
 		if f.Opened() {
-			_ = f.Drop(from, to-from) // a failure only costs memory
+			_ = f.Drop(fromPos, toPos-fromPos) // a failure only costs memory
 		}
-		q.droppedTo = f.Base() + to
+		q.droppedTo = f.Base() + toPos
 	}
 }

@@ -67,7 +67,8 @@ func (q *Queue) putMapped(offset int64, e Entry, ext *ExtEntry) error {
 	if ext != nil {
 		e.TagsCode = q.extend(ext)
 	}
-	return q.store(f, e, 1)
+	const copies = 1
+	return q.store(f, e, copies)
 }
 
 // maxQueueOffset keeps byte positions in a queue from overflowing an int64.

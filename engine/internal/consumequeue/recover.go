@@ -27,18 +27,18 @@ func (q *Queue) recover() error {
 	}
 	q.buffer.first, q.buffer.last = result.first, result.last
 	q.needsErase = !q.opt.Clean && !result.restIsZero
-	end := result.end / EntryBytes
+	endQueueOffset := result.end / EntryBytes
 	foundFirstAndLast := result.first.ok() && result.last.ok()
 	if skippedFiles && !foundFirstAndLast {
-		return q.recoverBounds(files[0].Base()/EntryBytes, end)
+		return q.recoverBounds(files[0].Base()/EntryBytes, endQueueOffset)
 	}
 	q.firstPhysical = result.first.entry.PhysicalOffset
-	q.max.Store(end)
+	q.max.Store(endQueueOffset)
 	q.maxPhysical.Store(result.last.entry.End())
 	if result.first.ok() {
 		q.min.Store(result.first.offset)
 	} else {
-		q.min.Store(end) // the queue has no messages
+		q.min.Store(endQueueOffset) // the queue has no messages
 	}
 	return nil
 }
@@ -103,9 +103,9 @@ func (q *Queue) settle() error {
 	if q.discard {
 		return q.reset(0)
 	}
-	end := q.max.Load() * EntryBytes
-	if err := q.files.Truncate(end); err != nil {
-		return fmt.Errorf("truncate consume queue %s at byte %d: %w", q.dir, end, err)
+	endByte := q.max.Load() * EntryBytes
+	if err := q.files.Truncate(endByte); err != nil {
+		return fmt.Errorf("truncate consume queue %s at byte %d: %w", q.dir, endByte, err)
 	}
 	if !q.opt.Clean {
 		firstUnsynced := q.EndBelow(q.opt.Durable)

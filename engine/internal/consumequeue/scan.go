@@ -133,23 +133,24 @@ func (s *scanState) walk(f *segment.File, skipBelow int64) error {
 // points below logOffset. Corruption in the skipped entries is found and repaired when they are
 // read.
 func (s *scanState) skip(f *segment.File, logOffset int64) error {
-	for end := f.End(); end-s.end > searchPieceBytes; {
+	// Like s.end, endByte and midByte count bytes from the start of the queue.
+	for endByte := f.End(); endByte-s.end > searchPieceBytes; {
 		// Check two entries. After a power failure, one that spans two sectors can look older than
 		// it is, but the other one then lies within a single sector.
 		var twoEntries [2 * EntryBytes]byte
-		mid := s.end + wholeEntries((end-s.end)/2)
-		if err := peek(f, twoEntries[:], mid-f.Base()); err != nil {
+		midByte := s.end + wholeEntries((endByte-s.end)/2)
+		if err := peek(f, twoEntries[:], midByte-f.Base()); err != nil {
 			return err
 		}
 		probe := *s // a trial copy of the scan, kept only if both entries can be skipped
-		probe.end = mid
+		probe.end = midByte
 		rejected := probe.accept(twoEntries[:])
-		secondOffset := mid/EntryBytes + 1
-		endsWithMessage := probe.last.offset == secondOffset
+		secondQueueOffset := midByte/EntryBytes + 1
+		endsWithMessage := probe.last.offset == secondQueueOffset
 		if len(rejected) == 0 && endsWithMessage && probe.logEnd <= logOffset {
 			*s = probe
 		} else {
-			end = mid
+			endByte = midByte
 		}
 	}
 	return nil

@@ -63,8 +63,8 @@ func (q *Queue) SearchByTime(s TimeSearch) (int64, error) {
 		if s.Bound == Upper {
 			runIndex = len(s.Runs) - i // start with the last run
 		}
-		from, to := s.run(runIndex)
-		offset, found, err := q.searchRun(lo, hi, from, to, &s)
+		logFrom, logTo := s.run(runIndex)
+		offset, found, err := q.searchRun(lo, hi, logFrom, logTo, &s)
 		if err != nil {
 			return 0, fmt.Errorf("search consume queue %s: %w", q.dir, err)
 		}
@@ -205,29 +205,29 @@ func (c *cursor) messageBefore(offset int64) (Entry, error) {
 }
 
 // Gap describes the consecutive placeholders around a queue offset. It returns the queue offset
-// after them, and the log range [from, to) between the records of the neighboring messages.
+// after them, and the log range [logFrom, logTo) between the records of the neighboring messages.
 //
 // If no message directly follows the placeholders, the log range ends at math.MaxInt64.
-func (q *Queue) Gap(offset int64) (next, from, to int64, err error) {
+func (q *Queue) Gap(offset int64) (nextOffset, logFrom, logTo int64, err error) {
 	c := q.cursor()
 	defer c.close()
 	previous, err := c.messageBefore(offset)
 	if err != nil {
 		return 0, 0, 0, err
 	}
-	for next = offset + 1; next < q.max.Load(); next++ {
-		e, err := c.at(next)
+	for nextOffset = offset + 1; nextOffset < q.max.Load(); nextOffset++ {
+		e, err := c.at(nextOffset)
 		if err != nil && !errors.Is(err, ErrNotFound) {
 			return 0, 0, 0, err
 		}
 		if e.IsMessage() {
-			return next, previous.End(), e.PhysicalOffset, nil
+			return nextOffset, previous.End(), e.PhysicalOffset, nil
 		}
 		if !e.IsPrefill() { // the entry is lost, or its file has been deleted
 			break
 		}
 	}
-	return next, previous.End(), math.MaxInt64, nil
+	return nextOffset, previous.End(), math.MaxInt64, nil
 }
 
 // An entryPredicate tests the entry at a queue offset. It returns ErrNotFound to skip the entry.

@@ -192,10 +192,10 @@ func (t *Table) syncTogether(queues []*NamedQueue) (synced int64, stillUnsynced 
 	return synced, stillUnsynced
 }
 
-// markSynced records that a sync of the file system on device has made the queue durable up to the
-// byte offset end. It reports false if the sync may have missed some entries, for example because
-// they were rewritten meanwhile, or if an earlier sync of the queue has failed.
-func (q *Queue) markSynced(end, rewritesBeforeSync int64, device uint64) (syncedBytes int64, ok bool) {
+// markSynced records that a sync of the file system on device has made the queue durable up to
+// queueEndByte. It reports false if the sync may have missed some entries, for example because they
+// were rewritten meanwhile, or if an earlier sync of the queue has failed.
+func (q *Queue) markSynced(queueEndByte, rewritesBeforeSync int64, device uint64) (syncedBytes int64, ok bool) {
 	q.syncMu.Lock()
 	defer q.syncMu.Unlock()
 	q.writeMu.Lock()
@@ -204,14 +204,14 @@ func (q *Queue) markSynced(end, rewritesBeforeSync int64, device uint64) (synced
 		return 0, false
 	}
 	for _, f := range unsyncedFiles(q.files) {
-		from, to := f.Flushed(), min(end-f.Base(), f.Size())
-		if to <= from {
+		fromPos, toPos := f.Flushed(), min(queueEndByte-f.Base(), f.Size())
+		if toPos <= fromPos {
 			continue
 		}
-		if ok := f.MarkSynced(to, device); !ok {
+		if ok := f.MarkSynced(toPos, device); !ok {
 			return syncedBytes, false
 		}
-		syncedBytes += to - from
+		syncedBytes += toPos - fromPos
 	}
 	return syncedBytes, true
 }

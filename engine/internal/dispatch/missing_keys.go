@@ -24,6 +24,7 @@ const (
 func HasKeysBetween(log *commitlog.Log, set *index.Set, indexTags bool, from, to int64, firstHash int32) bool {
 	reader := batchReader{log: log, index: set, indexTags: indexTags, queuesFrom: skipQueues}
 	reader.readAhead = new(segment.ReadAhead)
+	// The record at "from" does not count, because it is the last one in the earlier file.
 	hasUnindexedKeys := func(j job) bool { return j.record.PhysicalOffset != from && j.keys.HasKeys() }
 	at := max(from, log.Min())
 	end := min(to, at+keySearchBytes)

@@ -126,7 +126,8 @@ func (f *File) trimItems(keepBytes int64) (keptBytes int64) {
 	}
 	if dropTo > max(f.droppedTo, dropFrom) {
 		f.coldBefore.Store(max(f.coldBefore.Load(), dropTo))
-		_ = f.seg.Drop(dropFrom, dropTo-dropFrom) // includes the pages that searches have read since
+		// Start at dropFrom, not at f.droppedTo, because searches may have reloaded dropped pages.
+		_ = f.seg.Drop(dropFrom, dropTo-dropFrom)
 		f.droppedTo = dropTo
 	}
 	return keptBytes

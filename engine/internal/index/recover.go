@@ -272,9 +272,9 @@ func (s *Set) repair(f *File, savedItems, keepItems int) error {
 const slotsAhead = 16
 
 // rebuild recomputes the hash chains and the header of an index file from the items savedItems+1 to
-// count-1. Unless savedItems is 0, the slots in the file must cover exactly the earlier items. It
-// returns the new header and reports whether anything changed.
-func (f *File) rebuild(savedItems, count int) (h Header, changed bool, err error) {
+// nextItem-1. Unless savedItems is 0, the slots in the file must cover exactly the earlier items.
+// It returns the new header and reports whether anything changed.
+func (f *File) rebuild(savedItems, nextItem int) (h Header, changed bool, err error) {
 	defer mmap.Recover(&err, mmap.GuardFaults())
 	oldHeader := DecodeHeader(f.mapped)
 
@@ -291,12 +291,12 @@ func (f *File) rebuild(savedItems, count int) (h Header, changed bool, err error
 		}
 		slotsUsedBefore, _ = countSlots(table.encoded)
 	}
-	slotsNewlyUsed, itemsChanged := f.relink(table, savedItems+1, count)
+	slotsNewlyUsed, itemsChanged := f.relink(table, savedItems+1, nextItem)
 	slotsChanged, err := table.storeTo(f)
 	if err != nil {
 		return h, false, err
 	}
-	h = f.shortenedHeader(oldHeader, count)
+	h = f.shortenedHeader(oldHeader, nextItem)
 	h.UsedSlots = slotsUsedBefore + slotsNewlyUsed
 	encodeHeader(f.mapped, h)
 	return h, itemsChanged || slotsChanged || h != oldHeader, nil
@@ -336,11 +336,11 @@ func (f *File) relink(table *slotTable, from, to int) (slotsNewlyUsed int32, cha
 	return slotsNewlyUsed, changed
 }
 
-// shortenedHeader returns the header that the file has if only the items 1 to count-1 are kept. The
-// caller must set UsedSlots.
-func (f *File) shortenedHeader(old Header, count int) Header {
-	h := Header{Count: int32(count)}
-	itemCount := count - 1
+// shortenedHeader returns the header that the file has if only the items 1 to nextItem-1 are kept.
+// The caller must set UsedSlots.
+func (f *File) shortenedHeader(old Header, nextItem int) Header {
+	h := Header{Count: int32(nextItem)}
+	itemCount := nextItem - 1
 	if itemCount <= 0 {
 		return h
 	}
@@ -353,7 +353,7 @@ func (f *File) shortenedHeader(old Header, count int) Header {
 		h.EndMs = old.EndMs
 	case itemCount == 1:
 		h.EndMs = old.BeginMs
-	default: // the exact time is unknown, so use the latest that the last item can have
+	default: // the exact time is unknown, so use the last millisecond of the item's second
 		h.EndMs = old.BeginMs + int64(lastItem.Seconds)*1000 + 999
 	}
 	return h
@@ -374,13 +374,13 @@ func (f *File) itemsBelow(savedItems int, limit int64) int {
 	if h.BeginMs <= 0 { // without a begin time, no item's time is known
 		return 0
 	}
-	count := min(int(h.Count), f.layout.Items)
+	endItem := min(int(h.Count), f.layout.Items)
 	previousOffset := h.BeginPhysical
 	if savedItems > 0 {
 		previousOffset = f.layout.Item(f.mapped, savedItems).Physical
 	}
 	n := savedItems + 1
-	for ; n < count; n++ {
+	for ; n < endItem; n++ {
 		item := f.layout.Item(f.mapped, n)
 		if f.looksCorrupt(n, item, previousOffset) {
 			break

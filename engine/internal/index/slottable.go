@@ -77,31 +77,31 @@ func (t *slotTable) allocate(f *File, slot int) error {
 
 // storeTo updates the slots of f to match the table and reports whether any slot changed.
 func (t *slotTable) storeTo(f *File) (changed bool, err error) {
-	extents, err := f.seg.DataExtents(HeaderBytes, HeaderBytes+int64(len(t.encoded)))
+	fileExtents, err := f.seg.DataExtents(HeaderBytes, HeaderBytes+int64(len(t.encoded)))
 	if err != nil {
 		return false, err
 	}
 	filePage := make([]byte, tablePageBytes)
 	for page, used := range t.pageUsed {
-		from := page * tablePageBytes
-		to := min(from+tablePageBytes, len(t.encoded))
+		tableFrom := page * tablePageBytes
+		tableTo := min(tableFrom+tablePageBytes, len(t.encoded))
 		// A page that is unused in the table and a hole in the file is zero in both.
-		for len(extents) > 0 && extents[0].To <= HeaderBytes+int64(from) {
-			extents = extents[1:]
+		for len(fileExtents) > 0 && fileExtents[0].To <= HeaderBytes+int64(tableFrom) {
+			fileExtents = fileExtents[1:]
 		}
-		isHole := len(extents) == 0 || extents[0].From >= HeaderBytes+int64(to)
+		isHole := len(fileExtents) == 0 || fileExtents[0].From >= HeaderBytes+int64(tableTo)
 		if isHole && !used {
 			continue
 		}
 		// On tmpfs, reading a hole through the mapping would need a free block.
-		if _, err := f.seg.ReadAt(filePage[:to-from], HeaderBytes+int64(from)); err != nil {
+		if _, err := f.seg.ReadAt(filePage[:tableTo-tableFrom], HeaderBytes+int64(tableFrom)); err != nil {
 			return changed, err
 		}
-		if bytes.Equal(filePage[:to-from], t.encoded[from:to]) {
+		if bytes.Equal(filePage[:tableTo-tableFrom], t.encoded[tableFrom:tableTo]) {
 			continue
 		}
 		changed = true
-		t.storeRangeTo(f, from, to)
+		t.storeRangeTo(f, tableFrom, tableTo)
 	}
 	return changed, nil
 }

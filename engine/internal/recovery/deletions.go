@@ -104,6 +104,7 @@ func (e *Evidence) deletable(topic string) bool {
 // recorded yet. This is rule 1 of FindDeletions.
 func (e *Evidence) restarted(key commitlog.QueueKey) bool {
 	records, entries := e.Log[key], e.Queues[key]
+	// The old records end at the log offset records.Earlier. The restart is at records.From.
 	unrecorded := records.Earlier > e.Known[key.Topic].BeforeIn(key.ID)
 	entriesOnBothSides := entries.From < records.From && records.From < entries.To
 	return unrecorded && !entriesOnBothSides

@@ -25,7 +25,7 @@ func (o *Opener) truncate() error {
 	if err := o.truncateLog(next.Positions.LogDurable); err != nil {
 		return err
 	}
-	if o.Queues == nil { // with dispatch, the rebuilt queues supply the next offsets
+	if o.Queues == nil { // dispatch is disabled, so only the log can supply the next queue offsets
 		o.raiseQueueOffsets()
 	} else if err := truncateQueues(o.Queues, o.End.Offset); err != nil {
 		return err

@@ -160,7 +160,7 @@ func (c *Cleaner) Step(now time.Time) (again int, err error) {
 	}
 	deleted, passErr := c.continuePass(state, decision.Delete)
 	if deleted && deleteNow {
-		c.Schedule.ResumeAt = now // the files of the queues and the index are urgent too
+		c.Schedule.ResumeAt = now // no pause: deleting the queue and index files is urgent too
 		again = 1
 	}
 	return again, errors.Join(flushErr, passErr)

@@ -88,17 +88,17 @@ func (q *QueueEnds) save(logStart int64) error {
 	ends := slices.Clone(q.unrestored) // Open could not write these to their queues, so keep them
 	q.refreshDurable()
 	if logStart > q.durableBelow {
-		var maxLogEnd int64
+		var maxRecordEnd int64
 		for _, queue := range q.queues.All() {
 			nextOffset := queue.Max() // before MaxPhysical, because Put writes them in reverse
-			logEnd := queue.MaxPhysical()
-			maxLogEnd = max(maxLogEnd, logEnd)
-			if q.durableBelow < logEnd && logEnd <= logStart {
-				end := storedir.QueueEnd{Topic: queue.Topic, ID: queue.ID, Next: nextOffset, LogEnd: logEnd}
+			lastRecordEnd := queue.MaxPhysical()
+			maxRecordEnd = max(maxRecordEnd, lastRecordEnd)
+			if q.durableBelow < lastRecordEnd && lastRecordEnd <= logStart {
+				end := storedir.QueueEnd{Topic: queue.Topic, ID: queue.ID, Next: nextOffset, LogEnd: lastRecordEnd}
 				ends = append(ends, end)
 			}
 		}
-		if maxLogEnd > q.log.Flushed() {
+		if maxRecordEnd > q.log.Flushed() {
 			if err := q.log.Flush(); err != nil {
 				return err
 			}

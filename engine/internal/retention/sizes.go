@@ -14,8 +14,9 @@ const (
 	LeastFiles = 2
 )
 
-// DefaultFileBytes returns the file size for a log that may take room bytes. It is a power of two
-// and at most an eighth of the room. It is up to a quarter if a record of recordBytes needs that.
+// DefaultFileBytes returns the file size for a log that may take room bytes. The size is normally
+// an eighth of the room. It grows to at most a quarter if a record of recordBytes needs that. It is
+// then clamped to [storedir.LeastLogBytes, StandardFileBytes] and rounded down to a power of two.
 func DefaultFileBytes(room, recordBytes int64) int64 {
 	sizeForRecords := min(2*recordBytes, room/4)
 	size := max(room/8, sizeForRecords, storedir.LeastLogBytes)

@@ -82,7 +82,7 @@ func (l *level) skipDelivered(first, next int64) (reached int64) {
 		if !ok {
 			return offset
 		}
-		// Both lists ascend, so deliveries before this entry cannot match any later one.
+		// Log offsets ascend in both l.delivered and the queue, so lower ones can no longer match.
 		for len(l.delivered) > 0 && l.delivered[0] < entry.PhysicalOffset {
 			l.delivered = l.delivered[1:]
 		}
@@ -234,22 +234,22 @@ func (l *level) oldest(logStart int64) (physical int64, ok bool) {
 	return 0, false
 }
 
-// waiting summarizes the level's undelivered messages whose log offsets are in [from, to).
-func (l *level) waiting(from, to int64) Waiting {
+// waiting summarizes the level's undelivered messages whose log offsets are in [logFrom, logTo).
+func (l *level) waiting(logFrom, logTo int64) Waiting {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	summary := Waiting{Level: l.number, DueMs: neverMs}
 	first, next := l.store.Bounds(l.number)
 	for _, r := range l.runs {
-		start, end := max(r.start, first), min(r.end, next)
-		start = l.search(start, end, from)
-		count := l.search(start, end, to) - start
+		queueFrom, queueTo := max(r.start, first), min(r.end, next)
+		queueFrom = l.search(queueFrom, queueTo, logFrom)
+		count := l.search(queueFrom, queueTo, logTo) - queueFrom
 		if count <= 0 {
 			continue
 		}
 		// A run's first message is due first. search has just read it, and a summary that is only
 		// for reports can ignore a failure to read it again.
-		entry, _ := l.store.Entry(l.number, start)
+		entry, _ := l.store.Entry(l.number, queueFrom)
 		if summary.Messages == 0 {
 			summary.First = entry
 		}

@@ -49,13 +49,15 @@ func (f *File) Destroy(now time.Time, grace time.Duration) (done bool, err error
 // new readers are rejected in any case.
 func (f *File) unlinkAndRelease() error {
 	triedUnlink, _, err := f.runTeardownStep(destroyCaller) // unlinks, unless an earlier call did
-	ownerReleased := f.releaseOwner()
+	releasedOwnerNow := f.releaseOwner()
 	triedReplace := false
 	if err == nil {
 		triedReplace, _, err = f.runTeardownStep(destroyCaller) // only if the grace period has expired
 	}
 	acted := triedUnlink || triedReplace
-	if acted && !ownerReleased { // otherwise the last Release schedules the teardown
+	// A step can make the next one possible. If this call has released the owner's reference,
+	// lastRelease schedules that next step instead.
+	if acted && !releasedOwnerNow {
 		f.scheduleTeardown()
 	}
 	return err
@@ -129,8 +131,8 @@ func (f *File) Shutdown() {
 		f.teardown.state = unnamed // skips the unlink step
 	}
 	f.teardown.mu.Unlock()
-	ownerReleased := f.life.shutdown()
-	if !ownerReleased { // otherwise the last Release schedules the teardown
+	releasedOwnerNow := f.life.shutdown()
+	if !releasedOwnerNow { // otherwise the last Release schedules the teardown
 		f.scheduleTeardown()
 	}
 }

@@ -217,18 +217,19 @@ func (f *File) extendAllocation(file *os.File, end int64, allocateTo func(int64)
 // whether it is time to create the next file, even if the reservation fails. It may run
 // concurrently with an append.
 func (f *File) allocateAhead() (nextFileDue bool, err error) {
-	allocated, wrote := f.allocated.Load(), f.Wrote()
-	reserveBytes := allocated - wrote
-	logBytes := f.base + wrote
-	// The reserve is low if it exceeds neither the log's size nor half its share of the free space.
-	needsMore := allocated < f.size && reserveBytes <= logBytes
+	allocatedPos, writerPos := f.allocated.Load(), f.Wrote()
+	reserveBytes := allocatedPos - writerPos
+	logBytes := f.base + writerPos
+	// The reserve grows when the log has caught up with it in size. It does not grow while it takes
+	// more than half of the disk space that allocationEnd allows.
+	needsMore := allocatedPos < f.size && reserveBytes <= logBytes
 	if needsMore && 2*reserveBytes <= f.freeBytes()/logShare {
 		// fallocate adds a new reserve after the position that it is given.
-		growReserve := func(file *os.File) error { return f.fallocate(file, max(allocated, wrote)) }
+		growReserve := func(file *os.File) error { return f.fallocate(file, max(allocatedPos, writerPos)) }
 		err = f.whileMapped(func() error { return f.withFile(growReserve) })
 	}
 	fullyAllocated := f.allocated.Load() == f.size
-	halfZeroFilled := f.ZeroFills() && 2*wrote >= f.size
+	halfZeroFilled := f.ZeroFills() && 2*writerPos >= f.size
 	return fullyAllocated || halfZeroFilled, err
 }
 

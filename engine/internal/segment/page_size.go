@@ -7,8 +7,8 @@ import (
 )
 
 // The kernel writes a huge page only as a whole, so a flush waits until the writer has left its
-// page. Huge pages are used once a flush covers hugePagesOn of them, which makes that wait a tenth
-// of the interval, and until it covers less than hugePagesOff.
+// page. Huge pages are turned on once a flush covers hugePagesOn of them. The wait is then a tenth
+// of the flush interval. They are turned off when a flush covers fewer than hugePagesOff.
 const hugePagesOn, hugePagesOff = 10, 8
 
 // kernelWritebackTime is about how long the kernel lets a page stay dirty if nothing flushes it.

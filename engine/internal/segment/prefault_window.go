@@ -61,22 +61,22 @@ func (w *Window) Step(now time.Time) (int, error) {
 		w.writer.seenAt = now // the write rate is measured from here
 		return 0, nil
 	}
-	wrote := tail.Wrote()
-	writerStrideStart := tail.base + alignDown(wrote, StrideBytes)
-	w.followWriter(tail.base+wrote, now)
-	w.populatedTo = max(w.populatedTo, writerStrideStart)
+	writerPos := tail.Wrote()
+	writerStrideOffset := tail.base + alignDown(writerPos, StrideBytes)
+	w.followWriter(tail.base+writerPos, now)
+	w.populatedTo = max(w.populatedTo, writerStrideOffset)
 	smallPages := w.advise(tail)
 	if smallPages {
 		w.sizeBytes = min(w.sizeBytes, smallWindowBytes)
 		requestBytes := max(alignDown(w.sizeBytes, StrideBytes), leastWindowBytes)
-		w.requestSmallPages(writerStrideStart + requestBytes)
+		w.requestSmallPages(writerStrideOffset + requestBytes)
 	}
 	// A stride gets no huge page if the writer or an earlier request has put small pages in it.
-	expectHugePage := w.pages.huge && w.populatedTo > writerStrideStart && w.populatedTo >= w.requestedTo
+	expectHugePage := w.pages.huge && w.populatedTo > writerStrideOffset && w.populatedTo >= w.requestedTo
 	populatedBytes := w.populate(expectHugePage)
 	if w.pages.huge { // record how far huge pages may reach, for Bypass
-		populatedTo := min(w.populatedTo, w.end())
-		w.pages.hugeTo = max(w.pages.hugeTo, populatedTo, writerStrideStart+StrideBytes)
+		populatedToInWindow := min(w.populatedTo, w.end())
+		w.pages.hugeTo = max(w.pages.hugeTo, populatedToInWindow, writerStrideOffset+StrideBytes)
 	}
 	return int(populatedBytes), nil
 }
@@ -112,8 +112,8 @@ func (w *Window) populate(expectHugePage bool) int64 {
 	if f == nil || w.sizeBytes == 0 {
 		return 0
 	}
-	from := w.populatedTo - f.base
-	strideLen := min(StrideBytes, f.size-from)
+	stridePos := w.populatedTo - f.base
+	strideLen := min(StrideBytes, f.size-stridePos)
 	if w.populatedTo+strideLen > w.end() {
 		return 0
 	}
@@ -121,8 +121,8 @@ func (w *Window) populate(expectHugePage bool) int64 {
 		return 0
 	}
 	defer f.life.release()
-	for pos, pieceLen := range w.pieces(f, from, strideLen) {
-		prefault := func() bool { return f.populate(pos, pieceLen, o) }
+	for piecePos, pieceLen := range w.pieces(f, stridePos, strideLen) {
+		prefault := func() bool { return f.populate(piecePos, pieceLen, o) }
 		populated := o.Optional.checkHugePages(expectHugePage, pieceLen, prefault)
 		if !populated {
 			w.populatedTo = f.End()

@@ -25,32 +25,32 @@ type ReadAhead struct {
 }
 
 // Load brings at least [pos, pos+n) of f into memory, and starts reading the following data in the
-// background. The reader will continue up to scanEnd, which may lie beyond the file. Load returns
-// the position at which the reader should call it again. It does nothing if the range has just been
-// loaded, or if scanEnd is near.
+// background. The reader will continue up to scanEndPos, which may lie beyond the file. Load
+// returns the position in f at which the reader should call it again. It does nothing if the range
+// has just been loaded, or if scanEndPos is near.
 //
 // The caller must hold a View of f. Load is only an optimization: if it fails, the reader faults
 // the pages in, and gets any error that way.
-func (a *ReadAhead) Load(f *File, pos, n, scanEnd int64) (loadedTo int64) {
-	offset := f.base + pos
-	alreadyLoaded := a.from <= offset && offset+n <= a.to
+func (a *ReadAhead) Load(f *File, pos, n, scanEndPos int64) (nextLoadPos int64) {
+	logOffset := f.base + pos
+	alreadyLoaded := a.from <= logOffset && logOffset+n <= a.to
 	if alreadyLoaded {
 		return a.to - f.base
 	}
-	if scanEnd-pos < leastScanBytes {
-		return scanEnd
+	if scanEndPos-pos < leastScanBytes {
+		return scanEndPos
 	}
-	scanEnd = min(scanEnd, f.size)
-	loadTo := min(pos+max(n, readAheadBytes), scanEnd)
-	requestFrom := pos
-	requestTo := min(loadTo+readAheadBytes, scanEnd)
-	if a.from <= offset && offset < a.requestedTo { // continue the previous request
-		requestFrom = min(a.requestedTo-f.base, requestTo)
+	scanEndPos = min(scanEndPos, f.size)
+	loadEndPos := min(pos+max(n, readAheadBytes), scanEndPos)
+	requestPos := pos
+	requestEndPos := min(loadEndPos+readAheadBytes, scanEndPos)
+	if a.from <= logOffset && logOffset < a.requestedTo { // continue the previous request
+		requestPos = min(a.requestedTo-f.base, requestEndPos)
 	}
-	f.Request(requestFrom, requestTo)
-	_ = f.LoadPages(pos, loadTo-pos)
-	*a = ReadAhead{from: offset, to: f.base + loadTo, requestedTo: f.base + requestTo}
-	return loadTo
+	f.Request(requestPos, requestEndPos)
+	_ = f.LoadPages(pos, loadEndPos-pos)
+	*a = ReadAhead{from: logOffset, to: f.base + loadEndPos, requestedTo: f.base + requestEndPos}
+	return loadEndPos
 }
 
 // Request starts to read [pos, end) into the page cache, unless all of it is there. The caller

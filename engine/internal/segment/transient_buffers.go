@@ -244,7 +244,7 @@ func (s *stage) write(f *File, records []byte, pos int64) error {
 		if err != nil {
 			return err
 		}
-		records = records[:headBytes]
+		records = records[:headBytes] // only the header remains to be written
 	}
 	_, err := f.region.WriteAt(records, pos)
 	return err

@@ -26,8 +26,8 @@ func (v *View) Revoked() bool {
 	return v.file != nil && v.file.revoked.Load()
 }
 
-// Release releases the view's reference to its file. A second call on the same View does nothing,
-// but releasing a copy of an already released View panics.
+// Release releases the view's reference to its file. A second call on the same View does nothing.
+// Never release both a View and its copy: that panics, or takes another reader's reference.
 func (v *View) Release() {
 	f := v.file
 	v.file, v.bytes = nil, nil

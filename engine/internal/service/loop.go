@@ -123,12 +123,12 @@ func (l *Loop) run() {
 		lowerPriority(l.opt.Nice)
 	}
 	workEnded := time.Now()
-	// Every loop measures its age from a multiple of tick, so that their timers fire together.
+	// All loops count time from a multiple of tick, so that their timers fire together.
 	sinceTick := time.Duration(workEnded.UnixNano()) % tick
-	origin := workEnded.Add(-sinceTick)
+	startTick := workEnded.Add(-sinceTick)
 	periodic := l.opt.Idle == nil
-	// aligned is true while the timer of a periodic loop is set to a multiple of the interval.
-	aligned := false
+	// timerAligned is true while the timer of a periodic loop is set to a multiple of the interval.
+	timerAligned := false
 	timer := time.NewTimer(l.nextWait(0)) // the first wait is a whole interval or tick
 	defer timer.Stop()
 	for {
@@ -144,8 +144,8 @@ func (l *Loop) run() {
 		l.waker.idle.Store(false)
 		now := time.Now()
 		waited := now.Sub(workEnded)
-		if aligned && !woken { // round down, so that the service sees whole intervals pass
-			late := now.Sub(origin) % l.opt.Interval
+		if timerAligned && !woken { // round down, so that the service sees whole intervals pass
+			late := now.Sub(startTick) % l.opt.Interval
 			now = now.Add(-late)
 		}
 		worked := l.work(now, waited)
@@ -155,26 +155,26 @@ func (l *Loop) run() {
 		workEnded = time.Now()
 		wokenEarly := woken && periodic
 		if worked == stepFailed || wokenEarly {
-			aligned = false
+			timerAligned = false
 			timer.Reset(l.opt.Interval)
 		} else {
-			aligned = periodic
-			timer.Reset(l.nextWait(workEnded.Sub(origin)))
+			timerAligned = periodic
+			timer.Reset(l.nextWait(workEnded.Sub(startTick)))
 		}
 	}
 }
 
-// nextWait returns how long a loop that has run for the time age waits before its next step. A
-// periodic loop waits until the next multiple of its interval. An idle loop waits until it has
+// nextWait returns how long the loop waits before its next step.
+// A periodic loop waits until the next multiple of its interval. An idle loop waits until it has
 // work, but at most until the next tick, and enables WakeIfIdle. A busy loop waits one interval.
-func (l *Loop) nextWait(age time.Duration) time.Duration {
+func (l *Loop) nextWait(sinceStartTick time.Duration) time.Duration {
 	if l.opt.Idle == nil {
-		return l.opt.Interval - age%l.opt.Interval
+		return l.opt.Interval - sinceStartTick%l.opt.Interval
 	}
 	l.waker.idle.Store(true) // first, so that new work is either seen by Idle or wakes the loop
-	if idle := l.opt.Idle(); idle > l.opt.Interval {
-		untilNextTick := tick - age%tick
-		return min(idle, untilNextTick)
+	if idleFor := l.opt.Idle(); idleFor > l.opt.Interval {
+		untilNextTick := tick - sinceStartTick%tick
+		return min(idleFor, untilNextTick)
 	}
 	l.waker.idle.Store(false)
 	return l.opt.Interval

@@ -41,14 +41,14 @@ func (l Layout) findExternalLog() (string, error) {
 		}
 		last = f
 	}
-	danglingFile, err := l.findFilePointingPast(last.end())
+	filePointingPastLog, err := l.findFilePointingPast(last.end())
 	switch {
 	case err != nil:
 		return "", err
-	case len(files) == 0 && danglingFile == "" && checkpoint.CommitLogMs > 0:
+	case len(files) == 0 && filePointingPastLog == "" && checkpoint.CommitLogMs > 0:
 		// The checkpoint shows that there was a log, and RocketMQ never deletes its last log file.
 		return l.Checkpoint(), nil
-	case len(files) > 0 && danglingFile != "":
+	case len(files) > 0 && filePointingPastLog != "":
 		// The log can continue elsewhere only if its last file here is full.
 		full, err := last.isFull()
 		if err != nil {
@@ -58,7 +58,7 @@ func (l Layout) findExternalLog() (string, error) {
 			return "", nil
 		}
 	}
-	return danglingFile, nil
+	return filePointingPastLog, nil
 }
 
 // findFilePointingPast returns the path of a consume queue file or index file that refers to data
