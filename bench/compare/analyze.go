@@ -128,9 +128,10 @@ func (t *Table) comparesRateOf(row int) bool {
 // config returns the configuration with a name, which must exist.
 func (t *Table) config(name string) result.Config { return t.Study.Configs[t.Study.ConfigIndex(name)] }
 
-// compareConfigs compares the latencies of the configurations that declare no technique. A lone one
-// is left out if the study has techniques. Normally they all form one comparison. In a condition,
-// the last of them is compared with each of the others in turn.
+// compareConfigs compares the latencies of the configurations that declare no technique. Normally
+// they all form one comparison. If t.Disk has a Condition, the last of them is instead compared
+// with each of the others in turn. If there is only one, and the study has techniques, nothing is
+// added.
 func (t *Table) compareConfigs() {
 	var sides []Side
 	for _, row := range t.Rows {

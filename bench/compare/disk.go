@@ -14,9 +14,10 @@ const blockBytes = 4 << 10
 // diskLimit returns the highest append rate that a disk allows; see Table.DiskLimit. The catch-up
 // rate is the highest of the steps.
 //
-// Each message is written once, in the largest requests. The lagging groups read their records, and
-// the gaps between them up to the length that allows the highest rate. The extremes of that are one
-// request for each record, and one pass over the log.
+// Each message is written once, in the largest requests. A lagging group wants only some records.
+// Skipping a gap of unwanted records costs a new request, and reading through it costs throughput.
+// The loop therefore tries many values for the shortest gap that is skipped, and keeps the best
+// rate. The extremes are one request for each record, and one pass over the log.
 func diskLimit(d result.Disk, w result.Workload) (limit float64) {
 	if d.Model == nil {
 		return 0 // the limits of the real disk are unknown
@@ -27,8 +28,8 @@ func diskLimit(d result.Disk, w result.Workload) (limit float64) {
 	}
 	writeCost := sequentialCost(*d.Model, w.MessageBytes)
 	const longestGap = 1e6 // records; each trial is about an eighth longer than the one before
-	for gap := 0.0; gap < longestGap; gap += 1 + math.Floor(gap/8) {
-		readCost := catchUpCost(*d.Model, w, gap)
+	for minSkip := 0.0; minSkip < longestGap; minSkip += 1 + math.Floor(minSkip/8) {
+		readCost := catchUpCost(*d.Model, w, minSkip)
 		appendRate := writeCost.maxRateAlongside(readCost, catchUpRate)
 		limit = max(limit, appendRate)
 	}
@@ -36,11 +37,11 @@ func diskLimit(d result.Disk, w result.Workload) (limit float64) {
 }
 
 // catchUpCost returns the disk time in which every lagging group reads one byte of message bodies.
-// A group skips gap or more unwanted records in a row, and reads through fewer.
-func catchUpCost(m result.DiskModel, w result.Workload, gap float64) (total diskTime) {
+// A group skips minSkip or more unwanted records in a row, and reads through fewer.
+func catchUpCost(m result.DiskModel, w result.Workload, minSkip float64) (total diskTime) {
 	recordsPerBodyByte := 1 / w.BodyBytes
 	for _, share := range w.LaggingShares {
-		costPerRecord := scatteredCost(m, w.RecordBytes, share, gap)
+		costPerRecord := scatteredCost(m, w.RecordBytes, share, minSkip)
 		total = total.plus(costPerRecord, recordsPerBodyByte)
 	}
 	return total
@@ -65,14 +66,14 @@ func sequentialCost(m result.DiskModel, bytes float64) diskTime {
 }
 
 // scatteredCost returns the mean disk time per wanted record, for a reader that wants a random
-// share of all records. The reader reads through fewer than gap unwanted records in a row, and
+// share of all records. The reader reads through fewer than minSkip unwanted records in a row, and
 // skips more by starting a new request.
-func scatteredCost(m result.DiskModel, recordBytes, share, gap float64) diskTime {
+func scatteredCost(m result.DiskModel, recordBytes, share, minSkip float64) diskTime {
 	// The number of unwanted records before a wanted one has a geometric distribution. If it is at
-	// least gap, a new request starts, and those records are skipped.
-	newRequestChance := math.Pow(1-share, gap)
+	// least minSkip, a new request starts, and those records are skipped.
+	newRequestChance := math.Pow(1-share, minSkip)
 	meanUnwanted := (1 - share) / share
-	meanSkipLength := gap + meanUnwanted
+	meanSkipLength := minSkip + meanUnwanted
 	recordsSkipped := newRequestChance * meanSkipLength
 	recordsPerWanted := 1 / share
 	recordsRead := recordsPerWanted - recordsSkipped

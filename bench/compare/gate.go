@@ -210,8 +210,9 @@ func (f *Findings) checkRate(name string, row Row) {
 		}
 		return
 	}
+	// Inverting swaps the ends of the interval. checkFactor needs only the high end.
 	slowdown := Ratio{Value: 1 / ratio.Value, High: 1 / ratio.Low, Bound: ratio.Bound}
-	if ratio.Bound == Below && !f.exceedsLimit(slowdown.Value) { // the true one may be larger
+	if ratio.Bound == Below && !f.exceedsLimit(slowdown.Value) { // the true slowdown may be larger
 		f.addUndecided(name, "the ratio is only an upper bound")
 		return
 	}

@@ -16,22 +16,22 @@ var (
 )
 
 // compareMatching finds the configurations or tags that all sources have. For each, it calls add
-// with one group from every source. The other groups are listed in a note. groups[i] holds the
-// groups of source i by name; the matched ones are deleted from it.
+// with one group from every source. The other groups are listed in a note. groupsBySource[i] holds
+// the groups of source i by name; the matched ones are deleted from it.
 func (s *Sources) compareMatching(
-	groups []map[string]group, by grouping, add func(subject string, matched []group) error,
+	groupsBySource []map[string]group, by grouping, add func(subject string, matched []group) error,
 ) error {
-	common := s.commonNames(groups)
-	if len(common) == 0 {
-		return s.nothingInCommonError(groups, by)
+	namesPerComparison := s.commonNames(groupsBySource)
+	if len(namesPerComparison) == 0 {
+		return s.nothingInCommonError(groupsBySource, by)
 	}
-	for _, names := range common {
+	for _, names := range namesPerComparison {
 		var matched []group
 		for i, name := range names {
-			g := groups[i][name]
+			g := groupsBySource[i][name]
 			g.Name = s.Names[i]
 			matched = append(matched, g)
-			delete(groups[i], name)
+			delete(groupsBySource[i], name)
 		}
 		// The names can differ if each source has a single group.
 		subject := strings.Join(distinctByFrequency(names), " and ")
@@ -42,7 +42,7 @@ func (s *Sources) compareMatching(
 			return err
 		}
 	}
-	for i, unmatched := range groups {
+	for i, unmatched := range groupsBySource {
 		if len(unmatched) > 0 {
 			names := strings.Join(sortedKeys(unmatched), ", ")
 			s.note("Not compared, because not all have the %s: %s in %s.", by.noun, names, s.Names[i])
@@ -54,35 +54,35 @@ func (s *Sources) compareMatching(
 // commonNames returns the groups to compare: for each comparison, one name from every source. If
 // every source has a single group, those groups are compared whatever their names. Otherwise groups
 // are matched by name, and each baseline group without a match is added to s.missingData.
-func (s *Sources) commonNames(groups []map[string]group) (common [][]string) {
+func (s *Sources) commonNames(groupsBySource []map[string]group) (namesPerComparison [][]string) {
 	var soleNames []string          // from the sources that have a single group
 	sourceCount := map[string]int{} // how many sources have each name
-	for _, source := range groups {
-		for name := range source {
+	for _, groupsByName := range groupsBySource {
+		for name := range groupsByName {
 			sourceCount[name]++
-			if len(source) == 1 {
+			if len(groupsByName) == 1 {
 				soleNames = append(soleNames, name)
 			}
 		}
 	}
-	if len(soleNames) == len(groups) {
+	if len(soleNames) == len(groupsBySource) {
 		return [][]string{soleNames}
 	}
-	for _, name := range sortedKeys(groups[0]) {
-		if sourceCount[name] == len(groups) {
-			common = append(common, slices.Repeat([]string{name}, len(groups)))
+	for _, name := range sortedKeys(groupsBySource[0]) {
+		if sourceCount[name] == len(groupsBySource) {
+			namesPerComparison = append(namesPerComparison, slices.Repeat([]string{name}, len(groupsBySource)))
 		} else {
 			s.missingData = append(s.missingData, name+": the baseline has it, but another side does not")
 		}
 	}
-	return common
+	return namesPerComparison
 }
 
 // nothingInCommonError returns an error that lists the groups of each source.
-func (s *Sources) nothingInCommonError(groups []map[string]group, by grouping) error {
+func (s *Sources) nothingInCommonError(groupsBySource []map[string]group, by grouping) error {
 	var contents []string
-	for i, source := range groups {
-		contents = append(contents, s.Paths[i]+" has "+strings.Join(sortedKeys(source), ", "))
+	for i, groupsByName := range groupsBySource {
+		contents = append(contents, s.Paths[i]+" has "+strings.Join(sortedKeys(groupsByName), ", "))
 	}
 	return fmt.Errorf("%w: no %s is common to all, so choose one of each with %s: %s",
 		ErrNothing, by.noun, by.selector, strings.Join(contents, "; "))

@@ -73,7 +73,8 @@ func findKnee(model *result.DiskModel, run *result.Run) knee {
 
 // medianRate returns the median of the rates of one or more runs. Some rates may be only bounds, so
 // the true median lies between the median of their lower ends and that of their upper ends. If the
-// two are equal, the result is exact. Otherwise it is the one closer to the median of the values.
+// two are equal, the result is exact. Otherwise the result is a bound: whichever of the two is
+// closer to the median of the Value fields.
 func medianRate(rates []Rate) Rate {
 	var values, lows, highs []float64
 	for _, r := range rates {

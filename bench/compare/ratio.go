@@ -89,7 +89,8 @@ func newRatio(lower, upper stat.Estimate, n int) *Ratio {
 	r := &Ratio{Value: 1, Bound: Unknown, Low: math.Exp(lower.Low), High: math.Exp(upper.High), N: n}
 	hasLower := !math.IsInf(lower.Center, 0)
 	hasUpper := !math.IsInf(upper.Center, 0)
-	// A ratio that is probably above 1 is best described by its lower bound.
+	// A ratio that is probably above 1 is best described by its lower bound. The centers are
+	// logarithms, so a positive sum means that their midpoint is a ratio above 1.
 	preferLower := !hasUpper || lower.Center+upper.Center >= 0
 	switch {
 	case lower.Center == upper.Center:

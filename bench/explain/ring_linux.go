@@ -129,6 +129,7 @@ func (r *ring) peek() bool {
 
 // decodeSample fills r.event from a record with the layout of sampleFields.
 func (r *ring) decodeSample(record []byte) {
+	const addressBytes, lengthFieldBytes = 8, 4
 	e := &r.event
 	e.pid = native.Uint32(record[pidAt:])
 	e.tid = native.Uint32(record[tidAt:])
@@ -137,10 +138,10 @@ func (r *ring) decodeSample(record []byte) {
 	e.chain = e.chain[:0]
 	for range native.Uint64(record[chainLengthAt:]) {
 		e.chain = append(e.chain, native.Uint64(rest))
-		rest = rest[8:]
+		rest = rest[addressBytes:]
 	}
 
-	raw := rest[4:] // the tracepoint record, after its length
+	raw := rest[lengthFieldBytes:] // the tracepoint record
 	tracepointID := int(native.Uint16(raw))
 	layout := &r.points
 	switch tracepointID {

@@ -74,21 +74,21 @@ func (s *Session) Start(pid int) { s.err = s.start(pid) }
 // start starts the store's Go execution trace, if the store offers one, and the kernel tracer. With
 // a Go trace, the kernel's spans are saved for Explain. Without, they are joined into stalls per
 // thread at once.
-func (s *Session) start(pid int) error {
-	mainPID, err := s.startGoTrace()
+func (s *Session) start(groupLeaderPID int) error {
+	storePID, err := s.startGoTrace()
 	if err != nil {
 		return fmt.Errorf("start the store's execution trace: %w", err)
 	}
-	if mainPID == 0 { // no Go trace, so assume that the process that was started is the store
-		mainPID = pid
+	if storePID == 0 { // no Go trace, so assume that the process that was started is the store
+		storePID = groupLeaderPID
 	}
-	mainProcess, err := procfs.NewProc(mainPID)
+	storeProcess, err := procfs.NewProc(storePID)
 	if err != nil {
 		return err
 	}
 	stalls := newTally()
 	stalls.aliases = map[string]string{"ReputMessageSer": Dispatch} // RocketMQ's dispatcher, cut to 15 bytes
-	threads := newThreadStalls(stalls)
+	stallJoiner := newThreadStalls(stalls)
 	emit := func(t *thread, sp span) {
 		hasGoTrace := s.store != nil
 		threadEnded := sp.site.state == unknown
@@ -98,13 +98,13 @@ func (s *Session) start(pid int) error {
 		// Go's trace explains the calls of the store, but not the time in the pipe. The end of a
 		// thread is always passed on, because it completes the thread's last stall.
 		if !hasGoTrace || sp.site.operation == Pipe || threadEnded {
-			threads.add(t, sp)
+			stallJoiner.add(t, sp)
 		}
 		if hasGoTrace && !threadEnded {
 			s.saveSpan(t, sp, stalls)
 		}
 	}
-	s.tracer, err = startTracer(s.symbols, mainProcess, processGroupFilter(pid), stalls, emit)
+	s.tracer, err = startTracer(s.symbols, storeProcess, processGroupFilter(groupLeaderPID), stalls, emit)
 	return err
 }
 

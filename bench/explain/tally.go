@@ -83,18 +83,19 @@ func (t *tally) addToMachine(s span) {
 	if s.length() <= int64(Threshold) {
 		return
 	}
-	machinePeriods := t.machinePeriods[s.site.cause]
-	// Replace the periods that overlap with s by their union, and find how much of s is new.
+	counted := t.machinePeriods[s.site.cause]
+	// Pop the counted periods that end after s begins, and push their union with s instead.
+	// Only the time of s outside those periods is new.
 	union := s.period
 	uncountedNs := s.length()
-	for len(machinePeriods) > 0 && machinePeriods[len(machinePeriods)-1].to > s.from {
-		last := machinePeriods[len(machinePeriods)-1]
-		machinePeriods = machinePeriods[:len(machinePeriods)-1]
+	for len(counted) > 0 && counted[len(counted)-1].to > s.from {
+		last := counted[len(counted)-1]
+		counted = counted[:len(counted)-1]
 		overlapNs := max(last.clippedTo(s.period).length(), 0)
 		uncountedNs -= overlapNs
 		union = period{min(union.from, last.from), max(union.to, last.to)}
 	}
-	t.machinePeriods[s.site.cause] = append(lastN(machinePeriods, maxMachinePeriods), union)
+	t.machinePeriods[s.site.cause] = append(lastN(counted, maxMachinePeriods), union)
 	t.addTime(Machine, s.site, uncountedNs)
 	t.updateLongest(Machine, []span{s})
 }

@@ -140,7 +140,7 @@ func (l *timeline) add(e *event) {
 func (c *cpu) detectStop(now int64) {
 	const keptStops = 32
 	tickDue := c.lastTick + tickPeriod
-	if tickDue < c.lastEvent { // the CPU has run since then
+	if tickDue < c.lastEvent { // the CPU ran after the tick was due, so any stop began later
 		tickDue = c.lastEvent + tickPeriod
 	}
 	isSampled := c.current.id != idleTask || c.ticksWhenIdle
@@ -205,7 +205,7 @@ func (l *timeline) tick(e *event, c *cpu) {
 	}
 	c.sampledChain = append(c.sampledChain, e.chain...)
 	t.chain = append(t.chain[:0], e.chain...)
-	l.changeState(t, running, e.at, c)
+	l.changeState(t, running, e.at, c) // the state stays the same, but a new span begins
 }
 
 // switchOut ends the running span of the thread that leaves the CPU, and records its new state and

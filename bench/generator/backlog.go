@@ -102,13 +102,13 @@ func keptGrowing(step *result.Step, fileBytes int64) bool {
 	undeleted := backlogGrowth(step, func(b result.Backlog) int64 { return b.Undeleted })
 	undeleted = max(undeleted, 0) - fileBytes // this part grows in whole files, so tolerate one
 
-	writtenInHalfStep := float64(step.Usage.StoredBytes) / 2
+	writtenInHalfStep := float64(step.Usage.StoredBytes) / 2 // backlogGrowth covers half a step
 	return max(unanswered, unflushed, undispatched, undeleted) > int64(maxGrowth*writtenInHalfStep)
 }
 
 // backlogGrowth returns by how many bytes one part of the backlog grew in half a step. Flushes,
-// deletions and stalls cause temporary peaks, so it compares the minimums of two windows: the last
-// third of the step, and the third that starts half a step earlier.
+// deletions and stalls cause temporary peaks, so it compares the minimums of two windows that are
+// half a step apart. The early one is from 1/6 to 1/2 of the step, and the late one from 2/3 on.
 func backlogGrowth(step *result.Step, partOf func(result.Backlog) int64) int64 {
 	var earlyMin, lateMin int64 = math.MaxInt64, math.MaxInt64 // until a window has a sample
 	for _, sample := range step.Backlog {

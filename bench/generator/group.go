@@ -264,11 +264,13 @@ func (g *group) handleReply(r *request, reply *target.Frame, now time.Duration) 
 	var readAgain bool
 	switch {
 	case !g.checking:
-		stopOffset := q.visible - g.minLags[r.queue]
+		stopOffset := q.visible - g.minLags[r.queue] // a tailing group has a minimum lag of 0
 		readAgain = g.longPolls() || g.nextOffsets[r.queue] < stopOffset
 	case advanced || reply.Failed(): // the checking group has not found the end of the queue yet
 		readAgain = true
-	default: // it has found the end, which no event reports after a restart
+	default:
+		// The checking group has found the end of the queue. Enter that end in the ledger, because
+		// no event reports it after a restart.
 		g.ledger.visible += reply.Offset - q.visible
 		q.visible = reply.Offset
 	}

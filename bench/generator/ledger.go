@@ -111,25 +111,25 @@ func (s *Session) retainedQueue(queue int) *queue {
 	return q
 }
 
-// forgetBefore drops the entries of the visible messages before the log position limit. It uses a
+// forgetBefore drops the entries of the visible messages before logPosition. It uses a
 // binary search, because one file can hold millions of messages and a scan would delay the load.
-func (q *queue) forgetBefore(limit int64) {
-	if limit <= 0 { // nothing has been deleted yet
+func (q *queue) forgetBefore(logPosition int64) {
+	if logPosition <= 0 { // nothing has been deleted yet
 		return
 	}
-	for q.first < q.visible && q.at(q.first).position() < limit {
+	for q.first < q.visible && q.at(q.first).position() < logPosition {
 		// The search may stop too early, at an entry whose position is unknown. That position reads
 		// as -1, so the next iteration drops the entry and searches again.
-		from := q.first + 1
-		keptIndex := sort.Search(int(q.visible-from), func(i int) bool {
-			e := q.at(from + int64(i))
-			return e.positionPlus1 == 0 || e.positionPlus1 > limit
+		startOffset := q.first + 1
+		skippedEntries := sort.Search(int(q.visible-startOffset), func(i int) bool {
+			e := q.at(startOffset + int64(i))
+			return e.positionPlus1 == 0 || e.positionPlus1 > logPosition // unknown or retained
 		})
-		firstKept := from + int64(keptIndex)
-		droppedChunks := min(q.chunkIndex(firstKept), int64(len(q.chunks)))
+		firstKeptOffset := startOffset + int64(skippedEntries)
+		droppedChunks := min(q.chunkIndex(firstKeptOffset), int64(len(q.chunks)))
 		clear(q.chunks[:droppedChunks]) // lets the garbage collector free them
 		q.chunks = q.chunks[droppedChunks:]
-		q.first = firstKept
+		q.first = firstKeptOffset
 	}
 }
 
@@ -177,6 +177,7 @@ func (s *Session) recordDispatched(q *queue) {
 // addWaiting inserts a put into q.waiting, which is sorted by offset.
 func (q *queue) addWaiting(p waitingPut) {
 	q.waiting = append(q.waiting, p)
+	// Replies can arrive out of order, so move p in front of the puts with higher offsets.
 	for i := len(q.waiting) - 1; i > 0 && q.waiting[i-1].end > p.end; i-- {
 		q.waiting[i-1], q.waiting[i] = p, q.waiting[i-1]
 	}

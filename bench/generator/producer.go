@@ -51,7 +51,8 @@ func (p *producer) begin(step *result.Step, start time.Duration) {
 }
 
 // act sends the puts that are due, up to the limit on the bytes in flight, and returns the next due
-// time. It also records how late the generator noticed each due put, even one that must wait.
+// time. It also records the generator's own lateness for each put. That needs a second cursor,
+// p.noticed, because p.schedule falls behind while the limit holds puts back.
 func (p *producer) act(now time.Duration) (next time.Duration) {
 	for ; p.noticed.due() <= now; p.noticed.next++ {
 		p.recorder.record(lateness, now-p.noticed.due())

@@ -54,8 +54,8 @@ func (r *retention) act(now time.Duration) (next time.Duration) {
 	}
 	previousDeleteSucceeded := r.logStart >= r.deletableBelow
 	if previousDeleteSucceeded {
-		r.deletableBelow = r.logStart + int64(w.File)
-	} else if now < r.retryAt {
+		r.deletableBelow = r.logStart + int64(w.File) // the end of the oldest file
+	} else if now < r.retryAt { // too early to ask for the same file again
 		return r.retryAt
 	}
 	r.awaitsReply = true

@@ -54,8 +54,8 @@ func unitHasLimits() bool {
 func hasUnsharedLimits(mount *procfs.MountInfo, path string) bool {
 	userSlice := fmt.Sprintf("/user.slice/user-%d.slice/", os.Getuid())
 	for {
-		containsUserSlice := strings.HasPrefix(userSlice, strings.TrimSuffix(path, "/")+"/")
-		if containsUserSlice { // true at the root at the latest
+		isUserSliceOrAncestor := strings.HasPrefix(userSlice, strings.TrimSuffix(path, "/")+"/")
+		if isUserSliceOrAncestor { // true at the root at the latest
 			return false
 		}
 		relPath, err := filepath.Rel(mount.Root, path)

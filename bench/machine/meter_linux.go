@@ -68,8 +68,9 @@ func numberAt(words []string, i int) int64 {
 // processCPU returns the CPU time of all threads of a process, or 0 if it does not exist. It reads
 // the process's CPU clock, because /proc counts only in steps of 10 ms.
 func processCPU(pid int) time.Duration {
-	const schedulerClock = 2
-	clockID := int32(^pid<<3 | schedulerClock) // as clock_getcpuclockid(3) computes it
+	// A clock ID has the type of the clock in its low bits, and the inverted PID above them.
+	const clockTypeBits, schedulerClock = 3, 2
+	clockID := int32(^pid<<clockTypeBits | schedulerClock) // as clock_getcpuclockid(3) computes it
 	var t unix.Timespec
 	if unix.ClockGettime(clockID, &t) != nil {
 		return 0

@@ -74,9 +74,10 @@ func (a *answer) addDisks(tables []*compare.Table) (conditions []string) {
 	return conditions
 }
 
-// addRates adds the description of a disk. It then adds the highest rates if the study searched for
-// them, or else which steps met the objective, unless their details follow. Only a single
-// configuration gets those details, and only a single run gets its holds.
+// addRates adds the description of a disk. If the study searched for the highest rates, they
+// follow. A single configuration with logs then gets the details of its ladder's steps, and its
+// holds if it has only one run. A ladder with neither a search nor those details gets a table of
+// which steps met the objective.
 func (a *answer) addRates(t *compare.Table) {
 	a.addProse(diskTitle(t))
 	showStepDetails := len(t.Rows) == 1 && !t.WithoutLogs // a single configuration leaves room for its steps

@@ -91,7 +91,8 @@ func stepSpans(run *result.Run) []chart.Span {
 // deletionSpans returns the period of each deletion. A run records only the end, so the length is
 // that of the longest deletion that ended in the same interval.
 func deletionSpans(run *result.Run) (spans []chart.Span) {
-	intervalMaxima := latencyLane(run, result.Destroy).Layers[0]
+	const maximaLayer = 0
+	intervalMaxima := latencyLane(run, result.Destroy).Layers[maximaLayer]
 	for _, endedAt := range run.Deletions {
 		// Both lists are in order of time. Skip the intervals before this deletion's end.
 		for len(intervalMaxima) > 0 && intervalMaxima[0].To < endedAt {
@@ -161,21 +162,21 @@ func machineLanes(run *result.Run) []chart.Lane {
 // mergeShortSamples merges each very short sample, as at the end of a step, into the previous
 // sample. The kernel counts whole requests and ticks, so a single request or tick would give a
 // short sample an absurd rate.
-func mergeShortSamples(samples []result.Sample) (joined []result.Sample) {
+func mergeShortSamples(samples []result.Sample) (merged []result.Sample) {
 	const minLength = 50 * time.Millisecond
 	for _, s := range samples {
-		if len(joined) == 0 || s.End-s.Start >= minLength {
-			joined = append(joined, s)
+		if len(merged) == 0 || s.End-s.Start >= minLength {
+			merged = append(merged, s)
 			continue
 		}
-		last := &joined[len(joined)-1]
+		last := &merged[len(merged)-1]
 		last.End = s.End
 		last.ReadBytes += s.ReadBytes
 		last.WrittenBytes += s.WrittenBytes
 		last.StolenCPU += s.StolenCPU
 		last.TotalCPU += s.TotalCPU
 	}
-	return joined
+	return merged
 }
 
 // backlogLane shows the store's total backlog. Each value covers the time since the previous sample

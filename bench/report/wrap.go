@@ -25,10 +25,10 @@ func wrap(text string, width int) string {
 		if textWidth(line) <= width {
 			continue
 		}
-		start, indent := hangingIndent(line, width)
-		pieces := wrapLines(line[start:], width-indent)
-		lineBreak := "\n" + strings.Repeat(" ", indent)
-		lines[i] = line[:start] + strings.Join(pieces, lineBreak)
+		startByte, indentWidth := hangingIndent(line, width)
+		pieces := wrapLines(line[startByte:], width-indentWidth)
+		lineBreak := "\n" + strings.Repeat(" ", indentWidth)
+		lines[i] = line[:startByte] + strings.Join(pieces, lineBreak)
 	}
 	return strings.Join(lines, "\n")
 }
@@ -37,15 +37,15 @@ func wrap(text string, width int) string {
 // continuation lines. If the line has columns, separated by two spaces, and the last column starts
 // in the left half, only that column is wrapped. Otherwise the whole line is, with two more spaces
 // of indentation.
-func hangingIndent(line string, width int) (start, indent int) {
+func hangingIndent(line string, width int) (startByte, indentWidth int) {
 	leadingSpaces := len(line) - len(strings.TrimLeft(line, " "))
-	lastGap := strings.LastIndex(line, "  ")
-	hasColumns := lastGap >= leadingSpaces // the indentation does not count as a gap
+	lastGapByte := strings.LastIndex(line, "  ")
+	hasColumns := lastGapByte >= leadingSpaces // the indentation does not count as a gap
 	if hasColumns {
-		start = lastGap + gap
-		indent = textWidth(line[:start])
-		if indent <= width/2 {
-			return start, indent
+		startByte = lastGapByte + gap
+		indentWidth = textWidth(line[:startByte])
+		if indentWidth <= width/2 {
+			return startByte, indentWidth
 		}
 	}
 	return leadingSpaces, leadingSpaces + 2

@@ -70,6 +70,7 @@ func parseLogLine(decoder *hist.Decoder, line []byte, unit time.Duration) (l Log
 	if len(fields) != 4 {
 		return l, fmt.Errorf("got %d fields, want 4: start, length, maximum and histogram", len(fields))
 	}
+	const startField, lengthField, maxField, histogramField = 0, 1, 2, 3
 	var numbers [3]float64
 	for i := range numbers {
 		numbers[i], err = strconv.ParseFloat(string(fields[i]), 64)
@@ -77,10 +78,10 @@ func parseLogLine(decoder *hist.Decoder, line []byte, unit time.Duration) (l Log
 			return l, fmt.Errorf("field %d is %.20q, want a number", i+1, fields[i])
 		}
 	}
-	l.Start = toDuration(numbers[0], time.Second)
-	l.End = l.Start + toDuration(numbers[1], time.Second)
-	l.max = numbers[2]
-	l.Values, l.Resolution, err = decoder.Decode(fields[3], unit)
+	l.Start = toDuration(numbers[startField], time.Second)
+	l.End = l.Start + toDuration(numbers[lengthField], time.Second)
+	l.max = numbers[maxField]
+	l.Values, l.Resolution, err = decoder.Decode(fields[histogramField], unit)
 	return l, err
 }
 

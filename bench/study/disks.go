@@ -44,8 +44,8 @@ func isRealDisk(d result.Disk) bool { return d.Model == nil }
 func (d setup) capacityBytes() int64 {
 	const leastRoom, mostRoom = 1 << 30, 4 << 30
 	neededBytes := int64(d.workload.DiskBytes())
-	spareBytes := min(leastRoom+neededBytes, mostRoom)
-	return neededBytes + spareBytes
+	roomBytes := min(leastRoom+neededBytes, mostRoom)
+	return neededBytes + roomBytes
 }
 
 // checkDisks returns an error if a disk of the plan cannot be used on this machine.

@@ -23,7 +23,7 @@
 //	  - {name: tuned}
 //	  - {name: no-window, base: tuned, set: {populate: none}}
 //	  - {name: mine, command: [python3, ./store.py]}
-//	  - {name: mine, conf: broker.conf}      # a whole RocketMQ broker
+//	  - {name: ours, conf: broker.conf}      # a whole RocketMQ broker
 //	  - {name: staging, target: "host:10911"}  # one that is already running
 //	disks: [real, gp3, "gp3,iops=6000"]      # see package disk
 //	workload: small                          # a name, a path, or the fields of a workload file

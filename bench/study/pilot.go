@@ -21,7 +21,7 @@ func (r *runner) chooseSteps(ctx context.Context) error {
 		if err != nil {
 			return err
 		}
-		setup.Steps = setup.workload.Loads(ladder) // this changes r.plan, to whose disk setup points
+		setup.Steps = setup.workload.Loads(ladder) // setup.Disk points into r.plan
 	}
 	return nil
 }

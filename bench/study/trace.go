@@ -104,7 +104,7 @@ func tracePlan(ctx context.Context, plan result.Study, stepDuration time.Duratio
 		return Traces{}, err
 	}
 	for _, setup := range r.setups {
-		setup.Steps = tracedSteps(setup.Steps, stepDuration)
+		setup.Steps = tracedSteps(setup.Steps, stepDuration) // setup.Disk points into r.plan
 	}
 	r.announceCost(nil) // no run is finished yet
 	runs, err := r.traceAll(ctx)

@@ -24,8 +24,8 @@ type Link struct {
 	readable        bool   // according to the last Wait
 }
 
-// NewLink returns a link that writes to in and reads from out, which may be the same file. It owns
-// the files, and closes them if it fails.
+// NewLink returns a link that writes to the store's input, in, and reads the store's output, out.
+// They may be the same file. The link owns the files, and NewLink closes them if it fails.
 func NewLink(in, out *os.File) (*Link, error) {
 	l := &Link{in: in, out: out, writeFd: int(in.Fd()), readFd: int(out.Fd()), received: make([]byte, 0, pipeBytes)}
 	if err := errors.Join(unix.SetNonblock(l.writeFd, true), unix.SetNonblock(l.readFd, true)); err != nil {

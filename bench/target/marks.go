@@ -41,7 +41,7 @@ func (m *marks) markCall(request, reply *Frame, start time.Time) {
 }
 
 // addWaiting records that a message waits for dispatch. It skips a message that is already
-// dispatched, or whose queue has had no arrival yet.
+// dispatched, or whose queue markDispatch has not seen yet.
 func (m *marks) addWaiting(queue uint32, message waitingMessage) {
 	m.mu.Lock()
 	defer m.mu.Unlock()

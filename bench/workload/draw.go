@@ -48,8 +48,8 @@ func Draw(seed uint64) (Spec, error) {
 		s.Producers = min(max(bytesInFlight/bodyBytes, SyncProducers), mostProducers)
 	}
 	// CatchUp counts only the bodies that the group reads, and not the log that it passes.
-	const logRate = 10e6
-	bodyRate := logRate * s.LaggingShares()[0] * s.Size.Mean() / s.RecordBytes()
-	s.CatchUp = Bytes(math.Round(bodyRate/1e3) * 1e3) // in whole kB
+	const logBytesPerSecond = 10e6
+	bodyBytesPerSecond := logBytesPerSecond * s.LaggingShares()[0] * s.Size.Mean() / s.RecordBytes()
+	s.CatchUp = Bytes(math.Round(bodyBytesPerSecond/1e3) * 1e3) // in whole kB
 	return s.Resolve()
 }

@@ -37,7 +37,7 @@ func (r *Rate) UnmarshalText(text []byte) error {
 		*r = Rate{PerSecond: n}
 		return nil
 	}
-	// It is no count, so try bytes. The suffix is optional here, but ParseByteRate requires it.
+	// It is not a message rate, so try bytes. ParseByteRate requires the "/s" that amount lacks.
 	n, err := ParseByteRate(amount + "/s")
 	if errors.Is(err, errBits) {
 		return fmt.Errorf("got %q, want a rate in bytes (B, not b for bits) such as 50MB/s", text)

@@ -147,9 +147,10 @@ type queueEntry struct {
 const entryBytes = 20
 
 func decodeEntry(b []byte) queueEntry {
+	const sizeAt, tagsCodeAt = 8, 12 // byte positions in the entry
 	return queueEntry{
 		PhysicalOffset: int64(binary.BigEndian.Uint64(b)),
-		Size:           int32(binary.BigEndian.Uint32(b[8:])),
-		TagsCode:       int64(binary.BigEndian.Uint64(b[12:])),
+		Size:           int32(binary.BigEndian.Uint32(b[sizeAt:])),
+		TagsCode:       int64(binary.BigEndian.Uint64(b[tagsCodeAt:])),
 	}
 }

@@ -152,11 +152,11 @@ func (o Options) shortestLife(r resource) time.Duration {
 	load := o.Plan.Workload
 	bytesPerSecond := o.Plan.Steps[0].Offered * load.RecordBytes()
 	logTurnoverSeconds := float64(load.Log+load.File) / bytesPerSecond
-	increaseSeconds := logTurnoverSeconds + o.Store.CleanInterval.Seconds()
+	longestIncreaseSeconds := logTurnoverSeconds + o.Store.CleanInterval.Seconds()
 	if r == memory {
-		increaseSeconds = max(increaseSeconds, (2 * time.Minute).Seconds())
+		longestIncreaseSeconds = max(longestIncreaseSeconds, (2 * time.Minute).Seconds())
 	}
-	quarter := time.Duration(math.Ceil(increaseSeconds)) * time.Second
+	quarter := time.Duration(math.Ceil(longestIncreaseSeconds)) * time.Second
 	return 4 * quarter
 }
 

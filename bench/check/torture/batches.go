@@ -79,31 +79,31 @@ func (c *batchCutter) Map(f *os.File, length int64, p mmap.Prot) (mmap.Region, e
 // point is the last page boundary in the batch, and the mapping is write-protected from there on.
 //
 // If the batch is unsuitable, it does nothing, so that a later batch can be tried.
-func (c *batchCutter) setKillPoint(batch []message.Message, offset, fileBytes int64) error {
+func (c *batchCutter) setKillPoint(batch []message.Message, logOffset, fileBytes int64) error {
 	firstRecordBytes, batchBytes, err := encodedSizes(batch)
 	if err != nil {
 		return err
 	}
-	batchStart := offset % fileBytes
-	batchEnd := batchStart + batchBytes
-	fileStart := offset - batchStart
-	killPoint := batchEnd - batchEnd%int64(os.Getpagesize())
+	startInFile := logOffset % fileBytes
+	endInFile := startInFile + batchBytes
+	fileLogOffset := logOffset - startInFile
+	killPointInFile := endInFile - endInFile%int64(os.Getpagesize())
 
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	file := c.files[fileStart]
+	file := c.files[fileLogOffset]
 	switch {
 	case file == nil: // the file is not mapped
 		return nil
-	case batchStart == 0 || batchEnd >= fileBytes: // the batch starts a new file
+	case startInFile == 0 || endInFile >= fileBytes: // the batch starts a new file
 		return nil
-	case killPoint <= batchStart+firstRecordBytes: // no page boundary follows the first record
+	case killPointInFile <= startInFile+firstRecordBytes: // no page boundary after the first record
 		return nil
 	case file.killPoint.Load() > 0: // the file already has a kill point
 		return nil
 	}
-	file.killPoint.Store(killPoint)
-	return mmap.WriteProtect(file.Bytes()[killPoint:])
+	file.killPoint.Store(killPointInFile)
+	return mmap.WriteProtect(file.Bytes()[killPointInFile:])
 }
 
 // encodedSizes returns the bytes that the first record and the whole batch take in the commit log.

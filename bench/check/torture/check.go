@@ -201,7 +201,7 @@ func (c *checker) recheck(i int) {
 func (c *checker) checkQueues(firstNewRecord int, rng *rand.Rand) {
 	firstLiveRecord := c.ledger.firstLive()
 	for queue, ledgerIndexes := range c.ledger.queues {
-		// A position in ledgerIndexes is a queue offset.
+		// ledgerIndexes is indexed by queue offset, so these searches return queue offsets.
 		minOffset, _ := slices.BinarySearch(ledgerIndexes, firstLiveRecord)
 		firstNewOffset, _ := slices.BinarySearch(ledgerIndexes, max(firstNewRecord, firstLiveRecord))
 		c.checkEntries(queue, ledgerIndexes, minOffset, firstNewOffset, len(ledgerIndexes))
@@ -223,28 +223,28 @@ const sampledEntries = 20
 // order. ledgerIndexes maps each queue offset to a record in the ledger. The queue must report the
 // offset range [minOffset, len(ledgerIndexes)).
 func (c *checker) checkEntries(queue engine.QueueName, ledgerIndexes []int, minOffset, begin, end int) {
-	for offset := begin; offset < end; {
+	for queueOffset := begin; queueOffset < end; {
 		var result engine.GetResult
-		err := c.store.Get(&result, queue.Topic, queue.ID, int64(offset), end-offset, nil)
+		err := c.store.Get(&result, queue.Topic, queue.ID, int64(queueOffset), end-queueOffset, nil)
 		rightBounds := result.Min == int64(minOffset) && result.Max == int64(len(ledgerIndexes))
 		if err != nil || result.Status != engine.Found || !rightBounds {
 			c.add("read of queue %v at offset %d returned status %v, offset range %d to %d, error %v; want range %d to %d",
-				queue, offset, result.Status, result.Min, result.Max, err, minOffset, len(ledgerIndexes))
+				queue, queueOffset, result.Status, result.Min, result.Max, err, minOffset, len(ledgerIndexes))
 			result.Release()
 			return
 		}
 		for i := range result.Messages {
 			view := &result.Messages[i]
-			want := c.ledger.Records[ledgerIndexes[offset]]
-			if view.PhysicalOffset != want.Offset || view.QueueOffset != int64(offset) {
+			want := c.ledger.Records[ledgerIndexes[queueOffset]]
+			if view.PhysicalOffset != want.Offset || view.QueueOffset != int64(queueOffset) {
 				c.add("reading queue %v at offset %d returned the record at log offset %d with queue offset %d, want the record at log offset %d",
-					queue, offset, view.PhysicalOffset, view.QueueOffset, want.Offset)
+					queue, queueOffset, view.PhysicalOffset, view.QueueOffset, want.Offset)
 			}
 			c.counts.ByQueue++
-			offset++
+			queueOffset++
 		}
-		if result.Next != int64(offset) {
-			c.add("read of queue %v returned next offset %d, want %d", queue, result.Next, offset)
+		if result.Next != int64(queueOffset) {
+			c.add("read of queue %v returned next offset %d, want %d", queue, result.Next, queueOffset)
 		}
 		result.Release()
 	}

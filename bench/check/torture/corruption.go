@@ -42,27 +42,27 @@ func (r *run) checkCorruption(ctx context.Context, v *violations, round Round, o
 	}
 	rng := rand.New(rand.NewPCG(r.Seed, uint64(round.Number)))
 	victim := oldRecords[rng.IntN(len(oldRecords))]
-	fileStart := victim.Offset - victim.Offset%fileBytes
-	path := logFile(r.dir.store(), fileStart)
+	fileLogOffset := victim.Offset - victim.Offset%fileBytes
+	path := logFile(r.dir.store(), fileLogOffset)
 	fileData, err := os.ReadFile(path)
 	if err != nil {
 		return err
 	}
 	body := r.content.message(victim.ID).Body
-	recordStart := victim.Offset - fileStart
-	bodyStart := recordStart + int64(bytes.Index(fileData[recordStart:], body))
-	position, corruptBytes := round.Corruption.patch(fileData, bodyStart+int64(rng.IntN(len(body))))
-	originalBytes := fileData[position:][:len(corruptBytes)]
-	from := fileStart + position
-	to := from + int64(len(corruptBytes))
-	readByOpen, err := betweenIndexFiles(r.dir.store(), from, to)
+	recordPosInFile := victim.Offset - fileLogOffset
+	bodyPosInFile := recordPosInFile + int64(bytes.Index(fileData[recordPosInFile:], body))
+	patchPosInFile, corruptBytes := round.Corruption.patch(fileData, bodyPosInFile+int64(rng.IntN(len(body))))
+	originalBytes := fileData[patchPosInFile:][:len(corruptBytes)]
+	patchLogStart := fileLogOffset + patchPosInFile
+	patchLogEnd := patchLogStart + int64(len(corruptBytes))
+	readByOpen, err := betweenIndexFiles(r.dir.store(), patchLogStart, patchLogEnd)
 	if err != nil {
 		return err
 	}
 	if readByOpen {
 		return nil
 	}
-	if err := overwrite(path, position, corruptBytes); err != nil {
+	if err := overwrite(path, patchPosInFile, corruptBytes); err != nil {
 		return err
 	}
 	r.summary.Disturbances[string(round.Corruption)]++
@@ -70,12 +70,12 @@ func (r *run) checkCorruption(ctx context.Context, v *violations, round Round, o
 		for _, record := range oldRecords {
 			inSameFile := record.Offset/fileBytes == victim.Offset/fileBytes
 			if inSameFile {
-				overlaps := record.Offset < to && record.end() > from
+				overlaps := record.Offset < patchLogEnd && record.end() > patchLogStart
 				c.checkNearCorruption(record, overlaps)
 			}
 		}
 		// Restore the bytes now, because checkWithTimeout audits the files next.
-		return overwrite(path, position, originalBytes)
+		return overwrite(path, patchPosInFile, originalBytes)
 	})
 }
 

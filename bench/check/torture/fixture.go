@@ -95,12 +95,12 @@ func (f *fixture) backdate() error {
 	for _, m := range f.messages {
 		expiredMs := time.Now().Add(-2 * fixtureRetention).UnixMilli()
 		storeTime := binary.BigEndian.AppendUint64(nil, uint64(expiredMs))
-		pos := m.PhysicalOffset % fixtureFileBytes
-		base := m.PhysicalOffset - pos
-		if err := overwrite(logFile(f.dir, base), pos+storeTimeAt, storeTime); err != nil {
+		posInFile := m.PhysicalOffset % fixtureFileBytes
+		fileLogOffset := m.PhysicalOffset - posInFile
+		if err := overwrite(logFile(f.dir, fileLogOffset), posInFile+storeTimeAt, storeTime); err != nil {
 			return err
 		}
-		f.keepFrom = base // the last file will also get recent messages
+		f.keepFrom = fileLogOffset // the last file will also get recent messages
 	}
 	return nil
 }

@@ -67,7 +67,7 @@ func writeFile(path string, content []byte) error {
 // load initializes the simulated disk from the saved copy of the store's synced data. Only the data
 // and directory entries in that copy will count as durable.
 func (i image) load(disk *mmaptest.Heap) error {
-	loadIfDurable := func(path string, f *os.File) error {
+	loadIfNameDurable := func(path string, f *os.File) error {
 		if i.hasDurableName(path) {
 			return i.loadFile(disk, f)
 		}
@@ -81,7 +81,7 @@ func (i image) load(disk *mmaptest.Heap) error {
 		return i.loadFile(disk, f)
 	}
 	// The order matters: SyncDir makes the names of all files loaded so far durable.
-	return errors.Join(i.eachFile(loadIfDurable), i.eachFile(syncDir), i.eachFile(loadRemaining))
+	return errors.Join(i.eachFile(loadIfNameDurable), i.eachFile(syncDir), i.eachFile(loadRemaining))
 }
 
 // hasDurableName reports whether the directory entry for path has been synced. Without a copy of

@@ -56,7 +56,7 @@ func planLargeRound(seed uint64, number int) Round {
 	}
 	first := &r.Sessions[0]
 	mayRest := !first.InOpen && strings.HasPrefix(r.Set, "async")
-	if mayRest && first.Seed%3 == 0 {
+	if mayRest && first.Seed%3 == 0 { // one such session in three
 		const acksAfterRest = 2 * maxWriters
 		first.RestAfter = max(first.Acks-acksAfterRest, 0) // 0 means no rest
 	}

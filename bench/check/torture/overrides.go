@@ -22,9 +22,9 @@ const (
 	smallBody = 1 << 10
 )
 
-// These are the values that the crash test uses for the delayLevels option. Most rounds use
-// quickLevels, with which the test's delayed messages are due immediately. The last value of each
-// list has too few levels for the writers, so it is used only when checking the store.
+// These are lists of choices for the delayLevels option. Each string is a whole set of levels. Most
+// rounds choose from quickLevels, with which the test's delayed messages are due immediately. The
+// set with a single level must come last; see delayLevelChoices.
 var (
 	quickLevels = []string{"0s 1s", "0s 5s", "0s"}
 	slowLevels  = []string{"0s 1s", "1s 0s", "2s 1s", "0s"}
@@ -35,22 +35,23 @@ var (
 // for their delivery.
 func hasRealDelays(seed uint64, round int) bool { return (uint64(round)^seed)%4 == 0 }
 
-// delayLevelChoices returns the possible values of the delayLevels option in a round, for the child
-// processes and for the check. The last value has too few levels for a child process.
+// delayLevelChoices returns the sets of delay levels that a round may choose for its sessions and
+// for its check. Sessions may put messages with level 2, so they do not get the last set, which has
+// only one level.
 func delayLevelChoices(seed uint64, round int) (forSessions, forCheck []string) {
-	choices := quickLevels
+	levelSets := quickLevels
 	if hasRealDelays(seed, round) {
-		choices = slowLevels
+		levelSets = slowLevels
 	}
-	return choices[:len(choices)-1], choices
+	return levelSets[:len(levelSets)-1], levelSets
 }
 
 // randomOverrides returns random values for the store options that the crash test varies.
-func randomOverrides(rng *rand.Rand, delayLevels []string) Overrides {
+func randomOverrides(rng *rand.Rand, levelSets []string) Overrides {
 	o := Overrides{
 		MaxBodyBytes: largeBody,
 		InvertCRC:    rng.IntN(4) == 0,
-		DelayLevels:  delayLevels[rng.IntN(len(delayLevels))],
+		DelayLevels:  levelSets[rng.IntN(len(levelSets))],
 	}
 	if rng.IntN(3) == 0 {
 		o.MaxBodyBytes = smallBody

@@ -105,12 +105,12 @@ func planRound(seed uint64, number, acks int) Round {
 	return planWith(seed, number, optionSets, func(rng *rand.Rand, _ int) int { return logUniform(rng, acks) })
 }
 
-// planWith returns the plan for a round that uses one of the given option sets. The function acks
-// draws Session.Acks for the session with the given index.
-func planWith(seed uint64, number int, sets []optionSet, acks func(rng *rand.Rand, session int) int) Round {
+// planWith returns the plan for a round that uses one of the given option sets. drawAcks
+// returns Session.Acks for the session with the given index.
+func planWith(seed uint64, number int, sets []optionSet, drawAcks func(rng *rand.Rand, session int) int) Round {
 	rng := rand.New(rand.NewPCG(seed, uint64(number)))
 	r := Round{Number: number, Set: sets[number%len(sets)].name}
-	sessionLevels, checkLevels := delayLevelChoices(seed, number)
+	sessionLevelSets, checkLevelSets := delayLevelChoices(seed, number)
 	sessionCount := 1
 	switch rng.IntN(8) { // of eight rounds, one has three sessions and two have two
 	case 0:
@@ -124,9 +124,9 @@ func planWith(seed uint64, number int, sets []optionSet, acks func(rng *rand.Ran
 			ending = endings[rng.IntN(2)] // kill or power failure, to interrupt recovery
 		}
 		writers := 1 + rng.IntN(maxWriters)
-		r.Sessions = append(r.Sessions, planSession(rng, ending, writers, acks(rng, i), sessionLevels))
+		r.Sessions = append(r.Sessions, planSession(rng, ending, writers, drawAcks(rng, i), sessionLevelSets))
 	}
-	r.Check = randomOverrides(rng, checkLevels)
+	r.Check = randomOverrides(rng, checkLevelSets)
 	for i, s := range r.Sessions {
 		// The disk is simulated for a power failure, and recorded if another session follows.
 		realDisk := s.keepsCache() && i == sessionCount-1
@@ -139,7 +139,7 @@ func planWith(seed uint64, number int, sets []optionSet, acks func(rng *rand.Ran
 }
 
 // planSession returns a random plan for a child process that terminates in the given way.
-func planSession(rng *rand.Rand, ending Ending, writers, acks int, delayLevels []string) Session {
+func planSession(rng *rand.Rand, ending Ending, writers, acks int, levelSets []string) Session {
 	s := Session{
 		Ending:       ending,
 		Writers:      writers,
@@ -164,7 +164,7 @@ func planSession(rng *rand.Rand, ending Ending, writers, acks int, delayLevels [
 	if s.InOpen {
 		s.DelayUs = logUniform(rng, 30_000)
 	}
-	s.Overrides = randomOverrides(rng, delayLevels)
+	s.Overrides = randomOverrides(rng, levelSets)
 	opensOnFullDisk := s.InOpen && ending == endDiskFull // matters only if Open has files to rebuild
 	if rng.IntN(3) == 0 || opensOnFullDisk {
 		s.FileLoss = fileLosses[rng.IntN(len(fileLosses))]

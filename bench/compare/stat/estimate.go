@@ -14,20 +14,22 @@ const MinRuns = 6
 type Estimate struct{ Center, Low, High float64 }
 
 // estimate returns the median of the candidates with its confidence interval. For the interval, it
-// sorts them in place, and trims as many from each end as the confidence level allows. distribution
-// holds the symmetric probabilities of the test statistic, from 0 to len(candidates).
+// sorts them in place, and trims as many from each end as the confidence level allows.
+//
+// distribution[k] is the probability that exactly k candidates lie below the true value. It is
+// symmetric, so the interval is equally likely to miss the true value at either end.
 func estimate(candidates, distribution []float64, confidence float64) Estimate {
 	slices.Sort(candidates)
 	// The interval stays infinite if even the whole range does not reach the confidence level.
 	e := Estimate{Center: Median(candidates), Low: math.Inf(-1), High: math.Inf(1)}
 	tailProbability := 0.0
-	for k, probability := range distribution {
+	for trimmed, probability := range distribution {
 		tailProbability += probability
 		coverage := 1 - 2*tailProbability
 		if coverage < confidence {
 			break
 		}
-		e.Low, e.High = candidates[k], candidates[len(candidates)-1-k]
+		e.Low, e.High = candidates[trimmed], candidates[len(candidates)-1-trimmed]
 	}
 	return e
 }

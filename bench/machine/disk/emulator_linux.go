@@ -107,7 +107,8 @@ func emulate(s *shared) error {
 
 	e := emulator{shared: s, data: data, schedule: schedule{model: s.model()}, start: time.Now()}
 	err = e.run()
-	// Close lifts the limits and detaches the device. A read in progress then gets ECONNABORTED.
+	// Disk.Close turns throttling off and then detaches the device, which ends the FUSE connection.
+	// So losing the connection is an error only while throttling is on.
 	detached := errors.Is(err, unix.ENODEV) || errors.Is(err, unix.ECONNABORTED)
 	if detached && !s.throttled.Load() {
 		return nil
@@ -172,8 +173,10 @@ func (e *emulator) sendDueAnswers() (*unix.Timespec, error) {
 func (e *emulator) receive() error {
 	now := time.Since(e.start)
 	if len(e.spareBuffers) == 0 {
-		e.spareBuffers = append(e.spareBuffers, make([]byte, result.RequestBytes+4096)) // a write and its headers
+		const headerRoomBytes = 4096 // for the FUSE headers before the data of a write
+		e.spareBuffers = append(e.spareBuffers, make([]byte, result.RequestBytes+headerRoomBytes))
 	}
+	// The buffer stays in the list, because only a write needs it after this call.
 	buffer := e.spareBuffers[len(e.spareBuffers)-1]
 	n, err := unix.Read(connectionFD, buffer)
 	if err == unix.EAGAIN || err == unix.EINTR { // the request was withdrawn

@@ -74,6 +74,7 @@ func (c *canvas) dot(class string, x, y, radius float64, tip string) {
 // (x+dx, y+dy). Either dx or dy must be 0.
 func (c *canvas) triangle(class string, x, y, dx, dy float64, tip string) {
 	const halfBase = 0.6 // as a share of the height
+	// Because dx or dy is 0, swapping them gives the direction along the base.
 	corners := []point{
 		{x, y},
 		{x + dx + halfBase*dy, y + dy + halfBase*dx},

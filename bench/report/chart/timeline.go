@@ -129,9 +129,9 @@ func (a timeAxis) at(t time.Duration) float64 {
 	return timeLeft + share*(right-timeLeft)
 }
 
-// drawBars draws spans as adjacent bars that rise from the pixel position base. Each column of the
+// drawBars draws spans as adjacent bars that rise from the pixel position baseY. Each column of the
 // axis shows the highest span in its period. toY returns the pixel position of a value.
-func (a timeAxis) drawBars(c *canvas, class string, spans []Span, base float64, toY func(float64) float64) {
+func (a timeAxis) drawBars(c *canvas, class string, spans []Span, baseY float64, toY func(float64) float64) {
 	columnAt := func(t time.Duration) int { return int(math.Round((a.at(t) - timeLeft) / columnWidth)) }
 	var heights [columns + 1]float64 // the last stays 0 and closes the outline
 	for _, span := range spans {
@@ -141,15 +141,15 @@ func (a timeAxis) drawBars(c *canvas, class string, spans []Span, base float64, 
 		firstColumn := min(columnAt(span.From), columns-1)
 		endColumn := max(columnAt(span.To), firstColumn+1) // even the shortest span gets a column
 		for i := firstColumn; i < endColumn; i++ {
-			heights[i] = max(heights[i], base-toY(span.Value))
+			heights[i] = max(heights[i], baseY-toY(span.Value))
 		}
 	}
 	// One path outlines all bars, with a step wherever the height changes.
-	fmt.Fprintf(&c.b, `<path class="%s" d="M%s %s`, class, px(timeLeft), px(base))
+	fmt.Fprintf(&c.b, `<path class="%s" d="M%s %s`, class, px(timeLeft), px(baseY))
 	previousHeight := 0.0
 	for i, h := range heights {
 		if h != previousHeight {
-			fmt.Fprintf(&c.b, "H%sV%s", px(timeLeft+float64(i)*columnWidth), px(base-h))
+			fmt.Fprintf(&c.b, "H%sV%s", px(timeLeft+float64(i)*columnWidth), px(baseY-h))
 		}
 		previousHeight = h
 	}
@@ -180,11 +180,11 @@ func (a timeAxis) ticks() (labels []label) {
 	case a.length >= 3*time.Minute:
 		u = unit{float64(time.Minute), "min"}
 	}
-	length := float64(a.length) / u.nanos
+	lengthInUnits := float64(a.length) / u.nanos
 	const maxGaps = 6.5 // between labels
-	gap := roundUp(length / maxGaps)
-	for i := 0.0; i*gap <= length; i++ {
-		timeInUnits := i * gap
+	gapInUnits := roundUp(lengthInUnits / maxGaps)
+	for i := 0.0; i*gapInUnits <= lengthInUnits; i++ {
+		timeInUnits := i * gapInUnits
 		labels = append(labels, label{timeInUnits * u.nanos, Short(timeInUnits) + " " + u.name})
 	}
 	return labels

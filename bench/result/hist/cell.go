@@ -11,6 +11,9 @@ const (
 
 // These constants reproduce HdrHistogram's bucket layout for this package's range and precision.
 // The first 2048 buckets are 1 ns wide. After that, the width doubles every 1024 buckets.
+//
+// In this package, "bucket" and "cell" both mean one counter. These constants use HdrHistogram's
+// terms instead: a sub-bucket is one counter, and bucketCount is the number of different widths.
 const (
 	subBucketBits = 11
 	subBucketMask = 1<<subBucketBits - 1
@@ -23,6 +26,7 @@ const (
 // values above HighestNs fall into the bucket of HighestNs.
 func cellOf(ns int64) int {
 	value := uint64(min(ns, HighestNs))
+	// The mask gives every value below 2048 a widthLog2 of 0.
 	widthLog2 := uint(bits.Len64(value|subBucketMask)) - subBucketBits
 	widthsFromZero := int(value >> widthLog2)
 	// Each doubling of the width adds 1<<halfBits buckets.
@@ -34,6 +38,7 @@ func upperEnd(cell int) int64 {
 	if cell <= subBucketMask { // these buckets are 1 ns wide
 		return int64(cell)
 	}
+	// This inverts cellOf. The 1 is subtracted because the width 1 ns has two groups of 1024.
 	widthLog2 := uint(cell>>halfBits) - 1
 	widthsFromZero := int64(cell) - int64(widthLog2)<<halfBits
 	nextBucketStart := (widthsFromZero + 1) << widthLog2

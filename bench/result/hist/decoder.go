@@ -74,23 +74,23 @@ func (d *Decoder) Decode(encoded []byte, unit time.Duration) (*Dist, Resolution,
 func (l layout) decodeCounts(counts []byte, unitNs float64) (*Dist, Resolution, error) {
 	sourceBuckets := l.buckets(unitNs)
 	p := packer{dist: new(Dist), previous: beforeFirst}
-	for index := int64(0); len(counts) > 0; index++ {
+	for sourceIndex := int64(0); len(counts) > 0; sourceIndex++ {
 		n, bytesRead := l.decodeCount(counts)
 		counts = counts[bytesRead:]
 		// In the varint encoding, a negative count stands for -n empty buckets.
 		isEmptyRun := l.wordBytes == varintCounts && n < 0 && n > -maxCells
 		if isEmptyRun {
-			index += -n - 1 // the loop itself skips one more
+			sourceIndex += -n - 1 // the loop itself skips one more
 			n = 0
 		}
 		validCount := bytesRead > 0 && n >= 0 && n <= MaxCount-p.dist.count
-		if !validCount || index >= maxCells {
+		if !validCount || sourceIndex >= maxCells {
 			return nil, Resolution{}, errTruncated
 		}
 		if n == 0 {
 			continue
 		}
-		ns := sourceBuckets.upperEnd(index)
+		ns := sourceBuckets.upperEnd(sourceIndex)
 		inRange := ns >= 0 && ns < math.MaxInt64 // false for NaN
 		if !inRange {
 			return nil, Resolution{}, fmt.Errorf("the histogram has a value of %g ns, want 0 to 292 years", ns)
@@ -237,14 +237,14 @@ func readHeader(plain []byte) (l layout, counts []byte, err error) {
 		l.scale = 1 // V0 has no such field
 		counts = plain[plainHeaderV0:]
 	case plainV1, plainV2:
-		length := int(be.Uint32(plain[lengthAt:]))
-		if len(plain)-plainHeader < length {
+		countsBytes := int(be.Uint32(plain[lengthAt:]))
+		if len(plain)-plainHeader < countsBytes {
 			return l, nil, errTruncated
 		}
 		l.digits = be.Uint32(plain[digitsAt:])
 		l.lowest = be.Uint64(plain[lowestAt:])
 		l.scale = math.Float64frombits(be.Uint64(plain[scaleAt:]))
-		counts = plain[plainHeader:][:length]
+		counts = plain[plainHeader:][:countsBytes]
 	default:
 		return l, nil, fmt.Errorf("the decompressed histogram has the magic number %#x, want one such as %#x",
 			cookie, plainV2)

@@ -64,7 +64,7 @@ func (d *Dist) makeWritable() {
 	if d.cell != nil {
 		return
 	}
-	c := d.cursor()
+	c := d.cursor() // keeps the packed values, which d drops below
 	d.cell = make([]int64, cellCount)
 	d.packed = nil
 	for c.next() {

@@ -240,7 +240,7 @@ func (c *checker) repeatedKey(e, override entry, k keyInfo) Finding {
 	f := Finding{Consequence: Harmless, Effect: c.describeUsedValue(e.key), Advice: "delete one of the two lines"}
 	f.Problem = fmt.Sprintf("line %d sets the key again, and only the last line counts", override.line)
 	if override.value != e.value {
-		intended := c.suggestFix(new(Finding), e.key, k, e) // the fix itself is discarded
+		intended := c.suggestFix(new(Finding), e.key, k, e) // only the guessed value is needed
 		f.Consequence = c.consequence(e.key, intended)
 	}
 	return f

@@ -138,19 +138,19 @@ func parseEntries(data []byte) (entries []entry, err error) {
 		joinedLines strings.Builder // the lines of e so far
 	)
 	for lineNumber, offset := 1, 0; offset < len(data); lineNumber++ {
-		line, next := cutLine(data, offset)
-		end := offset + len(line)
+		line, nextLineStart := cutLine(data, offset)
+		lineEnd := offset + len(line)
 		line = strings.TrimLeft(line, blanks)
-		offset = next
+		offset = nextLineStart
 		if joinedLines.Len() == 0 { // no entry is being continued
 			if isEmptyOrComment(line) {
 				continue
 			}
-			e = entry{line: lineNumber, start: end - len(line)}
+			e = entry{line: lineNumber, start: lineEnd - len(line)}
 		} else {
 			e.continued = true
 		}
-		e.end = end
+		e.end = lineEnd
 		backslashes := len(line) - len(strings.TrimRight(line, `\`))
 		endsWithBackslash := backslashes%2 == 1 // a pair is an escaped backslash
 		if endsWithBackslash {

@@ -89,8 +89,8 @@ func (c *checker) checkUnknownKey(e entry) {
 }
 
 // suggestKey completes the finding for an entry that was meant to set intendedKey. It suggests the
-// corrected line, or deleting the line if another one already sets that key. After a byte order
-// mark, it always keeps the correction.
+// corrected line, or deleting the line if another one already sets that key. If the entry starts
+// with a byte order mark, it never suggests deleting the line.
 func (c *checker) suggestKey(f *Finding, intendedKey string, k keyInfo, e entry) {
 	f.Effect += "; " + c.describeUsedValue(intendedKey)
 	intendedValue := c.suggestFix(f, intendedKey, k, e)

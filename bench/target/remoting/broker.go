@@ -198,8 +198,8 @@ func (c *Broker) translateResponse() error {
 	sent := c.calls[id]
 	c.calls[id] = call{}
 	c.inFlight--
-	// An error is returned only at the end, because the broker has stored a put even if its
-	// response is malformed.
+	// Count the bytes of a put before returning err, because the broker has stored the put even if
+	// its response is malformed.
 	err := sent.translate(&c.response, &c.reply)
 	if c.Process == nil && !c.reply.Failed() {
 		// Other clients may write to a remote broker's log, so count only this client's bytes.

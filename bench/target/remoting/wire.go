@@ -235,16 +235,16 @@ func appendBatched(b, body, properties []byte) []byte {
 	return append(b, properties...)
 }
 
-// cutRecord decodes the first commit log record in the body of a response. The trailer holds the
-// record's topic and properties. The results point into b.
-func cutRecord(b []byte) (r target.Record, trailer, rest []byte, err error) {
+// cutRecord decodes the first commit log record in the body of a response. The results point
+// into b.
+func cutRecord(b []byte) (r target.Record, topicAndProperties, rest []byte, err error) {
 	const (
 		queueOffsetAt = 20
 		sysFlagAt     = 36
 		// The body follows two hosts, each of which is longer if a bit of the flag marks it as
 		// IPv6.
 		bodyAtWithIPv4 = 88
-		ipv6Extra      = 12
+		ipv6ExtraBytes = 12
 		bornIPv6       = 1 << 4
 		storeIPv6      = 1 << 5
 	)
@@ -253,11 +253,12 @@ func cutRecord(b []byte) (r target.Record, trailer, rest []byte, err error) {
 	}
 	size := int(be.Uint32(b))
 	ipv6Hosts := bits.OnesCount32(be.Uint32(b[sysFlagAt:]) & (bornIPv6 | storeIPv6))
-	bodyAt := bodyAtWithIPv4 + ipv6Extra*ipv6Hosts
+	bodyAt := bodyAtWithIPv4 + ipv6ExtraBytes*ipv6Hosts
 	if size < bodyAt || size > len(b) {
 		return r, nil, nil, partialRecordError(b)
 	}
-	bodyEnd := bodyAt + int(be.Uint32(b[bodyAt-4:])) // the body follows its length
+	const bodyLengthBytes = 4
+	bodyEnd := bodyAt + int(be.Uint32(b[bodyAt-bodyLengthBytes:])) // the body follows its length
 	if bodyEnd > size {
 		return r, nil, nil, partialRecordError(b)
 	}

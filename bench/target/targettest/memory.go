@@ -154,12 +154,12 @@ func (m *memory) put(request, reply *target.Frame) (err error) {
 	fault := ""
 	filling := request.Flags&target.NoWait != 0
 	if filling {
-		number := m.fillPuts.Add(1)
-		if number <= m.BusyPuts {
+		fillPutsSoFar := m.fillPuts.Add(1)
+		if fillPutsSoFar <= m.BusyPuts {
 			return target.ErrBusy
 		}
 	} else {
-		first, _, _ := target.CutMessage(request.Payload) // the error is returned below
+		first, _, _ := target.CutMessage(request.Payload) // the loop below reports any error
 		fault = m.admit(len(first.Body))
 		time.Sleep(m.PutDelay)
 	}

@@ -287,23 +287,23 @@ func (r *runGroup) add(g group) {
 //
 // Merging is needed because every group in a workload reads at least the busiest topic, so a small
 // group would read too many messages. A workload is also limited to maxRunGroups groups. The
-// parameter busiest is the fraction of all messages that go to the busiest topic.
-func (s *shape) mergeGroups(busiest float64) (merged []runGroup) {
+// parameter busiestShare is the fraction of all messages that go to the busiest topic.
+func (s *shape) mergeGroups(busiestShare float64) (merged []runGroup) {
 	var totalShare float64
 	for _, g := range s.groups {
 		totalShare += g.share
 	}
-	minShare := 0.75 * busiest // groups are merged until they read this share of the messages
+	minShare := 0.75 * busiestShare // groups are merged until they read this share of the messages
 	if len(s.groups) > maxRunGroups {
 		// Reserve two groups for the remainders of the two passes below.
 		evenShare := min(totalShare/(maxRunGroups-2), 0.5)
 		minShare = max(minShare, evenShare)
 	}
 	// A lagging group is never merged with a group that keeps up.
-	for _, lagging := range []bool{true, false} {
+	for _, wantLagging := range []bool{true, false} {
 		var current runGroup
 		for _, g := range s.groups {
-			if lags := g.lag > 0; lags != lagging {
+			if lags := g.lag > 0; lags != wantLagging {
 				continue
 			}
 			current.add(g)

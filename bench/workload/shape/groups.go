@@ -171,10 +171,10 @@ func (g *group) positionAt(share float64) int {
 	return sort.Search(len(g.positions)-1, func(i int) bool { return g.positions[i].cumulativeShare >= share })
 }
 
-// measureLag sets g.lag to the group's mean distance from the log offset end, and sets g.unknown
+// measureLag sets g.lag to the group's mean distance in bytes from logEnd, and sets g.unknown
 // and g.expired. It probes some of the group's queues, each chosen in proportion to its traffic. A
 // negligible lag becomes 0.
-func (s *shape) measureLag(r *reader, g *group, end float64) error {
+func (s *shape) measureLag(r *reader, g *group, logEnd float64) error {
 	measuredGroups := min(len(s.groups), maxGroups)
 	probes := min(maxLagProbes/measuredGroups, maxGroupProbes)
 	logOffsets := map[int]int64{} // a cache, by index in g.positions
@@ -182,22 +182,22 @@ func (s *shape) measureLag(r *reader, g *group, end float64) error {
 	for probe := 0; probe < probes && r.beforeDeadline(lagDeadline); probe++ {
 		// Divide the group's traffic into equal parts, and probe the middle of each.
 		index := g.positionAt(g.share * (float64(probe) + 0.5) / float64(probes))
-		offset, ok := logOffsets[index]
+		logOffset, ok := logOffsets[index]
 		if !ok {
 			var err error
-			offset, err = s.log.offsetOf(g.positions[index])
+			logOffset, err = s.log.offsetOf(g.positions[index])
 			if err != nil {
 				return err
 			}
-			logOffsets[index] = offset
+			logOffsets[index] = logOffset
 		}
-		if offset < 0 { // unknownOffset, or a corrupt queue entry
+		if logOffset < 0 { // unknownOffset, or a corrupt queue entry
 			continue
 		}
 		validProbes++
-		nextReadable := max(offset, s.log.first)
-		g.lag += max(end-float64(nextReadable), 0)
-		if offset < s.log.first {
+		nextReadable := max(logOffset, s.log.first)
+		g.lag += max(logEnd-float64(nextReadable), 0)
+		if logOffset < s.log.first {
 			expiredProbes++
 		}
 	}
@@ -226,18 +226,18 @@ const (
 // unknownOffset if the queue has no files or p is invalid, expiredOffset if the queue file has been
 // deleted, and the end of the log if the message has not been written yet.
 func (l *commitLog) offsetOf(p position) (int64, error) {
-	const maxQueueOffset = 1 << 56 // keeps entryStart from overflowing
+	const maxQueueOffset = 1 << 56 // keeps entryByteOffset from overflowing
 	fileStarts, err := l.listNumericNames(p.dir)
 	// After a listing that failed halfway, continue with the files that it found.
 	if len(fileStarts) == 0 || p.offset < 0 || p.offset > maxQueueOffset {
 		return unknownOffset, err
 	}
-	entryStart := p.offset * entryBytes
-	i := sort.Search(len(fileStarts), func(i int) bool { return fileStarts[i] > entryStart }) - 1
+	entryByteOffset := p.offset * entryBytes // from the start of the queue, like fileStarts
+	i := sort.Search(len(fileStarts), func(i int) bool { return fileStarts[i] > entryByteOffset }) - 1
 	if i < 0 { // the entry is before the oldest file
 		return expiredOffset, nil
 	}
-	entry, err := l.read(filePath(p.dir, fileStarts[i]), entryStart-fileStarts[i], entryBytes)
+	entry, err := l.read(filePath(p.dir, fileStarts[i]), entryByteOffset-fileStarts[i], entryBytes)
 	if err != nil {
 		return unknownOffset, err
 	}

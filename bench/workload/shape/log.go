@@ -22,7 +22,7 @@ const (
 	// the log in which no record starts is taken as unwritten.
 	usualRecordBytes = message.DefaultMaxBodyBytes + 64<<10
 	maxRecordBytes   = 64 << 20
-	// These are the places at which a record holds its magic number and its own log offset.
+	// These are the byte offsets, within a record, of its magic number and its own log offset.
 	magicField    = 4
 	positionField = 28
 )
@@ -136,44 +136,48 @@ func (l *commitLog) scan(from, to int64, visit func(*message.Record)) error {
 	return nil
 }
 
-// scanFile calls visit for each valid record that starts in the log range [from, to), which must
-// lie in the file that starts at base. It finds records by searching for their magic number.
-func (l *commitLog) scanFile(base, from, to int64, visit func(*message.Record)) error {
-	path := filePath(l.dir, base)
-	data, err := l.read(path, from-base, to-from+slackBytes)
+// scanFile calls visit for each valid record that starts in the log range [fromInLog, toInLog).
+// The range must lie in one file. It finds records by searching for their magic number.
+//
+// Names that end in InLog or InBuf are byte offsets in the log or in buf. A log offset minus
+// fileStartInLog is an offset in the file.
+func (l *commitLog) scanFile(fileStartInLog, fromInLog, toInLog int64, visit func(*message.Record)) error {
+	const positionFieldBytes = 8
+	path := filePath(l.dir, fileStartInLog)
+	buf, err := l.read(path, fromInLog-fileStartInLog, toInLog-fromInLog+slackBytes)
 	if err != nil {
 		return err
 	}
 	var rec message.Record
-	for i := 0; i+magicField < len(data); {
-		skip := bytes.Index(data[i+magicField:], magicPrefix)
-		if skip < 0 {
+	for recordInBuf := 0; recordInBuf+magicField < len(buf); {
+		skippedBytes := bytes.Index(buf[recordInBuf+magicField:], magicPrefix)
+		if skippedBytes < 0 {
 			break
 		}
-		i += skip // a record may start here
-		logOffset := from + int64(i)
-		headerIsTruncated := i+positionField+8 > len(data)
-		if logOffset >= to || headerIsTruncated {
+		recordInBuf += skippedBytes // a record may start here
+		recordInLog := fromInLog + int64(recordInBuf)
+		headerIsTruncated := recordInBuf+positionField+positionFieldBytes > len(buf)
+		if recordInLog >= toInLog || headerIsTruncated {
 			break
 		}
-		size, _ := message.PeekHeader(data[i:])
-		storedOffset := int64(binary.BigEndian.Uint64(data[i+positionField:]))
-		if storedOffset != logOffset || size <= 0 || size > maxRecordBytes {
-			i++ // the magic number matched by chance
+		size, _ := message.PeekHeader(buf[recordInBuf:])
+		storedLogOffset := int64(binary.BigEndian.Uint64(buf[recordInBuf+positionField:]))
+		if storedLogOffset != recordInLog || size <= 0 || size > maxRecordBytes {
+			recordInBuf++ // the magic number matched by chance
 			continue
 		}
-		recordBytes := data[i:]
-		if size > int64(len(recordBytes)) { // the record extends past the bytes read
-			recordBytes, err = l.read(path, logOffset-base, size)
+		encoded := buf[recordInBuf:]
+		if size > int64(len(encoded)) { // the record extends past the bytes read
+			encoded, err = l.read(path, recordInLog-fileStartInLog, size)
 			if err != nil {
 				return err
 			}
 		}
 		// A corrupt or half-written record is skipped, whatever is wrong with it.
-		if kind, _ := message.CheckRecord(&rec, recordBytes, message.CheckOptions{}); kind == message.KindRecord {
+		if kind, _ := message.CheckRecord(&rec, encoded, message.CheckOptions{}); kind == message.KindRecord {
 			visit(&rec)
 		}
-		i += int(size)
+		recordInBuf += int(size)
 	}
 	return nil
 }

@@ -230,11 +230,11 @@ func (s *sample) estimateSkew(topics, batch int) float64 {
 	// Search the multiples of step. Testing halfway to the next one rounds to the nearest.
 	const step, steps = 0.05, 200
 	i := sort.Search(steps, func(i int) bool {
-		var expected float64
+		var zipfChance float64
 		for _, share := range zipfShares(topics, (float64(i)+0.5)*step) {
-			expected += share * share
+			zipfChance += share * share
 		}
-		return expected >= sameTopicChance
+		return zipfChance >= sameTopicChance
 	})
 	return float64(i) * step
 }
