@@ -93,6 +93,12 @@ func (l *level) skipDelivered(first, next int64) (reached int64) {
 	return next
 }
 
+// stillSearching reports whether skipDelivered may find more delivered messages, once the missing
+// queue entries have been restored.
+func (l *level) stillSearching() bool {
+	return len(l.delivered) > 0 && l.searchOffset < l.store.End(l.number)
+}
+
 // exclude removes the message at a queue offset from the last run. Unless it is the run's first
 // message, this splits the run in two.
 func (l *level) exclude(offset int64) {

@@ -219,7 +219,8 @@ func (s *Service) updateCovered() {
 		return
 	}
 	for _, l := range s.levels {
-		if l.outOfOrder() { // deliveries past the saved offset are recorded only in the log
+		// In both cases, deliveries past the saved offset may be recorded only in the log.
+		if l.outOfOrder() || l.stillSearching() {
 			return
 		}
 	}

@@ -147,6 +147,37 @@ func TestCovered_AdvancesOnlyWithSavedOffsets(t *testing.T) {
 	}
 }
 
+// unrestoredStore is a store whose queues are empty until restored is set, as after a start on a
+// full disk.
+type unrestoredStore struct {
+	fakeStore
+	restored bool
+}
+
+func (s *unrestoredStore) Bounds(level int) (first, next int64) {
+	if !s.restored {
+		return 0, 0
+	}
+	return s.fakeStore.Bounds(level)
+}
+
+// Otherwise the next recovery would overlook the delivery, and the message would arrive twice.
+func TestCovered_WaitsForTheQueueEntriesOfEarlierDeliveries(t *testing.T) {
+	store := &unrestoredStore{fakeStore: fakeStore{entries: map[int][]Entry{1: {{10, 2000}}}}}
+	s := New(store, levels, nil, map[int][]int64{1: {10}})
+	step(t, s, at(3000), 0)
+	if c := s.Covered(); c != nil {
+		t.Errorf("covers %+v, although the delivery is not saved", *c)
+	}
+
+	store.restored = true
+	step(t, s, at(3000).Add(saveInterval), 0)
+	want := Covered{LogOffset: store.LogEnd(), Sum: 1}
+	if c := s.Covered(); c == nil || *c != want {
+		t.Errorf("covers %+v after the queue was restored, want %+v", c, want)
+	}
+}
+
 // In apache/rocketmq#3296, one sync per message limited a level to 600 deliveries per second.
 func TestStep_SyncsOnceForManyDeliveries(t *testing.T) {
 	fakeStore := &fakeStore{entries: map[int][]Entry{1: make([]Entry, 200), 2: make([]Entry, 200)}}
