@@ -44,11 +44,14 @@ func (i image) loseFiles(loss FileLoss, rng *rand.Rand) (lostCount int, err erro
 		dir = "index"
 	}
 	paths, err := regularFiles(filepath.Join(i.Store, dir))
-	if errors.Is(err, fs.ErrNotExist) || len(paths) == 0 {
+	if errors.Is(err, fs.ErrNotExist) {
 		return 0, nil
 	}
 	if err != nil {
 		return 0, fmt.Errorf("torture: %s: %w", loss, err)
+	}
+	if len(paths) == 0 {
+		return 0, nil
 	}
 	chosen := paths[rng.IntN(len(paths))]
 	if dir == "consumequeue" && !i.rebuildable(filepath.Dir(chosen)) {
