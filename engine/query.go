@@ -231,8 +231,8 @@ func (s *Store) addMatches(r *Result, cursor *index.Cursor, q *Query, queryIndex
 }
 
 // checkSearch returns an error if a finished search may have missed a match, because the store is
-// closing or the index was unreadable. Corruption of the index is instead stored in
-// *firstCorruption if that is still nil.
+// closing or the index was unreadable. A corrupt index does not fail the search, because the
+// intact matches are still useful. It is reported in *firstCorruption if that is still nil.
 func (s *Store) checkSearch(cursor *index.Cursor, q *Query, firstCorruption *error) error {
 	// During Close, a record may have been skipped although it is still in the log.
 	if s.reader.IsClosing() {

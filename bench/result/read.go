@@ -179,7 +179,7 @@ func readConfigRuns(dir, config, diskKey string, wanted func(*Run) bool) (runs [
 	return runs, nil
 }
 
-// readRun reads the run in dir, and checks that it belongs to the given configDirName and block.
+// readRun reads the run in dir, and checks that it belongs to the given configDir and block.
 // Without run.json, the run is read from its log as unfinished. If such a run has measured nothing,
 // the result is nil.
 func readRun(dir, configDir string, block int) (*Run, error) {
@@ -226,7 +226,7 @@ func (r *storedRun) readLog(path string) error {
 }
 
 // readUnfinished rebuilds an interrupted run from the intact lines of its log, and checks that it
-// belongs to the given configDirName and block. It returns nil if the log is missing or has no
+// belongs to the given configDir and block. It returns nil if the log is missing or has no
 // interval.
 func readUnfinished(path, configDir string, block int) (run *Run, err error) {
 	text, _, _, err := readCondensed(path)

@@ -39,11 +39,14 @@ func (l *Log) Gather(
 }
 
 // coldView returns a view of at most readableBytes that starts with the record at byte pos of f.
-// The record may be missing from the page cache. An old record is read with direct I/O if possible.
-// Otherwise its pages are loaded into the mapping, unless it is recent and seems to be cached.
+// It is for records that may be missing from the page cache:
 //
-// The record and the first residentBytes of the view can be read without waiting for the disk.
-// residentBytes is 0 if that is known only for the record.
+//   - An old record is read with direct I/O, if that is available.
+//   - A recent record that seems to be cached is used in place.
+//   - Any other record is first loaded into the page cache.
+//
+// The record is then in memory. So are the first residentBytes of the view, which may include
+// further records.
 func (l *Log) coldView(
 	f *segment.File, pos, sizeHint, readableBytes int64, isOld bool,
 ) (view segment.View, residentBytes int64, err error) {

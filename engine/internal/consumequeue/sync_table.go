@@ -154,18 +154,21 @@ func (t *Table) syncTogether(queues []*NamedQueue) (synced int64, stillUnsynced 
 	if err != nil {
 		return 0, queues // without the device, it is unknown which files the sync would cover
 	}
+	// Entries that are added or rewritten during the sync may miss it, so note each queue's state
+	// beforehand.
 	type state struct {
-		*NamedQueue
-		end, rewrites int64 // before the sync; see markSynced
-		synced        int64 // bytes that the sync has made durable
-		ok            bool  // the queue needs no sync of its own
+		queue          *NamedQueue
+		endBefore      int64 // in bytes
+		rewritesBefore int64
+		synced         int64 // bytes that the sync has made durable
+		ok             bool  // the queue needs no sync of its own
 	}
 	states := make([]state, len(queues))
 	for i, q := range queues {
 		q.writeMu.Lock()
-		states[i] = state{NamedQueue: q, rewrites: q.rewrites}
+		states[i] = state{queue: q, rewritesBefore: q.rewrites}
 		if last := q.files.Last(); last != nil {
-			states[i].end = last.Base() + last.Wrote()
+			states[i].endBefore = last.Base() + last.Wrote()
 		}
 		q.writeMu.Unlock()
 	}
@@ -180,13 +183,13 @@ func (t *Table) syncTogether(queues []*NamedQueue) (synced int64, stillUnsynced 
 		return 0, queues
 	}
 	eachPaced(t, states, func(s *state) error {
-		s.synced, s.ok = s.markSynced(s.end, s.rewrites, device)
+		s.synced, s.ok = s.queue.markSynced(s.endBefore, s.rewritesBefore, device)
 		return nil
 	})
 	for _, s := range states {
 		synced += s.synced
 		if !s.ok {
-			stillUnsynced = append(stillUnsynced, s.NamedQueue)
+			stillUnsynced = append(stillUnsynced, s.queue)
 		}
 	}
 	return synced, stillUnsynced

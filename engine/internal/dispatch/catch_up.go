@@ -271,19 +271,21 @@ func (d *Dispatcher) fillHole(m *member, queue *consumequeue.Queue, hole consume
 	}
 	filled, err := queue.Fill(hole)
 	if filled > 0 { // even a failed Fill may have written some
-		m.filled = true
+		m.hasPlaceholders = true
 		d.logger.Warn("messages are missing from both the consume queue and the commit log",
 			"topic", m.key.Topic, "queue", m.key.ID, "from", hole.From, "to", hole.To, "messages", filled)
 	}
 	return err
 }
 
-// finishFilling fills the expired entries of a queue, and moves its start past new placeholders.
+// finishFilling is the last step in replacing a queue's lost entries with placeholders. It replaces
+// those that have already expired. If earlier steps wrote placeholders, it also moves the start of
+// the queue past them.
 func (d *Dispatcher) finishFilling(m *member, queue *consumequeue.Queue) error {
 	if err := queue.FillExpired(); err != nil {
 		return err
 	}
-	if !m.filled {
+	if !m.hasPlaceholders {
 		return nil
 	}
 	_, err := queue.CorrectMin(d.log.Min())

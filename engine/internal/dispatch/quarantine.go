@@ -25,7 +25,8 @@ type member struct {
 	missingFrom int64 // log offset of the first record that may be missing
 	reason      error // the most recent failure
 	examined    bool  // missingFrom takes the contents of its files into account
-	filled      bool  // placeholders have been written to the queue
+
+	hasPlaceholders bool // lost entries of the queue have been replaced with placeholders
 
 	inspection *consumequeue.Inspection // nil until a pass has found the queue
 }

@@ -59,10 +59,11 @@ func (c *Cleaner) retire(state State, file Deletion) (retired bool, err error) {
 		return false, nil
 	}
 	if c.Blocking {
+		// Withdraw rejects new readers, and reports whether earlier ones still hold the file.
 		c.readersBlock = c.Log.Withdraw(state.Now, c.Grace)
-	}
-	if c.readersBlock {
-		return false, nil
+		if c.readersBlock {
+			return false, nil
+		}
 	}
 	retired, err = c.Log.Retire(file.Base, state.Now)
 	if !retired {
