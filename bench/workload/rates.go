@@ -37,7 +37,7 @@ func (r *Rate) UnmarshalText(text []byte) error {
 		*r = Rate{PerSecond: n}
 		return nil
 	}
-	// It is not a message rate, so try bytes. ParseByteRate requires the "/s" that amount lacks.
+	// It is not a message rate, so try bytes. ParseByteRate needs the suffix "/s".
 	n, err := ParseByteRate(amount + "/s")
 	if errors.Is(err, errBits) {
 		return fmt.Errorf("got %q, want a rate in bytes (B, not b for bits) such as 50MB/s", text)
