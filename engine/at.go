@@ -17,7 +17,7 @@ type View struct {
 // Release invalidates the message's bytes and sets the byte slices of v to nil. Later calls do
 // nothing, whether on v or on a copy of it.
 func (v *View) Release() {
-	if h := v.lease.end(); h != nil {
+	if h := v.lease.end(); h != nil { // nil if v or a copy was already released
 		v.dropBytes()
 		h.free()
 	}
@@ -56,13 +56,15 @@ func (s *Store) At(offset int64) (v View, err error) {
 	}
 	view, err := s.reader.At(&v.Record, offset, logio.UnknownSize)
 	if err != nil {
-		if isCorruption(err) && s.log.IsInterior(offset) { // the offset is wrong, not the log
+		// Reading from the middle of an intact record also looks like corruption.
+		if isCorruption(err) && s.log.IsInterior(offset) {
 			err = fmt.Errorf("read commit log: %w: offset %d is inside a record or the padding of a file",
 				ErrNotFound, offset)
 		}
 		return View{}, err
 	}
 	v.setBytes(&view)
+	// The lease keeps the bytes valid until the caller releases v.
 	v.lease = newLease()
 	v.lease.holder.views = append(v.lease.holder.views, view)
 	return v, nil

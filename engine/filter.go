@@ -32,8 +32,9 @@ func rejectsEntry(filter Filter, q *consumequeue.Queue, tagsCode int64) bool {
 	return filter != nil && !matchEntry(q, tagsCode, filter)
 }
 
-// matchEntry reports whether filter accepts a queue entry. If the tags code is the address of an
-// extension entry, the filter is applied to the bitmap and tags code stored there.
+// matchEntry reports whether filter accepts the entry of q that has the given tagsCode. That is
+// normally the hash of the message's tags. With Options.ConsumeQueueExt, it is instead the address
+// of an extension entry, which holds the hash and an optional filter bitmap.
 func matchEntry(q *consumequeue.Queue, tagsCode int64, filter Filter) bool {
 	if ext, ok := q.Extended(tagsCode); ok {
 		bitMapFilter, checksBitMaps := filter.(BitMapFilter)
@@ -62,8 +63,9 @@ func Tags(tags ...string) TagFilter {
 	return f
 }
 
-// MatchEntry implements [Filter]. If the tag hash is unavailable because the queue's extension file
-// could not be read, it returns true and leaves the decision to MatchRecord.
+// MatchEntry implements [Filter]. It reports whether tagsCode is the hash of one of the tags. If
+// the queue's extension file could not be read, tagsCode is an address in that file instead of a
+// hash. MatchEntry then returns true and leaves the decision to MatchRecord.
 func (f TagFilter) MatchEntry(tagsCode int64) bool {
 	return consumequeue.IsExtAddress(tagsCode) || slices.Contains(f.codes, tagsCode)
 }

@@ -50,7 +50,7 @@ func (s *Store) Follow(ctx context.Context, topic string, queueID int32, from in
 			}
 			for _, m := range messages {
 				if ctx.Err() != nil || s.reader.IsClosing() {
-					break // awaitBatch returns the error
+					break // the next awaitBatch returns the error
 				}
 				if !yield(m, nil) {
 					return
@@ -65,14 +65,15 @@ func (s *Store) Follow(ctx context.Context, topic string, queueID int32, from in
 // will assign next.
 func (s *Store) checkStartOffset(ctx context.Context, topic string, queueID int32, offset int64) error {
 	if s.queues == nil || s.reader.IsClosing() {
-		return nil // Wait reports these states
+		return nil // Follow's call of Wait reports ErrNoDispatch or ErrClosing
 	}
 	if offset <= 0 { // never past the end, even of a queue that does not exist
 		return nil
 	}
 	if q := s.queue(topic, queueID); q != nil && offset <= q.Max() {
-		return nil // without taking the append lock
+		return nil
 	}
+	// The queue may lag behind the log, so ask the log. That takes the append lock.
 	next, err := s.log.NextQueueOffsetContext(ctx, topic, queueID)
 	if err != nil {
 		return err
@@ -90,14 +91,15 @@ func (s *Store) checkStartOffset(ctx context.Context, topic string, queueID int3
 func (s *Store) awaitBatch(
 	ctx context.Context, r *GetResult, topic string, queueID int32, offset int64,
 ) (messages []StoredMessage, next int64, err error) {
-	if ctx.Err() != nil { // Wait does not check the context while there is a backlog
+	if ctx.Err() != nil { // Wait ignores the context if the message has already arrived
 		return nil, 0, context.Cause(ctx)
 	}
-	offset = max(offset, s.waiters.DeletedBefore(topic, queueID))
+	offset = max(offset, s.waiters.DeletedBefore(topic, queueID)) // skip what DeleteTopic removed
 	if err := s.Wait(ctx, topic, queueID, offset); err != nil {
 		return nil, 0, err
 	}
-	if err := s.Get(r, topic, queueID, offset, s.reads.cached.messages, nil); err != nil {
+	largestBatch := s.reads.cached.messages
+	if err := s.Get(r, topic, queueID, offset, largestBatch, nil); err != nil {
 		return nil, r.Next, err // after corruption, the caller can continue at r.Next
 	}
 	messages, err = r.CopyAndRelease()

@@ -134,12 +134,13 @@ func (s *Store) Get(r *GetResult, topic string, queueID int32, offset int64, lim
 	return nil
 }
 
-// skipDeleted updates r.Min and r.Max to the exact bounds of q. If the message at r.Next has been
-// deleted, it advances r.Next to r.Min, sets the status OffsetTooSmall and returns true.
+// skipDeleted moves a reader past the messages that retention has deleted. If the message at r.Next
+// is one of them, it advances r.Next to the start of q and sets the status OffsetTooSmall. In any
+// case, it updates r.Min and r.Max to the exact bounds of q.
 //
-// Do not call it for a reader of recent messages. After a deletion, finding the exact minimum reads
-// old queue entries from a disk that is busy freeing the file.
-func (s *Store) skipDeleted(r *GetResult, q *consumequeue.Queue) bool {
+// Do not call it for a reader of recent messages. It can be slow after a deletion, because it then
+// reads old queue entries from a busy disk.
+func (s *Store) skipDeleted(r *GetResult, q *consumequeue.Queue) (skipped bool) {
 	r.Min, r.Max = q.MinIn(s.log.Min()), q.Max()
 	if r.Next < r.Min {
 		r.Status, r.Next = OffsetTooSmall, r.Min
@@ -160,8 +161,7 @@ type getRequest struct {
 }
 
 // readQueue reads the requested messages into r, and sets r.Status and r.Next. It stays within one
-// consume queue file. A memory fault ends the result early, or gives ErrUnreadable if no message
-// has been read yet.
+// consume queue file.
 func (s *Store) readQueue(r *GetResult, req *getRequest) error {
 	q := &req.queue
 	entries, err := s.entriesToExamine(r, req)
@@ -181,9 +181,12 @@ func (s *Store) readQueue(r *GetResult, req *getRequest) error {
 	if _, faulted := err.(*mmap.FaultError); !faulted {
 		return err // nil, or an error that is already wrapped
 	}
-	r.next().dropBytes()   // the message that was being read
-	if r.Status == Found { // the next call reports the fault
-		return nil
+
+	// Reading a mapped file has caused a memory fault.
+	partlyRead := r.next()
+	partlyRead.dropBytes()
+	if r.Status == Found {
+		return nil // deliver the earlier messages; the next Get reports the fault
 	}
 	return readError(q.Queue, r.Next, logio.Unreadable(err))
 }
@@ -192,34 +195,39 @@ func readError(q *consumequeue.Queue, offset int64, err error) error {
 	return fmt.Errorf("get from queue %s: read the message at queue offset %d: %w", q.Dir(), offset, err)
 }
 
-// readMessages adds to r the messages that entries point to, starting at r.Next. It reads old
-// records from the disk in one batch, and prefetches recent ones into the CPU cache. After a memory
-// fault, it returns an unwrapped *mmap.FaultError, and r.Next is the offset of the message that
-// caused the fault.
+// readMessages adds to r the messages that entries point to, starting at r.Next. The age of the
+// first record decides how they are loaded.
+//
+// If reading a mapped file faults, the error is an unwrapped *mmap.FaultError, and r.Next is the
+// queue offset of the message that caused it.
 func (s *Store) readMessages(r *GetResult, req *getRequest, entries *consumequeue.Entries) (err error) {
 	defer mmap.Recover(&err, mmap.GuardFaults())
 	if entries.Len() == 0 {
 		return nil
 	}
-	firstPhysical := entries.At(0).PhysicalOffset
-	mayBeDeleted := firstPhysical < s.log.Min() || s.log.IsOld(firstPhysical)
+	firstLogOffset := entries.At(0).PhysicalOffset
+	mayBeDeleted := firstLogOffset < s.log.Min() || s.log.IsOld(firstLogOffset)
 	if mayBeDeleted {
 		if skipped := s.skipDeleted(r, req.queue.Queue); skipped {
 			return nil
 		}
 	}
 	var source recordSource
-	if s.log.Gathers(firstPhysical) {
+	if s.log.Gathers(firstLogOffset) {
+		// The records are old. Read them from the disk in one batch.
 		source.copies = s.gatherOldRecords(r, req, entries)
-	} else if req.filter == nil { // a filter may reject most records without reading them
+	} else if req.filter == nil {
+		// Without a filter, every record is needed, so prefetch them into the CPU cache.
 		source.prefetcher.Limit = min(req.limit, s.reads.cached.messages, entries.Len())
 	}
 	return s.addMessages(r, req, entries, &source)
 }
 
-// addMessages adds the message of each entry to r, until a read limit is reached. It skips
-// placeholder entries, deleted messages and messages that the filter rejects. It stops at a missing
-// entry or a failed read.
+// addMessages adds the message of each entry to r, and advances r.Next. It stops at a read limit, a
+// lost queue entry or a failed read.
+//
+// It skips deleted messages, messages that the filter rejects, and placeholders. A placeholder is
+// an entry whose message was not in the log when the queue was rebuilt.
 func (s *Store) addMessages(r *GetResult, req *getRequest, entries *consumequeue.Entries, source *recordSource) error {
 	q := req.queue.Queue
 	var placeholdersEnd int64 // queue offset before which placeholders have been checked
@@ -235,7 +243,8 @@ func (s *Store) addMessages(r *GetResult, req *getRequest, entries *consumequeue
 			return s.endAtMissingEntry(r, req.queue)
 		}
 		isPlaceholder := entry.IsPrefill()
-		if isPlaceholder && offset >= placeholdersEnd { // the first of a series: check them all
+		if isPlaceholder && offset >= placeholdersEnd {
+			// A series of placeholders starts here. Check once that it hides no corruption.
 			end, err := s.reader.Placeholders(req.queue, offset)
 			if err != nil {
 				return s.endAtFailedRead(r, req, end, err)
@@ -264,11 +273,12 @@ func (s *Store) addMessages(r *GetResult, req *getRequest, entries *consumequeue
 	return nil
 }
 
-// wasDeleted reports whether err, from reading the message of entry, means that the message was
-// deleted. The caller must have ruled out logio.IsMissing. An invalid entry then means that its
-// queue file has just been deleted.
+// wasDeleted reports whether reading the message of entry failed with err because retention has
+// deleted a file. The caller must have ruled out a lost entry (logio.IsMissing), which is invalid
+// too.
 func wasDeleted(entry consumequeue.Entry, err error) bool {
-	return !entry.Valid() || errors.Is(err, ErrNotFound)
+	queueFileDeleted := !entry.Valid() // its entries then read as zeros
+	return queueFileDeleted || errors.Is(err, ErrNotFound)
 }
 
 // endAtMissingEntry ends a Get because the queue entry at r.Next is lost, and asks the dispatcher
@@ -281,19 +291,20 @@ func (s *Store) endAtMissingEntry(r *GetResult, q consumequeue.NamedQueue) error
 	return fmt.Errorf("get from queue %s: %w", q.Dir(), err)
 }
 
-// endAtFailedRead ends a Get because reading the message at r.Next failed with err, and returns the
-// error for Get to return. If that error reports corruption, r.Next is moved to the queue offset
-// afterCorruption.
+// endAtFailedRead ends a Get because reading the message at r.Next failed with err. It returns the
+// error for Get to return. afterCorruption is the queue offset at which the consumer can continue
+// if the message is corrupt.
 func (s *Store) endAtFailedRead(r *GetResult, req *getRequest, afterCorruption int64, err error) error {
 	q := req.queue
-	if s.reader.IsClosing() { // a read that fails because of Close must not skip the message
+	if s.reader.IsClosing() {
+		// Close may have caused the failure. Undo the whole Get, so that no message is skipped.
 		r.reset()
 		r.Next = req.from
 		r.Bytes = 0
 		return fmt.Errorf("get from queue %s: %w", q.Dir(), ErrClosing)
 	}
-	if r.Status == Found { // the next call reports the error
-		return nil
+	if r.Status == Found {
+		return nil // deliver the earlier messages; the next Get reports the error
 	}
 	err = readError(q.Queue, r.Next, err)
 	if isCorruption(err) {
@@ -302,22 +313,24 @@ func (s *Store) endAtFailedRead(r *GetResult, req *getRequest, afterCorruption i
 	return err
 }
 
-// entriesToExamine returns the queue entries that one Get examines. r.Min and r.Max must be set.
-// Entries that are probably old are read with ColdEntries, except with the option ColdFault. That
-// read may go to the disk, so without a filter it takes only as many entries as Get can return.
+// entriesToExamine returns the queue entries that one Get examines, starting at req.from. r.Min and
+// r.Max must be set. The caller must release the entries.
 func (s *Store) entriesToExamine(r *GetResult, req *getRequest) (consumequeue.Entries, error) {
-	count := max(s.reads.filterEntries, req.limit)
+	count := max(s.reads.filterEntries, req.limit) // a filter may reject many entries
 	if s.opt.ColdRead == ColdFault || !s.isProbablyOld(req.from, r.Min, r.Max) {
 		return req.queue.Entries(req.from, count)
 	}
+	// Old entries may have to come from the disk. ColdEntries copies them with a system call to
+	// avoid page faults, so request no more than Get can use.
 	if req.filter == nil {
 		count = min(req.limit, s.reads.cached.messages)
 	}
 	return req.queue.ColdEntries(req.from, count)
 }
 
-// isProbablyOld estimates, without reading it, whether the message at an offset of a queue is old.
-// It assumes that the queue's messages, [first, next), are spread evenly over the log.
+// isProbablyOld guesses whether the message at a queue offset has left the page cache, without
+// reading its entry. It assumes that the queue's messages, [first, next), are spread evenly over
+// the log. For example, message 75 of [0, 100) lies a quarter of the log before the end.
 func (s *Store) isProbablyOld(offset, first, next int64) bool {
 	logEnd := s.log.Committed()
 	newerShare := float64(next-offset) / float64(next-first)
@@ -325,16 +338,17 @@ func (s *Store) isProbablyOld(offset, first, next int64) bool {
 	return s.log.IsOld(logEnd - newerBytes)
 }
 
-// fitsReadLimits reports whether the message of entry e can be added to r within the read limits.
-// The first message always fits. Lower limits apply to messages that are probably not in memory.
-func (s *Store) fitsReadLimits(r *GetResult, e consumequeue.Entry, limit int, alreadyRead bool) bool {
+// fitsReadLimits reports whether r has room for the message of entry e, within both the caller's
+// maxMessages and the store's limits for one Get. The first message always fits. Lower limits apply
+// to an old message, unless it has already been read from the disk.
+func (s *Store) fitsReadLimits(r *GetResult, e consumequeue.Entry, maxMessages int, alreadyRead bool) bool {
 	count := len(r.Messages)
 	if count == 0 {
 		return true
 	}
-	batch := s.reads.cached
+	storeLimit := s.reads.cached
 	if !alreadyRead && s.log.IsOld(e.PhysicalOffset) {
-		batch = s.reads.cold
+		storeLimit = s.reads.cold
 	}
-	return count < limit && batch.allows(count+1, r.Bytes+int64(e.Size))
+	return count < maxMessages && storeLimit.allows(count+1, r.Bytes+int64(e.Size))
 }

@@ -21,25 +21,27 @@ type recordSource struct {
 // hasCopy reports whether gatherOldRecords has already copied the next record into memory.
 func (s *recordSource) hasCopy() bool { return len(s.copies) > 0 && s.copies[0].Bytes != nil }
 
-// add reads the message with the given queue offset and physical offset, and adds it to r unless
-// the filter rejects it. It prefers bytes that r already holds (a copy or the newest view), and
-// otherwise takes a new view of the log. The errors are those of logio.Reader.Queued. The caller
-// must guard against memory faults.
+// add reads one message of a Get, and adds it to r unless the filter rejects it. Calls must be in
+// queue order. The errors are those of logio.Reader.Queued. The caller must guard against memory
+// faults.
 func (s *recordSource) add(
-	reader *logio.Reader, r *Result, req *getRequest, offset, physical int64,
+	reader *logio.Reader, r *Result, req *getRequest, queueOffset, logOffset int64,
 ) (kept bool, err error) {
+	// First look in memory that r already holds: the next copy that gatherOldRecords has made, or
+	// else the view of the log that an earlier call has taken.
 	span := s.held
-	if len(s.copies) > 0 && s.copies[0].Offset == physical {
-		span = reader.Span(physical, s.copies[0].Bytes)
+	if len(s.copies) > 0 && s.copies[0].Offset == logOffset {
+		span = reader.Span(logOffset, s.copies[0].Bytes)
 		s.copies = s.copies[1:]
 	}
 	m := r.next()
-	m.bytes = span.Read(&m.Record, physical)
-	alreadyHeld := m.bytes != nil && logio.IsAt(&m.Record, req.queue.Topic, req.queue.ID, offset)
+	m.bytes = span.Read(&m.Record, logOffset)
+	alreadyHeld := m.bytes != nil && logio.IsAt(&m.Record, req.queue.Topic, req.queue.ID, queueOffset)
 
-	var view segment.View // stays empty if the bytes are already held
+	// If the message is not there, take a new view of the log.
+	var view segment.View
 	if !alreadyHeld {
-		view, err = reader.Queued(&m.Record, req.queue, offset, physical)
+		view, err = reader.Queued(&m.Record, req.queue, queueOffset, logOffset)
 		if err != nil {
 			m.dropBytes()
 			return false, err
@@ -54,7 +56,7 @@ func (s *recordSource) add(
 		r.keepShared()
 	} else {
 		r.keep(view)
-		s.held = reader.Span(physical, view.Bytes())
+		s.held = reader.Span(logOffset, view.Bytes()) // may contain the next messages too
 	}
 	return true, nil
 }
@@ -70,20 +72,25 @@ type coldGet struct {
 	copies             []byte // of the gathered records
 }
 
-// gatherOldRecords copies old records into a buffer that r owns, and returns them. It selects
-// up to one batch of the entries that the filter accepts. Their records are read together, so that
-// the waits for the disk overlap. If the block cache supplies fewer records than requested,
-// req.limit is lowered to their number.
+// gatherOldRecords reads the old records of one Get in a batch, so that the waits for the disk
+// overlap. It returns copies of them, in a buffer that r owns. If the block cache supplies only
+// some of the records, it lowers req.limit so that the Get ends after them.
+//
+// A record whose Bytes is nil was not copied, and the caller must read it from the log.
 func (s *Store) gatherOldRecords(r *GetResult, req *getRequest, entries *consumequeue.Entries) []blockcache.Item {
+	// The buffers are part of r's pooled holder, so they stay valid until r is released.
 	r.acquire()
 	cold := &r.lease.holder.cold
 	cold.log = s.log
 	cold.request = *req
 	cold.lookAhead = s.reads.filterEntries
 
+	// List as many records as Get could return if all of them were cached.
 	batch := s.reads.cached
 	batch.messages = min(batch.messages, req.limit)
 	cold.gathered, _ = cold.appendOld(cold.gathered[:0], entries, req.from, batch)
+
+	// Copy them. A lower limit applies to records that must come from the disk.
 	maxFromDisk := countWithin(cold.gathered, s.reads.cold)
 	var supplied int
 	cold.copies, supplied = s.log.Gather(req.queue.Queue, cold, cold.gathered, maxFromDisk, cold.copies[:0])
@@ -109,24 +116,24 @@ func countWithin(records []blockcache.Item, limit batchLimit) int {
 	return len(records)
 }
 
-// Upcoming implements blockcache.Consumer. It returns the old records that the consumer will read
-// next, starting at the queue offset from and up to about the given total size, and the queue
-// offset after them.
-func (g *coldGet) Upcoming(from, bytes int64) (records []blockcache.Item, next int64) {
-	from = max(from, g.request.from)
+// Upcoming implements blockcache.Consumer, so that the block cache can read ahead. It lists about
+// maxBytes of the old records that the consumer will read, starting at the queue offset from. next
+// is the queue offset after them. The next call overwrites the list.
+func (g *coldGet) Upcoming(from, maxBytes int64) (records []blockcache.Item, next int64) {
+	from = max(from, g.request.from) // the consumer has passed the earlier messages
 	entries, err := g.request.queue.ColdEntries(from, g.lookAhead)
 	if err != nil { // the queue ends here, or the Get that reaches these entries reports the error
 		return nil, from
 	}
 	defer entries.Release()
-	limit := batchLimit{messages: entries.Len(), bytes: bytes}
+	limit := batchLimit{messages: entries.Len(), bytes: maxBytes}
 	g.upcoming, next = g.appendOld(g.upcoming[:0], &entries, from, limit)
 	return g.upcoming, next
 }
 
-// appendOld appends to items the log offset and size of each record that g wants among entries. The
-// entries start at the queue offset from. It stops at the first recent record or at the limit, and
-// also returns the queue offset at which it stopped.
+// appendOld lists the old records that the consumer needs, by appending their log offsets and sizes
+// to items. It scans entries until it reaches the limit or a recent record. from is the queue
+// offset of the first entry, and next is the queue offset at which the scan stopped.
 func (g *coldGet) appendOld(
 	items []blockcache.Item, entries *consumequeue.Entries, from int64, limit batchLimit,
 ) (_ []blockcache.Item, next int64) {
@@ -138,7 +145,7 @@ func (g *coldGet) appendOld(
 			continue
 		}
 		bytes += int64(entry.Size)
-		full := bytes > limit.bytes && len(items) > 0
+		full := bytes > limit.bytes && len(items) > 0 // the first record always fits
 		if full || !g.log.IsOld(entry.PhysicalOffset) {
 			break
 		}
@@ -147,9 +154,11 @@ func (g *coldGet) appendOld(
 	return items, from + int64(i)
 }
 
-// wants reports whether an entry points to a record that the filter may accept.
+// wants reports whether the record of a queue entry is worth reading from the disk. The record must
+// exist, must lie outside the corrupt ranges that recovery has skipped, and must not be rejected by
+// the filter.
 func (g *coldGet) wants(e consumequeue.Entry) bool {
-	if !e.Valid() || e.IsPrefill() {
+	if !e.Valid() || e.IsPrefill() { // a lost entry or a placeholder has no record
 		return false
 	}
 	inSkippedRange := g.log.Skipped().Overlap(e.PhysicalOffset, e.PhysicalOffset+1)

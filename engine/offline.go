@@ -79,10 +79,11 @@ func (f Offline) DeleteTopic(ctx context.Context, topic string) (queues int, err
 func (f Offline) DeleteExpired(ctx context.Context) (total Deleted, err error) {
 	f.Options.DisableCleanFileForcibly = true       // keep unexpired files even on a full disk
 	f.Options.DeleteFileInterval = time.Millisecond // the minimum; 0 would select the default
+	// A dry run calls only check, which predicts what change would delete.
 	check := func(s *Store, inspection *offline.Inspection) error {
 		if f.DryRun {
 			total.Files, total.Bytes = inspection.Expired(s.cleaner.Policy, s.delivery)
-			s.loadBroker().WarnUnreadBefore(s.log.Min() + total.Bytes)
+			s.loadBroker().WarnUnreadBefore(s.log.Min() + total.Bytes) // the log's new start
 		}
 		return nil
 	}
@@ -103,6 +104,8 @@ func (f Offline) DeleteExpired(ctx context.Context) (total Deleted, err error) {
 	return total, err
 }
 
+// loadBroker reads the consumer offsets that a RocketMQ broker may have left in the directory. The
+// result warns about deletions that affect that broker. Call it before deleting anything.
 func (s *Store) loadBroker() *offline.Broker {
 	return offline.LoadBroker(s.dir, s.queues, s.log.Min(), s.opt.Logger)
 }
@@ -139,8 +142,9 @@ func (f Offline) run(operation func(*offlineJob) error) (err error) {
 	return err
 }
 
-// prepare checks that the directory is writable, and finishes an interrupted repair unless this is
-// a dry run. It then adapts j.Options to offline use and loads j.delays.
+// prepare readies the directory and j for an operation. It checks that the directory is writable,
+// and finishes an interrupted repair unless this is a dry run. It then adapts j.Options to offline
+// use, and loads the state of the delayed messages.
 func (j *offlineJob) prepare() (err error) {
 	dir := j.lock.Dir
 	if err := dir.CheckWritable(); err != nil {
@@ -152,8 +156,8 @@ func (j *offlineJob) prepare() (err error) {
 		}
 	}
 	j.Options = j.Options.forOffline(dir)
-	// Fail early if this file is unreadable. A repair would report only its staged copy of the
-	// file, and a dry run would report nothing.
+	// Only check that the list of deleted topics is readable. Without this check, a dry run would
+	// miss the error, and a repair would report it for a temporary copy of the file.
 	if _, err := dir.LoadDeletedTopics(); err != nil {
 		return err
 	}
@@ -234,8 +238,9 @@ type offlineOpen struct {
 	check      offlineCheck // may be nil
 }
 
-// approveOffline concludes the inspection of an offline operation and runs its check. An error
-// stops the operation before its first write.
+// approveOffline decides whether an [Offline] operation may continue. It is called while the store
+// opens, after the log has been inspected and before recovery writes anything. It completes the
+// inspection, and passes the findings to the operation's own check. Any error aborts the opening.
 func (s *Store) approveOffline(opener *recovery.Opener) error {
 	if err := s.offline.inspection.Conclude(opener); err != nil {
 		return err

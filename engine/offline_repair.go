@@ -49,11 +49,12 @@ func (f Offline) Repair(ctx context.Context) (r Repaired, err error) {
 // planRepair verifies the log, sets j.Options for the new files, and returns what a repair will
 // produce. It writes nothing.
 func (j *offlineJob) planRepair(ctx context.Context) (result Repaired, err error) {
-	logOnly := j.Options // the old queues and index may be corrupt or have other file sizes
+	// Load only the log, because the old queues and index may be corrupt or have other file sizes.
+	logOnly := j.Options
 	logOnly.DisableDispatch = true
 	logOnly.IndexSlots, logOnly.IndexItems = 0, 0 // 0 takes them from the existing files
 	err = j.examine(ctx, logOnly, func(s *Store, inspection *offline.Inspection) error {
-		j.inheritOptions(ctx, s.opt)
+		j.inheritOptions(ctx, s.opt) // s.opt has the sizes of the existing files
 		result = Repaired{Records: inspection.Records(), IndexTags: j.Options.IndexTags}
 		return ctx.Err()
 	})
@@ -112,6 +113,8 @@ func (j *offlineJob) build(ctx context.Context, staging storedir.Layout) (*audit
 	if err != nil {
 		return nil, err
 	}
+	// The log has no trace of a queue whose messages have all expired. Take the next offsets of
+	// such queues from the original directory.
 	offsetsErr := offline.KeepNextOffsets(j.lock.Dir, s.log.Min(), s.dispatch)
 	indexErr := s.dispatch.IndexErr()
 	closeErr := s.Close() // even after an error

@@ -131,14 +131,17 @@ func (t *storeTimes) readStoreTime(offset int64, entry consumequeue.Entry) (ms i
 	return rec.StoreTimestamp, nil
 }
 
-// checkIntact returns an error if the message that a search has found, or its neighbor, is corrupt.
+// checkIntact returns an error if corruption makes the answer of a search by time uncertain. found
+// is the queue offset of the answer. neighbor is the adjacent offset on the other side of the
+// requested time, and may lie outside the queue.
 func (t *storeTimes) checkIntact(found, neighbor int64) error {
-	// A placeholder entry may stand for a corrupt message. Read's second result is of no use here:
-	// it is false both for a placeholder and for a neighbor outside the queue.
-	if entry, _ := t.queue.Read(neighbor); entry.IsPrefill() {
+	// A rebuilt queue has placeholders for messages that were missing from the log. Placeholders
+	// returns an error if they are missing because of corruption.
+	entry, _ := t.queue.Read(neighbor) // the second result is false for a placeholder too
+	if isPlaceholder := entry.IsPrefill(); isPlaceholder {
 		if _, err := t.reader.Placeholders(t.queue, neighbor); err != nil {
 			return err
 		}
 	}
-	return cmp.Or(t.corrupt[found], t.corrupt[neighbor])
+	return cmp.Or(t.corrupt[found], t.corrupt[neighbor]) // recorded during the search
 }

@@ -116,8 +116,9 @@ func newStore(dir storedir.Layout, opt Options, lock *storedir.Locked, offline *
 	return s
 }
 
-// loadAndRecover runs the steps of a recovery.Opener, and connects the store's parts between them.
-// If it fails, the caller must call release.
+// loadAndRecover opens the store's files, verifies the log, and then repairs what a crash has left
+// incomplete. Between these steps, it connects the store's parts. If it fails, the caller must call
+// release.
 func (s *Store) loadAndRecover() error {
 	began := time.Now()
 	opener := recovery.NewOpener(s.recoveryConfig())
@@ -170,8 +171,9 @@ func (s *Store) load(opener *recovery.Opener) error {
 func (s *Store) start() {
 	if s.queues != nil {
 		s.connectQueueFlusher()
-		// Recovery could not delete records whose queue entries were unsynced. The flusher can now
-		// sync these entries, so try again to free space.
+		// If the disk is still full, try again to delete log files. Recovery had to keep those
+		// whose queue entries were unsynced, but the new flusher can sync them. Offline operations
+		// (manual) delete nothing automatically.
 		if !s.opt.manual && s.cleaner.DiskFull() {
 			s.cleaner.MakeRoom(time.Now(), s.cleaner.Limit())
 		}
@@ -210,18 +212,20 @@ func (s *Store) mappingNeed(queues *consumequeue.Table) budget.MappingNeed {
 	})
 }
 
-// warnDelayed logs warnings about waiting messages that were put with other delay levels, and about
-// RocketMQ timer messages, which this store does not deliver.
+// warnDelayed warns about messages that will not be delivered when the user expects. These are
+// delayed messages that were put before Options.DelayLevels changed, and RocketMQ's timer messages,
+// which this store never delivers.
 func (s *Store) warnDelayed() {
 	if s.dispatch == nil {
 		return
 	}
 	queues := s.newDelayQueues()
-	levelsKnown := s.offline == nil || s.offline.delays.LevelsGiven // offline, there is no default
+	// An offline operation knows the levels only if the user has given them.
+	levelsKnown := s.offline == nil || s.offline.delays.LevelsGiven
 	if levelsKnown {
 		queues.WarnChangedLevels(s.delivery, s.opt.DelayLevels)
 	}
-	if !s.isStaged() { // a repair opens the store itself afterwards
+	if !s.isStaged() { // a repair warns only once, when it opens the real directory
 		queues.WarnTimers()
 	}
 }

@@ -31,9 +31,12 @@ const (
 	tinyVolumeFiles = 32
 )
 
-// fitFileSizes sets the file sizes that are zero to suit MaxLogBytes and the volume. The files of
-// the queues and the index shrink with those of the log, because they too are deleted only as a
-// whole. The retention options must be resolved.
+// fitFileSizes gives a default to each file size that is zero. The retention options must be
+// resolved.
+//
+// If MaxLogBytes or the volume is small, the log files are smaller than the standard 1 GiB. The
+// queue and index files shrink by the same factor, up to a limit, because retention frees only
+// whole files. For example, default log files of 128 MiB make the others 8 times smaller.
 func (o *Options) fitFileSizes(volume retention.Disk) {
 	defaultLogBytes := o.defaultLogFileBytes(volume)
 	o.CommitLogFileBytes = cmp.Or(o.CommitLogFileBytes, defaultLogBytes)
@@ -46,7 +49,8 @@ func (o *Options) fitFileSizes(volume retention.Disk) {
 	o.ConsumeQueueFileBytes = cmp.Or(o.ConsumeQueueFileBytes, entries*consumequeue.EntryBytes)
 	o.ConsumeQueueExtFileBytes = cmp.Or(o.ConsumeQueueExtFileBytes, standardExtFileBytes/queueDivisor)
 
-	// The ratio of items to slots stays exact, so that the size of a file reveals its layout.
+	// Keep the default ratio of items to slots, so that a later Open can derive both numbers from
+	// the size of an index file.
 	const itemsPerSlot = index.DefaultItems / index.DefaultSlots
 	slots := index.DefaultSlots / int(min(timesSmaller, maxIndexDivisor))
 	o.IndexSlots = cmp.Or(o.IndexSlots, slots)

@@ -107,14 +107,13 @@ func (o *Options) resolveFiles(r *resolver) {
 	inRange(r, "coldAfterBytes", &o.ColdAfterBytes, cached, 1, 1<<50)
 }
 
-// defaultPopulateWindow returns the default of PopulateWindowBytes: 1/16 of the file size or of the
-// memory, whichever is less, but between 16 and 64 MiB. A wide window keeps ahead of a writer that
-// catches up in a burst. Small files get a narrow one, because the window cannot reach past the
-// next file.
+// defaultPopulateWindow returns the default of PopulateWindowBytes, which limits how far ahead of
+// the writer pages are faulted in. A wide window absorbs bursts of puts. But it takes memory and
+// cannot reach past the next file, so it shrinks with both sizes.
 func defaultPopulateWindow(fileBytes, memoryBytes int64) int64 {
 	const narrowest, widest = 16 << 20, 64 << 20
 	window := min(fileBytes, memoryBytes) / 16
-	window -= window % segment.StrideBytes
+	window -= window % segment.StrideBytes // round down to a multiple
 	return min(max(window, narrowest), widest)
 }
 
@@ -122,6 +121,7 @@ func defaultPopulateWindow(fileBytes, memoryBytes int64) int64 {
 // and the index.
 func (o *Options) resolveQueuesAndIndex(r *resolver) {
 	const entryBytes = consumequeue.EntryBytes
+	// The numbers of inRange are the default, the minimum and the maximum.
 	inRange(r, "consumeQueueFileBytes", &o.ConsumeQueueFileBytes, standardQueueEntries*entryBytes,
 		entryBytes, 1<<31-entryBytes)
 	// Round up to a whole number of entries.
@@ -137,7 +137,9 @@ func (o *Options) resolveQueuesAndIndex(r *resolver) {
 		r.reject("delayLevels", o.DelayLevels, expected+err.Error())
 	}
 
-	const roomBytes = math.MaxInt32 - index.HeaderBytes // an index file must be smaller than 2 GiB
+	// An index file must be smaller than 2 GiB. Its slots and items share the room after the
+	// header.
+	const roomBytes = math.MaxInt32 - index.HeaderBytes
 	const leastItems = 2
 	const mostSlots = (roomBytes - leastItems*index.ItemBytes) / index.SlotBytes
 	inRange(r, "indexSlots", &o.IndexSlots, index.DefaultSlots, 1, mostSlots)
@@ -185,9 +187,7 @@ func (o Options) resolveFor(dir storedir.Layout) (Options, error) {
 	return o, o.matchFileSizes(existing)
 }
 
-// checkSupported returns an *UnsupportedError if dir uses an unsupported RocketMQ feature. The
-// exception is a log that seems to be stored elsewhere. Its files may simply be lost, so it is
-// accepted if OnCorruption allows data loss.
+// checkSupported returns an *UnsupportedError if dir uses an unsupported RocketMQ feature.
 func (o Options) checkSupported(dir storedir.Layout) error {
 	unsupported, err := dir.Unsupported()
 	if err != nil {
@@ -198,6 +198,8 @@ func (o Options) checkSupported(dir storedir.Layout) error {
 		if u.Feature != storedir.LogElsewhere {
 			return u
 		}
+		// Log files are missing from dir. They are either in another directory, which is
+		// unsupported, or lost, which the user may accept.
 		if !acceptsLoss {
 			return fmt.Errorf("%w (if the files are lost, set option onCorruption to skip or truncate)", u)
 		}

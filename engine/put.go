@@ -88,13 +88,14 @@ func (s *Store) put(ctx context.Context, m *message.Message) (PutResult, error) 
 	return PutResult(pos), err // pos is also set if only the flush has failed
 }
 
-// prepare validates m and plans its record. It returns the message to append: m itself, or for a
-// delayed message a copy that is addressed to the queue in which it will wait.
+// prepare validates m and fills plan with the layout of its record. It returns the message to
+// append, which is normally m. For a delayed message it is a copy, addressed to the system queue in
+// which the message waits until it is due.
 func (s *Store) prepare(m *message.Message, plan *message.Plan) (*message.Message, error) {
 	if err := plan.Prepare(m, &s.writer.Limits); err != nil {
 		return nil, err
 	}
-	if !plan.Delayed && !plan.Timed {
+	if !plan.Delayed && !plan.Timed { // neither a delay level nor an exact delivery time
 		return m, nil
 	}
 	delayed, err := delayqueue.Redirect(m, s.delays, plan.Timed)

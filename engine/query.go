@@ -66,13 +66,15 @@ const queriesAtOnce = 16
 // begun. After these errors r has no messages.
 func (s *Store) Query(r *QueryResult, queries ...Query) (err error) {
 	r.IndexLastUpdateMs, r.IndexLastUpdateOffset = 0, -1 // as for an empty index
-	var indexVersion int64
+
+	var indexVersion int64 // changes with each repair of the index
+
 	if s.index != nil { // read first, so that the search covers at least this much of the log
 		indexVersion = s.dispatch.IndexVersion()
 		r.IndexLastUpdateMs, r.IndexLastUpdateOffset = s.index.EndMs(), s.index.EndPhysical()
 	}
-	// A lookup mostly waits for memory. Its first cache miss starts here, so that the bookkeeping
-	// below runs during that wait.
+	// A lookup mostly waits for CPU cache misses. Start loading a single query's hash slot now, so
+	// that the checks below run during that wait.
 	var cursor index.Cursor
 	if len(queries) == 1 && s.index != nil {
 		cursor = s.search(&queries[0])
@@ -97,14 +99,15 @@ func (s *Store) Query(r *QueryResult, queries ...Query) (err error) {
 	} else {
 		err = s.queryInGroups(&r.Result, queries, &firstCorruption)
 	}
-	// A query that found nothing may have missed a corrupt record whose keys are unknown.
+	// A query that found nothing may have missed a corrupt record whose keys are unknown. Search
+	// for such records, unless an earlier call found none in this version of the index.
 	mayHaveLostKeys := err == nil && indexVersion != s.losslessIndex.Load()
 	if mayHaveLostKeys && countAnsweredQueries(r.Messages) < len(queries) {
 		err = s.findLostKeys(&r.Result, indexVersion, &firstCorruption)
 	}
 
-	// The files of an incomplete index may be deleted at any time, which may have caused err.
-	// behindErr therefore takes precedence, unless the store is closing.
+	// Check that the index was complete throughout the search. If not, its files may have been
+	// deleted meanwhile and err may be only a symptom, so report behindErr instead.
 	if behindErr := s.dispatch.CheckIndex(indexVersion); behindErr != nil && !errors.Is(err, ErrClosing) {
 		return fmt.Errorf("query by key: %w", behindErr)
 	}
@@ -115,16 +118,16 @@ func (s *Store) Query(r *QueryResult, queries ...Query) (err error) {
 	return firstCorruption
 }
 
-// findLostKeys searches the index for dispatch.LostKey, which marks corrupt records whose keys are
-// unknown, and reports such a record in *firstCorruption. If no corruption is known, it stores
-// version in s.losslessIndex, so that later queries skip this search.
-func (s *Store) findLostKeys(r *Result, version int64, firstCorruption *error) error {
+// findLostKeys checks whether the log has a record so corrupt that its keys are unknown. Such
+// records are indexed under the special key dispatch.LostKey. If it finds one, it sets
+// *firstCorruption, unless that is already set.
+func (s *Store) findLostKeys(r *Result, indexVersion int64, firstCorruption *error) error {
 	query := Query{Key: dispatch.LostKey, Limit: 1}
 	cursor := s.search(&query)
 	err := s.addMatches(r, &cursor, &query, 0, firstCorruption)
 	cursor.Release()
 	if err == nil && *firstCorruption == nil {
-		s.losslessIndex.Store(version)
+		s.losslessIndex.Store(indexVersion) // later queries of this version skip the check
 	}
 	return err
 }
@@ -165,7 +168,8 @@ func (s *Store) queryAtOnce(r *Result, queries []Query, firstIndex int, firstCor
 	}
 	for i := range queries {
 		if c := &cursors[i]; c.Peek() {
-			s.log.Prefetch(c.Physical(), c.Reach())
+			logOffset, sizeHint := c.Physical(), c.Reach()
+			s.log.Prefetch(logOffset, sizeHint)
 		}
 	}
 	for i := range queries {
@@ -184,9 +188,11 @@ func (s *Store) search(q *Query) index.Cursor {
 	return s.index.Search(message.KeyHash(q.Topic, q.Key), beginMs, endMs)
 }
 
-// addMatches reads the records that the cursor points to, and adds up to q.Limit matches to r. It
-// skips deleted records, hash collisions and duplicates. An index item that points to no record or
-// to a wrong one counts as corruption. Corruption does not end the search, but is stored in
+// addMatches runs one query. It reads each record that the index cursor points to, and adds up to
+// q.Limit matches to r, labeled with queryIndex. It skips deleted records, hash collisions and
+// duplicates.
+//
+// A corrupt record or a wrong index item does not end the search. It is reported in
 // *firstCorruption if that is still nil.
 func (s *Store) addMatches(r *Result, cursor *index.Cursor, q *Query, queryIndex int, firstCorruption *error) error {
 	firstMatch := len(r.Messages)
@@ -207,8 +213,8 @@ func (s *Store) addMatches(r *Result, cursor *index.Cursor, q *Query, queryIndex
 			continue
 		}
 		if !q.matches(m) {
-			// A record with the key's hash is a collision or outside the time range, and a revoked
-			// one reads as zeros. Any other mismatch means that the index item is wrong.
+			// A mismatch is normal if the record has a key with the same hash, or if its file was
+			// deleted and now reads as zeros (revoked). Otherwise the index item is wrong.
 			hasHash := index.HasHash(&m.Record, message.KeyHash(q.Topic, q.Key))
 			if !hasHash && !view.Revoked() {
 				cursor.Reject("but that record has no such key")
@@ -216,9 +222,10 @@ func (s *Store) addMatches(r *Result, cursor *index.Cursor, q *Query, queryIndex
 			discard(m, view)
 			continue
 		}
-		// An intact index yields decreasing offsets, so the search for duplicates runs only if the
-		// index is corrupt.
-		if m.PhysicalOffset >= lowestOffset && containsRecord(r.Messages[firstMatch:], m.PhysicalOffset) {
+		// The index normally yields decreasing offsets. Only a record that breaks this order can be
+		// a duplicate.
+		outOfOrder := m.PhysicalOffset >= lowestOffset
+		if outOfOrder && containsRecord(r.Messages[firstMatch:], m.PhysicalOffset) {
 			discard(m, view)
 			continue
 		}
@@ -248,6 +255,8 @@ func (s *Store) checkSearch(cursor *index.Cursor, q *Query, firstCorruption *err
 	return nil
 }
 
+// isDeletedOrSkipped reports whether a log offset lies in a deleted file, or in a corrupt range
+// that recovery has skipped.
 func (s *Store) isDeletedOrSkipped(physical int64) bool {
 	return physical < s.log.Min() || s.reader.IsSkipped(physical)
 }

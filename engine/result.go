@@ -30,7 +30,7 @@ type StoredMessage struct {
 // Bytes returns the message's whole record, as it is encoded in the commit log.
 func (m *StoredMessage) Bytes() []byte { return m.bytes }
 
-// setBytes takes the bytes of m from the view out of which its record was read.
+// setBytes points m.bytes at the encoded record of m, which is the first m.Size bytes of view.
 func (m *StoredMessage) setBytes(view *segment.View) { m.bytes = view.Bytes()[:m.Size:m.Size] }
 
 // dropBytes clears every slice of m that points into the commit log.
@@ -93,14 +93,16 @@ func (r *Result) Revoked() bool { return r.lease.revoked() }
 // from r.lease.end.
 func (r *Result) free(h *holder) {
 	r.Messages = h.messages[:0]
-	r.reusableBy = r
+	r.reusableBy = r // r may reuse the array for its next read, but copies of r may not
 	h.free()
 }
 
-// reset releases the messages of r and prepares it for another read.
+// reset releases the messages of r and prepares it for another read, reusing the array of
+// r.Messages if possible.
 func (r *Result) reset() {
 	r.Release()
-	if r.reusableBy != r { // another copy of r may be using the array
+	// Copies of a Result share the array. Only the copy that released the messages may reuse it.
+	if r.reusableBy != r {
 		r.Messages = nil
 	}
 	r.Messages = r.Messages[:0]
@@ -108,26 +110,27 @@ func (r *Result) reset() {
 	r.reusableBy = r
 }
 
-// next returns a pointer to the unused element after the end of r.Messages. The caller reads a
-// message directly into it, which avoids copying the large struct. It then calls the keep method or
-// the discard function.
+// next returns a zeroed slot for the next message, just past the end of r.Messages. The caller
+// decodes a record directly into the slot, which avoids copying the large struct. The message
+// becomes part of r only if the caller then calls keep or keepShared.
 func (r *Result) next() *StoredMessage {
 	n := len(r.Messages)
 	grown := append(r.Messages, StoredMessage{})
 	reallocated := n == cap(r.Messages)
 	if reallocated {
-		// An earlier copy of r may still see the old array, but Release drops only the byte slices
-		// in the new one. Clear the old array, so that it never points into an unmapped file.
+		// Release will clear the byte slices only in the new array. A copy of r may still see the
+		// old one, which must not be left pointing into unmapped files.
 		clear(r.Messages)
 	}
 	r.Messages = grown[:n]
 	if h := r.lease.holder; h != nil {
-		h.messages = r.Messages // the array may have moved
+		h.messages = r.Messages // Release finds the array through the holder
 	}
 	return &grown[n]
 }
 
-// acquire gives r a lease for its file references, unless it already has one.
+// acquire prepares r to hold messages by giving it a lease, unless it already has one. The lease
+// keeps the messages' bytes valid until r is released.
 func (r *Result) acquire() {
 	if r.lease.holder == nil {
 		r.reusableBy = nil // no copy of r may reuse r.Messages until the release
@@ -144,8 +147,9 @@ func (r *Result) keep(view segment.View) {
 	r.keepShared()
 }
 
-// keepShared extends r.Messages by the element that [Result.next] returned. r must already hold the
-// bytes of that message.
+// keepShared adds to r.Messages the message that the caller has just read into the slot returned by
+// [Result.next]. Unlike keep, it takes no view: the message's bytes must lie in a view or buffer
+// that r already holds.
 func (r *Result) keepShared() {
 	r.Messages = r.Messages[:len(r.Messages)+1]
 	r.lease.holder.messages = r.Messages
@@ -187,13 +191,15 @@ func newLease() lease {
 // end invalidates the lease and all copies of it. The first caller receives the holder of the file
 // references and must free it. Later callers receive nil.
 func (l lease) end() *holder {
-	// Loading first saves an atomic write in the common case of reuse after Release.
+	// A lease is active while its generation equals that of the holder. Checking that first saves
+	// an atomic write if the lease has already ended, which is common.
 	if l.active() && l.holder.generation.CompareAndSwap(l.generation, l.generation+1) {
 		return l.holder
 	}
 	return nil
 }
 
+// active reports whether l was acquired, and neither it nor a copy has been ended since.
 func (l lease) active() bool { return l.holder != nil && l.holder.generation.Load() == l.generation }
 
 func (l lease) revoked() bool { return l.active() && l.holder.checkRevoked() != nil }
@@ -211,6 +217,8 @@ func (h *holder) free() {
 	holders.Put(h)
 }
 
+// checkRevoked returns ErrRevoked if some bytes that h holds may have been replaced by zeros,
+// because their file was deleted; see [Result.Revoked].
 func (h *holder) checkRevoked() error {
 	for i := range h.views {
 		if h.views[i].Revoked() {

@@ -221,17 +221,20 @@ func (w wakers) queuesSynced() {
 	w.checkpoint.Wake()
 }
 
-// dispatchNap returns the service.Options.Nap of the dispatcher. With synchronous flush it does not
-// poll: new work comes only with a sync, and one wake-up costs less than polling during that sync.
+// dispatchNap returns how long the dispatcher first sleeps when it polls for new records, or 0 if
+// it should wait to be woken instead; see service.Options.Nap.
 func dispatchNap(flush FlushMode) time.Duration {
 	if flush == FlushSync {
+		// Records become ready only when a sync ends. One wake-up then costs less than polling
+		// throughout the sync.
 		return 0
 	}
 	return dispatch.Nap
 }
 
-// untilGrowth returns 0 while the log grows or dispatch has work, and service.Forever otherwise. It
-// is the service.Options.Idle of the jobs that have work only after new appends.
+// untilGrowth returns how long a job may sleep if only new records give it work; see
+// service.Options.Idle. That is 0 while records are being appended or dispatched. Otherwise it is
+// service.Forever, and the log wakes the job when it grows again.
 func (s *Store) untilGrowth() time.Duration {
 	if s.log.Growing() || s.dispatchPending() {
 		return 0
@@ -239,19 +242,20 @@ func (s *Store) untilGrowth() time.Duration {
 	return service.Forever
 }
 
-// untilDelivery returns how long the delivery of delayed messages may sleep; see
-// service.Options.Idle. The sleep never exceeds the shortest delay, so puts need not wake the job
-// for a new message.
+// untilDelivery returns how long the job that delivers delayed messages may sleep; see
+// service.Options.Idle.
 func (s *Store) untilDelivery() time.Duration {
 	if s.dispatchPending() {
-		return 0
+		return 0 // the undispatched records may include delayed messages
 	}
+	// Puts do not wake the job, so it must wake before a message that is put now can be due.
 	shortestDelay := time.Duration(slices.Min(s.delays)) * time.Millisecond
 	return min(s.delivery.Idle(), shortestDelay)
 }
 
-// beforeDelivery applies back-pressure before each step of the delivery job. The job cannot wait in
-// its individual puts, because it then holds locks that the cleaner needs.
+// beforeDelivery makes the job that delivers delayed messages wait while the store is overloaded.
+// It runs before each step of that job. Waiting inside the job's puts would block retention,
+// because the job then holds locks that the cleaner needs.
 func (s *Store) beforeDelivery() {
 	// Without a deadline (nil), the wait fails only during Close or after dispatch has stopped.
 	_ = s.writer.Gate.Wait(nil)
@@ -263,8 +267,9 @@ func (s *Store) dispatchPending() bool {
 	return s.dispatch != nil && s.dispatch.Next() < s.log.Appended()
 }
 
-// neededFrom returns the log offset from which the dispatcher still has to read the mapping. The
-// repair of a quarantined queue does not count, because it loads and drops old data by itself.
+// neededFrom returns the log offset from which records should stay in the page cache, because the
+// dispatcher has yet to read them. The repair of a queue may read older records, but it loads and
+// drops them by itself.
 func (s *Store) neededFrom() int64 {
 	if s.dispatch == nil {
 		return math.MaxInt64 // no part of the log is needed
@@ -272,8 +277,8 @@ func (s *Store) neededFrom() int64 {
 	return s.dispatch.Next()
 }
 
-// lentCacheBytes returns the page cache that the buffered consume queues and a large index take
-// from the share of the log.
+// lentCacheBytes returns how many bytes of the log's page cache budget are used by the consume
+// queues and the index. The log caches less of its own data to make room for them.
 func (s *Store) lentCacheBytes() (n int64) {
 	if s.queues != nil {
 		n += s.queues.CacheBytes()

@@ -102,11 +102,11 @@ func (s *Store) Close() error {
 	return s.closeErr
 }
 
-// close stops the background jobs, which flushes all data, and closes the files. If that succeeds,
-// it clears the abort marker to record a clean shutdown. Finally it unlocks the directory, unless
-// an offline operation owns the lock.
+// close implements Close. It stops the background jobs, which flushes all data. It then closes the
+// files and unlocks the directory.
 func (s *Store) close() error {
 	close(s.closing)
+	// Let file deletion and the syncs of the queues run at full speed from now on.
 	s.reaper.Hurry()
 	if s.queues != nil {
 		s.queues.Hurry()
@@ -116,11 +116,12 @@ func (s *Store) close() error {
 	err := errors.Join(stopErr, s.release())
 	s.advanceModTimes()
 	if clean := err == nil && !s.indexIncomplete; clean {
+		// Without the abort marker, the next Open knows that there was no crash.
 		err = s.dir.AbortMarker().Clear()
-		s.dir.MakeSpares()
+		s.dir.MakeSpares() // lets the next Open write its small files even on a full disk
 	}
 	s.lock.UnpinSubdirectories()
-	if s.offline == nil {
+	if s.offline == nil { // an offline operation releases the lock itself
 		err = errors.Join(err, s.lock.Release())
 	}
 	if err != nil {
@@ -129,11 +130,13 @@ func (s *Store) close() error {
 	return nil
 }
 
-// finishQueues syncs the consume queues during Close, and then prunes their saved end offsets.
+// finishQueues syncs the consume queues during Close.
 func (s *Store) finishQueues() error {
 	if err := s.queueFlush.SyncAll(); err != nil {
 		return err
 	}
+	// Retention saves the next offsets of unsynced queues in a separate file. Remove those that the
+	// sync has made unnecessary.
 	return s.cleaner.Ends.Prune()
 }
 
@@ -176,21 +179,24 @@ func (s *Store) release() error {
 }
 
 // advanceModTimes updates the modification times of files during Close, so that backup programs
-// notice the last changes. Normally only the config directory needs this, because the log, the
-// queues and the index update their own files. After a crash all subdirectories do, because it is
-// unknown which files the previous process changed.
+// notice the last changes. A failure is recorded, but does not fail Close.
 func (s *Store) advanceModTimes() {
+	// The log, the queues and the index update the times of the files that they have changed.
 	dirs := []string{s.dir.Config()}
 	if !s.recovery.Clean && !s.isStaged() {
+		// The previous process crashed, and may have changed any file without updating its time.
 		dirs = s.dir.Subdirectories()
 	}
 	for _, dir := range dirs {
 		s.optional.RecordModTime(s.opt.modTimes.AdvanceAll(dir))
 	}
-	if !s.isStaged() { // the marker is the checkpoint of the real store
+	// The checkpoint file serves as a marker that passes the latest time on to the next Open. It
+	// belongs to the real store, so the temporary (staged) store of a repair leaves it alone.
+	if !s.isStaged() {
 		s.optional.RecordModTime(s.opt.modTimes.AdvanceMarker())
 	}
 }
 
-// isStaged reports whether the store is the staging directory of a repair.
+// isStaged reports whether s is the temporary store in which [Offline.Repair] builds the new queues
+// and index.
 func (s *Store) isStaged() bool { return s.lock.IsStaging(s.dir) }

@@ -8,6 +8,7 @@ import (
 	"commitlab/engine/internal/testhook"
 )
 
+// init gives tests in other packages access to the unexported options and parts of a store.
 func init() {
 	testhook.Hidden = func(options any) testhook.Fields {
 		o := options.(*Options)

@@ -23,8 +23,8 @@ func (s *Store) Wait(ctx context.Context, topic string, queueID int32, offset in
 	}
 	var failure error // set if dispatch stops before the message arrives
 	arrivedOrFailed := func() bool {
-		// Read the failure first. In the other order, a message that arrives just before dispatch
-		// fails could be missed.
+		// Read the failure before checking the queue. Otherwise the message could arrive and
+		// dispatch could fail between the two reads, and Wait would fail for a readable message.
 		dispatchErr := s.dispatch.Failure()
 		if s.hasArrived(topic, queueID, offset) {
 			return true

@@ -42,6 +42,7 @@ func (s *Store) recoveryConfig() recovery.Config {
 		Manual:          s.opt.manual,
 		BeforeMapping:   s.warnMappings,
 	}
+	// The log wakes these jobs when it has new records.
 	cfg.Log.Reader = s.wakers.dispatch
 	cfg.Log.Growth = []*service.Waker{s.wakers.pageCache, s.wakers.queues}
 	if s.offline != nil {
@@ -49,7 +50,7 @@ func (s *Store) recoveryConfig() recovery.Config {
 		cfg.Visit = s.offline.inspection.Visit
 		cfg.Dispatch.DeliveryTimes = s.offline.delays.DeliveryTimes
 	}
-	if s.isStaged() {
+	if s.isStaged() { // a repair is building temporary files, which is safe to interrupt
 		cfg.Canceled = s.offline.ctx.Err
 	}
 	return cfg
@@ -81,7 +82,9 @@ func (o Options) commitLog(optional *segment.OptionalCalls, reaper *segment.Reap
 		Reaper:              reaper,
 		ModTimes:            o.modTimes,
 	}
-	if o.Advise == AdviseHugePage { // only while writing: a cold read should not load 2 MiB
+	// Use huge pages only while a file is being written. Later, they would make the read of one old
+	// record load 2 MiB.
+	if o.Advise == AdviseHugePage {
 		files.Advise, files.WriteAdvice = segment.AdviseNormal, segment.AdviseHugePage
 	}
 	return commitlog.Options{
@@ -107,9 +110,12 @@ func (o Options) commitLog(optional *segment.OptionalCalls, reaper *segment.Reap
 	}
 }
 
-// derivedFiles returns the file options shared by the consume queues and the index. Disk blocks are
-// reserved shortly before they are written, so that a full disk causes an error instead of SIGBUS
-// and little space is wasted. Read-ahead is off while writing, so the writer never waits for it.
+// derivedFiles returns the options for the files that are derived from the log: those of the
+// consume queues and the index.
+//
+// Incremental allocation reserves disk blocks shortly before they are written. That wastes little
+// space, and a full disk causes an error instead of SIGBUS. AdviseRandom turns read-ahead off while
+// a file is being written, so the writer never waits for it.
 func (o Options) derivedFiles(optional *segment.OptionalCalls, reaper *segment.Reaper) segment.Options {
 	return segment.Options{
 		Allocate:    segment.Incremental,
@@ -289,12 +295,16 @@ func (s *Store) connectDelivery(opener *recovery.Opener) {
 	s.checkpoint.Delivery = s.delivery
 }
 
-// newDelivery returns a service that resumes delivery at the saved offsets; see schedule.New.
+// newDelivery returns the service that delivers delayed messages. Each delay level resumes at its
+// queue offset in saved. delivered lists, by level, the log offsets of later messages that must not
+// be delivered again.
 func (s *Store) newDelivery(saved storedir.DelayOffsets, delivered map[int][]int64) *schedule.Service {
 	queues := s.newDelayQueues()
 	return schedule.New(queues, queues.Levels(), saved, delivered)
 }
 
+// newDelayQueues returns access to the system queues in which delayed messages wait until they are
+// due.
 func (s *Store) newDelayQueues() *delayqueue.Queues {
 	writer := s.writer
 	writer.Gate = nil // delivery waits for back-pressure in beforeDelivery, not in each put

@@ -192,8 +192,9 @@ func (r *Report) drainFaults(line lineFunc) error {
 // leadBytes is how far before a log offset the search for a record starts.
 const leadBytes = 8 << 20
 
-// startNear makes the scan start at a record at most leadBytes before a log offset, which must not
-// lie past the first file. Without such a record, the scan starts at the beginning of the file.
+// startNear sets l.start to a record shortly before logOffset, so that the scan need not read the
+// whole first file. It picks the first record within leadBytes before logOffset. If there is none,
+// the scan starts at the beginning of the file. logOffset must not lie past the first file.
 func (l *logWalk) startNear(logOffset int64) error {
 	if len(l.files) == 0 || logOffset-l.files[0].base <= leadBytes {
 		return nil
@@ -287,8 +288,8 @@ func (d Dump) Entries(ctx context.Context, path string, line func(fmt.Stringer) 
 }
 
 // eachEntry calls visit for each non-empty entry, starting at the queue offset from. Empty entries
-// that precede a non-empty one have been lost. Each such gap is passed to line as a fault.
-func (q *queue) eachEntry(from int64, line lineFunc, visit func(offset int64, e consumequeue.Entry) error) error {
+// that precede a non-empty one have been lost. Each such gap is passed to showFault.
+func (q *queue) eachEntry(from int64, showFault lineFunc, visit func(offset int64, e consumequeue.Entry) error) error {
 	next := from // where the next entry is if there is no gap
 	for offset := range q.offsets() {
 		if offset < next {
@@ -302,15 +303,17 @@ func (q *queue) eachEntry(from int64, line lineFunc, visit func(offset int64, e 
 			continue
 		}
 		if offset > next {
-			firstOfGap, err := q.read(next) // read it again, in case it has been written since
+			// The gap may have been the end of the queue, to which a running store has appended
+			// in the meantime. In that case its first entry is no longer empty.
+			firstOfGap, err := q.read(next)
 			if err != nil {
 				return err
 			}
 			if !isEmpty(firstOfGap) {
-				return nil // the gap was the end of the queue, and a running store has appended since
+				return nil // nothing is lost; stop at the earlier end
 			}
 			lost := q.faultAt(next, "the entries at the queue offsets [%d, %d) are lost", next, offset)
-			if err := line(lost); err != nil {
+			if err := showFault(lost); err != nil {
 				return err
 			}
 		}

@@ -101,11 +101,12 @@ func loadIndex(r *Report, root string, layout index.Layout, log *logWalk) (*inde
 	return w, nil
 }
 
-// fileWasUnsynced reports whether the store crashed before the current index file was durable.
-// engine.Open then checks and repairs the items added since the file's slots were last saved.
+// fileWasUnsynced reports whether the store crashed before the current index file, w.files[0], was
+// durable. engine.Open repairs the newest items of such a file, so its faults may be recoverable.
 func (w *indexWalk) fileWasUnsynced() bool {
 	state := &w.report.State
-	if !state.Abort || len(w.files) == 0 {
+	crashed := state.Abort
+	if !crashed || len(w.files) == 0 {
 		return false
 	}
 	f := &w.files[0]
@@ -114,8 +115,9 @@ func (w *indexWalk) fileWasUnsynced() bool {
 	return beingFilled || !checkpointed
 }
 
-// loadFile reads files[0] and checks its structure. A file whose layout cannot be determined is
-// reported as a fault and skipped.
+// loadFile reads the current index file, w.files[0], into w.content, checks its structure, and
+// moves to its first item. If the layout (the number of slots and items) cannot be determined, it
+// instead reports a fault and removes the file from w.files.
 func (w *indexWalk) loadFile() error {
 	f := &w.files[0]
 	content, err := readSparse(f.Path, f.Bytes)
@@ -123,11 +125,11 @@ func (w *indexWalk) loadFile() error {
 		return err
 	}
 	if !w.layoutGiven {
-		layout, ok, err := f.Layout(w.layout)
+		layout, ok, err := f.Layout(w.layout) // the previous file's layout is the first guess
 		if err != nil {
 			return fmt.Errorf("audit: %w", err)
 		}
-		if ok { // otherwise try the layout of the previous file
+		if ok { // otherwise keep the guess
 			w.layout = layout
 		}
 	}
@@ -149,12 +151,16 @@ func (w *indexWalk) loadFile() error {
 // w.content. If the item count is impossible, f is treated as empty from then on.
 func (w *indexWalk) checkStructure(f *indexFile) {
 	slotTable := w.content[index.HeaderBytes:][:w.layout.Slots*index.SlotBytes]
-	trustedItems := index.SavedItems(f.Path, slotTable, f.itemCount(), w.report.State.positions().IndexSlotsSum)
-	unfinished := w.fileWasUnsynced() && f.hasRoom(w.layout)
-	w.layout.Audit(w.content, unfinished, func(item int, what string) {
-		inHeaderOrSlot := item == 0
-		readByOpen := inHeaderOrSlot || item > trustedItems
-		w.report.fault(queueOrIndexSeverity(w.fileWasUnsynced() && readByOpen), Index, f.name, 0, "%s", what)
+	// After a crash, engine.Open repairs an unsynced file, but it does not read the first
+	// trustedItems items, which the last checkpoint covers.
+	slotsChecksum := w.report.State.positions().IndexSlotsSum
+	trustedItems := index.SavedItems(f.Path, slotTable, f.itemCount(), slotsChecksum)
+	slotsMayBeStale := w.fileWasUnsynced() && f.hasRoom(w.layout)
+	w.layout.Audit(w.content, slotsMayBeStale, func(faultyItem int, what string) {
+		inHeaderOrSlot := faultyItem == 0
+		readByOpen := inHeaderOrSlot || faultyItem > trustedItems
+		repairedByOpen := w.fileWasUnsynced() && readByOpen
+		w.report.fault(queueOrIndexSeverity(repairedByOpen), Index, f.name, 0, "%s", what)
 	})
 	if f.Header.EndMs < 0 { // engine.Open would copy this time to the checkpoint
 		w.report.fault(Rebuildable, Index, f.name, 0, "the index header has a negative end time, %d", f.Header.EndMs)
@@ -175,13 +181,14 @@ func (w *indexWalk) peek() (item index.Item, ok bool, err error) {
 			}
 			continue // loadFile may have skipped the file
 		}
-		if w.itemNumber > w.files[0].itemCount() {
+		if w.itemNumber > w.files[0].itemCount() { // the current file is finished
 			w.files = w.files[1:]
 			w.content = nil
 			continue
 		}
 		item = w.layout.Item(w.content, w.itemNumber)
-		if w.lastOffset <= item.Physical && item.Physical <= w.upperBound() {
+		inLogOrder := w.lastOffset <= item.Physical && item.Physical <= w.upperBound()
+		if inLogOrder {
 			return item, true, nil
 		}
 		zeroed := item.Physical == 0 // a crash can leave an item unwritten
@@ -251,9 +258,11 @@ func (w *indexWalk) checkRecord(rec *message.Record) error {
 	return w.matchItems(rec)
 }
 
-// matchItems consumes the index items that point to rec and compares them with the hashes of its
-// keys. It reports items that match no key, and keys that have no item. An item for the record's
-// tags is optional, because only some writers, such as RocketMQ 5.4 and later, index tags.
+// matchItems consumes the index items that point to rec. It reports items that match no key of rec,
+// and keys that have no item. The caller must have set w.keyHashes and w.tagsHash for rec.
+//
+// An item for the record's tags is optional, because only some writers, such as RocketMQ 5.4 and
+// later, index tags.
 func (w *indexWalk) matchItems(rec *message.Record) error {
 	missingHashes := slices.Clone(w.keyHashes)
 	for {
@@ -279,7 +288,7 @@ func (w *indexWalk) matchItems(rec *message.Record) error {
 		}
 		w.consume(item)
 	}
-	// Keys may be missing if the store has no index at all, or the record is not yet confirmed.
+	// Keys may be missing if the store has no index at all, or the record awaits replication.
 	if len(missingHashes) > 0 && w.hasItems && w.report.State.isConfirmed(rec) {
 		w.report.fault(queueOrIndexSeverity(w.openAddsKeys(rec)), Index, "index", 0,
 			"the index is missing %d of the %d keys of the record at offset %d",
@@ -288,13 +297,16 @@ func (w *indexWalk) matchItems(rec *message.Record) error {
 	return nil
 }
 
-// openAddsKeys reports whether engine.Open adds the missing keys of the current record.
+// openAddsKeys reports whether engine.Open would add the keys of rec that are missing from the
+// index. The walk must have consumed all items up to those of rec, so that only later ones remain.
 func (w *indexWalk) openAddsKeys(rec *message.Record) bool {
 	if len(w.files) > 0 { // later items exist, so the keys are missing from the middle
 		return w.fileWasUnsynced()
 	}
 	// No items remain, so the keys are missing from the end of the index.
-	return w.report.State.Abort || rec.PhysicalOffset > w.lastOffset
+	crashed := w.report.State.Abort
+	afterLastIndexedRecord := rec.PhysicalOffset > w.lastOffset
+	return crashed || afterLastIndexedRecord
 }
 
 // consume remembers the log offset of the current index item and advances to the next item.
@@ -304,17 +316,19 @@ func (w *indexWalk) consume(item index.Item) {
 	w.advance()
 }
 
-// checkUnmatched checks the index items that point below the given log offset and were not matched
-// with a record. Such an item is a fault unless its record has expired or is in a skipped corrupt
-// range. Pass noLimit to check all remaining items.
-func (w *indexWalk) checkUnmatched(below int64) error {
-	logFullyScanned := below == noLimit // only then is the end of the log known
+// checkUnmatched consumes the remaining index items that point before the log offset scannedTo. The
+// scan of the log has passed those items without matching them with a record. Each is therefore a
+// fault, unless its record has expired or is in a corrupt range that the store skips.
+//
+// After the scan, pass noLimit to check all remaining items.
+func (w *indexWalk) checkUnmatched(scannedTo int64) error {
+	logFullyScanned := scannedTo == noLimit // only then is the end of the log known
 	for {
 		item, ok, err := w.peek()
 		if err != nil {
 			return err
 		}
-		if !ok || item.Physical >= below {
+		if !ok || item.Physical >= scannedTo {
 			return nil
 		}
 		_, skipped := w.report.skippedRangeAt(item.Physical)

@@ -153,8 +153,9 @@ func (l *logWalk) skipUnwritten(fileIndex int, position int64) (nextFile int, ne
 	return nextFile, nextPosition, err
 }
 
-// skipCorruption reports the invalid record at a position in f. It returns the position, searchFrom
-// or later, at which the scan continues.
+// skipCorruption reports a fault for the invalid record at byte position at in f. It then searches
+// for the next record, starting at searchFrom, and returns the position at which the scan
+// continues.
 func (l *logWalk) skipCorruption(f numberedFile, at, searchFrom int64, fault *message.CheckError) (int64, error) {
 	if at == 0 { // findEnd needs to know why a file does not start with a record
 		l.runEndingAt(f, at).Reason = fault
@@ -171,16 +172,17 @@ func (l *logWalk) skipCorruption(f numberedFile, at, searchFrom int64, fault *me
 	return resumeAt, nil
 }
 
-// scanNext reads the record or end-of-file padding at a position in f, and returns the position
-// after it. If the record is invalid, it returns the fault and the position from which to search
-// for the next record.
+// scanNext reads what is at a byte position in f: a record, or the blank record that pads the end
+// of a full file. It returns the position after it. If the bytes are invalid or unwritten, it
+// returns a fault, and next is the position from which to search for another record.
 func (l *logWalk) scanNext(f numberedFile, at int64) (next int64, fault *message.CheckError, err error) {
 	remainingBytes := f.size - at
-	head, err := l.src.view(f, at, message.BlankBytes)
+	const sizeAndMagicBytes = message.BlankBytes // every record starts with these two fields
+	head, err := l.src.view(f, at, sizeAndMagicBytes)
 	if err != nil {
 		return 0, nil, err
 	}
-	if len(head) < message.BlankBytes {
+	if len(head) < sizeAndMagicBytes {
 		l.report.note("%s has only %d bytes after its last record, too few for a blank record; RocketMQ's recovery would end the log there",
 			f.name, remainingBytes)
 		l.seal(f, at)
@@ -209,18 +211,22 @@ func (l *logWalk) scanNext(f numberedFile, at int64) (next int64, fault *message
 	return l.scanRecord(f, at, b)
 }
 
-// scanRecord checks the record in b, which was read from a position in f and has a valid magic
-// number. If the record can be decoded and its offset and size are right, it is counted and passed
-// to l.visit, even if its contents are corrupt. next is then the position after the record.
-// Otherwise it is the next byte, from which the caller searches for another record.
+// scanRecord checks the record in b, which was read from a byte position in f and has a valid magic
+// number. There are three outcomes:
+//
+//   - The record is valid. It is counted and passed to l.visit, and next is the position after it.
+//   - Only its contents are corrupt. The same happens, but fault is set.
+//   - It cannot be decoded, or its offset or size is wrong. fault is set, and next is at+1, from
+//     where the caller searches for another record.
 func (l *logWalk) scanRecord(f numberedFile, at int64, b []byte) (next int64, fault *message.CheckError, err error) {
 	logOffset := f.base + at
 	rec, decoded, fault := decodeAndCheck(b, logOffset)
 	if decoded && fault == nil {
 		l.addToRun(f, at, &rec)
-	} else if headerHasOffset(b, logOffset) { // a record was written here, but is corrupt
-		beforeCheckpoint := decoded && rec.StoreTimestamp < l.history.DurableMs
-		l.durableCorrupt[logOffset] = l.history.Clean || beforeCheckpoint
+	} else if headerHasOffset(b, logOffset) {
+		// A record was written here, but is corrupt. findEnd needs to know whether it was durable.
+		olderThanCheckpoint := decoded && rec.StoreTimestamp < l.history.DurableMs
+		l.durableCorrupt[logOffset] = l.history.Clean || olderThanCheckpoint
 	}
 	if !decoded || rec.PhysicalOffset != logOffset {
 		return at + 1, fault, nil
@@ -257,12 +263,13 @@ func decodeAndCheck(b []byte, offset int64) (rec message.Record, decoded bool, f
 	if _, _, err := message.Check(b, options); err != nil {
 		return rec, decoded, err.(*message.CheckError)
 	}
+	// That verified the CRC of the body. A record may also have a property with a CRC of the whole
+	// record. Search the raw bytes, because engine.Open finds that CRC even if the separator
+	// before it is corrupt.
 	if decoded && bytes.Contains(rec.Properties, []byte(message.PropertyRecordCRC)) {
-		// engine.Open finds the record CRC by its position, even if the separator before it is
-		// corrupt. A CRC property that is malformed or misplaced is a fault too.
-		options.Checksum = message.ChecksumStrongest
+		options.Checksum = message.ChecksumStrongest // verifies the record CRC if there is one
 		if _, ok := rec.Properties.Get(message.PropertyRecordCRC); ok {
-			options.Checksum = message.ChecksumRecord
+			options.Checksum = message.ChecksumRecord // also rejects a malformed or misplaced one
 		}
 		if _, _, err := message.Check(b, options); err != nil {
 			return rec, decoded, err.(*message.CheckError)
@@ -271,14 +278,15 @@ func decodeAndCheck(b []byte, offset int64) (rec message.Record, decoded bool, f
 	return rec, decoded, nil
 }
 
-// checkQueueOffset reports a record whose queue offset is not above that of the previous record of
-// its queue. No rebuild can make both readable through the queue. Records after another fault are
-// not checked, because they may lie past the end of the log.
+// checkQueueOffset checks that the queue offsets of each queue's records increase. It must be
+// called in log order, because it remembers the next offset of each queue. A violation is fatal:
+// even a rebuilt queue cannot hold both of the conflicting records.
 func (l *logWalk) checkQueueOffset(rec *message.Record) {
 	logOffset := rec.PhysicalOffset
 	queued := message.TransactionOf(rec.SysFlag).Queued()
 	deleted := logOffset < l.report.State.DeletedTopics[string(rec.Topic)].BeforeIn(rec.QueueID)
-	if !queued || deleted || logOffset > l.firstFault {
+	mayBePastLogEnd := logOffset > l.firstFault // recovery may truncate the log at that fault
+	if !queued || deleted || mayBePastLogEnd {
 		return
 	}
 	nextInQueue := l.nextQueueOffsets.OfBytes(rec.Topic, rec.QueueID)
@@ -349,13 +357,15 @@ func (l *logWalk) findRecordStart(f numberedFile, position int64) (int64, error)
 	if err != nil || len(extents) == 0 {
 		return f.size, err
 	}
+	const sizeAndMagicBytes = message.BlankBytes
+
 	dataEnd := extents[len(extents)-1].To // the rest of the file is a hole
 	for chunkPosition := position; chunkPosition < dataEnd; {
 		chunk, err := l.src.view(f, chunkPosition, logChunk)
 		if err != nil {
 			return 0, err
 		}
-		for i := 0; i+message.BlankBytes <= len(chunk); i++ {
+		for i := 0; i+sizeAndMagicBytes <= len(chunk); i++ {
 			_, magic := message.PeekHeader(chunk[i:])
 			if magic != message.MagicV1 && magic != message.MagicV2 && magic != message.MagicBlank {
 				continue
@@ -368,7 +378,7 @@ func (l *logWalk) findRecordStart(f numberedFile, position int64) (int64, error)
 		if chunkPosition+int64(len(chunk)) == f.size {
 			break
 		}
-		const overlap = message.BlankBytes - 1 // a header may span two reads
+		const overlap = sizeAndMagicBytes - 1 // a header may span two reads
 		chunkPosition += int64(len(chunk)) - overlap
 	}
 	return f.size, nil

@@ -24,11 +24,12 @@ func (s *State) history() commitlog.History {
 	return h
 }
 
-// runEndingAt returns the sequence of consecutive valid records that ends at the given position in
-// f. If none ends there, it starts a new, empty sequence.
-func (l *logWalk) runEndingAt(f numberedFile, at int64) *commitlog.Run {
+// runEndingAt returns the run that ends at a byte position in f, so that the caller can extend it.
+// A run is a sequence of consecutive valid records. If the latest run of f does not end there,
+// runEndingAt adds an empty one to l.runs.
+func (l *logWalk) runEndingAt(f numberedFile, position int64) *commitlog.Run {
 	runs := l.runs[f.base]
-	offset := f.base + at
+	offset := f.base + position
 	if len(runs) == 0 || runs[len(runs)-1].To != offset {
 		runs = append(runs, commitlog.Run{From: offset, To: offset})
 		l.runs[f.base] = runs
@@ -36,32 +37,37 @@ func (l *logWalk) runEndingAt(f numberedFile, at int64) *commitlog.Run {
 	return &runs[len(runs)-1]
 }
 
-// addToRun appends a record to the current sequence of consecutive valid records. It reports a
-// fault instead if a power failure left the record incomplete.
-func (l *logWalk) addToRun(f numberedFile, at int64, rec *message.Record) {
-	end := at + int64(rec.Size)
-	if err := l.history.Torn(rec, end); err != nil {
-		l.fault(f, at, "offset %d: %v", f.base+at, err)
+// addToRun adds the record at a byte position in f to the current run, a sequence of consecutive
+// valid records. findEnd later uses the runs to find the end of the log. If a power failure left
+// the record incomplete, addToRun reports a fault instead.
+func (l *logWalk) addToRun(f numberedFile, position int64, rec *message.Record) {
+	endPosition := position + int64(rec.Size)
+	if err := l.history.Torn(rec, endPosition); err != nil {
+		l.fault(f, position, "offset %d: %v", f.base+position, err)
 		return
 	}
-	run := l.runEndingAt(f, at)
+	run := l.runEndingAt(f, position)
 	const trackLightQueues = true
 	run.Add(rec, trackLightQueues)
-	run.Sealed = end == f.size
+	run.Sealed = endPosition == f.size // the file is full
 }
 
-// seal records that the rest of a file is padding. Like engine.Open, it ignores padding that
-// directly follows corruption.
-func (l *logWalk) seal(f numberedFile, at int64) {
-	run := l.runEndingAt(f, at)
-	followsCorruption := at != 0 && run.Records == 0
+// seal marks f as full, after the scan has found end-of-file padding at a byte position. The mark
+// is set on the run of valid records before the padding. Like engine.Open, seal ignores padding
+// that directly follows corruption.
+func (l *logWalk) seal(f numberedFile, position int64) {
+	run := l.runEndingAt(f, position)
+	followsCorruption := position != 0 && run.Records == 0
 	if !followsCorruption {
 		run.Sealed = true
 	}
 }
 
-// findEnd determines the end of the commit log by the rules of engine.Open and sets the severity of
-// the log's faults. The log and the queues must have been read already.
+// findEnd determines the end of the commit log by the rules of engine.Open. The log and the queues
+// must have been read already.
+//
+// It also decides which faults in the log are fatal. A fault before the end is fatal, whereas
+// recovery removes a later one by truncating the log. If a durable record is lost, all are fatal.
 func (l *logWalk) findEnd(queues *queueTable) recovery.End {
 	var scans []commitlog.FileScan
 	for _, file := range l.files {
@@ -72,12 +78,12 @@ func (l *logWalk) findEnd(queues *queueTable) recovery.End {
 	}
 	end, _ := recovery.FindEnd(scans, l.history, recovery.Skip) // this mode never fails
 	report := l.report
-	fatalBelow := end.Offset // later faults lie in the part of the log that recovery removes
+	fatalBelow := end.Offset // a log offset
 	switch {
-	case len(end.Corruptions) > 0:
-		// Durable records are lost, so every fault is fatal.
+	case len(end.Corruptions) > 0: // durable records are lost
 		fatalBelow = noLimit
-		if first := end.Corruptions[0]; l.firstFault > first.Offset { // the scan has not reported it
+		first := end.Corruptions[0]
+		if missedByScan := first.Offset < l.firstFault; missedByScan {
 			report.fault(Fatal, CommitLog, first.File, first.Position,
 				"there is no valid record at offset %d, although the log was durable beyond that offset", first.Offset)
 		}
@@ -105,24 +111,26 @@ func (l *logWalk) markFaultsFatal(fatalBelow int64) {
 	}
 }
 
-// lostRecordAtEnd reports whether a log that RocketMQ wrote has lost a record at its end.
-//
-// RocketMQ does not save a durable offset. The record is known to have been durable if two
-// conditions hold: its remains or a queue entry show that it existed, and the shutdown was clean or
-// the checkpoint is newer than the record.
+// lostRecordAtEnd reports whether a durable record once existed at end.Offset, where the valid
+// records now end. It applies only to a log that RocketMQ wrote. RocketMQ does not save how far its
+// log is durable, so the loss must be inferred.
 func (l *logWalk) lostRecordAtEnd(end recovery.End, queues *queueTable) bool {
-	if l.history.Durable >= 0 { // this engine wrote the checkpoint
+	if durableOffsetKnown := l.history.Durable >= 0; durableOffsetKnown { // this engine wrote the checkpoint
 		return false
 	}
-	if l.durableCorrupt[end.Offset] {
+	if l.durableCorrupt[end.Offset] { // the scan found the corrupt remains of such a record
 		return true
 	}
+	// A queue entry also proves that the record existed. The record was flushed if the shutdown was
+	// clean, or if the checkpoint is newer than all valid records.
+	hasQueueEntry := queues.danglingOffsets[end.Offset]
 	wasFlushed := l.history.Clean || end.LatestMs < l.history.DurableMs
-	return queues.danglingOffsets[end.Offset] && wasFlushed
+	return hasQueueEntry && wasFlushed
 }
 
-// findDeletions returns the topic deletions by RocketMQ that engine.Open would infer; see
-// [recovery.FindDeletions].
+// findDeletions infers which topics RocketMQ has deleted, in the same way as engine.Open; see
+// [recovery.FindDeletions]. It returns the deletions that are missing from r.State, and the updated
+// list of all deleted topics.
 func (r *Report) findDeletions(end recovery.End, queues *queueTable) ([]recovery.Deletion, storedir.DeletedTopics) {
 	evidence := recovery.Evidence{
 		Clean:  !r.State.Abort,

@@ -102,9 +102,10 @@ func (s *keySearch) searchFile(ctx context.Context, f indexFile) error {
 // and each fault.
 func (s *keySearch) followChain(ctx context.Context, fileName string, reader index.Reader, itemNumber int) error {
 	const endOfChain = 0
-	limit := s.layout.Items
+	// Item numbers must decrease along a chain, which also rules out cycles.
+	mustBeBelow := s.layout.Items
 	for itemNumber != endOfChain && ctx.Err() == nil {
-		if itemNumber < 0 || itemNumber >= limit { // item numbers must decrease along a chain
+		if itemNumber < 0 || itemNumber >= mustBeBelow {
 			return s.showFault(faultLine(Index, fileName, 0, "a hash chain has a corrupt link to item %d", itemNumber))
 		}
 		item, err := reader.Item(itemNumber)
@@ -121,7 +122,7 @@ func (s *keySearch) followChain(ctx context.Context, fileName string, reader ind
 				return err
 			}
 		}
-		limit = itemNumber
+		mustBeBelow = itemNumber
 		itemNumber = int(item.Previous)
 	}
 	return ctx.Err()

@@ -45,9 +45,11 @@ type queueStart struct {
 	jumps []int64
 }
 
-// search returns the queue offset at which the listing starts. Store times ascend only between two
-// clock jumps, so it does a binary search of each such section until one contains the start. Lost
-// entries and corrupt records can make the result too low, but not too high.
+// search returns the queue offset of the first message for which s.reached is true. Lost entries
+// and corrupt records can make the result too low, but not too high.
+//
+// A binary search by time needs ascending store times, but the clock was set back at the log
+// offsets in s.jumps. search therefore splits the queue there, and searches the sections in turn.
 func (s queueStart) search(log *logWalk, q *queue) (int64, error) {
 	beginInQueue, _, err := q.bounds(log.report.CommitLog.Min)
 	if err != nil {
@@ -55,10 +57,11 @@ func (s queueStart) search(log *logWalk, q *queue) (int64, error) {
 	}
 	sectionLogEnds := append(s.jumps, noLimit) // the last section is open-ended
 	for _, sectionLogEnd := range sectionLogEnds {
-		endInQueue, _, err := q.bounds(sectionLogEnd)
+		endInQueue, _, err := q.bounds(sectionLogEnd) // the first message of the next section
 		if err != nil {
 			return 0, err
 		}
+		// Without a match, q.search returns endInQueue, so the next round begins there.
 		beginInQueue, err = q.search(beginInQueue, endInQueue, func(offset int64, e consumequeue.Entry) (bool, error) {
 			rec, _, err := log.recordAt(e.PhysicalOffset)
 			return s.reached(offset, &rec), err
@@ -112,23 +115,23 @@ func (q Query) list(ctx context.Context, dir string, id int32, start queueStart,
 	return ignoreLimit(err)
 }
 
-// recordOfEntry returns the record that the entry e, at an offset of q, points to. The record is
-// zero if the message is deleted or skipped. If the entry or the record is corrupt, the string
-// describes the fault.
+// recordOfEntry returns the record that e, the entry at a queue offset of q, points to. If the
+// entry or the record is corrupt, fault describes the problem. If the message was deleted or lies
+// in a range that the store skips, both rec and fault are zero.
 //
-// afterLive means that an earlier message of the queue is still in the log, so the message of e
-// cannot have expired.
+// afterUnexpired means that an earlier message of the queue is still in the log, so the message of
+// e cannot have expired.
 func (l *logWalk) recordOfEntry(
-	q *queue, offset int64, e consumequeue.Entry, afterLive bool,
-) (message.Record, string, error) {
-	if e.IsPrefill() {
+	q *queue, offset int64, e consumequeue.Entry, afterUnexpired bool,
+) (rec message.Record, fault string, err error) {
+	if e.IsPrefill() { // a placeholder, normally for an expired or skipped message
 		mayBeSkipped := len(l.report.State.Skipped) > 0
-		if afterLive && !mayBeSkipped {
+		if afterUnexpired && !mayBeSkipped {
 			return message.Record{}, "is a placeholder for a message that was not found in the log", nil
 		}
 		return message.Record{}, "", nil
 	}
-	wronglyExpired := afterLive && e.PhysicalOffset < l.report.CommitLog.Min
+	wronglyExpired := afterUnexpired && e.PhysicalOffset < l.report.CommitLog.Min
 	if l.isOmitted(e.PhysicalOffset) && !wronglyExpired {
 		return message.Record{}, "", nil
 	}
@@ -145,8 +148,9 @@ func (l *logWalk) recordOfEntry(
 	return message.Record{}, fmt.Sprintf("points to log offset %d, which holds %s", e.PhysicalOffset, foundInstead), nil
 }
 
-// owns reports whether a record belongs at the given offset of the queue. In a light message queue
-// any offset is accepted.
+// owns reports whether a record belongs at the given offset of q. A record can also list additional
+// queues, called light message queues. If q is one of those, any offset is accepted, because
+// RocketMQ may store the entry at a lower offset than the record lists.
 func (q *queue) owns(rec *message.Record, offset int64) bool {
 	if rec.QueueOffset == offset && rec.QueueID == q.id && rec.Topic.Is(q.topic) {
 		return true

@@ -35,9 +35,11 @@ type queue struct {
 	extGapNoted bool // a missing extension entry has been reported
 }
 
-// offsets iterates over the queue offsets that the files cover, in ascending order. In a hole of a
-// sparse file all entries are empty, so it yields only the first offset of each hole. It skips the
-// gaps between files, which a stray file can make arbitrarily large.
+// offsets iterates in ascending order over the queue offsets that the queue's files cover. Offsets
+// between two files are skipped.
+//
+// A hole in a sparse file contains only empty entries. To save time, offsets yields only the first
+// entry of each hole, which is enough for the caller to notice the gap.
 func (q *queue) offsets() iter.Seq[int64] {
 	const entryBytes = consumequeue.EntryBytes
 	return func(yield func(int64) bool) {
@@ -47,12 +49,12 @@ func (q *queue) offsets() iter.Seq[int64] {
 			if err != nil { // assume no holes; reading the entries reports the error
 				extents = []segment.Extent{{To: f.size}}
 			}
-			// An empty extent at position 0 yields the first entry, even if that is in a hole.
+			// The loop yields the entries of each extent, plus the first entry of the hole after
+			// it. Add an empty extent in front, in case the file starts with a hole.
 			extents = slices.Insert(extents, 0, segment.Extent{})
 			for _, extent := range extents {
 				firstOffset := (f.base + extent.From) / entryBytes
 				nextOffset = max(nextOffset, firstOffset)
-				// Go one entry past the extent, to include the first entry of the next hole.
 				endByteInQueue := f.base + min(extent.To+entryBytes, f.size)
 				for ; nextOffset*entryBytes < endByteInQueue; nextOffset++ {
 					if !yield(nextOffset) {
@@ -64,18 +66,19 @@ func (q *queue) offsets() iter.Seq[int64] {
 	}
 }
 
-// matchedBit locates the bit for a queue offset in q.matched, and allocates the bitmap of the
-// offset's file on first use. A file must cover the offset.
+// matchedBit locates the bit that says whether the entry at a queue offset has been matched with a
+// record in the log. Each file has its own bitmap, which is allocated on first use. A file must
+// cover the offset.
 func (q *queue) matchedBit(offset int64) (word *uint64, mask uint64) {
 	const wordBits = 64
-	i := q.files.indexOf(offset * consumequeue.EntryBytes)
-	f := q.files[i]
-	if q.matched[i] == nil {
+	fileIndex := q.files.indexOf(offset * consumequeue.EntryBytes)
+	f := q.files[fileIndex]
+	if q.matched[fileIndex] == nil {
 		entries := f.size / consumequeue.EntryBytes
-		q.matched[i] = make([]uint64, (entries+wordBits-1)/wordBits)
+		q.matched[fileIndex] = make([]uint64, (entries+wordBits-1)/wordBits)
 	}
 	entryIndex := offset - f.base/consumequeue.EntryBytes
-	return &q.matched[i][entryIndex/wordBits], 1 << (entryIndex % wordBits)
+	return &q.matched[fileIndex][entryIndex/wordBits], 1 << (entryIndex % wordBits)
 }
 
 func (q *queue) setMatched(offset int64) {
@@ -136,24 +139,23 @@ func (q *queue) search(from, to int64, matches func(int64, consumequeue.Entry) (
 	return from + int64(n), failure
 }
 
-// find returns the queue offset of the entry that points to the given log offset. It first checks
-// the queue offset in the parameter "guess", and then does a binary search. A nil queue has no
-// entries.
-func (q *queue) find(logOffset, guess int64) (offset int64, found bool, err error) {
+// find returns the queue offset of the entry that points to logOffset. It tries likelyQueueOffset
+// first, and then does a binary search. A nil queue has no entries.
+func (q *queue) find(logOffset, likelyQueueOffset int64) (queueOffset int64, found bool, err error) {
 	if q == nil {
 		return 0, false, nil
 	}
-	if found, err := q.pointsTo(guess, logOffset); found || err != nil {
-		return guess, found, err
+	if found, err := q.pointsTo(likelyQueueOffset, logOffset); found || err != nil {
+		return likelyQueueOffset, found, err
 	}
-	offset, err = q.search(q.first, q.limit, func(_ int64, e consumequeue.Entry) (bool, error) {
+	queueOffset, err = q.search(q.first, q.limit, func(_ int64, e consumequeue.Entry) (bool, error) {
 		return isEmpty(e) || e.PhysicalOffset >= logOffset, nil // empty entries come last
 	})
 	if err != nil {
 		return 0, false, err
 	}
-	found, err = q.pointsTo(offset, logOffset)
-	return offset, found, err
+	found, err = q.pointsTo(queueOffset, logOffset)
+	return queueOffset, found, err
 }
 
 // pointsTo reports whether the entry at a queue offset points to the given log offset.

@@ -135,8 +135,9 @@ func subdirectories(r *Report, root, dir string) (names []string, err error) {
 	return names, nil
 }
 
-// checkRecord checks that a record has a matching entry in its consume queue, and in each light
-// message queue (RocketMQ's LMQ) that it lists.
+// checkRecord checks that a record has a matching entry in its consume queue. A record can also
+// list additional queues that should point to it, called light message queues (RocketMQ's LMQ).
+// Their entries are checked too.
 func (t *queueTable) checkRecord(rec *message.Record) error {
 	if !message.TransactionOf(rec.SysFlag).Queued() {
 		return nil
@@ -178,11 +179,13 @@ func (t *queueTable) entryFault(q *queue, offset int64, severity Severity, forma
 // topics.
 func (t *queueTable) checkPosition(rec *message.Record, pos message.QueuePosition) error {
 	topic := string(pos.Topic)
-	if rec.PhysicalOffset < t.report.State.DeletedTopics[topic].BeforeIn(pos.QueueID) {
+	deletedBelow := t.report.State.DeletedTopics[topic].BeforeIn(pos.QueueID)
+	if rec.PhysicalOffset < deletedBelow {
 		return nil
 	}
 	// engine.Open repairs only the entries that the checkpoint does not record as durable.
-	severity := queueOrIndexSeverity(rec.PhysicalOffset >= t.report.State.positions().QueuesDurable)
+	repairedByOpen := rec.PhysicalOffset >= t.report.State.positions().QueuesDurable
+	severity := queueOrIndexSeverity(repairedByOpen)
 	q := t.byName[topic][pos.QueueID]
 	if q == nil {
 		if t.report.State.needsEntry(rec) {
@@ -193,8 +196,8 @@ func (t *queueTable) checkPosition(rec *message.Record, pos message.QueuePositio
 		}
 		return nil
 	}
-	if _, _, ok := q.fileOf(pos.QueueOffset); ok {
-		return t.claim(q, pos.QueueOffset, rec, severity)
+	if _, _, hasFile := q.fileOf(pos.QueueOffset); hasFile {
+		return t.claim(q, pos.QueueOffset, rec, severity) // compares the entry with the record
 	}
 	if pos.QueueOffset < q.first { // engine.Open may assume that the missing files expired
 		severity = Rebuildable
@@ -207,22 +210,26 @@ func (t *queueTable) checkPosition(rec *message.Record, pos message.QueuePositio
 	return nil
 }
 
-// claim marks the entry at a queue offset as belonging to a record, and checks it. A wrong entry is
-// a fault of the given severity. An entry that two records claim is always a Rebuildable fault.
+// claim marks the entry at a queue offset as belonging to rec, and checks that it matches rec. It
+// is a fault if a different record has already claimed the entry.
+//
+// severity applies if the entry is wrong or empty. The caller passes Rebuildable for a durable
+// entry, which engine.Open trusts without checking, and Recoverable otherwise.
 func (t *queueTable) claim(q *queue, offset int64, rec *message.Record, severity Severity) error {
 	got, err := q.read(offset)
 	if err != nil {
 		return err
 	}
 	if q.isMatched(offset) {
-		if got.PhysicalOffset != rec.PhysicalOffset { // otherwise the record lists a light queue twice
+		// A record that lists the same queue twice claims its entry twice, which is harmless.
+		if got.PhysicalOffset != rec.PhysicalOffset {
 			t.entryFault(q, offset, Rebuildable,
 				"is claimed by two records; the second is at log offset %d", rec.PhysicalOffset)
 		}
 		return nil
 	}
 	q.setMatched(offset)
-	if severity == Rebuildable { // the entry is durable, so engine.Open does not verify it
+	if trustedByOpen := severity == Rebuildable; trustedByOpen {
 		q.trustedBelow = max(q.trustedBelow, offset+1)
 	}
 	if !isEmpty(got) {
@@ -235,13 +242,16 @@ func (t *queueTable) claim(q *queue, offset int64, rec *message.Record, severity
 	return nil
 }
 
-// checkEntry compares the queue entry got, and its extension entry if any, with their record. A
-// mismatch is a fault of severity s. A matching queue entry is counted as live.
+// checkEntry compares the queue entry got with its record. It counts a matching entry as live, and
+// reports a mismatch as a fault of severity s. The entry's tags code may be any of these:
+//
+//   - The hash of the record's tags or, for a delayed message, its delivery time.
+//   - The hash, although the message is delayed. RocketMQ 4.9 writes such "untimed" entries during
+//     recovery, before it has loaded its delay table.
+//   - The address of an entry in the queue's extension files, which holds the actual code.
 func (t *queueTable) checkEntry(q *queue, offset int64, got consumequeue.Entry, rec *message.Record, s Severity) error {
-	// RocketMQ 4.9 runs recovery before it loads its delay table, so the entries that it creates
-	// during recovery have no delivery time. Accept those too.
-	untimedCode := rec.TagsCode(nil) // nil: without a delay table
-	want := consumequeue.Entry{PhysicalOffset: rec.PhysicalOffset, Size: int32(rec.Size), TagsCode: untimedCode}
+	tagsHash := rec.TagsCode(nil) // without a delay table, the code is always the hash
+	want := consumequeue.Entry{PhysicalOffset: rec.PhysicalOffset, Size: int32(rec.Size), TagsCode: tagsHash}
 	hasExtension := consumequeue.IsExtAddress(got.TagsCode)
 	hasExpectedCode := rec.IsTagsCode(got.TagsCode)
 	if hasExtension || hasExpectedCode {
@@ -253,18 +263,18 @@ func (t *queueTable) checkEntry(q *queue, offset int64, got consumequeue.Entry, 
 		t.entryFault(q, offset, s, "is %s, but its record requires %s", entryText(got), entryText(want))
 		return nil
 	case hasExtension:
-		ext, ok, err := t.readExtension(q, got.TagsCode)
+		ext, found, err := t.readExtension(q, got.TagsCode)
 		if err != nil {
 			return err
 		}
-		codeMatches := rec.IsTagsCode(ext.TagsCode) || ext.TagsCode == untimedCode
+		codeMatches := rec.IsTagsCode(ext.TagsCode) || ext.TagsCode == tagsHash
 		matches := codeMatches && ext.StoreTimestamp == rec.StoreTimestamp
-		if ok && !matches {
+		if found && !matches {
 			t.entryFault(q, offset, s,
 				"has an extension entry with tags code %d and store time %d, but its record has tags code %d and store time %d",
-				ext.TagsCode, ext.StoreTimestamp, untimedCode, rec.StoreTimestamp)
+				ext.TagsCode, ext.StoreTimestamp, tagsHash, rec.StoreTimestamp)
 		}
-	case !hasExpectedCode: // the entry has untimedCode
+	case !hasExpectedCode: // a delayed message whose entry has the hash
 		summary.Untimed++
 	}
 	summary.Live++
@@ -272,9 +282,11 @@ func (t *queueTable) checkEntry(q *queue, offset int64, got consumequeue.Entry, 
 	return nil
 }
 
-// readExtension returns the entry at an address in a queue's extension files (ConsumeQueueExt). A
-// missing entry is not a fault, because readers then use the record itself. The report gets one
-// note per queue about missing entries.
+// readExtension returns the entry at an address in a queue's extension files (ConsumeQueueExt),
+// which hold extra data for filtering messages. The first call for a queue lists those files.
+//
+// ok is false if the entry is missing. That is not a fault, because readers then use the record
+// itself. The report gets at most one note per queue about it.
 func (t *queueTable) readExtension(q *queue, address int64) (entry consumequeue.ExtEntry, ok bool, err error) {
 	if !q.extListed {
 		dir := filepath.Join("consumequeue_ext", q.topic, strconv.Itoa(int(q.id)))

@@ -49,14 +49,16 @@ func (w *queueWalk) run() error {
 	return nil
 }
 
-// mayBeTorn reports whether the entry at a queue offset was not durable when the store crashed.
-// engine.Open truncates the queue at the first such entry that is invalid.
+// mayBeTorn reports whether a crash may have left the entry at a queue offset partly written: the
+// store was not shut down cleanly, and the entry was not yet durable. If such an entry is invalid,
+// engine.Open repairs the queue by truncating it there.
 func (w *queueWalk) mayBeTorn(offset int64) bool {
 	return w.report.State.Abort && offset >= w.queue.trustedBelow
 }
 
-// visit counts a non-empty entry and extends the queue's end and log range to include it. It checks
-// the entry unless the scan of the log has already matched it with a record.
+// visit counts a non-empty entry, and checks it unless the scan of the log has already matched it
+// with a record. It also extends the queue's end and log range to include the entry. It must be
+// called in queue order, because the checks depend on the kinds of entries seen so far.
 func (w *queueWalk) visit(offset int64, e consumequeue.Entry) error {
 	q := w.queue
 	w.report.Queues.Entries++
@@ -73,8 +75,9 @@ func (w *queueWalk) visit(offset int64, e consumequeue.Entry) error {
 		w.sawLive = true
 	case e.IsPrefill():
 		w.report.Queues.Prefill++
-		// A pre-fill entry may follow an expired message. It then replaces a message that was
-		// deleted before its entry was durable.
+		// A pre-fill entry is a placeholder for an offset without a message. It is valid at the
+		// start of the queue, after expired messages, or in place of a record in a corrupt range
+		// of the log that the store skips.
 		afterUnexpired := w.sawMessage && q.logRange.To >= w.report.CommitLog.Min
 		mayReplaceSkipped := len(w.report.State.Skipped) > 0
 		if afterUnexpired && !mayReplaceSkipped {
@@ -87,12 +90,16 @@ func (w *queueWalk) visit(offset int64, e consumequeue.Entry) error {
 	return nil
 }
 
-// checkUnclaimed checks an entry that matched no record in the log. Such an entry is valid only if
-// it has expired and precedes all live entries, or points into a skipped range.
+// checkUnclaimed checks an entry that matched no record in the log. It is valid in two cases:
+//
+//   - Its record has expired, and no earlier entry of the queue has a record in the log.
+//   - It points into a corrupt range of the log that the store skips.
+//
+// Any other entry is a fault, whose severity depends on whether engine.Open would repair it.
 func (w *queueWalk) checkUnclaimed(offset int64, e consumequeue.Entry) error {
 	q := w.queue
 	logMin, logEnd := w.report.CommitLog.Min, w.report.CommitLog.End
-	torn := w.mayBeTorn(offset)
+	torn := w.mayBeTorn(offset) // not durable at a crash, so engine.Open repairs it
 	_, skipped := w.report.skippedRangeAt(e.PhysicalOffset)
 	switch {
 	case !e.Valid():
@@ -108,10 +115,11 @@ func (w *queueWalk) checkUnclaimed(offset int64, e consumequeue.Entry) error {
 			w.sawPastEnd = true
 			w.table.danglingOffsets[e.PhysicalOffset] = true
 		}
-		truncatedByOpen := offset >= q.trustedBelow && e.PhysicalOffset >= logEnd
+		checkedByOpen := offset >= q.trustedBelow
+		truncatedByOpen := checkedByOpen && e.PhysicalOffset >= logEnd
 		w.fault(offset, e, queueOrIndexSeverity(torn || truncatedByOpen),
 			"points past the end of the log at %d", logEnd)
-	case !skipped:
+	case !skipped: // it points into the log, but not at its own record
 		description, err := w.log.describe(e.PhysicalOffset)
 		if err != nil {
 			return err

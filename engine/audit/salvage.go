@@ -24,6 +24,8 @@ func DeliveryTimes(dir string) (map[int64]int64, error) {
 	times := make(map[int64]int64)
 	for _, q := range queues.byName[message.ScheduleTopic] {
 		err := q.eachMessage(func(_ int64, e consumequeue.Entry) error {
+			// The tags code of a delayed message is its delivery time. If the queue has extension
+			// files, the entry holds only the address of the code in those files.
 			if consumequeue.IsExtAddress(e.TagsCode) {
 				ext, ok, err := queues.readExtension(q, e.TagsCode)
 				if err != nil {
@@ -34,8 +36,8 @@ func DeliveryTimes(dir string) (map[int64]int64, error) {
 				}
 				e.TagsCode = ext.TagsCode
 			}
-			// Keep the first time for each log offset, because a later entry that is partly zeroed
-			// also points at offset 0.
+			// A partly zeroed entry seems to point at log offset 0. It must not overwrite the time
+			// of the real record at that offset.
 			if _, known := times[e.PhysicalOffset]; !known {
 				times[e.PhysicalOffset] = e.TagsCode
 			}

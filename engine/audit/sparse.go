@@ -7,8 +7,9 @@ import (
 	"commitlab/engine/internal/segment"
 )
 
-// dataExtents returns the byte ranges of a file within [position, size) that are not holes. It
-// lists all ranges at once, because after a read, read-ahead makes unwritten blocks count as data.
+// dataExtents returns the byte ranges of a file within [position, size) that are not holes. Call it
+// before reading the data: read-ahead loads unwritten blocks into the page cache, and the kernel
+// then reports them as data too.
 func dataExtents(path string, position, size int64) (extents []segment.Extent, err error) {
 	file, err := fsutil.Open(path)
 	if err != nil {

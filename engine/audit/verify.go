@@ -112,7 +112,9 @@ func Verify(ctx context.Context, path string, o Options) (*Report, error) {
 	if report.State.uses(storedir.DLedger) {
 		return report, nil // without the log, every queue entry and index item would seem wrong
 	}
-	secondPass := report.clone() // copied now, so that it has no faults of the first pass
+	// The first pass may discover that RocketMQ has deleted topics. It has then reported false
+	// faults for their records, so a second pass must start again from this copy of the report.
+	secondPass := report.clone()
 	newDeletions, deletedTopics, err := report.audit(ctx, layout, o.LogEnd)
 	if err != nil {
 		return nil, err
@@ -121,8 +123,6 @@ func Verify(ctx context.Context, path string, o Options) (*Report, error) {
 		report.Dir = path // show the caller's path instead of the pinned one
 		return report, nil
 	}
-	// Deletions can be inferred only after the whole log has been read, so check the store again
-	// with the deletions known.
 	secondPass.State.DeletedTopics = deletedTopics
 	if _, _, err := secondPass.audit(ctx, layout, o.LogEnd); err != nil {
 		return nil, err
@@ -136,11 +136,13 @@ func Verify(ctx context.Context, path string, o Options) (*Report, error) {
 	return secondPass, nil
 }
 
-// audit checks the log, the queues and the index and adds the results to r. The caller must have
-// set r.State. It returns the topic deletions that it newly inferred, and the full list of deleted
-// topics. If logEnd is not nil, the log is ignored from that offset on.
+// audit checks the log, the queues and the index, and adds the results to r. The caller must have
+// set r.State. If logEnd is not nil, the log is ignored from that offset on.
+//
+// audit also infers which topics RocketMQ has deleted. newDeletions lists the deletions that are
+// missing from r.State, and deletedTopics includes both those and the known ones.
 func (r *Report) audit(
-	ctx context.Context, layout index.Layout, logEnd *int64,
+	ctx context.Context, indexLayout index.Layout, logEnd *int64,
 ) (newDeletions []recovery.Deletion, deletedTopics storedir.DeletedTopics, err error) {
 	dir := r.Dir
 	log, err := newLogWalk(r, dir)
@@ -157,22 +159,24 @@ func (r *Report) audit(
 	if err != nil {
 		return nil, nil, err
 	}
-	items, err := loadIndex(r, dir, layout, log)
+	indexItems, err := loadIndex(r, dir, indexLayout, log)
 	if err != nil {
 		return nil, nil, err
 	}
+	// Match each record with its queue entry and index items. Then check the entries and items that
+	// no record has matched.
 	log.visit = func(rec *message.Record) error {
 		log.checkQueueOffset(rec)
 		r.checkInnerBatch(rec, log.files)
 		if err := queues.checkRecord(rec); err != nil {
 			return err
 		}
-		return items.checkRecord(rec)
+		return indexItems.checkRecord(rec)
 	}
 	if err := log.run(ctx); err != nil {
 		return nil, nil, err
 	}
-	if err := errors.Join(queues.checkRemaining(log), items.checkRemaining()); err != nil {
+	if err := errors.Join(queues.checkRemaining(log), indexItems.checkRemaining()); err != nil {
 		return nil, nil, err
 	}
 	r.auditState(queues)
@@ -289,8 +293,9 @@ func (s *State) uses(feature storedir.Feature) bool {
 	return slices.ContainsFunc(s.Unsupported, func(u *storedir.UnsupportedError) bool { return u.Feature == feature })
 }
 
-// isConfirmed reports whether a record ends at or before the confirm offset, and so may be
-// dispatched. In a store that is not replicated, every record is confirmed.
+// isConfirmed reports whether replication allows a record to be added to the queues and the index.
+// A replicated store dispatches only up to the confirm offset in its checkpoint. In any other
+// store, every record is confirmed.
 func (s *State) isConfirmed(rec *message.Record) bool {
 	c := s.Checkpoint
 	if c == nil || !c.Replicated {
@@ -323,8 +328,9 @@ func (r *Report) skippedRangeAt(offset int64) (gap commitlog.Range, ok bool) {
 	return gap, false
 }
 
-// auditState checks that the checkpoint's timestamps are not negative and that the delivery
-// progress of each delay level lies within its queue.
+// auditState checks the metadata in r.State. The checkpoint's timestamps must not be negative.
+// Delayed messages wait in one queue per delay level, and the offset up to which a level has been
+// delivered must lie within that queue.
 func (r *Report) auditState(queues *queueTable) {
 	if c := r.State.Checkpoint; c != nil && min(c.CommitLogMs, c.ConsumeQueueMs, c.IndexMs) < 0 {
 		r.fault(Rebuildable, Root, "checkpoint", 0,

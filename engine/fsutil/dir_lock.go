@@ -56,10 +56,12 @@ func AcquireLock(path string) (*DirLock, error) {
 	return l, nil
 }
 
-// ReserveLock takes a store's lock without modifying its directory. The caller completes the
-// acquisition with Claim. If the lock file does not exist yet, nothing is locked, but Claim fails
-// if another process opens the store in the meantime. A successful Claim therefore guarantees that
-// the store has not changed since ReserveLock.
+// ReserveLock is the first half of AcquireLock, for a caller that wants to inspect a store before
+// modifying its directory. Claim is the second half. A successful Claim guarantees that the store
+// has not changed since ReserveLock:
+//
+//   - If the lock file at path exists, ReserveLock locks it at once.
+//   - Otherwise nothing is locked yet, but Claim fails if another process has created the file.
 func ReserveLock(path string) (*DirLock, error) {
 	l := &DirLock{path: path, dirs: make(map[string]*os.File)}
 	if err := l.reserve(); err != nil {
@@ -131,8 +133,9 @@ func (l *DirLock) Include(dir string) error {
 		return fmt.Errorf("fsutil: lock: %w", err)
 	}
 	l.dirs[dir] = f
-	// A directory cannot be opened for writing, so it can have only shared locks. Each contender
-	// takes one and then looks for others, so at most one of them finds none.
+	// An exclusive lock needs a descriptor that is open for writing, which a directory cannot have.
+	// So take a shared lock, and then check that nobody else has one. If two processes do this at
+	// the same time, both may fail, but they cannot both succeed.
 	if err := setLock(f, unix.F_RDLCK); err != nil {
 		return err
 	}
@@ -198,6 +201,8 @@ func setLock(f *os.File, lockType int16) error {
 // checkUnlocked returns a *LockedError if the first byte of the file is locked. A lock that was
 // taken through the descriptor f itself is ignored.
 func checkUnlocked(f *os.File) error {
+	// Ask whether a write lock could be taken. The kernel overwrites lock with a conflicting lock,
+	// or sets its type to F_UNLCK if there is none.
 	lock := unix.Flock_t{Type: unix.F_WRLCK, Whence: io.SeekStart, Len: 1}
 	err := withDescriptor(f, func(fd int) error { return unix.FcntlFlock(uintptr(fd), getLockCommand, &lock) })
 	switch {

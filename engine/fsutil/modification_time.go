@@ -29,7 +29,9 @@ type ModTimes struct {
 // difference means that the file is old or the clock was wrong.
 const maxLeadSeconds = 60
 
-// NewModTimes returns a ModTimes with the given marker file. Call it before that file is written.
+// NewModTimes returns a ModTimes that continues from the previous one. That one saved the latest
+// time it assigned as the modification time of the file at markerPath. Call NewModTimes before that
+// file is written, because a write replaces the saved time.
 func NewModTimes(markerPath string) *ModTimes {
 	m := &ModTimes{markerPath: markerPath}
 	if info, err := Stat(markerPath); err == nil { // a new store has no marker file
@@ -64,7 +66,9 @@ func (m *ModTimes) AdvanceAll(dir string) error {
 	return firstErr
 }
 
-// AdvanceMarker advances the time of the marker file to at least that of every other file.
+// AdvanceMarker saves the latest time that m has given to a file, so that the next ModTimes does
+// not assign it again. It does so by advancing the marker file's modification time to at least that
+// time.
 func (m *ModTimes) AdvanceMarker() error {
 	m.mu.Lock()
 	latestUnix := m.latestUnix
@@ -72,8 +76,9 @@ func (m *ModTimes) AdvanceMarker() error {
 	return m.advance(m.markerPath, max(m.floorUnix, latestUnix-1)) // advance adds one second
 }
 
-// advance raises the modification time of a file to floorUnix, and then adds one second. A floor
-// more than maxLeadSeconds after the file's time is ignored. So is a missing file.
+// advance sets the modification time of a file to max(its current time, floorUnix) plus one second.
+// It ignores a floor that is more than maxLeadSeconds after the file's time, so that an old file
+// keeps its age. A missing file is not an error.
 func (m *ModTimes) advance(path string, floorUnix int64) error {
 	err := withOSPath(path, func(osPath string) error {
 		info, err := os.Stat(osPath)

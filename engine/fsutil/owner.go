@@ -117,8 +117,8 @@ func Mkdir(path string) error {
 	return errors.Join(ignoreNotPermitted(setOwner(dir, parent, mode)), dir.Close())
 }
 
-// MkdirAll creates path and any missing parent directories with Mkdir. It creates nothing at or
-// above a pinned directory.
+// MkdirAll creates path and any missing parent directories with Mkdir. It never creates a directory
+// that was passed to [Pin], or the parents of that directory.
 func MkdirAll(path string) error {
 	if pinned, relativePath := findPin(path); pinned != nil && relativePath == "." { // path is itself pinned
 		return pinned.err // nil if the directory could be opened

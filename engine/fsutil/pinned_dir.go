@@ -33,10 +33,10 @@ var pins = struct {
 	byName map[string]*pin // guarded by mu
 }{byName: make(map[string]*pin)}
 
-// Pin opens the directory at path and returns a name for it. Until unpin is called, the name and
-// all paths below it refer to that directory in every function of this package, even if the process
-// changes its working directory, or the directory or a parent is renamed or replaced, or a symbolic
-// link in path is changed. Such paths must not be passed to package os.
+// Pin opens the directory at path, and returns a name that keeps referring to it until unpin is
+// called. The name stays valid if the directory or a parent is renamed or replaced, a symbolic link
+// in path is changed, or the process changes its working directory. Only the functions of this
+// package understand the name and the paths below it, so do not pass them to package os.
 //
 // The name is the absolute form of path. If that is the name of another directory that is still
 // pinned, a number is appended, as in "/data (2)". If the directory cannot be opened, every use of
@@ -141,6 +141,7 @@ func findPin(path string) (p *pin, relativePath string) {
 	if p := pins.byName[path]; p != nil {
 		return p, "."
 	}
+	// Try the ancestors from the longest to the shortest: for "/a/b/c", first "/a/b", then "/a".
 	for end := len(path); end > 0; {
 		end = strings.LastIndexByte(path[:end], '/')
 		ancestor := path[:max(end, 0)] // end is -1 if no slash is left
@@ -151,8 +152,9 @@ func findPin(path string) (p *pin, relativePath string) {
 	return nil, path
 }
 
-// OpenDescriptor is like unix.Open, for a path that may be pinned. The descriptor is closed on
-// exec, and the caller must close it.
+// OpenDescriptor is like unix.Open, but opens a path in a pinned directory relative to the
+// descriptor of that directory; see [Pin]. The returned descriptor is closed on exec, and the
+// caller must close it.
 func OpenDescriptor(path string, flags int, mode uint32) (fd int, err error) {
 	flags |= unix.O_CLOEXEC
 	pinned, relativePath := findPin(path)
@@ -174,8 +176,10 @@ func OpenDescriptor(path string, flags int, mode uint32) (fd int, err error) {
 	return fd, openErr
 }
 
-// queryOSPath translates a path that may be pinned into one that the operating system understands,
-// and passes that to call. A path in a *fs.PathError from call is translated back.
+// queryOSPath runs call on a path that may lie in a pinned directory; see [Pin]. It translates the
+// path for the operating system. For example, if "/data" is pinned with descriptor 7, then
+// "/data/index" becomes "/proc/self/fd/7/index". A path in a *fs.PathError from call is translated
+// back.
 func queryOSPath[T any](path string, call func(osPath string) (T, error)) (result T, err error) {
 	pinned, relativePath := findPin(path)
 	if pinned == nil {

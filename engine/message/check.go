@@ -140,11 +140,13 @@ func CheckRecord(rec *Record, b []byte, o CheckOptions) (kind Kind, err error) {
 	return kind, err
 }
 
-// check implements Check, and leaves the decoded record in r. The size is 0 for a blank record and
-// for invalid bytes, unless the record can be skipped.
+// check validates the record at the start of b and decodes it into r. A blank record, the padding
+// at the end of a log file, gives KindBlank and size 0. Invalid bytes also give size 0, unless the
+// only defect is that the fields do not add up to the size. See Check.
 func (r *Record) check(b []byte, o CheckOptions) (size int, kind Kind, err error) {
-	knowsFileEnd := o.BlankSize > 0
-	if knowsFileEnd && o.BlankSize < BlankBytes { // too few bytes remain for a blank record
+	bytesToFileEnd := o.BlankSize
+	knowsFileEnd := bytesToFileEnd > 0
+	if knowsFileEnd && bytesToFileEnd < BlankBytes { // no header fits, so the rest is padding
 		return 0, KindBlank, nil
 	}
 	size, magic, err := RecordSize(b)
@@ -152,8 +154,8 @@ func (r *Record) check(b []byte, o CheckOptions) (size int, kind Kind, err error
 		return 0, KindInvalid, err
 	}
 	if magic == MagicBlank {
-		if knowsFileEnd && int64(size) != o.BlankSize {
-			return 0, KindInvalid, newCheckError(DefectBlank, int64(size), o.BlankSize)
+		if knowsFileEnd && int64(size) != bytesToFileEnd {
+			return 0, KindInvalid, newCheckError(DefectBlank, int64(size), bytesToFileEnd)
 		}
 		return 0, KindBlank, nil
 	}
@@ -197,22 +199,25 @@ func PeekHeader(b []byte) (size int64, magic uint32) {
 // of its body. A reader can thus reject a corrupt size before it reads that many bytes. If b ends
 // before the body, the result is math.MaxInt32.
 func SizeLimit(b []byte) int64 {
-	if len(b) < offBornHost {
+	if len(b) < offBornHost { // b ends within the fields that have fixed offsets
 		return math.MaxInt32
 	}
 	sysFlag := int32(binary.BigEndian.Uint32(b[offSysFlag:]))
-	bodyStart := headBytes(sysFlag)
+	bodyStart := headBytes(sysFlag) // depends on whether the hosts are IPv4 or IPv6
 	if len(b) < bodyStart {
 		return math.MaxInt32
 	}
 	bodyBytes := int32(binary.BigEndian.Uint32(b[bodyStart-bodyLenBytes:]))
 	// The topic and the properties each have at most 2 bytes of length and 32,767 of data.
-	const mostAfterBody = 2 * (2 + math.MaxInt16)
-	return int64(bodyStart) + int64(bodyBytes) + mostAfterBody
+	const maxBytesAfterBody = 2 * (2 + math.MaxInt16)
+	return int64(bodyStart) + int64(bodyBytes) + maxBytesAfterBody
 }
 
-// verify checks the physical offset and the checksum of a parsed record whose last field ends at
-// b[end].
+// verify checks the log offset and the checksum of r, as far as o requests it. r was parsed from
+// b[:end].
+//
+// Every record has a CRC of its body. It may also have a record CRC, a final property that covers
+// all bytes before it. o.Checksum selects which of the two is verified.
 func (r *Record) verify(b []byte, end int, o CheckOptions) *CheckError {
 	if o.Position && r.PhysicalOffset != o.PhysicalOffset {
 		return newCheckError(DefectPosition, r.PhysicalOffset, o.PhysicalOffset)

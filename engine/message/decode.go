@@ -79,7 +79,7 @@ func (r *Record) Message() Message {
 
 // readHost decodes the address and port at b[pos:] and returns the offset of the next field.
 // The port occupies 4 bytes on disk, of which only the low 16 bits are used.
-func readHost(b []byte, pos int, v6 bool) (netip.AddrPort, int) {
+func readHost(b []byte, pos int, v6 bool) (host netip.AddrPort, nextPos int) {
 	const portBytes = 4
 	var addr netip.Addr
 	if v6 {
@@ -109,11 +109,11 @@ func (r *Record) parse(b []byte) (end int, fault *CheckError) {
 		return 0, newCheckError(DefectMagic, int64(magic), int64(MagicV1))
 	}
 	// As in RocketMQ, every field must lie within b, and no length may exceed the record size.
-	if len(b) < offBornHost {
+	if len(b) < offBornHost { // b ends within the fields that have fixed offsets
 		return 0, badField("head", len(b), offBornHost)
 	}
 	r.SysFlag = int32(be.Uint32(b[offSysFlag:]))
-	bodyStart := headBytes(r.SysFlag)
+	bodyStart := headBytes(r.SysFlag) // depends on whether the hosts are IPv4 or IPv6
 	if len(b) < bodyStart {
 		return 0, badField("head", len(b), bodyStart)
 	}
@@ -133,6 +133,7 @@ func (r *Record) parse(b []byte) (end int, fault *CheckError) {
 	r.ReconsumeTimes = int32(be.Uint32(b[pos:]))
 	r.PreparedOffset = int64(be.Uint64(b[pos+reconsumeTimesBytes:]))
 
+	// The body, the topic and the properties follow, each preceded by its length.
 	bodyBytes := int(int32(be.Uint32(b[bodyStart-bodyLenBytes:])))
 	if room := min(len(b)-bodyStart, size); bodyBytes < 0 || bodyBytes > room {
 		return 0, badField("body length", bodyBytes, room)

@@ -61,6 +61,7 @@ func (p *Plan) Prepare(m *Message, limits *Limits) error {
 		p.SysFlag |= FlagStoreHostV6
 	}
 
+	// Some properties change how the message is stored.
 	special := m.Properties.special()
 	if special.innerNum {
 		return fmt.Errorf("%w: RocketMQ inner batches are not supported", ErrIllegal)
@@ -68,7 +69,7 @@ func (p *Plan) Prepare(m *Message, limits *Limits) error {
 	p.Delayed = special.delay
 	p.Timed = special.timed
 	p.NoWait = special.noWait
-	p.dropCRC = special.recordCRC
+	p.dropCRC = special.recordCRC // a CRC from an earlier record would not match the new one
 	p.Light = special.light && m.goesToLightQueues()
 	if p.Light {
 		if err := checkLightQueues(m); err != nil {
@@ -76,7 +77,7 @@ func (p *Plan) Prepare(m *Message, limits *Limits) error {
 		}
 	}
 	p.Size = headBytes(p.SysFlag) + len(m.Body) + p.Version.topicLenBytes() + len(m.Topic) + propertiesLenBytes
-	if err := p.planProperties(m.Properties); err != nil {
+	if err := p.planProperties(m.Properties); err != nil { // adds their length to p.Size
 		return err
 	}
 	if limit := min(limits.maxBodyBytes()+recordHeadroomBytes, math.MaxInt32); p.Size > limit {
@@ -89,14 +90,14 @@ func (p *Plan) Prepare(m *Message, limits *Limits) error {
 	return nil
 }
 
-// planProperties recomputes the planned record size and properties length for the given properties.
-// It may be called again if the properties change.
+// planProperties computes how many bytes the properties will take in the record, and adds them to
+// p.Size. If the properties change, a second call replaces the length that the first one added.
 func (p *Plan) planProperties(properties Properties) error {
-	if p.dropCRC {
+	if p.dropCRC { // Encode omits the CRC property of an earlier record
 		properties = properties.Delete(PropertyRecordCRC)
 	}
 	propertiesBytes := len(properties)
-	if p.appendCRC {
+	if p.appendCRC { // Encode adds a CRC of the whole record as the last property
 		p.addSeparator = properties.lacksFinalSeparator()
 		if p.addSeparator {
 			propertiesBytes++
@@ -107,7 +108,8 @@ func (p *Plan) planProperties(properties Properties) error {
 		return fmt.Errorf("%w: %d bytes, but the limit is %d",
 			ErrPropertiesTooLong, propertiesBytes, maxPropertiesBytes)
 	}
-	p.Size += propertiesBytes - int(p.propertiesBytes) // replaces the length from an earlier call
+	previousBytes := int(p.propertiesBytes) // 0 in the first call
+	p.Size += propertiesBytes - previousBytes
 	p.propertiesBytes = int32(propertiesBytes)
 	if p.appendCRC { // the record CRC covers the size, which has just changed
 		p.headerCRC = headerCRC(uint32(p.Size), p.Version.magic())
@@ -149,7 +151,7 @@ func (p *Plan) Encode(dst []byte, m *Message, queueOffset, physicalOffset, store
 	n += putTopic(dst[n:], p.Version, m.Topic)
 	be.PutUint16(dst[n:], uint16(p.propertiesBytes))
 	n += propertiesLenBytes
-	if p.dropCRC {
+	if p.dropCRC { // the message carries the CRC property of an earlier record
 		n += m.Properties.copyWithout(dst[n:], PropertyRecordCRC)
 	} else {
 		n += copy(dst[n:], m.Properties)
@@ -159,7 +161,8 @@ func (p *Plan) Encode(dst []byte, m *Message, queueOffset, physicalOffset, store
 			dst[n] = propertySeparator
 			n++
 		}
-		// The header is not written yet, so continue from its precomputed CRC.
+		// The record CRC covers all bytes before it. The header (size and magic) is not written
+		// yet, so start from its precomputed CRC and add the bytes that follow it.
 		crc := crc32.Update(p.headerCRC, crc32.IEEETable, dst[offBodyCRC:n])
 		putRecordCRC(dst[n:], crc&crcMask)
 		n += crcTailBytes

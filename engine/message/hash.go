@@ -37,7 +37,9 @@ func nonNegative(hash uint32) int32 {
 	return max(h, -h, 0) // negating math.MinInt32 overflows and stays negative
 }
 
-// extendHash extends the Java string hash h with the UTF-16 code units of s.
+// extendHash takes the Java string hash h of some text, and returns the hash of that text followed
+// by s. Java computes h = 31*h + c for each UTF-16 code unit c, so s is converted from UTF-8 along
+// the way.
 func extendHash[T text](h uint32, s T) uint32 {
 	const (
 		pow8         = 31 * 31 * 31 * 31 * 31 * 31 * 31 * 31 % (1 << 32) // eight steps of 31*h
@@ -75,12 +77,15 @@ func extendHash[T text](h uint32, s T) uint32 {
 }
 
 // hashASCII returns the Java string hash of eight ASCII characters packed into word, with the first
-// character in the lowest byte. It combines adjacent lanes in parallel. No lane can overflow into
-// the next:
+// character in the lowest byte.
 //
-//	a b c d e f g h          8-bit lanes
-//	31·a+b 31·c+d …          16-bit lanes, each below 2¹²
-//	31²·(31·a+b)+31·c+d …    32-bit lanes, each below 2²²
+// It uses the rule hash(xy) = hash(x)*31^len(y) + hash(y) to join adjacent pieces in three steps.
+// The hashes of one step lie side by side in a uint64, so one multiplication serves them all:
+//
+//	word     a b c d e f g h   8 bits each
+//	pairs    ab  cd  ef  gh    16 bits each; a hash needs at most 12, so none overflows
+//	halves   abcd    efgh      32 bits each; a hash needs at most 22
+//	result   abcdefgh
 func hashASCII(word uint64) uint32 {
 	const (
 		evenBytes = 0x00FF00FF00FF00FF

@@ -26,24 +26,25 @@ type QueuePosition struct {
 	QueueOffset int64
 }
 
-// LightPositions iterates over the record's positions in RocketMQ light message queues (LMQ), as
-// listed in its properties. It skips malformed offsets and topics that are not valid directory
-// names. RocketMQ 4.9 also allows ordinary topics in the list. For those, the position has the
-// record's own queue id.
+// LightPositions iterates over the record's positions in light queues, which are consume queues
+// that list the record in addition to its own. Two properties hold the topics and the queue offsets
+// as parallel lists, such as "%LMQ%a,%LMQ%b" and "7,0". A pair with a malformed offset or an
+// invalid topic is skipped.
 func (r *Record) LightPositions() iter.Seq[QueuePosition] {
 	properties, queueID := r.Properties, r.QueueID // capturing r would move it to the heap
 	return func(yield func(QueuePosition) bool) {
 		names, _ := properties.Get(PropertyLightQueues)
-		offsets, _ := properties.Get(PropertyLightOffsets)
+		remainingOffsets, _ := properties.Get(PropertyLightOffsets)
 		for name := range bytes.SplitSeq(names, []byte(lightSeparator)) {
 			var offsetText []byte
-			offsetText, offsets, _ = bytes.Cut(offsets, []byte(lightSeparator))
+			offsetText, remainingOffsets, _ = bytes.Cut(remainingOffsets, []byte(lightSeparator))
 			offset, err := strconv.ParseInt(string(offsetText), 10, 64)
 			if err != nil || offset < 0 || checkName(string(name), maxTopicBytes) != nil {
 				continue
 			}
 			position := QueuePosition{Topic: name, QueueOffset: offset} // a light queue has id 0
 			if !bytes.HasPrefix(name, []byte(LightTopicPrefix)) {
+				// RocketMQ 4.9 also allows ordinary topics, which use the record's own queue id.
 				position.QueueID = queueID
 			}
 			if !yield(position) {
@@ -56,15 +57,16 @@ func (r *Record) LightPositions() iter.Seq[QueuePosition] {
 // WithoutPadding returns p without the trailing padding that RocketMQ 5.3.0 and earlier may add, or
 // p itself if there is none.
 //
-// Those releases reserve space for the record CRC in every record that has light queues, but leave
-// it unwritten if the CRC is disabled (apache/rocketmq#8350). The space then holds zeros or bytes
-// of an earlier message. The start of a record CRC followed by zeros is a torn write, and is not
-// removed.
+// In a record with [PropertyLightOffsets], those releases reserve the last 20 bytes for a CRC
+// property. If the CRC is disabled, they never write these bytes (apache/rocketmq#8350), which then
+// hold zeros or parts of an earlier message.
 func (p Properties) WithoutPadding() Properties {
 	tailStart := len(p) - crcTailBytes
 	if tailStart <= 0 || p[tailStart-1] != propertySeparator {
-		return p
+		return p // padding can only follow a complete property
 	}
+	// A tail that starts like the CRC property is not padding. That includes a partly written
+	// property, such as "__CR" followed by zeros.
 	tailWithoutZeros := bytes.TrimRight(p[tailStart:], "\x00")
 	tailPrefix := tailWithoutZeros[:min(len(tailWithoutZeros), crcNameBytes)]
 	startsRecordCRC := len(tailPrefix) > 0 && strings.HasPrefix(crcTailPrefix, string(tailPrefix))
@@ -88,7 +90,9 @@ func UsesLightQueues[T ~string | ~[]byte](topic T) bool {
 	return !redelivery && !internal
 }
 
-// goesToLightQueues reports whether the message lists light queues, and is dispatched to them.
+// goesToLightQueues reports whether the message will be added to light queues, the additional
+// consume queues that its properties may list. Messages of some internal topics never are, and
+// neither are prepared or rolled-back transactional messages.
 func (m *Message) goesToLightQueues() bool {
 	return TransactionOf(m.SysFlag).Queued() && UsesLightQueues(m.Topic) && m.Properties.has(PropertyLightQueues)
 }

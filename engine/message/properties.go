@@ -108,29 +108,31 @@ type DispatchValues struct {
 	Light                 []byte // value of PropertyLightOffsets
 }
 
-// DispatchValues extracts the values in a single pass, which is faster than calling
-// [Properties.Get] for each.
+// DispatchValues returns the property values that the dispatcher needs to add a record to its
+// queues and to the index. It makes a single pass, which is faster than calling [Properties.Get]
+// for each.
 func (p Properties) DispatchValues() (values DispatchValues) {
 	for rest := []byte(p); len(rest) > 0; {
 		firstByte := rest[0]
 		var pair []byte
 		pair, rest = cutPair(rest)
+		// The four names differ in their first byte, so that byte selects the only possible match.
 		var field *[]byte
-		var name string
-		switch firstByte { // the four names differ in their first byte
+		var candidateName string
+		switch firstByte {
 		case PropertyUniqueKey[0]:
-			field, name = &values.UniqueKey, PropertyUniqueKey
+			field, candidateName = &values.UniqueKey, PropertyUniqueKey
 		case PropertyKeys[0]:
-			field, name = &values.Keys, PropertyKeys
+			field, candidateName = &values.Keys, PropertyKeys
 		case PropertyTags[0]:
-			field, name = &values.Tags, PropertyTags
+			field, candidateName = &values.Tags, PropertyTags
 		case PropertyLightOffsets[0]:
-			field, name = &values.Light, PropertyLightOffsets
+			field, candidateName = &values.Light, PropertyLightOffsets
 		default:
 			continue
 		}
-		valueStart := len(name) + 1 // after the name and its separator
-		if hasName(pair, name) && len(pair) > valueStart {
+		valueStart := len(candidateName) + 1 // after the name and its separator
+		if hasName(pair, candidateName) && len(pair) > valueStart {
 			*field = pair[valueStart:]
 		}
 	}
@@ -233,6 +235,7 @@ type specialProperties struct{ innerNum, light, recordCRC, delay, timed, noWait 
 // for every message, so it makes a single pass and compares a name only if its first byte matches.
 func (p Properties) special() (found specialProperties) {
 	for rest := []byte(p); len(rest) > 0; {
+		// rest starts at the name of a property.
 		switch rest[0] {
 		case propertyInnerNum[0]: // PropertyLightQueues has the same first byte
 			found.innerNum = found.innerNum || hasName(rest, propertyInnerNum)
@@ -243,21 +246,22 @@ func (p Properties) special() (found specialProperties) {
 			found.delay = found.delay || hasName(rest, PropertyDelay)
 		case timerPrefix[0]: // TAGS has the same first byte
 			if bytes.HasPrefix(rest, []byte(timerPrefix)) {
-				found.timed = p.timed()
+				found.timed = p.timed() // depends on several properties, so it searches all of p
 			}
 		case PropertyWait[0]:
 			if hasName(rest, PropertyWait) {
-				value, _ := cutPair(rest[len(PropertyWait)+1:])
+				valueStart := len(PropertyWait) + 1 // after the name and its separator
+				value, _ := cutPair(rest[valueStart:])
 				if len(value) > 0 { // an empty property counts as absent
 					found.noWait = string(value) == "false"
 				}
 			}
 		}
-		i := bytes.IndexByte(rest, propertySeparator)
-		if i < 0 {
+		pairEnd := bytes.IndexByte(rest, propertySeparator)
+		if pairEnd < 0 {
 			break
 		}
-		rest = rest[i+1:]
+		rest = rest[pairEnd+1:]
 	}
 	return found
 }

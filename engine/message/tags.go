@@ -20,7 +20,9 @@ func (r *Record) TagsCode(d DelayLevels) int64 {
 	return r.TagsCodeOf(tags, d)
 }
 
-// TagsCodeOf is like [Record.TagsCode] for a caller that has already extracted the tags.
+// TagsCodeOf returns the tags code for the record's consume queue entry: the delivery time for a
+// delayed message, and otherwise the hash of tags. It is like [Record.TagsCode], for a caller that
+// has already extracted the tags.
 func (r *Record) TagsCodeOf(tags []byte, levels DelayLevels) int64 {
 	if r.Topic.Is(ScheduleTopic) {
 		if level := levels.Cap(r.delayLevel()); level > 0 {
@@ -43,18 +45,20 @@ func (r *Record) delayLevel() int {
 	return int(level)
 }
 
-// IsTagsCode reports whether the given tags code is valid for the record's consume queue entry. For
-// a delayed message, the code is the delivery time, which depends on a delay table that the record
-// does not store. Any whole number of seconds after the store time is therefore accepted.
+// IsTagsCode reports whether code is a valid tags code for the record's consume queue entry. For an
+// ordinary message, the code must be the hash of its tags. For a delayed message, it is the
+// delivery time. The record does not store the length of its delay, so any whole number of seconds
+// after the store time is accepted.
 func (r *Record) IsTagsCode(code int64) bool {
-	// With one level of 0 ms, the code of a delayed message is its store time. Without levels, it
-	// is the hash of its tags. Any other message has the same code in both cases.
-	zeroDelayCode := r.TagsCode(DelayLevels{0})
-	delayed := zeroDelayCode != r.TagsCode(nil)
+	// Only the code of a delayed message depends on the table of delays, so try two tables.
+	zeroDelayCode := r.TagsCode(DelayLevels{0}) // every delay is 0 ms
+	tagsHash := r.TagsCode(nil)                 // no message counts as delayed
+	delayed := zeroDelayCode != tagsHash
 	if !delayed {
-		return code == zeroDelayCode
+		return code == tagsHash
 	}
 	const msPerSecond = 1000
-	delayMs := code - zeroDelayCode
-	return code >= zeroDelayCode && delayMs%msPerSecond == 0
+	storeTimeMs := zeroDelayCode
+	delayMs := code - storeTimeMs
+	return code >= storeTimeMs && delayMs%msPerSecond == 0
 }

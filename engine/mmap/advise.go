@@ -65,7 +65,8 @@ func (r *region) Populate(off, n int64, mode PopulateMode) error {
 		if populateWorks.Load() {
 			return nil
 		}
-		// Some emulators ignore the call, so check the result until one call has worked.
+		// Some emulators report success but do nothing, so check that the pages are in memory.
+		// After one successful check, populateWorks disables the check for the whole process.
 		if lastPageAbsent(mem) {
 			return fmt.Errorf("%w: madvise succeeded, but the pages are not in memory", errors.ErrUnsupported)
 		}

@@ -100,8 +100,9 @@ func (c *aioContext) setUp() (err error) {
 	return nil
 }
 
-// readConcurrently performs at most ConcurrentReads reads and returns the number of bytes that each
-// has read. That number is 0 or less for a read that failed or could not be submitted.
+// readConcurrently submits the reads together with Linux asynchronous I/O, and waits for them.
+// There must be at most ConcurrentReads. bytesRead[i] is the number of bytes read for reads[i]. It
+// is 0 or negative if that read failed or could not be submitted, so that the caller can repeat it.
 func readConcurrently(fd int, reads []Read) (bytesRead [ConcurrentReads]int) {
 	c := takeContext()
 	if c == nil { // asynchronous I/O is not available
@@ -109,12 +110,13 @@ func readConcurrently(fd int, reads []Read) (bytesRead [ConcurrentReads]int) {
 	}
 	var pinner runtime.Pinner
 	defer pinner.Unpin()
-	c.prepare(fd, reads, &pinner)
+	c.prepare(fd, reads, &pinner) // fills in c.pointers
 	submitted, _, errno := unix.Syscall(unix.SYS_IO_SUBMIT,
 		c.id, uintptr(len(reads)), uintptr(unsafe.Pointer(&c.pointers)))
 	if errno == 0 {
-		completed := c.await(submitted)
-		if !completed { // reads may still be in flight, so the context cannot be reused
+		completed := c.await(submitted) // fills in c.events
+		if !completed {
+			// reads may still be in flight, so the context cannot be reused
 			_, _, _ = unix.Syscall(unix.SYS_IO_DESTROY, c.id, 0, 0) // waits until the buffers are unused
 			_ = c.eventFile.Close()
 			return bytesRead
@@ -135,7 +137,9 @@ func (c *aioContext) release() {
 	idleContexts.all = append(idleContexts.all, c)
 }
 
-// prepare fills in one request for each read, and pins the buffers that the kernel will write to.
+// prepare builds the argument of io_submit in c.pointers: one vectored read request for each read.
+// The requests share c.vectors, in which each has a consecutive run of iovecs, one per buffer. The
+// buffers are pinned, because the kernel writes to them after io_submit has returned.
 func (c *aioContext) prepare(fd int, reads []Read, pinner *runtime.Pinner) {
 	c.vectors = c.vectors[:0]
 	for _, read := range reads {
@@ -168,9 +172,11 @@ func (c *aioContext) prepare(fd int, reads []Read, pinner *runtime.Pinner) {
 // returns false if the wait fails.
 func (c *aioContext) await(n uintptr) bool {
 	var eventCount uintptr
-	// Read repeats the callback each time the eventfd is signaled, until the callback returns true.
-	// Go's poller is edge-triggered, so the eventfd's counter never has to be read.
-	err := c.eventConn.Read(func(uintptr) bool {
+	// The kernel signals c's eventfd when a read completes. eventConn.Read runs the callback once,
+	// and again after each signal, until it returns true. Meanwhile it waits in Go's poller.
+	// The poller is edge-triggered, so the eventfd's counter never has to be read.
+	err := c.eventConn.Read(func(uintptr) (done bool) {
+		// Collect the events that are ready, without blocking.
 		const minEvents = 0
 		var noWait unix.Timespec
 		newEvents, _, errno := unix.Syscall6(unix.SYS_IO_GETEVENTS, c.id, minEvents, n-eventCount,

@@ -18,7 +18,8 @@ const DirectAlignment = 4096
 func Aligned(n int) []byte {
 	b := make([]byte, n+DirectAlignment-1)
 	address := uintptr(unsafe.Pointer(unsafe.SliceData(b)))
-	skip := int(-address % DirectAlignment) // the distance to the next aligned address
+	// Unsigned negation gives the distance to the next aligned address, such as 96 for 4000.
+	skip := int(-address % DirectAlignment)
 	return b[skip : skip+n : skip+n]
 }
 
@@ -64,8 +65,9 @@ func preadv(fd int, read Read) (n int, err error) {
 // the total number of bytes read. It submits the reads together, and repeats any incomplete one
 // with a blocking call.
 func (r *region) readDirect(path string, reads []Read) (total int, err error) {
-	// withFile takes one range to validate and to name in errors, so it gets the first read's.
-	err = r.withFile("read directly", reads[0].Off, int64(r.expectedBytes(reads[0])), func([]byte) error {
+	// withFile keeps the region mapped during the reads. It validates only the first read's range.
+	first := reads[0]
+	err = r.withFile("read directly", first.Off, int64(r.expectedBytes(first)), func([]byte) error {
 		fd, err := openDirect(path)
 		if err != nil {
 			return err
@@ -73,8 +75,9 @@ func (r *region) readDirect(path string, reads []Read) (total int, err error) {
 		defer unix.Close(fd)
 		bytesRead := readConcurrently(fd, reads)
 		for i, read := range reads {
-			want := r.expectedBytes(read)
-			if bytesRead[i] < want { // not submitted, or failed for a reason that preadv will report
+			want := r.expectedBytes(read) // excludes any part past the end of the mapping
+			if bytesRead[i] < want {
+				// not submitted, or failed for a reason that preadv will report
 				bytesRead[i], err = preadv(fd, read)
 			}
 			total += max(bytesRead[i], 0) // a failed read has a negative count

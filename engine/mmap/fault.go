@@ -68,6 +68,7 @@ func Guard(f func() error) (err error) {
 // faultOf returns a FaultError if the panic value is a fault within a live mapping, and nil
 // otherwise.
 func faultOf(panicValue any) *FaultError {
+	// For a memory fault, the runtime panics with an error that has an Addr method.
 	fault, ok := panicValue.(interface {
 		runtime.Error
 		Addr() uintptr

@@ -122,8 +122,9 @@ func parseCgroupMount(line string) (cgroupMount, bool) {
 	return mount, true
 }
 
-// limitFiles returns the paths of the limit files of the process's cgroup and its ancestors,
-// innermost first. procCgroup is the contents of /proc/self/cgroup.
+// limitFiles returns the paths of the memory limit files of the process's cgroup and its ancestors,
+// innermost first. root is the directory that contains /sys, normally "/". procCgroup is the
+// contents of /proc/self/cgroup.
 func (m cgroupMount) limitFiles(root, procCgroup string) (paths []string) {
 	mountDir := filepath.Join(root, m.mountPoint)
 	ownCgroup := cgroupOf(procCgroup, m.controller)

@@ -7,12 +7,15 @@ import (
 	"golang.org/x/sys/unix"
 )
 
+// Lock locks the pages of a range in memory with mlock.
 func (r *region) Lock(off, n int64) error {
 	return r.withRange("lock", off, n, func(mem []byte) error {
 		if err := retryInterrupted(func() error { return unix.Mlock(mem) }); err != nil {
 			return fmt.Errorf("%w (RLIMIT_MEMLOCK %s)", err, LockLimit())
 		}
-		if locked, known := lockedBytes(); known && locked < int64(len(mem)) { // as in some sandboxes
+		// In some sandboxes mlock succeeds but does nothing. Detect that from the total that the
+		// process has locked, which must now be at least the size of this range.
+		if locked, known := lockedBytes(); known && locked < int64(len(mem)) {
 			return fmt.Errorf("%w: mlock succeeded, but only %d bytes are locked", errors.ErrUnsupported, locked)
 		}
 		return nil

@@ -35,11 +35,12 @@ func HugePagesEnabled() bool {
 }
 
 // lockedBytes returns the memory that this process has locked, or false if that is unknown.
-func lockedBytes() (int64, bool) {
+func lockedBytes() (bytes int64, known bool) {
 	status, err := os.ReadFile("/proc/self/status")
 	if err != nil {
 		return 0, false
 	}
+	// The line has the form "VmLck:    64 kB".
 	_, rest, _ := strings.Cut(string(status), "\nVmLck:")
 	value, _, _ := strings.Cut(rest, "kB")
 	kib, err := strconv.ParseInt(strings.TrimSpace(value), 10, 64)

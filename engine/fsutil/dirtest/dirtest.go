@@ -56,7 +56,7 @@ func addFingerprints(sums map[string]string, dir, name string, parents []fs.File
 	}
 	info, err := os.Stat(path)
 	if err != nil {
-		if sums[name] != "" {
+		if isLink := sums[name] != ""; isLink {
 			return nil // a dangling link
 		}
 		return err

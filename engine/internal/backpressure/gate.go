@@ -18,8 +18,8 @@ import (
 	"commitlab/engine/internal/waits"
 )
 
-// The first waiting put checks whether it may continue each time that its wait has grown by
-// 1/pollShare, within the other two limits.
+// The first waiting put polls. Between two polls, it sleeps for 1/pollShare of the time that it has
+// polled so far, but at least shortestPoll and at most longestPoll.
 const (
 	pollShare    = 16
 	shortestPoll = 200 * time.Microsecond
@@ -62,9 +62,11 @@ func NewGate(cfg Config) *Gate {
 	return &Gate{cfg: cfg, maxUndispatched: maxUndispatched, line: waits.NewLine()}
 }
 
-// Wait returns when a put may continue, or fails with segment.ErrOverloaded, dispatch.ErrStopped or
-// commitlog.ErrClosing.
+// Wait blocks a put until the background work has caught up, and records the wait in d. A nil d
+// means no deadline. Wait fails with segment.ErrOverloaded at the deadline, or with
+// dispatch.ErrStopped or commitlog.ErrClosing.
 func (g *Gate) Wait(d *segment.Deadline) error {
+	// While the line is reserved, a new put must not overtake the puts that wait in it.
 	mayPass := !g.line.Reserved() && !g.mustWait()
 	if mayPass {
 		return g.cfg.Dispatch.Failure() // nil unless dispatch has stopped
@@ -96,11 +98,13 @@ func (g *Gate) waitInLine(d *segment.Deadline) error {
 	return nil
 }
 
-// pause sleeps until the next poll. It reserves the line, so that new puts cannot overtake the
-// waiting ones meanwhile.
+// pause makes the first put in the line sleep until its next poll. It fails if the store closes or
+// the deadline passes first.
 func (g *Gate) pause(interval time.Duration, d *segment.Deadline) error {
+	// Reserve keeps new puts from overtaking those that are in the line at that moment. The
+	// deferred call extends this to the puts that join during the sleep.
 	g.line.Reserve()
-	defer g.line.Reserve() // again, to cover the puts that join during the pause
+	defer g.line.Reserve()
 	select {
 	case <-time.After(interval):
 		return nil
@@ -127,27 +131,27 @@ func (g *Gate) mustWait() bool {
 
 func (g *Gate) lastCause() waits.Cause { return waits.Cause(g.cause.Load()) }
 
-// waitCause returns the background work that puts must wait for, or waits.None. If all backlogs are
-// within their bounds, it caches in noWaitBefore how far the log may grow until the next check.
+// waitCause returns the background work that puts must wait for, or waits.None.
 func (g *Gate) waitCause() waits.Cause {
 	if g.cfg.Cleaner.MustWait() {
 		return waits.Retention
 	}
 	logEnd := g.cfg.Log.Appended()
-	if logEnd < g.noWaitBefore.Load() {
+	if logEnd < g.noWaitBefore.Load() { // still within the room that an earlier call found
 		return waits.None
 	}
 	room, cause := g.leastRoom(logEnd)
 	if room <= 0 {
 		return cause
 	}
+	// Later calls can skip leastRoom until the log has grown by room bytes.
 	g.noWaitBefore.Store(logEnd + room)
 	return waits.None
 }
 
-// leastRoom returns how many more bytes may be appended before the flush, dispatch or checkpoint
-// backlog reaches its bound, and which of the three reaches it first. If the checkpoint has no room
-// left, leastRoom also wakes the queue syncer.
+// leastRoom returns how many more bytes may be appended before puts must wait. The flush, dispatch
+// and the checkpoint may each lag behind the log by a limited amount, and cause is the one that is
+// closest to its limit. room is 0 or negative if that limit has been reached.
 func (g *Gate) leastRoom(logEnd int64) (room int64, cause waits.Cause) {
 	room, cause = g.cfg.Log.FlushRoom(logEnd), waits.FlushBacklog
 	dispatcher := g.cfg.Dispatch
@@ -155,20 +159,22 @@ func (g *Gate) leastRoom(logEnd int64) (room int64, cause waits.Cause) {
 		return room, cause
 	}
 
-	bound := g.cfg.Log.MaxBacklog()
-	dispatchRoom := min(bound, g.maxUndispatched) - dispatcher.Backlog()
+	maxBacklog := g.cfg.Log.MaxBacklog()
+	dispatchRoom := min(maxBacklog, g.maxUndispatched) - dispatcher.Backlog()
 	if dispatchRoom < room {
 		room, cause = dispatchRoom, waits.DispatchBacklog
 	}
 
-	// No checkpoint can cover records that wait for a repair or for replication.
-	dispatchable := dispatcher.Offset() + dispatcher.Backlog()
-	checkpointRoom := g.cfg.CheckpointLag.Limit(bound) - dispatchable
+	// Measure the checkpoint's lag from dispatchableEnd instead of logEnd. That leaves out records
+	// that wait for a queue repair or for replication, which no checkpoint can cover yet.
+	dispatchableEnd := dispatcher.Offset() + dispatcher.Backlog()
+	checkpointRoom := g.cfg.CheckpointLag.Limit(maxBacklog) - dispatchableEnd
 	if checkpointRoom < room {
 		room, cause = checkpointRoom, waits.Checkpoint
 	}
 	if checkpointRoom <= 0 {
-		g.cfg.QueueSyncer.Wake() // it sleeps while the log does not grow
+		// The checkpoint needs a sync of the queues, but the syncer sleeps while no put appends.
+		g.cfg.QueueSyncer.Wake()
 	}
 	return room, cause
 }

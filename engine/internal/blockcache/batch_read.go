@@ -34,17 +34,19 @@ func (c *Cache) canStartBatch() bool {
 // queuePages queues the given pages of b for reading. It skips pages that are in memory, being
 // read, or still being appended to. The caller holds mu, and calls submit afterwards.
 func (c *Cache) queuePages(b *block, pages pageSet) {
+	// Appends no longer change the first settledBytes of the block.
 	settledBytes := min(max(b.file.Settled()-b.pos, 0), BlockBytes)
 	pages = b.absent(pages) & pagesCovering(0, settledBytes)
-	alreadyQueued := b.needed != noPages
+	alreadyQueued := b.queued != noPages
 	if pages != noPages && !alreadyQueued {
 		c.queue = append(c.queue, b)
 	}
-	b.needed |= pages
+	b.queued |= pages
 }
 
 // submit starts reading the queued pages in the background, in as many batches as may be in flight.
-// Requests are planned this late so that they can include recently announced pages. The caller
+// The remaining pages stay queued until a finished batch calls submit again. Their requests are
+// planned only then, and so can include pages that readers ask for in the meantime. The caller
 // holds mu.
 func (c *Cache) submit() {
 	for len(c.queue) > 0 && c.canStartBatch() {
@@ -59,7 +61,7 @@ func (c *Cache) submit() {
 
 // nextBatch builds a batch of requests for the blocks at the front of the queue, which must not be
 // empty. A batch reads at most blockPages pages, all from one file. A block leaves the queue once
-// it has no needed pages left.
+// it has no queued pages left.
 func (c *Cache) nextBatch() *batch {
 	next := &batch{file: c.queue[0].file}
 	for len(c.queue) > 0 && len(next.requests) < mmap.ConcurrentReads {
@@ -71,13 +73,13 @@ func (c *Cache) nextBatch() *batch {
 		if len(next.frames)+pages.len() > blockPages {
 			break
 		}
-		if pages == noPages { // give up on the block; its readers fall back to single reads
-			b.needed = noPages
+		if pages == noPages { // the cache is closed or short of memory, so readers must bypass it
+			b.queued = noPages
 			b.loaded.Broadcast()
 		} else {
 			c.addRequest(next, b, pages)
 		}
-		if b.needed == noPages {
+		if b.queued == noPages {
 			c.queue = c.queue[1:]
 			c.memory.update(b)
 		}
@@ -85,13 +87,14 @@ func (c *Cache) nextBatch() *batch {
 	return next
 }
 
-// choosePages returns the pages that the next request for b should read. It returns the empty set
+// choosePages returns the pages that the next disk request for b should read. These are queued
+// pages and, if memory allows, nearby pages that readers will want later. It returns the empty set
 // if the cache is closed or cannot spare the memory.
 func (c *Cache) choosePages(b *block) pageSet {
-	pages := planRequest(b.needed, b.absent(b.wanted))
+	pages := planRequest(b.queued, b.absent(b.wanted))
 	if !c.memory.canReadAhead(pages.len()) {
 		// Memory is short, so read only the queued pages that a reader has asked for.
-		essentialPages := b.needed & b.wanted
+		essentialPages := b.queued & b.wanted
 		if essentialPages == noPages {
 			return noPages
 		}
@@ -107,7 +110,7 @@ func (c *Cache) choosePages(b *block) pageSet {
 func (c *Cache) addRequest(batch *batch, b *block, pages pageSet) {
 	r := request{block: b, pages: pages, absentPages: b.absent(pages)}
 	b.loading |= r.absentPages
-	b.needed &^= pages
+	b.queued &^= pages
 	batch.requests = append(batch.requests, r)
 	for range pages.len() {
 		batch.frames = append(batch.frames, c.memory.takeFrame())
@@ -131,8 +134,8 @@ func (c *Cache) readsOf(batch *batch) []mmap.Read {
 }
 
 // readBatch reads a batch from the disk, adds its pages to the cache, wakes the waiting readers and
-// starts further batches. A read error is dropped: the readers find their pages absent, and fall
-// back to single reads.
+// starts further batches. A read error is dropped: the readers find their pages absent, and read
+// their records without the cache.
 func (c *Cache) readBatch(batch *batch) {
 	err := batch.file.Gather(c.readsOf(batch))
 	succeeded := err == nil
@@ -141,14 +144,15 @@ func (c *Cache) readBatch(batch *batch) {
 	}
 
 	c.mu.Lock()
-	defer c.leave() // unlocks mu
+	defer c.leave() // unlocks mu, and ends the use that submit registered
 	c.batchesInFlight--
 	frames := batch.frames
 	for _, r := range batch.requests {
 		for page := range r.pages.all {
-			// The other pages were read only to bridge gaps.
-			filled := succeeded && r.absentPages.has(page)
-			c.memory.finishRead(frames[0], r.block, page, filled)
+			// To be contiguous, a request may include pages that were already cached or being read.
+			// Those duplicates are discarded.
+			keep := succeeded && r.absentPages.has(page)
+			c.memory.finishRead(frames[0], r.block, page, keep)
 			frames = frames[1:]
 		}
 		r.block.loading &^= r.absentPages
@@ -163,7 +167,7 @@ func (c *Cache) readBatch(batch *batch) {
 // memory.want for e.
 func (c *Cache) await(buffer []byte, e extent) (_ []byte, ok bool) {
 	for b, pages := range c.memory.blocksOf(e) {
-		for pages&(b.needed|b.loading) != noPages {
+		for pages&(b.queued|b.loading) != noPages {
 			b.loaded.Wait()
 		}
 	}

@@ -33,7 +33,7 @@ type Cache struct {
 	streams         streams
 	tally           tally
 	batchesInFlight int
-	queue           []*block // those with needed pages, oldest first
+	queue           []*block // those with queued pages, oldest first
 
 	users     int         // calls and batches in progress
 	noUsers   sync.Cond   // signals that users has become 0
@@ -128,7 +128,7 @@ func (c *Cache) ReadBytes() (loaded, single int64) { return c.loadedBytes.Load()
 
 // extentOf converts a range of the log to a range of a file, and reports whether the cache can hold
 // that range. The arguments are validated, because they may come from a corrupt queue entry.
-func (c *Cache) extentOf(offset, size int64) (extent, bool) {
+func (c *Cache) extentOf(offset, size int64) (_ extent, cacheable bool) {
 	f := c.findFile(offset)
 	if f == nil || f.Destroying() {
 		return extent{}, false
@@ -137,21 +137,21 @@ func (c *Cache) extentOf(offset, size int64) (extent, bool) {
 		return extent{}, false
 	}
 	pos := offset - f.Base()
-	settled := pos+size <= f.Settled() // later pages may still change
+	settled := pos+size <= f.Settled() // no append will change these pages
 	return extent{f, pos, size}, settled
 }
 
 // largestExtent returns the size of the largest range that is loaded for one read.
 func (c *Cache) largestExtent() int64 { return c.size / 8 }
 
-// misses reports whether e has a page that is not in memory, being read or queued for reading. The
-// caller holds mu.
+// misses reports whether e needs a new disk read. That is so unless each of its pages is in memory,
+// being read or queued for reading. The caller holds mu.
 func (c *Cache) misses(e extent) bool {
 	if e.size > 0 && c.memory.blocks[e.blockOffset()] == nil {
-		return true // blocksOf would allocate the block
+		return true // a shortcut, because blocksOf would allocate the missing block
 	}
 	for b, pages := range c.memory.blocksOf(e) {
-		unqueuedPages := b.absent(pages) &^ b.needed
+		unqueuedPages := b.absent(pages) &^ b.queued
 		if unqueuedPages != noPages {
 			return true
 		}
@@ -165,9 +165,12 @@ const (
 	cacheHit  = false
 )
 
-// charge adds the cost of an unannounced read of e to the blocks that e covers. A block whose reads
-// have made it worth loading is queued as a whole. sequential is true if the block before such a
-// block was also found worth loading, which suggests a scan. The caller holds mu.
+// charge detects blocks that get so many small reads that loading them whole is cheaper. It adds
+// the cost of reading e to the running total of each block that e covers, and queues the blocks
+// that are now worth loading. miss says whether the read goes to the disk. The caller holds mu.
+//
+// sequential is true if a queued block directly follows another that was worth loading, which
+// suggests a scan.
 func (c *Cache) charge(e extent, miss bool) (sequential bool) {
 	for b, pages := range c.memory.blocksOf(e) {
 		roomBytes := int64(c.memory.availableFrames()) * pageBytes
@@ -175,18 +178,20 @@ func (c *Cache) charge(e extent, miss bool) (sequential bool) {
 		if !worthLoading {
 			continue
 		}
-		unqueuedPages := b.absent(allPages) &^ b.needed
-		// No reader has announced these pages, so let the memory keep that many more spare ones.
+		unqueuedPages := b.absent(allPages) &^ b.queued
+		// No reader has asked for these pages, so nothing protects them from eviction. Let the
+		// cache grow by that many pages before it evicts any.
 		c.memory.speculativePages += unqueuedPages.len()
 		c.queuePages(b, allPages)
-		if previousBlock := c.tally.accounts[b.offset()-BlockBytes]; previousBlock.dense {
+		if previousBlock := c.tally.accounts[b.offset()-BlockBytes]; previousBlock.wasWorthLoading {
 			sequential = true
 		}
 	}
 	return sequential
 }
 
-// queueExtent queues the absent pages of e. The caller holds mu.
+// queueExtent queues the pages of e for reading, unless they are in memory or being read. The
+// caller holds mu, and calls submit to start the reads.
 func (c *Cache) queueExtent(e extent) {
 	for b, pages := range c.memory.blocksOf(e) {
 		c.queuePages(b, pages)

@@ -16,10 +16,12 @@ type Consumer interface {
 	Upcoming(from, bytes int64) (records []Item, next int64)
 }
 
-// Gather reads items, which are consecutive records of one queue, and sets their Bytes fields to
-// copies appended to the buffer copies. It returns the extended buffer and the number of items that
-// the caller should consume now; see itemsToServe. It reads at most maxFromDisk items from the
-// disk, but may always read one. queue is any comparable value that identifies the queue.
+// Gather reads items, which are consecutive records of one queue, in few disk requests. It appends
+// the records to the buffer copies, and points each item's Bytes at its copy. It also asks consumer
+// for its next records, to read ahead. queue is any comparable value that identifies the queue.
+//
+// Gather returns the extended buffer and a count n. The caller should consume only items[:n] now.
+// At most maxFromDisk of them need a new disk read, but one is always allowed.
 //
 // Gather is only an optimization. Bytes stays nil for an item that cannot be read, and for all
 // items if they seem to be in the page cache. The caller then reads such items one by one.
@@ -41,10 +43,12 @@ func (c *Cache) Gather(queue any, consumer Consumer, items []Item, maxFromDisk i
 	n = itemsToServe(cachedItems, maxFromDisk, c.memory.reservedFrames, c.memory.capacity)
 	items, extents = items[:n], extents[:n]
 
-	s := c.streams.take(queue, items[0].Offset)
+	s := c.streams.take(queue, items[0].Offset) // this consumer's state from its previous call
 	lastOffset := items[len(items)-1].Offset
 	readBytes := c.startReads(s, extents, lastOffset)
-	defer func() { // the consumer may panic, in a filter or with a memory fault
+	// The consumer may panic in announce, so the cleanup is deferred. Without a panic, copyItems
+	// has already released and emptied the extents.
+	defer func() {
 		for _, e := range extents {
 			c.memory.release(e)
 		}
@@ -79,22 +83,22 @@ func (c *Cache) appendExtents(extents []extent, items []Item) []extent {
 	return extents
 }
 
-// startReads marks the extents as wanted, starts to load them, and returns their total size. It
-// advances s past lastOffset, the log offset of the last extent. If s has announced records before,
-// startReads also reads ahead. Otherwise it charges the misses to their blocks. The caller holds
-// mu.
+// startReads starts loading the records that a consumer needs now, and returns their total size.
+// Their extents are protected from eviction until the caller releases them. It also moves the
+// consumer's read-ahead state, s, past lastOffset, the log offset of the last record. The caller
+// holds mu.
 func (c *Cache) startReads(s *stream, extents []extent, lastOffset int64) (totalBytes int64) {
-	announced := s.windowBytes > 0 // a new stream has no window yet
+	continuesEarlierRead := s.windowBytes > 0 // a new stream has no window yet
 	for _, e := range extents {
-		if !announced && c.misses(e) {
-			c.charge(e, cacheMiss)
+		if !continuesEarlierRead && c.misses(e) {
+			c.charge(e, cacheMiss) // a block with many unexpected reads is loaded whole
 		}
 		c.memory.want(e)
 		c.queueExtent(e)
 		totalBytes += e.size
 	}
 	c.streams.advance(s, lastOffset)
-	if announced {
+	if continuesEarlierRead {
 		c.readAhead(s, lastOffset)
 	}
 	c.submit()
@@ -154,8 +158,9 @@ func (c *Cache) announce(s *stream, consumer Consumer, lastOffset, readBytes int
 	}
 }
 
-// upcoming asks the consumer for about the given number of bytes of records that s has yet to
-// announce. The caller holds mu, which is released during the call.
+// upcoming asks the consumer for about the given number of bytes of the records that it will read
+// next. s.next carries the queue offset at which the next call continues. The caller holds mu,
+// which is released during the call.
 func (c *Cache) upcoming(s *stream, consumer Consumer, bytes int64) (records []Item) {
 	c.mu.Unlock()
 	defer c.mu.Lock()
@@ -163,9 +168,12 @@ func (c *Cache) upcoming(s *stream, consumer Consumer, bytes int64) (records []I
 	return records
 }
 
-// readAhead queues the announced records of s that start within aheadBytes after lastOffset, while
-// memory allows. It stops halfway through s.records, because other streams may not yet have
-// announced the records that could share a request with the later half.
+// readAhead queues disk reads for the upcoming records of s that start within aheadBytes after
+// lastOffset, while memory allows. It continues after the s.readAheadCount records that earlier
+// calls have queued.
+//
+// It leaves out the second half of s.records. That gives other consumers time to report nearby
+// records, which the same disk requests can then cover.
 func (c *Cache) readAhead(s *stream, lastOffset int64) {
 	for ; s.readAheadCount < len(s.records)/2; s.readAheadCount++ {
 		record := s.records[s.readAheadCount]

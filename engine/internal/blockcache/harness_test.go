@@ -137,7 +137,7 @@ func audit(t *testing.T, c *Cache) {
 	}
 	m, present := &c.memory, 0
 	for _, b := range m.blocks {
-		if present += b.present.len(); !b.replaceable || b.wanted|b.needed|b.loading != 0 {
+		if present += b.present.len(); !b.replaceable || b.wanted|b.queued|b.loading != 0 {
 			t.Fatalf("the block at %d is still in use: %+v", b.pos, b)
 		}
 	}

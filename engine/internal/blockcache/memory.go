@@ -26,7 +26,8 @@ func (e extent) blockPos() int64 { return e.pos &^ (BlockBytes - 1) }
 // blockOffset returns the log offset of the block in which e starts.
 func (e extent) blockOffset() int64 { return e.file.Base() + e.blockPos() }
 
-// overlap intersects e with the file positions [pos, pos+n). The result is relative to pos.
+// overlap intersects e with the file positions [pos, pos+n). The result is relative to pos. For
+// example, if e covers [90, 130), then overlap(100, 50) is [0, 30).
 func (e extent) overlap(pos, n int64) (from, to int64) {
 	return max(e.pos-pos, 0), min(e.pos+e.size-pos, n)
 }
@@ -36,13 +37,13 @@ type block struct {
 	file *segment.File
 	pos  int64
 
-	wanted, present pageSet
-	needed, loading pageSet            // waiting for a request, and being read by one
+	wanted, present pageSet            // referenced by a reader (see memory.want), and in memory
+	queued, loading pageSet            // waiting for a request, and being read by one
 	wantCounts      [blockPages]uint32 // number of extents that want each page
 	frames          [blockPages]int32  // where each present page is
 
 	replaceable bool      // the block is in memory.replaceable
-	loaded      sync.Cond // signals that pages have left needed or loading
+	loaded      sync.Cond // signals that pages have left queued or loading
 }
 
 func (b *block) offset() int64 { return b.file.Base() + b.pos }
@@ -100,15 +101,16 @@ func (m *memory) blocksOf(e extent) iter.Seq2[*block, pageSet] {
 	}
 }
 
-// update must be called after each change to the page sets of b. It adds a block with spare pages
-// to the list of replaceable blocks, and deletes a block whose page sets are all empty.
+// update must be called after each change to the page sets of b. If b has spare pages, which are in
+// memory although no reader wants them, it joins the eviction list m.replaceable. If b is not in
+// that list and has no pages in use, it is deleted.
 func (m *memory) update(b *block) {
 	switch {
-	case b.replaceable: // already listed
+	case b.replaceable: // already listed; freeOldestSpare will call update again
 	case b.spare() != noPages:
 		b.replaceable = true
 		m.replaceable = append(m.replaceable, b)
-	case b.wanted|b.needed|b.loading == noPages:
+	case b.wanted|b.queued|b.loading == noPages:
 		delete(m.blocks, b.offset())
 	}
 }
@@ -172,13 +174,14 @@ func (m *memory) frame(i int32) []byte {
 	return m.region.Bytes()[start : start+pageBytes]
 }
 
-// canTake reports whether n frames can be taken. It maps the memory on first use.
+// canTake reports whether takeFrame can supply n frames (page-sized buffers). It maps the cache's
+// memory on first use.
 func (m *memory) canTake(n int) bool {
 	if m.region == nil {
 		size := int64(m.capacity) * pageBytes
 		region, err := mmap.Anonymous(size)
 		if err != nil {
-			return false // readers continue with single reads
+			return false // readers then bypass the cache
 		}
 		_ = region.Advise(0, size, mmap.SmallPage) // only a hint; the first touch of a huge page is slow
 		m.region = region
@@ -186,15 +189,18 @@ func (m *memory) canTake(n int) bool {
 	return n <= m.availableFrames()
 }
 
-// takeFrame reserves a frame and returns its index. The caller must have checked canTake. If the
-// free list is empty, takeFrame uses a new frame while the cache has few spare pages, and otherwise
-// evicts the oldest spare pages.
+// takeFrame reserves a frame, the buffer for one page, and returns its index. The caller must have
+// checked canTake.
+//
+// If no frame is free, takeFrame either grows the cache or evicts spare pages, which are those that
+// no reader currently wants. It prefers to grow while there are few spare pages, because they may
+// serve later readers.
 func (m *memory) takeFrame() int32 {
 	for len(m.freeFrames) == 0 {
-		spareFrames := m.touchedFrames - m.reservedFrames
-		fewSpare := spareFrames < leastSpare+m.speculativePages
-		hasNewFrame := m.touchedFrames < m.capacity
-		if hasNewFrame && fewSpare {
+		spareFrames := m.touchedFrames - m.reservedFrames // touched means used at least once
+		spareTarget := leastSpare + m.speculativePages
+		canGrow := m.touchedFrames < m.capacity
+		if canGrow && spareFrames < spareTarget {
 			m.freeFrames = append(m.freeFrames, int32(m.touchedFrames))
 			m.touchedFrames++
 		} else {
@@ -207,7 +213,8 @@ func (m *memory) takeFrame() int32 {
 	return frame
 }
 
-// freeOldestSpare frees the frames of the spare pages of the oldest replaceable block.
+// freeOldestSpare takes the oldest block off the eviction list, which must not be empty. It evicts
+// the block's pages that no reader wants, and adds their frames to the free list.
 func (m *memory) freeOldestSpare() {
 	b := m.replaceable[0]
 	m.replaceable = m.replaceable[1:]
@@ -219,16 +226,17 @@ func (m *memory) freeOldestSpare() {
 	m.update(b)
 }
 
-// finishRead takes back a frame from takeFrame after a read. A filled frame becomes the given page
-// of b, and stays reserved if a reader wants that page. An unfilled frame returns to the free list.
-func (m *memory) finishRead(frame int32, b *block, page int, filled bool) {
-	if filled {
+// finishRead records the result of reading one page of b into a frame (a buffer from takeFrame). If
+// keep is true, the frame now holds that page of the cache. It stays reserved, and so safe from
+// eviction, only if a reader wants the page. If keep is false, the frame returns to the free list.
+func (m *memory) finishRead(frame int32, b *block, page int, keep bool) {
+	if keep {
 		b.frames[page] = frame
 		b.present |= 1 << page
 	} else {
 		m.freeFrames = append(m.freeFrames, frame)
 	}
-	staysReserved := filled && b.wantCounts[page] > 0
+	staysReserved := keep && b.wantCounts[page] > 0
 	if !staysReserved {
 		m.reservedFrames--
 	}

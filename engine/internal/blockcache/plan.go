@@ -57,9 +57,13 @@ func (s pageSet) all(yield func(int) bool) {
 	}
 }
 
-// planRequest returns the consecutive pages that one request should read. The range starts as the
-// first page of needed, which must not be empty. It grows in both directions over needed and wanted
-// pages, until reading a gap would cost more than a separate request.
+// planRequest returns the consecutive pages of a block that one disk request should read. needed
+// holds the pages to read now, and must not be empty. wanted holds those that readers will need
+// later.
+//
+// The range starts as the first needed page. It grows in both directions over the pages of both
+// sets, until reading a gap would cost more than a separate request. For example, needed {5} and
+// wanted {2, 9, 40} give the pages 2 to 9.
 func planRequest(needed, wanted pageSet) pageSet {
 	const maxGapPages = requestBytes / pageBytes
 	wanted |= needed
@@ -82,12 +86,12 @@ func planRequest(needed, wanted pageSet) pageSet {
 	return pageRange(from, to)
 }
 
-// itemsToServe returns how many records a consumer gets in one call. It always gets the cachedItems
-// that need no new read. It gets up to maxFromDisk in any case, but that allowance drops to one
-// when over an eighth of the frames are reserved.
+// itemsToServe returns how many records a consumer gets in one call. It gets its first cachedItems
+// records, which need no new disk read, or maxFromDisk records if that is more.
 //
-// The rule slows the leading consumers, so that all stay close enough in the log to share the
-// cache.
+// When readers have reserved over an eighth of the cache's frames (page buffers), 1 replaces
+// maxFromDisk. This slows the consumers that are furthest ahead, because they have the cache
+// misses. All consumers then stay close enough in the log to share the cache.
 func itemsToServe(cachedItems, maxFromDisk, reservedFrames, totalFrames int) int {
 	if reservedFrames > totalFrames/8 {
 		return max(cachedItems, 1)
@@ -104,22 +108,23 @@ type tally struct {
 }
 
 type account struct {
-	cost  int64 // since the block was last found worth loading
-	dense bool  // it has been found worth loading
+	cost            int64 // since the block was last found worth loading
+	wasWorthLoading bool
 }
 
-// charge adds the cost of reading pages to a block's account, and reports whether the account now
-// exceeds the cost of loading the whole block. Cache hits count too, so that a scan keeps reading
-// ahead.
+// charge adds the cost of reading pages to a block's running total, and reports whether that total
+// now exceeds the cost of loading the whole block. Costs are in bytes. For example, one page costs
+// 64+4 KiB and a block 64+256 KiB, so the fifth one-page read returns true.
 //
-// All accounts are cleared when the misses have cost more than roomBytes, the available cache
-// memory. The selected blocks therefore fit in the cache, and random reads of a large log select
-// none.
+// miss says whether the read goes to the disk. Cache hits count too, so that a scan keeps reading
+// ahead. roomBytes is the available cache memory.
 func (t *tally) charge(blockOffset int64, pages pageSet, miss bool, roomBytes int64) bool {
 	// Hits add accounts but no missCost, so the number of accounts needs its own limit.
 	tooManyAccounts := int64(len(t.accounts)) > roomBytes/pageBytes
 	full := t.missCost > roomBytes || tooManyAccounts
 	if t.accounts == nil || full {
+		// Forget the earlier reads. Otherwise even random reads of a large log would add up, and
+		// load more blocks than fit in the cache.
 		*t = tally{accounts: make(map[int64]account)}
 	}
 	cost := requestBytes + int64(pages.len())*pageBytes // a fixed cost per request, plus the bytes
@@ -131,7 +136,7 @@ func (t *tally) charge(blockOffset int64, pages pageSet, miss bool, roomBytes in
 	const wholeBlockCost = requestBytes + BlockBytes
 	worthLoading := blockAccount.cost > wholeBlockCost
 	if worthLoading {
-		blockAccount = account{dense: true} // the cost starts again from 0
+		blockAccount = account{wasWorthLoading: true} // the cost starts again from 0
 	}
 	t.accounts[blockOffset] = blockAccount
 	return worthLoading

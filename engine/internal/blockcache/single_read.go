@@ -51,15 +51,15 @@ func (c *Cache) fetch(e extent) []byte {
 	return nil
 }
 
-// chargeSingle charges the read of one record to its blocks, and starts loading the blocks that are
-// now worth it. If the reads look like a scan, it also loads the following blocks. The caller holds
-// mu.
+// chargeSingle counts the read of one record, e, and starts loading any of its blocks that has had
+// enough reads to be worth caching whole. If the reads look like a scan, it also loads the
+// following blocks. miss says whether the read goes to the disk. The caller holds mu.
 func (c *Cache) chargeSingle(e extent, miss bool) {
 	sequential := c.charge(e, miss)
 	if sequential {
 		nextBlockPos := e.blockPos() + BlockBytes
-		size := min(aheadBytes, c.largestExtent(), e.file.Size()-nextBlockPos)
-		c.queueExtent(extent{e.file, nextBlockPos, size})
+		readAheadBytes := min(aheadBytes, c.largestExtent(), e.file.Size()-nextBlockPos)
+		c.queueExtent(extent{e.file, nextBlockPos, readAheadBytes})
 	}
 	c.submit()
 }
@@ -90,12 +90,11 @@ func (c *Cache) Copy(f *segment.File, pos, sizeHint, readableBytes int64, sizeOf
 	return c.readRecord(f, pos, readableBytes, sizeOf, firstBuffer)
 }
 
-// readRecord reads the record at pos into firstBuffer, and again into a larger buffer if it is
-// longer. If the bytes read are not a whole record, it returns them all. The result never refers to
-// firstBuffer.
+// readRecord returns a copy of the record at byte pos of f. It first reads into firstBuffer, which
+// reveals the record's size. If the record does not fit, it reads again into a larger buffer. The
+// result never refers to firstBuffer.
 //
-// A read error matters only if the record is incomplete: a read that fails because the file was
-// truncated may still hold the whole record.
+// A read error is ignored if the whole record was read, as can happen in a truncated file.
 func (c *Cache) readRecord(
 	f *segment.File, pos, readableBytes int64, sizeOf SizeFunc, firstBuffer []byte,
 ) ([]byte, error) {
@@ -119,11 +118,13 @@ func (c *Cache) readRecord(
 			return nil, err
 		}
 	}
+	// There is no whole record at pos. Return the bytes anyway, so that decoding can report why.
 	return append([]byte(nil), data...), nil
 }
 
 // firstReadBytes returns the size of the first read for the record at pos: enough whole pages for
-// sizeHint bytes. It ignores a hint that exceeds the scratch buffer or the file's settled data.
+// sizeHint bytes, and at least leastSingleBytes. It ignores the hint if the read would exceed
+// mostSingleBytes, or pass the completely written (settled) pages of f.
 func firstReadBytes(f *segment.File, pos, sizeHint int64) int64 {
 	posInPage := pos % pageBytes
 	largestHint := min(mostSingleBytes-posInPage, f.Settled()-pos)

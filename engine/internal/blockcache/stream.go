@@ -51,9 +51,12 @@ type streams struct {
 	turn    int64     // number of uses
 }
 
-// take removes and returns the queue's stream whose announced records span a log offset. Of several
-// such streams, it picks the one that starts closest to the offset. If there is none, it returns a
-// new stream.
+// take finds the stream (the read-ahead state) of the consumer that is reading a queue at a log
+// offset. It removes the stream from the set until the caller returns it with put.
+//
+// Consumers have no identity, so take looks for a stream whose upcoming records span the offset. Of
+// several, it picks the one that starts closest to the offset. If there is none, it returns a new
+// stream.
 func (set *streams) take(queue any, offset int64) *stream {
 	var closest *stream
 	for _, s := range set.byQueue[queue] {
@@ -104,12 +107,15 @@ func (set *streams) put(s *stream, now time.Time) {
 func (set *streams) leastRecentlyUsed() *stream { return set.byUse.Front().Value.(*stream) }
 func (set *streams) mostRecentlyUsed() *stream  { return set.byUse.Back().Value.(*stream) }
 
-// abandoned reports whether the consumer of s has probably stopped reading. The streams must have
-// been used over idleTurns times each, on average, since the last use of s. In addition, memory
-// must be short or idleTime must have passed.
+// abandoned reports whether the consumer of s has probably stopped reading. Two conditions must
+// hold:
+//
+//   - Other consumers have kept reading: since the last use of s, there have been more than
+//     idleTurns reads per open stream.
+//   - Memory is short, or s has been unused for idleTime.
 func (set *streams) abandoned(s *stream, now time.Time) bool {
-	missedTurns := set.turn - s.turn
-	if missedTurns <= idleTurns*int64(set.byUse.Len()) {
+	readsSinceUse := set.turn - s.turn // turn counts the reads of all streams
+	if readsSinceUse <= idleTurns*int64(set.byUse.Len()) {
 		return false
 	}
 	memoryShort := !set.memory.canReadAhead(blockPages)
@@ -132,14 +138,15 @@ func (set *streams) close(s *stream) {
 	set.advance(s, lastRecord.offset())
 }
 
-// advance removes the records of s up to and including the one at a log offset, and releases
-// their pages.
+// advance moves s past the record at a log offset. It removes the upcoming records up to and
+// including that one, and releases their pages for eviction.
 func (set *streams) advance(s *stream, offset int64) {
 	for len(s.records) > 0 && s.records[0].offset() <= offset {
 		e := s.records[0]
 		set.memory.release(e)
 		s.records = s.records[1:]
 		s.bytes -= e.size
+		// These two count from the front of s.records, which has just moved.
 		s.readAheadCount = max(s.readAheadCount-1, 0)
 		s.pauseRecords = max(s.pauseRecords-1, 0)
 		set.records--
@@ -147,7 +154,8 @@ func (set *streams) advance(s *stream, offset int64) {
 	}
 }
 
-// announce adds a record to the end of s, and marks its pages as wanted.
+// announce notes that the consumer of s will read the record e after those already in s. It does
+// not load the record's pages, but protects them from eviction once they are loaded.
 func (set *streams) announce(s *stream, e extent) {
 	set.memory.want(e)
 	s.records = append(s.records, e)
@@ -156,11 +164,11 @@ func (set *streams) announce(s *stream, e extent) {
 	set.bytes += e.size
 }
 
-// resizeWindow doubles the window of s, up to the stream's fair share of the cache, and returns how
-// many more bytes s should announce to fill the window. readBytes is the size of the current read.
+// resizeWindow updates the window of s, which is how many bytes of upcoming records the cache
+// tracks for that consumer. The window starts at a multiple of readBytes, the size of the current
+// read. It doubles with each call, up to the stream's fair share of the cache.
 //
-// The result is 0 while s is paused or the streams have announced too much. It is also 0 while the
-// window is over three quarters full, so that records are announced in batches.
+// The result is how many more bytes of records to request from the consumer, or 0 for none yet.
 func (set *streams) resizeWindow(s *stream, readBytes int64) int64 {
 	memoryBytes := int64(set.memory.capacity) * pageBytes
 	grownWindow := max(2*s.windowBytes, firstWindow*readBytes)
@@ -168,21 +176,23 @@ func (set *streams) resizeWindow(s *stream, readBytes int64) int64 {
 	usage := set.usage() // 1 means that the streams together are at the limit
 	if set.bytes > 0 {
 		bytesPerStream := float64(set.bytes) / float64(set.byUse.Len()+1) // take has removed s
-		// Dividing by usage gives the average size at which the streams would reach the limit.
+		// For example, at a usage of 0.5 each stream may have twice the current average.
 		// Adding 1 avoids a window of 0, which would mark a new stream.
 		fairShareBytes := int64(bytesPerStream/usage) + 1
 		s.windowBytes = min(s.windowBytes, fairShareBytes)
 	}
 	missingBytes := s.windowBytes - s.bytes
-	nearlyFull := missingBytes < s.windowBytes/4
-	if s.pauseRecords > 0 || usage > mostUsage || nearlyFull {
+	nearlyFull := missingBytes < s.windowBytes/4 // wait until a larger batch can be requested
+	paused := s.pauseRecords > 0                 // the consumer recently had no more records
+	if paused || usage > mostUsage || nearlyFull {
 		return 0
 	}
 	return missingBytes
 }
 
-// usage returns how much the streams have announced, where 1 means that a limit is reached. Pages,
-// records and blocks each have a limit per frame, and the highest of the three ratios counts.
+// usage returns the amount of upcoming data that the streams track, as a fraction of the limit. It
+// can exceed 1. Pages, records and blocks each have a limit, in proportion to the cache's capacity
+// in frames (page-sized buffers). The result is the highest of the three fractions.
 func (set *streams) usage() float64 {
 	framesNeeded := max(
 		float64(set.memory.wantedPages)/pagesPerFrame,

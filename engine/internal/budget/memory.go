@@ -20,7 +20,8 @@ func CachedLogBytes(memory int64, directReads bool) int64 {
 	if !directReads {
 		return memory / 100 * percentOfTotal
 	}
-	leastAvailable := memory / 4 // applies if the fixed needs would take nearly everything
+	// Subtract the store's other needs, but leave at least a quarter of the memory available.
+	leastAvailable := memory / 4
 	available := max(memory-fixedMemoryBytes, leastAvailable)
 	return available / 100 * percentOfAvailable
 }
@@ -48,7 +49,7 @@ func DivideMemory(logBytes int64, directReads bool) Memory {
 		Log:       logBytes,
 		Blocks:    min(max(logBytes/2, leastCacheBytes), mostBlockCacheBytes),
 		Index:     max(logBytes/8, leastCacheBytes),
-		IndexLoan: logBytes / 8 * 3,
+		IndexLoan: logBytes / 8 * 3, // with its own eighth, the index can reach half of logBytes
 		QueuedLog: 2 * logBytes,
 	}
 }

@@ -14,16 +14,18 @@ type Share struct {
 	mappings int64 // its part of openStores.mappings
 }
 
-// NewShare counts one more open store, until Release.
+// NewShare registers an open store, so that the limits of the process are divided among one more
+// store. Call Release when the store closes.
 func NewShare() *Share {
 	openStores.count.Add(1)
 	return &Share{}
 }
 
-// ExpectMappings adds the store's own mappings to the estimates of stores that open later. It may
-// be called once.
+// ExpectMappings adds the memory mappings that this store needs to the total of the process, until
+// Release. EstimateMappings includes that total for stores that open later. Call ExpectMappings at
+// most once.
 func (s *Share) ExpectMappings(need MappingNeed) {
-	s.mappings = int64(need.Total() - need.Program)
+	s.mappings = int64(need.Total() - need.Program) // Program counts those outside this store
 	openStores.mappings.Add(s.mappings)
 }
 

@@ -21,11 +21,14 @@ func (l *Lag) Start(end int64) {
 	l.saved.Store(end)
 }
 
-// Limit returns the log offset from which puts must wait for the checkpoint. It lies
-// MaxLagDistances sync distances after the last checkpoint.
+// Limit returns the log offset from which puts must wait for a new checkpoint. maxBacklog is the
+// number of bytes by which dispatch may lag behind the log.
+//
+// The checkpoint advances with each sync of all queues, and may fall MaxLagDistances such syncs
+// behind. For example, with a sync every 200 MiB of log, the limit is 600 MiB past the checkpoint.
 func (l *Lag) Limit(maxBacklog int64) int64 {
-	saved := l.saved.Load()
+	checkpointed := l.saved.Load()
 	// The checkpoint also lags by the dispatch backlog, so allow at least that much.
-	distance := max(l.distance.Load(), maxBacklog)
-	return saved + MaxLagDistances*distance
+	bytesPerSync := max(l.distance.Load(), maxBacklog)
+	return checkpointed + MaxLagDistances*bytesPerSync
 }

@@ -35,17 +35,20 @@ type QueueSyncer struct {
 
 // NewQueueSyncer returns a QueueSyncer. The Writer must not be running yet.
 func NewQueueSyncer(cfg SyncerConfig) *QueueSyncer {
+	// Start at the saved checkpoint, because recovery does not sync the entries that it rebuilds.
+	syncedOffset := cfg.Writer.saved.Positions.QueuesDurable
 	return &QueueSyncer{
 		cfg:          cfg,
 		nextRun:      time.Now().Add(cfg.Interval),
-		syncedOffset: cfg.Writer.saved.Positions.QueuesDurable, // recovery does not sync what it rebuilds
+		syncedOffset: syncedOffset,
 	}
 }
 
 // Name implements service.Service.
 func (q *QueueSyncer) Name() string { return "queue-flush" }
 
-// Idle implements service.Options.Idle.
+// Idle returns how long the syncer may sleep: until the log grows or the next periodic run is due.
+// It implements service.Options.Idle.
 func (q *QueueSyncer) Idle() time.Duration { return min(q.cfg.UntilGrowth(), time.Until(q.nextRun)) }
 
 // Step syncs all queues if the log has grown enough, and runs the flusher if its interval has
@@ -65,23 +68,25 @@ func (q *QueueSyncer) Step(now time.Time) (int, error) {
 // syncAllIfGrown syncs all queues if q.distance bytes of the log have been dispatched since the
 // last such sync.
 func (q *QueueSyncer) syncAllIfGrown() error {
-	if durable := q.cfg.Flusher.Durable(); durable != nil { // the flusher also syncs by itself
+	// Find the log offset of the last sync, which may have been one of the flusher's periodic ones.
+	if durable := q.cfg.Flusher.Durable(); durable != nil {
 		q.syncedOffset = max(q.syncedOffset, durable.Offset)
 	}
 	dispatched := q.cfg.Dispatch.Offset()
-	q.syncedOffset = min(q.syncedOffset, dispatched)
+	q.syncedOffset = min(q.syncedOffset, dispatched) // dispatched can fall during a queue repair
 	unsyncedBytes := dispatched - q.syncedOffset
 	if unsyncedBytes < q.distance {
 		return nil
 	}
 
-	// The distance is costly to compute, so it is updated only when the old one has been reached.
+	// The distance depends on the number of queues and is costly to compute, so the check above
+	// used the value of an earlier call. Update it and check again.
 	q.distance = max(commitlog.MostFlushBytes, q.cfg.Queues.SyncDistance())
 	q.cfg.Writer.Lag.distance.Store(q.distance)
 	if unsyncedBytes < q.distance {
 		return nil
 	}
-	q.syncedOffset = dispatched
+	q.syncedOffset = dispatched // even if the sync fails, so that puts do not wait for it
 	return q.cfg.Flusher.SyncAll()
 }
 

@@ -57,12 +57,13 @@ func (w *Writer) Name() string { return "checkpoint" }
 // NoteLogDurable records the flushed offset. The commit log calls it after each flush.
 func (w *Writer) NoteLogDurable(offset int64) error { return w.file.NoteLogDurable(offset) }
 
-// Step saves the checkpoint if it has changed. It then advances Lag, even after an error, so that
-// puts that wait for the checkpoint can continue.
+// Step saves the checkpoint if it has changed. It then records in Lag that the checkpoint covers
+// the last sync of the queues, which lets waiting puts continue. It does so even after an error,
+// because waiting would not help them.
 func (w *Writer) Step(time.Time) (int, error) {
-	synced := w.Lag.synced.Load() // read first, so that the checkpoint covers this sync
+	queuesSyncedOffset := w.Lag.synced.Load() // read first, so that the checkpoint covers this sync
 	err := w.Update()
-	w.Lag.saved.Store(synced)
+	w.Lag.saved.Store(queuesSyncedOffset)
 	return 0, err
 }
 
@@ -79,8 +80,8 @@ func (w *Writer) Update() error {
 	if w.Dispatch != nil {
 		err := w.Dispatch.SaveClockJumps()
 		if fsutil.IsDiskFull(err) {
-			// Recovery searches for clock jumps only after the checkpoint's consume queue offset,
-			// so that offset must not advance until the earlier jumps are saved.
+			// Keep the old position of the queues in the checkpoint. Recovery searches for clock
+			// jumps from that position on, so it will find the unsaved ones again.
 			next.ConsumeQueueMs = w.saved.ConsumeQueueMs
 			next.Positions.QueuesDurable = w.saved.Positions.QueuesDurable
 			next.Positions.QueuesSum = w.saved.Positions.QueuesSum
@@ -92,8 +93,9 @@ func (w *Writer) Update() error {
 	return w.Save(next)
 }
 
-// Current returns a checkpoint that describes the data currently on disk. A part of the store that
-// is disabled (nil), or has no progress to report yet (nil or time 0), keeps its saved values.
+// Current returns a checkpoint that describes the data currently on disk. It starts from the saved
+// checkpoint, and updates the fields of each part of the store that is enabled and has reported
+// progress.
 func (w *Writer) Current() storedir.Checkpoint {
 	next := w.saved
 	if ms := w.Log.DurableMs(); ms > 0 {
@@ -117,7 +119,8 @@ func (w *Writer) Current() storedir.Checkpoint {
 		}
 	}
 	if w.Index != nil {
-		// Save the time even if it is 0, because rebuilt index files have the times of lost ones.
+		// Unlike the times above, this one is saved even if it is 0. The old time could make
+		// rebuilt index files seem durable, because they cover the same times as the lost ones.
 		next.IndexMs = w.Index.DurableMs()
 		positions.Indexed, positions.IndexEnd = w.Dispatch.Indexed()
 		positions.IndexSlotsSum = w.Index.SlotsSum()
@@ -168,10 +171,12 @@ func (w *Writer) SaveSkipped(skipped commitlog.Ranges) error {
 // indexSyncBytes is how much of the log recovery may have to read for lost index items.
 const indexSyncBytes = 128 << 20
 
-// syncIndexIfDue syncs new index items once indexSyncBytes of the log have been indexed after the
-// last synced key. If the items were lost, recovery would have to read the log from that key on.
+// syncIndexIfDue syncs the index to keep recovery short. If a crash loses index items, recovery
+// must read the log from the last record whose keys were synced. A sync is due when that part of
+// the log has reached indexSyncBytes and has new keys.
 func (w *Writer) syncIndexIfDue(p storedir.Positions) {
-	hasNewItems := w.Index != nil && p.IndexEnd >= w.indexSynced
+	lastKeyedRecord := p.IndexEnd // log offset of the last indexed record that has keys, or -1
+	hasNewItems := w.Index != nil && lastKeyedRecord >= w.indexSynced
 	unsyncedBytes := p.Indexed - w.indexSynced
 	if !hasNewItems || unsyncedBytes < indexSyncBytes {
 		return
@@ -179,7 +184,7 @@ func (w *Writer) syncIndexIfDue(p storedir.Positions) {
 	if err := w.Index.SyncItems(); err != nil {
 		return // the checkpoint is valid without this sync, and the index reports lost writes
 	}
-	w.indexSynced = p.IndexEnd + 1 // just past the start of the last record with keys
+	w.indexSynced = lastKeyedRecord + 1 // only later records count as new in the next call
 }
 
 // Close closes the checkpoint file if it is open. It saves nothing.

@@ -55,9 +55,8 @@ func (l *Log) Append(m *message.Message, plan *message.Plan, d *segment.Deadline
 	return pos, nil
 }
 
-// lockForAppend acquires the append lock, and wakes the pulse service if it is asleep. If another
-// append has stalled while holding the lock, a caller without a context fails at once instead of
-// waiting.
+// lockForAppend acquires the append lock, or fails at the deadline. If another append has stalled
+// while holding the lock, a caller without a context fails at once instead of waiting.
 func (l *Log) lockForAppend(d *segment.Deadline) error {
 	if !l.lock.TryLock() {
 		hasContext := d != nil && d.Context != nil
@@ -69,6 +68,7 @@ func (l *Log) lockForAppend(d *segment.Deadline) error {
 			return d.Err(waits.Lock)
 		}
 	}
+	// The pulse service, which detects such stalls, sleeps while there are no appends.
 	if !l.pulseAwake.Load() {
 		l.pulseAwake.Store(true)
 		l.services.Pulse.Waker.Wake()
@@ -138,9 +138,11 @@ func (l *Log) appendLight(m *message.Message, plan message.Plan, d *segment.Dead
 }
 
 // reserve allocates disk blocks for the next size bytes of tail, and returns the memory into which
-// to encode those bytes. Normally dst is part of the mapping or of a transient buffer. If
-// bypassMapping is true, dst is a scratch buffer that the caller must pass to writeRecords; see
-// segment.Window.Bypass.
+// to encode those bytes. Normally dst is part of the mapping or of a transient buffer.
+//
+// A slow writer bypasses a mapping with huge pages, because each flush would write a whole huge
+// page. bypassMapping is then true, and dst is a scratch buffer that the caller must pass to
+// writeRecords.
 func (l *Log) reserve(tail *segment.File, size int64, d *segment.Deadline) (dst []byte, bypassMapping bool, err error) {
 	for !tail.Allocated(size) { // allocate may only finish the work of an earlier append
 		if err := l.allocate(tail, size, d); err != nil {
@@ -162,9 +164,11 @@ func (l *Log) reserve(tail *segment.File, size int64, d *segment.Deadline) (dst 
 	return l.buffer[:size], true, nil
 }
 
-// allocate allocates disk blocks for the next size bytes of tail. The system call runs on another
-// goroutine, so that the wait can end at the deadline. If an earlier append has left an allocation
-// running, allocate only waits for that one, and the caller must check again.
+// allocate allocates disk blocks for the next size bytes of tail. The caller holds the append lock.
+//
+// The system call runs on another goroutine, so that the wait can end at the deadline. The
+// allocation then keeps running, and l.allocationDone stays set. The next call only waits for that
+// old allocation. After a nil result, the caller must therefore check tail.Allocated again.
 func (l *Log) allocate(tail *segment.File, size int64, d *segment.Deadline) error {
 	defer d.Waited(waits.DiskBlocks, time.Now())
 	startedHere := l.allocationDone == nil
@@ -222,7 +226,7 @@ func (l *Log) explainFault(err error, size int64) error {
 }
 
 // noteAppended updates the counters and the last store time after an append of size bytes in total.
-// It wakes the reader if the records need no commit or flush first.
+// It wakes the dispatcher (Options.Reader) if that can read the records at once.
 func (l *Log) noteAppended(tail *segment.File, recordCount, size, storeMs int64) {
 	firstInFile := tail.Wrote() == size
 	if firstInFile { // retention needs the first store time of each file
@@ -233,7 +237,8 @@ func (l *Log) noteAppended(tail *segment.File, recordCount, size, storeMs int64)
 	if l.storedMs.Load() != storeMs { // an atomic load is cheaper than a store
 		l.storedMs.Store(storeMs)
 	}
-	if l.pool == nil && !l.opt.SyncFlush {
+	readableNow := l.pool == nil && !l.opt.SyncFlush // no commit or flush has to come first
+	if readableNow {
 		l.opt.Reader.WakeIfIdle()
 	}
 }

@@ -46,7 +46,9 @@ func (l *Log) appendBatch(
 	if err != nil {
 		return err
 	}
-	if l.pool == nil { // without transient buffers, a failure leaves records in the file to erase
+	// Without transient buffers, a failure below leaves records in the file. unfinishedBytes then
+	// stays set, so that the next append erases them.
+	if l.pool == nil {
 		l.unfinishedBytes = totalBytes
 	}
 	offset := tail.Base() + tail.Wrote()
@@ -93,7 +95,9 @@ func (l *Log) eraseUnfinished() error {
 	if err := tail.EraseUnpublished(l.unfinishedBytes); err != nil {
 		return fmt.Errorf("erase the records of a failed batch: %w", err)
 	}
-	l.syncMu.Lock() // the kernel reports a lost write only once, and no flush may miss it
+	// The kernel reports a lost write only once. If this sync gets that report, a concurrent flush
+	// would wrongly succeed, so keep flushes out.
+	l.syncMu.Lock()
 	defer l.syncMu.Unlock()
 	if err := tail.SyncTo(tail.Wrote() + l.unfinishedBytes); err != nil {
 		return l.syncFailed(err)

@@ -63,8 +63,13 @@ func (m *appendLock) lockBy(d *segment.Deadline) bool {
 }
 
 // lockAsFirst acquires the lock for the goroutine at the front of the line, sleeping between
-// attempts. It returns false if the deadline passes. Once starvedAfter has passed since waitStart,
-// new arrivals may no longer overtake this goroutine.
+// attempts. It returns false if the deadline passes. waitStart is when the goroutine joined the
+// line.
+//
+// New arrivals may take the lock first, but two rules limit that:
+//
+//   - When this goroutine has waited for starvedAfter in total, they may no longer overtake it.
+//   - When it has waited that long at the front, they may not overtake anyone now in the line.
 func (m *appendLock) lockAsFirst(waitStart time.Time, d *segment.Deadline) bool {
 	defer m.starved.Store(false)
 	defer m.asleep.Store(false)

@@ -49,8 +49,11 @@ func (p *pulse) Step(now time.Time) (int, error) {
 }
 
 // checkForStall sets Log.appendStalled if one append has held the lock for more than stallTimeout,
-// and clears it otherwise. It puts the pulse to sleep if the log is idle. It returns the end of the
-// log, and whether that has moved since the last Step.
+// and clears it otherwise. It returns the end of the log, and whether that has moved since the last
+// Step.
+//
+// Each call samples the lock once, and p.lockHeldSince carries the start of a possible stall to the
+// next call. If the lock is free and the log has not grown, this service goes to sleep.
 func (p *pulse) checkForStall(now time.Time) (end int64, grew bool) {
 	l := p.log
 	lockWasFree := l.lock.TryLock()
@@ -63,8 +66,9 @@ func (p *pulse) checkForStall(now time.Time) (end int64, grew bool) {
 		l.appendStalled.Store(false)
 		return end, grew
 	}
+	// Every append sets pulseAwake. While that is false, the lock is held for another purpose.
 	heldAtLastStep := !p.lockHeldSince.IsZero()
-	sameAppend := heldAtLastStep && !grew && l.pulseAwake.Load() // any append sets pulseAwake
+	sameAppend := heldAtLastStep && !grew && l.pulseAwake.Load()
 	if !sameAppend {
 		p.lockHeldSince = now
 	}
@@ -81,8 +85,9 @@ func (p *pulse) idle() time.Duration {
 	return 0 // keep the regular interval
 }
 
-// announceGrowth wakes the services that follow the log's growth, each time logEnd enters a new
-// stride or file. It also updates Log.Growing, which stays true for growingFor after such a step.
+// announceGrowth wakes the services whose work grows with the log. It does so once per stride,
+// which is 2 MiB of the log, or one file if files are smaller. p.grewTo and p.grewAt record the
+// last such wake-up. Log.Growing stays true for the duration growingFor after it.
 func (p *pulse) announceGrowth(logEnd int64, now time.Time) {
 	l := p.log
 	stride := min(segment.StrideBytes, l.opt.Files.FileBytes)

@@ -30,12 +30,16 @@ func (l *Log) Gathers(offset int64) bool {
 	return l.readsDirectly.Load() && l.IsOld(offset)
 }
 
-// Gather reads old records of a queue together; see blockcache.Cache.Gather. The copies are not
-// verified, and the caller must leave out the records in skipped ranges.
+// Gather reads old records of one queue with direct I/O, in few disk requests. It appends their
+// bytes to copies, and points each item's Bytes at its copy. It returns the extended buffer and the
+// number of records to consume now. See blockcache.Cache.Gather for the details.
+//
+// The copies are not verified. The caller must leave out the records in ranges that recovery
+// skipped.
 func (l *Log) Gather(
-	queue any, consumer blockcache.Consumer, records []blockcache.Item, fromDisk int, copies []byte,
+	queue any, consumer blockcache.Consumer, records []blockcache.Item, maxFromDisk int, copies []byte,
 ) (_ []byte, n int) {
-	return l.blockCache.Gather(queue, consumer, records, fromDisk, copies)
+	return l.blockCache.Gather(queue, consumer, records, maxFromDisk, copies)
 }
 
 // coldView returns a view of at most readableBytes that starts with the record at byte pos of f.
@@ -70,7 +74,7 @@ func (l *Log) directView(f *segment.File, pos, sizeHint, readableBytes int64) (s
 	if record := l.blockCache.Cached(f.Base()+pos, recordSize); record != nil {
 		return segment.HeapView(record), nil
 	}
-	f.EndReadAhead()
+	f.EndReadAhead() // a page fault must not bring the following pages into the page cache
 	// If the check fails, the page counts as uncached.
 	if resident, _ := f.Resident(pos, min(pageBytes, readableBytes)); resident {
 		return f.View(pos, readableBytes)
@@ -86,7 +90,8 @@ func (l *Log) directView(f *segment.File, pos, sizeHint, readableBytes int64) (s
 	case errors.Is(err, errors.ErrUnsupported):
 		l.readsDirectly.Store(false)
 	}
-	// The mapping works even if the process is out of descriptors. A disk error will recur there.
+	// Fall back to the mapping, which works even if the process is out of descriptors. This hides
+	// no disk error, because reading the mapping then fails too.
 	l.opt.Files.Optional.Record("direct read", err, "old records are read through the page cache")
 	return l.populatedView(f, pos, readableBytes)
 }

@@ -7,9 +7,8 @@ import (
 	"commitlab/engine/internal/segment"
 )
 
-// commit writes all appended data from the transient buffers to the page cache and returns the
-// number of bytes written. With SyncFlush, it then prepares the following blocks for the next sync.
-// Otherwise it wakes the reader, which need not wait for a flush.
+// commit writes all appended data from the transient buffers to the page cache, file by file, and
+// returns the number of bytes written.
 func (l *Log) commit() (int64, error) {
 	if l.pool == nil { // appends go directly to the page cache
 		return 0, nil
@@ -27,7 +26,7 @@ func (l *Log) commit() (int64, error) {
 		// Publish the progress before checking err: a failed commit may have written a part.
 		writtenBytes += n
 		l.committed.Store(f.Base() + f.ReadPosition())
-		if !l.opt.SyncFlush {
+		if !l.opt.SyncFlush { // the dispatcher need not wait for a flush
 			l.opt.Reader.WakeIfIdle()
 		}
 		if err != nil {
@@ -36,7 +35,7 @@ func (l *Log) commit() (int64, error) {
 		}
 		if f.ReadPosition() < f.Size() { // f is the last file with data
 			if l.opt.SyncFlush && writtenBytes > 0 {
-				l.zeroAhead(f)
+				l.zeroAhead(f) // makes the next syncs faster
 			}
 			return writtenBytes, nil
 		}
@@ -55,14 +54,15 @@ const (
 	zeroAheadBytes  = 1 << 20
 )
 
-// zeroAhead writes zeros after the committed data of f, so that the next syncs overwrite existing
-// blocks, which is faster. It does nothing if the current group commit is too large to gain from
-// that.
+// zeroAhead speeds up the next group commits by writing zeros after the committed data of f. Their
+// syncs then overwrite existing blocks, and need not update the file's metadata. Each block is
+// written twice this way, so zeroAhead does nothing unless the current group commit is small.
 func (l *Log) zeroAhead(f *segment.File) {
 	groupBytes := l.committed.Load() - l.flushed.Load()
 	if groupBytes > smallGroupBytes {
 		return
 	}
+	// Cover the next zeroAheadGroups commits of this size, but between 256 KiB and 1 MiB.
 	const minBytes = zeroAheadBytes / 4
 	wantedBytes := max(zeroAheadGroups*groupBytes, minBytes)
 	err := f.ZeroAhead(min(wantedBytes, zeroAheadBytes))

@@ -95,7 +95,8 @@ func isPadding(b []byte, bytesToFileEnd int64) bool {
 }
 
 // NextValid returns the log offset of the first record after the corrupt bytes at the given offset.
-// If their file has no such record before limit, it returns limit or the end of the file.
+// It searches up to limit or the end of the file, whichever comes first, and returns that bound if
+// it finds no record. It does not verify checksums.
 func (l *Log) NextValid(offset, limit int64) (next int64, err error) {
 	f := l.queue.Find(offset)
 	if f == nil {
@@ -107,7 +108,7 @@ func (l *Log) NextValid(offset, limit int64) (next int64, err error) {
 	}
 	defer view.Release()
 	defer mmap.Recover(&err, mmap.GuardFaults())
-	// A scanner searches only up to the durable offset, so pass limit as that.
+	// Reuse recovery's scanner. It stops at History.Durable, so that field carries the limit.
 	options := &ScanOptions{History: History{Durable: limit}, Unchecked: true}
 	s := scanner{log: l, opt: options, file: f, data: view.Bytes()}
 	pos, found, err := s.nextValidRecord(offset - f.Base())

@@ -34,10 +34,11 @@ func (l *Log) flushTo(limit flushPoint) error {
 		}
 		return err
 	}
-	// Compute the new DurableMs before the commit, so that the flush covers all older records.
-	publishedMs := l.publishedMs()
+	// After this flush, all records stored before the time durableMs must be durable. They must
+	// therefore be completely written before the commit below, and lie before the limit.
+	writtenBeforeMs := l.publishedMs()
 	limitMs := max(limit.ms, l.DurableMs()) // another flush may already have passed the limit
-	durableMs := min(publishedMs, limitMs)
+	durableMs := min(writtenBeforeMs, limitMs)
 	if _, err := l.commit(); err != nil {
 		return err
 	}
@@ -77,11 +78,13 @@ func (l *Log) syncFiles(limit int64) error {
 		if syncedBytes > 0 {
 			l.syncs.syncs.AddSince(began)
 		}
-		l.commitMu.Lock() // the sync may have covered a commit that has not been published yet
+		// The sync may have covered the data of a commit that is still running. Wait for that
+		// commit, so that Flushed never exceeds Committed.
+		l.commitMu.Lock()
 		l.flushed.Store(f.Base() + f.Flushed())
 		l.commitMu.Unlock()
 		if l.opt.SyncFlush {
-			l.opt.Reader.Wake() // the reader sees only flushed records, and does not poll
+			l.opt.Reader.Wake() // the dispatcher sees only flushed records, and does not poll
 		}
 		if f.Flushed() < f.Size() { // the data to sync ends in this file
 			break
@@ -137,13 +140,17 @@ func (l *Log) flushState() flushState {
 // number. Otherwise it returns the number of bytes flushed.
 func (f *flusher) Step(now time.Time) (int, error) {
 	l := f.log
-	if l.pool == nil { // with transient buffers, groupReady lets more writers join instead
+	// Let more writers join the next group commit. Without transient buffers, yield the CPU once.
+	// With them, wait until the writers of the previous group commit have resumed (groupReady).
+	if l.pool == nil {
 		l.group.yieldToWriters()
 	}
 	outOfBuffers := l.pool != nil && l.pool.Starved()
 	if !l.groupReady() && !outOfBuffers {
 		return 0, nil // the last member of the previous group commit will wake the flusher
 	}
+
+	// Ask the policy whether a flush is due.
 	state := l.flushState()
 	if l.opt.SyncFlush {
 		state.awaited = outOfBuffers || l.group.waiting() > 0
@@ -157,12 +164,14 @@ func (f *flusher) Step(now time.Time) (int, error) {
 		return 0, nil
 	}
 	if l.Failure() != nil && !state.awaited {
-		return 0, nil // the failure has already been reported
+		return 0, nil // the failure has already been reported, and no append waits for it
 	}
 	return f.flush(state, now)
 }
 
-// durableMsIsStale reports whether DurableMs has yet to pass the store time of the last record.
+// durableMsIsStale reports whether a flush is needed to advance DurableMs past the store time of
+// the last record. That can be so even if all records are durable: a flush in the same millisecond
+// as the last append leaves the two times equal.
 func (l *Log) durableMsIsStale() bool { return l.DurableMs() <= l.storedMs.Load() }
 
 // flush performs a group commit if appends are waiting, and returns their number. Otherwise it
@@ -177,9 +186,9 @@ func (f *flusher) flush(state flushState, now time.Time) (int, error) {
 		return servedAppends, err
 	}
 	if state.sinceThorough >= l.policy.thoroughInterval {
-		f.lastThoroughAt = now // this flush did not need a minimum number of pages
+		f.lastThoroughAt = now // a thorough flush is one that ignores FlushLeastPages
 	}
-	limit := l.awaitEndOfHugePage()
+	limit := l.awaitEndOfHugePage() // avoids flushing a huge page that is still being filled
 	err = l.flushTo(limit)
 	flushedBytes := l.Flushed() - state.flushed // a failed flush may have synced a part
 	return int(flushedBytes), err
@@ -211,6 +220,6 @@ func (l *Log) WaitDurable(end int64, d segment.Deadline) (err error) {
 	return err
 }
 
-// groupReady reports whether the next group commit may begin. With transient buffers, all members
-// of the previous one must have stopped waiting first.
+// groupReady reports whether the next group commit may begin. With transient buffers, it is delayed
+// until all writers of the previous one have resumed, so that their next appends can join it.
 func (l *Log) groupReady() bool { return l.pool == nil || l.group.previousMembersLeft() }

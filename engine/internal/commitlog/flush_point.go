@@ -17,27 +17,28 @@ var endOfLog = flushPoint{math.MaxInt64, math.MaxInt64}
 // mostPageWait limits awaitEndOfHugePage if the flush interval is long.
 const mostPageWait = 100 * time.Millisecond
 
-// awaitEndOfHugePage waits until the writer has moved on to its next huge page, and returns a flush
-// point in the finished page. Flushing the writer's current page would write that page twice. It
-// would also cause a page fault in the next append, which can wait for the file system's journal.
+// awaitEndOfHugePage chooses where a background flush should stop. It waits until the writer has
+// moved on to its next huge page, and returns the last point that it saw in the finished page. It
+// returns endOfLog if no huge pages are in use, if the flush is urgent, or if the wait times out.
 //
-// The result is endOfLog if no huge pages are in use, if the flush is urgent, or if the wait times
-// out. A writer that is fast enough for huge pages crosses one in an eighth of the flush interval.
+// Flushing the writer's current page would write that page twice. It would also cause a page fault
+// in the next append, which can wait for the file system's journal.
 func (l *Log) awaitEndOfHugePage() flushPoint {
 	mapsHugePages := l.window != nil && l.window.HugePages() && l.pool == nil
-	diskLags := l.Committed()-l.Flushed() >= l.policy.bytes+strideBytes
+	diskLags := l.Committed()-l.Flushed() >= l.policy.thresholdBytes+strideBytes
 	urgent := l.opt.SyncFlush || diskLags
 	if !mapsHugePages || urgent {
 		return endOfLog
 	}
+	// A writer that is fast enough to be given huge pages fills one within this time.
 	timePerPage := l.opt.FlushInterval / 8
 	deadline := time.Now().Add(min(timePerPage, mostPageWait))
 	lastInPage := l.currentPoint()
 	for time.Now().Before(deadline) {
 		time.Sleep(PulseInterval)
 		current := l.currentPoint()
-		leftPage := l.strideStart(current.offset) > lastInPage.offset
-		if leftPage {
+		reachedNextPage := l.strideStart(current.offset) > lastInPage.offset
+		if reachedNextPage {
 			return lastInPage
 		}
 		lastInPage = current

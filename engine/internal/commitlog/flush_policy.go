@@ -11,7 +11,7 @@ const (
 
 // A flushPolicy decides when the log is flushed. It performs no I/O and reads no clock.
 type flushPolicy struct {
-	bytes            int64 // flush at once when this much is unflushed
+	thresholdBytes   int64 // flush at once when this much is unflushed
 	fileBytes        int64
 	leastPages       int64 // the periodic flush needs this many, unless it is a thorough one
 	thoroughInterval time.Duration
@@ -22,7 +22,7 @@ type flushPolicy struct {
 func newFlushPolicy(o *Options) flushPolicy {
 	thresholdBytes := max(o.ColdAfterBytes/4, leastFlushBytes)
 	p := flushPolicy{
-		bytes:            min(thresholdBytes, MostFlushBytes),
+		thresholdBytes:   min(thresholdBytes, MostFlushBytes),
 		fileBytes:        o.Files.FileBytes,
 		thoroughInterval: o.FlushThoroughInterval,
 	}
@@ -45,7 +45,7 @@ type flushState struct {
 // causes a flush at once. A periodic flush needs leastPages unflushed pages, except once per
 // thorough interval.
 func (p flushPolicy) due(s flushState) bool {
-	maxUnflushedBytes := min(p.bytes, s.maxUnflushedFiles*p.fileBytes)
+	maxUnflushedBytes := min(p.thresholdBytes, s.maxUnflushedFiles*p.fileBytes)
 	if s.awaited || s.appended-s.flushed >= maxUnflushedBytes {
 		return true
 	}
@@ -56,11 +56,12 @@ func (p flushPolicy) due(s flushState) bool {
 }
 
 // MaxBacklog returns the number of unflushed bytes above which puts should wait. Unflushed data
-// cannot leave memory, so the limit follows the log's share of the page cache.
+// cannot leave memory, so it should fit in the log's share of the page cache. The result is that
+// share, clamped to between two and four times the amount that triggers a flush.
 func (l *Log) MaxBacklog() int64 {
 	cachedBytes := l.opt.ColdAfterBytes / 2 // what a PageCache keeps when memory is short
-	minBytes := 2 * l.policy.bytes          // one flush in progress, and the next
-	maxBytes := 4 * l.policy.bytes
+	minBytes := 2 * l.policy.thresholdBytes // one flush in progress, and the next
+	maxBytes := 4 * l.policy.thresholdBytes
 	return min(max(cachedBytes, minBytes), maxBytes)
 }
 

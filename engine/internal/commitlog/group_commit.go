@@ -77,6 +77,9 @@ func (g *group) waiting() int {
 
 // wait blocks until the sync of this group commit ends and returns its result. It returns
 // ErrFlushTimeout if the timeout expires first.
+//
+// To save timers, all waiting appends share the timer of the first one. A caller creates its own
+// only if that shared timer fires.
 func (r *round) wait(timeout time.Duration) error {
 	start := time.Now()
 	<-r.woken // the sync has ended, or the first member has timed out
@@ -110,6 +113,7 @@ func (r *round) waitContext(ctx context.Context) error {
 func (r *round) end(err error) {
 	r.err = err
 	close(r.done)
+	// The timer also closes woken when it fires, and a second close would panic.
 	closedByTimer := r.timer != nil && !r.timer.Stop()
 	if !closedByTimer {
 		close(r.woken)

@@ -156,11 +156,14 @@ func (l *Log) openPool() error {
 	return nil
 }
 
-// Start ends recovery and requests the next file. The caller then runs the Services.
+// Start prepares a recovered log for appends and requests its next file. The caller then runs the
+// Services.
 func (l *Log) Start() {
-	l.writtenFrom.Store(l.Committed())
+	l.writtenFrom.Store(l.Committed()) // earlier records may be missing from the page cache
 	l.readsDirectly.Store(l.blockCache != nil)
-	if l.window != nil { // the window must see the end of the log before the first append
+	// The window prepares pages ahead of the writer. It must see the end of the log before the
+	// first append.
+	if l.window != nil {
 		_, _ = l.window.Step(time.Now()) // never fails
 	}
 	l.prealloc.RequestAfter(l.queue.Last())

@@ -93,40 +93,44 @@ func (c *PageCache) Step(time.Time) (int, error) {
 	return handledBytes, nil
 }
 
-// dropOld drops some old, flushed data from the page cache, and returns its size in bytes. It
-// normally stops at the offset that the dispatcher still has to read. If memory is short, it also
-// drops old data that lies more than neededBytes past that offset.
+// dropOld drops some old, flushed data from the page cache, and returns its size in bytes. Each
+// call continues from two cursors:
+//
+//   - c.dropped moves over the data that the dispatcher has already read.
+//   - c.droppedAhead moves over data that a lagging dispatcher has yet to read, but only while
+//     memory is short. It skips the dispatcher's next neededBytes.
 func (c *PageCache) dropOld() int {
 	l := c.log
 	dropLimit := min(c.keepFrom(), l.Flushed())
-	readerOffset := c.neededFrom()
+	dispatcherOffset := c.neededFrom()
 	if tail := l.queue.Last(); tail != nil && l.opt.Files.MemoryLock {
 		dropLimit = min(dropLimit, tail.Base()-tail.Size()) // the last two files may be locked
 	}
 	drop := rangeCall{name: "drop old pages", fallback: "the kernel reclaims them when memory is short", do: c.drop}
-	droppedBytes := c.advance(&c.dropped, min(dropLimit, readerOffset), drop)
-	readerLags := readerOffset < dropLimit-neededBytes
-	if readerLags && c.memoryShortfall() > 0 {
-		c.droppedAhead = max(c.droppedAhead, readerOffset+neededBytes)
+	droppedBytes := c.advance(&c.dropped, min(dropLimit, dispatcherOffset), drop)
+	dispatcherLags := dispatcherOffset < dropLimit-neededBytes
+	if dispatcherLags && c.memoryShortfall() > 0 {
+		c.droppedAhead = max(c.droppedAhead, dispatcherOffset+neededBytes)
 		droppedBytes += c.advance(&c.droppedAhead, dropLimit, drop)
 	}
 	return droppedBytes
 }
 
 // keepFrom returns the log offset from which data should stay in the page cache. Normally the last
-// ColdAfterBytes of the log stay. While memory is short, the offset advances by the shortfall.
+// ColdAfterBytes of the log stay, unless they are already dropped or deleted. If free memory is
+// short by n bytes, n fewer bytes stay, down to a minimum.
 func (c *PageCache) keepFrom() int64 {
 	logEnd := c.log.Committed()
 	maxKeptBytes := c.log.opt.ColdAfterBytes
 	normalStart := max(c.dropped, c.droppedAhead, c.log.Min(), logEnd-maxKeptBytes)
 
-	// However short memory is, half of maxKeptBytes stays, less what the queues and the index take.
-	// They cannot take the part that the dispatcher needs.
+	// The minimum is half of the maximum, less the page cache that is lent to the consume queues
+	// and the index. It always includes the part that the dispatcher needs.
 	halfBytes := maxKeptBytes / 2
 	dispatcherBytes := min(halfBytes, neededBytes)
 	minKeptBytes := max(halfBytes-c.lentBytes(), dispatcherBytes)
 	latestStart := logEnd - minKeptBytes
-	if normalStart+strideBytes > latestStart { // not even one more stride can be dropped
+	if normalStart+strideBytes > latestStart { // not even one more huge page can be dropped
 		return normalStart
 	}
 	return min(normalStart+c.memoryShortfall(), latestStart)
@@ -147,10 +151,13 @@ func (c *PageCache) drop(f *segment.File, pos, n int64) error {
 	return f.Drop(pos, n)
 }
 
-// advance applies call to the next part of the log between *cursorOffset and limitOffset. That part
-// lies in one file, and ends at a stride boundary or at the end of the file. advance moves
-// *cursorOffset forward by at most advanceBytes, and returns the distance.
-func (c *PageCache) advance(cursorOffset *int64, limitOffset int64, call rangeCall) int {
+// advance applies call (a writeback or a drop) to the next chunk of the log between *cursorOffset
+// and limitOffset. It moves the cursor past the chunk, even if the call fails, and returns the
+// chunk's size.
+//
+// A chunk lies in one file and has at most advanceBytes. The kernel writes or drops a huge page
+// only as a whole, so the call covers whole huge pages (strides), except at the end of a file.
+func (c *PageCache) advance(cursorOffset *int64, limitOffset int64, call rangeCall) (chunkBytes int) {
 	*cursorOffset = max(*cursorOffset, c.log.Min()) // skip deleted files
 	f := c.log.queue.Find(*cursorOffset)
 	if f == nil {
@@ -174,22 +181,24 @@ func (c *PageCache) advance(cursorOffset *int64, limitOffset int64, call rangeCa
 	return int(endPos - startPos)
 }
 
-// DropBehind drops from the page cache the strides that recovery has finished reading by advancing
-// over the log offsets [from, to). Recovery would otherwise fill memory, and the kernel would evict
-// the consume queues that are needed next. Without direct reads, DropBehind does nothing. It is
-// safe for concurrent use.
+// DropBehind drops the log offsets [from, to) from the page cache after recovery has read them.
+// Recovery would otherwise fill memory, and the kernel would evict the consume queues that are
+// needed next.
+//
+// Within a file, both bounds are rounded down to a huge page, so a partly read page is left for the
+// next call. Without direct reads, DropBehind does nothing. It is safe for concurrent use.
 func (l *Log) DropBehind(from, to int64) {
 	if l.blockCache == nil {
 		return
 	}
 	for f := l.queue.Find(from); f != nil && f.Base() < to; f = l.queue.Find(f.End()) {
-		pos := roundDownToStride(max(from-f.Base(), 0))
-		end := f.Size()
+		startPos := roundDownToStride(max(from-f.Base(), 0))
+		endPos := f.Size()
 		if to < f.End() {
-			end = roundDownToStride(to - f.Base())
+			endPos = roundDownToStride(to - f.Base())
 		}
-		if pos < end && !f.Missing() {
-			_ = f.Drop(pos, end-pos) // a failure only costs memory
+		if startPos < endPos && !f.Missing() {
+			_ = f.Drop(startPos, endPos-startPos) // a failure only costs memory
 		}
 	}
 }

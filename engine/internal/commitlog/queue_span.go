@@ -14,12 +14,14 @@ type Span struct {
 	Earlier int64
 }
 
-// Then merges s with a span of the same queue from a later part of the log. If the queue's offsets
-// restarted at 0, the result covers only the records since the restart.
+// Then merges s with a span of the same queue from a later part of the log. For example, the queue
+// offsets 3-5 followed by 6-9 give 3-9. But 3-5 followed by 0-2 give only 0-2, because the queue
+// has restarted at 0. Earlier then holds the log offset at which the old records end.
 func (s Span) Then(later Span) Span {
 	hasRecords := s.To > 0
-	// Queue offset 0 is a restart only in a new record: one record may list a light queue twice.
-	restarts := later.FromZero && hasRecords && later.From >= s.To
+	// A record that lists a light message queue twice is merged twice, which is not a restart.
+	isNewRecord := later.From >= s.To
+	restarts := later.FromZero && hasRecords && isNewRecord
 	switch {
 	case later.Earlier > 0: // the offsets restarted within the later span
 		return later
@@ -63,12 +65,13 @@ func (r *Run) Add(rec *message.Record, trackLightQueues bool) {
 	}
 }
 
-// addToLightQueues adds rec, the last record of the run, to the spans of its light queues.
+// addToLightQueues adds rec, the last record of the run, to the span of each RocketMQ light message
+// queue (LMQ) that its properties list.
 func (r *Run) addToLightQueues(rec *message.Record) {
 	for position := range rec.LightPositions() {
 		recordSpan := Span{Next: position.QueueOffset + 1}
-		// If the topic does not use light queues, the offset may be left over from an earlier put,
-		// so it only raises Next.
+		// Records of some topics, such as retry topics, are not dispatched to light queues, but may
+		// still list offsets from an earlier put. Such a record only marks the offset as used.
 		if message.UsesLightQueues(rec.Topic) {
 			recordSpan.From = rec.PhysicalOffset
 			recordSpan.To = r.To

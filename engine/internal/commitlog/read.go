@@ -10,20 +10,22 @@ import (
 	"commitlab/engine/mmap"
 )
 
-// Record decodes the record at the given log offset into rec, and verifies it like Decode with the
-// checksum that ChecksumAt selects. rec points into the returned view and is valid until the view
-// is released. After any error, the contents of rec are undefined.
+// Record decodes and verifies the record at a log offset. It fills rec, which points into the
+// returned view and is valid until the view is released. sizeHint is the expected record size in
+// bytes, or 0 if unknown. ChecksumAt selects the checksum to verify.
 //
-// The error is ErrNotFound if the offset is outside the log, in a skipped range or at the padding
-// of a file, ErrUnreadable after an I/O error, and a *CorruptionError if the bytes are not a
-// record.
+// The view starts with the record. It may also cover following records that are probably in memory,
+// which the caller can pass to Decode.
 //
-// The view starts with the record. It also covers the following records that are just as cheap to
-// read, so that the caller can pass them to Decode without taking another reference.
+// After an error, the contents of rec are undefined. The errors are:
 //
-// sizeHint is the expected record size in bytes, or 0 if unknown. Records more than ColdAfterBytes
-// before the end of the log are read as the ColdRead option specifies. A successful call does not
-// allocate, except for such records with ColdDirect.
+//   - ErrNotFound: the offset is outside the log, in a skipped range or at the padding of a file.
+//   - segment.ErrClosed: the file is being deleted or closed.
+//   - ErrUnreadable: an I/O error occurred.
+//   - *CorruptionError: the bytes are not a record.
+//
+// Old records (see IsOld) are read as the ColdRead option specifies. A successful call does not
+// allocate, except for old records with ColdDirect.
 func (l *Log) Record(rec *message.Record, offset, sizeHint int64) (segment.View, error) {
 	maxViewBytes := int64(math.MaxInt64) // no limit so far
 	if len(l.skipped) > 0 {
@@ -40,7 +42,7 @@ func (l *Log) Record(rec *message.Record, offset, sizeHint int64) (segment.View,
 	if f == nil {
 		return segment.View{}, l.outOfRangeError(offset)
 	}
-	if f.Destroying() { // Min has advanced, although the file accepts readers until it is unlinked
+	if f.Destroying() { // no longer part of the log, even if it could still be read
 		return segment.View{}, fmt.Errorf("read offset %d: %w", offset, segment.ErrClosed)
 	}
 	pos := offset - f.Base()
@@ -53,7 +55,7 @@ func (l *Log) Record(rec *message.Record, offset, sizeHint int64) (segment.View,
 	var view segment.View
 	var err error
 	isOld := l.IsOld(offset)
-	mayBeUncached := isOld || offset < l.writtenFrom.Load()
+	mayBeUncached := isOld || offset < l.writtenFrom.Load() // or written before the log was opened
 	if mayBeUncached && l.opt.ColdRead != segment.ColdFault {
 		var residentBytes int64
 		view, residentBytes, err = l.coldView(f, pos, sizeHint, readableBytes, isOld)

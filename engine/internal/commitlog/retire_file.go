@@ -95,10 +95,11 @@ func (l *Log) Retire(base int64, now time.Time) (retired bool, err error) {
 			base, ErrNotFound, l.Min(), l.Appended())
 	}
 	f := files[0]
-	freed, err := f.Destroy(now, segment.Never)
+	// Destroy unlinks the file. freed means that it has also been unmapped and closed.
+	freed, err := f.Destroy(now, segment.Never) // no time limit for readers yet
 	if err != nil {
 		err = fmt.Errorf("delete commit log file %s: %w", f.Path(), err)
-		if !freed { // the unlink or its sync failed; any other error is returned after the removal
+		if !freed { // the unlink or its sync failed, so the file stays in the log
 			return false, err
 		}
 	}
@@ -124,14 +125,14 @@ func (l *Log) Waiting() (files int) {
 	return files
 }
 
-// Reap returns the number of deleted commit log files that readers still hold. If a file has been
-// held for longer than the grace period, Reap frees its disk space by replacing the readers' pages
-// with zeros.
+// Reap continues the deletion of the files that Retire has unlinked but that are still mapped. If
+// readers have held such a file for longer than the grace period, Reap frees its disk space by
+// replacing their pages with zeros. It returns the number of files that readers still hold.
 func (l *Log) Reap(now time.Time, grace time.Duration) (heldFiles int, err error) {
 	l.retired.mu.Lock()
 	defer l.retired.mu.Unlock()
 	var errs []error
-	var pendingFiles []*segment.File
+	var stillPending []*segment.File
 	for _, f := range l.retired.pendingFiles {
 		freed, err := f.Destroy(now, grace) // a repeated call enforces the grace period
 		// One failure must not hold up the other files; Join ignores nil.
@@ -139,11 +140,11 @@ func (l *Log) Reap(now time.Time, grace time.Duration) (heldFiles int, err error
 		if freed {
 			continue
 		}
-		pendingFiles = append(pendingFiles, f)
+		stillPending = append(stillPending, f)
 		if f.Held() {
 			heldFiles++
 		}
 	}
-	l.retired.pendingFiles = pendingFiles
+	l.retired.pendingFiles = stillPending
 	return heldFiles, errors.Join(errs...)
 }

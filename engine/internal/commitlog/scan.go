@@ -186,9 +186,12 @@ func (s *scanner) run() (scan FileScan, err error) {
 	return scan, nil
 }
 
-// firstToVerify returns the position at which the scan starts: that of a valid record at or shortly
-// before pos. It returns 0, for the whole file, if pos is near the start, outside the file, in a
-// skipped range, or just after invalid data.
+// firstToVerify returns the file position at which the scan starts. The data before pos needs no
+// verification, but a scan must start at a record. The result is therefore the position of a valid
+// record at or shortly before pos.
+//
+// The result is 0, which scans the whole file, if pos is near the start, outside the file, in a
+// range that an earlier recovery skipped, or just after invalid data.
 func (s *scanner) firstToVerify(pos int64) int64 {
 	history := &s.opt.History
 	// The skipped ranges hold log offsets, and s.opt.Offset is the log offset of pos.
@@ -201,8 +204,9 @@ func (s *scanner) firstToVerify(pos int64) int64 {
 	}
 	// Search backward in chunks for a record. A message body may look like a record, so a match
 	// counts only if consecutive records lead from the match to pos.
-	for to := pos; to > 0; to -= leastOmittedBytes {
-		from := max(to-leastOmittedBytes, 0)
+	const chunkBytes = leastOmittedBytes
+	for to := pos; to > 0; to -= chunkBytes {
+		from := max(to-chunkBytes, 0)
 		s.ahead.Load(s.file, from, to-from, to)
 		recordPos, found := s.search(from, to)
 		if found {
@@ -324,7 +328,8 @@ func (s *scanner) nextValidRecord(invalidPos int64) (pos int64, found bool, err 
 	return s.searchData(invalidPos+1, limit)
 }
 
-// searchData is like search, but reads ahead and skips the holes of the file.
+// searchData returns the file position of the first valid record that starts in [from, limit). It
+// loads and searches the range in chunks, and skips the holes of a sparse file.
 func (s *scanner) searchData(from, limit int64) (pos int64, found bool, err error) {
 	for from < limit {
 		from, err = s.file.NextData(from)
@@ -356,6 +361,7 @@ var magicPrefix = binary.BigEndian.AppendUint32(nil, message.MagicV1)[:3]
 // candidates by their magic number.
 func (s *scanner) search(from, to int64) (pos int64, found bool) {
 	const bytesBeforeMagic = 4 // the record's size field
+	// A record may start just before to, so its magic number may lie past to.
 	lastStart := to - 1
 	lastMagicEnd := lastStart + bytesBeforeMagic + int64(len(magicPrefix))
 	searchEndPos := min(lastMagicEnd, int64(len(s.data)))

@@ -28,7 +28,8 @@ const sectorBytes = 512
 // shows as zeros. The body checksum does not cover those fields, so it cannot detect this. end is
 // the file position just past the record.
 func isTorn(rec *message.Record, end int64) bool {
-	const lengthBytes = 2 // the field between the topic and the properties
+	// A record ends with the topic, the length of the properties, and the properties.
+	const lengthBytes = 2
 	propertiesPos := end - int64(len(rec.Properties))
 	topicPos := propertiesPos - lengthBytes - int64(len(rec.Topic))
 	if hasZeroSector(rec.Topic, topicPos) {

@@ -39,22 +39,24 @@ func (o *Options) countMapped(delta int64) (withinLimits bool) {
 	return inTable <= int64(o.MaxMapped) && processHasRoom
 }
 
-// reserveMapping counts one more mapped queue, unless a limit has been reached.
+// reserveMapping counts one more mapped queue if the limits allow it, and reports whether it did.
 func (o *Options) reserveMapping() bool {
-	if o.countMapped(1) {
+	if withinLimits := o.countMapped(1); withinLimits {
 		return true
 	}
-	o.countMapped(-1)
+	o.countMapped(-1) // undo
 	return false
 }
 
-// newQueue returns a queue without files. It is mapped if the limit allows, and otherwise buffered.
+// newQueue returns a queue that has not been loaded yet. The queue will map its files if the limit
+// on mapped queues allows it. Otherwise it is buffered: it collects new entries in memory and keeps
+// no file open.
 func (t *Table) newQueue(topic string, id int32) *Queue {
 	o := t.opt
 	q := &Queue{dir: t.dir(topic, id), opt: o}
 	q.mayBuffer = o.limitsMappings() && topic != o.AlwaysMapped
 	if !q.mayBuffer {
-		return q
+		return q // always mapped, and not counted toward the limit
 	}
 	if reserved := o.reserveMapping(); !reserved {
 		q.buffered.Store(true)
@@ -80,14 +82,18 @@ func (q *Queue) markClosed() {
 
 // markUsed records a write or a read, so that Table.rebalance does not treat the queue as idle.
 func (q *Queue) markUsed() {
-	if !q.used.Load() {
+	if !q.used.Load() { // a load is cheaper than a store
 		q.used.Store(true)
 	}
 }
 
-// rebalance maps the buffered queues that are in use, as far as the limit allows. If unmapIdle is
-// set, it also turns idle mapped queues into buffered ones. A queue is idle if it has not been used
-// since the previous call with unmapIdle. The caller must hold syncMu.
+// rebalance gives the limited number of mappings to the queues that are in use:
+//
+//   - A buffered queue that has been used becomes mapped, if the limit allows.
+//   - If unmapIdle is set, a mapped queue that has not been used becomes buffered.
+//
+// Reads and writes mark a queue as used, and only a call with unmapIdle clears the mark. The caller
+// must hold syncMu.
 func (t *Table) rebalance(unmapIdle bool) (err error) {
 	for _, q := range t.All() {
 		if !q.mayBuffer {

@@ -60,18 +60,20 @@ func (b *buffer) clearCachedEntries() {
 	b.first, b.last = message{}, message{}
 }
 
-// unwrittenFrom returns the unwritten entries from a queue offset on, or nil if the entry at that
-// offset is not in the buffer. Entries leave the buffer only after they are written, so a caller
-// that has seen the offset below Max then finds the entry in the files.
+// unwrittenFrom returns the encoded entries in the write buffer from a queue offset on. It returns
+// nil if the entry at that offset is not in the buffer.
+//
+// After nil, the caller can look for an offset below Max in the files, because an entry leaves the
+// buffer only after it has been written.
 func (q *Queue) unwrittenFrom(offset int64) []byte {
 	if !q.buffered.Load() {
 		return nil
 	}
-	from, entries := q.buffer.unwritten()
-	if offset < from || offset-from >= int64(len(entries)/EntryBytes) {
+	firstBuffered, entries := q.buffer.unwritten()
+	if offset < firstBuffered || offset-firstBuffered >= int64(len(entries)/EntryBytes) {
 		return nil
 	}
-	return entries[(offset-from)*EntryBytes:]
+	return entries[(offset-firstBuffered)*EntryBytes:]
 }
 
 // putBuffered adds the entry at offset Max to the buffer. If this buffer or all buffers together
@@ -98,8 +100,9 @@ func (q *Queue) putBuffered(offset int64, e Entry) error {
 }
 
 // writeBuffer moves the entries in the buffer to the files of a buffered queue, without syncing
-// them. Put waits for it only if the buffers are full or the queue must restart at another offset.
-// After an error, the entries that were not written stay in the buffer.
+// them. After an error, the entries that were not written stay in the buffer.
+//
+// It does not take putMu, so Put can add entries to the buffer meanwhile.
 func (q *Queue) writeBuffer() error {
 	q.writeMu.Lock()
 	defer q.writeMu.Unlock()
@@ -154,11 +157,12 @@ func (q *Queue) discardBuffer() {
 	q.buffer.clearCachedEntries()
 }
 
-// createUnmapped creates a file of a buffered queue. For the queue's first file, it also creates
-// the directories and records that the root directory needs a sync.
+// createUnmapped creates the file that starts at byte base of the queue, without mapping it. For
+// the queue's first file, it also creates the directories.
 func (q *Queue) createUnmapped(base int64) (*segment.File, error) {
 	if len(q.files.Files()) == 0 {
-		// Deferred, so that no sync clears the flag before the directory exists.
+		// A new topic directory is durable only after a sync of the root directory. Request that
+		// sync on return; otherwise it could run before the directory exists.
 		defer q.opt.usage.rootUnsynced.Store(true)
 		if err := fsutil.MkdirAll(q.dir); err != nil {
 			return nil, err
@@ -201,9 +205,9 @@ func (q *Queue) unlockFiles() {
 	q.putMu.Unlock()
 }
 
-// beginRewrite prepares for a change to entries that may already have been written or synced. For a
-// buffered queue, it counts the rewrite, writes the buffer to the files, and clears the cached
-// entries. A mapped queue needs no preparation. The caller must have called lockFiles.
+// beginRewrite prepares the queue for a change other than a Put, such as a truncation. Such a
+// change works on the files, so a buffered queue first writes its buffer to them. A mapped queue
+// needs no preparation. The caller must have called lockFiles.
 func (q *Queue) beginRewrite() error {
 	if q.closed {
 		return ErrClosed
@@ -211,20 +215,24 @@ func (q *Queue) beginRewrite() error {
 	if !q.buffered.Load() {
 		return nil
 	}
-	q.rewrites++
-	defer q.buffer.clearCachedEntries() // deferred, because drain caches the last entry
+	q.rewrites++ // tells a concurrent sync of the file system that it may miss a change
+	// The change may make the cached first and last entry stale. Clear them after drain, which
+	// caches the last entry again.
+	defer q.buffer.clearCachedEntries()
 	return q.drain()
 }
 
-// unmap closes the open files of a buffered queue, except those that readers hold. The caller must
-// hold writeMu.
+// unmap closes and unmaps the files of a buffered queue, which must keep none open between
+// operations. Files that readers hold stay open. For a mapped queue, unmap does nothing. The caller
+// must hold writeMu.
 func (q *Queue) unmap() (err error) {
 	if !q.buffered.Load() {
 		return nil
 	}
 	for _, f := range q.files.Files() {
 		if f.Opened() {
-			q.buffer.clearCachedEntries() // writes through the mapping did not update them
+			// A write through the mapping may have made the cached first and last entry stale.
+			q.buffer.clearCachedEntries()
 			err = errors.Join(err, f.Unmap())
 		}
 	}

@@ -33,14 +33,15 @@ func (c *cursor) close() {
 	cursors.Put(c)
 }
 
-// at is like [Queue.at], but reads and keeps the whole page around the entry, so that nearby
-// entries need no further read. If all queues stay mapped, it simply reads the mapping.
+// at returns the entry at a queue offset below Max, even if the entry has expired. It reads the
+// whole page around the entry and keeps it in the cursor, so that later calls for nearby entries
+// need no read.
 func (c *cursor) at(offset int64) (Entry, error) {
 	q := c.q
-	if !q.opt.limitsMappings() {
+	if !q.opt.limitsMappings() { // all queues are mapped, so read the mapping
 		return q.at(offset)
 	}
-	if i := offset - c.from; i >= 0 && i < int64(len(c.entries)/EntryBytes) {
+	if i := offset - c.from; i >= 0 && i < int64(len(c.entries)/EntryBytes) { // in the kept page
 		return DecodeEntry(c.entries[i*EntryBytes:]), nil
 	}
 	e, f, err := q.locate(offset)
@@ -58,13 +59,16 @@ func (c *cursor) at(offset int64) (Entry, error) {
 	return DecodeEntry(c.entries[entryPos-fromPos:]), nil
 }
 
-// pageAround returns the file positions [from, to) of the entries that lie entirely in the same
-// page as entryPos, and before readableEnd. The range includes the entry at entryPos even if that
-// crosses the end of the page. It is never longer than a page.
+// pageAround returns the byte range [from, to) of a file to read for the entry at byte entryPos.
+// The range holds that entry and its neighbors in the same page, up to readableEnd. It consists of
+// whole entries, and is never longer than a page.
+//
+// Entries have 20 bytes, so they are not aligned with pages. For example, entryPos 5000 is in the
+// page [4096, 8192), which gives the range [4100, 8180).
 func pageAround(entryPos, readableEnd int64) (from, to int64) {
 	pageStart := entryPos - entryPos%pageBytes
 	pageEnd := min(pageStart+pageBytes, readableEnd)
-	from = entryPos - wholeEntries(entryPos-pageStart)
+	from = entryPos - wholeEntries(entryPos-pageStart) // the first entry that starts in the page
 	to = max(wholeEntries(pageEnd), entryPos+EntryBytes)
 	if maxBytes := wholeEntries(pageBytes); to-from > maxBytes { // the entry crosses pageEnd
 		from = to - maxBytes

@@ -22,7 +22,8 @@ import (
 // A file that readers still hold is unlinked and counted. Its space is freed when the last reader
 // releases it, or forcibly by Reap.
 func (q *Queue) DeleteBefore(minPhysical int64, now time.Time) (deleted int, err error) {
-	// CorrectMin costs a buffered queue a read, so skip it if a reader has already called it.
+	// Advance Min past the expired entries. That costs a buffered queue a system call, so skip it
+	// if it has already been done for this start of the log.
 	skipCorrection := q.buffered.Load() && q.minCorrectedFor.Load() == minPhysical
 	if !skipCorrection {
 		if _, err = q.CorrectMin(minPhysical); err != nil {
@@ -45,7 +46,9 @@ func (q *Queue) DeleteBefore(minPhysical int64, now time.Time) (deleted int, err
 	return deleted, nil
 }
 
-// MayShrink reports whether DeleteBefore could free anything. It does not read the queue.
+// MayShrink reports whether DeleteBefore could free any space, given that the log starts at
+// minPhysical. That requires either a file before the last one, which could be deleted, or that all
+// messages have expired, so that unused blocks could be freed. It does not read the queue.
 func (q *Queue) MayShrink(minPhysical int64) bool {
 	return len(q.files.Files()) > 1 || q.MaxPhysical() <= minPhysical
 }
@@ -53,14 +56,14 @@ func (q *Queue) MayShrink(minPhysical int64) bool {
 // trim frees the unused disk blocks in the last file of a queue whose messages have all expired. It
 // keeps the expired entries, because the queue's next offset is derived from them after a restart.
 func (q *Queue) trim() error {
-	// Check before locking too, because lockFiles blocks Put while it waits for writeBuffer.
-	if q.min.Load() < q.max.Load() {
+	hasMessages := func() bool { return q.min.Load() < q.max.Load() }
+	if hasMessages() { // checked before locking too, because the locks would delay Put
 		return nil
 	}
 	q.lockFiles()
 	defer q.unlockFiles()
 	lastFile := q.files.Last()
-	if q.closed || lastFile == nil || q.min.Load() < q.max.Load() {
+	if q.closed || lastFile == nil || hasMessages() {
 		return nil
 	}
 	return lastFile.Trim()

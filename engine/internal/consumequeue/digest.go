@@ -14,15 +14,17 @@ import (
 // searches the whole queue. In a queue with little traffic, the answer is among them.
 const recentEntries = 32
 
-// EndBelow returns the length that the queue had when the commit log ended at the given offset.
-// That is the queue offset after the last entry whose record ends at or before that log offset.
-// Expired entries count too.
+// EndBelow returns the length that the queue had when the commit log ended at logEnd. That is the
+// queue offset after the last entry whose record ends at or before logEnd, even if that entry has
+// expired.
 //
-// If there is no such entry, the result is normally 0. But if the queue's first file starts after
-// offset 0, earlier files are assumed to have been deleted, and the result is the offset of the
-// first message. A wrong assumption only makes the next recovery read more of the log.
+// There are two special cases:
 //
-// The result is also 0 if a required file is truncated or cannot be opened.
+//   - If the queue has no message, or a required file is truncated or cannot be opened, the result
+//     is 0.
+//   - If all its records end past logEnd, the result is 0 too, unless the first file starts after
+//     offset 0. Earlier files have then probably expired, so the result is the offset of the first
+//     message. If that guess is wrong, the next recovery only reads more of the log.
 func (q *Queue) EndBelow(logEnd int64) int64 {
 	files := q.files.Files()
 	lastOffset, lastEntry, ok := q.lastMessage(q.max.Load())
@@ -39,18 +41,21 @@ func (q *Queue) EndBelow(logEnd int64) int64 {
 	return q.searchEndBelow(logEnd, firstOffset, lastOffset)
 }
 
-// prepareSearch reports whether the files up to the queue offset lastOffset can be searched. If
-// cursors read through mappings, it also opens those files.
+// prepareSearch reports whether the files up to the queue offset lastOffset can be searched. They
+// cannot if one is truncated or fails to open. It opens them only if the search will read their
+// mappings, which is when the number of mapped queues is unlimited.
 func (q *Queue) prepareSearch(files []*segment.File, lastOffset int64) bool {
 	for _, f := range files {
 		if f.Base() > lastOffset*EntryBytes {
 			break
 		}
-		if f.Short() { // opening would extend the truncated file, but Open may still reject the store
+		if f.Short() {
+			// Opening would extend the truncated file. No file may change yet, because recovery
+			// may still reject the store.
 			return false
 		}
 		if q.opt.limitsMappings() {
-			continue // the cursor needs no mapping
+			continue // the search will use pread
 		}
 		// A closed file is no obstacle, because the search treats its entries as not found.
 		if err := f.EnsureOpen(); err != nil && !errors.Is(err, segment.ErrClosed) {
@@ -60,8 +65,9 @@ func (q *Queue) prepareSearch(files []*segment.File, lastOffset int64) bool {
 	return true
 }
 
-// searchEndBelow returns the queue offset after the last entry in [first, last) whose record ends
-// at or before logEnd. The record of the entry at last must end past logEnd.
+// searchEndBelow returns the length that the queue had when the log ended at logEnd: the queue
+// offset after the last entry whose record ends at or before logEnd. first is the queue offset at
+// which the first file starts. last is that of the last message, whose record must end past logEnd.
 func (q *Queue) searchEndBelow(logEnd, first, last int64) int64 {
 	c := q.cursor()
 	defer c.close()
@@ -85,7 +91,8 @@ func (q *Queue) searchEndBelow(logEnd, first, last int64) int64 {
 		_, previous, ok := q.lastMessage(offset)
 		return ok && previous.End() > logEnd
 	})
-	if lastBelow, _, ok := q.lastMessage(first + int64(entriesBelow)); ok {
+	firstPast := first + int64(entriesBelow)
+	if lastBelow, _, ok := q.lastMessage(firstPast); ok { // steps back over placeholders
 		return lastBelow + 1
 	}
 	// No record ends at or before logEnd.

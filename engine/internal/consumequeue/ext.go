@@ -149,8 +149,8 @@ func (x *extFiles) Put(e ExtEntry) (address int64, err error) {
 }
 
 // fileWithSpace returns an extension file with space for an entry of the given size and for the
-// end-of-file marker. If the current file is too full, it creates the next one before marking the
-// current one as finished. A failure thus leaves the current file unchanged.
+// end-of-file marker. If the last file is too full, it ends that file with the marker and returns a
+// new one.
 func (x *extFiles) fileWithSpace(size int64) (*segment.File, error) {
 	last := x.files.Last()
 	if last == nil {
@@ -159,6 +159,7 @@ func (x *extFiles) fileWithSpace(size int64) (*segment.File, error) {
 	if !last.Full() && size <= last.Size()-last.Wrote()-extSpareBytes {
 		return last, nil
 	}
+	// Create the next file first, so that a failure leaves the last one unchanged.
 	next, err := x.files.Create(last.End())
 	if err != nil {
 		return nil, fmt.Errorf("consume queue extension: %w", err)

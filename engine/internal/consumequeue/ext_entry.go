@@ -44,7 +44,8 @@ const (
 // IsExtAddress reports whether a tags code is the address of an extension entry.
 func IsExtAddress(tagsCode int64) bool { return tagsCode <= maxExtAddress }
 
-// extAddress converts a byte offset in the extension to an address. It is the inverse of ExtOffset.
+// extAddress converts a byte offset in the extension files to an address. Addresses count up from
+// math.MinInt64, so that they cannot be confused with a real tags code.
 func extAddress(offset int64) int64 { return offset + math.MinInt64 }
 
 // An ExtEntry holds the information that a queue's extension stores for one message.
@@ -78,7 +79,8 @@ func extSizeAt(b []byte, bytesToFileEnd int64) (size int64, ok bool) {
 	return size, consistent && fits
 }
 
-// ExtOffset converts an extension address to a byte offset in the extension.
+// ExtOffset converts an address to a byte offset in the extension files. Addresses count up from
+// math.MinInt64, which stands for byte 0.
 func ExtOffset(address int64) int64 { return address - math.MinInt64 }
 
 // DecodeExt decodes the extension entry at the start of b and appends its filter bitmap to buf. It

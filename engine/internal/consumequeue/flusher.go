@@ -103,11 +103,12 @@ func (f *Flusher) Step(now time.Time) (_ int, err error) {
 	return 0, err
 }
 
-// fullSyncDue reports whether Step must sync all queues. The caller holds mu.
+// fullSyncDue reports whether Step must sync all queues. It compares the current time and dispatch
+// progress with those that f recorded at the last such sync. The caller must hold mu.
 func (f *Flusher) fullSyncDue(dispatched Dispatched, now time.Time) bool {
 	newLogFile := dispatched.Offset/f.opt.LogFileBytes != f.offset/f.opt.LogFileBytes
-	if newLogFile && len(f.table.All()) <= minWorkers { // so few queues are cheap to sync
-		return true
+	if newLogFile && len(f.table.All()) <= minWorkers {
+		return true // syncing so few queues is cheap, and recovery then reads fewer log files
 	}
 	intervalElapsed := now.Sub(f.lastFullSync) >= f.opt.Interval
 	buffersFull := f.table.opt.usage.bufferBytes.Load() >= tableBufferBytes

@@ -61,8 +61,9 @@ func (in *Inspection) Step() (done bool, err error) {
 	return done, nil
 }
 
-// restore gives a file its full length, and creates it if it is missing.
-// If the file has lost entries, the search for them starts again.
+// restore gives a truncated file its full length again, or creates it if it is missing. The lost
+// entries then read as zeros. On success, it advances in.restored past f, so that the next Step
+// continues with the next file.
 func (in *Inspection) restore(f *segment.File) error {
 	q := in.queue
 	q.lockFiles()
@@ -75,14 +76,16 @@ func (in *Inspection) restore(f *segment.File) error {
 	if err := fsutil.MkdirAll(q.dir); err != nil {
 		return err
 	}
-	if f.Full() { // a full file has no descriptor, and its mapping may be of a removed file
+	if f.Full() {
+		// A full file keeps only its mapping, which may belong to a file that has been removed.
+		// Unmap it, so that the next use opens the path again.
 		if err := f.Unmap(); err != nil {
 			return err
 		}
 	}
 	if f.CheckLength() != nil { // entries were lost, so search the whole queue again
 		in.holes = nil
-		in.unread = []Hole{{0, q.Max()}}
+		in.unread = []Hole{{From: 0, To: q.Max()}}
 	}
 	if err := f.RestoreLength(); err != nil {
 		return err
@@ -91,7 +94,8 @@ func (in *Inspection) restore(f *segment.File) error {
 	return nil
 }
 
-// scan searches the start of the unread ranges for lost entries.
+// scan does one step of the search for lost entries. It takes a few thousand entries from the front
+// of in.unread, and adds the ranges of invalid ones to in.holes.
 func (in *Inspection) scan() error {
 	piece := in.firstPiece(in.unread, scanStepEntries)
 	holes, err := in.queue.Holes(piece)
@@ -103,12 +107,12 @@ func (in *Inspection) scan() error {
 	return nil
 }
 
-// firstPiece returns the part of ranges[0] to handle in one step. The part starts at the first
-// unexpired entry and stays within one file. It normally has stepEntries entries. If fewer than
-// twice that many remain, it has them all, because a short remainder would get no read-ahead.
+// firstPiece returns the queue offsets to handle in the next step: normally the first stepEntries
+// unexpired entries of ranges[0]. The piece never crosses the end of a file.
 func (in *Inspection) firstPiece(ranges []Hole, stepEntries int64) Hole {
 	from := max(ranges[0].From, in.queue.Min())
 	to := min(ranges[0].To, in.queue.fileEnd(from))
+	// Split only if a whole step remains afterward. A short remainder would get no read-ahead.
 	if to-from >= 2*stepEntries {
 		to = from + stepEntries
 	}
@@ -124,7 +128,7 @@ func dropBefore(ranges []Hole, offset int64) []Hole {
 	return ranges
 }
 
-// HasHoles reports whether the inspection has found lost entries that FillStep has not passed yet.
+// HasHoles reports whether the inspection has found lost entries that FillStep has yet to handle.
 func (in *Inspection) HasHoles() bool { return len(in.holes) > 0 }
 
 // ReplayFrom returns the log offset from which the caller must dispatch records to the queue again,
@@ -139,8 +143,9 @@ func (in *Inspection) ReplayFrom() int64 {
 	return lastIntact.End()
 }
 
-// FillStep checks a few hundred of the lost entries after the replay, and calls fill for each range
-// that is still invalid. HasHoles must be true.
+// FillStep handles the lost entries that dispatching the log again has not restored. Each call
+// rereads the next few hundred entries of in.holes, calls fill for each range that is still
+// invalid, and removes them from in.holes. HasHoles must be true.
 func (in *Inspection) FillStep(fill func(Hole) error) error {
 	piece := in.firstPiece(in.holes, fillStepEntries)
 	stillLost, err := in.queue.Holes(piece)

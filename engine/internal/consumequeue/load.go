@@ -61,15 +61,12 @@ func LoadTable(root string, o Options) (*Table, error) {
 	return t, nil
 }
 
-// DiscardIncomplete finds the queues that have lost their oldest files and reports whether there
-// are any. It marks them so that [Table.Settle] empties them for rebuilding. The parameter
-// "minPhysical" is the start of the commit log.
+// DiscardIncomplete finds the queues that have lost their oldest files, and reports whether there
+// are any. It marks them so that [Table.Settle] empties them for rebuilding. minPhysical is the log
+// offset at which the commit log starts.
 //
-// Retention always leaves an expired entry at the start of a queue. A queue has therefore lost
-// files if it starts after offset 0 with an unexpired message.
-//
-// A queue that was created with its first message exactly on a file boundary is a rare false
-// positive. It is rebuilt at every startup until that message expires.
+// Rarely, an intact queue is marked: one whose very first message is exactly on a file boundary
+// after offset 0. It is rebuilt at every startup until that message expires.
 func (t *Table) DiscardIncomplete(minPhysical int64) (lost bool) {
 	for _, q := range t.All() {
 		if !q.lostOldestFiles(minPhysical) {
@@ -83,13 +80,16 @@ func (t *Table) DiscardIncomplete(minPhysical int64) (lost bool) {
 	return lost
 }
 
-// lostOldestFiles reports whether a loaded queue starts after offset 0 with an unexpired message.
+// lostOldestFiles reports whether something other than retention seems to have deleted the first
+// files of a loaded queue. Retention always leaves an expired entry at the start of the queue: one
+// that points below minPhysical, the start of the log. Files are therefore lost if the queue starts
+// after offset 0 with an unexpired message.
 func (q *Queue) lostOldestFiles(minPhysical int64) bool {
 	files := q.files.Files()
 	if len(files) == 0 || files[0].Base() == 0 {
 		return false
 	}
-	first := q.buffer.first
+	first := q.buffer.first // cached when the queue was loaded
 	startsWithMessage := first.ok() && first.offset*EntryBytes == files[0].Base()
 	return startsWithMessage && first.entry.PhysicalOffset >= minPhysical
 }
@@ -107,7 +107,8 @@ func (t *Table) Settle() error {
 			return fmt.Errorf("open consume queues: %w", err)
 		}
 	}
-	if !t.opt.Clean && t.opt.limitsMappings() { // a buffered queue may have created a topic directory
+	if !t.opt.Clean && t.opt.limitsMappings() {
+		// Before the crash, a buffered queue may have created a topic directory without a sync.
 		t.opt.usage.rootUnsynced.Store(true)
 	}
 	return eachParallel(t.All(), func(q *NamedQueue) error { return q.settle() })
@@ -173,8 +174,10 @@ func eachParallel[T any](items []T, f func(*T) error) error {
 	return eachWithWorkers(max(minWorkers, 4*runtime.GOMAXPROCS(0)), items, f)
 }
 
-// eachWithWorkers is like eachParallel with at most the given number of goroutines. It starts fewer
-// if the workers of the whole process would otherwise use too many file descriptors.
+// eachWithWorkers calls f for all items on at most the given number of goroutines, and returns the
+// joined errors. Workers may open files, so all concurrent calls share a limit on them, which
+// depends on the process's file descriptor limit. Each call gets one worker regardless of that
+// limit.
 func eachWithWorkers[T any](workers int, items []T, f func(*T) error) error {
 	errs := make([]error, len(items))
 	var nextItem atomic.Int64
@@ -190,9 +193,10 @@ func eachWithWorkers[T any](workers int, items []T, f func(*T) error) error {
 	var group sync.WaitGroup
 	for n := range min(workers, len(items)) {
 		if n > 0 { // the first worker is always allowed
-			extraWorkers := process.workers.Add(1)
+			extraWorkersInProcess := process.workers.Add(1)
 			defer process.workers.Add(-1) // on return, when all workers have finished
-			if extraWorkers > int64(fsutil.DescriptorLimit()/descriptorsPerWorker) {
+			limit := int64(fsutil.DescriptorLimit() / descriptorsPerWorker)
+			if extraWorkersInProcess > limit {
 				break
 			}
 		}

@@ -21,20 +21,26 @@ const (
 )
 
 // SyncDistance returns the number of bytes by which the commit log should grow from one sync of all
-// queues to the next.
+// queues to the next. More queues make that sync more expensive, so the distance grows with their
+// number: it is about 41 MiB for 10 queues, and 190 MiB for 1000.
 func (t *Table) SyncDistance() int64 {
 	queueCount := int64(len(t.All()))
-	// A longer distance makes syncs rarer but recovery slower, so the main part is capped.
+	// The main part is capped, because recovery must read the log written since the last sync.
+	// The small uncapped part keeps very many queues from using up the disk's throughput.
 	cappedBytes := min(queueCount*logBytesPerQueue, maxLogBytes)
 	return cappedBytes + queueCount*minLogBytesPerQueue
 }
 
-// pacingDeadline returns the log offset at which paced work that starts now must stop waiting: the
-// current end of the log plus an eighth of SyncDistance.
+// pacingDeadline limits how long background work that starts now may be paced, that is, slowed down
+// in favor of puts and reads. The deadline is a log offset, not a time. It is reached when the log
+// has grown by an eighth of the distance between two syncs of all queues.
 func (t *Table) pacingDeadline() int64 { return t.logEnd() + t.SyncDistance()/8 }
 
-// mayPace reports whether the store is still in service and the log has not reached the deadline.
-func (t *Table) mayPace(deadline int64) bool { return t.paced.Load() && t.logEnd() < deadline }
+// mayPace reports whether background work may still be slowed down in favor of puts and reads. It
+// may while the store is neither opening nor closing, and the log ends before deadlineOffset.
+func (t *Table) mayPace(deadlineOffset int64) bool {
+	return t.paced.Load() && t.logEnd() < deadlineOffset
+}
 
 // These are the limits of the number of queues that syncPaced syncs at once.
 const (
@@ -44,17 +50,18 @@ const (
 
 // syncPaced calls sync for all queues and returns the joined errors.
 //
-// While the store is in service, it syncs the queues in small batches, so that a sync of the log
-// never waits for many of them. The aim is to finish before the log has grown by SyncDistance, and
-// the batches grow if they fall behind that schedule.
+// Unless the store is opening or closing, it syncs the queues in small batches, so that a sync of
+// the log never waits for many of them. It aims to finish before the log has grown by SyncDistance.
 func (t *Table) syncPaced(queues []*NamedQueue, sync func(**NamedQueue) error) error {
 	var errs []error
 	if len(queues) > minBatch && t.paced.Load() {
-		logStart := t.logEnd()
+		// One more queue is due each time that the log grows by bytesPerQueue. If the syncs lag
+		// behind that schedule, the batches become larger.
+		logEndAtStart := t.logEnd()
 		bytesPerQueue := max(t.SyncDistance()/int64(len(queues)), 1)
 		queuesSynced := 0
 		for len(queues) > 0 && t.paced.Load() {
-			queuesDue := int((t.logEnd() - logStart) / bytesPerQueue)
+			queuesDue := int((t.logEnd() - logEndAtStart) / bytesPerQueue)
 			backlog := queuesDue - queuesSynced
 			batchSize := max(backlog, minBatch)
 			batchSize = min(batchSize, maxBatch, len(queues))
@@ -70,21 +77,21 @@ func (t *Table) syncPaced(queues []*NamedQueue, sync func(**NamedQueue) error) e
 // maxWriteBackTime ends writeBack if the log does not grow, as while puts wait for the checkpoint.
 const maxWriteBackTime = 500 * time.Millisecond
 
-// writeBack writes the new entries of mapped queues to the disk, before any of them is synced. The
-// first sync then commits the new blocks of all files to the file system's journal. Otherwise each
-// batch would need a commit, during which a write to a mapping can block the dispatcher.
+// writeBack writes the new entries of mapped queues to the disk, to make the syncs that follow
+// cheaper. A sync of newly written blocks needs a commit of the file system's journal, and each
+// commit can block the dispatcher. If all files are written first, one commit covers them all.
 //
-// It gives up after an eighth of SyncDistance or maxWriteBackTime, so that a busy disk does not
-// delay the checkpoint for long.
+// This step is optional, and must not delay the checkpoint for long. It gives up after
+// maxWriteBackTime, or when the log has grown to pacingDeadline.
 func (t *Table) writeBack(queues []*NamedQueue) {
 	managesPageCache := t.opt.CachedLogBytes > 0
 	if !managesPageCache || len(queues) <= minBatch || !t.paced.Load() {
 		return
 	}
-	deadline := t.pacingDeadline()
+	deadlineOffset := t.pacingDeadline()
 	began := time.Now()
 	for batch := range slices.Chunk(queues, minBatch) {
-		if !t.mayPace(deadline) || time.Since(began) > maxWriteBackTime {
+		if !t.mayPace(deadlineOffset) || time.Since(began) > maxWriteBackTime {
 			return
 		}
 		_ = eachWithWorkers(len(batch), batch, func(q **NamedQueue) error { // the sync reports any write error
@@ -107,23 +114,23 @@ func (t *Table) Hurry() { t.paced.Store(false) }
 // eachPaced calls f for all items. It returns only the first error, because a full disk can fail
 // thousands of queues.
 //
-// While the store is in service and has buffered queues, eachPaced handles one item at a time and
-// sleeps half of the time, so that producers and consumers are not delayed. Once the log reaches
-// pacingDeadline, it handles the remaining items in parallel, because a late checkpoint makes
-// recovery longer.
+// If the store is in service and has buffered queues, there may be very many items. To leave CPU
+// time for puts and reads, eachPaced then handles one at a time and sleeps half of the time. This
+// delays the checkpoint, so it stops doing that when the log has grown to pacingDeadline. In all
+// other cases, items are handled in parallel.
 func eachPaced[T any](t *Table, items []T, f func(*T) error) error {
 	var firstErr atomic.Pointer[error]
 	runItem := func(item *T) error {
 		if err := f(item); err != nil {
-			heapErr := err // allocates only on this path
+			heapErr := err // a copy, because &err would allocate even on success
 			firstErr.CompareAndSwap(nil, &heapErr)
 		}
 		return nil
 	}
 	if len(items) > 0 && t.paced.Load() && t.opt.usage.buffered.Load() > 0 {
-		deadline := t.pacingDeadline()
+		deadlineOffset := t.pacingDeadline()
 		lastPause := time.Now()
-		for len(items) > 0 && t.mayPace(deadline) {
+		for len(items) > 0 && t.mayPace(deadlineOffset) {
 			if time.Since(lastPause) >= paceSlice {
 				time.Sleep(paceSlice)
 				lastPause = time.Now()

@@ -8,20 +8,22 @@ const dropBytes = 128 << 10
 // needs two pages: one for its next entries, and one for its directory.
 func (t *Table) CacheBytes() int64 { return t.opt.usage.buffered.Load() * 2 * pageBytes }
 
-// dropOld removes old entries of a mapped queue from the page cache, dropBytes at a time, so that
-// the queues cannot fill memory; see Options.CachedLogBytes. syncedBytes is how much Sync has just
-// made durable. The first call starts that far before the end of the queue, and leaves earlier
-// entries to the kernel. The caller must hold syncMu.
+// dropOld removes old entries of a mapped queue from the page cache, so that the queues cannot fill
+// memory. An entry is old if its record is more than Options.CachedLogBytes before the end of the
+// queue's last record.
+//
+// Each call resumes at q.droppedTo, a byte position in the queue, and advances it in ranges of
+// dropBytes. syncedBytes is how much Sync has just made durable. The caller must hold syncMu.
 func (q *Queue) dropOld(syncedBytes int64) {
 	leftToKernel := q.opt.CachedLogBytes == 0
 	if leftToKernel || syncedBytes == 0 || q.buffered.Load() {
 		return
 	}
-	if q.droppedTo == 0 { // the first call
+	if q.droppedTo == 0 { // the first call starts at the entries just synced
 		q.droppedTo = max(q.Max()*EntryBytes-syncedBytes, 1) // 0 is reserved for "not started"
 	}
 	for {
-		q.droppedTo = max(q.droppedTo, q.files.MinOffset())
+		q.droppedTo = max(q.droppedTo, q.files.MinOffset()) // skip deleted files
 		f := q.files.Find(q.droppedTo)
 		if f == nil {
 			return
@@ -29,7 +31,7 @@ func (q *Queue) dropOld(syncedBytes int64) {
 		posInFile := q.droppedTo - f.Base()
 		fromPos := posInFile - posInFile%dropBytes
 		toPos := min(fromPos+dropBytes, f.Size())
-		// The range is dropped only if the dropBytes after it are old too.
+		// To keep a margin in the cache, test the age of the entry dropBytes past the range.
 		laterQueueOffset := (f.Base() + toPos + dropBytes) / EntryBytes
 		laterEntry, ok := q.Read(max(laterQueueOffset, q.Min()))
 		isOld := ok && q.MaxPhysical()-laterEntry.PhysicalOffset > q.opt.CachedLogBytes

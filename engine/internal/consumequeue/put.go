@@ -32,9 +32,9 @@ func (q *Queue) put(offset int64, e Entry, ext *ExtEntry) error {
 	switch {
 	case offset < nextOffset: // the entry has been put before
 		return q.compare(offset, e, ext)
-	case offset > nextOffset && q.maxPhysical.Load() > 0: // a queue with entries must have no gap
+	case offset > nextOffset && q.maxPhysical.Load() > 0: // the queue has entries, so this would leave a gap
 		return &GapError{Dir: q.dir, QueueOffset: offset, Max: nextOffset}
-	case offset > nextOffset: // an empty queue starts at any offset
+	case offset > nextOffset: // the queue is empty, so restart it at offset
 		q.writeMu.Lock()
 		err := q.reset(offset)
 		q.writeMu.Unlock()
@@ -57,8 +57,11 @@ func (q *Queue) put(offset int64, e Entry, ext *ExtEntry) error {
 	return nil
 }
 
-// putMapped stores the entry at offset Max through the mapping.
-// If ext is not nil, it goes to the extension files, and its address replaces the tags code.
+// putMapped appends e to the queue's last file through its mapping. The queue offset must be Max.
+// The caller must hold putMu.
+//
+// ext is optional data for the extension files. Once it is stored there, the entry holds its
+// address in place of the tags code.
 func (q *Queue) putMapped(offset int64, e Entry, ext *ExtEntry) error {
 	f, err := q.fileForAppend(offset)
 	if err != nil {
@@ -86,19 +89,21 @@ func (q *Queue) compare(offset int64, e Entry, ext *ExtEntry) error {
 	case have == e:
 		return nil
 	case have.SameRecord(e) && q.isAddressOf(offset, have.TagsCode, ext):
-		return nil
+		return nil // the only difference is an extension address in place of the tags code
 	}
 	return &ConflictError{Dir: q.dir, QueueOffset: offset, Have: have, Want: e}
 }
 
-// isAddressOf reports whether the tags code of the entry at a queue offset is an acceptable address
-// for the extension entry want. If want is nil, any completely written address is acceptable.
+// isAddressOf checks the tags code field of the existing entry at a queue offset. It reports
+// whether the field holds the address of the data in want, in the queue's extension files.
+//
+// If want is nil, or nothing can be read at the address, the data is not compared.
 func (q *Queue) isAddressOf(offset, tagsCode int64, want *ExtEntry) bool {
 	if !IsExtAddress(tagsCode) {
 		return false
 	}
 	if want == nil {
-		return !q.isTorn(offset, tagsCode)
+		return !q.isTorn(offset, tagsCode) // accept any completely written address
 	}
 	have, ok := q.Extended(tagsCode)
 	if !ok {
@@ -111,11 +116,12 @@ func (q *Queue) isAddressOf(offset, tagsCode int64, want *ExtEntry) bool {
 // less than a page, because all queues hold that many at the same time during recovery.
 const readAheadEntries = 64
 
-// readSequential returns the entry at a queue offset, like at. For a buffered queue it also reads
-// the following entries into q.ahead, so that calls for consecutive offsets share one system call.
-// The caller must hold putMu.
+// readSequential returns the entry at a queue offset, for a caller that reads offsets in order. A
+// buffered queue has no mapping, so each read costs a system call. It therefore reads a batch of
+// entries, and keeps them in q.ahead for the next calls. The caller must hold putMu.
 func (q *Queue) readSequential(offset int64) (Entry, error) {
-	if q.ahead == nil || offset != q.ahead.from {
+	alreadyRead := q.ahead != nil && offset == q.ahead.from
+	if !alreadyRead {
 		q.ahead = nil
 		end := min(q.max.Load(), offset+readAheadEntries)
 		if !q.buffered.Load() || end == offset+1 { // reading ahead would gain nothing
@@ -125,8 +131,9 @@ func (q *Queue) readSequential(offset int64) (Entry, error) {
 		if err != nil || batch.Len() == 0 {
 			return q.at(offset) // reading ahead is optional; a lasting error is reported here
 		}
-		q.ahead = &readAhead{offset, batch.view.Bytes()} // a copy, which needs no release
+		q.ahead = &readAhead{from: offset, entries: batch.view.Bytes()} // a copy, which needs no release
 	}
+	// Take the first entry out of the batch.
 	e := DecodeEntry(q.ahead.entries)
 	q.ahead.from++
 	q.ahead.entries = q.ahead.entries[EntryBytes:]
@@ -142,14 +149,14 @@ type readAhead struct {
 	entries []byte
 }
 
-// isTorn reports whether the extension address in the entry at a queue offset was only half written
-// before a power failure. The low 32 bits of such an address are zero. The first address in a queue
-// normally looks the same, so an address counts as torn only if an earlier entry has an address
-// too.
+// isTorn reports whether a power failure has left the entry at a queue offset with a half-written
+// address of its extension data. Such a torn address has zeros in its low 32 bits.
 func (q *Queue) isTorn(offset, address int64) bool {
 	if uint32(address) != 0 {
 		return false
 	}
+	// The first address of a queue normally refers to byte 0, so its low bits are rightly zero.
+	// The address is therefore torn only if it is not the first.
 	for earlier := q.min.Load(); earlier < offset; earlier++ {
 		if e, err := q.at(earlier); err == nil && IsExtAddress(e.TagsCode) {
 			return true
@@ -217,7 +224,8 @@ func (q *Queue) Reset(offset int64) error {
 	return nil
 }
 
-// reset deletes all files of the queue and sets Min and Max to offset.
+// reset empties the queue, so that its next entry has the given queue offset. It deletes the
+// queue's files, discards the entries in memory, and sets Min and Max to offset.
 func (q *Queue) reset(offset int64) error {
 	q.raiseMin(q.max.Load()) // readers now see an empty queue
 	q.rewrites++             // a concurrent sync of the file system may miss this change
@@ -245,7 +253,7 @@ func (q *Queue) fileForAppend(offset int64) (*segment.File, error) {
 	if err := q.eraseStale(); err != nil {
 		return nil, err
 	}
-	entryPos := offset * EntryBytes
+	entryPos := offset * EntryBytes // in bytes from the start of the queue
 	f := q.files.Last()
 	if f == nil || f.Full() {
 		create := q.files.Create
@@ -258,7 +266,8 @@ func (q *Queue) fileForAppend(offset int64) (*segment.File, error) {
 			return nil, fmt.Errorf("consume queue: %w", err)
 		}
 	}
-	if placeholders := (entryPos - f.Base() - f.Wrote()) / EntryBytes; placeholders > 0 {
+	writtenEnd := f.Base() + f.Wrote()
+	if placeholders := (entryPos - writtenEnd) / EntryBytes; placeholders > 0 {
 		if err := q.store(f, prefill, placeholders); err != nil {
 			return nil, err
 		}

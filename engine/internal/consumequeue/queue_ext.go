@@ -79,13 +79,14 @@ func (q *Queue) openExt() (*extFiles, error) {
 	return x, nil
 }
 
-// closeExt closes the queue's extension files if they are open. If the queue itself is closed, it
-// also prevents them from being reopened. Reopening discards the extension entries that the queue
-// does not refer to, which for a closed queue would be all of them.
+// closeExt closes the queue's extension files if they are open. The next use opens them again,
+// unless the queue itself is closed.
 func (q *Queue) closeExt() {
 	q.ext.mu.Lock()
 	defer q.ext.mu.Unlock()
 	if q.closed {
+		// Opening discards the extension entries that the queue does not refer to. A closed queue
+		// cannot be read, so they would all be discarded.
 		q.extDisabled = true
 	}
 	if x := q.ext.open.Swap(nil); x != nil {
@@ -160,14 +161,16 @@ func (q *Queue) destroyExt(now time.Time) error {
 }
 
 // resume prepares the extension files for appending. It removes the entries after lastAddress, the
-// highest address that the queue refers to. If the entry at lastAddress is lost, it deletes all
-// files and continues in a new one at a higher address, so that no address is ever used twice.
+// highest address that the queue refers to. If the queue refers to none, lastAddress is 0, and all
+// entries are removed.
 func (x *extFiles) resume(lastAddress int64) error {
 	_, found := x.Get(lastAddress, nil)
 	lastEntryLost := IsExtAddress(lastAddress) && !found
 	if !lastEntryLost {
 		return x.TruncateAfter(lastAddress)
 	}
+	// The queue still refers to the lost entry, so no new entry may get its address. Delete all
+	// files, and continue at the first file boundary after that address.
 	x.mu.Lock()
 	defer x.mu.Unlock()
 	const beforeAllFiles = -1

@@ -28,7 +28,9 @@ func (q *Queue) at(offset int64) (Entry, error) {
 	if f == nil { // the entry is in memory or does not exist
 		return e, err
 	}
-	view, err := viewOf(f, offset*EntryBytes-f.Base(), EntryBytes, q.buffered.Load())
+	posInFile := offset*EntryBytes - f.Base()
+	copied := q.buffered.Load() // a buffered queue has no mapping to read from
+	view, err := viewOf(f, posInFile, EntryBytes, copied)
 	if err != nil {
 		return Entry{}, err
 	}
@@ -37,9 +39,13 @@ func (q *Queue) at(offset int64) (Entry, error) {
 	return e, err
 }
 
-// locate returns the entry at an offset below Max if it is in memory, and otherwise its file.
-// The file is nil in the first case. It returns ErrNotFound if the file has been deleted.
-func (q *Queue) locate(offset int64) (Entry, *segment.File, error) {
+// locate finds the entry at a queue offset below Max, without any I/O. It returns one of three
+// results:
+//
+//   - the entry itself, if the queue has a copy in memory;
+//   - the file from which the caller must read the entry;
+//   - ErrNotFound, if that file has been deleted.
+func (q *Queue) locate(offset int64) (inMemory Entry, fileToRead *segment.File, err error) {
 	if b := q.unwrittenFrom(offset); b != nil {
 		return DecodeEntry(b), nil, nil
 	}
@@ -105,8 +111,8 @@ func (q *Queue) Entries(from int64, limit int) (Entries, error) {
 }
 
 // ColdEntries is like Entries, for entries that may not be in the page cache. It copies them with a
-// system call, during which the Go scheduler can run other goroutines. A page fault would block one
-// of its Ps.
+// system call instead of using the mapping. The Go scheduler can run another goroutine while a
+// system call waits for the disk, but not while a page fault does.
 func (q *Queue) ColdEntries(from int64, limit int) (Entries, error) {
 	return q.entries(from, limit, asCopy)
 }
@@ -168,7 +174,8 @@ func (q *Queue) spanOf(from, to int64, copied bool) (Entries, error) {
 		return Entries{}, ErrNotFound
 	}
 	pos := from*EntryBytes - f.Base()
-	view, err := viewOf(f, pos, min(wantBytes, f.ReadPosition()-pos), copied)
+	readableBytes := f.ReadPosition() - pos
+	view, err := viewOf(f, pos, min(wantBytes, readableBytes), copied)
 	if err != nil {
 		return Entries{}, err
 	}
@@ -177,7 +184,7 @@ func (q *Queue) spanOf(from, to int64, copied bool) (Entries, error) {
 		readAheadLimit := pos + n // load only the pages of the view
 		new(segment.ReadAhead).Load(f, pos, n, readAheadLimit)
 	}
-	if err := view.Touch(); err != nil {
+	if err := view.Touch(); err != nil { // report a disk error now, not as a fault in the caller
 		view.Release()
 		return Entries{}, err
 	}
@@ -234,19 +241,19 @@ func (e *Entries) Release() { e.view.Release() }
 // lastMessage returns the last entry before the given queue offset that refers to a message. It
 // skips invalid entries and placeholders. It returns a zero entry and false if there is no such
 // message, or if it first reaches a deleted or unreadable file.
-func (q *Queue) lastMessage(below int64) (offset int64, e Entry, ok bool) {
+func (q *Queue) lastMessage(end int64) (offset int64, e Entry, ok bool) {
 	c := q.cursor()
 	defer c.close()
-	if e, err := c.at(below - 1); below > 0 && err == nil && e.IsMessage() {
-		return below - 1, e, true // fast path that touches only one page
+	if e, err := c.at(end - 1); end > 0 && err == nil && e.IsMessage() {
+		return end - 1, e, true // fast path that touches only one page
 	}
-	for below > 0 { // search backward, one file at a time
-		f := q.files.Find((below - 1) * EntryBytes)
+	for end > 0 { // search backward, one file at a time
+		f := q.files.Find((end - 1) * EntryBytes)
 		if f == nil {
 			break
 		}
 		fileStart := f.Base() / EntryBytes
-		entries, err := q.span(fileStart, below)
+		entries, err := q.span(fileStart, end)
 		if err != nil {
 			break
 		}
@@ -257,7 +264,7 @@ func (q *Queue) lastMessage(below int64) (offset int64, e Entry, ok bool) {
 			}
 		}
 		entries.Release()
-		below = fileStart
+		end = fileStart
 	}
 	return 0, Entry{}, false
 }

@@ -26,10 +26,10 @@ func (q *Queue) recover() error {
 		return err
 	}
 	q.buffer.first, q.buffer.last = result.first, result.last
-	q.needsErase = !q.opt.Clean && !result.restIsZero
+	q.needsErase = !q.opt.Clean && !result.restIsZero // a crash may leave stale entries after the end
 	endQueueOffset := result.end / EntryBytes
 	foundFirstAndLast := result.first.ok() && result.last.ok()
-	if skippedFiles && !foundFirstAndLast {
+	if skippedFiles && !foundFirstAndLast { // they may be in the files that were not scanned
 		return q.recoverBounds(files[0].Base()/EntryBytes, endQueueOffset)
 	}
 	q.firstPhysical = result.first.entry.PhysicalOffset
@@ -43,28 +43,31 @@ func (q *Queue) recover() error {
 	return nil
 }
 
-// scanForEnd scans the files that may hold the end of the queue. It also reports whether it has
-// skipped earlier files. If so, it still reads the very first entry of the queue.
+// scanForEnd finds the end of the queue by reading entries up to the first invalid one. To save
+// time, it skips the oldest files if they are known to be durable. If it does, skippedFiles is
+// true, and result.first is simply the first entry of the first file, which may be a placeholder.
 func (q *Queue) scanForEnd(files []*segment.File) (result scanState, skippedFiles bool, err error) {
 	// The queue ends no later than in the first truncated or missing file.
 	firstBroken := slices.IndexFunc(files, func(f *segment.File) bool { return f.Short() || f.Missing() })
 	if firstBroken >= 0 {
 		files = files[:firstBroken+1]
 	}
-	durable := q.opt.Durable
+	durableLogEnd := q.opt.Durable // the entries of the records below this log offset are durable
 	if q.opt.Clean {
-		durable = allDurable
+		durableLogEnd = allDurable
 	}
-	startFile, err := lastTrustedFile(files, durable)
+	startFile, err := lastTrustedFile(files, durableLogEnd)
 	if err != nil {
 		return result, false, err
 	}
 	if firstBroken >= 0 {
-		startFile = 0 // scan everything, because recoverBounds would extend or create the broken file
+		// Skip no file. The caller might otherwise open all files to search the skipped ones, and
+		// opening would extend or create the broken file.
+		startFile = 0
 	}
 	var skipBelow int64 // log offset; 0 makes the scan read every entry
 	if q.opt.SearchEnd && q.opt.limitsMappings() {
-		skipBelow = durable
+		skipBelow = durableLogEnd
 	}
 	result, err = scan(files, startFile, skipBelow, q.opt.Logger)
 	if err != nil {
@@ -96,9 +99,8 @@ func (q *Queue) recoverBounds(start, end int64) error {
 }
 
 // settle makes a loaded queue writable by durably deleting the files after its end. The rest of the
-// last file is zeroed later, by eraseStale. After an unclean shutdown, settle also marks
-// entries that may exist only in the page cache as needing a sync.
-// A queue that Discard has marked is emptied instead.
+// last file is zeroed later, by eraseStale. If Discard has been called, settle empties the queue
+// instead.
 func (q *Queue) settle() error {
 	if q.discard {
 		return q.reset(0)
@@ -108,6 +110,8 @@ func (q *Queue) settle() error {
 		return fmt.Errorf("truncate consume queue %s at byte %d: %w", q.dir, endByte, err)
 	}
 	if !q.opt.Clean {
+		// After a crash, the entries of the records past the log offset Options.Durable may exist
+		// only in the page cache. The next sync must include them.
 		firstUnsynced := q.EndBelow(q.opt.Durable)
 		q.files.MarkUnsynced(firstUnsynced * EntryBytes)
 	}
@@ -150,8 +154,8 @@ func (q *Queue) eraseUnwritten(f *segment.File) error {
 	return nil
 }
 
-// setBounds makes the queue end at the given queue offset. It recomputes the results of Min and
-// MaxPhysical from the remaining entries.
+// setBounds makes the queue end at the given queue offset, without changing any file. It then sets
+// MaxPhysical from the last remaining message, and moves Min past any leading placeholders.
 func (q *Queue) setBounds(end int64) {
 	q.max.Store(end)
 	_, lastEntry, _ := q.lastMessage(end) // without a message, the zero entry makes MaxPhysical 0

@@ -62,9 +62,9 @@ func (q *Queue) Holes(searchRange Hole) (holes []Hole, err error) {
 	return holes, nil
 }
 
-// Fill writes placeholders over the entries in h that are still invalid. It returns the number
-// written. The caller must first have restored every entry whose record is still in the log. Fill
-// fails if a file has been truncated again.
+// Fill gives up on the lost entries in h: it writes placeholders over those that are still invalid,
+// and returns their number. The caller must first have restored every entry whose record is still
+// in the log.
 func (q *Queue) Fill(h Hole) (filled int, err error) {
 	for offset := h.From; offset < h.To; offset++ {
 		e, readErr := q.at(offset)
@@ -73,7 +73,8 @@ func (q *Queue) Fill(h Hole) (filled int, err error) {
 		if intact || deleted {
 			continue
 		}
-		// An entry in a truncated file also looks invalid, but the log may still have its record.
+		// Fail if the file has been truncated again. That may have destroyed restored entries,
+		// which must be rebuilt from the log instead of becoming placeholders.
 		lengthErr := q.CheckLength(offset)
 		if err := cmp.Or(readErr, lengthErr); err != nil {
 			return filled, fmt.Errorf("fill entry %d of consume queue %s: %w", offset, q.dir, err)

@@ -42,9 +42,9 @@ func lastTrustedFile(files []*segment.File, durableLogEnd int64) (int, error) {
 		if err != nil {
 			return 0, err
 		}
-		// A pre-fill entry shows that the file is in use, but not that earlier files are durable.
 		trusted := e.IsMessage() && e.End() <= durableLogEnd
 		if durableLogEnd == allDurable {
+			// After a clean shutdown, any file in use will do, even if a placeholder comes first.
 			trusted = e.Valid()
 		}
 		if trusted {
@@ -54,9 +54,11 @@ func lastTrustedFile(files []*segment.File, durableLogEnd int64) (int, error) {
 	return 0, nil
 }
 
-// scan reads the entries of files[startFile:] up to the first invalid one, and warns if a later
-// file is in use. It skips most entries of the records below the log offset skipBelow, which must
-// be durable.
+// scan finds the end of a queue by reading the entries of files[startFile:] up to the first invalid
+// one. It warns if a later file has entries, because the queue is then corrupt.
+//
+// skipBelow is a log offset. The entries of the records below it must be durable, and most of them
+// are not read.
 func scan(files []*segment.File, startFile int, skipBelow int64, logger *slog.Logger) (s scanState, err error) {
 	for i, f := range files[startFile:] {
 		if err := s.walk(f, skipBelow); err != nil {
@@ -91,16 +93,17 @@ const (
 
 var pieces = sync.Pool{New: func() any { return new([pieceBytes]byte) }}
 
-// walk continues the scan in f, the next file of the queue. It stops at the first entry that is
-// invalid or not in log order.
+// walk reads f, the next file of the queue, in pieces of growing size. It advances s.end, a byte
+// position in the queue, to the first entry that is invalid or not in log order, or else to the end
+// of f.
 //
-// Once the first message is known, it uses one binary search to skip the entries of the records
-// below the log offset skipBelow.
+// Entries that point below the log offset skipBelow need no check. As soon as the scan has found
+// its first message, walk jumps over them with one binary search.
 func (s *scanState) walk(f *segment.File, skipBelow int64) error {
 	buf := pieces.Get().(*[pieceBytes]byte)
 	defer pieces.Put(buf)
 	s.end = f.Base()
-	s.restIsZero = true // if all entries are valid, there is no rest
+	s.restIsZero = true // stays true if valid entries fill the file
 	readBytes := int64(firstPieceBytes)
 	shouldSkip := s.logEnd < skipBelow
 	if shouldSkip {
@@ -111,10 +114,10 @@ func (s *scanState) walk(f *segment.File, skipBelow int64) error {
 		if err := peek(f, piece, s.end-f.Base()); err != nil {
 			return err
 		}
-		rejected := s.accept(piece)
-		if len(rejected) > 0 {
-			readToEnd := s.end+int64(len(rejected)) == f.End()
-			s.restIsZero = readToEnd && bytes.Count(rejected, []byte{0}) == len(rejected)
+		rejected := s.accept(piece) // advances s.end
+		if len(rejected) > 0 {      // the queue ends in this piece
+			readToFileEnd := s.end+int64(len(rejected)) == f.End()
+			s.restIsZero = readToFileEnd && bytes.Count(rejected, []byte{0}) == len(rejected)
 			return nil
 		}
 		readBytes = min(2*readBytes, pieceBytes)
@@ -129,14 +132,14 @@ func (s *scanState) walk(f *segment.File, skipBelow int64) error {
 	return nil
 }
 
-// skip uses a binary search to advance the scan to about a page before the last entry of f that
-// points below logOffset. Corruption in the skipped entries is found and repaired when they are
-// read.
+// skip advances the scan over the entries of f that point below logOffset, without reading them
+// all. It does a binary search whose lower bound is the scan position s.end, and stops when at most
+// a page remains. Corruption in the skipped entries is found and repaired when they are read.
 func (s *scanState) skip(f *segment.File, logOffset int64) error {
 	// Like s.end, endByte and midByte count bytes from the start of the queue.
 	for endByte := f.End(); endByte-s.end > searchPieceBytes; {
-		// Check two entries. After a power failure, one that spans two sectors can look older than
-		// it is, but the other one then lies within a single sector.
+		// A power failure can leave an entry half written if it spans two disk sectors. It may then
+		// point too low. So check two adjacent entries, of which at most one spans two sectors.
 		var twoEntries [2 * EntryBytes]byte
 		midByte := s.end + wholeEntries((endByte-s.end)/2)
 		if err := peek(f, twoEntries[:], midByte-f.Base()); err != nil {
@@ -146,9 +149,10 @@ func (s *scanState) skip(f *segment.File, logOffset int64) error {
 		probe.end = midByte
 		rejected := probe.accept(twoEntries[:])
 		secondQueueOffset := midByte/EntryBytes + 1
-		endsWithMessage := probe.last.offset == secondQueueOffset
-		if len(rejected) == 0 && endsWithMessage && probe.logEnd <= logOffset {
-			*s = probe
+		secondIsMessage := probe.last.offset == secondQueueOffset
+		canSkipBoth := len(rejected) == 0 && secondIsMessage && probe.logEnd <= logOffset
+		if canSkipBoth {
+			*s = probe // moves s.end past the two entries
 		} else {
 			endByte = midByte
 		}

@@ -28,8 +28,9 @@ type TimeSearch struct {
 	StoreTime func(offset int64, e Entry) (ms int64, err error)
 }
 
-// run returns the log range [from, to) of the sorted part with index i.
-// The first part starts at 0, and the last part ends at math.MaxInt64.
+// run returns the log offsets [from, to) of run i. A run is a part of the log in which store times
+// never decrease, and s.Runs holds the boundaries between runs. For example, the boundaries {100,
+// 250} give the runs [0, 100), [100, 250) and [250, math.MaxInt64).
 func (s *TimeSearch) run(i int) (from, to int64) {
 	to = math.MaxInt64
 	if i > 0 {
@@ -41,7 +42,8 @@ func (s *TimeSearch) run(i int) (from, to int64) {
 	return from, to
 }
 
-// isBefore reports whether a store time lies before the boundary that the search looks for.
+// isBefore reports whether a binary search must continue after a message with the store time ms. If
+// that time equals s.Ms, only a search for the last such message (Upper) must.
 func (s *TimeSearch) isBefore(ms int64) bool {
 	if s.Bound == Upper {
 		return ms <= s.Ms
@@ -78,9 +80,11 @@ func (q *Queue) SearchByTime(s TimeSearch) (int64, error) {
 	return hi, nil
 }
 
-// searchRun does a binary search by time over the queue offsets [lo, hi). It considers only records
-// in the log range [logFrom, logTo), in which store times never decrease.
-// found is false if no record in that range satisfies s.Bound.
+// searchRun does a binary search by store time over the queue offsets [lo, hi). It considers only
+// the records of one run: the log range [logFrom, logTo), in which store times never decrease.
+//
+// It returns the run's first message at or after the time s.Ms, or for the Upper bound its last
+// message at or before that time. found is false if the run has no such message.
 func (q *Queue) searchRun(lo, hi, logFrom, logTo int64, s *TimeSearch) (offset int64, found bool, err error) {
 	inRun := func(e Entry) bool { return e.Valid() && logFrom <= e.PhysicalOffset && e.PhysicalOffset < logTo }
 	c := q.cursor()
@@ -108,14 +112,13 @@ func (q *Queue) searchRun(lo, hi, logFrom, logTo int64, s *TimeSearch) (offset i
 	return firstAfter.offset, inRun(firstAfter.entry), nil
 }
 
-// MinIn returns the queue offset of the first unexpired entry, given that the commit log starts at
-// minPhysical. It calls CorrectMin if the start of the log has advanced. If that fails, it returns
-// the previous offset, and the next call tries again.
+// MinIn returns the queue offset of the first entry whose record is still in the commit log, given
+// that the log starts at minPhysical. It advances Min to that entry if necessary.
 func (q *Queue) MinIn(minPhysical int64) int64 {
-	if q.minCorrectedFor.Load() >= minPhysical {
+	if q.minCorrectedFor.Load() >= minPhysical { // Min is already up to date
 		return q.min.Load()
 	}
-	first, _ := q.CorrectMin(minPhysical)
+	first, _ := q.CorrectMin(minPhysical) // a failure gives the old Min, and the next call retries
 	return first
 }
 
@@ -134,36 +137,35 @@ func (q *Queue) CorrectMin(minPhysical int64) (int64, error) {
 }
 
 // firstUnexpired returns the first queue offset in [lo, hi) whose record may still be in a log that
-// starts at minPhysical. It returns hi if all have expired.
-func (q *Queue) firstUnexpired(lo, hi, minPhysical int64) (int64, error) {
-	if lo >= hi || q.maxPhysical.Load() <= minPhysical {
+// starts at logStart. It returns hi if all have expired.
+func (q *Queue) firstUnexpired(lo, hi, logStart int64) (int64, error) {
+	if lo >= hi || q.maxPhysical.Load() <= logStart {
 		return hi, nil
 	}
 	c := q.cursor()
 	defer c.close()
-	if e, err := c.at(lo); err == nil && e.IsMessage() && e.PhysicalOffset >= minPhysical {
-		return lo, nil // the usual case
+	if e, err := c.at(lo); err == nil && e.IsMessage() && e.PhysicalOffset >= logStart {
+		return lo, nil // the usual case: nothing has expired
 	}
-	lastExpired, firstLive, err := c.searchExpired(lo, hi, minPhysical)
+	lastExpired, firstLive, err := c.searchExpired(lo, hi, logStart)
 	if err != nil {
 		return 0, err
 	}
-	// Entries between lastExpired and firstLive may be lost ones whose records still exist.
+	// The search has skipped any placeholders and corrupt entries between its two results. The
+	// record of a corrupt entry may still exist, so pass over only the leading placeholders.
 	afterExpired := max(lastExpired+1, lo) // lastExpired is -1 if nothing has expired
 	return c.firstMessage(afterExpired, firstLive), nil
 }
 
-// searchExpired returns the queue offsets in [lo, hi) of the last entry that points below
-// minPhysical (or -1) and of the first that does not (or hi).
-//
-// A corrupt entry that points too low would make all earlier messages look expired. So if the last
-// expired entry points below its predecessor, the search is repeated among the earlier entries.
-func (c *cursor) searchExpired(lo, hi, minPhysical int64) (lastExpired, firstLive int64, err error) {
+// searchExpired finds the boundary between expired and live entries among the queue offsets [lo,
+// hi). An entry has expired if it points below logStart, the start of the commit log. lastExpired
+// is -1 if no entry has expired. firstLive is the end of the searched range if no entry is live.
+func (c *cursor) searchExpired(lo, hi, logStart int64) (lastExpired, firstLive int64, err error) {
 	isExpired := func(_ int64, e Entry) (bool, error) {
 		if !e.Valid() {
 			return false, ErrNotFound // makes the search skip the entry
 		}
-		return e.PhysicalOffset < minPhysical, nil
+		return e.PhysicalOffset < logStart, nil
 	}
 	for {
 		expired, live, err := c.search(lo, hi, isExpired)
@@ -173,6 +175,8 @@ func (c *cursor) searchExpired(lo, hi, minPhysical int64) (lastExpired, firstLiv
 		if noneExpired := expired.offset < 0; noneExpired {
 			return expired.offset, live.offset, nil
 		}
+		// A corrupt entry that points too low would make all earlier messages look expired, so
+		// check the result against its predecessor.
 		previous, err := c.messageBefore(expired.offset)
 		if err != nil {
 			return 0, 0, err
@@ -180,7 +184,7 @@ func (c *cursor) searchExpired(lo, hi, minPhysical int64) (lastExpired, firstLiv
 		if inLogOrder := previous.PhysicalOffset <= expired.entry.PhysicalOffset; inLogOrder {
 			return expired.offset, live.offset, nil
 		}
-		hi = expired.offset
+		hi = expired.offset // search again, before the corrupt entry
 	}
 }
 
@@ -204,10 +208,11 @@ func (c *cursor) messageBefore(offset int64) (Entry, error) {
 	return Entry{}, nil
 }
 
-// Gap describes the consecutive placeholders around a queue offset. It returns the queue offset
-// after them, and the log range [logFrom, logTo) between the records of the neighboring messages.
+// Gap tells where in the log the records could be that belong to a series of placeholder entries.
+// offset is the queue offset of one of them, and nextOffset is the queue offset after the series.
 //
-// If no message directly follows the placeholders, the log range ends at math.MaxInt64.
+// logFrom is the end of the previous message's record, or 0 if there is none. logTo is the start of
+// the next message's record, or math.MaxInt64 if no message directly follows the series.
 func (q *Queue) Gap(offset int64) (nextOffset, logFrom, logTo int64, err error) {
 	c := q.cursor()
 	defer c.close()
@@ -243,7 +248,7 @@ func (c *cursor) search(lo, hi int64, predicate entryPredicate) (lastTrue, first
 	firstFalse.offset = hi
 	for lo < hi {
 		mid := lo + (hi-lo)/2
-		probed, isTrue, err := c.probe(mid, hi, predicate)
+		probed, isTrue, err := c.probe(mid, hi, predicate) // tests the first usable entry from mid on
 		switch {
 		case err != nil:
 			return message{}, message{}, err
@@ -285,16 +290,13 @@ func (c *cursor) probe(from, to int64, predicate entryPredicate) (probed message
 	return message{offset: to}, false, nil
 }
 
-// addressBounds returns the lowest and highest extension file address that the unexpired entries
-// refer to. Extension data outside that range can be deleted. It fails if a file cannot be opened.
-//
-// ok is false if no such entry has an address.
-//
-// Addresses increase along the queue, but a power failure may have left the last one half written.
-// The greater of the last two is therefore taken as the highest.
+// addressBounds returns the lowest and highest address in the extension files that the unexpired
+// entries refer to. Extension data outside that range can be deleted. ok is false if none of those
+// entries has an address.
 func (q *Queue) addressBounds() (lowest, highest int64, ok bool, err error) {
 	from, end := q.min.Load(), q.max.Load()
-	for ; from < end && !ok; from++ { // search forward for the first address
+	// Addresses increase along the queue, so the first one is the lowest.
+	for ; from < end && !ok; from++ {
 		lowest, ok, err = q.addressAt(from)
 		if err != nil {
 			return 0, 0, false, err
@@ -303,9 +305,11 @@ func (q *Queue) addressBounds() (lowest, highest int64, ok bool, err error) {
 	if !ok {
 		return 0, 0, false, nil
 	}
+	// A power failure may have left the last address half written, so take the greater of the
+	// last two.
 	highest = lowest
 	addressesSeen := 0
-	for offset := end - 1; offset >= from && addressesSeen < 2; offset-- { // and backward for the last two
+	for offset := end - 1; offset >= from && addressesSeen < 2; offset-- {
 		address, found, err := q.addressAt(offset)
 		if err != nil {
 			return 0, 0, false, err

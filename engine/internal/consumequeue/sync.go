@@ -33,8 +33,8 @@ func (q *Queue) Sync(leastPages int) (synced int64, err error) {
 		return synced, err
 	}
 	failure := fmt.Errorf("%w: %w", errSyncFailed, err)
-	isFirst := q.opt.usage.failure.CompareAndSwap(nil, &failure)
-	if isFirst { // a broken disk fails thousands of queues
+	isFirstInTable := q.opt.usage.failure.CompareAndSwap(nil, &failure)
+	if isFirstInTable { // log only once, because a broken disk fails thousands of queues
 		q.opt.Logger.Error(errSyncFailed.Error(), "queue", q.dir, "err", err)
 	}
 	q.syncErr = failure
@@ -79,12 +79,8 @@ func (q *Queue) sync(leastPages int) (syncedBytes int64, err error) {
 	return syncedBytes, nil
 }
 
-// checkIntact opens a file that is about to be synced. It returns an error that wraps
-// segment.ErrTruncated if the file has lost entries, so that the queue is repaired.
-//
-// The kernel forgets a write error when it evicts a file that is not open, and a sync then
-// succeeds. After the file system has reported a write error, checkIntact therefore reads the
-// entries back.
+// checkIntact opens a file that is about to be synced, and checks that it has not lost entries. If
+// it has, the error wraps segment.ErrTruncated, so that the queue is repaired.
 func (q *Queue) checkIntact(f *segment.File) error {
 	lengthErr := missingAsTruncated(f.CheckLength()) // first, because opening may extend the file
 	openErr := f.EnsureOpen()
@@ -97,6 +93,9 @@ func (q *Queue) checkIntact(f *segment.File) error {
 	if !q.opt.usage.writeFailed.Load() {
 		return nil
 	}
+	// The file system has reported a write error in an unknown file. A sync of f could succeed even
+	// if f was affected, because the kernel may forget the errors of a file that is not open. So
+	// read the unsynced entries back.
 	from := f.Flushed()
 	entries := make([]byte, f.Wrote()-from)
 	if _, err := f.ReadAt(entries, from); err != nil {

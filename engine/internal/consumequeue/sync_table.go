@@ -10,12 +10,15 @@ import (
 	"commitlab/engine/internal/segment"
 )
 
-// Sync calls [Queue.Sync] on all mapped queues, even if some fail. If leastPages is 0, it also
-// writes and syncs all entries of the buffered queues. Otherwise it only writes their buffers that
-// have filled a page.
+// Sync syncs the queues, even if some fail, and returns the number of bytes made durable.
 //
-// For each queue whose file another process has truncated, it calls the given callback, never
-// concurrently.
+//   - If leastPages is Everything (0), it makes all entries of all queues durable.
+//   - Otherwise, mapped queues sync the files that are full or have leastPages dirty pages.
+//     Buffered queues, which collect entries in memory, only write the buffers that have filled a
+//     page.
+//
+// Sync calls truncated for each queue whose file another process has truncated. These calls never
+// overlap.
 func (t *Table) Sync(leastPages int, truncated func(q NamedQueue, err error)) (synced int64, err error) {
 	t.syncMu.Lock()
 	defer t.syncMu.Unlock()
@@ -30,7 +33,7 @@ func (t *Table) Sync(leastPages int, truncated func(q NamedQueue, err error)) (s
 	}
 
 	everything := leastPages <= Everything
-	dirty, clean, buffered := t.groupForSync(leastPages)
+	dirtyMapped, cleanMapped, buffered := t.groupForSync(leastPages)
 	// Write the buffers. The files of buffered queues are synced only in a sync of everything.
 	writeErr := eachPaced(t, buffered, func(q **NamedQueue) error {
 		return reportIfTruncated(*q, (*q).writeBuffer())
@@ -41,28 +44,29 @@ func (t *Table) Sync(leastPages int, truncated func(q NamedQueue, err error)) (s
 			bufferedToSync = append(bufferedToSync, q)
 		}
 	}
-	// After a write error in the file system, only separate syncs show which queues it affected.
+	// One sync of the whole file system can replace very many separate ones. It is not used after
+	// a write error, because only separate syncs show which queues were affected.
 	if t.tooManyToSync(bufferedToSync) && !t.opt.usage.writeFailed.Load() {
 		synced, bufferedToSync = t.syncTogether(bufferedToSync)
 	}
 
 	// Sync the remaining queues separately. Even a clean queue may have stale entries to erase.
-	t.writeBack(dirty)
+	t.writeBack(dirtyMapped)
 	var syncedSeparately atomic.Int64
 	syncOne := func(q **NamedQueue) error {
 		n, err := (*q).Sync(leastPages)
 		syncedSeparately.Add(n)
 		return reportIfTruncated(*q, err)
 	}
-	cleanErr := eachParallel(clean, syncOne)
-	dirtyErr := t.syncPaced(append(dirty, bufferedToSync...), syncOne)
+	cleanErr := eachParallel(cleanMapped, syncOne)
+	dirtyErr := t.syncPaced(append(dirtyMapped, bufferedToSync...), syncOne)
 	var rootErr error
 	if everything {
 		rootErr = t.syncRoot()
 	}
 	err = errors.Join(writeErr, cleanErr, dirtyErr, rootErr)
 	if everything && err == nil {
-		t.opt.usage.writeFailed.Store(false)
+		t.opt.usage.writeFailed.Store(false) // every queue has proved to be intact
 	}
 	return synced + syncedSeparately.Load(), err
 }
@@ -109,15 +113,16 @@ func (t *Table) Failure() error {
 	return nil
 }
 
-// Recoverable reports whether recovery would find the next offset of every queue if the records
-// below logStart were deleted. Each queue must either be durable or have a record past logStart.
-// The caller must flush the log to make such records durable.
+// Recoverable reports whether the records below logStart can be deleted without the risk that a
+// crash makes a queue forget its next offset. Recovery gets that offset either from the queue's
+// synced files or from its last record in the log. The caller must flush the log, so that the
+// remaining records are durable.
 func (t *Table) Recoverable(logStart int64) bool {
 	t.syncMu.Lock()
 	defer t.syncMu.Unlock()
 	for _, q := range t.All() {
 		if q.MaxPhysical() > logStart {
-			continue
+			continue // the queue's last record stays in the log
 		}
 		if _, entries := q.buffer.unwritten(); len(entries) > 0 || q.unsynced() {
 			return false
@@ -195,15 +200,18 @@ func (t *Table) syncTogether(queues []*NamedQueue) (synced int64, stillUnsynced 
 	return synced, stillUnsynced
 }
 
-// markSynced records that a sync of the file system on device has made the queue durable up to
-// queueEndByte. It reports false if the sync may have missed some entries, for example because they
-// were rewritten meanwhile, or if an earlier sync of the queue has failed.
+// markSynced is called after a sync of the whole file system on device. It records that the queue
+// is now durable up to queueEndByte, and returns the number of newly durable bytes. queueEndByte
+// and rewritesBeforeSync are the queue's end and q.rewrites from before that sync.
+//
+// ok is false if the queue still needs a sync of its own.
 func (q *Queue) markSynced(queueEndByte, rewritesBeforeSync int64, device uint64) (syncedBytes int64, ok bool) {
 	q.syncMu.Lock()
 	defer q.syncMu.Unlock()
 	q.writeMu.Lock()
 	defer q.writeMu.Unlock()
-	if q.syncErr != nil || segment.WritesLost(q.eraseErr) || q.rewrites != rewritesBeforeSync {
+	failedEarlier := q.syncErr != nil || segment.WritesLost(q.eraseErr)
+	if failedEarlier || q.rewrites != rewritesBeforeSync { // the sync may have missed a rewrite
 		return 0, false
 	}
 	for _, f := range unsyncedFiles(q.files) {

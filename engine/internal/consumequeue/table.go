@@ -142,10 +142,10 @@ func (t *Table) All() []NamedQueue {
 	t.sortMu.Lock()
 	defer t.sortMu.Unlock()
 	t.mu.Lock()
-	added := t.added
+	added := t.added // the queues created since the last call, which t.sorted does not have yet
 	t.added = nil
 	t.mu.Unlock()
-	if len(added) > 0 { // sorting takes long, so it must not block Get and GetOrCreate
+	if len(added) > 0 { // sort without t.mu, so that Get and GetOrCreate are not blocked
 		all := slices.Concat(t.sorted, added)
 		slices.SortFunc(all, byName)
 		t.sorted = all

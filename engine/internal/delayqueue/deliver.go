@@ -64,24 +64,25 @@ func (d *Queues) Deliver(level int, offset int64, entry schedule.Entry) error {
 	return err
 }
 
-// putUnlessDeleted delivers m, unless its topic was deleted after the original message was put at
-// the log offset originalOffset. Light queues that were deleted since then are removed from m.
+// putUnlessDeleted delivers the delayed message m, unless its topic was deleted while it waited.
+// originalOffset is the log offset at which it was first put. Any light message queues (LMQ) that
+// were deleted since then are removed from its destinations.
 func (d *Queues) putUnlessDeleted(m *message.Message, originalOffset int64) error {
 	return d.Dispatch.WithDeletions(func(deleted storedir.DeletedTopics) error {
-		isDeleted := func(topic string) bool { return originalOffset < deleted[topic].Before }
+		deletedSincePut := func(topic string) bool { return originalOffset < deleted[topic].Before }
 		// The store forgets deletions before the start of the log. If the original is that old, its
 		// topic may have been deleted too.
-		if isDeleted(m.Topic) || originalOffset < d.Log.Min() {
+		if deletedSincePut(m.Topic) || originalOffset < d.Log.Min() {
 			return nil
 		}
 		if len(deleted) > 0 {
-			dropLightQueues(m, isDeleted)
+			dropLightQueues(m, deletedSincePut)
 		}
 		pos, err := d.putAgain(m)
 		if err != nil {
 			return err
 		}
-		d.lastDelivered = pos
+		d.lastDelivered = pos // Sync waits for this position
 		return nil
 	})
 }

@@ -78,10 +78,12 @@ func (d *Queues) Entry(level int, offset int64) (schedule.Entry, bool) {
 	if !ok {
 		return lostEntry, d.isLost(q, level, offset) // false if it may become readable later
 	}
+	// In these queues, TagsCode normally holds the delivery time. If the queue has extension
+	// files, it may hold the address of an extension entry, which has the real value.
 	if ext, extended := q.Extended(entry.TagsCode); extended {
 		entry.TagsCode = ext.TagsCode
 	}
-	// In these queues, the tags code normally holds the delivery time.
+	// RocketMQ 4.9 may have written a 32-bit tag hash instead. A real time in ms is far larger.
 	isTagHash := entry.TagsCode <= math.MaxInt32
 	if isTagHash {
 		entry.TagsCode = d.dueMs(entry)
@@ -104,7 +106,7 @@ func (d *Queues) isLost(q *consumequeue.Queue, level int, offset int64) bool {
 	}
 	defer entries.Release()
 	if logio.IsMissing(q, &entries, offset, entries.At(0)) {
-		// The result of Restore is not a failure, but the error that a consumer would be given.
+		// Restore requests the rebuild. Its error is meant for a consumer, and there is none here.
 		_ = logio.Restore(d.Dispatch, message.ScheduleTopic, queueID(level), offset)
 	}
 	return entries.At(0).IsPrefill()
@@ -117,10 +119,12 @@ func (d *Queues) dueMs(entry consumequeue.Entry) int64 {
 	var rec message.Record
 	view, err := d.Reader.At(&rec, entry.PhysicalOffset, logio.UnknownSize)
 	if err != nil {
-		return entry.TagsCode // as a time, it has long passed, so Deliver handles the error now
+		// Read as a time, the hash is long past. The message is thus due at once, and Deliver
+		// handles the unreadable record.
+		return entry.TagsCode
 	}
 	defer view.Release()
-	return rec.TagsCode(d.Delays)
+	return rec.TagsCode(d.Delays) // for a delayed message, this is its delivery time
 }
 
 // StoredMs implements schedule.Store. It returns the store time of the entry's message, or 0 if the

@@ -11,15 +11,17 @@ import (
 // ErrNoTimer means that a message asks for an exact delivery time.
 var ErrNoTimer = errors.New("exact delivery times (TIMER_* properties) are not supported; use a delay level (the DELAY property)")
 
-// Redirect addresses a delayed message to the schedule topic. It returns a copy of m whose
-// properties name the real topic and queue. A delay level that is too high is lowered to the
-// highest one. A message is returned unchanged if it is in an uncommitted transaction, is already
-// addressed to the schedule topic, or has no delay level.
+// Redirect addresses a delayed message to the schedule topic, where it waits until it is due. It
+// returns a copy of m whose properties hold the real topic and queue. A delay level that is too
+// high is lowered to the highest one.
 //
-// If timed is true, m also asks for an exact delivery time, which is not supported. As in RocketMQ,
-// a delay level takes precedence over that time. Without a level, such a message is rejected,
-// unless it is already addressed to the topic of RocketMQ's timer.
-func Redirect(m *message.Message, levels message.DelayLevels, timed bool) (*message.Message, error) {
+// It returns m unchanged if m has no delay level, is in an uncommitted transaction, or is already
+// addressed to the schedule topic.
+//
+// wantsExactTime means that m asks for an exact delivery time, which is not supported. If m has a
+// delay level, that time is dropped, as in RocketMQ. Otherwise m is rejected, unless it is already
+// addressed to the topic of RocketMQ's timer.
+func Redirect(m *message.Message, levels message.DelayLevels, wantsExactTime bool) (*message.Message, error) {
 	requested, err := requestedLevel(m)
 	if err != nil {
 		return nil, err
@@ -29,7 +31,7 @@ func Redirect(m *message.Message, levels message.DelayLevels, timed bool) (*mess
 	}
 	level := levels.Cap(requested)
 	if level <= 0 { // no delay
-		if timed && m.Topic != message.TimerTopic {
+		if wantsExactTime && m.Topic != message.TimerTopic {
 			return nil, ErrNoTimer
 		}
 		return m, nil
@@ -39,7 +41,7 @@ func Redirect(m *message.Message, levels message.DelayLevels, timed bool) (*mess
 	}
 
 	delayed := *m
-	if timed {
+	if wantsExactTime {
 		deleteProperties(&delayed, message.PropertyDeliverMs, message.PropertyDelaySec, message.PropertyDelayMs)
 	}
 	if level != requested {

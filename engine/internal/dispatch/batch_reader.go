@@ -109,7 +109,7 @@ func (r *batchReader) fill(b *batch, limit int64) (err error) {
 			b.next = skipped.To
 			return nil
 		}
-		limit = min(limit, skipped.From)
+		limit = min(limit, skipped.From) // stop before the next corrupt range
 	}
 	view, fileEnd, err := r.log.Readable(b.from, limit)
 	if err != nil {
@@ -121,7 +121,8 @@ func (r *batchReader) fill(b *batch, limit int64) (err error) {
 		loadedTo = r.log.Load(r.readAhead, b.from, limit)
 	}
 	defer mmap.Recover(&err, mmap.GuardFaults())
-	// The rest of the file may be too short even for a blank record.
+
+	// Skip the rest of the file if it is too short even for a padding (blank) record.
 	if fileEnd-b.from < message.BlankBytes && fileEnd <= limit {
 		b.next = fileEnd
 		return nil
@@ -129,12 +130,11 @@ func (r *batchReader) fill(b *batch, limit int64) (err error) {
 	firstRecordBytes, _ := message.PeekHeader(view.Bytes())
 	firstRecordEnd := b.from + max(firstRecordBytes, message.BlankBytes)
 	committed := r.log.Committed()
-	// Wait if the limit lies inside the first record, as a confirmed offset may. A record that
-	// ends past the log or its file is corrupt instead, which decode reports.
-	if limit < firstRecordEnd && firstRecordEnd <= min(committed, fileEnd) {
-		return nil
+	plausibleSize := firstRecordEnd <= min(committed, fileEnd) // if not, decodeBatch reports corruption
+	if limit < firstRecordEnd && plausibleSize {
+		return nil // limit is inside the record, as when only part of it is replicated
 	}
-	if isBlank(view.Bytes()) && firstRecordEnd == fileEnd {
+	if isBlank(view.Bytes()) && firstRecordEnd == fileEnd { // end-of-file padding
 		if fileEnd <= limit { // otherwise the writer is still finishing the file
 			b.next = fileEnd
 		}
@@ -210,12 +210,14 @@ func prefetchRecord(data []byte, start, size int) {
 	}
 }
 
-// prepare looks up the queue of a record and computes its queue entry and its index keys.
+// prepare fills in a job whose record has just been decoded. It looks up the record's queue, and
+// computes its queue entry and its index keys.
 func (r *batchReader) prepare(job *job) {
 	rec := &job.record
 	properties := rec.Properties.DispatchValues()
 	job.extended = r.extended
-	job.queued = message.TransactionOf(rec.SysFlag).Queued() && rec.PhysicalOffset >= r.queuesFrom
+	alreadyInQueue := rec.PhysicalOffset < r.queuesFrom
+	job.queued = message.TransactionOf(rec.SysFlag).Queued() && !alreadyInQueue
 	job.light = job.queued && properties.Light != nil && message.UsesLightQueues(rec.Topic)
 	if job.queued {
 		job.queue = r.queueOf(rec)
@@ -224,7 +226,8 @@ func (r *batchReader) prepare(job *job) {
 			Size:           int32(rec.Size),
 			TagsCode:       rec.TagsCodeOf(properties.Tags, r.delays),
 		}
-		// The tags code of a delayed message is its delivery time, which may be overridden.
+		// For a delayed message, the TagsCode field holds the delivery time. A valid time in
+		// r.deliveryTimes overrides the computed one.
 		if len(r.deliveryTimes) > 0 && rec.IsTagsCode(r.deliveryTimes[rec.PhysicalOffset]) {
 			job.entry.TagsCode = r.deliveryTimes[rec.PhysicalOffset]
 		}

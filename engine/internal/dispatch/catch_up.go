@@ -17,8 +17,12 @@ const (
 	stepReplayBytes = 2 * stepBytes // more than dispatch, so that a pass ends under any load
 )
 
-// catchUp does the next part of a catch-up pass, and starts a pass if one is due. It returns the
-// number of records read, and at least 1 if the pass is not finished. The caller holds mu.
+// catchUp works on the repair of the quarantined queues and index. One attempt to repair them all
+// is called a pass. Each call does a bounded part of a pass, and the next call resumes from the
+// state in d.quarantine.pass. A new pass starts when the retry delay has expired.
+//
+// It returns the number of records read, and at least 1 if the pass is not finished. The caller
+// holds mu.
 func (d *Dispatcher) catchUp(now time.Time) (records int) {
 	qt := d.quarantine
 	if len(qt.members) == 0 || qt.untilPass(now) > 0 {
@@ -44,17 +48,20 @@ func (d *Dispatcher) catchUp(now time.Time) (records int) {
 	if unfinished := len(p.active) > 0 && len(p.unfilled) > 0; unfinished {
 		return max(records, 1)
 	}
-	qt.endPass(now.Add(time.Since(began))) // a slow step must not use up the pause
+	qt.endPass(now.Add(time.Since(began))) // the retry delay starts at the end of this call
 	return records
 }
 
-// replayLog replays about stepReplayBytes more of the log into the quarantined queues and index,
-// and returns the number of records read. It skips corrupt records. Any other read error fails all
-// members of the pass. Old parts of the log are dropped from the page cache after they are read.
+// replayLog reads dispatched records again, and writes them to the queues and index that p is
+// repairing. Each call advances p.replayedTo by up to about stepReplayBytes, and returns the number
+// of records read.
+//
+// Corrupt records are skipped. After any other read error, all of p's repairs fail, and are retried
+// later.
 func (d *Dispatcher) replayLog(p *pass) (records int) {
 	savedQueuesFrom := d.queuesFrom
-	d.queuesFrom = 0 // a quarantined queue may be missing older entries
-	d.replaying = true
+	d.queuesFrom = 0   // treat no record as already queued
+	d.replaying = true // overwrite queue entries that disagree with the log
 	defer func() {
 		d.queuesFrom = savedQueuesFrom
 		d.replaying = false
@@ -73,7 +80,7 @@ func (d *Dispatcher) replayLog(p *pass) (records int) {
 				d.quarantine.fail(m, m.missingFrom, err)
 			}
 		}
-		if d.log.IsOld(d.batch.next) {
+		if d.log.IsOld(d.batch.next) { // keep old records from filling the page cache
 			d.log.DropBehind(p.replayedTo, min(d.batch.next, d.log.Flushed()))
 		}
 		records += max(len(d.batch.jobs), 1) // padding or a skipped range counts as one record
@@ -82,16 +89,18 @@ func (d *Dispatcher) replayLog(p *pass) (records int) {
 	return records
 }
 
-// skipCorruption returns the log offset, at most limit, of the next valid record after corrupt
-// bytes. If the index is being rebuilt, it also lists the corrupt bytes under LostKey. If the log
-// cannot be searched, it returns the offset of the corrupt bytes and the error.
+// skipCorruption lets a repair continue past corrupt bytes in the log. Otherwise one corrupt record
+// would keep a queue in quarantine, and stop retention.
 //
-// Without skipping, one corrupt record would keep a queue in quarantine, and stop retention. The
-// queue entries of skipped records become placeholders, which readers report as corruption.
+// It returns the log offset of the next valid record, at most limit. If the log cannot be searched,
+// it returns the offset of the corrupt bytes and the error.
 func (d *Dispatcher) skipCorruption(corrupt *commitlog.CorruptionError, limit int64) (next int64, err error) {
 	if next, err = d.log.NextValid(corrupt.Offset, limit); err != nil {
 		return corrupt.Offset, err
 	}
+	// The keys of the corrupt records are unknown. If the index is being repaired and does not have
+	// those records, list them under the special key LostKey. Their queue entries need no work
+	// here: they later become placeholders, which readers report as corruption.
 	indexMember := d.quarantine.pass.active[indexKey]
 	indexNeedsRange := indexMember != nil && indexMember.missingFrom < next && corrupt.Offset > d.index.EndPhysical()
 	if indexNeedsRange {
@@ -112,9 +121,9 @@ func (d *Dispatcher) beginPass() {
 	members := make(map[commitlog.QueueKey]*member, len(qt.members))
 	for key, m := range qt.members {
 		if d.fence != nil && d.fence.topic == key.Topic {
-			continue // its files are about to be deleted
+			continue // the topic is being deleted
 		}
-		if m.inspection != nil {
+		if m.inspection != nil { // an earlier attempt checked the files, which may have changed since
 			m.inspection.Restart()
 		}
 		members[key] = m
@@ -145,8 +154,10 @@ func (d *Dispatcher) examineIndex(m *member) {
 	m.examined = true
 }
 
-// examineQueue does one step of a quarantined queue's inspection. After the last step, it sets the
-// log offset from which the queue's records must be replayed. A failure also counts as done.
+// examineQueue finds out which records a quarantined queue is missing. Each call checks a small
+// part of the queue's files, and keeps its progress in m.inspection. The last call sets
+// m.missingFrom to the log offset from which records must be dispatched again. done is true after
+// that call, or after a failure.
 func (d *Dispatcher) examineQueue(m *member) (done bool) {
 	qt := d.quarantine
 	// These defaults apply to a queue that does not exist yet, and so has nothing to inspect.
@@ -173,12 +184,15 @@ func (d *Dispatcher) examineQueue(m *member) (done bool) {
 	return true
 }
 
-// resumeAt returns the log offset from which a member needs the records, if its files are intact up
-// to the offset intactTo. A member that has lost nothing since the last attempt resumes where that
-// attempt failed, which may be far past its last record.
+// resumeAt returns the log offset from which records must be replayed into the quarantined queue or
+// index m. A check of m's files has found them intact up to the log offset intactTo. lostData
+// reports whether that check found lost entries or files.
 func (d *Dispatcher) resumeAt(m *member, intactTo int64, lostData bool) int64 {
+	// A retry normally resumes where the previous attempt failed. Going back to intactTo could
+	// reread a long part of the log that has no records for m.
 	from := m.missingFrom
-	if lostData || !m.examined {
+	firstCheck := !m.examined
+	if lostData || firstCheck {
 		from = min(from, intactTo)
 	}
 	return max(from, d.log.Min())
@@ -197,14 +211,16 @@ func (d *Dispatcher) replay(b *batch) (err error) {
 		if b.err != nil {
 			return b.err
 		}
-		// A pass ends between two records, so a record that extends past its end is corrupt.
+		// The first record extends past the read limit. That limit is the dispatch offset, which is
+		// always a record boundary, so the record is corrupt.
 		return d.log.Corruption(b.from, errNoRecord)
 	}
 	return nil
 }
 
-// replayRecord writes a record to the index, its queue and its light queues, but only to those that
-// are in the current pass and are missing it. A failed write takes that member out of the pass.
+// replayRecord writes a record to those of its destinations that are being repaired and may be
+// missing it. The destinations are the index, the record's own queue, and any additional "light"
+// queues that it lists. If a write fails, that destination waits for the next repair attempt.
 func (d *Dispatcher) replayRecord(job *job) {
 	rec := &job.record
 	p := d.quarantine.pass
@@ -235,16 +251,19 @@ func (d *Dispatcher) replayRecord(job *job) {
 	}
 }
 
-// fill does the next step of writing placeholders for the lost entries of a queue, so that readers
-// can get past them. The replay could not rebuild these entries, because their records are deleted
-// or corrupt. A failure also counts as done.
+// fill is the last phase of a queue's repair. Some lost entries cannot be rebuilt, because their
+// records are deleted or corrupt. fill replaces them with placeholders, so that readers can get
+// past them.
+//
+// Each call does a small part of the work, and keeps its progress in m.inspection. done is true
+// when no work remains, or after a failure.
 func (d *Dispatcher) fill(m *member) (done bool) {
 	queue := d.queues.Get(m.key.Topic, m.key.ID)
 	if m.inspection == nil {
 		return true // m is the index, or a queue that did not exist
 	}
 	if queue.MaxPhysical() > d.nextOffset.Load() {
-		return true // dispatch may yet reach the records of the lost entries
+		return true // the queue is ahead of the dispatcher, which may still restore the entries
 	}
 	d.quarantine.pass.operationsLeft--
 	var err error
@@ -261,10 +280,11 @@ func (d *Dispatcher) fill(m *member) (done bool) {
 	return done
 }
 
-// fillHole writes placeholders for a range of lost entries. That cannot be undone, so it returns an
-// error unless the whole log has been searched for the records. A partial search is not enough,
-// because it takes its starting point from a queue entry that may also be corrupt.
+// fillHole writes placeholders for a range of lost queue entries. That cannot be undone, so it
+// returns an error unless the whole log has been searched for their records.
 func (d *Dispatcher) fillHole(m *member, queue *consumequeue.Queue, hole consumequeue.Hole) error {
+	// The search started at m.missingFrom. That offset may come from a corrupt queue entry, so the
+	// records could lie before it.
 	if m.missingFrom > d.log.Min() {
 		return fmt.Errorf("cannot rebuild the queue entry at queue offset %d: its record was not found at or after "+
 			"commit log offset %d; the next attempt searches the whole log", hole.From, m.missingFrom)

@@ -18,15 +18,16 @@ var (
 	errRepaired   = errors.New("it was being rebuilt")
 )
 
-// recoveryErr returns errRecovering until all records that may have been readable before Open are
-// dispatched again. Open leaves records undispatched if the disk is full or their confirmation was
-// lost.
+// recoveryErr returns errRecovering while a message that was readable before the restart may still
+// be missing from its queue or the index. That can last beyond Open, if the disk is full or
+// replication must confirm the records again.
 func (d *Dispatcher) recoveryErr() error {
 	dispatchedTo := d.nextOffset.Load()
-	if dispatchedTo >= d.recoveryEnd {
+	if dispatchedTo >= d.recoveryEnd { // the end of the log at Open
 		return nil
 	}
-	// With replication, only the records that were already in a queue count as readable.
+	// Without replication, any record may have been readable. With replication, only those that
+	// were already in a queue count, and they end at the log offset queuedAtOpen.
 	replicated := d.confirmed.Load() != notReplicated
 	if dispatchedTo < d.queuedAtOpen || !replicated {
 		return errRecovering
@@ -46,8 +47,9 @@ func (d *Dispatcher) IndexVersion() int64 {
 	return d.quarantine.indexVersion.Load()
 }
 
-// CheckIndex returns an error wrapping ErrBehind unless the index has been complete ever since
-// IndexVersion returned the given version.
+// CheckIndex checks whether a finished search of the index may have missed keys. version is the
+// result of IndexVersion before the search. CheckIndex returns an error wrapping ErrBehind if the
+// index has been incomplete at any time since then.
 func (d *Dispatcher) CheckIndex(version int64) error {
 	if version != indexIncomplete && version == d.quarantine.indexVersion.Load() {
 		return nil
@@ -60,10 +62,17 @@ func (d *Dispatcher) CheckIndex(version int64) error {
 	return fmt.Errorf("%w: the index may be missing keys: %v", ErrBehind, reason)
 }
 
-// CheckQueue returns an error wrapping ErrBehind and commitlog.ErrUnreadable if a queue does not
-// reach the given offset, and a fault keeps it from getting its next message. Call it before
-// reading the queue, because the fault may end at any time. If dispatch has stopped, the error is
-// that of Failure instead.
+// CheckQueue lets a reader distinguish a queue that has no new messages from one that is stuck. It
+// returns an error if all of these are true:
+//
+//   - The queue has no entry at the given queue offset yet.
+//   - The log has further messages for the queue.
+//   - A fault holds them back: dispatch has stopped, recovery is unfinished, or the queue is
+//     quarantined.
+//
+// If dispatch has stopped, the error is that of Failure. Otherwise it wraps ErrBehind and
+// commitlog.ErrUnreadable. Call CheckQueue before reading the queue, because the fault may end at
+// any time.
 func (d *Dispatcher) CheckQueue(topic string, id int32, offset int64) error {
 	failure := d.Failure()
 	reason := cmp.Or(failure, d.recoveryErr()) // the first fault that affects all queues, if any

@@ -17,7 +17,9 @@ type fence struct {
 	from  int64 // log offset of the deletion
 }
 
-// stops reports whether a record must wait for the deletion. A nil fence stops nothing.
+// stops reports whether rec belongs to the topic that is being deleted, and was written after the
+// deletion began. Such a record must stay out of the topic's old queues. f is nil if no deletion is
+// in progress.
 func (f *fence) stops(rec *message.Record) bool {
 	return f != nil && rec.PhysicalOffset >= f.from && rec.Topic.Is(f.topic)
 }
@@ -55,11 +57,13 @@ func (d *Dispatcher) DeleteTopic(topic string) error {
 // recordDeletion durably adds a topic to the list of deleted topics. The caller holds deletedMu.
 func (d *Dispatcher) recordDeletion(topic string, deletion storedir.DeletedTopic) error {
 	_, delayQueueOffsets := d.log.QueueOffsets(message.ScheduleTopic)
-	if len(deletion.Next) == 0 && len(delayQueueOffsets) == 0 {
-		return nil // the topic has no queues to recover, and no delayed message can recreate it
+	topicHasQueues := len(deletion.Next) > 0
+	mayHaveDelayedMessages := len(delayQueueOffsets) > 0
+	if !topicHasQueues && !mayHaveDelayedMessages {
+		return nil // neither recovery nor a delayed message can bring the topic back
 	}
-	// Flush first. If a power failure shortened the log to before the deletion, new records at
-	// those offsets would be treated as deleted.
+	// The deletion hides the topic's records below the log offset deletion.Before, so the log must
+	// be durable up to there. Otherwise new records could get hidden offsets after a power failure.
 	if err := d.log.Flush(); err != nil {
 		return err
 	}
@@ -129,8 +133,8 @@ func (d *Dispatcher) Deletions() storedir.DeletedTopics {
 	return d.deleted
 }
 
-// WithDeletions calls f with the deleted topics, and returns its error. No topic is deleted until f
-// has returned, so a deletion is either in the list or covers the records that f appends.
+// WithDeletions calls f with the list of deleted topics, and returns its error. DeleteTopic blocks
+// until f returns, so the list stays current while f appends records.
 func (d *Dispatcher) WithDeletions(f func(storedir.DeletedTopics) error) error {
 	d.deletedMu.Lock()
 	defer d.deletedMu.Unlock()

@@ -217,11 +217,13 @@ func (d *Dispatcher) Step(now time.Time) (records int, err error) {
 	return records, err
 }
 
-// dispatchRange dispatches up to stepBytes of the log range [from, limit), and returns the number
-// of records. Each batch sets or clears the result of Failure. The caller holds mu.
+// dispatchRange dispatches about stepBytes from the start of the log range [from, limit), and
+// returns the number of records. After each batch, it updates the error that [Dispatcher.Failure]
+// reports. The caller holds mu.
 func (d *Dispatcher) dispatchRange(from, limit int64) (records int, err error) {
 	d.endRecoveryIfDone()
-	// New messages must not be dispatched in recovery mode, which replaces conflicting entries.
+	// Recovery mode replaces queue entries that disagree with the log. It is only meant for the
+	// records that existed at Open, so newer records wait until the mode has ended.
 	if d.recovering {
 		limit = min(limit, d.recoveryEnd)
 	}
@@ -262,8 +264,9 @@ func (d *Dispatcher) Idle() time.Duration {
 func (d *Dispatcher) dispatchBatch(b *batch) (records int, err error) {
 	defer b.view.Release()
 	defer mmap.Recover(&err, mmap.GuardFaults())
+	// Work in groups of jobsAhead records. While one group is written, the CPU loads the index
+	// slots of the next group into its cache.
 	d.prefetch(b.jobs[:min(jobsAhead, len(b.jobs))])
-	// Prefetch the next group while this one is written.
 	for from := 0; from < len(b.jobs); from += jobsAhead {
 		to := min(from+jobsAhead, len(b.jobs))
 		nextGroupEnd := min(to+jobsAhead, len(b.jobs))
@@ -278,7 +281,7 @@ func (d *Dispatcher) dispatchBatch(b *batch) (records int, err error) {
 		return records, fmt.Errorf("dispatch the record at commit log offset %d: %w", b.next, b.err)
 	}
 	d.nextOffset.Store(b.next)
-	return max(records, 1), nil // padding or a skipped range counts as one record
+	return max(records, 1), nil // a batch of only padding or skipped corrupt data counts as 1
 }
 
 // prefetch prefetches the index slots that the jobs will update.
@@ -343,14 +346,16 @@ func (d *Dispatcher) Blocked(offset int64) bool {
 	return min(d.quarantine.completeBelow.Load(), d.confirmed.Load()) < offset
 }
 
-// Indexed returns the log offset below which every record is in the index, and the offset of the
-// last indexed record, or -1 if the index is empty.
+// Indexed reports how much of the log is indexed. Every record below the log offset completeBelow
+// is in the index. lastIndexed is the log offset of the last indexed record, or -1 if the index is
+// empty.
 func (d *Dispatcher) Indexed() (completeBelow, lastIndexed int64) {
-	d.quarantine.mu.Lock() // blocks a new catch-up pass, which may remove index files
+	// The lock keeps a repair from deleting index files between the reads of the two results.
+	d.quarantine.mu.Lock()
 	defer d.quarantine.mu.Unlock()
 	completeBelow = d.nextOffset.Load() // read before EndPhysical, because the index may grow
 	if m := d.quarantine.members[indexKey]; m != nil {
-		completeBelow = m.missingFrom
+		completeBelow = m.missingFrom // the index is quarantined
 	}
 	return completeBelow, d.index.EndPhysical()
 }
@@ -359,15 +364,17 @@ func (d *Dispatcher) Indexed() (completeBelow, lastIndexed int64) {
 // It returns an error wrapping ErrBehind if a record that should be readable is still not in its
 // queue. An incomplete index is not an error, because the next Open adds the missing keys.
 func (d *Dispatcher) Finish() error {
-	for _, topic := range d.queues.Detached() { // their new records are waiting
-		_ = d.RemoveQueues(topic) // the next Open removes what is left
+	// Finish deleting topics. New records of a deleted topic cannot be dispatched until its old
+	// queue files are removed.
+	for _, topic := range d.queues.Detached() {
+		_ = d.RemoveQueues(topic) // after a failure, the next Open removes the files
 	}
 	// This sync only serves to quarantine queues with truncated files, so its result is ignored.
 	_, _ = d.queues.Sync(consumequeue.Everything, d.QuarantineAfterSync)
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	d.quarantine.hurry()
-	for d.catchUp(time.Now()) > 0 { // until the pass has ended
+	for d.catchUp(time.Now()) > 0 { // run one repair attempt to its end
 	}
 	if err := d.Failure(); err != nil {
 		return err
@@ -375,17 +382,18 @@ func (d *Dispatcher) Finish() error {
 	return d.checkQueuesComplete()
 }
 
-// checkQueuesComplete returns an error wrapping ErrBehind if a confirmed record is not in its
-// queue. The caller holds mu.
+// checkQueuesComplete returns an error wrapping ErrBehind if a record of the log is not in its
+// queue. It ignores records that replication has not confirmed. The caller holds mu.
 func (d *Dispatcher) checkQueuesComplete() error {
 	completeBelow := d.Offset()
 	confirmedEnd := min(d.log.Committed(), d.confirmed.Load())
 	if completeBelow >= confirmedEnd {
 		return nil
 	}
+	// The remaining bytes may be only the first part of a record, which is then not confirmed yet.
 	d.read(d.batch, completeBelow, confirmedEnd)
 	defer d.batch.view.Release()
-	if d.batch.incomplete() { // the confirmed offset is inside a record
+	if d.batch.incomplete() {
 		return nil
 	}
 	err := fmt.Errorf("%w: the consume queues are complete up to commit log offset %d, but should reach offset %d",

@@ -107,21 +107,24 @@ func (d *Dispatcher) enqueueLight(job *job, position message.QueuePosition) (err
 	return d.enqueueAndAnnounce(&lightJob)
 }
 
-// lightOffset returns the offset at which an entry belongs in a light message queue, given the
-// offset that its record states. It returns false if the entry must not be written.
+// lightOffset chooses the queue offset for the entry e in the light message queue q (RocketMQ's
+// LMQ). shouldWrite is false if e must be left out.
 //
-// A new entry is appended at the end of the queue, whatever queue offset the record states.
-// RocketMQ does the same, and sometimes assigns an offset without writing an entry, so stated
-// offsets can be too high.
-func (d *Dispatcher) lightOffset(q *consumequeue.Queue, stated int64, e consumequeue.Entry) (offset int64, ok bool) {
+// stated is the queue offset that is stored in e's record. It can be too high, because RocketMQ
+// sometimes assigns an offset without writing an entry. A new entry is therefore normally appended
+// at the end of the queue, as RocketMQ does.
+func (d *Dispatcher) lightOffset(
+	q *consumequeue.Queue, stated int64, e consumequeue.Entry,
+) (offset int64, shouldWrite bool) {
 	existing, exists := q.Read(stated)
-	queuedTo := q.MaxPhysical()
+	lastRecordEnd := q.MaxPhysical() // a log offset
 	switch {
-	case queuedTo == 0: // the first entry of the queue
+	case lastRecordEnd == 0: // the first entry of the queue
 		return stated, true
-	case d.repairing() && queuedTo <= d.log.Min() && stated > q.Max():
-		return stated, true // all entries have expired, and the records in the gap may have too
-	case e.End() > queuedTo: // a new entry
+	case d.repairing() && lastRecordEnd <= d.log.Min() && stated > q.Max():
+		// All entries have expired. The gap before stated may be due to expired records too.
+		return stated, true
+	case e.End() > lastRecordEnd: // a new entry
 		return q.Max(), true
 	case exists: // write the entry again only if it belongs to the same record
 		return stated, existing.PhysicalOffset == e.PhysicalOffset
@@ -193,30 +196,34 @@ func (d *Dispatcher) resolveRejection(job *job, rejection error) error {
 	return rejection
 }
 
-// resolveConflict prepares the retry of a job whose queue has a different entry at the record's
-// queue offset. It adopts that entry, replaces it, or truncates the queue there.
+// resolveConflict handles a queue that already has a different entry at the queue offset of the
+// job's record. It changes the job or the queue, so that the caller can retry the write.
 func (d *Dispatcher) resolveConflict(job *job, existing consumequeue.Entry) error {
-	if job.accepts(existing) {
+	if job.accepts(existing) { // the existing entry is correct too
 		job.entry = existing
 		return nil
 	}
 	onlyTagsCodeDiffers := existing.SameRecord(job.entry)
 	if d.replaying || onlyTagsCodeDiffers {
-		// Keep the later entries. They may hold delivery times that the log cannot supply.
+		// Fix only this entry. Later entries may hold the delivery times of delayed messages, which
+		// cannot always be recomputed from the log.
 		return job.queue.Replace(job.record.QueueOffset, job.entry)
 	}
+	// Recovery found the entry of another record, so it rebuilds the queue from this offset on.
 	return job.queue.TruncateAt(job.record.QueueOffset)
 }
 
-// skipTo advances a queue toward an offset, past messages that have expired or were truncated from
-// the log. It writes at most one file of placeholders. If that is not enough and the log has none
-// of the queue's earlier records either, it restarts the queue instead, which costs several syncs.
+// skipTo moves the end of a queue toward the given queue offset, past messages that are no longer
+// in the log. It fills the gap with placeholder entries. One call writes at most one file of them,
+// so a longer gap may need several calls.
 func (d *Dispatcher) skipTo(queue *consumequeue.Queue, offset int64) error {
-	skipLimit := queue.Max() + d.entriesPerFile
-	if offset > skipLimit && queue.MaxPhysical() <= d.log.Min() {
+	oneFileAhead := queue.Max() + d.entriesPerFile
+	if offset > oneFileAhead && queue.MaxPhysical() <= d.log.Min() {
+		// The gap is long, and all of the queue's records have expired, so restart the queue at
+		// offset. That costs several syncs, which is too much for a short gap.
 		return queue.Reset(offset)
 	}
-	return queue.Skip(min(offset, skipLimit))
+	return queue.Skip(min(offset, oneFileAhead))
 }
 
 // accepts reports whether e is a correct queue entry for the job's record. For a delayed message,

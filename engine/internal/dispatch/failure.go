@@ -23,9 +23,9 @@ func (d *Dispatcher) Failure() error {
 	return nil
 }
 
-// updateFailure sets or clears the result of Failure after an attempt to dispatch. A failure also
-// wakes all waiting readers. A full disk does not count as a failure, because retention frees
-// space. The caller holds mu.
+// updateFailure stores the outcome of an attempt to dispatch, for [Dispatcher.Failure] to report. A
+// nil err clears the stored error. So does a full disk, because retention will free space. Any
+// other error is stored, and wakes all waiting readers. The caller holds mu.
 func (d *Dispatcher) updateFailure(err error) {
 	if err == nil || fsutil.IsDiskFull(err) {
 		if d.failure.Load() != nil { // every put reads this field, so it is not written needlessly
@@ -37,8 +37,8 @@ func (d *Dispatcher) updateFailure(err error) {
 	if _, corrupt := errors.AsType[*commitlog.CorruptionError](err); !corrupt {
 		remedy = "the store retries; if the error lasts, check the disk, " + remedy
 	}
-	// The cause is not wrapped, because a CorruptionError tells a reader that it can skip a
-	// message.
+	// Use %v for the cause. A reader that found a wrapped CorruptionError would assume that it can
+	// skip one message and continue.
 	failure := fmt.Errorf("%w: %v; %s", ErrStopped, err, remedy)
 	d.failure.Store(&failure)
 	d.waiters.notifyAll()

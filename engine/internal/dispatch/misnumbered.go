@@ -9,24 +9,27 @@ import (
 	"commitlab/engine/mmap"
 )
 
-// isMisnumbered reports whether a queue has rejected the entry of a record because the record's
-// queue offset, which the body checksum does not cover, is corrupt. Trusting that offset would
-// replace the entry of another message, or fill the queue with placeholders.
+// isMisnumbered reports whether the queue offset stored in the job's record is corrupt. The body
+// checksum does not cover that field. rejection is the error with which the queue refused the
+// record's entry.
 //
-// An offset is suspect if an earlier record has it too, or if the log has no room for the messages
-// that it leaves out. It is still trusted if the queue's next record continues from it, as happens
-// when RocketMQ has lost a queue's last entries and assigns their offsets again.
+// Trusting a corrupt offset would replace the entry of another message, or fill the queue with
+// placeholders.
 func (d *Dispatcher) isMisnumbered(job *job, rejection error) bool {
 	rec := &job.record
 	suspect := false
 	if conflict, ok := errors.AsType[*consumequeue.ConflictError](rejection); ok {
+		// The queue offset is taken. Does an earlier record in the log really have it?
 		otherLogOffset := conflict.Have.PhysicalOffset
 		suspect = otherLogOffset < rec.PhysicalOffset && d.hasSamePosition(otherLogOffset, rec)
 	} else if gap, ok := errors.AsType[*consumequeue.GapError](rejection); ok {
+		// The queue offset is past the queue's end. Could the skipped messages fit in the log?
 		skippedMessages := gap.QueueOffset - gap.Max
 		messagesThatFit := (rec.PhysicalOffset - job.queue.MaxPhysical()) / minRecordBytes
 		suspect = skippedMessages > messagesThatFit
 	}
+	// Trust even a suspect offset if the queue's next record continues from it. That happens when
+	// RocketMQ has lost a queue's last entries and assigns their offsets again.
 	return suspect && !d.isContinued(rec)
 }
 

@@ -44,7 +44,8 @@ func HasKeysBetween(log *commitlog.Log, set *index.Set, indexTags bool, from, to
 	if to < log.Min() { // the later file's first record has expired
 		return false
 	}
-	// A missing file may also have held only the first keys of the later file's first record.
+	// The keys of one record can span files. If the later file does not start with the first key
+	// of the record at "to", the preceding keys were in a missing file.
 	b := newBatch(1)
 	reader.readAhead = nil             // not needed for a single record
 	reader.read(b, to, log.Appended()) // nothing is committed until recovery has truncated the log
@@ -52,11 +53,12 @@ func HasKeysBetween(log *commitlog.Log, set *index.Set, indexTags bool, from, to
 	return len(b.jobs) > 0 && !b.jobs[0].keys.BeginsWith(firstHash)
 }
 
-// KeepsAllKeys reports whether the recovered index will have all keys of its last record, whose log
-// offset is given. A deleted or skipped record needs none. An unreadable record gives false.
+// KeepsAllKeys reports whether the last indexed record, at the log offset lastIndexed, will have
+// all of its keys in the index after recovery. A crash may have left only some of them. It returns
+// false if the record cannot be read.
 func KeepsAllKeys(log *commitlog.Log, set *index.Set, indexTags bool, lastIndexed int64) bool {
 	if lastIndexed < log.Min() || log.Skipped().Overlap(lastIndexed, lastIndexed+1) {
-		return true
+		return true // the record has expired or is known to be corrupt, so it needs no keys
 	}
 	reader := batchReader{log: log, index: set, indexTags: indexTags, queuesFrom: skipQueues}
 	b := newBatch(1)

@@ -25,8 +25,8 @@ func newPass(members map[commitlog.QueueKey]*member) *pass {
 	return &pass{active: members, unexamined: list, unfilled: list, maySkip: true}
 }
 
-// memberMissing returns the active member with the given key if it may be missing the record at a
-// log offset. Otherwise it returns nil.
+// memberMissing returns the queue or index with the given key, if p is repairing it and it may be
+// missing the record at the given log offset. Otherwise it returns nil.
 func (p *pass) memberMissing(key commitlog.QueueKey, offset int64) *member {
 	m := p.active[key]
 	if m == nil || offset < m.missingFrom {
@@ -35,18 +35,21 @@ func (p *pass) memberMissing(key commitlog.QueueKey, offset int64) *member {
 	return m
 }
 
-// drop makes the rest of the pass ignore a member.
+// drop excludes a queue or the index from the rest of this repair attempt.
 func (p *pass) drop(key commitlog.QueueKey) {
 	delete(p.active, key)
-	p.maySkip = true
+	p.maySkip = true // the others may need less of the log; see skipUnneeded
 }
 
-// work calls step repeatedly for each pending member, until step reports that the member is done.
-// It skips members that have left the pass. It stops when step has used up p.operationsLeft, and
-// returns the members that are still pending.
+// work runs one phase of a repair on the pending members, which are quarantined queues or the
+// index. It calls step for the first member until step reports done, and then continues with the
+// next.
+//
+// step decrements the budget p.operationsLeft. When that reaches 0, work returns the unfinished
+// members, which the caller passes in again later.
 func (p *pass) work(pending []*member, step func(*member) (done bool)) []*member {
 	for len(pending) > 0 && p.operationsLeft > 0 {
-		done := true
+		done := true // skip a member whose repair has failed or was canceled
 		if p.active[pending[0].key] != nil {
 			done = step(pending[0])
 		}
@@ -57,10 +60,10 @@ func (p *pass) work(pending []*member, step func(*member) (done bool)) []*member
 	return pending
 }
 
-// skipUnneeded advances the replay to the first record that an active member may be missing, but
-// not past the log offset limit.
+// skipUnneeded advances p.replayedTo to the first record that a queue or index under repair may be
+// missing, but not past the log offset limit.
 func (p *pass) skipUnneeded(limit int64) {
-	if !p.maySkip {
+	if !p.maySkip { // p.active has not changed since the last call
 		return
 	}
 	firstNeeded := limit

@@ -87,30 +87,34 @@ func (qt *quarantine) change(f func()) {
 	qt.summarize(completeBelow)
 }
 
-// summarize updates the fields that are read without a lock. completeBelow is the lowest log offset
-// that a queue may be missing, or allQueuesComplete. The caller holds mu.
+// summarize publishes the state of the quarantine in atomic fields, for readers that take no lock.
+// completeBelow is the lowest log offset that a queue may be missing, or allQueuesComplete. The
+// caller holds mu.
 func (qt *quarantine) summarize(completeBelow int64) {
 	if completeBelow == allQueuesComplete {
 		qt.missed.Store(0)
 	}
 	qt.count.Store(int64(len(qt.members)))
 	qt.completeBelow.Store(completeBelow)
+	// Each repair gives the index a new version, so that a search can detect a concurrent repair.
 	if qt.members[indexKey] != nil {
 		qt.indexVersion.Store(indexIncomplete)
 	} else if qt.indexVersion.Load() == indexIncomplete { // the index has just been released
 		qt.indexRepairs++
-		qt.indexVersion.Store(1 + qt.indexRepairs)
+		qt.indexVersion.Store(1 + qt.indexRepairs) // versions start at 1
 	}
 }
 
-// set adds or updates one member. It can lower qt.completeBelow, but leaves raising it to the end
-// of the pass. That would need a visit to every member, and a full disk can quarantine thousands.
+// set puts the queue or index m in quarantine, or updates its state there. missingFrom is the log
+// offset of the first record that m may be missing.
 func (qt *quarantine) set(m *member, missingFrom int64, reason error) {
 	qt.mu.Lock()
 	defer qt.mu.Unlock()
 	m.missingFrom = missingFrom
 	m.reason = reason
 	qt.members[m.key] = m
+	// completeBelow is the minimum of missingFrom over all queues. It is only lowered here, because
+	// raising it needs a scan of possibly thousands of queues. endPass recomputes it.
 	completeBelow := qt.completeBelow.Load()
 	if m.key != indexKey {
 		completeBelow = min(completeBelow, missingFrom)
@@ -150,9 +154,8 @@ func (qt *quarantine) add(key commitlog.QueueKey, missingFrom int64, reason erro
 	qt.waker.WakeIfIdle()
 }
 
-// forget cancels the repair of the queues of a topic that was deleted at the log offset deletedAt.
-// If dispatch has passed that offset, the queues may have missed new records, so they stay in
-// quarantine for a new repair. Otherwise they are released.
+// forget cancels the repair of a deleted topic's queues. The topic was deleted at the log offset
+// deletedAt, and the dispatcher has reached the log offset dispatchedTo.
 func (qt *quarantine) forget(topic string, deletedAt, dispatchedTo int64) {
 	qt.change(func() {
 		for key, m := range qt.members {
@@ -163,6 +166,8 @@ func (qt *quarantine) forget(topic string, deletedAt, dispatchedTo int64) {
 				qt.pass.drop(key)
 			}
 			if dispatchedTo > deletedAt {
+				// The queue may have missed records that were written after the deletion. It stays
+				// in quarantine, and a new repair replays only those records.
 				*m = member{key: key, missingFrom: max(m.missingFrom, deletedAt), reason: consumequeue.ErrDeleting}
 			} else {
 				delete(qt.members, key)
@@ -220,13 +225,15 @@ func (d *Dispatcher) QuarantineIfTruncated(q *consumequeue.Queue, topic string, 
 	}
 }
 
-// hurry makes the next pass start without a pause. The caller holds Dispatcher.mu.
+// hurry makes the next repair attempt start without the usual retry delay. The caller holds
+// Dispatcher.mu.
 func (qt *quarantine) hurry() {
 	qt.hurried = true
 	qt.waker.WakeIfIdle()
 }
 
-// untilPass returns the time until there is work for a pass. The caller holds Dispatcher.mu.
+// untilPass returns the time until the next repair attempt. The result is 0 or negative if an
+// attempt is running or due. The caller holds Dispatcher.mu.
 func (qt *quarantine) untilPass(now time.Time) time.Duration {
 	if qt.pass != nil || qt.hurried {
 		return 0
@@ -234,7 +241,8 @@ func (qt *quarantine) untilPass(now time.Time) time.Duration {
 	return qt.passAt.Sub(now)
 }
 
-// fail takes a member out of the current pass. The next pass resumes at the log offset missingFrom.
+// fail ends the current repair attempt for the queue or index m, which stays in quarantine. The
+// next attempt resumes at the log offset missingFrom.
 func (qt *quarantine) fail(m *member, missingFrom int64, reason error) {
 	qt.set(m, missingFrom, reason)
 	qt.pass.drop(m.key)

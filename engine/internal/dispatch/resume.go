@@ -49,16 +49,18 @@ func (d *Dispatcher) resumeQueueOffsets() {
 	}
 }
 
-// raiseLightOffsets prevents the reuse of offsets in light message queues (RocketMQ's LMQ). It
-// reads the undispatched records and advances each such queue's next offset past them, because the
-// recovery scan does not track these queues. It also counts those records in d.backlogAtOpen.
+// raiseLightOffsets keeps new messages from reusing the queue offsets of records that Open could
+// not dispatch. It handles light message queues (RocketMQ's LMQ), which the recovery scan does not
+// track. It reads those records, and advances the next offset of each light queue that they list.
+//
+// It also counts the undispatched records in d.backlogAtOpen, for Lag.
 func (d *Dispatcher) raiseLightOffsets() (err error) {
 	defer mmap.Recover(&err, mmap.GuardFaults())
 	for at := d.Offset(); at < d.recoveryEnd; at = d.batch.next {
 		d.read(d.batch, at, d.recoveryEnd)
 		for i := range d.batch.jobs {
 			job := &d.batch.jobs[i]
-			// Earlier records were dispatched, and only a quarantined queue is missing them.
+			// If a queue is quarantined, the scan also covers records that were already dispatched.
 			if job.record.PhysicalOffset >= d.nextOffset.Load() {
 				d.backlogAtOpen++
 			}
@@ -83,19 +85,21 @@ func (d *Dispatcher) RestoreExpired(topic string, id int32, offset int64, e cons
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	if e.PhysicalOffset < d.deleted[topic].BeforeIn(id) {
-		return nil
+		return nil // deleted with its topic
 	}
 	q, err := d.queues.GetOrCreate(topic, id)
 	if err != nil {
 		return err
 	}
 	if q.MaxPhysical() > d.log.Min() || q.Max() > offset {
-		return nil
+		return nil // the queue has unexpired records, or is already past offset
 	}
-	e.TagsCode = 0                          // it may be an address in a deleted extension file
+	e.TagsCode = 0 // the field may point into an extension file that no longer exists
+
+	// Move the end of the queue to offset. An empty queue needs no move: it can start anywhere.
 	if q.MaxPhysical() > e.PhysicalOffset { // appending e would break the log order of the entries
 		err = q.Reset(offset)
-	} else if q.MaxPhysical() > 0 { // an empty queue starts at any offset
+	} else if q.MaxPhysical() > 0 { // the queue has older entries
 		err = d.skipTo(q, offset)
 	}
 	if err != nil {

@@ -2,13 +2,12 @@ package index
 
 import "fmt"
 
-// Audit checks that b, the contents of an index file, satisfies the invariants of the format. It
-// calls the fault function with a description of each violation. It reads every slot and item, and
-// allocates four bytes per slot. The header may count either used slots or items, because RocketMQ
-// releases differ in this. If unfinished is set, the file's writer is running or has crashed, so
-// the slots need not be current and are not checked.
+// Audit checks that b, the contents of an index file, satisfies the invariants of the format. For
+// each violation, it calls fault with the item's number (0 for the header or a slot) and a
+// description. It reads every slot and item, and allocates four bytes per slot.
 //
-// The fault function also gets the number of the faulty item, or 0 for the header or a slot.
+// Set unfinished if the file's writer is running or has crashed. The hash slots may then be out of
+// date, and are not checked.
 func (l Layout) Audit(b []byte, unfinished bool, fault func(item int, what string)) {
 	faultf := func(format string, args ...any) { fault(0, fmt.Sprintf(format, args...)) }
 	h := DecodeHeader(b)
@@ -36,6 +35,7 @@ func (l Layout) Audit(b []byte, unfinished bool, fault func(item int, what strin
 		faultf("the index header gives the last log offset as %d, but the last item has %d",
 			h.EndPhysical, expected.physical)
 	}
+	// RocketMQ before 4.8 stores the number of items in UsedSlots, so both values are valid.
 	if h.UsedSlots != usedSlots && int(h.UsedSlots) != h.items() {
 		faultf("the index header gives %d used slots, but %d are in use", h.UsedSlots, usedSlots)
 	}

@@ -59,7 +59,7 @@ func (c *Cursor) PrefetchItem() {
 		c.moveToOlderFile()
 	}
 	if c.next != noItem {
-		// Prefetch the following item too, because reachOf reads it.
+		// Prefetch the following item too, which Next reads to estimate the record's size.
 		c.file.seg.PrefetchLines(int64(c.file.layout.itemPosition(int(c.next))), 2*ItemBytes)
 	}
 }
@@ -96,13 +96,14 @@ func (c *Cursor) Next() (ok bool) {
 	}
 }
 
-// visit reads item n of the current file and follows its link. If the item is a new candidate,
-// visit makes it the current one and returns true. It may cause a memory fault.
+// visit takes one step along a hash chain: it reads item n of the current file, and sets c.next to
+// the next older item. If item n matches the search and belongs to a new record, visit makes it the
+// cursor's result and returns true. The caller must guard against memory faults.
 func (c *Cursor) visit(n int32) (found bool) {
 	f := c.file
 	position := f.layout.itemPosition(int(n))
 	encoded := c.view.Bytes()[position : position+ItemBytes]
-	cold := f.isCold(position)
+	cold := f.isCold(position) // probably not in the page cache
 	if cold {
 		encoded = f.readCold(encoded, position)
 	}
@@ -134,7 +135,7 @@ func (c *Cursor) visit(n int32) (found bool) {
 
 	c.item = n
 	c.physical = item.Physical
-	c.reach = 0 // unknown
+	c.reach = 0 // the estimated size of the record; 0 means unknown
 	if !cold {  // for a cold item, the estimate could cause a disk read
 		c.reach = c.reachOf(n, item.Physical)
 	}
@@ -157,12 +158,13 @@ func (c *Cursor) checkBelongsInChain(n int32, item Item) {
 // they are in the same CPU cache line or the next.
 const reachItems = 3
 
-// reachOf returns the distance in bytes from the record of item n, at recordOffset in the log, to
-// the next indexed record. It returns 0 if the next reachItems items show no other record. Items
-// that may still be being written are not read.
+// reachOf estimates the size in bytes of the record that item n points to, at the log offset
+// recordOffset. The estimate is the distance to the next indexed record. A record has one item per
+// key, so reachOf checks up to reachItems following items. It returns 0 if none of them points to
+// another record.
 func (c *Cursor) reachOf(n int32, recordOffset int64) int64 {
 	items := c.view.Bytes()[c.file.layout.itemPosition(int(n)):]
-	newerItems := c.file.count.Load() - 1 - n
+	newerItems := c.file.count.Load() - 1 - n // counts only completely written items
 	for range min(reachItems, newerItems) {
 		if len(items) < 2*ItemBytes { // the file has no item after the current one
 			break

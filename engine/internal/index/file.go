@@ -95,17 +95,20 @@ func (f *File) Path() string { return f.seg.Path() }
 // Len returns the number of items in the file.
 func (f *File) Len() int { return int(f.count.Load()) - 1 }
 
-// put adds an item to an index file that is not full. It is safe to retry after a memory fault,
-// because a partly added item cannot be reached from any hash slot. previousFileEndMs is 0 if there
-// is no previous file.
+// put adds an item for one key of the record at the log offset physical. The file must not be full.
+// previousFileEndMs is the last store time in the previous index file, or 0 if there is none.
+//
+// put is safe to retry after a memory fault, because no hash slot leads to a partly added item.
 func (f *File) put(hash int32, physical, storeMs, previousFileEndMs int64) (err error) {
 	n := int(f.count.Load())
 	position := f.layout.itemPosition(n)
 	if err := f.seg.Allocate(int64(position), int64(position+ItemBytes)); err != nil {
 		return err
 	}
-	// The slots are normally kept in memory. They must be in the file once it is full, and also
-	// while it ends no later than the previous file, because RocketMQ would trust it after a crash.
+	// The hash slots are normally updated in a copy in memory. They must be in the file if:
+	//   - This item fills the file.
+	//   - The file's end time is not past that of the previous file. After a crash, RocketMQ could
+	//     conclude from that time that this file is durable too, and use its slots as they are.
 	fillsFile := n == f.layout.capacity()
 	if storeMs <= previousFileEndMs || fillsFile {
 		err = f.storeSlots()
@@ -120,8 +123,7 @@ func (f *File) put(hash int32, physical, storeMs, previousFileEndMs int64) (err 
 	return nil
 }
 
-// loadSlotsFor moves the slots into memory. If the file reserves disk blocks by writing zeros, it
-// also reserves those for the slot of hash, so that the slot can be written back on a full disk.
+// loadSlotsFor prepares the in-memory copy of the hash slots for adding a key with the given hash.
 func (f *File) loadSlotsFor(hash int32) error {
 	if err := f.loadSlots(); err != nil {
 		return err
@@ -129,12 +131,14 @@ func (f *File) loadSlotsFor(hash int32) error {
 	if !f.seg.ZeroFills() {
 		return nil
 	}
+	// This file reserves its disk blocks by writing to them. Reserve the block of the key's slot
+	// now, so that the slot can be written back later even if the disk is full.
 	return f.slotTable.Load().allocate(f, f.layout.SlotOf(hash))
 }
 
 // writeItem encodes a new item into dst, links it into its hash chain and updates the header.
 func (f *File) writeItem(dst []byte, item Item, storeMs int64) {
-	n := f.count.Load()
+	n := f.count.Load() // the number of the new item
 	slot := f.layout.SlotOf(item.Hash)
 	table := f.slotTable.Load() // nil if the slots are in the file
 	if table != nil {
@@ -145,17 +149,16 @@ func (f *File) writeItem(dst []byte, item Item, storeMs int64) {
 	if item.Previous < 0 || item.Previous >= n { // the slot is corrupt
 		item.Previous = noItem
 	}
-	if n == 1 { // the first item sets the begin fields of the header
+	if n == 1 {
+		// The first item sets the begin fields of the header, so its Seconds stays 0.
 		f.beginMs.Store(storeMs)
 		f.beginPhysical.Store(item.Physical)
 		binary.BigEndian.PutUint64(f.mapped[beginTimeAt:], uint64(storeMs))
 		binary.BigEndian.PutUint64(f.mapped[beginPhysicalAt:], uint64(item.Physical))
 	} else {
-		// The first item always has 0 seconds here. RocketMQ instead counts them from the end of
-		// the previous file, which makes that item's time too late; see File.storeTimeBounds.
 		item.Seconds = secondsBetween(f.beginMs.Load(), storeMs)
 		if storeMs < f.endMs.Load() && f.ordered.Load() {
-			f.ordered.Store(false)
+			f.ordered.Store(false) // the clock was set back
 		}
 	}
 	encodeItem(dst, item)

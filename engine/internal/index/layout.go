@@ -25,12 +25,15 @@ func (e Listed) Layout(guess Layout) (layout Layout, ok bool, err error) {
 		return layout, false, fmt.Errorf("index: %w", err)
 	}
 	defer f.Close()
-	usualSlots := int((e.Bytes - HeaderBytes) / (SlotBytes + usualRatio*ItemBytes))
+	const slotWithItemsBytes = SlotBytes + usualRatio*ItemBytes // one slot and its share of the items
+	usualSlots := int((e.Bytes - HeaderBytes) / slotWithItemsBytes)
 	for _, candidate := range []Layout{guess, {Slots: usualSlots, Items: usualRatio * usualSlots}} {
 		if candidate.Check() != nil || candidate.FileBytes() != e.Bytes {
 			continue
 		}
-		score := e.agreement(candidate, f)
+		score := e.agreement(candidate, f) // the number of consistency checks passed
+		// A file that is still being filled may fail one check even with the right layout, because
+		// its slots are not written yet.
 		failsOneCheck := score == perfectScore-1
 		unfinished := failsOneCheck && e.unfinishedIn(candidate, f)
 		if e.Empty() || score == perfectScore || unfinished {
@@ -54,8 +57,12 @@ func (e Listed) Layout(guess Layout) (layout Layout, ok bool, err error) {
 	return layout, ok, nil
 }
 
-// searchLayout tries every layout that has the size of b, the contents of the file. It returns the
-// first one that passes all checks, or else the last one in which the file looks unfinished.
+// searchLayout finds the numbers of slots and items in an index file with the contents b. It tries
+// every layout that gives the right file size, and returns the first that passes all consistency
+// checks.
+//
+// A file that is still being filled may fail one check, because its slots are not written yet. If
+// only such matches exist, searchLayout returns the one with the most slots.
 func (e Listed) searchLayout(b []byte, guess Layout) (best Layout, ok bool) {
 	reader := bytes.NewReader(b)
 	for slotCount := 1; HeaderBytes+slotCount*SlotBytes < len(b); slotCount++ {
@@ -68,10 +75,11 @@ func (e Listed) searchLayout(b []byte, guess Layout) (best Layout, ok bool) {
 			continue // this cheap test rules out most layouts
 		}
 		score := e.agreement(layout, reader)
-		failsOneCheck := score == perfectScore-1 // as an unfinished file does, whose slots are stale
+		failsOneCheck := score == perfectScore-1
 		unfinished := failsOneCheck && e.unfinishedIn(layout, reader)
 		consistent := score == perfectScore || unfinished
-		// If the guess has the right size too, the file may only be corrupt. Check every item then.
+		// If the caller's guess also gives the right size, this may be a corrupt file with the
+		// guessed layout. Overrule the guess only after checking every item.
 		if consistent && guess.FileBytes() == e.Bytes {
 			layout.Audit(b, unfinished, func(int, string) { consistent = false })
 		}

@@ -13,8 +13,9 @@ const strideBytes = segment.StrideBytes
 // wholeStrides rounds a position down to a multiple of strideBytes.
 func wholeStrides(position int64) int64 { return position &^ (strideBytes - 1) }
 
-// BorrowedBytes returns how much page cache the index claims beyond Options.CachedBytes. It is safe
-// for concurrent use.
+// BorrowedBytes returns how much page cache the index needs in addition to its own budget,
+// Options.CachedBytes, to cache the keys of all unexpired records. The result is at most
+// Options.MaxBorrowedBytes. It is safe for concurrent use.
 func (s *Set) BorrowedBytes() int64 {
 	var liveBytes int64
 	for _, f := range s.Files() {
@@ -43,11 +44,8 @@ func (f *File) liveBytes(logStart int64) int64 {
 }
 
 // trimCache drops the oldest slots and items from the page cache, until the index fits its budget.
-// Full memory would make the kernel reclaim pages in the threads that append and dispatch. Failures
-// are ignored, because they only cost memory.
-//
-// The slots of full files may take half of the budget. They are a twentieth of a default file, but
-// get a fifth of its reads. The newest items take the rest.
+// If memory filled up, the kernel would reclaim pages in the threads that append and dispatch.
+// Failures are ignored, because they only cost memory.
 func (s *Set) trimCache() {
 	if s.opt.CachedBytes == 0 { // caching is left to the kernel
 		return
@@ -56,9 +54,11 @@ func (s *Set) trimCache() {
 	budget := s.opt.CachedBytes + s.BorrowedBytes()
 	budgetLeft := budget
 	slotBytes := s.layout.slotsEnd()
+	// Hash slots have priority, because they are 5 % of a default file but get 20 % of its reads.
+	// Keep those of the newest files, up to half of the budget.
 	for _, f := range slices.Backward(files) {
 		f.checkInherited()
-		if !f.durable.Load() { // its slots are in a slotTable, or dirty
+		if !f.durable.Load() { // its slots are not on disk yet, so they cannot be dropped
 			continue
 		}
 		if budgetLeft-slotBytes >= budget/2 {
@@ -67,6 +67,7 @@ func (s *Set) trimCache() {
 			f.evictSlots()
 		}
 	}
+	// The newest items get the rest of the budget.
 	for _, f := range slices.Backward(files) {
 		budgetLeft -= f.trimItems(budgetLeft)
 	}
@@ -78,7 +79,8 @@ func (f *File) itemRange() (begin, end int64) {
 }
 
 // checkInherited checks, once, whether the items of a file that existed before Load are in the page
-// cache. If they are not, it marks the items and the slots as cold.
+// cache. If they are not, it marks the items and the slots as cold. Searches read cold data with a
+// system call, to avoid page faults.
 func (f *File) checkInherited() {
 	if !f.inherited {
 		return
@@ -105,13 +107,17 @@ func (f *File) evictSlots() {
 	_ = f.seg.Drop(0, f.layout.slotsEnd()) // a failure only costs memory
 }
 
-// trimItems drops all but the newest keepBytes of items from the page cache, and returns how much
-// of that allowance the file uses. If the file is not durable, it also starts the writeback of new
-// items, so that a later call can drop them. Failures are ignored, because they only cost memory.
+// trimItems drops the file's items from the page cache, except for the newest keepBytes. It returns
+// keepBytes, or the size of all items if that is smaller. Failures are ignored, because they only
+// cost memory.
+//
+// Dirty pages cannot be dropped, so an unsynced file needs two calls. The first starts the
+// writeback of new items, and notes their end in f.writtenBackTo. The next call can drop them. Both
+// work in aligned strides of one huge page.
 func (f *File) trimItems(keepBytes int64) (keptBytes int64) {
 	dropFrom, itemsEnd := f.itemRange()
 	keptBytes = min(keepBytes, itemsEnd-dropFrom)
-	cleanEnd := f.seg.Size() // only clean pages can be dropped
+	cleanEnd := f.seg.Size() // items before this position are assumed to be on disk
 	if !f.durable.Load() {
 		dropFrom = wholeStrides(dropFrom + strideBytes - 1) // round up, past the slots
 		cleanEnd = max(f.writtenBackTo, dropFrom)
@@ -124,7 +130,7 @@ func (f *File) trimItems(keepBytes int64) (keptBytes int64) {
 	if dropTo < f.seg.Size() { // only the end of the file may be unaligned
 		dropTo = wholeStrides(dropTo)
 	}
-	if dropTo > max(f.droppedTo, dropFrom) {
+	if dropTo > max(f.droppedTo, dropFrom) { // there is more to drop than in earlier calls
 		f.coldBefore.Store(max(f.coldBefore.Load(), dropTo))
 		// Start at dropFrom, not at f.droppedTo, because searches may have reloaded dropped pages.
 		_ = f.seg.Drop(dropFrom, dropTo-dropFrom)
@@ -136,13 +142,13 @@ func (f *File) trimItems(keepBytes int64) (keptBytes int64) {
 // isCold reports whether the item at the given position is probably not in the page cache.
 func (f *File) isCold(position int) bool { return int64(position) < f.coldBefore.Load() }
 
-// readCold returns a copy of mapped, the bytes at the given position. It reads them with a system
-// call, because a page fault would read far ahead and block one of Go's Ps meanwhile. If that fails
-// it returns mapped, so that reading the mapping gives the bytes or the error.
+// readCold reads bytes that are probably not in the page cache. mapped is their slice of the file's
+// mapping, and position is their position in the file. It uses a system call, because a page fault
+// would read far ahead, and Go's scheduler could not reuse the CPU meanwhile.
 func (f *File) readCold(mapped []byte, position int) []byte {
 	b := make([]byte, len(mapped))
 	if _, err := f.seg.ReadAt(b, int64(position)); err != nil {
-		return mapped
+		return mapped // fall back to the mapping, where a lasting error causes a memory fault
 	}
 	return b
 }

@@ -24,17 +24,17 @@ func (s *Set) Recover() error {
 		return err
 	}
 	files := s.Files()
-	plans, err := s.planRecovery()
+	plans, err := s.planRecovery() // plans[i] says how much of files[i] can be kept
 	if err != nil {
 		return err
 	}
 	s.recoveryPlans = nil
-	trustedCount := s.countTrustedFiles(files)
+	trustedCount := s.countTrustedFiles(files) // the oldest files, known to be durable
 	for i, plan := range plans {
 		f := files[i]
 		f.durable.Store(f.full.Load() || i < len(files)-1) // all but a last file that is still being filled
 		if plan.headerAgrees {
-			continue
+			continue // the file is intact
 		}
 		if i < trustedCount { // in the other files, a crash explains the repair
 			s.logger.Warn("the header or a slot of an index file contradicts its items; repairing the file",
@@ -72,8 +72,11 @@ func (s *Set) RecoverableEnd() (end int64, hasAllKeys bool, err error) {
 	return end, hasAllKeys, nil
 }
 
-// KeepsAllKeys reports whether Recover will keep an item for each key of r, which must be the
-// prepared record at the offset that RecoverableEnd has returned. A failed read gives false.
+// KeepsAllKeys reports whether all keys of the last indexed record, r, will still be in the index
+// after Recover. It returns false if the index cannot be read.
+//
+// The caller must first get the record's log offset from RecoverableEnd, which also computes
+// s.recoveryPlans, and must call Prepare on r.
 func (s *Set) KeepsAllKeys(r *Record) bool {
 	missingKeys := len(r.hashes)
 	// Count the record's items, going backward from the last item that is kept.
@@ -153,16 +156,16 @@ func (s *Set) countTrustedFiles(files []*File) int {
 	return len(files)
 }
 
-// countDurableFiles returns how many of the oldest index files are durable according to the
-// checkpoint. durableMs is the end time of the newest durable file. After a truncation, no full
-// file may match that time exactly. In that case, every file that ends by durableMs counts as
-// durable, unless it is the last file.
+// countDurableFiles returns how many of the oldest index files are durable. durableMs comes from
+// the checkpoint, and is the end time of the newest file that was full and synced.
 func countDurableFiles(files []*File, durableMs int64) int {
 	for i, f := range files {
 		if f.full.Load() && f.endMs.Load() == durableMs {
 			return i + 1
 		}
 	}
+	// No full file has that end time, as can happen after a truncation. Count the files that end
+	// by then, except the last file, which may still have been in use.
 	n := 0
 	for n < len(files)-1 && files[n].endMs.Load() <= durableMs {
 		n++
@@ -170,20 +173,23 @@ func countDurableFiles(files []*File, durableMs int64) int {
 	return n
 }
 
-// planRecovery determines how many items of this index file recovery can keep. If the file is
-// trusted to be durable, the items are scanned only if the header disagrees with the first or last
-// one. Nothing is kept if the header's times are inconsistent, because item times are stored
-// relative to them.
-func (f *File) planRecovery(trusted bool, slotsSum uint32) (plan recoveryPlan, err error) {
+// planRecovery determines how many items of this index file recovery can keep.
+//
+// If the file is known to be durable, it is enough that the first and last item agree with the
+// header. In other cases the items are scanned. slotsSum is the checksum of the hash slots that
+// were last saved before a crash, or 0. If it matches, the scan skips the items that were synced
+// with those slots.
+func (f *File) planRecovery(knownDurable bool, slotsSum uint32) (plan recoveryPlan, err error) {
 	defer mmap.Recover(&err, mmap.GuardFaults())
 	h := DecodeHeader(f.mapped)
 	itemCount := h.items()
-	if trusted && itemCount > 0 && itemCount < f.layout.Items {
+	if knownDurable && itemCount > 0 && itemCount < f.layout.Items {
 		first, last := f.layout.Item(f.mapped, 1), f.layout.Item(f.mapped, itemCount)
 		if !h.timesAgree(last) {
-			return recoveryPlan{}, nil
+			return recoveryPlan{}, nil // keep nothing: all item times depend on the header's times
 		}
-		// The slots are stale if the writer was killed and the abort marker was then removed.
+		// The slots of a partly filled file are lost if its writer is killed. That looks like a
+		// clean shutdown if someone removes the abort marker, so check the last item's slot.
 		lastSlot := f.layout.SlotOf(last.Hash)
 		slotsStale := !f.full.Load() && uint32(f.layout.Slot(f.mapped, lastSlot)) < uint32(itemCount)
 		offsetsAgree := first.Physical == h.BeginPhysical && last.Physical == h.EndPhysical
@@ -197,14 +203,14 @@ func (f *File) planRecovery(trusted bool, slotsSum uint32) (plan recoveryPlan, e
 			}, nil
 		}
 	}
-	// Scan the items, except those that the slots saved before a crash show to be durable.
-	if !trusted {
+
+	if !knownDurable {
 		plan.savedItems = f.savedItems(slotsSum)
 	}
 	const noLimit = math.MaxInt64
-	plan.items = f.itemsBelow(plan.savedItems, noLimit)
-	if plan.items < plan.savedItems { // the file is corrupt
-		plan.savedItems = 0
+	plan.items = f.itemsBelow(plan.savedItems, noLimit) // scan up to the first corrupt item
+	if plan.items < plan.savedItems {
+		plan.savedItems = 0 // the file is corrupt
 	}
 	if plan.items > 0 {
 		plan.firstHash = f.layout.Item(f.mapped, 1).Hash
@@ -232,11 +238,9 @@ func (h *Header) confirms(n int, item Item) bool {
 // checkWholeRange makes segment.File.Erase look for stale data up to the end of the file.
 const checkWholeRange = true
 
-// repair shortens an index file to keepItems items, rebuilds the hash chains of the items after the
-// first savedItems, and syncs the file. It must not run concurrently with other methods.
-//
-// The sync is skipped for a partly filled file that needed no change. Such files are not synced in
-// normal operation either.
+// repair shortens an index file to keepItems items, rebuilds its hash chains, and syncs it. The
+// slots on disk already cover the first savedItems items, so only later items are linked again. It
+// must not run concurrently with other methods.
 func (s *Set) repair(f *File, savedItems, keepItems int) error {
 	if err := f.dropSlots(); err != nil {
 		return err
@@ -254,6 +258,7 @@ func (s *Set) repair(f *File, savedItems, keepItems int) error {
 	droppedItems := max(itemsBefore-h.items(), 0)
 	changed = changed || droppedItems > 0
 	full := h.items() == f.layout.capacity()
+	// An unchanged, partly filled file needs no sync, as in normal operation.
 	if changed || full {
 		if err := f.seg.SyncAll(); err != nil {
 			return fmt.Errorf("index: repair %s: %w", f.Path(), err)
@@ -271,9 +276,11 @@ func (s *Set) repair(f *File, savedItems, keepItems int) error {
 // file are rebuilt.
 const slotsAhead = 16
 
-// rebuild recomputes the hash chains and the header of an index file from the items savedItems+1 to
-// nextItem-1. Unless savedItems is 0, the slots in the file must cover exactly the earlier items.
-// It returns the new header and reports whether anything changed.
+// rebuild recomputes the hash slots, the item links and the header of an index file, keeping the
+// items 1 to nextItem-1. It returns the new header and reports whether anything changed.
+//
+// If savedItems is 0, it starts with empty slots. Otherwise it starts with the slots in the file,
+// which must cover exactly the first savedItems items, and adds only the later items.
 func (f *File) rebuild(savedItems, nextItem int) (h Header, changed bool, err error) {
 	defer mmap.Recover(&err, mmap.GuardFaults())
 	oldHeader := DecodeHeader(f.mapped)
@@ -302,10 +309,12 @@ func (f *File) rebuild(savedItems, nextItem int) (h Header, changed bool, err er
 	return h, itemsChanged || slotsChanged || h != oldHeader, nil
 }
 
-// relink enters the items [from, to) into a slot table and corrects their links. It returns the
-// number of slots that were empty before, and reports whether any link has changed.
+// relink adds the items numbered [from, to) to their hash chains. Each item becomes the head of its
+// slot in table, and is linked to the previous head. It returns how many empty slots it has filled,
+// and whether it had to change a link in the file.
 func (f *File) relink(table *slotTable, from, to int) (slotsNewlyUsed int32, changed bool) {
-	// Slots are random, so each would be a cache miss without a prefetch.
+	// Slots are accessed in random order. To avoid CPU cache misses, each item's slot is computed
+	// and prefetched slotsAhead items early.
 	var upcomingSlots [slotsAhead]int // ring buffer of the slots of the next items
 	prefetch := func(n int) {
 		if n < to {
@@ -359,16 +368,9 @@ func (f *File) shortenedHeader(old Header, nextItem int) Header {
 	return h
 }
 
-// itemsBelow counts the items from the start of the index file up to the first one that is corrupt
-// or has a log offset of at least limit. It returns 0 if the items contradict the header's times.
-//
-// A disk sector lost in a power failure shows as zeros, because items are written once and in
-// order. An item that spans two sectors can lose either half. A lost first half leaves a zero hash,
-// but a lost second half cannot be seen in the item itself. The last surviving item is therefore
-// not counted if it spans two sectors, unless the header confirms it. The caller then indexes its
-// record again.
-//
-// The first savedItems items are assumed to be intact.
+// itemsBelow returns how many items at the start of the index file are intact and have a log offset
+// below limit. The first savedItems items are known to be durable, so the scan starts after them.
+// It returns 0 if the items contradict the header's times.
 func (f *File) itemsBelow(savedItems int, limit int64) int {
 	h := DecodeHeader(f.mapped)
 	if h.BeginMs <= 0 { // without a begin time, no item's time is known
@@ -391,6 +393,9 @@ func (f *File) itemsBelow(savedItems int, limit int64) int {
 		previousOffset = item.Physical
 	}
 	lastIntact := n - 1
+	// A power failure can leave a disk sector zeroed. If the last item spans two sectors, it may
+	// look valid although its second half is lost. Keep it only if it matches the header's end
+	// offset and time. Otherwise its record will be indexed again.
 	mayBeTorn := lastIntact > savedItems && f.spansSectors(lastIntact)
 	if mayBeTorn && !h.confirms(lastIntact, f.layout.Item(f.mapped, lastIntact)) {
 		return lastIntact - 1
@@ -402,14 +407,15 @@ func (f *File) itemsBelow(savedItems int, limit int64) int {
 	return lastIntact
 }
 
-// looksCorrupt reports whether item n is invalid or may have been lost. previousOffset is the log
-// offset in the preceding item, or the header's begin offset if n is 1.
+// looksCorrupt reports whether item n is invalid, or may lie in a disk sector that a power failure
+// has left zeroed. previousOffset is the log offset in the preceding item, or the header's begin
+// offset if n is 1.
 func (f *File) looksCorrupt(n int, item Item, previousOffset int64) bool {
 	if item.Hash < 0 || item.Seconds < 0 || item == (Item{}) {
 		return true
 	}
 	if item.Hash == 0 && f.spansSectors(n) {
-		return true // its first half may be lost
+		return true // the hash comes first in an item, so the first sector may be lost
 	}
 	if n == 1 {
 		return item.Physical != previousOffset
@@ -435,7 +441,7 @@ func (s *Set) Truncate(limit int64) error {
 		if err := s.deleteFrom(i + 1); err != nil {
 			return err
 		}
-		const savedItems = 0 // the saved slots may cover items that are removed
+		const savedItems = 0 // rebuild all slots, because those on disk may point at removed items
 		var keepItems int
 		err := mmap.Guard(func() error {
 			keepItems = f.itemsBelow(savedItems, limit)

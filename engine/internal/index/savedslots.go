@@ -17,8 +17,10 @@ import (
 // a file of the default size.
 const saveSlotsItems = 7_000_000
 
-// SlotsSum returns the checksum of the slots that were saved last, for Options.SlotsSum, or 0 if no
-// unfinished file has any. It is safe for concurrent use.
+// SlotsSum returns a checksum that speeds up crash recovery. Step occasionally saves the hash slots
+// of the file being filled, and this is the checksum of the last save, or 0 if there is none. After
+// a crash, pass it as Options.SlotsSum, so that recovery scans only the items added since that
+// save. It is safe for concurrent use.
 func (s *Set) SlotsSum() uint32 {
 	for _, f := range s.Files() {
 		if !f.durable.Load() {
@@ -28,8 +30,9 @@ func (s *Set) SlotsSum() uint32 {
 	return 0
 }
 
-// saveSlots makes the current items and slots of f durable, and records the checksum of those slots
-// for SlotsSum. The writer may add items meanwhile.
+// saveSlots writes a snapshot of f's in-memory hash slots to disk, so that crash recovery has to
+// scan only the items that are added later. It stores the snapshot's checksum in f.slotsSum, with
+// which recovery verifies the slots. The writer may add items meanwhile.
 func (s *Set) saveSlots(f *File) (err error) {
 	view, err := f.seg.View(0, f.layout.FileBytes())
 	if err != nil {
@@ -41,7 +44,7 @@ func (s *Set) saveSlots(f *File) (err error) {
 	snapshot.items = int32(f.Len())
 	lastItem := f.layout.Item(snapshot.mapped, int(snapshot.items))
 	if f.newestItemInSlot(snapshot.mapped, f.layout.SlotOf(lastItem.Hash)) < snapshot.items {
-		snapshot.items-- // the writer has not linked the last item yet
+		snapshot.items-- // the writer has counted the last item, but not yet updated its slot
 	}
 	if err := s.sync(f); err != nil { // the items must be durable before the slots that cover them
 		return err
@@ -99,20 +102,21 @@ func (s slotsSnapshot) read(piece []byte, firstSlot int) {
 	}
 }
 
-// write writes piece to the file's slots from firstSlot on. It does nothing unless the slots have
-// stayed in memory since the snapshot, because the file would already hold newer ones.
+// write writes piece, a part of the snapshot, to the file's hash slots from firstSlot on. It does
+// nothing if the file already holds slots that are at least as new.
 func (s slotsSnapshot) write(piece []byte, firstSlot int) error {
 	f := s.file
 	f.storeMu.Lock()
 	defer f.storeMu.Unlock()
 	if s.table == nil || s.table != f.slotTable.Load() {
-		return nil
+		return nil // the slots were already in the file, or the writer has since moved them there
 	}
 	return f.seg.Write(piece, int64(f.layout.slotPosition(firstSlot)))
 }
 
-// savedItems returns the number of items that the slots in the file cover, if those slots have the
-// given checksum. Otherwise it returns 0.
+// savedItems returns how many items the file had when its hash slots were last saved. Those items
+// are durable, so recovery need not scan them. It returns 0 unless the slots in the file match sum,
+// the checksum of that save.
 func (f *File) savedItems(sum uint32) int {
 	if sum == 0 { // no slots were saved
 		return 0
@@ -126,14 +130,17 @@ func (f *File) savedItems(sum uint32) int {
 	return SavedItems(f.Path(), slots, itemCount, sum)
 }
 
-// SavedItems returns how many items of an index file recovery keeps without reading them: those
-// that the file's slots cover. It returns 0 if the slots do not match the checksum from the
-// checkpoint, or refer to an item past itemCount. A checksum of 0 means that no slots were saved.
+// SavedItems returns how many items an index file had when its hash slots were last saved. Those
+// items are durable, so recovery keeps them without reading them.
+//
+// slots holds the slots as read from the file. checksum comes from the checkpoint, and is 0 if no
+// slots were saved. The result is 0 if the slots do not match it, or refer to an item past
+// itemCount.
 func SavedItems(path string, slots []byte, itemCount int, checksum uint32) int {
 	if checksum == 0 || crc32.Update(nameSum(path), crc32.IEEETable, slots) != checksum {
 		return 0
 	}
-	_, highestItem := countSlots(slots)
+	_, highestItem := countSlots(slots) // the newest item is always the head of its slot
 	if highestItem > itemCount {
 		return 0
 	}

@@ -75,7 +75,8 @@ func (t *slotTable) allocate(f *File, slot int) error {
 	return f.seg.Write(t.encoded[from:to], HeaderBytes+int64(from))
 }
 
-// storeTo updates the slots of f to match the table and reports whether any slot changed.
+// storeTo updates the hash slots of f to match the table, and reports whether any slot changed. It
+// compares them page by page and writes only the differences, so the file stays sparse.
 func (t *slotTable) storeTo(f *File) (changed bool, err error) {
 	fileExtents, err := f.seg.DataExtents(HeaderBytes, HeaderBytes+int64(len(t.encoded)))
 	if err != nil {
@@ -85,16 +86,17 @@ func (t *slotTable) storeTo(f *File) (changed bool, err error) {
 	for page, used := range t.pageUsed {
 		tableFrom := page * tablePageBytes
 		tableTo := min(tableFrom+tablePageBytes, len(t.encoded))
-		// A page that is unused in the table and a hole in the file is zero in both.
-		for len(fileExtents) > 0 && fileExtents[0].To <= HeaderBytes+int64(tableFrom) {
+		fileFrom, fileTo := HeaderBytes+int64(tableFrom), HeaderBytes+int64(tableTo)
+		// Skip the extents (ranges of the file that hold data) that end before this page.
+		for len(fileExtents) > 0 && fileExtents[0].To <= fileFrom {
 			fileExtents = fileExtents[1:]
 		}
-		isHole := len(fileExtents) == 0 || fileExtents[0].From >= HeaderBytes+int64(tableTo)
+		isHole := len(fileExtents) == 0 || fileExtents[0].From >= fileTo
 		if isHole && !used {
-			continue
+			continue // the page is zero in both the file and the table
 		}
-		// On tmpfs, reading a hole through the mapping would need a free block.
-		if _, err := f.seg.ReadAt(filePage[:tableTo-tableFrom], HeaderBytes+int64(tableFrom)); err != nil {
+		// Use a system call. On tmpfs, reading a hole through the mapping would need a free block.
+		if _, err := f.seg.ReadAt(filePage[:tableTo-tableFrom], fileFrom); err != nil {
 			return changed, err
 		}
 		if bytes.Equal(filePage[:tableTo-tableFrom], t.encoded[tableFrom:tableTo]) {

@@ -16,9 +16,9 @@ func (s *Set) Name() string { return "index-sync" }
 //
 // Once a sync system call has failed, Step always fails, because a later sync would not restore the
 // lost pages. The next recovery repairs the file.
-func (s *Set) Step(time.Time) (int, error) {
+func (s *Set) Step(time.Time) (filesSynced int, err error) {
 	s.trimCache()
-	filesSynced, err := s.syncOldestFull()
+	filesSynced, err = s.syncOldestFull()
 	if err != nil {
 		return filesSynced, err
 	}
@@ -26,8 +26,8 @@ func (s *Set) Step(time.Time) (int, error) {
 	if f == nil {
 		return filesSynced, nil
 	}
-	// Sync the directory entry early. Otherwise the writer would have to do so before it creates
-	// the next file, and would wait until all slots are on disk.
+	// The file's directory entry must be durable before the next file is created. Sync it once the
+	// file is half full. If the writer did so later, it would also wait for the write of all slots.
 	if f.Len() > s.layout.Items/2 {
 		if err := f.seg.SyncName(); err != nil {
 			return filesSynced, err
@@ -131,8 +131,8 @@ func (s *Set) sync(f *File) error {
 	return nil
 }
 
-// syncContents syncs the whole file. A full file has just had its slots written, so they are first
-// synced in pieces.
+// syncContents syncs the whole file. A full file has just had its hash slots written, 20 MB by
+// default. They are first synced in pieces, because one large sync would delay those of the log.
 func (f *File) syncContents(full bool) error {
 	if full {
 		if err := f.syncSlots(); err != nil {

@@ -26,21 +26,21 @@ type Prefetcher struct {
 	aheadBytes int64 // prefetched, but not decoded yet
 }
 
-// Advance prefetches records until about prefetchBytes are loaded ahead, and then counts the record
-// of current as decoded. Call it for each of the entries in turn.
+// Advance keeps about prefetchBytes of upcoming records in the CPU cache. Call it for each of the
+// entries in turn, with that entry as current. Each call continues where the previous one stopped.
 func (p *Prefetcher) Advance(log *commitlog.Log, entries *consumequeue.Entries, current consumequeue.Entry) {
 	for p.next < p.Limit && p.aheadBytes < prefetchBytes {
 		e := entries.At(p.next)
 		if e.Size <= prefetchWhole {
 			log.Prefetch(e.PhysicalOffset, int64(e.Size))
-		} else {
+		} else { // decoding reads only the two ends of a long record
 			log.Prefetch(e.PhysicalOffset, prefetchEnd)
 			log.Prefetch(e.PhysicalOffset+int64(e.Size)-prefetchEnd, prefetchEnd)
 		}
 		p.aheadBytes += prefetchSize(e)
 		p.next++
 	}
-	p.aheadBytes -= prefetchSize(current)
+	p.aheadBytes -= prefetchSize(current) // its record is no longer ahead of the caller
 }
 
 // prefetchSize returns the number of bytes that Advance loads for the queue entry e.

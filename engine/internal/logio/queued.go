@@ -19,53 +19,58 @@ func (r *Reader) Bounds(q *consumequeue.Queue) (first, next int64) {
 	return q.MinIn(r.log.Min()), q.Max()
 }
 
-// Queued reads the message at a queue offset of q into rec, like At. physical is the log offset
-// from its queue entry. If another record or no record starts there, Queued reports corruption. The
-// error is ErrNotFound only if the message was deleted or lies in a skipped range.
-func (r *Reader) Queued(rec *message.Record, q consumequeue.NamedQueue, offset, physical int64) (segment.View, error) {
-	view, err := r.At(rec, physical, UnknownSize)
-	if err == nil && IsAt(rec, q.Topic, q.ID, offset) {
+// Queued reads the message at queueOffset of q into rec, and returns a view that the caller must
+// release. logOffset comes from the message's queue entry. If another record or no record starts
+// there, Queued reports corruption. The error is ErrNotFound only if the message was deleted or
+// lies in a range that recovery skipped.
+func (r *Reader) Queued(
+	rec *message.Record, q consumequeue.NamedQueue, queueOffset, logOffset int64,
+) (segment.View, error) {
+	view, err := r.At(rec, logOffset, UnknownSize)
+	if err == nil && IsAt(rec, q.Topic, q.ID, queueOffset) {
 		return view, nil
 	}
 	if err == nil { // a valid record, but of another message
 		mismatch := fmt.Errorf("entry %d of queue %s/%d points here, but the record is message %d of queue %s/%d",
-			offset, q.Topic, q.ID, rec.QueueOffset, rec.Topic, rec.QueueID)
-		err = r.log.Corruption(physical, mismatch) // ErrNotFound if the file is being deleted
+			queueOffset, q.Topic, q.ID, rec.QueueOffset, rec.Topic, rec.QueueID)
+		err = r.log.Corruption(logOffset, mismatch) // ErrNotFound if the file is being deleted
 		dropBytes(rec)
 		view.Release()
 	}
 	if errors.Is(err, commitlog.ErrNotFound) {
-		if entryErr := r.checkAbsence(q, offset, physical); entryErr != nil {
+		if entryErr := r.checkAbsence(q, queueOffset, logOffset); entryErr != nil {
 			return segment.View{}, entryErr
 		}
 	}
 	return segment.View{}, err
 }
 
-// checkAbsence is called for a queue entry whose record is not in the log. It returns nil if the
-// record was deleted or skipped, and otherwise reports the entry as corrupt.
-func (r *Reader) checkAbsence(q consumequeue.NamedQueue, offset, physical int64) error {
-	if offset < q.Min() || r.IsSkipped(physical) {
+// checkAbsence checks why a queue entry has no record at logOffset. It returns nil if retention
+// deleted the record or recovery skipped it. Otherwise it reports the entry as corrupt.
+func (r *Reader) checkAbsence(q consumequeue.NamedQueue, queueOffset, logOffset int64) error {
+	if queueOffset < q.Min() || r.IsSkipped(logOffset) {
 		return nil
 	}
-	first, err := q.CorrectMin(r.log.Min()) // q.Min may not reflect the latest deletion yet
+	firstUnexpired, err := q.CorrectMin(r.log.Min()) // q.Min may not reflect the latest deletion yet
 	if err != nil {
 		return Unreadable(err)
 	}
-	if offset < first {
+	if queueOffset < firstUnexpired {
 		return nil
 	}
-	file, position := q.Place(offset)
-	reason := fmt.Errorf("queue entry %d points to log offset %d, where no record starts", offset, physical)
+	file, position := q.Place(queueOffset)
+	reason := fmt.Errorf("queue entry %d points to log offset %d, where no record starts", queueOffset, logOffset)
 	return commitlog.Corruption(file, position, reason)
 }
 
-// Placeholders returns the queue offset after the consecutive placeholder entries at offset. A
-// placeholder stands for a message that was not in the log when the queue was rebuilt. Placeholders
-// also returns a corruption error, unless the messages were deleted or their part of the log has a
-// skipped range.
+// Placeholders skips the consecutive placeholder entries at a queue offset, and returns the queue
+// offset after them. A placeholder stands for a message that was not in the log when the queue was
+// rebuilt.
+//
+// Such a loss is expected if retention deleted that part of the log, or recovery skipped some of
+// it. Otherwise Placeholders returns a corruption error, and next is still valid.
 func (r *Reader) Placeholders(q consumequeue.NamedQueue, offset int64) (next int64, err error) {
-	next, logFrom, logTo, err := q.Gap(offset)
+	next, logFrom, logTo, err := q.Gap(offset) // the lost records were within [logFrom, logTo)
 	if err != nil {
 		return offset, Unreadable(err)
 	}
@@ -97,8 +102,12 @@ func listsLightQueue(rec *message.Record, topic string, queueID int32) bool {
 	return false
 }
 
-// IsMissing reports whether the queue entry e reads as zeros although it has not been deleted. That
-// happens if its file was truncated, or if a process was killed while restoring the entry.
+// IsMissing reports whether a queue entry is lost and must be rebuilt. e is the entry at the given
+// queue offset, and was read from entries.
+//
+// A lost entry reads as zeros, because its file was truncated or a process was killed while
+// restoring it. Zeros are no loss if the entry has expired, or if its file was deleted during the
+// read (Revoked).
 func IsMissing(q *consumequeue.Queue, entries *consumequeue.Entries, offset int64, e consumequeue.Entry) bool {
 	return !e.Valid() && !entries.Revoked() && offset >= q.Min()
 }

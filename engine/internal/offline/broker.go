@@ -46,8 +46,9 @@ func LoadBroker(dir storedir.Layout, queues *consumequeue.Table, logMin int64, l
 	return broker
 }
 
-// WarnUnreadBefore logs how many unread messages lie before a log offset. It advances
-// the start of the queues to that offset, so call it only after the deletion or in a dry run.
+// WarnUnreadBefore logs how many unread messages the broker's consumer groups lose if the log is
+// deleted up to the offset logMin. As a side effect, the queues then treat those messages as
+// expired. Call it only after the deletion or in a dry run.
 func (br *Broker) WarnUnreadBefore(logMin int64) {
 	br.warnUnread(func(b backlog) int64 { return b.queue.MinIn(logMin) })
 }

@@ -60,6 +60,8 @@ func (in *Inspection) Visit(rec *message.Record) {
 	}
 	in.mu.Lock()
 	defer in.mu.Unlock()
+	// DeliveryTimes holds the values found in the queue entries. IsTagsCode checks that such a
+	// value is a possible delivery time for this record.
 	in.waiting = append(in.waiting, waitingRecord{
 		offset:          rec.PhysicalOffset,
 		level:           level,
@@ -67,9 +69,11 @@ func (in *Inspection) Visit(rec *message.Record) {
 	})
 }
 
-// Conclude completes the inspection with the results of opener.Inspect. It forgets the delayed
-// messages that were delivered or that recovery will truncate. It returns ErrDelayLevels if
-// recovery would have to guess the delivery time of a remaining one.
+// Conclude completes the inspection with the results of opener.Inspect. Of the delayed messages
+// that Visit collected, it keeps those that will still be waiting after recovery.
+//
+// It returns ErrDelayLevels if the delivery time of such a message is lost, and the user gave no
+// delay levels from which to compute it.
 func (in *Inspection) Conclude(opener *recovery.Opener) error {
 	in.opener = opener
 	in.deleted = opener.DeletedTopics()

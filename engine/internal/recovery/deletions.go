@@ -100,13 +100,16 @@ func (e *Evidence) deletable(topic string) bool {
 	return topic != message.ScheduleTopic && !strings.HasPrefix(strings.ToLower(topic), "rmq_sys_")
 }
 
-// restarted reports whether a queue's offsets restart at 0 because of a deletion that has not been
-// recorded yet. This is rule 1 of FindDeletions.
+// restarted reports whether a queue's offsets restart at 0 in the log, which suggests that its
+// topic was deleted and created again. It ignores a restart whose deletion is already recorded. It
+// also ignores one if the queue has entries from both before and after it, because a deletion would
+// have removed the older entries.
 func (e *Evidence) restarted(key commitlog.QueueKey) bool {
 	records, entries := e.Log[key], e.Queues[key]
-	// The old records end at the log offset records.Earlier. The restart is at records.From.
-	unrecorded := records.Earlier > e.Known[key.Topic].BeforeIn(key.ID)
-	entriesOnBothSides := entries.From < records.From && records.From < entries.To
+	oldRecordsEnd := records.Earlier // a log offset; 0 if there was no restart
+	restartAt := records.From
+	unrecorded := oldRecordsEnd > e.Known[key.Topic].BeforeIn(key.ID)
+	entriesOnBothSides := entries.From < restartAt && restartAt < entries.To
 	return unrecorded && !entriesOnBothSides
 }
 
@@ -119,7 +122,8 @@ type topicEvidence struct {
 	existedSince int64
 }
 
-// combineQueues combines the evidence of all queues of one topic.
+// combineQueues works out, from all queues of one topic, where in the log the topic was last
+// deleted and since which log offset it has had queue entries.
 func (e *Evidence) combineQueues(keys []commitlog.QueueKey) topicEvidence {
 	existedSince := int64(math.MaxInt64) // after every record, if no queue has entries
 	for _, key := range keys {
@@ -131,9 +135,12 @@ func (e *Evidence) combineQueues(keys []commitlog.QueueKey) topicEvidence {
 	return topicEvidence{deletion: e.lastDeletion(keys), existedSince: existedSince}
 }
 
-// lastDeletion returns the log range in which the topic with the given queues was last deleted. It
-// lies after the last record with an old queue offset, and before the first record whose queue
-// offset has restarted at 0. The zero Range means that the queues show no deletion.
+// lastDeletion returns the log range in which the topic with the given queues was last deleted, or
+// the zero Range if the queues show no deletion.
+//
+// When a topic is deleted and created again, its queue offsets restart at 0. If the log has records
+// with the queue offsets 7, 8, 0, 1, the deletion lies between the records 8 and 0. Each queue that
+// has restarted narrows the range.
 func (e *Evidence) lastDeletion(keys []commitlog.QueueKey) commitlog.Range {
 	deletion := commitlog.Range{From: 0, To: math.MaxInt64} // the whole log, narrowed below
 	for _, key := range keys {
@@ -143,7 +150,7 @@ func (e *Evidence) lastDeletion(keys []commitlog.QueueKey) commitlog.Range {
 	}
 	for _, key := range keys {
 		if span := e.Log[key]; e.restarted(key) && span.From >= deletion.From {
-			deletion.To = min(deletion.To, span.From)
+			deletion.To = min(deletion.To, span.From) // start of its new records
 		}
 	}
 	if deletion.From == 0 { // no queue has restarted
@@ -159,9 +166,12 @@ func (e *Evidence) lastDeletion(keys []commitlog.QueueKey) commitlog.Range {
 	return deletion
 }
 
-// deletedBefore applies the rules of FindDeletions to one queue. It returns the log offset below
-// which the queue's records count as deleted, or 0 if none do. anyEntries says whether any queue of
-// the store has entries. Rule 1 is tried last, because the others cover more of the records.
+// deletedBefore decides whether RocketMQ has deleted one queue, by comparing the queue's records in
+// the log with its entries on disk. It returns the log offset below which the records count as
+// deleted, or 0 if none do. anyEntries says whether any queue of the store has entries.
+//
+// The rule numbers refer to FindDeletions. Rule 1 is tried last, because the others cover more of
+// the records.
 func (e *Evidence) deletedBefore(
 	key commitlog.QueueKey, topic topicEvidence, anyEntries bool,
 ) (before int64, reason string) {
@@ -169,17 +179,20 @@ func (e *Evidence) deletedBefore(
 	entries, hasDirectory := e.Queues[key]
 	if e.lastWrittenByRocketMQ() {
 		directoryRemoved := e.shutDownByRocketMQ() && !hasDirectory
+		// Deleting the topic after these records would have removed all its earlier entries.
 		topicSurvived := topic.existedSince < records.To
-		// A queue that starts at 0 near the deletion could also belong to the new topic.
+		// The deletion is known only as a log range. Records that begin in that range with queue
+		// offset 0 may belong to the topic that was created afterwards.
 		ofOldTopic := records.From < topic.deletion.From || !records.FromZero || directoryRemoved
-		lacksFirstEntries := records.From < entries.From && entries.From < records.To
+		firstEntriesMissing := records.From < entries.From && entries.From < records.To
+		// If no queue at all has entries, the directories count as lost, not as deleted.
 		removedOnPurpose := directoryRemoved && anyEntries && !e.Listed[key.Topic]
 		switch {
 		case !topicSurvived && ofOldTopic && records.To <= topic.deletion.To: // rule 2
 			return records.To, "the topic was deleted and then created again without this queue"
 		case e.unlisted(key.Topic) && !hasDirectory: // rule 3
 			return records.To, "the queue has no directory, and config/topics.json does not list the topic"
-		case e.unlisted(key.Topic) && lacksFirstEntries: // rule 3
+		case e.unlisted(key.Topic) && firstEntriesMissing: // rule 3
 			return entries.From,
 				"the queue has no entries for these records, and config/topics.json does not list the topic"
 		case !topicSurvived && removedOnPurpose: // rule 4
@@ -192,8 +205,8 @@ func (e *Evidence) deletedBefore(
 	return 0, ""
 }
 
-// lastWrittenByRocketMQ reports whether the checkpoint is missing the log offsets that only this
-// engine saves.
+// lastWrittenByRocketMQ reports whether RocketMQ is taken to have written the store last. The sign
+// is that the checkpoint has no log offsets, which only this engine saves.
 func (e *Evidence) lastWrittenByRocketMQ() bool { return !e.Saved.Positions.Known }
 
 // shutDownByRocketMQ reports whether RocketMQ, as the last writer, has shut down cleanly. That

@@ -30,6 +30,7 @@ func (d *Deliveries) Visit(rec *message.Record) {
 	}
 	d.mu.Lock()
 	defer d.mu.Unlock()
+	// A delivered copy carries the log offset of its original in PreparedOffset.
 	d.done = append(d.done, delivery{level: level, sourceOffset: rec.PreparedOffset, copyOffset: rec.PhysicalOffset})
 }
 
@@ -54,9 +55,12 @@ func (d *Deliveries) Sources(end End) map[int][]int64 {
 	return sources
 }
 
-// deliveredLevel reports whether rec was written by the delivery of a delayed message, and returns
-// the delay level if so. Such a record keeps the properties of the original. Only the REAL_TOPIC
-// property may be missing, if there was no room for it.
+// deliveredLevel reports whether rec is the delivered copy of a delayed message, and returns its
+// delay level if so.
+//
+// The original waits in the schedule topic, with the properties DELAY and REAL_TOPIC (its
+// destination). The copy keeps both, but is stored under the destination topic. REAL_TOPIC is
+// missing if the copy had no room for it.
 func deliveredLevel(rec *message.Record) (level int, ok bool) {
 	delay, ok := rec.Properties.Get(message.PropertyDelay)
 	if !ok || rec.Topic.Is(message.ScheduleTopic) || !message.TransactionOf(rec.SysFlag).Queued() {

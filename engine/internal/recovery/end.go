@@ -43,16 +43,15 @@ var errNoFiles = errors.New("all commit log files are missing; check that their 
 var errMissingFiles = errors.New("the commit log files after this one are missing")
 
 // FindEnd decides where the commit log ends and which ranges are corrupt, given scans of its last
-// files. Invalid bytes in the part of the log that is known to be durable are corruption. Invalid
-// bytes after that part are an incomplete write and are truncated.
+// files. It follows the runs of consecutive valid records until it meets invalid bytes:
+//
+//   - In the part of the log that is known to be durable, they are corruption, and the policy
+//     applies. Under Reject, the error wraps a [*commitlog.CorruptionError].
+//   - After that part, they are an incomplete write, and the log ends before them.
 //
 // If RocketMQ wrote the log last, the durable part is unknown, because its checkpoint lags by
-// seconds. Invalid bytes then count as corruption if a valid record follows them. There are two
-// exceptions. A record that is older than the preceding ones is ignored, because RocketMQ does not
-// erase truncated records. And after a crash, a checkpoint without timestamps shows that nothing
-// was ever durable.
-//
-// Under the Reject policy, FindEnd returns a [*commitlog.CorruptionError] for a corrupt log.
+// seconds. Invalid bytes then normally count as corruption if a valid record follows them. See
+// corruptionAtEnd and nextValid for the exceptions.
 func FindEnd(scans []commitlog.FileScan, history commitlog.History, policy string) (End, error) {
 	end := End{Queues: make(map[commitlog.QueueKey]commitlog.Span)}
 	if len(scans) == 0 {
@@ -73,7 +72,7 @@ func FindEnd(scans []commitlog.FileScan, history commitlog.History, policy strin
 			continue
 		}
 		corruption := end.corruptionAtEnd(scans, runs, history)
-		if corruption == nil { // a torn tail
+		if corruption == nil { // only an incomplete write
 			return end, nil
 		}
 		end.Corruptions = append(end.Corruptions, corruption)
@@ -174,33 +173,38 @@ func (e *End) skip(to int64) {
 	e.Offset = to
 }
 
-// stale reports whether r, a sequence of valid records, is left over from before an earlier
-// truncation of the log. It is if its first record is older than a preceding record, or reuses a
+// stale reports whether r, a sequence of valid records past e.Offset, is left over from before an
+// earlier truncation of the log. RocketMQ does not erase the records that it truncates.
+//
+// The sequence is stale if its first record is older than a record before e.Offset, or reuses a
 // queue offset. Reuse of queue offset 0 does not count, because the topic may have been deleted and
 // created again.
 func (e *End) stale(r commitlog.Run) bool {
 	if r.Records == 0 {
-		return true // the run is only a blank record
+		return true // r is only the padding at the end of a file
 	}
 	first := r.First
 	reusesOffset := first.Queued && first.QueueOffset > 0 && first.QueueOffset < e.Queues[first.Queue].Next
 	return first.StoreMs < e.LatestMs || reusesOffset
 }
 
-// corruptionAtEnd returns an error that describes the corrupt data at e.Offset, or nil if the log
-// may end there. runs holds the valid records found after that offset. If the durable offset is
-// known, the log must reach it. Otherwise the data is corrupt only if a valid record follows, or if
-// the first file is not a log file.
+// corruptionAtEnd decides whether the log may end at e.Offset, where the valid records stop. It
+// returns nil if so, and otherwise a description of the corruption. laterRuns holds the valid
+// records found after that offset.
+//
+// If it is known how far the log was durable, the log is corrupt if it ends earlier. Otherwise it
+// is corrupt only if a valid record follows, or if the first scanned file does not look like a log
+// file after a clean shutdown.
 func (e *End) corruptionAtEnd(
-	scans []commitlog.FileScan, runs []positionedRun, history commitlog.History,
+	scans []commitlog.FileScan, laterRuns []positionedRun, history commitlog.History,
 ) *commitlog.CorruptionError {
 	durableKnown := history.Durable >= 0
 	if durableKnown && e.Offset >= history.Durable {
 		return nil
 	}
-	nextValid := e.nextValid(runs, history)
-	foreignFile := history.Clean && e.Offset == scans[0].Base && isForeign(scans[0])
-	if !durableKnown && nextValid == noOffset && !foreignFile {
+	nextValid := e.nextValid(laterRuns, history)
+	notALogFile := history.Clean && e.Offset == scans[0].Base && isForeign(scans[0])
+	if !durableKnown && nextValid == noOffset && !notALogFile {
 		return nil
 	}
 	file, reason := locate(scans, e.Offset)
@@ -214,17 +218,18 @@ func (e *End) corruptionAtEnd(
 	}
 }
 
-// nextValid returns the log offset of the first run of records that is durable, or at least not
-// left over from an earlier truncation. Such a run proves that the log continued after e.Offset.
-// The result is noOffset if there is no such run, or if nothing was ever durable.
-func (e *End) nextValid(runs []positionedRun, history commitlog.History) int64 {
+// nextValid looks for proof that the log continued after the invalid bytes at e.Offset. laterRuns
+// holds the sequences of valid records found after those bytes. It returns the log offset of the
+// first sequence that belongs to the log, or noOffset if there is none.
+func (e *End) nextValid(laterRuns []positionedRun, history commitlog.History) int64 {
 	checkpointIsBlank := history.Durable < 0 && history.DurableMs <= 0 // neither offset nor time
 	neverDurable := checkpointIsBlank && !history.Clean
-	if neverDurable {
+	if neverDurable { // the crash may have left gaps anywhere, so later records prove nothing
 		return noOffset
 	}
-	for _, r := range runs {
+	for _, r := range laterRuns {
 		durable := r.From < history.Durable && r.Records > 0
+		// A sequence that is not durable may be stale: left over from an earlier truncation.
 		if durable || !e.stale(r.Run) {
 			return r.From
 		}
@@ -294,14 +299,15 @@ func runsFrom(runs []positionedRun, offset int64) []positionedRun {
 	return runs
 }
 
-// Positions returns the checkpoint offsets p, lowered so that they stay true after recovery has
-// truncated the log at e.Offset and begun to rebuild the consume queues at the log offset
-// rebuildQueuesFrom.
+// Positions returns the checkpoint offsets p, lowered so that they stay true if recovery is
+// interrupted. Recovery is about to truncate the log at e.Offset, and to rebuild the consume queues
+// from the log offset rebuildQueuesFrom.
 func (e End) Positions(p storedir.Positions, rebuildQueuesFrom int64) storedir.Positions {
 	p.LogDurable = min(p.LogDurable, e.Offset)
 	p.DelaysSaved = min(p.DelaysSaved, e.Offset)
 	if rebuildQueuesFrom < p.QueuesDurable || e.Offset < p.QueuesDurable {
-		// The sum is valid only for the old offset, so no entry counts as durable any more.
+		// QueuesSum is a digest of the queues at exactly QueuesDurable. It cannot verify a lower
+		// offset, so no entry counts as durable any more.
 		p.QueuesDurable, p.QueuesSum = 0, 0
 	}
 	if e.Offset < p.Indexed {

@@ -179,13 +179,15 @@ func (o *Opener) Finish() error {
 	return o.Checkpoint.Save(o.Checkpoint.Current())
 }
 
-// Replicated reports whether messages must be confirmed. It is valid after Load.
+// Replicated reports whether messages must be confirmed by replication. With Config.Manual, the
+// store also inherits this setting from its checkpoint. Call it only after Load.
 func (o *Opener) Replicated() bool {
 	inherited := o.cfg.Manual && o.Saved.Replicated
 	return o.cfg.Replicated || inherited
 }
 
-// Delivered returns the delayed messages whose delivery Inspect has found; see Deliveries.Sources.
+// Delivered returns the delayed messages that Inspect found to be delivered already. It maps each
+// delay level to the log offsets of its messages, in ascending order.
 func (o *Opener) Delivered() map[int][]int64 { return o.deliveries.Sources(o.End) }
 
 // isStaged reports whether the directory is the staging directory of a repair, which shares the

@@ -53,9 +53,11 @@ func (o *Opener) makeRoom() error {
 	return nil
 }
 
-// deletionLimit returns the log offset below which recovery may delete expired files. Normally, all
-// records from which the queues must be rebuilt are kept. On a full disk, only the last such record
-// of each queue must be kept, to recover its next offset. In that case the log is also synced.
+// deletionLimit returns the log offset below which recovery may delete expired files.
+//
+// Normally, all records from which the queues will be rebuilt are kept. A full disk needs more
+// space, so only the last such record of each queue is kept, which is enough to find the queue's
+// next offset. In that case deletionLimit also syncs the log.
 func (o *Opener) deletionLimit() (int64, error) {
 	limit := o.End.Offset
 	if o.Queues == nil { // dispatch is disabled, so nothing is rebuilt
@@ -67,8 +69,8 @@ func (o *Opener) deletionLimit() (int64, error) {
 	}
 	for _, span := range o.End.Queues {
 		if span.To > rebuildFrom {
-			inLastRecord := span.To - 1
-			limit = min(limit, inLastRecord)
+			lastByte := span.To - 1 // of the queue's last record, so that its file is kept
+			limit = min(limit, lastByte)
 		}
 	}
 	// The records that are kept must be durable before the others are deleted.

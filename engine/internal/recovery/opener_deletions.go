@@ -11,7 +11,9 @@ import (
 // any deletion is new, it logs a warning and sets o.inferredDeletions. It changes no file.
 func (o *Opener) findDeletions() (err error) {
 	queues := o.Queues
-	if queues == nil { // check even without dispatch, because the next checkpoint destroys the evidence
+	if queues == nil {
+		// Dispatch is disabled, so open the queues only for this check. It cannot be postponed,
+		// because the next checkpoint no longer shows that RocketMQ was the last writer.
 		lastWrittenByRocketMQ := !o.Saved.Positions.Known
 		if !lastWrittenByRocketMQ || !fsutil.MayExist(o.cfg.Dir.ConsumeQueue()) {
 			return nil
@@ -42,13 +44,13 @@ func (o *Opener) findDeletions() (err error) {
 	return nil
 }
 
-// evidence gathers the input of FindDeletions.
+// evidence gathers the facts from which FindDeletions infers the topics that RocketMQ has deleted.
 func (o *Opener) evidence(queues *consumequeue.Table) (Evidence, error) {
 	known, err := o.cfg.Dir.LoadDeletedTopics()
 	if err != nil {
 		return Evidence{}, err
 	}
-	ranges := make(map[commitlog.QueueKey]commitlog.Range)
+	ranges := make(map[commitlog.QueueKey]commitlog.Range) // the log range that each queue points to
 	for _, q := range queues.All() {
 		key := commitlog.QueueKey{Topic: q.Topic, ID: q.ID}
 		ranges[key] = commitlog.Range{From: q.FirstPhysical(), To: q.MaxPhysical()}

@@ -10,12 +10,13 @@ import (
 	"commitlab/engine/internal/storedir"
 )
 
-// mustTruncateDisabled reports whether recovery must truncate index or queue files that the options
-// currently disable. This is necessary if the index is disabled and the log may be truncated, after
-// a crash or because of corruption.
+// mustTruncateDisabled reports whether recovery must truncate the files of a disabled index or of
+// disabled queues. An earlier run may have left such files. If the log shrinks, they could point
+// past its end.
 func (o *Opener) mustTruncateDisabled() bool {
 	logMayShrink := !o.found.Clean || len(o.End.Corruptions) > 0
-	return o.Index == nil && logMayShrink
+	indexDisabled := o.Index == nil // always true if the queues are disabled
+	return indexDisabled && logMayShrink
 }
 
 // checkDisabled verifies that the disabled index and queue files can be loaded, if recovery will

@@ -55,7 +55,8 @@ func (o *Opener) loadQueues() error {
 	return o.loadQueuesWith(options)
 }
 
-// loadQueuesWith loads the consume queues, and compares them with the checkpoint.
+// loadQueuesWith loads the consume queues into o.Queues. It sets o.found.QueuesComplete if no
+// durable entry is missing, which it checks with the digest of the queue lengths in the checkpoint.
 func (o *Opener) loadQueuesWith(options consumequeue.Options) (err error) {
 	o.Queues, err = consumequeue.LoadTable(o.cfg.Dir.ConsumeQueue(), options)
 	if err != nil {
@@ -92,12 +93,13 @@ func (o *Opener) loadLog() (err error) {
 // loadIndex loads the key index. It notes in o.found the last indexed record, whether all keys of
 // that record are indexed, and whether the index is usable.
 func (o *Opener) loadIndex() (err error) {
-	// The index retains HasKeysBetween. Capture only local variables, so the Opener can be freed.
 	var keyIndex *index.Set
 	log := o.Log
 	withTags := o.cfg.Dispatch.IndexTags
 	options := o.indexOptions()
-	options.HasKeysBetween = func(from, to int64, first int32) bool { // detects a missing file
+	// The index uses this callback to detect a missing index file. The callback outlives
+	// recovery, so it must not capture o, which could then never be freed.
+	options.HasKeysBetween = func(from, to int64, first int32) bool {
 		return dispatch.HasKeysBetween(log, keyIndex, withTags, from, to, first)
 	}
 	keyIndex, err = index.Load(o.cfg.Dir.Index(), options)
@@ -112,8 +114,8 @@ func (o *Opener) loadIndex() (err error) {
 	if err != nil {
 		return err
 	}
-	// The index alone can prove that the record is complete only after a clean shutdown. Without
-	// that proof, compare it with the record in the log.
+	// Trust the index to have all keys of its last record only if it says so after a clean
+	// shutdown. Otherwise, read the keys from the log and check.
 	if !found.Clean || !found.IndexComplete {
 		found.IndexComplete = dispatch.KeepsAllKeys(log, keyIndex, withTags, found.IndexEnd)
 	}
@@ -130,7 +132,8 @@ func (o *Opener) indexOptions() index.Options {
 	return options
 }
 
-// loadDispatcher creates the dispatcher, and quarantines the index if it is unusable.
+// loadDispatcher creates the dispatcher. If the index is unusable, it is quarantined: dispatch
+// continues without the index until it is rebuilt.
 func (o *Opener) loadDispatcher() error {
 	cfg := o.cfg.Dispatch
 	cfg.Log = o.Log
@@ -142,7 +145,9 @@ func (o *Opener) loadDispatcher() error {
 	}
 	o.Dispatch = dispatcher
 	o.Checkpoint.Dispatch = dispatcher
-	if clockJumpsLost { // dispatching the whole log finds them again
+	if clockJumpsLost {
+		// The saved list of clock jumps is lost. Marking the queues as incomplete makes recovery
+		// dispatch the whole log, which finds the jumps again.
 		o.found.QueuesComplete = false
 	}
 	if o.Index != nil && !o.found.Index {

@@ -25,6 +25,8 @@ func (o *Opener) rebuild() error {
 	if err := o.Dispatch.RecoverDeletions(o.End.Offset); err != nil {
 		return err
 	}
+	// The log cannot supply the next offset of a queue whose records have all been deleted.
+	// Restore the offsets that retention saved for such queues.
 	o.cleaner.Ends.Restore(o.Checkpoint.Saved().Positions.QueuesDurable, o.Dispatch, o.cfg.Logger)
 	if err := o.redispatch(); err != nil {
 		return err
@@ -33,7 +35,8 @@ func (o *Opener) rebuild() error {
 	if err := o.Dispatch.Resume(fromStartOfLog); err != nil {
 		return err
 	}
-	if o.Dispatch.Offset() < o.Log.Committed() { // incomplete queues cannot supply the next offsets
+	if o.Dispatch.Offset() < o.Log.Committed() {
+		// Some records are not in their queues yet, so take the next queue offsets from the log.
 		o.raiseQueueOffsets()
 	}
 	return nil
@@ -57,7 +60,8 @@ func (o *Opener) redispatch() error {
 		Confirmed:  Clamp(logStart, o.Saved.ConfirmOffset, logEnd),
 	}
 	if plan.From == o.Saved.Positions.QueuesDurable {
-		// The checkpoint has the store time of the preceding record, which reveals a clock jump.
+		// The dispatcher detects clock jumps by comparing the store times of successive records.
+		// At this offset, the checkpoint has the store time of the preceding record.
 		plan.StoreMs = o.Saved.ConsumeQueueMs
 	}
 	logProgress := service.Progress(o.cfg.Logger, "dispatching the commit log", logEnd-plan.From)
@@ -77,8 +81,9 @@ func (o *Opener) redispatch() error {
 	return nil
 }
 
-// dropDispatched drops the bytes that were just dispatched from the page cache, as far as they are
-// flushed and cold.
+// dropDispatched keeps a long rebuild from filling the page cache. It drops the given number of
+// bytes before the dispatcher's position from the cache. It keeps those that are not flushed yet,
+// or are within ColdAfterBytes of the end of the log.
 func (o *Opener) dropDispatched(bytes int64) {
 	dispatched := o.Dispatch.Offset()
 	coldBefore := o.End.Offset - o.cfg.Log.ColdAfterBytes

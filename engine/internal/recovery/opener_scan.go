@@ -83,11 +83,14 @@ func (o *Opener) scanOptions() commitlog.ScanOptions {
 		History:   o.history(),
 		Unchecked: o.cfg.DisableCRC,
 		Read:      service.Progress(o.cfg.Logger, "verifying the commit log", scanBytes),
-		// Light queue offsets are needed only to continue them without dispatch, to detect
-		// deletions by RocketMQ, and to choose the files to delete on a full disk.
-		Light: o.Queues == nil || !o.Saved.Positions.Known || o.diskFull,
 	}
-	if !o.found.Clean && o.Dispatch != nil { // what the rebuild reads first stays in the page cache
+	// The scan collects the offsets of light message queues (LMQ) only if they are needed.
+	options.Light = o.Queues == nil || // without dispatch, only the log has their next offsets
+		!o.Saved.Positions.Known || // RocketMQ wrote last, and may have deleted such queues
+		o.diskFull // recovery may delete files, but must keep each queue's last record
+	if !o.found.Clean && o.Dispatch != nil {
+		// After a crash, the dispatcher reads the log again from o.start.Dispatch. Keep the start
+		// of that part in the page cache, and drop later data once it is verified.
 		options.DropFrom = o.start.Dispatch + o.cfg.Log.ColdAfterBytes/2
 	}
 	return options

@@ -135,12 +135,16 @@ func (s *Start) lowerTo(offset int64, reason string) {
 	}
 }
 
-// indexedBefore returns the log offset below which the index has all keys. If the index still ends
-// where the checkpoint saw it end, the records from there to Positions.Indexed have no keys.
+// indexedBefore returns the log offset below which the index has all keys, or -1 if the whole log
+// must be indexed.
+//
+// The safe answer is d.IndexEnd, the offset of the last record in the index. The checkpoint may
+// give a higher offset, because it also counts the later records that have no keys. That offset is
+// valid only if the index still ends at the same record as when the checkpoint was saved.
 func (d *Directory) indexedBefore() int64 {
 	saved := d.Saved.Positions
 	if !saved.Known || d.IndexEnd != saved.IndexEnd {
-		return d.IndexEnd // -1 means that the whole log must be indexed
+		return d.IndexEnd
 	}
 	indexIsEmpty := d.IndexEnd < 0
 	if d.IndexComplete || indexIsEmpty {

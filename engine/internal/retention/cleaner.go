@@ -88,16 +88,18 @@ type Cleaner struct {
 	stallReason                       atomic.Pointer[string]
 }
 
-// NewCleaner returns a Cleaner whose first pass is due.
+// NewCleaner returns a Cleaner that looks for files to delete in its first Step.
 func NewCleaner(config Config) *Cleaner {
 	c := &Cleaner{Config: config, began: time.Now()}
-	// Until Start, and with Manual, puts have nothing to wait for. They fail if a disk is full.
+	// This decision applies until Start, or forever with Manual. Puts never wait for a deletion.
+	// Reject makes them fail only while a disk is full.
 	const never = math.MaxInt64
 	c.decision.Store(&Decision{ReviewAt: never, WaitAt: never, Reject: true})
 	return c
 }
 
-// Start makes the first decision, after recovery, so that it applies even to the first put.
+// Start begins to track the growth of the log, and decides how far puts may proceed before they
+// must wait for a deletion. Call it after recovery and before the first put.
 func (c *Cleaner) Start(now time.Time) {
 	c.Lock()
 	defer c.Unlock()
@@ -122,15 +124,21 @@ func (c *Cleaner) Idle() time.Duration {
 	return time.Until(c.Schedule.PassAt)
 }
 
-// busy reports whether there is work before the next pass. The caller holds the lock.
+// busy reports whether Step has work before the next scheduled pass (round of deletions). It has if
+// the current pass is unfinished, or if the last decision may be out of date. The caller holds the
+// lock.
 func (c *Cleaner) busy() bool {
 	inPass := c.Schedule.Left > 0 || len(c.pending.queues) > 0
 	return inPass || c.unsettled || c.needsReview()
 }
 
-// Step makes a decision, and deletes at most one commit log file. An urgent deletion happens at
-// once. Others wait for the next pass and for the pause between two files. Between passes, Step
-// continues to clean the consume queues. It returns 1 if it should be called again without a pause.
+// Step applies the policy and deletes at most one commit log file. It returns 1 if it should be
+// called again at once, and otherwise 0.
+//
+// Deletions are grouped into passes, which c.Schedule tracks across calls. A pass starts every
+// c.Interval and deletes up to Policy.Batch files, with a pause after each. If space is short, a
+// deletion is urgent and waits for neither a pass nor a pause. Between passes, Step continues to
+// delete obsolete consume queue files.
 func (c *Cleaner) Step(now time.Time) (again int, err error) {
 	c.Lock()
 	defer c.Unlock()
@@ -149,14 +157,14 @@ func (c *Cleaner) Step(now time.Time) (again int, err error) {
 		state, decision = c.decide(now)
 	}
 	deleteNow := decision.Urgent && decision.Delete != nil
-	if !deleteNow && now.Before(c.Schedule.ResumeAt) {
+	if !deleteNow && now.Before(c.Schedule.ResumeAt) { // in a pause
 		return 0, flushErr
 	}
 	if c.Schedule.Left == 0 { // between passes
 		if !deleteNow && !passDue {
 			return 0, errors.Join(flushErr, c.cleanQueues(now))
 		}
-		c.Schedule = Schedule{PassAt: now.Add(c.Interval), Left: c.Policy.Batch}
+		c.Schedule = Schedule{PassAt: now.Add(c.Interval), Left: c.Policy.Batch} // start a pass
 	}
 	deleted, passErr := c.continuePass(state, decision.Delete)
 	if deleted && deleteNow {
@@ -186,7 +194,9 @@ func (c *Cleaner) continuePass(state State, file *Deletion) (deleted bool, err e
 // decide applies the policy to the current state. It publishes the decision for puts to obey, and
 // sets the rate at which the reaper frees deleted files. The caller holds the lock.
 func (c *Cleaner) decide(now time.Time) (State, Decision) {
-	noSpace := c.noSpace.Load() // read first, so that the state is newer than ReportNoSpace
+	// A put sets noSpace when it finds the disk full. Read the flag before measuring the disks, so
+	// that it is never cleared because of a measurement from before that put.
+	noSpace := c.noSpace.Load()
 	state := c.observe(now)
 	if noSpace {
 		c.markExhausted(state.Disks)
@@ -195,6 +205,7 @@ func (c *Cleaner) decide(now time.Time) (State, Decision) {
 	c.Reaper.SetLeastRate(decision.FreeRate)
 	if !c.Manual { // with Manual, puts must not wait for a deletion that may never be requested
 		c.decision.Store(&decision)
+		// In these cases the decision may change without a put, so Step must keep checking.
 		c.unsettled = decision.Urgent || state.Full || state.Freeing
 	}
 	if noSpace && !decision.Relief {
@@ -207,9 +218,8 @@ func (c *Cleaner) decide(now time.Time) (State, Decision) {
 // ones only help to date the first.
 const observedFiles = 8
 
-// observe returns the current state of the log, the disks and the clock. It also logs a forward
-// jump of the clock, and records whether a file has been freed since the last call. The caller
-// holds the lock.
+// observe returns the current state of the log, the disks and the clock, as input for the policy.
+// It logs a forward jump of the clock. The caller holds the lock.
 func (c *Cleaner) observe(now time.Time) State {
 	trustedNow, jumped := c.clock.At(now, now.Sub(c.began))
 	if jumped {
@@ -226,8 +236,10 @@ func (c *Cleaner) observe(now time.Time) State {
 		Limit:      c.Limit(),
 		Delayed:    OldestDelayed(c.Delivery, c.Log.Min()),
 	}
-	backlogBytes := int64(state.Backlog) * c.Policy.FileBytes // deleted, but not freed yet
-	freedTo := c.Log.Min() - backlogBytes
+	// Deleted files keep their disk space until the reaper frees them; they are the backlog. If
+	// a file has been freed since the last call, remember the current end of the log.
+	backlogBytes := int64(state.Backlog) * c.Policy.FileBytes
+	freedTo := c.Log.Min() - backlogBytes // log offset below which all files are freed
 	if freedTo > c.freedTo {
 		c.freedAt = state.Appended
 	}
@@ -241,7 +253,7 @@ func (c *Cleaner) observe(now time.Time) State {
 	state.Full = c.Disk.Check() != nil
 	state.Files = c.Log.FileStates(observedFiles)
 	if len(state.Files) > 0 && c.Dispatch != nil && c.Dispatch.Blocked(state.Files[0].End) {
-		state.Obstructed = true
+		state.Obstructed = true // dispatch of the oldest file waits for a repair or replication
 	}
 	return state
 }

@@ -21,8 +21,9 @@ const (
 	retrySyncInterval = time.Second
 )
 
-// apply deletes the file that a decision has selected, and then decides again. If the file is nil,
-// it clears the record of earlier failures and logs why files are kept. The caller holds the lock.
+// apply tries to delete the file that the policy has selected, and then updates the decision that
+// puts obey. A nil file means that nothing can be deleted now. In that case apply forgets earlier
+// failures and logs why files are kept. The caller holds the lock.
 func (c *Cleaner) apply(state State, file *Deletion) (deleted bool, err error) {
 	if file == nil {
 		c.obstructed = false
@@ -80,15 +81,17 @@ func (c *Cleaner) retire(state State, file Deletion) (retired bool, err error) {
 	return true, nil
 }
 
-// preserveOffsets makes the next offset of every queue durable, so that no offset is used twice
-// after a commit log file is deleted; see QueueEnds. If it reports false, the file must be kept
-// even on a full disk. The caller holds the lock.
+// preserveOffsets prepares the deletion of a commit log file by making the next offset of every
+// queue durable. The file may hold a queue's last record, without which the queue could reuse
+// offsets after a crash. If ok is false, the file must be kept even on a full disk. The caller
+// holds the lock.
 func (c *Cleaner) preserveOffsets(file Deletion, state State) (ok bool, err error) {
-	if c.Ends.Flusher == nil { // there are no queues, or Open has chosen a safe limit
+	if c.Ends.Flusher == nil {
+		// Either there are no queues, or recovery is running and keeps the records that it needs.
 		return true, nil
 	}
 	if state.Request == NoRequest && state.Now.Before(c.retrySyncAt) {
-		return false, nil // too soon after the last failure
+		return false, nil // only a user's request retries this soon after a failure
 	}
 	if c.OnDestroy != nil { // report the duration of this call as a phase of the deletion
 		defer func(start time.Time) {

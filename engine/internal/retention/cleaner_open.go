@@ -2,8 +2,9 @@ package retention
 
 import "time"
 
-// StartClock initializes the clock that retention uses to compute the age of files. The clock
-// starts at the newest of the given store times, ignoring any that are in the future.
+// StartClock initializes the clock from which retention computes the age of files. The system time
+// may be wrong after a reboot, so for the first hour the clock counts from the newest of the given
+// store times; see [Clock]. Store times in the future are ignored.
 func (c *Cleaner) StartClock(now time.Time, storeMs ...int64) {
 	var newestMs int64
 	for _, ms := range storeMs {

@@ -2,8 +2,10 @@ package retention
 
 import "commitlab/engine/internal/segment"
 
-// MustWait reports whether a put must wait for retention. Every put must call it, because it also
-// wakes the Cleaner when the next decision is due. It never blocks.
+// MustWait reports whether a put must wait for retention. It never blocks.
+//
+// Each decision of the Cleaner lets the log grow only up to the offset WaitAt. MustWait wakes the
+// Cleaner for the next decision before the log gets there, so every put must call it.
 func (c *Cleaner) MustWait() bool {
 	if !c.needsReview() {
 		return false
@@ -34,13 +36,14 @@ func (c *Cleaner) outOfSpace() bool {
 	return c.noSpace.Load() || c.Disk.Percent() > c.Disk.warningPercent
 }
 
-// ReportNoSpace is called by a put that has found the disk full. It measures the disks. If
-// retention may be able to free space, it makes puts wait for as long as space is about to be
-// freed.
+// ReportNoSpace is called by a put that has found the disk full. If retention may be able to free
+// space, it sets c.noSpace, which makes puts wait. The Cleaner clears the flag as soon as it
+// expects no more space to be freed.
 func (c *Cleaner) ReportNoSpace() {
 	disks, _ := c.Disk.measure() // the disk watch logs measurement errors
 	c.markExhausted(disks)
-	mayFreeSpace := Fullest(disks).Percent > c.Policy.urgentPercent() || c.decision.Load().Relief
+	deletionIsUrgent := Fullest(disks).Percent > c.Policy.urgentPercent()
+	mayFreeSpace := deletionIsUrgent || c.decision.Load().Relief // Relief: space is about to be freed
 	if mayFreeSpace && !c.Manual {
 		c.noSpace.Store(true)
 	}
@@ -50,14 +53,16 @@ func (c *Cleaner) ReportNoSpace() {
 // A large file may not fit even though the real usage is below all configured thresholds.
 func (c *Cleaner) markExhausted(disks []Disk) {
 	for i, disk := range disks {
-		if disk.Path != c.WholeFilesIn { // another disk, or log files take their blocks gradually
+		// WholeFilesIn is the log's directory. It is empty if files get their blocks gradually.
+		if disk.Path != c.WholeFilesIn {
 			continue
 		}
-		// The measurement counts the unused end of the last file as free.
+		// disk.Used omits the space that the log has allocated for future appends. A new file
+		// cannot use that space.
 		reservedBytes := c.Log.Reserved()
 		freeBytes := disk.Capacity - disk.Used - reservedBytes
-		hasNextFile := reservedBytes >= c.Policy.FileBytes
-		if !hasNextFile && freeBytes < segment.RoomForWholeFile(c.Policy.FileBytes) {
+		nextFileAllocated := reservedBytes >= c.Policy.FileBytes
+		if !nextFileAllocated && freeBytes < segment.RoomForWholeFile(c.Policy.FileBytes) {
 			disks[i].Percent = 100
 		}
 	}

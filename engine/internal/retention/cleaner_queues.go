@@ -23,6 +23,8 @@ func (c *Cleaner) cleanIndexAndQueues(logStart int64, now time.Time) error {
 	if c.Index != nil {
 		_, indexErr = c.Index.DeleteBefore(logStart, now, c.Grace)
 	}
+	// Checking all queues may take several calls, and c.pending holds the remaining ones. A new
+	// round is needed only if the start of the log has moved since the last successful round.
 	previousRoundDone := len(c.pending.queues) == 0
 	if previousRoundDone && logStart != c.cleanedBelow {
 		c.pending = pendingQueues{queues: c.Queues.All(), logStart: logStart}
@@ -33,10 +35,11 @@ func (c *Cleaner) cleanIndexAndQueues(logStart int64, now time.Time) error {
 // maxCleanTime is how long one call of cleanQueues may delay the next deletion of a log file.
 const maxCleanTime = 20 * time.Millisecond
 
-// cleanQueues deletes consume queue files whose records have all been deleted. One call deletes
-// files from at most policy.Batch queues, so that cleaning thousands of queues does not monopolize
-// the disk. It also stops after maxCleanTime. The remaining queues are cleaned after a pause.
-// The caller holds the lock.
+// cleanQueues deletes consume queue files whose records have all been deleted. It takes the queues
+// from c.pending, and leaves the rest there for a later call. The caller holds the lock.
+//
+// It stops after deleting files from Policy.Batch queues, or after maxCleanTime, so that cleaning
+// thousands of queues does not monopolize the disk.
 func (c *Cleaner) cleanQueues(now time.Time) error {
 	pending := &c.pending
 	if len(pending.queues) == 0 || c.closing() {
@@ -86,7 +89,8 @@ func (c *Cleaner) finishTopicDeletions(now time.Time) error {
 // forgetDeletedTopics forgets the deleted topics that have no records left in the log. The caller
 // holds the lock.
 func (c *Cleaner) forgetDeletedTopics() error {
-	// Prune the saved queue ends first, or recovery could restore the queues of a forgotten topic.
+	// Recovery recreates the queues that c.Ends has saved, unless it knows that their topic was
+	// deleted. So remove them there before the deletion is forgotten.
 	if err := c.Ends.Prune(); err != nil {
 		return err
 	}

@@ -38,8 +38,9 @@ func (c *Cleaner) reportKept(state State) {
 		"firstDue", time.UnixMilli(dueMs), "reason", keptFiles[0].Reason)
 }
 
-// keptForDelayed returns the files that only Policy.KeepDelayed protects from deletion. It returns
-// nil while the policy still has other files to delete.
+// keptForDelayed returns the files that would be deleted if no delayed message were waiting. It
+// finds them by planning the deletions with and without Policy.KeepDelayed. It returns nil while
+// the real policy still has files to delete.
 func (c *Cleaner) keptForDelayed(state State) []Deletion {
 	ignoringDelayed := c.Policy
 	ignoringDelayed.KeepDelayed = false
@@ -80,15 +81,17 @@ func (c *Cleaner) warnFilling(disk Disk) {
 	c.warnedFilling = filling
 }
 
-// reportIdle logs, once, that expired files are being kept after Open. For the first hour, the time
-// during which the store was closed or idle does not count toward a file's age. The caller holds
-// the lock.
+// reportIdle logs, once, that files which expired while the store was closed or idle are being
+// kept. The caller holds the lock.
+//
+// A long gap between the last record and Open may mean that the system clock is wrong. That gap,
+// state.Ahead, therefore does not count toward the age of a file for the first hour.
 func (c *Cleaner) reportIdle(state State) {
-	if !c.wasIdle || state.Ahead == 0 { // Ahead is the time that does not count yet
+	if !c.wasIdle || state.Ahead == 0 {
 		return
 	}
 	trustedNow := state.Now.Add(-state.Ahead)
-	state.Ahead = 0 // find the files that would be due if that time counted
+	state.Ahead = 0 // find the files that would be due if the gap counted
 	if keptFiles := c.Policy.Plan(state); len(keptFiles) > 0 {
 		c.wasIdle = false // log only once
 		c.Logger.Info("commit log files that expired while the store was closed or idle are kept for the first hour after it was opened, as a precaution against a wrong system time",

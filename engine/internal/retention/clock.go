@@ -41,13 +41,16 @@ func (c *Clock) Start(lastStoreTime, wall time.Time, elapsed time.Duration) (jum
 	return c.untrusted > 0
 }
 
-// At returns the current time to use for computing file ages. It also reports whether the wall
-// clock has jumped forward since the last call. The parameter "wall" is the wall clock time, and
-// the elapsed argument is a reading of a monotonic clock.
-// The result excludes a forward jump until that jump has lasted for settleTime.
+// At returns the time to use for computing file ages, given readings of the wall clock and of a
+// monotonic clock (elapsed). It also reports whether the wall clock has jumped forward since the
+// last call.
+//
+// A forward jump may be a mistake. Such jumps add up in c.untrusted, which is subtracted from the
+// wall clock until settleTime has passed since the last one.
 func (c *Clock) At(wall time.Time, elapsed time.Duration) (now time.Time, jumped bool) {
 	wall = wall.Round(0) // drops the monotonic reading
 	if c.running {
+		// Without a jump, both clocks have advanced equally since the last call.
 		jump := wall.Sub(c.wall) - (elapsed - c.elapsed)
 		switch {
 		case jump > jumpThreshold:

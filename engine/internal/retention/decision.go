@@ -45,11 +45,13 @@ const (
 	MaxBacklog = 32
 )
 
-// Decide applies the policy to a state.
+// Decide determines whether the oldest file is deleted now, and how far puts may extend the log
+// before the next decision.
 //
-// Each decision lets the log grow by only a part of the remaining room. However fast the puts are,
-// they therefore cannot fill a disk between two decisions. When the room is used up, puts wait if
-// space is about to be freed. Otherwise they continue until the disk is full.
+// The room for puts is bounded by the log's size limit and by the free disk space. Each decision
+// grants only a part of the disk space, so that even fast puts cannot fill a disk between two
+// decisions. When the room is used up, puts wait if space is about to be freed. Otherwise they
+// continue until the disk is full.
 func (p Policy) Decide(s State) Decision {
 	var d Decision
 	oldestFile, due := p.oldestDue(s)
@@ -61,21 +63,24 @@ func (p Policy) Decide(s State) Decision {
 	d.Urgent = due && spaceIsShort
 
 	deletesSoon := d.Urgent && !s.Obstructed
-	d.Relief = s.Freeing || deletesSoon
+	d.Relief = s.Freeing || deletesSoon // space is about to be freed
 	d.Reject = s.Full && !d.Relief
 
-	// Work out how far the log may grow. Its size limit applies only if waiting can enforce it.
-	backlogBytes := int64(s.Backlog) * p.FileBytes
+	// Work out how far the size limit lets the log grow. The limit is ignored if the log already
+	// exceeds it and no deletion is coming, because puts would wait in vain.
+	backlogBytes := int64(s.Backlog) * p.FileBytes // deleted, but not freed yet
 	logRoom := int64(unlimited)
 	if bytesUntilOversize > 0 || deletesSoon {
 		// The log may exceed its limit by one file, counting the files that wait to be freed.
 		roomInLimit := bytesUntilOversize + p.FileBytes - backlogBytes
-		// While a log far above its limit shrinks, puts may write half a file per freed file.
-		earnedRoom := s.FreedAt + p.FileBytes/2 - s.Appended
-		logRoom = max(roomInLimit, earnedRoom, 0)
+		// A log far above its limit must shrink without stopping all puts. They may therefore write
+		// half a file each time that a file is freed.
+		writtenSinceLastFree := s.Appended - s.FreedAt
+		roomWhileShrinking := p.FileBytes/2 - writtenSinceLastFree
+		logRoom = max(roomInLimit, roomWhileShrinking, 0)
 	}
-	diskRoom, diskStep := p.diskRoom(s.Disks, d.Relief)
-	allowedGrowth := min(logRoom, diskStep)
+	diskRoom, growthOnDisks := p.diskRoom(s.Disks, d.Relief)
+	allowedGrowth := min(logRoom, growthOnDisks)
 	d.WaitAt = s.Appended + allowedGrowth
 	// Decide again halfway to WaitAt, after one file, or at the size limit, whichever comes first.
 	d.ReviewAt = s.Appended + min(allowedGrowth/2, p.FileBytes)
@@ -86,7 +91,8 @@ func (p Policy) Decide(s State) Decision {
 	return d
 }
 
-// oldestDue returns the oldest file if it is due, even if it has yet to be flushed and dispatched.
+// oldestDue reports whether the policy wants the oldest file deleted, and returns that file if so.
+// The caller must still check that the file is flushed and dispatched.
 func (p Policy) oldestDue(s State) (oldest Deletion, due bool) {
 	if len(s.Files) < LeastFiles { // the last file is always kept
 		return oldest, false
@@ -125,9 +131,12 @@ func (p Policy) urgentPercent() int {
 	return min(p.DiskCleanForciblyPercent, p.waitPercent()-urgentMarginPercent)
 }
 
-// diskRoom returns the fewest bytes that any disk has left below waitPercent, and by how much the
-// log may grow until the next decision. Growth stops only if a disk has no room and spaceComing is
-// set, which means that space is about to be freed.
+// diskRoom returns two limits in bytes, each the lowest of all disks. room is the space that is
+// left below the usage at which puts wait. allowedGrowth is how much the log may grow before the
+// disks must be checked again.
+//
+// spaceComing means that space is about to be freed. Only then does a disk without room stop all
+// growth, because otherwise puts would wait in vain.
 func (p Policy) diskRoom(disks []Disk, spaceComing bool) (room, allowedGrowth int64) {
 	room, allowedGrowth = unlimited, unlimited
 	for _, disk := range disks {
@@ -136,7 +145,8 @@ func (p Policy) diskRoom(disks []Disk, spaceComing bool) (room, allowedGrowth in
 			return 0, 0
 		}
 		room = min(room, bytesLeft)
-		// Leave space for queue entries and index items, but always allow a small step.
+		// With its queue entries and index items, one byte of log may take maxAmplification bytes
+		// of disk. A small fraction of the disk is always allowed.
 		minGrowth := max(disk.Capacity/stepsPerDisk, 1)
 		growthOnDisk := max(bytesLeft/maxAmplification, minGrowth)
 		allowedGrowth = min(allowedGrowth, growthOnDisk)

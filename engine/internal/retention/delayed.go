@@ -2,13 +2,13 @@ package retention
 
 import "commitlab/engine/internal/schedule"
 
-// OldestDelayed returns the value of State.Delayed: the log offset of the first undelivered delayed
-// message plus one. It returns 0 if there is none or delivery is nil. The log starts at
-// minPhysical.
-func OldestDelayed(delivery *schedule.Service, minPhysical int64) int64 {
+// OldestDelayed returns the log offset of the oldest undelivered delayed message plus one, as
+// State.Delayed requires. Adding one lets 0 mean that there is no such message, or that delivery is
+// nil.
+func OldestDelayed(delivery *schedule.Service, logStart int64) int64 {
 	if delivery != nil {
-		if physical, ok := delivery.Oldest(minPhysical); ok {
-			return physical + 1
+		if logOffset, ok := delivery.Oldest(logStart); ok {
+			return logOffset + 1
 		}
 	}
 	return 0

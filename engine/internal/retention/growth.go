@@ -15,13 +15,15 @@ type growth struct {
 	perSecond float64 // bytes
 }
 
-// observe updates the exponential moving average, given the current end of the log.
+// observe updates the exponential moving average of the log's growth rate, given the current end of
+// the log.
 func (g *growth) observe(logEnd int64, now time.Time) {
 	seconds := now.Sub(g.seenAt).Seconds()
 	if seconds <= 0 {
 		return
 	}
 	latestRate := float64(logEnd-g.offset) / seconds
+	// Calls are irregular, so a longer interval gets more weight: 0.63 if it equals growthTime.
 	weight := 1 - math.Exp(-seconds/growthTime.Seconds())
 	g.perSecond += weight * (latestRate - g.perSecond)
 	g.offset = logEnd

@@ -96,15 +96,17 @@ func (p Policy) Plan(s State) []Deletion {
 }
 
 // due reports whether s.Files[i] should be deleted once the older files are, and why.
-func (p Policy) due(s State, i int) (Deletion, bool) {
-	file := Deletion{FileState: s.Files[i]}
+func (p Policy) due(s State, i int) (file Deletion, isDue bool) {
+	file = Deletion{FileState: s.Files[i]}
 	if file.DeletePending {
 		file.Reason = "an earlier attempt to delete the file failed or was blocked by readers"
 		return file, true
 	}
 	fullestDisk := Fullest(s.Disks)
+	// High usage is not critical while earlier deletions are still freeing space.
 	diskCritical := fullestDisk.Percent > p.DiskCleanForciblyPercent && !s.Freeing
-	holdsDelayed := s.Delayed > 0 && file.End >= s.Delayed // Delayed is a log offset plus one, or 0
+	// s.Delayed is 1 + the log offset of the oldest undelivered delayed message, or 0 if none.
+	holdsDelayed := s.Delayed > 0 && file.End >= s.Delayed
 	if p.KeepDelayed && holdsDelayed && !diskCritical {
 		return file, false
 	}
@@ -117,7 +119,7 @@ func (p Policy) due(s State, i int) (Deletion, bool) {
 		return file, true
 	}
 	var newestStoreTime time.Time
-	trustedNow := s.Now.Add(-s.Ahead)
+	trustedNow := s.Now.Add(-s.Ahead) // without recent forward jumps of the clock
 	newestStoreTime, file.AgeWarning = newestRecordTime(s.Files, i, trustedNow)
 	if age := trustedNow.Sub(newestStoreTime); age >= p.FileReserved {
 		file.Reason = fmt.Sprintf("expired: the newest record is %v old, fileReserved is %v",

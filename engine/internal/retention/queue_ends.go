@@ -33,15 +33,18 @@ func NewQueueEnds(dir storedir.Layout, log *commitlog.Log, queues *consumequeue.
 	return &QueueEnds{dir: dir, log: log, queues: queues}
 }
 
-// Restore extends the queues to their saved ends, before the log is dispatched to them. The entries
-// of all records before the log offset durableBelow are on disk.
+// Restore gives the queues whose records have all been deleted their next offsets back, from
+// q.Saved. It does so by writing a substitute for each queue's last entry. Recovery calls it before
+// it dispatches the log.
+//
+// durableBelow is the log offset below which all records have their queue entries on disk.
 func (q *QueueEnds) Restore(durableBelow int64, dispatcher *dispatch.Dispatcher, logger *slog.Logger) {
 	q.durableBelow = durableBelow
 	for _, saved := range q.Saved {
 		if saved.LogEnd > q.log.Min() {
-			continue // the crash came before the deletion
+			continue // the queue's last record is still in the log
 		}
-		// The record is deleted, so any entry that ends at the same log offset can stand in for it.
+		// The deleted record is never read. Only its end matters, so a size of one byte is enough.
 		lastEntry := consumequeue.Entry{PhysicalOffset: saved.LogEnd - 1, Size: 1}
 		if err := dispatcher.RestoreExpired(saved.Topic, saved.ID, saved.Next-1, lastEntry); err != nil {
 			logger.Warn("cannot restore the end of a consume queue whose messages have all expired; its next message still gets the right offset",
@@ -58,14 +61,14 @@ func (q *QueueEnds) Restore(durableBelow int64, dispatcher *dispatch.Dispatcher,
 // and syncs all queues instead if that fails.
 func (q *QueueEnds) preserve(logStart int64) error {
 	q.refreshDurable()
-	if logStart <= q.durableBelow {
+	if logStart <= q.durableBelow { // the queue entries of those records are already on disk
 		return nil
 	}
 	saveErr := q.save(logStart)
 	if saveErr == nil {
 		return nil
 	}
-	// A full disk may have no room for the file, whereas mapped queues have their blocks.
+	// The disk may be full. A sync can still succeed, because mapped queues need no new blocks.
 	syncErr := q.Flusher.SyncAll()
 	if !q.queues.Recoverable(logStart) {
 		return errors.Join(saveErr, syncErr)
@@ -81,19 +84,26 @@ func (q *QueueEnds) refreshDurable() {
 	}
 }
 
-// save writes the file of queue ends, if its contents change. The file lists the queues that are
-// not durable and have no record past logStart. The other queues can be recovered from their later
-// records, so save also flushes the log if necessary.
+// save makes the next offset of every queue recoverable without the records below logStart. What a
+// queue needs depends on its last record:
+//
+//   - If the record's queue entry is already durable, it needs nothing.
+//   - Otherwise, if the record lies below logStart, the next offset is saved in a file.
+//   - Otherwise recovery can read the offset from the record, so the log is flushed.
+//
+// The file is written only if its contents change.
 func (q *QueueEnds) save(logStart int64) error {
 	ends := slices.Clone(q.unrestored) // Open could not write these to their queues, so keep them
 	q.refreshDurable()
 	if logStart > q.durableBelow {
 		var maxRecordEnd int64
 		for _, queue := range q.queues.All() {
-			nextOffset := queue.Max() // before MaxPhysical, because Put writes them in reverse
+			// Keep this order: a concurrent Put updates MaxPhysical first, and then Max.
+			nextOffset := queue.Max()
 			lastRecordEnd := queue.MaxPhysical()
 			maxRecordEnd = max(maxRecordEnd, lastRecordEnd)
-			if q.durableBelow < lastRecordEnd && lastRecordEnd <= logStart {
+			entryUnsynced := q.durableBelow < lastRecordEnd
+			if entryUnsynced && lastRecordEnd <= logStart {
 				end := storedir.QueueEnd{Topic: queue.Topic, ID: queue.ID, Next: nextOffset, LogEnd: lastRecordEnd}
 				ends = append(ends, end)
 			}
@@ -114,7 +124,8 @@ func (q *QueueEnds) save(logStart int64) error {
 	return nil
 }
 
-// Prune removes the queues from the file that have since been synced, written or deleted.
+// Prune removes the saved next offsets that recovery no longer needs, because their queues have
+// since been synced, appended to or deleted.
 func (q *QueueEnds) Prune() error {
 	if len(q.Saved) == 0 {
 		return nil
@@ -122,7 +133,8 @@ func (q *QueueEnds) Prune() error {
 	return q.save(q.log.Min())
 }
 
-// forget drops the unrestored queues of a topic that has been deleted.
+// forget drops a deleted topic from q.unrestored, so that the next offsets of its queues are not
+// saved again.
 func (q *QueueEnds) forget(topic string) {
 	q.unrestored = slices.DeleteFunc(q.unrestored, func(e storedir.QueueEnd) bool { return e.Topic == topic })
 }

@@ -18,6 +18,7 @@ const (
 // an eighth of the room. It grows to at most a quarter if a record of recordBytes needs that. It is
 // then clamped to [storedir.LeastLogBytes, StandardFileBytes] and rounded down to a power of two.
 func DefaultFileBytes(room, recordBytes int64) int64 {
+	// The factor 2 lets the record still fit after the size is rounded down.
 	sizeForRecords := min(2*recordBytes, room/4)
 	size := max(room/8, sizeForRecords, storedir.LeastLogBytes)
 	size = min(size, StandardFileBytes)

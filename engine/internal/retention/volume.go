@@ -22,9 +22,8 @@ func VolumeOf(dir storedir.Layout) Disk {
 	}
 }
 
-// UsageWithoutReserve measures the disk that holds path, and counts the space that the log has
-// reserved there as free. It adds no more than the bytes that are really available. The queues
-// cannot use the reserved space, so a disk without room for them must still count as full.
+// UsageWithoutReserve measures the disk that holds path. Space that the log has allocated there for
+// future appends (its reserve) counts as free.
 func UsageWithoutReserve(log *commitlog.Log, dir storedir.Layout, path string) (fsutil.DiskUsage, error) {
 	reservedBefore := log.Reserved() // it may grow or shrink during the measurement
 	usage, err := fsutil.Usage(path)
@@ -37,6 +36,8 @@ func UsageWithoutReserve(log *commitlog.Log, dir storedir.Layout, path string) (
 	if device == logDevice {
 		reserved := uint64(max(reservedBefore, log.Reserved()))
 		used := usage.Total - usage.Free
+		// The queues cannot use the reserve. Add no more than is really available, so that a disk
+		// without room for them still counts as full.
 		reserved = min(reserved, usage.Available, used)
 		usage.Free += reserved
 		usage.Available += reserved

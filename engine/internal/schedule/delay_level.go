@@ -51,30 +51,31 @@ const openEnd = math.MaxInt64
 // neverMs is later than any real time. A search for the earliest time starts with it.
 const neverMs int64 = math.MaxInt64
 
-// newLevel returns the delivery state of one delay level. The parameter "saved" is the queue offset
-// before which all messages have been delivered. The parameter "delivered" lists the commit log
-// offsets of later messages that have also been delivered.
-func newLevel(store Store, number int, saved int64, delivered []int64) *level {
+// newLevel returns the delivery state of one delay level. All messages before the queue offset
+// savedOffset have been delivered. So have the later ones in deliveredLogOffsets.
+func newLevel(store Store, number int, savedOffset int64, deliveredLogOffsets []int64) *level {
 	first, next := store.Bounds(number)
-	start := max(saved, first)            // retention may have deleted waiting messages
+	start := max(savedOffset, first)      // retention may have deleted waiting messages
 	start = min(start, store.End(number)) // recovery may have truncated the queue
 	l := &level{
 		store:        store,
 		number:       number,
 		runs:         []run{newRun(start, openEnd)},
-		delivered:    delivered,
+		delivered:    deliveredLogOffsets,
 		searchOffset: start,
 	}
 	l.skipDelivered(first, next)
 	return l
 }
 
-// skipDelivered marks the messages that were delivered before the store was opened, so that they
-// are not delivered again. It looks for them at the queue offsets [first, next).
+// skipDelivered prevents a second delivery after a restart. l.delivered holds the log offsets of
+// the messages that recovery found to be delivered. skipDelivered looks for them at the queue
+// offsets [first, next), and removes them from the waiting messages. Each call resumes where the
+// last one stopped, at l.searchOffset.
 //
-// It returns the queue offset that it reached. It stops early at a missing queue entry, which
-// recovery or a rebuild has yet to restore.
-func (l *level) skipDelivered(first, next int64) (reached int64) {
+// It returns the queue offset up to which delivery is safe. That is next, unless the search stopped
+// at a missing queue entry, which recovery or a rebuild has yet to restore.
+func (l *level) skipDelivered(first, next int64) (safeEnd int64) {
 	l.searchOffset = max(l.searchOffset, first)
 	for ; l.searchOffset < next && len(l.delivered) > 0; l.searchOffset++ {
 		offset := l.searchOffset
@@ -93,14 +94,15 @@ func (l *level) skipDelivered(first, next int64) (reached int64) {
 	return next
 }
 
-// stillSearching reports whether skipDelivered may find more delivered messages, once the missing
-// queue entries have been restored.
+// stillSearching reports whether the queue may still hold messages that were delivered before the
+// store was opened, but that skipDelivered has not reached yet.
 func (l *level) stillSearching() bool {
 	return len(l.delivered) > 0 && l.searchOffset < l.store.End(l.number)
 }
 
-// exclude removes the message at a queue offset from the last run. Unless it is the run's first
-// message, this splits the run in two.
+// exclude marks the message at a queue offset as delivered. The offset must lie in the last of
+// l.runs, the ranges of undelivered messages. For example, excluding 7 turns [5, openEnd) into [5,
+// 7) and [8, openEnd).
 func (l *level) exclude(offset int64) {
 	last := &l.runs[len(l.runs)-1]
 	rest := newRun(offset+1, openEnd)
@@ -118,6 +120,7 @@ func (l *level) offset() int64 { return l.runs[0].start }
 // outOfOrder reports whether a message has been delivered while an earlier one in the same queue is
 // still waiting.
 func (l *level) outOfOrder() bool {
+	// The runs are the ranges of undelivered messages, so a gap between two was delivered.
 	for i := 1; i < len(l.runs); i++ {
 		if l.runs[i-1].end != l.runs[i].start {
 			return true
@@ -126,8 +129,12 @@ func (l *level) outOfOrder() bool {
 	return false
 }
 
-// deliver delivers the due messages of one delay level and returns their number. If a delivery
-// fails, the later messages of the same run wait for the next call.
+// deliver delivers up to stepDeliveries due messages of one delay level and returns their number.
+// It also sets l.nextWorkMs to the time at which the next call is needed.
+//
+// The waiting messages are divided into runs: ranges of the queue that are sorted by delivery time.
+// Each run is delivered from its start. If a delivery fails, the rest of that run waits for the
+// next call.
 func (l *level) deliver(nowMs int64) (total int, err error) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -140,8 +147,8 @@ func (l *level) deliver(nowMs int64) (total int, err error) {
 			r.start = first
 		}
 		r.start = min(r.start, r.end) // a completely deleted run becomes empty
-		l.split(i, next)
-		r = &l.runs[i] // split may have moved the runs
+		l.split(i, next)              // starts a new run where the delivery times decrease
+		r = &l.runs[i]                // split may have reallocated l.runs
 		delivered, runErr := l.deliverRun(r, min(r.end, next), nowMs, stepDeliveries-total)
 		total += delivered
 		err = errors.Join(err, runErr) // the other runs are still delivered
@@ -153,12 +160,15 @@ func (l *level) deliver(nowMs int64) (total int, err error) {
 // splitEntries is the maximum number of queue entries that one call to split examines.
 const splitEntries = 1 << 16
 
-// split keeps the run l.runs[i] sorted by delivery time. It examines up to splitEntries new
-// entries. If a message is due earlier than the one before it, split divides the run in two at that
-// message.
+// split keeps l.runs[i], a range of undelivered messages, sorted by delivery time. If a message is
+// due earlier than the one before it, split divides the range at that message. For example, the
+// times 10, 20, 15, 30 become the ranges 10, 20 and 15, 30.
+//
+// Each call examines up to splitEntries entries. It resumes at the queue offset sortedEnd, where
+// the last call stopped.
 func (l *level) split(i int, queueEnd int64) {
 	r := &l.runs[i]
-	if r.sortedEnd < r.start { // all examined messages have left the run, so start again
+	if r.sortedEnd < r.start { // all examined messages are delivered or deleted
 		r.sortedEnd = r.start
 		r.lastDueMs = 0
 	}
@@ -253,8 +263,8 @@ func (l *level) waiting(logFrom, logTo int64) Waiting {
 		if count <= 0 {
 			continue
 		}
-		// A run's first message is due first. search has just read it, and a summary that is only
-		// for reports can ignore a failure to read it again.
+		// Each run is sorted by delivery time, so this message is the first of them to be due.
+		// A failed read is ignored, because the summary is only for reports.
 		entry, _ := l.store.Entry(l.number, queueFrom)
 		if summary.Messages == 0 {
 			summary.First = entry
@@ -265,14 +275,15 @@ func (l *level) waiting(logFrom, logTo int64) Waiting {
 	return summary
 }
 
-// search does a binary search of the queue offsets [start, end). It returns the first one whose
-// message has a commit log offset of at least physical, or end if there is none.
-func (l *level) search(start, end, physical int64) int64 {
+// search returns the first queue offset in [start, end) whose message is at or after logOffset in
+// the commit log, or end if there is none.
+func (l *level) search(start, end, logOffset int64) int64 {
 	count := int(max(end-start, 0))
 	index := sort.Search(count, func(i int) bool {
-		// An unreadable or lost message counts like its predecessor, which keeps the order.
+		// A binary search needs ascending values, but an unreadable or lost message has no log
+		// offset. It gets that of the nearest readable message before it.
 		found, ok := l.lastLogOffset(start, start+int64(i))
-		return ok && found >= physical
+		return ok && found >= logOffset
 	})
 	return start + int64(index)
 }

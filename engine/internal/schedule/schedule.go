@@ -119,9 +119,10 @@ func (s *Service) Name() string { return "schedule" }
 // delivery offsets periodically. If a delivery fails, that message waits for the next Step. No
 // error ends the Step early; all are returned together.
 func (s *Service) Step(now time.Time) (worked int, err error) {
-	// Freeze the result of Covered, because the saved progress will not include the new deliveries.
+	// Covered tells recovery up to which log offset all deliveries are saved. New deliveries are
+	// unsaved at first, so stop that offset from advancing with the end of the log.
 	if covered := s.Covered(); covered != nil {
-		s.covered.Store(&coverage{Covered: *covered})
+		s.covered.Store(&coverage{Covered: *covered, followsLogEnd: false})
 	}
 	defer s.updateCovered()
 	for _, l := range s.levels {
@@ -165,31 +166,33 @@ func (s *Service) Finish() error {
 // Covered returns the commit log offset before which all deliveries are reflected in the saved
 // progress file, or nil if that is unknown. Covered is safe for concurrent use.
 func (s *Service) Covered() *Covered {
-	logEnd := s.store.LogEnd() // read first, because a Step may begin at any time
+	// Read the end of the log first. Otherwise a Step could begin between the two reads, and logEnd
+	// would include its unsaved deliveries.
+	logEnd := s.store.LogEnd()
 	c := s.covered.Load()
 	if c == nil {
 		return nil
 	}
-	if c.followsLogEnd {
+	if c.followsLogEnd { // every delivery so far is saved
 		return &Covered{LogOffset: logEnd, Sum: c.Sum}
 	}
 	return &c.Covered
 }
 
-// Oldest returns the offset from which the commit log, which starts at minPhysical, must be kept
-// for undelivered messages. ok is false if there are none. While the queue of a level cannot be
-// read, that is the whole log. Oldest is safe for concurrent use.
-func (s *Service) Oldest(minPhysical int64) (physical int64, ok bool) {
+// Oldest returns the log offset of the oldest undelivered message, from which the commit log must
+// be kept. ok is false if there is none. If a level's queue cannot be read, the result is logStart,
+// the start of the log. Oldest is safe for concurrent use.
+func (s *Service) Oldest(logStart int64) (logOffset int64, ok bool) {
 	for _, l := range s.levels {
-		levelOldest, hasUndelivered := l.oldest(minPhysical)
+		levelOldest, hasUndelivered := l.oldest(logStart)
 		if !hasUndelivered {
 			continue
 		}
-		if !ok || levelOldest < physical {
-			physical, ok = levelOldest, true
+		if !ok || levelOldest < logOffset {
+			logOffset, ok = levelOldest, true
 		}
 	}
-	return physical, ok
+	return logOffset, ok
 }
 
 // Waiting summarizes the undelivered messages of one delay level.
@@ -212,14 +215,16 @@ func (s *Service) Waiting(from, to int64) (all []Waiting) {
 	return all
 }
 
-// updateCovered makes Covered follow the end of the commit log, if the saved progress file reflects
-// every delivery so far. No delivery may be in progress during the call.
+// updateCovered checks whether the saved queue offsets account for every delivery so far. If so,
+// recovery need not search the log for deliveries, and Covered returns the current end of the log
+// until the next Step. No delivery may be in progress during the call.
 func (s *Service) updateCovered() {
 	if !maps.Equal(s.offsets, s.saved) {
 		return
 	}
 	for _, l := range s.levels {
-		// In both cases, deliveries past the saved offset may be recorded only in the log.
+		// The saved offset is that of the level's first undelivered message. In these two cases,
+		// later messages may have been delivered, and only the log shows that.
 		if l.outOfOrder() || l.stillSearching() {
 			return
 		}

@@ -17,8 +17,9 @@ func (f *File) advise(a Advice, o *Options) {
 	o.Optional.Record("madvise "+string(a), err, "the kernel's default paging behaviour applies")
 }
 
-// adviseWriting applies the madvise advice for a file that is about to be written: WriteAdvice if
-// it is set, and otherwise the general Advise option.
+// adviseWriting applies the madvise advice for a file that is about to be written. It uses
+// Options.WriteAdvice if that is set, and otherwise Options.Advise. WriteAdvice is applied only
+// once, and stays in effect until endWriting.
 func (f *File) adviseWriting(o *Options) {
 	if o.WriteAdvice == "" {
 		f.advise(o.Advise, o)
@@ -29,7 +30,9 @@ func (f *File) adviseWriting(o *Options) {
 		return
 	}
 	if o.WriteAdvice == AdviseHugePage && !o.preparesWholeFile() {
-		f.advise(AdviseRandom, o) // the Window turns on huge pages once the writer is fast enough
+		// Start with small pages and no read-ahead. The prefaulting service (Window) turns on huge
+		// pages once the writer is fast enough.
+		f.advise(AdviseRandom, o)
 	} else {
 		f.advise(o.WriteAdvice, o)
 	}
@@ -54,9 +57,9 @@ func (f *File) endWriting() {
 	}
 }
 
-// EndReadAhead turns read-ahead off for a full file that is being kept out of the page cache.
-// Otherwise a single page fault would start read-ahead, and each reader that found those pages
-// resident would continue it. Only the first call makes a system call.
+// EndReadAhead turns off the kernel's read-ahead, for a file that should stay out of the page
+// cache. With read-ahead, one page fault could lead to much of the file being cached again. It does
+// nothing while the file is still being written, or if it has already turned read-ahead off.
 func (f *File) EndReadAhead() {
 	if f.noReadAhead.Load() || f.writing.Load() || !f.Full() {
 		return

@@ -58,7 +58,7 @@ func publish(diskFile *fsutil.NewFile, file *File, head []byte) error {
 		return fmt.Errorf("allocate %d bytes: %w", o.FileBytes, err)
 	}
 	if o.Allocate != Sparse {
-		// The range is empty, so only the reserve for later appends is allocated.
+		// There is no data yet, so the range is empty. allocate adds room for the first appends.
 		if err := file.allocate(diskFile.File, 0, 0); err != nil {
 			return fmt.Errorf("allocate %d bytes: %w", o.FileBytes, err)
 		}
@@ -92,10 +92,11 @@ func Open(path string, base int64, o *Options) (*File, error) {
 // requested, it also records whether the kernel provided them.
 func (f *File) warm(o *Options) (err error) {
 	wantsHugePages := o.preparesWholeFile() && o.WriteAdvice == AdviseHugePage
-	o.Optional.checkHugePages(wantsHugePages, f.size, func() (touched bool) {
+	faultIn := func() (touched bool) {
 		touched, err = f.touchAndLock(o)
 		return touched
-	})
+	}
+	o.Optional.checkHugePages(wantsHugePages, f.size, faultIn) // always calls faultIn, which sets err
 	return err
 }
 
@@ -131,12 +132,11 @@ func (f *File) lock() error {
 }
 
 // populate prefaults the pages of [off, off+n) for writing and reports whether it succeeded.
-//
-// Huge pages are prefaulted for reading first, to keep the kernel using them. Newer kernels (seen
-// on 7.3, not on 6.18) fall back to 4 KiB pages after 100 read-ahead misses, and only read faults
-// count as hits.
 func (f *File) populate(off, n int64, o *Options) bool {
 	if o.WriteAdvice == AdviseHugePage {
+		// Prefault for reading first, so that the kernel keeps using huge pages. It falls back to
+		// 4 KiB pages after 100 read-ahead misses, and only a read fault counts as a hit. This was
+		// seen on Linux 7.3, but not on 6.18.
 		_ = f.region.Populate(off, n, mmap.PopulateRead) // the next call reports any failure
 	}
 	err := f.region.Populate(off, n, mmap.PopulateWrite)

@@ -17,7 +17,9 @@ import (
 // descriptor also work during the call.
 func (f *File) withFile(do func(*os.File) error) error { return f.withFileAs(os.O_RDWR, do) }
 
-// withFileAs is like withFile, but opens the file with the given flags if it must be opened.
+// withFileAs calls do with an open descriptor for the file. If the file's own descriptor is closed,
+// it opens a temporary one with the given flags. If the descriptor is closed during the call, do
+// may run a second time.
 func (f *File) withFileAs(flags int, do func(*os.File) error) error {
 	if file := f.file.Load(); file != nil {
 		// If closeDescriptor ran concurrently, fall through and reopen the file.
@@ -37,8 +39,9 @@ func (f *File) withFileAs(flags int, do func(*os.File) error) error {
 	return errors.Join(do(file), file.Close())
 }
 
-// closeDescriptor closes the descriptor of a full file, but keeps the mapping. The file must be
-// synced, or be one that is synced through its mapping.
+// closeDescriptor closes the descriptor of a full file if Options.CloseFullFiles is set. The
+// mapping stays valid. The file's data must either be durable already, or be synced later through
+// the mapping.
 func (f *File) closeDescriptor() {
 	if !f.opt.CloseFullFiles {
 		return

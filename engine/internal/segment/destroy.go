@@ -44,9 +44,9 @@ func (f *File) Destroy(now time.Time, grace time.Duration) (done bool, err error
 	return false, stepErr
 }
 
-// unlinkAndRelease unlinks the file, releases the owner's reference, replaces the pages of overdue
-// readers, and schedules the rest of the teardown. A failed unlink skips only the replacement, so
-// new readers are rejected in any case.
+// unlinkAndRelease does the part of a deletion that runs in Destroy. It unlinks the file and
+// rejects new readers, even if the unlink fails. If readers hold the unlinked file past the grace
+// period, it replaces their pages with zeros. Steps that an earlier call has completed are skipped.
 func (f *File) unlinkAndRelease() error {
 	triedUnlink, _, err := f.runTeardownStep(destroyCaller) // unlinks, unless an earlier call did
 	releasedOwnerNow := f.releaseOwner()
@@ -54,44 +54,50 @@ func (f *File) unlinkAndRelease() error {
 	if err == nil {
 		triedReplace, _, err = f.runTeardownStep(destroyCaller) // only if the grace period has expired
 	}
-	acted := triedUnlink || triedReplace
-	// A step can make the next one possible. If this call has released the owner's reference,
-	// lastRelease schedules that next step instead.
-	if acted && !releasedOwnerNow {
+	triedStep := triedUnlink || triedReplace
+	// The file may now be ready to be unmapped or closed. After the first call, the release of the
+	// last reference schedules that work. A repeated call must schedule it here.
+	if triedStep && !releasedOwnerNow {
 		f.scheduleTeardown()
 	}
 	return err
 }
 
-// requestDestroy records a call of Destroy. If the file has yet to be marked for unlinking, it
-// moves to the retired state. Otherwise it is marked overdue once the grace period has expired.
+// requestDestroy updates the teardown state for a call of Destroy. The first call marks the file
+// for unlinking. A later call checks whether the readers' grace period has expired.
 func (t *teardown) requestDestroy(now time.Time, grace time.Duration) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	firstCall := t.markDestroying(now)
-	heldAfterShutdown := firstCall && t.state == unnamed // Shutdown skipped the unlink
-	if t.state == serving || heldAfterShutdown {
-		t.state = retired
+	// Shutdown also leads to the unnamed state, but leaves the file on disk.
+	shutDownButOnDisk := firstCall && t.state == unnamed
+	if t.state == serving || shutDownButOnDisk {
+		t.state = retired // the next step unlinks the file
 	} else if now.Sub(t.firstCall.now) >= grace {
-		t.overdue = true
+		t.overdue = true // the readers' pages may now be replaced with zeros
 	}
 }
 
-// releaseOwner releases the owner's reference, and reports whether this was the first call. With
-// Options.CallerFrees, it also unmaps and closes a file that has no readers.
-func (f *File) releaseOwner() (firstCall bool) {
+// releaseOwner rejects new readers and releases the owner's reference, which a File has from its
+// creation. It returns false if that reference was already released.
+//
+// The background Reaper normally unmaps and closes the file afterwards. With Options.CallerFrees,
+// releaseOwner does that itself, unless the file has readers or is to be truncated gradually.
+func (f *File) releaseOwner() (releasedNow bool) {
 	callerFrees := f.opt.CallerFrees && f.opt.Reaper != nil && !f.freesGradually()
 	if !callerFrees || !f.Available() {
 		return f.life.shutdown()
 	}
 	f.teardown.setFreeing(true) // keeps shutdown from passing the file to the Reaper
-	firstCall = f.life.shutdown()
+	releasedNow = f.life.shutdown()
 	f.teardown.setFreeing(false)
 	freedBytes := f.tearDown()
 	f.opt.Reaper.freedBytes.Add(freedBytes)
-	return firstCall
+	return releasedNow
 }
 
+// setFreeing records whether Destroy is about to unmap and close the file itself. While that is
+// true, scheduleTeardown does nothing.
 func (t *teardown) setFreeing(freeing bool) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -132,7 +138,9 @@ func (f *File) Shutdown() {
 	}
 	f.teardown.mu.Unlock()
 	releasedOwnerNow := f.life.shutdown()
-	if !releasedOwnerNow { // otherwise the last Release schedules the teardown
+	if !releasedOwnerNow {
+		// Releasing the last reference normally schedules the teardown. That may have happened
+		// before the state change above, for example after Withdraw.
 		f.scheduleTeardown()
 	}
 }
@@ -196,27 +204,28 @@ func (f *File) replacePages() error {
 // closeAndFree closes the file's descriptors, which frees the blocks of a deleted file. It returns
 // the time spent in the pauses of a gradual truncation.
 func (f *File) closeAndFree() (pauseTime time.Duration, err error) {
-	var closeErr error // must not keep shrink from closing its own descriptor
+	var closeErr error
 	if file := f.file.Swap(nil); file != nil {
 		if err := file.Close(); err != nil {
 			closeErr = fmt.Errorf("close %s: %w", f.Path(), err)
 		}
 	}
+	// A file that is truncated gradually has a second descriptor, which shrink must always close.
 	pauseTime, shrinkErr := f.shrink()
 	f.opt.Reaper.countFreed(f)
 	return pauseTime, errors.Join(closeErr, shrinkErr)
 }
 
-// removeName unlinks the file. A file that will be freed gradually is opened first, and its removal
-// is synced at once. For other files, the caller must call syncRemoval.
+// removeName unlinks the file. The caller must then call syncRemoval to make the unlink durable.
 func (f *File) removeName() error {
-	f.openForShrink()
+	f.openForShrink() // a gradual truncation needs a descriptor, so open one while the name exists
 	if err := f.opt.Disk.Remove(f.Path()); err != nil && !errors.Is(err, os.ErrNotExist) {
 		return fmt.Errorf("remove %s: %w", f.Path(), err)
 	}
 	f.unsyncedRemoval.Store(true)
-	if f.teardown.shrinkFile != nil {
-		return f.syncRemoval() // a crash must not bring back a truncated file
+	willBeTruncated := f.teardown.shrinkFile != nil
+	if willBeTruncated {
+		return f.syncRemoval() // sync now, or a crash could bring back a truncated file
 	}
 	return nil
 }

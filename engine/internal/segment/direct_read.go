@@ -21,9 +21,9 @@ func (f *File) Settled() int64 {
 	return f.size
 }
 
-// ReadDirect reads from the file without using the page cache; see mmap.Region.ReadDirect. The
-// error is ErrStillWritten for a range that is not settled, and wraps ErrClosed if the file has
-// been deleted.
+// ReadDirect reads from the file without using the page cache; see mmap.Region.ReadDirect. It
+// returns ErrStillWritten if appends may still change a page of the range. The error wraps
+// ErrClosed if the file has been deleted.
 func (f *File) ReadDirect(p []byte, pos int64) (n int, err error) {
 	if min(pos+int64(len(p)), f.size) > f.Settled() {
 		return 0, ErrStillWritten
@@ -40,11 +40,13 @@ func (f *File) ReadDirect(p []byte, pos int64) (n int, err error) {
 	return n, err
 }
 
-// Gather reads several settled ranges without using the page cache; see mmap.Region.Gather.
+// Gather reads several ranges without using the page cache; see mmap.Region.Gather. The ranges must
+// lie in pages that appends no longer change; see Settled.
 func (f *File) Gather(reads []mmap.Read) error {
 	if len(reads) == 0 {
 		return nil
 	}
 	read := func() error { return f.region.Gather(f.Path(), reads) }
+	// checkDirect runs and times the read. It uses the first range to test that direct I/O works.
 	return f.whileMapped(func() error { return f.checkDirect(reads[0].Off, read) })
 }

@@ -58,9 +58,11 @@ func RoomForWholeFile(size int64) int64 {
 	return size + marginBytes
 }
 
-// checkRoom returns ENOSPC if new files are allocated whole and the disk of dir has no room for
-// one. Simply trying is not safe: a failing allocation fills the disk for a moment, and consume
-// queues that cannot write during that moment are quarantined.
+// checkRoom returns ENOSPC if the disk of dir has no room for a whole new file. It checks only with
+// WarmUp or MemoryLock, which need all of the file's blocks at once.
+//
+// Without this check, the failing allocation would fill the disk for a moment. A consume queue that
+// failed to write in that moment would be quarantined.
 func (o *Options) checkRoom(dir string) error {
 	if !o.preparesWholeFile() {
 		return nil
@@ -73,40 +75,45 @@ func (o *Options) checkRoom(dir string) error {
 	return nil
 }
 
-// allocationEnd returns the position up to which to allocate blocks when the file must hold end
-// bytes. It adds a reserve for later appends, limited to a share of the free disk space.
+// allocationEnd returns the position up to which to allocate disk blocks when the file must hold
+// end bytes. It adds extra space, the reserve, so that most later appends need no allocation. The
+// size of the reserve depends on the allocation mode and on the free disk space.
 func (f *File) allocationEnd(end int64) int64 {
-	var aheadBytes int64
+	var reserveBytes int64
 	switch {
 	case f.opt.Allocate == Incremental: // double the allocation, up to a limit
-		aheadBytes = min(end, maxAheadBytes)
-		if aheadBytes > pageBytes { // a single page is allowed however full the disk is
-			aheadBytes = min(aheadBytes, f.freeBytes()/incrementShare)
+		reserveBytes = min(end, maxAheadBytes)
+		if reserveBytes > pageBytes { // a single page is allowed however full the disk is
+			reserveBytes = min(reserveBytes, f.freeBytes()/incrementShare)
 		}
 	case f.opt.preparesWholeFile():
 		return f.size
 	case f.ZeroFills(): // no reserve, because an append waits while the zeros are written
 	default:
-		// Reserve as much as the log has stored. A small store then stays small, and on a large
-		// disk every file but the first is allocated whole.
+		// Double the size of the whole log, and allocate at least leastReserveBytes of this file.
+		// A small store then stays small. On a large disk, later files are allocated whole.
 		logBytes := f.base + end
 		shortOfMinimumBytes := leastReserveBytes - end
 		wantedBytes := max(logBytes, shortOfMinimumBytes)
+		// Allocated but unwritten blocks may take only a fraction of the free disk space.
 		allowedBytes := f.freeBytes() / logShare
-		unwrittenBytes := end - f.Wrote() // these count towards the share too
-		aheadBytes = min(wantedBytes, allowedBytes-unwrittenBytes)
+		unwrittenBytes := end - f.Wrote()
+		reserveBytes = min(wantedBytes, allowedBytes-unwrittenBytes)
 	}
-	reserveEnd := end + max(aheadBytes, 0)
+	reserveEnd := end + max(reserveBytes, 0)
 	return f.opt.roundUpToBlocks(max(reserveEnd, 1)) // at least one block
 }
 
-// ZeroFills reports whether Allocate writes zeros instead of calling fallocate. It does if the file
-// system does not support that call, or if the holes before the writer are large for the disk.
+// ZeroFills reports whether Allocate gets disk blocks by writing zeros instead of calling
+// fallocate. A file switches to this mode if fallocate is unsupported, or would use too much disk
+// space for the file's holes; see gapTooLarge.
 func (f *File) ZeroFills() bool { return f.zeroFills.Load() }
 
 // Allocate allocates disk blocks for [pos, end), so that writes there cannot fault on a full disk.
-// Unless ZeroFills is true afterwards, all earlier bytes have blocks too. The file must hold no
-// data from pos on. Only the appender may call it.
+// The file must hold no data from pos on. Only the appender may call it.
+//
+// It normally uses fallocate, which also allocates all bytes before pos. If it writes zeros instead
+// (see ZeroFills), holes before pos remain.
 func (f *File) Allocate(pos, end int64) error {
 	if end <= f.allocated.Load() {
 		return nil
@@ -137,8 +144,9 @@ func (f *File) allocate(file *os.File, pos, end int64) error {
 	})
 }
 
-// gapTooLarge reports whether allocating the holes before byte pos of an Incremental file would
-// take too much of the free disk space.
+// gapTooLarge reports whether fallocate would use too much of the free disk space for the holes
+// before byte pos. fallocate always starts at byte 0, so it would allocate those holes too. Only
+// Incremental files are checked: an index file has large holes where its hash slots are unused.
 func (f *File) gapTooLarge(file *os.File, pos int64) bool {
 	if f.opt.Allocate != Incremental {
 		return false
@@ -177,9 +185,9 @@ func (f *File) fallocate(file *os.File, end int64) error {
 	}
 	o := f.opt
 	err := f.extendAllocation(file, end, func(to int64) error { return o.Disk.Fallocate(file, to) })
-	creating := end == 0 // a new file asks only for its reserve
-	if o.Allocate == Fallocate && creating {
-		// Records the outcome, once per file.
+	isNewFile := end == 0
+	if o.Allocate == Fallocate && isNewFile {
+		// Record once per file whether the file system has really reserved the blocks.
 		o.Optional.checkReserved(file, f.allocated.Load(), err)
 	}
 	if errors.Is(err, errors.ErrUnsupported) {
@@ -190,8 +198,9 @@ func (f *File) fallocate(file *os.File, end int64) error {
 	return err
 }
 
-// extendAllocation calls allocateTo to allocate the first end bytes plus a reserve, and records the
-// new allocated position. If the disk is full, it tries again without the reserve.
+// extendAllocation allocates disk blocks up to byte end, plus extra space for later appends, and
+// updates f.allocated. If the disk is full, it tries again without the extra space. allocateTo
+// performs the allocation up to the position that it is given.
 func (f *File) extendAllocation(file *os.File, end int64, allocateTo func(int64) error) error {
 	// Check first, because allocating would extend a truncated file and hide the loss.
 	if err := f.checkLength(file); err != nil {
@@ -208,20 +217,22 @@ func (f *File) extendAllocation(file *os.File, end int64, allocateTo func(int64)
 	if err != nil {
 		return fmt.Errorf("allocate blocks of %s up to byte %d: %w", f.Path(), targetEnd, err)
 	}
-	// A concurrent call may have allocated more. Lowering its position only repeats some work.
+	// This may overwrite a higher value from a concurrent call. That is harmless: some blocks are
+	// then requested a second time.
 	f.allocated.Store(targetEnd)
 	return nil
 }
 
-// allocateAhead reserves more blocks for a log file whose reserve is running low. It reports
-// whether it is time to create the next file, even if the reservation fails. It may run
-// concurrently with an append.
+// allocateAhead grows a log file's reserve, the disk blocks allocated ahead of the writer, so that
+// appends need not wait for an allocation. It may run concurrently with an append.
+//
+// nextFileDue reports whether it is time to create the next file. It is valid even after an error.
 func (f *File) allocateAhead() (nextFileDue bool, err error) {
 	allocatedPos, writerPos := f.allocated.Load(), f.Wrote()
 	reserveBytes := allocatedPos - writerPos
 	logBytes := f.base + writerPos
-	// The reserve grows when the log has caught up with it in size. It does not grow while it takes
-	// more than half of the disk space that allocationEnd allows.
+	// The reserve should be larger than the log so far. Its limit is 1/logShare of the free disk
+	// space, and it is refilled only once it is down to half of that limit.
 	needsMore := allocatedPos < f.size && reserveBytes <= logBytes
 	if needsMore && 2*reserveBytes <= f.freeBytes()/logShare {
 		// fallocate adds a new reserve after the position that it is given.
@@ -229,6 +240,7 @@ func (f *File) allocateAhead() (nextFileDue bool, err error) {
 		err = f.whileMapped(func() error { return f.withFile(growReserve) })
 	}
 	fullyAllocated := f.allocated.Load() == f.size
+	// A file that is allocated by writing zeros has no reserve, so use the writer's progress.
 	halfZeroFilled := f.ZeroFills() && 2*writerPos >= f.size
 	return fullyAllocated || halfZeroFilled, err
 }
@@ -256,17 +268,18 @@ func (o *Options) roundUpToBlocks(end int64) int64 {
 // to files whose blocks are allocated incrementally (Incremental), and does nothing if the file
 // system cannot punch holes. It must not run concurrently with an append.
 func (f *File) Trim() error {
-	from := min(alignUp(f.Wrote(), pageBytes), f.size)
-	alreadyTrimmed := f.trimmedFrom == from && f.allocated.Load() <= from
-	if f.opt.Allocate != Incremental || from == f.size || alreadyTrimmed {
+	unusedFrom := min(alignUp(f.Wrote(), pageBytes), f.size)
+	// An earlier Trim may have freed the same range, with nothing allocated since.
+	alreadyTrimmed := f.trimmedFrom == unusedFrom && f.allocated.Load() <= unusedFrom
+	if f.opt.Allocate != Incremental || unusedFrom == f.size || alreadyTrimmed {
 		return nil
 	}
-	err := f.withFile(func(file *os.File) error { return f.opt.Disk.PunchHole(file, from, f.size-from) })
+	err := f.withFile(func(file *os.File) error { return f.opt.Disk.PunchHole(file, unusedFrom, f.size-unusedFrom) })
 	cannotPunch := errors.Is(err, errors.ErrUnsupported) || fsutil.IsDiskFull(err)
 	if err != nil && !cannotPunch {
-		return fmt.Errorf("free the blocks of %s after byte %d: %w", f.Path(), from, err)
+		return fmt.Errorf("free the blocks of %s after byte %d: %w", f.Path(), unusedFrom, err)
 	}
-	f.trimmedFrom = from
-	f.allocated.Store(min(f.allocated.Load(), from))
+	f.trimmedFrom = unusedFrom
+	f.allocated.Store(min(f.allocated.Load(), unusedFrom))
 	return nil
 }

@@ -15,8 +15,10 @@ import (
 const zeroProbeBytes = 1 << 20
 
 // Erase durably zeroes the file from byte pos to its end, so that leftover data is never mistaken
-// for records. It does nothing if the first zeroProbeBytes of the range are already zero or, with
-// checkAll, if the whole range is. It must not run concurrently with other methods.
+// for records. It must not run concurrently with other methods.
+//
+// It first searches for a nonzero byte, and does nothing if it finds none. The search covers the
+// whole range if checkAll is true, and otherwise only the first zeroProbeBytes.
 func (f *File) Erase(pos int64, checkAll bool, o *Options) error {
 	if pos >= f.size {
 		return nil

@@ -165,15 +165,16 @@ func (f *File) Publish(n int64) {
 	if f.prefetch { // guess that the next record has the same size
 		mmap.PrefetchWrite(f.data[end:min(end+n, f.size)])
 	}
-	if f.stage != nil { // after updating wrote, which committed must not pass
+	if f.stage != nil { // last, so that a concurrent Commit cannot get ahead of f.wrote
 		f.stage.publish(n)
 	}
 }
 
-// PublishBatch is like Publish for several records that must reach the file together. The Commit
-// that writes them leaves either all or none of them in the log if the process is killed.
+// PublishBatch is like Publish for several records that must reach the file together. If appends
+// are staged in write buffers, it notes where the batch ends. Commit then writes the records so
+// that a killed process leaves either all or none of them in the log.
 func (f *File) PublishBatch(n int64) {
-	if f.stage != nil { // before a commit can see the bytes
+	if f.stage != nil { // must precede Publish, which lets a commit see the bytes
 		f.stage.batchEnd.Store(f.wrote.Load() + n)
 	}
 	f.Publish(n)
@@ -183,7 +184,7 @@ func (f *File) PublishBatch(n int64) {
 // modified. Only the appending goroutine may call it.
 func (f *File) Seal() {
 	f.wrote.Store(f.size)
-	if f.stage != nil { // after updating wrote, as in Publish
+	if f.stage != nil { // last, so that a concurrent Commit cannot get ahead of f.wrote
 		f.stage.sealed.Store(true)
 	}
 }

@@ -140,7 +140,8 @@ func (q *Queue) create(base int64, createFile func(string, int64, *Options) (*Fi
 		if err := lastFile.SyncName(); err != nil {
 			return nil, err
 		}
-		// Close the descriptor before the data is synced: recovery fills many files between syncs.
+		// Do not leave the closing to the next Sync. Recovery fills many files between syncs, and
+		// could run out of descriptors.
 		if lastFile.Opened() {
 			lastFile.closeDescriptor()
 		}
@@ -194,7 +195,8 @@ func (q *Queue) Truncate(end int64) error {
 }
 
 // destroyAfter deletes the files that start after the log offset end, newest first, and returns the
-// remaining files. It also drops the placeholder of a missing file that starts exactly at end.
+// remaining files. A file that starts exactly at end is kept, unless it is only a placeholder for a
+// file that is missing on disk.
 func destroyAfter(files []*File, end int64) (keptFiles []*File, err error) {
 	for len(files) > 0 {
 		lastFile := files[len(files)-1]
@@ -210,8 +212,8 @@ func destroyAfter(files []*File, end int64) (keptFiles []*File, err error) {
 	return files, nil
 }
 
-// recoverTo sets the file's positions to pos. It also creates the file on disk if it is missing,
-// and extends it if it is too short.
+// recoverTo marks the file as written and flushed up to byte pos, during recovery. It also creates
+// the file on disk if it is missing, and extends it if it is too short.
 func (f *File) recoverTo(pos int64) error {
 	if f.missing {
 		if err := f.publishPlaceholder(); err != nil {

@@ -36,7 +36,7 @@ func (f *File) SyncBefore(pos int64, method SyncPath) (int64, error) {
 	return to - from, nil
 }
 
-// syncRange makes the bytes [from, to) of an open file durable, together with its name.
+// syncRange makes the bytes [from, to) of an open file durable, and its directory entry too.
 func (f *File) syncRange(from, to int64, method SyncPath) (err error) {
 	if method == SyncMsync {
 		err = asSyncError(f.region.Sync(from, to-from))

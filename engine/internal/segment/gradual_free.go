@@ -23,24 +23,27 @@ const (
 	shrinkPause = 2
 )
 
-// pieceBytes returns how many bytes the next truncation should free. A piece has shrinkBytes, or
-// more if minBytesPerSecond would otherwise need more than piecesPerSecond truncations.
+// pieceBytes returns how many bytes the next truncation of a deleted file should free. That is
+// normally shrinkBytes. At a high rate the pieces grow, so that piecesPerSecond truncations are
+// enough: 1000 MiB/s gives pieces of 10 MiB.
 func pieceBytes(remainingBytes int64, minBytesPerSecond float64) int64 {
 	wantedBytes := max(shrinkBytes, minBytesPerSecond/piecesPerSecond)
 	return int64(min(wantedBytes, float64(remainingBytes)))
 }
 
-// pauseAfter returns how long to pause after a truncation that freed freedBytes in the time
-// elapsed. The pause is shrinkPause times elapsed, or shorter if needed to maintain
-// minBytesPerSecond.
+// pauseAfter returns how long to leave the disk to other work after a truncation that freed
+// freedBytes in the time elapsed. The pause is shrinkPause times elapsed. It is shortened if space
+// would otherwise be freed more slowly than minBytesPerSecond.
 func pauseAfter(freedBytes int64, elapsed time.Duration, minBytesPerSecond float64) time.Duration {
+	// The budget covers the truncation and the pause: 40 ms for 4 MiB at 100 MiB/s.
 	budgetNs := float64(freedBytes) / minBytesPerSecond * float64(time.Second)
 	spareNs := max(budgetNs-float64(elapsed), 0)
 	maxPauseNs := float64(shrinkPause * elapsed)
 	return time.Duration(min(spareNs, maxPauseNs))
 }
 
-// freesGradually reports whether f is to be freed gradually.
+// freesGradually reports whether f's disk space is freed by many small truncations after its
+// deletion. Freeing a large file at once can stall the disk.
 func (f *File) freesGradually() bool {
 	return f.opt.Reaper != nil && f.opt.Reaper.opt.Gradual && f.size > mostFreedAtOnce
 }
@@ -55,9 +58,9 @@ func (f *File) openForShrink() {
 	}
 }
 
-// shrink frees the blocks of a file that is no longer mapped, and closes the descriptor from
-// openForShrink. It never truncates a file that still has a name, such as a hard link or the target
-// of a symbolic link. It returns the time spent in pauses.
+// shrink frees the disk space of a deleted file by truncating it in pieces, and returns the time
+// spent in the pauses between them. It uses and then closes the descriptor from openForShrink. The
+// file must no longer be mapped.
 func (f *File) shrink() (pauseTime time.Duration, err error) {
 	t := &f.teardown
 	file := t.shrinkFile
@@ -69,6 +72,7 @@ func (f *File) shrink() (pauseTime time.Duration, err error) {
 	if err != nil { // the file may still have a name, so only close it
 		return 0, file.Close()
 	}
+	// The data must survive if it has another name: a hard link, or the target of a symbolic link.
 	unlinked := info.Sys().(*syscall.Stat_t).Nlink == 0
 	if unlinked {
 		pauseTime = f.truncateGradually(file)

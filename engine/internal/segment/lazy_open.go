@@ -69,7 +69,8 @@ func (f *File) open() error {
 		return f.openPlaceholder()
 	}
 	file, err := fsutil.OpenFile(f.Path(), os.O_RDWR)
-	if f.Destroying() { // checked after opening, because a newer file may have taken the name
+	// Check after opening: if f was deleted meanwhile, the path may belong to a newer file.
+	if f.Destroying() {
 		if err == nil {
 			_ = file.Close() // nothing was written
 		}

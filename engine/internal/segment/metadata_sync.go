@@ -81,13 +81,13 @@ func (f *File) syncDirectories() error {
 	return nil
 }
 
-// endSync is called after a data sync and makes the file's directory entry durable too. It fails if
-// an earlier fsync of the file's metadata failed. The kernel reports lost writes only once, so that
-// earlier error may mean that data was lost.
+// endSync completes a data sync by making the file's metadata and directory entry durable too.
 func (f *File) endSync() error {
 	if err := f.syncName(); err != nil {
 		return err
 	}
+	// The kernel reports lost writes only once. If an earlier fsync got that report, data may be
+	// lost even though this sync has succeeded.
 	if earlierErr := f.name.syncErr.Load(); earlierErr != nil {
 		return fmt.Errorf("an earlier sync of the file's metadata failed: %w", *earlierErr)
 	}

@@ -133,6 +133,5 @@ type Options struct {
 	DirectReads *waits.Counter
 }
 
-// preparesWholeFile reports whether all pages of a file are prepared when it is created, whatever
-// the write rate.
+// preparesWholeFile reports whether all pages of a new file are faulted in when it is created.
 func (o *Options) preparesWholeFile() bool { return o.WarmUp || o.MemoryLock }

@@ -24,9 +24,10 @@ func (f *File) Resident(pos, n int64) (resident bool, err error) {
 	return resident, err
 }
 
-// ProbablyResident reports whether the range of ResidencyBytes that contains pos has been seen in
-// the page cache. A true result is remembered until Evict, which saves further system calls. If the
-// check fails, the range counts as resident.
+// ProbablyResident cheaply estimates whether byte pos is in the page cache. It divides the file
+// into ranges of ResidencyBytes, and asks the kernel about the range that contains pos. If the
+// check fails, the range counts as cached. A true result is remembered until Evict, so it may be
+// stale.
 func (f *File) ProbablyResident(pos int64) bool {
 	seenResident := &f.seenResident[pos/ResidencyBytes]
 	if !seenResident.Load() {

@@ -25,21 +25,21 @@ type pageSize struct {
 }
 
 // choose selects huge or small pages for the write rate, and reports whether the choice has
-// changed. Separate thresholds for switching on and off keep the choice stable.
-// It also sets the log offset up to which writes bypass the mapping.
+// changed. The kernel writes a huge page only as a whole, so huge pages pay off only if the writer
+// fills many of them between flushes. choose also updates the limit for Window.Bypass.
 func (p *pageSize) choose(rate *writeRate) (changed bool) {
-	if rate.slow() { // a slow writer uses pwrite for the remaining huge pages; see Window.Bypass
-		p.bypassTo.Store(p.hugeTo)
+	if rate.slow() {
+		p.bypassTo.Store(p.hugeTo) // use pwrite until the writer is past the existing huge pages
 	} else {
 		p.bypassTo.Store(0) // every write goes through the mapping
 	}
-	interval := min(p.flushEvery, kernelWritebackTime)
-	pagesPerFlush := rate.perSecond * interval.Seconds() / hugePageBytes
+	flushInterval := min(p.flushEvery, kernelWritebackTime)
+	hugePagesPerFlush := rate.perSecond * flushInterval.Seconds() / hugePageBytes
 	wasHuge := p.huge
-	if wasHuge {
-		p.huge = pagesPerFlush >= hugePagesOff
+	if wasHuge { // the threshold for switching off is lower, which keeps the choice stable
+		p.huge = hugePagesPerFlush >= hugePagesOff
 	} else {
-		p.huge = pagesPerFlush >= hugePagesOn
+		p.huge = hugePagesPerFlush >= hugePagesOn
 	}
 	p.hugeNow.Store(p.huge)
 	return p.huge != wasHuge
@@ -50,23 +50,25 @@ func (p *pageSize) choose(rate *writeRate) (changed bool) {
 func (w *Window) HugePages() bool { return w.pages.hugeNow.Load() }
 
 // Bypass reports whether size bytes at a log offset should be written with pwrite instead of
-// through the mapping. It returns true for a writer that has slowed down but is still within huge
-// pages. Writing through the mapping would make every flush write a whole huge page, whereas pwrite
-// dirties only the changed blocks.
+// through the mapping. It never blocks. Only the writer may call it, once per write.
 //
-// pwrite is too slow for a burst, and Step notices a burst late, so Bypass measures the write rate
-// itself. It never blocks. Only the writer may call it, once per write.
+// It returns true for a writer that has slowed down but is still within huge pages. A write through
+// the mapping would make the next flush write a whole huge page. pwrite dirties only the changed
+// blocks.
 func (w *Window) Bypass(offset, size int64) bool {
 	if offset >= w.pages.bypassTo.Load() {
 		return false
 	}
-	totalBytes := w.bypassRate.offset + size // this rate counts only the writes that get here
+	// pwrite is too slow for a burst, and the background service would notice one too late. So
+	// measure the rate here too. bypassRate.offset is the total size of the writes measured so far.
+	totalBytes := w.bypassRate.offset + size
 	w.bypassRate.observe(totalBytes, time.Now())
 	return w.bypassRate.slow()
 }
 
-// advise chooses the page size, and applies the madvise advice for writing to tail and the next
-// file. It returns true if huge pages are configured but the writer is too slow for them.
+// advise keeps the madvise advice up to date for tail, the file being written, and for the next
+// file. Each file is advised once, and again whenever the write rate calls for another page size.
+// It returns true if huge pages are configured but the writer is too slow for them.
 func (w *Window) advise(tail *File) (smallPages bool) {
 	o := w.queue.opt
 	sizeFollowsRate := o.WriteAdvice == AdviseHugePage && !o.preparesWholeFile()
@@ -77,7 +79,8 @@ func (w *Window) advise(tail *File) (smallPages bool) {
 		}
 	}
 	const throughLastFile = math.MaxInt64
-	w.eachFile(max(w.advisedTo, tail.base), throughLastFile, func(f *File, _, _ int64) {
+	firstUnadvisedOffset := max(w.advisedTo, tail.base)
+	w.eachFile(firstUnadvisedOffset, throughLastFile, func(f *File, _, _ int64) {
 		f.adviseWriting(o)
 		if sizeFollowsRate {
 			f.advisePages(w.pages.huge)
@@ -87,11 +90,14 @@ func (w *Window) advise(tail *File) (smallPages bool) {
 	return sizeFollowsRate && !w.pages.huge
 }
 
-// requestSmallPages brings the pages ahead of the writer into the page cache, up to endOffset. It
-// replaces the kernel's read-ahead, which is off because it could allocate huge pages. An explicit
-// request allocates only small, clean pages, and is cheaper than a fault for each.
+// requestSmallPages asks the kernel to cache the pages ahead of the writer, up to the log offset
+// endOffset. That is cheaper than a fault for each page.
+//
+// The kernel's own read-ahead is off, because it could allocate huge pages. An explicit request
+// allocates only small, clean pages.
 func (w *Window) requestSmallPages(endOffset int64) {
-	w.eachFile(max(w.requestedTo, w.populatedTo), endOffset, func(f *File, pos, n int64) {
+	startOffset := max(w.requestedTo, w.populatedTo) // skip pages already requested or prefaulted
+	w.eachFile(startOffset, endOffset, func(f *File, pos, n int64) {
 		for piecePos, pieceLen := range w.pieces(f, pos, n) {
 			f.Request(piecePos, piecePos+pieceLen)
 		}

@@ -74,9 +74,11 @@ func (p *Prealloc) Step(now time.Time) (int, error) {
 	return len(fullFiles) + createdFiles, err
 }
 
-// needsFile reports whether a requested file is due and not yet created. The caller holds mu.
+// needsFile reports whether the next file should be created now. The caller holds mu.
 func (p *Prealloc) needsFile() bool {
-	return p.wantedBase != noFile && p.growingTail == nil && p.readyFile == nil
+	requested := p.wantedBase != noFile
+	due := requested && p.growingTail == nil // a growingTail postpones the creation
+	return due && p.readyFile == nil
 }
 
 // createNext creates the file at the log offset base, stores the result for Take, and wakes the
@@ -105,8 +107,9 @@ func (p *Prealloc) createNext(base int64, now time.Time) (createdFiles int, err 
 	return 1, nil
 }
 
-// allocateAhead reserves more blocks for the file that is being written, as long as the creation of
-// the next file is postponed. It ends the postponement once the next file is due.
+// allocateAhead allocates more disk blocks for p.growingTail, the file being written. While that
+// field is set, the creation of the next file is postponed. allocateAhead clears the field once it
+// is time to create that file.
 func (p *Prealloc) allocateAhead() error {
 	p.mu.Lock()
 	f := p.growingTail
@@ -124,14 +127,14 @@ func (p *Prealloc) allocateAhead() error {
 	return err
 }
 
-// justBegun reports whether the log has just rolled over to f: the file is large, and the writer is
-// still in its first stride. The next file is not created during that time, because its syncs would
-// delay the deletion of the oldest file, which often follows a roll.
+// justBegun reports whether the log has only just moved on from a full file to f. The oldest file
+// is often deleted at that moment. Creating the next file should then wait, because its syncs would
+// delay the deletion. The result is always false for a small file.
 func (f *File) justBegun() bool {
-	const manyStrides = 8
-	followsRoll := f.base > 0
-	large := f.size >= manyStrides*StrideBytes
-	return followsRoll && large && f.Wrote() < StrideBytes
+	const largeFileBytes = 8 * StrideBytes
+	hasPredecessor := f.base > 0
+	large := f.size >= largeFileBytes
+	return hasPredecessor && large && f.Wrote() < StrideBytes
 }
 
 // wakeWaiters wakes all goroutines waiting in Take. The caller holds mu.
@@ -141,8 +144,8 @@ func (p *Prealloc) wakeWaiters() {
 }
 
 // RequestAfter asks the background service to create the file after tail, or the first file if tail
-// is nil. The creation is postponed while tail.justBegun is true or tail is only partly allocated,
-// so Step must be called as tail grows.
+// is nil. The creation is postponed if tail has only a part of its disk blocks, or if the writer
+// has only just entered it. Step ends the postponement, so it must be called as tail grows.
 func (p *Prealloc) RequestAfter(tail *File) {
 	if p.inline {
 		return
@@ -210,9 +213,12 @@ func (p *Prealloc) Take(base int64, d *Deadline) (*File, error) {
 	}
 }
 
-// takeOrRequest returns one of three results: the file at the log offset base if it is ready, the
-// error of a recent attempt to create the file, or a channel that is closed after a new attempt. If
-// the caller has alreadyRequested an attempt, the last error always counts as recent.
+// takeOrRequest is the non-blocking part of Take. Exactly one of its results is not nil:
+//   - file, if the file at the log offset base is ready.
+//   - attemptDone, if the file has been requested. It is closed after the attempt to create it.
+//   - err, if the file cannot be provided, usually because a recent attempt has failed.
+//
+// alreadyRequested means that the caller has waited for an attempt and now wants its outcome.
 func (p *Prealloc) takeOrRequest(
 	base int64, alreadyRequested bool,
 ) (file *File, attemptDone <-chan struct{}, err error) {
@@ -232,6 +238,7 @@ func (p *Prealloc) takeOrRequest(
 	}
 	p.wantedBase = base
 	p.growingTail = nil // the file is needed now, so stop postponing it
+	// Report a recent failure instead of retrying, unless a full disk has gained space since.
 	attemptIsRecent := alreadyRequested || time.Now().Before(p.retryAt)
 	spaceFreedSince := fsutil.IsDiskFull(p.createErr) && p.opt.Reaper.FreedFiles() > p.freedAtAttempt
 	if p.createErr != nil && attemptIsRecent && !spaceFreedSince {

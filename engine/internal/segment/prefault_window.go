@@ -53,8 +53,10 @@ func NewWindow(queue *Queue, prealloc *Prealloc, flushEvery time.Duration) *Wind
 // Name implements service.Service.
 func (w *Window) Name() string { return "window" }
 
-// Step adapts the window to the write rate. It then populates up to StrideBytes ahead of the
-// writer and returns the number of bytes populated.
+// Step prepares the pages in the window, the part of the log just ahead of the writer. It first
+// adapts the window's size and the page size to the write rate. It then prefaults at most one
+// stride, an aligned range of StrideBytes, and returns the number of bytes prefaulted. The next
+// call continues at w.populatedTo.
 func (w *Window) Step(now time.Time) (int, error) {
 	tail := w.queue.Last()
 	if tail == nil || !tail.Opened() { // a read-only log can end in a missing file
@@ -64,14 +66,16 @@ func (w *Window) Step(now time.Time) (int, error) {
 	writerPos := tail.Wrote()
 	writerStrideOffset := tail.base + alignDown(writerPos, StrideBytes)
 	w.followWriter(tail.base+writerPos, now)
-	w.populatedTo = max(w.populatedTo, writerStrideOffset)
-	smallPages := w.advise(tail)
-	if smallPages {
+	w.populatedTo = max(w.populatedTo, writerStrideOffset) // skip what the writer has passed
+
+	tooSlowForHugePages := w.advise(tail)
+	if tooSlowForHugePages {
 		w.sizeBytes = min(w.sizeBytes, smallWindowBytes)
 		requestBytes := max(alignDown(w.sizeBytes, StrideBytes), leastWindowBytes)
 		w.requestSmallPages(writerStrideOffset + requestBytes)
 	}
-	// A stride gets no huge page if the writer or an earlier request has put small pages in it.
+
+	// A stride gets no huge page if the writer or requestSmallPages has put small pages in it.
 	expectHugePage := w.pages.huge && w.populatedTo > writerStrideOffset && w.populatedTo >= w.requestedTo
 	populatedBytes := w.populate(expectHugePage)
 	if w.pages.huge { // record how far huge pages may reach, for Bypass
@@ -84,8 +88,8 @@ func (w *Window) Step(now time.Time) (int, error) {
 // end returns the log offset at which the window ends.
 func (w *Window) end() int64 { return w.writer.offset + w.sizeBytes }
 
-// followWriter updates the write rate and the size of the window for a writer at the given log
-// offset.
+// followWriter updates the write rate for a writer that has reached the given log offset. From that
+// rate it sets w.sizeBytes, the distance ahead of the writer in which pages are prefaulted.
 func (w *Window) followWriter(writerOffset int64, now time.Time) {
 	o := w.queue.opt
 	if w.writer.seenAt.IsZero() { // the first call
@@ -98,15 +102,16 @@ func (w *Window) followWriter(writerOffset int64, now time.Time) {
 		w.sizeBytes = 0 // populate nothing
 		return
 	}
+	// Cover what the writer will append during windowTime, plus a fixed minimum.
 	wantedBytes := int64(w.writer.perSecond*windowTime.Seconds()) + leastWindowBytes
 	diskLimitBytes := freeDiskBytes(w.queue.dir) / logShare // dirty pages take disk space
 	w.sizeBytes = min(wantedBytes, o.PopulateWindowBytes, diskLimitBytes)
 }
 
-// populate prefaults the next stride if it lies within the window, and returns the number of bytes
-// prefaulted. With expectHugePage, it also records whether the kernel provided a huge page. After a
-// failure, it skips the rest of the file.
-func (w *Window) populate(expectHugePage bool) int64 {
+// populate prefaults the next stride, up to StrideBytes from w.populatedTo, and advances that
+// offset. It does nothing if the stride is too far ahead of the writer. With expectHugePage, it
+// also records whether the kernel provided a huge page.
+func (w *Window) populate(expectHugePage bool) (populatedBytes int64) {
 	o := w.queue.opt
 	f := w.find(w.populatedTo)
 	if f == nil || w.sizeBytes == 0 {
@@ -125,7 +130,7 @@ func (w *Window) populate(expectHugePage bool) int64 {
 		prefault := func() bool { return f.populate(piecePos, pieceLen, o) }
 		populated := o.Optional.checkHugePages(expectHugePage, pieceLen, prefault)
 		if !populated {
-			w.populatedTo = f.End()
+			w.populatedTo = f.End() // give up on the rest of this file
 			return 0
 		}
 	}
@@ -133,9 +138,9 @@ func (w *Window) populate(expectHugePage bool) int64 {
 	return strideLen
 }
 
-// pieces splits [pos, pos+n) of f into short pieces, yields the position and length of each, and
-// sleeps between them. Once shouldPauseAt is false, it yields the rest as one piece. The pauses let
-// other threads run, because preparing a stride of small pages occupies a CPU for milliseconds.
+// pieces paces the work on the pages in [pos, pos+n) of f, which could otherwise occupy a CPU for
+// milliseconds. It yields the position and length of one short piece at a time, and sleeps in
+// between so that other threads can run. Once shouldPauseAt is false, it yields all the rest.
 func (w *Window) pieces(f *File, pos, n int64) iter.Seq2[int64, int64] {
 	const (
 		pieceBytes = 128 << 10
@@ -154,10 +159,10 @@ func (w *Window) pieces(f *File, pos, n int64) iter.Seq2[int64, int64] {
 	}
 }
 
-// shouldPauseAt reports whether the pages at a log offset should be prepared in short pieces with
-// pauses. Huge pages cannot be split, and a slow writer needs pages too rarely to matter.
-// Otherwise, there is time to pause if the offset is well ahead of the writer.
+// shouldPauseAt reports whether the pages at a log offset should be prefaulted in short pieces with
+// pauses. There is time for pauses only if the offset is well ahead of the writer.
 func (w *Window) shouldPauseAt(offset int64) bool {
+	// A huge page cannot be split, and a slow writer causes too little work to need pauses.
 	if w.pages.huge || w.writer.slow() {
 		return false
 	}

@@ -24,10 +24,10 @@ type ReadAhead struct {
 	requestedTo int64 // log offset up to which the data after that range has been requested
 }
 
-// Load brings at least [pos, pos+n) of f into memory, and starts reading the following data in the
-// background. The reader will continue up to scanEndPos, which may lie beyond the file. Load
-// returns the position in f at which the reader should call it again. It does nothing if the range
-// has just been loaded, or if scanEndPos is near.
+// Load reads ahead for a reader that needs [pos, pos+n) of f now and will continue up to
+// scanEndPos, which may lie beyond the file. It waits until at least the needed range is in memory,
+// and requests the following data in the background. It remembers both ranges, so that later calls
+// do not repeat the work. It returns the position in f at which the reader should call it again.
 //
 // The caller must hold a View of f. Load is only an optimization: if it fails, the reader faults
 // the pages in, and gets any error that way.
@@ -37,18 +37,19 @@ func (a *ReadAhead) Load(f *File, pos, n, scanEndPos int64) (nextLoadPos int64) 
 	if alreadyLoaded {
 		return a.to - f.base
 	}
-	if scanEndPos-pos < leastScanBytes {
+	if scanEndPos-pos < leastScanBytes { // too little is left to be worth the system calls
 		return scanEndPos
 	}
 	scanEndPos = min(scanEndPos, f.size)
 	loadEndPos := min(pos+max(n, readAheadBytes), scanEndPos)
 	requestPos := pos
 	requestEndPos := min(loadEndPos+readAheadBytes, scanEndPos)
-	if a.from <= logOffset && logOffset < a.requestedTo { // continue the previous request
+	withinLastRequest := a.from <= logOffset && logOffset < a.requestedTo
+	if withinLastRequest { // request only the part that is new
 		requestPos = min(a.requestedTo-f.base, requestEndPos)
 	}
-	f.Request(requestPos, requestEndPos)
-	_ = f.LoadPages(pos, loadEndPos-pos)
+	f.Request(requestPos, requestEndPos) // starts the reads
+	_ = f.LoadPages(pos, loadEndPos-pos) // waits for the first part
 	*a = ReadAhead{from: logOffset, to: f.base + loadEndPos, requestedTo: f.base + requestEndPos}
 	return loadEndPos
 }

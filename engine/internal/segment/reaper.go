@@ -50,8 +50,10 @@ func (r *Reaper) Backlog() int {
 // FreedBytes returns the total disk space that the Reaper has freed, in bytes.
 func (r *Reaper) FreedBytes() int64 { return r.freedBytes.Load() }
 
-// FreedFiles returns the number of deleted files whose disk space has been freed. Empty files are
-// not counted: they come from a failed roll, so deleting them gains no space. r may be nil.
+// FreedFiles returns the number of deleted files whose disk space has been freed. r may be nil.
+//
+// Empty files are not counted. They come from a failed attempt to start a new log file, so deleting
+// one only returns the space that the attempt took.
 func (r *Reaper) FreedFiles() int64 {
 	if r == nil {
 		return 0

@@ -62,17 +62,17 @@ type conditions struct {
 // first wait for Destroy or for its last reader.
 func nextAction(s state, file conditions) (step action, nextState state) {
 	switch {
-	case s == retired:
+	case s == retired: // Destroy was called
 		return removeName, unnamed
-	case s == unnamed && file.idle && !file.opened:
+	case s == unnamed && file.idle && !file.opened: // no readers, and nothing to unmap
 		return forget, closed
 	case s == unnamed && file.idle:
 		return unmap, unmapped
-	case s == unnamed && file.overdue && file.opened:
+	case s == unnamed && file.overdue && file.opened: // readers hold it past the grace period
 		return replacePages, revoked
-	case s == revoked:
+	case s == revoked: // the readers see only zeros, so the disk blocks can be freed
 		return closeFile, emptied
-	case s == emptied && file.idle:
+	case s == emptied && file.idle: // the last of those readers has finished
 		return unmap, closed
 	case s == unmapped:
 		return closeFile, closed
@@ -110,9 +110,11 @@ func (f *File) nextTeardownStep() (step action, nextState state) {
 	return nextAction(t.state, conditions{idle: f.life.idle(), opened: f.opened.Load(), overdue: t.overdue})
 }
 
-// runTeardownStep performs the next action needed to release the file, such as deleting or
-// unmapping it. It reports whether it acted and how many disk bytes were freed. It does nothing
-// while another action is in progress, or if the next action belongs to the other actor.
+// runTeardownStep performs the next action needed to release the file, if that action belongs to
+// the given role. A destroyCaller unlinks the file and replaces its pages with zeros. A
+// reaperOrLastReader unmaps and closes it. Nothing is done while another action is in progress.
+//
+// acted is true if an action was attempted, even if it failed.
 func (f *File) runTeardownStep(role actor) (acted bool, freedBytes int64, err error) {
 	isDestroyCaller := role == destroyCaller
 	t := &f.teardown

@@ -65,7 +65,7 @@ func (o *OptionalCalls) observeEffect(technique string, worked bool) {
 }
 
 // checkHugePages calls touch, which faults in n new bytes, and returns its result. With expectHuge,
-// it also records whether the kernel used huge pages, which take far fewer faults than small pages.
+// it also counts the page faults to record whether the kernel used huge pages.
 func (o *OptionalCalls) checkHugePages(expectHuge bool, n int64, touch func() bool) (touched bool) {
 	if !expectHuge || n < hugePageBytes {
 		return touch()
@@ -73,6 +73,7 @@ func (o *OptionalCalls) checkHugePages(expectHuge bool, n int64, touch func() bo
 	faults := mmap.CountFaults(func() { touched = touch() })
 	if touched && faults > 0 { // without a fault, nothing is known
 		smallPageCount := n / int64(os.Getpagesize())
+		// Small pages take about one fault each, so fewer than half as many indicate huge pages.
 		gotHugePages := 2*faults < smallPageCount
 		o.observeEffect(HugePages, gotHugePages)
 	}
@@ -93,9 +94,11 @@ func (o *OptionalCalls) checkReserved(f *os.File, wantBytes int64, fallocateErr 
 	}
 }
 
-// checkDirect calls read, a direct read at byte pos, and records its duration. For the first few
-// uncached pages, it also records whether the page is still uncached afterwards, because some file
-// systems serve direct reads through the page cache.
+// checkDirect calls read, which reads at byte pos with direct I/O, and records its duration.
+//
+// It also tests whether direct I/O really bypasses the page cache, which it does not on some file
+// systems. A page that was uncached before the read must still be uncached afterwards. The tests
+// stop after maxChecks results, counted across all files.
 func (f *File) checkDirect(pos int64, read func() error) error {
 	const maxChecks = 8
 	o := f.opt.Optional

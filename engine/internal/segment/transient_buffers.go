@@ -144,11 +144,8 @@ type chunk struct {
 
 func newStage(p *Pool) *stage { return &stage{pool: p} }
 
-// reserve returns buffer space for n bytes that belong at the file position pos.
-//
-// A record that is larger than the pool's buffers, such as a delayed message that was accepted
-// under a higher size limit, gets memory from the heap. It still borrows a buffer, so that the pool
-// limits the number of uncommitted chunks.
+// reserve returns buffer space for n bytes that belong at the file position pos. If the current
+// buffer has no room, it borrows another from the pool, and may wait for one until the deadline.
 func (s *stage) reserve(pos, n int64, d *Deadline) ([]byte, error) {
 	if c := s.tail; c != nil {
 		if used := c.used.Load(); used+n <= s.pool.bufferBytes {
@@ -161,6 +158,8 @@ func (s *stage) reserve(pos, n int64, d *Deadline) ([]byte, error) {
 	}
 	c := &chunk{base: pos, buf: buf, borrowed: buf}
 	if n > s.pool.bufferBytes {
+		// An oversized record, such as a delayed message accepted under a higher size limit, uses
+		// the heap. It keeps the borrowed buffer, so that the pool still limits the chunk count.
 		c.buf = make([]byte, n)
 	}
 	s.mu.Lock()
@@ -229,16 +228,16 @@ func (s *stage) commitChunk(f *File, c *chunk) error {
 // headBytes is the length of a record's size and magic number. The log ends where they are zero.
 const headBytes = 8
 
-// write writes published records at the file position pos.
+// write writes buffered records to f at the file position pos.
 //
-// Killing the process can interrupt a write at any page, but a batch must appear whole or not at
-// all. Records that may include a batch therefore take two writes: first everything with the first
-// header zeroed, and then that header. The zeros erase any header that a failed commit has left.
+// A batch must appear whole or not at all, even if the process is killed during the write. Records
+// that may include a batch are therefore written with their first header zeroed, which marks the
+// end of the log. A second write stores that header, and so adds all the records at once.
 func (s *stage) write(f *File, records []byte, pos int64) error {
 	mayIncludeBatch := s.batchEnd.Load() > pos
 	if mayIncludeBatch {
 		savedHeader := [headBytes]byte(records)
-		clear(records[:headBytes])
+		clear(records[:headBytes]) // zeroed, not skipped: a failed commit may have written it
 		_, err := f.region.WriteAt(records, pos)
 		copy(records, savedHeader[:]) // even after an error, because the next commit retries
 		if err != nil {

@@ -48,7 +48,8 @@ func (f *File) Append(p []byte) error {
 	return nil
 }
 
-// Overwrite is like Write, but does not map the file.
+// Overwrite writes p at byte pos with pwrite, without mapping the file or moving its append
+// position. The caller must have exclusive access to those bytes.
 func (f *File) Overwrite(p []byte, pos int64) error {
 	f.changed.Store(true)
 	err := f.withFile(func(file *os.File) error {

@@ -35,4 +35,5 @@ func (r *writeRate) observe(offset int64, now time.Time) {
 	r.offset = offset
 }
 
+// slow reports whether the log grows too slowly for prefaulting to be worthwhile.
 func (r *writeRate) slow() bool { return r.perSecond < leastRate }

@@ -111,9 +111,12 @@ func (l *Loop) Stop() {
 	<-l.done
 }
 
-// run alternates between waiting and working until the loop is stopped. A periodic loop, which has
-// no Options.Idle, normally runs at multiples of its interval. After a failure, or after a periodic
-// loop was woken early, the next wait is one whole interval.
+// run alternates between waiting and working until the loop is stopped.
+//
+// A loop without Options.Idle is periodic. Its timer is normally aligned: it fires at multiples of
+// the interval, counted from a whole second. Different loops thus run at the same moments, which
+// saves wake-ups. After a failure, or after Wake has woken a periodic loop, the next wait is one
+// whole interval instead.
 func (l *Loop) run() {
 	defer close(l.done)
 	if l.opt.Nice > 0 {
@@ -123,11 +126,9 @@ func (l *Loop) run() {
 		lowerPriority(l.opt.Nice)
 	}
 	workEnded := time.Now()
-	// All loops count time from a multiple of tick, so that their timers fire together.
 	sinceTick := time.Duration(workEnded.UnixNano()) % tick
-	startTick := workEnded.Add(-sinceTick)
+	startTick := workEnded.Add(-sinceTick) // the last whole second
 	periodic := l.opt.Idle == nil
-	// timerAligned is true while the timer of a periodic loop is set to a multiple of the interval.
 	timerAligned := false
 	timer := time.NewTimer(l.nextWait(0)) // the first wait is a whole interval or tick
 	defer timer.Stop()
@@ -141,10 +142,12 @@ func (l *Loop) run() {
 		case <-l.waker.C():
 			woken = true
 		}
-		l.waker.idle.Store(false)
+		l.waker.idle.Store(false) // WakeIfIdle need not wake a working loop
 		now := time.Now()
 		waited := now.Sub(workEnded)
-		if timerAligned && !woken { // round down, so that the service sees whole intervals pass
+		if timerAligned && !woken {
+			// Give the service the time at which the timer was due, so that it sees whole
+			// intervals pass.
 			late := now.Sub(startTick) % l.opt.Interval
 			now = now.Add(-late)
 		}
@@ -164,14 +167,19 @@ func (l *Loop) run() {
 	}
 }
 
-// nextWait returns how long the loop waits before its next step.
-// A periodic loop waits until the next multiple of its interval. An idle loop waits until it has
-// work, but at most until the next tick, and enables WakeIfIdle. A busy loop waits one interval.
+// nextWait returns how long the loop waits before its next step. sinceStartTick is the time since
+// the whole second (tick) from which the loop counts its intervals.
+//
+//   - Without Options.Idle, the loop waits until the next multiple of its interval.
+//   - If Idle expects no work for more than an interval, the loop waits that long, but at most
+//     until the next tick. It stays marked as idle, so that WakeIfIdle can end the wait.
+//   - Otherwise it waits one interval.
 func (l *Loop) nextWait(sinceStartTick time.Duration) time.Duration {
 	if l.opt.Idle == nil {
 		return l.opt.Interval - sinceStartTick%l.opt.Interval
 	}
-	l.waker.idle.Store(true) // first, so that new work is either seen by Idle or wakes the loop
+	// Set the mark before calling Idle, so that work that Idle misses wakes the loop.
+	l.waker.idle.Store(true)
 	if idleFor := l.opt.Idle(); idleFor > l.opt.Interval {
 		untilNextTick := tick - sinceStartTick%tick
 		return min(idleFor, untilNextTick)
@@ -186,12 +194,15 @@ func NextMultiple(now time.Time, interval time.Duration) time.Time {
 	return now.Add(interval - time.Duration(now.UnixNano())%interval) // keeps the monotonic reading
 }
 
-// work calls Step repeatedly until the service has nothing to do. If Options.Nap is set and the
-// loop has waited only briefly, it keeps polling for a short time before it gives up. It returns
-// the result of the last step.
+// work calls Step until the service has nothing to do, a step fails, or the loop is stopped. It
+// returns the result of the last step. waited is how long the loop waited before this call.
+//
+// If Options.Nap is set, the loop polls for more work before it gives up. It sleeps between polls,
+// first for Nap and then twice as long each time, while that is less than Interval.
 func (l *Loop) work(now time.Time, waited time.Duration) (worked int) {
-	allNaps := 2 * l.opt.Interval // an upper bound, because the naps double up to Interval
-	shouldPoll := waited < allNaps
+	maxPollTime := 2 * l.opt.Interval // an upper bound on the sum of the doubling naps
+	// After a longer wait than that, the next work is probably too far away for polling too.
+	shouldPoll := waited < maxPollTime
 	var nextNap time.Duration // 0 until a step has found work
 	worked = l.step(now)
 	for worked != stepFailed && !l.stopping() {

@@ -20,8 +20,9 @@ func (w *Waker) Wake() {
 	}
 }
 
-// WakeIfIdle is like Wake, but does nothing while the loop works or polls; see Options.Idle. It
-// then costs one atomic load. Call it after the new work has become visible to the service.
+// WakeIfIdle wakes the loop only if it is in a long sleep because it expects no work; see
+// Options.Idle. Otherwise the loop finds the work by itself, and the call costs one atomic load.
+// Call it after the new work has become visible to the service.
 func (w *Waker) WakeIfIdle() {
 	if !w.idle.Load() {
 		return

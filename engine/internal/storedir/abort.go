@@ -29,7 +29,8 @@ func (a AbortMarker) Present() (bool, error) {
 	return true, nil
 }
 
-// Set durably creates the marker. If the disk is full, it creates an empty marker.
+// Set durably creates the marker. On a full disk, the marker may be empty, or may take the place of
+// a spare file that was reserved for this purpose.
 func (a AbortMarker) Set() error { return a.dir.withSpares(a.dir.Abort(), a.create) }
 
 // create durably writes the marker with the process id in it, or empty if the disk is full.

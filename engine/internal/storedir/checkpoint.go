@@ -66,7 +66,9 @@ const (
 	positionsMagic = 0x636c_6162_706f_7301
 )
 
-// encodePage returns the contents of the checkpoint file for c.
+// encodePage returns the contents of the checkpoint file for c. RocketMQ's own fields come first.
+// The exact log offsets in c.Positions are this engine's extension, and are added if they are
+// known.
 func encodePage(c Checkpoint) []byte {
 	fields := page{
 		Times:         [3]int64{c.CommitLogMs, c.ConsumeQueueMs, c.IndexMs},
@@ -77,11 +79,12 @@ func encodePage(c Checkpoint) []byte {
 	}
 	if p := c.Positions; p.Known {
 		fields.Magic = positionsMagic
-		fields.TimesCopy = fields.Times
+		fields.TimesCopy = fields.Times // lets a reader detect that RocketMQ has changed Times
 		fields.QueuesDurable, fields.QueuesSum = p.QueuesDurable, p.QueuesSum
 		fields.Indexed, fields.IndexEnd = p.Indexed, p.IndexEnd
 		fields.IndexSlotsSum = p.IndexSlotsSum
 		fields.DelaysSaved, fields.DelaysSum = p.DelaysSaved, p.DelaysSum
+		// LogDurable is also updated alone, so an inverted copy protects it instead of the CRC.
 		fields.LogDurable, fields.LogDurableInverse = p.LogDurable, ^p.LogDurable
 	}
 	b := make([]byte, checkpointBytes)
@@ -121,7 +124,7 @@ func decodePage(path string, b []byte) (Checkpoint, error) {
 	}
 	sum := int64(crc32.ChecksumIEEE(padded[positionsAt:sumAt]))
 	intact := fields.Magic == positionsMagic && fields.Sum == sum && fields.LogDurableInverse == ^fields.LogDurable
-	upToDate := fields.TimesCopy == fields.Times
+	upToDate := fields.TimesCopy == fields.Times // RocketMQ updates Times, but not the copy
 	inRange := min(fields.LogDurable, fields.QueuesDurable, fields.Indexed, fields.DelaysSaved) >= 0
 	if intact && upToDate && inRange {
 		c.Replicated = fields.Replicated
@@ -225,14 +228,17 @@ func (l Layout) ReadCheckpoint() (Checkpoint, error) {
 	return c, nil
 }
 
-// appendedAfterClose reports whether a cleanly closed store has a record at savedEnd, the end of
-// the log according to the checkpoint. Such a record shows that RocketMQ has appended without
-// updating the checkpoint's times, as version 5 does if it stores little and stops within seconds.
+// appendedAfterClose reports whether RocketMQ has appended to the log since this engine closed the
+// store. savedEnd is the end of the log according to the checkpoint. After a clean shutdown, a
+// record at that offset can only come from RocketMQ.
+//
+// The checkpoint alone does not always show this: RocketMQ 5 leaves its times unchanged if it
+// stores little and stops within seconds.
 //
 // If a file cannot be read, the result is false. Opening the log reports that error later.
 func (l Layout) appendedAfterClose(savedEnd int64) bool {
 	if unclean, err := l.AbortMarker().Present(); unclean || err != nil {
-		return false
+		return false // after a crash, records past savedEnd are normal
 	}
 	files, err := listNumbered(l.CommitLog())
 	if err != nil {
@@ -242,7 +248,7 @@ func (l Layout) appendedAfterClose(savedEnd int64) bool {
 	if i < 0 {
 		return false
 	}
-	header := make([]byte, message.BlankBytes)
+	header := make([]byte, message.BlankBytes) // the size and magic fields of any record
 	n, _ := fsutil.Peek(files[i].path, header, savedEnd-files[i].base)
 	_, magic := message.PeekHeader(header[:n])
 	return magic == message.MagicV1 || magic == message.MagicV2 || magic == message.MagicBlank
@@ -271,12 +277,12 @@ func (c *CheckpointFile) Save(v Checkpoint) error {
 func (c *CheckpointFile) NoteLogDurable(offset int64) error {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	var b [replicatedAt - logDurableAt]byte
+	var b [replicatedAt - logDurableAt]byte // the two 8-byte fields that start at logDurableAt
 	encode(b[:], [2]int64{offset, ^offset}) // the inverted copy serves as a checksum
 	if _, err := c.f.WriteAt(b[:], logDurableAt); err != nil && !fsutil.IsDiskFull(err) {
 		return fmt.Errorf("write checkpoint: %w", err)
 	}
-	c.logDurable = offset
+	c.logDurable = offset // keeps a later Save from writing a smaller offset
 	return nil
 }
 

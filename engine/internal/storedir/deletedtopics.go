@@ -20,7 +20,8 @@ type DeletedTopic struct {
 	QueueBefore map[int32]int64 `json:"queueBefore,omitempty"`
 }
 
-// BeforeIn returns the log offset before which the records of a queue are deleted.
+// BeforeIn returns the log offset below which the records of queue id count as deleted. A deletion
+// may be recorded for the whole topic and for the single queue; the later one applies.
 func (t DeletedTopic) BeforeIn(id int32) int64 { return max(t.Before, t.QueueBefore[id]) }
 
 // Last returns the highest log offset below which records of any of the topic's queues are deleted.

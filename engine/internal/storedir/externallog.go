@@ -12,19 +12,19 @@ import (
 	"commitlab/engine/message"
 )
 
-// findExternalLog checks whether part of the commit log is stored outside the commitlog directory.
-// If so, it returns the path of the file that provides the evidence. Otherwise it returns "".
+// findExternalLog checks whether part of the commit log is stored outside the commitlog directory,
+// as RocketMQ allows. It returns a path as evidence, or "" if there is no evidence. The path is one
+// of these:
 //
-// It looks for a gap between log files. If the last log file is full, it also looks for a queue
-// entry or index file that points past the end of the log. If the last log file is not full, such
-// entries are a normal result of a power failure.
+//   - a log file that is missing between two others;
+//   - a queue or index file that points past the end of the log, unless the last log file has room;
+//   - the checkpoint, if it shows that there was a log but no log file exists.
 //
-// The check is skipped if this engine wrote the checkpoint, because recovery then knows where the
-// log must end. The check cannot tell whether older log files are stored elsewhere or have expired.
+// Files that are missing at the start of the log are no evidence, because they may have expired.
 func (l Layout) findExternalLog() (string, error) {
 	checkpoint, _ := l.ReadCheckpoint() // zero if missing or unreadable, which gives no evidence
 	if checkpoint.Positions.Known {
-		return "", nil
+		return "", nil // this engine wrote the checkpoint, so recovery knows where the log must end
 	}
 	files, err := listNumbered(l.CommitLog())
 	if err != nil {
@@ -32,7 +32,7 @@ func (l Layout) findExternalLog() (string, error) {
 	}
 	var last numberedFile // stays zero if there are no files, so the log ends at offset 0
 	for i, f := range files {
-		if i > 0 && last.end() < f.base {
+		if i > 0 && last.end() < f.base { // a gap between two files
 			if last.size != f.size {
 				return "", nil // a file has the wrong size; opening the log reports that
 			}
@@ -55,7 +55,7 @@ func (l Layout) findExternalLog() (string, error) {
 			return "", err
 		}
 		if !full {
-			return "", nil
+			return "", nil // pointers past the end of the log are normal after a power failure
 		}
 	}
 	return filePointingPastLog, nil
@@ -76,7 +76,8 @@ func (l Layout) findFilePointingPast(offset int64) (string, error) {
 			if entryCount == 0 {
 				continue
 			}
-			if !last.IsPrefill() && last.End() > offset {
+			pointsToRecord := !last.IsPrefill() // a prefill entry is only a placeholder
+			if pointsToRecord && last.End() > offset {
 				return f.path, nil
 			}
 			break // only the last entry of each queue matters
@@ -112,10 +113,12 @@ func (f numberedFile) isFull() (bool, error) {
 // scanBufferBytes is the size of the reads with which a whole file is scanned.
 const scanBufferBytes = 1 << 20
 
-// endsWithBlank skips the records in r, and reports whether a blank record follows them.
+// endsWithBlank reports whether the log file that r reads ends with a blank record, the padding
+// that marks a full file. It skips from record to record until it finds something that is not a
+// message. If the file ends first, the error is io.EOF.
 func endsWithBlank(r *bufio.Reader) (bool, error) {
 	for {
-		head, err := r.Peek(message.BlankBytes)
+		head, err := r.Peek(message.BlankBytes) // the size and magic fields of any record
 		if err != nil {
 			return false, err
 		}

@@ -27,8 +27,9 @@ func Pin(path string) (l Layout, unpin func()) {
 	}
 }
 
-// Separable returns the subdirectories that need a pin and a lock of their own: the commit log
-// directory, and every other subdirectory that is a symbolic link.
+// Separable returns the subdirectories that may be stored apart from the root directory, so that
+// the root's lock does not protect them. These are the commit log directory and every subdirectory
+// that is a symbolic link.
 func (l Layout) Separable() []string {
 	var dirs []string
 	for _, dir := range l.Subdirectories() {

@@ -18,7 +18,9 @@ type Locked struct {
 	unpinSubdirs []func()
 }
 
-// Lock pins and locks the directory at path without writing to it; see fsutil.ReserveLock.
+// Lock takes the lock of the store directory at path without writing to the directory; see
+// fsutil.ReserveLock. It also pins the directory: until Release, the field Dir of the result refers
+// to that directory even if it is renamed.
 func Lock(path string) (*Locked, error) {
 	dir, unpin := Pin(path)
 	lock, err := fsutil.ReserveLock(dir.Lock())
@@ -38,12 +40,16 @@ func (l *Locked) FinishRepair() error {
 	return l.Dir.FinishStaging(fsutil.SyncDir)
 }
 
-// IsStaging reports whether dir is the staging directory, and not the locked directory itself.
+// IsStaging reports whether dir is the staging directory, in which an offline repair builds its
+// files. dir must be either that directory or l.Dir.
 func (l *Locked) IsStaging(dir Layout) bool { return dir != l.Dir }
 
-// HoldSubdirectories pins and locks each existing directory in dir.Separable, to protect it from
-// being shared with another store or replaced. If dir is the staging directory of a repair, its
-// subdirectories are only pinned.
+// HoldSubdirectories protects the commit log directory of dir, and every subdirectory that is a
+// symbolic link. It pins each one, so that its path keeps referring to the same directory until
+// UnpinSubdirectories. It also locks each one, so that no other store can use it.
+//
+// dir is either l.Dir or the staging directory of a repair. A staging directory relies on the locks
+// of the real store, so its subdirectories are only pinned.
 func (l *Locked) HoldSubdirectories(dir Layout) error {
 	for _, subdir := range dir.Separable() {
 		unpin, err := fsutil.PinBelow(subdir)
@@ -55,7 +61,7 @@ func (l *Locked) HoldSubdirectories(dir Layout) error {
 		}
 		l.unpinSubdirs = append(l.unpinSubdirs, unpin)
 		if !l.IsStaging(dir) {
-			if err := l.Include(subdir); err != nil {
+			if err := l.Include(subdir); err != nil { // extends the lock to subdir
 				return err
 			}
 		}
@@ -63,8 +69,9 @@ func (l *Locked) HoldSubdirectories(dir Layout) error {
 	return nil
 }
 
-// UnpinSubdirectories releases the pins of HoldSubdirectories, but keeps the locks. It must be
-// called when the store closes, so that a repair can replace the subdirectories.
+// UnpinSubdirectories lets the paths that HoldSubdirectories pinned refer to other directories
+// again. The locks are kept. It must be called when the store closes, so that a repair can replace
+// the subdirectories.
 func (l *Locked) UnpinSubdirectories() {
 	for _, unpin := range l.unpinSubdirs {
 		unpin()

@@ -10,13 +10,15 @@ import (
 	"commitlab/engine/fsutil"
 )
 
-// Missing reports whether the root directory does not exist. l must not be pinned.
+// Missing reports whether the root directory does not exist. l must be an ordinary path, not a
+// result of Pin.
 func (l Layout) Missing() bool {
 	_, err := os.Stat(filepath.Clean(string(l)))
 	return errors.Is(err, fs.ErrNotExist)
 }
 
-// Make durably creates the root directory and any missing parents. l must not be pinned.
+// Make durably creates the root directory and any missing parents. l must be an ordinary path, not
+// a result of Pin.
 func (l Layout) Make() error {
 	root := filepath.Clean(string(l))
 	var parents []string // parents of the new directories, which must be synced

@@ -55,6 +55,7 @@ func parseOffsetTable[T ~map[K]V, K comparable, V any](path string, b []byte) (T
 		OffsetTable T `json:"offsetTable"`
 	}
 	b = bytes.TrimPrefix(b, []byte("\ufeff")) // an editor may have added a byte order mark
+	// RocketMQ writes numeric keys without quotes. Turn {1:5} into {"1":5}.
 	b = unquotedKey.ReplaceAll(b, []byte(`$1"$2"$3`))
 	if err := json.Unmarshal(b, &f); err != nil {
 		return nil, fmt.Errorf("%s: %w", path, err)

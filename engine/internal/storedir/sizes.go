@@ -77,7 +77,8 @@ func largestFile(dirs iter.Seq2[[]numberedFile, error], valid func(size int64) b
 }
 
 // indexLayout infers the number of hash slots and items per index file from the largest index file.
-// The layout "guess" is tried first. Both results are zero if no file shows the layout.
+// guess is the layout that the caller expects, and is tried first. Both results are zero if no file
+// shows the layout.
 func (l Layout) indexLayout(guess index.Layout) (slots, items Size, err error) {
 	files, err := l.indexFiles()
 	if err != nil {
@@ -87,14 +88,14 @@ func (l Layout) indexLayout(guess index.Layout) (slots, items Size, err error) {
 		return Size{}, Size{}, nil
 	}
 	sample := bestIndexSample(files)
-	layout, ok := guess, true
+	layout, layoutKnown := guess, true
 	// After a crash the file's contents are unreliable, so accept a guess that fits its size.
-	unclean, _ := l.AbortMarker().Present() // false on error, so the file is inspected
-	acceptGuess := unclean && sample.Bytes == guess.FileBytes()
+	crashed, _ := l.AbortMarker().Present() // false on error, so the file is inspected
+	acceptGuess := crashed && sample.Bytes == guess.FileBytes()
 	if !acceptGuess {
-		layout, ok, _ = sample.Layout(guess) // as in indexFiles, ignore an unreadable file
+		layout, layoutKnown, _ = sample.Layout(guess) // an unreadable index must not make Open fail
 	}
-	if ok {
+	if layoutKnown {
 		slots = Size{int64(layout.Slots), sample.Path}
 		items = Size{int64(layout.Items), sample.Path}
 	}
@@ -193,7 +194,8 @@ func (f numberedFile) lastEntry() (count int64, last consumequeue.Entry, err err
 	}
 	defer file.Close()
 	b := make([]byte, consumequeue.EntryBytes)
-	// Do a binary search for the first unused entry.
+	// The used entries come first, and the unused ones have size 0. Do a binary search for the
+	// first unused entry, whose index equals the number of used ones.
 	low, high := int64(0), f.size/consumequeue.EntryBytes
 	for low < high {
 		middle := (low + high) / 2

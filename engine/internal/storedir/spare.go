@@ -16,14 +16,16 @@ const (
 	spareBytes = 16 << 10
 )
 
-// spareFile returns the path of a spare file, and whether that file is complete.
+// spareFile returns the path of the i-th spare file, which reserves disk space for metadata. ready
+// reports whether the file exists and has its full size.
 func (l Layout) spareFile(i int) (path string, ready bool) {
 	path = l.configFile(".spare" + strconv.Itoa(i))
 	info, err := fsutil.Lstat(path)
 	return path, err == nil && info.Size() == spareBytes
 }
 
-// MakeSpares creates the missing spare files, as far as possible. The store works without them.
+// MakeSpares creates the missing spare files. They reserve space, so that the store can still write
+// its metadata on a full disk. Errors are ignored, because the store works without these files.
 func (l Layout) MakeSpares() {
 	for i := range spareFiles {
 		path, ready := l.spareFile(i)
@@ -52,8 +54,10 @@ func makeSpare(path string) error {
 	return errors.Join(f.Publish(), f.Close())
 }
 
-// withSpares calls write, which creates the file at path. As long as that fails because the disk is
-// full, it moves a spare file to path and tries again.
+// withSpares calls write, which must create or overwrite the file at path. If the disk is full,
+// withSpares renames a spare file (see MakeSpares) to path and calls write again, so that write can
+// reuse the space of that file. It repeats this until the disk-full error stops or no spare file is
+// left, and returns the last result of write.
 func (l Layout) withSpares(path string, write func() error) error {
 	err := write()
 	for i := 0; i < spareFiles && fsutil.IsDiskFull(err); i++ {
@@ -69,9 +73,9 @@ func (l Layout) withSpares(path string, write func() error) error {
 	return err
 }
 
-// replaceFile is like fsutil.ReplaceFile, but also works on a full disk if the data fits into the
-// spare files. Each retry gains the disk blocks of one more spare file. Afterwards, replaceFile
-// tries to recreate the spare files that it used.
+// replaceFile atomically and durably replaces the contents of the file at path. On a full disk, it
+// uses the space that the spare files reserve (see MakeSpares). Afterwards, it tries to recreate
+// the spare files that it used.
 func (l Layout) replaceFile(path string, data []byte) error {
 	defer l.MakeSpares()
 	temporary := path + ".tmp" // the file that fsutil.ReplaceFile writes first

@@ -69,8 +69,11 @@ func (l Layout) CheckReplaceable() error {
 	return nil
 }
 
-// Stage creates and populates the staging directory for a repair. The directory must not exist. The
-// caller must hold the store's lock and must call FinishStaging afterward, even if Stage fails.
+// Stage creates the staging directory, in which an offline repair builds its files. That directory
+// is a second store: it links to the real commit log, and has copies of the queues and the
+// metadata. It must not exist yet.
+//
+// The caller must hold the store's lock and must call FinishStaging afterward, even if Stage fails.
 func (l Layout) Stage() error {
 	staging := l.Staging()
 	mkdirErr := fsutil.Mkdir(string(staging))
@@ -95,8 +98,12 @@ func (l Layout) Stage() error {
 	return nil
 }
 
-// stageLinked prepares the repair of a subdirectory that is a symbolic link. It creates an empty
-// directory next to the link's target, and links to the new directory from the staging directory.
+// stageLinked creates the directory in which a repair rebuilds the subdirectory name, which is a
+// symbolic link. The new directory lies next to the link's target, so that a rename can swap the
+// two. For example:
+//
+//	<root>/index    -> /ssd/index          exists
+//	<staging>/index -> /ssd/index.repair   the link and the empty directory are created
 func (l Layout) stageLinked(name string) error {
 	link := l.join(name)
 	target, err := fsutil.RealPath(link)
@@ -107,7 +114,8 @@ func (l Layout) stageLinked(name string) error {
 	if err != nil {
 		return err
 	}
-	// The two differ if target is the pinned name of another directory; see fsutil.Pin.
+	// Check that target and link lead to the same directory. If another open store was once at the
+	// path target, package fsutil still resolves that path to the other store; see fsutil.Pin.
 	if fsutil.Inode(target) != fsutil.Inode(link+"/.") { // "/." makes Inode follow the link
 		return fmt.Errorf("%s links to %s, but this process still has another store open under that path; close it first",
 			link, target)
@@ -134,27 +142,30 @@ func copyTree(from, to string) error {
 	})
 }
 
-// CommitStaging commits a repair. It gives the staged files the owners and modes of the files that
-// they replace, syncs them, and writes commit.json. The caller must then call FinishStaging.
+// CommitStaging marks the files that a repair has built in the staging directory as complete, so
+// that they are installed even after a crash. It gives them the owners and modes of the files that
+// they replace, syncs them, and writes commit.json. The caller must then call FinishStaging, which
+// installs them.
 func (l Layout) CommitStaging() error {
 	commit := stagingCommit{Inodes: make(map[string]uint64)}
 	for _, name := range rebuiltDirs {
 		stagedDir, _ := l.stagedPaths(name)
-		commit.Inodes[name] = fsutil.Inode(stagedDir)
-		if commit.Inodes[name] == 0 { // the repair has not built this directory
-			continue
+		commit.Inodes[name] = fsutil.Inode(stagedDir) // identifies it even after a rename
+		if commit.Inodes[name] == 0 {
+			continue // the repair has not built this directory
 		}
 		err := walkResolved(stagedDir, func(path, relative string, e fs.DirEntry) error {
 			template, err := ownerTemplate(filepath.Join(l.join(name), relative), e)
 			if err != nil {
 				return err
 			}
-			return fsutil.SetOwner(path, template)
+			return fsutil.SetOwner(path, template) // also syncs the file
 		})
 		if err = errors.Join(err, fsutil.SyncDir(filepath.Dir(stagedDir))); err != nil {
 			return err
 		}
 	}
+	// Save the current checkpoint, so that FinishStaging can detect a later use of the store.
 	var err error
 	if commit.Checkpoint, err = readIfExists(l.Checkpoint()); err != nil {
 		return err
@@ -189,9 +200,14 @@ func (l Layout) StagingCommitted() bool {
 	return err == nil
 }
 
-// FinishStaging completes a committed repair and removes the staging directory, if there is one. If
-// a directory cannot be swapped, it restores the old state and returns the error. It calls syncDir
-// to sync directories. The caller must hold the store's lock.
+// FinishStaging ends an offline repair, if there is one. If CommitStaging has marked the repair as
+// complete, FinishStaging swaps the rebuilt directories into the store. Otherwise it discards them.
+// It then removes the staging directory.
+//
+// If the swap fails and is rolled back, the repair is discarded too. If it fails without a
+// rollback, the staging directory is kept for a retry. Both cases return the error.
+//
+// syncDir is used to sync directories. The caller must hold the store's lock.
 func (l Layout) FinishStaging(syncDir func(dir string) error) error {
 	staging := l.Staging()
 	if _, err := fsutil.Lstat(string(staging)); errors.Is(err, fs.ErrNotExist) {
@@ -241,6 +257,7 @@ func (l Layout) swap(syncDir func(dir string) error) (rolledBack bool, err error
 	if err != nil {
 		return false, err
 	}
+	// commit.Checkpoint is the checkpoint that the store had before the repair.
 	if !bytes.Equal(checkpoint, commit.Checkpoint) {
 		return false, nil // the swap is complete, or another program has used the store since
 	}
@@ -248,17 +265,20 @@ func (l Layout) swap(syncDir func(dir string) error) (rolledBack bool, err error
 	if err := syncDir(string(staging)); err != nil {
 		return false, err
 	}
+	// commit.json has the inode of each rebuilt directory, which shows where that directory is now.
 	var swappedNames []string
 	for _, name := range rebuiltDirs {
 		stagedDir, liveDir := l.stagedPaths(name)
-		switch commit.Inodes[name] {
+		rebuiltInode := commit.Inodes[name]
+		switch rebuiltInode {
 		case 0: // the repair has not built this directory
 			continue
 		case fsutil.Inode(liveDir): // it was swapped before a crash
-		case fsutil.Inode(stagedDir):
+		case fsutil.Inode(stagedDir): // it still has to be swapped
 			if err := fsutil.Exchange(stagedDir, liveDir); err != nil {
 				undoErr := l.swapBack(swappedNames, syncDir)
-				return undoErr == nil, errors.Join(err, undoErr)
+				rolledBack = undoErr == nil
+				return rolledBack, errors.Join(err, undoErr)
 			}
 		default: // the store was copied, so inodes no longer identify the new directory
 			return false, nil

@@ -17,9 +17,9 @@ import (
 
 // timerProgress holds the first fields of config/timercheck, which are big-endian.
 type timerProgress struct {
-	DeliveredMs int64 // timers before this Unix time in milliseconds have been delivered
-	_           int64
-	Entered     int64 // messages below this queue offset have a timerlog entry
+	DeliveredMs   int64 // timers before this Unix time in milliseconds have been delivered
+	_             int64
+	FirstUnlogged int64 // messages below this queue offset have a timerlog entry
 }
 
 // Layout of a timerlog entry. The timer's delivery time is the 8-byte Unix time at timerWrittenAt
@@ -46,13 +46,15 @@ func (l Layout) findPendingTimer(string) (string, error) {
 	if err != nil {
 		return "", err
 	}
+	// RocketMQ puts a timer message into this queue first, and adds it to its timerlog directory
+	// later. A message that has not reached the timerlog cannot have been delivered.
 	for _, f := range queueFiles {
 		entryCount, _, err := f.lastEntry()
 		if err != nil {
 			return "", err
 		}
-		queueEnd := f.base/consumequeue.EntryBytes + entryCount
-		if entryCount > 0 && queueEnd > progress.Entered { // a message is not in the timerlog yet
+		queueEnd := f.base/consumequeue.EntryBytes + entryCount // a queue offset
+		if entryCount > 0 && queueEnd > progress.FirstUnlogged {
 			return f.path, nil
 		}
 	}
@@ -60,7 +62,11 @@ func (l Layout) findPendingTimer(string) (string, error) {
 }
 
 // DeliveredTimers returns an offset in the queue of timer messages below which RocketMQ 5 has
-// delivered every message. It returns 0 if any timer in the timerlog is pending.
+// delivered every message.
+//
+// RocketMQ adds the messages of that queue to its timerlog in order, and delivers them from there.
+// If all timers in the timerlog have been delivered, the result is the offset of the first message
+// that is not in the timerlog yet. Otherwise it is 0.
 func (l Layout) DeliveredTimers() (int64, error) {
 	progress, err := l.readTimerProgress()
 	if err != nil {
@@ -73,7 +79,7 @@ func (l Layout) DeliveredTimers() (int64, error) {
 	if pendingFile != "" {
 		return 0, nil
 	}
-	return progress.Entered, nil
+	return progress.FirstUnlogged, nil
 }
 
 // readTimerProgress reads config/timercheck.

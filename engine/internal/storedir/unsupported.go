@@ -107,16 +107,19 @@ func rulesFor(name string) (matching []rule) {
 	return matching
 }
 
-// Unsupported returns the unsupported features that the directory uses, without changing the
-// directory. It does not detect inner batches, which only a scan of the log can find. A missing
-// directory has no unsupported features. It fails only if a read fails.
+// Unsupported returns the RocketMQ features that the directory uses but this store does not
+// support, each with a file as evidence. It changes nothing, and fails only if a read fails. A
+// missing directory has no unsupported features.
+//
+// It does not detect inner batches (several messages in one record), which only a scan of the log
+// can find.
 func (l Layout) Unsupported() (found []*UnsupportedError, err error) {
 	seen := make(map[Feature]bool)
-	addIfFound := func(feature Feature, path string) {
+	addIfFound := func(feature Feature, evidencePath string) {
 		duplicate := seen[feature] && feature != Unknown // every unknown entry is listed
-		if path != "" && !duplicate {
+		if evidencePath != "" && !duplicate {
 			seen[feature] = true
-			found = append(found, &UnsupportedError{feature, path})
+			found = append(found, &UnsupportedError{feature, evidencePath})
 		}
 	}
 	entries, err := readDir(string(l))
@@ -128,20 +131,20 @@ func (l Layout) Unsupported() (found []*UnsupportedError, err error) {
 			if r.find == nil { // the entry is always accepted
 				continue
 			}
-			path, err := r.find(l, l.join(e.Name()))
+			evidencePath, err := r.find(l, l.join(e.Name()))
 			if err != nil {
 				return nil, fmt.Errorf("inspect store directory: %w", err)
 			}
-			addIfFound(r.feature, path)
+			addIfFound(r.feature, evidencePath)
 		}
 	}
-	// DLedger always keeps its log in another directory, which needs no second report.
+	// DLedger, RocketMQ's Raft log, always uses another directory. That needs no second report.
 	if !seen[DLedger] {
-		path, err := l.findExternalLog()
+		evidencePath, err := l.findExternalLog()
 		if err != nil {
 			return nil, fmt.Errorf("inspect store directory: %w", err)
 		}
-		addIfFound(LogElsewhere, path)
+		addIfFound(LogElsewhere, evidencePath)
 	}
 	return found, nil
 }

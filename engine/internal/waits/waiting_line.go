@@ -32,12 +32,13 @@ func (l *Line) Join(done <-chan struct{}) bool {
 	reservationsAtJoin := l.reservations.Load()
 	l.length.Add(1)
 	select {
-	case l.first <- struct{}{}:
+	case l.first <- struct{}{}: // the channel has one slot, which Leave frees
 	case <-done:
 		l.length.Add(-1)
 		return false
 	}
-	// If the caller joined after the last Reserve, all waiters that it covered have now left.
+	// Reserve keeps newcomers from overtaking those who were in the line at the time. If it was not
+	// called while the caller waited, all of those were ahead and have left, so its effect ends.
 	joinedAfterReservation := l.reservations.Load() == reservationsAtJoin
 	if joinedAfterReservation {
 		l.reserved.Store(false)

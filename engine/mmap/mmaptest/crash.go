@@ -29,6 +29,7 @@ func (h *Heap) CrashClone(srcDir, dstDir string, rng *rand.Rand) error {
 	h.memory.mu.Lock()
 	defer h.memory.mu.Unlock()
 	c := crash{memory: h.memory, dst: dstDir, rng: rng, losesNameChange: make(map[*file]bool)}
+	// Decide once per file whether the crash undoes its unsynced creation, renaming or removal.
 	for _, tracked := range h.memory.files {
 		c.losesNameChange[tracked] = h.LoseNames && c.losesChange()
 	}
@@ -75,9 +76,8 @@ func (c *crash) clone(path string, entry fs.DirEntry, err error) error {
 	return err
 }
 
-// copy copies a file or creates a directory in the clone. A tracked file gets only the contents
-// that survive the crash, and is skipped if the crash loses its name. An untracked file is copied
-// unchanged.
+// copy reproduces one file or directory in c.dst, as it would be after the simulated crash. A file
+// that the Heap tracks gets only the contents that survive. Any other file is copied unchanged.
 func (c *crash) copy(path string, entry fs.DirEntry) error {
 	target, err := c.pathInClone(path)
 	if err != nil {
@@ -95,7 +95,7 @@ func (c *crash) copy(path string, entry fs.DirEntry) error {
 	if tracked := c.memory.find(info); tracked != nil {
 		nameSynced := c.memory.syncedNames[filepath.Dir(path)][entry.Name()] == tracked
 		if c.losesNameChange[tracked] && !nameSynced {
-			return nil
+			return nil // the directory entry was never synced, and the crash loses it
 		}
 		return c.write(target, tracked)
 	}
@@ -109,12 +109,14 @@ func (c *crash) copy(path string, entry fs.DirEntry) error {
 // restoreNames recreates files under their old names if the simulated crash undoes their unsynced
 // removal or renaming.
 func (c *crash) restoreNames() error {
+	// syncedNames holds the entries that each directory had at its last sync. They are visited in
+	// sorted order, so that the same seed gives the same result.
 	for _, dir := range slices.Sorted(maps.Keys(c.memory.syncedNames)) {
 		filesByName := c.memory.syncedNames[dir]
 		for _, name := range slices.Sorted(maps.Keys(filesByName)) {
 			target, err := c.pathInClone(filepath.Join(dir, name))
 			if err != nil || !c.losesNameChange[filesByName[name]] {
-				continue // outside src, or the change survived
+				continue // the file is outside c.src, or the crash does not undo its name changes
 			}
 			if _, err := os.Stat(target); !errors.Is(err, fs.ErrNotExist) {
 				continue // the name is already in use in the clone
@@ -148,7 +150,8 @@ func (c *crash) write(targetPath string, tracked *file) error {
 	return os.WriteFile(targetPath, content, 0o644)
 }
 
-// content returns the bytes that a file holds after the simulated crash.
+// content returns the bytes that a file holds after the simulated crash. It starts from the synced
+// contents. If the crash has a random source, it adds a random subset of the unsynced sectors.
 func (c *crash) content(tracked *file) ([]byte, error) {
 	latestBytes, err := tracked.content()
 	if err != nil {
@@ -162,8 +165,7 @@ func (c *crash) content(tracked *file) ([]byte, error) {
 	if c.rng == nil { // all unsynced changes are lost
 		return survivingBytes, nil
 	}
-	// Each sector with unsynced changes survives or is lost at random.
-	copy(latestBytes, tracked.live) // includes the writes through mappings
+	copy(latestBytes, tracked.live) // add the writes that exist only in the mapped memory
 	for start := 0; start < len(survivingBytes); start += SectorBytes {
 		end := min(start+SectorBytes, len(survivingBytes))
 		unsynced := !bytes.Equal(survivingBytes[start:end], latestBytes[start:end])

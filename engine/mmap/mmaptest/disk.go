@@ -45,7 +45,8 @@ func (m *memory) SyncFileSystem(dir *os.File) error {
 	})
 }
 
-// syncPath syncs a file if it is tracked. The other files count as durable anyway.
+// syncPath makes the file at path durable in the simulation. A file that the Heap does not track
+// needs no sync, because a simulated crash leaves it unchanged.
 func (m *memory) syncPath(path string) error {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -87,8 +88,8 @@ func (m *memory) PunchHole(f *os.File, off, n int64) error {
 	})
 }
 
-// NextData always returns off, because the file system does not see writes to a simulated mapping
-// and any part of the file may hold data.
+// NextData simulates lseek with SEEK_DATA. It always returns off, as if the file had no holes. The
+// real file system cannot answer, because it does not see writes to a simulated mapping.
 func (m *memory) NextData(_ *os.File, off, _ int64) (int64, error) { return off, nil }
 
 // NextHole always returns size, as if the file had no holes.
@@ -101,7 +102,8 @@ func (m *memory) Remove(path string) error {
 	return os.Remove(path)
 }
 
-// SyncDir makes the directory entries of dir durable.
+// SyncDir makes the directory entries of dir durable. It saves the current names of the tracked
+// files in m.syncedNames, and a simulated crash can revert the directory only to that state.
 func (m *memory) SyncDir(dir string) error {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -124,7 +126,7 @@ func (m *memory) SyncDir(dir string) error {
 		}
 		if tracked := m.find(info); tracked != nil {
 			filesByName[entry.Name()] = tracked
-			tracked.awaitsName = false
+			tracked.awaitsName = false // a file created with O_TMPFILE now has a durable name
 		}
 	}
 	m.syncedNames[absoluteDir] = filesByName

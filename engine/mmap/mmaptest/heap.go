@@ -53,9 +53,11 @@ type file struct {
 	lengthSynced    bool        // whether the length of the file is durable
 }
 
-// Map simulates mmap.OS.Map with two limitations. A second mapping of a file cannot be longer than
-// the file was when it was first mapped. A file that was first seen through a read-only descriptor
-// cannot be written later.
+// Map simulates mmap.OS.Map. The first mapping of a file loads it into a buffer, which all its
+// mappings share. There are two limitations:
+//
+//   - A further mapping cannot be longer than that buffer.
+//   - A file that was first seen through a read-only descriptor cannot be written later.
 func (m *memory) Map(f *os.File, length int64, p mmap.Prot) (mmap.Region, error) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -75,7 +77,7 @@ func (m *memory) Map(f *os.File, length int64, p mmap.Prot) (mmap.Region, error)
 		if err != nil {
 			return nil, err
 		}
-		// Pad the durable image with zeros, so that Sync can copy any mapped range into it.
+		// Pad the copy of the synced contents with zeros, so that Sync can copy any range into it.
 		addedBytes := max(0, len(tracked.live)-len(tracked.durable))
 		tracked.durable = append(tracked.durable, make([]byte, addedBytes)...)
 	}
@@ -143,9 +145,11 @@ func (m *memory) forgetDeletedFiles() {
 	var keptFiles []*file
 	for _, tracked := range m.files {
 		info, err := tracked.osFile.Stat()
-		deleted := err == nil && info.Sys().(*syscall.Stat_t).Nlink == 0
+		hasNoLinks := err == nil && info.Sys().(*syscall.Stat_t).Nlink == 0
+		// A crash can restore a file with a synced name. A file that awaits its name was created
+		// with O_TMPFILE, so it has no links although it was not deleted.
 		needed := tracked.mappings > 0 || hasSyncedName[tracked] || tracked.awaitsName
-		if deleted && !needed {
+		if hasNoLinks && !needed {
 			tracked.osFile.Close()
 		} else {
 			keptFiles = append(keptFiles, tracked)
@@ -185,7 +189,8 @@ func (f *file) content() ([]byte, error) {
 	return content, nil
 }
 
-// sync copies the file's page cache contents to its durable image.
+// sync simulates fsync. It saves the current contents of the real file as those that survive a
+// simulated crash.
 func (f *file) sync() (err error) {
 	f.durable, err = f.content()
 	if err != nil {

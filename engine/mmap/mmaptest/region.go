@@ -31,15 +31,16 @@ func (r *region) Bytes() []byte {
 	return r.bytes
 }
 
-// Sync copies a range of the mapping to the simulated page cache and to the durable image.
+// Sync simulates msync. It copies a range of the mapped memory to the real file, and to the
+// contents that survive a simulated crash.
 func (r *region) Sync(off, n int64) error {
-	return r.withRange(off, n, func(live []byte) error {
+	return r.withRange(off, n, func(mapped []byte) error {
 		if r.writable {
-			if _, err := r.file.osFile.WriteAt(live, off); err != nil {
+			if _, err := r.file.osFile.WriteAt(mapped, off); err != nil {
 				return err
 			}
 		}
-		copy(r.file.durable[off:off+n], live)
+		copy(r.file.durable[off:off+n], mapped)
 		r.file.lengthSynced = true
 		return nil
 	})
@@ -100,10 +101,12 @@ func (r *region) Unlock(off, n int64) error                        { return r.wi
 
 func noOp([]byte) error { return nil }
 
+// ReplaceWithZeros detaches the region from its file, and makes later calls of Bytes return zeros.
+// Unlike with a real mapping, slices that Bytes has already returned keep their contents.
 func (r *region) ReplaceWithZeros() error {
 	// With an empty range, withRange only takes the lock and checks that r is still mapped.
 	return r.withRange(0, 0, func([]byte) error {
-		r.file.hasStaleReaders = true
+		r.file.hasStaleReaders = true // keeps detach from overwriting those slices
 		if err := r.detach(); err != nil {
 			return err
 		}
@@ -128,9 +131,9 @@ func (r *region) Unmap() error {
 	return nil
 }
 
-// detach disconnects this simulated mapping from its file. If it was the file's last mapping, the
-// memory is written back to the file. The memory is then filled with unmappedByte, unless readers
-// may still be using it after ReplaceWithZeros. The caller holds mu.
+// detach disconnects this simulated mapping from its file. All mappings of a file share the buffer
+// file.live. The last one to detach writes that buffer back, if the mapping is writable, and
+// releases it. The caller holds memory.mu.
 func (r *region) detach() error {
 	f := r.file
 	if f.mappings > 1 {
@@ -142,6 +145,8 @@ func (r *region) detach() error {
 			return err
 		}
 	}
+	// Overwrite the buffer, so that tests notice a use after Unmap. After ReplaceWithZeros,
+	// however, readers may still use it legally.
 	if !f.hasStaleReaders {
 		for i := range f.live {
 			f.live[i] = unmappedByte
