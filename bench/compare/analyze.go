@@ -119,8 +119,9 @@ func (t *Table) evaluate(configs []string, runs []*result.Run) {
 	t.addNotes(runs)
 }
 
-// comparesRateOf reports whether the highest rate in a row is compared with that of the baseline.
-// Row 0 is the baseline itself, and a technique is evaluated only by its latencies.
+// comparesRateOf reports whether the highest rate of t.Rows[row] is compared with that of the
+// baseline, which is row 0. The study must have searched for the highest rates. A configuration
+// that tests a single technique, such as mlock, is compared only by its latencies.
 func (t *Table) comparesRateOf(row int) bool {
 	return row > 0 && t.Searched() && t.config(t.Rows[row].Config).Technique == nil
 }
@@ -128,10 +129,11 @@ func (t *Table) comparesRateOf(row int) bool {
 // config returns the configuration with a name, which must exist.
 func (t *Table) config(name string) result.Config { return t.Study.Configs[t.Study.ConfigIndex(name)] }
 
-// compareConfigs compares the latencies of the configurations that declare no technique. Normally
-// they all form one comparison. If t.Disk has a Condition, the last of them is instead compared
-// with each of the others in turn. If there is only one, and the study has techniques, nothing is
-// added.
+// compareConfigs adds the latency comparisons between the configurations to t.Latencies. It skips
+// the configurations that test a single technique, because addTechniques compares those.
+//
+// Normally, one comparison holds all configurations. In a condition (a variant of the study with
+// its own workload or pressure), the last configuration is compared with each other one separately.
 func (t *Table) compareConfigs() {
 	var sides []Side
 	for _, row := range t.Rows {
@@ -141,7 +143,7 @@ func (t *Table) compareConfigs() {
 	}
 	hasTechniques := slices.ContainsFunc(t.Study.Configs, func(c result.Config) bool { return c.Technique != nil })
 	if len(sides) <= 1 && hasTechniques {
-		return
+		return // nothing to compare here; the study is about its techniques
 	}
 	var noTechnique *result.Technique
 	inCondition := t.Disk.Condition.Name != ""
@@ -155,9 +157,11 @@ func (t *Table) compareConfigs() {
 	}
 }
 
-// addLatencies appends a comparison of the sides at their commonLoad to t.Latencies. If technique
-// is not nil, the comparison is named after it, and includes the metric that it should improve.
-// Nothing is added if the sides have no load in common.
+// addLatencies compares the latencies of the sides under a load that they all reached, and appends
+// the comparison to t.Latencies. It adds nothing if there is no such load.
+//
+// technique is the one difference between the sides, or nil. It gives the comparison its subject,
+// and adds the metric that the technique should improve.
 func (t *Table) addLatencies(technique *result.Technique, sides []Side) {
 	load, ok := commonLoad(sides)
 	if !ok {
@@ -193,11 +197,12 @@ func lowestMemoryLimit(runs []*result.Run) int64 {
 	return lowest
 }
 
-// compareDisks compares each configuration with itself on another disk.
-func (t *Table) compareDisks(other *Table) {
+// compareDisks compares the highest rate of each configuration in t with its highest rate on
+// another disk. Both tables must list the same configurations in the same order.
+func (t *Table) compareDisks(otherDisk *Table) {
 	for i := range t.Rows {
 		row := &t.Rows[i]
-		row.DiskRatio, row.DiskVerdict = row.compareRates(&other.Rows[i])
+		row.DiskRatio, row.DiskVerdict = row.compareRates(&otherDisk.Rows[i])
 	}
 }
 

@@ -91,7 +91,8 @@ func limitFromCounters(model *result.DiskModel, store result.Store, s *result.St
 		return limitedBy(Generator, "the generator used %.0f %% of a CPU", 100*generatorBusy)
 	case store.Remote:
 		return limitedBy(CannotTell, "the lab does not see the broker's CPUs and disk")
-	case u.Unknown.Stalls: // reclaiming memory keeps the CPUs and the disk busy too
+	case u.Unknown.Stalls:
+		// A memory shortage cannot be ruled out, and it would also keep the CPUs and the disk busy.
 		return limitedBy(CannotTell, "the stall times are unknown")
 	case u.Unknown.CPU:
 		return limitedBy(CannotTell, "the use of the CPUs is unknown")
@@ -133,9 +134,10 @@ func realDiskLimit(u result.Usage, c Cost) Limit {
 	return limitedBy(DiskRequests, "disk %.0f %% busy at %.0f requests/s", 100*c.DeviceBusy, requests/seconds)
 }
 
-// majorityLimit returns the limit on which more than half of the runs agree, with the criteria that
-// those runs missed. Without a majority, it returns CannotTell with the criteria of all runs. knees
-// has one element for each run, and must not be empty.
+// majorityLimit combines the bottlenecks of several runs into one. If more than half of the runs
+// were limited by the same resource, it returns that resource and the criteria that those runs
+// missed. Otherwise it returns CannotTell and the criteria that any run missed. knees holds the
+// bottleneck of each run, and must not be empty.
 func majorityLimit(knees []knee) Limit {
 	var resources []Resource
 	for _, k := range knees {

@@ -64,8 +64,9 @@ type Distribution struct {
 	Sides  []Latency
 }
 
-// evaluate fills in c with the results of the sides under c.Load, a row for each statistic, and the
-// distributions of the plotted metrics. Every comparison of latencies goes through it.
+// evaluate computes the comparison of the sides, the first of which is the baseline. It fills in
+// c.Sides, a row for each statistic, and a distribution for each plotted metric. The caller must
+// have set c.Load and c.Paired.
 func (c *Comparison) evaluate(sides []Side, statistics []Statistic, plotted []result.Metric) {
 	for _, s := range sides {
 		c.Sides = append(c.Sides, s.summarizeAt(c.Load))
@@ -117,14 +118,16 @@ func (c *Comparison) newRow(statistic Statistic) LatencyRow {
 	return row
 }
 
-// newCell returns the median of a statistic under a load, without a ratio or verdict. If the
-// generator's own delay is more than half of a response time, the cell also has that delay.
+// newCell returns the table cell for a statistic, such as append p99, under a load. Its value is
+// the median over the runs of s. The caller adds the ratio and the verdict.
 func (s Side) newCell(load result.Load, statistic Statistic) Cell {
 	samples, count := s.samples(load, statistic)
 	if count == 0 { // the cell can only say why it has no value
 		return Cell{Unmeasured: s.unmeasured(statistic.Metric), Unsupported: !s.Supports(statistic.Metric)}
 	}
 	cell := Cell{Count: count, Value: median(samples)}
+	// A response time includes the generator's delay in sending the request. Report that delay if
+	// it is more than half of the value.
 	latenessSamples, _ := s.samples(load, Statistic{result.Lateness, statistic.Percentile})
 	lateness := median(latenessSamples)
 	if slices.Contains(responseTimes, statistic.Metric) && 2*lateness > cell.Value {

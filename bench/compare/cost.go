@@ -30,10 +30,10 @@ type Cost struct {
 // MarshalJSON writes null for the values that are unknown.
 func (c Cost) MarshalJSON() ([]byte, error) {
 	type fields Cost // without this method, which would otherwise call itself
-	return c.Unknown.Marshal(fields(c),
-		[]string{"cpu_busy"},
-		[]string{"reads", "writes", "read_bytes", "written_bytes", "device_busy"},
-		[]string{"cpu_stall", "memory_stall", "io_stall"})
+	cpuKeys := []string{"cpu_busy"}
+	diskKeys := []string{"reads", "writes", "read_bytes", "written_bytes", "device_busy"}
+	stallKeys := []string{"cpu_stall", "memory_stall", "io_stall"}
+	return c.Unknown.Marshal(fields(c), cpuKeys, diskKeys, stallKeys)
 }
 
 // costOf sums the usage of the steps, and converts it to amounts per message and shares of the

@@ -11,13 +11,12 @@ import (
 // blockBytes is the unit in which a disk is read.
 const blockBytes = 4 << 10
 
-// diskLimit returns the highest append rate that a disk allows; see Table.DiskLimit. The catch-up
-// rate is the highest of the steps.
+// diskLimit returns the highest append rate that an emulated disk allows in theory, while the
+// lagging groups read from it at the highest catch-up rate of any step.
 //
-// Each message is written once, in the largest requests. A lagging group wants only some records.
-// Skipping a gap of unwanted records costs a new request, and reading through it costs throughput.
-// The loop therefore tries many values for the shortest gap that is skipped, and keeps the best
-// rate. The extremes are one request for each record, and one pass over the log.
+// Appends get the disk time that those reads leave. A lagging group wants only some records of the
+// log. It can skip a gap of unwanted records, which costs a new request, or read through the gap,
+// which costs throughput. The result assumes the best tradeoff.
 func diskLimit(d result.Disk, w result.Workload) (limit float64) {
 	if d.Model == nil {
 		return 0 // the limits of the real disk are unknown
@@ -26,22 +25,25 @@ func diskLimit(d result.Disk, w result.Workload) (limit float64) {
 	for _, s := range d.Steps {
 		catchUpRate = max(catchUpRate, s.CatchUpOffered)
 	}
-	writeCost := sequentialCost(*d.Model, w.MessageBytes)
-	const longestGap = 1e6 // records; each trial is about an eighth longer than the one before
+	costPerAppend := sequentialCost(*d.Model, w.MessageBytes)
+	// minSkip is the shortest gap that is skipped. Try values from 0 (one request for each record)
+	// to longestGap (one pass over the log), each about an eighth above the last.
+	const longestGap = 1e6 // records
 	for minSkip := 0.0; minSkip < longestGap; minSkip += 1 + math.Floor(minSkip/8) {
-		readCost := catchUpCost(*d.Model, w, minSkip)
-		appendRate := writeCost.maxRateAlongside(readCost, catchUpRate)
+		costPerByteRead := catchUpCost(*d.Model, w, minSkip)
+		appendRate := costPerAppend.maxRateAlongside(costPerByteRead, catchUpRate)
 		limit = max(limit, appendRate)
 	}
 	return limit
 }
 
-// catchUpCost returns the disk time in which every lagging group reads one byte of message bodies.
-// A group skips minSkip or more unwanted records in a row, and reads through fewer.
+// catchUpCost returns the disk time that the lagging groups need together for each to read one byte
+// of message bodies. Each group wants only a share of the records. It skips a gap of minSkip or
+// more unwanted records, and reads through a shorter gap.
 func catchUpCost(m result.DiskModel, w result.Workload, minSkip float64) (total diskTime) {
 	recordsPerBodyByte := 1 / w.BodyBytes
-	for _, share := range w.LaggingShares {
-		costPerRecord := scatteredCost(m, w.RecordBytes, share, minSkip)
+	for _, wantedShare := range w.LaggingShares {
+		costPerRecord := scatteredCost(m, w.RecordBytes, wantedShare, minSkip)
 		total = total.plus(costPerRecord, recordsPerBodyByte)
 	}
 	return total
@@ -66,22 +68,23 @@ func sequentialCost(m result.DiskModel, bytes float64) diskTime {
 }
 
 // scatteredCost returns the mean disk time per wanted record, for a reader that wants a random
-// share of all records. The reader reads through fewer than minSkip unwanted records in a row, and
-// skips more by starting a new request.
+// share of all records. A gap is the series of unwanted records before a wanted one. The reader
+// skips a gap of minSkip or more records by starting a new request, and reads through a shorter
+// gap.
 func scatteredCost(m result.DiskModel, recordBytes, share, minSkip float64) diskTime {
-	// The number of unwanted records before a wanted one has a geometric distribution. If it is at
-	// least minSkip, a new request starts, and those records are skipped.
-	newRequestChance := math.Pow(1-share, minSkip)
-	meanUnwanted := (1 - share) / share
-	meanSkipLength := minSkip + meanUnwanted
-	recordsSkipped := newRequestChance * meanSkipLength
-	recordsPerWanted := 1 / share
+	// Gap lengths have a geometric distribution. For example, with a share of 0.5 and a minSkip of
+	// 2, the mean gap is 1 record. A quarter of the gaps are skipped, and their mean length is 3.
+	skipChance := math.Pow(1-share, minSkip)
+	meanGap := (1 - share) / share
+	meanSkippedGap := minSkip + meanGap
+	recordsSkipped := skipChance * meanSkippedGap
+	recordsPerWanted := 1 / share // the wanted record and its gap
 	recordsRead := recordsPerWanted - recordsSkipped
 	// A request seldom starts at a block boundary, so it reads one extra block on average.
-	cost := sequentialCost(m, recordBytes*recordsRead+newRequestChance*blockBytes)
+	cost := sequentialCost(m, recordBytes*recordsRead+skipChance*blockBytes)
 	// Either the maximum size of a request or the skips decide how many requests are needed.
-	cost.requests = max(cost.requests, newRequestChance*requestTime(m))
-	cost.transfer += newRequestChance * m.Seek.Seconds()
+	cost.requests = max(cost.requests, skipChance*requestTime(m))
+	cost.transfer += skipChance * m.Seek.Seconds()
 	return cost
 }
 
@@ -94,6 +97,8 @@ func (t diskTime) plus(other diskTime, n float64) diskTime {
 // the other work otherRate times per second. The result is negative if the other work alone
 // overloads the disk.
 func (t diskTime) maxRateAlongside(other diskTime, otherRate float64) float64 {
+	// In each second, the disk has one second for requests (its IOPS limit) and one for transfers
+	// (its throughput limit). The budget that runs out first sets the rate.
 	spareRequestTime := 1 - otherRate*other.requests
 	spareTransferTime := 1 - otherRate*other.transfer
 	return min(spareRequestTime/t.requests, spareTransferTime/t.transfer)
@@ -130,16 +135,16 @@ func (t *Table) noteLateEmulator() {
 	}
 }
 
-// emulatorWasLate reports whether the disk emulator was too slow in a step that decides a run's
-// result: the highest hold that met the objective, or the failed step above it. Without such a
-// failed step, the last step is checked instead.
+// emulatorWasLate reports whether the disk emulator answered much later than its model specifies.
+// It checks only the steps that decide the run's result: those just below and just above its
+// highest rate. If no failed step lies above that rate, it checks the last step in its place.
 func emulatorWasLate(r RunRate) bool {
 	wasLate := func(s *result.Step) bool {
 		return s != nil && float64(s.Usage.Emulated.Late) > maxEmulatorDelay*float64(s.Usage.Emulated.Modelled)
 	}
-	held, upperStep := result.Bracket(r.Run.Steps)
+	lowerStep, upperStep := result.Bracket(r.Run.Steps)
 	if upperStep == nil {
 		upperStep = &r.Run.Steps[len(r.Run.Steps)-1]
 	}
-	return wasLate(held) || wasLate(upperStep)
+	return wasLate(lowerStep) || wasLate(upperStep)
 }

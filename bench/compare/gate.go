@@ -45,7 +45,8 @@ func (g Gate) Study(tables []*Table) *Findings {
 		f.undecided = append(f.undecided, t.failedRuns()...)
 		for _, c := range t.Latencies {
 			f.checkLatencies(c)
-			if !t.Searched() { // after a search, checkRate covers the higher loads
+			// If the study searched for the highest rates, checkRate finds a loss of capacity.
+			if !t.Searched() {
 				f.checkHigherLoads(c)
 			}
 		}
@@ -76,11 +77,14 @@ func (g Gate) Sources(s *Sources) *Findings {
 	return f
 }
 
+// hasHolds reports whether a run searched for its highest rate. Holds are the steps of that search.
 func hasHolds(run *result.Run) bool {
 	return slices.ContainsFunc(run.Steps, func(s result.Step) bool { return s.Hold })
 }
 
-// failedRuns describes the runs that ended early, except those that a search overloaded on purpose.
+// failedRuns describes the runs that ended abnormally. The search for the highest rate overloads
+// the store on purpose, so in such a study a valid run that hung or ran out of memory is not
+// listed.
 func (t *Table) failedRuns() (lines []string) {
 	for _, run := range t.Failures {
 		overloaded := run.Status == result.OutOfMemory || run.Status == result.Hung
@@ -149,12 +153,13 @@ func (f *Findings) checkLatencies(c *Comparison) {
 	}
 }
 
-// checkHigherLoads records a side as undecided if the baseline sustained a much higher rate. The
-// latencies do not show such a regression, because they are compared at a load that all sides
-// sustained.
+// checkHigherLoads keeps a side from passing the gate if it has lost capacity. Latencies are
+// compared at a load that all sides share, so they would not show that loss. A side is recorded as
+// undecided if the baseline sustained a higher rate, by more than the gate allows.
 func (f *Findings) checkHigherLoads(c *Comparison) {
 	baseline := c.Sides[0]
 	for _, side := range c.Sides[1:] {
+		// A side that sustained no load is credited with the load of the comparison.
 		sideRate := max(side.highestSustained(), c.Load.Offered)
 		if sideRate <= 0 { // logs that are compared by tag have no rates
 			continue
@@ -166,8 +171,8 @@ func (f *Findings) checkHigherLoads(c *Comparison) {
 	}
 }
 
-// highestSustained returns the highest append rate that s sustained in a step other than a hold, or
-// 0.
+// highestSustained returns the highest append rate of a planned step in which s met the objective
+// (see sustained), or 0 if there is none.
 func (s Side) highestSustained() (rate float64) {
 	for _, run := range s.runs {
 		for _, step := range run.Steps {
@@ -194,12 +199,11 @@ func (f *Findings) checkCell(name string, baseline, cell Cell) {
 	}
 }
 
-// checkRate records the outcome for the highest rate of a row. If a side held no rate, there is no
-// ratio, and the verdict alone decides. Otherwise the inverse of the ratio is checked, because a
-// lower rate is worse.
+// checkRate records whether the highest rate of a row has regressed from that of the baseline.
 func (f *Findings) checkRate(name string, row Row) {
 	ratio := row.Ratio
 	if ratio == nil {
+		// A side met the objective at no rate, or the sides share no block. The verdict decides.
 		switch row.Verdict {
 		case Worse:
 			f.worse = append(f.worse, name+": no rate was held")
@@ -210,7 +214,8 @@ func (f *Findings) checkRate(name string, row Row) {
 		}
 		return
 	}
-	// Inverting swaps the ends of the interval. checkFactor needs only the high end.
+	// Half the rate is a slowdown of 2. Inverting the ratio swaps the ends of its interval, and
+	// checkFactor needs only the high end.
 	slowdown := Ratio{Value: 1 / ratio.Value, High: 1 / ratio.Low, Bound: ratio.Bound}
 	if ratio.Bound == Below && !f.exceedsLimit(slowdown.Value) { // the true slowdown may be larger
 		f.addUndecided(name, "the ratio is only an upper bound")

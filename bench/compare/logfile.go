@@ -30,7 +30,11 @@ type log struct {
 }
 
 // hasOnlyTags reports whether l is the log of another tool or of a benchmark, and so has no steps.
-func (l log) hasOnlyTags() bool { return !l.Own || l.prefix != "" }
+func (l log) hasOnlyTags() bool {
+	fromOtherTool := !l.Own
+	fromBenchmark := l.prefix != ""
+	return fromOtherTool || fromBenchmark
+}
 
 // readLogs returns the logs of a source. It leaves out, with a note, the logs of unfinished runs
 // and those without values in the selected time. It is an error if no log remains.

@@ -25,7 +25,8 @@ func (s *Sources) compareLogs(sources []Source) error {
 		if err != nil {
 			return err
 		}
-		// A log does not say whether a technique was missing, but the result around it does.
+		// A store gets no verdict if a technique that it needs, such as mlock, was not in effect.
+		// Logs do not record that, so read it from the result directory that contains them.
 		if _, _, inResult := result.Locate(source.Path); inResult {
 			configs, err := s.readResult(i)
 			if err != nil {
@@ -117,7 +118,8 @@ func (l log) asRun() (*result.Run, error) {
 	return run, nil
 }
 
-// addValues adds the whole distribution of a metric to a step.
+// addValues stores the values of a metric in a step of run, both as the step's summary and as a
+// single interval that holds them all.
 func addValues(run *result.Run, step int, m result.Metric, values *hist.Dist) {
 	if run.Steps[step].Latency == nil {
 		run.Steps[step].Latency = map[result.Metric]result.Summary{}
@@ -126,13 +128,17 @@ func addValues(run *result.Run, step int, m result.Metric, values *hist.Dist) {
 	run.Intervals = append(run.Intervals, result.Interval{Step: step, Metric: m, Values: values})
 }
 
-// groupByTag returns a group for each tag in the logs, or only for source.Tag if that is set. Each
-// log that has the tag becomes a run with one step, whose values are stored under tagMetric.
-// Caveats about the logs are added to the notes.
+// groupByTag converts the logs of a source to one group of runs for each tag, or only for
+// source.Tag if that is set. Caveats about the logs are added to the notes.
+//
+// The comparison code works on runs. The values of one tag in one log therefore become an
+// artificial run, with one step and the one metric tagMetric.
 func (s *Sources) groupByTag(source Source, logs []log) (map[string]group, error) {
 	groups := map[string]group{}
+	// The tags of a Go benchmark get its configuration as a prefix, such as "tuned/". Other logs
+	// have an empty prefix. A tag is expected in every log with the same prefix.
 	prefixByTag := map[string]string{}
-	logsPerPrefix := map[string]int{} // a prefix is the configuration of a benchmark, or empty
+	logsPerPrefix := map[string]int{}
 	for _, l := range logs {
 		logsPerPrefix[l.prefix]++
 		s.noteAssumptions(source, l)
@@ -157,7 +163,8 @@ func (s *Sources) groupByTag(source Source, logs []log) (map[string]group, error
 		groups = map[string]group{source.Tag: selected}
 	}
 	for _, tag := range sortedKeys(groups) {
-		s.noteTagProblems(source, tag, groups[tag].runs, logsPerPrefix[prefixByTag[tag]])
+		expectedLogs := logsPerPrefix[prefixByTag[tag]]
+		s.noteTagProblems(source, tag, groups[tag].runs, expectedLogs)
 	}
 	return groups, nil
 }
@@ -165,9 +172,10 @@ func (s *Sources) groupByTag(source Source, logs []log) (map[string]group, error
 // noteAssumptions adds a note if the unit of a log had to be assumed, or if the log records loads,
 // which a comparison by tag ignores.
 func (s *Sources) noteAssumptions(source Source, l log) {
-	if source.Unit == 0 && !l.Nanoseconds {
+	unitUnknown := source.Unit == 0 && !l.Nanoseconds
+	if unitUnknown {
 		s.note("Logs do not record their unit, so nanoseconds are assumed; --unit sets it.")
-	} else if l.Own {
+	} else if l.Own { // the log of one of the lab's runs
 		s.note("The loads of the steps are not checked when tags are compared.")
 	}
 }

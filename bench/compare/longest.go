@@ -58,8 +58,9 @@ func TimeOfMax(run *result.Run, step int, m result.Metric) (at time.Duration) {
 	return at
 }
 
-// hiddenStalls returns the longest operation of each of the four kinds, if it exceeds the
-// stallLimit. The percentiles in the table would not show such a stall.
+// hiddenStalls finds single slow operations that the percentiles would not show. For each of
+// append, dispatch, lookup and destroy, it returns the longest operation under the load, if that
+// took far longer than the reported percentile (see stallLimit).
 func (s Side) hiddenStalls(load result.Load) (stalls []Stall) {
 	for _, statistic := range Statistics {
 		if !slices.Contains(Operations, statistic.Metric) {

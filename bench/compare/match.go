@@ -15,11 +15,13 @@ var (
 	byTag    = grouping{"tag", "--tag"}
 )
 
-// compareMatching finds the configurations or tags that all sources have. For each, it calls add
-// with one group from every source. The other groups are listed in a note. groupsBySource[i] holds
-// the groups of source i by name; the matched ones are deleted from it.
+// compareMatching matches the groups of runs across the sources, and calls addComparison for each
+// match, with one group from every source. A group is a configuration or a log tag, as by
+// specifies. Groups without a match are listed in a note.
+//
+// groupsBySource[i] holds the groups of source i by name. Matched groups are deleted from it.
 func (s *Sources) compareMatching(
-	groupsBySource []map[string]group, by grouping, add func(subject string, matched []group) error,
+	groupsBySource []map[string]group, by grouping, addComparison func(subject string, matched []group) error,
 ) error {
 	namesPerComparison := s.commonNames(groupsBySource)
 	if len(namesPerComparison) == 0 {
@@ -29,7 +31,7 @@ func (s *Sources) compareMatching(
 		var matched []group
 		for i, name := range names {
 			g := groupsBySource[i][name]
-			g.Name = s.Names[i]
+			g.Name = s.Names[i] // each side of a comparison is named after its source
 			matched = append(matched, g)
 			delete(groupsBySource[i], name)
 		}
@@ -38,7 +40,7 @@ func (s *Sources) compareMatching(
 		if by == byConfig && slices.Equal(names, s.Names) {
 			subject = "" // it would repeat the names of the sides
 		}
-		if err := add(subject, matched); err != nil {
+		if err := addComparison(subject, matched); err != nil {
 			return err
 		}
 	}
@@ -51,9 +53,12 @@ func (s *Sources) compareMatching(
 	return nil
 }
 
-// commonNames returns the groups to compare: for each comparison, one name from every source. If
-// every source has a single group, those groups are compared whatever their names. Otherwise groups
-// are matched by name, and each baseline group without a match is added to s.missingData.
+// commonNames decides which groups (configurations or log tags) are compared. Each element of the
+// result describes one comparison, and holds one group name for each source.
+//
+//   - If every source has a single group, their names need not match: [[plain tuned]].
+//   - Otherwise groups are matched by name: [[plain plain] [tuned tuned]]. A group of the first
+//     source that another source does not have is recorded in s.missingData.
 func (s *Sources) commonNames(groupsBySource []map[string]group) (namesPerComparison [][]string) {
 	var soleNames []string          // from the sources that have a single group
 	sourceCount := map[string]int{} // how many sources have each name

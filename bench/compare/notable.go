@@ -49,9 +49,10 @@ func longestOperation(run *result.Run, destroyLimit time.Duration) (longest time
 	return longest
 }
 
-// Stalled reports whether a comparison of the table lists a stall in a run.
+// Stalled reports whether any comparison in t lists a stall (a single, very slow operation) that
+// occurred in the given run.
 func (t *Table) Stalled(run *result.Run) bool {
-	inRun := func(s Stall) bool { return s.Run == run.Block }
+	inRun := func(s Stall) bool { return s.Run == run.Block } // a study numbers its runs by block
 	for _, c := range t.Latencies {
 		for _, side := range c.Sides {
 			if slices.Contains(side.runs, run) && slices.ContainsFunc(side.Stalls, inRun) {

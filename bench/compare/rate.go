@@ -45,10 +45,11 @@ type knee struct {
 // latter counts as exact. A search that runs out of time can leave more.
 const widestGap = 1.25
 
-// findKnee returns the highest rate that a run held, how precisely that rate is known, and the
-// resource that limited it. The model is nil for the real disk.
+// findKnee returns the highest rate at which a run met the objective, how precisely that rate is
+// known, and the resource that limited it. The model is nil for the real disk.
 func findKnee(model *result.DiskModel, run *result.Run) knee {
 	k := knee{rate: Rate{Bound: AtLeast}, limit: Limit{Resource: NotReached}}
+	// These are the steps just below and just above the true rate. Either may be nil.
 	held, failed := result.Bracket(run.Steps)
 	if held != nil {
 		k.rate.Value = held.Offered
@@ -71,10 +72,11 @@ func findKnee(model *result.DiskModel, run *result.Run) knee {
 	return k
 }
 
-// medianRate returns the median of the rates of one or more runs. Some rates may be only bounds, so
-// the true median lies between the median of their lower ends and that of their upper ends. If the
-// two are equal, the result is exact. Otherwise the result is a bound: whichever of the two is
-// closer to the median of the Value fields.
+// medianRate returns the median of one or more rates, some of which may be only bounds.
+//
+// Each rate is a range: "at least 100" is 100 to +Inf. The true median lies between the median of
+// the lower ends and the median of the upper ends. If those differ, the result is a bound. For
+// example, the median of "exactly 80" and "at least 100" is "at least 90".
 func medianRate(rates []Rate) Rate {
 	var values, lows, highs []float64
 	for _, r := range rates {
@@ -82,13 +84,14 @@ func medianRate(rates []Rate) Rate {
 		lows = append(lows, r.span().low)
 		highs = append(highs, r.span().high)
 	}
-	value, low, high := stat.Median(values), stat.Median(lows), stat.Median(highs)
+	nominal := stat.Median(values) // as if all rates were exact
+	low, high := stat.Median(lows), stat.Median(highs)
 	switch {
 	case high == 0: // both ends are 0, but no rate was held, so the result is not Exact
 		return Rate{0, Below}
 	case low == high:
 		return Rate{low, Exact}
-	case value-low > high-value: // the upper bound is the closer one
+	case nominal-low > high-nominal: // report the bound that is closer to the nominal median
 		return Rate{high, Below}
 	}
 	return Rate{low, AtLeast}

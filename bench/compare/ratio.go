@@ -54,8 +54,12 @@ func (r Ratio) MarshalJSON() ([]byte, error) {
 // A span is the range in which a measured value lies. Its ends may be 0 and +Inf.
 type span struct{ low, high float64 }
 
-// logRatio returns the range of ln(b/a). An end that is NaN, or infinite in the wrong direction, is
-// left open instead. Otherwise a median of such ends could add +Inf to -Inf.
+// logRatio returns the lowest and the highest possible value of ln(b/a), where a and b are known
+// only as ranges.
+//
+// low is always finite or -Inf, and high is finite or +Inf, even for a division such as 0/0.
+// Callers take the median of many lows or highs, which could be NaN if the infinities had both
+// signs.
 func logRatio(a, b span) (low, high float64) {
 	low, high = math.Log(b.low/a.high), math.Log(b.high/a.low)
 	if math.IsNaN(low) || math.IsInf(low, 1) {
@@ -73,6 +77,7 @@ func pairedRatio(a, b []span) *Ratio {
 	if len(a) == 0 {
 		return nil
 	}
+	// Each value is a range, so estimate twice: from the lowest and the highest possible ratios.
 	lows, highs := make([]float64, len(a)), make([]float64, len(a))
 	for i := range a {
 		lows[i], highs[i] = logRatio(a[i], b[i])
@@ -80,10 +85,12 @@ func pairedRatio(a, b []span) *Ratio {
 	return newRatio(stat.Sign(lows, Confidence), stat.Sign(highs, Confidence), len(a))
 }
 
-// newRatio builds a Ratio from n log ratios that are each known only as a range. lower is the
-// estimate from the lower ends of those ranges, and upper from the upper ends, so the true estimate
-// lies between them. If they agree, the Ratio is exact. Otherwise it is a bound, or Unknown if both
-// are infinite.
+// newRatio converts two estimates of ln(ratio), from n samples, to a Ratio. There are two because a
+// sample may be known only as a range, such as "at least 100". lower assumes the lowest possible
+// ratios, and upper the highest.
+//
+// If the estimates agree, the Ratio is exact. Otherwise it reports a finite one as a bound, or is
+// Unknown if neither is finite.
 func newRatio(lower, upper stat.Estimate, n int) *Ratio {
 	// The Value of an Unknown ratio is only a placeholder.
 	r := &Ratio{Value: 1, Bound: Unknown, Low: math.Exp(lower.Low), High: math.Exp(upper.High), N: n}
@@ -117,12 +124,13 @@ func pairByBlock(a, b []sample) *Ratio {
 	return pairedRatio(divisors, dividends)
 }
 
-// unpairedRatio divides b by a, and widens the interval by the resolution of their histograms. The
-// ratio is Unknown if any value is 0 or beyond the range of the histograms.
+// unpairedRatio estimates the ratio b/a from runs that were not made in common blocks. The samples
+// come from histograms, which round their values, so the confidence interval is widened by the
+// largest rounding error. The ratio is Unknown if any sample is 0 or beyond the histograms' range.
 func unpairedRatio(a, b []sample, resolution hist.Resolution) *Ratio {
 	n := min(len(a), len(b))
 	var logarithms [2][]float64
-	roundingFactor := 1.0
+	roundingFactor := 1.0 // 1.01 for an error of 1 %
 	for side, samples := range [][]sample{a, b} {
 		for _, s := range samples {
 			if s.ns == 0 || s.ns > hist.HighestNs {
@@ -133,7 +141,7 @@ func unpairedRatio(a, b []sample, resolution hist.Resolution) *Ratio {
 		}
 	}
 	estimate := stat.RankSum(logarithms[0], logarithms[1], Confidence)
-	r := newRatio(estimate, estimate, n) // the samples are single values, so both ends agree
+	r := newRatio(estimate, estimate, n) // equal lower and upper estimates give an Exact ratio
 	r.Low /= roundingFactor
 	r.High *= roundingFactor
 	return r

@@ -54,8 +54,9 @@ type RunRate struct {
 	span span // in which the true rate lies
 }
 
-// reached reports whether the run began the step with the given index in Disk.Steps. A run that
-// stopped its steps early may have a hold at that index instead.
+// reached reports whether the run began the planned step Disk.Steps[step]. The index alone does not
+// show that: a run can leave the plan early and continue with holds, the long steps that search for
+// its highest rate.
 func (r RunRate) reached(step int) bool { return step < len(r.Run.Steps) && !r.Run.Steps[step].Hold }
 
 // A Step holds the results of all valid runs of one configuration under one load.
@@ -104,7 +105,9 @@ func (t *Table) newRow(config string, allRuns []*result.Run) Row {
 			continue
 		}
 		row.Store = run.Store
-		var k knee // stays zero if the study did not search for the highest rate
+		// The knee is the run's highest rate and its bottleneck. It stays zero if the study did not
+		// search for that rate.
+		var k knee
 		if t.Searched() {
 			k = findKnee(t.Disk.Model, run)
 		}

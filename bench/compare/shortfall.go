@@ -6,8 +6,8 @@ import (
 	"commitlab/bench/result"
 )
 
-// addShortfall adds s to t.NotInEffect. If an entry with the same What exists, only the
-// configurations of s are added to that entry.
+// addShortfall records in t.NotInEffect that a requested feature, such as mlock, was not in effect.
+// Each feature has one entry, which lists all affected configurations.
 func (t *Table) addShortfall(s result.Shortfall) {
 	i := slices.IndexFunc(t.NotInEffect, func(other result.Shortfall) bool { return other.What == s.What })
 	if i < 0 {
@@ -19,7 +19,9 @@ func (t *Table) addShortfall(s result.Shortfall) {
 	existing.Configs = result.AppendNew(slices.Clip(existing.Configs), s.Configs...)
 }
 
-// addShortfalls collects what the plan, the stores and the counters say was not in effect.
+// addShortfalls fills t.NotInEffect with everything that the study requested but did not get. That
+// includes the features that the study's plan or a run reported as missing, such as mlock, and the
+// system counters that could not be read.
 func (t *Table) addShortfalls(runs []*result.Run) {
 	shortfalls := slices.Clone(t.Study.NotInEffect)
 	var unknownCounters result.Unknown
@@ -40,8 +42,9 @@ func (t *Table) addShortfalls(runs []*result.Run) {
 	}
 }
 
-// ranWithout reports whether a configuration ran without a technique that is listed in its Needs or
-// in extraNeeds.
+// ranWithout reports whether a technique that a configuration needs, such as mlock, was not in
+// effect. It checks the configuration's own Needs and extraNeeds. addShortfalls must have filled
+// t.NotInEffect.
 func (t *Table) ranWithout(config string, extraNeeds ...string) bool {
 	needs := slices.Concat(t.config(config).Needs, extraNeeds)
 	for _, shortfall := range t.NotInEffect {

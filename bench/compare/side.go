@@ -48,16 +48,18 @@ func (s Side) unmeasured(m result.Metric) bool {
 	return false
 }
 
-// stepIndex returns the index of the first step of a run that has the rates of a load, or -1. It
-// skips the holds, whose rates differ from run to run.
+// stepIndex returns the index of the run's first step with the append and catch-up rates of load,
+// or -1 if there is none. It skips holds (the steps that search for the highest rate), because
+// their rates differ from run to run.
 func stepIndex(run *result.Run, load result.Load) int {
 	return slices.IndexFunc(run.Steps, func(s result.Step) bool {
 		return !s.Hold && s.Offered == load.Offered && s.CatchUpOffered == load.CatchUpOffered
 	})
 }
 
-// commonLoad returns the highest load that all sides with valid runs sustained, or else the lowest
-// that they reached. The result is false if they have no load in common.
+// commonLoad chooses the load at which the sides are compared. That is the highest load that they
+// all sustained within the objective. If there is none, it is the lowest load that they all ran. ok
+// is false if there is none of those either. Sides without valid runs are ignored.
 func commonLoad(sides []Side) (load result.Load, ok bool) {
 	sides = filter(sides, func(s Side) bool { return len(s.runs) > 0 })
 	if len(sides) == 0 {
@@ -98,8 +100,9 @@ func (s Side) runsAt(load result.Load) []*result.Run {
 
 func (s Side) reached(load result.Load) bool { return len(s.runsAt(load)) > 0 }
 
-// sustained reports whether more than half of the runs sustained a load. Such a run met the
-// objective under the load, and failed no hold at the same or a lower rate.
+// sustained reports whether more than half of the runs of s met the objective under a load. A step
+// can be too short to reveal an overload. A run is therefore not counted if it failed a hold (a
+// long step) at the same or a lower rate.
 func (s Side) sustained(load result.Load) bool {
 	isFailedHold := func(step result.Step) bool { return step.Hold && !step.Met && step.Offered <= load.Offered }
 	sustainingRuns := 0

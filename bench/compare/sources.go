@@ -109,9 +109,12 @@ func letterNames(n int) (names []string) {
 	return names
 }
 
-// readResult analyzes the i-th source, which must be a result or a part of one. It returns a group
-// for each configuration and disk with valid runs. Failed runs are added to s.missingData, and
-// shortfalls and a busy machine to the notes.
+// readResult analyzes the i-th source, which must be a result directory or a part of one. It
+// returns the valid runs, grouped by configuration name. If the study has several disks, the names
+// also identify the disk.
+//
+// It records failed runs in s.missingData. It adds notes if a requested feature was not in effect,
+// or if the machine was busy with other work.
 func (s *Sources) readResult(i int) (map[string]group, error) {
 	root, containsRun, _ := result.Locate(s.Paths[i])
 	r, err := result.Read(root)
@@ -179,7 +182,8 @@ func (s *Sources) addConfig(subject string, matched []group) error {
 
 // sharesBlock reports whether g and other have runs in the same block of one study.
 func (g group) sharesBlock(other group) bool {
-	if g.table.Dirs[0] != other.table.Dirs[0] {
+	sameStudy := g.table.Dirs[0] == other.table.Dirs[0]
+	if !sameStudy {
 		return false
 	}
 	for _, run := range g.runs {

@@ -50,9 +50,13 @@ func (s Statistic) MinValues() int64 {
 		return 1
 	}
 	const valuesAbove = 4.3999 // just below 4.4, so that a rounding error does not add a value
-	return int64(math.Ceil(100 * valuesAbove / (100 - s.Percentile)))
+	percentAbove := 100 - s.Percentile
+	return int64(math.Ceil(100 * valuesAbove / percentAbove))
 }
 
 // getsVerdict reports whether a comparison of s has a verdict. All of the lab's own metrics do.
 // When logs are compared by tag, only the p99 does, which keeps false verdicts rare.
-func (s Statistic) getsVerdict() bool { return s.Metric != tagMetric || s.Percentile == 99 }
+func (s Statistic) getsVerdict() bool {
+	isLabMetric := s.Metric != tagMetric
+	return isLabMetric || s.Percentile == 99
+}

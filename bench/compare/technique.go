@@ -6,7 +6,9 @@ import (
 	"commitlab/bench/result"
 )
 
-// addTechniques compares the latencies with and without each technique.
+// addTechniques adds a latency comparison for each technique, such as mlock. A configuration that
+// declares a technique differs from one other configuration only in that technique. The one without
+// it is the baseline.
 func (t *Table) addTechniques() {
 	for _, c := range t.Study.Configs {
 		if c.Technique == nil {
@@ -16,6 +18,7 @@ func (t *Table) addTechniques() {
 		if c.Technique.RemovedFrom != "" { // c is the configuration without the technique
 			with, without = without, with
 		}
+		// There is no verdict if the technique was requested but did not take effect.
 		with.missingTechnique = t.ranWithout(with.Name, c.Technique.Needs)
 		t.addLatencies(c.Technique, []Side{without, with})
 	}
@@ -37,8 +40,10 @@ type Effect struct {
 	Cost *LatencyRow
 }
 
-// Effects returns the gain and the cost of each technique, given one table for each condition of a
-// study. The gain is taken from the last condition in which the technique runs.
+// Effects returns the gain and the cost of each technique. tables has one table for each condition
+// of a study, that is, for each variant of its workload or pressure. By convention, a technique is
+// meant to help in the last condition in which it runs, so its gain is taken from there. Its cost
+// is taken from the first condition.
 func Effects(tables []*Table) (effects []Effect) {
 	for i, t := range tables {
 		laterTables := tables[i+1:]
@@ -63,7 +68,9 @@ func runsInAny(technique *result.Technique, tables []*Table) bool {
 	return false
 }
 
-// newEffect takes a technique's gain from a comparison, and its cost from the first condition.
+// newEffect returns the gain and the cost of a technique. intended compares the latencies with and
+// without the technique, in the condition where it should help. The gain is the row of the metric
+// that it should improve. The cost is its worst row in the study's first condition.
 func newEffect(intended *Comparison, firstCondition *Table) Effect {
 	technique := intended.Technique
 	gainIndex := slices.IndexFunc(intended.Rows, func(r LatencyRow) bool { return r.Metric == technique.Helps })
@@ -76,20 +83,23 @@ func newEffect(intended *Comparison, firstCondition *Table) Effect {
 	return e
 }
 
-// worstRow returns the row in which the second side has its highest latency ratio. If any row has
-// the verdict Worse, only such rows are considered. Otherwise all rows with a verdict are, because
-// an inconclusive row may hide a large cost. It returns nil if no row has a verdict.
+// worstRow returns the latency that a technique harms most: the row of c with the highest ratio. It
+// returns nil if no row has a verdict.
+//
+// Rows with the verdict Worse take priority. Without any, even inconclusive rows are considered,
+// because they may hide a large cost.
 func worstRow(c *Comparison) (worst *LatencyRow) {
+	const withTechnique = 1 // index of the side; side 0 runs without the technique
 	eligibleVerdicts := []Verdict{Better, Same, Inconclusive}
-	if slices.ContainsFunc(c.Rows, func(r LatencyRow) bool { return r.Cells[1].Verdict == Worse }) {
+	if slices.ContainsFunc(c.Rows, func(r LatencyRow) bool { return r.Cells[withTechnique].Verdict == Worse }) {
 		eligibleVerdicts = []Verdict{Worse}
 	}
 	for _, row := range c.Rows {
-		cell := row.Cells[1]
+		cell := row.Cells[withTechnique]
 		if !slices.Contains(eligibleVerdicts, cell.Verdict) {
 			continue
 		}
-		if worst == nil || cell.Ratio.Value > worst.Cells[1].Ratio.Value {
+		if worst == nil || cell.Ratio.Value > worst.Cells[withTechnique].Ratio.Value {
 			worst = &row
 		}
 	}

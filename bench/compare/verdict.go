@@ -24,19 +24,21 @@ const (
 	sameWithin      = 0.10
 )
 
-// verdict applies the rule that all verdicts of the lab follow. Given enough runs, it returns
-// ifAbove or ifBelow if the confidence interval lies wholly above or below 1, and the estimate
-// differs from 1 by more than leastDifference. It returns Same if the whole interval is close to 1.
+// verdict draws the conclusion from a ratio. The caller says what a ratio above or below 1 means:
+// above 1 is Better for a rate, but Worse for a latency.
+//
+// Either verdict needs a confidence interval that excludes 1, and an estimate that differs from 1
+// by more than leastDifference. Same needs the whole interval to be close to 1.
 func (r Ratio) verdict(ifAbove, ifBelow Verdict) Verdict {
-	// A Value that is only a bound supports a verdict in only one direction.
-	atLeastValue := r.Bound == Exact || r.Bound == AtLeast
-	atMostValue := r.Bound == Exact || r.Bound == Below
+	// A bound proves only one direction: "at least 1.2" is above 1, but "at most 1.2" may not be.
+	canProveAbove := r.Bound == Exact || r.Bound == AtLeast
+	canProveBelow := r.Bound == Exact || r.Bound == Below
 	switch {
 	case r.N < stat.MinRuns:
 		return TooFewRuns
-	case r.Low > 1 && r.Value > 1+leastDifference && atLeastValue:
+	case r.Low > 1 && r.Value > 1+leastDifference && canProveAbove:
 		return ifAbove
-	case r.High < 1 && r.Value < 1-leastDifference && atMostValue:
+	case r.High < 1 && r.Value < 1-leastDifference && canProveBelow:
 		return ifBelow
 	case r.Low >= 1-sameWithin && r.High <= 1+sameWithin:
 		return Same
@@ -70,9 +72,11 @@ func (c *Comparison) compareLatency(side Side, statistic Statistic) (*Ratio, Ver
 	return ratio, ratio.verdict(Worse, Better) // a ratio above 1 is worse
 }
 
-// compareRates divides the highest rate of r by that of another row, block by block. The results
-// are nil and empty if the rows share no block. If either row held no rate, only the verdict is
-// returned, because the ratio would only show at which rate the search gave up.
+// compareRates divides the highest rate of r by that of another row, block by block. It returns nil
+// and "" if the rows share no block.
+//
+// If either configuration missed the objective even at its lowest rate, there is a verdict but no
+// ratio. The ratio would only show at which rate the search gave up.
 func (r *Row) compareRates(other *Row) (*Ratio, Verdict) {
 	var otherRates, ownRates []span
 	for _, run := range r.Runs {

@@ -75,9 +75,10 @@ type Stall struct {
 	Detail string `json:"detail,omitempty"`
 }
 
-// NamedShare returns the share of the slow calls' time, from 0 to 1, whose cause is neither Other nor
-// NotExplained. It returns false if no slow call of the operation was measured.
-func (e *Explanation) NamedShare(operation string) (float64, bool) {
+// NamedShare returns the share of an operation's slow-call time that has a known cause, from 0 to
+// 1. All causes but Other and NotExplained are known. ok is false if no slow call of the operation
+// was measured.
+func (e *Explanation) NamedShare(operation string) (share float64, ok bool) {
 	measured := e.SlowCalls[operation]
 	if measured == 0 {
 		return 0, false

@@ -31,9 +31,9 @@ type goroutine struct {
 	phases []phase
 
 	// These describe its last slow call.
-	operation string
-	call      []span // until the tally has it
-	callEnd   int64
+	lastOperation string
+	lastCallEnd   int64
+	pendingSpans  []span // not yet added to the tally
 }
 
 // A phase is a period that a goroutine spent in one state of Go's scheduler.
@@ -92,8 +92,13 @@ func (h *history) splitOnThread(ph phase, whole period, emit func(span)) {
 	})
 }
 
-// splitRunnable emits spans that say what kept a runnable goroutine from running: a pause of the
-// garbage collector, a stall of the thread that ran the goroutine next, or else Go's scheduler.
+// splitRunnable explains why a runnable goroutine did not run during the period whole. It emits
+// each part of that period with the first cause that applies:
+//
+//   - The garbage collector had paused the program.
+//   - The thread that ran the goroutine next (ph.tid) was stalled. The part gets that stall's
+//     cause.
+//   - That thread was idle or working, so the goroutine waited for Go's scheduler.
 func (h *history) splitRunnable(ph phase, whole period, emit func(span)) {
 	emitThreadPart := func(threadSpan span, part period) {
 		if threadSpan.site.state == idle || threadSpan.site.isWork() { // the thread was not stalled
@@ -107,9 +112,11 @@ func (h *history) splitRunnable(ph phase, whole period, emit func(span)) {
 	partition(h.pauses, whole, outsidePause, duringPause)
 }
 
-// splitWaiting emits the spans for a period in which a goroutine waited. A wait for a lock is
-// attributed to whatever stalled the lock's holder: if one append waits for the journal, so do the
-// appends queued after it. Any other wait is emitted as a single span.
+// splitWaiting emits spans that explain why a goroutine waited during the period whole.
+//
+// Most waits become a single span. A wait for a lock instead gets the causes that stalled the
+// lock's holder: if one append waits for the journal, so do the appends queued after it. The holder
+// may itself wait for a lock, and holdersLeft limits that recursion.
 func (h *history) splitWaiting(ph phase, whole period, holdersLeft int, emit func(span)) {
 	holder := h.goroutines[ph.waker] // a lock's holder wakes the waiter when it unlocks
 	canFollowHolder := holder != nil && holdersLeft > 0
@@ -118,12 +125,13 @@ func (h *history) splitWaiting(ph phase, whole period, holdersLeft int, emit fun
 		return
 	}
 	h.split(holder, whole, holdersLeft-1, func(s span) {
-		// If the holder ran or waited for something else, it may not have held the lock yet.
-		// Report that time as a plain wait for the lock.
-		unrelated := s.site.cause == Other || s.site.cause == StorePause
-		waitedElsewhere := s.site.state == parked && unrelated
-		if waitedElsewhere || s.site.cause == Running || s.site.cause == NotExplained {
-			s.site = ph.site
+		// s says what the holder was doing, possibly before it took the lock. Blame the holder only
+		// if it was clearly stalled.
+		cause := s.site.cause
+		unrelatedWait := s.site.state == parked && (cause == Other || cause == StorePause)
+		noClearStall := unrelatedWait || cause == Running || cause == NotExplained
+		if noClearStall {
+			s.site = ph.site // report a plain wait for the lock
 		}
 		emit(s)
 	})
@@ -159,8 +167,8 @@ func partition[T interface{ bounds() period }](items []T, rest period, onGap fun
 	}
 }
 
-// appendRecent appends an item. If the slice has grown to a quarter more than historyLength, it is
-// first trimmed to its last historyLength items. That margin makes the copying rare.
+// appendRecent appends an item to a history of bounded size, which keeps at least the last
+// historyLength items. Older items are dropped in batches, so that copying is rare.
 func appendRecent[T any](items []T, item T) []T {
 	if len(items) >= historyLength+historyLength/4 {
 		items = append(items[:0], items[len(items)-historyLength:]...)

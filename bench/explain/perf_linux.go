@@ -39,8 +39,10 @@ type subscription struct {
 }
 
 // subscriptions returns the perf events to open: clock ticks, context switches and wake-ups.
-// Unwinding a kernel stack takes microseconds, so a switch records that stack only if the thread
-// blocks. Most switches come from threads that merely have no work.
+//
+// Context switches have three subscriptions, filtered by the state of the thread that leaves the
+// CPU. This lets only blocked threads record a kernel stack, which takes microseconds. Most
+// switches come from threads that merely have no work.
 func subscriptions(t tracepoints, userStacks bool) []subscription {
 	const (
 		noKernelStack = unix.PerfBitExcludeCallchainKernel

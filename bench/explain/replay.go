@@ -21,13 +21,13 @@ type replay struct {
 	tally  *tally
 	traced period
 
-	spans      *bufio.Reader
-	spansUntil int64
-	offset     int64 // from the trace's clock to CLOCK_MONOTONIC
-	pauseStart int64 // of the garbage collector, or 0
-	stackSites map[trace.Stack]*site
-	goSites    *siteTable
-	spanSites  *siteTable
+	spans       *bufio.Reader
+	spansUntil  int64
+	clockOffset int64 // from the trace's clock to CLOCK_MONOTONIC
+	pauseStart  int64 // of the garbage collector, or 0
+	stackSites  map[trace.Stack]*site
+	goSites     *siteTable
+	spanSites   *siteTable
 }
 
 // splitSlowCalls replays Go's execution trace together with the kernel's spans, splits each slow
@@ -70,11 +70,11 @@ func splitSlowCalls(goTrace, spans *spool, t *tracer) error {
 
 // add processes the next event of the execution trace.
 func (r *replay) add(e *trace.Event) error {
-	at := int64(e.Time()) + r.offset // in CLOCK_MONOTONIC, like the kernel's spans
+	at := int64(e.Time()) + r.clockOffset // in CLOCK_MONOTONIC, like the kernel's spans
 	switch e.Kind() {
 	case trace.EventSync: // a new generation (section) of the trace begins
 		if clocks := e.Sync().ClockSnapshot; clocks != nil {
-			r.offset = int64(clocks.Mono) - int64(clocks.Trace)
+			r.clockOffset = int64(clocks.Mono) - int64(clocks.Trace)
 		}
 		clear(r.stackSites) // a stack is valid for one generation of the trace
 	case trace.EventStateTransition:
@@ -90,8 +90,9 @@ func (r *replay) add(e *trace.Event) error {
 	return nil
 }
 
-// transition begins a new phase of the goroutine whose state changes. If the goroutine has exited,
-// its last slow call is counted, and the goroutine is forgotten.
+// transition records a goroutine's change of scheduler state in its history, which has one phase
+// for each period in a state. If the goroutine has exited, its last slow call is counted, and the
+// goroutine is forgotten.
 func (r *replay) transition(e *trace.Event, at int64) {
 	change := e.StateTransition()
 	if change.Resource.Kind != trace.ResourceGoroutine {
@@ -99,7 +100,7 @@ func (r *replay) transition(e *trace.Event, at int64) {
 	}
 	oldState, newState := change.Goroutine()
 	if oldState == newState {
-		return // repeated at the start of each generation
+		return // not a change: the trace periodically repeats the state of each goroutine
 	}
 	id := change.Resource.Goroutine()
 	g := r.goroutines[id]
@@ -119,9 +120,10 @@ func (r *replay) transition(e *trace.Event, at int64) {
 	}
 }
 
-// siteOf returns the site at which a goroutine begins to wait or makes a system call.
+// siteOf returns the site (the stack and its cause) at which a goroutine begins to wait or makes a
+// system call. It caches the sites by stack.
 func (r *replay) siteOf(change trace.StateTransition) *site {
-	if change.Reason == "preempted" { // the runtime inspects the goroutine's stack
+	if change.Reason == "preempted" { // the runtime has suspended the goroutine to inspect its stack
 		return schedulerSite
 	}
 	if change.Stack == trace.NoStack {
@@ -151,32 +153,36 @@ func (r *replay) markPause(e *trace.Event, at int64) {
 	}
 }
 
-// addCall splits a slow call into spans, and collects them in the goroutine until finishCall counts
-// them. Overlapping calls of the same operation are joined into one stall. Calls overlap when
-// several messages wait for the dispatcher.
+// addCall explains a slow call of a goroutine by splitting it into spans, each with one cause.
+//
+// The spans are kept in the goroutine's pendingSpans until finishCall counts them, because the next
+// call may overlap this one. Overlapping calls of the same operation form one stall. They occur
+// when several messages wait for the dispatcher.
 func (r *replay) addCall(id trace.GoID, operation string, call period) error {
 	g := r.goroutines[id]
 	if g == nil { // without its history, the call cannot be split
 		return nil
 	}
-	extendsLastCall := call.from < g.callEnd && operation == g.operation
-	if !extendsLastCall || len(g.call) >= maxParts {
+	extendsLastCall := call.from < g.lastCallEnd && operation == g.lastOperation
+	if !extendsLastCall || len(g.pendingSpans) >= maxParts {
 		r.finishCall(g)
 	}
-	notYetCounted := period{g.callEnd, forever}
-	call = call.clippedTo(r.traced).clippedTo(notYetCounted)
+	afterLastCall := period{g.lastCallEnd, forever} // so that an overlap is not counted twice
+	call = call.clippedTo(r.traced).clippedTo(afterLastCall)
 	if call.length() <= 0 {
 		return nil
 	}
+	// The kernel's span in which the call ends may last longer, so read past the call's end.
 	if err := r.readSpans(call.to + spanLead); err != nil {
 		return err
 	}
-	g.operation = operation
-	g.callEnd = call.to
+	g.lastOperation = operation
+	g.lastCallEnd = call.to
 	r.split(g, call, maxHolders, func(s span) {
-		isPacing := operation == Destroy && s.site.cause == StorePause // not part of the destroy latency
+		// The store pauses on purpose while it destroys a file. That is not lost time.
+		isPacing := operation == Destroy && s.site.cause == StorePause
 		if !isPacing {
-			g.call = append(g.call, s)
+			g.pendingSpans = append(g.pendingSpans, s)
 		}
 	})
 	return nil
@@ -184,9 +190,9 @@ func (r *replay) addCall(id trace.GoID, operation string, call period) error {
 
 // finishCall adds the collected spans of g's last slow call to the tally, and clears them.
 func (r *replay) finishCall(g *goroutine) {
-	if len(g.call) > 0 {
-		r.tally.addCall(g.operation, g.call)
-		g.call = g.call[:0]
+	if len(g.pendingSpans) > 0 {
+		r.tally.addCall(g.lastOperation, g.pendingSpans)
+		g.pendingSpans = g.pendingSpans[:0]
 	}
 }
 
@@ -196,7 +202,8 @@ func (r *replay) finishCalls() {
 	}
 }
 
-// readSpans adds the kernel's spans up to the given time to the history.
+// readSpans loads the kernel's saved spans into r.threads, until a span ends at or after the given
+// time. Each call continues where the previous one stopped.
 func (r *replay) readSpans(until int64) error {
 	for r.spansUntil < until {
 		tid, s, err := readSpan(r.spans, r.spanSites)

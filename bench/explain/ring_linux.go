@@ -37,10 +37,10 @@ type ring struct {
 	data    []byte
 	points  tracepoints
 
-	head, tail uint64 // copies, because the kernel writes to the cache line of the originals
-	event      event  // at the tail, after peek
-	size       uint64 // of its record
-	wrapped    []byte // a copy of a record that crosses the end of data
+	head, tail  uint64 // copies, because the kernel writes to the cache line of the originals
+	event       event  // at the tail, after peek
+	recordBytes uint64 // size of that event's record
+	wrapped     []byte // a copy of a record that crosses the end of data
 }
 
 // ringBytes returns the size of each CPU's buffer, which must be a power of two. It is the largest
@@ -84,11 +84,12 @@ func (r *ring) full() bool {
 	return unreadBytes+largestRecord > uint64(len(r.data))
 }
 
-// discard drops all unread events, and returns their number.
+// discard drops all unread events. It returns their number, including the events that the kernel
+// reports as lost.
 func (r *ring) discard() (count uint64) {
 	r.head = atomic.LoadUint64(&r.control.Data_head)
 	for r.peek() {
-		count += max(r.event.lost, 1) // one record can stand for many lost events
+		count += max(r.event.lost, 1) // lost is 0 for an ordinary event
 		r.advance()
 	}
 	r.releaseRead()
@@ -98,7 +99,8 @@ func (r *ring) discard() (count uint64) {
 // releaseRead lets the kernel overwrite the events that were read.
 func (r *ring) releaseRead() { atomic.StoreUint64(&r.control.Data_tail, r.tail) }
 
-func (r *ring) advance() { r.tail += r.size }
+// advance consumes the record that peek has decoded.
+func (r *ring) advance() { r.tail += r.recordBytes }
 
 // peek decodes the next record into r.event without consuming it, and reports whether there was a
 // record. Only samples have a timestamp; other records leave r.event.at unchanged.
@@ -107,8 +109,8 @@ func (r *ring) peek() bool {
 		return false
 	}
 	record := r.data[r.tail%uint64(len(r.data)):]
-	r.size = uint64(native.Uint16(record[sizeAt:]))
-	if wrappedBytes := int(r.size) - len(record); wrappedBytes > 0 {
+	r.recordBytes = uint64(native.Uint16(record[sizeAt:]))
+	if wrappedBytes := int(r.recordBytes) - len(record); wrappedBytes > 0 {
 		// The record continues at the start of the buffer, so join its two parts.
 		r.wrapped = append(r.wrapped[:0], record...)
 		r.wrapped = append(r.wrapped, r.data[:wrappedBytes]...)
@@ -117,7 +119,7 @@ func (r *ring) peek() bool {
 	r.event.lost = 0
 	switch recordType := native.Uint32(record); recordType {
 	case unix.PERF_RECORD_SAMPLE:
-		r.decodeSample(record[:r.size])
+		r.decodeSample(record[:r.recordBytes])
 	case unix.PERF_RECORD_LOST:
 		r.event.kind = eventsLost
 		r.event.lost = native.Uint64(record[lostCountAt:])
@@ -127,7 +129,9 @@ func (r *ring) peek() bool {
 	return true
 }
 
-// decodeSample fills r.event from a record with the layout of sampleFields.
+// decodeSample fills r.event from a perf sample, which is a wake-up, a context switch or a clock
+// tick. A sample has fixed fields, then the call chain, and then a length and the record of the
+// tracepoint; see sampleFields.
 func (r *ring) decodeSample(record []byte) {
 	const addressBytes, lengthFieldBytes = 8, 4
 	e := &r.event
@@ -143,7 +147,7 @@ func (r *ring) decodeSample(record []byte) {
 
 	raw := rest[lengthFieldBytes:] // the tracepoint record
 	tracepointID := int(native.Uint16(raw))
-	layout := &r.points
+	layout := &r.points // this kernel's tracepoint IDs, and the byte offsets of the fields in raw
 	switch tracepointID {
 	case layout.wakingID:
 		e.kind = woken

@@ -112,7 +112,9 @@ var engineOperations = []label{
 	{Pipe, "target.readRequest target.newEvents* target.*Events).send"},
 }
 
-// causeOf returns the cause of the first rule that matches a stack, or else the fallback.
+// causeOf returns the cause of the first rule that matches a stack, or else the fallback. A rule
+// has three conditions: r.in and r.and must each match some function of the stack, and r.at must
+// match the function that waits. An empty condition is always met.
 func causeOf(stack []string, rules []rule, fallback Cause) Cause {
 	waiter := []string{waitingFunction(stack)} // a stack of one frame, for the condition r.at
 	for _, r := range rules {

@@ -71,9 +71,12 @@ func (s *Session) Env() string { return calltrace.Variable + "=" + s.listener.Ad
 // Start begins to trace the process group of a store that is open. Explain reports any error.
 func (s *Session) Start(pid int) { s.err = s.start(pid) }
 
-// start starts the store's Go execution trace, if the store offers one, and the kernel tracer. With
-// a Go trace, the kernel's spans are saved for Explain. Without, they are joined into stalls per
-// thread at once.
+// start starts to trace the store's process group. The kernel tracer reports spans, which are
+// periods that a thread spent in one state. Their use depends on the store:
+//
+//   - If it sends a Go execution trace, the spans are saved, and Explain later matches them with
+//     the slow calls in that trace.
+//   - Otherwise, the spans of each thread are joined into stalls as they arrive.
 func (s *Session) start(groupLeaderPID int) error {
 	storePID, err := s.startGoTrace()
 	if err != nil {
@@ -95,8 +98,8 @@ func (s *Session) start(groupLeaderPID int) error {
 		if threadEnded {
 			s.threadGroups[threadGroup(t.name)] = true
 		}
-		// Go's trace explains the calls of the store, but not the time in the pipe. The end of a
-		// thread is always passed on, because it completes the thread's last stall.
+		// Go's trace marks no calls for Pipe (reading requests and writing replies), so those spans
+		// are always joined. The joiner also needs the end of a thread, to finish its last stall.
 		if !hasGoTrace || sp.site.operation == Pipe || threadEnded {
 			stallJoiner.add(t, sp)
 		}
@@ -108,16 +111,17 @@ func (s *Session) start(groupLeaderPID int) error {
 	return err
 }
 
-// saveSpan writes a span to the spool, from which slow calls are explained after the run. It
-// also counts a wait for a CPU as a stall of the machine. A span that is blocked in an
-// operation is remembered until the thread's next span, in case the call never returns.
+// saveSpan writes a span to a temporary file, which Explain reads after the run. It also handles
+// two kinds of delay that the slow calls in the Go trace may not cover.
 func (s *Session) saveSpan(t *thread, sp span, stalls *tally) {
 	s.spans.writeSpan(t.tid, sp)
-	delete(s.blockedSpans, t)
+	delete(s.blockedSpans, t) // the thread's previous span has ended
 	switch {
 	case sp.site.state == runnable:
+		// A wait for a CPU matters outside a call too, so count it for the whole process.
 		stalls.addToMachine(sp)
 	case sp.site.state == blocked && sp.site.operation != "":
+		// If the call never returns, Explain reports this span in its place.
 		s.blockedSpans[t] = sp
 	}
 }
@@ -207,26 +211,29 @@ func (s *Session) Explain(run *result.Run) (*Explanation, error) {
 	return s.tracer.explanation(), nil
 }
 
-// compareWithServiceTimes adds up the measured time of each operation's slow calls. Any excess over
-// the traced stalls, such as waits for a Java lock, is counted as NotExplained. An operation is
-// included only if the store has threads that are named after it.
+// compareWithServiceTimes finds the time of slow calls that the kernel's trace has missed, such as
+// waits for a Java lock. For example, if the store measured 50 ms of slow appends and the trace has
+// 30 ms of append stalls, 20 ms are counted as NotExplained.
+//
+// The trace assigns stalls to operations by thread name. An operation is therefore skipped unless
+// the store has threads that are named after it.
 func (s *Session) compareWithServiceTimes(run *result.Run) {
-	t := s.tracer.tally
+	stalls := s.tracer.tally
 	operations := map[result.Metric]string{
 		result.AppendService:  Append,
 		result.LookupService:  Lookup,
 		result.DestroyService: Destroy,
 	}
-	explainedTime := t.lostByOperation()
+	explainedTime := stalls.lostByOperation()
 	for _, interval := range run.Intervals {
 		operation := operations[interval.Metric] // "" for other metrics, which matches no thread group
 		if s.threadGroups[operation] {
-			t.slowCalls[operation] += time.Duration(interval.Values.SumAbove(int64(Threshold)))
+			stalls.slowCalls[operation] += time.Duration(interval.Values.SumAbove(int64(Threshold)))
 		}
 	}
-	for operation, measured := range t.slowCalls {
+	for operation, measured := range stalls.slowCalls {
 		if measured > explainedTime[operation] {
-			t.addTime(operation, notExplainedSite, int64(measured-explainedTime[operation]))
+			stalls.addTime(operation, notExplainedSite, int64(measured-explainedTime[operation]))
 		}
 	}
 }

@@ -49,8 +49,11 @@ func newSiteTable() *siteTable { return &siteTable{byHash: make(map[uint64]*site
 // noCPUUser is the cpuUser of a site that is no wait for a CPU, or whose CPU's user is unknown.
 const noCPUUser = ""
 
-// intern returns the site for a state and a stack, and creates the site if it is new. The caller
-// may reuse stack. For a runnable thread, cpuUser says what occupied the CPU.
+// intern returns the site for a state and a stack. A site holds the two together with their cause.
+// It is created on first use and then shared, so that each stack is classified only once.
+//
+// For a thread that waits for a CPU, cpuUser may say what occupied that CPU. Otherwise it is
+// noCPUUser. The caller may reuse stack.
 func (t *siteTable) intern(st state, stack []string, cpuUser string) *site {
 	key := t.key(st, stack, cpuUser)
 	if known := t.byHash[key]; known != nil {
@@ -64,8 +67,10 @@ func (t *siteTable) intern(st state, stack []string, cpuUser string) *site {
 			s.stack = slices.Insert(s.stack, 0, "[CPU "+s.detail+"]") // a pseudo-frame for the profile
 		}
 	} else {
-		// The table is full. Drop the stack, and share one site per classification.
-		key = t.key(st, []string{string(s.cause), s.function, s.detail, s.operation}, noCPUUser)
+		// The table is full. To save memory, all new stacks with the same classification share one
+		// site, which has no stack.
+		classification := []string{string(s.cause), s.function, s.detail, s.operation}
+		key = t.key(st, classification, noCPUUser)
 		if shared := t.byHash[key]; shared != nil {
 			return shared
 		}
@@ -88,8 +93,8 @@ func (t *siteTable) key(st state, stack []string, cpuUser string) uint64 {
 	return t.hash.Sum64()
 }
 
-// classify returns a new site with the cause, detail and operation that the rules give to a state
-// and a stack.
+// classify works out why a thread or goroutine with the given state and stack is spending time, and
+// in which operation. It returns the answer as a new site, whose id and stack are not set.
 func classify(st state, stack []string) *site {
 	s := &site{state: st, detail: labelOf(stack, activities), operation: labelOf(stack, engineOperations)}
 	s.inGo = stackMatches(stack, "*.*") // only the names of Go functions have a dot
@@ -98,13 +103,13 @@ func classify(st state, stack []string) *site {
 		s.cause = causeOf(stack, blockedRules, Other)
 	case running:
 		s.cause = causeOf(stack, runningRules, Running)
-	case parked:
+	case parked: // a goroutine that waits
 		s.cause = causeOf(stack, parkedRules, Other)
 	case runnable:
 		s.cause = NoCPU
 	case signaled:
 		s.cause = Signal
-	case stolen, overslept:
+	case stolen, overslept: // a virtual CPU was stopped, which delayed the thread or its wake-up
 		s.cause = Hypervisor
 	case frozen: // a physical CPU has missed its ticks for an unknown reason
 		s.cause = Other

@@ -28,17 +28,21 @@ type kernelSymbol struct {
 	name    string
 }
 
-// appendNames appends the names of the known functions in a call chain of perf_event_open(2).
+// appendNames resolves a call chain of perf_event_open(2), and appends the function names to names.
+// It skips unknown addresses.
+//
+// A chain can have a kernel part and a user part. Each consists of a marker value, the address of
+// the current instruction, and then the return addresses.
 func (s *symbols) appendNames(names []string, chain []uint64) []string {
-	const firstMarker = 1<<64 - 4095 // PERF_CONTEXT_MAX; a marker starts the kernel's or the user's part
-	isReturnAddress := false         // true for all but the first address of each part
+	const firstMarker = 1<<64 - 4095 // PERF_CONTEXT_MAX
+	isReturnAddress := false
 	for _, pc := range chain {
 		if pc >= firstMarker {
 			isReturnAddress = false
 			continue
 		}
 		if isReturnAddress {
-			pc-- // into the call instruction
+			pc-- // step back into the call, because the address after it may be in the next function
 		}
 		isReturnAddress = true
 		if name := s.name(pc); name != "" {
@@ -103,8 +107,9 @@ func kernelName(symbol string) string {
 	return strings.TrimPrefix(name, "__pi_")
 }
 
-// readGoSymbols sets s.goCode and s.goBias from the executable of a process. s.goCode is not set if
-// the executable cannot be read or is not a Go program.
+// readGoSymbols loads the function table of a Go process into s, so that s can resolve user-space
+// addresses. It ignores errors: s.goCode is not set if the executable cannot be read or is not a Go
+// program.
 func (s *symbols) readGoSymbols(process procfs.Proc) {
 	program, err := elf.Open(fmt.Sprintf("/proc/%d/exe", process.PID))
 	if err != nil {

@@ -54,13 +54,13 @@ func newTally() *tally {
 	}
 }
 
-// add counts one stall, which consists of at least one span. An operation that has an alias is
-// counted under that. Beyond maxOperations, all new operations share one name.
+// add counts one stall of an operation. parts holds the stall's spans, and must not be empty. If
+// the operation is unknown, the caller passes the name of the thread's group instead.
 func (t *tally) add(operation string, parts []span) {
-	operation = cmp.Or(t.aliases[operation], operation)
+	operation = cmp.Or(t.aliases[operation], operation) // some thread names imply an operation
 	isNew := t.longest[operation] == nil
 	if isNew && len(t.longest) >= maxOperations {
-		operation = "more threads"
+		operation = "more threads" // all further names share one entry, which bounds the memory
 	}
 	for _, s := range parts {
 		t.addTime(operation, s.site, s.length())
@@ -76,14 +76,17 @@ func (t *tally) addCall(operation string, parts []span) {
 	t.add(operation, parts)
 }
 
-// addToMachine counts a span under the operation Machine, if the span is longer than Threshold.
-// Time in which several threads stall for the same cause is counted once. Spans must arrive roughly
-// in the order of their end times.
+// addToMachine counts a stall of the process as a whole, under the pseudo-operation Machine. It
+// ignores spans that are not longer than Threshold.
+//
+// Several threads may report the same stall, so overlapping time with the same cause is counted
+// once: spans of 0-5 ms and 3-8 ms add up to 8 ms. Spans must arrive roughly in the order of their
+// end times.
 func (t *tally) addToMachine(s span) {
 	if s.length() <= int64(Threshold) {
 		return
 	}
-	counted := t.machinePeriods[s.site.cause]
+	counted := t.machinePeriods[s.site.cause] // by earlier calls; sorted, without overlaps
 	// Pop the counted periods that end after s begins, and push their union with s instead.
 	// Only the time of s outside those periods is new.
 	union := s.period
@@ -115,8 +118,9 @@ func (t *tally) addTime(operation string, site *site, lostNs int64) {
 	t.samples[sample] += lostNs
 }
 
-// updateLongest updates the longest time of each cause with the stall that consists of parts. It
-// also adds the stall to the operation's list of longest stalls, if the stall qualifies.
+// updateLongest checks whether the stall that consists of parts is among an operation's longest. It
+// updates both the maximum of each cause in t.totals and the list in t.longest. The parts must
+// already have been counted with addTime.
 func (t *tally) updateLongest(operation string, parts []span) {
 	stall := Stall{At: time.Duration(parts[0].from - t.start), Operation: operation}
 	keyOf := func(s span) totalKey { return totalKey{operation, s.site.cause, s.site.function} }

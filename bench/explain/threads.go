@@ -21,19 +21,20 @@ type threadStalls struct {
 	pause   period // of a JVM; the latest
 }
 
+// A threadStall is a series of waits of one thread, with little work between them.
 type threadStall struct {
-	parts  []span
-	lost   int64
-	goSite *site // of its last part with Go functions, or nil
+	parts      []span
+	lostNs     int64
+	lastGoSite *site // of its last part with Go functions, or nil
 }
 
 func newThreadStalls(to *tally) *threadStalls {
 	return &threadStalls{tally: to, current: make(map[*thread]*threadStall)}
 }
 
-// add processes the next span of a thread. A wait extends the thread's current stall or starts a
-// new stall. Sleep or the thread's end finishes the stall, and work on a CPU is ignored. The spans
-// of a JVM's GC and VM threads are also used to track its pauses.
+// add takes the next span of a thread, and joins waits that follow each other closely into one
+// stall. The stall is kept in ts.current between calls, and is counted when it finishes. Work on a
+// CPU is not part of a stall.
 func (ts *threadStalls) add(t *thread, s span) {
 	if pausesJVM(t.name) {
 		ts.extendPause(s)
@@ -44,7 +45,7 @@ func (ts *threadStalls) add(t *thread, s span) {
 		ts.current[t] = stall
 	}
 	switch {
-	case s.site.state == unknown: // the thread's last span
+	case s.site.state == unknown: // marks the end of the thread
 		ts.finish(t, stall)
 		delete(ts.current, t)
 	case s.site.isAsleep():
@@ -54,35 +55,38 @@ func (ts *threadStalls) add(t *thread, s span) {
 			ts.finish(t, stall)
 		}
 		stall.parts = append(stall.parts, s)
-		stall.lost += s.length()
+		stall.lostNs += s.length()
 		if s.site.inGo {
-			stall.goSite = s.site
+			stall.lastGoSite = s.site
 		}
 	}
 }
 
-// endsBefore reports whether s begins a new stall instead of extending this stall.
-func (stall *threadStall) endsBefore(s span) bool {
+// endsBefore reports whether the thread's next wait begins a new stall instead of extending this
+// one.
+func (stall *threadStall) endsBefore(next span) bool {
 	if len(stall.parts) == 0 {
 		return false
 	}
-	if s.site.inGo && stall.goSite != nil && s.site.operation != stall.goSite.operation {
+	bothHaveGoStacks := next.site.inGo && stall.lastGoSite != nil
+	if bothHaveGoStacks && next.site.operation != stall.lastGoSite.operation {
 		return true // the thread has moved on to other work
 	}
 	last := stall.parts[len(stall.parts)-1]
-	workedBetween := s.from-last.to > joinGap
-	// A loop of slow syncs counts as many stalls, not as one.
-	blocksAgain := stall.lost > int64(Threshold) && s.site.state == blocked
+	workedBetween := next.from-last.to > joinGap
+	// Once a stall is long enough to be reported, blocking again begins a new one. Otherwise a loop
+	// of slow syncs would appear as a single stall.
+	blocksAgain := stall.lostNs > int64(Threshold) && next.site.state == blocked
 	return workedBetween || blocksAgain || len(stall.parts) == maxParts
 }
 
 // finish adds a thread's stall to the tally if the stall exceeds Threshold, and then resets the
 // stall. The operation comes from the Go stack, or else is the name of the thread's group.
 func (ts *threadStalls) finish(t *thread, stall *threadStall) {
-	if stall.lost > int64(Threshold) {
+	if stall.lostNs > int64(Threshold) {
 		operation := threadGroup(t.name)
-		if stall.goSite != nil {
-			operation = cmp.Or(stall.goSite.operation, operation)
+		if stall.lastGoSite != nil {
+			operation = cmp.Or(stall.lastGoSite.operation, operation)
 		}
 		ts.tally.add(operation, stall.parts)
 	}
@@ -96,12 +100,13 @@ func pausesJVM(name taskName) bool {
 	return bytes.HasPrefix(name[:], []byte("GC Thread#")) || bytes.HasPrefix(name[:], []byte("VM Thread\x00"))
 }
 
-// extendPause updates the JVM's current stop-the-world pause with a span of a GC thread or the VM
-// thread.
+// extendPause detects a JVM's stop-the-world pauses from the activity of its GC and VM threads. s
+// is the next span of one of those threads. Spans that are at most joinGap apart form one pause,
+// which is kept in ts.pause between calls.
 func (ts *threadStalls) extendPause(s span) {
 	switch {
 	case s.site.isAsleep(): // not part of a pause
-	case s.site.state == unknown: // the thread's last span
+	case s.site.state == unknown: // marks the end of the thread
 		ts.finishPause()
 	case s.from <= ts.pause.to+joinGap: // the current pause continues
 		ts.pause.to = max(ts.pause.to, s.to)

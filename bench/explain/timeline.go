@@ -104,12 +104,13 @@ type timeline struct {
 	stopped state // stolen or frozen
 	start   int64 // spans do not begin earlier
 
-	threads map[uint32]*thread // by task.id or provisionalID
-	cpus    []cpu
-	names   []string // a buffer
+	threads    map[uint32]*thread // by task.id or provisionalID
+	cpus       []cpu
+	nameBuffer []string // reused by emitSpan
 }
 
-// add processes the next event. Events must come in the order of their times.
+// add updates the states of the threads and CPUs with the kernel's next event. Events must come in
+// the order of their times.
 func (l *timeline) add(e *event) {
 	for e.cpu >= len(l.cpus) {
 		l.cpus = append(l.cpus, cpu{})
@@ -135,15 +136,18 @@ func (l *timeline) add(e *event) {
 	}
 }
 
-// detectStop records that the CPU had an event at the time now. An overdue clock tick means
-// that the CPU was not running, so the time since the tick was due is added to c.stops.
+// detectStop checks whether the CPU was stopped, for example by the hypervisor, before its event at
+// the time now. It is called for every tick, wake-up and context switch.
+//
+// A running CPU reports a clock tick every tickPeriod. If the tick is more than tickSlack late, the
+// time since it was due is added to c.stops.
 func (c *cpu) detectStop(now int64) {
 	const keptStops = 32
 	tickDue := c.lastTick + tickPeriod
-	if tickDue < c.lastEvent { // the CPU ran after the tick was due, so any stop began later
+	if tickDue < c.lastEvent { // the CPU has run since then, so count from that event instead
 		tickDue = c.lastEvent + tickPeriod
 	}
-	isSampled := c.current.id != idleTask || c.ticksWhenIdle
+	isSampled := c.current.id != idleTask || c.ticksWhenIdle // some kernels omit an idle CPU's ticks
 	tickExpected := c.lastTick != noTick && isSampled
 	if tickExpected && now-tickDue > tickSlack {
 		c.stops = append(lastN(c.stops, keptStops), period{tickDue, now})
@@ -151,14 +155,17 @@ func (c *cpu) detectStop(now int64) {
 	c.lastEvent = now
 }
 
-// provisionalID returns a temporary key in timeline.threads for a thread that has not run yet. A
-// tracer in a container learns the real task.id only when the thread runs. The high bit avoids
-// collisions.
+// provisionalID returns a temporary key in timeline.threads for a thread that has not run yet. The
+// usual key is the thread's ID on the host, which a tracer in a container learns only when the
+// thread runs. No real ID has the high bit set.
 func provisionalID(tid uint32) uint32 { return tid | 1<<31 }
 
-// endProvisional handles the first event of a thread that has been waiting since before the trace,
-// and so has a provisional ID. It emits that wait, and removes the provisional entry. For other
-// threads it does nothing.
+// endProvisional ends a wait that began before the trace, once the event e shows that the thread is
+// running.
+//
+// In a container, such a thread is kept under a provisional ID, because its ID on the host is not
+// yet known. endProvisional emits the wait and removes that entry. For other threads it does
+// nothing.
 func (l *timeline) endProvisional(e *event, c *cpu) {
 	id := provisionalID(e.tid)
 	t := l.threads[id]
@@ -168,8 +175,10 @@ func (l *timeline) endProvisional(e *event, c *cpu) {
 	}
 }
 
-// wake makes a thread runnable. An idle thread that is woken just after the hypervisor has resumed
-// the CPU would have been woken earlier, so it has overslept.
+// wake handles a wake-up event from the CPU c, and makes the woken thread runnable.
+//
+// If the hypervisor had stopped c until just now, the wake-up is probably late. An idle thread's
+// sleep since the start of that stop is then reported as overslept, which blames the hypervisor.
 func (l *timeline) wake(e *event, c *cpu) {
 	t := l.threads[e.next.id]
 	if t == nil { // not a traced thread
@@ -190,8 +199,9 @@ func (l *timeline) wake(e *event, c *cpu) {
 	l.changeState(t, runnable, e.at, c)
 }
 
-// tick records a clock sample of a CPU. If a traced thread is running there, its current span ends
-// and gets the sampled stack. The next span keeps that stack unless another tick replaces it.
+// tick handles a clock tick, which samples the stack that is running on a CPU. If the thread is
+// traced, its time since the previous tick or context switch is emitted as a span with that stack.
+// The sample is also kept in c, to explain later what other threads were waiting for.
 func (l *timeline) tick(e *event, c *cpu) {
 	c.lastTick = e.at
 	c.sampled = c.current
@@ -221,7 +231,7 @@ func (l *timeline) switchOut(e *event, c *cpu) {
 	}
 	t.name = e.prev.name
 	if t.state != running {
-		t.state = unknown // its start on this CPU was not seen
+		t.state = unknown // its switch onto this CPU was missed, so emit no span for that time
 	}
 	l.changeState(t, e.prevState, e.at, c)
 	t.chain = append(t.chain[:0], e.chain...)
@@ -240,8 +250,8 @@ func (l *timeline) switchIn(e *event, c *cpu) {
 		return
 	}
 	if t.state == running {
-		t.state = unknown // its end on another CPU was not seen
-	} else if t.wokenEarly { // it never slept, and only waited for a CPU
+		t.state = unknown // its switch off the previous CPU was missed, so emit no span for that time
+	} else if t.wokenEarly { // it was woken before it fell asleep, so it only waited for a CPU
 		t.state = runnable
 	}
 	l.changeState(t, running, e.at, c)
@@ -249,9 +259,11 @@ func (l *timeline) switchIn(e *event, c *cpu) {
 	t.wokenEarly = false
 }
 
-// changeState emits the current span of t, and puts t into the state next. If t was running or
-// runnable, the periods in which the CPU was stopped are cut out and emitted as separate
-// spans.
+// changeState puts t into the state next at the time now, and emits the time that t spent in its
+// old state as a span.
+//
+// If t was running or runnable, it was also delayed whenever the CPU c was stopped, for example by
+// the hypervisor. Each such stop gets its own span: running, stopped, running.
 func (l *timeline) changeState(t *thread, next state, now int64, c *cpu) {
 	remaining := period{max(t.since, l.start), now}
 	if t.state == running || t.state == runnable {
@@ -266,31 +278,33 @@ func (l *timeline) changeState(t *thread, next state, now int64, c *cpu) {
 	}
 	l.emitSpan(t, t.state, remaining, c)
 	t.state = next
-	t.since = max(now, t.since) // now may be backdated to before the current span
+	t.since = max(now, t.since) // some callers pass a time in the past
 	t.stack = nil               // a stack from /proc applies only to the thread's first span
 }
 
-// emitSpan resolves the stack of t, and emits the period p as a span in the state st. Very short
-// periods and unknown states are skipped. A long wait for a CPU also records what used that CPU,
-// if a tick sampled it during the wait.
+// emitSpan reports to l.emit that t spent the period p in the state st, together with the function
+// names of t's stack. It skips very short periods and the state unknown.
 func (l *timeline) emitSpan(t *thread, st state, p period, c *cpu) {
 	if st == unknown || p.length() < shortestSpan {
 		return
 	}
+
+	// After a long wait for the CPU, its last sample may show what occupied it.
 	cpuUser := noCPUUser
 	waitedForCPU := st == runnable && p.length() > tickPeriod
-	cpuUserSampled := c.lastTick > p.from && c.sampled.id != idleTask
-	if waitedForCPU && cpuUserSampled {
-		l.names = l.symbols.appendNames(l.names[:0], userPart(c.sampledChain))
-		cpuUser = cmp.Or(goroutineJob(l.names), threadGroup(c.sampled.name))
+	sampledDuringWait := c.lastTick > p.from && c.sampled.id != idleTask
+	if waitedForCPU && sampledDuringWait {
+		l.nameBuffer = l.symbols.appendNames(l.nameBuffer[:0], userPart(c.sampledChain))
+		cpuUser = cmp.Or(goroutineJob(l.nameBuffer), threadGroup(c.sampled.name))
 	}
+
 	chain := t.chain
 	if st != blocked && st != running {
 		chain = userPart(chain) // kernel frames do not explain the other states
 	}
-	l.names = append(l.names[:0], t.stack...) // t.stack is empty unless the wait began before the trace
-	l.names = l.symbols.appendNames(l.names, chain)
-	l.emit(t, span{p, l.sites.intern(st, l.names, cpuUser)})
+	l.nameBuffer = append(l.nameBuffer[:0], t.stack...) // t.stack is empty unless the wait began before the trace
+	l.nameBuffer = l.symbols.appendNames(l.nameBuffer, chain)
+	l.emit(t, span{p, l.sites.intern(st, l.nameBuffer, cpuUser)})
 }
 
 // end emits the waits that are still in progress at the time now, and then forgets all threads and

@@ -47,9 +47,11 @@ func newSymbols() (*symbols, error) {
 	return &symbols{kernel: kernel}, nil
 }
 
-// startTracer starts to trace the processes for which isTraced is true. Go symbols are read from
-// the process main. Each span is passed to emit; see timeline.emit. Spans in which the hypervisor
-// or a signal stopped a thread are also added to stalls.
+// startTracer starts to trace the processes for which isTraced is true. It reads the Go symbols and
+// the initial threads from the process main.
+//
+// A background goroutine calls emit for each span, which is a period that a thread spent in one
+// state. If the hypervisor or a signal stopped the thread, it also adds the span to stalls.
 func startTracer(
 	symbolTable *symbols, main procfs.Proc, isTraced func(pid uint32) bool, stalls *tally, emit func(*thread, span),
 ) (*tracer, error) {
@@ -125,9 +127,11 @@ func monotonicNanos() int64 {
 	return t.Nano()
 }
 
-// existingThreads reads the threads of a process from /proc, because a thread that already hangs
-// produces no events. In a container, thread IDs differ from the IDs in tracepoints. There, only
-// blocked and stopped threads are returned, under provisional IDs.
+// existingThreads reads the initial states of a process's threads from /proc. A thread that already
+// hangs produces no events, so the trace would otherwise miss it.
+//
+// The map's keys are the host's thread IDs, which the kernel's events use. A container does not see
+// those IDs. There, the map has only the blocked and stopped threads, under provisional IDs.
 func existingThreads(pid int) map[uint32]*thread {
 	const hostNamespace = "pid:[4026531836]" // PROC_PID_INIT_INO
 	threads := make(map[uint32]*thread)
@@ -149,7 +153,7 @@ func existingThreads(pid int) map[uint32]*thread {
 		}
 		if namespace == hostNamespace {
 			threads[t.tid] = t
-		} else if t.state != unknown {
+		} else if t.state != unknown { // blocked or stopped
 			threads[provisionalID(t.tid)] = t
 		}
 	}

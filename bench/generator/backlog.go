@@ -60,7 +60,8 @@ func (b *backlog) sample(unflushed, undispatched int64, now time.Duration) {
 	w := &b.plan.Workload
 	p := &b.producer
 	putBytes := int64(w.Batch) * int64(w.RecordBytes())
-	unsentPuts := max(p.noticed.next-p.schedule.next, 0) // due, but held back
+	duePuts, sentPuts := p.dueCursor.next, p.schedule.next
+	unsentPuts := max(duePuts-sentPuts, 0)
 	b.samples = append(b.samples, result.Backlog{
 		At:           now - b.recorder.origin,
 		LogEnd:       b.retention.logEnd,
@@ -93,8 +94,9 @@ func (b *backlog) awaitEmpty(ctx context.Context) error {
 // that is twice as much as a sample can be off because of its timing.
 const maxGrowth = 0.02
 
-// keptGrowing reports whether any part of the backlog grew by more than maxGrowth of the bytes
-// that were written in the same time.
+// keptGrowing reports whether the store's unfinished work piled up during a step, which means that
+// the rate is not sustainable. Each kind of work is measured in bytes, and may grow by the share
+// maxGrowth of the bytes written in the same time. fileBytes is the size of a log file.
 func keptGrowing(step *result.Step, fileBytes int64) bool {
 	unanswered := backlogGrowth(step, func(b result.Backlog) int64 { return b.Unanswered })
 	unflushed := backlogGrowth(step, func(b result.Backlog) int64 { return b.Unflushed })
@@ -106,9 +108,9 @@ func keptGrowing(step *result.Step, fileBytes int64) bool {
 	return max(unanswered, unflushed, undispatched, undeleted) > int64(maxGrowth*writtenInHalfStep)
 }
 
-// backlogGrowth returns by how many bytes one part of the backlog grew in half a step. Flushes,
-// deletions and stalls cause temporary peaks, so it compares the minimums of two windows that are
-// half a step apart. The early one is from 1/6 to 1/2 of the step, and the late one from 2/3 on.
+// backlogGrowth returns by how many bytes one part of the backlog grew in half a step. It compares
+// an early and a late window, which are half a step apart: in a step of 60 s, these are 10-30 s and
+// 40-60 s. It takes the minimum of each window, to ignore temporary peaks.
 func backlogGrowth(step *result.Step, partOf func(result.Backlog) int64) int64 {
 	var earlyMin, lateMin int64 = math.MaxInt64, math.MaxInt64 // until a window has a sample
 	for _, sample := range step.Backlog {

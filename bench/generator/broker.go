@@ -69,9 +69,10 @@ func (s *Session) markVisible(queue int, end int64, now time.Duration) error {
 	return s.handleArrived(&target.Frame{Queue: uint32(queue), Offset: end}, now)
 }
 
-// findDelayed polls a broker for delayed messages, whose delivery goes unnoticed if no group reads
-// their queue. It sends a get to each queue with acknowledged messages that are not yet visible. It
-// polls only while the session is idle, and at most once per brokerPause.
+// findDelayed finds out whether a broker has delivered delayed messages to their queues. A broker
+// does not announce this, and there may be no group that reads the queue. So findDelayed sends a
+// get to each queue that is still missing acknowledged messages, and the reply advances q.visible.
+// It polls only while the session is idle, and at most once per brokerPause.
 func (s *Session) findDelayed(now time.Duration) {
 	const maxMessages = 1024
 	if !s.isBroker || now < s.findDelayedAt || !s.idle() {

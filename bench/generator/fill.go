@@ -18,10 +18,10 @@ func (s *Session) fill(ctx context.Context) error {
 	began := s.now()
 	logBytes := int64(s.plan.Workload.Log)
 	s.producer.begin(new(result.Step), began) // an empty step: the fill has no schedule
-	s.producer.acceptedAt = began
-	// Dirty pages cannot be reclaimed, so the fill writes one part while the disk takes the
-	// previous one. Smaller parts would be slower, because each sync rewrites the whole hash table
-	// of an index.
+	s.producer.acceptedAt = began             // checkFill measures its timeout from here
+	// Write the log in parts, and sync each part while the next is written. At most two parts are
+	// then dirty, which fits the memory limit. Smaller parts would be slower, because each sync
+	// rewrites the whole hash table of an index.
 	partBytes := s.plan.MemoryLimit / 3
 	if partBytes == 0 { // no memory limit
 		partBytes = logBytes
@@ -45,7 +45,8 @@ func (s *Session) fill(ctx context.Context) error {
 func (s *Session) fillTo(ctx context.Context, end int64) error {
 	err := s.loop(ctx, func(now time.Duration) (next time.Duration, done bool) {
 		next = s.producer.fill(now, end)
-		written := next == never && s.idle()
+		paused := next != never // the store was busy, and the producer will retry
+		written := !paused && s.idle()
 		return next, written || s.checkFill() != nil
 	})
 	if err != nil {
@@ -54,8 +55,11 @@ func (s *Session) fillTo(ctx context.Context, end int64) error {
 	return s.checkFill()
 }
 
-// checkFill returns an error if the fill would never end: an append has failed, the store has been
-// busy for the whole timeout, or the log grows far less than the acknowledged messages require.
+// checkFill returns an error if the initial filling of the log would never end:
+//
+//   - An append has failed.
+//   - The store has answered only "busy" for longer than the timeout.
+//   - The log, as the store reports it, is far too short to hold the acknowledged messages.
 func (s *Session) checkFill() error {
 	p := &s.producer
 	switch {

@@ -102,6 +102,7 @@ func newCheckingGroup(s *Session) *group {
 	return g
 }
 
+// tailing reports whether the group reads new messages as they arrive, unlike a lagging group.
 func (g *group) tailing() bool { return g.Lag.IsZero() }
 
 // longPolls reports whether the group uses long polling, which keeps a get in flight for each
@@ -111,14 +112,16 @@ func (g *group) longPolls() bool { return g.isBroker && g.tailing() }
 // subscribesTo reports whether the queue belongs to one of the group's topics.
 func (g *group) subscribesTo(queue int) bool { return queue < len(g.nextOffsets) }
 
-// expectMessage records that a long-polling group must read a newly acknowledged message before the
-// session is idle. It ignores messages that the group's filter rejects, because a broker does not
-// answer a long poll for them.
+// expectMessage tells a long-polling group about a newly acknowledged message that it must read.
+// Such a group always has gets in flight, so these do not show whether it has caught up. Instead,
+// awaitedOffsets holds the offset that it must reach in each queue, and awaitedQueues counts the
+// queues in which it has not yet done so.
 func (g *group) expectMessage(queue int, offset int64, sequence uint64) {
 	if !g.longPolls() || !g.subscribesTo(queue) {
 		return
 	}
 	alreadyReadOrAwaited := offset < max(g.nextOffsets[queue], g.awaitedOffsets[queue])
+	// A broker does not answer a long poll for a message that the filter rejects.
 	if alreadyReadOrAwaited || !g.accepts(sequence) {
 		return
 	}
@@ -154,8 +157,9 @@ func (g *group) scheduleGet(queue int) {
 	g.ready.push(queue)
 }
 
-// act sends the gets that are due, and returns the next due time. A tailing group reads its ready
-// queues at once. A lagging group paces its gets to the step's catch-up rate.
+// act sends the group's gets that are due. A tailing group reads new messages at once. A lagging
+// group paces its gets to the step's catch-up rate. The result is the due time of the next get, or
+// never if no get is waiting for its time.
 func (g *group) act(now time.Duration) (next time.Duration) {
 	if g.longPolls() {
 		g.sendGets(len(g.nextOffsets)) // one for each queue
@@ -172,9 +176,11 @@ func (g *group) act(now time.Duration) (next time.Duration) {
 		g.rewindToLag()
 	}
 	for g.inFlight < maxLagGets && g.ready.len() > 0 {
-		// Assume that each get in flight returns as many bytes as the last reply.
+		// The next get is due when a reader at the catch-up rate would have read all bytes
+		// requested so far. Assume that each get in flight returns as much as the last reply.
 		requestedBytes := float64(g.receivedBytes + int64(g.inFlight)*g.lastReplyBytes)
-		due := g.start + time.Duration(requestedBytes/g.load.CatchUpOffered*float64(time.Second))
+		secondsToRead := requestedBytes / g.load.CatchUpOffered
+		due := g.start + time.Duration(secondsToRead*float64(time.Second))
 		if due > now {
 			return due
 		}
@@ -184,10 +190,12 @@ func (g *group) act(now time.Duration) (next time.Duration) {
 }
 
 // rewindToLag moves a lagging group back in every queue, so that it has its configured lag again.
-// Traffic is spread evenly over the log, so a share of the log is the same share of each queue.
+// For example, if that lag is a quarter of the retained log, the group restarts at the last quarter
+// of each queue.
 func (g *group) rewindToLag() {
 	lagShare := 1.0 // the whole retained log
 	if !g.Lag.Oldest {
+		// The lag is given either as a time or in bytes. The other field is 0.
 		lagMessages := time.Duration(g.Lag.Time).Seconds() * g.load.Offered
 		lagBytes := float64(g.Lag.Bytes) + lagMessages*g.plan.Workload.RecordBytes()
 		retainedBytes := float64(g.retention.logEnd - g.retention.deletableBelow)
@@ -197,7 +205,8 @@ func (g *group) rewindToLag() {
 		q := g.retainedQueue(queue)
 		lag := int64(math.Ceil(lagShare * float64(q.visible-q.first)))
 		g.nextOffsets[queue] = q.visible - lag
-		g.minLags[queue] = lag / 3 // stop there, before the group reaches the page cache
+		// The group leaves the newest third unread, because that may be in the page cache.
+		g.minLags[queue] = lag / 3
 		if lag > 0 {
 			g.scheduleGet(queue)
 		}
@@ -212,16 +221,18 @@ func (g *group) sendGets(maxInFlight int) {
 	}
 }
 
-// sendGet asks for the next messages of a queue. A lagging group first skips deleted messages. A
-// tailing group estimates the size of the reply, except for a long poll, whose size is unknown.
+// sendGet asks the store for the group's next messages in a queue.
 func (g *group) sendGet(queue int) {
 	// In a get, the field Position carries the number of the group.
 	get := target.Frame{Op: target.OpGet, Count: getMessages, Position: g.number, Payload: g.filter}
 	replyBytes := 0
 	if !g.tailing() {
+		// A lagging group reads old messages, and must skip those that have been deleted.
 		get.Flags = target.Old
 		g.nextOffsets[queue] = max(g.nextOffsets[queue], g.oldestToRead(queue))
 	} else if !g.longPolls() {
+		// Estimate the size of the reply, so that sendGets can limit the bytes in flight. A long
+		// poll has no estimate, because it waits for future messages.
 		messages := min(g.ledger.queues[queue].visible-g.nextOffsets[queue], getMessages)
 		replyBytes = min(int(float64(messages)*g.meanBytes), getBytes)
 	}
@@ -231,9 +242,12 @@ func (g *group) sendGet(queue int) {
 	g.inFlight++
 }
 
-// oldestToRead returns the lowest offset that a lagging group asks for. Only the checking group
-// reads the record at log position 0: if that record is deleted during the get, RocketMQ returns
-// the first record of the oldest remaining file in its place.
+// oldestToRead returns the lowest queue offset that a lagging group may ask for. That is normally
+// the offset of the oldest retained message.
+//
+// The very first record of the log is skipped, because RocketMQ returns a wrong record if that one
+// is deleted during the get. The checking group of ReadAll must see every message, and so does not
+// skip it.
 func (g *group) oldestToRead(queue int) int64 {
 	q := g.retainedQueue(queue)
 	startsLog := q.at(q.first).position() == 0
@@ -245,6 +259,9 @@ func (g *group) oldestToRead(queue int) int64 {
 
 // handleReply verifies the reply to a get, advances the group, and schedules another get if the
 // queue has more to read. A get that the store has refused is not an error; it is repeated.
+//
+// An ordinary group knows from the ledger where the queue ends. The checking group, which verifies
+// all messages after a restart, does not. It reads until a get makes no progress.
 func (g *group) handleReply(r *request, reply *target.Frame, now time.Duration) error {
 	g.inFlight--
 	g.expectedReplyBytes -= r.bytes
@@ -269,8 +286,7 @@ func (g *group) handleReply(r *request, reply *target.Frame, now time.Duration) 
 	case advanced || reply.Failed(): // the checking group has not found the end of the queue yet
 		readAgain = true
 	default:
-		// The checking group has found the end of the queue. Enter that end in the ledger, because
-		// no event reports it after a restart.
+		// The checking group has found the end. Update the queue and the total of all queues.
 		g.ledger.visible += reply.Offset - q.visible
 		q.visible = reply.Offset
 	}
@@ -281,9 +297,10 @@ func (g *group) handleReply(r *request, reply *target.Frame, now time.Duration) 
 	return nil
 }
 
-// advance notes that the group has read a range of offsets of a queue. If a long-polling group
-// thereby reaches its awaited offset, the queue no longer counts as awaited.
+// advance records that the group has read the offsets [from, to) of a queue.
 func (g *group) advance(queue int, from, to int64) {
+	// A long-polling group counts the queues in which it has not caught up. It catches up in this
+	// queue when it reaches awaitedOffsets[queue].
 	reachedAwaitedOffset := g.longPolls() && from < g.awaitedOffsets[queue] && g.awaitedOffsets[queue] <= to
 	if reachedAwaitedOffset {
 		g.awaitedQueues--
@@ -350,8 +367,8 @@ func (g *group) accepts(sequence uint64) bool {
 	return g.Tags == 0 || g.messages.Tag(sequence) < g.Tags
 }
 
-// checkSkipped returns an error if an acknowledged message in a range of offsets should have been
-// delivered: it matches the filter, and the store has not been asked to delete it.
+// checkSkipped verifies that a get was right to skip the offsets [from, to) of a queue. A message
+// may be skipped only if the store was asked to delete it, or if the group's filter rejects it.
 func (g *group) checkSkipped(queue int, from, to int64) error {
 	if from >= to {
 		return nil
@@ -360,6 +377,7 @@ func (g *group) checkSkipped(queue int, from, to int64) error {
 	for offset := max(from, q.first); offset < to; offset++ {
 		e := q.at(offset)
 		deleted := e.hasPosition() && e.position() < g.retention.deletableBelow
+		// Without the sequence number, the message's tag is unknown, so any filter may reject it.
 		mayBeFiltered := g.Tags > 0 && (!e.hasSequence() || !g.accepts(e.sequence()))
 		if !deleted && !mayBeFiltered {
 			return fmt.Errorf("%w: the message at offset %d of queue %s is missing; its position is %d, and deletions end at %d",

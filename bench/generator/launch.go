@@ -14,9 +14,10 @@ import (
 	"commitlab/bench/target"
 )
 
-// launch starts the store's process and waits until the store is open. If the store is a broker,
-// launch connects to it. For a broker that is already running, it only connects. After starting a
-// process, it also adjusts the memory limit to the memory that the open store uses.
+// launch makes the store ready for requests. It starts the store's process, asks it to open the
+// store, and adjusts the memory limit. If the process turns out to be a broker, launch also
+// connects to it over the network. If the plan has the address of a running broker, launch only
+// connects.
 func (s *Session) launch(ctx context.Context) error {
 	if address := s.plan.Program.Address; address != "" {
 		return s.connect(ctx, address)
@@ -60,8 +61,9 @@ func (p *Plan) setup() target.Setup {
 
 // startProcess starts the store's program within the plan's limits.
 func (s *Session) startProcess() (err error) {
-	// A goroutine that waits for a page fault keeps its P. With one P for each worker that may do
-	// so, and some for the background work, a Go store stalls no more than a store with threads.
+	// A goroutine that waits for a page fault occupies one of the GOMAXPROCS scheduler slots. Give
+	// a Go store one slot per read worker and some extra, so that page faults in the readers do not
+	// stall its other goroutines.
 	const backgroundProcs = 8
 	procs := max(runtime.NumCPU(), tailWorkers+oldWorkers+backgroundProcs)
 	program := s.plan.Program
@@ -118,18 +120,21 @@ func (s *Session) markUnsupported(operation result.Metric) {
 	}
 }
 
-// askStatus asks the store which of its techniques are not in effect, and waits for the reply. It
-// does nothing if the store does not support OpStatus.
+// askStatus asks the store which of the requested techniques, such as mlock or huge pages, are not
+// in effect. It waits until the reply has been recorded in the run. It does nothing if the store
+// does not support OpStatus.
 func (s *Session) askStatus(ctx context.Context) error {
 	if !s.hasStatus {
 		return nil
 	}
 	s.awaitsStatus = true // until handleStatusReply clears it
 	s.send(&target.Frame{Op: target.OpStatus}, request{})
-	return s.loop(ctx, func(time.Duration) (time.Duration, bool) { return never, !s.awaitsStatus })
+	untilAnswered := func(time.Duration) (next time.Duration, done bool) { return never, !s.awaitsStatus }
+	return s.loop(ctx, untilAnswered)
 }
 
-// handleStatusReply handles the reply to OpStatus. It adds each new shortfall to the run.
+// handleStatusReply handles the reply to OpStatus, which lists the store's shortfalls: techniques
+// that were requested but are not in effect. It adds those that the run does not list yet.
 func (s *Session) handleStatusReply(reply *target.Frame) error {
 	var shortfalls []result.Shortfall
 	s.awaitsStatus = false
@@ -144,8 +149,9 @@ func (s *Session) handleStatusReply(reply *target.Frame) error {
 	return nil
 }
 
-// addAnonMemoryToLimit sets the cgroup's limit to the plan's limit plus the store's current
-// anonymous memory, such as a JVM's heap. It applies only to programs that set StartupBytes.
+// addAnonMemoryToLimit gives a store with a large heap, such as a JVM, as much page cache as other
+// stores. It sets the cgroup's limit to the plan's limit plus the store's current anonymous memory.
+// A program asks for this by setting StartupBytes.
 func (s *Session) addAnonMemoryToLimit() error {
 	if s.cgroup == nil || s.plan.Program.StartupBytes == 0 {
 		return nil

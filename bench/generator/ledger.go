@@ -111,19 +111,22 @@ func (s *Session) retainedQueue(queue int) *queue {
 	return q
 }
 
-// forgetBefore drops the entries of the visible messages before logPosition. It uses a
-// binary search, because one file can hold millions of messages and a scan would delay the load.
+// forgetBefore frees the entries of deleted messages. It advances q.first to the first message that
+// is known to be at or after logPosition, but not beyond q.visible. It uses a binary search,
+// because a scan of millions of entries would delay the load.
 func (q *queue) forgetBefore(logPosition int64) {
 	if logPosition <= 0 { // nothing has been deleted yet
 		return
 	}
+	// One search is enough, unless it stops at an entry whose position is unknown. position returns
+	// -1 for such an entry, so the loop then searches again after it.
 	for q.first < q.visible && q.at(q.first).position() < logPosition {
-		// The search may stop too early, at an entry whose position is unknown. That position reads
-		// as -1, so the next iteration drops the entry and searches again.
 		startOffset := q.first + 1
 		skippedEntries := sort.Search(int(q.visible-startOffset), func(i int) bool {
 			e := q.at(startOffset + int64(i))
-			return e.positionPlus1 == 0 || e.positionPlus1 > logPosition // unknown or retained
+			unknown := e.positionPlus1 == 0
+			retained := e.positionPlus1 > logPosition // position >= logPosition
+			return unknown || retained
 		})
 		firstKeptOffset := startOffset + int64(skippedEntries)
 		droppedChunks := min(q.chunkIndex(firstKeptOffset), int64(len(q.chunks)))
@@ -158,12 +161,14 @@ func (s *Session) handleArrived(event *target.Frame, now time.Duration) error {
 	return nil
 }
 
-// recordDispatched removes the waiting puts that are now visible, and records their dispatch
-// latency.
+// recordDispatched removes from q.waiting the puts whose messages have become readable. For each,
+// it records the dispatch latency: the time from the put's return until the store announced the
+// messages. Both times are on the store's clock.
 func (s *Session) recordDispatched(q *queue) {
 	dispatchedPuts := 0
 	for dispatchedPuts < len(q.waiting) && q.waiting[dispatchedPuts].end <= q.visible {
-		s.recorder.record(dispatch, time.Duration(q.arrivedNs-q.waiting[dispatchedPuts].returnedNs))
+		put := q.waiting[dispatchedPuts]
+		s.recorder.record(dispatch, time.Duration(q.arrivedNs-put.returnedNs))
 		dispatchedPuts++
 	}
 	s.ledger.undispatched -= dispatchedPuts

@@ -39,14 +39,15 @@ func (l *lookups) act(now time.Duration) (next time.Duration) {
 	return l.schedule.due()
 }
 
-// chooseMessage returns a request for a random message that is acknowledged and visible. It may
-// fail if there are only a few such messages.
+// chooseMessage picks a random message to look up, and returns the request for it. The message must
+// be acknowledged, readable and not deleted. ok is false if repeated tries find none.
 func (l *lookups) chooseMessage() (r request, ok bool) {
 	const tries = 100
 	for range tries {
-		r.queue = l.messages.Queue(l.rng.Uint64()) // weighted by the queues' traffic
+		// Take the queue of a random sequence number, so that busy queues are chosen more often.
+		r.queue = l.messages.Queue(l.rng.Uint64())
 		q := l.retainedQueue(r.queue)
-		if q.first >= q.visible {
+		if q.first >= q.visible { // the queue is empty
 			continue
 		}
 		r.offset = q.first + l.rng.Int64N(q.visible-q.first)
@@ -54,7 +55,8 @@ func (l *lookups) chooseMessage() (r request, ok bool) {
 			r.sequence = e.sequence()
 			// A broker makes a message visible before indexing it. The message is certain to be in
 			// the index only once the next message has been read.
-			r.indexed = !l.isBroker || r.offset+1 < q.read
+			nextWasRead := r.offset+1 < q.read
+			r.surelyIndexed = !l.isBroker || nextWasRead
 			return r, true
 		}
 	}
@@ -73,7 +75,7 @@ func (l *lookups) handleReply(r *request, reply *target.Frame, now time.Duration
 	if !l.isBroker { // a broker reports no service time
 		l.recorder.record(lookupService, time.Duration(reply.ServiceNs))
 	}
-	if !r.indexed && len(reply.Payload) == 0 {
+	if !r.surelyIndexed && len(reply.Payload) == 0 {
 		return nil
 	}
 	deletedMeanwhile := r.offset < l.retainedQueue(r.queue).first

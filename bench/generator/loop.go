@@ -43,14 +43,14 @@ func (s *Session) loop(ctx context.Context, act func(now time.Duration) (next ti
 	return ctx.Err()
 }
 
-// idle reports whether every request is answered, and every acknowledged message has been
-// dispatched and read by the tailing groups. Delayed messages, deletions and long polls may be
-// outstanding.
+// idle reports whether the store has finished the work that it was given: every request is
+// answered, and every acknowledged message is dispatched and read by the tailing groups. It does
+// not consider delayed messages, or deleted files whose space is not yet free.
 func (s *Session) idle() bool {
 	inFlight := s.requests.inFlight
 	for _, g := range s.groups {
 		if g.longPolls() {
-			inFlight -= g.inFlight
+			inFlight -= g.inFlight // these gets wait for future messages, so they are not work
 		}
 		hasUnread := g.ready.len() > 0 || g.awaitedQueues > 0
 		if g.tailing() && hasUnread {
@@ -72,15 +72,15 @@ func (s *Session) hungError() error {
 
 // A request is what the generator remembers of a frame that it has sent.
 type request struct {
-	op       target.Op // 0 if the ID is free
-	queue    int
-	due      time.Duration
-	sequence uint64 // of the first message of a put, or of the message that a query asks for
-	offset   int64  // at which a get starts, or of the message that a query asks for
-	bytes    int    // of a put, or as expected of the reply to a get
-	delayed  bool
-	indexed  bool   // the message that a query asks for must be in the index
-	group    *group // of a get, except in findDelayed
+	op            target.Op // 0 if the ID is free
+	queue         int
+	due           time.Duration
+	sequence      uint64 // of the first message of a put, or of the message that a query asks for
+	offset        int64  // at which a get starts, or of the message that a query asks for
+	bytes         int    // of a put, or as expected of the reply to a get
+	delayed       bool
+	surelyIndexed bool   // the message that a query asks for must be in the index
+	group         *group // of a get, except in findDelayed
 }
 
 // requests holds the unanswered requests, indexed by their IDs.
@@ -130,7 +130,8 @@ func (s *Session) receive(f *target.Frame, at time.Time) error {
 	return s.receiveReply(f, now)
 }
 
-// receiveReply finds the request that a frame answers, and passes both to the actor that sent it.
+// receiveReply finds the request that f answers, removes it from the requests in flight, and calls
+// the handler for its operation.
 func (s *Session) receiveReply(f *target.Frame, now time.Duration) error {
 	table := &s.requests
 	if int(f.ID) >= len(table.byID) || table.byID[f.ID].op != f.Op {
@@ -140,7 +141,8 @@ func (s *Session) receiveReply(f *target.Frame, now time.Duration) error {
 	r := table.byID[f.ID]
 	table.byID[f.ID] = request{}
 	table.inFlight--
-	if f.Op == target.OpHold { // do not free the ID, because the release needs it
+	if f.Op == target.OpHold {
+		// The ID stays in use, because a later OpRelease identifies the held record by it.
 		s.retention.handleHoldReply(f, now)
 		return nil
 	}
@@ -151,11 +153,12 @@ func (s *Session) receiveReply(f *target.Frame, now time.Duration) error {
 	case target.OpPut:
 		return s.producer.handleReply(&r, f, now)
 	case target.OpGet:
-		if s.isBroker { // it sends no OpArrived, so the reply shows how far the queue is visible
+		if s.isBroker {
+			// A broker does not announce new messages, so learn of them from the reply.
 			if err := s.markVisible(r.queue, f.Offset, now); err != nil {
 				return err
 			}
-			if r.group == nil { // sent by findDelayed
+			if r.group == nil { // findDelayed sent the get only for that purpose
 				return nil
 			}
 		}

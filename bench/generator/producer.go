@@ -13,10 +13,10 @@ import (
 // The producer sends the puts.
 type producer struct {
 	*Session
-	step     *result.Step
-	schedule schedule
-	noticed  schedule // the same schedule, at the first put that the generator has not yet seen due
-	sequence uint64   // of the next message
+	step      *result.Step
+	schedule  schedule
+	dueCursor schedule // the same schedule, at the first put that the generator has not yet seen due
+	sequence  uint64   // of the next message
 
 	// These are used while the log is filled.
 	acceptedAt time.Duration // of the last put that succeeded
@@ -47,15 +47,18 @@ func (p *producer) begin(step *result.Step, start time.Duration) {
 	putsPerSecond := step.Offered / float64(w.Batch)
 	p.step = step
 	p.schedule = newSchedule(start, step.Duration, putsPerSecond, time.Duration(w.Arrivals))
-	p.noticed = p.schedule
+	p.dueCursor = p.schedule
 }
 
-// act sends the puts that are due, up to the limit on the bytes in flight, and returns the next due
-// time. It also records the generator's own lateness for each put. That needs a second cursor,
-// p.noticed, because p.schedule falls behind while the limit holds puts back.
+// act sends the puts that are due, and returns the due time of the next put. It advances two
+// cursors over the same series of puts:
+//
+//   - p.dueCursor passes each put as soon as it is due, to record how late the generator noticed
+//     it.
+//   - p.schedule passes a put when it is sent, which is later if too many bytes are in flight.
 func (p *producer) act(now time.Duration) (next time.Duration) {
-	for ; p.noticed.due() <= now; p.noticed.next++ {
-		p.recorder.record(lateness, now-p.noticed.due())
+	for ; p.dueCursor.due() <= now; p.dueCursor.next++ {
+		p.recorder.record(lateness, now-p.dueCursor.due())
 	}
 	for ; p.schedule.due() <= now && p.inFlightBytes < p.maxInFlightBytes; p.schedule.next++ {
 		flags := target.Flags(0)
@@ -64,15 +67,16 @@ func (p *producer) act(now time.Duration) (next time.Duration) {
 		}
 		p.put(p.schedule.due(), flags)
 	}
-	return p.noticed.due()
+	return p.dueCursor.due()
 }
 
-// fill sends puts with the flag NoWait until enough are in flight to extend the log to the position
-// goal. It pauses if the store keeps reporting that it is busy, or if the dispatcher lags by
-// several MiB. It returns the time at which to call it again, or never to wait for the store's next
-// frame.
+// fill sends the next puts of the initial filling of the log. It is called repeatedly until the log
+// reaches the position goal. It returns the time of the next call if it pauses for a busy store.
+// Otherwise it returns never, and the caller waits for the store to answer.
 func (p *producer) fill(now time.Duration, goal int64) (next time.Duration) {
 	w := &p.plan.Workload
+	// The window limits the bytes in flight. Each "busy" reply shrinks it by raising backOffBytes,
+	// and each successful put widens it again.
 	windowBytes := p.maxFillBytes() - p.backOffBytes
 	fullyBackedOff := windowBytes == 0
 	if fullyBackedOff && now < p.busyAt+brokerPause {
@@ -81,7 +85,7 @@ func (p *producer) fill(now time.Duration, goal int64) (next time.Duration) {
 	const maxUndispatchedBytes = 4 * maxPutBytes
 	undispatchedBytes := float64(p.ledger.undispatched*w.Batch) * w.RecordBytes()
 	if undispatchedBytes >= maxUndispatchedBytes {
-		return never
+		return never // let the dispatcher catch up
 	}
 	windowBytes = max(windowBytes, 1) // always allow one put
 	for p.retention.logEnd+int64(p.inFlightBytes) < goal && p.inFlightBytes < windowBytes {
@@ -90,6 +94,7 @@ func (p *producer) fill(now time.Duration, goal int64) (next time.Duration) {
 	return never
 }
 
+// maxFillBytes returns the limit on the bytes in flight during the initial filling of the log.
 func (p *producer) maxFillBytes() int {
 	if p.isBroker {
 		return maxBrokerFillBytes
@@ -133,7 +138,8 @@ func (p *producer) handleReply(r *request, reply *target.Frame, now time.Duratio
 		return nil
 	}
 	p.acceptedAt = now
-	p.backOffBytes = max(p.backOffBytes-r.bytes/16, 0) // recover slowly after a busy period
+	// "Busy" replies slow down the filling of the log. It takes 16 successes to undo one of them.
+	p.backOffBytes = max(p.backOffBytes-r.bytes/16, 0)
 	if err := p.checkPosition(reply.Position); err != nil {
 		return err
 	}
@@ -205,8 +211,9 @@ func (p *producer) recordBatch(r *request, reply *target.Frame) error {
 	return nil
 }
 
-// awaitDispatch adds an acknowledged put to the puts that wait for the event OpArrived. If the
-// store sends no such events, the put's messages count as visible at once.
+// awaitDispatch tracks an acknowledged put until its messages are readable, to measure its dispatch
+// latency. It does not block: the put stays in its queue's waiting list until the store sends the
+// event OpArrived. If the store has no such events, the messages count as readable at once.
 func (p *producer) awaitDispatch(queue int, put waitingPut) error {
 	if p.isBroker || !p.run.Store.Supports(result.Dispatch) {
 		return p.markVisible(queue, put.end, put.answered)
@@ -221,8 +228,8 @@ func (p *producer) awaitDispatch(queue int, put waitingPut) error {
 	return nil
 }
 
-// countFailure counts a failed put in the step. If the store was only busy, the fill backs off. Any
-// other failure is kept in p.failure, which ends the fill.
+// countFailure counts a failed put in the step. It also updates the state that controls the initial
+// filling of the log: a "busy" reply slows the filling down, and any other failure aborts it.
 func (p *producer) countFailure(r *request, reply *target.Frame, now time.Duration) {
 	text := string(reply.Payload)
 	reason, _, _ := strings.Cut(text, ":")

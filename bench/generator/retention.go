@@ -33,9 +33,12 @@ func newRetention(s *Session) retention {
 	return retention{Session: s, pendingFiles: make(map[int64]time.Duration)}
 }
 
-// act notes the files that have become due, and asks for the deletion of the oldest. A file is due
-// when the log outgrows its size, even if the store is still deleting an earlier one. It returns
-// the time of the retry after a refusal, and otherwise never.
+// act keeps the log at the workload's size by asking the store to delete its oldest file, with one
+// request at a time. If the store has refused and it is too early to ask again, act returns the
+// time of the retry. Otherwise it returns never.
+//
+// Three log positions track the progress between calls. The files below dueBelow should be deleted,
+// those below deletableBelow have been requested, and those below logStart are confirmed.
 func (r *retention) act(now time.Duration) (next time.Duration) {
 	if r.run.Store.Remote || !r.run.Store.Supports(result.Destroy) {
 		// The generator deletes nothing here. It still lets the ledger forget old messages, so that
@@ -44,6 +47,7 @@ func (r *retention) act(now time.Duration) (next time.Duration) {
 		return never
 	}
 	w := &r.plan.Workload
+	// Note when each file becomes due, because the latency of its deletion counts from then.
 	for r.logEnd-r.dueBelow > int64(w.Log) {
 		r.pendingFiles[r.dueBelow] = now
 		r.dueBelow += int64(w.File)
@@ -94,9 +98,10 @@ func (r *retention) deleting() bool { return len(r.pendingFiles) > 0 }
 // wasDeletingSince reports whether a deletion has been in progress at any time since t.
 func (r *retention) wasDeletingSince(t time.Duration) bool { return r.deleting() || r.destroyedAt > t }
 
-// forget drops the outstanding deletions and holds after the store was killed. It assumes that the
-// last requested deletion succeeded; otherwise the next deletion takes two requests.
+// forget resets the deletions in progress and the readers after the store was killed.
 func (r *retention) forget() {
+	// Assume that the last requested deletion succeeded. If it did not, the next one covers that
+	// file too, and takes two requests.
 	r.logStart = max(r.logStart, r.deletableBelow)
 	r.dueBelow = r.logStart
 	clear(r.pendingFiles)
@@ -115,11 +120,12 @@ type readerState int
 
 const (
 	resting readerState = iota
-	taking
+	awaitingHoldReply
 	holding
 )
 
-// startReaders creates the readers that hold records, with start times spread evenly over HoldFor.
+// startReaders creates the simulated slow readers, which hinder deletion by holding a record of the
+// oldest file. Their start times are spread evenly over the duration of one hold.
 func (r *retention) startReaders() {
 	p := r.plan.Pressure
 	now := r.now()
@@ -129,8 +135,9 @@ func (r *retention) startReaders() {
 	}
 }
 
-// actReaders sends the releases and holds that are due, and returns the next due time. A reader
-// that releases its record takes the next one at once.
+// actReaders drives the simulated slow readers, which hinder deletion. Each reader asks the store
+// to hold the oldest retained record, releases it when its time is up, and at once asks again.
+// actReaders returns the time at which the next reader is due.
 func (r *retention) actReaders(now time.Duration) (next time.Duration) {
 	next = never
 	for i := range r.readers {
@@ -141,10 +148,10 @@ func (r *retention) actReaders(now time.Duration) (next time.Duration) {
 		if reader.state == resting && reader.due <= now {
 			hold := target.Frame{Op: target.OpHold, Position: r.deletableBelow}
 			r.send(&hold, request{})
-			reader.state = taking
+			reader.state = awaitingHoldReply
 			reader.id = hold.ID
 		}
-		if reader.state != taking { // otherwise the reply to the hold sets the due time
+		if reader.state != awaitingHoldReply { // otherwise the reply to the hold sets the due time
 			next = min(next, reader.due)
 		}
 	}
@@ -164,12 +171,13 @@ func (r *retention) releaseReaders() {
 	}
 }
 
-// handleHoldReply updates the reader that sent a hold. If the hold failed, because its file was
-// deleted in the meantime, the reader tries again soon. Otherwise it holds the record for HoldFor.
+// handleHoldReply handles the reply to OpHold, with which a simulated slow reader asks the store to
+// hold a record. After a success, the reader keeps the record for HoldFor. After a failure, for
+// example because the file has just been deleted, it tries again soon.
 func (r *retention) handleHoldReply(reply *target.Frame, now time.Duration) {
 	for i := range r.readers {
 		reader := &r.readers[i]
-		if reader.state != taking || reader.id != reply.ID {
+		if reader.state != awaitingHoldReply || reader.id != reply.ID {
 			continue
 		}
 		if reply.Failed() {

@@ -68,8 +68,8 @@ func Run(ctx context.Context, plan Plan) *result.Run {
 	return s.Close(ctx, err)
 }
 
-// runSteps performs the plan's steps. On a ladder of rising load or on a remote broker, it stops
-// early once the store is past its capacity.
+// runSteps performs the plan's steps. If their load keeps rising, or if the store is a remote
+// broker, it skips the remaining steps once the store is past its capacity.
 func (s *Session) runSteps(ctx context.Context) error {
 	mayStopEarly := isLadder(s.plan.Steps) || s.run.Store.Remote
 	for _, load := range s.plan.Steps {
@@ -97,9 +97,9 @@ func isLadder(steps []result.Load) bool {
 	return true
 }
 
-// pastCapacity reports whether the steps so far show that a higher load would fail. On a remote
-// broker, one failed step suffices. Elsewhere a single failure may come from a short stall, so the
-// last step must have too high a median latency, or be the second failure in a row.
+// pastCapacity reports whether the steps so far show that a higher load would fail. One failed step
+// is usually not enough, because a short stall can cause it. The last step must show a lasting
+// overload, or be the second failure in a row. Only on a remote broker is any failure enough.
 func (s *Session) pastCapacity() bool {
 	steps := s.run.Steps
 	limit := s.plan.Objective
@@ -107,15 +107,17 @@ func (s *Session) pastCapacity() bool {
 	if s.run.Store.Remote {
 		return !last.Met
 	}
-	appendsOverloaded := last.Latency[result.Append].P50 > limit.Put && last.Achieved < result.RateShare*last.Offered
+	// In a lasting overload, even the median latency exceeds the limit.
+	missedRate := last.Achieved < result.RateShare*last.Offered
+	appendsOverloaded := last.Latency[result.Append].P50 > limit.Put && missedRate
 	dispatchOverloaded := last.Latency[result.Dispatch].P50 > limit.EndToEnd
 	failedTwice := !last.Met && len(steps) > 1 && !steps[len(steps)-2].Met
 	return appendsOverloaded || dispatchOverloaded || failedTwice
 }
 
 // Misses reports whether a store clearly misses the objective under the load of the plan's first
-// step: it fails three short steps in a row, or is killed for memory or hangs in one. A single
-// stall is not enough, because each step starts without the backlog of the one before.
+// step. The store gets up to three short tries, so that a single stall does not decide. It misses
+// the objective if it fails all three, hangs, or is killed for memory.
 func Misses(ctx context.Context, plan Plan) (missed bool, run *result.Run) {
 	const tries = 3
 	load := plan.Steps[0]
@@ -167,17 +169,22 @@ func Pilot(ctx context.Context, plan Plan) (rate float64, run *result.Run) {
 	}
 }
 
-// updateEstimate returns the pilot's new estimate of the highest rate, given the steps so far and
-// the estimate before the last step.
+// updateEstimate revises Pilot's estimate of the highest append rate that meets the objective.
+// Pilot calls it after each step, with the previous estimate and all steps so far. Each step has
+// offered twice the rate of the one before.
 func updateEstimate(estimate float64, steps []result.Step) float64 {
 	last := steps[len(steps)-1]
 	sustained := min(last.Achieved, last.Dispatched)
 	switch {
 	case last.Met || len(steps) == 1:
 		return sustained
-	case steps[len(steps)-2].Met: // the limit is between the last two steps: take the geometric mean
-		return max(estimate, math.Sqrt(estimate*sustained))
-	case len(steps) == 2: // both steps failed, and a stall may have made the first estimate too low
+	case steps[len(steps)-2].Met:
+		// The previous step passed and the last one failed, so the highest rate lies between them.
+		geometricMean := math.Sqrt(estimate * sustained)
+		return max(estimate, geometricMean)
+	case len(steps) == 2:
+		// Both steps failed. A stall may have made the first estimate too low, so also consider the
+		// second step's result, scaled down to the first step's load.
 		return max(estimate, sustained/2)
 	}
 	return estimate
@@ -189,26 +196,29 @@ const (
 	minFactor, maxFactor = 1.5, 2.0
 	// A ladder starts this far below the lowest estimate, to show the latency before the knee. The
 	// short steps of the pilot can overestimate the rate by a factor of two.
-	ladderBelow = 4.0
+	ladderStartDivisor = 4.0
 	// If the estimates differ widely, the factor grows so that about this many steps reach the
 	// highest.
 	ladderSteps = 5
 	// Steps above the highest estimate cost nothing unless a store gets there.
-	ladderReserve = 4
+	ladderExtraSteps = 4
 )
 
-// Ladder returns rising append rates that cover the estimates of Pilot for several stores, rounded
-// to two digits. It returns nil if no estimate is positive.
+// Ladder returns rising append rates for the steps of a study. Its input is Pilot's estimate of the
+// highest rate of each store. The rates start below the lowest estimate, and grow by a constant
+// factor until they are well above the highest. For example, the estimate 1000 gives 250, 380, 560
+// and so on, up to 4300. Ladder returns nil if no estimate is positive.
 func Ladder(estimates []float64) (rates []float64) {
 	estimates = slices.DeleteFunc(slices.Clone(estimates), func(r float64) bool { return r <= 0 })
 	if len(estimates) == 0 {
 		return nil
 	}
-	firstRate := slices.Min(estimates) / ladderBelow
+	firstRate := slices.Min(estimates) / ladderStartDivisor
 	highestEstimate := slices.Max(estimates)
+	// Aim to reach the highest estimate in step number ladderSteps.
 	factor := math.Pow(highestEstimate/firstRate, 1.0/(ladderSteps-1))
 	factor = min(max(factor, minFactor), maxFactor)
-	rateLimit := highestEstimate * math.Pow(factor, ladderReserve)
+	rateLimit := highestEstimate * math.Pow(factor, ladderExtraSteps)
 	for rate := firstRate; rate < rateLimit; rate *= factor {
 		const significantDigits = 2
 		rates = append(rates, roundTo(rate, significantDigits))

@@ -14,6 +14,9 @@ type schedule struct {
 	next, end int64         // number of the next operation, and of all operations
 }
 
+// newSchedule returns a schedule of perSecond operations a second, which begins at start and lasts
+// for length. The operations are evenly spaced if grid is 0, and otherwise come in bursts at
+// multiples of grid.
 func newSchedule(start, length time.Duration, perSecond float64, grid time.Duration) schedule {
 	return schedule{start: start, perSecond: perSecond, grid: grid, end: int64(math.Ceil(perSecond * length.Seconds()))}
 }

@@ -13,13 +13,16 @@ import (
 // LeastHold is the shortest time for which a rate must be held before it is reported.
 const LeastHold = 20 * time.Second
 
-// SearchTime returns the time for all holds of a run, given the least duration of one.
+// SearchTime returns the time budget of a run's search for the highest rate. The search tests each
+// rate in a long step that lasts for at least hold. The budget is 7.5 times that duration.
 func SearchTime(hold time.Duration) time.Duration { return hold * 15 / 2 }
 
-// holdTime returns how long a rate must be held: the time to write three times the memory limit,
-// but at least p.Hold and at most 3 * p.Hold.
+// holdTime returns how long a store must sustain a rate, in messages per second, to pass. The page
+// cache can hide an overload for a while, so this is the time to write three times the memory
+// limit. The result is clamped to the range from p.Hold to 3 * p.Hold.
 func (p *Plan) holdTime(rate float64) time.Duration {
-	seconds := 3 * float64(p.MemoryLimit) / (rate * p.Workload.RecordBytes())
+	bytesPerSecond := rate * p.Workload.RecordBytes()
+	seconds := 3 * float64(p.MemoryLimit) / bytesPerSecond
 	seconds = min(seconds, 3*p.Hold.Seconds())
 	return max(time.Duration(seconds*float64(time.Second)), p.Hold)
 }
@@ -28,7 +31,7 @@ func (p *Plan) holdTime(rate float64) time.Duration {
 // are long steps at one rate, and lets the store clear its backlog before each. It ends when the
 // rate is found or there is no time for another whole hold.
 func (s *Session) search(ctx context.Context) error {
-	s.searchEnds = never // the search has begun, but its time counts only from the first hold
+	s.searchEnds = never // no deadline until the first hold starts
 	load := s.plan.Steps[0]
 	for {
 		load.Offered = nextHold(s.run.Steps)
@@ -57,30 +60,32 @@ func (s *Session) search(ctx context.Context) error {
 	}
 }
 
-// endHoldIfFailed checks once a second whether a hold can still meet the objective, and otherwise
-// ends it early to avoid a long overload. A hold runs for at least a tenth of plan.Hold, so that
-// the usage counters can show the bottleneck.
+// endHoldIfFailed shortens a hold (a long step at one rate) that can no longer meet the objective,
+// to avoid a long overload. It is called throughout the step, and checks once a second.
 func (s *Session) endHoldIfFailed(step *result.Step, start, now time.Duration) {
 	if now < s.holdCheckAt {
 		return
 	}
 	s.holdCheckAt = now + time.Second
 	elapsed := now - start
-	mayEnd := elapsed > s.plan.Hold/10 && elapsed < step.Duration
+	minDuration := s.plan.Hold / 10 // long enough for the usage counters to show the bottleneck
+	mayEnd := elapsed > minDuration && elapsed < step.Duration
 	if mayEnd && s.cannotMeetObjective(step) {
+		// End the step now, and cancel the puts and lookups that are not yet due.
 		step.Duration = elapsed
-		for _, schedule := range []*schedule{&s.producer.schedule, &s.producer.noticed, &s.lookups.schedule} {
+		for _, schedule := range []*schedule{&s.producer.schedule, &s.producer.dueCursor, &s.lookups.schedule} {
 			schedule.endAfter(elapsed)
 		}
 	}
 }
 
-// cannotMeetObjective reports whether a put of the current step has failed, or whether more than
-// 1 % of all the operations that the step will have are already too slow.
+// cannotMeetObjective reports whether the running step will fail, however well the rest of it goes.
+// The objective allows no failed put, and limits the p99 latencies. A p99 is certain to be too high
+// once more than 1 % of the step's planned operations have been too slow.
 func (s *Session) cannotMeetObjective(step *result.Step) bool {
 	slowCounts := &s.recorder.slowCounts
 	plannedPuts := s.producer.schedule.end
-	maxReads := plannedPuts * int64(s.plan.Workload.Batch*len(s.groups))
+	maxReads := plannedPuts * int64(s.plan.Workload.Batch*len(s.groups)) // if every group reads everything
 	slowPuts := max(slowCounts[appendResponse], slowCounts[dispatch])
 	overOnePercent := func(part, total int64) bool { return 100*part > total }
 	return step.FailedPuts > 0 || overOnePercent(slowPuts, plannedPuts) ||
@@ -89,29 +94,33 @@ func (s *Session) cannotMeetObjective(step *result.Step) bool {
 
 // These are ratios of rates.
 const (
-	resolution = 1.1  // a search ends when a hold has failed this close above one that has not
-	rise       = 1.2  // the first move up; each further one is larger
-	fall       = 0.7  // the smallest move down while no hold has passed
-	margin     = 0.95 // of a hold to the throughput of an overloaded store
+	resolution       = 1.1  // a search ends when a hold has failed this close above one that has not
+	riseRatio        = 1.2  // the first move up; each further one is larger
+	fallRatio        = 0.7  // the smallest move down while no hold has passed
+	throughputMargin = 0.95 // of a hold to the throughput of an overloaded store
 )
 
-// nextHold returns the rate to hold after the given steps, or 0 if the search is complete.
+// nextHold chooses the rate of the next hold, which is a long step that tests whether a rate is
+// sustainable. The search moves up or down until one hold has passed and a higher one has failed,
+// and then narrows the gap between them. nextHold returns 0 when the search is complete.
 func nextHold(steps []result.Step) float64 {
 	const significantDigits = 3
 	riseFactor := 1.0 // grows with each hold that has passed
 	for _, s := range steps {
 		if s.Hold && s.Met {
-			riseFactor *= rise
+			riseFactor *= riseRatio
 		}
 	}
 	var rate float64
+	// passed is the highest hold that met the objective, and failed is the lowest failed step above
+	// it. If no hold has passed, failed is the latest step.
 	passed, failed := result.Bracket(steps)
 	switch {
 	case !steps[len(steps)-1].Hold: // there has been no hold yet
 		rate = firstHold(steps)
 	case passed == nil: // every hold has failed: go down, by half at most
-		nearThroughput := max(margin*throughput(*failed), failed.Offered/2)
-		rate = min(fall*failed.Offered, nearThroughput)
+		nearThroughput := max(throughputMargin*throughput(*failed), failed.Offered/2)
+		rate = min(fallRatio*failed.Offered, nearThroughput)
 	case failed == nil: // no higher rate has failed: go up
 		rate = passed.Offered * riseFactor
 	case !failed.Hold: // only a short step has failed, perhaps by one stall: go up to its rate
@@ -125,8 +134,9 @@ func nextHold(steps []result.Step) float64 {
 	return roundTo(rate, significantDigits)
 }
 
-// firstHold returns a rate near the highest step of a ladder that met the objective, but below the
-// highest throughput of any step.
+// firstHold returns the rate at which the search for the highest sustainable rate starts. It is
+// derived from ladder, the short steps before the search. The rate is a little above the highest
+// one that met the objective, but is capped just below the highest measured throughput.
 func firstHold(ladder []result.Step) float64 {
 	// The initial values are lower bounds, for a store that failed every step.
 	highestPassedRate := ladder[0].Offered / 2
@@ -137,7 +147,7 @@ func firstHold(ladder []result.Step) float64 {
 			highestPassedRate = max(highestPassedRate, s.Offered)
 		}
 	}
-	return min(rise*highestPassedRate, margin*highestThroughput)
+	return min(riseRatio*highestPassedRate, throughputMargin*highestThroughput)
 }
 
 // throughput returns the lowest of the rates at which a step's messages were acknowledged,
@@ -150,8 +160,10 @@ func throughput(s result.Step) float64 {
 	}
 	first := s.Backlog[0]
 	last := s.Backlog[len(s.Backlog)-1]
-	flushedBytes := (last.LogEnd - last.Unflushed) - (first.LogEnd - first.Unflushed)
-	flushedMessages := float64(flushedBytes) / float64(s.Usage.StoredBytes) * float64(s.Usage.Messages)
+	flushedAtStart := first.LogEnd - first.Unflushed
+	flushedAtEnd := last.LogEnd - last.Unflushed
+	flushedShare := float64(flushedAtEnd-flushedAtStart) / float64(s.Usage.StoredBytes)
+	flushedMessages := flushedShare * float64(s.Usage.Messages)
 	return min(rate, flushedMessages/(last.At-first.At).Seconds())
 }
 

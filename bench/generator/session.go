@@ -153,14 +153,16 @@ func (s *Session) note(notes ...string) {
 }
 
 // warmUp starts the consumers and runs a short step whose results are discarded. It then prepares
-// the measurement: it starts the pressure, calls the plan's Ready, and starts recording.
+// the measurement: it starts the planned disturbances (Plan.Pressure), calls Plan.Ready, and starts
+// recording.
 func (s *Session) warmUp(ctx context.Context, load result.Load) (err error) {
 	s.progress("warming up")
 	s.startGroups()
 	if err := s.warmUpStep(ctx, load); err != nil {
 		return fmt.Errorf("warm up: %w", err)
 	}
-	// Both calls always run, and the first error is returned.
+	// The store's memory use and status may have changed under load, so read them now. Both calls
+	// always run, and cmp.Or returns the first error.
 	if err := cmp.Or(s.addAnonMemoryToLimit(), s.askStatus(ctx)); err != nil {
 		return err
 	}

@@ -19,7 +19,8 @@ func (s *Session) Step(ctx context.Context, load result.Load) (result.Step, erro
 	return s.perform(ctx, &result.Step{Load: load})
 }
 
-// perform implements Step. It takes a result.Step to fill in, so that the caller can set step.Hold.
+// perform offers step.Load, waits for the outstanding answers, and fills in the results of step.
+// Unless it is interrupted, it also adds the step to the run.
 func (s *Session) perform(ctx context.Context, step *result.Step) (result.Step, error) {
 	err := s.offer(ctx, step)
 	if err == nil {
@@ -47,7 +48,8 @@ func (s *Session) StepAndKill(ctx context.Context, load result.Load) (result.Ste
 	if err != nil {
 		return *step, err
 	}
-	// Puts that the store acknowledged just before the kill must survive too, so read to the end.
+	// Puts that the store acknowledged just before the kill must survive too, so handle every
+	// reply that it still sent.
 	s.process.Kill()
 	for err == nil {
 		err = s.store.Exchange(maxWait, s.receive)
@@ -171,8 +173,9 @@ const (
 	afterStep
 )
 
-// act lets each actor send what is due, and returns the next due time. The lagging groups, the
-// readers that hold records and the sampling of the backlog act only while the step runs.
+// act sends all requests that are due, and returns the next due time. Puts, lookups, deletions and
+// reads of new messages continue after a step, to complete its work. Everything else happens only
+// during the step.
 func (s *Session) act(now time.Duration, when phase) time.Duration {
 	next := min(s.producer.act(now), s.lookups.act(now), s.retention.act(now))
 	for _, g := range s.groups {
@@ -190,11 +193,11 @@ func (s *Session) act(now time.Duration, when phase) time.Duration {
 // another step duration (at least a second) are dropped and counted as unfinished.
 func (s *Session) drain(ctx context.Context, step *result.Step) error {
 	sendDeadline := s.now() + max(step.Duration, time.Second)
-	return s.loop(ctx, func(now time.Duration) (time.Duration, bool) {
+	return s.loop(ctx, func(now time.Duration) (next time.Duration, done bool) {
 		if now > sendDeadline {
 			step.Unfinished += s.abandonUnsent(now)
 		}
-		next := s.act(now, afterStep)
+		next = s.act(now, afterStep)
 		allSent := s.producer.schedule.done() && s.lookups.schedule.done()
 		return next, allSent && s.idle()
 	})
@@ -213,8 +216,9 @@ func (s *Session) abandonUnsent(now time.Duration) (n int64) {
 	return n
 }
 
-// abandon records the time that each unfinished put, lookup and deletion has waited as its latency.
-// It returns the number of these puts and lookups, whether sent or not.
+// abandon gives up on the unfinished operations after the store has failed. So that they still
+// appear in the statistics, it records the time that each has waited as its latency. It returns the
+// number of unfinished puts and lookups, whether sent or not.
 func (s *Session) abandon(now time.Duration) int64 {
 	n := s.abandonUnsent(now)
 	metricOf := map[target.Op]metric{target.OpPut: appendResponse, target.OpQuery: lookupResponse}
@@ -231,7 +235,7 @@ func (s *Session) abandon(now time.Duration) int64 {
 }
 
 // evaluate summarizes a step's latencies, decides whether it met the objective, and adds it to the
-// run. A hold also fails if its backlog kept growing.
+// run. A hold, which tests whether a rate is sustainable, also fails if its backlog kept growing.
 func (s *Session) evaluate(step *result.Step) result.Step {
 	step.Latency = s.recorder.summarize(s.now())
 	step.Missed = s.plan.Objective.Missed(step)
@@ -246,8 +250,8 @@ func (s *Session) evaluate(step *result.Step) result.Step {
 // finishDeletions waits for the deletions that are due, so that they do not reach into the next
 // step.
 func (s *Session) finishDeletions(ctx context.Context) error {
-	return s.loop(ctx, func(now time.Duration) (time.Duration, bool) {
-		next := s.act(now, afterStep)
+	return s.loop(ctx, func(now time.Duration) (next time.Duration, done bool) {
+		next = s.act(now, afterStep)
 		return next, s.idle() && !s.retention.deleting()
 	})
 }
@@ -256,10 +260,10 @@ func (s *Session) finishDeletions(ctx context.Context) error {
 // every queue has as many messages as were acknowledged. The deletions count toward the last step.
 func (s *Session) settle(ctx context.Context) error {
 	deadline := s.now() + s.plan.Timeout
-	err := s.loop(ctx, func(now time.Duration) (time.Duration, bool) {
+	err := s.loop(ctx, func(now time.Duration) (next time.Duration, done bool) {
 		s.retention.releaseReaders()
 		s.findDelayed(now)
-		next := s.act(now, afterStep)
+		next = s.act(now, afterStep)
 		awaitsDelayed := s.ledger.visible < s.ledger.acknowledged && now <= deadline
 		return next, s.idle() && !s.retention.deleting() && !awaitsDelayed
 	})
@@ -273,8 +277,8 @@ func (s *Session) settle(ctx context.Context) error {
 	return s.checkCounts()
 }
 
-// checkCounts returns an error if a queue has fewer messages than were acknowledged, or more than
-// the acknowledged and the uncertain puts together explain.
+// checkCounts returns an error if a queue has lost or gained messages. A queue must have all its
+// acknowledged messages. It may also have the uncertain ones, whose put failed or got no reply.
 func (s *Session) checkCounts() error {
 	for i := range s.ledger.queues {
 		if q := &s.ledger.queues[i]; q.visible < q.acknowledged || q.visible > q.acknowledged+q.uncertain {
@@ -290,7 +294,7 @@ func (s *Session) checkCounts() error {
 func (s *Session) ReadAll(ctx context.Context) (messages int64, err error) {
 	g := newCheckingGroup(s)
 	s.groups = []*group{g}
-	err = s.loop(ctx, func(now time.Duration) (time.Duration, bool) {
+	err = s.loop(ctx, func(now time.Duration) (next time.Duration, done bool) {
 		g.sendGets(oldWorkers)
 		return never, s.requests.inFlight == 0
 	})
@@ -301,8 +305,9 @@ func (s *Session) ReadAll(ctx context.Context) (messages int64, err error) {
 	return g.received, s.checkCounts()
 }
 
-// resumeAtQueueEnds restarts the groups after ReadAll. It counts every visible message as
-// acknowledged, because the uncertain messages that were found must survive from now on.
+// resumeAtQueueEnds restarts the consumer groups after ReadAll, and makes the messages that ReadAll
+// found the baseline for later checks. They all count as acknowledged from now on, even those whose
+// put failed or got no reply.
 func (s *Session) resumeAtQueueEnds() {
 	for i := range s.ledger.queues {
 		q := &s.ledger.queues[i]

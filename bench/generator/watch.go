@@ -61,7 +61,9 @@ func (s *Session) takeSnapshot(now time.Duration) {
 			Waiting:   s.longestWaits(now),
 		}
 	}
-	if s.searchEnds > 0 { // the search has begun
+	if s.searchEnds > 0 {
+		// The search for the highest rate has begun, and the run ends with it. At first its
+		// deadline is never, so cap the time at the search's budget.
 		searchLeft := max(s.searchEnds-now, 0)
 		snapshot.Left = min(searchLeft, SearchTime(s.plan.Hold))
 	}
@@ -130,7 +132,8 @@ func (s *Session) longestWaits(now time.Duration) map[result.Metric]time.Duratio
 	return waiting
 }
 
-// startStream sends all further periods to the plan's Record, or else to s.kept.
+// startStream starts recording in the background. From now on, the measurements of each finished
+// interval go to Plan.Record. If the plan has none, they are collected in s.kept for the result.
 func (s *Session) startStream() {
 	record := s.plan.Record
 	if record == nil {
@@ -140,15 +143,19 @@ func (s *Session) startStream() {
 	s.recorder.publish = s.publish
 }
 
-// publish adds the offered rate and the current waits to a period that has just ended. It keeps the
-// period's intervals for snapshots, and sends the period to the stream with a copy of the run.
+// publish completes p, the measurements of the interval that has just ended, and hands it to the
+// background goroutines that record it.
 func (s *Session) publish(p result.Period) {
 	p.Offered = s.producer.step.Offered
 	p.Waiting = s.longestWaits(s.recorder.origin + p.End)
+
+	// Keep the latencies of the last recentTime for the progress snapshots.
 	isOld := func(in result.Interval) bool { return in.End <= p.End-recentTime }
 	s.watch.recent = slices.DeleteFunc(s.watch.recent, isOld)
 	s.watch.recent = append(s.watch.recent, p.Intervals...)
+
+	// The other goroutines need a copy of the run, because this one keeps changing it.
 	runSoFar := s.run
-	runSoFar.Steps = slices.Clone(runSoFar.Steps) // settle changes the last one
+	runSoFar.Steps = slices.Clone(runSoFar.Steps) // even a finished step may still be updated
 	s.stream.ended <- endedPeriod{&runSoFar, &p}
 }

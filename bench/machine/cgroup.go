@@ -38,10 +38,12 @@ var (
 
 const cgroupPrefix = "commitlab-store-"
 
-// CanLimitMemory returns nil if NewCgroup works, and otherwise a result.Shortfall. If this process
-// may not create cgroups, it tries to move itself permanently into a scope of the user's systemd
-// instance. It does not move if that would escape the limits of its current unit. The result of the
-// first call is cached.
+// CanLimitMemory checks that NewCgroup can work. If not, it returns a result.Shortfall. The result
+// of the first call is cached.
+//
+// The check can have a lasting side effect. If this process may not create cgroups, it asks the
+// user's systemd instance to move it to a cgroup where it may. It does not ask if the move would
+// free it from resource limits.
 func CanLimitMemory() error {
 	err := canLimitMemory()
 	if _, isShortfall := err.(result.Shortfall); err == nil || isShortfall {
@@ -77,13 +79,15 @@ var canLimitMemory = sync.OnceValue(func() error {
 	return err
 })
 
-// tryCgroup creates a cgroup and lets a process join it, which needs a permission of its own.
+// tryCgroup tests whether this process can use cgroups. It creates a temporary one and lets a shell
+// join it, because creating and joining need different permissions.
 func tryCgroup() error {
 	const ampleBytes = 1 << 30
 	c, err := createCgroup(ampleBytes)
 	if err != nil {
 		return err
 	}
+	// The shell writes its process ID ($$) to the file that it gets as an argument ($0).
 	out, err := exec.Command("/bin/sh", "-c", `echo $$ >"$0"`, c.ProcsFile()).CombinedOutput()
 	if err != nil {
 		err = fmt.Errorf("join the cgroup %s: %w: %s", c.dir.Name(), err, strings.TrimSpace(string(out)))
@@ -91,15 +95,18 @@ func tryCgroup() error {
 	return errors.Join(err, c.Remove())
 }
 
-// enterUserScope asks the user's systemd instance to move this process into a delegated scope. It
-// makes the same request as "systemd-run --user --scope", which can only start a new process.
+// enterUserScope asks the user's systemd instance to move this process into a delegated scope: a
+// new cgroup that the user may manage without root. It sends the D-Bus request of "systemd-run
+// --user --scope" itself, because that command cannot move a running process.
 func enterUserScope() error {
 	pid := strconv.Itoa(os.Getpid())
 	return exec.Command("busctl", "--user", "--timeout=2", "call",
 		"org.freedesktop.systemd1", "/org/freedesktop/systemd1", "org.freedesktop.systemd1.Manager",
 		"StartTransientUnit", "ssa(sv)a(sa(sv))", // the method and its D-Bus signature
 		"loadgen-"+pid+".scope", "fail", // the unit's name and the job mode
-		"2", "PIDs", "au", "1", pid, "Delegate", "b", "true", // two properties
+		"2",                    // the number of properties
+		"PIDs", "au", "1", pid, // an array of one unsigned integer
+		"Delegate", "b", "true", // a boolean
 		"0", // no auxiliary units
 	).Run()
 }

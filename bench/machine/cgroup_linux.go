@@ -34,8 +34,8 @@ func hasLimits(dir string) bool {
 	return false
 }
 
-// unitHasLimits reports whether this process would escape a limit by moving to a new scope of its
-// user.
+// unitHasLimits reports whether this process runs in a systemd unit with resource limits that would
+// no longer apply after enterUserScope has moved the process to another cgroup.
 func unitHasLimits() bool {
 	groups, mounts, _ := host.OwnCgroups() // if this fails, no cgroup can be created either
 	for _, g := range groups {
@@ -49,13 +49,14 @@ func unitHasLimits() bool {
 	return false
 }
 
-// hasUnsharedLimits reports whether the cgroup at path or one of its ancestors has limits. It
-// leaves out the user's slice and its ancestors, whose limits also apply to a new scope.
+// hasUnsharedLimits reports whether a process would lose a resource limit by moving from the cgroup
+// at path to a new cgroup in its user's systemd slice. It checks path and its ancestors. It stops
+// at the first ancestor that both cgroups share, because the limits from there up apply to both.
 func hasUnsharedLimits(mount *procfs.MountInfo, path string) bool {
 	userSlice := fmt.Sprintf("/user.slice/user-%d.slice/", os.Getuid())
 	for {
-		isUserSliceOrAncestor := strings.HasPrefix(userSlice, strings.TrimSuffix(path, "/")+"/")
-		if isUserSliceOrAncestor { // true at the root at the latest
+		isSharedAncestor := strings.HasPrefix(userSlice, strings.TrimSuffix(path, "/")+"/")
+		if isSharedAncestor { // true at the root at the latest
 			return false
 		}
 		relPath, err := filepath.Rel(mount.Root, path)
@@ -66,10 +67,13 @@ func hasUnsharedLimits(mount *procfs.MountInfo, path string) bool {
 	}
 }
 
-// cgroupParentOf returns the directory for new cgroups, given the entries of /proc/self/cgroup and
-// the mount table. In version 1, a new cgroup is a child of the current one. In version 2 it is a
-// sibling, because only the root cgroup may have both processes and children with the memory
-// controller. A sibling would escape the current cgroup's limits, so such limits are an error.
+// cgroupParentOf returns the directory in which to create memory cgroups, and the version of the
+// memory controller. It takes the entries of /proc/self/cgroup and the mount table.
+//
+//   - In version 1, a new cgroup is a child of this process's cgroup.
+//   - In version 2, it is a sibling, because only the root may hold both processes and children
+//     with memory limits. It is an error if this process's cgroup has limits, because they would
+//     not apply to a sibling.
 func cgroupParentOf(groups []procfs.Cgroup, mounts []*procfs.MountInfo) (string, controller, error) {
 	// An unusable mount only updates failure, because a later one may still be usable.
 	failure := errors.New("no cgroup memory controller is mounted")
@@ -81,11 +85,12 @@ func cgroupParentOf(groups []procfs.Cgroup, mounts []*procfs.MountInfo) (string,
 				continue
 			}
 			_, hasMemory := m.SuperOptions["memory"]
+			isVersion1 := m.FSType == "cgroup" && hasMemory && slices.Contains(g.Controllers, "memory")
+			isVersion2 := m.FSType == "cgroup2" && len(g.Controllers) == 0 // its entry lists none
 			switch {
-			case m.FSType == "cgroup" && hasMemory && slices.Contains(g.Controllers, "memory"):
+			case isVersion1:
 				return filepath.Join(m.MountPoint, relPath), version1, nil
-			// The entry of version 2 lists no controllers.
-			case m.FSType == "cgroup2" && len(g.Controllers) == 0:
+			case isVersion2:
 				parent := filepath.Join(m.MountPoint, filepath.Dir(relPath))
 				isRoot := relPath == "." // then the new cgroup is a child, within the limits
 				switch {

@@ -10,13 +10,14 @@ import (
 	"commitlab/bench/result"
 )
 
-// CanLock returns a result.Shortfall unless a child process may lock two log files of the given
-// size. It first raises this process's soft limit to the hard one, which children inherit.
+// CanLock checks that a child process may mlock two log files of the given size. If not, it returns
+// a result.Shortfall. As a side effect, it raises this process's soft limit on locked memory to the
+// hard limit, so that children inherit it.
 func CanLock(fileBytes int64) error {
 	var limit unix.Rlimit
 	if unix.Getrlimit(unix.RLIMIT_MEMLOCK, &limit) == nil {
 		limit.Cur = limit.Max
-		_ = unix.Setrlimit(unix.RLIMIT_MEMLOCK, &limit) // the probe shows the result
+		_ = unix.Setrlimit(unix.RLIMIT_MEMLOCK, &limit) // if this fails, the old limit is tested
 	}
 	// The limit does not apply to a process with CAP_IPC_LOCK, so try to lock a mapping. With
 	// PROT_NONE, the mapping takes no memory.

@@ -78,19 +78,21 @@ func (c Counters) Since(before Counters) result.Usage {
 	return u
 }
 
-// setCPUTotals sets the total, idle and stolen CPU time in u, which is the usage between the
-// readings before and c. It caps the idle and the stolen time, so that they fit in the total.
+// setCPUTotals sets u.TotalCPU, the CPU time that was available between the readings before and c.
+// It also sets how much of that time was idle, and how much the hypervisor stole. The caller must
+// have set u.Elapsed, u.StoreCPU and u.GeneratorCPU.
 func (c Counters) setCPUTotals(u *result.Usage, before Counters) {
 	end, start := c.total, before.total
 	u.TotalCPU = u.Elapsed * time.Duration(runtime.NumCPU())
-	labCPU := u.StoreCPU + u.GeneratorCPU
-	maxIdle := u.TotalCPU - labCPU // the kernel only estimates the idle time
+	storeAndGeneratorCPU := u.StoreCPU + u.GeneratorCPU
+	maxIdle := u.TotalCPU - storeAndGeneratorCPU
 	if quota := time.Duration(c.quotaCPUs * float64(u.Elapsed)); quota > 0 && quota < u.TotalCPU {
-		// An idle CPU is of no use once the quota is spent.
+		// A cgroup's quota allows less than the CPUs offer, so only unused quota counts as idle.
 		u.TotalCPU = quota
-		quotaUsed := max(c.quotaUsed-before.quotaUsed, labCPU) // the counter is 0 if it is unknown
+		quotaUsed := max(c.quotaUsed-before.quotaUsed, storeAndGeneratorCPU) // the counter is 0 if it is unknown
 		maxIdle = quota - quotaUsed
 	}
+	// The kernel's counters are only estimates, so limit them to what fits in the total.
 	idle := min(end.IdleCPU-start.IdleCPU, maxIdle)
 	u.IdleCPU = max(idle, 0)
 	stolen := min(end.StolenCPU-start.StolenCPU, u.TotalCPU-u.IdleCPU)

@@ -122,10 +122,12 @@ func unusedCPU() (idle, stolen time.Duration) {
 	return idle, stolen
 }
 
-// stallTime returns the total time in which some task has waited for a resource.
+// stallTime returns the total time in which at least one task has waited for a resource, which is
+// "cpu", "memory" or "io". It reads the kernel's pressure stall information (PSI).
 func stallTime(resource string) (total time.Duration, known bool) {
+	// The value is in the first line: "some avg10=0.00 avg60=0.00 avg300=0.00 total=12345".
 	for _, word := range host.ReadWords("/proc/pressure/" + resource) {
-		if digits, ok := strings.CutPrefix(word, "total="); ok { // the line "some" comes first
+		if digits, ok := strings.CutPrefix(word, "total="); ok {
 			microseconds, err := strconv.ParseInt(digits, 10, 64)
 			return time.Duration(microseconds) * time.Microsecond, err == nil
 		}

@@ -70,10 +70,10 @@ func syncAndEvict(file *os.File, size int64) error {
 	return errors.Join(file.Sync(), fsutil.Evict(file, 0, size))
 }
 
-// writePages runs in the page writer. It overwrites its file repeatedly, and syncs it between
-// passes. Without the sync, the data would reach the disk only if the store left too little memory,
-// so the stores would not face the same load.
-func writePages(stopped *atomic.Bool) (float64, error) {
+// writePages is the work of the page writer process. It overwrites its file repeatedly until
+// stopped. It syncs the file between passes, so that every store faces the same disk load.
+// Otherwise that load would depend on how much memory the store leaves for dirty pages.
+func writePages(stopped *atomic.Bool) (bytes float64, err error) {
 	return passOverFile(stopped, (*os.File).WriteAt, syncAndEvict)
 }
 
@@ -84,13 +84,15 @@ func readPages(stopped *atomic.Bool) (float64, error) {
 	return passOverFile(stopped, (*os.File).ReadAt, evict)
 }
 
-// passOverFile reads or writes the inherited file block by block until stopped, and calls rewind
-// between two passes. The rate and the file size come from the command line. It returns the number
-// of bytes transferred.
+// passOverFile is the main loop of a page reader or page writer process. It calls transfer for each
+// block of a file at a fixed rate, and starts again at the end of the file, until stopped. It
+// returns the number of bytes transferred.
+//
+// The parent process passes the file as descriptor 3, and the rate and the file size as arguments.
 func passOverFile(
 	stopped *atomic.Bool,
 	transfer func(*os.File, []byte, int64) (int, error),
-	rewind func(file *os.File, size int64) error,
+	betweenPasses func(file *os.File, size int64) error,
 ) (bytes float64, err error) {
 	var bytesPerSecond float64
 	var fileBytes int64
@@ -108,7 +110,7 @@ func passOverFile(
 			time.Sleep(5 * time.Millisecond)
 		case offset == fileBytes:
 			offset = 0
-			err = rewind(file, fileBytes)
+			err = betweenPasses(file, fileBytes)
 		default:
 			_, err = transfer(file, block, offset)
 			offset += neighbourBlock

@@ -183,8 +183,8 @@ type competition struct {
 	neighbours, hogs []*competitor
 }
 
-// start starts each neighbour that has a rate, and then the CPU hogs. After an error, the caller
-// must still stop the processes that have started.
+// start starts the page reader and the page writer, each if it has a rate, and then the CPU hogs.
+// After an error, the caller must still stop the processes that have started.
 func (c *competition) start(dir string, cgroup *Cgroup, hogs int) error {
 	for _, role := range []string{pageReader, pageWriter} {
 		if c.rates[role] == 0 {
@@ -206,26 +206,26 @@ func (c *competition) start(dir string, cgroup *Cgroup, hogs int) error {
 	return nil
 }
 
-// stop ends the processes, and returns notes that compare their rates with the requested ones. It
-// stops all of them even if some have failed, and joins their errors. A failed neighbour gets no
-// note, and the hogs get one only if no process has failed.
+// stop ends all competing processes, and joins their errors. The notes compare the load that the
+// processes reached with the requested load. The page reader and the page writer each get a note
+// unless they have failed. The CPU hogs share one note, which is omitted after any failure.
 func (c *competition) stop() (notes []string, err error) {
 	for _, n := range c.neighbours {
-		rate, stopErr := n.stop()
+		bytesPerSecond, stopErr := n.stop()
 		err = errors.Join(err, stopErr)
 		if stopErr == nil {
 			notes = append(notes, fmt.Sprintf("the %s reached %.1f MB/s of the requested %.1f MB/s",
-				n.role, rate/1e6, float64(c.rates[n.role])/1e6))
+				n.role, bytesPerSecond/1e6, float64(c.rates[n.role])/1e6))
 		}
 	}
-	cpus := 0.0
+	totalCPUs := 0.0
 	for _, hog := range c.hogs {
-		share, stopErr := hog.stop()
+		hogCPUs, stopErr := hog.stop()
 		err = errors.Join(err, stopErr)
-		cpus += share
+		totalCPUs += hogCPUs
 	}
 	if len(c.hogs) > 0 && err == nil {
-		notes = append(notes, fmt.Sprintf("the CPU hogs used %.2f CPUs of the requested %d", cpus, len(c.hogs)))
+		notes = append(notes, fmt.Sprintf("the CPU hogs used %.2f CPUs of the requested %d", totalCPUs, len(c.hogs)))
 	}
 	return notes, err
 }

@@ -59,15 +59,19 @@ func isQuiet(u result.Usage, overslept time.Duration) bool {
 	return cpusIdle && deviceIdle && onTime
 }
 
-// Disturbed reports whether work other than the lab's took more than a fifth of the CPUs during
-// steps. The kernel's write-back and reclaim for a store stay well below that. Stolen time does not
-// count, because a store can provoke it. The result is false if p has processes of its own, which
-// cannot be distinguished from other work.
+// Disturbed reports whether unrelated programs used more than a fifth of the CPU time during steps.
+// The kernel's write-back and reclaim for a store stay well below that threshold.
+//
+// The result is always false if p starts competing processes, because their CPU time cannot be
+// distinguished from that of unrelated programs.
 func (p Pressure) Disturbed(steps []result.Step) bool {
 	var otherCPU, totalCPU time.Duration
 	for _, s := range steps {
 		u := s.Usage
-		otherCPU += u.TotalCPU - u.IdleCPU - u.StolenCPU - u.StoreCPU - u.GeneratorCPU - u.Emulated.CPU
+		// Time stolen by the hypervisor is excluded, because the store itself can cause it.
+		busyCPU := u.TotalCPU - u.IdleCPU - u.StolenCPU
+		benchmarkCPU := u.StoreCPU + u.GeneratorCPU + u.Emulated.CPU
+		otherCPU += busyCPU - benchmarkCPU
 		totalCPU += u.TotalCPU
 	}
 	hasProcesses := p.CPUHogs != 0 || p.PageWriter != 0 || p.PageReader != 0

@@ -28,9 +28,8 @@ func colorsOf(names []string) map[string]string {
 	return classes
 }
 
-// freeColor returns the index of a color that is neither reserved nor taken. The search starts at
-// the hash of the name and wraps around. If all colors are taken, it returns the first free index
-// from chart.Colors on.
+// freeColor picks a color index for a name that has no reserved color. The hash of the name selects
+// one of the unreserved colors. If that one is taken, the next free one is used.
 func freeColor(name string, taken map[int]bool) int {
 	unreservedCount := chart.Colors - len(reservedNames)
 	hash := int(crc32.ChecksumIEEE([]byte(name)) >> 1) // the shift keeps a 32-bit int positive
@@ -41,6 +40,7 @@ func freeColor(name string, taken map[int]bool) int {
 			return color
 		}
 	}
+	// All colors are taken. chart.Class draws higher indexes in the same colors with thinner lines.
 	color := chart.Colors
 	for taken[color] {
 		color++

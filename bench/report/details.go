@@ -56,7 +56,7 @@ func details(t *compare.Table) []detail {
 func stepsGrid(t *compare.Table) *grid {
 	names := []string{
 		"appends achieved", "catch-up offered", "catch-up achieved", "failed appends",
-		"runs", "<met", "<missed", "<rejections",
+		"runs", leftAligned + "met", leftAligned + "missed", leftAligned + "rejections",
 	}
 	return perStepGrid(t, names, func(s compare.Step) []string {
 		return []string{
@@ -116,7 +116,7 @@ func percent(share float64) string { return fmt.Sprintf("%.0f %%", 100*share) }
 // perStepGrid returns a grid with a row for each step that each configuration reached. A row has
 // the configuration, the offered load, and the texts that cellsOf returns for columnNames.
 func perStepGrid(t *compare.Table, columnNames []string, cellsOf func(compare.Step) []string) *grid {
-	g := newGrid(append([]string{"<configuration", "offered"}, columnNames...)...)
+	g := newGrid(append([]string{leftAligned + "configuration", "offered"}, columnNames...)...)
 	for i, row := range t.Rows {
 		for _, s := range row.Steps {
 			if s.Reached > 0 {
@@ -127,9 +127,10 @@ func perStepGrid(t *compare.Table, columnNames []string, cellsOf func(compare.St
 	return g
 }
 
-// allLatenciesGrid has every metric at the steps at which latencies are compared.
+// allLatenciesGrid returns a table with the percentiles of every metric and configuration. It
+// covers only the steps at which the report compares the configurations.
 func allLatenciesGrid(t *compare.Table) *grid {
-	g := newGrid("<configuration", "offered", "<metric", "p50", "p99", "p99.9", "max", "count")
+	g := newGrid(leftAligned+"configuration", "offered", leftAligned+"metric", "p50", "p99", "p99.9", "max", "count")
 	for step, load := range t.Disk.Steps {
 		isCompared := slices.ContainsFunc(t.Latencies, func(c *compare.Comparison) bool { return c.Load == load })
 		if !isCompared {
@@ -164,17 +165,16 @@ func runGrid(t *compare.Table) *grid {
 	return g
 }
 
-// runColumns returns the names of the columns of a runGrid. A study with one step shows the
-// latencies of each run, and a search shows its highest rate and holds.
+// runColumns returns the column names for the table of single runs.
 func runColumns(t *compare.Table) []string {
-	names := []string{"<configuration", "block", "<status", "memory limit"}
+	names := []string{leftAligned + "configuration", "block", leftAligned + "status", "memory limit"}
 	switch {
-	case !t.Ladder():
+	case !t.Ladder(): // the study has only one step
 		for _, s := range compare.Statistics {
 			names = append(names, statisticName(s))
 		}
-	case t.Searched():
-		names = append(names, "highest rate", "<holds")
+	case t.Searched(): // the runs searched for their highest rate, in long steps called holds
+		names = append(names, "highest rate", leftAligned+"holds")
 	}
 	return names
 }
@@ -191,12 +191,12 @@ func runTexts(t *compare.Table, r compare.RunRate) []string {
 	}
 	texts := []string{fmt.Sprint(r.Block), status, memoryLimit}
 	switch {
-	case !t.Ladder():
+	case !t.Ladder(): // the study has only one step
 		for _, s := range compare.Statistics {
-			l := r.Run.Steps[0].Latency[s.Metric]
-			texts = append(texts, cellValue(s, compare.Cell{Count: l.Count, Value: l.At(s.Percentile)}))
+			latency := r.Run.Steps[0].Latency[s.Metric]
+			texts = append(texts, cellValue(s, compare.Cell{Count: latency.Count, Value: latency.At(s.Percentile)}))
 		}
-	case t.Searched():
+	case t.Searched(): // the runs searched for their highest rate
 		texts = append(texts, highestRate(r.Highest), strings.Join(describeHolds(r.Run), "; "))
 	}
 	return texts

@@ -22,7 +22,7 @@ import (
 //	          highest_rate if it searched for one
 //	csv       a line for each disk, configuration, step and metric
 //	bench     the Go benchmark format, with one sample for each run, for benchstat
-//	svg       the four percentile plots, followed by p99 against offered load if there is a ladder
+//	svg       the four percentile plots, then p99 against offered load if there are several steps
 func Export(w io.Writer, format string, tables []*compare.Table) error {
 	switch format {
 	case "json":
@@ -65,11 +65,12 @@ type jsonLatency struct {
 	Unsupported bool `json:"unsupported,omitempty"`
 }
 
-// jsonLatencies returns an entry for each cell of a comparison. Only exact ratios are included.
+// jsonLatencies flattens a comparison into one entry for each statistic and configuration. An entry
+// includes its ratio to the baseline, unless that is unknown or only a bound.
 func jsonLatencies(c *compare.Comparison) (latencies []jsonLatency) {
 	for _, row := range c.Rows {
 		for i, cell := range row.Cells {
-			l := jsonLatency{
+			entry := jsonLatency{
 				Subject:     c.Subject,
 				Metric:      row.Metric,
 				Percentile:  row.Percentile,
@@ -83,17 +84,17 @@ func jsonLatencies(c *compare.Comparison) (latencies []jsonLatency) {
 				Unsupported: cell.Unsupported,
 			}
 			if cell.Count > 0 {
-				l.Value = &cell.Value
+				entry.Value = &cell.Value
 			}
 			if r := cell.Ratio; r != nil && r.Bound == compare.Exact {
-				l.Baseline = c.Sides[0].Name
-				l.Ratio = r.Value
-				l.Low = r.Low
+				entry.Baseline = c.Sides[0].Name
+				entry.Ratio = r.Value
+				entry.Low = r.Low
 				if !math.IsInf(r.High, 1) { // JSON has no infinity, so an open end is omitted
-					l.High = r.High
+					entry.High = r.High
 				}
 			}
-			latencies = append(latencies, l)
+			latencies = append(latencies, entry)
 		}
 	}
 	return latencies
@@ -176,7 +177,7 @@ func exportCSV(w io.Writer, tables []*compare.Table) error {
 // csvRecords returns a record for each step and metric in which a configuration has values.
 func csvRecords(d result.Disk, row compare.Row) (records [][]string) {
 	highest := ""
-	if row.Highest.Bound != "" { // without a bound, there is no highest rate
+	if row.Highest.Bound != "" { // Bound is empty if no highest rate was measured
 		highest = plainNumber(row.Highest.Value)
 	}
 	for i, s := range row.Steps {
@@ -231,21 +232,21 @@ func exportBench(w io.Writer, tables []*compare.Table) error {
 	return err
 }
 
-// writeBenchmarks writes the benchmark lines of each run of a configuration: its highest rate, if
-// it has one, and each step before the holds. The 1 in each line is the iteration count that the
-// format requires.
+// writeBenchmarks writes a configuration's runs in the Go benchmark format. A run gets a line for
+// its highest rate, if that was measured, and a line for each planned step. The 1 in each line is
+// the iteration count that the format requires.
 func writeBenchmarks(b *strings.Builder, row compare.Row) {
 	// In a benchmark line, a space would end the name and a slash would divide it.
 	config := strings.NewReplacer(" ", "_", "/", "_").Replace(oneLine(row.Config))
 	for _, r := range row.Runs {
-		if bound := r.Highest.Bound; bound != "" { // without a bound, there is no highest rate
+		if bound := r.Highest.Bound; bound != "" { // empty if no highest rate was measured
 			if bound != compare.Exact {
 				fmt.Fprintf(b, "# the next rate is a bound (%s)\n", bound)
 			}
 			fmt.Fprintf(b, "BenchmarkHighestRate/config=%s 1 %s msgs/s\n", config, plainNumber(r.Highest.Value))
 		}
 		for i, s := range r.Run.Steps {
-			if s.Hold {
+			if s.Hold { // the remaining steps belong to the search for the highest rate
 				break
 			}
 			fmt.Fprintf(b, "BenchmarkStep/config=%s/step=%d/offered=%s 1 %s\n",
@@ -271,7 +272,7 @@ func benchmarkValues(s result.Step) string {
 // plots of each disk that has several steps. The first comparison gives the file its title. A later
 // one shows its own title only if that differs.
 func exportSVG(w io.Writer, tables []*compare.Table) error {
-	conditions := fmt.Sprintf("Workload %s; %s. ", tables[0].Study.Workload.Name, describeMethod(tables))
+	setup := fmt.Sprintf("Workload %s; %s. ", tables[0].Study.Workload.Name, describeMethod(tables))
 	if tables[0].WithoutLogs {
 		return errNoLogs
 	}
@@ -288,14 +289,14 @@ func exportSVG(w io.Writer, tables []*compare.Table) error {
 			}
 			figures = append(figures, f)
 		}
-		if t.Ladder() {
+		if t.Ladder() { // there are several steps
 			f := loadFigure(t)
 			f.Title = ratesTitle(t)
 			loadFigures = append(loadFigures, f)
 		}
 	}
 	figures = append(figures, loadFigures...)
-	_, err := io.WriteString(w, chart.Standalone(fileTitle, conditions+latencyCaption, figures...))
+	_, err := io.WriteString(w, chart.Standalone(fileTitle, setup+latencyCaption, figures...))
 	return err
 }
 

@@ -13,7 +13,7 @@ type grid struct {
 	Columns []column
 	Rows    [][]cell // a row without text separates two groups of rows
 
-	repeated int // the number of leading columns that every part of a split grid has
+	repeatedColumns int // how many leading columns each part repeats if a wide grid is split
 }
 
 type column struct {
@@ -27,14 +27,18 @@ type cell struct {
 	Legend []fact // explains the marks and terms in Text
 }
 
-// unnamedColumn is the argument of newGrid for a left-aligned column without a heading.
-const unnamedColumn = "<"
+// leftAligned is the prefix of a column name that makes newGrid align the column to the left.
+const leftAligned = "<"
 
-// newGrid returns a grid with the named columns. The prefix "<" aligns a column to the left.
+// unnamedColumn is the argument of newGrid for a left-aligned column without a heading.
+const unnamedColumn = leftAligned
+
+// newGrid returns a grid with the named columns. A column is aligned to the right unless its name
+// has the prefix leftAligned.
 func newGrid(names ...string) *grid {
-	g := &grid{repeated: 1} // if the grid is split, every part has the first column
+	g := &grid{repeatedColumns: 1} // if the grid is split, every part has the first column
 	for _, name := range names {
-		name, left := strings.CutPrefix(name, "<")
+		name, left := strings.CutPrefix(name, leftAligned)
 		g.Columns = append(g.Columns, column{name, left})
 	}
 	return g
@@ -93,8 +97,9 @@ func (g *grid) width() int {
 	return total
 }
 
-// columnGroups returns the indexes of the columns in groups. A group is a column together with the
-// unnamed columns that follow it.
+// columnGroups returns the indexes of the columns that must stay together, such as a value and its
+// verdict. A column without a name joins the previous one, so the names "a", "b", "" give [[0] [1
+// 2]].
 func (g *grid) columnGroups() (groups [][]int) {
 	for i, c := range g.Columns {
 		if i == 0 || c.Name != "" {
@@ -106,14 +111,14 @@ func (g *grid) columnGroups() (groups [][]int) {
 	return groups
 }
 
-// split divides a wide grid into parts that each fit a width. Every part starts with the first
-// g.repeated groups of columns. It then has at least one more group, even if that exceeds the
-// width.
+// split divides the columns of a wide grid among several narrower grids. Each part repeats the
+// leading columns, which identify the rows, and adds as many other columns as fit in width. It adds
+// at least one group of columns, so a part can still be too wide.
 func (g *grid) split(width int) (parts []*grid) {
 	groups := g.columnGroups()
-	leadingColumns := slices.Concat(groups[:g.repeated]...)
+	leadingColumns := slices.Concat(groups[:g.repeatedColumns]...)
 	partColumns := leadingColumns
-	for _, group := range groups[g.repeated:] {
+	for _, group := range groups[g.repeatedColumns:] {
 		hasOwnColumns := len(partColumns) > len(leadingColumns)
 		extendedPart := g.selectColumns(slices.Concat(partColumns, group))
 		if hasOwnColumns && extendedPart.width() > width {

@@ -52,16 +52,17 @@ func percentileFiles(t *compare.Table) (files []percentileFile) {
 	sanitizer := strings.NewReplacer(" ", "-", "/", "_")
 	for _, c := range t.Latencies {
 		loadSuffix := ""
-		if t.Ladder() {
+		if t.Ladder() { // the study has several steps
 			loadSuffix = fmt.Sprintf(" at %.0f", c.Load.Offered)
 		}
-		for _, d := range c.Distributions {
-			for i, l := range d.Sides {
-				if l.Count == 0 {
+		for _, distribution := range c.Distributions {
+			for side, latency := range distribution.Sides {
+				if latency.Count == 0 {
 					continue
 				}
-				name := fmt.Sprintf("%s%s.%s.hgrm", withDiskName(c.Sides[i].Name, t), loadSuffix, d.Metric)
-				files = append(files, percentileFile{sanitizer.Replace(name), l.Values})
+				configOnDisk := withDiskName(c.Sides[side].Name, t)
+				name := fmt.Sprintf("%s%s.%s.hgrm", configOnDisk, loadSuffix, distribution.Metric)
+				files = append(files, percentileFile{sanitizer.Replace(name), latency.Values})
 			}
 		}
 	}

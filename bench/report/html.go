@@ -118,8 +118,9 @@ func WriteHTML(path string, tables []*compare.Table, partial ...*result.Run) err
 	return p.write(path)
 }
 
-// newRatesSection shows which steps met the objective or, after a search, the highest rates. It has
-// a chart only if there are valid runs with logs.
+// newRatesSection returns the part of the page that shows how much load each configuration
+// sustained. Its table has the highest rates if the study searched for them, and otherwise says
+// which steps met the objective. Its chart is omitted without valid runs and their latency logs.
 func newRatesSection(t *compare.Table) *ratesSection {
 	s := &ratesSection{
 		Question: keepUnits(ratesTitle(t)),

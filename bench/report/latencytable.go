@@ -15,7 +15,7 @@ import (
 // latencyTitle returns the heading of a comparison, with its subject, load and disk. It adds the
 // sizes of the log and the memory if the log does not fit in memory.
 func latencyTitle(c *compare.Comparison) string {
-	if c.Load == (result.Load{}) { // logs that are compared by tag have no load
+	if c.Load == (result.Load{}) { // the input is bare latency logs, which do not record a load
 		return "Latency of " + oneLine(c.Subject)
 	}
 	title := "Latency"
@@ -51,7 +51,7 @@ func statisticName(s compare.Statistic) string {
 	case s.Metric == result.AppendOther:
 		return fmt.Sprintf("append p%v at other times", s.Percentile)
 	}
-	// The metric is empty if logs are compared by tag, which leaves a leading space.
+	// A statistic from a bare latency log may have no metric. Its name is then just "p99".
 	return strings.TrimSpace(fmt.Sprintf("%s p%v", metricName(s.Metric), s.Percentile))
 }
 
@@ -85,33 +85,34 @@ func nameCell(s compare.Statistic) cell {
 
 func sideName(s compare.Side) string { return Shorten(oneLine(s.Name), 32) }
 
-// isMainRow reports whether a statistic belongs to the first group of rows: it is one of the four
-// operations, or that of a log's tag, which has no metric.
+// isMainRow reports whether a statistic is shown at the top of a latency table. That applies to the
+// four operations, and to a statistic without a metric, which comes from a bare latency log.
 func isMainRow(s compare.Statistic) bool {
 	return s.Metric == "" || slices.Contains(compare.Operations, s.Metric)
 }
 
-// latencyGrid has three groups of rows: the four operations, further latencies, and counters. Each
-// side has a column of values, and each but the baseline also has one of verdicts.
+// latencyGrid returns the table that compares latencies. Each side of the comparison has a column
+// of values. Each side except the baseline also has an unnamed column of verdicts. The rows form
+// three groups: the four operations, further latencies, and counters.
 func latencyGrid(c *compare.Comparison, withIntervals bool) *grid {
 	names := []string{unnamedColumn, sideName(c.Sides[0])}
 	for _, s := range c.Sides[1:] {
 		names = append(names, sideName(s), unnamedColumn)
 	}
 	g := newGrid(names...)
-	g.repeated = 2 // the row names and the baseline
+	g.repeatedColumns = 2 // the row names and the baseline
 	for _, row := range c.Rows {
 		if isMainRow(row.Statistic) {
 			g.addLatency(c, row, withIntervals)
 		}
 	}
-	if c.Load == (result.Load{}) { // logs that are compared by tag only get their counts added
-		g.addValues(c, "count", func(i int) string { return chart.Count(c.Rows[0].Cells[i].Count) })
-		g.addValues(c, "logs", func(i int) string { return fmt.Sprint(c.Sides[i].Runs) })
+	if c.Load == (result.Load{}) { // the input is bare latency logs, so the other groups are unknown
+		g.addValues(c, "count", func(side int) string { return chart.Count(c.Rows[0].Cells[side].Count) })
+		g.addValues(c, "logs", func(side int) string { return fmt.Sprint(c.Sides[side].Runs) })
 		return g
 	}
 	g.addSeparator()
-	g.addValues(c, "longest append", func(i int) string { return longestAppend(c.Sides[i]) })
+	g.addValues(c, "longest append", func(side int) string { return longestAppend(c.Sides[side]) })
 	for _, row := range c.Rows {
 		if !isMainRow(row.Statistic) {
 			g.addLatency(c, row, withIntervals)
@@ -167,8 +168,9 @@ type counterRow struct {
 	value  func(compare.Counters) *float64 // nil if it is not known
 }
 
-// counterRows returns the counters that are known for any side. Stolen time is among them only if
-// it disturbed a side.
+// counterRows selects the counters to show below the latencies. It omits a counter that no side of
+// the comparison measured. It includes the CPU time stolen by the host only if that disturbed a
+// measurement.
 func counterRows(c *compare.Comparison) (knownRows []counterRow) {
 	formatMBs := func(bytes float64) string { return fmt.Sprintf("%.0f MB/s", bytes/1e6) }
 	formatRate := func(n float64) string { return chart.Count(int64(math.Round(n))) + "/s" }

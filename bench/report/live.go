@@ -15,23 +15,24 @@ type Live struct {
 	sum hist.Dist // reused, so that the display causes little garbage collection in the generator
 }
 
-// Lines returns a line for the achieved rate, and one for each operation that has recent intervals
-// or has long been waiting for an answer.
+// Lines returns the text of the live view. The first line has the achieved rate. Each further line
+// describes one operation: its p99 and maximum in the recent intervals, and how long it has been
+// waiting for an answer. An operation with no values and no noticeable wait is omitted.
 func (l *Live) Lines(achieved float64, recent []result.Interval, waiting map[result.Metric]time.Duration) []string {
-	const noticeable = 200 * time.Millisecond
+	const noticeableWait = 200 * time.Millisecond
 	lines := []string{"achieved " + rate(achieved)}
 	for _, m := range compare.Operations {
 		l.sum.Reset()
-		for _, in := range recent {
-			if in.Metric == m {
-				l.sum.Add(in.Values)
+		for _, interval := range recent {
+			if interval.Metric == m {
+				l.sum.Add(interval.Values)
 			}
 		}
 		text := ""
 		if s := result.Summarize(&l.sum); s.Count > 0 {
 			text = fmt.Sprintf(" p99 %8s   max %8s  ", duration(s.P99), duration(s.Max))
 		}
-		if waiting[m] >= noticeable {
+		if waiting[m] >= noticeableWait {
 			text += " waiting for " + duration(waiting[m])
 		}
 		if text != "" {

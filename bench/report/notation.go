@@ -25,36 +25,42 @@ const (
 	hideIntervals = false
 )
 
-// format returns the cell for a verdict: "~", "same", or a factor such as "4.3× faster". A factor
-// without a verdict is in parentheses. withInterval adds the confidence interval, if there is one.
-// r is nil if there is no ratio.
-func (s scale) format(r *compare.Ratio, v compare.Verdict, withInterval bool) cell {
-	c := cell{Text: string(v)}
-	if v == compare.Better || v == compare.Worse {
-		c.Class = string(v) // colors the cell
+// format returns the table cell for the outcome of a comparison:
+//
+//   - "4.3× faster" for a clear difference
+//   - "same" or "~" (inconclusive) if there is none
+//   - "(4.3× faster)" if there is a ratio, but the data allows no verdict
+//
+// withInterval appends the confidence interval, if there are enough runs. ratio may be nil.
+func (s scale) format(ratio *compare.Ratio, verdict compare.Verdict, withInterval bool) cell {
+	c := cell{Text: string(verdict)}
+	if verdict == compare.Better || verdict == compare.Worse {
+		c.Class = string(verdict) // colors the cell
 	}
-	hasRatio := r != nil && r.Bound != compare.Unknown && v != compare.NoVerdict
+	hasRatio := ratio != nil && ratio.Bound != compare.Unknown && verdict != compare.NoVerdict
 	switch {
-	case v == compare.Inconclusive:
+	case verdict == compare.Inconclusive:
 		c.Text = unclearMark
 		c.Legend = []fact{{unclearMark, "no clear difference at 95 % confidence"}}
-	case v == compare.Same:
+	case verdict == compare.Same:
 		c.Text = "same"
 		c.Legend = []fact{{"same", "equal within 10 %"}}
 	case !hasRatio: // the text remains the name of the verdict
-	case v == compare.Better || v == compare.Worse:
-		c.Text = s.estimate(r)
+	case verdict == compare.Better || verdict == compare.Worse:
+		c.Text = s.estimate(ratio)
 	default: // a ratio without a verdict
-		c.Text = "(" + s.estimate(r) + ")"
-		c.Legend = []fact{{"( )", "only an estimate: " + whyNoVerdict(v)}}
+		c.Text = "(" + s.estimate(ratio) + ")"
+		c.Legend = []fact{{"( )", "only an estimate: " + whyNoVerdict(verdict)}}
 	}
-	if withInterval && hasRatio && r.N >= compare.MinRuns {
-		c.Text += " [" + s.interval(r) + "]"
+	if withInterval && hasRatio && ratio.N >= compare.MinRuns {
+		c.Text += " [" + s.interval(ratio) + "]"
 		c.Legend = append(c.Legend, fact{"[ ]", "95 % confidence interval"})
 	}
 	return c
 }
 
+// whyNoVerdict explains why a ratio is shown only as an estimate. Either there is too little data,
+// or it comes from a comparison of latency logs, which evaluates only the p99.
 func whyNoVerdict(v compare.Verdict) string {
 	if v == compare.TooFewRuns || v == compare.TooFewValues {
 		return fmt.Sprintf("a verdict needs %d runs of each, with enough values", compare.MinRuns)
@@ -64,15 +70,16 @@ func whyNoVerdict(v compare.Verdict) string {
 
 // estimate formats a ratio with its bound, such as "at least 2.2× higher".
 func (s scale) estimate(r *compare.Ratio) string {
-	// A ratio below 1 is shown inverted, so there an upper bound reads as "at least".
-	atLeastBound := compare.AtLeast
+	// A ratio below 1 is shown inverted, which also inverts its bound: a latency ratio of
+	// "below 0.5" becomes "at least 2.0× faster".
+	shownAsAtLeast := compare.AtLeast
 	if r.Value < 1 {
-		atLeastBound = compare.Below
+		shownAsAtLeast = compare.Below
 	}
 	switch r.Bound {
 	case compare.Exact:
 		return s.formatRatio(r.Value)
-	case atLeastBound:
+	case shownAsAtLeast:
 		return "at least " + s.formatRatio(r.Value)
 	}
 	return "at most " + s.formatRatio(r.Value)

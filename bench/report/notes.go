@@ -36,8 +36,9 @@ const (
 	lateNote = "The load generator's own delay is over half of a p99, so the store may be faster than shown."
 )
 
-// unequalWorkNotes returns a sentence for each side that does not support an operation which
-// another side performed.
+// unequalWorkNotes warns that a comparison is unfair if one store has an optional operation and
+// another does not. It returns a sentence for each side (a compared configuration) that is missing
+// such operations.
 func unequalWorkNotes(c *compare.Comparison) (notes []string) {
 	for _, side := range c.Sides {
 		var missingOperations []string
@@ -111,29 +112,30 @@ func missedLimits(o result.Objective, missed []result.Criterion) string {
 // tooFewValuesNote returns a footnote if a side has too few values for the percentile of a row,
 // with advice on how to get more. Otherwise it returns "".
 func tooFewValuesNote(c *compare.Comparison, row compare.LatencyRow) string {
-	lowestCount := row.MinValues()
+	neededCount := row.MinValues()
+	lowestCount := neededCount
 	for i, cell := range row.Cells {
 		unavailable := cell.Unmeasured || cell.Unsupported
 		if !unavailable && c.Sides[i].Runs > 0 {
 			lowestCount = min(lowestCount, cell.Count)
 		}
 	}
-	if lowestCount == row.MinValues() { // no side has fewer than it needs
+	if lowestCount == neededCount { // no side has fewer than it needs
 		return ""
 	}
 	return fmt.Sprintf("%s %s has %s of the %s values that it needs; %s.", fewMark, rowName(c, row.Statistic),
-		chart.Count(lowestCount), chart.Count(row.MinValues()), howToGetMore(c, row.Statistic, lowestCount))
+		chart.Count(lowestCount), chart.Count(neededCount), howToGetMore(c, row.Statistic, lowestCount))
 }
 
-// howToGetMore returns advice for a statistic that has only count values. If there are some values,
-// it suggests a duration that would give enough. If there are none, the advice depends on the
-// metric.
+// howToGetMore tells the user how to collect enough values for a percentile that has only count of
+// them. If count is positive, a longer run is enough. If it is 0, the operation never happened, and
+// the advice says how to trigger it.
 func howToGetMore(c *compare.Comparison, s compare.Statistic, count int64) string {
 	const generalAdvice = "longer or more runs would provide them"
-	const margin = 1.1
+	const margin = 1.1 // aims at 10 % more values than needed
 	stepSeconds := c.Load.Duration.Seconds()
 	switch {
-	case stepSeconds == 0: // logs do not record the duration
+	case stepSeconds == 0: // unknown when latency logs are compared
 		return generalAdvice
 	case count > 0:
 		neededSeconds := margin * stepSeconds * float64(s.MinValues()) / float64(count)
@@ -144,7 +146,9 @@ func howToGetMore(c *compare.Comparison, s compare.Statistic, count int64) strin
 		return "raise --lookups or --duration"
 	case s.Metric == result.EndToEnd:
 		return "add a group without lag to the workload"
-	case c.Workload.FileBytes > 0 && c.Workload.RecordBytes > 0: // presumably no file was deleted
+	case c.Workload.FileBytes > 0 && c.Workload.RecordBytes > 0:
+		// Any other metric presumably has no values because no file was deleted. Files are deleted
+		// as fast as appends fill them.
 		secondsPerFile := float64(c.Workload.FileBytes) / c.Workload.RecordBytes / c.Load.Offered
 		return fmt.Sprintf("a file is deleted every %.1f s, so raise --duration or --rate", secondsPerFile)
 	}

@@ -20,9 +20,10 @@ type overview struct {
 	Conditions []string // say what each one is
 }
 
-// newOverview returns the table of techniques or, if there are none, the table that compares
-// configurations in each condition. It returns nil if the study has no conditions, or if both
-// tables are empty.
+// newOverview summarizes in one table a study that ran under several named conditions, such as
+// different workloads. If the study tests techniques (single changes, such as mlock), the table
+// shows their effects. Otherwise it compares the configurations in each condition. The result is
+// nil if the study has no conditions, or if there is nothing to show.
 func newOverview(tables []*compare.Table, withIntervals bool) *overview {
 	if tables[0].Disk.Condition.Name == "" {
 		return nil
@@ -80,25 +81,32 @@ func describeConditions(tables []*compare.Table) []string {
 	return slices.Concat(conditions, workloads, []string{machineLine})
 }
 
-// techniquesOverview has a row for each technique, with its gain and its cost.
+// techniquesOverview returns a table with a row for each technique (a single change, such as
+// mlock). The row shows its gain and its cost. The gain is its effect on the latency that it should
+// improve, in the condition that it is intended for. The cost is its worst effect on any latency in
+// the study's first condition.
 func techniquesOverview(tables []*compare.Table, withIntervals bool) *overview {
-	g := newGrid("<technique", "<condition", "<should help", "<effect",
-		"<worst effect in "+tables[0].Disk.Condition.Name, unnamedColumn, "<longest append")
-	for _, e := range compare.Effects(tables) {
-		costName := cell{Text: string(compare.NoVerdict)}
-		var cost cell
-		if e.Cost != nil { // nil if no latency has a verdict in the first condition
-			costName = nameCell(e.Cost.Statistic)
-			cost = verdictCell(*e.Cost, withIntervals)
+	g := newGrid(
+		leftAligned+"technique", leftAligned+"condition",
+		leftAligned+"should help", leftAligned+"effect", // the gain
+		leftAligned+"worst effect in "+tables[0].Disk.Condition.Name, unnamedColumn, // the cost
+		leftAligned+"longest append",
+	)
+	for _, effect := range compare.Effects(tables) {
+		costStatistic := cell{Text: string(compare.NoVerdict)}
+		var costVerdict cell
+		if effect.Cost != nil { // nil if no latency has a verdict in the first condition
+			costStatistic = nameCell(effect.Cost.Statistic)
+			costVerdict = verdictCell(*effect.Cost, withIntervals)
 		}
 		g.Rows = append(g.Rows, []cell{
-			{Text: oneLine(e.Intended.Subject)},
-			{Text: e.Intended.Disk.Condition.Name},
-			nameCell(e.Gain.Statistic),
-			verdictCell(e.Gain, withIntervals),
-			costName,
-			cost,
-			longestAppends(e.Intended),
+			{Text: oneLine(effect.Intended.Subject)},
+			{Text: effect.Intended.Disk.Condition.Name},
+			nameCell(effect.Gain.Statistic),
+			verdictCell(effect.Gain, withIntervals),
+			costStatistic,
+			costVerdict,
+			longestAppends(effect.Intended),
 		})
 	}
 	return &overview{Title: "Latency with each technique vs without it", Grid: g}
@@ -117,25 +125,26 @@ func statisticsOrder() []int {
 	return slices.Concat(mainIndexes, otherIndexes)
 }
 
-// matrixOverview has a row of verdicts for each condition and baseline. All rows must compare the
-// same configuration with their baseline; otherwise the grid is empty.
+// matrixOverview returns a table that compares one configuration with the others in each condition
+// of a study. A row stands for one condition and one baseline, and has a verdict for each latency
+// statistic. The table is empty unless all comparisons are about the same configuration.
 func matrixOverview(tables []*compare.Table, withIntervals bool) *overview {
-	order := statisticsOrder()
-	names := []string{"<condition"}
-	for _, i := range order {
-		names = append(names, "<"+statisticName(compare.Statistics[i]))
+	statisticIndexes := statisticsOrder()
+	names := []string{leftAligned + "condition"}
+	for _, i := range statisticIndexes {
+		names = append(names, leftAligned+statisticName(compare.Statistics[i]))
 	}
-	g := newGrid(append(names, "<longest append")...)
+	g := newGrid(append(names, leftAligned+"longest append")...)
 	var comparedConfigs []string
 	for _, t := range tables {
 		for _, c := range t.Latencies {
-			if len(c.Sides) < 2 || c.Technique != nil {
+			if len(c.Sides) < 2 || c.Technique != nil { // techniques have their own overview
 				continue
 			}
 			baseline, compared := c.Sides[0], c.Sides[1]
 			comparedConfigs = result.AppendNew(comparedConfigs, compared.Name)
 			cells := []cell{{Text: t.Disk.Condition.Name + ", vs " + baseline.Name, Legend: []fact{serviceLegend}}}
-			for _, i := range order {
+			for _, i := range statisticIndexes {
 				cells = append(cells, verdictCell(c.Rows[i], withIntervals))
 			}
 			g.Rows = append(g.Rows, append(cells, longestAppends(c)))
@@ -147,13 +156,15 @@ func matrixOverview(tables []*compare.Table, withIntervals bool) *overview {
 	return &overview{Title: "Latency of " + comparedConfigs[0] + " in each condition", Grid: g}
 }
 
-// verdictCell formats the verdict of a row's second side against its first.
+// verdictCell formats the verdict of a row that compares one configuration with the baseline.
 func verdictCell(row compare.LatencyRow, withInterval bool) cell {
-	second := row.Cells[1]
-	return latencyScale.format(second.Ratio, cmp.Or(second.Verdict, compare.NoVerdict), withInterval)
+	compared := row.Cells[1] // the baseline is at index 0
+	return latencyScale.format(compared.Ratio, cmp.Or(compared.Verdict, compare.NoVerdict), withInterval)
 }
 
-// longestAppends shows the longest append of the second side next to that of the first.
+// longestAppends shows the longest append of the compared configuration and that of the baseline,
+// such as "2.10 ms vs 340 ms".
 func longestAppends(c *compare.Comparison) cell {
-	return cell{Text: longestAppend(c.Sides[1]) + " vs " + longestAppend(c.Sides[0])}
+	baseline, compared := c.Sides[0], c.Sides[1]
+	return cell{Text: longestAppend(compared) + " vs " + longestAppend(baseline)}
 }

@@ -12,7 +12,7 @@ import (
 	"commitlab/bench/result"
 )
 
-// Partial writes what each of the partial runs measured in its last step, without any verdict.
+// Partial writes what each unfinished run measured in its last step, without any verdict.
 func (out Terminal) Partial(w io.Writer, runs []*result.Run) error {
 	if len(runs) == 0 {
 		return nil
@@ -60,7 +60,7 @@ func partialNote(run *result.Run) string {
 // partialGrid returns a row for each operation that was measured in the last step of a run.
 func partialGrid(run *result.Run) *grid {
 	const minCountForP99 = 100
-	g := newGrid("<operation", "count", "p50", "p99", "max", "max at")
+	g := newGrid(leftAligned+"operation", "count", "p50", "p99", "max", "max at")
 	lastStep := len(run.Steps) - 1
 	for _, m := range compare.Operations {
 		s := run.Steps[lastStep].Latency[m]

@@ -13,9 +13,10 @@ import (
 	"commitlab/bench/result"
 )
 
-// loadPlots returns the main chart: the two latencies of the objective against the offered load.
+// loadPlots returns two plots of a p99 against the offered load: one for appending messages, and
+// one for delivering them. These are the latencies that the objective limits.
 func loadPlots(t *compare.Table) []chart.Plot {
-	// Without a tailing group, the objective applies to the dispatch latency.
+	// Delivery is the end-to-end latency if any step measured it, or else the dispatch latency.
 	deliveryMetric := result.Dispatch
 	for _, row := range t.Rows {
 		if slices.ContainsFunc(row.Steps, func(s compare.Step) bool { return s.Latency[result.EndToEnd].Count > 0 }) {
@@ -80,21 +81,22 @@ func loadSeries(t *compare.Table, row compare.Row, m result.Metric) chart.Series
 	return series
 }
 
-// latencyFigure returns a percentile plot for each distribution. colors has a class for each side.
+// latencyFigure returns a plot of latency against percentile for each metric, with a curve for each
+// side of the comparison. colors maps the name of a side to its CSS class.
 func latencyFigure(c *compare.Comparison, colors map[string]string) (f chart.Figure) {
 	for _, s := range c.Sides {
 		f.Legend = append(f.Legend, chart.Key{Name: s.Name, Class: colors[s.Name]})
 	}
 	for _, d := range c.Distributions {
-		title := cmp.Or(metricTitles[d.Metric], Shorten(c.Subject, 40)) // a log's tag has no metric
-		p := chart.Plot{Title: title, Axis: chart.Percentile, XLabel: "percentile"}
-		for i, l := range d.Sides {
-			if l.Count > 0 {
-				points := percentilePoints(c.Sides[i].Name, l)
-				p.Series = append(p.Series, chart.Series{Class: f.Legend[i].Class, Points: points})
+		title := cmp.Or(metricTitles[d.Metric], Shorten(c.Subject, 40)) // latency logs may have no metric
+		plot := chart.Plot{Title: title, Axis: chart.Percentile, XLabel: "percentile"}
+		for i, latency := range d.Sides {
+			if latency.Count > 0 {
+				points := percentilePoints(c.Sides[i].Name, latency)
+				plot.Series = append(plot.Series, chart.Series{Class: f.Legend[i].Class, Points: points})
 			}
 		}
-		f.Panels = append(f.Panels, p)
+		f.Panels = append(f.Panels, plot)
 	}
 	chart.AlignPlots(f.Panels...)
 	return f
@@ -102,16 +104,17 @@ func latencyFigure(c *compare.Comparison, colors map[string]string) (f chart.Fig
 
 const latencyCaption = "All runs together. A curve is dotted where it has too few values, and ends at the maximum."
 
-// percentilePoints returns the curve of a distribution for a chart.Percentile axis. The points are
-// evenly spaced on that logarithmic axis, and the last is the maximum. The p99 and the maximum get
+// percentilePoints returns the curve of latency against percentile. A point at X = n is the latency
+// that one in n operations exceeded, so 10 is the p90 and 100 is the p99. The points are evenly
+// spaced on a logarithmic axis, and the last is the maximum. Only the p99 and the maximum get
 // tooltips.
 func percentilePoints(name string, l compare.Latency) (points []chart.Point) {
 	const pointsPerDecade = 10
 	const p99Point = 2 * pointsPerDecade // p99 is one in 100, or two decades
-	latencyAt := l.Values.Ascend()
+	latencyAt := l.Values.Ascend()       // must be called with ascending percentiles
 	count := float64(l.Count)
 	for i := 1.0; math.Pow(10, i/pointsPerDecade) < count; i++ {
-		oneIn := math.Pow(10, i/pointsPerDecade) // one in this many operations took longer
+		oneIn := math.Pow(10, i/pointsPerDecade)
 		percent := 100 - 100/oneIn
 		p := chart.Point{X: oneIn, Y: float64(latencyAt(percent)), Uncertain: l.TooFew(percent)}
 		if i == p99Point {

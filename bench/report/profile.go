@@ -17,8 +17,8 @@ import (
 // integers, so the cost of a single message would be lost to rounding.
 const profileMessages = 1e6
 
-// minSamples is the size of a profile that can be read. A function with a twentieth of the time
-// then has 25 samples, whose standard error is a fifth of that.
+// minSamples is the number of samples that a useful profile needs. A function that takes 5 % of the
+// time then has 25 samples, with a standard error of 5.
 const minSamples = 500
 
 // runProfile reads a profile and scales it to the cost of one million messages, so that the

@@ -12,10 +12,14 @@ import (
 	"commitlab/bench/internal/textfile"
 )
 
-// Profile reads the profile at path, which is a pprof file, a directory of [SaveStalls], or the
-// directory of a profiled run. For a run, kind selects the profile, and the values are scaled to
-// one million messages. For a directory, name (such as "A") identifies it in the profile's
-// comments.
+// Profile reads a pprof profile from path, which is one of these:
+//
+//   - A pprof file, which is returned unchanged.
+//   - A directory written by [SaveStalls], whose profiles are merged.
+//   - The directory of a profiled run. kind selects one of its profiles. The values are scaled to
+//     one million messages, and scaled is true.
+//
+// A profile from a directory gets a comment that labels it with name, such as "A".
 func Profile(name, path string, kind profile.Kind) (p *pprof.Profile, scaled bool, err error) {
 	info, err := os.Stat(path)
 	if err != nil {

@@ -12,6 +12,7 @@ import (
 // addConfig appends a row that starts with the name of the i-th configuration, in its color.
 func (g *grid) addConfig(t *compare.Table, i int, texts ...string) []cell {
 	row := g.add(append([]string{t.Rows[i].Config}, texts...)...)
+	// The CSS class "key" puts a colored square before the name.
 	row[0].Class = "key " + configColors(t)[t.Rows[i].Config]
 	return row
 }
@@ -23,7 +24,7 @@ func highestRatesGrid(t *compare.Table, withIntervals bool) *grid {
 	comparesConfigs := len(t.Rows) > 1
 	hasDiskLimit := t.DiskLimit > 0
 	comparesDisks := slices.ContainsFunc(t.Rows, func(row compare.Row) bool { return row.DiskVerdict != "" })
-	names := []string{"<configuration", "highest rate"}
+	names := []string{leftAligned + "configuration", "highest rate"}
 	if comparesConfigs {
 		names = append(names, unnamedColumn) // for the verdict
 	}
@@ -31,9 +32,9 @@ func highestRatesGrid(t *compare.Table, withIntervals bool) *grid {
 		names = append(names, "of limit")
 	}
 	if comparesDisks {
-		names = append(names, "<vs disk "+t.Study.Disks[0].String())
+		names = append(names, leftAligned+"vs disk "+t.Study.Disks[0].String())
 	}
-	g := newGrid(append(names, "<limited by")...)
+	g := newGrid(append(names, leftAligned+"limited by")...)
 	for i, row := range t.Rows {
 		if len(row.Runs) == 0 {
 			g.addConfig(t, i, "no valid run")
@@ -59,7 +60,8 @@ func highestRatesGrid(t *compare.Table, withIntervals bool) *grid {
 // metGrid says in which steps each configuration met the objective, and lists the two criteria that
 // it missed most often.
 func metGrid(t *compare.Table) *grid {
-	return perStepGrid(t, []string{"achieved", "<met", "<missed"}, func(s compare.Step) []string {
+	names := []string{"achieved", leftAligned + "met", leftAligned + "missed"}
+	return perStepGrid(t, names, func(s compare.Step) []string {
 		topCriteria := s.Missed[:min(len(s.Missed), 2)]
 		return []string{rate(s.Achieved), formatMet(s), criteriaList(topCriteria)}
 	})
@@ -79,8 +81,8 @@ func shareOf(r compare.Rate, whole float64) string {
 
 // diskTitle describes the disk of a table. It is empty if the study has only the real disk.
 func diskTitle(t *compare.Table) string {
-	m := t.Disk.Model
-	isRealDisk := m == nil
+	model := t.Disk.Model
+	isRealDisk := model == nil
 	if isRealDisk && len(t.Study.Disks) == 1 {
 		return ""
 	}
@@ -88,18 +90,20 @@ func diskTitle(t *compare.Table) string {
 		return "On the real disk (" + joinNonEmpty(t.Study.Machine.Dir.Device, t.Study.Machine.Dir.FileSystem) + ")"
 	}
 	var iops, seek string
-	if m.IOPS > 0 { // 0 means unlimited
-		iops = chart.PerSecond(m.IOPS) + " IOPS"
+	if model.IOPS > 0 { // 0 means unlimited
+		iops = chart.PerSecond(model.IOPS) + " IOPS"
 	}
-	if m.Seek > 0 {
-		seek = "seek " + m.Seek.String()
+	if model.Seek > 0 {
+		seek = "seek " + model.Seek.String()
 	}
+	// DiskLimit is the highest append rate that the disk allows. It is 0 if the rest of the
+	// workload already saturates the disk.
 	limit := "; the workload exceeds the disk at any append rate"
 	if t.DiskLimit > 0 {
 		limit = "; the disk's limit is " + highestRate(compare.Rate{Value: t.DiskLimit, Bound: compare.Exact})
 	}
-	mibPerSecond := m.BytesPerSecond / (1 << 20)
+	mibPerSecond := model.BytesPerSecond / (1 << 20)
 	throughput := strconv.FormatFloat(mibPerSecond, 'g', 4, 64) + " MiB/s"
-	model := joinNonEmpty(iops, throughput, m.Latency.String(), seek, m.FileSystem)
-	return fmt.Sprintf("On emulated %s (%s)%s", t.Disk, model, limit)
+	specs := joinNonEmpty(iops, throughput, model.Latency.String(), seek, model.FileSystem)
+	return fmt.Sprintf("On emulated %s (%s)%s", t.Disk, specs, limit)
 }

@@ -54,7 +54,8 @@ func describeVolume(v host.Volume) string {
 	return joinNonEmpty(v.Device, v.DeviceModel, readAhead, v.FileSystem, journal, v.MountOptions)
 }
 
-// describeLength returns text such as "2.5 s long" or "in steps of 1.5 s".
+// describeLength says how long the steps of a run last, such as "2.5 s long" or "in steps of 1.5
+// s".
 func describeLength(t *compare.Table) string {
 	var lengths []time.Duration
 	for _, s := range t.Disk.Steps {
@@ -65,19 +66,20 @@ func describeLength(t *compare.Table) string {
 	if longest != shortest {
 		text += " to " + chart.RoundDuration(float64(longest))
 	}
-	if t.Ladder() {
+	if t.Ladder() { // there are several steps
 		text = "in steps of " + text
 	} else {
 		text += " long"
 	}
-	if t.Searched() {
+	if t.Searched() { // the runs searched for their highest rate, in long steps called holds
 		text += " and holds of at least " + chart.RoundDuration(float64(t.Study.Hold))
 	}
 	return text
 }
 
-// describeConfigs says in a few words what each configuration is. It omits a configuration that
-// only adds or removes a technique, because the title of its comparison already says so.
+// describeConfigs returns a short description of each configuration for the legend. It omits a
+// configuration that only turns one technique (such as mlock) on or off, because the title of its
+// comparison already describes it.
 func describeConfigs(tables []*compare.Table) (descriptions []fact) {
 	for _, t := range tables {
 		for _, c := range t.Study.Configs {

@@ -64,8 +64,8 @@ func withExplanation(traced []Traced) []Traced {
 // single trace also gets columns for the total and the longest stall.
 func causesGrid(traced []Traced, groups []causeGroup) *grid {
 	const widestCause = 32
-	g := newGrid("<where", "<cause")
-	g.repeated = len(g.Columns) // if the grid is split, every part has these two
+	g := newGrid(leftAligned+"where", leftAligned+"cause")
+	g.repeatedColumns = len(g.Columns) // if the grid is split, every part has these two
 	if len(traced) <= 1 {
 		g.Columns = append(g.Columns, column{Name: "per second"}, column{Name: "total"}, column{Name: "longest"})
 	} else {
@@ -102,36 +102,39 @@ func causesLegend(groups []causeGroup) []string {
 	return []string{overlap, "What each cause means, and what to try: bench/README.md#causes"}
 }
 
-// notableStalls selects up to n stalls, and returns them longest first. It prefers the longest
-// stall of each operation, and of each thread with a long stall. Further stalls fill the list, up
-// to n/2 for one operation or thread. Destroy gets no further stalls, because every deletion is
-// slow.
-func notableStalls(e *explain.Explanation, n int) []explain.Stall {
+// notableStalls selects up to limit stalls to show, and returns them longest first. To keep one
+// operation or thread from filling the list, it selects in two rounds:
+//
+//   - First comes the longest stall of each store operation, and that of each thread if it lasted
+//     at least longStall.
+//   - Other stalls fill the remaining places, up to limit/2 for one operation or thread. Destroy is
+//     excluded here, because every deletion is slow.
+func notableStalls(e *explain.Explanation, limit int) []explain.Stall {
 	var preferred, others []explain.Stall
-	counts := map[string]int{}
+	seenByOperation := map[string]int{}
 	for _, s := range distinctStalls(longestFirst(e.Longest)) {
-		counts[s.Operation]++
-		rankInOperation := counts[s.Operation]
+		seenByOperation[s.Operation]++
+		rankInOperation := seenByOperation[s.Operation] // 1 for its longest stall
 		important := s.Duration >= longStall || slices.Contains(storeOperations, s.Operation)
 		switch {
 		case rankInOperation == 1 && important:
 			preferred = append(preferred, s)
-		case rankInOperation <= n/2 && s.Operation != explain.Destroy:
+		case rankInOperation <= limit/2 && s.Operation != explain.Destroy:
 			others = append(others, s)
 		}
 	}
 	candidates := append(preferred, others...)
-	return longestFirst(candidates[:min(n, len(candidates))])
+	return longestFirst(candidates[:min(limit, len(candidates))])
 }
 
-// distinctStalls leaves out a thread's stall if it overlaps an earlier stall in the list that has
-// the same cause. One pause of the machine would otherwise fill the list. The stalls of the store's
-// operations are all kept.
+// distinctStalls removes duplicates, which arise when one event stalls many threads at once. A
+// thread's stall is a duplicate if it has the same cause as one that was already kept, and overlaps
+// it in time. Stalls of the store's operations are always kept.
 func distinctStalls(stalls []explain.Stall) (distinct []explain.Stall) {
 	for _, s := range stalls {
-		isSameEvent := func(o explain.Stall) bool {
-			overlaps := o.At < s.At+s.Duration && s.At < o.At+o.Duration
-			return overlaps && o.Cause == s.Cause
+		isSameEvent := func(kept explain.Stall) bool {
+			overlaps := kept.At < s.At+s.Duration && s.At < kept.At+kept.Duration
+			return overlaps && kept.Cause == s.Cause
 		}
 		if slices.Contains(storeOperations, s.Operation) || !slices.ContainsFunc(distinct, isSameEvent) {
 			distinct = append(distinct, s)
@@ -152,14 +155,15 @@ func (a *answer) addLongestStalls(t Traced, stalls []explain.Stall) {
 	if len(stalls) == 0 {
 		return
 	}
-	const rightAligned, leftAligned = "", "<" // columns without headings
+	// A grid without headings aligns everything that precedes the cause.
+	const rightAligned = ""
 	g := newGrid(rightAligned, rightAligned, leftAligned, rightAligned)
 	for _, s := range stalls {
 		g.add("", t.formatStart(s), printable(s.Operation), duration(s.Duration)) // the empty cell indents
 	}
-	indent := g.width() + gap
+	causeIndent := g.width() + gap
 	lines := a.prose(t.longestTitle())
-	causeWidth := a.Columns - indent
+	causeWidth := a.Columns - causeIndent
 	for i, prefix := range a.alignedLines(g)[1:] { // skips the header
 		cause := causeOf(stalls[i])
 		if causeWidth < minCauseWidth {
@@ -167,7 +171,7 @@ func (a *answer) addLongestStalls(t Traced, stalls []explain.Stall) {
 			continue
 		}
 		for _, part := range wrapLines(cause, causeWidth) {
-			lines = append(lines, pad(prefix, indent, alignLeft)+Shorten(part, causeWidth))
+			lines = append(lines, pad(prefix, causeIndent, alignLeft)+Shorten(part, causeWidth))
 			prefix = "" // only the first line of a stall shows it
 		}
 	}
@@ -186,15 +190,15 @@ func (t Traced) longestTitle() string {
 	return title
 }
 
-// formatStart formats the start of a stall: as the time into the run, or as a wall-clock time for a
-// watched process. The latter keeps the UTC offset of the start of the trace, even if daylight
-// saving time began or ended since.
+// formatStart formats the start of a stall as the time into the run. A process that was traced
+// outside of a run gets the wall-clock time instead.
 func (t Traced) formatStart(s explain.Stall) string {
 	if t.Run != nil {
 		return chart.Elapsed(t.startOffset(s))
 	}
 	start := t.Explanation.Start
-	return start.Add(s.At).In(time.FixedZone(start.Zone())).Format(wallClock)
+	zone := time.FixedZone(start.Zone()) // ignores a change of daylight saving time during the trace
+	return start.Add(s.At).In(zone).Format(wallClock)
 }
 
 // startOffset returns the start of a stall, counted from the first step of the run. An earlier
@@ -207,7 +211,8 @@ func (t Traced) startOffset(s explain.Stall) time.Duration {
 	return max(stallStart.Sub(t.Run.Started), 0)
 }
 
-// namedShares says for each trace how much of each operation's slow calls has a named cause.
+// namedShares says how well each trace explains the slow calls. A value such as "append 93 %" means
+// that a specific cause was found for 93 % of the time of the slow appends.
 func namedShares(traced []Traced) (all []fact) {
 	for _, t := range traced {
 		var shares []string
@@ -269,8 +274,9 @@ func traceConditions(traced []Traced) (sentences []string) {
 	return sentences
 }
 
-// condition returns the length of a trace. It adds the start time for a watched process, which has
-// no run, and otherwise the load or the number of steps.
+// condition describes how long and under which load a trace was recorded, such as "10.0 s at 5,000
+// appends/s". A process that was traced outside of a run has no known load, and gets its start time
+// instead.
 func (t Traced) condition() string {
 	length := chart.Elapsed(t.Explanation.Duration)
 	switch {

@@ -72,10 +72,10 @@ func StallsHTML(w io.Writer, title string, traced []Traced) error {
 	return pageTemplate.Execute(w, page{Name: title, Stalls: p})
 }
 
-// barScale returns the loss per second that a full-length bar of a group stands for. For an
-// operation of the store, that is the highest loss in its own group, because many concurrent
-// lookups would dwarf the appends. For other groups, it is the highest loss in all groups.
-func barScale(group causeGroup, all []causeGroup) (highest float64) {
+// barScale returns the loss that a full-length bar stands for in a group's chart. Normally that is
+// the highest loss in all groups. Each operation of the store is instead scaled to its own highest
+// loss, because many concurrent lookups would dwarf the appends.
+func barScale(group causeGroup, all []causeGroup) (highestMsPerSecond float64) {
 	sameScale := all
 	if slices.Contains(storeOperations, group.operation) {
 		sameScale = []causeGroup{group}
@@ -83,11 +83,11 @@ func barScale(group causeGroup, all []causeGroup) (highest float64) {
 	for _, g := range sameScale {
 		for _, r := range g.rows {
 			for _, l := range r.losses {
-				highest = max(highest, l.perSecond)
+				highestMsPerSecond = max(highestMsPerSecond, l.msPerSecond)
 			}
 		}
 	}
-	return highest
+	return highestMsPerSecond
 }
 
 // newOperationBars returns a bar for each cause in a group and each trace. fullBarLoss is the loss
@@ -99,7 +99,7 @@ func newOperationBars(group causeGroup, fullBarLoss float64, traces []chart.Key)
 		for i, l := range r.losses {
 			b := bar{Class: traces[i].Class, Text: l.rate(), Tip: traces[i].Name}
 			if l.total > 0 {
-				b.Share = l.perSecond / fullBarLoss
+				b.Share = l.msPerSecond / fullBarLoss
 				b.Tip += fmt.Sprintf(": total %s, longest %s", duration(l.total), l.longestText())
 			}
 			cause.Bars = append(cause.Bars, b)
@@ -109,9 +109,10 @@ func newOperationBars(group causeGroup, fullBarLoss float64, traces []chart.Key)
 	return o
 }
 
-// newTraceSection returns the timeline of a trace and the tables of its stalls. If the trace has a
-// run, the lanes of that run follow the lane of the stalls.
-func newTraceSection(t Traced, class string) traceSection {
+// newTraceSection returns the timeline of a trace and the tables of its stalls. The top lane
+// (horizontal strip) of the timeline shows the stalls. If the trace belongs to a run, the lanes
+// below show that run's measurements.
+func newTraceSection(t Traced, colorClass string) traceSection {
 	const maxNotable = 12
 	notable := notableStalls(t.Explanation, maxNotable)
 	timeline := &chart.Timeline{Length: t.Explanation.Duration}
@@ -119,7 +120,7 @@ func newTraceSection(t Traced, class string) traceSection {
 		timeline = newTimeline(t.Run)
 	}
 	timeline.Title = Shorten(t.name(), 40)
-	timeline.Class = class
+	timeline.Class = colorClass
 	timeline.Lanes = slices.Insert(timeline.Lanes, 0, stallsLane(t, notable))
 	return traceSection{
 		Title:   t.longestTitle(),
@@ -155,7 +156,7 @@ func stallsLane(t Traced, notable []explain.Stall) chart.Lane {
 
 // stallsGrid has a row for each of the stalls. Only the notable ones get a number.
 func stallsGrid(t Traced, stalls, notable []explain.Stall) *grid {
-	g := newGrid("#", "start", "<where", "length", "<cause")
+	g := newGrid("#", "start", leftAligned+"where", "length", leftAligned+"cause")
 	for _, s := range stalls {
 		g.add(stallNumber(s, notable), t.formatStart(s), printable(s.Operation), duration(s.Duration), causeOf(s))
 	}

@@ -38,13 +38,14 @@ type causeRow struct {
 	losses []loss // one for each trace
 }
 
+// A loss is the time that was spent in stalls.
 type loss struct {
 	total, longest time.Duration
-	perSecond      float64 // in milliseconds
+	msPerSecond    float64 // milliseconds lost per second of the trace
 }
 
 func (l loss) plus(other loss) loss {
-	return loss{l.total + other.total, max(l.longest, other.longest), l.perSecond + other.perSecond}
+	return loss{l.total + other.total, max(l.longest, other.longest), l.msPerSecond + other.msPerSecond}
 }
 
 // rate formats the loss per second. It is always in milliseconds, so that a column is easy to scan.
@@ -52,12 +53,12 @@ func (l loss) rate() string {
 	switch {
 	case l.total == 0:
 		return chart.NoData
-	case l.perSecond < 0.1:
+	case l.msPerSecond < 0.1:
 		return "<0.1 ms"
-	case l.perSecond < 9.95: // would not round to 10.0
-		return fmt.Sprintf("%.1f ms", l.perSecond)
+	case l.msPerSecond < 9.95: // would not round to 10.0
+		return fmt.Sprintf("%.1f ms", l.msPerSecond)
 	}
-	return chart.Count(int64(math.Round(l.perSecond))) + " ms"
+	return chart.Count(int64(math.Round(l.msPerSecond))) + " ms"
 }
 
 // longestText formats the longest stall, or returns NoData if the loss has no individual stall.
@@ -76,9 +77,10 @@ func (r causeRow) overall() (sum loss) {
 	return sum
 }
 
-// causeGroups returns the groups of the table of causes, in this order: the store's operations, the
-// notable threads, one sum of all other threads, and the machine. Small causes are summed, so no
-// time is left out. Every trace must have an explanation.
+// causeGroups builds the table of the time lost to each cause, with a group of rows for each
+// operation or thread that stalled. The store's operations come first, then the notable threads,
+// then one row for all other threads, and last the stalls of the whole machine. Every trace must
+// have an explanation.
 func causeGroups(traced []Traced) (groups []causeGroup) {
 	remainingRows := causeRows(traced)
 	moveToGroups := func(operation string) {
@@ -97,7 +99,7 @@ func causeGroups(traced []Traced) (groups []causeGroup) {
 		}
 	}
 	if len(minorThreads) > 0 {
-		sortRows(minorThreads) // a sum of floats depends on their order
+		sortRows(minorThreads) // the random map order would change the rounding of the sum
 		sum := sumRows("all causes", minorThreads)
 		groups = append(groups, causeGroup{human.Count(len(minorThreads), "more thread"), []causeRow{sum}})
 	}
@@ -123,7 +125,7 @@ func causeRows(traced []Traced) map[string][]causeRow {
 				rows = append(rows, causeRow{label, total.Cause, make([]loss, len(traced))})
 			}
 			msPerSecond := 1000 * total.Total.Seconds() / traceSeconds
-			lost := loss{total: total.Total, longest: total.Longest, perSecond: msPerSecond}
+			lost := loss{total: total.Total, longest: total.Longest, msPerSecond: msPerSecond}
 			rows[rowIndex].losses[traceIndex] = rows[rowIndex].losses[traceIndex].plus(lost)
 			rowsByOperation[total.Operation] = rows
 		}
@@ -131,12 +133,13 @@ func causeRows(traced []Traced) map[string][]causeRow {
 	return rowsByOperation
 }
 
-// notableThreads returns the first maxThreads threads in the totals of each trace, which lost the
-// most time, and any other thread with a long stall. A name appears once for each such trace.
+// notableThreads returns the threads that get their own rows in the table of causes. From each
+// trace, it takes the maxThreads threads that lost the most time, and any other thread with a long
+// stall. The result can contain duplicates if there are several traces.
 func notableThreads(traced []Traced) (notable []string) {
 	for _, t := range traced {
 		var notableInTrace []string
-		for _, total := range t.Explanation.Totals {
+		for _, total := range t.Explanation.Totals { // threads are ordered by lost time
 			name := total.Operation
 			isThread := name != explain.Machine && !slices.Contains(storeOperations, name)
 			if !isThread || slices.Contains(notableInTrace, name) {
@@ -151,9 +154,8 @@ func notableThreads(traced []Traced) (notable []string) {
 	return notable
 }
 
-// foldCauses sorts the rows of one operation, and replaces those that are small in every trace with
-// their sum. The small rows of the cause "other" are summed first, because together they may be
-// large enough for a row of their own.
+// foldCauses shortens the list of one operation's causes. It sorts the rows, largest loss first,
+// and merges those that are small in every trace into one last row.
 func foldCauses(rows []causeRow) []causeRow {
 	largestPerTrace := make([]time.Duration, len(rows[0].losses))
 	for _, r := range rows {
@@ -162,14 +164,18 @@ func foldCauses(rows []causeRow) []causeRow {
 		}
 	}
 	isSmall := func(r causeRow) bool { return r.isSmall(largestPerTrace) }
+
+	// The cause Other has a row for each function in which a thread waited. Merge the small ones
+	// first, because their sum may be large enough to keep its own row.
 	isSmallOther := func(r causeRow) bool { return r.cause == explain.Other && isSmall(r) }
 	rows = foldRows(rows, "other: %d functions", isSmallOther)
 	sortRows(rows)
 	return foldRows(rows, "%d smaller causes", isSmall)
 }
 
-// isSmall reports whether, in every trace, r has no long stall and lost only a small share of the
-// time that the largest cause lost.
+// isSmall reports whether a cause is too minor for a row of its own. In every trace, it must have
+// no long stall, and only a small loss compared with largestPerTrace, the loss of the operation's
+// largest cause.
 func (r causeRow) isSmall(largestPerTrace []time.Duration) bool {
 	maxShare := smallNamedShare
 	if r.cause == explain.Other || r.cause == explain.NotExplained {
@@ -215,7 +221,7 @@ func sumRows(label string, rows []causeRow) causeRow {
 // sortRows puts the largest loss per second first, and orders equal losses by label.
 func sortRows(rows []causeRow) {
 	slices.SortFunc(rows, func(a, b causeRow) int {
-		return cmp.Or(cmp.Compare(b.overall().perSecond, a.overall().perSecond), cmp.Compare(a.label, b.label))
+		return cmp.Or(cmp.Compare(b.overall().msPerSecond, a.overall().msPerSecond), cmp.Compare(a.label, b.label))
 	})
 }
 

@@ -92,8 +92,9 @@ func (out Terminal) alignedLines(g *grid) (lines []string) {
 	return lines
 }
 
-// rowsAsLists lays out a grid for a narrow terminal. The first cell of each row becomes a heading.
-// Each further group of columns becomes a line with its name, its value and any verdict.
+// rowsAsLists lays out a grid for a terminal that is too narrow for a table. The first cell of each
+// row becomes a heading. Below it, each value gets a line such as "tuned 34 µs 4.0× faster": the
+// name of its column, the value, and any verdict from the next column.
 func (out Terminal) rowsAsLists(g *grid) (lines []string) {
 	nameWidth, valueWidth := g.listWidths()
 	nameWidth = min(nameWidth, out.Columns/2)
@@ -106,7 +107,8 @@ func (out Terminal) rowsAsLists(g *grid) (lines []string) {
 			}
 			name := Shorten(g.Columns[valueColumn].Name, max(nameWidth, 1)) // the ellipsis needs 1
 			name = pad(name, nameWidth, alignLeft)
-			line := "  " + name + "  " + pad(row[valueColumn].Text, valueWidth, g.Columns[valueColumn].Left)
+			value := pad(row[valueColumn].Text, valueWidth, g.Columns[valueColumn].Left)
+			line := "  " + name + "  " + value
 			if verdictColumn != valueColumn { // a group of one column has no verdict
 				line += "  " + row[verdictColumn].Text
 			}
@@ -117,13 +119,14 @@ func (out Terminal) rowsAsLists(g *grid) (lines []string) {
 	return lines
 }
 
-// listWidths returns the widths of the longest column name and of the widest right-aligned column.
-// The first column is ignored.
+// listWidths returns the widths with which rowsAsLists aligns its lines: that of the longest column
+// name, and that of the widest column of numbers. It skips the first column, which becomes the
+// headings.
 func (g *grid) listWidths() (nameWidth, numberWidth int) {
 	widths := g.widths()
 	for i := 1; i < len(g.Columns); i++ {
 		nameWidth = max(nameWidth, textWidth(g.Columns[i].Name))
-		if !g.Columns[i].Left {
+		if !g.Columns[i].Left { // numbers are right-aligned
 			numberWidth = max(numberWidth, widths[i])
 		}
 	}

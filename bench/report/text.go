@@ -36,31 +36,31 @@ func (a *answer) addLatencies(c *compare.Comparison) {
 	a.addTable(latencyGrid(c, a.Intervals))
 }
 
-// Text writes the short answer. A study with conditions has one overview for all of them. Any other
-// study has the rates and latencies of each disk. The warnings, the legend and a description of the
-// setup follow.
+// Text writes the summary of a study for a terminal: the results, the warnings, the legend and the
+// setup. If the study ran under several named conditions (such as different workloads), the results
+// are one overview table. Otherwise they are the rates and latencies on each disk.
 func (out Terminal) Text(w io.Writer, tables []*compare.Table) error {
 	a := &answer{Terminal: out}
-	var conditions []string
+	var setup []string
 	if o := newOverview(tables, out.Intervals); o != nil {
 		a.addProse(o.Title)
 		a.addTable(o.Grid)
 		a.addProse(o.Notes...)
-		conditions = o.Conditions
+		setup = o.Conditions
 	} else {
-		conditions = a.addDisks(tables)
+		setup = a.addDisks(tables)
 	}
 	a.addProse(slices.Concat(shortfallLines(tables), prefixed("note: ", warnings(tables)))...)
 	a.addDefinitions(slices.Concat(describeConfigs(tables), a.legend))
-	a.addProse(conditions...)
+	a.addProse(setup...)
 	return writeSections(w, a.sections...)
 }
 
 // addDisks adds the rates and latencies on each disk. It returns sentences on how they were
 // measured.
-func (a *answer) addDisks(tables []*compare.Table) (conditions []string) {
-	conditions = []string{describeWorkload(tables[0]), describeMethod(tables)}
-	if tables[0].Ladder() {
+func (a *answer) addDisks(tables []*compare.Table) (setup []string) {
+	setup = []string{describeWorkload(tables[0]), describeMethod(tables)}
+	if tables[0].Ladder() { // the study has several steps
 		a.addProse(ratesTitle(tables[0]))
 	}
 	for _, t := range tables {
@@ -68,34 +68,33 @@ func (a *answer) addDisks(tables []*compare.Table) (conditions []string) {
 		for _, c := range t.Latencies {
 			a.addLatencies(c)
 			a.addProse(latencyNotes(c)...)
-			conditions = result.AppendNew(conditions, howCompared(c))
+			setup = result.AppendNew(setup, howCompared(c))
 		}
 	}
-	return conditions
+	return setup
 }
 
-// addRates adds the description of a disk. If the study searched for the highest rates, they
-// follow. A single configuration with logs then gets the details of its ladder's steps, and its
-// holds if it has only one run. A ladder with neither a search nor those details gets a table of
-// which steps met the objective.
+// addRates adds the description of a disk, and shows how much load each configuration sustained on
+// it. A study of only one configuration gets more detail, because there is room for it.
 func (a *answer) addRates(t *compare.Table) {
 	a.addProse(diskTitle(t))
-	showStepDetails := len(t.Rows) == 1 && !t.WithoutLogs // a single configuration leaves room for its steps
-	if t.Searched() {
+	showStepDetails := len(t.Rows) == 1 && !t.WithoutLogs
+	hasSeveralSteps := t.Ladder()
+	if t.Searched() { // the runs searched for their highest rate
 		a.addTable(highestRatesGrid(t, a.Intervals))
 		a.addProse(slices.Concat(peakComparisons(t), limitEvidence(t))...)
-	} else if t.Ladder() && !showStepDetails {
-		a.addTable(metGrid(t))
+	} else if hasSeveralSteps && !showStepDetails {
+		a.addTable(metGrid(t)) // which steps met the objective
 	}
 	if !showStepDetails {
 		return
 	}
 	row := t.Rows[0]
-	if t.Ladder() {
+	if hasSeveralSteps {
 		a.addSteps(t, row)
 	}
 	if len(row.Runs) == 1 {
-		a.addProse(describeHolds(row.Runs[0].Run)...)
+		a.addProse(describeHolds(row.Runs[0].Run)...) // the long steps that tested a rate
 	}
 }
 
@@ -120,14 +119,14 @@ func (out Terminal) Provisional(w io.Writer, tables []*compare.Table) error {
 	return writeSections(w, a.sections...)
 }
 
-// Passed writes that a gate found no regression, and what that does not cover.
+// Passed writes that the regression check g has passed, followed by the caveats of that check.
 func (out Terminal) Passed(w io.Writer, g compare.Gate, f *compare.Findings) error {
 	summary := fmt.Sprintf("No regression of over %g %% was found in %s.", g.Percent, human.Count(f.Passed, "value"))
 	return writeSections(w, out.prose(append([]string{summary}, f.Caveats...)...))
 }
 
 func provisionalRates(tables []*compare.Table) *grid {
-	g := newGrid("<configuration", "highest rate", "<limited by")
+	g := newGrid(leftAligned+"configuration", "highest rate", leftAligned+"limited by")
 	for _, t := range tables {
 		for _, row := range t.Rows {
 			if len(row.Runs) > 0 {
@@ -142,7 +141,7 @@ func provisionalRates(tables []*compare.Table) *grid {
 // many steps, it keeps the last ones, which are closest to the store's limit.
 func (a *answer) addSteps(t *compare.Table, row compare.Row) {
 	const maxSteps = 14
-	g := newGrid("offered", "achieved", "append", "dispatch", "lookup", "end-to-end", "<met")
+	g := newGrid("offered", "achieved", "append", "dispatch", "lookup", "end-to-end", leftAligned+"met")
 	for _, s := range row.Steps {
 		if s.Reached == 0 {
 			continue

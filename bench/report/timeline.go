@@ -10,8 +10,9 @@ import (
 	"commitlab/bench/result"
 )
 
-// timelineGroups returns the timelines of a table's notable runs, on the same scales, in one group
-// for each configuration. If every configuration has just one timeline, they form a single group.
+// timelineGroups returns the charts that show selected runs over time, all on the same scales. They
+// are grouped by configuration for the page layout. If that would leave every chart alone in its
+// group, they form a single group instead.
 func timelineGroups(t *compare.Table) (groups [][]*chart.Timeline) {
 	for _, row := range t.Rows {
 		if len(row.Runs) > 0 {
@@ -20,8 +21,8 @@ func timelineGroups(t *compare.Table) (groups [][]*chart.Timeline) {
 	}
 	all := slices.Concat(groups...)
 	chart.AlignTimelines(all...)
-	oneEach := len(all) == len(groups)
-	if oneEach && len(all) > 1 {
+	onePerConfig := len(all) == len(groups)
+	if onePerConfig && len(all) > 1 {
 		return [][]*chart.Timeline{all}
 	}
 	return groups
@@ -88,10 +89,11 @@ func stepSpans(run *result.Run) []chart.Span {
 	return slices.DeleteFunc(spans, func(s chart.Span) bool { return s.To == 0 })
 }
 
-// deletionSpans returns the period of each deletion. A run records only the end, so the length is
-// that of the longest deletion that ended in the same interval.
+// deletionSpans estimates the period of each file deletion. A run records only when a deletion
+// ended. Its length is taken to be the highest destroy latency of the measurement interval in which
+// it ended, or 0 if there is no such interval.
 func deletionSpans(run *result.Run) (spans []chart.Span) {
-	const maximaLayer = 0
+	const maximaLayer = 0 // the layers of a lane are the maximum, the p99 and the median
 	intervalMaxima := latencyLane(run, result.Destroy).Layers[maximaLayer]
 	for _, endedAt := range run.Deletions {
 		// Both lists are in order of time. Skip the intervals before this deletion's end.
@@ -100,15 +102,17 @@ func deletionSpans(run *result.Run) (spans []chart.Span) {
 		}
 		span := chart.Span{From: endedAt, To: endedAt}
 		if len(intervalMaxima) > 0 && intervalMaxima[0].From <= endedAt {
-			span.From -= time.Duration(intervalMaxima[0].Value)
+			longestDestroy := time.Duration(intervalMaxima[0].Value)
+			span.From -= longestDestroy
 		}
 		spans = append(spans, span)
 	}
 	return spans
 }
 
-// latencyLane returns the maximum, the p99 and the median of each interval. These are its three
-// layers. The lane also has the overall maximum, or the reason why the store provides no values.
+// latencyLane returns the strip of a timeline that shows one latency during a run. Its three layers
+// are the maximum, the p99 and the median of each measurement interval. Its peak is the maximum of
+// the whole run.
 func latencyLane(run *result.Run, m result.Metric) chart.Lane {
 	lane := chart.Lane{Name: metricTitles[m], Layers: make([][]chart.Span, 3)}
 	switch {
@@ -117,22 +121,24 @@ func latencyLane(run *result.Run, m result.Metric) chart.Lane {
 	case slices.Contains(run.Store.Unmeasured, m):
 		lane.WhyEmpty = notMeasured
 	}
-	for _, in := range run.Intervals {
-		if in.Metric != m || in.Values.Count() == 0 {
+	for _, interval := range run.Intervals {
+		if interval.Metric != m || interval.Values.Count() == 0 {
 			continue
 		}
-		s := result.Summarize(in.Values)
-		for i, value := range []time.Duration{s.Max, s.P99, s.P50} {
-			lane.Layers[i] = append(lane.Layers[i], chart.Span{From: in.Start, To: in.End, Value: float64(value)})
+		s := result.Summarize(interval.Values)
+		for layer, value := range []time.Duration{s.Max, s.P99, s.P50} {
+			span := chart.Span{From: interval.Start, To: interval.End, Value: float64(value)}
+			lane.Layers[layer] = append(lane.Layers[layer], span)
 		}
 		if float64(s.Max) > lane.Peak {
-			lane.Peak, lane.PeakAt = float64(s.Max), in.MaxAt()
+			lane.Peak, lane.PeakAt = float64(s.Max), interval.MaxAt()
 		}
 	}
 	return lane
 }
 
-// machineLanes returns the disk traffic and the stolen time. Unknown counters get no values.
+// machineLanes returns the strips of a timeline that show disk reads, disk writes, and the CPU time
+// that the host took from this virtual machine. A lane is empty if its counter is unknown.
 func machineLanes(run *result.Run) []chart.Lane {
 	diskKnown := !run.Store.Remote // the lab does not see a remote broker's disk
 	for _, step := range run.Steps {
@@ -179,21 +185,22 @@ func mergeShortSamples(samples []result.Sample) (merged []result.Sample) {
 	return merged
 }
 
-// backlogLane shows the store's total backlog. Each value covers the time since the previous sample
-// of its step.
+// backlogLane returns the strip of a timeline that shows the store's unfinished work, in MB of log.
+// Each sample is drawn over the time since the previous sample of its step.
 func backlogLane(run *result.Run) chart.Lane {
 	var spans []chart.Span
 	for _, step := range run.Steps {
-		for i, b := range step.Backlog {
-			bytes := b.Unanswered + b.Unflushed + b.Undispatched + b.Undeleted
+		for i, sample := range step.Backlog {
+			bytes := sample.Unanswered + sample.Unflushed + sample.Undispatched + sample.Undeleted
 			previous := step.Backlog[max(i-1, 0)] // the first sample covers only an instant
-			spans = append(spans, chart.Span{From: previous.At, To: b.At, Value: float64(bytes) / 1e6})
+			spans = append(spans, chart.Span{From: previous.At, To: sample.At, Value: float64(bytes) / 1e6})
 		}
 	}
 	return linearLane("Backlog", "MB", spans)
 }
 
-// linearLane returns a lane with one layer, whose peak is in the middle of the highest span.
+// linearLane returns a strip of a timeline that shows spans on a linear scale. It reports the
+// highest value as the peak, at the middle of that span.
 func linearLane(name, unit string, spans []chart.Span) chart.Lane {
 	lane := chart.Lane{Name: name, Unit: unit, Layers: [][]chart.Span{spans}}
 	for _, s := range spans {

@@ -63,8 +63,9 @@ func firstRejections(t *compare.Table) (sentences []string) {
 	return sentences
 }
 
-// notInEffect returns the distinct shortfalls of the tables. If a shortfall affects only some of
-// the disks, its reason is extended with the name of the disk.
+// notInEffect lists the shortfalls of a study without duplicates. A shortfall is something that was
+// requested but not in effect, such as mlock or the memory limit. There is one table per disk. If
+// only some tables have a shortfall, the disk is added to its reason.
 func notInEffect(tables []*compare.Table) []result.Shortfall {
 	distinct := []result.Shortfall{} // encodes in JSON as [] rather than null
 	for _, t := range tables {
@@ -93,7 +94,8 @@ func hasShortfall(list []result.Shortfall, s result.Shortfall) bool {
 	return slices.ContainsFunc(list, func(other result.Shortfall) bool { return other.Line() == s.Line() })
 }
 
-// shortfallLines has one line for each element of notInEffect.
+// shortfallLines returns a line for each feature that was requested but not in effect, such as
+// mlock.
 func shortfallLines(tables []*compare.Table) (lines []string) {
 	for _, s := range notInEffect(tables) {
 		lines = append(lines, oneLine(s.Line()))

@@ -39,7 +39,8 @@ func rate(perSecond float64) string { return chart.PerSecond(perSecond) + "/s" }
 
 func byteRate(perSecond float64) string { return chart.Significant(perSecond/1e6, 3) + " MB/s" }
 
-// highestRate formats a rate with three significant digits and its bound.
+// highestRate formats the highest rate that a store sustained, with three significant digits.
+// Examples are "81,200/s" and, if only a bound is known, "at least 81,200/s".
 func highestRate(r compare.Rate) string {
 	switch {
 	case r.Value == 0 && r.Bound == compare.AtLeast: // "at least 0" says nothing
@@ -47,7 +48,7 @@ func highestRate(r compare.Rate) string {
 	case r.Value == 0:
 		return "none"
 	}
-	thirdDigitUnit := math.Pow(10, math.Floor(math.Log10(r.Value))-2)
+	thirdDigitUnit := math.Pow(10, math.Floor(math.Log10(r.Value))-2) // 100 for 81,234
 	text := rate(math.Round(r.Value/thirdDigitUnit) * thirdDigitUnit)
 	if r.Bound == compare.Exact {
 		return text
@@ -75,7 +76,8 @@ func formatOffered(t *compare.Table, load result.Load) string {
 	return rate(load.Offered)
 }
 
-// describeHolds lists the holds of a run in their order, each with its outcome.
+// describeHolds returns a line with the outcome of each hold of a run. A hold is a long step that
+// tests whether the store can sustain a rate.
 func describeHolds(run *result.Run) (lines []string) {
 	for _, s := range run.Steps {
 		if !s.Hold {
@@ -105,7 +107,8 @@ func peakComparisons(t *compare.Table) (sentences []string) {
 	return sentences
 }
 
-// formatMet says in how many runs a step met the objective.
+// formatMet says whether a step met the objective: "yes" if it did in every run that reached the
+// step, "no" if in none, and otherwise a count such as "2 of 5".
 func formatMet(s compare.Step) string {
 	switch s.Met {
 	case 0:
@@ -124,14 +127,16 @@ func criteriaList(criteria []result.Criterion) string {
 	return strings.Join(names, ", ")
 }
 
-// limitEvidence returns a sentence for each configuration that reached its limit, with the two
-// criteria that it missed most often and the evidence for its bottleneck.
+// limitEvidence explains why each configuration could not sustain a higher rate. A sentence gives
+// the two criteria of the objective that were missed most often, and the evidence for the
+// bottleneck, such as "CPUs 97 % busy".
 func limitEvidence(t *compare.Table) (sentences []string) {
 	for _, row := range t.Rows {
-		if l := row.Limit; l.Evidence != "" { // empty if no limit was reached
-			topCriteria := l.Missed[:min(len(l.Missed), 2)]
+		if limit := row.Limit; limit.Evidence != "" { // empty if no limit was reached
+			topCriteria := limit.Missed[:min(len(limit.Missed), 2)]
 			missed := missedLimits(t.Study.Objective, topCriteria)
-			sentences = append(sentences, fmt.Sprintf("%s missed the objective%s: %s", row.Config, missed, l.Evidence))
+			sentences = append(sentences, fmt.Sprintf("%s missed the objective%s: %s",
+				row.Config, missed, limit.Evidence))
 		}
 	}
 	return sentences

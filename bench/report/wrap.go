@@ -33,10 +33,11 @@ func wrap(text string, width int) string {
 	return strings.Join(lines, "\n")
 }
 
-// hangingIndent returns the byte index at which the text to wrap starts, and the indentation of its
-// continuation lines. If the line has columns, separated by two spaces, and the last column starts
-// in the left half, only that column is wrapped. Otherwise the whole line is, with two more spaces
-// of indentation.
+// hangingIndent decides how to wrap a long line. line[:startByte] is kept unchanged, and the rest
+// is wrapped with its continuation lines indented by indentWidth.
+//
+// Ordinary text continues two spaces deeper than it started. A line with columns, such as "name
+// meaning", continues under its last column, if that starts in the left half of the width.
 func hangingIndent(line string, width int) (startByte, indentWidth int) {
 	leadingSpaces := len(line) - len(strings.TrimLeft(line, " "))
 	lastGapByte := strings.LastIndex(line, "  ")

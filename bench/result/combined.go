@@ -41,8 +41,11 @@ type intervalSum struct {
 	lines int
 }
 
-// encode returns a log line for each interval that has values. From the time combineFrom on, it
-// also sums the intervals of each metric, and writes each complete sum as a #Combined comment.
+// encode returns a log line for each interval that has values.
+//
+// A long log is slow to decode. From the time combineFrom on, encode therefore also merges
+// successive intervals of each metric into a sum, which e keeps between calls. A complete sum is
+// written as a #Combined comment, which a reader can decode instead of the individual lines.
 func (e *intervalEncoder) encode(intervals []Interval) (text []byte) {
 	for _, interval := range intervals {
 		if interval.Values.Count() == 0 {
@@ -80,6 +83,7 @@ func (s *intervalSum) endsBefore(next Interval) bool {
 	if s.lines == 0 {
 		return false // s is empty, so next becomes its first interval
 	}
+	// Later sums may be longer: 3 s after 10 minutes of a run, and 18 s after an hour.
 	maxLength := s.Start / timeResolution
 	tooLong := next.End-s.Start > maxLength
 	return next.Step != s.Step || tooLong
@@ -117,8 +121,9 @@ func cutCombined(line []byte) (lineCount int, peak time.Duration, rest []byte) {
 	return lineCount, time.Duration(peakNs), rest
 }
 
-// readCondensed returns the text of a log in which each #Combined comment has replaced the lines
-// that it sums. The size and the checksum are those of the unchanged file.
+// readCondensed reads a latency log, and shortens it for faster decoding. A #Combined comment holds
+// the merged histogram of several earlier lines, so it replaces them in text. size and crc describe
+// the original file.
 func readCondensed(path string) (text []byte, size int, crc uint32, err error) {
 	f, err := os.Open(path)
 	if err != nil {
@@ -151,19 +156,19 @@ type condenser struct {
 
 var emptyLine = []byte("\n")
 
-// add takes the next line of a log. An intact #Combined comment replaces the earlier lines that it
-// sums. Any other line is appended. If it is an interval, its index is kept, so that a later sum
-// can replace it.
+// add appends the next line of a log to c.lines. The exception is a sum: a #Combined comment with
+// the merged histogram of earlier lines. A completely written sum replaces those lines instead.
 func (c *condenser) add(line []byte) {
 	summedLines, _, rest := cutCombined(line)
-	tag, _, _ := bytes.Cut(rest, []byte(","))
+	tag, _, _ := bytes.Cut(rest, []byte(",")) // such as "Tag=step1.append"
 	isSum := summedLines > 0
 	if isSum && !isTorn(line) {
 		c.replace(string(tag), summedLines, line)
 		c.lines = append(c.lines, emptyLine) // keeps the numbers of the later lines
 		return
 	}
-	if !isSum && bytes.HasPrefix(tag, []byte("Tag=")) {
+	isSingleInterval := !isSum && bytes.HasPrefix(tag, []byte("Tag="))
+	if isSingleInterval { // remember its index, because a later sum may replace it
 		c.replaceable[string(tag)] = append(c.replaceable[string(tag)], len(c.lines))
 	}
 	c.lines = append(c.lines, line)

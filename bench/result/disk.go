@@ -49,8 +49,8 @@ func (d Disk) Has(config string) bool {
 	return d.Condition.Name == "" || slices.Contains(d.Condition.Configs, config)
 }
 
-// On returns the study as it applies to one of its disks. If the disk has a condition, the copy has
-// that condition's workload, pressure and trial rate, and only its configurations.
+// On returns a copy of the study with the settings that apply to the runs on d. A disk may have a
+// condition, which overrides some settings and selects a subset of the configurations.
 func (s Study) On(d Disk) Study {
 	if d.Condition.Name == "" {
 		return s

@@ -110,7 +110,8 @@ type LogHeader struct {
 	Partial bool
 }
 
-// ReadLogHeader reads the comments of an interval log of any tool.
+// ReadLogHeader returns what the comments of an interval log say about its run: the unit, the
+// steps, and whether the log is partial. It scans the whole log, which may come from any tool.
 func ReadLogHeader(text []byte) (h LogHeader) {
 	for raw := range bytes.Lines(text) {
 		if !bytes.HasPrefix(raw, []byte("#")) {
@@ -131,10 +132,12 @@ func ReadLogHeader(text []byte) (h LogHeader) {
 			h.Steps = append(h.Steps, step)
 		}
 	}
-	if h.Own {
-		// The log is partial if its last period belongs to a step without a recorded outcome.
-		// An error from a torn comment is ignored, so the last intact period decides.
-		_ = scanComments(text, periodComment, func(p Period) { h.Partial = p.Step >= len(h.Steps) })
+	if h.Own { // the lab wrote this log
+		// h.Steps has only the finished steps. The log is partial if it ends in a later step.
+		// A partly written comment just ends the scan, so the error is ignored.
+		_ = scanComments(text, periodComment, func(p Period) {
+			h.Partial = p.Step >= len(h.Steps) // the last period decides
+		})
 	}
 	return h
 }
@@ -167,7 +170,7 @@ func encodeHeader(r *Run) []byte {
 
 // encodeSteps returns a comment line with the load and the outcome of each of steps[from:].
 func encodeSteps(steps []Step, from int) (text []byte) {
-	// stepComment has no precision, because Sscanf, which also uses it, accepts none.
+	// Print one decimal. stepComment itself cannot have %.1f, because Sscanf uses it too.
 	format := strings.ReplaceAll(stepComment, "%f", "%.1f")
 	for i, s := range steps[from:] {
 		stepNumber := from + i + 1
@@ -176,14 +179,16 @@ func encodeSteps(steps []Step, from int) (text []byte) {
 	return text
 }
 
-// appendInterval appends the line of an interval that has values. The column of the maximum is in
-// milliseconds, as is usual, but has enough digits to be exact.
+// appendInterval appends the log line "Tag=TAG,START,LENGTH,MAX,HISTOGRAM" for an interval, which
+// must have values. START and LENGTH are in seconds. MAX is in milliseconds, and its six decimals
+// keep it exact to the nanosecond.
 func appendInterval(text []byte, encoder *hist.Encoder, i Interval) []byte {
 	return fmt.Appendf(text, "Tag=step%d.%s,%.9f,%.9f,%.6f,%s\n", i.Step+1, i.Metric,
 		i.Start.Seconds(), (i.End - i.Start).Seconds(), float64(i.Values.Max())/1e6, encoder.Encode(i.Values))
 }
 
-// decodeLog returns the intervals and sums in the text that readCondensed returns.
+// decodeLog returns the intervals of a latency log. A #Combined comment, which sums several lines,
+// becomes one long interval. text must come from readCondensed, which removes the summed lines.
 func decodeLog(text []byte) (intervals []Interval, err error) {
 	var decoder hist.Decoder
 	lineNumber := 0

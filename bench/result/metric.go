@@ -67,8 +67,9 @@ type Interval struct {
 	Peak time.Duration
 }
 
-// MaxAt returns about when the longest operation ended, which is the middle of the interval. If i
-// combines several recorded intervals, it is the middle of the one with that operation.
+// MaxAt estimates when the longest operation of i ended. The exact time is not recorded, so it
+// returns the middle of the interval. If i was merged from shorter intervals, it returns the middle
+// of the one that had that operation.
 func (i Interval) MaxAt() time.Duration {
 	if i.Peak != 0 { // only a combined interval has a Peak
 		return i.Peak

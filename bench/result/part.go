@@ -8,8 +8,9 @@ import (
 	"strconv"
 )
 
-// ReadPart reads a result, or only the configuration or run that a path within one names; see
-// [Locate]. A part is returned as a study of one configuration on one disk.
+// ReadPart reads the runs at or below a path. The path may be a whole result, or a part such as
+// RESULT/runs/CONFIG or RESULT/runs/CONFIG/BLOCK; see [Locate]. A part is returned as a study of
+// one configuration on one disk.
 func ReadPart(path string) (*Result, error) {
 	root, containsRun, inResult := Locate(path)
 	if !inResult || IsWhole(path) {
@@ -31,8 +32,8 @@ func ReadPart(path string) (*Result, error) {
 	return &Result{Dirs: []string{root}, Study: study, Runs: runs}, nil
 }
 
-// narrowTo removes from s the disks and configurations other than those of run, and the shortfalls
-// that concern only other configurations.
+// narrowTo reduces s to the disk and the configuration of run. It also drops the entries of
+// s.NotInEffect that concern only other configurations.
 func (s *Study) narrowTo(run *Run) {
 	s.Disks = []Disk{s.Disks[s.DiskOf(run)]}
 	s.Configs = slices.DeleteFunc(s.Configs, func(c Config) bool { return c.Name != run.Config })
@@ -43,9 +44,11 @@ func (s *Study) narrowTo(run *Run) {
 	})
 }
 
-// Locate finds the result that a path belongs to. ok is true if the path is the result itself, the
-// directory of a configuration or run in it, or a run's log. containsRun reports whether a run is
-// stored at or below the path.
+// Locate finds the result directory, root, that a path belongs to. ok is true if the path is
+// ROOT/runs/CONFIG/BLOCK/latency.hlog, or one of its parent directories up to ROOT.
+//
+// containsRun reports whether a run is stored at or below the path. For example, with the path
+// ROOT/runs/plain, it accepts all blocks in that directory.
 func Locate(path string) (root string, containsRun func(*Run) bool, ok bool) {
 	root, subpath, found := findRoot(path)
 	if !found {
@@ -53,7 +56,7 @@ func Locate(path string) (root string, containsRun func(*Run) bool, ok bool) {
 	}
 	containsRun = func(r *Run) bool {
 		logPath := []string{runsDir, configDirName(r.Config, r.diskKey()), strconv.Itoa(r.Block), LogFile}
-		return slices.Equal(subpath, logPath[:len(subpath)])
+		return slices.Equal(subpath, logPath[:len(subpath)]) // subpath is a prefix of logPath
 	}
 	return root, containsRun, isLogPathPrefix(subpath)
 }

@@ -75,14 +75,17 @@ func scanComments[T any](log []byte, prefix string, visit func(T)) error {
 	return nil
 }
 
-// addLog adds the intervals and periods of a log to r. For an interrupted run, it also adds the
-// operations that were still waiting, and rebuilds the missing steps from the totals of their
-// periods.
+// addLog fills in r from the text of its latency log. The log's lines hold the histograms, and its
+// #Period comments hold the other measurements of each interval.
+//
+// The record of an interrupted run is incomplete. For such a run, addLog also adds the waiting
+// times of unanswered operations, and rebuilds the missing steps from their periods.
 func (r *Run) addLog(log []byte) (err error) {
 	r.Intervals, err = decodeLog(log)
 	if err != nil {
 		return err
 	}
+	// These two are needed only for an interrupted run.
 	var lastPeriod Period
 	stepTotals := map[int]Step{}
 	err = scanComments(log, periodComment, func(p Period) {

@@ -16,10 +16,12 @@ import (
 	"commitlab/bench/internal/textfile"
 )
 
-// Read reads a result directory, or the directories of several shards of one study. It may be
-// called while the study is running. Any corrupt file is an error.
+// Read reads a result directory. It may be called while the study is running. Any corrupt file is
+// an error.
 //
-// Shards need no correction for their machines, because runs are compared only within a block.
+// Several paths must be shards of one study: directories that each hold some of its blocks. Read
+// combines their runs. Shards may come from different machines, because runs are compared only
+// within a block.
 func Read(paths ...string) (*Result, error) {
 	r := &Result{Dirs: paths}
 	dirOfBlock := map[int]string{}
@@ -237,6 +239,7 @@ func readUnfinished(path, configDir string, block int) (run *Run, err error) {
 		return nil, err
 	}
 	text = intactLines(text)
+	// There is no run.json, but a comment in the log has the Run as it was in its first period.
 	if err := scanComments(text, runComment, func(r Run) { run = &r }); err != nil {
 		return nil, fmt.Errorf("read %s: %w", path, err)
 	}

@@ -17,10 +17,10 @@ type Recording struct {
 	log     *os.File
 	encoder intervalEncoder
 
-	steps int // whose outcome is in the log
-	bytes int
-	crc   uint32
-	err   error // of the first write that failed
+	stepsWritten int // number of steps whose outcome is in the log
+	bytes        int
+	crc          uint32
+	err          error // of the first write that failed
 }
 
 // Record creates the log of a run, after deleting the log and the run.json of any earlier attempt.
@@ -43,9 +43,12 @@ func (d *Dir) Record(config, diskKey string, block int) (*Recording, error) {
 	return &Recording{dir: dir, log: log}, nil
 }
 
-// Add appends a period to the log, so that it survives the death of the process. The first call
-// also stores runSoFar, from which an interrupted run is read. The log is not synced, because that
-// would disturb a store on the same volume. After an error, nothing more is written.
+// Add appends the measurements of a period to the log, so that they survive if the process is
+// killed. The first call also stores runSoFar, which takes the place of run.json if the run never
+// finishes.
+//
+// The log is not synced, because that would disturb a store on the same volume. After an error,
+// nothing more is written.
 func (w *Recording) Add(runSoFar *Run, p Period) error {
 	isFirstPeriod := w.bytes == 0
 	w.writeNewSteps(runSoFar)
@@ -81,9 +84,9 @@ func (w *Recording) writeNewSteps(r *Run) {
 	if w.bytes == 0 {
 		w.write(encodeHeader(r))
 	} else {
-		w.write(encodeSteps(r.Steps, w.steps))
+		w.write(encodeSteps(r.Steps, w.stepsWritten))
 	}
-	w.steps = len(r.Steps)
+	w.stepsWritten = len(r.Steps)
 }
 
 // writeComment writes a line with the prefix and v as JSON. The first error is kept in w.err.

@@ -57,15 +57,17 @@ type Backlog struct {
 	Undeleted    int64 `json:"undeleted,omitempty"` // files that are due
 }
 
-// Bracket returns the steps on either side of a run's highest sustainable rate. held is the hold
-// with the highest rate that met the objective, and failed is the failed step with the next higher
-// rate. If no hold met the objective, the search only lowered the rate, so failed is the last step,
-// provided that it failed. Either result may be nil.
+// Bracket returns the steps just below and just above a run's highest sustainable rate. The run
+// searches for that rate with long steps, called holds. Either result may be nil.
+//
+//   - held is the hold with the highest rate that met the objective.
+//   - failed is the step with the next higher rate that missed it.
 func Bracket(steps []Step) (held, failed *Step) {
 	held = highestHeld(steps)
 	if held != nil {
 		return held, lowestFailedAbove(steps, held.Offered)
 	}
+	// No hold met the objective, so the search kept lowering the rate. Its last step is the bound.
 	last := len(steps) - 1
 	if last < 0 || steps[last].Met {
 		return nil, nil
@@ -73,7 +75,8 @@ func Bracket(steps []Step) (held, failed *Step) {
 	return nil, &steps[last]
 }
 
-// highestHeld returns the hold with the highest rate that met the objective, or nil.
+// highestHeld returns the step with the highest offered rate that met the objective, or nil. It
+// considers only holds, the long steps that test whether a rate can be sustained.
 func highestHeld(steps []Step) (highest *Step) {
 	for i, s := range steps {
 		if !s.Hold || !s.Met {

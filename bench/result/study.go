@@ -82,7 +82,8 @@ func (s *Study) DiskOf(r *Run) int {
 	return slices.IndexFunc(s.Disks, func(d Disk) bool { return d.Key() == r.diskKey() })
 }
 
-// diskKey returns the [Disk.Key] of the disk on which r ran.
+// diskKey returns the [Disk.Key] of the disk on which r ran. A study with conditions has one Disk
+// for each condition, so the condition's name is then the key.
 func (r *Run) diskKey() string { return cmp.Or(r.Condition, r.Disk) }
 
 func checkName(kind, name string) error {

@@ -35,8 +35,9 @@ func (s *Study) CheckTechniques() error {
 	return errors.Join(errs...)
 }
 
-// checkTechnique returns an error if c declares a technique that is incomplete, or that has no
-// other configuration to be compared with.
+// checkTechnique validates the technique that c declares, if any. A technique, such as mlock, is
+// measured by comparing c with one other configuration. That configuration must exist, and must run
+// wherever c does.
 func (s *Study) checkTechnique(c Config) error {
 	t := c.Technique
 	if t == nil {

@@ -52,8 +52,8 @@ type Usage struct {
 // MarshalJSON writes null for the counters that are unknown.
 func (u Usage) MarshalJSON() ([]byte, error) {
 	type fields Usage // without this method, which would otherwise call itself
-	return u.Unknown.Marshal(fields(u),
-		[]string{"idle_cpu_ns", "stolen_cpu_ns", "total_cpu_ns"},
-		[]string{"reads", "writes", "read_bytes", "written_bytes", "device_busy_ns"},
-		[]string{"cpu_stall_ns", "memory_stall_ns", "io_stall_ns"})
+	cpuKeys := []string{"idle_cpu_ns", "stolen_cpu_ns", "total_cpu_ns"}
+	diskKeys := []string{"reads", "writes", "read_bytes", "written_bytes", "device_busy_ns"}
+	stallKeys := []string{"cpu_stall_ns", "memory_stall_ns", "io_stall_ns"}
+	return u.Unknown.Marshal(fields(u), cpuKeys, diskKeys, stallKeys)
 }

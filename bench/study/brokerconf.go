@@ -31,12 +31,14 @@ func confSettings(c Config, w workload.Spec) (settings map[string]string, notes 
 	if len(file.Examine(brokerconf.V5, unknownMemory).Problems()) > 0 {
 		note("some lines do not work as written; see loadgen doctor %s", c.Conf)
 	}
-	// An override can enable or disable a setting of the file.
+	// Parse the file again with the overrides, which can enable or disable its other settings.
 	file, err = brokerconf.Parse(file.With(c.Set))
 	if err != nil {
 		return nil, nil, fmt.Errorf("%s: %w", c.Conf, err)
 	}
 	settings = file.Broker(brokerconf.V5)
+
+	// Leave out the settings that the lab chooses itself, unless c.Set asks for them.
 	var replacedKeys []string
 	for _, key := range slices.Sorted(maps.Keys(settings)) {
 		if rocketmq.Replaced(key) {
@@ -47,7 +49,9 @@ func confSettings(c Config, w workload.Spec) (settings map[string]string, notes 
 	if len(replacedKeys) > 0 {
 		note("the lab has its own values for %s", strings.Join(replacedKeys, ", "))
 	}
-	maps.Copy(settings, c.Set)             // explicit overrides apply even to keys that were left out above
+	maps.Copy(settings, c.Set)
+
+	// Tell the user if the broker's settings and the workload disagree on the flush mode.
 	flushType := settings["flushDiskType"] // "" leaves the choice to the workload
 	brokerSyncs := flushType == "SYNC_FLUSH"
 	switch {

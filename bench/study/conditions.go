@@ -61,7 +61,7 @@ func (s Spec) withCondition(c condition) Spec {
 	if c.Disk != "" {
 		s.Disks = []string{c.Disk}
 	}
-	if c.Workload != (workloadField{}) {
+	if c.Workload != (workloadField{}) { // the condition has a workload of its own
 		if c.workload.NeedsLadder() { // it has no rates, so it inherits those of the study
 			c.workload.Rate = s.Workload.Rate
 		}
@@ -82,8 +82,11 @@ func (s Spec) withCondition(c condition) Spec {
 	return s
 }
 
-// planConditions adds the conditions of s to its plan. A plan represents each condition as an entry
-// of plan.Disks, so that list is replaced. A condition without configurations is left out.
+// planConditions adds the conditions of s to its plan. A condition is a variation of the study,
+// such as a slower disk or another workload. Each is planned like a study of its own, and becomes
+// one entry of plan.Disks. These entries replace the study's own disks.
+//
+// A condition in which no configuration runs is left out.
 func (s Spec) planConditions(plan *result.Study, o Options) error {
 	plan.Disks = nil
 	plan.Hold = 0 // a condition has one rate, so there is no search for the highest
@@ -105,7 +108,8 @@ func (s Spec) planConditions(plan *result.Study, o Options) error {
 		plan.AddNotes(variantPlan)
 		disk := variantPlan.Disks[0]
 		disk.Condition = asCondition(c.Name, variantPlan)
-		if len(plan.On(disk).Configs) > 0 { // checkLocking may have removed configurations
+		// If mlock is not allowed, the plan may have lost all configurations of this condition.
+		if len(plan.On(disk).Configs) > 0 {
 			plan.Disks = append(plan.Disks, disk)
 		}
 	}
@@ -129,10 +133,11 @@ type setup struct {
 	tryRate  float64
 }
 
-// setupsOf returns a setup for each disk of a plan.
+// setupsOf decodes the workload and the pressure that apply on each disk of a plan. Each setup
+// points into plan.Disks, so changing its steps changes the plan.
 func setupsOf(plan result.Study) (setups []setup, err error) {
 	for i, d := range plan.Disks {
-		diskPlan := plan.On(d)
+		diskPlan := plan.On(d) // the plan with this disk's overrides, if any
 		s := setup{Disk: &plan.Disks[i], tryRate: diskPlan.TryRate}
 		var pressureErr error
 		s.pressure, pressureErr = machine.ParsePressure(diskPlan.Pressure)

@@ -92,9 +92,9 @@ func isBase(name string) bool {
 	return err == nil
 }
 
-// SelectConfigs replaces the configurations of s. Each word is the name of one of them, the name of
-// a built-in configuration, or the path of a program or a broker.conf. A repeated name gets a
-// number.
+// SelectConfigs replaces the configurations of s with one for each word. A word is the name of a
+// configuration of s, the name of a built-in configuration, or the path of a program or a
+// broker.conf. Repeated names are numbered: tuned, tuned-2, tuned-3.
 func (s *Spec) SelectConfigs(words []string) {
 	var selected []Config
 	count := map[string]int{}
@@ -141,23 +141,24 @@ func (c Config) With(settings []string) (Config, error) {
 	return c, nil
 }
 
-// renamed returns a copy of c with another name and the same base. Technique is cleared, because
-// only the original configuration is used to evaluate the technique.
+// renamed returns a copy of c with another name, and with the same store and settings.
 func (c Config) renamed(name string) Config {
-	c.Base = c.baseName()
+	c.Base = c.baseName() // the default base depends on the old name
 	c.Name = name
-	c.Technique = nil
+	c.Technique = nil // only the original is used to measure the effect of a technique, such as mlock
 	return c
 }
 
-// baseName returns the name of the built-in configuration on which c is based: c.Base, or else a
-// default. A running broker and a custom program have no default, so the result may be "".
+// baseName returns the name of the built-in configuration on which c is based. That is c.Base if it
+// is set. Otherwise it depends on the kind of store, and is "" for a running broker or a custom
+// program.
 func (c Config) baseName() string {
-	isOtherProgram := len(c.Command) > 0 && !isBase(c.Name)
+	isRunningBroker := c.Target != ""
+	isCustomProgram := len(c.Command) > 0 && !isBase(c.Name)
 	switch {
-	case c.Target != "" || isOtherProgram:
+	case isRunningBroker || isCustomProgram:
 		return c.Base
-	case c.Conf != "":
+	case c.Conf != "": // a broker.conf
 		return cmp.Or(c.Base, rocketmq.Broker)
 	}
 	return cmp.Or(c.Base, c.Name)
@@ -184,6 +185,8 @@ func (c *Config) resolvePaths(dir string) (err error) {
 
 // resolve validates c, and converts it to the form that is stored with the results. A broker.conf
 // is replaced with the settings in it. The notes tell the user which settings will not apply.
+//
+// resolved is usable even with an error, so that the caller can check the study for more mistakes.
 func (c Config) resolve(w workload.Spec) (resolved result.Config, notes []string, err error) {
 	resolved = result.Config{
 		Name:      c.Name,
@@ -196,11 +199,10 @@ func (c Config) resolve(w workload.Spec) (resolved result.Config, notes []string
 	if err := c.check(w); err != nil {
 		return resolved, nil, err
 	}
-	if c.Target != "" {
+	if c.Target != "" { // a running broker
 		note := c.Name + ": the broker's own memory, flush mode and retention apply, not the workload's"
 		return resolved, []string{note}, c.checkTarget()
 	}
-	// A bad broker.conf is reported last, because the caller's other checks need all fields.
 	var confErr error
 	if c.Conf != "" {
 		resolved.Set, notes, confErr = confSettings(c, w)
@@ -252,8 +254,9 @@ func Program(ctx context.Context, executable string, c result.Config) (target.Pr
 	return rocketmq.Program(ctx, c.Base, c.Set)
 }
 
-// commandProgram returns the program of a configuration that has a command. If c has a base, the
-// command receives the engine's settings for that base, and otherwise only c.Set.
+// commandProgram returns how to start a store that the user supplies as c.Command. The store
+// receives the settings in c.Set. If c has a base, they are applied on top of the Go store's
+// settings for that base.
 func commandProgram(c result.Config) (target.Program, error) {
 	if _, err := exec.LookPath(c.Command[0]); err != nil {
 		return target.Program{}, err
@@ -261,11 +264,12 @@ func commandProgram(c result.Config) (target.Program, error) {
 	if c.Base == "" {
 		return target.Program{Command: c.Command, Settings: c.Set}, nil
 	}
+	// Describe the Go store to get its settings, and then substitute the user's command.
 	program, err := enginestore.Program(c.Command[0], c.Base, c.Set)
 	if err != nil {
 		return target.Program{}, fmt.Errorf("command with the settings of %s: %w", c.Base, err)
 	}
-	program.Command = c.Command // keep the settings, but not loadgen's arguments
+	program.Command = c.Command
 	return program, nil
 }
 

@@ -38,14 +38,14 @@ func parseDisks(names []string) (disks []result.Disk, err error) {
 
 func isRealDisk(d result.Disk) bool { return d.Model == nil }
 
-// capacityBytes returns the size of an emulated disk in bytes. It leaves room for an overloaded
-// store, whose deletions fall behind. That room is bounded, because the emulator keeps its data in
-// memory.
+// capacityBytes returns the size to give an emulated disk: what the workload needs, plus spare
+// space for an overloaded store, whose deletions fall behind. The spare space grows with the
+// workload, but only to 4 GiB, because the emulator keeps its data in memory.
 func (d setup) capacityBytes() int64 {
-	const leastRoom, mostRoom = 1 << 30, 4 << 30
+	const minSpareBytes, maxSpareBytes = 1 << 30, 4 << 30
 	neededBytes := int64(d.workload.DiskBytes())
-	roomBytes := min(leastRoom+neededBytes, mostRoom)
-	return neededBytes + roomBytes
+	spareBytes := min(minSpareBytes+neededBytes, maxSpareBytes)
+	return neededBytes + spareBytes
 }
 
 // checkDisks returns an error if a disk of the plan cannot be used on this machine.
@@ -65,10 +65,11 @@ func (r *runner) checkDisks() error {
 	return nil
 }
 
-// runOnDisk creates a temporary store directory on the real disk, or mounts a new emulated
-// disk. It sets the directory and the memory limit in plan, calls drive, and cleans up. The
-// run is nil if drive was not called. It is also nil if the emulator failed, so that the
-// store is not blamed.
+// runOnDisk calls drive to perform a run in an empty directory, which it removes afterwards. The
+// directory is on the real disk or on a newly mounted emulated disk, as setup says. drive receives
+// plan with that directory and the memory limit filled in.
+//
+// If the emulator fails, the run is discarded, so that the store is not blamed.
 func (r *runner) runOnDisk(
 	ctx context.Context, setup setup, plan generator.Plan, drive driveFunc,
 ) (*result.Run, error) {
@@ -77,7 +78,8 @@ func (r *runner) runOnDisk(
 		volume.FileSystem = setup.Model.FileSystem
 	}
 	if plan.Program.Address == "" { // not a running broker
-		plan.MemoryLimit, _ = MemoryLimit(setup.workload, volume) // the study's plan already lists any shortfall
+		// If the limit cannot be applied, the user has already been told why.
+		plan.MemoryLimit, _ = MemoryLimit(setup.workload, volume)
 	}
 	if isRealDisk(*setup.Disk) {
 		dir, err := newStoreDir(r.Dir)

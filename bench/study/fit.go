@@ -20,8 +20,9 @@ const (
 	readAheadBytes = 128 << 10
 )
 
-// enableFitting lowers the load of s to what its emulated disks can carry. It saves the original
-// workload, so that SetDisks can fit the load again to other disks.
+// enableFitting implements the study file's option fitDisks: it lowers the load of s to what the
+// emulated disks can sustain. It saves the original workload in s.unfitted, so that SetDisks can
+// start from it whenever the disks change.
 func (s *Spec) enableFitting() error {
 	w, err := s.Workload.Resolve()
 	if err != nil {
@@ -35,8 +36,9 @@ func (s *Spec) enableFitting() error {
 	return nil
 }
 
-// SetDisks replaces the disks of s. If the study file has fitDisks, it also lowers the load to one
-// that every emulated disk can carry. Later changes to the workload are not fitted again.
+// SetDisks replaces the disks of s. If the study file sets the option fitDisks, SetDisks also
+// restores the file's workload, and lowers its load until every emulated disk can sustain it. Other
+// changes to the workload must therefore be made afterwards; they are not lowered.
 func (s *Spec) SetDisks(names []string) {
 	s.Disks = names
 	if s.unfitted == nil { // the study file does not have fitDisks
@@ -73,21 +75,24 @@ type traffic struct{ bytes, requests, seeks float64 }
 
 // writeTraffic estimates the disk traffic of the appends of w, which must have a single rate.
 func writeTraffic(w workload.Spec) traffic {
-	bytes := w.Loads(nil)[0].Offered * w.MessageBytes()
+	appendsPerSecond := w.Loads(nil)[0].Offered
+	bytes := appendsPerSecond * w.MessageBytes()
 	return traffic{bytes: bytes, requests: bytes / result.RequestBytes}
 }
 
-// totalTraffic estimates the disk traffic of the appends, lookups and lagging groups of w in the
-// worst case. No old record is cached, bytes are counted as with read-ahead, and requests are
-// counted as without read-ahead.
+// totalTraffic estimates the disk traffic per second of the appends, lookups and lagging groups of
+// w. It assumes the worst case, in which every record is read from the disk. Read-ahead costs bytes
+// but saves requests, so the bytes are estimated with it and the requests without it.
 func totalTraffic(w workload.Spec) traffic {
 	t := writeTraffic(w)
 	recordReads := w.Lookups
 	t.bytes += w.Lookups * max(readAheadBytes, w.RecordBytes())
-	readsPerGroup := float64(w.CatchUp) / w.Size.Mean()
+	readsPerGroup := float64(w.CatchUp) / w.Size.Mean() // CatchUp is in body bytes per second
 	for _, share := range w.LaggingShares() {
 		recordReads += readsPerGroup
-		t.bytes += readsPerGroup * w.RecordBytes() / share // includes the records that the group skips
+		// Read-ahead also loads the records that the group skips. A group that consumes 1/4 of the
+		// messages loads 4 times their size.
+		t.bytes += readsPerGroup * w.RecordBytes() / share
 	}
 	pagesPerRecord := 1 + w.RecordBytes()/pageBytes // on average, because records are not aligned
 	t.requests += recordReads * pagesPerRecord

@@ -24,24 +24,24 @@ func (f *forecast) endRun(now time.Time, completed bool) {
 	f.began = now
 }
 
-// estimate returns the share of the study that is done, and the time left (0 if unknown). It
-// assumes that each run takes the mean time of the completed runs. Until a run has
-// completed, it uses runEnds, the expected end of the current run, which is zero if unknown.
+// estimate returns the fraction of the study that is done, and the time left (0 if unknown). It
+// assumes that all runs take equally long. runEnds is the expected end of the current run, or zero
+// if that is unknown.
 func (f *forecast) estimate(now, runEnds time.Time) (share float64, left time.Duration) {
 	if f.total == 0 { // the measured runs have not begun
 		return 0, 0
 	}
-	elapsed := now.Sub(f.began)
+	elapsedInRun := now.Sub(f.began)
 	var perRun time.Duration
 	switch {
-	case f.completed > 0:
+	case f.completed > 0: // use the mean of the completed runs
 		perRun = f.spent / time.Duration(f.completed)
-	case !runEnds.IsZero():
+	case !runEnds.IsZero(): // use the expected duration of the current run
 		perRun = runEnds.Sub(f.began)
 	default: // the duration of a run is unknown, so only count the runs
 		return 1 - float64(f.pending)/float64(f.total), 0
 	}
-	leftOfCurrentRun := max(perRun-elapsed, 0)
+	leftOfCurrentRun := max(perRun-elapsedInRun, 0)
 	laterRuns := f.pending - 1
 	left = leftOfCurrentRun + time.Duration(laterRuns)*perRun
 	runsLeft := float64(left) / float64(perRun)

@@ -20,14 +20,16 @@ func balancedOrder(rng *rand.Rand, n, blocks int) [][]int {
 	rows := make([][]int, 0, blocks)
 	for len(rows) < blocks {
 		design := williams(n)
-		items := rng.Perm(n)                               // the item for each letter
+		itemOfLetter := rng.Perm(n)
+		// A square is n rows that have each letter once in each position. Finishing one square
+		// before starting the next keeps the positions balanced.
 		squares := slices.Collect(slices.Chunk(design, n)) // one, or two if n is odd
 		for _, squareIndex := range rng.Perm(len(squares)) {
 			square := squares[squareIndex]
 			for _, rowIndex := range rng.Perm(n) {
 				row := make([]int, n)
 				for position, letter := range square[rowIndex] {
-					row[position] = items[letter]
+					row[position] = itemOfLetter[letter]
 				}
 				rows = append(rows, row)
 			}

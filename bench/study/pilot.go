@@ -10,24 +10,27 @@ import (
 	"commitlab/bench/target"
 )
 
-// chooseSteps sets the steps of each disk that has none yet. If the workload gives no rates, pilot
-// runs determine them.
+// chooseSteps completes r.plan with the steps for each disk that has none yet. If the workload
+// gives no rates, short trial runs determine them.
 func (r *runner) chooseSteps(ctx context.Context) error {
 	for _, setup := range r.setups {
 		if len(setup.Steps) > 0 {
 			continue
 		}
-		ladder, err := r.chooseRates(ctx, setup)
+		pilotRates, err := r.chooseRates(ctx, setup)
 		if err != nil {
 			return err
 		}
-		setup.Steps = setup.workload.Loads(ladder) // setup.Disk points into r.plan
+		setup.Steps = setup.workload.Loads(pilotRates) // setup.Disk points into r.plan
 	}
 	return nil
 }
 
-// chooseRates returns the append rates that a pilot chooses for a disk, or nil if the workload
-// gives its own rates. The shards of a study share their rates through a file.
+// chooseRates returns the append rates for a disk, as found by short trial runs (the pilot). It
+// returns nil if the workload gives its own rates.
+//
+// If the study is divided into shards, all of them must use the same rates. The first shard that
+// finishes its pilot therefore writes the rates to a file, and the others read it.
 func (r *runner) chooseRates(ctx context.Context, setup setup) ([]float64, error) {
 	switch {
 	case !setup.workload.NeedsLadder():
@@ -40,9 +43,11 @@ func (r *runner) chooseRates(ctx context.Context, setup setup) ([]float64, error
 	return shareLadder(path, func() ([]float64, error) { return r.pilot(ctx, setup) })
 }
 
-// confirmRate tries each store at setup.tryRate, and halves the rate whenever a store clearly
-// misses the objective, at most twice in total. It returns the final rate as a list of one. Other
-// failures do not lower the rate; the measured runs will record them.
+// confirmRate looks for one append rate that all stores can sustain, and returns it as a list of
+// one. It starts at setup.tryRate, and halves the rate whenever a store clearly misses the
+// objective in a trial run. After two halvings, it accepts the rate untested.
+//
+// Other failures of a store do not lower the rate; the measured runs will record them.
 func (r *runner) confirmRate(ctx context.Context, setup setup) ([]float64, error) {
 	rate := setup.tryRate
 	lowestRate := setup.tryRate / 4 // halved twice
@@ -79,15 +84,17 @@ func (r *runner) missesObjective(ctx context.Context, s store, d setup, rate flo
 	return missed, errors.Join(err, ctx.Err())
 }
 
-// pilot chooses the append rates from short trial runs. If the setup has a rate to try, confirmRate
-// checks that rate. Otherwise pilot estimates the highest rate of each store, and returns a ladder
-// for these rates. Stores for which no rate is found are skipped, unless that applies to all.
+// pilot chooses the append rates of the steps from short trial runs. If setup.tryRate is set, it
+// returns that one rate, lowered if necessary. Otherwise it estimates the highest rate of each
+// store, and returns a rising series of rates (a ladder) that covers these estimates.
+//
+// A store without an estimate is reported and ignored. If no store has one, pilot fails.
 func (r *runner) pilot(ctx context.Context, setup setup) ([]float64, error) {
 	r.progress.Stage = "pilot"
 	if setup.tryRate > 0 {
 		return r.confirmRate(ctx, setup)
 	}
-	var rates []float64
+	var estimates []float64
 	var failures []error
 	for _, s := range r.stores {
 		if s.unavailable != nil {
@@ -95,7 +102,8 @@ func (r *runner) pilot(ctx context.Context, setup setup) ([]float64, error) {
 		}
 		var rate float64
 		run, err := r.execute(ctx, s, setup, pilotBlock, func(p generator.Plan) (run *result.Run) {
-			const unusedRate = 1 // the step only supplies the catch-up rate
+			// Pilot chooses its own append rates, but needs one step to get the catch-up rate from.
+			const unusedRate = 1
 			p.Steps = setup.workload.Loads([]float64{unusedRate})[:1]
 			rate, run = generator.Pilot(ctx, p)
 			return run
@@ -111,16 +119,16 @@ func (r *runner) pilot(ctx context.Context, setup setup) ([]float64, error) {
 		case run.Status != result.OK && run.Store.Remote: // stop loading a running broker that failed
 			return nil, fmt.Errorf("the pilot of %s ended as %s", s.name, Outcome(run))
 		default:
-			rates = append(rates, rate)
+			estimates = append(estimates, rate)
 		}
 	}
-	if len(rates) == 0 {
+	if len(estimates) == 0 {
 		return nil, errors.Join(failures...)
 	}
 	for _, err := range failures {
 		r.note("%v", err)
 	}
-	return generator.Ladder(rates), nil
+	return generator.Ladder(estimates), nil
 }
 
 // An unavailableError is the error of a run whose status is result.Unavailable.

@@ -21,7 +21,8 @@ type InputError struct{ Err error }
 func (e InputError) Error() string { return e.Err.Error() }
 func (e InputError) Unwrap() error { return e.Err }
 
-// plan validates s and returns its plan for a machine. The disks have no steps yet.
+// plan validates s and returns its plan, which is the content of study.json, for the machine that
+// facts describes. The steps of the runs are left empty; chooseSteps adds them later.
 func (s Spec) plan(facts host.Facts, o Options) (result.Study, error) {
 	p := result.Study{
 		Schema:    result.Schema,
@@ -35,7 +36,8 @@ func (s Spec) plan(facts host.Facts, o Options) (result.Study, error) {
 		Pressure:  s.Pressure.String(),
 		Objective: cmp.Or(s.Objective, result.DefaultObjective),
 	}
-	// Skip the pilot for a running broker: it would repeat a step that overloads the broker.
+	// If the workload has no rates, trial runs normally test s.TryRate and may lower it. They could
+	// overload a running broker repeatedly, so such a broker gets s.TryRate as a fixed rate.
 	if s.TryRate > 0 && s.Workload.NeedsLadder() && s.hasTarget() {
 		s.SetRates(workload.Rates{{PerSecond: s.TryRate}})
 	}
@@ -64,14 +66,18 @@ func (s Spec) plan(facts host.Facts, o Options) (result.Study, error) {
 	return p, err
 }
 
-// planRates sets p.TryRate, p.Hold and p.Blocks. If the workload gives no rates, the study tries
-// s.TryRate, or searches for the highest rate if s.TryRate is 0. The default number of blocks
-// depends on whether the study has one rate or several.
+// planRates records in p how the append rates are chosen, and how many blocks are run. There are
+// three cases:
+//
+//   - The workload gives the rates.
+//   - It gives none, and the study has one rate: s.TryRate, which trial runs may lower.
+//   - s.TryRate is 0 too, and the study searches for the highest rate.
 func (s Spec) planRates(p *result.Study, w workload.Spec, o Options) {
-	if w.NeedsLadder() {
+	if w.NeedsLadder() { // the workload gives no rates
 		p.TryRate = s.TryRate
 		if s.TryRate == 0 {
-			p.Hold = cmp.Or(o.Hold, generator.LeastHold) // a Hold above 0 enables the search
+			// Hold is how long a store must sustain a rate. Setting it enables the search.
+			p.Hold = cmp.Or(o.Hold, generator.LeastHold)
 		}
 	}
 	oneRate := p.TryRate > 0 || len(w.Loads(nil)) == 1
@@ -99,8 +105,8 @@ func describeWorkload(w workload.Spec) (result.Workload, error) {
 	}, err
 }
 
-// planMachine checks the workload against the machine of p. It records in p if syncs are not
-// durable or the memory limit cannot be applied. It returns an error if the workload is too large.
+// planMachine returns an error if the workload is too large for p.Machine. It also adds warnings to
+// p: if syncs would not be durable, and if the memory limit cannot be applied.
 func (s Spec) planMachine(p *result.Study, w workload.Spec) error {
 	facts := p.Machine
 	if !slices.ContainsFunc(p.Disks, isRealDisk) {
@@ -110,10 +116,10 @@ func (s Spec) planMachine(p *result.Study, w workload.Spec) error {
 		const notDurable = "synchronous appends are not durable on %s; choose a directory on a disk with --dir"
 		p.Notes = append(p.Notes, fmt.Sprintf(notDurable, facts.Dir.FileSystem))
 	}
-	missing, fitErr := checkFit(w, facts)
+	limitNotApplied, fitErr := checkFit(w, facts)
 	startsStores := slices.ContainsFunc(s.Configs, func(c Config) bool { return c.Target == "" })
 	if startsStores { // the memory limit never applies to a running broker
-		p.NotInEffect = missing
+		p.NotInEffect = limitNotApplied
 	}
 	return fitErr
 }
@@ -151,7 +157,7 @@ func checkFit(w workload.Spec, facts host.Facts) (missing []result.Shortfall, er
 // checks again that the workloads fit, and that memory can be limited and locked.
 func adaptPlanToMachine(p result.Study, facts host.Facts) (result.Study, error) {
 	p.Machine = facts
-	p.NotInEffect = nil // these were the shortfalls of the earlier machine
+	p.NotInEffect = nil // it lists what the earlier machine did not support
 	setups, err := setupsOf(p)
 	if err != nil {
 		return p, err
@@ -161,25 +167,26 @@ func adaptPlanToMachine(p result.Study, facts host.Facts) (result.Study, error) 
 		if !isRealDisk(*setup.Disk) {
 			setupFacts.Dir = host.Volume{} // the real disk is not used
 		}
-		missing, err := checkFit(setup.workload, setupFacts)
+		limitNotApplied, err := checkFit(setup.workload, setupFacts)
 		if err != nil {
 			return p, err
 		}
-		p.NotInEffect = result.AppendNew(p.NotInEffect, missing...)
+		p.NotInEffect = result.AppendNew(p.NotInEffect, limitNotApplied...)
 	}
 	checkLocking(&p)
 	return p, nil
 }
 
-// planIdentity returns a string that is equal for two plans of the same study, such as the plans
-// of two shards. It leaves out the steps, which are not known before the pilot.
+// planIdentity returns a key that is equal for two plans if they measure the same thing. The key
+// ignores where and when the study runs, and which of its blocks (its shard). It also ignores the
+// steps, because trial runs may choose them later.
 func planIdentity(p result.Study) string {
 	var disks []any
 	for _, d := range p.Disks {
 		disks = append(disks, d.Name, d.Condition)
 	}
-	// Marshal also removes the indentation from the workload's definition. It cannot fail, because
-	// the plan was either decoded or validated.
+	// Definition is raw JSON. Marshal compacts it, so its indentation does not affect the key.
+	// Marshal cannot fail for a plan that was decoded or validated.
 	text, _ := json.Marshal([]any{
 		p.Name, p.Seed, p.Blocks, p.Configs, disks, p.Workload.Definition, p.Pressure, p.Objective, p.TryRate, p.Hold,
 	})

@@ -113,10 +113,10 @@ func (o Options) prepareMachine() host.Facts {
 	if err != nil {
 		o.note("could not remove the stores of killed runs: %v", err)
 	}
-	// Both checks are called for their side effects. CanLimitMemory removes stale cgroups, and may
-	// move this process to a cgroup with other limits. MemoryLimit reports its error later.
-	_ = machine.CanLimitMemory()
-	_ = machine.CanLock(1) // raises the limit on locked memory, whatever the size
+	// These two checks can change the limits of this process, so they must precede host.Collect.
+	// Their errors are reported later, when the study is planned.
+	_ = machine.CanLimitMemory() // removes stale cgroups, and may move this process to another cgroup
+	_ = machine.CanLock(1)       // raises the limit on locked memory, whatever the size
 	if err := disk.RemoveAbandoned(); err != nil {
 		o.note("could not remove the emulated disks of killed runs: %v", err)
 	}

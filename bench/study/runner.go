@@ -130,7 +130,9 @@ const firstBlock = 1
 // A scheduledRun is the place of one run in a study.
 type scheduledRun struct{ block, disk, config int }
 
-// schedule returns the runs of this shard in the order in which they are performed.
+// schedule returns the runs to perform, in order. Each block runs the configurations on one disk
+// after the other. The order is random, but follows from the seed, so it is the same in every call.
+// If the study is divided among machines, only the blocks of r.Shard are included.
 func (r *runner) schedule() (runs []scheduledRun) {
 	rng := rand.New(rand.NewPCG(r.plan.Seed, 0))
 	configOrder := balancedOrder(rng, len(r.plan.Configs), r.plan.Blocks)
@@ -151,16 +153,17 @@ func (r *runner) schedule() (runs []scheduledRun) {
 	return runs
 }
 
-// runBlocks performs and saves the runs that are not yet finished, and returns the whole result. To
-// save memory, the runs' interval logs are dropped while measuring, and read back from dir at the
-// end.
+// runBlocks performs the runs of the plan, saves them in dir, and returns the whole result. It
+// skips the runs in finished, which a resumed study has from before. After an error, it still
+// returns the runs so far.
 func (r *runner) runBlocks(ctx context.Context, dir *result.Dir, finished []*result.Run) (*result.Result, error) {
 	res := &result.Result{Dirs: []string{dir.Path()}, Study: r.plan, Runs: finished}
+	// To save memory while measuring, the latency logs of the runs are kept only on disk.
 	for _, run := range finished {
 		run.DropLog()
 	}
-	runErr := r.runMissing(ctx, dir, res) // even after an error, the runs so far are returned
-	stored, readErr := result.Read(dir.Path())
+	runErr := r.runMissing(ctx, dir, res)
+	stored, readErr := result.Read(dir.Path()) // the same runs, with their logs
 	if readErr != nil {
 		return res, errors.Join(runErr, readErr)
 	}
@@ -214,8 +217,11 @@ func (r *runner) compareToScheduled(run *result.Run, scheduled scheduledRun) int
 	return cmp.Or(run.Block-scheduled.block, r.plan.DiskOf(run)-scheduled.disk, configIndex-scheduled.config)
 }
 
-// measure performs one run and saves it in dir. A store that is unavailable is recorded as such.
-// The run is nil only if there is an error. If cleaning up or saving fails, both are returned.
+// measure performs one run of s and saves it in dir. If s cannot run on this machine, it saves a
+// run with the status Unavailable instead.
+//
+// A nil run always comes with an error. If only the cleanup or the saving fails, measure returns
+// both the run and the error.
 func (r *runner) measure(ctx context.Context, s store, setup setup, block int, dir *result.Dir) (*result.Run, error) {
 	if s.unavailable != nil {
 		run := s.unavailableRun()
@@ -229,6 +235,7 @@ func (r *runner) measure(ctx context.Context, s store, setup setup, block int, d
 	defer recording.Close()
 	ctx, cancelRun := context.WithCancel(ctx)
 	defer cancelRun()
+	// Save the measurements as they arrive, so that an unfinished run leaves them on disk.
 	recordPeriod := func(soFar *result.Run, period result.Period) {
 		setup.labelRun(soFar, s, block)
 		if err := recording.Add(soFar, period); err != nil {
@@ -237,7 +244,7 @@ func (r *runner) measure(ctx context.Context, s store, setup setup, block int, d
 	}
 	run, err := r.execute(ctx, s, setup, block, func(p generator.Plan) *result.Run {
 		p.Log = filepath.Join(dir.RunDir(s.name, setup.Key(), block), logFile)
-		p.Hold = r.plan.Hold
+		p.Hold = r.plan.Hold // if above 0, the run searches for the highest rate
 		p.Record = recordPeriod
 		return generator.Run(ctx, p)
 	})
@@ -265,7 +272,7 @@ func (r *runner) recordProfiles(ctx context.Context, resultDir string) error {
 		}
 		run, err := r.execute(ctx, s, r.setups[0], firstBlock, func(p generator.Plan) *result.Run {
 			p.Log = filepath.Join(dir, logFile)
-			p.Record = func(*result.Run, result.Period) {} // its intervals are not evaluated
+			p.Record = func(*result.Run, result.Period) {} // discard the latency log
 			p.Program, p.Ready = enginestore.WithProfiles(p.Program, dir, r.Profiles)
 			return generator.Run(ctx, p)
 		})
@@ -288,31 +295,32 @@ func (r *runner) recordProfiles(ctx context.Context, resultDir string) error {
 // A driveFunc completes the plan of a run, and gives it to the generator.
 type driveFunc func(generator.Plan) *result.Run
 
-// execute waits for a quiet machine, and calls drive with a plan whose store is in a new directory.
-// All runs of a block get the same messages. The run is nil only if there is an error.
-func (r *runner) execute(ctx context.Context, s store, d setup, block int, drive driveFunc) (*result.Run, error) {
+// execute does the work that all kinds of runs share. It waits for a quiet machine, prepares the
+// generator's plan and a new store directory, calls drive to perform the run, and cleans up. A nil
+// run always comes with an error.
+func (r *runner) execute(ctx context.Context, s store, setup setup, block int, drive driveFunc) (*result.Run, error) {
 	// A longer run disturbs the machine for longer, so wait for up to a fifth of the last run.
 	maxWait := min(max(r.progress.LastRun/5, 200*time.Millisecond), 20*time.Second)
-	name := s.name + d.Suffix()
+	name := s.name + setup.Suffix()
 	r.runEnds = time.Time{} // unknown until the new run reports its progress
 	r.setActivity(name, "waiting for a quiet machine")
 	quiet := machine.WaitQuiet(ctx, r.Dir, maxWait)
 
 	began := time.Now()
 	plan := generator.Plan{
-		Workload:  d.workload,
-		Seed:      r.plan.Seed + uint64(block),
+		Workload:  setup.workload,
+		Seed:      r.plan.Seed + uint64(block), // all runs of a block get the same messages
 		Program:   s.program,
-		Pressure:  d.pressure,
+		Pressure:  setup.pressure,
 		Objective: r.plan.Objective,
-		Steps:     d.Steps,
+		Steps:     setup.Steps,
 		Progress:  func(doing string) { r.setActivity(name, doing) },
 		Watch:     r.reportProgress,
 	}
-	run, err := r.runOnDisk(ctx, d, plan, drive)
+	run, err := r.runOnDisk(ctx, setup, plan, drive)
 	// Unless the run was interrupted, record whether other activity may have disturbed it.
 	if run != nil && ctx.Err() == nil {
-		run.Busy = !quiet || d.pressure.Disturbed(run.Steps)
+		run.Busy = !quiet || setup.pressure.Disturbed(run.Steps)
 	}
 	r.progress.LastRun = time.Since(began)
 	return run, err

@@ -52,7 +52,8 @@ func (s Shard) check(blocks int) error {
 	return nil
 }
 
-// hasBlock reports whether s runs a block, counted from 1. The zero Shard runs all blocks.
+// hasBlock reports whether s runs a block, counted from 1. For example, shard 2/3 runs the blocks
+// 2, 5, 8 and so on. The zero Shard runs all blocks.
 func (s Shard) hasBlock(block int) bool { return s.Of == 0 || (block-1)%s.Of == s.Number-1 }
 
 // ladderPath returns the path of the file in which the shards of a plan share their rates for a
@@ -62,8 +63,9 @@ func ladderPath(out string, plan result.Study, d result.Disk) string {
 	return filepath.Join(out, fmt.Sprintf(".ladder-%s-%x.json", plan.Name, sum[:8]))
 }
 
-// shareLadder returns the ladder in the file at path. If there is none, it calls pilot and
-// publishes the result, unless another process has done so in the meantime.
+// shareLadder makes all shards of a study use the same append rates (the ladder). It returns the
+// rates in the file at path. If the file does not exist, it first calls pilot to measure them, and
+// creates the file.
 func shareLadder(path string, pilot func() ([]float64, error)) ([]float64, error) {
 	if _, err := os.Stat(path); errors.Is(err, fs.ErrNotExist) {
 		ladder, err := pilot()

@@ -11,8 +11,8 @@ import (
 	"commitlab/bench/workload"
 )
 
-// shortfallsIn returns the result.Shortfall that err wraps as a list of one, or nil if there
-// is none.
+// shortfallsIn extracts from err the description of a feature that this machine does not provide,
+// such as mlock. It returns a list of one, for appending, or nil if err wraps no result.Shortfall.
 func shortfallsIn(err error) []result.Shortfall {
 	if s, ok := errors.AsType[result.Shortfall](err); ok {
 		return []result.Shortfall{s}
@@ -50,22 +50,24 @@ func requiredTechniques(c result.Config) []string {
 	return enginestore.Needs(c.Base, c.Set)
 }
 
-// checkLocking checks whether this process may lock a log file in memory. If not, the
-// configurations that need locking are listed in p.NotInEffect. They are also removed from p,
-// provided that the remaining configurations can still be compared.
+// checkLocking adapts the plan p if this process may not mlock a log file. The configurations that
+// need mlock are then listed in p.NotInEffect, as a warning. They are also removed from the plan,
+// unless that would break its comparisons.
 func checkLocking(p *result.Study) {
 	needsLock := func(c result.Config) bool { return slices.Contains(c.Needs, enginestore.MemoryLock) }
-	missing := shortfallsIn(machine.CanLock(p.Workload.FileBytes))
-	if missing == nil || !slices.ContainsFunc(p.Configs, needsLock) {
+	lockDenied := shortfallsIn(machine.CanLock(p.Workload.FileBytes))
+	if lockDenied == nil || !slices.ContainsFunc(p.Configs, needsLock) {
 		return
 	}
-	shortfall := missing[0] // there is at most one
+	shortfall := lockDenied[0] // there is at most one
 	for _, c := range p.Configs {
 		if needsLock(c) {
 			shortfall.Configs = append(shortfall.Configs, c.Name)
 		}
 	}
 	p.NotInEffect = append(p.NotInEffect, shortfall)
+
+	// CheckTechniques fails if a remaining configuration is to be compared with a removed one.
 	reducedPlan := *p
 	reducedPlan.Configs = slices.DeleteFunc(slices.Clone(p.Configs), needsLock)
 	stillComparable := len(reducedPlan.Configs) > 1 && reducedPlan.CheckTechniques() == nil
@@ -85,9 +87,10 @@ func Shortfalls(root string) ([]result.Shortfall, error) {
 	volume := host.VolumeOf(root)
 	_, memory := MemoryLimit(w, volume)
 	locking := shortfallsIn(machine.CanLock(int64(w.File)))
-	// Take one reading, with the real disk, to see which counters are missing.
+	// Read the kernel's counters once, to see which are missing.
 	const noStorePID = 0
-	counters := machine.NewMeter(root, nil).Read(noStorePID).Unknown().Shortfalls()
+	meter := machine.NewMeter(root, nil) // nil: no emulated disk
+	counters := meter.Read(noStorePID).Unknown().Shortfalls()
 	all := slices.Concat(memory, locking, counters)
 	if volume.ReadOnly || !isDir(root) {
 		return all, nil
@@ -96,7 +99,7 @@ func Shortfalls(root string) ([]result.Shortfall, error) {
 	if err != nil {
 		return all, err
 	}
-	missing, probeErr := enginestore.Probe(dir.filesPath())
+	techniques, probeErr := enginestore.Probe(dir.filesPath())
 	removeErr := dir.remove()
-	return append(all, missing...), errors.Join(probeErr, removeErr)
+	return append(all, techniques...), errors.Join(probeErr, removeErr)
 }

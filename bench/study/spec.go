@@ -52,8 +52,8 @@ func CheckBlocks(n int) error {
 	return nil
 }
 
-// SetSeed sets the seed. If the study file gives the workload as "drawn", it also replaces the
-// workload; see [workload.Draw].
+// SetSeed sets the random seed of the study. If the study file asks for a random workload
+// ("workload: drawn"), SetSeed also generates that workload from the seed; see [workload.Draw].
 func (s *Spec) SetSeed(seed uint64) (err error) {
 	s.Seed = seed
 	if s.drawn {
@@ -62,12 +62,12 @@ func (s *Spec) SetSeed(seed uint64) (err error) {
 	return err
 }
 
-// SetRates replaces the steps of the workload with one step for each rate. No rates select a
-// ladder.
+// SetRates replaces the steps of the workload with one step for each rate. If rates is empty, the
+// study searches for the highest rate instead.
 func (s *Spec) SetRates(rates workload.Rates) {
 	s.Workload.Rate = rates
 	s.Workload.Steps = nil
-	s.TryRate = 0 // it would take the place of the ladder
+	s.TryRate = 0 // a rate to try would prevent that search
 }
 
 // SetDuration sets the duration of every step, in the study and in its conditions.
@@ -85,13 +85,15 @@ func (s *Spec) SetDuration(d workload.Duration) {
 	}
 }
 
-// ChangeWorkload changes the workload of the study and those of its conditions. A condition keeps
-// the fields in which it differs from the study.
+// ChangeWorkload applies change to the workload of the study, and to those of its conditions, which
+// are variations of the study. A condition keeps the fields in which it differs from the study,
+// such as a lower memory limit.
 func (s *Spec) ChangeWorkload(change workload.Change) {
+	original := s.Workload
 	for i, c := range s.conditions {
-		s.conditions[i].workload = change.Apply(c.workload, s.Workload)
+		s.conditions[i].workload = change.Apply(c.workload, original)
 	}
-	s.Workload = change.Apply(s.Workload, s.Workload) // last, because the loop needs the original
+	s.Workload = change.Apply(s.Workload, original)
 }
 
 // ParseObjective parses text such as "append=20ms,end-to-end=100ms". A limit that the text omits

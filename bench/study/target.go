@@ -36,8 +36,9 @@ func (c Config) checkTarget() error {
 	return nil
 }
 
-// confirmTargets asks for permission to load each running broker of the plan. It fails without
-// asking if the plan needs control over the broker's machine, or if there is no way to ask.
+// confirmTargets asks the user for permission to send load to each broker of the plan that is
+// already running. It fails without asking if r.Confirm is nil, or if the plan needs control over
+// the broker's machine, as an emulated disk does.
 func (r *runner) confirmTargets() error {
 	// Only the real disk without a condition has an empty key.
 	hasDisksOrConditions := slices.ContainsFunc(r.plan.Disks, func(d result.Disk) bool { return d.Key() != "" })

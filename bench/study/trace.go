@@ -83,13 +83,13 @@ func checkTraceable(hasTarget bool) error {
 	return explain.Check()
 }
 
-// tracePlan traces a single block of plan, without shards and without the search for the highest
-// rate.
+// tracePlan runs each configuration of plan once on each of its disks, under the tracer. It does
+// not search for the highest rate. A stepDuration other than 0 replaces the duration of every step.
 func tracePlan(ctx context.Context, plan result.Study, stepDuration time.Duration, o Options) (Traces, error) {
 	plannedSearch := plan.Hold > 0
 	plan.Blocks = 1
-	plan.Shard = ""
-	plan.Hold = 0 // disables the search
+	plan.Shard = "" // a single block cannot be divided among machines
+	plan.Hold = 0   // disables the search
 	r, err := newRunner(ctx, plan, o)
 	if err != nil {
 		return Traces{}, err
@@ -155,7 +155,8 @@ func (r *runner) traceAll(ctx context.Context) (runs []TracedRun, err error) {
 	return runs, nil
 }
 
-// trace performs one traced run. The run is nil only if there is an error.
+// trace performs one run of s under the tracer, and finds the causes of its stalls. A failure of
+// that analysis is returned in TracedRun.Err. A nil TracedRun.Run always comes with an error.
 func (r *runner) trace(ctx context.Context, s store, setup setup) (TracedRun, error) {
 	if s.unavailable != nil {
 		return TracedRun{Run: s.unavailableRun()}, nil
@@ -180,7 +181,7 @@ func (r *runner) trace(ctx context.Context, s store, setup setup) (TracedRun, er
 		return traced, runErr
 	}
 	// The run took place, so runErr can only be from the cleanup, and the trace is usable.
-	for _, missing := range run.NotInEffect {
+	for _, missing := range run.NotInEffect { // features, such as mlock, that the store could not use
 		missing.Configs = []string{s.name}
 		r.note("%s", missing.Line())
 	}

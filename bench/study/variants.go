@@ -7,7 +7,8 @@ import (
 )
 
 // Vary applies settings of the form KEY=VALUE or KEY=a,b,c to the last configuration. It replaces
-// that configuration with one for each combination of values. After an error, s is unchanged.
+// that configuration with one for each combination of values. For example, x=1,2 and y=3,4 give
+// four configurations. After an error, s is unchanged.
 func (s *Spec) Vary(settings []string) error {
 	if len(s.Configs) == 0 {
 		return nil // the plan reports this
@@ -41,8 +42,9 @@ func alternatives(setting string) ([]string, error) {
 	const commaPlaceholder = "\x00" // cannot occur in an argument of a program
 	key, list, found := strings.Cut(setting, "=")
 	if !found {
-		return []string{setting}, nil // With reports this
+		return []string{setting}, nil // Config.With reports the missing "="
 	}
+	// Hide the commas that are not separators, and restore them after splitting.
 	list = strings.ReplaceAll(list, `\,`, commaPlaceholder)
 	if key == "jvm" {
 		list = strings.ReplaceAll(list, ",", commaPlaceholder)

@@ -36,7 +36,8 @@ func NewLink(in, out *os.File) (*Link, error) {
 }
 
 // Wait writes the unsent requests of each link without blocking. It then waits until a link is
-// readable, a link with unsent requests is writable, or the timeout expires.
+// readable, a link with unsent requests is writable, or the timeout expires. Call Read on each link
+// afterwards.
 func Wait(timeout time.Duration, links ...*Link) error {
 	// The read ends come first, so that pollFds[i] belongs to links[i].
 	pollFds := make([]unix.PollFd, 0, 8)
@@ -69,20 +70,26 @@ func (l *Link) write() {
 	if err == unix.EPIPE {
 		l.sent = len(l.Unsent)
 	}
-	if l.sent > len(l.Unsent)/2 { // reuse the space of what has been written
+	// Written bytes stay at the start of Unsent, and l.sent counts them. Remove them only when they
+	// are more than half of it, so that a long backlog is not copied after every write.
+	if l.sent > len(l.Unsent)/2 {
 		l.Unsent = append(l.Unsent[:0], l.Unsent[l.sent:]...)
 		l.sent = 0
 	}
 }
 
-// Read reads from the link if the last Wait found it readable, and calls handle for each frame. The
-// callback gets the bytes from the start of the frame on and the time of the read, and returns the
-// frame's size. A size above len(b) means that the frame is incomplete; it is then kept for the
-// next Read. Read returns the error of handle, or io.EOF if the link was closed or reset.
+// Read reads the available bytes and passes them to handle, one frame at a time. It does nothing
+// unless the last Wait found the link readable. It returns the error of handle, or io.EOF if the
+// link was closed or reset.
+//
+// The function handle gets the unhandled bytes, b, and the time of the read. It must return the
+// size of the first frame in b. If that frame is incomplete, or b is empty, it must return a size
+// above len(b). Read then keeps b for its next call.
 func (l *Link) Read(handle func(b []byte, at time.Time) (size int, err error)) error {
 	if !l.readable {
 		return nil
 	}
+	// Continue after the incomplete frame that the previous call may have left in l.received.
 	freeSpace := l.received[len(l.received):cap(l.received)]
 	n, err := unix.Read(l.readFd, freeSpace)
 	switch {
@@ -94,20 +101,20 @@ func (l *Link) Read(handle func(b []byte, at time.Time) (size int, err error)) e
 		return fmt.Errorf("read from the store: %w", err)
 	}
 	now := time.Now()
-	rest := l.received[:len(l.received)+n]
+	unhandled := l.received[:len(l.received)+n]
 	for {
-		size, err := handle(rest, now)
+		size, err := handle(unhandled, now)
 		if err != nil {
 			return err
 		}
-		if size > len(rest) { // keep the incomplete frame, with room for all of it
+		if size > len(unhandled) { // keep the incomplete frame, with room for all of it
 			if size > cap(l.received) {
 				l.received = make([]byte, 0, size)
 			}
-			l.received = append(l.received[:0], rest...)
+			l.received = append(l.received[:0], unhandled...)
 			return nil
 		}
-		rest = rest[size:]
+		unhandled = unhandled[size:]
 	}
 }
 

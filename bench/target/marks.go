@@ -25,8 +25,9 @@ type waitingMessage struct {
 	since  time.Time
 }
 
-// markCall marks a finished lookup or append in the trace, and starts timing the dispatch of an
-// appended message. It must run on the goroutine that handled the request.
+// markCall logs a finished lookup or append in Go's execution trace, if it was slow. It also
+// remembers when an append ended, so that markDispatch can time the message's dispatch. It must run
+// on the goroutine that handled the request.
 func (m *marks) markCall(request, reply *Frame, start time.Time) {
 	took := time.Duration(reply.ServiceNs)
 	switch request.Op {
@@ -35,7 +36,7 @@ func (m *marks) markCall(request, reply *Frame, start time.Time) {
 	case OpPut:
 		calltrace.Mark("append", start, took)
 		if request.Flags&Delayed == 0 && !reply.Failed() {
-			m.addWaiting(request.Queue, waitingMessage{reply.Offset, start.Add(took)})
+			m.addWaiting(request.Queue, waitingMessage{offset: reply.Offset, since: start.Add(took)})
 		}
 	}
 }
@@ -50,8 +51,9 @@ func (m *marks) addWaiting(queue uint32, message waitingMessage) {
 	}
 }
 
-// markDispatch removes a queue's waiting messages below the offset end, and marks their longest
-// wait as a dispatch in the trace. It must run on the dispatcher's goroutine.
+// markDispatch records that a queue's messages below the offset end have been dispatched, and
+// removes them from its waiting list. It passes the longest time from append to dispatch to Go's
+// execution trace, which logs it if it was slow. It must run on the dispatcher's goroutine.
 func (m *marks) markDispatch(queue uint32, end int64, now time.Time) {
 	m.mu.Lock()
 	defer m.mu.Unlock()

@@ -40,8 +40,8 @@ const applyLimits = `set -e; [ -z "$1" ] || echo $$ > "$1"; [ "$2" = 0 ] || ulim
 // pipeBytes is the size of each pipe: the most that Linux allows an ordinary user by default.
 const pipeBytes = 1 << 20
 
-// Start starts a program in a process group of its own, and copies its standard error to log. The
-// process is killed if this one dies. The caller must call Stop.
+// Start starts a store's program in a process group of its own, and copies its standard error to
+// log. On Linux, the process is killed if this one dies. The caller must call Stop.
 func Start(program Program, limits Limits, log io.Writer) (*Process, error) {
 	if _, err := exec.LookPath(program.Command[0]); err != nil {
 		return nil, fmt.Errorf("%w: %w", ErrUnavailable, err)
@@ -63,6 +63,8 @@ func Start(program Program, limits Limits, log io.Writer) (*Process, error) {
 	enlargePipe(link.writeFd)
 	enlargePipe(link.readFd)
 	p := &Process{Link: link, exited: make(chan struct{})}
+
+	// A shell applies the limits to itself, and then execs the program. "sh" is the script's $0.
 	shellArgs := []string{"-c", applyLimits, "sh", limits.Cgroup, strconv.Itoa(limits.OpenFiles)}
 	p.cmd = exec.Command("/bin/sh", append(shellArgs, program.Command...)...)
 	p.cmd.Env = append(os.Environ(), program.Env...)
@@ -164,6 +166,7 @@ type stderrTail struct {
 	text []byte // guarded by mu
 }
 
+// Write appends b to the saved text, of which it keeps only the last 1 MiB.
 func (t *stderrTail) Write(b []byte) (int, error) {
 	const limit = 1 << 20
 	t.mu.Lock()

@@ -26,8 +26,9 @@ type Store interface {
 	Close() error
 }
 
-// Serve runs a store until its input ends. It calls open for the first request, and gives the other
-// requests to the workers that the Setup asks for. It times each call, and closes the store.
+// Serve runs a store: it reads requests from in, and writes replies and events to out. The first
+// request holds the Setup, with which Serve calls open. Worker goroutines handle the later
+// requests, and Serve times each of them. When the input ends, Serve closes the store.
 func Serve(in io.Reader, out io.Writer, open func(Setup, *Events) (Store, Opened, error)) error {
 	if err := calltrace.Offer(); err != nil { // lets "loadgen explain" trace this process
 		return err
@@ -41,8 +42,7 @@ func Serve(in io.Reader, out io.Writer, open func(Setup, *Events) (Store, Opened
 	}
 	var setup Setup
 	var store Store
-	// Open the store inside answer, so that the generator gets a reply even if that fails.
-	err = events.answer(&first.Frame, new(Frame), func(request, reply *Frame) error {
+	handleOpen := func(request, reply *Frame) error {
 		err := json.Unmarshal(request.Payload, &setup)
 		if err != nil || request.Op != OpOpen {
 			return fmt.Errorf("%w: the first request must be open, with a JSON object", ErrProtocol)
@@ -54,7 +54,9 @@ func Serve(in io.Reader, out io.Writer, open func(Setup, *Events) (Store, Opened
 		}
 		reply.Payload, err = json.Marshal(opened)
 		return err
-	})
+	}
+	// answer calls handleOpen, and sends the generator a reply even if that call fails.
+	err = events.answer(&first.Frame, new(Frame), handleOpen)
 	if err != nil {
 		return err
 	}
@@ -63,8 +65,11 @@ func Serve(in io.Reader, out io.Writer, open func(Setup, *Events) (Store, Opened
 }
 
 // nonBlockingReader returns a non-blocking duplicate of in if in is standard input and a pipe.
-// Otherwise it returns in. A non-blocking read waits in Go's poller, which leaves the thread free
-// to run the workers. With a blocking read, the workers would wait for another thread to wake up.
+// Otherwise it returns in.
+//
+// This lowers the latency of requests. While a non-blocking read waits in Go's poller, its thread
+// can run the worker that got the previous request. A blocking read would occupy the thread, and
+// the worker would have to wait for another one to wake up.
 func nonBlockingReader(in io.Reader) io.Reader {
 	file, ok := in.(*os.File)
 	if !ok || file != os.Stdin {
@@ -86,15 +91,17 @@ func nonBlockingReader(in io.Reader) io.Reader {
 // in flight, so that a slow kind of request never blocks the input.
 const maxQueued = 1 << 15
 
-// serveRequests gives each request to the pool of workers for its kind, until the input ends.
+// serveRequests reads requests until the input ends, and then waits for all of them to be handled.
+// Puts, gets of recent messages and all other requests have separate pools of workers, so that a
+// slow kind does not delay the others.
 func serveRequests(in *bufio.Reader, setup Setup, store Store, events *Events) error {
 	var workers sync.WaitGroup
 	puts := startWorkers(setup.PutWorkers, store, events, &workers)
-	tailingGets := startWorkers(setup.TailWorkers, store, events, &workers)
+	recentGets := startWorkers(setup.TailWorkers, store, events, &workers)
 	otherRequests := startWorkers(setup.OldWorkers, store, events, &workers)
 	defer func() {
 		close(puts)
-		close(tailingGets)
+		close(recentGets)
 		close(otherRequests)
 		workers.Wait()
 	}()
@@ -108,7 +115,7 @@ func serveRequests(in *bufio.Reader, setup Setup, store Store, events *Events) e
 		case r.Op == OpPut:
 			puts <- r
 		case r.Op == OpGet && r.Flags&Old == 0:
-			tailingGets <- r
+			recentGets <- r
 		default:
 			otherRequests <- r
 		}
@@ -203,12 +210,13 @@ func (e *Events) Arrived(queue uint32, end int64) {
 	}
 }
 
-// Destroyed reports that the space of the log file that starts at position is free, and how much
-// work that took.
+// Destroyed reports that the disk space of a deleted log file is free. The file started at the log
+// offset position. The deletion took the time work, not counting pauses and waits for readers.
 func (e *Events) Destroyed(position int64, work time.Duration) {
 	e.send(&Frame{Op: OpDestroyed, Position: position, ServiceNs: int64(work), TimeNs: e.now()})
 }
 
+// now returns the nanoseconds since e was created.
 func (e *Events) now() int64 { return int64(time.Since(e.origin)) }
 
 // answer handles one request, sends the reply and returns the error of handle. It reuses the memory
@@ -240,7 +248,9 @@ func (e *Events) send(f *Frame) {
 	if e.closed {
 		return
 	}
-	if len(e.pending) == 0 { // otherwise the writer has been woken already
+	// Only the first pending frame wakes the writer. This cannot block: the channel has room for
+	// one signal, and the writer receives it before it empties e.pending.
+	if len(e.pending) == 0 {
 		e.wake <- struct{}{}
 	}
 	e.pending = f.Append(e.pending)

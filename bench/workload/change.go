@@ -12,9 +12,10 @@ type Change struct {
 	Lookups           *Frequency
 }
 
-// Apply returns s with the change applied, without validating the result. s is either original or a
-// variation of original. A field in which s differs from original is not changed, because that
-// difference is the purpose of the variation.
+// Apply returns s with the non-nil fields of c applied, without validating the result.
+//
+// s may be a variation of the workload original, for example one with less memory. Apply preserves
+// the variation: it changes only the fields in which s equals original.
 func (c Change) Apply(s, original Spec) Spec {
 	if c.Memory != nil && s.Memory == original.Memory {
 		s.Memory = *c.Memory
@@ -24,7 +25,7 @@ func (c Change) Apply(s, original Spec) Spec {
 	}
 	if c.File != nil && s.File == original.File {
 		s.File = *c.File
-		// Summary shows the other fields, but not this one.
+		// Spec.Summary omits the file size, so report this change in a note.
 		s.Notes = append(slices.Clone(s.Notes), fmt.Sprintf("the log files have %v each", s.File))
 	}
 	if c.Size != nil && s.Size.String() == original.Size.String() { // Sizes has no ==

@@ -73,13 +73,13 @@ func (s Spec) checkSteps(p *problems) {
 	if hasCatchUp && !s.hasLaggingGroup() {
 		p.add("catchUp: no group has a lag, so there is nothing to catch up on")
 	}
-	isLadder := len(s.Steps) == 0
-	loads := s.Loads(nil) // empty if the rates are left to a pilot run
+	mustRise := len(s.Steps) == 0 // the loads then come from the list s.Rate
+	loads := s.Loads(nil)         // empty if the rates are left to a pilot run
 	for i, load := range loads {
 		switch {
 		case load.Offered == 0:
 			p.add("steps[%d]: neither the step nor the workload has a rate", i)
-		case isLadder && i > 0 && load.Offered <= loads[i-1].Offered:
+		case mustRise && i > 0 && load.Offered <= loads[i-1].Offered:
 			p.add("rate: got %v after %v, want rising rates; use steps for any other order", s.Rate[i], s.Rate[i-1])
 		default:
 			p.checkRange("rate in messages per second", load.Offered, 0, maxRate)

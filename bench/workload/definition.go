@@ -14,7 +14,8 @@ type definitionFields struct {
 	Spec
 }
 
-// UnmarshalYAML decodes a mapping. It does not read the base yet.
+// UnmarshalYAML decodes the fields that the YAML itself sets. It also keeps decode, so that the
+// same YAML can later be decoded on top of the base workload, which is not loaded yet.
 func (d *Definition) UnmarshalYAML(decode func(any) error) error {
 	d.decode = decode
 	return decode(&d.own)
@@ -30,7 +31,8 @@ func (d *Definition) Resolve(dir string) (Spec, error) {
 }
 
 // inherit loads the base workload of d, and overrides it with the fields that d sets. Defaults are
-// not filled in, because they depend on the final fields. See loadFields for dir and openPaths.
+// not filled in, because they depend on the final fields. A relative path to the base starts at
+// dir. openPaths lists the files that are already being loaded, to detect a cycle.
 func (d *Definition) inherit(dir string, openPaths []string) (Spec, error) {
 	if d.own.Base == "" {
 		return d.own.Spec, nil
@@ -49,7 +51,7 @@ func (d *Definition) inherit(dir string, openPaths []string) (Spec, error) {
 	if givenFields["rate"] != nil {
 		base.Steps = nil
 	}
-	if len(d.own.Steps) > 0 && len(base.Rate) > 1 { // steps can inherit one rate, but not a ladder
+	if len(d.own.Steps) > 0 && len(base.Rate) > 1 { // steps can inherit one rate, but not several
 		base.Rate = nil
 	}
 	if givenFields["groups"] != nil && !d.own.hasLaggingGroup() {

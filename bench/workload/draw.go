@@ -7,16 +7,17 @@ import (
 	"time"
 )
 
-// Draw returns the resolved workload for a seed, so that a store can be evaluated on workloads that
-// nobody chose. Odd seeds flush synchronously. The rest is random, and uniform on a logarithmic
-// scale unless stated:
+// Draw returns a random, resolved workload for a seed, so that a store can be evaluated on
+// workloads that nobody chose. The workload has:
 //
 //   - bodies of 128 B to 64 KiB;
-//   - 16 to 4,096 queues, with even or skewed shares;
-//   - one group that keeps up, and one that lags on 1 in 16 to all of the topics;
-//   - 192 to 512 MiB of memory, uniform, and a log that is half as large again.
+//   - 16 to 4,096 queues, with even or skewed traffic;
+//   - one group that reads new messages;
+//   - one lagging group, which reads between 1/16 and all of the topics;
+//   - 192 to 512 MiB of memory, and a log of 1.5 times that size;
+//   - synchronous flush if the seed is odd.
 //
-// The lagging group advances through the log at 10 MB/s, whatever share of it the group reads.
+// The memory is drawn uniformly, and the other ranges uniformly on a logarithmic scale.
 func Draw(seed uint64) (Spec, error) {
 	rng := rand.New(rand.NewPCG(seed, 0))
 	queuesLog2 := 4 + rng.IntN(9)           // 16 to 4,096 queues
@@ -47,7 +48,8 @@ func Draw(seed uint64) (Spec, error) {
 		const bytesInFlight, mostProducers = 2 << 20, 2048
 		s.Producers = min(max(bytesInFlight/bodyBytes, SyncProducers), mostProducers)
 	}
-	// CatchUp counts only the bodies that the group reads, and not the log that it passes.
+	// The lagging group should advance through the log at 10 MB/s. CatchUp counts only the message
+	// bodies of its own topics, so scale that speed down accordingly.
 	const logBytesPerSecond = 10e6
 	bodyBytesPerSecond := logBytesPerSecond * s.LaggingShares()[0] * s.Size.Mean() / s.RecordBytes()
 	s.CatchUp = Bytes(math.Round(bodyBytesPerSecond/1e3) * 1e3) // in whole kB

@@ -86,7 +86,8 @@ func fileError(path string, err error) error {
 }
 
 // parseFields parses a workload file in this project's format or in that of the OpenMessaging
-// Benchmark. See loadFields for dir and openPaths.
+// Benchmark. The file may inherit from a base file, whose relative path starts at dir. openPaths
+// lists the files that are already being loaded, to detect a cycle.
 func parseFields(text []byte, dir string, openPaths []string) (Spec, error) {
 	if isOpenMessaging(text) {
 		s, err := parseOpenMessaging(text)

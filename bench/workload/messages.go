@@ -37,7 +37,8 @@ func (s Spec) Messages(seed uint64) *Messages {
 	return m
 }
 
-// random returns 64 random bits for one attribute of a message.
+// random returns 64 pseudo-random bits that decide one attribute of a message, such as its size
+// (ofSize). The same seed, sequence number and attribute always give the same bits.
 func (m *Messages) random(sequence, attribute uint64) uint64 {
 	return mix(mix(m.seed+sequence) ^ attribute)
 }
@@ -60,6 +61,7 @@ func (m *Messages) Queue(sequence uint64) int {
 	if m.cumulativeWeights == nil { // no skew, so all queues are equally likely
 		return int(randomBelow(highBits, uint64(m.spec.Topics*m.spec.Queues)))
 	}
+	// Choose a topic in proportion to its weight, and then one of its queues uniformly.
 	totalWeight := m.cumulativeWeights[len(m.cumulativeWeights)-1]
 	topic := sort.SearchFloat64s(m.cumulativeWeights, randomFraction(highBits)*totalWeight)
 	queueInTopic := int(randomBelow(lowBits, uint64(m.spec.Queues)))
@@ -71,7 +73,8 @@ func randomFraction(bits32 uint64) float64 { return float64(bits32) / (1 << 32) 
 
 // Tag returns the number of a message's tag, counted from 0.
 func (m *Messages) Tag(sequence uint64) int {
-	return int(randomBelow(m.random(sequence, ofTag)>>32, uint64(len(m.tags))))
+	bits32 := m.random(sequence, ofTag) >> 32
+	return int(randomBelow(bits32, uint64(len(m.tags))))
 }
 
 // TagName returns the name of a tag, or nil if the workload has no tags. The caller must not
@@ -98,9 +101,9 @@ func (m *Messages) AppendKey(b []byte, sequence uint64) []byte {
 //	0                     4                 12         20
 //	│ CRC-32C of the rest │ sequence number │ due time │ noise …
 const (
-	bodySequence = 4
-	bodyDue      = 12
-	bodyNoise    = 20
+	sequenceOffset = 4
+	dueOffset      = 12
+	noiseOffset    = 20
 )
 
 var castagnoli = crc32.MakeTable(crc32.Castagnoli)
@@ -110,17 +113,20 @@ var castagnoli = crc32.MakeTable(crc32.Castagnoli)
 func (m *Messages) Body(buffer []byte, sequence uint64, due time.Duration) []byte {
 	size := m.spec.Size.pick(m.random(sequence, ofSize))
 	body := buffer[:size]
-	binary.BigEndian.PutUint64(body[bodySequence:], sequence)
-	binary.BigEndian.PutUint64(body[bodyDue:], uint64(due))
-	m.noise.fill(body[bodyNoise:], m.random(sequence, ofBody))
-	binary.BigEndian.PutUint32(body, crc32.Checksum(body[bodySequence:], castagnoli))
+	binary.BigEndian.PutUint64(body[sequenceOffset:], sequence)
+	binary.BigEndian.PutUint64(body[dueOffset:], uint64(due))
+	m.noise.fill(body[noiseOffset:], m.random(sequence, ofBody))
+	binary.BigEndian.PutUint32(body, crc32.Checksum(body[sequenceOffset:], castagnoli))
 	return body
 }
 
-// ReadBody verifies the checksum of a body, and returns the arguments that Body was called with.
+// ReadBody verifies the checksum of a body that [Messages.Body] wrote. It returns the message's
+// sequence number and the scheduled time of its put.
 func ReadBody(body []byte) (sequence uint64, due time.Duration, err error) {
-	if len(body) < bodyNoise || binary.BigEndian.Uint32(body) != crc32.Checksum(body[bodySequence:], castagnoli) {
+	if len(body) < noiseOffset || binary.BigEndian.Uint32(body) != crc32.Checksum(body[sequenceOffset:], castagnoli) {
 		return 0, 0, errors.New("the body does not match its checksum")
 	}
-	return binary.BigEndian.Uint64(body[bodySequence:]), time.Duration(binary.BigEndian.Uint64(body[bodyDue:])), nil
+	sequence = binary.BigEndian.Uint64(body[sequenceOffset:])
+	due = time.Duration(binary.BigEndian.Uint64(body[dueOffset:]))
+	return sequence, due, nil
 }

@@ -48,8 +48,9 @@ type noise struct {
 	randomPerSpan  int    // random bytes at the start of each span; spanBytes if incompressible
 }
 
-// newNoise fills the two random tables from seed. For a compression ratio of n, 1/n of each span of
-// a body will be random. A ratio of 0 counts as 1.
+// newNoise returns a generator of message bodies with the given compression ratio. For example, at
+// a ratio of 4, each span of 256 bytes has 64 random bytes followed by zeros. A ratio of 0 counts
+// as 1.
 func newNoise(seed uint64, ratio Ratio) noise {
 	tables := make([]byte, 2*tableBytes)
 	state := seed
@@ -116,7 +117,7 @@ func appendUniqueKey(dst []byte, hash uint64) []byte {
 	var raw [16]byte
 	binary.BigEndian.PutUint64(raw[:8], hash)
 	binary.BigEndian.PutUint64(raw[8:], mix(hash^0xff)) // the constant is an arbitrary salt
-	// A table is used because changing the case of random digits mispredicts many branches.
+	// Encode by hand: encoding/hex writes lower case, and converting that to upper case is slow.
 	const digits = "0123456789ABCDEF"
 	var key [2 * len(raw)]byte
 	for i, b := range raw {

@@ -79,7 +79,8 @@ func parseOpenMessaging(text []byte) (Spec, error) {
 	}
 	if file.Rate > 0 && file.Rate < unlimitedRate {
 		s.Rate = Rates{{PerSecond: file.Rate}}
-	} else { // the file asks for the highest rate, and so does an empty s.Rate
+	} else {
+		// The file means "as fast as possible". With s.Rate left empty, a run tries rising rates.
 		s.Duration /= 10
 		note("producerRate %.0f runs as a ladder of rates, each for a tenth of the time", file.Rate)
 	}
@@ -91,6 +92,7 @@ func parseOpenMessaging(text []byte) (Spec, error) {
 	} else {
 		note("bodies are random bytes, not the content of payloadFile")
 	}
+	// Each subscription becomes a consumer group, which lags if the file asks for a backlog.
 	lag := Bytes(file.BacklogGiB * (1 << 30))
 	s.Groups = slices.Repeat([]Group{{Lag: Lag{Bytes: lag}}}, file.Subscriptions)
 	if s.hasLaggingGroup() {
@@ -146,8 +148,9 @@ func (o openMessaging) check() error {
 	return errors.Join(p...)
 }
 
-// bodySizes returns the body sizes, and whether any was raised to MinBodyBytes. As in the
-// benchmark, a range of messageSizeDistribution stands for its midpoint, and its units are binary.
+// bodySizes converts the file's message sizes to Sizes. raised reports whether a size had to be
+// raised to MinBodyBytes. As in the OpenMessaging Benchmark, a range stands for its midpoint, and a
+// KB has 1,024 bytes. For example, "256-1KB" gives bodies of 640 bytes.
 func (o openMessaging) bodySizes() (sizes Sizes, raised bool, err error) {
 	var parts []string // SIZExWEIGHT, for ParseSizes
 	add := func(size int, weight uint32) {

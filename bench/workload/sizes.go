@@ -178,5 +178,6 @@ func (s *Sizes) pick(bits uint64) int {
 	return r.low + int(randomBelow(bits&math.MaxUint32, uint64(r.high-r.low+1)))
 }
 
-// randomBelow maps 32 random bits to an integer in [0, n). n must be at most 2^32.
-func randomBelow(bits32, n uint64) uint64 { return bits32 * n >> 32 }
+// randomBelow maps 32 random bits to an integer in [0, n), by multiplying n by the fraction bits32
+// / 2^32. n must be at most 2^32.
+func randomBelow(bits32, n uint64) uint64 { return (bits32 * n) >> 32 }

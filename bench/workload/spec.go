@@ -227,7 +227,9 @@ func (s Spec) LaggingShares() (shares []float64) {
 	return shares
 }
 
-// weightOfFirstTopics returns the sum of the Zipf weights of the first n topics.
+// weightOfFirstTopics returns the traffic of the first n topics together, relative to that of the
+// first topic. The traffic has a Zipf distribution: with a Skew of 1, the sum is 1 + 1/2 + ... +
+// 1/n.
 func (s Spec) weightOfFirstTopics(n int) (sum float64) {
 	for i := range n {
 		sum += math.Pow(float64(i+1), -s.Skew)

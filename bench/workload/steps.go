@@ -14,7 +14,8 @@ type Step struct {
 	CatchUp  *Bytes   `yaml:"catchUp" json:"catchUp,omitempty" check:"rate"` // may be 0
 }
 
-// NeedsLadder reports whether s leaves its append rates to a pilot run.
+// NeedsLadder reports whether s specifies no append rates. The caller must then pass a ladder,
+// which is a list of rising rates, to [Spec.Loads].
 func (s Spec) NeedsLadder() bool { return len(s.Rate) == 0 && len(s.Steps) == 0 }
 
 // Loads returns the load of each step of a run. The steps come from s.Steps, or else from s.Rate,

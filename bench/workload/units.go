@@ -82,9 +82,13 @@ var (
 	errBits = errors.New("the unit may mean bits; give bytes with a capital B, as in MB or MiB")
 )
 
-// ParseBytes parses a size such as 4096, 64KiB, 100 kB or 1.5g. The units kB, MB, GB and TB are
-// decimal. KiB, Ki and K, and likewise for M, G and T, are binary, as K is for dd and the JVM. Case
-// is ignored, except that a unit of bits, such as Mb, is an error. The result is rounded down.
+// ParseBytes parses a size such as 4096, 64KiB, 100 kB or 1.5g, and rounds it down to whole bytes.
+//
+//   - kB means 1,000 bytes.
+//   - KiB, Ki and K mean 1,024 bytes, as K does for dd and the JVM.
+//   - The prefixes M, G and T follow the same rules.
+//
+// Case is ignored, except that a unit of bits, such as Mb, is an error.
 func ParseBytes(text string) (int64, error) {
 	if bitUnit.MatchString(text) {
 		return 0, fmt.Errorf("got %q: %w", text, errBits)
@@ -93,6 +97,7 @@ func ParseBytes(text string) (int64, error) {
 	if m == nil {
 		return 0, sizeSyntaxError(text)
 	}
+	// For example, "1.5GiB" gives "1.5", "g", "i" and "B".
 	number, prefix, binaryMark, unit := m[1], strings.ToLower(m[2]), m[3], m[4]
 	if prefix == "" && strings.Contains(number, ".") { // a fraction of a byte
 		return 0, sizeSyntaxError(text)

@@ -145,8 +145,9 @@ func (a anchors) resolve(source ast.Node) (*node, error) {
 	return n, nil
 }
 
-// computeSize sets n.size from the sizes of its items. Nested aliases can make the size grow
-// exponentially, so it fails if n has more values than the largest allowed file has bytes.
+// computeSize sets n.size to the number of values nested in n, with aliases expanded. It rejects a
+// "YAML bomb", in which nested aliases make a small file expand exponentially. maxFileBytes serves
+// as the limit, because a file without aliases cannot have more values than bytes.
 func (n *node) computeSize() error {
 	for _, item := range n.items {
 		n.size += 1 + item.size
@@ -211,8 +212,8 @@ func (n *node) decode(v reflect.Value, name, check string) error {
 		decodeInto := func(pointer any) error { return n.decode(reflect.ValueOf(pointer).Elem(), name, check) }
 		return unmarshaler.UnmarshalYAML(decodeInto)
 	}
-	if v.Kind() == reflect.Interface { // the node's kind decides the type
-		value := reflect.New(untyped[n.kind]).Elem()
+	if v.Kind() == reflect.Interface { // v becomes a string, a []any or a map[string]any
+		value := reflect.New(defaultTypeOf[n.kind]).Elem()
 		err := n.decode(value, name, check)
 		v.Set(value) // even after an error, to keep the valid items
 		return err
@@ -223,8 +224,10 @@ func (n *node) decode(v reflect.Value, name, check string) error {
 	return n.decodeContent(v, name, check)
 }
 
-// requiredKind returns the kind that n must have to be stored in v. A slice that has a text form
-// takes both a list and a scalar. Any other type with a text form takes only a scalar.
+// requiredKind returns the kind of YAML value that n must be in order to be stored in v. In
+// general, a slice needs a list, a struct or a map needs a mapping, and any other type needs a
+// scalar. A type with an UnmarshalText method takes a scalar instead; if it is a slice, it takes
+// either.
 func (n *node) requiredKind(v reflect.Value) nodeKind {
 	_, hasTextForm := v.Addr().Interface().(encoding.TextUnmarshaler)
 	switch v.Kind() {
@@ -273,8 +276,8 @@ func (n *node) decodeContent(v reflect.Value, name, check string) error {
 	return errors.Join(errs...)
 }
 
-// untyped gives the type in which an interface value receives a node.
-var untyped = map[nodeKind]reflect.Type{
+// defaultTypeOf gives the type in which an interface value receives a node.
+var defaultTypeOf = map[nodeKind]reflect.Type{
 	scalar: reflect.TypeFor[string](), list: reflect.TypeFor[[]any](), mapping: reflect.TypeFor[map[string]any](),
 }
 

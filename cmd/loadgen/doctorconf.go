@@ -149,13 +149,14 @@ func describeFindings(b *strings.Builder, r brokerconf.Report) {
 	}
 }
 
-// describeSettings lists the changed settings and the mainSettings, each with the origin of its
-// value. Of the store paths that are merely derived from another setting, only the commit log's is
-// listed.
+// describeSettings lists the settings that differ from their defaults, and those in mainSettings.
+// Each line says where the value comes from.
 func describeSettings(b *strings.Builder, r brokerconf.Report) {
 	writeParagraph(b, "\nMain and changed settings (use --format json to list all settings):")
 	for _, s := range r.Settings {
 		changed := s.Value != s.Default
+		// Changing the root directory changes many paths with it. Of those, only the commit log's
+		// is worth listing.
 		minorPath := strings.HasPrefix(s.Key, "storePath") && s.Key != "storePathCommitLog"
 		setInFile := s.Line > 0
 		var origin string

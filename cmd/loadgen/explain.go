@@ -56,21 +56,24 @@ func (c *explainCommand) Run(ctx context.Context, con console) error {
 	return errors.Join(err, c.saveAndPrint(con, title, traced))
 }
 
-// changesPlan reports whether a flag other than --duration says what to measure.
+// changesPlan reports whether any of the planFlags other than --duration is given.
 func (c *explainCommand) changesPlan() bool {
 	flags := c.planFlags
 	flags.Duration = nil
 	return !reflect.ValueOf(flags).IsZero()
 }
 
-// trace traces the study or the result that the command line names.
-func (c *explainCommand) trace(ctx context.Context, step time.Duration, o study.Options) (study.Traces, error) {
+// trace runs the study c.Study under the tracer. If c.Study is a result directory, it repeats the
+// study that produced it. A stepDuration of 0 selects the default.
+func (c *explainCommand) trace(
+	ctx context.Context, stepDuration time.Duration, o study.Options,
+) (study.Traces, error) {
 	if c.Study != "" && isResult(c.Study) {
 		if c.changesPlan() {
 			return study.Traces{}, usage(fmt.Errorf("only --duration can change the plan of %s; "+
 				"for other changes, name a study in place of the result", c.Study))
 		}
-		return study.TraceResult(ctx, c.Study, step, o)
+		return study.TraceResult(ctx, c.Study, stepDuration, o)
 	}
 	defaultStudy := study.Builtin[0]
 	spec, err := study.Load(cmp.Or(c.Study, defaultStudy))
@@ -80,7 +83,7 @@ func (c *explainCommand) trace(ctx context.Context, step time.Duration, o study.
 	if err := c.apply(&spec); err != nil {
 		return study.Traces{}, usage(err)
 	}
-	return study.Trace(ctx, spec, step, o)
+	return study.Trace(ctx, spec, stepDuration, o)
 }
 
 // describeTraces returns the title of the report, and an entry for each traced run. The name of a

@@ -40,7 +40,8 @@ func (f *planFlags) apply(s *study.Spec) error {
 		}
 	}
 	if len(f.Disk) > 0 {
-		s.SetDisks(f.Disk) // first, so that a load given by a flag is not lowered
+		// SetDisks may lower the load to suit the disks. It comes first, so that other flags win.
+		s.SetDisks(f.Disk)
 	}
 	if f.Seed != nil {
 		check("--seed", s.SetSeed(*f.Seed))
@@ -114,7 +115,8 @@ func (f *planFlags) duration() (time.Duration, error) {
 	return time.Duration(*f.Duration), nil
 }
 
-// checkNotZero rejects a size of 0, which a workload would take for its default. Nil is valid.
+// checkNotZero rejects a size flag that is set to 0, because a workload would silently replace 0
+// with its default. size is nil if the flag is not given.
 func checkNotZero(size *workload.Bytes) error {
 	if size != nil && *size == 0 {
 		return errors.New("got 0, want a size such as 1GiB")

@@ -91,7 +91,8 @@ func (m measurement) resumeCommand(r *result.Result) string {
 	return report.Quote(resume)
 }
 
-// checkPlan returns an error if --fail-if-worse is given and the plan could never pass that check.
+// checkPlan rejects a study in advance if --fail-if-worse is given but the study cannot detect a
+// regression, for example because it has only one configuration.
 func (m measurement) checkPlan(plan result.Study) error {
 	if m.gate == nil {
 		return nil
@@ -99,7 +100,8 @@ func (m measurement) checkPlan(plan result.Study) error {
 	return m.gate.CheckPlan(plan)
 }
 
-// checkGate returns an error if --fail-if-worse is given and the result does not pass that check.
+// checkGate implements --fail-if-worse. It returns an error if r shows a regression beyond the
+// allowed percentage, or if a verdict is missing. Without the flag, it does nothing.
 func (m measurement) checkGate(r *result.Result) error {
 	if m.gate == nil {
 		return nil
@@ -108,7 +110,8 @@ func (m measurement) checkGate(r *result.Result) error {
 	if err != nil {
 		return compare.ErrUndecided // saveAndPrint gives the reason
 	}
-	return m.gate.Conclude(m.stderr, m.gate.Study(tables))
+	findings := m.gate.Study(tables)
+	return m.gate.Conclude(m.stderr, findings)
 }
 
 // confirm shows what will be done to a running broker, and returns an error unless the user agrees.
@@ -135,12 +138,14 @@ func (m measurement) confirm(ctx context.Context, description string) error {
 	}
 }
 
-// showFirstBlock returns a callback for study.Options.Saved that prints a provisional table after
-// the first block. If the block is slow, one table is also printed earlier: as soon as waiting for
-// another run would exceed firstTableWithin.
+// showFirstBlock returns a callback that gives the user early results. The study calls it after
+// each run. It passes at most two provisional tables to note:
+//
+//   - one when the first block ends;
+//   - one before that, if the user would otherwise see none within firstTableWithin.
 func showFirstBlock(out report.Terminal, note func(string)) func(*result.Result, study.Progress) {
 	began := time.Now()
-	var tableShown, blockDone bool
+	var tableShown, blockDone bool // kept between calls
 	return func(r *result.Result, progress study.Progress) {
 		studyDone := progress.Done == progress.Total // the final table follows anyway
 		if blockDone || studyDone {
@@ -151,8 +156,8 @@ func showFirstBlock(out report.Terminal, note func(string)) func(*result.Result,
 			runsPerBlock += len(r.Study.On(d).Configs)
 		}
 		blockDone = progress.Done%runsPerBlock == 0
-		nextRunEnds := time.Since(began) + progress.LastRun*5/4 // with a margin
-		earlyTableDue := !tableShown && nextRunEnds >= firstTableWithin
+		elapsedAfterNextRun := time.Since(began) + progress.LastRun*5/4 // with a margin of 25 %
+		earlyTableDue := !tableShown && elapsedAfterNextRun >= firstTableWithin
 		tableDue := blockDone || earlyTableDue
 		if !tableDue {
 			return
@@ -206,9 +211,12 @@ func (m measurement) explainHint(r *result.Result) string {
 	return "Why was it slow? As root: " + report.Quote(command) + "\n"
 }
 
-// runFailure returns an error if a store failed or could not run. A local store that ran out of
-// memory or hung during a step is not a failure: it has only missed the objective. For a
-// running broker, any status but OK is a failure, because the network may be the cause.
+// runFailure returns an error if any run of r failed, or else if a store cannot run on this
+// machine.
+//
+// A local store that ran out of memory or hung during a step has not failed: its run is valid, and
+// has only missed the objective. A remote broker has failed with any status but OK, because the
+// network may be the cause.
 func runFailure(r *result.Result) error {
 	var failed, unavailable []*result.Run
 	for _, run := range r.Runs {

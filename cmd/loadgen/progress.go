@@ -53,11 +53,13 @@ func (pos *position) lines() []string {
 	return append([]string{pos.text}, pos.details()...)
 }
 
-// newProgress starts a progress display. total is the amount of work, in any unit, or 0 for work
-// without an end, which gets no bar. every is the period of silence after which a status line is
-// printed, or 0 for never.
-func newProgress(w io.Writer, quiet bool, total int64, every time.Duration) *progress {
-	p := &progress{every: every, total: total, began: time.Now(), stop: make(chan struct{})}
+// newProgress starts a progress display on w. The caller must close it. total is the amount of
+// work, in any unit, or 0 if the work has no end.
+//
+// The display is a bar if w is a terminal and there is a total. Otherwise it prints a status line
+// whenever nothing has been written for maxSilence, or never if that is 0.
+func newProgress(w io.Writer, quiet bool, total int64, maxSilence time.Duration) *progress {
+	p := &progress{every: maxSilence, total: total, began: time.Now(), stop: make(chan struct{})}
 	p.position.Store(new(position))
 	switch {
 	case quiet: // p.w stays nil, so nothing is written
@@ -69,8 +71,9 @@ func newProgress(w io.Writer, quiet bool, total int64, every time.Duration) *pro
 	default:
 		p.w = w
 		p.lastLine = time.Now()
-		if every > 0 {
-			pollPeriod := max(every/10, time.Millisecond) // the silence can begin at any time
+		if maxSilence > 0 {
+			// Any other output postpones the status line, so poll for when it is due.
+			pollPeriod := max(maxSilence/10, time.Millisecond)
 			p.repeat(pollPeriod, p.printStatusLine)
 		}
 	}
@@ -95,12 +98,13 @@ func (p *progress) startBar(total int64) {
 	)
 }
 
-// statusRows returns a filler for each line below the bar, because mpb erases one line per filler.
+// statusRows returns the callbacks (fillers) that draw the status lines below the bar. Each line
+// needs its own filler, because the mpb library erases only one line per filler when it redraws.
 func (p *progress) statusRows() (rows []mpb.BarFiller) {
-	const mostRows = 8 // enough for the activity, the rate and each operation
-	var lines []string // of the current frame
+	const maxRows = 8  // enough for the activity, the rate and each operation
+	var lines []string // shared by the fillers, so that they all show the same position
 	writeRow := func(w io.Writer, row int) error {
-		if row == 0 { // mpb draws the rows in order, so a new frame begins
+		if row == 0 { // mpb draws the rows in order, so a redraw begins here
 			lines = p.position.Load().lines()
 		}
 		if row >= len(lines) {
@@ -110,7 +114,7 @@ func (p *progress) statusRows() (rows []mpb.BarFiller) {
 		_, err := fmt.Fprintln(w, report.Shorten(lines[row], width))
 		return err
 	}
-	for row := range mostRows {
+	for row := range maxRows {
 		fill := func(w io.Writer, _ decor.Statistics) error { return writeRow(w, row) }
 		rows = append(rows, mpb.BarFillerFunc(fill))
 	}

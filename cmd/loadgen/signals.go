@@ -18,14 +18,16 @@ var errNoReader = errors.New("the output pipe was closed by its reader")
 // and keeps the results so far.
 func untilSignal() (ctx context.Context, stdout, stderr io.Writer) {
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt)
-	context.AfterFunc(ctx, stop) // a second Ctrl-C kills the process
-	// Keep handling these signals after the first one, because timeout(1) sends SIGTERM twice and
-	// closing a terminal sends SIGHUP twice.
+	context.AfterFunc(ctx, stop) // restore the default, so that a second Ctrl-C kills the process
+
+	// A second SIGTERM or SIGHUP must not kill the process, so their handler is never stopped.
+	// timeout(1) sends SIGTERM twice, and closing a terminal sends SIGHUP twice.
 	terminationSignals := []os.Signal{syscall.SIGTERM}
 	if !signal.Ignored(syscall.SIGHUP) { // ignored under nohup
 		terminationSignals = append(terminationSignals, syscall.SIGHUP)
 	}
 	ctx, _ = signal.NotifyContext(ctx, terminationSignals...)
+
 	ctx, cancel := context.WithCancel(ctx)
 	// Handle SIGPIPE so that a write to a closed pipe returns an error instead of killing the
 	// process.
@@ -33,13 +35,13 @@ func untilSignal() (ctx context.Context, stdout, stderr io.Writer) {
 	return ctx, watchForClosedPipe(os.Stdout, cancel), watchForClosedPipe(os.Stderr, cancel)
 }
 
-// watchForClosedPipe wraps an output file so that a write to a closed pipe calls the given function
-// to stop the program. A terminal is returned unwrapped.
-func watchForClosedPipe(f *os.File, end func()) io.Writer {
+// watchForClosedPipe wraps f so that a write to a closed pipe calls stopProgram. A terminal is
+// returned unwrapped, so that isTerminal still recognizes it.
+func watchForClosedPipe(f *os.File, stopProgram func()) io.Writer {
 	if isTerminal(f) {
 		return f
 	}
-	return pipe{f, end}
+	return pipe{f, stopProgram}
 }
 
 // A pipe is an output stream that calls end when its reader has closed it.

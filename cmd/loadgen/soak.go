@@ -34,7 +34,9 @@ type soakCommand struct {
 // soakRate is the append rate for a workload that has none, in messages per second.
 const soakRate = 50_000
 
-// Run performs the soak run and prints its summary. It keeps the store if a check fails.
+// Run puts a temporary store under load, kills and restarts it periodically, and prints a summary.
+// The time from one start to the next kill is called a life. If a check fails, the store's
+// directory is kept for inspection.
 func (c *soakCommand) Run(ctx context.Context, con console) error {
 	options, err := c.options()
 	if err != nil {
@@ -47,16 +49,16 @@ func (c *soakCommand) Run(ctx context.Context, con console) error {
 	if err != nil {
 		return err
 	}
-	total := time.Duration(options.Lives()) * options.KillEvery
-	display := newProgress(con.stderr, c.Quiet, total.Milliseconds(), con.statusEvery)
-	var shortfalls []result.Shortfall
+	timeUnderLoad := time.Duration(options.Lives()) * options.KillEvery
+	display := newProgress(con.stderr, c.Quiet, timeUnderLoad.Milliseconds(), con.statusEvery)
+	var shortfalls []result.Shortfall // why the memory limit cannot be applied, if so
 	options.Plan.MemoryLimit, shortfalls = study.MemoryLimit(options.Plan.Workload, host.VolumeOf(c.Dir))
 	for _, shortfall := range shortfalls {
 		display.note("%s", shortfall.Line())
 	}
 	display.showDone(0, "filling the log in %s", options.Plan.Dir)
 	options.Progress = func(done time.Duration, life int, step result.Step) {
-		if !step.Met {
+		if !step.Met { // it missed the objective
 			display.note("after %v, in life %d, a step missed %q", done, life, step.Missed)
 		}
 		p99 := step.Latency[result.Append].P99.Round(time.Microsecond)
@@ -81,13 +83,13 @@ func (c *soakCommand) Run(ctx context.Context, con console) error {
 // options validates the flags and converts them to the options of a soak run. It also checks that
 // the disk has enough free space. It does not write to the disk.
 func (c *soakCommand) options() (o soak.Options, err error) {
-	const longest = 365 * 24 * time.Hour
-	if c.KillEvery < 100*time.Millisecond || c.Duration < c.KillEvery || c.Duration > longest {
+	const maxDuration = 365 * 24 * time.Hour
+	if c.KillEvery < 100*time.Millisecond || c.Duration < c.KillEvery || c.Duration > maxDuration {
 		return o, fmt.Errorf("got --kill-every %v and --duration %v; --kill-every must be at least 100ms and no longer than --duration, and --duration must be at most %v",
-			c.KillEvery, c.Duration, longest)
+			c.KillEvery, c.Duration, maxDuration)
 	}
 	o = soak.Options{
-		Config:    strings.Join(append([]string{c.Config}, c.Set...), "+"),
+		Config:    strings.Join(append([]string{c.Config}, c.Set...), "+"), // a label: NAME+KEY=VALUE+…
 		Duration:  c.Duration,
 		KillEvery: c.KillEvery,
 	}
@@ -101,7 +103,7 @@ func (c *soakCommand) options() (o soak.Options, err error) {
 	if err != nil {
 		return o, fmt.Errorf("--objective: %w", err)
 	}
-	config, err := study.Config{}.With(c.Set)
+	config, err := study.Config{}.With(c.Set) // only to parse KEY=VALUE into a map
 	if err != nil {
 		return o, fmt.Errorf("--set: %w", err)
 	}

@@ -46,9 +46,8 @@ func (d *studyDisplay) close() { d.progress.close() }
 // studyBarTotal is the total of a study's progress bar.
 const studyBarTotal = 1000
 
-// positionOf converts the progress of a study to a position of the display. The lines with
-// percentiles are computed later, on the display's goroutine, so that the load generator is not
-// delayed.
+// positionOf converts the progress of a study to what the progress bar shows. While a run is
+// measuring, that includes lines with its current rate and latencies, which live formats.
 func positionOf(current study.Progress, live *report.Live) position {
 	p := position{
 		done: int64(studyBarTotal * current.Share),
@@ -56,10 +55,11 @@ func positionOf(current study.Progress, live *report.Live) position {
 		text: current.Stage + ": " + current.Activity,
 	}
 	run := current.Run
-	if run.Filled > 0 {
+	if run.Filled > 0 { // the run is filling the commit log
 		p.text += fmt.Sprintf(" (%.0f %% of the log)", 100*run.Filled)
 	}
 	if run.Measuring {
+		// Leave the percentiles to the display's goroutine, so that the generator is not delayed.
 		p.details = sync.OnceValue(func() []string { return live.Lines(run.Achieved, run.Recent, run.Waiting) })
 	}
 	return p

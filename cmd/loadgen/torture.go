@@ -119,8 +119,8 @@ func (c *tortureCommand) maxLogBytes() (int64, error) {
 	return n, nil
 }
 
-// commandForRounds returns the command line that executes the given rounds, with the flags that
-// determine their plan.
+// commandForRounds returns a command line with which the user can resume or repeat the test,
+// starting at round number from. It includes the flags of c that affect what a round does.
 func (c *tortureCommand) commandForRounds(from, rounds int) []string {
 	words := commandOf("torture", c.Dir, "--seed", strconv.FormatUint(c.Seed, 10), "--acks", strconv.Itoa(c.Acks),
 		"--from", strconv.Itoa(from), "--rounds", strconv.Itoa(rounds))

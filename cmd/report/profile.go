@@ -60,10 +60,12 @@ type profileFlags struct {
 	err      error                     // set by Parse, which cannot return an error
 }
 
-// StringList defines one of pprof's list flags, limited here to a single value. The flag diff_base
-// is not offered to the user, because the method sources sets it.
+// StringList is called by pprof to define a flag that takes a list of strings. Here, each list
+// holds exactly one value.
 func (f *profileFlags) StringList(name, value, usage string) *[]*string {
 	if name == "diff_base" {
+		// This flag selects the profile to subtract. Hide it from the user, and keep its value in
+		// f.diffBase, so that f.sources can set it if two profiles are given.
 		f.diffBase = []*string{new(string)}
 		return &f.diffBase
 	}
@@ -125,8 +127,9 @@ func (f *profileFlags) printUsage() {
 	})
 }
 
-// load reads the profiles of one or two runs into f.profiles, under the names A and B. Of two
-// profiles, either both or neither must be scaled per message.
+// load reads the profiles at one or two paths into f.profiles, under the names A and B. A profile
+// from loadgen run --profile is scaled to a fixed number of messages, and others are not. load
+// refuses to compare a scaled profile with an unscaled one.
 func (f *profileFlags) load(kind string, runs []string) error {
 	if len(runs) != 1 && len(runs) != 2 {
 		return usageError{fmt.Errorf("report profile: got %d runs; specify one run, or two to compare", len(runs))}
@@ -152,11 +155,11 @@ func (f *profileFlags) load(kind string, runs []string) error {
 	return nil
 }
 
-// sources applies the default flags, and returns the name of the profile to display. With two
-// profiles, it returns B, and makes A the base that pprof subtracts. After a failure, it sets f.err
-// and returns nil.
+// sources tells pprof what to show. It sets the flags for the view, and returns the name of a
+// loaded profile as a list of one. With one profile, that is "A". With two, it is "B", from which
+// pprof subtracts A. After a failure, sources sets f.err and returns nil.
 func (f *profileFlags) sources() []string {
-	hasPprofFlag := false
+	hasPprofFlag := false // whether the user gave any flag but our own --kind
 	f.Visit(func(option *flag.Flag) {
 		if option.Name != "kind" {
 			hasPprofFlag = true
@@ -175,7 +178,7 @@ func (f *profileFlags) sources() []string {
 	if len(f.profiles) == 1 {
 		return []string{"A"}
 	}
-	*f.diffBase[0] = "A"
+	*f.diffBase[0] = "A" // as if the user had given -diff_base A
 	return []string{"B"}
 }
 

@@ -114,7 +114,7 @@ func expectedRecord(m *Message, got recordLine) recordLine {
 	if encoded.StoreHost.Addr().Is6() {
 		want.SysFlag |= message.FlagStoreHostV6
 	}
-	// The store assigns the offsets in the light queues.
+	// A message can list additional "light" queues (LMQ). The store assigns its offsets in them.
 	if _, light := want.Properties[message.PropertyLightQueues]; light {
 		want.Properties[message.PropertyLightOffsets] = got.Properties[message.PropertyLightOffsets]
 	}

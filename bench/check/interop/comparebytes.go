@@ -69,7 +69,7 @@ func (c *comparison) compareLogs() error {
 // their offsets may differ only if some message records differ in size.
 func (c *comparison) compareBlanks() error {
 	c.Blanks = len(c.a.blanks)
-	mayBeShifted := c.Sizes > 0 // c.Sizes counts the records that differ in size
+	mayBeShifted := c.Sizes > 0 // compareLogs has counted the records that differ in size
 	if len(c.a.blanks) != len(c.b.blanks) && !mayBeShifted {
 		return fmt.Errorf("%w: %d blank records in %s, %d in %s",
 			errDiffers, len(c.a.blanks), c.a.dir, len(c.b.blanks), c.b.dir)
@@ -96,9 +96,8 @@ const (
 )
 
 // comparableBytes returns a copy of the record's bytes without the fields that may differ between
-// stores. It zeroes the store timestamp and a correct physical offset. A wrong physical offset is
-// kept, so that the comparison fails. With dropProperties, it also drops the properties and zeroes
-// the record size.
+// stores: the store timestamp and the physical offset are zeroed. With dropProperties, the
+// properties are removed too.
 func (r *record) comparableBytes(dropProperties bool) []byte {
 	const (
 		hostV4Bytes           = 4 + 4 // address and port
@@ -109,30 +108,33 @@ func (r *record) comparableBytes(dropProperties bool) []byte {
 		propertiesLengthBytes = 2
 	)
 	b := bytes.Clone(r.bytes)
+	// The store timestamp follows the born host, whose size depends on its IP version.
 	storeTimestampAt := bornHostAt + hostV4Bytes
 	if r.SysFlag&message.FlagBornHostV6 != 0 {
 		storeTimestampAt = bornHostAt + hostV6Bytes
 	}
 	clear(b[storeTimestampAt:][:timestampBytes])
-	if r.PhysicalOffset == r.offset {
+	if r.PhysicalOffset == r.offset { // a wrong offset is kept, so that the comparison fails
 		clear(b[physicalOffsetAt:][:offsetBytes])
 	}
 	if dropProperties {
-		clear(b[:sizeBytes])
+		clear(b[:sizeBytes]) // the record's size includes the properties
 		b = b[:len(b)-len(r.Properties)-propertiesLengthBytes]
 	}
 	return b
 }
 
-// compareRecords compares the corresponding commit log records of two stores. Their properties may
-// be encoded differently only for delayed messages and light message queues (LMQ). Their physical
-// offsets may differ only if an earlier pair of records differed in size. Accepted differences in
-// the properties and the size are counted in c.
+// compareRecords checks that two stores wrote the same record for a message, and counts the
+// accepted differences in c. It must be called in log order, because it uses the count of earlier
+// size differences, c.Sizes.
 func (c *comparison) compareRecords(x, y *record) error {
+	// A store re-encodes the properties of messages for light queues (LMQ) and of delayed messages.
+	// Their bytes may then differ, as long as they decode to the same values.
 	_, inLightQueue := x.Properties.Get(message.PropertyLightQueues)
 	mayBeRewritten := inLightQueue || string(x.Topic) == message.ScheduleTopic
 	ignoreProperties := mayBeRewritten && maps.Equal(propertyMap(x.Properties), propertyMap(y.Properties))
 	a, b := x.comparableBytes(ignoreProperties), y.comparableBytes(ignoreProperties)
+	// A difference in size shifts the later records. Until then, the offsets must be equal.
 	earlierSizesEqual := c.Sizes == 0
 	misplaced := x.PhysicalOffset != y.PhysicalOffset && earlierSizesEqual
 	if !bytes.Equal(a, b) || misplaced {

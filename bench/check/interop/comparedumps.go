@@ -53,8 +53,8 @@ func CompareDumps(a, b io.Reader, r Release) (c DumpComparison, err error) {
 	}
 }
 
-// differOnlyInDeliveryTime reports whether two dump lines describe the same delayed message, but
-// only one has the delivery time as its tags code. The other line then has a 32-bit tag hash.
+// differOnlyInDeliveryTime reports whether two dump lines describe the same queue entry of a
+// delayed message, but only one has its delivery time.
 func differOnlyInDeliveryTime(a, b []byte) bool {
 	var x, y messageLine
 	if err := errors.Join(json.Unmarshal(a, &x), json.Unmarshal(b, &y)); err != nil {
@@ -63,6 +63,8 @@ func differOnlyInDeliveryTime(a, b []byte) bool {
 	if x.Kind != "message" || x.Topic != message.ScheduleTopic {
 		return false
 	}
+	// An entry's tags code is either a 32-bit hash of the tags, or a delivery time in Unix
+	// milliseconds, which is far larger.
 	xHasTime := x.TagsCode > math.MaxInt32
 	yHasTime := y.TagsCode > math.MaxInt32
 	x.TagsCode = y.TagsCode // to compare all other fields

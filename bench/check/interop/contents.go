@@ -88,8 +88,8 @@ func (c *contents) readLog(dir string) error {
 	return nil
 }
 
-// decodeFirst decodes the message record or blank record at the start of b. A blank record has only
-// a size. In a corrupt log, the size may be zero or negative.
+// decodeFirst decodes the record at the start of b. For a blank record, which pads the end of a log
+// file, r is zero. The caller must check size, which may be zero or negative in a corrupt log.
 func decodeFirst(b []byte) (r message.Record, size int, isBlank bool, err error) {
 	size, magic, err := message.RecordSize(b)
 	if err != nil {

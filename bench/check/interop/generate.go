@@ -120,7 +120,7 @@ type generator struct {
 	n    int // number of the current operation
 }
 
-// intN returns a pseudo-random number in [0, n).
+// intN returns a pseudo-random number in [0, n), from the top 31 bits of the next random value.
 func (g *generator) intN(n int) int { return int((g.rng.next() >> 33) % uint64(n)) }
 
 // percent returns true with a probability of n percent.
@@ -136,7 +136,7 @@ func (g *generator) operation(n int) Operation {
 	// Each special kind of message has a fixed position in every 50 operations, so that short
 	// scripts contain all kinds. Most kinds also occur at random.
 	position := n % 50
-	roll := g.intN(100)
+	roll := g.intN(100) // the thresholds are cumulative: 8 % batches, 4 % prepared, and so on
 	switch {
 	case position == 7 || roll < 8:
 		o.Kind = "batch"
@@ -161,18 +161,20 @@ func (g *generator) operation(n int) Operation {
 	return o
 }
 
-// delayed returns a message with a long delay. With Spec.NoRewritten, the message has no delay.
+// delayed returns a message with a long delay. A store rewrites the properties of such a message,
+// so with Spec.NoRewritten the message has no delay.
 func (g *generator) delayed() Message {
 	m := g.message()
 	if !g.spec.NoRewritten {
-		// The two highest default levels, and one that the store must lower to the highest.
+		// By default there are 18 delay levels, so the store must lower 25 to 18.
 		m.addProperty(message.PropertyDelay, pick(g, "17", "18", "25"))
 	}
 	return m
 }
 
-// forLightQueues returns a message that is also added to light queues. With Spec.NoRewritten, the
-// message lists no light queues.
+// forLightQueues returns a message that lists light queues (LMQ), to which the store adds it as
+// well as to its own queue. A store rewrites the properties of such a message, so with
+// Spec.NoRewritten the message lists none.
 func (g *generator) forLightQueues() Message {
 	m := g.message()
 	// RocketMQ 4.9 drops the WAIT property when it adds light queue offsets to a message, so omit it.
@@ -192,7 +194,8 @@ func (g *generator) withLongTopic() Message {
 	return m
 }
 
-// withLongRetryTopic returns a message whose topic needs the version 2 format.
+// withLongRetryTopic returns a message for the retry topic of a consumer group. The topic is longer
+// than 127 bytes, so it needs version 2 of the record format.
 func (g *generator) withLongRetryTopic() Message {
 	m := g.message()
 	groupBytes := pick(g, 121, 160, 247) // with the prefix: 128, 167 or 254 bytes

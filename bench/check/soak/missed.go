@@ -50,9 +50,12 @@ func (r *Report) misses() (missed misses) {
 	return missed
 }
 
-// explainedByStolenTime reports whether a step meets the objective once the latency limits are
-// raised by extraStolen, the CPU time that the hypervisor stole beyond the median. The limits are
-// not raised for a late generator, because the store itself can make the generator late.
+// explainedByStolenTime reports whether the hypervisor can be blamed for a step that missed the
+// objective. extraStolen is the CPU time that it stole in this step, minus the median of all steps.
+// The step must meet the objective once the latency limits are raised by that time.
+//
+// A generator that fell behind its schedule gets no such allowance, because the store itself can
+// delay the generator.
 func explainedByStolenTime(extraStolen time.Duration, step result.Step, objective result.Objective) bool {
 	objective.Put += extraStolen
 	objective.EndToEnd += extraStolen

@@ -76,7 +76,8 @@ func (r *Report) verdicts() []verdict {
 	}
 }
 
-// messagesVerdict always passes, because a lost or corrupt message would have ended the run.
+// messagesVerdict reports how many messages were read back after the kills. It always passes,
+// because a lost or corrupt message would have ended the run earlier.
 func (r *Report) messagesVerdict() verdict {
 	var readBack int64
 	for _, l := range r.lives {
@@ -115,12 +116,14 @@ func (r *Report) auditVerdict() verdict {
 	return verdict{"audit", passedIf(a.Clean()), evidence}
 }
 
-// objectiveVerdict checks that every step met the objective or is excused.
+// objectiveVerdict checks that every step met the objective. A miss is excused if CPU time stolen
+// by the hypervisor explains it.
 func (r *Report) objectiveVerdict() verdict {
 	missed := r.misses()
 	limits := r.options.Plan.Objective
 	evidence := fmt.Sprintf("%v; the p99 limits are %v and %v", missed, limits.Put, limits.EndToEnd)
-	return verdict{"objective", passedIf(len(missed.list) == missed.excused), evidence}
+	allExcused := len(missed.list) == missed.excused
+	return verdict{"objective", passedIf(allExcused), evidence}
 }
 
 // Text writes the report to out: the number of missed steps, the load and the machine, the missed

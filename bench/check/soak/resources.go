@@ -71,7 +71,7 @@ func sampleResources(pid int, dir string) (usage sample, err error) {
 // The memory excludes the engine's cache of old records, which has a fixed size but may take any
 // time to fill. The cache is recognized by MADV_NOHUGEPAGE, which Go's heap does not have.
 func readMappings(smaps string) (sharedCount, anonymousBytes int64, err error) {
-	var anonymousKiB int64
+	var anonymousKiB int64 // of the current mapping; used when its VmFlags line is reached
 	for line := range strings.Lines(smaps) {
 		key, value, _ := strings.Cut(line, ":")
 		switch key {
@@ -151,6 +151,7 @@ func growth(r resource, lives []life) (within, across int64) {
 func (o Options) shortestLife(r resource) time.Duration {
 	load := o.Plan.Workload
 	bytesPerSecond := o.Plan.Steps[0].Offered * load.RecordBytes()
+	// A message expires after about a whole log and one more file have been written.
 	logTurnoverSeconds := float64(load.Log+load.File) / bytesPerSecond
 	longestIncreaseSeconds := logTurnoverSeconds + o.Store.CleanInterval.Seconds()
 	if r == memory {

@@ -39,10 +39,12 @@ func (o Options) Lives() int { return int((o.Duration + o.KillEvery - 1) / o.Kil
 // usualStep is the duration of a step, unless a life is too short for one step in each quarter.
 const usualStep = 5 * time.Second
 
-// stepPlan returns the load of each step, and the number of steps in a life.
+// stepPlan divides the time between two kills into steps of equal duration. It returns the load of
+// one step and the number of steps.
 func (o Options) stepPlan() (load result.Load, count int) {
 	load = o.Plan.Steps[0]
-	count = max(int(o.KillEvery/usualStep), 4) // the leak check needs a step in each quarter
+	const minSteps = 4 // the leak check needs a sample from each quarter of that time
+	count = max(int(o.KillEvery/usualStep), minSteps)
 	load.Duration = o.KillEvery / time.Duration(count)
 	return load, count
 }
@@ -107,11 +109,12 @@ func Run(ctx context.Context, o Options) (r *Report, err error) {
 	return r, err
 }
 
-// runLife adds one life to the report. It runs the steps, kills the store during the last one,
-// opens the store again and reads all its messages.
+// runLife measures one process of the store until it is killed (a life), and appends the result to
+// r.lives. It runs the steps and kills the process during the last one. It then opens the store
+// again and reads all its messages.
 func (r *Report) runLife(ctx context.Context, session *generator.Session) error {
 	o := r.options
-	timeBefore := time.Duration(len(r.lives)) * o.KillEvery
+	earlierLivesTime := time.Duration(len(r.lives)) * o.KillEvery
 	r.lives = append(r.lives, life{}) // added first, so that a life that fails is reported too
 	l := &r.lives[len(r.lives)-1]
 	load, stepCount := o.stepPlan()
@@ -121,14 +124,14 @@ func (r *Report) runLife(ctx context.Context, session *generator.Session) error 
 		if n == stepCount {
 			runStep = session.StepAndKill
 		}
-		// If the sample failed because the process has ended, the step gives the reason.
+		// Run the step even if sampling failed. If the process has died, the step's error says why.
 		step, err := runStep(ctx, load)
 		if err := errors.Join(err, sampleErr); err != nil {
 			return err
 		}
 		l.steps = append(l.steps, step)
 		l.samples = append(l.samples, usage)
-		o.Progress(timeBefore+time.Duration(n)*load.Duration, len(r.lives), step)
+		o.Progress(earlierLivesTime+time.Duration(n)*load.Duration, len(r.lives), step)
 	}
 	reopenTime, err := session.Reopen(ctx)
 	if err != nil {

@@ -75,10 +75,12 @@ func (c *batchCutter) Map(f *os.File, length int64, p mmap.Prot) (mmap.Region, e
 	return c.files[base], nil
 }
 
-// setKillPoint arranges for the process to die while it appends a batch at a log offset. The kill
-// point is the last page boundary in the batch, and the mapping is write-protected from there on.
+// setKillPoint arranges for the process to die partway through a batch that is about to be appended
+// at logOffset. The kill point is the last page boundary within the batch. The mapping is
+// write-protected from there on, so that the append cannot pass it. cuttableFile.WriteAt does the
+// actual kill.
 //
-// If the batch is unsuitable, it does nothing, so that a later batch can be tried.
+// If the batch is unsuitable, setKillPoint does nothing, so that a later batch can be tried.
 func (c *batchCutter) setKillPoint(batch []message.Message, logOffset, fileBytes int64) error {
 	firstRecordBytes, batchBytes, err := encodedSizes(batch)
 	if err != nil {
@@ -129,13 +131,14 @@ type cuttableFile struct {
 	killPoint atomic.Int64 // position in the file, or 0 for none
 }
 
-// WriteAt writes to the file, but kills the process if the append has reached the kill point.
+// WriteAt writes to the file, unless the store has reached f.killPoint, a position in the middle of
+// a batch. It then kills the process, which leaves that batch partly written.
 func (f *cuttableFile) WriteAt(p []byte, off int64) (int, error) {
 	killPoint := f.killPoint.Load() // 0 if none is set
 	switch {
 	case killPoint > 0 && !f.cutter.buffers:
-		// Without transient buffers, appends use the mapping. A write call therefore means that
-		// an append has faulted at the kill point, and that the store is trying to clean up.
+		// Without transient buffers, appends use the mapping. It is write-protected from the kill
+		// point on. This call means that an append has faulted there and the store is cleaning up.
 		f.cutter.kill()
 	case off < killPoint && killPoint < off+int64(len(p)): // this write crosses the kill point
 		_, _ = f.Region.WriteAt(p[:killPoint-off], off) // a failed or short write is fine too

@@ -41,8 +41,8 @@ func (c *checker) checkLogStart(maxLogBytes int64) error {
 	log := c.store.Snapshot().CommitLog
 	logStart := log.MinOffset
 	fileBytes := c.store.Options().CommitLogFileBytes
-	filesDeleted := logStart > c.ledger.Min
-	leastKeptBytes := maxLogBytes / 2
+	filesDeleted := logStart > c.ledger.Min // the ledger has the start at the previous check
+	leastKeptBytes := maxLogBytes / 2       // a loose bound, because retention deletes whole files
 	switch {
 	case logStart < c.ledger.Min || logStart%fileBytes != 0:
 		c.add("the commit log starts at offset %d, want a file boundary at or after its previous start, %d",
@@ -195,13 +195,14 @@ func (c *checker) recheck(i int) {
 	c.checkKeys(want)
 }
 
-// checkQueues checks that records can be read through their consume queues. It reads the ledger's
-// records from index firstNewRecord on, with and without a tag filter. It also reads a random
-// sample of the older records in each queue.
+// checkQueues checks that records can be read through their consume queues. It reads the unexpired
+// records of c.ledger.Records[firstNewRecord:], with and without a tag filter. It also reads a
+// random sample of the older records in each queue.
 func (c *checker) checkQueues(firstNewRecord int, rng *rand.Rand) {
 	firstLiveRecord := c.ledger.firstLive()
 	for queue, ledgerIndexes := range c.ledger.queues {
-		// ledgerIndexes is indexed by queue offset, so these searches return queue offsets.
+		// The message at queue offset n is c.ledger.Records[ledgerIndexes[n]]. Find the queue
+		// offsets of the first unexpired message and of the first new one.
 		minOffset, _ := slices.BinarySearch(ledgerIndexes, firstLiveRecord)
 		firstNewOffset, _ := slices.BinarySearch(ledgerIndexes, max(firstNewRecord, firstLiveRecord))
 		c.checkEntries(queue, ledgerIndexes, minOffset, firstNewOffset, len(ledgerIndexes))
@@ -251,10 +252,11 @@ func (c *checker) checkEntries(queue engine.QueueName, ledgerIndexes []int, minO
 }
 
 // checkTagFilter reads a queue from offset begin with a tag filter, and checks that it returns
-// exactly the messages with that tag.
+// exactly the messages with that tag. ledgerIndexes maps each queue offset to the index of the
+// expected record in c.ledger.Records.
 func (c *checker) checkTagFilter(queue engine.QueueName, ledgerIndexes []int, begin int) {
 	tag := fmt.Sprintf("tag-%d", (int(queue.ID)+begin)%tags) // any tag will do; this varies it
-	var want, got []int64
+	var want, got []int64                                    // log offsets
 	for _, i := range ledgerIndexes[begin:] {
 		r := c.ledger.Records[i]
 		value, _ := c.content.message(r.ID).Properties.Get(message.PropertyTags)

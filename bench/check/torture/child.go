@@ -107,20 +107,18 @@ type child struct {
 	writersDone chan struct{} // closed when all writers have returned
 }
 
-// setUpDisk routes the store's disk calls through a fault injector. Depending on the planned crash,
-// the calls then reach a simulated disk, a recorder of synced data, or the operating system. It
-// also installs the wrappers that track allocations in a large round and that kill the process
-// within a batch.
+// setUpDisk changes c.options so that the store's disk calls pass through the fault injector
+// c.faults. The planned crash determines where the calls go from there.
 func (c *child) setUpDisk() error {
 	switch {
-	case !c.Session.keepsCache():
+	case !c.Session.keepsCache(): // a power failure needs a simulated disk
 		c.simulatedDisk = mmaptest.NewHeap()
-		c.simulatedDisk.LoseNames = true
+		c.simulatedDisk.LoseNames = true // unsynced directory entries may be lost too
 		if err := c.Image.load(c.simulatedDisk); err != nil {
 			return err
 		}
 		c.faults = c.simulatedDisk.Faults
-	case c.Record:
+	case c.Record: // use the real disk, and copy the synced data for a later power failure
 		if err := c.Image.create(); err != nil {
 			return err
 		}
@@ -131,10 +129,11 @@ func (c *child) setUpDisk() error {
 	}
 	c.setRule(allowAll)
 	var disk enginetest.Disk = c.faults
-	if c.Large {
+	if c.Large { // track how much of the first log file has disk blocks
 		c.firstLogFile = &firstFile{Disk: disk, reporter: c.reporter}
 		disk = c.firstLogFile
 	}
+	// The cutter wraps the log's mappings, so that it can kill the process within a batch.
 	c.cutter = &batchCutter{
 		Mapper:  c.faults,
 		buffers: c.options.SyncPath == engine.SyncPwrite,
@@ -164,7 +163,7 @@ func (c *child) setRule(r mmaptest.Rule) {
 // It returns only if a clean shutdown was planned, or if the store fails to open or close.
 func (c *child) runSession() {
 	if c.Session.InOpen {
-		c.triggerCrash()
+		c.triggerCrash() // returns at once; a goroutine ends the process later
 	}
 	store, err := engine.Open(c.Image.Store, c.options)
 	if err != nil {
@@ -174,14 +173,15 @@ func (c *child) runSession() {
 	c.report(event{Kind: opened, Committed: store.Snapshot().Recovery.EndOffset})
 	c.noteIf("disk full while opening the store", c.noSpaceErrors.Load() > 0)
 	if c.Session.InOpen && c.Session.Ending == endDiskFull {
-		c.fillDisk(c.Session.NoSpaceCalls) // from now on, only a limited number of calls fail
+		// The disk was full throughout Open. Let it have space again after a few more failed calls.
+		c.fillDisk(c.Session.NoSpaceCalls)
 	}
 	go c.reportWatermarks(store)
 	c.startReader(store)
 	c.startWriters(store)
 	c.runShortage(store)
 	select {
-	case <-c.crashDue:
+	case <-c.crashDue: // the planned number of puts is acknowledged
 	case <-c.writersDone:
 	}
 	closesStore := c.Session.Ending == endClose || c.Session.InClose
@@ -208,10 +208,11 @@ func (c *child) runSession() {
 // store makes too few calls, the child crashes after this time anyway.
 const faultTimeout = 2 * time.Second
 
-// triggerCrash injects the planned fault, such as a power failure or a full disk. It starts a
-// goroutine that ends the process once the fault has occurred or a timeout has expired.
+// triggerCrash starts the planned crash, and returns without waiting for it. It injects the planned
+// disk fault, if any. A goroutine then ends the process, by a kill or a simulated power failure.
 func (c *child) triggerCrash() {
-	var crashNow <-chan struct{} // closed when the process should end; nil waits for the timeout
+	// The goroutine calls crash when crashNow is closed, or after timeout at the latest.
+	var crashNow <-chan struct{}
 	timeout := faultTimeout
 	crash := c.failPower
 	switch c.Session.Ending {
@@ -220,7 +221,9 @@ func (c *child) triggerCrash() {
 	case endKill:
 		timeout = time.Duration(c.Session.DelayUs) * time.Microsecond
 		crash = c.kill
-		if c.Session.killsInBatch() { // the cutter kills; the goroutine below is only a fallback
+		if c.Session.killsInBatch() {
+			// c.cutter kills the process within the next suitable batch. The goroutine is only a
+			// fallback, in case there is no such batch.
 			c.cutter.armed.Store(true)
 			crashNow = c.moreAcked
 			timeout = batchTimeout
@@ -231,7 +234,7 @@ func (c *child) triggerCrash() {
 			calls = math.MaxInt // keep the disk full until Open returns
 		}
 		c.fillDisk(calls)
-		crashNow = c.moreAcked
+		crashNow = c.moreAcked // Session.MoreAcks further puts must succeed first
 		timeout = sessionTimeout
 		crash = c.kill
 	case endSyncFail:
@@ -301,7 +304,8 @@ func (c *child) failPower() {
 	if !c.Session.SyncedOnly {
 		rng = rand.New(rand.NewPCG(c.Session.Seed, powerFailureStream))
 	}
-	// A sync that was already under way may complete after the copy, and must not be reported.
+	// Block all other reports before copying. Otherwise a sync that is still running could be
+	// reported as complete although its data is missing from the copy.
 	c.reportLast(func() event {
 		if err := c.simulatedDisk.CrashClone(c.Image.Store, c.Clone, rng); err != nil {
 			return event{Kind: violation, Text: fmt.Sprintf("cannot simulate the power failure: %v", err)}

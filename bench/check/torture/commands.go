@@ -78,9 +78,9 @@ func (c commandSpec) execute(ctx context.Context) (int64, error) {
 	return calls.Load(), err
 }
 
-// startCommands is the counterpart of start for rounds that kill maintenance commands. It checks
-// that the parent of d holds nothing but d. Such rounds are independent of each other, so it
-// returns the requested round, at least 1, and an empty ledger.
+// startCommands checks that d can be the working directory for rounds that kill maintenance
+// commands: its parent must hold nothing else. It returns the first round to run, which is at least
+// 1. The returned list of verified records is empty, because each round writes a new store.
 func (d directory) startCommands(seed uint64, round int) (int, *ledger, error) {
 	parent := filepath.Dir(string(d))
 	entries, _ := os.ReadDir(parent) // the parent may not exist yet
@@ -112,13 +112,14 @@ func (r *run) runCommandRound(ctx context.Context, v *violations, round Round) e
 	if err := runChild(ctx, v, h, r.content, r.Command); err != nil || v.found() {
 		return err
 	}
-	killed := !h.closed
+	killed := !h.closed // the child reports "closed" when its command has finished
 	phase := "finished before the kill"
 	if killed {
 		phase = killPhase(layout, oldInodes)
 	}
 	r.summary.Kills[command.Name+": "+phase]++
-	// This deliberate defect makes the swap impossible to complete. The check must detect it.
+	// To test the check itself, faultSwap deletes the directories that a killed repair had rebuilt
+	// and was about to swap in.
 	if r.Fault == faultSwap && layout.StagingCommitted() {
 		if err := os.RemoveAll(string(layout.Staging())); err != nil {
 			return err
@@ -194,8 +195,9 @@ func queueAndIndexInodes(l enginetest.Layout) (inodes []uint64) {
 	return inodes
 }
 
-// killPhase describes how far a command had got when it was killed. oldInodes identifies the queue
-// and index directories from before the command.
+// killPhase describes how far a maintenance command had got when it was killed. A repair builds new
+// queue and index directories in a staging directory, and then swaps them in one by one. oldInodes
+// identifies the original directories, so a mix of old and new inodes shows an unfinished swap.
 func killPhase(l enginetest.Layout, oldInodes []uint64) string {
 	var hasOldDir, hasNewDir bool
 	for _, inode := range queueAndIndexInodes(l) {
@@ -208,7 +210,7 @@ func killPhase(l enginetest.Layout, oldInodes []uint64) string {
 	switch {
 	case l.StagingCommitted() && hasOldDir && hasNewDir:
 		return "killed during the directory swap"
-	case exists(l.Abort()) || exists(string(l.Staging())):
+	case exists(l.Abort()) || exists(string(l.Staging())): // the abort file marks an unclosed store
 		return "killed while changing the store"
 	}
 	return "killed before or after its changes"

@@ -30,24 +30,26 @@ func (v violations) listed() []string {
 }
 
 // compare checks the store's new records, given in log order, against the puts that the child
-// processes reported. Each record must have been put, be stored only once, and have the next offset
-// of its queue. Failures are added to v. The result is the number of acknowledged messages that
-// each process lost.
+// processes reported. l holds the records that earlier checks verified. Each new record must have
+// been put, be stored only once, and have the next offset of its queue. Each message that had to
+// survive must be present.
+//
+// Failures are added to v. losses[i] is the number of acknowledged messages that sessions[i] lost.
 func compare(v *violations, l *ledger, records []storedRecord, sessions []*history) (losses []int) {
-	byID := make(map[recordID]storedRecord)
+	newByID := make(map[recordID]storedRecord)
 	nextQueueOffset := make(map[engine.QueueName]int64)
 	for _, r := range records {
 		id := recordID{r.ID, r.Kind}
 		if i, ok := l.byID[id]; ok {
 			v.add("%v is stored twice, at log offsets %d and %d", r.ID, l.Records[i].Offset, r.Offset)
-		} else if first, ok := byID[id]; ok {
+		} else if first, ok := newByID[id]; ok {
 			v.add("%v is stored twice, at log offsets %d and %d", r.ID, first.Offset, r.Offset)
 		}
-		byID[id] = r
+		newByID[id] = r
 
 		checkWasPut(v, r, sessions)
 		if r.Kind == delivered {
-			checkDelivery(v, r, byID, sessions)
+			checkDelivery(v, r, newByID, sessions)
 		}
 		if _, ok := nextQueueOffset[r.Queue]; !ok { // the queue continues where the ledger ends
 			nextQueueOffset[r.Queue] = int64(len(l.queues[r.Queue]))
@@ -60,9 +62,9 @@ func compare(v *violations, l *ledger, records []storedRecord, sessions []*histo
 	}
 	for i, session := range sessions {
 		laterSessions := sessions[i+1:]
-		lost := compareAcks(v, session, session.requiredEndAfter(laterSessions), byID)
+		lost := compareAcks(v, session, session.requiredEndAfter(laterSessions), newByID)
 		losses = append(losses, lost)
-		compareBatches(v, session.batches, session.losesCache(laterSessions), byID)
+		compareBatches(v, session.batches, session.losesCache(laterSessions), newByID)
 	}
 	return losses
 }
@@ -84,8 +86,9 @@ func checkWasPut(v *violations, r storedRecord, sessions []*history) {
 	}
 }
 
-// checkDelivery checks that the delivery of a delayed message refers to its original record, and did
-// not happen early.
+// checkDelivery checks r, the record that the store appended when it delivered a delayed message. r
+// must point to the message's original record in the schedule topic, and must not have been stored
+// before the message was due.
 func checkDelivery(v *violations, r storedRecord, byID map[recordID]storedRecord, sessions []*history) {
 	source, ok := byID[recordID{r.ID, waiting}]
 	if !ok || source.Offset != r.Source {
@@ -94,15 +97,17 @@ func checkDelivery(v *violations, r storedRecord, byID map[recordID]storedRecord
 		return
 	}
 	due := dueMs(source, sessions) // 0 if unknown, so that no delivery is early
-	if early := due - r.StoreMs; early > 0 {
-		v.add("%v at log offset %d was delivered %d ms early", r.ID, r.Offset, early)
+	if earlyMs := due - r.StoreMs; earlyMs > 0 {
+		v.add("%v at log offset %d was delivered %d ms early", r.ID, r.Offset, earlyMs)
 	}
 }
 
 // dueMs returns the earliest time at which a delayed message may be delivered, in Unix
-// milliseconds, or 0 if that is unknown. It is unknown if the process that put the message crashed,
-// or if queue or index files were lost later. The queue entry may then have been rebuilt with
-// different delay levels.
+// milliseconds, or 0 if that is unknown.
+//
+// The store keeps that time in the message's queue entry. A process that rebuilds the entry may use
+// different delay levels. The time is therefore known only if no rebuild was needed: the process
+// that put the message shut down cleanly, and no files were lost afterwards.
 func dueMs(delayed storedRecord, sessions []*history) int64 {
 	_, sessionIndex := sessionOf(delayed.ID.Worker)
 	if sessionIndex >= len(sessions) || !sessions[sessionIndex].closed {

@@ -81,10 +81,13 @@ var (
 
 const bornTimestampMs = 1_700_000_000_000
 
-// baseMessage generates the message with the given ID, without the optional properties for a delay,
-// for not waiting and for padding.
+// baseMessage generates the message with the given ID. The same seed and ID always give the same
+// message, so that a check can generate it again for comparison. The optional properties (delay,
+// WAIT and padding) are left for c.message to add.
 func (c *content) baseMessage(id messageID) *message.Message {
-	var head [32]byte // both the random seed and the start of the body
+	// head seeds the random choices below. It also starts the body, so that a stored body reveals
+	// its ID.
+	var head [32]byte
 	binary.BigEndian.PutUint64(head[:], c.seed)
 	binary.BigEndian.PutUint32(head[workerAt:], id.Worker)
 	binary.BigEndian.PutUint64(head[sequenceAt:], id.Sequence)
@@ -97,7 +100,7 @@ func (c *content) baseMessage(id messageID) *message.Message {
 	binary.BigEndian.PutUint32(head[lengthAt:], uint32(len(body)*c.scale()))
 	copy(body, head[:bodyHeadBytes])
 	_, _ = source.Read(body[bodyHeadBytes:]) // never fails
-	body = bytes.Repeat(body, c.scale())
+	body = bytes.Repeat(body, c.scale())     // the scale is 1, except with Options.Large
 
 	topic := topicName(random.IntN(topics))
 	properties := randomProperties(random)
@@ -164,20 +167,22 @@ type traits struct {
 	long   bool // the properties span whole disk sectors
 }
 
-// traits derives the traits of a message from its ID. One message in 32 is delayed, one in 8 does
-// not wait, and one in 8 is long. Expiry rounds have no delayed messages.
+// traits chooses the optional features of a message from a hash of its ID. One message in 32 is
+// delayed, one in 8 does not wait for a sync, and one in 8 has long properties. With
+// Options.Expiry, no message is delayed.
 func (c *content) traits(id messageID) (t traits) {
 	hash := rand.NewPCG(c.seed^uint64(id.Worker)<<32, id.Sequence).Uint64()
-	random := binary.LittleEndian.AppendUint64(nil, hash) // a byte for each choice
+	hashBytes := binary.LittleEndian.AppendUint64(nil, hash)
+	delayRoll, levelRoll, waitRoll, longRoll := hashBytes[0], hashBytes[1], hashBytes[2], hashBytes[3]
 	round, _ := sessionOf(id.Worker)
-	if random[0]%32 == 0 && !c.expiry {
+	if delayRoll%32 == 0 && !c.expiry {
 		t.delay = 1
 		if hasRealDelays(c.seed, round) {
-			t.delay += int(random[1] % 2) // level 1 or 2
+			t.delay += int(levelRoll % 2) // level 1 or 2
 		}
 	}
-	t.noWait = random[2]%8 == 0
-	t.long = random[3]%8 == 0
+	t.noWait = waitRoll%8 == 0
+	t.long = longRoll%8 == 0
 	return t
 }
 
@@ -245,6 +250,7 @@ func (c *content) identify(rec *message.Record) (storedRecord, error) {
 	want := c.message(r.ID)
 	wantQueue := engine.QueueName{Topic: want.Topic, ID: want.QueueID}
 	if t := c.traits(r.ID); t.delay > 0 {
+		// A delayed message is stored twice: in the schedule topic, and later in its real topic.
 		r.Kind = delivered
 		if r.Queue.Topic == message.ScheduleTopic {
 			r.Kind = waiting
@@ -252,6 +258,7 @@ func (c *content) identify(rec *message.Record) (storedRecord, error) {
 			wantQueue = engine.QueueName{Topic: message.ScheduleTopic, ID: int32(t.delay - 1)}
 		}
 	}
+	// The store may append properties of its own to those that were put.
 	addedProperties, keepsProperties := bytes.CutPrefix(rec.Properties, want.Properties)
 	switch {
 	case r.Queue != wantQueue:

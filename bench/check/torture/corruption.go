@@ -31,9 +31,9 @@ const (
 	verifiedFiles = 3
 )
 
-// checkCorruption corrupts a random old record of the closed store as the round plans. It then
-// opens the store, checks the reads of all records in that log file, and restores the original
-// bytes. It does nothing if the log has no old file yet, or if Open would read the corrupt range.
+// checkCorruption tests how reads handle a corrupt record, if the round plans that. It corrupts a
+// random old record of the closed store, opens the store, and reads all records in that log file.
+// It then restores the original bytes.
 func (r *run) checkCorruption(ctx context.Context, v *violations, round Round, o engine.Options) error {
 	fileBytes := o.CommitLogFileBytes
 	oldRecords := r.ledger.oldRecords(fileBytes)
@@ -48,13 +48,18 @@ func (r *run) checkCorruption(ctx context.Context, v *violations, round Round, o
 	if err != nil {
 		return err
 	}
+
+	// Choose a byte of the victim's body, and prepare a patch that corrupts it.
 	body := r.content.message(victim.ID).Body
 	recordPosInFile := victim.Offset - fileLogOffset
 	bodyPosInFile := recordPosInFile + int64(bytes.Index(fileData[recordPosInFile:], body))
-	patchPosInFile, corruptBytes := round.Corruption.patch(fileData, bodyPosInFile+int64(rng.IntN(len(body))))
+	targetPosInFile := bodyPosInFile + int64(rng.IntN(len(body)))
+	patchPosInFile, corruptBytes := round.Corruption.patch(fileData, targetPosInFile)
 	originalBytes := fileData[patchPosInFile:][:len(corruptBytes)]
 	patchLogStart := fileLogOffset + patchPosInFile
 	patchLogEnd := patchLogStart + int64(len(corruptBytes))
+
+	// Skip the test if Open itself reads the patched range, because Open would then fail.
 	readByOpen, err := betweenIndexFiles(r.dir.store(), patchLogStart, patchLogEnd)
 	if err != nil {
 		return err
@@ -79,8 +84,9 @@ func (r *run) checkCorruption(ctx context.Context, v *violations, round Round, o
 	})
 }
 
-// patch returns what to write where in a file in order to corrupt the byte at target: zeros over
-// its whole block, or else the inverted byte.
+// patch returns the write that corrupts fileData[target]: a position in the file, and the data to
+// write there. Depending on c, the write zeroes the whole block around that byte or inverts the
+// byte.
 func (c Corruption) patch(fileData []byte, target int64) (position int64, data []byte) {
 	if c == blockZeroed {
 		blockStart := target - target%blockBytes
@@ -89,7 +95,8 @@ func (c Corruption) patch(fileData []byte, target int64) (position int64, data [
 	return target, []byte{^fileData[target]}
 }
 
-// oldRecords returns the unexpired records in the log files that are too old for Open to verify.
+// oldRecords returns the unexpired records, except those in the newest few log files. Open verifies
+// those files, so it would detect corruption there before any reader could.
 func (l *ledger) oldRecords(fileBytes int64) []storedRecord {
 	live := l.Records[l.firstLive():]
 	firstVerifiedFile := l.end()/fileBytes - verifiedFiles
@@ -100,17 +107,19 @@ func (l *ledger) oldRecords(fileBytes int64) []storedRecord {
 	return live[:n]
 }
 
-// betweenIndexFiles reports whether the log offsets [from, to) overlap the range from the last record
-// of one index file to the first of the next. Open reads those ranges to detect a missing index file,
-// and fails if it finds corruption there.
+// betweenIndexFiles reports whether the log offsets [from, to) overlap a gap between index files. A
+// gap is the part of the log from the last record that one index file covers to the first record
+// that the next covers. Open reads the gaps to detect a missing index file, and fails if they are
+// corrupt.
 func betweenIndexFiles(store string, from, to int64) (between bool, err error) {
-	var previousEnd int64 // the range before the first index file starts at log offset 0
+	var gapStart int64 // the gap before the first index file starts at log offset 0
 	err = audit.Dump{}.Index(store, func(line fmt.Stringer) error {
 		file := line.(audit.IndexLine)
-		if from < file.BeginPhysical && to > previousEnd {
+		gapEnd := file.BeginPhysical
+		if from < gapEnd && to > gapStart {
 			between = true
 		}
-		previousEnd = file.EndPhysical
+		gapStart = file.EndPhysical
 		return nil
 	})
 	return between, err

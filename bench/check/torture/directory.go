@@ -57,9 +57,9 @@ func (d directory) start(seed uint64, round int) (int, *ledger, error) {
 	return d.resume(seed, round, d.lastSnapshot(entries))
 }
 
-// resume restores an earlier test to its state before the given round, where 0 means lastRound.
-// lastRound is the highest round that has a snapshot, or 0 if none has. It returns the round number
-// and the records verified so far.
+// resume restores the store from the snapshot that an earlier test took before the given round.
+// lastRound is the round of the newest snapshot, or 0 if there is none. If round is 0, the newest
+// snapshot is used. resume returns the round to run next and the records verified so far.
 func (d directory) resume(seed uint64, round, lastRound int) (int, *ledger, error) {
 	if round == 0 {
 		round = lastRound

@@ -64,8 +64,8 @@ func (r *reporter) report(e event) {
 	_ = r.out.Encode(e)
 }
 
-// reportLast calls makeEvent and sends the result as the final event of the process. It never
-// unlocks r.mu, so all other reports block from before that call until the process exits.
+// reportLast sends the result of makeEvent as the final event of the process. It deliberately never
+// unlocks r.mu, so that no other goroutine can report anything once makeEvent has started.
 func (r *reporter) reportLast(makeEvent func() event) {
 	r.mu.Lock()
 	_ = r.out.Encode(makeEvent()) // an error means that the parent has stopped reading
@@ -75,14 +75,15 @@ func (r *reporter) violation(format string, args ...any) {
 	r.report(event{Kind: violation, Text: fmt.Sprintf(format, args...)})
 }
 
-// noteIf reports a condition for the summary if occurred is true.
+// noteIf tells the parent process that the test has covered a condition, if occurred is true.
 func (r *reporter) noteIf(condition string, occurred bool) {
 	if occurred {
 		r.note(condition)
 	}
 }
 
-// note reports a condition for the summary, unless it has been reported before.
+// note tells the parent process that the test has covered a condition, such as "shortage of space".
+// Each condition is sent only once, so the summary counts the processes in which it occurred.
 func (r *reporter) note(condition string) {
 	if _, alreadyNoted := r.noted.LoadOrStore(condition, true); !alreadyNoted {
 		r.report(event{Kind: tested, Text: condition})

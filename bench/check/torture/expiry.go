@@ -34,8 +34,9 @@ func planExpiryRound(seed uint64, number, acks int) Round {
 	return r
 }
 
-// expireQuickly makes the log and the queue files very short. For half of the sessions, it also
-// turns off the periodic sync of all queues.
+// expireQuickly sets options with which retention deletes records before their queue entries are
+// durable. It makes the log and the queue files very short. For half of the sessions, it also turns
+// off the periodic sync of all queues.
 func expireQuickly(o *engine.Options, s Session) {
 	o.MaxLogBytes = expiryLogFiles * o.CommitLogFileBytes
 	o.ConsumeQueueFileBytes = expiryQueueFileBytes
@@ -53,10 +54,10 @@ type queuePosition struct {
 	offset int64
 }
 
-// checkExpiry opens the store after an expiry round and checks each acknowledged message that had
-// to survive the crash. No two messages may share a queue offset, and a read at that offset must
-// return the message or report that it has expired. It also counts the expired and the possibly
-// lost messages for the summary.
+// checkExpiry checks the store after a round in which retention deleted records almost at once
+// (Options.Expiry). Each acknowledged message that had to survive the crash must have a queue
+// offset of its own. A read at that offset must return the message or report that it has expired.
+// checkExpiry also counts the expired and the possibly lost messages for the summary.
 func (r *run) checkExpiry(ctx context.Context, v *violations, options engine.Options, sessions []*history) error {
 	if exists(r.dir.store() + "/config/queueEnds.json") {
 		r.summary.Disturbances["a queue lost its last record before it was synced"]++
@@ -66,14 +67,16 @@ func (r *run) checkExpiry(ctx context.Context, v *violations, options engine.Opt
 		messageAt := make(map[queuePosition]messageID)
 		snapshot := c.store.Snapshot()
 		logStart := snapshot.CommitLog.MinOffset
-		// Opening the store for this check ran recovery, so the check counts as a last session.
-		withCheck := append(slices.Clone(sessions), &history{recoveredEnd: snapshot.Recovery.EndOffset})
+		// The messages that must survive depend on what later sessions recovered. This check has
+		// just recovered the store too, so treat it as one more session.
+		allSessions := append(slices.Clone(sessions), &history{recoveredEnd: snapshot.Recovery.EndOffset})
 		for i, session := range sessions {
-			requiredEnd := session.requiredEndAfter(withCheck[i+1:])
-			lost := 0
+			laterSessions := allSessions[i+1:]
+			requiredEnd := session.requiredEndAfter(laterSessions)
+			possiblyLost := 0
 			for _, ack := range session.acks {
 				if ack.end() > requiredEnd {
-					lost++ // the crash was allowed to lose it, so it is not checked
+					possiblyLost++ // the crash was allowed to lose it, so it is not checked
 					continue
 				}
 				m := r.content.baseMessage(ack.ID)
@@ -87,7 +90,7 @@ func (r *run) checkExpiry(ctx context.Context, v *violations, options engine.Opt
 					r.summary.Deleted++
 				}
 			}
-			r.summary.addSession(session, lost)
+			r.summary.addSession(session, possiblyLost)
 		}
 		return nil
 	})

@@ -88,21 +88,21 @@ func regularFiles(dir string) (paths []string, err error) {
 	return paths, err
 }
 
-// affects reports whether the file at path is lost, given the file that was chosen at random.
+// affects reports whether this kind of loss includes the file at path. chosen is the file that was
+// picked at random for the loss. Both are index files, or both are queue files.
 func (l FileLoss) affects(path, chosen string) bool {
 	switch l {
 	case indexDeleted:
 		return true
-	case queueDeleted:
+	case queueDeleted: // each queue has its own directory
 		return filepath.Dir(path) == filepath.Dir(chosen)
 	}
 	return path == chosen
 }
 
-// rebuildable reports whether the consume queue in dir can be rebuilt from the commit log. A
-// rebuild needs at least one of the queue's messages in the log. If all those messages have
-// expired, the queue's next offset is recorded only in the queue files, so no store could recover
-// from the loss of these files. Files and directories that cannot be read count as empty.
+// rebuildable reports whether the consume queue in dir can be rebuilt from the commit log. It can
+// if the log still has one of the queue's messages, or if nothing has expired yet. Otherwise only
+// the queue's own files record its next offset. Unreadable files and directories count as empty.
 func (i image) rebuildable(dir string) bool {
 	logFiles, _ := os.ReadDir(filepath.Join(i.Store, "commitlog"))
 	if len(logFiles) == 0 {
@@ -113,7 +113,7 @@ func (i image) rebuildable(dir string) bool {
 	for _, f := range files {
 		entries, _ := os.ReadFile(filepath.Join(dir, f.Name()))
 		for ; len(entries) >= queueEntryBytes; entries = entries[queueEntryBytes:] {
-			logOffset := binary.BigEndian.Uint64(entries)
+			logOffset := binary.BigEndian.Uint64(entries) // the first field of an entry
 			if logOffset >= logStart {
 				return true
 			}

@@ -89,8 +89,9 @@ func writeFixture(dir, command string, rng *rand.Rand) (*fixture, error) {
 	return f, nil
 }
 
-// backdate changes the store time of all messages so far, so that they have expired. It sets
-// f.keepFrom to the start of the last log file.
+// backdate makes all messages so far expire, by overwriting their store times in the log files. It
+// sets f.keepFrom to the start of the last log file. That file must not be deleted, because recent
+// messages will be appended to it.
 func (f *fixture) backdate() error {
 	for _, m := range f.messages {
 		expiredMs := time.Now().Add(-2 * fixtureRetention).UnixMilli()
@@ -100,12 +101,13 @@ func (f *fixture) backdate() error {
 		if err := overwrite(logFile(f.dir, fileLogOffset), posInFile+storeTimeAt, storeTime); err != nil {
 			return err
 		}
-		f.keepFrom = fileLogOffset // the last file will also get recent messages
+		f.keepFrom = fileLogOffset // the last iteration sets the final value
 	}
 	return nil
 }
 
-// corrupt changes the tags code of a queue entry and the hash of an index item. Open detects neither.
+// corrupt gives the repair command something to fix. It overwrites the tags code of a queue entry
+// and the key hash of an index item. Open detects neither change.
 func (f *fixture) corrupt(indexSlots int) error {
 	const (
 		tagsCodeAt       = 12
@@ -210,7 +212,8 @@ func (f *fixture) check(ctx context.Context, v *violations, counts *Checks) (too
 	for _, fault := range report.Faults {
 		hasFaultIn[fault.Part] = true
 	}
-	// For a repair, writeFixture has corrupted one queue entry and the index item of one message.
+	// Before a repair, writeFixture corrupted one queue entry and the index item of one message.
+	// If both faults remain, the store is still in its old state, which is allowed.
 	unrepaired := hasFaultIn[audit.ConsumeQueue] && hasFaultIn[audit.Index] && unindexed == 1
 	if f.command == repair && unrepaired {
 		return false, nil
@@ -219,8 +222,9 @@ func (f *fixture) check(ctx context.Context, v *violations, counts *Checks) (too
 		v.add("the killed command left the store partly changed: %d messages are not found by key; problems found by the file audit: %v",
 			unindexed, report.Faults)
 	}
+	repaired := f.command == repair // the unrepaired case has returned above
 	expiredFilesDeleted := logMin == f.keepFrom
-	return f.command == repair || topicDeleted || expiredFilesDeleted, nil
+	return repaired || topicDeleted || expiredFilesDeleted, nil
 }
 
 // hasTopic reports whether the store has a queue of the topic.
@@ -233,8 +237,9 @@ func hasTopic(s *engine.Store, topic string) bool {
 	return false
 }
 
-// checkDeletions checks that only delete-expired has deleted log files, and only expired ones, and
-// that only delete-topic has deleted the topic. logMin is the offset at which the log now starts.
+// checkDeletions checks that the maintenance command has not deleted too much. Only delete-expired
+// may delete log files, and these must have expired. Only delete-topic may delete the topic. logMin
+// is the offset at which the log now starts.
 func (f *fixture) checkDeletions(v *violations, logMin int64, topicDeleted bool) {
 	lostFiles := logMin > 0 && f.command != deleteExpired
 	lostUnexpired := logMin > f.keepFrom

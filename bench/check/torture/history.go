@@ -87,24 +87,25 @@ func (h *history) requiredEnd() int64 {
 }
 
 // requiredEndAfter returns the log offset up to which this child process's acknowledged messages
-// must survive, given the processes that opened the store after it. Messages that a later process
-// recovered must survive permanently. Unsynced messages may be lost if power fails before any
-// recovery completes.
+// must survive. later lists the processes that opened the store after it, in order. They can raise
+// or lower that offset.
 func (h *history) requiredEndAfter(later []*history) int64 {
 	required := h.requiredEnd()
 	for _, next := range later {
 		if next.recovered() {
+			// Recovery made everything that it found durable, so further crashes change nothing.
 			return max(required, next.recoveredEnd)
 		}
 		if !next.Session.keepsCache() {
+			// Power failed before any recovery had finished, so h's unsynced messages may be lost.
 			required = min(required, h.durableEnd())
 		}
 	}
 	return required
 }
 
-// losesCache reports whether power failed during this child process, or afterwards but before one
-// of the later processes had recovered the store.
+// losesCache reports whether a power failure may have destroyed data that this child process left
+// in the page cache. That data is at risk until one of the later processes has recovered the store.
 func (h *history) losesCache(later []*history) bool {
 	if !h.Session.keepsCache() {
 		return true

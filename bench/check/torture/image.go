@@ -64,8 +64,8 @@ func writeFile(path string, content []byte) error {
 	return errors.Join(os.MkdirAll(filepath.Dir(path), 0o755), os.WriteFile(path, content, 0o644))
 }
 
-// load initializes the simulated disk from the saved copy of the store's synced data. Only the data
-// and directory entries in that copy will count as durable.
+// load registers the store's files with the simulated disk. It tells the disk which data and which
+// file names (directory entries) earlier processes have synced. A power failure may lose the rest.
 func (i image) load(disk *mmaptest.Heap) error {
 	loadIfNameDurable := func(path string, f *os.File) error {
 		if i.hasDurableName(path) {
@@ -74,24 +74,26 @@ func (i image) load(disk *mmaptest.Heap) error {
 		return nil
 	}
 	syncDir := func(path string, _ *os.File) error { return disk.SyncDir(filepath.Dir(path)) }
-	loadRemaining := func(path string, f *os.File) error {
+	loadIfNameUnsynced := func(path string, f *os.File) error {
 		if i.hasDurableName(path) {
 			return nil
 		}
 		return i.loadFile(disk, f)
 	}
-	// The order matters: SyncDir makes the names of all files loaded so far durable.
-	return errors.Join(i.eachFile(loadIfNameDurable), i.eachFile(syncDir), i.eachFile(loadRemaining))
+	// SyncDir makes the names of all files loaded so far durable. Files whose names were never
+	// synced must therefore be loaded after it.
+	return errors.Join(i.eachFile(loadIfNameDurable), i.eachFile(syncDir), i.eachFile(loadIfNameUnsynced))
 }
 
 // hasDurableName reports whether the directory entry for path has been synced. Without a copy of
 // the synced data, all entries count as synced.
 func (i image) hasDurableName(path string) bool { return !exists(i.Dir) || exists(i.markerPath(path)) }
 
-// loadFile registers f with the simulated disk. It writes the file's last synced data, syncs the
-// file, and then writes the current data back without a sync.
+// loadFile registers f with the simulated disk, so that only the data that earlier processes synced
+// counts as durable. The disk learns what is durable from syncs. loadFile therefore puts the old
+// synced data into f, syncs it, and then restores the current data without a sync.
 func (i image) loadFile(disk *mmaptest.Heap, f *os.File) error {
-	if !exists(i.Dir) { // without an image, the current data counts as synced
+	if !exists(i.Dir) { // no syncs were recorded, so all current data counts as synced
 		return disk.SyncFile(f)
 	}
 	copyPath, err := i.copyPath(f)

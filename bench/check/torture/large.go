@@ -39,9 +39,8 @@ var largeSets = []optionSet{
 	}},
 }
 
-// planLargeRound is like planRound for a large round. The first session ends anywhere in the first
-// log file or early in the second. With asynchronous flush, the writers sometimes pause shortly
-// before the crash. The store then crashes at a low write rate, while still writing to huge pages.
+// planLargeRound returns the plan for a round with large messages and log files (Options.Large).
+// The first child process ends anywhere in the first log file or early in the second.
 func planLargeRound(seed uint64, number int) Round {
 	r := planWith(seed, number, largeSets, func(rng *rand.Rand, session int) int {
 		if session == 0 {
@@ -54,6 +53,9 @@ func planLargeRound(seed uint64, number int) Round {
 	for i := range r.Sessions {
 		r.Sessions[i].Overrides.MaxBodyBytes = r.Check.MaxBodyBytes
 	}
+
+	// With asynchronous flush, the writers sometimes take a long pause (a rest) a few puts before
+	// the crash. The store then crashes at a low write rate, while still writing to huge pages.
 	first := &r.Sessions[0]
 	mayRest := !first.InOpen && strings.HasPrefix(r.Set, "async")
 	if mayRest && first.Seed%3 == 0 { // one such session in three
@@ -102,7 +104,8 @@ func (d *firstFile) Fallocate(f *os.File, size int64) error {
 		d.note(firstStarved)
 		return err
 	}
-	d.noteIf(firstExtended, 0 < d.allocated && d.allocated < size)
+	extendsEarlierAllocation := 0 < d.allocated && d.allocated < size
+	d.noteIf(firstExtended, extendsEarlierAllocation)
 	d.allocated = max(d.allocated, size)
 	return nil
 }

@@ -54,10 +54,8 @@ var optionSets = []optionSet{
 // noLogLimit is the value of maxLogBytes with which the store deletes no log files.
 const noLogLimit = 0
 
-// optionsOf returns the engine options for the named option set. File sizes are small, so that the
-// store rolls over to new files often. They depend only on the seed, because they cannot change
-// once the store exists. If maxLogBytes is positive, the store deletes its oldest commit log files
-// above that size. The sets of large rounds have their own log file size and the default intervals.
+// optionsOf returns the engine options for the named option set, with the overrides applied. If
+// maxLogBytes is positive, the store deletes its oldest commit log files above that size.
 func optionsOf(name string, seed uint64, maxLogBytes int64, overrides Overrides) (engine.Options, error) {
 	sets := slices.Concat(optionSets, largeSets)
 	i := slices.IndexFunc(sets, func(s optionSet) bool { return s.name == name })
@@ -67,11 +65,13 @@ func optionsOf(name string, seed uint64, maxLogBytes int64, overrides Overrides)
 	o := sets[i].options
 	overrides.apply(&o)
 
+	// Use small files, so that the store often starts a new one. Their sizes vary only with the
+	// seed, because they cannot change once the store exists.
 	o.ConsumeQueueFileBytes = queueEntryBytes * int64(100+seed%50)
 	o.ConsumeQueueExtFileBytes = 3000 + int64(seed%50)
 	o.IndexItems = 2000 + int(seed%1000)
 	isLargeSet := o.CommitLogFileBytes == largeFileBytes
-	if isLargeSet {
+	if isLargeSet { // keeps its own log file size and the default flush intervals
 		o.IndexSlots = 500_000 // many pages, of which the keys leave some unused
 	} else {
 		o.IndexSlots = 500
@@ -80,7 +80,7 @@ func optionsOf(name string, seed uint64, maxLogBytes int64, overrides Overrides)
 		o.TransientBufferBytes = o.CommitLogFileBytes
 		flushOften(&o)
 	}
-	o.MaxMappedQueues = 3 // of 12; sets with extension files map all queues
+	o.MaxMappedQueues = 3 // of the 12 queues; with ConsumeQueueExt, all are mapped anyway
 
 	// Use long timeouts, so that a process stalled on a busy machine does not fail the run.
 	o.AppendStallTimeout = time.Minute

@@ -35,14 +35,15 @@ var (
 // for their delivery.
 func hasRealDelays(seed uint64, round int) bool { return (uint64(round)^seed)%4 == 0 }
 
-// delayLevelChoices returns the sets of delay levels that a round may choose for its sessions and
-// for its check. Sessions may put messages with level 2, so they do not get the last set, which has
-// only one level.
+// delayLevelChoices returns the values of the delayLevels option from which a round may choose.
+// forSessions is for the child processes that put messages, and forCheck is for the check
+// afterwards.
 func delayLevelChoices(seed uint64, round int) (forSessions, forCheck []string) {
 	levelSets := quickLevels
 	if hasRealDelays(seed, round) {
 		levelSets = slowLevels
 	}
+	// The last value defines only one level, but the child processes may put messages with level 2.
 	return levelSets[:len(levelSets)-1], levelSets
 }
 

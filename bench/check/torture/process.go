@@ -89,7 +89,8 @@ func (h *history) exchange(stdin io.Writer, stdout io.Reader, c *content, onViol
 	})
 }
 
-// readEvents calls handle for each event until the child's output ends, possibly within an event.
+// readEvents calls handle for each event in a child process's output. An incomplete last event is
+// ignored, because the process may have been killed while writing it.
 func readEvents(r io.Reader, handle func(event)) error {
 	decoder := json.NewDecoder(r)
 	for {
@@ -117,8 +118,8 @@ func (h *history) endedAsPlanned(status syscall.WaitStatus) bool {
 	case h.Session.Ending == endClose:
 		return finished
 	case h.Session.keepsCache():
-		return killed && h.dying
+		return killed && h.dying // the process announced that it would kill itself
 	default: // a simulated power failure
-		return succeeded && h.cloned
+		return succeeded && h.cloned // the process saved the surviving files
 	}
 }

@@ -53,7 +53,9 @@ func (r *reader) readOldest() {
 	r.readQueues()
 	r.scanFile(before.MinOffset)
 	after := r.store.Snapshot().CommitLog
-	r.blockCached = r.blockCached || after.DirectBlockBytes > before.DirectBlockBytes
+	if after.DirectBlockBytes > before.DirectBlockBytes {
+		r.blockCached = true // stays set until releaseIfDeleted sees that the file is deleted
+	}
 	r.noteIf(readDirectly, after.DirectSmallBytes > 0)
 	r.noteIf(readBlocks, after.DirectBlockBytes > 0)
 }
@@ -61,8 +63,9 @@ func (r *reader) readOldest() {
 // holdsRecord reports whether r.heldRecord is set.
 func (r *reader) holdsRecord() bool { return r.heldRecord.Bytes() != nil }
 
-// releaseIfDeleted releases the held record if retention has deleted its file. It first checks that
-// the record is still intact, but can no longer be looked up.
+// releaseIfDeleted checks that a record stays intact if retention deletes its file while a reader
+// holds it. An earlier scanFile has kept r.heldRecord for this purpose. Once the log starts after
+// that record, it must still be intact, but a new lookup must fail. The record is then released.
 func (r *reader) releaseIfDeleted(logStart int64) {
 	if !r.holdsRecord() || r.heldRecord.PhysicalOffset >= logStart {
 		return
@@ -94,17 +97,20 @@ func (r *reader) readQueues() {
 	}
 }
 
-// scanFile verifies every record of the log file that starts at the given log offset. If the reader
-// holds no record yet, it keeps the last one as r.heldRecord.
+// scanFile verifies every record of the log file that starts at the given log offset. If
+// r.heldRecord is empty, it keeps the last record there, to be verified again after the file is
+// deleted.
 func (r *reader) scanFile(offset int64) {
 	var last engine.View
 	end := offset + r.options.CommitLogFileBytes
 	for offset < end {
-		inShortage := r.shortagePending() // checked first, because it may end during the read
+		// A read may fail while the test withholds disk space or descriptors. Ask before the read,
+		// because the shortage may end during it.
+		inShortage := r.shortagePending()
 		view, err := r.store.At(offset)
 		if err != nil {
-			starved := inShortage && isShortageError(err, r.Session.Shortage.Of)
-			expected := starved || errors.Is(err, engine.ErrNotFound) || errors.Is(err, engine.ErrClosing)
+			dueToShortage := inShortage && isShortageError(err, r.Session.Shortage.Of)
+			expected := dueToShortage || errors.Is(err, engine.ErrNotFound) || errors.Is(err, engine.ErrClosing)
 			if !expected {
 				r.violation("cannot read the record at log offset %d: %v", offset, err)
 			}

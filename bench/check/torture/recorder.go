@@ -53,7 +53,8 @@ func (r *recorder) recordFile(f *os.File) error {
 	return errors.Join(err, readErr, r.record(copyPath, data, 0, info.Size()))
 }
 
-// SyncDir implements enginetest.Disk. It also records the names of the files in dir as durable.
+// SyncDir implements enginetest.Disk. It also records that the name of each file in dir is now
+// durable, by creating an empty marker file for it in the copy of the synced data.
 func (r *recorder) SyncDir(dir string) error {
 	if err := r.OSDisk.SyncDir(dir); err != nil {
 		return err

@@ -78,8 +78,8 @@ func (s Session) keepsCache() bool {
 	return s.Ending != endPower
 }
 
-// killsInBatch reports whether the process is killed while it appends a batch, instead of after
-// DelayUs; see batchCutter. That applies to half of the kills that occur during puts.
+// killsInBatch reports whether the process is to be killed in the middle of appending a batch,
+// instead of after DelayUs. The random seed selects half of the kills during puts for this.
 func (s Session) killsInBatch() bool {
 	duringPuts := !s.InOpen && !s.InClose
 	return s.Ending == endKill && duringPuts && s.Seed%2 == 1
@@ -105,12 +105,15 @@ func planRound(seed uint64, number, acks int) Round {
 	return planWith(seed, number, optionSets, func(rng *rand.Rand, _ int) int { return logUniform(rng, acks) })
 }
 
-// planWith returns the plan for a round that uses one of the given option sets. drawAcks
-// returns Session.Acks for the session with the given index.
+// planWith returns the plan for the round with the given number: one to three child processes
+// (sessions), followed by a check of the store. Successive rounds cycle through the option sets,
+// and through the ways in which the first session ends. The other choices are pseudorandom.
+//
+// drawAcks chooses the number of acknowledged puts after which a session's crash is triggered.
 func planWith(seed uint64, number int, sets []optionSet, drawAcks func(rng *rand.Rand, session int) int) Round {
 	rng := rand.New(rand.NewPCG(seed, uint64(number)))
 	r := Round{Number: number, Set: sets[number%len(sets)].name}
-	sessionLevelSets, checkLevelSets := delayLevelChoices(seed, number)
+	sessionDelayLevels, checkDelayLevels := delayLevelChoices(seed, number)
 	sessionCount := 1
 	switch rng.IntN(8) { // of eight rounds, one has three sessions and two have two
 	case 0:
@@ -124,12 +127,14 @@ func planWith(seed uint64, number int, sets []optionSet, drawAcks func(rng *rand
 			ending = endings[rng.IntN(2)] // kill or power failure, to interrupt recovery
 		}
 		writers := 1 + rng.IntN(maxWriters)
-		r.Sessions = append(r.Sessions, planSession(rng, ending, writers, drawAcks(rng, i), sessionLevelSets))
+		r.Sessions = append(r.Sessions, planSession(rng, ending, writers, drawAcks(rng, i), sessionDelayLevels))
 	}
-	r.Check = randomOverrides(rng, checkLevelSets)
+	r.Check = randomOverrides(rng, checkDelayLevels)
 	for i, s := range r.Sessions {
-		// The disk is simulated for a power failure, and recorded if another session follows.
-		realDisk := s.keepsCache() && i == sessionCount-1
+		// A session uses the disk directly, unless it simulates a power failure or must record its
+		// syncs for a later session.
+		isLast := i == sessionCount-1
+		realDisk := s.keepsCache() && isLast
 		r.Sessions[i].Shortage = planShortage(rng, s, realDisk)
 	}
 	if rng.IntN(2) == 0 {
@@ -138,7 +143,9 @@ func planWith(seed uint64, number int, sets []optionSet, drawAcks func(rng *rand
 	return r
 }
 
-// planSession returns a random plan for a child process that terminates in the given way.
+// planSession returns a random plan for a child process that terminates in the given way. acks is
+// the number of acknowledged puts before the crash, and levelSets holds the choices for the store's
+// delayLevels option. Fields that do not apply to this ending also get random values.
 func planSession(rng *rand.Rand, ending Ending, writers, acks int, levelSets []string) Session {
 	s := Session{
 		Ending:       ending,
@@ -153,7 +160,9 @@ func planSession(rng *rand.Rand, ending Ending, writers, acks int, levelSets []s
 		DelayUs:      logUniform(rng, 3_000),
 	}
 	s.PauseUs = planPauseUs(rng, writers, acks)
-	roll := rng.IntN(8) // decides whether the crash occurs in Open, in Close or during the puts
+	// Of eight kills or power failures, one occurs in Open, one in Close and six during the puts.
+	// A full disk begins in Open half of the time.
+	roll := rng.IntN(8)
 	switch ending {
 	case endKill, endPower:
 		s.InOpen = roll == 0
@@ -165,14 +174,16 @@ func planSession(rng *rand.Rand, ending Ending, writers, acks int, levelSets []s
 		s.DelayUs = logUniform(rng, 30_000)
 	}
 	s.Overrides = randomOverrides(rng, levelSets)
-	opensOnFullDisk := s.InOpen && ending == endDiskFull // matters only if Open has files to rebuild
+	// A full disk affects Open only if there are files to rebuild, so that case always loses some.
+	opensOnFullDisk := s.InOpen && ending == endDiskFull
 	if rng.IntN(3) == 0 || opensOnFullDisk {
 		s.FileLoss = fileLosses[rng.IntN(len(fileLosses))]
 	}
 	return s
 }
 
-// planPauseUs returns a random value for Session.PauseUs: no pause, a long one or a short one.
+// planPauseUs chooses how many microseconds each writer sleeps after a put: none, a long pause or a
+// short one. acks is the number of puts that the writers make together.
 func planPauseUs(rng *rand.Rand, writers, acks int) int {
 	const maxLongPauseUs, maxShortPauseUs = 50_000, 400
 	switch rng.IntN(6) {
@@ -180,7 +191,8 @@ func planPauseUs(rng *rand.Rand, writers, acks int) int {
 		return 0
 	case 2: // spread the puts over 1 to 2.5 s, so that the store has time to write checkpoints
 		sessionUs := (1000 + rng.IntN(1500)) * 1000
-		return min(sessionUs*writers/acks, maxLongPauseUs)
+		pauseUs := sessionUs * writers / acks // each writer makes acks/writers puts
+		return min(pauseUs, maxLongPauseUs)
 	default:
 		return logUniform(rng, maxShortPauseUs)
 	}

@@ -31,8 +31,11 @@ const (
 // deletedAfterShortage is a condition that appears in the summary.
 const deletedAfterShortage = "log file deleted during or after a shortage"
 
-// planShortage plans a shortage for half of the sessions that put messages. Descriptors are
-// withheld only with realDisk, because recording or simulating a disk itself needs descriptors.
+// planShortage plans a period without disk space or file descriptors for half of the sessions that
+// do not crash in Open. The period is planned for the first half of the session's puts.
+//
+// realDisk means that the test neither simulates the disk nor records its syncs. Only then may
+// descriptors be withheld, because the test needs descriptors itself for those two tasks.
 func planShortage(rng *rand.Rand, s Session, realDisk bool) Shortage {
 	if s.InOpen || rng.IntN(2) == 0 {
 		return Shortage{}
@@ -44,8 +47,9 @@ func planShortage(rng *rand.Rand, s Session, realDisk bool) Shortage {
 	return plan
 }
 
-// runShortage causes the planned shortage while the writers run, ends it, and checks that the
-// store resumes all its work.
+// runShortage withholds disk space or file descriptors for a while, if the session plans that. It
+// then checks that the store resumes all its work. It always closes c.resumed, for which the
+// writers wait after their planned puts.
 func (c *child) runShortage(s *engine.Store) {
 	defer close(c.resumed)
 	plan := c.Session.Shortage
@@ -75,8 +79,8 @@ func (c *child) causeShortage(plan Shortage) error {
 	if err != nil {
 		return err
 	}
-	// A large log has allocated much space in advance, so first wait until a put fails or all
-	// planned puts are done.
+	// With large log files, the store has allocated much space in advance and may not notice a
+	// brief shortage. Start the clock only once a put has failed or all planned puts are done.
 	for c.Large && !c.starved.Load() && c.acks.Load() < int64(c.Session.Acks) {
 		time.Sleep(shortPause)
 	}
@@ -123,9 +127,9 @@ func (c *child) beginShortage(resource Resource) (end func() error, err error) {
 	return end, syscall.Setrlimit(syscall.RLIMIT_NOFILE, &syscall.Rlimit{Cur: 0, Max: limit.Max})
 }
 
-// filledDiskRule returns the fault rule for a disk that another program has filled. Besides
-// allocations, the writes of queue entries fail, and so does syncfs, which also reports the errors
-// of that other program.
+// filledDiskRule returns a fault rule that simulates a disk that another program has filled. File
+// allocations and writes of queue entries fail with ENOSPC. So does syncfs, because it reports the
+// write errors of every program on the file system.
 func (c *child) filledDiskRule() mmaptest.Rule {
 	const allCalls = math.MaxInt
 	failAllocations := diskFull(allCalls, c.writesNeedSpace(), &c.noSpaceErrors)

@@ -189,7 +189,8 @@ func (r *run) runRound(ctx context.Context, v *violations, round Round) error {
 	if err != nil {
 		return err
 	}
-	// A round starts without an image, which means that the whole store is durable.
+	// Delete the previous round's copy of the synced data. Without that copy, a simulated power
+	// failure treats everything that is now in the store as durable.
 	if err := os.RemoveAll(r.dir.image().Dir); err != nil {
 		return err
 	}
@@ -241,14 +242,15 @@ func (r *run) childSpec(round Round, i int) childSpec {
 		Expiry:      r.Expiry,
 		Image:       r.dir.image(),
 		Clone:       r.dir.clone(),
-		// A later session may simulate a power failure.
+		// A later process may simulate a power failure, and must then know what this one synced.
 		Record: session.keepsCache() && !isLast,
 		Fault:  r.Fault,
 	}
 }
 
-// runSession causes the planned loss of files, and runs one child process. Afterwards the store
-// holds what survived the end of that process.
+// runSession runs the child process that h specifies, and records its events in h. If the plan says
+// so, it first deletes or truncates some queue or index files. Afterwards the store's directory
+// holds only the data that survived the crash or shutdown of the process.
 func (r *run) runSession(ctx context.Context, v *violations, h *history) error {
 	if loss := h.Session.FileLoss; loss != "" {
 		rng := rand.New(rand.NewPCG(h.Session.Seed, fileLossStream))
@@ -277,8 +279,9 @@ func (r *run) runSession(ctx context.Context, v *violations, h *history) error {
 const sampledRecords = 300
 
 // check opens the store and verifies the records that the given child processes wrote, plus a
-// sample of older records. If no child processes are given, it verifies every record that the store
-// should hold. Failures are added to v, new records to the ledger, and counts to the summary.
+// sample of older records. If sessions is empty, it verifies every record that the store should
+// hold. It adds failures to v and counts to the summary. It adds the new records to r.ledger, the
+// list of records that later checks expect to find.
 func (r *run) check(ctx context.Context, v *violations, round Round, sessions []*history) error {
 	options, err := optionsOf(round.Set, r.Seed, noLogLimit, round.Check)
 	if err != nil {
@@ -291,24 +294,24 @@ func (r *run) check(ctx context.Context, v *violations, round Round, sessions []
 		if err := c.checkLogStart(r.MaxLogBytes); err != nil {
 			return err
 		}
-		records, err := c.waitForDeliveries(ctx)
+		newRecords, err := c.waitForDeliveries(ctx)
 		if err != nil {
 			return err
 		}
-		losses := compare(v, r.ledger, records, sessions)
-		for i, lost := range losses {
+		lostPerSession := compare(v, r.ledger, newRecords, sessions)
+		for i, lost := range lostPerSession {
 			r.summary.addSession(sessions[i], lost)
 		}
 		if v.found() {
 			return nil
 		}
-		for _, record := range records {
+		for _, record := range newRecords {
 			if record.Kind == delivered {
 				r.summary.Delivered++
 			}
 		}
 		firstToCheck := len(r.ledger.Records) // the records before this one are only sampled
-		r.ledger.add(records)
+		r.ledger.add(newRecords)
 		if len(sessions) == 0 {
 			firstToCheck = 0
 		}
@@ -317,8 +320,8 @@ func (r *run) check(ctx context.Context, v *violations, round Round, sessions []
 	})
 }
 
-// checkReads reads the ledger's records from index first on by queue, by log offset and by key. It
-// also reads a random sample of the earlier records.
+// checkReads checks that each record in c.ledger.Records[first:] can be read by queue, by log
+// offset and by key. It does the same for a random sample of the earlier records.
 func (c *checker) checkReads(ctx context.Context, first int, rng *rand.Rand) {
 	c.checkQueues(first, rng)
 	for i := first; i < len(c.ledger.Records) && ctx.Err() == nil; i++ {

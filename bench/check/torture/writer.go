@@ -97,8 +97,8 @@ func (w *writer) collectBatch(first messageID) (batch []message.Message, puts []
 	return batch, puts
 }
 
-// putBatch puts the given message in one batch with upcoming messages for the same queue. If a kill
-// within a batch is due, it first sets the kill point.
+// putBatch puts the given message in one batch with upcoming messages for the same queue. If the
+// process is due to be killed within a batch, putBatch tries to make that happen in this one.
 func (w *writer) putBatch(first messageID) {
 	batch, puts := w.collectBatch(first)
 	w.report(event{Kind: sending, Puts: puts})
@@ -169,7 +169,8 @@ func putOutcome(results []engine.PutResult, oversized bool, err error) eventKind
 	return rejected
 }
 
-// isPlannedShortage reports whether a put failed for lack of a resource that the session withholds.
+// isPlannedShortage reports whether a put failed because the test deliberately withheld disk space
+// or file descriptors.
 func (w *writer) isPlannedShortage(err error) bool {
 	if w.Session.Ending == endDiskFull && errors.Is(err, engine.ErrDiskFull) {
 		return true
@@ -197,18 +198,17 @@ func (w *writer) hasOversizedBody(puts []put) bool {
 // between puts once the crash has been triggered.
 const shortPause = 200 * time.Microsecond
 
-// pause sleeps between two puts, normally for Session.PauseUs, and once for restTime if the session
-// plans a rest. Once the puts before the crash are done, it first waits until the store has
-// recovered from any shortage. It then sleeps for at least shortPause, so that the store does not
-// grow much if the crash takes long to occur.
+// pause sleeps between two puts, normally for Session.PauseUs.
 func (w *writer) pause() {
 	pause := time.Duration(w.Session.PauseUs) * time.Microsecond
 	restIsDue := w.Session.RestAfter > 0 && w.acks.Load() >= int64(w.Session.RestAfter)
-	if restIsDue && !w.rested {
+	if restIsDue && !w.rested { // one long pause, so that the store sees a low write rate
 		w.rested = true
 		pause = restTime
 	}
 	if w.acks.Load() >= int64(w.Session.Acks) {
+		// The planned puts are done. Wait until the store has recovered from any shortage of space
+		// or descriptors. Then put slowly, so that the store grows little until the crash.
 		<-w.resumed
 		pause = max(pause, shortPause)
 	}

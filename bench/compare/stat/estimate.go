@@ -13,23 +13,24 @@ const MinRuns = 6
 // for the requested level, Low and High are infinite.
 type Estimate struct{ Center, Low, High float64 }
 
-// estimate returns the median of the candidates with its confidence interval. For the interval, it
-// sorts them in place, and trims as many from each end as the confidence level allows.
+// estimate returns the median of the differences and its confidence interval. It sorts them in
+// place. The interval starts as their whole range, and is then trimmed by one value at each end for
+// as long as it keeps the confidence level.
 //
-// distribution[k] is the probability that exactly k candidates lie below the true value. It is
-// symmetric, so the interval is equally likely to miss the true value at either end.
-func estimate(candidates, distribution []float64, confidence float64) Estimate {
-	slices.Sort(candidates)
+// distribution[k] is the probability that exactly k differences lie below the true value. It must
+// be symmetric.
+func estimate(differences, distribution []float64, confidence float64) Estimate {
+	slices.Sort(differences)
 	// The interval stays infinite if even the whole range does not reach the confidence level.
-	e := Estimate{Center: Median(candidates), Low: math.Inf(-1), High: math.Inf(1)}
-	tailProbability := 0.0
+	e := Estimate{Center: Median(differences), Low: math.Inf(-1), High: math.Inf(1)}
+	tailProbability := 0.0 // the chance that the true value is below differences[trimmed]
 	for trimmed, probability := range distribution {
 		tailProbability += probability
-		coverage := 1 - 2*tailProbability
+		coverage := 1 - 2*tailProbability // the interval can miss at either end
 		if coverage < confidence {
 			break
 		}
-		e.Low, e.High = candidates[trimmed], candidates[len(candidates)-1-trimmed]
+		e.Low, e.High = differences[trimmed], differences[len(differences)-1-trimmed]
 	}
 	return e
 }

@@ -14,9 +14,12 @@ func RankSum(a, b []float64, confidence float64) Estimate {
 }
 
 // rankSumDistribution returns the probability of each value of the Mann–Whitney U statistic, for
-// samples of sizes na and nb from the same distribution.
+// samples of sizes na and nb from the same distribution. U counts the pairs, of one value from each
+// sample, in which the first sample's value is larger. For sizes 1 and 2, U is 0, 1 or 2, and the
+// result is [1/3, 1/3, 1/3].
 func rankSumDistribution(na, nb int) []float64 {
-	// After round i, distributions[j] is that for samples of sizes i and j.
+	// The samples grow by one value at a time. After round i, distributions[j] is the result for
+	// the sizes i and j.
 	distributions := make([][]float64, nb+1)
 	for j := range distributions {
 		distributions[j] = []float64{1} // if a sample is empty, U is always 0
@@ -25,11 +28,11 @@ func rankSumDistribution(na, nb int) []float64 {
 		for j := 1; j <= nb; j++ {
 			next := make([]float64, i*j+1) // U ranges from 0 to i*j
 			// Either the largest value is in the first sample, and adds j to U,
-			for u, probability := range distributions[j] {
+			for u, probability := range distributions[j] { // sizes i-1 and j
 				next[u+j] += probability * float64(i) / float64(i+j)
 			}
 			// or it is in the second sample, and adds nothing.
-			for u, probability := range distributions[j-1] {
+			for u, probability := range distributions[j-1] { // sizes i and j-1
 				next[u] += probability * float64(j) / float64(i+j)
 			}
 			distributions[j] = next

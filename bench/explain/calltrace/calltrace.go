@@ -78,6 +78,7 @@ func Enabled() bool { return trace.IsEnabled() }
 // and tracing is on. Mark is safe for concurrent use.
 func Mark(operation string, start time.Time, took time.Duration) {
 	if took > Threshold && Enabled() {
+		// Convert start to CLOCK_MONOTONIC. origin and originNs are the same moment on both clocks.
 		startNs := originNs + int64(start.Sub(origin))
 		trace.Logf(context.Background(), markCategory, "%s %d %d", operation, startNs, startNs+int64(took))
 	}

@@ -56,9 +56,9 @@ func (l *sharedLoop) runWriter(put func(n int) error) {
 	}
 }
 
-// nextTurn records the durations and the error of a writer's last calls, and returns the numbers
-// [from, to) of its next calls. The range is empty once the benchmark has ended or any writer has
-// failed.
+// nextTurn gives a writer its next benchmark iterations, numbered [from, to). It first records the
+// durations and the error of that writer's previous iterations. The range is empty once the
+// benchmark has ended or any writer has failed.
 func (l *sharedLoop) nextTurn(durations []time.Duration, err error) (from, to int) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -71,8 +71,8 @@ func (l *sharedLoop) nextTurn(durations []time.Duration, err error) (from, to in
 	if l.done || l.failure != nil {
 		return from, from
 	}
-	callsPerWriter := l.started / l.writers
-	for range callsPerTurn(callsPerWriter) {
+	callsSoFarPerWriter := l.started / l.writers
+	for range callsPerTurn(callsSoFarPerWriter) {
 		if !l.b.Loop() {
 			l.done = true
 			break
@@ -92,7 +92,8 @@ func (l *sharedLoop) keepFirstFailure(err error) {
 
 const maxCallsPerTurn = 256
 
-// callsPerTurn returns how many calls a writer takes on at once, given how many each has made so
-// far. With single calls, fast writers would wait for the benchmark's lock instead of the log's. A
-// turn is only a small part of the run, so that all writers finish at about the same time.
+// callsPerTurn returns how many benchmark iterations a writer claims at once: about 1 % of the
+// calls that each writer has made so far, from 1 to maxCallsPerTurn. Claiming many at once avoids
+// contention on the benchmark's own lock. Claiming only 1 % lets all writers finish at about the
+// same time.
 func callsPerTurn(callsMade int) int { return min(1+callsMade/100, maxCallsPerTurn) }

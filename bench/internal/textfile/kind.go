@@ -82,21 +82,23 @@ var typicalLines = []pattern{
 	{"the properties of another program", regexp.MustCompile(`^[\w-]+(\.[\w-]+)+\s*=`)},
 }
 
-// Mistaken returns an error if the file or directory at path is of a known kind other than want.
-// The error names both kinds, and the command that reads the one found. It is nil if the path
-// cannot be read, or is a pipe or a device. The kind is a guess from the start of the file, so call
-// Mistaken to explain why reading has failed, and not to validate.
+// Mistaken explains a failed read if the user gave the wrong kind of file or directory, such as a
+// study file instead of a workload. The error says what path looks like, and which command reads
+// that. Mistaken returns nil if it finds no such mistake, or if path is unreadable, a pipe or a
+// device.
+//
+// The kind is a guess from the start of the file, so do not use Mistaken to validate input.
 func Mistaken(path string, want Kind) error {
 	got, compressed := kindOf(path)
 	wantsYAML := want == Study || want == Workload
 	parsesAsYAML := got == otherYAML || got == otherJSON
 	if wantsYAML && parsesAsYAML {
-		got = want // the parser's error is more precise
+		got = want // report no mistake, because the caller's YAML error is more precise
 	}
 	if got == want || got == "" {
 		// The content is right or unknown, so only its compression can be the mistake.
-		mayBeCompressed := want == IntervalLog || want == Profile
-		if !compressed || mayBeCompressed {
+		gzipIsAccepted := want == IntervalLog || want == Profile
+		if !compressed || gzipIsAccepted {
 			return nil
 		}
 		got = gzipData
@@ -126,7 +128,8 @@ func kindOf(path string) (kind Kind, compressed bool) {
 	if isText {
 		return kindOfText(string(head)), compressed
 	}
-	const pprofFirstBytes = "\x0a\x48\x5a\x60" // the protobuf tags with which a profile can start
+	// A pprof profile is a gzipped protobuf message that starts with one of these field tags.
+	const pprofFirstBytes = "\x0a\x48\x5a\x60"
 	switch {
 	case !compressed:
 		return binaryData, false
@@ -146,20 +149,21 @@ func isDir(path string) bool {
 	return err == nil && info.IsDir()
 }
 
-// kindOfText returns the kind of the first of the markers that matches. If none does, it classifies
-// each line by typicalLines, and returns the most frequent kind, or "" if no line matches.
+// kindOfText guesses the kind of a text file, or returns "". It first looks for a marker, which is
+// a pattern that identifies a kind by a single match. If there is none, each line votes for the
+// first kind in typicalLines that it matches, and the kind with the most votes wins.
 func kindOfText(text string) (mostFrequent Kind) {
 	for _, p := range markers {
 		if p.MatchString(text) {
 			return p.kind
 		}
 	}
-	counts := map[Kind]int{}
+	votes := map[Kind]int{}
 	for line := range strings.Lines(text) {
 		for _, p := range typicalLines {
 			if p.MatchString(strings.TrimSpace(line)) {
-				counts[p.kind]++
-				if counts[p.kind] > counts[mostFrequent] {
+				votes[p.kind]++
+				if votes[p.kind] > votes[mostFrequent] {
 					mostFrequent = p.kind
 				}
 				break

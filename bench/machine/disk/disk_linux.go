@@ -48,20 +48,22 @@ func Mount(ctx context.Context, command []string, m result.DiskModel, capacityBy
 	return d, nil
 }
 
-// mount connects the emulator, its file, the loop device and the file system, in that order.
+// mount builds the disk from the bottom up. It starts the emulator, which serves one file over
+// FUSE. It attaches the loop device to that file, and then formats and mounts the device. After an
+// error, the caller must still Close d.
 func (d *Disk) mount(ctx context.Context, command []string, m result.DiskModel, capacityBytes int64) error {
-	memory, err := d.createSharedMemory(m, capacityBytes)
+	sharedMemory, err := d.createSharedMemory(m, capacityBytes)
 	if err != nil {
 		return err
 	}
-	defer memory.Close()
+	defer sharedMemory.Close()
 	connection, mountFD, err := mountFUSE()
 	if err != nil {
 		return err
 	}
 	defer unix.Close(mountFD)
-	err = d.start(command, connection, memory)
-	connection.Close() // from here on, requests fail if the emulator is gone
+	err = d.start(command, connection, sharedMemory)
+	connection.Close() // only the emulator keeps it open, so that requests fail if it dies
 	if err != nil {
 		return err
 	}
@@ -135,7 +137,9 @@ func (d *Disk) mountFileSystem(ctx context.Context, loop *os.File, m result.Disk
 	fsType := m.FileSystem
 	fs := fileSystems[m.FileSystem]
 	mkfs := exec.CommandContext(ctx, "mkfs."+fsType, fs.mkfsOptions...)
-	if m.SmallFolios { // with this feature ext4 uses no large folios, even if nothing is encrypted
+	if m.SmallFolios {
+		// The encrypt feature keeps ext4 from using large folios (page cache entries of several
+		// pages). Nothing is actually encrypted.
 		mkfs.Args = append(mkfs.Args, "-O", "encrypt")
 	}
 	// Pass the device as a descriptor. If mkfs outlives this process, another disk may reuse the

@@ -30,9 +30,11 @@ func Serve() error {
 	if err != nil {
 		return err
 	}
-	// The clean-up below is needed even if the emulation fails.
 	err = emulate(s)
-	unix.Close(connectionFD)             // fails all further requests, so that nothing below can wait for one
+
+	// Clean up, even after an error. Close the FUSE connection first, so that further I/O fails.
+	// Otherwise removing the device could wait forever for an answer from this process.
+	unix.Close(connectionFD)
 	_, _ = io.Copy(io.Discard, os.Stdin) // wait until the parent closes the disk or dies
 	if !s.parentRemovesDevice.Load() {
 		err = errors.Join(err, s.device.remove())
@@ -93,24 +95,25 @@ func emulate(s *shared) error {
 	if err := unix.SetNonblock(connectionFD, true); err != nil {
 		return fmt.Errorf("use the FUSE connection: %w", err)
 	}
+
 	// The following tuning is optional, so its errors are ignored.
 	//
-	// In a virtual machine, the first write to a huge page took about 5 ms. The faults of small
-	// pages cost no more in total, and fit into the latency of each request.
+	// Avoid huge pages. In a virtual machine, the first write to one took about 5 ms, which would
+	// delay an answer.
 	_ = unix.Madvise(data, unix.MADV_NOHUGEPAGE)
 	runtime.LockOSThread() // prctl applies to one thread
 	// Let timers fire at most 1 ns late.
 	_ = unix.Prctl(unix.PR_SET_TIMERSLACK, 1, 0, 0, 0)
-	_ = unix.Prctl(unix.PR_SET_IO_FLUSHER, 1, 0, 0, 0) // reclaim must not wait for this disk
-
-	_ = os.WriteFile("/proc/thread-self/comm", []byte("disk-emulator"), 0) // for loadgen explain
+	// Avoid a deadlock: when this thread needs memory, it must not wait for I/O to its own disk.
+	_ = unix.Prctl(unix.PR_SET_IO_FLUSHER, 1, 0, 0, 0)
+	// Name the thread for the traces of loadgen explain.
+	_ = os.WriteFile("/proc/thread-self/comm", []byte("disk-emulator"), 0)
 
 	e := emulator{shared: s, data: data, schedule: schedule{model: s.model()}, start: time.Now()}
 	err = e.run()
-	// Disk.Close turns throttling off and then detaches the device, which ends the FUSE connection.
-	// So losing the connection is an error only while throttling is on.
-	detached := errors.Is(err, unix.ENODEV) || errors.Is(err, unix.ECONNABORTED)
-	if detached && !s.throttled.Load() {
+	// Losing the FUSE connection is normal during Disk.Close, which turns throttling off first.
+	connectionLost := errors.Is(err, unix.ENODEV) || errors.Is(err, unix.ECONNABORTED)
+	if connectionLost && !s.throttled.Load() {
 		return nil
 	}
 	return err
@@ -145,12 +148,12 @@ func (e *emulator) run() error {
 	}
 }
 
-// sendDueAnswers sends the answers that are due, which is all of them if throttling is off. It
-// returns the time until the next answer is due, or nil if none is pending.
-func (e *emulator) sendDueAnswers() (*unix.Timespec, error) {
+// sendDueAnswers answers the pending reads and writes whose modelled completion time has come.
+// While the disk model is off (not throttled), it answers all of them. It returns the time until
+// the next answer is due, or nil if none is pending.
+func (e *emulator) sendDueAnswers() (untilNext *unix.Timespec, err error) {
 	for ; len(e.pending) > 0; e.pending = e.pending[1:] {
-		// Apply the next write even if it is not due yet, so that the copy does not delay its
-		// answer.
+		// If the next request is a write, copy its data now, so that its answer can leave on time.
 		e.applyWrite(&e.pending[0].write)
 		a := e.pending[0]
 		if e.shared.throttled.Load() {
@@ -176,7 +179,7 @@ func (e *emulator) receive() error {
 		const headerRoomBytes = 4096 // for the FUSE headers before the data of a write
 		e.spareBuffers = append(e.spareBuffers, make([]byte, result.RequestBytes+headerRoomBytes))
 	}
-	// The buffer stays in the list, because only a write needs it after this call.
+	// Borrow the last spare buffer. Only a write removes it from the list, to keep its payload.
 	buffer := e.spareBuffers[len(e.spareBuffers)-1]
 	n, err := unix.Read(connectionFD, buffer)
 	if err == unix.EAGAIN || err == unix.EINTR { // the request was withdrawn
@@ -196,7 +199,7 @@ func (e *emulator) receive() error {
 		in, payload := decode[fuse.WriteIn](request)
 		e.spareBuffers = e.spareBuffers[:len(e.spareBuffers)-1] // the write keeps the buffer
 		a := answer{requestID: header.Unique, body: encode(&fuse.WriteOut{Size: in.Size})}
-		a.write = write{in.Offset, payload, buffer}
+		a.write = write{offset: in.Offset, payload: payload, buffer: buffer}
 		return e.scheduleAnswer(a, now, in.Offset, in.Size)
 	case opInit:
 		return reply(header.Unique, noError, encode(&initOut))

@@ -18,18 +18,20 @@ type schedule struct {
 	nextOffset                  int64         // where the previous request ended
 }
 
-// add schedules a request that arrives now, and returns its completion time and its disk usage. The
-// request waits in two queues at once, one for the IOPS limit and one for the bandwidth limit.
+// add schedules a request that arrives now, and returns its completion time and its disk usage.
 // Requests complete in the order of their arrival.
+//
+// The IOPS limit and the bandwidth limit are each modelled as a queue. A request enters both at
+// once, and occupies each for some time. Between calls, s remembers when each queue becomes free.
 func (s *schedule) add(now time.Duration, offset, bytes int64) (done time.Duration, used result.DiskUsage) {
-	// A large request counts as several.
+	// For the IOPS limit, a request larger than RequestBytes counts as several.
 	requests := (bytes + result.RequestBytes - 1) / result.RequestBytes
 	var iopsTime time.Duration
 	if s.model.IOPS > 0 { // 0 means no limit
 		iopsTime = seconds(float64(requests) / s.model.IOPS)
 	}
 	transferTime := seconds(float64(bytes) / s.model.BytesPerSecond)
-	if offset != s.nextOffset {
+	if offset != s.nextOffset { // not sequential after the previous request
 		transferTime += s.model.Seek
 	}
 	s.nextOffset = offset + bytes
@@ -39,6 +41,8 @@ func (s *schedule) add(now time.Duration, offset, bytes int64) (done time.Durati
 	transferStart := max(now, s.bandwidthFreeAt)
 	s.bandwidthFreeAt = transferStart + transferTime
 
+	// The latency starts when the request is at the front of both queues. The request is complete
+	// when the latency has passed and it has left both queues.
 	start := max(iopsStart, transferStart)
 	freeAt := max(s.iopsFreeAt, s.bandwidthFreeAt)
 	done = max(start+s.model.Latency, freeAt)

@@ -60,7 +60,8 @@ type cgroupReader struct {
 	mounts         []*procfs.MountInfo
 }
 
-// readGroup reads the limits of the cgroup given by one line of /proc/self/cgroup.
+// readGroup records the CPU and memory limits of cgroup g and its ancestors in c, where they are
+// tighter than those found so far. g is one line of /proc/self/cgroup.
 func (c *cgroupReader) readGroup(g procfs.Cgroup) {
 	v2 := len(g.Controllers) == 0 // only the lines of version 1 list controllers
 	for _, m := range c.mounts {
@@ -68,15 +69,17 @@ func (c *cgroupReader) readGroup(g procfs.Cgroup) {
 		case v2 && m.FSType == "cgroup2":
 			c.walk(m, g.Path, func(dir string) {
 				c.recordCPULimit(dir, ReadWords(dir, "cpu.max"))
-				const noKeyPrefix = ""
-				c.recordMemoryLimit(dir, "memory.max", "memory.current", noKeyPrefix)
+				const statKeyPrefix = ""
+				c.recordMemoryLimit(dir, "memory.max", "memory.current", statKeyPrefix)
 			})
 		case !v2 && m.FSType == "cgroup" && hasKey(m.SuperOptions, g.Controllers[0]):
+			// Version 1 has several mounts, and the options of each list its controllers.
 			c.walk(m, g.Path, func(dir string) {
 				quota := ReadWords(dir, "cpu.cfs_quota_us")
 				period := ReadWords(dir, "cpu.cfs_period_us")
 				c.recordCPULimit(dir, append(quota, period...))
-				c.recordMemoryLimit(dir, "memory.limit_in_bytes", "memory.usage_in_bytes", "total_")
+				const statKeyPrefix = "total_"
+				c.recordMemoryLimit(dir, "memory.limit_in_bytes", "memory.usage_in_bytes", statKeyPrefix)
 			})
 		}
 	}
@@ -87,15 +90,16 @@ func hasKey(options map[string]string, name string) bool {
 	return ok
 }
 
-// walk calls visit for the directory of a cgroup and for each ancestor up to the mount point. If
-// the cgroup is outside the mount's root, it visits only the mount point, where a container sees
-// its own cgroup. It also records the cgroup version; version 1 wins if both are mounted.
+// walk calls visit for the directory of a cgroup and for each ancestor up to the mount point. It
+// also sets c.Version.
 func (c *cgroupReader) walk(m *procfs.MountInfo, cgroupPath string, visit func(dir string)) {
 	if m.FSType == "cgroup" {
-		c.Version = 1
+		c.Version = 1 // takes precedence if both versions are mounted
 	} else if c.Version == 0 {
 		c.Version = 2
 	}
+	// In a container, cgroupPath may be outside the mounted part of the hierarchy. The mount point
+	// is then the container's own cgroup, so start there.
 	dir := m.MountPoint
 	if rel, err := filepath.Rel(m.Root, cgroupPath); err == nil && !strings.HasPrefix(rel, "..") {
 		dir = filepath.Join(m.MountPoint, rel)
@@ -130,9 +134,10 @@ func (c *cgroupReader) recordCPULimit(dir string, quotaAndPeriod []string) {
 	}
 }
 
-// recordMemoryLimit records the memory limit of the cgroup in dir, and how much of it is still
-// available. Page cache counts as available, because the kernel can reclaim it. The names of the
-// files and the prefix of the keys in memory.stat depend on the version of the controller.
+// recordMemoryLimit reads the memory limit of the cgroup in dir, and how much of it is still
+// available. c keeps the lowest value of each over all calls. Page cache counts as available,
+// because the kernel can reclaim it. The names of the files and the prefix of the keys in
+// memory.stat depend on the cgroup version.
 func (c *cgroupReader) recordMemoryLimit(dir, limitFile, usageFile, keyPrefix string) {
 	limit := parseSingleNumber(ReadWords(dir, limitFile))
 	if limit == 0 { // no limit: the file is missing or says "max"

@@ -60,17 +60,18 @@ func (s *source) readVolume(dir string) {
 
 func deviceNumber(dev uint64) string { return fmt.Sprintf("%d:%d", unix.Major(dev), unix.Minor(dev)) }
 
-// mountOf returns the mount that contains dir. It prefers the deepest mount with the given device
-// number. If none matches, as on btrfs and overlay, it returns the deepest mount with any number.
-// Among mounts at the same path the last one wins, because it hides the others.
-func mountOf(mounts []*procfs.MountInfo, number, dir string) *procfs.MountInfo {
+// mountOf returns the mount that contains dir, or nil. Of the mounts at or above dir, it picks the
+// deepest one on dir's device, which is given as "major:minor". On btrfs and overlay no mount may
+// have that number; it then picks the deepest of all. Among mounts at the same path the last one
+// wins, because it hides the others.
+func mountOf(mounts []*procfs.MountInfo, dirDevice, dir string) *procfs.MountInfo {
 	var deepest, deepestOnDevice *procfs.MountInfo
 	for _, m := range mounts {
 		if !isWithin(dir, m.MountPoint) {
 			continue
 		}
 		deepest = deeperMount(deepest, m)
-		if m.MajorMinorVer == number {
+		if m.MajorMinorVer == dirDevice {
 			deepestOnDevice = deeperMount(deepestOnDevice, m)
 		}
 	}

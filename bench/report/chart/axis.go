@@ -30,12 +30,13 @@ func (a Axis) layout(e extent) (toPixel func(float64) float64, labels []label) {
 	return loadLayout(e)
 }
 
-// percentileLayout returns the pixel mapping of a Percentile axis, with labels at 50, 90, 99, 99.9
-// and so on. A value n on that axis means that one in n operations took longer.
+// percentileLayout lays out a logarithmic axis of percentiles, with labels at 50, 90, 99, 99.9 and
+// so on. A value n on that axis means that one in n operations took longer: 2 is the p50, 10 the
+// p90, and 100 the p99. The axis covers the values in e, and at least the p90.
 func percentileLayout(e extent) (toPixel func(float64) float64, labels []label) {
-	const margin = 1.5
+	const margin = 1.5            // a factor that leaves room after the highest value
 	const p0, p50, p90 = 1, 2, 10 // as values on the axis
-	scale := logScale{p0, max(e.max, p90) * margin, left, right}
+	scale := logScale{min: p0, max: max(e.max, p90) * margin, from: left, upTo: right}
 	labels = []label{{p50, "50"}}
 	for nines := 1; math.Pow10(nines) <= scale.max; nines++ {
 		oneIn := math.Pow10(nines)
@@ -49,8 +50,8 @@ func percentileLayout(e extent) (toPixel func(float64) float64, labels []label) 
 // loadLayout returns the pixel mapping of a Load axis, with labels at round rates. The labels are
 // denser if the axis spans less than a factor of ten.
 func loadLayout(e extent) (toPixel func(float64) float64, labels []label) {
-	const margin = 1.15
-	scale := logScale{e.min / margin, e.max * margin, left, right}
+	const margin = 1.15 // a factor that leaves room at both ends
+	scale := logScale{min: e.min / margin, max: e.max * margin, from: left, upTo: right}
 	multiples := []float64{1, 2, 5}
 	if scale.max/scale.min < 10 {
 		multiples = []float64{1, 1.2, 1.5, 2, 2.5, 3, 4, 5, 6, 8}

@@ -135,20 +135,23 @@ func (l Lane) layout(ceilingY, baseY float64) (toY func(float64) float64, labels
 	return toY, []label{{axisMax, Short(axisMax) + " " + l.Unit}}
 }
 
-// latencyLayout returns the pixel mapping of a logarithmic axis of nanoseconds, with labels at a
-// few powers of ten.
+// latencyLayout lays out a logarithmic axis that rises from baseY to ceilingY. toY converts
+// nanoseconds to a pixel position. Up to four powers of ten get labels, counted from the top. For
+// example, values from 1 µs to 80 ms get the labels 100 ms, 1 ms and 10 µs.
 func (l Lane) latencyLayout(ceilingY, baseY float64) (toY func(float64) float64, labels []label) {
-	const maxGaps = 3.6 // between labels
+	// The axis runs from 10^lowExponent to 10^highExponent nanoseconds.
 	highExponent := math.Ceil(math.Log10(l.scale.max))
 	// The scale starts below the lowest value, which would otherwise have no height.
 	lowExponent := math.Log10(l.scale.min / 2)
 	lowExponent = min(lowExponent, highExponent-1) // spans at least one decade
+
+	const maxGaps = 3.6 // between labels; below 4, so that a fifth label never fits
 	decadesPerLabel := math.Ceil((highExponent - lowExponent) / maxGaps)
 	lowestLabeled := max(lowExponent, 0) // no label is below 1 ns
 	for exponent := highExponent; exponent >= lowestLabeled; exponent -= decadesPerLabel {
 		ns := math.Pow(10, exponent)
 		labels = append(labels, label{ns, RoundDuration(ns)})
 	}
-	scale := logScale{math.Pow(10, lowExponent), math.Pow(10, highExponent), baseY, ceilingY}
+	scale := logScale{min: math.Pow(10, lowExponent), max: math.Pow(10, highExponent), from: baseY, upTo: ceilingY}
 	return scale.at, labels
 }

@@ -76,7 +76,7 @@ func (p Plot) SVG() string {
 	}
 	yRange.add(p.Objective * headroom)
 	low, high := yRange.rounded()
-	yScale := logScale{low, high, bottom, top}
+	yScale := logScale{min: low, max: high, from: bottom, upTo: top}
 	toX, labels := p.Axis.layout(xRange)
 
 	p.drawAxes(c, toX, labels, yScale)
@@ -193,9 +193,11 @@ func (s Series) drawMark(c *canvas, toX func(float64) float64) {
 	markX := toX(s.Mark.X)
 	c.line("mark "+s.Class, markX, top, markX, bottom)
 	if s.Mark.AtLeast {
-		c.triangle("marker "+s.Class, markX+size, top, -size, 0, s.Mark.Tip)
+		const tipToBaseX, tipToBaseY = -size, 0 // points right
+		c.triangle("marker "+s.Class, markX+size, top, tipToBaseX, tipToBaseY, s.Mark.Tip)
 	} else {
-		c.triangle("marker "+s.Class, markX, top+size/2, 0, -size, s.Mark.Tip)
+		const tipToBaseX, tipToBaseY = 0, -size // points down
+		c.triangle("marker "+s.Class, markX, top+size/2, tipToBaseX, tipToBaseY, s.Mark.Tip)
 	}
 }
 

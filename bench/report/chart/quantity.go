@@ -65,7 +65,7 @@ func Significant(v float64, n int) string {
 		return NoData
 	}
 	exponent := int(math.Floor(math.Log10(math.Abs(rounded))))
-	decimals := n - 1 - exponent
+	decimals := n - 1 - exponent // 12.34 has the exponent 1, so three digits need one decimal
 	return strconv.FormatFloat(v, 'f', max(decimals, 0), 64)
 }
 

@@ -24,8 +24,9 @@ type Span struct {
 	Value    float64
 }
 
-// AlignTimelines gives timelines the same axis of time, and their lanes of the same unit the same
-// scale. It must be called before they are drawn.
+// AlignTimelines makes timelines comparable. They all get the length of the longest, and all lanes
+// with the same unit share one vertical scale. It must be called before drawing, even for a single
+// timeline.
 func AlignTimelines(timelines ...*Timeline) {
 	length := time.Millisecond // never 0, because positions are divided by it
 	scaleByUnit := map[string]*extent{}
@@ -40,7 +41,7 @@ func AlignTimelines(timelines ...*Timeline) {
 				scaleByUnit[lane.Unit] = new(newExtent())
 			}
 			lane.scale = scaleByUnit[lane.Unit]
-			laneEnd := lane.extendScale()
+			laneEnd := lane.extendScale() // widens the scale for all lanes that share it
 			length = max(length, laneEnd)
 		}
 	}
@@ -129,8 +130,9 @@ func (a timeAxis) at(t time.Duration) float64 {
 	return timeLeft + share*(right-timeLeft)
 }
 
-// drawBars draws spans as adjacent bars that rise from the pixel position baseY. Each column of the
-// axis shows the highest span in its period. toY returns the pixel position of a value.
+// drawBars draws spans as bars that rise from the pixel position baseY. The time axis is divided
+// into a fixed number of narrow columns, and each column shows the highest span that covers it. toY
+// converts a value to a pixel position, which is smaller for higher values.
 func (a timeAxis) drawBars(c *canvas, class string, spans []Span, baseY float64, toY func(float64) float64) {
 	columnAt := func(t time.Duration) int { return int(math.Round((a.at(t) - timeLeft) / columnWidth)) }
 	var heights [columns + 1]float64 // the last stays 0 and closes the outline
@@ -144,7 +146,8 @@ func (a timeAxis) drawBars(c *canvas, class string, spans []Span, baseY float64,
 			heights[i] = max(heights[i], baseY-toY(span.Value))
 		}
 	}
-	// One path outlines all bars, with a step wherever the height changes.
+	// One path outlines all bars, with a step wherever the height changes. In an SVG path, M sets
+	// the start, H and V draw horizontal and vertical lines, and z closes the outline.
 	fmt.Fprintf(&c.b, `<path class="%s" d="M%s %s`, class, px(timeLeft), px(baseY))
 	previousHeight := 0.0
 	for i, h := range heights {
@@ -156,8 +159,9 @@ func (a timeAxis) drawBars(c *canvas, class string, spans []Span, baseY float64,
 	c.b.WriteString("z\"/>\n")
 }
 
-// drawEvents draws a labeled row at y with a short bar for each event. If the events are few, their
-// bars also extend down to axisY, in the background of the lanes.
+// drawEvents draws a row at y with a short bar for each event. name is both the label of the row
+// and the CSS class of the bars. If there are few events, the bars continue down to axisY in the
+// background, so that the reader can match them with latency peaks.
 func (a timeAxis) drawEvents(c *canvas, name string, events []Span, y, axisY float64) {
 	c.text(plainText, timeLeft-labelGap, y, end, name)
 	if len(events) == 0 {
@@ -165,13 +169,16 @@ func (a timeAxis) drawEvents(c *canvas, name string, events []Span, y, axisY flo
 		return
 	}
 	const barHeight, fewEvents = 10, columns / 20
-	a.drawBars(c, name, events, y, func(float64) float64 { return y - barHeight })
+	barTop := func(float64) float64 { return y - barHeight } // the same for every value
+	a.drawBars(c, name, events, y, barTop)
 	if len(events) <= fewEvents {
-		a.drawBars(c, name+" behind", events, axisY, func(float64) float64 { return y })
+		backgroundTop := func(float64) float64 { return y }
+		a.drawBars(c, name+" behind", events, axisY, backgroundTop)
 	}
 }
 
-// ticks returns the times to label, in the largest unit that suits the axis.
+// ticks returns up to seven evenly spaced labels at round times, starting at 0. For example, an
+// axis of 10 minutes gets a label every 2 minutes.
 func (a timeAxis) ticks() (labels []label) {
 	u := unit{float64(time.Second), "s"}
 	switch {
@@ -181,8 +188,8 @@ func (a timeAxis) ticks() (labels []label) {
 		u = unit{float64(time.Minute), "min"}
 	}
 	lengthInUnits := float64(a.length) / u.nanos
-	const maxGaps = 6.5 // between labels
-	gapInUnits := roundUp(lengthInUnits / maxGaps)
+	const maxGaps = 6.5                            // between labels
+	gapInUnits := roundUp(lengthInUnits / maxGaps) // to 1, 2 or 5 times a power of ten
 	for i := 0.0; i*gapInUnits <= lengthInUnits; i++ {
 		timeInUnits := i * gapInUnits
 		labels = append(labels, label{timeInUnits * u.nanos, Short(timeInUnits) + " " + u.name})

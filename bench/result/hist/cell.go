@@ -23,24 +23,34 @@ const (
 )
 
 // cellOf returns the index of the histogram bucket that holds ns, which must not be negative. All
-// values above HighestNs fall into the bucket of HighestNs.
+// values above HighestNs fall into the bucket of HighestNs. The buckets widen as the values grow:
+//
+//	ns         width  index
+//	0-2047     1      ns
+//	2048-4095  2      1024 + ns/2
+//	4096-8191  4      2048 + ns/4
 func cellOf(ns int64) int {
 	value := uint64(min(ns, HighestNs))
 	// The mask gives every value below 2048 a widthLog2 of 0.
 	widthLog2 := uint(bits.Len64(value|subBucketMask)) - subBucketBits
 	widthsFromZero := int(value >> widthLog2)
-	// Each doubling of the width adds 1<<halfBits buckets.
-	return int(widthLog2<<halfBits) + widthsFromZero
+	indexOffset := int(widthLog2 << halfBits) // 1024 for each doubling of the width
+	return indexOffset + widthsFromZero
 }
 
-// upperEnd returns the largest value that falls into the given histogram bucket.
+// upperEnd returns the largest value that falls into the given histogram bucket. It inverts cellOf:
+//
+//	cell       width  first value of the bucket
+//	0-2047     1      cell
+//	2048-3071  2      (cell-1024) * 2
+//	3072-4095  4      (cell-2048) * 4
 func upperEnd(cell int) int64 {
 	if cell <= subBucketMask { // these buckets are 1 ns wide
 		return int64(cell)
 	}
-	// This inverts cellOf. The 1 is subtracted because the width 1 ns has two groups of 1024.
-	widthLog2 := uint(cell>>halfBits) - 1
-	widthsFromZero := int64(cell) - int64(widthLog2)<<halfBits
+	widthLog2 := uint(cell>>halfBits) - 1       // cell/1024 - 1
+	indexOffset := int64(widthLog2) << halfBits // 1024 for each doubling of the width
+	widthsFromZero := int64(cell) - indexOffset
 	nextBucketStart := (widthsFromZero + 1) << widthLog2
 	return nextBucketStart - 1
 }

@@ -50,9 +50,11 @@ const (
 
 var errTruncated = errors.New("the encoded histogram is truncated or corrupt")
 
-// Decode decodes one histogram whose values are multiples of unit. The result is compact, like a
-// clone. It holds each value at the upper end of its original bucket, which is what HdrHistogram
-// reports for a percentile.
+// Decode decodes one histogram whose values are multiples of unit. It also returns the resolution
+// of the histogram's buckets.
+//
+// Each value is rounded up to the end of its original bucket, as HdrHistogram does for a
+// percentile. The Dist is stored compactly; see [Dist.Clone].
 func (d *Decoder) Decode(encoded []byte, unit time.Duration) (*Dist, Resolution, error) {
 	plain, isDoubleHistogram, err := d.decompress(encoded)
 	if err != nil {
@@ -64,13 +66,14 @@ func (d *Decoder) Decode(encoded []byte, unit time.Duration) (*Dist, Resolution,
 	}
 	unitNs := float64(unit)
 	if isDoubleHistogram {
-		unitNs *= header.scale
+		unitNs *= header.scale // it stores floating-point values as integer multiples of scale
 	}
 	return header.decodeCounts(counts, unitNs)
 }
 
-// decodeCounts converts the buckets of an encoded histogram to the cells of a Dist. It also returns
-// the resolution of those buckets. unitNs is the length of one unit of the encoded values.
+// decodeCounts builds a Dist from counts, which has the number of values in each bucket of an
+// encoded histogram. Those source buckets may differ from a Dist's, so each count is recorded at
+// the largest value of its source bucket. unitNs is the length of one unit of the encoded values.
 func (l layout) decodeCounts(counts []byte, unitNs float64) (*Dist, Resolution, error) {
 	sourceBuckets := l.buckets(unitNs)
 	p := packer{dist: new(Dist), previous: beforeFirst}
@@ -83,8 +86,9 @@ func (l layout) decodeCounts(counts []byte, unitNs float64) (*Dist, Resolution, 
 			sourceIndex += -n - 1 // the loop itself skips one more
 			n = 0
 		}
-		validCount := bytesRead > 0 && n >= 0 && n <= MaxCount-p.dist.count
-		if !validCount || sourceIndex >= maxCells {
+		truncated := bytesRead == 0
+		validCount := n >= 0 && n <= MaxCount-p.dist.count // MaxCount limits the sum of all counts
+		if truncated || !validCount || sourceIndex >= maxCells {
 			return nil, Resolution{}, errTruncated
 		}
 		if n == 0 {
@@ -115,26 +119,36 @@ type buckets struct {
 // buckets derives the widths of an encoded histogram's buckets from its significant digits and its
 // lowest value. unitNs is the length of one unit of its values.
 func (l layout) buckets(unitNs float64) buckets {
-	// HdrHistogram needs this many buckets of the smallest width, rounded up to a power of two.
+	// HdrHistogram has 2*10^digits buckets of the smallest width, rounded up to a power of two.
+	// For 3 digits, 2000 becomes 2048.
 	minCount := uint(2 * math.Pow10(int(l.digits)))
 	narrowestCount := int64(1) << bits.Len(minCount-1)
+	// Their width is the lowest value, rounded down to a power of two.
 	lowestLog2 := bits.Len64(max(l.lowest, 1)) - 1
-	return buckets{perDoubling: narrowestCount / 2, smallestNs: math.Ldexp(unitNs, lowestLog2), unitNs: unitNs}
+	smallestNs := math.Ldexp(unitNs, lowestLog2) // unitNs * 2^lowestLog2
+	return buckets{perDoubling: narrowestCount / 2, smallestNs: smallestNs, unitNs: unitNs}
 }
 
-// upperEnd returns the largest value in a bucket, in nanoseconds.
+// upperEnd returns the largest value in a bucket, in nanoseconds. The first 2*perDoubling buckets
+// have the smallest width, which then doubles every perDoubling buckets. For example, with a
+// perDoubling of 2, and 1 ns as the unit and the smallest width:
+//
+//	index   0  1  2  3  4    5    6     7
+//	values  0  1  2  3  4-5  6-7  8-11  12-15
 func (b buckets) upperEnd(index int64) float64 {
-	// The first two groups of perDoubling buckets both have the smallest width.
 	doublings := max(index/b.perDoubling-1, 0)
-	width := math.Ldexp(b.smallestNs, int(doublings))
+	width := math.Ldexp(b.smallestNs, int(doublings)) // smallestNs * 2^doublings
 	widthsFromZero := index - doublings*b.perDoubling + 1
 	nextBucketStart := width * float64(widthsFromZero)
 	return nextBucketStart - b.unitNs
 }
 
+// resolution returns the uncertainty of a decoded value. The value is rounded twice, first to its
+// bucket in b and then to a bucket of a Dist, so the two relative errors add up.
 func (b buckets) resolution() Resolution {
-	const ownRounding = 1.0 / (1 << halfBits) // a Dist rounds each value once more
-	return Resolution{Relative: 1/float64(b.perDoubling) + ownRounding, SmallestNs: b.smallestNs}
+	const distRounding = 1.0 / (1 << halfBits) // about 0.1 %
+	sourceRounding := 1 / float64(b.perDoubling)
+	return Resolution{Relative: sourceRounding + distRounding, SmallestNs: b.smallestNs}
 }
 
 // A packer builds a compact Dist from ascending values.
@@ -144,7 +158,8 @@ type packer struct {
 	pending  filledCell // not packed yet, because further values may fall into it
 }
 
-// add records n values of ns nanoseconds. ns must not be less than in the previous call.
+// add records n values of ns nanoseconds. ns must not be less than in the previous call. Values of
+// the same cell accumulate in p.pending, so the caller must call flush after the last add.
 func (p *packer) add(ns, n int64) {
 	cell := cellOf(ns)
 	if cell != p.pending.cell {
@@ -228,6 +243,7 @@ func readHeader(plain []byte) (l layout, counts []byte, err error) {
 	if len(plain) < plainHeaderV0 {
 		return l, nil, errTruncated
 	}
+	// The first four bytes hold the version's magic number (cookie), and the size of a count.
 	cookie := be.Uint32(plain) &^ wordBits
 	l.wordBytes = int(be.Uint32(plain)&wordBits) >> wordShift
 	switch cookie {
@@ -253,7 +269,7 @@ func readHeader(plain []byte) (l layout, counts []byte, err error) {
 	case l.digits > maxDigits:
 		return l, nil, fmt.Errorf("the histogram has %d significant digits, want at most %d", l.digits, maxDigits)
 	case cookie == plainV2:
-		l.wordBytes = varintCounts // V2 has no other kind
+		l.wordBytes = varintCounts // V2 always encodes its counts as varints
 	case l.wordBytes != 2 && l.wordBytes != 4 && l.wordBytes != 8:
 		return l, nil, fmt.Errorf("the histogram has counts of %d bytes, want 2, 4 or 8", l.wordBytes)
 	}

@@ -124,13 +124,13 @@ func (d *Dist) Percentile(percent float64) (ns int64, ok bool) {
 // percentiles must be requested in ascending order. d must not be empty, and must not change while
 // the function is in use.
 func (d *Dist) Ascend() func(percent float64) (ns int64) {
-	c := d.cursor()
-	var seen int64 // number of values up to and including the current cell
+	c := d.cursor() // each call continues at the cell where the previous one stopped
+	var seen int64  // number of values up to and including the current cell
 	return func(percent float64) int64 {
 		share := min(max(percent, 0), 100) / 100
 		fractionalRank := share * float64(d.count)
-		// Rounding may push the product just above a whole number, which must not increase the
-		// rank.
+		// The rank is rounded up. Remove any floating-point error first, so that a product such as
+		// 7.000000000000001 gives the rank 7 and not 8.
 		const roundingError = 1e-14
 		rank := max(int64(math.Ceil(fractionalRank-roundingError*fractionalRank)), 1)
 		for seen < rank && c.next() {

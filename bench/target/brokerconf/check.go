@@ -48,7 +48,7 @@ func (r Report) Problems() []Finding {
 // the settings that the broker would use. If memoryBytes is positive, Examine also checks that the
 // store locks less memory than that.
 func (f *File) Examine(v Version, memoryBytes int64) Report {
-	c := checker{File: f, version: v, used: f.resolve(v)}
+	c := checker{File: f, version: v, effective: f.resolve(v)}
 	c.Report = Report{RocketMQ: v, MemoryBytes: memoryBytes}
 	c.Findings = []Finding{} // so that JSON has [] instead of null
 	c.applyBrokerRules()
@@ -74,7 +74,7 @@ func (f *File) Examine(v Version, memoryBytes int64) Report {
 // usedSettings returns all settings with the values that the broker uses, sorted by key. A setting
 // has a line number only if the file gives it a valid value.
 func (c *checker) usedSettings() (settings []Setting) {
-	for _, key := range slices.Sorted(maps.Keys(c.used)) {
+	for _, key := range slices.Sorted(maps.Keys(c.effective)) {
 		s := Setting{Key: key, Value: c.printableValue(key), Default: c.version.keys()[key].defaultValue}
 		if c.setsValidValue(c.version, key) {
 			s.Line = c.lastEntry[key].line
@@ -88,34 +88,34 @@ func (c *checker) usedSettings() (settings []Setting) {
 type checker struct {
 	*File
 	Report
-	version Version
-	used    values
+	version   Version
+	effective values // every setting, with the value that a running broker would use
 }
 
 // dledger is the key that turns on DLedger, RocketMQ's Raft-based replacement for the commit log.
 // DLedger creates and flushes its own files.
 const dledger = "enableDLegerCommitLog"
 
-// applyBrokerRules adjusts the effective settings (c.used) as a running broker does. After reading
-// broker.conf, a broker overrides or limits some values, either at start-up or in the store's
-// background services.
+// applyBrokerRules changes c.effective as a running broker does. After reading broker.conf, a
+// broker overrides or limits some values, either at start-up or in the store's background services.
 func (c *checker) applyBrokerRules() {
-	set := func(key string, n int64) { c.used[key] = strconv.FormatInt(n, 10) }
-	if c.used.isTrue("writeWithoutMmap") || c.used.isTrue(dledger) {
-		c.used["warmMapedFileEnable"] = "false"
+	set := func(key string, n int64) { c.effective[key] = strconv.FormatInt(n, 10) }
+	usesDLedger := c.effective.isTrue(dledger) // RocketMQ's Raft-based commit log
+	if c.effective.isTrue("writeWithoutMmap") || usesDLedger {
+		c.effective["warmMapedFileEnable"] = "false"
 	}
-	if c.used.isTrue(dledger) {
-		c.used["flushDiskType"] = "ASYNC_FLUSH"
+	if usesDLedger {
+		c.effective["flushDiskType"] = "ASYNC_FLUSH"
 		set("brokerId", -1) // until a leader is elected
-	} else if c.used["brokerRole"] != "SLAVE" && !c.used.isTrue("enableControllerMode") {
+	} else if c.effective["brokerRole"] != "SLAVE" && !c.effective.isTrue("enableControllerMode") {
 		set("brokerId", 0) // the ID of a master
 	}
-	fileSetsHAPort := c.setsValidValue(c.version, "haListenPort") && c.used.number("haListenPort") > 0
+	fileSetsHAPort := c.setsValidValue(c.version, "haListenPort") && c.effective.number("haListenPort") > 0
 	if c.version == V4 || !fileSetsHAPort { // 4.9 ignores the port in the file
-		set("haListenPort", c.used.number("listenPort")+1)
+		set("haListenPort", c.effective.number("listenPort")+1)
 	}
 	if c.version != V4 {
-		limitTo := func(key string, low, high int64) { set(key, min(max(c.used.number(key), low), high)) }
+		limitTo := func(key string, low, high int64) { set(key, min(max(c.effective.number(key), low), high)) }
 		limitTo("diskSpaceWarningLevelRatio", 35, 90)
 		limitTo("diskSpaceCleanForciblyRatio", 30, 85)
 	}
@@ -171,34 +171,34 @@ func (c *checker) firstEntryOf(keys ...string) entry {
 
 var oneWord = regexp.MustCompile(`^[!-~]{0,200}$`)
 
-// printableValue returns the value that RocketMQ uses for key, in a form that is safe to print. A
-// string value can accidentally include other text, such as a password on the next line. If the
-// value may contain such text or be a secret itself, it returns "(see line N)" instead.
+// printableValue returns the value that RocketMQ uses for key, or "(see line N)" if printing it
+// could reveal a secret. That applies to keys that hold secrets. It also applies to malformed
+// strings, which may accidentally include other text, such as a password on the next line.
 func (c *checker) printableValue(key string) string {
-	value := c.used[key]
-	e, inFile := c.lastEntry[key]
+	value := c.effective[key]
+	source, inFile := c.lastEntry[key]
 	if !inFile && strings.HasPrefix(key, "storePath") && value != "" {
-		e = c.lastEntry["storePathRootDir"] // an unset path is derived from the root directory
+		source = c.lastEntry["storePathRootDir"] // an unset path is derived from the root directory
 	}
 	k := c.version.keys()[key]
 	if k.kind != "string" || value == k.defaultValue {
 		return value
 	}
-	isOneWord := !e.continued && oneWord.MatchString(value)
+	isOneWord := !source.continued && oneWord.MatchString(value)
 	wellFormed := isOneWord || matchesFormat(key, value)
 	if wellFormed && !k.secret {
 		return value
 	}
-	return fmt.Sprintf("(see line %d)", e.line)
+	return fmt.Sprintf("(see line %d)", source.line)
 }
 
 // describeUsedValue returns a sentence of the form "RocketMQ uses key=value". The sentence also
 // says if that value is the default and, for some keys, what its consequence is.
 func (c *checker) describeUsedValue(key string) string {
 	text := fmt.Sprintf("RocketMQ uses %s=%s", key, c.printableValue(key))
-	if c.used[key] == c.version.keys()[key].defaultValue {
+	if c.effective[key] == c.version.keys()[key].defaultValue {
 		switch {
-		case c.used[key] == "": // such a default may depend on the broker's host
+		case c.effective[key] == "": // such a default may depend on the broker's host
 			return "RocketMQ uses the default of " + key
 		case cpuDefaults[key] > 0:
 			return fmt.Sprintf("%s, the default for %d CPUs", text, runtime.NumCPU())
@@ -206,17 +206,21 @@ func (c *checker) describeUsedValue(key string) string {
 		text += ", the default"
 	}
 	switch {
-	case key == "flushDiskType" && c.used[key] == "ASYNC_FLUSH" && !c.used.isTrue(dledger):
+	case key == "flushDiskType" && c.effective[key] == "ASYNC_FLUSH" && !c.effective.isTrue(dledger):
 		text += ", so a power failure can lose acknowledged messages"
 	case key == "fileReservedTime":
-		text += ", so messages expire after " + c.used[key] + " hours"
+		text += ", so messages expire after " + c.effective[key] + " hours"
 	}
 	return text
 }
 
-// checkSetting checks a line that sets a known key, and adds a finding if there is a problem. It
-// reports only the first of these: a repeated key, a misread value, a value without effect, and a
-// missing prerequisite of a value that is not the default.
+// checkSetting checks a line that sets a known key. It adds a finding for the first of these
+// problems that applies:
+//
+//   - A later line sets the key again.
+//   - RocketMQ misreads the value.
+//   - RocketMQ replaces the value, or cannot use it.
+//   - The value is not the default, but another setting makes it irrelevant.
 func (c *checker) checkSetting(e entry, k keyInfo) {
 	if last := c.lastEntry[e.key]; last.line != e.line {
 		c.add(e, c.repeatedKey(e, last, k))
@@ -264,20 +268,20 @@ func (c *checker) misreadValue(e entry, k keyInfo, parsed bool) Finding {
 }
 
 // ineffectiveValue returns a finding if RocketMQ reads a value correctly, but then replaces it or
-// cannot use it.
-func (c *checker) ineffectiveValue(key string, k keyInfo, value string) (f Finding, found bool) {
-	used := c.used[key]
-	isOverridden := value != used
-	dledgerLine := c.lastEntry[dledger].line
+// cannot use it. fileValue is the value that broker.conf gives to key, in canonical form.
+func (c *checker) ineffectiveValue(key string, k keyInfo, fileValue string) (f Finding, found bool) {
+	effectiveValue := c.effective[key]
+	isOverridden := fileValue != effectiveValue
+	dledgerLine := c.lastEntry[dledger].line // DLedger is RocketMQ's Raft-based commit log
 	f = Finding{Consequence: Other, Effect: c.describeUsedValue(key)}
 	switch {
 	case key == "transientStorePoolEnable" && isOverridden:
-		causeKey := c.used.poolDisabledBy(c.version)
+		causeKey := c.effective.poolDisabledBy(c.version)
 		f.Consequence = Performance
 		f.Problem = fmt.Sprintf("%s=%s in line %d disables the transient store pool",
-			causeKey, c.used[causeKey], c.lastEntry[causeKey].line)
+			causeKey, c.effective[causeKey], c.lastEntry[causeKey].line)
 		f.Fix = key + "=false"
-	case key == "transientStorePoolEnable" && used == "true" && c.used.isTrue(dledger):
+	case key == "transientStorePoolEnable" && effectiveValue == "true" && c.effective.isTrue(dledger):
 		f.Consequence = Performance
 		f.Problem = fmt.Sprintf("line %d enables DLedger, and DLedger does not use the transient store pool",
 			dledgerLine)
@@ -290,7 +294,7 @@ func (c *checker) ineffectiveValue(key string, k keyInfo, value string) (f Findi
 		f.Advice = "delete the line; synchronous flush needs a broker without DLedger"
 	case key == "warmMapedFileEnable" && isOverridden:
 		causeKey := "writeWithoutMmap"
-		if c.used.isTrue(dledger) {
+		if c.effective.isTrue(dledger) {
 			causeKey = dledger
 		}
 		f.Consequence = Performance
@@ -300,24 +304,24 @@ func (c *checker) ineffectiveValue(key string, k keyInfo, value string) (f Findi
 	case key == "haListenPort" && c.version == V4 && isOverridden:
 		f.Problem = "RocketMQ 4.9 always uses listenPort + 1"
 		f.Advice = "delete the line"
-	case key == "brokerId" && isOverridden && !c.used.isTrue(dledger):
+	case key == "brokerId" && isOverridden && !c.effective.isTrue(dledger):
 		f.Problem = "the broker is a master, and a master always has the ID 0"
 		f.Advice = "for a slave, set brokerRole=SLAVE; otherwise delete the line"
-	case key == "aclEnable" && c.version != V4 && used == "true":
+	case key == "aclEnable" && c.version != V4 && effectiveValue == "true":
 		f.Problem = "RocketMQ 5.5 still has this key, but no longer the access control that it enabled"
 		f.Effect = "the line keeps no client out"
 		f.Advice = "delete the line, and use authenticationEnabled and authorizationEnabled"
-	case strings.HasPrefix(key, "mappedFileSize") && c.used.number(key) <= 0:
+	case strings.HasPrefix(key, "mappedFileSize") && c.effective.number(key) <= 0:
 		f.Problem = "the size in use is not positive"
 		f.Effect = "the store cannot create these files"
 		f.Fix = key + "=" + k.defaultValue
-	case adjustments[key] != "" && isOverridden:
+	case adjustments[key] != "" && isOverridden: // RocketMQ has limited or rounded the value
 		f.Consequence = Harmless
-		if strings.HasPrefix(key, "diskSpace") {
-			f.Consequence = c.consequence(key, value)
+		if strings.HasPrefix(key, "diskSpace") { // thresholds for forced deletion and refused sends
+			f.Consequence = c.consequence(key, fileValue)
 		}
 		f.Problem = adjustments[key]
-		f.Fix = key + "=" + used
+		f.Fix = key + "=" + effectiveValue
 	default:
 		return Finding{}, false
 	}
@@ -328,7 +332,7 @@ func (c *checker) ineffectiveValue(key string, k keyInfo, value string) (f Findi
 // has the wrong value.
 func (c *checker) checkPrerequisites(e entry) {
 	for _, required := range prerequisites {
-		actual, known := c.used[required.key]
+		actual, known := c.effective[required.key]
 		applies := known && slices.Contains(required.dependents, e.key)
 		if !applies || actual == required.value {
 			continue
@@ -356,7 +360,7 @@ func (c *checker) checkContinuation(e entry) {
 		line, offset = cutLine(c.data, offset)
 		key, value, _ := strings.Cut(line, "=")
 		key = strings.TrimSpace(key)
-		if _, isSetting := c.used[key]; isSetting {
+		if _, isSetting := c.effective[key]; isSetting {
 			c.add(entry{key: key, line: lineNumber}, Finding{
 				Consequence: c.consequence(key, strings.TrimSpace(value)),
 				Problem: fmt.Sprintf("line %d ends with a backslash, so RocketMQ reads this line as part of the previous setting's value",

@@ -62,9 +62,11 @@ func Load(path string) (*File, error) {
 		// Prefer an error that says what the path is, for example a store's directory.
 		return nil, cmp.Or(textfile.Mistaken(path, textfile.BrokerConf), err)
 	}
-	// Java accepts almost any text as properties, so a successful Parse proves nothing.
+	// Parse accepts almost any text, as Java does. To detect a wrong file, count the lines that
+	// start with a RocketMQ key.
 	keyLines, otherLines := countKeys(data)
 	if keyLines < otherLines {
+		// Refuse the file if it is of another kind that the lab recognizes.
 		if err := textfile.Mistaken(path, textfile.BrokerConf); err != nil {
 			return nil, err
 		}
@@ -84,15 +86,17 @@ func Load(path string) (*File, error) {
 
 var leadingKey = regexp.MustCompile(`^\x{feff}?([\w.-]+)`)
 
-// countKeys counts the lines in the first 64 KiB of data that start with a key of RocketMQ, even a
-// misspelled one, and the other lines that are not comments.
+// countKeys measures how much the first 64 KiB of data resemble a broker.conf. keyLines counts the
+// lines that start with a RocketMQ key, even a misspelled one. otherLines counts the rest, except
+// comments and empty lines.
 func countKeys(data []byte) (keyLines, otherLines int) {
 	for offset := 0; offset < min(len(data), 64<<10); {
 		var line string
 		line, offset = cutLine(data, offset)
 		line = strings.TrimSpace(line)
 		match := leadingKey.FindStringSubmatch(line)
-		// No key of RocketMQ has a dot, but nearestKey would ignore one.
+		// Exclude dotted names, which belong to other programs. nearestKey ignores dots, so it
+		// would mistake Kafka's broker.id for brokerId.
 		startsWithKey := match != nil && !strings.Contains(match[1], ".") && nearestKey(match[1]) != ""
 		if startsWithKey {
 			keyLines++
@@ -131,10 +135,11 @@ func Parse(data []byte) (*File, error) {
 	return f, nil
 }
 
-// parseEntries skips the comments in data, joins continued lines and decodes them.
+// parseEntries parses data as Java properties, and returns its key-value entries in order. It skips
+// comments and empty lines. If a line ends with a backslash, its entry continues on the next line.
 func parseEntries(data []byte) (entries []entry, err error) {
 	var (
-		e           entry
+		e           entry           // the entry being read, which may span several iterations
 		joinedLines strings.Builder // the lines of e so far
 	)
 	for lineNumber, offset := 1, 0; offset < len(data); lineNumber++ {
@@ -151,8 +156,8 @@ func parseEntries(data []byte) (entries []entry, err error) {
 			e.continued = true
 		}
 		e.end = lineEnd
-		backslashes := len(line) - len(strings.TrimRight(line, `\`))
-		endsWithBackslash := backslashes%2 == 1 // a pair is an escaped backslash
+		trailingBackslashes := len(line) - len(strings.TrimRight(line, `\`))
+		endsWithBackslash := trailingBackslashes%2 == 1 // a pair is an escaped backslash
 		if endsWithBackslash {
 			line = line[:len(line)-1]
 		}
@@ -215,14 +220,14 @@ func (e *entry) decode(text string) bool {
 // unescape converts text from ISO 8859-1 to UTF-8 and decodes Java escape sequences such as \t and
 // \uXXXX. It returns false if a \u sequence is malformed. The text must not end with an unpaired
 // backslash.
-func unescape(text string) (string, bool) {
+func unescape(text string) (decoded string, ok bool) {
 	utf16Units := make([]uint16, 0, len(text))
 	for i := 0; i < len(text); i++ {
 		if text[i] != '\\' {
-			utf16Units = append(utf16Units, uint16(text[i]))
+			utf16Units = append(utf16Units, uint16(text[i])) // in ISO 8859-1, a byte is its code point
 			continue
 		}
-		i++
+		i++                     // skip the backslash
 		unit := uint16(text[i]) // any character not listed below stands for itself
 		switch text[i] {
 		case 't':

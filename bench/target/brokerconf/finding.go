@@ -52,9 +52,9 @@ var (
 // consequence classifies the harm if the broker uses its effective value for key instead of the
 // intended one. The argument intended is empty if that value could not be guessed.
 func (c *checker) consequence(key, intended string) Consequence {
-	used := c.used[key]
+	used := c.effective[key]
 	if intended != "" {
-		// Compare the canonical forms; whether the value is valid is not checked here.
+		// Convert to canonical form, so that "TRUE" equals "true". Validity is not checked here.
 		intended, _ = c.version.keys()[key].parse(c.version, intended)
 		if intended == used {
 			return Harmless
@@ -62,12 +62,12 @@ func (c *checker) consequence(key, intended string) Consequence {
 	}
 	intendedNumber, err := strconv.ParseInt(intended, 10, 64)
 	// Assume the worst if the intended number is unknown.
-	mayBeTooLow := err != nil || c.used.number(key) < intendedNumber
+	mayBeTooLow := err != nil || c.effective.number(key) < intendedNumber
 	unsafeValue, hasUnsafe := unsafeValues[key]
 	switch {
-	case hasUnsafe && used == unsafeValue:
+	case hasUnsafe && used == unsafeValue: // such as flushDiskType=ASYNC_FLUSH
 		return DataLoss
-	case saferIfHigher.MatchString(key) && mayBeTooLow:
+	case saferIfHigher.MatchString(key) && mayBeTooLow: // such as a shorter retention time
 		return DataLoss
 	case performanceKey.MatchString(key):
 		return Performance

@@ -77,7 +77,8 @@ var cpuDefaults = func(cpus int) map[string]int {
 // publicText matches the string settings outside the store that hold no secret.
 var publicText = regexp.MustCompile(`^(broker(Cluster)?Name|brokerIP\d|(namesrv|controller)Addr|bindAddress)$`)
 
-// parseTable parses lines with a key, its part, its kind and its default, separated by tabs.
+// parseTable parses keys-v4.txt or keys-v5.txt. Each line has these fields, separated by tabs: a
+// key, the part of RocketMQ that reads it, its type, and its default value.
 func parseTable(text string) table {
 	t := make(table)
 	for line := range strings.Lines(text) {
@@ -99,21 +100,22 @@ var javaDouble = regexp.MustCompile(`^[+-]?(NaN|Infinity|(` +
 	`0[xX]([[:xdigit:]]+\.?[[:xdigit:]]*|\.[[:xdigit:]]+)[pP][+-]?\d+` + // hexadecimal
 	`)[fFdD]?)$`)
 
-// parse converts text to the key's type in the same way as a broker, and returns the value in
-// canonical form. The second result is false if a broker cannot convert the text and therefore
-// ignores the line.
-func (k keyInfo) parse(v Version, text string) (string, bool) {
+// parse converts text to the key's type in the same way as a broker. It returns the value in
+// canonical form, such as "72" for "072". ok is false if a broker cannot convert the text and
+// therefore ignores the line.
+func (k keyInfo) parse(v Version, text string) (canonical string, ok bool) {
 	switch k.kind {
 	case "boolean":
 		return strconv.FormatBool(strings.EqualFold(text, "true")), true
 	case "int", "long":
 		n, err := strconv.ParseInt(strings.Map(asciiDigit, text), 10, 64)
-		fits := k.kind == "long" || n == int64(int32(n))
+		fits := k.kind == "long" || n == int64(int32(n)) // a Java int has 32 bits
 		return strconv.FormatInt(n, 10), err == nil && fits
 	case "double":
 		return parseDouble(javaTrim(text))
 	}
-	// The setting is a string or an enumeration.
+	// The setting is a string or an enumeration. For an enumeration, k.kind lists the constants.
+	// A few enumerations also accept an index into that list.
 	constants := strings.Split(k.kind, ",")
 	if n, err := strconv.ParseInt(strings.Map(asciiDigit, text), 10, 32); err == nil && k.acceptsIndex {
 		if n < 0 || int(n) >= len(constants) {
@@ -161,7 +163,8 @@ func asciiDigit(r rune) rune {
 	if r > maxJavaChar || !unicode.IsDigit(r) {
 		return r
 	}
-	// Unicode keeps digits in runs from 0 to 9, and several runs may be adjacent.
+	// Unicode stores each set of digits in order from 0 to 9, so walk back to a zero. Sets may be
+	// adjacent, and then the walk ends at the zero of an earlier set; hence the modulo.
 	zero := r
 	for unicode.IsDigit(zero - 1) {
 		zero--

@@ -7,21 +7,22 @@ import (
 	"commitlab/bench/internal/human"
 )
 
-// checkMemory computes how much memory the store locks for the transient pool and for warmed files.
-// It adds a finding if that amount does not fit in the broker's memory.
+// checkMemory sets c.LockedBytes to the memory that RocketMQ locks for the transient pool and for
+// warmed log files. Each pool buffer has the size of a log file. It adds a finding if the total
+// does not fit in the broker's memory.
 func (c *checker) checkMemory() {
 	var buffers, warmedFiles int64
-	var parts []string
-	fileBytes := max(c.used.number("mappedFileSizeCommitLog"), 0)
+	var uses []string
+	fileBytes := max(c.effective.number("mappedFileSizeCommitLog"), 0)
 	blamedKey := "warmMapedFileEnable" // the finding appears at the line of this key
-	if c.used.isTrue("transientStorePoolEnable") {
-		buffers = max(c.used.number("transientStorePoolSize"), 0)
+	if c.effective.isTrue("transientStorePoolEnable") {
+		buffers = max(c.effective.number("transientStorePoolSize"), 0)
 		blamedKey = "transientStorePoolEnable"
-		parts = append(parts, fmt.Sprintf("%d pool buffers", buffers))
+		uses = append(uses, fmt.Sprintf("%d pool buffers", buffers))
 	}
-	if c.used.isTrue("warmMapedFileEnable") {
+	if c.effective.isTrue("warmMapedFileEnable") {
 		warmedFiles = 2 // the current file and the next one
-		parts = append(parts, "at least 2 warmed files")
+		uses = append(uses, "at least 2 warmed files")
 	}
 	c.LockedBytes = (buffers + warmedFiles) * fileBytes
 	memoryUnknown := c.MemoryBytes <= 0
@@ -31,11 +32,11 @@ func (c *checker) checkMemory() {
 	f := Finding{
 		Consequence: Performance,
 		Problem: fmt.Sprintf("%s (%s each) need %s of locked memory, but the broker has only %s of memory",
-			strings.Join(parts, " and "), human.Size(fileBytes), human.Size(c.LockedBytes), human.Size(c.MemoryBytes)),
+			strings.Join(uses, " and "), human.Size(fileBytes), human.Size(c.LockedBytes), human.Size(c.MemoryBytes)),
 		Effect: "the broker may be killed; its heap and the page cache need memory too",
 		Advice: "set " + blamedKey + "=false or, for a new store, reduce mappedFileSizeCommitLog",
 	}
-	if buffers*fileBytes >= c.MemoryBytes {
+	if buffers*fileBytes >= c.MemoryBytes { // the pool alone is too large
 		f.Consequence = NoStart
 		f.Effect = "the broker does not start, because it fills the pool's buffers first"
 	}
@@ -49,15 +50,17 @@ func (c *checker) checkMemory() {
 	c.add(c.lastEntry[blamedKey], f)
 }
 
-// suggestSmallerPool sets f.Fix to a pool size that fits in half of the memory, if there is one.
-// capacity is the total number of buffers and warmed files that fit in that half.
+// suggestSmallerPool sets f.Fix and f.Advice to suggest a transient pool that fits in half of the
+// broker's memory, if there is one. A pool buffer and a warmed log file have the same size. buffers
+// and warmedFiles are their configured numbers, and capacity is how many fit in that half in total.
 func suggestSmallerPool(f *Finding, buffers, warmedFiles, capacity int64) {
 	// When a file fills up, the pool needs a buffer for that file until it is committed, one for
 	// the new file, and one for the file that is allocated in advance.
 	const minBuffers = 3
+	roomForBuffers := capacity - warmedFiles
 	switch {
-	case capacity-warmedFiles >= minBuffers:
-		f.Fix = fmt.Sprint("transientStorePoolSize=", capacity-warmedFiles)
+	case roomForBuffers >= minBuffers:
+		f.Fix = fmt.Sprint("transientStorePoolSize=", roomForBuffers)
 		f.Advice = "this leaves half of the memory for the heap and the page cache"
 	case capacity >= minBuffers: // the pool fits only without warmed files
 		f.Fix = fmt.Sprint("transientStorePoolSize=", min(capacity, buffers))

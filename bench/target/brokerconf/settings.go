@@ -32,10 +32,11 @@ func (f *File) resolve(v Version) values {
 			}
 		}
 	}
-	// By default, these paths are under storePathRootDir, whose own default is ~/store. A path is
-	// empty if this version has no such key.
+	// The defaults of these paths start with ~/store. Replace that prefix with the actual root.
 	for _, key := range []string{"storePathCommitLog", "storePathEpochFile", "storePathBrokerIdentity"} {
-		if _, inFile := f.lastEntry[key]; !inFile && settings[key] != "" {
+		_, inFile := f.lastEntry[key]
+		versionHasKey := settings[key] != ""
+		if !inFile && versionHasKey {
 			settings[key] = settings["storePathRootDir"] + strings.TrimPrefix(settings[key], "~/store")
 		}
 	}
@@ -105,9 +106,10 @@ func matchesFormat(key, value string) bool {
 	return format != nil && format.MatchString(value)
 }
 
-// Broker returns the settings of the store, the broker and its network layer that differ from
-// RocketMQ's defaults, or whose default depends on the machine. Each value is the one that the
-// broker would use, in canonical form. Paths, addresses and free text are omitted.
+// Broker returns the settings in which a broker with this file differs from a default broker. Each
+// value is the one that the broker would use, in canonical form. Paths, addresses, free text and
+// the settings of RocketMQ's extensions are omitted. If a default depends on the number of CPUs, a
+// valid value from the file is included even if it equals the default on this machine.
 //
 // Settings depend on each other, so do not override a setting in the returned map. Instead, call
 // With, parse its result, and call Broker on the new File.
@@ -115,6 +117,7 @@ func (f *File) Broker(v Version) map[string]string {
 	changed := make(map[string]string)
 	for key, value := range f.resolve(v) {
 		k := v.keys()[key]
+		// The only strings to keep are store settings with a fixed syntax, such as deleteWhen=04.
 		isFormattedStoreValue := k.part == "store" && matchesFormat(key, value)
 		isFreeText := k.kind == "string" && !isFormattedStoreValue
 		if k.part == "extension" || isFreeText {

@@ -50,17 +50,21 @@ func (c *checker) checkUnknownKey(e entry) {
 	}
 	intendedKey := nearestKey(key) // empty if no key is similar
 	k, inThisVersion := c.version.keys()[intendedKey]
+
+	// f.Key is empty if the text may be part of a secret. A similar real key is then shown instead.
 	f := Finding{Key: printableKey(key, e.value), Consequence: Other, Effect: "the line is ignored"}
 	if intendedKey != "" && f.Key == "" {
 		f.Key = intendedKey
 	}
 	meantAsComment := e.value == "" || startsLikeComment(key)
 	switch {
-	case fixedPaths[key] != "":
+	case fixedPaths[key] != "": // a path that tutorials set, but that is not configurable
 		f.Problem = "RocketMQ has no such key"
 		f.Advice = "delete the line"
 		f.Effect += "; RocketMQ always uses <storePathRootDir>/" + fixedPaths[key]
-		if path.Clean(javaTrim(e.value)) == path.Join(c.used["storePathRootDir"], fixedPaths[key]) {
+		wantedPath := path.Clean(javaTrim(e.value))
+		actualPath := path.Join(c.effective["storePathRootDir"], fixedPaths[key])
+		if wantedPath == actualPath {
 			f.Consequence = Harmless
 		}
 	case intendedKey == "" && meantAsComment:
@@ -88,21 +92,22 @@ func (c *checker) checkUnknownKey(e entry) {
 	c.add(entry{line: e.line}, f) // without e.key, which may not be safe to print
 }
 
-// suggestKey completes the finding for an entry that was meant to set intendedKey. It suggests the
-// corrected line, or deleting the line if another one already sets that key. If the entry starts
-// with a byte order mark, it never suggests deleting the line.
+// suggestKey completes the finding f for an entry whose key is a misspelling of intendedKey. It
+// suggests the corrected line, or deleting the line if another one already sets that key.
 func (c *checker) suggestKey(f *Finding, intendedKey string, k keyInfo, e entry) {
 	f.Effect += "; " + c.describeUsedValue(intendedKey)
 	intendedValue := c.suggestFix(f, intendedKey, k, e)
 	f.Consequence = c.consequence(intendedKey, intendedValue)
 	existing, alreadySet := c.lastEntry[intendedKey]
+	// If a byte order mark corrupts the key, the advice must remain to remove that mark.
 	if f.Fix != "" && alreadySet && !strings.HasPrefix(e.key, byteOrderMark) {
 		f.Fix = ""
 		f.Advice = fmt.Sprintf("delete the line, because line %d already sets %s", existing.line, intendedKey)
 	}
 }
 
-// explainOtherVersion completes the finding for a key that only the other version of RocketMQ has.
+// explainOtherVersion completes the finding for a RocketMQ 5 key in a file for 4.9, or the reverse.
+// The line is harmless if it only repeats the key's default.
 func (c *checker) explainOtherVersion(f *Finding, key, value string) {
 	other := V4
 	if c.version == V4 {
@@ -161,9 +166,10 @@ func nearestKey(key string) string {
 			return key
 		}
 		edits := textfile.Distance(normalized, candidate.normalized, maxEdits)
-		firstAtLimit := edits == maxEdits && nearest == ""
-		if edits < maxEdits || firstAtLimit {
-			nearest, maxEdits = candidate.key, edits // a later candidate must be closer
+		// Each match lowers maxEdits to its own distance. In a tie, the earlier match wins.
+		isFirstMatch := nearest == "" && edits <= maxEdits
+		if isFirstMatch || edits < maxEdits {
+			nearest, maxEdits = candidate.key, edits
 		}
 	}
 	return nearest

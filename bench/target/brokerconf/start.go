@@ -16,44 +16,46 @@ var mustBePositive = regexp.MustCompile(`^(` +
 	`\w*(ThreadPoolNums|PoolQueueCapacity)|` +
 	`(server|client)WorkerThreads|cleanResourceInterval|flushConsumerOffsetInterval)$`)
 
-// addNoStart reports that the broker does not start, at the line of the first of the keys that
-// appears in the file. If that line already has a harmful finding, which gives the cause and the
-// fix, that finding is changed to NoStart instead.
+// addNoStart reports a problem that keeps the broker from starting. It blames the line of the first
+// of the keys that the file sets.
 func (c *checker) addNoStart(problem, advice string, keys ...string) {
-	e := c.firstEntryOf(keys...)
+	blamed := c.firstEntryOf(keys...)
+	// An earlier finding for that line, such as a misread value, already gives the cause and the
+	// fix. Change its consequence instead of adding a second finding.
 	for i, f := range c.Findings {
-		if f.Line == e.line && f.Consequence != Harmless && f.Consequence != NoStart {
+		if f.Line == blamed.line && f.Consequence != Harmless && f.Consequence != NoStart {
 			c.Findings[i].Consequence = NoStart
 			c.Findings[i].Effect = "the broker does not start, because " + problem
 			return
 		}
 	}
-	c.add(e, Finding{Consequence: NoStart, Problem: problem, Effect: "the broker does not start", Advice: advice})
+	c.add(blamed, Finding{Consequence: NoStart, Problem: problem, Effect: "the broker does not start", Advice: advice})
 }
 
 // checkStart adds a finding for each setting that keeps the broker from starting.
 func (c *checker) checkStart() {
 	c.checkPositive()
-	controllerMode := c.used.isTrue("enableControllerMode")
-	// The broker checks the ID from the file, before DLedger overrides it.
-	id := c.resolve(c.version).number("brokerId")
-	if c.used["brokerRole"] == "SLAVE" && !controllerMode && id <= 0 {
+	controllerMode := c.effective.isTrue("enableControllerMode")
+	// The broker checks the ID that it read from the file. c.effective may hold another one,
+	// because DLedger (Raft replication) replaces the ID later.
+	configuredID := c.resolve(c.version).number("brokerId")
+	if c.effective["brokerRole"] == "SLAVE" && !controllerMode && configuredID <= 0 {
 		c.addNoStart("a slave needs a brokerId above 0",
 			"set brokerId=1, or another number that no other slave of this master has", "brokerId", "brokerRole")
 	}
-	if controllerMode && c.used.isTrue(dledger) {
+	if controllerMode && c.effective.isTrue(dledger) {
 		c.addNoStart("controller mode and DLedger exclude each other",
 			"keep either enableControllerMode or "+dledger, "enableControllerMode")
 	}
-	if !textFormats["messageDelayLevel"].MatchString(c.used["messageDelayLevel"]) {
+	if !textFormats["messageDelayLevel"].MatchString(c.effective["messageDelayLevel"]) {
 		c.addNoStart("it cannot parse the delays", "delete the line", "messageDelayLevel")
 	}
-	low, high := c.used.number("writeBufferLowWaterMark"), c.used.number("writeBufferHighWaterMark")
+	low, high := c.effective.number("writeBufferLowWaterMark"), c.effective.number("writeBufferHighWaterMark")
 	if high > 0 && high < low {
 		c.addNoStart("the high water mark is below the low one",
 			"raise it above writeBufferLowWaterMark", "writeBufferHighWaterMark")
 	}
-	if strings.ContainsAny(c.used["bindAddress"], " \t#\"'") {
+	if strings.ContainsAny(c.effective["bindAddress"], " \t#\"'") {
 		c.addNoStart("the value is not an address", "give one IP address of the broker's machine", "bindAddress")
 	}
 	c.checkNameServers()
@@ -69,7 +71,7 @@ func (c *checker) checkPositive() {
 		if !known || overriddenLater {
 			continue
 		}
-		n := c.used.number(e.key)
+		n := c.effective.number(e.key)
 		notPositive := n <= 0 && mustBePositive.MatchString(e.key)
 		negativeSelectors := n < 0 && e.key == "serverSelectorThreads"
 		if notPositive || negativeSelectors {
@@ -81,7 +83,7 @@ func (c *checker) checkPositive() {
 // checkNameServers checks that the address of each name server has a port.
 func (c *checker) checkNameServers() {
 	const key = "namesrvAddr"
-	list := c.used[key]
+	list := c.effective[key]
 	// RocketMQ 4.9 parses even an empty list if the file has a line for it.
 	brokerParsesList := list != "" || (c.version == V4 && c.lastEntry[key].line > 0)
 	if !brokerParsesList {
@@ -95,20 +97,23 @@ func (c *checker) checkNameServers() {
 	}
 }
 
+// portOf returns the port of an address HOST:PORT, and whether it has a valid one.
 func portOf(address string) (port int64, ok bool) {
 	colon := strings.LastIndexByte(address, ':')
-	n, err := strconv.ParseUint(address[colon+1:], 10, 16)
+	const portBits = 16
+	n, err := strconv.ParseUint(address[colon+1:], 10, portBits)
 	return int64(n), colon >= 0 && err == nil
 }
 
-// checkPorts checks the three ports of a broker: listenPort, listenPort - 2 for the clients' VIP
-// channel, and the port for replicas.
+// checkPorts adds a finding if the broker's ports are out of range or collide. Clients use
+// listenPort and listenPort - 2. Replicas use haListenPort or, with DLedger (Raft replication), the
+// port in dLegerPeers.
 func (c *checker) checkPorts() {
 	const maxPort = 65535
-	listenPort := c.used.number("listenPort")
-	replicaPort := c.used.number("haListenPort")
-	blamedKey := "haListenPort"
-	if c.used.isTrue(dledger) {
+	listenPort := c.effective.number("listenPort")
+	replicaPort := c.effective.number("haListenPort")
+	blamedKey := "haListenPort" // the finding appears at the line of this key
+	if c.effective.isTrue(dledger) {
 		var ok bool
 		replicaPort, ok = c.dledgerPort()
 		if !ok {
@@ -121,9 +126,10 @@ func (c *checker) checkPorts() {
 	}
 	switch {
 	case listenPort < 0 || listenPort > maxPort || replicaPort > maxPort:
-		// Blame the replicas' port only if it is out of range and was chosen independently.
-		followsListenPort := c.version == V4 || replicaPort == listenPort+1
-		if followsListenPort || replicaPort <= maxPort {
+		// haListenPort is listenPort + 1 by default, and always in 4.9. If such a derived port is
+		// too high, the mistake is in listenPort.
+		replicaPortIsDerived := c.version == V4 || replicaPort == listenPort+1
+		if replicaPortIsDerived || replicaPort <= maxPort {
 			blamedKey = "listenPort"
 		}
 		c.addNoStart("a port is outside the range up to 65535", "choose a port between 1026 and 65534", blamedKey)
@@ -135,10 +141,11 @@ func (c *checker) checkPorts() {
 
 var dledgerID = regexp.MustCompile(`^.\d+$`)
 
-// dledgerPort returns the port that dLegerPeers gives this broker, and whether there is one.
+// dledgerPort returns this broker's port for DLedger (Raft) replication, and whether it has one.
+// For example, dLegerSelfId=n1 and dLegerPeers=n0-host0:40911;n1-host1:40912 give 40912.
 func (c *checker) dledgerPort() (port int64, ok bool) {
-	self := c.used["dLegerSelfId"]
-	for peer := range strings.SplitSeq(c.used["dLegerPeers"], ";") {
+	self := c.effective["dLegerSelfId"]
+	for peer := range strings.SplitSeq(c.effective["dLegerPeers"], ";") {
 		if strings.HasPrefix(peer, self+"-") && dledgerID.MatchString(self) {
 			return portOf(peer)
 		}

@@ -17,9 +17,9 @@ func (c *checker) checkThresholds() {
 // checkSendWait adds a finding if the page cache's busy timeout rejects queued sends before they
 // have waited for waitTimeMillsInSendQueue.
 func (c *checker) checkSendWait() {
-	queueWaitMs := c.used.number("waitTimeMillsInSendQueue")
-	busyTimeoutMs := c.used.number("osPageCacheBusyTimeOutMills")
-	if queueWaitMs > busyTimeoutMs && c.used.isTrue("brokerFastFailureEnable") {
+	queueWaitMs := c.effective.number("waitTimeMillsInSendQueue")
+	busyTimeoutMs := c.effective.number("osPageCacheBusyTimeOutMills")
+	if queueWaitMs > busyTimeoutMs && c.effective.isTrue("brokerFastFailureEnable") {
 		c.add(c.firstEntryOf("waitTimeMillsInSendQueue", "osPageCacheBusyTimeOutMills"), Finding{
 			Consequence: Performance,
 			Problem: fmt.Sprintf("a send may wait %d ms in the queue, but osPageCacheBusyTimeOutMills is only %d",
@@ -34,7 +34,7 @@ func (c *checker) checkSendWait() {
 
 // checkMessageSize checks that the network server accepts the largest message.
 func (c *checker) checkMessageSize() {
-	if c.used.number("maxMessageSize") > maxFrameBytes {
+	if c.effective.number("maxMessageSize") > maxFrameBytes {
 		c.add(c.lastEntry["maxMessageSize"], Finding{
 			Consequence: Other,
 			Problem:     "by default, the network server accepts no request above 16 MiB",
@@ -47,11 +47,11 @@ func (c *checker) checkMessageSize() {
 // checkSyncMaster checks that a synchronous master waits for a slave. The check applies only to
 // RocketMQ 5 with a fixed role.
 func (c *checker) checkSyncMaster() {
-	roleIsElected := c.used.isTrue("enableControllerMode") || c.used.isTrue(dledger)
+	roleIsElected := c.effective.isTrue("enableControllerMode") || c.effective.isTrue(dledger)
 	if c.version == V4 || roleIsElected {
 		return
 	}
-	if c.used["brokerRole"] == "SYNC_MASTER" && c.used.number("inSyncReplicas") == 1 {
+	if c.effective["brokerRole"] == "SYNC_MASTER" && c.effective.number("inSyncReplicas") == 1 {
 		c.add(c.lastEntry["brokerRole"], Finding{
 			Consequence: DataLoss,
 			Problem:     "RocketMQ 5 waits for inSyncReplicas copies of a message, which is 1 and counts the master's own",
@@ -65,21 +65,22 @@ func (c *checker) checkSyncMaster() {
 // checkDiskRatios checks that the broker's three responses to a filling disk come in the right
 // order: it deletes expired files, then unexpired ones, and finally it refuses sends.
 func (c *checker) checkDiskRatios() {
-	expirePercent := c.used.number("diskMaxUsedSpaceRatio")
+	expirePercent := c.effective.number("diskMaxUsedSpaceRatio")
 	forcePercent := int64(85)
 	refusePercent := int64(90)
 	if c.version != V4 { // 4.9 has no keys for these two
-		forcePercent = c.used.number("diskSpaceCleanForciblyRatio")
-		refusePercent = c.used.number("diskSpaceWarningLevelRatio")
+		forcePercent = c.effective.number("diskSpaceCleanForciblyRatio")
+		refusePercent = c.effective.number("diskSpaceWarningLevelRatio")
 	}
-	deletesByForce := c.used.isTrue("cleanFileForciblyEnable")
-	const expireGap, refuseGap = 10, 5 // the fixes keep the distances between RocketMQ's defaults
-	fix := fmt.Sprint("diskMaxUsedSpaceRatio=", min(forcePercent, refusePercent)-expireGap)
+	deletesByForce := c.effective.isTrue("cleanFileForciblyEnable")
+	// The suggested fixes keep the gaps between RocketMQ's default percentages: 75, 85 and 90.
+	const expireGap, refuseGap = 10, 5
+	expireEarlier := fmt.Sprint("diskMaxUsedSpaceRatio=", min(forcePercent, refusePercent)-expireGap)
 	switch {
 	case deletesByForce && expirePercent >= forcePercent:
 		c.add(c.firstEntryOf("diskMaxUsedSpaceRatio", "diskSpaceCleanForciblyRatio"), Finding{
 			Consequence: DataLoss,
-			Fix:         fix,
+			Fix:         expireEarlier,
 			Problem: fmt.Sprintf("expired files are to be deleted when the disk is %d%% full, but above %d%% the broker already deletes by force",
 				expirePercent, forcePercent),
 			Effect: "the first deletion on a filling disk can include messages that have not expired, even unread ones",
@@ -87,7 +88,7 @@ func (c *checker) checkDiskRatios() {
 	case expirePercent >= refusePercent:
 		c.add(c.firstEntryOf("diskMaxUsedSpaceRatio", "diskSpaceWarningLevelRatio"), Finding{
 			Consequence: Other,
-			Fix:         fix,
+			Fix:         expireEarlier,
 			Problem: fmt.Sprintf("expired files are to be deleted when the disk is %d%% full, but above %d%% the broker already refuses sends",
 				expirePercent, refusePercent),
 			Effect: "a filling disk makes sends fail although deleting expired files would have made room",

@@ -15,15 +15,16 @@ import (
 
 var trailingComment = regexp.MustCompile(`(?s)(^|\s+)(#|//\s|!).*|\s+//.*`)
 
-// readsAsIntended reports whether RocketMQ reads the value of an entry as its author meant it. The
-// arguments value and parsed are the results of k.parse.
+// readsAsIntended reports whether RocketMQ reads the value of a broker.conf entry as its author
+// meant it. parsed says whether RocketMQ can convert e.value to the key's type, and value is the
+// result of that conversion.
 func readsAsIntended(e entry, k keyInfo, value string, parsed bool) bool {
 	switch {
 	case k.secret: // the text of a secret is not examined
 		return parsed
 	case k.kind == "boolean":
 		return strings.EqualFold(e.value, value) // any text parses, and a typo becomes "false"
-	case textFormats[e.key] != nil:
+	case textFormats[e.key] != nil: // a string with a fixed syntax
 		return matchesFormat(e.key, value)
 	case k.kind == "string":
 		hasExtraText := value != javaTrim(value) || trailingComment.MatchString(value) || startsWithQuote(value)
@@ -75,7 +76,8 @@ func isASCII(text string) bool {
 
 var deliberateEscape = regexp.MustCompile(`\\[\\:=#! u]`)
 
-// losesBackslash reports whether a value has a backslash that was probably not meant as an escape.
+// losesBackslash reports whether Java would drop a backslash that was probably meant literally, as
+// in C:\store. Deliberate escapes, such as \\ and \=, do not count. raw is the undecoded value.
 func losesBackslash(raw string) bool {
 	return strings.Contains(deliberateEscape.ReplaceAllString(raw, ""), `\`)
 }
@@ -121,16 +123,17 @@ var expectedByKind = map[string]string{
 	"string":  `plain ASCII text, with \uXXXX for other characters and / in paths`,
 }
 
-// suggestFix suggests a fix for the faulty broker.conf entry e. It guesses the intended value,
-// stores the corrected line in f.Fix, and returns the value. If it cannot guess a valid value, it
-// stores a description of the valid values in f.Advice and returns "". It never guesses a secret,
+// suggestFix guesses the value that the faulty broker.conf entry e was meant to give to key. It
+// returns the guess, stores the corrected line in f.Fix, and adds any warning about it to f.Advice.
+//
+// If there is no valid guess, it only sets f.Advice and returns "". It never guesses a secret,
 // because the fix would print it.
-func (c *checker) suggestFix(f *Finding, key string, k keyInfo, e entry) string {
+func (c *checker) suggestFix(f *Finding, key string, k keyInfo, e entry) (guess string) {
 	if k.secret {
 		f.Advice = cmp.Or(f.Advice, "write the key as "+key)
 		return ""
 	}
-	guess := guessValue(key, k, bareValue(e, k))
+	guess = guessValue(key, k, bareValue(e, k))
 	mayIncludeNextLine := e.continued && k.kind == "string"
 	if mayIncludeNextLine || !c.isValidValue(key, k, guess) {
 		f.Advice = fmt.Sprintf("set %s to %s", key, describeValidValues(key, k))
@@ -138,10 +141,11 @@ func (c *checker) suggestFix(f *Finding, key string, k keyInfo, e entry) string 
 	}
 	var note string
 	switch {
-	case key == "mappedFileSizeConsumeQueue" && guess == "300000": // as in many guides
+	case key == "mappedFileSizeConsumeQueue" && guess == "300000":
+		// Many guides wrongly give the default number of entries as the size.
 		guess = k.defaultValue
 		note = "the size is in bytes, and 300000 entries take " + k.defaultValue
-	case guess == c.used[key]: // the fix changes nothing, so it needs no warning
+	case guess == c.effective[key]: // the fix changes nothing, so it needs no warning
 	case strings.HasPrefix(key, "storePath"):
 		note = "if the broker already has messages, stop it and move its files to the new path first; otherwise it will not find them"
 	case strings.HasPrefix(key, "mappedFileSize"):
@@ -152,8 +156,9 @@ func (c *checker) suggestFix(f *Finding, key string, k keyInfo, e entry) string 
 	return guess
 }
 
-// bareValue returns the value of an entry without a comment, quotes and stray punctuation, and with
-// slashes in place of the backslashes of a path.
+// bareValue returns the value of a broker.conf entry without the text that was probably not meant
+// to be part of it: a trailing comment, quotes and stray punctuation. It also converts a Windows
+// path such as C:\store to C:/store.
 func bareValue(e entry, k keyInfo) string {
 	text := e.value
 	if k.kind == "string" && losesBackslash(e.rawValue) {
@@ -178,8 +183,9 @@ func guessValue(key string, k keyInfo, text string) string {
 	case "string":
 		return fixSeparators(key, text)
 	}
-	// For an enumeration, ignore case, punctuation and a missing _FLUSH. Do not correct typos,
-	// because SYNC and ASYNC differ by one letter.
+	// For an enumeration, k.kind lists the constants. Ignore case, punctuation and a missing
+	// _FLUSH, so that "sync" gives SYNC_FLUSH. Do not correct typos, because SYNC and ASYNC differ
+	// by one letter.
 	for constant := range strings.SplitSeq(k.kind, ",") {
 		if n := normalize(text); n == normalize(constant) || n+"flush" == normalize(constant) {
 			text = constant
@@ -197,8 +203,9 @@ func guessBoolean(text string) string {
 	case "0", "n", "no", "off", "disable", "disabled":
 		return "false"
 	}
+	const maxEdits = 1
 	for _, word := range []string{"true", "false"} {
-		if textfile.Distance(text, word, 1) <= 1 {
+		if textfile.Distance(text, word, maxEdits) <= maxEdits {
 			return word
 		}
 	}
@@ -223,6 +230,7 @@ var numberWithUnit = regexp.MustCompile(`^(\d+(?:\.\d+)?) *([a-z]*)$`)
 // guessNumber converts text such as "4*1024", "0.75", "1,000" or "1g" to the plain integer that
 // RocketMQ expects for key. It returns text if no conversion applies.
 func guessNumber(key, text string) string {
+	// units maps a suffix to its multiplier. The name of the key shows which suffixes make sense.
 	units := map[string]float64{"": 1, "l": 1} // l is Java's suffix for a long
 	switch {
 	case key == "fileReservedTime":
@@ -240,7 +248,7 @@ func guessNumber(key, text string) string {
 		}
 	case strings.HasPrefix(key, "flushInterval"), strings.HasPrefix(key, "commitInterval"),
 		strings.HasSuffix(key, "Interval"), strings.HasSuffix(key, "Timeout"), strings.Contains(key, "Mills"):
-		units["ms"], units["s"] = 1, 1000
+		units["ms"], units["s"] = 1, 1000 // the value is in milliseconds
 	}
 	return evaluateProduct(text, units)
 }

@@ -20,9 +20,11 @@ type deletionTimer struct {
 	work map[int64]time.Duration // guarded by mu; by the file's position
 }
 
-// add adds one phase of a log file's deletion to the work for that file. After the last phase, it
-// passes the sum to t.done. It implements engine.Options.OnDestroy.
+// add is called by the engine after each phase of a file's deletion (Options.OnDestroy). It sums
+// the working time of the phases of each commit log file in t.work. When the deletion is complete,
+// it passes the sum to t.done.
 func (t *deletionTimer) add(phase engine.DestroyPhase) {
+	// The name of a log file is the log offset at which it starts.
 	position, err := strconv.ParseInt(filepath.Base(phase.Path), 10, 64)
 	if err != nil || filepath.Base(filepath.Dir(phase.Path)) != "commitlog" {
 		return // a file of a queue or of the index

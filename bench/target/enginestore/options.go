@@ -148,8 +148,9 @@ func Options() (all []Option) {
 	return all
 }
 
-// acceptedValues describes the values that an option accepts. It sets an invalid value and quotes
-// the engine's error, so that the ranges are defined in only one place.
+// acceptedValues describes the values that an option accepts, for the help text. Only the engine
+// knows the valid ranges. So this method validates a deliberately invalid value, and extracts the
+// description from the engine's error message.
 func (f field) acceptedValues() string {
 	var o engine.Options
 	v := f.valueIn(&o)

@@ -18,10 +18,13 @@ const (
 	profileSignal        = syscall.SIGUSR1
 )
 
-// WithProfiles returns a copy of p that records profiles, and a function ready that signals the
-// running store to start recording. When the store's input ends, the store writes the profiles to
-// dir, which must exist; see profile.Kind.Path. p must come from Program.
-func WithProfiles(p target.Program, dir string, kinds []profile.Kind) (_ target.Program, ready func(pid int)) {
+// WithProfiles returns a copy of p that can record the given kinds of profiles. p must come from
+// Program.
+//
+// Recording begins when the caller passes the store's process ID to startRecording. When the
+// store's input ends, the store writes the profiles to dir, which must exist; see
+// profile.Kind.Path.
+func WithProfiles(p target.Program, dir string, kinds []profile.Kind) (_ target.Program, startRecording func(pid int)) {
 	var names []string
 	for _, k := range kinds {
 		names = append(names, string(k))

@@ -34,8 +34,9 @@ func Program(executable, config string, overrides map[string]string) (target.Pro
 		config, strings.Join(validNames, ", "))
 }
 
-// OptionsOf returns the resolved options of a program that Program returned, before the workload
-// sets the size of the log files, the flush mode and the memory.
+// OptionsOf returns the engine options of p, with the defaults filled in. p must come from Program.
+// The result does not reflect the workload, which later sets the log file size, the flush mode and
+// the memory.
 func OptionsOf(p target.Program) (engine.Options, error) {
 	var o engine.Options
 	if err := apply(&o, p.Settings); err != nil {

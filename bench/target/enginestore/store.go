@@ -25,9 +25,9 @@ type store struct {
 	queuesPerTopic uint32
 	finishProfiles func() error
 
-	mu         sync.Mutex
-	heldViews  map[uint32]engine.View      // guarded by mu; by the ID of the request
-	techniques map[string]engine.Technique // guarded by mu; as of the last status, or nil before it
+	mu             sync.Mutex
+	heldViews      map[uint32]engine.View      // guarded by mu; by the ID of the request
+	lastTechniques map[string]engine.Technique // guarded by mu; as of the last status, or nil before it
 }
 
 // forever is a retention time that no run reaches.
@@ -57,6 +57,7 @@ func open(setup target.Setup, events *target.Events) (target.Store, target.Opene
 // options returns the engine's options for a setup, with callbacks that send the events. Deletion
 // by age and by force is turned off, because the generator decides when files are deleted.
 func (s *store) options(setup target.Setup, events *target.Events) (engine.Options, error) {
+	// The engine numbers the queues within each topic, but events number them across all topics.
 	firstQueueByTopic := make(map[string]uint32)
 	for i, topic := range s.topics {
 		firstQueueByTopic[topic] = uint32(i) * s.queuesPerTopic
@@ -82,7 +83,9 @@ func (s *store) options(setup target.Setup, events *target.Events) (engine.Optio
 	if err := apply(&o, setup.Settings); err != nil {
 		return o, err
 	}
-	return o.Resolve() // so that the sizes of queue and index files do not depend on the volume
+	// Fill in the defaults now. Otherwise the sizes of queue and index files would depend on the
+	// volume that holds the store.
+	return o.Resolve()
 }
 
 // describe returns the reply to the request to open a store, given the options in use.
@@ -100,6 +103,7 @@ func describe(o engine.Options) target.Opened {
 	return opened
 }
 
+// durability says in words which failures an acknowledged message survives with the options o.
 func durability(o engine.Options) string {
 	switch {
 	case o.Flush == engine.FlushSync:
@@ -111,9 +115,11 @@ func durability(o engine.Options) string {
 	return fmt.Sprintf("survives a crash of the process; flushed every %v", o.FlushInterval)
 }
 
-// status returns the techniques that are not in effect, as JSON. Huge pages and prefaulting can
-// fail at the high write rate of the fill. They are therefore evaluated only for the time since the
-// previous call, and count as in effect in the first call.
+// status returns a JSON list of the engine's techniques, such as mlock, that are not in effect.
+//
+// Huge pages and prefaulting may fail while the generator fills the log at full speed, and still
+// work during the measurement. For these two, only the engine's checks since the previous call
+// count. The first call just saves their counters, and does not list them.
 func (s *store) status() ([]byte, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -123,16 +129,17 @@ func (s *store) status() ([]byte, error) {
 		currentTechniques[t.Name] = t
 		dependsOnRate := t.Name == engine.TechniqueHugePages || t.Name == engine.TechniquePrefaulting
 		if dependsOnRate {
-			before := s.techniques[t.Name]
-			mostlyWorked := t.Failed-before.Failed <= t.Worked-before.Worked
-			isFirstCall := s.techniques == nil
-			t.InEffect = isFirstCall || mostlyWorked
+			before := s.lastTechniques[t.Name]
+			newFailures := t.Failed - before.Failed
+			newSuccesses := t.Worked - before.Worked
+			isFirstCall := s.lastTechniques == nil
+			t.InEffect = isFirstCall || newFailures <= newSuccesses
 		}
 		if !t.InEffect {
 			shortfalls = append(shortfalls, result.Shortfall{What: t.Name, Reason: t.Reason, Remedy: t.Remedy})
 		}
 	}
-	s.techniques = currentTechniques
+	s.lastTechniques = currentTechniques
 	return json.Marshal(shortfalls)
 }
 

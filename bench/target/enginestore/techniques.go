@@ -12,9 +12,10 @@ import (
 // MemoryLock is the name under which a store reports that it could not lock its files.
 const MemoryLock = engine.TechniqueMemoryLock
 
-// Needs returns the techniques that a built-in configuration explicitly asks for: mlock if it is
-// enabled, and each technique that the overrides select. Techniques that are only on by default are
-// omitted. It returns nil if the arguments are not valid for Program.
+// Needs returns the engine techniques, such as huge pages, that the user has explicitly asked for.
+// A technique is listed only if an override selects it. The exception is mlock, which is also
+// listed if the built-in configuration enables it. Needs returns nil if config or an override is
+// invalid.
 func Needs(config string, overrides map[string]string) (techniques []string) {
 	p, err := Program("", config, overrides) // no executable, because only the settings are needed
 	if err != nil {
@@ -33,9 +34,9 @@ func Needs(config string, overrides map[string]string) (techniques []string) {
 	return techniques
 }
 
-// Probe tests whether the file system provides huge pages and reserved blocks, and returns a
-// shortfall for each that is missing. It writes a small store in the empty directory dir, which the
-// caller must remove.
+// Probe tests whether the file system provides huge pages and can reserve disk blocks for a file.
+// It returns the missing features, each with a reason and a remedy. It writes a small store in the
+// empty directory dir, which the caller must remove.
 func Probe(dir string) (missing []result.Shortfall, err error) {
 	store, err := engine.Open(dir, engine.Options{
 		CommitLogFileBytes: 8 << 20,
@@ -46,7 +47,8 @@ func Probe(dir string) (missing []result.Shortfall, err error) {
 	if err != nil {
 		return nil, err
 	}
-	// The put waits for the first file. The shortfalls are returned even if it fails.
+	// The store tries both features when it creates its first log file, and a put waits for that.
+	// The missing features are returned even if the put fails.
 	_, putErr := store.Put(&message.Message{Topic: "probe", Body: []byte{0}})
 	for _, t := range store.Techniques() {
 		if !t.InEffect {

@@ -67,6 +67,7 @@ func (w *worker) handle(request, reply *target.Frame) (err error) {
 // put decodes and appends the messages of a request. The reply gets the queue offset and the log
 // position of the first message.
 func (w *worker) put(topic string, queueID int32, request, reply *target.Frame) (err error) {
+	// Resize the batch without clearing it, to reuse the memory of each message's properties.
 	w.batch = slices.Grow(w.batch[:0], int(request.Count))[:request.Count]
 	rest := request.Payload
 	bornMs := time.Now().UnixMilli()

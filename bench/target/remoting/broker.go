@@ -138,6 +138,7 @@ func (c *Broker) Send(f *target.Frame) {
 		c.Process.Send(f)
 		return
 	}
+	// Remember the request until its response arrives. c.calls is indexed by request ID.
 	for int(f.ID) >= len(c.calls) {
 		c.calls = append(c.calls, call{})
 	}
@@ -146,8 +147,11 @@ func (c *Broker) Send(f *target.Frame) {
 }
 
 // Exchange writes the buffered requests, waits for responses and calls receive for each, like
-// target.Process.Exchange. A broker sends no OpArrived events, and its replies have no times. If
-// c.Process is nil, the position of a put counts only this client's bytes.
+// target.Process.Exchange. A broker sends no OpArrived events, and its replies have no ServiceNs or
+// TimeNs.
+//
+// If the lab did not start the broker (c.Process is nil), the Position in the reply to a put is not
+// a log offset. It is the number of bytes that this client stored before that put.
 func (c *Broker) Exchange(wait time.Duration, receive func(*target.Frame, time.Time) error) error {
 	c.keepAlive()
 	if err := target.Wait(wait, c.links...); err != nil {
@@ -198,13 +202,13 @@ func (c *Broker) translateResponse() error {
 	sent := c.calls[id]
 	c.calls[id] = call{}
 	c.inFlight--
-	// Count the bytes of a put before returning err, because the broker has stored the put even if
-	// its response is malformed.
 	err := sent.translate(&c.response, &c.reply)
-	if c.Process == nil && !c.reply.Failed() {
-		// Other clients may write to a remote broker's log, so count only this client's bytes.
+	isExternalBroker := c.Process == nil // the lab did not start it
+	if isExternalBroker && !c.reply.Failed() {
+		// Other clients may write to the same log, so replace the log position with the bytes that
+		// this client has stored. A put counts even if err says that its response is malformed.
 		c.reply.Position = c.storedBytes
-		c.storedBytes += int64(sent.bytes)
+		c.storedBytes += int64(sent.bytes) // 0 for a get or a query
 	}
 	return err
 }
@@ -225,9 +229,9 @@ func (c *Broker) keepAlive() {
 	}
 }
 
-// connectionLostError returns the error for a connection that the broker has closed. If the lab
-// started the broker, it first waits about two seconds for the process to exit, and reports an exit
-// instead.
+// connectionLostError returns the error for a connection that the broker has closed. The cause may
+// be a crash. So if the lab started the broker, this method waits about two seconds for the process
+// to exit, and prefers the error that describes the exit.
 func (c *Broker) connectionLostError() error {
 	start := time.Now()
 	for c.Process != nil && time.Since(start) < 2*time.Second {
@@ -244,9 +248,11 @@ func discard(*target.Frame, time.Time) error { return nil }
 // Stop closes the connections. If the lab started the broker, Stop then calls target.Process.Stop
 // with the timeout. Otherwise it deletes the client's topics and groups, and ignores the timeout.
 func (c *Broker) Stop(timeout time.Duration) error {
-	// Wait for the requests in flight, because a pending pull would recreate its deleted group.
+	startedByLab := c.Process != nil
+	// Before deleting the groups, wait for the requests in flight. A pending pull would make the
+	// broker recreate its group.
 	start := time.Now()
-	for c.Process == nil && c.inFlight > 0 && time.Since(start) < c.Timeout {
+	for !startedByLab && c.inFlight > 0 && time.Since(start) < c.Timeout {
 		if err := c.Exchange(100*time.Millisecond, discard); err != nil {
 			break // stop waiting, but still clean up
 		}
@@ -255,9 +261,9 @@ func (c *Broker) Stop(timeout time.Duration) error {
 		l.Close()
 	}
 	switch {
-	case c.Process != nil:
+	case startedByLab:
 		return c.Process.Stop(timeout)
-	case !c.created:
+	case !c.created: // Connect failed before it created any topic or group
 		return nil
 	}
 	if err := c.deleteTopicsAndGroups(); err != nil {

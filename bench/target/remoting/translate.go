@@ -82,12 +82,16 @@ func (c *Broker) appendSend(b []byte, put *target.Frame) []byte {
 	return r.end(body)
 }
 
-// appendPull appends the request for a get to b.
+// appendPull translates a get to RocketMQ's pull request, and appends that to b.
 func (c *Broker) appendPull(b []byte, get *target.Frame) []byte {
-	const commit, suspend, subscription = 1, 2, 4
+	const ( // the bits of sysFlag
+		commit       = 1 // save commitOffset as the group's progress
+		suspend      = 2 // if there is no message yet, wait for one (long polling)
+		subscription = 4 // the request includes its tag filter
+	)
 	flag := int64(commit | subscription)
 	if get.Flags&target.Old == 0 {
-		flag |= suspend // a tailing group uses long polling
+		flag |= suspend // this group reads the newest messages
 	}
 	topic, queue := c.topicAndQueue(get)
 	r := beginRequest(b, codePull, get.ID, noFlags)
@@ -117,6 +121,7 @@ func (c *Broker) appendQuery(b []byte, query *target.Frame) []byte {
 	return r.end(nil)
 }
 
+// topicAndQueue converts f.Queue, which counts across all topics, to a topic and a queue in it.
 func (c *Broker) topicAndQueue(f *target.Frame) (topic string, queue int64) {
 	return c.topics[int(f.Queue)/c.Queues], int64(int(f.Queue) % c.Queues)
 }
@@ -135,8 +140,8 @@ var (
 	queryAnswers = []int{codeSuccess, codeQueryNotFound}
 )
 
-// translate converts the broker's response to the call into the frame reply. It reuses the memory
-// of reply.Payload.
+// translate fills in reply from r, which is the broker's response to the request c. A get or a
+// query that finds nothing is not a failure. It reuses the memory of reply.Payload.
 func (c call) translate(r *response, reply *target.Frame) (err error) {
 	*reply = target.Frame{Op: c.op, Queue: c.queue, ID: r.ID, Payload: reply.Payload[:0]}
 	switch {
@@ -158,8 +163,9 @@ func (c call) translate(r *response, reply *target.Frame) (err error) {
 	return err
 }
 
-// addRecords adds the records in a response's body to a reply. If key is not empty, it adds only
-// the first record whose topic or properties contain the key.
+// addRecords adds the records in a response's body to a reply. For a get, key is empty and all
+// records are added. For a query, the broker may also return other keys with the same hash, so only
+// the first record whose topic or properties contain key is added.
 func addRecords(reply *target.Frame, body []byte, key string) error {
 	for len(body) > 0 {
 		record, topicAndProperties, rest, err := cutRecord(body)

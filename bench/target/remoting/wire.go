@@ -80,7 +80,9 @@ type request struct {
 	start int // of the request in b
 }
 
-// beginRequest starts a request at the end of b.
+// beginRequest starts a RocketMQ request at the end of b. It writes the JSON header up to the
+// opening brace of extFields. The caller adds those fields with addText and addNumber, and then
+// calls end. The broker repeats id in its response.
 func beginRequest(b []byte, code int, id uint32, flag int) request {
 	const clientVersion = "413" // 5.0.0
 	start := len(b)
@@ -124,14 +126,16 @@ func (r *request) addNumber(name string, value int64) {
 	r.b = append(r.b, `",`...)
 }
 
-// end closes the JSON header, fills in the two lengths in the prefix, appends the body and returns
-// the buffer.
+// end completes the request with its body, and returns the whole buffer. The request then has this
+// layout, in which length counts all bytes after that field:
+//
+//	length (4 bytes) | format (1) | header length (3) | JSON header | body
 func (r *request) end(body []byte) []byte {
-	b := append(bytes.TrimSuffix(r.b, []byte(",")), "}}"...)
+	b := append(bytes.TrimSuffix(r.b, []byte(",")), "}}"...) // closes extFields and the header
 	headerBytes := len(b) - r.start - prefixBytes
 	bytesAfterLength := prefixBytes - lengthBytes + headerBytes + len(body)
 	be.PutUint32(b[r.start:], uint32(bytesAfterLength))
-	be.PutUint32(b[r.start+lengthBytes:], uint32(headerBytes)) // the top byte is 0, for JSON
+	be.PutUint32(b[r.start+lengthBytes:], uint32(headerBytes)) // the top byte is the format: 0, for JSON
 	return append(b, body...)
 }
 
@@ -156,6 +160,8 @@ func (r *response) decode(b []byte) (size int, err error) {
 	if len(b) < prefixBytes {
 		return prefixBytes, nil // incomplete; a response has at least this size
 	}
+	// The layout is: length (4 bytes) | format (1) | header length (3) | header | body.
+	// The first three fields are the prefix. The length counts all bytes after its own four.
 	length := be.Uint32(b)
 	format := b[lengthBytes]
 	headerBytes := be.Uint32(b[lengthBytes:]) & 0xffffff // the three bytes after the format
@@ -194,8 +200,8 @@ func (r *response) failureText() string {
 	return strings.TrimSuffix(reason+": "+r.Remark, ": ") // the remark may be empty
 }
 
-// busy reports whether a failed send may succeed later. It also checks the remark, because the
-// broker has no specific code for a log file that was not created in time.
+// busy reports whether a failed send may succeed later. One such failure has no code of its own: a
+// log file that was not created in time. It is recognized by the word "busy" in the error text.
 func (r *response) busy() bool {
 	return r.Code == codeSystemBusy || r.Code == codeFlushTimeout || strings.Contains(r.Remark, "busy")
 }
@@ -241,8 +247,8 @@ func cutRecord(b []byte) (r target.Record, topicAndProperties, rest []byte, err 
 	const (
 		queueOffsetAt = 20
 		sysFlagAt     = 36
-		// The body follows two hosts, each of which is longer if a bit of the flag marks it as
-		// IPv6.
+		// Two addresses precede the body: the producer's (born) and the broker's (store). Each has
+		// a bit in the system flag that marks it as IPv6, which makes it longer.
 		bodyAtWithIPv4 = 88
 		ipv6ExtraBytes = 12
 		bornIPv6       = 1 << 4

@@ -139,7 +139,9 @@ func build(ctx context.Context, generation string) (script string, err error) {
 // maxHeap matches the last flag -Xmx, which is the one that applies.
 var maxHeap = regexp.MustCompile(`.*-Xmx(\d+)([kKmMgG]?)(?:\s|$)`)
 
-// startupBytes returns an upper bound on the anonymous memory of the JVM.
+// startupBytes returns an upper bound on the anonymous memory of a JVM with the flags jvm. It is
+// the sum of the heap (-Xmx), a fixed overhead, and RocketMQ's transient pool if the settings
+// enable it.
 func startupBytes(jvm string, settings map[string]string) (int64, error) {
 	const (
 		outsideHeap    = 512 << 20 // code, threads and small direct buffers

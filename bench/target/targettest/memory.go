@@ -23,11 +23,11 @@ type memory struct {
 	arrivals chan arrival
 	fillPuts atomic.Int64
 
-	putMu    sync.Mutex
-	puts     int       // guarded by putMu; not counting the fill
-	firstPut time.Time // guarded by putMu
-	putBytes int       // guarded by putMu; of the body of the last put
-	putPace  pace      // guarded by putMu
+	putMu         sync.Mutex
+	puts          int       // guarded by putMu; not counting the fill
+	firstPut      time.Time // guarded by putMu
+	lastBodyBytes int       // guarded by putMu; of the first message in the last put
+	putPace       pace      // guarded by putMu
 
 	mu         sync.Mutex
 	queues     []queue // guarded by mu
@@ -83,12 +83,13 @@ func (s Store) open(setup target.Setup, events *target.Events) (target.Store, ta
 // A pace limits the rate of calls.
 type pace struct{ next time.Time }
 
-// wait sleeps as needed to limit its calls to perSecond; 0 means no limit. Calls may run ahead of
-// that schedule by maxLead. After a delay, they catch up on at most 10 ms.
+// wait limits its calls to perSecond; 0 means no limit. Each call advances the schedule, p.next, by
+// one interval. It then sleeps until p.next is at most maxLead in the future.
 func (p *pace) wait(perSecond float64, maxLead time.Duration) {
 	if perSecond == 0 {
 		return
 	}
+	// The schedule may lag by at most 10 ms, so that only a short burst follows an idle period.
 	if earliest := time.Now().Add(-10 * time.Millisecond); p.next.Before(earliest) {
 		p.next = earliest
 	}
@@ -117,12 +118,15 @@ func (m *memory) handle(request, reply *target.Frame) error {
 	return nil
 }
 
-// bufferedBytes returns the size of the puts that have run ahead of the store's capacity.
+// bufferedBytes estimates the store's simulated backlog: the bytes that it has accepted, but that a
+// disk which writes PutsPerSecond would not have written yet.
 func (m *memory) bufferedBytes() int64 {
 	m.putMu.Lock()
 	defer m.putMu.Unlock()
-	ahead := max(time.Until(m.putPace.next), 0)
-	return int64(ahead.Seconds()*m.PutsPerSecond) * int64(m.putBytes)
+	// putPace.next is the time at which that disk finishes the last accepted put.
+	timeToDrain := max(time.Until(m.putPace.next), 0)
+	bufferedPuts := int64(timeToDrain.Seconds() * m.PutsPerSecond)
+	return bufferedPuts * int64(m.lastBodyBytes)
 }
 
 // admit delays a put according to the store's capacity and stalls. It returns the fault to inject,
@@ -134,7 +138,7 @@ func (m *memory) admit(bodyBytes int) (fault string) {
 	if m.puts == 1 {
 		m.firstPut = time.Now()
 	}
-	m.putBytes = bodyBytes
+	m.lastBodyBytes = bodyBytes
 	m.putPace.wait(m.PutsPerSecond, m.Buffer)
 	if m.StallEvery > 0 {
 		leftInCycle := m.StallEvery - time.Since(m.firstPut)%m.StallEvery
@@ -148,8 +152,11 @@ func (m *memory) admit(bodyBytes int) (fault string) {
 	return ""
 }
 
-// put stores the messages of a request; delayed messages are stored 50 ms later. During the fill,
-// only BusyPuts applies. Later puts get the configured rate limit, delays and fault.
+// put stores the messages of a request; delayed messages are stored 50 ms later.
+//
+// Before it measures, the generator fills the log with puts that have the flag NoWait. The first
+// m.BusyPuts of those fail as busy, and the rest run at full speed. All other puts are subject to
+// the configured rate limit, delays and fault.
 func (m *memory) put(request, reply *target.Frame) (err error) {
 	fault := ""
 	filling := request.Flags&target.NoWait != 0
@@ -209,8 +216,9 @@ func injectPutFault(fault string) error {
 	return nil
 }
 
-// append injects the fault, if any, stores a batch and announces its arrival. It returns the offset
-// and position of the first message.
+// append injects the fault, if any, and stores a batch. It returns the queue offset and log
+// position of the first message. The event Arrived follows with the configured dispatch rate and
+// delay, or at once if the generator is still filling the log before the measurement.
 func (m *memory) append(queueID uint32, batch []target.Message, fault string, filling bool) (offset, position int64) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -223,7 +231,8 @@ func (m *memory) append(queueID uint32, batch []target.Message, fault string, fi
 	case Change:
 		batch[0].Body[len(batch[0].Body)-1]++
 	case Swap:
-		batch[0] = q.records[len(q.records)-1].Message
+		previous := q.records[len(q.records)-1]
+		batch[0] = previous.Message
 	case Repeat:
 		batch = append(batch, batch[0])
 	case Overshoot:

@@ -113,8 +113,8 @@ func (s *shape) workloadFile() ([]byte, error) {
 	return w.Bytes(), nil
 }
 
-// writeSizes writes the distribution of body sizes: the mean size of each size class, weighted by
-// the number of messages in the class.
+// writeSizes writes the distribution of body sizes. The sample groups the sizes into one class per
+// power of two. Each class becomes an item such as "700x30": 30 messages with a mean of 700 bytes.
 func (w *writer) writeSizes() {
 	sample := w.sample
 	spec := &w.load
@@ -177,7 +177,9 @@ func (w *writer) writeRate() {
 	sample := w.sample
 	byteRates := w.rates
 	messagesPerByte := float64(sample.messages) / float64(sample.bytes)
-	if w.load.Delayed == 0 { // the run sends the deliveries of delayed messages as ordinary messages
+	if w.load.Delayed == 0 {
+		// A delayed message has two records in the log. A workload without delays must send one
+		// message for each record to write as much.
 		messagesPerByte = float64(sample.records) / float64(sample.bytes)
 	}
 	const minRate = 1 // message per second
@@ -208,11 +210,14 @@ func (w *writer) writeRate() {
 func (w *writer) writeTopics() {
 	sample := w.sample
 	spec := &w.load
+	// In a workload, all topics have the same number of queues. Use the store's mean, and choose
+	// the number of topics that comes closest to the total.
 	totalQueues := min(w.queues, maxQueues)
-	meanQueues := (w.queues + w.topics/2) / w.topics // rounded
-	spec.Queues = max(min(meanQueues, totalQueues), 1)
+	queuesPerTopic := (w.queues + w.topics/2) / w.topics // rounded
+	spec.Queues = max(min(queuesPerTopic, totalQueues), 1)
 	spec.Topics = (totalQueues + spec.Queues/2) / spec.Queues // rounded
 	spec.Skew = sample.estimateSkew(spec.Topics, spec.Batch)
+
 	var maxPerTopic, maxPerQueue int64 // messages
 	for _, t := range sample.topics {
 		maxPerTopic = max(maxPerTopic, t.messages)
@@ -270,8 +275,9 @@ type runGroup struct {
 	merged int // number of the store's groups that it represents
 }
 
-// add merges g into r. The lag becomes the mean of both, weighted by their shares.
-// The result is expired if all merged groups are, and unknown if any of them is.
+// add merges one of the store's consumer groups into r, which may be empty. The lag becomes the
+// mean of both lags, weighted by the share of the messages that each reads. r counts as expired if
+// the next messages of all its groups have expired, and as unknown if any group's lag is unknown.
 func (r *runGroup) add(g group) {
 	allExpiredSoFar := r.merged == 0 || r.expired
 	r.expired = allExpiredSoFar && g.expired
@@ -295,11 +301,13 @@ func (s *shape) mergeGroups(busiestShare float64) (merged []runGroup) {
 	}
 	minShare := 0.75 * busiestShare // groups are merged until they read this share of the messages
 	if len(s.groups) > maxRunGroups {
-		// Reserve two groups for the remainders of the two passes below.
-		evenShare := min(totalShare/(maxRunGroups-2), 0.5)
+		// Merge more, by dividing the total share evenly among the allowed groups. Each of the two
+		// passes below may leave one smaller group, so reserve room for those.
+		const fullGroups, maxEvenShare = maxRunGroups - 2, 0.5
+		evenShare := min(totalShare/fullGroups, maxEvenShare)
 		minShare = max(minShare, evenShare)
 	}
-	// A lagging group is never merged with a group that keeps up.
+	// The first pass merges the lagging groups, and the second those that keep up.
 	for _, wantLagging := range []bool{true, false} {
 		var current runGroup
 		for _, g := range s.groups {
@@ -366,8 +374,9 @@ func (w *writer) writeGroups() {
 	}
 }
 
-// topicCountForShare returns how many of the busiest topics together come closest to a share of the
-// messages. The result is at least 1.
+// topicCountForShare returns how many of the busiest topics a group must read to come closest to
+// the given share of all messages. The result is at least 1. For example, with topicShares of 0.5,
+// 0.3 and 0.2, a share of 0.7 gives 2, because 0.8 is closer to it than 0.5.
 func topicCountForShare(share float64, topicShares []float64) int {
 	topics := 1
 	sum := topicShares[0]

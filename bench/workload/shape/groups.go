@@ -99,9 +99,9 @@ type position struct {
 	cumulativeShare float64 // share of the messages in this queue and the group's earlier ones
 }
 
-// findGroups sets s.groups from the saved consumer offsets, starting with the group that reads the
-// most messages.
-// Topics that are not in the sample are ignored.
+// findGroups builds s.groups from the saved consumer offsets. For each consumer group, it records
+// the position in each queue, and the share of the sampled messages that the group reads. The group
+// with the largest share comes first. Topics that are not in the sample are ignored.
 func (s *shape) findGroups(saved offsets) {
 	byName := map[string]*group{}
 	for _, key := range slices.Sorted(maps.Keys(saved.Table)) {
@@ -117,6 +117,7 @@ func (s *shape) findGroups(saved offsets) {
 			byName[groupName] = g
 		}
 		g.topics++
+		// Assume that a topic's messages are spread evenly over its queues.
 		sharePerQueue := s.sample.share(topicStats.messages) / float64(len(offsetByQueue))
 		for _, id := range slices.Sorted(maps.Keys(offsetByQueue)) {
 			g.share += sharePerQueue
@@ -139,17 +140,18 @@ func (s *shape) measureGroups(r *reader, consumerOffsets offsets, growth timelin
 			maxGroups, len(s.groups))
 	}
 
-	// A running broker saves the offsets every few seconds. Measure the lag from where the log
-	// ended at that time, unless the offsets are too old to come from such a periodic save.
+	// Choose the log offset from which the lag is measured.
 	logEnd := float64(s.log.end)
 	offsetsAge := time.UnixMilli(s.log.last.ms).Sub(consumerOffsets.saved)
 	switch {
 	case offsetsAge >= time.Minute && len(s.groups) > 0:
+		// A broker saves the offsets every few seconds, so these are stale. Only warn.
 		s.groupsNote += fmt.Sprintf("The consumer offset file is %s older than the newest message, "+
 			"so consumer lag is probably overestimated. One possible cause is that the broker now saves the "+
 			"offsets in RocksDB instead. ",
 			roundDuration(offsetsAge))
 	case offsetsAge > 0:
+		// The log has grown since the offsets were saved. That is not lag, so use the earlier end.
 		savedAtMs := growth[len(growth)-1].ms - offsetsAge.Milliseconds()
 		logEnd = growth.offsetAt(savedAtMs)
 	}
@@ -165,19 +167,24 @@ func (s *shape) measureGroups(r *reader, consumerOffsets offsets, growth timelin
 	return nil
 }
 
-// positionAt returns the index of the first position whose cumulative share is at least share, or
-// the last index if there is none.
+// positionAt picks one of the group's queues, weighted by traffic, and returns its index in
+// g.positions. share ranges from 0 to g.share. For example, if two queues carry 0.1 and 0.3 of the
+// messages, a share up to 0.1 picks the first, and any larger share picks the second.
 func (g *group) positionAt(share float64) int {
 	return sort.Search(len(g.positions)-1, func(i int) bool { return g.positions[i].cumulativeShare >= share })
 }
 
-// measureLag sets g.lag to the group's mean distance in bytes from logEnd, and sets g.unknown
-// and g.expired. It probes some of the group's queues, each chosen in proportion to its traffic. A
-// negligible lag becomes 0.
+// measureLag estimates how many bytes of log lie between a consumer group's next messages and
+// logEnd. Each probe measures that distance for one of the group's queues, and busier queues get
+// more probes. It sets:
+//
+//   - g.lag to the mean distance, or 0 if that is negligible;
+//   - g.unknown if no probe succeeded;
+//   - g.expired if all probed messages have been deleted from the log.
 func (s *shape) measureLag(r *reader, g *group, logEnd float64) error {
 	measuredGroups := min(len(s.groups), maxGroups)
-	probes := min(maxLagProbes/measuredGroups, maxGroupProbes)
-	logOffsets := map[int]int64{} // a cache, by index in g.positions
+	probes := min(maxLagProbes/measuredGroups, maxGroupProbes) // all groups share maxLagProbes
+	logOffsets := map[int]int64{}                              // a cache, by index in g.positions
 	var validProbes, expiredProbes int
 	for probe := 0; probe < probes && r.beforeDeadline(lagDeadline); probe++ {
 		// Divide the group's traffic into equal parts, and probe the middle of each.
@@ -207,9 +214,9 @@ func (s *shape) measureLag(r *reader, g *group, logEnd float64) error {
 
 	// Clients report their offsets only once per commitInterval, so even a group that keeps up
 	// appears to lag. Ignore that much lag, but at most 2 % of the log.
-	bytesPerCommit := commitInterval.Seconds() * s.rates.typical
+	bytesPerInterval := commitInterval.Seconds() * s.rates.typical
 	logBytes := float64(s.log.end - s.log.first)
-	negligibleLag := min(bytesPerCommit, logBytes/50)
+	negligibleLag := min(bytesPerInterval, logBytes/50)
 	if g.lag <= negligibleLag {
 		g.lag = 0
 	}
@@ -222,9 +229,12 @@ const (
 	expiredOffset = 0 // before the start of any log from which files have been deleted
 )
 
-// offsetOf returns the commit log offset of the message at queue position p. It returns
-// unknownOffset if the queue has no files or p is invalid, expiredOffset if the queue file has been
-// deleted, and the end of the log if the message has not been written yet.
+// offsetOf returns the log offset of the message at queue position p, which it reads from the
+// consume queue. If there is no such queue entry, it returns:
+//
+//   - l.end if the message has not been written yet;
+//   - expiredOffset if the entry's file has been deleted;
+//   - unknownOffset if the queue has no files or p is invalid.
 func (l *commitLog) offsetOf(p position) (int64, error) {
 	const maxQueueOffset = 1 << 56 // keeps entryByteOffset from overflowing
 	fileStarts, err := l.listNumericNames(p.dir)
@@ -233,6 +243,7 @@ func (l *commitLog) offsetOf(p position) (int64, error) {
 		return unknownOffset, err
 	}
 	entryByteOffset := p.offset * entryBytes // from the start of the queue, like fileStarts
+	// The entry is in the last file that starts at or before it.
 	i := sort.Search(len(fileStarts), func(i int) bool { return fileStarts[i] > entryByteOffset }) - 1
 	if i < 0 { // the entry is before the oldest file
 		return expiredOffset, nil

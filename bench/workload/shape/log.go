@@ -81,16 +81,17 @@ func openLog(r *reader, dir string) (*commitLog, error) {
 	return nil, fmt.Errorf("%w: the commit log in %s holds no messages", ErrNoTraffic, dir)
 }
 
-// findEnd uses a binary search to find the last complete record between l.end and limit, and sets
-// l.end to the end of that record.
-// At the deadline, it settles for the last record found so far.
+// findEnd moves l.end forward to the end of the last complete record before limit. It is a binary
+// search of the range [l.end, limit): a probe that finds a record raises l.end, and a probe that
+// finds none lowers limit. At the deadline, it settles for the last record found so far.
 func (l *commitLog) findEnd(limit int64) error {
 	probeStart := l.end
 	for l.end < limit && l.beforeDeadline(sampleDeadline) {
 		if limit-l.end <= windowBytes {
-			probeStart = l.end // one window covers the rest
+			probeStart = l.end // the rest is small enough for one read
 		}
-		probeEnd := min(limit, probeStart+usualRecordBytes) // if this range is written, a record starts in it
+		// The probe is as long as the largest usual record, so that it cannot lie inside one.
+		probeEnd := min(limit, probeStart+usualRecordBytes)
 		if err := l.advanceEnd(probeStart, probeEnd, limit); err != nil {
 			return err
 		}
@@ -102,9 +103,12 @@ func (l *commitLog) findEnd(limit int64) error {
 	return nil
 }
 
-// advanceEnd scans the windows that start in [from, to), and stops after the first window that
-// contains a record. It sets l.last to the last record of that window, and l.end to the end of that
-// record. No window reaches beyond limit.
+// advanceEnd searches the log range [from, to) for records, one window of windowBytes at a time. It
+// stops after the first window that has any. It then leaves the last record of that window in
+// l.last, and the end of that record in l.end. If it finds none, both are unchanged.
+//
+// The last window may reach beyond to, but not beyond limit. l.end must not exceed from at the
+// call.
 func (l *commitLog) advanceEnd(from, to, limit int64) error {
 	for windowStart := from; windowStart < to && l.beforeDeadline(sampleDeadline); windowStart += windowBytes {
 		err := l.scan(windowStart, min(windowStart+windowBytes, limit), func(rec *message.Record) {
@@ -190,12 +194,13 @@ func (l *commitLog) scanFile(fileStartInLog, fromInLog, toInLog int64, visit fun
 // byte, so large and small records are equally likely to be counted.
 func (l *commitLog) sample(windows int) (*sample, error) {
 	s := newSample()
-	s.points = append(s.points, l.last) // the windows may miss the end of the log
+	s.points = append(s.points, l.last) // the timeline needs the last record, sampled or not
 	logBytes := l.end - l.first
 	partBytes := (logBytes + int64(windows) - 1) / int64(windows) // rounded up
 	partBytes = max(partBytes, windowBytes)
 	random := rand.New(rand.NewPCG(1, 1)) // a fixed seed makes the sample repeatable
-	// In bit-reversed order, the windows are evenly spread even if the deadline ends the loop.
+	// Visit the parts in bit-reversed order, such as 0, 4, 2, 6, 1, 5, 3, 7. The windows are then
+	// spread over the whole log even if the deadline ends the loop early.
 	indexBits := bits.Len(uint(windows - 1))
 	for i := uint(0); i < 1<<indexBits && l.beforeDeadline(sampleDeadline); i++ {
 		part := int64(bits.Reverse(i) >> (bits.UintSize - indexBits))

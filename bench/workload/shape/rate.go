@@ -28,11 +28,13 @@ type timeline []point
 func (t timeline) sorted() timeline {
 	byOffset := func(a, b point) int { return cmp.Compare(a.offset, b.offset) }
 	t = slices.Compact(slices.SortedFunc(slices.Values(t), byOffset))
-	var shiftMs int64
+	var shiftMs int64 // the correction so far; the points before i already include it
 	for i := 1; i < len(t); i++ {
-		if previous := t[i-1]; t[i].ms+shiftMs < previous.ms {
-			msPerByte := float64(previous.ms-t[0].ms) / float64(max(previous.offset-t[0].offset, 1))
-			expectedMs := previous.ms + int64(msPerByte*float64(t[i].offset-previous.offset))
+		previous := t[i-1]
+		clockWasSetBack := t[i].ms+shiftMs < previous.ms
+		if clockWasSetBack {
+			meanMsPerByte := float64(previous.ms-t[0].ms) / float64(max(previous.offset-t[0].offset, 1))
+			expectedMs := previous.ms + int64(meanMsPerByte*float64(t[i].offset-previous.offset))
 			shiftMs = expectedMs - t[i].ms
 		}
 		t[i].ms += shiftMs
@@ -98,6 +100,7 @@ func (l *commitLog) refinePeaks(points timeline) (timeline, error) {
 			longGaps = append(longGaps, gap)
 		}
 	}
+	// Divide each gap into equal parts, and add a point at each boundary between two parts.
 	for _, gap := range longGaps[:min(len(longGaps), maxGaps)] {
 		partBytes := (gap.to.offset - gap.from.offset) / partsPerGap
 		for i := int64(1); i < partsPerGap && l.beforeDeadline(peakDeadline); i++ {
@@ -150,14 +153,16 @@ func (t timeline) rates() (r rates) {
 	return r
 }
 
-// resolutionAt returns the time over which the rate of s is in effect averaged. The rate refers to
-// a one-second interval around the middle of s. But it is interpolated from the last point before
-// that interval and the first point after it, so the result is the time between these two points.
+// resolutionAt returns the time over which the write rate of s is really averaged. Nominally that
+// is the second around the middle of s. But the log's size is known only at the points of t, so the
+// result is the time between the two points that enclose that second. For example, points that are
+// a minute apart give a resolution of one minute.
 func (t timeline) resolutionAt(s stretch) time.Duration {
 	middleMs := (s.from.ms + s.to.ms) / 2
-	firstInside := sort.Search(len(t), func(i int) bool { return t[i].ms > middleMs-rateIntervalMs/2 })
-	before := max(firstInside-1, 0)
+	startMs, endMs := middleMs-rateIntervalMs/2, middleMs+rateIntervalMs/2
+	firstAfterStart := sort.Search(len(t), func(i int) bool { return t[i].ms > startMs })
+	before := max(firstAfterStart-1, 0)
 	last := len(t) - 1 // the result of the search if no earlier point matches
-	after := sort.Search(last, func(i int) bool { return t[i].ms >= middleMs+rateIntervalMs/2 })
+	after := sort.Search(last, func(i int) bool { return t[i].ms >= endMs })
 	return time.Duration(t[after].ms-t[before].ms) * time.Millisecond
 }

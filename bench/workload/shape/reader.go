@@ -34,8 +34,9 @@ type reader struct {
 // beforeDeadline reports whether the time elapsed since r.start is less than deadline.
 func (r *reader) beforeDeadline(deadline time.Duration) bool { return time.Since(r.start) < deadline }
 
-// throttle sleeps before a read of n bytes, for as long as is needed to keep the read rate within
-// readsPerSecond and bytesPerSecond. It fails if the reader's context has been canceled.
+// throttle keeps the reads within readsPerSecond and bytesPerSecond. Call it before a read of n
+// bytes. It sleeps until r.next, which the previous call has set, and then sets r.next for the
+// following read. It fails if the reader's context has been canceled.
 func (r *reader) throttle(n int64) error {
 	time.Sleep(time.Until(r.next))
 	r.next = time.Now().Add(max(time.Second/readsPerSecond, time.Duration(n)*time.Second/bytesPerSecond))

@@ -70,15 +70,17 @@ func isSystem(topic string) bool {
 	})
 }
 
-// isDelivery reports whether a record is the copy with which a broker delivers a delayed message.
+// isDelivery reports whether a record is the second copy of a delayed message. A broker first
+// stores such a message in a system topic, and copies it to its real topic when it is due.
 func isDelivery(rec *message.Record) bool {
 	if _, timed := rec.Properties.Get("TIMER_DEQUEUE_MS"); timed {
 		return true
 	}
-	// A message that has waited in a system topic still names its real topic in a property. That is
-	// also true of a transactional message, which is not a delayed one.
+	// The copy keeps the property that holds its real topic. A committed transactional message has
+	// that property too, so exclude those.
 	destination, _ := rec.Properties.Get(message.PropertyRealTopic)
-	return bytes.Equal(destination, rec.Topic) && message.TransactionOf(rec.SysFlag) == message.TransactionNone
+	isCopy := bytes.Equal(destination, rec.Topic)
+	return isCopy && message.TransactionOf(rec.SysFlag) == message.TransactionNone
 }
 
 // isDelayed reports whether a topic is one in which delayed messages wait.
@@ -86,16 +88,16 @@ func isDelayed(topic string) bool {
 	return topic == message.ScheduleTopic || topic == message.TimerTopic
 }
 
-// add counts the next record of the current window. The broker's delivery of a delayed message
-// counts as a record, but not as another message.
+// add adds a record to the statistics. Call it for each record of a window (a sampled range of the
+// log) in order, and then call endWindow.
 func (s *sample) add(rec *message.Record) {
-	if s.latest == (point{}) { // the first record of the window
+	if s.latest == (point{}) { // the window's first record joins the timeline of log growth
 		s.points = append(s.points, pointOf(rec))
 	}
 	s.latest = pointOf(rec)
 	s.records++
 	s.bytes += int64(rec.Size)
-	if isDelivery(rec) {
+	if isDelivery(rec) { // the broker's second copy of a delayed message is not a new message
 		return
 	}
 	s.messages++
@@ -104,8 +106,9 @@ func (s *sample) add(rec *message.Record) {
 	s.countTopic(rec)
 }
 
-// countPut adds a message to the current batch if its queue, producer and timestamps match, and
-// otherwise starts a new batch. A delayed message is never batched, and is counted in s.delayed.
+// countPut detects batches among consecutive messages. Between calls, s.put and s.putSize describe
+// the current batch. rec joins that batch if it has the same queue, producer and timestamps, and
+// otherwise starts a new one. A delayed message is never batched, and is counted in s.delayed.
 func (s *sample) countPut(rec *message.Record) {
 	p := put{string(rec.Topic), rec.QueueID, rec.BornTimestamp, rec.StoreTimestamp, rec.BornHost}
 	delayed := isDelayed(p.topic)
@@ -143,6 +146,8 @@ func (s *sample) countContent(rec *message.Record) {
 // A message for a system topic is counted only in s.system.
 func (s *sample) countTopic(rec *message.Record) {
 	name := string(rec.Topic)
+	// Delayed messages and uncommitted transactional ("half") messages wait in a system topic.
+	// A property holds the topic that the producer chose.
 	waitsInBroker := isDelayed(name) || name == message.HalfTopic
 	if destination, ok := rec.Properties.Get(message.PropertyRealTopic); ok && waitsInBroker {
 		name = string(destination)
@@ -160,20 +165,23 @@ func (s *sample) countTopic(rec *message.Record) {
 	if name == string(rec.Topic) { // otherwise the queue ID is that of a system topic
 		t.queues[rec.QueueID]++
 	}
-	if t.lastWindow != s.windows { // the topic's first message in this window
+	// Count the sampled log ranges (windows) in which the topic appears.
+	if currentWindow := s.windows; t.lastWindow != currentWindow {
 		t.windows++
-		t.lastWindow = s.windows
+		t.lastWindow = currentWindow
 	}
 }
 
-// endPut counts the messages of the current batch under its size, and starts an empty batch.
+// endPut adds the current batch to the histogram s.batches, and starts an empty batch. The
+// histogram counts messages, not batches: a batch of 8 adds 8 to s.batches[8].
 func (s *sample) endPut() {
 	s.batches[s.putSize] += int64(s.putSize)
 	s.put = put{}
 	s.putSize = 0
 }
 
-// endWindow finishes the current window, and adds its last record to the timeline.
+// endWindow finishes one sampled range of the log, after add was called for its records. It adds
+// the range's last record to the timeline of log growth, and resets the state for the next range.
 func (s *sample) endWindow(coveredBytes int64) {
 	s.endPut()
 	if s.latest != (point{}) { // the window had a record
@@ -207,9 +215,10 @@ func (s *sample) estimateBatch() (size int, known bool) {
 			sameQueueChance += s.share(n) * s.share(n)
 		}
 	}
-	// An unbatched message is recognized only if both adjacent records are in other queues.
-	recognizedShare := (1 - sameQueueChance) * (1 - sameQueueChance)
-	if size > 1 && recognizedShare <= 0.5 {
+	// A single message is sure to look single only if both adjacent records are in other queues.
+	// The median is reliable if that holds for more than half of the messages.
+	looksSingleChance := (1 - sameQueueChance) * (1 - sameQueueChance)
+	if size > 1 && looksSingleChance <= 0.5 {
 		return 1, false
 	}
 	return size, true
@@ -217,21 +226,23 @@ func (s *sample) estimateBatch() (size int, known bool) {
 
 // estimateSkew estimates how unevenly the messages are spread over the topics, as the exponent of a
 // Zipf distribution. It computes the probability that two sampled messages have the same topic, and
-// returns the exponent for which a Zipf distribution has that probability. Fitting a curve to the
-// message counts of the busiest topics would be less accurate, because a sample tends to
-// overestimate those counts.
-func (s *sample) estimateSkew(topics, batch int) float64 {
+// returns the exponent that gives the same probability.
+//
+// Note: fitting a curve to the message counts of the busiest topics would be less accurate, because
+// a sample tends to overestimate those counts.
+func (s *sample) estimateSkew(topics, batchSize int) float64 {
 	var sameTopicChance float64
 	for _, t := range s.topics {
 		// Pairs within one batch always have the same topic, so they say nothing about the skew.
-		inOtherBatches := max(t.messages-int64(batch), 0)
+		inOtherBatches := max(t.messages-int64(batchSize), 0)
 		sameTopicChance += s.share(t.messages) * s.share(inOtherBatches)
 	}
-	// Search the multiples of step. Testing halfway to the next one rounds to the nearest.
+	// The probability grows with the exponent, so use a binary search over 0, 0.05, ..., 10.
 	const step, steps = 0.05, 200
 	i := sort.Search(steps, func(i int) bool {
+		skew := (float64(i) + 0.5) * step // the half step rounds the result to the nearest step
 		var zipfChance float64
-		for _, share := range zipfShares(topics, (float64(i)+0.5)*step) {
+		for _, share := range zipfShares(topics, skew) {
 			zipfChance += share * share
 		}
 		return zipfChance >= sameTopicChance
@@ -286,33 +297,33 @@ func (s *shape) topicNames(r *reader) ([]string, error) {
 }
 
 // countQueues sets s.topics to the number of application topics, and s.queues to their total number
-// of queues. It lists the directories of evenly spaced topics, and extrapolates to the other
-// topics.
+// of queues. It counts the queue directories of at most maxListedTopics topics, and extrapolates to
+// the others.
 func (s *shape) countQueues(r *reader) error {
 	names, err := s.topicNames(r)
 	if err != nil {
 		return err
 	}
 	topicsToList := min(len(names), maxListedTopics)
-	var listedTopics, queues int
+	var listedTopics, listedQueues int
 	for listedTopics < topicsToList {
-		name := names[listedTopics*len(names)/topicsToList]
+		name := names[listedTopics*len(names)/topicsToList] // evenly spaced over names
 		queueIDs, err := r.listNumericNames(filepath.Join(s.queueDir, filepath.Base(name)))
 		if err != nil {
 			return err
 		}
-		// The directory may be missing. A topic has at least one queue, and all that were sampled.
-		sampledQueues := 1
+		// Directories may be missing, so the queues seen in the log sample give a lower bound.
+		minQueues := 1
 		if t := s.sample.topics[name]; t != nil {
-			sampledQueues = max(sampledQueues, len(t.queues))
+			minQueues = max(minQueues, len(t.queues))
 		}
-		queues += max(len(queueIDs), sampledQueues)
+		listedQueues += max(len(queueIDs), minQueues)
 		listedTopics++
 		if !r.beforeDeadline(queueDeadline) { // checked last, so that at least one topic is listed
 			break
 		}
 	}
 	s.topics = len(names)
-	s.queues = queues * len(names) / listedTopics
+	s.queues = listedQueues * len(names) / listedTopics
 	return nil
 }

@@ -56,12 +56,13 @@ func Derive(ctx context.Context, dir, logDir string) ([]byte, error) {
 	return s.workloadFile()
 }
 
-// measure collects the statistics of the store in dir from at most the given number of log windows.
+// measure collects the traffic statistics of the store in dir. It samples at most the given number
+// of windows, which are short ranges of the commit log.
 func measure(ctx context.Context, dir, logDir string, windows int) (*shape, error) {
 	r := &reader{ctx: ctx, start: time.Now()}
-	// The offsets come first, so that none of them points past the end of the log.
-	offsets := readOffsets(r, dir)
-	s := &shape{queueDir: filepath.Join(dir, "consumequeue"), groupsNote: offsets.note}
+	// Read the consumer offsets first, so that none of them points past the end of the log.
+	consumerOffsets := readOffsets(r, dir)
+	s := &shape{queueDir: filepath.Join(dir, "consumequeue"), groupsNote: consumerOffsets.note}
 	var err error
 	s.log, err = openLog(r, logDir)
 	if err != nil {
@@ -83,7 +84,7 @@ func measure(ctx context.Context, dir, logDir string, windows int) (*shape, erro
 	if err := s.countQueues(r); err != nil {
 		return nil, err
 	}
-	if err := s.measureGroups(r, offsets, timeline); err != nil {
+	if err := s.measureGroups(r, consumerOffsets, timeline); err != nil {
 		return nil, err
 	}
 	s.cached = r.cached

@@ -33,8 +33,9 @@ func (g *Gate) UnmarshalText(text []byte) error {
 	return nil
 }
 
-// Conclude returns an error if the findings do not pass the gate. Otherwise it writes to w that
-// they passed, and what the check does not cover.
+// Conclude reports the outcome of --fail-if-worse. It returns an error if f holds a regression, or
+// if a verdict is missing. Otherwise it writes to w that the check passed, and what it does not
+// cover.
 func (g *Gate) Conclude(w io.Writer, f *compare.Findings) error {
 	if err := f.Err(); err != nil {
 		return err
