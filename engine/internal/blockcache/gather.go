@@ -180,6 +180,6 @@ func (c *Cache) readAhead(s *stream, lastOffset int64) {
 		if record.offset() >= lastOffset+aheadBytes || !c.memory.canReadAhead(blockPages) {
 			return
 		}
-		c.queueExtent(record)
+		c.queueExtent(record.extent(&c.memory))
 	}
 }

@@ -29,16 +29,33 @@ const (
 // belongs to the stream that has announced its first record.
 type stream struct {
 	queue          any
-	records        []extent // announced and not yet read, in log order; never empty between calls
-	bytes          int64    // their total size
-	readAheadCount int      // how many of the records have been read ahead
-	next           int64    // queue offset at which to continue announcing
-	pauseRecords   int      // number of records to read before announcing again
-	windowBytes    int64    // bytes to keep announced; 0 for a new stream
+	records        []announcement // announced and not yet read, in log order; never empty between calls
+	bytes          int64          // their total size
+	readAheadCount int            // how many of the records have been read ahead
+	next           int64          // queue offset at which to continue announcing
+	pauseRecords   int            // number of records to read before announcing again
+	windowBytes    int64          // bytes to keep announced; 0 for a new stream
 
 	lruElement *list.Element // in streams.byUse, while the stream is open
 	turn       int64         // streams.turn at the last use
 	usedAt     time.Time
+}
+
+// An announcement is the extent of a record that a consumer will read. A large cache holds up to a
+// million of them. They contain no pointer, because every garbage collection would have to scan
+// them all, and would delay puts and lookups meanwhile.
+type announcement struct {
+	blockOffset      int64 // log offset of the block in which the record starts
+	posInBlock, size int32
+}
+
+func (a announcement) offset() int64 { return a.blockOffset + int64(a.posInBlock) }
+
+// extent returns the record's range in its file. The record must still be wanted in m, because only
+// then is its block sure to exist.
+func (a announcement) extent(m *memory) extent {
+	b := m.blocks[a.blockOffset]
+	return extent{file: b.file, pos: b.pos + int64(a.posInBlock), size: int64(a.size)}
 }
 
 // streams holds the open streams, whose records are wanted in memory.
@@ -142,7 +159,7 @@ func (set *streams) close(s *stream) {
 // including that one, and releases their pages for eviction.
 func (set *streams) advance(s *stream, offset int64) {
 	for len(s.records) > 0 && s.records[0].offset() <= offset {
-		e := s.records[0]
+		e := s.records[0].extent(set.memory)
 		set.memory.release(e)
 		s.records = s.records[1:]
 		s.bytes -= e.size
@@ -158,7 +175,11 @@ func (set *streams) advance(s *stream, offset int64) {
 // not load the record's pages, but protects them from eviction once they are loaded.
 func (set *streams) announce(s *stream, e extent) {
 	set.memory.want(e)
-	s.records = append(s.records, e)
+	s.records = append(s.records, announcement{
+		blockOffset: e.blockOffset(),
+		posInBlock:  int32(e.pos - e.blockPos()),
+		size:        int32(e.size),
+	})
 	s.bytes += e.size
 	set.records++
 	set.bytes += e.size
