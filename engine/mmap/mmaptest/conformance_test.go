@@ -109,6 +109,24 @@ func TestRegion_DataSurvivesUnmap(t *testing.T) {
 	})
 }
 
+func TestRegion_DataSurvivesIfAReadOnlyMappingIsUnmappedLast(t *testing.T) {
+	onBoth(t, func(t *testing.T, m mmap.Mapper) {
+		writer, f := newRegion(t, m)
+		reader, err := m.Map(f, fileBytes, mmap.ReadOnly)
+		if err != nil {
+			t.Fatal(err)
+		}
+		copy(writer.Bytes(), "not synced")
+		if err := errors.Join(writer.Unmap(), reader.Unmap()); err != nil {
+			t.Fatal(err)
+		}
+		got, err := os.ReadFile(f.Name())
+		if err != nil || !bytes.HasPrefix(got, []byte("not synced")) {
+			t.Errorf("the file begins %.10q: %v", got, err)
+		}
+	})
+}
+
 // calls lists the Region methods that take a range.
 func calls(r mmap.Region) map[string]func(off, n int64) error {
 	return map[string]func(off, n int64) error{

@@ -48,6 +48,7 @@ type file struct {
 	info            os.FileInfo // for os.SameFile
 	live            []byte      // mapped contents; nil while no Region is mapped
 	mappings        int         // number of Regions not yet unmapped or replaced
+	mayBeModified   bool        // live has had a writable mapping
 	hasStaleReaders bool        // readers of a replaced Region may still use live
 	durable         []byte      // synced contents; bytes past the end of the slice are zero
 	lengthSynced    bool        // whether the length of the file is durable
@@ -86,6 +87,9 @@ func (m *memory) Map(f *os.File, length int64, p mmap.Prot) (mmap.Region, error)
 			length, errors.ErrUnsupported, len(tracked.live))
 	}
 	tracked.mappings++
+	if p == mmap.ReadWrite {
+		tracked.mayBeModified = true
+	}
 	return &region{memory: m, file: tracked, bytes: tracked.live[:length:length], writable: p == mmap.ReadWrite}, nil
 }
 

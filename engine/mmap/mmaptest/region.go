@@ -132,7 +132,7 @@ func (r *region) Unmap() error {
 }
 
 // detach disconnects this simulated mapping from its file. All mappings of a file share the buffer
-// file.live. The last one to detach writes that buffer back, if the mapping is writable, and
+// file.live. The last one to detach writes that buffer back, if any mapping was writable, and
 // releases it. The caller holds memory.mu.
 func (r *region) detach() error {
 	f := r.file
@@ -140,7 +140,7 @@ func (r *region) detach() error {
 		f.mappings--
 		return nil
 	}
-	if r.writable {
+	if f.mayBeModified {
 		if _, err := f.osFile.WriteAt(f.live, 0); err != nil {
 			return err
 		}
@@ -154,6 +154,7 @@ func (r *region) detach() error {
 	}
 	f.mappings = 0
 	f.live = nil
+	f.mayBeModified = false
 	f.hasStaleReaders = false
 	return nil
 }
