@@ -121,5 +121,9 @@ func backlogGrowth(step *result.Step, partOf func(result.Backlog) int64) int64 {
 			earlyMin = min(earlyMin, partOf(sample))
 		}
 	}
+	if earlyMin == math.MaxInt64 && lateMin != math.MaxInt64 {
+		// The store did not answer during the early window. That must not hide any growth.
+		earlyMin = partOf(step.Backlog[0])
+	}
 	return lateMin - earlyMin
 }

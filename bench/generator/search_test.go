@@ -67,6 +67,17 @@ func TestHold_EndsOnceItHasFailed(t *testing.T) {
 	}
 }
 
+func TestBacklog_GrowsEvenIfEarlySamplesAreMissing(t *testing.T) {
+	step := result.Step{
+		Load:    result.Load{Duration: time.Minute},
+		Usage:   result.Usage{StoredBytes: 1 << 30},
+		Backlog: []result.Backlog{{At: 0}, {At: 50 * time.Second, Unflushed: 1 << 29}},
+	}
+	if !keptGrowing(&step, 16<<20) {
+		t.Error("a backlog that grew by half of the written bytes counts as steady")
+	}
+}
+
 func TestBacklog_GrowsOnlyIfItsMinimumRises(t *testing.T) {
 	const perSecond, file = 50e6, 16 << 20
 	for name, c := range map[string]struct {
