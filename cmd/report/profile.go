@@ -159,16 +159,16 @@ func (f *profileFlags) load(kind string, runs []string) error {
 // loaded profile as a list of one. With one profile, that is "A". With two, it is "B", from which
 // pprof subtracts A. After a failure, sources sets f.err and returns nil.
 func (f *profileFlags) sources() []string {
-	hasPprofFlag := false // whether the user gave any flag but our own --kind
-	f.Visit(func(option *flag.Flag) {
-		if option.Name != "kind" {
-			hasPprofFlag = true
+	defaults := map[string]string{
+		"symbolize": "none", // loadgen's profiles already contain symbols
+		"top":       "true",
+	}
+	f.Visit(func(given *flag.Flag) {
+		delete(defaults, given.Name)
+		if given.Name != "kind" { // with any flag of pprof, the user also chooses the view
+			delete(defaults, "top")
 		}
 	})
-	defaults := map[string]string{"symbolize": "none"} // loadgen's profiles already contain symbols
-	if !hasPprofFlag {
-		defaults["top"] = "true"
-	}
 	for name, value := range defaults {
 		f.err = f.Set(name, value)
 		if f.err != nil {
