@@ -90,10 +90,12 @@ func (w *worker) put(topic string, queueID int32, request, reply *target.Frame) 
 		}
 	}
 	first, err := w.putBatch()
-	// Fill in the reply even after an error: a put whose flush timed out has been appended.
+	if err != nil {
+		return markBusy(err)
+	}
 	reply.Offset = first.QueueOffset
 	reply.Position = first.PhysicalOffset
-	return markBusy(err)
+	return nil
 }
 
 // putBatch appends the messages in w.batch, and returns the result for the first one.
