@@ -150,7 +150,8 @@ func (c *findings) checkLimits() {
 		fmt.Sprintf("vm.max_map_count is %d", c.MaxMapCount),
 		"in RocketMQ, each consume queue file needs its own memory mapping, so a store with many queues fails with ENOMEM",
 		"sysctl vm.max_map_count=262144")
-	c.addIf(c.OpenFiles < 4096, Warning, fmt.Sprintf("the process is limited to %d open files", c.OpenFiles),
+	c.addIf(c.OpenFiles > 0 && c.OpenFiles < 4096, Warning,
+		fmt.Sprintf("the process is limited to %d open files", c.OpenFiles),
 		"RocketMQ keeps all its files open, so a large store can reach the open file limit",
 		"ulimit -n 65536")
 }
