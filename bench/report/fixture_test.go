@@ -87,6 +87,7 @@ func withDisk(r *result.Result) *result.Result {
 
 func (m model) run(study *result.Study, block int, random *rand.Rand) *result.Run {
 	const intervals = 2
+	all, values := new(hist.Dist), new(hist.Dist) // reused, because they are slow to allocate
 	run := &result.Run{Config: m.name, Block: block, Status: result.OK, MemoryLimitBytes: 256 << 20}
 	capacity := m.capacity * math.Exp(0.1*random.NormFloat64())
 	for i, load := range study.Disks[0].Steps {
@@ -105,9 +106,10 @@ func (m model) run(study *result.Study, block int, random *rand.Rand) *result.Ru
 		run.Deletions = append(run.Deletions, at)
 		typical := 6e9 / max(capacity-load.Offered, 100)
 		for j, metric := range result.Metrics {
-			all := new(hist.Dist)
+			all.Reset()
 			for k := range intervals {
-				values, scale := new(hist.Dist), []float64{1, 0.1, 2, 1, 0.7, 2.5, 1.5, 0.3, 3, 30, 20, 0.05}[j]
+				values.Reset()
+				scale := []float64{1, 0.1, 2, 1, 0.7, 2.5, 1.5, 0.3, 3, 30, 20, 0.05}[j]
 				samples, weight := 40, int64(got/160)
 				if metric == result.Destroy || metric == result.DestroyService {
 					samples, weight = 1, 1

@@ -74,6 +74,7 @@ func TestVerify_AgreesWithOpenOnGoldenStores(t *testing.T) {
 }
 
 func TestVerify_AgreesWithOpenOnBrokerStores(t *testing.T) {
+	t.Parallel()
 	packs, err := filepath.Glob(filepath.Join(archives, "rocketmq-broker", "*.tar.gz"))
 	if err != nil || len(packs) == 0 {
 		t.Fatalf("packs %v, %v", packs, err)

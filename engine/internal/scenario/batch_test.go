@@ -121,6 +121,7 @@ func (c *batchScene) checkNothingReturns(t *testing.T, s *Store) {
 // at a read-only page, and is copied before the write calls that follow the fault.
 func TestPutBatch_IsAllOrNoneAfterAKill(t *testing.T) {
 	skipIfShort(t)
+	t.Parallel()
 	for name, o := range map[string]Options{
 		"mapping":      {},
 		"buffers":      {SyncPath: SyncPwrite},

@@ -16,6 +16,7 @@ import (
 // every recovery rule. Unconfirmed messages keep their log and queue offsets, and become visible
 // when they are confirmed or the option is turned off.
 func TestConfirm_LimitsWhatReadersSee(t *testing.T) {
+	t.Parallel()
 	for _, rule := range []RecoveryStart{RecoverDurable, RecoverFirst} {
 		for _, end := range []string{"closed", "killed", "queues lost"} {
 			t.Run(string(rule)+" "+end, func(t *testing.T) {

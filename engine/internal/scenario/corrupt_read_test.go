@@ -143,6 +143,7 @@ func (u *oldStore) checkGet(t *testing.T, s *Store, from int64, corrupt []int64)
 // A zeroed block used to be taken for deleted messages, and a changed body was delivered. Compare
 // nats-io/nats-server#8632.
 func TestRead_ReportsCorruptRecords(t *testing.T) {
+	t.Parallel()
 	for name, o := range map[string]Options{
 		"recent, mapped": {ColdRead: ColdFault},
 		"recent, direct": {ColdRead: ColdDirect},
@@ -254,6 +255,7 @@ func TestGet_ReportsCorruptQueueEntries(t *testing.T) {
 // The rebuild of lost entries used to stop for good at a corrupt record, and with it retention.
 func TestGet_RebuildsLostEntriesPastACorruptRecord(t *testing.T) {
 	skipIfShort(t)
+	t.Parallel()
 	u := newOldStore(t, Options{}, 500)
 	u.overwriteEntries(t, 110, make([]byte, 20*consumequeue.EntryBytes))
 	corrupt := u.overwriteLog(t, u.all[120].offset, make([]byte, 8))
@@ -291,6 +293,7 @@ func TestQuery_ReportsCorruptIndexItems(t *testing.T) {
 // Delivery used to give a changed body a new, valid checksum.
 func TestDelay_DoesNotDeliverAChangedBody(t *testing.T) {
 	skipIfShort(t)
+	t.Parallel()
 	w := &warnings{}
 	u := &oldStore{dir: scratch(t), o: small(Options{DelayLevels: "1s", Logger: w.logger()})}
 	s := u.open(t)

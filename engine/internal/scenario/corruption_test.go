@@ -46,6 +46,7 @@ func allFiles(t testing.TB, dir string) map[string]string {
 // because nothing shows that it was durable.
 func TestOnCorruption_AppliesToGoldenStores(t *testing.T) {
 	skipIfShort(t)
+	t.Parallel()
 	for _, c := range []struct{ corruptStore, whole string }{
 		{"killed-damaged-middle", "killed"}, {"v4.9.4-killed-damaged-middle", "v4.9.4-killed"},
 		{"clean-damaged-tail", ""}, {"v4.9.4-clean-damaged-tail", ""},
@@ -258,6 +259,7 @@ func checkSkipped(t testing.TB, s *Store, all []stored, lost []int) {
 // the file, CorruptionSkip skips it, and CorruptionTruncate ends the log there.
 func TestOnCorruption_AppliesToAMissingLogFile(t *testing.T) {
 	skipIfShort(t)
+	t.Parallel()
 	o := small(Options{CommitLogFileBytes: fileBytes, IndexSlots: 10, IndexItems: 30})
 	for name, files := range map[string][]int64{"the second": {1}, "two in a row": {2, 3}, "the last but one": {5}} {
 		for _, killed := range []bool{false, true} {

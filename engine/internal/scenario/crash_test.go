@@ -63,6 +63,7 @@ func mustKeep(t testing.TB, got, put []stored, durable int) {
 // intact or absent. The test mixes waiting and non-waiting puts, and the power cut keeps a random
 // subset of the unsynced sectors, file lengths and file names.
 func TestPowerCut_KeepsAcknowledgedMessages(t *testing.T) {
+	t.Parallel()
 	for _, path := range syncPaths {
 		for _, crc := range []bool{false, true} {
 			t.Run(fmt.Sprintf("%s appendCRC=%v", path, crc), func(t *testing.T) {
@@ -122,6 +123,7 @@ func TestPowerCut_KeepsAcknowledgedMessages(t *testing.T) {
 // running.
 func TestPowerCut_UnderLoadKeepsAcknowledgedMessages(t *testing.T) {
 	skipIfShort(t)
+	t.Parallel()
 	for _, path := range syncPaths {
 		for _, flush := range []FlushMode{FlushSync, FlushAsync} {
 			t.Run(string(flush)+" "+string(path), func(t *testing.T) {
@@ -185,6 +187,7 @@ func TestPowerCut_UnderLoadKeepsAcknowledgedMessages(t *testing.T) {
 // With FlushAsync, a power cut loses only messages put after the last sync, and the store opens
 // whatever remains of them.
 func TestPowerCut_LosesOnlyUnsyncedMessages(t *testing.T) {
+	t.Parallel()
 	for _, path := range syncPaths {
 		t.Run(string(path), func(t *testing.T) {
 			for seed := range uint64(cases(25)) {

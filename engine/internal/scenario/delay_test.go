@@ -176,6 +176,7 @@ func TestDelay_IsBoundedWhenTheClockIsSetBack(t *testing.T) {
 // only unchanged levels keep their order.
 func TestDelay_DeliversOnceAcrossRestartsAndKills(t *testing.T) {
 	skipIfShort(t)
+	t.Parallel()
 	const levels, hour = 3, int64(3_600_000)
 	for seed := range uint64(cases(12)) {
 		rng := rand.New(rand.NewPCG(seed, 6))
@@ -253,6 +254,7 @@ func TestDelay_DeliversOnceAcrossRestartsAndKills(t *testing.T) {
 // simulated disk and cuts the power between deliveries. The saved progress is always durable.
 func TestPowerCut_KeepsDelayedMessages(t *testing.T) {
 	skipIfShort(t)
+	t.Parallel()
 	for _, flush := range []FlushMode{FlushSync, FlushAsync} {
 		for seed := range uint64(8) {
 			rng := rand.New(rand.NewPCG(seed, 7))
@@ -496,6 +498,7 @@ func TestDelay_DeliversRegardlessOfSizeLimits(t *testing.T) {
 // message that is already waiting.
 func TestDelay_DeliversAMessageLargerThanATransientBuffer(t *testing.T) {
 	skipIfShort(t)
+	t.Parallel()
 	for _, flush := range []FlushMode{FlushAsync, FlushSync} {
 		o := Options{
 			DelayLevels:        "1h",
@@ -599,6 +602,7 @@ func TestPut_RejectsTimerMessages(t *testing.T) {
 // covers saved and lost progress, and an Open that dispatches the log again.
 func TestDelay_KeepsDueTimesWhenLevelsChange(t *testing.T) {
 	skipIfShort(t)
+	t.Parallel()
 	const minute, hour = int64(60_000), int64(3_600_000)
 	for i := range 4 {
 		killed, extension := i%2 == 1, i/2 == 1

@@ -12,6 +12,7 @@ import (
 
 // In apache/rocketmq#8537 a delayed message brought its deleted topic back.
 func TestDeleteTopic_DeletesWaitingDelayedMessages(t *testing.T) {
+	t.Parallel()
 	o := small(Options{DelayLevels: "1h"})
 	putAll := func(s *Store, body string) {
 		put(t, s, delayedMessage("used", 0, 1, body))

@@ -42,6 +42,7 @@ func queueBodies(t testing.TB, s *Store, topic string, id int32) (first int64, b
 // holds only messages put later, and its queue offsets continue.
 func TestDeleteTopic_SurvivesRestartsAndKills(t *testing.T) {
 	skipIfShort(t)
+	t.Parallel()
 	for _, flush := range []FlushMode{FlushAsync, FlushSync} {
 		for _, again := range []string{"open", "closed", "killed"} {
 			t.Run(string(flush)+" "+again, func(t *testing.T) {
@@ -276,6 +277,7 @@ func TestDeleteTopic_DoesNotMakeOpenReadMore(t *testing.T) {
 // puts. This matters because a crash may keep any part of the later records.
 func TestDeleteTopic_RecordsConsistentQueueOffsets(t *testing.T) {
 	skipIfShort(t)
+	t.Parallel()
 	s := openStore(t, scratch(t), small(Options{CommitLogFileBytes: 1 << 20}))
 	const puts = 40 // per writer, concurrently with each deletion
 	var remembered []storedir.DeletedTopic

@@ -37,6 +37,7 @@ func inNamespace(t *testing.T) bool {
 	if os.Getenv(namespaceVariable) != "" {
 		return true
 	}
+	t.Parallel() // the child shares no limits or counters with other tests
 	child := exec.Command(os.Args[0], "-test.run=^"+t.Name()+"$", "-test.v")
 	child.Env = append(os.Environ(), namespaceVariable+"=1")
 	child.SysProcAttr = &syscall.SysProcAttr{

@@ -162,6 +162,7 @@ func TestExtension_FiltersByBitMap(t *testing.T) {
 // Extension files are deleted with the queue files that point to them, and the whole extension is
 // deleted with its topic.
 func TestExtension_IsDeletedWithItsQueue(t *testing.T) {
+	t.Parallel()
 	dir := t.TempDir()
 	o := extended(true)
 	o.MaxLogBytes = 2 * o.CommitLogFileBytes

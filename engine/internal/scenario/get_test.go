@@ -84,6 +84,7 @@ func TestGet_ReportsStatusAndNextOffset(t *testing.T) {
 // Get respects its count and size limits for any message size, but always returns at least one
 // message so that a reader can make progress.
 func TestGet_RespectsCountAndSizeLimits(t *testing.T) {
+	t.Parallel()
 	const records, bodyBytes = 30, 400
 	open := func(o Options) *Store {
 		o.DisableDispatch = false

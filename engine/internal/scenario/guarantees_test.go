@@ -18,6 +18,7 @@ import (
 // a copy of the page cache, and a power cut keeps a random subset of the unsynced sectors.
 func TestPut_KeepsItsGuaranteesInEveryMode(t *testing.T) {
 	skipIfShort(t)
+	t.Parallel()
 	type guarantees struct{ readable, survivesKill, survivesPowerCut bool }
 	all := guarantees{true, true, true}
 	for _, path := range syncPaths {
@@ -162,6 +163,7 @@ func TestClosedStore_FailsEveryCall(t *testing.T) {
 }
 
 func TestPut_FailsFromTheStartOnAFullDisk(t *testing.T) {
+	t.Parallel()
 	disk := &fakeDisk{percent: 95}
 	for range 20 { // the first put used to race with the first check
 		o := logOnly(withDiskUsage(Options{}, disk.usage))

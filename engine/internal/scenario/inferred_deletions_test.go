@@ -96,6 +96,7 @@ var shutDown = []string{"deleted", "deleted-expired"}
 // assigns its queue offsets again.
 func TestPeerDeletedTopics_StayDeleted(t *testing.T) {
 	skipIfShort(t)
+	t.Parallel()
 	eachDeletedPack(t, shutDown, func(t *testing.T, p *peerPack) {
 		p.verify(t, "")
 		s := p.open(t)
@@ -128,6 +129,7 @@ func TestPeerDeletedTopics_StayDeletedUnderAnUnchangedCheckpoint(t *testing.T) {
 // apache/rocketmq#4774: a repair left the live messages of a recreated topic in no queue.
 func TestPeerDeletedTopics_StayDeletedInARepair(t *testing.T) {
 	skipIfShort(t)
+	t.Parallel()
 	eachDeletedPack(t, shutDown, func(t *testing.T, p *peerPack) {
 		store := Offline{Dir: p.dir, Options: Options{Logger: discard}}
 		dirtest.Unchanged(t, p.dir, func() {
@@ -152,6 +154,7 @@ func (p *peerPack) repair(t *testing.T) {
 
 // No record is lost if a lost queue is mistaken for a deleted topic.
 func TestPeerDeletedTopics_CanBeRestored(t *testing.T) {
+	t.Parallel()
 	p := unpackPeer(t, "v5.5.1-deleted")
 	p.repair(t)
 	deleted, err := storedir.Layout(p.dir).LoadDeletedTopics()
@@ -168,6 +171,7 @@ func TestPeerDeletedTopics_CanBeRestored(t *testing.T) {
 
 func TestPeerDeletedTopics_ContinueWithRocketMQsOffsets(t *testing.T) {
 	skipIfShort(t)
+	t.Parallel()
 	eachDeletedPack(t, shutDown, func(t *testing.T, p *peerPack) {
 		s := p.open(t)
 		more, err := interop.Steps("recreated/1/1", "deleted/1/1", "fewer/2/2")
@@ -188,6 +192,7 @@ func TestPeerDeletedTopics_ContinueWithRocketMQsOffsets(t *testing.T) {
 }
 
 func TestPeerDeletedTopics_SurviveEveryWayToOpen(t *testing.T) {
+	t.Parallel()
 	for name, o := range map[string]Options{
 		"without dispatch": {DisableDispatch: true},
 		"first":            {RecoverFrom: RecoverFirst},
@@ -212,6 +217,7 @@ func TestPeerDeletedTopics_SurviveEveryWayToOpen(t *testing.T) {
 // deleted.
 func TestPeerDeletedTopics_WithoutCleanQueuesNeedTheTopicTable(t *testing.T) {
 	skipIfShort(t)
+	t.Parallel()
 	for _, listed := range []bool{false, true} {
 		t.Run(fmt.Sprint("listed=", listed), func(t *testing.T) {
 			test := func(t *testing.T, p *peerPack) {

@@ -44,6 +44,7 @@ const lightA, lightB = "%LMQ%a", "%LMQ%b"
 // A message appears in its own queue and in each light queue that it lists, even after those queues
 // are rebuilt, and later messages follow it there (apache/rocketmq#3666).
 func TestLightQueue_HoldsMessagesOfOtherTopics(t *testing.T) {
+	t.Parallel()
 	for dispatch, crc := range map[bool]bool{true: false, false: true} { // whether dispatch is on for the second half
 		t.Run(fmt.Sprintf("dispatch=%v appendCRC=%v", dispatch, crc), func(t *testing.T) {
 			dir := t.TempDir()

@@ -27,6 +27,7 @@ type model struct {
 }
 
 func TestModel_LogMatchesAList(t *testing.T) {
+	t.Parallel()
 	all := variants()
 	var names []string
 	for name := range all {

@@ -102,6 +102,7 @@ func readVariants() map[string]Options {
 
 func TestModel_ReadsMatchMapsAndLists(t *testing.T) {
 	skipIfShort(t)
+	t.Parallel()
 	all := readVariants()
 	names := slices.Sorted(maps.Keys(all))
 	root := scratch(t)

@@ -106,6 +106,7 @@ func TestOffsetByTime_SkipsNothingAfterTheClockWasSetBack(t *testing.T) {
 
 func TestOffsetByTime_MatchesALinearScanForUnorderedTimes(t *testing.T) {
 	skipIfShort(t)
+	t.Parallel()
 	rapid.Check(t, func(rt *rapid.T) {
 		times := rapid.SliceOfN(rapid.Int64Range(epochMs, epochMs+9), 1, 40).Draw(rt, "times")
 		s := storeWithTimes(t, 2, times)

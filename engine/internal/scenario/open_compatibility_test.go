@@ -273,6 +273,7 @@ func TestOpen_RejectsOtherFileSizes(t *testing.T) {
 
 // The directory is missing files that Open would create, and has a file that Open would remove.
 func TestOpen_RejectionChangesNothing(t *testing.T) {
+	t.Parallel()
 	for name, change := range map[string]func(t *testing.T, dir string, o *Options){
 		"bad option": func(t *testing.T, dir string, o *Options) { o.Flush = "never" },
 		"other size": func(t *testing.T, dir string, o *Options) {
@@ -369,6 +370,7 @@ func TestOpen_FollowsSymbolicLinks(t *testing.T) {
 
 func TestRetention_RemovesALinkAndKeepsItsTarget(t *testing.T) {
 	skipIfShort(t)
+	t.Parallel()
 	for _, destroy := range []DestroyMode{DestroyBackground, DestroyBlocking} {
 		t.Run(string(destroy), func(t *testing.T) {
 			dir := brokerStore(t, "default")

@@ -295,6 +295,7 @@ func overhead(t *testing.T, topic string) int {
 // error that locates the corruption.
 func TestOpen_RejectsAndLocatesCorruptionInTheMiddle(t *testing.T) {
 	skipIfShort(t)
+	t.Parallel()
 	o := logOnly(Options{CommitLogFileBytes: fileBytes})
 	for _, killed := range []bool{false, true} {
 		for _, index := range []int{0, 4, 6, 12} {

@@ -150,6 +150,7 @@ func TestRebuild_ProducesIdenticalFiles(t *testing.T) {
 // affects all queues, so it stops the rebuild. In both cases the rebuild resumes once the cause is
 // removed, with or without a read-ahead goroutine.
 func TestRebuild_QuarantinesAFailingQueue(t *testing.T) {
+	t.Parallel()
 	disk := mmaptest.NewFaults(segment.OSDisk{}, mmap.OS)
 	o := small(withSystem(Options{RecoverFrom: RecoverFirst, IndexSlots: 100, IndexItems: 5000}, disk))
 	var messages []*message.Message
@@ -282,6 +283,7 @@ func TestOpen_KeepsTheKeysBeforeALostRecord(t *testing.T) {
 // used to stop at the corruption. It also found unindexed keys in skipped records, so every Open
 // rebuilt the index.
 func TestRebuild_RestoresAnIndexFileAfterASkippedRange(t *testing.T) {
+	t.Parallel()
 	o := small(Options{IndexSlots: 10, IndexItems: 5}) // 4 keys per index file
 	o.OnCorruption = CorruptionSkip
 	for name, change := range map[string]func(b []byte){
@@ -510,6 +512,7 @@ func TestOpen_DispatchesMessagesOfEarlierFiles(t *testing.T) {
 
 // In apache/rocketmq#495 queue entries pointed to the wrong records after two crashes.
 func TestOpen_KeepsQueuesConsistentAfterTwoTruncations(t *testing.T) {
+	t.Parallel()
 	o := small(Options{
 		CommitLogFileBytes:    8 << 10,
 		ConsumeQueueFileBytes: 7 * consumequeue.EntryBytes,
@@ -589,6 +592,7 @@ func TestOpen_RebuildsQueuesThatWereNeverSynced(t *testing.T) {
 // cut keeps a random subset of the unsynced sectors and file names.
 func TestPowerCut_LeavesQueuesAndIndexConsistent(t *testing.T) {
 	skipIfShort(t)
+	t.Parallel()
 	for seed := range uint64(30) {
 		rng := rand.New(rand.NewPCG(seed, 3))
 		m := newSeam()
@@ -634,6 +638,7 @@ func TestPowerCut_LeavesQueuesAndIndexConsistent(t *testing.T) {
 // the lag, and the next Open dispatches the remaining records.
 func TestDispatch_ResumesAfterADiskError(t *testing.T) {
 	skipIfShort(t)
+	t.Parallel()
 	full := errors.New("injected lack of space")
 	for _, part := range []string{"consumequeue", "index"} {
 		t.Run(part, func(t *testing.T) {

@@ -73,6 +73,7 @@ func wantRepaired(t *testing.T, f Offline) {
 // record and an empty last log file, which a failed repair must not touch either.
 func TestRepair_SucceedsOrChangesNothing(t *testing.T) {
 	skipIfShort(t)
+	t.Parallel()
 	for _, failure := range []error{syscall.ENOSPC, context.Canceled} {
 		f, end := toRepair(t)
 		dir, fileBytes := storedir.Layout(f.Dir), f.Options.CommitLogFileBytes

@@ -55,6 +55,7 @@ func variants() map[string]Options {
 // final audit does most of the checking.
 func TestRoundTrip_WorksWithEveryOption(t *testing.T) {
 	skipIfShort(t)
+	t.Parallel()
 	for name, o := range variants() {
 		t.Run(name, func(t *testing.T) {
 			s := openStore(t, scratch(t), logOnly(o))
