@@ -182,7 +182,7 @@ func (s *Store) readQueue(r *GetResult, req *getRequest) error {
 		return err // nil, or an error that is already wrapped
 	}
 
-	// Reading a mapped file has caused a memory fault.
+	// Reading a mapped file has caused a memory fault. Discard the message that was being read.
 	partlyRead := r.next()
 	partlyRead.dropBytes()
 	if r.Status == Found {
@@ -196,7 +196,8 @@ func readError(q *consumequeue.Queue, offset int64, err error) error {
 }
 
 // readMessages adds to r the messages that entries point to, starting at r.Next. The age of the
-// first record decides how they are loaded.
+// first record decides how they are loaded. If retention has deleted that record, readMessages adds
+// nothing, and moves r.Next to the start of the queue.
 //
 // If reading a mapped file faults, the error is an unwrapped *mmap.FaultError, and r.Next is the
 // queue offset of the message that caused it.

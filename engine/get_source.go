@@ -90,7 +90,7 @@ func (s *Store) gatherOldRecords(r *GetResult, req *getRequest, entries *consume
 	batch.messages = min(batch.messages, req.limit)
 	cold.gathered, _ = cold.appendOld(cold.gathered[:0], entries, req.from, batch)
 
-	// Copy them. A lower limit applies to records that must come from the disk.
+	// Copy them. Records that must come from the disk have a stricter limit, s.reads.cold.
 	maxFromDisk := countWithin(cold.gathered, s.reads.cold)
 	var supplied int
 	cold.copies, supplied = s.log.Gather(req.queue.Queue, cold, cold.gathered, maxFromDisk, cold.copies[:0])

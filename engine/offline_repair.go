@@ -69,7 +69,7 @@ func (j *offlineJob) planRepair(ctx context.Context) (result Repaired, err error
 }
 
 // inheritOptions makes the new queues and index like the old ones, except for index options that
-// the user has set.
+// the user has set. It always enables the index.
 func (j *offlineJob) inheritOptions(ctx context.Context, old Options) {
 	o := &j.Options
 	o.ConsumeQueueFileBytes = old.ConsumeQueueFileBytes

@@ -135,10 +135,10 @@ func (t *storeTimes) readStoreTime(offset int64, entry consumequeue.Entry) (ms i
 // is the queue offset of the answer. neighbor is the adjacent offset on the other side of the
 // requested time, and may lie outside the queue.
 func (t *storeTimes) checkIntact(found, neighbor int64) error {
-	// A rebuilt queue has placeholders for messages that were missing from the log. Placeholders
-	// returns an error if they are missing because of corruption.
-	entry, _ := t.queue.Read(neighbor) // the second result is false for a placeholder too
+	// A rebuilt queue has a placeholder entry for each message that was missing from the log.
+	entry, _ := t.queue.Read(neighbor) // outside the queue, a zero entry, which is no placeholder
 	if isPlaceholder := entry.IsPrefill(); isPlaceholder {
+		// This call fails if the message is missing because of corruption.
 		if _, err := t.reader.Placeholders(t.queue, neighbor); err != nil {
 			return err
 		}

@@ -26,8 +26,8 @@ import (
 // the existing files. Symbolic links are followed.
 //
 // Until Close, the store keeps to the directory that it has locked, even if the program changes its
-// working directory, or the directory is renamed, or a symbolic link to it or from it to a
-// subdirectory is changed. The program may read any file of the store, including the lock file.
+// working directory, or the directory is renamed, or a symbolic link to the directory or to one of
+// its subdirectories is changed. The program may read any file of the store, even the lock file.
 //
 // An unknown file in dir may belong to an unsupported feature, so Open rejects it. Keep the
 // program's own files elsewhere, or under a name that begins with a dot, such as dir/.myapp/.
@@ -171,10 +171,10 @@ func (s *Store) load(opener *recovery.Opener) error {
 func (s *Store) start() {
 	if s.queues != nil {
 		s.connectQueueFlusher()
-		// If the disk is still full, try again to delete log files. Recovery had to keep those
-		// whose queue entries were unsynced, but the new flusher can sync them. Offline operations
-		// (manual) delete nothing automatically.
-		if !s.opt.manual && s.cleaner.DiskFull() {
+		// Recovery could not delete log files whose queue entries were unsynced. The flusher can
+		// now sync the entries, so try again if the disk is still full.
+		deletesAutomatically := !s.opt.manual // false in an offline operation
+		if deletesAutomatically && s.cleaner.DiskFull() {
 			s.cleaner.MakeRoom(time.Now(), s.cleaner.Limit())
 		}
 	}
@@ -189,8 +189,8 @@ func (s *Store) start() {
 // the process. It logs a warning if the total is near the system's limit. It does nothing if the
 // limit is unknown.
 func (s *Store) warnMappings(queues *consumequeue.Table) {
-	readLimit := s.opt.mapCountLimit
-	if readLimit == nil { // only tests set it
+	readLimit := s.opt.mapCountLimit // nil except in tests
+	if readLimit == nil {
 		readLimit = fsutil.MapCountLimit
 	}
 	limit, err := readLimit()

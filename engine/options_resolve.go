@@ -68,7 +68,7 @@ func (o *Options) resolveLog(r *resolver) {
 	r.duration("appendStallTimeout", &o.AppendStallTimeout, time.Second)
 
 	oneOf(r, "flush", &o.Flush, FlushAsync, FlushSync)
-	if o.Flush == FlushSync { // takes precedence over oneOf's default, SyncMsync
+	if o.Flush == FlushSync { // syncPath then defaults to SyncPwrite instead of SyncMsync
 		o.SyncPath = cmp.Or(o.SyncPath, SyncPwrite)
 	}
 	oneOf(r, "syncPath", &o.SyncPath, SyncMsync, SyncPwrite)
@@ -86,7 +86,7 @@ func (o *Options) resolveLog(r *resolver) {
 // resolveFiles fills in and validates the options for allocating, mapping and caching log files. It
 // must run after resolveLog, because its defaults depend on Flush and SyncPath.
 func (o *Options) resolveFiles(r *resolver) {
-	// These two defaults take precedence over that of oneOf, which is the first value listed.
+	// oneOf defaults to the first value listed, so set any other default before calling it.
 	if o.Flush == FlushSync || o.SyncPath == SyncPwrite {
 		o.Advise = cmp.Or(o.Advise, AdviseNormal)
 	}

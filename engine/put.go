@@ -66,7 +66,8 @@ func (s *Store) Put(m *message.Message) (PutResult, error) { return s.put(logio.
 
 // PutContext is like [Store.Put], but waits until ctx ends instead of the timeouts in the options.
 // The error then wraps the cause of ctx, and the result's Size says whether the message was stored.
-// Only a put that the kernel blocks in its own write to the log, as in a page fault, can be late.
+// The only wait that ctx cannot interrupt is in the kernel, while this put writes to the log. An
+// example is a page fault.
 func (s *Store) PutContext(ctx context.Context, m *message.Message) (PutResult, error) {
 	if ctx.Err() != nil {
 		return PutResult{}, fmt.Errorf("put: %w", context.Cause(ctx))

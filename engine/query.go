@@ -54,7 +54,7 @@ const queriesAtOnce = 16
 // If a possible match or a part of the index is corrupt, the error is a [*CorruptionError] for the
 // first such place, and r holds all intact matches that were found. Use them to skip the
 // corruption. If the index was rebuilt past a record so corrupt that its keys are unknown, that
-// record counts as a possible match of every query that has no other.
+// record counts as a possible match of every query that finds nothing.
 //
 // If the index may be missing keys of dispatched messages, the error is [ErrDispatchBehind], and r
 // holds the matches that were found. That happens while the index is quarantined, and after Open on
@@ -69,7 +69,8 @@ func (s *Store) Query(r *QueryResult, queries ...Query) (err error) {
 
 	var indexVersion int64 // changes with each repair of the index
 
-	if s.index != nil { // read first, so that the search covers at least this much of the log
+	// Note the end of the index before searching, so that the search covers all that r reports.
+	if s.index != nil {
 		indexVersion = s.dispatch.IndexVersion()
 		r.IndexLastUpdateMs, r.IndexLastUpdateOffset = s.index.EndMs(), s.index.EndPhysical()
 	}
@@ -119,12 +120,13 @@ func (s *Store) Query(r *QueryResult, queries ...Query) (err error) {
 }
 
 // findLostKeys checks whether the log has a record so corrupt that its keys are unknown. Such
-// records are indexed under the special key dispatch.LostKey. If it finds one, it sets
-// *firstCorruption, unless that is already set.
+// records are indexed under the special key dispatch.LostKey. Reading such a record fails, and the
+// error is stored in *firstCorruption if that is still nil.
 func (s *Store) findLostKeys(r *Result, indexVersion int64, firstCorruption *error) error {
 	query := Query{Key: dispatch.LostKey, Limit: 1}
 	cursor := s.search(&query)
-	err := s.addMatches(r, &cursor, &query, 0, firstCorruption)
+	const queryIndex = 0
+	err := s.addMatches(r, &cursor, &query, queryIndex, firstCorruption)
 	cursor.Release()
 	if err == nil && *firstCorruption == nil {
 		s.losslessIndex.Store(indexVersion) // later queries of this version skip the check
@@ -143,7 +145,8 @@ func countAnsweredQueries(messages []StoredMessage) (n int) {
 	return n
 }
 
-// queryInGroups runs any number of queries, queriesAtOnce at a time.
+// queryInGroups runs any number of queries, queriesAtOnce at a time, and adds their matches to r.
+// The first corruption that they find is stored in *firstCorruption.
 func (s *Store) queryInGroups(r *Result, queries []Query, firstCorruption *error) error {
 	for first := 0; first < len(queries); first += queriesAtOnce {
 		end := min(first+queriesAtOnce, len(queries))
@@ -156,7 +159,7 @@ func (s *Store) queryInGroups(r *Result, queries []Query, firstCorruption *error
 
 // queryAtOnce runs several key queries together, so that their CPU cache misses overlap. It
 // prefetches the index slots of all queries, then their index items, then their records. firstIndex
-// is the QueryIndex of queries[0].
+// is the QueryIndex of queries[0]. Corruption is stored in *firstCorruption if that is still nil.
 func (s *Store) queryAtOnce(r *Result, queries []Query, firstIndex int, firstCorruption *error) (err error) {
 	var cursors [queriesAtOnce]index.Cursor
 	for i := range queries {

@@ -135,7 +135,7 @@ func (r *Result) acquire() {
 	if r.lease.holder == nil {
 		r.reusableBy = nil // no copy of r may reuse r.Messages until the release
 		r.lease = newLease()
-		r.lease.holder.messages = r.Messages
+		r.lease.holder.messages = r.Messages // Release finds the array through the holder
 	}
 }
 

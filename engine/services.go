@@ -232,8 +232,8 @@ func dispatchNap(flush FlushMode) time.Duration {
 	return dispatch.Nap
 }
 
-// untilGrowth returns how long a job may sleep if only new records give it work; see
-// service.Options.Idle. That is 0 while records are being appended or dispatched. Otherwise it is
+// untilGrowth returns the sleep time (service.Options.Idle) of a job whose only work comes from new
+// records. The time is 0 while records are being appended or dispatched. Otherwise it is
 // service.Forever, and the log wakes the job when it grows again.
 func (s *Store) untilGrowth() time.Duration {
 	if s.log.Growing() || s.dispatchPending() {

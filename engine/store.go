@@ -76,7 +76,8 @@ func (s *Store) Options() Options {
 
 // Flush blocks until every message that was put before the call is on disk. It fails with
 // [ErrSyncFailed] or [ErrDiskFull] if the messages cannot be written, and with [ErrClosing] once
-// Close has begun. After [ErrDispatchStopped] the log is on disk, but has an unreadable record.
+// Close has begun. If it returns [ErrDispatchStopped], the messages are on disk, but the log has an
+// unreadable record.
 func (s *Store) Flush() error {
 	if s.reader.IsClosing() {
 		return fmt.Errorf("flush: %w", ErrClosing)
@@ -135,8 +136,8 @@ func (s *Store) finishQueues() error {
 	if err := s.queueFlush.SyncAll(); err != nil {
 		return err
 	}
-	// Retention saves the next offsets of unsynced queues in a separate file. Remove those that the
-	// sync has made unnecessary.
+	// Retention saves the next offsets of unsynced queues in a separate file. Remove the saved
+	// offsets that the sync has made unnecessary.
 	return s.cleaner.Ends.Prune()
 }
 

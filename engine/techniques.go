@@ -36,11 +36,13 @@ type Technique struct {
 
 // Techniques returns the techniques that the store has used since Open, sorted by name. It reports
 // their observed effect, such as locked bytes or the number of page faults, since a system call may
-// succeed without one. A technique is in effect if most checks saw it work; for mlock, all must.
+// succeed and do nothing. A technique is in effect if most checks saw it work; for mlock, all must.
 //
 // A technique is missing until the store has needed it. For example, a slow writer gets no huge
 // pages, and only old records are read with direct I/O. Huge pages are checked only where the store
-// faults them in itself, which it does not with PopulateNone alone. It is safe for concurrent use.
+// faults them in ahead of the writer, so they may be missing with PopulateNone.
+//
+// Techniques is safe for concurrent use.
 func (s *Store) Techniques() (all []Technique) {
 	effects := s.optional.Effects()
 	for _, name := range slices.Sorted(maps.Keys(effects)) {

@@ -154,7 +154,7 @@ func (s *Store) queueOptions() consumequeue.Options {
 
 func (s *Store) indexOptions() index.Options {
 	files := s.opt.derivedFiles(s.optional, s.reaper)
-	files.WriteAdvice = "" // unlike a queue file, the current file gets no separate advice
+	files.WriteAdvice = "" // use the madvise hint files.Advise even while a file is being written
 	memory := s.opt.memoryBudget()
 	return index.Options{
 		Slots:            s.opt.IndexSlots,

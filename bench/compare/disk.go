@@ -37,8 +37,8 @@ func diskLimit(d result.Disk, w result.Workload) (limit float64) {
 	return limit
 }
 
-// catchUpCost returns the disk time that the lagging groups need together for each to read one byte
-// of message bodies. Each group wants only a share of the records. It skips a gap of minSkip or
+// catchUpCost returns the disk time to read one byte of message bodies, summed over all the
+// lagging groups. Each group wants only a share of the records. It skips a gap of minSkip or
 // more unwanted records, and reads through a shorter gap.
 func catchUpCost(m result.DiskModel, w result.Workload, minSkip float64) (total diskTime) {
 	recordsPerBodyByte := 1 / w.BodyBytes
@@ -136,8 +136,8 @@ func (t *Table) noteLateEmulator() {
 }
 
 // emulatorWasLate reports whether the disk emulator answered much later than its model specifies.
-// It checks only the steps that decide the run's result: those just below and just above its
-// highest rate. If no failed step lies above that rate, it checks the last step in its place.
+// It checks only the two steps that decide the run's highest rate: the fastest that was sustained,
+// and the next faster one that failed. If none failed at a higher rate, the last step is used.
 func emulatorWasLate(r RunRate) bool {
 	wasLate := func(s *result.Step) bool {
 		return s != nil && float64(s.Usage.Emulated.Late) > maxEmulatorDelay*float64(s.Usage.Emulated.Modelled)

@@ -63,8 +63,8 @@ func (g Gate) Study(tables []*Table) *Findings {
 	return f
 }
 
-// Sources checks the latencies of results or logs. It does not check their highest rates, and adds
-// a caveat if the baseline has one.
+// Sources checks the latencies of results or logs. It does not check their highest rates. If the
+// baseline searched for its highest rate, Sources adds a caveat about that omission.
 func (g Gate) Sources(s *Sources) *Findings {
 	f := &Findings{gate: g, undecided: slices.Clone(s.missingData)}
 	for _, c := range s.Comparisons {
@@ -217,7 +217,8 @@ func (f *Findings) checkRate(name string, row Row) {
 	// Half the rate is a slowdown of 2. Inverting the ratio swaps the ends of its interval, and
 	// checkFactor needs only the high end.
 	slowdown := Ratio{Value: 1 / ratio.Value, High: 1 / ratio.Low, Bound: ratio.Bound}
-	if ratio.Bound == Below && !f.exceedsLimit(slowdown.Value) { // the true slowdown may be larger
+	slowdownMayBeLarger := ratio.Bound == Below // the true ratio is at most ratio.Value
+	if slowdownMayBeLarger && !f.exceedsLimit(slowdown.Value) {
 		f.addUndecided(name, "the ratio is only an upper bound")
 		return
 	}

@@ -62,7 +62,7 @@ func (s *Sources) compareTags(sources []Source, logsBySource [][]log) error {
 }
 
 // addTag adds the comparison of one tag, given its group in each source. Only the p99 keeps its
-// verdict. It never fails; compareMatching requires the error result.
+// verdict. The error is always nil; compareMatching requires this signature.
 func (s *Sources) addTag(subject string, matched []group) error {
 	c := &Comparison{Subject: subject}
 	c.evaluate(sidesOf(matched), tagStatistics, []result.Metric{tagMetric})
@@ -83,7 +83,7 @@ func (s *Sources) addTag(subject string, matched []group) error {
 func (s *Sources) compareSteps(logsBySource [][]log) error {
 	var groups []group
 	for i, logs := range logsBySource {
-		// The first log holds missingTechnique for the whole source.
+		// Only the first log of a source says whether a requested technique failed to take effect.
 		g := group{Side: Side{Name: s.Names[i], missingTechnique: logs[0].missingTechnique}}
 		for _, l := range logs {
 			run, err := l.asRun()
@@ -150,7 +150,7 @@ func (s *Sources) groupByTag(source Source, logs []log) (map[string]group, error
 			g := groups[tag]
 			g.runs = append(g.runs, run)
 			g.resolution = g.resolution.Coarser(l.resolution)
-			g.missingTechnique = logs[0].missingTechnique // set only in the first log
+			g.missingTechnique = logs[0].missingTechnique // the first log holds it for all logs
 			groups[tag] = g
 		}
 	}

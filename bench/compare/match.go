@@ -16,8 +16,8 @@ var (
 )
 
 // compareMatching matches the groups of runs across the sources, and calls addComparison for each
-// match, with one group from every source. A group is a configuration or a log tag, as by
-// specifies. Groups without a match are listed in a note.
+// match, with one group from every source. The parameter "by" says whether a group is a
+// configuration or a log tag. Groups without a match are listed in a note.
 //
 // groupsBySource[i] holds the groups of source i by name. Matched groups are deleted from it.
 func (s *Sources) compareMatching(

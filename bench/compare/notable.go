@@ -36,7 +36,8 @@ func (r *Row) WorstRun() *result.Run {
 	return worst.Run
 }
 
-// longestOperation returns the highest latency in a run. It ignores deletions up to destroyLimit.
+// longestOperation returns the highest latency in a run. A file deletion counts only if it took
+// longer than destroyLimit.
 func longestOperation(run *result.Run, destroyLimit time.Duration) (longest time.Duration) {
 	for _, step := range run.Steps {
 		for _, m := range Operations {

@@ -87,7 +87,7 @@ func medianRate(rates []Rate) Rate {
 	nominal := stat.Median(values) // as if all rates were exact
 	low, high := stat.Median(lows), stat.Median(highs)
 	switch {
-	case high == 0: // both ends are 0, but no rate was held, so the result is not Exact
+	case high == 0: // no rate was held, which is reported as Below rather than as exactly 0
 		return Rate{0, Below}
 	case low == high:
 		return Rate{low, Exact}

@@ -30,7 +30,7 @@ func (t *Table) addShortfalls(runs []*result.Run) {
 			s.Configs = []string{run.Config}
 			shortfalls = append(shortfalls, s)
 		}
-		if run.Store.Remote { // the user can do nothing about its unknown counters
+		if run.Store.Remote { // the user can do nothing about a remote store's unknown counters
 			continue
 		}
 		for _, step := range run.Steps {

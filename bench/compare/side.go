@@ -59,7 +59,7 @@ func stepIndex(run *result.Run, load result.Load) int {
 
 // commonLoad chooses the load at which the sides are compared. That is the highest load that they
 // all sustained within the objective. If there is none, it is the lowest load that they all ran. ok
-// is false if there is none of those either. Sides without valid runs are ignored.
+// is false if they have no load in common. Sides without valid runs are ignored.
 func commonLoad(sides []Side) (load result.Load, ok bool) {
 	sides = filter(sides, func(s Side) bool { return len(s.runs) > 0 })
 	if len(sides) == 0 {

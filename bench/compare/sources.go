@@ -60,10 +60,12 @@ type group struct {
 	table *Table // nil for logs
 }
 
-// Compare reads at least one source, and compares the others with the first. The lab's own runs are
-// compared in the rows of Statistics, at the highest load that all sustained, and are paired if
-// they belong to the same study. Other logs are compared tag by tag. If the sources have no
+// Compare reads at least one source, and compares the others with the first. If the sources have no
 // configuration, tag or load in common, the error wraps ErrNothing.
+//
+// For results, it compares the latencies listed in [Statistics], at the highest load that all
+// sustained. Runs of the same study are paired. If any source is outside a result, or selects a tag
+// or a time range, all sources are instead compared as HdrHistogram logs, tag by tag.
 func Compare(sources ...Source) (*Sources, error) {
 	s := new(Sources)
 	asLogs := false

@@ -56,7 +56,7 @@ func Effects(tables []*Table) (effects []Effect) {
 	return effects
 }
 
-// runsInAny reports whether a configuration in any of the tables declares a technique.
+// runsInAny reports whether a configuration in any of the tables declares the given technique.
 func runsInAny(technique *result.Technique, tables []*Table) bool {
 	for _, t := range tables {
 		for _, c := range t.Study.Configs {
@@ -68,9 +68,12 @@ func runsInAny(technique *result.Technique, tables []*Table) bool {
 	return false
 }
 
-// newEffect returns the gain and the cost of a technique. intended compares the latencies with and
-// without the technique, in the condition where it should help. The gain is the row of the metric
-// that it should improve. The cost is its worst row in the study's first condition.
+// newEffect returns the gain and the cost of a technique. Each is a row from a comparison of the
+// latencies with and without the technique:
+//
+//   - The gain is the row of the metric that should improve. It comes from intended, the comparison
+//     in the condition for which the technique is meant.
+//   - The cost is the worst row of the comparison in the study's first condition.
 func newEffect(intended *Comparison, firstCondition *Table) Effect {
 	technique := intended.Technique
 	gainIndex := slices.IndexFunc(intended.Rows, func(r LatencyRow) bool { return r.Metric == technique.Helps })

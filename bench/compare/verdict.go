@@ -94,8 +94,8 @@ func (r *Row) compareRates(other *Row) (*Ratio, Verdict) {
 	if r.missingTechnique || other.missingTechnique {
 		verdict = NoVerdict
 	}
-	eitherHeldNoRate := r.Highest.Bound == Below || other.Highest.Bound == Below
-	if eitherHeldNoRate {
+	missedAtLowestRate := r.Highest.Bound == Below || other.Highest.Bound == Below
+	if missedAtLowestRate {
 		return nil, verdict
 	}
 	return ratio, verdict

@@ -107,7 +107,10 @@ func (h *history) splitRunnable(ph phase, whole period, emit func(span)) {
 			emit(span{part, threadSpan.site})
 		}
 	}
-	outsidePause := func(part period) { partition(h.threads[ph.tid], part, emitAsNotExplained(emit), emitThreadPart) }
+	outsidePause := func(part period) {
+		emitGapInThreadHistory := emitAsNotExplained(emit)
+		partition(h.threads[ph.tid], part, emitGapInThreadHistory, emitThreadPart)
+	}
 	duringPause := func(_ span, part period) { emit(span{part, gcSite}) }
 	partition(h.pauses, whole, outsidePause, duringPause)
 }
@@ -144,9 +147,10 @@ func emitAsNotExplained(emit func(span)) func(period) {
 
 func (p period) bounds() period { return p }
 
-// partition walks through the period rest from start to end. It calls onItem for each part that
+// partition walks through a period from start to end. It calls onItem for each part that
 // overlaps an item, and onGap for each part that overlaps none. The items must be sorted by time.
-func partition[T interface{ bounds() period }](items []T, rest period, onGap func(period), onItem func(T, period)) {
+func partition[T interface{ bounds() period }](items []T, whole period, onGap func(period), onItem func(T, period)) {
+	rest := whole
 	first := sort.Search(len(items), func(i int) bool { return items[i].bounds().to > rest.from })
 	for _, item := range items[first:] {
 		part := item.bounds().clippedTo(rest)

@@ -41,8 +41,8 @@ type subscription struct {
 // subscriptions returns the perf events to open: clock ticks, context switches and wake-ups.
 //
 // Context switches have three subscriptions, filtered by the state of the thread that leaves the
-// CPU. This lets only blocked threads record a kernel stack, which takes microseconds. Most
-// switches come from threads that merely have no work.
+// CPU. A kernel stack takes microseconds to record, so it is recorded only for blocked threads.
+// Most switches come from sleeping threads, which merely have no work.
 func subscriptions(t tracepoints, userStacks bool) []subscription {
 	const (
 		noKernelStack = unix.PerfBitExcludeCallchainKernel
@@ -61,6 +61,7 @@ func subscriptions(t tracepoints, userStacks bool) []subscription {
 			filter:      filter,
 		}
 	}
+	// taskSleeping is the mask of all state bits, including taskBlocked.
 	blockedFilter := fmt.Sprint("prev_state & ", taskBlocked)
 	sleepingFilter := fmt.Sprint("prev_state & ", taskSleeping&^taskBlocked)
 	// A preempted thread has no state bits, or only the preemption flag above them.

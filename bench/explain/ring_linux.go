@@ -166,7 +166,7 @@ func (r *ring) decodeSample(record []byte) {
 // thread that has exited.
 func stateOf(bits uint64) state {
 	switch {
-	case bits&taskSleeping == 0: // preempted
+	case bits&taskSleeping == 0: // none of the state bits is set, so the thread was preempted
 		return runnable
 	case bits&taskBlocked != 0:
 		return blocked

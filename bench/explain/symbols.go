@@ -116,7 +116,7 @@ func (s *symbols) readGoSymbols(process procfs.Proc) {
 		return
 	}
 	defer program.Close()
-	// Go's table of functions can have the second name in a position-independent program.
+	// In a position-independent program, the table's section may have the prefix .data.rel.ro.
 	table := cmp.Or(program.Section(".gopclntab"), program.Section(".data.rel.ro.gopclntab"))
 	if table == nil || program.Section(".text") == nil {
 		return

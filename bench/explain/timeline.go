@@ -289,7 +289,7 @@ func (l *timeline) emitSpan(t *thread, st state, p period, c *cpu) {
 		return
 	}
 
-	// After a long wait for the CPU, its last sample may show what occupied it.
+	// If t waited long for the CPU c, the last sample of c may show what was running instead.
 	cpuUser := noCPUUser
 	waitedForCPU := st == runnable && p.length() > tickPeriod
 	sampledDuringWait := c.lastTick > p.from && c.sampled.id != idleTask
@@ -302,7 +302,8 @@ func (l *timeline) emitSpan(t *thread, st state, p period, c *cpu) {
 	if st != blocked && st != running {
 		chain = userPart(chain) // kernel frames do not explain the other states
 	}
-	l.nameBuffer = append(l.nameBuffer[:0], t.stack...) // t.stack is empty unless the wait began before the trace
+	// A thread that was blocked before the trace began has t.stack instead of a chain.
+	l.nameBuffer = append(l.nameBuffer[:0], t.stack...)
 	l.nameBuffer = l.symbols.appendNames(l.nameBuffer, chain)
 	l.emit(t, span{p, l.sites.intern(st, l.nameBuffer, cpuUser)})
 }
@@ -312,7 +313,8 @@ func (l *timeline) emitSpan(t *thread, st state, p period, c *cpu) {
 func (l *timeline) end(now int64) {
 	for id, t := range l.threads {
 		if t.state != running {
-			l.changeState(t, unknown, now, new(cpu)) // its CPU is unknown, so assume one without stops
+			// The thread's CPU is unknown. An empty cpu attributes no time to a stopped CPU.
+			l.changeState(t, unknown, now, new(cpu))
 		}
 		l.remove(id)
 	}

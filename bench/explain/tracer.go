@@ -51,12 +51,13 @@ func newSymbols() (*symbols, error) {
 // the initial threads from the process main.
 //
 // A background goroutine calls emit for each span, which is a period that a thread spent in one
-// state. If the hypervisor or a signal stopped the thread, it also adds the span to stalls.
+// state. If the hypervisor or a signal stopped the thread, the span is also added to stalls.
 func startTracer(
 	symbolTable *symbols, main procfs.Proc, isTraced func(pid uint32) bool, stalls *tally, emit func(*thread, span),
 ) (*tracer, error) {
 	symbolTable.readGoSymbols(main)
-	// If a CPU misses its ticks, the hypervisor is blamed, provided that there is one.
+	// A CPU that misses its timer ticks was stopped: by the hypervisor in a virtual machine
+	// (stolen), or for an unknown reason on real hardware (frozen).
 	stoppedState := frozen
 	if isVirtual() {
 		stoppedState = stolen
@@ -171,8 +172,8 @@ func kernelStack(tid int) (stack []string) {
 	return stack
 }
 
-// isVirtual reports whether the machine is known to have a hypervisor: by stolen time, or by the
-// flag that x86 has for it.
+// isVirtual reports whether the machine is known to have a hypervisor. The evidence is stolen CPU
+// time, or the x86 CPU flag "hypervisor".
 func isVirtual() bool {
 	proc, err := procfs.NewDefaultFS()
 	if err != nil {

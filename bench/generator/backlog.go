@@ -111,6 +111,8 @@ func keptGrowing(step *result.Step, fileBytes int64) bool {
 // backlogGrowth returns by how many bytes one part of the backlog grew in half a step. It compares
 // an early and a late window, which are half a step apart: in a step of 60 s, these are 10-30 s and
 // 40-60 s. It takes the minimum of each window, to ignore temporary peaks.
+//
+// If only the late window has no sample, the result is huge. If neither window has one, it is 0.
 func backlogGrowth(step *result.Step, partOf func(result.Backlog) int64) int64 {
 	var earlyMin, lateMin int64 = math.MaxInt64, math.MaxInt64 // until a window has a sample
 	for _, sample := range step.Backlog {

@@ -71,7 +71,7 @@ func (s *Session) markVisible(queue int, end int64, now time.Duration) error {
 
 // findDelayed finds out whether a broker has delivered delayed messages to their queues. A broker
 // does not announce this, and there may be no group that reads the queue. So findDelayed sends a
-// get to each queue that is still missing acknowledged messages, and the reply advances q.visible.
+// get to each queue that is still missing acknowledged messages, and the reply updates the ledger.
 // It polls only while the session is idle, and at most once per brokerPause.
 func (s *Session) findDelayed(now time.Duration) {
 	const maxMessages = 1024

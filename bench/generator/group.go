@@ -113,9 +113,9 @@ func (g *group) longPolls() bool { return g.isBroker && g.tailing() }
 func (g *group) subscribesTo(queue int) bool { return queue < len(g.nextOffsets) }
 
 // expectMessage tells a long-polling group about a newly acknowledged message that it must read.
-// Such a group always has gets in flight, so these do not show whether it has caught up. Instead,
-// awaitedOffsets holds the offset that it must reach in each queue, and awaitedQueues counts the
-// queues in which it has not yet done so.
+// Such a group has gets in flight even when it has caught up, so its backlog is tracked separately:
+// awaitedOffsets holds the offset that the group must reach in each queue, and awaitedQueues counts
+// the queues in which the group is still below that offset.
 func (g *group) expectMessage(queue int, offset int64, sequence uint64) {
 	if !g.longPolls() || !g.subscribesTo(queue) {
 		return
@@ -205,7 +205,7 @@ func (g *group) rewindToLag() {
 		q := g.retainedQueue(queue)
 		lag := int64(math.Ceil(lagShare * float64(q.visible-q.first)))
 		g.nextOffsets[queue] = q.visible - lag
-		// The group leaves the newest third unread, because that may be in the page cache.
+		// The newest third of the lag stays unread, because it may be in the page cache.
 		g.minLags[queue] = lag / 3
 		if lag > 0 {
 			g.scheduleGet(queue)

@@ -142,7 +142,8 @@ func (s *Session) handleStatusReply(reply *target.Frame) error {
 		return fmt.Errorf("%w: want a JSON list as the status, got %.80q", target.ErrProtocol, reply.Payload)
 	}
 	for _, shortfall := range shortfalls {
-		if !s.run.RanWithout(shortfall.What) {
+		alreadyListed := s.run.RanWithout(shortfall.What)
+		if !alreadyListed {
 			s.run.NotInEffect = append(s.run.NotInEffect, shortfall)
 		}
 	}

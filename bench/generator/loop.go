@@ -158,7 +158,7 @@ func (s *Session) receiveReply(f *target.Frame, now time.Duration) error {
 			if err := s.markVisible(r.queue, f.Offset, now); err != nil {
 				return err
 			}
-			if r.group == nil { // findDelayed sent the get only for that purpose
+			if r.group == nil { // findDelayed sent this get, only to learn of new messages
 				return nil
 			}
 		}

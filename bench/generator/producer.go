@@ -215,7 +215,8 @@ func (p *producer) recordBatch(r *request, reply *target.Frame) error {
 // latency. It does not block: the put stays in its queue's waiting list until the store sends the
 // event OpArrived. If the store has no such events, the messages count as readable at once.
 func (p *producer) awaitDispatch(queue int, put waitingPut) error {
-	if p.isBroker || !p.run.Store.Supports(result.Dispatch) {
+	sendsEvents := !p.isBroker && p.run.Store.Supports(result.Dispatch)
+	if !sendsEvents {
 		return p.markVisible(queue, put.end, put.answered)
 	}
 	q := &p.ledger.queues[queue]

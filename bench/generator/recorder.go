@@ -67,7 +67,8 @@ func (r *recorder) record(m metric, d time.Duration) {
 	}
 	r.intervalValues[m].Record(int64(d), 1)
 	r.stepValues[m].Record(int64(d), 1)
-	if d-d/100 > r.limits[m] { // the margin of 1 % covers a histogram's rounding
+	margin := d / 100 // a slow latency must exceed the limit even after a histogram has rounded it
+	if d-margin > r.limits[m] {
 		r.slowCounts[m]++
 	}
 }

@@ -98,10 +98,10 @@ func (r *retention) deleting() bool { return len(r.pendingFiles) > 0 }
 // wasDeletingSince reports whether a deletion has been in progress at any time since t.
 func (r *retention) wasDeletingSince(t time.Duration) bool { return r.deleting() || r.destroyedAt > t }
 
-// forget resets the deletions in progress and the readers after the store was killed.
+// forget resets the pending deletions and the simulated slow readers after the store was killed.
 func (r *retention) forget() {
-	// Assume that the last requested deletion succeeded. If it did not, the next one covers that
-	// file too, and takes two requests.
+	// Assume that the last requested deletion succeeded. If it did not, the next deletion has
+	// two files to delete, and act repeats its request until both are deleted.
 	r.logStart = max(r.logStart, r.deletableBelow)
 	r.dueBelow = r.logStart
 	clear(r.pendingFiles)

@@ -298,7 +298,7 @@ func (s *Session) ReadAll(ctx context.Context) (messages int64, err error) {
 		g.sendGets(oldWorkers)
 		return never, s.requests.inFlight == 0
 	})
-	defer s.resumeAtQueueEnds() // only after checkCounts, because it overwrites the counts
+	defer s.resumeAtQueueEnds() // deferred, because it overwrites the counts that checkCounts needs
 	if err != nil {
 		return g.received, err
 	}

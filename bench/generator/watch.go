@@ -62,8 +62,8 @@ func (s *Session) takeSnapshot(now time.Duration) {
 		}
 	}
 	if s.searchEnds > 0 {
-		// The search for the highest rate has begun, and the run ends with it. At first its
-		// deadline is never, so cap the time at the search's budget.
+		// The search for the highest rate has begun, and the run ends with it. The search has no
+		// deadline at first (searchEnds == never), so cap the time at the search's budget.
 		searchLeft := max(s.searchEnds-now, 0)
 		snapshot.Left = min(searchLeft, SearchTime(s.plan.Hold))
 	}

@@ -41,9 +41,9 @@ const cgroupPrefix = "commitlab-store-"
 // CanLimitMemory checks that NewCgroup can work. If not, it returns a result.Shortfall. The result
 // of the first call is cached.
 //
-// The check can have a lasting side effect. If this process may not create cgroups, it asks the
-// user's systemd instance to move it to a cgroup where it may. It does not ask if the move would
-// free it from resource limits.
+// The check can have a lasting side effect. If this process may not create cgroups, the user's
+// systemd instance is asked to move the process to a cgroup that allows it. The request is skipped
+// if the move would free the process from resource limits.
 func CanLimitMemory() error {
 	err := canLimitMemory()
 	if _, isShortfall := err.(result.Shortfall); err == nil || isShortfall {

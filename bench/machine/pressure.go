@@ -164,10 +164,10 @@ func (p Pressure) String() string {
 	return strings.Join(items, ",")
 }
 
-// Start starts the page reader, the page writer and the CPU hogs. The reader and the writer keep
-// their files in dir, and join cgroup if it is not nil. The caller must call stop once, before
-// removing the cgroup. stop returns notes on the rates reached, and an error for each process that
-// ended early.
+// Start starts the processes that compete with the store: a file reader, a file writer and the CPU
+// hogs. The reader and the writer keep their files in dir, and join cgroup if it is not nil. The
+// caller must call stop once, before removing the cgroup. stop returns notes on the rates reached,
+// and an error for each process that ended early.
 func (p Pressure) Start(dir string, cgroup *Cgroup) (stop func() (notes []string, err error), err error) {
 	c := &competition{rates: map[string]int64{pageReader: p.PageReader, pageWriter: p.PageWriter}}
 	if err := c.start(dir, cgroup, p.CPUHogs); err != nil {

@@ -213,7 +213,8 @@ func plainNumber(v float64) string {
 //	BenchmarkHighestRate/config=tuned 1 81234.5 msgs/s
 //	BenchmarkStep/config=tuned/step=1/offered=5000 1 4999.3 msgs/s 913407 append-p99-ns/op …
 //
-// The format cannot express a bound, so a comment precedes a highest rate that is one.
+// A highest rate may be only a bound, such as "at least 5000". The format cannot express that, so a
+// comment before the line says it.
 func exportBench(w io.Writer, tables []*compare.Table) error {
 	var b strings.Builder
 	s := tables[0].Study

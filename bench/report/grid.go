@@ -98,8 +98,8 @@ func (g *grid) width() int {
 }
 
 // columnGroups returns the indexes of the columns that must stay together, such as a value and its
-// verdict. A column without a name joins the previous one, so the names "a", "b", "" give [[0] [1
-// 2]].
+// verdict. A column without a name joins the previous one. For example, the names "a", "b", ""
+// give [[0] [1 2]].
 func (g *grid) columnGroups() (groups [][]int) {
 	for i, c := range g.Columns {
 		if i == 0 || c.Name != "" {

@@ -87,7 +87,7 @@ func (p *page) addLatencies(c *compare.Comparison, colors map[string]string) {
 }
 
 // WriteHTML writes the report as one page that needs no other file. If that fails, an existing file
-// is unchanged. There may be no tables if there are partial runs.
+// is unchanged. If tables is empty, the page shows only the partial runs.
 func WriteHTML(path string, tables []*compare.Table, partial ...*result.Run) error {
 	if len(tables) == 0 {
 		return page{Name: "partial result", Partial: partialSections(partial)}.write(path)

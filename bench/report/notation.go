@@ -37,7 +37,8 @@ func (s scale) format(ratio *compare.Ratio, verdict compare.Verdict, withInterva
 	if verdict == compare.Better || verdict == compare.Worse {
 		c.Class = string(verdict) // colors the cell
 	}
-	hasRatio := ratio != nil && ratio.Bound != compare.Unknown && verdict != compare.NoVerdict
+	// compare.NoVerdict means that a side ran without its technique, so even the ratio is hidden.
+	showRatio := ratio != nil && ratio.Bound != compare.Unknown && verdict != compare.NoVerdict
 	switch {
 	case verdict == compare.Inconclusive:
 		c.Text = unclearMark
@@ -45,14 +46,14 @@ func (s scale) format(ratio *compare.Ratio, verdict compare.Verdict, withInterva
 	case verdict == compare.Same:
 		c.Text = "same"
 		c.Legend = []fact{{"same", "equal within 10 %"}}
-	case !hasRatio: // the text remains the name of the verdict
+	case !showRatio: // the text remains the name of the verdict
 	case verdict == compare.Better || verdict == compare.Worse:
 		c.Text = s.estimate(ratio)
-	default: // a ratio without a verdict
+	default: // for example, too few runs
 		c.Text = "(" + s.estimate(ratio) + ")"
 		c.Legend = []fact{{"( )", "only an estimate: " + whyNoVerdict(verdict)}}
 	}
-	if withInterval && hasRatio && ratio.N >= compare.MinRuns {
+	if withInterval && showRatio && ratio.N >= compare.MinRuns {
 		c.Text += " [" + s.interval(ratio) + "]"
 		c.Legend = append(c.Legend, fact{"[ ]", "95 % confidence interval"})
 	}

@@ -22,9 +22,9 @@ const profileMessages = 1e6
 const minSamples = 500
 
 // runProfile reads a profile and scales it to the cost of one million messages, so that the
-// profiles of runs with different lengths and loads can be subtracted. Its comments, which pprof
-// shows above every view, state the scale and describe the run under the given name, such as "A".
-// They also warn if the profile has too few samples.
+// profiles of runs with different lengths and loads can be subtracted. It also sets the comments
+// that pprof shows above every view: the scale, a description of the run under the given name (such
+// as "A"), and a warning if there are too few samples.
 //
 // The path is the directory of a profiled run, or that of a result with only one such run.
 func runProfile(name, path string, kind profile.Kind) (*pprof.Profile, error) {
@@ -78,7 +78,7 @@ func sampleCount(p *pprof.Profile, kind profile.Kind) (n int64) {
 // findProfile returns the only directory at or below path that has a profile of the given kind.
 func findProfile(path string, kind profile.Kind) (string, error) {
 	candidates := []string{path}
-	entries, _ := os.ReadDir(filepath.Join(path, result.ProfilesDir)) // only a result has it
+	entries, _ := os.ReadDir(filepath.Join(path, result.ProfilesDir)) // missing unless path is a result
 	for _, e := range entries {
 		candidates = append(candidates, filepath.Join(path, result.ProfilesDir, e.Name()))
 	}

@@ -60,7 +60,7 @@ func readProfile(path string) (*pprof.Profile, error) {
 }
 
 // stallsProfile merges the profiles of all configurations in dir, and adds the label "config".
-// name, such as "A", identifies the result in its comments.
+// name, such as "A", stands for dir in the comments of the merged profile.
 func stallsProfile(name, dir string) (*pprof.Profile, error) {
 	entries, err := os.ReadDir(dir)
 	if err != nil {

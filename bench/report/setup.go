@@ -54,8 +54,8 @@ func describeVolume(v host.Volume) string {
 	return joinNonEmpty(v.Device, v.DeviceModel, readAhead, v.FileSystem, journal, v.MountOptions)
 }
 
-// describeLength says how long the steps of a run last, such as "2.5 s long" or "in steps of 1.5
-// s".
+// describeLength says how long the steps of a run last, such as "2.5 s long" or
+// "in steps of 1.5 s".
 func describeLength(t *compare.Table) string {
 	var lengths []time.Duration
 	for _, s := range t.Disk.Steps {

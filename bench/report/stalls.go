@@ -111,7 +111,7 @@ func causesLegend(groups []causeGroup) []string {
 //     excluded here, because every deletion is slow.
 func notableStalls(e *explain.Explanation, limit int) []explain.Stall {
 	var preferred, others []explain.Stall
-	seenByOperation := map[string]int{}
+	seenByOperation := map[string]int{} // here, a thread also counts as an operation
 	for _, s := range distinctStalls(longestFirst(e.Longest)) {
 		seenByOperation[s.Operation]++
 		rankInOperation := seenByOperation[s.Operation] // 1 for its longest stall
@@ -155,7 +155,7 @@ func (a *answer) addLongestStalls(t Traced, stalls []explain.Stall) {
 	if len(stalls) == 0 {
 		return
 	}
-	// A grid without headings aligns everything that precedes the cause.
+	// A grid with empty headings aligns everything that precedes the cause.
 	const rightAligned = ""
 	g := newGrid(rightAligned, rightAligned, leftAligned, rightAligned)
 	for _, s := range stalls {
@@ -164,7 +164,7 @@ func (a *answer) addLongestStalls(t Traced, stalls []explain.Stall) {
 	causeIndent := g.width() + gap
 	lines := a.prose(t.longestTitle())
 	causeWidth := a.Columns - causeIndent
-	for i, prefix := range a.alignedLines(g)[1:] { // skips the header
+	for i, prefix := range a.alignedLines(g)[1:] { // line 0 holds the empty headings
 		cause := causeOf(stalls[i])
 		if causeWidth < minCauseWidth {
 			lines = append(lines, a.prose(prefix+": "+cause)...)
@@ -201,8 +201,8 @@ func (t Traced) formatStart(s explain.Stall) string {
 	return start.Add(s.At).In(zone).Format(wallClock)
 }
 
-// startOffset returns the start of a stall, counted from the first step of the run. An earlier
-// stall gets 0. Without a run that has started, it counts from the start of the trace.
+// startOffset returns the start of a stall, counted from the first step of the run. A stall before
+// that step gets 0. If the run's start is unknown, the offset counts from the start of the trace.
 func (t Traced) startOffset(s explain.Stall) time.Duration {
 	if t.Run == nil || t.Run.Started.IsZero() {
 		return s.At

@@ -76,8 +76,8 @@ type jsonStall struct {
 	explain.Stall
 }
 
-// StallsJSON writes an object with two lists. "stalls" has every total, without folding, and
-// "configs" has the rest of each trace, with the record of its run.
+// StallsJSON writes an object with two lists. "stalls" has the time that each operation lost to
+// each cause, however small. "configs" has the rest of each trace, with the record of its run.
 func StallsJSON(w io.Writer, traced []Traced) error {
 	stalls, configs := []jsonTotal{}, []jsonTrace{} // encode as [] rather than null
 	for _, t := range traced {

@@ -83,7 +83,7 @@ func (s *intervalSum) endsBefore(next Interval) bool {
 	if s.lines == 0 {
 		return false // s is empty, so next becomes its first interval
 	}
-	// Later sums may be longer: 3 s after 10 minutes of a run, and 18 s after an hour.
+	// The limit grows during a run: it is 3 s after 10 minutes, and 18 s after an hour.
 	maxLength := s.Start / timeResolution
 	tooLong := next.End-s.Start > maxLength
 	return next.Step != s.Step || tooLong
@@ -174,8 +174,9 @@ func (c *condenser) add(line []byte) {
 	c.lines = append(c.lines, line)
 }
 
-// replace puts a sum in place of the last count lines of a tag: the first of them becomes the sum,
-// and the others become empty. It does nothing if the tag has fewer lines.
+// replace replaces the last count lines of a tag with sum, the line that combines their histograms.
+// The first line becomes sum, and the others become empty. It does nothing if the tag has fewer
+// than count replaceable lines.
 func (c *condenser) replace(tag string, count int, sum []byte) {
 	indexes := c.replaceable[tag]
 	if count > len(indexes) {

@@ -132,7 +132,7 @@ func ReadLogHeader(text []byte) (h LogHeader) {
 			h.Steps = append(h.Steps, step)
 		}
 	}
-	if h.Own { // the lab wrote this log
+	if h.Own { // this package wrote the log
 		// h.Steps has only the finished steps. The log is partial if it ends in a later step.
 		// A partly written comment just ends the scan, so the error is ignored.
 		_ = scanComments(text, periodComment, func(p Period) {

@@ -130,9 +130,9 @@ func AppendNew[T any](list []T, more ...T) []T {
 	return list
 }
 
-// readRuns returns the runs in a result directory, by disk and configuration. wanted selects them
-// by their configuration, disk and block. They come from the summariesFile if there is one, and
-// otherwise from the directories of the runs.
+// readRuns returns the runs in a result directory, by disk and configuration. It reads the
+// summariesFile if there is one, and otherwise the directories of the runs. The filter wanted may
+// use only a run's configuration, disk and block.
 func readRuns(dir string, s *Study, wanted func(*Run) bool) (runs []*Run, err error) {
 	if hasSummaries(dir) {
 		runs, err = readSummaries(dir, s)

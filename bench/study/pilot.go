@@ -21,7 +21,7 @@ func (r *runner) chooseSteps(ctx context.Context) error {
 		if err != nil {
 			return err
 		}
-		setup.Steps = setup.workload.Loads(pilotRates) // setup.Disk points into r.plan
+		setup.Disk.Steps = setup.workload.Loads(pilotRates) // setup.Disk points into r.plan
 	}
 	return nil
 }

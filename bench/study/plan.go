@@ -70,8 +70,8 @@ func (s Spec) plan(facts host.Facts, o Options) (result.Study, error) {
 // three cases:
 //
 //   - The workload gives the rates.
-//   - It gives none, and the study has one rate: s.TryRate, which trial runs may lower.
-//   - s.TryRate is 0 too, and the study searches for the highest rate.
+//   - Otherwise, if s.TryRate is set, the study uses that one rate, which trial runs may lower.
+//   - Otherwise, the study searches for the highest rate.
 func (s Spec) planRates(p *result.Study, w workload.Spec, o Options) {
 	if w.NeedsLadder() { // the workload gives no rates
 		p.TryRate = s.TryRate

@@ -130,8 +130,8 @@ const firstBlock = 1
 // A scheduledRun is the place of one run in a study.
 type scheduledRun struct{ block, disk, config int }
 
-// schedule returns the runs to perform, in order. Each block runs the configurations on one disk
-// after the other. The order is random, but follows from the seed, so it is the same in every call.
+// schedule returns the runs to perform, in order. Within a block, the runs are grouped by disk.
+// Disks and configurations are shuffled with the study's seed, so every call gives the same order.
 // If the study is divided among machines, only the blocks of r.Shard are included.
 func (r *runner) schedule() (runs []scheduledRun) {
 	rng := rand.New(rand.NewPCG(r.plan.Seed, 0))

@@ -72,8 +72,8 @@ func (d *storeDir) filesPath() string { return filepath.Join(d.path, storeFiles)
 // is deleted last, so that a later run can find and clean up a partly deleted store.
 func (d *storeDir) remove() error {
 	removeErr := os.RemoveAll(d.filesPath())
-	if removeErr == nil { // otherwise the lock file must be kept
-		removeErr = os.RemoveAll(d.path)
+	if removeErr == nil {
+		removeErr = os.RemoveAll(d.path) // includes the lock file
 	}
 	releaseErr := d.lock.Release()
 	if err := errors.Join(removeErr, releaseErr); err != nil {

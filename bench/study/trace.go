@@ -37,12 +37,12 @@ type TracedRun struct {
 }
 
 // Trace runs each configuration once on each disk, and explains its stalls. It does not search for
-// the highest rate. Each step lasts for the duration step. If that is 0, short steps are stretched
-// to ten seconds in all.
+// the highest rate. The argument step sets the duration of every step. If it is 0, the planned
+// durations are used, stretched if necessary to a total of ten seconds.
 //
 // Trace saves nothing. It ignores o.Resume and o.Saved, and o must have neither a shard nor
-// profiles. Its errors are those of [Run], or wrap explain.ErrUnavailable. If an error such as that
-// of ctx stops it, it also returns the runs so far.
+// profiles. Its errors are those of [Run], or wrap explain.ErrUnavailable. If Trace stops early,
+// for example because ctx is canceled, it returns the runs so far along with the error.
 func Trace(ctx context.Context, s Spec, step time.Duration, o Options) (Traces, error) {
 	if err := checkTraceable(s.hasTarget()); err != nil {
 		return Traces{}, err
@@ -104,7 +104,7 @@ func tracePlan(ctx context.Context, plan result.Study, stepDuration time.Duratio
 		return Traces{}, err
 	}
 	for _, setup := range r.setups {
-		setup.Steps = tracedSteps(setup.Steps, stepDuration) // setup.Disk points into r.plan
+		setup.Steps = tracedSteps(setup.Steps, stepDuration) // changes r.plan, which setup points into
 	}
 	r.announceCost(nil) // no run is finished yet
 	runs, err := r.traceAll(ctx)

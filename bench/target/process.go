@@ -104,6 +104,7 @@ func (p *Process) Exchange(wait time.Duration, receive func(*Frame, time.Time) e
 // Receive reads the store's output after a call of Wait, and calls receive for each complete frame.
 // It returns the same errors as Exchange.
 func (p *Process) Receive(receive func(*Frame, time.Time) error) error {
+	// Link.Read needs the size of the first frame in b. It keeps an incomplete frame for later.
 	err := p.Link.Read(func(b []byte, at time.Time) (int, error) {
 		size, err := p.frame.Decode(b)
 		if err != nil {

@@ -28,7 +28,8 @@ var Builtin = []struct{ Name, Doc string }{
 // Load returns the resolved workload with a built-in name, or the one in a file. The file may have
 // this project's format or that of the OpenMessaging Benchmark.
 func Load(nameOrPath string) (Spec, error) {
-	s, err := loadFields(nameOrPath, ".", nil) // no other file is being loaded
+	var noOpenPaths []string
+	s, err := loadFields(nameOrPath, ".", noOpenPaths)
 	if err != nil {
 		return Spec{}, err
 	}

@@ -72,7 +72,7 @@ func formatNumber(f float64) string { return strconv.FormatFloat(f, 'f', -1, 64)
 type Rates []Rate
 
 // ParseRates parses rates that are separated by commas, such as "5k,10k" or "50MB/s". The text
-// "max" gives no rates, and so asks for the default ladder.
+// "max" gives nil, which leaves it to a pilot run to choose the rates; see [Rates].
 func ParseRates(text string) (Rates, error) {
 	if text == "max" {
 		return nil, nil

@@ -144,7 +144,7 @@ func (s Sizes) Min() int {
 	return smallest
 }
 
-// Mean returns the mean body size in bytes.
+// Mean returns the mean body size in bytes. The zero Sizes stands for the default size.
 func (s Sizes) Mean() float64 {
 	if len(s.parts) == 0 {
 		return defaultBodyBytes

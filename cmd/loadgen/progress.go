@@ -54,10 +54,10 @@ func (pos *position) lines() []string {
 }
 
 // newProgress starts a progress display on w. The caller must close it. total is the amount of
-// work, in any unit, or 0 if the work has no end.
+// work, in any unit, or 0 if the work has no end. A quiet display writes nothing.
 //
 // The display is a bar if w is a terminal and there is a total. Otherwise it prints a status line
-// whenever nothing has been written for maxSilence, or never if that is 0.
+// whenever nothing has been written for maxSilence, or never if maxSilence is 0.
 func newProgress(w io.Writer, quiet bool, total int64, maxSilence time.Duration) *progress {
 	p := &progress{every: maxSilence, total: total, began: time.Now(), stop: make(chan struct{})}
 	p.position.Store(new(position))

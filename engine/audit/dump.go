@@ -159,7 +159,7 @@ func (d Dump) Records(ctx context.Context, path string, line func(fmt.Stringer) 
 	if err := log.startNear(d.From); err != nil {
 		return err
 	}
-	show := d.withLimit(line)
+	show := d.withLimit(line) // for records only; faults do not count toward d.Limit
 	log.visit = func(rec *message.Record) error {
 		// To keep the output in log order, first show the faults that precede this record.
 		if err := log.report.drainFaults(line); err != nil {
@@ -266,7 +266,7 @@ func (d Dump) Entries(ctx context.Context, path string, line func(fmt.Stringer) 
 	if err != nil {
 		return err
 	}
-	show := d.withLimit(line)
+	show := d.withLimit(line) // only for entries: faults do not count toward the limit
 	for _, q := range queues.all {
 		if err := ctx.Err(); err != nil {
 			return err
@@ -332,6 +332,7 @@ func (q *queue) faultAt(offset int64, format string, args ...any) FaultLine {
 }
 
 // Index lists the index files in log order, passing an [IndexLine] for each to the line function.
+// It skips files whose items all point before the log offset d.From.
 func (d Dump) Index(path string, line func(fmt.Stringer) error) error {
 	dir, unpin := pin(path)
 	defer unpin()

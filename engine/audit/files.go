@@ -54,7 +54,7 @@ func listChain(r *Report, part Part, root, dir string) (chain, error) {
 		}
 		files = append(files, numberedFile{name: name, path: filepath.Join(root, name), base: base, size: info.Size()})
 	}
-	// File names are zero-padded to 20 digits, so sorting by name also sorts by base offset.
+	// files is in order of base offset, because ReadDir sorts by name and names are zero-padded.
 	if n := len(files); n > 0 && files[n-1].size == 0 {
 		r.note("ignoring %s, which is empty and the last file in its directory", files[n-1].name)
 		files = files[:n-1]

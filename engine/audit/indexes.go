@@ -344,8 +344,8 @@ func (w *indexWalk) checkUnmatched(scannedTo int64) error {
 			if err != nil {
 				return err
 			}
-			// An item after the log's first fault may be recoverable. Either recovery truncates
-			// the log and the index there, or that fault makes the report fatal anyway.
+			// An item past the log's first fault may be recoverable, because recovery truncates
+			// the log and the index at that fault. If it cannot, the report is fatal anyway.
 			afterLogFault := item.Physical >= w.log.firstFault
 			w.fault(w.severity(afterLogFault),
 				"expected a record with keys at log offset %d, but found %s", item.Physical, description)

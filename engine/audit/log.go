@@ -263,9 +263,9 @@ func decodeAndCheck(b []byte, offset int64) (rec message.Record, decoded bool, f
 	if _, _, err := message.Check(b, options); err != nil {
 		return rec, decoded, err.(*message.CheckError)
 	}
-	// That verified the CRC of the body. A record may also have a property with a CRC of the whole
-	// record. Search the raw bytes, because engine.Open finds that CRC even if the separator
-	// before it is corrupt.
+	// Check has verified only the CRC of the body. A property may also hold a CRC of the whole
+	// record. If the separator before that property is corrupt, Properties.Get misses it, but
+	// engine.Open still finds it. So search the raw bytes first.
 	if decoded && bytes.Contains(rec.Properties, []byte(message.PropertyRecordCRC)) {
 		options.Checksum = message.ChecksumStrongest // verifies the record CRC if there is one
 		if _, ok := rec.Properties.Get(message.PropertyRecordCRC); ok {

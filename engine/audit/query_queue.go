@@ -71,7 +71,7 @@ func (s queueStart) search(log *logWalk, q *queue) (int64, error) {
 			return beginInQueue, err
 		}
 	}
-	return beginInQueue, nil // the end of the queue: no message has reached the start
+	return beginInQueue, nil // no message matches, so this is the end of the queue
 }
 
 // list passes the messages of a queue to the line function, from the given start on.
@@ -98,7 +98,8 @@ func (q Query) list(ctx context.Context, dir string, id int32, start queueStart,
 		if err := ctx.Err(); err != nil {
 			return err
 		}
-		rec, fault, err := log.recordOfEntry(queue, offset, e, shownAny)
+		afterUnexpired := shownAny // a message that was shown is still in the log
+		rec, fault, err := log.recordOfEntry(queue, offset, e, afterUnexpired)
 		switch {
 		case err != nil:
 			return err

@@ -199,7 +199,8 @@ func (t *queueTable) checkPosition(rec *message.Record, pos message.QueuePositio
 	if _, _, hasFile := q.fileOf(pos.QueueOffset); hasFile {
 		return t.claim(q, pos.QueueOffset, rec, severity) // compares the entry with the record
 	}
-	if pos.QueueOffset < q.first { // engine.Open may assume that the missing files expired
+	if pos.QueueOffset < q.first {
+		// engine.Open may assume that the missing files expired, and then does not restore them.
 		severity = Rebuildable
 	}
 	if t.report.State.needsEntry(rec) {

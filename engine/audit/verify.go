@@ -61,7 +61,8 @@ func CheckStore(path string) error {
 	return checkStore(dir)
 }
 
-// checkStore is CheckStore for a pinned directory. A path that Stat fails on counts as missing.
+// checkStore returns an error wrapping ErrNoStore unless it finds a commit log or a checkpoint in
+// dir, a path returned by pin. Any error from Stat counts as a missing file.
 func checkStore(dir string) error {
 	log, logErr := fsutil.Stat(storedir.Layout(dir).CommitLog())
 	checkpoint, checkpointErr := fsutil.Stat(storedir.Layout(dir).Checkpoint())

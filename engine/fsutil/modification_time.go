@@ -29,9 +29,9 @@ type ModTimes struct {
 // difference means that the file is old or the clock was wrong.
 const maxLeadSeconds = 60
 
-// NewModTimes returns a ModTimes that continues from the previous one. That one saved the latest
-// time it assigned as the modification time of the file at markerPath. Call NewModTimes before that
-// file is written, because a write replaces the saved time.
+// NewModTimes returns a ModTimes that continues from the latest time that the previous ModTimes
+// assigned. That time is saved as the modification time of the file at markerPath. Call NewModTimes
+// before the file is written, because a write replaces the saved time.
 func NewModTimes(markerPath string) *ModTimes {
 	m := &ModTimes{markerPath: markerPath}
 	if info, err := Stat(markerPath); err == nil { // a new store has no marker file
@@ -73,7 +73,8 @@ func (m *ModTimes) AdvanceMarker() error {
 	m.mu.Lock()
 	latestUnix := m.latestUnix
 	m.mu.Unlock()
-	return m.advance(m.markerPath, max(m.floorUnix, latestUnix-1)) // advance adds one second
+	// advance adds one second, so latestUnix-1 is enough for the marker to reach latestUnix.
+	return m.advance(m.markerPath, max(m.floorUnix, latestUnix-1))
 }
 
 // advance sets the modification time of a file to max(its current time, floorUnix) plus one second.

@@ -141,8 +141,8 @@ func (r *region) withRange(op string, off, n int64, call func(mem []byte) error)
 	return nil
 }
 
-// withDescriptor passes the file's descriptor to the given function and keeps it open until the
-// function returns.
+// withDescriptor passes the file's descriptor to call, and keeps the descriptor open until call
+// returns. It repeats call after EINTR.
 func (r *region) withDescriptor(call func(fd int) error) error {
 	var callErr error
 	err := r.conn.Control(func(fd uintptr) {

@@ -161,14 +161,14 @@ func (g *generator) operation(n int) Operation {
 	return o
 }
 
-// delayed returns a message with a long delay. A store rewrites the properties of such a message,
-// so with Spec.NoRewritten the message has no delay.
+// delayed returns a message with a long delay, or an ordinary one if the spec forbids delays.
 func (g *generator) delayed() Message {
 	m := g.message()
-	if !g.spec.NoRewritten {
-		// By default there are 18 delay levels, so the store must lower 25 to 18.
-		m.addProperty(message.PropertyDelay, pick(g, "17", "18", "25"))
+	if g.spec.NoRewritten { // forbids messages that a store would modify, such as delayed ones
+		return m
 	}
+	// By default there are 18 delay levels, so the store must lower 25 to 18.
+	m.addProperty(message.PropertyDelay, pick(g, "17", "18", "25"))
 	return m
 }
 

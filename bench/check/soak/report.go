@@ -127,7 +127,8 @@ func (r *Report) objectiveVerdict() verdict {
 }
 
 // Text writes the report to out: the number of missed steps, the load and the machine, the missed
-// steps, the latencies and the resource use of each life, and the outcome of each check.
+// steps, the latencies and the resource use of each life (one process of the store), and the
+// outcome of each check.
 func (r *Report) Text(out io.Writer) error {
 	w := tabwriter.NewWriter(out, 0, 0, 2, ' ', 0)
 	missed := r.misses()

@@ -53,7 +53,7 @@ func (c commandSpec) execute(ctx context.Context) (int64, error) {
 	faults := mmaptest.NewFaults(enginetest.OSDisk{}, mmap.OS)
 	faults.SetRule(func(mmaptest.Op, string) error {
 		if c.InSwap && !enginetest.Layout(c.Store).StagingCommitted() {
-			return nil // counting has not started yet
+			return nil // count only after the repair has committed to swapping directories
 		}
 		if calls.Add(1) == c.Call {
 			kill()
@@ -161,6 +161,7 @@ func (r *run) planKill(ctx context.Context, v *violations, round Round, rng *ran
 	cycle := round.Number / len(commands) // each cycle runs every command once
 	mode := cycle % killModes
 	command := commandSpec{Name: round.Command, Store: r.dir.clone()}
+	// With InSwap, disk calls count only once the repair starts to swap in its rebuilt directories.
 	command.InSwap = round.Command == repair && mode == killInSwap
 	if err := copyTree(r.dir.store(), command.Store); err != nil {
 		return command, err

@@ -59,6 +59,7 @@ type queuePosition struct {
 // offset of its own. A read at that offset must return the message or report that it has expired.
 // checkExpiry also counts the expired and the possibly lost messages for the summary.
 func (r *run) checkExpiry(ctx context.Context, v *violations, options engine.Options, sessions []*history) error {
+	// This file lists the queues whose last record was deleted before its entry was durable.
 	if exists(r.dir.store() + "/config/queueEnds.json") {
 		r.summary.Disturbances["a queue lost its last record before it was synced"]++
 	}

@@ -56,6 +56,7 @@ func (i image) create() error {
 	return i.eachFile(func(path string, f *os.File) error {
 		copyPath, err := i.copyPath(f)
 		content, readErr := io.ReadAll(f)
+		// The empty marker file records that the directory entry is durable too.
 		return errors.Join(err, readErr, writeFile(copyPath, content), writeFile(i.markerPath(path), nil))
 	})
 }

@@ -43,7 +43,8 @@ func delayLevelChoices(seed uint64, round int) (forSessions, forCheck []string) 
 	if hasRealDelays(seed, round) {
 		levelSets = slowLevels
 	}
-	// The last value defines only one level, but the child processes may put messages with level 2.
+	// The child processes may put messages with level 2, so they cannot use the last set, which
+	// defines only one level.
 	return levelSets[:len(levelSets)-1], levelSets
 }
 

@@ -63,9 +63,9 @@ func (r *reader) readOldest() {
 // holdsRecord reports whether r.heldRecord is set.
 func (r *reader) holdsRecord() bool { return r.heldRecord.Bytes() != nil }
 
-// releaseIfDeleted checks that a record stays intact if retention deletes its file while a reader
-// holds it. An earlier scanFile has kept r.heldRecord for this purpose. Once the log starts after
-// that record, it must still be intact, but a new lookup must fail. The record is then released.
+// releaseIfDeleted releases r.heldRecord, which an earlier scanFile has kept, once retention has
+// deleted the record's file. It first checks that the held record is still intact, and that a new
+// lookup of its log offset fails.
 func (r *reader) releaseIfDeleted(logStart int64) {
 	if !r.holdsRecord() || r.heldRecord.PhysicalOffset >= logStart {
 		return
@@ -104,8 +104,8 @@ func (r *reader) scanFile(offset int64) {
 	var last engine.View
 	end := offset + r.options.CommitLogFileBytes
 	for offset < end {
-		// A read may fail while the test withholds disk space or descriptors. Ask before the read,
-		// because the shortage may end during it.
+		// A read may fail while the test withholds disk space or descriptors. Check for such a
+		// shortage first, because it may end during the read.
 		inShortage := r.shortagePending()
 		view, err := r.store.At(offset)
 		if err != nil {

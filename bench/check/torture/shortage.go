@@ -31,11 +31,12 @@ const (
 // deletedAfterShortage is a condition that appears in the summary.
 const deletedAfterShortage = "log file deleted during or after a shortage"
 
-// planShortage plans a period without disk space or file descriptors for half of the sessions that
-// do not crash in Open. The period is planned for the first half of the session's puts.
+// planShortage plans a period without disk space or file descriptors, which begins in the first
+// half of the session's puts. It plans none (the zero Shortage) if the session crashes in Open, and
+// otherwise with a probability of 50 %.
 //
 // realDisk means that the test neither simulates the disk nor records its syncs. Only then may
-// descriptors be withheld, because the test needs descriptors itself for those two tasks.
+// descriptors be withheld, because simulating and recording both need descriptors.
 func planShortage(rng *rand.Rand, s Session, realDisk bool) Shortage {
 	if s.InOpen || rng.IntN(2) == 0 {
 		return Shortage{}

@@ -219,7 +219,7 @@ func (r *run) runRound(ctx context.Context, v *violations, round Round) error {
 	if err := r.checkCorruption(ctx, v, round, options); err != nil || v.found() {
 		return err
 	}
-	if r.Large || r.Expiry { // each of these rounds starts with an empty store
+	if r.Large || r.Expiry { // in these modes, the next round must start with an empty store
 		if err := r.discardStore(); err != nil {
 			return err
 		}

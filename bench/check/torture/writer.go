@@ -142,8 +142,8 @@ func (w *writer) handleResult(puts []put, results []engine.PutResult, err error)
 	}
 }
 
-// recordPositions copies the offsets and sizes of successful puts from their results. In a large
-// round, it first checks that the log file has disk blocks for the last record.
+// recordPositions copies the offsets and sizes of successful puts from their results. If the
+// test tracks the disk blocks of the first log file, it also checks them for the last record.
 func (w *writer) recordPositions(puts []put, results []engine.PutResult) {
 	if w.firstLogFile != nil {
 		w.firstLogFile.checkAllocated(results[len(results)-1])
@@ -182,7 +182,7 @@ func (w *writer) isPlannedShortage(err error) bool {
 // maxBodyBytes option.
 func (w *writer) hasOversizedBody(puts []put) bool {
 	limit := w.Session.Overrides.MaxBodyBytes
-	if limit >= largeBody { // such a limit is chosen so that every body fits
+	if limit >= largeBody { // every generated body fits, so there is no need to check
 		return false
 	}
 	for _, p := range puts {

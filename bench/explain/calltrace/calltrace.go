@@ -28,8 +28,8 @@ const (
 	markCategory = "slow call"
 )
 
-// Offer connects to the lab if the environment has [Variable]. A goroutine then sends the trace
-// when the lab requests it.
+// Offer connects to the lab ("loadgen explain") if the environment has [Variable]. A goroutine then
+// sends Go's execution trace when the lab requests it.
 func Offer() error {
 	address := os.Getenv(Variable)
 	if address == "" {

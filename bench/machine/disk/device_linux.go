@@ -39,7 +39,8 @@ func (d device) mountPoint() string { return filepath.Join(d.dir(), "mount") }
 // newDevice creates a loop device with the first free number. The caller must remove the device,
 // and then close the lock.
 func newDevice() (d device, lock *os.File, err error) {
-	// Keep RemoveAbandoned away from the directory until it is locked.
+	// d.create makes a directory for the device and then locks it. The lock on runDir keeps
+	// RemoveAbandoned from deleting the new directory between these two steps.
 	runDirLock, err := machine.Lock(runDir, unix.LOCK_SH)
 	if err != nil {
 		return 0, nil, err
@@ -74,7 +75,7 @@ func (d device) create() (lock *os.File, err error) {
 	return lock, nil
 }
 
-// control asks the kernel to add or remove the device.
+// control asks the kernel to add the device (LOOP_CTL_ADD) or remove it (LOOP_CTL_REMOVE).
 func (d device) control(request uint) error {
 	f, err := os.OpenFile(loopControl, os.O_RDWR, 0)
 	if err != nil {
@@ -196,7 +197,7 @@ func RemoveAbandoned() error {
 	if len(dirs) == 0 || os.Geteuid() != 0 {
 		return nil
 	}
-	// Exclude newDevice, whose directory looks abandoned until it is locked.
+	// Do not run concurrently with newDevice: a new directory looks abandoned until it is locked.
 	runDirLock, err := machine.Lock(runDir, unix.LOCK_EX)
 	if err != nil {
 		return err

@@ -28,10 +28,12 @@ type Disk struct {
 	stderr   bytes.Buffer
 }
 
-// Mount starts an emulator, and makes and mounts a file system on it. The command must call Serve.
-// The capacity is that of the device, of which the file system takes up to 200 MiB. The emulator
-// takes memory only for what is written. The context applies only to this call. The caller must
+// Mount starts an emulator, and makes and mounts a file system on it. command is the command line
+// of the emulator process, which must call Serve. ctx applies only to this call. The caller must
 // Close the disk.
+//
+// capacityBytes is the size of the device, including up to 200 MiB of file system overhead. The
+// emulator uses memory only for data that is written.
 func Mount(ctx context.Context, command []string, m result.DiskModel, capacityBytes int64) (*Disk, error) {
 	device, lock, err := newDevice()
 	if err != nil {

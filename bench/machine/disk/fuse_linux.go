@@ -38,7 +38,7 @@ func mountConnection(fd int) (mountFD int, err error) {
 	defer unix.Close(config)
 	for key, value := range map[string]string{
 		"fd":       strconv.Itoa(fd),
-		"rootmode": strconv.FormatInt(unix.S_IFREG, 8),
+		"rootmode": strconv.FormatInt(unix.S_IFREG, 8), // the mount is a single regular file
 		"user_id":  strconv.Itoa(os.Geteuid()),
 		"group_id": strconv.Itoa(os.Getegid()),
 	} {

@@ -89,8 +89,8 @@ func modelNamed(name string) (result.DiskModel, error) {
 		name, strings.Join(names, ", "), exampleSettings)
 }
 
-// set parses one setting into m. The error describes the valid values. Their bounds keep the time
-// of one request within a second.
+// set parses one setting into m. An error is only a phrase that describes the valid values, for use
+// in the caller's message. The limits on the values keep the time of one request within a second.
 func set(m *result.DiskModel, key, value string) (err error) {
 	switch key {
 	case "iops":

@@ -105,7 +105,7 @@ func (c *findings) checkVirtualMachine() {
 }
 
 // checkMemory checks the available memory, swapping, the limit on dirty pages and transparent huge
-// pages. It skips values that are unknown, which are 0 or cannot be parsed.
+// pages. A value that is 0 or cannot be parsed counts as unknown and is skipped.
 func (c *findings) checkMemory() {
 	available := c.AvailableBytes
 	c.addIf(available > 0 && available < 4*gib, Warning, "available memory is only "+human.Size(available),
@@ -139,8 +139,8 @@ func (c *findings) dirtyLimit() (bytes uint64, ok bool) {
 	return c.AvailableBytes / 100 * n, true
 }
 
-// checkLimits warns about low limits on the address space, on mappings and on open files. For the
-// first two, 0 means unlimited or unknown.
+// checkLimits warns about low limits on the address space, on mappings and on open files. A limit
+// of 0 means unlimited or unknown, and gets no warning.
 func (c *findings) checkLimits() {
 	c.addIf(c.AddressBytes > 0 && c.AddressBytes < 8*gib, Warning, "RLIMIT_AS is "+human.Size(c.AddressBytes),
 		"the store maps every commit log file, including the preallocated next one, and the run fails if the address space runs out",

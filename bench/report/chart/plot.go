@@ -192,12 +192,13 @@ func (s Series) drawMark(c *canvas, toX func(float64) float64) {
 	const size = 11
 	markX := toX(s.Mark.X)
 	c.line("mark "+s.Class, markX, top, markX, bottom)
+	tooltip := s.Mark.Tip
 	if s.Mark.AtLeast {
 		const tipToBaseX, tipToBaseY = -size, 0 // points right
-		c.triangle("marker "+s.Class, markX+size, top, tipToBaseX, tipToBaseY, s.Mark.Tip)
+		c.triangle("marker "+s.Class, markX+size, top, tipToBaseX, tipToBaseY, tooltip)
 	} else {
 		const tipToBaseX, tipToBaseY = 0, -size // points down
-		c.triangle("marker "+s.Class, markX, top+size/2, tipToBaseX, tipToBaseY, s.Mark.Tip)
+		c.triangle("marker "+s.Class, markX, top+size/2, tipToBaseX, tipToBaseY, tooltip)
 	}
 }
 

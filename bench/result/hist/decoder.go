@@ -280,7 +280,7 @@ func readHeader(plain []byte) (l layout, counts []byte, err error) {
 // truncated.
 func (l layout) decodeCount(b []byte) (n int64, size int) {
 	if l.wordBytes == varintCounts {
-		n, size = binary.Varint(b) // HdrHistogram's varints differ only far above MaxCount
+		n, size = binary.Varint(b) // same as HdrHistogram's encoding up to MaxCount
 		return n, max(size, 0)     // Varint reports an overflow as a negative size
 	}
 	if len(b) < l.wordBytes {

@@ -64,7 +64,7 @@ func (d *Dist) makeWritable() {
 	if d.cell != nil {
 		return
 	}
-	c := d.cursor() // keeps the packed values, which d drops below
+	c := d.cursor() // can still read the packed values after d.packed is cleared
 	d.cell = make([]int64, cellCount)
 	d.packed = nil
 	for c.next() {

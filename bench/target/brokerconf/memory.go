@@ -51,8 +51,10 @@ func (c *checker) checkMemory() {
 }
 
 // suggestSmallerPool sets f.Fix and f.Advice to suggest a transient pool that fits in half of the
-// broker's memory, if there is one. A pool buffer and a warmed log file have the same size. buffers
-// and warmedFiles are their configured numbers, and capacity is how many fit in that half in total.
+// broker's memory, unless even the smallest pool is too large.
+//
+// buffers and warmedFiles are the configured numbers of pool buffers and warmed log files. Each has
+// the size of one log file. capacity is the number of log files that fit in half of the memory.
 func suggestSmallerPool(f *Finding, buffers, warmedFiles, capacity int64) {
 	// When a file fills up, the pool needs a buffer for that file until it is committed, one for
 	// the new file, and one for the file that is allocated in advance.

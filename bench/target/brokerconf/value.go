@@ -217,7 +217,7 @@ func fixSeparators(key, text string) string {
 	switch key {
 	case "namesrvAddr":
 		return strings.NewReplacer(",", ";", " ", "").Replace(text)
-	case "deleteWhen":
+	case "deleteWhen": // a list of hours: "04:00, 05:00" becomes "04;05"
 		return strings.NewReplacer(", ", ";", ",", ";", "; ", ";", ":00", "").Replace(text)
 	case "messageDelayLevel":
 		return strings.Join(strings.Fields(strings.ReplaceAll(text, ",", " ")), " ")

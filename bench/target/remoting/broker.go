@@ -56,8 +56,8 @@ const (
 )
 
 // Connect creates the topics and groups, and opens the connections. Even after an error it returns
-// a Broker, which owns o.Process and must be stopped. If o.Process is nil, a failure to connect
-// wraps target.ErrUnavailable.
+// a Broker, which owns o.Process and must be stopped. If the lab did not start the broker
+// (o.Process is nil), a failure to connect wraps target.ErrUnavailable.
 func Connect(ctx context.Context, o Options) (*Broker, error) {
 	c := &Broker{Options: o, lastKeepAlive: time.Now()}
 	c.prefix = NamePrefix + rand.Text()[:8] + "-"
@@ -230,8 +230,8 @@ func (c *Broker) keepAlive() {
 }
 
 // connectionLostError returns the error for a connection that the broker has closed. The cause may
-// be a crash. So if the lab started the broker, this method waits about two seconds for the process
-// to exit, and prefers the error that describes the exit.
+// be a crash. If the broker runs as c.Process, this method waits about two seconds for the process
+// to exit. If it does exit, the error describes the exit instead.
 func (c *Broker) connectionLostError() error {
 	start := time.Now()
 	for c.Process != nil && time.Since(start) < 2*time.Second {

@@ -167,18 +167,19 @@ func (c call) translate(r *response, reply *target.Frame) (err error) {
 // records are added. For a query, the broker may also return other keys with the same hash, so only
 // the first record whose topic or properties contain key is added.
 func addRecords(reply *target.Frame, body []byte, key string) error {
+	isQuery := key != ""
 	for len(body) > 0 {
 		record, topicAndProperties, rest, err := cutRecord(body)
 		if err != nil {
 			return err
 		}
 		body = rest
-		if key != "" && !bytes.Contains(topicAndProperties, []byte(key)) {
+		if isQuery && !bytes.Contains(topicAndProperties, []byte(key)) {
 			continue
 		}
 		reply.Payload = record.Append(reply.Payload)
 		reply.Count++
-		if key != "" {
+		if isQuery {
 			break
 		}
 	}

@@ -82,8 +82,9 @@ func Program(ctx context.Context, config string, overrides map[string]string) (t
 	}, nil
 }
 
-// brokerSettings returns the overrides without "jvm", and with file sizes converted to bytes. For a
-// whole broker, it rejects the keys that the lab sets itself.
+// brokerSettings converts the overrides to broker.conf settings, with file sizes in bytes. It omits
+// "jvm", which holds the JVM's flags. If config is [Broker], the keys that the lab sets itself are
+// rejected.
 func brokerSettings(config string, overrides map[string]string) (map[string]string, error) {
 	settings := maps.Clone(overrides)
 	delete(settings, "jvm")

@@ -71,8 +71,8 @@ func (s Store) open(setup target.Setup, events *target.Events) (target.Store, ta
 	go func() {
 		var p pace
 		for a := range m.arrivals {
-			const noLead = 0
-			p.wait(s.DispatchPerSecond, noLead)
+			const maxLead = 0 // never run ahead of the schedule
+			p.wait(s.DispatchPerSecond, maxLead)
 			time.Sleep(time.Until(a.due))
 			events.Arrived(a.queue, a.end)
 		}

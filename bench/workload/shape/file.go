@@ -341,7 +341,8 @@ func (w *writer) writeGroups() {
 		return
 	}
 	topicShares := zipfShares(spec.Topics, spec.Skew)
-	groups := w.mergeGroups(topicShares[0])
+	busiestTopicShare := topicShares[0]
+	groups := w.mergeGroups(busiestTopicShare)
 	if len(groups) > maxRunGroups {
 		w.groupsNote += fmt.Sprintf("A generated workload has at most %d consumer groups, so %d more groups were omitted. ",
 			maxRunGroups, len(groups)-maxRunGroups)

@@ -238,7 +238,7 @@ const (
 func (l *commitLog) offsetOf(p position) (int64, error) {
 	const maxQueueOffset = 1 << 56 // keeps entryByteOffset from overflowing
 	fileStarts, err := l.listNumericNames(p.dir)
-	// After a listing that failed halfway, continue with the files that it found.
+	// err alone does not end the search, because a partial listing is still useful.
 	if len(fileStarts) == 0 || p.offset < 0 || p.offset > maxQueueOffset {
 		return unknownOffset, err
 	}

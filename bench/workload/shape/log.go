@@ -44,7 +44,7 @@ type commitLog struct {
 func filePath(dir string, base int64) string { return filepath.Join(dir, fmt.Sprintf("%020d", base)) }
 
 // openLog finds the start and end offsets of the commit log in dir. It ignores files that are
-// allocated but still empty.
+// allocated but still empty. It returns ErrNoTraffic if it finds no record before sampleDeadline.
 func openLog(r *reader, dir string) (*commitLog, error) {
 	fileStarts, err := r.listNumericNames(dir)
 	if err != nil {
@@ -90,7 +90,8 @@ func (l *commitLog) findEnd(limit int64) error {
 		if limit-l.end <= windowBytes {
 			probeStart = l.end // the rest is small enough for one read
 		}
-		// The probe is as long as the largest usual record, so that it cannot lie inside one.
+		// A short probe could lie inside one record and find nothing. The probe is therefore as
+		// long as the largest record that RocketMQ accepts by default.
 		probeEnd := min(limit, probeStart+usualRecordBytes)
 		if err := l.advanceEnd(probeStart, probeEnd, limit); err != nil {
 			return err
@@ -107,8 +108,8 @@ func (l *commitLog) findEnd(limit int64) error {
 // stops after the first window that has any. It then leaves the last record of that window in
 // l.last, and the end of that record in l.end. If it finds none, both are unchanged.
 //
-// The last window may reach beyond to, but not beyond limit. l.end must not exceed from at the
-// call.
+// The last window may extend past the range, but not past limit. The search gives up at
+// sampleDeadline. The caller must ensure that l.end <= from.
 func (l *commitLog) advanceEnd(from, to, limit int64) error {
 	for windowStart := from; windowStart < to && l.beforeDeadline(sampleDeadline); windowStart += windowBytes {
 		err := l.scan(windowStart, min(windowStart+windowBytes, limit), func(rec *message.Record) {
@@ -201,6 +202,7 @@ func (l *commitLog) sample(windows int) (*sample, error) {
 	random := rand.New(rand.NewPCG(1, 1)) // a fixed seed makes the sample repeatable
 	// Visit the parts in bit-reversed order, such as 0, 4, 2, 6, 1, 5, 3, 7. The windows are then
 	// spread over the whole log even if the deadline ends the loop early.
+	// That order needs a power of two. The surplus parts lie past the end of the log, and are empty.
 	indexBits := bits.Len(uint(windows - 1))
 	for i := uint(0); i < 1<<indexBits && l.beforeDeadline(sampleDeadline); i++ {
 		part := int64(bits.Reverse(i) >> (bits.UintSize - indexBits))

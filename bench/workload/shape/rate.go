@@ -92,8 +92,8 @@ func (t timeline) stretches() (all []stretch) {
 // the highest write rates.
 func (l *commitLog) refinePeaks(points timeline) (timeline, error) {
 	const maxGaps, partsPerGap = 16, 16
-	var longGaps []stretch // highest rate first
-	for _, gap := range points.sorted().stretches() {
+	var longGaps []stretch
+	for _, gap := range points.sorted().stretches() { // stretches returns the highest rate first
 		canHidePeak := gap.to.ms-gap.from.ms >= 2*rateIntervalMs
 		hasRoomForWindows := gap.to.offset-gap.from.offset >= partsPerGap*windowBytes
 		if canHidePeak && hasRoomForWindows {

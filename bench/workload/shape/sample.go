@@ -108,7 +108,7 @@ func (s *sample) add(rec *message.Record) {
 
 // countPut detects batches among consecutive messages. Between calls, s.put and s.putSize describe
 // the current batch. rec joins that batch if it has the same queue, producer and timestamps, and
-// otherwise starts a new one. A delayed message is never batched, and is counted in s.delayed.
+// otherwise starts a new one. A delayed message is a batch of one, and also counts in s.delayed.
 func (s *sample) countPut(rec *message.Record) {
 	p := put{string(rec.Topic), rec.QueueID, rec.BornTimestamp, rec.StoreTimestamp, rec.BornHost}
 	delayed := isDelayed(p.topic)
@@ -215,8 +215,8 @@ func (s *sample) estimateBatch() (size int, known bool) {
 			sameQueueChance += s.share(n) * s.share(n)
 		}
 	}
-	// A single message is sure to look single only if both adjacent records are in other queues.
-	// The median is reliable if that holds for more than half of the messages.
+	// A message cannot be mistaken for part of a batch if both adjacent records are in other
+	// queues. The median is reliable if that holds for more than half of the messages.
 	looksSingleChance := (1 - sameQueueChance) * (1 - sameQueueChance)
 	if size > 1 && looksSingleChance <= 0.5 {
 		return 1, false

@@ -66,7 +66,7 @@ func NewGate(cfg Config) *Gate {
 // means no deadline. Wait fails with segment.ErrOverloaded at the deadline, or with
 // dispatch.ErrStopped or commitlog.ErrClosing.
 func (g *Gate) Wait(d *segment.Deadline) error {
-	// While the line is reserved, a new put must not overtake the puts that wait in it.
+	// g.line holds the waiting puts. Reserved means that a new put must not overtake them.
 	mayPass := !g.line.Reserved() && !g.mustWait()
 	if mayPass {
 		return g.cfg.Dispatch.Failure() // nil unless dispatch has stopped
@@ -101,10 +101,9 @@ func (g *Gate) waitInLine(d *segment.Deadline) error {
 // pause makes the first put in the line sleep until its next poll. It fails if the store closes or
 // the deadline passes first.
 func (g *Gate) pause(interval time.Duration, d *segment.Deadline) error {
-	// Reserve keeps new puts from overtaking those that are in the line at that moment. The
-	// deferred call extends this to the puts that join during the sleep.
+	// Keep new puts from overtaking the puts that are in the line now.
 	g.line.Reserve()
-	defer g.line.Reserve()
+	defer g.line.Reserve() // again, to protect the puts that join during the sleep
 	select {
 	case <-time.After(interval):
 		return nil
@@ -116,13 +115,13 @@ func (g *Gate) pause(interval time.Duration, d *segment.Deadline) error {
 }
 
 // mustWait reports whether puts must wait for background work, and records the cause for lastCause.
-// Puts do not wait if the log or dispatch has failed.
+// If the log or dispatch has failed, it returns false, so that the put proceeds and gets the error.
 func (g *Gate) mustWait() bool {
 	cause := g.waitCause()
-	if cause == waits.None || g.cfg.Log.Failure() != nil { // the append reports a failure
+	if cause == waits.None || g.cfg.Log.Failure() != nil {
 		return false
 	}
-	if g.cfg.Dispatch.Failure() != nil { // Wait reports it
+	if g.cfg.Dispatch.Failure() != nil {
 		return false
 	}
 	g.cause.Store(int64(cause))
@@ -168,7 +167,8 @@ func (g *Gate) leastRoom(logEnd int64) (room int64, cause waits.Cause) {
 	// Measure the checkpoint's lag from dispatchableEnd instead of logEnd. That leaves out records
 	// that wait for a queue repair or for replication, which no checkpoint can cover yet.
 	dispatchableEnd := dispatcher.Offset() + dispatcher.Backlog()
-	checkpointRoom := g.cfg.CheckpointLag.Limit(maxBacklog) - dispatchableEnd
+	allowedEnd := g.cfg.CheckpointLag.Limit(maxBacklog) // the checkpoint plus its allowed lag
+	checkpointRoom := allowedEnd - dispatchableEnd
 	if checkpointRoom < room {
 		room, cause = checkpointRoom, waits.Checkpoint
 	}

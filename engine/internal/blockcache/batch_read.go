@@ -93,7 +93,7 @@ func (c *Cache) nextBatch() *batch {
 func (c *Cache) choosePages(b *block) pageSet {
 	pages := planRequest(b.queued, b.absent(b.wanted))
 	if !c.memory.canReadAhead(pages.len()) {
-		// Memory is short, so read only the queued pages that a reader has asked for.
+		// Memory is short, so plan again with only the pages that are both queued and wanted.
 		essentialPages := b.queued & b.wanted
 		if essentialPages == noPages {
 			return noPages

@@ -21,7 +21,8 @@ type Consumer interface {
 // for its next records, to read ahead. queue is any comparable value that identifies the queue.
 //
 // Gather returns the extended buffer and a count n. The caller should consume only items[:n] now.
-// At most maxFromDisk of them need a new disk read, but one is always allowed.
+// At most maxFromDisk of them need a new disk read, but one is always allowed. maxFromDisk must not
+// exceed len(items).
 //
 // Gather is only an optimization. Bytes stays nil for an item that cannot be read, and for all
 // items if they seem to be in the page cache. The caller then reads such items one by one.
@@ -29,7 +30,7 @@ func (c *Cache) Gather(queue any, consumer Consumer, items []Item, maxFromDisk i
 	if len(items) == 0 {
 		return copies, 0
 	}
-	if !c.enter() { // the cache is closed
+	if open := c.enter(); !open { // on success, mu is locked
 		return copies, len(items)
 	}
 	defer c.leave()
@@ -143,8 +144,10 @@ func (c *Cache) announce(s *stream, consumer Consumer, lastOffset, readBytes int
 		announceBytes += readBytes // Upcoming will start with the records of the current read
 	}
 	records := c.upcoming(s, consumer, announceBytes)
-	if len(records) == 0 { // probably the end of the old records, so do not ask again soon
-		s.pauseRecords = len(s.records) / 2 // wait until half of the announced records are read
+	if len(records) == 0 {
+		// The consumer probably has no more old records. Ask again only after it has read half of
+		// the records that are already in s.
+		s.pauseRecords = len(s.records) / 2
 	}
 	if n := len(s.records); n > 0 { // new records must follow those already announced
 		lastOffset = s.records[n-1].offset()

@@ -119,7 +119,8 @@ type account struct {
 // miss says whether the read goes to the disk. Cache hits count too, so that a scan keeps reading
 // ahead. roomBytes is the available cache memory.
 func (t *tally) charge(blockOffset int64, pages pageSet, miss bool, roomBytes int64) bool {
-	// Hits add accounts but no missCost, so the number of accounts needs its own limit.
+	// An account holds the running total of one block. Cache hits add accounts without raising
+	// t.missCost, so the number of accounts needs its own limit.
 	tooManyAccounts := int64(len(t.accounts)) > roomBytes/pageBytes
 	full := t.missCost > roomBytes || tooManyAccounts
 	if t.accounts == nil || full {

@@ -28,13 +28,14 @@ func (c *Cache) Cached(offset int64, sizeOf SizeFunc) []byte {
 	if c.misses(headExtent) {
 		return nil
 	}
-	// The size is 0 for an unreadable or invalid head, which extentOf rejects.
+	// An unreadable or invalid head gives size 0, and extentOf rejects that size.
 	size := sizeOf(c.fetch(headExtent))
 	recordExtent, ok := c.extentOf(offset, size)
 	if !ok {
 		return nil
 	}
-	c.chargeSingle(recordExtent, cacheHit) // hits count too, so that a scan keeps reading ahead
+	// Count the read even though it is a hit, so that the cache keeps reading ahead of a scan.
+	c.chargeSingle(recordExtent, cacheHit)
 	return c.fetch(recordExtent)
 }
 
@@ -75,9 +76,9 @@ var scratch = sync.Pool{New: func() any { return new(mmap.Aligned(mostSingleByte
 // record starts at pos, Copy returns the bytes of the first read. The errors are those of
 // segment.File.ReadDirect.
 func (c *Cache) Copy(f *segment.File, pos, sizeHint, readableBytes int64, sizeOf SizeFunc) ([]byte, error) {
-	if c.enter() {
-		// Count the miss, so that a block with many is loaded. The record's size is not known yet.
-		firstByte := extent{file: f, pos: pos, size: 1}
+	if isOpen := c.enter(); isOpen {
+		// Count the read as a miss, so that a block with many misses is loaded into the cache.
+		firstByte := extent{file: f, pos: pos, size: 1} // the record's size is not known yet
 		c.chargeSingle(firstByte, cacheMiss)
 		c.leave()
 	}

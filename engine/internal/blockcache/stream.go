@@ -101,9 +101,9 @@ func (set *streams) remove(s *stream) {
 	}
 }
 
-// put returns a stream to the set after take, as the most recently used one. A stream without
-// announced records is dropped instead. put also closes abandoned streams, and the queue's oldest
-// stream if the queue has too many.
+// put returns a stream to the set after take, as the most recently used one. A stream with no
+// upcoming records to read ahead is dropped instead. put also closes abandoned streams, and the
+// queue's oldest stream if the queue has too many.
 func (set *streams) put(s *stream, now time.Time) {
 	set.turn++
 	if len(s.records) > 0 {

@@ -25,7 +25,8 @@ func NewShare() *Share {
 // Release. EstimateMappings includes that total for stores that open later. Call ExpectMappings at
 // most once.
 func (s *Share) ExpectMappings(need MappingNeed) {
-	s.mappings = int64(need.Total() - need.Program) // Program counts those outside this store
+	// need is an estimate for the whole process. Subtract the mappings of the rest of the program.
+	s.mappings = int64(need.Total() - need.Program)
 	openStores.mappings.Add(s.mappings)
 }
 

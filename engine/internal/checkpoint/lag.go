@@ -24,8 +24,8 @@ func (l *Lag) Start(end int64) {
 // Limit returns the log offset from which puts must wait for a new checkpoint. maxBacklog is the
 // number of bytes by which dispatch may lag behind the log.
 //
-// The checkpoint advances with each sync of all queues, and may fall MaxLagDistances such syncs
-// behind. For example, with a sync every 200 MiB of log, the limit is 600 MiB past the checkpoint.
+// The checkpoint advances with each sync of all queues, and may lag by MaxLagDistances (3) such
+// syncs. For example, with a sync every 200 MiB of log, the limit is 600 MiB past the checkpoint.
 func (l *Lag) Limit(maxBacklog int64) int64 {
 	checkpointed := l.saved.Load()
 	// The checkpoint also lags by the dispatch backlog, so allow at least that much.

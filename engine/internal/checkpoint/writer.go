@@ -58,8 +58,8 @@ func (w *Writer) Name() string { return "checkpoint" }
 func (w *Writer) NoteLogDurable(offset int64) error { return w.file.NoteLogDurable(offset) }
 
 // Step saves the checkpoint if it has changed. It then records in Lag that the checkpoint covers
-// the last sync of the queues, which lets waiting puts continue. It does so even after an error,
-// because waiting would not help them.
+// the last sync of the queues, which lets waiting puts continue. Lag is updated even if the save
+// fails, because further waiting would not help the puts.
 func (w *Writer) Step(time.Time) (int, error) {
 	queuesSyncedOffset := w.Lag.synced.Load() // read first, so that the checkpoint covers this sync
 	err := w.Update()
@@ -119,8 +119,8 @@ func (w *Writer) Current() storedir.Checkpoint {
 		}
 	}
 	if w.Index != nil {
-		// Unlike the times above, this one is saved even if it is 0. The old time could make
-		// rebuilt index files seem durable, because they cover the same times as the lost ones.
+		// Overwrite IndexMs even with 0. Rebuilt index files cover the same times as the files that
+		// they replace, so the old IndexMs could make them seem durable before they are synced.
 		next.IndexMs = w.Index.DurableMs()
 		positions.Indexed, positions.IndexEnd = w.Dispatch.Indexed()
 		positions.IndexSlotsSum = w.Index.SlotsSum()
@@ -182,7 +182,9 @@ func (w *Writer) syncIndexIfDue(p storedir.Positions) {
 		return
 	}
 	if err := w.Index.SyncItems(); err != nil {
-		return // the checkpoint is valid without this sync, and the index reports lost writes
+		// Ignore the error: the checkpoint is valid without this sync. If writes were lost, the
+		// index reports that itself.
+		return
 	}
 	w.indexSynced = lastKeyedRecord + 1 // only later records count as new in the next call
 }

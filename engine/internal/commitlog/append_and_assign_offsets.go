@@ -140,11 +140,11 @@ func (l *Log) appendLight(m *message.Message, plan message.Plan, d *segment.Dead
 // reserve allocates disk blocks for the next size bytes of tail, and returns the memory into which
 // to encode those bytes. Normally dst is part of the mapping or of a transient buffer.
 //
-// A slow writer bypasses a mapping with huge pages, because each flush would write a whole huge
-// page. bypassMapping is then true, and dst is a scratch buffer that the caller must pass to
-// writeRecords.
+// If the mapping has huge pages and the write rate is low, each flush would write a whole huge page
+// for little data. bypassMapping is then true, and dst is a scratch buffer that the caller must
+// pass to writeRecords.
 func (l *Log) reserve(tail *segment.File, size int64, d *segment.Deadline) (dst []byte, bypassMapping bool, err error) {
-	for !tail.Allocated(size) { // allocate may only finish the work of an earlier append
+	for !tail.Allocated(size) { // allocate may have just waited for an earlier allocation
 		if err := l.allocate(tail, size, d); err != nil {
 			return nil, false, err
 		}
@@ -153,7 +153,7 @@ func (l *Log) reserve(tail *segment.File, size int64, d *segment.Deadline) (dst 
 	if err != nil {
 		return nil, false, err
 	}
-	if l.window == nil { // only the window can ask for a bypass
+	if l.window == nil { // no pages are prepared ahead of the writer
 		return dst, false, nil
 	}
 	bypassMapping = l.window.Bypass(tail.Base()+tail.Wrote(), size)

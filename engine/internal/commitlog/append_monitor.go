@@ -66,8 +66,8 @@ func (p *pulse) checkForStall(now time.Time) (end int64, grew bool) {
 		l.appendStalled.Store(false)
 		return end, grew
 	}
-	// Every append sets pulseAwake. While that is false, the lock is held for another purpose.
 	heldAtLastStep := !p.lockHeldSince.IsZero()
+	// Every append sets pulseAwake, so the lock's holder can be an append only if that flag is set.
 	sameAppend := heldAtLastStep && !grew && l.pulseAwake.Load()
 	if !sameAppend {
 		p.lockHeldSince = now
@@ -87,7 +87,8 @@ func (p *pulse) idle() time.Duration {
 
 // announceGrowth wakes the services whose work grows with the log. It does so once per stride,
 // which is 2 MiB of the log, or one file if files are smaller. p.grewTo and p.grewAt record the
-// last such wake-up. Log.Growing stays true for the duration growingFor after it.
+// last such wake-up. announceGrowth also updates Log.Growing, which is true until growingFor has
+// passed without a wake-up.
 func (p *pulse) announceGrowth(logEnd int64, now time.Time) {
 	l := p.log
 	stride := min(segment.StrideBytes, l.opt.Files.FileBytes)

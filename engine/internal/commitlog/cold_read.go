@@ -13,8 +13,9 @@ import (
 // known. The read extends to the end of the page that holds the record's header. A longer record
 // needs a second read.
 func firstReadBytes(pos, readableBytes int64) int64 {
+	const headerBytes = message.BlankBytes // size and magic, with which every record starts
 	n := pageBytes - pos%pageBytes
-	if n < message.BlankBytes { // the header continues on the next page
+	if n < headerBytes { // the header continues on the next page
 		n += pageBytes
 	}
 	return min(n, readableBytes)
@@ -75,7 +76,7 @@ func (l *Log) directView(f *segment.File, pos, sizeHint, readableBytes int64) (s
 		return segment.HeapView(record), nil
 	}
 	f.EndReadAhead() // a page fault must not bring the following pages into the page cache
-	// If the check fails, the page counts as uncached.
+	// If Resident returns an error, the page counts as uncached.
 	if resident, _ := f.Resident(pos, min(pageBytes, readableBytes)); resident {
 		return f.View(pos, readableBytes)
 	}

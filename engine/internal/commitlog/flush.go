@@ -34,8 +34,8 @@ func (l *Log) flushTo(limit flushPoint) error {
 		}
 		return err
 	}
-	// After this flush, all records stored before the time durableMs must be durable. They must
-	// therefore be completely written before the commit below, and lie before the limit.
+	// Choose a time durableMs such that all older records will be durable after this flush. A
+	// record qualifies if it is completely written before the commit below, and precedes the limit.
 	writtenBeforeMs := l.publishedMs()
 	limitMs := max(limit.ms, l.DurableMs()) // another flush may already have passed the limit
 	durableMs := min(writtenBeforeMs, limitMs)
@@ -45,9 +45,9 @@ func (l *Log) flushTo(limit flushPoint) error {
 	return l.syncAndCheckpoint(limit.offset, durableMs)
 }
 
-// syncAndCheckpoint syncs the log up to the offset limit, and on success stores durableMs. It
-// records any progress in the checkpoint, even after a failure, because the earlier files may have
-// been synced. The caller holds syncMu.
+// syncAndCheckpoint syncs the log up to the offset limit. On success, it publishes durableMs as the
+// store time before which all records are durable. It records any progress in the checkpoint, even
+// after a failure, because some files may have been synced. The caller holds syncMu.
 func (l *Log) syncAndCheckpoint(limit, durableMs int64) error {
 	flushedBefore := l.flushed.Load()
 	syncErr := l.syncFiles(limit)
@@ -214,7 +214,8 @@ func (l *Log) WaitDurable(end int64, d segment.Deadline) (err error) {
 	}
 	// Leave even after an error, or the next group commit could not begin.
 	lastToLeave := groupCommit.leave()
-	if lastToLeave && l.pool != nil { // groupReady has just become true
+	// With transient buffers, the flusher delays the next group commit until all writers have left.
+	if lastToLeave && l.pool != nil {
 		l.services.Flush.Waker.Wake()
 	}
 	return err

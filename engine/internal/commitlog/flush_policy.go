@@ -17,8 +17,8 @@ type flushPolicy struct {
 	thoroughInterval time.Duration
 }
 
-// newFlushPolicy derives the policy from the options. It flushes when a quarter of the cached log
-// is unflushed, within fixed limits, because only flushed data can leave the page cache.
+// newFlushPolicy derives the policy from the options. Only flushed data can leave the page cache,
+// so the flush threshold is a quarter of the cached log (ColdAfterBytes), within fixed limits.
 func newFlushPolicy(o *Options) flushPolicy {
 	thresholdBytes := max(o.ColdAfterBytes/4, leastFlushBytes)
 	p := flushPolicy{
@@ -26,7 +26,8 @@ func newFlushPolicy(o *Options) flushPolicy {
 		fileBytes:        o.Files.FileBytes,
 		thoroughInterval: o.FlushThoroughInterval,
 	}
-	if !o.SyncFlush { // with SyncFlush, a minimum would hide the last records from readers
+	// With SyncFlush, readers see only flushed records, so a flush must not wait for more pages.
+	if !o.SyncFlush {
 		p.leastPages = int64(o.FlushLeastPages)
 	}
 	return p

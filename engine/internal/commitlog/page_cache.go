@@ -185,10 +185,11 @@ func (c *PageCache) advance(cursorOffset *int64, limitOffset int64, call rangeCa
 // Recovery would otherwise fill memory, and the kernel would evict the consume queues that are
 // needed next.
 //
-// Within a file, both bounds are rounded down to a huge page, so a partly read page is left for the
-// next call. Without direct reads, DropBehind does nothing. It is safe for concurrent use.
+// Within a file, both bounds are rounded down to a stride (one huge page), so a partly read stride
+// is left for the next call. Without direct reads, DropBehind does nothing. It is safe for
+// concurrent use.
 func (l *Log) DropBehind(from, to int64) {
-	if l.blockCache == nil {
+	if l.blockCache == nil { // direct reads are off
 		return
 	}
 	for f := l.queue.Find(from); f != nil && f.Base() < to; f = l.queue.Find(f.End()) {

@@ -19,7 +19,8 @@ type Span struct {
 // has restarted at 0. Earlier then holds the log offset at which the old records end.
 func (s Span) Then(later Span) Span {
 	hasRecords := s.To > 0
-	// A record that lists a light message queue twice is merged twice, which is not a restart.
+	// The same record is merged twice if it lists a light message queue twice. That is not a
+	// restart, and shows as an overlap of the log ranges [From, To).
 	isNewRecord := later.From >= s.To
 	restarts := later.FromZero && hasRecords && isNewRecord
 	switch {

@@ -29,7 +29,7 @@ import (
 func (l *Log) Record(rec *message.Record, offset, sizeHint int64) (segment.View, error) {
 	maxViewBytes := int64(math.MaxInt64) // no limit so far
 	if len(l.skipped) > 0 {
-		skippedRange, ok := l.skipped.At(offset)
+		skippedRange, ok := l.skipped.At(offset) // the first range at or after offset
 		if ok && skippedRange.Contains(offset) {
 			return segment.View{}, fmt.Errorf("%w: offset %d is in the corrupt range [%d, %d), which recovery skipped",
 				ErrNotFound, offset, skippedRange.From, skippedRange.To)
@@ -55,7 +55,8 @@ func (l *Log) Record(rec *message.Record, offset, sizeHint int64) (segment.View,
 	var view segment.View
 	var err error
 	isOld := l.IsOld(offset)
-	mayBeUncached := isOld || offset < l.writtenFrom.Load() // or written before the log was opened
+	// Records below writtenFrom were written before the log was opened.
+	mayBeUncached := isOld || offset < l.writtenFrom.Load()
 	if mayBeUncached && l.opt.ColdRead != segment.ColdFault {
 		var residentBytes int64
 		view, residentBytes, err = l.coldView(f, pos, sizeHint, readableBytes, isOld)

@@ -165,6 +165,7 @@ func (s *scanner) run() (scan FileScan, err error) {
 	defer view.Release()
 	defer mmap.Recover(&err, mmap.GuardFaults()) // an unreadable page becomes an error
 	s.data = view.Bytes()
+	// The data before the log offset s.opt.Offset needs no verification, so the scan may omit it.
 	scan.Omitted = s.firstToVerify(s.opt.Offset - scan.Base)
 	pos := scan.Omitted
 	for {
@@ -203,7 +204,7 @@ func (s *scanner) firstToVerify(pos int64) int64 {
 		return pos
 	}
 	// Search backward in chunks for a record. A message body may look like a record, so a match
-	// counts only if consecutive records lead from the match to pos.
+	// may be false. lastRecordBefore returns 0 unless consecutive records lead from it to pos.
 	const chunkBytes = leastOmittedBytes
 	for to := pos; to > 0; to -= chunkBytes {
 		from := max(to-chunkBytes, 0)

@@ -70,7 +70,8 @@ func (t *Table) newQueue(topic string, id int32) *Queue {
 // markClosed marks the queue as closed, and removes it from the count of mapped or buffered queues.
 // Unless the queue is still being created, the caller must have called lockFiles.
 func (q *Queue) markClosed() {
-	if q.mayBuffer && !q.closed {
+	counted := q.mayBuffer && !q.closed // a queue that is always mapped is in neither count
+	if counted {
 		if q.buffered.Load() {
 			q.opt.usage.buffered.Add(-1)
 		} else {
@@ -122,7 +123,8 @@ func (t *Table) rebalance(unmapIdle bool) (err error) {
 }
 
 // becomeMapped makes a buffered queue write and read through mappings. The queue stays buffered if
-// it is closed, has no files, or cannot write its buffer. The next sync reports a write error.
+// it is closed, has no files, or cannot write its buffer. If the write fails, the error is left for
+// the next sync to report.
 func (q *Queue) becomeMapped() (mapped bool) {
 	if err := q.writeBuffer(); err != nil { // do the slow part without blocking Put
 		return false

@@ -161,8 +161,8 @@ func (q *Queue) discardBuffer() {
 // the queue's first file, it also creates the directories.
 func (q *Queue) createUnmapped(base int64) (*segment.File, error) {
 	if len(q.files.Files()) == 0 {
-		// A new topic directory is durable only after a sync of the root directory. Request that
-		// sync on return; otherwise it could run before the directory exists.
+		// A new topic directory is durable only after a sync of the root directory. The request
+		// for that sync is deferred, so that the sync cannot run before MkdirAll.
 		defer q.opt.usage.rootUnsynced.Store(true)
 		if err := fsutil.MkdirAll(q.dir); err != nil {
 			return nil, err

@@ -67,7 +67,8 @@ func (q *Queue) prepareSearch(files []*segment.File, lastOffset int64) bool {
 
 // searchEndBelow returns the length that the queue had when the log ended at logEnd: the queue
 // offset after the last entry whose record ends at or before logEnd. first is the queue offset at
-// which the first file starts. last is that of the last message, whose record must end past logEnd.
+// which the first file starts. last is the queue offset of the last message, whose record must end
+// past logEnd.
 func (q *Queue) searchEndBelow(logEnd, first, last int64) int64 {
 	c := q.cursor()
 	defer c.close()

@@ -52,7 +52,8 @@ func (in *Inspection) Step() (done bool, err error) {
 	case len(in.unread) > 0:
 		err = in.scan()
 	default:
-		err = fsutil.MkdirAll(in.queue.dir) // restore has not done this if there are no files
+		// in.restore creates a missing directory, but runs only for a queue that has files.
+		err = fsutil.MkdirAll(in.queue.dir)
 		done = true
 	}
 	if err != nil {
@@ -71,7 +72,7 @@ func (in *Inspection) restore(f *segment.File) error {
 	if q.closed {
 		return ErrClosed
 	}
-	q.rewrites++ // a concurrent sync of the file system may miss this change
+	q.rewrites++ // tells a concurrent syncfs that it may have missed a change
 	q.buffer.clearCachedEntries()
 	if err := fsutil.MkdirAll(q.dir); err != nil {
 		return err
@@ -108,7 +109,8 @@ func (in *Inspection) scan() error {
 }
 
 // firstPiece returns the queue offsets to handle in the next step: normally the first stepEntries
-// unexpired entries of ranges[0]. The piece never crosses the end of a file.
+// unexpired entries of ranges[0]. The piece never crosses the end of a file. Here a Hole is just a
+// range of queue offsets, whose entries may be valid.
 func (in *Inspection) firstPiece(ranges []Hole, stepEntries int64) Hole {
 	from := max(ranges[0].From, in.queue.Min())
 	to := min(ranges[0].To, in.queue.fileEnd(from))
@@ -145,7 +147,7 @@ func (in *Inspection) ReplayFrom() int64 {
 
 // FillStep handles the lost entries that dispatching the log again has not restored. Each call
 // rereads the next few hundred entries of in.holes, calls fill for each range that is still
-// invalid, and removes them from in.holes. HasHoles must be true.
+// invalid, and removes all the reread entries from in.holes. HasHoles must be true.
 func (in *Inspection) FillStep(fill func(Hole) error) error {
 	piece := in.firstPiece(in.holes, fillStepEntries)
 	stillLost, err := in.queue.Holes(piece)

@@ -102,12 +102,13 @@ func (t *Table) Settle() error {
 	if err != nil {
 		return fmt.Errorf("open consume queues: %w", err)
 	}
-	if t.opt.limitsMappings() && t.rootDir == nil {
+	queuesMayBeBuffered := t.opt.limitsMappings()
+	if queuesMayBeBuffered && t.rootDir == nil {
 		if t.rootDir, err = fsutil.Open(t.root); err != nil {
 			return fmt.Errorf("open consume queues: %w", err)
 		}
 	}
-	if !t.opt.Clean && t.opt.limitsMappings() {
+	if !t.opt.Clean && queuesMayBeBuffered {
 		// Before the crash, a buffered queue may have created a topic directory without a sync.
 		t.opt.usage.rootUnsynced.Store(true)
 	}
@@ -175,9 +176,8 @@ func eachParallel[T any](items []T, f func(*T) error) error {
 }
 
 // eachWithWorkers calls f for all items on at most the given number of goroutines, and returns the
-// joined errors. Workers may open files, so all concurrent calls share a limit on them, which
-// depends on the process's file descriptor limit. Each call gets one worker regardless of that
-// limit.
+// joined errors. Each call gets at least one worker. Workers may open files, so the process's file
+// descriptor limit also caps the total number of extra workers in all concurrent calls.
 func eachWithWorkers[T any](workers int, items []T, f func(*T) error) error {
 	errs := make([]error, len(items))
 	var nextItem atomic.Int64

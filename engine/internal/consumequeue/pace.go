@@ -116,8 +116,8 @@ func (t *Table) Hurry() { t.paced.Store(false) }
 //
 // If the store is in service and has buffered queues, there may be very many items. To leave CPU
 // time for puts and reads, eachPaced then handles one at a time and sleeps half of the time. This
-// delays the checkpoint, so it stops doing that when the log has grown to pacingDeadline. In all
-// other cases, items are handled in parallel.
+// pacing delays the checkpoint, so it ends when the log has grown to pacingDeadline. Without
+// pacing, items are handled in parallel.
 func eachPaced[T any](t *Table, items []T, f func(*T) error) error {
 	var firstErr atomic.Pointer[error]
 	runItem := func(item *T) error {

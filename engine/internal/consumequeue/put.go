@@ -94,10 +94,10 @@ func (q *Queue) compare(offset int64, e Entry, ext *ExtEntry) error {
 	return &ConflictError{Dir: q.dir, QueueOffset: offset, Have: have, Want: e}
 }
 
-// isAddressOf checks the tags code field of the existing entry at a queue offset. It reports
-// whether the field holds the address of the data in want, in the queue's extension files.
+// isAddressOf reports whether tagsCode, from the existing entry at a queue offset, is the address
+// of want in the queue's extension files. An address at which nothing can be read also matches.
 //
-// If want is nil, or nothing can be read at the address, the data is not compared.
+// want is nil if the caller has no extension data to compare.
 func (q *Queue) isAddressOf(offset, tagsCode int64, want *ExtEntry) bool {
 	if !IsExtAddress(tagsCode) {
 		return false
@@ -155,8 +155,8 @@ func (q *Queue) isTorn(offset, address int64) bool {
 	if uint32(address) != 0 {
 		return false
 	}
-	// The first address of a queue normally refers to byte 0, so its low bits are rightly zero.
-	// The address is therefore torn only if it is not the first.
+	// A queue's first address normally refers to byte 0, so its low bits are zero even when it is
+	// intact. This address therefore counts as torn only if an earlier entry also has an address.
 	for earlier := q.min.Load(); earlier < offset; earlier++ {
 		if e, err := q.at(earlier); err == nil && IsExtAddress(e.TagsCode) {
 			return true
@@ -228,7 +228,7 @@ func (q *Queue) Reset(offset int64) error {
 // queue's files, discards the entries in memory, and sets Min and Max to offset.
 func (q *Queue) reset(offset int64) error {
 	q.raiseMin(q.max.Load()) // readers now see an empty queue
-	q.rewrites++             // a concurrent sync of the file system may miss this change
+	q.rewrites++             // tells a concurrent syncfs that it may have missed a change
 	q.ahead = nil
 	if err := q.held.dropAll(q.files, time.Now()); err != nil {
 		return fmt.Errorf("reset consume queue %s: %w", q.dir, err)

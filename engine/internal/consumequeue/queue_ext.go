@@ -60,8 +60,10 @@ func (q *Queue) openExt() (*extFiles, error) {
 	o.Files.FileBytes = o.ExtFileBytes
 	o.Files.Allocate = segment.Sparse
 	o.Files.Lazy = false
-	o.Files.CloseFullFiles = false // nothing rebuilds a removed file, so it must stay usable
-	// If the queue has no address, highestAddress is 0, and resume discards all entries.
+	// Nothing rebuilds an extension file that another process removes. An open descriptor keeps
+	// such a file usable.
+	o.Files.CloseFullFiles = false
+	// If the queue refers to no extension entry, highestAddress is 0, and resume discards them all.
 	_, highestAddress, _, err := q.addressBounds()
 	if err != nil {
 		return nil, err
@@ -85,8 +87,8 @@ func (q *Queue) closeExt() {
 	q.ext.mu.Lock()
 	defer q.ext.mu.Unlock()
 	if q.closed {
-		// Opening discards the extension entries that the queue does not refer to. A closed queue
-		// cannot be read, so they would all be discarded.
+		// Prevent reopening, which discards the extension entries that the queue does not refer to.
+		// A closed queue cannot be read, so it would seem to refer to none.
 		q.extDisabled = true
 	}
 	if x := q.ext.open.Swap(nil); x != nil {
@@ -104,7 +106,7 @@ func (q *Queue) PutExtended(offset int64, e Entry, storeMs int64) error {
 // the extension address, or the real tags code if the append failed.
 func (q *Queue) extend(e *ExtEntry) (tagsCode int64) {
 	x := q.useExt()
-	if x == nil {
+	if x == nil { // the queue has no extension, or cannot open it
 		return e.TagsCode
 	}
 	address, err := x.Put(*e)
@@ -127,8 +129,8 @@ func (q *Queue) Extended(tagsCode int64) (ExtEntry, bool) {
 	return x.Get(tagsCode, nil)
 }
 
-// trimExt deletes the extension files that no live queue entry refers to.
-// It does nothing if no live entry has an address, or the extension is disabled or unavailable.
+// trimExt deletes the extension files that precede the first one that an unexpired entry refers to.
+// It does nothing if there is no such entry, or if the extension is disabled or unavailable.
 func (q *Queue) trimExt(now time.Time) error {
 	if q.opt.ExtRoot == "" {
 		return nil

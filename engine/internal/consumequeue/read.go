@@ -71,12 +71,12 @@ const (
 // Otherwise it uses the mapping, and opens the file if necessary. It returns ErrNotFound if the
 // file is being deleted.
 func viewOf(f *segment.File, pos, n int64, copied bool) (segment.View, error) {
-	if copied && n >= 0 {
+	if copied && n >= 0 { // f.View below rejects a negative n
 		b := make([]byte, n)
 		err := readFile(f, b, pos)
 		return segment.HeapView(b), err
 	}
-	// A closed file and a negative n are left to View, which rejects both.
+	// Ignore ErrClosed here: f.View then fails too, which gives ErrNotFound.
 	if err := f.EnsureOpen(); err != nil && !errors.Is(err, segment.ErrClosed) {
 		return segment.View{}, fmt.Errorf("consume queue: %w", err)
 	}

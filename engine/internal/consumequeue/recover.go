@@ -65,6 +65,7 @@ func (q *Queue) scanForEnd(files []*segment.File) (result scanState, skippedFile
 		// opening would extend or create the broken file.
 		startFile = 0
 	}
+	// Within the scanned files, a binary search may pass over the durable entries.
 	var skipBelow int64 // log offset; 0 makes the scan read every entry
 	if q.opt.SearchEnd && q.opt.limitsMappings() {
 		skipBelow = durableLogEnd

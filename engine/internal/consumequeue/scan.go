@@ -149,7 +149,7 @@ func (s *scanState) skip(f *segment.File, logOffset int64) error {
 		probe.end = midByte
 		rejected := probe.accept(twoEntries[:])
 		secondQueueOffset := midByte/EntryBytes + 1
-		secondIsMessage := probe.last.offset == secondQueueOffset
+		secondIsMessage := probe.last.offset == secondQueueOffset // false for a placeholder entry
 		canSkipBoth := len(rejected) == 0 && secondIsMessage && probe.logEnd <= logOffset
 		if canSkipBoth {
 			*s = probe // moves s.end past the two entries
@@ -165,7 +165,7 @@ func (s *scanState) skip(f *segment.File, logOffset int64) error {
 func (s *scanState) accept(piece []byte) (rest []byte) {
 	for ; len(piece) >= EntryBytes; piece = piece[EntryBytes:] {
 		e := DecodeEntry(piece)
-		if !e.IsPrefill() {
+		if !e.IsPrefill() { // a placeholder is always accepted, but is not a message
 			if !e.Valid() || e.PhysicalOffset < s.logEnd {
 				break
 			}

@@ -151,8 +151,8 @@ func (q *Queue) firstUnexpired(lo, hi, logStart int64) (int64, error) {
 	if err != nil {
 		return 0, err
 	}
-	// The search has skipped any placeholders and corrupt entries between its two results. The
-	// record of a corrupt entry may still exist, so pass over only the leading placeholders.
+	// Placeholders and corrupt entries may lie between lastExpired and firstLive. A corrupt entry
+	// counts as unexpired, because its record may still exist. firstMessage stops at such an entry.
 	afterExpired := max(lastExpired+1, lo) // lastExpired is -1 if nothing has expired
 	return c.firstMessage(afterExpired, firstLive), nil
 }

@@ -42,7 +42,8 @@ func (q *Queue) Sync(leastPages int) (synced int64, err error) {
 }
 
 // sync syncs each file that is full or has leastPages dirty pages, and then drops old entries from
-// the page cache. A sync of Everything first erases stale entries. The caller must hold syncMu.
+// the page cache. If leastPages is Everything, it first erases stale entries. The caller must hold
+// syncMu.
 func (q *Queue) sync(leastPages int) (syncedBytes int64, err error) {
 	if q.buffered.Load() {
 		defer func() { // syncing opens files, which a buffered queue must not keep open
@@ -60,7 +61,7 @@ func (q *Queue) sync(leastPages int) (syncedBytes int64, err error) {
 		if !fileSyncDue(f.Flushed(), f.ReadPosition(), f.Size(), int64(leastPages)) {
 			continue
 		}
-		if ext := q.ext.open.Load(); ext != nil { // first, because the entries refer to it
+		if ext := q.ext.open.Load(); ext != nil { // before f, whose entries refer to the extension
 			if err := ext.Sync(); err != nil {
 				return syncedBytes, err
 			}
@@ -79,8 +80,8 @@ func (q *Queue) sync(leastPages int) (syncedBytes int64, err error) {
 	return syncedBytes, nil
 }
 
-// checkIntact opens a file that is about to be synced, and checks that it has not lost entries. If
-// it has, the error wraps segment.ErrTruncated, so that the queue is repaired.
+// checkIntact opens a file that is about to be synced, and checks it for lost entries. If any are
+// lost, the error wraps segment.ErrTruncated, so that the queue is repaired.
 func (q *Queue) checkIntact(f *segment.File) error {
 	lengthErr := missingAsTruncated(f.CheckLength()) // first, because opening may extend the file
 	openErr := f.EnsureOpen()

@@ -72,7 +72,7 @@ func (t *Table) Sync(leastPages int, truncated func(q NamedQueue, err error)) (s
 }
 
 // groupForSync returns the mapped queues that have a file to sync, the other mapped queues, and the
-// buffered queues whose buffers must be written.
+// buffered queues whose buffers must be written. leastPages is as in [Queue.Sync].
 func (t *Table) groupForSync(leastPages int) (dirty, clean, buffered []*NamedQueue) {
 	all := t.All()
 	for i := range all {
@@ -80,7 +80,9 @@ func (t *Table) groupForSync(leastPages int) (dirty, clean, buffered []*NamedQue
 		switch {
 		case q.buffered.Load():
 			_, entries := q.buffer.unwritten()
-			if leastPages <= Everything || len(entries) >= queueBufferBytes {
+			syncAll := leastPages <= Everything
+			bufferFull := len(entries) >= queueBufferBytes
+			if syncAll || bufferFull {
 				buffered = append(buffered, q)
 			}
 		case q.syncDue(leastPages):
@@ -135,8 +137,9 @@ func (t *Table) Recoverable(logStart int64) bool {
 const maxSeparateSyncs = 8192
 
 // tooManyToSync reports whether one sync of the file system should replace the separate syncs of
-// the buffered queues. A file system sync cannot be paced, and also writes unrelated dirty data. It
-// pays off only for very many queues, or for many new files, which need up to four syncs each.
+// the buffered (unmapped) queues. A file system sync cannot be paced, and also writes unrelated
+// dirty data. It pays off only for very many queues, or for many new files, which need up to four
+// syncs each. MaxMapped also serves as the limit on new files.
 func (t *Table) tooManyToSync(queues []*NamedQueue) bool {
 	newFiles := 0
 	for _, q := range queues {
@@ -211,7 +214,8 @@ func (q *Queue) markSynced(queueEndByte, rewritesBeforeSync int64, device uint64
 	q.writeMu.Lock()
 	defer q.writeMu.Unlock()
 	failedEarlier := q.syncErr != nil || segment.WritesLost(q.eraseErr)
-	if failedEarlier || q.rewrites != rewritesBeforeSync { // the sync may have missed a rewrite
+	// A rewrite is any change other than an append. The sync may have missed a new one.
+	if failedEarlier || q.rewrites != rewritesBeforeSync {
 		return 0, false
 	}
 	for _, f := range unsyncedFiles(q.files) {

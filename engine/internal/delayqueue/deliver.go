@@ -44,7 +44,7 @@ func (d *Queues) Deliver(level int, offset int64, entry schedule.Entry) error {
 		return skip(err)
 	}
 	defer view.Release()
-	// Verify even a recent record, because the copy gets a new checksum.
+	// Always verify the record: the delivered copy gets a new checksum, which hides corruption.
 	if _, _, err := message.Check(view.Bytes()[:rec.Size], message.CheckOptions{}); err != nil {
 		return skip(d.Log.Corruption(entry.PhysicalOffset, err))
 	}
@@ -71,7 +71,7 @@ func (d *Queues) putUnlessDeleted(m *message.Message, originalOffset int64) erro
 	return d.Dispatch.WithDeletions(func(deleted storedir.DeletedTopics) error {
 		deletedSincePut := func(topic string) bool { return originalOffset < deleted[topic].Before }
 		// The store forgets deletions before the start of the log. If the original is that old, its
-		// topic may have been deleted too.
+		// topic may have been deleted without a trace, so the message is dropped as well.
 		if deletedSincePut(m.Topic) || originalOffset < d.Log.Min() {
 			return nil
 		}
@@ -107,7 +107,7 @@ func dropLightQueues(m *message.Message, drop func(topic string) bool) {
 // The new record can exceed the record size limit, for example because the destination topic has a
 // longer name. To make it fit, putAgain first drops the properties that held the destination
 // (REAL_TOPIC and REAL_QID), and then the property that lists its light message queues (LMQ). It
-// also drops that list if it is invalid, which RocketMQ 4.9 does not check.
+// also drops an invalid list, which RocketMQ 4.9 may have stored without checking it.
 func (d *Queues) putAgain(m *message.Message) (commitlog.Position, error) {
 	pos, err := d.putWithout(m) // the first attempt keeps all properties
 	if isRejected(err) {

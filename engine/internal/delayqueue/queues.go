@@ -76,7 +76,8 @@ func (d *Queues) Entry(level int, offset int64) (schedule.Entry, bool) {
 	}
 	entry, ok := q.Read(offset)
 	if !ok {
-		return lostEntry, d.isLost(q, level, offset) // false if it may become readable later
+		permanentlyLost := d.isLost(q, level, offset)
+		return lostEntry, permanentlyLost
 	}
 	// In these queues, TagsCode normally holds the delivery time. If the queue has extension
 	// files, it may hold the address of an extension entry, which has the real value.

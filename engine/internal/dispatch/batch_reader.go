@@ -104,7 +104,7 @@ func (r *batchReader) read(b *batch, from, limit int64) {
 // range starts with skipped corrupt data or end-of-file padding, it only advances b.next. If the
 // first record extends past limit, it reads nothing. The caller must release b.view.
 func (r *batchReader) fill(b *batch, limit int64) (err error) {
-	if skipped, ok := r.log.Skipped().At(b.from); ok {
+	if skipped, ok := r.log.Skipped().At(b.from); ok { // the first corrupt range at or after b.from
 		if skipped.Contains(b.from) {
 			b.next = skipped.To
 			return nil
@@ -245,7 +245,7 @@ func (r *batchReader) prepare(job *job) {
 	if r.indexTags {
 		keys.Tags = properties.Tags
 	}
-	keys.Unprepare()                       // jobs are reused, so it may hold the hashes of another record
+	keys.Unprepare()                       // discards the hashes of the job's previous record
 	if rec.PhysicalOffset >= r.indexFrom { // earlier records are already indexed
 		r.index.Prepare(keys)
 	}

@@ -45,6 +45,7 @@ func (d *Dispatcher) catchUp(now time.Time) (records int) {
 	if p.replayedTo >= d.nextOffset.Load() {
 		p.unfilled = p.work(p.unfilled, d.fill)
 	}
+	// The pass ends when no repair is active any more, or when all have finished phase 3.
 	if unfinished := len(p.active) > 0 && len(p.unfilled) > 0; unfinished {
 		return max(records, 1)
 	}
@@ -145,7 +146,9 @@ func (d *Dispatcher) examine(m *member) (done bool) {
 // examineIndex deletes the index files from the first truncated one on, and sets the log offset
 // from which records must be indexed again.
 func (d *Dispatcher) examineIndex(m *member) {
-	d.quarantine.change(func() { // under the lock, so that Indexed sees both changes together
+	// change takes the quarantine's lock, so that Indexed sees the deletion of the files and the
+	// new m.missingFrom together.
+	d.quarantine.change(func() {
 		filesBefore := len(d.index.Files())
 		intactTo := d.index.Repair()
 		lostFiles := len(d.index.Files()) != filesBefore
@@ -169,7 +172,7 @@ func (d *Dispatcher) examineQueue(m *member) (done bool) {
 		}
 		qt.pass.operationsLeft--
 		inspectionDone, err := m.inspection.Step()
-		if err != nil { // any of its entries may be lost
+		if err != nil { // any entry may be lost, so the next attempt replays the whole log
 			qt.fail(m, d.log.Min(), err)
 			return true
 		}
@@ -179,7 +182,8 @@ func (d *Dispatcher) examineQueue(m *member) (done bool) {
 		intactTo = m.inspection.ReplayFrom()
 		lostEntries = m.inspection.HasHoles()
 	}
-	qt.set(m, d.resumeAt(m, intactTo, lostEntries), m.reason)
+	missingFrom := d.resumeAt(m, intactTo, lostEntries)
+	qt.set(m, missingFrom, m.reason)
 	m.examined = true
 	return true
 }
@@ -299,8 +303,8 @@ func (d *Dispatcher) fillHole(m *member, queue *consumequeue.Queue, hole consume
 }
 
 // finishFilling is the last step in replacing a queue's lost entries with placeholders. It replaces
-// those that have already expired. If earlier steps wrote placeholders, it also moves the start of
-// the queue past them.
+// the lost entries that have already expired. If earlier steps wrote placeholders, the queue may
+// now begin with one, so it also recomputes the queue's first offset.
 func (d *Dispatcher) finishFilling(m *member, queue *consumequeue.Queue) error {
 	if err := queue.FillExpired(); err != nil {
 		return err

@@ -63,7 +63,8 @@ func (d *Dispatcher) recordDeletion(topic string, deletion storedir.DeletedTopic
 		return nil // neither recovery nor a delayed message can bring the topic back
 	}
 	// The deletion hides the topic's records below the log offset deletion.Before, so the log must
-	// be durable up to there. Otherwise new records could get hidden offsets after a power failure.
+	// be durable up to there. Otherwise a power failure could shorten the log, and new records of
+	// the topic would be written below that offset and be hidden too.
 	if err := d.log.Flush(); err != nil {
 		return err
 	}

@@ -244,9 +244,9 @@ func (d *Dispatcher) dispatchRange(from, limit int64) (records int, err error) {
 	return records, nil
 }
 
-// Idle returns how long the dispatcher may sleep: not at all while it has records to dispatch,
-// until the next repair attempt if anything is quarantined, and otherwise until it is woken. It
-// implements service.Options.Idle.
+// Idle returns how long the dispatcher may sleep: not at all while it has records to dispatch or is
+// recovering, until the next repair attempt if anything is quarantined, and otherwise until it is
+// woken. It implements service.Options.Idle.
 func (d *Dispatcher) Idle() time.Duration {
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -260,7 +260,8 @@ func (d *Dispatcher) Idle() time.Duration {
 }
 
 // dispatchBatch dispatches the records of a batch and then releases the batch's mapped bytes. It
-// returns the number of records dispatched, and any error from reading or dispatching them.
+// returns the number of records dispatched, and any error from reading or dispatching them. A batch
+// of only padding or skipped corrupt data counts as one record.
 func (d *Dispatcher) dispatchBatch(b *batch) (records int, err error) {
 	defer b.view.Release()
 	defer mmap.Recover(&err, mmap.GuardFaults())
@@ -281,7 +282,7 @@ func (d *Dispatcher) dispatchBatch(b *batch) (records int, err error) {
 		return records, fmt.Errorf("dispatch the record at commit log offset %d: %w", b.next, b.err)
 	}
 	d.nextOffset.Store(b.next)
-	return max(records, 1), nil // a batch of only padding or skipped corrupt data counts as 1
+	return max(records, 1), nil
 }
 
 // prefetch prefetches the index slots that the jobs will update.
@@ -390,7 +391,7 @@ func (d *Dispatcher) checkQueuesComplete() error {
 	if completeBelow >= confirmedEnd {
 		return nil
 	}
-	// The remaining bytes may be only the first part of a record, which is then not confirmed yet.
+	// confirmedEnd may lie inside the next record. A partly confirmed record needs no entry yet.
 	d.read(d.batch, completeBelow, confirmedEnd)
 	defer d.batch.view.Release()
 	if d.batch.incomplete() {

@@ -15,6 +15,7 @@ func (d *Dispatcher) Lag(now time.Time) Lag {
 	// Read the log's counters first, so that records dispatched meanwhile do not count as lag.
 	appendedSinceOpen := d.log.Snapshot().Appends
 	logEnd := d.log.Committed()
+	// A message that was skipped because its queue is quarantined still counts as lag.
 	dispatchedSinceOpen := d.records.Load() - d.recordsAtOpen - d.quarantine.missed.Load()
 	dispatchedTo := d.Offset()
 	if dispatchedTo >= logEnd {

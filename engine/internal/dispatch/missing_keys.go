@@ -19,8 +19,7 @@ const (
 // the log offset "from". The later file starts with the key firstHash of the record at "to".
 //
 // It examines at most a few thousand records, within keySearchBytes. If none of them has a key, a
-// file is unlikely to be missing. If it meets newly corrupt data, it assumes that the data held
-// keys.
+// file is unlikely to be missing. If one of them cannot be read, it is assumed to have keys.
 func HasKeysBetween(log *commitlog.Log, set *index.Set, indexTags bool, from, to int64, firstHash int32) bool {
 	reader := batchReader{log: log, index: set, indexTags: indexTags, queuesFrom: skipQueues}
 	reader.readAhead = new(segment.ReadAhead)

@@ -99,7 +99,7 @@ func (qt *quarantine) summarize(completeBelow int64) {
 	// Each repair gives the index a new version, so that a search can detect a concurrent repair.
 	if qt.members[indexKey] != nil {
 		qt.indexVersion.Store(indexIncomplete)
-	} else if qt.indexVersion.Load() == indexIncomplete { // the index has just been released
+	} else if qt.indexVersion.Load() == indexIncomplete { // the index has just left quarantine
 		qt.indexRepairs++
 		qt.indexVersion.Store(1 + qt.indexRepairs) // versions start at 1
 	}
@@ -252,7 +252,7 @@ func (qt *quarantine) fail(m *member, missingFrom int64, reason error) {
 // during the attempt is now complete and is released from quarantine.
 func (qt *quarantine) endPass(now time.Time) {
 	qt.change(func() {
-		for key := range qt.pass.active {
+		for key := range qt.pass.active { // the members that did not fail
 			delete(qt.members, key)
 		}
 		qt.pass = nil

@@ -6,8 +6,8 @@ import (
 )
 
 // Resume is the last phase of recovery. It corrects the first offset of each queue and tells the
-// commit log which queue offsets to assign next. If some records are still undispatched, the caller
-// must also advance those offsets past them.
+// commit log which queue offsets to assign next. Undispatched records have used up queue offsets
+// too. Resume skips these offsets in light queues (LMQ); the caller must do so in all other queues.
 //
 // wholeLogDispatched means that the queues already hold every entry that the log can supply.
 // Entries that are still missing are then treated as lost.
@@ -60,7 +60,8 @@ func (d *Dispatcher) raiseLightOffsets() (err error) {
 		d.read(d.batch, at, d.recoveryEnd)
 		for i := range d.batch.jobs {
 			job := &d.batch.jobs[i]
-			// If a queue is quarantined, the scan also covers records that were already dispatched.
+			// If a queue is quarantined, d.Offset() may be below nextOffset. The records in between
+			// have already been dispatched, so do not count them.
 			if job.record.PhysicalOffset >= d.nextOffset.Load() {
 				d.backlogAtOpen++
 			}

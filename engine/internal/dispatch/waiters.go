@@ -33,7 +33,7 @@ func (w *Waiters) notify(topic []byte, id int32) {
 	}
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	// A key literal avoids copying the topic.
+	// The key is written out twice, because keeping it in a variable would copy the topic.
 	if group := w.queues[commitlog.QueueKey{Topic: string(topic), ID: id}]; group != nil {
 		close(group.ready)
 		delete(w.queues, commitlog.QueueKey{Topic: string(topic), ID: id})

@@ -48,7 +48,7 @@ type newestItems struct {
 }
 
 // auditItems checks the order and the links of the items. It returns the values that the slots and
-// the header must have to match these items.
+// the header need in order to match these items.
 func (l Layout) auditItems(b []byte, h Header, fault func(int, string)) (expected newestItems, usedSlots int32) {
 	faultf := func(n int, format string, args ...any) {
 		fault(n, fmt.Sprintf("index item %d ", n)+fmt.Sprintf(format, args...))

@@ -71,9 +71,9 @@ func (c *Cursor) Peek() bool {
 	return c.peeked
 }
 
-// Next advances to the next candidate. It returns false if there are no more candidates, in which
-// case it releases the current file, or if an error occurs; see Err. A record that has the same key
-// several times is returned once.
+// Next advances to the next candidate. If there is none, it releases the current file and returns
+// false. It also returns false after an error; see Err. A record that has the same key several
+// times is returned once.
 func (c *Cursor) Next() (ok bool) {
 	if c.peeked {
 		c.peeked = false

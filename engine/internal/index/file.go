@@ -179,7 +179,7 @@ func (f *File) advanceHeader(n int32, item Item, storeMs int64) {
 		f.usedSlots++
 		binary.BigEndian.PutUint32(f.mapped[usedSlotsAt:], uint32(f.usedSlots))
 	}
-	// After the first item, a field is written only if its value changes.
+	// The first item always writes both end fields. A later item writes only a changed value.
 	isFirst := n == 1
 	if f.endPhysical.Load() != item.Physical || isFirst {
 		f.endPhysical.Store(item.Physical)

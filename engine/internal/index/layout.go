@@ -18,7 +18,8 @@ const usualRatio = DefaultItems / DefaultSlots
 //
 // It first tries the caller's guess and RocketMQ's default ratio of items to slots, which takes a
 // few small reads. Finding any other layout requires reading the whole file. ok is false if the
-// layout cannot be determined, because the file is corrupt or has no items to check.
+// layout cannot be determined. For a file without items, only those two candidates are tried, and
+// the first with the right file size is accepted.
 func (e Listed) Layout(guess Layout) (layout Layout, ok bool, err error) {
 	f, err := fsutil.Open(e.Path)
 	if err != nil {
@@ -39,7 +40,7 @@ func (e Listed) Layout(guess Layout) (layout Layout, ok bool, err error) {
 		if e.Empty() || score == perfectScore || unfinished {
 			return candidate, true, nil
 		}
-		if failsOneCheck && !ok { // the answer unless another layout fits better
+		if failsOneCheck && !ok { // keep the first near fit as a fallback
 			layout, ok = candidate, true
 		}
 	}
@@ -81,7 +82,8 @@ func (e Listed) searchLayout(b []byte, guess Layout) (best Layout, ok bool) {
 		// If the caller's guess also gives the right size, this may be a corrupt file with the
 		// guessed layout. Overrule the guess only after checking every item.
 		if consistent && guess.FileBytes() == e.Bytes {
-			layout.Audit(b, unfinished, func(int, string) { consistent = false })
+			onFault := func(int, string) { consistent = false }
+			layout.Audit(b, unfinished, onFault)
 		}
 		if !consistent {
 			continue

@@ -37,8 +37,9 @@ func (f *File) liveBytes(logStart int64) int64 {
 		unexpiredShare := float64(end-logStart) / float64(end-begin)
 		neededBytes = int64(unexpiredShare * float64(neededBytes))
 	}
-	if f.full.Load() { // its slots are in the page cache too
-		neededBytes += int64(f.layout.itemPosition(1))
+	if f.full.Load() { // a full file's hash slots are in the page cache too
+		bytesBeforeFirstItem := int64(f.layout.itemPosition(1))
+		neededBytes += bytesBeforeFirstItem
 	}
 	return neededBytes
 }

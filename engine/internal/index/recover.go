@@ -131,6 +131,7 @@ func (s *Set) planRecovery() (plans []recoveryPlan, err error) {
 			return nil, fmt.Errorf("index: read %s: %w", f.Path(), err)
 		}
 		begin := f.beginPhysical.Load()
+		// A gap between two files is normal if the records in the gap have no keys.
 		afterGap := plan.items > 0 && begin > previousEnd
 		if afterGap && s.opt.HasKeysBetween != nil && s.opt.HasKeysBetween(previousEnd, begin, plan.firstHash) {
 			s.logger.Warn("an index file is missing; rebuilding the index from that point in the log",
@@ -140,7 +141,8 @@ func (s *Set) planRecovery() (plans []recoveryPlan, err error) {
 		previousEnd = f.endPhysical.Load()
 		plans = append(plans, plan)
 		fullAndIntact := plan.items == f.Len() && f.full.Load()
-		if !plan.headerAgrees && !fullAndIntact { // items may be lost, so drop the later files
+		hasAllItems := plan.headerAgrees || fullAndIntact
+		if !hasAllItems { // items may be lost, so drop the later files
 			break
 		}
 	}
@@ -188,8 +190,8 @@ func (f *File) planRecovery(knownDurable bool, slotsSum uint32) (plan recoveryPl
 		if !h.timesAgree(last) {
 			return recoveryPlan{}, nil // keep nothing: all item times depend on the header's times
 		}
-		// The slots of a partly filled file are lost if its writer is killed. That looks like a
-		// clean shutdown if someone removes the abort marker, so check the last item's slot.
+		// knownDurable is wrong if the writer was killed and someone then removed the abort marker.
+		// A partly filled file has then lost its slots, so check the last item's slot.
 		lastSlot := f.layout.SlotOf(last.Hash)
 		slotsStale := !f.full.Load() && uint32(f.layout.Slot(f.mapped, lastSlot)) < uint32(itemCount)
 		offsetsAgree := first.Physical == h.BeginPhysical && last.Physical == h.EndPhysical
@@ -381,7 +383,7 @@ func (f *File) itemsBelow(savedItems int, limit int64) int {
 	if savedItems > 0 {
 		previousOffset = f.layout.Item(f.mapped, savedItems).Physical
 	}
-	n := savedItems + 1
+	n := savedItems + 1 // items are numbered from 1
 	for ; n < endItem; n++ {
 		item := f.layout.Item(f.mapped, n)
 		if f.looksCorrupt(n, item, previousOffset) {
@@ -395,7 +397,7 @@ func (f *File) itemsBelow(savedItems int, limit int64) int {
 	lastIntact := n - 1
 	// A power failure can leave a disk sector zeroed. If the last item spans two sectors, it may
 	// look valid although its second half is lost. Keep it only if it matches the header's end
-	// offset and time. Otherwise its record will be indexed again.
+	// offset and time. The record of a dropped item will be indexed again.
 	mayBeTorn := lastIntact > savedItems && f.spansSectors(lastIntact)
 	if mayBeTorn && !h.confirms(lastIntact, f.layout.Item(f.mapped, lastIntact)) {
 		return lastIntact - 1
@@ -441,7 +443,9 @@ func (s *Set) Truncate(limit int64) error {
 		if err := s.deleteFrom(i + 1); err != nil {
 			return err
 		}
-		const savedItems = 0 // rebuild all slots, because those on disk may point at removed items
+		// The slots on disk may point at removed items. Treating no item as saved makes repair
+		// rebuild all slots.
+		const savedItems = 0
 		var keepItems int
 		err := mmap.Guard(func() error {
 			keepItems = f.itemsBelow(savedItems, limit)

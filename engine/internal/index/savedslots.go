@@ -134,7 +134,7 @@ func (f *File) savedItems(sum uint32) int {
 // items are durable, so recovery keeps them without reading them.
 //
 // slots holds the slots as read from the file. checksum comes from the checkpoint, and is 0 if no
-// slots were saved. The result is 0 if the slots do not match it, or refer to an item past
+// slots were saved. The result is 0 if the slots do not match checksum, or refer to an item past
 // itemCount.
 func SavedItems(path string, slots []byte, itemCount int, checksum uint32) int {
 	if checksum == 0 || crc32.Update(nameSum(path), crc32.IEEETable, slots) != checksum {

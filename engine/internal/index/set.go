@@ -226,8 +226,8 @@ func (s *Set) setFiles(files []*File) { s.files.Store(&files) }
 func (s *Set) Files() []*File { return *s.files.Load() }
 
 // EndPhysical returns the log offset of the last indexed record, or -1 if the index is empty. All
-// earlier records have been indexed. After Recover, the caller resumes adding records with this
-// one.
+// earlier records have been indexed. After Recover, the caller resumes indexing at the returned
+// offset.
 func (s *Set) EndPhysical() int64 {
 	if f := s.lastNonEmptyFile(); f != nil {
 		return f.endPhysical.Load()

@@ -62,19 +62,20 @@ func (f *File) dropSlots() error {
 func (f *File) newestItemInSlot(mapped []byte, slot int) int32 {
 	f.slotsMu.RLock()
 	defer f.slotsMu.RUnlock()
-	if table := f.slotTable.Load(); table != nil {
+	if table := f.slotTable.Load(); table != nil { // the slots in the file may be out of date
 		return table.get(slot)
 	}
 	position := f.layout.slotPosition(slot)
 	if f.slotsAreCold.Load() && f.full.Load() {
-		encoded := f.readCold(mapped[position:position+SlotBytes], position) // avoids a major page fault
+		// The slot is probably not in the page cache. readCold avoids a major page fault.
+		encoded := f.readCold(mapped[position:position+SlotBytes], position)
 		return int32(binary.BigEndian.Uint32(encoded))
 	}
 	return int32(mmap.LoadUint32BE(mapped, position))
 }
 
-// prefetch loads the slot for a hash into the CPU cache. It is safe for concurrent use, because a
-// prefetch of unmapped memory does nothing.
+// prefetch loads the slot for a hash into the CPU cache. It is safe for concurrent use, even while
+// the file is being unmapped, because a prefetch of unmapped memory does nothing.
 func (f *File) prefetch(hash int32) {
 	slot := f.layout.SlotOf(hash)
 	if t := f.slotTable.Load(); t != nil {

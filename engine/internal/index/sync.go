@@ -26,8 +26,8 @@ func (s *Set) Step(time.Time) (filesSynced int, err error) {
 	if f == nil {
 		return filesSynced, nil
 	}
-	// The file's directory entry must be durable before the next file is created. Sync it once the
-	// file is half full. If the writer did so later, it would also wait for the write of all slots.
+	// The file's directory entry must be durable before the next file is created. Sync it early,
+	// at half full. Left to create, that sync would block the writer until all slots are written.
 	if f.Len() > s.layout.Items/2 {
 		if err := f.seg.SyncName(); err != nil {
 			return filesSynced, err
@@ -132,7 +132,8 @@ func (s *Set) sync(f *File) error {
 }
 
 // syncContents syncs the whole file. A full file has just had its hash slots written, 20 MB by
-// default. They are first synced in pieces, because one large sync would delay those of the log.
+// default. The slots are synced first, in pieces, because one large sync would delay the syncs of
+// the commit log.
 func (f *File) syncContents(full bool) error {
 	if full {
 		if err := f.syncSlots(); err != nil {

@@ -50,9 +50,10 @@ func (l *WarningLimiter) Handle(ctx context.Context, r slog.Record) error {
 }
 
 // count counts a warning, and reports whether to omit it because its message has occurred more than
-// WarningBurst times in the current period. Each message has its own period. If that has expired,
-// count starts a new one and returns the old one, so that the caller can log what was omitted in
-// it. Otherwise ended is nil.
+// WarningBurst times in the current period. Each message has its own period.
+//
+// If the period has expired, count starts a new one. It returns the expired period as ended, so
+// that the caller can log the omitted warnings. Otherwise ended is nil.
 func (l *WarningLimiter) count(r slog.Record) (omit bool, ended *repeats) {
 	l.mu.Lock()
 	defer l.mu.Unlock()

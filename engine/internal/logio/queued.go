@@ -38,6 +38,7 @@ func (r *Reader) Queued(
 		view.Release()
 	}
 	if errors.Is(err, commitlog.ErrNotFound) {
+		// Unless the record was deleted or skipped, the queue entry is corrupt.
 		if entryErr := r.checkAbsence(q, queueOffset, logOffset); entryErr != nil {
 			return segment.View{}, entryErr
 		}

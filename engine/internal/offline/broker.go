@@ -25,7 +25,7 @@ type backlog struct {
 }
 
 // LoadBroker finds the messages that the broker's consumer groups have not read, in a log that
-// starts at logMin. Call it before the deletion.
+// starts at logMin. Call it before deleting any messages.
 func LoadBroker(dir storedir.Layout, queues *consumequeue.Table, logMin int64, logger *slog.Logger) *Broker {
 	offsets, err := dir.LoadConsumerOffsets()
 	if err != nil { // not fatal, because the offsets are used only for warnings
@@ -56,7 +56,7 @@ func (br *Broker) WarnUnreadBefore(logMin int64) {
 // WarnDeletedTopic logs a warning if the broker's consumer groups have unread messages in a topic,
 // and another if the broker's topic table lists the topic. Call it before deleting the topic.
 func (br *Broker) WarnDeletedTopic(topic string) {
-	br.warnUnread(func(b backlog) int64 {
+	br.warnUnread(func(b backlog) (deletedToQueueOffset int64) {
 		if b.topic != topic {
 			return 0 // no message of another topic is deleted
 		}

@@ -60,8 +60,8 @@ func (in *Inspection) Visit(rec *message.Record) {
 	}
 	in.mu.Lock()
 	defer in.mu.Unlock()
-	// DeliveryTimes holds the values found in the queue entries. IsTagsCode checks that such a
-	// value is a possible delivery time for this record.
+	// A delayed message's delivery time is stored as the tags code of its queue entry. The entry
+	// may hold a tag hash instead, so IsTagsCode checks that the value is a possible time.
 	in.waiting = append(in.waiting, waitingRecord{
 		offset:          rec.PhysicalOffset,
 		level:           level,
@@ -149,7 +149,8 @@ func (in *Inspection) waitsFor(topic string, offset int64) bool {
 	if string(destination) == topic {
 		return true
 	}
-	// An empty topic must not match, because LightQueues returns one empty name if there are none.
+	// The message also goes to the light queues that it lists. If it lists none, LightQueues
+	// returns one empty name, which must not count as a match.
 	return topic != "" && slices.Contains(m.LightQueues(), topic)
 }
 

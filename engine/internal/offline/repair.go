@@ -21,8 +21,8 @@ type Repair struct {
 	Build func(ctx context.Context, staging storedir.Layout) (*audit.Report, error)
 }
 
-// Run performs the repair. If it fails before the swap, the directory is unchanged: even a lock
-// file that Run had to create is removed again.
+// Run performs the repair. If it fails before the rebuilt files are committed, the directory is
+// unchanged: even a lock file that Run had to create is removed again.
 func (r Repair) Run(ctx context.Context) error {
 	dir := r.Lock.Dir
 	if fsutil.MayExist(dir.Lock()) { // no lock file to create or to remove

@@ -48,7 +48,7 @@ type Deletion struct {
 //     queues, and no topic table lists the topic.
 //
 // Rules 2 to 4 apply only if the checkpoint shows that RocketMQ was the last writer, because this
-// engine records its own deletions. (That shows only if RocketMQ has stored a message.)
+// engine records its own deletions. (RocketMQ counts as a writer once it has stored a message.)
 // Rules 2 and 4 do not apply if another queue shows that the topic existed the whole time. Any
 // other missing queue is considered lost and is rebuilt.
 func FindDeletions(e Evidence) (found []Deletion, all storedir.DeletedTopics) {
@@ -102,8 +102,8 @@ func (e *Evidence) deletable(topic string) bool {
 
 // restarted reports whether a queue's offsets restart at 0 in the log, which suggests that its
 // topic was deleted and created again. It ignores a restart whose deletion is already recorded. It
-// also ignores one if the queue has entries from both before and after it, because a deletion would
-// have removed the older entries.
+// also returns false if the queue has entries from both before and after the restart, because a
+// deletion would have removed the older entries.
 func (e *Evidence) restarted(key commitlog.QueueKey) bool {
 	records, entries := e.Log[key], e.Queues[key]
 	oldRecordsEnd := records.Earlier // a log offset; 0 if there was no restart
@@ -148,6 +148,7 @@ func (e *Evidence) lastDeletion(keys []commitlog.QueueKey) commitlog.Range {
 			deletion.From = max(deletion.From, e.Log[key].Earlier) // end of its old records
 		}
 	}
+	// A queue whose new records start before deletion.From belongs to an earlier restart.
 	for _, key := range keys {
 		if span := e.Log[key]; e.restarted(key) && span.From >= deletion.From {
 			deletion.To = min(deletion.To, span.From) // start of its new records
@@ -179,7 +180,8 @@ func (e *Evidence) deletedBefore(
 	entries, hasDirectory := e.Queues[key]
 	if e.lastWrittenByRocketMQ() {
 		directoryRemoved := e.shutDownByRocketMQ() && !hasDirectory
-		// Deleting the topic after these records would have removed all its earlier entries.
+		// Deleting a topic removes all its entries. An entry that points below records.To therefore
+		// shows that the topic was not deleted after these records.
 		topicSurvived := topic.existedSince < records.To
 		// The deletion is known only as a log range. Records that begin in that range with queue
 		// offset 0 may belong to the topic that was created afterwards.

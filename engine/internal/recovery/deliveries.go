@@ -42,7 +42,7 @@ func (d *Deliveries) Sources(end End) map[int][]int64 {
 	defer d.mu.Unlock()
 	sources := make(map[int][]int64)
 	for _, done := range d.done {
-		gap, ok := end.Skipped.At(done.copyOffset)
+		gap, ok := end.Skipped.At(done.copyOffset) // may return a range that starts later
 		skipped := ok && gap.Contains(done.copyOffset)
 		if skipped || done.copyOffset >= end.Offset {
 			continue

@@ -133,7 +133,8 @@ func rejection(c *commitlog.CorruptionError) error {
 }
 
 // checkTail decides whether the bytes after the last valid record are corrupt, and applies the
-// corruption policy if they are. A range that an earlier recovery skipped is skipped again first.
+// corruption policy if they are. If they start in a range that an earlier recovery skipped, the
+// check begins after that range.
 func (e End) checkTail(scans []commitlog.FileScan, history commitlog.History, policy string) (End, error) {
 	filesEnd := scans[len(scans)-1].End
 	if skippedEarlier, ok := history.Skipped.At(e.Offset); ok && skippedEarlier.Contains(e.Offset) {
@@ -255,9 +256,9 @@ func locate(scans []commitlog.FileScan, offset int64) (file commitlog.FileScan, 
 	return scans[len(scans)-1], errMissingFiles
 }
 
-// isForeign reports whether a file starts with bytes that were never a record. After a clean
-// shutdown they cannot be a torn write, and truncating the log would erase a file that may belong
-// to another program.
+// isForeign reports whether a file starts with bytes that were never a record. Such a file may
+// belong to another program, so recovery must not erase it. The result is meaningful only after a
+// clean shutdown, because a torn write can look the same.
 func isForeign(scan commitlog.FileScan) bool {
 	var checkErr *message.CheckError
 	if len(scan.Runs) == 0 || !errors.As(scan.Runs[0].Reason, &checkErr) {
@@ -281,9 +282,9 @@ func validRuns(scans []commitlog.FileScan) (runs []positionedRun) {
 		for _, r := range s.Runs {
 			switch {
 			case r.Sealed:
-				runs = append(runs, positionedRun{r, s.End})
+				runs = append(runs, positionedRun{Run: r, after: s.End})
 			case r.Records > 0:
-				runs = append(runs, positionedRun{r, r.To})
+				runs = append(runs, positionedRun{Run: r, after: r.To})
 			}
 		}
 	}

@@ -116,6 +116,7 @@ func (o *Opener) Load() error {
 		return nil
 	}
 
+	// This only marks the incomplete queues for a rebuild.
 	if lostFiles := o.Queues.DiscardIncomplete(o.Log.Min()); lostFiles {
 		o.found.QueuesComplete = false
 	}

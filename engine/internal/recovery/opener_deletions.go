@@ -12,8 +12,8 @@ import (
 func (o *Opener) findDeletions() (err error) {
 	queues := o.Queues
 	if queues == nil {
-		// Dispatch is disabled, so open the queues only for this check. It cannot be postponed,
-		// because the next checkpoint no longer shows that RocketMQ was the last writer.
+		// Dispatch is disabled, so open the queues only for this check. The check cannot wait for a
+		// later Open: the next checkpoint no longer shows that RocketMQ was the last writer.
 		lastWrittenByRocketMQ := !o.Saved.Positions.Known
 		if !lastWrittenByRocketMQ || !fsutil.MayExist(o.cfg.Dir.ConsumeQueue()) {
 			return nil

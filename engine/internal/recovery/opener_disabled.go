@@ -101,9 +101,9 @@ func (o *Opener) truncateDisabledQueues() error {
 	if err := truncateQueues(queues, o.End.Offset); err != nil {
 		return err
 	}
-	const leastPages = 0                                      // sync all entries, however few
-	skipQuarantine := func(consumequeue.NamedQueue, error) {} // that would need a dispatcher
-	_, err = queues.Sync(leastPages, skipQuarantine)
+	// Dispatch is disabled, so there is no dispatcher to quarantine a queue with a corrupt file.
+	skipQuarantine := func(consumequeue.NamedQueue, error) {}
+	_, err = queues.Sync(consumequeue.Everything, skipQuarantine)
 	return err
 }
 

@@ -45,9 +45,11 @@ func (o *Opener) loadQueues() error {
 	if err := o.loadQueuesWith(options); err != nil {
 		return err
 	}
-	grewAfterClose := o.found.Clean && o.Queues.MaxPhysical() > o.Saved.Positions.QueuesDurable
-	confirmed := o.found.QueuesComplete && !grewAfterClose
-	if !options.SearchEnd || confirmed {
+	// The search can overshoot the end of a queue if stale entries follow it. After a clean
+	// shutdown, no entry should point past the checkpoint.
+	overshot := o.found.Clean && o.Queues.MaxPhysical() > o.Saved.Positions.QueuesDurable
+	matchesCheckpoint := o.found.QueuesComplete && !overshot
+	if !options.SearchEnd || matchesCheckpoint {
 		return nil
 	}
 	o.Queues.Close()
@@ -150,7 +152,8 @@ func (o *Opener) loadDispatcher() error {
 		// dispatch the whole log, which finds the jumps again.
 		o.found.QueuesComplete = false
 	}
-	if o.Index != nil && !o.found.Index {
+	indexUsable := o.found.Index
+	if o.Index != nil && !indexUsable {
 		dispatcher.QuarantineIndex(o.Log.Min(), o.Index.Unavailable())
 	}
 	return nil

@@ -19,7 +19,7 @@ func (o *Opener) rebuildAndFlush() error {
 
 // rebuild completes the consume queues and the index from the recovered commit log.
 func (o *Opener) rebuild() error {
-	if o.Dispatch == nil {
+	if o.Dispatch == nil { // dispatch is disabled
 		return nil
 	}
 	if err := o.Dispatch.RecoverDeletions(o.End.Offset); err != nil {
@@ -82,8 +82,8 @@ func (o *Opener) redispatch() error {
 }
 
 // dropDispatched keeps a long rebuild from filling the page cache. It drops the given number of
-// bytes before the dispatcher's position from the cache. It keeps those that are not flushed yet,
-// or are within ColdAfterBytes of the end of the log.
+// bytes before the dispatcher's position from the cache. Bytes stay cached if they are not flushed
+// yet, or are within ColdAfterBytes of the end of the log.
 func (o *Opener) dropDispatched(bytes int64) {
 	dispatched := o.Dispatch.Offset()
 	coldBefore := o.End.Offset - o.cfg.Log.ColdAfterBytes

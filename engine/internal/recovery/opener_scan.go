@@ -37,7 +37,7 @@ func (o *Opener) history() commitlog.History {
 	h := commitlog.History{
 		Dir:       o.cfg.Dir.CommitLog(),
 		Clean:     o.found.Clean,
-		Durable:   noOffset, // unless this engine wrote the checkpoint
+		Durable:   noOffset, // unknown, unless the checkpoint has offsets
 		DurableMs: o.Saved.CommitLogMs,
 		Skipped:   o.skipped,
 	}

@@ -53,7 +53,7 @@ func FindStart(d Directory) Start {
 	for i, h := range d.Heads[:start.File] {
 		if h.Missing {
 			start.File = i
-			start.Offset = 0 // omit no part of the files from here on
+			start.Offset = 0 // verify this file and all later ones in full
 			start.Reason = "a commit log file is missing"
 			break
 		}
@@ -94,8 +94,9 @@ func (d *Directory) startAtCheckpoint() Start {
 	saved := d.Saved.Positions
 	start := Start{Offset: saved.LogDurable, Reason: "the log is known to be durable up to here"}
 	if d.Clean {
-		oldestFile := d.Heads[max(len(d.Heads)-NormalFiles, 0)]
-		start.Offset = max(oldestFile.Base, saved.LogDurable-normalBytes)
+		// Verify the last normalBytes of the log, but at most NormalFiles files.
+		oldestAllowedFile := d.Heads[max(len(d.Heads)-NormalFiles, 0)]
+		start.Offset = max(oldestAllowedFile.Base, saved.LogDurable-normalBytes)
 		start.Reason = "after a clean shutdown, the end of the log is verified"
 	}
 

@@ -182,7 +182,7 @@ func (c *Cleaner) continuePass(state State, file *Deletion) (deleted bool, err e
 	c.Schedule.ResumeAt = state.Now.Add(c.Pause)
 	c.Schedule.Left--
 	if !deleted || c.Schedule.Left == 0 {
-		c.Schedule.Left = 0
+		c.Schedule.Left = 0 // marks the pass as ended
 		err = errors.Join(err, c.finishPass(state.Now), c.finishTopicDeletions(state.Now))
 	}
 	if errors.Is(err, commitlog.ErrClosing) { // being interrupted by Close is not a failure
@@ -300,9 +300,9 @@ func (c *Cleaner) closing() bool {
 	}
 }
 
-// End waits for any deletion in progress, during Close. If a log file was about to be deleted but
-// readers still held it, End deletes it now, because the queues and the index no longer point to
-// it.
+// End is called while the store closes, and waits for any deletion in progress. If readers have
+// been blocking the deletion of the oldest log file, End deletes that file now, because the queues
+// and the index no longer point to it.
 func (c *Cleaner) End() error {
 	c.Lock()
 	defer c.Unlock()

@@ -86,8 +86,9 @@ func (c *Cleaner) retire(state State, file Deletion) (retired bool, err error) {
 // offsets after a crash. If ok is false, the file must be kept even on a full disk. The caller
 // holds the lock.
 func (c *Cleaner) preserveOffsets(file Deletion, state State) (ok bool, err error) {
+	// The flusher of the queues is missing in a store without queues, and during recovery. Recovery
+	// itself protects the records that it needs.
 	if c.Ends.Flusher == nil {
-		// Either there are no queues, or recovery is running and keeps the records that it needs.
 		return true, nil
 	}
 	if state.Request == NoRequest && state.Now.Before(c.retrySyncAt) {
@@ -116,8 +117,9 @@ func (c *Cleaner) preserveOffsets(file Deletion, state State) (ok bool, err erro
 }
 
 // finishPass ends a cleaning pass. It deletes the index and queue files that point to deleted
-// records, and reclaims deleted files that readers have held for too long. It counts those that are
-// still held. A failed step does not stop the others. The caller holds the lock.
+// records, and reclaims deleted files that readers have held for too long. It sets c.heldFiles to
+// the number of files that readers still hold. A failed step does not stop the later steps. The
+// caller holds the lock.
 func (c *Cleaner) finishPass(now time.Time) error {
 	if c.closing() {
 		return commitlog.ErrClosing

@@ -25,7 +25,7 @@ func (c *Cleaner) StartClock(now time.Time, storeMs ...int64) {
 // is only logged.
 //
 // Retention normally waits an hour before it counts downtime toward the age of a file. On a full
-// disk MakeRoom does not, since the store might not open otherwise.
+// disk MakeRoom counts the downtime at once, since the store might not open otherwise.
 func (c *Cleaner) MakeRoom(now time.Time, limit int64) {
 	c.Lock()
 	defer c.Unlock()
@@ -33,11 +33,11 @@ func (c *Cleaner) MakeRoom(now time.Time, limit int64) {
 	policy.CleanFileForcibly = false // a full disk alone is no reason to delete a file here
 	for {
 		state := c.observe(now)
-		// Recovery may not have set the end of the log yet, but it is not before the limit.
+		// Recovery may not have set the end of the log yet, so use limit as a lower bound.
 		state.Limit, state.Appended = limit, limit
 		usedPercent := Fullest(state.Disks).Percent
 		if c.isFull(usedPercent) {
-			state.Ahead = 0 // trust the wall clock at once
+			state.Ahead = 0 // count the downtime
 		}
 		file := policy.Decide(state).Delete
 		if usedPercent <= policy.DiskMaxUsedPercent || file == nil {

@@ -53,7 +53,8 @@ func (c *Cleaner) ReportNoSpace() {
 // A large file may not fit even though the real usage is below all configured thresholds.
 func (c *Cleaner) markExhausted(disks []Disk) {
 	for i, disk := range disks {
-		// WholeFilesIn is the log's directory. It is empty if files get their blocks gradually.
+		// WholeFilesIn is the log's directory if a new file takes all its blocks at once. Otherwise
+		// it is "", and no disk is marked.
 		if disk.Path != c.WholeFilesIn {
 			continue
 		}

@@ -89,8 +89,8 @@ func (c *Cleaner) finishTopicDeletions(now time.Time) error {
 // forgetDeletedTopics forgets the deleted topics that have no records left in the log. The caller
 // holds the lock.
 func (c *Cleaner) forgetDeletedTopics() error {
-	// Recovery recreates the queues that c.Ends has saved, unless it knows that their topic was
-	// deleted. So remove them there before the deletion is forgotten.
+	// First remove the queues of deleted topics from c.Ends. Once a deletion is forgotten, recovery
+	// would recreate any of the topic's queues that c.Ends still lists.
 	if err := c.Ends.Prune(); err != nil {
 		return err
 	}

@@ -11,8 +11,8 @@ import (
 const manualBatches = 20
 
 // DeleteExpired deletes expired commit log files at any hour, with their queue and index files. It
-// returns the number of commit log files. It pauses after each, and stops after manualBatches
-// batches.
+// pauses after each commit log file, and returns how many it has deleted: at most manualBatches
+// times Policy.Batch.
 func (c *Cleaner) DeleteExpired() (filesDeleted int, err error) {
 	const noOffsetLimit = math.MaxInt64
 	for filesDeleted < manualBatches*c.Policy.Batch {
@@ -58,7 +58,7 @@ func (c *Cleaner) DeleteOldest(limit int64) (start int64, err error) {
 	if deleted { // err is nil, so nothing is overwritten
 		err = c.finishPass(time.Now())
 	}
-	if c.readersBlock { // the file has left the log, but is still on disk
+	if c.readersBlock { // readers keep the oldest file on disk, although Log.Min is already past it
 		oldestFile := c.Log.FileStates(1)[0]
 		return oldestFile.Base, err
 	}

@@ -48,7 +48,8 @@ func (c *Cleaner) keptForDelayed(state State) []Deletion {
 	if len(c.Policy.Plan(state)) > 0 || len(ignoringDelayed.Plan(state)) == 0 {
 		return nil
 	}
-	state.Files = c.Log.FileStates(math.MaxInt) // the state has only the oldest few
+	// So far, state has listed only the oldest few files. Plan again with all of them.
+	state.Files = c.Log.FileStates(math.MaxInt)
 	return ignoringDelayed.Plan(state)
 }
 

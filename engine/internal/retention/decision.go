@@ -55,7 +55,8 @@ const (
 func (p Policy) Decide(s State) Decision {
 	var d Decision
 	oldestFile, due := p.oldestDue(s)
-	if due && oldestFile.End <= s.Limit && s.Backlog < MaxBacklog {
+	flushedAndDispatchedTo := s.Limit
+	if due && oldestFile.End <= flushedAndDispatchedTo && s.Backlog < MaxBacklog {
 		d.Delete = &oldestFile
 	}
 	bytesUntilOversize := p.bytesUntilOversize(s)

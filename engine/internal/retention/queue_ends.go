@@ -70,11 +70,12 @@ func (q *QueueEnds) preserve(logStart int64) error {
 	}
 	// The disk may be full. A sync can still succeed, because mapped queues need no new blocks.
 	syncErr := q.Flusher.SyncAll()
+	// A queue whose sync failed is still recoverable if it has a record from logStart on, because
+	// every record contains its queue offset.
 	if !q.queues.Recoverable(logStart) {
 		return errors.Join(saveErr, syncErr)
 	}
-	// Despite any error, each queue is durable or has a later record. Make those records durable.
-	return q.log.Flush()
+	return q.log.Flush() // such records must survive a crash
 }
 
 // refreshDurable sets q.durableBelow to the log offset that the last sync of all queues covered.

@@ -36,8 +36,8 @@ func UsageWithoutReserve(log *commitlog.Log, dir storedir.Layout, path string) (
 	if device == logDevice {
 		reserved := uint64(max(reservedBefore, log.Reserved()))
 		used := usage.Total - usage.Free
-		// The queues cannot use the reserve. Add no more than is really available, so that a disk
-		// without room for them still counts as full.
+		// The consume queues cannot use the reserve, so a disk with no other room must still count
+		// as full. The available space is therefore at most doubled.
 		reserved = min(reserved, usage.Available, used)
 		usage.Free += reserved
 		usage.Available += reserved

@@ -52,7 +52,8 @@ const openEnd = math.MaxInt64
 const neverMs int64 = math.MaxInt64
 
 // newLevel returns the delivery state of one delay level. All messages before the queue offset
-// savedOffset have been delivered. So have the later ones in deliveredLogOffsets.
+// savedOffset have been delivered. deliveredLogOffsets lists the later messages that have also
+// been delivered.
 func newLevel(store Store, number int, savedOffset int64, deliveredLogOffsets []int64) *level {
 	first, next := store.Bounds(number)
 	start := max(savedOffset, first)      // retention may have deleted waiting messages
@@ -101,8 +102,8 @@ func (l *level) stillSearching() bool {
 }
 
 // exclude marks the message at a queue offset as delivered. The offset must lie in the last of
-// l.runs, the ranges of undelivered messages. For example, excluding 7 turns [5, openEnd) into [5,
-// 7) and [8, openEnd).
+// l.runs, the ranges of undelivered messages. For example, excluding 7 turns [5, openEnd) into
+// [5, 7) and [8, openEnd).
 func (l *level) exclude(offset int64) {
 	last := &l.runs[len(l.runs)-1]
 	rest := newRun(offset+1, openEnd)
@@ -198,8 +199,9 @@ func (l *level) deliverRun(r *run, end, nowMs int64, limit int) (delivered int, 
 	for ; delivered < limit && r.start < end; delivered++ {
 		entry, ok := l.store.Entry(l.number, r.start)
 		if !ok || !l.isDue(r, entry, nowMs) {
+			// An entry that cannot be read has DeliverAtMs 0, which asks for a prompt retry.
 			l.nextWorkMs = min(l.nextWorkMs, entry.DeliverAtMs)
-			return delivered, nil // not due yet, or being deleted
+			return delivered, nil
 		}
 		if err := l.store.Deliver(l.number, r.start, entry); err != nil {
 			return delivered, fmt.Errorf("queue offset %d: %w", r.start, err)
@@ -236,7 +238,7 @@ func (l *level) oldest(logStart int64) (physical int64, ok bool) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	first, next := l.store.Bounds(l.number)
-	for _, r := range l.runs {
+	for _, r := range l.runs { // the ranges of undelivered messages, in queue order
 		for offset := max(r.start, first); offset < min(r.end, next); offset++ {
 			entry, ok := l.store.Entry(l.number, offset)
 			if !ok {
@@ -263,7 +265,7 @@ func (l *level) waiting(logFrom, logTo int64) Waiting {
 		if count <= 0 {
 			continue
 		}
-		// Each run is sorted by delivery time, so this message is the first of them to be due.
+		// Each run is sorted by delivery time, so its first counted message is due first.
 		// A failed read is ignored, because the summary is only for reports.
 		entry, _ := l.store.Entry(l.number, queueFrom)
 		if summary.Messages == 0 {

@@ -90,9 +90,11 @@ type coverage struct {
 // sum of the queue offsets in that file, which lets recovery detect an older version of the file.
 type Covered struct{ LogOffset, Sum int64 }
 
-// New returns a service that delivers the delayed messages of the given delay levels. Each level
-// resumes at its queue offset in the saved map, clamped to the bounds of its queue. The delivered
-// map lists later messages that must not be delivered again, as ascending commit log offsets.
+// New returns a service that delivers the delayed messages of the given delay levels.
+//
+// Each level resumes at the queue offset saved[level], clamped to the bounds of its queue. Some
+// messages from there on may have been delivered already, and are skipped. delivered[level] lists
+// their commit log offsets in ascending order.
 func New(store Store, levels []int, saved map[int]int64, delivered map[int][]int64) *Service {
 	s := &Service{store: store, offsets: make(map[int]int64), saved: maps.Clone(saved)}
 	maps.Copy(s.offsets, saved)
@@ -119,8 +121,8 @@ func (s *Service) Name() string { return "schedule" }
 // delivery offsets periodically. If a delivery fails, that message waits for the next Step. No
 // error ends the Step early; all are returned together.
 func (s *Service) Step(now time.Time) (worked int, err error) {
-	// Covered tells recovery up to which log offset all deliveries are saved. New deliveries are
-	// unsaved at first, so stop that offset from advancing with the end of the log.
+	// Covered tells recovery up to which log offset all deliveries are saved. While nothing is
+	// unsaved, that offset follows the end of the log. Freeze it before making new deliveries.
 	if covered := s.Covered(); covered != nil {
 		s.covered.Store(&coverage{Covered: *covered, followsLogEnd: false})
 	}

@@ -52,11 +52,12 @@ func (f *File) unlinkAndRelease() error {
 	releasedOwnerNow := f.releaseOwner()
 	triedReplace := false
 	if err == nil {
-		triedReplace, _, err = f.runTeardownStep(destroyCaller) // only if the grace period has expired
+		// The next step replaces the pages, but only if the grace period has expired.
+		triedReplace, _, err = f.runTeardownStep(destroyCaller)
 	}
 	triedStep := triedUnlink || triedReplace
-	// The file may now be ready to be unmapped or closed. After the first call, the release of the
-	// last reference schedules that work. A repeated call must schedule it here.
+	// The file may now be ready to be unmapped or closed. If this call released the owner's
+	// reference, whoever releases the last reference schedules that work. Otherwise do so here.
 	if triedStep && !releasedOwnerNow {
 		f.scheduleTeardown()
 	}
@@ -69,7 +70,8 @@ func (t *teardown) requestDestroy(now time.Time, grace time.Duration) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	firstCall := t.markDestroying(now)
-	// Shutdown also leads to the unnamed state, but leaves the file on disk.
+	// The state unnamed normally means that the file is unlinked. Shutdown also sets that state,
+	// but leaves the file on disk.
 	shutDownButOnDisk := firstCall && t.state == unnamed
 	if t.state == serving || shutDownButOnDisk {
 		t.state = retired // the next step unlinks the file
@@ -217,6 +219,7 @@ func (f *File) closeAndFree() (pauseTime time.Duration, err error) {
 }
 
 // removeName unlinks the file. The caller must then call syncRemoval to make the unlink durable.
+// Only for a file that will be truncated gradually does removeName sync at once.
 func (f *File) removeName() error {
 	f.openForShrink() // a gradual truncation needs a descriptor, so open one while the name exists
 	if err := f.opt.Disk.Remove(f.Path()); err != nil && !errors.Is(err, os.ErrNotExist) {

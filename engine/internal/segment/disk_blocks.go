@@ -127,6 +127,7 @@ func (f *File) Allocated(n int64) bool { return f.wrote.Load()+n <= f.allocated.
 // allocate allocates disk blocks for [pos, end) through the given descriptor. It uses fallocate if
 // possible, and otherwise writes zeros; see ZeroFills.
 func (f *File) allocate(file *os.File, pos, end int64) error {
+	// fallocate starts at byte 0, so it would also spend disk space on any holes before pos.
 	if f.gapTooLarge(file, pos) {
 		f.zeroFills.Store(true)
 	}
@@ -152,7 +153,7 @@ func (f *File) gapTooLarge(file *os.File, pos int64) bool {
 		return false
 	}
 	if gapBytes := pos - f.allocated.Load(); gapBytes <= maxAheadBytes {
-		return false
+		return false // no larger than an ordinary allocation ahead of the writer
 	}
 	occupiedBytes, err := fsutil.AllocatedBytes(file)
 	if err != nil {
@@ -178,7 +179,8 @@ func writeZeros(from, to int64, write func(p []byte, at int64) error) error {
 
 // fallocate reserves blocks for at least the first end bytes without writing them. If the file
 // system does not support the call, fallocate switches the file to ZeroFills and returns nil. It
-// does nothing for a file that is already in that mode.
+// does nothing for a file that is already in that mode. For a new file, end is 0, and only the
+// extra space for later appends is reserved.
 func (f *File) fallocate(file *os.File, end int64) error {
 	if f.ZeroFills() {
 		return nil
@@ -231,8 +233,8 @@ func (f *File) allocateAhead() (nextFileDue bool, err error) {
 	allocatedPos, writerPos := f.allocated.Load(), f.Wrote()
 	reserveBytes := allocatedPos - writerPos
 	logBytes := f.base + writerPos
-	// The reserve should be larger than the log so far. Its limit is 1/logShare of the free disk
-	// space, and it is refilled only once it is down to half of that limit.
+	// Grow the reserve when it is small by two measures: no larger than the log so far, and at most
+	// half of the largest allowed reserve, which is 1/logShare of the free disk space.
 	needsMore := allocatedPos < f.size && reserveBytes <= logBytes
 	if needsMore && 2*reserveBytes <= f.freeBytes()/logShare {
 		// fallocate adds a new reserve after the position that it is given.

@@ -206,8 +206,8 @@ func (f *File) View(pos, n int64) (View, error) {
 }
 
 // PrefetchLines asks the CPU to load the cache lines of [pos, pos+n) for an upcoming read. It never
-// blocks and needs no reference to the file. It ignores any part of the range outside the file, and
-// does nothing if the file is not mapped yet.
+// blocks and needs no reference to the file. It stops at the end of the file. It does nothing if
+// pos is outside the file, or if the file is not mapped yet.
 func (f *File) PrefetchLines(pos, n int64) {
 	end := min(pos+n, f.size)
 	inFile := 0 <= pos && pos < end

@@ -56,8 +56,8 @@ func (f *File) lengthen(file *os.File) error {
 		return err
 	}
 	if f.short.Load() {
-		// The file was already short when it was loaded. The partial entry may never be
-		// overwritten, so its removal must be durable.
+		// The file was already short when it was loaded. No later write is certain to replace the
+		// partial entry, so its removal must be durable.
 		if err := f.opt.Disk.SyncFile(file); err != nil {
 			return asSyncError(err)
 		}

@@ -140,8 +140,8 @@ func (q *Queue) create(base int64, createFile func(string, int64, *Options) (*Fi
 		if err := lastFile.SyncName(); err != nil {
 			return nil, err
 		}
-		// Do not leave the closing to the next Sync. Recovery fills many files between syncs, and
-		// could run out of descriptors.
+		// Close the full file's descriptor now instead of in the next Sync. Recovery fills many
+		// files between syncs, and could run out of descriptors.
 		if lastFile.Opened() {
 			lastFile.closeDescriptor()
 		}

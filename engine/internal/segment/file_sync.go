@@ -41,6 +41,7 @@ func (f *File) syncRange(from, to int64, method SyncPath) (err error) {
 	if method == SyncMsync {
 		err = asSyncError(f.region.Sync(from, to-from))
 	} else {
+		// SyncData uses the descriptor internally, so withFile must keep it open.
 		err = f.withFile(func(*os.File) error { return asSyncError(f.region.SyncData(from, to-from)) })
 	}
 	if err != nil {
@@ -68,7 +69,7 @@ func (f *File) syncTo(pos int64, sync func(r mmap.Region, off, n int64) error) e
 	if err := f.ensureOpen(); err != nil {
 		return err
 	}
-	f.changed.Store(true)
+	f.changed.Store(true) // for AdvanceModTime
 	syncDataAndName := func() error {
 		if err := f.withFile(func(*os.File) error { return asSyncError(sync(f.region, 0, pos)) }); err != nil {
 			return err
@@ -84,7 +85,7 @@ func (f *File) syncTo(pos int64, sync func(r mmap.Region, off, n int64) error) e
 // setFlushed records that the file was synced up to byte pos. If the whole file is now synced, it
 // also advances the modification time.
 func (f *File) setFlushed(pos int64) {
-	f.changed.Store(true)
+	f.changed.Store(true) // makes the next AdvanceModTime take effect
 	if pos == f.size {
 		f.AdvanceModTime()
 	}

@@ -117,8 +117,8 @@ func (f *File) adopt(file *os.File, region mmap.Region) {
 }
 
 // Peek reads len(p) bytes at byte pos without mapping the file. Recovery uses it, so it may read
-// past the end of the appended data. A short read is an error, unless the file was already too
-// short when it was loaded. In that case the rest of p is filled with zeros.
+// past the end of the appended data. Reading past the end of the file is an error, unless the file
+// was already truncated when it was loaded. In that case the rest of p is filled with zeros.
 func (f *File) Peek(p []byte, pos int64) (int, error) {
 	if f.opened.Load() {
 		return f.ReadAt(p, pos)

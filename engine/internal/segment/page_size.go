@@ -26,7 +26,10 @@ type pageSize struct {
 
 // choose selects huge or small pages for the write rate, and reports whether the choice has
 // changed. The kernel writes a huge page only as a whole, so huge pages pay off only if the writer
-// fills many of them between flushes. choose also updates the limit for Window.Bypass.
+// fills many of them between flushes.
+//
+// For the same reason, a slow writer should use pwrite where the mapping already has huge pages.
+// choose sets the log offset up to which it does so; see Window.Bypass.
 func (p *pageSize) choose(rate *writeRate) (changed bool) {
 	if rate.slow() {
 		p.bypassTo.Store(p.hugeTo) // use pwrite until the writer is past the existing huge pages
@@ -59,9 +62,10 @@ func (w *Window) Bypass(offset, size int64) bool {
 	if offset >= w.pages.bypassTo.Load() {
 		return false
 	}
-	// pwrite is too slow for a burst, and the background service would notice one too late. So
-	// measure the rate here too. bypassRate.offset is the total size of the writes measured so far.
-	totalBytes := w.bypassRate.offset + size
+	// pwrite is too slow for a burst, and the background service would notice the burst too late.
+	// So measure the rate here too.
+	earlierBytes := w.bypassRate.offset // the total size of the writes measured so far
+	totalBytes := earlierBytes + size
 	w.bypassRate.observe(totalBytes, time.Now())
 	return w.bypassRate.slow()
 }

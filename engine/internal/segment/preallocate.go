@@ -121,6 +121,8 @@ func (p *Prealloc) allocateAhead() error {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	stillPostponed := p.growingTail == f // may have changed while mu was released
+	// When f has just begun, the oldest file is often being deleted. Creating the next file then
+	// would delay that deletion.
 	if nextFileDue && !f.justBegun() && stillPostponed {
 		p.growingTail = nil
 	}
@@ -256,7 +258,7 @@ func (p *Prealloc) Rolled(f *File) {
 	if !p.opt.MemoryLock {
 		return
 	}
-	if p.inline {
+	if p.inline { // there is no background loop to do it
 		f.unlock(p.opt)
 		return
 	}

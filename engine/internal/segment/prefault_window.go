@@ -94,7 +94,8 @@ func (w *Window) followWriter(writerOffset int64, now time.Time) {
 	o := w.queue.opt
 	if w.writer.seenAt.IsZero() { // the first call
 		w.writer = writeRate{offset: writerOffset, seenAt: now}
-		// An earlier process may have left huge pages in the page cache.
+		// An earlier process may have left huge pages in the page cache. Record how far they may
+		// reach, for Bypass.
 		w.pages.hugeTo = min(writerOffset+o.PopulateWindowBytes, w.queue.Last().End())
 	}
 	w.writer.observe(writerOffset, now)
@@ -114,7 +115,7 @@ func (w *Window) followWriter(writerOffset int64, now time.Time) {
 func (w *Window) populate(expectHugePage bool) (populatedBytes int64) {
 	o := w.queue.opt
 	f := w.find(w.populatedTo)
-	if f == nil || w.sizeBytes == 0 {
+	if f == nil || w.sizeBytes == 0 { // no file holds that offset, or the window is empty
 		return 0
 	}
 	stridePos := w.populatedTo - f.base

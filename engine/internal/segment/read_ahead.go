@@ -61,7 +61,8 @@ func (f *File) Request(pos, end int64) {
 		return
 	}
 	// The kernel may shorten a request to as little as leastWillNeedBytes, depending on the device.
-	// The requests therefore overlap. The kernel skips pages that were already requested.
+	// Advance by only that much, to leave no gap. Where requests overlap, the kernel skips the
+	// pages that were already requested.
 	for ; pos < end; pos += leastWillNeedBytes {
 		_ = f.region.Advise(pos, min(readAheadBytes, end-pos), mmap.WillNeed)
 	}

@@ -58,7 +58,7 @@ type conditions struct {
 }
 
 // nextAction returns the next action needed to release a file in state s, and the state that the
-// action leads to. The action is the constant nothing if the file is fully released, or if it must
+// action leads to. The action is "nothing" if the file is fully released, or if the file must
 // first wait for Destroy or for its last reader.
 func nextAction(s state, file conditions) (step action, nextState state) {
 	switch {
@@ -158,7 +158,7 @@ func (f *File) tearDown() (freedBytes int64) {
 
 // scheduleTeardown arranges for the file to be unmapped and closed, if that is now possible. A
 // deleted file is passed to the background Reaper. A file whose log is merely closing is handled
-// immediately.
+// immediately. Nothing is scheduled if Destroy itself will take the next step.
 func (f *File) scheduleTeardown() {
 	f.teardown.mu.Lock()
 	step, _ := f.nextTeardownStep()

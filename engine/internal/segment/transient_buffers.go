@@ -171,8 +171,8 @@ func (s *stage) reserve(pos, n int64, d *Deadline) ([]byte, error) {
 
 func (s *stage) publish(n int64) { s.tail.used.Add(n) }
 
-// commit writes all completed appends from the write buffers to the file f, which makes them
-// visible to readers. It returns each finished buffer to the pool.
+// commit writes all completed appends from the write buffers (chunks) to the file f, which makes
+// them visible to readers. It returns each finished buffer to the pool.
 func (s *stage) commit(f *File) error {
 	for {
 		sealed := s.sealed.Load() // load first: once the file is sealed, no chunk grows

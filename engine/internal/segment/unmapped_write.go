@@ -53,7 +53,8 @@ func (f *File) Append(p []byte) error {
 func (f *File) Overwrite(p []byte, pos int64) error {
 	f.changed.Store(true)
 	err := f.withFile(func(file *os.File) error {
-		if err := f.checkLength(file); err != nil { // pwrite would extend the file and hide the loss
+		// If the file has been truncated, pwrite would extend it again and hide the loss of data.
+		if err := f.checkLength(file); err != nil {
 			return err
 		}
 		return f.opt.Disk.WriteAt(file, p, pos)

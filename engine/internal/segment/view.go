@@ -47,8 +47,8 @@ func (v *View) Touch() (err error) {
 	return nil
 }
 
-// Touch reads one byte from every page of b to fault the pages in. It must not be inlined, or the
-// compiler could remove the reads. The result exists only to keep them, too.
+// Touch reads one byte from every page of b to fault the pages in. To keep the compiler from
+// removing the reads, it returns a meaningless sum and must not be inlined.
 //
 //go:noinline
 func Touch(b []byte) (sum byte) {

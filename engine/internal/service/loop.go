@@ -86,7 +86,7 @@ func New(svc Service, opt Options) *Loop {
 	if l.waker == nil {
 		l.waker = NewWaker()
 	}
-	if opt.Interval == 0 { // the service runs only when it is woken, and once per tick
+	if opt.Interval == 0 { // always idle; even an idle service runs once per tick, and when woken
 		l.opt.Interval = tick
 		l.opt.Idle = func() time.Duration { return Forever }
 	}

@@ -218,10 +218,12 @@ func (l Layout) ReadCheckpoint() (Checkpoint, error) {
 	}
 	c, err := decodePage(l.Checkpoint(), b)
 	if err != nil {
-		return Checkpoint{}, withRemedy(err, "the next Open cannot tell whether the end of the log was lost")
+		const ifFileIsRemoved = "the next Open cannot tell whether the end of the log was lost"
+		return Checkpoint{}, withRemedy(err, ifFileIsRemoved)
 	}
 	if c.Positions.Known && l.appendedAfterClose(c.Positions.LogDurable) {
-		// RocketMQ has used the store since, so the fields that only this engine writes are stale.
+		// RocketMQ has appended to the log since this engine closed the store. It does not update
+		// the following fields, so they are stale.
 		c.Positions = Positions{}
 		c.Replicated = false
 	}

@@ -104,7 +104,7 @@ func (f numberedFile) isFull() (bool, error) {
 	}
 	defer file.Close()
 	full, err := endsWithBlank(bufio.NewReaderSize(file, scanBufferBytes))
-	if errors.Is(err, io.EOF) { // the records leave no room for a blank one
+	if errors.Is(err, io.EOF) { // full, with no room for the padding (a blank record)
 		return true, nil
 	}
 	return full, err

@@ -17,6 +17,7 @@ func (l Layout) Skipped() string { return l.configFile("skippedRanges.json") }
 
 // LoadSkipped returns the skipped ranges in ascending order. A missing file gives an empty list.
 func (l Layout) LoadSkipped() (commitlog.Ranges, error) {
+	// Errors advise restoring or removing the file. This is the consequence of removing it.
 	const consequence = "the store must be opened once with onCorruption set to skip and recoverFrom set to first"
 	var f skippedFile
 	if err := loadJSON(l.Skipped(), &f); err != nil {

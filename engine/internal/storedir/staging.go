@@ -71,7 +71,8 @@ func (l Layout) CheckReplaceable() error {
 
 // Stage creates the staging directory, in which an offline repair builds its files. That directory
 // is a second store: it links to the real commit log, and has copies of the queues and the
-// metadata. It must not exist yet.
+// metadata. It must not exist yet. If a directory that the repair replaces is a symbolic link, its
+// staged version is created next to the link's target.
 //
 // The caller must hold the store's lock and must call FinishStaging afterward, even if Stage fails.
 func (l Layout) Stage() error {
@@ -176,9 +177,9 @@ func (l Layout) CommitStaging() error {
 	return l.Staging().saveJSON(l.Staging().join(commitName), commit)
 }
 
-// ownerTemplate chooses the file from which a repaired file e, to be installed at path, inherits
-// its owner and mode. It prefers the old file at path, then any other file in that directory. If
-// there is neither, it returns e itself.
+// ownerTemplate chooses the source of the owner and mode for e, a repaired file or directory that
+// will be installed at path. It prefers the old one at path. For a file, the second choice is any
+// regular file next to path. The last resort is e itself.
 func ownerTemplate(path string, e fs.DirEntry) (fs.FileInfo, error) {
 	if old, err := fsutil.Stat(path); err == nil && old.IsDir() == e.IsDir() {
 		return old, nil

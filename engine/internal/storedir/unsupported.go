@@ -102,7 +102,7 @@ func rulesFor(name string) (matching []rule) {
 		}
 	}
 	if len(matching) == 0 {
-		return []rule{{feature: Unknown, find: findDataExcept()}}
+		return []rule{{feature: Unknown, find: findDataExcept()}} // no file is exempt
 	}
 	return matching
 }
@@ -138,7 +138,7 @@ func (l Layout) Unsupported() (found []*UnsupportedError, err error) {
 			addIfFound(r.feature, evidencePath)
 		}
 	}
-	// DLedger, RocketMQ's Raft log, always uses another directory. That needs no second report.
+	// DLedger (RocketMQ's Raft log) implies a log in another directory, so do not report both.
 	if !seen[DLedger] {
 		evidencePath, err := l.findExternalLog()
 		if err != nil {

@@ -37,8 +37,8 @@ func (l *Line) Join(done <-chan struct{}) bool {
 		l.length.Add(-1)
 		return false
 	}
-	// Reserve keeps newcomers from overtaking those who were in the line at the time. If it was not
-	// called while the caller waited, all of those were ahead and have left, so its effect ends.
+	// A reservation protects the waiters that were in the line when Reserve was called. If the
+	// caller joined later and is now first, all protected waiters have left: end the reservation.
 	joinedAfterReservation := l.reservations.Load() == reservationsAtJoin
 	if joinedAfterReservation {
 		l.reserved.Store(false)

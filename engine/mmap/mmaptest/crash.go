@@ -16,13 +16,15 @@ import (
 // holds either its latest contents or its last synced contents, never a mixture.
 const SectorBytes = 512
 
-// CrashClone simulates a power failure. It creates dstDir and copies srcDir into it, keeping only
-// the synced contents of the files that the Heap tracks. A file whose length was never synced
-// becomes empty. Untracked files are copied unchanged.
+// CrashClone simulates a power failure. It creates dstDir and copies srcDir into it. The files that
+// the Heap tracks lose unsynced changes, and a file that loses its length becomes empty. Untracked
+// files are copied unchanged.
 //
-// If rng is not nil, each unsynced sector, each unsynced file length and, with LoseNames, each
-// unsynced name survives with probability one half. The same seed gives the same result. No
-// goroutine may write to mapped memory during such a call; if rng is nil, writers may continue.
+// The unsynced changes are sectors, file lengths and, with LoseNames, names. rng selects the loss:
+//
+//   - If rng is nil, all of them are lost. Writers may continue during the call.
+//   - Otherwise, each survives with probability one half, and the same seed gives the same result.
+//     No goroutine may write to mapped memory during the call.
 //
 // The copies are new files, so the same Heap can map them.
 func (h *Heap) CrashClone(srcDir, dstDir string, rng *rand.Rand) error {

@@ -106,7 +106,8 @@ func noOp([]byte) error { return nil }
 func (r *region) ReplaceWithZeros() error {
 	// With an empty range, withRange only takes the lock and checks that r is still mapped.
 	return r.withRange(0, 0, func([]byte) error {
-		r.file.hasStaleReaders = true // keeps detach from overwriting those slices
+		// Keep detach from overwriting the slices that Bytes has returned.
+		r.file.hasStaleReaders = true
 		if err := r.detach(); err != nil {
 			return err
 		}
