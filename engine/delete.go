@@ -37,10 +37,14 @@ func (s *Store) DeleteExpired() (Deleted, error) {
 // offset at which the oldest file on disk then starts. Options.Destroy determines when the space is
 // freed.
 //
-// The file is kept, which is not an error, if it is being written, is not yet flushed and
-// dispatched, or holds undelivered delayed messages (see Options.DisableKeepDelayed), and while 32
-// deleted files are waiting to be unmapped. With DestroyBlocking, a file that readers hold only
-// becomes unreadable, and a later call or retention pass deletes it.
+// The file is kept, without an error, in these cases:
+//
+//   - It is being written, or is not yet flushed and dispatched.
+//   - It holds undelivered delayed messages (see Options.DisableKeepDelayed).
+//   - 32 deleted files are already waiting to be unmapped.
+//
+// With DestroyBlocking, if readers still hold the file, the call only makes it unreadable. A later
+// call or retention pass deletes it.
 //
 // The index and consume queue files that point only to deleted records are deleted too: those of up
 // to 10 queues during the call, and the others in the background.

@@ -285,8 +285,8 @@ func wasDeleted(entry consumequeue.Entry, err error) bool {
 // endAtMissingEntry ends a Get because the queue entry at r.Next is lost, and asks the dispatcher
 // to rebuild the queue. It returns an error only if r has no messages yet.
 func (s *Store) endAtMissingEntry(r *GetResult, q consumequeue.NamedQueue) error {
-	err := logio.Restore(s.dispatch, q.Topic, q.ID, r.Next)
-	if r.Status == Found { // the next call reports the error
+	err := logio.Restore(s.dispatch, q.Topic, q.ID, r.Next) // never nil: describes the lost entry
+	if r.Status == Found {                                  // r has messages, so leave the error to the next Get
 		return nil
 	}
 	return fmt.Errorf("get from queue %s: %w", q.Dir(), err)

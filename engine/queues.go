@@ -11,7 +11,7 @@ type QueueName struct {
 // Queues returns the queues of the store, sorted by topic and ID. A queue exists once its first
 // message has been dispatched, and continues to exist after all its messages have expired.
 func (s *Store) Queues() []QueueName {
-	if s.queues == nil {
+	if s.queues == nil { // dispatch is disabled
 		return nil
 	}
 	entries := s.queues.All()

@@ -184,15 +184,15 @@ func (s *Store) release() error {
 func (s *Store) advanceModTimes() {
 	// The log, the queues and the index update the times of the files that they have changed.
 	dirs := []string{s.dir.Config()}
-	if !s.recovery.Clean && !s.isStaged() {
+	if !s.recovery.Clean && !s.isStaged() { // a staged store is the temporary store of a repair
 		// The previous process crashed, and may have changed any file without updating its time.
 		dirs = s.dir.Subdirectories()
 	}
 	for _, dir := range dirs {
 		s.optional.RecordModTime(s.opt.modTimes.AdvanceAll(dir))
 	}
-	// The checkpoint file serves as a marker that passes the latest time on to the next Open. It
-	// belongs to the real store, so the temporary (staged) store of a repair leaves it alone.
+	// The marker is the checkpoint file. Its modification time tells the next Open the latest time
+	// given to any file. It belongs to the real store, so a staged store leaves it alone.
 	if !s.isStaged() {
 		s.optional.RecordModTime(s.opt.modTimes.AdvanceMarker())
 	}

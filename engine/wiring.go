@@ -138,6 +138,7 @@ func (s *Store) queueOptions() consumequeue.Options {
 		CachedLogBytes:     s.opt.memoryBudget().QueuedLog,
 		MaxMappedInProcess: budget.MostMappedQueues(),
 		// The entries of delayed messages hold delivery times, which should survive a kill.
+		// A mapping keeps them in the page cache, whereas a buffer is lost with the process.
 		AlwaysMapped: message.ScheduleTopic,
 	}
 	options.Files.FileBytes = s.opt.ConsumeQueueFileBytes

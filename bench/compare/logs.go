@@ -98,7 +98,7 @@ func (s *Sources) compareSteps(logsBySource [][]log) error {
 	return s.addAtCommonLoad(&Comparison{}, groups, Statistics)
 }
 
-// asRun returns the run that a log of the lab records.
+// asRun converts l to a run. l must have been written by this lab, not by another tool.
 func (l log) asRun() (*result.Run, error) {
 	if len(l.Steps) == 0 {
 		return nil, fmt.Errorf("%w: %s is from an earlier version and does not record its loads, "+
@@ -175,7 +175,7 @@ func (s *Sources) noteAssumptions(source Source, l log) {
 	unitUnknown := source.Unit == 0 && !l.Nanoseconds
 	if unitUnknown {
 		s.note("Logs do not record their unit, so nanoseconds are assumed; --unit sets it.")
-	} else if l.Own { // the log of one of the lab's runs
+	} else if l.Own { // only logs written by this lab record loads
 		s.note("The loads of the steps are not checked when tags are compared.")
 	}
 }

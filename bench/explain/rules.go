@@ -138,8 +138,9 @@ func labelOf(stack []string, labels []label) string {
 // waitingFunction returns the innermost function of a stack that is not a wait primitive, such as a
 // lock or the scheduler. It returns "" if there is none.
 func waitingFunction(stack []string) string {
+	const skippedPatterns = primitives + " *_spin* osq_lock runtime.* sync.* syscall.*"
 	for _, function := range stack {
-		if !matchesAny(function, primitives+" *_spin* osq_lock runtime.* sync.* syscall.*") {
+		if !matchesAny(function, skippedPatterns) {
 			return path.Base(function)
 		}
 	}

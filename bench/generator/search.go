@@ -86,6 +86,7 @@ func (s *Session) cannotMeetObjective(step *result.Step) bool {
 	slowCounts := &s.recorder.slowCounts
 	plannedPuts := s.producer.schedule.end
 	maxReads := plannedPuts * int64(s.plan.Workload.Batch*len(s.groups)) // if every group reads everything
+	// Append and dispatch each have their own p99 limit, so the higher count decides.
 	slowPuts := max(slowCounts[appendResponse], slowCounts[dispatch])
 	overOnePercent := func(part, total int64) bool { return 100*part > total }
 	return step.FailedPuts > 0 || overOnePercent(slowPuts, plannedPuts) ||

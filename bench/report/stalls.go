@@ -90,13 +90,13 @@ func causesGrid(traced []Traced, groups []causeGroup) *grid {
 	return g
 }
 
-// causesLegend returns the sentences that explain the table of causes, or nil if that is empty.
+// causesLegend returns the sentences that explain the table of causes, or nil for an empty table.
 func causesLegend(groups []causeGroup) []string {
 	if len(groups) == 0 {
 		return nil
 	}
 	overlap := "Concurrent stalls add up."
-	if groups[len(groups)-1].operation == explain.Machine { // that group, if any, is the last
+	if groups[len(groups)-1].operation == explain.Machine { // the machine's group always comes last
 		overlap += ` Those of "machine" overlap with the other rows.`
 	}
 	return []string{overlap, "What each cause means, and what to try: bench/README.md#causes"}

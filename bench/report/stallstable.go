@@ -173,9 +173,9 @@ func foldCauses(rows []causeRow) []causeRow {
 	return foldRows(rows, "%d smaller causes", isSmall)
 }
 
-// isSmall reports whether a cause is too minor for a row of its own. In every trace, it must have
-// no long stall, and only a small loss compared with largestPerTrace, the loss of the operation's
-// largest cause.
+// isSmall reports whether a cause is too minor for a row of its own. A minor cause has no long
+// stall in any trace. In each trace i, its lost time is also only a small share of
+// largestPerTrace[i], the time lost to the operation's largest cause.
 func (r causeRow) isSmall(largestPerTrace []time.Duration) bool {
 	maxShare := smallNamedShare
 	if r.cause == explain.Other || r.cause == explain.NotExplained {

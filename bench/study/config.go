@@ -118,10 +118,10 @@ func (s *Spec) configNamed(word string) Config {
 		}
 	}
 	mayBeFile := isPath(word) || isFile(word)
-	if mayBeFile && !isBase(word) {
+	if mayBeFile && !isBase(word) { // a base is a built-in configuration
 		return configOfFile(word)
 	}
-	return Config{Name: word, Base: word} // Program reports it if no such base exists
+	return Config{Name: word, Base: word} // an unknown base fails later, in Program
 }
 
 // With returns a copy of c with additional settings of the form key=value. Each setting is also
@@ -207,7 +207,7 @@ func (c Config) resolve(w workload.Spec) (resolved result.Config, notes []string
 	if c.Conf != "" {
 		resolved.Set, notes, confErr = confSettings(c, w)
 	}
-	if base, err := findBase(resolved.Base); err == nil { // Program reports an unknown base
+	if base, err := findBase(resolved.Base); err == nil { // an unknown base is reported later, by Program
 		resolved.Doc = base.Doc
 	}
 	resolved.Needs = requiredTechniques(resolved)

@@ -17,7 +17,8 @@ type NewFile struct {
 }
 
 // CreateNew creates an empty file that Publish will link at path, which must not exist. The file
-// inherits the owner and mode of its directory.
+// inherits the owner and mode of its directory. On a system without unnamed files (O_TMPFILE), it
+// appears at path at once.
 func CreateNew(path string) (*NewFile, error) {
 	f, err := createUnnamed(path)
 	named := errors.Is(err, errors.ErrUnsupported)

@@ -131,8 +131,8 @@ func planWith(seed uint64, number int, sets []optionSet, drawAcks func(rng *rand
 	}
 	r.Check = randomOverrides(rng, checkDelayLevels)
 	for i, s := range r.Sessions {
-		// A session uses the disk directly, unless it simulates a power failure or must record its
-		// syncs for a later session.
+		// Only a session on the real disk can have a shortage of file descriptors. That excludes
+		// a session that simulates a power failure, or records its syncs for a later session.
 		isLast := i == sessionCount-1
 		realDisk := s.keepsCache() && isLast
 		r.Sessions[i].Shortage = planShortage(rng, s, realDisk)

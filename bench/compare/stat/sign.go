@@ -5,8 +5,8 @@ import "slices"
 // Sign estimates the median of the paired differences d, with the exact interval of the sign test
 // at a confidence level such as 0.95. d must not be empty. It may hold infinities of one sign.
 //
-// At 0.95, the interval is the whole range of six to eight differences. From nine on, it leaves out
-// the lowest and the highest, so that one outlier cannot widen it.
+// At 0.95 and with six to eight differences, the interval runs from the lowest to the highest. With
+// nine or more, it leaves out at least one at each end, so that one outlier cannot widen it.
 func Sign(d []float64, confidence float64) Estimate {
 	// binomial[k] becomes the probability of k positive differences, if both signs are equally
 	// likely. Each round adds one difference, as in Pascal's triangle.

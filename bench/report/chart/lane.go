@@ -118,7 +118,7 @@ func (l Lane) summary() string {
 		return cmp.Or(l.WhyEmpty, "no values")
 	case l.Peak == 0:
 		return "always 0"
-	case l.isLinear():
+	case l.isLinear(): // the values are amounts in l.Unit, not latencies
 		return fmt.Sprintf("max %s %s at %s", Significant(l.Peak, 2), l.Unit, Elapsed(l.PeakAt))
 	}
 	return fmt.Sprintf("max %s at %s", Duration(l.Peak), Elapsed(l.PeakAt))

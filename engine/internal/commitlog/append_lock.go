@@ -68,8 +68,9 @@ func (m *appendLock) lockBy(d *segment.Deadline) bool {
 //
 // New arrivals may take the lock first, but two rules limit that:
 //
-//   - When this goroutine has waited for starvedAfter in total, they may no longer overtake it.
-//   - When it has waited that long at the front, they may not overtake anyone now in the line.
+//   - When this goroutine has waited for starvedAfter in total, no new arrival may overtake it.
+//   - When it has waited for starvedAfter at the front, no new arrival may overtake any goroutine
+//     that is in the line at that time.
 func (m *appendLock) lockAsFirst(waitStart time.Time, d *segment.Deadline) bool {
 	defer m.starved.Store(false)
 	defer m.asleep.Store(false)

@@ -43,8 +43,8 @@ type flushState struct {
 }
 
 // due reports whether the log must be flushed now. A waiting append or too much unflushed data
-// causes a flush at once. A periodic flush needs leastPages unflushed pages, except once per
-// thorough interval.
+// causes a flush at once. A periodic flush normally needs leastPages unflushed pages. Once per
+// thoroughInterval, it runs without that minimum.
 func (p flushPolicy) due(s flushState) bool {
 	maxUnflushedBytes := min(p.thresholdBytes, s.maxUnflushedFiles*p.fileBytes)
 	if s.awaited || s.appended-s.flushed >= maxUnflushedBytes {

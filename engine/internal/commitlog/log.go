@@ -251,8 +251,8 @@ func (l *Log) Finish() error {
 	return nil
 }
 
-// Close unmaps all files of the log, which must be finished or never have been started. Views that
-// are still held remain valid until they are released.
+// Close unmaps all files of the log. If Start was called, Finish must be called before Close. Views
+// that are still held remain valid until they are released.
 func (l *Log) Close() error {
 	if l.blockCache != nil {
 		l.blockCache.Close()

@@ -82,10 +82,11 @@ const maxWriteBackTime = 500 * time.Millisecond
 // commit can block the dispatcher. If all files are written first, one commit covers them all.
 //
 // This step is optional, and must not delay the checkpoint for long. It gives up after
-// maxWriteBackTime, or when the log has grown to pacingDeadline.
+// maxWriteBackTime, or when the log reaches the offset that pacingDeadline returns.
 func (t *Table) writeBack(queues []*NamedQueue) {
 	managesPageCache := t.opt.CachedLogBytes > 0
-	if !managesPageCache || len(queues) <= minBatch || !t.paced.Load() {
+	worthwhile := managesPageCache && len(queues) > minBatch
+	if !worthwhile || !t.paced.Load() { // paced is false while the store opens or closes
 		return
 	}
 	deadlineOffset := t.pacingDeadline()

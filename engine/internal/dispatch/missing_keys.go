@@ -53,11 +53,12 @@ func HasKeysBetween(log *commitlog.Log, set *index.Set, indexTags bool, from, to
 }
 
 // KeepsAllKeys reports whether the last indexed record, at the log offset lastIndexed, will have
-// all of its keys in the index after recovery. A crash may have left only some of them. It returns
-// false if the record cannot be read.
+// all of its keys in the index after recovery. A crash may have left only some of them. An expired
+// or skipped record needs no keys, so the result is true. For any other unreadable record, it is
+// false.
 func KeepsAllKeys(log *commitlog.Log, set *index.Set, indexTags bool, lastIndexed int64) bool {
 	if lastIndexed < log.Min() || log.Skipped().Overlap(lastIndexed, lastIndexed+1) {
-		return true // the record has expired or is known to be corrupt, so it needs no keys
+		return true // expired, or skipped as corrupt
 	}
 	reader := batchReader{log: log, index: set, indexTags: indexTags, queuesFrom: skipQueues}
 	b := newBatch(1)

@@ -56,7 +56,7 @@ func (c *Cursor) PrefetchSlot() {
 func (c *Cursor) PrefetchItem() {
 	defer mmap.Recover(&c.err, mmap.GuardFaults())
 	if c.next == noItem {
-		c.moveToOlderFile()
+		c.moveToOlderFile() // sets c.next from the slot; a new cursor starts at the newest file
 	}
 	if c.next != noItem {
 		// Prefetch the following item too, which Next reads to estimate the record's size.

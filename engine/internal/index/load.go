@@ -136,7 +136,7 @@ func (s *Set) dropLost(files []Listed) (usable []Listed) {
 // removeLost deletes the index files that Load found unusable. It deletes the newest first, so that
 // a crash partway through leaves no undetected gap.
 func (s *Set) removeLost() error {
-	for _, path := range s.lostPaths {
+	for _, path := range s.lostPaths { // sorted newest first
 		s.logger.Info("removing an index file that is empty or follows a lost index file", "file", path)
 		if err := errors.Join(s.opt.Files.Disk.Remove(path), s.opt.Files.Disk.SyncDir(s.dir)); err != nil {
 			return fmt.Errorf("index: remove file: %w", err)

@@ -32,11 +32,12 @@ func (s *Set) Recover() error {
 	trustedCount := s.countTrustedFiles(files) // the oldest files, known to be durable
 	for i, plan := range plans {
 		f := files[i]
-		f.durable.Store(f.full.Load() || i < len(files)-1) // all but a last file that is still being filled
+		stillFilling := !f.full.Load() && i == len(files)-1
+		f.durable.Store(!stillFilling)
 		if plan.headerAgrees {
 			continue // the file is intact
 		}
-		if i < trustedCount { // in the other files, a crash explains the repair
+		if i < trustedCount { // warn, because a crash cannot explain corruption in a durable file
 			s.logger.Warn("the header or a slot of an index file contradicts its items; repairing the file",
 				"file", f.Path())
 		}
@@ -240,15 +241,15 @@ func (h *Header) confirms(n int, item Item) bool {
 // checkWholeRange makes segment.File.Erase look for stale data up to the end of the file.
 const checkWholeRange = true
 
-// repair shortens an index file to keepItems items, rebuilds its hash chains, and syncs it. The
-// slots on disk already cover the first savedItems items, so only later items are linked again. It
-// must not run concurrently with other methods.
+// repair shortens an index file to keepItems items, and rebuilds its hash chains. The slots on disk
+// already cover the first savedItems items, so only later items are linked again. The file is
+// synced if it has changed or is full. repair must not run concurrently with other methods.
 func (s *Set) repair(f *File, savedItems, keepItems int) error {
 	if err := f.dropSlots(); err != nil {
 		return err
 	}
 	itemsBefore := f.Len()
-	nextItem := keepItems + 1
+	nextItem := keepItems + 1 // items are numbered from 1
 	h, changed, err := f.rebuild(savedItems, nextItem)
 	if err != nil {
 		return fmt.Errorf("index: repair %s: %w", f.Path(), err)

@@ -224,6 +224,6 @@ func (e *Evidence) unlisted(topic string) bool {
 	if strings.HasPrefix(topic, message.LightTopicPrefix) { // the table never lists light queues
 		return false
 	}
-	brokerHasRun := e.shutDownByRocketMQ() || !e.Clean
-	return brokerHasRun && e.Listed != nil && !e.Listed[topic]
+	brokerMayHaveRun := e.shutDownByRocketMQ() || !e.Clean // an unclean shutdown may be a broker's crash
+	return brokerMayHaveRun && e.Listed != nil && !e.Listed[topic]
 }

@@ -91,8 +91,8 @@ type Cleaner struct {
 // NewCleaner returns a Cleaner that looks for files to delete in its first Step.
 func NewCleaner(config Config) *Cleaner {
 	c := &Cleaner{Config: config, began: time.Now()}
-	// This decision applies until Start, or forever with Manual. Puts never wait for a deletion.
-	// Reject makes them fail only while a disk is full.
+	// Under the initial decision, puts never wait for a deletion. Reject makes them check the disks
+	// and fail if one is full. The decision applies until Start, or forever if Manual is set.
 	const never = math.MaxInt64
 	c.decision.Store(&Decision{ReviewAt: never, WaitAt: never, Reject: true})
 	return c
@@ -246,8 +246,8 @@ func (c *Cleaner) observe(now time.Time) State {
 	c.freedTo = freedTo
 	state.FreedAt = c.freedAt
 
-	// Read the backlog before measuring the disks. A file that is freed in between is then counted
-	// twice, instead of not at all.
+	// Set Freeing before measuring the disks. In the opposite order, a file that is freed in
+	// between could make a disk look full, with no space about to be freed.
 	state.Freeing = state.Backlog > 0 || c.Reaper.Backlog() > 0
 	state.Disks, _ = c.Disk.measure() // the disk watch logs measurement errors
 	state.Full = c.Disk.Check() != nil
@@ -262,7 +262,7 @@ func (c *Cleaner) observe(now time.Time) State {
 // it may be deleted.
 func (c *Cleaner) Limit() int64 {
 	limit := c.Log.Flushed()
-	if d := c.Dispatch; d != nil {
+	if d := c.Dispatch; d != nil { // nil if dispatch is disabled
 		limit = min(limit, d.Offset())
 	}
 	return limit

@@ -17,7 +17,8 @@ func (c *Cleaner) reportDeleted(file Deletion) {
 }
 
 // reportKept counts the files that are kept only because they hold or follow undelivered delayed
-// messages. It logs one warning until that count is zero again. The caller holds the lock.
+// messages. It warns about them once, and warns again only after the count has returned to zero.
+// The caller holds the lock.
 func (c *Cleaner) reportKept(state State) {
 	keptFiles := c.keptForDelayed(state)
 	c.keptFiles.Store(int64(len(keptFiles)))

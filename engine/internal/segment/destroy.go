@@ -139,10 +139,10 @@ func (f *File) Shutdown() {
 		f.teardown.state = unnamed // skips the unlink step
 	}
 	f.teardown.mu.Unlock()
-	releasedOwnerNow := f.life.shutdown()
-	if !releasedOwnerNow {
-		// Releasing the last reference normally schedules the teardown. That may have happened
-		// before the state change above, for example after Withdraw.
+	alreadyShutDown := !f.life.shutdown() // for example by Withdraw
+	if alreadyShutDown {
+		// Releasing the last reference normally schedules the teardown. But that release may have
+		// come before the state change above, when the file could not be unmapped yet.
 		f.scheduleTeardown()
 	}
 }
@@ -193,7 +193,8 @@ func (f *File) perform(step action) (freedBytes int64, err error) {
 	return freedBytes, err
 }
 
-// replacePages revokes the views of the file and replaces their pages with zeros.
+// replacePages replaces the file's mapped pages with zeros. Readers that still hold a view can
+// detect this with View.Revoked.
 func (f *File) replacePages() error {
 	f.revoked.Store(true) // before the pages turn into zeros
 	if err := f.region.ReplaceWithZeros(); err != nil {

@@ -43,7 +43,7 @@ func (l *lifetime) release() {
 	switch {
 	case state == closedBit: // shut down, and no references are left
 		l.cleanup()
-	case state < closedBit: // a negative count, or the owner's reference was taken
+	case state < closedBit: // the count is negative, or has reached 0 before shutdown
 		panic("segment: a file reference was released more often than it was acquired")
 	}
 }

@@ -113,7 +113,7 @@ func decodePage(path string, b []byte) (Checkpoint, error) {
 	copy(padded, b)
 	var fields page
 	if _, err := binary.Decode(padded, binary.BigEndian, &fields); err != nil {
-		panic(err) // padded is too short
+		panic(err) // possible only if the page struct has outgrown pageBytes
 	}
 	c := Checkpoint{
 		CommitLogMs:         fields.Times[0],
