@@ -318,13 +318,15 @@ func (s *Store) endAtFailedRead(r *GetResult, req *getRequest, afterCorruption i
 // r.Max must be set. The caller must release the entries.
 func (s *Store) entriesToExamine(r *GetResult, req *getRequest) (consumequeue.Entries, error) {
 	count := max(s.reads.filterEntries, req.limit) // a filter may reject many entries
-	if s.opt.ColdRead == ColdFault || !s.isProbablyOld(req.from, r.Min, r.Max) {
+	alwaysUsesMapping := s.opt.ColdRead == ColdFault
+	if alwaysUsesMapping || !s.isProbablyOld(req.from, r.Min, r.Max) {
 		return req.queue.Entries(req.from, count)
 	}
 	// Old entries may have to come from the disk. ColdEntries copies them with a system call to
 	// avoid page faults, so request no more than Get can use.
 	if req.filter == nil {
-		count = min(req.limit, s.reads.cached.messages)
+		largestResult := s.reads.cached.messages // a Get returns the most if its records are cached
+		count = min(req.limit, largestResult)
 	}
 	return req.queue.ColdEntries(req.from, count)
 }

@@ -85,10 +85,10 @@ func (s *Store) OffsetByTime(topic string, queueID int32, timeMs int64, bound Bo
 func (s *Store) searchByTime(times *storeTimes, timeMs int64, bound Bound) (int64, error) {
 	q := times.queue
 	offset, err := q.SearchByTime(consumequeue.TimeSearch{
-		Ms:        timeMs,
-		Bound:     consumequeue.Bound(bound),
-		Runs:      s.dispatch.ClockJumps(),
-		StoreTime: times.readStoreTime,
+		Ms:         timeMs,
+		Bound:      consumequeue.Bound(bound),
+		ClockJumps: s.dispatch.ClockJumps(),
+		StoreTime:  times.readStoreTime,
 	})
 	if errors.Is(err, consumequeue.ErrLost) {
 		s.dispatch.QuarantineQueue(q.Topic, q.ID, err)

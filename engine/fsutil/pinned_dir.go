@@ -38,12 +38,13 @@ var pins = struct {
 // in path is changed, or the process changes its working directory. Only the functions of this
 // package understand the name and the paths below it, so do not pass them to package os.
 //
-// The name is the absolute form of path. If that is the name of another directory that is still
-// pinned, a number is appended, as in "/data (2)". If the directory cannot be opened, every use of
-// the name returns that error.
+// The name is a key in this package's table of open directories. It is the absolute form of path,
+// with a number if another directory has that key, as in "/data (2)". If the directory cannot be
+// opened, every use of the name returns that error.
 //
-// Without /proc, only the opening of files follows a directory that was renamed. The other calls
-// use the location that it had when it was pinned.
+// Most calls reach the open directory through /proc. On a system without /proc, they use the
+// location that the directory had when it was pinned. Only the opening of files then follows a
+// rename.
 func Pin(path string) (name string, unpin func()) {
 	path = filepath.Clean(path)
 	absolutePath := path

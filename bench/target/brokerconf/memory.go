@@ -14,10 +14,10 @@ func (c *checker) checkMemory() {
 	var buffers, warmedFiles int64
 	var uses []string
 	fileBytes := max(c.effective.number("mappedFileSizeCommitLog"), 0)
-	blamedKey := "warmMapedFileEnable" // the finding appears at the line of this key
+	enablingKey := "warmMapedFileEnable"
 	if c.effective.isTrue("transientStorePoolEnable") {
 		buffers = max(c.effective.number("transientStorePoolSize"), 0)
-		blamedKey = "transientStorePoolEnable"
+		enablingKey = "transientStorePoolEnable"
 		uses = append(uses, fmt.Sprintf("%d pool buffers", buffers))
 	}
 	if c.effective.isTrue("warmMapedFileEnable") {
@@ -34,14 +34,15 @@ func (c *checker) checkMemory() {
 		Problem: fmt.Sprintf("%s (%s each) need %s of locked memory, but the broker has only %s of memory",
 			strings.Join(uses, " and "), human.Size(fileBytes), human.Size(c.LockedBytes), human.Size(c.MemoryBytes)),
 		Effect: "the broker may be killed; its heap and the page cache need memory too",
-		Advice: "set " + blamedKey + "=false or, for a new store, reduce mappedFileSizeCommitLog",
+		Advice: "set " + enablingKey + "=false or, for a new store, reduce mappedFileSizeCommitLog",
 	}
 	if buffers*fileBytes >= c.MemoryBytes { // the pool alone is too large
 		f.Consequence = NoStart
 		f.Effect = "the broker does not start, because it fills the pool's buffers first"
 	}
+	blamedKey := enablingKey // the finding appears at the line of this key
 	if buffers > 0 {
-		filesInHalfOfMemory := c.MemoryBytes / 2 / fileBytes
+		filesInHalfOfMemory := c.MemoryBytes / 2 / fileBytes // the rest is for the heap and the page cache
 		suggestSmallerPool(&f, buffers, warmedFiles, filesInHalfOfMemory)
 		if _, ok := c.lastEntry["transientStorePoolSize"]; ok {
 			blamedKey = "transientStorePoolSize"

@@ -70,18 +70,19 @@ func (c *Cache) nextBatch() *batch {
 			break
 		}
 		pages := c.choosePages(b)
-		if len(next.frames)+pages.len() > blockPages {
+		pagesInBatch := len(next.frames) // each page is read into one frame
+		if pagesInBatch+pages.len() > blockPages {
 			break
 		}
 		if pages == noPages { // the cache is closed or short of memory, so readers must bypass it
 			b.queued = noPages
 			b.loaded.Broadcast()
 		} else {
-			c.addRequest(next, b, pages)
+			c.addRequest(next, b, pages) // removes the pages from b.queued
 		}
 		if b.queued == noPages {
 			c.queue = c.queue[1:]
-			c.memory.update(b)
+			c.memory.update(b) // forgets the block if it is now unused
 		}
 	}
 	return next

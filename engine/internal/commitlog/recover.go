@@ -47,8 +47,9 @@ func readFirstStoreMs(f *segment.File) (ms int64, err error) {
 	}
 	defer view.Release()
 	defer mmap.Recover(&err, mmap.GuardFaults())
-	// Request only the header and then the record. A page fault would read ahead by several MiB.
-	f.Request(0, message.BlankBytes)
+	// Prefetch only the header and then the record. A page fault would read ahead by several MiB.
+	const headerBytes = message.BlankBytes // a blank record is only a header
+	f.Request(0, headerBytes)
 	f.Request(0, min(recordSize(view.Bytes()), f.Size()))
 	rec, decodeErr := message.Decode(view.Bytes())
 	if decodeErr != nil || rec.PhysicalOffset != f.Base() {

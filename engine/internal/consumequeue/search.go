@@ -20,24 +20,24 @@ const (
 type TimeSearch struct {
 	Ms    int64 // store time to search for, in Unix milliseconds
 	Bound Bound
-	// Runs lists, in ascending order, the log offsets at which the store time decreases. They
+	// ClockJumps lists, in ascending order, the log offsets at which the store time decreases. They
 	// divide the log into parts that are each sorted by store time and are searched separately.
-	Runs []int64
+	ClockJumps []int64
 	// StoreTime returns the store time of the message with the given queue offset and entry. If it
 	// returns ErrNotFound, the entry is skipped. Any other error ends the search.
 	StoreTime func(offset int64, e Entry) (ms int64, err error)
 }
 
 // run returns the log offsets [from, to) of run i. A run is a part of the log in which store times
-// never decrease, and s.Runs holds the boundaries between runs. For example, the boundaries {100,
-// 250} give the runs [0, 100), [100, 250) and [250, math.MaxInt64).
+// never decrease, and s.ClockJumps holds the boundaries between runs. For example, the boundaries
+// {100, 250} give the runs [0, 100), [100, 250) and [250, math.MaxInt64).
 func (s *TimeSearch) run(i int) (from, to int64) {
 	to = math.MaxInt64
 	if i > 0 {
-		from = s.Runs[i-1]
+		from = s.ClockJumps[i-1]
 	}
-	if i < len(s.Runs) {
-		to = s.Runs[i]
+	if i < len(s.ClockJumps) {
+		to = s.ClockJumps[i]
 	}
 	return from, to
 }
@@ -55,15 +55,15 @@ func (s *TimeSearch) isBefore(ms int64) bool {
 // first message stored at or after that time, or the end of the queue. With the Upper bound, it
 // finds the last message stored at or before that time, or the start of the queue.
 //
-// It does one binary search for each part of the log that is sorted by store time. It fails if it
-// meets an unreadable entry or record, because that message could be the answer. For a lost entry
-// the error is ErrLost.
+// Backward jumps of the clock divide the log into runs, each of which is sorted by store time.
+// SearchByTime does one binary search for each run. It fails if it meets an unreadable entry or
+// record, because that message could be the answer. For a lost entry the error is ErrLost.
 func (q *Queue) SearchByTime(s TimeSearch) (int64, error) {
 	lo, hi := q.min.Load(), q.max.Load()
-	for i := range len(s.Runs) + 1 {
+	for i := range len(s.ClockJumps) + 1 {
 		runIndex := i
 		if s.Bound == Upper {
-			runIndex = len(s.Runs) - i // start with the last run
+			runIndex = len(s.ClockJumps) - i // start with the last run
 		}
 		logFrom, logTo := s.run(runIndex)
 		offset, found, err := q.searchRun(lo, hi, logFrom, logTo, &s)

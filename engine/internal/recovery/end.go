@@ -238,17 +238,17 @@ func (e *End) nextValid(laterRuns []positionedRun, history commitlog.History) in
 	return noOffset
 }
 
-// locate returns the scan of the file that holds a log offset, and the reason why no record was
-// found there. If no file holds the offset, it returns the last file and errMissingFiles.
+// locate explains why the valid records end at a log offset. It returns the scan of the file that
+// holds the offset, and the reason. If no file does, it returns the last one and errMissingFiles.
 func locate(scans []commitlog.FileScan, offset int64) (file commitlog.FileScan, reason error) {
 	for _, scan := range scans {
 		if offset < scan.Base || offset >= scan.End {
 			continue
 		}
 		reason = errors.New("no valid record follows")
-		for _, r := range scan.Runs {
-			if r.To == offset && r.Reason != nil {
-				reason = r.Reason
+		for _, validRecords := range scan.Runs {
+			if validRecords.To == offset && validRecords.Reason != nil {
+				reason = validRecords.Reason
 			}
 		}
 		return scan, reason
