@@ -18,8 +18,6 @@ type extent struct {
 	pos, size int64
 }
 
-func (e extent) offset() int64 { return e.file.Base() + e.pos }
-
 // blockPos returns the file position of the block in which e starts.
 func (e extent) blockPos() int64 { return e.pos &^ (BlockBytes - 1) }
 
